@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,7 +17,7 @@ import (
 	"fathom/internal/schedule"
 )
 
-// readCluster reads what the scheduler will look at once the node is cordoned. Volumes are read only if the leaving pods have some.
+// readCluster reads what the scheduler will look at once the node is cordoned. Volumes and devices are read only if the leaving pods need some.
 func readCluster(ctx context.Context, k kubernetes.Interface, f *forecast) (o schedule.Objects, err error) {
 	for _, l := range f.leaving {
 		o.Pods = append(o.Pods, l.pod)
@@ -33,6 +34,9 @@ func readCluster(ctx context.Context, k kubernetes.Interface, f *forecast) (o sc
 			}
 		}),
 	)
+	if err == nil && slices.ContainsFunc(f.leaving, func(l *leaving) bool { return schedule.MayNeedDevices(l.pod) }) {
+		o.Devices, err = readDevices(ctx, k)
+	}
 	var spaces []string
 	for _, l := range f.leaving {
 		if slices.ContainsFunc(l.pod.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil || v.Ephemeral != nil }) {
@@ -65,6 +69,20 @@ func readDrivers(ctx context.Context, k kubernetes.Interface) (*schedule.Drivers
 		each(ctx, s.CSINodes().List, func(x *storagev1.CSINode) { d.Nodes = append(d.Nodes, x) }),
 		each(ctx, s.VolumeAttachments().List, func(x *storagev1.VolumeAttachment) { d.Attachments = append(d.Attachments, x) }),
 		each(ctx, s.CSIStorageCapacities("").List, func(x *storagev1.CSIStorageCapacity) { d.Capacities = append(d.Capacities, x) }),
+	)
+	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
+		return nil, nil
+	}
+	return d, err
+}
+
+// readDevices reads the devices and their claims. It returns nil if the user may not read them, or if the cluster has no such API.
+func readDevices(ctx context.Context, k kubernetes.Interface) (*schedule.Devices, error) {
+	d, r := &schedule.Devices{}, k.ResourceV1()
+	err := errors.Join(
+		each(ctx, r.DeviceClasses().List, func(x *resourcev1.DeviceClass) { d.Classes = append(d.Classes, x) }),
+		each(ctx, r.ResourceSlices().List, func(x *resourcev1.ResourceSlice) { d.Slices = append(d.Slices, x) }),
+		each(ctx, r.ResourceClaims("").List, func(x *resourcev1.ResourceClaim) { d.Claims = append(d.Claims, x) }),
 	)
 	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
 		return nil, nil

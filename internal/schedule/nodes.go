@@ -101,7 +101,7 @@ func portsOf(pod *corev1.Pod) (ports []corev1.ContainerPort) {
 }
 
 // room requires enough free resources, and that the node may run one more pod.
-func room(_ *Cluster, pod *corev1.Pod) []check {
+func room(c *Cluster, pod *corev1.Pod) []check {
 	checks := []check{func(n *node) (r Reason) {
 		if most := n.allocatable(corev1.ResourcePods); int64(len(n.pods)) >= most {
 			r = Reason{Short: "no room for another pod", Detail: fmt.Sprintf("it may run %d", most), Crowd: true}
@@ -111,7 +111,7 @@ func room(_ *Cluster, pod *corev1.Pod) []check {
 	needs := requests(pod)
 	for _, name := range slices.Sorted(maps.Keys(needs)) {
 		checks = append(checks, func(n *node) (r Reason) {
-			if free := n.allocatable(name) - n.used[name]; needs[name] > 0 && needs[name] > free {
+			if free := n.allocatable(name) - n.used[name]; needs[name] > 0 && needs[name] > free && c.classFor(name, n) == "" {
 				detail := fmt.Sprintf("needs %s, free %s", format(name, needs[name]), format(name, max(free, 0)))
 				r = Reason{Short: "not enough " + string(name), Detail: detail, Crowd: true}
 			}

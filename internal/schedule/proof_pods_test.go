@@ -10,6 +10,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -72,6 +73,13 @@ var requirements = []requirement{
 	}},
 	{"node(s) didn't satisfy existing pods anti-affinity rules", func(g *generator, p *corev1.Pod) { // see prepare
 		p.Labels["app"], p.Spec.Affinity.NodeAffinity = "a", required(in(g.nodes[len(g.nodes)-1]))
+	}},
+	{"cannot allocate all claims", func(g *generator, p *corev1.Pod) {
+		_, err := g.k.ResourceV1().ResourceClaims(p.Namespace).Create(g.Context(), read[resourcev1.ResourceClaim](fmt.Sprintf(
+			`{metadata: {name: %s}, spec: {devices: {requests: [{name: r, exactly: {deviceClassName: gpu, count: %d, selectors: [{cel: {expression:
+			"device.capacity['gpu.example.com'].memory.compareTo(quantity('%s')) >= 0"}}]}}]}}}`, p.Name, pick(g, 1, 2, 3), pick(g, "8Gi", "40Gi", "100Gi"))), metav1.CreateOptions{})
+		g.must(err)
+		p.Spec.ResourceClaims = []corev1.PodResourceClaim{{Name: "gpu", ResourceClaimName: &p.Name}}
 	}},
 }
 
@@ -205,6 +213,15 @@ func (g *generator) prepare() {
 			"{metadata: {name: %[1]s}, spec: {drivers: [{name: csi.example.com, nodeID: %[1]s, allocatable: {count: %[2]d}}, {name: new.example.com, nodeID: %[1]s}]}}", n, 1+i%3)), o))
 		done(storage.CSIStorageCapacities("default").Create(ctx, read[storagev1.CSIStorageCapacity](fmt.Sprintf(
 			"{metadata: {name: %[1]s}, storageClassName: new, capacity: %[2]dGi, nodeTopology: {matchLabels: {kubernetes.io/hostname: %[1]s}}}", n, 2*i)), o))
+	}
+	done(g.k.ResourceV1().DeviceClasses().Create(ctx, read[resourcev1.DeviceClass](
+		`{metadata: {name: gpu}, spec: {selectors: [{cel: {expression: "device.driver == 'gpu.example.com'"}}]}}`), o))
+	for i, n := range workers[1:] {
+		slice := read[resourcev1.ResourceSlice](fmt.Sprintf("{metadata: {name: %[1]s}, spec: {driver: gpu.example.com, nodeName: %[1]s, pool: {name: %[1]s, resourceSliceCount: 1}}}", n))
+		for j := range 2 * i {
+			slice.Spec.Devices = append(slice.Spec.Devices, *read[resourcev1.Device](fmt.Sprintf("{name: gpu-%d, capacity: {memory: {value: %s}}}", j, pick(g, "16Gi", "80Gi"))))
+		}
+		done(g.k.ResourceV1().ResourceSlices().Create(ctx, slice, o))
 	}
 	volume := func(name, mode, labels, spec string) {
 		done(core.PersistentVolumes().Create(ctx, read[corev1.PersistentVolume](fmt.Sprintf(

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
@@ -115,6 +116,7 @@ var words = [][]struct{ ours, theirs string }{
 	{{`that its affinity requires$`, "node(s) didn't match pod affinity rules"}},
 	{{`that its anti-affinity avoids$`, "node(s) didn't match pod anti-affinity rules"}},
 	{{`whose anti-affinity avoids it$`, "node(s) didn't satisfy existing pods anti-affinity rules"}},
+	{{`matching devices`, "cannot allocate all claims"}},
 }
 
 // translate returns what the scheduler says if its verdicts are the same. It names the first filter that refuses a node.
@@ -177,6 +179,12 @@ func (g *generator) objects() (o Objects) {
 		Attachments: items(g, storage.VolumeAttachments().List, func(l *storagev1.VolumeAttachmentList) []storagev1.VolumeAttachment { return l.Items }),
 		Capacities:  items(g, storage.CSIStorageCapacities("").List, func(l *storagev1.CSIStorageCapacityList) []storagev1.CSIStorageCapacity { return l.Items }),
 	}
+	devices := g.k.ResourceV1()
+	o.Devices = &Devices{
+		Classes: items(g, devices.DeviceClasses().List, func(l *resourcev1.DeviceClassList) []resourcev1.DeviceClass { return l.Items }),
+		Slices:  items(g, devices.ResourceSlices().List, func(l *resourcev1.ResourceSliceList) []resourcev1.ResourceSlice { return l.Items }),
+		Claims:  items(g, devices.ResourceClaims("").List, func(l *resourcev1.ResourceClaimList) []resourcev1.ResourceClaim { return l.Items }),
+	}
 	return o
 }
 
@@ -211,6 +219,9 @@ func (g *generator) schedule(p *corev1.Pod) (node string) {
 		}
 		return nil
 	})
+	if node != "" && len(p.Spec.ResourceClaims) > 0 {
+		return node // it stays, because its devices would only be free some time after it is gone
+	}
 	if node != "" {
 		g.live = append(g.live, p)
 		if len(g.live) <= kept {

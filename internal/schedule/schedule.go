@@ -12,11 +12,13 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	resourcehelper "k8s.io/component-helpers/resource"
+	"k8s.io/dynamic-resource-allocation/cel"
 
 	"fathom/internal/figure"
 )
@@ -30,6 +32,7 @@ type Objects struct {
 	Volumes    []*corev1.PersistentVolume
 	Classes    []*storagev1.StorageClass
 	Drivers    *Drivers // nil if they are not known
+	Devices    *Devices // the same
 }
 
 // Cluster is a cluster in which pods can be placed and removed to see what fits then. It is not safe for concurrent use.
@@ -43,6 +46,9 @@ type Cluster struct {
 	volumes    map[string]*corev1.PersistentVolume
 	classes    map[string]*storagev1.StorageClass
 	drivers    *Drivers
+	devices    *Devices
+	promised   []resourcev1.AllocationResult // the devices of pods that were placed on another node
+	selectors  *cel.Cache                    // of devices, compiled; nil until one is needed
 }
 
 type node struct {
@@ -66,6 +72,7 @@ func New(o Objects) *Cluster {
 	c := &Cluster{
 		byName: map[string]*node{}, pods: map[string]map[*corev1.Pod]*node{}, repelling: map[*corev1.Pod]repeller{}, namespaces: map[string]labels.Set{},
 		claims: map[string]*corev1.PersistentVolumeClaim{}, volumes: map[string]*corev1.PersistentVolume{}, classes: map[string]*storagev1.StorageClass{}, drivers: o.Drivers,
+		devices: o.Devices,
 	}
 	for _, n := range o.Nodes {
 		c.byName[n.Name] = &node{Node: n, pods: map[*corev1.Pod]bool{}, used: amounts{}, of: map[types.UID]int{}}
@@ -97,6 +104,7 @@ func (c *Cluster) Place(pod *corev1.Pod, on string) {
 	if n == nil {
 		return
 	}
+	c.promise(pod, n)
 	n.pods[pod] = true
 	n.of[controller(pod)]++
 	for name, v := range requests(pod) {
@@ -157,7 +165,7 @@ type rule func(c *Cluster, pod *corev1.Pod) []check
 type check func(n *node) Reason
 
 // rules are ordered like the scheduler's filters: what no other pod can change comes first.
-var rules = []rule{cordon, taints, nodeAffinity, hostPorts, room, volumes, attachLimits, topologySpread, podAffinity}
+var rules = []rule{cordon, taints, nodeAffinity, hostPorts, room, volumes, attachLimits, topologySpread, podAffinity, devices}
 
 // Fit returns the verdict for each node, by name, for a pod that needs a node. The pod must not be placed at the same time.
 func (c *Cluster) Fit(pod *corev1.Pod) []Verdict {
