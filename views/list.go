@@ -52,6 +52,8 @@ type List struct {
 	Empty func(watchers.State) string
 	// Always selects rows that no filter hides. It may be nil.
 	Always func(watchers.Row) bool
+	// Below returns the children of a row, if the rows form a tree. A filter also keeps the rows above those that match.
+	Below func(watchers.Row) []watchers.Row
 	// Enter opens the selected row.
 	Enter func(watchers.Row) tea.Cmd
 	// Target returns a row as the target of an action, or says why no action applies. It is nil if none applies to any row.

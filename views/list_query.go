@@ -51,6 +51,9 @@ func (p *ListPane) query() watchers.Query {
 			lookers.Put(l)
 			return ok
 		}
+		if p.decl.Below != nil {
+			q.Match = withParents(q.Match, p.decl.Below)
+		}
 	}
 	if p.sort == "" {
 		q.Less, q.Sort = p.decl.Order, "own"
@@ -99,6 +102,12 @@ func (p *ListPane) query() watchers.Query {
 		return strings.Compare(a.GetName(), b.GetName())
 	}
 	return q
+}
+
+// withParents matches the rows of a tree that match, or that have such a row below them.
+func withParents(match func(watchers.Row) bool, below func(watchers.Row) []watchers.Row) (keep func(watchers.Row) bool) {
+	keep = func(r watchers.Row) bool { return match(r) || slices.ContainsFunc(below(r), keep) }
+	return keep
 }
 
 func (p *ListPane) column(key string) *Column {

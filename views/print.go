@@ -90,12 +90,25 @@ func Print(ctx context.Context, p pane.Pane, f Format, w io.Writer, columns ...s
 			st := p.State()
 			why := cmp.Or(st.Why, "no answer in time")
 			if st.Phase == watchers.Live && st.Doing != "" {
-				why = "only " + st.Doing + " were read in time, and --timeout gives it more"
+				return incomplete(out, f, w, columns, fmt.Errorf("printing %s: this is incomplete: only %s were read in time; a longer --timeout reads more", p.Ref().View, st.Doing))
 			}
 			return fmt.Errorf("printing %s: %s; fathom doctor says what can be reached", p.Ref().View, why)
 		case <-tick.C:
 		}
 	}
+}
+
+// incomplete writes what has been found so far, and returns why that is not all.
+func incomplete(out Printed, f Format, w io.Writer, columns []string, why error) error {
+	if len(out.Rows) == 0 {
+		return why
+	}
+	if len(columns) > 0 {
+		if err := out.only(columns); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(out.Write(f, w), why)
 }
 
 // only keeps the given columns, in their order. A column given by its title has the value in the table, and one given by its JSON name

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -24,7 +23,10 @@ func (c *Catalog) users(ctx context.Context, t actions.Target) []string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, usersTimeout)
 	defer cancel()
-	users, err := c.env.Hub.Users(ctx, t.Kind, t.Namespace, t.Name)
+	used := watchers.ObjectName{Group: t.Group, Kind: t.Kind, Namespace: t.Namespace, Name: t.Name}
+	list := c.env.Hub.Users(c.env.Group, used)
+	defer list.Close()
+	users, complete := list.Wait(ctx)
 	switch {
 	case len(users) > 0:
 		u := users[0]
@@ -32,9 +34,9 @@ func (c *Catalog) users(ctx context.Context, t actions.Target) []string {
 		if n := len(users) - 1; n > 0 {
 			who, refer = fmt.Sprintf("%s and %s", who, figure.Plural(n, "other")), "refer"
 		}
-		return []string{fmt.Sprintf("%s still %s to it (%s). New pods may not start without it.", who, refer, strings.Join(u.How, ", "))}
-	case err != nil:
-		return []string{"Whether something still uses it could not be read."}
+		return []string{fmt.Sprintf("%s still %s to it (%s). New pods may not start without it.", who, refer, u.How(used))}
+	case !complete:
+		return []string{"fathom could not find out whether something still uses it."}
 	}
 	return []string{"No workload, pod or ingress refers to it. Custom resources and programs may still use it."}
 }

@@ -8,18 +8,28 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/cluster"
-	"fathom/internal/testapi"
+	"fathom/internal/testorigin"
 	"fathom/internal/testviews"
 	"fathom/ui/pane"
+	"fathom/watchers"
 )
 
 // Before an object is deleted, the question says what refers to it now, whatever the list showed.
 func TestDeletingSaysWhatRefersToIt(t *testing.T) {
 	const spaces = "/api/v1/namespaces/shop/"
-	web := `{"metadata":{"name":"web","namespace":"shop"},"spec":{"template":{"spec":{"volumes":[{"name":"conf","configMap":{"name":"used"}}]}}}}`
+	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}}
+	web.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "conf", VolumeSource: corev1.VolumeSource{
+		ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: "used"}}}}}
+	o := testorigin.New()
+	o.Put(watchers.ResourceOf(watchers.Deployments()), web)
+	o.Deny(watchers.ResourceOf(watchers.Pods()))
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		name, isMap := strings.CutPrefix(r.URL.Path, spaces+"configmaps/")
@@ -28,10 +38,6 @@ func TestDeletingSaysWhatRefersToIt(t *testing.T) {
 			fmt.Fprintf(w, `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":%q,"namespace":"shop","uid":%q}}`, name, name)
 		case r.Method == http.MethodPost:
 			fmt.Fprint(w, `{"kind":"SelfSubjectAccessReview","apiVersion":"authorization.k8s.io/v1","status":{"allowed":true}}`)
-		case r.URL.Path == "/apis/apps/v1/namespaces/shop/deployments":
-			fmt.Fprintf(w, `{"kind":"DeploymentList","apiVersion":"apps/v1","metadata":{},"items":[%s]}`, web)
-		case r.URL.Path == spaces+"pods":
-			testapi.Fail(w, http.StatusForbidden, "Forbidden", "no pods for you")
 		default:
 			fmt.Fprint(w, `{"kind":"List","apiVersion":"v1","metadata":{},"items":[]}`)
 		}
@@ -39,10 +45,11 @@ func TestDeletingSaysWhatRefersToIt(t *testing.T) {
 	defer srv.Close()
 	env := envOf(t, testviews.OpenObjects(t, false, nil, func(o *cluster.Options) { o.Flags.APIServer = &srv.URL }))
 	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test")
+	env.Hub = o.Hub(t)
 	remove, _ := actions.Lookup("objects.delete")
 	for name, want := range map[string]string{
 		"used":   "Deployment web still refers to it (volume conf).",
-		"unused": "Whether something still uses it could not be read.",
+		"unused": "fathom could not find out whether something still uses it.",
 	} {
 		target := actions.Target{Kind: "ConfigMap", Version: "v1", Resource: "configmaps", Namespace: "shop", Name: name, UID: name}
 		p := (&Catalog{env: env}).Confirm(pane.ActMsg{Action: remove, Targets: []actions.Target{target}}).Prepare("")

@@ -110,6 +110,11 @@ type Derived[T any] struct {
 // is also called at that interval without any change, for values that depend on the time, such as "the last 15
 // minutes".
 func Derive[T any](h *Hub, keys []Key, every time.Duration, build func(Inputs) *T) *Derived[T] {
+	return deriveWithin(h, keys, Within{}, every, build)
+}
+
+// deriveWithin is like Derive, but [Inputs.Changes] only has the rows that an index selects.
+func deriveWithin[T any](h *Hub, keys []Key, within Within, every time.Duration, build func(Inputs) *T) *Derived[T] {
 	d := &Derived[T]{
 		hub: h, fn: build, every: every, wake: make(chan struct{}, 1),
 		in: Inputs{srcs: map[Key]*source{}}, subs: map[*source]*subscription{},
@@ -122,7 +127,7 @@ func Derive[T any](h *Hub, keys []Key, every time.Duration, build func(Inputs) *
 		src := h.acquire(k)
 		d.keys = append(d.keys, k)
 		d.in.srcs[k] = src
-		d.subs[src] = src.store.subscribe(d.wake, Within{})
+		d.subs[src] = src.store.subscribe(d.wake, within)
 	}
 	d.stop = h.start("derived", d.run)
 	return d

@@ -84,7 +84,7 @@ func (s *source) sameFields(ctx context.Context) (same context.Context, again fu
 
 // fieldsLocked returns the fields for a key, or nil if there are none.
 func (h *Hub) fieldsLocked(key Key) *userFields {
-	if h.keep == nil || key.Name != "" {
+	if h.keep == nil || key.Name != "" || key.Uses {
 		return nil
 	}
 	f := &userFields{cut: cut{metadata: drop(17)}} // managedFields

@@ -208,6 +208,9 @@ func (h *Hub) Known(most int, words func(k Key, r Row, put func(string))) []stri
 		}
 	}
 	for _, s := range h.list() {
+		if s.key.Uses {
+			continue
+		}
 		for _, r := range s.store.all() {
 			words(s.key, r, put)
 		}

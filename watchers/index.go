@@ -15,6 +15,7 @@ const (
 	byNamespace Index = "namespace"
 	byOwner     Index = "owner"
 	byLabel     Index = "label/" // followed by the label's key
+	byUse       Index = "use"    // the only one in which a row can have several values
 )
 
 // Within restricts a query to the rows with one value of an index. Rows outside cost nothing, neither at first nor when
@@ -36,6 +37,20 @@ func OwnedBy(ns, kind, name string) Within { return Within{byOwner, ns + "/" + k
 // Labelled selects the rows in a namespace that have a label with this value. It is the first step in evaluating a
 // selector.
 func Labelled(ns, key, value string) Within { return Within{byLabel + Index(key), ns + "/" + value} }
+
+// using selects each [User] of an object. A priority class has no namespace, so the source decides where to look.
+func using(o ObjectName) Within { return Within{byUse, o.Kind + "/" + o.Name} }
+
+// usedBy returns the values of a row in byUse, each once.
+func usedBy(r Row) (values []string) {
+	if u, ok := r.(*User); ok {
+		for _, x := range u.Uses {
+			values = append(values, using(ObjectName{Kind: x.Kind, Name: x.Name}).value)
+		}
+	}
+	slices.Sort(values)
+	return slices.Compact(values)
+}
 
 // of returns the row's value in the index, or "" if the row is not in it.
 func (x Index) of(r Row) string {
@@ -76,7 +91,12 @@ func ownerOf(r Row) ObjectName {
 }
 
 // Holds reports whether a row is selected. A nil row never is. The zero Within selects every other row.
-func (w *Within) Holds(r Row) bool { return r != nil && (w.index == "" || w.index.of(r) == w.value) }
+func (w *Within) Holds(r Row) bool {
+	if w.index == byUse {
+		return slices.Contains(usedBy(r), w.value)
+	}
+	return r != nil && (w.index == "" || w.index.of(r) == w.value)
+}
 
 // only returns the row if it is selected, and nil otherwise.
 func (w *Within) only(r Row) Row {
@@ -103,6 +123,15 @@ func newIndex(key Index, rows map[string]Row) *index {
 
 // change removes before and adds after. Either may be nil.
 func (x *index) change(before, after Row) {
+	if x.key == byUse {
+		for _, v := range usedBy(before) {
+			x.move(before, v, nil, "")
+		}
+		for _, v := range usedBy(after) {
+			x.move(nil, "", after, v)
+		}
+		return
+	}
 	from, to := "", ""
 	if before != nil {
 		from = x.key.of(before)
@@ -110,6 +139,11 @@ func (x *index) change(before, after Row) {
 	if after != nil {
 		to = x.key.of(after)
 	}
+	x.move(before, from, after, to)
+}
+
+// move removes a row from one value and adds a row to another. An empty value means that there is no such row.
+func (x *index) move(before Row, from string, after Row, to string) {
 	if from != "" {
 		rows := x.rows[from]
 		if i := slices.Index(rows, before); i >= 0 {

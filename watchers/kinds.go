@@ -8,6 +8,7 @@ type Key struct {
 	GVR       schema.GroupVersionResource
 	Namespace string
 	Name      string
+	Uses      bool // its rows are a [User] each, instead of the usual ones
 }
 
 // resource returns "pods" or "deployments.apps", the form that authorization errors use.
@@ -31,7 +32,7 @@ type kind struct {
 
 // kinds lists all declarations.
 var kinds = []*kind{
-	podKind, nodeKind, namespaceKind, eventKind, serviceKind, ingressKind,
+	podKind, nodeKind, namespaceKind, eventKind, serviceKind, endpointSliceKind, ingressKind,
 	deploymentKind, replicaSetKind, statefulSetKind, daemonSetKind, jobKind, cronJobKind,
 }
 
@@ -50,8 +51,10 @@ func declare[O any, P interface {
 }
 
 // kindOf returns the declaration of a resource, or nil if it has no typed rows.
-func kindOf(gvr schema.GroupVersionResource) *kind {
-	for _, k := range kinds {
+func kindOf(gvr schema.GroupVersionResource) *kind { return kindIn(kinds, gvr) }
+
+func kindIn(all []*kind, gvr schema.GroupVersionResource) *kind {
+	for _, k := range all {
 		if k.GVR == gvr {
 			return k
 		}
@@ -61,7 +64,10 @@ func kindOf(gvr schema.GroupVersionResource) *kind {
 
 // kind returns the declaration for the objects of a key, or nil if they have no typed rows.
 func (k Key) kind() *kind {
-	if k.Name != "" && k.GVR == Pods() {
+	switch {
+	case k.Uses:
+		return kindIn(userKinds, k.GVR)
+	case k.Name != "" && k.GVR == Pods():
 		return podContainersKind
 	}
 	return kindOf(k.GVR)

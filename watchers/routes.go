@@ -69,12 +69,12 @@ func (r router) to(all []Route, hosts, paths []string, namespace, service string
 
 func (r router) gateway() (all []Route) {
 	hosts, _, _ := unstructured.NestedStringSlice(r.Object, "spec", "hostnames")
-	for _, rule := range objects(r.Object, "spec", "rules") {
+	for _, rule := range ObjectsAt(r.Object, "spec", "rules") {
 		var paths []string
-		for _, match := range objects(rule, "matches") {
+		for _, match := range ObjectsAt(rule, "matches") {
 			paths = append(paths, text(match, "path", "value"))
 		}
-		for _, to := range objects(rule, "backendRefs") {
+		for _, to := range ObjectsAt(rule, "backendRefs") {
 			if kind := text(to, "kind"); kind == "" || kind == "Service" {
 				all = r.to(all, hosts, paths, text(to, "namespace"), text(to, "name"))
 			}
@@ -86,12 +86,12 @@ func (r router) gateway() (all []Route) {
 func (r router) istio() (all []Route) {
 	hosts, _, _ := unstructured.NestedStringSlice(r.Object, "spec", "hosts")
 	for _, rules := range []string{"http", "tls", "tcp"} {
-		for _, rule := range objects(r.Object, "spec", rules) {
+		for _, rule := range ObjectsAt(r.Object, "spec", rules) {
 			var paths []string
-			for _, match := range objects(rule, "match") {
+			for _, match := range ObjectsAt(rule, "match") {
 				paths = append(paths, text(match, "uri", "prefix")+text(match, "uri", "exact"))
 			}
-			for _, to := range objects(rule, "route") { // "web", or "web.shop.svc.cluster.local"
+			for _, to := range ObjectsAt(rule, "route") { // "web", or "web.shop.svc.cluster.local"
 				name := strings.Split(text(to, "destination", "host"), ".")
 				all = r.to(all, hosts, paths, append(name, "")[1], name[0])
 			}
@@ -103,7 +103,7 @@ func (r router) istio() (all []Route) {
 func (r router) openshift() []Route {
 	host, path := text(r.Object, "spec", "host"), text(r.Object, "spec", "path")
 	all := r.to(nil, []string{host}, []string{path}, "", text(r.Object, "spec", "to", "name"))
-	for _, to := range objects(r.Object, "spec", "alternateBackends") {
+	for _, to := range ObjectsAt(r.Object, "spec", "alternateBackends") {
 		all = r.to(all, []string{host}, []string{path}, "", text(to, "name"))
 	}
 	return all
@@ -116,7 +116,7 @@ var (
 )
 
 func (r router) traefik() (all []Route) {
-	for _, route := range objects(r.Object, "spec", "routes") {
+	for _, route := range ObjectsAt(r.Object, "spec", "routes") {
 		arguments := func(of *regexp.Regexp) (names []string) {
 			for _, call := range of.FindAllStringSubmatch(text(route, "match"), -1) {
 				for _, name := range quoted.FindAllStringSubmatch(call[1], -1) {
@@ -125,7 +125,7 @@ func (r router) traefik() (all []Route) {
 			}
 			return names
 		}
-		for _, to := range objects(route, "services") {
+		for _, to := range ObjectsAt(route, "services") {
 			if kind := text(to, "kind"); kind == "" || kind == "Service" {
 				all = r.to(all, arguments(traefikHost), arguments(traefikPath), text(to, "namespace"), text(to, "name"))
 			}
@@ -136,20 +136,20 @@ func (r router) traefik() (all []Route) {
 
 func (r router) contour() (all []Route) {
 	host := text(r.Object, "spec", "virtualhost", "fqdn")
-	for _, route := range objects(r.Object, "spec", "routes") {
+	for _, route := range ObjectsAt(r.Object, "spec", "routes") {
 		var paths []string
-		for _, c := range objects(route, "conditions") {
+		for _, c := range ObjectsAt(route, "conditions") {
 			paths = append(paths, text(c, "prefix")+text(c, "exact"))
 		}
-		for _, to := range objects(route, "services") {
+		for _, to := range ObjectsAt(route, "services") {
 			all = r.to(all, []string{host}, paths, "", text(to, "name"))
 		}
 	}
 	return all
 }
 
-// objects returns the objects of a list in an object.
-func objects(o map[string]any, path ...string) (all []map[string]any) {
+// ObjectsAt returns the objects of a list in an object.
+func ObjectsAt(o map[string]any, path ...string) (all []map[string]any) {
 	list, _, _ := unstructured.NestedFieldNoCopy(o, path...)
 	items, _ := list.([]any)
 	for _, item := range items {

@@ -49,6 +49,9 @@ func newSource(h *Hub, key Key) *source {
 		s.main.namespace = ""
 		s.status.fallback = s.namespaced()
 	}
+	if key.Uses { // the index lasts as long as the source, so that the next question finds it ready
+		s.store.indexFor(byUse).users++
+	}
 	s.main.slot = &ticket{slots: &h.slots, part: s.main}
 	s.store.onSync = func(rows int) { s.status.whole(); h.thrift.listed(rows) }
 	s.store.onChange = h.thrift.changed
@@ -112,7 +115,7 @@ func (p *part) run(ctx context.Context) {
 	for {
 		begun, kicked := time.Now(), p.src.kicked()
 		follow, again, end := p.src.sameFields(ctx)
-		err := hub.origin.Follow(follow, Key{p.src.key.GVR, p.namespace, p.src.key.Name}, to)
+		err := hub.origin.Follow(follow, Key{GVR: p.src.key.GVR, Namespace: p.namespace, Name: p.src.key.Name}, to)
 		end()
 		p.slot.give()
 		if ctx.Err() != nil {

@@ -25,14 +25,43 @@ const (
 	turnSeldom = 30 * time.Minute       // how often kinds are read that have nothing to tell, in case that changes
 )
 
+// Order says which kinds are read, and in which order. All names are full names of resources.
+type Order struct {
+	First []string                    // read first, in this order
+	Last  []string                    // read last
+	Never []string                    // not read
+	Only  func(cluster.Resource) bool // if it is not nil, only these are read
+}
+
+// Kinds returns the kinds to read in some namespaces or, if the selection is empty, in the whole cluster. hidden are the API groups
+// whose kinds are not known, because their server does not answer. Metrics are no objects, so they are left out of both.
+func (o Order) Kinds(known *cluster.Resources, selection string) (kinds []cluster.Resource, hidden []string) {
+	isMetrics := func(group string) bool {
+		return group == "metrics.k8s.io" || strings.HasSuffix(group, ".metrics.k8s.io")
+	}
+	kinds = slices.DeleteFunc(slices.Clone(known.List), func(r cluster.Resource) bool {
+		return o.Only != nil && !o.Only(r) || slices.Contains(o.Never, r.FullName()) || isMetrics(r.Group) || selection != "" && !r.Namespaced
+	})
+	rank := func(r cluster.Resource) int {
+		if i := slices.Index(o.First, r.FullName()); i >= 0 {
+			return i - len(o.First)
+		}
+		return slices.Index(o.Last, r.FullName()) + 1
+	}
+	slices.SortStableFunc(kinds, func(a, b cluster.Resource) int { return cmp.Compare(rank(a), rank(b)) })
+	for _, g := range known.Partial {
+		if group, _, _ := strings.Cut(g.GroupVersion, "/"); !isMetrics(group) {
+			hidden = append(hidden, g.GroupVersion)
+		}
+	}
+	return kinds, hidden
+}
+
 // Turns reads all kinds of objects that nobody watches, one after the other, again and again.
 type Turns struct {
 	Hub       *Hub
-	Namespace string                      // empty: all, and cluster-scoped objects too
-	First     []string                    // full names of the resources that are read first, in this order
-	Last      []string                    // and of those that are read last
-	Never     []string                    // and of those that are not read
-	Only      func(cluster.Resource) bool // if it is not nil, only these are
+	Namespace string // empty: all, and cluster-scoped objects too
+	Order
 	// Look reads the objects of a kind. seldom means that there is nothing to tell about them.
 	Look func(context.Context, cluster.Resource) (seldom bool, err error)
 	// Forget drops what is known of a kind that no longer exists, by its full name.
@@ -114,23 +143,10 @@ func (t *Turns) kinds(ctx context.Context) (kinds []cluster.Resource, err error)
 		}
 		t.asked = time.Now()
 	}
-	kinds = slices.DeleteFunc(slices.Clone(t.known.List), func(r cluster.Resource) bool {
-		return t.Only != nil && !t.Only(r) || slices.Contains(t.Never, r.FullName()) || r.Group == "metrics.k8s.io" || strings.HasSuffix(r.Group, ".metrics.k8s.io") ||
-			t.Namespace != "" && !r.Namespaced
-	})
-	rank := func(r cluster.Resource) int {
-		if i := slices.Index(t.First, r.FullName()); i >= 0 {
-			return i - len(t.First)
-		}
-		return slices.Index(t.Last, r.FullName()) + 1
-	}
-	slices.SortStableFunc(kinds, func(a, b cluster.Resource) int { return cmp.Compare(rank(a), rank(b)) })
+	kinds, hidden := t.Kinds(t.known, t.Namespace)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.all, t.hidden = len(kinds), nil
-	for _, g := range t.known.Partial {
-		t.hidden = append(t.hidden, g.GroupVersion)
-	}
+	t.all, t.hidden = len(kinds), hidden
 	for name := range t.due {
 		if t.all > 0 && !slices.ContainsFunc(kinds, func(r cluster.Resource) bool { return r.FullName() == name }) {
 			delete(t.due, name)

@@ -1,32 +1,79 @@
-package watchers
+package watchers_test
 
 import (
+	"context"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	"fathom/internal/run"
+	"fathom/internal/testorigin"
+	"fathom/watchers"
 )
 
-func TestHowAPodUsesAnObject(t *testing.T) {
-	from := func(name string) corev1.LocalObjectReference { return corev1.LocalObjectReference{Name: name} }
-	spec := &corev1.PodSpec{
-		ServiceAccountName: "robot", ImagePullSecrets: []corev1.LocalObjectReference{from("registry")},
-		Volumes: []corev1.Volume{
-			{Name: "conf", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: from("settings")}}},
-			{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "disk"}}},
-		},
-		Containers: []corev1.Container{{Name: "app",
-			Env:     []corev1.EnvVar{{Name: "TOKEN", ValueFrom: &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: from("api")}}}},
-			EnvFrom: []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: from("settings")}}},
-		}},
+// Whatever refers to an object is found, also if an operator owns it, and the list follows changes. An owner stands for what it owns.
+func TestUsers(t *testing.T) {
+	meta := func(name, version string, owner ...string) metav1.ObjectMeta {
+		m := metav1.ObjectMeta{Namespace: "shop", Name: name, UID: types.UID(name), ResourceVersion: version}
+		if len(owner) > 0 {
+			m.OwnerReferences = []metav1.OwnerReference{{APIVersion: owner[0], Kind: owner[1], Name: owner[2], Controller: new(true)}}
+		}
+		return m
 	}
-	for of, want := range map[string]string{
-		"Secret/registry": "image pull secret", "Secret/api": "variable TOKEN", "ConfigMap/settings": "volume conf, all variables of app",
-		"PersistentVolumeClaim/disk": "volume data", "ServiceAccount/robot": "service account", "ServiceAccount/default": "", "Secret/settings": "",
-	} {
-		kind, name, _ := strings.Cut(of, "/")
-		if got := strings.Join(usesOf(spec, kind, name), ", "); got != want {
-			t.Errorf("%s: %q, not %q", of, got, want)
+	mounts := func(claim string) corev1.PodTemplateSpec {
+		return corev1.PodTemplateSpec{Spec: corev1.PodSpec{Volumes: []corev1.Volume{
+			{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim}}}}}}
+	}
+	o := testorigin.New()
+	for _, gvr := range []schema.GroupVersionResource{watchers.StatefulSets(), watchers.DaemonSets(), watchers.Jobs(), watchers.CronJobs()} {
+		o.Put(watchers.ResourceOf(gvr))
+	}
+	deployments := watchers.ResourceOf(watchers.Deployments())
+	o.Put(deployments, &appsv1.Deployment{ObjectMeta: meta("web", "1", "example.com/v1", "Shop", "shop"), Spec: appsv1.DeploymentSpec{Template: mounts("files")}})
+	o.Put(watchers.ResourceOf(watchers.ReplicaSets()),
+		&appsv1.ReplicaSet{ObjectMeta: meta("web-1", "1", "apps/v1", "Deployment", "web"), Spec: appsv1.ReplicaSetSpec{Replicas: new(int32(0)), Template: mounts("old")}},
+		&appsv1.ReplicaSet{ObjectMeta: meta("web-2", "1", "apps/v1", "Deployment", "web"), Spec: appsv1.ReplicaSetSpec{Template: mounts("files")}})
+	o.Put(watchers.ResourceOf(watchers.Pods()),
+		&corev1.Pod{ObjectMeta: meta("web-2-a", "1", "apps/v1", "ReplicaSet", "web-2"), Spec: mounts("files").Spec},
+		&corev1.Pod{ObjectMeta: meta("db-0", "1", "apps/v1", "StatefulSet", "db"), Spec: mounts("data-db-0").Spec})
+
+	g, h := run.NewGroup(context.Background(), nil), o.Hub(t)
+	defer g.Stop()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	wants := func(claim, want string) {
+		t.Helper()
+		used := watchers.ObjectName{Kind: "PersistentVolumeClaim", Namespace: "shop", Name: claim}
+		list := h.Users(g, used)
+		defer list.Close()
+		for {
+			users, complete := list.Wait(ctx)
+			var got []string
+			for _, u := range users {
+				got = append(got, fmt.Sprintf("%s %s (%s)", u.Of.Kind, u.Name, u.How(used)))
+			}
+			slices.Sort(got)
+			if complete && strings.Join(got, ", ") == want {
+				return
+			}
+			if !run.Sleep(ctx, time.Millisecond, nil) {
+				t.Fatalf("%s: %q, want %s", claim, got, want)
+			}
 		}
 	}
+	wants("files", "Deployment web (volume data)")
+	wants("data-db-0", "Pod db-0 (volume data)")
+	wants("old", "ReplicaSet web-1 (volume data; an earlier revision)")
+	wants("new", "")
+	o.Put(deployments, &appsv1.Deployment{ObjectMeta: meta("web", "2"), Spec: appsv1.DeploymentSpec{Template: mounts("new")}})
+	wants("new", "Deployment web (volume data)")
+	wants("files", "ReplicaSet web-2 (volume data)")
 }

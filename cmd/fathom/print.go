@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -102,14 +103,9 @@ func printView(ctx context.Context, f *flags, line, filter string, format views.
 		return err
 	}
 	w := bufio.NewWriter(stdout)
-	if err := views.Print(ctx, p, format, w, columns...); err != nil {
-		if crash != nil {
-			return crash
-		}
-		return err
-	}
-	if err := w.Flush(); err != nil {
-		return err
+	err = views.Print(ctx, p, format, w, columns...) // it may fail after it has written a part
+	if err = cmp.Or(err, w.Flush()); err != nil {
+		return cmp.Or(crash, err)
 	}
 	if st := p.State(); st.Partial || st.Phase == watchers.Denied {
 		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(st.Why))

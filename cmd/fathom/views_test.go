@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -172,6 +173,8 @@ func (w world) ref(v views.View) pane.Ref {
 		r.Object.Name = "1a"
 	case "keys", "watch", "space":
 		r.Object.Key = "/registry/"
+	case "usedby":
+		r.Object.Kind, r.Object.Name = "ServiceAccount", cmp.Or(w.text, "default")
 	case "find":
 		r.Filter = "web"
 	case "search":

@@ -33,8 +33,7 @@ func appsView() views.View {
 func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type A = *apps.App
 	p := &appList{found{begin: func() search { return apps.Open(env.Group, env.Hub, r.Namespace) }}}
-	var err error
-	p.ListPane, err = views.NewList(env, r, views.List{
+	return p, p.list(env, r, views.List{
 		One: "application", Sort: "health",
 		Columns: []views.Column{
 			namespaceColumn(),
@@ -52,11 +51,8 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			views.Word("PARTS", "parts", parts).WithMax(60).OnlyWide(),
 			views.Word("GROUPED BY", "by", func(a A) string { return a.By }).WithMax(40).OnlyWide(),
 		},
-		Rows:    p.rows,
-		Missing: env.NoAPI,
-		Enter:   func(r watchers.Row) tea.Cmd { return views.Open(appRef("pods", r.(A))) },
+		Enter: func(r watchers.Row) tea.Cmd { return views.Open(appRef("pods", r.(A))) },
 	})
-	return p, err
 }
 
 func health(a *apps.App) (string, theme.Style) {

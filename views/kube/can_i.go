@@ -60,7 +60,7 @@ func newCanI(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		}
 		var rules []rbacv1.PolicyRule
 		for _, r := range res.Status.ResourceRules {
-			rules = append(rules, rbacv1.PolicyRule{Verbs: r.Verbs, APIGroups: r.APIGroups, Resources: r.Resources, ResourceNames: r.ResourceNames})
+			rules = append(rules, policyRule(r))
 		}
 		for _, r := range res.Status.NonResourceRules {
 			if slices.Contains(r.NonResourceURLs, "*") && len(r.Verbs) > 0 && !mayAnyURL(ctx, k, r.Verbs) {
@@ -70,11 +70,33 @@ func newCanI(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		}
 		if r.Object.Name != "" {
 			a, rules, err = q.ask(ctx, k.CanNow, watchers.OneOf(r.Namespace), rules)
+		} else {
+			rules = inEffect(ctx, env.Hub, rules, grantedEverywhere(ctx, k))
 		}
 		// Webhooks and some other authorizers cannot list what they allow.
 		a.partial = res.Status.Incomplete || res.Status.EvaluationError != ""
 		return []grant{{rules: rules}}, a, err
 	})
+}
+
+// noNamespace is the name of a namespace that cannot exist, and therefore has no RoleBindings.
+const noNamespace = "-"
+
+// grantedEverywhere returns a function that reports whether a ClusterRoleBinding allows something. The API server lists the rules of both
+// kinds of bindings together, but for a namespace that does not exist, only these remain. If it does not answer, everything counts.
+func grantedEverywhere(ctx context.Context, k *cluster.Kube) func(cluster.Access) bool {
+	res, err := k.Typed().AuthorizationV1().SelfSubjectRulesReviews().Create(ctx,
+		&authv1.SelfSubjectRulesReview{Spec: authv1.SelfSubjectRulesReviewSpec{Namespace: noNamespace}}, metav1.CreateOptions{})
+	return func(a cluster.Access) bool {
+		return err != nil || slices.ContainsFunc(res.Status.ResourceRules, func(r authv1.ResourceRule) bool {
+			rule := policyRule(r)
+			return question{Access: a}.allowedBy(&rule) && (len(r.ResourceNames) == 0 || slices.Contains(r.ResourceNames, a.Name))
+		})
+	}
+}
+
+func policyRule(r authv1.ResourceRule) rbacv1.PolicyRule {
+	return rbacv1.PolicyRule{Verbs: r.Verbs, APIGroups: r.APIGroups, Resources: r.Resources, ResourceNames: r.ResourceNames}
 }
 
 // mayAnyURL reports whether a rule for all URLs is in effect. The API server also lists that of a RoleBinding to cluster-admin, which

@@ -5,6 +5,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/actions"
+	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
 )
@@ -21,7 +22,27 @@ type search interface {
 	Close()
 }
 
-func (p *found) rows(q watchers.Query) *watchers.Feed { return p.search.Feed(q) }
+// list completes the declaration of the list, and creates its pane.
+func (p *found) list(env *views.Env, r pane.Ref, l views.List) (err error) {
+	l.Rows, l.Missing = func(q watchers.Query) *watchers.Feed { return p.search.Feed(q) }, env.NoAPI
+	p.ListPane, err = views.NewList(env, r, l)
+	return err
+}
+
+// nothingFound returns why a list is empty. It only says none when everything has been read.
+func nothingFound(none string) func(watchers.State) string {
+	return func(st watchers.State) string {
+		switch {
+		case st.Phase != watchers.Live:
+			return "waiting for the API server…"
+		case st.Doing != "":
+			return "Nothing so far. " + st.Doing + " have been read."
+		case st.Partial:
+			return "Nothing was found in what could be read."
+		}
+		return none
+	}
+}
 
 // Open implements Pane.
 func (p *found) Open() {

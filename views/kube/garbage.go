@@ -3,11 +3,8 @@ package kube
 import (
 	"time"
 
-	tea "charm.land/bubbletea/v2"
-
 	"fathom/actions"
 	"fathom/internal/figure"
-	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -16,59 +13,29 @@ import (
 )
 
 // garbageList shows what should have been cleaned up and was not.
-type garbageList struct{ mixed }
+type garbageList struct{ *mixed }
 
 func garbageView() views.View {
-	return views.View{
-		Name: "gc", Aliases: []string{"garbage", "leftovers", "unused"}, Help: "what should have been cleaned up and was not", Whole: true,
-		On: typed(), Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table}, Open: newGarbage,
-	}
+	return mixedView(views.View{Name: "gc", Aliases: []string{"garbage", "leftovers", "unused"}, Help: "what should have been cleaned up and was not", Whole: true, Open: newGarbage})
 }
 
 func newGarbage(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *garbage.Finding
-	p := &garbageList{mixed{found: found{begin: func() search { return garbage.Open(env.Group, env.Hub, r.Namespace) }}, of: func(r watchers.Row) (watchers.Resource, watchers.Row) {
-		f := r.(F)
-		return f.Of, f.Row
-	}}}
+	p := &garbageList{newMixed(func() search { return garbage.Open(env.Group, env.Hub, r.Namespace) }, func(f F) (watchers.Resource, watchers.Row) { return f.Of, f.Row })}
 	sort := views.Styled("FINDING", "finding", func(f F) (string, theme.Style) { return f.Sort.String(), garbageStyle(f.Sort) }).WithWidth(15).WithPriority(0).Rules()
 	sort.SortKey = func(r watchers.Row) watchers.SortKey { return watchers.SortKey{Number: int64(r.(F).Sort)} }
-	var err error
-	p.ListPane, err = views.NewList(env, r, views.List{
-		One: "finding", Sort: "finding", Labels: true,
+	return p, p.list(env, r, views.List{
+		One: "finding", Sort: "finding",
 		Columns: []views.Column{
-			sort, namespaceColumn(),
-			views.Word("KIND", "kind", func(f F) string { return f.Of.Kind }).WithWidth(11).WithMax(24).WithPriority(2),
-			views.Styled("NAME", "name", func(f F) (string, theme.Style) { return f.Name, theme.Strong }).WithWidth(24).WithMax(40).WithPriority(0),
+			sort, namespaceColumn(), p.kindColumn(), objectColumn(),
 			views.When("SINCE", "since", func(f F) time.Time { return f.Since }).WithPriority(3),
 			expiresColumn(),
 			views.Word("WHY", "why", func(f F) string { return f.Why }).WithPriority(0).Flex().WithMin(32).Long(),
 			views.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
-			ageColumn().OnlyWide(), uidColumn(),
+			ageColumn().OnlyWide(),
 		},
-		Rows:    p.rows,
-		Missing: env.NoAPI,
-		Empty: func(st watchers.State) string {
-			switch {
-			case st.Phase == watchers.Live && st.Doing != "":
-				return "Nothing so far. " + st.Doing + " have been read."
-			case st.Phase == watchers.Live && st.Partial:
-				return "Nothing was found in what could be read."
-			case st.Phase == watchers.Live:
-				return "Nothing is left over."
-			}
-			return "waiting for the first rows…"
-		},
-		Target: p.target,
-		Enter: func(r watchers.Row) tea.Cmd {
-			f := r.(F)
-			if to, ok := onlyObject(env, f.Of.GVR.Group, f.Of.Kind, f.Namespace, f.Name); ok {
-				return views.Open(to)
-			}
-			return views.Show("yaml")(p)
-		},
+		Empty: nothingFound("Nothing is left over."), Enter: p.inItsList,
 	})
-	return p, err
 }
 
 func garbageStyle(s garbage.Sort) theme.Style {

@@ -121,9 +121,7 @@ func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			views.Word("APP VERSION", "appVersion", func(h R) string { return h.app }).WithWidth(11).WithMax(24).WithPriority(2),
 			views.When("UPDATED", "updatedAt", R.updated).WithPriority(2),
 		},
-		Missing: env.NoAPI,
-		Rows:    p.rows,
-		None:    "no Helm releases here",
+		None: "no Helm releases here",
 	}
 	if of != "" {
 		l.Scope, l.Sort, l.Desc = of, "revision", true
@@ -135,9 +133,7 @@ func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		}
 		return views.Open(to)
 	}
-	var err error
-	p.ListPane, err = views.NewList(env, r, l)
-	return p, err
+	return p, p.list(env, r, l)
 }
 
 func releaseStyle(status string) theme.Style {

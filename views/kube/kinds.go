@@ -41,7 +41,7 @@ func Typed() []Kind {
 	return []Kind{podKind(), nodeKind(), namespaceKind(),
 		workloadKind(watchers.Deployments(), "deploy", "dp", "deployment"), workloadKind(watchers.StatefulSets(), "sts", "statefulset"),
 		workloadKind(watchers.DaemonSets(), "ds", "daemonset"), workloadKind(watchers.ReplicaSets(), "rs", "replicaset"),
-		jobKind(), cronJobKind(), serviceKind(), ingressKind(), eventKind()}
+		jobKind(), cronJobKind(), serviceKind(), endpointSliceKind(), ingressKind(), eventKind()}
 }
 
 // Columns returns the columns of a list whose columns do not depend on the cluster, by any name that opens it. For others, it
@@ -419,9 +419,6 @@ func serviceKind() Kind {
 			views.Word("PORTS", "ports", func(s S) string { return s.Ports }).WithWidth(16).WithPriority(1).WithMax(48),
 			views.Word("SELECTOR", "selector", func(s S) string { return s.Selector }).WithWidth(20).WithPriority(4).WithMax(48),
 		},
-		Down: func(r watchers.Row) (pane.Ref, bool) {
-			s := r.(S)
-			return podsOf(s.Namespace, "service/"+s.Name, s.Selector)
-		},
+		Down: func(r watchers.Row) (pane.Ref, bool) { return belowService(r.(S)) },
 	}
 }

@@ -27,12 +27,7 @@ func logKeys() []views.Key {
 // logsOfPods opens the logs of all pods of what the cursor is on.
 func logsOfPods(view string) func(views.OnObject) tea.Cmd {
 	return func(p views.OnObject) tea.Cmd {
-		return views.WithRow(p, func(_ pane.Object, r watchers.Row) tea.Cmd {
-			if f, ok := p.(*findList); ok {
-				return f.logs(view)
-			}
-			return logsBelow(view, r)
-		})
+		return withTyped(p, func(_ pane.Object, r watchers.Row) tea.Cmd { return logsBelow(view, r) })
 	}
 }
 

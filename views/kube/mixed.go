@@ -1,30 +1,58 @@
 package kube
 
 import (
+	"context"
 	"slices"
 
 	tea "charm.land/bubbletea/v2"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/actions"
+	"fathom/keymap"
+	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
 )
 
-// mixed is a list of objects of several kinds, such as all that have a fault.
+// mixed is a list of objects of several kinds, such as all that have a fault. On each row, the keys of its kind work.
 type mixed struct {
 	found
-	// of returns the resource of a row's object, and the object's own row. That is nil if it has none.
+	// of returns the resource of a row's object, and the object's typed row. That is nil if it has none, or if it is not known.
 	of func(watchers.Row) (watchers.Resource, watchers.Row)
 }
 
-// typed returns the names of the resources with typed rows, whose keys work in such a list.
-func typed() (names []string) {
+// mixedView completes the declaration of a view whose pane is a mixed list.
+func mixedView(v views.View) views.View {
 	for _, k := range Typed() {
-		names = append(names, k.GVR.Resource)
+		v.On = append(v.On, k.GVR.Resource)
 	}
-	return names
+	v.Over = []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table}
+	return v
+}
+
+// newMixed returns a list of what a search finds. Call list before it is used.
+func newMixed[R watchers.Row](begin func() search, of func(R) (watchers.Resource, watchers.Row)) *mixed {
+	return &mixed{found: found{begin: begin}, of: func(r watchers.Row) (watchers.Resource, watchers.Row) { return of(r.(R)) }}
+}
+
+// list completes the declaration of the list, and creates its pane. Unless it says otherwise, Enter opens what is below an object.
+func (p *mixed) list(env *views.Env, r pane.Ref, l views.List) error {
+	l.Labels, l.Columns = true, append(l.Columns, uidColumn())
+	l.Target = func(r watchers.Row) (actions.Target, string) { return target(p.object(r)), "" }
+	if l.Enter == nil {
+		l.Enter = p.enter
+	}
+	return p.found.list(env, r, l)
+}
+
+func (p *mixed) kindColumn() views.Column {
+	return views.Word("KIND", "kind", func(r watchers.Row) string { of, _ := p.of(r); return of.Kind }).WithWidth(11).WithMax(24).WithPriority(2)
+}
+
+// objectColumn has the name of a row's object.
+func objectColumn() views.Column {
+	return views.Styled("NAME", "name", func(r watchers.Row) (string, theme.Style) { return r.GetName(), theme.Strong }).WithWidth(24).WithMax(40).WithPriority(0)
 }
 
 // kindOf returns the declaration of a resource with typed rows, or the zero Kind.
@@ -45,8 +73,6 @@ func (p *mixed) object(r watchers.Row) (Kind, watchers.Row) {
 	return Kind{Resource: of}, row
 }
 
-func (p *mixed) target(r watchers.Row) (actions.Target, string) { return target(p.object(r)), "" }
-
 // On implements onOne: the keys of the kind of the selected row work.
 func (p *mixed) On() string {
 	r := p.Row()
@@ -66,7 +92,8 @@ func (p *mixed) Object() (pane.Object, watchers.Row, string) {
 	if r == nil {
 		return pane.Object{}, nil, p.NoRow()
 	}
-	return objectOf(p.object(r)), r, ""
+	k, row := p.object(r)
+	return objectOf(k, row), row, ""
 }
 
 // Preview implements Previewer.
@@ -74,14 +101,49 @@ func (p *mixed) Preview() (pane.Ref, string) { return views.Preview(p) }
 func (p *mixed) OtherSide() tea.Cmd          { return views.WithObject(p, p.Env.KeyOf) }
 func (p *mixed) CrossCheck() tea.Cmd         { return views.WithObject(p, p.Env.CrossCheck) }
 
-// enter opens what is below the object, such as its pods, or its YAML.
-func (p *mixed) enter(r watchers.Row) tea.Cmd {
-	of, row := p.of(r)
-	_, unread := row.(*watchers.TableRow) // only its name is known
-	if k := kindOf(of.GVR); k.Down != nil && row != nil && !unread {
-		if to, ok := k.Down(row); ok {
+// withTyped calls do with the typed row of the selected object, which it reads first if only its name is known. The row is nil if its
+// kind has none.
+func (p *mixed) withTyped(do func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd {
+	return views.WithObject(p, func(o pane.Object) tea.Cmd {
+		_, row := p.of(p.Row())
+		if _, unread := row.(*watchers.TableRow); row != nil && !unread {
+			return do(o, row)
+		}
+		if kindOf(o.GVR).Kind == "" {
+			return do(o, nil)
+		}
+		return p.Env.Ask("reading an object", o.Name, func(ctx context.Context) tea.Msg {
+			u, err := fetchObject(ctx, p.Env.Hub, o)
+			if err != nil {
+				return views.Failed(err)
+			}
+			row, _ := watchers.RowOf(u, watchers.Resource{GVR: o.GVR})
+			return do(o, row)()
+		})
+	})
+}
+
+// withTyped calls do with the selected object of any list, and its typed row.
+func withTyped(p views.OnObject, do func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd {
+	if m, ok := p.(interface {
+		withTyped(func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd
+	}); ok {
+		return m.withTyped(do)
+	}
+	return views.WithRow(p, do)
+}
+
+// enter opens what is below the selected object, such as its pods, or its YAML.
+func (p *mixed) enter(watchers.Row) tea.Cmd {
+	return p.withTyped(func(o pane.Object, row watchers.Row) tea.Cmd { return goDown(p.Env, kindOf(o.GVR), o, row) })
+}
+
+// inItsList opens the selected object in the list of its kind.
+func (p *mixed) inItsList(watchers.Row) tea.Cmd {
+	return views.WithObject(p, func(o pane.Object) tea.Cmd {
+		if to, ok := onlyObject(p.Env, o.GVR.Group, o.Kind, o.Namespace, o.Name); ok {
 			return views.Open(to)
 		}
-	}
-	return views.Show("yaml")(p)
+		return views.Show("yaml")(p)
+	})
 }

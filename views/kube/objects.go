@@ -20,7 +20,7 @@ func podKeys() []views.Key {
 
 // goToNode opens the node of the selected pod.
 func goToNode(p views.OnObject) tea.Cmd {
-	return views.WithRow(p, func(_ pane.Object, r watchers.Row) tea.Cmd {
+	return withTyped(p, func(_ pane.Object, r watchers.Row) tea.Cmd {
 		if pod, ok := r.(*watchers.PodRow); ok && pod.Node != "" {
 			return views.Open(pane.Ref{View: "nodes", Where: &pane.Where{Label: pod.Node, Match: func(n watchers.Row) bool { return n.GetName() == pod.Node }}})
 		}

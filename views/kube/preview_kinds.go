@@ -2,13 +2,13 @@ package kube
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -241,40 +241,14 @@ func aboutService(s *subject) {
 		s.add("It is an alias for " + r.External + ".")
 		return
 	}
-	slicesOf, _, err := s.env.Hub.Objects(s.ctx, watchers.Selection{GVR: gvr("discovery.k8s.io", "v1", "endpointslices"), Namespace: r.Namespace,
-		Labels: "kubernetes.io/service-name=" + r.Name})
+	rows, _, err := s.env.Hub.Some(s.ctx, watchers.Selection{GVR: watchers.EndpointSlices(), Namespace: r.Namespace, Labels: discoveryv1.LabelServiceName + "=" + r.Name,
+		Match: func(x watchers.Row) bool { return x.(*watchers.EndpointSliceRow).Service == r.Name }})
 	if err != nil {
 		s.fact("Endpoints", whyNot(err, "list endpointslices", r.Namespace))
 	}
-	type endpoint struct{ text, ports string }
-	var ready, not []endpoint
-	for i := range slicesOf {
-		var in struct {
-			Endpoints []struct {
-				Addresses  []string
-				Conditions struct{ Ready *bool }
-				TargetRef  struct{ Name string }
-				NodeName   string
-			}
-			Ports []struct{ Port int }
-		}
-		if data, err := slicesOf[i].MarshalJSON(); err != nil || json.Unmarshal(data, &in) != nil {
-			continue
-		}
-		for _, e := range in.Endpoints {
-			at := endpoint{text: joinWith(cmp.Or(e.TargetRef.Name, strings.Join(e.Addresses, ",")), " on ", e.NodeName)}
-			for _, p := range in.Ports {
-				at.ports = joinWith(at.ports, ",", fmt.Sprint(p.Port))
-			}
-			list := &not
-			if e.Conditions.Ready == nil || *e.Conditions.Ready {
-				list = &ready
-			}
-			if !slices.Contains(*list, at) { // a service with IPv4 and IPv6 has its pods in two slices
-				*list = append(*list, at)
-			}
-		}
-	}
+	found := endpointsIn(rows)
+	ready, not := found.ready, found.not
+	where := func(e watchers.Endpoint) string { return joinWith(cmp.Or(e.Pod, e.Address), " on ", e.Node) }
 	switch all := len(ready) + len(not); {
 	case err != nil:
 	case all == 0 && r.Selector == "":
@@ -287,21 +261,22 @@ func aboutService(s *subject) {
 	const most = 8
 	name := "Ready"
 	for i, e := range ready[:min(len(ready), most)] {
+		text := where(e)
 		if i == most-1 && len(ready) > most {
-			e.text = fmt.Sprintf("and %d more", len(ready)-i)
+			text = fmt.Sprintf("and %d more", len(ready)-i)
 		}
-		s.facts = append(s.facts, fact{name: name, text: e.text, style: theme.Good})
+		s.facts = append(s.facts, fact{name: name, text: text, style: theme.Good})
 		name = ""
 	}
 	if len(ready) > 0 {
-		s.fact("Target port", ready[0].ports)
+		s.fact("Target port", strings.Join(found.ports, ","))
 	}
 	if r.Selector != "" && (len(ready) == 0 || len(not) > 0) { // the pods say why
 		s.podsOf(r.Namespace, r.Selector)
 	} else {
 		name = "Not ready"
 		for _, e := range not[:min(len(not), most)] {
-			s.facts = append(s.facts, fact{name: name, text: e.text, style: theme.Warn})
+			s.facts = append(s.facts, fact{name: name, text: where(e), style: theme.Warn})
 			name = ""
 		}
 	}

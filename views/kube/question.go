@@ -112,6 +112,9 @@ func (q question) allowedBy(rule *rbacv1.PolicyRule) bool {
 	if q.Subresource != "" {
 		resource += "/" + q.Subresource
 	}
+	if len(rule.ResourceNames) > 0 && q.Subresource == "" && (q.Verb == "create" || q.Verb == "deletecollection") {
+		return false // these requests name no object
+	}
 	return has(rule.Verbs, q.Verb) && has(rule.APIGroups, q.Group) &&
 		(has(rule.Resources, resource) || q.Subresource != "" && slices.Contains(rule.Resources, "*/"+q.Subresource))
 }

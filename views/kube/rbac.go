@@ -35,7 +35,12 @@ func (r *ruleRow) ID() string           { return r.resource + " " + r.names + " 
 func (r *ruleRow) GetNamespace() string { return "" }
 func (r *ruleRow) GetName() string      { return r.what() }
 
-func (r *ruleRow) may(verb string) bool { return r.verbs[verb] || r.verbs["*"] }
+func (r *ruleRow) may(verb string) bool {
+	if verb == "create" && r.names != "" && !strings.Contains(r.resource, "/") {
+		return false // the request names no object
+	}
+	return r.verbs[verb] || r.verbs["*"]
+}
 
 func (r *ruleRow) isURL() bool { return strings.HasPrefix(r.resource, "/") }
 
@@ -168,6 +173,9 @@ func rulesView() views.View {
 			}
 			var role rbacv1.ClusterRole // a Role has the same rules
 			err = runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &role)
+			if r.Object.Kind == "RoleBinding" {
+				role.Rules = boundInNamespace(ctx, env.Hub, role.Rules)
+			}
 			return []grant{{rules: role.Rules}}, none, err
 		})
 	}}
@@ -225,12 +233,10 @@ func grantsOf(ctx context.Context, h *watchers.Hub, namespace, name string) (out
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &role); err != nil {
 			return nil, err
 		}
-		for _, rule := range role.Rules {
-			if b.where != "everywhere" && len(rule.NonResourceURLs) > 0 {
-				continue // a RoleBinding cannot allow URLs
-			}
-			places[b.where] = append(places[b.where], rule)
+		if b.where != "everywhere" {
+			role.Rules = boundInNamespace(ctx, h, role.Rules)
 		}
+		places[b.where] = append(places[b.where], role.Rules...)
 	}
 	for where, rules := range places {
 		out = append(out, grant{where: where, rules: rules})

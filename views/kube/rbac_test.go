@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/cluster"
 	"fathom/internal/testapi"
+	"fathom/internal/testorigin"
 	"fathom/internal/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -156,5 +158,35 @@ func TestWhoCanOutsideOfNamespaces(t *testing.T) {
 	}
 	if err := checkVerb(t.Context(), env.Hub, "fly"); err == nil || !strings.Contains(err.Error(), `"fly"`) {
 		t.Errorf("an invented verb: %v", err)
+	}
+}
+
+// A RoleBinding allows nothing outside of namespaces, and a rule with names does not allow creating.
+func TestRulesWithoutEffect(t *testing.T) {
+	o := testorigin.New()
+	for _, gvr := range []schema.GroupVersionResource{watchers.Pods(), watchers.Nodes(), watchers.Namespaces()} {
+		o.Put(watchers.ResourceOf(gvr))
+	}
+	rules := []rbacv1.PolicyRule{{Verbs: []string{"get", "list"}, APIGroups: []string{""}, Resources: []string{"pods", "nodes", "nodes/status", "namespaces"}}}
+	left := func(rules []rbacv1.PolicyRule) string {
+		var all []string
+		for _, r := range rules {
+			all = append(all, r.Resources[0]+" "+strings.Join(r.Verbs, ","))
+		}
+		return strings.Join(all, "; ")
+	}
+	h := o.Hub(t)
+	if got := left(boundInNamespace(t.Context(), h, rules)); got != "pods get,list; namespaces get" {
+		t.Errorf("in a namespace: %s", got)
+	}
+	listNodes := func(a cluster.Access) bool { return a == cluster.Access{Verb: "list", Resource: "nodes"} }
+	if got := left(inEffect(t.Context(), h, rules, listNodes)); got != "pods get,list; nodes list; namespaces get" {
+		t.Errorf("with a ClusterRoleBinding: %s", got)
+	}
+	named := rbacv1.PolicyRule{Verbs: []string{"*"}, APIGroups: []string{""}, Resources: []string{"pods", "pods/exec"}, ResourceNames: []string{"web"}}
+	for sub, want := range map[string]bool{"": false, "exec": true} {
+		if got := (question{Access: cluster.Access{Verb: "create", Resource: "pods", Subresource: sub}}).allowedBy(&named); got != want {
+			t.Errorf("create pods/%s: %v", sub, got)
+		}
 	}
 }

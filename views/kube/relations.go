@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
@@ -45,7 +44,8 @@ func ownerKey() views.Key {
 
 // onlyObject is a list that contains only one object.
 func onlyObject(env *views.Env, group, kind, namespace, name string) (pane.Ref, bool) {
-	to := pane.Ref{Namespace: namespace, Where: &pane.Where{Label: kind + "/" + name, Match: func(r watchers.Row) bool { return r.GetName() == name }}}
+	to := pane.Ref{Namespace: namespace, Where: &pane.Where{Label: kind + "/" + name, None: kind + " " + name + " does not exist.",
+		Match: func(r watchers.Row) bool { return r.GetName() == name }}}
 	for _, k := range Typed() {
 		if k.Kind == kind && k.GVR.Group == group {
 			to.View = k.GVR.Resource
@@ -93,50 +93,11 @@ func aboutOrBelow(o pane.Object) func(watchers.Row) bool {
 	}
 }
 
-// usedByView lists what refers to an object.
-func usedByView() views.View {
-	return views.View{
-		Name: "usedby", Object: true, Title: "Used by", On: []string{"usedby"}, Over: []keymap.Scope{keymap.Table}, Open: newUsedBy,
-	}
-}
-
-// otherKeys are the keys of kinds without typed rows. Many of these are referred to by name.
+// otherKeys are the keys of kinds without typed rows.
 func otherKeys() map[string][]views.Key {
-	key := views.ObjectKey("object.used-by", "u", "used by", func(_ *views.Env, o pane.Object) tea.Cmd {
-		return views.Open(pane.Ref{View: "usedby", Namespace: o.Namespace, Object: o})
-	}).Hinted()
-	out := map[string][]views.Key{"secrets": {revealSecretKey()}}
+	out, usedBy := map[string][]views.Key{"secrets": {revealSecretKey()}}, usedByKey()
 	for _, r := range watchers.ReferredTo {
-		out[r] = append(out[r], key)
+		out[r] = append(out[r], usedBy)
 	}
 	return out
-}
-
-func newUsedBy(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	type U = *watchers.User
-	of := r.Object
-	return views.NewList(env, r, views.List{
-		One: "object", Scope: of.Kind + " " + of.Name, Ages: true,
-		Columns: []views.Column{
-			views.Word("KIND", "kind", func(u U) string { return u.Of.Kind }).WithPriority(0).WithWidth(14).WithMax(24),
-			views.Word("NAMESPACE", "namespace", func(u U) string { return u.Namespace }).WithMax(24).WithPriority(3),
-			views.Word("NAME", "name", func(u U) string { return u.Name }).WithPriority(0).WithWidth(30).WithMax(48),
-			views.Word("HOW", "how", func(u U) string { return strings.Join(u.How, ", ") }).WithPriority(1).Flex().WithMin(24).Long(),
-		},
-		Read: func(ctx context.Context) ([]watchers.Row, any, error) {
-			users, err := env.Hub.Users(ctx, of.Kind, of.Namespace, of.Name)
-			return rowsOf(users), nil, err
-		},
-		Missing: env.NoAPI,
-		Empty: func(watchers.State) string {
-			return "No workload, pod, service account or ingress refers to it. Custom resources and programs may still use it."
-		},
-		Enter: func(row watchers.Row) tea.Cmd {
-			u := row.(U)
-			if to, ok := onlyObject(env, u.Of.GVR.Group, u.Of.Kind, u.Namespace, u.Name); ok {
-				return views.Open(to)
-			}
-			return nil
-		},
-	})
 }

@@ -22,7 +22,7 @@ import (
 type resource struct {
 	metered
 	kind Kind
-	of   *workload // whose pods these are, or nil
+	of   *parent // whose pods these are, or nil
 }
 
 // newResource returns the pane of a kind. listed means that it has no typed rows, so that its columns come with the first snapshot.
@@ -47,7 +47,7 @@ func newResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*resource, er
 		}
 	}
 	if k.GVR == watchers.Pods() {
-		p.of = workloadOf(r.Object)
+		p.of = parentOf(r.Object)
 	}
 	var err error
 	p.ListPane, err = views.NewList(env, r, views.List{
@@ -173,41 +173,14 @@ func containersOf(p *watchers.PodRow) string {
 // enter opens what is below a row, such as its pods, or its YAML.
 func (p *resource) enter(r watchers.Row) tea.Cmd {
 	if e, ok := r.(*watchers.EventRow); ok {
-		if to, ok := p.about(e); ok {
+		if to, ok := onlyObject(p.Env, e.About.Group, e.About.Kind, e.Namespace, e.About.Name); ok {
 			return views.Open(to)
 		}
 	}
 	if p.kind.Kind == "Namespace" {
 		return func() tea.Msg { return pane.NamespaceMsg{Namespace: r.GetName(), View: "pods"} }
 	}
-	if p.kind.Down != nil {
-		if to, ok := p.kind.Down(r); ok {
-			return views.Open(to)
-		}
-	}
-	if watchers.LeadsToServices(p.kind.GVR.Group, p.kind.Kind) { // below it are services, and their pods
-		return views.Open(pane.Ref{View: "xray", Namespace: r.GetNamespace(), Object: objectOf(p.kind, r)})
-	}
-	return views.Show("yaml")(p)
-}
-
-// about opens a list that only contains the object of an event.
-func (p *resource) about(e *watchers.EventRow) (pane.Ref, bool) {
-	of := e.About
-	to := pane.Ref{Namespace: e.Namespace, Where: &pane.Where{Label: strings.ToLower(of.Kind) + "/" + of.Name, Match: func(r watchers.Row) bool { return r.GetName() == of.Name }}}
-	for _, k := range Typed() {
-		if k.Kind == of.Kind && k.GVR.Group == of.Group {
-			to.View = k.GVR.Resource
-			return to, true
-		}
-	}
-	if rs := p.Env.Resources(); rs != nil {
-		if r, ok := rs.Lookup(strings.TrimSuffix(of.Kind+"."+of.Group, ".")); ok && r.Kind == of.Kind {
-			to.View = r.FullName()
-			return to, true
-		}
-	}
-	return pane.Ref{}, false
+	return goDown(p.Env, p.kind, objectOf(p.kind, r), r)
 }
 
 // target returns a row as the target of an action.

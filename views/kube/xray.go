@@ -8,7 +8,6 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -18,10 +17,10 @@ import (
 
 // xrayView shows what belongs to an object as a tree.
 func xrayView() views.View {
-	return views.View{
-		Name: "xray", Aliases: []string{"xr", "tree"}, Help: "what belongs together: xray deploy, xray sts NAME, or B on an object", On: typed(),
-		Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table}, Arg: xrayArg, Expects: []views.Argument{views.AResource, views.AnObject}, Open: newXray,
-	}
+	return mixedView(views.View{
+		Name: "xray", Aliases: []string{"xr", "tree"}, Help: "what belongs together: xray deploy, xray sts NAME, or B on an object",
+		Arg: xrayArg, Expects: []views.Argument{views.AResource, views.AnObject}, Open: newXray,
+	})
 }
 
 // belongsKey opens the tree of an object.
@@ -77,7 +76,7 @@ func xrayArg(env *views.Env, r *pane.Ref, typed string) error {
 
 // xrayTree is the pane of the tree.
 type xrayTree struct {
-	mixed
+	*mixed
 	placed bool // the cursor was put on the object that was asked for
 }
 
@@ -100,8 +99,7 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		o = pane.Object{GVR: watchers.Deployments(), Kind: "Deployment", Namespace: r.Namespace}
 	}
 	of := xray.Of{Resource: watchers.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: true}, Namespace: o.Namespace, Name: o.Name}
-	p := &xrayTree{mixed: mixed{found: found{begin: func() search { return xray.Open(env.Group, env.Hub, of) }}, of: func(r watchers.Row) (watchers.Resource, watchers.Row) {
-		n := r.(N)
+	p := &xrayTree{mixed: newMixed(func() search { return xray.Open(env.Group, env.Hub, of) }, func(n N) (watchers.Resource, watchers.Row) {
 		if n.Row != nil {
 			return n.Of, n.Row
 		}
@@ -110,14 +108,13 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			of = watchers.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: namespaced}
 		}
 		return of, &watchers.TableRow{Meta: n.Meta}
-	}}}
+	})}
 	scope := o.GVR.Resource
 	if o.Name != "" {
 		scope = o.Kind + " " + o.Name
 	}
-	var err error
-	p.ListPane, err = views.NewList(env, r, views.List{
-		One: "object", Scope: scope, Labels: true, Order: func(a, b watchers.Row) int { return xray.Less(a.(N), b.(N)) },
+	return p, p.list(env, r, views.List{
+		One: "object", Scope: scope, Below: func(r watchers.Row) []watchers.Row { return r.(N).Below }, Order: func(a, b watchers.Row) int { return xray.Less(a.(N), b.(N)) },
 		Columns: []views.Column{
 			namespaceColumn(),
 			views.Styled("NAME", "name", func(n N) (string, theme.Style) { return n.Prefix + n.Name, theme.Strong }).WithWidth(40).WithMin(24).WithMax(64).WithPriority(0).Names().
@@ -131,13 +128,9 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				return n.Why
 			}).WithPriority(5).Flex().WithMin(24).Long(), // below the rows, there is room for it if the names need this
 			views.Data("depth", func(n N) any { return len([]rune(n.Prefix)) / 3 }),
-			ageColumn().OnlyWide(), uidColumn(),
+			ageColumn().OnlyWide(),
 		},
-		Rows:    p.rows,
-		Missing: env.NoAPI,
-		Enter:   p.enter, Target: p.target,
 	})
-	return p, err
 }
 
 func xrayStyle(level int) theme.Style {

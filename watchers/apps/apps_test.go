@@ -2,6 +2,8 @@ package apps
 
 import (
 	"context"
+	"maps"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -11,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
@@ -113,5 +116,58 @@ func TestTag(t *testing.T) {
 		if got := tag(image); got != want {
 			t.Errorf("%s: %s, not %s", image, got, want)
 		}
+	}
+}
+
+// Counting pods as they change gives the same as counting them anew.
+func TestTalliesOfChanges(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	one := func(of ...string) string { return of[r.IntN(len(of))] }
+	row := func(o runtime.Object, of watchers.Resource) watchers.Row {
+		m, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		row, _ := watchers.RowOf(&unstructured.Unstructured{Object: m}, of)
+		return row
+	}
+	var fixed []watchers.Row
+	for _, name := range []string{"a", "b"} {
+		fixed = append(fixed, row(deployment(name, nil), watchers.ResourceOf(watchers.Deployments())), row(&corev1.Service{ObjectMeta: meta(name, nil),
+			Spec: corev1.ServiceSpec{ClusterIP: "None", Selector: map[string]string{"run": name}}}, watchers.ResourceOf(watchers.Services())))
+	}
+	begin := func() *finder {
+		f := newFinder("")
+		f.reset()
+		for _, x := range fixed {
+			f.take(x, 1)
+		}
+		return f
+	}
+	kept, pods, ready := begin(), map[string]watchers.Row{}, 0
+	for step := range 2000 {
+		name := one("1", "2", "3", "4", "5", "6")
+		kept.take(pods[name], -1)
+		delete(pods, name)
+		if r.IntN(4) > 0 {
+			of := one("a", "b")
+			p := running(name, one("", "n1", "n2"), map[string]string{"run": of, "pod-template-hash": "x"}, ownedBy(one("ReplicaSet", "ReplicaSet", "Cluster"), of+"-x"))
+			p.Status.Phase = corev1.PodPhase(one("Running", "Running", "Pending", "Succeeded", "Failed"))
+			p.Status.ContainerStatuses[0].Ready, p.Status.ContainerStatuses[0].RestartCount = r.IntN(3) > 0, r.Int32N(5)
+			pods[name] = row(p, podResource)
+			kept.take(pods[name], 1)
+		}
+		anew := begin()
+		for _, p := range pods {
+			anew.take(p, 1)
+		}
+		got, want := kept.apps(nil), anew.apps(nil)
+		if !maps.EqualFunc(got, want, (*App).Same) {
+			t.Fatalf("step %d: a is %+v, not %+v; b is %+v, not %+v", step, got["shop/a"], want["shop/a"], got["shop/b"], want["shop/b"])
+		}
+		ready += got["shop/a"].Ready
+	}
+	if ready == 0 {
+		t.Error("no pod was ever counted")
 	}
 }

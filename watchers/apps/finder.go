@@ -28,7 +28,8 @@ func Open(g *run.Group, h *watchers.Hub, namespace string) *watchers.Findings[*A
 
 // routers reads in turn what leads to services from outside, besides ingresses.
 func (f *finder) routers(h *watchers.Hub, namespace string) *watchers.Turns {
-	t := &watchers.Turns{Hub: h, Namespace: namespace, Only: func(r cluster.Resource) bool { return watchers.LeadsToServices(r.Group, r.Kind) }}
+	t := &watchers.Turns{Hub: h, Namespace: namespace}
+	t.Only = func(r cluster.Resource) bool { return watchers.LeadsToServices(r.Group, r.Kind) }
 	keep := func(kind string, routes map[types.NamespacedName][]string) {
 		f.mu.Lock()
 		defer f.mu.Unlock()

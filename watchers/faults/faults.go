@@ -68,7 +68,11 @@ func (f finder) Each(in watchers.Inputs, put func(*Fault)) {
 			of[id] = append(of[id], p)
 		}
 	})
-	f.Judge.Each(now, func(x *Fault) { put(x.with(of[x.Of.NameOf(x)])) })
+	var watched []*Fault
+	f.Judge.Each(now, func(x *Fault) { watched = append(watched, x.with(of[x.Of.NameOf(x)])) })
+	for _, x := range withLostNodes(watched) {
+		put(x)
+	}
 	for _, p := range read {
 		if !p.told {
 			put(p.Fault)

@@ -177,6 +177,9 @@ func (b *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now ti
 	if len(groups) > 0 {
 		g := groups[0]
 		why := *g.Reason
+		if len(groups) > 1 {
+			why.node = "" // the node does not explain everything
+		}
 		why.Since = earlier(why.Since, w.Down) // its pods may have been replaced since
 		if all := max(int(w.Desired), len(g.pods)); all > 1 {
 			why = why.of(fmt.Sprintf("%d of %s", len(g.pods), figure.Plural(all, "pod")))

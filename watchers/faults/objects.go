@@ -52,19 +52,13 @@ type condition struct {
 }
 
 func conditions(o *unstructured.Unstructured) (all []condition) {
-	list, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
-	parents, _, _ := unstructured.NestedSlice(o.Object, "status", "parents") // the gateways of a route
-	for _, p := range parents {
-		if p, ok := p.(map[string]any); ok {
-			of, _ := p["conditions"].([]any)
-			list = append(list, of...)
+	list := watchers.ObjectsAt(o.Object, "status", "conditions")
+	for _, parts := range []string{"parents", "listeners", "ancestors"} { // in the Gateway API: of a route, a gateway and a policy
+		for _, part := range watchers.ObjectsAt(o.Object, "status", parts) {
+			list = append(list, watchers.ObjectsAt(part, "conditions")...)
 		}
 	}
-	for _, item := range list {
-		m, ok := item.(map[string]any)
-		if !ok {
-			continue
-		}
+	for _, m := range list {
 		text := func(key string) string { s, _ := m[key].(string); return s }
 		at, _ := time.Parse(time.RFC3339, text("lastTransitionTime"))
 		all = append(all, condition{text("type"), text("status"), text("reason"), mask.Message(text("message"), watchers.MaxMessage), at})
@@ -208,6 +202,18 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 		}
 		return usual(o, cs)
 	},
+	// The conditions of an Argo CD application have no status: they are there while they are true.
+	"applications.argoproj.io": func(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
+		if f, level := usual(o, cs); f != nil {
+			return f, level
+		}
+		for _, c := range cs {
+			if strings.HasSuffix(c.kind, "Error") {
+				return c.says("application", "It cannot be synced"), Partial
+			}
+		}
+		return nil, 0
+	},
 	"certificates.cert-manager.io": func(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
 		if f, level := usual(o, cs); f != nil {
 			return f, level
@@ -248,7 +254,15 @@ func allOf(pods int64) string {
 var (
 	healthy = []string{"Ready", "Available", "Healthy", "Synced", "Established", "Accepted", "Programmed", "ResolvedRefs", "Succeeded", "Reconciled", "Valid"}
 	ill     = []string{"Stalled", "Degraded", "Failed", "Failure", "Error"}
-	phases  = []string{"Failed", "PartiallyFailed", "Error", "Degraded", "Unhealthy", "Missing", "FailedValidation", "red"}
+	phases  = []string{"Failed", "PartiallyFailed", "Error", "Degraded", "Unhealthy", "Missing", "FailedValidation", "red",
+		"CreateFailed", "UpdateFailed", "SyncFailed", "SUBMISSION_FAILED"}
+	// states are where controllers keep such a word in the status, and the text that explains it. The last three are those of Spark, Flink
+	// and Zalando's PostgreSQL.
+	states = []struct{ name, word, message string }{
+		{"phase", "phase", "message"}, {"state", "state", "message"}, {"health", "health", "message"},
+		{"phase", "phase.status", "phase.message"}, {"state", "state.status", "state.message"}, {"health", "health.status", "health.message"},
+		{"state", "applicationState.state", "applicationState.errorMessage"}, {"state", "lifecycleState", "error"}, {"status", "PostgresClusterStatus", "message"},
+	}
 	// unlike are conditions whose names do not fit into "It is not …".
 	unlike = map[string]string{"ResolvedRefs": "It refers to something that cannot be used", "Programmed": "It has not taken effect", "Synced": "It is not in sync"}
 )
@@ -285,9 +299,11 @@ func usual(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
 	says := func(said, what string) (*Reason, Level) {
 		return (condition{message: mask.Message(said, watchers.MaxMessage)}).says(cause, what), Down
 	}
-	for _, field := range []string{"phase", "state", "health"} {
-		if word := cmp.Or(text("status", field), text("status", field, "status")); slices.Contains(phases, word) {
-			return says(cmp.Or(text("status", "message"), text("status", field, "message")), "Its "+field+" is "+word)
+	inStatus := func(path string) string { return text(strings.Split("status."+path, ".")...) }
+	for _, s := range states {
+		word := inStatus(s.word)
+		if slices.ContainsFunc(phases, func(bad string) bool { return strings.EqualFold(bad, word) }) {
+			return says(cmp.Or(inStatus(s.message), inStatus("message")), "Its "+s.name+" is "+word)
 		}
 	}
 	if said := text("status", "error", "message"); said != "" {

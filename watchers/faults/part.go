@@ -94,3 +94,36 @@ func (s *sweep) wanted(ctx context.Context, found []*suspect, classes map[string
 	}
 	return slices.DeleteFunc(found, func(x *suspect) bool { return len(x.partOf) == 0 && later[classes[x.ID()]] })
 }
+
+// withLostNodes makes one fault of a lost node and the workloads that have lost some pods with it. Those of which nothing works any more
+// keep their own.
+func withLostNodes(all []*Fault) []*Fault {
+	lost := map[string][]string{} // the names of the workloads, by node
+	for _, f := range all {
+		if f.Of == nodeResource && f.Level == Down {
+			lost[f.Name] = nil
+		}
+	}
+	all = slices.DeleteFunc(all, func(f *Fault) bool {
+		names, isLost := lost[f.node]
+		if !isLost || f.Level == Down || f.Of == podResource {
+			return false
+		}
+		lost[f.node] = append(names, f.Namespace+"/"+f.Name)
+		return true
+	})
+	for i, f := range all {
+		if names := lost[f.Name]; f.Of == nodeResource && len(names) > 0 {
+			const most = 3
+			slices.Sort(names)
+			which := strings.Join(names[:min(len(names), most)], ", ")
+			if len(names) > most {
+				which += fmt.Sprintf(" and %d more", len(names)-most)
+			}
+			node := *f
+			node.Why += " These have lost pods with it, but still run on other nodes: " + which + "."
+			all[i] = &node
+		}
+	}
+	return all
+}

@@ -51,3 +51,19 @@ func TestOneFaultOfSeveralObjects(t *testing.T) {
 		})
 	}
 }
+
+// A lost node is one fault. Only what no longer works at all has a row of its own.
+func TestLostNodeIsOneFault(t *testing.T) {
+	deployments := watchers.ResourceOf(watchers.Deployments())
+	workload := func(name, node string, l Level) *Fault {
+		return &Fault{Meta: watchers.Meta{Namespace: "shop", Name: name}, Of: deployments, Level: l, Reason: Reason{Cause: "node lost", node: node}}
+	}
+	node := &Fault{Meta: watchers.Meta{Name: "n1"}, Of: nodeResource, Level: Down, Reason: Reason{Why: "It is gone."}}
+	got := ""
+	for _, f := range withLostNodes([]*Fault{workload("web", "n1", Partial), workload("db", "n1", Down), node, workload("api", "n1", Partial), workload("far", "n2", Partial)}) {
+		got += f.Name + ": " + f.Why + "\n"
+	}
+	if want := "db: \nn1: It is gone. These have lost pods with it, but still run on other nodes: shop/api, shop/web.\nfar: \n"; got != want || node.Why != "It is gone." {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

@@ -25,6 +25,9 @@ func (b *Judge) podReason(p *watchers.PodRow, now time.Time) *Reason {
 	if f != nil && f.Cause == "stuck deletion" && b.nodes[watchers.ObjectName{Kind: "Node", Name: p.Node}] != nil {
 		f.Cause, f.Why = "node lost", "It cannot be deleted, because node "+p.Node+" does not answer."
 	}
+	if f != nil && f.Cause == "node lost" {
+		f.node = p.Node
+	}
 	if f != nil && f.Since.IsZero() {
 		f.Since = cmp.Or(p.Since, p.Created)
 	}
@@ -353,6 +356,7 @@ func schedulerWords(s string) string {
 		"didn't match pod topology spread constraints":       "excluded because its pods have to be spread",
 		"didn't have free ports for the requested pod ports": "where its port is taken",
 		"had volume node affinity conflict":                  "from which its volume cannot be reached",
+		"cannot allocate all claims":                         "without the devices that it claims",
 		"Too many pods":                                      "full (too many pods)",
 	} {
 		if strings.HasPrefix(s, said) {

@@ -15,6 +15,7 @@ type Reason struct {
 
 	before   string // the part of Why that says who has it: "2 of 3 pods: "
 	silent   string // who does not say why. An event may, see hear.
+	node     string // the node that is lost, if that is the cause
 	noVolume string // for a volume claim, and for who needs it: how Why goes on after "… has no volume"
 }
 

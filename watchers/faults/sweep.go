@@ -22,7 +22,7 @@ type sweep struct {
 }
 
 func newSweep(h *watchers.Hub, namespace string, secrets bool) *sweep {
-	s := &sweep{certificates: certificates{never: !secrets}, Turns: watchers.Turns{Hub: h, Namespace: namespace, First: first, Never: never}, suspects: map[string][]*suspect{}}
+	s := &sweep{certificates: certificates{never: !secrets}, Turns: watchers.Turns{Hub: h, Namespace: namespace, Order: watchers.Order{First: first, Never: never}}, suspects: map[string][]*suspect{}}
 	s.Look, s.Forget = s.look, func(name string) { s.keep(name, nil) }
 	return s
 }

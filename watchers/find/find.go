@@ -3,10 +3,8 @@
 package find
 
 import (
-	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -32,7 +30,7 @@ type Wanted struct {
 // Progress says how far a search is.
 type Progress struct {
 	Read, All int      // kinds
-	Unread    []string // kinds that could not be read, or only in part
+	Unread    []string // kinds that could not be read, or only in part, and API groups that do not answer
 	Cut       bool     // there are more than maxHits objects
 	Done      bool
 	At        time.Time // when it was done
@@ -103,8 +101,9 @@ func (s *Search) run(ctx context.Context) {
 				run.Sleep(ctx, time.Second, nil)
 				continue
 			}
-			s.kinds = s.toRead(all.List)
-			s.tell(func(p *Progress) { p.All, p.Done = len(s.kinds), len(s.kinds) == 0 })
+			kinds, hidden := order.Kinds(all, s.wanted.Namespace)
+			s.kinds = kinds
+			s.tell(func(p *Progress) { p.All, p.Done, p.Unread = len(kinds), len(kinds) == 0, hidden })
 			continue
 		}
 		s.look(ctx, s.Progress().Read)
@@ -161,26 +160,11 @@ func (s *Search) tell(change func(*Progress)) {
 	s.board.Mark(watchers.State{Phase: watchers.Live})
 }
 
-// first are the kinds that people look for most, and last those whose objects belong to others with the same name. Events
-// are never read: the name of one is that of the object which it is about.
-var (
-	first = []string{"deployments.apps", "statefulsets.apps", "daemonsets.apps", "cronjobs.batch", "jobs.batch", "pods", "services", "ingresses.networking.k8s.io",
-		"configmaps", "secrets", "persistentvolumeclaims", "persistentvolumes", "namespaces", "nodes", "serviceaccounts"}
-	last  = []string{"replicasets.apps", "endpoints", "endpointslices.discovery.k8s.io", "controllerrevisions.apps", "leases.coordination.k8s.io", "csinodes.storage.k8s.io"}
-	never = []string{"events", "events.events.k8s.io", "componentstatuses"}
-)
-
-// toRead returns the kinds in the order in which they are read.
-func (s *Search) toRead(all []cluster.Resource) []cluster.Resource {
-	kinds := slices.DeleteFunc(slices.Clone(all), func(r cluster.Resource) bool {
-		return slices.Contains(never, r.FullName()) || strings.HasSuffix(r.Group, "metrics.k8s.io") || s.wanted.Namespace != "" && !r.Namespaced
-	})
-	rank := func(r cluster.Resource) int {
-		if i := slices.Index(first, r.FullName()); i >= 0 {
-			return i - len(first)
-		}
-		return slices.Index(last, r.FullName()) + 1
-	}
-	slices.SortStableFunc(kinds, func(a, b cluster.Resource) int { return cmp.Compare(rank(a), rank(b)) })
-	return kinds
+// order begins with the kinds that people look for most, and ends with those whose objects belong to others with the same name.
+// Events are never read: they are named after the object that they are about.
+var order = watchers.Order{
+	First: []string{"deployments.apps", "statefulsets.apps", "daemonsets.apps", "cronjobs.batch", "jobs.batch", "pods", "services", "ingresses.networking.k8s.io",
+		"configmaps", "secrets", "persistentvolumeclaims", "persistentvolumes", "namespaces", "nodes", "serviceaccounts"},
+	Last:  []string{"replicasets.apps", "endpoints", "endpointslices.discovery.k8s.io", "controllerrevisions.apps", "leases.coordination.k8s.io", "csinodes.storage.k8s.io"},
+	Never: []string{"events", "events.events.k8s.io", "componentstatuses"},
 }

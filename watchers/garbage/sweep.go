@@ -60,7 +60,7 @@ var never = []string{"events", "events.events.k8s.io", "componentstatuses"}
 var onlyMeta = []string{"secrets", "configmaps", "endpoints", "endpointslices.discovery.k8s.io", "leases.coordination.k8s.io"}
 
 func newSweep(h *watchers.Hub, namespace string) *sweep {
-	s := &sweep{within: namespace, Turns: watchers.Turns{Hub: h, First: first, Last: last, Never: never}, readings: map[string]*reading{}, owners: map[string]fate{}}
+	s := &sweep{within: namespace, Turns: watchers.Turns{Hub: h, Order: watchers.Order{First: first, Last: last, Never: never}}, readings: map[string]*reading{}, owners: map[string]fate{}}
 	s.Look, s.After = s.look, s.finish
 	s.Forget = func(kind string) {
 		s.mu.Lock()

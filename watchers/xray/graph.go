@@ -219,11 +219,13 @@ func (g *graph) tree(of Of) (nodes []*Node) {
 		}
 		above = append(slices.Clone(above), l.to)
 		for i, b := range below {
+			child := len(nodes)
 			if i < len(below)-1 {
 				walk(b, above, down, lead+next, "├─ ", "│  ")
 			} else {
 				walk(b, above, down, lead+next, "└─ ", "   ")
 			}
+			n.Below = append(n.Below, nodes[child])
 		}
 	}
 	for _, asked = range g.called(of) {

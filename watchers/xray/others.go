@@ -49,7 +49,7 @@ var never = []string{"events", "events.events.k8s.io", "componentstatuses", "end
 var config = []string{"ConfigMap", "Secret", "PersistentVolumeClaim", "ServiceAccount"}
 
 func newOthers(h *watchers.Hub, of Of) *others {
-	o := &others{Turns: watchers.Turns{Hub: h, Namespace: of.Namespace, First: first, Never: never}, asked: of.GVR.GroupResource(), kinds: map[string]*reading{}}
+	o := &others{Turns: watchers.Turns{Hub: h, Namespace: of.Namespace, Order: watchers.Order{First: first, Never: never}}, asked: of.GVR.GroupResource(), kinds: map[string]*reading{}}
 	o.Look, o.Forget = o.look, func(kind string) {
 		o.mu.Lock()
 		defer o.mu.Unlock()

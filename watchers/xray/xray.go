@@ -3,6 +3,8 @@
 package xray
 
 import (
+	"slices"
+
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/run"
@@ -24,9 +26,10 @@ type Node struct {
 	Prefix string       // the lines that lead to it: "│  └─ "
 	How    string       // how it belongs to the object above it, if that does not own it: "volume config"
 	State  string
-	Level  int    // how good that is; see the constants
-	Why    string // the reason, if it is broken
-	place  int    // in the tree
+	Level  int            // how good that is; see the constants
+	Why    string         // the reason, if it is broken
+	Below  []watchers.Row // the nodes directly below it
+	place  int            // in the tree
 	path   string
 }
 
@@ -48,7 +51,8 @@ func Less(a, b *Node) int { return a.place - b.place }
 
 // Same implements [watchers.Finding].
 func (n *Node) Same(o *Node) bool {
-	return n.Row == o.Row && n.Prefix == o.Prefix && n.How == o.How && n.State == o.State && n.Level == o.Level && n.Why == o.Why && n.place == o.place
+	return n.Row == o.Row && n.Prefix == o.Prefix && n.How == o.How && n.State == o.State && n.Level == o.Level && n.Why == o.Why && n.place == o.place &&
+		slices.EqualFunc(n.Below, o.Below, func(a, b watchers.Row) bool { return a.ID() == b.ID() && a.(*Node).Same(b.(*Node)) })
 }
 
 // finder builds the tree.

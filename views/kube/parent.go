@@ -1,0 +1,79 @@
+package kube
+
+import (
+	"fmt"
+
+	"fathom/theme"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/watchers"
+)
+
+// parent is the line above the pods of a workload or a service. It says what the list of pods cannot: why pods are missing, or which of
+// them get requests. It may be nil.
+type parent struct {
+	begin func(*watchers.Hub) *watchers.Feed
+	says  func([]watchers.Row) (string, theme.Style) // empty if there is nothing to say
+	feed  *watchers.Feed
+	shown *watchers.Snapshot
+	text  string
+	style theme.Style
+}
+
+// parentOf returns the line for the object whose pods are shown, or nil.
+func parentOf(o pane.Object) *parent {
+	switch k := kindOf(o.GVR); {
+	case o.Name == "":
+	case workloadResources[k.Kind] != "":
+		return &parent{says: workloadSays, begin: func(h *watchers.Hub) *watchers.Feed {
+			return k.open(h, watchers.Key{GVR: k.GVR, Namespace: o.Namespace}, watchers.Query{Match: func(r watchers.Row) bool { return r.GetName() == o.Name }})
+		}}
+	case k.GVR == watchers.Services():
+		return &parent{says: endpointsSay, begin: func(h *watchers.Hub) *watchers.Feed {
+			return h.Open(watchers.Key{GVR: watchers.EndpointSlices(), Namespace: o.Namespace}, watchers.Query{Within: slicesOf(o.Namespace, o.Name)})
+		}}
+	}
+	return nil
+}
+
+func workloadSays(rows []watchers.Row) (string, theme.Style) {
+	r, ok := rows[0].(*watchers.WorkloadRow)
+	if !ok {
+		return "", theme.Default
+	}
+	return joinWith(fmt.Sprintf("%s · %d of %d ready", workloadWord(r), r.Ready, r.Desired), " · ", r.Problem), workloadStyle(r)
+}
+
+func (p *parent) open(h *watchers.Hub) {
+	if p != nil && p.feed == nil && h != nil {
+		p.feed = p.begin(h)
+	}
+}
+
+func (p *parent) close() {
+	if p != nil && p.feed != nil {
+		p.feed.Close()
+		p.feed = nil
+	}
+}
+
+func (p *parent) sync() bool {
+	if p == nil || p.feed == nil || p.feed.Snapshot() == p.shown {
+		return false
+	}
+	if p.shown, p.text = p.feed.Snapshot(), ""; p.shown.Len() > 0 {
+		p.text, p.style = p.says(p.shown.All())
+	}
+	return true
+}
+
+// draw draws the line and returns how many lines it used.
+func (p *parent) draw(a draw.Area, th *theme.Theme) int {
+	const most = 3
+	if p == nil || p.text == "" || a.H() < 4*most {
+		return 0
+	}
+	a.Glyph(0, 0, p.style, th.StateGlyph(p.style))
+	return views.Sentence(a.Sub(draw.Rect{X: 2, W: a.W() - 3, H: most}), 0, most, p.style, p.text)
+}

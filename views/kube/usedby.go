@@ -1,0 +1,39 @@
+package kube
+
+import (
+	"cmp"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/watchers"
+)
+
+// usedByView lists what refers to an object.
+func usedByView() views.View {
+	return mixedView(views.View{Name: "usedby", Object: true, Title: "Used by", Open: newUsedBy})
+}
+
+func usedByKey() views.Key {
+	return views.ObjectKey("object.used-by", "u", "used by", func(_ *views.Env, o pane.Object) tea.Cmd {
+		return views.Open(pane.Ref{View: "usedby", Namespace: o.Namespace, Object: o})
+	}).Hinted()
+}
+
+func newUsedBy(env *views.Env, r pane.Ref) (pane.Pane, error) {
+	type U = *watchers.User
+	used := watchers.ObjectName{Group: r.Object.GVR.Group, Kind: r.Object.Kind, Namespace: r.Object.Namespace, Name: r.Object.Name}
+	p := newMixed(func() search { return env.Hub.Users(env.Group, used) }, func(u U) (watchers.Resource, watchers.Row) { return u.Of, nil })
+	return p, p.list(env, r, views.List{
+		One: "object", Scope: used.Kind + " " + used.Name,
+		Order: func(a, b watchers.Row) int { // what runs comes first
+			return cmp.Or(cmp.Compare(a.(U).Idle, b.(U).Idle), cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetName(), b.GetName()))
+		},
+		Columns: []views.Column{
+			p.kindColumn().WithPriority(0), namespaceColumn(), objectColumn(),
+			views.Word("HOW", "how", func(u U) string { return u.How(used) }).WithPriority(1).Flex().WithMin(24).Long(),
+		},
+		Empty: nothingFound("No workload, pod, service account or ingress refers to it. Custom resources and programs may still use it."),
+	})
+}
