@@ -59,7 +59,7 @@ func Find[T Finding[T]](g *run.Group, h *Hub, finder Finder[T], turns *Turns) *F
 	if idle {
 		return f
 	}
-	turns.Changed = func() { f.news.Store(true); f.live.Again() }
+	turns.OnChange = func() { f.news.Store(true); f.live.Again() }
 	f.group.Go("reading kinds in turn", turns.Run)
 	return f
 }
@@ -87,8 +87,8 @@ func (f *Findings[T]) build(in Inputs) *struct{} {
 	return nil
 }
 
-// state returns the worst state of the sources. A kind that may not be read makes the list incomplete, unless it is that of pods, without which it
-// says nothing. Who may only read some namespaces misses little without the nodes.
+// state returns the worst state of the sources. If pods may not be read, the list is denied. Any other such kind only makes it
+// incomplete, except for nodes and namespaces if the list is limited to some namespaces anyway.
 func (f *Findings[T]) state(in Inputs) State {
 	st, keys := in.Worst(), f.finder.Keys()
 	var unread []string
@@ -122,8 +122,8 @@ func (f *Findings[T]) search(in Inputs, state State) {
 // Feed opens a list of the findings that match a query.
 func (f *Findings[T]) Feed(q Query) *Feed { return f.board.Open(q) }
 
-// Changed reads a kind again soon, because one of its objects was changed.
-func (f *Findings[T]) Changed(r schema.GroupResource) {
+// Reread reads a kind again soon, because one of its objects was changed.
+func (f *Findings[T]) Reread(r schema.GroupResource) {
 	f.turns.Soon(r)
 }
 

@@ -1,6 +1,10 @@
 package watchers
 
-import "k8s.io/apimachinery/pkg/runtime/schema"
+import (
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/cluster"
+)
 
 // Key identifies what a source watches: a resource, in one namespace, in several, or in all (see [Several]). With a Name,
 // it is a single object. Of a pod, the row is then a [PodContainers].
@@ -19,6 +23,11 @@ type Resource struct {
 	GVR        schema.GroupVersionResource
 	Kind       string // "Pod"
 	Namespaced bool
+}
+
+// Discovered returns the Resource for one that discovery has found.
+func Discovered(r cluster.Resource) Resource {
+	return Resource{GVR: r.GVR(), Kind: r.Kind, Namespaced: r.Namespaced}
 }
 
 // kind declares a resource whose objects have a typed row. All other objects become a *TableRow. To add a kind, write a

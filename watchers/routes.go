@@ -72,11 +72,11 @@ func (r router) gateway() (all []Route) {
 	for _, rule := range ObjectsAt(r.Object, "spec", "rules") {
 		var paths []string
 		for _, match := range ObjectsAt(rule, "matches") {
-			paths = append(paths, text(match, "path", "value"))
+			paths = append(paths, TextAt(match, "path", "value"))
 		}
 		for _, to := range ObjectsAt(rule, "backendRefs") {
-			if kind := text(to, "kind"); kind == "" || kind == "Service" {
-				all = r.to(all, hosts, paths, text(to, "namespace"), text(to, "name"))
+			if kind := TextAt(to, "kind"); kind == "" || kind == "Service" {
+				all = r.to(all, hosts, paths, TextAt(to, "namespace"), TextAt(to, "name"))
 			}
 		}
 	}
@@ -89,10 +89,10 @@ func (r router) istio() (all []Route) {
 		for _, rule := range ObjectsAt(r.Object, "spec", rules) {
 			var paths []string
 			for _, match := range ObjectsAt(rule, "match") {
-				paths = append(paths, text(match, "uri", "prefix")+text(match, "uri", "exact"))
+				paths = append(paths, TextAt(match, "uri", "prefix")+TextAt(match, "uri", "exact"))
 			}
 			for _, to := range ObjectsAt(rule, "route") { // "web", or "web.shop.svc.cluster.local"
-				name := strings.Split(text(to, "destination", "host"), ".")
+				name := strings.Split(TextAt(to, "destination", "host"), ".")
 				all = r.to(all, hosts, paths, append(name, "")[1], name[0])
 			}
 		}
@@ -101,10 +101,10 @@ func (r router) istio() (all []Route) {
 }
 
 func (r router) openshift() []Route {
-	host, path := text(r.Object, "spec", "host"), text(r.Object, "spec", "path")
-	all := r.to(nil, []string{host}, []string{path}, "", text(r.Object, "spec", "to", "name"))
+	host, path := TextAt(r.Object, "spec", "host"), TextAt(r.Object, "spec", "path")
+	all := r.to(nil, []string{host}, []string{path}, "", TextAt(r.Object, "spec", "to", "name"))
 	for _, to := range ObjectsAt(r.Object, "spec", "alternateBackends") {
-		all = r.to(all, []string{host}, []string{path}, "", text(to, "name"))
+		all = r.to(all, []string{host}, []string{path}, "", TextAt(to, "name"))
 	}
 	return all
 }
@@ -118,7 +118,7 @@ var (
 func (r router) traefik() (all []Route) {
 	for _, route := range ObjectsAt(r.Object, "spec", "routes") {
 		arguments := func(of *regexp.Regexp) (names []string) {
-			for _, call := range of.FindAllStringSubmatch(text(route, "match"), -1) {
+			for _, call := range of.FindAllStringSubmatch(TextAt(route, "match"), -1) {
 				for _, name := range quoted.FindAllStringSubmatch(call[1], -1) {
 					names = append(names, name[1])
 				}
@@ -126,8 +126,8 @@ func (r router) traefik() (all []Route) {
 			return names
 		}
 		for _, to := range ObjectsAt(route, "services") {
-			if kind := text(to, "kind"); kind == "" || kind == "Service" {
-				all = r.to(all, arguments(traefikHost), arguments(traefikPath), text(to, "namespace"), text(to, "name"))
+			if kind := TextAt(to, "kind"); kind == "" || kind == "Service" {
+				all = r.to(all, arguments(traefikHost), arguments(traefikPath), TextAt(to, "namespace"), TextAt(to, "name"))
 			}
 		}
 	}
@@ -135,32 +135,15 @@ func (r router) traefik() (all []Route) {
 }
 
 func (r router) contour() (all []Route) {
-	host := text(r.Object, "spec", "virtualhost", "fqdn")
+	host := TextAt(r.Object, "spec", "virtualhost", "fqdn")
 	for _, route := range ObjectsAt(r.Object, "spec", "routes") {
 		var paths []string
 		for _, c := range ObjectsAt(route, "conditions") {
-			paths = append(paths, text(c, "prefix")+text(c, "exact"))
+			paths = append(paths, TextAt(c, "prefix")+TextAt(c, "exact"))
 		}
 		for _, to := range ObjectsAt(route, "services") {
-			all = r.to(all, []string{host}, paths, "", text(to, "name"))
+			all = r.to(all, []string{host}, paths, "", TextAt(to, "name"))
 		}
 	}
 	return all
-}
-
-// ObjectsAt returns the objects of a list in an object.
-func ObjectsAt(o map[string]any, path ...string) (all []map[string]any) {
-	list, _, _ := unstructured.NestedFieldNoCopy(o, path...)
-	items, _ := list.([]any)
-	for _, item := range items {
-		if m, ok := item.(map[string]any); ok {
-			all = append(all, m)
-		}
-	}
-	return all
-}
-
-func text(o map[string]any, path ...string) string {
-	s, _, _ := unstructured.NestedString(o, path...)
-	return s
 }

@@ -68,8 +68,8 @@ type Turns struct {
 	Forget func(string)
 	// After is called when all kinds have had their turn. It may be nil.
 	After func(context.Context)
-	// Changed is called when there may be something new.
-	Changed func()
+	// OnChange is called when there may be something new.
+	OnChange func()
 
 	// Only the reading goroutine uses these.
 	known *cluster.Resources
@@ -78,7 +78,7 @@ type Turns struct {
 	mu     sync.Mutex
 	due    map[string]time.Time // by the full name of the resource
 	soon   map[string]bool      // those that have changed since their last reading began
-	not    map[string]bool      // those that could not be read
+	failed map[string]bool      // those that could not be read
 	hidden []string             // groups whose kinds are not known, because their server does not answer
 	all    int
 	done   bool
@@ -105,7 +105,7 @@ func (t *Turns) Run(ctx context.Context) {
 				wait = max(turnAgain, turnShare*time.Since(began))
 			}
 			t.end(r.FullName(), time.Now().Add(wait), err)
-			t.Changed()
+			t.OnChange()
 			if !run.Sleep(ctx, pause, nil) {
 				return
 			}
@@ -114,7 +114,7 @@ func (t *Turns) Run(ctx context.Context) {
 			t.After(ctx)
 		}
 		if first := t.finish(ctx.Err() == nil); first {
-			t.Changed()
+			t.OnChange()
 		}
 		if !run.Sleep(ctx, time.Second, nil) {
 			return
@@ -150,7 +150,7 @@ func (t *Turns) kinds(ctx context.Context) (kinds []cluster.Resource, err error)
 	for name := range t.due {
 		if t.all > 0 && !slices.ContainsFunc(kinds, func(r cluster.Resource) bool { return r.FullName() == name }) {
 			delete(t.due, name)
-			delete(t.not, name)
+			delete(t.failed, name)
 			t.Forget(name)
 		}
 	}
@@ -174,12 +174,12 @@ func (t *Turns) end(name string, again time.Time, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.due == nil {
-		t.due, t.not = map[string]time.Time{}, map[string]bool{}
+		t.due, t.failed = map[string]time.Time{}, map[string]bool{}
 	}
 	if t.due[name] = again; t.soon[name] {
 		t.due[name] = time.Time{}
 	}
-	t.not[name] = err != nil && !apierrors.IsNotFound(err) && !apierrors.IsMethodNotSupported(err)
+	t.failed[name] = err != nil && !apierrors.IsNotFound(err) && !apierrors.IsMethodNotSupported(err)
 }
 
 // Soon makes a kind the next one to be read, because it has changed.
@@ -200,8 +200,8 @@ func (t *Turns) Soon(r schema.GroupResource) {
 func (t *Turns) Progress(st State, unread ...string) State {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for name, not := range t.not {
-		if not {
+	for name, failed := range t.failed {
+		if failed {
 			unread = append(unread, name)
 		}
 	}

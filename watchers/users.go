@@ -72,7 +72,7 @@ var userKinds = []*kind{
 		}
 		return UsesOf(&o.Spec.Template.Spec), ""
 	}),
-	userKind(podKind.Resource, cutToUses, func(o *corev1.Pod) ([]Use, string) { return UsesOf(&o.Spec), "" }),
+	userKind(podKind.Resource, cutToUses, func(o *corev1.Pod) ([]Use, string) { return UsesOfPod(o), "" }),
 	userKind(ingressKind.Resource, nil, func(o *networkingv1.Ingress) (all []Use, _ string) {
 		for _, t := range o.Spec.TLS {
 			all = append(all, Use{Kind: "Secret", Name: t.SecretName, How: "TLS certificate"})

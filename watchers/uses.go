@@ -53,6 +53,17 @@ type Use struct {
 	Optional   bool   // the pod starts without it
 }
 
+// UsesOfPod is like [UsesOf], and adds the claims of ephemeral volumes, which are named after the pod.
+func UsesOfPod(pod *corev1.Pod) []Use {
+	all := UsesOf(&pod.Spec)
+	for _, v := range pod.Spec.Volumes {
+		if v.Ephemeral != nil {
+			all = append(all, Use{Kind: "PersistentVolumeClaim", Name: pod.Name + "-" + v.Name, How: "volume " + v.Name})
+		}
+	}
+	return all
+}
+
 // UsesOf returns what a pod refers to: its service account, priority class, claims, and configuration.
 func UsesOf(spec *corev1.PodSpec) (all []Use) {
 	add := func(kind, name, how string, optional ...*bool) {

@@ -15,7 +15,7 @@ import (
 // object.
 var below = map[string]func(*views.Env, *unstructured.Unstructured) (pane.Ref, bool){
 	"persistentvolumeclaims": func(env *views.Env, o *unstructured.Unstructured) (pane.Ref, bool) {
-		if name := textAt(o, "spec", "volumeName"); name != "" {
+		if name := watchers.TextAt(o.Object, "spec", "volumeName"); name != "" {
 			return onlyObject(env, "", "PersistentVolume", "", name)
 		}
 		return classOf(env, o) // which should make one
@@ -40,14 +40,9 @@ var below = map[string]func(*views.Env, *unstructured.Unstructured) (pane.Ref, b
 }
 
 func classOf(env *views.Env, o *unstructured.Unstructured) (pane.Ref, bool) {
-	name := textAt(o, "spec", "storageClassName")
+	name := watchers.TextAt(o.Object, "spec", "storageClassName")
 	to, ok := onlyObject(env, "storage.k8s.io", "StorageClass", "", name)
 	return to, ok && name != ""
-}
-
-func textAt(o *unstructured.Unstructured, path ...string) string {
-	s, _, _ := unstructured.NestedString(o.Object, path...)
-	return s
 }
 
 // goDown opens what is below an object, or its YAML if nothing is. row is nil if only the name of the object is known.

@@ -64,8 +64,8 @@ func (p *found) Close() {
 // Acted implements Acted. Kinds that nobody watches are read again soon when something has changed.
 func (p *found) Acted(outs []actions.Outcome) tea.Cmd {
 	for _, o := range outs {
-		if s, ok := p.search.(interface{ Changed(schema.GroupResource) }); ok {
-			s.Changed(schema.GroupResource{Group: o.Target.Group, Resource: o.Target.Resource})
+		if s, ok := p.search.(interface{ Reread(schema.GroupResource) }); ok {
+			s.Reread(schema.GroupResource{Group: o.Target.Group, Resource: o.Target.Resource})
 		}
 	}
 	return p.ListPane.Acted(outs)

@@ -22,8 +22,8 @@ func garbageView() views.View {
 func newGarbage(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *garbage.Finding
 	p := &garbageList{newMixed(func() search { return garbage.Open(env.Group, env.Hub, r.Namespace) }, func(f F) (watchers.Resource, watchers.Row) { return f.Of, f.Row })}
-	sort := views.Styled("FINDING", "finding", func(f F) (string, theme.Style) { return f.Sort.String(), garbageStyle(f.Sort) }).WithWidth(15).WithPriority(0).Rules()
-	sort.SortKey = func(r watchers.Row) watchers.SortKey { return watchers.SortKey{Number: int64(r.(F).Sort)} }
+	sort := views.Styled("FINDING", "finding", func(f F) (string, theme.Style) { return f.Category.String(), garbageStyle(f.Category) }).WithWidth(15).WithPriority(0).Rules()
+	sort.SortKey = func(r watchers.Row) watchers.SortKey { return watchers.SortKey{Number: int64(r.(F).Category)} }
 	return p, p.list(env, r, views.List{
 		One: "finding", Sort: "finding",
 		Columns: []views.Column{
@@ -38,7 +38,7 @@ func newGarbage(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	})
 }
 
-func garbageStyle(s garbage.Sort) theme.Style {
+func garbageStyle(s garbage.Category) theme.Style {
 	switch s {
 	case garbage.Stuck:
 		return theme.Bad
@@ -71,7 +71,7 @@ func (p *garbageList) Targets(a actions.Action) ([]actions.Target, string) {
 	ts, why := p.ListPane.Targets(a)
 	for _, t := range ts {
 		i, ok := p.Shown.Find(t.UID)
-		if ok && len(ts) > 1 && a.Verb == "delete" && p.Shown.Row(i).(*garbage.Finding).Sort == garbage.Unused {
+		if ok && len(ts) > 1 && a.Verb == "delete" && p.Shown.Row(i).(*garbage.Finding).Category == garbage.Unused {
 			return nil, "Programs may still use " + t.Name + ", although nothing refers to it: delete such objects one at a time"
 		}
 	}

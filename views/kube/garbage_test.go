@@ -31,8 +31,8 @@ func TestWhatMayBeUsedIsDeletedAlone(t *testing.T) {
 	p.search = rows
 	p.Open()
 	t.Cleanup(p.Close)
-	find := func(name string, s garbage.Sort) watchers.Row {
-		return &garbage.Finding{Meta: watchers.Meta{UID: name, Name: name, Namespace: "shop"}, Of: watchers.ResourceOf(watchers.Jobs()), Sort: s}
+	find := func(name string, s garbage.Category) watchers.Row {
+		return &garbage.Finding{Meta: watchers.Meta{UID: name, Name: name, Namespace: "shop"}, Of: watchers.ResourceOf(watchers.Jobs()), Category: s}
 	}
 	rows.Set(testviews.Live(), find("a", garbage.Finished), find("b", garbage.Finished), find("c", garbage.Unused))
 	p.Sync()

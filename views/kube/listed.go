@@ -30,7 +30,7 @@ func newListed(env *views.Env, r pane.Ref) (pane.Pane, error) {
 
 // listedKind returns the kind for a resource without typed rows. It only has name and age until the server has sent its columns.
 func listedKind(r cluster.Resource) Kind {
-	k := Kind{Resource: watchers.Resource{GVR: r.GVR(), Kind: r.Kind, Namespaced: r.Namespaced}}
+	k := Kind{Resource: watchers.Discovered(r)}
 	if r.Group == "rbac.authorization.k8s.io" || r.FullName() == "serviceaccounts" {
 		k.Down = rulesOf(k.Resource)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
@@ -78,18 +77,22 @@ func eventsKey() views.Key {
 
 // aboutOrBelow reports which events are about an object or what it owns. Names tell, because the owned objects may be gone.
 func aboutOrBelow(o pane.Object) func(watchers.Row) bool {
-	owned := map[string]string{
-		"Deployment": `-[a-z0-9]{5,10}(-[a-z0-9]{5})?`, "ReplicaSet": `-[a-z0-9]{5}`, "DaemonSet": `-[a-z0-9]{5}`, "Job": `(-[0-9]+)?-[a-z0-9]{5}`,
-		"StatefulSet": `-[0-9]+`, "CronJob": `-[0-9]{8,}(-[a-z0-9]{5})?`,
-	}[o.Kind]
-	var below *regexp.Regexp
-	if owned != "" {
-		below = regexp.MustCompile("^" + regexp.QuoteMeta(o.Name) + owned + "$")
+	const (
+		letter = `[bcdfghjklmnpqrstvwxz2456789]` // of generated names, which have no vowels so that they spell no words
+		hash   = `-` + letter + `{5,10}`
+		random = `-` + letter + `{5}`
+		run    = `-[0-9]{8,}`
+	)
+	below := map[string]*regexp.Regexp{}
+	for kind, suffix := range map[string]map[string]string{
+		"Deployment": {"ReplicaSet": hash, "Pod": hash + random}, "ReplicaSet": {"Pod": random}, "DaemonSet": {"Pod": random}, "StatefulSet": {"Pod": `-[0-9]+`},
+		"Job": {"Pod": `(-[0-9]+)?` + random}, "CronJob": {"Job": run, "Pod": run + random},
+	}[o.Kind] {
+		below[kind] = regexp.MustCompile("^" + regexp.QuoteMeta(o.Name) + suffix + "$")
 	}
 	return func(r watchers.Row) bool {
 		e, ok := r.(*watchers.EventRow)
-		return ok && (e.About.Kind == o.Kind && e.About.Name == o.Name ||
-			below != nil && slices.Contains([]string{"Pod", "ReplicaSet", "Job"}, e.About.Kind) && below.MatchString(e.About.Name))
+		return ok && (e.About.Kind == o.Kind && e.About.Name == o.Name || below[e.About.Kind] != nil && below[e.About.Kind].MatchString(e.About.Name))
 	}
 }
 

@@ -173,7 +173,7 @@ func (c *certificates) expired(ctx context.Context, h *watchers.Hub, used map[ty
 
 // certificateEnd returns when the certificate in a Secret expires.
 func certificateEnd(o *unstructured.Unstructured) (time.Time, error) {
-	text, _, _ := unstructured.NestedString(o.Object, "data", corev1.TLSCertKey)
+	text := watchers.TextAt(o.Object, "data", corev1.TLSCertKey)
 	data, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
 		return time.Time{}, err

@@ -9,21 +9,21 @@ import (
 // Explain judges one object by rows that were read once: those of its pods, and the events about it and them. It returns nil if the object
 // works.
 func Explain(now time.Time, object watchers.Row, related ...watchers.Row) (f *Fault) {
-	b := NewJudge("")
-	b.reset()
+	j := NewJudge("")
+	j.reset()
 	for _, r := range append(related, object) {
 		switch r.(type) {
 		case *watchers.PodRow:
-			b.pod(nil, r)
+			j.pod(nil, r)
 		case *watchers.EventRow:
-			b.event(nil, r)
+			j.event(nil, r)
 		case *watchers.WorkloadRow, *watchers.JobRow:
-			b.owner(nil, r)
+			j.owner(nil, r)
 		case *watchers.NodeRow:
-			b.node(nil, r)
+			j.node(nil, r)
 		}
 	}
-	b.Each(now, func(found *Fault) {
+	j.Each(now, func(found *Fault) {
 		if found.Row == object {
 			f = found
 		}

@@ -21,41 +21,41 @@ var workloads = []schema.GroupVersionResource{watchers.Deployments(), watchers.S
 const again = 5 * time.Second
 
 // Each calls put with each fault.
-func (b *Judge) Each(now time.Time, put func(*Fault)) {
-	before := b.found
-	if now.Sub(b.judged) >= again {
-		b.found, b.judged = map[watchers.ObjectName][]*Fault{}, now
-		for id := range b.pods {
-			b.changed[id] = struct{}{}
+func (j *Judge) Each(now time.Time, put func(*Fault)) {
+	before := j.found
+	if now.Sub(j.judged) >= again {
+		j.found, j.judged = map[watchers.ObjectName][]*Fault{}, now
+		for id := range j.pods {
+			j.changed[id] = struct{}{}
 		}
-		for id := range b.owners {
-			b.changed[id] = struct{}{}
+		for id := range j.owners {
+			j.changed[id] = struct{}{}
 		}
 	}
-	for id := range b.changed {
-		if found := b.judge(id, now); len(found) > 0 {
+	for id := range j.changed {
+		if found := j.judge(id, now); len(found) > 0 {
 			for _, f := range found {
 				f.continues(before[id])
 			}
-			b.found[id] = found
+			j.found[id] = found
 		} else {
-			delete(b.found, id)
+			delete(j.found, id)
 		}
 	}
-	b.changed = map[watchers.ObjectName]struct{}{} // large maps never shrink
-	for _, found := range b.found {
+	j.changed = map[watchers.ObjectName]struct{}{} // large maps never shrink
+	for _, found := range j.found {
 		for _, f := range found {
 			put(f)
 		}
 	}
-	for id, n := range b.nodes {
-		if f, level := b.nodeReason(id, n); f != nil && b.cluster {
-			put(b.fault(n, nodeResource, level, f))
+	for id, n := range j.nodes {
+		if f, level := j.nodeReason(id, n); f != nil && j.cluster {
+			put(j.fault(n, nodeResource, level, f))
 		}
 	}
-	for _, n := range b.spaces {
+	for _, n := range j.spaces {
 		if n.Blocked != "" && now.Sub(n.Deleted) > patience {
-			put(b.fault(n, spaceResource, Minor, &Reason{Cause: "stuck deletion", Why: Blocked(n.Blocked, "objects in it have"), Since: n.Deleted}))
+			put(j.fault(n, spaceResource, Minor, &Reason{Cause: stuckDeletion, Why: Blocked(n.Blocked, "objects in it have"), Since: n.Deleted}))
 		}
 	}
 }
@@ -70,17 +70,17 @@ func (f *Fault) continues(before []*Fault) {
 }
 
 // judge returns the faults of a workload or job, or of the pods that belong to none.
-func (b *Judge) judge(id watchers.ObjectName, now time.Time) (found []*Fault) {
+func (j *Judge) judge(id watchers.ObjectName, now time.Time) (found []*Fault) {
 	var f *Fault
-	switch r := b.owners[id].(type) {
+	switch r := j.owners[id].(type) {
 	case *watchers.WorkloadRow:
-		f = b.workload(id, r, now)
+		f = j.workload(id, r, now)
 	case *watchers.JobRow:
-		f = b.job(id, r, now)
+		f = j.job(id, r, now)
 	default:
-		for p := range b.pods[id] {
-			if f := b.podReason(p, now); f != nil {
-				found = append(found, b.fault(p, podResource, partialIf(p.ReadyCount > 0), f))
+		for p := range j.pods[id] {
+			if f := j.podReason(p, now); f != nil {
+				found = append(found, j.fault(p, podResource, partialIf(p.ReadyCount > 0), f))
 			}
 		}
 	}
@@ -97,7 +97,7 @@ var (
 	spaceResource = watchers.ResourceOf(watchers.Namespaces())
 )
 
-func (b *Judge) fault(r watchers.Row, of watchers.Resource, l Level, f *Reason) *Fault {
+func (j *Judge) fault(r watchers.Row, of watchers.Resource, l Level, f *Reason) *Fault {
 	return &Fault{Meta: *watchers.MetaOf(r), Of: of, Row: r, Level: l, Reason: *f}
 }
 
@@ -115,10 +115,10 @@ type group struct {
 }
 
 // groups returns the faults of some pods, the most frequent first.
-func (b *Judge) groups(pods map[*watchers.PodRow]struct{}, now time.Time) []group {
+func (j *Judge) groups(pods map[*watchers.PodRow]struct{}, now time.Time) []group {
 	var out []group
 	for p := range pods {
-		f := b.podReason(p, now)
+		f := j.podReason(p, now)
 		if f == nil {
 			continue
 		}
@@ -136,7 +136,7 @@ func (b *Judge) groups(pods map[*watchers.PodRow]struct{}, now time.Time) []grou
 		}
 		g.Since = earlier(g.Since, f.Since)
 	}
-	slices.SortFunc(out, func(a, b group) int { return cmp.Or(len(b.pods)-len(a.pods), cmp.Compare(a.Cause, b.Cause)) })
+	slices.SortFunc(out, func(x, y group) int { return cmp.Or(len(y.pods)-len(x.pods), cmp.Compare(x.Cause, y.Cause)) })
 	return out
 }
 
@@ -148,11 +148,11 @@ func earlier(a, b time.Time) time.Time {
 }
 
 // workload judges a workload by its pods or, if they do not explain it, by what its controller says.
-func (b *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now time.Time) *Fault {
+func (j *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now time.Time) *Fault {
 	of := watchers.ResourceOf(workloadGVR(w.Kind))
-	groups := b.groups(b.pods[id], now)
+	groups := j.groups(j.pods[id], now)
 	if w.AtStrength() {
-		delete(b.since, id)
+		delete(j.since, id)
 		if len(groups) == 0 {
 			return nil
 		}
@@ -161,7 +161,7 @@ func (b *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now ti
 		return nil
 	}
 	crashing := int32(0) // these may be ready for the moment
-	for p := range b.pods[id] {
+	for p := range j.pods[id] {
 		if p.Class == watchers.PodRunning && p.CrashLooping(now) {
 			crashing++
 		}
@@ -170,9 +170,9 @@ func (b *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now ti
 	if w.AtStrength() && crashing == 0 {
 		level = Minor
 	}
-	if refused := b.refused(id, w); refused != nil && !w.AtStrength() {
+	if refused := j.refused(id, w); refused != nil && !w.AtStrength() {
 		refused.Since = earlier(refused.Since, w.Down)
-		return b.fault(w, of, level, refused)
+		return j.fault(w, of, level, refused)
 	}
 	if len(groups) > 0 {
 		g := groups[0]
@@ -184,33 +184,33 @@ func (b *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now ti
 		if all := max(int(w.Desired), len(g.pods)); all > 1 {
 			why = why.of(fmt.Sprintf("%d of %s", len(g.pods), figure.Plural(all, "pod")))
 		}
-		f := b.fault(w, of, level, &why)
+		f := j.fault(w, of, level, &why)
 		f.Pod = g.pods[0].Name
 		return f
 	}
-	since, known := b.since[id]
+	since, known := j.since[id]
 	if !known {
 		since = now
-		b.since[id] = now
+		j.since[id] = now
 	}
 	if w.Problem != "" {
-		return b.fault(w, of, level, &Reason{Cause: "rollout", Why: sentence(w.Problem), Since: since})
+		return j.fault(w, of, level, &Reason{Cause: "rollout", Why: sentence(w.Problem), Since: since})
 	}
-	if b.moving(id) { // it is too early to call that a fault
-		b.since[id] = now
+	if j.moving(id) { // it is too early to call that a fault
+		j.since[id] = now
 		return nil
 	}
 	if now.Sub(since) < patience || w.Ready >= w.Desired || w.Kind == "Deployment" && w.Updating && w.Observed >= w.Generation { // it says when an update stands still
 		return nil
 	}
 	missing := int(w.Desired - w.Ready)
-	return b.fault(w, of, level, &Reason{Cause: "missing pods", Since: since,
+	return j.fault(w, of, level, &Reason{Cause: "missing pods", Since: since,
 		Why: fmt.Sprintf("%d of %s missing. Its controller does not say why.", missing, isAre(int(w.Desired), "pod"))})
 }
 
 // moving reports whether pods of a workload are stopping or starting.
-func (b *Judge) moving(id watchers.ObjectName) bool {
-	for p := range b.pods[id] {
+func (j *Judge) moving(id watchers.ObjectName) bool {
+	for p := range j.pods[id] {
 		if p.Class != watchers.PodRunning { // these have had trouble before
 			return true
 		}
@@ -236,21 +236,21 @@ func workloadGVR(kind string) schema.GroupVersionResource {
 
 // refused is why the API server does not accept new pods of a workload, such as an exceeded quota. A Deployment repeats what its ReplicaSet
 // was told; the other workloads only say it in events.
-func (b *Judge) refused(id watchers.ObjectName, w *watchers.WorkloadRow) *Reason {
+func (j *Judge) refused(id watchers.ObjectName, w *watchers.WorkloadRow) *Reason {
 	said := w.Problem
 	var since time.Time
-	told := b.notCreated(id, w)
+	told := j.notCreated(id, w)
 	if told != nil {
 		said, since = told.Message, told.First
 	} else if w.Kind == "Deployment" && w.Problem != "" {
-		since = b.refusedSince(w)
+		since = j.refusedSince(w)
 	}
 	i := strings.Index(said, "forbidden: ")
 	if i < 0 && !strings.Contains(said, "denied the request") && !strings.Contains(said, "failed calling webhook") {
 		if told == nil {
 			return nil
 		}
-		return &Reason{Cause: "pods refused", Why: "New pods cannot be created: " + stop(said), Since: since}
+		return &Reason{Cause: "pods refused", Why: "New pods cannot be created: " + withPeriod(said), Since: since}
 	}
 	f := refusal(said)
 	f.Since = since
@@ -259,12 +259,12 @@ func (b *Judge) refused(id watchers.ObjectName, w *watchers.WorkloadRow) *Reason
 
 // notCreated returns the event that new pods of a workload are not accepted, unless one was created since, or it is about an earlier workload
 // of the same name.
-func (b *Judge) notCreated(id watchers.ObjectName, owner watchers.Row) *watchers.EventRow {
-	e := b.events[id]["FailedCreate"]
+func (j *Judge) notCreated(id watchers.ObjectName, owner watchers.Row) *watchers.EventRow {
+	e := j.events[id]["FailedCreate"]
 	if e == nil || !about(e, owner) {
 		return nil
 	}
-	for p := range b.pods[id] {
+	for p := range j.pods[id] {
 		if p.Created.After(e.Last) {
 			return nil
 		}
@@ -278,10 +278,10 @@ func about(e *watchers.EventRow, r watchers.Row) bool {
 }
 
 // refusedSince returns since when a ReplicaSet of a Deployment cannot create pods, or zero.
-func (b *Judge) refusedSince(w *watchers.WorkloadRow) (since time.Time) {
-	for id, r := range b.owners {
+func (j *Judge) refusedSince(w *watchers.WorkloadRow) (since time.Time) {
+	for id, r := range j.owners {
 		if set, ok := r.(*watchers.WorkloadRow); ok && set.Owner == w.ObjectName() {
-			if e := b.notCreated(id, set); e != nil {
+			if e := j.notCreated(id, set); e != nil {
 				since = earlier(since, e.First)
 			}
 		}
@@ -299,54 +299,54 @@ func refusal(said string) *Reason {
 		quota, numbers, _ := strings.Cut(strings.TrimPrefix(reason, "exceeded quota: "), ", ")
 		return &Reason{Cause: "quota", Why: fmt.Sprintf("Quota %s of the namespace allows no more pods (%s).", quota, numbers)}
 	case strings.Contains(said, "violates PodSecurity"):
-		return &Reason{Cause: "pod security", Why: "The namespace does not allow such pods: " + stop(reason)}
+		return &Reason{Cause: "pod security", Why: "The namespace does not allow such pods: " + withPeriod(reason)}
 	case strings.Contains(said, "denied the request"):
-		return &Reason{Cause: "admission", Why: "An admission webhook refuses its pods: " + stop(said)}
+		return &Reason{Cause: "admission", Why: "An admission webhook refuses its pods: " + withPeriod(said)}
 	case strings.Contains(said, "failed calling webhook"):
-		why := "No pods can be created, because an admission webhook does not answer: " + stop(said)
+		why := "No pods can be created, because an admission webhook does not answer: " + withPeriod(said)
 		if m := deadWebhook.FindStringSubmatch(said); m != nil {
-			why = "No pods can be created, because admission webhook " + m[1] + " does not answer: " + stop(m[2])
+			why = "No pods can be created, because admission webhook " + m[1] + " does not answer: " + withPeriod(m[2])
 		}
 		return &Reason{Cause: "admission", Why: why}
 	case strings.Contains(said, "error looking up service account"):
-		return &Reason{Cause: "configuration", Why: "Its service account does not exist: " + stop(reason)}
+		return &Reason{Cause: "configuration", Why: "Its service account does not exist: " + withPeriod(reason)}
 	}
-	return &Reason{Cause: "pods refused", Why: "New pods are not allowed: " + stop(cmp.Or(reason, said))}
+	return &Reason{Cause: "pods refused", Why: "New pods are not allowed: " + withPeriod(cmp.Or(reason, said))}
 }
 
 // job judges a job. One that has succeeded is no fault, even if some of its pods failed.
-func (b *Judge) job(id watchers.ObjectName, j *watchers.JobRow, now time.Time) *Fault {
-	groups := b.groups(b.pods[id], now)
+func (j *Judge) job(id watchers.ObjectName, job *watchers.JobRow, now time.Time) *Fault {
+	groups := j.groups(j.pods[id], now)
 	of := watchers.ResourceOf(watchers.Jobs())
 	switch {
-	case j.Status == "Complete" || j.Status == "SuccessCriteriaMet" || j.Status == "Suspended" || j.Status == "Terminating":
+	case job.Status == "Complete" || job.Status == "SuccessCriteriaMet" || job.Status == "Suspended" || job.Status == "Terminating":
 		return nil
-	case j.Owner.Kind == "CronJob" && b.succeeded[j.Owner].After(j.Created): // a later run has made up for it
+	case job.Owner.Kind == "CronJob" && j.succeeded[job.Owner].After(job.Created): // a later run has made up for it
 		return nil
-	case j.Status == "Failed":
+	case job.Status == "Failed":
 		if len(groups) > 0 {
 			g := groups[0]
-			why := g.of("It gave up after " + figure.Plural(int(max(j.Failed, 1)), "failed pod"))
-			why.Since = j.Finished
-			out := b.fault(j, of, Down, &why)
+			why := g.of("It gave up after " + figure.Plural(int(max(job.Failed, 1)), "failed pod"))
+			why.Since = job.Finished
+			out := j.fault(job, of, Down, &why)
 			out.Pod = g.pods[0].Name
 			return out
 		}
-		f := &Reason{Cause: "job failed", Why: "It failed: " + stop(j.Problem), Since: j.Finished}
-		if strings.Contains(j.Problem, "deadline") {
+		f := &Reason{Cause: "job failed", Why: "It failed: " + withPeriod(job.Problem), Since: job.Finished}
+		if strings.Contains(job.Problem, "deadline") {
 			f.Why = "It took longer than its deadline allows."
 		}
-		return b.fault(j, of, Down, f)
+		return j.fault(job, of, Down, f)
 	case len(groups) > 0:
 		g := groups[0]
-		out := b.fault(j, of, partialIf(j.Active > int32(len(g.pods))), g.Reason)
+		out := j.fault(job, of, partialIf(job.Active > int32(len(g.pods))), g.Reason)
 		out.Pod = g.pods[0].Name
 		return out
 	}
-	if e := b.notCreated(id, j); e != nil && j.Active == 0 {
+	if e := j.notCreated(id, job); e != nil && job.Active == 0 {
 		f := refusal(e.Message)
 		f.Since = e.First
-		return b.fault(j, of, Down, f)
+		return j.fault(job, of, Down, f)
 	}
 	return nil
 }
@@ -358,7 +358,7 @@ func Blocked(said, have string) string {
 	if m := finalizers.FindStringSubmatch(said); m != nil {
 		return "It cannot be deleted, because " + have + " the finalizer " + m[1] + ", and its controller has not removed it."
 	}
-	return "It cannot be deleted yet: " + stop(said)
+	return "It cannot be deleted yet: " + withPeriod(said)
 }
 
 // sentence returns a text that somebody else wrote as a sentence.
@@ -366,8 +366,8 @@ func sentence(s string) string {
 	if s = strings.TrimSpace(s); s == "" {
 		return ""
 	}
-	return strings.ToUpper(s[:1]) + stop(s[1:])
+	return strings.ToUpper(s[:1]) + withPeriod(s[1:])
 }
 
-// stop returns the end of a sentence, with one full stop.
-func stop(s string) string { return strings.TrimRight(s, ". \n") + "." }
+// withPeriod returns a text that ends with exactly one period.
+func withPeriod(s string) string { return strings.TrimRight(s, ". \n") + "." }

@@ -25,23 +25,23 @@ type suspect struct {
 	level  Level
 	saw    Reason
 	readAt time.Time
-	at     time.Duration         // how long it may stay like this
+	grace  time.Duration         // how long it may stay like this
 	partOf []watchers.ObjectName // watched objects: if one of them has a fault, it is the same one
 }
 
 // reason returns why it is a fault, or nil if it is too early to tell. events are the warnings about the object.
 func (s *suspect) reason(events warnings, now time.Time) *Reason {
 	f := s.saw
-	if now.Sub(f.Since) < s.at {
+	if now.Sub(f.Since) < s.grace {
 		return nil
 	}
 	var latest *watchers.EventRow
 	for _, e := range events {
-		if latest == nil || e.Last.After(latest.Last) {
+		if about(e, s) && (latest == nil || e.Last.After(latest.Last)) {
 			latest = e
 		}
 	}
-	f.hear(latest)
+	f.addEvent(latest)
 	return &f
 }
 
@@ -69,7 +69,7 @@ func conditions(o *unstructured.Unstructured) (all []condition) {
 // says returns a reason with what the condition says about it.
 func (c condition) says(cause, what string) *Reason {
 	if said := cmp.Or(c.message, c.reason); said != "" {
-		return &Reason{Cause: cause, Why: what + ": " + stop(said), Since: c.since}
+		return &Reason{Cause: cause, Why: what + ": " + withPeriod(said), Since: c.since}
 	}
 	return &Reason{Cause: cause, Why: what + ".", Since: c.since, silent: "Its controller"}
 }
@@ -77,10 +77,10 @@ func (c condition) says(cause, what string) *Reason {
 // suspicion judges an object of a kind that is not watched. Built-in kinds that do not use the usual conditions have rules
 // of their own.
 func suspicion(o *unstructured.Unstructured, of watchers.Resource) *suspect {
-	s := &suspect{Meta: watchers.MetaFrom(o), of: of, level: Down, at: patience}
+	s := &suspect{Meta: watchers.MetaFrom(o), of: of, level: Down, grace: patience}
 	if gone := o.GetDeletionTimestamp(); gone != nil {
-		s.level, s.at = Minor, 2*patience
-		s.saw = Reason{Cause: "stuck deletion", Since: gone.Time, Why: "It is being deleted, but a finalizer keeps it: " + strings.Join(o.GetFinalizers(), ", ") + "."}
+		s.level, s.grace = Minor, 2*patience
+		s.saw = Reason{Cause: stuckDeletion, Since: gone.Time, Why: "It is being deleted, but a finalizer keeps it: " + strings.Join(o.GetFinalizers(), ", ") + "."}
 		s.partOf = []watchers.ObjectName{{Kind: "Namespace", Name: s.Namespace}}
 		return s
 	}
@@ -116,11 +116,11 @@ var noMetrics = regexp.MustCompile(`the server (could not find|is currently unab
 // rules are the kinds whose status needs to be known.
 var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, Level){
 	"persistentvolumeclaims": func(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
-		phase, _, _ := unstructured.NestedString(o.Object, "status", "phase")
-		class, _, _ := unstructured.NestedString(o.Object, "spec", "storageClassName")
+		phase := watchers.TextAt(o.Object, "status", "phase")
+		class := watchers.TextAt(o.Object, "spec", "storageClassName")
 		switch {
 		case phase == "Lost":
-			return &Reason{Cause: "volume", Why: "Its volume no longer exists. The data is lost, unless there is a backup."}, Down
+			return &Reason{Cause: volume, Why: "Its volume no longer exists. The data is lost, unless there is a backup."}, Down
 		case phase == "Pending" && class == "":
 			return lacksVolume("It", ": it names no storage class, there is no default one, and no existing volume fits."), Down
 		case phase == "Pending":
@@ -130,18 +130,18 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 		}
 		for _, c := range cs {
 			if strings.HasSuffix(c.kind, "ResizeError") && c.status == "True" {
-				return c.says("volume", "It cannot be resized"), Partial
+				return c.says(volume, "It cannot be resized"), Partial
 			}
 		}
 		return nil, 0
 	},
 	"persistentvolumes": func(o *unstructured.Unstructured, _ []condition) (*Reason, Level) {
-		phase, _, _ := unstructured.NestedString(o.Object, "status", "phase")
-		said, _, _ := unstructured.NestedString(o.Object, "status", "message")
+		phase := watchers.TextAt(o.Object, "status", "phase")
+		said := watchers.TextAt(o.Object, "status", "message")
 		if phase != "Failed" {
 			return nil, 0
 		}
-		return &Reason{Cause: "volume", Why: "It was released, but could not be reclaimed: " + stop(mask.Message(said, watchers.MaxMessage))}, Minor
+		return &Reason{Cause: volume, Why: "It was released, but could not be reclaimed: " + withPeriod(mask.Message(said, watchers.MaxMessage))}, Minor
 	},
 	"horizontalpodautoscalers.autoscaling": func(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
 		for _, c := range cs {
@@ -165,19 +165,18 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 	},
 	"cronjobs.batch": func(o *unstructured.Unstructured, _ []condition) (*Reason, Level) {
 		running, _, _ := unstructured.NestedSlice(o.Object, "status", "active")
-		text := func(path ...string) string { s, _, _ := unstructured.NestedString(o.Object, path...); return s }
 		suspended, _, _ := unstructured.NestedBool(o.Object, "spec", "suspend")
-		if len(running) == 0 || suspended || text("spec", "concurrencyPolicy") != "Forbid" {
+		if len(running) == 0 || suspended || watchers.TextAt(o.Object, "spec", "concurrencyPolicy") != "Forbid" {
 			return nil, 0
 		}
-		last, _ := time.Parse(time.RFC3339, text("status", "lastScheduleTime"))
-		schedule, err := cron.ParseStandard("TZ=" + cmp.Or(text("spec", "timeZone"), "UTC") + " " + text("spec", "schedule"))
+		last, _ := time.Parse(time.RFC3339, watchers.TextAt(o.Object, "status", "lastScheduleTime"))
+		schedule, err := cron.ParseStandard("TZ=" + cmp.Or(watchers.TextAt(o.Object, "spec", "timeZone"), "UTC") + " " + watchers.TextAt(o.Object, "spec", "schedule"))
 		if err != nil || last.IsZero() {
 			return nil, 0
 		}
 		job, _ := running[0].(map[string]any)
 		name, _ := job["name"].(string)
-		// The next run begins in the future, unless it was skipped. A fault that begins in the future is none until then.
+		// Since is when the next run is due. As long as that is in the future, no run has been skipped, and it does not count as a fault.
 		return &Reason{Cause: "job hangs", Since: schedule.Next(last),
 			Why: "It starts no new jobs, because " + name + " has not ended, and only one may run at a time (concurrencyPolicy Forbid)."}, Partial
 	},
@@ -197,7 +196,7 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 	},
 	// A rollout that waits for somebody is not healthy by its conditions.
 	"rollouts.argoproj.io": func(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
-		if phase, _, _ := unstructured.NestedString(o.Object, "status", "phase"); phase != "" && phase != "Degraded" {
+		if phase := watchers.TextAt(o.Object, "status", "phase"); phase != "" && phase != "Degraded" {
 			return nil, 0
 		}
 		return usual(o, cs)
@@ -219,7 +218,7 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 			return f, level
 		}
 		at := func(field string) time.Time {
-			s, _, _ := unstructured.NestedString(o.Object, "status", field)
+			s := watchers.TextAt(o.Object, "status", field)
 			t, _ := time.Parse(time.RFC3339, s)
 			return t
 		}
@@ -227,7 +226,7 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 		if due.IsZero() || end.IsZero() {
 			return nil, 0
 		}
-		// A fault that begins in the future is none until then. Renewing takes a while.
+		// Renewing takes a while. It only counts as a fault once Since has passed.
 		return &Reason{Cause: "certificate", Since: due.Add(time.Hour), Why: "It should have been renewed, and expires on " + end.UTC().Format("2006-01-02 15:04") + " UTC."}, Partial
 	},
 	"certificatesigningrequests.certificates.k8s.io": func(_ *unstructured.Unstructured, cs []condition) (*Reason, Level) {
@@ -295,18 +294,17 @@ func usual(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
 			}
 		}
 	}
-	text := func(path ...string) string { s, _, _ := unstructured.NestedString(o.Object, path...); return s }
 	says := func(said, what string) (*Reason, Level) {
 		return (condition{message: mask.Message(said, watchers.MaxMessage)}).says(cause, what), Down
 	}
-	inStatus := func(path string) string { return text(strings.Split("status."+path, ".")...) }
+	inStatus := func(path string) string { return watchers.TextAt(o.Object, strings.Split("status."+path, ".")...) }
 	for _, s := range states {
 		word := inStatus(s.word)
 		if slices.ContainsFunc(phases, func(bad string) bool { return strings.EqualFold(bad, word) }) {
 			return says(cmp.Or(inStatus(s.message), inStatus("message")), "Its "+s.name+" is "+word)
 		}
 	}
-	if said := text("status", "error", "message"); said != "" {
+	if said := watchers.TextAt(o.Object, "status", "error", "message"); said != "" {
 		return says(said, "It reports an error")
 	}
 	if r, err := status.Compute(o); err == nil && r.Status == status.FailedStatus {

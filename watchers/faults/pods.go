@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,8 +14,8 @@ import (
 )
 
 // podReason says what is wrong with a pod, or returns nil.
-func (b *Judge) podReason(p *watchers.PodRow, now time.Time) *Reason {
-	events := b.events[podResource.NameOf(p)]
+func (j *Judge) podReason(p *watchers.PodRow, now time.Time) *Reason {
+	events := j.events[podResource.NameOf(p)]
 	for reason, e := range events {
 		if !about(e, p) {
 			events = maps.Clone(events)
@@ -22,10 +23,10 @@ func (b *Judge) podReason(p *watchers.PodRow, now time.Time) *Reason {
 		}
 	}
 	f := podFault(p, events, now)
-	if f != nil && f.Cause == "stuck deletion" && b.nodes[watchers.ObjectName{Kind: "Node", Name: p.Node}] != nil {
-		f.Cause, f.Why = "node lost", "It cannot be deleted, because node "+p.Node+" does not answer."
+	if f != nil && f.Cause == stuckDeletion && j.nodes[watchers.ObjectName{Kind: "Node", Name: p.Node}] != nil {
+		f.Cause, f.Why = nodeLost, "It cannot be deleted, because node "+p.Node+" does not answer."
 	}
-	if f != nil && f.Cause == "node lost" {
+	if f != nil && f.Cause == nodeLost {
 		f.node = p.Node
 	}
 	if f != nil && f.Since.IsZero() {
@@ -35,8 +36,8 @@ func (b *Judge) podReason(p *watchers.PodRow, now time.Time) *Reason {
 }
 
 // Pod says what is wrong with a pod, also if its workload has the fault. It returns an empty text if nothing is.
-func (b *Judge) Pod(p *watchers.PodRow, now time.Time) string {
-	if f := b.podReason(p, now); f != nil {
+func (j *Judge) Pod(p *watchers.PodRow, now time.Time) string {
+	if f := j.podReason(p, now); f != nil {
 		return f.Why
 	}
 	return ""
@@ -51,7 +52,7 @@ func podFault(p *watchers.PodRow, events warnings, now time.Time) *Reason {
 	case p.Class == watchers.PodTerminating:
 		return terminating(p, now)
 	case p.Class == watchers.PodUnknown:
-		return &Reason{Cause: "node lost", Why: "Its node " + p.Node + " does not answer."}
+		return &Reason{Cause: nodeLost, Why: "Its node " + p.Node + " does not answer."}
 	case status == "CrashLoopBackOff":
 		return crash(p, events)
 	case status == "ImagePullBackOff", status == "ErrImagePull", status == "InvalidImageName", status == "ErrImageNeverPull", status == "ImageInspectError",
@@ -61,7 +62,7 @@ func podFault(p *watchers.PodRow, events warnings, now time.Time) *Reason {
 		return configuration(p.Message)
 	case status == "CreateContainerError", status == "RunContainerError", status == "StartError", status == "ContainerCannotRun", status == "PostStartHookError",
 		status == "PreCreateHookError", status == "PreStartHookError":
-		return &Reason{Cause: "does not start", Why: "Its container cannot be started: " + stop(p.Message)}
+		return &Reason{Cause: "does not start", Why: "Its container cannot be started: " + withPeriod(p.Message)}
 	case p.Class == watchers.PodPending && status == "SchedulingGated":
 		return nil // on purpose
 	case p.Class == watchers.PodPending:
@@ -80,7 +81,7 @@ func podFault(p *watchers.PodRow, events warnings, now time.Time) *Reason {
 		}
 		return notReady(p, events)
 	case status == "Evicted":
-		return &Reason{Cause: "evicted", Why: "Its node has evicted it: " + stop(p.Message)}
+		return &Reason{Cause: "evicted", Why: "Its node has evicted it: " + withPeriod(p.Message)}
 	case p.Class == watchers.PodFailing:
 		return ended(p)
 	case p.Killed > 0 && now.Sub(p.LastRestart) < stillKilled:
@@ -100,9 +101,9 @@ func terminating(p *watchers.PodRow, now time.Time) *Reason {
 		return nil
 	}
 	if p.Message != "" {
-		return &Reason{Cause: "stuck deletion", Why: "It cannot be deleted, because nobody has removed its " + stop(p.Message)}
+		return &Reason{Cause: stuckDeletion, Why: "It cannot be deleted, because nobody has removed its " + withPeriod(p.Message)}
 	}
-	return &Reason{Cause: "stuck deletion", Why: "It is being deleted, but its containers do not end, or its node does not say that they have."}
+	return &Reason{Cause: stuckDeletion, Why: "It is being deleted, but its containers do not end, or its node does not say that they have."}
 }
 
 // container names the only container of a pod, or returns "a container".
@@ -123,17 +124,21 @@ func crash(p *watchers.PodRow, events warnings) *Reason {
 }
 
 func crashCause(p *watchers.PodRow, events warnings) *Reason {
-	if e := events["Unhealthy"]; e != nil && strings.HasPrefix(e.Message, "Liveness probe") && (strings.Contains(p.Message, "137") || strings.Contains(p.Message, "143") || p.Message == "") {
-		return &Reason{Cause: "liveness probe", Why: "It is restarted again and again, because its liveness probe fails: " + stop(after(e.Message, "failed: "))}
-	}
-	switch how, said, _ := strings.Cut(p.Message, ": "); {
+	how, said, _ := strings.Cut(p.Message, ": ") // "exit code 1", or "StartError, exit code 128"
+	word, code, exits := strings.Cut(how, "exit code ")
+	probe := events["Unhealthy"]
+	switch {
 	case strings.HasPrefix(how, "OOMKilled"):
 		return outOfMemory(p, "uses", "is")
-	case strings.HasPrefix(how, "exit code "):
-		return exited(p, "ends", strings.TrimPrefix(how, "exit code "), said, " soon after each start")
-	case strings.Contains(how, ", exit code "):
-		word, code, _ := strings.Cut(how, ", exit code ")
-		return exited(p, "ends", code, cmp.Or(said, word), " soon after each start")
+	case probe != nil && slices.Contains([]string{"", "0", "137", "143"}, code): // how programs end that the kubelet stops
+		for _, kind := range []string{"Liveness", "Startup"} {
+			if name := strings.ToLower(kind) + " probe"; strings.HasPrefix(probe.Message, kind) {
+				return &Reason{Cause: name, Why: "It is restarted again and again, because its " + name + " fails: " + withPeriod(after(probe.Message, "failed: "))}
+			}
+		}
+	}
+	if exits {
+		return exited(p, "ends", code, cmp.Or(said, strings.TrimSuffix(word, ", ")), " soon after each start")
 	}
 	return &Reason{Cause: "crash loop", Why: container(p) + " ends soon after each start. Its log says why."}
 }
@@ -161,7 +166,7 @@ func exited(p *watchers.PodRow, ends, code, said, when string) *Reason {
 		why += ": its program crashes (segmentation fault)"
 	}
 	if said != "" {
-		return &Reason{Cause: "crash loop", Why: why + ": " + stop(said)}
+		return &Reason{Cause: "crash loop", Why: why + ": " + withPeriod(said)}
 	}
 	return &Reason{Cause: "crash loop", Why: why + "."}
 }
@@ -179,7 +184,7 @@ func ended(p *watchers.PodRow) *Reason {
 	case strings.HasPrefix(status, "ExitCode:"):
 		return &Reason{Cause: "failed", Why: container(p) + " ended with exit code " + strings.TrimPrefix(status, "ExitCode:") + "."}
 	case p.Message != "":
-		return &Reason{Cause: "failed", Why: "It has failed: " + stop(p.Message)}
+		return &Reason{Cause: "failed", Why: "It has failed: " + withPeriod(p.Message)}
 	case status == "Error" || status == "Failed":
 		return &Reason{Cause: "failed", Why: container(p) + " ended with an error. Its log says more."}
 	default:
@@ -188,6 +193,10 @@ func ended(p *watchers.PodRow) *Reason {
 }
 
 var quotedImage = regexp.MustCompile(`image "([^"]+)"`)
+
+// names matches the names of images and registries in an error, which may contain any word: those in quotes, and those with a slash
+// or a dot.
+var names = regexp.MustCompile(`"[^"]*"|\S+[/.]\w\S*`)
 
 // imagePull explains why an image cannot be pulled. The first error of the registry says more than what the kubelet repeats later.
 func imagePull(p *watchers.PodRow, events warnings) *Reason {
@@ -201,7 +210,7 @@ func imagePull(p *watchers.PodRow, events warnings) *Reason {
 	} else if m := quotedImage.FindStringSubmatch(p.Message); m != nil {
 		image = "image " + m[1]
 	}
-	low := strings.ToLower(said)
+	low := strings.ToLower(names.ReplaceAllString(said, ""))
 	has := func(parts ...string) bool {
 		for _, s := range parts {
 			if strings.Contains(low, s) {
@@ -218,7 +227,7 @@ func imagePull(p *watchers.PodRow, events warnings) *Reason {
 		f.Why = "Its node does not have " + image + ", and it may not be pulled (imagePullPolicy Never)."
 	case has("unauthorized", "denied", "forbidden", "authentication required", "no basic auth"):
 		f.Why = "The registry refuses to give " + image + ". Either it does not exist there, or the pod has no valid pull secret."
-	case has("toomanyrequests", "rate limit", "429"):
+	case has("toomanyrequests", "rate limit", "too many requests"):
 		f.Why = "The registry has limited how often images can be pulled: " + image + " has to wait."
 	case has("not found", "manifest unknown", "notfound", "does not exist"):
 		f.Why = "The registry does not have " + image + "."
@@ -229,7 +238,7 @@ func imagePull(p *watchers.PodRow, events warnings) *Reason {
 	case has("no space left"):
 		f.Cause, f.Why = "disk full", "Node "+p.Node+" has no room left for "+image+"."
 	default:
-		f.Why = "Pulling " + image + " fails: " + stop(said)
+		f.Why = "Pulling " + image + " fails: " + withPeriod(said)
 	}
 	return f
 }
@@ -250,7 +259,7 @@ func configuration(said string) *Reason {
 			return f
 		}
 	}
-	f.Why = "Its configuration is not valid: " + stop(said)
+	f.Why = "Its configuration is not valid: " + withPeriod(said)
 	return f
 }
 
@@ -273,15 +282,15 @@ func starting(p *watchers.PodRow, events warnings) *Reason {
 					return f
 				}
 			}
-			return &Reason{Cause: "volume", Why: "A volume cannot be attached or mounted: " + stop(said), Since: e.First}
+			return &Reason{Cause: volume, Why: "A volume cannot be attached or mounted: " + withPeriod(said), Since: e.First}
 		}
 	}
 	if e := events["FailedCreatePodSandBox"]; e != nil {
-		return &Reason{Cause: "network", Why: "Its network cannot be set up on node " + p.Node + ": " + stop(after(e.Message, "failed to setup network for sandbox")), Since: e.First}
+		return &Reason{Cause: "network", Why: "Its network cannot be set up on node " + p.Node + ": " + withPeriod(after(e.Message, "failed to setup network for sandbox")), Since: e.First}
 	}
 	if strings.HasPrefix(p.Status, "Init:") {
 		if e := events["Unhealthy"]; e != nil {
-			return &Reason{Cause: "probe", Why: "A sidecar does not start: " + stop(e.Message)}
+			return &Reason{Cause: "probe", Why: "A sidecar does not start: " + withPeriod(e.Message)}
 		}
 		return &Reason{Cause: "init container", Why: "An init container has been running since the start (" + p.Status + "). The pod waits for it."}
 	}
@@ -291,7 +300,7 @@ func starting(p *watchers.PodRow, events warnings) *Reason {
 // notReady explains why a running pod gets no requests.
 func notReady(p *watchers.PodRow, events warnings) *Reason {
 	if p.Message != "" { // its node does not answer
-		return &Reason{Cause: "node lost", Why: sentence(p.Message)}
+		return &Reason{Cause: nodeLost, Why: sentence(p.Message)}
 	}
 	if p.GatesReady < p.Gates {
 		return &Reason{Cause: "readiness gate", Why: "Its containers are ready, but somebody else has not confirmed a readiness gate."}
@@ -299,9 +308,9 @@ func notReady(p *watchers.PodRow, events warnings) *Reason {
 	if e := events["Unhealthy"]; e != nil {
 		probe, said, _ := strings.Cut(e.Message, " failed: ")
 		if strings.HasPrefix(probe, "Startup") {
-			return &Reason{Cause: "startup probe", Why: "It has not finished starting: its startup probe fails: " + stop(said)}
+			return &Reason{Cause: "startup probe", Why: "It has not finished starting: its startup probe fails: " + withPeriod(said)}
 		}
-		return &Reason{Cause: "readiness probe", Why: "It gets no requests, because its " + strings.ToLower(cmp.Or(probe, "readiness probe")) + " fails: " + stop(said)}
+		return &Reason{Cause: "readiness probe", Why: "It gets no requests, because its " + strings.ToLower(cmp.Or(probe, "readiness probe")) + " fails: " + withPeriod(said)}
 	}
 	if p.Status == "Completed" || p.Status == "NotReady" {
 		return &Reason{Cause: "ended", Why: "One of its containers has ended, and the others still run."}
@@ -318,12 +327,12 @@ func unscheduled(p *watchers.PodRow) *Reason {
 	f := &Reason{Cause: "no node fits"}
 	head, reasons, ok := strings.Cut(p.Unscheduled, " nodes are available: ")
 	if !ok || !strings.HasPrefix(head, "0/") {
-		f.Why = "No node was chosen: " + stop(p.Unscheduled)
+		f.Why = "No node was chosen: " + withPeriod(p.Unscheduled)
 		return f
 	}
 	if m := claim.FindStringSubmatch(reasons); m != nil {
 		if m[1] != "" {
-			return &Reason{Cause: "volume", Why: "It needs volume claim " + m[1] + ", which does not exist."}
+			return &Reason{Cause: volume, Why: "It needs volume claim " + m[1] + ", which does not exist."}
 		}
 		return lacksVolume("Its volume claim", ".") // the claim says more, see [Fault.with]
 	}
@@ -334,7 +343,7 @@ func unscheduled(p *watchers.PodRow) *Reason {
 		parts = append(parts, m[1]+" "+schedulerWords(m[2]))
 	}
 	if len(parts) == 0 {
-		f.Why = "No node fits: " + stop(schedulerWords(strings.TrimSuffix(strings.TrimSpace(reasons), ".")))
+		f.Why = "No node fits: " + withPeriod(schedulerWords(strings.TrimSuffix(strings.TrimSpace(reasons), ".")))
 		return f
 	}
 	f.Why = fmt.Sprintf("None of the %s nodes fits: %s.", strings.TrimPrefix(head, "0/"), strings.Join(parts, ", "))
@@ -375,13 +384,13 @@ func after(s, part string) string {
 }
 
 // nodeReason says what is wrong with a node.
-func (b *Judge) nodeReason(id watchers.ObjectName, n *watchers.NodeRow) (*Reason, Level) {
+func (j *Judge) nodeReason(id watchers.ObjectName, n *watchers.NodeRow) (*Reason, Level) {
 	if !n.Ready {
-		f := &Reason{Cause: "node lost", Why: "It does not answer: " + stop(n.ReadyMessage)}
+		f := &Reason{Cause: nodeLost, Why: "It does not answer: " + withPeriod(n.ReadyMessage)}
 		if strings.Contains(n.ReadyMessage, "stopped posting") {
 			f.Why = "Its kubelet has stopped reporting. Either the machine is down, or it cannot reach the API server."
 		} else if n.ReadyMessage != "" && strings.Contains(n.ReadyMessage, "not ready") {
-			f.Cause, f.Why = "node not ready", "It does not take pods: "+stop(n.ReadyMessage)
+			f.Cause, f.Why = "node not ready", "It does not take pods: "+withPeriod(n.ReadyMessage)
 		}
 		f.Since = n.Since
 		return f, Down

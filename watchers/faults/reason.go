@@ -14,10 +14,17 @@ type Reason struct {
 	Since time.Time // zero if it is not known
 
 	before   string // the part of Why that says who has it: "2 of 3 pods: "
-	silent   string // who does not say why. An event may, see hear.
+	silent   string // who does not say why. An event may, see addEvent.
 	node     string // the node that is lost, if that is the cause
 	noVolume string // for a volume claim, and for who needs it: how Why goes on after "… has no volume"
 }
+
+// The causes by which faults of several objects are put together.
+const (
+	nodeLost      = "node lost"
+	stuckDeletion = "stuck deletion"
+	volume        = "volume"
+)
 
 // of returns the reason as that of a part of something: "2 of 3 pods".
 func (r Reason) of(part string) Reason {
@@ -26,15 +33,15 @@ func (r Reason) of(part string) Reason {
 	return r
 }
 
-// lacksVolume is the reason of who has no volume.
+// lacksVolume returns the reason for a claim without a volume, or for a pod that needs one. rest ends the sentence.
 func lacksVolume(who, rest string) *Reason {
-	return &Reason{Cause: "volume", Why: who + " has no volume" + rest, noVolume: rest}
+	return &Reason{Cause: volume, Why: who + " has no volume" + rest, noVolume: rest}
 }
 
 var noClass = regexp.MustCompile(`storageclass\.storage\.k8s\.io "([^"]+)" not found`)
 
-// hear completes the reason with the latest warning about the object, if there is one.
-func (r *Reason) hear(e *watchers.EventRow) {
+// addEvent completes the reason with the latest warning about the object, if there is one.
+func (r *Reason) addEvent(e *watchers.EventRow) {
 	if r.silent == "" {
 		return
 	}
@@ -46,7 +53,7 @@ func (r *Reason) hear(e *watchers.EventRow) {
 			r.Since = since
 			return
 		}
-		said = " " + r.silent + " says: " + stop(e.Message)
+		said = " " + r.silent + " says: " + withPeriod(e.Message)
 	}
 	r.Why += said
 	if r.noVolume != "" {

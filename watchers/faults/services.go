@@ -152,7 +152,7 @@ func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRo
 			default:
 				continue
 			}
-			found = append(found, &suspect{Meta: b.Meta, of: serviceResource, row: b.ServiceRow, level: Down, at: patience, saw: f, partOf: b.partOf})
+			found = append(found, &suspect{Meta: b.Meta, of: serviceResource, row: b.ServiceRow, level: Down, grace: patience, saw: f, partOf: b.partOf})
 		}
 	}
 	return found

@@ -53,7 +53,7 @@ var never = []string{"pods", "nodes", "namespaces", "events", "events.events.k8s
 
 // look reads all objects of a kind. Nothing can be said about those without a status.
 func (s *sweep) look(ctx context.Context, r cluster.Resource) (seldom bool, err error) {
-	of := watchers.Resource{GVR: r.GVR(), Kind: r.Kind, Namespaced: r.Namespaced}
+	of := watchers.Discovered(r)
 	if of.GVR == watchers.Services() {
 		found, err := s.services(ctx)
 		if err == nil {
@@ -72,7 +72,7 @@ func (s *sweep) look(ctx context.Context, r cluster.Resource) (seldom bool, err 
 			status = true
 		}
 		if x := suspicion(o, of); x != nil {
-			classes[x.ID()], _, _ = unstructured.NestedString(o.Object, "spec", "storageClassName")
+			classes[x.ID()] = watchers.TextAt(o.Object, "spec", "storageClassName")
 			x.readAt = now
 			found = append(found, x)
 		}

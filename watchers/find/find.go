@@ -113,7 +113,7 @@ func (s *Search) run(ctx context.Context) {
 // look reads the kind with this place.
 func (s *Search) look(ctx context.Context, place int) {
 	r := s.kinds[place]
-	of := watchers.Resource{GVR: r.GVR(), Kind: r.Kind, Namespaced: r.Namespaced}
+	of := watchers.Discovered(r)
 	in := s.wanted.Namespace
 	if !r.Namespaced {
 		in = ""

@@ -124,8 +124,8 @@ func (e *ended) each(now time.Time, f facts, put func(*Finding)) {
 	}
 }
 
-func finding(r watchers.Row, gvr schema.GroupVersionResource, s Sort, since time.Time, why string) *Finding {
-	return &Finding{Meta: *watchers.MetaOf(r), Of: watchers.ResourceOf(gvr), Row: r, Sort: s, Since: since, Why: why}
+func finding(r watchers.Row, gvr schema.GroupVersionResource, s Category, since time.Time, why string) *Finding {
+	return &Finding{Meta: *watchers.MetaOf(r), Of: watchers.ResourceOf(gvr), Row: r, Category: s, Since: since, Why: why}
 }
 
 // finishedJob judges a job that has ended. A cron job, or whatever else has made the job, deletes it.
@@ -133,11 +133,11 @@ func finishedJob(j *watchers.JobRow, now time.Time) *Finding {
 	x := finding(j, watchers.Jobs(), Finished, j.Finished, "It has no TTL, so it stays, with its pods, until somebody deletes it.")
 	if j.TTL >= 0 {
 		x.Expires = j.Finished.Add(j.TTL)
-		x.Sort, x.Why = Expiring, "Kubernetes deletes it, with its pods, when its TTL of "+figure.Age(j.TTL)+" is over."
+		x.Category, x.Why = Expiring, "Kubernetes deletes it, with its pods, when its TTL of "+figure.Age(j.TTL)+" is over."
 	}
 	switch {
 	case j.TTL >= 0 && now.Sub(x.Expires) > patience:
-		x.Sort, x.Why = Overdue, "Its TTL of "+figure.Age(j.TTL)+" is over, but Kubernetes has not deleted it. Does the controller manager work?"
+		x.Category, x.Why = Overdue, "Its TTL of "+figure.Age(j.TTL)+" is over, but Kubernetes has not deleted it. Does the controller manager work?"
 	case j.Owner.Kind != "":
 		return nil
 	}

@@ -9,41 +9,41 @@ import (
 	"fathom/watchers"
 )
 
-// Sort is what an object is there for no longer.
-type Sort uint8
+// Category says why an object is listed.
+type Category uint8
 
-// The sorts of findings, the most urgent first. An object has only one.
+// The categories of findings, the most urgent first. An object has only one.
 const (
-	Stuck    Sort = iota // it is being deleted, and something keeps it
-	Orphan               // its owner no longer exists
-	Overdue              // it should have been deleted after it had finished
-	Released             // a volume without a claim
-	Revision             // an old ReplicaSet, more than its Deployment wants to keep
-	Finished             // a job or pod that has ended, and that nothing deletes soon
-	Expiring             // a job that will be deleted at a known time
-	Unused               // no reference was found; there may be one
+	Stuck    Category = iota // it is being deleted, and something keeps it
+	Orphan                   // its owner no longer exists
+	Overdue                  // it should have been deleted after it had finished
+	Released                 // a volume without a claim
+	Revision                 // an old ReplicaSet, more than its Deployment wants to keep
+	Finished                 // a job or pod that has ended, and that nothing deletes soon
+	Expiring                 // a job that will be deleted at a known time
+	Unused                   // no reference was found; there may be one
 )
 
-// String returns the sort in a few words.
-func (s Sort) String() string {
+// String returns the category in a few words.
+func (s Category) String() string {
 	return [...]string{"stuck deletion", "owner is gone", "overdue", "released volume", "old revision", "finished", "expires", "no reference"}[s]
 }
 
 // Finding is an object that may be deleted, and the reason. All texts are untrusted.
 type Finding struct {
 	watchers.Meta
-	Of      watchers.Resource // the resource of the object
-	Row     watchers.Row      // of the object; nil if it has no typed row
-	Sort    Sort
-	Why     string    // in a sentence
-	Since   time.Time // zero if it is not known
-	Expires time.Time // when Kubernetes will delete it; zero if it will not
-	ReadAt  time.Time // when it was read; zero if it is watched
+	Of       watchers.Resource // the resource of the object
+	Row      watchers.Row      // of the object; nil if it has no typed row
+	Category Category
+	Why      string    // in a sentence
+	Since    time.Time // zero if it is not known
+	Expires  time.Time // when Kubernetes will delete it; zero if it will not
+	ReadAt   time.Time // when it was read; zero if it is watched
 }
 
 // Same implements [watchers.Finding].
 func (f *Finding) Same(g *Finding) bool {
-	return f.Row == g.Row && f.ResourceVersion == g.ResourceVersion && f.Sort == g.Sort && f.Why == g.Why && f.Since.Equal(g.Since) &&
+	return f.Row == g.Row && f.ResourceVersion == g.ResourceVersion && f.Category == g.Category && f.Why == g.Why && f.Since.Equal(g.Since) &&
 		f.Expires.Equal(g.Expires) && f.ReadAt.Equal(g.ReadAt)
 }
 
@@ -66,7 +66,7 @@ func Open(g *run.Group, h *watchers.Hub, namespace string) *watchers.Findings[*F
 func (f finder) Each(in watchers.Inputs, put func(*Finding)) {
 	found := map[string]*Finding{}
 	add := func(x *Finding) {
-		if other := found[x.ID()]; other == nil || other.Sort > x.Sort {
+		if other := found[x.ID()]; other == nil || other.Category > x.Category {
 			found[x.ID()] = x
 		}
 	}

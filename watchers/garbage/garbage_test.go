@@ -6,11 +6,14 @@ import (
 	"testing"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
 	"fathom/cluster"
+	"fathom/internal/testorigin"
 	"fathom/watchers"
 )
 
@@ -78,7 +81,7 @@ func object(t *testing.T, text string) *unstructured.Unstructured {
 
 func (s *sweep) says(now time.Time) (all []string) {
 	s.judge()
-	s.each(now, func(f Finding) { all = append(all, f.Sort.String()+": "+f.Of.Kind+" "+f.Name+": "+f.Why) })
+	s.each(now, func(f Finding) { all = append(all, f.Category.String()+": "+f.Of.Kind+" "+f.Name+": "+f.Why) })
 	return all
 }
 
@@ -188,7 +191,7 @@ func TestFinished(t *testing.T) {
 	const finished = "status: {completionTime: '2026-11-21T09:00:00Z', conditions: [{type: Complete, status: 'True'}]}"
 	for name, c := range map[string]struct {
 		object string
-		sort   Sort
+		sort   Category
 		says   string
 	}{
 		"job":           {"{kind: Job, metadata: {name: j}, " + finished + "}", Finished, "no TTL"},
@@ -208,7 +211,7 @@ func TestFinished(t *testing.T) {
 			e.add(row)
 			var said []*Finding
 			e.each(now, facts{threshold: defaultThreshold}, func(f *Finding) { said = append(said, f) })
-			if (len(said) == 0) != (c.says == "") || len(said) > 0 && (said[0].Sort != c.sort || !strings.Contains(said[0].Why, c.says)) {
+			if (len(said) == 0) != (c.says == "") || len(said) > 0 && (said[0].Category != c.sort || !strings.Contains(said[0].Why, c.says)) {
 				t.Errorf("%+v", said)
 			}
 			e.remove(row)
@@ -246,6 +249,40 @@ func TestOldRevisions(t *testing.T) {
 			e.each(now, facts{limits: map[watchers.ObjectName]int{deployment: c.limit}}, func(f *Finding) { said = append(said, f.Name) })
 			if strings.Join(said, " ") != c.want {
 				t.Errorf("%q", said)
+			}
+		})
+	}
+}
+
+// An owner only counts as gone if the API server says so.
+func TestOwnersAreLookedUp(t *testing.T) {
+	o := testorigin.New()
+	o.Put(watchers.Discovered(kinds["Deployment"]), &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "present"}})
+	o.Deny(watchers.Discovered(kinds["Job"]))
+	for owner, want := range map[string]string{
+		"{apiVersion: apps/v1, kind: Deployment, name: web, uid: present}": "",
+		"{apiVersion: apps/v1, kind: Deployment, name: web, uid: earlier}": "It belonged to an earlier Deployment web, which was deleted and created again.",
+		"{apiVersion: apps/v1, kind: Deployment, name: api, uid: gone}":    "It belonged to Deployment api, which no longer exists.",
+		"{apiVersion: batch/v1, kind: Job, name: backup, uid: forbidden}":  "",
+		"{apiVersion: example.io/v1, kind: Gadget, name: g, uid: removed}": "It belonged to Gadget g, and this cluster no longer has that kind.",
+	} {
+		t.Run(owner, func(t *testing.T) {
+			t.Parallel() // it waits for Kubernetes to delete what has lost its owner
+			s := swept(t, "{kind: Widget, metadata: {name: w, uid: w, ownerReferences: ["+owner+"]}}")
+			s.Hub, s.owners["of something deleted"] = o.Hub(t), fate{why: "gone"}
+			if again := s.findOwners(t.Context()); (len(again) == 1) != (want != "") || len(s.owners) != 1 {
+				t.Errorf("%v are read again, and these owners are known: %v", again, s.owners)
+			}
+			if early := s.orphans(); len(early) > 0 {
+				t.Errorf("before it was read again: %+v", early[0])
+			}
+			s.readings["widgets.example.io"].at = time.Now()
+			got := ""
+			for _, x := range s.orphans() {
+				got += x.Why
+			}
+			if got != want {
+				t.Errorf("%q, want %q", got, want)
 			}
 		})
 	}

@@ -3,6 +3,7 @@ package garbage
 import (
 	"context"
 	"hash/maphash"
+	"maps"
 	"slices"
 	"time"
 
@@ -57,10 +58,12 @@ func (s *sweep) findOwners(ctx context.Context) (kinds []cluster.Resource) {
 	for _, r := range s.readings {
 		uids = append(uids, r.uids)
 	}
+	named := map[string]bool{}
 	for _, r := range s.readings {
 		for _, o := range r.owned {
 			for _, by := range o.by {
 				uid := string(by.UID)
+				named[uid] = true
 				if f, asked := s.owners[uid]; asked && (f.why != "" || time.Since(f.at) < stillThere) {
 					continue
 				}
@@ -72,6 +75,7 @@ func (s *sweep) findOwners(ctx context.Context) (kinds []cluster.Resource) {
 			}
 		}
 	}
+	maps.DeleteFunc(s.owners, func(uid string, _ fate) bool { return !named[uid] })
 	s.mu.Unlock()
 	for uid, o := range ask {
 		why := s.lookUp(ctx, known, o)
@@ -116,7 +120,7 @@ func (s *sweep) lookUp(ctx context.Context, known *cluster.Resources, o owned) s
 	case apierrors.IsNotFound(err):
 		return "It belonged to " + by.Kind + " " + by.Name + ", which no longer exists."
 	case err == nil && owner.GetUID() != by.UID:
-		return "It belonged to an earlier " + by.Kind + " " + by.Name + ", which no longer exists. The present one is another."
+		return "It belonged to an earlier " + by.Kind + " " + by.Name + ", which was deleted and created again."
 	}
 	return ""
 }

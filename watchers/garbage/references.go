@@ -79,7 +79,7 @@ func (r *reader) refersTo(o *unstructured.Unstructured) {
 		claims, _, _ := unstructured.NestedSlice(o.Object, "spec", "volumeClaimTemplates")
 		for _, c := range claims {
 			m, _ := c.(map[string]any)
-			claim, _, _ := unstructured.NestedString(m, "metadata", "name")
+			claim := watchers.TextAt(m, "metadata", "name")
 			r.refs[watchers.ObjectName{Kind: "StatefulSet", Namespace: o.GetNamespace(), Name: claim + "-" + o.GetName()}] = struct{}{}
 		}
 	}

@@ -165,7 +165,7 @@ type reader struct {
 func (s *sweep) reader(res cluster.Resource) *reader {
 	r := &reader{
 		reading: &reading{res: res, at: time.Now(), uids: hashes{}, config: map[string]*config{}, refs: references{}, limits: map[watchers.ObjectName]int{}},
-		kind:    res.FullName(), of: watchers.Resource{GVR: res.GVR(), Kind: res.Kind, Namespaced: res.Namespaced}, names: words{},
+		kind:    res.FullName(), of: watchers.Discovered(res), names: words{},
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -239,22 +239,21 @@ func held(o metav1.Object) string {
 	return "It is being deleted, and nothing says what keeps it."
 }
 
-func (r *reader) finding(o metav1.Object, s Sort, since time.Time, why string) *Finding {
-	return &Finding{Meta: watchers.MetaFrom(o), Of: r.of, Sort: s, Why: why, Since: since, ReadAt: r.at}
+func (r *reader) finding(o metav1.Object, s Category, since time.Time, why string) *Finding {
+	return &Finding{Meta: watchers.MetaFrom(o), Of: r.of, Category: s, Why: why, Since: since, ReadAt: r.at}
 }
 
 // volume takes a PersistentVolume.
 func (r *reader) volume(o *unstructured.Unstructured) {
-	text := func(path ...string) string { s, _, _ := unstructured.NestedString(o.Object, path...); return s }
-	if text("status", "phase") != "Released" || o.GetDeletionTimestamp() != nil {
+	if watchers.TextAt(o.Object, "status", "phase") != "Released" || o.GetDeletionTimestamp() != nil {
 		return
 	}
-	why := "Its claim " + text("spec", "claimRef", "namespace") + "/" + text("spec", "claimRef", "name") + " was deleted. "
-	if text("spec", "persistentVolumeReclaimPolicy") == "Retain" {
+	why := "Its claim " + watchers.TextAt(o.Object, "spec", "claimRef", "namespace") + "/" + watchers.TextAt(o.Object, "spec", "claimRef", "name") + " was deleted. "
+	if watchers.TextAt(o.Object, "spec", "persistentVolumeReclaimPolicy") == "Retain" {
 		why += "Its policy is Retain, so it stays, with its data, until somebody deletes it."
 	} else {
 		why += "It should have been deleted, too, but its provisioner has not done so."
 	}
-	since, _ := time.Parse(time.RFC3339, text("status", "lastPhaseTransitionTime"))
+	since, _ := time.Parse(time.RFC3339, watchers.TextAt(o.Object, "status", "lastPhaseTransitionTime"))
 	r.found = append(r.found, r.finding(o, Released, since, why))
 }

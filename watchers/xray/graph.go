@@ -201,10 +201,7 @@ func (g *graph) tree(of Of) (nodes []*Node) {
 	walk = func(l link, above, down []id, lead, branch, next string) {
 		n := g.node(l)
 		n.Prefix, n.place = lead+branch, len(nodes)
-		for _, a := range above {
-			n.path += a.Kind + "/" + a.Name + " "
-		}
-		n.path += l.to.Kind + "." + l.to.Group + "/" + l.to.Namespace + "/" + l.to.Name
+		n.path = fmt.Sprint(above, l.to)
 		nodes = append(nodes, n)
 		from := id{} // for the object that was asked for, also if others own it
 		if len(above) > 0 && l.to != asked {

@@ -60,12 +60,12 @@ func newOthers(h *watchers.Hub, of Of) *others {
 
 // look reads all objects of a kind.
 func (o *others) look(ctx context.Context, res cluster.Resource) (seldom bool, err error) {
-	of, kind := watchers.Resource{GVR: res.GVR(), Kind: res.Kind, Namespaced: res.Namespaced}, res.FullName()
+	of, kind := watchers.Discovered(res), res.FullName()
 	r := &reading{kind: schema.GroupKind{Group: res.Group, Kind: res.Kind}, asked: of.GVR.GroupResource() == o.asked, objects: map[id]*object{}, uses: map[id][]watchers.Use{}, routes: map[id][]watchers.Route{}, faults: map[id]*faults.Fault{}}
 	switch take := func(u *unstructured.Unstructured) { r.take(u, of) }; kind {
 	case "pods":
 		err = o.Hub.EachPod(ctx, o.Namespace, func(p *corev1.Pod) { r.refersTo(p, of, &p.Spec) })
-	case "secrets", "configmaps", "serviceaccounts":
+	case "secrets", "configmaps":
 		err = o.Hub.EachMeta(ctx, of.GVR, o.Namespace, take)
 	default:
 		err = o.Hub.Each(ctx, of.GVR, o.Namespace, take)
@@ -94,8 +94,12 @@ func (r *reading) take(u *unstructured.Unstructured, of watchers.Resource) {
 	case "HorizontalPodAutoscaler":
 		target, _, _ := unstructured.NestedStringMap(u.Object, "spec", "scaleTargetRef")
 		x.owners, x.how = []id{watchers.NameIn(u.GetNamespace(), target["apiVersion"], target["kind"], target["name"])}, "scales it"
+	case "ServiceAccount":
+		for _, s := range watchers.ObjectsAt(u.Object, "imagePullSecrets") {
+			r.uses[of.NameOf(u)] = append(r.uses[of.NameOf(u)], watchers.Use{Kind: "Secret", Name: watchers.TextAt(s, "name"), How: "image pull secret"})
+		}
 	case "PersistentVolumeClaim":
-		x.state, _, _ = unstructured.NestedString(u.Object, "status", "phase")
+		x.state = watchers.TextAt(u.Object, "status", "phase")
 	}
 	if u.GetDeletionTimestamp() != nil {
 		x.state = "Terminating"

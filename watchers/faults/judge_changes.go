@@ -30,44 +30,44 @@ type Judge struct {
 
 // NewJudge returns a judge of a namespace, or of the whole cluster if it is empty.
 func NewJudge(namespace string) *Judge {
-	b := &Judge{cluster: namespace == ""}
+	j := &Judge{cluster: namespace == ""}
 	in := func(k watchers.Key) watchers.Key { k.Namespace = namespace; return k }
-	b.parts = map[watchers.Key]func(before, after watchers.Row){
-		in(watchers.Key{GVR: watchers.Pods()}):   b.pod,
-		in(watchers.Key{GVR: watchers.Events()}): b.event,
+	j.parts = map[watchers.Key]func(before, after watchers.Row){
+		in(watchers.Key{GVR: watchers.Pods()}):   j.pod,
+		in(watchers.Key{GVR: watchers.Events()}): j.event,
 	}
 	for _, gvr := range workloads {
-		b.parts[in(watchers.Key{GVR: gvr})] = b.owner
+		j.parts[in(watchers.Key{GVR: gvr})] = j.owner
 	}
-	b.parts[watchers.Key{GVR: watchers.Nodes()}] = b.node // also for a namespace, because they explain what is wrong with pods
-	if b.cluster {
-		b.parts[watchers.Key{GVR: watchers.Namespaces()}] = b.space
+	j.parts[watchers.Key{GVR: watchers.Nodes()}] = j.node // also for a namespace, because they explain what is wrong with pods
+	if j.cluster {
+		j.parts[watchers.Key{GVR: watchers.Namespaces()}] = j.space
 	}
-	return b
+	return j
 }
 
 // Keys returns the sources that the judge needs.
-func (b *Judge) Keys() (keys []watchers.Key) {
-	for k := range b.parts {
+func (j *Judge) Keys() (keys []watchers.Key) {
+	for k := range j.parts {
 		keys = append(keys, k)
 	}
 	return keys
 }
 
-func (b *Judge) reset() {
-	b.events, b.pods = map[watchers.ObjectName]map[string]*watchers.EventRow{}, map[watchers.ObjectName]map[*watchers.PodRow]struct{}{}
-	b.owners, b.nodes, b.spaces = map[watchers.ObjectName]watchers.Row{}, map[watchers.ObjectName]*watchers.NodeRow{}, map[watchers.ObjectName]*watchers.NamespaceRow{}
-	b.succeeded = map[watchers.ObjectName]time.Time{}
-	b.since, b.changed, b.judged = map[watchers.ObjectName]time.Time{}, map[watchers.ObjectName]struct{}{}, time.Time{}
+func (j *Judge) reset() {
+	j.events, j.pods = map[watchers.ObjectName]map[string]*watchers.EventRow{}, map[watchers.ObjectName]map[*watchers.PodRow]struct{}{}
+	j.owners, j.nodes, j.spaces = map[watchers.ObjectName]watchers.Row{}, map[watchers.ObjectName]*watchers.NodeRow{}, map[watchers.ObjectName]*watchers.NamespaceRow{}
+	j.succeeded = map[watchers.ObjectName]time.Time{}
+	j.since, j.changed, j.judged = map[watchers.ObjectName]time.Time{}, map[watchers.ObjectName]struct{}{}, time.Time{}
 }
 
 // Take takes over what has changed in the sources.
-func (b *Judge) Take(in watchers.Inputs) {
+func (j *Judge) Take(in watchers.Inputs) {
 	first := true
-	for key, take := range b.parts {
+	for key, take := range j.parts {
 		full, changes := in.Changes(key)
 		if full && first { // all are, if one is
-			b.reset()
+			j.reset()
 		}
 		first = false
 		for before, after := range changes {
@@ -76,46 +76,46 @@ func (b *Judge) Take(in watchers.Inputs) {
 	}
 }
 
-func (b *Judge) event(before, after watchers.Row) {
+func (j *Judge) event(before, after watchers.Row) {
 	for _, r := range []watchers.Row{before, after} {
 		if e, ok := r.(*watchers.EventRow); ok && e.Type == "Warning" && e.About.Kind != "Pod" { // what pods say is looked at when they change
-			b.changed[e.About] = struct{}{}
+			j.changed[e.About] = struct{}{}
 		}
 	}
 	if e, ok := before.(*watchers.EventRow); ok && e.Type == "Warning" {
 		id := e.About
-		if b.events[id][e.Reason] == e {
-			if delete(b.events[id], e.Reason); len(b.events[id]) == 0 {
-				delete(b.events, id)
+		if j.events[id][e.Reason] == e {
+			if delete(j.events[id], e.Reason); len(j.events[id]) == 0 {
+				delete(j.events, id)
 			}
 		}
 	}
 	if e, ok := after.(*watchers.EventRow); ok && e.Type == "Warning" {
 		id := e.About
-		if b.events[id] == nil {
-			b.events[id] = map[string]*watchers.EventRow{}
+		if j.events[id] == nil {
+			j.events[id] = map[string]*watchers.EventRow{}
 		}
-		if was := b.events[id][e.Reason]; was == nil || !e.Last.Before(was.Last) {
-			b.events[id][e.Reason] = e
+		if was := j.events[id][e.Reason]; was == nil || !e.Last.Before(was.Last) {
+			j.events[id][e.Reason] = e
 		}
 	}
 }
 
-func (b *Judge) pod(before, after watchers.Row) {
+func (j *Judge) pod(before, after watchers.Row) {
 	if p, ok := before.(*watchers.PodRow); ok && suspicious(p) {
 		id := p.BelongsTo()
-		b.changed[id] = struct{}{}
-		if delete(b.pods[id], p); len(b.pods[id]) == 0 {
-			delete(b.pods, id)
+		j.changed[id] = struct{}{}
+		if delete(j.pods[id], p); len(j.pods[id]) == 0 {
+			delete(j.pods, id)
 		}
 	}
 	if p, ok := after.(*watchers.PodRow); ok && suspicious(p) {
 		id := p.BelongsTo()
-		b.changed[id] = struct{}{}
-		if b.pods[id] == nil {
-			b.pods[id] = map[*watchers.PodRow]struct{}{}
+		j.changed[id] = struct{}{}
+		if j.pods[id] == nil {
+			j.pods[id] = map[*watchers.PodRow]struct{}{}
 		}
-		b.pods[id][p] = struct{}{}
+		j.pods[id][p] = struct{}{}
 	}
 }
 
@@ -124,22 +124,22 @@ func suspicious(p *watchers.PodRow) bool {
 	return p.InTrouble() || p.Class == watchers.PodStarting || p.Killed > 0
 }
 
-func (b *Judge) owner(before, after watchers.Row) {
+func (j *Judge) owner(before, after watchers.Row) {
 	if before != nil {
 		id := ownerID(before)
-		b.changed[id] = struct{}{}
-		if b.owners[id] == before {
-			delete(b.owners, id)
+		j.changed[id] = struct{}{}
+		if j.owners[id] == before {
+			delete(j.owners, id)
 		}
 		if after == nil {
-			delete(b.since, id)
+			delete(j.since, id)
 		}
 	}
 	if after != nil {
 		id := ownerID(after)
-		b.changed[id], b.owners[id] = struct{}{}, after
-		if j, ok := after.(*watchers.JobRow); ok && j.Status == "Complete" && j.Owner.Kind == "CronJob" && j.Created.After(b.succeeded[j.Owner]) {
-			b.succeeded[j.Owner] = j.Created
+		j.changed[id], j.owners[id] = struct{}{}, after
+		if job, ok := after.(*watchers.JobRow); ok && job.Status == "Complete" && job.Owner.Kind == "CronJob" && job.Created.After(j.succeeded[job.Owner]) {
+			j.succeeded[job.Owner] = job.Created
 		}
 	}
 }
@@ -154,20 +154,20 @@ func ownerID(r watchers.Row) watchers.ObjectName {
 	return watchers.ObjectName{}
 }
 
-func (b *Judge) node(before, after watchers.Row) {
+func (j *Judge) node(before, after watchers.Row) {
 	if before != nil {
-		delete(b.nodes, nodeResource.NameOf(before))
+		delete(j.nodes, nodeResource.NameOf(before))
 	}
 	if n, ok := after.(*watchers.NodeRow); ok && len(n.Conditions) > 0 {
-		b.nodes[nodeResource.NameOf(n)] = n
+		j.nodes[nodeResource.NameOf(n)] = n
 	}
 }
 
-func (b *Judge) space(before, after watchers.Row) {
+func (j *Judge) space(before, after watchers.Row) {
 	if before != nil {
-		delete(b.spaces, spaceResource.NameOf(before))
+		delete(j.spaces, spaceResource.NameOf(before))
 	}
 	if n, ok := after.(*watchers.NamespaceRow); ok && n.Phase == "Terminating" {
-		b.spaces[spaceResource.NameOf(n)] = n
+		j.spaces[spaceResource.NameOf(n)] = n
 	}
 }
