@@ -168,8 +168,21 @@ func storedData(ctx context.Context, c *cluster.Cluster, t Target, o *unstructur
 			return []string{"Its data may be lost: whether its volume is kept could not be read."}
 		}
 	}
-	if policy, _, _ := unstructured.NestedString(volume.Object, "spec", "persistentVolumeReclaimPolicy"); policy == "Delete" && t.Resource == "persistentvolumeclaims" {
+	text := func(path ...string) string { s, _, _ := unstructured.NestedString(volume.Object, path...); return s }
+	deletes := text("spec", "persistentVolumeReclaimPolicy") == "Delete"
+	switch {
+	case t.Resource == "persistentvolumeclaims" && deletes:
 		return []string{fmt.Sprintf("Its data is deleted with it: volume %s has the reclaim policy Delete.", volume.GetName())}
+	case t.Resource == "persistentvolumeclaims":
+		return []string{fmt.Sprintf("The data in volume %s is kept, but nothing refers to it any more.", volume.GetName())}
 	}
-	return []string{fmt.Sprintf("The data in volume %s is kept, but nothing refers to it any more.", volume.GetName())}
+	var lines []string
+	if text("status", "phase") == "Bound" {
+		lines = append(lines, fmt.Sprintf("It is in use by claim %s/%s. It stays Terminating until that claim is deleted, which cannot be called off.",
+			text("spec", "claimRef", "namespace"), text("spec", "claimRef", "name")))
+	}
+	if deletes {
+		return append(lines, "Its reclaim policy is Delete, so its data may be deleted with it.")
+	}
+	return append(lines, "Its data stays in the storage system, but Kubernetes no longer knows of it.")
 }

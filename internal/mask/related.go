@@ -36,6 +36,7 @@ type known struct {
 	o        Options
 	whole    map[string]bool // masked if nothing else is in a field; true for words, which can also be names
 	parts    []string        // masked wherever they appear
+	texts    []string        // longer ones, such as files; a value that occurs in one of them is masked
 	replacer *strings.Replacer
 }
 
@@ -75,6 +76,9 @@ func (k *known) one(s string) {
 		}
 		if k.whole[s] = only(s, lower+"-."); len(s) >= 8 && !k.whole[s] {
 			k.parts = append(k.parts, s)
+			if strings.ContainsAny(s, "\n:=") {
+				k.texts = append(k.texts, s)
+			}
 		}
 	}
 	if !strings.ContainsAny(s, "\n:=") {
@@ -85,6 +89,14 @@ func (k *known) one(s string) {
 			k.whole[part] = only(part, lower+digits+"-")
 		}
 	}
+}
+
+// inText reports whether a value occurs in one of the texts. If nobody waits for the answer any more, it says yes.
+func (k *known) inText(value string) bool {
+	if len(value) < 8 || plainValue(value) || Marked(value) {
+		return false
+	}
+	return slices.ContainsFunc(k.texts, func(text string) bool { return k.o.Err != nil && k.o.Err() != nil || strings.Contains(text, value) })
 }
 
 // nameFields are fields that contain names, in which a word is no secret: the user of a database can be called like its
@@ -105,10 +117,10 @@ func (k *known) mask(v any, named bool) any {
 		}
 		return v
 	case string:
-		if word, ok := k.whole[strings.TrimSpace(v)]; !ok || word && named {
-			return k.replacer.Replace(v)
+		if word, ok := k.whole[strings.TrimSpace(v)]; ok && !(word && named) || !named && k.inText(strings.TrimSpace(v)) {
+			return k.o.Mark(v)
 		}
-		return k.o.Mark(v)
+		return k.replacer.Replace(v)
 	}
 	if b, err := json.Marshal(v); err == nil { // a number
 		if _, ok := k.whole[string(b)]; ok {

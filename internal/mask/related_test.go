@@ -26,3 +26,16 @@ func TestRelated(t *testing.T) {
 		}
 	}
 }
+
+// A value is masked if a Secret contains it anywhere, whatever separates it from the rest.
+func TestRelatedPartsOfFiles(t *testing.T) {
+	auth := base64.StdEncoding.EncodeToString([]byte("robot:CANARYregistry"))
+	values := parse(t, `{"a":"CANARY/aB3xyzq9Lk","b":"CANARY.v2.xyzq77","c":"CANARYxyzqNoDigits","d":"CANARYdsn7xyzq","e":"CANARYregistry","f":"something else"}`)
+	secret := parse(t, `{"kind":"Secret","stringData":{"file":"license = CANARY/aB3xyzq9Lk\nsalt = CANARY.v2.xyzq77\nseed = CANARYxyzqNoDigits","dsn":"Server=db;Pwd=CANARYdsn7xyzq;Ssl=true",
+		".dockerconfigjson":"{\"auths\":{\"r\":{\"auth\":\"`+auth+`\"}}}"}}`)
+	all := []any{values, secret}
+	Related(all, Options{})
+	if got := mustJSON(t, all); strings.Contains(got, "CANARY") || !strings.Contains(got, "something else") {
+		t.Error(got)
+	}
+}
