@@ -2,7 +2,6 @@ package actions
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"fathom/cluster"
@@ -18,7 +17,7 @@ func Program(name, title, line, resource string, dangerous bool, run func(contex
 		},
 		Do: func(ctx context.Context, c *cluster.Cluster, _ Request) (string, error) {
 			if c.ReadOnly() {
-				return "", unsent(errors.New(readOnlyReason))
+				return "", cluster.ErrReadOnly
 			}
 			message, err := run(ctx)
 			if err != nil {

@@ -26,7 +26,7 @@ func everything() []Action {
 	return append(All(),
 		creation("objects.duplicate", "Duplicate", AnyObject), creation("cronjobs.trigger", "Run now", "jobs"), creation("jobs.again", "Run again", "jobs"),
 		NewApply(nil).Action(), takeBack(Undo{}, nil, nil, nil), creation("undo.create", "Undo", AnyObject),
-		Program("", "Run a plugin", "", AnyObject, false, nil),
+		Program("", "Run a plugin", "", AnyObject, false, nil), Helm{}.RollBack(), Helm{}.Uninstall(),
 		connection(false), connection(true), DebugPod("", ""), CopyFiles(context.Background(), nil, filecopy.Copy{}, nil), ForwardPorts(nil), NodeShell(""),
 	)
 }

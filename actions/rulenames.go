@@ -65,8 +65,8 @@ func (c change) does() (to, does []string) {
 		if of, _, ok := strings.Cut(c.Undoes.Action, "."); ok { // a rule for "workloads.scale" is also for taking that back
 			to = append(to, of)
 		}
-	case "plugin":
-		does = append(does, of)
+	case "plugin", "helm":
+		does = append(does, "plugin")
 	}
 	return to, does
 }

@@ -203,11 +203,13 @@ func grouped(bindings []Binding) []Group {
 	return out
 }
 
-// Hints returns the bindings for the footer, starting with the innermost scope.
-func (m *Map) Hints(scopes []Scope) []Binding {
+// Hints returns the bindings for the footer, starting with the suggested ones, and then with the innermost scope.
+func (m *Map) Hints(scopes []Scope, suggested ...Intent) []Binding {
 	out := make([]Binding, 0, 16)
 	m.active(scopes, func(b Binding) {
-		if b.Hint {
+		if slices.Contains(suggested, b.Intent) {
+			out = slices.Insert(out, 0, b)
+		} else if b.Hint {
 			out = append(out, b)
 		}
 	})

@@ -236,7 +236,11 @@ func (m *Model) drawHints(a draw.Area, x int) {
 			scopes = []keymap.Scope{keymap.Terminal}
 		}
 	}
-	hints, kept, full := m.o.Keys.Hints(scopes), 0, false
+	var suggested keymap.Intent
+	if s, ok := m.pane().(pane.Suggester); ok {
+		suggested = s.Suggests()
+	}
+	hints, kept, full := m.o.Keys.Hints(scopes, suggested), 0, false
 	for _, b := range hints {
 		if needed(b) {
 			kept += gap + width(b)

@@ -104,15 +104,23 @@ func (p *ListPane) Cells() map[string]string {
 	return out
 }
 
+// NoPrograms says why no program of the user's can be run on the cluster, or returns "".
+func (e *Env) NoPrograms() string {
+	switch {
+	case e.Start == nil:
+		return "read-only mode: no plugin or other program runs"
+	case e.Cluster.Identity().Context == "":
+		return "other programs need a context of a kubeconfig: without one, they would use another cluster than fathom"
+	case e.Runner.Locked():
+		return e.Runner.Forbidden(actions.Action{})
+	}
+	return ""
+}
+
 // plugin asks for what a plugin needs, and then runs it.
 func (c *Catalog) plugin(x k9s.Plugin, o pane.Object, v k9s.Vars) tea.Cmd {
-	switch {
-	case c.env.Start == nil:
-		return Toast("read-only mode: no plugin runs", true)
-	case c.env.Cluster.Identity().Context == "":
-		return Toast("plugins need a context of a kubeconfig: without one, kubectl would use another cluster than fathom", true)
-	case c.env.Runner.Locked(): // before anything is typed
-		return Toast(c.env.Runner.Forbidden(actions.Action{}), true)
+	if why := c.env.NoPrograms(); why != "" { // before anything is typed
+		return Toast(why, true)
 	}
 	return c.input(x, 0, v, func() tea.Cmd { return c.startPlugin(x, o, v) })
 }

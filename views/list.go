@@ -14,9 +14,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
-	"fathom/internal/safe"
 	"fathom/keymap"
-	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/ui/table"
@@ -102,6 +100,7 @@ type ListPane struct {
 	asOf        time.Time // of the newest query
 	sortedAt    uint64    // of the column by which it sorts; see [Column.Now]
 	moved       time.Time // when the user last pressed a key
+	left        bool      // the user has been somewhere else since it was opened
 	resorted    bool      // the user has asked for another order, and does not see it yet
 	parted      bool      // Shown is only a window of what was seen: the rest was given back
 }
@@ -159,6 +158,7 @@ func (p *ListPane) Open() {
 func (p *ListPane) Close() {
 	p.reads.Stop()
 	if p.feed != nil {
+		p.left = true
 		p.feed.Close()
 		p.feed = nil
 	}
@@ -207,8 +207,13 @@ func (p *ListPane) show(s *watchers.Snapshot) {
 	if p.Expr.begun && s.Len() == 0 && p.Shown.Len() > 0 && s.Total > 0 && len(p.Expr.terms) == 0 {
 		return // "cpu" finds no text, but "cpu>80%" may follow
 	}
+	at, _ := p.Table.Position()
+	filling := p.moved.IsZero() && !p.left && at <= 1 && p.Shown.State.Doing != "" // the worst may still come, and nobody has chosen a row
 	p.Shown, p.parted = s, false
 	p.Table.SetSource(listSource{p, s})
+	if filling {
+		p.Table.Top()
+	}
 	if now := p.Env.Now(); now.Sub(p.fitted) > refit {
 		p.fitted = now
 		p.Table.Refit()
@@ -227,38 +232,6 @@ func (p *ListPane) show(s *watchers.Snapshot) {
 		p.resorted = s.State.Phase == watchers.Connecting && p.moved.IsZero() // more rows may come before it
 	}
 }
-
-// listSource gives the table the visible cells of a snapshot.
-type listSource struct {
-	p *ListPane
-	s *watchers.Snapshot
-}
-
-func (s listSource) Len() int                   { return s.s.Len() }
-func (s listSource) ID(i int) string            { return s.s.Row(i).ID() }
-func (s listSource) Find(id string) (int, bool) { return s.s.Find(id) }
-func (s listSource) Leaving(i int) bool {
-	p, ok := s.s.Row(i).(*watchers.PodRow) // other objects are deleted at once, as a rule
-	return ok && p.Class == watchers.PodTerminating
-}
-func (s listSource) Cell(i, col int) table.Cell {
-	row, now := s.s.Row(i), s.p.Env.Now()
-	text, style := s.p.cols[col].Cell(row, now)
-	if s.p.rules >= 0 && s.p.rules != col {
-		switch _, of := s.p.cols[s.p.rules].Cell(row, now); of {
-		case theme.Dim, theme.Gone:
-			style = of
-		case theme.Bad:
-			if style == theme.Default || style == theme.Strong {
-				style = of
-			}
-		}
-	}
-	return table.Cell{Text: safe.Bounded(text, MaxCell), Style: style}
-}
-
-// MaxCell limits the text of a cell before its width is computed.
-const MaxCell = 512
 
 // Start implements Starter.
 func (p *ListPane) Start() tea.Cmd { return p.Refresh() }
@@ -406,84 +379,6 @@ func (p *ListPane) Do(in keymap.Intent) tea.Cmd {
 		return p.decl.Enter(r)
 	}
 	return Toast(p.NoRow(), true)
-}
-
-// AtMarked moves the cursor to the marked row, for what works on one row. If several are marked, it says why that is not possible.
-func (p *ListPane) AtMarked() (why string) {
-	ids := p.Table.Marked()
-	if len(ids) > 1 {
-		return fmt.Sprintf("this works on one at a time, and %d are marked", len(ids))
-	}
-	if len(ids) == 1 {
-		p.Table.MoveTo(ids[0])
-	}
-	return ""
-}
-
-// NoRow says that no row is selected, because there is none.
-func (p *ListPane) NoRow() string { return "no " + cmp.Or(p.decl.One, "row") + " is selected" }
-
-// CopyName copies the name of the selected row.
-func (p *ListPane) CopyName() tea.Cmd {
-	if r := p.Row(); r != nil {
-		return p.Env.CopyName(r.GetName())
-	}
-	return Toast(p.NoRow(), true)
-}
-
-// Gone says that the row under the cursor went away, so that the next key is not for the row that took its place. It is empty otherwise.
-func (p *ListPane) Gone() string {
-	if _, gone := p.Table.Gone(); gone {
-		return "the " + cmp.Or(p.decl.One, "row") + " you were on is gone; move to the one you mean first"
-	}
-	return ""
-}
-
-// Targets implements Actor.
-func (p *ListPane) Targets(a actions.Action) ([]actions.Target, string) {
-	ids := p.Table.Marked()
-	if p.decl.Target == nil {
-		return nil, fmt.Sprintf("%s does not apply to %s", a.Title, p.name())
-	}
-	if gone := p.Gone(); gone != "" && len(ids) == 0 {
-		return nil, gone
-	}
-	if id, ok := p.Table.Cursor(); ok && len(ids) == 0 {
-		ids = []string{id}
-	}
-	var ts []actions.Target
-	for _, id := range ids {
-		r := p.rowOf(id)
-		if r == nil {
-			continue
-		}
-		t, why := p.decl.Target(r)
-		if why != "" {
-			return nil, why
-		}
-		ts = append(ts, t)
-	}
-	if len(ts) == 0 {
-		return nil, p.NoRow()
-	}
-	return ts, ""
-}
-
-// Unmark implements Actor.
-func (p *ListPane) Unmark() { p.Table.ClearMarks() }
-
-// Acted implements Acted.
-func (p *ListPane) Acted(outs []actions.Outcome) tea.Cmd {
-	var ids []string
-	for _, o := range outs {
-		if a, ok := actions.Lookup(o.Action); ok && a.Verb == "delete" && o.Status == actions.Done {
-			ids = append(ids, o.Target.UID)
-		}
-	}
-	if len(ids) > 0 {
-		p.Table.Deleted(ids...)
-	}
-	return p.Refresh() // which does nothing if the rows are watched
 }
 
 // Click implements Clicker. It selects a row, or opens it if it is already selected.

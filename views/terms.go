@@ -148,6 +148,11 @@ func (p *ListPane) onlyFaults() tea.Cmd {
 	return nil
 }
 
+// HasStatus reports whether a column tells which rows have a problem.
+func (p *ListPane) HasStatus() bool {
+	return slices.ContainsFunc(p.decl.Columns, func(c Column) bool { return c.rules })
+}
+
 // rowTest is a condition on a row. set are its labels.
 type rowTest func(r watchers.Row, set watchers.Labels) bool
 

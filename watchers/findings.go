@@ -1,7 +1,9 @@
 package watchers
 
 import (
+	"context"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -32,41 +34,56 @@ type Finder[T Finding[T]] interface {
 }
 
 // Findings is a list of what is found in watched sources, and in other kinds of objects that are read in turn.
+// What has been found stays when it is closed, so that the user comes back to the same rows.
 type Findings[T Finding[T]] struct {
+	hub    *Hub
+	owner  *run.Group
 	finder Finder[T]
 	turns  *Turns
 	board  *Board
-	live   *Derived[struct{}]
-	group  *run.Group
+	end    func()      // ends the present search
 	news   atomic.Bool // there is something new in the kinds that are read in turn
 
-	// Only the searching goroutine uses these.
-	found map[string]T // by ID
-	due   bool         // something has changed since the last search
-	last  time.Time
-	until time.Time // when the next search may begin
+	searching sync.Mutex   // guards the fields below, and the finder: the search that Close has ended may still be at work
+	found     map[string]T // by ID
+	due       bool         // something has changed since the last search
+	last      time.Time
+	until     time.Time // when the next search may begin
 }
 
 // Find starts a list of findings. turns may be nil if all of them are in watched sources.
 func Find[T Finding[T]](g *run.Group, h *Hub, finder Finder[T], turns *Turns) *Findings[T] {
-	idle := turns == nil
-	if idle {
+	if turns == nil {
 		turns = &Turns{done: true}
 	}
-	f := &Findings[T]{finder: finder, turns: turns, group: g.Child()}
-	f.board = NewBoard(f.group)
-	f.live = Derive(h, finder.Keys(), findPause, f.build)
-	if idle {
-		return f
-	}
-	turns.OnChange = func() { f.news.Store(true); f.live.Again() }
-	f.group.Go("reading kinds in turn", turns.Run)
+	f := &Findings[T]{hub: h, owner: g, finder: finder, turns: turns, board: NewBoard(g)}
+	f.Continue()
 	return f
+}
+
+// Continue searches again after Close. Kinds that were read a moment ago are not read again before their turn.
+func (f *Findings[T]) Continue() {
+	ctx, cancel := context.WithCancel(f.owner.Context())
+	f.turns.resume()
+	live := Derive(f.hub, f.finder.Keys(), findPause, func(in Inputs) *struct{} {
+		f.searching.Lock()
+		defer f.searching.Unlock()
+		if ctx.Err() == nil {
+			f.build(in)
+		}
+		return nil
+	})
+	if f.turns.Look != nil {
+		f.owner.Go("reading kinds in turn", func(context.Context) {
+			f.turns.Run(ctx, func() { f.news.Store(true); live.Again() })
+		})
+	}
+	f.end = func() { cancel(); live.Close() }
 }
 
 // build searches if it is time to. Until all sources are there it only waits, because the worst must come first, and not after the user has
 // begun to read.
-func (f *Findings[T]) build(in Inputs) *struct{} {
+func (f *Findings[T]) build(in Inputs) {
 	f.finder.Take(in)
 	news := f.news.Swap(false) // before asking for the progress, so that it never runs ahead of the rows
 	state, was := f.state(in), f.board.State()
@@ -77,14 +94,13 @@ func (f *Findings[T]) build(in Inputs) *struct{} {
 	switch {
 	case state.Phase == Connecting:
 		f.board.Mark(state)
-		return nil
+		return
 	case !f.due, in.Now.Before(f.until) && state.Phase == was.Phase:
-		return nil
+		return
 	}
 	f.search(in, state)
 	f.due, f.last = false, in.Now
 	f.until = time.Now().Add(max(findPause, findShare*time.Since(in.Now)))
-	return nil
 }
 
 // state returns the worst state of the sources. If pods may not be read, the list is denied. Any other such kind only makes it
@@ -129,6 +145,6 @@ func (f *Findings[T]) Reread(r schema.GroupResource) {
 
 // Close ends the search. It does not wait for the goroutines, because the screen calls it; their owner does.
 func (f *Findings[T]) Close() {
-	f.live.Close()
-	f.group.Cancel()
+	f.end()
+	f.board.Mark(State{Phase: Connecting, Since: time.Now()})
 }

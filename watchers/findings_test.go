@@ -1,6 +1,7 @@
 package watchers
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/cluster"
 	"fathom/internal/run"
 )
 
@@ -99,4 +101,36 @@ func TestFindingsWithoutAKind(t *testing.T) {
 	eventually(t, feed, "the pod, without the jobs", func(s *Snapshot) bool {
 		return s.Total == 1 && s.State.Phase == Live && s.State.Partial && s.State.Why == "could not read all jobs.batch"
 	})
+}
+
+// Who comes back to a list finds its rows still there, and kinds that were just read are not read again.
+func TestFindingsContinue(t *testing.T) {
+	a := newAPI(t)
+	events := make(chan string, 10)
+	a.handle("/api/v1/pods", func(w http.ResponseWriter, r *http.Request) { stream(w, r, events) })
+	events <- event("ADDED", pod("first", "1"))
+	events <- event("BOOKMARK", listEnd("2"))
+	g := run.NewGroup(t.Context(), nil)
+	defer g.Stop()
+	var looks atomic.Int32
+	turns := &Turns{Hub: &Hub{origin: kindsOnly{kinds: []cluster.Resource{{Name: "widgets", Kind: "Widget"}}}}, Forget: func(string) {},
+		Look: func(context.Context, cluster.Resource) (bool, error) { looks.Add(1); return false, nil }}
+	f := Find(g, a.hub(calm(Options{Grace: time.Hour})), &podFinder{}, turns)
+	feed := f.Feed(Query{})
+	defer feed.Close()
+	complete := func(n int) func(*Snapshot) bool {
+		return func(s *Snapshot) bool { return s.State.Phase == Live && s.State.Doing == "" && s.Len() == n }
+	}
+	eventually(t, feed, "the first pod", complete(1))
+	f.Close()
+	if s := feed.Snapshot(); s.Len() != 1 {
+		t.Errorf("%d rows while it is closed", s.Len())
+	}
+	events <- event("ADDED", pod("second", "3"))
+	f.Continue()
+	defer f.Close()
+	eventually(t, feed, "both pods", complete(2))
+	if looks.Load() != 1 {
+		t.Errorf("the kind was read %d times", looks.Load())
+	}
 }

@@ -69,6 +69,9 @@ func crashedSoon(t *corev1.ContainerStateTerminated) bool {
 	return t.ExitCode != 0 && t.FinishedAt.Sub(t.StartedAt.Time) < CrashLoop
 }
 
+// NotConfirmed is the message of a pod that the control plane has marked as not ready. The pod alone does not tell whether its node is back.
+const NotConfirmed = "its containers are ready, but the pod was marked as not ready, as happens when a node stops answering"
+
 // statusCrashLoop is a pod's status while the kubelet waits before it restarts a container.
 const statusCrashLoop = "CrashLoopBackOff"
 
@@ -207,7 +210,7 @@ func (p *Projector) podState(o *corev1.Pod, st *podColumns) *PodState {
 		r.Message = bounded(st.crash)
 	}
 	if r.Message == "" && r.Class == PodNotReady && st.ready == st.total && r.GatesReady == r.Gates {
-		r.Message = "its containers are ready, but node " + o.Spec.NodeName + " does not answer"
+		r.Message = NotConfirmed
 	}
 	if r.Message == "" && r.Class == PodFailing {
 		r.Message = bounded(waitingMessage(o))

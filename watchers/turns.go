@@ -68,24 +68,43 @@ type Turns struct {
 	Forget func(string)
 	// After is called when all kinds have had their turn. It may be nil.
 	After func(context.Context)
-	// OnChange is called when there may be something new.
-	OnChange func()
 
-	// Only the reading goroutine uses these.
-	known *cluster.Resources
-	asked time.Time
+	running sync.Mutex // held by Run; guards the next two fields
+	known   *cluster.Resources
+	asked   time.Time
 
 	mu     sync.Mutex
 	due    map[string]time.Time // by the full name of the resource
 	soon   map[string]bool      // those that have changed since their last reading began
 	failed map[string]bool      // those that could not be read
 	hidden []string             // groups whose kinds are not known, because their server does not answer
+	began  time.Time            // when Run was last started
 	all    int
 	done   bool
 }
 
-// Run reads kinds until ctx ends.
-func (t *Turns) Run(ctx context.Context) {
+// resume notes that Run begins again. The list is incomplete until the kinds that are overdue have been read.
+func (t *Turns) resume() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.began = time.Now()
+	t.done = t.done && t.fresh() == t.all
+}
+
+// fresh returns how many kinds have been read, and were not overdue when Run began. The caller holds the lock.
+func (t *Turns) fresh() (n int) {
+	for _, due := range t.due {
+		if due.After(t.began) {
+			n++
+		}
+	}
+	return min(n, t.all)
+}
+
+// Run reads kinds until ctx ends. It calls changed when there may be something new. It can be called again, and then goes on where it was.
+func (t *Turns) Run(ctx context.Context, changed func()) {
+	t.running.Lock() // the call before may not have returned yet
+	defer t.running.Unlock()
 	for pause := turnFirst; ; pause = turnPause {
 		kinds, err := t.kinds(ctx)
 		if err != nil {
@@ -101,11 +120,14 @@ func (t *Turns) Run(ctx context.Context) {
 			t.begin(r.FullName())
 			began, wait := time.Now(), turnSeldom
 			seldom, err := t.Look(ctx, r)
+			if ctx.Err() != nil {
+				return // it is still due
+			}
 			if !seldom {
 				wait = max(turnAgain, turnShare*time.Since(began))
 			}
 			t.end(r.FullName(), time.Now().Add(wait), err)
-			t.OnChange()
+			changed()
 			if !run.Sleep(ctx, pause, nil) {
 				return
 			}
@@ -114,7 +136,7 @@ func (t *Turns) Run(ctx context.Context) {
 			t.After(ctx)
 		}
 		if first := t.finish(ctx.Err() == nil); first {
-			t.OnChange()
+			changed()
 		}
 		if !run.Sleep(ctx, time.Second, nil) {
 			return
@@ -208,12 +230,15 @@ func (t *Turns) Progress(st State, unread ...string) State {
 	switch {
 	case st.Phase != Live:
 	case !t.done:
-		st.Doing = fmt.Sprintf("%d/%d kinds", min(len(t.due), t.all), t.all)
+		st.Doing = fmt.Sprintf("%d/%d kinds", t.fresh(), t.all)
+		if t.all == 0 {
+			st.Doing = "no kinds yet"
+		}
 	case st.Partial: // only some namespaces may be read, which explains the rest
 	case len(unread)+len(t.hidden) > 0:
 		unread = append(unread, t.hidden...)
 		slices.Sort(unread)
-		st.Partial, st.Why = true, "could not read all "+KindNames(unread)
+		st.Partial, st.Why = true, "could not read all "+KindNames(slices.Compact(unread))
 	}
 	return st
 }

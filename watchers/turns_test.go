@@ -36,7 +36,7 @@ func TestTurnsWithoutKinds(t *testing.T) {
 	defer g.Stop()
 	down := &atomic.Bool{}
 	down.Store(true)
-	turns := &Turns{Hub: &Hub{origin: kindsOnly{kinds: []cluster.Resource{{Name: "widgets", Kind: "Widget"}}, down: down}}, Forget: func(string) {}, OnChange: func() {}}
+	turns := &Turns{Hub: &Hub{origin: kindsOnly{kinds: []cluster.Resource{{Name: "widgets", Kind: "Widget"}}, down: down}}, Forget: func(string) {}}
 	turns.Look = func(context.Context, cluster.Resource) (bool, error) { return false, nil }
 	if _, err := turns.kinds(t.Context()); err == nil {
 		t.Error("kinds without an answer")
@@ -45,7 +45,7 @@ func TestTurnsWithoutKinds(t *testing.T) {
 		t.Errorf("complete without kinds: %+v", st)
 	}
 	down.Store(false)
-	g.Go("turns", turns.Run)
+	g.Go("turns", func(ctx context.Context) { turns.Run(ctx, func() {}) })
 	within(t, func() string {
 		return fmt.Sprintf("complete, but for a group; %+v", turns.Progress(State{Phase: Live}))
 	}, func() bool {
@@ -60,7 +60,7 @@ func TestTurns(t *testing.T) {
 	h := &Hub{origin: kindsOnly{kinds: []cluster.Resource{{Name: "widgets", Kind: "Widget"}, {Name: "secrets", Kind: "Secret"}}}}
 	var mu sync.Mutex
 	var read []string
-	turns := &Turns{Hub: h, Forget: func(string) {}, OnChange: func() {}}
+	turns := &Turns{Hub: h, Forget: func(string) {}}
 	turns.Look = func(_ context.Context, r cluster.Resource) (bool, error) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -72,7 +72,7 @@ func TestTurns(t *testing.T) {
 		}
 		return false, nil
 	}
-	g.Go("turns", turns.Run)
+	g.Go("turns", func(ctx context.Context) { turns.Run(ctx, func() {}) })
 	within(t, func() string { return "widgets are read again" }, func() bool {
 		mu.Lock()
 		defer mu.Unlock()

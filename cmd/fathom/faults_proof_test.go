@@ -29,7 +29,7 @@ var causedFaults = []struct {
 	{"configuration", "config/Deployment/api", []string{"key DATABASE_URL of ConfigMap config/settings", "does not exist"}},
 	{"liveness probe", "probes/Deployment/slow", []string{"restarted again and again", "connection refused"}},
 	{"admission", "admission/Deployment/web", []string{"webhook pods.policy.example.com does not answer", `service "policy" not found`}},
-	{"quota", "quota/Deployment/workers", []string{"Quota team", "allows no more pods"}},
+	{"quota", "quota/Deployment/workers", []string{`Quota "team"`, "allows no more pods"}},
 	{"volume", "storage/StatefulSet/db", []string{"claim data-db-0 has no volume", "storage class gp2 does not exist"}},
 	{"autoscaler", "scaling/HorizontalPodAutoscaler/front", []string{"no metrics", "API metrics.k8s.io does not exist"}},
 	{"no ready pod", "services/Service/shop", []string{"no pod has the labels", "app=shpo", "Deployment shop"}},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	schedulinghelper "k8s.io/component-helpers/scheduling/corev1"
@@ -24,7 +25,7 @@ func cordon(_ *Cluster, pod *corev1.Pod) []check {
 	}
 	return []check{func(n *node) (r Reason) {
 		if n.Spec.Unschedulable {
-			r.Short = "cordoned"
+			r = Reason{Short: "cordoned", If: "it were uncordoned"}
 		}
 		return r
 	}}
@@ -37,7 +38,7 @@ func taints(_ *Cluster, pod *corev1.Pod) []check {
 			if t.Effect == corev1.TaintEffectPreferNoSchedule || cordoned || Tolerates(pod, t) {
 				continue
 			}
-			return Reason{Short: "taint " + t.ToString()}
+			return Reason{Short: "taint " + t.ToString(), If: "the pod tolerated the taint " + t.ToString()}
 		}
 		return r
 	}}
@@ -46,11 +47,38 @@ func taints(_ *Cluster, pod *corev1.Pod) []check {
 func nodeAffinity(_ *Cluster, pod *corev1.Pod) []check {
 	required := nodeaffinity.GetRequiredNodeAffinity(pod)
 	return []check{func(n *node) (r Reason) {
-		if ok, err := required.Match(n.Node); !ok || err != nil {
-			r.Short = "the node selector or affinity excludes it"
+		if ok, err := required.Match(n.Node); ok && err == nil {
+			return r
 		}
-		return r
+		for _, key := range slices.Sorted(maps.Keys(pod.Spec.NodeSelector)) {
+			if has, ok := n.Labels[key]; !ok || has != pod.Spec.NodeSelector[key] {
+				if r = (Reason{Short: "the node selector requires " + key + "=" + pod.Spec.NodeSelector[key], Unwanted: true}); ok {
+					r.Detail = "it has " + has
+				}
+				return r
+			}
+		}
+		return Reason{Short: "the node affinity requires " + affinityText(pod), Unwanted: true}
 	}}
+}
+
+// affinityText returns the required node affinity of a pod in the style of a label selector: "zone in (a,b), gpu exists".
+func affinityText(pod *corev1.Pod) string {
+	var terms []string
+	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil && a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution != nil {
+		for _, t := range a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms {
+			var all []string
+			for _, r := range slices.Concat(t.MatchExpressions, t.MatchFields) {
+				text := r.Key + " " + strings.ToLower(string(r.Operator))
+				if len(r.Values) > 0 {
+					text += " (" + strings.Join(r.Values, ",") + ")"
+				}
+				all = append(all, text)
+			}
+			terms = append(terms, strings.Join(all, ", "))
+		}
+	}
+	return strings.Join(terms, " or ")
 }
 
 // hostPorts requires that no other pod uses the same port of the node.
@@ -113,7 +141,11 @@ func room(c *Cluster, pod *corev1.Pod) []check {
 		checks = append(checks, func(n *node) (r Reason) {
 			if free := n.allocatable(name) - n.used[name]; needs[name] > 0 && needs[name] > free && c.classFor(name, n) == "" {
 				detail := fmt.Sprintf("needs %s, free %s", format(name, needs[name]), format(name, max(free, 0)))
-				r = Reason{Short: "not enough " + string(name), Detail: detail, Crowd: true}
+				r = Reason{Short: "not enough " + string(name), Detail: detail, Crowd: true, Lack: 1 - float64(free)/float64(needs[name]),
+					If: fmt.Sprintf("the pod asked for %s %s or less, instead of %s", format(name, free), name, format(name, needs[name]))}
+				if free <= 0 {
+					r.If = ""
+				}
 			}
 			return r
 		})

@@ -103,7 +103,7 @@ func (g *generator) check(p *corev1.Pod) string {
 var words = [][]struct{ ours, theirs string }{
 	{{`^cordoned$`, "node(s) were unschedulable"}},
 	{{`^taint `, "node(s) had untolerated taint(s)"}},
-	{{`^the node selector`, "node(s) didn't match Pod's node affinity/selector"}},
+	{{`^the node (?:selector|affinity) `, "node(s) didn't match Pod's node affinity/selector"}},
 	{{`^port `, "node(s) didn't have free ports for the requested pod ports"}},
 	{{`^no room for another pod$`, "Too many pods"}, {`^not enough (\S+)$`, "Insufficient $1"}},
 	{{`^only one pod at a time`, "node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod"}},

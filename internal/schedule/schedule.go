@@ -145,9 +145,12 @@ func (v Verdict) Fits() bool { return len(v.Reasons) == 0 }
 
 // Reason is a reason why a pod does not fit on a node. Both parts contain untrusted text.
 type Reason struct {
-	Short  string // the same for all nodes with the same reason: "not enough cpu"
-	Detail string // what is particular to this node: "needs 2, free 500m"; may be empty
-	Crowd  bool   // it is because of the pods that are there, and can change when they go
+	Short    string  // the same for all nodes with the same reason: "not enough cpu"
+	Detail   string  // what is particular to this node: "needs 2, free 500m"; may be empty
+	Crowd    bool    // it is because of the pods that are there, and can change when they go
+	Unwanted bool    // the pod itself asks for other nodes
+	If       string  // what would have to change, if that is simple: "it were uncordoned"
+	Lack     float64 // the part of a resource that is missing, usually from 0 to 1; 0 for other reasons
 }
 
 // String returns the whole reason.
@@ -183,6 +186,25 @@ func (c *Cluster) Fit(pod *corev1.Pod) []Verdict {
 		}
 	}
 	return out
+}
+
+// Closer orders verdicts by how little would have to change: first the nodes that the pod wants, then those with fewer reasons, then those
+// that only lack room, and of these the emptiest.
+func Closer(a, b Verdict) int {
+	distance := func(v Verdict) (d [4]float64) {
+		for _, r := range v.Reasons {
+			if r.Unwanted {
+				d[0] = 1
+			}
+			if d[1]++; !r.Crowd {
+				d[2]++
+			}
+			d[3] += r.Lack
+		}
+		return d
+	}
+	x, y := distance(a), distance(b)
+	return cmp.Or(slices.Compare(x[:], y[:]), cmp.Compare(a.Node, b.Node))
 }
 
 // Fitting returns the nodes on which the pod fits.

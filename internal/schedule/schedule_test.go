@@ -75,9 +75,9 @@ func TestCordonAndTaints(t *testing.T) {
 func TestNodeAffinity(t *testing.T) {
 	c := New(*kit())
 	wants(t, c, pod("cart", `{nodeSelector: {topology.kubernetes.io/zone: b}}`),
-		"a1: the node selector or affinity excludes it; a2: the node selector or affinity excludes it")
+		"a1: the node selector requires topology.kubernetes.io/zone=b (it has a); a2: the node selector requires topology.kubernetes.io/zone=b (it has a)")
 	wants(t, c, pod("cart", `{affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [
-		{matchExpressions: [{key: kubernetes.io/hostname, operator: NotIn, values: [a1]}]}]}}}}`), "a1: the node selector or affinity excludes it")
+		{matchExpressions: [{key: kubernetes.io/hostname, operator: NotIn, values: [a1]}]}]}}}}`), "a1: the node affinity requires kubernetes.io/hostname notin (a1)")
 }
 
 func TestHostPorts(t *testing.T) {

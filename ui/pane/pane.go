@@ -93,6 +93,9 @@ type Follower interface{ Follow() tea.Cmd }
 // Idler is a pane in which some keys have nothing to do at times. The footer leaves them out.
 type Idler interface{ Idle(keymap.Intent) bool }
 
+// Suggester is a pane that knows which key helps most with the selected row. The footer shows it first. It may be empty.
+type Suggester interface{ Suggests() keymap.Intent }
+
 // Aged is a pane whose content is read once. The frame shows how long ago that was. ReadAt returns the zero time while
 // it has not been read.
 type Aged interface{ ReadAt() time.Time }

@@ -1,14 +1,16 @@
 package kube
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/actions"
 	"fathom/internal/figure"
-	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -16,33 +18,36 @@ import (
 	"fathom/watchers/apps"
 )
 
-// appList shows one row for each application.
-type appList struct{ found }
+// appList shows one row for each application. The keys of objects are for its main part.
+type appList struct{ *mixed }
 
 func appsView() views.View {
-	return views.View{
+	return mixedView(views.View{
 		Name: "apps", Aliases: []string{"app", "applications", "workloads", "wk"}, Help: "applications: what runs, where, whether it works, how it is reached", Whole: true,
 		Keys: []views.Key{
-			views.NewKey("apps.logs", "l", "logs", belowApp("logs")).Hinted().OnRow(),
-			views.NewKey("apps.faults", "f", "its faults", belowApp("faults")).Hinted().OnRow(),
+			views.NewKey("apps.logs", "l", "logs", belowApp("logs")).Hinted().OnRow().Overriding(),
+			views.NewKey("apps.faults", "f", "its faults", belowApp("faults")).Hinted().OnRow().Overriding(),
 		},
-		Over: []keymap.Scope{keymap.Table}, Open: newApps,
-	}
+		Open: newApps,
+	})
 }
 
 func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type A = *apps.App
-	p := &appList{found{begin: func() search { return apps.Open(env.Group, env.Hub, r.Namespace) }}}
-	return p, p.list(env, r, views.List{
+	p := &appList{newMixed(func() search { return apps.Open(env.Group, env.Hub, r.Namespace) }, func(a A) (watchers.Resource, watchers.Row) {
+		all := Typed()
+		return all[slices.IndexFunc(all, func(k Kind) bool { return k.Kind == a.MainKind })].Resource, a.Main
+	})}
+	return p, p.found.list(env, r, views.List{
 		One: "application", Sort: "health",
 		Columns: []views.Column{
 			namespaceColumn(),
 			views.Styled("NAME", "name", func(a A) (string, theme.Style) { return a.Name, theme.Strong }).WithWidth(20).WithMax(36).WithPriority(0),
 			views.Styled("HEALTH", "health", health).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
 			views.Ratio("READY", "ready", func(a A) (int32, int32) { return int32(a.Ready), int32(a.Desired) }),
-			views.Word("VERSION", "versions", func(a A) string { return several(a.Versions) }).WithWidth(14).WithMax(28).WithPriority(2).JSON(func(r watchers.Row) any { return list(r.(A).Versions) }),
+			views.Word("VERSION", "versions", func(a A) string { return versions(a) }).WithWidth(14).WithMax(28).WithPriority(2).JSON(func(r watchers.Row) any { return list(r.(A).Versions) }),
 			views.Word("NODES", "nodes", func(a A) string { return several(a.Nodes) }).WithWidth(12).WithMax(32).WithPriority(2).JSON(func(r watchers.Row) any { return list(r.(A).Nodes) }),
-			views.Word("ZONES", "zones", func(a A) string { return several(a.Zones) }).WithWidth(10).WithMax(28).WithPriority(5).JSON(func(r watchers.Row) any { return list(r.(A).Zones) }),
+			views.Word("ZONES", "zones", func(a A) string { return zones(a.Zones) }).WithWidth(10).WithMax(28).WithPriority(5).JSON(func(r watchers.Row) any { return list(r.(A).Zones) }),
 			views.Number("RESTARTS", "restarts", func(a A) int64 { return a.Restarts }).WithPriority(4),
 			views.When("CHANGED", "changedAt", func(a A) time.Time { return a.Changed }).WithPriority(3),
 			views.Word("WHY", "why", whyBroken).OnlyWide().Long(),
@@ -50,15 +55,27 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				JSON(func(r watchers.Row) any { return list(r.(A).Hosts) }),
 			views.Word("PARTS", "parts", parts).WithMax(60).OnlyWide(),
 			views.Word("GROUPED BY", "by", func(a A) string { return a.By }).WithMax(40).OnlyWide(),
+			views.Data("previousVersions", func(a A) any { return list(a.Previous) }),
+		},
+		Target: func(r watchers.Row) (actions.Target, string) {
+			if a := r.(A); len(a.Parts) > 1 {
+				return actions.Target{}, fmt.Sprintf("%s has %d parts (%s): change them in their own lists", a.Name, len(a.Parts), parts(a))
+			}
+			return target(p.object(r)), ""
 		},
 		Enter: func(r watchers.Row) tea.Cmd { return views.Open(appRef("pods", r.(A))) },
 	})
 }
 
+// Previewed implements Besides. The preview only shows one part, so the lines below the rows still have to say the rest.
+func (p *appList) Previewed(bool) {}
+
 func health(a *apps.App) (string, theme.Style) {
 	switch {
 	case a.Fault != nil:
 		return a.Fault.Cause, faultStyle(a.Fault.Level)
+	case a.Unplaced > 0:
+		return "pending", theme.Info
 	case a.Ready < a.Desired:
 		return "starting", theme.Info
 	case a.Desired == 0:
@@ -71,7 +88,10 @@ func whyBroken(a *apps.App) string {
 	if a.Fault == nil {
 		return ""
 	}
-	why := a.Fault.Of.Kind + " " + a.Fault.Name + ": " + a.Fault.Why
+	why := a.Fault.Why
+	if len(a.Parts) > 1 || a.Fault.Of.NameOf(a.Fault) != a.Parts[0] {
+		why = a.Fault.Of.Kind + " " + a.Fault.Name + ": " + why
+	}
 	if a.Broken > 1 {
 		why += fmt.Sprintf(" %s more with a fault: f.", figure.Plural(a.Broken-1, "part"))
 	}
@@ -87,6 +107,34 @@ func parts(a *apps.App) string {
 		b.WriteString(p.Kind + "/" + p.Name)
 	}
 	return b.String()
+}
+
+// versions says what runs, and what should.
+func versions(a *apps.App) string {
+	now := cmp.Or(strings.Join(a.Versions, " "), "-")
+	switch {
+	case len(a.Previous) > 0:
+		return strings.Join(a.Previous, " ") + " → " + now
+	case a.Updating:
+		return "→ " + now
+	}
+	return now
+}
+
+// zones writes the region only once: "eu-central-1a,b,c".
+func zones(all []string) string {
+	if len(all) == 0 {
+		return "-"
+	}
+	region := all[0][:len(all[0])-1]
+	short := all[0]
+	for _, z := range all[1:] {
+		if len(z) != len(all[0]) || !strings.HasPrefix(z, region) {
+			return several(all)
+		}
+		short += "," + z[len(region):]
+	}
+	return short
 }
 
 // several joins words. If there are more than two, it says how many, because a column often has no room for all of them.

@@ -70,6 +70,9 @@ func newCanI(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		}
 		if r.Object.Name != "" {
 			a, rules, err = q.ask(ctx, k.CanNow, watchers.OneOf(r.Namespace), rules)
+			if one := watchers.OneOf(r.Namespace); one != "" && one != r.Namespace && strings.Contains(a.says, " in namespace ") {
+				a.says += " Of " + r.Namespace + ", only " + one + " was asked about."
+			}
 		} else {
 			rules = inEffect(ctx, env.Hub, rules, grantedEverywhere(ctx, k))
 		}

@@ -1,8 +1,12 @@
 package kube
 
 import (
+	"cmp"
 	"time"
 
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -10,28 +14,64 @@ import (
 	"fathom/watchers/faults"
 )
 
-// faultsView shows everything that does not work, and why.
+// faultList shows everything that does not work, and why.
+type faultList struct{ *mixed }
+
 func faultsView() views.View {
 	return mixedView(views.View{Name: "faults", Aliases: []string{"fault", "problems", "unhealthy"}, Help: "what does not work, and why", Whole: true, Open: newFaults})
 }
 
 func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *faults.Fault
-	p := newMixed(func() search { return faults.Open(env.Group, env.Hub, r.Namespace, !env.Cluster.ReadOnly()) },
-		func(f F) (watchers.Resource, watchers.Row) { return f.Of, f.Row })
+	p := &faultList{newMixed(func() search { return faults.Open(env.Group, env.Hub, r.Namespace, !env.Cluster.ReadOnly()) },
+		func(f F) (watchers.Resource, watchers.Row) { return f.Of, f.Row })}
 	return p, p.list(env, r, views.List{
 		One: "fault", Sort: "cause",
 		Columns: []views.Column{
 			views.Styled("CAUSE", "cause", func(f F) (string, theme.Style) { return f.Cause, faultStyle(f.Level) }).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
-			namespaceColumn(), p.kindColumn(), objectColumn(),
-			views.When("SINCE", "since", func(f F) time.Time { return f.Since }).WithPriority(1),
+			namespaceColumn(), p.kindColumn().WithPriority(1), objectColumn(),
+			views.When("SINCE", "since", func(f F) time.Time { return f.Since }).WithPriority(2),
 			views.Word("WHY", "why", func(f F) string { return f.Why }).WithPriority(0).Flex().WithMin(32).Long(),
 			views.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
 			views.Data("level", func(f F) any { return f.Level.String() }),
 			views.Data("pod", func(f F) any { return f.Pod }),
 		},
-		Empty: nothingFound("No faults: everything that fathom can judge works."),
+		Empty: nothingFound("No faults found."), Enter: p.explain,
 	})
+}
+
+// explain opens what says most about a fault.
+func (p *faultList) explain(r watchers.Row) tea.Cmd {
+	f := r.(*faults.Fault)
+	_, _, isRelease := releaseName(f.Name)
+	switch {
+	case f.Cause == faults.NoNodeFits:
+		pod := pane.Object{GVR: watchers.Pods(), Kind: "Pod", Namespace: f.Namespace, Name: cmp.Or(f.Pod, f.Name)}
+		return views.Open(pane.Ref{View: "where", Namespace: f.Namespace, Object: pod})
+	case f.Of == secretResource && isRelease:
+		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: objectOf(p.object(r))})
+	}
+	return p.enter(r)
+}
+
+// Suggests implements pane.Suggester.
+func (p *faultList) Suggests() keymap.Intent {
+	switch f, _ := p.Row().(*faults.Fault); {
+	case f == nil:
+		return ""
+	case f.Cause == faults.StuckDeletion && f.Pod == "":
+		return "objects.finalizer"
+	case f.Cause == faults.NoNodeFits:
+		return "pods.where"
+	}
+	return ""
+}
+
+// faultsOf is the list of the faults of one kind.
+func faultsOf(of watchers.Resource, namespace string) pane.Ref {
+	return pane.Ref{View: "faults", Namespace: namespace, Where: &pane.Where{Label: of.GVR.Resource, Match: func(r watchers.Row) bool {
+		return r.(*faults.Fault).Of.GVR.GroupResource() == of.GVR.GroupResource()
+	}}}
 }
 
 func faultStyle(l faults.Level) theme.Style {

@@ -21,7 +21,19 @@ type findList struct {
 }
 
 func findView() views.View {
-	return mixedView(views.View{Name: "find", Help: "objects of all kinds by name or label: find NAME", Whole: true, Arg: views.ParseScope, Open: newFind})
+	return mixedView(views.View{Name: "find", Help: "objects of all kinds by name or label: find NAME", Whole: true, Asks: true, Arg: findArg, Open: newFind})
+}
+
+// findArg looks in all namespaces unless -n names some. Of "pod/web-1", as kubectl prints it, the name counts.
+func findArg(env *views.Env, r *pane.Ref, typed string) error {
+	r.Namespace = pane.AllNamespaces
+	words := strings.Fields(typed)
+	if len(words) > 0 && !strings.Contains(words[0], "=") {
+		if i := strings.LastIndexByte(words[0], '/'); i > 0 && words[0][0] != '/' && i < len(words[0])-1 {
+			words[0] = words[0][i+1:]
+		}
+	}
+	return views.ParseScope(env, r, strings.Join(words, " "))
 }
 
 func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
@@ -35,17 +47,14 @@ func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if !labelled {
 		selector = ""
 	}
-	if env.Hub != nil {
-		p.find = find.New(env.Group, env.Hub, find.Wanted{Namespace: r.Namespace, Labels: selector, Match: func(m *watchers.Meta) bool {
-			return filter.Match(m.Name, m.Labels)
-		}})
+	wanted := find.Wanted{Namespace: r.Namespace, Labels: selector}
+	if p.wanted != "" {
+		wanted.Match = func(m *watchers.Meta) bool { return filter.Match(m.Name, m.Labels) }
 	}
-	p.mixed = newMixed(func() search {
-		if p.wanted != "" {
-			p.find.Continue()
-		}
-		return p.find
-	}, func(h H) (watchers.Resource, watchers.Row) { return h.Of, nil })
+	if env.Hub != nil {
+		p.find = find.New(env.Group, env.Hub, wanted)
+	}
+	p.mixed = newMixed(func() search { p.find.Continue(); return p.find }, func(h H) (watchers.Resource, watchers.Row) { return h.Of, nil })
 	r.Filter = "" // it says what to look for, and filters nothing that was found
 	return p, p.list(env, r, views.List{
 		One: "object", Scope: p.wanted,
@@ -94,7 +103,7 @@ func (p *findList) none(watchers.State) string {
 	if p.wanted == "" {
 		return "Type what to look for: :find web, :find app=web, :find web -n shop"
 	}
-	return nothingFound("No object of any kind matches.")(p.State())
+	return nothingFound("No object of any kind" + inWords(p.Opened.Namespace) + " matches.")(p.State())
 }
 
 // Ref implements Pane.

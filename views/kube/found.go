@@ -15,6 +15,7 @@ type found struct {
 	*views.ListPane
 	search search
 	begin  func() search
+	paused bool // the search was closed, and can be continued
 }
 
 type search interface {
@@ -36,7 +37,7 @@ func nothingFound(none string) func(watchers.State) string {
 		case st.Phase != watchers.Live:
 			return "waiting for the API server…"
 		case st.Doing != "":
-			return "Nothing so far. " + st.Doing + " have been read."
+			return "Nothing so far."
 		case st.Partial:
 			return "Nothing was found in what could be read."
 		}
@@ -44,19 +45,28 @@ func nothingFound(none string) func(watchers.State) string {
 	}
 }
 
+// resumable is a search that keeps what it has found when it is closed.
+type resumable interface{ Continue() }
+
 // Open implements Pane.
 func (p *found) Open() {
-	if p.search == nil && p.Env.Hub != nil {
+	switch s, ok := p.search.(resumable); {
+	case ok && p.paused:
+		s.Continue()
+	case p.search == nil && p.Env.Hub != nil:
 		p.search = p.begin()
 	}
+	p.paused = false
 	p.ListPane.Open()
 }
 
 // Close implements Pane.
 func (p *found) Close() {
 	p.ListPane.Close()
-	if p.search != nil {
+	if p.search != nil && !p.paused {
 		p.search.Close()
+	}
+	if _, p.paused = p.search.(resumable); !p.paused {
 		p.search = nil
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -71,9 +72,30 @@ func (p *garbageList) Targets(a actions.Action) ([]actions.Target, string) {
 	ts, why := p.ListPane.Targets(a)
 	for _, t := range ts {
 		i, ok := p.Shown.Find(t.UID)
-		if ok && len(ts) > 1 && a.Verb == "delete" && p.Shown.Row(i).(*garbage.Finding).Category == garbage.Unused {
+		if !ok || len(ts) == 1 || a.Verb != "delete" {
+			continue
+		}
+		switch p.Shown.Row(i).(*garbage.Finding).Category {
+		case garbage.Unused:
 			return nil, "Programs may still use " + t.Name + ", although nothing refers to it: delete such objects one at a time"
+		case garbage.Released:
+			return nil, "Volume " + t.Name + " still has its data, and may have been claimed again: delete volumes one at a time"
 		}
 	}
 	return ts, why
+}
+
+// Suggests implements pane.Suggester.
+func (p *garbageList) Suggests() keymap.Intent {
+	switch f, _ := p.Row().(*garbage.Finding); {
+	case f == nil:
+		return ""
+	case f.Category == garbage.Stuck:
+		return "objects.finalizer"
+	case f.Category == garbage.Finished && f.Of.GVR == watchers.Jobs():
+		return "jobs.ttl"
+	case f.Category == garbage.Unused:
+		return "object.used-by"
+	}
+	return "objects.delete"
 }

@@ -55,3 +55,29 @@ func TestWhatMayBeUsedIsDeletedAlone(t *testing.T) {
 	p.Unmark()
 	mark(1, "")
 }
+
+// While the list fills, the cursor stays on the worst row, until the user chooses one or leaves.
+func TestCursorWhileFindingsArrive(t *testing.T) {
+	env := pictureEnv(false)
+	env.Hub = &watchers.Hub{}
+	made, err := newGarbage(env, pane.Ref{View: "gc"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, rows := made.(*garbageList), foundRows{watchers.NewBoard(testviews.Group(t))}
+	p.begin = func() search { return rows }
+	p.Open()
+	t.Cleanup(p.Close)
+	arrives := func(c garbage.Category, cursor garbage.Category) {
+		t.Helper()
+		rows.Put(watchers.State{Phase: watchers.Live, Doing: "1/9 kinds"}, &garbage.Finding{Meta: watchers.Meta{UID: c.String(), Name: c.String()}, Category: c})
+		if p.Sync(); p.Row().GetName() != cursor.String() {
+			t.Errorf("after %s, the cursor is on %s", c, p.Row().GetName())
+		}
+	}
+	arrives(garbage.Finished, garbage.Finished)
+	arrives(garbage.Orphan, garbage.Orphan)
+	p.Close()
+	p.Open()
+	arrives(garbage.Stuck, garbage.Orphan)
+}

@@ -1,16 +1,20 @@
 package kube
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"regexp"
+	"slices"
 	"sync"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/cluster"
+	"fathom/internal/mask"
 	"fathom/internal/run"
 	"fathom/watchers"
 )
@@ -18,21 +22,25 @@ import (
 // releases are the rows of a list of releases. Only the Secret of a release says from which chart it was made, and that can have a megabyte. So
 // these are read once, one after the other, while the list is open.
 type releases struct {
-	hub   *watchers.Hub
-	group *run.Group
-	list  func(watchers.Query) *watchers.Feed // the releases without their charts
-	board *watchers.Board
-	end   context.CancelFunc
+	hub       *watchers.Hub
+	group     *run.Group
+	namespace string
+	of        string // the release whose revisions are listed; empty for the newest revision of each release
+	board     *watchers.Board
+	end       context.CancelFunc
 
 	running sync.Mutex            // held while it runs; guards the fields below
-	charts  map[string]releasedBy // by the UID of the Secret
+	charts  map[string]releasedBy // see chartKey
 	rows    map[string]*releaseRow
 	unread  []*releaseRow
 	state   watchers.State
 }
 
-// releasedBy is what a release was made from.
-type releasedBy struct{ chart, app string }
+// releasedBy is what only the Secret of a revision says: what it was made from, and how that went.
+type releasedBy struct{ chart, app, description string }
+
+// chartKey changes when the Secret has to be read again.
+func (r *releaseRow) chartKey() string { return r.UID + " " + r.status() }
 
 const (
 	chartPause = 10 * time.Millisecond  // between two Secrets
@@ -40,8 +48,8 @@ const (
 	chartCheck = 100 * time.Millisecond // how often to look whether there are new releases
 )
 
-func newReleases(h *watchers.Hub, g *run.Group, list func(watchers.Query) *watchers.Feed) *releases {
-	return &releases{hub: h, group: g, list: list, board: watchers.NewBoard(g), end: func() {}, charts: map[string]releasedBy{}}
+func newReleases(h *watchers.Hub, g *run.Group, namespace, of string) *releases {
+	return &releases{hub: h, group: g, namespace: namespace, of: of, board: watchers.NewBoard(g), end: func() {}, charts: map[string]releasedBy{}}
 }
 
 // begin reads until Close is called. What was read before is kept.
@@ -61,7 +69,10 @@ func (r *releases) Close() { r.end() }
 func (r *releases) run(ctx context.Context) {
 	r.running.Lock() // the goroutine that Close interrupted may not have ended yet
 	defer r.running.Unlock()
-	feed := r.list(watchers.Query{})
+	feed := r.hub.Open(watchers.Key{GVR: secretResource.GVR, Namespace: r.namespace}, watchers.Query{Match: func(s watchers.Row) bool {
+		name, _, ok := releaseName(s.GetName())
+		return ok && (r.of == "" || r.of == name)
+	}})
 	defer feed.Close()
 	var seen *watchers.Snapshot
 	for pause := time.Duration(0); run.Sleep(ctx, pause, nil); {
@@ -83,11 +94,11 @@ func (r *releases) run(ctx context.Context) {
 // take shows the releases of a snapshot, with the charts that are known.
 func (r *releases) take(s *watchers.Snapshot) {
 	before := r.rows
-	r.rows, r.unread, r.state = make(map[string]*releaseRow, s.Len()), nil, s.State
-	rows := make([]watchers.Row, s.Len())
-	for i := range rows {
-		row := *s.Row(i).(*releaseRow)
-		by, known := r.charts[row.UID]
+	listed := r.listed(s.All())
+	r.rows, r.unread, r.state = make(map[string]*releaseRow, len(listed)), nil, s.State
+	rows := make([]watchers.Row, len(listed))
+	for i, row := range listed {
+		by, known := r.charts[row.chartKey()]
 		row.releasedBy = by
 		now := &row
 		if was := before[row.UID]; was != nil && *was == row {
@@ -98,6 +109,31 @@ func (r *releases) take(s *watchers.Snapshot) {
 		}
 	}
 	r.board.Set(r.progress(), rows...)
+}
+
+// listed returns the rows for some Secrets, without their charts.
+func (r *releases) listed(secrets []watchers.Row) (rows []releaseRow) {
+	history := map[string][]releaseRow{}
+	for _, s := range secrets {
+		name, revision, _ := releaseName(s.GetName())
+		id := s.GetNamespace() + "/" + name
+		history[id] = append(history[id], releaseRow{Meta: *watchers.MetaOf(s), release: name, revision: revision})
+	}
+	for _, id := range slices.Sorted(maps.Keys(history)) {
+		all := history[id]
+		slices.SortFunc(all, func(a, b releaseRow) int { return cmp.Compare(a.revision, b.revision) })
+		previous, lastGood := 0, 0
+		for i, row := range all {
+			row.previous, row.lastGood, row.newest = previous, lastGood, all[len(all)-1].revision
+			if previous = row.revision; row.status() == "deployed" || row.status() == "superseded" {
+				lastGood = row.revision
+			}
+			if r.of != "" || i == len(all)-1 {
+				rows = append(rows, row)
+			}
+		}
+	}
+	return rows
 }
 
 // progress is the state of the list. As long as charts are read, it says how many are missing.
@@ -111,27 +147,44 @@ func (r *releases) progress() watchers.State {
 
 // read reads the chart of the next release. If it cannot be read, it stays empty. There is only an error if the API server has not answered.
 func (r *releases) read(ctx context.Context, row *releaseRow) error {
-	var rel struct {
-		Chart helmChart `json:"chart"`
-	}
+	var by releasedBy
 	secret, err := r.hub.Object(ctx, secretResource.GVR, row.Namespace, row.Name)
 	if err == nil {
-		data, _, _ := unstructured.NestedString(secret.Object, "data", "release")
-		_ = decodeRelease(data, &rel) // :release says what is wrong with it
+		by = summary(ctx, watchers.TextAt(secret.Object, "data", "release"))
 	} else if status := apierrors.APIStatus(nil); !errors.As(err, &status) {
 		return err
 	} else if !apierrors.IsNotFound(err) {
 		r.state.Why = "no charts: " + cluster.Explain(err)
 	}
-	m := &rel.Chart.Metadata
-	by := releasedBy{chart: m.Name + "-" + m.Version, app: m.AppVersion}
-	if m.Name == "" {
-		by.chart = ""
+	if ctx.Err() != nil {
+		return ctx.Err()
 	}
-	r.charts[row.UID] = by
+	r.charts[row.chartKey()] = by
 	now := *row
 	now.releasedBy = by
 	r.rows[row.UID], r.unread = &now, r.unread[1:]
 	r.board.Put(r.progress(), &now)
 	return nil
+}
+
+// usualDescription matches what Helm says if all went well. Anything else may quote a secret.
+var usualDescription = regexp.MustCompile(`^(|(Install|Upgrade|Uninstallation) complete|Rollback to \d+|Preparing upgrade|Initial install underway)$`)
+
+// summary returns what the list shows of a revision. It is empty if that cannot be decoded; the revision's own view says why.
+func summary(ctx context.Context, data string) (by releasedBy) {
+	rel, err := decodeRelease(data)
+	if err != nil {
+		return by
+	}
+	if m := &rel.Chart.Metadata; m.Name != "" {
+		by.chart, by.app = m.Name+"-"+m.Version, m.AppVersion
+	}
+	if !usualDescription.MatchString(rel.Info.Description) {
+		if rel.parse(ctx) != nil {
+			return by
+		}
+		maskReleases(mask.Options{Err: ctx.Err}, rel)
+	}
+	by.description = mask.Message(rel.Info.Description, watchers.MaxMessage)
+	return by
 }

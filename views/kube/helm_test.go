@@ -1,9 +1,12 @@
 package kube
 
 import (
+	"context"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +16,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
+	"fathom/actions"
+	"fathom/actions/journal"
+	"fathom/internal/testapi"
 	"fathom/internal/testorigin"
 	"fathom/internal/testviews"
 	"fathom/keymap"
@@ -67,7 +73,7 @@ func TestHelmShowsCharts(t *testing.T) {
 	opened := p.(*helm).values()().(pane.OpenMsg).Ref
 	history := p.(*helm).Do(keymap.Enter)().(pane.OpenMsg).Ref
 	p.Close()
-	values, err := newRelease((*release).values)(env, opened)
+	values, err := newRelease((*release).valuesText)(env, opened)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,5 +90,73 @@ func TestHelmShowsCharts(t *testing.T) {
 	defer revisions.Close()
 	if got := printed(revisions); got != "web 2 deployed nginx-1.1.0 1.27\nweb 1 deployed nginx-1.0.0 1.26\n<nil>" {
 		t.Errorf("the revisions:\n%s", got)
+	}
+}
+
+// openReleases opens the releases of an origin. started receives what would be run.
+func openReleases(t *testing.T, o *testorigin.Origin) (w *walker, started chan views.Program) {
+	env := envOf(t, testviews.OpenAPI(t, testapi.Start(t), false))
+	env.Hub, started = o.Hub(t), make(chan views.Program, 9)
+	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test")
+	env.Start = func(_ context.Context, p views.Program) (string, error) { started <- p; return "", nil }
+	return &walker{T: t, cat: views.NewCatalog(env, Views(), "shop")}, started
+}
+
+// d compares a revision with the last one before it, however many are missing. A secret that has changed is marked, and not shown.
+func TestHelmDiff(t *testing.T) {
+	o := testorigin.New()
+	changed := helmSecret("web", 60, "nginx", "1.1.0", "1.27").(*corev1.Secret)
+	changed.Data["release"] = []byte(base64.StdEncoding.EncodeToString([]byte(`{"config": {"size": 60, "password": "hunter3hunter3"}}`)))
+	o.Put(secretResource, helmSecret("web", 1, "nginx", "1.0.0", "1.26"), changed)
+	w, _ := openReleases(t, o)
+	w.command("helm", "60", "!nginx-1.0.0")
+	p, err := w.cat.Pane(w.press("helm.diff"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	testviews.CarryOut(p.(pane.Starter).Start())
+	out, _, err := p.(views.Printer).Print(false)
+	if want := "-password: <masked, 14 bytes>\n-size: 1\n+password: <masked, 14 bytes, changed>\n+size: 60\n"; err != nil || !strings.Contains(out.Text, want) || strings.Contains(out.Text, "hunter") {
+		t.Errorf("%v\n%s", err, out.Text)
+	}
+}
+
+// A rollback skips revisions that have failed, and does not run if the release has changed since the question.
+func TestHelmRollback(t *testing.T) {
+	o := testorigin.New()
+	revision := func(n int, status string) runtime.Object {
+		s := helmSecret("web", n, "nginx", fmt.Sprint("1.", n), "1").(*corev1.Secret)
+		s.Labels["status"] = status
+		return s
+	}
+	all := []runtime.Object{revision(1, "deployed"), revision(2, "failed"), revision(3, "failed")}
+	o.Put(secretResource, all...)
+	w, started := openReleases(t, o)
+	w.command("helm", "nginx-1.3")
+	question := testviews.CarryOut(w.cat.Do(w.pane, "helm.rollback")).(pane.ActMsg)
+	if out := w.cat.Confirm(question).Run("", "")[0]; out.Status != actions.Done || len(started) != 1 {
+		t.Fatalf("%+v", out)
+	}
+	if got := strings.Join((<-started).Argv, " "); got != "helm rollback --kube-context c --namespace shop -- web 1" {
+		t.Error(got)
+	}
+	o.Put(secretResource, append(all, revision(4, "deployed"))...)
+	w.command("helm", "nginx-1.4")
+	if out := w.cat.Confirm(question).Run("", "")[0]; out.Status == actions.Done || len(started) != 0 {
+		t.Errorf("after another upgrade: %+v", out)
+	}
+}
+
+// A small Secret can unpack to millions of values.
+func TestReleaseThatIsTooLarge(t *testing.T) {
+	for _, record := range []string{`{"config":{"a":[` + strings.Repeat("{},", maxPartItems) + `{}]}}`, `{"hooks":[` + strings.Repeat("{},", maxReleaseItems+1) + `{}]}`} {
+		b64 := base64.StdEncoding.EncodeToString
+		r, err := decodeRelease(b64([]byte(b64([]byte(record)))))
+		if err == nil {
+			err = r.parse(t.Context())
+		}
+		if !errors.Is(err, errReleaseTooLarge) {
+			t.Errorf("%.20s: %v", record, err)
+		}
 	}
 }

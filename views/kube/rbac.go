@@ -309,7 +309,7 @@ func newRules(env *views.Env, r pane.Ref, scope string, read func(context.Contex
 			}
 			return 1 + views.Sentence(views.Padded(a), 0, 4, theme.Default, answer.says)
 		},
-		None: "no rule allows anything",
+		None: "No rule allows this.",
 	})
 	return rulesList{p}, err
 }

@@ -14,6 +14,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 
 	"fathom/cluster"
+	"fathom/internal/mask"
 	"fathom/internal/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers"
@@ -69,11 +70,15 @@ func TestReleaseIsMasked(t *testing.T) {
 		"manifest": "---\nkind: Secret\napiVersion: v1\nstringData:\n  key: s3cr3ts3cr3t\n---\nkind: Service\napiVersion: v1\nmetadata:\n  name: pg\n---\n# Source: pg/templates/job.yaml\nkind: Job\n  a: s3cr3ts3cr3t\n"}`))
 	z.Close()
 	b64 := base64.StdEncoding.EncodeToString
-	rel := &release{}
-	if err := decodeRelease(b64([]byte(b64(zipped.Bytes()))), rel); err != nil {
+	rel, err := decodeRelease(b64([]byte(b64(zipped.Bytes()))))
+	if err == nil {
+		err = rel.parse(context.Background())
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
-	text := rel.text(context.Background())
+	maskReleases(mask.Options{}, rel)
+	text := rel.text()
 	for _, secret := range []string{"hunter2", "s3cr3t", "h00k"} {
 		if strings.Contains(text, secret) {
 			t.Errorf("%s is shown:\n%s", secret, text)

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"fathom/actions"
+	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
@@ -149,6 +150,26 @@ func (p *resource) Object() (pane.Object, watchers.Row, string) {
 		return pane.Object{}, nil, p.NoRow()
 	}
 	return objectOf(p.kind, r), r, ""
+}
+
+// Do implements Pane. If the rows do not say what is wrong with their objects, :faults does.
+func (p *resource) Do(in keymap.Intent) tea.Cmd {
+	if in == keymap.Faults && !p.HasStatus() {
+		to := faultsOf(p.kind.Resource, p.Opened.Namespace)
+		if !p.kind.Namespaced {
+			to.Namespace = pane.AllNamespaces
+		}
+		return views.Open(to)
+	}
+	return p.metered.Do(in)
+}
+
+// Suggests implements pane.Suggester.
+func (p *resource) Suggests() keymap.Intent {
+	if pod, ok := p.Row().(*watchers.PodRow); ok && pod.Class == watchers.PodPending {
+		return "pods.where"
+	}
+	return ""
 }
 
 // Preview implements Previewer.

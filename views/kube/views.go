@@ -15,7 +15,7 @@ func Views() []views.View {
 		[]views.View{
 			placementView(), findView(), xrayView(), contextsView(), forwardsView(), logsView("logs"), logsView("logs-previous"), shellView("shell"), shellView("attach"),
 			yamlView(), describeView(), previewView(), containersView(), revisionsView(), revisionView(),
-			helmView(), releaseView(), valuesView(), canIView(), whoCanView(), rulesView(), usedByView(), explainView(), whereView(),
+			helmView(), releaseView(), releaseDiffView(), valuesView(), canIView(), whoCanView(), rulesView(), usedByView(), explainView(), whereView(),
 		},
 	)
 }

@@ -1,11 +1,9 @@
 package kube
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -51,6 +49,8 @@ func (v *verdictRow) word() (string, theme.Style) {
 		return "fits", theme.Good
 	case !slices.ContainsFunc(v.Reasons, func(r schedule.Reason) bool { return !r.Crowd }):
 		return "no room", theme.Warn
+	case !slices.ContainsFunc(v.Reasons, func(r schedule.Reason) bool { return r.Unwanted }):
+		return "refuses", theme.Warn
 	}
 	return "excluded", theme.Dim
 }
@@ -67,7 +67,8 @@ func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type V = *verdictRow
 	var p *views.ListPane
 	p, err := views.NewList(env, r, views.List{
-		Name: "where", One: "node", Scope: r.Object.Name, Sort: "verdict", Ages: true,
+		Name: "where", One: "node", Scope: r.Object.Name, Ages: true,
+		Order: func(a, b watchers.Row) int { return schedule.Closer(a.(V).Verdict, b.(V).Verdict) },
 		Columns: []views.Column{
 			views.Word("NODE", "name", func(v V) string { return v.Node }).WithWidth(20).WithMax(40).WithPriority(0),
 			views.Styled("VERDICT", "verdict", V.word).WithWidth(9).WithPriority(0).Rules(),
@@ -127,33 +128,24 @@ func verdictSays(pod *corev1.Pod, vs []schedule.Verdict) string {
 	case len(fits) > 0:
 		return fmt.Sprintf("It fits on %s now, so the scheduler should soon choose one. If it does not, its events say why (v).", figure.Plural(len(fits), "node"))
 	}
-	// A node with a single reason needs only one change.
-	single := map[string][]string{}
-	for _, v := range vs {
-		if len(v.Reasons) == 1 {
-			single[v.Reasons[0].Short] = append(single[v.Reasons[0].Short], v.Node)
-		}
+	if len(vs) == 0 {
+		return "The cluster has no nodes."
 	}
-	says := "It fits on no node: " + schedule.Why(vs) + "."
-	if len(single) == 0 {
-		return says + " On every node, several things would have to change."
+	best := slices.MinFunc(vs, schedule.Closer)
+	first := best.Reasons[0]
+	if i := slices.IndexFunc(best.Reasons, func(r schedule.Reason) bool { return r.Unwanted }); i >= 0 { // which all nodes are, then
+		return "It fits on no node, because none has the labels that it asks for: " + best.Reasons[i].Short + "."
 	}
-	best := slices.SortedFunc(maps.Keys(single), func(a, b string) int { return cmp.Or(len(single[b])-len(single[a]), cmp.Compare(a, b)) })
-	nodes := single[best[0]]
-	if len(nodes) == len(vs) {
-		return says
+	closest := fmt.Sprintf("%s comes closest: %s.", best.Node, (&verdictRow{Verdict: best}).why())
+	if len(best.Reasons) == 1 && first.If != "" {
+		closest = fmt.Sprintf("%s would take it if %s.", best.Node, first.If)
 	}
-	return fmt.Sprintf("%s On %s, only one thing is in the way: %s.", says, some(nodes), best[0])
+	if len(vs) > 1 {
+		closest += " Why not elsewhere? " + schedule.Why(others(vs, best.Node)) + "."
+	}
+	return "It fits on no node. " + closest
 }
 
 func others(vs []schedule.Verdict, node string) []schedule.Verdict {
 	return slices.DeleteFunc(slices.Clone(vs), func(v schedule.Verdict) bool { return v.Node == node })
-}
-
-// some names up to three nodes, or says how many there are.
-func some(nodes []string) string {
-	if len(nodes) > 3 {
-		return figure.Plural(len(nodes), "node")
-	}
-	return strings.Join(nodes, ", ")
 }

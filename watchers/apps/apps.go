@@ -17,12 +17,17 @@ type App struct {
 	Namespace string
 	Name      string
 	By        string                // what says that its parts belong together: "Kafka/events", "label app.kubernetes.io/instance", "its name"
-	Parts     []watchers.ObjectName // workloads, cron jobs, and pods on their own
-	Ready     int                   // pods
+	Parts     []watchers.ObjectName // workloads, cron jobs, and pods on their own, the largest first
+	Main      watchers.Row          // of the part with the worst fault, or else of the largest
+	MainKind  string
+	Ready     int // pods
 	Desired   int
+	Unplaced  int // pods that have no node
 	Nodes     []string
 	Zones     []string
-	Versions  []string // tags of the images
+	Versions  []string // tags of the images that should run, that of the main container first
+	Previous  []string // other tags that Deployments still run
+	Updating  bool     // pods of other workloads may still run other tags
 	Restarts  int64
 	Changed   time.Time     // when the newest version of one of its parts was rolled out
 	Hosts     []string      // names by which it can be reached, those from outside first
@@ -86,5 +91,6 @@ func (a *App) Broke(r watchers.Row) bool {
 		return false
 	}
 	job, ok := f.Row.(*watchers.JobRow)
-	return slices.Contains(a.Parts, f.Of.NameOf(f)) || ok && slices.Contains(a.Parts, job.Owner)
+	return slices.Contains(a.Parts, f.Of.NameOf(f)) || ok && slices.Contains(a.Parts, job.Owner) ||
+		slices.ContainsFunc(f.Affects, func(x watchers.ObjectName) bool { return slices.Contains(a.Parts, x) })
 }

@@ -46,7 +46,7 @@ func running(name, node string, labels map[string]string, owner metav1.OwnerRefe
 func TestApps(t *testing.T) {
 	o := testorigin.New()
 	put := func(r watchers.Resource, objects ...runtime.Object) { o.Put(r, objects...) }
-	for _, gvr := range newFinder("").Keys() {
+	for _, gvr := range newFinder(nil, "").Keys() {
 		put(watchers.ResourceOf(gvr.GVR))
 	}
 	web := map[string]string{"app.kubernetes.io/instance": "store"}
@@ -137,7 +137,7 @@ func TestTalliesOfChanges(t *testing.T) {
 			Spec: corev1.ServiceSpec{ClusterIP: "None", Selector: map[string]string{"run": name}}}, watchers.ResourceOf(watchers.Services())))
 	}
 	begin := func() *finder {
-		f := newFinder("")
+		f := newFinder(nil, "")
 		f.reset()
 		for _, x := range fixed {
 			f.take(x, 1)

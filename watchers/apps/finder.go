@@ -1,7 +1,6 @@
 package apps
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -22,23 +21,32 @@ import (
 
 // Open starts looking for applications in a namespace, or in all if it is empty.
 func Open(g *run.Group, h *watchers.Hub, namespace string) *watchers.Findings[*App] {
-	f := newFinder(namespace)
-	return watchers.Find(g, h, f, f.routers(h, namespace))
+	f := newFinder(h, namespace)
+	return watchers.Find(g, h, f, f.turns())
 }
 
-// routers reads in turn what leads to services from outside, besides ingresses.
-func (f *finder) routers(h *watchers.Hub, namespace string) *watchers.Turns {
-	t := &watchers.Turns{Hub: h, Namespace: namespace}
-	t.Only = func(r cluster.Resource) bool { return watchers.LeadsToServices(r.Group, r.Kind) }
+// around are the kinds whose faults can keep an application from working although its pods are ready, or explain why they are not.
+var around = []string{"services", "horizontalpodautoscalers.autoscaling", "persistentvolumeclaims"}
+
+// turns reads these kinds in turn, and the routes that lead to services besides ingresses.
+func (f *finder) turns() *watchers.Turns {
+	t := &f.faults.Turns
 	keep := func(kind string, routes map[types.NamespacedName][]string) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.reached[kind] = routes
 	}
-	t.Forget = func(kind string) { keep(kind, nil) }
+	judge, forget := t.Look, t.Forget
+	t.Only = func(r cluster.Resource) bool {
+		return watchers.LeadsToServices(r.Group, r.Kind) || slices.Contains(around, r.FullName())
+	}
+	t.Forget = func(kind string) { keep(kind, nil); forget(kind) }
 	t.Look = func(ctx context.Context, r cluster.Resource) (bool, error) {
+		if slices.Contains(around, r.FullName()) {
+			return judge(ctx, r)
+		}
 		found := map[types.NamespacedName][]string{}
-		err := h.Each(ctx, r.GVR(), namespace, func(o *unstructured.Unstructured) { leadTo(found, watchers.RoutesOf(o)) })
+		err := t.Hub.Each(ctx, r.GVR(), t.Namespace, func(o *unstructured.Unstructured) { leadTo(found, watchers.RoutesOf(o)) })
 		if err == nil {
 			keep(r.FullName(), found)
 		}
@@ -60,6 +68,7 @@ func leadTo(names map[types.NamespacedName][]string, routes []watchers.Route) {
 // tally sums up the pods of a part, so that a change of a pod costs the same however many there are.
 type tally struct {
 	pods, ready int
+	unplaced    int // pods without a node
 	restarts    int64
 	nodes       map[string]int   // pods on each
 	names       []string         // of the nodes, sorted; nil after a change
@@ -88,24 +97,25 @@ var podResource, jobResource, cronJobResource = watchers.ResourceOf(watchers.Pod
 
 // finder puts the workloads together.
 type finder struct {
-	judge *faults.Judge
-	keys  []watchers.Key
+	faults faults.Finder
+	keys   []watchers.Key
 
 	tallies  map[watchers.ObjectName]*tally
 	parts    map[watchers.ObjectName]watchers.Row
 	services map[string]map[*watchers.ServiceRow]labels.Selector // by namespace
 	routes   map[*watchers.IngressRow]struct{}
-	runs     map[watchers.ObjectName]map[*watchers.JobRow]struct{} // of each cron job
-	rolled   map[watchers.ObjectName]time.Time                     // when the newest ReplicaSet of a Deployment was created
-	zones    map[string]string                                     // of the nodes
+	runs     map[watchers.ObjectName]map[*watchers.JobRow]struct{}      // of each cron job
+	rolled   map[watchers.ObjectName]time.Time                          // when the newest ReplicaSet of a Deployment was created
+	serving  map[watchers.ObjectName]map[*watchers.WorkloadRow]struct{} // the ReplicaSets of a Deployment that have ready pods
+	zones    map[string]string                                          // of the nodes
 
 	mu      sync.Mutex
 	reached map[string]map[types.NamespacedName][]string // what the objects of other kinds lead to
 }
 
-func newFinder(namespace string) *finder {
-	f := &finder{judge: faults.NewJudge(namespace), reached: map[string]map[types.NamespacedName][]string{}}
-	f.keys = f.judge.Keys() // which include the nodes
+func newFinder(h *watchers.Hub, namespace string) *finder {
+	f := &finder{faults: faults.NewFinder(h, namespace, false), reached: map[string]map[types.NamespacedName][]string{}}
+	f.keys = f.faults.Keys() // which include the nodes
 	for _, gvr := range []schema.GroupVersionResource{watchers.Services(), watchers.Ingresses(), watchers.CronJobs()} {
 		f.keys = append(f.keys, watchers.Key{GVR: gvr, Namespace: namespace})
 	}
@@ -116,6 +126,7 @@ func newFinder(namespace string) *finder {
 func (f *finder) Keys() []watchers.Key { return f.keys }
 
 func (f *finder) reset() {
+	f.serving = map[watchers.ObjectName]map[*watchers.WorkloadRow]struct{}{}
 	f.runs = map[watchers.ObjectName]map[*watchers.JobRow]struct{}{}
 	f.tallies, f.parts, f.rolled, f.zones = map[watchers.ObjectName]*tally{}, map[watchers.ObjectName]watchers.Row{}, map[watchers.ObjectName]time.Time{}, map[string]string{}
 	f.services, f.routes = map[string]map[*watchers.ServiceRow]labels.Selector{}, map[*watchers.IngressRow]struct{}{}
@@ -123,7 +134,7 @@ func (f *finder) reset() {
 
 // Take implements [watchers.Finder].
 func (f *finder) Take(in watchers.Inputs) {
-	f.judge.Take(in)
+	f.faults.Take(in)
 	for i, k := range f.keys {
 		full, changes := in.Changes(k)
 		if full && i == 0 { // all are, if one is
@@ -139,7 +150,11 @@ func (f *finder) Take(in watchers.Inputs) {
 // Each implements [watchers.Finder].
 func (f *finder) Each(in watchers.Inputs, put func(*App)) {
 	broken := map[watchers.ObjectName]*faults.Fault{}
-	f.judge.Each(in.AsOf(), func(x *faults.Fault) { broken[x.Of.NameOf(x)] = x })
+	for _, x := range f.faults.All(in) {
+		for _, id := range append([]watchers.ObjectName{x.Of.NameOf(x)}, x.Affects...) {
+			broken[id] = worse(broken[id], x)
+		}
+	}
 	for _, a := range f.apps(broken) {
 		put(a)
 	}
@@ -155,19 +170,15 @@ func (f *finder) take(r watchers.Row, n int) {
 			if n > 0 && r.Created.After(f.rolled[r.Owner]) {
 				f.rolled[r.Owner] = r.Created
 			}
+			if r.Ready > 0 {
+				member(f.serving, r.Owner, r, n)
+			}
 			return
 		}
 		f.part(r.ObjectName(), r, n)
 	case *watchers.JobRow:
 		if of := r.Owner; of.Kind == "CronJob" {
-			if f.runs[of] == nil {
-				f.runs[of] = map[*watchers.JobRow]struct{}{}
-			}
-			if n > 0 {
-				f.runs[of][r] = struct{}{}
-			} else if delete(f.runs[of], r); len(f.runs[of]) == 0 {
-				delete(f.runs, of)
-			}
+			member(f.runs, of, r, n)
 		}
 		if r.Owner.Kind == "" || !isBuiltin(r.Owner) {
 			f.part(jobResource.NameOf(r), r, n)
@@ -195,6 +206,18 @@ func (f *finder) take(r watchers.Row, n int) {
 		} else {
 			delete(f.zones, r.Name)
 		}
+	}
+}
+
+// member adds a row to the set of its owner, or removes it if n is -1.
+func member[R comparable](sets map[watchers.ObjectName]map[R]struct{}, owner watchers.ObjectName, r R, n int) {
+	if sets[owner] == nil {
+		sets[owner] = map[R]struct{}{}
+	}
+	if n > 0 {
+		sets[owner][r] = struct{}{}
+	} else if delete(sets[owner], r); len(sets[owner]) == 0 {
+		delete(sets, owner)
 	}
 }
 
@@ -234,6 +257,8 @@ func (f *finder) pod(p *watchers.PodRow, n int) {
 	t.restarts += int64(n) * int64(p.Restarts)
 	if p.Node != "" {
 		t.on(p.Node, n)
+	} else {
+		t.unplaced += n
 	}
 	switch {
 	case t.pods <= 0:
@@ -248,7 +273,7 @@ func (f *finder) count(a *App, t *tally, outside map[types.NamespacedName][]stri
 	if t == nil {
 		return
 	}
-	a.Ready, a.Restarts = a.Ready+t.ready, a.Restarts+t.restarts
+	a.Ready, a.Unplaced, a.Restarts = a.Ready+t.ready, a.Unplaced+t.unplaced, a.Restarts+t.restarts
 	if a.Nodes == nil {
 		a.Nodes = t.nodeNames()
 	} else if len(t.nodes) > 0 {
@@ -289,136 +314,4 @@ func (f *finder) outside() map[types.NamespacedName][]string {
 		}
 	}
 	return names
-}
-
-// apps puts the parts together.
-func (f *finder) apps(broken map[watchers.ObjectName]*faults.Fault) map[string]*App {
-	all, outside := map[string]*App{}, f.outside()
-	for id, r := range f.parts {
-		m, owner := watchers.MetaOf(r), watchers.ObjectName{}
-		desired, images, changed := 0, watchers.Names(""), m.Created
-		switch r := r.(type) {
-		case *watchers.WorkloadRow:
-			owner, desired, images = r.Owner, int(r.Desired), r.Images
-			for _, at := range []time.Time{f.rolled[id], r.Progressed} { // a rollback creates no ReplicaSet
-				if at.After(changed) {
-					changed = at
-				}
-			}
-		case *watchers.JobRow:
-			if owner = r.Owner; !r.Finished.IsZero() && broken[id] == nil {
-				continue // it has nothing more to do
-			}
-			desired = int(r.Active)
-		case *watchers.CronJobRow:
-			images = r.Images
-		case *watchers.PodRow:
-			if owner, desired = r.Owner, 1; r.Phase == "Succeeded" {
-				continue
-			}
-		}
-		name, by := nameOf(m, id.Kind, owner)
-		if p, ok := r.(*watchers.PodRow); ok && owner.Kind == "Node" { // the kubelet adds the node to the names of static pods
-			name, by = strings.TrimSuffix(p.Name, "-"+p.Node), "static pods"
-		}
-		a := all[id.Namespace+"/"+name]
-		if a == nil {
-			a = &App{Namespace: id.Namespace, Name: name, By: by}
-			all[a.ID()] = a
-		}
-		a.By = max(a.By, by) // parts may name it for different reasons: always show the same one
-		a.Parts = append(a.Parts, id)
-		a.Desired += desired
-		for _, image := range images.Split() {
-			a.Versions = append(a.Versions, tag(image))
-		}
-		if changed.After(a.Changed) {
-			a.Changed = changed
-		}
-		f.count(a, f.tallies[id], outside)
-		fault := broken[id]
-		for job := range f.runs[id] {
-			a.Desired += int(job.Active)
-			run := jobResource.NameOf(job)
-			f.count(a, f.tallies[run], outside)
-			if f.isLatest(id, job) {
-				fault = worse(fault, broken[run])
-			}
-		}
-		if fault != nil {
-			a.Broken++
-			a.Fault = worse(a.Fault, fault)
-		}
-	}
-	for _, a := range all {
-		slices.SortFunc(a.Parts, func(x, y watchers.ObjectName) int {
-			return cmp.Or(cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Name, y.Name))
-		})
-		for _, n := range a.Nodes {
-			if z := f.zones[n]; z != "" && !slices.Contains(a.Zones, z) { // there are few
-				a.Zones = append(a.Zones, z)
-			}
-		}
-		slices.Sort(a.Zones)
-		slices.Sort(a.Versions)
-		a.Versions = slices.Compact(a.Versions)
-		slices.SortFunc(a.Hosts, func(x, y string) int {
-			return cmp.Or(cmp.Compare(inside(x), inside(y)), cmp.Compare(x, y))
-		})
-		a.Hosts = slices.Compact(a.Hosts)
-	}
-	return all
-}
-
-// union returns what is in either of two sorted lists, sorted, in a new list.
-func union(a, b []string) []string {
-	both := append(slices.Clone(a), b...)
-	slices.Sort(both)
-	return slices.Compact(both)
-}
-
-func inside(host string) int {
-	if strings.HasSuffix(host, ".svc") {
-		return 1
-	}
-	return 0
-}
-
-// hosts returns the names that lead to a pod: those of its services in the cluster, of their load balancers, and of the ingresses and other
-// routes before them.
-func (f *finder) hosts(t *tally, outside map[types.NamespacedName][]string) (names []string) {
-	p := t.sample
-	for s, sel := range f.services[p.Namespace] {
-		if !sel.Matches(p.Labels) {
-			continue
-		}
-		if s.ClusterIP != "None" || t.ready > 0 { // the name of a headless service leads to its ready pods, if there are any
-			names = append(names, s.Name+"."+s.Namespace+".svc")
-		}
-		if s.Type == "LoadBalancer" && s.External != "<pending>" {
-			names = append(names, strings.Split(s.External, ",")...)
-		}
-		names = append(names, outside[types.NamespacedName{Namespace: s.Namespace, Name: s.Name}]...)
-	}
-	return names
-}
-
-// tag returns the version of an image: its tag, or the beginning of its digest.
-func tag(image string) string {
-	name := image[strings.LastIndex(image, "/")+1:]
-	if name, digest, ok := strings.Cut(name, "@sha256:"); ok && !strings.Contains(name, ":") {
-		return digest[:min(len(digest), 12)]
-	}
-	name, _, _ = strings.Cut(name, "@")
-	if _, v, ok := strings.Cut(name, ":"); ok {
-		return v
-	}
-	return "latest"
-}
-
-// Same implements [watchers.Finding].
-func (a *App) Same(b *App) bool {
-	return a.By == b.By && slices.Equal(a.Parts, b.Parts) && a.Ready == b.Ready && a.Desired == b.Desired && slices.Equal(a.Nodes, b.Nodes) && slices.Equal(a.Zones, b.Zones) &&
-		slices.Equal(a.Versions, b.Versions) && a.Restarts == b.Restarts && a.Changed.Equal(b.Changed) && slices.Equal(a.Hosts, b.Hosts) && a.Broken == b.Broken &&
-		(a.Fault == nil) == (b.Fault == nil) && (a.Fault == nil || a.Fault.Same(b.Fault))
 }

@@ -23,14 +23,7 @@ type Difference struct {
 // Diff compares two values of a key as [Decode] shows them. A nil value means that there is none. Secrets stay masked;
 // if one has changed, the mask of the new value says "changed". Reveal is ignored.
 func Diff(key string, before, after []byte, o DecodeOptions) Difference {
-	secret := make([]byte, sha256.Size) // only for this comparison, so that tags reveal nothing
-	_, _ = rand.Read(secret)            // never fails (crypto/rand)
-	o.Reveal = ""
-	o.tag = func(content string) string {
-		h := hmac.New(sha256.New, secret)
-		h.Write([]byte(content))
-		return hex.EncodeToString(h.Sum(nil)[:tagBytes])
-	}
+	o.Reveal, o.tag = "", NewTag()
 	d := Difference{Equal: bytes.Equal(before, after)}
 	if len(before) > 0 {
 		d.Old = Decode(key, before, o)
@@ -41,10 +34,9 @@ func Diff(key string, before, after []byte, o DecodeOptions) Difference {
 	if o.ended() {
 		return d
 	}
-	d.Lines = linediff.Lines(d.Old.Text, d.New.Text)
-	d.Removed, d.Added = linediff.Count(d.Lines)
+	texts := DiffTagged(d.Old.Text, d.New.Text)
+	d.Lines, d.Removed, d.Added = texts.Lines, texts.Removed, texts.Added
 	d.Old.Text, d.New.Text = "", ""
-	untag(d.Lines)
 	if !d.Equal && d.Removed+d.Added == 0 {
 		d.Note = "The bytes differ, but nothing visible does."
 		switch {
@@ -56,6 +48,25 @@ func Diff(key string, before, after []byte, o DecodeOptions) Difference {
 			d.Note = "Only metadata.managedFields differs, or what is not shown."
 		}
 	}
+	return d
+}
+
+// NewTag returns a function for [mask.Options.Tag]. Its key is only for one comparison, so that tags reveal nothing.
+func NewTag() func(content string) string {
+	key := make([]byte, sha256.Size)
+	_, _ = rand.Read(key) // never fails (crypto/rand)
+	return func(content string) string {
+		h := hmac.New(sha256.New, key)
+		h.Write([]byte(content))
+		return hex.EncodeToString(h.Sum(nil)[:tagBytes])
+	}
+}
+
+// DiffTagged compares two texts that were masked with the same [NewTag]. If a secret has changed, its new mask says "changed".
+func DiffTagged(before, after string) Difference {
+	d := Difference{Lines: linediff.Lines(before, after)}
+	d.Removed, d.Added = linediff.Count(d.Lines)
+	untag(d.Lines)
 	return d
 }
 

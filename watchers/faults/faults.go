@@ -32,6 +32,8 @@ type Fault struct {
 	Reason
 	Pod    string    // the pod that explains it; empty if it is none, or the object itself
 	ReadAt time.Time // when it was read; zero if it is watched
+	// Affects are the workloads that cannot do their work because of it, such as those behind a service with a wrong port.
+	Affects []watchers.ObjectName
 }
 
 // Same implements [watchers.Finding].
@@ -39,21 +41,33 @@ func (f *Fault) Same(g *Fault) bool {
 	return f.Row == g.Row && f.Level == g.Level && f.Cause == g.Cause && f.Why == g.Why && f.Since.Equal(g.Since) && f.Pod == g.Pod && f.ReadAt.Equal(g.ReadAt)
 }
 
-// finder finds the faults of what is watched, and of everything else.
-type finder struct {
+// Finder finds the faults of what is watched, and of everything else.
+type Finder struct {
 	*Judge
 	*sweep
 }
 
-// Open starts looking for faults in a namespace, or in the whole cluster if it is empty. A namespace has no nodes. secrets is whether
-// the certificates of ingresses may be read, which are in Secrets.
+// NewFinder returns a finder for some namespaces, or for the whole cluster if the selection is empty. Only then are nodes judged. secrets is
+// whether the certificates of ingresses may be read, which are in Secrets. Its Turns must be run.
+func NewFinder(h *watchers.Hub, namespace string, secrets bool) Finder {
+	return Finder{NewJudge(namespace), newSweep(h, namespace, secrets)}
+}
+
+// Open starts looking for faults; see [NewFinder].
 func Open(g *run.Group, h *watchers.Hub, namespace string, secrets bool) *watchers.Findings[*Fault] {
-	f := finder{NewJudge(namespace), newSweep(h, namespace, secrets)}
+	f := NewFinder(h, namespace, secrets)
 	return watchers.Find(g, h, f, &f.Turns)
 }
 
-// Each implements [watchers.Finder].
-func (f finder) Each(in watchers.Inputs, put func(*Fault)) {
+// Each implements [watchers.Finder]. A lost node stands for the workloads that it has only weakened.
+func (f Finder) Each(in watchers.Inputs, put func(*Fault)) {
+	for _, x := range withLostNodes(f.All(in)) {
+		put(x)
+	}
+}
+
+// All returns all faults.
+func (f Finder) All(in watchers.Inputs) (all []*Fault) {
 	now := in.AsOf()
 	var read []*part
 	of := map[watchers.ObjectName][]*part{}
@@ -62,20 +76,17 @@ func (f finder) Each(in watchers.Inputs, put func(*Fault)) {
 		if why == nil {
 			return
 		}
-		p := &part{Fault: &Fault{Meta: s.Meta, Of: s.of, Row: s.row, Level: s.level, Reason: *why, ReadAt: s.readAt}}
+		p := &part{Fault: &Fault{Meta: s.Meta, Of: s.of, Row: s.row, Level: s.level, Reason: *why, ReadAt: s.readAt, Affects: s.affects}}
 		read = append(read, p)
 		for _, id := range s.partOf {
 			of[id] = append(of[id], p)
 		}
 	})
-	var watched []*Fault
-	f.Judge.Each(now, func(x *Fault) { watched = append(watched, x.with(of[x.Of.NameOf(x)])) })
-	for _, x := range withLostNodes(watched) {
-		put(x)
-	}
+	f.Judge.Each(now, func(x *Fault) { all = append(all, x.with(of[x.Of.NameOf(x)])) })
 	for _, p := range read {
 		if !p.told {
-			put(p.Fault)
+			all = append(all, p.Fault)
 		}
 	}
+	return all
 }

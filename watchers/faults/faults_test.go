@@ -3,6 +3,7 @@ package faults
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -168,8 +169,11 @@ func TestOtherFaults(t *testing.T) {
 			"stuck deletion", "a finalizer keeps it: example.io/keep."},
 		"HPA": {"horizontalpodautoscalers.autoscaling", "status: {conditions: [{type: ScalingActive, status: 'False', reason: FailedGetResourceMetric, message: unable to get metrics}]}",
 			"autoscaler", "It does not scale: unable to get metrics."},
-		"HPA without its target": {"horizontalpodautoscalers.autoscaling", "status: {conditions: [{type: AbleToScale, status: 'False', reason: FailedGetScale, message: deployments web not found}]}",
-			"autoscaler", "It does not scale: deployments web not found."},
+		"HPA without its target": {"horizontalpodautoscalers.autoscaling", "spec: {scaleTargetRef: {kind: Deployment, name: web}}\n" +
+			"status: {conditions: [{type: AbleToScale, status: 'False', reason: FailedGetScale, message: deployments web not found}]}", "autoscaler", "Its target, Deployment web, does not exist."},
+		"a wrong clock":              {"widgets.example.io", "kind: Widget\nstatus: {conditions: [{type: Ready, status: 'False', lastTransitionTime: '2999-01-01T00:00:00Z'}]}", "widget", "It is not ready."},
+		"KubeVirt":                   {"virtualmachines.kubevirt.io", "kind: VM\nstatus: {printableStatus: ErrorUnschedulable}", "vm", "Its status is ErrorUnschedulable."},
+		"cron job that is never due": {"cronjobs.batch", "spec: {schedule: 0 0 31 2 *, concurrencyPolicy: Forbid}\nstatus: {active: [{name: j}], lastScheduleTime: '2026-01-01T00:00:00Z'}", "", ""},
 		"HPA at its limit": {"horizontalpodautoscalers.autoscaling", "spec: {maxReplicas: 4}\nstatus: {conditions: [{type: ScalingLimited, status: 'True', reason: TooManyReplicas}]}",
 			"autoscaler", "It needs more than the 4 replicas that it may have."},
 		"HPA that works": {"horizontalpodautoscalers.autoscaling", "status: {conditions: [{type: AbleToScale, status: 'True'}, {type: ScalingActive, status: 'True'}, " +
@@ -197,7 +201,7 @@ func TestOtherFaults(t *testing.T) {
 			"job hangs", "because backup-1 has not ended"},
 		"job that takes long":   {"cronjobs.batch", "spec: {schedule: '0 0 * * *', concurrencyPolicy: Forbid}\nstatus: {lastScheduleTime: '2026-11-21T00:00:00Z', active: [{name: backup-1}]}", "", ""},
 		"jobs at the same time": {"cronjobs.batch", "spec: {schedule: '* * * * *', concurrencyPolicy: Allow}\nstatus: {lastScheduleTime: '2026-11-21T08:00:00Z', active: [{name: backup-1}]}", "", ""},
-		"claim":                 {"persistentvolumeclaims", "spec: {storageClassName: fast}\nstatus: {phase: Pending}", "volume", "Storage class fast does not say why."},
+		"claim":                 {"persistentvolumeclaims", "spec: {storageClassName: fast}\nstatus: {phase: Pending}", "volume", "The provisioner of storage class fast does not say why."},
 		"bound claim":           {"persistentvolumeclaims", "spec: {storageClassName: fast}\nstatus: {phase: Bound}", "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -221,7 +225,7 @@ func TestOtherFaults(t *testing.T) {
 // What a controller was told when it wanted to create pods.
 func TestRefusedPods(t *testing.T) {
 	for said, want := range map[string][2]string{
-		`pods "web-1" is forbidden: exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2`:     {"quota", "Quota small of the namespace allows no more pods"},
+		`pods "web-1" is forbidden: exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2`:     {"quota", `Quota "small" allows no more pods: 2 of 2 pods are used.`},
 		`pods "web-1" is forbidden: violates PodSecurity "restricted:latest": allowPrivilegeEscalation != false`: {"pod security", "allowPrivilegeEscalation"},
 		`admission webhook "policy.example.io" denied the request: no latest tags`:                               {"admission", "refuses its pods"},
 		`Internal error occurred: failed calling webhook "policy.example.io": connection refused`:                {"admission", "does not answer"},
@@ -248,7 +252,7 @@ func TestServicesWithoutPods(t *testing.T) {
 		"metadata: {name: typo}\nspec: {type: ClusterIP, selector: {app: wroks}}", "metadata: {name: public}\nspec: {type: LoadBalancer, selector: {app: none}}",
 		"metadata: {name: unused}\nspec: {type: ClusterIP, selector: {app: none}}", "metadata: {name: by-hand}\nspec: {type: ClusterIP}",
 		"metadata: {name: starting}\nspec: {type: ClusterIP, selector: {app: starting}}", "metadata: {name: elsewhere}\nspec: {type: ExternalName, externalName: example.com}",
-		"metadata: {name: works-1}\nspec: {type: ClusterIP, selector: {app: works-1}}",
+		"metadata: {name: misnamed}\nspec: {type: ClusterIP, selector: {app: works}}", "metadata: {name: works-1}\nspec: {type: ClusterIP, selector: {app: works-1}}",
 	} {
 		services = append(services, rows(serviceResource, text)[0].(*watchers.ServiceRow))
 	}
@@ -263,17 +267,21 @@ func TestServicesWithoutPods(t *testing.T) {
 	}
 	pods := rows(podResource, pod("works", "true", "2026-11-21T09:00:00Z"), pod("down", "false", "2026-11-21T09:30:00Z"), pod("starting", "false", "2026-11-21T09:59:50Z"))
 	got := map[string]string{}
-	for _, s := range unanswered(services, ingresses, pods) {
+	for _, s := range unanswered(services, ingresses, pods, map[string]port{"/misnamed": {target: "htp"}}) {
 		if f := s.reason(nil, now); f != nil {
 			got[s.Name] = f.Why
 		}
+		if (s.Name == "misnamed" || s.Name == "works-1") && !slices.Equal(s.affects, []watchers.ObjectName{{Kind: "Pod", Name: "works-1"}}) {
+			t.Errorf("%s affects %v", s.Name, s.affects)
+		}
 	}
 	want := map[string]string{
-		"down":    "Nobody answers its clients: of 1 pod, none is ready.",
-		"typo":    "Ingress to-typo leads to it, but no pod has the labels that it selects (app=wroks).",
-		"public":  "It has a load balancer, but no pod has the labels that it selects (app=none).",
-		"works-1": "Nobody answers its clients: no pod has the labels that it selects (app=works-1), not even those of Pod works-1.",
-		"to-lost": "It leads to service lost, which does not exist.",
+		"down":     "Nobody answers its clients: of 1 pod, none is ready.",
+		"typo":     "Ingress to-typo leads to it, but no pod has the labels that it selects (app=wroks).",
+		"public":   "It has a load balancer, but no pod has the labels that it selects (app=none).",
+		"works-1":  "Nobody answers its clients: no pod has the labels that it selects (app=works-1), not even those of Pod works-1.",
+		"misnamed": `It sends requests to port "htp", but its pods have no port with that name.`,
+		"to-lost":  "It leads to service lost, which does not exist.",
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %q", got)

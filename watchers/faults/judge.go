@@ -55,7 +55,7 @@ func (j *Judge) Each(now time.Time, put func(*Fault)) {
 	}
 	for _, n := range j.spaces {
 		if n.Blocked != "" && now.Sub(n.Deleted) > patience {
-			put(j.fault(n, spaceResource, Minor, &Reason{Cause: stuckDeletion, Why: Blocked(n.Blocked, "objects in it have"), Since: n.Deleted}))
+			put(j.fault(n, spaceResource, Minor, &Reason{Cause: StuckDeletion, Why: Blocked(n.Blocked, "objects in it have"), Since: n.Deleted}))
 		}
 	}
 }
@@ -160,16 +160,7 @@ func (j *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now ti
 	if w.Kind == "ReplicaSet" && w.Owner.Kind != "" { // its Deployment is judged
 		return nil
 	}
-	crashing := int32(0) // these may be ready for the moment
-	for p := range j.pods[id] {
-		if p.Class == watchers.PodRunning && p.CrashLooping(now) {
-			crashing++
-		}
-	}
-	level := partialIf(w.Ready > crashing)
-	if w.AtStrength() && crashing == 0 {
-		level = Minor
-	}
+	level := j.level(id, w, now)
 	if refused := j.refused(id, w); refused != nil && !w.AtStrength() {
 		refused.Since = earlier(refused.Since, w.Down)
 		return j.fault(w, of, level, refused)
@@ -181,7 +172,9 @@ func (j *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now ti
 			why.node = "" // the node does not explain everything
 		}
 		why.Since = earlier(why.Since, w.Down) // its pods may have been replaced since
-		if all := max(int(w.Desired), len(g.pods)); all > 1 {
+		if w.AtStrength() && why.Cause == nodeLost && g.pods[0].Class == watchers.PodTerminating {
+			why.Why = "All of its pods are ready. An old one is stuck on node " + g.pods[0].Node + ", which does not answer."
+		} else if all := max(int(w.Desired), len(g.pods)); all > 1 {
 			why = why.of(fmt.Sprintf("%d of %s", len(g.pods), figure.Plural(all, "pod")))
 		}
 		f := j.fault(w, of, level, &why)
@@ -190,8 +183,10 @@ func (j *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now ti
 	}
 	since, known := j.since[id]
 	if !known {
-		since = now
-		j.since[id] = now
+		if since = earlier(now, w.Down); w.Observed == 0 { // its controller has never seen it
+			since = earlier(since, w.Created)
+		}
+		j.since[id] = since
 	}
 	if w.Problem != "" {
 		return j.fault(w, of, level, &Reason{Cause: "rollout", Why: sentence(w.Problem), Since: since})
@@ -200,12 +195,32 @@ func (j *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now ti
 		j.since[id] = now
 		return nil
 	}
+	if now.Sub(since) >= patience && w.Observed < w.Generation {
+		return j.fault(w, of, level, &Reason{Cause: "no controller", Since: since, Why: "Its controller has not acted on its latest change. Is the controller manager running?"})
+	}
 	if now.Sub(since) < patience || w.Ready >= w.Desired || w.Kind == "Deployment" && w.Updating && w.Observed >= w.Generation { // it says when an update stands still
 		return nil
 	}
 	missing := int(w.Desired - w.Ready)
 	return j.fault(w, of, level, &Reason{Cause: "missing pods", Since: since,
 		Why: fmt.Sprintf("%d of %s missing. Its controller does not say why.", missing, isAre(int(w.Desired), "pod"))})
+}
+
+// level says how much of a workload works. A pod in a crash loop never counts, although it is ready for a moment after each start, and the
+// workload learns of its crash a moment later.
+func (j *Judge) level(id watchers.ObjectName, w *watchers.WorkloadRow, now time.Time) Level {
+	var looping, running int32
+	for p := range j.pods[id] {
+		if p.CrashLooping(now) {
+			if looping++; p.Class == watchers.PodRunning {
+				running++
+			}
+		}
+	}
+	if w.AtStrength() && looping == 0 {
+		return Minor
+	}
+	return partialIf(w.Ready > running && (looping < w.Desired || w.Ready > looping))
 }
 
 // moving reports whether pods of a workload are stopping or starting.
@@ -289,6 +304,8 @@ func (j *Judge) refusedSince(w *watchers.WorkloadRow) (since time.Time) {
 	return since
 }
 
+var quotaUse = regexp.MustCompile(`used: ([^=, ]+)=([^, ]+), limited: [^=, ]+=([^, ]+)$`) // if only one resource is short
+
 var deadWebhook = regexp.MustCompile(`failed calling webhook "([^"]+)": (?:failed to call webhook: )?(?:Post "[^"]*": )?(.+)`)
 
 // refusal explains why the API server refused to create a pod.
@@ -297,7 +314,10 @@ func refusal(said string) *Reason {
 	switch {
 	case strings.Contains(said, "exceeded quota"):
 		quota, numbers, _ := strings.Cut(strings.TrimPrefix(reason, "exceeded quota: "), ", ")
-		return &Reason{Cause: "quota", Why: fmt.Sprintf("Quota %s of the namespace allows no more pods (%s).", quota, numbers)}
+		if m := quotaUse.FindStringSubmatch(numbers); m != nil {
+			numbers = fmt.Sprintf("%s of %s %s are used", m[2], m[3], m[1])
+		}
+		return &Reason{Cause: "quota", Why: fmt.Sprintf("Quota %q allows no more pods: %s.", quota, numbers)}
 	case strings.Contains(said, "violates PodSecurity"):
 		return &Reason{Cause: "pod security", Why: "The namespace does not allow such pods: " + withPeriod(reason)}
 	case strings.Contains(said, "denied the request"):

@@ -175,3 +175,26 @@ func TestLaterRunSucceeds(t *testing.T) {
 		t.Errorf("%d faults after a later one has succeeded", n)
 	}
 }
+
+// A crash loop keeps its rank while the workload still counts the pod as ready.
+func TestCrashLoopKeepsItsLevel(t *testing.T) {
+	for replicas, want := range map[int]Level{1: Down, 3: Partial} {
+		w, _ := watchers.RowOf(object(t, fmt.Sprintf("metadata: {name: web}\nspec: {replicas: %[1]d}\nstatus: {readyReplicas: %[1]d, updatedReplicas: %[1]d, availableReplicas: %[1]d}", replicas)),
+			watchers.ResourceOf(watchers.Deployments()))
+		p := podRow(t, pod("CrashLoopBackOff", "back-off", "exitCode: 1"))
+		p.PodTemplate = &watchers.PodTemplate{Workload: w.(*watchers.WorkloadRow).ObjectName()}
+		if f := Explain(now, w, p); f == nil || f.Level != want {
+			t.Errorf("%d replicas: %+v", replicas, f)
+		}
+	}
+}
+
+// A workload that its controller has never seen is a fault at the first look, not only after fathom has watched it for a while.
+func TestNoController(t *testing.T) {
+	for created, want := range map[string]bool{"09:00:00": true, "09:59:50": false} {
+		w, _ := watchers.RowOf(object(t, "metadata: {name: web, generation: 1, creationTimestamp: '2026-11-21T"+created+"Z'}"), watchers.ResourceOf(watchers.Deployments()))
+		if f := Explain(now, w); (f != nil && f.Cause == "no controller") != want {
+			t.Errorf("created at %s: %+v", created, f)
+		}
+	}
+}

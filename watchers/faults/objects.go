@@ -20,13 +20,14 @@ import (
 // suspect is an object that is not as it should be. It only counts as a fault after a while, because most objects are not ready at once.
 type suspect struct {
 	watchers.Meta
-	of     watchers.Resource
-	row    watchers.Row // nil if it has no typed row
-	level  Level
-	saw    Reason
-	readAt time.Time
-	grace  time.Duration         // how long it may stay like this
-	partOf []watchers.ObjectName // watched objects: if one of them has a fault, it is the same one
+	of      watchers.Resource
+	row     watchers.Row // nil if it has no typed row
+	level   Level
+	saw     Reason
+	readAt  time.Time
+	grace   time.Duration         // how long it may stay like this
+	partOf  []watchers.ObjectName // watched objects: if one of them has a fault, it is the same one
+	affects []watchers.ObjectName // see [Fault]
 }
 
 // reason returns why it is a fault, or nil if it is too early to tell. events are the warnings about the object.
@@ -61,6 +62,9 @@ func conditions(o *unstructured.Unstructured) (all []condition) {
 	for _, m := range list {
 		text := func(key string) string { s, _ := m[key].(string); return s }
 		at, _ := time.Parse(time.RFC3339, text("lastTransitionTime"))
+		if at.After(time.Now()) { // by a wrong clock, which must not hide a fault
+			at = time.Time{}
+		}
 		all = append(all, condition{text("type"), text("status"), text("reason"), mask.Message(text("message"), watchers.MaxMessage), at})
 	}
 	return all
@@ -80,7 +84,7 @@ func suspicion(o *unstructured.Unstructured, of watchers.Resource) *suspect {
 	s := &suspect{Meta: watchers.MetaFrom(o), of: of, level: Down, grace: patience}
 	if gone := o.GetDeletionTimestamp(); gone != nil {
 		s.level, s.grace = Minor, 2*patience
-		s.saw = Reason{Cause: stuckDeletion, Since: gone.Time, Why: "It is being deleted, but a finalizer keeps it: " + strings.Join(o.GetFinalizers(), ", ") + "."}
+		s.saw = Reason{Cause: StuckDeletion, Since: gone.Time, Why: "It is being deleted, but a finalizer keeps it: " + strings.Join(o.GetFinalizers(), ", ") + "."}
 		s.partOf = []watchers.ObjectName{{Kind: "Namespace", Name: s.Namespace}}
 		return s
 	}
@@ -94,6 +98,9 @@ func suspicion(o *unstructured.Unstructured, of watchers.Resource) *suspect {
 	}
 	s.saw, s.level = *f, level
 	s.saw.Since = cmp.Or(f.Since, s.Created)
+	if to, ok, _ := unstructured.NestedStringMap(o.Object, "spec", "scaleTargetRef"); ok { // an autoscaler
+		s.affects = []watchers.ObjectName{watchers.NameIn(s.Namespace, to["apiVersion"], to["kind"], to["name"])}
+	}
 	return s
 }
 
@@ -125,7 +132,10 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 			return lacksVolume("It", ": it names no storage class, there is no default one, and no existing volume fits."), Down
 		case phase == "Pending":
 			r := lacksVolume("It", " yet.")
-			r.silent = "Storage class " + class
+			r.silent = "The provisioner of storage class " + class
+			if by := o.GetAnnotations()["volume.kubernetes.io/storage-provisioner"]; by != "" {
+				r.silent = "Its provisioner, " + by + ","
+			}
 			return r, Down
 		}
 		for _, c := range cs {
@@ -155,6 +165,9 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 						f.Why += " Usually metrics-server provides it."
 					}
 				}
+				if c.reason == "FailedGetScale" && strings.HasSuffix(c.message, "not found") {
+					f.Why = fmt.Sprintf("Its target, %s %s, does not exist.", watchers.TextAt(o.Object, "spec", "scaleTargetRef", "kind"), watchers.TextAt(o.Object, "spec", "scaleTargetRef", "name"))
+				}
 				return f, Partial
 			case c.status == "True" && c.kind == "ScalingLimited" && c.reason == "TooManyReplicas":
 				most, _, _ := unstructured.NestedInt64(o.Object, "spec", "maxReplicas")
@@ -171,7 +184,7 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 		}
 		last, _ := time.Parse(time.RFC3339, watchers.TextAt(o.Object, "status", "lastScheduleTime"))
 		schedule, err := cron.ParseStandard("TZ=" + cmp.Or(watchers.TextAt(o.Object, "spec", "timeZone"), "UTC") + " " + watchers.TextAt(o.Object, "spec", "schedule"))
-		if err != nil || last.IsZero() {
+		if err != nil || last.IsZero() || schedule.Next(last).IsZero() {
 			return nil, 0
 		}
 		job, _ := running[0].(map[string]any)
@@ -189,7 +202,7 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 				return c.says("drain blocked", "No pod can be evicted, because it cannot be evaluated"), Minor
 			case status("expectedPods") > 0 && status("desiredHealthy") >= status("expectedPods"):
 				return &Reason{Cause: "drain blocked", Since: c.since, Why: fmt.Sprintf(
-					"It never lets a pod be evicted, because %s must stay healthy. Draining their nodes never ends.", allOf(status("expectedPods")))}, Minor
+					"It never lets a pod be evicted, because %s must stay healthy. A drain will hang.", allOf(status("expectedPods")))}, Minor
 			}
 		}
 		return nil, 0
@@ -254,13 +267,14 @@ var (
 	healthy = []string{"Ready", "Available", "Healthy", "Synced", "Established", "Accepted", "Programmed", "ResolvedRefs", "Succeeded", "Reconciled", "Valid"}
 	ill     = []string{"Stalled", "Degraded", "Failed", "Failure", "Error"}
 	phases  = []string{"Failed", "PartiallyFailed", "Error", "Degraded", "Unhealthy", "Missing", "FailedValidation", "red",
-		"CreateFailed", "UpdateFailed", "SyncFailed", "SUBMISSION_FAILED"}
-	// states are where controllers keep such a word in the status, and the text that explains it. The last three are those of Spark, Flink
-	// and Zalando's PostgreSQL.
+		"CreateFailed", "UpdateFailed", "SyncFailed", "SUBMISSION_FAILED", "CrashLoopBackOff", "ImagePullBackOff", "ErrImagePull", "ErrorUnschedulable", "ErrorPvcNotFound", "DataVolumeError"}
+	// states are where controllers keep such a word in the status, and the text that explains it. The last four are those of Spark, Flink,
+	// Zalando's PostgreSQL and KubeVirt.
 	states = []struct{ name, word, message string }{
 		{"phase", "phase", "message"}, {"state", "state", "message"}, {"health", "health", "message"},
 		{"phase", "phase.status", "phase.message"}, {"state", "state.status", "state.message"}, {"health", "health.status", "health.message"},
 		{"state", "applicationState.state", "applicationState.errorMessage"}, {"state", "lifecycleState", "error"}, {"status", "PostgresClusterStatus", "message"},
+		{"status", "printableStatus", "message"},
 	}
 	// unlike are conditions whose names do not fit into "It is not …".
 	unlike = map[string]string{"ResolvedRefs": "It refers to something that cannot be used", "Programmed": "It has not taken effect", "Synced": "It is not in sync"}

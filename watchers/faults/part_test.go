@@ -70,8 +70,10 @@ func TestLostNodeIsOneFault(t *testing.T) {
 
 // The fault of a pod on a lost node names the node, so that it can become a part of the node's fault.
 func TestPodsOfALostNode(t *testing.T) {
-	j := NewJudge("")
+	j, healthy := NewJudge(""), NewJudge("")
 	j.reset()
+	healthy.reset()
+	healthy.node(nil, &watchers.NodeRow{Meta: watchers.Meta{Name: "n1"}, Ready: true, Conditions: []string{"DiskPressure"}})
 	j.node(nil, &watchers.NodeRow{Meta: watchers.Meta{Name: "n1"}, Conditions: []string{"NotReady"}})
 	for _, text := range []string{
 		head + "status: {phase: Running, conditions: [{type: Ready, status: 'False', lastTransitionTime: '2026-11-21T09:30:00Z'}], containerStatuses: [{name: app, ready: true, state: {running: {}}}]}",
@@ -80,6 +82,9 @@ func TestPodsOfALostNode(t *testing.T) {
 		if r := j.podReason(podRow(t, text), now); r == nil || r.Cause != "node lost" || r.node != "n1" {
 			t.Errorf("%+v for %s", r, text)
 		}
+		if r := healthy.podReason(podRow(t, text), now); r == nil || r.Cause == "node lost" {
+			t.Errorf("on a node that answers: %+v for %s", r, text)
+		}
 	}
 }
 
@@ -87,7 +92,7 @@ func TestPodsOfALostNode(t *testing.T) {
 func TestEventOfAnEarlierClaim(t *testing.T) {
 	of := watchers.Resource{GVR: claims.WithVersion("v1"), Kind: "PersistentVolumeClaim"}
 	s := suspicion(object(t, "metadata: {name: data, uid: new}\nspec: {storageClassName: fast}\nstatus: {phase: Pending}"), of)
-	for uid, want := range map[string]string{"old": "It has no volume yet. Storage class fast does not say why.", "new": "It has no volume, because storage class typo does not exist."} {
+	for uid, want := range map[string]string{"old": "It has no volume yet. The provisioner of storage class fast does not say why.", "new": "It has no volume, because storage class typo does not exist."} {
 		if r := s.reason(warnings{"ProvisioningFailed": {ObjectUID: uid, Message: `storageclass.storage.k8s.io "typo" not found`}}, now); r == nil || r.Why != want {
 			t.Errorf("%s: %+v", uid, r)
 		}

@@ -23,8 +23,13 @@ func (j *Judge) podReason(p *watchers.PodRow, now time.Time) *Reason {
 		}
 	}
 	f := podFault(p, events, now)
-	if f != nil && f.Cause == stuckDeletion && j.nodes[watchers.ObjectName{Kind: "Node", Name: p.Node}] != nil {
-		f.Cause, f.Why = nodeLost, "It cannot be deleted, because node "+p.Node+" does not answer."
+	if n := j.nodes[watchers.ObjectName{Kind: "Node", Name: p.Node}]; f != nil && n != nil && !n.Ready {
+		switch {
+		case f.Cause == StuckDeletion:
+			f.Cause, f.Why = nodeLost, "It cannot be deleted, because node "+p.Node+" does not answer."
+		case p.Message == watchers.NotConfirmed:
+			f.Cause, f.Why = nodeLost, "Its node "+p.Node+" does not answer."
+		}
 	}
 	if f != nil && f.Cause == nodeLost {
 		f.node = p.Node
@@ -101,9 +106,9 @@ func terminating(p *watchers.PodRow, now time.Time) *Reason {
 		return nil
 	}
 	if p.Message != "" {
-		return &Reason{Cause: stuckDeletion, Why: "It cannot be deleted, because nobody has removed its " + withPeriod(p.Message)}
+		return &Reason{Cause: StuckDeletion, Why: "It cannot be deleted, because nobody has removed its " + withPeriod(p.Message)}
 	}
-	return &Reason{Cause: stuckDeletion, Why: "It is being deleted, but its containers do not end, or its node does not say that they have."}
+	return &Reason{Cause: StuckDeletion, Why: "It is being deleted, but its containers do not end, or its node does not say that they have."}
 }
 
 // container names the only container of a pod, or returns "a container".
@@ -299,8 +304,8 @@ func starting(p *watchers.PodRow, events warnings) *Reason {
 
 // notReady explains why a running pod gets no requests.
 func notReady(p *watchers.PodRow, events warnings) *Reason {
-	if p.Message != "" { // its node does not answer
-		return &Reason{Cause: nodeLost, Why: sentence(p.Message)}
+	if p.Message == watchers.NotConfirmed {
+		return &Reason{Cause: "not ready", Why: sentence(p.Message)}
 	}
 	if p.GatesReady < p.Gates {
 		return &Reason{Cause: "readiness gate", Why: "Its containers are ready, but somebody else has not confirmed a readiness gate."}
@@ -324,7 +329,7 @@ var claim = regexp.MustCompile(`unbound immediate PersistentVolumeClaims|persist
 
 // unscheduled puts the scheduler's message into words: how many nodes do not fit, and why.
 func unscheduled(p *watchers.PodRow) *Reason {
-	f := &Reason{Cause: "no node fits"}
+	f := &Reason{Cause: NoNodeFits}
 	head, reasons, ok := strings.Cut(p.Unscheduled, " nodes are available: ")
 	if !ok || !strings.HasPrefix(head, "0/") {
 		f.Why = "No node was chosen: " + withPeriod(p.Unscheduled)

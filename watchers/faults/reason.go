@@ -19,10 +19,11 @@ type Reason struct {
 	noVolume string // for a volume claim, and for who needs it: how Why goes on after "… has no volume"
 }
 
-// The causes by which faults of several objects are put together.
+// The causes on which something depends: which faults are put together, or which key helps.
 const (
 	nodeLost      = "node lost"
-	stuckDeletion = "stuck deletion"
+	StuckDeletion = "stuck deletion"
+	NoNodeFits    = "no node fits"
 	volume        = "volume"
 )
 

@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"fathom/internal/figure"
+	"fathom/internal/run"
 	"fathom/watchers"
 )
 
@@ -20,6 +23,9 @@ var (
 	ingressResource = watchers.ResourceOf(watchers.Ingresses())
 )
 
+// settling is how long EndpointSlices may take to follow a change of their service.
+const settling = 10 * time.Second
+
 // backend is a service with the pods that it selects.
 type backend struct {
 	*watchers.ServiceRow
@@ -27,22 +33,74 @@ type backend struct {
 	by         string // the ingress that leads to it
 	all, ready int
 	partOf     []watchers.ObjectName // the workloads of the pods that are not ready
+	workloads  []watchers.ObjectName // and of all
 	namesake   *watchers.PodRow      // the latest pod of a workload with the same name as the service, which does not select it
 	since      time.Time             // when the last of its pods stopped being ready
 }
 
-// errNotAllPods means that services cannot be judged yet.
-var errNotAllPods = errors.New("not all pods are known")
+// allPods returns the pods from the list that is watched anyway. It waits until that is complete.
+func (s *sweep) allPods(ctx context.Context) ([]watchers.Row, error) {
+	const pause, tries = time.Second, 60
+	for range tries {
+		pods, more, err := s.Hub.Some(ctx, watchers.Selection{GVR: watchers.Pods(), Namespace: s.Namespace})
+		if err != nil || more == 0 {
+			return pods, err
+		}
+		if !run.Sleep(ctx, pause, nil) {
+			return nil, ctx.Err()
+		}
+	}
+	return nil, errors.New("not all pods are known")
+}
 
-// services finds services that nobody answers, and ingresses that lead to none. The pods come from the list that is watched anyway.
+// port is a port of a service that leads to a port of its pods by name.
+type port struct{ service, name, target string }
+
+// lostPorts returns the ports for which the pods have none with that name, by the namespace and name of the service. Such a port is missing
+// from its EndpointSlices.
+func (s *sweep) lostPorts(ctx context.Context, named []port) (map[string]port, error) {
+	if len(named) == 0 {
+		return nil, nil
+	}
+	served := map[string][]string{} // the names of the ports of each service that has endpoints
+	err := s.Hub.Each(ctx, watchers.EndpointSlices(), s.Namespace, func(o *unstructured.Unstructured) {
+		if len(watchers.ObjectsAt(o.Object, "endpoints")) == 0 {
+			return
+		}
+		service := o.GetNamespace() + "/" + o.GetLabels()[discoveryv1.LabelServiceName]
+		names := served[service]
+		for _, p := range watchers.ObjectsAt(o.Object, "ports") {
+			names = append(names, watchers.TextAt(p, "name"))
+		}
+		served[service] = names
+	})
+	if err != nil {
+		return nil, ignoreForbidden(err)
+	}
+	lost := map[string]port{}
+	for _, p := range slices.Backward(named) { // the first one counts
+		if names, ok := served[p.service]; ok && !slices.Contains(names, p.name) {
+			lost[p.service] = p
+		}
+	}
+	return lost, nil
+}
+
+// services finds services that nobody answers, and ingresses that lead to none.
 func (s *sweep) services(ctx context.Context) ([]*suspect, error) {
 	var services []*watchers.ServiceRow
 	var ingresses []*watchers.IngressRow
+	var named []port
 	young := map[string]bool{} // IDs of ingresses whose certificates may not have been issued yet
 	err := errors.Join(
 		s.Hub.Each(ctx, watchers.Services(), s.Namespace, func(o *unstructured.Unstructured) {
 			if r, _ := watchers.RowOf(o, serviceResource); r != nil {
 				services = append(services, r.(*watchers.ServiceRow))
+			}
+			for _, p := range watchers.ObjectsAt(o.Object, "spec", "ports") {
+				if target := watchers.TextAt(p, "targetPort"); target != "" && time.Since(lastChange(o)) > settling {
+					named = append(named, port{o.GetNamespace() + "/" + o.GetName(), watchers.TextAt(p, "name"), target})
+				}
 			}
 		}),
 		s.Hub.Each(ctx, watchers.Ingresses(), s.Namespace, func(o *unstructured.Unstructured) {
@@ -55,16 +113,23 @@ func (s *sweep) services(ctx context.Context) ([]*suspect, error) {
 	if err != nil {
 		return nil, err
 	}
-	pods, more, err := s.Hub.Some(ctx, watchers.Selection{GVR: watchers.Pods(), Namespace: s.Namespace})
-	if err != nil || more > 0 {
-		return nil, cmp.Or(err, errNotAllPods)
+	if len(services)+len(ingresses) == 0 {
+		return nil, nil
+	}
+	pods, err := s.allPods(ctx)
+	if err != nil {
+		return nil, err
+	}
+	lost, err := s.lostPorts(ctx, named)
+	if err != nil {
+		return nil, err
 	}
 	secrets := secretsOf(ingresses)
 	absent, err := s.absent(ctx, secrets)
 	if err != nil {
 		return nil, err
 	}
-	found, now := unanswered(services, ingresses, pods), time.Now()
+	found, now := unanswered(services, ingresses, pods, lost), time.Now()
 	for _, in := range ingresses {
 		if x := uncertified(in, absent); x != nil && !young[in.ID()] {
 			found = add(found, x)
@@ -88,7 +153,7 @@ func add(found []*suspect, x *suspect) []*suspect {
 
 // unanswered judges services by their pods. A service without pods is only a fault if it can be reached from outside, or if a workload with the same
 // name has pods: many are scaled to zero, not in use yet, or for replicas that an operator does not always run.
-func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRow, pods []watchers.Row) (found []*suspect) {
+func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRow, pods []watchers.Row, lost map[string]port) (found []*suspect) {
 	byName, byNamespace := map[string]*backend{}, map[string][]*backend{}
 	for _, r := range services {
 		b := &backend{ServiceRow: r}
@@ -121,6 +186,9 @@ func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRo
 				}
 				continue
 			}
+			if !slices.Contains(b.workloads, workload) {
+				b.workloads = append(b.workloads, workload)
+			}
 			if b.all++; p.Class == watchers.PodRunning {
 				b.ready++
 				continue
@@ -135,8 +203,14 @@ func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRo
 	}
 	for _, all := range byNamespace {
 		for _, b := range all {
-			f := Reason{Cause: "no ready pod", Since: b.since}
-			switch {
+			f, level := Reason{Cause: "no ready pod", Since: b.since}, Down
+			if b.all == 0 && b.namesake != nil {
+				b.workloads = []watchers.ObjectName{b.namesake.BelongsTo()}
+			}
+			switch p, isLost := lost[b.Namespace+"/"+b.Name]; {
+			case b.ready > 0 && isLost:
+				f, b.partOf = Reason{Cause: "wrong port", Why: fmt.Sprintf("It sends requests to port %q, but its pods have no port with that name.", p.target)}, nil
+				level = partialIf(strings.Contains(b.Ports, ","))
 			case b.ready > 0:
 				continue
 			case b.all > 0:
@@ -152,7 +226,7 @@ func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRo
 			default:
 				continue
 			}
-			found = append(found, &suspect{Meta: b.Meta, of: serviceResource, row: b.ServiceRow, level: Down, grace: patience, saw: f, partOf: b.partOf})
+			found = append(found, &suspect{Meta: b.Meta, of: serviceResource, row: b.ServiceRow, level: level, grace: patience, saw: f, partOf: b.partOf, affects: b.workloads})
 		}
 	}
 	return found

@@ -2,7 +2,6 @@ package faults
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
@@ -48,18 +47,16 @@ var first = []string{"persistentvolumeclaims", "horizontalpodautoscalers.autosca
 
 // never are kinds that have no faults of their own. Those that are watched need not be read.
 var never = []string{"pods", "nodes", "namespaces", "events", "events.events.k8s.io", "deployments.apps", "statefulsets.apps", "daemonsets.apps", "replicasets.apps",
-	"jobs.batch", "secrets", "configmaps", "endpoints", "endpointslices.discovery.k8s.io", "leases.coordination.k8s.io",
+	"jobs.batch", "configmaps", "endpoints", "endpointslices.discovery.k8s.io", "leases.coordination.k8s.io",
 	"controllerrevisions.apps", "componentstatuses", "podtemplates", "replicationcontrollers"}
 
 // look reads all objects of a kind. Nothing can be said about those without a status.
 func (s *sweep) look(ctx context.Context, r cluster.Resource) (seldom bool, err error) {
 	of := watchers.Discovered(r)
-	if of.GVR == watchers.Services() {
-		found, err := s.services(ctx)
+	if own := map[string]func(context.Context) ([]*suspect, error){"services": s.services, "secrets": s.releases}[r.FullName()]; own != nil {
+		found, err := own(ctx)
 		if err == nil {
 			s.keep(r.FullName(), found)
-		} else if errors.Is(err, errNotAllPods) { // they will be, next time
-			err = nil
 		}
 		return false, err
 	}
@@ -81,7 +78,7 @@ func (s *sweep) look(ctx context.Context, r cluster.Resource) (seldom bool, err 
 		s.waiting(ctx, found)
 		found = s.wanted(ctx, found, classes)
 	}
-	if err == nil {
+	if err == nil && ctx.Err() == nil {
 		s.keep(r.FullName(), found)
 	}
 	return !status && n > 0, err

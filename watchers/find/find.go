@@ -22,9 +22,9 @@ type Hit struct {
 
 // Wanted says what to look for.
 type Wanted struct {
-	Namespace string // a selection; see [watchers.Several]
-	Labels    string // a label selector, or empty
-	Match     func(*watchers.Meta) bool
+	Namespace string                    // a selection; see [watchers.Several]
+	Labels    string                    // a label selector, or empty
+	Match     func(*watchers.Meta) bool // if it is nil, nothing is read
 }
 
 // Progress says how far a search is.
@@ -66,7 +66,7 @@ func New(g *run.Group, h *watchers.Hub, w Wanted) *Search {
 // Continue begins the search, or continues it after Close.
 func (s *Search) Continue() {
 	s.Close()
-	if s.Progress().Done {
+	if s.Progress().Done || s.wanted.Match == nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(s.group.Context())

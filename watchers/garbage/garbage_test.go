@@ -109,6 +109,7 @@ func TestReferences(t *testing.T) {
 		"selector":             {settings, "{kind: Service, metadata: {name: web}, spec: {selector: {app: settings}}}", false},
 		"role":                 {token, "{kind: Role, metadata: {name: web}, rules: [{resources: [secrets], resourceNames: [token]}]}", true},
 		"custom resource":      {token, "{kind: Widget, metadata: {name: web}, spec: {deep: [{secretRef: {name: token}}]}}", true},
+		"its status":           {token, "{kind: Widget, metadata: {name: web}, status: {secretRef: {name: token}}}", true},
 		"its inventory":        {token, "{kind: Widget, metadata: {name: web}, status: {resources: [{name: token}]}}", false},
 		"StatefulSet":          {data, "{kind: StatefulSet, metadata: {name: db}, spec: {volumeClaimTemplates: [{metadata: {name: data}}]}}", true},
 		"other StatefulSet":    {data, "{kind: StatefulSet, metadata: {name: cache}, spec: {volumeClaimTemplates: [{metadata: {name: data}}]}}", false},

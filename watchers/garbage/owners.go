@@ -79,6 +79,9 @@ func (s *sweep) findOwners(ctx context.Context) (kinds []cluster.Resource) {
 	s.mu.Unlock()
 	for uid, o := range ask {
 		why := s.lookUp(ctx, known, o)
+		if ctx.Err() != nil {
+			return nil
+		}
 		s.mu.Lock()
 		s.owners[uid] = fate{time.Now(), why}
 		if r := s.readings[o.Of.GVR.GroupResource().String()]; r != nil && why != "" && !slices.ContainsFunc(kinds, func(k cluster.Resource) bool { return k.GVR() == r.res.GVR() }) {

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/internal/figure"
 	"fathom/watchers"
@@ -60,6 +61,9 @@ func hasReader(kind string, o metav1.Object) bool {
 var ofWorkloads = []string{"services", "networkpolicies.networking.k8s.io", "poddisruptionbudgets.policy", "horizontalpodautoscalers.autoscaling", "resourcequotas",
 	"limitranges", "nodes", "namespaces", "customresourcedefinitions.apiextensions.k8s.io", "apiservices.apiregistration.k8s.io"}
 
+// inventories are fields of a status in which GitOps tools list all that they have applied, whether it is used or not.
+var inventories = []string{"resources", "inventory", "operationState", "history", "conditions"}
+
 // refersTo keeps to which configuration an object refers.
 func (r *reader) refersTo(o *unstructured.Unstructured) {
 	spec := watchers.PodSpecOf(r.of.GVR.GroupResource(), o)
@@ -70,6 +74,13 @@ func (r *reader) refersTo(o *unstructured.Unstructured) {
 	if spec == nil && !slices.Contains(ofWorkloads, r.kind) {
 		for field, value := range o.Object {
 			if !slices.Contains([]string{"metadata", "kind", "apiVersion", "status"}, field) {
+				said = append(said, value)
+			}
+		}
+	}
+	if status, ok := o.Object["status"].(map[string]any); ok && !scheme.Scheme.IsGroupRegistered(r.of.GVR.Group) {
+		for field, value := range status { // where controllers name what they have made for others
+			if !slices.Contains(inventories, field) {
 				said = append(said, value)
 			}
 		}

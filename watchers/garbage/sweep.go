@@ -108,7 +108,7 @@ func (s *sweep) look(ctx context.Context, res cluster.Resource) (seldom bool, er
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r.err == nil || s.readings[kind] == nil {
+	if r.err == nil || s.readings[kind] == nil && ctx.Err() == nil {
 		s.readings[kind] = r.reading
 		s.judge()
 	}
@@ -148,7 +148,7 @@ func (s *sweep) finish(ctx context.Context) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.complete = true
+	s.complete = s.complete || ctx.Err() == nil
 	s.judge()
 }
 

@@ -1,0 +1,88 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/actions"
+)
+
+// AtMarked moves the cursor to the marked row, for what works on one row. If several are marked, it says why that is not possible.
+func (p *ListPane) AtMarked() (why string) {
+	ids := p.Table.Marked()
+	if len(ids) > 1 {
+		return fmt.Sprintf("this works on one at a time, and %d are marked", len(ids))
+	}
+	if len(ids) == 1 {
+		p.Table.MoveTo(ids[0])
+	}
+	return ""
+}
+
+// NoRow says that no row is selected, because there is none.
+func (p *ListPane) NoRow() string { return "no " + cmp.Or(p.decl.One, "row") + " is selected" }
+
+// CopyName copies the name of the selected row.
+func (p *ListPane) CopyName() tea.Cmd {
+	if r := p.Row(); r != nil {
+		return p.Env.CopyName(r.GetName())
+	}
+	return Toast(p.NoRow(), true)
+}
+
+// Gone says that the row under the cursor went away, so that the next key is not for the row that took its place. It is empty otherwise.
+func (p *ListPane) Gone() string {
+	if _, gone := p.Table.Gone(); gone {
+		return "the " + cmp.Or(p.decl.One, "row") + " you were on is gone; move to the one you mean first"
+	}
+	return ""
+}
+
+// Targets implements Actor.
+func (p *ListPane) Targets(a actions.Action) ([]actions.Target, string) {
+	ids := p.Table.Marked()
+	if p.decl.Target == nil {
+		return nil, fmt.Sprintf("%s does not apply to %s", a.Title, p.name())
+	}
+	if gone := p.Gone(); gone != "" && len(ids) == 0 {
+		return nil, gone
+	}
+	if id, ok := p.Table.Cursor(); ok && len(ids) == 0 {
+		ids = []string{id}
+	}
+	var ts []actions.Target
+	for _, id := range ids {
+		r := p.rowOf(id)
+		if r == nil {
+			continue
+		}
+		t, why := p.decl.Target(r)
+		if why != "" {
+			return nil, why
+		}
+		ts = append(ts, t)
+	}
+	if len(ts) == 0 {
+		return nil, p.NoRow()
+	}
+	return ts, ""
+}
+
+// Unmark implements Actor.
+func (p *ListPane) Unmark() { p.Table.ClearMarks() }
+
+// Acted implements Acted.
+func (p *ListPane) Acted(outs []actions.Outcome) tea.Cmd {
+	var ids []string
+	for _, o := range outs {
+		if a, ok := actions.Lookup(o.Action); ok && a.Verb == "delete" && o.Status == actions.Done {
+			ids = append(ids, o.Target.UID)
+		}
+	}
+	if len(ids) > 0 {
+		p.Table.Deleted(ids...)
+	}
+	return p.Refresh() // which does nothing if the rows are watched
+}
