@@ -2,6 +2,7 @@ package actions
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"fathom/cluster"
@@ -9,7 +10,7 @@ import (
 
 // Helm is a change of a release that the user's own helm carries out. Rules for plugins apply to it too.
 type Helm struct {
-	Says string // what will happen
+	Says []string // what will happen
 	Argv []string
 	Run  func(context.Context) error
 }
@@ -36,7 +37,7 @@ func (h Helm) action(command, title, verb string) Action {
 	}
 	a.Preview = func(ctx context.Context, c *cluster.Cluster, t Target, input string) ([]string, error) {
 		lines, err := runs(ctx, c, t, input)
-		return append([]string{h.Says}, lines...), err
+		return slices.Concat(h.Says, lines), err
 	}
 	return a
 }

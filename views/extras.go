@@ -108,7 +108,7 @@ func (p *ListPane) Cells() map[string]string {
 func (e *Env) NoPrograms() string {
 	switch {
 	case e.Start == nil:
-		return "read-only mode: no plugin or other program runs"
+		return "read-only mode: nothing is changed, and no plugin runs"
 	case e.Cluster.Identity().Context == "":
 		return "other programs need a context of a kubeconfig: without one, they would use another cluster than fathom"
 	case e.Runner.Locked():

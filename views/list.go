@@ -52,6 +52,8 @@ type List struct {
 	Always func(watchers.Row) bool
 	// Below returns the children of a row, if the rows form a tree. A filter also keeps the rows above those that match.
 	Below func(watchers.Row) []watchers.Row
+	// First selects the row on which the cursor begins, as soon as there is one. It is only for short lists, and may be nil.
+	First func(watchers.Row) bool
 	// Enter opens the selected row.
 	Enter func(watchers.Row) tea.Cmd
 	// Target returns a row as the target of an action, or says why no action applies. It is nil if none applies to any row.
@@ -100,7 +102,7 @@ type ListPane struct {
 	asOf        time.Time // of the newest query
 	sortedAt    uint64    // of the column by which it sorts; see [Column.Now]
 	moved       time.Time // when the user last pressed a key
-	left        bool      // the user has been somewhere else since it was opened
+	chosen      bool      // the cursor stays on its row while the list fills: it was put there, or the user has been somewhere else
 	resorted    bool      // the user has asked for another order, and does not see it yet
 	parted      bool      // Shown is only a window of what was seen: the rest was given back
 }
@@ -158,7 +160,7 @@ func (p *ListPane) Open() {
 func (p *ListPane) Close() {
 	p.reads.Stop()
 	if p.feed != nil {
-		p.left = true
+		p.chosen = true
 		p.feed.Close()
 		p.feed = nil
 	}
@@ -208,11 +210,17 @@ func (p *ListPane) show(s *watchers.Snapshot) {
 		return // "cpu" finds no text, but "cpu>80%" may follow
 	}
 	at, _ := p.Table.Position()
-	filling := p.moved.IsZero() && !p.left && at <= 1 && p.Shown.State.Doing != "" // the worst may still come, and nobody has chosen a row
+	filling := p.moved.IsZero() && !p.chosen && at <= 1 && p.Shown.State.Doing != "" // the worst may still come, and nobody has chosen a row
 	p.Shown, p.parted = s, false
 	p.Table.SetSource(listSource{p, s})
 	if filling {
 		p.Table.Top()
+	}
+	for i := 0; p.decl.First != nil && p.moved.IsZero() && i < s.Len(); i++ {
+		if p.decl.First(s.Row(i)) {
+			p.Table.MoveTo(s.Row(i).ID())
+			p.decl.First, p.resorted, p.chosen = nil, false, true
+		}
 	}
 	if now := p.Env.Now(); now.Sub(p.fitted) > refit {
 		p.fitted = now

@@ -90,7 +90,7 @@ func Print(ctx context.Context, p pane.Pane, f Format, w io.Writer, columns ...s
 			st := p.State()
 			why := cmp.Or(st.Why, "no answer in time")
 			if st.Phase == watchers.Live && st.Doing != "" {
-				return incomplete(out, f, w, columns, fmt.Errorf("printing %s: this is incomplete: only %s were read in time; a longer --timeout reads more", p.Ref().View, st.Doing))
+				return incomplete(out, f, w, columns, fmt.Errorf("printing %s: this is incomplete (%s); a longer --timeout reads more", p.Ref().View, st.Doing))
 			}
 			return fmt.Errorf("printing %s: %s; fathom doctor says what can be reached", p.Ref().View, why)
 		case <-tick.C:

@@ -38,5 +38,5 @@ func (c *Catalog) users(ctx context.Context, t actions.Target) []string {
 	case !complete:
 		return []string{"fathom could not find out whether something still uses it."}
 	}
-	return []string{"No workload, pod or ingress refers to it. Custom resources and programs may still use it."}
+	return []string{"No workload, pod or ingress refers to it. Volumes, custom resources and programs may still use it."}
 }

@@ -41,7 +41,8 @@ type Findings[T Finding[T]] struct {
 	finder Finder[T]
 	turns  *Turns
 	board  *Board
-	end    func()      // ends the present search
+	end    func() // ends the present search
+	closed atomic.Bool
 	news   atomic.Bool // there is something new in the kinds that are read in turn
 
 	searching sync.Mutex   // guards the fields below, and the finder: the search that Close has ended may still be at work
@@ -63,6 +64,7 @@ func Find[T Finding[T]](g *run.Group, h *Hub, finder Finder[T], turns *Turns) *F
 
 // Continue searches again after Close. Kinds that were read a moment ago are not read again before their turn.
 func (f *Findings[T]) Continue() {
+	f.closed.Store(false)
 	ctx, cancel := context.WithCancel(f.owner.Context())
 	f.turns.resume()
 	live := Derive(f.hub, f.finder.Keys(), findPause, func(in Inputs) *struct{} {
@@ -70,6 +72,9 @@ func (f *Findings[T]) Continue() {
 		defer f.searching.Unlock()
 		if ctx.Err() == nil {
 			f.build(in)
+		}
+		if ctx.Err() != nil && f.closed.Load() { // Close may have come before the rows were set
+			f.board.Mark(State{Phase: Connecting, Since: time.Now()})
 		}
 		return nil
 	})
@@ -145,6 +150,7 @@ func (f *Findings[T]) Reread(r schema.GroupResource) {
 
 // Close ends the search. It does not wait for the goroutines, because the screen calls it; their owner does.
 func (f *Findings[T]) Close() {
+	f.closed.Store(true)
 	f.end()
 	f.board.Mark(State{Phase: Connecting, Since: time.Now()})
 }

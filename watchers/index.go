@@ -38,13 +38,17 @@ func OwnedBy(ns, kind, name string) Within { return Within{byOwner, ns + "/" + k
 // selector.
 func Labelled(ns, key, value string) Within { return Within{byLabel + Index(key), ns + "/" + value} }
 
-// using selects each [User] of an object. A priority class has no namespace, so the source decides where to look.
-func using(o ObjectName) Within { return Within{byUse, o.Kind + "/" + o.Name} }
+// using selects each [User] of an object, and those of objects whose names only differ by a number at the end; see [Use.Means]. A priority
+// class has no namespace, so the source decides where to look.
+func using(o ObjectName) Within { return Within{byUse, o.Kind + "/" + unnumbered(o.Name)} }
 
 // usedBy returns the values of a row in byUse, each once.
 func usedBy(r Row) (values []string) {
 	if u, ok := r.(*User); ok {
 		for _, x := range u.Uses {
+			if x.Numbered {
+				x.Name += "-0"
+			}
 			values = append(values, using(ObjectName{Kind: x.Kind, Name: x.Name}).value)
 		}
 	}

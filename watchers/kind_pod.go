@@ -127,6 +127,14 @@ func (r *PodRow) BelongsTo() ObjectName {
 	return podKind.NameOf(r)
 }
 
+// EventUID returns the UID that events about the pod have. It is empty for a static pod, for which the kubelet uses a UID of its own.
+func (r *PodRow) EventUID() string {
+	if r.Owner.Kind == "Node" {
+		return ""
+	}
+	return r.UID
+}
+
 // PodState is the state of a pod. Healthy pods share one.
 type PodState struct {
 	Phase          string // status.phase

@@ -1,6 +1,7 @@
 package watchers
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,14 +23,14 @@ type router struct{ *unstructured.Unstructured }
 
 // routers know the custom resources that lead to services, by their group and kind.
 var routers = map[schema.GroupKind]func(router) []Route{
-	{Group: "gateway.networking.k8s.io", Kind: "HTTPRoute"}: router.gateway,
-	{Group: "gateway.networking.k8s.io", Kind: "GRPCRoute"}: router.gateway,
-	{Group: "gateway.networking.k8s.io", Kind: "TLSRoute"}:  router.gateway,
-	{Group: "networking.istio.io", Kind: "VirtualService"}:  router.istio,
-	{Group: "route.openshift.io", Kind: "Route"}:            router.openshift,
-	{Group: "traefik.io", Kind: "IngressRoute"}:             router.traefik,
-	{Group: "traefik.containo.us", Kind: "IngressRoute"}:    router.traefik,
-	{Group: "projectcontour.io", Kind: "HTTPProxy"}:         router.contour,
+	{Group: gatewayAPI, Kind: "HTTPRoute"}:                 router.gateway,
+	{Group: gatewayAPI, Kind: "GRPCRoute"}:                 router.gateway,
+	{Group: gatewayAPI, Kind: "TLSRoute"}:                  router.gateway,
+	{Group: "networking.istio.io", Kind: "VirtualService"}: router.istio,
+	{Group: "route.openshift.io", Kind: "Route"}:           router.openshift,
+	{Group: "traefik.io", Kind: "IngressRoute"}:            router.traefik,
+	{Group: "traefik.containo.us", Kind: "IngressRoute"}:   router.traefik,
+	{Group: "projectcontour.io", Kind: "HTTPProxy"}:        router.contour,
 }
 
 // LeadsToServices reports whether objects of a custom resource lead to services.
@@ -44,6 +45,25 @@ func RoutesOf(o *unstructured.Unstructured) []Route {
 		return nil
 	}
 	return routes(router{o})
+}
+
+const gatewayAPI = "gateway.networking.k8s.io"
+
+// IsGateway reports whether routes can be attached to objects of a kind.
+func IsGateway(group, kind string) bool { return group == gatewayAPI && kind == "Gateway" }
+
+// GatewaysOf returns the gateways to which a route of the Gateway API is attached.
+func GatewaysOf(o *unstructured.Unstructured) (all []ObjectName) {
+	if o.GroupVersionKind().Group != gatewayAPI {
+		return nil
+	}
+	for _, to := range ObjectsAt(o.Object, "spec", "parentRefs") {
+		name := ObjectName{cmp.Or(TextAt(to, "group"), gatewayAPI), cmp.Or(TextAt(to, "kind"), "Gateway"), cmp.Or(TextAt(to, "namespace"), o.GetNamespace()), TextAt(to, "name")}
+		if IsGateway(name.Group, name.Kind) && !slices.Contains(all, name) {
+			all = append(all, name)
+		}
+	}
+	return all
 }
 
 // to adds routes to a service for each host and path. Without any, there is one for all.

@@ -204,7 +204,7 @@ func (t *Turns) end(name string, again time.Time, err error) {
 	t.failed[name] = err != nil && !apierrors.IsNotFound(err) && !apierrors.IsMethodNotSupported(err)
 }
 
-// Soon makes a kind the next one to be read, because it has changed.
+// Soon makes a kind due at once, because it has changed.
 func (t *Turns) Soon(r schema.GroupResource) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -215,6 +215,14 @@ func (t *Turns) Soon(r schema.GroupResource) {
 	if _, known := t.due[r.String()]; known {
 		t.due[r.String()] = time.Time{}
 	}
+}
+
+// Read reports whether a kind has been read, or tried, or does not have to be.
+func (t *Turns) Read(name string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	_, read := t.due[name]
+	return read || t.done
 }
 
 // Progress adds to the state of a list that it is not complete until every kind was read once, and which could not be read. unread are others that
@@ -232,7 +240,7 @@ func (t *Turns) Progress(st State, unread ...string) State {
 	case !t.done:
 		st.Doing = fmt.Sprintf("%d/%d kinds", t.fresh(), t.all)
 		if t.all == 0 {
-			st.Doing = "no kinds yet"
+			st.Doing = "loading"
 		}
 	case st.Partial: // only some namespaces may be read, which explains the rest
 	case len(unread)+len(t.hidden) > 0:

@@ -35,7 +35,7 @@ type User struct {
 func (u *User) How(used ObjectName) string {
 	var how []string
 	for _, x := range u.Uses {
-		if x.Kind == used.Kind && x.Name == used.Name {
+		if x.Means(used) {
 			how = append(how, x.How)
 		}
 	}
@@ -53,7 +53,11 @@ var userKinds = []*kind{
 		return UsesOf(&o.Spec.Template.Spec), scaledToZero(o.Spec.Replicas)
 	}),
 	userKind(statefulSetKind.Resource, nil, func(o *appsv1.StatefulSet) ([]Use, string) {
-		return UsesOf(&o.Spec.Template.Spec), scaledToZero(o.Spec.Replicas)
+		all := UsesOf(&o.Spec.Template.Spec)
+		for _, c := range o.Spec.VolumeClaimTemplates { // it takes such a claim again when it grows
+			all = append(all, Use{Kind: "PersistentVolumeClaim", Name: c.Name + "-" + o.Name, How: "volume claim template " + c.Name, Numbered: true})
+		}
+		return all, scaledToZero(o.Spec.Replicas)
 	}),
 	userKind(replicaSetKind.Resource, nil, func(o *appsv1.ReplicaSet) ([]Use, string) {
 		idle := scaledToZero(o.Spec.Replicas)
@@ -67,7 +71,7 @@ var userKinds = []*kind{
 		return UsesOf(&o.Spec.JobTemplate.Spec.Template.Spec), ""
 	}),
 	userKind(jobKind.Resource, nil, func(o *batchv1.Job) ([]Use, string) {
-		if o.Status.CompletionTime != nil {
+		if o.Status.CompletionTime != nil || slices.ContainsFunc(o.Status.Conditions, func(c batchv1.JobCondition) bool { return c.Type == batchv1.JobFailed }) {
 			return UsesOf(&o.Spec.Template.Spec), "finished"
 		}
 		return UsesOf(&o.Spec.Template.Spec), ""
@@ -148,7 +152,7 @@ func (h *Hub) Users(g *run.Group, of ObjectName) *Users {
 				if x, ok := before.(*User); ok && all[x.Of.NameOf(x)] == x {
 					delete(all, x.Of.NameOf(x))
 				}
-				if x, ok := after.(*User); ok {
+				if x, ok := after.(*User); ok && slices.ContainsFunc(x.Uses, func(u Use) bool { return u.Means(of) }) {
 					all[x.Of.NameOf(x)] = x
 				}
 			}

@@ -33,9 +33,11 @@ func TestUsers(t *testing.T) {
 			{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim}}}}}}
 	}
 	o := testorigin.New()
-	for _, gvr := range []schema.GroupVersionResource{watchers.StatefulSets(), watchers.DaemonSets(), watchers.Jobs(), watchers.CronJobs()} {
+	for _, gvr := range []schema.GroupVersionResource{watchers.DaemonSets(), watchers.Jobs(), watchers.CronJobs()} {
 		o.Put(watchers.ResourceOf(gvr))
 	}
+	o.Put(watchers.ResourceOf(watchers.StatefulSets()), &appsv1.StatefulSet{ObjectMeta: meta("old-2", "1"),
+		Spec: appsv1.StatefulSetSpec{Replicas: new(int32(0)), VolumeClaimTemplates: []corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: "data"}}}}})
 	deployments := watchers.ResourceOf(watchers.Deployments())
 	o.Put(deployments, &appsv1.Deployment{ObjectMeta: meta("web", "1", "example.com/v1", "Shop", "shop"), Spec: appsv1.DeploymentSpec{Template: mounts("files")}})
 	o.Put(watchers.ResourceOf(watchers.ReplicaSets()),
@@ -71,6 +73,8 @@ func TestUsers(t *testing.T) {
 	}
 	wants("files", "Deployment web (volume data)")
 	wants("data-db-0", "Pod db-0 (volume data)")
+	wants("data-db-1", "")
+	wants("data-old-2-7", "StatefulSet old-2 (volume claim template data; scaled to zero)")
 	wants("old", "ReplicaSet web-1 (volume data; an earlier revision)")
 	wants("new", "")
 	o.Put(deployments, &appsv1.Deployment{ObjectMeta: meta("web", "2"), Spec: appsv1.DeploymentSpec{Template: mounts("new")}})

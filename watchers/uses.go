@@ -3,6 +3,7 @@ package watchers
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -51,6 +52,23 @@ type Use struct {
 	Kind, Name string // "Secret", "token"
 	How        string // "volume certificates", "variable TOKEN"
 	Optional   bool   // the pod starts without it
+	Numbered   bool   // it means all objects whose name is this one, a dash and a number, like the claims of a StatefulSet
+}
+
+// Means reports whether the reference is to an object.
+func (u Use) Means(o ObjectName) bool {
+	if u.Numbered {
+		return u.Kind == o.Kind && u.Name == unnumbered(o.Name) && u.Name != o.Name
+	}
+	return u.Kind == o.Kind && u.Name == o.Name
+}
+
+// unnumbered removes a dash and a number from the end of a name.
+func unnumbered(name string) string {
+	if rest := strings.TrimRight(name, "0123456789"); rest != name && strings.HasSuffix(rest, "-") {
+		return rest[:len(rest)-1]
+	}
+	return name
 }
 
 // UsesOfPod is like [UsesOf], and adds the claims of ephemeral volumes, which are named after the pod.
@@ -68,7 +86,7 @@ func UsesOfPod(pod *corev1.Pod) []Use {
 func UsesOf(spec *corev1.PodSpec) (all []Use) {
 	add := func(kind, name, how string, optional ...*bool) {
 		if name != "" {
-			all = append(all, Use{kind, name, how, slices.ContainsFunc(optional, func(o *bool) bool { return o != nil && *o })})
+			all = append(all, Use{Kind: kind, Name: name, How: how, Optional: slices.ContainsFunc(optional, func(o *bool) bool { return o != nil && *o })})
 		}
 	}
 	add("ServiceAccount", cmp.Or(spec.ServiceAccountName, "default"), "service account")

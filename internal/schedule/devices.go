@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -39,8 +40,11 @@ var features = structured.Features{
 	AdminAccess: true, PrioritizedList: true, PartitionableDevices: true, DeviceTaints: true, DeviceBindingAndStatus: true, ConsumableCapacity: true,
 }
 
-// allocationTime limits the search for the devices of one pod, which can try very many combinations. The scheduler has such a limit too.
-const allocationTime = 10 * time.Second
+// Limits of the search for the devices of a pod, which can try very many combinations. The scheduler has such a limit too.
+const (
+	timeForAll  = 10 * time.Second
+	timeForNode = time.Second
+)
 
 // devices requires that the node has the devices that the pod claims. The allocator is the scheduler's own.
 func devices(c *Cluster, pod *corev1.Pod) []check {
@@ -53,8 +57,11 @@ func devices(c *Cluster, pod *corev1.Pod) []check {
 		claims := slices.Concat(open, c.extendedClaims(pod, n))
 		got, err := free(n, claims)
 		switch {
+		case errors.Is(err, context.DeadlineExceeded):
+			c.devicesLate = true // see Unjudged
+			return Reason{}
 		case err != nil:
-			return Reason{Short: "its devices cannot be allocated", Detail: err.Error()}
+			return Reason{Short: "its devices cannot be allocated", Detail: err.Error(), Fatal: !errors.Is(err, structured.ErrFailedAllocationOnNode)}
 		case len(got) == len(claims):
 			return Reason{}
 		}
@@ -219,13 +226,13 @@ func (c *Cluster) allocator(taken []resourcev1.AllocationResult) func(*node, []*
 	if c.selectors == nil {
 		c.selectors = cel.NewCache(100, cel.Features{EnableConsumableCapacity: true})
 	}
-	quiet, end := klog.NewContext(context.Background(), klog.Logger{}), time.Now().Add(allocationTime)
+	quiet, end := klog.NewContext(context.Background(), klog.Logger{}), time.Now().Add(timeForAll)
 	a, broken := structured.NewAllocator(quiet, features, state, classList(c.devices.Classes), c.devices.Slices, c.selectors)
 	return func(n *node, claims []*resourcev1.ResourceClaim) ([]resourcev1.AllocationResult, error) {
 		if broken != nil || len(claims) == 0 {
 			return nil, broken
 		}
-		ctx, cancel := context.WithDeadline(quiet, end)
+		ctx, cancel := context.WithTimeout(quiet, min(timeForNode, time.Until(end)))
 		defer cancel()
 		return a.Allocate(ctx, n.Node, claims)
 	}

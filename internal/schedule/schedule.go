@@ -37,18 +37,19 @@ type Objects struct {
 
 // Cluster is a cluster in which pods can be placed and removed to see what fits then. It is not safe for concurrent use.
 type Cluster struct {
-	nodes      []*node // by name
-	byName     map[string]*node
-	pods       map[string]map[*corev1.Pod]*node // by namespace
-	repelling  map[*corev1.Pod]repeller         // the pods with a required anti-affinity, which keep others away
-	namespaces map[string]labels.Set
-	claims     map[string]*corev1.PersistentVolumeClaim // by "namespace/name"
-	volumes    map[string]*corev1.PersistentVolume
-	classes    map[string]*storagev1.StorageClass
-	drivers    *Drivers
-	devices    *Devices
-	promised   []resourcev1.AllocationResult // the devices of pods that were placed on another node
-	selectors  *cel.Cache                    // of devices, compiled; nil until one is needed
+	nodes       []*node // by name
+	byName      map[string]*node
+	pods        map[string]map[*corev1.Pod]*node // by namespace
+	repelling   map[*corev1.Pod]repeller         // the pods with a required anti-affinity, which keep others away
+	namespaces  map[string]labels.Set
+	claims      map[string]*corev1.PersistentVolumeClaim // by "namespace/name"
+	volumes     map[string]*corev1.PersistentVolume
+	classes     map[string]*storagev1.StorageClass
+	drivers     *Drivers
+	devices     *Devices
+	promised    []resourcev1.AllocationResult // the devices of pods that were placed on another node
+	devicesLate bool                          // the search for devices was given up
+	selectors   *cel.Cache                    // of devices, compiled; nil until one is needed
 }
 
 type node struct {
@@ -119,7 +120,8 @@ func (c *Cluster) Place(pod *corev1.Pod, on string) {
 	}
 }
 
-// Remove takes a pod off its node. The pod is the same pointer that was given to New or Place.
+// Remove takes a pod off its node. The pod is the same pointer that was given to New or Place. Devices that Place has given it
+// stay taken.
 func (c *Cluster) Remove(pod *corev1.Pod) {
 	n := c.pods[pod.Namespace][pod]
 	if n == nil {
@@ -148,6 +150,7 @@ type Reason struct {
 	Short    string  // the same for all nodes with the same reason: "not enough cpu"
 	Detail   string  // what is particular to this node: "needs 2, free 500m"; may be empty
 	Crowd    bool    // it is because of the pods that are there, and can change when they go
+	Fatal    bool    // if nothing else is against the node, the scheduler gives up on the pod, although it may fit elsewhere
 	Unwanted bool    // the pod itself asks for other nodes
 	If       string  // what would have to change, if that is simple: "it were uncordoned"
 	Lack     float64 // the part of a resource that is missing, usually from 0 to 1; 0 for other reasons

@@ -56,6 +56,10 @@ func goDown(env *views.Env, k Kind, o pane.Object, row watchers.Row) tea.Cmd {
 	if watchers.LeadsToServices(o.GVR.Group, o.Kind) { // below it are services, and their pods
 		return views.Open(pane.Ref{View: "xray", Namespace: o.Namespace, Object: o})
 	}
+	if watchers.IsGateway(o.GVR.Group, o.Kind) { // its routes may be in any namespace
+		o.Namespace = pane.AllNamespaces
+		return views.Open(pane.Ref{View: "xray", Object: o})
+	}
 	down := below[o.GVR.GroupResource().String()]
 	if down == nil {
 		return views.Open(yaml)

@@ -76,8 +76,12 @@ func newCanI(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		} else {
 			rules = inEffect(ctx, env.Hub, rules, grantedEverywhere(ctx, k))
 		}
-		// Webhooks and some other authorizers cannot list what they allow.
-		a.partial = res.Status.Incomplete || res.Status.EvaluationError != ""
+		switch {
+		case res.Status.Incomplete || res.Status.EvaluationError != "": // webhooks and some other authorizers cannot list what they allow
+			a.partial = "you may be allowed more than this: the API server cannot list all rules"
+		case r.Object.Name == "" && r.Namespace != pane.AllNamespaces && r.Namespace != ns:
+			a.partial = "this is only namespace " + ns + " of " + r.Namespace + ": ask about one at a time"
+		}
 		return []grant{{rules: rules}}, a, err
 	})
 }

@@ -6,6 +6,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/actions"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -23,7 +24,9 @@ func faultsView() views.View {
 
 func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *faults.Fault
-	p := &faultList{newMixed(func() search { return faults.Open(env.Group, env.Hub, r.Namespace, !env.Cluster.ReadOnly()) },
+	p := &faultList{newMixed(func() search {
+		return faults.Open(env.Group, env.Hub, r.Namespace, !env.Cluster.ReadOnly(), r.Object.GVR.GroupResource())
+	},
 		func(f F) (watchers.Resource, watchers.Row) { return f.Of, f.Row })}
 	return p, p.list(env, r, views.List{
 		One: "fault", Sort: "cause",
@@ -37,22 +40,41 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			views.Data("pod", func(f F) any { return f.Pod }),
 		},
 		Empty: nothingFound("No faults found."), Enter: p.explain,
+		Target: func(r watchers.Row) (actions.Target, string) {
+			if r.(F).Of == faults.Release {
+				return actions.Target{}, ofRelease
+			}
+			return target(p.object(r)), ""
+		},
 	})
 }
 
 // explain opens what says most about a fault.
 func (p *faultList) explain(r watchers.Row) tea.Cmd {
 	f := r.(*faults.Fault)
-	_, _, isRelease := releaseName(f.Name)
 	switch {
 	case f.Cause == faults.NoNodeFits:
 		pod := pane.Object{GVR: watchers.Pods(), Kind: "Pod", Namespace: f.Namespace, Name: cmp.Or(f.Pod, f.Name)}
 		return views.Open(pane.Ref{View: "where", Namespace: f.Namespace, Object: pod})
-	case f.Of == secretResource && isRelease:
-		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: objectOf(p.object(r))})
+	case f.Of == faults.Release:
+		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: releaseSecret(f.Name, 1)}})
 	}
 	return p.enter(r)
 }
+
+// ofRelease is the answer to the keys of objects on a Helm release, which is none.
+const ofRelease = "this is a Helm release: enter opens its revisions, where it can be rolled back"
+
+// Object implements views.OnObject.
+func (p *faultList) Object() (pane.Object, watchers.Row, string) {
+	if f, ok := p.Row().(*faults.Fault); ok && f.Of == faults.Release {
+		return pane.Object{}, nil, ofRelease
+	}
+	return p.mixed.Object()
+}
+
+// Preview implements Previewer.
+func (p *faultList) Preview() (pane.Ref, string) { return views.Preview(p) }
 
 // Suggests implements pane.Suggester.
 func (p *faultList) Suggests() keymap.Intent {
@@ -61,15 +83,19 @@ func (p *faultList) Suggests() keymap.Intent {
 		return ""
 	case f.Cause == faults.StuckDeletion && f.Pod == "":
 		return "objects.finalizer"
-	case f.Cause == faults.NoNodeFits:
+	case f.Cause == faults.NoNodeFits && f.Pod == "":
 		return "pods.where"
+	case f.Cause == faults.NoNodeFits, f.Of == faults.Release:
+		return keymap.Enter
+	case f.Pod != "" && f.Cause != faults.NodeLost: // the pods of a workload are broken, perhaps since a new revision
+		return "workloads.revisions"
 	}
 	return ""
 }
 
 // faultsOf is the list of the faults of one kind.
 func faultsOf(of watchers.Resource, namespace string) pane.Ref {
-	return pane.Ref{View: "faults", Namespace: namespace, Where: &pane.Where{Label: of.GVR.Resource, Match: func(r watchers.Row) bool {
+	return pane.Ref{View: "faults", Namespace: namespace, Object: pane.Object{GVR: of.GVR}, Where: &pane.Where{Label: of.GVR.Resource, Match: func(r watchers.Row) bool {
 		return r.(*faults.Fault).Of.GVR.GroupResource() == of.GVR.GroupResource()
 	}}}
 }

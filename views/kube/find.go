@@ -24,16 +24,16 @@ func findView() views.View {
 	return mixedView(views.View{Name: "find", Help: "objects of all kinds by name or label: find NAME", Whole: true, Asks: true, Arg: findArg, Open: newFind})
 }
 
-// findArg looks in all namespaces unless -n names some. Of "pod/web-1", as kubectl prints it, the name counts.
+// findArg looks in all namespaces unless -n names some. "pod/web-1", as kubectl prints it, looks at one kind only.
 func findArg(env *views.Env, r *pane.Ref, typed string) error {
 	r.Namespace = pane.AllNamespaces
-	words := strings.Fields(typed)
-	if len(words) > 0 && !strings.Contains(words[0], "=") {
-		if i := strings.LastIndexByte(words[0], '/'); i > 0 && words[0][0] != '/' && i < len(words[0])-1 {
-			words[0] = words[0][i+1:]
+	typed = strings.TrimSpace(typed)
+	if kind, rest, ok := strings.Cut(typed, "/"); ok && kind != "" && env.Hub != nil {
+		if o, _, known := env.Resource(kind); known {
+			r.Object.GVR, typed = o.GVR, rest
 		}
 	}
-	return views.ParseScope(env, r, strings.Join(words, " "))
+	return views.ParseScope(env, r, typed)
 }
 
 func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
@@ -47,7 +47,7 @@ func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if !labelled {
 		selector = ""
 	}
-	wanted := find.Wanted{Namespace: r.Namespace, Labels: selector}
+	wanted := find.Wanted{Namespace: r.Namespace, Labels: selector, Only: r.Object.GVR.GroupResource()}
 	if p.wanted != "" {
 		wanted.Match = func(m *watchers.Meta) bool { return filter.Match(m.Name, m.Labels) }
 	}
@@ -57,7 +57,7 @@ func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p.mixed = newMixed(func() search { p.find.Continue(); return p.find }, func(h H) (watchers.Resource, watchers.Row) { return h.Of, nil })
 	r.Filter = "" // it says what to look for, and filters nothing that was found
 	return p, p.list(env, r, views.List{
-		One: "object", Scope: p.wanted,
+		One: "object", Scope: joinWith(r.Object.GVR.Resource, "/", p.wanted),
 		// In the order in which they are found, so that no row moves while more arrive.
 		Order: func(a, b watchers.Row) int {
 			return cmp.Or(cmp.Compare(a.(H).Place, b.(H).Place), cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetName(), b.GetName()))
@@ -103,7 +103,7 @@ func (p *findList) none(watchers.State) string {
 	if p.wanted == "" {
 		return "Type what to look for: :find web, :find app=web, :find web -n shop"
 	}
-	return nothingFound("No object of any kind" + inWords(p.Opened.Namespace) + " matches.")(p.State())
+	return nothingFound("No object" + inWords(p.Opened.Namespace) + " matches.")(p.State())
 }
 
 // Ref implements Pane.

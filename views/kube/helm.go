@@ -39,7 +39,6 @@ type releaseRow struct {
 	release       string
 	revision      int
 	previous      int // the revision before it that still exists; 0 if there is none
-	lastGood      int // the last revision before it that was deployed; 0 if there is none
 	newest        int // the newest revision of the release
 	releasedBy
 }
@@ -47,7 +46,7 @@ type releaseRow struct {
 func (r *releaseRow) status() string { return r.Labels.Get("status") }
 
 func (r *releaseRow) updated() time.Time {
-	if s, err := strconv.ParseInt(r.Labels.Get("modifiedAt"), 10, 64); err == nil {
+	if s, err := strconv.ParseInt(r.Labels.Get("modifiedAt"), 10, 64); err == nil && s > r.Created.Unix() { // Helm may copy it from the revision before
 		return time.Unix(s, 0)
 	}
 	return r.Created

@@ -122,12 +122,9 @@ func (r *releases) listed(secrets []watchers.Row) (rows []releaseRow) {
 	for _, id := range slices.Sorted(maps.Keys(history)) {
 		all := history[id]
 		slices.SortFunc(all, func(a, b releaseRow) int { return cmp.Compare(a.revision, b.revision) })
-		previous, lastGood := 0, 0
+		previous := 0
 		for i, row := range all {
-			row.previous, row.lastGood, row.newest = previous, lastGood, all[len(all)-1].revision
-			if previous = row.revision; row.status() == "deployed" || row.status() == "superseded" {
-				lastGood = row.revision
-			}
+			row.previous, row.newest, previous = previous, all[len(all)-1].revision, row.revision
 			if r.of != "" || i == len(all)-1 {
 				rows = append(rows, row)
 			}

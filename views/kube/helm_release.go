@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 
 	"sigs.k8s.io/yaml"
@@ -207,11 +208,21 @@ func (r *release) parse(ctx context.Context) error {
 	return nil
 }
 
+// quotedValue matches a value that the API server quotes when it refuses an object: a string, or a whole structure.
+var quotedValue = regexp.MustCompile(`(?i)\b(value: )(?:"(?:[^"\\]|\\.)*"|\S*[{\[].*[}\]])`)
+
+// withoutValues returns the first line of what Helm says, without the values in it. They may be secrets of another revision, and further
+// lines are a comparison of whole objects.
+func withoutValues(said string) string {
+	first, _, _ := strings.Cut(strings.TrimSpace(said), "\n")
+	return quotedValue.ReplaceAllString(first, "${1}…")
+}
+
 // maskReleases masks the secrets of some revisions. What is secret in one place is masked in all.
 func maskReleases(o mask.Options, releases ...*release) {
 	var all []any
 	for _, r := range releases {
-		all = append(append(all, r.values, r.Info.Description), r.manifests...)
+		all = append(append(all, r.values, withoutValues(r.Info.Description)), r.manifests...)
 	}
 	mask.Related(all, o)
 	for _, r := range releases {
@@ -236,7 +247,7 @@ func (r *release) valuesText() string {
 func (r *release) text() string {
 	var b strings.Builder
 	m := &r.Chart.Metadata
-	fmt.Fprintf(&b, "# Chart %s %s (app version %s)\n# %s\n\n# Values that were given\n", m.Name, m.Version, m.AppVersion, strings.ReplaceAll(r.Info.Description, "\n", " "))
+	fmt.Fprintf(&b, "# Chart %s %s (app version %s)\n# %s\n\n# Values that were given\n", m.Name, m.Version, m.AppVersion, r.Info.Description)
 	b.WriteString(r.valuesText() + "\n# Manifests\n")
 	for _, o := range r.manifests {
 		if broken, ok := o.(string); ok {

@@ -18,6 +18,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/internal/settings"
 	"fathom/internal/testapi"
 	"fathom/internal/testorigin"
 	"fathom/internal/testviews"
@@ -93,20 +94,28 @@ func TestHelmShowsCharts(t *testing.T) {
 	}
 }
 
+// recorded replaces what Helm has recorded in a Secret.
+func recorded(secret runtime.Object, text string) runtime.Object {
+	secret.(*corev1.Secret).Data["release"] = []byte(base64.StdEncoding.EncodeToString([]byte(text)))
+	return secret
+}
+
 // openReleases opens the releases of an origin. started receives what would be run.
-func openReleases(t *testing.T, o *testorigin.Origin) (w *walker, started chan views.Program) {
+func openReleases(t *testing.T, o *testorigin.Origin, more ...func(*views.Env)) (w *walker, started chan views.Program) {
 	env := envOf(t, testviews.OpenAPI(t, testapi.Start(t), false))
 	env.Hub, started = o.Hub(t), make(chan views.Program, 9)
 	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test")
 	env.Start = func(_ context.Context, p views.Program) (string, error) { started <- p; return "", nil }
+	for _, change := range more {
+		change(env)
+	}
 	return &walker{T: t, cat: views.NewCatalog(env, Views(), "shop")}, started
 }
 
 // d compares a revision with the last one before it, however many are missing. A secret that has changed is marked, and not shown.
 func TestHelmDiff(t *testing.T) {
 	o := testorigin.New()
-	changed := helmSecret("web", 60, "nginx", "1.1.0", "1.27").(*corev1.Secret)
-	changed.Data["release"] = []byte(base64.StdEncoding.EncodeToString([]byte(`{"config": {"size": 60, "password": "hunter3hunter3"}}`)))
+	changed := recorded(helmSecret("web", 60, "nginx", "1.1.0", "1.27"), `{"config": {"size": 60, "password": "hunter3hunter3"}}`)
 	o.Put(secretResource, helmSecret("web", 1, "nginx", "1.0.0", "1.26"), changed)
 	w, _ := openReleases(t, o)
 	w.command("helm", "60", "!nginx-1.0.0")
@@ -129,7 +138,8 @@ func TestHelmRollback(t *testing.T) {
 		s.Labels["status"] = status
 		return s
 	}
-	all := []runtime.Object{revision(1, "deployed"), revision(2, "failed"), revision(3, "failed")}
+	all := []runtime.Object{revision(1, "deployed"), revision(2, "superseded"), revision(3, "failed")}
+	recorded(all[1], `{"info": {"description": "Upgrade \"web\" failed: no"}}`)
 	o.Put(secretResource, all...)
 	w, started := openReleases(t, o)
 	w.command("helm", "nginx-1.3")
@@ -157,6 +167,43 @@ func TestReleaseThatIsTooLarge(t *testing.T) {
 		}
 		if !errors.Is(err, errReleaseTooLarge) {
 			t.Errorf("%.20s: %v", record, err)
+		}
+	}
+}
+
+// The user's rules apply to each object that helm would delete, also in another namespace.
+func TestRulesForTheObjectsOfARelease(t *testing.T) {
+	o := testorigin.New()
+	first := helmSecret("web", 1, "nginx", "1.0", "1")
+	o.Put(secretResource, first, recorded(helmSecret("web", 2, "", "", ""), `{"manifest": "{apiVersion: v1, kind: ConfigMap, metadata: {name: extra, namespace: prod}}"}`))
+	words := func(s string) []settings.Text { return []settings.Text{{Value: s}} }
+	for rule, denied := range map[*settings.Rule]bool{{For: words("delete")}: true, {In: words("prod")}: true, {In: words("test")}: false} {
+		rule.Deny, rule.Because.Value = true, "no way"
+		rules := []settings.Rule{*rule}
+		w, _ := openReleases(t, o, func(env *views.Env) { env.Runner.Restrict(actions.Restrictions{Rules: rules}) })
+		w.command("helm", "deployed")
+		for _, key := range []keymap.Intent{"helm.rollback", "helm.uninstall"} {
+			msg := testviews.CarryOut(w.cat.Do(w.pane, key))
+			if toast, refused := msg.(pane.ToastMsg); refused != denied || refused && !strings.Contains(toast.Text.String(), "no way") {
+				t.Errorf("%s with %+v: %+v", key, rule, msg)
+			}
+		}
+	}
+}
+
+// What helm says may quote secrets, also those of other revisions.
+func TestHelmQuotesNoSecret(t *testing.T) {
+	r := &release{manifests: []any{map[string]any{"kind": "Secret", "stringData": map[string]any{"a": "CANARYown7xyz"}}}}
+	for out, want := range map[string]string{
+		"warning\nError: label CANARYown7xyz is bad\n":                                     "helm: label <masked, 13 bytes> is bad",
+		`Error: Invalid value: "CANARY\"old": too long, port: Invalid value: 99999`:        "helm: Invalid value: …: too long, port: Invalid value: 99999",
+		"Error: may not change\n- \"Value\": \"CANARYold\"":                                "helm: may not change",
+		`Error: spec: Invalid value: core.PodSpec{Env: {"CANARYold"}}: field is immutable`: "helm: spec: Invalid value: …: field is immutable",
+	} {
+		own := *r
+		own.manifests = []any{runtime.DeepCopyJSONValue(r.manifests[0])}
+		if err := (&helmChange{read: []*release{&own}}).failure(t.Context(), out, errors.New(out)); err.Error() != want {
+			t.Errorf("%q, want %q", err, want)
 		}
 	}
 }

@@ -36,10 +36,13 @@ func newMixed[R watchers.Row](begin func() search, of func(R) (watchers.Resource
 	return &mixed{found: found{begin: begin}, of: func(r watchers.Row) (watchers.Resource, watchers.Row) { return of(r.(R)) }}
 }
 
-// list completes the declaration of the list, and creates its pane. Unless it says otherwise, Enter opens what is below an object.
+// list completes the declaration of the list, and creates its pane. Unless it says otherwise, Enter opens what is below an object, and
+// actions apply to it.
 func (p *mixed) list(env *views.Env, r pane.Ref, l views.List) error {
 	l.Labels, l.Columns = true, append(l.Columns, uidColumn())
-	l.Target = func(r watchers.Row) (actions.Target, string) { return target(p.object(r)), "" }
+	if l.Target == nil {
+		l.Target = func(r watchers.Row) (actions.Target, string) { return target(p.object(r)), "" }
+	}
 	if l.Enter == nil {
 		l.Enter = p.enter
 	}

@@ -120,6 +120,9 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 		(&subject{about: &a, ctx: ctx, env: env, of: o, now: env.Now()}).take(u)
 	}
 	<-read
+	if p, ok := a.own.(*watchers.PodRow); ok && p.EventUID() != p.UID {
+		events(o.Kind, o.Name, p.EventUID())
+	}
 	if e, ok := a.row.(*watchers.EventRow); ok { // other events of the same object
 		events(e.About.Kind, e.About.Name, e.ObjectUID)
 		a.add(e.Message)

@@ -50,7 +50,7 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 	pod, _ := a.own.(*watchers.PodRow)
 	if i := slices.IndexFunc(a.pods, func(p *watchers.PodRow) bool { return p.Name == f.Pod }); i >= 0 { // its events say when it began
 		pod = a.pods[i]
-		if events, err := env.Hub.EventsAbout(ctx, "Pod", pod.Namespace, pod.Name, pod.ID()); err == nil {
+		if events, err := env.Hub.EventsAbout(ctx, "Pod", pod.Namespace, pod.Name, pod.EventUID()); err == nil {
 			f = cmp.Or(a.fault(env.Now(), rowsOf(events)...), f)
 		}
 	}

@@ -109,7 +109,7 @@ type grant struct {
 type answer struct {
 	says    string // in words, if there was a question
 	allowed bool
-	partial bool // the API server cannot tell all rules
+	partial string // why these may not be all rules
 }
 
 // matrix turns rules into one row for each resource.
@@ -250,8 +250,8 @@ type rulesList struct{ *views.ListPane }
 // State implements Pane.
 func (p rulesList) State() watchers.State {
 	st := p.ListPane.State()
-	if a, _ := p.Beside.(answer); a.partial && st.Phase == watchers.Live {
-		st.Partial, st.Why = true, "you may be allowed more than this: the API server cannot list all rules"
+	if a, _ := p.Beside.(answer); a.partial != "" && st.Phase == watchers.Live {
+		st.Partial, st.Why = true, a.partial
 	}
 	return st
 }

@@ -21,6 +21,7 @@ import (
 	"fathom/internal/edits"
 	"fathom/internal/mask"
 	"fathom/keymap"
+	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
@@ -63,6 +64,7 @@ type revisionRow struct {
 	number   int64
 	created  time.Time
 	cause    string
+	ready    int64 // its pods that are ready; only known for Deployments
 	template map[string]any
 	what     []string // how it differs from the present template
 }
@@ -85,6 +87,12 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		Columns: []views.Column{
 			views.Number("REVISION", "revision", func(r R) int64 { return r.number }).WithPriority(0).WithMin(8),
 			views.When("AGE", "createdAt", func(r R) time.Time { return r.created }).WithPriority(0),
+			views.Styled("PODS", "pods", func(r R) (string, theme.Style) {
+				if r.ready > 0 {
+					return fmt.Sprintf("%d ready", r.ready), theme.Good
+				}
+				return "-", theme.Default
+			}).WithWidth(8),
 			views.Word("ROLLING BACK WOULD CHANGE", "changes", func(r R) string { return strings.Join(r.what, ", ") }).WithPriority(0).Flex().WithMin(30).Long(),
 			views.Word("CAUSE", "cause", func(r R) string { return cmp.Or(r.cause, "-") }).WithPriority(2).WithMax(40),
 		},
@@ -92,7 +100,8 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			rows, err := revisions(ctx, env, of)
 			return rows, nil, err
 		},
-		None: "there is no earlier revision",
+		None:  "there is no earlier revision",
+		First: func(r watchers.Row) bool { return r.(R).ready > 0 }, // those after it may be broken too
 		Enter: func(row watchers.Row) tea.Cmd {
 			return views.Open(pane.Ref{View: "revision", Namespace: of.Namespace, Object: pane.Object{
 				GVR: of.GVR, Kind: of.Kind, Namespace: of.Namespace, Name: of.Name, UID: of.UID, Revision: row.(R).number,
@@ -147,6 +156,7 @@ func revisionsOf(ctx context.Context, env *views.Env, of pane.Object, now *unstr
 		r := &revisionRow{created: o.GetCreationTimestamp().Time, cause: o.GetAnnotations()[changeCause]}
 		if of.Kind == "Deployment" {
 			r.number, _ = strconv.ParseInt(o.GetAnnotations()[revisionOf], 10, 64)
+			r.ready, _, _ = unstructured.NestedInt64(o.Object, "status", "readyReplicas")
 			r.template = podTemplate(o.Object)
 			unstructured.RemoveNestedField(r.template, "metadata", "labels", "pod-template-hash")
 		} else {

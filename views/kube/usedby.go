@@ -34,6 +34,6 @@ func newUsedBy(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			p.kindColumn().WithPriority(0), namespaceColumn(), objectColumn(),
 			views.Word("HOW", "how", func(u U) string { return u.How(used) }).WithPriority(1).Flex().WithMin(24).Long(),
 		},
-		Empty: nothingFound("No workload, pod, service account or ingress refers to it. Custom resources and programs may still use it."),
+		Empty: nothingFound("No workload, pod, service account or ingress refers to it. Volumes, custom resources and programs may still use it."),
 	})
 }

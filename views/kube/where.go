@@ -117,6 +117,7 @@ func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 // verdictSays sums up the verdicts: where the pod could run or, if nowhere, what would have to change.
 func verdictSays(pod *corev1.Pod, vs []schedule.Verdict) string {
 	fits := slices.DeleteFunc(schedule.Fitting(vs), func(n string) bool { return n == pod.Spec.NodeName })
+	fatal := slices.IndexFunc(vs, func(v schedule.Verdict) bool { return len(v.Reasons) == 1 && v.Reasons[0].Fatal })
 	switch {
 	case pod.Spec.NodeName != "" && len(fits) == 0:
 		return fmt.Sprintf("It runs on %s, and could run on no other node now: %s.", pod.Spec.NodeName, schedule.Why(others(vs, pod.Spec.NodeName)))
@@ -125,6 +126,8 @@ func verdictSays(pod *corev1.Pod, vs []schedule.Verdict) string {
 	case len(pod.Spec.SchedulingGates) > 0:
 		return fmt.Sprintf("No node is looked for until somebody removes its scheduling gate %s. Now it would fit on %s.",
 			pod.Spec.SchedulingGates[0].Name, figure.Plural(len(fits), "node"))
+	case fatal >= 0:
+		return fmt.Sprintf("The scheduler gives up, because of an error on %s: %s.", vs[fatal].Node, vs[fatal].Reasons[0].Detail)
 	case len(fits) > 0:
 		return fmt.Sprintf("It fits on %s now, so the scheduler should soon choose one. If it does not, its events say why (v).", figure.Plural(len(fits), "node"))
 	}

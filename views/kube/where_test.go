@@ -21,6 +21,8 @@ func TestVerdictSays(t *testing.T) {
 		"pending": {all: some, want: "It fits on 2 nodes now, so the scheduler should soon choose one. If it does not, its events say why (v)."},
 		"gated": {pod: corev1.PodSpec{SchedulingGates: []corev1.PodSchedulingGate{{Name: "quota"}}}, all: some,
 			want: "No node is looked for until somebody removes its scheduling gate quota. Now it would fit on 2 nodes."},
+		"a selector that fails": {all: []schedule.Verdict{{Node: "a"}, {Node: "b", Reasons: []schedule.Reason{{Short: "x", Detail: "no such key: model", Fatal: true}}}},
+			want: "The scheduler gives up, because of an error on b: no such key: model."},
 		"running":      {pod: corev1.PodSpec{NodeName: "a"}, all: some, want: "It runs on a, and could also run on 1 other node."},
 		"fits nowhere": {all: none, want: "It fits on no node. a comes closest: not enough cpu. Why not elsewhere? 1 node: cordoned."},
 		"its pool is tainted": {all: []schedule.Verdict{{Node: "a", Reasons: []schedule.Reason{pool}}, {Node: "b", Reasons: []schedule.Reason{pool}}, {Node: "gpu", Reasons: []schedule.Reason{taint}}},

@@ -74,24 +74,6 @@ func xrayArg(env *views.Env, r *pane.Ref, typed string) error {
 	return nil
 }
 
-// xrayTree is the pane of the tree.
-type xrayTree struct {
-	*mixed
-	placed bool // the cursor was put on the object that was asked for
-}
-
-// Sync implements Pane.
-func (p *xrayTree) Sync() bool {
-	changed := p.mixed.Sync()
-	for i := 0; !p.placed && p.Opened.Object.Name != "" && i < p.Shown.Len(); i++ {
-		if n := p.Shown.Row(i).(*xray.Node); n.Of.Kind == p.Opened.Object.Kind && n.Of.GVR.Group == p.Opened.Object.GVR.Group && n.Name == p.Opened.Object.Name {
-			p.Table.MoveTo(n.ID())
-			p.placed = true
-		}
-	}
-	return changed
-}
-
 func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type N = *xray.Node
 	o := r.Object
@@ -99,7 +81,7 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		o = pane.Object{GVR: watchers.Deployments(), Kind: "Deployment", Namespace: r.Namespace}
 	}
 	of := xray.Of{Resource: watchers.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: true}, Namespace: o.Namespace, Name: o.Name}
-	p := &xrayTree{mixed: newMixed(func() search { return xray.Open(env.Group, env.Hub, of) }, func(n N) (watchers.Resource, watchers.Row) {
+	p := newMixed(func() search { return xray.Open(env.Group, env.Hub, of) }, func(n N) (watchers.Resource, watchers.Row) {
 		if n.Row != nil {
 			return n.Of, n.Row
 		}
@@ -108,13 +90,16 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			of = watchers.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: namespaced}
 		}
 		return of, &watchers.TableRow{Meta: n.Meta}
-	})}
+	})
 	scope := o.GVR.Resource
 	if o.Name != "" {
 		scope = o.Kind + " " + o.Name
 	}
 	return p, p.list(env, r, views.List{
 		One: "object", Scope: scope, Below: func(r watchers.Row) []watchers.Row { return r.(N).Below }, Order: func(a, b watchers.Row) int { return xray.Less(a.(N), b.(N)) },
+		First: func(r watchers.Row) bool {
+			return r.GetName() == o.Name && r.(N).Of.Kind == o.Kind && r.(N).Of.GVR.Group == o.GVR.Group
+		},
 		Columns: []views.Column{
 			namespaceColumn(),
 			views.Styled("NAME", "name", func(n N) (string, theme.Style) { return n.Prefix + n.Name, theme.Strong }).WithWidth(40).WithMin(24).WithMax(64).WithPriority(0).Names().

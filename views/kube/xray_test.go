@@ -20,7 +20,7 @@ func TestTreeFindsTheResourceOfAKind(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	of, _ := p.(*xrayTree).of(&xray.Node{Meta: watchers.Meta{Name: "gone"}, Of: watchers.Resource{Kind: "ConfigMap"}})
+	of, _ := p.(*mixed).of(&xray.Node{Meta: watchers.Meta{Name: "gone"}, Of: watchers.Resource{Kind: "ConfigMap"}})
 	if of.GVR != gvr("", "v1", "configmaps") || !of.Namespaced {
 		t.Errorf("%+v", of)
 	}

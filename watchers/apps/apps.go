@@ -32,6 +32,7 @@ type App struct {
 	Changed   time.Time     // when the newest version of one of its parts was rolled out
 	Hosts     []string      // names by which it can be reached, those from outside first
 	Fault     *faults.Fault // the worst of its parts; nil if all work
+	Unchecked bool          // its services have not been judged yet
 	Broken    int           // how many parts have a fault
 }
 

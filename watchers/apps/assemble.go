@@ -169,6 +169,6 @@ func tag(image string) string {
 func (a *App) Same(b *App) bool {
 	return a.By == b.By && slices.Equal(a.Parts, b.Parts) && a.Ready == b.Ready && a.Desired == b.Desired && slices.Equal(a.Nodes, b.Nodes) && slices.Equal(a.Zones, b.Zones) &&
 		slices.Equal(a.Versions, b.Versions) && a.Restarts == b.Restarts && a.Changed.Equal(b.Changed) && slices.Equal(a.Hosts, b.Hosts) && a.Broken == b.Broken &&
-		a.Main == b.Main && slices.Equal(a.Previous, b.Previous) && a.Updating == b.Updating && a.Unplaced == b.Unplaced &&
+		a.Main == b.Main && slices.Equal(a.Previous, b.Previous) && a.Updating == b.Updating && a.Unplaced == b.Unplaced && a.Unchecked == b.Unchecked &&
 		(a.Fault == nil) == (b.Fault == nil) && (a.Fault == nil || a.Fault.Same(b.Fault))
 }

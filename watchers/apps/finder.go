@@ -37,6 +37,7 @@ func (f *finder) turns() *watchers.Turns {
 		f.reached[kind] = routes
 	}
 	judge, forget := t.Look, t.Forget
+	t.First = around
 	t.Only = func(r cluster.Resource) bool {
 		return watchers.LeadsToServices(r.Group, r.Kind) || slices.Contains(around, r.FullName())
 	}
@@ -149,6 +150,7 @@ func (f *finder) Take(in watchers.Inputs) {
 
 // Each implements [watchers.Finder].
 func (f *finder) Each(in watchers.Inputs, put func(*App)) {
+	unchecked := !f.faults.Read("services") // before the faults, so that it never runs ahead of them
 	broken := map[watchers.ObjectName]*faults.Fault{}
 	for _, x := range f.faults.All(in) {
 		for _, id := range append([]watchers.ObjectName{x.Of.NameOf(x)}, x.Affects...) {
@@ -156,6 +158,7 @@ func (f *finder) Each(in watchers.Inputs, put func(*App)) {
 		}
 	}
 	for _, a := range f.apps(broken) {
+		a.Unchecked = unchecked
 		put(a)
 	}
 }

@@ -5,6 +5,9 @@ package faults
 import (
 	"time"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers"
 )
@@ -53,9 +56,12 @@ func NewFinder(h *watchers.Hub, namespace string, secrets bool) Finder {
 	return Finder{NewJudge(namespace), newSweep(h, namespace, secrets)}
 }
 
-// Open starts looking for faults; see [NewFinder].
-func Open(g *run.Group, h *watchers.Hub, namespace string, secrets bool) *watchers.Findings[*Fault] {
+// Open starts looking for faults; see [NewFinder]. If only names a resource, no other kinds are read in turn than its faults need.
+func Open(g *run.Group, h *watchers.Hub, namespace string, secrets bool, only schema.GroupResource) *watchers.Findings[*Fault] {
 	f := NewFinder(h, namespace, secrets)
+	if !only.Empty() { // ingresses and their Secrets are judged with the services
+		f.Only = func(r cluster.Resource) bool { return r.FullName() == only.String() || r.FullName() == "services" }
+	}
 	return watchers.Find(g, h, f, &f.Turns)
 }
 

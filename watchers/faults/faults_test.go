@@ -78,6 +78,8 @@ func TestPodFaults(t *testing.T) {
 			cause: "image pull", why: "The registry does not have image web:20260429."},
 		"a misleading name": {pod: pod("ErrImagePull", `failed to pull image "acme/certificate-api:1": dial tcp: lookup denied.example.com: no such host`, ""),
 			cause: "image pull", why: "cannot reach the registry"},
+		"CRI-O":      {pod: pod("ErrImagePull", `reading manifest fix-forbidden in quay.io/a/b: manifest unknown`, ""), cause: "image pull", why: "does not have"},
+		"Docker":     {pod: pod("ErrImagePull", `manifest for access-denied-page:1 not found`, ""), cause: "image pull", why: "does not have"},
 		"rate limit": {pod: pod("ErrImagePull", `failed to pull image "web:1": 429 Too Many Requests`, ""), cause: "image pull", why: "has limited how often"},
 		"liveness, and it ends well": {pod: pod("CrashLoopBackOff", "back-off", crashed+"exitCode: 0, reason: Completed"),
 			events: map[string]string{"Unhealthy": "Liveness probe failed: timeout"}, cause: "liveness probe", why: "timeout."},

@@ -7,28 +7,39 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"fathom/watchers"
 )
+
+// Release is the resource of the faults of Helm releases. The API server does not know it.
+var Release = watchers.Resource{GVR: schema.GroupVersionResource{Group: "helm.sh", Resource: "releases"}, Kind: "Helm release", Namespaced: true}
 
 // helmPatience is how long an installation or an upgrade may take. Helm itself waits for 5 minutes by default.
 const helmPatience = 15 * time.Minute
 
 // releases finds the Helm releases whose newest revision has failed or hangs. The labels of their Secrets tell.
 func (s *sweep) releases(ctx context.Context) ([]*suspect, error) {
+	var secrets []*watchers.Meta
+	err := s.Hub.Metas(ctx, secretResource.GVR, s.Namespace, "owner=helm", func(m *watchers.Meta) { secrets = append(secrets, m) })
+	return failedReleases(secrets), ignoreForbidden(err)
+}
+
+func failedReleases(secrets []*watchers.Meta) (found []*suspect) {
 	revision := func(m *watchers.Meta) int { n, _ := strconv.Atoi(m.Labels.Get("version")); return n }
 	newest := map[string]*watchers.Meta{}
-	err := s.Hub.Metas(ctx, secretResource.GVR, s.Namespace, "owner=helm", func(m *watchers.Meta) {
+	for _, m := range secrets {
 		if name := m.Namespace + "/" + m.Labels.Get("name"); newest[name] == nil || revision(m) > revision(newest[name]) {
 			newest[name] = m
 		}
-	})
-	var found []*suspect
+	}
 	for _, m := range newest {
-		x := &suspect{Meta: *m, of: secretResource, level: Minor, readAt: time.Now(), saw: Reason{Cause: "helm release", Since: m.Created}}
-		which := fmt.Sprintf("Revision %d of Helm release %s", revision(m), m.Labels.Get("name"))
+		x := &suspect{Meta: *m, of: Release, level: Minor, readAt: time.Now(), saw: Reason{Cause: "upgrade", Since: m.Created}}
+		x.Name = m.Labels.Get("name")
+		which := fmt.Sprintf("Revision %d", revision(m))
 		switch status := m.Labels.Get("status"); {
 		case status == "failed":
-			x.saw.Why = which + " has failed. :helm says why."
+			x.saw.Why = which + " has failed. Its history has the reason."
 		case strings.HasPrefix(status, "pending-"):
 			x.grace, x.saw.Why = helmPatience, which+" is still "+status+". Helm refuses further upgrades until it is rolled back."
 		default:
@@ -36,5 +47,5 @@ func (s *sweep) releases(ctx context.Context) ([]*suspect, error) {
 		}
 		found = append(found, x)
 	}
-	return found, ignoreForbidden(err)
+	return found
 }

@@ -172,7 +172,7 @@ func (j *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now ti
 			why.node = "" // the node does not explain everything
 		}
 		why.Since = earlier(why.Since, w.Down) // its pods may have been replaced since
-		if w.AtStrength() && why.Cause == nodeLost && g.pods[0].Class == watchers.PodTerminating {
+		if w.AtStrength() && why.Cause == NodeLost && g.pods[0].Class == watchers.PodTerminating {
 			why.Why = "All of its pods are ready. An old one is stuck on node " + g.pods[0].Node + ", which does not answer."
 		} else if all := max(int(w.Desired), len(g.pods)); all > 1 {
 			why = why.of(fmt.Sprintf("%d of %s", len(g.pods), figure.Plural(all, "pod")))
@@ -289,6 +289,9 @@ func (j *Judge) notCreated(id watchers.ObjectName, owner watchers.Row) *watchers
 
 // about reports whether an event is about an object, and not about an earlier one of the same name.
 func about(e *watchers.EventRow, r watchers.Row) bool {
+	if p, ok := r.(*watchers.PodRow); ok && p.Owner.Kind == "Node" {
+		return true // see [watchers.PodRow.EventUID]
+	}
 	return e.ObjectUID == "" || e.ObjectUID == r.ID()
 }
 

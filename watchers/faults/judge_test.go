@@ -198,3 +198,22 @@ func TestNoController(t *testing.T) {
 		}
 	}
 }
+
+// The events of an earlier pod or workload with the same name do not count. Those of a static pod do, whatever their UID.
+func TestEventsOfEarlierObjects(t *testing.T) {
+	for _, c := range []struct{ uid, owner, want string }{{"new", "", "liveness probe"}, {"old", "", "crash loop"}, {"hash", "Node", "liveness probe"}} {
+		p := podRow(t, pod("CrashLoopBackOff", "back-off", "exitCode: 137"))
+		p.UID, p.PodTemplate = "new", &watchers.PodTemplate{Owner: watchers.ObjectName{Kind: c.owner}}
+		e := &watchers.EventRow{Type: "Warning", About: podResource.NameOf(p), ObjectUID: c.uid, Reason: "Unhealthy", Message: "Liveness probe failed: timeout"}
+		if f := Explain(now, p, e); f == nil || f.Cause != c.want {
+			t.Errorf("%+v: %+v", c, f)
+		}
+	}
+	for uid, want := range map[string]bool{"new": true, "old": false} {
+		w, _ := watchers.RowOf(object(t, "metadata: {name: db, uid: new, creationTimestamp: '2026-11-21T09:59:50Z'}"), watchers.ResourceOf(watchers.StatefulSets()))
+		e := &watchers.EventRow{Type: "Warning", About: w.(*watchers.WorkloadRow).ObjectName(), ObjectUID: uid, Reason: "FailedCreate", Message: "no"}
+		if f := Explain(now, w, e); (f != nil) != want {
+			t.Errorf("%s: %+v", uid, f)
+		}
+	}
+}

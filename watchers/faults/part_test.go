@@ -1,7 +1,10 @@
 package faults
 
 import (
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"fathom/watchers"
 )
@@ -96,5 +99,26 @@ func TestEventOfAnEarlierClaim(t *testing.T) {
 		if r := s.reason(warnings{"ProvisioningFailed": {ObjectUID: uid, Message: `storageclass.storage.k8s.io "typo" not found`}}, now); r == nil || r.Why != want {
 			t.Errorf("%s: %+v", uid, r)
 		}
+	}
+}
+
+// Only the newest revision of a release counts, and one that is in progress only after a while.
+func TestFailedReleases(t *testing.T) {
+	var secrets []*watchers.Meta
+	for labels, age := range map[watchers.Labels]time.Duration{
+		"name=a,status=deployed,version=9": time.Hour, "name=a,status=failed,version=10": 0, "name=b,status=failed,version=1": time.Hour, "name=b,status=deployed,version=2": 0,
+		"name=c,status=pending-upgrade,version=1": time.Hour, "name=d,status=pending-install,version=1": time.Minute,
+	} {
+		secrets = append(secrets, &watchers.Meta{Labels: labels, Created: now.Add(-age)})
+	}
+	var got []string
+	for _, s := range failedReleases(secrets) {
+		if r := s.reason(nil, now); r != nil {
+			first, _, _ := strings.Cut(r.Why, ". ")
+			got = append(got, s.Name+": "+first)
+		}
+	}
+	if slices.Sort(got); !slices.Equal(got, []string{"a: Revision 10 has failed", "c: Revision 1 is still pending-upgrade"}) {
+		t.Errorf("%q", got)
 	}
 }

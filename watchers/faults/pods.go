@@ -26,12 +26,12 @@ func (j *Judge) podReason(p *watchers.PodRow, now time.Time) *Reason {
 	if n := j.nodes[watchers.ObjectName{Kind: "Node", Name: p.Node}]; f != nil && n != nil && !n.Ready {
 		switch {
 		case f.Cause == StuckDeletion:
-			f.Cause, f.Why = nodeLost, "It cannot be deleted, because node "+p.Node+" does not answer."
+			f.Cause, f.Why = NodeLost, "It cannot be deleted, because node "+p.Node+" does not answer."
 		case p.Message == watchers.NotConfirmed:
-			f.Cause, f.Why = nodeLost, "Its node "+p.Node+" does not answer."
+			f.Cause, f.Why = NodeLost, "Its node "+p.Node+" does not answer."
 		}
 	}
-	if f != nil && f.Cause == nodeLost {
+	if f != nil && f.Cause == NodeLost {
 		f.node = p.Node
 	}
 	if f != nil && f.Since.IsZero() {
@@ -57,7 +57,7 @@ func podFault(p *watchers.PodRow, events warnings, now time.Time) *Reason {
 	case p.Class == watchers.PodTerminating:
 		return terminating(p, now)
 	case p.Class == watchers.PodUnknown:
-		return &Reason{Cause: nodeLost, Why: "Its node " + p.Node + " does not answer."}
+		return &Reason{Cause: NodeLost, Why: "Its node " + p.Node + " does not answer."}
 	case status == "CrashLoopBackOff":
 		return crash(p, events)
 	case status == "ImagePullBackOff", status == "ErrImagePull", status == "InvalidImageName", status == "ErrImageNeverPull", status == "ImageInspectError",
@@ -199,9 +199,9 @@ func ended(p *watchers.PodRow) *Reason {
 
 var quotedImage = regexp.MustCompile(`image "([^"]+)"`)
 
-// names matches the names of images and registries in an error, which may contain any word: those in quotes, and those with a slash
-// or a dot.
-var names = regexp.MustCompile(`"[^"]*"|\S+[/.]\w\S*`)
+// names matches the names of images and registries in an error, which may contain any word: those in quotes, those with a slash, a
+// dot or a tag, and the tag that CRI-O names on its own.
+var names = regexp.MustCompile(`"[^"]*"|\S+[/.:]\w\S*|manifest \S+ in `)
 
 // imagePull explains why an image cannot be pulled. The first error of the registry says more than what the kubelet repeats later.
 func imagePull(p *watchers.PodRow, events warnings) *Reason {
@@ -391,7 +391,7 @@ func after(s, part string) string {
 // nodeReason says what is wrong with a node.
 func (j *Judge) nodeReason(id watchers.ObjectName, n *watchers.NodeRow) (*Reason, Level) {
 	if !n.Ready {
-		f := &Reason{Cause: nodeLost, Why: "It does not answer: " + withPeriod(n.ReadyMessage)}
+		f := &Reason{Cause: NodeLost, Why: "It does not answer: " + withPeriod(n.ReadyMessage)}
 		if strings.Contains(n.ReadyMessage, "stopped posting") {
 			f.Why = "Its kubelet has stopped reporting. Either the machine is down, or it cannot reach the API server."
 		} else if n.ReadyMessage != "" && strings.Contains(n.ReadyMessage, "not ready") {

@@ -21,7 +21,7 @@ type Reason struct {
 
 // The causes on which something depends: which faults are put together, or which key helps.
 const (
-	nodeLost      = "node lost"
+	NodeLost      = "node lost"
 	StuckDeletion = "stuck deletion"
 	NoNodeFits    = "no node fits"
 	volume        = "volume"

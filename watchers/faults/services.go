@@ -205,7 +205,7 @@ func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRo
 		for _, b := range all {
 			f, level := Reason{Cause: "no ready pod", Since: b.since}, Down
 			if b.all == 0 && b.namesake != nil {
-				b.workloads = []watchers.ObjectName{b.namesake.BelongsTo()}
+				f.Cause, b.workloads = "wrong selector", []watchers.ObjectName{b.namesake.BelongsTo()}
 			}
 			switch p, isLost := lost[b.Namespace+"/"+b.Name]; {
 			case b.ready > 0 && isLost:

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -24,6 +26,7 @@ type Hit struct {
 type Wanted struct {
 	Namespace string                    // a selection; see [watchers.Several]
 	Labels    string                    // a label selector, or empty
+	Only      schema.GroupResource      // if it is not empty, no other kind is read
 	Match     func(*watchers.Meta) bool // if it is nil, nothing is read
 }
 
@@ -100,6 +103,10 @@ func (s *Search) run(ctx context.Context) {
 				s.board.Mark(watchers.State{Phase: watchers.Connecting, Why: cluster.Explain(err)})
 				run.Sleep(ctx, time.Second, nil)
 				continue
+			}
+			order := order
+			if !s.wanted.Only.Empty() {
+				order.Only = func(r cluster.Resource) bool { return r.FullName() == s.wanted.Only.String() }
 			}
 			kinds, hidden := order.Kinds(all, s.wanted.Namespace)
 			s.kinds = kinds

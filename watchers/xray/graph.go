@@ -45,20 +45,27 @@ type graph struct {
 	routes   map[id][]watchers.Route             // of what leads to services: ingresses and others
 	routers  map[id][]id                         // by the service to which they lead
 	faults   map[id]*faults.Fault
+	global   map[schema.GroupKind]bool // kinds without namespaces, as far as they were read
 	judge    *faults.Judge             // of pods
 	read     map[schema.GroupKind]bool // of which all objects are here
 }
 
 func newGraph() *graph {
 	return &graph{objects: map[id]*object{}, owned: map[id][]id{}, uses: map[id][]watchers.Use{}, pods: map[id]watchers.Labels{}, labels: map[string]map[watchers.Labels]bool{}, selects: map[id]labels.Selector{}, services: map[string][]id{},
-		routes: map[id][]watchers.Route{}, routers: map[id][]id{}, faults: map[id]*faults.Fault{}, read: map[schema.GroupKind]bool{{Kind: "Service"}: true}}
+		routes: map[id][]watchers.Route{}, routers: map[id][]id{}, faults: map[id]*faults.Fault{}, global: map[schema.GroupKind]bool{}, read: map[schema.GroupKind]bool{{Kind: "Service"}: true}}
 }
 
 func kindOf(x id) schema.GroupKind { return schema.GroupKind{Group: x.Group, Kind: x.Kind} }
 
 func (g *graph) put(at id, x *object) {
-	g.objects[at] = x
-	for _, by := range x.owners {
+	own := *x // x is also in other graphs
+	own.owners = slices.Clone(x.owners)
+	g.objects[at] = &own
+	for i, by := range own.owners {
+		if g.global[kindOf(by)] { // an owner reference does not say so
+			by.Namespace = ""
+			own.owners[i] = by
+		}
 		g.owned[by] = append(g.owned[by], at)
 	}
 }
@@ -166,7 +173,7 @@ func (g *graph) links(at, from id) (all []link) {
 				}
 			}
 		}
-	case g.routes[at] != nil && from == (id{}):
+	case g.routes[at] != nil && (from == (id{}) || watchers.IsGateway(from.Group, from.Kind)):
 		for _, r := range g.routes[at] {
 			if to := serviceOf(r); !slices.ContainsFunc(all, func(l link) bool { return l.to == to }) {
 				all = append(all, link{to: to, how: "gets its requests"})
@@ -189,9 +196,15 @@ func (g *graph) links(at, from id) (all []link) {
 		}
 	}
 	slices.SortFunc(all, func(a, b link) int { // what it owns comes first
-		return cmp.Or(cmp.Compare(min(len(a.how), 1), min(len(b.how), 1)), cmp.Compare(a.to.Kind, b.to.Kind), cmp.Compare(a.to.Name, b.to.Name))
+		return cmp.Or(cmp.Compare(min(len(a.how), 1), min(len(b.how), 1)), cmp.Compare(a.to.Kind, b.to.Kind), cmp.Compare(a.to.Name, b.to.Name),
+			cmp.Compare(a.to.Namespace, b.to.Namespace))
 	})
-	return all
+	seen := map[id]bool{} // an object can belong to another in several ways
+	return slices.DeleteFunc(all, func(l link) bool {
+		twice := seen[l.to]
+		seen[l.to] = true
+		return twice
+	})
 }
 
 // tree returns the nodes of the tree in order.
@@ -201,7 +214,7 @@ func (g *graph) tree(of Of) (nodes []*Node) {
 	walk = func(l link, above, down []id, lead, branch, next string) {
 		n := g.node(l)
 		n.Prefix, n.place = lead+branch, len(nodes)
-		n.path = fmt.Sprint(above, l.to)
+		n.path = fmt.Sprint(asked, above, l.to)
 		nodes = append(nodes, n)
 		from := id{} // for the object that was asked for, also if others own it
 		if len(above) > 0 && l.to != asked {

@@ -30,6 +30,8 @@ type others struct {
 // reading is what was found in the objects of a kind.
 type reading struct {
 	kind    schema.GroupKind
+	global  bool   // the kind has no namespaces
+	within  string // the namespaces that were read
 	asked   bool
 	objects map[id]*object
 	uses    map[id][]watchers.Use
@@ -61,7 +63,7 @@ func newOthers(h *watchers.Hub, of Of) *others {
 // look reads all objects of a kind.
 func (o *others) look(ctx context.Context, res cluster.Resource) (seldom bool, err error) {
 	of, kind := watchers.Discovered(res), res.FullName()
-	r := &reading{kind: schema.GroupKind{Group: res.Group, Kind: res.Kind}, asked: of.GVR.GroupResource() == o.asked, objects: map[id]*object{}, uses: map[id][]watchers.Use{}, routes: map[id][]watchers.Route{}, faults: map[id]*faults.Fault{}}
+	r := &reading{kind: schema.GroupKind{Group: res.Group, Kind: res.Kind}, global: !res.Namespaced, within: o.Namespace, asked: of.GVR.GroupResource() == o.asked, objects: map[id]*object{}, uses: map[id][]watchers.Use{}, routes: map[id][]watchers.Route{}, faults: map[id]*faults.Fault{}}
 	switch take := func(u *unstructured.Unstructured) { r.take(u, of) }; kind {
 	case "pods":
 		err = o.Hub.EachPod(ctx, o.Namespace, func(p *corev1.Pod) { r.refersTo(p, of, &p.Spec) })
@@ -107,6 +109,11 @@ func (r *reading) take(u *unstructured.Unstructured, of watchers.Resource) {
 	if routes := watchers.RoutesOf(u); routes != nil {
 		r.routes[of.NameOf(u)] = routes
 	}
+	for _, to := range watchers.GatewaysOf(u) {
+		if watchers.Selects(r.within, to.Namespace) { // others would seem to be missing
+			x.owners, x.how = append(x.owners, to), "is attached to it"
+		}
+	}
 	if f := faults.Object(u, of, time.Now()); f != nil {
 		r.faults[of.NameOf(u)] = f
 	}
@@ -141,7 +148,9 @@ func (o *others) graph() *graph {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, r := range o.kinds {
-		g.read[r.kind] = true
+		g.read[r.kind], g.global[r.kind] = true, r.global
+	}
+	for _, r := range o.kinds {
 		maps.Copy(g.uses, r.uses)
 		maps.Copy(g.faults, r.faults)
 		for of, x := range r.objects {

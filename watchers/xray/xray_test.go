@@ -145,3 +145,23 @@ func TestKindsOfTheSameName(t *testing.T) {
 		}
 	}
 }
+
+// An owner that is in no namespace is found from all namespaces, and each row has an ID of its own.
+func TestOwnerWithoutANamespace(t *testing.T) {
+	g, tenants, deployments := newGraph(), watchers.Resource{GVR: schema.GroupVersionResource{Group: "example.io", Resource: "tenants"}, Kind: "Tenant"}, watchers.ResourceOf(watchers.Deployments())
+	tenant := id{Group: "example.io", Kind: "Tenant", Name: "acme"}
+	g.read[kindOf(tenant)], g.global[kindOf(tenant)] = true, true
+	g.put(tenant, &object{of: tenants, row: &watchers.TableRow{Meta: watchers.Meta{Name: "acme"}}})
+	for _, ns := range []string{"a", "b"} {
+		g.add(deployments, &watchers.WorkloadRow{Meta: watchers.Meta{Namespace: ns, Name: "web"}, Owner: watchers.NameIn(ns, "example.io/v1", "Tenant", "acme")})
+	}
+	ids := map[string]bool{}
+	for _, n := range g.tree(Of{Resource: deployments, Name: "web"}) {
+		if ids[n.ID()] = true; n.State == "missing" {
+			t.Errorf("%s is missing", n.Name)
+		}
+	}
+	if len(ids) != 4 {
+		t.Errorf("the IDs are %v", ids)
+	}
+}
