@@ -15,7 +15,7 @@ import (
 // The pace of [Findings]. There may be 150,000 pods to look at.
 const (
 	findPause = time.Second     // between two searches at least
-	findShare = 20              // and this many times as long as the last one took
+	findShare = 60              // and this many times as long as the last one took
 	findAgain = 5 * time.Second // also without any change, because much depends on the time
 )
 

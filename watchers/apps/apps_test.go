@@ -136,6 +136,9 @@ func TestTalliesOfChanges(t *testing.T) {
 		fixed = append(fixed, row(deployment(name, nil), watchers.ResourceOf(watchers.Deployments())), row(&corev1.Service{ObjectMeta: meta(name, nil),
 			Spec: corev1.ServiceSpec{ClusterIP: "None", Selector: map[string]string{"run": name}}}, watchers.ResourceOf(watchers.Services())))
 	}
+	for _, name := range []string{"n1", "n2"} {
+		fixed = append(fixed, &watchers.NodeRow{Meta: watchers.Meta{Name: name}, Zone: "zone of " + name})
+	}
 	begin := func() *finder {
 		f := newFinder(nil, "")
 		f.reset()
@@ -169,5 +172,19 @@ func TestTalliesOfChanges(t *testing.T) {
 	}
 	if ready == 0 {
 		t.Error("no pod was ever counted")
+	}
+}
+
+// While a rollout is stuck, the version that still serves is shown too.
+func TestPreviousVersion(t *testing.T) {
+	f := newFinder(nil, "")
+	f.reset()
+	web := &watchers.WorkloadRow{Meta: watchers.Meta{Name: "web"}, Kind: "Deployment", Images: "web:3,proxy:1"}
+	f.take(web, 1)
+	for images, ready := range map[watchers.Names]int32{"web:1,proxy:1": 0, "web:2,proxy:1": 2, "web:3,proxy:1": 0} {
+		f.take(&watchers.WorkloadRow{Kind: "ReplicaSet", Owner: web.ObjectName(), Images: images, Ready: ready}, 1)
+	}
+	if a := f.apps(nil)["/web"]; !slices.Equal(a.Versions, []string{"3", "1"}) || !slices.Equal(a.Previous, []string{"2"}) {
+		t.Errorf("%+v", a)
 	}
 }

@@ -104,17 +104,14 @@ func (f *finder) complete(a *App) {
 		}
 	}
 	for _, id := range a.Parts {
+		w, _ := f.parts[id].(*watchers.WorkloadRow)
 		for set := range f.serving[id] {
-			add(&a.Previous, set.Images)
+			if w != nil && set.Images != w.Images {
+				add(&a.Previous, set.Images)
+			}
 		}
 	}
 	slices.Sort(a.Previous)
-	for _, n := range a.Nodes {
-		if z := f.zones[n]; z != "" && !slices.Contains(a.Zones, z) { // there are few
-			a.Zones = append(a.Zones, z)
-		}
-	}
-	slices.Sort(a.Zones)
 	slices.SortFunc(a.Hosts, func(x, y string) int { return cmp.Or(cmp.Compare(inside(x), inside(y)), cmp.Compare(x, y)) })
 	a.Hosts = slices.Compact(a.Hosts)
 }

@@ -73,13 +73,15 @@ type tally struct {
 	restarts    int64
 	nodes       map[string]int   // pods on each
 	names       []string         // of the nodes, sorted; nil after a change
+	zones       []string         // of these nodes, sorted; see zonesOf
+	zonesAsOf   int              // the finder's zoneChanges when zones was made; 0 after a change
 	sample      *watchers.PodRow // one of them, for what all have in common
 }
 
 // on counts a pod on a node, or one less if n is -1.
 func (t *tally) on(node string, n int) {
 	if was := t.nodes[node]; was == 0 || was+n == 0 {
-		t.names = nil
+		t.names, t.zonesAsOf = nil, 0
 	}
 	if t.nodes[node] += n; t.nodes[node] <= 0 {
 		delete(t.nodes, node)
@@ -94,6 +96,20 @@ func (t *tally) nodeNames() []string {
 	return t.names
 }
 
+// zonesOf returns the sorted zones of the nodes of a part. They must not be changed.
+func (f *finder) zonesOf(t *tally) []string {
+	if t.zonesAsOf != f.zoneChanges {
+		t.zones, t.zonesAsOf = nil, f.zoneChanges
+		for node := range t.nodes {
+			if z := f.zones[node]; z != "" && !slices.Contains(t.zones, z) { // there are few
+				t.zones = append(t.zones, z)
+			}
+		}
+		slices.Sort(t.zones)
+	}
+	return t.zones
+}
+
 var podResource, jobResource, cronJobResource = watchers.ResourceOf(watchers.Pods()), watchers.ResourceOf(watchers.Jobs()), watchers.ResourceOf(watchers.CronJobs())
 
 // finder puts the workloads together.
@@ -101,14 +117,15 @@ type finder struct {
 	faults faults.Finder
 	keys   []watchers.Key
 
-	tallies  map[watchers.ObjectName]*tally
-	parts    map[watchers.ObjectName]watchers.Row
-	services map[string]map[*watchers.ServiceRow]labels.Selector // by namespace
-	routes   map[*watchers.IngressRow]struct{}
-	runs     map[watchers.ObjectName]map[*watchers.JobRow]struct{}      // of each cron job
-	rolled   map[watchers.ObjectName]time.Time                          // when the newest ReplicaSet of a Deployment was created
-	serving  map[watchers.ObjectName]map[*watchers.WorkloadRow]struct{} // the ReplicaSets of a Deployment that have ready pods
-	zones    map[string]string                                          // of the nodes
+	tallies     map[watchers.ObjectName]*tally
+	parts       map[watchers.ObjectName]watchers.Row
+	services    map[string]map[*watchers.ServiceRow]labels.Selector // by namespace
+	routes      map[*watchers.IngressRow]struct{}
+	runs        map[watchers.ObjectName]map[*watchers.JobRow]struct{}      // of each cron job
+	rolled      map[watchers.ObjectName]time.Time                          // when the newest ReplicaSet of a Deployment was created
+	serving     map[watchers.ObjectName]map[*watchers.WorkloadRow]struct{} // the ReplicaSets of a Deployment that have ready pods
+	zones       map[string]string                                          // of the nodes
+	zoneChanges int                                                        // counts from 1
 
 	mu      sync.Mutex
 	reached map[string]map[types.NamespacedName][]string // what the objects of other kinds lead to
@@ -127,6 +144,7 @@ func newFinder(h *watchers.Hub, namespace string) *finder {
 func (f *finder) Keys() []watchers.Key { return f.keys }
 
 func (f *finder) reset() {
+	f.zoneChanges = 1
 	f.serving = map[watchers.ObjectName]map[*watchers.WorkloadRow]struct{}{}
 	f.runs = map[watchers.ObjectName]map[*watchers.JobRow]struct{}{}
 	f.tallies, f.parts, f.rolled, f.zones = map[watchers.ObjectName]*tally{}, map[watchers.ObjectName]watchers.Row{}, map[watchers.ObjectName]time.Time{}, map[string]string{}
@@ -142,6 +160,11 @@ func (f *finder) Take(in watchers.Inputs) {
 			f.reset()
 		}
 		for before, after := range changes {
+			if a, ok := before.(*watchers.NodeRow); ok {
+				if b, ok := after.(*watchers.NodeRow); ok && a.Zone == b.Zone {
+					continue // nothing else of a node matters here
+				}
+			}
 			f.take(before, -1)
 			f.take(after, 1)
 		}
@@ -204,7 +227,7 @@ func (f *finder) take(r watchers.Row, n int) {
 			f.routes[r] = struct{}{}
 		}
 	case *watchers.NodeRow:
-		if n > 0 {
+		if f.zoneChanges++; n > 0 {
 			f.zones[r.Name] = r.Zone
 		} else {
 			delete(f.zones, r.Name)
@@ -278,9 +301,9 @@ func (f *finder) count(a *App, t *tally, outside map[types.NamespacedName][]stri
 	}
 	a.Ready, a.Unplaced, a.Restarts = a.Ready+t.ready, a.Unplaced+t.unplaced, a.Restarts+t.restarts
 	if a.Nodes == nil {
-		a.Nodes = t.nodeNames()
+		a.Nodes, a.Zones = t.nodeNames(), f.zonesOf(t)
 	} else if len(t.nodes) > 0 {
-		a.Nodes = union(a.Nodes, t.nodeNames())
+		a.Nodes, a.Zones = union(a.Nodes, t.nodeNames()), union(a.Zones, f.zonesOf(t))
 	}
 	a.Hosts = append(a.Hosts, f.hosts(t, outside)...)
 }
