@@ -148,6 +148,7 @@ func TestTalliesOfChanges(t *testing.T) {
 		return f
 	}
 	kept, pods, ready := begin(), map[string]watchers.Row{}, 0
+	var published, copied []string
 	for step := range 2000 {
 		name := one("1", "2", "3", "4", "5", "6")
 		kept.take(pods[name], -1)
@@ -169,6 +170,10 @@ func TestTalliesOfChanges(t *testing.T) {
 			t.Fatalf("step %d: a is %+v, not %+v; b is %+v, not %+v", step, got["shop/a"], want["shop/a"], got["shop/b"], want["shop/b"])
 		}
 		ready += got["shop/a"].Ready
+		if !slices.Equal(published, copied) {
+			t.Fatalf("step %d: the nodes of an earlier row have changed from %q to %q", step, copied, published)
+		}
+		published, copied = got["shop/a"].Nodes, slices.Clone(got["shop/a"].Nodes)
 	}
 	if ready == 0 {
 		t.Error("no pod was ever counted")

@@ -2,7 +2,6 @@ package apps
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -71,8 +70,9 @@ type tally struct {
 	pods, ready int
 	unplaced    int // pods without a node
 	restarts    int64
-	nodes       map[string]int   // pods on each
-	names       []string         // of the nodes, sorted; nil after a change
+	nodes       []string         // on which they run, sorted
+	counts      []int32          // how many are on each of them
+	lent        bool             // an App has nodes, so it must be copied before it is changed
 	zones       []string         // of these nodes, sorted; see zonesOf
 	zonesAsOf   int              // the finder's zoneChanges when zones was made; 0 after a change
 	sample      *watchers.PodRow // one of them, for what all have in common
@@ -80,27 +80,32 @@ type tally struct {
 
 // on counts a pod on a node, or one less if n is -1.
 func (t *tally) on(node string, n int) {
-	if was := t.nodes[node]; was == 0 || was+n == 0 {
-		t.names, t.zonesAsOf = nil, 0
+	i, found := slices.BinarySearch(t.nodes, node)
+	if found && t.counts[i]+int32(n) > 0 {
+		t.counts[i] += int32(n)
+		return
 	}
-	if t.nodes[node] += n; t.nodes[node] <= 0 {
-		delete(t.nodes, node)
+	if t.zonesAsOf = 0; t.lent {
+		t.nodes, t.lent = append(make([]string, 0, len(t.nodes)+1), t.nodes...), false
+	}
+	if found {
+		t.nodes, t.counts = slices.Delete(t.nodes, i, i+1), slices.Delete(t.counts, i, i+1)
+	} else if n > 0 {
+		t.nodes, t.counts = slices.Insert(t.nodes, i, node), slices.Insert(t.counts, i, 1)
 	}
 }
 
 // nodeNames returns the sorted names of the nodes. It must not be changed.
 func (t *tally) nodeNames() []string {
-	if t.names == nil {
-		t.names = slices.Sorted(maps.Keys(t.nodes))
-	}
-	return t.names
+	t.lent = true
+	return t.nodes
 }
 
 // zonesOf returns the sorted zones of the nodes of a part. They must not be changed.
 func (f *finder) zonesOf(t *tally) []string {
 	if t.zonesAsOf != f.zoneChanges {
 		t.zones, t.zonesAsOf = nil, f.zoneChanges
-		for node := range t.nodes {
+		for _, node := range t.nodes {
 			if z := f.zones[node]; z != "" && !slices.Contains(t.zones, z) { // there are few
 				t.zones = append(t.zones, z)
 			}
@@ -273,7 +278,7 @@ func (f *finder) pod(p *watchers.PodRow, n int) {
 	}
 	t := f.tallies[id]
 	if t == nil {
-		t = &tally{nodes: map[string]int{}}
+		t = &tally{}
 		f.tallies[id] = t
 	}
 	t.pods += n
