@@ -176,7 +176,7 @@ func (w world) ref(v views.View) pane.Ref {
 	case "usedby":
 		r.Object.Kind, r.Object.Name = "ServiceAccount", cmp.Or(w.text, "default")
 	case "find":
-		r.Filter = "web"
+		r.Filter, r.Object = "000000", pane.Object{}
 	case "search":
 		r.Filter = "/registry/"
 	}
