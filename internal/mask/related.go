@@ -91,7 +91,7 @@ func (k *known) one(s string) {
 	}
 }
 
-// inText reports whether a value occurs in one of the texts. If nobody waits for the answer any more, it says yes.
+// inText reports whether a value occurs in one of the texts. Once the caller has given up, it returns true without looking.
 func (k *known) inText(value string) bool {
 	if len(value) < 8 || plainValue(value) || Marked(value) {
 		return false

@@ -45,7 +45,7 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			views.Styled("NAME", "name", func(a A) (string, theme.Style) { return a.Name, theme.Strong }).WithWidth(20).WithMax(36).WithPriority(0),
 			views.Styled("HEALTH", "health", health).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
 			views.Ratio("READY", "ready", func(a A) (int32, int32) { return int32(a.Ready), int32(a.Desired) }),
-			views.Word("VERSION", "versions", func(a A) string { return versions(a) }).WithWidth(14).WithMax(28).WithPriority(2).JSON(func(r watchers.Row) any { return list(r.(A).Versions) }),
+			views.Word("VERSION", "versions", versions).WithWidth(14).WithMax(28).WithPriority(2).JSON(func(r watchers.Row) any { return list(r.(A).Versions) }),
 			views.Word("NODES", "nodes", func(a A) string { return several(a.Nodes) }).WithWidth(12).WithMax(32).WithPriority(2).JSON(func(r watchers.Row) any { return list(r.(A).Nodes) }),
 			views.Word("ZONES", "zones", func(a A) string { return zones(a.Zones) }).WithWidth(10).WithMax(28).WithPriority(5).JSON(func(r watchers.Row) any { return list(r.(A).Zones) }),
 			views.Number("RESTARTS", "restarts", func(a A) int64 { return a.Restarts }).WithPriority(4),

@@ -62,7 +62,7 @@ func (p *faultList) explain(r watchers.Row) tea.Cmd {
 	return p.enter(r)
 }
 
-// ofRelease is the answer to the keys of objects on a Helm release, which is none.
+// ofRelease is shown if the user presses a key for objects on a Helm release, which is not an object of the API server.
 const ofRelease = "this is a Helm release: enter opens its revisions, where it can be rolled back"
 
 // Object implements views.OnObject.

@@ -30,7 +30,7 @@ func (p *found) list(env *views.Env, r pane.Ref, l views.List) (err error) {
 	return err
 }
 
-// nothingFound returns why a list is empty. It only says none when everything has been read.
+// nothingFound returns the text of an empty list. That is only none once everything has been read.
 func nothingFound(none string) func(watchers.State) string {
 	return func(st watchers.State) string {
 		switch {

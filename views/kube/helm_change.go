@@ -122,7 +122,7 @@ func (c *helmChange) rollBack(ctx context.Context) error {
 		if !worked(m, to) {
 			c.says = append(c.says, "Revision "+c.args[0]+" was never deployed successfully.")
 		}
-		c.applied, _ = c.objects(to)
+		c.applied = slices.Concat(c.objects(to)) // Helm also applies those that it never deletes
 		gone, _ := c.objects(now)
 		c.deleted = slices.DeleteFunc(gone, func(t actions.Target) bool {
 			return slices.ContainsFunc(c.applied, func(a actions.Target) bool {

@@ -207,3 +207,17 @@ func TestHelmQuotesNoSecret(t *testing.T) {
 		}
 	}
 }
+
+// A rollback also changes the objects that the chart wants kept, so the rules apply to these too.
+func TestRulesForKeptObjects(t *testing.T) {
+	const kept = `{"manifest": "{apiVersion: v1, kind: ConfigMap, metadata: {name: data, namespace: prod, annotations: {helm.sh/resource-policy: keep}}}"}`
+	o := testorigin.New()
+	o.Put(secretResource, recorded(helmSecret("web", 1, "", "", ""), kept), helmSecret("web", 2, "nginx", "1.0", "1"))
+	rule := settings.Rule{In: []settings.Text{{Value: "prod"}}, Deny: true, Because: settings.Text{Value: "no way"}}
+	w, _ := openReleases(t, o, func(env *views.Env) { env.Runner.Restrict(actions.Restrictions{Rules: []settings.Rule{rule}}) })
+	w.command("helm", "deployed")
+	msg := testviews.CarryOut(w.cat.Do(w.pane, "helm.rollback"))
+	if toast, refused := msg.(pane.ToastMsg); !refused || !strings.Contains(toast.Text.String(), "no way") {
+		t.Errorf("%+v", msg)
+	}
+}

@@ -18,8 +18,8 @@ func boundInNamespace(ctx context.Context, h *watchers.Hub, rules []rbacv1.Polic
 	return inEffect(ctx, h, rules, func(cluster.Access) bool { return false })
 }
 
-// inEffect removes from rules what a RoleBinding names but cannot allow. It asks everywhere about each verb on a resource outside of
-// namespaces, and keeps those that it confirms.
+// inEffect removes from rules what a RoleBinding names but cannot allow. A verb on a cluster-scoped resource is only kept if
+// everywhere reports that a ClusterRoleBinding allows it.
 func inEffect(ctx context.Context, h *watchers.Hub, rules []rbacv1.PolicyRule, everywhere func(cluster.Access) bool) (out []rbacv1.PolicyRule) {
 	known, err := h.Resources(ctx)
 	if err != nil {

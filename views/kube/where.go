@@ -136,7 +136,7 @@ func verdictSays(pod *corev1.Pod, vs []schedule.Verdict) string {
 	}
 	best := slices.MinFunc(vs, schedule.Closer)
 	first := best.Reasons[0]
-	if i := slices.IndexFunc(best.Reasons, func(r schedule.Reason) bool { return r.Unwanted }); i >= 0 { // which all nodes are, then
+	if i := slices.IndexFunc(best.Reasons, func(r schedule.Reason) bool { return r.Unwanted }); i >= 0 { // if the closest node is not wanted, none is
 		return "It fits on no node, because none has the labels that it asks for: " + best.Reasons[i].Short + "."
 	}
 	closest := fmt.Sprintf("%s comes closest: %s.", best.Node, (&verdictRow{Verdict: best}).why())

@@ -56,7 +56,7 @@ func NewFinder(h *watchers.Hub, namespace string, secrets bool) Finder {
 	return Finder{NewJudge(namespace), newSweep(h, namespace, secrets)}
 }
 
-// Open starts looking for faults; see [NewFinder]. If only names a resource, no other kinds are read in turn than its faults need.
+// Open starts looking for faults; see [NewFinder]. If only is not empty, it reads just the kinds needed to judge that resource.
 func Open(g *run.Group, h *watchers.Hub, namespace string, secrets bool, only schema.GroupResource) *watchers.Findings[*Fault] {
 	f := NewFinder(h, namespace, secrets)
 	if !only.Empty() { // ingresses and their Secrets are judged with the services

@@ -62,7 +62,7 @@ func conditions(o *unstructured.Unstructured) (all []condition) {
 	for _, m := range list {
 		text := func(key string) string { s, _ := m[key].(string); return s }
 		at, _ := time.Parse(time.RFC3339, text("lastTransitionTime"))
-		if at.After(time.Now()) { // by a wrong clock, which must not hide a fault
+		if at.After(time.Now()) { // a controller's wrong clock must not hide a fault
 			at = time.Time{}
 		}
 		all = append(all, condition{text("type"), text("status"), text("reason"), mask.Message(text("message"), watchers.MaxMessage), at})

@@ -95,8 +95,8 @@ func (s *sweep) wanted(ctx context.Context, found []*suspect, classes map[string
 	return slices.DeleteFunc(found, func(x *suspect) bool { return len(x.partOf) == 0 && later[classes[x.ID()]] })
 }
 
-// withLostNodes makes one fault of a lost node and the workloads that have lost some pods with it. Those of which nothing works any more
-// keep their own.
+// withLostNodes makes one fault of a lost node and the workloads that have lost some pods with it. A workload that is completely down
+// keeps its own fault.
 func withLostNodes(all []*Fault) []*Fault {
 	lost := map[string][]string{} // the names of the workloads, by node
 	for _, f := range all {

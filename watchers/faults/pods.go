@@ -135,7 +135,7 @@ func crashCause(p *watchers.PodRow, events warnings) *Reason {
 	switch {
 	case strings.HasPrefix(how, "OOMKilled"):
 		return outOfMemory(p, "uses", "is")
-	case probe != nil && slices.Contains([]string{"", "0", "137", "143"}, code): // how programs end that the kubelet stops
+	case probe != nil && slices.Contains([]string{"", "0", "137", "143"}, code): // exit codes of a program that the kubelet has stopped
 		for _, kind := range []string{"Liveness", "Startup"} {
 			if name := strings.ToLower(kind) + " probe"; strings.HasPrefix(probe.Message, kind) {
 				return &Reason{Cause: name, Why: "It is restarted again and again, because its " + name + " fails: " + withPeriod(after(probe.Message, "failed: "))}

@@ -19,7 +19,7 @@ type Reason struct {
 	noVolume string // for a volume claim, and for who needs it: how Why goes on after "… has no volume"
 }
 
-// The causes on which something depends: which faults are put together, or which key helps.
+// Causes that the code compares with, to merge faults or to suggest a key.
 const (
 	NodeLost      = "node lost"
 	StuckDeletion = "stuck deletion"
