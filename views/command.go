@@ -29,7 +29,7 @@ type Command struct {
 	Help    string
 	// Resource means that its first argument is a resource.
 	Resource bool
-	// Files means that its argument is the path of a file or a folder on this machine.
+	// Files means that its argument is the path of a file or a folder on this machine. It is passed whole, with its spaces.
 	Files bool
 	Do    func(env *Env, namespace string, args []string) tea.Cmd
 }
@@ -110,6 +110,9 @@ func (c *Catalog) Carry(line, namespace string) tea.Cmd {
 	}
 	cmd := c.parse(line)
 	if own := c.env.does(cmd.name); own != nil {
+		if own.Files && cmd.text != "" {
+			cmd.args = []string{cmd.text}
+		}
 		return own.Do(c.env, cmp.Or(namespace, c.namespace, "default"), cmd.args)
 	}
 	if do := commands[cmd.name]; do != nil && len(cmd.args) == 0 {

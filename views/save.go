@@ -56,7 +56,7 @@ func (p *ListPane) save() tea.Cmd {
 
 // writeNew writes a new file. One that exists is not touched, and none is left half written.
 func writeNew(ctx context.Context, path string, write func(context.Context, io.Writer) error) (full string, err error) {
-	if path, err = private.Home(path); err != nil {
+	if path, err = private.Path(path); err != nil {
 		return "", fmt.Errorf("saving to %w", err)
 	}
 	if full, err = filepath.Abs(path); err != nil {
