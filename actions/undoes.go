@@ -3,6 +3,7 @@ package actions
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,8 +25,15 @@ func whoUndoes(o metav1.Object) []string {
 		return []string{fmt.Sprintf("Flux manages it (HelmRelease %s) and may undo this: change its values.", flux("helm"))}
 	case argo != "":
 		return []string{fmt.Sprintf("Argo CD manages it (Application %s) and may undo this: change its source.", argo)}
+	case a["meta.helm.sh/release-name"] != "" && slices.ContainsFunc(o.GetManagedFields(), appliedByHelm):
+		return []string{fmt.Sprintf("It belongs to the Helm release %s: the next upgrade puts back what the chart sets, but fails on a changed field unless it is run with --force-conflicts.", a["meta.helm.sh/release-name"])}
 	case l["app.kubernetes.io/managed-by"] == "Helm":
 		return []string{fmt.Sprintf("It belongs to the Helm release %s: the next upgrade may overwrite this.", a["meta.helm.sh/release-name"])}
 	}
 	return nil
+}
+
+// appliedByHelm reports whether Helm 4 has applied fields on the server, where they conflict with the changes of others.
+func appliedByHelm(f metav1.ManagedFieldsEntry) bool {
+	return f.Manager == "helm" && f.Operation == metav1.ManagedFieldsOperationApply
 }

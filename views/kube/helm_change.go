@@ -10,10 +10,8 @@ import (
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
-	"fathom/internal/figure"
 	"fathom/internal/mask"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -43,7 +41,9 @@ type helmChange struct {
 	action           func(actions.Helm) actions.Action
 	command          string
 	args             []string // after the name of the release
+	flags            []string
 	says             []string
+	loss             actions.HelmLoss
 	deleted, applied []actions.Target
 }
 
@@ -122,14 +122,13 @@ func (c *helmChange) rollBack(ctx context.Context) error {
 		if !worked(m, to) {
 			c.says = append(c.says, "Revision "+c.args[0]+" was never deployed successfully.")
 		}
-		c.applied = slices.Concat(c.objects(to)) // Helm also applies those that it never deletes
-		gone, _ := c.objects(now)
-		c.deleted = slices.DeleteFunc(gone, func(t actions.Target) bool {
-			return slices.ContainsFunc(c.applied, func(a actions.Target) bool {
-				return a.Group == t.Group && a.Kind == t.Kind && a.Namespace == t.Namespace && a.Name == t.Name
-			})
-		})
-		c.name("Deleted, because that revision does not have them: ", c.deleted)
+		c.flags = []string{"--history-max", "0"} // or Helm deletes all but ten revisions
+		if to.ApplyMethod == "ssa" {
+			c.flags = append(c.flags, forceConflicts)
+		}
+		c.replace(ctx, c.objects(now.Manifest), c.objects(to.Manifest))
+		c.hooks(ctx, to, "rollback")
+		c.says = append(c.says, "Changes by hand to what the chart sets are overwritten.")
 		return nil
 	}
 	return fmt.Errorf("release %s has no earlier revision that was deployed", c.row.release)
@@ -141,53 +140,21 @@ func (c *helmChange) uninstall(ctx context.Context) error {
 		return err
 	}
 	c.action, c.command, c.says = actions.Helm.Uninstall, "uninstall", []string{"All of its revisions are deleted. This cannot be undone."}
-	var kept []actions.Target
-	c.deleted, kept = c.objects(now)
-	c.name("Deleted with it: ", c.deleted)
-	c.name("Kept, as the chart says: ", kept)
+	if c.history[0].Labels.Get("status") == "uninstalled" {
+		c.says = append(c.says, "It was uninstalled before, so no object is deleted.")
+		return nil
+	}
+	all := c.objects(now.Manifest)
+	c.remove(ctx, "Deleted with it: ", slices.DeleteFunc(slices.Clone(all), func(o chartObject) bool { return o.kept }))
+	c.name("Kept, as the chart says: ", slices.DeleteFunc(all, func(o chartObject) bool {
+		return !o.kept || slices.ContainsFunc(c.deleted, func(t actions.Target) bool { return t.Kind == "Namespace" && t.Name == o.Namespace })
+	}))
+	c.hooks(ctx, now, "delete")
 	return nil
 }
 
-// objects returns the objects of a revision: those that Helm deletes when they are no longer in the release, and those that it keeps.
-func (c *helmChange) objects(r *release) (managed, kept []actions.Target) {
-	for _, m := range r.manifests {
-		fields, ok := m.(map[string]any)
-		o := unstructured.Unstructured{Object: fields}
-		if !ok || watchers.TextAt(fields, "metadata", "annotations", "helm.sh/hook") != "" {
-			continue
-		}
-		t := actions.Target{Kind: o.GetKind(), Group: o.GroupVersionKind().Group, Namespace: cmp.Or(o.GetNamespace(), c.row.Namespace), Name: o.GetName()}
-		if of, namespaced, known := c.env.Resource(strings.TrimSuffix(t.Kind+"."+t.Group, ".")); known {
-			if t.Resource = of.GVR.Resource; !namespaced {
-				t.Namespace = ""
-			}
-		}
-		if watchers.TextAt(fields, "metadata", "annotations", "helm.sh/resource-policy") == "keep" {
-			kept = append(kept, t)
-		} else {
-			managed = append(managed, t)
-		}
-	}
-	return managed, kept
-}
-
-// name adds a line with some objects to the question, if there are any.
-func (c *helmChange) name(begin string, objects []actions.Target) {
-	const most = 8
-	var names []string
-	for _, t := range objects[:min(len(objects), most)] {
-		if t.Namespace == c.row.Namespace {
-			t.Namespace = ""
-		}
-		names = append(names, t.Kind+" "+joinWith(t.Namespace, "/", t.Name))
-	}
-	if len(objects) > most {
-		names = append(names, "and "+figure.Plural(len(objects)-most, "other object"))
-	}
-	if len(names) > 0 {
-		c.says = append(c.says, begin+strings.Join(names, ", ")+".")
-	}
-}
+// forceConflicts makes Helm 4 overwrite fields that somebody else has changed, as Helm 3 always does. Without it, it fails.
+const forceConflicts = "--force-conflicts"
 
 // helmRedirects are variables with which helm would use another cluster, user or storage than the context says.
 var helmRedirects = []string{"HELM_KUBEAPISERVER=", "HELM_KUBEASUSER=", "HELM_KUBEASGROUPS=", "HELM_KUBETOKEN=", "HELM_KUBECAFILE=", "HELM_KUBETLS_SERVER_NAME=",
@@ -197,14 +164,15 @@ var helmRedirects = []string{"HELM_KUBEAPISERVER=", "HELM_KUBEASUSER=", "HELM_KU
 func (c *helmChange) ask() tea.Msg {
 	env, r := c.env, c.row
 	program := views.Program{Env: slices.Clone(helmRedirects), Context: env.Cluster.Identity().Context, Background: true}
-	program.Argv = append([]string{"helm", c.command, "--kube-context", program.Context, "--namespace", r.Namespace, "--", r.release}, c.args...)
-	says := append(c.says, "If you quit before helm has ended, the release is left half changed, and Helm refuses to upgrade it.")
+	program.Argv = slices.Concat([]string{"helm", c.command}, c.flags, []string{"--kube-context", program.Context, "--namespace", r.Namespace, "--", r.release}, c.args)
+	c.deleted = append(c.deleted, c.loss.Claims...)
+	says := slices.Concat(c.says[:1], c.loss.Lines, c.says[1:], []string{"If you quit before helm has ended, the release is left half changed, and Helm refuses to upgrade it."})
 	var a actions.Action
 	remove, _ := actions.Lookup("objects.delete")
 	forbidden := func() string {
 		return cmp.Or(env.Runner.Forbidden(remove, c.deleted...), env.Runner.Forbidden(a, slices.Concat(c.deleted, c.applied)...))
 	}
-	a = c.action(actions.Helm{Says: says, Argv: program.Argv, Run: func(ctx context.Context) error {
+	a = c.action(actions.Helm{Says: says, Destroys: len(c.loss.Lines) > 0, Argv: program.Argv, Run: func(ctx context.Context) error {
 		if why := forbidden(); why != "" {
 			return errors.New(why)
 		}
@@ -212,6 +180,10 @@ func (c *helmChange) ask() tea.Msg {
 			return err
 		}
 		out, err := env.Start(ctx, program)
+		if err != nil && strings.Contains(out, "unknown flag: "+forceConflicts) { // Helm 3, which has done nothing yet
+			program.Argv = slices.DeleteFunc(slices.Clone(program.Argv), func(s string) bool { return s == forceConflicts })
+			out, err = env.Start(ctx, program)
+		}
 		return c.failure(ctx, out, err)
 	}})
 	if why := forbidden(); why != "" {

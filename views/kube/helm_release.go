@@ -112,8 +112,10 @@ type record struct {
 	Config   json.RawMessage `json:"config"`
 	Manifest string          `json:"manifest"`
 	Hooks    []struct {
-		Manifest string `json:"manifest"`
+		Manifest string   `json:"manifest"`
+		Events   []string `json:"events"`
 	} `json:"hooks"`
+	ApplyMethod string `json:"apply_method"` // "ssa" if Helm 4 has applied it on the server
 }
 
 // release is a revision with its values and manifests parsed. Its secrets are in clear text until maskReleases is called.

@@ -25,6 +25,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/watchers"
 )
 
 // helmSecret is the Secret of a revision. Old releases, like this one, are not compressed.
@@ -147,7 +148,7 @@ func TestHelmRollback(t *testing.T) {
 	if out := w.cat.Confirm(question).Run("", "")[0]; out.Status != actions.Done || len(started) != 1 {
 		t.Fatalf("%+v", out)
 	}
-	if got := strings.Join((<-started).Argv, " "); got != "helm rollback --kube-context c --namespace shop -- web 1" {
+	if got := strings.Join((<-started).Argv, " "); got != "helm rollback --history-max 0 --kube-context c --namespace shop -- web 1" {
 		t.Error(got)
 	}
 	o.Put(secretResource, append(all, revision(4, "deployed"))...)
@@ -219,5 +220,36 @@ func TestRulesForKeptObjects(t *testing.T) {
 	msg := testviews.CarryOut(w.cat.Do(w.pane, "helm.rollback"))
 	if toast, refused := msg.(pane.ToastMsg); !refused || !strings.Contains(toast.Text.String(), "no way") {
 		t.Errorf("%+v", msg)
+	}
+}
+
+// The question names what Helm deletes, by Helm's own rules, and takes the name if data are lost.
+func TestHelmNamesWhatIsLost(t *testing.T) {
+	const keep = "annotations: {helm.sh/resource-policy: keep}"
+	manifest := strings.Join([]string{
+		"{apiVersion: v1, kind: List, items: [{apiVersion: v1, kind: ConfigMap, metadata: {name: listed, namespace: prod, " + keep + "}}]}",
+		"{apiVersion: v1, kind: ConfigMapList, items: [{metadata: {name: typed}}]}",
+		"{apiVersion: v1, kind: ConfigMap, metadata: {name: stays, " + keep + "}}",
+		"{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}}",
+	}, "\n---\n")
+	record, _ := json.Marshal(map[string]any{"manifest": manifest})
+	o := testorigin.New()
+	o.Put(secretResource, recorded(helmSecret("web", 2, "", "", ""), string(record)), recorded(helmSecret("web", 1, "", "", ""),
+		`{"apply_method": "ssa", "hooks": [{"events": ["pre-rollback"], "manifest": "{apiVersion: batch/v1, kind: Job, metadata: {name: migrate}}"}]}`))
+	o.Put(watchers.Resource{GVR: gvr("", "v1", "persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Namespaced: true},
+		&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data", Namespace: "shop"}, Spec: corev1.PersistentVolumeClaimSpec{VolumeName: "pv"}})
+	w, _ := openReleases(t, o)
+	w.command("helm", "deployed")
+	for key, all := range map[keymap.Intent][]string{
+		"helm.uninstall": {"Deleted with it: ConfigMap prod/listed, ConfigMap typed, PersistentVolumeClaim data.", "the chart says: ConfigMap stays.", "Its data may be lost"},
+		"helm.rollback":  {"not have them: ConfigMap typed, PersistentVolumeClaim data.", "Its data may be lost", "delete more: Job migrate.", "--force-conflicts"},
+	} {
+		a := testviews.CarryOut(w.cat.Do(w.pane, key)).(pane.ActMsg).Action
+		lines, err := a.Preview(t.Context(), nil, actions.Target{}, "")
+		for _, want := range all {
+			if got := strings.Join(lines, "\n"); err != nil || a.Risk != actions.Critical || !strings.Contains(got, want) {
+				t.Errorf("%s: risk %d, %v, want %q in\n%s", key, a.Risk, err, want, got)
+			}
+		}
 	}
 }

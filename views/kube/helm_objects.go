@@ -1,0 +1,174 @@
+package kube
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/yaml"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/watchers"
+)
+
+const resourcePolicy = "helm.sh/resource-policy"
+
+// chartObject is an object in the manifests of a revision.
+type chartObject struct {
+	actions.Target
+	manifest *unstructured.Unstructured
+	// kept means that an uninstall leaves it. For that, Helm looks at the document, not at the items of a list, and
+	// leaves what has any policy (pkg/action/resource_policy.go).
+	kept bool
+}
+
+func (o chartObject) is(t actions.Target) bool {
+	return o.Group == t.Group && o.Kind == t.Kind && o.Namespace == t.Namespace && o.Name == t.Name
+}
+
+// objects returns the objects in manifests.
+func (c *helmChange) objects(manifests string) (all []chartObject) {
+	for part := range strings.SplitSeq("\n"+manifests, "\n---") {
+		var fields map[string]any
+		if yaml.Unmarshal([]byte(part), &fields) != nil {
+			c.says = append(c.says, "A manifest is not valid YAML, so what is in it is not known.")
+			continue
+		}
+		_, kept, _ := unstructured.NestedFieldNoCopy(fields, "metadata", "annotations", resourcePolicy)
+		for _, o := range flatten(fields) {
+			all = append(all, chartObject{c.target(o), o, kept})
+		}
+	}
+	return all
+}
+
+// flatten returns an object or, for a list of any kind, its items. Those of a ConfigMapList need not say what they are.
+func flatten(fields map[string]any) (all []*unstructured.Unstructured) {
+	o := &unstructured.Unstructured{Object: fields}
+	if len(fields) == 0 {
+		return nil
+	}
+	if _, isList := fields["items"]; !isList {
+		return append(all, o)
+	}
+	items, _ := fields["items"].([]any)
+	for _, item := range items {
+		one, _ := item.(map[string]any)
+		if len(one) > 0 && one["kind"] == nil && one["apiVersion"] == nil {
+			one["kind"], one["apiVersion"] = strings.TrimSuffix(o.GetKind(), "List"), o.GetAPIVersion()
+		}
+		all = append(all, flatten(one)...)
+	}
+	return all
+}
+
+func (c *helmChange) target(o *unstructured.Unstructured) actions.Target {
+	gvk := o.GroupVersionKind()
+	guess, _ := meta.UnsafeGuessKindToResource(gvk)
+	t := actions.Target{Kind: gvk.Kind, Group: gvk.Group, Version: gvk.Version, Resource: guess.Resource, Namespace: cmp.Or(o.GetNamespace(), c.row.Namespace), Name: o.GetName()}
+	if of, namespaced, known := c.env.Resource(strings.TrimSuffix(t.Kind+"."+t.Group, ".")); known && of.Kind == t.Kind {
+		if t.Resource, t.Version = of.GVR.Resource, of.GVR.Version; !namespaced {
+			t.Namespace = ""
+		}
+	}
+	return t
+}
+
+func (c *helmChange) live(ctx context.Context, o chartObject) (*unstructured.Unstructured, error) {
+	return c.env.Hub.Object(ctx, schema.GroupVersionResource{Group: o.Group, Version: o.Version, Resource: o.Resource}, o.Namespace, o.Name)
+}
+
+// remove notes that Helm deletes objects, and what is lost with them. begin begins the line that names them.
+func (c *helmChange) remove(ctx context.Context, begin string, objects []chartObject) {
+	c.name(begin, objects)
+	for _, o := range objects {
+		c.deleted = append(c.deleted, o.Target)
+		if !slices.Contains([]string{"PersistentVolumeClaim", "PersistentVolume", "Namespace", "CustomResourceDefinition", "StatefulSet"}, o.Kind) {
+			continue
+		}
+		if live, ok := c.withData(ctx, o); ok {
+			c.loss.Delete(ctx, c.env.Cluster, o.Target, live)
+		}
+	}
+}
+
+// withData reads an object with which data can be lost. If it cannot be read, the question says so.
+func (c *helmChange) withData(ctx context.Context, o chartObject) (*unstructured.Unstructured, bool) {
+	live, err := c.live(ctx, o)
+	if err != nil && !apierrors.IsNotFound(err) {
+		c.loss.Lines = append(c.loss.Lines, fmt.Sprintf("Data may be lost with %s, which could not be read: %s", o.Target, cluster.Explain(err)))
+	}
+	return live, err == nil
+}
+
+// replace notes what Helm does to get from the objects of one revision to those of another (pkg/kube/client.go).
+func (c *helmChange) replace(ctx context.Context, now, to []chartObject) {
+	for _, o := range to {
+		c.applied = append(c.applied, o.Target)
+		if o.Resource != "statefulsets" {
+			continue
+		}
+		if live, ok := c.withData(ctx, o); ok {
+			c.loss.Apply(ctx, c.env.Cluster, o.Target, live, o.manifest)
+		}
+	}
+	var gone, kept []chartObject
+	for _, o := range now {
+		if slices.ContainsFunc(c.applied, o.is) {
+			continue
+		}
+		live, err := c.live(ctx, o) // here, Helm goes by the annotation in the cluster
+		if err != nil {
+			live = o.manifest
+		}
+		if watchers.TextAt(live.Object, "metadata", "annotations", resourcePolicy) == "keep" {
+			kept = append(kept, o)
+		} else {
+			gone = append(gone, o)
+		}
+	}
+	c.remove(ctx, "Deleted, because that revision does not have them: ", gone)
+	c.name("Kept, as their annotation says: ", kept)
+}
+
+// hooks notes the hooks that run before and after an event. Helm deletes an object that is in the way of one (pkg/action/hooks.go).
+func (c *helmChange) hooks(ctx context.Context, r *release, event string) {
+	var all, replaced []chartObject
+	for _, h := range r.Hooks {
+		if slices.Contains(h.Events, "pre-"+event) || slices.Contains(h.Events, "post-"+event) {
+			all = append(all, c.objects(h.Manifest)...)
+		}
+	}
+	for _, o := range all {
+		c.applied = append(c.applied, o.Target)
+		if o.Kind == "Job" || o.Kind == "Pod" || o.Kind == "CustomResourceDefinition" { // what is left of the last run, or never deleted
+			continue
+		}
+		if _, err := c.live(ctx, o); !apierrors.IsNotFound(err) {
+			replaced = append(replaced, o)
+		}
+	}
+	c.name("Hooks of the chart run, and may change or delete more: ", all)
+	c.remove(ctx, "Deleted, because Helm makes its hooks anew: ", replaced)
+}
+
+// name adds a line with objects to the question, if there are any.
+func (c *helmChange) name(begin string, objects []chartObject) {
+	var names []string
+	for _, o := range objects {
+		if o.Namespace == c.row.Namespace {
+			o.Namespace = ""
+		}
+		names = append(names, o.Kind+" "+joinWith(o.Namespace, "/", o.Name))
+	}
+	if len(names) > 0 {
+		c.says = append(c.says, begin+strings.Join(names, ", ")+".")
+	}
+}
