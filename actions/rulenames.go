@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"fathom/cluster"
 	"fathom/internal/settings"
 )
 
@@ -31,22 +32,59 @@ func (c change) namespaces() []string {
 // storedAs are the parts of keys in etcd that differ from the name of the resource.
 var storedAs = map[string]string{"minions": "nodes", "controllers": "replicationcontrollers", "ingress": "ingresses"}
 
-// names returns all names that a rule can have for a change: what is done ("delete"), or that and to what ("pods.delete").
-func (c change) names() []string {
+// splitName splits a name in a rule into what is changed, which may be missing or have a group, and what is done.
+func splitName(name string) (kind, does string) {
+	if plugin, ok := strings.CutPrefix(name, "plugin."); ok {
+		return "plugin", plugin
+	}
+	i := strings.LastIndex(name, ".")
+	return name[:max(0, i)], name[i+1:]
+}
+
+// named reports whether a name in a rule is one for a change: what is done ("delete"), or that and to what ("pods.delete").
+// served are the resources of the cluster, or nil. everywhere means that the name is only for what is in no namespace, so
+// that namespaces do not limit the rule, as with kubectl's -n.
+func (c change) named(name string, served *cluster.Resources) (is, everywhere bool) {
+	kind, what := splitName(name)
 	to, does := c.does()
-	to = append(to, c.on.Resource, strings.ToLower(c.on.Kind))
+	if !slices.ContainsFunc(does, func(d string) bool { return strings.EqualFold(d, what) }) {
+		return false, false
+	}
+	outside := c.namespaces()[0] == "" && c.on.Kind != "Key" && c.on.Kind != kindFiles && (c.ID != "nodes.drain" || what == "cordon")
+	if kind == "" || kind == "*" {
+		return true, outside && what != "shell" && what != "delete" && slices.Contains([]string{"nodes", "members", "etcd", "leases", "certificates"}, to[0])
+	}
+	kinds := append([]string{kind}, families[kind]...)
+	for _, all := range []*cluster.Resources{builtIn(), served} {
+		if all == nil {
+			continue
+		}
+		if r, ok := all.Lookup(kind); ok && (!strings.Contains(kind, ".") || r.Group == c.on.Group || c.on.Version == "" || c.on.Kind == "Namespace") {
+			kinds = append(kinds, r.Name)
+		}
+	}
+	own := []string{c.on.Resource, strings.ToLower(c.on.Kind), c.on.Resource + "." + c.on.Group}
 	if c.on.Kind == "Key" {
 		for _, part := range strings.Split(c.on.Name, "/") {
 			to = append(to, part, storedAs[part])
 		}
 	}
-	all := slices.Clone(does)
-	for _, t := range to {
-		for _, d := range does {
-			all = append(all, t+"."+d)
-		}
+	among := func(names []string) bool {
+		return slices.ContainsFunc(kinds, func(k string) bool {
+			return slices.Contains(names, k) || strings.Contains(k, "*") && slices.ContainsFunc(names, func(n string) bool { return Matches(k, n) })
+		})
 	}
-	return all
+	if among(own) || among(to) {
+		return true, outside && (among(own) || !slices.Contains([]string{AnyObject, "undo", "journal", "plugin", "files", "helm"}, kind))
+	}
+	// What is in a namespace is deleted with it.
+	return c.on.Kind == "Namespace" && what == "delete" && !among(inNoNamespace) && !among(ownKinds), false
+}
+
+// alsoDoes is what else an action, or a step with a verb, amounts to.
+var alsoDoes = map[string]string{
+	"evict": "delete", "leaserevoke": "delete", "memberremove": "delete", "jobs.ttl": "delete", IDPutKey: "create",
+	"alarm-deactivate": "disarm", "moveleader": "move-leader", "drain": "cordon",
 }
 
 // does returns the first parts of the names of a change that do not depend on its target, and the last ones.
@@ -55,6 +93,20 @@ func (c change) does() (to, does []string) {
 	to, does = []string{of}, []string{what}
 	if c.Subresource == "" { // a shell is "created", too
 		does = append(does, c.Verb)
+	}
+	for _, name := range []string{c.ID, c.Verb} {
+		if also, ok := alsoDoes[name]; ok {
+			does = append(does, also)
+		}
+	}
+	if c.on.Version != "" {
+		to = append(to, AnyObject)
+	}
+	if c.Etcd {
+		to = append(to, "etcd")
+	}
+	if c.Applies("files") {
+		to = append(to, "files")
 	}
 	if c.Verb == "apply" && c.on.UID == "" {
 		does = append(does, "create")
@@ -74,27 +126,52 @@ func (c change) does() (to, does []string) {
 // CheckRule says what is wrong with the names in a rule, and in which line, or returns "".
 func CheckRule(rule settings.Rule) (why string, line int) {
 	for _, f := range rule.For {
-		of, does, two := strings.Cut(f.Value, ".")
-		if !two {
-			of, does = "", of
-		}
-		known := of == "plugin"
-		for _, a := range everything() {
-			to, names := change{Action: a}.does()
-			switch {
-			case !slices.Contains(names, does) || !slices.Contains(ruleNames(), does):
-			case of == "" || slices.Contains(to, of) || a.Applies(of) || a.Applies(AnyObject) || to[0] == AnyObject:
-				known = true
-				if rule.TypeName && a.Unasked {
-					return fmt.Sprintf("%s begins without a question, so no name can be typed; use \"deny: true\"", f.Value), f.Line
-				}
-			}
-		}
-		if !known {
-			return fmt.Sprintf("%q is nothing that fathom changes; there are %s", f.Value, strings.Join(ruleNames(), ", ")), f.Line
+		if why := checkName(f.Value, rule.TypeName); why != "" {
+			return why, f.Line
 		}
 	}
 	return "", 0
+}
+
+func checkName(name string, typeName bool) string {
+	kind, does := splitName(name)
+	if kind == "plugin" && does != "" {
+		return ""
+	}
+	// What actions for any object are tried on. A kind that is not built in may be a custom one.
+	object := Target{Kind: "Object", Version: "v1", Resource: kind}
+	short, group, _ := strings.Cut(kind, ".")
+	r, builtin := builtIn().Lookup(kind)
+	switch {
+	case builtin:
+		object.Resource, object.Group = r.Name, r.Group
+	case slices.Contains(ownKinds, kind) || group != "" && !strings.Contains(group, "."): // the group of a custom kind has a dot
+		object.Resource = "configmaps"
+	case group == "" && families[kind] == nil && !strings.Contains(kind, "*") && slipOf(short) != "":
+		return fmt.Sprintf("%q is no resource; write %s.%s, or a custom one with its group", kind, slipOf(short), does)
+	}
+	known := false
+	for _, a := range everything() {
+		for _, resource := range a.Resources {
+			t := Target{Resource: resource, Group: object.Group}
+			if resource == AnyObject || resource == "files" {
+				t = object
+			}
+			if is, _ := (change{a, t}).named(name, nil); !is || !slices.Contains(ruleNames(), does) {
+				continue
+			}
+			if a.ID == "objects.scale" && builtin && r.Name != "replicationcontrollers" { // the others that can be scaled have an action of their own
+				continue
+			}
+			if known = true; typeName && a.Unasked {
+				return fmt.Sprintf("%s begins without a question, so no name can be typed; use \"deny: true\"", name)
+			}
+		}
+	}
+	if !known {
+		return fmt.Sprintf("%q is nothing that fathom changes; there are %s", name, strings.Join(ruleNames(), ", "))
+	}
+	return ""
 }
 
 // ruleNames returns what can be done, as rules name it: delete, scale, shell.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"fathom/actions/journal"
+	"fathom/cluster"
 	"fathom/internal/settings"
 )
 
@@ -96,6 +97,11 @@ func (r *Runner) Forbidden(a Action, targets ...Target) string {
 func (r *Runner) restricted(a Action, req Request) string {
 	if req.allowed {
 		return ""
+	}
+	if a.ID == "objects.delete" && slices.Contains(strings.Fields(req.Input), force) {
+		if why := r.Forbidden(killPod(), req.Target); why != "" {
+			return why
+		}
 	}
 	if why := r.Forbidden(a, req.Target); why != "" {
 		return why
@@ -190,7 +196,7 @@ func (r *Runner) rules(all []change) (out []match) {
 	for _, rule := range r.restrictions.Rules {
 		m := match{Rule: rule}
 		for _, c := range all {
-			if c.concerns(rule) {
+			if c.concerns(rule, r.served) {
 				if m.count++; m.count == 1 {
 					m.first = c.on
 				}
@@ -204,12 +210,27 @@ func (r *Runner) rules(all []change) (out []match) {
 }
 
 // concerns reports whether a rule is about a change.
-func (c change) concerns(rule settings.Rule) bool {
+func (c change) concerns(rule settings.Rule, served *cluster.Resources) bool {
 	in := func(pattern settings.Text) bool {
-		return slices.ContainsFunc(c.namespaces(), func(ns string) bool { return Matches(pattern.Value, ns) })
+		return slices.ContainsFunc(c.namespaces(), func(ns string) bool { return Matches(pattern.Value, ns) || pattern.Value == "all" })
 	}
-	named := func(f settings.Text) bool { return slices.Contains(c.names(), f.Value) }
-	return (len(rule.In) == 0 || slices.ContainsFunc(rule.In, in)) && (len(rule.For) == 0 || slices.ContainsFunc(rule.For, named))
+	there := len(rule.In) == 0 || slices.ContainsFunc(rule.In, in)
+	return len(rule.For) == 0 && there || slices.ContainsFunc(rule.For, func(f settings.Text) bool {
+		is, everywhere := c.named(f.Value, served)
+		return is && (there || everywhere)
+	})
+}
+
+// discover finds out by which names rules can mean the cluster's custom resources. If it fails, their plurals and kinds still hold.
+func (r *Runner) discover(ctx context.Context, t Target) {
+	if !r.hasRules() || r.cluster.Kube() == nil || t.Version == "" && t.Kind != kindFiles && t.Resource != "releases" {
+		return
+	}
+	if all, err := r.cluster.Kube().Resources(ctx); err == nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.served = all
+	}
 }
 
 // Matches reports whether a name matches a pattern of the configuration, in which * stands for any text.

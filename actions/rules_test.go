@@ -158,6 +158,7 @@ func TestRulesForANamespace(t *testing.T) {
 		"two files":                   {files(ui, shop), folder, "at-most: 1", false},
 		"no more files than allowed":  {files(ui, shop), folder, "at-most: 2", true},
 		"the pods of a node":          {drain(time.Millisecond), nodeTarget(), "in: shop, deny: true", false},
+		"an eviction deletes":         {drain(time.Millisecond), nodeTarget(), "for: delete, in: shop, deny: true", false},
 		"pods elsewhere":              {drain(time.Millisecond), nodeTarget(), "in: pay, deny: true", true},
 		"one node with several pods":  {drain(time.Millisecond), nodeTarget(), "at-most: 1", true},
 		"where a node shell runs":     {NodeShell("x"), nodeTarget(), "in: kube-system, deny: true", false},
@@ -228,5 +229,53 @@ func TestLock(t *testing.T) {
 	viewer.restrict(true, "")
 	if err := viewer.Unlock(t.Context(), "admin@prod"); err == nil || !viewer.Locked() {
 		t.Errorf("read-only mode was unlocked: %v", err)
+	}
+}
+
+// A rule holds or is refused, however it is spelled.
+func TestRuleSpellings(t *testing.T) {
+	r := newRig(t, servers{api: newFakeAPI(t)})
+	remove := r.action("objects.delete")
+	set := Target{Kind: "StatefulSet", Group: "apps", Version: "v1", Resource: "statefulsets", Namespace: "shop", Name: "db"}
+	shop := Target{Kind: "Namespace", Version: "v1", Resource: "namespaces", Name: "shop"}
+	for rule, tt := range map[string]struct {
+		c    change
+		want string
+	}{
+		"in: 'pay, Shop'":               {change{remove, set}, "holds"},
+		"in: pay shop":                  {change{remove, set}, "holds"},
+		"for: 'scale,DELETE', in: []":   {change{remove, set}, "holds"},
+		"for: sts.delete":               {change{remove, set}, "holds"},
+		"for: StatefulSet.delete":       {change{remove, set}, "holds"},
+		"for: statefulsets.apps.delete": {change{remove, set}, "holds"},
+		"for: workloads.delete":         {change{remove, set}, "holds"},
+		"for: '*.delete'":               {change{remove, set}, "holds"},
+		"for: secrets.delete, in: shop": {change{remove, shop}, "holds"},
+		"for: nodes.delete, in: shop":   {change{remove, nodeTarget()}, "holds"},
+		"for: cordon, in: shop":         {change{cordon(), nodeTarget()}, "holds"},
+		"for: objects.delete":           {change{killPod(), podTarget()}, "holds"},
+		"for: delete, in: shop":         {change{remove, nodeTarget()}, "passes"},
+		"for: nodes.delete":             {change{remove, shop}, "passes"},
+		"for: certificates.delete":      {change{remove, set}, "passes"},
+		"for: statefulsets.a.io.delete": {change{remove, set}, "passes"},
+		"for: statefullsets.delete":     {want: "refused"},
+		"for: statefulsets.app.delete":  {want: "refused"},
+		"for: pods.scale":               {want: "refused"},
+		"for: helm.edit":                {want: "refused"},
+		"for: apps/statefulsets.delete": {want: "refused"},
+		"in: 'sho?'":                    {want: "refused"},
+		"in: ','":                       {want: "refused"},
+	} {
+		got := "refused"
+		if f, err := settings.Parse("config.yaml", []byte("contexts: {prod: {rules: {"+rule+", deny: true, because: x}}}")); err == nil {
+			rules := f.Contexts[0].Value.Rules
+			if why, _ := CheckRule(rules[0]); why == "" {
+				r.Restrict(Restrictions{Rules: rules})
+				got = map[bool]string{true: "passes", false: "holds"}[r.Forbidden(tt.c.Action, tt.c.on) == ""]
+			}
+		}
+		if got != tt.want {
+			t.Errorf("%s: %s, want %s", rule, got, tt.want)
+		}
 	}
 }

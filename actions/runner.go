@@ -31,6 +31,7 @@ type Runner struct {
 	mu           sync.Mutex
 	exclusive    string // the exclusive action that is running, if any
 	restrictions Restrictions
+	served       *cluster.Resources // for the names in rules; may be nil
 	unlocked     bool
 	nodeJobs     map[string]bool // see [Runner.NodeJobs]
 	underWay     map[string]bool // by audit ID
@@ -131,6 +132,7 @@ func (r *Runner) Preflight(ctx context.Context, a Action, t Target) (Decision, e
 	if r.cluster.ReadOnly() {
 		return Decision{Reason: readOnlyReason}, nil
 	}
+	r.discover(ctx, t)
 	if why := r.Forbidden(a, t); why != "" {
 		return Decision{Reason: why}, nil
 	}

@@ -2,7 +2,14 @@
 // parsed, what is said about a mistake in it, and the published schema follow from that.
 package settings
 
-import "go.yaml.in/yaml/v3"
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"go.yaml.in/yaml/v3"
+)
 
 // File is the content of a configuration file.
 type File struct {
@@ -65,7 +72,39 @@ func (r *Rule) check() string {
 	case r.Because.Value == "":
 		return "write the reason for this rule after \"because:\", for whoever it stops"
 	}
+	r.For, r.In = words(r.For), words(r.In)
+	for _, f := range r.For {
+		if !actionName.MatchString(f.Value) {
+			return fmt.Sprintf("for: %q is no name of a change; write one such as delete or pods.delete", f.Value)
+		}
+	}
+	for _, in := range r.In {
+		if !namespacePattern.MatchString(in.Value) {
+			return fmt.Sprintf("in: no namespace can be called %q; write letters, digits and -, and * for any text", in.Value)
+		}
+	}
 	return ""
+}
+
+var (
+	actionName       = regexp.MustCompile(`^(plugin\..+|[a-z0-9*-][a-z0-9*.-]*)$`)
+	namespacePattern = regexp.MustCompile(`^[a-z0-9*]([a-z0-9*-]{0,61}[a-z0-9*])?$`)
+)
+
+// words splits texts at commas and blanks, as in -n a,b, and makes their letters small. A text without a word stays, to be refused.
+func words(all []Text) (out []Text) {
+	for _, t := range all {
+		value := strings.ToLower(t.Value)
+		plugin := strings.HasPrefix(value, "plugin.") // whose name may have blanks
+		parts := strings.FieldsFunc(value, func(r rune) bool { return r == ',' || unicode.IsSpace(r) && !plugin })
+		if len(parts) == 0 {
+			out = append(out, t)
+		}
+		for _, p := range parts {
+			out = append(out, Text{strings.TrimSpace(p), t.Line})
+		}
+	}
+	return out
 }
 
 // Text is a text and the line in which it was written.
