@@ -27,6 +27,8 @@ type Applied struct {
 	Target Target // without a UID
 	Object *unstructured.Unstructured
 	From   string // where it comes from, for messages
+
+	repeated bool // it is in the files more than once
 }
 
 const (
@@ -45,21 +47,13 @@ type Apply struct {
 // trial is what applying an object would do.
 type trial struct {
 	Effect
-	owners []string // who else manages the fields that change
+	owners  []string // who else manages the fields that change
+	untried bool     // it needs another of the objects, so Stored is what the file says
 }
 
-// NewApply returns an action for these objects. Namespaces and definitions of custom resources are applied first, because
-// others need them.
+// NewApply returns an action for these objects. Those that others may need are applied first.
 func NewApply(all []Applied) *Apply {
-	rank := func(a Applied) int {
-		i := slices.Index([]string{"namespaces", "customresourcedefinitions"}, a.Target.Resource)
-		if i < 0 {
-			return 2
-		}
-		return i
-	}
-	all = slices.Clone(all)
-	slices.SortStableFunc(all, func(a, b Applied) int { return rank(a) - rank(b) })
+	all = inOrder(all)
 	return &Apply{all: all, tried: make([]trial, len(all))}
 }
 
@@ -84,24 +78,14 @@ func Defines(o *unstructured.Unstructured, group, kind string) (resource cluster
 // the objects before.
 func (p *Apply) newKind(i int, tried []trial) (definition Target, ok bool) {
 	for j, o := range p.all[:i] {
+		if o.Target.Resource != "namespaces" && o.Target.Resource != "customresourcedefinitions" { // these come first
+			break
+		}
 		if _, ok := Defines(o.Object, p.all[i].Target.Group, p.all[i].Target.Kind); ok && tried[j].Stored != nil {
 			return o.Target, true
 		}
 	}
 	return Target{}, false
-}
-
-// needs names what the object at i needs, if that is among the objects and new: then nothing can be tried before.
-func (p *Apply) needs(i int, tried []trial) string {
-	if _, ok := p.newKind(i, tried); ok {
-		return "its kind"
-	}
-	for j, o := range p.all[:i] {
-		if o.Target.Resource == "namespaces" && o.Target.Name == p.all[i].Target.Namespace && tried[j].Before == nil {
-			return "its namespace"
-		}
-	}
-	return ""
 }
 
 const kindFiles = "Files"
@@ -116,7 +100,11 @@ func (p *Apply) Target(path string) Target {
 func (p *Apply) Effect(i int) Effect {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.tried[i].Effect
+	e := p.tried[i].Effect
+	if p.tried[i].untried { // what the file leaves out would look as if it were removed
+		e.Before = nil
+	}
+	return e
 }
 
 // Action returns the action.
@@ -155,6 +143,9 @@ func (p *Apply) Action() Action {
 				}
 				steps = append(steps, Step{Title: "Apply " + t.String(), Verb: "apply", Target: t,
 					Do: func(ctx context.Context, c *cluster.Cluster, r Request) (string, error) {
+						if e.untried {
+							awaitAdmission(ctx, c, o)
+						}
 						return applyOne(ctx, c, r, o.Object, e)
 					}, Verify: applied})
 			}
@@ -180,6 +171,22 @@ type tryResult struct {
 	err error
 }
 
+// keptWhole is for how many new objects the API server's version is kept, with its defaults. A question has no room for more.
+const keptWhole = 1000
+
+// shrink drops what neither the question nor the run needs of the trial of the object at i.
+func (r *tryResult) shrink(o Applied, i int) {
+	unstructured.RemoveNestedField(r.Before, "metadata", "managedFields")
+	unstructured.RemoveNestedField(r.Stored, "metadata", "managedFields")
+	switch {
+	case r.err != nil:
+	case r.Before == nil && i >= keptWhole:
+		r.Wanted, r.Stored = o.Object.Object, o.Object.Object
+	case r.Before != nil && len(r.edits()) == 0:
+		r.trial = trial{}
+	}
+}
+
 // try makes a dry run for each object.
 func (p *Apply) try(ctx context.Context, c *cluster.Cluster) []tryResult {
 	results := make([]tryResult, len(p.all))
@@ -189,6 +196,7 @@ func (p *Apply) try(ctx context.Context, c *cluster.Cluster) []tryResult {
 		all.Go(func() {
 			for i := int(next.Add(1)) - 1; i < len(results); i = int(next.Add(1)) - 1 {
 				results[i].trial, results[i].err = tryApply(ctx, c, p.all[i].Target, p.all[i].Object)
+				results[i].shrink(p.all[i], i)
 			}
 		})
 	}
@@ -204,9 +212,16 @@ func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (lines []string
 	results := p.try(ctx, c)
 	for i, o := range p.all {
 		e, err := results[i].trial, results[i].err
-		if what := p.needs(i, tried); apierrors.IsNotFound(err) && what != "" {
-			lines = append(lines, fmt.Sprintf("%s is new. It could not be tried yet, because %s comes with these files.", o.Target, what))
-			tried[i].Effect = Effect{Wanted: o.Object.Object, Stored: o.Object.Object}
+		if o.repeated {
+			lines = append(lines, fmt.Sprintf("%s is in the files more than once: the last one counts (%s).", o.Target, o.From))
+		}
+		if what := p.needs(i, tried, err); what != "" {
+			is := "is new"
+			if e.Before != nil {
+				is = "will change"
+			}
+			lines = append(lines, fmt.Sprintf("%s %s. It could not be tried yet, because %s comes with these files.", o.Target, is, what))
+			tried[i] = trial{Effect: Effect{Before: e.Before, Wanted: o.Object.Object, Stored: o.Object.Object}, untried: true}
 			continue
 		}
 		if err != nil {
@@ -218,12 +233,12 @@ func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (lines []string
 		if e.owners != nil {
 			owned = append(owned, fmt.Sprintf("%s: %s", o.Target, strings.Join(e.owners, ", ")))
 		}
-		if e.Before == nil {
-			lines, tried[i] = append(lines, o.Target.String()+" is new."), e
+		if e.Stored == nil {
+			same++
 			continue
 		}
-		if len(e.edits()) == 0 {
-			same++
+		if e.Before == nil {
+			lines, tried[i] = append(lines, o.Target.String()+" is new."), e
 			continue
 		}
 		tried[i] = e
@@ -293,6 +308,9 @@ func tryApply(ctx context.Context, c *cluster.Cluster, t Target, o *unstructured
 		if err != nil && (t.UID != "" || !apierrors.IsNotFound(err)) {
 			return e, err
 		}
+		if e.Before = nil; before != nil {
+			e.Before = before.Object
+		}
 		r := dryRun(t, "")
 		after, err := sendApply(ctx, c, r, before, o)
 		owners := managers(err)
@@ -306,10 +324,7 @@ func tryApply(ctx context.Context, c *cluster.Cluster, t Target, o *unstructured
 		if err != nil {
 			return e, err
 		}
-		e = trial{Effect{Wanted: after.Object, Stored: after.Object}, owners}
-		if before != nil {
-			e.Before = before.Object
-		}
+		e.Wanted, e.Stored, e.owners = after.Object, after.Object, owners
 		return e, nil
 	}
 }
@@ -396,9 +411,7 @@ func sendApply(ctx context.Context, c *cluster.Cluster, r Request, before, o *un
 	}
 	body := o.DeepCopy()
 	stripMeta(body)
-	if r.Target.Namespace != "" {
-		body.SetNamespace(r.Target.Namespace)
-	}
+	body.SetNamespace(r.Target.Namespace) // like kubectl, this removes it from an object that cannot have one
 	if before != nil {
 		body.SetUID(before.GetUID())
 		body.SetResourceVersion(before.GetResourceVersion())
@@ -411,7 +424,7 @@ func sendApply(ctx context.Context, c *cluster.Cluster, r Request, before, o *un
 	if r.Override == takeOver {
 		q = q.Param("force", "true")
 	}
-	after, err := send(ctx, write(q, r).Body(raw))
+	after, err := send(ctx, strict(write(q, r)).Body(raw))
 	if r.Override != takeOver && apierrors.IsConflict(err) && onlyWithUs(err) {
 		r.Override = takeOver
 		return sendApply(ctx, c, r, before, o)

@@ -99,6 +99,7 @@ func post(ctx context.Context, c *cluster.Cluster, r Request) (*unstructured.Uns
 	if err != nil {
 		return nil, unsent(err)
 	}
+	o.SetResourceVersion("") // as kubectl does: a pasted object has one
 	raw, err := json.Marshal(o.Object)
 	if err != nil {
 		return nil, unsent(err)

@@ -112,6 +112,14 @@ func (k *Kube) Resources(ctx context.Context) (*Resources, error) {
 	return r, err
 }
 
+// ResourcesNow is like [Kube.Resources], but asks again: a kind may just have been defined.
+func (k *Kube) ResourcesNow(ctx context.Context) (*Resources, error) {
+	k.resources.mu.Lock()
+	k.resources.cur = nil
+	k.resources.mu.Unlock()
+	return k.Resources(ctx)
+}
+
 // Discover asks an API server which resources can be listed. Groups that could not be discovered are in Partial. It
 // returns an error only if nothing could be discovered.
 func Discover(ctx context.Context, d discovery.DiscoveryInterface) (*Resources, error) {

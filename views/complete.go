@@ -26,6 +26,12 @@ func (c *Catalog) Complete(line string) (lines []string, more func() []string) {
 	if before == "" {
 		return c.names(typed), nil
 	}
+	if name, rest, _ := strings.Cut(line, " "); strings.TrimSpace(rest) != "" { // a path may have spaces in it
+		if does := c.env.does(c.parse(name).name); does != nil && does.Files {
+			path := strings.TrimPrefix(strings.TrimLeft(rest, " "), "-f ")
+			return nil, func() []string { return prefixed(strings.TrimSuffix(line, path), CompletePath(path)) }
+		}
+	}
 	found, others := c.arguments(c.parse(before), typed)
 	if others != nil {
 		more = func() []string { return prefixed(before, others()) }
@@ -45,10 +51,7 @@ func (c *Catalog) arguments(cmd command, typed string) (found []string, more fun
 	case strings.HasPrefix(typed, "@"):
 		return matching(typed, prefixed("@", c.otherContexts())), nil
 	case c.env.does(cmd.name) != nil:
-		switch does := c.env.does(cmd.name); {
-		case does.Files && typed != "":
-			return nil, func() []string { return CompletePath(typed) }
-		case does.Resource && len(args) == 0:
+		if c.env.does(cmd.name).Resource && len(args) == 0 {
 			return c.names(typed), nil
 		}
 		return nil, nil

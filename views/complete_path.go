@@ -14,10 +14,11 @@ import (
 // slash. It reads a folder, so it has to run in a command.
 func CompletePath(typed string) (found []string) {
 	const most = 10_000 // entries of a folder that are looked at
-	before, begins := typed[:strings.LastIndexByte(typed, '/')+1], filepath.Base(typed)
-	if typed == before {
-		begins = ""
+	closing := ""       // a quote that is still open
+	if typed != "" && (typed[0] == '\'' || typed[0] == '"') && strings.Count(typed, typed[:1]) == 1 {
+		closing = typed[:1]
 	}
+	before, begins := filepath.Split(private.Unquote(typed + closing))
 	dir, err := private.Home(before)
 	if err != nil {
 		return nil
@@ -39,7 +40,7 @@ func CompletePath(typed string) (found []string) {
 		if st, err := os.Stat(filepath.Join(dir, name)); err == nil && st.IsDir() {
 			name += "/"
 		}
-		found = append(found, before+name)
+		found = append(found, typed+name[len(begins):]+closing)
 		if len(found) == most/100 {
 			break
 		}

@@ -16,12 +16,13 @@ func TestCompletePath(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := os.MkdirAll(filepath.Join(home, "work", "deep"), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(home, "work", "deep", "my dir"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for typed, want := range map[string]string{
 		"w": "[web-old.yaml web.yaml work/]", "": "[web-old.yaml web.yaml work/]", "./we": "[./web-old.yaml ./web.yaml]", "~/wo": "[~/work/]", "work/": "[work/deep/]",
-		home + "/work/d": "[" + home + "/work/deep/]", ".h": "[.hidden]", "x": "[]", "none/": "[]", ":/etc": "[]",
+		home + "/work/d": "[" + home + "/work/deep/]", `work/deep/my\ d`: `[work/deep/my\ dir/]`,
+		`'work/deep/my d`: `['work/deep/my dir/']`, "work/deep/my d": "[work/deep/my dir/]", ".h": "[.hidden]", "x": "[]", "none/": "[]", ":/etc": "[]",
 	} {
 		if got := fmt.Sprint(CompletePath(typed)); got != want {
 			t.Errorf("%q is completed to %s, want %s", typed, got, want)

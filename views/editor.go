@@ -15,6 +15,7 @@ import (
 	"fathom/internal/editable"
 	"fathom/internal/mask"
 	"fathom/internal/safe"
+	"fathom/internal/yamltext"
 	"fathom/ui/pane"
 )
 
@@ -82,7 +83,7 @@ func (y *Typing) edited(ctx context.Context, ed *editable.Value, from *drafts.Dr
 		}
 		notes = append(notes, "Empty the whole file, these lines too, to drop your text.")
 		if _, err := ed.Encode(text); err != nil {
-			notes, failed = append(notes, unstorable(err)...), text
+			notes, failed = unstorable(notes, err), text
 		}
 	case ed.Ext != "yaml": // formats without comments
 		notes = nil
@@ -134,13 +135,17 @@ func (y *Typing) edited(ctx context.Context, ed *editable.Value, from *drafts.Dr
 		case text == failed:
 			return nil, err
 		}
-		failed, notes = text, unstorable(err)
+		failed, notes = text, unstorable(nil, err)
 	}
 }
 
-// unstorable returns the comment above a text that cannot be stored.
-func unstorable(err error) []string {
-	return append([]string{"This cannot be stored. Correct it, or leave it as it is to give up for now; it is kept:"}, strings.Split(err.Error(), "\n")...)
+// unstorable adds to the notes above a text why it cannot be stored.
+func unstorable(notes []string, err error) []string {
+	notes = append(notes, "This cannot be stored. Correct it, or leave it as it is to give up for now; it is kept:")
+	if e, ok := errors.AsType[*yamltext.Error](err); ok { // the editor counts the notes, too
+		err = &yamltext.Error{Line: e.Line + len(notes) + 1, Reason: e.Reason}
+	}
+	return append(notes, strings.Split(err.Error(), "\n")...)
 }
 
 // Confirm makes a dialog keep the text until it is stored. given means that it comes from the editor, and is already kept.

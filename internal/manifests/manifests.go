@@ -1,23 +1,25 @@
-// Package manifests reads files with objects of Kubernetes.
+// Package manifests reads files with objects of Kubernetes, as kubectl does.
 package manifests
 
 import (
 	"bytes"
-	"encoding/json"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
-	"go.yaml.in/yaml/v3"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/cli-runtime/pkg/resource"
+	"k8s.io/client-go/rest"
 
-	"fathom/internal/editable"
 	"fathom/internal/mask"
+	"fathom/internal/yamltext"
 )
 
 // Manifest is an object in a file.
@@ -26,137 +28,183 @@ type Manifest struct {
 	Object *unstructured.Unstructured
 }
 
-// maxFile is how much of a file is read, in bytes.
-const maxFile = 16 << 20
+// The limits for all files together.
+const (
+	maxBytes   = 16 << 20
+	maxObjects = 10_000
+)
 
-// Read returns the objects in a file, or in the YAML and JSON files of a folder. An error names the file and the line.
+// Read returns the objects in a file, in the YAML and JSON files of a folder, or in what a pattern such as *.yaml matches.
+// An error names the file and the line.
 func Read(path string) (all []Manifest, err error) {
-	info, err := os.Stat(path)
+	files, err := filesAt(path)
 	if err != nil {
 		return nil, err
 	}
-	files := []string{path}
-	if info.IsDir() {
-		files = nil
-		entries, err := os.ReadDir(path) // sorted by name
+	left := maxBytes
+	for _, file := range files {
+		text, err := read(file, left+1)
 		if err != nil {
 			return nil, err
 		}
-		for _, e := range entries {
-			if slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(e.Name())) && !e.IsDir() {
-				files = append(files, filepath.Join(path, e.Name()))
+		if left -= len(text); left < 0 {
+			return nil, fmt.Errorf("%s has more than 16 MB, which is the limit: apply it in parts", path)
+		}
+		name := filepath.Base(file)
+		for doc, err := range yamltext.Documents(text) {
+			var found []*unstructured.Unstructured
+			if err == nil {
+				found, err = objects(doc, text)
+			}
+			if err != nil {
+				return nil, fmt.Errorf("%s, %w", name, err)
+			}
+			for _, o := range found {
+				all = append(all, Manifest{From: fmt.Sprintf("%s, line %d", name, doc.Line), Object: o})
+			}
+			if len(all) > maxObjects {
+				return nil, fmt.Errorf("%s has more than 10,000 objects, which is the limit: apply it in parts", path)
 			}
 		}
 	}
-	for _, file := range files {
-		text, err := read(file)
-		if err != nil {
-			return nil, err
-		}
-		found, err := parse(filepath.Base(file), text)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, found...)
-	}
-	if len(all) == 0 {
+	switch {
+	case len(files) == 0:
+		return nil, fmt.Errorf("there is no .yaml, .yml or .json file in %s; folders in it are not read", path)
+	case len(all) == 0:
 		return nil, fmt.Errorf("there are no objects in %s", path)
 	}
 	return all, nil
 }
 
-func read(file string) ([]byte, error) {
+// filesAt returns the files that a path stands for, in the order of their names.
+func filesAt(path string) (files []string, err error) {
+	paths := []string{path}
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		if strings.Contains(path, "://") {
+			return nil, errors.New("fathom does not download manifests: save the file first")
+		}
+		if paths, _ = filepath.Glob(path); paths == nil {
+			return nil, fmt.Errorf("there is no file or folder %s", path)
+		}
+	}
+	for _, p := range paths {
+		if info, err := os.Stat(p); err != nil || !info.IsDir() {
+			files = append(files, p)
+			continue
+		}
+		entries, err := os.ReadDir(p)
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range entries {
+			if slices.Contains(resource.FileExtensions, filepath.Ext(e.Name())) && !e.IsDir() {
+				files = append(files, filepath.Join(p, e.Name()))
+			}
+		}
+	}
+	return files, nil
+}
+
+// read returns the first bytes of a file.
+func read(file string, most int) ([]byte, error) {
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() { // opening a pipe may wait for ever
+		return nil, fmt.Errorf("%s is not an ordinary file", file)
+	}
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxFile+1))
-	if err == nil && len(text) > maxFile {
-		err = fmt.Errorf("%s is larger than %d MB", file, maxFile>>20)
-	}
-	return text, err
+	return io.ReadAll(io.LimitReader(f, int64(most)))
 }
 
-// parse returns the objects in a text, which may contain several documents.
-func parse(file string, text []byte) (all []Manifest, err error) {
-	if json.Valid(text) { // it may be indented with tabs
-		var v any
-		if err := json.Unmarshal(text, &v); err != nil {
-			return nil, err
-		}
-		if text, err = json.Marshal(v); err != nil {
-			return nil, err
-		}
+// objects returns the object in a document of a text, or those in its list.
+func objects(doc yamltext.Document, text []byte) (all []*unstructured.Unstructured, err error) {
+	decoded, _, err := unstructured.UnstructuredJSONScheme.Decode(doc.JSON, nil, nil)
+	switch {
+	case err == nil:
+		err = flatten(decoded.(runtime.Unstructured), &all)
+	case runtime.IsMissingKind(err): // its text repeats the document, with its secrets
+		err = errors.New("this has no kind: an object needs apiVersion, kind and metadata.name")
+	case doc.JSON[0] == '[':
+		err = errors.New("this is a plain list: put the objects under items of a List, or separate them with ---")
+	case strings.Contains(err.Error(), "max depth"):
+		err = errors.New("this is nested more than 10,000 levels deep")
+	default:
+		err = errors.New("this is not an object or a list of objects")
 	}
-	dec := yaml.NewDecoder(bytes.NewReader(text))
-	for {
-		var doc yaml.Node
-		switch err := dec.Decode(&doc); {
-		case errors.Is(err, io.EOF):
-			return all, nil
-		case err != nil:
-			return nil, fmt.Errorf("%s: %w", file, err)
-		}
-		if len(doc.Content) == 0 || doc.Content[0].Tag == "!!null" { // only comments
-			continue
-		}
-		top := doc.Content[0]
-		if n := masked(top); n != nil {
-			return nil, fmt.Errorf("%s, line %d: this value is masked: write the value itself", file, n.Line)
-		}
-		found, err := objects(top)
-		if err != nil {
-			return nil, fmt.Errorf("%s, document at line %d: %w", file, top.Line, err)
-		}
-		for _, o := range found {
-			all = append(all, Manifest{From: fmt.Sprintf("%s, line %d", file, top.Line), Object: o})
-		}
-	}
-}
-
-// masked returns a node that contains a mask instead of a secret, or nil.
-func masked(n *yaml.Node) *yaml.Node {
-	if mask.Marked(n.Value) {
-		return n
-	}
-	for _, c := range n.Content {
-		if found := masked(c); found != nil {
-			return found
-		}
-	}
-	return nil
-}
-
-// objects returns the object in a document, or those in its list.
-func objects(n *yaml.Node) ([]*unstructured.Unstructured, error) {
-	v, err := editable.FromNode(n)
 	if err != nil {
-		return nil, err
+		return nil, &yamltext.Error{Line: doc.Line, Reason: err.Error()}
 	}
-	data, err := json.Marshal(v)
-	if err != nil {
-		return nil, err
+	if slices.ContainsFunc(all, func(o *unstructured.Unstructured) bool { return masked(o.Object) }) {
+		return nil, &yamltext.Error{Line: lineOfMask(text, doc.Line), Reason: "this value is masked: write the value itself"}
 	}
-	u := &unstructured.Unstructured{}
-	if err := utiljson.Unmarshal(data, &u.Object); err != nil {
-		return nil, errors.New("this is not an object")
-	}
-	if !u.IsList() {
-		return []*unstructured.Unstructured{u}, complete(u)
-	}
-	var all []*unstructured.Unstructured
-	err = u.EachListItem(func(o runtime.Object) error {
+	return all, nil
+}
+
+// flatten adds an object to all, or those in a list, which may have lists in it.
+func flatten(o runtime.Unstructured, all *[]*unstructured.Unstructured) error {
+	if !o.IsList() {
 		one := o.(*unstructured.Unstructured)
-		all = append(all, one)
+		*all = append(*all, one)
 		return complete(one)
+	}
+	i := 0
+	return o.EachListItem(func(item runtime.Object) error {
+		i++
+		if err := flatten(item.(runtime.Unstructured), all); err != nil {
+			return fmt.Errorf("item %d: %w", i, err)
+		}
+		return nil
 	})
-	return all, err
 }
 
-func complete(u *unstructured.Unstructured) error {
-	if u.GetAPIVersion() == "" || u.GetKind() == "" || u.GetName() == "" {
-		return errors.New("an object needs apiVersion, kind and metadata.name")
+func complete(o *unstructured.Unstructured) error {
+	for _, field := range []string{"name", "namespace"} {
+		v, _, _ := unstructured.NestedFieldNoCopy(o.Object, "metadata", field)
+		s, isText := v.(string)
+		if v != nil && !isText {
+			return fmt.Errorf("metadata.%s must be a text: put it in quotes", field)
+		}
+		if why := rest.IsValidPathSegmentName(s); len(why) > 0 {
+			return fmt.Errorf("metadata.%s %s", field, why[0])
+		}
+	}
+	switch {
+	case o.GroupVersionKind().Group == "kustomize.config.k8s.io":
+		return errors.New("this is a kustomization: apply what kubectl kustomize makes of it")
+	case o.GetName() == "" && o.GetGenerateName() != "":
+		return errors.New("an object with generateName cannot be applied: give it a metadata.name")
+	case o.GetAPIVersion() == "" || o.GetKind() == "" || o.GetName() == "":
+		return fmt.Errorf("this %s needs apiVersion, kind and metadata.name", cmp.Or(o.GetKind(), "object"))
 	}
 	return nil
+}
+
+// masked reports whether a value contains a mask instead of a secret.
+func masked(v any) bool {
+	switch v := v.(type) {
+	case map[string]any:
+		for k, e := range v {
+			if mask.Marked(k) || masked(e) {
+				return true
+			}
+		}
+	case []any:
+		return slices.ContainsFunc(v, masked)
+	case string:
+		return mask.Marked(v)
+	}
+	return false
+}
+
+// lineOfMask returns the first line with a mask from a line on, or that line if the mask is escaped.
+func lineOfMask(text []byte, from int) int {
+	n := 0
+	for line := range bytes.Lines(text) {
+		if n++; n >= from && mask.Marked(string(line)) {
+			return n
+		}
+	}
+	return from
 }

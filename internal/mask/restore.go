@@ -107,9 +107,13 @@ func restoreList(edited, shown, full []any, path string) (any, error) {
 			match(i, i)
 		}
 	}
+	next := 0 // elements mostly keep their order, so the search begins after the last match
 	for i := range edited {
-		for j := range shown {
-			match(i, j)
+		for j := 0; j < len(shown) && from[i] < 0; j++ {
+			match(i, (next+j)%len(shown))
+		}
+		if from[i] >= 0 {
+			next = from[i] + 1
 		}
 	}
 	out := make([]any, len(edited))

@@ -1,6 +1,6 @@
-// Package yamltext formats objects as YAML, whatever characters their strings contain. sigs.k8s.io/yaml uses JSON and a
-// YAML parser, which rejects an object with a C1 control character in an annotation, so such an annotation could hide
-// the object's YAML.
+// Package yamltext reads YAML as kubectl does, and formats objects as YAML, whatever characters their strings contain.
+// For formatting, sigs.k8s.io/yaml uses JSON and a YAML parser, which rejects an object with a C1 control character in an
+// annotation, so such an annotation could hide the object's YAML.
 package yamltext
 
 import (
@@ -10,7 +10,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -109,17 +111,28 @@ type writer struct {
 	inline [][]byte
 }
 
+// placeholder returns what stands for v until it is written on one line.
+func (w *writer) placeholder(v any) string {
+	w.inline = append(w.inline, oneLine(v))
+	return w.mark + strconv.Itoa(len(w.inline)-1) + "."
+}
+
 // block changes v.
 func (w *writer) block(v any, depth int) any {
 	if depth >= w.deepest && spread(v) {
-		w.inline = append(w.inline, oneLine(v))
-		return w.mark + strconv.Itoa(len(w.inline)-1) + "."
+		return w.placeholder(v)
 	}
 	switch v := v.(type) {
 	case map[string]any:
-		for k, e := range v {
-			v[k] = w.block(e, depth+1)
+		out := make(map[string]any, len(v))
+		for _, k := range slices.Sorted(maps.Keys(v)) {
+			e := v[k]
+			if strings.Contains(k, "\n") && w.quoted(k) {
+				k = w.placeholder(k)
+			}
+			out[k] = w.block(e, depth+1)
 		}
+		return out
 	case []any:
 		for i, e := range v {
 			v[i] = w.block(e, depth+1)

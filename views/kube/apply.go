@@ -3,8 +3,6 @@ package kube
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,7 +10,10 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/figure"
 	"fathom/internal/manifests"
+	"fathom/internal/private"
+	"fathom/internal/yamltext"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -21,23 +22,27 @@ import (
 
 // applyFiles applies the objects in a file or a folder.
 func applyFiles(env *views.Env, namespace string, args []string) tea.Cmd {
-	path := strings.Join(args, " ")
+	path := strings.TrimPrefix(strings.Join(args, " "), "-f ") // kubectl's habit
 	switch {
 	case path == "":
 		return views.Toast("write a file or a folder, for example :apply web.yaml", true)
 	case env.Cluster.ReadOnly():
 		return views.Toast("read-only mode: nothing can be changed", true)
-	case strings.HasPrefix(path, "~/"):
-		path = filepath.Join(os.Getenv("HOME"), path[2:])
+	case env.Cluster.Kube() == nil:
+		return views.Toast(":apply needs an API server: open fathom with a kubeconfig", true)
 	}
 	return env.Ask("reading files", path, func(ctx context.Context) tea.Msg {
+		path, err := private.Path(path)
+		if err != nil {
+			return views.Failed(err)
+		}
 		found, err := manifests.Read(path)
 		if err != nil {
 			return views.Failed(fmt.Errorf("nothing is sent: %w", err))
 		}
 		reading, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
-		known, err := env.Cluster.Kube().Resources(reading)
+		known, err := env.Cluster.Kube().ResourcesNow(reading)
 		if err != nil {
 			return views.Failed(err)
 		}
@@ -50,23 +55,45 @@ func applyFiles(env *views.Env, namespace string, args []string) tea.Cmd {
 			all = append(all, actions.Applied{Target: t, Object: m.Object, From: m.From})
 		}
 		p := actions.NewApply(all)
-		return pane.ActMsg{Action: p.Action(), Targets: []actions.Target{p.Target(path)}, Detail: func(ctx context.Context, _ string) (out [][]draw.Span) {
-			for i, o := range p.Objects() {
-				e := p.Effect(i)
-				if e.Stored == nil {
-					continue
-				}
-				if out != nil {
-					out = append(out, nil)
-				}
-				out = append(out, views.DiffSpans(fmt.Sprintf("+++ %s (%s)", o.Target, o.From)))
-				for _, l := range difference(ctx, "", e.Before, e.Stored) {
-					out = append(out, views.DiffSpans(l))
-				}
-			}
-			return out
+		return pane.ActMsg{Action: p.Action(), Targets: []actions.Target{p.Target(path)}, Detail: func(ctx context.Context, _ string) [][]draw.Span {
+			return appliedLines(ctx, p)
 		}}
 	})
+}
+
+// The limits of the diffs in the question: the lines after which no further one begins, and the keys and values of an object.
+const (
+	maxAppliedLines = 20_000
+	maxDiffValues   = 100_000
+)
+
+// appliedLines returns the diffs of the objects that change.
+func appliedLines(ctx context.Context, p *actions.Apply) (out [][]draw.Span) {
+	more := 0
+	for i, o := range p.Objects() {
+		e := p.Effect(i)
+		switch {
+		case e.Stored == nil:
+			continue
+		case len(out) >= maxAppliedLines:
+			more++
+			continue
+		case out != nil:
+			out = append(out, nil)
+		}
+		out = append(out, views.DiffSpans(fmt.Sprintf("+++ %s (%s)", o.Target, o.From)))
+		if data, _ := encoded(e.Stored); yamltext.Values(data) > maxDiffValues {
+			out = append(out, views.DiffSpans("# It is too large to show here."))
+			continue
+		}
+		for _, l := range difference(ctx, "", e.Before, e.Stored) {
+			out = append(out, views.DiffSpans(l))
+		}
+	}
+	if more > 0 {
+		out = append(out, nil, views.DiffSpans(fmt.Sprintf("# There is no room for the differences of %s.", figure.Plural(more, "more object"))))
+	}
+	return out
 }
 
 // targetIn returns the target for an object in a file. namespace is used if it names none. Its kind may be defined in the

@@ -43,6 +43,8 @@ func newObject(env *views.Env, namespace string, args []string) tea.Cmd {
 	}
 	o, namespaced, ok := env.Resource(args[0])
 	switch {
+	case env.Cluster.Kube() == nil:
+		return views.Toast(":new needs an API server: open fathom with a kubeconfig", true)
 	case !ok || o.Kind == "":
 		return views.Toast(fmt.Sprintf("%q is not a resource of this cluster", args[0]), true)
 	case namespaced && watchers.Several(namespace):

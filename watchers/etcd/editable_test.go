@@ -58,13 +58,12 @@ func TestEditProtobuf(t *testing.T) {
 		t.Error("the managed fields, which are not shown, are lost")
 	}
 	for what, c := range map[string][2]string{
-		"unknown field":         {"nodeName: node-1", "nodeNaem: node-1"},
-		"wrong type":            {"nodeName: node-1", "nodeName: [1]"},
-		"no YAML":               {"nodeName: node-1", "nodeName: [1"},
-		"another name":          {"name: web\n", "name: other\n"},
-		"another version":       {"apiVersion: v1", "apiVersion: v2"},
-		"a key that is twice":   {"nodeName: node-1", "nodeName: node-1\n  nodeName: node-2"},
-		"an anchor and its use": {"nodeName: node-1", "nodeName: &a node-1\n  hostname: *a"},
+		"unknown field":      {"nodeName: node-1", "nodeNaem: node-1"},
+		"wrong type":         {"nodeName: node-1", "nodeName: [1]"},
+		"no YAML":            {"nodeName: node-1", "nodeName: [1"},
+		"another name":       {"name: web\n", "name: other\n"},
+		"another version":    {"apiVersion: v1", "apiVersion: v2"},
+		"no, which is false": {"nodeName: node-1", "nodeName: no"},
 	} {
 		if got, err := edited(t, key, value, DecodeOptions{}, c[0], c[1]); err == nil {
 			t.Errorf("%s: accepted, %d bytes", what, len(got))
