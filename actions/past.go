@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -53,24 +52,72 @@ const UnderWay = "running"
 // Of the steps of a change, it returns those that can be taken back, if there are several. If there is only one, taking back the change takes
 // back that one.
 func (r *Runner) Past(ctx context.Context, most int) ([]Past, error) {
+	changes := 0
+	all, err := r.pastUntil(ctx, func(e *journal.Event) bool {
+		if e.Annotations[annotationRun] == "" {
+			changes++
+		}
+		return changes >= most
+	})
+	return all[:min(len(all), most)], err
+}
+
+// Since returns the change with an audit ID and those after it, the latest first, or none if the journal does not have it.
+func (r *Runner) Since(ctx context.Context, auditID string) ([]Past, error) {
+	all, err := r.pastUntil(ctx, func(e *journal.Event) bool { return e.AuditID == auditID })
+	return all[:slices.IndexFunc(all, func(p Past) bool { return p.AuditID == auditID })+1], err
+}
+
+// latest returns the last record of each change, the latest first, up to the one for which last is true, and the steps
+// that can be taken back, by the audit ID of their change. It reads the journal only back to where these changes began.
+func (r *Runner) latest(ctx context.Context, kept map[string]bool, last func(*journal.Event) bool) (events []journal.Event, parts map[string][]part, err error) {
+	parts = map[string][]part{}
+	unbegun := map[string]bool{} // changes whose intent has not been read; true if their outcome has
+	full := false
+	read := func(l journal.Line) {
+		id, intent, step := l.AuditID(), l.Intent(), l.Annotated(annotationRun)
+		ended := unbegun[id]
+		if intent {
+			delete(unbegun, id)
+		}
+		if step && (intent || !kept[id]) || !step && (full || intent && ended) {
+			return
+		}
+		e, ok := l.Event()
+		run := e.Annotations[annotationRun]
+		if !ok || e.ObjectRef == nil || e.Annotations[annotationAction] == "" || step && e.Annotations[annotationOutcome] != Done.String() {
+			return
+		}
+		if step {
+			parts[run] = append(parts[run], part{id, e.ObjectRef.UID})
+		}
+		if full {
+			return
+		}
+		if _, known := unbegun[run]; step && !known {
+			unbegun[run] = false
+		} else if !step && !intent {
+			unbegun[id] = true
+		}
+		events, full = append(events, e), last(&e)
+	}
+	err = r.journal.Backward(ctx, func(l journal.Line) bool { read(l); return !full || len(unbegun) > 0 })
+	return events, parts, err
+}
+
+// pastUntil returns the changes, the latest first, up to the one for whose record last is true.
+func (r *Runner) pastUntil(ctx context.Context, last func(*journal.Event) bool) ([]Past, error) {
 	r.mu.Lock()
 	running := maps.Clone(r.underWay) // before the journal is read, or one that ends meanwhile would be unknown
 	r.mu.Unlock()
-	kept, parts := r.journal.Keeps(), map[string][]part{}
-	events, err := r.journal.Latest(ctx, annotationAction, func(e *journal.Event) bool {
-		run, undoable := e.Annotations[annotationRun], kept[e.AuditID] && e.Annotations[annotationOutcome] == Done.String()
-		if run != "" && undoable && e.ObjectRef != nil {
-			parts[run] = append(parts[run], part{e.AuditID, e.ObjectRef.UID})
-		}
-		return e.ObjectRef != nil && (run == "" || undoable)
-	})
+	kept := r.journal.Keeps()
+	events, parts, err := r.latest(ctx, kept, last)
 	if err != nil {
 		return nil, err
 	}
 	var out []Past
 	undone := map[string]bool{} // by audit ID
-	for i := len(events) - 1; i >= 0 && len(out) < most; i-- {
-		e := events[i]
+	for _, e := range events {
 		a := e.Annotations
 		if len(parts[a[annotationRun]]) == 1 {
 			continue
@@ -126,27 +173,26 @@ func titleOf(id string) string {
 
 // Undo returns what is needed to take back a change of the past, or says why that is not possible.
 func (r *Runner) Undo(p Past) (*Undo, error) {
-	here := r.cluster.Recognition()
-	if p.UID != "" && here.Kube.UID == "" {
-		return nil, refuse("the API server does not answer: nothing can be undone now")
-	}
-	same := p.Cluster == cmp.Or(here.Names.Context, here.Names.Cluster)
-	if same && p.UID != "" && p.UID != here.Kube.UID {
-		return nil, refuse("this was done in an earlier cluster of this name: nothing of it can be undone here")
-	}
-	if p.UID != here.Kube.UID || p.UID == "" && !same {
-		return nil, refuse("this was done in %s: go there first", p.Cluster)
-	}
-	if p.Parts {
+	switch { // first what is so in every cluster, so that nobody is sent elsewhere in vain
+	case p.Parts:
 		return nil, refuse("each object that this has changed has a line of its own: undo it there")
-	}
-	switch {
 	case p.Undone:
 		return nil, refuse("it is undone already")
 	case p.Status == UnderWay:
 		return nil, refuse("%s is still under way: stop it first (! shows it)", p.Action)
 	case !p.Undoable:
-		return nil, refuse("%s cannot be undone", p.Action)
+		return nil, refuse("%s cannot be undone: nothing was kept to take it back with", p.Action)
+	}
+	here := r.cluster.Recognition()
+	switch same := p.Cluster == cmp.Or(here.Names.Context, here.Names.Cluster); {
+	case p.UID != "" && here.Kube.UID == "":
+		return nil, refuse("the API server does not answer: nothing can be undone now")
+	case !same && (p.UID == "" || p.UID != here.Kube.UID):
+		return nil, refuse("this was done in %s: go there first", p.Cluster)
+	case p.UID != "" && p.UID != here.Kube.UID:
+		return nil, refuse("this was done in an earlier cluster of this name: nothing of it can be undone here")
+	case p.of.UID == "" && here.Kube.UID != "":
+		return nil, refuse("the journal does not say in which cluster of this name this was done: it cannot be undone")
 	}
 	kept, err := r.journal.Kept(p.did.id)
 	if err != nil {
@@ -165,7 +211,7 @@ func (r *Runner) Undo(p Past) (*Undo, error) {
 // Again returns the last change after p that set some of the same fields to other values, or nil if there is none. u is
 // what is kept of p.
 func (r *Runner) Again(ctx context.Context, p Past, u *Undo) (*Past, error) {
-	all, err := r.Past(ctx, math.MaxInt)
+	all, err := r.Since(ctx, p.AuditID)
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 
 	"fathom/actions/journal"
 	"fathom/cluster"
+	"fathom/internal/private"
 	"fathom/internal/snapfile"
 	"fathom/keymap"
 )
@@ -73,23 +74,50 @@ func saveSnapshot() Action {
 // savedAs begins the journal's message about a saved snapshot. The absolute path and a colon follow.
 const savedAs = "Saved "
 
-// SavedSnapshots returns the files in which fathom saved snapshots of this etcd, according to the journal. Some may have been
-// deleted since.
-func SavedSnapshots(ctx context.Context, j *journal.Journal, c *cluster.Cluster) (files []string, err error) {
-	all, err := j.Outcomes(ctx, IDSnapshot, func(e *journal.Event) bool {
-		id := c.Recognition()
-		// A restored etcd has a new ID, but still the same Kubernetes. Without Kubernetes, there is only the ID.
-		same := id.Etcd.UID != "" && e.Annotations[annotationEtcdUID] == id.Etcd.UID ||
-			id.EtcdID != 0 && e.Annotations[annotationEtcdID] == strconv.FormatUint(id.EtcdID, 16)
-		return same && e.Annotations[annotationAction] == IDSnapshot && e.ResponseStatus != nil && e.ResponseStatus.Status == "Success"
+// SavedSnapshots finds the snapshots that fathom has saved in the journal. It is not safe for concurrent use.
+type SavedSnapshots struct {
+	Journal *journal.Journal
+
+	found map[savedSnapshot]bool
+	whole bool // the whole journal has been read
+}
+
+// savedSnapshot is a file, and the etcd from which it was taken.
+type savedSnapshot struct{ file, uid, id string }
+
+// recentBytes is how much of the end of the journal counts as recent: about two thousand changes.
+const recentBytes = 4 << 20
+
+// Files returns the files in which fathom saved snapshots of this etcd. Some may have been deleted since. It reads the
+// whole journal only once, when all is first set, and otherwise adds the recent ones to those that it knows.
+func (s *SavedSnapshots) Files(ctx context.Context, c *cluster.Cluster, all bool) (files []string, err error) {
+	if s.found == nil {
+		s.found = map[savedSnapshot]bool{}
+	}
+	all = all && !s.whole
+	read := 0
+	err = s.Journal.Backward(ctx, func(l journal.Line) bool {
+		if l.Has(IDSnapshot) && !l.Intent() {
+			if e, ok := l.Event(); ok && e.Annotations[annotationAction] == IDSnapshot && e.ResponseStatus != nil && e.ResponseStatus.Status == "Success" {
+				path, ok := strings.CutPrefix(e.ResponseStatus.Message, savedAs)
+				if i := strings.LastIndex(path, ": "); ok && i > 0 {
+					s.found[savedSnapshot{path[:i], e.Annotations[annotationEtcdUID], e.Annotations[annotationEtcdID]}] = true
+				}
+			}
+		}
+		read += len(l) + 1
+		return all || read < recentBytes
 	})
-	for _, e := range all {
-		path, ok := strings.CutPrefix(e.ResponseStatus.Message, savedAs)
-		if i := strings.LastIndex(path, ": "); ok && i > 0 && !slices.Contains(files, path[:i]) {
-			files = append(files, path[:i])
+	s.whole = s.whole || all && err == nil
+	id := c.Recognition()
+	for one := range s.found {
+		// A restored etcd has a new ID, but still the same Kubernetes. Without Kubernetes, there is only the ID.
+		if id.Etcd.UID != "" && one.uid == id.Etcd.UID || id.EtcdID != 0 && one.id == strconv.FormatUint(id.EtcdID, 16) {
+			files = append(files, one.file)
 		}
 	}
-	return files, err
+	slices.Sort(files)
+	return slices.Compact(files), err
 }
 
 // snapshotPlan contains what a save needs.
@@ -104,7 +132,10 @@ type snapshotPlan struct {
 // planSnapshot reads the current state. It needs no quorum: if the other members are gone, a snapshot of the remaining
 // one is the first thing to save.
 func planSnapshot(ctx context.Context, c *cluster.Cluster, t Target, input string) (p snapshotPlan, err error) {
-	if p.file, err = filepath.Abs(strings.TrimSpace(input)); err != nil {
+	if p.file, err = private.Path(strings.TrimSpace(input)); err == nil {
+		p.file, err = filepath.Abs(p.file)
+	}
+	if err != nil {
 		return p, refuse("%q is not a file name: %v", input, err)
 	}
 	p.force = t.Detail[DetailForce] == "true"

@@ -65,7 +65,7 @@ func TestSnapshotSave(t *testing.T) {
 		t.Errorf("mode %s, %d bytes, %q", st.Mode(), len(b), left(t, dir))
 	}
 	// Save again: the file already exists.
-	if saved, err := SavedSnapshots(t.Context(), r.Runner.journal, r.Runner.cluster); err != nil || !slices.Equal(saved, []string{file}) {
+	if saved, err := (&SavedSnapshots{Journal: r.Runner.journal}).Files(t.Context(), r.Runner.cluster, true); err != nil || !slices.Equal(saved, []string{file}) {
 		t.Errorf("the journal knows of %q, %v", saved, err)
 	}
 	if o := r.act(IDSnapshot, file, etcd.target(2)); o.Status != Refused || !strings.Contains(o.Message, "exists already") {

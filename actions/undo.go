@@ -12,12 +12,14 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
+	"fathom/actions/journal"
 	"fathom/cluster"
 	"fathom/internal/edits"
 )
 
 // Undo is what is kept of a change so that it can be taken back. It contains no secrets.
 type Undo struct {
+	Format      int          `json:"format"` // see [journal.UndoFormat]
 	Action      string       `json:"action"` // the ID of the action that made the change
 	Target      Target       `json:"target"`
 	Subresource string       `json:"subresource,omitempty"`
@@ -168,7 +170,7 @@ func stripMeta(o *unstructured.Unstructured) {
 
 // keep stores how to take back what a request is about to do.
 func (r *Runner) keep(req Request, a Action, u *Undo) error {
-	u.Action = a.ID
+	u.Format, u.Action = journal.UndoFormat, a.ID
 	data, err := json.Marshal(u)
 	if err != nil {
 		return err

@@ -31,6 +31,9 @@ func (s *Seen) leads(id Identity) bool {
 // Memory is the file that records which clusters were seen, as JSON lines, newest first. Damaged lines are skipped.
 type Memory struct{ path string }
 
+// seenFormat is the version of the lines.
+const seenFormat = 1
+
 // Limits of the file.
 const (
 	maxSeen     = 256
@@ -47,11 +50,19 @@ func (m *Memory) List() []Seen {
 	if m == nil || m.path == "" {
 		return nil
 	}
-	data, err := private.Read(m.path, maxSeenFile)
+	data, err := private.ReadFormat(m.path, maxSeenFile, seenFormat)
 	if err != nil {
 		return nil
 	}
 	return seenIn(data)
+}
+
+// Newer returns a [*private.NewerError] if a newer fathom has written the file, which is then neither read nor written.
+func (m *Memory) Newer() error {
+	if m == nil || m.path == "" {
+		return nil
+	}
+	return private.Newer(m.path, maxSeenFile, seenFormat)
 }
 
 // seenIn parses the content of the file.
@@ -77,12 +88,16 @@ func (m *Memory) Note(s Seen) error {
 		*text = strings.ToValidUTF8(*text, "\uFFFD")
 	}
 	way := Identity{Context: s.Context, Source: s.Source, Server: s.Server}
-	return private.Update(m.path, maxSeenFile, func(was []byte) ([]byte, error) {
+	return private.Update(m.path, maxSeenFile, seenFormat, func(was []byte) ([]byte, error) {
 		rest := slices.DeleteFunc(seenIn(was), func(o Seen) bool { return o.leads(way) })
 		var b bytes.Buffer
 		enc := json.NewEncoder(&b)
 		for _, o := range append([]Seen{s}, rest[:min(len(rest), maxSeen-1)]...) {
-			if err := enc.Encode(o); err != nil {
+			line := struct {
+				Format int `json:"format"`
+				Seen
+			}{seenFormat, o}
+			if err := enc.Encode(line); err != nil {
 				return nil, fmt.Errorf("remember cluster %s: %w", s.Cluster, err)
 			}
 		}

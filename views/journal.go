@@ -76,12 +76,12 @@ func newJournal(env *Env, r pane.Ref) (pane.Pane, error) {
 			Word("MESSAGE", "message", func(p P) string { return p.Message }).WithPriority(4).Flex().Long(),
 		},
 		Read: func(ctx context.Context) ([]watchers.Row, any, error) {
-			all, err := env.Runner.Past(ctx, mostPast)
-			rows := make([]watchers.Row, len(all))
-			for i := range all {
+			all, err := env.Runner.Past(ctx, mostPast+1)
+			rows := make([]watchers.Row, min(len(all), mostPast))
+			for i := range rows {
 				rows[i] = &pastRow{all[i]}
 			}
-			return rows, nil, err
+			return rows, len(all) > mostPast, err
 		},
 		None: "nothing was changed with fathom yet",
 		Enter: func(r watchers.Row) tea.Cmd {
@@ -101,6 +101,15 @@ func statusStyle(status string) theme.Style {
 		return theme.Info
 	}
 	return theme.Bad
+}
+
+// State implements Pane. It says if older changes are left out.
+func (p *past) State() watchers.State {
+	st := p.ListPane.State()
+	if older, _ := p.Beside.(bool); older && st.Phase == watchers.Live {
+		st.Partial, st.Why = true, "only the newest "+figure.Count(mostPast)+" changes; older ones are in journal.jsonl"
+	}
+	return st
 }
 
 // Acted implements [pane.Acted].
@@ -218,14 +227,12 @@ func changeView() View {
 // newChange shows one change of the past: who did what, and what is different since.
 func newChange(env *Env, r pane.Ref) (pane.Pane, error) {
 	return NewDocument(env, r, ChangeLine, func(ctx context.Context, _ string) (Page, error) {
-		all, err := env.Runner.Past(ctx, mostPast)
+		all, err := env.Runner.Since(ctx, r.Object.UID)
 		if err != nil {
 			return Page{}, err
 		}
-		for _, p := range all {
-			if p.AuditID == r.Object.UID {
-				return describeChange(env, &pastRow{p})
-			}
+		if len(all) > 0 {
+			return describeChange(env, &pastRow{all[len(all)-1]})
 		}
 		return Page{}, errors.New("the journal no longer has this change")
 	}), nil

@@ -21,6 +21,12 @@ const (
 	ResponseComplete = "ResponseComplete" // the outcome
 )
 
+// Format is the version of the records, and UndoFormat that of the files in undo/.
+const (
+	Format     = 1
+	UndoFormat = 1
+)
+
 // verbRecover is the verb of records that account for bytes which a crash left half-written.
 const verbRecover = "recover"
 
@@ -36,7 +42,7 @@ const (
 const maxString = 2048
 
 // Event is one record. The fields up to Annotations are those of a Kubernetes audit event (audit.k8s.io/v1) of level
-// Metadata, which never contains the body of a request or response. Seq, Prev and Hash are additions.
+// Metadata, which never contains the body of a request or response. Format, Seq, Prev and Hash are additions.
 type Event struct {
 	Kind                     string            `json:"kind"`       // "Event"
 	APIVersion               string            `json:"apiVersion"` // "audit.k8s.io/v1"
@@ -53,9 +59,10 @@ type Event struct {
 	StageTimestamp           MicroTime         `json:"stageTimestamp"`
 	Annotations              map[string]string `json:"annotations,omitempty"`
 
-	Seq  uint64 `json:"seq"`  // 1 for the first record in a file, increasing by one
-	Prev string `json:"prev"` // Hash of the previous record; empty for the first
-	Hash string `json:"hash"` // SHA-256 of the record's canonical JSON without this field, in hex
+	Format int    `json:"format,omitempty"` // 0 in records from before there was this field
+	Seq    uint64 `json:"seq"`              // 1 for the first record in a file, increasing by one
+	Prev   string `json:"prev"`             // Hash of the previous record; empty for the first
+	Hash   string `json:"hash"`             // SHA-256 of the record's canonical JSON without this field, in hex
 }
 
 // User is the user who made the request.
@@ -112,7 +119,7 @@ func (t *MicroTime) UnmarshalJSON(b []byte) error {
 func seal(e Event, prev link) (Event, []byte, error) {
 	e.Kind, e.APIVersion, e.Level = "Event", "audit.k8s.io/v1", "Metadata"
 	e.bound()
-	e.Seq, e.Prev, e.Hash = prev.seq+1, prev.hash, ""
+	e.Format, e.Seq, e.Prev, e.Hash = Format, prev.seq+1, prev.hash, ""
 	data, err := json.Marshal(e)
 	if err != nil {
 		return Event{}, nil, fmt.Errorf("encode the journal record: %w", err)
@@ -142,15 +149,17 @@ func parse(line []byte) (Event, error) {
 	if !bytes.Equal(again, line) {
 		return Event{}, fmt.Errorf("not in canonical form: it was not written by fathom or was changed")
 	}
+	return unseal(line)
+}
+
+// unseal parses a line and checks its hash, which for a canonical line is that of the line without this field.
+func unseal(line []byte) (Event, error) {
 	var e Event
 	if err := json.Unmarshal(line, &e); err != nil {
 		return Event{}, fmt.Errorf("not a journal record: %w", err)
 	}
-	want, err := hashOf(fields)
-	if err != nil {
-		return Event{}, err
-	}
-	if e.Hash != want {
+	sum := sha256.Sum256(bytes.Replace(line, []byte(`"hash":"`+e.Hash+`",`), nil, 1))
+	if e.Hash != hex.EncodeToString(sum[:]) {
 		return e, fmt.Errorf("the hash does not match the record: it was changed")
 	}
 	return e, nil

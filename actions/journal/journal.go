@@ -151,6 +151,9 @@ func tail(f *os.File) (link, damage, error) {
 		if start == 0 && from > 0 {
 			break // the beginning of this line was not read
 		}
+		if err := checkFormat(f.Name(), line); err != nil {
+			return link{}, damage{}, err
+		}
 		if e, err := parse(line); err == nil {
 			d.account(buf, from, end)
 			return link{seq: e.Seq, hash: e.Hash}, d, nil

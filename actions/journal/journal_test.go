@@ -84,8 +84,8 @@ func TestCanonicalForm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := `{"annotations":{"fathom/cluster":"prod"},"apiVersion":"audit.k8s.io/v1","auditID":"a",` +
-		`"hash":"8f1db9bf95d93c8eedb07447552fd3ab8e3b689d16d936deb667eac7195b551b","kind":"Event","level":"Metadata",` +
+	want := `{"annotations":{"fathom/cluster":"prod"},"apiVersion":"audit.k8s.io/v1","auditID":"a","format":1,` +
+		`"hash":"9ea5657000741c82693dec839897df8a87b04d76d14334d6941da0e7353c1e2d","kind":"Event","level":"Metadata",` +
 		`"objectRef":{"apiVersion":"v1","name":"cart-0","namespace":"shop","resource":"pods","uid":"u-1"},"prev":"",` +
 		`"requestReceivedTimestamp":"2026-11-21T02:00:00.123456Z",` +
 		`"responseStatus":{"message":"\u001b[2J<\u00e9\u202e\u2028\ud83d\ude00\ufffd>","status":"Failure"},"seq":1,` +

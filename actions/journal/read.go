@@ -1,106 +1,139 @@
 package journal
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"slices"
 	"syscall"
+
+	"fathom/internal/private"
 )
 
+// Line is a line of the journal that has not been parsed, which would take a hundred times as long as reading it. Quotes
+// within texts are escaped, so no text can pass for a field.
+type Line []byte
+
+// Has reports whether the line contains a word.
+func (l Line) Has(word string) bool { return bytes.Contains(l, []byte(word)) }
+
+// Annotated reports whether the record has an annotation.
+func (l Line) Annotated(key string) bool { return l.Has(key + `":"`) }
+
+// Intent reports whether the record was written before its request was sent.
+func (l Line) Intent() bool { return l.Has(`stage":"` + RequestReceived + `"`) }
+
+// AuditID returns the audit ID of the record.
+func (l Line) AuditID() string {
+	_, rest, _ := bytes.Cut(l, []byte(`auditID":"`))
+	id, _, _ := bytes.Cut(rest, []byte(`"`))
+	return string(id)
+}
+
+// Event parses the line. ok is false if it is damaged or does not match its hash. The chain is not checked; use [Verify]
+// for that.
+func (l Line) Event() (e Event, ok bool) {
+	e, err := unseal(l)
+	return e, err == nil
+}
+
 // Done returns the outcomes of past actions on an object, oldest first, or none if there is no journal.
-func (j *Journal) Done(ctx context.Context, uid string) ([]Event, error) {
+func (j *Journal) Done(ctx context.Context, uid string) (out []Event, err error) {
 	if uid == "" {
 		return nil, nil
 	}
-	return j.Outcomes(ctx, uid, func(e *Event) bool { return e.ObjectRef != nil && e.ObjectRef.UID == uid })
-}
-
-// Outcomes returns the outcomes for which is returns true, oldest first. Records that do not contain word are skipped without
-// being parsed. The hashes are not checked; use [Verify] for that.
-func (j *Journal) Outcomes(ctx context.Context, word string, is func(*Event) bool) ([]Event, error) {
-	return j.records(ctx, word, func(e *Event) bool { return e.Stage == ResponseComplete && is(e) })
-}
-
-// Latest is like Outcomes, but also returns the intents that have no outcome yet.
-func (j *Journal) Latest(ctx context.Context, word string, is func(*Event) bool) ([]Event, error) {
-	ended := map[string]bool{}
-	all, err := j.records(ctx, word, func(e *Event) bool {
-		if e.Stage == ResponseComplete {
-			ended[e.AuditID] = true
+	err = j.Backward(ctx, func(l Line) bool {
+		if l.Has(uid) && !l.Intent() {
+			if e, ok := l.Event(); ok && e.ObjectRef != nil && e.ObjectRef.UID == uid {
+				out = append(out, e)
+			}
 		}
-		return is(e)
+		return true
 	})
-	return slices.DeleteFunc(all, func(e Event) bool { return e.Stage == RequestReceived && ended[e.AuditID] }), err
+	slices.Reverse(out)
+	return out, err
 }
 
-func (j *Journal) records(ctx context.Context, word string, is func(*Event) bool) ([]Event, error) {
+// Backward calls more with each line, newest first, until it returns false. The line is only valid during the call.
+func (j *Journal) Backward(ctx context.Context, more func(Line) bool) error {
 	if j.none != nil {
-		return nil, nil
+		return nil
 	}
-	f, err := openShared(ctx, j.path)
+	f, end, err := openShared(ctx, j.path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the journal: %w", err)
+		return fmt.Errorf("read the journal: %w", err)
 	}
 	defer f.Close()
-	var out []Event
-	err = eachLine(ctx, f, func(line []byte) error {
-		if !bytes.Contains(line, []byte(word)) {
-			return nil
+	room := make([]byte, min(end, maxLine))
+	for end > 0 {
+		from := max(0, end-maxLine)
+		buf := room[:end-from]
+		if _, err = f.ReadAt(buf, from); err == nil {
+			err = ctx.Err()
 		}
-		if e, err := parse(bytes.TrimSuffix(line, []byte("\n"))); err == nil && is(&e) {
-			out = append(out, e)
+		if err != nil {
+			return fmt.Errorf("read the journal %s: %w", j.path, err)
 		}
-		return nil
-	})
-	if err != nil {
-		return nil, fmt.Errorf("read the journal %s: %w", j.path, err)
+		end = from
+		if i := bytes.IndexByte(buf, '\n'); from > 0 && i >= 0 && i < len(buf)-1 { // the first line begins in the next piece
+			buf, end = buf[i+1:], from+int64(i)+1
+		}
+		for _, line := range slices.Backward(bytes.Split(bytes.TrimSuffix(buf, []byte("\n")), []byte("\n"))) {
+			if err := checkFormat(j.path, line); err != nil {
+				return err
+			}
+			if !more(line) {
+				return nil
+			}
+		}
 	}
-	return out, nil
+	return nil
 }
 
-// openShared opens a journal for reading, and waits until nobody is writing to it.
-func openShared(ctx context.Context, path string) (*os.File, error) {
+// checkFormat returns a [*private.NewerError] if a newer fathom has written a line.
+func checkFormat(path string, line Line) error {
+	if line.Has(ownFormat) {
+		return nil
+	}
+	return private.CheckFormat(path, line, Format)
+}
+
+// ownFormat is how a record of this format says so.
+var ownFormat = fmt.Sprintf(`format":%d,"hash":`, Format)
+
+// Newer returns a [*private.NewerError] if a newer fathom has written the last record, and otherwise nil.
+func (j *Journal) Newer(ctx context.Context) error {
+	if err, ok := errors.AsType[*private.NewerError](j.Backward(ctx, func(l Line) bool { _, whole := l.Event(); return !whole })); ok {
+		return err
+	}
+	return nil
+}
+
+// openShared opens a journal for reading, and returns its size at a moment when nobody was writing. It keeps no lock:
+// those bytes never change, and a long read must not hold up changes.
+func openShared(ctx context.Context, path string) (*os.File, int64, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, LockWait)
 	defer cancel()
-	if err := lock(ctx, f, syscall.LOCK_SH); err != nil {
+	var info fs.FileInfo
+	if err = lock(ctx, f, syscall.LOCK_SH); err == nil {
+		info, err = f.Stat()
+	}
+	if err == nil {
+		err = lock(ctx, f, syscall.LOCK_UN)
+	}
+	if err != nil {
 		f.Close()
-		return nil, err
+		return nil, 0, err
 	}
-	return f, nil
-}
-
-// eachLine calls do with every line of a journal, including its LF. A line that is longer than a record is passed in
-// parts.
-func eachLine(ctx context.Context, f io.Reader, do func(line []byte) error) error {
-	r := bufio.NewReaderSize(f, maxLine)
-	for {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		line, err := r.ReadSlice('\n')
-		if err != nil && err != io.EOF && !errors.Is(err, bufio.ErrBufferFull) {
-			return err
-		}
-		if len(line) > 0 {
-			if err := do(line); err != nil {
-				return err
-			}
-		}
-		if err == io.EOF {
-			return nil
-		}
-	}
+	return f, info.Size(), nil
 }

@@ -22,7 +22,7 @@ const (
 func (j *Journal) keptIn() string { return filepath.Join(filepath.Dir(j.path), "undo") }
 
 // Keep stores what is needed to take back the change with this audit ID. data must not contain secrets. The oldest are
-// removed.
+// removed, unless a newer fathom has written them.
 func (j *Journal) Keep(auditID string, data []byte) error {
 	if j.none != nil {
 		return j.none
@@ -46,7 +46,9 @@ func (j *Journal) Keep(auditID string, data []byte) error {
 	}
 	slices.SortFunc(names, func(a, b string) int { return int(min(max(age(a)-age(b), -1), 1)) })
 	for _, name := range names[:len(names)-mostKept] {
-		_ = private.Remove(filepath.Join(dir, name))
+		if path := filepath.Join(dir, name); private.Newer(path, maxKept, UndoFormat) == nil {
+			_ = private.Remove(path)
+		}
 	}
 	return nil
 }
@@ -66,5 +68,5 @@ func (j *Journal) Kept(auditID string) ([]byte, error) {
 	if j.none != nil {
 		return nil, j.none
 	}
-	return private.Read(filepath.Join(j.keptIn(), filepath.Base(auditID)+".json"), maxKept)
+	return private.ReadFormat(filepath.Join(j.keptIn(), filepath.Base(auditID)+".json"), maxKept, UndoFormat)
 }

@@ -1,12 +1,17 @@
 package journal
 
 import (
+	"bufio"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -28,8 +33,10 @@ type Report struct {
 	// are none.
 	Torn *Region
 	// Open are intents without an outcome, because fathom ended or could not write. It is unknown what happened to
-	// these actions.
+	// these actions. They only have AuditID and Seq.
 	Open []Event
+	// MoreFaults, MoreRecovered and MoreOpen count those that are not listed, because there are too many.
+	MoreFaults, MoreRecovered, MoreOpen int
 }
 
 // OK reports whether the chain is intact.
@@ -51,17 +58,39 @@ const maxLine = tailSize
 // Verify reads a whole journal, and checks the format, the hashes, the order, and that every damaged byte is accounted
 // for. It changes nothing. It only returns an error if reading fails; problems with the content are in the report.
 func Verify(ctx context.Context, path string) (Report, error) {
-	f, err := openShared(ctx, path)
+	return VerifyWithProgress(ctx, path, func(int64, int64) {})
+}
+
+// VerifyWithProgress is like [Verify], and calls progress with the number of bytes read. total is 0 for a pipe.
+func VerifyWithProgress(ctx context.Context, path string, progress func(done, total int64)) (Report, error) {
+	f, size, err := openShared(ctx, path)
 	if err != nil {
 		return Report{}, fmt.Errorf("verify the journal: %w", err)
 	}
 	defer f.Close()
-	v := verifier{file: f, report: Report{Path: path}, open: map[string]Event{}, damagedAt: -1}
-	if err := eachLine(ctx, f, v.line); err != nil {
-		return Report{}, fmt.Errorf("verify the journal %s: %w", path, err)
+	var from io.Reader = io.LimitReader(f, size)
+	if info, err := f.Stat(); err == nil && !info.Mode().IsRegular() {
+		from, size = f, 0
 	}
-	return v.end(), nil
+	v := verifier{file: f, report: Report{Path: path}, open: map[string]uint64{}, damagedAt: -1}
+	r := bufio.NewReaderSize(from, maxLine)
+	for {
+		line, err := r.ReadSlice('\n') // a line that is longer than a record comes in parts
+		if len(line) == 0 && err == io.EOF {
+			return v.end(), nil
+		}
+		if err == nil || err == io.EOF || errors.Is(err, bufio.ErrBufferFull) {
+			err = cmp.Or(context.Cause(ctx), checkFormat(path, line), v.line(line))
+		}
+		if err != nil {
+			return Report{}, fmt.Errorf("verify the journal: %w", err)
+		}
+		progress(v.offset, size)
+	}
 }
+
+// maxListed is how many faults, recovered regions and open intents a report lists, so that its memory is bounded.
+const maxListed = 10000
 
 type verifier struct {
 	file      *os.File
@@ -71,8 +100,7 @@ type verifier struct {
 	offset    int64 // of the current line
 	damagedAt int64 // where bytes begin that are not accounted for, or -1
 	why       string
-	open      map[string]Event
-	order     []string
+	open      map[string]uint64 // Seq by audit ID
 }
 
 func (v *verifier) line(raw []byte) error {
@@ -128,7 +156,7 @@ func (v *verifier) accounts(e Event, end int64) (bool, error) {
 	if hex.EncodeToString(h.Sum(nil)) != e.Annotations[annotationSHA256] {
 		return false, nil
 	}
-	v.report.Recovered = append(v.report.Recovered, Region{Offset: v.damagedAt, Bytes: n})
+	list(&v.report.Recovered, &v.report.MoreRecovered, Region{Offset: v.damagedAt, Bytes: n})
 	if n == have {
 		// The bytes ended with an LF, so they were complete lines. A crash does not leave these behind, but an editor
 		// does.
@@ -145,15 +173,34 @@ func (v *verifier) count(e Event) {
 	v.report.Last = e.StageTimestamp.Time
 	switch e.Stage {
 	case RequestReceived:
-		v.open[e.AuditID] = e
-		v.order = append(v.order, e.AuditID)
+		if v.open[e.AuditID] = e.Seq; len(v.open) > 2*maxListed {
+			v.settle(maxListed)
+		}
 	case ResponseComplete:
 		delete(v.open, e.AuditID)
 	}
 }
 
 func (v *verifier) fault(offset int64, problem string) {
-	v.report.Faults = append(v.report.Faults, Fault{Line: v.lines, Offset: offset, Problem: problem})
+	list(&v.report.Faults, &v.report.MoreFaults, Fault{Line: v.lines, Offset: offset, Problem: problem})
+}
+
+// settle reports the intents without an outcome as open, except for the newest, whose outcome may still follow.
+func (v *verifier) settle(newest int) {
+	ids := slices.SortedFunc(maps.Keys(v.open), func(a, b string) int { return cmp.Compare(v.open[a], v.open[b]) })
+	for _, id := range ids[:len(ids)-newest] {
+		list(&v.report.Open, &v.report.MoreOpen, Event{AuditID: id, Seq: v.open[id]})
+		delete(v.open, id)
+	}
+}
+
+// list adds a finding to a list, or only counts it if that is full.
+func list[T any](all *[]T, more *int, one T) {
+	if len(*all) < maxListed {
+		*all = append(*all, one)
+	} else {
+		*more++
+	}
 }
 
 func (v *verifier) end() Report {
@@ -165,12 +212,7 @@ func (v *verifier) end() Report {
 			v.fault(v.damagedAt, "whole lines that are no records: "+v.why)
 		}
 	}
-	for _, id := range v.order {
-		if e, ok := v.open[id]; ok {
-			v.report.Open = append(v.report.Open, e)
-			delete(v.open, id)
-		}
-	}
+	v.settle(0)
 	return v.report
 }
 

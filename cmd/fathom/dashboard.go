@@ -120,8 +120,9 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 		}
 	}
 	var typed []string
+	var texts *drafts.Texts
 	if !c.ReadOnly() {
-		texts := drafts.NewTexts(f.stateDir, c.Identity().Context+" "+c.Identity().Server)
+		texts = drafts.NewTexts(f.stateDir, c.Identity().Context+" "+c.Identity().Server)
 		defer texts.Close()
 		typed = env.Drafts.KeepIn(texts, env.Now())
 	}
@@ -157,6 +158,9 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	}
 	if len(typed) > 0 {
 		m.Say(pane.ToastMsg{Text: safe.Sprintf("what you typed for %s is kept: press e there to continue", strings.Join(typed, ", "))})
+	}
+	if newer := leftAlone(f.stateDir, journal.Default().Newer(ctx), env.Memory.Newer(), c.Options().Memory.Newer(), texts.Newer()); newer != "" && !from.switched {
+		m.Say(pane.ToastMsg{Text: safe.String(newer), Bad: true})
 	}
 	err = s.Run(m)
 	if m.Switch == "" || err != nil {

@@ -3,17 +3,23 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
 	"time"
 
 	"fathom/actions/journal"
+	"fathom/internal/private"
 	"fathom/internal/safe"
 )
 
 // verifyJournal checks the hash chain of a journal and prints the result.
 func verifyJournal(file string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	r, err := journal.Verify(ctx, file)
+	file, err := private.Path(file)
+	if err != nil {
+		return err
+	}
+	p := newProgress(os.Stderr)
+	r, err := journal.VerifyWithProgress(context.Background(), file, p.step("verifying the journal"))
+	p.end()
 	if err != nil {
 		return err
 	}
@@ -34,8 +40,11 @@ func verifyJournal(file string) error {
 	for _, f := range r.Faults {
 		fmt.Fprintf(stdout, "fault: line %d, offset %d: %s\n", f.Line, f.Offset, safe.String(f.Problem))
 	}
+	if r.MoreFaults+r.MoreRecovered+r.MoreOpen > 0 {
+		fmt.Fprintf(stdout, "not listed: %d more faults, %d recovered, %d open\n", r.MoreFaults, r.MoreRecovered, r.MoreOpen)
+	}
 	if !r.OK() {
-		return fmt.Errorf("the journal %s is not as it was written: %d faults", file, len(r.Faults))
+		return fmt.Errorf("the journal %s is not as it was written: %d faults", file, len(r.Faults)+r.MoreFaults)
 	}
 	return nil
 }

@@ -162,7 +162,11 @@ func (f *flags) openLog() {
 }
 
 // open reads the configuration without connecting.
-func (f *flags) open() (*cluster.Cluster, error) { return cluster.Open(f.options()) }
+func (f *flags) open() (*cluster.Cluster, error) {
+	o := f.options()
+	warnOfNewer(o.Memory.Newer())
+	return cluster.Open(o)
+}
 
 // namespace returns the initial namespace: the one given with -A or -n, the one that was last selected, or the
 // kubeconfig's. If there is none, it returns all namespaces.

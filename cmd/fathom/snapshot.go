@@ -206,12 +206,13 @@ func (f *flags) folder(g *run.Group, c *cluster.Cluster) *backup.Folder {
 	if c.ReadOnly() {
 		w = backup.Worker{Refused: noDrill}
 	}
+	saved := &actions.SavedSnapshots{Journal: journal.Default()}
 	return backup.Watch(g, backup.Options{Dir: f.backupDir, WorkDir: f.workDir, Live: c.Etcd(), Worker: w,
-		Saved: func(ctx context.Context) ([]string, error) {
+		Saved: func(ctx context.Context, all bool) ([]string, error) {
 			if f.backupDir == "" { // there is nothing else to show meanwhile
 				c.Recognize(ctx)
 			}
-			return actions.SavedSnapshots(ctx, journal.Default(), c)
+			return saved.Files(ctx, c, all)
 		}})
 }
 

@@ -26,6 +26,7 @@ type Texts struct {
 	scope string // identifies the cluster; keys of other clusters are ignored
 
 	mu    sync.Mutex
+	newer error               // see Newer
 	locks map[string]*os.File // by folder; another fathom does not touch locked folders
 }
 
@@ -35,8 +36,12 @@ const textsLast = 7 * 24 * time.Hour
 // maxText is how much is read back, in bytes. etcd accepts values of 1.5 MB.
 const maxText = 16 << 20
 
+// format is the version of a text's folder.
+const format = 1
+
 // about is what is stored about a kept text.
 type about struct {
+	Format   int    `json:"format"`
 	Scope    string `json:"scope"`
 	Key      string `json:"key"`
 	File     string `json:"file"`
@@ -74,6 +79,10 @@ func (t *Texts) lock(folder string) error {
 	if t.locks[folder] != nil {
 		return nil
 	}
+	if err := private.Newer(filepath.Join(folder, aboutFile), 2*maxText, format); err != nil {
+		t.newer = err
+		return err
+	}
 	f, err := private.Append(filepath.Join(folder, lockFile))
 	if err != nil {
 		return err
@@ -84,6 +93,16 @@ func (t *Texts) lock(folder string) error {
 	}
 	t.locks[folder] = f
 	return nil
+}
+
+// Newer returns a [*private.NewerError] if one of the texts was left alone, because a newer fathom has written it.
+func (t *Texts) Newer() error {
+	if t == nil {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.newer
 }
 
 // remove deletes a locked folder.
@@ -110,7 +129,7 @@ func (t *Texts) begin(key, ext string) (file string, err error) {
 
 // note stores from what the text in a file was made.
 func (t *Texts) note(key, file, content string, d *Draft, masked bool) error {
-	a := about{Scope: t.scope, Key: key, File: filepath.Base(file), Base: d.Base, Revision: d.Revision, Begun: sum(content)}
+	a := about{Format: format, Scope: t.scope, Key: key, File: filepath.Base(file), Base: d.Base, Revision: d.Revision, Begun: sum(content)}
 	if masked && !d.Shown {
 		a.Base = nil
 	}

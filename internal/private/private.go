@@ -68,7 +68,7 @@ func Create(path string) (*os.File, error) {
 }
 
 // Read returns the content of a file. It fails with [fs.ErrNotExist] if the file does not exist, and also if it is
-// longer than max bytes.
+// longer than max bytes; it then returns the beginning with the error.
 func Read(path string, max int64) ([]byte, error) {
 	d, err := openDir(filepath.Dir(path), false)
 	if err != nil {
@@ -89,7 +89,7 @@ func readAt(d *os.File, path string, max int64) ([]byte, error) {
 		return nil, err
 	}
 	if int64(len(b)) > max {
-		return nil, fmt.Errorf("%s is larger than the %d bytes that fathom ever writes there: remove it", path, max)
+		return b, fmt.Errorf("%s is larger than the %d bytes that fathom ever writes there: remove it", path, max)
 	}
 	return b, nil
 }
@@ -134,8 +134,8 @@ const updateWait = 2 * time.Second
 
 // Update replaces the content of a file with the result of change. change gets the current content, or nothing if the
 // file does not exist or cannot be read. Meanwhile, no other fathom can update files in the same folder, so that no
-// changes are lost.
-func Update(path string, max int64, change func(was []byte) ([]byte, error)) error {
+// changes are lost. A file whose format is above known is left alone, with a [*NewerError].
+func Update(path string, max int64, known int, change func(was []byte) ([]byte, error)) error {
 	d, err := openDir(filepath.Dir(path), true)
 	if err != nil {
 		return err
@@ -151,7 +151,13 @@ func Update(path string, max int64, change func(was []byte) ([]byte, error)) err
 			return fmt.Errorf("write %s: another fathom is writing in the same folder", path)
 		}
 	}
-	was, _ := readAt(d, path, max)
+	was, unread := readAt(d, path, max)
+	if err := CheckFormat(path, was, known); err != nil {
+		return err
+	}
+	if unread != nil {
+		was = nil
+	}
 	data, err := change(was)
 	if err != nil {
 		return err

@@ -63,7 +63,7 @@ func TestWhatIsRefused(t *testing.T) {
 		"Read":    func(path string) error { _, err := Read(path, 1<<20); return err },
 		"OpenLog": func(path string) error { _, err := OpenLog(path, 1); return err },
 		"Update": func(path string) error {
-			return Update(path, 1<<20, func(was []byte) ([]byte, error) {
+			return Update(path, 1<<20, 1, func(was []byte) ([]byte, error) {
 				if len(was) == 0 {
 					return nil, errors.New("nothing was read")
 				}

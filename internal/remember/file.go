@@ -3,6 +3,7 @@ package remember
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -12,6 +13,9 @@ import (
 
 // The file has a line of JSON for each context, newest first. Damaged lines are skipped.
 
+// format is the version of the lines.
+const format = 1
+
 // Limits of the file.
 const (
 	maxContexts = 64
@@ -20,6 +24,7 @@ const (
 
 // record is a line of the file.
 type record struct {
+	Format int `json:"format"`
 	Context
 	At time.Time `json:"at"`
 	Setup
@@ -32,14 +37,21 @@ func Open(file string, of Context, readOnly bool) *Memory {
 	if file == "" {
 		return m
 	}
-	if data, err := private.Read(file, maxFile); err == nil {
+	data, err := private.ReadFormat(file, maxFile, format)
+	if err == nil {
 		m.now, _ = m.find(data)
 	}
-	if !readOnly {
+	if _, newer := errors.AsType[*private.NewerError](err); newer {
+		m.newer = err
+	} else if !readOnly {
 		m.file = file
 	}
 	return m
 }
+
+// Newer returns a [*private.NewerError] if a newer fathom has written the file. Changes are then only kept until fathom
+// ends.
+func (m *Memory) Newer() error { return m.newer }
 
 // find returns the settings of the context in the file's content, and the lines of all other contexts.
 func (m *Memory) find(data []byte) (mine Setup, others [][]byte) {
@@ -67,12 +79,12 @@ func (m *Memory) save() error {
 	if len(changes) == 0 {
 		return nil
 	}
-	err := private.Update(m.file, maxFile, func(was []byte) ([]byte, error) {
+	err := private.Update(m.file, maxFile, format, func(was []byte) ([]byte, error) {
 		mine, others := m.find(was)
 		for _, c := range changes {
 			c(&mine)
 		}
-		line, err := json.Marshal(record{m.of, time.Now(), mine})
+		line, err := json.Marshal(record{format, m.of, time.Now(), mine})
 		return append(bytes.Join(slices.Insert(others, 0, line), []byte("\n")), '\n'), err
 	})
 	if err != nil {

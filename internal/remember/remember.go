@@ -17,8 +17,9 @@ import (
 // Memory contains the settings of one context. The zero Memory keeps them until fathom ends, and a nil Memory keeps
 // nothing. Only [Memory.Run] waits for the disk.
 type Memory struct {
-	file string // if empty, nothing is written
-	of   Context
+	file  string // if empty, nothing is written
+	of    Context
+	newer error // see Newer
 
 	mu      sync.Mutex
 	now     Setup

@@ -317,6 +317,8 @@ func (p *backups) none(st watchers.State) string {
 // Print implements Printer. It waits until the folder and its snapshots have been read.
 func (p *backups) Print(wide bool) (views.Printed, bool, error) {
 	switch st := p.seen.State; {
+	case p.seen.Recent:
+		return views.Printed{}, false, nil
 	case p.seen.Dir == "" && p.seen.Gen > 0 && len(p.seen.Rows) == 0:
 		return views.Printed{}, false, fmt.Errorf("not available: %s", p.Env.Backups.Snapshot().State.Why)
 	case st.Why != "":

@@ -311,7 +311,7 @@ func TestSavedElsewhere(t *testing.T) {
 	for _, dir := range []string{"", here} {
 		g := run.NewGroup(t.Context(), nil)
 		f := backup.Watch(g, backup.Options{Dir: dir, Worker: self(t), Every: time.Hour, Closely: 20 * time.Millisecond,
-			Saved: func(context.Context) ([]string, error) {
+			Saved: func(context.Context, bool) ([]string, error) {
 				return []string{file, own, filepath.Join(there, "gone.db")}, nil
 			}})
 		s := wait(t, f, "the snapshots", func(s *backup.Snapshot) bool { return len(s.Rows) > 0 })

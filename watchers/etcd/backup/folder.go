@@ -71,6 +71,7 @@ type Snapshot struct {
 	Free   int64  // free space on the folder's disk, in bytes; 0 if unknown
 	Newest *Row   // the newest that seems to be complete, or nil
 	At     time.Time
+	Recent bool // snapshots that were saved in other folders long ago have not been looked for yet
 }
 
 // Find returns the row of a file.
@@ -86,8 +87,9 @@ func (s *Snapshot) Find(path string) *Row {
 // Options configures a Folder.
 type Options struct {
 	Dir string // empty if there is none
-	// Saved returns the snapshots that fathom has saved in any folder. It may be slow, and may be nil.
-	Saved   func(context.Context) ([]string, error)
+	// Saved returns the snapshots that fathom has saved in any folder. It may be slow, and may be nil. Unless
+	// all is set, which it is while the user is looking, it may leave out those that were saved long ago.
+	Saved   func(ctx context.Context, all bool) ([]string, error)
 	WorkDir string        // for drills; if empty, the system's temporary folder
 	Live    *cluster.Etcd // what drills compare with; may be nil
 	Worker  Worker
@@ -107,6 +109,7 @@ type Folder struct {
 	mu      sync.Mutex
 	gen     uint64
 	lookers int
+	recent  bool      // see Snapshot.Recent
 	saved   []string  // of Options.Saved
 	asked   time.Time // when these were; zero: they are to be asked for
 	rows    []*Row
@@ -137,7 +140,7 @@ func Watch(g *run.Group, o Options) *Folder {
 	o.Every = cmp.Or(o.Every, time.Minute)
 	o.Closely = cmp.Or(o.Closely, 2*time.Second)
 	f := &Folder{o: o, group: g, wake: make(chan struct{}, 1), insides: map[string]inside{}, jobs: map[string]*Job{}, checked: map[string]*Status{}}
-	f.state = watchers.State{Phase: watchers.Connecting}
+	f.state, f.recent = watchers.State{Phase: watchers.Connecting}, o.Saved != nil
 	if o.Dir == "" && o.Saved == nil {
 		f.state = unnamed
 	}
@@ -197,16 +200,17 @@ func (f *Folder) next() time.Duration {
 }
 
 // elsewhere returns the snapshots that fathom saved in other folders and that still exist. Their names are paths.
-func (f *Folder) elsewhere(ctx context.Context) (files []snapfile.File) {
+func (f *Folder) elsewhere(ctx context.Context) (files []snapfile.File, all bool) {
 	f.mu.Lock()
 	saved, again := f.saved, f.o.Saved != nil && time.Since(f.asked) >= f.o.Every
+	all = again && f.lookers > 0
 	if again {
 		f.asked = time.Now()
 	}
 	f.mu.Unlock()
 	if again {
-		if all, err := f.o.Saved(ctx); err == nil {
-			saved = all
+		if found, err := f.o.Saved(ctx, all); err == nil {
+			saved = found
 		}
 		f.mu.Lock()
 		f.saved = saved
@@ -221,11 +225,11 @@ func (f *Folder) elsewhere(ctx context.Context) (files []snapfile.File) {
 			files = append(files, file)
 		}
 	}
-	return files
+	return files, all
 }
 
 // read reads the folder and publishes its state, including the files that are elsewhere.
-func (f *Folder) read(elsewhere []snapfile.File) {
+func (f *Folder) read(elsewhere []snapfile.File, all bool) {
 	var files []snapfile.File
 	var others int
 	var room int64
@@ -238,6 +242,7 @@ func (f *Folder) read(elsewhere []snapfile.File) {
 	}
 	now := time.Now()
 	f.mu.Lock()
+	f.recent = f.recent && !all
 	switch {
 	case err != nil && f.state.Phase == watchers.Live:
 		f.state = watchers.State{Phase: watchers.Stale, Since: f.state.Since, Why: err.Error()}
@@ -329,7 +334,7 @@ func (f *Folder) publish() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.gen++
-	s := &Snapshot{Gen: f.gen, Dir: f.o.Dir, State: f.state, Others: f.others, Free: f.room, At: time.Now()}
+	s := &Snapshot{Gen: f.gen, Dir: f.o.Dir, State: f.state, Others: f.others, Free: f.room, At: time.Now(), Recent: f.recent}
 	if f.state.Phase == watchers.Connecting && f.state.Why == "" {
 		s.Gen = 0
 	}
