@@ -175,6 +175,9 @@ type Action struct {
 	Risk      Risk
 	// RiskOf raises Risk for some targets. It may be nil. See [Runner.Risk].
 	RiskOf func(c *cluster.Cluster, t Target) Risk
+	// loses says what data the action destroys with this input. It may read. If there is any, the question names it and is
+	// confirmed with the name, whatever Risk says. It may be nil.
+	loses func(ctx context.Context, s *survey, t Target, input string) ([]string, error)
 	// Etcd means that the action changes etcd itself, past the API server.
 	Etcd       bool
 	Permission func(Target) []Permission // nil if nobody can be asked for permissions, as for etcd

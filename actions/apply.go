@@ -111,6 +111,7 @@ func (p *Apply) Effect(i int) Effect {
 func (p *Apply) Action() Action {
 	return Action{
 		ID: "objects.apply", Title: "Apply", Verb: "apply", Resources: []string{"files"}, Risk: Destructive, PreviewTimeout: time.Duration(len(p.all)) * time.Second,
+		loses: p.loses,
 		Permission: func(Target) (out []Permission) {
 			for _, o := range p.all {
 				may := Permission{Verb: "patch", Group: o.Target.Group, Resource: o.Target.Resource, Namespace: o.Target.Namespace}

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/pem"
 	"fmt"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -15,16 +16,16 @@ import (
 )
 
 func approveCertificate() Action {
-	return decide(Action{ID: "certificates.approve", Title: "Approve certificate", Key: keymap.Key{Keys: "a", Help: "approve", Hint: true}}, "Approved", "is approved")
+	return decide(Action{ID: "certificates.approve", Title: "Approve certificate", Risk: Critical, Key: keymap.Key{Keys: "a", Help: "approve", Hint: true}}, "Approved", "is approved")
 }
 
 func denyCertificate() Action {
-	return decide(Action{ID: "certificates.deny", Title: "Deny certificate", Key: keymap.Key{Keys: "x", Help: "deny", Hint: true}}, "Denied", "is denied")
+	return decide(Action{ID: "certificates.deny", Title: "Deny certificate", Risk: Destructive, Key: keymap.Key{Keys: "x", Help: "deny", Hint: true}}, "Denied", "is denied")
 }
 
 // decide completes an action that approves or denies a certificate signing request.
 func decide(a Action, condition, done string) Action {
-	a.Resources, a.Subresource, a.Risk = []string{"certificatesigningrequests"}, "approval", Destructive
+	a.Resources, a.Subresource = []string{"certificatesigningrequests"}, "approval"
 	a.KeyOn = "certificatesigningrequests.certificates.k8s.io"
 	return a.With(Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error {
@@ -60,7 +61,7 @@ func asksFor(o *unstructured.Unstructured) []string {
 		return append(lines, "The request cannot be read: do not approve it.")
 	}
 	lines = append(lines, "Whoever has the key will be "+req.Subject.String()+".")
-	if names := append(req.DNSNames, addresses(req)...); len(names) > 0 {
+	if names := slices.Concat(req.DNSNames, addresses(req), req.EmailAddresses); len(names) > 0 {
 		lines = append(lines, "It is valid for "+strings.Join(names, ", ")+".")
 	}
 	for _, g := range req.Subject.Organization {
@@ -75,6 +76,9 @@ func addresses(req *x509.CertificateRequest) []string {
 	var all []string
 	for _, ip := range req.IPAddresses {
 		all = append(all, ip.String())
+	}
+	for _, uri := range req.URIs {
+		all = append(all, uri.String())
 	}
 	return all
 }

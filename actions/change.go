@@ -40,7 +40,7 @@ func (a Action) With(ch Change) Action {
 		p, err := a.preview(ctx, c, t, input)
 		return p.Lines, err
 	}
-	a.Do, a.Verify = a.change, a.changed
+	a.Do, a.Verify, a.loses = a.change, a.changed, a.lostByEdit
 	return a
 }
 

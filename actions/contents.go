@@ -164,15 +164,15 @@ func storedData(ctx context.Context, c *cluster.Cluster, t Target, o *unstructur
 			return []string{"It has no volume yet, so no data is lost."}
 		}
 		var err error
-		if volume, err = getObject(ctx, c, Target{Kind: "PersistentVolume", Version: "v1", Resource: "persistentvolumes", Name: name}, ""); err != nil {
+		if volume, err = getObject(ctx, c, volumeTarget(name), ""); err != nil {
 			return []string{"Its data may be lost: whether its volume is kept could not be read."}
 		}
 	}
 	text := func(path ...string) string { s, _, _ := unstructured.NestedString(volume.Object, path...); return s }
-	deletes := text("spec", "persistentVolumeReclaimPolicy") == "Delete"
+	deletes := erases(volume)
 	switch {
 	case t.Resource == "persistentvolumeclaims" && deletes:
-		return []string{fmt.Sprintf("Its data is deleted with it: volume %s has the reclaim policy Delete.", volume.GetName())}
+		return []string{fmt.Sprintf("Its data is deleted with it: volume %s has the reclaim policy %s.", volume.GetName(), reclaimPolicy(volume))}
 	case t.Resource == "persistentvolumeclaims":
 		return []string{fmt.Sprintf("The data in volume %s is kept, but nothing refers to it any more.", volume.GetName())}
 	}
@@ -182,7 +182,7 @@ func storedData(ctx context.Context, c *cluster.Cluster, t Target, o *unstructur
 			text("spec", "claimRef", "namespace"), text("spec", "claimRef", "name")))
 	}
 	if deletes {
-		return append(lines, "Its reclaim policy is Delete, so its data may be deleted with it.")
+		return append(lines, "Its reclaim policy is "+reclaimPolicy(volume)+", so its data may be deleted with it.")
 	}
 	return append(lines, "Its data stays in the storage system, but Kubernetes no longer knows of it.")
 }

@@ -64,7 +64,8 @@ func deletionWords(t Target) []string {
 // parseDeletion returns the options of a deletion for such words, separated by blanks.
 func parseDeletion(t Target, s string) (map[string]any, error) {
 	o := map[string]any{"propagationPolicy": metav1.DeletePropagationBackground}
-	for _, w := range strings.Fields(s) {
+	all := strings.Fields(s)
+	for _, w := range all {
 		seconds, timed := strings.CutPrefix(w, grace)
 		n, err := strconv.ParseInt(seconds, 10, 32)
 		switch {
@@ -72,6 +73,8 @@ func parseDeletion(t Target, s string) (map[string]any, error) {
 			return nil, errors.New("only pods have a grace period")
 		case timed && (err != nil || n < 1):
 			return nil, fmt.Errorf("%q: write a number of seconds, such as grace=60; force does not wait at all", w)
+		case timed && slices.Contains(all, force), w == orphan && slices.Contains(all, foreground):
+			return nil, fmt.Errorf("%q: these contradict each other, so choose one", s)
 		case timed:
 			o["gracePeriodSeconds"] = n
 		case w == force:
@@ -115,6 +118,9 @@ func deletion(a Action, always string) Action {
 			return "", unsent(err)
 		}
 		return doDelete(ctx, c, r, options)
+	}
+	a.loses = func(ctx context.Context, s *survey, t Target, input string) ([]string, error) {
+		return s.lostByDeletion(ctx, t, slices.Contains(strings.Fields(input), orphan))
 	}
 	a.Verify = verifyDelete
 	return a
@@ -160,15 +166,20 @@ func previewDelete(ctx context.Context, c *cluster.Cluster, t Target, o *unstruc
 		if n > 0 && options["propagationPolicy"] != metav1.DeletePropagationOrphan {
 			lines = append(lines, fmt.Sprintf("All its pods (%d) will be deleted with it.", n))
 		}
+	case "jobs", "cronjobs":
+		if t.Group == "batch" && options["propagationPolicy"] != metav1.DeletePropagationOrphan {
+			lines = append(lines, endsJobs(o))
+		}
+	case "services":
+		if kind, _, _ := unstructured.NestedString(o.Object, "spec", "type"); kind == "LoadBalancer" {
+			lines = append(lines, "Its load balancer is deleted with it. A new one may get another address.")
+		}
 	case "nodes":
 		lines = append(lines, "Its pods are deleted with it. The machine goes on, and its kubelet may register it again.")
 	case "namespaces", "customresourcedefinitions":
 		lines = append(lines, contents(ctx, c, t, o)...)
 	case "persistentvolumeclaims", "persistentvolumes":
 		lines = append(lines, storedData(ctx, c, t, o)...)
-	}
-	if lost := undoOfDelete(t, o).Lost; len(lost) > 0 && t.Resource != "pods" {
-		lines = append(lines, "To create it again, you need what fathom does not keep, because it is secret: "+strings.Join(lost, ", ")+".")
 	}
 	if owner := metav1.GetControllerOf(o); owner != nil {
 		return append(lines, fmt.Sprintf("%s %s controls it and may create it again.", owner.Kind, owner.Name))

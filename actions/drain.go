@@ -51,14 +51,11 @@ func planDrain(ctx context.Context, c *cluster.Cluster, t Target, override strin
 	if err != nil {
 		return nil, err
 	}
-	k := c.Kube().Typed()
-	pods, err := reading(ctx, "the pods on "+t.String(), func(ctx context.Context) (*corev1.PodList, error) {
-		return k.CoreV1().Pods("").List(ctx, podsOn(t.Name))
-	})
+	pods, err := readPodsOn(ctx, c, t)
 	if err != nil {
 		return nil, err
 	}
-	f := newForecast(node, pods.Items)
+	f := newForecast(node, pods)
 	if len(f.leaving) == 0 && node.Spec.Unschedulable {
 		return f, refuse("%s is drained already: nothing will be sent", t)
 	}
@@ -66,6 +63,16 @@ func planDrain(ctx context.Context, c *cluster.Cluster, t Target, override strin
 		return f, &Refusal{Reason: why, Override: phrase}
 	}
 	return f, nil
+}
+
+func readPodsOn(ctx context.Context, c *cluster.Cluster, node Target) ([]corev1.Pod, error) {
+	return reading(ctx, "the pods on "+node.String(), func(ctx context.Context) ([]corev1.Pod, error) {
+		list, err := c.Kube().Typed().CoreV1().Pods("").List(ctx, podsOn(node.Name))
+		if err != nil {
+			return nil, err
+		}
+		return list.Items, nil
+	})
 }
 
 func podsOn(node string) metav1.ListOptions {

@@ -33,6 +33,7 @@ type leaving struct {
 	pod     *corev1.Pod
 	local   bool     // it has data that only exists on the node
 	refused bool     // a budget allows no eviction now
+	budgets []string // all that apply to it
 	to      []string // nodes that could take the pod that replaces it
 	unsure  bool     // not all that these nodes need was checked
 	pending string   // why no node will have room for that one; empty if one will
@@ -49,14 +50,12 @@ func newForecast(node *corev1.Node, pods []corev1.Pod) *forecast {
 	for i := range pods {
 		p := &pods[i]
 		owner := metav1.GetControllerOf(p)
-		if _, mirror := p.Annotations[corev1.MirrorPodAnnotationKey]; mirror {
+		if mirrors(p) {
 			f.static++
-		} else if owner != nil && owner.Kind == "DaemonSet" {
+		} else if owner != nil && owner.Kind == "DaemonSet" && owner.APIVersion == "apps/v1" && !finished(p) {
 			f.daemons++
 		} else {
-			l := &leaving{pod: p}
-			l.local = !l.over() && slices.ContainsFunc(p.Spec.Volumes, func(v corev1.Volume) bool { return v.EmptyDir != nil })
-			f.leaving = append(f.leaving, l)
+			f.leaving = append(f.leaving, newLeaving(p))
 		}
 	}
 	slices.SortFunc(f.leaving, func(a, b *leaving) int {
@@ -65,10 +64,15 @@ func newForecast(node *corev1.Node, pods []corev1.Pod) *forecast {
 	return f
 }
 
-// over reports whether the pod has finished.
-func (l *leaving) over() bool {
-	return l.pod.Status.Phase == corev1.PodSucceeded || l.pod.Status.Phase == corev1.PodFailed
+func newLeaving(p *corev1.Pod) *leaving {
+	return &leaving{pod: p, local: !finished(p) && len(scratch(p)) > 0}
 }
+
+// over reports whether the pod has finished.
+func (l *leaving) over() bool { return finished(l.pod) }
+
+// stuck reports whether the API server will refuse the eviction however long one waits, as it does with several budgets.
+func (l *leaving) stuck() bool { return len(l.budgets) > 1 }
 
 // returns reports whether a controller will replace the pod.
 func (l *leaving) returns() bool { return metav1.GetControllerOf(l.pod) != nil && !l.over() }
@@ -78,13 +82,16 @@ func (l *leaving) lost() bool { return !l.returns() && !l.over() }
 
 // losses says what cannot be brought back, and what the user has to type to agree. Both are empty if nothing is lost.
 func (f *forecast) losses() (why, phrase string) {
-	var pods, data []string
+	var pods, data, claims []string
 	for _, l := range f.leaving {
 		if l.lost() {
 			pods = append(pods, nameOf(l.pod))
 		}
-		if l.local {
+		if l.local && slices.ContainsFunc(l.pod.Spec.Volumes, func(v corev1.Volume) bool { return v.EmptyDir != nil }) {
 			data = append(data, nameOf(l.pod))
+		}
+		if l.local && slices.ContainsFunc(l.pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Ephemeral != nil }) {
+			claims = append(claims, nameOf(l.pod))
 		}
 	}
 	var reasons, words []string
@@ -94,6 +101,11 @@ func (f *forecast) losses() (why, phrase string) {
 	}
 	if len(data) > 0 {
 		reasons = append(reasons, fmt.Sprintf("Local data (emptyDir) is lost: %s.", some(data, "and")))
+	}
+	if len(claims) > 0 {
+		reasons = append(reasons, fmt.Sprintf("Ephemeral volumes are deleted: %s.", some(claims, "and")))
+	}
+	if len(data)+len(claims) > 0 {
 		words = append(words, "data")
 	}
 	if len(words) == 0 {
@@ -111,27 +123,29 @@ func (f *forecast) ask(all []policyv1.PodDisruptionBudget) {
 			continue
 		}
 		for _, l := range f.leaving {
-			if l.pod.Namespace == b.Namespace && selector.Matches(labels.Set(l.pod.Labels)) && b.protects(l.pod) {
-				b.pods = append(b.pods, l)
+			if l.pod.Namespace == b.Namespace && selector.Matches(labels.Set(l.pod.Labels)) && budgeted(l.pod) {
+				b.pods, l.budgets = append(b.pods, l), append(l.budgets, b.Name)
 			}
 		}
-		if len(b.pods) > 0 {
-			f.budgets = append(f.budgets, b)
-		}
-		if b.Status.DisruptionsAllowed == 0 {
-			for _, l := range b.pods {
-				l.refused = true
-			}
+		f.budgets = append(f.budgets, b)
+	}
+	for i := range f.budgets {
+		b := &f.budgets[i]
+		b.pods = slices.DeleteFunc(b.pods, func(l *leaving) bool { return l.stuck() || !b.protects(l.pod) })
+		for _, l := range b.pods {
+			l.refused = b.Status.DisruptionsAllowed == 0
 		}
 	}
+	f.budgets = slices.DeleteFunc(f.budgets, func(b budget) bool { return len(b.pods) == 0 })
 }
 
-// protects reports whether an eviction of the pod counts. The API server ignores the budget for pods that are not running, and often for
-// those that are not ready (k8s.io/kubernetes/pkg/registry/core/pod/storage/eviction.go).
+// budgeted reports whether the API server looks at budgets before it evicts a pod (k8s.io/kubernetes/pkg/registry/core/pod/storage/eviction.go).
+func budgeted(pod *corev1.Pod) bool {
+	return !finished(pod) && pod.Status.Phase != corev1.PodPending && pod.DeletionTimestamp == nil
+}
+
+// protects reports whether an eviction of the pod counts. Often it does not if the pod is not ready.
 func (b budget) protects(pod *corev1.Pod) bool {
-	if pod.Status.Phase != corev1.PodRunning || pod.DeletionTimestamp != nil {
-		return false
-	}
 	ready := slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue })
 	always := b.Spec.UnhealthyPodEvictionPolicy != nil && *b.Spec.UnhealthyPodEvictionPolicy == policyv1.AlwaysAllow
 	return ready || !always && (b.Status.CurrentHealthy < b.Status.DesiredHealthy || b.Status.DesiredHealthy == 0)
@@ -166,6 +180,9 @@ func (f *forecast) place(ctx context.Context, o schedule.Objects) {
 		return p.UID
 	}
 	for _, l := range f.leaving {
+		if l.stuck() {
+			continue
+		}
 		c.Remove(l.pod)
 		if l.returns() {
 			next[l] = &corev1.Pod{ObjectMeta: l.pod.ObjectMeta, Spec: l.pod.Spec, Status: corev1.PodStatus{ResourceClaimStatuses: l.pod.Status.ResourceClaimStatuses}}
@@ -210,8 +227,11 @@ func (f *forecast) lines() []string {
 	if f.static > 0 {
 		stay = append(stay, figure.Plural(f.static, "static pod"))
 	}
-	pending, unsure := 0, 0
+	pending, unsure, stuck := 0, 0, 0
 	for _, l := range f.leaving {
+		if l.stuck() {
+			stuck++
+		}
 		if l.pending != "" {
 			pending++
 		}
@@ -219,7 +239,7 @@ func (f *forecast) lines() []string {
 			unsure++
 		}
 	}
-	out := []string{fmt.Sprintf("Node %s will be cordoned, and %s evicted.", f.node.Name, figure.Plural(len(f.leaving), "pod"))}
+	out := []string{fmt.Sprintf("Node %s will be cordoned, and %s evicted.", f.node.Name, figure.Plural(len(f.leaving)-stuck, "pod"))}
 	if len(f.leaving) == 0 {
 		out[0] = fmt.Sprintf("Node %s will be cordoned. No pod has to be evicted.", f.node.Name)
 	}
@@ -229,6 +249,9 @@ func (f *forecast) lines() []string {
 			verb = "stays"
 		}
 		out[0] += fmt.Sprintf(" %s %s.", strings.Join(stay, " and "), verb)
+	}
+	if stuck > 0 {
+		out = append(out, fmt.Sprintf("The drain will fail: the API server never evicts a pod that several PodDisruptionBudgets select. For %s, change them so that only one does.", figure.Plural(stuck, "pod")))
 	}
 	if pending > 0 {
 		out = append(out, fmt.Sprintf("%s would be pending afterwards, because no other node can take it.", figure.Plural(pending, "pod")))
@@ -259,6 +282,8 @@ func (f *forecast) lines() []string {
 
 func (l *leaving) weight() int {
 	switch {
+	case l.stuck():
+		return -1
 	case l.pending != "":
 		return 0
 	case l.lost():
@@ -279,6 +304,8 @@ func (f *forecast) fate(l *leaving) string {
 	switch {
 	case l.over():
 		return "has finished"
+	case l.stuck():
+		return "cannot be evicted: budgets " + some(l.budgets, "and") + " select it"
 	case l.lost():
 		s = "is lost: no controller"
 	case l.pending != "":

@@ -104,6 +104,14 @@ func each[L runtime.Object, T runtime.Object](ctx context.Context, list func(con
 	})
 }
 
+// listAll reads a whole list for a question.
+func listAll[T, L runtime.Object](ctx context.Context, what string, list func(context.Context, metav1.ListOptions) (L, error)) ([]T, error) {
+	return reading(ctx, what, func(ctx context.Context) (all []T, err error) {
+		err = each(ctx, list, func(o T) { all = append(all, o) })
+		return all, err
+	})
+}
+
 // lean returns what the scheduler's rules need of a pod on another node. In a large cluster, the pods would otherwise take gigabytes.
 func lean(p *corev1.Pod) *corev1.Pod {
 	containers := func(all []corev1.Container) (out []corev1.Container) {

@@ -110,8 +110,8 @@ func containers(o *unstructured.Unstructured) (all []map[string]any, main int) {
 	return all, main
 }
 
-// setImages sets the images that are given as CONTAINER=IMAGE, separated by spaces. Without a name, there must be only
-// one main container.
+// setImages sets the images that are given as CONTAINER=IMAGE, separated by spaces; * stands for all. Without a name, there
+// must be only one main container.
 func setImages(o *unstructured.Unstructured, input string) error {
 	all, main := containers(o)
 	for _, word := range strings.Fields(input) {
@@ -121,6 +121,12 @@ func setImages(o *unstructured.Unstructured, input string) error {
 				return refuse("%s has %d containers: write CONTAINER=IMAGE", o.GetName(), main)
 			}
 			all[0]["image"] = word
+			continue
+		}
+		if name == "*" {
+			for _, c := range all {
+				c["image"] = img
+			}
 			continue
 		}
 		i := slices.IndexFunc(all, func(c map[string]any) bool { return c["name"] == name })

@@ -33,8 +33,12 @@ func metadata(a Action, field string, split func(string) []string) Action {
 		Prompt: "KEY=VALUE, or KEY- to remove it", Example: "team=shop",
 		Check: func(_ Target, s string) error {
 			for _, one := range split(s) {
-				if k, _, sets := strings.Cut(one, "="); !sets && !strings.HasSuffix(one, "-") || k == "" {
+				k, _, sets := strings.Cut(one, "=")
+				if !sets && !strings.HasSuffix(one, "-") || k == "" {
 					return fmt.Errorf("%q: write KEY=VALUE, or KEY- to remove it", one)
+				}
+				if sets && slices.Contains(split(s), k+"-") {
+					return fmt.Errorf("%s is both set and removed: leave one out", k)
 				}
 			}
 			return nil

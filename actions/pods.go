@@ -3,8 +3,10 @@ package actions
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -29,6 +31,9 @@ func podDeletion(ctx context.Context, c *cluster.Cluster, t Target, seconds *int
 		return nil
 	}
 	lines := []string{recreation(pod)}
+	if names := scratch(pod); len(names) > 0 && !finished(pod) && !mirrors(pod) {
+		lines = append(lines, "The data in its temporary volumes goes with it: "+strings.Join(names, ", ")+".")
+	}
 	if seconds == nil && pod.DeletionTimestamp == nil {
 		seconds = pod.Spec.TerminationGracePeriodSeconds
 	}
@@ -38,8 +43,28 @@ func podDeletion(ctx context.Context, c *cluster.Cluster, t Target, seconds *int
 	return append(lines, budgets(ctx, c, pod)...)
 }
 
+func finished(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+}
+
+// mirrors reports whether a pod only stands for a static one.
+func mirrors(pod *corev1.Pod) bool {
+	_, mirror := pod.Annotations[corev1.MirrorPodAnnotationKey]
+	return mirror
+}
+
+// scratch returns the names of the volumes whose data lives as long as the pod.
+func scratch(pod *corev1.Pod) (names []string) {
+	for _, v := range pod.Spec.Volumes {
+		if v.EmptyDir != nil || v.Ephemeral != nil {
+			names = append(names, v.Name)
+		}
+	}
+	return names
+}
+
 func recreation(pod *corev1.Pod) string {
-	if _, mirror := pod.Annotations[corev1.MirrorPodAnnotationKey]; mirror {
+	if mirrors(pod) {
 		return "It mirrors a static pod: its containers keep running, and the kubelet will create it again."
 	}
 	owner := metav1.GetControllerOf(pod)
@@ -48,8 +73,10 @@ func recreation(pod *corev1.Pod) string {
 		return "Nothing will replace it: it has no controller."
 	case owner.Kind == "StatefulSet":
 		return fmt.Sprintf("StatefulSet %s will create it again under the same name.", owner.Name)
-	case owner.Kind == "Job" && (pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed):
-		return fmt.Sprintf("It belongs to Job %s and has finished; its logs go with it.", owner.Name)
+	case finished(pod) && (owner.Kind == "Job" || owner.Kind == "ReplicaSet"):
+		return fmt.Sprintf("It belongs to %s %s and has finished; its logs go with it.", owner.Kind, owner.Name)
+	case owner.Kind == "Job":
+		return fmt.Sprintf("Job %s counts this as a failure, and creates another one unless it has reached its backoffLimit.", owner.Name)
 	default:
 		return fmt.Sprintf("%s %s will create another one, unless it is scaled down or being deleted.", owner.Kind, owner.Name)
 	}
@@ -61,15 +88,12 @@ func budgets(ctx context.Context, c *cluster.Cluster, pod *corev1.Pod) []string 
 	if err != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
-	list, err := k.PolicyV1().PodDisruptionBudgets(pod.Namespace).List(ctx, metav1.ListOptions{Limit: 100})
+	list, err := listAll[*policyv1.PodDisruptionBudget](ctx, "the PodDisruptionBudgets", k.PolicyV1().PodDisruptionBudgets(pod.Namespace).List)
 	if err != nil {
 		return []string{"Whether a PodDisruptionBudget covers it could not be read. Deleting would ignore it."}
 	}
 	var lines []string
-	for i := range list.Items {
-		b := &list.Items[i]
+	for _, b := range list {
 		sel, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
 		if err != nil || !sel.Matches(labels.Set(pod.Labels)) {
 			continue

@@ -24,7 +24,7 @@ func All() []Action {
 // everything returns also the actions that are made where they begin, because they need more than a target and an input.
 func everything() []Action {
 	return append(All(),
-		creation("objects.duplicate", "Duplicate", AnyObject), creation("cronjobs.trigger", "Run now", "jobs"), creation("jobs.again", "Run again", "jobs"),
+		creation("objects.duplicate", "Duplicate", AnyObject), runNow(), creation("jobs.again", "Run again", "jobs"),
 		NewApply(nil).Action(), takeBack(Undo{}, nil, nil, nil), creation("undo.create", "Undo", AnyObject),
 		Program("", "Run a plugin", "", AnyObject, false, nil), Helm{}.RollBack(), Helm{}.Uninstall(),
 		connection(false), connection(true), DebugPod("", ""), CopyFiles(context.Background(), nil, filecopy.Copy{}, nil), ForwardPorts(nil), NodeShell(""),

@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -19,7 +20,7 @@ var storage = []string{"spec", "resources", "requests", "storage"}
 
 func expandClaim() Action {
 	return Action{
-		ID: "claims.expand", Title: "Expand volume", Resources: []string{"persistentvolumeclaims"}, Risk: Destructive,
+		ID: "claims.expand", Title: "Expand volume", Resources: []string{"persistentvolumeclaims"}, Risk: Critical,
 		Key: keymap.Key{Keys: "s", Help: "size", Hint: true, Instead: true},
 		Input: &Input{
 			Prompt: "Size", Example: "20Gi", Whole: true,
@@ -36,8 +37,12 @@ func expandClaim() Action {
 	}.With(Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error {
 			was, _, _ := unstructured.NestedString(o.Object, storage...)
-			if a, err := resource.ParseQuantity(was); err == nil && a.Cmp(resource.MustParse(r.Input)) > 0 {
-				return refuse("%s has %s, and a volume cannot shrink", r.Target, was)
+			has, _, _ := unstructured.NestedString(o.Object, "status", "capacity", "storage")
+			want := resource.MustParse(r.Input)
+			asked, _ := resource.ParseQuantity(was) // 0 if it is missing
+			// After an expansion has failed, less may be asked for, as long as that is more than the volume has.
+			if size, err := resource.ParseQuantity(has); want.Cmp(asked) < 0 && (err != nil || want.Cmp(size) <= 0) {
+				return refuse("%s has %s, and a volume cannot shrink", r.Target, cmp.Or(has, was))
 			}
 			return unstructured.SetNestedField(o.Object, r.Input, storage...)
 		},
@@ -73,8 +78,8 @@ func jobTTL() Action {
 			}
 			return unstructured.SetNestedField(o.Object, ttl, "spec", "ttlSecondsAfterFinished")
 		},
-		Preview: func(context.Context, *cluster.Cluster, Target, *unstructured.Unstructured, *unstructured.Unstructured) []string {
-			return []string{"Its pods and their logs are deleted with it. If it finished longer ago than that, this happens at once."}
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ Target, _, after *unstructured.Unstructured) []string {
+			return expiry(after, time.Now())
 		},
 		Done: func(r Request) string {
 			if r.Input == never {

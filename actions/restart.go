@@ -56,6 +56,8 @@ func rollout(o *unstructured.Unstructured) []string {
 		pods, _, _ = unstructured.NestedInt64(o.Object, "status", "desiredNumberScheduled")
 	}
 	replaced := figure.Plural(int(pods), "pod") + " will be replaced"
+	all, _, _ := unstructured.NestedInt64(o.Object, "status", "replicas")
+	ready, _, _ := unstructured.NestedInt64(o.Object, "status", "readyReplicas")
 	switch kind := o.GetKind(); {
 	case paused(o):
 		return []string{"It is paused: no pod changes until its rollout is resumed."}
@@ -68,6 +70,8 @@ func rollout(o *unstructured.Unstructured) []string {
 			get("strategy", "rollingUpdate", "maxUnavailable"), get("strategy", "rollingUpdate", "maxSurge"))}
 	case kind == "StatefulSet" && get("updateStrategy", "rollingUpdate", "partition") != "" && get("updateStrategy", "rollingUpdate", "partition") != "0":
 		return []string{fmt.Sprintf("Only pods with an ordinal of %s or more will be replaced (partition), one after the other.", get("updateStrategy", "rollingUpdate", "partition"))}
+	case kind == "StatefulSet" && get("podManagementPolicy") == "OrderedReady" && ready < all:
+		return []string{fmt.Sprintf("%s one after the other, but only once all are ready, and %d of %d are. Delete a pod that never gets ready.", replaced, ready, all)}
 	case kind == "StatefulSet":
 		return []string{replaced + " one after the other, from the highest ordinal down."}
 	case kind == "DaemonSet" && get("updateStrategy", "rollingUpdate", "maxUnavailable") != "":

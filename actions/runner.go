@@ -61,7 +61,9 @@ type Confirmation struct {
 	used      bool                 // guarded by Runner.mu
 	// edits are the changes that the question named, by UID. There may be none for some of the targets.
 	edits map[string][]edits.Edit
-	track tracker
+	// spares are the UIDs of the targets for which the question named no loss of data.
+	spares map[string]bool
+	track  tracker
 }
 
 // Action returns the confirmed action.
@@ -87,11 +89,14 @@ func (r *Runner) Confirm(a Action, input string, targets ...Target) (*Confirmati
 	if why := r.Forbidden(a, targets...); why != "" {
 		return nil, errors.New(why)
 	}
-	return &Confirmation{action: a, input: input, targets: append([]Target(nil), targets...), shown: r.cluster.Recognition(), edits: map[string][]edits.Edit{}}, nil
+	return &Confirmation{action: a, input: input, targets: append([]Target(nil), targets...), shown: r.cluster.Recognition(),
+		edits: map[string][]edits.Edit{}, spares: map[string]bool{}}, nil
 }
 
 // Previewed records what the question said about a target, so that exactly this is done. Call it before the run.
-func (c *Confirmation) Previewed(t Target, p Preview) { c.edits[t.UID] = p.edits }
+func (c *Confirmation) Previewed(t Target, p Preview) {
+	c.edits[t.UID], c.spares[t.UID] = p.edits, !p.Destroys
+}
 
 // Named records that the user typed the name of the target to confirm. Call it before the run.
 func (c *Confirmation) Named() { c.named = true }
@@ -194,6 +199,8 @@ type Preview struct {
 	Effect Effect
 	// MustName is the reason for which the user's configuration asks for the name, if only the steps of the action showed that.
 	MustName string
+	// Destroys means that data is lost, as Lines say, so that the name has to be typed.
+	Destroys bool
 	edits    []edits.Edit
 }
 
@@ -213,7 +220,11 @@ func (r *Runner) Preview(ctx context.Context, a Action, t Target, input string) 
 		p, err = a.preview(ctx, r.cluster, t, input)
 	}
 	refused, _ := errors.AsType[*Refusal](err)
-	if a.Steps != nil && (err == nil || refused != nil && refused.Override != "") && r.hasRules() {
+	possible := err == nil || refused != nil && refused.Override != ""
+	if possible && a.loses != nil {
+		r.addLosses(ctx, a, t, input, &p)
+	}
+	if possible && a.Steps != nil && r.hasRules() {
 		try := dryRun(t, input)
 		if refused != nil {
 			try.Override = refused.Override
@@ -309,12 +320,13 @@ func (r *Runner) one(ctx context.Context, c *Confirmation, t Target, tell func(s
 	var lost error
 	req.keep = func(u *Undo) { lost = r.keep(req, c.action, u) }
 	o = r.withJournal(ctx, c.action, req, nil, func(ctx context.Context) Outcome {
-		if c.action.Change != nil && req.edits == nil {
-			var err error
-			if req.edits, err = c.action.decide(ctx, r.cluster, req); err != nil {
-				v := judge(unsent(err))
-				return Outcome{Status: v.status, Message: v.message, cause: err}
-			}
+		err := r.unannounced(ctx, c, t)
+		if err == nil && c.action.Change != nil && req.edits == nil {
+			req.edits, err = c.action.decide(ctx, r.cluster, req)
+		}
+		if err != nil {
+			v := judge(unsent(err))
+			return Outcome{Status: v.status, Message: v.message, cause: err}
 		}
 		return r.perform(ctx, c.action, req)
 	})

@@ -1,43 +1,71 @@
 package actions
 
 import (
+	"context"
+	"fmt"
+
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"fathom/cluster"
+	"fathom/internal/figure"
 	"fathom/keymap"
 )
 
 func pauseRollout() Action {
 	return Action{
 		ID: "workloads.pause", Title: "Pause rollout", Resources: []string{"deployments"}, Key: keymap.Key{Keys: "W", Help: "pause the rollout"},
-	}.switching("paused", true, "is paused: no pod changes until it is resumed (u)")
+	}.switching("paused", true, "is paused: no pod changes until it is resumed (u)", nil)
 }
 
 func resumeRollout() Action {
 	return Action{
 		ID: "workloads.resume", Title: "Resume rollout", Resources: []string{"deployments"}, Key: keymap.Key{Keys: "u", Help: "resume the rollout"},
-	}.switching("paused", false, "is not paused")
+	}.switching("paused", false, "is not paused", func(o *unstructured.Unstructured) []string {
+		all, _, _ := unstructured.NestedInt64(o.Object, "status", "replicas")
+		if updated, _, _ := unstructured.NestedInt64(o.Object, "status", "updatedReplicas"); updated >= all {
+			return nil
+		}
+		return append([]string{"Its template has changes that are not rolled out yet. That begins now."}, rollout(o)...)
+	})
 }
 
 func suspendCronJob() Action {
 	return Action{
 		ID: "cronjobs.suspend", Title: "Suspend", Resources: []string{"cronjobs"}, Key: keymap.Key{Keys: "s", Help: "suspend", Hint: true, Instead: true},
-	}.switching("suspend", true, "is suspended: it starts no jobs until it is resumed (u)")
+	}.switching("suspend", true, "is suspended: it starts no jobs until it is resumed (u)", func(o *unstructured.Unstructured) []string {
+		if n := activeJobs(o); n > 0 {
+			return []string{"This does not stop what runs already: " + figure.Plural(n, "job") + "."}
+		}
+		return nil
+	})
 }
 
 func resumeCronJob() Action {
 	return Action{
 		ID: "cronjobs.resume", Title: "Resume", Resources: []string{"cronjobs"}, Key: keymap.Key{Keys: "u", Help: "resume", Hint: true},
-	}.switching("suspend", false, "is not suspended")
+	}.switching("suspend", false, "is not suspended", func(o *unstructured.Unstructured) []string {
+		if late, limited, _ := unstructured.NestedInt64(o.Object, "spec", "startingDeadlineSeconds"); limited {
+			return []string{fmt.Sprintf("If it has missed a run in the last %d s, a job starts at once.", late)}
+		}
+		return []string{"If it has missed a run, a job starts at once."}
+	})
 }
 
 // switching completes an action that sets a yes-or-no field of the spec. done completes the sentence "CronJob batch/report ...".
-func (a Action) switching(field string, to bool, done string) Action {
+// follows says what the controller then does with the changed object; it may be nil.
+func (a Action) switching(field string, to bool, done string, follows func(*unstructured.Unstructured) []string) Action {
 	return a.With(Change{
 		Edit: func(o *unstructured.Unstructured, _ Request) error {
 			if now, _, _ := unstructured.NestedBool(o.Object, "spec", field); now == to {
 				return nil
 			}
 			return unstructured.SetNestedField(o.Object, to, "spec", field)
+		},
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ Target, _, after *unstructured.Unstructured) []string {
+			if follows == nil {
+				return nil
+			}
+			return follows(after)
 		},
 		Done: func(Request) string { return done },
 	})

@@ -114,6 +114,11 @@ func parseTaints(s string) (all []taintEdit, err error) {
 		if why := append(validation.IsQualifiedName(e.Key), validation.IsValidLabelValue(e.Value)...); len(why) > 0 {
 			return nil, fmt.Errorf("%q: %s", one, why[0])
 		}
+		if slices.ContainsFunc(all, func(o taintEdit) bool {
+			return o.Key == e.Key && (o.Effect == e.Effect || o.Effect == "" || e.Effect == "") && !(o.remove && e.remove)
+		}) {
+			return nil, fmt.Errorf("%q: this taint is there twice, so leave one out", one)
+		}
 		all = append(all, e)
 	}
 	if len(all) == 0 {
@@ -180,29 +185,34 @@ func editTaints(o *unstructured.Unstructured, r Request) error {
 	return unstructured.SetNestedSlice(o.Object, now, "spec", "taints")
 }
 
+// addedTaints returns the new taints that keep pods away or end them.
+func addedTaints(before, after *unstructured.Unstructured) []corev1.Taint {
+	old := taintsOf(before)
+	return slices.DeleteFunc(taintsOf(after), func(x corev1.Taint) bool {
+		return x.Effect == corev1.TaintEffectPreferNoSchedule || slices.Contains(old, x)
+	})
+}
+
+func evicts(t corev1.Taint) bool { return t.Effect == corev1.TaintEffectNoExecute }
+
 // previewTaints says what the new taints do to the pods on the node.
 func previewTaints(ctx context.Context, c *cluster.Cluster, t Target, before, after *unstructured.Unstructured) []string {
-	var added []corev1.Taint
-	var names []string
-	old := taintsOf(before)
-	for _, x := range taintsOf(after) {
-		if x.Effect != corev1.TaintEffectPreferNoSchedule && !slices.ContainsFunc(old, func(o corev1.Taint) bool { return o.ToString() == x.ToString() }) {
-			added, names = append(added, x), append(names, x.ToString())
-		}
-	}
+	added := addedTaints(before, after)
 	if len(added) == 0 {
 		return nil
 	}
-	pods, err := reading(ctx, "the pods on "+t.String(), func(ctx context.Context) (*corev1.PodList, error) {
-		return c.Kube().Typed().CoreV1().Pods("").List(ctx, podsOn(t.Name))
-	})
+	var names []string
+	for _, x := range added {
+		names = append(names, x.ToString())
+	}
+	pods, err := readPodsOn(ctx, c, t)
 	if err != nil {
 		return []string{"Which pods on it do not tolerate this could not be read."}
 	}
 	var deleted, stay []string
-	for i := range pods.Items {
-		p := &pods.Items[i]
-		if (&leaving{pod: p}).over() {
+	for i := range pods {
+		p := &pods[i]
+		if finished(p) {
 			continue
 		}
 		switch until, ends, comes := tolerance(p, added); {
@@ -250,6 +260,7 @@ func tolerance(pod *corev1.Pod, taints []corev1.Taint) (until time.Duration, end
 					until, ends = after, true
 				}
 			}
+			break // the controller only looks at the first that matches
 		}
 		if !tolerated {
 			comes = false

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 
@@ -25,15 +25,12 @@ func autoscalers(ctx context.Context, c *cluster.Cluster, t Target) []string {
 	if err != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
-	list, err := k.AutoscalingV2().HorizontalPodAutoscalers(t.Namespace).List(ctx, metav1.ListOptions{Limit: 100})
+	list, err := listAll[*autoscalingv2.HorizontalPodAutoscaler](ctx, "the autoscalers", k.AutoscalingV2().HorizontalPodAutoscalers(t.Namespace).List)
 	if err != nil {
 		return []string{"Whether a HorizontalPodAutoscaler scales it could not be read."}
 	}
 	var lines []string
-	for i := range list.Items {
-		h := &list.Items[i]
+	for _, h := range list {
 		ref := h.Spec.ScaleTargetRef
 		if ref.Kind != t.Kind || ref.Name != t.Name || schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).Group != t.Group {
 			continue

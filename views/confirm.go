@@ -202,6 +202,7 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 	var unasked string
 	mustName := c.env.Runner.MustName(a.Action, a.Targets...)
 	var cannot []string // why it is not possible for some of the targets
+	var others []actions.Target
 	for _, t := range a.Targets {
 		d, err := c.env.Runner.Preflight(ctx, a.Action, t)
 		switch {
@@ -211,6 +212,7 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 			return pane.Prepared{Denied: d.Reason}, nil
 		}
 		if shown == most {
+			others = append(others, t)
 			continue
 		}
 		about, err := c.env.Runner.Preview(ctx, a.Action, t, input)
@@ -230,12 +232,15 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 			about.Lines = append(about.Lines, c.users(ctx, t)...)
 		}
 		shown++
+		p.ByName = p.ByName || about.Destroys
 		mustName = cmp.Or(mustName, about.MustName)
 		said = append(said, previewed{t, about})
 	}
 	p.Preview = together(said)
-	if more := len(a.Targets) - shown - len(cannot); more > 0 && shown == most {
-		p.Preview = append(p.Preview, "The same is done to "+figure.Plural(more, "other")+".")
+	if len(others) > 0 {
+		lost := c.env.Runner.Losses(ctx, a.Action, input, others...)
+		p.Preview = slices.Concat(p.Preview, []string{"The same is done to " + figure.Plural(len(others), "other") + "."}, lost)
+		p.ByName = p.ByName || len(lost) > 0
 	}
 	cannot = slices.Compact(cannot)
 	if n := len(cannot); n > most {

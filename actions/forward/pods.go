@@ -255,7 +255,7 @@ func replacing(ctx context.Context, k *cluster.Kube, pod *corev1.Pod) (Target, b
 
 func containerPorts(s *corev1.PodSpec) []Port {
 	var ports []Port
-	for _, c := range s.Containers {
+	for _, c := range slices.Concat(s.Containers, s.InitContainers) {
 		for _, p := range c.Ports {
 			if p.Protocol != corev1.ProtocolUDP && p.Protocol != corev1.ProtocolSCTP {
 				port := suggest(p.ContainerPort)
@@ -268,7 +268,7 @@ func containerPorts(s *corev1.PodSpec) []Port {
 }
 
 func portNames(s *corev1.PodSpec) (names []string) {
-	for _, c := range s.Containers {
+	for _, c := range slices.Concat(s.Containers, s.InitContainers) {
 		for _, p := range c.Ports {
 			names = append(names, p.Name)
 		}
@@ -381,7 +381,7 @@ func ofPod(o *corev1.Pod) []candidate {
 	if c.fitness == unfit && ending {
 		return nil
 	}
-	for _, ctr := range o.Spec.Containers {
+	for _, ctr := range slices.Concat(o.Spec.InitContainers, o.Spec.Containers) { // sidecars are init containers
 		for _, p := range ctr.Ports {
 			if p.Name != "" {
 				c.ports[p.Name] = p.ContainerPort

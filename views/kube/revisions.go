@@ -12,8 +12,10 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
+	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/rand"
 
 	"fathom/actions"
@@ -66,7 +68,8 @@ type revisionRow struct {
 	cause    string
 	ready    int64 // its pods that are ready; only known for Deployments
 	template map[string]any
-	what     []string // how it differs from the present template
+	notes    map[string]string // the annotations of its ReplicaSet
+	what     []string          // how it differs from the present template
 }
 
 func (r *revisionRow) ID() string           { return r.GetName() }
@@ -110,10 +113,11 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		Target: func(row watchers.Row) (actions.Target, string) {
 			t, rev := views.TargetOf(of), row.(R)
 			template, err := json.Marshal(rev.template)
-			if err != nil {
+			notes, errNotes := json.Marshal(rev.notes)
+			if err = errors.Join(err, errNotes); err != nil {
 				return t, err.Error()
 			}
-			t.Detail = map[string]string{actions.DetailRevision: rev.GetName(), actions.DetailTemplate: string(template)}
+			t.Detail = map[string]string{actions.DetailRevision: rev.GetName(), actions.DetailTemplate: string(template), actions.DetailAnnotations: string(notes)}
 			return t, ""
 		},
 	})
@@ -143,8 +147,8 @@ func revisionsOf(ctx context.Context, env *views.Env, of pane.Object, now *unstr
 	if of.Kind == "Deployment" {
 		in = replicaSets
 	}
-	labels, _, _ := unstructured.NestedStringMap(now.Object, "spec", "selector", "matchLabels")
-	items, _, err := env.Hub.Objects(ctx, watchers.Selection{GVR: in, Namespace: of.Namespace, Labels: metav1.FormatLabelSelector(&metav1.LabelSelector{MatchLabels: labels})})
+	own, _, _ := unstructured.NestedStringMap(now.Object, "spec", "selector", "matchLabels") // there may be none; the owner decides
+	items, _, err := env.Hub.Objects(ctx, watchers.Selection{GVR: in, Namespace: of.Namespace, Labels: labels.Set(own).String()})
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +161,7 @@ func revisionsOf(ctx context.Context, env *views.Env, of pane.Object, now *unstr
 		if of.Kind == "Deployment" {
 			r.number, _ = strconv.ParseInt(o.GetAnnotations()[revisionOf], 10, 64)
 			r.ready, _, _ = unstructured.NestedInt64(o.Object, "status", "readyReplicas")
-			r.template = podTemplate(o.Object)
+			r.template, r.notes = podTemplate(o.Object), o.GetAnnotations()
 			unstructured.RemoveNestedField(r.template, "metadata", "labels", "pod-template-hash")
 		} else {
 			r.number, _, _ = unstructured.NestedInt64(o.Object, "revision")
@@ -216,18 +220,7 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 // runNowKey starts a job of a CronJob at once, as kubectl create job --from does.
 func runNowKey() views.Key {
 	k := views.ObjectKey("cronjobs.trigger", "t", "run now", func(env *views.Env, o pane.Object) tea.Cmd {
-		return createFrom(env, o, "cronjobs.trigger", func(cron *unstructured.Unstructured) *unstructured.Unstructured {
-			template, _, _ := unstructured.NestedMap(cron.Object, "spec", "jobTemplate")
-			job := &unstructured.Unstructured{Object: template}
-			annotations := job.GetAnnotations()
-			if annotations == nil {
-				annotations = map[string]string{}
-			}
-			annotations["cronjob.kubernetes.io/instantiate"] = "manual"
-			job.SetAnnotations(annotations)
-			job.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(cron, cron.GroupVersionKind())})
-			return job
-		})
+		return createFrom(env, o, "cronjobs.trigger", actions.JobOf)
 	}).Hinted()
 	k.Writes = true
 	return k
@@ -237,8 +230,8 @@ func runNowKey() views.Key {
 func runAgainKey() views.Key {
 	k := views.ObjectKey("jobs.again", "r", "run again", func(env *views.Env, o pane.Object) tea.Cmd {
 		return createFrom(env, o, "jobs.again", func(was *unstructured.Unstructured) *unstructured.Unstructured {
-			actions.Strip(was)
-			was.SetOwnerReferences(nil)
+			forCopy(was)
+			unstructured.RemoveNestedField(was.Object, "metadata", "annotations", batchv1.CronJobScheduledTimestampAnnotation)
 			return was
 		})
 	}).Hinted()
@@ -257,7 +250,7 @@ func createFrom(env *views.Env, o pane.Object, id string, make func(*unstructure
 		job.SetAPIVersion("batch/v1")
 		job.SetKind("Job")
 		job.SetNamespace(o.Namespace)
-		job.SetName(strings.TrimSuffix(o.Name[:min(len(o.Name), 52)], "-") + "-" + rand.String(5))
+		job.SetName(strings.TrimRight(o.Name[:min(len(o.Name), 52)], "-.") + "-" + rand.String(5))
 		manifest, err := json.Marshal(job.Object)
 		if err != nil {
 			return views.Toast(err.Error(), true)()
