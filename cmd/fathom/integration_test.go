@@ -34,6 +34,7 @@ func TestIntegration(t *testing.T) {
 	t.Run("Answers", func(t *testing.T) { testAnswers(t, c) })
 	t.Run("Tasks", func(t *testing.T) { testTasks(t, c) })
 	t.Run("Editing", func(t *testing.T) { testEditing(t, c) })
+	t.Run("ManifestsLikeKubectl", func(t *testing.T) { testManifestsLikeKubectl(t, c) })
 	t.Run("Shell", func(t *testing.T) { testShell(t, c) })
 	t.Run("ManyShells", func(t *testing.T) { testManyShells(t, c) })
 	t.Run("Delete", func(t *testing.T) { testDelete(t, c) })
