@@ -65,6 +65,8 @@ func (b Binding) Refused() bool { return b.Writes || b.Unmask || b.Connects }
 type Map struct {
 	bindings []Binding
 	byKey    map[Scope]map[string]int // index in bindings
+	own      map[Scope]map[string]int // the same for the user's keys, which come first
+	notices  []string
 }
 
 // Group is a heading in the help with its bindings.
@@ -139,12 +141,22 @@ func (m *Map) clashes(stack []Scope) []string {
 
 // Lookup returns the binding of a key while scopes are active, innermost first.
 func (m *Map) Lookup(scopes []Scope, key string) (Binding, bool) {
-	for _, s := range scopes {
-		if i, ok := m.byKey[s][key]; ok {
-			return m.bindings[i], true
-		}
+	if i := m.index(scopes, key); i >= 0 {
+		return m.bindings[i], true
 	}
 	return Binding{}, false
+}
+
+// index is like Lookup, but returns the index of the binding, or -1.
+func (m *Map) index(scopes []Scope, key string) int {
+	for _, keys := range [...]map[Scope]map[string]int{m.own, m.byKey} {
+		for _, s := range scopes {
+			if i, ok := keys[s][key]; ok {
+				return i
+			}
+		}
+	}
+	return -1
 }
 
 // Elsewhere returns the bindings of a key that apply to a kind of object. Use them to tell the user where a key works
@@ -159,20 +171,17 @@ func (m *Map) Elsewhere(key string) []Binding {
 }
 
 // active calls f for the bindings that apply while scopes are active, starting with the innermost scope, each with the
-// keys that are not replaced by an inner scope.
+// keys that are not replaced by an inner scope or by the user.
 func (m *Map) active(scopes []Scope, f func(Binding)) {
 	for i, s := range scopes {
-		inner := scopes[:i]
-		if slices.Contains(inner, s) {
+		if slices.Contains(scopes[:i], s) {
 			continue
 		}
-		taken := func(key string) bool {
-			return slices.ContainsFunc(inner, func(s Scope) bool { _, ok := m.byKey[s][key]; return ok })
-		}
-		for _, b := range m.bindings {
+		for j, b := range m.bindings {
 			if b.Scope != s {
 				continue
 			}
+			taken := func(key string) bool { return m.index(scopes, key) != j }
 			if slices.ContainsFunc(b.Keys, taken) {
 				b.Keys = slices.DeleteFunc(slices.Clone(b.Keys), taken)
 			}

@@ -1,26 +1,68 @@
 package keymap
 
 import (
+	_ "embed"
 	"fmt"
 	"slices"
 	"strings"
 )
 
-// Own is a key that somebody has chosen, beside the default ones: those keep their meaning, which texts on the screen name.
+// Own is a key that somebody has chosen, beside the default ones. Where fathom uses it for something else, it wins.
 type Own struct {
 	Name Intent // of what it does, as in the key table
 	Key  string
 	At   string // where it was written, to begin an error with
 }
 
-// Add adds keys to the bindings whose names they give. stacks are as for [New].
-func Add(bindings []Binding, stacks [][]Scope, own []Own) ([]Binding, error) {
+// With returns the map with the user's keys added to the bindings whose names they give. stacks are as for [New].
+func (m *Map) With(own []Own, stacks [][]Scope) (*Map, error) {
+	with := &Map{bindings: m.Bindings(), byKey: m.byKey, own: map[Scope]map[string]int{}}
 	for _, o := range own {
-		if err := o.add(bindings, stacks); err != nil {
-			return nil, err
+		if err := with.add(o, stacks); err != nil {
+			return nil, fmt.Errorf("%s: %w", o.At, err)
 		}
 	}
-	return bindings, nil
+	return with, nil
+}
+
+// Notices says which default keys the user's have replaced.
+func (m *Map) Notices() []string { return m.notices }
+
+// Notice says that a key is the user's, such as "hotkey for :pods", and no longer that of some bindings.
+func Notice(key, whose string, lost []Binding) string {
+	others := ""
+	if slices.ContainsFunc(lost, func(b Binding) bool { return b.Intent != lost[0].Intent }) {
+		others = " and others"
+	}
+	return fmt.Sprintf("%s is your %s, no longer the key for %s (%s)%s", key, whose, lost[0].Intent, lost[0].Help, others)
+}
+
+// wayOut reports whether one could not get out without a default key of the binding. The list must not grow, or a
+// release would refuse a file that the one before took.
+func wayOut(b Binding, key string) bool {
+	return b.Scope == Global && slices.Contains([]string{":", "esc", "q", "ctrl+c"}, key) || b.Scope == Terminal && key == "ctrl+]"
+}
+
+// established are the default keys that k9s' hotkeys and plugins have always given way to: a scope and its keys on each
+// line. Keys that fathom gets later are not added, so that they take none that somebody already uses.
+//
+//go:embed established.txt
+var established string
+
+// Keeps reports whether a binding keeps a key that a hotkey or a plugin wants. override is as in k9s.
+func (m *Map) Keeps(b Binding, key string, override bool) bool {
+	if override {
+		return wayOut(b, key)
+	}
+	_, own := m.own[b.Scope][key]
+	_, keys, _ := strings.Cut(established, "\n"+string(b.Scope)+"\t")
+	keys, _, _ = strings.Cut(keys, "\n")
+	return own || slices.Contains(strings.Fields(keys), key)
+}
+
+// Bound returns the bindings that have a key in any view.
+func (m *Map) Bound(key string) []Binding {
+	return slices.DeleteFunc(m.Bindings(), func(b Binding) bool { return fixed(b.Scope) || !slices.Contains(b.Keys, key) })
 }
 
 // fixed are the scopes whose keys stay as they are: how a question is answered is the same for everybody.
@@ -37,47 +79,58 @@ func (m *Map) Names() (out []string) {
 	return slices.Compact(out)
 }
 
-// Free returns an error if a key is the name of none, or means something in any view.
+// Free returns an error if a key cannot be a hotkey: it is the name of none, a way out, or one of the user's own.
 func (m *Map) Free(key string) error {
 	if checkKey(key) != nil {
-		return fmt.Errorf("%q is the name of no key; it is written as in the key table: X, ctrl+x, f5", key)
+		return fmt.Errorf("%q is the name of no key; it is written as in the key table: x, X, ctrl+x, f5", key)
 	}
-	for _, b := range m.bindings {
-		if !fixed(b.Scope) && slices.Contains(b.Keys, key) {
+	for _, b := range m.Bound(key) {
+		if _, own := m.own[b.Scope][key]; own || wayOut(b, key) {
 			return fmt.Errorf("%s is already the key for %s (%s)", key, b.Intent, b.Help)
 		}
 	}
 	return nil
 }
 
-// add adds a key to the bindings of that name. The error says what else the key does where it would work.
-func (o Own) add(bindings []Binding, stacks [][]Scope) error {
-	if err := checkKey(o.Key); err != nil {
-		return fmt.Errorf("%s: %q is the name of no key; it is written as in the key table: x, X, ctrl+x, f5", o.At, o.Key)
+// add adds a key to the bindings of that name, and takes it from the default ones that would work in the same place.
+func (m *Map) add(o Own, stacks [][]Scope) error {
+	if checkKey(o.Key) != nil {
+		return m.Free(o.Key)
 	}
-	found := false
-	for i := range bindings {
-		b := &bindings[i]
+	if !slices.Contains(m.Names(), string(o.Name)) {
+		return fmt.Errorf("no key has the name %q%s; fathom keys --config= lists the names", o.Name, near(m.bindings, o.Name))
+	}
+	var lost []Binding
+	for i := range m.bindings {
+		b := &m.bindings[i]
 		if b.Intent != o.Name || fixed(b.Scope) {
 			continue
 		}
-		found = true
-		for _, stack := range stacks {
-			if !slices.Contains(stack, b.Scope) {
+		for j := range m.bindings {
+			other := &m.bindings[j]
+			together := func(stack []Scope) bool {
+				return slices.Contains(stack, b.Scope) && slices.Contains(stack, other.Scope)
+			}
+			if other.Intent == o.Name || !slices.Contains(other.Keys, o.Key) || !slices.ContainsFunc(stacks, together) {
 				continue
 			}
-			for _, other := range bindings {
-				if other.Intent != o.Name && slices.Contains(stack, other.Scope) && slices.Contains(other.Keys, o.Key) {
-					return fmt.Errorf("%s: %s cannot be the key for %s (%s): it is the one for %s (%s)", o.At, o.Key, o.Name, b.Help, other.Intent, other.Help)
-				}
+			if _, own := m.own[other.Scope][o.Key]; own || wayOut(*other, o.Key) {
+				return fmt.Errorf("%s cannot be the key for %s (%s): it is the one for %s (%s)", o.Key, o.Name, b.Help, other.Intent, other.Help)
+			}
+			if lost = append(lost, *other); b.Scope == other.Scope || b.Scope == Global { // it works nowhere now
+				other.Keys = slices.DeleteFunc(slices.Clone(other.Keys), func(k string) bool { return k == o.Key })
 			}
 		}
 		if !slices.Contains(b.Keys, o.Key) {
 			b.Keys = append(slices.Clip(b.Keys), o.Key)
 		}
+		if m.own[b.Scope] == nil {
+			m.own[b.Scope] = map[string]int{}
+		}
+		m.own[b.Scope][o.Key] = i
 	}
-	if !found {
-		return fmt.Errorf("%s: no key has the name %q%s; fathom keys --config= lists the names", o.At, o.Name, near(bindings, o.Name))
+	if len(lost) > 0 {
+		m.notices = append(m.notices, Notice(o.Key, "key for "+string(o.Name), lost))
 	}
 	return nil
 }

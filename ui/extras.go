@@ -12,7 +12,7 @@ import (
 	"fathom/ui/pane"
 )
 
-// extras returns what the user has configured for the focused pane. A key that has another meaning there is removed.
+// extras returns what the user has configured for the focused pane. A key that keeps another meaning there is removed.
 func (m *Model) extras() []pane.Extra {
 	o, ok := m.o.Opener.(pane.Extended)
 	if !ok || m.pane() == nil {
@@ -21,12 +21,31 @@ func (m *Model) extras() []pane.Extra {
 	all, scopes := o.Extras(m.pane()), m.scopes()
 	for i := range all {
 		e := &all[i]
-		_, taken := m.o.Keys.Lookup(scopes, e.Key)
-		if taken && !e.Instead || slices.ContainsFunc(all[:i], func(o pane.Extra) bool { return o.Key == e.Key }) {
+		b, taken := m.o.Keys.Lookup(scopes, e.Key)
+		if taken && m.o.Keys.Keeps(b, e.Key, e.Instead) || slices.ContainsFunc(all[:i], func(o pane.Extra) bool { return o.Key == e.Key }) {
 			e.Key = ""
 		}
 	}
 	return all
+}
+
+// without removes the keys that extras have taken, and the bindings that have none left.
+func without(extras []pane.Extra, bindings []keymap.Binding) []keymap.Binding {
+	taken := func(key string) bool {
+		return slices.ContainsFunc(extras, func(e pane.Extra) bool { return e.Key == key })
+	}
+	for i, b := range bindings {
+		if slices.ContainsFunc(b.Keys, taken) && b.Scope != keymap.Terminal {
+			bindings[i].Keys = slices.DeleteFunc(slices.Clone(b.Keys), taken)
+		}
+	}
+	return slices.DeleteFunc(bindings, func(b keymap.Binding) bool { return len(b.Keys) == 0 })
+}
+
+// isAlias reports whether a command begins with one of the user's aliases.
+func (m *Model) isAlias(line string) bool {
+	o, ok := m.o.Opener.(interface{ IsAlias(string) bool })
+	return ok && o.IsAlias(line)
 }
 
 // extra returns what the user has configured for a key. ok is false if that is nothing.

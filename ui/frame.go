@@ -240,7 +240,7 @@ func (m *Model) drawHints(a draw.Area, x int) {
 	if s, ok := m.pane().(pane.Suggester); ok {
 		suggested = s.Suggests()
 	}
-	hints, kept, full := m.o.Keys.Hints(scopes, suggested), 0, false
+	hints, kept, full := without(m.extras(), m.o.Keys.Hints(scopes, suggested)), 0, false
 	for _, b := range hints {
 		if needed(b) {
 			kept += gap + width(b)

@@ -29,7 +29,7 @@ func newHelp(m *Model) *helpOverlay {
 			h.rows = append(h.rows, nil)
 		}
 		h.rows = append(h.rows, []draw.Span{{Text: safe.String(g.Title), Style: theme.Title}})
-		for _, b := range g.Bindings {
+		for _, b := range without(m.extras(), g.Bindings) {
 			keys, help := strings.Join(b.Keys, " "), b.Help
 			if ns := m.favourite(b.Intent); ns != "" {
 				help = "namespace " + ns

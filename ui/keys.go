@@ -228,7 +228,7 @@ func (m *Model) quit() tea.Cmd {
 	return tea.Quit
 }
 
-// ownCommands are the commands of the screen itself. Views and aliases cannot have these names.
+// ownCommands are the commands of the screen itself. Views cannot have these names.
 var ownCommands = map[string]func(*Model) tea.Cmd{
 	"q": (*Model).tryQuit, "qa": (*Model).tryQuit, "quit": (*Model).tryQuit, "exit": (*Model).tryQuit,
 	"q!":   (*Model).quit,
@@ -280,10 +280,14 @@ func (m *Model) command(line string, failed func(error)) tea.Cmd {
 	if line == "" {
 		return nil
 	}
-	if do := ownCommands[line]; do != nil {
+	own := strings.TrimPrefix(line, `\`)
+	if m.isAlias(line) {
+		own = ""
+	}
+	if do := ownCommands[own]; do != nil {
 		return do(m)
 	}
-	if word, arg, _ := strings.Cut(line, " "); word == "theme" {
+	if word, arg, _ := strings.Cut(own, " "); word == "theme" {
 		if slices.Contains(m.o.Theme.Names(), arg) {
 			return m.useTheme(arg)
 		}

@@ -209,14 +209,14 @@ func (c *Catalog) Views() []pane.Named {
 		out = append(out, pane.Named{Name: word, Help: c.env.Aliases[word]})
 	}
 	for _, own := range c.env.Commands {
-		out = append(out, pane.Named{Name: own.Name, Help: own.Help})
+		out = append(out, pane.Named{Name: c.literal(own.Name), Help: own.Help})
 	}
 	if c.env.Runner != nil && c.env.Runner.Locked() {
 		out = append(out, pane.Named{Name: "unlock", Help: "allow changes here"})
 	}
 	for i := range c.views {
 		if v := &c.views[i]; !v.Object && !v.Rest && v.Help != "" {
-			out = append(out, pane.Named{Name: v.Command(), Help: v.Help})
+			out = append(out, pane.Named{Name: c.literal(v.Command()), Help: v.Help})
 		}
 	}
 	return out

@@ -55,7 +55,7 @@ func (c *Catalog) expand(line string) string {
 	if word, rest, _ := strings.Cut(line, " "); c.env.Aliases[strings.ToLower(word)] != "" {
 		line = strings.TrimSpace(c.env.Aliases[strings.ToLower(word)] + " " + rest)
 	}
-	return line
+	return strings.TrimPrefix(line, builtIn)
 }
 
 // beside separates two commands whose views are shown side by side.
@@ -72,7 +72,7 @@ func (c *Catalog) SideBySide(line string) []string {
 	if !ok {
 		return []string{line}
 	}
-	return []string{first, second}
+	return []string{c.once(line, first), c.once(line, second)}
 }
 
 // parse splits a line into its parts. If it begins with an alias, the alias is replaced by its command.
@@ -123,7 +123,7 @@ func (c *Catalog) Carry(line, namespace string) tea.Cmd {
 			break
 		}
 		if context, ok := strings.CutPrefix(w, "@"); ok {
-			return c.there(context, strings.Join(slices.Concat([]string{cmd.name}, cmd.args[:i], cmd.args[i+1:]), " "))
+			return c.there(context, strings.Join(slices.Concat([]string{c.literal(cmd.name)}, cmd.args[:i], cmd.args[i+1:]), " "))
 		}
 	}
 	if cmd.view == nil || cmd.view.Go == nil || len(cmd.args) != 1 || isFilter(cmd.args[0]) {
@@ -173,7 +173,7 @@ func (c *Catalog) Resolve(line, namespace string) (pane.Ref, error) {
 			r.Namespace = pane.AllNamespaces
 		}
 		if (v.Arg != nil || v.Asks) && !v.Etcd && cmd.text != "" {
-			r.Command = v.Name + " " + cmd.text
+			r.Command = c.literal(v.Name) + " " + cmd.text
 		}
 		if v.Arg != nil {
 			err := v.Arg(c.env, &r, cmd.text)

@@ -41,7 +41,7 @@ func (c *Catalog) Extras(p pane.Pane) (out []pane.Extra) {
 	}
 	names := c.namesOf(p)
 	for _, x := range c.env.Plugins {
-		if !slices.ContainsFunc(x.Scopes, func(s string) bool { return s == "all" || slices.Contains(names, strings.ToLower(s)) }) {
+		if !slices.ContainsFunc(x.Scopes, func(s string) bool { return s == "all" || slices.Contains(names, k9s.Command(strings.ToLower(s))) }) {
 			continue
 		}
 		out = append(out, pane.Extra{Name: x.Name, Help: firstLine(x.Description), Group: "Plugins", Key: k9s.Key(x.ShortCut), Instead: x.Override, Do: func() tea.Cmd {
@@ -57,6 +57,11 @@ func (c *Catalog) namesOf(p pane.Pane) []string {
 	names := append([]string{v.Name}, v.Aliases...)
 	if r, ok := c.resource(c.find(v.Name), v.Name); ok {
 		names = append(append(names, r.Name, r.Singular, strings.ToLower(r.Kind), r.FullName()), r.ShortNames...)
+	}
+	for word, command := range c.env.Aliases { // as in k9s
+		if slices.Contains(names, command) {
+			names = append(names, word)
+		}
 	}
 	return names
 }
@@ -183,7 +188,7 @@ func (c *Catalog) startPlugin(x k9s.Plugin, o pane.Object, v k9s.Vars) tea.Cmd {
 		}
 		return strings.TrimSuffix(fmt.Sprintf("%s has ended: %s", x.Name, out), ": "), err
 	})
-	if x.Confirm || x.Dangerous || c.env.Runner.MustName(a, t) != "" {
+	if x.Asks() || x.Dangerous || c.env.Runner.MustName(a, t) != "" {
 		return func() tea.Msg { return pane.ActMsg{Action: a, Targets: []actions.Target{t}} }
 	}
 	return func() tea.Msg { return c.env.Act(a, "", t) }

@@ -96,9 +96,9 @@ type ListPane struct {
 	asked string // tag of the query that Await has to wait for
 	// filtered is the tag of the query with the newest filter, until its rows are shown.
 	filtered string
-	// conditioned are the conditions of the newest query, and noLabel is the label in them that no row has.
+	// conditioned are the conditions of the newest query, and lacking is the label or number in them that no row has.
 	conditioned *conditions
-	noLabel     string
+	lacking     string
 	asOf        time.Time // of the newest query
 	sortedAt    uint64    // of the column by which it sorts; see [Column.Now]
 	moved       time.Time // when the user last pressed a key
@@ -231,8 +231,8 @@ func (p *ListPane) show(s *watchers.Snapshot) {
 		p.filtered = ""
 	}
 	if s.Tag == fmt.Sprint(p.tag) && p.conditioned != nil {
-		if p.noLabel = ""; s.Total > 0 && s.State.Phase == watchers.Live {
-			p.noLabel = p.conditioned.unknown()
+		if p.lacking = ""; s.Total > 0 && s.State.Phase == watchers.Live {
+			p.lacking = p.conditioned.lacking()
 		}
 	}
 	if p.resorted && s.Tag == fmt.Sprint(p.tag) {
@@ -415,6 +415,8 @@ func (p *ListPane) Print(wide bool) (Printed, bool, error) {
 		return Printed{}, false, p.err
 	case st.Phase != watchers.Live || p.feed != nil && p.Shown.Tag != fmt.Sprint(p.tag): // the answer to an earlier query
 		return Printed{}, false, nil
+	case p.conditioned != nil && p.conditioned.err != nil:
+		return Printed{}, false, p.conditioned.err
 	}
 	return p.Printed(wide), true, nil
 }

@@ -21,7 +21,8 @@ func (p *ListPane) query() watchers.Query {
 	q, now := watchers.Query{Tag: fmt.Sprint(p.tag)}, p.asOf
 	filter := p.Expr
 	lookers := newLookers(filter, p.decl.Columns, now)
-	conditions, _ := p.conditions(filter, now) // SetFilter has checked it
+	conditions, err := p.conditions(filter, now)
+	conditions.err = err // its column has gone, or the server has told others
 	p.conditioned = &conditions
 	var where func(watchers.Row) bool
 	always := p.decl.Always
@@ -197,7 +198,7 @@ func (p *ListPane) setFilter(expr string, typing bool) error {
 	if err != nil || f.String() == p.Expr.String() && f.begun == p.Expr.begun {
 		return err
 	}
-	if _, err := p.conditions(f, p.Env.Now()); err != nil {
+	if _, err := p.conditions(f, p.Env.Now()); err != nil && (p.decl.Told == nil || len(p.Shown.Columns) > 0) { // or they are not known yet
 		return err
 	}
 	if !f.IsEmpty() && !f.NeedsText() && !p.decl.Labels {
@@ -233,7 +234,7 @@ func (p *ListPane) outdated() bool {
 		}
 	}
 	since := p.Env.Now().Sub(p.asOf)
-	if p.Expr.timed() && since >= termsLast {
+	if p.Expr.timed() && since >= termsLast || p.conditioned.outdated() {
 		return true
 	}
 	if since < asOfLasts {
@@ -243,6 +244,12 @@ func (p *ListPane) outdated() bool {
 		return true
 	}
 	return p.Expr.NeedsText() && slices.ContainsFunc(p.decl.Columns, func(c Column) bool { return c.Rank != nil })
+}
+
+// Measured reports whether the filter or the order depends on a column with [Column.Now].
+func (p *ListPane) Measured() bool {
+	c := p.column(p.sort)
+	return c != nil && c.Now != nil || p.conditioned != nil && p.conditioned.measured != nil
 }
 
 // requery sends a new query to the feed. narrows means that its result is a subset of the current rows.

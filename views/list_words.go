@@ -45,8 +45,12 @@ func (p *ListPane) emptyText() safe.Text {
 		return safe.String(st.Why)
 	case p.decl.Usage != "":
 		return safe.String(p.decl.Usage)
-	case p.noLabel != "" && p.Shown.Total > 0:
-		return safe.Sprintf("No column or label %s. Columns: %s. Esc shows all %d.", p.noLabel, strings.Join(p.columnNames(), ", "), p.Shown.Total)
+	case p.conditioned != nil && p.conditioned.err != nil && p.Shown.Total > 0:
+		return safe.Sprintf("%s. Esc shows all %d.", p.conditioned.err.Error(), p.Shown.Total)
+	case p.lacking != "" && p.Shown.Total > 0:
+		return safe.Sprintf("No %s. Columns: %s. Esc shows all %d.", p.lacking, strings.Join(p.columnNames(), ", "), p.Shown.Total)
+	case p.hint() != "" && p.Shown.Total > 0:
+		return safe.Sprintf("no %s matches /%s; %s", cmp.Or(p.decl.One, "row"), p.Expr.String(), p.hint())
 	case !p.Expr.IsEmpty() && p.Shown.Total > 0:
 		return safe.Sprintf("no %s matches /%s; Esc shows all %d", cmp.Or(p.decl.One, "row"), p.Expr.String(), p.Shown.Total)
 	case p.decl.Empty != nil:
@@ -95,8 +99,8 @@ func (p *ListPane) State() watchers.State {
 // Title implements Pane.
 func (p *ListPane) Title() pane.Title {
 	t := pane.Title{Name: safe.String(p.name()), Scope: safe.String(p.scope()), Filter: safe.String(p.Expr.String()), Marks: p.Table.MarkCount()}
-	if p.noLabel != "" && p.Shown.Len() > 0 {
-		t.Filter = safe.Sprintf("%s (no column or label %s)", p.Expr.String(), p.noLabel)
+	if p.lacking != "" && p.Shown.Len() > 0 {
+		t.Filter = safe.Sprintf("%s (no %s)", p.Expr.String(), p.lacking)
 	}
 	switch n := p.Shown.Len(); {
 	case p.Shown.Gen == 0 || p.Shown.State.Phase == watchers.Connecting && p.Shown.Total == 0:

@@ -12,7 +12,7 @@ import (
 // commands do something instead of opening a view.
 var commands = map[string]func(*Env) tea.Cmd{"unlock": unlock, "lock": lock}
 
-// IsCommand reports whether a word is a command that opens no view. Aliases cannot have these names.
+// IsCommand reports whether a word is a command that opens no view.
 func IsCommand(word string) bool { return commands[word] != nil }
 
 // unlock asks for the name of the context, to allow changes in spite of the configuration.

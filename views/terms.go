@@ -1,21 +1,18 @@
 package views
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
-	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
-	"fathom/internal/figure"
 	"fathom/theme"
+	"fathom/ui/draw"
 	"fathom/watchers"
 )
 
@@ -23,7 +20,10 @@ import (
 const notOK = "!ok"
 
 // term is a condition on a column or a label: "restarts>=5".
-type term struct{ key, op, value string }
+type term struct {
+	key, op, value string
+	not            bool // "!restarts>=5"
+}
 
 const (
 	termKey = `([\pL%][\pL\pN_.@%/-]*)`
@@ -31,11 +31,11 @@ const (
 )
 
 var (
-	termShape = regexp.MustCompile(`^` + termKey + termOp + `(.+)$`)
+	termShape = regexp.MustCompile(`^(!?)` + termKey + termOp + `(.+)$`)
 	// spacedTerm is a term with blanks around its operator. "worker <none>" is not one.
-	spacedTerm = regexp.MustCompile(`(^|\s)` + termKey + `(?:\s*` + termOp + `\s+(\S)|\s+(==|=|!=)(\S)|\s+(>=|<=|>|<)(\d))`)
+	spacedTerm = regexp.MustCompile(`(^|\s)` + termKey + `(?:\s*` + termOp + `\s+(\S)|\s+(==|=|!=)(\S)|\s+(>=|<=|>|<)([\d.]))`)
 	// openTerm is a word at the end of a filter that means nothing yet: "!", "cpu!", "cpu>", or a number whose unit may follow.
-	openTerm = regexp.MustCompile(`(?:^|\s)(?:!|` + termKey + `(?:!|\s*` + termOp + `\s*(\d*)))$`)
+	openTerm = regexp.MustCompile(`(?:^|\s)(?:!|` + termKey + `(?:!|\s*` + termOp + `[<>=]?\s*([\d.]*)\s*))$`)
 )
 
 // ParseRows parses a filter of rows. Unlike that of a text, it can have several terms, which must all match:
@@ -49,18 +49,32 @@ var (
 //
 // Without any of these, it is the same as [ParseFilter], and blanks are literal.
 func ParseRows(expr string) (Filter, error) {
-	if s := strings.TrimSpace(expr); strings.HasPrefix(s, "-") || s == "" {
-		return parseCells(expr)
+	return parseRows(expr, func(term, string) bool { return false })
+}
+
+// parseRows is ParseRows for a list, which knows whether the word after a term is its unit.
+func parseRows(expr string, takesUnit func(t term, word string) bool) (Filter, error) {
+	if expr = strings.TrimSpace(expr); hasOption(expr) || expr == "" {
+		return parseCells(selectorOption.ReplaceAllString(expr, "-l "))
 	}
-	f := Filter{expr: strings.TrimSpace(expr)}
+	words, err := filterWords(expr)
+	if err != nil {
+		return Filter{}, fmt.Errorf("/%s: %w", expr, err)
+	}
+	f := Filter{expr: expr}
 	var rest []string
-	for i, w := range strings.Fields(spacedTerm.ReplaceAllString(expr, "$1$2$3$4$5$6$7$8")) {
+	for i := 0; i < len(words); i++ {
+		w := words[i]
 		m := termShape.FindStringSubmatch(w)
 		switch {
 		case strings.EqualFold(w, notOK):
 			f.notOK = true
-		case m != nil:
-			f.terms = append(f.terms, term{key: m[1], op: m[2], value: m[3]})
+		case m != nil && !strings.HasSuffix(w, m[2]+m[3]+"="): // "a>=" has no value
+			t := term{key: m[2], op: m[3], value: m[4], not: m[1] != ""}
+			for ; i+1 < len(words) && takesUnit(t, words[i+1]); i++ {
+				t.value += words[i+1]
+			}
+			f.terms = append(f.terms, t)
 		case i > 0 && len(w) > 1 && w[0] == '!':
 			not, err := parseCells(w)
 			if err != nil {
@@ -72,6 +86,9 @@ func ParseRows(expr string) (Filter, error) {
 		}
 	}
 	if !f.compound() {
+		if strings.HasPrefix(expr, "! ") {
+			expr = "!" + strings.TrimSpace(expr[1:])
+		}
 		return parseCells(expr)
 	}
 	text, err := parseCells(strings.Join(rest, " "))
@@ -126,6 +143,9 @@ func (e *Env) filterOf(expr string) (string, error) {
 	if unknown != "" {
 		return expr, fmt.Errorf("there is no filter @%s, but @%s", unknown, strings.Join(slices.Sorted(maps.Keys(e.Filters)), ", @"))
 	}
+	if len(e.Filters) > 0 && namedFilter.MatchString(expr) {
+		return expr, fmt.Errorf("the filter %s contains itself, or others more than %d deep", strings.TrimSpace(namedFilter.FindString(expr)), deepest)
+	}
 	return expr, nil
 }
 
@@ -139,7 +159,7 @@ func (p *ListPane) onlyFaults() tea.Cmd {
 	if !p.Expr.notOK {
 		expr = strings.TrimSpace(expr + " " + notOK)
 	}
-	if strings.HasPrefix(expr, "-") && !p.Expr.notOK {
+	if hasOption(expr) && !p.Expr.notOK {
 		return Toast("Z does not work together with the filter "+p.Expr.String()+"; write conditions on labels as app=web", true)
 	}
 	if err := p.SetFilter(expr); err != nil {
@@ -159,38 +179,54 @@ type rowTest func(r watchers.Row, set watchers.Labels) bool
 // conditions are those of a compound filter on the rows of a list. All must hold.
 type conditions struct {
 	all    []rowTest
-	labels []*wantedLabel
+	wanted []*wanted
+	// measured returns the number of [Column.Now] if a condition is on such a column, and at is what that was. It may be nil.
+	measured func() (Column, uint64)
+	at       uint64
+	err      error // why they cannot be used
 }
 
-// wantedLabel is a label that a condition names. If no row has it, that is probably a mistake.
-type wantedLabel struct {
-	key   string
+// wanted is a label or a number that a condition is about. If no row has it, that is probably a mistake.
+type wanted struct {
+	what  string
+	has   rowTest
 	found atomic.Bool // by any goroutine that filters rows
 }
 
 func (c *conditions) match(r watchers.Row, set watchers.Labels) bool {
-	for _, l := range c.labels {
-		if !l.found.Load() {
-			if _, ok := set.Lookup(l.key); ok {
-				l.found.Store(true)
-			}
+	for _, w := range c.wanted {
+		if !w.found.Load() && w.has(r, set) {
+			w.found.Store(true)
 		}
 	}
-	return !slices.ContainsFunc(c.all, func(test rowTest) bool { return !test(r, set) })
+	return c.err == nil && !slices.ContainsFunc(c.all, func(test rowTest) bool { return !test(r, set) })
 }
 
-// unknown returns the first label that no row has, or "".
-func (c *conditions) unknown() string {
-	for _, l := range c.labels {
-		if !l.found.Load() {
-			return l.key
+// lacking returns the first thing that is wanted and that no row has, or "".
+func (c *conditions) lacking() string {
+	for _, w := range c.wanted {
+		if !w.found.Load() {
+			return w.what
 		}
 	}
 	return ""
 }
 
+// outdated reports whether there are newer measurements than those that the conditions look at.
+func (c *conditions) outdated() bool {
+	if c == nil || c.measured == nil {
+		return false
+	}
+	_, at := c.measured()
+	return at != c.at
+}
+
 // conditions returns those of a filter, as of a moment.
 func (p *ListPane) conditions(f Filter, now time.Time) (out conditions, err error) {
+	begun := f.begun
+	if f, err = parseRows(f.expr, p.takesUnit); err != nil { // the columns may have changed since it was typed
+		return out, err
+	}
 	if f.notOK {
 		i := slices.IndexFunc(p.decl.Columns, func(c Column) bool { return c.rules })
 		if i < 0 {
@@ -203,18 +239,20 @@ func (p *ListPane) conditions(f Filter, now time.Time) (out conditions, err erro
 		})
 	}
 	for i, t := range f.terms {
+		var test rowTest
 		if p.decl.Labels && p.columnFor(t) == nil && !t.compares() {
-			if f.begun && i == len(f.terms)-1 {
+			if begun && i == len(f.terms)-1 {
 				t.value += ".*"
 			}
-			out.all, out.labels = append(out.all, t.ofLabel()), append(out.labels, &wantedLabel{key: t.key})
-			continue
-		}
-		test, err := p.termTest(t, now)
-		if err != nil {
+			test = t.ofLabel()
+			out.wanted = append(out.wanted, &wanted{what: "column or label " + t.key, has: func(_ watchers.Row, set watchers.Labels) bool {
+				_, ok := set.Lookup(t.key)
+				return ok
+			}})
+		} else if test, err = p.termTest(t, now, &out); err != nil {
 			return out, err
 		}
-		out.all = append(out.all, test)
+		out.all = append(out.all, func(r watchers.Row, set watchers.Labels) bool { return test(r, set) != t.not })
 	}
 	for _, part := range f.also {
 		lookers := newLookers(part, p.decl.Columns, now)
@@ -239,29 +277,31 @@ func (t *term) ofLabel() rowTest {
 	}
 }
 
-func (p *ListPane) termTest(t term, now time.Time) (rowTest, error) {
+// termTest returns the condition on a column, and notes in all what it depends on.
+func (p *ListPane) termTest(t term, now time.Time, all *conditions) (rowTest, error) {
 	c := p.columnFor(t)
 	if c == nil {
 		return nil, fmt.Errorf("no column %s. Columns: %s", t.key, strings.Join(p.columnNames(), ", "))
 	}
 	if c.Now != nil {
-		at, _ := c.Now()
-		c = &at
+		all.measured = c.Now
+		c = new(Column)
+		*c, all.at = all.measured()
+	}
+	want, err := c.limit(t.value)
+	if err != nil && (t.compares() || c.Align == draw.Right && commaNumber.MatchString(t.value)) {
+		return nil, fmt.Errorf("/%s%s%s: %w", t.key, t.op, t.value, err)
 	}
 	if !t.compares() {
-		return c.is(t, now), nil
+		return c.is(t, want, now), nil
 	}
-	want, ok := amount(t.value, c.ages)
-	if !ok {
-		example := "5, 80% or 1.5Gi"
-		if c.ages {
-			example = "90s, 15m, 2h or 3d"
-		}
-		return nil, fmt.Errorf("/%s%s%s: %q is no number; write for example %s", t.key, t.op, t.value, t.value, example)
-	}
+	all.wanted = append(all.wanted, &wanted{what: "number in " + t.key, has: func(r watchers.Row, _ watchers.Labels) bool {
+		_, ok := c.against(r, want, now)
+		return ok
+	}})
 	return func(r watchers.Row, _ watchers.Labels) bool {
-		got, ok := c.number(r, now)
-		return ok && Holds(t.op, cmp.Compare(got, want))
+		order, ok := c.against(r, want, now)
+		return ok && Holds(t.op, order)
 	}, nil
 }
 
@@ -293,7 +333,7 @@ func (p *ListPane) columnFor(t term) *Column {
 
 // DraftFilter implements Drafter. Rows do not come and go while a condition is typed whose value, or its unit, is not complete.
 func (p *ListPane) DraftFilter(expr string) error {
-	if strings.HasPrefix(strings.TrimSpace(expr), "-") {
+	if hasOption(expr) {
 		return p.SetFilter(expr)
 	}
 	if m := openTerm.FindStringSubmatch(expr); m != nil && (m[3] == "" || p.needsUnit(term{key: m[1], value: m[3]})) {
@@ -314,8 +354,13 @@ func (p *ListPane) mayGoOn(f Filter) bool {
 // needsUnit reports whether a number means something else with what may follow it: in "cpu>50%" or "age<2h".
 func (p *ListPane) needsUnit(t term) bool {
 	c := p.columnFor(t)
+	if c != nil {
+		if _, err := c.limit(t.value); err != nil {
+			return true
+		}
+	}
 	t.value += "%"
-	return c != nil && c.ages || p.columnFor(t) != c
+	return p.columnFor(t) != c
 }
 
 func (p *ListPane) columnNames() (names []string) {
@@ -325,71 +370,6 @@ func (p *ListPane) columnNames() (names []string) {
 		}
 	}
 	return names
-}
-
-// word is the text of a cell, in the form that scripts get if there are two.
-func (c *Column) word(r watchers.Row, now time.Time) string {
-	s, _ := c.Cell(r, now)
-	return s
-}
-
-// is returns the condition that a cell has a value, or does not have it.
-func (c *Column) is(t term, now time.Time) rowTest {
-	same := Part(t.value)
-	if t.op == "==" {
-		same = func(s string) bool { return strings.EqualFold(s, strings.Trim(t.value, `"`)) }
-	}
-	want, number := amount(t.value, c.ages)
-	return func(r watchers.Row, _ watchers.Labels) bool {
-		text := c.word(r, now)
-		if got, ok := c.value(r); ok && number {
-			return (got == want || strings.EqualFold(text, t.value)) == (t.op != "!=")
-		}
-		return same(text) == (t.op != "!=")
-	}
-}
-
-// number is the value of a cell: a number, the seconds of an age, the base unit of a quantity.
-func (c *Column) number(r watchers.Row, now time.Time) (float64, bool) {
-	if n, ok := c.value(r); ok {
-		return n, true
-	}
-	return amount(c.word(r, now), c.ages)
-}
-
-// value returns what the cell shows, if that is a number.
-func (c *Column) value(r watchers.Row) (n float64, ok bool) {
-	if c.Value == nil {
-		return 0, false
-	}
-	switch v := c.Value(r).(type) {
-	case int64:
-		return float64(v) / c.unit(), true
-	case int32:
-		return float64(v) / c.unit(), true
-	case float64:
-		return v / c.unit(), true
-	}
-	return 0, false
-}
-
-// amount reads the beginning of a text as a number. age means that m is minutes and not thousandths.
-func amount(s string, age bool) (float64, bool) {
-	s, _, _ = strings.Cut(strings.TrimSpace(s), " (")
-	if age {
-		d, ok := figure.ParseAge(strings.ReplaceAll(s, " ", ""))
-		return d.Seconds(), ok
-	}
-	s = strings.TrimSuffix(strings.TrimSuffix(strings.ReplaceAll(s, " ", ""), "%"), "B")
-	s, _, _ = strings.Cut(s, "/") // "1/2"
-	if strings.Trim(s, "-") == "" {
-		return 0, false
-	}
-	if n, err := strconv.ParseFloat(s, 64); err == nil {
-		return n, true
-	}
-	q, err := apiresource.ParseQuantity(s)
-	return q.AsApproximateFloat64(), err == nil
 }
 
 // matcher compares whole texts with a value, which may be a regular expression, ignoring case.

@@ -217,9 +217,9 @@ func bind(views []View) (all []keymap.Binding, stacks [][]keymap.Scope, do handl
 // KeyMap returns the table of all keys: those of views, actions and the screen, as the user has configured them.
 func KeyMap(views []View, screen []keymap.Binding, own ...keymap.Own) (*keymap.Map, error) {
 	bindings, stacks, _ := bind(views)
-	bindings, err := keymap.Add(append(bindings, screen...), stacks, own)
+	m, err := keymap.New(append(bindings, screen...), stacks...)
 	if err != nil {
 		return nil, err
 	}
-	return keymap.New(bindings, stacks...)
+	return m.With(own, stacks)
 }

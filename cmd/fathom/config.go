@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"image/color"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"unicode"
@@ -18,11 +18,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"fathom/actions"
+	"fathom/cluster"
 	"fathom/internal/k9s"
+	"fathom/internal/private"
 	"fathom/internal/settings"
 	"fathom/keymap"
 	"fathom/theme"
-	"fathom/ui"
 	"fathom/views"
 	kubeviews "fathom/views/kube"
 	"fathom/watchers/etcd"
@@ -31,7 +32,8 @@ import (
 // config is the configuration file, which belongs to the user. fathom never writes it.
 type config struct {
 	settings.File
-	file    string // empty if there is none
+	file    string            // empty if there is none
+	given   map[string]string // the flags that the command line or a variable has set
 	aliases map[string]string
 	keys    []keymap.Own
 	hotKeys []k9s.HotKey
@@ -39,13 +41,6 @@ type config struct {
 	themes  map[string]theme.Colors
 	faults  error // what could not be read of k9s' files
 }
-
-// configured are the flags that can be set in the file: how fathom looks and what it refuses to do, but not which cluster it
-// connects to, or how it trusts it.
-var configured = []string{"all-namespaces", "ascii", "backup-dir", "mouse", "no-color", "no-etcd", "no-sync-output", "read-only", "theme", "work-dir"}
-
-// fromEnvironment are the flags that can also be set by an environment variable. That takes precedence over the file.
-var fromEnvironment = map[string]string{"backup-dir": "FATHOM_BACKUP_DIR", "no-sync-output": "FATHOM_NO_SYNC_OUTPUT"}
 
 // exampleConfig is shown if there is no file, and in docs/configuration.md.
 const exampleConfig = `# Default flags. The command line takes precedence.
@@ -108,12 +103,8 @@ contexts:
 
 const maxConfig = 64 << 10 // bytes
 
-// defaultConfig is the file that FATHOM_CONFIG names or, without it, $XDG_CONFIG_HOME/fathom/config.yaml, by default in
-// ~/.config. It is empty if there is no home directory.
+// defaultConfig is $XDG_CONFIG_HOME/fathom/config.yaml, by default in ~/.config. It is empty if there is no home directory.
 func defaultConfig(env func(string) string) string {
-	if file := env(configVariable); file != "" {
-		return file
-	}
 	if d := env("XDG_CONFIG_HOME"); filepath.IsAbs(d) {
 		return filepath.Join(d, "fathom", "config.yaml")
 	}
@@ -123,12 +114,13 @@ func defaultConfig(env func(string) string) string {
 	return ""
 }
 
-const configVariable = "FATHOM_CONFIG"
-
 // read reads the file and sets its flags in cmd. A mistake is an error that prevents the start, because the part that cannot be
 // read may be "read-only: true".
 func (c *config) read(cmd *cobra.Command) error {
-	data, err := c.data(named(cmd))
+	if err := c.variables(cmd); err != nil {
+		return err
+	}
+	data, err := c.data(c.named())
 	if err == nil {
 		err = c.parse(data, cmd)
 	}
@@ -139,9 +131,7 @@ func (c *config) read(cmd *cobra.Command) error {
 }
 
 // named reports whether the user has named the file.
-func named(cmd *cobra.Command) bool {
-	return cmd.Flags().Changed("config") || os.Getenv(configVariable) != ""
-}
+func (c *config) named() bool { return c.given["config"] != "" }
 
 // data returns the content of the file. It is empty if there is no file, unless the user has named it.
 func (c *config) data(named bool) ([]byte, error) {
@@ -151,18 +141,7 @@ func (c *config) data(named bool) ([]byte, error) {
 	if _, err := os.Lstat(c.file); errors.Is(err, fs.ErrNotExist) && !named {
 		return nil, nil // a link to nowhere is there, and an error
 	}
-	if i, err := os.Stat(c.file); err == nil && !i.Mode().IsRegular() { // opening a pipe would wait for a writer
-		return nil, fmt.Errorf("reading the configuration: %s is not a regular file", c.file)
-	}
-	f, err := os.Open(c.file)
-	if err != nil {
-		return nil, fmt.Errorf("reading the configuration: %w", err)
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, maxConfig+1))
-	if err == nil && len(data) > maxConfig {
-		err = fmt.Errorf("%s has more than 64 KiB", c.file)
-	}
+	data, err := settings.ReadFile(c.file, maxConfig)
 	if err != nil {
 		return nil, fmt.Errorf("reading the configuration: %w", err)
 	}
@@ -178,8 +157,8 @@ func (c *config) parse(data []byte, cmd *cobra.Command) error {
 	if err := c.ownThemes(); err != nil {
 		return err
 	}
-	for _, e := range c.Flags {
-		if err := c.flag(cmd, e); err != nil {
+	for i := range c.Flags {
+		if err := c.flag(cmd, &c.Flags[i]); err != nil {
 			return err
 		}
 	}
@@ -205,7 +184,7 @@ func (c *config) parse(data []byte, cmd *cobra.Command) error {
 		if err := keys.Free(e.Name); err != nil {
 			return c.errorf(e.Line, "%v", err)
 		}
-		c.hotKeys = append(c.hotKeys, k9s.HotKey{Name: e.Name, ShortCut: e.Name, Command: strings.TrimLeft(e.Value.Value, ": ")})
+		c.hotKeys = append(c.hotKeys, k9s.HotKey{Name: e.Name, ShortCut: e.Name, Override: true, Command: strings.TrimLeft(e.Value.Value, ": ")})
 	}
 	for _, e := range c.Views {
 		name, _, _ := strings.Cut(e.Name, "@")
@@ -290,25 +269,24 @@ func (c *config) checkTheme(name string) error {
 
 // readK9s reads k9s' files. A mistake in them is no reason not to start.
 func (c *config) readK9s() {
-	folder := cmp.Or(c.K9s.Value, k9s.Folder(os.Getenv))
 	c.k9s, c.faults = k9s.Files{}, nil
-	if folder == "" || folder == "none" {
+	if c.K9s.Value == "none" {
 		return
 	}
-	if rest, ok := strings.CutPrefix(folder, "~/"); ok {
-		folder = filepath.Join(os.Getenv("HOME"), rest)
+	folder, err := private.Path(c.K9s.Value)
+	if err == nil && folder != "" {
+		_, err = os.ReadDir(folder)
 	}
-	c.k9s, c.faults = k9s.Load(folder, k9s.Data(os.Getenv))
+	if c.k9s, c.faults = k9s.Load(k9s.Find(os.Getenv, runtime.GOOS, folder)); err != nil {
+		c.faults = errors.Join(c.errorf(c.K9s.Line, "k9s: %v", err), c.faults)
+	}
 }
 
-// useK9s adds what k9s' files say. What this file says takes precedence.
+// k9sIn returns k9s' settings for a context.
+func (c *config) k9sIn(id cluster.Identity) k9s.Settings { return c.k9s.For(id.Cluster, id.Context) }
+
+// useK9s removes the columns in k9s' files that fathom does not have.
 func (c *config) useK9s() {
-	for word, command := range c.k9s.Aliases {
-		if _, ok := c.aliases[word]; !ok {
-			c.aliases[word] = command
-		}
-	}
-	c.hotKeys = append(c.hotKeys, c.k9s.HotKeys...)
 	for i := range c.k9s.Views {
 		e := &c.k9s.Views[i]
 		name, _, _ := strings.Cut(e.Name, "@")
@@ -332,6 +310,9 @@ func (c *config) ignore(file string, line int, format string, args ...any) {
 // sources says in comments what else was read, and what of it has no effect.
 func (c *config) sources() string {
 	var b strings.Builder
+	if notices := c.notices(c.k9s.All()...); len(notices) > 0 {
+		fmt.Fprintf(&b, "\n# Yours replace fathom's own:\n#   %s\n", strings.Join(notices, "\n#   "))
+	}
 	if len(c.k9s.Read) > 0 {
 		b.WriteString("\n# Also read, because you use k9s:\n")
 	}
@@ -356,48 +337,6 @@ func (c *config) errorf(line int, format string, args ...any) error {
 }
 
 type entry = settings.Entry[settings.Text]
-
-// flag sets a flag, unless it is set on the command line or in the environment.
-func (c *config) flag(cmd *cobra.Command, e entry) error {
-	if !slices.Contains(configured, e.Name) {
-		return c.errorf(e.Line, "%s cannot be set here; these flags can: %s", e.Name, strings.Join(configured, ", "))
-	}
-	fl := cmd.Flags().Lookup(e.Name)
-	if fl == nil { // a flag of the dashboard: this command ignores it, but a mistake is still one
-		fl = cmd.Root().Flags().Lookup(e.Name)
-	}
-	if fl.Changed || os.Getenv(fromEnvironment[e.Name]) != "" {
-		return nil
-	}
-	err := fl.Value.Set(e.Value.Value)
-	if e.Name == "theme" {
-		err = c.checkTheme(e.Value.Value)
-	}
-	if err != nil {
-		why := err.Error()
-		if fl.Value.Type() == "bool" {
-			why = "use true or false"
-		}
-		return c.errorf(e.Line, "%s cannot be %q: %s", e.Name, e.Value.Value, why)
-	}
-	return nil
-}
-
-func (c *config) alias(e entry) error {
-	word, command := strings.ToLower(e.Name), strings.TrimLeft(e.Value.Value, ": ")
-	taken := slices.ContainsFunc(allCommands(), func(c views.Command) bool { return c.Name == word }) || slices.ContainsFunc(allViews(), func(v views.View) bool { return v.Name == word || slices.Contains(v.Aliases, word) })
-	switch {
-	case taken || word == "etcd" || ui.IsCommand(word) || views.IsCommand(word):
-		return c.errorf(e.Line, ":%s is already taken; choose another name", e.Name)
-	case e.Name == "" || strings.ContainsAny(e.Name, " /@="):
-		return c.errorf(e.Line, "%q is not one word; an alias is typed as :word", e.Name)
-	}
-	if strings.TrimSpace(command) == "" {
-		return c.errorf(e.Line, "write a command after %s, such as pods -A", e.Name)
-	}
-	c.aliases[word] = command
-	return nil
-}
 
 // context checks the settings for contexts.
 func (c *config) context(s settings.Context) error {
@@ -425,7 +364,10 @@ func newConfig(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "config", Short: "Your configuration file, or an example where there is none", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			data, err := f.config.data(named(cmd))
+			if err := f.config.variables(cmd); err != nil {
+				return err
+			}
+			data, err := f.config.data(f.config.named())
 			if err != nil {
 				return err
 			}

@@ -72,10 +72,6 @@ func TestFlagsGoOverTheConfiguration(t *testing.T) {
 	if err != nil || !f.readOnly || f.theme != "default" || f.backupDir != "/from/env" || !f.mouse {
 		t.Errorf("%+v, %v", f, err)
 	}
-	t.Setenv("FATHOM_READ_ONLY", "1") // which fathom does not know
-	if f, err := startWith(t, "flags: {read-only: true}"); err != nil || !f.readOnly {
-		t.Errorf("with FATHOM_READ_ONLY set, read-only is %v, %v", f.readOnly, err)
-	}
 	if f, err := startWith(t, ""); err != nil || f.readOnly {
 		t.Errorf("an empty file: %+v, %v", f, err)
 	}
@@ -92,14 +88,14 @@ func TestMistakesInTheConfiguration(t *testing.T) {
 		"flagz: {}":         `:1: "flagz" is unknown`,
 		"flags: {}\n---\nflags:\n  read-only: true": ":2: there is a second document",
 		"aliases:\n  x: \":\"":                      ":2: write a command after x",
-		"aliases:\n  Pods: nodes":                   ":2: :Pods is already taken",
+		"aliases:\n  Quit: nodes":                   ":2: :Quit is needed to get out",
 		"flags:\n  read-only: maybe":                `:2: read-only cannot be "maybe": use true or false`,
 		"flags:\n  theme: neon":                     `:2: theme cannot be "neon": it is one of default`,
 		"flags:\n  insecure-skip-tls-verify: true":  ":2: insecure-skip-tls-verify cannot be set here",
 		"flags:\n  mouse: true\n  mouse: false":     ":3: mouse is set twice",
 		"aliases:\n  pp: [pods]":                    ":2: pp: write one value after it",
-		"aliases:\n  po: pods -A":                   ":2: :po is already taken",
-		"keys:\n  pods.logs: d":                     ":2: d cannot be the key for pods.logs (logs): it is the one for object.describe (describe)",
+		"flags: &a {<<: *a}":                        ":1: &a contains itself",
+		"keys:\n  pods.logs: esc":                   ":2: esc cannot be the key for pods.logs (logs): it is the one for global.back",
 		"keys:\n  pods.logs: Q\n  object.yaml: Q":   ":3: Q cannot be the key for object.yaml (YAML): it is the one for pods.logs (logs)",
 		"keys:\n  pod.logs: I":                      `:2: no key has the name "pod.logs", but there is pods.logs`,
 		"keys:\n  dialog.answer: \"y\"":             `:2: no key has the name "dialog.answer"`,
@@ -116,7 +112,8 @@ func TestMistakesInTheConfiguration(t *testing.T) {
 		"themes:\n  mine:\n    text: reddish":       `:3: "reddish" is not a colour; write #rrggbb`,
 		"flags:\n  theme: his\nthemes:\n  mine: {}": `:2: theme cannot be "his": it is one of default, deep, deep-light, mine`,
 
-		"hotkeys:\n  l: pods":                                  ":2: l is already the key for",
+		"hotkeys:\n  q: pods":                                  ":2: q is already the key for global.quit",
+		"hotkeys:\n  Q: pods\nkeys: {pods.logs: Q}":            ":2: Q is already the key for pods.logs",
 		"hotkeys:\n  foo5: pods":                               `:2: "foo5" is the name of no key`,
 		"contexts:\n  prod:\n    colour: red":                  `:3: "colour" is unknown; there are color, locked, rules and namespaces`,
 		"contexts:\n  prod:\n    color: crimson":               `:3: "crimson" is not a colour; write red, orange`,
@@ -170,8 +167,8 @@ func TestWhichTheme(t *testing.T) {
 			args = []string{"--theme", tt.flag}
 		}
 		f, err := startWith(t, tt.text, args...)
-		if err != nil || f.config.chosenTheme(f.theme) != tt.want {
-			t.Errorf("%+v: %q, %v", tt, f.config.chosenTheme(f.theme), err)
+		if err != nil || f.config.chosenTheme(f.theme, cluster.Identity{}) != tt.want {
+			t.Errorf("%+v: %q, %v", tt, f.config.chosenTheme(f.theme, cluster.Identity{}), err)
 		}
 	}
 	if _, err := startWith(t, own, "--theme", "his"); err == nil || !strings.Contains(err.Error(), "--theme his: it is one of default, deep, deep-light, mine, night") {

@@ -49,7 +49,7 @@ func (c *config) here(id cluster.Identity) (s settings.Context) {
 func (c *config) restrict(r *actions.Runner, id cluster.Identity) {
 	s := c.here(id)
 	to := actions.Restrictions{Locked: s.Locked, Rules: s.Rules}
-	if !s.Locked && c.Flags.Get("read-only").Value != "false" && c.k9s.ReadOnly(id.Cluster, id.Context) {
+	if !s.Locked && c.setting("read-only") != "false" && c.k9sIn(id).ReadOnly() {
 		to.Locked, to.By = true, "k9s' readOnly"
 	}
 	r.Restrict(to)
@@ -58,7 +58,8 @@ func (c *config) restrict(r *actions.Runner, id cluster.Identity) {
 // apply applies the file to a session. While the screen is running, it must be called in the UI goroutine.
 func (c *config) apply(env *views.Env) {
 	id := env.Cluster.Identity()
-	env.Aliases, env.HotKeys, env.Plugins = c.aliases, c.hotKeys, c.k9s.Plugins
+	own := c.over(c.k9sIn(id))
+	env.Aliases, env.HotKeys, env.Plugins = own.Aliases, own.HotKeys, own.Plugins
 	env.Filters = map[string]string{}
 	for _, e := range c.Filters {
 		env.Filters[e.Name] = strings.TrimPrefix(e.Value.Value, "/")
@@ -79,8 +80,12 @@ func (c *config) apply(env *views.Env) {
 }
 
 // chosenTheme returns the theme of a flag or, without one, that of the file, or k9s' skin.
-func (c *config) chosenTheme(flag string) string {
-	name := cmp.Or(flag, c.Flags.Get("theme").Value, c.k9s.Skin)
+func (c *config) chosenTheme(flag string, id cluster.Identity) string {
+	skin := os.Getenv("K9S_SKIN")
+	if !slices.ContainsFunc(c.k9s.Skins, func(s settings.Entry[settings.Theme]) bool { return s.Name == skin }) {
+		skin = c.k9sIn(id).Skin
+	}
+	name := cmp.Or(flag, c.Flags.Get("theme").Value, skin)
 	if c.checkTheme(name) != nil { // k9s knows skins that have no file
 		return ""
 	}
@@ -101,7 +106,7 @@ func (f *flags) watchConfig(env *views.Env) tea.Cmd {
 
 // configAfter is watchConfig for a file that had this stamp when it was last read.
 func (f *flags) configAfter(env *views.Env, was string) tea.Cmd {
-	file := f.config.file
+	file, given := f.config.file, f.config.given
 	return env.Job("the configuration file", func(ctx context.Context) tea.Msg {
 		now := was
 		for now == was || now != stamp(file) { // until it has changed, and whoever writes it has finished
@@ -110,7 +115,7 @@ func (f *flags) configAfter(env *views.Env, was string) tea.Cmd {
 				return nil
 			}
 		}
-		next, err := reread(file)
+		next, err := reread(file, given)
 		msg := ui.SettingsMsg{Next: f.configAfter(env, now)}
 		if err != nil {
 			msg.Say = pane.ToastMsg{Text: safe.Sprintf("%s. The previous settings stay.", err.Error()), Bad: true}
@@ -120,10 +125,14 @@ func (f *flags) configAfter(env *views.Env, was string) tea.Cmd {
 		if later := changed(f.config.Flags, next.Flags); len(later) > 0 {
 			msg.Say.Text = safe.Sprintf("%s; from the next start on, also %s", msg.Say.Text, strings.Join(later, ", "))
 		}
+		id := env.Cluster.Identity()
+		if text := next.greeting(next.k9sIn(id)); !text.IsEmpty() {
+			msg.Say.Text = safe.Sprintf("%s; %s", msg.Say.Text, text)
+		}
 		msg.Keys, _ = allKeys(next.keys...) // they have been checked
 		msg.Apply = func() {
-			to := next.chosenTheme("")
-			differs := to != f.config.chosenTheme("")
+			to := next.chosenTheme("", id)
+			differs := to != f.config.chosenTheme("", id)
 			f.config = next
 			if f.config.apply(env); differs {
 				env.Theme.Use(to)
@@ -134,8 +143,8 @@ func (f *flags) configAfter(env *views.Env, was string) tea.Cmd {
 }
 
 // reread reads a changed file without setting any flags.
-func reread(file string) (config, error) {
-	c := config{file: file}
+func reread(file string, given map[string]string) (config, error) {
+	c := config{file: file, given: given}
 	data, err := c.data(true)
 	if err != nil {
 		return c, err

@@ -87,7 +87,7 @@ type opening struct {
 // to show there.
 func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof *profiles, from opening) (next string, then opening, err error) {
 	opts := theme.Detect(os.Getenv)
-	chosen := f.config.chosenTheme(f.theme)
+	chosen := f.config.chosenTheme(f.theme, c.Identity())
 	opts.Name = chosen
 	opts.ASCII = opts.ASCII || f.ascii
 	opts.NoColor = opts.NoColor || f.noColor
@@ -97,7 +97,7 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	}
 	th := theme.New(opts)
 	s := term.New(ctx, term.Options{In: os.Stdin, Out: os.Stdout, Far: overSSH(os.Getenv),
-		NoSync: f.noSync || os.Getenv("FATHOM_NO_SYNC_OUTPUT") != "", Keeper: !c.ReadOnly(), StateDir: f.stateDir, Log: f.log})
+		NoSync: f.noSync, Keeper: !c.ReadOnly(), StateDir: f.stateDir, Log: f.log})
 	crash := func(p run.Panic) { s.Crash(p.Name, p.Value, p.Stack) }
 	env, stop, err := wire(s.Context(), c, th, crash)
 	if err != nil {
@@ -150,8 +150,8 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	if err != nil {
 		m.Say(pane.ToastMsg{Text: safe.String(err.Error()), Bad: true})
 	}
-	if faults := f.config.faults; faults != nil && !from.switched {
-		m.Say(pane.ToastMsg{Text: safe.String(strings.ReplaceAll(faults.Error(), "\n", "; ")), Bad: true})
+	if text := f.config.greeting(f.config.k9sIn(c.Identity())); !text.IsEmpty() && !from.switched {
+		m.Say(pane.ToastMsg{Text: text, Bad: f.config.faults != nil})
 	}
 	if prof != nil {
 		m.Say(pane.ToastMsg{Text: safe.Sprintf("profiles of fathom are served at %s", prof.URL())})
@@ -252,7 +252,7 @@ func (f *flags) only(c *cluster.Cluster) string {
 // refs returns the views to open, and the one to go back to from the first. If the user has named views, no others are
 // opened. If there is an error, it returns the overview.
 func (o opening) refs(ctx context.Context, cat *views.Catalog, namespace string) (refs []pane.Ref, home pane.Ref, err error) {
-	if home, err = cat.Resolve("overview", namespace); err != nil {
+	if home, err = cat.Resolve(`\overview`, namespace); err != nil {
 		return nil, home, err
 	}
 	if len(o.commands) > 2 {

@@ -98,14 +98,23 @@ func printView(ctx context.Context, f *flags, line, filter string, format views.
 	if env.Etcd != nil && (ref.View == "findings" || ref.View == "overview") { // wait for the finding that etcd belongs to another cluster
 		env.Etcd.Report("cluster", etcd.Elsewhere(c.Recognize(ctx)))
 	}
+	if two := cat.SideBySide(line); len(two) > 1 {
+		return usageError{fmt.Errorf("print shows one view, and these are two: %s | %s", two[0], two[1])}
+	}
 	p, err := cat.Pane(ref)
 	if err != nil {
 		return err
+	}
+	if _, filters := p.(pane.Filterer); !filters && filter != "" {
+		return usageError{fmt.Errorf("--filter %s: %s has nothing to filter", filter, ref.View)}
 	}
 	w := bufio.NewWriter(stdout)
 	err = views.Print(ctx, p, format, w, columns...) // it may fail after it has written a part
 	if err = cmp.Or(err, w.Flush()); err != nil {
 		return cmp.Or(crash, err)
+	}
+	if d, ok := p.(interface{ Doubt() string }); ok && d.Doubt() != "" {
+		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(d.Doubt()))
 	}
 	if st := p.State(); st.Partial || st.Phase == watchers.Denied {
 		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(st.Why))

@@ -111,7 +111,7 @@ fathom --fresh forgets it.`,
 	p.StringSliceVar(&f.etcd.MetricsURLs, "etcd-metrics-urls", nil, "URLs of the metrics of etcd's members, separated by commas (default: what the manifests say, then the client URLs)")
 	p.StringVar(&f.etcd.HostRoot, "host-root", "/", "where the control-plane node's root is mounted; etcd is looked for beneath it")
 	p.BoolVar(&f.noEtcd, "no-etcd", false, "do not look for etcd")
-	p.StringVar(&f.backupDir, "backup-dir", os.Getenv("FATHOM_BACKUP_DIR"), "the folder that snapshots of etcd are kept in (also FATHOM_BACKUP_DIR)")
+	p.StringVar(&f.backupDir, "backup-dir", "", "the folder that snapshots of etcd are kept in (also FATHOM_BACKUP_DIR)")
 	p.BoolVar(&f.readOnly, "read-only", false, "refuse every request that could change anything, in the transport")
 	p.StringVar(&f.config.file, "config", defaultConfig(os.Getenv), "your configuration file (also FATHOM_CONFIG; fathom config shows an example); empty: none")
 	p.BoolVarP(&f.allNS, "all-namespaces", "A", false, "start on all namespaces")
@@ -126,6 +126,7 @@ fathom --fresh forgets it.`,
 	fl.StringVar(&f.workDir, "work-dir", "", "where restore drills of snapshots work (default: the folder for temporary files)")
 	fl.StringVar(&f.pprof, "pprof", "", "serve profiles of fathom itself on a loopback address, 127.0.0.1:PORT (also with --read-only: they read nothing else)")
 	root.AddCommand(newPrint(f), newDoctor(f), newVersion(), newKeys(f), newConfig(f), newJournal(), newSnapshot(f), newSnapshotWorker())
+	readSpellings(root)
 	root.SetContext(context.Background())
 	return root
 }

@@ -2,54 +2,86 @@ package k9s
 
 import (
 	"cmp"
-	"path/filepath"
+	"maps"
+	"path"
 	"regexp"
+	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 )
 
-// ownSettings are what k9s' own settings say, for all contexts or for one.
-type ownSettings struct {
-	ReadOnly *bool `yaml:"readOnly"`
-	UI       struct {
-		Skin string `yaml:"skin"`
-	} `yaml:"ui"`
+// Settings are what k9s can have for all contexts, and for one.
+type Settings struct {
+	Aliases  map[string]string // commands, by the word for them
+	HotKeys  []HotKey
+	Plugins  []Plugin
+	Skin     string // empty if none is chosen
+	readOnly *bool
 }
 
-// config reads k9s' own settings.
-func (f *Files) config(_ string, n *yaml.Node) (string, error) {
-	s, what, err := readSettings(n)
-	f.Skin, f.readOnly = s.UI.Skin, s.ReadOnly != nil && *s.ReadOnly
-	return "skin " + cmp.Or(f.Skin, "not set") + what, err
-}
+// ReadOnly reports whether k9s changes nothing.
+func (s Settings) ReadOnly() bool { return s.readOnly != nil && *s.readOnly }
 
-// context reads the settings for one context, from the file clusters/CLUSTER/CONTEXT/config.yaml.
-func (f *Files) context(name string, n *yaml.Node) (string, error) {
-	s, what, err := readSettings(n)
-	if s.ReadOnly != nil {
-		of := filepath.Dir(name)
-		f.contexts[filepath.Join(filepath.Base(filepath.Dir(of)), filepath.Base(of))] = *s.ReadOnly
-	}
-	return "context" + what, err
-}
-
-func readSettings(n *yaml.Node) (s ownSettings, what string, err error) {
+// config reads a config.yaml.
+func (s *Settings) config(_ string, n *yaml.Node) (string, error) {
 	var all struct {
-		K9s ownSettings `yaml:"k9s"`
+		K9s struct {
+			ReadOnly *bool  `yaml:"readOnly"`
+			Skin     string `yaml:"skin"` // of a context
+			UI       struct {
+				Skin string `yaml:"skin"`
+			} `yaml:"ui"`
+		} `yaml:"k9s"`
 	}
-	err = n.Decode(&all)
-	if all.K9s.ReadOnly != nil && *all.K9s.ReadOnly {
-		what = "; read-only: locked until you type :unlock"
+	err := n.Decode(&all)
+	s.Skin, s.readOnly = cmp.Or(all.K9s.Skin, all.K9s.UI.Skin), all.K9s.ReadOnly
+	if err != nil && !s.ReadOnly() { // a file with a mistake may lock, but not unlock
+		s.readOnly = nil
 	}
-	return all.K9s, what, err
+	what := "skin " + cmp.Or(s.Skin, "not set")
+	if s.ReadOnly() {
+		what += "; read-only: locked until you type :unlock"
+	}
+	return what, err
 }
 
 var notInPaths = regexp.MustCompile(`[:/]+`)
 
-// ReadOnly reports whether k9s changes nothing in a context.
-func (f *Files) ReadOnly(cluster, context string) bool {
-	if ro, ok := f.contexts[filepath.Join(notInPaths.ReplaceAllString(cluster, "-"), notInPaths.ReplaceAllString(context, "-"))]; ok {
-		return ro
+// For returns the settings that apply in a context.
+func (f *Files) For(cluster, context string) Settings {
+	return f.with(f.contexts[path.Join(notInPaths.ReplaceAllString(cluster, "-"), notInPaths.ReplaceAllString(context, "-"))])
+}
+
+// All returns the settings without a context, and those of each context that has files.
+func (f *Files) All() []Settings {
+	all := []Settings{f.with(nil)}
+	for _, context := range slices.Sorted(maps.Keys(f.contexts)) {
+		all = append(all, f.with(f.contexts[context]))
 	}
-	return f.readOnly
+	return all
+}
+
+// with lays the settings of a context over those for all. As in k9s, the folders of plugins come last.
+func (f *Files) with(context *Settings) Settings {
+	context = cmp.Or(context, &Settings{})
+	s := Settings{
+		Aliases:  map[string]string{},
+		HotKeys:  lastOf(func(h HotKey) string { return h.Name }, f.everywhere.HotKeys, context.HotKeys),
+		Plugins:  lastOf(func(p Plugin) string { return p.Name }, f.everywhere.Plugins, context.Plugins, f.inFolders.Plugins),
+		Skin:     cmp.Or(context.Skin, f.everywhere.Skin),
+		readOnly: cmp.Or(context.readOnly, f.everywhere.readOnly),
+	}
+	maps.Copy(s.Aliases, f.everywhere.Aliases)
+	maps.Copy(s.Aliases, context.Aliases)
+	return s
+}
+
+// lastOf returns the last item of each name, sorted by name.
+func lastOf[T any](name func(T) string, lists ...[]T) []T {
+	last := map[string]T{}
+	for _, item := range slices.Concat(lists...) {
+		last[name(item)] = item
+	}
+	return slices.SortedFunc(maps.Values(last), func(a, b T) int { return strings.Compare(name(a), name(b)) })
 }

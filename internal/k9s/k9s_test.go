@@ -44,22 +44,23 @@ func TestLoad(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	f, err := Load(dir, dir)
+	f, err := Load(Places{Config: dir, Data: dir, Plugins: []string{filepath.Join(dir, "plugins")}})
 	if err == nil || strings.Count(err.Error(), "\n") != 1 || !strings.Contains(err.Error(), "broken.yaml was left out: line 1") {
 		t.Errorf("the mistakes: %v", err)
 	}
-	if f.ReadOnly("arn:aws:eks/x", "admin") || !f.ReadOnly("arn:aws:eks/x", "other") || !f.ReadOnly("y", "admin") {
+	if f.For("arn:aws:eks/x", "admin").ReadOnly() || !f.For("arn:aws:eks/x", "other").ReadOnly() || !f.For("y", "admin").ReadOnly() {
 		t.Error("what k9s says about one context does not go over what it says about all")
 	}
-	if want := map[string]string{"pp": "pods", "crb": "clusterrolebindings.rbac.authorization.k8s.io", "web": "pod shop app=web"}; !reflect.DeepEqual(f.Aliases, want) {
-		t.Errorf("aliases: %v", f.Aliases)
+	s := f.For("y", "admin")
+	if want := map[string]string{"pp": "pods", "crb": "clusterrolebindings.rbac.authorization.k8s.io", "web": "pod shop app=web"}; !reflect.DeepEqual(s.Aliases, want) {
+		t.Errorf("aliases: %v", s.Aliases)
 	}
 	var names []string
-	for _, p := range f.Plugins {
+	for _, p := range s.Plugins {
 		names = append(names, p.Name)
 	}
-	if got := strings.Join(names, " "); got != "a b c single" || len(f.HotKeys) != 1 || f.Plugins[2].Inputs[0].Default != "5" {
-		t.Errorf("plugins %s, hotkeys %v", got, f.HotKeys)
+	if got := strings.Join(names, " "); got != "a b c single" || len(s.HotKeys) != 1 || s.Plugins[2].Inputs[0].Default != "5" {
+		t.Errorf("plugins %s, hotkeys %v", got, s.HotKeys)
 	}
 }
 
@@ -147,7 +148,7 @@ func TestViews(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "views.yaml"), []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	f, err := Load(dir, dir)
+	f, err := Load(Places{Config: dir, Data: dir, Plugins: []string{filepath.Join(dir, "plugins")}})
 	if err != nil || len(f.Views) != 2 || f.Views[0].Name != "pods" || f.Views[1].Name != "deployments.apps@kube*" || f.Views[0].Value.Sort.By != "AGE" || !f.Views[0].Value.Sort.Desc {
 		t.Fatalf("%+v, %v", f.Views, err)
 	}

@@ -1,9 +1,7 @@
 package k9s
 
 import (
-	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -24,8 +22,9 @@ func (f *Files) views(file string, n *yaml.Node) (string, error) {
 		return "", err
 	}
 	if all.Views.Kind != yaml.MappingNode && !all.Views.IsZero() {
-		return "", errors.New("views is no list of names")
+		return "", fmt.Errorf("line %d: expected lines such as \"v1/pods:\"", all.Views.Line)
 	}
+	var views settings.Map[settings.View]
 	for i := 0; i+1 < len(all.Views.Content); i += 2 {
 		key := all.Views.Content[i]
 		var v struct {
@@ -43,7 +42,7 @@ func (f *Files) views(file string, n *yaml.Node) (string, error) {
 		for _, c := range v.Columns {
 			col, err := settings.ParseColumn(bothAmounts.Replace(c.Value))
 			if err != nil {
-				f.Ignored = append(f.Ignored, fmt.Sprintf("%s:%d: %v", filepath.Base(file), c.Line, err))
+				f.ignore(file, c.Line, "%v", err)
 				continue
 			}
 			col.Line = c.Line
@@ -51,7 +50,8 @@ func (f *Files) views(file string, n *yaml.Node) (string, error) {
 		}
 		by, order, _ := strings.Cut(bothAmounts.Replace(v.SortColumn), ":")
 		to.Value.Sort = settings.Sort{By: strings.TrimSpace(by), Desc: strings.HasPrefix(strings.ToLower(strings.TrimSpace(order)), "desc"), Line: key.Line}
-		f.Views = append(f.Views, to)
+		views = append(views, to)
 	}
+	f.Views = views
 	return "columns of " + figure.Plural(len(f.Views), "list"), nil
 }

@@ -2,6 +2,8 @@ package settings
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"reflect"
@@ -11,6 +13,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"fathom/internal/figure"
 )
 
 // At returns an error that begins with its place in a file.
@@ -26,7 +30,7 @@ func Parse(name string, data []byte) (*File, error) {
 	if err != nil || root == nil {
 		return f, err
 	}
-	return f, (&parser{file: name}).value(root, "", f)
+	return f, (&parser{file: name, open: map[*yaml.Node]bool{}}).value(root, "", f)
 }
 
 var yamlLine = regexp.MustCompile(`^yaml: (?:line (\d+): )?`)
@@ -36,10 +40,12 @@ func document(name string, data []byte) (*yaml.Node, error) {
 	var doc, second yaml.Node
 	dec := yaml.NewDecoder(bytes.NewReader(data))
 	err := dec.Decode(&doc)
-	if err == nil && dec.Decode(&second) != io.EOF {
-		return nil, At(name, second.Line, "there is a second document; put everything before the ---")
+	for err == nil {
+		if err = dec.Decode(&second); err == nil && !empty(second.Content[0]) {
+			return nil, At(name, second.Line, "there is a second document; put everything before the ---")
+		}
 	}
-	if err != nil && err != io.EOF {
+	if err != io.EOF {
 		line := 1 // unless the parser says more
 		if m := yamlLine.FindStringSubmatch(err.Error()); m != nil && m[1] != "" {
 			line, _ = strconv.Atoi(m[1])
@@ -54,7 +60,33 @@ func document(name string, data []byte) (*yaml.Node, error) {
 
 func empty(n *yaml.Node) bool { return n.Tag == "!!null" }
 
-type parser struct{ file string }
+type parser struct {
+	file   string
+	values int                 // how many have been read
+	open   map[*yaml.Node]bool // the mappings that are being read
+}
+
+// maxValues limits what aliases can make of a small file.
+const maxValues = 100_000
+
+// follow returns the value that an alias such as *prod stands for. Other nodes stand for themselves.
+func (p *parser) follow(n *yaml.Node) (*yaml.Node, error) {
+	if p.values++; p.values > maxValues {
+		return nil, p.errorf(n, "with its aliases (*name) the file has more than %s values", figure.Count(maxValues))
+	}
+	return cmp.Or(n.Alias, n), nil
+}
+
+// ParseBool reads true and false in the spellings of flags and of YAML.
+func ParseBool(s string) (bool, error) {
+	switch strings.ToLower(strings.TrimSpace(s)) {
+	case "true", "t", "yes", "y", "on", "1":
+		return true, nil
+	case "false", "f", "no", "n", "off", "0":
+		return false, nil
+	}
+	return false, errors.New("use true or false")
+}
 
 func (p *parser) errorf(n *yaml.Node, format string, args ...any) error {
 	return At(p.file, n.Line, format, args...)
@@ -62,10 +94,11 @@ func (p *parser) errorf(n *yaml.Node, format string, args ...any) error {
 
 // value reads a node into what to points at. name is that of the setting.
 func (p *parser) value(n *yaml.Node, name string, to any) error {
-	if n.Kind == yaml.AliasNode {
-		return p.errorf(n, "%s: write the value here instead of *%s", name, n.Value)
+	n, err := p.follow(n)
+	if err != nil {
+		return err
 	}
-	err := p.kind(n, name, to)
+	err = p.kind(n, name, to)
 	if c, ok := to.(checked); ok && err == nil {
 		if why := c.check(); why != "" {
 			return p.errorf(n, "%s", why)
@@ -92,12 +125,13 @@ func (p *parser) kind(n *yaml.Node, name string, to any) error {
 		*to = Text{n.Value, n.Line}
 		return nil
 	case *bool:
-		if n.Tag != "!!bool" || n.Decode(to) != nil {
-			return p.errorf(n, "%s cannot be %q: use true or false", name, n.Value)
+		var err error
+		if *to, err = ParseBool(n.Value); err != nil {
+			return p.errorf(n, "%s cannot be %q: %v", name, n.Value, err)
 		}
 		return nil
 	case *int:
-		if n.Tag != "!!int" || n.Decode(to) != nil || *to < 1 {
+		if *to, _ = strconv.Atoi(n.Value); n.Tag == "!!int" && n.Decode(to) != nil || *to < 1 {
 			return p.errorf(n, "%s cannot be %q: use a number such as 5", name, n.Value)
 		}
 		return nil
@@ -138,19 +172,46 @@ func (p *parser) fields(n *yaml.Node, v reflect.Value) error {
 	})
 }
 
-// pairs calls f for each name and its value.
+// pairs calls f for each name and its value, also for those that "<<: *other" adds.
 func (p *parser) pairs(n *yaml.Node, want string, f func(key, value *yaml.Node) error) error {
+	n, err := p.follow(n)
+	if err != nil {
+		return err
+	}
 	if n.Kind != yaml.MappingNode {
 		return p.errorf(n, "expected %s", want)
 	}
+	if p.open[n] {
+		return p.errorf(n, "&%s contains itself", n.Anchor)
+	}
+	p.open[n] = true
+	defer delete(p.open, n)
 	seen := map[string]bool{}
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		key := n.Content[i]
+	var merged []*yaml.Node
+	for pair := range slices.Chunk(n.Content, 2) {
+		key, value := pair[0], pair[1]
 		if seen[key.Value] {
 			return p.errorf(key, "%s is set twice", key.Value)
 		}
 		seen[key.Value] = true
-		if err := f(key, n.Content[i+1]); err != nil {
+		if key.Tag == "!!merge" {
+			if merged = []*yaml.Node{value}; value.Kind == yaml.SequenceNode {
+				merged = value.Content
+			}
+		} else if err := f(key, value); err != nil {
+			return err
+		}
+	}
+	for _, other := range merged {
+		err := p.pairs(other, want, func(key, value *yaml.Node) error {
+			if seen[key.Value] {
+				_, err := p.follow(value) // it counts all the same
+				return err
+			}
+			seen[key.Value] = true
+			return f(key, value)
+		})
+		if err != nil {
 			return err
 		}
 	}

@@ -124,13 +124,15 @@ type Sort struct {
 	Line int
 }
 
+// sortOrder is "RESTARTS desc" or, as in k9s, "RESTARTS:desc".
+var sortOrder = regexp.MustCompile(`(?is)^(.*?)(?:[ :]+(asc|desc))?$`)
+
 func (s *Sort) read(n *yaml.Node) string {
 	if n.Kind != yaml.ScalarNode || strings.TrimSpace(n.Value) == "" {
 		return `write the title of a column after sort, such as "RESTARTS desc"`
 	}
-	by, desc := strings.CutSuffix(strings.TrimSpace(n.Value), " desc")
-	by = strings.TrimSuffix(by, " asc")
-	*s = Sort{By: strings.TrimSpace(by), Desc: desc, Line: n.Line}
+	m := sortOrder.FindStringSubmatch(strings.TrimSpace(n.Value))
+	*s = Sort{By: m[1], Desc: strings.EqualFold(m[2], "desc"), Line: n.Line}
 	return ""
 }
 

@@ -93,7 +93,11 @@ func TestPlugins(t *testing.T) {
 	if m := testviews.CarryOut(ask.Answer("many")).(pane.ToastMsg); !m.Bad || len(started) > 0 {
 		t.Errorf("a wrong input: %+v", m)
 	}
-	testviews.CarryOut(ask.Answer("5"))
+	asked, ok := testviews.CarryOut(ask.Answer("5")).(pane.ActMsg)
+	if !ok || len(started) > 0 {
+		t.Fatalf("a plugin with inputs starts unasked, unlike in k9s: %+v", asked)
+	}
+	c.Confirm(asked).Run("", "")
 	if run := <-started; fmt.Sprint(run.Argv) != "[echo 5 web-0 c]" {
 		t.Errorf("started %+v", run)
 	}

@@ -77,9 +77,9 @@ func (m *meter) hidden() bool {
 // patience is how long print waits for the metrics API.
 const patience = 3 * time.Second
 
-// settled reports whether the first answer has come, or takes too long to wait for it.
-func (m *meter) settled() bool {
-	return m == nil || m.now.Gen > 0 || time.Since(m.opened) > patience
+// settled reports whether the first answer has come, or takes too long to wait for it. If it is needed, nothing does.
+func (m *meter) settled(needed bool) bool {
+	return m == nil || m.now.Gen > 0 || !needed && time.Since(m.opened) > patience
 }
 
 // note says once, beside the state of the rows, why there is no usage, or that it is old.
@@ -283,7 +283,7 @@ func (p *metered) State() watchers.State { return p.uses.note(p.ListPane.State()
 // Print implements views.Printer.
 func (p *metered) Print(wide bool) (views.Printed, bool, error) {
 	out, ready, err := p.ListPane.Print(wide)
-	return out, ready && p.uses.settled(), err
+	return out, ready && p.uses.settled(p.Measured()), err
 }
 
 // top puts the rows first that use most.

@@ -1,0 +1,137 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"fathom/internal/private"
+	"fathom/internal/settings"
+)
+
+// configured are the flags that a variable or the file can set: how fathom looks and what it refuses to do, but not which
+// cluster it connects to, or how it trusts it.
+var configured = []string{"all-namespaces", "ascii", "backup-dir", "mouse", "no-color", "no-etcd", "no-sync-output", "read-only", "theme", "work-dir"}
+
+// pathFlags are the flags whose value is a path.
+var pathFlags = []string{"backup-dir", "cache-dir", "certificate-authority", "client-certificate", "client-key", "config",
+	"etcd-cacert", "etcd-cert", "etcd-key", "host-root", "kubeconfig", "work-dir"}
+
+// pathVariables are the variables of other programs that fathom reads and that contain paths.
+var pathVariables = []string{"ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY", "K9S_CONFIG_DIR", "KUBECONFIG"}
+
+// opposites are flags that contradict a default: -n shop on the command line wins over "all-namespaces: true".
+var opposites = map[string]string{"all-namespaces": "namespace", "no-etcd": "etcd-endpoints"}
+
+// variable returns the variable for a flag: FATHOM_BACKUP_DIR for backup-dir.
+func variable(flag string) string {
+	return "FATHOM_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}
+
+// spelled is the value of a flag that people write in several ways.
+type spelled struct {
+	pflag.Value
+	read func(string) (string, error)
+}
+
+// Set implements pflag.Value.
+func (s spelled) Set(written string) error {
+	value, err := s.read(written)
+	if err != nil {
+		return err
+	}
+	return s.Value.Set(value)
+}
+
+// readSpellings makes the flags of a command and of those below it take paths and booleans as people write them.
+// Variables and the file set the same flags, so all three agree.
+func readSpellings(cmd *cobra.Command) {
+	wrap := func(f *pflag.Flag) {
+		switch _, done := f.Value.(spelled); {
+		case done:
+		case f.Value.Type() == "bool":
+			f.Value = spelled{f.Value, func(s string) (string, error) {
+				b, err := settings.ParseBool(s)
+				return strconv.FormatBool(b), err
+			}}
+		case slices.Contains(pathFlags, f.Name):
+			f.Value = spelled{f.Value, private.Path}
+		}
+	}
+	cmd.PersistentFlags().VisitAll(wrap)
+	cmd.Flags().VisitAll(wrap)
+	for _, sub := range cmd.Commands() {
+		readSpellings(sub)
+	}
+}
+
+// lookup returns a flag of the command or, if it has none of that name, the dashboard's.
+func lookup(cmd *cobra.Command, name string) *pflag.Flag {
+	return cmp.Or(cmd.Flag(name), cmd.Root().Flag(name))
+}
+
+// variables sets the flags that have a variable, unless the command line sets them, and remembers what both have set.
+func (c *config) variables(cmd *cobra.Command) error {
+	c.given = map[string]string{}
+	for _, name := range append([]string{"config"}, configured...) {
+		fl, value := lookup(cmd, name), os.Getenv(variable(name))
+		switch {
+		case fl.Changed || cmd.Flags().Changed(opposites[name]):
+		case value == "":
+			continue
+		default:
+			if err := fl.Value.Set(value); err != nil {
+				return usageError{fmt.Errorf("%s cannot be %q: %w", variable(name), value, err)}
+			}
+		}
+		c.given[name] = fl.Value.String()
+	}
+	for _, name := range pathVariables { // in the environment, so that plugins get the same files
+		paths := []string{os.Getenv(name)}
+		if name == "KUBECONFIG" {
+			paths = filepath.SplitList(paths[0])
+		}
+		var err error
+		for i := 0; i < len(paths) && err == nil; i++ {
+			paths[i], err = private.Path(paths[i])
+		}
+		if value := strings.Join(paths, string(filepath.ListSeparator)); err == nil && value != os.Getenv(name) {
+			err = os.Setenv(name, value)
+		}
+		if err != nil {
+			return usageError{fmt.Errorf("%s: %w", name, err)}
+		}
+	}
+	return nil
+}
+
+// flag sets a flag as the file says, unless the command line or a variable has set it.
+func (c *config) flag(cmd *cobra.Command, e *entry) error {
+	if !slices.Contains(configured, e.Name) {
+		return c.errorf(e.Line, "%s cannot be set here; these flags can: %s", e.Name, strings.Join(configured, ", "))
+	}
+	if value, ok := c.given[e.Name]; ok {
+		e.Value.Value = value
+		return nil
+	}
+	fl := lookup(cmd, e.Name)
+	err := fl.Value.Set(e.Value.Value)
+	if e.Name == "theme" {
+		err = c.checkTheme(e.Value.Value)
+	}
+	if err != nil {
+		return c.errorf(e.Line, "%s cannot be %q: %v", e.Name, e.Value.Value, err)
+	}
+	e.Value.Value = fl.Value.String()
+	return nil
+}
+
+// setting returns the value of a flag, wherever it was set, or "" if it was not.
+func (c *config) setting(flag string) string { return cmp.Or(c.given[flag], c.Flags.Get(flag).Value) }

@@ -1,0 +1,84 @@
+package views
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
+
+	"fathom/internal/figure"
+	"fathom/watchers"
+)
+
+// word is the text of a cell, in the form that scripts get if there are two.
+func (c *Column) word(r watchers.Row, now time.Time) string {
+	s, _ := c.Cell(r, now)
+	return s
+}
+
+// is returns the condition that a cell has a value, or does not have it.
+func (c *Column) is(t term, want limit, now time.Time) rowTest {
+	same := Part(t.value)
+	if t.op == "==" {
+		same = func(s string) bool { return strings.EqualFold(s, strings.Trim(t.value, `"`)) }
+	}
+	return func(r watchers.Row, _ watchers.Labels) bool {
+		text := c.word(r, now)
+		if got, ok := c.value(r); ok && want.isAmount {
+			return (got == want.amount || strings.EqualFold(text, t.value)) == (t.op != "!=")
+		}
+		return same(text) == (t.op != "!=")
+	}
+}
+
+// against compares a cell with a limit. ok is false if it has no such number.
+func (c *Column) against(r watchers.Row, l limit, now time.Time) (order int, ok bool) {
+	if n, ok := c.value(r); ok {
+		return cmp.Compare(n, l.amount), l.isAmount
+	}
+	text := c.word(r, now)
+	if l.isAge {
+		if seconds, ok := amount(text, true); ok {
+			return cmp.Compare(seconds, l.seconds), true
+		}
+	}
+	n, ok := amount(text, false)
+	return cmp.Compare(n, l.amount), ok && l.isAmount
+}
+
+// value returns what the cell shows, if that is a number.
+func (c *Column) value(r watchers.Row) (n float64, ok bool) {
+	if c.Value == nil {
+		return 0, false
+	}
+	switch v := c.Value(r).(type) {
+	case int64:
+		return float64(v) / c.unit(), true
+	case int32:
+		return float64(v) / c.unit(), true
+	case float64:
+		return v / c.unit(), true
+	}
+	return 0, false
+}
+
+// amount reads the beginning of a text as a number. age means that m is minutes and not thousandths.
+func amount(s string, age bool) (float64, bool) {
+	s, _, _ = strings.Cut(strings.TrimSpace(s), " (")
+	if age {
+		d, ok := figure.ParseAge(strings.ReplaceAll(s, " ", ""))
+		return d.Seconds(), ok
+	}
+	s = strings.TrimSuffix(strings.TrimSuffix(strings.ReplaceAll(s, " ", ""), "%"), "B")
+	s, _, _ = strings.Cut(s, "/") // "1/2"
+	if strings.Trim(s, "-") == "" {
+		return 0, false
+	}
+	if n, err := strconv.ParseFloat(s, 64); err == nil {
+		return n, true
+	}
+	q, err := apiresource.ParseQuantity(s)
+	return q.AsApproximateFloat64(), err == nil
+}
