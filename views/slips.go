@@ -28,7 +28,7 @@ var spellings = []struct {
 	{spacedTerm, "$1$2$3$4$5$6$7$8"},
 	{regexp.MustCompile(`(^|\s)(?:/|-l\s+)(` + termKey + termOp + `)`), "$1$2"},
 	{regexp.MustCompile(`(?i)(^|\s)not\s+(` + termKey + termOp + `)`), "$1!$2"},
-	{regexp.MustCompile(`(?i)(?:\s*(?:[,;]|&&?)\s*|\s+and\s+)(!ok\b|!?` + termKey + termOp + `)`), " $1"},
+	{regexp.MustCompile(`(?i)(?:\s*(?:[,;]|&&)\s*|\s+and\s+)(!ok\b|!?` + termKey + termOp + `)`), " $1"},
 }
 
 var (
