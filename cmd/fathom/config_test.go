@@ -83,7 +83,7 @@ const rules = "contexts:\n  prod:\n    rules:\n    # none\n    - "
 func TestMistakesInTheConfiguration(t *testing.T) {
 	for text, want := range map[string]string{
 		"a: b: c":           ":1: this is not YAML",
-		"aliases:\n\tpp: x": ":2: this is not YAML",
+		"aliases:\n\tpp: x": ":2: this is not YAML: indent with blanks",
 		"- a":               ":1: expected flags, aliases, filters, keys, hotkeys, k9s, views, themes and contexts",
 		"flagz: {}":         `:1: "flagz" is unknown`,
 		"flags: {}\n---\nflags:\n  read-only: true": ":2: there is a second document",

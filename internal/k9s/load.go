@@ -102,7 +102,7 @@ func reason(file string, err error) string {
 	}
 	m := wrongType.FindStringSubmatch(why)
 	if m == nil {
-		return strings.Join(strings.Fields(why), " ")
+		return settings.Plainly(strings.Join(strings.Fields(why), " "))
 	}
 	want, got := `lines such as "name: value"`, fmt.Sprintf("%q", m[3])
 	switch {

@@ -50,12 +50,17 @@ func document(name string, data []byte) (*yaml.Node, error) {
 		if m := yamlLine.FindStringSubmatch(err.Error()); m != nil && m[1] != "" {
 			line, _ = strconv.Atoi(m[1])
 		}
-		return nil, At(name, line, "this is not YAML: %s", yamlLine.ReplaceAllString(err.Error(), ""))
+		return nil, At(name, line, "this is not YAML: %s", Plainly(yamlLine.ReplaceAllString(err.Error(), "")))
 	}
 	if len(doc.Content) == 0 || empty(doc.Content[0]) {
 		return nil, nil
 	}
 	return doc.Content[0], nil
+}
+
+// Plainly returns a message of the YAML parser with the usual cause, where it does not name that.
+func Plainly(message string) string {
+	return strings.Replace(message, "found character that cannot start any token", "indent with blanks, not tabs, and put quotes around a value that begins with @, % or `", 1)
 }
 
 func empty(n *yaml.Node) bool { return n.Tag == "!!null" }
