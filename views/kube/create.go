@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
@@ -124,6 +125,9 @@ func duplicate(env *views.Env, of pane.Object, name string) tea.Cmd {
 // forCopy removes what belongs to one object only, and not to a copy of it.
 func forCopy(u *unstructured.Unstructured) {
 	actions.Strip(u)
+	if u.GetKind() == "Pod" && metav1.GetControllerOf(u) != nil { // which would adopt the copy, and then delete one pod too many
+		u.SetLabels(nil)
+	}
 	for _, f := range []string{"ownerReferences", "finalizers", "generateName"} {
 		unstructured.RemoveNestedField(u.Object, "metadata", f)
 	}

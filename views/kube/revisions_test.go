@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"fathom/actions"
 	"fathom/internal/testviews"
 	"fathom/ui/pane"
@@ -45,5 +48,15 @@ func TestRevisions(t *testing.T) {
 	}
 	if a, ok := actions.Lookup("workloads.rollback"); !ok || !a.AppliesTo(views.TargetOf(of)) {
 		t.Error("a Deployment cannot be rolled back")
+	}
+}
+
+// With its labels, the controller would adopt the copy and delete one of the two.
+func TestCopyOfPodLeavesItsController(t *testing.T) {
+	u := &unstructured.Unstructured{Object: map[string]any{"kind": "Pod"}}
+	u.SetLabels(map[string]string{"app": "web"})
+	u.SetOwnerReferences([]metav1.OwnerReference{{Kind: "ReplicaSet", Controller: new(true)}})
+	if forCopy(u); u.GetLabels() != nil || u.GetOwnerReferences() != nil {
+		t.Errorf("the copy is %v", u)
 	}
 }
