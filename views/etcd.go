@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"fathom/internal/figure"
+	"fathom/internal/snapfile"
 	"fathom/theme"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
@@ -30,6 +31,8 @@ func BackupStateOf(g *theme.Glyphs, r *backup.Row, now time.Time) BackupState {
 		return BackupState{g.Pending, "being saved", theme.Info}
 	case r.Part:
 		return BackupState{g.Warn, "a save that was cut off", theme.Warn}
+	case r.Compression != "" && !snapfile.Unpacks(r.Compression):
+		return BackupState{g.Warn, r.Damage, theme.Warn}
 	case r.Damage != "":
 		return bad("%s", r.Damage)
 	case j != nil && j.Ended.IsZero():
@@ -40,13 +43,15 @@ func BackupStateOf(g *theme.Glyphs, r *backup.Row, now time.Time) BackupState {
 		return bad("drill: %s", j.Report.Verdict)
 	case j != nil && j.Err != "":
 		return BackupState{g.Unknown, string(j.Kind) + " not finished", theme.Warn}
+	case r.Status != nil && r.Status.Verdict == backup.Unverified:
+		return BackupState{g.Warn, "sound, without a checksum", theme.Warn}
 	case r.Status != nil && r.Status.Bad():
 		return bad("bad")
 	case r.Status != nil:
 		return BackupState{g.Good, "verified " + figure.Age(now.Sub(j.Ended)) + " ago", theme.Good}
 	case r.Why != "" && r.Brief == nil && !r.Unseen:
 		return bad("cannot be opened")
-	case !r.Sum:
+	case !r.Sum && r.Compression == "":
 		return BackupState{g.Warn, "without a checksum", theme.Warn}
 	}
 	return BackupState{g.Unknown, "not verified", theme.Dim}

@@ -13,6 +13,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/cluster"
+	"fathom/internal/private"
 	"fathom/internal/run"
 	"fathom/internal/snapfile"
 	"fathom/views"
@@ -89,6 +90,9 @@ func newSnapshotSave(f *flags) *cobra.Command {
 }
 
 func snapshotSave(ctx context.Context, f *flags, file, member string, force bool, out string) error {
+	if err := paths(&file); err != nil {
+		return err
+	}
 	c, err := f.open()
 	if err != nil {
 		return err
@@ -127,7 +131,7 @@ func snapshotSave(ctx context.Context, f *flags, file, member string, force bool
 	if o.Status != actions.Done {
 		return errors.New(o.Message)
 	}
-	st, err := readSnapshot(ctx, file, "reading it back")
+	st, err := readSnapshot(ctx, file, "", "reading it back")
 	if err != nil {
 		return fmt.Errorf("%s was saved; reading it back: %w", file, err)
 	}
@@ -135,13 +139,13 @@ func snapshotSave(ctx context.Context, f *flags, file, member string, force bool
 }
 
 func newSnapshotStatus() *cobra.Command {
-	var out string
+	var out, dir string
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use: "status FILE", Short: "What is in a snapshot, and whether it is what etcd sent", Args: oneFile,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return within(cmd.Context(), timeout, tidyUp, func(ctx context.Context) error {
-				st, err := readSnapshot(ctx, args[0], "checking the SHA-256")
+				st, err := readSnapshot(ctx, args[0], dir, "checking the SHA-256")
 				if err != nil {
 					return err
 				}
@@ -150,14 +154,28 @@ func newSnapshotStatus() *cobra.Command {
 		},
 	}
 	snapshotFlags(cmd, &out, &timeout)
+	cmd.Flags().StringVar(&dir, "work-dir", "", "where a compressed snapshot is unpacked, and removed again (default: the folder for temporary files)")
 	return cmd
 }
 
+// paths replaces paths as the user has written them by the files that they mean.
+func paths(all ...*string) (err error) {
+	for _, path := range all {
+		if *path, err = private.Path(*path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // readSnapshot examines a snapshot in a worker process, because a damaged file can crash the process that opens it.
-func readSnapshot(ctx context.Context, file, step string) (backup.Status, error) {
+func readSnapshot(ctx context.Context, file, dir, step string) (backup.Status, error) {
+	if err := paths(&file, &dir); err != nil {
+		return backup.Status{}, err
+	}
 	p := newProgress(os.Stderr)
 	defer p.end()
-	return backup.Read(ctx, file, func(file string) (backup.Inside, error) {
+	return backup.Read(ctx, file, dir, func(file string) (backup.Inside, error) {
 		return backup.Self(workerCommand).Inspect(ctx, file)
 	}, p.step(step))
 }
@@ -179,6 +197,9 @@ func newSnapshotDrill(f *flags) *cobra.Command {
 func snapshotDrill(ctx context.Context, f *flags, file, dir, out string) error {
 	if f.readOnly {
 		return errors.New("drill: " + noDrill)
+	}
+	if err := paths(&file, &dir); err != nil {
+		return err
 	}
 	c, err := f.open()
 	if err != nil {

@@ -111,6 +111,9 @@ func printStatus(s savedStatus, out string) error {
 		}
 		line("saved", "%s", s.Modified.Format(time.RFC3339))
 		line("size", "%s (%d bytes)", figure.Bytes(s.Size), s.Size)
+		if s.Compression != "" {
+			line("packed", "with %s", s.Compression)
+		}
 		if in := s.Inside; in != nil {
 			line("revision", "%d", in.Revision)
 			line("keys", "%d (%d revisions stored, history since %d)", in.Keys, in.Revisions, in.CompactRevision)
@@ -126,9 +129,12 @@ func printStatus(s savedStatus, out string) error {
 		if s.SHA256 != "" {
 			line("sha256", "%s", s.SHA256)
 		}
-		if s.Bad() {
+		switch {
+		case s.Verdict == backup.Unverified:
+			line("verdict", "UNVERIFIED: %s", etcdviews.NoChecksum)
+		case s.Bad():
 			line("verdict", "BAD: %s", s.Problem)
-		} else {
+		default:
 			line("verdict", "whole: the contents are what the checksum says, and every page is sound")
 		}
 		fmt.Fprint(stdout, plain.Table(rows...))

@@ -18,6 +18,7 @@ var writers = map[string]string{
 	"views/save.go":                   "what the user saves, where the user says",
 	"watchers/etcd/backup/scratch.go": "the scratch folder of a restore drill",
 	"internal/snapfile/write.go":      "snapshots",
+	"internal/snapfile/archive.go":    "an unpacked snapshot, in a scratch folder",
 	"internal/pty/open.go":            "a terminal, for tests",
 	"internal/canary/plant.go":        "manifests, for tests",
 	"internal/foreign/foreign.go":     "programs that are not ours, for tests",

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -17,18 +18,22 @@ import (
 // MaxFiles is how many files in a folder are examined.
 const MaxFiles = 5000
 
+// backupName matches the names of archives that are listed although fathom cannot tell what they hold.
+var backupName = regexp.MustCompile(`(?i)\.db\b|etcd|snap|backup`)
+
 // File describes a snapshot in a folder without opening its database.
 type File struct {
-	Name     string // relative to the folder; untrusted
-	Path     string
-	Size     int64 // in bytes
-	Total    int64 // if Part: the size when it is complete; 0 if unknown
-	Modified time.Time
-	Mode     fs.FileMode
-	Sum      bool   // it ends with a checksum
-	Part     bool   // an unfinished save, running or aborted
-	Writing  bool   // if Part: a process is writing it
-	Damage   string // an obvious problem; empty if there is none
+	Name        string // relative to the folder; untrusted
+	Path        string
+	Size        int64 // in bytes
+	Total       int64 // if Part: the size when it is complete; 0 if unknown
+	Modified    time.Time
+	Mode        fs.FileMode
+	Sum         bool   // it ends with a checksum
+	Part        bool   // an unfinished save, running or aborted
+	Writing     bool   // if Part: a process is writing it
+	Compression string // such as "gzip"; empty if there is none
+	Damage      string // an obvious problem; empty if there is none
 }
 
 // List returns the snapshots in a folder, newest first, and the number of other files. It does not search subfolders,
@@ -98,6 +103,11 @@ func look(dir, name string) (File, bool) {
 		return f, false
 	}
 	f.Size, f.Modified, f.Mode, f.Sum = st.Size(), st.ModTime(), st.Mode(), HasSum(st.Size())
+	if f.Compression = compression(file); f.Compression != "" {
+		f.Sum = false
+		ok := f.lookInArchive(file)
+		return f, ok
+	}
 	h, err := ReadHeader(file)
 	if f.Part {
 		if err == nil {
@@ -125,7 +135,7 @@ func look(dir, name string) (File, bool) {
 
 // reason returns the cause in an error, without the operation and the file name.
 func reason(err error) string {
-	for _, known := range []error{ErrNotSnapshot, ErrCut, ErrNoSum, ErrSum, ErrExists, fs.ErrPermission} {
+	for _, known := range []error{ErrNotSnapshot, ErrCut, ErrNoSum, ErrSum, ErrArchive, ErrExists, fs.ErrPermission} {
 		if errors.Is(err, known) {
 			return known.Error()
 		}

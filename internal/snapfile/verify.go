@@ -34,7 +34,7 @@ func Verify(ctx context.Context, path string, progress func(done, total int64)) 
 		return Whole{}, err
 	}
 	defer f.Close()
-	return verify(ctx, f, progress)
+	return verify(ctx, f, path, progress)
 }
 
 // Open opens a regular file for reading.
@@ -68,7 +68,7 @@ func kindOf(m os.FileMode) string {
 	return "special file"
 }
 
-func verify(ctx context.Context, f *os.File, progress func(done, total int64)) (Whole, error) {
+func verify(ctx context.Context, f *os.File, name string, progress func(done, total int64)) (Whole, error) {
 	st, err := f.Stat()
 	if err != nil {
 		return Whole{}, fmt.Errorf("reading the snapshot: %w", err)
@@ -77,20 +77,20 @@ func verify(ctx context.Context, f *os.File, progress func(done, total int64)) (
 	if w.Header, err = readHeaderOf(f); err != nil {
 		return w, err
 	}
-	if err := w.length(f.Name()); err != nil {
+	if err := w.length(name); err != nil {
 		return w, err
 	}
 	data := w.FileSize - SumSize
 	h := sha256.New()
 	if err := read(ctx, io.NewSectionReader(f, 0, data), h, w.FileSize, progress); err != nil {
-		return w, fmt.Errorf("reading %s: %w", f.Name(), err)
+		return w, fmt.Errorf("reading %s: %w", name, err)
 	}
 	var want [SumSize]byte
 	if _, err := f.ReadAt(want[:], data); err != nil {
-		return w, fmt.Errorf("reading the checksum of %s: %w", f.Name(), err)
+		return w, fmt.Errorf("reading the checksum of %s: %w", name, err)
 	}
 	if w.SHA256 = h.Sum(nil); !bytes.Equal(w.SHA256, want[:]) {
-		return w, fmt.Errorf("%s: %w: %x in the place of %x; at least one byte was changed since etcd sent it", f.Name(), ErrSum, w.SHA256, want)
+		return w, fmt.Errorf("%s: %w: %x in the place of %x; at least one byte was changed since etcd sent it", name, ErrSum, w.SHA256, want)
 	}
 	return w, nil
 }
@@ -122,7 +122,7 @@ func read(ctx context.Context, r io.Reader, w io.Writer, total int64, progress f
 				return err
 			}
 			if progress != nil {
-				progress(done, total)
+				progress(min(done, total), total)
 			}
 		}
 		if errors.Is(err, io.EOF) {

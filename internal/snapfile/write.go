@@ -150,7 +150,7 @@ func (w *Writer) Commit(ctx context.Context, progress func(done, total int64)) (
 	if err := w.f.Sync(); err != nil {
 		return Whole{}, fmt.Errorf("writing %s to the disk: %w", w.f.Name(), err)
 	}
-	if whole, err = verify(ctx, w.f, progress); err != nil {
+	if whole, err = verify(ctx, w.f, w.f.Name(), progress); err != nil {
 		return whole, err
 	}
 	part := w.f.Name()

@@ -143,6 +143,8 @@ func (p *backupReport) jobLines() [][]draw.Span {
 		say(theme.Info, "The %s is running since %s; x gives it up.", j.Kind, j.Began.Local().Format("15:04:05"))
 	case j.Err != "":
 		say(theme.Bad, "The %s came to no end: %s", j.Kind, j.Err)
+	case j.Status != nil && j.Status.Verdict == backup.Unverified:
+		say(theme.Warn, "Looked at, at %s: %s.", j.Ended.Local().Format("15:04:05"), NoChecksum)
 	case j.Status != nil && j.Status.Bad():
 		say(theme.Bad, "Verified at %s: it is not to be relied on.", j.Ended.Local().Format("15:04:05"))
 		say(theme.Bad, "%s", j.Status.Problem)
@@ -183,6 +185,9 @@ func checkStyle(v backup.Verdict) theme.Style {
 	}
 	return theme.Bad
 }
+
+// NoChecksum explains the verdict [backup.Unverified].
+const NoChecksum = "every page is sound, but it has no checksum, like a member's own database, so a changed value would not show; etcdutl restores it only with --skip-hash-check"
 
 // DrillVerdict describes the result of a restore test in a sentence.
 func DrillVerdict(r backup.Report) string {

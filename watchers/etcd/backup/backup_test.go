@@ -336,15 +336,15 @@ func TestRead(t *testing.T) {
 	dir := t.TempDir()
 	w := self(t)
 	inspect := func(file string) (backup.Inside, error) { return w.Inspect(t.Context(), file) }
-	st, err := backup.Read(t.Context(), write(t, filepath.Join(dir, "good.db"), good), inspect, nil)
+	st, err := backup.Read(t.Context(), write(t, filepath.Join(dir, "good.db"), good), "", inspect, nil)
 	if err != nil || st.Bad() || !st.Verified || st.Keys != 4 {
 		t.Errorf("%+v, %v", st, err)
 	}
-	bare, err := backup.Read(t.Context(), write(t, filepath.Join(dir, "bare.db"), good[:len(good)-sha256.Size]), inspect, nil)
+	bare, err := backup.Read(t.Context(), write(t, filepath.Join(dir, "bare.db"), good[:len(good)-sha256.Size]), "", inspect, nil)
 	if err != nil || !bare.Bad() || bare.Verified || bare.Inside == nil || bare.Hash != st.Hash {
 		t.Errorf("without a checksum: %+v, %v", bare, err)
 	}
-	cut, err := backup.Read(t.Context(), write(t, filepath.Join(dir, "cut.db"), good[:4096]), inspect, nil)
+	cut, err := backup.Read(t.Context(), write(t, filepath.Join(dir, "cut.db"), good[:4096]), "", inspect, nil)
 	if err != nil || !cut.Bad() || cut.Inside != nil {
 		t.Errorf("cut off: %+v, %v", cut, err)
 	}

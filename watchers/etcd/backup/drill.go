@@ -63,7 +63,12 @@ func (r *Report) hold(ctx context.Context, o DrillOptions) error {
 	if err != nil {
 		return err
 	}
-	whole, err := snapfile.Verify(ctx, path, func(done, total int64) {
+	s, err := newScratch(o.Dir)
+	if err != nil {
+		return err
+	}
+	defer s.Remove()
+	path, whole, err := verified(ctx, path, s, func(done, total int64) {
 		if o.Progress != nil {
 			o.Progress("checking the SHA-256", done, total)
 		}
@@ -77,11 +82,6 @@ func (r *Report) hold(ctx context.Context, o DrillOptions) error {
 	}
 	r.add(CheckSum, Passed, "%s, and the contents are what the SHA-256 at its end says (%x)", size(whole.FileSize), whole.SHA256)
 
-	s, err := newScratch(o.Dir)
-	if err != nil {
-		return err
-	}
-	defer s.Remove()
 	if room, err := free(s.Dir); err != nil {
 		return err
 	} else if need := whole.Header.Size + reserve; room < need {
@@ -149,5 +149,5 @@ func (r *Report) hold(ctx context.Context, o DrillOptions) error {
 // bad reports whether an error means that the file differs from what etcd has sent, rather than that it could not be
 // read.
 func bad(err error) bool {
-	return slices.ContainsFunc([]error{snapfile.ErrNotSnapshot, snapfile.ErrCut, snapfile.ErrNoSum, snapfile.ErrSum}, func(e error) bool { return errors.Is(err, e) })
+	return slices.ContainsFunc([]error{snapfile.ErrNotSnapshot, snapfile.ErrCut, snapfile.ErrNoSum, snapfile.ErrSum, snapfile.ErrArchive}, func(e error) bool { return errors.Is(err, e) })
 }

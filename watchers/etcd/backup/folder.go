@@ -270,7 +270,7 @@ func (f *Folder) lookInside(ctx context.Context) {
 	var todo []string
 	f.mu.Lock()
 	for _, r := range f.rows {
-		if in, ok := f.insides[r.Path]; r.Part || r.Damage != "" || ok && in.size == r.Size && in.at.Equal(r.Modified) {
+		if in, ok := f.insides[r.Path]; r.Part || r.Damage != "" || r.Compression != "" || ok && in.size == r.Size && in.at.Equal(r.Modified) {
 			continue
 		}
 		todo = append(todo, r.Path)
@@ -344,11 +344,16 @@ func (f *Folder) publish() {
 		if in, ok := f.insides[c.Path]; ok && in.size == c.Size && in.at.Equal(c.Modified) {
 			c.Brief, c.Why, c.Unseen = in.brief, in.why, !in.seen
 		}
+		if c.Compression != "" { // nothing is unpacked unasked: the copy would hold every Secret
+			c.Why, c.Unseen = "it is compressed with "+c.Compression+", and not known before it is verified", true
+		}
 		if j := f.jobs[c.Path]; j != nil && !c.Modified.After(j.Began) { // unless the file has been replaced since
 			c.Job = j
 		}
 		if st := f.checked[c.Path]; st != nil && st.Size == c.Size && st.Modified.Equal(c.Modified) {
-			c.Status = st
+			if c.Status = st; st.Inside != nil && c.Compression != "" {
+				c.Brief, c.Damage, c.Sum = &Brief{st.Revision, st.StorageVersion}, "", st.Verified
+			}
 		}
 		s.Rows = append(s.Rows, &c)
 		files = append(files, c.File)
@@ -375,7 +380,7 @@ func (f *Folder) Drill(path string) error {
 func (f *Folder) Verify(path string) error {
 	return f.begin(Verifying, path, func(ctx context.Context, j *Job, tell func()) {
 		progress := f.progress(j, tell)
-		st, err := Read(ctx, path, func(file string) (Inside, error) {
+		st, err := Read(ctx, path, f.o.WorkDir, func(file string) (Inside, error) {
 			progress("reading what is inside", 0, 0)
 			return f.o.Worker.Inspect(ctx, file)
 		}, func(done, total int64) { progress("checking the SHA-256", done, total) })

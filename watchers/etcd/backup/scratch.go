@@ -31,7 +31,7 @@ func newScratch(dir string) (*scratch, error) {
 	private.Sweep(dir, scratchPrefix)
 	s, err := private.NewScratch(dir, scratchPrefix)
 	if err != nil {
-		return nil, fmt.Errorf("making a scratch folder for the drill: %w; name another with --work-dir", err)
+		return nil, fmt.Errorf("making a scratch folder: %w; name another with --work-dir", err)
 	}
 	return &scratch{s}, nil
 }

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -68,7 +69,8 @@ func brief(file string) (b backup.Brief, err error) {
 func inspect(file string) (in backup.Inside, err error) {
 	st, err := snapshot.NewV3(zap.NewNop()).Status(file)
 	if err != nil {
-		return in, fmt.Errorf("etcd's check of the database: %w", err)
+		lines := strings.SplitN(err.Error(), "\n", 3) // there is one for each damaged page
+		return in, fmt.Errorf("etcd's check of the database: %s", strings.Join(lines[:min(len(lines), 2)], " "))
 	}
 	in.Hash, in.Revision, in.TotalKey, in.TotalSize, in.StorageVersion = st.Hash, st.Revision, st.TotalKey, st.TotalSize, st.Version
 	err = view(file, func(tx *bolt.Tx) error {
@@ -101,7 +103,9 @@ func keys(tx *bolt.Tx, in *backup.Inside) error {
 		if err := proto.Unmarshal(v, &kv); err != nil {
 			return fmt.Errorf("the key of revision %d is damaged: %w", r.main, err)
 		}
-		in.Revisions++
+		if len(kv.Key) > 0 {
+			in.Revisions++
+		}
 		if id := maphash.Bytes(seed, kv.Key); r.tombstone {
 			delete(alive, id)
 		} else {
@@ -112,11 +116,13 @@ func keys(tx *bolt.Tx, in *backup.Inside) error {
 	if err != nil {
 		return err
 	}
-	in.Keys = int64(len(alive))
 	keep, wanted := map[revision]bool{}, map[revision]bool{}
 	for _, r := range alive {
 		keep[r] = true
 	}
+	// etcdutl snapshot restore --bump-revision leaves a record without a key. A member hashes it, but no range has it.
+	delete(alive, maphash.Bytes(seed, nil))
+	in.Keys = int64(len(alive))
 	for _, id := range smallest(alive) {
 		wanted[alive[id]] = true
 	}
