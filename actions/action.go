@@ -32,7 +32,7 @@ type Risk uint8
 
 // The risks.
 const (
-	Reversible  Risk = iota // cordon, scale: confirmed by typing "yes"
+	Reversible  Risk = iota // cordon, scale: confirmed by typing "y"
 	Destructive             // delete a pod, restart, move the leader: the same, and the question says what will be lost
 	Critical                // remove a member, delete a key: confirmed by typing the name
 )

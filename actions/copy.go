@@ -19,11 +19,21 @@ import (
 // input is only for the journal.
 func CopyFiles(until context.Context, g *run.Group, files filecopy.Copy, p *filecopy.Progress) Action {
 	return Action{
-		ID: "pods.copy", Title: "Copy files", Verb: "create", Subresource: "exec", Risk: Reversible, Unasked: true, Resources: []string{"pods"},
+		ID: "pods.copy", Title: "Copy files", Verb: "create", Subresource: "exec", Risk: Reversible, Unasked: !files.Up, Resources: []string{"pods"},
 		Permission: func(t Target) []Permission { return connecting(t, "exec") },
 		Input:      &Input{Prompt: "Files", Initial: func(Target) string { return files.String() }, Check: func(Target, string) error { return nil }},
-		Preview: func(context.Context, *cluster.Cluster, Target, string) ([]string, error) {
-			return []string{"Copy " + files.String()}, nil
+		Preview: func(ctx context.Context, c *cluster.Cluster, t Target, _ string) ([]string, error) {
+			if !files.Up {
+				return []string{"Copy " + files.String()}, nil
+			}
+			pod, err := getPod(ctx, c, t)
+			if err != nil {
+				return nil, err
+			}
+			return []string{
+				fmt.Sprintf("%s will be uploaded from this machine to %s in container %s.", files.Local, files.Remote, containerOf(pod, files.Container).Name),
+				"Whoever can look into the pod can read it there. No existing file is replaced.",
+			}, nil
 		},
 		Timeout: 24 * time.Hour,
 		Do: func(ctx context.Context, c *cluster.Cluster, r Request) (string, error) {

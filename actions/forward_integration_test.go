@@ -102,18 +102,16 @@ func testCopy(t *testing.T, s *sandbox) {
 	must(t, os.MkdirAll(filepath.Join(dir, "sent", "sub"), 0o755))
 	must(t, os.WriteFile(filepath.Join(dir, "sent", "sub", "data"), data, 0o600))
 
-	copied := func(from, to string) {
+	copied := func(files filecopy.Copy) {
 		t.Helper()
 		var p filecopy.Progress
-		files, err := filecopy.Parse(from, to, nil)
-		must(t, err)
 		o := r.runAll(CopyFiles(t.Context(), g, files, &p), files.String(), target)[0]
 		if done, _ := p.Now(); o.Status != Done || !strings.Contains(o.Message, "the checksums match") || done < int64(len(data)) {
 			t.Fatalf("%+v, after %d bytes", o, done)
 		}
 	}
-	copied(filepath.Join(dir, "sent"), ":/tmp/there")
-	copied(":/tmp/there", filepath.Join(dir, "back"))
+	copied(filecopy.Copy{Up: true, Local: filepath.Join(dir, "sent"), Remote: "/tmp/there"})
+	copied(filecopy.Copy{Remote: "/tmp/there", Local: filepath.Join(dir, "back")})
 	if got, err := os.ReadFile(filepath.Join(dir, "back", "sub", "data")); err != nil || string(got) != string(data) {
 		t.Errorf("%d bytes came back, %v", len(got), err)
 	}

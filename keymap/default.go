@@ -108,7 +108,7 @@ func Default() []Binding {
 	bind(PromptNext, "down", "later line", false)
 
 	scope, group = Dialog, "Confirmation"
-	bind(DialogAnswer, "enter", "answer with what is typed: yes, or the name that is asked for", false)
+	bind(DialogAnswer, "enter", "answer with what is typed: y, or the name that is asked for", false)
 	bind(DialogCancel, "esc q", "cancel, or close (q where nothing is typed)", false)
 	bind(DialogStop, "s", "stop after the step that is under way", false)
 	bind(DialogCopy, "c", "copy what is shown for it", false)

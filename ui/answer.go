@@ -13,14 +13,13 @@ import (
 
 // How questions are answered, and why.
 //
-// To confirm, the user types "yes" and Enter. If the change cannot be undone, it is the name of the object instead of
-// "yes". There are three ways to confirm by accident, and each is ruled out:
+// To confirm, the user types "y" or "yes", and Enter. If the change destroys data, it is the name of the object
+// instead. There are three ways to confirm by accident, and each is ruled out:
 //
 //   - Keys that were meant for something else, because the dialog opened unexpectedly. No key or combination is safe from that: every
 //     letter occurs in ":deploy", Enter ends it, and each control key is a habit from some other program. Ctrl-Y, for example, brings back
-//     in a shell what Ctrl-K deleted, and scrolls in vim after Ctrl-D; both of these open dialogs here. But nobody types a single whole
-//     word and Enter while meaning something else, and anything else that was typed stays in the field and makes the answer wrong. ssh
-//     and terraform ask in the same way, so users know it.
+//     in a shell what Ctrl-K deleted, and scrolls in vim after Ctrl-D; both of these open dialogs here. So the answer is a whole line:
+//     anything else that was typed stays in the field and makes it wrong. apt and rm -i ask in the same way, so users know it.
 //   - Keys that were typed before the dialog was visible. After the dialog's frame, the terminal is asked for a reply (see
 //     [term.ShownMsg]), and keys that arrive before the reply do not count, however slow the line is. Nor do keys right after it: the
 //     user began to type them without seeing the dialog. They count again after the first pause.
@@ -32,7 +31,7 @@ import (
 // answer: it is part of the question that follows.
 
 // yes confirms everything that does not require a name.
-const yes = "yes"
+const yes = "y"
 
 // settle is the pause in typing after which keys are meant for the dialog.
 const settle = 300 * time.Millisecond
@@ -115,7 +114,7 @@ func (m *Model) pasteLost() (cmd tea.Cmd) {
 // answers reports whether the user typed the required phrase.
 func answers(typed, phrase string) bool {
 	if phrase == yes {
-		return strings.EqualFold(strings.TrimSpace(typed), yes)
+		return pane.Yes(typed)
 	}
 	// A name may contain characters that no key types, such as a tab. It is enough to type it as it is displayed.
 	return typed == phrase || typed == safe.String(phrase).String()
@@ -125,7 +124,7 @@ func answers(typed, phrase string) bool {
 func mayAnswer(typed, phrase string) bool {
 	if phrase == yes {
 		typed = strings.ToLower(strings.TrimSpace(typed))
-		return strings.HasPrefix(yes, typed) || refuses(typed)
+		return strings.HasPrefix("yes", typed) || refuses(typed)
 	}
 	return strings.HasPrefix(phrase, typed) || strings.HasPrefix(safe.String(phrase).String(), typed)
 }

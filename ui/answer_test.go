@@ -2,11 +2,13 @@ package ui
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"fathom/actions"
 	"fathom/theme"
+	"fathom/ui/pane"
 	"fathom/ui/term"
 )
 
@@ -26,7 +28,7 @@ func TestKeysBeforeQuestionIsShownDoNotCount(t *testing.T) {
 		s := doubtful(t)
 		s.wait(time.Minute)
 		s.mustShow(t, "Pod shop/web-0", "waiting for your terminal to show this")
-		s.mustNotShow(t, "Type yes")
+		s.mustNotShow(t, "Type y to")
 		if s.answer(early); len(s.w.ran) != 0 {
 			t.Fatalf("%q, typed before the question was shown, ran %q", early, s.w.ran)
 		}
@@ -36,7 +38,7 @@ func TestKeysBeforeQuestionIsShownDoNotCount(t *testing.T) {
 			t.Fatalf("%q, begun before the question was shown, ran %q", early+"yes", s.w.ran)
 		}
 		s.wait(settle)
-		s.mustShow(t, "Type yes to continue:", "You typed before the question was on the screen")
+		s.mustShow(t, "Type y to continue:", "You typed before the question was on the screen")
 		if s.answer("yes"); fmt.Sprint(s.w.ran) != "[objects.delete web-0 ]" {
 			t.Errorf("ran %q", s.w.ran)
 		}
@@ -62,10 +64,39 @@ func TestEscFollowedByKey(t *testing.T) {
 	}
 }
 
+func TestYAndYesConfirm(t *testing.T) {
+	for _, typed := range []string{"y", "Y", "yes", "YES"} {
+		s := doubtful(t)
+		s.seen()
+		s.wait(time.Second)
+		if s.typed(typed); len(s.w.ran) != 0 {
+			t.Errorf("%q ran without Enter", typed)
+		}
+		if s.press("enter"); len(s.w.ran) != 1 {
+			t.Errorf("%q and Enter ran %q", typed, s.w.ran)
+		}
+	}
+}
+
+// Only a question that takes a name is red, and y does not answer it, not even for an object that is called yes.
+func TestOnlyWhatDestroysDataIsRed(t *testing.T) {
+	for risk, grave := range map[actions.Risk]bool{actions.Reversible: false, actions.Critical: true} {
+		s := newScreen(t, 80, 24, theme.Options{})
+		s.send(pane.ActMsg{Action: actions.Action{ID: "objects.delete", Title: "Delete", Risk: risk}, Targets: []actions.Target{{Kind: "Pod", Name: "yes", UID: "1"}}})
+		s.wait(time.Second)
+		if red := strings.Contains(s.View().Content, s.o.Theme.SGR(theme.Danger)); red != grave {
+			t.Errorf("risk %d: red is %t", risk, red)
+		}
+		if s.answer("y"); (len(s.w.ran) == 0) != grave {
+			t.Errorf("risk %d: y ran %q", risk, s.w.ran)
+		}
+	}
+}
+
 // Lines that the user types for something else, while a dialog has opened unexpectedly, do not answer it, whatever the
 // pauses are.
 func TestCommandsDoNotAnswerQuestions(t *testing.T) {
-	lines := []string{":deploy", "/mysql", "/web", ":yes", "/yes", "yesterday", "y", "ye", "es", ":q", "kubectl delete pod web", "j", "", " ", "ok"}
+	lines := []string{":deploy", "/mysql", "/web", ":yes", "/yes", "yesterday", "yy", "y ", " y", "jy", "ye", "es", ":q", "kubectl delete pod web", "j", "", " ", "ok"}
 	for _, pause := range []time.Duration{0, 100 * time.Millisecond, settle, time.Second} {
 		for _, line := range lines {
 			s := doubtful(t)
@@ -88,9 +119,9 @@ func TestLostPasteClosesQuestion(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
 	s.press("ctrl+d")
 	s.wait(time.Second)
-	s.mustShow(t, "Type yes to continue")
+	s.mustShow(t, "Type y to continue")
 	s.send(term.PasteLostMsg{})
-	s.mustNotShow(t, "Type yes to continue")
+	s.mustNotShow(t, "Type y to continue")
 	s.wait(time.Second)
 	s.answer("yes")
 	if len(s.w.ran) != 0 {
@@ -115,7 +146,7 @@ func TestKeysAfterActionKeyGoToQuestion(t *testing.T) {
 	s.run(open)
 	s.seen()
 	s.wait(time.Second)
-	s.mustShow(t, "Pod shop/web-0", "Type yes to continue")
+	s.mustShow(t, "Pod shop/web-0", "Type y to continue")
 	if len(s.w.ran) != 0 {
 		t.Errorf("ran %q", s.w.ran)
 	}

@@ -443,6 +443,10 @@ func (d *dialog) paper() string {
 }
 
 func (d *dialog) run(m *Model, override string) tea.Cmd {
+	if detach := d.c.Detach; detach != nil {
+		m.close(d)
+		return detach(func() []actions.Outcome { return d.c.Run(d.c.Value, override) })
+	}
 	d.stage, d.follow, d.heed = running, true, attention{}
 	m.o.Sessions.Begin(d.session(m.o.Now()))
 	value, run := d.c.Value, d.c.Run

@@ -25,5 +25,5 @@ func TestTableAndWayBack(t *testing.T) {
 	s.w.preview = []string{"Node node-1 will be open for scheduling."}
 	s.press("u")
 	s.wait(time.Second)
-	s.mustShow(t, "Uncordon node", "will be open for scheduling", "Type yes to continue")
+	s.mustShow(t, "Uncordon node", "will be open for scheduling", "Type y to continue")
 }

@@ -131,7 +131,9 @@ func (d *dialog) aside(now time.Time) safe.Text {
 	case d.heed.strays && d.heed.early:
 		return safe.Lit("You typed before the question was on the screen. Type it again.")
 	case d.heed.strays:
-		if p := d.phrase(); p != "" && !strings.Contains(p, " ") {
+		if p := d.phrase(); p == yes {
+			return safe.Lit("Type only y, and then Enter.")
+		} else if p != "" && !strings.Contains(p, " ") {
 			return safe.Sprintf("Type the whole word: %s", p)
 		}
 		return safe.Lit("Type all of it.")
@@ -311,7 +313,11 @@ const maxPhrase = 6
 // toType tells the user what to type, followed by the text field. The phrase is never cut, because nobody could type it
 // then.
 func toType(phrase, verb string, width int) []line {
-	if l := whole(fmt.Sprintf("Type %s to %s:", phrase, verb), width, theme.Danger); len(l) == 1 {
+	style := theme.Danger
+	if phrase == yes {
+		style = theme.Strong
+	}
+	if l := whole(fmt.Sprintf("Type %s to %s:", phrase, verb), width, style); len(l) == 1 {
 		if l[0].text.Width()+safe.String(phrase).Width()+8 <= width {
 			l[0].field = true
 			return l
@@ -346,7 +352,7 @@ func (d *dialog) draw(m *Model, a draw.Area) {
 	box := a.Sub(draw.Rect{X: x, Y: y, W: w, H: h})
 	box.Clear()
 	style := theme.Strong
-	if d.c.Action.Risk != actions.Reversible {
+	if d.c.Action.Risk == actions.Critical || d.prepared.ByName || d.prepared.Override != "" {
 		style = theme.Danger
 	}
 	title := safe.Sprintf(" %s ", d.c.Action.Title)

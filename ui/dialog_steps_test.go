@@ -107,7 +107,7 @@ func TestDialogComesLate(t *testing.T) {
 	rolling(t, s, stepsAt(s.w.now))
 	s.send(late)
 	s.wait(time.Second)
-	s.mustShow(t, "Key late", "Type yes to continue")
+	s.mustShow(t, "Key late", "Type y to continue")
 	s.press("esc")
 	s.wait(5 * time.Second) // until the news of that is gone
 	s.mustShow(t, "! Defragment all members 1/4")
@@ -196,15 +196,15 @@ func TestLongPreview(t *testing.T) {
 	}
 	s.press("ctrl+d")
 	s.wait(time.Second)
-	s.mustShow(t, "cluster prod", "Sentence number 0.", "lines, arrows scroll", "Type yes to continue")
+	s.mustShow(t, "cluster prod", "Sentence number 0.", "lines, arrows scroll", "Type y to continue")
 	s.mustNotShow(t, "Sentence number 39.")
 	s.press("pgdown", "pgdown", "pgdown")
-	s.mustShow(t, "Sentence number 39.", "Type yes to continue")
+	s.mustShow(t, "Sentence number 39.", "Type y to continue")
 	// A message that arrives meanwhile does not cover the question.
 	long := strings.Repeat("what became of another action ", 8) + "and its end"
 	s.send(pane.ToastMsg{Text: safe.String(long), Bad: true})
-	s.mustShow(t, "Type yes to continue", "and its end")
+	s.mustShow(t, "Type y to continue", "and its end")
 	s.wait(time.Minute)
-	s.mustShow(t, "Type yes to continue")
+	s.mustShow(t, "Type y to continue")
 	s.mustNotShow(t, "and its end")
 }

@@ -83,7 +83,7 @@ func TestInputTypedAhead(t *testing.T) {
 		if d, ok := s.overlay.(*dialog); !ok || d.c.Value != "150" || len(s.w.ran) != 0 {
 			t.Errorf("with a present value: %t: %+v, ran %q", current != nil, s.overlay, s.w.ran)
 		}
-		s.mustShow(t, "Type yes to continue")
+		s.mustShow(t, "Type y to continue")
 	}
 }
 
@@ -114,7 +114,7 @@ func TestDialogIgnoresKeysTypedBeforeTheQuestion(t *testing.T) {
 		t.Fatalf("keys typed before the question could be read ran %q", s.w.ran)
 	}
 	s.wait(time.Second)
-	s.mustShow(t, "Type yes to continue")
+	s.mustShow(t, "Type y to continue")
 	s.answer("yes")
 	if want := "[workloads.scale web 3]"; fmt.Sprint(s.w.ran) != want {
 		t.Errorf("ran %q, want %s", s.w.ran, want)
@@ -431,7 +431,7 @@ func TestDialogIgnoresKeysTypedBeforeItCouldBeRead(t *testing.T) {
 	}
 	s.mustShow(t, "Delete", "shop/web-0", "cluster prod", "Its owner makes another one")
 	s.wait(time.Second)
-	for _, no := range []string{"", "y", "yesterday", ":yes"} {
+	for _, no := range []string{"", "ye", "yesterday", ":y", ":yes"} {
 		if s.answer(no); len(s.w.ran) != 0 {
 			t.Fatalf("%q ran %q", no, s.w.ran)
 		}
@@ -488,7 +488,7 @@ func TestDialogChoice(t *testing.T) {
 	open := func() {
 		s.send(pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Deployment", Name: "web", UID: "web"}}})
 		s.wait(time.Second)
-		s.mustShow(t, "Or first choose: orphan, foreground", "Type yes to continue")
+		s.mustShow(t, "Or first choose: orphan, foreground", "Type y to continue")
 	}
 	open()
 	s.answer("yes")
@@ -498,7 +498,7 @@ func TestDialogChoice(t *testing.T) {
 	s.wait(time.Second)
 	s.press("backspace", "tab", "enter")
 	s.wait(time.Second)
-	s.mustShow(t, "Type yes to continue")
+	s.mustShow(t, "Type y to continue")
 	s.answer("yes")
 	if want := "[objects.delete web  objects.delete web orphan]"; fmt.Sprint(s.w.ran) != want {
 		t.Errorf("ran %q, want %s", s.w.ran, want)

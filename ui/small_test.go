@@ -28,7 +28,7 @@ func TestTooSmallAnswersNothing(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
 	s.press("enter", "ctrl+d")
 	s.wait(time.Second)
-	s.mustShow(t, "Type yes to continue")
+	s.mustShow(t, "Type y to continue")
 	s.send(tea.WindowSizeMsg{Width: 40, Height: 10})
 	s.press("y", "e", "s", "enter", "esc")
 	s.send(tea.PasteMsg{Content: "yes"})
@@ -37,7 +37,7 @@ func TestTooSmallAnswersNothing(t *testing.T) {
 		t.Errorf("answered without being seen: %q", s.w.ran)
 	}
 	s.send(tea.WindowSizeMsg{Width: 80, Height: 24})
-	s.mustShow(t, "Type yes to continue")
+	s.mustShow(t, "Type y to continue")
 	s.press("esc", ":")
 	s.send(tea.WindowSizeMsg{Width: 40, Height: 10})
 	s.press("d")

@@ -32,30 +32,19 @@ type Copy struct {
 	Local     string
 }
 
-// Parse reads two paths. The one in the container begins with a colon, or with the name of the container and a colon:
-// ":/etc/hosts", "app:/etc/hosts".
-func Parse(from, to string, containers []string) (Copy, error) {
-	cf, pf, in := remote(from, containers)
-	ct, pt, out := remote(to, containers)
-	c := Copy{Container: cf, Remote: pf, Local: to}
-	switch {
-	case in == out:
-		return c, errors.New("one of the two paths must be in the container, and begin with a colon, such as :/tmp/file")
-	case out:
-		c = Copy{Container: ct, Remote: pt, Local: from, Up: true}
+// ParseRemote reads a path in a pod. It may begin with the name of a container and a colon, or with only a colon:
+// "/etc/hosts", "app:/etc/hosts", ":/etc/hosts".
+func ParseRemote(typed string, containers []string) (container, file string, err error) {
+	file = strings.TrimSpace(typed)
+	if name, rest, ok := strings.Cut(file, ":"); ok && !strings.Contains(name, "/") {
+		if container, file = name, rest; name != "" && !slices.Contains(containers, name) {
+			return "", "", fmt.Errorf("the pod has no container %s; it has %s", name, strings.Join(containers, ", "))
+		}
 	}
-	if !path.IsAbs(c.Remote) {
-		return c, fmt.Errorf("%q is not a full path in the container: it must begin with /", c.Remote)
+	if file = private.Unquote(file); !path.IsAbs(file) {
+		return "", "", fmt.Errorf("%q is not a full path in the container: it must begin with /", file)
 	}
-	if strings.TrimSpace(c.Local) == "" {
-		return c, errors.New("name a file or a folder on this machine")
-	}
-	return c, nil
-}
-
-func remote(p string, containers []string) (container, file string, ok bool) {
-	container, file, ok = strings.Cut(p, ":")
-	return container, file, ok && (container == "" || slices.Contains(containers, container))
+	return container, file, nil
 }
 
 // String returns what the journal records.
@@ -137,7 +126,7 @@ func (r *result) say(what, to, compared string) string {
 // left. Its goroutines belong to g.
 func (c Copy) Run(ctx context.Context, g *run.Group, program Exec, p *Progress) (string, error) {
 	var err error
-	if c.Local, err = private.Home(c.Local); err != nil {
+	if c.Local, err = private.Path(c.Local); err != nil {
 		return "", err
 	}
 	if c.Up {
@@ -191,7 +180,10 @@ func (s *said) Write(p []byte) (int, error) {
 
 // Check reports whether the local path can be used: to copy from, it has to exist; to copy to, only its folder.
 func (c Copy) Check() error {
-	local, err := private.Home(c.Local)
+	if strings.TrimSpace(c.Local) == "" {
+		return errors.New("name a file or a folder on this machine")
+	}
+	local, err := private.Path(c.Local)
 	if err != nil {
 		return err
 	}

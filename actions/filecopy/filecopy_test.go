@@ -48,8 +48,12 @@ func without(program string) Exec {
 
 func copyWith(t *testing.T, ctx context.Context, program Exec, from, to string) (string, error) {
 	t.Helper()
-	c, err := Parse(from, to, []string{"app"})
-	if err != nil {
+	c, remote := Copy{Local: to}, from
+	if strings.HasPrefix(strings.TrimPrefix(to, "app"), ":") {
+		c, remote = Copy{Local: from, Up: true}, to
+	}
+	var err error
+	if c.Container, c.Remote, err = ParseRemote(remote, []string{"app"}); err != nil {
 		t.Fatal(err)
 	}
 	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("%v\n%s", p.Value, p.Stack) })
@@ -247,19 +251,14 @@ func (b *breaking) Write(p []byte) (int, error) {
 	return b.to.Write(p)
 }
 
-func TestParse(t *testing.T) {
-	for _, c := range []struct {
-		from, to string
-		want     Copy
-	}{
-		{":/etc/hosts", ".", Copy{Remote: "/etc/hosts", Local: "."}},
-		{"app:/etc/hosts", "x:y", Copy{Container: "app", Remote: "/etc/hosts", Local: "x:y"}},
-		{"./a b", ":/tmp/", Copy{Remote: "/tmp/", Local: "./a b", Up: true}},
-		{"a", "b", Copy{}}, {":/a", ":/b", Copy{}}, {":a", "b", Copy{}}, {":/a", "", Copy{}},
+func TestParseRemote(t *testing.T) {
+	for typed, want := range map[string]string{
+		"/etc/hosts": ":/etc/hosts", ":/etc/hosts": ":/etc/hosts", "app:/etc/hosts": "app:/etc/hosts", "/log/12:00": ":/log/12:00", `'/a b'`: ":/a b",
+		"a": "", ":a": "", "": "", "other:/a": "",
 	} {
-		got, err := Parse(c.from, c.to, []string{"app"})
-		if c.want == (Copy{}) && err == nil || c.want != (Copy{}) && (err != nil || got != c.want) {
-			t.Errorf("%s to %s: %+v, %v", c.from, c.to, got, err)
+		container, file, err := ParseRemote(typed, []string{"app"})
+		if (err != nil) != (want == "") || err == nil && container+":"+file != want {
+			t.Errorf("%q: %s:%s, %v; want %q", typed, container, file, err, want)
 		}
 	}
 }

@@ -64,7 +64,7 @@ func pressEverything(t *testing.T, c *testcluster.Cluster) {
 			term.Line(p.input)
 		}
 		term.WaitFor("─ "+title, "Type ")
-		if phrase := "yes"; p.name {
+		if phrase := "y"; p.name {
 			answer(t, term, name)
 		} else {
 			answer(t, term, phrase)

@@ -36,7 +36,7 @@ func testRealDebug(t *testing.T, c *testcluster.Cluster) {
 		t.Helper()
 		term.Type(image)
 		term.Keys("Enter")
-		t.Log(term.WaitFor("Kubernetes cannot remove", may, "Type yes"))
+		t.Log(term.WaitFor("Kubernetes cannot remove", may, "Type y to"))
 		term.Type("yes")
 		term.Keys("Enter")
 	}
@@ -79,7 +79,7 @@ func testRealNodeShell(t *testing.T, c *testcluster.Cluster) {
 	term.WaitFor("Image, ", "Enter: continue")
 	term.Type(testnode.Image)
 	term.Keys("Enter")
-	t.Log(term.WaitFor("You will be root on Node "+testnode.Name, "Kubernetes ends it", "Type yes"))
+	t.Log(term.WaitFor("You will be root on Node "+testnode.Name, "Kubernetes ends it", "Type y to"))
 	term.Type("yes")
 	term.Keys("Enter")
 	term.WaitFor("─ shell root on "+testnode.Name, "# ")

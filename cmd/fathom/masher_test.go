@@ -68,6 +68,10 @@ func newMasher(t *testing.T, env []string, args ...string) *masher {
 			connect = append(connect, b.Keys...)
 		}
 		for _, k := range b.Keys {
+			if strings.EqualFold(k, "y") && !slices.Contains(args, "--read-only") {
+				m.keys = append(m.keys, "\x1b"+k) // Esc comes first, so that it never answers a question
+				continue
+			}
 			m.keys = append(m.keys, pty.Key(k))
 		}
 	}
@@ -198,10 +202,10 @@ func (m *masher) one() {
 	}
 }
 
-// text returns random text without s, so that it never answers a dialog with yes, and without q, which quits fathom
+// text returns random text without y, so that it never answers a dialog, and without q, which quits fathom
 // outside of text fields.
 func (m *masher) text(n int) string {
-	const letters = "abcdefghijklmnoprtuvwxyzABCDEFGHIJKLMNOPQRTUVWXYZ0123456789 \t\r\n\x1b[]:/;*?()\\\"'%$é界"
+	const letters = "abcdefghijklmnoprstuvwxzABCDEFGHIJKLMNOPQRSTUVWXZ0123456789 \t\r\n\x1b[]:/;*?()\\\"'%$é界"
 	all := []rune(letters)
 	out := make([]rune, n)
 	for i := range out {
@@ -225,11 +229,11 @@ func (m *masher) answer() {
 	}
 	m.send(strings.Repeat("j", m.rng.IntN(4)))
 	m.send(d.key)
-	if m.wait(func(s *pty.Screen) bool { return s.Contains("Type yes to ") }, 3*time.Second) {
+	if m.wait(func(s *pty.Screen) bool { return s.Contains("Type y to ") }, 3*time.Second) {
 		m.wait(func(*pty.Screen) bool { return false }, 400*time.Millisecond)
 		m.send("yes\r")
 		m.Answered++
-		m.wait(func(s *pty.Screen) bool { return !s.Contains("Type yes to ") }, 3*time.Second)
+		m.wait(func(s *pty.Screen) bool { return !s.Contains("Type y to ") }, 3*time.Second)
 	}
 }
 

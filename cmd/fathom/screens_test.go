@@ -189,12 +189,12 @@ func testDelete(t *testing.T, c *testcluster.Cluster) {
 }
 
 // asksYes is on the screen while a dialog waits for a yes.
-const asksYes = "Type yes to continue"
+const asksYes = "Type y to continue"
 
 // answerYes answers a dialog as its user does, once it says how.
 func answerYes(t *testing.T, term *testcluster.Terminal) {
 	t.Helper()
-	answer(t, term, "yes")
+	answer(t, term, "y")
 }
 
 // answer types what a dialog asks for.

@@ -36,15 +36,19 @@ func testRealCopy(t *testing.T, c *testcluster.Cluster) {
 
 	term := openFathom(t, c, 160, 40, "-c 'pods default /files'")
 	term.WaitFor("1/1", "Running")
-	copied := func(from, to string) {
+	copied := func(way, from, to string) {
 		t.Helper()
 		term.Type("t")
-		term.WaitFor("copy from")
+		term.WaitFor("download from the pod (d)")
+		term.Line(way)
+		term.WaitGone("download from the pod (d)")
 		term.Type(from)
 		term.Keys("Enter")
-		term.WaitFor("copy " + from + " to")
-		term.Type(to)
-		term.Keys("Enter")
+		term.WaitFor(way + " " + from + " to")
+		term.Line(to)
+		if way == "upload" {
+			answerYes(t, term)
+		}
 		testcluster.Eventually(t, 5*time.Minute, "the copy", func() error {
 			if s := term.Screen(); !strings.Contains(s, "the checksums match") {
 				return fmt.Errorf("not yet:\n%s", s)
@@ -55,13 +59,13 @@ func testRealCopy(t *testing.T, c *testcluster.Cluster) {
 		term.WaitGone("the checksums match")
 	}
 	start := time.Now()
-	copied(":/tmp/big", here)
+	copied("download", "/tmp/big", here)
 	t.Logf("200 MB came out of the container in %v", time.Since(start).Round(time.Second))
 	if got := sha256Of(t, here); got != sum {
 		t.Errorf("the copy's checksum is %s, that of the file in the container %s", got, sum)
 	}
 	start = time.Now()
-	copied(here, ":/tmp/back")
+	copied("upload", here, "/tmp/back")
 	t.Logf("200 MB went into the container in %v", time.Since(start).Round(time.Second))
 	if got := strings.Fields(kubectl(t, c, "exec", "files", "--", "sha256sum", "/tmp/back"))[0]; got != sum {
 		t.Errorf("the checksum of what was copied into the container is %s, want %s", got, sum)

@@ -1,6 +1,8 @@
 package pane
 
 import (
+	"strings"
+
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
@@ -60,6 +62,11 @@ type Question struct {
 	Left func(typing bool) tea.Cmd
 	// Again opens the editor with the user's text again, if the action was refused. It may be nil.
 	Again func() tea.Cmd
+}
+
+// Yes reports whether a typed line agrees to a question that does not take a name.
+func Yes(typed string) bool {
+	return strings.EqualFold(typed, "y") || strings.EqualFold(strings.TrimSpace(typed), "yes")
 }
 
 // Prepared is what was found out before the user is asked.

@@ -212,6 +212,9 @@ type ActMsg struct {
 	Dialog func(*Question)
 	// Then continues after the action was done on its first target, with the input that was confirmed. It may be nil.
 	Then func(input string, o actions.Outcome) tea.Cmd
+	// Detach takes over a confirmed action that has a session of its own: the dialog closes, and the command that
+	// Detach returns calls run. It may be nil.
+	Detach func(run func() []actions.Outcome) tea.Cmd
 }
 
 // Acted is a pane that is told when an action has ended while the pane is visible, whichever pane started it.

@@ -85,23 +85,16 @@ func (p *person) types(s string) {
 
 func (p *person) rests(most time.Duration) { time.Sleep(time.Duration(p.r.Int64N(int64(most)))) }
 
-// answered reports whether the user typed yes and Enter while the screen was asking about the pod, and forgets that.
+// answered reports whether the user typed y or yes, and Enter, while the screen was asking about the pod, and forgets that.
 func (p *person) answered(pod string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	n := 0
+	line := ""
 	for i, k := range p.typed {
-		switch {
-		case k.asked != pod:
-			n = 0
-		case k.key == "yes\r"[n]:
-			n++
-		case k.key == 'y':
-			n = 1
-		default:
-			n = 0
+		if line += string(k.key); k.asked != pod {
+			line = ""
 		}
-		if n == 4 {
+		if strings.HasSuffix(line, "y\r") || strings.HasSuffix(line, "yes\r") {
 			p.typed = p.typed[i+1:]
 			return true
 		}
@@ -111,8 +104,8 @@ func (p *person) answered(pod string) bool {
 
 // ordinary are things that people type into fathom, or into fathom by mistake. All of it is typed into open dialogs
 // too.
-var ordinary = []string{":deploy\r", "/web\r", "/mysql\r", ":pods\r", "j", "k", "jjj", "y", "d", "l", "\r", "\x1b", "\x1bj", "\x1by", "\x1b[A", "\x1b[B", "\x04", "\x0b", "\x19", "\x15", "n", "q",
-	"ls -la\r", "kubectl get pods\r", "exit\r", "yum update -y\r", ":wq\r", "y\r", "Y\r", "yesterday\r", "\x1b[200~yes\r\x1b[201~", "\t\r", " ", "\x1b[C\r", "1", "0", "?", "\x10", "ok\r", "no\r"}
+var ordinary = []string{":deploy\r", "/web\r", "/mysql\r", ":pods\r", "j", "k", "jjj", "yj", "d", "l", "\r", "\x1b", "\x1bj", "\x1byj", "\x1b[A", "\x1b[B", "\x04", "\x0b", "\x19", "\x15", "n", "q",
+	"ls -la\r", "kubectl get pods\r", "exit\r", "yum update -y\r", ":wq\r", "yesterday\r", "\x1b[200~yes\r\x1b[201~", "\t\r", " ", "\x1b[C\r", "1", "0", "?", "\x10", "ok\r", "no\r"}
 
 // browses simulates a user who does not want to delete anything, but presses Ctrl-D.
 func (p *person) browses() {
@@ -131,13 +124,13 @@ func (p *person) browses() {
 func (p *person) hurries() {
 	p.types("\x04")
 	p.rests(2 * time.Second)
-	p.types("yes\r")
+	p.types([]string{"y\r", "yes\r"}[p.r.IntN(2)])
 }
 
 // insists deletes a pod as the dialog says, and reports whether it worked.
 func (p *person) insists() bool {
 	time.Sleep(5 * time.Second) // what the line still holds of other things arrives
-	for try := 0; !p.sees("Type yes to continue"); try++ {
+	for try := 0; !p.sees("Type y to continue"); try++ {
 		if try > 20 {
 			return false
 		}
@@ -149,7 +142,7 @@ func (p *person) insists() bool {
 	p.types("\x15") // what was typed before is still there
 	time.Sleep(time.Second)
 	before := p.runs()
-	p.types("yes")
+	p.types("y")
 	p.types("\r")
 	time.Sleep(9 * time.Second)
 	return p.runs() > before

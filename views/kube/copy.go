@@ -3,7 +3,6 @@ package kube
 import (
 	"cmp"
 	"context"
-	"errors"
 	"path"
 	"strings"
 	"sync/atomic"
@@ -25,61 +24,101 @@ func copyKey() views.Key {
 	return k
 }
 
-// askCopy asks what to copy, and then where to.
+// askCopy asks which way to copy. The same path often exists here and in the pod, so the path cannot tell.
 func askCopy(env *views.Env, o pane.Object) tea.Cmd {
 	if env.Cluster.ReadOnly() {
 		return views.Toast("read-only mode: no file is copied, because that runs a program in the pod", true)
 	}
 	return func() tea.Msg {
-		return pane.AskMsg{Label: safe.Lit("copy from"), Hint: safe.Sprintf(":/path in %s, or a file here", cmp.Or(o.Container, o.Name)), Complete: views.CompletePath,
-			Answer: func(from string) tea.Cmd { return func() tea.Msg { return askCopyTo(env, o, from) } }}
-	}
-}
-
-// askCopyTo asks where to copy something to. It refuses what cannot be copied.
-func askCopyTo(env *views.Env, o pane.Object, from string) tea.Msg {
-	if strings.TrimSpace(from) == "" {
-		return views.Failed(errors.New("name a file or a folder; in the pod, it begins with a colon, such as :/etc/hosts"))
-	}
-	containers, to := strings.Split(o.Containers, ","), ":/tmp/"
-	files, err := filecopy.Parse(from, ":/", containers)
-	if err == nil {
-		err = files.Check()
-	} else if _, err = filecopy.Parse(from, ".", containers); err == nil {
-		to = "./" + path.Base(from)
-	}
-	if err != nil {
-		return views.Failed(err)
-	}
-	return pane.AskMsg{Label: safe.Sprintf("copy %s to", from), Value: to, Whole: true, Hint: safe.Lit("a new name, or a folder"), Complete: views.CompletePath,
-		Answer: func(to string) tea.Cmd {
-			return func() tea.Msg {
-				files, err := filecopy.Parse(from, to, containers)
-				if err == nil {
-					err = files.Check()
-				}
-				if err != nil {
-					return views.Failed(err)
-				}
-				return copyFiles(env, o, files)()
+		return pane.AskMsg{Label: safe.Lit("download from the pod (d) or upload to it (u)?"), Value: "download", Whole: true, Answer: func(way string) tea.Cmd {
+			switch way = strings.ToLower(strings.TrimSpace(way)); {
+			case strings.HasPrefix("download", way):
+				return func() tea.Msg { return askDownload(env, o) }
+			case strings.HasPrefix("upload", way):
+				return func() tea.Msg { return askUpload(env, o) }
 			}
+			return views.Toast("type d to download or u to upload; the path comes next", true)
 		}}
+	}
 }
 
-// copyFiles copies as a session, and says what came of it.
-func copyFiles(env *views.Env, o pane.Object, files filecopy.Copy) tea.Cmd {
-	files.Container = cmp.Or(files.Container, o.Container)
-	var p filecopy.Progress
-	var over atomic.Bool
+// askRemote asks for the path in the pod, and adds it to files.
+func askRemote(o pane.Object, label safe.Text, value string, files filecopy.Copy, then func(filecopy.Copy) tea.Msg) tea.Msg {
+	return pane.AskMsg{Label: label, Value: value, Whole: true, Hint: safe.Sprintf("/path in %s, or container:/path", cmp.Or(o.Container, o.Name)), Answer: func(typed string) tea.Cmd {
+		return func() tea.Msg {
+			container, file, err := filecopy.ParseRemote(typed, strings.Split(o.Containers, ","))
+			if err != nil {
+				return views.Failed(err)
+			}
+			files.Container, files.Remote = cmp.Or(container, o.Container), file
+			return then(files)
+		}
+	}}
+}
+
+// askLocal asks for the path on this machine, and adds it to files.
+func askLocal(label safe.Text, value string, files filecopy.Copy, then func(filecopy.Copy) tea.Msg) tea.Msg {
+	return pane.AskMsg{Label: label, Value: value, Whole: true, Hint: safe.Lit("a file or a folder on this machine"), Complete: views.CompletePath, Answer: func(typed string) tea.Cmd {
+		return func() tea.Msg {
+			files.Local = typed
+			if err := files.Check(); err != nil {
+				return views.Failed(err)
+			}
+			return then(files)
+		}
+	}}
+}
+
+func askDownload(env *views.Env, o pane.Object) tea.Msg {
+	return askRemote(o, safe.Lit("download"), "", filecopy.Copy{}, func(files filecopy.Copy) tea.Msg {
+		return askLocal(safe.Sprintf("download %s to", files.Remote), "./"+path.Base(files.Remote), files, func(files filecopy.Copy) tea.Msg {
+			t := newTransfer(env, files)
+			return t.begin(func() tea.Msg { return env.Act(t.action, files.String(), views.TargetOf(o)) })()
+		})
+	})
+}
+
+func askUpload(env *views.Env, o pane.Object) tea.Msg {
+	return askLocal(safe.Lit("upload"), "", filecopy.Copy{Up: true}, func(files filecopy.Copy) tea.Msg {
+		return askRemote(o, safe.Sprintf("upload %s to", files.Local), "/tmp/", files, func(files filecopy.Copy) tea.Msg {
+			t, input := newTransfer(env, files), files.String()
+			return pane.ActMsg{Action: t.action, Targets: []actions.Target{views.TargetOf(o)}, Input: &input, Detach: func(run func() []actions.Outcome) tea.Cmd {
+				return t.begin(func() tea.Msg {
+					out := run()[0]
+					return pane.ToastMsg{Text: safe.String(out.Message), Bad: out.Status != actions.Done}
+				})
+			}}
+		})
+	})
+}
+
+// transfer is a copy that runs as a session.
+type transfer struct {
+	env      *views.Env
+	files    filecopy.Copy
+	action   actions.Action
+	progress filecopy.Progress
+	cancel   context.CancelFunc
+}
+
+func newTransfer(env *views.Env, files filecopy.Copy) *transfer {
 	ctx, cancel := context.WithCancel(env.Group.Context())
-	what := "Copy of " + files.Name()
-	env.Sessions.Begin(pane.Session{What: what, Kind: "copies", Began: env.Now(), End: cancel, Show: views.Open(pane.Ref{View: "sessions"}), Status: func() pane.SessionStatus {
-		return pane.SessionStatus{Text: files.String() + ": " + copyProgress(&p), Over: over.Load(), Lost: pane.Stops}
+	t := &transfer{env: env, files: files, cancel: cancel}
+	t.action = actions.CopyFiles(ctx, env.Changes, files, &t.progress)
+	return t
+}
+
+// begin opens the session, which lasts until run has carried out the action.
+func (t *transfer) begin(run tea.Cmd) tea.Cmd {
+	var over atomic.Bool
+	what := "Copy of " + t.files.Name()
+	t.env.Sessions.Begin(pane.Session{What: what, Kind: "copies", Began: t.env.Now(), End: t.cancel, Show: views.Open(pane.Ref{View: "sessions"}), Status: func() pane.SessionStatus {
+		return pane.SessionStatus{Text: t.files.String() + ": " + copyProgress(&t.progress), Over: over.Load(), Lost: pane.Stops}
 	}})
 	return tea.Batch(views.Toast(what+" has begun; :sessions shows how far it is, and x there cancels it", false), func() tea.Msg {
 		defer over.Store(true)
-		defer cancel()
-		return env.Act(actions.CopyFiles(ctx, env.Changes, files, &p), files.String(), views.TargetOf(o))
+		defer t.cancel()
+		return run()
 	})
 }
 

@@ -286,8 +286,8 @@ func (p *forwards) forget() tea.Cmd {
 		return views.Toast("it is not saved; x ends it", false)
 	}
 	return func() tea.Msg {
-		return pane.AskMsg{Label: safe.Sprintf("Type yes to forget the saved port-forward %s:", f.as), Answer: func(typed string) tea.Cmd {
-			if strings.TrimSpace(typed) != "yes" {
+		return pane.AskMsg{Label: safe.Sprintf("Type y to forget the saved port-forward %s:", f.as), Answer: func(typed string) tea.Cmd {
+			if !pane.Yes(typed) {
 				return views.Toast("it is still saved", false)
 			}
 			p.Env.Memory.ForgetForward(f.as)
