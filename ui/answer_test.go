@@ -84,7 +84,8 @@ func TestOnlyWhatDestroysDataIsRed(t *testing.T) {
 		s := newScreen(t, 80, 24, theme.Options{})
 		s.send(pane.ActMsg{Action: actions.Action{ID: "objects.delete", Title: "Delete", Risk: risk}, Targets: []actions.Target{{Kind: "Pod", Name: "yes", UID: "1"}}})
 		s.wait(time.Second)
-		if red := strings.Contains(s.View().Content, s.o.Theme.SGR(theme.Danger)); red != grave {
+		s.mustShow(t, "to continue")
+		if red := strings.Contains(s.canvas.Render(s.w.th), s.o.Theme.SGR(theme.Danger)); red != grave {
 			t.Errorf("risk %d: red is %t", risk, red)
 		}
 		if s.answer("y"); (len(s.w.ran) == 0) != grave {
