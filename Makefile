@@ -12,6 +12,8 @@ HEAVY_TIMEOUT = 40m
 .PHONY: help
 help:
 	@echo 'make build        bin/fathom and bin/fathom-sandbox'
+	@echo 'make install      fathom, its man page and completions, in PREFIX (/usr/local) below DESTDIR'
+	@echo 'make dist         tarballs, .deb and .rpm in dist/, with checksums'
 	@echo 'make demo         open fathom on a sandbox cluster with sample workloads'
 	@echo 'make test         all tests: unit tests, golden frames, the sandbox suite, the terminal suite'
 	@echo 'make check        gofmt, vet, staticcheck'
@@ -33,6 +35,23 @@ bin/fathom-sandbox:
 	@[ -x $@ ] || echo 'building the sandbox (a whole Kubernetes control plane): the first time takes 4 to 6 minutes on 2 cores'
 	@cd cmd/sandbox && $(GO) build -ldflags='-s -w' -o ../../$@ .
 
+PREFIX ?= /usr/local
+TARGET = $(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX))
+
+# Under sudo there is often no Go, so a program that has been built is installed as it is.
+.PHONY: install
+install: $(if $(and $(SUDO_USER),$(wildcard bin/fathom)),,bin/fathom)
+	@.ci/stage '$(TARGET)'
+	@umask 022 && mkdir -p '$(TARGET)/bin' && install -m 755 bin/fathom '$(TARGET)/bin/fathom'
+	@echo 'installed $(TARGET)/bin/fathom'
+
+PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
+NFPM = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.46.3
+
+.PHONY: dist
+dist: bin/fathom
+	@GO='$(GO)' VERSION='$(VERSION)' LDFLAGS='$(LDFLAGS)' PLATFORMS='$(PLATFORMS)' NFPM='$(NFPM)' .ci/dist
+
 # etcd's own client, in the sandbox's version; the benchmarks compare fathom with it.
 .PHONY: bin/etcdctl
 bin/etcdctl:
@@ -52,8 +71,7 @@ test: tools build unit sandbox-test integration
 
 .PHONY: tools
 tools:
-	@command -v tmux >/dev/null || { echo 'make test needs tmux for the terminal suite: apt-get install tmux'; exit 1; }
-	@command -v cc >/dev/null || { echo 'make test needs a C compiler for the race detector: apt-get install gcc libc6-dev'; exit 1; }
+	@.ci/tools
 
 .PHONY: unit
 unit:

@@ -33,4 +33,5 @@ func (o oneOf) Set(word string) error {
 func outputFlag(cmd *cobra.Command, to *string, formats ...string) {
 	*to = formats[0]
 	cmd.Flags().VarP(oneOf{to, formats}, "output", "o", "format: "+strings.Join(formats, ", "))
+	_ = cmd.RegisterFlagCompletionFunc("output", offer(func(*cobra.Command) []string { return formats })) // the flag exists
 }

@@ -47,7 +47,7 @@ func TestDocumentationIsAccurate(t *testing.T) {
 	if err != nil || len(pages) < 5 {
 		t.Fatalf("%d pages: %v", len(pages), err)
 	}
-	root, others := newRoot(), []string{"lean", "token"} // the sandbox's, and an example of a secret
+	root, others := newRoot(), []string{"lean", "token", "force-conflicts", "history-max", "bump-revision", "skip-hash-check"} // of the sandbox, an example of a secret, Helm and etcdutl
 	for _, page := range append(pages, "../../README.md", "../../SECURITY.md") {
 		data, err := os.ReadFile(page)
 		if err != nil {

@@ -21,9 +21,6 @@ import (
 	"fathom/views"
 )
 
-// version is set when building, with -ldflags "-X main.version=v0.1.0".
-var version = "dev"
-
 // flags contains the flags of all commands.
 type flags struct {
 	kube      *genericclioptions.ConfigFlags
@@ -82,7 +79,7 @@ fathom --fresh forgets it.`,
 		},
 	}
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
-		if cmd.Hidden || cmd.Name() == "version" || cmd.Name() == "config" || cmd.Name() == "schema" { // config shows the file, even with a mistake in it
+		if cmd.Hidden || cmd.HasParent() && cmd.Parent().Hidden || cmd.Name() == "version" || cmd.Name() == "config" || cmd.Name() == "schema" { // config shows the file, even with a mistake in it
 			return nil
 		}
 		if err := f.config.read(cmd); err != nil {
@@ -125,7 +122,8 @@ fathom --fresh forgets it.`,
 	fl.BoolVar(&f.noSync, "no-sync-output", false, "do not use synchronized output, for terminals that handle it badly (also FATHOM_NO_SYNC_OUTPUT=1)")
 	fl.StringVar(&f.workDir, "work-dir", "", "where restore drills of snapshots work (default: the folder for temporary files)")
 	fl.StringVar(&f.pprof, "pprof", "", "serve profiles of fathom itself on a loopback address, 127.0.0.1:PORT (also with --read-only: they read nothing else)")
-	root.AddCommand(newPrint(f), newDoctor(f), newVersion(), newKeys(f), newConfig(f), newJournal(), newSnapshot(f), newSnapshotWorker())
+	root.AddCommand(newPrint(f), newDoctor(f), newVersion(), newKeys(f), newConfig(f), newJournal(), newSnapshot(f), newSnapshotWorker(), newMan())
+	addCompletions(root, f)
 	readSpellings(root)
 	root.SetContext(context.Background())
 	return root

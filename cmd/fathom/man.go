@@ -1,0 +1,70 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// newMan prints the man page, for make install and the packages. It is made from the commands, so it cannot get old.
+func newMan() *cobra.Command {
+	return &cobra.Command{Use: "man", Hidden: true, Args: noArgs, Run: func(cmd *cobra.Command, _ []string) { writeMan(stdout, cmd.Root()) }}
+}
+
+func writeMan(w io.Writer, root *cobra.Command) {
+	about, examples, _ := strings.Cut(root.Long, "\n\n")
+	examples, more, _ := strings.Cut(examples, "\n\n")
+	fmt.Fprintf(w, ".TH FATHOM 1 \"\" \"fathom %s\"\n.nh\n.ad l\n.SH NAME\nfathom \\- %s\n", root.Version, roff(root.Short))
+	fmt.Fprint(w, ".SH SYNOPSIS\n.B fathom\n[VIEW] [flags]\n.br\n.B fathom\nCOMMAND [flags]\n")
+	fmt.Fprintf(w, ".SH DESCRIPTION\n%s\n.PP\n%s\n.PP\nOn the screen, ? lists the keys.\n.SH EXAMPLES\n", roff(about), roff(more))
+	for line := range strings.Lines(examples) {
+		fmt.Fprintf(w, ".TP\n.B %s\n%s\n", roff(strings.TrimSpace(line[:exampleWidth])), roff(strings.TrimSpace(line[exampleWidth:])))
+	}
+	fmt.Fprint(w, ".SH COMMANDS\n")
+	manCommands(w, root)
+	fmt.Fprint(w, ".SH OPTIONS\n")
+	manFlags(w, root.LocalFlags())
+	fmt.Fprint(w, ".SH ENVIRONMENT\n.TP\n.B KUBECONFIG\nas for kubectl\n.TP\n.B ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY\nas for etcdctl\n")
+	for _, name := range append([]string{"config"}, configured...) {
+		fmt.Fprintf(w, ".TP\n.B %s\nthe same as %s\n", variable(name), roff("--"+name))
+	}
+	fmt.Fprint(w, ".SH SEE ALSO\n.BR kubectl (1),\n.BR etcdctl (1)\n.PP\nThe manual is installed in share/doc/fathom.\n")
+}
+
+// exampleWidth is the column at which the examples in the help of fathom are explained.
+const exampleWidth = len("  fathom print members -o json ")
+
+func manCommands(w io.Writer, parent *cobra.Command) {
+	for _, cmd := range parent.Commands() {
+		if !cmd.IsAvailableCommand() {
+			continue
+		}
+		fmt.Fprintf(w, ".TP\n.B %s\n%s\n.RS\n", roff(parent.CommandPath()+" "+cmd.Use), roff(cmd.Short))
+		manFlags(w, cmd.LocalFlags())
+		fmt.Fprint(w, ".RE\n")
+		manCommands(w, cmd)
+	}
+}
+
+// manFlags leaves out the defaults, which contain the home folder of whoever builds the page.
+func manFlags(w io.Writer, flags *pflag.FlagSet) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		if f.Hidden {
+			return
+		}
+		value, usage := pflag.UnquoteUsage(f)
+		name := "--" + f.Name
+		if f.Shorthand != "" {
+			name = "-" + f.Shorthand + ", " + name
+		}
+		fmt.Fprintf(w, ".TP\n\\fB%s\\fR \\fI%s\\fR\n%s\n", roff(name), value, roff(usage))
+	})
+}
+
+// roff escapes text, so that no line of it is taken for a request.
+func roff(text string) string {
+	return `\&` + strings.NewReplacer(`\`, `\e`, "-", `\-`, "\n", "\n\\&").Replace(text)
+}
