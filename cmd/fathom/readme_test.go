@@ -58,7 +58,7 @@ func TestDocumentationIsAccurate(t *testing.T) {
 				t.Errorf("%s links to %s: %v", page, m[1], err)
 			}
 		}
-		for _, m := range regexp.MustCompile(`bin/fathom ([a-z]+)`).FindAllStringSubmatch(string(data), -1) {
+		for _, m := range regexp.MustCompile("(?m)(?:^|`|bin/)fathom ([a-z]+)(?:`| +[-#A-Z])").FindAllStringSubmatch(string(data), -1) {
 			isView := slices.ContainsFunc(allViews(), func(v views.View) bool { return v.Name == m[1] })
 			if c, _, err := root.Find([]string{m[1]}); err != nil || c == root && !isView {
 				t.Errorf("%s names the command or view %q, which does not exist", page, m[1])
