@@ -21,15 +21,15 @@ func writeMan(w io.Writer, root *cobra.Command) {
 	fmt.Fprint(w, ".SH SYNOPSIS\n.B fathom\n[VIEW] [flags]\n.br\n.B fathom\nCOMMAND [flags]\n")
 	fmt.Fprintf(w, ".SH DESCRIPTION\n%s\n.PP\n%s\n.PP\nOn the screen, ? lists the keys.\n.SH EXAMPLES\n", roff(about), roff(more))
 	for line := range strings.Lines(examples) {
-		fmt.Fprintf(w, ".TP\n.B %s\n%s\n", roff(strings.TrimSpace(line[:exampleWidth])), roff(strings.TrimSpace(line[exampleWidth:])))
+		fmt.Fprintf(w, ".TP 4\n.B %s\n%s\n", roff(strings.TrimSpace(line[:exampleWidth])), roff(strings.TrimSpace(line[exampleWidth:])))
 	}
 	fmt.Fprint(w, ".SH COMMANDS\n")
 	manCommands(w, root)
 	fmt.Fprint(w, ".SH OPTIONS\n")
 	manFlags(w, root.LocalFlags())
-	fmt.Fprint(w, ".SH ENVIRONMENT\n.TP\n.B KUBECONFIG\nas for kubectl\n.TP\n.B ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY\nas for etcdctl\n")
+	fmt.Fprint(w, ".SH ENVIRONMENT\n.TP 4\n.B KUBECONFIG\nas for kubectl\n.TP 4\n.B ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY\nas for etcdctl\n")
 	for _, name := range append([]string{"config"}, configured...) {
-		fmt.Fprintf(w, ".TP\n.B %s\nthe same as %s\n", variable(name), roff("--"+name))
+		fmt.Fprintf(w, ".TP 4\n.B %s\nthe same as %s\n", variable(name), roff("--"+name))
 	}
 	fmt.Fprint(w, ".SH SEE ALSO\n.BR kubectl (1),\n.BR etcdctl (1)\n.PP\nThe manual is installed in share/doc/fathom.\n")
 }
@@ -42,7 +42,7 @@ func manCommands(w io.Writer, parent *cobra.Command) {
 		if !cmd.IsAvailableCommand() {
 			continue
 		}
-		fmt.Fprintf(w, ".TP\n.B %s\n%s\n.RS\n", roff(parent.CommandPath()+" "+cmd.Use), roff(cmd.Short))
+		fmt.Fprintf(w, ".TP 4\n.B %s\n%s\n.RS\n", roff(parent.CommandPath()+" "+cmd.Use), roff(cmd.Short))
 		manFlags(w, cmd.LocalFlags())
 		fmt.Fprint(w, ".RE\n")
 		manCommands(w, cmd)
@@ -60,7 +60,7 @@ func manFlags(w io.Writer, flags *pflag.FlagSet) {
 		if f.Shorthand != "" {
 			name = "-" + f.Shorthand + ", " + name
 		}
-		fmt.Fprintf(w, ".TP\n\\fB%s\\fR \\fI%s\\fR\n%s\n", roff(name), value, roff(usage))
+		fmt.Fprintf(w, ".TP 4\n\\fB%s\\fR \\fI%s\\fR\n%s\n", roff(name), value, roff(usage))
 	})
 }
 

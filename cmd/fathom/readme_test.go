@@ -47,7 +47,8 @@ func TestDocumentationIsAccurate(t *testing.T) {
 	if err != nil || len(pages) < 5 {
 		t.Fatalf("%d pages: %v", len(pages), err)
 	}
-	root, others := newRoot(), []string{"lean", "token", "force-conflicts", "history-max", "bump-revision", "skip-hash-check"} // of the sandbox, an example of a secret, Helm and etcdutl
+	root, others := newRoot(), []string{"lean", "token", "force-conflicts", "history-max", "bump-revision", "skip-hash-check", // of the sandbox, an example of a secret, Helm, etcdutl
+		"overwrite", "copy-to", "max-learners", "physical"} // kubectl, etcd, etcdctl
 	for _, page := range append(pages, "../../README.md", "../../SECURITY.md") {
 		data, err := os.ReadFile(page)
 		if err != nil {
