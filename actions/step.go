@@ -87,18 +87,16 @@ type Progress struct {
 
 // tracker keeps the progress of one run.
 type tracker struct {
-	mu  sync.Mutex
-	cur Progress
+	mu   sync.Mutex
+	cur  Progress // changed in place: a run may have thousands of steps
+	seen Progress // the latest copy that was handed out
 }
 
 func (t *tracker) change(fn func(p *Progress)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	p := t.cur
-	p.Steps = append([]StepProgress(nil), p.Steps...)
-	p.Gen++
-	fn(&p)
-	t.cur = p
+	t.cur.Gen++
+	fn(&t.cur)
 }
 
 func (t *tracker) plan(steps []StepProgress) {
@@ -144,7 +142,11 @@ func (t *tracker) end(i int, o Outcome) {
 func (t *tracker) get() Progress {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.cur
+	if t.seen.Gen != t.cur.Gen {
+		t.seen = t.cur
+		t.seen.Steps = slices.Clone(t.cur.Steps)
+	}
+	return t.seen
 }
 
 // Progress returns how far the run has come. It never blocks, so it can be called while drawing.
@@ -153,7 +155,11 @@ func (c *Confirmation) Progress() Progress { return c.track.get() }
 // Stop ends the run after the current request. That request is not interrupted, because it cannot be undone.
 func (c *Confirmation) Stop() { c.track.change(func(p *Progress) { p.Stopping = true }) }
 
-func (c *Confirmation) stopping() bool { return c.track.get().Stopping }
+func (c *Confirmation) stopping() bool {
+	c.track.mu.Lock()
+	defer c.track.mu.Unlock()
+	return c.track.cur.Stopping
+}
 
 // steps performs an action that needs several requests on its target.
 func (r *Runner) steps(ctx context.Context, c *Confirmation, t Target) Outcome {

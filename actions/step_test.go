@@ -27,3 +27,20 @@ func TestExpectedFromTheStepBefore(t *testing.T) {
 	run.end(3, Outcome{Status: Unknown, Took: time.Hour})
 	want("after one that was not done", 10*time.Second, 0, 60*time.Second, 5*time.Second, 5*time.Second)
 }
+
+// A step costs the same however many there are, and what was handed out does not change.
+func TestStepsAreNotCopiedForEachChange(t *testing.T) {
+	var c Confirmation
+	c.track.plan(make([]StepProgress, 10_000))
+	before := c.Progress()
+	if n := testing.AllocsPerRun(100, func() {
+		c.track.begin(0)
+		c.track.end(0, Outcome{Status: Done})
+		c.stopping()
+	}); n > 0 {
+		t.Errorf("a step allocates %v times", n)
+	}
+	if was, is := before.Steps[0].Phase, c.Progress().Steps[0].Phase; was != Waiting || is != Ended {
+		t.Errorf("the phase was %v and is %v", was, is)
+	}
+}
