@@ -41,7 +41,7 @@ type Apply struct {
 	all []Applied
 
 	mu    sync.Mutex
-	tried []trial // of each object, in the latest preview; empty if it stays as it is
+	tried []packed // of each object, in the latest preview; empty if it stays as it is
 }
 
 // trial is what applying an object would do.
@@ -54,7 +54,7 @@ type trial struct {
 // NewApply returns an action for these objects. Those that others may need are applied first.
 func NewApply(all []Applied) *Apply {
 	all = inOrder(all)
-	return &Apply{all: all, tried: make([]trial, len(all))}
+	return &Apply{all: all, tried: make([]packed, len(all))}
 }
 
 // Objects returns the objects in the order in which they are applied.
@@ -76,12 +76,12 @@ func Defines(o *unstructured.Unstructured, group, kind string) (resource cluster
 
 // newKind returns the definition of the kind of the object at i, if that is among the objects and will change. tried are
 // the objects before.
-func (p *Apply) newKind(i int, tried []trial) (definition Target, ok bool) {
+func (p *Apply) newKind(i int, tried []packed) (definition Target, ok bool) {
 	for j, o := range p.all[:i] {
 		if o.Target.Resource != "namespaces" && o.Target.Resource != "customresourcedefinitions" { // these come first
 			break
 		}
-		if _, ok := Defines(o.Object, p.all[i].Target.Group, p.all[i].Target.Kind); ok && tried[j].Stored != nil {
+		if _, ok := Defines(o.Object, p.all[i].Target.Group, p.all[i].Target.Kind); ok && tried[j].stored != nil {
 			return o.Target, true
 		}
 	}
@@ -100,7 +100,7 @@ func (p *Apply) Target(path string) Target {
 func (p *Apply) Effect(i int) Effect {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	e := p.tried[i].Effect
+	e := p.tried[i].unpack().Effect
 	if p.tried[i].untried { // what the file leaves out would look as if it were removed
 		e.Before = nil
 	}
@@ -131,7 +131,7 @@ func (p *Apply) Action() Action {
 			waits := map[string]bool{}
 			for i, o := range p.all {
 				e := tried[i]
-				if e.Stored == nil {
+				if e.stored == nil {
 					continue
 				}
 				t := o.Target
@@ -139,15 +139,15 @@ func (p *Apply) Action() Action {
 					waits[d.Name] = true
 					steps = append(steps, served(d, o))
 				}
-				if e.Before != nil {
-					t.UID = string((&unstructured.Unstructured{Object: e.Before}).GetUID())
+				if e.before != nil {
+					t.UID = string((&unstructured.Unstructured{Object: e.unpack().Before}).GetUID())
 				}
 				steps = append(steps, Step{Title: "Apply " + t.String(), Verb: "apply", Target: t,
 					Do: func(ctx context.Context, c *cluster.Cluster, r Request) (string, error) {
 						if e.untried {
 							awaitAdmission(ctx, c, o)
 						}
-						return applyOne(ctx, c, r, o.Object, e)
+						return applyOne(ctx, c, r, o.Object, e.unpack())
 					}, Verify: applied})
 			}
 			if len(steps) == 0 {
@@ -168,24 +168,8 @@ func onlyWithUs(err error) bool {
 const tryAtOnce = 8
 
 type tryResult struct {
-	trial
+	packed
 	err error
-}
-
-// keptWhole is for how many new objects the API server's version is kept, with its defaults. A question has no room for more.
-const keptWhole = 1000
-
-// shrink drops what neither the question nor the run needs of the trial of the object at i.
-func (r *tryResult) shrink(o Applied, i int) {
-	unstructured.RemoveNestedField(r.Before, "metadata", "managedFields")
-	unstructured.RemoveNestedField(r.Stored, "metadata", "managedFields")
-	switch {
-	case r.err != nil:
-	case r.Before == nil && i >= keptWhole:
-		r.Wanted, r.Stored = o.Object.Object, o.Object.Object
-	case r.Before != nil && len(r.edits()) == 0:
-		r.trial = trial{}
-	}
 }
 
 // try makes a dry run for each object.
@@ -196,8 +180,8 @@ func (p *Apply) try(ctx context.Context, c *cluster.Cluster) []tryResult {
 	for range min(tryAtOnce, len(p.all)) {
 		all.Go(func() {
 			for i := int(next.Add(1)) - 1; i < len(results); i = int(next.Add(1)) - 1 {
-				results[i].trial, results[i].err = tryApply(ctx, c, p.all[i].Target, p.all[i].Object)
-				results[i].shrink(p.all[i], i)
+				e, err := tryApply(ctx, c, p.all[i].Target, p.all[i].Object)
+				results[i] = tryResult{e.shrink(), err}
 			}
 		})
 	}
@@ -207,22 +191,23 @@ func (p *Apply) try(ctx context.Context, c *cluster.Cluster) []tryResult {
 
 // preview finds out what would change, and who manages these fields.
 func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (lines []string, err error) {
-	tried := make([]trial, len(p.all))
+	tried := make([]packed, len(p.all))
 	var owned []string
 	same := 0
 	results := p.try(ctx, c)
 	for i, o := range p.all {
-		e, err := results[i].trial, results[i].err
+		e, err := results[i].packed, results[i].err
 		if o.repeated {
 			lines = append(lines, fmt.Sprintf("%s is in the files more than once: the last one counts (%s).", o.Target, o.From))
 		}
 		if what := p.needs(i, tried, err); what != "" {
 			is := "is new"
-			if e.Before != nil {
+			if e.before != nil {
 				is = "will change"
 			}
 			lines = append(lines, fmt.Sprintf("%s %s. It could not be tried yet, because %s comes with these files.", o.Target, is, what))
-			tried[i] = trial{Effect: Effect{Before: e.Before, Wanted: o.Object.Object, Stored: o.Object.Object}, untried: true}
+			tried[i] = trial{Effect: Effect{Stored: o.Object.Object}, untried: true}.pack()
+			tried[i].before = e.before
 			continue
 		}
 		if err != nil {
@@ -234,17 +219,18 @@ func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (lines []string
 		if e.owners != nil {
 			owned = append(owned, fmt.Sprintf("%s: %s", o.Target, strings.Join(e.owners, ", ")))
 		}
-		if e.Stored == nil {
+		if e.stored == nil {
 			same++
 			continue
 		}
-		if e.Before == nil {
+		if e.before == nil {
 			lines, tried[i] = append(lines, o.Target.String()+" is new."), e
 			continue
 		}
 		tried[i] = e
-		lines = append(lines, willChange(o.Target, changes.Between(e.Before, e.Stored, ctx.Err).What))
-		lines = append(lines, whoUndoes(&unstructured.Unstructured{Object: e.Before})...)
+		whole := e.unpack()
+		lines = append(lines, willChange(o.Target, changes.Between(whole.Before, whole.Stored, ctx.Err).What))
+		lines = append(lines, whoUndoes(&unstructured.Unstructured{Object: whole.Before})...)
 	}
 	p.mu.Lock()
 	p.tried = tried

@@ -41,7 +41,7 @@ func inOrder(all []Applied) (once []Applied) {
 
 // needs names what may be the reason for which the dry run of the object at i was refused, if that is among the objects
 // before it and will change. tried are their trials.
-func (p *Apply) needs(i int, tried []trial, err error) string {
+func (p *Apply) needs(i int, tried []packed, err error) string {
 	if _, refused := errors.AsType[*apierrors.StatusError](err); !refused {
 		return ""
 	}
@@ -56,7 +56,7 @@ func (p *Apply) needs(i int, tried []trial, err error) string {
 	words := strings.FieldsFunc(said, func(r rune) bool { return strings.ContainsRune(" \"'/,", r) })
 	for j, o := range p.all[:i] {
 		switch other := o.Target; {
-		case tried[j].Stored == nil:
+		case tried[j].stored == nil:
 		case other.Resource == "namespaces":
 			if other.Name == t.Namespace { // it is new, or its labels may admit the object
 				return "its namespace"

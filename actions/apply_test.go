@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -223,6 +224,16 @@ func TestApplyNewKind(t *testing.T) {
 	for i, want := range []string{"Namespace new is applied", "CustomResourceDefinition caches.example.com is applied", "The API server knows caches.example.com", "Cache new/c is applied"} {
 		if o.Steps[i].Message != want {
 			t.Errorf("step %d: %q, want %q", i+1, o.Steps[i].Message, want)
+		}
+	}
+}
+
+// What is kept of a dry run is compared with later ones, so whole numbers have to stay whole.
+func TestPackedTrialStaysTheSame(t *testing.T) {
+	stored := map[string]any{"spec": map[string]any{"replicas": int64(1<<60 + 1), "share": 0.5, "args": []any{"<a>", nil}}}
+	for _, e := range []trial{{}, {Effect: Effect{Wanted: stored, Stored: stored}, untried: true}, {Effect: Effect{map[string]any{}, stored, stored}, owners: []string{"helm"}}} {
+		if got := e.pack().unpack(); !reflect.DeepEqual(got, e) {
+			t.Errorf("%+v, want %+v", got, e)
 		}
 	}
 }

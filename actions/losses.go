@@ -137,8 +137,12 @@ func (a Action) lostByEdit(ctx context.Context, s *survey, t Target, input strin
 // loses is [Action.loses] for the objects that the latest preview has tried.
 func (p *Apply) loses(ctx context.Context, s *survey, _ Target, _ string) (lines []string, err error) {
 	for i, o := range p.Objects() {
-		lose, e := lostByChange[groupResource(o.Target)], p.Effect(i)
-		if lose == nil || e.Before == nil {
+		lose := lostByChange[groupResource(o.Target)]
+		if lose == nil {
+			continue
+		}
+		e := p.Effect(i)
+		if e.Before == nil {
 			continue
 		}
 		t, before := o.Target, &unstructured.Unstructured{Object: e.Before}

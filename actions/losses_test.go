@@ -75,7 +75,7 @@ func TestUndoAndApplyNameTheClaimsThatGo(t *testing.T) {
 	must(t, before.UnmarshalJSON([]byte(cartSet(3, policy))))
 	must(t, after.UnmarshalJSON([]byte(cartSet(2, policy))))
 	p := NewApply([]Applied{{Target: set, Object: &after}})
-	p.tried[0].Effect = Effect{Before: before.Object, Stored: after.Object}
+	p.tried[0] = trial{Effect: Effect{Before: before.Object, Stored: after.Object}}.pack()
 	wantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")), " "), "StatefulSet shop/cart: 1 claim", "data-cart-2")
 }
 

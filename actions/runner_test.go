@@ -28,7 +28,7 @@ func every(t *testing.T) []Action {
 	}
 	cm := Target{Kind: "ConfigMap", Version: "v1", Resource: "configmaps", Namespace: "shop", Name: "ui"}
 	apply := NewApply([]Applied{{Target: cm, Object: &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "ConfigMap"}}}})
-	apply.tried[0].Stored = map[string]any{}
+	apply.tried[0].stored = []byte("{}")
 	replace(apply.Action())
 	replace(takeBack(Undo{}, []edits.Edit{{Path: []string{"metadata", "labels", "tier"}, Is: "web"}}, nil, nil))
 	return all
