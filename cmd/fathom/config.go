@@ -194,6 +194,9 @@ func (c *config) parse(data []byte, cmd *cobra.Command) error {
 		}
 	}
 	for _, e := range c.Contexts {
+		if _, err := contextRegexp(e.Name); err != nil {
+			return c.errorf(e.Line, "%v", err)
+		}
 		if err := c.context(e.Value); err != nil {
 			return err
 		}
@@ -345,6 +348,9 @@ func (c *config) context(s settings.Context) error {
 	}
 	for _, r := range s.Rules {
 		for _, f := range r.For {
+			if err := c.checkPlugin(f); err != nil {
+				return err
+			}
 			short, does, _ := strings.Cut(f.Value, ".")
 			_, full := actions.Lookup(f.Value)
 			for _, v := range allViews() {
@@ -382,7 +388,7 @@ func newConfig(f *flags) *cobra.Command {
 			if err := f.config.parse(data, cmd); err != nil {
 				return err
 			}
-			fmt.Fprint(stdout, f.config.sources())
+			fmt.Fprint(stdout, f.config.unmatched(f.kubeconfig()), f.config.sources())
 			return nil
 		},
 	}

@@ -28,9 +28,7 @@ import (
 // here returns the settings for a context. If several patterns match, all of their rules apply, and the first colour.
 func (c *config) here(id cluster.Identity) (s settings.Context) {
 	for _, e := range c.Contexts {
-		if !slices.ContainsFunc([]string{id.Context, id.Cluster, id.Server}, func(name string) bool {
-			return name != "" && slices.ContainsFunc(append(strings.Split(e.Name, ","), e.Name), func(p string) bool { return actions.Matches(strings.TrimSpace(p), name) })
-		}) {
+		if !isFor(e.Name, id) {
 			continue
 		}
 		if s.Color.Value == "" {

@@ -146,7 +146,7 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	}
 	m := ui.New(ui.Options{Opener: opener(cat, env.Group), Keys: keys, Theme: th, Tick: tick(os.Getenv), Start: start, Namespace: namespace, Sessions: env.Sessions,
 		Now: time.Now, Mouse: f.mouse, Recover: s.CrashHere, Suspend: s.Suspend, Reach: h.reach, Memory: env.Memory, Home: home,
-		Begin: tea.Batch(cat.ForgetNamespaces(), f.watchConfig(env))})
+		Begin: tea.Batch(cat.ForgetNamespaces(), f.watchConfig(env), f.config.checkRules(env))})
 	if err != nil {
 		m.Say(pane.ToastMsg{Text: safe.String(err.Error()), Bad: true})
 	}
