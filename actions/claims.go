@@ -30,6 +30,14 @@ type survey struct {
 	mu     sync.Mutex
 	claims map[string]func() ([]*corev1.PersistentVolumeClaim, error) // by namespace
 	owners map[types.UID]func() (*unstructured.Unstructured, error)
+	// deleted are the claims that were found to go, for the user's rules. One without a name stands for those that could not be read.
+	deleted []Target
+}
+
+func (s *survey) willDelete(namespace, claim string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.deleted = append(s.deleted, claimTarget(namespace, claim))
 }
 
 func newSurvey(c *cluster.Cluster) *survey {
@@ -162,6 +170,7 @@ func (s *survey) lostByScaling(ctx context.Context, t Target, before, after *uns
 	const why = "Its persistentVolumeClaimRetentionPolicy says whenScaled: Delete."
 	all, err := s.claimsIn(ctx, t.Namespace)
 	if err != nil {
+		s.willDelete(t.Namespace, "")
 		return []string{"The claims of the pods that go will be deleted, and their data may be lost; they could not be read.", why}, nil
 	}
 	goes := slices.DeleteFunc(slices.Clone(all), func(c *corev1.PersistentVolumeClaim) bool {
@@ -185,6 +194,7 @@ func (s *survey) lostWithSet(ctx context.Context, t Target, o *unstructured.Unst
 	const why = "Its persistentVolumeClaimRetentionPolicy says whenDeleted: Delete."
 	all, err := s.claimsIn(ctx, t.Namespace)
 	if err != nil {
+		s.willDelete(t.Namespace, "")
 		return []string{"Its claims will be deleted, and their data may be lost; they could not be read.", why}
 	}
 	for _, c := range all {
@@ -227,6 +237,7 @@ func (s *survey) fates(ctx context.Context, claims []*corev1.PersistentVolumeCla
 	volumes, fate := make([]Target, len(claims)), make([]int, len(claims))
 	for i, c := range claims {
 		volumes[i] = volumeTarget(c.Spec.VolumeName)
+		s.willDelete(c.Namespace, c.Name)
 	}
 	eachKind(volumes, func(i int, t Target) {
 		if fate[i] = empty; t.Name == "" {

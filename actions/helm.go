@@ -93,7 +93,7 @@ func (l *HelmLoss) claims(ctx context.Context, c *cluster.Cluster, t Target, set
 		return
 	}
 	all, err := c.Kube().Typed().CoreV1().PersistentVolumeClaims(t.Namespace).List(ctx, metav1.ListOptions{})
-	claim := Target{Kind: "PersistentVolumeClaim", Version: "v1", Resource: "persistentvolumeclaims", Namespace: t.Namespace}
+	claim := claimTarget(t.Namespace, "")
 	if err != nil {
 		l.Claims = append(l.Claims, claim)
 		l.Lines = append(l.Lines, fmt.Sprintf("%s deletes volume claims with its pods, and their data may be lost. Which ones could not be read: %s", t, cluster.Explain(err)))

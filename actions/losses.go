@@ -31,6 +31,9 @@ func (r *Runner) Losses(ctx context.Context, a Action, input string, targets ...
 	if errs = slices.DeleteFunc(errs, harmless); len(errs) > 0 {
 		lines = append(lines, fmt.Sprintf("Whether data is lost could not be read for %d of them.", len(errs)))
 	}
+	if forbidden, _ := r.restrictedClaims(s); forbidden != "" {
+		lines = append(lines, "Some of them will be left as they are. "+forbidden)
+	}
 	return lines
 }
 
@@ -49,9 +52,11 @@ func headed(t Target, lines []string) []string {
 	return lines
 }
 
-// addLosses adds what data an action destroys to its preview, near the top, where it is read without scrolling.
-func (r *Runner) addLosses(ctx context.Context, a Action, t Target, input string, p *Preview) {
-	lost, err := a.loses(ctx, newSurvey(r.cluster), t, input)
+// addLosses adds what data an action destroys to its preview, near the top, where it is read without scrolling. It says
+// why the configuration does not allow that, or returns "".
+func (r *Runner) addLosses(ctx context.Context, a Action, t Target, input string, p *Preview) (forbidden string) {
+	s := newSurvey(r.cluster)
+	lost, err := a.loses(ctx, s, t, input)
 	if !harmless(err) {
 		lost = append(lost, "Whether data is lost could not be read.")
 	}
@@ -60,6 +65,8 @@ func (r *Runner) addLosses(ctx context.Context, a Action, t Target, input string
 		at = 0
 	}
 	p.Lines, p.Destroys = slices.Insert(p.Lines, at, lost...), len(lost) > 0
+	forbidden, p.MustName = r.restrictedClaims(s)
+	return forbidden
 }
 
 // unannounced returns a conflict if a request would destroy data by now, although its question did not say so.

@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -112,6 +113,75 @@ func TestTaintThatEndsAPodForGood(t *testing.T) {
 	for input, want := range map[string]bool{"db:NoExecute": true, "db:NoSchedule": false} {
 		if got := r.preview("nodes.taint", input, nodeTarget()); r.said["u-node"].Destroys != want {
 			t.Errorf("%s: %s", input, got)
+		}
+	}
+}
+
+// A rule against deleting claims holds for whatever makes a controller delete them, also if nobody was asked.
+func TestRulesForClaimsThatGo(t *testing.T) {
+	const scaled, deleted, deny = `"whenScaled":"Delete"`, `"whenDeleted":"Delete"`, "for: pvc.delete, deny: true"
+	for _, tc := range []struct {
+		policy, id, input, rule string
+		holds                   bool
+	}{
+		{scaled, "workloads.scale", "2", deny, true},
+		{scaled, "workloads.scale", "2", "for: delete, in: shop, deny: true", true},
+		{scaled, "workloads.scale", "2", "for: claims.delete, type-name: true", true},
+		{scaled, "objects.edit", `[{"path":["spec","replicas"],"was":3,"is":2}]`, deny, true},
+		{deleted, "objects.delete", "", deny, true},
+		{deleted, "objects.delete", "orphan", deny, false},
+		{deleted, "workloads.scale", "2", deny, false},
+		{scaled, "workloads.scale", "4", deny, false},
+		{scaled, "workloads.scale", "2", deny + ", in: pay", false},
+		{scaled, "workloads.scale", "0", "at-most: 1", false},
+	} {
+		api := claimedAPI(t, tc.policy, "")
+		r, set := newRig(t, servers{api: api}), workloadTarget("StatefulSet")
+		r.restrict(false, "{"+tc.rule+", because: it is the rule}")
+		p, err := r.Preview(t.Context(), r.action(tc.id), set, tc.input)
+		if said := fmt.Sprint(p.MustName, err); strings.Contains(said, "it is the rule") != tc.holds {
+			t.Errorf("%+v: the question says %q", tc, said)
+		}
+		c, err := r.Confirm(r.action(tc.id), tc.input, set)
+		must(t, err)
+		if o := r.Run(t.Context(), c, nil)[0]; (o.Status == Denied) != tc.holds || (len(api.mutations()) == 0) != tc.holds {
+			t.Errorf("%+v: %+v", tc, o)
+		}
+	}
+}
+
+// Usually somebody else manages the replicas. Taking them over does not spare the name.
+func TestApplyThatDeletesClaims(t *testing.T) {
+	const policy = `"whenScaled":"Delete"`
+	for _, manager := range []string{"", `conflict with "kubectl"`} {
+		api := claimedAPI(t, policy, "")
+		api.applying(t, func(string) string { return manager })
+		r := newRig(t, servers{api: api})
+		o, err := manifest(cartSet(2, policy))
+		must(t, err)
+		p := NewApply([]Applied{{Target: workloadTarget("StatefulSet"), Object: o}})
+		about, err := r.Preview(t.Context(), p.Action(), p.Target("db.yaml"), "")
+		if !about.Destroys || !strings.Contains(about.Lines[0], "for good: data-cart-2.") {
+			t.Errorf("%+v", about)
+		}
+		run := func() Outcome {
+			c, invalid := r.Confirm(p.Action(), "", p.Target("db.yaml"))
+			must(t, invalid)
+			if manager != "" {
+				c.Override("take over, db.yaml")
+			}
+			return r.Run(t.Context(), c, nil)[0]
+		}
+		if refused, ok := errors.AsType[*Refusal](err); ok != (manager != "") || ok && refused.Override != "take over, db.yaml" {
+			t.Errorf("%+v", refused)
+		}
+		r.restrict(false, "{for: pvc.delete, deny: true, because: it is the rule}")
+		if o := run(); o.Status != Denied || len(api.mutations()) > 0 {
+			t.Errorf("with a rule: %+v", o)
+		}
+		r.restrict(false, "")
+		if o := run(); o.Status != Done {
+			t.Errorf("%+v", o)
 		}
 	}
 }

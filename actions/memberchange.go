@@ -207,7 +207,7 @@ func updatePeers() Action {
 				return err
 			},
 		},
-		Preview: previewUpdatePeers, Do: doUpdatePeers, Verify: verifyUpdatePeers,
+		Preview: previewUpdatePeers, Do: doUpdatePeers, Verify: verifyUpdatePeers, loses: lostByWrongPeers,
 	}
 }
 
@@ -247,18 +247,23 @@ func previewUpdatePeers(ctx context.Context, c *cluster.Cluster, t Target, input
 		fmt.Sprintf("The peer URLs of %s will be %s, and no longer %s.", m, strings.Join(urls, ", "), strings.Join(m.peers, ", ")),
 		"The other members use the new URL at once. The member must listen there (--listen-peer-urls, with a certificate for the host): a wrong URL cuts it off until you correct it here.",
 	}
-	if !m.learner && m.status != nil {
-		up, voters := len(without(q.voting(true), m.id)), len(q.voting(false))
-		switch {
-		case voters == 1:
-		case up < majority(voters):
-			lines = append(lines, fmt.Sprintf("If it is cut off, the quorum is lost: %d of %d voters would be well, and %d are needed.", up, voters, majority(voters)))
-		}
-	}
 	if s := q.scheme(); s != "" && !strings.HasPrefix(urls[0], s+"://") {
 		lines = append(lines, fmt.Sprintf("The peer URLs begin with %s:// now, the new one does not. Is that right?", s))
 	}
 	return lines, nil
+}
+
+// lostByWrongPeers says so if a wrong URL costs the quorum. Without one, the URL cannot be corrected either.
+func lostByWrongPeers(ctx context.Context, s *survey, t Target, _ string) ([]string, error) {
+	q, m, err := lookAtMember(ctx, s.cluster, t)
+	if err != nil {
+		return nil, err
+	}
+	up, voters := len(without(q.voting(true), m.id)), len(q.voting(false))
+	if m.learner || voters == 1 || up >= majority(voters) {
+		return nil, nil
+	}
+	return []string{fmt.Sprintf("If a wrong URL cuts it off, the quorum is lost: %d of %d voters would be well, and %d are needed. Then it cannot be corrected here.", up, voters, majority(voters))}, nil
 }
 
 func doUpdatePeers(ctx context.Context, c *cluster.Cluster, r Request) (string, error) {

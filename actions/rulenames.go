@@ -77,6 +77,9 @@ func (c change) named(name string, served *cluster.Resources) (is, everywhere bo
 	if among(own) || among(to) {
 		return true, outside && (among(own) || !slices.Contains([]string{AnyObject, "undo", "journal", "plugin", "files", "helm"}, kind))
 	}
+	if what == "delete" && c.definesKind(kind, served) { // its objects are deleted with it, in all namespaces
+		return true, true
+	}
 	// What is in a namespace is deleted with it.
 	return c.on.Kind == "Namespace" && what == "delete" && !among(inNoNamespace) && !among(ownKinds), false
 }

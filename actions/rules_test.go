@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"fathom/cluster"
 	"fathom/internal/settings"
 )
 
@@ -276,6 +277,22 @@ func TestRuleSpellings(t *testing.T) {
 		}
 		if got != tt.want {
 			t.Errorf("%s: %s, want %s", rule, got, tt.want)
+		}
+	}
+}
+
+// The objects of a custom kind are deleted with its definition.
+func TestRuleForAKindHoldsForItsDefinition(t *testing.T) {
+	r := newRig(t, servers{api: newFakeAPI(t)})
+	r.served = &cluster.Resources{List: []cluster.Resource{{Name: "caches", Kind: "Cache", ShortNames: []string{"ca"}, Group: "example.com", Version: "v1"}}}
+	crd := Target{Kind: "CustomResourceDefinition", Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions", Name: "caches.example.com"}
+	for rule, holds := range map[string]bool{
+		"caches.delete": true, "Cache.delete": true, "ca.delete, in: shop": true, "caches.example.com.delete": true, "cache.v1.example.com.delete": true,
+		"caches.other.io.delete": false, "widgets.delete": false, "pods.delete": false, "caches.edit": false,
+	} {
+		r.restrict(false, "{for: "+rule+", deny: true, because: x}")
+		if why := r.Forbidden(r.action("objects.delete"), crd); (why != "") != holds || r.Forbidden(r.action("objects.edit"), crd) != "" {
+			t.Errorf("%s: %q", rule, why)
 		}
 	}
 }

@@ -222,7 +222,9 @@ func (r *Runner) Preview(ctx context.Context, a Action, t Target, input string) 
 	refused, _ := errors.AsType[*Refusal](err)
 	possible := err == nil || refused != nil && refused.Override != ""
 	if possible && a.loses != nil {
-		r.addLosses(ctx, a, t, input, &p)
+		if forbidden := r.addLosses(ctx, a, t, input, &p); forbidden != "" {
+			possible, err = false, &Refusal{Reason: forbidden}
+		}
 	}
 	if possible && a.Steps != nil && r.hasRules() {
 		try := dryRun(t, input)
@@ -230,11 +232,14 @@ func (r *Runner) Preview(ctx context.Context, a Action, t Target, input string) 
 			try.Override = refused.Override
 		}
 		if steps, failed := a.Plan(ctx, r.cluster, try); failed == nil { // if it has, the run will say why
-			var forbidden string
-			if forbidden, p.MustName = r.restrictedSteps(a, t, steps); forbidden != "" {
+			forbidden, mustName := r.restrictedSteps(a, t, steps)
+			if p.MustName = cmp.Or(p.MustName, mustName); forbidden != "" {
 				err = &Refusal{Reason: forbidden}
 			}
 		}
+	}
+	if p.Destroys && refused != nil { // the phrase is typed in place of the answer, which would be the name
+		refused.Override += ", " + t.Name
 	}
 	if err != nil {
 		err = fmt.Errorf("%s: %w", a.Title, err)
@@ -356,7 +361,11 @@ func (r *Runner) withJournal(ctx context.Context, a Action, req Request, notes m
 		o.Status, o.Message = Denied, readOnlyReason
 		return o
 	}
-	if why := r.restricted(a, req); why != "" {
+	why := r.restricted(a, req)
+	if why == "" && !req.allowed {
+		why = r.deniedByClaims(ctx, a, req)
+	}
+	if why != "" {
 		o.Status, o.Message = Denied, why
 		return o
 	}

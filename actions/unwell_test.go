@@ -99,3 +99,17 @@ func TestCancelledWhileAsking(t *testing.T) {
 		wantSent(t, etcd)
 	}
 }
+
+func TestPeerURLsTakeTheNameIfTheQuorumDependsOnThem(t *testing.T) {
+	for _, tt := range []struct {
+		members     int
+		apart, want bool
+	}{{1, false, false}, {2, false, true}, {3, false, false}, {3, true, true}} {
+		etcd := newFakeEtcd(t, tt.members)
+		etcd.change(func() { etcd.members[tt.members-1].apart = tt.apart })
+		r := newRig(t, servers{etcd: etcd})
+		if p, err := r.Preview(t.Context(), r.action("members.update-peers"), etcd.target(1), "https://10.0.1.2:2380"); err != nil || p.Destroys != tt.want {
+			t.Errorf("%+v: %+v, %v", tt, p, err)
+		}
+	}
+}

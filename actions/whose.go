@@ -99,6 +99,10 @@ func (c *Confirmation) Override(phrase string) {
 	if ok {
 		c.elsewhere, phrase = true, strings.TrimPrefix(rest, ", ")
 	}
+	if len(c.targets) == 1 { // the name follows if data is destroyed
+		phrase, ok = strings.CutSuffix(phrase, ", "+c.targets[0].Name)
+		c.named = c.named || ok
+	}
 	c.override = phrase
 }
 

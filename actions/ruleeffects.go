@@ -1,0 +1,66 @@
+package actions
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"fathom/cluster"
+)
+
+// definesKind reports whether a change is to the definition of a custom kind that a rule calls by this name.
+func (c change) definesKind(kind string, served *cluster.Resources) bool {
+	if c.on.Resource != "customresourcedefinitions" {
+		return false
+	}
+	plural, _, _ := strings.Cut(c.on.Name, ".")
+	if Matches(kind, plural) || Matches(kind, c.on.Name) {
+		return true
+	}
+	return served != nil && slices.ContainsFunc(served.List, func(r cluster.Resource) bool {
+		if r.Name+"."+r.Group != c.on.Name {
+			return false
+		}
+		_, ok := (&cluster.Resources{List: []cluster.Resource{r}}).Lookup(kind)
+		return ok
+	})
+}
+
+func claimTarget(namespace, name string) Target {
+	return Target{Kind: "PersistentVolumeClaim", Version: "v1", Resource: "persistentvolumeclaims", Namespace: namespace, Name: name}
+}
+
+// restrictedClaims applies the rules to the claims that a survey has found to be deleted. It says why the configuration does
+// not allow that, and for which reason the name has to be typed. at-most only counts what the user has selected.
+func (r *Runner) restrictedClaims(s *survey) (forbidden, mustName string) {
+	for _, rule := range r.rules(changesTo(deleteObject(), s.deleted)) {
+		switch {
+		case rule.Deny && rule.first.Name == "":
+			return rule.forbids("because it deletes volume claims"), ""
+		case rule.Deny:
+			return rule.forbids("because it deletes the claim " + rule.first.Name), ""
+		case rule.TypeName && mustName == "":
+			mustName = rule.Because.Value
+		}
+	}
+	return "", mustName
+}
+
+// deniedByClaims says why the configuration does not allow a request in view of the claims that it deletes by now, or returns "".
+func (r *Runner) deniedByClaims(ctx context.Context, a Action, req Request) string {
+	if a.loses == nil || a.Etcd || !r.hasRules() {
+		return ""
+	}
+	if ns := req.Target.Namespace; ns != "" && r.rules([]change{{deleteObject(), claimTarget(ns, "")}}) == nil { // saves the reads
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, planFor)
+	defer cancel()
+	s := newSurvey(r.cluster)
+	_, _ = a.loses(ctx, s, req.Target, req.Input) // what cannot be read now, the action itself reports
+	forbidden, mustName := r.restrictedClaims(s)
+	if mustName != "" && !req.named {
+		return notNamed + mustName
+	}
+	return forbidden
+}
