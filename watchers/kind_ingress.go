@@ -23,6 +23,7 @@ type IngressRow struct {
 	Class      string
 	Hosts      Names // "*" if a rule has none
 	Address    string
+	HTTPS      bool   // it has TLS, even if it names no hosts for it
 	TLS        Names  // the hosts with TLS
 	Secrets    Names  // that have its certificates
 	Services   Names  // to which it leads
@@ -31,7 +32,7 @@ type IngressRow struct {
 }
 
 func (p *Projector) ingress(o *networkingv1.Ingress) *IngressRow {
-	r := &IngressRow{Meta: p.meta(&o.ObjectMeta), Class: p.share(cmp.Or(ptr.Deref(o.Spec.IngressClassName, ""), "<default>"))}
+	r := &IngressRow{Meta: p.meta(&o.ObjectMeta), Class: p.share(cmp.Or(ptr.Deref(o.Spec.IngressClassName, ""), "<default>")), HTTPS: len(o.Spec.TLS) > 0}
 	var hosts, services, routes, tls, secrets, at []string
 	leads := func(host, path string, to *networkingv1.IngressBackend) {
 		name := ""

@@ -31,6 +31,7 @@ func endpointSliceKind() Kind {
 				return ready, int32(len(s.Endpoints))
 			}),
 			views.Word("ADDRESSTYPE", "addressType", func(s S) string { return s.AddressType }).WithWidth(11).WithPriority(5),
+			views.Data("addresstype", func(s S) any { return s.AddressType }), // as scripts know it from the API server's columns
 			views.Word("PORTS", "ports", func(s S) string { return cmp.Or(string(s.Ports), "-") }).WithWidth(9).WithMax(24).WithPriority(2),
 			views.Word("ENDPOINTS", "endpoints", func(s S) string {
 				var all []string

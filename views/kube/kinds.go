@@ -395,7 +395,14 @@ func ingressKind() Kind {
 			views.Word("CLASS", "class", func(i I) string { return i.Class }).WithPriority(4).WithMax(24),
 			views.Word("HOSTS", "hosts", func(i I) string { return string(i.Hosts) }).WithWidth(24).WithMax(48).WithPriority(1),
 			views.Word("SERVICES", "services", func(i I) string { return string(i.Services) }).WithWidth(16).WithMax(40).WithPriority(2),
-			views.Word("ADDRESS", "address", func(i I) string { return cmp.Or(i.Address, "-") }).WithWidth(14).WithMax(32).WithPriority(3),
+			views.Word("ADDRESS", "address", func(i I) string { return cmp.Or(i.Address, "-") }).WithWidth(14).WithMax(32).WithPriority(3).
+				JSON(views.Of(func(i I) any { return i.Address })),
+			views.Data("ports", func(i I) any {
+				if i.HTTPS {
+					return "80, 443"
+				}
+				return "80"
+			}),
 			views.Word("TLS", "tls", func(i I) string { return cmp.Or(string(i.TLS), "-") }).WithMax(40).WithPriority(5),
 			views.Word("ROUTES", "routes", func(i I) string { return i.Routes }).WithMax(80).OnlyWide().Long(),
 		},

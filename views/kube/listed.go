@@ -47,7 +47,7 @@ func tableColumns(defs []watchers.TableColumn) []views.Column {
 	var cols []views.Column
 	taken := []string{"namespace", "name", "createdAt"} // fields that every row has
 	for i, d := range defs {
-		if d.Name == "Name" && d.Format == "name" || d.Name == "Age" || d.Name == "Created At" && d.Type == "date" {
+		if d.Name == "Name" && d.Format == "name" || d.Name == "Age" {
 			continue
 		}
 		get := func(r watchers.Row) any {
@@ -61,6 +61,10 @@ func tableColumns(defs []watchers.TableColumn) []views.Column {
 			key = views.LowerCamel(d.Name) + strconv.Itoa(n)
 		}
 		taken = append(taken, key)
+		if d.Name == "Created At" && d.Type == "date" { // the age says the same, but scripts read the field
+			cols = append(cols, views.Data(key, ageColumn().Value))
+			continue
+		}
 		c := views.Column{Title: strings.ToUpper(d.Name), Key: key, Priority: 3 + int(d.Priority), Wide: d.Priority > 0, Width: 14, Max: 48,
 			Cell: func(r watchers.Row, _ time.Time) (string, theme.Style) {
 				v := get(r)
