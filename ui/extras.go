@@ -42,10 +42,12 @@ func without(extras []pane.Extra, bindings []keymap.Binding) []keymap.Binding {
 	return slices.DeleteFunc(bindings, func(b keymap.Binding) bool { return len(b.Keys) == 0 })
 }
 
-// isAlias reports whether a command begins with one of the user's aliases.
-func (m *Model) isAlias(line string) bool {
-	o, ok := m.o.Opener.(interface{ IsAlias(string) bool })
-	return ok && o.IsAlias(line)
+// own returns a line as a command of fathom's own, or "" if it begins with an alias or the name of a resource.
+func (m *Model) own(line string) string {
+	if o, ok := m.o.Opener.(interface{ Own(string) string }); ok {
+		return o.Own(line)
+	}
+	return line
 }
 
 // extra returns what the user has configured for a key. ok is false if that is nothing.

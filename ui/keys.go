@@ -280,10 +280,7 @@ func (m *Model) command(line string, failed func(error)) tea.Cmd {
 	if line == "" {
 		return nil
 	}
-	own := strings.TrimPrefix(line, `\`)
-	if m.isAlias(line) {
-		own = ""
-	}
+	own := m.own(line)
 	if do := ownCommands[own]; do != nil {
 		return do(m)
 	}

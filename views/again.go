@@ -123,7 +123,7 @@ func (c *Catalog) Missing(namespace, before string) tea.Cmd {
 // Private implements pane.Opener.
 func (c *Catalog) Private(command string, of pane.Object) bool {
 	cmd := c.parse(command)
-	if cmd.name == "" || IsCommand(cmd.name) || c.env.does(cmd.name) != nil {
+	if cmd.name == "" || IsCommand(c.own(cmd.name)) || c.does(cmd.name) != nil {
 		return false
 	}
 	if cmd.view == nil {

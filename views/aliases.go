@@ -5,15 +5,15 @@ import "strings"
 // builtIn before a command means fathom's own, even if an alias has its name, as in a shell.
 const builtIn = `\`
 
-// IsAlias reports whether a line begins with one of the user's aliases.
-func (c *Catalog) IsAlias(line string) bool {
+// isAlias reports whether a line begins with one of the user's aliases.
+func (c *Catalog) isAlias(line string) bool {
 	word, _, _ := strings.Cut(strings.TrimSpace(line), " ")
 	return c.env.Aliases[strings.ToLower(word)] != ""
 }
 
 // literal returns a command so that no alias changes it.
 func (c *Catalog) literal(line string) string {
-	if c.IsAlias(line) {
+	if c.isAlias(line) {
 		return builtIn + line
 	}
 	return line

@@ -21,15 +21,16 @@ import (
 
 // Catalog finds views by name and opens them. It implements pane.Opener.
 type Catalog struct {
-	env       *Env
-	views     []View
-	keys      handlers
-	resources atomic.Pointer[cluster.Resources] // nil until discovery has answered
-	again     chan struct{}                     // wakes up discover
-	namespace string                            // see NewCatalog
-	only      string                            // see Only
-	identity  identityCache
-	spaces    spaces
+	env         *Env
+	views       []View
+	keys        handlers
+	resources   atomic.Pointer[cluster.Resources] // nil until discovery has answered
+	unreachable atomic.Bool                       // discovery has failed
+	again       chan struct{}                     // wakes up discover
+	namespace   string                            // see NewCatalog
+	only        string                            // see Only
+	identity    identityCache
+	spaces      spaces
 }
 
 // Only sets the namespace that fathom was started with. As long as it is the current one, views of the whole cluster are restricted to it.
@@ -71,6 +72,8 @@ func (c *Catalog) discover(ctx context.Context) {
 		if r, err := c.env.Hub.Resources(ctx); err == nil {
 			c.resources.Store(r)
 			next = 3 * time.Minute
+		} else {
+			c.unreachable.Store(true)
 		}
 		wait.Reset(next)
 	}
@@ -161,6 +164,9 @@ func (c *Catalog) resourceView(name string) (string, error) {
 		if c.env.Hub == nil {
 			return "", fmt.Errorf("%q is no view, and without an API server there are no resources; try :overview, :members or :keys", name)
 		}
+		if v := c.find(name); v != nil && !v.Object && !slices.Contains(v.Taken, name) {
+			return "", fmt.Errorf("%q may be a resource, and the API server has not told its resources yet: try again in a moment, or type %s for fathom's view", name, c.spelled(name))
+		}
 		return "", fmt.Errorf("%q is no view, and the API server has not told its resources yet: try again in a moment", name)
 	}
 	res, ok := rs.Lookup(name)
@@ -209,14 +215,14 @@ func (c *Catalog) Views() []pane.Named {
 		out = append(out, pane.Named{Name: word, Help: c.env.Aliases[word]})
 	}
 	for _, own := range c.env.Commands {
-		out = append(out, pane.Named{Name: c.literal(own.Name), Help: own.Help})
+		out = append(out, pane.Named{Name: c.literal(c.spelled(own.Name)), Help: own.Help})
 	}
 	if c.env.Runner != nil && c.env.Runner.Locked() {
 		out = append(out, pane.Named{Name: "unlock", Help: "allow changes here"})
 	}
 	for i := range c.views {
 		if v := &c.views[i]; !v.Object && !v.Rest && v.Help != "" {
-			out = append(out, pane.Named{Name: c.literal(v.Command()), Help: v.Help})
+			out = append(out, pane.Named{Name: c.literal(c.spelled(v.Name)), Help: v.Help})
 		}
 	}
 	return out

@@ -34,21 +34,6 @@ type Command struct {
 	Do    func(env *Env, namespace string, args []string) tea.Cmd
 }
 
-// does returns the command with a name, or nil.
-func (e *Env) does(name string) *Command {
-	if i := slices.IndexFunc(e.Commands, func(c Command) bool { return c.Name == name || slices.Contains(c.Aliases, name) }); i >= 0 {
-		return &e.Commands[i]
-	}
-	return nil
-}
-
-func (e *Env) named() (names []string) {
-	for _, c := range e.Commands {
-		names = append(names, c.Name)
-	}
-	return names
-}
-
 // expand replaces an alias at the beginning of a line by its command.
 func (c *Catalog) expand(line string) string {
 	line = strings.TrimSpace(line)
@@ -93,15 +78,6 @@ func (c *Catalog) parse(line string) command {
 	return cmd
 }
 
-// viewCalled returns the view that a word opens, or nil if the word may name a resource instead.
-func (c *Catalog) viewCalled(name string) *View {
-	name = strings.ToLower(name)
-	if v := c.find(name); v != nil && (c.env.Hub == nil || !slices.Contains(v.Taken, name)) {
-		return v
-	}
-	return nil
-}
-
 // Carry implements pane.Opener. It runs commands in another context, such as ":po shop @prod", and commands that do something instead
 // of opening a view, such as ":ctx NAME".
 func (c *Catalog) Carry(line, namespace string) tea.Cmd {
@@ -109,13 +85,13 @@ func (c *Catalog) Carry(line, namespace string) tea.Cmd {
 		return func() tea.Msg { return pane.BesideMsg{First: two[0], Second: two[1]} }
 	}
 	cmd := c.parse(line)
-	if own := c.env.does(cmd.name); own != nil {
+	if own := c.does(cmd.name); own != nil {
 		if own.Files && cmd.text != "" {
 			cmd.args = []string{cmd.text}
 		}
 		return own.Do(c.env, cmp.Or(namespace, c.namespace, "default"), cmd.args)
 	}
-	if do := commands[cmd.name]; do != nil && len(cmd.args) == 0 {
+	if do := commands[c.own(cmd.name)]; do != nil && len(cmd.args) == 0 {
 		return do(c.env)
 	}
 	for i, w := range cmd.args {
@@ -173,7 +149,7 @@ func (c *Catalog) Resolve(line, namespace string) (pane.Ref, error) {
 			r.Namespace = pane.AllNamespaces
 		}
 		if (v.Arg != nil || v.Asks) && !v.Etcd && cmd.text != "" {
-			r.Command = c.literal(v.Name) + " " + cmd.text
+			r.Command = c.literal(v.Command()) + " " + cmd.text
 		}
 		if v.Arg != nil {
 			err := v.Arg(c.env, &r, cmd.text)

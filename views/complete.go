@@ -27,7 +27,7 @@ func (c *Catalog) Complete(line string) (lines []string, more func() []string) {
 		return c.names(typed), nil
 	}
 	if name, rest, _ := strings.Cut(line, " "); strings.TrimSpace(rest) != "" { // a path may have spaces in it
-		if does := c.env.does(c.parse(name).name); does != nil && does.Files {
+		if does := c.does(c.parse(name).name); does != nil && does.Files {
 			path := strings.TrimPrefix(strings.TrimLeft(rest, " "), "-f ")
 			return nil, func() []string { return prefixed(strings.TrimSuffix(line, path), CompletePath(path)) }
 		}
@@ -50,8 +50,8 @@ func (c *Catalog) arguments(cmd command, typed string) (found []string, more fun
 		return nil, nil
 	case strings.HasPrefix(typed, "@"):
 		return matching(typed, prefixed("@", c.otherContexts())), nil
-	case c.env.does(cmd.name) != nil:
-		if c.env.does(cmd.name).Resource && len(args) == 0 {
+	case c.does(cmd.name) != nil:
+		if c.does(cmd.name).Resource && len(args) == 0 {
 			return c.names(typed), nil
 		}
 		return nil, nil
@@ -284,16 +284,22 @@ func (c *Catalog) names(typed string) []string {
 		switch v := &c.views[i]; {
 		case v.Object || v.Rest:
 		case v.Etcd:
-			etcds = append(etcds, v.Command())
+			etcds = append(etcds, c.spelled(v.Name))
 		default:
-			ours = append(ours, v.Name)
+			ours = append(ours, c.spelled(v.Name))
 		}
 	}
 	if typed == "" { // some of each
 		n := maxCompletions / 2
 		return append(ours[:min(len(ours), n):n], etcds[:min(len(etcds), n)]...)
 	}
-	names := slices.Concat(slices.Sorted(maps.Keys(c.env.Aliases)), ours, slices.Sorted(maps.Keys(commands)), c.env.named(), etcds)
+	for _, name := range slices.Sorted(maps.Keys(commands)) {
+		ours = append(ours, c.spelled(name))
+	}
+	for _, own := range c.env.Commands {
+		ours = append(ours, c.spelled(own.Name))
+	}
+	names := slices.Concat(slices.Sorted(maps.Keys(c.env.Aliases)), ours, etcds)
 	if rs := c.resources.Load(); rs != nil {
 		for _, r := range rs.List {
 			switch {
@@ -306,7 +312,7 @@ func (c *Catalog) names(typed string) []string {
 		}
 	}
 	found := matching(typed, names)
-	if full := c.full(typed); full != "" && full != typed { // a short name is not always part of the full one
+	if full := c.full(typed); full != "" && full != typed && !strings.HasSuffix(typed, ownSuffix) { // a short name is not always part of the full one
 		found = slices.Insert(slices.DeleteFunc(found, func(s string) bool { return s == full }), 0, full)
 	}
 	return found[:min(len(found), maxCompletions)]
@@ -315,7 +321,7 @@ func (c *Catalog) names(typed string) []string {
 // full returns the full name for a short one, or "" if it is not a short name.
 func (c *Catalog) full(short string) string {
 	if v := c.viewCalled(short); v != nil {
-		return v.Command()
+		return c.spelled(v.Name)
 	}
 	if rs := c.resources.Load(); rs != nil {
 		if r, ok := rs.Lookup(short); ok && slices.Contains(r.ShortNames, short) {

@@ -22,7 +22,7 @@ type View struct {
 	Object  bool   // shows one object, and is therefore opened from a list and not by name
 	Whole   bool   // shows the whole cluster, unless a namespace was chosen
 	Etcd    bool   // belongs to etcd, so ":etcd NAME" also opens it
-	// Taken are those of its names that Kubernetes resources also have. They open the view only after "etcd".
+	// Taken are those of its names that resources of every cluster have. They open the view only after "etcd".
 	Taken []string
 	// Bare means that its rows are not namespaced, so that a word after its name is a filter. This is always so for etcd's views.
 	Bare bool
@@ -53,12 +53,15 @@ type View struct {
 	Open func(*Env, pane.Ref) (pane.Pane, error)
 }
 
-// Command returns the command that opens the view, without the ":".
+// Command returns the command that opens the view whatever resources the cluster has, without the ":".
 func (v *View) Command() string {
-	if slices.Contains(v.Taken, v.Name) {
+	switch {
+	case isEstablished(v.Name):
+		return v.Name
+	case v.Etcd:
 		return "etcd " + v.Name
 	}
-	return v.Name
+	return v.Name + ownSuffix
 }
 
 // isCalled reports whether a word is one of its names.

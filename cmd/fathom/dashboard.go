@@ -290,8 +290,9 @@ func resolve(ctx context.Context, cat *views.Catalog, line, namespace string) (p
 	}
 	wait, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	if werr := cat.WaitForResources(wait); werr != nil {
-		return r, fmt.Errorf("%w (%v)", err, werr)
+	werr := cat.WaitForResources(wait)
+	if r, err = cat.Resolve(line, namespace); err != nil && werr != nil { // a view that waited for the answer opens without it
+		err = fmt.Errorf("%w (%v)", err, werr)
 	}
-	return cat.Resolve(line, namespace)
+	return r, err
 }

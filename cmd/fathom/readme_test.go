@@ -35,7 +35,7 @@ func TestEveryViewIsDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, v := range allViews() {
-		if v.Help != "" && !strings.Contains(string(data), "`:"+v.Command()) {
+		if v.Help != "" && !strings.Contains(string(data), "`:"+strings.TrimSuffix(v.Command(), ".fathom")) {
 			t.Errorf("docs/views.md does not have :%s (%s)", v.Command(), v.Help)
 		}
 	}

@@ -56,16 +56,13 @@ func TestNamesOfBothWorlds(t *testing.T) {
 	c, _ := commandCatalog(t)
 	for line, want := range map[string]string{
 		"roles": "roles.rbac.authorization.k8s.io", "leases": "leases.coordination.k8s.io", "lease": "leases.coordination.k8s.io",
-		"etcd leases": "leases", "etcd lease": "leases", "etcd users": "users", "etcd roles": "users", "ttl": "leases", "auth": "users",
+		"etcd leases": "leases", "etcd lease": "leases", "etcd users": "users", "etcd roles": "users", "ttl": "leases", "auth": "users", "users": "users", "user": "users",
 		"etcd": "members", "members": "members", "etcd members": "members", "etcd keys /registry/": "keys",
 		"backups": "backups", "backups.velero.io": "backups.velero.io", "nodes": "nodes", "nodes.longhorn.io": "nodes.longhorn.io",
 	} {
 		if r, err := c.Resolve(line, ""); err != nil || r.View != want {
 			t.Errorf(":%s opens %q, %v; want %q", line, r.View, err, want)
 		}
-	}
-	if _, err := c.Resolve("users", ""); err == nil || !strings.Contains(err.Error(), "did you mean etcd users") {
-		t.Errorf(":users, where Kubernetes has none: %v", err)
 	}
 	for typed, want := range map[string][]string{
 		"": {"overview", "pods", "members", "findings"}, "back": {"backups", "backups.velero.io"}, "no": {"nodes", "nodes.longhorn.io"},

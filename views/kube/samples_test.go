@@ -31,6 +31,9 @@ func TestASampleViewHasWhatEveryListHas(t *testing.T) {
 	env := envOf(t, &cluster.Cluster{})
 	env.Hub = hubWithPods(t, 3)
 	c := views.NewCatalog(env, append(Views(), restartsView()), "")
+	if err := c.WaitForResources(t.Context()); err != nil { // one of them might have its name
+		t.Fatal(err)
+	}
 	ref, err := c.Resolve("restarts -l n!=0", "")
 	if err != nil {
 		t.Fatal(err)

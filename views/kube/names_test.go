@@ -1,0 +1,143 @@
+package kube
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"fathom/cluster"
+	"fathom/internal/remember"
+	"fathom/internal/testorigin"
+	"fathom/internal/testviews"
+	"fathom/ui/pane"
+	"fathom/views"
+	etcdviews "fathom/views/etcd"
+	"fathom/watchers"
+)
+
+// discovering is a cluster whose discovery is a function.
+type discovering struct {
+	*testorigin.Origin
+	answer func(context.Context) (*cluster.Resources, error)
+}
+
+func (d discovering) Resources(ctx context.Context) (*cluster.Resources, error) { return d.answer(ctx) }
+
+// laterCatalog has all views, and two views and a command as somebody may add them.
+func laterCatalog(t *testing.T, answer func(context.Context) (*cluster.Resources, error)) *views.Catalog {
+	o := testorigin.New()
+	env := originEnv(t, o)
+	env.Hub = watchers.NewHubOf(testviews.Group(t), discovering{o, answer}, watchers.Options{})
+	env.Memory = &remember.Memory{}
+	env.Commands = []views.Command{{Name: "promote", Do: func(*views.Env, string, []string) tea.Cmd { return views.Toast("promoted", false) }}}
+	return views.NewCatalog(env, slices.Concat(Views(), etcdviews.Views(), []views.View{
+		{Name: "certificates", Aliases: []string{"certificate", "cert", "tls"}, Help: "when they expire", Asks: true},
+		{Name: "gateways", Aliases: []string{"gtw", "gateways.gateway.networking.k8s.io"}, On: []string{"gateways"}},
+	}), "")
+}
+
+func serving(t *testing.T, list ...cluster.Resource) *views.Catalog {
+	c := laterCatalog(t, func(context.Context) (*cluster.Resources, error) { return &cluster.Resources{List: list}, nil })
+	if err := c.WaitForResources(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func opens(t *testing.T, c *views.Catalog, want map[string]string) {
+	t.Helper()
+	for line, view := range want {
+		if r, err := c.Resolve(line, ""); err != nil || r.View != view {
+			t.Errorf(":%s opens %q, %v; want %q", line, r.View, err, view)
+		}
+	}
+}
+
+func TestResourcesKeepTheirNames(t *testing.T) {
+	const certs, users = "certificates.cert-manager.io", "users.user.openshift.io"
+	c := serving(t,
+		cluster.Resource{Name: "certificates", Singular: "certificate", ShortNames: []string{"cert"}, Group: "cert-manager.io"},
+		cluster.Resource{Name: "users", Singular: "user", Group: "user.openshift.io"},
+		cluster.Resource{Name: "promotions", ShortNames: []string{"promote"}, Group: "example.io"},
+		cluster.Resource{Name: "gateways", ShortNames: []string{"gtw"}, Group: "gateway.networking.k8s.io"},
+		cluster.Resource{Name: "revisions", Group: "serving.knative.dev"},
+		cluster.Resource{Name: "faults", ShortNames: []string{"split"}, Group: "example.io"})
+	opens(t, c, map[string]string{
+		"certificates": certs, "certificate": certs, "Cert": certs, `\cert`: certs, "tls": "certificates",
+		"certificates.fathom": "certificates", "cert.fathom -A": "certificates",
+		"users": users, "user": users, "users.fathom": "users", "etcd users": "users", "auth": "users",
+		"promote": "promotions.example.io", "revisions": "revisions.serving.knative.dev",
+		"gateways": "gateways", "gtw": "gateways", // the view is the list of that resource
+		"faults": "faults", "faults.fathom": "faults", // as it was released
+	})
+	if c.Carry("promote", "") != nil || c.Carry("promote.fathom", "") == nil {
+		t.Error(":promote is the resource, and :promote.fathom the command")
+	}
+	for line, want := range map[string]string{"promote x": "", "promote.fathom x": "promote x", "split": "split", `\split`: "split"} {
+		if got := c.Own(line); got != want {
+			t.Errorf("the screen takes :%s for %q; want %q", line, got, want)
+		}
+	}
+	for typed, want := range map[string][]string{
+		"certi": {"certificates.fathom", "certificates"}, "user": {"users", "etcd users"}, "promot": {"promote.fathom", "promotions"},
+	} {
+		if got, _ := c.Complete(typed); !slices.Equal(got, want) {
+			t.Errorf(":%s is completed to %q; want %q", typed, got, want)
+		}
+	}
+	if !slices.Contains(c.Views(), pane.Named{Name: "certificates.fathom", Help: "when they expire"}) {
+		t.Errorf("the help does not say how to open the view: %v", c.Views())
+	}
+}
+
+func TestViewsHaveTheNamesThatAreFree(t *testing.T) {
+	c := serving(t)
+	opens(t, c, map[string]string{"certificates": "certificates", "cert": "certificates", "certificates.fathom": "certificates", "users": "users", "user": "users"})
+	if c.Carry("promote", "") == nil {
+		t.Error(":promote does nothing")
+	}
+	if r, _ := c.Resolve("cert shop", ""); r.Command != "certificates.fathom shop" {
+		t.Errorf("it is remembered as :%s, which a resource may take", r.Command)
+	}
+}
+
+// What a name opens does not depend on who is faster, the user or the API server. If that is down, the views still open.
+func TestNamesWaitForDiscovery(t *testing.T) {
+	fail := make(chan struct{})
+	c := laterCatalog(t, func(ctx context.Context) (*cluster.Resources, error) {
+		select {
+		case <-fail:
+		case <-ctx.Done():
+		}
+		return nil, errors.New("connection refused")
+	})
+	if _, err := c.Resolve("cert", ""); err == nil || !strings.Contains(err.Error(), "cert.fathom") {
+		t.Errorf(":cert, before the answer: %v", err)
+	}
+	opens(t, c, map[string]string{"cert.fathom": "certificates", "etcd users": "users", "pods": "pods"})
+	close(fail)
+	for end := time.Now().Add(time.Minute); c.Own("users") == "" && time.Now().Before(end); {
+		time.Sleep(time.Millisecond)
+	}
+	opens(t, c, map[string]string{"cert": "certificates", "users": "users"})
+}
+
+// A resource of the core group has no longer name to be opened by.
+func TestNoViewHidesACoreResource(t *testing.T) {
+	for kind := range scheme.Scheme.KnownTypes(corev1.SchemeGroupVersion) {
+		r, _ := meta.UnsafeGuessKindToResource(corev1.SchemeGroupVersion.WithKind(kind))
+		for _, v := range slices.Concat(Views(), etcdviews.Views(), views.Views()) {
+			if (v.Name == r.Resource || slices.Contains(v.Aliases, r.Resource)) && !slices.Equal(v.On, []string{r.Resource}) {
+				t.Errorf("view %s is called %s, but is not the list of these", v.Name, r.Resource)
+			}
+		}
+	}
+}

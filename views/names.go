@@ -1,0 +1,75 @@
+package views
+
+import (
+	_ "embed"
+	"slices"
+	"strings"
+)
+
+// ownSuffix after the name of a view or a command always means fathom's own: "users.fathom". No custom resource can have such a name, because
+// its group must contain a dot.
+const ownSuffix = ".fathom"
+
+// established are the names that have always opened a view or run a command, whatever the cluster serves. Later names are not added, so
+// that they take none that somebody already uses for a resource.
+//
+//go:embed established.txt
+var established string
+
+func isEstablished(name string) bool { return strings.Contains(established, "\n"+name+"\n") }
+
+// own returns the name of fathom's view or command that a word stands for, if there is one. It returns "" if the word is a resource's, or
+// if that is not known yet.
+func (c *Catalog) own(word string) string {
+	if name, ok := strings.CutSuffix(word, ownSuffix); ok {
+		return name
+	}
+	v, rs := c.find(word), c.resources.Load()
+	switch {
+	case c.env.Hub == nil:
+		return word
+	case v != nil && slices.Contains(v.Taken, word):
+		return ""
+	case isEstablished(word), rs == nil && c.unreachable.Load():
+		return word
+	case rs == nil:
+		return ""
+	}
+	if r, served := rs.Lookup(word); served && (v == nil || c.find(r.FullName()) != v) { // and the view is not the list of that resource
+		return ""
+	}
+	return word
+}
+
+// Own returns a line as a command of fathom's own, or "" if it begins with an alias or the name of a resource.
+func (c *Catalog) Own(line string) string {
+	word, _, _ := strings.Cut(strings.TrimPrefix(line, builtIn), " ")
+	name := c.own(word)
+	if name == "" || c.isAlias(line) {
+		return ""
+	}
+	return name + strings.TrimPrefix(line, builtIn)[len(word):]
+}
+
+// viewCalled returns the view that a word opens, or nil if the word may name a resource instead.
+func (c *Catalog) viewCalled(word string) *View { return c.find(c.own(strings.ToLower(word))) }
+
+// does returns the command that a word stands for, or nil.
+func (c *Catalog) does(word string) *Command {
+	name := c.own(word)
+	if i := slices.IndexFunc(c.env.Commands, func(c Command) bool { return c.Name == name || slices.Contains(c.Aliases, name) }); i >= 0 {
+		return &c.env.Commands[i]
+	}
+	return nil
+}
+
+// spelled returns what has to be typed in this cluster for the view or the command with a name.
+func (c *Catalog) spelled(name string) string {
+	if c.own(name) != "" {
+		return name
+	}
+	if v := c.find(name); v != nil && v.Etcd {
+		return "etcd " + name
+	}
+	return name + ownSuffix
+}
