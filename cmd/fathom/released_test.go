@@ -1,0 +1,246 @@
+package main
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"fathom/cluster"
+	"fathom/internal/settings"
+	"fathom/ui"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/watchers/etcd/backup"
+)
+
+var release = flag.Bool("release", false, "add what fathom offers now to "+releasedFile)
+
+const releasedFile = "testdata/released.txt"
+
+// TestReleasedInterface holds what people and their scripts rely on. Additions pass it, removals fail.
+func TestReleasedInterface(t *testing.T) {
+	text, err := os.ReadFile(releasedFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := offered{}
+	now.views(t)
+	now.command(newRoot())
+	now.words(t)
+	now.keys(t)
+	now.exitCodes(t)
+	now.config("", settings.Schema())
+	for _, name := range configured {
+		now.add("config flags.%s", name)
+		now.add("variable %s", variable(name))
+	}
+	now.add("variable %s", variable("config"))
+	now.fields("doctor ", reflect.TypeFor[cluster.Report]())
+	now.fields("snapshot status ", reflect.TypeFor[savedStatus]())
+	now.fields("snapshot drill ", reflect.TypeFor[backup.Report]())
+	for line := range strings.Lines(string(text)) {
+		if line = strings.TrimSpace(line); !now[line] {
+			t.Errorf("this was released, and is gone: %s", line)
+		}
+	}
+	if *release && !t.Failed() {
+		if err := os.WriteFile(releasedFile, []byte(strings.Join(slices.Sorted(maps.Keys(now)), "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// offered is the interface of fathom, as lines of releasedFile.
+type offered map[string]bool
+
+func (o offered) add(format string, args ...any) { o[fmt.Sprintf(format, args...)] = true }
+
+// command adds a command, its flags, and the commands below it.
+func (o offered) command(cmd *cobra.Command) {
+	if !cmd.HasParent() {
+		cmd.InitDefaultHelpCmd()
+		cmd.InitDefaultCompletionCmd()
+	}
+	cmd.InitDefaultHelpFlag()
+	cmd.InitDefaultVersionFlag()
+	path := cmd.CommandPath()
+	o.add("command %s", path)
+	for _, alias := range cmd.Aliases {
+		o.add("command %s or %s", path, alias)
+	}
+	add := func(f *pflag.Flag) {
+		o.add("flag %s --%s %s", path, f.Name, f.Value.Type())
+		if f.Shorthand != "" {
+			o.add("flag %s --%s -%s", path, f.Name, f.Shorthand)
+		}
+		if f == cmd.Flag(strings.ReplaceAll(f.Name, "-", "")) && strings.Contains(f.Name, "-") {
+			o.add("flag %s --%s --%s", path, f.Name, strings.ReplaceAll(f.Name, "-", ""))
+		}
+	}
+	cmd.LocalFlags().VisitAll(add)
+	cmd.InheritedFlags().VisitAll(add)
+	for _, sub := range cmd.Commands() {
+		if name := sub.Name(); name == "help" || name == "completion" { // cobra's own
+			o.add("command %s", sub.CommandPath())
+		} else if name != workerCommand {
+			o.command(sub)
+		}
+	}
+}
+
+// views adds the views, the words that open them, and the fields that they print.
+func (o offered) views(t *testing.T) {
+	w := world{rows: 1, text: "web-"}
+	cat := w.start(t)
+	open := map[string]*visitor{} // all at once, because some take a second to answer
+	for _, v := range allViews() {
+		o.add("view %s", v.Name)
+		for _, name := range append([]string{v.Name}, v.Aliases...) {
+			for _, line := range []string{name, "etcd " + name} {
+				if r, _ := cat.Resolve(line, ""); r.View == v.Name { // it may lack its arguments
+					o.add("view %s :%s", v.Name, line)
+				}
+			}
+		}
+		if v.Object { // print does not open it
+			continue
+		}
+		p, err := cat.Pane(w.ref(v))
+		if err != nil {
+			t.Fatalf("%s: %v", v.Name, err)
+		}
+		p.Open()
+		defer p.Close()
+		open[v.Name] = &visitor{T: t, pane: p, cat: cat}
+		if s, ok := p.(pane.Starter); ok {
+			open[v.Name].settle(s.Start())
+		}
+	}
+	for name, h := range open {
+		for _, key := range printedKeys(h) {
+			o.add("json print %s %s", name, key)
+		}
+	}
+}
+
+// printedKeys returns the JSON fields of a pane.
+func printedKeys(h *visitor) (keys []string) {
+	pr, ok := h.pane.(views.Printer)
+	if !ok {
+		return nil
+	}
+	h.until(h.pane.Ref().View+" to print", func() bool {
+		p, ready, err := pr.Print(true)
+		if l, ok := h.pane.(interface{ Printed(bool) views.Printed }); ok && err != nil { // it needs more than this world has
+			p = l.Printed(true)
+		}
+		keys = p.Keys
+		return ready || err != nil
+	})
+	return keys
+}
+
+// words adds the variables and the commands after ":". No list has all of them, so they are looked for among the strings of the source.
+func (o offered) words(t *testing.T) {
+	isVariable := regexp.MustCompile(`^((FATHOM|ETCDCTL|K9S|XDG|SSH|KUBE|KUBERNETES|LC)_[A-Z_]+|KUBECONFIG|NO_COLOR|COLORFGBG|TERM|TMUX|EDITOR|VISUAL|LANG|HOME)$`)
+	for _, dir := range []string{"actions", "cluster", "cmd/fathom", "internal", "theme", "ui", "views", "watchers"} {
+		err := filepath.WalkDir(filepath.Join("../..", dir), func(path string, d fs.DirEntry, err error) error {
+			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "internal/test") {
+				return err
+			}
+			source, err := os.ReadFile(path)
+			for word := range strings.SplitSeq(string(source), `"`) {
+				switch {
+				case ui.IsCommand(word) || views.IsCommand(word):
+					o.add("command :%s", word)
+				case isVariable.MatchString(word):
+					o.add("variable %s", word)
+				}
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range allCommands() {
+		for _, name := range append([]string{c.Name}, c.Aliases...) {
+			o.add("command :%s", name)
+		}
+	}
+}
+
+// keys adds the IDs that the configuration can give keys to.
+func (o offered) keys(t *testing.T) {
+	m, err := allKeys()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, id := range m.Names() {
+		o.add("key %s", id)
+	}
+}
+
+// exitCodes adds how some commands end.
+func (o offered) exitCodes(t *testing.T) {
+	null, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer null.Close()
+	defer func(out *output, errs *os.File) { stdout, os.Stderr = out, errs }(stdout, os.Stderr)
+	stdout, os.Stderr = &output{f: null}, null
+	for _, line := range []string{"version", "--no-such-flag", "print", "journal", "journal verify no-such-file", "snapshot status", "snapshot status no-such-file"} {
+		o.add("exit %d fathom %s", execute(append(strings.Fields(line), "--config=")), line)
+	}
+	o.add("exit %d fathom doctor, if nothing answers", cluster.Report{}.Exit())
+	o.add("exit %d fathom snapshot drill, if it fails", printReport(backup.Report{Verdict: backup.Failed}, "json"))
+}
+
+// config adds the keys of the configuration file that a part of its schema has.
+func (o offered) config(path string, schema map[string]any) {
+	properties, _ := schema["properties"].(map[string]any)
+	for name, s := range properties {
+		o.add("config %s%s", path, name)
+		o.config(path+name+".", s.(map[string]any))
+	}
+	if s, ok := schema["additionalProperties"].(map[string]any); ok {
+		o.config(path+"*.", s)
+	}
+	forms, _ := schema["anyOf"].([]any)
+	for _, s := range forms {
+		o.config(path, s.(map[string]any))
+	}
+}
+
+// fields adds the fields that a type has in JSON.
+func (o offered) fields(path string, t reflect.Type) {
+	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
+		t = t.Elem()
+	}
+	if t.Kind() != reflect.Struct {
+		return
+	}
+	for i := range t.NumField() {
+		f := t.Field(i)
+		switch name, _, _ := strings.Cut(f.Tag.Get("json"), ","); {
+		case f.Anonymous && name == "":
+			o.fields(path, f.Type)
+		case f.IsExported() && name != "-":
+			o.add("json %s%s", path, cmp.Or(name, f.Name))
+			o.fields(path+cmp.Or(name, f.Name)+".", f.Type)
+		}
+	}
+}
