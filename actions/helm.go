@@ -2,16 +2,12 @@ package actions
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/cluster"
-	"fathom/internal/figure"
 )
 
 // Helm is a change of a release that the user's own helm carries out. Rules for plugins apply to it too.
@@ -52,66 +48,53 @@ func (h Helm) action(command, title, verb string) Action {
 // HelmLoss is what a change of a release destroys beyond the objects themselves.
 type HelmLoss struct {
 	Lines  []string // untrusted text
-	Claims []Target // that go with the pods of its StatefulSets
+	survey *survey
 }
 
-// Delete adds what is lost with an object that Helm deletes.
+// Claims returns the volume claims that go, although they are not in the manifests.
+func (l *HelmLoss) Claims() []Target {
+	if l.survey == nil {
+		return nil
+	}
+	return l.survey.deleted
+}
+
+func (l *HelmLoss) surveyOf(c *cluster.Cluster) *survey {
+	if l.survey == nil {
+		l.survey = newSurvey(c)
+	}
+	return l.survey
+}
+
+// Delete adds what is lost with an object that Helm deletes. Its secret values are not: the revisions have them.
 func (l *HelmLoss) Delete(ctx context.Context, c *cluster.Cluster, t Target, live *unstructured.Unstructured) {
 	var lines []string
-	switch t.Resource + "." + t.Group {
-	case "persistentvolumeclaims.", "persistentvolumes.":
+	switch t.UID = string(live.GetUID()); groupResource(t) {
+	case "persistentvolumeclaims", "persistentvolumes":
 		lines = storedData(ctx, c, t, live)
-	case "namespaces.", "customresourcedefinitions.apiextensions.k8s.io":
+	case "namespaces", "customresourcedefinitions.apiextensions.k8s.io":
 		lines = contents(ctx, c, t, live)
-	case "statefulsets.apps":
-		l.claims(ctx, c, t, live, "whenDeleted", 0)
 	}
-	if len(lines) > 0 {
-		l.Lines = append(l.Lines, t.String()+": "+strings.Join(lines, " "))
-	}
+	l.Lines = append(l.Lines, headed(t, append(lines, l.surveyOf(c).lostWith(ctx, t, live, false)...))...)
 }
 
-// Apply adds what is lost if Helm makes a StatefulSet what a manifest says.
-func (l *HelmLoss) Apply(ctx context.Context, c *cluster.Cluster, t Target, live, manifest *unstructured.Unstructured) {
-	number := func(o *unstructured.Unstructured, otherwise int64, path ...string) int64 {
-		v, _, _ := unstructured.NestedFieldNoCopy(o.Object, path...)
-		if n, err := strconv.ParseInt(fmt.Sprint(v), 10, 64); err == nil { // a manifest has floats
-			return n
-		}
-		return otherwise
-	}
-	if want := number(manifest, 1, "spec", "replicas"); want < number(live, 1, "spec", "replicas") {
-		l.claims(ctx, c, t, manifest, "whenScaled", number(manifest, 0, "spec", "ordinals", "start")+want)
-	}
-}
-
-// claims adds the claims of a StatefulSet from an ordinal on, if its policy for that occasion deletes them.
-func (l *HelmLoss) claims(ctx context.Context, c *cluster.Cluster, t Target, set *unstructured.Unstructured, when string, from int64) {
-	policy, _, _ := unstructured.NestedString(set.Object, "spec", "persistentVolumeClaimRetentionPolicy", when)
-	templates, _, _ := unstructured.NestedSlice(set.Object, "spec", "volumeClaimTemplates")
-	if policy != "Delete" || len(templates) == 0 {
-		return
-	}
-	all, err := c.Kube().Typed().CoreV1().PersistentVolumeClaims(t.Namespace).List(ctx, metav1.ListOptions{})
-	claim := claimTarget(t.Namespace, "")
-	if err != nil {
-		l.Claims = append(l.Claims, claim)
-		l.Lines = append(l.Lines, fmt.Sprintf("%s deletes volume claims with its pods, and their data may be lost. Which ones could not be read: %s", t, cluster.Explain(err)))
-		return
-	}
-	var names []string
-	for _, template := range templates {
-		fields, _ := template.(map[string]any)
-		name, _, _ := unstructured.NestedString(fields, "metadata", "name")
-		for i := range all.Items {
-			ordinal, ours := strings.CutPrefix(all.Items[i].Name, name+"-"+t.Name+"-")
-			if n, err := strconv.ParseInt(ordinal, 10, 64); ours && err == nil && n >= from {
-				claim.Name = all.Items[i].Name
-				l.Claims, names = append(l.Claims, claim), append(names, claim.Name)
+// Apply adds what is lost if Helm takes a StatefulSet from one manifest to another. from is nil if there was none. As in
+// Helm's three-way merge, a field that neither manifest has stays as it is in the cluster.
+func (l *HelmLoss) Apply(ctx context.Context, c *cluster.Cluster, t Target, live, from, to *unstructured.Unstructured) {
+	after := live.DeepCopy()
+	for _, field := range []string{"spec.replicas", "spec.ordinals.start", "spec.persistentVolumeClaimRetentionPolicy.whenScaled"} {
+		path := strings.Split(field, ".")
+		if v, _, _ := unstructured.NestedFieldNoCopy(to.Object, path...); v != nil {
+			_ = unstructured.SetNestedField(after.Object, v, path...) // the API server has made spec a map
+		} else if from != nil {
+			if was, _, _ := unstructured.NestedFieldNoCopy(from.Object, path...); was != nil {
+				unstructured.RemoveNestedField(after.Object, path...)
 			}
 		}
 	}
-	if len(names) > 0 {
-		l.Lines = append(l.Lines, fmt.Sprintf("%s deletes %s with its pods, and the data unless the volume is retained: %s.", t, figure.Plural(len(names), "volume claim"), strings.Join(names, ", ")))
+	lines, err := l.surveyOf(c).lostByScaling(ctx, t, live, after)
+	if err != nil {
+		lines = append(lines, "Whether data is lost could not be read.")
 	}
+	l.Lines = append(l.Lines, headed(t, lines)...)
 }

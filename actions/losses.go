@@ -2,8 +2,10 @@ package actions
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -91,6 +93,15 @@ func (s *survey) lostByDeletion(ctx context.Context, t Target, orphans bool) (li
 	if err != nil {
 		return nil, err
 	}
+	lines = s.lostWith(ctx, t, o, orphans)
+	if lost := undoOfDelete(t, o).Lost; len(lost) > 0 && (t.Resource == "secrets" || metav1.GetControllerOf(o) == nil) {
+		lines = append(lines, "To create it again, you need what fathom does not keep, because it is secret: "+strings.Join(lost, ", ")+".")
+	}
+	return lines, nil
+}
+
+// lostWith says what data the garbage collector and the controllers delete after an object.
+func (s *survey) lostWith(ctx context.Context, t Target, o *unstructured.Unstructured, orphans bool) (lines []string) {
 	custom := !scheme.Scheme.IsGroupRegistered(t.Group) && !slices.Contains([]string{"apiextensions.k8s.io", "apiregistration.k8s.io"}, t.Group)
 	switch {
 	case t.Resource == "namespaces" && t.Group == "":
@@ -108,10 +119,7 @@ func (s *survey) lostByDeletion(ctx context.Context, t Target, orphans bool) (li
 	if custom && len(o.GetFinalizers()) > 0 {
 		lines = append(lines, "Its controller cleans up after it, and may delete what it has made for it, also outside the cluster. That cannot be undone.")
 	}
-	if lost := undoOfDelete(t, o).Lost; len(lost) > 0 && (t.Resource == "secrets" || metav1.GetControllerOf(o) == nil) {
-		lines = append(lines, "To create it again, you need what fathom does not keep, because it is secret: "+strings.Join(lost, ", ")+".")
-	}
-	return lines, nil
+	return lines
 }
 
 // lostByEdit is [Action.loses] for an action with a [Change].
@@ -160,16 +168,38 @@ func (p *Apply) loses(ctx context.Context, s *survey, _ Target, _ string) (lines
 	return lines, err
 }
 
-// lostByChange has the resources for which a controller destroys data when a field changes, whichever action changes it.
+// lostByChange has the resources whose data is destroyed when a field changes, whichever action changes it.
 var lostByChange = map[string]func(s *survey, ctx context.Context, t Target, before, after *unstructured.Unstructured) ([]string, error){
 	"statefulsets.apps": (*survey).lostByScaling,
 	"persistentvolumes": (*survey).lostByReclaiming,
 	"jobs.batch":        (*survey).lostByExpiry,
 	"nodes":             (*survey).lostByTaints,
+	"secrets":           (*survey).lostByOverwriting,
 }
 
 func groupResource(t Target) string {
 	return schema.GroupResource{Group: t.Group, Resource: t.Resource}.String()
+}
+
+// lostByOverwriting names the values of a Secret that are removed or replaced.
+func (s *survey) lostByOverwriting(_ context.Context, _ Target, before, after *unstructured.Unstructured) ([]string, error) {
+	was, _, _ := unstructured.NestedStringMap(before.Object, "data")
+	is, _, _ := unstructured.NestedStringMap(after.Object, "data")
+	plain, _, _ := unstructured.NestedStringMap(after.Object, "stringData")
+	var keys []string
+	for _, key := range slices.Sorted(maps.Keys(was)) {
+		now := is[key]
+		if text, ok := plain[key]; ok {
+			now = base64.StdEncoding.EncodeToString([]byte(text))
+		}
+		if was[key] != "" && now != was[key] {
+			keys = append(keys, key)
+		}
+	}
+	if keys == nil {
+		return nil, nil
+	}
+	return []string{"fathom keeps no secrets, so it cannot bring back what is now in " + strings.Join(keys, ", ") + "."}, nil
 }
 
 // lostByExpiry names the claims that a Job takes with it when its time to live is over.

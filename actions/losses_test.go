@@ -185,3 +185,18 @@ func TestApplyThatDeletesClaims(t *testing.T) {
 		}
 	}
 }
+
+func TestReplacedValuesOfASecretAreLost(t *testing.T) {
+	before := manifestOf(t, "data: {a: YQ==, b: Yg==}")
+	for after, want := range map[string]string{
+		"data: {a: YQ==, b: Yg==, c: Yw==}":              "",
+		"{data: {a: YQ==}, stringData: {b: b}}":          "",
+		"data: {a: YQ==}":                                "in b.",
+		"{data: {a: eA==, b: Yg==}, stringData: {b: x}}": "in a, b.",
+	} {
+		lines, err := lostByChange["secrets"](nil, t.Context(), Target{}, before, manifestOf(t, after))
+		if got := strings.Join(lines, " "); err != nil || (got == "") != (want == "") || !strings.HasSuffix(got, want) {
+			t.Errorf("%s: %q, %v", after, got, err)
+		}
+	}
+}

@@ -200,7 +200,7 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 	const most = 3 // a bulk action shows the first few previews in full
 	var shown int
 	var unasked string
-	mustName := c.env.Runner.MustName(a.Action, a.Targets...)
+	var mustName string
 	var cannot []string // why it is not possible for some of the targets
 	var others []actions.Target
 	for _, t := range a.Targets {
@@ -236,6 +236,7 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 		mustName = cmp.Or(mustName, about.MustName)
 		said = append(said, previewed{t, about})
 	}
+	mustName = cmp.Or(c.env.Runner.MustName(a.Action, a.Targets...), mustName) // Preflight has read the short names that rules use
 	p.Preview = together(said)
 	if len(others) > 0 {
 		lost := c.env.Runner.Losses(ctx, a.Action, input, others...)

@@ -1,7 +1,6 @@
 package views
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -42,6 +41,11 @@ var (
 	almostTerm = regexp.MustCompile(`(?:^|[\s,])` + termKey + `(?::|` + termOp + `)`)
 )
 
+// Slip is the error of a filter that could be read, but would not give the rows that it seems to ask for.
+type Slip string
+
+func (s Slip) Error() string { return string(s) }
+
 // filterWords returns the words of a filter of rows, with each condition as one word.
 func filterWords(expr string) ([]string, error) {
 	for _, s := range spellings {
@@ -49,9 +53,9 @@ func filterWords(expr string) ([]string, error) {
 	}
 	switch {
 	case eitherTerm.MatchString(expr):
-		return nil, errors.New(`all conditions must hold, there is no "or"; for one column write status=crash|error`)
+		return nil, Slip(`all conditions must hold, there is no "or"; for one column write status=crash|error`)
 	case reversedTerm.MatchString(expr):
-		return nil, errors.New("write the column first, as in restarts>5")
+		return nil, Slip("write the column first, as in restarts>5")
 	}
 	return filterWord.FindAllString(expr, -1), nil
 }

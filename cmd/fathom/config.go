@@ -168,7 +168,11 @@ func (c *config) parse(data []byte, cmd *cobra.Command) error {
 		}
 	}
 	for _, e := range c.Filters {
-		if _, err := views.ParseRows(strings.TrimPrefix(e.Value.Value, "/")); err != nil || strings.ContainsFunc(e.Name, unicode.IsSpace) {
+		_, err := views.ParseRows(strings.TrimPrefix(e.Value.Value, "/"))
+		if _, slip := errors.AsType[views.Slip](err); slip { // released versions accept it, so it is refused only when it is used
+			err = nil
+		}
+		if err != nil || strings.ContainsFunc(e.Name, unicode.IsSpace) {
 			return c.errorf(e.Line, "%s cannot be a filter: %v", e.Name, cmp.Or(err, errors.New("its name has a blank")))
 		}
 	}

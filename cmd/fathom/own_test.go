@@ -114,3 +114,10 @@ func TestFormsOfTheConfiguration(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatAReleaseAcceptedStillStarts(t *testing.T) {
+	t.Setenv("FATHOM_NO_SYNC_OUTPUT", "enabled")
+	if f, err := startWith(t, "filters: {bad: status=Error|status=CrashLoopBackOff, many: 5<restarts}"); err != nil || !f.noSync {
+		t.Errorf("no synchronized output: %t; %v", f.noSync, err)
+	}
+}

@@ -106,7 +106,7 @@ func printView(ctx context.Context, f *flags, line, filter string, format views.
 		return err
 	}
 	if _, filters := p.(pane.Filterer); !filters && filter != "" {
-		return usageError{fmt.Errorf("--filter %s: %s has nothing to filter", filter, ref.View)}
+		fmt.Fprintf(os.Stderr, "fathom: %s has nothing to filter, so all of it is printed\n", ref.View)
 	}
 	w := bufio.NewWriter(stdout)
 	err = views.Print(ctx, p, format, w, columns...) // it may fail after it has written a part

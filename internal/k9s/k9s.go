@@ -134,7 +134,8 @@ func (f *Files) hotKeys(to *Settings) reader {
 				return "", err
 			}
 			if h.Command == "" {
-				return "", fmt.Errorf("line %d: the hotkey %s has no command", entry.Line, name)
+				f.ignore(file, entry.Line, "the hotkey %s has no command", name)
+				continue
 			}
 			all = append(all, h)
 			f.check(file, name, h.Command)
@@ -165,7 +166,8 @@ func (f *Files) plugins(to *Settings) reader {
 				return "", err
 			}
 			if p.Command == "" {
-				return "", fmt.Errorf("line %d: the plugin %s has no command", entry.Line, name)
+				f.ignore(file, entry.Line, "the plugin %s has no command", name)
+				continue
 			}
 			if len(p.Scopes) == 0 {
 				f.ignore(file, entry.Line, "the plugin %s has no scopes, so no view offers it", name)

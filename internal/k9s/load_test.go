@@ -59,7 +59,7 @@ func TestMistakesAreNamed(t *testing.T) {
 	for text, want := range map[string]string{
 		"a:\n  command: x\n  scopes: pods":                  `left out: line 3: expected a list such as [a, b], not "pods"`,
 		"a:\n  command: x\n  command: y":                    `left out: line 3: mapping key "command" already defined at line 2`,
-		"plugin:\n  a: {command: x}":                        "left out: line 2: the plugin plugin has no command",
+		"plugin:\n  a: {command: x}":                        "plugins.yaml:2: the plugin plugin has no command",
 		"a:\n  command: x\n  confirmm: true":                `plugins.yaml:3: "confirmm" is unknown`,
 		"a: {command: x}\n#" + strings.Repeat("x", maxFile): "left out: it has more than 1.0 MiB",
 	} {
@@ -75,5 +75,16 @@ func TestWhenPluginsAsk(t *testing.T) {
 	inputs := []Input{{Name: "size"}}
 	if (Plugin{}).Asks() || !(Plugin{Confirm: new(true)}).Asks() || !(Plugin{Inputs: inputs}).Asks() || (Plugin{Inputs: inputs, Confirm: new(false)}).Asks() {
 		t.Error("a plugin asks if it says so or, if it says nothing, if it has inputs")
+	}
+}
+
+func TestEntryWithoutCommandSparesTheOthers(t *testing.T) {
+	_, env := homeWith(t, map[string]string{
+		".config/k9s/plugins.yaml": "plugins:\n  a: {command: x, scopes: [pods]}\n  b: {scopes: [pods]}",
+		".config/k9s/hotkeys.yaml": "hotKeys:\n  a: {shortCut: F1, command: pods}\n  b: {shortCut: F2}",
+	})
+	f, err := Load(Find(env, "linux", ""))
+	if s := f.For("", ""); err != nil || len(s.Plugins) != 1 || len(s.HotKeys) != 1 || len(f.Ignored) != 2 {
+		t.Errorf("%+v, without effect: %q, %v", s, f.Ignored, err)
 	}
 }

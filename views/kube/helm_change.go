@@ -165,7 +165,7 @@ func (c *helmChange) ask() tea.Msg {
 	env, r := c.env, c.row
 	program := views.Program{Env: slices.Clone(helmRedirects), Context: env.Cluster.Identity().Context, Background: true}
 	program.Argv = slices.Concat([]string{"helm", c.command}, c.flags, []string{"--kube-context", program.Context, "--namespace", r.Namespace, "--", r.release}, c.args)
-	c.deleted = append(c.deleted, c.loss.Claims...)
+	c.deleted = append(c.deleted, c.loss.Claims()...)
 	says := slices.Concat(c.says[:1], c.loss.Lines, c.says[1:], []string{"If you quit before helm has ended, the release is left half changed, and Helm refuses to upgrade it."})
 	var a actions.Action
 	remove, _ := actions.Lookup("objects.delete")

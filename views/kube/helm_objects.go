@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/yaml"
 
 	"fathom/actions"
@@ -90,7 +91,8 @@ func (c *helmChange) remove(ctx context.Context, begin string, objects []chartOb
 	c.name(begin, objects)
 	for _, o := range objects {
 		c.deleted = append(c.deleted, o.Target)
-		if !slices.Contains([]string{"PersistentVolumeClaim", "PersistentVolume", "Namespace", "CustomResourceDefinition", "StatefulSet"}, o.Kind) {
+		builtIn := scheme.Scheme.IsGroupRegistered(o.Group) // an operator may keep data for any custom resource
+		if builtIn && !slices.Contains([]string{"PersistentVolumeClaim", "PersistentVolume", "Namespace", "StatefulSet", "Job"}, o.Kind) {
 			continue
 		}
 		if live, ok := c.withData(ctx, o); ok {
@@ -112,11 +114,15 @@ func (c *helmChange) withData(ctx context.Context, o chartObject) (*unstructured
 func (c *helmChange) replace(ctx context.Context, now, to []chartObject) {
 	for _, o := range to {
 		c.applied = append(c.applied, o.Target)
-		if o.Resource != "statefulsets" {
+		if o.Resource != "statefulsets" || o.Group != "apps" {
 			continue
 		}
+		var from *unstructured.Unstructured
+		if i := slices.IndexFunc(now, func(was chartObject) bool { return was.is(o.Target) }); i >= 0 {
+			from = now[i].manifest
+		}
 		if live, ok := c.withData(ctx, o); ok {
-			c.loss.Apply(ctx, c.env.Cluster, o.Target, live, o.manifest)
+			c.loss.Apply(ctx, c.env.Cluster, o.Target, live, from, o.manifest)
 		}
 	}
 	var gone, kept []chartObject

@@ -1,0 +1,45 @@
+package actions
+
+import (
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+)
+
+func manifestOf(t *testing.T, text string) *unstructured.Unstructured {
+	t.Helper()
+	o := &unstructured.Unstructured{}
+	must(t, yaml.Unmarshal([]byte(text), &o.Object))
+	return o
+}
+
+// Helm changes only the fields that one of the two revisions has. The cluster has 3 replicas and whenScaled: Delete.
+func TestHelmScalesOnlyByItsManifests(t *testing.T) {
+	const policy = `"whenScaled":"Delete"`
+	for _, tc := range []struct {
+		from, to string
+		claims   int
+	}{
+		{"replicas: 3", "replicas: 2", 1},
+		{"replicas: 3", "", 2},
+		{"", "", 0},
+		{"replicas: 3, persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}", "replicas: 1", 0},
+	} {
+		r := newRig(t, servers{api: claimedAPI(t, policy, "")})
+		var loss HelmLoss
+		loss.Apply(t.Context(), r.cluster, workloadTarget("StatefulSet"), manifestOf(t, cartSet(3, policy)), manifestOf(t, "spec: {"+tc.from+"}"), manifestOf(t, "spec: {"+tc.to+"}"))
+		if len(loss.Claims()) != tc.claims || (loss.Lines != nil) != (tc.claims > 0) {
+			t.Errorf("from {%s} to {%s}: %v go: %q", tc.from, tc.to, loss.Claims(), loss.Lines)
+		}
+	}
+}
+
+func TestHelmNamesTheClaimsOfAnOperator(t *testing.T) {
+	r := newRig(t, servers{api: claimedAPI(t, "", `,"ownerReferences":[{"apiVersion":"example.com/v1","kind":"Cache","name":"db","uid":"u-db"}]`)})
+	var loss HelmLoss
+	db := Target{Kind: "Cache", Group: "example.com", Version: "v1", Resource: "caches", Namespace: "shop", Name: "db"}
+	loss.Delete(t.Context(), r.cluster, db, manifestOf(t, "metadata: {name: db, uid: u-db}"))
+	wantContains(t, strings.Join(loss.Lines, " "), "Cache shop/db: ", "data-cart-0")
+}
