@@ -32,9 +32,8 @@ type Risk uint8
 
 // The risks.
 const (
-	Reversible  Risk = iota // cordon, scale: confirmed by typing "y"
-	Destructive             // delete a pod, restart, move the leader: the same, and the question says what will be lost
-	Critical                // remove a member, delete a key: confirmed by typing the name
+	Reversible Risk = iota // it can be undone, or comes back by itself: confirmed by typing "y"
+	Critical               // it destroys data: confirmed by typing the name
 )
 
 // Target identifies the object of an action. Its UID (or member ID) is a precondition, so an object that was replaced

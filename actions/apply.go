@@ -110,7 +110,7 @@ func (p *Apply) Effect(i int) Effect {
 // Action returns the action.
 func (p *Apply) Action() Action {
 	return Action{
-		ID: "objects.apply", Title: "Apply", Verb: "apply", Resources: []string{"files"}, Risk: Destructive, PreviewTimeout: time.Duration(len(p.all)) * time.Second,
+		ID: "objects.apply", Title: "Apply", Verb: "apply", Resources: []string{"files"}, Risk: Reversible, PreviewTimeout: time.Duration(len(p.all)) * time.Second,
 		loses: p.loses,
 		Permission: func(Target) (out []Permission) {
 			for _, o := range p.all {

@@ -20,7 +20,7 @@ func approveCertificate() Action {
 }
 
 func denyCertificate() Action {
-	return decide(Action{ID: "certificates.deny", Title: "Deny certificate", Risk: Destructive, Key: keymap.Key{Keys: "x", Help: "deny", Hint: true}}, "Denied", "is denied")
+	return decide(Action{ID: "certificates.deny", Title: "Deny certificate", Risk: Reversible, Key: keymap.Key{Keys: "x", Help: "deny", Hint: true}}, "Denied", "is denied")
 }
 
 // decide completes an action that approves or denies a certificate signing request.

@@ -29,7 +29,7 @@ func defragment() Action {
 	return Action{
 		ID: "members.defragment", Title: "Defragment member", Verb: "defragment", Etcd: true, Resources: []string{"members"},
 		Key:  keymap.Key{Keys: "f", Help: "defragment", Hint: true},
-		Risk: Destructive, Exclusive: true, Timeout: defragTimeout,
+		Risk: Reversible, Exclusive: true, Timeout: defragTimeout,
 		Preview: previewDefragment, Do: doDefragment, Verify: verifyDefragment,
 		Expect: func(t Target) time.Duration {
 			inUse, _ := strconv.ParseInt(t.Detail[detailInUse], 10, 64)

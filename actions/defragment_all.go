@@ -21,7 +21,7 @@ func defragmentAll(wait time.Duration) Action {
 	return Action{
 		ID: "etcd.defragment-all", Title: "Defragment all members", Verb: "rolling-defragment", Etcd: true, Resources: []string{"etcd"},
 		Key:  keymap.Key{Keys: "F", Help: "defragment all members, one after the other"},
-		Risk: Destructive, Exclusive: true, Preview: previewDefragmentAll,
+		Risk: Reversible, Exclusive: true, Preview: previewDefragmentAll,
 		Steps: func(ctx context.Context, c *cluster.Cluster, r Request) ([]Step, error) {
 			q, err := planDefragmentAll(ctx, c, r.Target)
 			if err != nil {

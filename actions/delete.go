@@ -94,7 +94,7 @@ func parseDeletion(t Target, s string) (map[string]any, error) {
 
 // deletion completes an action that deletes objects. always is the way to do it, unless the user chooses one.
 func deletion(a Action, always string) Action {
-	a.Verb, a.Risk = "delete", Destructive
+	a.Verb, a.Risk = "delete", Reversible
 	a.Permission = func(t Target) []Permission {
 		p := Permission{Verb: "delete", Group: t.Group, Resource: t.Resource, Namespace: t.Namespace, Name: t.Name}
 		read := p
@@ -131,7 +131,7 @@ func deletionRisk(_ *cluster.Cluster, t Target) Risk {
 	if slices.Contains([]string{"namespaces", "nodes", "persistentvolumes", "persistentvolumeclaims", "customresourcedefinitions", "apiservices"}, t.Resource) {
 		return Critical
 	}
-	return Destructive
+	return Reversible
 }
 
 func previewDelete(ctx context.Context, c *cluster.Cluster, t Target, o *unstructured.Unstructured, options map[string]any) []string {

@@ -23,7 +23,7 @@ func disarm() Action {
 	return Action{
 		ID: "etcd.disarm", Title: "Disarm alarms", Verb: "alarm-deactivate", Etcd: true, Resources: []string{"etcd"},
 		Key:  keymap.Key{Keys: "D", Help: "disarm alarms"},
-		Risk: Destructive, Exclusive: true, Preview: previewDisarm,
+		Risk: Reversible, Exclusive: true, Preview: previewDisarm,
 		Steps: func(ctx context.Context, c *cluster.Cluster, r Request) ([]Step, error) {
 			q, err := planDisarm(ctx, c, r.Target, r.Override)
 			if err != nil {

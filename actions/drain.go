@@ -27,7 +27,7 @@ const evictFor = time.Hour
 // drain cordons a node and evicts its pods, as kubectl drain does, all at the same time. pace is the time between two looks at them.
 func drain(pace time.Duration) Action {
 	return Action{
-		ID: "nodes.drain", Title: "Drain node", Verb: "drain", Resources: []string{"nodes"}, Risk: Destructive, Back: "nodes.uncordon",
+		ID: "nodes.drain", Title: "Drain node", Verb: "drain", Resources: []string{"nodes"}, Risk: Reversible, Back: "nodes.uncordon",
 		Key: keymap.Key{Keys: "r", Help: "drain", Hint: true},
 		Permission: func(t Target) []Permission {
 			return []Permission{

@@ -19,7 +19,7 @@ var imageName = regexp.MustCompile(`^(?:[\w.-]+(?::\d+)?/)?[a-z0-9]+(?:[._/-]+[a
 
 func setImage() Action {
 	return Action{
-		ID: "workloads.image", Title: "Set image", Risk: Destructive,
+		ID: "workloads.image", Title: "Set image", Risk: Reversible,
 		Key:       keymap.Key{Keys: "i", Help: "set image", Hint: true},
 		Resources: []string{"deployments", "statefulsets", "daemonsets", "cronjobs", "pods"},
 		Input: &Input{

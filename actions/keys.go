@@ -39,7 +39,7 @@ const (
 
 func putKey() Action {
 	return Action{
-		ID: IDPutKey, Title: "Make key", Verb: "txn", Etcd: true, Resources: []string{"keys"}, Risk: Destructive, RiskOf: riskOfWrite,
+		ID: IDPutKey, Title: "Make key", Verb: "txn", Etcd: true, Resources: []string{"keys"}, Risk: Reversible, RiskOf: riskOfWrite,
 		Key:     keymap.Key{Keys: "a", Help: "make a key"},
 		Input:   &Input{Prompt: "Value (one line; e edits it afterwards)", Initial: valueOf, Check: anyValue, Exact: true, Hidden: true},
 		Preview: previewPutKey, Do: doPutKey, Verify: verifyPutKey,
@@ -48,7 +48,7 @@ func putKey() Action {
 
 func editKey() Action {
 	return Action{
-		ID: IDEditKey, Title: "Write key", Verb: "txn", Etcd: true, Resources: []string{"keys"}, Risk: Destructive, RiskOf: riskOfWrite,
+		ID: IDEditKey, Title: "Write key", Verb: "txn", Etcd: true, Resources: []string{"keys"}, Risk: Reversible, RiskOf: riskOfWrite,
 		Key:     keymap.Key{Keys: "e", Help: "edit the value", Hint: true},
 		Input:   &Input{Prompt: "New value", Initial: valueOf, Check: anyValue, Exact: true, Hidden: true},
 		Preview: previewEditKey, Do: doEditKey, Verify: verifyEditKey,
@@ -74,7 +74,7 @@ func riskOfWrite(c *cluster.Cluster, t Target) Risk {
 	if ofKubernetes(c, t.Name) {
 		return Critical
 	}
-	return Destructive
+	return Reversible
 }
 
 // ofKubernetes reports whether a key belongs to the API server.

@@ -194,9 +194,9 @@ func TestKeysOfKubernetes(t *testing.T) {
 		target Target
 		want   Risk
 	}{
-		{"keys.put", keyTarget("/registry/x", nil), Critical}, {"keys.put", keyTarget("/x", nil), Destructive},
-		{"keys.edit", pod, Critical}, {"keys.edit", other, Destructive}, {"keys.edit", compact, Critical},
-		{"keys.delete", pod, Critical}, {"keys.delete", other, Critical}, {"objects.delete", pod, Destructive},
+		{"keys.put", keyTarget("/registry/x", nil), Critical}, {"keys.put", keyTarget("/x", nil), Reversible},
+		{"keys.edit", pod, Critical}, {"keys.edit", other, Reversible}, {"keys.edit", compact, Critical},
+		{"keys.delete", pod, Critical}, {"keys.delete", other, Critical}, {"objects.delete", pod, Reversible},
 	} {
 		if got := r.Risk(r.action(c.id), c.target); got != c.want {
 			t.Errorf("%v on %v is %v, want %v", c.id, c.target, got, c.want)

@@ -22,7 +22,7 @@ func addLearner() Action {
 	return Action{
 		ID: "etcd.add-learner", Title: "Add member as learner", Verb: "memberadd", Etcd: true, Resources: []string{"etcd"},
 		Key:  keymap.Key{Keys: "a", Help: "add a member as learner"},
-		Risk: Destructive, Exclusive: true,
+		Risk: Reversible, Exclusive: true,
 		Input: &Input{
 			Prompt:  "Name and peer URL of the new member (NAME=URL, more URLs with commas)",
 			Example: "etcd-9=https://10.0.0.9:2380",

@@ -16,7 +16,7 @@ func promote() Action {
 	return Action{
 		ID: "members.promote", Title: "Promote learner", Verb: "memberpromote", Etcd: true, Resources: []string{"members"},
 		Key:  keymap.Key{Keys: "p", Help: "promote a learner"},
-		Risk: Destructive, Exclusive: true, Preview: previewPromote, Do: doPromote, Verify: verifyPromote,
+		Risk: Reversible, Exclusive: true, Preview: previewPromote, Do: doPromote, Verify: verifyPromote,
 	}
 }
 
@@ -197,7 +197,7 @@ func updatePeers() Action {
 	return Action{
 		ID: "members.update-peers", Title: "Change peer URLs", Verb: "memberupdate", Etcd: true, Resources: []string{"members"},
 		Key:  keymap.Key{Keys: "e", Help: "change the peer URLs"},
-		Risk: Destructive, Exclusive: true,
+		Risk: Reversible, Exclusive: true,
 		Input: &Input{
 			Prompt:  "Peer URLs of the member, with commas between them",
 			Example: "https://10.0.1.9:2380",

@@ -16,7 +16,7 @@ func moveLeader() Action {
 	return Action{
 		ID: "members.move-leader", Title: "Move leadership here", Verb: "moveleader", Etcd: true, Resources: []string{"members"},
 		Key:  keymap.Key{Keys: "m", Help: "move leader here", Hint: true},
-		Risk: Destructive, Exclusive: true,
+		Risk: Reversible, Exclusive: true,
 		Preview: previewMoveLeader, Do: doMoveLeader, Verify: verifyMoveLeader,
 	}
 }

@@ -40,7 +40,7 @@ exec sh`
 // the suggested image.
 func NodeShell(image string) Action {
 	return Action{
-		ID: "nodes.shell", Title: "Open a root shell on a node", Verb: "create", Subresource: "shell", Resources: []string{"nodes"}, Risk: Destructive,
+		ID: "nodes.shell", Title: "Open a root shell on a node", Verb: "create", Subresource: "shell", Resources: []string{"nodes"}, Risk: Reversible,
 		Namespace: nodeShellNamespace,
 		Permission: func(Target) []Permission {
 			return append(connecting(Target{Namespace: nodeShellNamespace}, "attach"),

@@ -109,7 +109,7 @@ func parseTTL(s string) (int64, error) {
 
 func resizePod() Action {
 	return Action{
-		ID: "pods.resize", Title: "Resize", Resources: []string{"pods"}, Risk: Destructive, Subresource: "resize",
+		ID: "pods.resize", Title: "Resize", Resources: []string{"pods"}, Risk: Reversible, Subresource: "resize",
 		Key: keymap.Key{Keys: "R", Help: "change CPU and memory"},
 		Input: &Input{
 			Prompt: "REQUEST/LIMIT", Example: "app cpu=100m/500m memory=1Gi",

@@ -18,7 +18,7 @@ const restartedAt = "kubectl.kubernetes.io/restartedAt"
 
 func restart() Action {
 	return Action{
-		ID: "workloads.restart", Title: "Restart rollout", Risk: Destructive,
+		ID: "workloads.restart", Title: "Restart rollout", Risk: Reversible,
 		Key:       keymap.Key{Keys: "r", Help: "restart", Hint: true},
 		Resources: []string{"deployments", "statefulsets", "daemonsets"},
 	}.With(Change{

@@ -48,7 +48,7 @@ func restoreAnnotations(o *unstructured.Unstructured, revision map[string]string
 // Target.Detail.
 func rollBack() Action {
 	return Action{
-		ID: "workloads.rollback", Title: "Roll back", Resources: []string{"deployments", "statefulsets", "daemonsets"}, KeyOn: "revisions", Risk: Destructive,
+		ID: "workloads.rollback", Title: "Roll back", Resources: []string{"deployments", "statefulsets", "daemonsets"}, KeyOn: "revisions", Risk: Reversible,
 		Key: keymap.Key{Keys: "r", Help: "roll back to it", Hint: true},
 	}.With(Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error {

@@ -51,7 +51,7 @@ func saveSnapshot() Action {
 	return Action{
 		ID: IDSnapshot, Title: "Save snapshot", Verb: "snapshot", Etcd: true, Resources: []string{"members"},
 		Key: keymap.Key{Keys: "s", Help: "save a new snapshot", Hint: true}, KeyOn: "snapshots",
-		Risk: Destructive, Timeout: snapshotTimeout, // not because something is lost, but because every Secret leaves the cluster
+		Risk: Reversible, Timeout: snapshotTimeout,
 		Input: &Input{
 			Prompt: "File to save it in",
 			Initial: func(t Target) string {

@@ -21,7 +21,7 @@ import (
 
 func taint() Action {
 	return Action{
-		ID: "nodes.taint", Title: "Taint node", Resources: []string{"nodes"}, Risk: Destructive, Table: true,
+		ID: "nodes.taint", Title: "Taint node", Resources: []string{"nodes"}, Risk: Reversible, Table: true,
 		Key: keymap.Key{Keys: "T", Help: "taint or untaint"},
 		Input: &Input{
 			Prompt: "KEY=VALUE:EFFECT, or KEY:EFFECT- to remove it", Example: "dedicated=db:NoSchedule",

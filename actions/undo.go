@@ -194,7 +194,7 @@ func takeBack(u Undo, plain, secret []edits.Edit, stays []string) Action {
 	if len(stays) > 0 { // the rest can still be undone
 		undoes.AuditID = ""
 	}
-	return Action{ID: "undo." + does, Title: "Undo", Resources: []string{AnyObject}, Risk: Destructive, Subresource: u.Subresource, Undoes: undoes}.With(Change{
+	return Action{ID: "undo." + does, Title: "Undo", Resources: []string{AnyObject}, Risk: Reversible, Subresource: u.Subresource, Undoes: undoes}.With(Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error {
 			if fields := writeSecrets(o, secret); fields != nil {
 				return &ConflictError{Reason: fmt.Sprintf("Somebody else has changed %s of %s since: nothing was sent.", strings.Join(fields, ", "), r.Target)}

@@ -102,7 +102,7 @@ func TestHideRunningSteps(t *testing.T) {
 // If a pane has to read something first, the dialog of its action opens late. It does not replace a dialog that is
 // already open.
 func TestDialogComesLate(t *testing.T) {
-	late := pane.ActMsg{Action: actions.Action{ID: "keys.delete", Title: "Delete key", Risk: actions.Destructive}, Targets: []actions.Target{{Kind: "Key", Name: "late", UID: "late"}}}
+	late := pane.ActMsg{Action: actions.Action{ID: "keys.delete", Title: "Delete key", Risk: actions.Reversible}, Targets: []actions.Target{{Kind: "Key", Name: "late", UID: "late"}}}
 	s := newScreen(t, 80, 24, theme.Options{})
 	rolling(t, s, stepsAt(s.w.now))
 	s.send(late)

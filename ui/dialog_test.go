@@ -126,7 +126,7 @@ func TestDialogIgnoresKeysTypedBeforeTheQuestion(t *testing.T) {
 func TestDialogMentionsKeptText(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
 	s.w.kept = "Your text is kept: e takes it up again."
-	a := actions.Action{ID: "keys.edit", Title: "Write key", Risk: actions.Destructive,
+	a := actions.Action{ID: "keys.edit", Title: "Write key", Risk: actions.Reversible,
 		Input: &actions.Input{Prompt: "New value", Initial: func(actions.Target) string { return "mine" }, Check: func(actions.Target, string) error { return nil }}}
 	open := func(in *string) {
 		s.send(pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Key", Name: "web", UID: "web"}}, Input: in, Note: "This is your text.\nEsc drops it."})
@@ -206,7 +206,7 @@ func TestDialogOddNames(t *testing.T) {
 
 // asked opens a dialog with a text field that initially contains value.
 func asked(s *screen, value string) *dialog {
-	a := actions.Action{ID: "keys.edit", Title: "Write key", Risk: actions.Destructive, Input: &actions.Input{Prompt: "New value",
+	a := actions.Action{ID: "keys.edit", Title: "Write key", Risk: actions.Reversible, Input: &actions.Input{Prompt: "New value",
 		Initial: func(actions.Target) string { return value }, Check: func(actions.Target, string) error { return nil }, Exact: true}}
 	s.send(pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Key", Name: "web", UID: "web"}}})
 	s.wait(time.Second)
@@ -478,7 +478,7 @@ func TestOutcomeAfterHiding(t *testing.T) {
 func TestDialogChoice(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
 	s.w.complete = []string{"orphan", "foreground"}
-	a := actions.Action{ID: "objects.delete", Title: "Delete", Risk: actions.Destructive, Input: &actions.Input{Prompt: "Or first choose", Optional: true,
+	a := actions.Action{ID: "objects.delete", Title: "Delete", Risk: actions.Reversible, Input: &actions.Input{Prompt: "Or first choose", Optional: true,
 		Check: func(_ actions.Target, s string) error {
 			if s != "" && s != "orphan" {
 				return errors.New("no such way")

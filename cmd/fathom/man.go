@@ -11,7 +11,7 @@ import (
 
 // newMan prints the man page, for make install and the packages. It is made from the commands, so it cannot get old.
 func newMan() *cobra.Command {
-	return &cobra.Command{Use: "man", Hidden: true, Args: noArgs, Run: func(cmd *cobra.Command, _ []string) { writeMan(stdout, cmd.Root()) }}
+	return &cobra.Command{Use: "man-page", Hidden: true, Args: noArgs, Run: func(cmd *cobra.Command, _ []string) { writeMan(stdout, cmd.Root()) }}
 }
 
 func writeMan(w io.Writer, root *cobra.Command) {
