@@ -162,6 +162,9 @@ func (s *survey) lostByScaling(ctx context.Context, t Target, before, after *uns
 	if err = errors.Join(errWas, err); err != nil {
 		return nil, err
 	}
+	if was.Status.Replicas > ptr.Deref(was.Spec.Replicas, 1) && retention(was).WhenScaled != retention(is).WhenScaled {
+		was.Spec.Replicas = ptr.To[int32](maxReplicas) // the new policy also applies to the pods that are still on their way out
+	}
 	from, to := ordinals(was)
 	start, end := ordinals(is)
 	if retention(is).WhenScaled != appsv1.DeletePersistentVolumeClaimRetentionPolicyType || len(was.Spec.VolumeClaimTemplates) == 0 || start <= from && to <= end {
@@ -210,10 +213,35 @@ func (s *survey) lostWithSet(ctx context.Context, t Target, o *unstructured.Unst
 
 // lostByReclaiming says that a volume without a claim is emptied as soon as its policy allows it.
 func (s *survey) lostByReclaiming(_ context.Context, _ Target, before, after *unstructured.Unstructured) ([]string, error) {
-	if phase, _, _ := unstructured.NestedString(before.Object, "status", "phase"); phase != string(corev1.VolumeReleased) || erases(before) || !erases(after) {
+	phase, _, _ := unstructured.NestedString(before.Object, "status", "phase")
+	was, _, _ := unstructured.NestedString(before.Object, "spec", "claimRef", "uid")
+	is, _, _ := unstructured.NestedString(after.Object, "spec", "claimRef", "uid")
+	switch {
+	case !erases(after) || is == "" && was != "": // without the UID it waits for a claim
+	case phase == string(corev1.VolumeReleased) && !erases(before):
+		return []string{"Its data will be deleted at once, because its claim is gone."}, nil
+	case phase == string(corev1.VolumeBound) && is != was:
+		return []string{"Its data will be deleted at once: with another claimRef.uid, Kubernetes takes its claim for gone."}, nil
+	}
+	return nil, nil
+}
+
+// lostByOwners says that the garbage collector deletes a claim that is given only owners that do not exist, as in an old export.
+func (s *survey) lostByOwners(ctx context.Context, t Target, before, after *unstructured.Unstructured) ([]string, error) {
+	owners := after.GetOwnerReferences()
+	if len(owners) == 0 || slices.EqualFunc(owners, before.GetOwnerReferences(), func(a, b metav1.OwnerReference) bool { return a.UID == b.UID }) {
 		return nil, nil
 	}
-	return []string{"Its data will be deleted at once, because its claim is gone."}, nil
+	for _, ref := range owners {
+		if _, err := s.owner(ctx, t.Namespace, ref); err == nil || !harmless(err) {
+			return nil, err
+		}
+	}
+	claim, err := typed[corev1.PersistentVolumeClaim](before)
+	if err != nil {
+		return nil, err
+	}
+	return append(s.fates(ctx, []*corev1.PersistentVolumeClaim{claim}), "None of its new owners exists with that UID."), nil
 }
 
 func reclaimPolicy(volume *unstructured.Unstructured) string {

@@ -25,6 +25,7 @@ func TestHelmScalesOnlyByItsManifests(t *testing.T) {
 		{"replicas: 3", "replicas: 2", 1},
 		{"replicas: 3", "", 2},
 		{"", "", 0},
+		{"replicas: 3", "replicas: 3, ordinals: {start: 2}", 2},
 		{"replicas: 3, persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}", "replicas: 1", 0},
 	} {
 		r := newRig(t, servers{api: claimedAPI(t, policy, "")})

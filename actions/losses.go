@@ -156,7 +156,7 @@ func (p *Apply) loses(ctx context.Context, s *survey, _ Target, _ string) (lines
 		if lose == nil {
 			continue
 		}
-		e := p.Effect(i)
+		e := p.expected(i)
 		if e.Before == nil {
 			continue
 		}
@@ -168,13 +168,37 @@ func (p *Apply) loses(ctx context.Context, s *survey, _ Target, _ string) (lines
 	return lines, err
 }
 
+// expected is [Apply.Effect], except that an object that could not be tried keeps what its file leaves out.
+func (p *Apply) expected(i int) Effect {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	e := p.tried[i].unpack().Effect
+	if p.tried[i].untried && e.Before != nil {
+		e.Stored = overlaid(e.Before, e.Stored)
+	}
+	return e
+}
+
+func overlaid(object, fields map[string]any) map[string]any {
+	out := maps.Clone(object)
+	for name, v := range fields {
+		below, isMap := out[name].(map[string]any)
+		if over, ok := v.(map[string]any); ok && isMap {
+			v = overlaid(below, over)
+		}
+		out[name] = v
+	}
+	return out
+}
+
 // lostByChange has the resources whose data is destroyed when a field changes, whichever action changes it.
 var lostByChange = map[string]func(s *survey, ctx context.Context, t Target, before, after *unstructured.Unstructured) ([]string, error){
-	"statefulsets.apps": (*survey).lostByScaling,
-	"persistentvolumes": (*survey).lostByReclaiming,
-	"jobs.batch":        (*survey).lostByExpiry,
-	"nodes":             (*survey).lostByTaints,
-	"secrets":           (*survey).lostByOverwriting,
+	"statefulsets.apps":      (*survey).lostByScaling,
+	"persistentvolumes":      (*survey).lostByReclaiming,
+	"jobs.batch":             (*survey).lostByExpiry,
+	"nodes":                  (*survey).lostByTaints,
+	"secrets":                (*survey).lostByOverwriting,
+	"persistentvolumeclaims": (*survey).lostByOwners,
 }
 
 func groupResource(t Target) string {

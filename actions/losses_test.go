@@ -24,6 +24,11 @@ func cartSet(replicas int, policy string) string {
 func claimedAPI(t *testing.T, policy, meta string) *fakeAPI {
 	api := newFakeAPI(t)
 	api.seed()
+	api.set("/api", `{"kind":"APIVersions","versions":[]}`)
+	api.set("/apis", `{"kind":"APIGroupList","apiVersion":"v1","groups":[{"name":"apps","versions":[{"groupVersion":"apps/v1","version":"v1"}],
+		"preferredVersion":{"groupVersion":"apps/v1","version":"v1"}}]}`)
+	api.set("/apis/apps/v1", `{"kind":"APIResourceList","groupVersion":"apps/v1","resources":[
+		{"name":"statefulsets","namespaced":true,"kind":"StatefulSet","verbs":["list"]},{"name":"deployments","namespaced":true,"kind":"Deployment","verbs":["list"]}]}`)
 	api.set(setPath, cartSet(3, policy))
 	var claims []string
 	for i, name := range []string{"data-cart-0", "data-cart-1", "data-cart-2", "data-cart-7", "data-cart-b-2"} {
@@ -95,11 +100,6 @@ func TestDeletingAnOwnerOfClaims(t *testing.T) {
 	const set = `{"apiVersion":"apps/v1","kind":"StatefulSet","name":"cart","uid":"u-StatefulSet"}`
 	for owners, lost := range map[string]bool{set: true, set + `,{"apiVersion":"apps/v1","kind":"Deployment","name":"cart","uid":"u-Deployment"}`: false} {
 		api := claimedAPI(t, "", `,"ownerReferences":[`+owners+`]`)
-		api.set("/api", `{"kind":"APIVersions","versions":[]}`)
-		api.set("/apis", `{"kind":"APIGroupList","apiVersion":"v1","groups":[{"name":"apps","versions":[{"groupVersion":"apps/v1","version":"v1"}],
-			"preferredVersion":{"groupVersion":"apps/v1","version":"v1"}}]}`)
-		api.set("/apis/apps/v1", `{"kind":"APIResourceList","groupVersion":"apps/v1","resources":[
-			{"name":"statefulsets","namespaced":true,"kind":"StatefulSet","verbs":["list"]},{"name":"deployments","namespaced":true,"kind":"Deployment","verbs":["list"]}]}`)
 		if got := newRig(t, servers{api: api}).preview("objects.delete", "", api.anyTarget("Cache", "caches")); strings.Contains(got, "data-cart-7") != lost {
 			t.Errorf("owners %s: %s", owners, got)
 		}
@@ -199,4 +199,38 @@ func TestReplacedValuesOfASecretAreLost(t *testing.T) {
 			t.Errorf("%s: %q, %v", after, got, err)
 		}
 	}
+}
+
+func TestChangesThatMakeAControllerDeleteData(t *testing.T) {
+	const (
+		bound = "{status: {phase: Bound}, spec: {persistentVolumeReclaimPolicy: %s, claimRef: {uid: %q}}}"
+		claim = "{metadata: {name: data-cart-0, namespace: shop, ownerReferences: [%s]}, spec: {volumeName: pv-0}}"
+		owner = "{apiVersion: apps/v1, kind: StatefulSet, name: cart, uid: %s}"
+		set   = "{metadata: {name: cart}, status: {replicas: %d}, spec: {replicas: 2, volumeClaimTemplates: [{metadata: {name: data}}], persistentVolumeClaimRetentionPolicy: {whenScaled: %s}}}"
+	)
+	f := fmt.Sprintf
+	for _, tc := range []struct{ resource, before, after, want string }{
+		{"persistentvolumes", f(bound, "Delete", "a"), f(bound, "Delete", "b"), "deleted at once"},
+		{"persistentvolumes", f(bound, "Retain", "a"), f(bound, "Retain", "b"), ""},
+		{"persistentvolumes", f(bound, "Retain", "a"), f(bound, "Delete", "a"), ""},
+		{"persistentvolumes", f(bound, "Delete", "a"), f(bound, "Delete", ""), ""},
+		{"persistentvolumeclaims", f(claim, ""), f(claim, f(owner, "earlier")), "for good: data-cart-0"},
+		{"persistentvolumeclaims", f(claim, ""), f(claim, f(owner, "u-StatefulSet")), ""},
+		{"statefulsets.apps", f(set, 3, "Retain"), f(set, 3, "Delete"), "data-cart-2"},
+		{"statefulsets.apps", f(set, 2, "Retain"), f(set, 2, "Delete"), ""},
+	} {
+		s := newSurvey(newRig(t, servers{api: claimedAPI(t, "", "")}).cluster)
+		lines, err := lostByChange[tc.resource](s, t.Context(), Target{Namespace: "shop"}, manifestOf(t, tc.before), manifestOf(t, tc.after))
+		if got := strings.Join(lines, " "); err != nil || (got == "") != (tc.want == "") || !strings.Contains(got, tc.want) {
+			t.Errorf("%s to %s: %q, %v", tc.before, tc.after, got, err)
+		}
+	}
+}
+
+func TestApplyNamesClaimsWithoutADryRun(t *testing.T) {
+	const policy = `"whenScaled":"Delete"`
+	r, file := newRig(t, servers{api: claimedAPI(t, policy, "")}), manifestOf(t, "spec: {replicas: 2}")
+	p := NewApply([]Applied{{Target: workloadTarget("StatefulSet"), Object: file}})
+	p.tried[0] = trial{Effect: Effect{Before: manifestOf(t, cartSet(3, policy)).Object, Stored: file.Object}, untried: true}.pack()
+	wantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")), " "), "data-cart-2")
 }

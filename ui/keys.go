@@ -206,9 +206,9 @@ func (m *Model) unfinished() (open []string, ends string) {
 	kept := m.o.Opener.Kept()
 	switch {
 	case kept == 1:
-		open = append(open, "A text typed for a key is not written.")
+		open = append(open, "A text that you typed is not sent.")
 	case kept > 1:
-		open = append(open, figure.Count(kept)+" texts typed for keys are not written.")
+		open = append(open, figure.Count(kept)+" texts that you typed are not sent.")
 	}
 	if kept > 0 {
 		n, verbs = n+kept, append(verbs, "drops")

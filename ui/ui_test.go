@@ -209,7 +209,7 @@ func TestQuittingWarnsAboutUnsavedText(t *testing.T) {
 			s := newScreen(t, 80, 24, theme.Options{})
 			s.w.typed = 1
 			c.leave(s)
-			if s.mustShow(t, "A text typed for a key is not written", c.again); s.ended || s.Switch != "" {
+			if s.mustShow(t, "A text that you typed is not sent", c.again); s.ended || s.Switch != "" {
 				t.Fatal("it has ended all the same")
 			}
 			s.press("j")
@@ -229,7 +229,7 @@ func TestQuittingWarnsAboutUnsavedText(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
 	s.w.typed = 2
 	s.press("q")
-	s.mustShow(t, "2 texts typed for keys are not written. q again drops them and quits.")
+	s.mustShow(t, "2 texts that you typed are not sent. q again drops them and quits.")
 	s.wait(time.Minute)
 	if s.press("q"); s.ended {
 		t.Error("a yes to what is no longer on the screen")
