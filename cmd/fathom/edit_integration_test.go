@@ -43,8 +43,12 @@ if grep -q '^kind: Secret' "$1"; then echo 'stringData: {user: market}' >>"$1"; 
 		}
 		term.WaitFor("─ "+x.resource, "▸ "+x.name, "live")
 		term.Type("e")
-		term.WaitFor(x.see, asksYes)
-		answerYes(t, term)
+		phrase := "y"
+		if x.resource == "secrets" { // undo does not keep the value that is replaced
+			phrase = x.name
+		}
+		term.WaitFor(x.see)
+		answer(t, term, phrase)
 		testcluster.Eventually(t, time.Minute, x.resource+" are edited", func() error {
 			if got := kubectl(t, c, "get", x.resource, x.name, "-n", "editing", "-o", "jsonpath="+x.field); got != x.want {
 				return fmt.Errorf("%s, want %s", got, x.want)
