@@ -18,8 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/cluster"
-	"fathom/internal/changes"
-	"fathom/internal/edits"
+	"fathom/internal/diff/changes"
+	"fathom/internal/diff/edits"
 )
 
 // Applied is an object to apply.

@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/cluster"
-	"fathom/internal/changes"
-	"fathom/internal/edits"
+	"fathom/internal/diff/changes"
+	"fathom/internal/diff/edits"
 )
 
 // Change is what an action does that only changes fields of one object. Everything else follows from it: the question

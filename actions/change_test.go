@@ -11,7 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"fathom/internal/settings"
+	"fathom/internal/config/settings"
 )
 
 const webPath = "/apis/apps/v1/namespaces/shop/deployments/web"

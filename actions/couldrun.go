@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/kubernetes"
 
-	"fathom/internal/schedule"
+	"fathom/analysis/schedule"
 )
 
 // CouldRun returns for each node whether a pod could run there now, by the rules of the scheduler. A pod that has a node is judged as if it were

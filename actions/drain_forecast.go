@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	schedulinghelper "k8s.io/component-helpers/scheduling/corev1"
 
+	"fathom/analysis/schedule"
 	"fathom/internal/figure"
-	"fathom/internal/schedule"
 )
 
 // forecast is what a drain would do.

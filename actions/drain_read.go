@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/pager"
 
-	"fathom/internal/schedule"
+	"fathom/analysis/schedule"
 )
 
 // readCluster reads what the scheduler will look at once the node is cordoned. Volumes and devices are read only if the leaving pods need some.

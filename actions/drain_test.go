@@ -16,7 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"fathom/internal/schedule"
+	"fathom/analysis/schedule"
 )
 
 // placedPod returns a ready pod in namespace shop that a controller of some kind owns, or none if kind is empty.

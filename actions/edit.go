@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
-	"fathom/internal/edits"
+	"fathom/internal/diff/edits"
 )
 
 // EditObject returns the action that makes the edits which its input contains; see [EditsInput].

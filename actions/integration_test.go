@@ -20,7 +20,7 @@ import (
 
 	"fathom/actions/journal"
 	"fathom/cluster"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestIntegration performs every action on a real control plane and checks its effect. All parts share one sandbox.

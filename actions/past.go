@@ -13,7 +13,7 @@ import (
 
 	"fathom/actions/journal"
 	"fathom/cluster"
-	"fathom/internal/edits"
+	"fathom/internal/diff/edits"
 )
 
 // Past is a change that was made with fathom, as the journal records it. Its texts are untrusted.

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/cluster"
-	"fathom/internal/settings"
+	"fathom/internal/config/settings"
 )
 
 // Absent returns the custom kinds and the namespaces in rules that a cluster does not have: "kind widgts", "namespace shpo".

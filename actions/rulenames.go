@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fathom/cluster"
-	"fathom/internal/settings"
+	"fathom/internal/config/settings"
 )
 
 // namespaces returns the namespaces in which something changes. A namespace is in itself. For what is in none, that is "".

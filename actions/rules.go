@@ -11,7 +11,7 @@ import (
 
 	"fathom/actions/journal"
 	"fathom/cluster"
-	"fathom/internal/settings"
+	"fathom/internal/config/settings"
 )
 
 // Restrictions are what the user's configuration says about changes to a cluster. They apply to everything that the

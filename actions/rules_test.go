@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/cluster"
-	"fathom/internal/settings"
+	"fathom/internal/config/settings"
 )
 
 // restrict reads rules as a user writes them.

@@ -17,7 +17,7 @@ import (
 
 	"fathom/actions/journal"
 	"fathom/cluster"
-	"fathom/internal/edits"
+	"fathom/internal/diff/edits"
 )
 
 // Runner performs actions on one cluster and records them in the journal. It is safe for concurrent use.

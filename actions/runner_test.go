@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/cluster"
-	"fathom/internal/edits"
+	"fathom/internal/diff/edits"
 )
 
 // every returns all actions, also those that are made where they begin, with something to do.

@@ -16,9 +16,9 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/actions/journal"
+	"fathom/backup/snapfile"
 	"fathom/cluster"
 	"fathom/internal/private"
-	"fathom/internal/snapfile"
 	"fathom/keymap"
 )
 

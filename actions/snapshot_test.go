@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"fathom/internal/snapfile"
+	"fathom/backup/snapfile"
 )
 
 // someSnapshot returns a database with its checksum.

@@ -14,7 +14,7 @@ import (
 
 	"fathom/actions/journal"
 	"fathom/cluster"
-	"fathom/internal/edits"
+	"fathom/internal/diff/edits"
 )
 
 // Undo is what is kept of a change so that it can be taken back. It contains no secrets.

@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"fathom/cluster"
-	"fathom/internal/edits"
+	"fathom/internal/diff/edits"
 )
 
 // generated are the fields that the API server and the controllers generate. They are different after an object was created again.

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"fathom/internal/edits"
+	"fathom/internal/diff/edits"
 	"fathom/internal/mask"
 )
 

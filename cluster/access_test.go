@@ -11,7 +11,7 @@ import (
 	authv1 "k8s.io/api/authorization/v1"
 	"k8s.io/client-go/kubernetes/scheme"
 
-	"fathom/internal/testapi"
+	"fathom/internal/testutil/testapi"
 )
 
 // If the user works in one namespace, permissions are checked for that namespace, and the report says so.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testapi"
-	"fathom/internal/testetcd"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testetcd"
 )
 
 // If an etcd contains no cluster, the API server's prefix is searched only once, not for every request for the

@@ -12,8 +12,8 @@ import (
 
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
-	"fathom/internal/testapi"
-	"fathom/internal/testetcd"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testetcd"
 )
 
 // openAs connects to a cluster through a context with a given name.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"fathom/internal/testapi"
+	"fathom/internal/testutil/testapi"
 )
 
 // After switching contexts, the etcd is kept if it belongs to the new cluster.

@@ -3,7 +3,7 @@ package ui
 import (
 	"testing"
 
-	"fathom/internal/remember"
+	"fathom/internal/config/remember"
 	"fathom/ui/draw"
 )
 

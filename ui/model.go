@@ -8,7 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	uv "github.com/charmbracelet/ultraviolet"
 
-	"fathom/internal/remember"
+	"fathom/internal/config/remember"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"

@@ -9,7 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"fathom/internal/remember"
+	"fathom/internal/config/remember"
 	"fathom/internal/safe"
 	"fathom/ui/pane"
 	"fathom/watchers"

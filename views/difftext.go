@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"fathom/internal/diff/linediff"
 	"fathom/internal/figure"
-	"fathom/internal/linediff"
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/draw"

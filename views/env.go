@@ -8,17 +8,17 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/forward"
+	"fathom/backup"
 	"fathom/cluster"
+	"fathom/internal/config/k9s"
+	"fathom/internal/config/remember"
 	"fathom/internal/drafts"
-	"fathom/internal/k9s"
-	"fathom/internal/remember"
 	"fathom/internal/run"
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
-	"fathom/watchers/etcd/backup"
 	"fathom/watchers/etcd/check"
 )
 

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"time"
 
+	"fathom/backup"
+	"fathom/backup/snapfile"
 	"fathom/internal/figure"
-	"fathom/internal/snapfile"
 	"fathom/theme"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
-	"fathom/watchers/etcd/backup"
 )
 
 // BackupState says whether a snapshot can be relied on.

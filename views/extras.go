@@ -12,7 +12,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
-	"fathom/internal/k9s"
+	"fathom/internal/config/k9s"
 	"fathom/internal/safe"
 	"fathom/ui/pane"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers"
 )

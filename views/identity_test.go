@@ -13,8 +13,8 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/cluster"
-	"fathom/internal/testetcd"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testetcd"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers/etcd"
 )

@@ -12,9 +12,9 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/diff/edits"
 	"fathom/internal/drafts"
 	"fathom/internal/editable"
-	"fathom/internal/edits"
 	"fathom/internal/figure"
 	"fathom/internal/yamltext"
 	"fathom/keymap"

@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/actions"
+	"fathom/internal/config/settings"
 	"fathom/internal/figure"
-	"fathom/internal/settings"
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"

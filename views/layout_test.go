@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"fathom/internal/config/settings"
 	"fathom/internal/figure"
-	"fathom/internal/settings"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/watchers"

@@ -3,8 +3,8 @@ package views
 import (
 	"slices"
 
-	"fathom/internal/remember"
-	"fathom/internal/settings"
+	"fathom/internal/config/remember"
+	"fathom/internal/config/settings"
 	"fathom/keymap"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fathom/actions"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"

@@ -15,8 +15,8 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/cluster"
-	"fathom/internal/testorigin"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers"
 )

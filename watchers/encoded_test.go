@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes/scheme"
 
-	"fathom/internal/testobject"
+	"fathom/internal/testutil/testobject"
 )
 
 func encoded(t testing.TB, kind, group string, o runtime.Object) []byte {

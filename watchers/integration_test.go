@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"fathom/internal/run"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestIntegration watches a real control plane. All parts share one sandbox. The last part stops and kills the API

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/internal/run"
-	"fathom/internal/testorigin"
+	"fathom/internal/testutil/testorigin"
 	"fathom/watchers"
 )
 

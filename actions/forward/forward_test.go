@@ -20,7 +20,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/internal/testapi"
+	"fathom/internal/testutil/testapi"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -14,7 +14,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/cluster"
-	"fathom/internal/testapi"
+	"fathom/internal/testutil/testapi"
 )
 
 func openAPI(t *testing.T, srv *testapi.Server, readOnly bool) *cluster.Kube {

@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"fathom/actions"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // Every action on objects is done by key, as a user does it, and kubectl sees what it has changed.

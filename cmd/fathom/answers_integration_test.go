@@ -11,8 +11,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"fathom/internal/pty"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testcluster"
 )
 
 // testAnswers simulates several users, each behind a slow line. They open the question whether to delete a pod, and

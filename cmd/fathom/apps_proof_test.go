@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // listed is what this test reads of any object in `kubectl get -o json`.

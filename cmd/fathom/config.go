@@ -19,9 +19,9 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
-	"fathom/internal/k9s"
+	"fathom/internal/config/k9s"
+	"fathom/internal/config/settings"
 	"fathom/internal/private"
-	"fathom/internal/settings"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/views"

@@ -13,9 +13,9 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
-	"fathom/internal/k9s"
+	"fathom/internal/config/k9s"
+	"fathom/internal/config/settings"
 	"fathom/internal/safe"
-	"fathom/internal/settings"
 	"fathom/ui/pane"
 	"fathom/views"
 )

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"fathom/cluster"
-	"fathom/internal/testapi"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
 )

@@ -16,9 +16,9 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/config/settings"
 	"fathom/internal/run"
 	"fathom/internal/safe"
-	"fathom/internal/settings"
 	"fathom/theme"
 	"fathom/ui"
 	"fathom/ui/pane"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"fathom/actions"
-	"fathom/internal/testapi"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testviews"
 	"fathom/theme"
 	"fathom/ui"
 	"fathom/views"

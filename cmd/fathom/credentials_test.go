@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/canary"
-	"fathom/internal/pty"
-	"fathom/internal/testapi"
+	"fathom/internal/testutil/canary"
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testapi"
 )
 
 // echoServer is an API server, or a proxy in front of one, that quotes the client's credentials in every error and

@@ -16,8 +16,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"fathom/internal/run"
-	"fathom/internal/testcluster"
-	"fathom/internal/testnode"
+	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/testnode"
 	"fathom/ui/pane"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // testEditing edits objects of four kinds in the editor, which is a script, and reads them with kubectl.

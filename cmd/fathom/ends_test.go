@@ -16,7 +16,7 @@ import (
 
 	"github.com/creack/pty"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // launch starts fathom in a terminal and records the terminal's modes before and after.

@@ -12,8 +12,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"fathom/internal/pty"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testcluster"
 )
 
 func unstartedLearner(f *faults) {

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testcluster"
-	"fathom/internal/testnode"
+	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/testnode"
 )
 
 // causedFaults are those of testdata/faults.yaml.

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"fathom/internal/config/settings"
 	"fathom/internal/private"
-	"fathom/internal/settings"
 )
 
 // configured are the flags that a variable or the file can set: how fathom looks and what it refuses to do, but not which

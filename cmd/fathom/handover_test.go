@@ -13,9 +13,9 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/cluster"
-	"fathom/internal/pty"
-	"fathom/internal/testapi"
-	"fathom/internal/testetcd"
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testetcd"
 )
 
 // If the terminal accepts nothing while fathom switches to another context (Ctrl-S, or a stalled line), fathom does not

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestIntegrationHistoryScreen opens a key's history and watches keys in a terminal while another client writes.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/pty"
+	"fathom/internal/testutil/pty"
 )
 
 // runSelf runs fathom, which is this test binary, without a terminal. It is killed after a minute.

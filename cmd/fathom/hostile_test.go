@@ -17,7 +17,7 @@ import (
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // testHostile puts malicious text wherever that is possible, and opens every pane that shows it. The frame has to be

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestIntegration runs fathom on a real control plane, as a user does. All parts share one sandbox. Those that break it

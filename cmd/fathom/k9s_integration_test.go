@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/pty"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testcluster"
 )
 
 // testTasks does what people do every day, each time from the view on which fathom starts, with the keys that

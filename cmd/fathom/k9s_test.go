@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"fathom/internal/pty"
+	"fathom/internal/testutil/pty"
 )
 
 // task is something that people do every day, with the keys for it from where each program starts. There is a word for

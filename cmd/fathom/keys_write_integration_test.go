@@ -16,7 +16,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestIntegrationKeysByHand writes keys by the keys of the keyboard, on an etcd of three members with mTLS, and reads every effect back by

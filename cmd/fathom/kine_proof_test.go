@@ -14,8 +14,8 @@ import (
 	"strings"
 	"testing"
 
-	"fathom/internal/foreign"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/foreign"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestProofKine runs an API server on kine, as k3s does, and compares what fathom says of it with what etcdctl reads there. What kine does not have is named,

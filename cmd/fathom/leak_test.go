@@ -10,7 +10,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/internal/run"
-	"fathom/internal/testapi"
+	"fathom/internal/testutil/testapi"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"fathom/internal/figure"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // sweepCRD has a date column, as VolumeSnapshots, Velero's schedules and Tekton's runs have.

@@ -15,8 +15,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"fathom/internal/testcluster"
-	"fathom/internal/testnode"
+	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/testnode"
 	"fathom/watchers"
 )
 

@@ -18,8 +18,8 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/cluster"
-	"fathom/internal/testcluster"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
 )

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"fathom/actions/journal"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // testRandomKeys types randomly into fathom outside of read-only mode, with a recorder in front of the servers. As long

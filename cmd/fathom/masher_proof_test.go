@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestProofRandomKeys types random keys for an hour, or as long as FATHOM_SOAK says: a quarter of the time in read-only

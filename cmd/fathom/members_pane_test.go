@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // finding is the JSON of `print findings`, with exactly the documented names.

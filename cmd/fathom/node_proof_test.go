@@ -19,8 +19,8 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"fathom/internal/run"
-	"fathom/internal/testcluster"
-	"fathom/internal/testnode"
+	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/testnode"
 	"fathom/watchers"
 )
 

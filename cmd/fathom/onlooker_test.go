@@ -23,9 +23,9 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/cluster/guard"
-	"fathom/internal/canary"
 	"fathom/internal/run"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/canary"
+	"fathom/internal/testutil/testcluster"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"fathom/internal/k9s"
+	"fathom/internal/config/k9s"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/ui"

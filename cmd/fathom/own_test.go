@@ -9,8 +9,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"fathom/cluster"
-	"fathom/internal/k9s"
-	"fathom/internal/testviews"
+	"fathom/internal/config/k9s"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui"
 	"fathom/views"

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/pty"
-	"fathom/internal/testapi"
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testapi"
 )
 
 // withPlugin returns an environment with an API server that accepts any token, and a shell script as the credential

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/pty"
 	"fathom/internal/run"
+	"fathom/internal/testutil/pty"
 )
 
 // Profiles are only served on loopback addresses. Any other address leads to a one-line error that says what to use

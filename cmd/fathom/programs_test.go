@@ -7,8 +7,8 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd"
 
-	"fathom/internal/testapi"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testviews"
 	"fathom/views"
 )
 

@@ -30,7 +30,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // call is a request that can change something. It uses fathom's own clients, below all dialogs and permission checks.

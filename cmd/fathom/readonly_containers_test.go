@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 	"fathom/keymap"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestIntegrationIdlePanes opens all panes of an idle etcd in read-only mode, and then types randomly. All requests

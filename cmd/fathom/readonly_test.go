@@ -27,7 +27,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/cluster"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestIntegrationReadOnly tests the guarantees of --read-only with a recorder in front of a real API server and real

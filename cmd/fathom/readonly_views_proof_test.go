@@ -6,7 +6,7 @@ import (
 	"flag"
 	"testing"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 var readOnlySandbox = flag.String("readonly.sandbox", "", "a running sandbox for TestProofReadOnlyViews, which ends its scheduler and controllers")

@@ -24,8 +24,8 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
-	"fathom/internal/canary"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/canary"
+	"fathom/internal/testutil/testcluster"
 	"fathom/ui/pane"
 	"fathom/watchers"
 )

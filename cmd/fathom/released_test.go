@@ -17,12 +17,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"fathom/backup"
 	"fathom/cluster"
-	"fathom/internal/settings"
+	"fathom/internal/config/settings"
 	"fathom/ui"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers/etcd/backup"
 )
 
 var release = flag.Bool("release", false, "add what fathom offers now to "+releasedFile)

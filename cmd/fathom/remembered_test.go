@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/pty"
-	"fathom/internal/testapi"
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testapi"
 )
 
 // visits simulates a user who opens fathom several times.

@@ -14,8 +14,8 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/cluster"
+	"fathom/internal/config/remember"
 	"fathom/internal/private"
-	"fathom/internal/remember"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/pty"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testcluster"
 )
 
 var (

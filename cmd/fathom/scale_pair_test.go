@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/pty"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testcluster"
 )
 
 var scaleWith = flag.String("scale.with", "", "another build of fathom, for TestScalePair")

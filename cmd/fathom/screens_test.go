@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // openFathom opens the dashboard in a terminal and waits for the first frame.

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 var screenshots = flag.String("screenshots", "", "folder to draw the README's pictures into")

@@ -18,7 +18,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/pty"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestIntegrationSlowLine types a filter into fathom on a real control plane, over 300 ms there and back and 50 KB/s, while pods change.

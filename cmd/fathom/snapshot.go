@@ -12,13 +12,13 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/backup"
+	"fathom/backup/snapfile"
+	"fathom/backup/worker"
 	"fathom/cluster"
 	"fathom/internal/private"
 	"fathom/internal/run"
-	"fathom/internal/snapfile"
 	"fathom/views"
-	"fathom/watchers/etcd/backup"
-	"fathom/watchers/etcd/backup/worker"
 )
 
 // exitBad is the exit code for a snapshot that should not be relied on.

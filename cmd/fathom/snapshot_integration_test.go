@@ -24,8 +24,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 
-	"fathom/internal/testcluster"
-	"fathom/watchers/etcd/backup"
+	"fathom/backup"
+	"fathom/internal/testutil/testcluster"
 )
 
 // independent is a client of the test's own.

@@ -12,12 +12,12 @@ import (
 
 	xterm "github.com/charmbracelet/x/term"
 
+	"fathom/backup"
 	"fathom/internal/figure"
 	"fathom/internal/plain"
 	"fathom/internal/run"
 	"fathom/internal/safe"
 	etcdviews "fathom/views/etcd"
-	"fathom/watchers/etcd/backup"
 )
 
 // progress shows the progress of an operation on a terminal, in one line that is overwritten.

@@ -17,9 +17,9 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/cluster"
+	"fathom/internal/config/remember"
 	"fathom/internal/drafts"
 	"fathom/internal/private"
-	"fathom/internal/remember"
 )
 
 // stateFolder is a copy of a folder in testdata/state, which the release of that name wrote. Only the path of the

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestProofTables compares every kind that can be listed with kubectl.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/pty"
-	"fathom/internal/testetcd"
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testetcd"
 )
 
 // editing is a fathom whose editor is open: it has saved a text, and stays open.

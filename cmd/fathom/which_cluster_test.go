@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testapi"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testcluster"
 )
 
 // testWhichCluster opens one etcd through the contexts of different clusters: fathom says whose it is, asks before it changes another

@@ -22,8 +22,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"fathom/internal/testcluster"
-	"fathom/internal/testnode"
+	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/testnode"
 	"fathom/internal/vt"
 )
 

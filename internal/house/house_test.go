@@ -20,23 +20,23 @@ type pkg struct {
 
 // open are the packages that every package may import.
 var open = []string{
-	"fathom/internal/changes",
+	"fathom/internal/diff/changes",
 	"fathom/internal/drafts",
 	"fathom/internal/editable",
-	"fathom/internal/edits",
+	"fathom/internal/diff/edits",
 	"fathom/internal/figure",
-	"fathom/internal/k9s",
-	"fathom/internal/linediff",
+	"fathom/internal/config/k9s",
+	"fathom/internal/diff/linediff",
 	"fathom/internal/logline",
 	"fathom/internal/mask",
 	"fathom/internal/plain",
 	"fathom/internal/private",
-	"fathom/internal/remember",
+	"fathom/internal/config/remember",
 	"fathom/internal/run",
 	"fathom/internal/safe",
-	"fathom/internal/schedule",
-	"fathom/internal/settings",
-	"fathom/internal/snapfile",
+	"fathom/analysis/schedule",
+	"fathom/internal/config/settings",
+	"fathom/backup/snapfile",
 	"fathom/internal/vt",
 	"fathom/internal/yamltext",
 }
@@ -44,29 +44,29 @@ var open = []string{
 // may lists what a package and those below it may import in addition to the open packages. If several entries match, the
 // longest one applies. "=" allows a package without those below it.
 var may = map[string][]string{
-	"fathom/cluster":              {"fathom/cluster"},
-	"fathom/watchers":             {"fathom/watchers", "fathom/cluster"},
-	"fathom/actions":              {"fathom/actions", "fathom/cluster", "fathom/keymap"},
-	"fathom/views":                {"fathom/actions", "fathom/watchers", "fathom/cluster", "fathom/keymap", "fathom/theme", "fathom/ui/draw", "fathom/ui/table", "fathom/ui/tree", "fathom/ui/text", "fathom/ui/chart", "fathom/ui/pane"},
-	"fathom/views/kube":           {"=fathom/views", "fathom/actions", "fathom/watchers", "fathom/cluster", "fathom/keymap", "fathom/theme", "fathom/ui/draw", "fathom/ui/table", "fathom/ui/tree", "fathom/ui/text", "fathom/ui/chart", "fathom/ui/pane", "fathom/internal/manifests", "fathom/internal/skeleton"},
-	"fathom/views/etcd":           {"=fathom/views", "fathom/actions", "fathom/watchers", "fathom/cluster", "fathom/keymap", "fathom/theme", "fathom/ui/draw", "fathom/ui/table", "fathom/ui/tree", "fathom/ui/text", "fathom/ui/chart", "fathom/ui/pane"},
-	"fathom/ui/pane":              {"fathom/actions", "fathom/watchers", "fathom/keymap", "fathom/theme", "fathom/ui/draw"},
-	"fathom/ui":                   {"fathom/ui", "fathom/actions", "fathom/watchers", "fathom/keymap", "fathom/theme"},
-	"fathom/ui/draw":              {"fathom/theme"},
-	"fathom/ui/table":             {"fathom/ui/draw", "fathom/theme"},
-	"fathom/ui/tree":              {"fathom/ui/draw", "fathom/theme"},
-	"fathom/ui/text":              {"fathom/ui/draw", "fathom/theme"},
-	"fathom/ui/chart":             {"fathom/ui/draw", "fathom/theme"},
-	"fathom/ui/term":              {},
-	"fathom/keymap":               {},
-	"fathom/theme":                {},
-	"fathom/internal":             {},
-	"fathom/internal/testcluster": {},
-	"fathom/internal/testnode":    {"fathom/internal/testcluster"},
-	"fathom/internal/canary":      {"fathom/internal/testcluster"},
-	"fathom/internal/testviews":   {"fathom/internal/testapi", "fathom/cluster", "fathom/watchers", "fathom/theme", "fathom/ui/draw", "fathom/ui/pane"},
-	"fathom/internal/testorigin":  {"fathom/internal/testobject", "fathom/watchers", "fathom/cluster"},
-	"fathom/cmd":                  {"fathom"},
+	"fathom/cluster":                       {"fathom/cluster"},
+	"fathom/watchers":                      {"fathom/watchers", "fathom/cluster"},
+	"fathom/actions":                       {"fathom/actions", "fathom/cluster", "fathom/keymap"},
+	"fathom/views":                         {"fathom/actions", "fathom/watchers", "fathom/cluster", "fathom/keymap", "fathom/theme", "fathom/ui/draw", "fathom/ui/table", "fathom/ui/tree", "fathom/ui/text", "fathom/ui/chart", "fathom/ui/pane"},
+	"fathom/views/kube":                    {"=fathom/views", "fathom/actions", "fathom/watchers", "fathom/cluster", "fathom/keymap", "fathom/theme", "fathom/ui/draw", "fathom/ui/table", "fathom/ui/tree", "fathom/ui/text", "fathom/ui/chart", "fathom/ui/pane", "fathom/internal/manifests", "fathom/internal/skeleton"},
+	"fathom/views/etcd":                    {"=fathom/views", "fathom/actions", "fathom/watchers", "fathom/cluster", "fathom/keymap", "fathom/theme", "fathom/ui/draw", "fathom/ui/table", "fathom/ui/tree", "fathom/ui/text", "fathom/ui/chart", "fathom/ui/pane"},
+	"fathom/ui/pane":                       {"fathom/actions", "fathom/watchers", "fathom/keymap", "fathom/theme", "fathom/ui/draw"},
+	"fathom/ui":                            {"fathom/ui", "fathom/actions", "fathom/watchers", "fathom/keymap", "fathom/theme"},
+	"fathom/ui/draw":                       {"fathom/theme"},
+	"fathom/ui/table":                      {"fathom/ui/draw", "fathom/theme"},
+	"fathom/ui/tree":                       {"fathom/ui/draw", "fathom/theme"},
+	"fathom/ui/text":                       {"fathom/ui/draw", "fathom/theme"},
+	"fathom/ui/chart":                      {"fathom/ui/draw", "fathom/theme"},
+	"fathom/ui/term":                       {},
+	"fathom/keymap":                        {},
+	"fathom/theme":                         {},
+	"fathom/internal":                      {},
+	"fathom/internal/testutil/testcluster": {},
+	"fathom/internal/testutil/testnode":    {"fathom/internal/testutil/testcluster"},
+	"fathom/internal/testutil/canary":      {"fathom/internal/testutil/testcluster"},
+	"fathom/internal/testutil/testviews":   {"fathom/internal/testutil/testapi", "fathom/cluster", "fathom/watchers", "fathom/theme", "fathom/ui/draw", "fathom/ui/pane"},
+	"fathom/internal/testutil/testorigin":  {"fathom/internal/testutil/testobject", "fathom/watchers", "fathom/cluster"},
+	"fathom/cmd":                           {"fathom"},
 }
 
 // ruleFor returns the entry of may that applies to a package, or "".
@@ -137,7 +137,7 @@ func TestWhoKnowsTheTerminal(t *testing.T) {
 				continue
 			}
 			switch ruleFor(p.ImportPath) {
-			case "fathom/ui", "fathom/ui/pane", "fathom/ui/term", "fathom/views", "fathom/views/kube", "fathom/views/etcd", "fathom/internal/testviews", "fathom/cmd", "fathom/theme":
+			case "fathom/ui", "fathom/ui/pane", "fathom/ui/term", "fathom/views", "fathom/views/kube", "fathom/views/etcd", "fathom/internal/testutil/testviews", "fathom/cmd", "fathom/theme":
 			default:
 				t.Errorf("%s imports %s: watchers and actions must not depend on the screen", p.ImportPath, imp)
 			}

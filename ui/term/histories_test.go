@@ -17,8 +17,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
-	"fathom/internal/pty"
 	"fathom/internal/safe"
+	"fathom/internal/testutil/pty"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui"

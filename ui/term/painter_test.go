@@ -8,8 +8,8 @@ import (
 
 	uv "github.com/charmbracelet/ultraviolet"
 
-	"fathom/internal/pty"
 	"fathom/internal/safe"
+	"fathom/internal/testutil/pty"
 	"fathom/theme"
 	"fathom/ui/draw"
 )

@@ -16,8 +16,8 @@ import (
 	uv "github.com/charmbracelet/ultraviolet"
 	"go.uber.org/goleak"
 
-	"fathom/internal/pty"
 	"fathom/internal/safe"
+	"fathom/internal/testutil/pty"
 	"fathom/theme"
 	"fathom/ui/draw"
 )

@@ -9,7 +9,7 @@ import (
 
 	creack "github.com/creack/pty"
 
-	"fathom/internal/pty"
+	"fathom/internal/testutil/pty"
 )
 
 // Test pace with explicit times.

@@ -9,6 +9,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/backup"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/keymap"
@@ -18,7 +19,6 @@ import (
 	"fathom/ui/text"
 	"fathom/views"
 	"fathom/watchers"
-	"fathom/watchers/etcd/backup"
 )
 
 // backupReport is the pane of a snapshot: its content, and the results of its verification and its restore test.

@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/snapfile"
-	"fathom/internal/testviews"
+	"fathom/backup"
+	"fathom/backup/snapfile"
+	"fathom/internal/testutil/testviews"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
 	"fathom/watchers"
-	"fathom/watchers/etcd/backup"
 )
 
 // The ages in a report are updated, and the report says if the snapshot was deleted.

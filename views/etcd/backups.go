@@ -11,9 +11,10 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/backup"
+	"fathom/backup/snapfile"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
-	"fathom/internal/snapfile"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/chart"
@@ -22,7 +23,6 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
-	"fathom/watchers/etcd/backup"
 )
 
 // backups is the pane of the folder with snapshots of etcd: how old the newest is, and whether they can be relied on.

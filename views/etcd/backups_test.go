@@ -4,11 +4,11 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/snapfile"
+	"fathom/backup"
+	"fathom/backup/snapfile"
 	"fathom/theme"
 	"fathom/views"
 	"fathom/watchers"
-	"fathom/watchers/etcd/backup"
 )
 
 // A new file is not necessarily a good backup: it may be damaged, a copy of an old one, or from another cluster.

@@ -9,7 +9,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"fathom/internal/linediff"
+	"fathom/internal/diff/linediff"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"

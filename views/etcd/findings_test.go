@@ -8,7 +8,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/exp/golden"
 
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/draw"
 	"fathom/ui/pane"

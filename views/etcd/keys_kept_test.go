@@ -11,8 +11,8 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/internal/drafts"
-	"fathom/internal/testetcd"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testetcd"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
 )

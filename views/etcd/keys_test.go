@@ -14,8 +14,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"fathom/cluster"
-	"fathom/internal/testetcd"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testetcd"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"fathom/internal/testetcd"
+	"fathom/internal/testutil/testetcd"
 	"fathom/ui/pane"
 	"fathom/views"
 )

@@ -10,8 +10,8 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/drafts"
-	"fathom/internal/testetcd"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testetcd"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/watchers/etcd"

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/watchers/etcd"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"fathom/cluster"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/theme"
 	"fathom/views"
 	"fathom/watchers"

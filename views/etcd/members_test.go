@@ -11,7 +11,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/draw"
 	"fathom/ui/pane"

@@ -19,7 +19,7 @@ import (
 
 	"fathom/actions/journal"
 	"fathom/cluster"
-	"fathom/internal/changes"
+	"fathom/internal/diff/changes"
 	"fathom/internal/figure"
 	"fathom/ui/pane"
 	"fathom/views"

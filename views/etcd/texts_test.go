@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"fathom/internal/drafts"
-	"fathom/internal/testetcd"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testetcd"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 )
 

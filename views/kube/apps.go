@@ -10,12 +10,12 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/analysis/apps"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
-	"fathom/watchers/apps"
 )
 
 // appList shows one row for each application. The keys of objects are for its main part.

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"fathom/internal/run"
-	"fathom/internal/testorigin"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"fathom/cluster"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 )
 

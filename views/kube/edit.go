@@ -16,9 +16,9 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"fathom/actions"
+	"fathom/internal/diff/edits"
 	"fathom/internal/drafts"
 	"fathom/internal/editable"
-	"fathom/internal/edits"
 	"fathom/internal/mask"
 	"fathom/internal/yamltext"
 	"fathom/keymap"

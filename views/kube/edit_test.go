@@ -17,8 +17,8 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
-	"fathom/internal/testapi"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
 )

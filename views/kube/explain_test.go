@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"fathom/internal/skeleton"
-	"fathom/internal/testorigin"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"

@@ -7,12 +7,12 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/analysis/faults"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
-	"fathom/watchers/faults"
 )
 
 // faultList shows everything that does not work, and why.

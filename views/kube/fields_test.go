@@ -8,7 +8,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"fathom/internal/testorigin"
+	"fathom/internal/testutil/testorigin"
 	"fathom/ui/pane"
 	"fathom/watchers"
 )

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"fathom/analysis/find"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
-	"fathom/watchers/find"
 )
 
 // findList shows the objects of all kinds that have a name or a label.

@@ -11,9 +11,9 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
-	"fathom/internal/remember"
-	"fathom/internal/testapi"
-	"fathom/internal/testviews"
+	"fathom/internal/config/remember"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"

@@ -4,13 +4,13 @@ import (
 	"time"
 
 	"fathom/actions"
+	"fathom/analysis/garbage"
 	"fathom/internal/figure"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
-	"fathom/watchers/garbage"
 )
 
 // garbageList shows what should have been cleaned up and was not.

@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"fathom/actions"
-	"fathom/internal/testviews"
+	"fathom/analysis/garbage"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/watchers"
-	"fathom/watchers/garbage"
 )
 
 // foundRows are the rows of a search that has ended.

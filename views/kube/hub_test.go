@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
-	"fathom/internal/testorigin"
+	"fathom/internal/testutil/testorigin"
 	"fathom/watchers"
 )
 

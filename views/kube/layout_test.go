@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/settings"
-	"fathom/internal/testorigin"
-	"fathom/internal/testviews"
+	"fathom/internal/config/settings"
+	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/draw"

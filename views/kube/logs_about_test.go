@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers"
 )

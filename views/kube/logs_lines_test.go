@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/ui/text"

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fathom/internal/testapi"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers"
 )

@@ -14,9 +14,9 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/cluster"
-	"fathom/internal/remember"
-	"fathom/internal/testorigin"
-	"fathom/internal/testviews"
+	"fathom/internal/config/remember"
+	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
 	etcdviews "fathom/views/etcd"

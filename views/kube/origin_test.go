@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"fathom/cluster"
-	"fathom/internal/testorigin"
+	"fathom/internal/testutil/testorigin"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"

@@ -3,10 +3,10 @@ package kube
 import (
 	"time"
 
+	"fathom/backup"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers/etcd/backup"
 )
 
 // backups adds the age of the newest snapshot to the section of etcd. If no folder is configured, only the list says so, because that is

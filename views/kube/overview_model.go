@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"fathom/backup"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/chart"
@@ -12,7 +13,6 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
-	"fathom/watchers/etcd/backup"
 )
 
 // overviewData is the data of the overview: immutable snapshots, each of which may be missing.

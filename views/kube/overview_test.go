@@ -11,8 +11,8 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/internal/remember"
-	"fathom/internal/testviews"
+	"fathom/internal/config/remember"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/watchers"

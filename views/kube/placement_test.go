@@ -9,7 +9,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"fathom/actions"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/draw"
 	"fathom/ui/pane"

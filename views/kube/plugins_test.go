@@ -14,10 +14,10 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
-	"fathom/internal/k9s"
-	"fathom/internal/testapi"
-	"fathom/internal/testorigin"
-	"fathom/internal/testviews"
+	"fathom/internal/config/k9s"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
 )

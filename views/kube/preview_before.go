@@ -13,12 +13,12 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"fathom/internal/changes"
+	"fathom/analysis/faults"
+	"fathom/internal/diff/changes"
 	"fathom/internal/figure"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
-	"fathom/watchers/faults"
 )
 
 // justBefore is how long before a fault a change may have been to be mentioned.

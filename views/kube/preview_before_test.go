@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"fathom/internal/testapi"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testviews"
 	"fathom/watchers"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/mask"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers"
 )

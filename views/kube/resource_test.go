@@ -6,7 +6,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/watchers"

@@ -19,8 +19,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/rand"
 
 	"fathom/actions"
-	"fathom/internal/changes"
-	"fathom/internal/edits"
+	"fathom/internal/diff/changes"
+	"fathom/internal/diff/edits"
 	"fathom/internal/mask"
 	"fathom/keymap"
 	"fathom/theme"

@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/cluster"
-	"fathom/internal/testapi"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"

@@ -13,8 +13,8 @@ import (
 	uv "github.com/charmbracelet/ultraviolet"
 
 	"fathom/actions"
-	"fathom/internal/testapi"
-	"fathom/internal/testviews"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/draw"
 	"fathom/ui/pane"

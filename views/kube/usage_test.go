@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
-	"fathom/internal/remember"
-	"fathom/internal/testorigin"
+	"fathom/internal/config/remember"
+	"fathom/internal/testutil/testorigin"
 	"fathom/keymap"
 	"fathom/ui/draw"
 	"fathom/ui/pane"

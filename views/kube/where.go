@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"fathom/actions"
+	"fathom/analysis/schedule"
 	"fathom/internal/figure"
-	"fathom/internal/schedule"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/draw"

@@ -5,7 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"fathom/internal/schedule"
+	"fathom/analysis/schedule"
 )
 
 func TestVerdictSays(t *testing.T) {

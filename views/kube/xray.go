@@ -8,11 +8,11 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/analysis/xray"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
-	"fathom/watchers/xray"
 )
 
 // xrayView shows what belongs to an object as a tree.

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"fathom/analysis/xray"
 	"fathom/ui/pane"
 	"fathom/watchers"
-	"fathom/watchers/xray"
 )
 
 // Of an object that does not exist, or was not read yet, the tree only knows the kind. The keys for it read the right

@@ -10,7 +10,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	corev1 "k8s.io/api/core/v1"
 
-	"fathom/internal/changes"
+	"fathom/internal/diff/changes"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
 	"fathom/internal/yamltext"

@@ -8,7 +8,7 @@ import (
 	"encoding/hex"
 	"regexp"
 
-	"fathom/internal/linediff"
+	"fathom/internal/diff/linediff"
 )
 
 // Difference is the line-by-line difference of two values of a key, with secrets masked.

@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"fathom/internal/linediff"
+	"fathom/internal/diff/linediff"
 	"fathom/internal/mask"
 )
 

@@ -13,7 +13,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"fathom/cluster"
-	"fathom/internal/testetcd"
+	"fathom/internal/testutil/testetcd"
 )
 
 func keysOf(t *testing.T, url string) *Keys {

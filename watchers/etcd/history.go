@@ -14,7 +14,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"fathom/cluster"
-	"fathom/internal/changes"
+	"fathom/internal/diff/changes"
 )
 
 // Revision is one state of a key that etcd has kept, or its deletion. It does not contain the value; use [Keys.GetAt]

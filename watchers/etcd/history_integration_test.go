@@ -17,7 +17,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestIntegrationHistory reads histories from a real cluster, and compares them with what an independent client did.

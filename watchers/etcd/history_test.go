@@ -10,7 +10,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"fathom/internal/testetcd"
+	"fathom/internal/testutil/testetcd"
 )
 
 // walk reads a whole history in pages.

@@ -22,7 +22,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 func sandboxEnv(t *testing.T, c *testcluster.Cluster) map[string]string {

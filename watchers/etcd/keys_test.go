@@ -12,7 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/cluster"
-	"fathom/internal/testetcd"
+	"fathom/internal/testutil/testetcd"
 )
 
 // open opens the cluster of fake members.

@@ -11,7 +11,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 )
 
 // watchSandbox starts a watcher, in read-only mode, as fathom does.

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"fathom/cluster"
-	"fathom/internal/foreign"
 	"fathom/internal/run"
+	"fathom/internal/testutil/foreign"
 	"fathom/watchers"
 )
 

@@ -14,7 +14,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"fathom/cluster"
-	"fathom/internal/testcluster"
+	"fathom/internal/testutil/testcluster"
 	"fathom/watchers"
 )
 

@@ -1,0 +1,97 @@
+// Package apps finds out which workloads form an application, and how each application is doing: what runs, on which nodes, whether it works,
+// and by which names it can be reached.
+package apps
+
+import (
+	"slices"
+	"time"
+
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"fathom/analysis/faults"
+	"fathom/watchers"
+)
+
+// App is an application. All texts are untrusted.
+type App struct {
+	Namespace string
+	Name      string
+	By        string                // what says that its parts belong together: "Kafka/events", "label app.kubernetes.io/instance", "its name"
+	Parts     []watchers.ObjectName // workloads, cron jobs, and pods on their own, the largest first
+	Main      watchers.Row          // of the part with the worst fault, or else of the largest
+	MainKind  string
+	Ready     int // pods
+	Desired   int
+	Unplaced  int // pods that have no node
+	Nodes     []string
+	Zones     []string
+	Versions  []string // tags of the images that should run, that of the main container first
+	Previous  []string // other tags that Deployments still run
+	Updating  bool     // pods of other workloads may still run other tags
+	Restarts  int64
+	Changed   time.Time     // when the newest version of one of its parts was rolled out
+	Hosts     []string      // names by which it can be reached, those from outside first
+	Fault     *faults.Fault // the worst of its parts; nil if all work
+	Unchecked bool          // its services have not been judged yet
+	Broken    int           // how many parts have a fault
+}
+
+// ID implements [watchers.Row].
+func (a *App) ID() string { return a.Namespace + "/" + a.Name }
+
+// GetNamespace implements [watchers.Row].
+func (a *App) GetNamespace() string { return a.Namespace }
+
+// GetName implements [watchers.Row].
+func (a *App) GetName() string { return a.Name }
+
+// Has reports whether a pod belongs to the application.
+func (a *App) Has(p *watchers.PodRow) bool {
+	of := partOf(p)
+	return of.Namespace == a.Namespace && slices.ContainsFunc(a.Parts, func(part watchers.ObjectName) bool {
+		return part == of || part.Kind == "CronJob" && of.Kind == "Job" && watchers.OfCronJob(of.Name, part.Name)
+	})
+}
+
+// marks are the labels by which GitOps tools and Helm mark what belongs together, and the names of these tools.
+var marks = []struct{ label, by string }{
+	{"app.kubernetes.io/instance", ""}, {"app.kubernetes.io/part-of", ""}, {"app.kubernetes.io/name", ""},
+	{"release", "Helm release"}, {"meta.helm.sh/release-name", "Helm release"},
+	{"argocd.argoproj.io/instance", "Argo CD"}, {"kustomize.toolkit.fluxcd.io/name", "Flux"}, {"helm.toolkit.fluxcd.io/name", "Flux"},
+	{"app", ""}, {"k8s-app", ""},
+}
+
+// builtin are the owners that Kubernetes itself makes; any other owner is an application.
+var builtin = map[string]bool{"": true, "Deployment": true, "ReplicaSet": true, "StatefulSet": true, "DaemonSet": true, "Job": true, "CronJob": true, "Node": true}
+
+// isBuiltin reports whether an object is one of these, and not one of a custom resource with the same name.
+func isBuiltin(x watchers.ObjectName) bool {
+	return builtin[x.Kind] && scheme.Scheme.IsGroupRegistered(x.Group)
+}
+
+// nameOf returns the application to which an object belongs, and what says so.
+func nameOf(m *watchers.Meta, kind string, owner watchers.ObjectName) (name, by string) {
+	if !isBuiltin(owner) {
+		return owner.Name, owner.Kind + "/" + owner.Name
+	}
+	for _, mark := range marks {
+		if v := m.Labels.Get(mark.label); v != "" {
+			if mark.by != "" {
+				return v, mark.by + " " + v
+			}
+			return v, "label " + mark.label
+		}
+	}
+	return m.Name, kind + "/" + m.Name
+}
+
+// Broke reports whether a fault is about a part of the application.
+func (a *App) Broke(r watchers.Row) bool {
+	f, ok := r.(*faults.Fault)
+	if !ok {
+		return false
+	}
+	job, ok := f.Row.(*watchers.JobRow)
+	return slices.Contains(a.Parts, f.Of.NameOf(f)) || ok && slices.Contains(a.Parts, job.Owner) ||
+		slices.ContainsFunc(f.Affects, func(x watchers.ObjectName) bool { return slices.Contains(a.Parts, x) })
+}

@@ -1,0 +1,171 @@
+package apps
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"fathom/analysis/faults"
+	"fathom/watchers"
+)
+
+// apps puts the parts together.
+func (f *finder) apps(broken map[watchers.ObjectName]*faults.Fault) map[string]*App {
+	all, outside := map[string]*App{}, f.outside()
+	for id, r := range f.parts {
+		m, owner := watchers.MetaOf(r), watchers.ObjectName{}
+		desired, changed := 0, m.Created
+		switch r := r.(type) {
+		case *watchers.WorkloadRow:
+			owner, desired = r.Owner, int(r.Desired)
+			changed = later(changed, later(f.rolled[id], r.Progressed)) // a rollback creates no ReplicaSet
+		case *watchers.JobRow:
+			if owner = r.Owner; !r.Finished.IsZero() && broken[id] == nil {
+				continue // it has nothing more to do
+			}
+			desired = int(r.Active)
+		case *watchers.PodRow:
+			if owner, desired = r.Owner, 1; r.Phase == "Succeeded" {
+				continue
+			}
+		}
+		name, by := nameOf(m, id.Kind, owner)
+		if p, ok := r.(*watchers.PodRow); ok && owner.Kind == "Node" { // the kubelet adds the node to the names of static pods
+			name, by = strings.TrimSuffix(p.Name, "-"+p.Node), "static pods"
+		}
+		a := all[id.Namespace+"/"+name]
+		if a == nil {
+			a = &App{Namespace: id.Namespace, Name: name, By: by}
+			all[a.ID()] = a
+		}
+		a.By = max(a.By, by) // parts may name it for different reasons: always show the same one
+		a.Parts, a.Desired, a.Changed = append(a.Parts, id), a.Desired+desired, later(a.Changed, changed)
+		f.count(a, f.tallies[id], outside)
+		fault := broken[id]
+		for job := range f.runs[id] {
+			a.Desired += int(job.Active)
+			run := jobResource.NameOf(job)
+			f.count(a, f.tallies[run], outside)
+			if f.isLatest(id, job) {
+				fault = worse(fault, broken[run])
+			}
+		}
+		if fault != nil {
+			a.Broken++
+			a.Fault = worse(a.Fault, fault)
+		}
+	}
+	for _, a := range all {
+		f.complete(a)
+	}
+	return all
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// complete adds what depends on all parts of an application, and sorts its lists.
+func (f *finder) complete(a *App) {
+	size := func(id watchers.ObjectName) int32 {
+		if w, ok := f.parts[id].(*watchers.WorkloadRow); ok {
+			return 1 + w.Desired
+		}
+		return 0
+	}
+	slices.SortFunc(a.Parts, func(x, y watchers.ObjectName) int {
+		return cmp.Or(cmp.Compare(size(y), size(x)), cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Name, y.Name))
+	})
+	main := a.Parts[0]
+	if a.Fault != nil && slices.Contains(a.Parts, a.Fault.Of.NameOf(a.Fault)) {
+		main = a.Fault.Of.NameOf(a.Fault)
+	}
+	a.Main, a.MainKind = f.parts[main], main.Kind
+	add := func(to *[]string, images watchers.Names) {
+		for _, image := range images.Split() {
+			if v := tag(image); !slices.Contains(a.Versions, v) && !slices.Contains(*to, v) {
+				*to = append(*to, v)
+			}
+		}
+	}
+	for _, id := range a.Parts {
+		switch r := f.parts[id].(type) {
+		case *watchers.WorkloadRow:
+			add(&a.Versions, r.Images)
+			a.Updating = a.Updating || r.Kind != "Deployment" && (r.Updating || r.Observed < r.Generation)
+		case *watchers.CronJobRow:
+			add(&a.Versions, r.Images)
+		}
+	}
+	for _, id := range a.Parts {
+		w, _ := f.parts[id].(*watchers.WorkloadRow)
+		for set := range f.serving[id] {
+			if w != nil && set.Images != w.Images {
+				add(&a.Previous, set.Images)
+			}
+		}
+	}
+	slices.Sort(a.Previous)
+	slices.SortFunc(a.Hosts, func(x, y string) int { return cmp.Or(cmp.Compare(inside(x), inside(y)), cmp.Compare(x, y)) })
+	a.Hosts = slices.Compact(a.Hosts)
+}
+
+// union returns what is in either of two sorted lists, sorted, in a new list.
+func union(a, b []string) []string {
+	both := append(slices.Clone(a), b...)
+	slices.Sort(both)
+	return slices.Compact(both)
+}
+
+func inside(host string) int {
+	if strings.HasSuffix(host, ".svc") {
+		return 1
+	}
+	return 0
+}
+
+// hosts returns the names that lead to a pod: those of its services in the cluster, of their load balancers, and of the ingresses and other
+// routes before them.
+func (f *finder) hosts(t *tally, outside map[types.NamespacedName][]string) (names []string) {
+	p := t.sample
+	for s, sel := range f.services[p.Namespace] {
+		if !sel.Matches(p.Labels) {
+			continue
+		}
+		if s.ClusterIP != "None" || t.ready > 0 { // the name of a headless service leads to its ready pods, if there are any
+			names = append(names, s.Name+"."+s.Namespace+".svc")
+		}
+		if s.Type == "LoadBalancer" && s.External != "<pending>" {
+			names = append(names, strings.Split(s.External, ",")...)
+		}
+		names = append(names, outside[types.NamespacedName{Namespace: s.Namespace, Name: s.Name}]...)
+	}
+	return names
+}
+
+// tag returns the version of an image: its tag, or the beginning of its digest.
+func tag(image string) string {
+	name := image[strings.LastIndex(image, "/")+1:]
+	if name, digest, ok := strings.Cut(name, "@sha256:"); ok && !strings.Contains(name, ":") {
+		return digest[:min(len(digest), 12)]
+	}
+	name, _, _ = strings.Cut(name, "@")
+	if _, v, ok := strings.Cut(name, ":"); ok {
+		return v
+	}
+	return "latest"
+}
+
+// Same implements [watchers.Finding].
+func (a *App) Same(b *App) bool {
+	return a.By == b.By && slices.Equal(a.Parts, b.Parts) && a.Ready == b.Ready && a.Desired == b.Desired && slices.Equal(a.Nodes, b.Nodes) && slices.Equal(a.Zones, b.Zones) &&
+		slices.Equal(a.Versions, b.Versions) && a.Restarts == b.Restarts && a.Changed.Equal(b.Changed) && slices.Equal(a.Hosts, b.Hosts) && a.Broken == b.Broken &&
+		a.Main == b.Main && slices.Equal(a.Previous, b.Previous) && a.Updating == b.Updating && a.Unplaced == b.Unplaced && a.Unchecked == b.Unchecked &&
+		(a.Fault == nil) == (b.Fault == nil) && (a.Fault == nil || a.Fault.Same(b.Fault))
+}

@@ -1,0 +1,348 @@
+package apps
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	"fathom/analysis/faults"
+	"fathom/cluster"
+	"fathom/internal/run"
+	"fathom/watchers"
+)
+
+// Open starts looking for applications in a namespace, or in all if it is empty.
+func Open(g *run.Group, h *watchers.Hub, namespace string) *watchers.Findings[*App] {
+	f := newFinder(h, namespace)
+	return watchers.Find(g, h, f, f.turns())
+}
+
+// around are the kinds whose faults can keep an application from working although its pods are ready, or explain why they are not.
+var around = []string{"services", "horizontalpodautoscalers.autoscaling", "persistentvolumeclaims"}
+
+// turns reads these kinds in turn, and the routes that lead to services besides ingresses.
+func (f *finder) turns() *watchers.Turns {
+	t := &f.faults.Turns
+	keep := func(kind string, routes map[types.NamespacedName][]string) {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.reached[kind] = routes
+	}
+	judge, forget := t.Look, t.Forget
+	t.First = around
+	t.Only = func(r cluster.Resource) bool {
+		return watchers.LeadsToServices(r.Group, r.Kind) || slices.Contains(around, r.FullName())
+	}
+	t.Forget = func(kind string) { keep(kind, nil); forget(kind) }
+	t.Look = func(ctx context.Context, r cluster.Resource) (bool, error) {
+		if slices.Contains(around, r.FullName()) {
+			return judge(ctx, r)
+		}
+		found := map[types.NamespacedName][]string{}
+		err := t.Hub.Each(ctx, r.GVR(), t.Namespace, func(o *unstructured.Unstructured) { leadTo(found, watchers.RoutesOf(o)) })
+		if err == nil {
+			keep(r.FullName(), found)
+		}
+		return false, err
+	}
+	return t
+}
+
+// leadTo adds the names by which services are reached.
+func leadTo(names map[types.NamespacedName][]string, routes []watchers.Route) {
+	for _, r := range routes {
+		if r.Host != "" && !strings.HasPrefix(r.Host, "*") {
+			to := types.NamespacedName{Namespace: r.Namespace, Name: r.Service}
+			names[to] = append(names[to], strings.TrimSuffix(r.Host+r.Path, "/"))
+		}
+	}
+}
+
+// tally sums up the pods of a part, so that a change of a pod costs the same however many there are.
+type tally struct {
+	pods, ready int
+	unplaced    int // pods without a node
+	restarts    int64
+	nodes       []string         // on which they run, sorted
+	counts      []int32          // how many are on each of them
+	lent        bool             // an App has nodes, so it must be copied before it is changed
+	zones       []string         // of these nodes, sorted; see zonesOf
+	zonesAsOf   int              // the finder's zoneChanges when zones was made; 0 after a change
+	sample      *watchers.PodRow // one of them, for what all have in common
+}
+
+// on counts a pod on a node, or one less if n is -1.
+func (t *tally) on(node string, n int) {
+	i, found := slices.BinarySearch(t.nodes, node)
+	if found && t.counts[i]+int32(n) > 0 {
+		t.counts[i] += int32(n)
+		return
+	}
+	if t.zonesAsOf = 0; t.lent {
+		t.nodes, t.lent = append(make([]string, 0, len(t.nodes)+1), t.nodes...), false
+	}
+	if found {
+		t.nodes, t.counts = slices.Delete(t.nodes, i, i+1), slices.Delete(t.counts, i, i+1)
+	} else if n > 0 {
+		t.nodes, t.counts = slices.Insert(t.nodes, i, node), slices.Insert(t.counts, i, 1)
+	}
+}
+
+// nodeNames returns the sorted names of the nodes. It must not be changed.
+func (t *tally) nodeNames() []string {
+	t.lent = true
+	return t.nodes
+}
+
+// zonesOf returns the sorted zones of the nodes of a part. They must not be changed.
+func (f *finder) zonesOf(t *tally) []string {
+	if t.zonesAsOf != f.zoneChanges {
+		t.zones, t.zonesAsOf = nil, f.zoneChanges
+		for _, node := range t.nodes {
+			if z := f.zones[node]; z != "" && !slices.Contains(t.zones, z) { // there are few
+				t.zones = append(t.zones, z)
+			}
+		}
+		slices.Sort(t.zones)
+	}
+	return t.zones
+}
+
+var podResource, jobResource, cronJobResource = watchers.ResourceOf(watchers.Pods()), watchers.ResourceOf(watchers.Jobs()), watchers.ResourceOf(watchers.CronJobs())
+
+// finder puts the workloads together.
+type finder struct {
+	faults faults.Finder
+	keys   []watchers.Key
+
+	tallies     map[watchers.ObjectName]*tally
+	parts       map[watchers.ObjectName]watchers.Row
+	services    map[string]map[*watchers.ServiceRow]labels.Selector // by namespace
+	routes      map[*watchers.IngressRow]struct{}
+	runs        map[watchers.ObjectName]map[*watchers.JobRow]struct{}      // of each cron job
+	rolled      map[watchers.ObjectName]time.Time                          // when the newest ReplicaSet of a Deployment was created
+	serving     map[watchers.ObjectName]map[*watchers.WorkloadRow]struct{} // the ReplicaSets of a Deployment that have ready pods
+	zones       map[string]string                                          // of the nodes
+	zoneChanges int                                                        // counts from 1
+
+	mu      sync.Mutex
+	reached map[string]map[types.NamespacedName][]string // what the objects of other kinds lead to
+}
+
+func newFinder(h *watchers.Hub, namespace string) *finder {
+	f := &finder{faults: faults.NewFinder(h, namespace, false), reached: map[string]map[types.NamespacedName][]string{}}
+	f.keys = f.faults.Keys() // which include the nodes
+	for _, gvr := range []schema.GroupVersionResource{watchers.Services(), watchers.Ingresses(), watchers.CronJobs()} {
+		f.keys = append(f.keys, watchers.Key{GVR: gvr, Namespace: namespace})
+	}
+	return f
+}
+
+// Keys implements [watchers.Finder].
+func (f *finder) Keys() []watchers.Key { return f.keys }
+
+func (f *finder) reset() {
+	f.zoneChanges = 1
+	f.serving = map[watchers.ObjectName]map[*watchers.WorkloadRow]struct{}{}
+	f.runs = map[watchers.ObjectName]map[*watchers.JobRow]struct{}{}
+	f.tallies, f.parts, f.rolled, f.zones = map[watchers.ObjectName]*tally{}, map[watchers.ObjectName]watchers.Row{}, map[watchers.ObjectName]time.Time{}, map[string]string{}
+	f.services, f.routes = map[string]map[*watchers.ServiceRow]labels.Selector{}, map[*watchers.IngressRow]struct{}{}
+}
+
+// Take implements [watchers.Finder].
+func (f *finder) Take(in watchers.Inputs) {
+	f.faults.Take(in)
+	for i, k := range f.keys {
+		full, changes := in.Changes(k)
+		if full && i == 0 { // all are, if one is
+			f.reset()
+		}
+		for before, after := range changes {
+			if a, ok := before.(*watchers.NodeRow); ok {
+				if b, ok := after.(*watchers.NodeRow); ok && a.Zone == b.Zone {
+					continue // nothing else of a node matters here
+				}
+			}
+			f.take(before, -1)
+			f.take(after, 1)
+		}
+	}
+}
+
+// Each implements [watchers.Finder].
+func (f *finder) Each(in watchers.Inputs, put func(*App)) {
+	unchecked := !f.faults.Read("services") // before the faults, so that it never runs ahead of them
+	broken := map[watchers.ObjectName]*faults.Fault{}
+	for _, x := range f.faults.All(in) {
+		for _, id := range append([]watchers.ObjectName{x.Of.NameOf(x)}, x.Affects...) {
+			broken[id] = worse(broken[id], x)
+		}
+	}
+	for _, a := range f.apps(broken) {
+		a.Unchecked = unchecked
+		put(a)
+	}
+}
+
+// take adds a row, or removes it if n is -1.
+func (f *finder) take(r watchers.Row, n int) {
+	switch r := r.(type) {
+	case *watchers.PodRow:
+		f.pod(r, n)
+	case *watchers.WorkloadRow:
+		if r.Kind == "ReplicaSet" && r.Owner.Kind == "Deployment" {
+			if n > 0 && r.Created.After(f.rolled[r.Owner]) {
+				f.rolled[r.Owner] = r.Created
+			}
+			if r.Ready > 0 {
+				member(f.serving, r.Owner, r, n)
+			}
+			return
+		}
+		f.part(r.ObjectName(), r, n)
+	case *watchers.JobRow:
+		if of := r.Owner; of.Kind == "CronJob" {
+			member(f.runs, of, r, n)
+		}
+		if r.Owner.Kind == "" || !isBuiltin(r.Owner) {
+			f.part(jobResource.NameOf(r), r, n)
+		}
+	case *watchers.CronJobRow:
+		f.part(cronJobResource.NameOf(r), r, n)
+	case *watchers.ServiceRow:
+		if f.services[r.Namespace] == nil {
+			f.services[r.Namespace] = map[*watchers.ServiceRow]labels.Selector{}
+		}
+		if n < 0 {
+			delete(f.services[r.Namespace], r)
+		} else if sel, err := labels.Parse(r.Selector); err == nil && r.Selector != "" {
+			f.services[r.Namespace][r] = sel
+		}
+	case *watchers.IngressRow:
+		if n < 0 {
+			delete(f.routes, r)
+		} else {
+			f.routes[r] = struct{}{}
+		}
+	case *watchers.NodeRow:
+		if f.zoneChanges++; n > 0 {
+			f.zones[r.Name] = r.Zone
+		} else {
+			delete(f.zones, r.Name)
+		}
+	}
+}
+
+// member adds a row to the set of its owner, or removes it if n is -1.
+func member[R comparable](sets map[watchers.ObjectName]map[R]struct{}, owner watchers.ObjectName, r R, n int) {
+	if sets[owner] == nil {
+		sets[owner] = map[R]struct{}{}
+	}
+	if n > 0 {
+		sets[owner][r] = struct{}{}
+	} else if delete(sets[owner], r); len(sets[owner]) == 0 {
+		delete(sets, owner)
+	}
+}
+
+func (f *finder) part(id watchers.ObjectName, r watchers.Row, n int) {
+	if n > 0 {
+		f.parts[id] = r
+	} else if f.parts[id] == r {
+		delete(f.parts, id)
+	}
+}
+
+// partOf returns the part to which a pod counts. One that a custom resource owns is a part of its own, because that is not watched.
+func partOf(p *watchers.PodRow) watchers.ObjectName {
+	if of := p.BelongsTo(); isBuiltin(of) {
+		return of
+	}
+	return podResource.NameOf(p)
+}
+
+func (f *finder) pod(p *watchers.PodRow, n int) {
+	id := partOf(p)
+	if id == podResource.NameOf(p) {
+		f.part(id, p, n)
+	}
+	if p.Phase == "Succeeded" || p.Phase == "Failed" || p.Class == watchers.PodTerminating {
+		return
+	}
+	t := f.tallies[id]
+	if t == nil {
+		t = &tally{}
+		f.tallies[id] = t
+	}
+	t.pods += n
+	if p.Class == watchers.PodRunning {
+		t.ready += n
+	}
+	t.restarts += int64(n) * int64(p.Restarts)
+	if p.Node != "" {
+		t.on(p.Node, n)
+	} else {
+		t.unplaced += n
+	}
+	switch {
+	case t.pods <= 0:
+		delete(f.tallies, id)
+	case n > 0 && (t.sample == nil || !p.Created.Before(t.sample.Created)): // the newest has the labels of the present template
+		t.sample = p
+	}
+}
+
+// count adds the pods of a part, if it has any.
+func (f *finder) count(a *App, t *tally, outside map[types.NamespacedName][]string) {
+	if t == nil {
+		return
+	}
+	a.Ready, a.Unplaced, a.Restarts = a.Ready+t.ready, a.Unplaced+t.unplaced, a.Restarts+t.restarts
+	if a.Nodes == nil {
+		a.Nodes, a.Zones = t.nodeNames(), f.zonesOf(t)
+	} else if len(t.nodes) > 0 {
+		a.Nodes, a.Zones = union(a.Nodes, t.nodeNames()), union(a.Zones, f.zonesOf(t))
+	}
+	a.Hosts = append(a.Hosts, f.hosts(t, outside)...)
+}
+
+// isLatest reports whether no later run of a cron job has succeeded.
+func (f *finder) isLatest(of watchers.ObjectName, job *watchers.JobRow) bool {
+	for j := range f.runs[of] {
+		if j.Status == "Complete" && j.Created.After(job.Created) {
+			return false
+		}
+	}
+	return true
+}
+
+// worse returns the worse of two faults, either of which may be nil, and the first by name if they are equally bad.
+func worse(a, b *faults.Fault) *faults.Fault {
+	if a == nil || b != nil && (b.Level > a.Level || b.Level == a.Level && b.Name < a.Name) {
+		return b
+	}
+	return a
+}
+
+// outside returns the names by which services are reached from outside the cluster.
+func (f *finder) outside() map[types.NamespacedName][]string {
+	names := map[types.NamespacedName][]string{}
+	for in := range f.routes {
+		leadTo(names, in.ToServices)
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, kind := range f.reached {
+		for to, more := range kind {
+			names[to] = append(names[to], more...)
+		}
+	}
+	return names
+}

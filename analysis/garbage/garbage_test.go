@@ -1,0 +1,290 @@
+package garbage
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	"fathom/cluster"
+	"fathom/internal/testutil/testorigin"
+	"fathom/watchers"
+)
+
+var now = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
+
+var kinds = map[string]cluster.Resource{
+	"ConfigMap":             {Name: "configmaps", Version: "v1", Kind: "ConfigMap", Namespaced: true},
+	"Secret":                {Name: "secrets", Version: "v1", Kind: "Secret", Namespaced: true},
+	"PersistentVolumeClaim": {Name: "persistentvolumeclaims", Version: "v1", Kind: "PersistentVolumeClaim", Namespaced: true},
+	"PersistentVolume":      {Name: "persistentvolumes", Version: "v1", Kind: "PersistentVolume"},
+	"Pod":                   {Name: "pods", Version: "v1", Kind: "Pod", Namespaced: true},
+	"Service":               {Name: "services", Version: "v1", Kind: "Service", Namespaced: true},
+	"Role":                  {Name: "roles", Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "Role", Namespaced: true},
+	"Ingress":               {Name: "ingresses", Group: "networking.k8s.io", Version: "v1", Kind: "Ingress", Namespaced: true},
+	"Deployment":            {Name: "deployments", Group: "apps", Version: "v1", Kind: "Deployment", Namespaced: true},
+	"StatefulSet":           {Name: "statefulsets", Group: "apps", Version: "v1", Kind: "StatefulSet", Namespaced: true},
+	"ReplicaSet":            {Name: "replicasets", Group: "apps", Version: "v1", Kind: "ReplicaSet", Namespaced: true},
+	"Job":                   {Name: "jobs", Group: "batch", Version: "v1", Kind: "Job", Namespaced: true},
+	"Widget":                {Name: "widgets", Group: "example.io", Version: "v1", Kind: "Widget", Namespaced: true},
+}
+
+// swept reads objects as the sweep does: first the configuration, then what may refer to it. Those without a namespace are in shop.
+func swept(t *testing.T, objects ...string) *sweep {
+	t.Helper()
+	s := newSweep(nil, "")
+	byKind := map[string][]*unstructured.Unstructured{}
+	for _, text := range objects {
+		o := object(t, text)
+		byKind[o.GetKind()] = append(byKind[o.GetKind()], o)
+	}
+	read := func(kind string) {
+		r := s.reader(kinds[kind])
+		for _, o := range byKind[kind] {
+			if kind != "Pod" {
+				r.object(o)
+				continue
+			}
+			_, typed := watchers.RowOf(o, watchers.ResourceOf(watchers.Pods()))
+			r.pod(typed.(*corev1.Pod))
+		}
+		s.readings[r.kind] = r.reading
+		delete(byKind, kind)
+	}
+	for _, kind := range []string{"ConfigMap", "Secret", "PersistentVolumeClaim", "Pod"} {
+		read(kind)
+	}
+	for kind := range byKind {
+		read(kind)
+	}
+	s.complete = true
+	return s
+}
+
+func object(t *testing.T, text string) *unstructured.Unstructured {
+	t.Helper()
+	o := &unstructured.Unstructured{}
+	if err := yaml.Unmarshal([]byte(text), &o.Object); err != nil {
+		t.Fatal(err)
+	}
+	if o.GetNamespace() == "" && o.GetKind() != "PersistentVolume" {
+		o.SetNamespace("shop")
+	}
+	return o
+}
+
+func (s *sweep) says(now time.Time) (all []string) {
+	s.judge()
+	s.each(now, func(f Finding) { all = append(all, f.Category.String()+": "+f.Of.Kind+" "+f.Name+": "+f.Why) })
+	return all
+}
+
+const (
+	settings = "{kind: ConfigMap, metadata: {name: settings}}"
+	token    = "{kind: Secret, metadata: {name: token}}"
+	data     = "{kind: PersistentVolumeClaim, metadata: {name: data-db-0}}"
+)
+
+// Whatever may refer to an object keeps it from being called unused.
+func TestReferences(t *testing.T) {
+	for name, c := range map[string]struct {
+		config, other string
+		used          bool
+	}{
+		"nothing":              {settings, "{kind: Pod, metadata: {name: web}}", false},
+		"volume":               {settings, "{kind: Pod, metadata: {name: web}, spec: {volumes: [{name: v, configMap: {name: settings}}]}}", true},
+		"other kind":           {settings, "{kind: Pod, metadata: {name: web}, spec: {volumes: [{name: v, secret: {secretName: settings}}]}}", false},
+		"other namespace":      {settings, "{kind: Pod, metadata: {name: web, namespace: data}, spec: {volumes: [{name: v, configMap: {name: settings}}]}}", false},
+		"template":             {token, "{kind: Deployment, metadata: {name: web}, spec: {template: {spec: {containers: [{name: a, envFrom: [{secretRef: {name: token}}]}]}}}}", true},
+		"name of a container":  {settings, "{kind: Deployment, metadata: {name: settings}, spec: {template: {spec: {containers: [{name: settings}]}}}}", false},
+		"argument":             {settings, "{kind: Pod, metadata: {name: web, namespace: ops}, spec: {containers: [{name: a, args: ['--config=shop/settings']}]}}", true},
+		"TLS":                  {token, "{kind: Ingress, metadata: {name: web}, spec: {tls: [{secretName: token}]}}", true},
+		"annotation":           {token, "{kind: Ingress, metadata: {name: web, annotations: {example.io/auth: shop/token}}}", true},
+		"selector":             {settings, "{kind: Service, metadata: {name: web}, spec: {selector: {app: settings}}}", false},
+		"role":                 {token, "{kind: Role, metadata: {name: web}, rules: [{resources: [secrets], resourceNames: [token]}]}", true},
+		"custom resource":      {token, "{kind: Widget, metadata: {name: web}, spec: {deep: [{secretRef: {name: token}}]}}", true},
+		"its status":           {token, "{kind: Widget, metadata: {name: web}, status: {secretRef: {name: token}}}", true},
+		"its inventory":        {token, "{kind: Widget, metadata: {name: web}, status: {resources: [{name: token}]}}", false},
+		"StatefulSet":          {data, "{kind: StatefulSet, metadata: {name: db}, spec: {volumeClaimTemplates: [{metadata: {name: data}}]}}", true},
+		"other StatefulSet":    {data, "{kind: StatefulSet, metadata: {name: cache}, spec: {volumeClaimTemplates: [{metadata: {name: data}}]}}", false},
+		"its volume":           {data, "{kind: PersistentVolume, metadata: {name: v}, spec: {claimRef: {namespace: shop, name: data-db-0}}, status: {phase: Bound}}", false},
+		"Kubernetes' own":      {"{kind: ConfigMap, metadata: {name: kubeadm-config, namespace: kube-system}}", "{kind: Pod, metadata: {name: web}}", true},
+		"found by its label":   {"{kind: ConfigMap, metadata: {name: board, labels: {grafana_dashboard: '1'}}}", "{kind: Pod, metadata: {name: web}}", true},
+		"made by its owner":    {"{kind: Secret, metadata: {name: made, ownerReferences: [{kind: Widget, name: w, uid: w}]}}", "{kind: Widget, metadata: {name: w, uid: w}}", true},
+		"a release of Helm":    {"{kind: Secret, metadata: {name: sh.helm.release.v1.web.v1, labels: {owner: helm}}}", "{kind: Pod, metadata: {name: web}}", true},
+		"root certificates":    {"{kind: ConfigMap, metadata: {name: kube-root-ca.crt}}", "{kind: Pod, metadata: {name: web}}", true},
+		"its own last version": {settings, `{kind: Deployment, metadata: {name: web, annotations: {kubectl.kubernetes.io/last-applied-configuration: '{"name":"settings"}'}}}`, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if said := swept(t, c.config, c.other).says(now); (len(said) == 0) != c.used {
+				t.Errorf("%q", said)
+			}
+		})
+	}
+}
+
+// Nothing is called unused while something that may refer to it has not been read since it exists.
+func TestUnusedNeedsEveryKind(t *testing.T) {
+	s := swept(t, settings, "{kind: Widget, metadata: {name: w}}")
+	if said := s.says(now); len(said) != 1 {
+		t.Fatalf("%q", said)
+	}
+	widgets := s.readings["widgets.example.io"]
+	widgets.at = widgets.at.Add(-time.Hour)
+	if said := s.says(now); len(said) != 0 {
+		t.Errorf("before widgets were read again: %q", said)
+	}
+	widgets.err = errors.New("forbidden")
+	if said := s.says(now); len(said) != 1 || !strings.Contains(said[0], "could not read 1") {
+		t.Errorf("without permission for widgets: %q", said)
+	}
+	s.readings["pods"].err = errors.New("forbidden")
+	if said := s.says(now); len(said) != 0 {
+		t.Errorf("without permission for pods: %q", said)
+	}
+}
+
+func TestLeftOver(t *testing.T) {
+	for name, c := range map[string]struct{ object, says string }{
+		"finalizer": {"{kind: Widget, metadata: {name: w, deletionTimestamp: '2026-11-21T09:00:00Z', finalizers: [example.io/keep]}}", "stuck deletion: Widget w: Finalizer example.io/keep holds it"},
+		"lost node": {"{kind: Pod, metadata: {name: w, deletionTimestamp: '2026-11-21T09:00:00Z'}, spec: {nodeName: n1}}", "stuck deletion: Pod w: Node n1 has not confirmed"},
+		"in time":   {"{kind: Pod, metadata: {name: w, deletionTimestamp: '2026-11-21T10:00:20Z'}, spec: {nodeName: n1}}", ""},
+		"released": {"{kind: PersistentVolume, metadata: {name: v}, spec: {persistentVolumeReclaimPolicy: Retain, claimRef: {namespace: shop, name: db}}, status: {phase: Released}}",
+			"released volume: PersistentVolume v: Its claim shop/db was deleted. Its policy is Retain"},
+		"bound": {"{kind: PersistentVolume, metadata: {name: v}, status: {phase: Bound}}", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			said := strings.Join(swept(t, c.object).says(now), "\n")
+			if (said == "") != (c.says == "") || !strings.HasPrefix(said, c.says) {
+				t.Errorf("%q", said)
+			}
+		})
+	}
+}
+
+// An object has lost its owner if nobody can find that, and if Kubernetes had time to delete the object.
+func TestOrphans(t *testing.T) {
+	s := swept(t, "{kind: Widget, metadata: {name: w, uid: w, ownerReferences: [{kind: Gadget, name: g, uid: g}, {kind: Gadget, name: h, uid: h}]}}")
+	read := s.readings["widgets.example.io"].at
+	for _, c := range []struct {
+		g, h fate
+		want int
+	}{
+		{want: 0}, // nobody has looked yet
+		{g: fate{read.Add(-time.Hour), "gone"}, h: fate{at: read.Add(-time.Hour)}, want: 0},
+		{g: fate{read.Add(-time.Hour), "gone"}, h: fate{read, "gone"}, want: 0},
+		{g: fate{read.Add(-time.Hour), "gone"}, h: fate{read.Add(-time.Hour), "gone"}, want: 1},
+	} {
+		s.owners = map[string]fate{"g": c.g, "h": c.h}
+		if said := s.says(now); len(said) != c.want {
+			t.Errorf("%+v: %q", c, said)
+		}
+	}
+}
+
+func TestFinished(t *testing.T) {
+	const finished = "status: {completionTime: '2026-11-21T09:00:00Z', conditions: [{type: Complete, status: 'True'}]}"
+	for name, c := range map[string]struct {
+		object string
+		sort   Category
+		says   string
+	}{
+		"job":           {"{kind: Job, metadata: {name: j}, " + finished + "}", Finished, "no TTL"},
+		"with TTL":      {"{kind: Job, metadata: {name: j}, spec: {ttlSecondsAfterFinished: 86400}, " + finished + "}", Expiring, "TTL of 24h"},
+		"after its TTL": {"{kind: Job, metadata: {name: j}, spec: {ttlSecondsAfterFinished: 60}, " + finished + "}", Overdue, "has not deleted it"},
+		"of a cron job": {"{kind: Job, metadata: {name: j, ownerReferences: [{kind: CronJob, name: c, controller: true}]}, " + finished + "}", 0, ""},
+		"running job":   {"{kind: Job, metadata: {name: j}, status: {active: 1}}", 0, ""},
+		"evicted": {"{kind: Pod, metadata: {name: p, ownerReferences: [{kind: ReplicaSet, name: r, controller: true}]}, status: {phase: Failed, reason: Evicted, message: 'The node was low on resource: memory. '}}",
+			Finished, "low on resource: memory. Kubernetes deletes finished pods only when there are more than 12,500, and there are 1."},
+		"pod of a job": {"{kind: Pod, metadata: {name: p, ownerReferences: [{kind: Job, name: j, controller: true}]}, status: {phase: Succeeded}}", 0, ""},
+		"running pod":  {"{kind: Pod, metadata: {name: p}, status: {phase: Running}}", 0, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o, e := object(t, c.object), newEnded("")
+			res := kinds[o.GetKind()]
+			row, _ := watchers.RowOf(o, watchers.Resource{GVR: res.GVR()})
+			e.add(row)
+			var said []*Finding
+			e.each(now, facts{threshold: defaultThreshold}, func(f *Finding) { said = append(said, f) })
+			if (len(said) == 0) != (c.says == "") || len(said) > 0 && (said[0].Category != c.sort || !strings.Contains(said[0].Why, c.says)) {
+				t.Errorf("%+v", said)
+			}
+			e.remove(row)
+			if len(e.pods)+len(e.jobs) != 0 {
+				t.Error("it is still there after it was deleted")
+			}
+		})
+	}
+}
+
+// The current ReplicaSet of a Deployment is never called old, even if the Deployment has no pods.
+func TestOldRevisions(t *testing.T) {
+	deployment := watchers.ObjectName{Group: "apps", Kind: "Deployment", Namespace: "shop", Name: "web"}
+	set := func(name string, age time.Duration, pods int32) *watchers.WorkloadRow {
+		return &watchers.WorkloadRow{Meta: watchers.Meta{UID: name, Name: name, Namespace: "shop", Created: now.Add(-age)}, Kind: "ReplicaSet", Desired: pods, Updated: pods,
+			Owner: deployment}
+	}
+	for name, c := range map[string]struct {
+		pods  int32
+		age   time.Duration
+		limit int
+		want  string
+	}{
+		"more than the limit": {3, time.Hour, 1, "a"},
+		"the limit":           {3, time.Hour, 2, ""},
+		"during a rollout":    {3, time.Minute, 1, ""},
+		"without pods":        {0, time.Hour, 1, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := newEnded("")
+			for _, s := range []*watchers.WorkloadRow{set("c", c.age, c.pods), set("a", 3*time.Hour, 0), set("b", 2*time.Hour, 0)} {
+				e.add(s)
+			}
+			var said []string
+			e.each(now, facts{limits: map[watchers.ObjectName]int{deployment: c.limit}}, func(f *Finding) { said = append(said, f.Name) })
+			if strings.Join(said, " ") != c.want {
+				t.Errorf("%q", said)
+			}
+		})
+	}
+}
+
+// An owner only counts as gone if the API server says so.
+func TestOwnersAreLookedUp(t *testing.T) {
+	o := testorigin.New()
+	o.Put(watchers.Discovered(kinds["Deployment"]), &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "present"}})
+	o.Deny(watchers.Discovered(kinds["Job"]))
+	for owner, want := range map[string]string{
+		"{apiVersion: apps/v1, kind: Deployment, name: web, uid: present}": "",
+		"{apiVersion: apps/v1, kind: Deployment, name: web, uid: earlier}": "It belonged to an earlier Deployment web, which was deleted and created again.",
+		"{apiVersion: apps/v1, kind: Deployment, name: api, uid: gone}":    "It belonged to Deployment api, which no longer exists.",
+		"{apiVersion: batch/v1, kind: Job, name: backup, uid: forbidden}":  "",
+		"{apiVersion: example.io/v1, kind: Gadget, name: g, uid: removed}": "It belonged to Gadget g, and this cluster no longer has that kind.",
+	} {
+		t.Run(owner, func(t *testing.T) {
+			t.Parallel() // it waits for Kubernetes to delete what has lost its owner
+			s := swept(t, "{kind: Widget, metadata: {name: w, uid: w, ownerReferences: ["+owner+"]}}")
+			s.Hub, s.owners["of something deleted"] = o.Hub(t), fate{why: "gone"}
+			if again := s.findOwners(t.Context()); (len(again) == 1) != (want != "") || len(s.owners) != 1 {
+				t.Errorf("%v are read again, and these owners are known: %v", again, s.owners)
+			}
+			if early := s.orphans(); len(early) > 0 {
+				t.Errorf("before it was read again: %+v", early[0])
+			}
+			s.readings["widgets.example.io"].at = time.Now()
+			got := ""
+			for _, x := range s.orphans() {
+				got += x.Why
+			}
+			if got != want {
+				t.Errorf("%q, want %q", got, want)
+			}
+		})
+	}
+}

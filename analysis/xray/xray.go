@@ -1,0 +1,98 @@
+// Package xray finds everything that belongs to an object: what owns it, what it owns, what its pods use, and how it is
+// reached.
+package xray
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/analysis/faults"
+	"fathom/internal/run"
+	"fathom/watchers"
+)
+
+// Of says what to show: one object, or all objects of a kind if it has no name.
+type Of struct {
+	watchers.Resource
+	Namespace, Name string
+}
+
+// Node is an object in the tree. All texts are untrusted.
+type Node struct {
+	watchers.Meta
+	Of     watchers.Resource
+	Row    watchers.Row // of the object
+	Prefix string       // the lines that lead to it: "│  └─ "
+	How    string       // how it belongs to the object above it, if that does not own it: "volume config"
+	State  string
+	Level  int            // how good that is; see the constants
+	Why    string         // the reason, if it is broken
+	Below  []watchers.Row // the nodes directly below it
+	place  int            // in the tree
+	path   string
+}
+
+// The levels of states.
+const (
+	Unknown = iota
+	Good
+	Over // it has finished
+	Minor
+	Partial
+	Bad
+)
+
+// ID implements Row. An object can be in several places.
+func (n *Node) ID() string { return n.path }
+
+// Less orders nodes as they are in the tree.
+func Less(a, b *Node) int { return a.place - b.place }
+
+// Same implements [watchers.Finding].
+func (n *Node) Same(o *Node) bool {
+	return n.Row == o.Row && n.Prefix == o.Prefix && n.How == o.How && n.State == o.State && n.Level == o.Level && n.Why == o.Why && n.place == o.place &&
+		slices.EqualFunc(n.Below, o.Below, func(a, b watchers.Row) bool { return a.ID() == b.ID() && a.(*Node).Same(b.(*Node)) })
+}
+
+// finder builds the tree.
+type finder struct {
+	*faults.Judge
+	*others
+	of Of
+}
+
+// Open starts looking.
+func Open(g *run.Group, h *watchers.Hub, of Of) *watchers.Findings[*Node] {
+	f := finder{faults.NewJudge(of.Namespace), newOthers(h, of), of}
+	return watchers.Find(g, h, f, &f.Turns)
+}
+
+// Keys implements [watchers.Finder].
+func (f finder) Keys() []watchers.Key {
+	keys := f.Judge.Keys()
+	for _, gvr := range []schema.GroupVersionResource{watchers.CronJobs(), watchers.Services(), watchers.Ingresses()} {
+		keys = append(keys, watchers.Key{GVR: gvr, Namespace: f.of.Namespace})
+	}
+	return keys
+}
+
+// Each implements [watchers.Finder].
+func (f finder) Each(in watchers.Inputs, put func(*Node)) {
+	t := f.graph()
+	t.judge = f.Judge
+	if in.State(watchers.Key{GVR: watchers.Services(), Namespace: f.of.Namespace}).Phase == watchers.Denied {
+		delete(t.read, schema.GroupKind{Kind: "Service"}) // none is known, which does not mean that there is none
+	}
+	for _, k := range f.Keys() {
+		if k.GVR != watchers.Events() {
+			for _, row := range in.Rows(k) {
+				t.add(watchers.ResourceOf(k.GVR), row)
+			}
+		}
+	}
+	f.Judge.Each(in.AsOf(), func(x *faults.Fault) { t.faults[x.Of.NameOf(x)] = x })
+	for _, n := range t.tree(f.of) {
+		put(n)
+	}
+}

@@ -1,0 +1,167 @@
+package xray
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/analysis/faults"
+	"fathom/watchers"
+)
+
+// resource returns a resource with the group of its kind.
+func resource(kind string) watchers.Resource {
+	group := map[string]string{"Deployment": "apps", "StatefulSet": "apps", "Ingress": "networking.k8s.io"}[kind]
+	return watchers.Resource{GVR: schema.GroupVersionResource{Group: group}, Kind: kind}
+}
+
+func owner(kind, name string) id { return id{Group: "apps", Kind: kind, Namespace: "shop", Name: name} }
+
+// shop is a Deployment with all that can belong to it, and a StatefulSet.
+func shop() *graph {
+	g := newGraph()
+	g.read[schema.GroupKind{Kind: "Secret"}], g.read[schema.GroupKind{Kind: "ConfigMap"}] = true, true
+	meta := func(name string) watchers.Meta {
+		return watchers.Meta{UID: name, Namespace: "shop", Name: name, Labels: "app=web"}
+	}
+	pod := func(name, labels string, owner, workload watchers.ObjectName) {
+		m := meta(name)
+		m.Labels = watchers.Labels(labels)
+		g.add(watchers.ResourceOf(watchers.Pods()), &watchers.PodRow{Meta: m, PodTemplate: &watchers.PodTemplate{Owner: owner, Workload: workload},
+			PodState: &watchers.PodState{Phase: "Running", Status: "Running"}})
+	}
+	g.add(watchers.ResourceOf(watchers.Deployments()), &watchers.WorkloadRow{Meta: meta("web"), Kind: "Deployment"})
+	g.add(watchers.ResourceOf(watchers.ReplicaSets()), &watchers.WorkloadRow{Meta: meta("web-1"), Kind: "ReplicaSet", Owner: owner("Deployment", "web")})
+	g.add(watchers.ResourceOf(watchers.StatefulSets()), &watchers.WorkloadRow{Meta: meta("db"), Kind: "StatefulSet"})
+	pod("web-1-a", "app=web", owner("ReplicaSet", "web-1"), owner("Deployment", "web"))
+	pod("db-0", "app=db", owner("StatefulSet", "db"), owner("StatefulSet", "db"))
+	g.add(watchers.ResourceOf(watchers.Services()), &watchers.ServiceRow{Meta: meta("front"), Selector: "app=web"})
+	g.add(watchers.ResourceOf(watchers.Services()), &watchers.ServiceRow{Meta: meta("idle"), Selector: "app=gone"})
+	g.add(watchers.ResourceOf(watchers.Ingresses()), &watchers.IngressRow{Meta: meta("door"), Secrets: "door-tls", Services: "front,lost", Hosts: "example.com",
+		ToServices: []watchers.Route{{Host: "example.com", Path: "/", Namespace: "shop", Service: "front"}, {Host: "example.com", Path: "/old", Namespace: "shop", Service: "lost"}}})
+	g.put(id{Kind: "HTTPRoute", Namespace: "shop", Name: "gate"}, &object{of: watchers.Resource{Kind: "HTTPRoute"}, row: &watchers.TableRow{Meta: meta("gate")}})
+	g.route(id{Kind: "HTTPRoute", Namespace: "shop", Name: "gate"}, []watchers.Route{{Host: "example.com", Namespace: "shop", Service: "idle"}})
+	g.put(id{Kind: "Secret", Namespace: "shop", Name: "token"}, &object{of: watchers.Resource{Kind: "Secret"}, row: &watchers.TableRow{Meta: meta("token")}})
+	g.uses[owner("Deployment", "web")] = []watchers.Use{{Kind: "Secret", Name: "token", How: "variable A"}, {Kind: "Secret", Name: "token", How: "variable B"},
+		{Kind: "ConfigMap", Name: "gone", How: "volume c"}, {Kind: "ConfigMap", Name: "extra", How: "volume d", Optional: true}, {Kind: "ServiceAccount", Name: "default"}}
+	g.uses[id{Kind: "Pod", Namespace: "shop", Name: "db-0"}] = []watchers.Use{{Kind: "PersistentVolumeClaim", Name: "data-db-0", How: "volume data"}}
+	return g
+}
+
+func TestTree(t *testing.T) {
+	for of, want := range map[string][]string{
+		"Deployment/web": {"web", "├─ web-1", "│  └─ web-1-a", "├─ extra: not there", "├─ gone: missing", "├─ token", "└─ front", "   └─ door",
+			"      └─ door-tls: missing"},
+		"Pod/web-1-a": {"web", "└─ web-1", "   └─ web-1-a", "      ├─ extra: not there", "      ├─ gone: missing", "      ├─ token", "      └─ front",
+			"         └─ door", "            └─ door-tls: missing"},
+		"StatefulSet/db": {"db", "└─ db-0", "   └─ data-db-0"},
+		"Secret/token": {"token", "└─ web", "   ├─ web-1", "   │  └─ web-1-a", "   ├─ extra: not there", "   ├─ gone: missing", "   └─ front", "      └─ door",
+			"         └─ door-tls: missing"},
+		"Secret/door-tls": {"door-tls: missing", "└─ door"},
+		"Ingress/door": {"door", "├─ door-tls: missing", "├─ front", "│  └─ web", "│     ├─ web-1", "│     │  └─ web-1-a", "│     ├─ extra: not there", "│     ├─ gone: missing", "│     └─ token",
+			"└─ lost: missing"},
+		"Service/idle":   {"idle: no pods", "└─ gate"},
+		"HTTPRoute/gate": {"gate", "└─ idle: no pods"},
+	} {
+		t.Run(of, func(t *testing.T) {
+			kind, name, _ := strings.Cut(of, "/")
+			var got []string
+			seen := map[string]bool{}
+			for _, n := range shop().tree(Of{Resource: resource(kind), Namespace: "shop", Name: name}) {
+				line := n.Prefix + n.Name
+				if n.State != "" && n.State != "0/0" && n.Level != Good {
+					line += ": " + n.State
+				}
+				if got = append(got, line); seen[n.ID()] {
+					t.Errorf("two nodes are %s", n.ID())
+				}
+				seen[n.ID()] = true
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+			}
+		})
+	}
+}
+
+// All objects of a kind have a tree each.
+func TestTreesOfAKind(t *testing.T) {
+	var roots []string
+	for _, n := range shop().tree(Of{Resource: watchers.ResourceOf(watchers.Services()), Namespace: "shop"}) {
+		if n.Prefix == "" {
+			roots = append(roots, n.Name)
+		}
+	}
+	if !slices.Equal(roots, []string{"front", "idle"}) {
+		t.Errorf("%q", roots)
+	}
+}
+
+// If the namespace of an object is not known, each that has one of this name has a tree.
+func TestNameInSeveralNamespaces(t *testing.T) {
+	deployment := watchers.ResourceOf(watchers.Deployments())
+	for name, want := range map[string]string{"web": "data/web shop/web", "db": "shop/db", "gone": "/gone"} {
+		g := newGraph()
+		for _, at := range []watchers.Meta{{Namespace: "shop", Name: "web"}, {Namespace: "shop", Name: "db"}, {Namespace: "data", Name: "web"}} {
+			g.add(deployment, &watchers.WorkloadRow{Meta: at, Kind: "Deployment"})
+		}
+		var roots []string
+		for _, n := range g.tree(Of{Resource: deployment, Name: name}) {
+			roots = append(roots, n.Namespace+"/"+n.Name)
+		}
+		if got := strings.Join(roots, " "); got != want {
+			t.Errorf("%s: %s, want %s", name, got, want)
+		}
+	}
+}
+
+// Each pod with a fault says what is wrong with it, not only the one that explains its workload.
+func TestPodsWithTheSameFault(t *testing.T) {
+	g := newGraph()
+	g.judge = faults.NewJudge("shop")
+	of := watchers.ResourceOf(watchers.Pods())
+	for _, name := range []string{"web-a", "web-b"} {
+		g.add(of, &watchers.PodRow{Meta: watchers.Meta{Namespace: "shop", Name: name}, PodTemplate: &watchers.PodTemplate{Workload: owner("Deployment", "web")},
+			PodState: &watchers.PodState{Phase: "Pending", Status: "ImagePullBackOff", Class: watchers.PodFailing, Message: `Back-off pulling image "web:9": not found`}})
+	}
+	for _, n := range g.tree(Of{Resource: of, Namespace: "shop"}) {
+		if n.Why != "The registry does not have image web:9." {
+			t.Errorf("%s: %q", n.Name, n.Why)
+		}
+	}
+}
+
+// Two objects can have the same kind and name, if their kinds are of different groups. What is done in the tree must not happen to the other.
+func TestKindsOfTheSameName(t *testing.T) {
+	g := shop()
+	knative := watchers.Resource{GVR: schema.GroupVersionResource{Group: "serving.knative.dev", Resource: "services"}, Kind: "Service"}
+	front := &watchers.TableRow{Meta: watchers.Meta{UID: "knative", Namespace: "shop", Name: "front"}}
+	g.put(knative.NameOf(front), &object{of: knative, row: front})
+	for of, uid := range map[watchers.Resource]string{knative: "knative", watchers.ResourceOf(watchers.Services()): "front"} {
+		if n := g.tree(Of{Resource: of, Namespace: "shop", Name: "front"})[0]; n.UID != uid || n.Of != of {
+			t.Errorf("%v: %+v", of, n)
+		}
+	}
+}
+
+// An owner that is in no namespace is found from all namespaces, and each row has an ID of its own.
+func TestOwnerWithoutANamespace(t *testing.T) {
+	g, tenants, deployments := newGraph(), watchers.Resource{GVR: schema.GroupVersionResource{Group: "example.io", Resource: "tenants"}, Kind: "Tenant"}, watchers.ResourceOf(watchers.Deployments())
+	tenant := id{Group: "example.io", Kind: "Tenant", Name: "acme"}
+	g.read[kindOf(tenant)], g.global[kindOf(tenant)] = true, true
+	g.put(tenant, &object{of: tenants, row: &watchers.TableRow{Meta: watchers.Meta{Name: "acme"}}})
+	for _, ns := range []string{"a", "b"} {
+		g.add(deployments, &watchers.WorkloadRow{Meta: watchers.Meta{Namespace: ns, Name: "web"}, Owner: watchers.NameIn(ns, "example.io/v1", "Tenant", "acme")})
+	}
+	ids := map[string]bool{}
+	for _, n := range g.tree(Of{Resource: deployments, Name: "web"}) {
+		if ids[n.ID()] = true; n.State == "missing" {
+			t.Errorf("%s is missing", n.Name)
+		}
+	}
+	if len(ids) != 4 {
+		t.Errorf("the IDs are %v", ids)
+	}
+}

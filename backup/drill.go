@@ -1,0 +1,153 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"fathom/backup/snapfile"
+	"fathom/cluster"
+	"fathom/internal/figure"
+)
+
+// DrillOptions configures a drill.
+type DrillOptions struct {
+	File   string
+	Live   *cluster.Etcd // compare with this cluster, unless it is nil
+	Dir    string        // where to create the scratch folder; if empty, the system's temporary folder
+	Worker Worker
+	// Progress is called from Drill's goroutine with the current step and its progress. total is 0 if unknown. It may
+	// be nil.
+	Progress func(step string, done, total int64)
+}
+
+// reserve is how much disk space must remain free in addition to the restored data, in bytes.
+const reserve = 64 << 20
+
+// free is snapfile.Free. Tests replace it to simulate small disks.
+var free = snapfile.Free
+
+// Drill tests whether a snapshot can be restored. It checks the file, restores it into a scratch folder with etcd's own
+// library, and starts a member on it that only this drill can connect to. It compares what that member serves with the
+// file and, as far as compaction allows, with the live cluster. It removes everything before it returns. It returns an
+// error only if the drill could not be completed; problems with the snapshot are in the report.
+func Drill(ctx context.Context, o DrillOptions) (Report, error) {
+	r := Report{File: o.File, Began: time.Now()}
+	err := r.hold(ctx, o)
+	r.Took = time.Since(r.Began)
+	switch {
+	case ctx.Err() != nil:
+		return r, fmt.Errorf("the drill of %s was given up: %w", o.File, context.Cause(ctx))
+	case err != nil:
+		return r, fmt.Errorf("drill of %s: %w", o.File, err)
+	case r.Verdict == "":
+		r.Verdict = Passed
+	}
+	return r, nil
+}
+
+func (r *Report) hold(ctx context.Context, o DrillOptions) error {
+	say := func(step string) {
+		if o.Progress != nil {
+			o.Progress(step, 0, 0)
+		}
+	}
+	if o.Worker.Refused != "" {
+		return errors.New(o.Worker.Refused)
+	}
+	path, err := filepath.Abs(o.File)
+	if err != nil {
+		return err
+	}
+	s, err := newScratch(o.Dir)
+	if err != nil {
+		return err
+	}
+	defer s.Remove()
+	path, whole, err := verified(ctx, path, s, func(done, total int64) {
+		if o.Progress != nil {
+			o.Progress("checking the SHA-256", done, total)
+		}
+	})
+	switch {
+	case bad(err):
+		r.refuse(CheckSum, err.Error())
+		return nil
+	case err != nil:
+		return err
+	}
+	r.add(CheckSum, Passed, "%s, and the contents are what the SHA-256 at its end says (%x)", size(whole.FileSize), whole.SHA256)
+
+	if room, err := free(s.Dir); err != nil {
+		return err
+	} else if need := whole.Header.Size + reserve; room < need {
+		return fmt.Errorf("%s has %s free, and restoring takes %s: name a folder on another disk with --work-dir", filepath.Dir(s.Dir), size(room), size(need))
+	}
+	if err := s.makeKeys(); err != nil {
+		return fmt.Errorf("making keys for the drill: %w", err)
+	}
+	say("reading what is inside")
+	p, err := o.Worker.start(ctx, Request{Op: OpDrill, File: path, Dir: s.Dir, Cert: s.path(serverCert), Key: s.path(serverKey), CA: s.path(caFile)})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = p.stop() }() // before the scratch folder is removed
+
+	var damage *DamageError
+	rep, err := p.reply()
+	switch {
+	case errors.As(err, &damage):
+		r.refuse(CheckContents, damage.What)
+		return nil
+	case err != nil:
+		return err
+	}
+	r.Inside = rep.Inside
+	r.add(CheckContents, Passed, "%s, every page is sound: %s at revision %d, %s, hash %08x%s", cmp.Or(storage(rep.Inside), "a database from before etcd 3.6"),
+		figure.Plural(int(r.Inside.Keys), "key"), r.Inside.At(), figure.Plural(int(r.Inside.Revisions), "stored revision"), r.Inside.Hash, from(r.Inside.Members))
+
+	say("restoring it")
+	if rep, err = p.reply(); errors.As(err, &damage) {
+		r.add(CheckRestore, Failed, "%s", damage.What)
+		return nil
+	} else if err != nil {
+		return err
+	}
+	r.Version = rep.Version
+	r.add(CheckRestore, Passed, "restored with the library of etcd %s in %s", rep.Version, rep.Restored.Round(time.Millisecond))
+
+	say("starting a member on it")
+	began := time.Now()
+	if rep, err = p.reply(); errors.As(err, &damage) {
+		r.add(CheckMember, Failed, "%s", damage.What)
+		return nil
+	} else if err != nil {
+		return err
+	}
+	m, err := openMember(rep.URL, s)
+	if err != nil {
+		return err
+	}
+	defer m.close()
+	say("comparing it with the file")
+	if err := m.compare(ctx, r); err != nil {
+		// The data may have crashed the member. Finding that out is the purpose of the drill.
+		r.add(CheckMember, Failed, "%v", err)
+		return nil
+	}
+	at := slices.IndexFunc(r.Checks, func(c Check) bool { return c.Name == CheckRevision })
+	r.Checks = slices.Insert(r.Checks, at, Check{CheckMember, Passed, fmt.Sprintf("a member that was started on it at %s serves it after %s", rep.URL, time.Since(began).Round(time.Millisecond))})
+	say("comparing it with the live cluster")
+	m.compareLive(ctx, r, o.Live)
+	return ctx.Err()
+}
+
+// bad reports whether an error means that the file differs from what etcd has sent, rather than that it could not be
+// read.
+func bad(err error) bool {
+	return slices.ContainsFunc([]error{snapfile.ErrNotSnapshot, snapfile.ErrCut, snapfile.ErrNoSum, snapfile.ErrSum, snapfile.ErrArchive}, func(e error) bool { return errors.Is(err, e) })
+}

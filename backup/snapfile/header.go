@@ -1,0 +1,92 @@
+// Package snapfile handles etcd snapshots as files. It recognises them, checks whether they are complete, and writes
+// them so that they exist either completely or not at all. It does not open the database inside, because a damaged one
+// can crash the process; package backup/worker does that.
+package snapfile
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"io"
+	"os"
+)
+
+// SumSize is the size of the SHA-256 checksum that etcd appends to a snapshot, in bytes.
+const SumSize = sha256.Size
+
+// HasSum reports whether a file of this size ends with a checksum. The size of the database itself is a multiple of 512
+// bytes (etcd etcdutl/snapshot/v3_snapshot.go, hasChecksum).
+func HasSum(size int64) bool { return size > SumSize && size%512 == SumSize }
+
+// Header is the information in the first pages of a database file (bbolt's meta pages).
+type Header struct {
+	PageSize int64 // in bytes
+	Size     int64 // size of the pages in use, in bytes, without the checksum
+	Txid     uint64
+}
+
+// ErrNotSnapshot is returned for files that are not an etcd database.
+var ErrNotSnapshot = errors.New("it is no database of etcd")
+
+// Layout of a bbolt meta page (go.etcd.io/bbolt, internal/common/meta.go): a header of 16 bytes, followed by these
+// fields. They are little-endian on the architectures that etcd supports.
+const (
+	pageHeader  = 16
+	metaSize    = 64
+	metaMagic   = 0xED0CDAED
+	metaVersion = 2
+	minPage     = 512
+	maxPage     = 64 << 10
+)
+
+// ReadHeader reads the header of a database. The error matches [ErrNotSnapshot] if it is not one. Only the first page
+// determines that, so that other files are recognised with a single read.
+func ReadHeader(r io.ReaderAt) (Header, error) {
+	first, err := readMeta(r, 0)
+	if err != nil {
+		return Header{}, err
+	}
+	// The second meta page belongs to the transaction before or after this one. Use the newer one that is valid.
+	if second, err := readMeta(r, first.PageSize); err == nil && second.Txid > first.Txid {
+		return second, nil
+	}
+	return first, nil
+}
+
+func readMeta(r io.ReaderAt, at int64) (Header, error) {
+	var b [pageHeader + metaSize]byte
+	if n, err := r.ReadAt(b[:], at); n < len(b) {
+		if err == nil || errors.Is(err, io.EOF) {
+			err = fmt.Errorf("%w: it is too short", ErrNotSnapshot)
+		}
+		return Header{}, err
+	}
+	m := b[pageHeader:]
+	u32, u64 := binary.LittleEndian.Uint32, binary.LittleEndian.Uint64
+	if u32(m) != metaMagic || u32(m[4:]) != metaVersion {
+		return Header{}, ErrNotSnapshot
+	}
+	sum := fnv.New64a()
+	_, _ = sum.Write(m[:metaSize-8]) // writing to a hash never fails
+	if sum.Sum64() != u64(m[metaSize-8:]) {
+		return Header{}, fmt.Errorf("%w: its first page is damaged", ErrNotSnapshot)
+	}
+	h := Header{PageSize: int64(u32(m[8:])), Txid: u64(m[48:])}
+	pages := u64(m[40:])
+	if h.PageSize < minPage || h.PageSize > maxPage || pages > 1<<40 {
+		return Header{}, fmt.Errorf("%w: its first page says what cannot be", ErrNotSnapshot)
+	}
+	h.Size = int64(pages) * h.PageSize
+	return h, nil
+}
+
+// readHeaderOf reads the header of a file.
+func readHeaderOf(f *os.File) (Header, error) {
+	h, err := ReadHeader(f)
+	if err != nil {
+		return Header{}, fmt.Errorf("reading %s: %w", f.Name(), err)
+	}
+	return h, nil
+}

@@ -1,0 +1,206 @@
+// Package testorigin is an origin of objects in memory, for tests. With it, every Kubernetes view can be opened,
+// filtered and printed without an API server:
+//
+//	o := testorigin.New()
+//	o.Fill(watchers.ResourceOf(watchers.Pods()), 100, "\x1b[2J")
+//	env.Hub = o.Hub(t)
+package testorigin
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/runtime/serializer/protobuf"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"fathom/cluster"
+	"fathom/internal/run"
+	"fathom/internal/testutil/testobject"
+	"fathom/watchers"
+)
+
+// Origin contains the resources that were added to it. It can be changed while it is in use.
+type Origin struct {
+	mu        sync.Mutex
+	resources map[schema.GroupVersionResource]*resource
+	changed   chan struct{} // closed, and made anew, with every change
+	// Measured returns what the metrics API says, in JSON. If it is nil, there is no such API.
+	Measured func(watchers.UsageOf) string
+}
+
+type resource struct {
+	watchers.Resource
+	denied  bool
+	objects []object
+}
+
+type object struct {
+	namespace, name string
+	data            []byte
+}
+
+// New returns an origin without resources.
+func New() *Origin {
+	return &Origin{resources: map[schema.GroupVersionResource]*resource{}, changed: make(chan struct{})}
+}
+
+// Hub returns a hub for the origin, which ends with the test.
+func (o *Origin) Hub(t testing.TB) *watchers.Hub {
+	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
+	t.Cleanup(g.Stop)
+	return watchers.NewHubOf(g, o, watchers.Options{MinPublish: time.Millisecond, BackoffMin: time.Millisecond})
+}
+
+// Put sets all objects of a resource. Without any, the resource is empty.
+func (o *Origin) Put(r watchers.Resource, objects ...runtime.Object) {
+	res := &resource{Resource: r}
+	for _, obj := range objects {
+		m := obj.(metav1.Object)
+		res.objects = append(res.objects, object{m.GetNamespace(), m.GetName(), encode(r, obj)})
+	}
+	o.set(res)
+}
+
+// filled is how many objects of a resource have a value in every field. More would take too much time and memory.
+const filled = 20
+
+// Name returns the name of the i-th object that Fill creates.
+func Name(text string, i int) string { return fmt.Sprintf("%s%06d", text, i) }
+
+// Fill creates n objects of a resource, alternating between the namespaces shop and data. The first ones have a value
+// in every field, and text in all text fields.
+func (o *Origin) Fill(r watchers.Resource, n int, text string) {
+	rnd := rand.New(rand.NewPCG(1, 1))
+	objects := make([]runtime.Object, n)
+	for i := range objects {
+		obj, err := scheme.Scheme.New(r.GVR.GroupVersion().WithKind(r.Kind))
+		if err != nil { // a custom resource
+			obj = &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"text": text}}}
+		} else if i < filled {
+			testobject.Fill(rnd, obj, text)
+		}
+		m := obj.(metav1.Object)
+		m.SetName(Name(text, i))
+		m.SetUID(types.UID(fmt.Sprintf("uid-%s-%06d", r.GVR.Resource, i)))
+		m.SetResourceVersion("1")
+		m.SetLabels(map[string]string{"text": text})
+		m.SetCreationTimestamp(metav1.Unix(1.7e9+int64(i), 0))
+		if m.SetNamespace(""); r.Namespaced {
+			m.SetNamespace([]string{"shop", "data"}[i%2])
+		}
+		objects[i] = obj
+	}
+	o.Put(r, objects...)
+}
+
+// Deny makes reading a resource fail with a denial.
+func (o *Origin) Deny(r watchers.Resource) { o.set(&resource{Resource: r, denied: true}) }
+
+func (o *Origin) set(r *resource) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.resources[r.GVR] = r
+	close(o.changed)
+	o.changed = make(chan struct{})
+}
+
+// encode encodes an object as etcd stores it.
+func encode(r watchers.Resource, obj runtime.Object) []byte {
+	obj.GetObjectKind().SetGroupVersionKind(r.GVR.GroupVersion().WithKind(r.Kind))
+	var encoder runtime.Encoder = protobuf.NewSerializer(scheme.Scheme, scheme.Scheme)
+	if _, custom := obj.(*unstructured.Unstructured); custom {
+		encoder = unstructured.UnstructuredJSONScheme
+	}
+	var b bytes.Buffer
+	if err := encoder.Encode(obj, &b); err != nil {
+		panic(err)
+	}
+	return b.Bytes()
+}
+
+// of returns the current state of a resource, and a channel that is closed when anything changes.
+func (o *Origin) of(gvr schema.GroupVersionResource, name string) (*resource, <-chan struct{}, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	r := o.resources[gvr]
+	switch {
+	case r == nil:
+		return nil, o.changed, apierrors.NewNotFound(gvr.GroupResource(), name)
+	case r.denied:
+		return nil, o.changed, apierrors.NewForbidden(gvr.GroupResource(), name, errors.New("denied by the test"))
+	}
+	return r, o.changed, nil
+}
+
+// Resources implements watchers.Origin.
+func (o *Origin) Resources(context.Context) (*cluster.Resources, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	out := &cluster.Resources{At: time.Now()}
+	for gvr, r := range o.resources {
+		out.List = append(out.List, cluster.Resource{Name: gvr.Resource, Singular: strings.ToLower(r.Kind), Kind: r.Kind, Group: gvr.Group, Version: gvr.Version,
+			Namespaced: r.Namespaced})
+	}
+	return out, nil
+}
+
+// Get implements watchers.Origin.
+func (o *Origin) Get(_ context.Context, gvr schema.GroupVersionResource, namespace, name string) ([]byte, error) {
+	r, _, err := o.of(gvr, name)
+	if err != nil {
+		return nil, err
+	}
+	for _, obj := range r.objects {
+		if obj.namespace == namespace && obj.name == name {
+			return obj.data, nil
+		}
+	}
+	return nil, apierrors.NewNotFound(gvr.GroupResource(), name)
+}
+
+// Usage implements watchers.UsageOrigin.
+func (o *Origin) Usage(_ context.Context, of watchers.UsageOf) (io.ReadCloser, error) {
+	if o.Measured == nil {
+		return nil, apierrors.NewNotFound(schema.GroupResource{Group: "metrics.k8s.io"}, "")
+	}
+	return io.NopCloser(strings.NewReader(o.Measured(of))), nil
+}
+
+// Follow implements watchers.Origin. After a change, it sends all objects again.
+func (o *Origin) Follow(ctx context.Context, key watchers.Key, to *watchers.Sink) error {
+	for {
+		r, changed, err := o.of(key.GVR, "")
+		if err != nil {
+			return err
+		}
+		to.List()
+		for _, obj := range r.objects {
+			if key.Namespace != "" && key.Namespace != obj.namespace || key.Name != "" && key.Name != obj.name {
+				continue
+			}
+			if err := to.Put(obj.data); err != nil {
+				return err
+			}
+		}
+		to.Listed()
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-changed:
+		}
+	}
+}

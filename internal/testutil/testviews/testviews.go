@@ -1,0 +1,123 @@
+// Package testviews contains helpers for the tests of views.
+package testviews
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+	"github.com/charmbracelet/x/ansi"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
+
+	"fathom/cluster"
+	"fathom/internal/run"
+	"fathom/internal/testutil/testapi"
+	"fathom/theme"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/watchers"
+)
+
+// CarryOut runs a command of a pane and those that follow from it. It returns the message for the screen, if there is
+// one.
+func CarryOut(cmd tea.Cmd) tea.Msg {
+	for cmd != nil {
+		msg := cmd()
+		if w, ok := msg.(pane.WaitMsg); ok {
+			msg = w.Then()
+		}
+		m, ok := msg.(pane.PaneMsg)
+		if !ok {
+			return msg
+		}
+		cmd = m.To.(pane.Updater).Update(m.Msg)
+	}
+	return nil
+}
+
+// Frame returns what a pane draws, without colours.
+func Frame(p pane.Pane, w, h int) string {
+	c := draw.NewCanvas(w, h)
+	p.Draw(c.Area(), true)
+	return c.Plain()
+}
+
+// Now is the current time in all golden frames.
+var Now = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
+
+// Live returns the state of a source that responds.
+func Live() watchers.State { return watchers.State{Phase: watchers.Live} }
+
+// Rendered returns what a pane draws, with the theme's control sequences.
+func Rendered(p pane.Pane, th *theme.Theme, w, h int) string {
+	c := draw.NewCanvas(w, h)
+	p.Draw(c.Area(), true)
+	return ansi.Strip(c.Render(th))
+}
+
+// InBackground runs a command in a goroutine, as the screen does.
+func InBackground(cmd tea.Cmd) chan tea.Msg {
+	answer := make(chan tea.Msg, 1)
+	go func() { answer <- cmd() }()
+	return answer
+}
+
+// Within returns what arrives on a channel. The test fails if nothing does.
+func Within[T any](t *testing.T, what string, c <-chan T) T {
+	t.Helper()
+	select {
+	case v := <-c:
+		return v
+	case <-time.After(20 * time.Second):
+		t.Fatalf("%s does not come", what)
+		panic("unreachable")
+	}
+}
+
+// Group returns a group that owns everything a test starts. A panic in it fails the test.
+func Group(t *testing.T) *run.Group {
+	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("%s: %v", p.Name, p.Value) })
+	t.Cleanup(g.Stop)
+	return g
+}
+
+// OpenAPI connects to an API server. The cluster has no etcd.
+func OpenAPI(t *testing.T, srv *testapi.Server, readOnly bool, more ...func(*cluster.Options)) *cluster.Cluster {
+	t.Helper()
+	config := testapi.Kubeconfig(t, t.TempDir(), "c", srv.URL, `{"token":"t"}`)
+	flags := genericclioptions.NewConfigFlags(false)
+	flags.KubeConfig = &config
+	o := cluster.Options{Flags: flags, ReadOnly: readOnly, Etcd: cluster.EtcdOptions{Disabled: true}}
+	for _, set := range more {
+		set(&o)
+	}
+	return open(t, o)
+}
+
+// OpenObjects connects to an API server with these objects, by path.
+func OpenObjects(t *testing.T, readOnly bool, objects map[string]string, more ...func(*cluster.Options)) *cluster.Cluster {
+	t.Helper()
+	srv := testapi.Start(t)
+	srv.Set("/api/v1/namespaces/shop/events", `{"kind":"EventList","apiVersion":"v1","metadata":{},"items":[]}`)
+	for path, o := range objects {
+		srv.Set(path, o)
+	}
+	return OpenAPI(t, srv, readOnly, more...)
+}
+
+// OpenEtcd connects to an etcd. The cluster has no API server.
+func OpenEtcd(t *testing.T, readOnly bool, urls ...string) *cluster.Cluster {
+	t.Helper()
+	return open(t, cluster.Options{ReadOnly: readOnly, Etcd: cluster.EtcdOptions{Endpoints: urls, Env: func(string) string { return "" }}})
+}
+
+func open(t *testing.T, o cluster.Options) *cluster.Cluster {
+	t.Helper()
+	c, err := cluster.Open(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return c
+}
