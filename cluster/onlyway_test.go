@@ -17,7 +17,7 @@ var otherWays = regexp.MustCompile(`\b(rest\.AnonymousClientConfig|rest\.InClust
 // TestOnlyWay checks that no other package creates connections that bypass the guard.
 func TestOnlyWay(t *testing.T) {
 	files := 0
-	for _, dir := range []string{"../actions", "../watchers", "../views", "../ui", "../cmd/fathom", "../internal"} {
+	for _, dir := range []string{"../actions", "../analysis", "../backup", "../watchers", "../views", "../ui", "../cmd/fathom", "../internal"} {
 		if _, err := os.Stat(dir); err != nil {
 			continue
 		}

@@ -302,7 +302,7 @@ func TestNoColourElsewhere(t *testing.T) {
 	sgr := regexp.MustCompile(`\\(x1b|033|u001b|e)\[[0-9;]*[1-9][0-9;]*m`) // a reset is no colour
 	colour := regexp.MustCompile(`^(\w*Color|(Bright)?(Black|Red|Green|Yellow|Blue|Magenta|Cyan|White))$`)
 	files := 0
-	for _, dir := range []string{"ui", "views", "cmd/fathom", "actions", "watchers", "cluster", "internal/plain"} {
+	for _, dir := range []string{"ui", "views", "cmd/fathom", "actions", "analysis", "backup", "watchers", "cluster", "internal/plain"} {
 		err := filepath.WalkDir(filepath.Join("..", dir), func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err

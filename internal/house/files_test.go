@@ -13,19 +13,16 @@ import (
 // writers are the source files outside internal/private that may create or change files, and what they write. None of them
 // writes to the state folder.
 var writers = map[string]string{
-	"actions/filecopy/stage.go":            "the folder of an incomplete copy, where the user says",
-	"actions/filecopy/download.go":         "files copied from a container, where the user says",
-	"views/save.go":                        "what the user saves, where the user says",
-	"backup/scratch.go":                    "the scratch folder of a restore drill",
-	"backup/snapfile/write.go":             "snapshots",
-	"backup/snapfile/archive.go":           "an unpacked snapshot, in a scratch folder",
-	"internal/testutil/pty/open.go":        "a terminal, for tests",
-	"internal/testutil/canary/plant.go":    "manifests, for tests",
-	"internal/testutil/foreign/foreign.go": "programs that are not ours, for tests",
-	"ui/term/crash.go":                     "/dev/null",
-	"actions/journal/read.go":              "nothing: it reads a journal",
-	"cmd/fathom/programs.go":               "a kubeconfig that only chooses a context, for a plugin",
-	"internal/drafts/place.go":             "a text with secrets that is edited, in memory",
+	"actions/filecopy/stage.go":    "the folder of an incomplete copy, where the user says",
+	"actions/filecopy/download.go": "files copied from a container, where the user says",
+	"views/save.go":                "what the user saves, where the user says",
+	"backup/scratch.go":            "the scratch folder of a restore drill",
+	"backup/snapfile/write.go":     "snapshots",
+	"backup/snapfile/archive.go":   "an unpacked snapshot, in a scratch folder",
+	"ui/term/crash.go":             "/dev/null",
+	"actions/journal/read.go":      "nothing: it reads a journal",
+	"cmd/fathom/programs.go":       "a kubeconfig that only chooses a context, for a plugin",
+	"internal/drafts/place.go":     "a text with secrets that is edited, in memory",
 }
 
 // Only internal/private may open state files, because it checks links, owners and modes. No other package may know where the

@@ -18,55 +18,38 @@ type pkg struct {
 	Imports    []string
 }
 
-// open are the packages that every package may import.
-var open = []string{
-	"fathom/internal/diff/changes",
-	"fathom/internal/drafts",
-	"fathom/internal/editable",
-	"fathom/internal/diff/edits",
-	"fathom/internal/figure",
-	"fathom/internal/config/k9s",
-	"fathom/internal/diff/linediff",
-	"fathom/internal/logline",
-	"fathom/internal/mask",
-	"fathom/internal/plain",
-	"fathom/internal/private",
-	"fathom/internal/config/remember",
-	"fathom/internal/run",
-	"fathom/internal/safe",
-	"fathom/analysis/schedule",
-	"fathom/internal/config/settings",
-	"fathom/backup/snapfile",
-	"fathom/internal/vt",
-	"fathom/internal/yamltext",
+// isOpen tells whether every package may import this one: the small libraries, but not the kits for tests.
+func isOpen(path string) bool {
+	return strings.HasPrefix(path, "fathom/internal/") && !strings.HasPrefix(path, "fathom/internal/testutil/")
 }
+
+// forViews is what every package of views may import, besides other views.
+var forViews = []string{"fathom/actions", "fathom/analysis", "fathom/backup", "fathom/watchers", "fathom/cluster", "fathom/keymap", "fathom/theme",
+	"fathom/ui/draw", "fathom/ui/table", "fathom/ui/tree", "fathom/ui/text", "fathom/ui/chart", "fathom/ui/pane"}
 
 // may lists what a package and those below it may import in addition to the open packages. If several entries match, the
 // longest one applies. "=" allows a package without those below it.
 var may = map[string][]string{
-	"fathom/cluster":                       {"fathom/cluster"},
-	"fathom/watchers":                      {"fathom/watchers", "fathom/cluster"},
-	"fathom/actions":                       {"fathom/actions", "fathom/cluster", "fathom/keymap"},
-	"fathom/views":                         {"fathom/actions", "fathom/watchers", "fathom/cluster", "fathom/keymap", "fathom/theme", "fathom/ui/draw", "fathom/ui/table", "fathom/ui/tree", "fathom/ui/text", "fathom/ui/chart", "fathom/ui/pane"},
-	"fathom/views/kube":                    {"=fathom/views", "fathom/actions", "fathom/watchers", "fathom/cluster", "fathom/keymap", "fathom/theme", "fathom/ui/draw", "fathom/ui/table", "fathom/ui/tree", "fathom/ui/text", "fathom/ui/chart", "fathom/ui/pane", "fathom/internal/manifests", "fathom/internal/skeleton"},
-	"fathom/views/etcd":                    {"=fathom/views", "fathom/actions", "fathom/watchers", "fathom/cluster", "fathom/keymap", "fathom/theme", "fathom/ui/draw", "fathom/ui/table", "fathom/ui/tree", "fathom/ui/text", "fathom/ui/chart", "fathom/ui/pane"},
-	"fathom/ui/pane":                       {"fathom/actions", "fathom/watchers", "fathom/keymap", "fathom/theme", "fathom/ui/draw"},
-	"fathom/ui":                            {"fathom/ui", "fathom/actions", "fathom/watchers", "fathom/keymap", "fathom/theme"},
-	"fathom/ui/draw":                       {"fathom/theme"},
-	"fathom/ui/table":                      {"fathom/ui/draw", "fathom/theme"},
-	"fathom/ui/tree":                       {"fathom/ui/draw", "fathom/theme"},
-	"fathom/ui/text":                       {"fathom/ui/draw", "fathom/theme"},
-	"fathom/ui/chart":                      {"fathom/ui/draw", "fathom/theme"},
-	"fathom/ui/term":                       {},
-	"fathom/keymap":                        {},
-	"fathom/theme":                         {},
-	"fathom/internal":                      {},
-	"fathom/internal/testutil/testcluster": {},
-	"fathom/internal/testutil/testnode":    {"fathom/internal/testutil/testcluster"},
-	"fathom/internal/testutil/canary":      {"fathom/internal/testutil/testcluster"},
-	"fathom/internal/testutil/testviews":   {"fathom/internal/testutil/testapi", "fathom/cluster", "fathom/watchers", "fathom/theme", "fathom/ui/draw", "fathom/ui/pane"},
-	"fathom/internal/testutil/testorigin":  {"fathom/internal/testutil/testobject", "fathom/watchers", "fathom/cluster"},
-	"fathom/cmd":                           {"fathom"},
+	"fathom/cluster":           {"fathom/cluster"},
+	"fathom/watchers":          {"fathom/watchers", "fathom/cluster"},
+	"fathom/analysis":          {"fathom/analysis", "fathom/watchers", "fathom/cluster"},
+	"fathom/backup":            {"fathom/backup", "fathom/watchers", "fathom/cluster"},
+	"fathom/actions":           {"fathom/actions", "fathom/analysis/schedule", "fathom/backup/snapfile", "fathom/cluster", "fathom/keymap"},
+	"fathom/views":             append([]string{"fathom/views"}, forViews...),
+	"fathom/ui/pane":           {"fathom/actions", "fathom/watchers", "fathom/keymap", "fathom/theme", "fathom/ui/draw"},
+	"fathom/ui":                {"fathom/ui", "fathom/actions", "fathom/watchers", "fathom/keymap", "fathom/theme"},
+	"fathom/ui/draw":           {"fathom/theme"},
+	"fathom/ui/table":          {"fathom/ui/draw", "fathom/theme"},
+	"fathom/ui/tree":           {"fathom/ui/draw", "fathom/theme"},
+	"fathom/ui/text":           {"fathom/ui/draw", "fathom/theme"},
+	"fathom/ui/chart":          {"fathom/ui/draw", "fathom/theme"},
+	"fathom/ui/term":           {},
+	"fathom/keymap":            {},
+	"fathom/theme":             {},
+	"fathom/internal":          {},
+	"fathom/internal/testutil": {"fathom"},
+	"fathom/cmd":               {"fathom"},
+	"fathom/test":              {"fathom"},
 }
 
 // ruleFor returns the entry of may that applies to a package, or "".
@@ -103,7 +86,7 @@ func packages(t *testing.T) []pkg {
 	}
 }
 
-// Imports point one way: cmd -> {ui, views} -> ui/pane -> {actions, watchers} -> cluster; widgets, keymap and theme are leaves.
+// Imports point one way: cmd -> {ui, views} -> ui/pane -> {actions, analysis, backup} -> watchers -> cluster; widgets, keymap and theme are leaves.
 func TestImportDirection(t *testing.T) {
 	all := packages(t)
 	if len(all) < 15 {
@@ -116,7 +99,7 @@ func TestImportDirection(t *testing.T) {
 			continue
 		}
 		for _, imp := range p.Imports {
-			if !strings.HasPrefix(imp, "fathom/") || slices.Contains(open, imp) {
+			if !strings.HasPrefix(imp, "fathom/") || isOpen(imp) {
 				continue
 			}
 			allowed := slices.ContainsFunc(may[r], func(prefix string) bool {
@@ -137,7 +120,7 @@ func TestWhoKnowsTheTerminal(t *testing.T) {
 				continue
 			}
 			switch ruleFor(p.ImportPath) {
-			case "fathom/ui", "fathom/ui/pane", "fathom/ui/term", "fathom/views", "fathom/views/kube", "fathom/views/etcd", "fathom/internal/testutil/testviews", "fathom/cmd", "fathom/theme":
+			case "fathom/ui", "fathom/ui/pane", "fathom/ui/term", "fathom/views", "fathom/internal/testutil", "fathom/cmd", "fathom/test", "fathom/theme":
 			default:
 				t.Errorf("%s imports %s: watchers and actions must not depend on the screen", p.ImportPath, imp)
 			}
