@@ -182,7 +182,7 @@ var loadedCount = regexp.MustCompile(` (\d+) loaded `)
 
 func loaded(s *pty.Screen) int {
 	if m := loadedCount.FindStringSubmatch(s.Row(1)); m != nil {
-		return number(m[1])
+		return numberOf(m[1])
 	}
 	return -1
 }

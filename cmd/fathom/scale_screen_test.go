@@ -208,16 +208,16 @@ func paneOf(s *pty.Screen) frameText {
 		p.name = f[0]
 	}
 	if m := counts.FindStringSubmatch(title); m != nil {
-		p.shown = number(m[1])
+		p.shown = numberOf(m[1])
 		p.total = p.shown
 		if m[2] != "" {
-			p.total = number(m[2])
+			p.total = numberOf(m[2])
 		}
 	}
 	return p
 }
 
-func number(s string) int {
+func numberOf(s string) int {
 	n, err := strconv.Atoi(strings.ReplaceAll(s, ",", ""))
 	if err != nil {
 		return -1
