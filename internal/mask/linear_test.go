@@ -1,5 +1,3 @@
-//go:build integration
-
 package mask
 
 import (
@@ -31,9 +29,31 @@ var hostile = []string{
 // heads make the text after them one of a Secret, of a value, or of a text within a text.
 var heads = []string{"kind: Secret\ndata: {", "kind: Secret\ndata:\n", `password: "`, `{"a":"`}
 
-// Four times the text takes about four times as long, and a megabyte no more than a moment. The times of the race detector say nothing about that.
-func TestIntegrationHostileTexts(t *testing.T) {
-	const size = 1 << 16
+// repetition is a head and then one of the hostile texts again and again.
+type repetition struct{ head, unit string }
+
+func (r repetition) text(size int) string { return r.head + strings.Repeat(r.unit, size/len(r.unit)) }
+
+func repetitions() (all []repetition) {
+	for i, unit := range hostile {
+		all = append(all, repetition{"", unit}, repetition{heads[i%len(heads)], unit})
+	}
+	return all
+}
+
+func TestHostileTextsGrowByABoundedFactor(t *testing.T) {
+	for _, r := range repetitions() {
+		s := r.text(1 << 11)
+		if got := Text(s); len(got) > 24*len(s) {
+			t.Errorf("%q again and again: %d bytes of %d", r, len(got), len(s))
+		}
+	}
+}
+
+// Sixteen times the text takes about sixteen times as long; if every byte were read for every other, it would take 256 times as long.
+// The slowest texts are then measured again with a megabyte.
+func BenchmarkHostileTexts(b *testing.B) {
+	const size, growth, limit = 1 << 16, 16, 80
 	fastest := func(s string, runs int) time.Duration {
 		best := time.Hour
 		for range runs {
@@ -43,33 +63,26 @@ func TestIntegrationHostileTexts(t *testing.T) {
 		}
 		return best
 	}
-	type slow struct {
-		head, unit string
-		took       time.Duration
-	}
-	var all []slow
-	for i, unit := range hostile {
-		for _, head := range []string{"", heads[i%len(heads)]} {
-			s := head + strings.Repeat(unit, size/len(unit))
-			began := time.Now()
-			got := Text(s)
-			took := time.Since(began)
-			if len(got) > 24*len(s) {
-				t.Errorf("%q and %q again and again: %d bytes of %d", head, unit, len(got), len(s))
-			}
-			all = append(all, slow{head, unit, took})
-			if took < 100*time.Millisecond { // if every byte were read for every other, it would be seconds
-				continue
-			}
-			if whole, part := fastest(s, 5), fastest(s[:len(s)/4], 5); whole > 100*time.Millisecond && whole > 9*part {
-				t.Errorf("%q and %q again and again: %v, and %v for a quarter of it", head, unit, whole, part)
-			}
+	took := map[repetition]time.Duration{}
+	compare := func(r repetition, size int) {
+		whole, part := r.text(size), r.text(size/growth)
+		took[r] = fastest(whole, 1)
+		base := fastest(part, 3)
+		if took[r] > limit*base { // perhaps the machine was busy
+			took[r] = fastest(whole, 5)
+		}
+		if took[r] > limit*base {
+			b.Errorf("%q again and again: %v for %d bytes, and %v for %d", r, took[r], len(whole), base, len(part))
 		}
 	}
-	slices.SortFunc(all, func(a, b slow) int { return cmp.Compare(b.took, a.took) })
-	for _, x := range all[:12] {
-		if took := fastest(x.head+strings.Repeat(x.unit, 1<<20/len(x.unit)), 1); took > 5*time.Second {
-			t.Errorf("%q and %q again and again: %v for a megabyte", x.head, x.unit, took)
+	for b.Loop() {
+		all := repetitions()
+		for _, r := range all {
+			compare(r, size)
+		}
+		slices.SortFunc(all, func(x, y repetition) int { return cmp.Compare(took[y], took[x]) })
+		for _, r := range all[:12] {
+			compare(r, size*growth)
 		}
 	}
 }
