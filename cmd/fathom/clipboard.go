@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"fathom/cmd/fathom/app"
 	"fathom/views"
 )
 
@@ -17,7 +18,7 @@ var copiers = [][]string{{"pbcopy"}, {"wl-copy"}, {"xclip", "-in", "-selection",
 
 // clipboard returns how to copy on this machine, or nil over SSH.
 func clipboard(env func(string) string, readOnly bool) *views.Clipboard {
-	if overSSH(env) {
+	if app.OverSSH(env) {
 		return nil
 	}
 	c := &views.Clipboard{Tmux: env("TMUX") != ""}

@@ -11,6 +11,7 @@ import (
 
 	"fathom/actions/journal"
 	"fathom/cluster"
+	"fathom/cmd/fathom/app"
 	"fathom/watchers"
 )
 
@@ -68,7 +69,7 @@ func newKeys(f *flags) *cobra.Command {
 	return &cobra.Command{
 		Use: "keys", Short: "All keys, as a table", Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			m, err := allKeys(f.config.keys...)
+			m, err := app.Keys(f.config.keys...)
 			if err != nil {
 				return err
 			}

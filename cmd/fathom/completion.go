@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"fathom/cluster"
+	"fathom/cmd/fathom/app"
 	"fathom/internal/safe"
 	"fathom/theme"
 )
@@ -85,7 +86,7 @@ func (f *flags) viewNames(cmd *cobra.Command) []string {
 		}
 		return names
 	})
-	for _, v := range allViews() {
+	for _, v := range app.Views() {
 		if !v.Object && !v.Rest && !strings.Contains(v.Name, ".") {
 			names = append(names, v.Name)
 		}

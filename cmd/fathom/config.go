@@ -19,6 +19,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/cmd/fathom/app"
 	"fathom/internal/config/k9s"
 	"fathom/internal/config/settings"
 	"fathom/internal/private"
@@ -180,7 +181,7 @@ func (c *config) parse(data []byte, cmd *cobra.Command) error {
 	for _, e := range c.Keys {
 		c.keys = append(c.keys, keymap.Own{Name: keymap.Intent(e.Name), Key: e.Value.Value, At: fmt.Sprintf("%s:%d", c.file, e.Line)})
 	}
-	keys, err := allKeys(c.keys...)
+	keys, err := app.Keys(c.keys...)
 	if err != nil {
 		return err
 	}
@@ -357,7 +358,7 @@ func (c *config) context(s settings.Context) error {
 			}
 			short, does, _ := strings.Cut(f.Value, ".")
 			_, full := actions.Lookup(f.Value)
-			for _, v := range allViews() {
+			for _, v := range app.Views() {
 				if !full && does != "" && slices.Contains(v.Aliases, short) && len(v.On) > 0 && !slices.Contains(v.On, short) {
 					return c.errorf(f.Line, "write %s.%s, with the full name of the resource", v.On[0], does)
 				}
@@ -418,7 +419,7 @@ func configSchema(root *cobra.Command) map[string]any {
 	}
 	part("flags")["properties"], part("flags")["additionalProperties"] = flags, false
 	var names []string
-	if keys, err := allKeys(); err == nil {
+	if keys, err := app.Keys(); err == nil {
 		names = keys.Names()
 	}
 	part("keys")["propertyNames"] = map[string]any{"enum": names}

@@ -14,6 +14,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/cmd/fathom/app"
 	"fathom/keymap"
 )
 
@@ -54,7 +55,7 @@ func TestExampleConfig(t *testing.T) {
 	if h := f.config.hotKeys; len(h) == 0 || h[0].Command != "pods -A /CrashLoop" {
 		t.Errorf("hotkeys: %+v", h)
 	}
-	keys, err := allKeys(f.config.keys...)
+	keys, err := app.Keys(f.config.keys...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +140,7 @@ func TestMistakesInTheConfiguration(t *testing.T) {
 
 // A rule can have the name of every key that changes something, as docs/keys.md writes it.
 func TestRulesForEveryKey(t *testing.T) {
-	keys, err := allKeys()
+	keys, err := app.Keys()
 	if err != nil {
 		t.Fatal(err)
 	}

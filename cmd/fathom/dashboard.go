@@ -16,6 +16,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/cluster"
+	"fathom/cmd/fathom/app"
 	"fathom/internal/config/remember"
 	"fathom/internal/drafts"
 	"fathom/internal/run"
@@ -25,10 +26,6 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/term"
 	"fathom/views"
-	kubeviews "fathom/views/kube"
-	"fathom/watchers"
-	"fathom/watchers/etcd"
-	"fathom/watchers/etcd/check"
 )
 
 // dashboard opens the screen, and reopens it after every change of context.
@@ -96,10 +93,10 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 		opts.Profile = max(opts.Profile, colorprofile.Tmux(os.Environ()))
 	}
 	th := theme.New(opts)
-	s := term.New(ctx, term.Options{In: os.Stdin, Out: os.Stdout, Far: overSSH(os.Getenv),
+	s := term.New(ctx, term.Options{In: os.Stdin, Out: os.Stdout, Far: app.OverSSH(os.Getenv),
 		NoSync: f.noSync, Keeper: !c.ReadOnly(), StateDir: f.stateDir, Log: f.log})
 	crash := func(p run.Panic) { s.Crash(p.Name, p.Value, p.Stack) }
-	env, stop, err := wire(s.Context(), c, th, crash)
+	env, stop, err := app.Wire(s.Context(), c, th, version, crash)
 	if err != nil {
 		return "", then, err
 	}
@@ -133,10 +130,10 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	namespace := f.namespace(c, env.Memory)
 	env.Kubeconfig = f.kubeconfig()
 	f.config.apply(env)
-	env.Commands = allCommands()
-	cat := views.NewCatalog(env, allViews(), f.namespace(c, nil))
+	env.Commands = app.Commands()
+	cat := views.NewCatalog(env, app.Views(), f.namespace(c, nil))
 	cat.Only(f.only(c))
-	keys, err := allKeys(f.config.keys...)
+	keys, err := app.Keys(f.config.keys...)
 	if err != nil {
 		return "", then, err
 	}
@@ -144,7 +141,7 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	if err != nil && !from.switched {
 		return "", then, err
 	}
-	m := ui.New(ui.Options{Opener: opener(cat, env.Group), Keys: keys, Theme: th, Tick: tick(os.Getenv), Start: start, Namespace: namespace, Sessions: env.Sessions,
+	m := ui.New(ui.Options{Opener: opener(cat, env.Group), Keys: keys, Theme: th, Tick: app.Tick(os.Getenv), Start: start, Namespace: namespace, Sessions: env.Sessions,
 		Now: time.Now, Mouse: f.mouse, Recover: s.CrashHere, Suspend: s.Suspend, Reach: h.reach, Memory: env.Memory, Home: home,
 		Begin: tea.Batch(cat.ForgetNamespaces(), f.watchConfig(env), f.config.checkRules(env))})
 	if err != nil {
@@ -192,54 +189,6 @@ func nodeShellsLeft(r interface{ NodeJobs() []string }) string {
 
 // opener returns where the screen gets its panes. Tests replace it with one that fails.
 var opener = func(cat *views.Catalog, _ *run.Group) pane.Opener { return cat }
-
-// tick returns the interval between frames, which is longer over SSH.
-func tick(env func(string) string) time.Duration {
-	if overSSH(env) {
-		return 250 * time.Millisecond
-	}
-	return 100 * time.Millisecond
-}
-
-func overSSH(env func(string) string) bool {
-	return env("SSH_TTY") != "" || env("SSH_CONNECTION") != ""
-}
-
-// wire starts the watchers of a cluster. stop ends them and waits, but not long for one that hangs.
-func wire(ctx context.Context, c *cluster.Cluster, th *theme.Theme, onPanic func(run.Panic)) (*views.Env, func(), error) {
-	g := run.NewGroup(ctx, onPanic)
-	env := &views.Env{Cluster: c, Theme: th, Group: g, Now: time.Now}
-	if k := c.Kube(); k != nil {
-		hub, err := watchers.NewHub(g, k.Config(), watchers.Options{
-			MinPublish: tick(os.Getenv), FallbackNamespaces: watchers.Named(c.Identity().Namespace), Client: k.ClientFor,
-		})
-		if err != nil {
-			g.Stop()
-			return nil, nil, err
-		}
-		env.Hub, env.Rollout = hub, kubeviews.RolloutOf(hub)
-	}
-	if e := c.Etcd(); e != nil {
-		env.Etcd = etcd.NewWatcher(g, e)
-		env.Check = check.New(g, env.Etcd)
-	}
-	hub, watcher := env.Hub, env.Etcd
-	g.Go("which cluster this is", func(ctx context.Context) {
-		var change *cluster.Change
-		c.KeepRecognized(ctx, func(r *cluster.Recognition) {
-			if r.Change != change {
-				if change = r.Change; hub != nil && change.Live {
-					hub.ReadAgain()
-				}
-			}
-			if watcher != nil {
-				watcher.Report("cluster", etcd.Elsewhere(r))
-			}
-		})
-	})
-	env.Runner = actions.NewRunner(c, journal.Default(), version)
-	return env, func() { g.StopWithin(overtime / 2) }, nil
-}
 
 // only returns the namespace given with -n, to which views of the whole cluster are restricted.
 func (f *flags) only(c *cluster.Cluster) string {

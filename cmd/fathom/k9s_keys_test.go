@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"fathom/cmd/fathom/app"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -20,7 +21,7 @@ func TestK9sKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	cat := world{rows: 1, text: "web-"}.start(t)
-	keys, err := allKeys()
+	keys, err := app.Keys()
 	if err != nil {
 		t.Fatal(err)
 	}

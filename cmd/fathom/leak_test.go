@@ -9,6 +9,7 @@ import (
 	"go.uber.org/goleak"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
+	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testapi"
 	"fathom/theme"
@@ -38,16 +39,16 @@ func TestNothingOutlivesTheSession(t *testing.T) {
 	if c.Kube() == nil || c.Etcd() == nil {
 		t.Fatalf("API server %v, etcd %v: both were given", c.Kube(), c.Etcd())
 	}
-	env, stop, err := wire(context.Background(), c, theme.New(theme.Options{}), func(p run.Panic) {
+	env, stop, err := app.Wire(context.Background(), c, theme.New(theme.Options{}), "test", func(p run.Panic) {
 		t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack)
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	env.Backups = f.folder(env.Group, c)
-	cat := views.NewCatalog(env, allViews(), "")
+	cat := views.NewCatalog(env, app.Views(), "")
 	var panes []pane.Pane
-	for _, v := range allViews() {
+	for _, v := range app.Views() {
 		if v.Object || v.Rest {
 			continue
 		}

@@ -18,6 +18,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/cluster"
+	"fathom/cmd/fathom/app"
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -83,7 +84,7 @@ func testManifestsLikeKubectl(t *testing.T, c *testcluster.Cluster) {
 	env := &views.Env{Cluster: conn, Runner: runner, Group: testviews.Group(t)}
 	withFathom := func(file string) error {
 		var msg any
-		for _, command := range allCommands() {
+		for _, command := range app.Commands() {
 			if command.Name == "apply" {
 				msg = testviews.CarryOut(command.Do(env, ours, []string{file}))
 			}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"fathom/cmd/fathom/app"
 	"fathom/internal/testutil/pty"
 	"fathom/internal/testutil/testcluster"
 	"fathom/keymap"
@@ -55,7 +56,7 @@ func newMasher(t *testing.T, env []string, args ...string) *masher {
 	t.Helper()
 	s := seed(t)
 	m := &masher{T: t, rng: rand.New(rand.NewPCG(s, 0)), env: env, args: append(args, "--mouse")}
-	keys, err := allKeys()
+	keys, err := app.Keys()
 	if err != nil {
 		t.Fatal(err)
 	}

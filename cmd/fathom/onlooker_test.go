@@ -23,6 +23,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/cluster/guard"
+	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
 	"fathom/internal/testutil/canary"
 	"fathom/internal/testutil/testcluster"
@@ -95,20 +96,20 @@ func newOnlooker(t *testing.T, c *testcluster.Cluster, set *canary.Set, press bo
 	}
 	t.Cleanup(cl.Close)
 	th := theme.New(theme.Options{})
-	env, stop, err := wire(context.Background(), cl, th, func(p run.Panic) { t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
+	env, stop, err := app.Wire(context.Background(), cl, th, "test", func(p run.Panic) { t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(stop)
-	env.Changes, env.Backups, env.Clipboard, env.Memory, env.Commands = env.Group, f.folder(env.Group, cl), &views.Clipboard{}, f.memory(cl), allCommands()
+	env.Changes, env.Backups, env.Clipboard, env.Memory, env.Commands = env.Group, f.folder(env.Group, cl), &views.Clipboard{}, f.memory(cl), app.Commands()
 	x = &onlooker{
-		T: t, cat: &watched{Catalog: views.NewCatalog(env, allViews(), "")}, guard: cl.Guard(), rec: rec, set: set, home: home, press: press, messages: make(chan tea.Msg),
+		T: t, cat: &watched{Catalog: views.NewCatalog(env, app.Views(), "")}, guard: cl.Guard(), rec: rec, set: set, home: home, press: press, messages: make(chan tea.Msg),
 		told: map[string]bool{}, markers: map[string]bool{}, visited: map[string]bool{}, met: map[string]bool{}, found: map[string]pane.Ref{}, done: map[string]bool{},
 	}
 	if err := x.cat.WaitForResources(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if x.keys, err = allKeys(); err != nil {
+	if x.keys, err = app.Keys(); err != nil {
 		t.Fatal(err)
 	}
 	start, err := x.cat.Resolve("overview", "")

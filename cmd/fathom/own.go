@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"fathom/cmd/fathom/app"
 	"fathom/internal/config/k9s"
 	"fathom/internal/safe"
 	"fathom/keymap"
@@ -50,7 +51,7 @@ func replaced(s k9s.Settings, all []views.View, keys *keymap.Map) (notices []str
 		target, _, _ = strings.Cut(target, ".")
 		i := called(word)
 		view := i >= 0 && i != called(target) && !all[i].Object && !slices.Contains(all[i].Taken, word)
-		command := slices.ContainsFunc(allCommands(), func(c views.Command) bool { return c.Name == word || slices.Contains(c.Aliases, word) })
+		command := slices.ContainsFunc(app.Commands(), func(c views.Command) bool { return c.Name == word || slices.Contains(c.Aliases, word) })
 		if view || command || ui.IsCommand(word) || views.IsCommand(word) {
 			notices = append(notices, fmt.Sprintf(`:%s is your alias for :%s; fathom's own is :\%s`, word, s.Aliases[word], word))
 		}
@@ -77,12 +78,12 @@ func replaced(s k9s.Settings, all []views.View, keys *keymap.Map) (notices []str
 
 // notices says what of fathom's own the user has replaced, with any of these settings of k9s.
 func (c *config) notices(of ...k9s.Settings) (notices []string) {
-	keys, err := allKeys(c.keys...)
+	keys, err := app.Keys(c.keys...)
 	if err != nil { // they have been checked
 		return nil
 	}
 	for _, s := range of {
-		for _, n := range replaced(c.over(s), allViews(), keys) {
+		for _, n := range replaced(c.over(s), app.Views(), keys) {
 			if !slices.Contains(notices, n) {
 				notices = append(notices, n)
 			}

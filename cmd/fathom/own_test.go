@@ -9,6 +9,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"fathom/cluster"
+	"fathom/cmd/fathom/app"
 	"fathom/internal/config/k9s"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
@@ -22,7 +23,7 @@ func TestUsersOwnWinOverLaterAdditions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	later := append(allViews(), views.View{Name: "costs", Help: "what things cost"})
+	later := append(app.Views(), views.View{Name: "costs", Help: "what things cost"})
 	screen := ui.Keys()
 	for _, key := range []string{"Q", "f5", "f6"} {
 		screen = append(screen, keymap.Binding{Scope: keymap.Global, Keys: []string{key}, Intent: keymap.Intent("global.later-" + key), Help: "new", Group: "Later", Hint: true})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
 	"fathom/internal/safe"
 	"fathom/theme"
@@ -70,7 +71,7 @@ func printView(ctx context.Context, f *flags, line, filter string, format views.
 	defer cancel()
 	th := theme.New(theme.Options{NoColor: true})
 	var crash error
-	env, stop, err := wire(ctx, c, th, func(p run.Panic) {
+	env, stop, err := app.Wire(ctx, c, th, version, func(p run.Panic) {
 		crash = fmt.Errorf("a bug in %s: panic of type %T", p.Name, p.Value)
 		cancel()
 	})
@@ -86,7 +87,7 @@ func printView(ctx context.Context, f *flags, line, filter string, format views.
 	}
 	env.Backups = f.folder(env.Group, c)
 	f.config.apply(env)
-	cat := views.NewCatalog(env, allViews(), f.namespace(c, nil))
+	cat := views.NewCatalog(env, app.Views(), f.namespace(c, nil))
 	cat.Only(f.only(c))
 	ref, err := resolve(ctx, cat, line, f.namespace(c, nil))
 	if err != nil {

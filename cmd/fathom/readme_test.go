@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"fathom/cmd/fathom/app"
 	"fathom/views"
 )
 
@@ -19,7 +20,7 @@ func TestKeyTable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := allKeys()
+	m, err := app.Keys()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +35,7 @@ func TestEveryViewIsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, v := range allViews() {
+	for _, v := range app.Views() {
 		if v.Help != "" && !strings.Contains(string(data), "`:"+strings.TrimSuffix(v.Command(), ".fathom")) {
 			t.Errorf("docs/views.md does not have :%s (%s)", v.Command(), v.Help)
 		}
@@ -60,7 +61,7 @@ func TestDocumentationIsAccurate(t *testing.T) {
 			}
 		}
 		for _, m := range regexp.MustCompile("(?m)(?:^|`|bin/)fathom ([a-z]+)(?:`| +[-#A-Z])").FindAllStringSubmatch(string(data), -1) {
-			isView := slices.ContainsFunc(allViews(), func(v views.View) bool { return v.Name == m[1] })
+			isView := slices.ContainsFunc(app.Views(), func(v views.View) bool { return v.Name == m[1] })
 			if c, _, err := root.Find([]string{m[1]}); err != nil || c == root && !isView {
 				t.Errorf("%s names the command or view %q, which does not exist", page, m[1])
 			}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"fathom/cmd/fathom/app"
 	"fathom/internal/testutil/testcluster"
 	"fathom/keymap"
 )
@@ -19,7 +20,7 @@ func testReadOnlyContainers(t *testing.T, c *testcluster.Cluster) {
 	term := testcluster.NewTerminal(t, 80, 24, rec.Env(t, c))
 	term.Line(testcluster.Binary(t, "fathom") + " --read-only; echo exit=$?")
 	term.WaitFor("READ-ONLY", "overview")
-	keys, err := allKeys()
+	keys, err := app.Keys()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,6 +24,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/cmd/fathom/app"
 	"fathom/internal/testutil/canary"
 	"fathom/internal/testutil/testcluster"
 	"fathom/ui/pane"
@@ -53,7 +54,7 @@ func testReadOnlyViews(t *testing.T, c *testcluster.Cluster, keys bool) {
 	set.Plant(t, c)
 	x, web := newOnlooker(t, c, &set, keys)
 	changes := changesOf(t, c)
-	for _, v := range allViews() {
+	for _, v := range app.Views() {
 		if !v.Object && !v.Rest {
 			x.visitNamed(v.Command(), arguments[v.Name])
 		}
@@ -66,7 +67,7 @@ func testReadOnlyViews(t *testing.T, c *testcluster.Cluster, keys bool) {
 	}
 	x.visitFound()
 	x.searchFiles()
-	for _, v := range allViews() {
+	for _, v := range app.Views() {
 		if *readOnlyOnly == "" && keys && !v.Rest && !x.visited[v.Name] && closed[v.Name] == "" {
 			t.Errorf("no key led to the view %s", v.Name)
 		}

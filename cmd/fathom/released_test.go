@@ -19,6 +19,7 @@ import (
 
 	"fathom/backup"
 	"fathom/cluster"
+	"fathom/cmd/fathom/app"
 	"fathom/internal/config/settings"
 	"fathom/ui"
 	"fathom/ui/pane"
@@ -105,7 +106,7 @@ func (o offered) views(t *testing.T) {
 	w := world{rows: 1, text: "web-"}
 	cat := w.start(t)
 	open := map[string]*visitor{} // all at once, because some take a second to answer
-	for _, v := range allViews() {
+	for _, v := range app.Views() {
 		o.add("view %s", v.Name)
 		for _, name := range append([]string{v.Name}, v.Aliases...) {
 			for _, line := range []string{name, "etcd " + name} {
@@ -175,7 +176,7 @@ func (o offered) words(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, c := range allCommands() {
+	for _, c := range app.Commands() {
 		for _, name := range append([]string{c.Name}, c.Aliases...) {
 			o.add("command :%s", name)
 		}
@@ -184,7 +185,7 @@ func (o offered) words(t *testing.T) {
 
 // keys adds the IDs that the configuration can give keys to.
 func (o offered) keys(t *testing.T) {
-	m, err := allKeys()
+	m, err := app.Keys()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/cluster"
+	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testcluster"
 	"fathom/theme"
@@ -91,13 +92,13 @@ func newShells(t *testing.T, c *testcluster.Cluster, pod *corev1.Pod, prompt str
 		t.Fatal(err)
 	}
 	t.Cleanup(cl.Close)
-	env, stop, err := wire(t.Context(), cl, theme.New(theme.Options{}), func(p run.Panic) { t.Errorf("%s: %v\n%s", p.Name, p.Value, p.Stack) })
+	env, stop, err := app.Wire(t.Context(), cl, theme.New(theme.Options{}), "test", func(p run.Panic) { t.Errorf("%s: %v\n%s", p.Name, p.Value, p.Stack) })
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(stop)
 	env.Changes = env.Group
-	return &shells{T: t, env: env, cat: views.NewCatalog(env, allViews(), ""), prompt: prompt, canvas: draw.NewCanvas(100, 30),
+	return &shells{T: t, env: env, cat: views.NewCatalog(env, app.Views(), ""), prompt: prompt, canvas: draw.NewCanvas(100, 30),
 		ref: pane.Ref{View: "shell", Object: pane.Object{Kind: "Pod", Namespace: pod.Namespace, Name: pod.Name, UID: string(pod.UID)}}}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testetcd"
@@ -47,11 +48,11 @@ func TestEveryView(t *testing.T) {
 	} {
 		t.Run(w.name, w.test)
 	}
-	keys, err := allKeys()
+	keys, err := app.Keys()
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%d views, %d keys, %d actions, %d kinds", len(allViews()), len(keys.Bindings()), len(actions.All()), len(kubeviews.Typed()))
+	t.Logf("%d views, %d keys, %d actions, %d kinds", len(app.Views()), len(keys.Bindings()), len(actions.All()), len(kubeviews.Typed()))
 }
 
 // world is what a view finds behind it.
@@ -81,11 +82,11 @@ func (w world) objects() *testorigin.Origin {
 
 func (w world) test(t *testing.T) {
 	cat := w.start(t)
-	keys, err := allKeys()
+	keys, err := app.Keys()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, v := range allViews() {
+	for _, v := range app.Views() {
 		t.Run(v.Name, func(t *testing.T) {
 			p, err := cat.Pane(w.ref(v))
 			if err != nil { // it says what is missing, and how to give it
@@ -140,7 +141,7 @@ func (w world) start(t *testing.T) *views.Catalog {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	env, stop, err := wire(context.Background(), c, theme.New(theme.Options{ASCII: w.ascii}), func(p run.Panic) {
+	env, stop, err := app.Wire(context.Background(), c, theme.New(theme.Options{ASCII: w.ascii}), "test", func(p run.Panic) {
 		t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack)
 	})
 	if err != nil {
@@ -152,7 +153,7 @@ func (w world) start(t *testing.T) *views.Catalog {
 	}
 	env.Backups = f.folder(env.Group, c)
 	env.Changes = env.Group
-	cat := views.NewCatalog(env, allViews(), "")
+	cat := views.NewCatalog(env, app.Views(), "")
 	if !w.noAPI {
 		if err := cat.WaitForResources(t.Context()); err != nil {
 			t.Fatal(err)
