@@ -1,10 +1,7 @@
 package kube
 
 import (
-	"context"
-	"strings"
 	"testing"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -12,21 +9,13 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 
-	"fathom/internal/run"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
-	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
 )
-
-// walker goes through the views of a small shop as a user does.
-type walker struct {
-	*testing.T
-	cat  *views.Catalog
-	pane pane.Pane
-}
 
 func putYAML[T any, P interface {
 	*T
@@ -44,7 +33,7 @@ func putYAML[T any, P interface {
 	o.Put(of, all...)
 }
 
-func newWalker(t *testing.T) *walker {
+func newWalker(t *testing.T) *testenv.Walker {
 	o, typed := testorigin.New(), watchers.ResourceOf
 	for _, k := range Typed() {
 		o.Put(k.Resource)
@@ -65,76 +54,32 @@ func newWalker(t *testing.T) *walker {
 	putYAML[corev1.PersistentVolume](t, o, watchers.Resource{GVR: gvr("", "v1", "persistentvolumes"), Kind: "PersistentVolume"},
 		"{metadata: {name: disk, uid: v}, spec: {storageClassName: fast}}", "{metadata: {name: other, uid: o}}")
 	o.Put(watchers.Resource{GVR: gvr("storage.k8s.io", "v1", "storageclasses"), Kind: "StorageClass"})
-	w := &walker{T: t, cat: views.NewCatalog(originEnv(t, o), Views(), "shop")}
-	if err := w.cat.WaitForResources(t.Context()); err != nil {
+	w := &testenv.Walker{T: t, Catalog: views.NewCatalog(testenv.OfOrigin(t, o), Views(), "shop")}
+	if err := w.Catalog.WaitForResources(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	return w
 }
 
-// open opens a view, and waits until it shows all of some texts. One that begins with ! must not be there.
-func (w *walker) open(to pane.Ref, texts ...string) {
-	w.Helper()
-	p, err := w.cat.Pane(to)
-	if err != nil {
-		w.Fatal(err)
-	}
-	p.Open()
-	w.Cleanup(p.Close)
-	w.pane = p
-	ctx, cancel := context.WithTimeout(w.Context(), time.Minute)
-	defer cancel()
-	for _, text := range texts {
-		for text, not := strings.CutPrefix(text, "!"); ; {
-			if p.Sync(); strings.Contains(testviews.Frame(p, 120, 20), text) != not {
-				break
-			}
-			if !run.Sleep(ctx, time.Millisecond, nil) {
-				w.Fatalf("%s: %q is there: %v\n%s", to.View, text, not, testviews.Frame(p, 120, 20))
-			}
-		}
-	}
-}
-
-func (w *walker) command(line string, texts ...string) {
-	w.Helper()
-	to, err := w.cat.Resolve(line, "shop")
-	if err != nil {
-		w.Fatal(err)
-	}
-	w.open(to, texts...)
-}
-
-// press returns the view that a key opens.
-func (w *walker) press(in keymap.Intent) pane.Ref {
-	w.Helper()
-	msg := testviews.CarryOut(w.cat.Do(w.pane, in))
-	to, ok := msg.(pane.OpenMsg)
-	if !ok {
-		w.Fatalf("%s opens nothing: %+v", in, msg)
-	}
-	return to.Ref
-}
-
 func TestEnterGoesDown(t *testing.T) {
 	w := newWalker(t)
-	w.command("persistentvolumeclaims", "data")
-	w.open(w.press(keymap.Enter), "disk", "!other")
-	w.open(w.press(keymap.Enter), "StorageClass fast does not exist.")
+	w.Command("persistentvolumeclaims", "data")
+	w.Open(w.Press(keymap.Enter), "disk", "!other")
+	w.Open(w.Press(keymap.Enter), "StorageClass fast does not exist.")
 
-	w.command("svc /web", "app=web")
-	w.open(w.press(keymap.Enter), "1 of 2 endpoints ready · target port 8080", "first", "second")
-	w.command("svc /manual", "manual")
-	w.open(w.press(keymap.Enter), "manual-y", "10.0.0.3", "!web-x")
-	w.open(w.press(keymap.Enter), "second", "!first")
+	w.Command("svc /web", "app=web")
+	w.Open(w.Press(keymap.Enter), "1 of 2 endpoints ready · target port 8080", "first", "second")
+	w.Command("svc /manual", "manual")
+	w.Open(w.Press(keymap.Enter), "manual-y", "10.0.0.3", "!web-x")
+	w.Open(w.Press(keymap.Enter), "second", "!first")
 }
 
 // In a list of several kinds, the keys of a row's kind work.
 func TestKeysInMixedLists(t *testing.T) {
 	w := newWalker(t)
 	for line, shows := range map[string]string{"faults /timed": "It has timed out", "xray deploy": "second"} {
-		w.command(line, shows)
-		if to := w.press("object.logs"); to.View != "logs" || to.Where.Label != "deployment/web" {
+		w.Command(line, shows)
+		if to := w.Press("object.logs"); to.View != "logs" || to.Where.Label != "deployment/web" {
 			t.Errorf(":%s, l: %+v", line, to)
 		}
 	}
@@ -142,5 +87,5 @@ func TestKeysInMixedLists(t *testing.T) {
 
 func TestFilterKeepsTheParentsInATree(t *testing.T) {
 	w := newWalker(t)
-	w.open(pane.Ref{View: "xray", Namespace: "shop", Filter: "second"}, "second", "web-1", "Deployment", "!first")
+	w.Open(pane.Ref{View: "xray", Namespace: "shop", Filter: "second"}, "second", "web-1", "Deployment", "!first")
 }

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/internal/config/remember"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
@@ -39,7 +40,7 @@ func commandCatalog(t *testing.T) (*views.Catalog, *views.Env) {
 	} {
 		o.Put(r)
 	}
-	env := originEnv(t, o)
+	env := testenv.OfOrigin(t, o)
 	env.Memory = &remember.Memory{}
 	c := views.NewCatalog(env, slices.Concat(Views(), etcdviews.Views()), "")
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -98,7 +99,7 @@ func TestPreviewOfWhatOnlyTheListKnows(t *testing.T) {
 		t.Fatal(err)
 	}
 	pod := row.(*watchers.PodRow)
-	mustSay(t, testviews.Frame(made, 60, 24), "reading…", pod.Status, "Namespace shop", "Node "+pod.Node, "Age")
+	testviews.MustSay(t, testviews.Frame(made, 60, 24), "reading…", pod.Status, "Namespace shop", "Node "+pod.Node, "Age")
 }
 
 // Completion after a view offers recent namespaces, then names and labels from open lists, and contexts. It sends no requests.
@@ -202,7 +203,7 @@ func TestAliases(t *testing.T) {
 
 // ":ns NAME" switches to a namespace, and "@NAME" runs a command in another context.
 func TestCommandsThatGoSomewhereElse(t *testing.T) {
-	env := apiEnv(t, true, nil)
+	env := testenv.OfObjects(t, true, nil)
 	config := `{"apiVersion":"v1","kind":"Config","current-context":"prod","clusters":[{"name":"c","cluster":{"server":"https://127.0.0.1:1"}}],
 		"contexts":[{"name":"prod","context":{"cluster":"c"}},{"name":"stage","context":{"cluster":"c"}}]}`
 	if err := os.WriteFile(*env.Cluster.Options().Flags.KubeConfig, []byte(config), 0o600); err != nil {

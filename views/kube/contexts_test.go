@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"fathom/cluster"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -50,7 +51,7 @@ func TestCursorWhenItsRowIsGone(t *testing.T) {
 
 // If no context matches a filter, the pane does not claim that there are none. A filter that can never match is an error.
 func TestContextsFilter(t *testing.T) {
-	made, err := newContexts(apiEnv(t, true, nil), pane.Ref{})
+	made, err := newContexts(testenv.OfObjects(t, true, nil), pane.Ref{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +76,7 @@ func TestContextsFilter(t *testing.T) {
 
 // The kubeconfig is read in the background, because it may be on a file system that does not respond. Ctrl-R reads it again.
 func TestContextsAreReadByACommand(t *testing.T) {
-	env := apiEnv(t, true, nil)
+	env := testenv.OfObjects(t, true, nil)
 	config := *env.Cluster.Options().Flags.KubeConfig
 	good, err := os.ReadFile(config)
 	if err != nil {
@@ -116,7 +117,7 @@ func TestContextsAreReadByACommand(t *testing.T) {
 
 // ":ctx NAME" switches to a context, or says that there is none, or lists those that match.
 func TestContextByName(t *testing.T) {
-	env := apiEnv(t, true, nil)
+	env := testenv.OfObjects(t, true, nil)
 	config := *env.Cluster.Options().Flags.KubeConfig
 	text := `{"apiVersion":"v1","kind":"Config","current-context":"prod","clusters":[{"name":"c","cluster":{"server":"https://127.0.0.1:1"}}],"contexts":[`
 	for _, name := range []string{"prod", "prod-eu", "admin@Stage"} {

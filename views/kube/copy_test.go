@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 )
@@ -15,7 +16,7 @@ func TestCopyAsksWhichWay(t *testing.T) {
 	if err := os.WriteFile(local, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	env := envOf(t, testviews.OpenObjects(t, false, nil))
+	env := testenv.Of(t, testviews.OpenObjects(t, false, nil))
 	way := askCopy(env, pane.Object{Kind: "Pod", Name: "web", Containers: "app"})().(pane.AskMsg)
 	if toast, ok := way.Answer(local)().(pane.ToastMsg); !ok || !toast.Bad {
 		t.Errorf("a path was taken for the direction: %+v", toast)

@@ -9,13 +9,14 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/run"
+	"fathom/internal/testutil/testenv"
 	"fathom/ui/pane"
 )
 
 // The privileged pod of a node shell is removed as soon as the API server answers again, and is a session until then.
 func TestPodOfANodeShellIsRemovedLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env := pictureEnv(false)
+		env := testenv.Picture(false)
 		env.Sessions, env.Changes = &pane.Sessions{}, run.NewGroup(t.Context(), nil)
 		defer env.Changes.Stop()
 		tries := 0

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -29,7 +30,7 @@ func TestRevealedValueIsOnScreen(t *testing.T) {
 		env = append(env, fmt.Sprintf(`{"name":"E%02d","value":"plain"}`, i))
 	}
 	env = append(env, `{"name":"DB_PASSWORD","value":"hush-hush"}`)
-	e := apiEnv(t, false, map[string]string{
+	e := testenv.OfObjects(t, false, map[string]string{
 		"/api/v1/namespaces/shop/secrets/x": `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"x","namespace":"shop"},"data":{` + strings.Join(data, ",") + `}}`,
 		"/api/v1/namespaces/shop/pods/x": `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"x","namespace":"shop","annotations":{"a":"` + strings.Repeat("long ", 50) +
 			`"}},"spec":{"containers":[{"name":"c","env":[` + strings.Join(env, ",") + `]}]}}`,
@@ -37,7 +38,7 @@ func TestRevealedValueIsOnScreen(t *testing.T) {
 	now := testviews.Now
 	e.Now = func() time.Time { return now }
 	for resource, kind := range map[string]string{"secrets": "Secret", "pods": "Pod"} {
-		p := openDocument(t, e, newYAML, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: resource}, Kind: kind, Namespace: "shop", Name: "x"})
+		p := testenv.OpenDocument(t, e, newYAML, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: resource}, Kind: kind, Namespace: "shop", Name: "x"})
 		testviews.Frame(p, 78, 20)
 		do(p, "text.reveal")
 		if s := testviews.Frame(p, 78, 20); !strings.Contains(s, "hush-hush") {
@@ -71,8 +72,8 @@ func TestRevealThatFailsIsSaid(t *testing.T) {
 			return true
 		})
 		srv.Set(path, secret)
-		e := serverEnv(t, srv, false)
-		p := openDocument(t, e, newYAML, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, Kind: "Secret", Namespace: "shop", Name: "x"})
+		e := testenv.OfServer(t, srv, false)
+		p := testenv.OpenDocument(t, e, newYAML, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, Kind: "Secret", Namespace: "shop", Name: "x"})
 		c.meanwhile(srv, &deleted)
 		e.Patience = time.Second
 		cmd := press(p, "text.reveal")
@@ -90,8 +91,8 @@ func TestRevealThatFailsIsSaid(t *testing.T) {
 
 // If a search finds nothing, the title says so, and so does n.
 func TestSearchWithoutAMatch(t *testing.T) {
-	e := apiEnv(t, true, map[string]string{"/api/v1/namespaces/shop/pods/x": `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"x","namespace":"shop"}}`})
-	p := openDocument(t, e, newYAML, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "pods"}, Kind: "Pod", Namespace: "shop", Name: "x"})
+	e := testenv.OfObjects(t, true, map[string]string{"/api/v1/namespaces/shop/pods/x": `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"x","namespace":"shop"}}`})
+	p := testenv.OpenDocument(t, e, newYAML, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "pods"}, Kind: "Pod", Namespace: "shop", Name: "x"})
 	testviews.Frame(p, 78, 20)
 	if msg, _ := do(p, "text.search-next").(pane.ToastMsg); !strings.Contains(msg.Text.String(), "press /") {
 		t.Errorf("n without a search: %+v", msg)
@@ -109,10 +110,10 @@ func TestSearchWithoutAMatch(t *testing.T) {
 
 // Copies and files contain the whole text. Values are masked there, also while one is revealed on screen.
 func TestTextsAreSavedMasked(t *testing.T) {
-	e := apiEnv(t, false, map[string]string{
+	e := testenv.OfObjects(t, false, map[string]string{
 		"/api/v1/namespaces/shop/secrets/x": `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"x","namespace":"shop"},"data":{"k":"aHVzaC1odXNo"}}`,
 	})
-	p := openDocument(t, e, newYAML, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, Kind: "Secret", Namespace: "shop", Name: "x"})
+	p := testenv.OpenDocument(t, e, newYAML, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, Kind: "Secret", Namespace: "shop", Name: "x"})
 	testviews.Frame(p, 78, 20)
 	do(p, "text.reveal")
 	if s := testviews.Frame(p, 78, 20); !strings.Contains(s, "hush-hush") {
@@ -141,11 +142,11 @@ func TestYAMLFollowsItsObject(t *testing.T) {
 		o.Put(watchers.Resource{GVR: gvr("", "v1", "configmaps"), Kind: "ConfigMap", Namespaced: true}, cm)
 	}
 	put("1", "red")
-	e := originEnv(t, o)
+	e := testenv.OfOrigin(t, o)
 	now := testviews.Now
 	e.Now = func() time.Time { return now }
-	p := openDocument(t, e, newYAML, pane.Object{GVR: gvr("", "v1", "configmaps"), Kind: "ConfigMap", Namespace: "shop", Name: "x", UID: "u"})
-	mustSay(t, testviews.Frame(p, 100, 20), "colour: red")
+	p := testenv.OpenDocument(t, e, newYAML, pane.Object{GVR: gvr("", "v1", "configmaps"), Kind: "ConfigMap", Namespace: "shop", Name: "x", UID: "u"})
+	testviews.MustSay(t, testviews.Frame(p, 100, 20), "colour: red")
 	put("2", "blue")
 	for end := time.Now().Add(time.Minute); !strings.Contains(testviews.Frame(p, 100, 20), "colour: blue"); time.Sleep(time.Millisecond) {
 		now = now.Add(time.Second)
@@ -163,16 +164,16 @@ func TestYAMLFollowsItsObject(t *testing.T) {
 		t.Errorf("managers are shown without being asked for:\n%s", text)
 	}
 	do(p, "yaml.owners")
-	mustSay(t, testviews.Frame(p, 100, 20), "helm, applied")
+	testviews.MustSay(t, testviews.Frame(p, 100, 20), "helm, applied")
 	do(p, "yaml.managed")
-	mustSay(t, testviews.Frame(p, 100, 30), "manager: helm")
+	testviews.MustSay(t, testviews.Frame(p, 100, 30), "manager: helm")
 }
 
 // The field that is explained is that of the current match, with its path, also in lists.
 func TestFieldOfALine(t *testing.T) {
-	e := apiEnv(t, true, map[string]string{"/api/v1/namespaces/shop/pods/x": `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"x","namespace":"shop"},"spec":{
+	e := testenv.OfObjects(t, true, map[string]string{"/api/v1/namespaces/shop/pods/x": `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"x","namespace":"shop"},"spec":{
 		"containers":[{"args":["a"],"image":"nginx","name":"web","ports":[{"containerPort":80,"name":"http"}]},{"name":"sidecar"}],"nodeName":"n"}}`})
-	p := openDocument(t, e, newYAML, pane.Object{GVR: gvr("", "v1", "pods"), Kind: "Pod", Namespace: "shop", Name: "x"})
+	p := testenv.OpenDocument(t, e, newYAML, pane.Object{GVR: gvr("", "v1", "pods"), Kind: "Pod", Namespace: "shop", Name: "x"})
 	testviews.Frame(p, 78, 40)
 	for search, want := range map[string]string{"": "pods", "nodeName": "pods.spec.nodeName", "http": "pods.spec.containers.ports.name", "sidecar": "pods.spec.containers.name", "containers": "pods.spec.containers"} {
 		if err := p.(pane.Filterer).SetFilter(search); err != nil {

@@ -18,6 +18,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -43,7 +44,7 @@ func newEditRig(t *testing.T, readOnly bool, objects map[string]string) *editRig
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	r := &editRig{t: t, objects: objects, journal: filepath.Join(t.TempDir(), "fathom", "journal.jsonl")}
 	srv := testapi.Start(t, r.answer).SetCluster("u-prod")
-	r.env = envOf(t, testviews.OpenAPI(t, srv, readOnly))
+	r.env = testenv.Of(t, testviews.OpenAPI(t, srv, readOnly))
 	r.env.Runner = actions.NewRunner(r.env.Cluster, journal.New(r.journal), "test")
 	r.env.Edit = r.edit
 	return r

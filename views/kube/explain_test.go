@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fathom/internal/skeleton"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -15,7 +16,7 @@ import (
 
 // A field without others below it is printed itself.
 func TestPrintExplainsField(t *testing.T) {
-	l, err := views.NewList(originEnv(t, testorigin.New()), pane.Ref{View: "explain"}, views.List{
+	l, err := views.NewList(testenv.OfOrigin(t, testorigin.New()), pane.Ref{View: "explain"}, views.List{
 		Columns: []views.Column{views.Word("FIELD", "field", func(f *fieldRow) string { return f.Name })},
 		Read: func(context.Context) ([]watchers.Row, any, error) {
 			return nil, skeleton.Field{Name: "nodeName", Type: "string", About: "Where it runs."}, nil

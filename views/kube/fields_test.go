@@ -8,6 +8,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/ui/pane"
 	"fathom/watchers"
@@ -19,7 +20,7 @@ func TestFieldsOfIngresses(t *testing.T) {
 	secure.Spec.TLS = []networkingv1.IngressTLS{{}} // with the controller's default certificate
 	secure.Status.LoadBalancer.Ingress = []networkingv1.IngressLoadBalancerIngress{{IP: "192.0.2.1"}}
 	o.Put(watchers.ResourceOf(watchers.Ingresses()), &networkingv1.Ingress{ObjectMeta: metav1.ObjectMeta{Name: "a", Namespace: "shop", UID: "a"}}, secure)
-	p, err := newResource(originEnv(t, o), pane.Ref{View: "ingresses", Namespace: "shop"}, ingressKind(), false)
+	p, err := newResource(testenv.OfOrigin(t, o), pane.Ref{View: "ingresses", Namespace: "shop"}, ingressKind(), false)
 	if err != nil {
 		t.Fatal(err)
 	}

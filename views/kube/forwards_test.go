@@ -13,6 +13,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/internal/config/remember"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -35,7 +36,7 @@ func forwardingEnv(t *testing.T, readOnly bool) (*views.Env, string) {
 		srv.Set("/apis/apps/v1/namespaces/"+ns+"/deployments/checkout", `{"kind":"Deployment","apiVersion":"apps/v1","metadata":{"name":"checkout","uid":"u1"},
 			"spec":{"selector":{"matchLabels":{"app":"checkout"}},"template":{"spec":{"containers":[{"name":"a","ports":[{"containerPort":80},{"containerPort":53,"protocol":"UDP"}]}]}}}}`)
 	}
-	env := envOf(t, testviews.OpenAPI(t, srv, readOnly))
+	env := testenv.Of(t, testviews.OpenAPI(t, srv, readOnly))
 	file := filepath.Join(t.TempDir(), "fathom", "journal.jsonl")
 	env.Runner = actions.NewRunner(env.Cluster, journal.New(file), "test")
 	env.Memory = &remember.Memory{}

@@ -6,6 +6,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/garbage"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
@@ -20,7 +21,7 @@ func (f foundRows) Close()                               {}
 
 // What may still be in use cannot be deleted together with other things. What has finished can.
 func TestWhatMayBeUsedIsDeletedAlone(t *testing.T) {
-	env := pictureEnv(false)
+	env := testenv.Picture(false)
 	env.Hub = &watchers.Hub{}
 	made, err := newGarbage(env, pane.Ref{View: "gc"})
 	if err != nil {
@@ -58,7 +59,7 @@ func TestWhatMayBeUsedIsDeletedAlone(t *testing.T) {
 
 // While the list fills, the cursor stays on the worst row, until the user chooses one or leaves.
 func TestCursorWhileFindingsArrive(t *testing.T) {
-	env := pictureEnv(false)
+	env := testenv.Picture(false)
 	env.Hub = &watchers.Hub{}
 	made, err := newGarbage(env, pane.Ref{View: "gc"})
 	if err != nil {

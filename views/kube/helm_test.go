@@ -20,6 +20,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/internal/config/settings"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
@@ -45,7 +46,7 @@ func TestHelmShowsCharts(t *testing.T) {
 	broken := helmSecret("broken", 1, "", "", "").(*corev1.Secret)
 	broken.Data = nil
 	o.Put(secretResource, helmSecret("web", 1, "nginx", "1.0.0", "1.26"), helmSecret("web", 2, "nginx", "1.1.0", "1.27"), helmSecret("db", 7, "pg", "16.2.5", "17.2"), broken)
-	env := originEnv(t, o)
+	env := testenv.OfOrigin(t, o)
 	p, err := newHelm(env, pane.Ref{View: "helm", Namespace: "shop"})
 	if err != nil {
 		t.Fatal(err)
@@ -102,15 +103,15 @@ func recorded(secret runtime.Object, text string) runtime.Object {
 }
 
 // openReleases opens the releases of an origin. started receives what would be run.
-func openReleases(t *testing.T, o *testorigin.Origin, more ...func(*views.Env)) (w *walker, started chan views.Program) {
-	env := envOf(t, testviews.OpenAPI(t, testapi.Start(t), false))
+func openReleases(t *testing.T, o *testorigin.Origin, more ...func(*views.Env)) (w *testenv.Walker, started chan views.Program) {
+	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), false))
 	env.Hub, started = o.Hub(t), make(chan views.Program, 9)
 	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test")
 	env.Start = func(_ context.Context, p views.Program) (string, error) { started <- p; return "", nil }
 	for _, change := range more {
 		change(env)
 	}
-	return &walker{T: t, cat: views.NewCatalog(env, Views(), "shop")}, started
+	return &testenv.Walker{T: t, Catalog: views.NewCatalog(env, Views(), "shop")}, started
 }
 
 // d compares a revision with the last one before it, however many are missing. A secret that has changed is marked, and not shown.
@@ -119,8 +120,8 @@ func TestHelmDiff(t *testing.T) {
 	changed := recorded(helmSecret("web", 60, "nginx", "1.1.0", "1.27"), `{"config": {"size": 60, "password": "hunter3hunter3"}}`)
 	o.Put(secretResource, helmSecret("web", 1, "nginx", "1.0.0", "1.26"), changed)
 	w, _ := openReleases(t, o)
-	w.command("helm", "60", "!nginx-1.0.0")
-	p, err := w.cat.Pane(w.press("helm.diff"))
+	w.Command("helm", "60", "!nginx-1.0.0")
+	p, err := w.Catalog.Pane(w.Press("helm.diff"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,17 +144,17 @@ func TestHelmRollback(t *testing.T) {
 	recorded(all[1], `{"info": {"description": "Upgrade \"web\" failed: no"}}`)
 	o.Put(secretResource, all...)
 	w, started := openReleases(t, o)
-	w.command("helm", "nginx-1.3")
-	question := testviews.CarryOut(w.cat.Do(w.pane, "helm.rollback")).(pane.ActMsg)
-	if out := w.cat.Confirm(question).Run("", "")[0]; out.Status != actions.Done || len(started) != 1 {
+	w.Command("helm", "nginx-1.3")
+	question := testviews.CarryOut(w.Catalog.Do(w.Pane, "helm.rollback")).(pane.ActMsg)
+	if out := w.Catalog.Confirm(question).Run("", "")[0]; out.Status != actions.Done || len(started) != 1 {
 		t.Fatalf("%+v", out)
 	}
 	if got := strings.Join((<-started).Argv, " "); got != "helm rollback --history-max 0 --kube-context c --namespace shop -- web 1" {
 		t.Error(got)
 	}
 	o.Put(secretResource, append(all, revision(4, "deployed"))...)
-	w.command("helm", "nginx-1.4")
-	if out := w.cat.Confirm(question).Run("", "")[0]; out.Status == actions.Done || len(started) != 0 {
+	w.Command("helm", "nginx-1.4")
+	if out := w.Catalog.Confirm(question).Run("", "")[0]; out.Status == actions.Done || len(started) != 0 {
 		t.Errorf("after another upgrade: %+v", out)
 	}
 }
@@ -182,9 +183,9 @@ func TestRulesForTheObjectsOfARelease(t *testing.T) {
 		rule.Deny, rule.Because.Value = true, "no way"
 		rules := []settings.Rule{*rule}
 		w, _ := openReleases(t, o, func(env *views.Env) { env.Runner.Restrict(actions.Restrictions{Rules: rules}) })
-		w.command("helm", "deployed")
+		w.Command("helm", "deployed")
 		for _, key := range []keymap.Intent{"helm.rollback", "helm.uninstall"} {
-			msg := testviews.CarryOut(w.cat.Do(w.pane, key))
+			msg := testviews.CarryOut(w.Catalog.Do(w.Pane, key))
 			if toast, refused := msg.(pane.ToastMsg); refused != denied || refused && !strings.Contains(toast.Text.String(), "no way") {
 				t.Errorf("%s with %+v: %+v", key, rule, msg)
 			}
@@ -216,8 +217,8 @@ func TestRulesForKeptObjects(t *testing.T) {
 	o.Put(secretResource, recorded(helmSecret("web", 1, "", "", ""), kept), helmSecret("web", 2, "nginx", "1.0", "1"))
 	rule := settings.Rule{In: []settings.Text{{Value: "prod"}}, Deny: true, Because: settings.Text{Value: "no way"}}
 	w, _ := openReleases(t, o, func(env *views.Env) { env.Runner.Restrict(actions.Restrictions{Rules: []settings.Rule{rule}}) })
-	w.command("helm", "deployed")
-	msg := testviews.CarryOut(w.cat.Do(w.pane, "helm.rollback"))
+	w.Command("helm", "deployed")
+	msg := testviews.CarryOut(w.Catalog.Do(w.Pane, "helm.rollback"))
 	if toast, refused := msg.(pane.ToastMsg); !refused || !strings.Contains(toast.Text.String(), "no way") {
 		t.Errorf("%+v", msg)
 	}
@@ -239,12 +240,12 @@ func TestHelmNamesWhatIsLost(t *testing.T) {
 	o.Put(watchers.Resource{GVR: gvr("", "v1", "persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Namespaced: true},
 		&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data", Namespace: "shop"}, Spec: corev1.PersistentVolumeClaimSpec{VolumeName: "pv"}})
 	w, _ := openReleases(t, o)
-	w.command("helm", "deployed")
+	w.Command("helm", "deployed")
 	for key, all := range map[keymap.Intent][]string{
 		"helm.uninstall": {"Deleted with it: ConfigMap prod/listed, ConfigMap typed, PersistentVolumeClaim data.", "the chart says: ConfigMap stays.", "Its data may be lost"},
 		"helm.rollback":  {"not have them: ConfigMap typed, PersistentVolumeClaim data.", "Its data may be lost", "delete more: Job migrate.", "--force-conflicts"},
 	} {
-		a := testviews.CarryOut(w.cat.Do(w.pane, key)).(pane.ActMsg).Action
+		a := testviews.CarryOut(w.Catalog.Do(w.Pane, key)).(pane.ActMsg).Action
 		lines, err := a.Preview(t.Context(), nil, actions.Target{}, "")
 		for _, want := range all {
 			if got := strings.Join(lines, "\n"); err != nil || a.Risk != actions.Critical || !strings.Contains(got, want) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fathom/internal/config/settings"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -19,7 +20,7 @@ func TestListsFollowTheConfiguration(t *testing.T) {
 	machines := watchers.Resource{GVR: gvr("kubevirt.example.io", "v1", "machines"), Kind: "Machine", Namespaced: true}
 	o := testorigin.New()
 	o.Fill(machines, 3, "some text")
-	env := originEnv(t, o)
+	env := testenv.OfOrigin(t, o)
 	env.Hub = hubWithPods(t, 3)
 	lay := func(text string) {
 		t.Helper()

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/theme"
@@ -20,7 +21,7 @@ import (
 func listOf(t *testing.T, k Kind, rows ...watchers.Row) *resource {
 	t.Helper()
 	board := watchers.NewBoard(testviews.Group(t))
-	env := pictureEnv(false)
+	env := testenv.Picture(false)
 	env.Hub = &watchers.Hub{}
 	p, err := newResource(env, pane.Ref{View: k.GVR.Resource}, k, false)
 	if err != nil {
@@ -82,7 +83,7 @@ func TestLongTextIsWhole(t *testing.T) {
 	event := &watchers.EventRow{Meta: watchers.Meta{UID: "e", Name: "e"}, Type: "Warning", Reason: "FailedScheduling", About: watchers.ObjectName{Kind: "Pod", Name: "web-0"}, Message: long}
 	pod := &watchers.PodRow{Meta: watchers.Meta{UID: "p", Name: "web-0"}, PodTemplate: &watchers.PodTemplate{},
 		PodState: &watchers.PodState{Status: "Pending", Class: watchers.PodPending, Unscheduled: long}}
-	for _, size := range pictureSizes {
+	for _, size := range testviews.Sizes {
 		for kind, p := range map[string]*resource{"events": listOf(t, eventKind(), event), "pods": listOf(t, podKind(), pod)} {
 			got := testviews.Frame(p, size[0], size[1])
 			if !strings.Contains(strings.Join(strings.FieldsFunc(got, func(r rune) bool { return strings.ContainsRune(" \n│", r) }), " "), long) {
@@ -147,7 +148,7 @@ func TestSortGoesToTheWorst(t *testing.T) {
 // Enter on an event opens its object.
 func TestEventLeadsToItsObject(t *testing.T) {
 	p := listOf(t, eventKind(), &watchers.EventRow{Meta: watchers.Meta{UID: "e", Name: "e", Namespace: "shop"}, About: watchers.ObjectName{Group: "apps", Kind: "Deployment", Name: "web"}})
-	r := opened(t, p.Do(keymap.Enter))
+	r := testviews.Opened(t, p.Do(keymap.Enter))
 	named := func(name string) watchers.Row { return &watchers.WorkloadRow{Meta: watchers.Meta{Name: name}} }
 	if r.View != "deployments" || r.Namespace != "shop" || !r.Where.Match(named("web")) || r.Where.Match(named("web-2")) {
 		t.Errorf("it opens %+v", r)

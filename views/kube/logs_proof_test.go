@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers"
@@ -44,7 +45,7 @@ func logsAtRate(t *testing.T, tick time.Duration) {
 	})
 	srv.Set("/api/v1/namespaces/shop/pods/x", `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"x","namespace":"shop","uid":"1"},
 		"spec":{"containers":[{"name":"c"}]},"status":{"phase":"Running","containerStatuses":[{"name":"c","state":{"running":{}}}]}}`)
-	opened, err := newLogs(serverEnv(t, srv, false), pane.Ref{View: "logs", Object: pane.Object{Namespace: "shop", Name: "x"}})
+	opened, err := newLogs(testenv.OfServer(t, srv, false), pane.Ref{View: "logs", Object: pane.Object{Namespace: "shop", Name: "x"}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/theme"
@@ -116,7 +117,7 @@ func TestLogThatHasEnded(t *testing.T) {
 	srv.Set("/api/v1/namespaces/shop/pods/x", `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"x","namespace":"shop"},"spec":{"containers":[{"name":"c"}],"restartPolicy":"Never"},
 		"status":{"phase":"Succeeded","containerStatuses":[{"name":"c","state":{"terminated":{"exitCode":0}}}]}}`)
 	srv.Set("/api/v1/namespaces/shop/pods/x/log", "2026-01-02T03:04:05Z one\n")
-	e := serverEnv(t, srv, false)
+	e := testenv.OfServer(t, srv, false)
 	p, err := newLogs(e, pane.Ref{View: "logs", Object: pane.Object{Namespace: "shop", Name: "x"}})
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/config/remember"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -34,7 +35,7 @@ func (d discovering) Resources(ctx context.Context) (*cluster.Resources, error) 
 // laterCatalog has all views, and two views and a command as somebody may add them.
 func laterCatalog(t *testing.T, answer func(context.Context) (*cluster.Resources, error)) *views.Catalog {
 	o := testorigin.New()
-	env := originEnv(t, o)
+	env := testenv.OfOrigin(t, o)
 	env.Hub = watchers.NewHubOf(testviews.Group(t), discovering{o, answer}, watchers.Options{})
 	env.Memory = &remember.Memory{}
 	env.Commands = []views.Command{{Name: "promote", Do: func(*views.Env, string, []string) tea.Cmd { return views.Toast("promoted", false) }}}

@@ -8,25 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"fathom/cluster"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
 )
-
-// originEnv returns an environment whose objects are in memory, without an API server or etcd.
-func originEnv(t *testing.T, o *testorigin.Origin) *views.Env {
-	t.Helper()
-	c, err := cluster.Open(cluster.Options{Etcd: cluster.EtcdOptions{Disabled: true, Env: func(string) string { return "" }}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	env := envOf(t, c)
-	env.Hub = o.Hub(t)
-	return env
-}
 
 // Every view of Kubernetes can show, filter and print the objects of any origin, whatever their text is. If there are none, or if access
 // is denied, it says so.
@@ -45,7 +32,7 @@ func TestViewsOfAnyOrigin(t *testing.T) {
 		denied.Deny(k)
 	}
 	for name, o := range map[string]*testorigin.Origin{"full": full, "empty": empty, "denied": denied} {
-		env := originEnv(t, o)
+		env := testenv.OfOrigin(t, o)
 		c := views.NewCatalog(env, Views(), "")
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
@@ -99,9 +86,9 @@ func TestViewsOfAnyOrigin(t *testing.T) {
 			})
 		}
 	}
-	env := originEnv(t, full)
+	env := testenv.OfOrigin(t, full)
 	for _, k := range kinds {
-		p := openDocument(t, env, newYAML, pane.Object{GVR: k.GVR, Kind: k.Kind, Name: fmt.Sprintf("%s%06d", hostile, 0), Namespace: map[bool]string{true: "shop"}[k.Namespaced]})
+		p := testenv.OpenDocument(t, env, newYAML, pane.Object{GVR: k.GVR, Kind: k.Kind, Name: fmt.Sprintf("%s%06d", hostile, 0), Namespace: map[bool]string{true: "shop"}[k.Namespaced]})
 		out, _, err := p.(views.Printer).Print(false)
 		if err != nil || !strings.Contains(out.Text, "kind: "+k.Kind) {
 			t.Errorf("the YAML of a %s: %v\n%s", k.Kind, err, out.Text)

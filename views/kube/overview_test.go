@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/x/exp/golden"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/config/remember"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
@@ -102,7 +102,7 @@ func healthyFixture() overviewData {
 
 func overviewPane(t testing.TB, ascii bool, d overviewData) *overview {
 	t.Helper()
-	p, err := newOverview(pictureEnv(ascii), pane.Ref{View: "overview"})
+	p, err := newOverview(testenv.Picture(ascii), pane.Ref{View: "overview"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,9 +111,6 @@ func overviewPane(t testing.TB, ascii bool, d overviewData) *overview {
 	o.data = d
 	return o
 }
-
-// The sizes are those inside the frame on screens of 80x24, 120x40 and 200x60.
-var pictureSizes = [][2]int{{78, 20}, {118, 36}, {198, 56}}
 
 func TestGoldenOverview(t *testing.T) {
 	denied := overviewFixture()
@@ -135,7 +132,7 @@ func TestGoldenOverview(t *testing.T) {
 	for name, d := range map[string]overviewData{"trouble": overviewFixture(), "healthy": healthyFixture(), "viewer": denied, "down": down,
 		"only etcd": onlyEtcd, "start": {api: true, etcd: &etcd.Snapshot{}}} {
 		for _, ascii := range []bool{false, true} {
-			for _, size := range pictureSizes {
+			for _, size := range testviews.Sizes {
 				if (ascii || size[0] == 118) && name != "trouble" {
 					continue
 				}
@@ -160,20 +157,8 @@ func TestOverviewNothingNeededIsBelowTheFold(t *testing.T) {
 	}
 }
 
-func opened(t *testing.T, cmd tea.Cmd) pane.Ref {
-	t.Helper()
-	if cmd == nil {
-		t.Fatal("nothing opens")
-	}
-	m, ok := cmd().(pane.OpenMsg)
-	if !ok {
-		t.Fatalf("%T instead of a view", cmd())
-	}
-	return m.Ref
-}
-
 func TestOverviewEveryLineLeadsSomewhere(t *testing.T) {
-	for _, size := range pictureSizes {
+	for _, size := range testviews.Sizes {
 		p := overviewPane(t, false, overviewFixture())
 		testviews.Rendered(p, p.env.Theme, size[0], size[1])
 		p.Do(keymap.Top)
@@ -182,7 +167,7 @@ func TestOverviewEveryLineLeadsSomewhere(t *testing.T) {
 		for !seen[p.cursor] {
 			seen[p.cursor] = true
 			if !strings.HasPrefix(p.cursor, "more/") {
-				shown[opened(t, p.Do(keymap.Enter)).View] = true
+				shown[testviews.Opened(t, p.Do(keymap.Enter)).View] = true
 			}
 			p.Do(keymap.Down)
 		}
@@ -208,7 +193,7 @@ func TestOverviewDrillDown(t *testing.T) {
 			t.Fatalf("no line %s", id)
 		}
 		p.put(c, r)
-		return opened(t, p.Do(keymap.Enter))
+		return testviews.Opened(t, p.Do(keymap.Enter))
 	}
 	if r := goTo("problem/CrashLoopBackOff"); r.View != "pods" || r.Where == nil || r.Where.Label != "crash-looping" {
 		t.Errorf("failing pods: %+v", r)
@@ -242,25 +227,6 @@ func TestOverviewOfWhoMaySeeNothing(t *testing.T) {
 	got := testviews.Rendered(p, p.env.Theme, 118, 36)
 	if strings.Contains(got, "no problems") || strings.Contains(got, "denied") || !strings.Contains(got, "Try :overview -n NAME") || !strings.Contains(got, "no etcd was found") {
 		t.Errorf("%s", got)
-	}
-}
-
-// Another namespace is only suggested for namespaced resources.
-func TestDeniedListSaysWhatHelps(t *testing.T) {
-	for view, want := range map[string]string{
-		"nodes": "you may not list nodes",
-		"pods":  "you may not list pods in namespace shop; try another: :pods NAMESPACE",
-	} {
-		i := slices.IndexFunc(Typed(), func(k Kind) bool { return k.GVR.Resource == view })
-		p, err := newResource(pictureEnv(false), pane.Ref{View: view, Namespace: "shop"}, Typed()[i], false)
-		if err != nil {
-			t.Fatal(err)
-		}
-		p.Env.Hub = &watchers.Hub{}
-		p.Shown = &watchers.Snapshot{Gen: 1, State: watchers.State{Phase: watchers.Denied, Verb: "list", Resource: view}}
-		if got := testviews.Frame(p, 118, 5); !strings.Contains(got, want) {
-			t.Errorf("%s:\n%s", view, got)
-		}
 	}
 }
 
@@ -427,7 +393,7 @@ func TestOverviewLeadsToPods(t *testing.T) {
 		t.Errorf("without an API server: %+v", p.Find())
 	}
 	p.env.Hub, p.env.Memory = &watchers.Hub{}, &remember.Memory{}
-	if r := opened(t, p.top("cpuUsedMilli")); r.View != "pods" || r.Namespace != "shop" {
+	if r := testviews.Opened(t, p.top("cpuUsedMilli")); r.View != "pods" || r.Namespace != "shop" {
 		t.Errorf("most CPU: %+v", r)
 	}
 	if l, ok := p.env.Memory.List("pods"); !ok || l.Sort != "cpuUsedMilli" || !l.Desc {

@@ -9,6 +9,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"fathom/actions"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/draw"
@@ -66,7 +67,7 @@ func placementFixture(zones, perZone, pods int) *watchers.Placement {
 
 func placementPane(t testing.TB, ascii bool, pic *watchers.Placement, filter string) *placement {
 	t.Helper()
-	p, err := newPlacement(pictureEnv(ascii), pane.Ref{View: "placement", Filter: filter})
+	p, err := newPlacement(testenv.Picture(ascii), pane.Ref{View: "placement", Filter: filter})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +85,7 @@ func (p *placement) show(pic *watchers.Placement) {
 func TestGoldenPlacement(t *testing.T) {
 	for name, pic := range map[string]*watchers.Placement{"small": placementFixture(3, 4, 9), "large": placementFixture(3, 1000, 30), "dense": placementFixture(2, 3, 120)} {
 		for _, ascii := range []bool{false, true} {
-			for _, size := range append([][2]int{{248, 66}}, pictureSizes...) {
+			for _, size := range append([][2]int{{248, 66}}, testviews.Sizes...) {
 				if (ascii || size[0] == 248) && name != "small" {
 					continue
 				}
@@ -109,7 +110,7 @@ func TestPlacementFilter(t *testing.T) {
 		if got := fmt.Sprintf("%d nodes %d pending", len(p.pic.nodes), len(p.pic.pending)); got != want {
 			t.Errorf("/%s: %s, want %s", filter, got, want)
 		}
-		for _, size := range pictureSizes {
+		for _, size := range testviews.Sizes {
 			if got := testviews.Rendered(p, p.env.Theme, size[0], size[1]); filter == "nothing" && !strings.Contains(got, "no node and no pending pod matches /nothing") {
 				t.Errorf("nothing matches, and the pane does not say so:\n%s", got)
 			}
@@ -126,7 +127,7 @@ func TestPlacementFilter(t *testing.T) {
 	if p.gone || p.cursor != "node/uid-worker-09" || p.Ref().Filter != "zone-c" {
 		t.Errorf("after another filter the cursor is on %q (gone %v)", p.cursor, p.gone)
 	}
-	if _, err := newPlacement(pictureEnv(false), pane.Ref{Filter: "["}); err == nil {
+	if _, err := newPlacement(testenv.Picture(false), pane.Ref{Filter: "["}); err == nil {
 		t.Error("opened with an invalid filter")
 	}
 }
@@ -185,7 +186,7 @@ func TestPlacementCursorIsIdentity(t *testing.T) {
 }
 
 func TestPlacementMoves(t *testing.T) {
-	for _, size := range append([][2]int{{248, 66}, {20, 8}}, pictureSizes...) {
+	for _, size := range append([][2]int{{248, 66}, {20, 8}}, testviews.Sizes...) {
 		p := placementPane(t, false, placementFixture(3, 4, 9), "")
 		testviews.Rendered(p, p.env.Theme, size[0], size[1])
 		p.Do(keymap.Top)
@@ -226,18 +227,18 @@ func TestPlacementMoves(t *testing.T) {
 func TestPlacementDrillDown(t *testing.T) {
 	p := placementPane(t, false, placementFixture(3, 4, 9), "")
 	testviews.Rendered(p, p.env.Theme, 118, 36)
-	r := opened(t, p.Do(keymap.Enter))
+	r := testviews.Opened(t, p.Do(keymap.Enter))
 	on := func(node string) watchers.Row {
 		return &watchers.PodRow{Node: node, PodTemplate: &watchers.PodTemplate{}, PodState: &watchers.PodState{}}
 	}
 	if r.View != "pods" || !r.Where.Within.Holds(on("worker-01")) || r.Where.Within.Holds(on("worker-02")) {
 		t.Errorf("a node leads to %+v", r)
 	}
-	if r := opened(t, press(p, "object.yaml")); r.View != "yaml" || r.Object.Kind != "Node" || r.Object.UID != "uid-worker-01" {
+	if r := testviews.Opened(t, press(p, "object.yaml")); r.View != "yaml" || r.Object.Kind != "Node" || r.Object.UID != "uid-worker-01" {
 		t.Errorf("y on a node leads to %+v", r)
 	}
 	p.Do(keymap.Bottom)
-	if r := opened(t, p.Do(keymap.Enter)); r.View != "describe" || r.Object.UID != "pending2" {
+	if r := testviews.Opened(t, p.Do(keymap.Enter)); r.View != "describe" || r.Object.UID != "pending2" {
 		t.Errorf("a pending pod leads to %+v", r)
 	}
 	del, _ := actions.Lookup("objects.delete")
@@ -252,7 +253,7 @@ func TestPlacementDrillDown(t *testing.T) {
 
 func TestPlacementClick(t *testing.T) {
 	p := placementPane(t, false, placementFixture(3, 4, 9), "")
-	for _, size := range pictureSizes {
+	for _, size := range testviews.Sizes {
 		got := strings.Split(testviews.Rendered(p, p.env.Theme, size[0], size[1]), "\n")
 		for y, line := range got {
 			if i := strings.Index(line, "worker-07"); i >= 0 && y < p.lay.gridH {

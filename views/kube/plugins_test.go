@@ -16,6 +16,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/internal/config/k9s"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -25,7 +26,7 @@ import (
 // pluginEnv opens the pods of a cluster in which there is one with this name. started receives what would be started.
 func pluginEnv(t *testing.T, name string, readOnly bool) (c *views.Catalog, p *resource, started chan views.Program) {
 	t.Helper()
-	env := envOf(t, testviews.OpenAPI(t, testapi.Start(t), readOnly))
+	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), readOnly))
 	o := testorigin.New()
 	o.Put(podKind().Resource, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: types.UID("uid"), Namespace: "shop", Name: name, ResourceVersion: "1"}})
 	env.Hub = o.Hub(t)

@@ -63,7 +63,7 @@ func TestPreviewOfWhatWasChangedBefore(t *testing.T) {
 			}
 			for kind, frame := range frames {
 				if c.want != "" {
-					mustSay(t, frame, c.want)
+					testviews.MustSay(t, frame, c.want)
 				} else if strings.Contains(frame, "The problem began") || strings.Contains(frame, "It has had") {
 					t.Errorf("%s: there was no change just before:\n%s", kind, frame)
 				}

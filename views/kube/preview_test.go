@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers"
@@ -45,21 +46,8 @@ func listJSON(kind string, items ...string) string {
 // previewOf opens the preview of an object in read-only mode and reads it from an API server.
 func previewOf(t *testing.T, srv *testapi.Server, gvr schema.GroupVersionResource, kind, name, uid string) pane.Pane {
 	t.Helper()
-	e := serverEnv(t, srv, true)
-	return openDocument(t, e, newPreview, pane.Object{GVR: gvr, Kind: kind, Namespace: "shop", Name: name, UID: uid})
-}
-
-// mustSay checks that a frame contains these texts in this order.
-func mustSay(t *testing.T, frame string, texts ...string) {
-	t.Helper()
-	rest := strings.Join(strings.Fields(frame), " ") // wherever lines are wrapped
-	for _, want := range texts {
-		_, after, ok := strings.Cut(rest, want)
-		if !ok {
-			t.Fatalf("%q is not there, or not after the others:\n%s", want, frame)
-		}
-		rest = after
-	}
+	e := testenv.OfServer(t, srv, true)
+	return testenv.OpenDocument(t, e, newPreview, pane.Object{GVR: gvr, Kind: kind, Namespace: "shop", Name: name, UID: uid})
 }
 
 // The preview of a crashing pod shows its status as in the list, the reason, the events, and the end of the log of the run that crashed.
@@ -80,7 +68,7 @@ func TestPreviewOfACrashingPod(t *testing.T) {
 	long := strings.Repeat("the whole text of an event is there ", 4)
 	srv.Set(shopPath+"events", listJSON("Event", event("a", "Pulled", "an old one", 1, 50), event("b", "BackOff", long+"to its end", 17, 2)))
 	p := previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0")
-	mustSay(t, testviews.Frame(p, 62, 40), "CrashLoopBackOff · ready 1/2 · restarts 3 (12s)", "A container ends with exit code 1 soon after each start: no database.",
+	testviews.MustSay(t, testviews.Frame(p, 62, 40), "CrashLoopBackOff · ready 1/2 · restarts 3 (12s)", "A container ends with exit code 1 soon after each start: no database.",
 		"Ready is False: containers with unready status: [app]", "Log of app, which crashed 12s ago", "starting", "panic: cannot reach db.shop:5432",
 		"DB_PASSWORD=<masked, 10 bytes>", "Node n1", "Events", "2m BackOff 17x: the whole text", "to its end", "50m Pulled: an old one")
 	if n := strings.Count(testviews.Frame(p, 62, 40), "unready status"); n != 1 {
@@ -108,16 +96,16 @@ func TestPreviewOfACrashInLittleRoom(t *testing.T) {
 	p := previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0")
 	for _, h := range []int{7, 12, 40} { // the first is that of a terminal with 24 lines
 		frame := testviews.Frame(p, 78, h)
-		mustSay(t, frame, "CrashLoopBackOff", "no database", "panic: index out of range [7]", "frame 29", "exit status 2")
+		testviews.MustSay(t, frame, "CrashLoopBackOff", "no database", "panic: index out of range [7]", "frame 29", "exit status 2")
 		if n := strings.Count(frame, "panic:"); n != 1 {
 			t.Errorf("the panic is there %d times:\n%s", n, frame)
 		}
 	}
-	mustSay(t, testviews.Frame(p, 78, 40), "exit status 2", "BackOff 17x")
+	testviews.MustSay(t, testviews.Frame(p, 78, 40), "exit status 2", "BackOff 17x")
 	wide := strings.Split(testviews.Frame(p, 196, 21), "\n") // below a list: the log is beside the rest
-	mustSay(t, wide[0], "CrashLoopBackOff", "Log of app")
-	mustSay(t, wide[1], "no database", "panic: index out of range [7]")
-	mustSay(t, strings.Join(wide, "\n"), "BackOff 17x", "frame 29", "exit status 2")
+	testviews.MustSay(t, wide[0], "CrashLoopBackOff", "Log of app")
+	testviews.MustSay(t, wide[1], "no database", "panic: index out of range [7]")
+	testviews.MustSay(t, strings.Join(wide, "\n"), "BackOff 17x", "frame 29", "exit status 2")
 }
 
 func TestCauseOf(t *testing.T) {
@@ -156,7 +144,7 @@ func TestPreviewOfAWorkload(t *testing.T) {
 	srv.Set(shopPath+"pods/web-0/log", "2026-11-21T09:59:48Z panic: cannot reach db.shop:5432\n")
 	srv.Set(shopPath+"events", listJSON("Event"))
 	p := previewOf(t, srv, watchers.Deployments(), "Deployment", "web", "d")
-	mustSay(t, testviews.Frame(p, 62, 40), "failing · ready 1/2", "Pods 1 failing, 1 running", "web-0 CrashLoopBackOff: exit code 1: no database",
+	testviews.MustSay(t, testviews.Frame(p, 62, 40), "failing · ready 1/2", "Pods 1 failing, 1 running", "web-0 CrashLoopBackOff: exit code 1: no database",
 		"Log of app, which crashed 12s ago in web-0", "panic", "Rollout 1 of 2 new pods are available", "Image shop/web:2", "No events.")
 }
 
@@ -167,7 +155,7 @@ func TestPreviewWithoutPermission(t *testing.T) {
 	srv.Set(shopPath+"pods/web-0/log", "")
 	srv.Set(shopPath+"events", "")
 	p := previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0")
-	mustSay(t, testviews.Frame(p, 62, 40), "CrashLoopBackOff", "Log of app", "You may not read logs in shop.", "You may not list events in shop.")
+	testviews.MustSay(t, testviews.Frame(p, 62, 40), "CrashLoopBackOff", "Log of app", "You may not read logs in shop.", "You may not list events in shop.")
 }
 
 // Moving past a Secret does not read it.
@@ -180,7 +168,7 @@ func TestPreviewReadsNoSecret(t *testing.T) {
 	})
 	srv.Set(shopPath+"events", listJSON("Event"))
 	p := previewOf(t, srv, schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, "Secret", "x", "s")
-	mustSay(t, testviews.Frame(p, 62, 40), "Its values are read when you open it.", "No events.")
+	testviews.MustSay(t, testviews.Frame(p, 62, 40), "Its values are read when you open it.", "No events.")
 }
 
 // Conditions are judged by their meaning: no memory pressure is good.
@@ -195,7 +183,7 @@ func TestPreviewOfConditions(t *testing.T) {
 	} {
 		srv.Set("/apis/example.io/v1/namespaces/shop/things/x", `{"apiVersion":"example.io/v1","kind":"Thing","metadata":{"name":"x","namespace":"shop"},
 			"status":{"conditions":[`+conditions+`]}}`)
-		mustSay(t, testviews.Frame(previewOf(t, srv, gvr, "Thing", "x", ""), 62, 20), want)
+		testviews.MustSay(t, testviews.Frame(previewOf(t, srv, gvr, "Thing", "x", ""), 62, 20), want)
 	}
 }
 
@@ -204,21 +192,21 @@ func TestPreviewOfWhatIsGone(t *testing.T) {
 	srv := testapi.Start(t)
 	srv.Set(shopPath+"events", listJSON("Event"))
 	p := previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0")
-	mustSay(t, testviews.Frame(p, 62, 40), "Pod shop/web-0 was deleted")
+	testviews.MustSay(t, testviews.Frame(p, 62, 40), "Pod shop/web-0 was deleted")
 	if st := p.State(); st.Phase == watchers.Connecting {
 		t.Errorf("%+v", st)
 	}
 
 	srv.Set(shopPath+"pods/web-0", crashingPod)
 	srv.Set(shopPath+"pods/web-0/log", "")
-	e := serverEnv(t, srv, true)
+	e := testenv.OfServer(t, srv, true)
 	now := testviews.Now
 	e.Now = func() time.Time { return now }
-	p = openDocument(t, e, newPreview, pane.Object{GVR: watchers.Pods(), Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "u0"})
+	p = testenv.OpenDocument(t, e, newPreview, pane.Object{GVR: watchers.Pods(), Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "u0"})
 	srv.Hang()
 	e.Patience, now = 100*time.Millisecond, now.Add(40*time.Second)
 	testviews.CarryOut(p.(pane.Refresher).Refresh())
-	mustSay(t, testviews.Frame(p, 62, 40), "; read 40s ago", "CrashLoopBackOff")
+	testviews.MustSay(t, testviews.Frame(p, 62, 40), "; read 40s ago", "CrashLoopBackOff")
 	if st := p.State(); st.Phase != watchers.Stale || !st.Since.Equal(testviews.Now) {
 		t.Errorf("%+v", st)
 	}
@@ -233,7 +221,7 @@ func TestPreviewOfHostileText(t *testing.T) {
 	srv.Set(shopPath+"events", listJSON("Event", strings.ReplaceAll(strings.ReplaceAll(event("a", "Bad", bad+aJWT, 1, 1), `\x1b`, `\u001b`), `\a`, `\u0007`)))
 	p := previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0")
 	frame := testviews.Frame(p, 100, 40)
-	mustSay(t, frame, "exit code 1", "Log of app", "A", "Bad: A")
+	testviews.MustSay(t, frame, "exit code 1", "Log of app", "A", "Bad: A")
 	if i := strings.IndexFunc(frame, func(r rune) bool { return r != '\n' && unicode.IsControl(r) || r == '\u202e' }); i >= 0 {
 		t.Errorf("a control character is drawn: %q", frame[i:min(i+20, len(frame))])
 	}
@@ -256,7 +244,7 @@ func TestPreviewMasksThePasswordsOfLogs(t *testing.T) {
 	}
 	srv.Set(shopPath+"pods/web-0/log", log+"2026-11-21T09:59:49Z the last line\n")
 	frame := testviews.Frame(previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0"), 100, 60)
-	mustSay(t, frame, "the last line")
+	testviews.MustSay(t, frame, "the last line")
 	if strings.Contains(frame, "log-canary") {
 		t.Errorf("a password is drawn:\n%s", frame)
 	}
@@ -313,13 +301,13 @@ func TestPreviewOfKinds(t *testing.T) {
 		{"CronJob", watchers.CronJobs(), "x", []string{"suspended", "* * * * *", "It is suspended: it starts no jobs.", "Runs Failed 2m ago: too slow"}},
 		{"Thing", gvr("example.io", "v1", "things"), "x", []string{"Ready", "address 10.0.0.1", "size 3", "token <masked", "zones a, b"}},
 	} {
-		e := serverEnv(t, srv, true)
+		e := testenv.OfServer(t, srv, true)
 		o := pane.Object{GVR: c.gvr, Kind: c.kind, Namespace: "shop", Name: c.name}
 		if c.kind == "Node" || c.kind == "Namespace" {
 			o.Namespace = ""
 		}
-		frame := testviews.Frame(openDocument(t, e, newPreview, o), 70, 40)
-		mustSay(t, frame, c.says...)
+		frame := testviews.Frame(testenv.OpenDocument(t, e, newPreview, o), 70, 40)
+		testviews.MustSay(t, frame, c.says...)
 		if strings.Contains(frame, "hush-canary") {
 			t.Errorf("a secret is drawn:\n%s", frame)
 		}

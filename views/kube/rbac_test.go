@@ -13,6 +13,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -30,7 +31,7 @@ func TestCanISaysWhatIsUnknown(t *testing.T) {
 			}
 			return asked
 		})
-		p, err := canIView().Open(serverEnv(t, srv, false), pane.Ref{View: "can-i"})
+		p, err := canIView().Open(testenv.OfServer(t, srv, false), pane.Ref{View: "can-i"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -45,7 +46,7 @@ func TestCanISaysWhatIsUnknown(t *testing.T) {
 
 // Without a question, the view says once how to ask one.
 func TestWhoCanSaysHowToAsk(t *testing.T) {
-	p, err := newWhoCan(apiEnv(t, false, nil), pane.Ref{View: "who-can"})
+	p, err := newWhoCan(testenv.OfObjects(t, false, nil), pane.Ref{View: "who-can"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,12 +73,12 @@ func TestWhoCan(t *testing.T) {
 			{"apiGroups":[""],"resources":["secrets"],"verbs":["get"],"resourceNames":["omega"]}]}`),
 		rbac + "namespaces/shop/rolebindings": list("RoleBinding", `{"metadata":{"name":"b","namespace":"shop"},"roleRef":{"kind":"Role","name":"two"},`+subjects+`}`),
 	}
-	rows, err := whoCan(t.Context(), apiEnv(t, false, answers).Hub, question{Access: cluster.Access{Verb: "get", Resource: "secrets"}, namespaced: true}, "shop")
+	rows, err := whoCan(t.Context(), testenv.OfObjects(t, false, answers).Hub, question{Access: cluster.Access{Verb: "get", Resource: "secrets"}, namespaced: true}, "shop")
 	if err != nil || len(rows) != 1 || rows[0].(*subjectRow).names != "alpha,omega" {
 		t.Errorf("%v, %+v", err, rows)
 	}
 	delete(answers, rbac+"clusterroles")
-	p, err := newWhoCan(apiEnv(t, false, answers), pane.Ref{Namespace: "shop", Object: pane.Object{Name: "get secrets"}})
+	p, err := newWhoCan(testenv.OfObjects(t, false, answers), pane.Ref{Namespace: "shop", Object: pane.Object{Name: "get secrets"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +145,7 @@ func TestWhoCanOutsideOfNamespaces(t *testing.T) {
 	list := func(kind, items string) string {
 		return `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"` + kind + `List","items":[` + items + `]}`
 	}
-	env := apiEnv(t, false, map[string]string{
+	env := testenv.OfObjects(t, false, map[string]string{
 		rbac + "clusterroles":        list("ClusterRole", `{"metadata":{"name":"admin"},"rules":[{"apiGroups":["*"],"resources":["*"],"verbs":["*"]}]}`),
 		rbac + "clusterrolebindings": list("ClusterRoleBinding", ""), rbac + "roles": list("Role", ""),
 		rbac + "rolebindings": list("RoleBinding", `{"metadata":{"name":"b","namespace":"shop"},"roleRef":{"kind":"ClusterRole","name":"admin"},"subjects":[{"kind":"User","name":"ada"}]}`),

@@ -15,6 +15,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/mask"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers"
@@ -103,7 +104,7 @@ func TestRulesOfAccountsAndBindings(t *testing.T) {
 		"subjects":[{"kind":"ServiceAccount","namespace":"data","name":"robot"}]}`
 	all := `{"metadata":{"name":"all"},"roleRef":{"kind":"ClusterRole","name":"r"},"subjects":[{"kind":"Group","name":"system:serviceaccounts"}]},
 		{"metadata":{"name":"others"},"roleRef":{"kind":"ClusterRole","name":"admin"},"subjects":[{"kind":"ServiceAccount","namespace":"shop","name":"robot"}]}`
-	env := apiEnv(t, true, map[string]string{
+	env := testenv.OfObjects(t, true, map[string]string{
 		api + "clusterrolebindings": fmt.Sprintf(list, "ClusterRoleBinding", all), api + "rolebindings": fmt.Sprintf(list, "RoleBinding", binding),
 		api + "clusterroles/r": role("ClusterRole", "list"), api + "namespaces/shop/roles/r": role("Role", "get"), api + "namespaces/shop/rolebindings/b": binding,
 	})

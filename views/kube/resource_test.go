@@ -1,11 +1,13 @@
 package kube
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
@@ -165,6 +167,25 @@ func TestKeysWithoutARow(t *testing.T) {
 			if toast, ok := testviews.CarryOut(cmd).(pane.ToastMsg); !ok || toast.Text.String() != want {
 				t.Errorf("%s says %q, want %q", key, toast.Text, want)
 			}
+		}
+	}
+}
+
+// Another namespace is only suggested for namespaced resources.
+func TestDeniedListSaysWhatHelps(t *testing.T) {
+	for view, want := range map[string]string{
+		"nodes": "you may not list nodes",
+		"pods":  "you may not list pods in namespace shop; try another: :pods NAMESPACE",
+	} {
+		i := slices.IndexFunc(Typed(), func(k Kind) bool { return k.GVR.Resource == view })
+		p, err := newResource(testenv.Picture(false), pane.Ref{View: view, Namespace: "shop"}, Typed()[i], false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.Env.Hub = &watchers.Hub{}
+		p.Shown = &watchers.Snapshot{Gen: 1, State: watchers.State{Phase: watchers.Denied, Verb: "list", Resource: view}}
+		if got := testviews.Frame(p, 118, 5); !strings.Contains(got, want) {
+			t.Errorf("%s:\n%s", view, got)
 		}
 	}
 }

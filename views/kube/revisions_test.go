@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -28,7 +29,7 @@ func replicaSet(n int, owner string) string {
 // The revisions of a Deployment are those of its own ReplicaSets but for the present one, and going back to one sends its template as it was written.
 func TestRevisions(t *testing.T) {
 	const in = "/apis/apps/v1/namespaces/shop/"
-	env := envOf(t, testviews.OpenObjects(t, false, map[string]string{
+	env := testenv.Of(t, testviews.OpenObjects(t, false, map[string]string{
 		in + "deployments/web": `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"web","namespace":"shop","uid":"u-web"},
 			"spec":{"selector":{"matchLabels":{"app":"web"}},` + fmt.Sprintf(strings.Replace(webTemplate, "HASH", "", 1), 3) + `}}`,
 		in + "replicasets": `{"apiVersion":"apps/v1","kind":"ReplicaSetList","metadata":{},"items":[` + replicaSet(2, "u-web") + "," + replicaSet(3, "u-web") + "," + replicaSet(9, "u-older") + `]}`,

@@ -18,6 +18,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/cluster"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui"
@@ -28,7 +29,7 @@ import (
 
 // The example in docs/adding.md has everything that lists have, without any code for it.
 func TestASampleViewHasWhatEveryListHas(t *testing.T) {
-	env := envOf(t, &cluster.Cluster{})
+	env := testenv.Of(t, &cluster.Cluster{})
 	env.Hub = hubWithPods(t, 3)
 	c := views.NewCatalog(env, append(Views(), restartsView()), "")
 	if err := c.WaitForResources(t.Context()); err != nil { // one of them might have its name
@@ -112,7 +113,7 @@ func TestASampleActionHasWhatEveryActionHas(t *testing.T) {
 				return r.Method != http.MethodGet
 			})
 			srv.Set("/api/v1/nodes/worker-0002", node)
-			env := envOf(t, testviews.OpenAPI(t, srv, readOnly))
+			env := testenv.Of(t, testviews.OpenAPI(t, srv, readOnly))
 			env.Hub = hubWithPods(t, 3)
 			file := filepath.Join(t.TempDir(), "fathom", "journal.jsonl")
 			env.Runner = actions.NewRunner(env.Cluster, journal.New(file), "test")

@@ -2,7 +2,6 @@ package kube
 
 import (
 	"context"
-	"fathom/internal/run"
 	"fmt"
 	"math/rand/v2"
 	"runtime/debug"
@@ -13,6 +12,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
+	"fathom/internal/run"
+	"fathom/internal/testutil/testenv"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -66,7 +67,7 @@ func queryOf(t testing.TB, filter string, keys ...keymap.Intent) watchers.Query 
 	t.Helper()
 	var got watchers.Query
 	k := podKind()
-	p, err := views.NewList(pictureEnv(false), pane.Ref{View: "pods", Namespace: pane.AllNamespaces, Filter: filter}, views.List{
+	p, err := views.NewList(testenv.Picture(false), pane.Ref{View: "pods", Namespace: pane.AllNamespaces, Filter: filter}, views.List{
 		Columns: k.columns(), Labels: true,
 		Rows: func(q watchers.Query) *watchers.Feed {
 			got = q

@@ -11,49 +11,19 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/cluster"
-	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
 )
 
-// apiEnv returns an environment with an API server that has these objects, by path.
-func apiEnv(t *testing.T, readOnly bool, objects map[string]string, more ...func(*cluster.Options)) *views.Env {
-	t.Helper()
-	return envOf(t, testviews.OpenObjects(t, readOnly, objects, more...))
-}
-
-// serverEnv returns an environment with the cluster of that API server.
-func serverEnv(t *testing.T, srv *testapi.Server, readOnly bool, more ...func(*cluster.Options)) *views.Env {
-	t.Helper()
-	return envOf(t, testviews.OpenAPI(t, srv, readOnly, more...))
-}
-
 // do performs an intent and runs the resulting commands. It returns the message for the screen.
 func do(p pane.Pane, in keymap.Intent) tea.Msg { return testviews.CarryOut(press(p, in)) }
 
 // press performs an intent as its key does.
 func press(p pane.Pane, in keymap.Intent) tea.Cmd {
-	return views.NewCatalog(pictureEnv(false), Views(), "").Do(p, in)
-}
-
-// openDocument opens a view and reads its text.
-func openDocument(t *testing.T, env *views.Env, make func(*views.Env, pane.Ref) (pane.Pane, error), o pane.Object) pane.Pane {
-	t.Helper()
-	p, err := make(env, pane.Ref{Object: o})
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.Open()
-	t.Cleanup(p.Close)
-	if further, ok := testviews.CarryOut(p.(pane.Starter).Start()).(tea.BatchMsg); ok {
-		for _, cmd := range further {
-			testviews.CarryOut(cmd)
-		}
-	}
-	return p
+	return views.NewCatalog(testenv.Picture(false), Views(), "").Do(p, in)
 }
 
 const (
@@ -96,9 +66,9 @@ func TestSecretsOfTheAPIServer(t *testing.T) {
 		path := "/api/v1/namespaces/shop/" + c.resource + "/x"
 		id := pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: c.resource}, Kind: c.kind, Namespace: "shop", Name: "x"}
 		for _, readOnly := range []bool{true, false} {
-			env := apiEnv(t, readOnly, map[string]string{path: asJSON(o)})
+			env := testenv.OfObjects(t, readOnly, map[string]string{path: asJSON(o)})
 			for view, open := range map[string]func(*views.Env, pane.Ref) (pane.Pane, error){"y": newYAML, "d": newDescribe} {
-				p := openDocument(t, env, open, id)
+				p := testenv.OpenDocument(t, env, open, id)
 				do(p, "text.wrap")
 				out := testviews.Frame(p, 400, 100)
 				if strings.Contains(out, hushed) || strings.Contains(out, hushed64) || strings.Contains(out, aJWTEnd) || strings.Contains(out, base64.StdEncoding.EncodeToString([]byte(aJWT))[:60]) {
@@ -121,10 +91,10 @@ func TestYAMLRevealsOneAtATime(t *testing.T) {
 	const object = `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"x","namespace":"shop"},"data":{"a":"aHVzaC1odXNo","b":"bWluZQ=="}}`
 	id := pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, Kind: "Secret", Namespace: "shop", Name: "x"}
 	objects := map[string]string{"/api/v1/namespaces/shop/secrets/x": object}
-	env := apiEnv(t, false, objects)
+	env := testenv.OfObjects(t, false, objects)
 	now := testviews.Now
 	env.Now = func() time.Time { return now }
-	p := openDocument(t, env, newYAML, id)
+	p := testenv.OpenDocument(t, env, newYAML, id)
 	shows := func(what string) bool { return strings.Contains(testviews.Frame(p, 100, 40), what) }
 	if shows("hush") || !shows("<masked, 9 bytes>") || !shows("2 values; x reveals") {
 		t.Fatalf("masked:\n%s", testviews.Frame(p, 100, 40))
@@ -156,7 +126,7 @@ func TestYAMLRevealsOneAtATime(t *testing.T) {
 	if got := copied(); strings.Contains(got, "mine") || !strings.Contains(got, "<masked, 4 bytes>") {
 		t.Errorf("copied %q after its time", got)
 	}
-	p = openDocument(t, apiEnv(t, true, objects), newYAML, id)
+	p = testenv.OpenDocument(t, testenv.OfObjects(t, true, objects), newYAML, id)
 	if msg, ok := do(p, "text.reveal").(pane.ToastMsg); !ok || !strings.Contains(msg.Text.String(), "read-only") || shows("hush") || shows("aHVzaC1") {
 		t.Errorf("%#v\n%s", msg, testviews.Frame(p, 100, 40))
 	}
@@ -164,9 +134,9 @@ func TestYAMLRevealsOneAtATime(t *testing.T) {
 
 // TestSecretIsDescribed checks that a Secret is described as by kubectl, but without values.
 func TestSecretIsDescribed(t *testing.T) {
-	env := apiEnv(t, true, map[string]string{"/api/v1/namespaces/shop/secrets/x": `{"apiVersion":"v1","kind":"Secret","type":"kubernetes.io/tls","immutable":true,
+	env := testenv.OfObjects(t, true, map[string]string{"/api/v1/namespaces/shop/secrets/x": `{"apiVersion":"v1","kind":"Secret","type":"kubernetes.io/tls","immutable":true,
 		"metadata":{"name":"x","namespace":"shop","labels":{"a":"b","c":"d"},"annotations":{"e":"f"}},"data":{"tls.crt":"eHh4","tls.key":"eA=="}}`})
-	p := openDocument(t, env, newDescribe, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, Kind: "Secret", Namespace: "shop", Name: "x"})
+	p := testenv.OpenDocument(t, env, newDescribe, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, Kind: "Secret", Namespace: "shop", Name: "x"})
 	printed, _, _ := p.(views.Printer).Print(false)
 	const want = `Name:         x
 Namespace:    shop

@@ -14,6 +14,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/draw"
@@ -60,7 +61,7 @@ func (f *program) connect(ctx context.Context, t actions.Terminal) (actions.Outc
 // openProgram opens a pane on a program.
 func openProgram(t *testing.T) (*shellPane, *program) {
 	t.Helper()
-	env := envOf(t, testviews.OpenAPI(t, testapi.Start(t), false))
+	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), false))
 	env.Sessions, env.Runner = &pane.Sessions{}, actions.NewRunner(env.Cluster, nil, "test")
 	f := &program{in: make(chan string, 100), sizes: make(chan actions.Size, 100), out: make(chan string), end: make(chan actions.Outcome)}
 	s := newShell(env, pane.Object{Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "1"}, false)
@@ -251,7 +252,7 @@ func TestReturningToAShell(t *testing.T) {
 
 // What is typed before a shell is open is not kept for it.
 func TestShellThatHasNotStarted(t *testing.T) {
-	env := envOf(t, testviews.OpenAPI(t, testapi.Start(t), false))
+	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), false))
 	env.Sessions, env.Runner = &pane.Sessions{}, actions.NewRunner(env.Cluster, nil, "test")
 	s := newShell(env, pane.Object{Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "1"}, false)
 	s.connect = func(ctx context.Context, t actions.Terminal) (actions.Outcome, bool) {
@@ -280,7 +281,7 @@ func TestShellThatHasNotStarted(t *testing.T) {
 
 // A main process may neither write nor read anything.
 func TestAttachToASilentProgram(t *testing.T) {
-	env := envOf(t, testviews.OpenAPI(t, testapi.Start(t), false))
+	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), false))
 	env.Sessions, env.Runner = &pane.Sessions{}, actions.NewRunner(env.Cluster, nil, "test")
 	answers := make(chan struct{})
 	s := newShell(env, pane.Object{Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "1"}, true)
@@ -306,7 +307,7 @@ func TestAttachToASilentProgram(t *testing.T) {
 
 func TestNoShellInReadOnlyMode(t *testing.T) {
 	srv := testapi.Start(t)
-	env := envOf(t, testviews.OpenAPI(t, srv, true))
+	env := testenv.Of(t, testviews.OpenAPI(t, srv, true))
 	env.Sessions, env.Runner = &pane.Sessions{}, actions.NewRunner(env.Cluster, nil, "test")
 	for _, view := range []string{"shell", "attach"} {
 		if _, err := openShell(env, pane.Ref{View: view}); err == nil || !strings.Contains(err.Error(), "read-only") {

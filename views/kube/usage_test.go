@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	tea "charm.land/bubbletea/v2"
 	corev1 "k8s.io/api/core/v1"
 	quantity "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,6 +15,7 @@ import (
 
 	"fathom/internal/config/remember"
 	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
@@ -181,19 +181,11 @@ func TestPodsWithoutMetrics(t *testing.T) {
 func TestFromPodToContainerToLog(t *testing.T) {
 	p := podPane(t)
 	p.Env.Hub = usageHub(t)
-	opened := func(cmd tea.Cmd) pane.Ref {
-		t.Helper()
-		m, ok := cmd().(pane.OpenMsg)
-		if !ok {
-			t.Fatal("nothing opens")
-		}
-		return m.Ref
-	}
 	p.Open()
 	defer p.Close()
 	synced(t, p, 4)
 	p.Table.MoveTo("uid-calm")
-	ref := opened(p.Do("table.enter"))
+	ref := testviews.Opened(t, p.Do("table.enter"))
 	if ref.View != "containers" || ref.Object.Name != "calm" {
 		t.Fatalf("Enter opens %+v", ref)
 	}
@@ -211,7 +203,7 @@ func TestFromPodToContainerToLog(t *testing.T) {
 	if frame := frameOf(c, 200, 20); !strings.Contains(frame, "10m 10% 5%") || !strings.Contains(frame, "sidecar") {
 		t.Errorf("type and usage are missing in\n%s", frame)
 	}
-	if ref = opened(c.Do("table.enter")); ref.View != "logs" || ref.Object.Container != "app" || ref.Object.Containers != "app,migrate,proxy" {
+	if ref = testviews.Opened(t, c.Do("table.enter")); ref.View != "logs" || ref.Object.Container != "app" || ref.Object.Containers != "app,migrate,proxy" {
 		t.Errorf("Enter opens %+v", ref)
 	}
 	p.Env.Sessions = new(pane.Sessions)
@@ -219,7 +211,7 @@ func TestFromPodToContainerToLog(t *testing.T) {
 		if key.Writes { // it asks first
 			continue
 		}
-		if ref = opened(key.Do(p.Env, c)); ref.Object.Name != "calm" || ref.Object.Container != "app" {
+		if ref = testviews.Opened(t, key.Do(p.Env, c)); ref.Object.Name != "calm" || ref.Object.Container != "app" {
 			t.Errorf("%s opens %+v", key.ID, ref)
 		}
 	}

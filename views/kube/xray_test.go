@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"fathom/analysis/xray"
+	"fathom/internal/testutil/testenv"
 	"fathom/ui/pane"
 	"fathom/watchers"
 )
@@ -12,7 +13,7 @@ import (
 // Of an object that does not exist, or was not read yet, the tree only knows the kind. The keys for it read the right
 // resource nevertheless.
 func TestTreeFindsTheResourceOfAKind(t *testing.T) {
-	env := pictureEnv(false)
+	env := testenv.Picture(false)
 	env.Resource = func(name string) (pane.Object, bool, bool) {
 		return pane.Object{GVR: gvr("", "v1", "configmaps"), Kind: name}, true, name == "ConfigMap"
 	}

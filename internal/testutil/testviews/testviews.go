@@ -3,6 +3,7 @@ package testviews
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -120,4 +121,33 @@ func open(t *testing.T, o cluster.Options) *cluster.Cluster {
 	}
 	t.Cleanup(c.Close)
 	return c
+}
+
+// Sizes are those inside the frame on screens of 80x24, 120x40 and 200x60.
+var Sizes = [][2]int{{78, 20}, {118, 36}, {198, 56}}
+
+// Opened returns the view that a command opens.
+func Opened(t *testing.T, cmd tea.Cmd) pane.Ref {
+	t.Helper()
+	if cmd == nil {
+		t.Fatal("nothing opens")
+	}
+	m, ok := cmd().(pane.OpenMsg)
+	if !ok {
+		t.Fatalf("%T instead of a view", cmd())
+	}
+	return m.Ref
+}
+
+// MustSay checks that a frame contains these texts in this order.
+func MustSay(t *testing.T, frame string, texts ...string) {
+	t.Helper()
+	rest := strings.Join(strings.Fields(frame), " ") // wherever lines are wrapped
+	for _, want := range texts {
+		_, after, ok := strings.Cut(rest, want)
+		if !ok {
+			t.Fatalf("%q is not there, or not after the others:\n%s", want, frame)
+		}
+		rest = after
+	}
 }
