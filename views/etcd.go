@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"time"
 
+	"fathom/analysis/finding"
 	"fathom/backup"
 	"fathom/backup/snapfile"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/watchers"
-	"fathom/watchers/etcd"
 )
 
 // BackupState says whether a snapshot can be relied on.
@@ -108,11 +108,11 @@ func NoEtcd(env *Env) string {
 }
 
 // FindingLevel returns the style for a severity.
-func FindingLevel(v etcd.Severity) theme.Style {
+func FindingLevel(v finding.Severity) theme.Style {
 	switch v {
-	case etcd.Critical:
+	case finding.Critical:
 		return theme.Bad
-	case etcd.Warning:
+	case finding.Warning:
 		return theme.Warn
 	}
 	return theme.Info

@@ -325,7 +325,7 @@ func (f *finder) isLatest(of watchers.ObjectName, job *watchers.JobRow) bool {
 
 // worse returns the worse of two faults, either of which may be nil, and the first by name if they are equally bad.
 func worse(a, b *faults.Fault) *faults.Fault {
-	if a == nil || b != nil && (b.Level > a.Level || b.Level == a.Level && b.Name < a.Name) {
+	if a == nil || b != nil && (b.Severity > a.Severity || b.Severity == a.Severity && b.Name < a.Name) {
 		return b
 	}
 	return a

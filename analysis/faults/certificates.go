@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"fathom/analysis/finding"
 	"fathom/watchers"
 )
 
@@ -109,7 +110,7 @@ func uncertified(in *watchers.IngressRow, absent map[types.NamespacedName]bool) 
 	if len(names) > 1 {
 		why = "It lacks certificates: Secrets " + strings.Join(names, ", ") + " do not exist."
 	}
-	return &suspect{Meta: in.Meta, of: ingressResource, row: in, level: Partial, saw: Reason{Cause: "certificate", Why: why}}
+	return &suspect{Meta: in.Meta, of: ingressResource, row: in, level: finding.Warning, saw: Reason{Cause: "certificate", Why: why}}
 }
 
 // lastChange returns when an object was last changed, apart from its status.
@@ -163,7 +164,7 @@ func (c *certificates) expired(ctx context.Context, h *watchers.Hub, used map[ty
 			known[id] = k
 		}
 		if !k.end.IsZero() && k.end.Before(now) {
-			found = append(found, &suspect{Meta: k.Meta, of: secretResource, level: Down, saw: Reason{Cause: "certificate", Since: k.end,
+			found = append(found, &suspect{Meta: k.Meta, of: secretResource, level: finding.Critical, saw: Reason{Cause: "certificate", Since: k.end,
 				Why: fmt.Sprintf("Its certificate expired on %s UTC. Clients of ingress %s do not accept it.", k.end.UTC().Format("2006-01-02 15:04"), s.ingress)}})
 		}
 	}

@@ -7,41 +7,30 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/finding"
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers"
 )
 
-// Level is how bad a fault is.
-type Level uint8
-
-// The levels of faults, worst last.
-const (
-	Minor   Level = iota // everything works, but somebody should look at it
-	Partial              // some of its pods work
-	Down                 // nothing of it works
-)
-
-// String returns the level as one word.
-func (l Level) String() string { return [...]string{"minor", "partial", "down"}[l] }
-
 // Fault is an object that does not work, and the reason. If the pods of a workload are the reason, there is one fault
 // for the workload and none for the pods. All texts are untrusted.
 type Fault struct {
 	watchers.Meta
-	Of    watchers.Resource // the resource of the object
-	Row   watchers.Row      // of the object; nil if it has no typed row
-	Level Level
-	Reason
-	Pod    string    // the pod that explains it; empty if it is none, or the object itself
-	ReadAt time.Time // when it was read; zero if it is watched
+	finding.Finding
+	Of     watchers.Resource // the resource of the object
+	Row    watchers.Row      // of the object; nil if it has no typed row
+	Pod    string            // the pod that explains it; empty if it is none, or the object itself
+	ReadAt time.Time         // when it was read; zero if it is watched
 	// Affects are the workloads that cannot do their work because of it, such as those behind a service with a wrong port.
 	Affects []watchers.ObjectName
+
+	before, node, noVolume string // see Reason
 }
 
 // Same implements [watchers.Finding].
 func (f *Fault) Same(g *Fault) bool {
-	return f.Row == g.Row && f.Level == g.Level && f.Cause == g.Cause && f.Why == g.Why && f.Since.Equal(g.Since) && f.Pod == g.Pod && f.ReadAt.Equal(g.ReadAt)
+	return f.Row == g.Row && f.Finding.Equal(g.Finding) && f.Pod == g.Pod && f.ReadAt.Equal(g.ReadAt)
 }
 
 // Finder finds the faults of what is watched, and of everything else.
@@ -82,7 +71,8 @@ func (f Finder) All(in watchers.Inputs) (all []*Fault) {
 		if why == nil {
 			return
 		}
-		p := &part{Fault: &Fault{Meta: s.Meta, Of: s.of, Row: s.row, Level: s.level, Reason: *why, ReadAt: s.readAt, Affects: s.affects}}
+		p := &part{Fault: why.fault(s.Meta, s.of, s.level)}
+		p.Row, p.ReadAt, p.Affects = s.row, s.readAt, s.affects
 		read = append(read, p)
 		for _, id := range s.partOf {
 			of[id] = append(of[id], p)

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/yaml"
 
+	"fathom/analysis/finding"
 	"fathom/watchers"
 )
 
@@ -299,7 +300,7 @@ func TestExplain(t *testing.T) {
 	refused := &watchers.EventRow{Type: "Warning", About: watchers.ObjectName{Group: "apps", Kind: "StatefulSet", Name: "db"}, Reason: "FailedCreate", First: now.Add(-time.Hour), Last: now,
 		Message: `create Pod db-0 in StatefulSet db failed error: pods "db-0" is forbidden: exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2`}
 	f := Explain(now, workload(watchers.ResourceOf(watchers.StatefulSets()), "metadata: {name: db}\nspec: {replicas: 1}"), refused)
-	if f == nil || f.Cause != "quota" || !f.Since.Equal(refused.First) || f.Level != Down {
+	if f == nil || f.Cause != "quota" || !f.Since.Equal(refused.First) || f.Severity != finding.Critical {
 		t.Errorf("a StatefulSet over its quota: %+v", f)
 	}
 	since := "2026-11-21T09:30:00Z"

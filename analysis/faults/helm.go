@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/finding"
 	"fathom/watchers"
 )
 
@@ -34,7 +35,7 @@ func failedReleases(secrets []*watchers.Meta) (found []*suspect) {
 		}
 	}
 	for _, m := range newest {
-		x := &suspect{Meta: *m, of: Release, level: Minor, readAt: time.Now(), saw: Reason{Cause: "upgrade", Since: m.Created}}
+		x := &suspect{Meta: *m, of: Release, level: finding.Info, readAt: time.Now(), saw: Reason{Cause: "upgrade", Since: m.Created}}
 		x.Name = m.Labels.Get("name")
 		which := fmt.Sprintf("Revision %d", revision(m))
 		switch status := m.Labels.Get("status"); {

@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/finding"
 	"fathom/internal/figure"
 	"fathom/watchers"
 )
@@ -55,7 +56,7 @@ func (j *Judge) Each(now time.Time, put func(*Fault)) {
 	}
 	for _, n := range j.spaces {
 		if n.Blocked != "" && now.Sub(n.Deleted) > patience {
-			put(j.fault(n, spaceResource, Minor, &Reason{Cause: StuckDeletion, Why: Blocked(n.Blocked, "objects in it have"), Since: n.Deleted}))
+			put(j.fault(n, spaceResource, finding.Info, &Reason{Cause: StuckDeletion, Why: Blocked(n.Blocked, "objects in it have"), Since: n.Deleted}))
 		}
 	}
 }
@@ -97,15 +98,17 @@ var (
 	spaceResource = watchers.ResourceOf(watchers.Namespaces())
 )
 
-func (j *Judge) fault(r watchers.Row, of watchers.Resource, l Level, f *Reason) *Fault {
-	return &Fault{Meta: *watchers.MetaOf(r), Of: of, Row: r, Level: l, Reason: *f}
+func (j *Judge) fault(r watchers.Row, of watchers.Resource, l finding.Severity, f *Reason) *Fault {
+	out := f.fault(*watchers.MetaOf(r), of, l)
+	out.Row = r
+	return out
 }
 
-func partialIf(some bool) Level {
+func partialIf(some bool) finding.Severity {
 	if some {
-		return Partial
+		return finding.Warning
 	}
-	return Down
+	return finding.Critical
 }
 
 // group is the pods of a workload that have the same fault.
@@ -208,7 +211,7 @@ func (j *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now ti
 
 // level says how much of a workload works. A pod in a crash loop never counts, although it is ready for a moment after each start, and the
 // workload learns of its crash a moment later.
-func (j *Judge) level(id watchers.ObjectName, w *watchers.WorkloadRow, now time.Time) Level {
+func (j *Judge) level(id watchers.ObjectName, w *watchers.WorkloadRow, now time.Time) finding.Severity {
 	var looping, running int32
 	for p := range j.pods[id] {
 		if p.CrashLooping(now) {
@@ -218,7 +221,7 @@ func (j *Judge) level(id watchers.ObjectName, w *watchers.WorkloadRow, now time.
 		}
 	}
 	if w.AtStrength() && looping == 0 {
-		return Minor
+		return finding.Info
 	}
 	return partialIf(w.Ready > running && (looping < w.Desired || w.Ready > looping))
 }
@@ -351,7 +354,7 @@ func (j *Judge) job(id watchers.ObjectName, job *watchers.JobRow, now time.Time)
 			g := groups[0]
 			why := g.of("It gave up after " + figure.Plural(int(max(job.Failed, 1)), "failed pod"))
 			why.Since = job.Finished
-			out := j.fault(job, of, Down, &why)
+			out := j.fault(job, of, finding.Critical, &why)
 			out.Pod = g.pods[0].Name
 			return out
 		}
@@ -359,7 +362,7 @@ func (j *Judge) job(id watchers.ObjectName, job *watchers.JobRow, now time.Time)
 		if strings.Contains(job.Problem, "deadline") {
 			f.Why = "It took longer than its deadline allows."
 		}
-		return j.fault(job, of, Down, f)
+		return j.fault(job, of, finding.Critical, f)
 	case len(groups) > 0:
 		g := groups[0]
 		out := j.fault(job, of, partialIf(job.Active > int32(len(g.pods))), g.Reason)
@@ -369,7 +372,7 @@ func (j *Judge) job(id watchers.ObjectName, job *watchers.JobRow, now time.Time)
 	if e := j.notCreated(id, job); e != nil && job.Active == 0 {
 		f := refusal(e.Message)
 		f.Since = e.First
-		return j.fault(job, of, Down, f)
+		return j.fault(job, of, finding.Critical, f)
 	}
 	return nil
 }

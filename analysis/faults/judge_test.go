@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"fathom/analysis/finding"
 	"fathom/watchers"
 )
 
@@ -38,7 +39,7 @@ func TestJudgeOfChanges(t *testing.T) {
 	all := map[string]watchers.Row{}
 	found := func(b *Judge) (out []string) {
 		b.Each(now, func(f *Fault) {
-			out = append(out, fmt.Sprintf("%s/%s %v %s %s %s", f.Of.Kind, f.Name, f.Level, f.Cause, f.Why, f.Pod))
+			out = append(out, fmt.Sprintf("%s/%s %v %s %s %s", f.Of.Kind, f.Name, f.Severity, f.Cause, f.Why, f.Pod))
 		})
 		slices.Sort(out)
 		return out
@@ -178,12 +179,12 @@ func TestLaterRunSucceeds(t *testing.T) {
 
 // A crash loop keeps its rank while the workload still counts the pod as ready.
 func TestCrashLoopKeepsItsLevel(t *testing.T) {
-	for replicas, want := range map[int]Level{1: Down, 3: Partial} {
+	for replicas, want := range map[int]finding.Severity{1: finding.Critical, 3: finding.Warning} {
 		w, _ := watchers.RowOf(object(t, fmt.Sprintf("metadata: {name: web}\nspec: {replicas: %[1]d}\nstatus: {readyReplicas: %[1]d, updatedReplicas: %[1]d, availableReplicas: %[1]d}", replicas)),
 			watchers.ResourceOf(watchers.Deployments()))
 		p := podRow(t, pod("CrashLoopBackOff", "back-off", "exitCode: 1"))
 		p.PodTemplate = &watchers.PodTemplate{Workload: w.(*watchers.WorkloadRow).ObjectName()}
-		if f := Explain(now, w, p); f == nil || f.Level != want {
+		if f := Explain(now, w, p); f == nil || f.Severity != want {
 			t.Errorf("%d replicas: %+v", replicas, f)
 		}
 	}

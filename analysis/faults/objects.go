@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 
+	"fathom/analysis/finding"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
 	"fathom/watchers"
@@ -22,7 +23,7 @@ type suspect struct {
 	watchers.Meta
 	of      watchers.Resource
 	row     watchers.Row // nil if it has no typed row
-	level   Level
+	level   finding.Severity
 	saw     Reason
 	readAt  time.Time
 	grace   time.Duration         // how long it may stay like this
@@ -81,9 +82,9 @@ func (c condition) says(cause, what string) *Reason {
 // suspicion judges an object of a kind that is not watched. Built-in kinds that do not use the usual conditions have rules
 // of their own.
 func suspicion(o *unstructured.Unstructured, of watchers.Resource) *suspect {
-	s := &suspect{Meta: watchers.MetaFrom(o), of: of, level: Down, grace: patience}
+	s := &suspect{Meta: watchers.MetaFrom(o), of: of, level: finding.Critical, grace: patience}
 	if gone := o.GetDeletionTimestamp(); gone != nil {
-		s.level, s.grace = Minor, 2*patience
+		s.level, s.grace = finding.Info, 2*patience
 		s.saw = Reason{Cause: StuckDeletion, Since: gone.Time, Why: "It is being deleted, but a finalizer keeps it: " + strings.Join(o.GetFinalizers(), ", ") + "."}
 		s.partOf = []watchers.ObjectName{{Kind: "Namespace", Name: s.Namespace}}
 		return s
@@ -114,46 +115,48 @@ func Object(o *unstructured.Unstructured, of watchers.Resource, now time.Time) *
 	if f == nil {
 		return nil
 	}
-	return &Fault{Meta: s.Meta, Of: of, Level: s.level, Reason: *f, ReadAt: now}
+	out := f.fault(s.Meta, of, s.level)
+	out.ReadAt = now
+	return out
 }
 
 // noMetrics is what the API server tells an autoscaler if nobody serves the metrics.
 var noMetrics = regexp.MustCompile(`the server (could not find|is currently unable to handle) the .*\((?:get|list) [^ )]*?\.((?:[a-z]+\.)?metrics\.k8s\.io)[ )]`)
 
 // rules are the kinds whose status needs to be known.
-var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, Level){
-	"persistentvolumeclaims": func(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
+var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, finding.Severity){
+	"persistentvolumeclaims": func(o *unstructured.Unstructured, cs []condition) (*Reason, finding.Severity) {
 		phase := watchers.TextAt(o.Object, "status", "phase")
 		class := watchers.TextAt(o.Object, "spec", "storageClassName")
 		switch {
 		case phase == "Lost":
-			return &Reason{Cause: volume, Why: "Its volume no longer exists. The data is lost, unless there is a backup."}, Down
+			return &Reason{Cause: volume, Why: "Its volume no longer exists. The data is lost, unless there is a backup."}, finding.Critical
 		case phase == "Pending" && class == "":
-			return lacksVolume("It", ": it names no storage class, there is no default one, and no existing volume fits."), Down
+			return lacksVolume("It", ": it names no storage class, there is no default one, and no existing volume fits."), finding.Critical
 		case phase == "Pending":
 			r := lacksVolume("It", " yet.")
 			r.silent = "The provisioner of storage class " + class
 			if by := o.GetAnnotations()["volume.kubernetes.io/storage-provisioner"]; by != "" {
 				r.silent = "Its provisioner, " + by + ","
 			}
-			return r, Down
+			return r, finding.Critical
 		}
 		for _, c := range cs {
 			if strings.HasSuffix(c.kind, "ResizeError") && c.status == "True" {
-				return c.says(volume, "It cannot be resized"), Partial
+				return c.says(volume, "It cannot be resized"), finding.Warning
 			}
 		}
 		return nil, 0
 	},
-	"persistentvolumes": func(o *unstructured.Unstructured, _ []condition) (*Reason, Level) {
+	"persistentvolumes": func(o *unstructured.Unstructured, _ []condition) (*Reason, finding.Severity) {
 		phase := watchers.TextAt(o.Object, "status", "phase")
 		said := watchers.TextAt(o.Object, "status", "message")
 		if phase != "Failed" {
 			return nil, 0
 		}
-		return &Reason{Cause: volume, Why: "It was released, but could not be reclaimed: " + withPeriod(mask.Message(said, watchers.MaxMessage))}, Minor
+		return &Reason{Cause: volume, Why: "It was released, but could not be reclaimed: " + withPeriod(mask.Message(said, watchers.MaxMessage))}, finding.Info
 	},
-	"horizontalpodautoscalers.autoscaling": func(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
+	"horizontalpodautoscalers.autoscaling": func(o *unstructured.Unstructured, cs []condition) (*Reason, finding.Severity) {
 		for _, c := range cs {
 			switch {
 			case c.status == "False" && c.kind == "ScalingActive" && c.reason == "ScalingDisabled": // scaled to zero by hand
@@ -168,15 +171,15 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 				if c.reason == "FailedGetScale" && strings.HasSuffix(c.message, "not found") {
 					f.Why = fmt.Sprintf("Its target, %s %s, does not exist.", watchers.TextAt(o.Object, "spec", "scaleTargetRef", "kind"), watchers.TextAt(o.Object, "spec", "scaleTargetRef", "name"))
 				}
-				return f, Partial
+				return f, finding.Warning
 			case c.status == "True" && c.kind == "ScalingLimited" && c.reason == "TooManyReplicas":
 				most, _, _ := unstructured.NestedInt64(o.Object, "spec", "maxReplicas")
-				return &Reason{Cause: "autoscaler", Why: fmt.Sprintf("It needs more than the %s that it may have.", figure.Plural(int(most), "replica")), Since: c.since}, Minor
+				return &Reason{Cause: "autoscaler", Why: fmt.Sprintf("It needs more than the %s that it may have.", figure.Plural(int(most), "replica")), Since: c.since}, finding.Info
 			}
 		}
 		return nil, 0
 	},
-	"cronjobs.batch": func(o *unstructured.Unstructured, _ []condition) (*Reason, Level) {
+	"cronjobs.batch": func(o *unstructured.Unstructured, _ []condition) (*Reason, finding.Severity) {
 		running, _, _ := unstructured.NestedSlice(o.Object, "status", "active")
 		suspended, _, _ := unstructured.NestedBool(o.Object, "spec", "suspend")
 		if len(running) == 0 || suspended || watchers.TextAt(o.Object, "spec", "concurrencyPolicy") != "Forbid" {
@@ -191,42 +194,42 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 		name, _ := job["name"].(string)
 		// Since is when the next run is due. As long as that is in the future, no run has been skipped, and it does not count as a fault.
 		return &Reason{Cause: "job hangs", Since: schedule.Next(last),
-			Why: "It starts no new jobs, because " + name + " has not ended, and only one may run at a time (concurrencyPolicy Forbid)."}, Partial
+			Why: "It starts no new jobs, because " + name + " has not ended, and only one may run at a time (concurrencyPolicy Forbid)."}, finding.Warning
 	},
-	"poddisruptionbudgets.policy": func(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
+	"poddisruptionbudgets.policy": func(o *unstructured.Unstructured, cs []condition) (*Reason, finding.Severity) {
 		status := func(field string) int64 { n, _, _ := unstructured.NestedInt64(o.Object, "status", field); return n }
 		for _, c := range cs {
 			switch {
 			case c.kind != "DisruptionAllowed" || c.status != "False":
 			case c.reason == "SyncFailed":
-				return c.says("drain blocked", "No pod can be evicted, because it cannot be evaluated"), Minor
+				return c.says("drain blocked", "No pod can be evicted, because it cannot be evaluated"), finding.Info
 			case status("expectedPods") > 0 && status("desiredHealthy") >= status("expectedPods"):
 				return &Reason{Cause: "drain blocked", Since: c.since, Why: fmt.Sprintf(
-					"It never lets a pod be evicted, because %s must stay healthy. A drain will hang.", allOf(status("expectedPods")))}, Minor
+					"It never lets a pod be evicted, because %s must stay healthy. A drain will hang.", allOf(status("expectedPods")))}, finding.Info
 			}
 		}
 		return nil, 0
 	},
 	// A rollout that waits for somebody is not healthy by its conditions.
-	"rollouts.argoproj.io": func(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
+	"rollouts.argoproj.io": func(o *unstructured.Unstructured, cs []condition) (*Reason, finding.Severity) {
 		if phase := watchers.TextAt(o.Object, "status", "phase"); phase != "" && phase != "Degraded" {
 			return nil, 0
 		}
 		return usual(o, cs)
 	},
 	// The conditions of an Argo CD application have no status: they are there while they are true.
-	"applications.argoproj.io": func(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
+	"applications.argoproj.io": func(o *unstructured.Unstructured, cs []condition) (*Reason, finding.Severity) {
 		if f, level := usual(o, cs); f != nil {
 			return f, level
 		}
 		for _, c := range cs {
 			if strings.HasSuffix(c.kind, "Error") {
-				return c.says("application", "It cannot be synced"), Partial
+				return c.says("application", "It cannot be synced"), finding.Warning
 			}
 		}
 		return nil, 0
 	},
-	"certificates.cert-manager.io": func(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
+	"certificates.cert-manager.io": func(o *unstructured.Unstructured, cs []condition) (*Reason, finding.Severity) {
 		if f, level := usual(o, cs); f != nil {
 			return f, level
 		}
@@ -240,16 +243,16 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, L
 			return nil, 0
 		}
 		// Renewing takes a while. It only counts as a fault once Since has passed.
-		return &Reason{Cause: "certificate", Since: due.Add(time.Hour), Why: "It should have been renewed, and expires on " + end.UTC().Format("2006-01-02 15:04") + " UTC."}, Partial
+		return &Reason{Cause: "certificate", Since: due.Add(time.Hour), Why: "It should have been renewed, and expires on " + end.UTC().Format("2006-01-02 15:04") + " UTC."}, finding.Warning
 	},
-	"certificatesigningrequests.certificates.k8s.io": func(_ *unstructured.Unstructured, cs []condition) (*Reason, Level) {
+	"certificatesigningrequests.certificates.k8s.io": func(_ *unstructured.Unstructured, cs []condition) (*Reason, finding.Severity) {
 		for _, c := range cs {
 			if c.kind == "Failed" || c.kind == "Denied" {
-				return c.says("certificate", "It was "+strings.ToLower(c.kind)), Minor
+				return c.says("certificate", "It was "+strings.ToLower(c.kind)), finding.Info
 			}
 		}
 		if len(cs) == 0 {
-			return &Reason{Cause: "certificate", Why: "Nobody has approved it yet."}, Minor
+			return &Reason{Cause: "certificate", Why: "Nobody has approved it yet."}, finding.Info
 		}
 		return nil, 0
 	},
@@ -288,14 +291,14 @@ func isOff(o *unstructured.Unstructured) bool {
 
 // usual judges an object by the conventions for conditions. An object without conditions, or whose conditions are unknown, is not a fault: nobody
 // has said anything about it.
-func usual(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
+func usual(o *unstructured.Unstructured, cs []condition) (*Reason, finding.Severity) {
 	cause := strings.ToLower(o.GetKind())
 	for _, c := range cs {
 		switch {
 		case c.status == "True" && slices.Contains(ill, c.kind):
-			return c.says(cause, "It reports "+strings.ToLower(c.kind)), Down
+			return c.says(cause, "It reports "+strings.ToLower(c.kind)), finding.Critical
 		case c.status == "True" && c.kind == "NotReady":
-			return c.says(cause, "It is not ready"), Down
+			return c.says(cause, "It is not ready"), finding.Critical
 		}
 	}
 	if isOff(o) {
@@ -304,12 +307,12 @@ func usual(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
 	for _, kind := range healthy {
 		for _, c := range cs {
 			if c.kind == kind && c.status == "False" {
-				return c.says(cause, cmp.Or(unlike[kind], "It is not "+strings.ToLower(kind))), Down
+				return c.says(cause, cmp.Or(unlike[kind], "It is not "+strings.ToLower(kind))), finding.Critical
 			}
 		}
 	}
-	says := func(said, what string) (*Reason, Level) {
-		return (condition{message: mask.Message(said, watchers.MaxMessage)}).says(cause, what), Down
+	says := func(said, what string) (*Reason, finding.Severity) {
+		return (condition{message: mask.Message(said, watchers.MaxMessage)}).says(cause, what), finding.Critical
 	}
 	inStatus := func(path string) string { return watchers.TextAt(o.Object, strings.Split("status."+path, ".")...) }
 	for _, s := range states {
@@ -322,7 +325,7 @@ func usual(o *unstructured.Unstructured, cs []condition) (*Reason, Level) {
 		return says(said, "It reports an error")
 	}
 	if r, err := status.Compute(o); err == nil && r.Status == status.FailedStatus {
-		return &Reason{Cause: cause, Why: sentence(mask.Message(r.Message, watchers.MaxMessage))}, Down
+		return &Reason{Cause: cause, Why: sentence(mask.Message(r.Message, watchers.MaxMessage))}, finding.Critical
 	}
 	return nil, 0
 }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/finding"
 	"fathom/watchers"
 )
 
@@ -100,13 +101,13 @@ func (s *sweep) wanted(ctx context.Context, found []*suspect, classes map[string
 func withLostNodes(all []*Fault) []*Fault {
 	lost := map[string][]string{} // the names of the workloads, by node
 	for _, f := range all {
-		if f.Of == nodeResource && f.Level == Down {
+		if f.Of == nodeResource && f.Severity == finding.Critical {
 			lost[f.Name] = nil
 		}
 	}
 	all = slices.DeleteFunc(all, func(f *Fault) bool {
 		names, isLost := lost[f.node]
-		if !isLost || f.Level == Down || f.Of == podResource {
+		if !isLost || f.Severity == finding.Critical || f.Of == podResource {
 			return false
 		}
 		lost[f.node] = append(names, f.Namespace+"/"+f.Name)

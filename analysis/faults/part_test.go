@@ -6,16 +6,17 @@ import (
 	"testing"
 	"time"
 
+	"fathom/analysis/finding"
 	"fathom/watchers"
 )
 
 // What several objects say about one fault is one row, in any order.
 func TestOneFaultOfSeveralObjects(t *testing.T) {
 	of := func(kind, name, cause, why string) *part {
-		return &part{Fault: &Fault{Meta: watchers.Meta{Name: name}, Of: watchers.Resource{Kind: kind}, Reason: Reason{Cause: cause, Why: why}}}
+		return &part{Fault: Reason{Cause: cause, Why: why}.fault(watchers.Meta{Name: name}, watchers.Resource{Kind: kind}, finding.Info)}
 	}
 	because := func(kind, name string, r Reason) *part {
-		return &part{Fault: &Fault{Meta: watchers.Meta{Name: name}, Of: watchers.Resource{Kind: kind}, Reason: r}}
+		return &part{Fault: r.fault(watchers.Meta{Name: name}, watchers.Resource{Kind: kind}, finding.Info)}
 	}
 	widget := func(name string) *part { return of("Widget", name, "stuck deletion", "a finalizer keeps it") }
 	claim := func(name string) *part {
@@ -58,12 +59,12 @@ func TestOneFaultOfSeveralObjects(t *testing.T) {
 // A lost node is one fault. Only what no longer works at all has a row of its own.
 func TestLostNodeIsOneFault(t *testing.T) {
 	deployments := watchers.ResourceOf(watchers.Deployments())
-	workload := func(name, node string, l Level) *Fault {
-		return &Fault{Meta: watchers.Meta{Namespace: "shop", Name: name}, Of: deployments, Level: l, Reason: Reason{Cause: "node lost", node: node}}
+	workload := func(name, node string, l finding.Severity) *Fault {
+		return Reason{Cause: "node lost", node: node}.fault(watchers.Meta{Namespace: "shop", Name: name}, deployments, l)
 	}
-	node := &Fault{Meta: watchers.Meta{Name: "n1"}, Of: nodeResource, Level: Down, Reason: Reason{Why: "It is gone."}}
+	node := Reason{Why: "It is gone."}.fault(watchers.Meta{Name: "n1"}, nodeResource, finding.Critical)
 	got := ""
-	for _, f := range withLostNodes([]*Fault{workload("web", "n1", Partial), workload("db", "n1", Down), node, workload("api", "n1", Partial), workload("far", "n2", Partial)}) {
+	for _, f := range withLostNodes([]*Fault{workload("web", "n1", finding.Warning), workload("db", "n1", finding.Critical), node, workload("api", "n1", finding.Warning), workload("far", "n2", finding.Warning)}) {
 		got += f.Name + ": " + f.Why + "\n"
 	}
 	if want := "db: \nn1: It is gone. These have lost pods with it, but still run on other nodes: shop/api, shop/web.\nfar: \n"; got != want || node.Why != "It is gone." {

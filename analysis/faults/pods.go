@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"fathom/analysis/finding"
 	"fathom/internal/figure"
 	"fathom/watchers"
 )
@@ -389,7 +390,7 @@ func after(s, part string) string {
 }
 
 // nodeReason says what is wrong with a node.
-func (j *Judge) nodeReason(id watchers.ObjectName, n *watchers.NodeRow) (*Reason, Level) {
+func (j *Judge) nodeReason(id watchers.ObjectName, n *watchers.NodeRow) (*Reason, finding.Severity) {
 	if !n.Ready {
 		f := &Reason{Cause: NodeLost, Why: "It does not answer: " + withPeriod(n.ReadyMessage)}
 		if strings.Contains(n.ReadyMessage, "stopped posting") {
@@ -398,7 +399,7 @@ func (j *Judge) nodeReason(id watchers.ObjectName, n *watchers.NodeRow) (*Reason
 			f.Cause, f.Why = "node not ready", "It does not take pods: "+withPeriod(n.ReadyMessage)
 		}
 		f.Since = n.Since
-		return f, Down
+		return f, finding.Critical
 	}
 	for _, c := range n.Conditions {
 		why := map[string]string{
@@ -407,8 +408,8 @@ func (j *Judge) nodeReason(id watchers.ObjectName, n *watchers.NodeRow) (*Reason
 		}[c]
 		if why != "" {
 			return &Reason{Cause: map[string]string{"DiskPressure": "disk full", "MemoryPressure": "out of memory", "PIDPressure": "too many processes",
-				"NetworkUnavailable": "network"}[c], Why: why, Since: n.Pressed}, Partial
+				"NetworkUnavailable": "network"}[c], Why: why, Since: n.Pressed}, finding.Warning
 		}
 	}
-	return &Reason{Cause: strings.ToLower(n.Conditions[0]), Why: "It reports the condition " + strings.Join(n.Conditions, ", ") + ".", Since: n.Pressed}, Minor
+	return &Reason{Cause: strings.ToLower(n.Conditions[0]), Why: "It reports the condition " + strings.Join(n.Conditions, ", ") + ".", Since: n.Pressed}, finding.Info
 }

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"time"
 
+	"fathom/analysis/finding"
 	"fathom/watchers"
 )
 
@@ -32,6 +33,12 @@ func (r Reason) of(part string) Reason {
 	r.before = part + ": "
 	r.Why = r.before + r.Why
 	return r
+}
+
+// fault returns the fault of an object that has this reason.
+func (r Reason) fault(m watchers.Meta, of watchers.Resource, s finding.Severity) *Fault {
+	return &Fault{Meta: m, Of: of, Finding: finding.Finding{Severity: s, Cause: r.Cause, Why: r.Why, Since: r.Since},
+		before: r.before, node: r.node, noVolume: r.noVolume}
 }
 
 // lacksVolume returns the reason for a claim without a volume, or for a pod that needs one. rest ends the sentence.

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"fathom/analysis/finding"
 	"fathom/internal/figure"
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -169,7 +170,7 @@ func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRo
 				b.by = in.Name
 				continue
 			}
-			found = add(found, &suspect{Meta: in.Meta, of: ingressResource, row: in, level: Partial, saw: Reason{Cause: "no service",
+			found = add(found, &suspect{Meta: in.Meta, of: ingressResource, row: in, level: finding.Warning, saw: Reason{Cause: "no service",
 				Why: fmt.Sprintf("It leads to service %s, which does not exist.", name)}})
 		}
 	}
@@ -203,7 +204,7 @@ func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRo
 	}
 	for _, all := range byNamespace {
 		for _, b := range all {
-			f, level := Reason{Cause: "no ready pod", Since: b.since}, Down
+			f, level := Reason{Cause: "no ready pod", Since: b.since}, finding.Critical
 			if b.all == 0 && b.namesake != nil {
 				f.Cause, b.workloads = "wrong selector", []watchers.ObjectName{b.namesake.BelongsTo()}
 			}

@@ -124,13 +124,13 @@ func (e *ended) each(now time.Time, f facts, put func(*Finding)) {
 	}
 }
 
-func finding(r watchers.Row, gvr schema.GroupVersionResource, s Category, since time.Time, why string) *Finding {
-	return &Finding{Meta: *watchers.MetaOf(r), Of: watchers.ResourceOf(gvr), Row: r, Category: s, Since: since, Why: why}
+func newFinding(r watchers.Row, gvr schema.GroupVersionResource, s Category, since time.Time, why string) *Finding {
+	return &Finding{Meta: *watchers.MetaOf(r), Of: watchers.ResourceOf(gvr), Row: r, Category: s, Finding: s.finding(since, why)}
 }
 
 // finishedJob judges a job that has ended. A cron job, or whatever else has made the job, deletes it.
 func finishedJob(j *watchers.JobRow, now time.Time) *Finding {
-	x := finding(j, watchers.Jobs(), Finished, j.Finished, "It has no TTL, so it stays, with its pods, until somebody deletes it.")
+	x := newFinding(j, watchers.Jobs(), Finished, j.Finished, "It has no TTL, so it stays, with its pods, until somebody deletes it.")
 	if j.TTL >= 0 {
 		x.Expires = j.Finished.Add(j.TTL)
 		x.Category, x.Why = Expiring, "Kubernetes deletes it, with its pods, when its TTL of "+figure.Age(j.TTL)+" is over."
@@ -169,7 +169,7 @@ func finishedPod(p *watchers.PodRow, now time.Time, kept string) *Finding {
 	if p.Status == "Evicted" {
 		why = "It was evicted: " + strings.TrimRight(p.Message, ". ") + "."
 	}
-	return finding(p, watchers.Pods(), Finished, p.Since, why+" "+kept)
+	return newFinding(p, watchers.Pods(), Finished, p.Since, why+" "+kept)
 }
 
 // oldRevisions finds the ReplicaSets that a Deployment no longer wants to keep, the oldest first.
@@ -192,6 +192,6 @@ func oldRevisions(of watchers.ObjectName, sets map[string]*watchers.WorkloadRow,
 	why := fmt.Sprintf("Deployment %s has %s, but its revisionHistoryLimit is %d. Kubernetes deletes the oldest when a rollout is complete.",
 		of.Name, figure.Plural(len(old), "old ReplicaSet"), limit)
 	for _, s := range old[:len(old)-limit] {
-		put(finding(s, watchers.ReplicaSets(), Revision, s.Created, why))
+		put(newFinding(s, watchers.ReplicaSets(), Revision, s.Created, why))
 	}
 }

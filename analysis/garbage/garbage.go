@@ -5,6 +5,7 @@ package garbage
 import (
 	"time"
 
+	"fathom/analysis/finding"
 	"fathom/internal/run"
 	"fathom/watchers"
 )
@@ -29,22 +30,26 @@ func (s Category) String() string {
 	return [...]string{"stuck deletion", "owner is gone", "overdue", "released volume", "old revision", "finished", "expires", "no reference"}[s]
 }
 
+// finding returns a finding of this category.
+func (s Category) finding(since time.Time, why string) finding.Finding {
+	severity := [Unused + 1]finding.Severity{Stuck: finding.Critical, Orphan: finding.Warning, Overdue: finding.Warning}[s]
+	return finding.Finding{Severity: severity, Cause: s.String(), Why: why, Since: since}
+}
+
 // Finding is an object that may be deleted, and the reason. All texts are untrusted.
 type Finding struct {
 	watchers.Meta
+	finding.Finding
 	Of       watchers.Resource // the resource of the object
 	Row      watchers.Row      // of the object; nil if it has no typed row
 	Category Category
-	Why      string    // in a sentence
-	Since    time.Time // zero if it is not known
 	Expires  time.Time // when Kubernetes will delete it; zero if it will not
 	ReadAt   time.Time // when it was read; zero if it is watched
 }
 
 // Same implements [watchers.Finding].
 func (f *Finding) Same(g *Finding) bool {
-	return f.Row == g.Row && f.ResourceVersion == g.ResourceVersion && f.Category == g.Category && f.Why == g.Why && f.Since.Equal(g.Since) &&
-		f.Expires.Equal(g.Expires) && f.ReadAt.Equal(g.ReadAt)
+	return f.Row == g.Row && f.ResourceVersion == g.ResourceVersion && f.Finding.Equal(g.Finding) && f.Expires.Equal(g.Expires) && f.ReadAt.Equal(g.ReadAt)
 }
 
 // patience is how long something may be left before it counts. Kubernetes itself cleans up within seconds.

@@ -240,7 +240,7 @@ func held(o metav1.Object) string {
 }
 
 func (r *reader) finding(o metav1.Object, s Category, since time.Time, why string) *Finding {
-	return &Finding{Meta: watchers.MetaFrom(o), Of: r.of, Category: s, Why: why, Since: since, ReadAt: r.at}
+	return &Finding{Meta: watchers.MetaFrom(o), Of: r.of, Category: s, Finding: s.finding(since, why), ReadAt: r.at}
 }
 
 // volume takes a PersistentVolume.

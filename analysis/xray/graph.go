@@ -319,7 +319,7 @@ func (g *graph) node(l link) *Node {
 		n.State, n.Level, n.Why = "no pods", Partial, "No pod has the labels that it selects: "+s.Selector+"."
 	}
 	if f := g.faults[l.to]; f != nil {
-		n.State, n.Level, n.Why = f.Cause, Minor+int(f.Level), f.Why
+		n.State, n.Level, n.Why = f.Cause, Minor+int(f.Severity), f.Why
 	}
 	if p, ok := x.row.(*watchers.PodRow); ok && n.Why == "" && n.Level >= Minor {
 		n.Why = cmp.Or(g.judge.Pod(p, time.Now()), p.Message, p.Unscheduled)

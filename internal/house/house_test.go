@@ -18,9 +18,9 @@ type pkg struct {
 	Imports    []string
 }
 
-// isOpen tells whether every package may import this one: the small libraries, but not the kits for tests.
+// isOpen tells whether every package may import this one: the small libraries and the type of findings, but not the kits for tests.
 func isOpen(path string) bool {
-	return strings.HasPrefix(path, "fathom/internal/") && !strings.HasPrefix(path, "fathom/internal/testutil/")
+	return path == "fathom/analysis/finding" || strings.HasPrefix(path, "fathom/internal/") && !strings.HasPrefix(path, "fathom/internal/testutil/")
 }
 
 // forViews is what every package of views may import, besides other views.
@@ -33,6 +33,7 @@ var may = map[string][]string{
 	"fathom/cluster":           {"fathom/cluster"},
 	"fathom/watchers":          {"fathom/watchers", "fathom/cluster"},
 	"fathom/analysis":          {"fathom/analysis", "fathom/watchers", "fathom/cluster"},
+	"fathom/analysis/finding":  {},
 	"fathom/backup":            {"fathom/backup", "fathom/watchers", "fathom/cluster"},
 	"fathom/actions":           {"fathom/actions", "fathom/analysis/schedule", "fathom/backup/snapfile", "fathom/cluster", "fathom/keymap"},
 	"fathom/views":             append([]string{"fathom/views"}, forViews...),

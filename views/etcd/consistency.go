@@ -366,8 +366,8 @@ func (p *consistency) lines(rows []*consistencyRow) [][]draw.Span {
 		if c.kubernetes && !p.live.Kubernetes {
 			continue
 		}
-		if i := slices.IndexFunc(p.etcd.Findings, func(f etcd.Finding) bool { return f.Kind == c.kind }); i >= 0 {
-			rule(theme.Bad, c.promise, "%s", p.etcd.Findings[i].Text)
+		if i := slices.IndexFunc(p.etcd.Findings, func(f etcd.Finding) bool { return f.Cause == c.kind }); i >= 0 {
+			rule(theme.Bad, c.promise, "%s", p.etcd.Findings[i].Why)
 		} else {
 			rule(theme.Good, c.promise, "by the polls")
 		}

@@ -9,6 +9,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/analysis/finding"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
@@ -65,11 +66,11 @@ func findingColumns(th *theme.Theme) []views.Column {
 	type F = *findingRow
 	severity := views.Styled("SEVERITY", "severity", func(r F) (string, theme.Style) {
 		style := views.FindingLevel(r.Severity)
-		return string(th.StateGlyph(style)) + " " + severityWords[r.Severity], style
-	}).WithWidth(10).WithPriority(0).Judged().JSON(func(r watchers.Row) any { return severityWords[r.(F).Severity] })
+		return string(th.StateGlyph(style)) + " " + r.Severity.String(), style
+	}).WithWidth(10).WithPriority(0).Judged().JSON(func(r watchers.Row) any { return r.(F).Severity.String() })
 	severity.Compare = func(a, b watchers.Row) int { return cmp.Compare(a.(F).place, b.(F).place) }
-	kind := views.Data("kind", func(r F) any { return r.Kind })
-	kind.Unsearched, kind.Text = false, func(b []byte, r watchers.Row) []byte { return append(b, r.(F).Kind...) }
+	kind := views.Data("kind", func(r F) any { return r.Cause })
+	kind.Unsearched, kind.Text = false, func(b []byte, r watchers.Row) []byte { return append(b, r.(F).Cause...) }
 	return []views.Column{
 		kind,
 		severity,
@@ -77,10 +78,10 @@ func findingColumns(th *theme.Theme) []views.Column {
 		views.Word("MEMBER", "members", func(r F) string { return cmp.Or(r.members, "cluster") }).WithPriority(1).
 			WithMax(20).JSON(func(r watchers.Row) any { return r.(F).members }),
 		views.Styled("FINDING", "text", func(r F) (string, theme.Style) {
-			if r.Severity == etcd.Info {
-				return r.Text, theme.Default
+			if r.Severity == finding.Info {
+				return r.Why, theme.Default
 			}
-			return r.Text, views.FindingLevel(r.Severity)
+			return r.Why, views.FindingLevel(r.Severity)
 		}).WithPriority(0).Flex().WithMin(20),
 		views.Word("DO", "next", func(r F) string { return r.Next }).Beside(),
 		views.Word("MEANS", "meaning", func(r F) string { return cmp.Or(r.Meaning, strings.Join(r.more, "; ")) }).OnlyWide().JSON(func(r watchers.Row) any { return r.(F).Meaning }),
@@ -88,8 +89,6 @@ func findingColumns(th *theme.Theme) []views.Column {
 		views.Data("unknown", func(r F) any { return append([]string{}, r.more...) }),
 	}
 }
-
-var severityWords = map[etcd.Severity]string{etcd.Info: "info", etcd.Warning: "warning", etcd.Critical: "critical"}
 
 // rows returns the findings and the advice, worst first, and what could not be checked.
 func (p *findings) rows() []watchers.Row {
@@ -112,11 +111,11 @@ func (p *findings) rows() []watchers.Row {
 	var out []*findingRow
 	used := map[string]int{}
 	add := func(f etcd.Finding, members string) *findingRow {
-		id := f.Kind + "/" + f.Member
+		id := f.Cause + "/" + f.Member
 		if used[id]++; used[id] > 1 {
 			id = fmt.Sprintf("%s#%d", id, used[id])
 		}
-		r := &findingRow{named: named{id, f.Kind}, Finding: f, members: members}
+		r := &findingRow{named: named{id, f.Cause}, Finding: f, members: members}
 		out = append(out, r)
 		return r
 	}
@@ -128,11 +127,12 @@ func (p *findings) rows() []watchers.Row {
 		if len(x.Members) == len(s.Members) && len(x.Members) > 1 {
 			who = "all"
 		}
-		add(etcd.Finding{Kind: versionKind + x.ID, Severity: x.Severity, Text: x.Text, Meaning: x.Meaning, Next: x.Next, Source: x.Source}, who)
+		x.Cause = versionKind + x.Cause
+		add(etcd.Finding{Finding: x.Finding}, who)
 	}
-	slices.SortStableFunc(out, func(a, b *findingRow) int { return int(b.Severity) - int(a.Severity) })
+	slices.SortStableFunc(out, finding.WorstFirst)
 	if n := len(p.advice.Unknown); n > 0 && s.Polled {
-		add(etcd.Finding{Kind: unknownKind, Text: fmt.Sprintf("%d things that fathom could not check", n)}, "").more = p.advice.Unknown
+		add(etcd.Finding{Finding: finding.Finding{Cause: unknownKind, Why: fmt.Sprintf("%d things that fathom could not check", n)}}, "").more = p.advice.Unknown
 	}
 	for i, r := range out {
 		r.place = i
@@ -167,10 +167,10 @@ func (p *findings) Draw(a draw.Area, focused bool) {
 
 func (p *findings) drawDetail(a draw.Area, r *findingRow) {
 	f := &facts{width: min(a.W(), 120), label: 9}
-	f.text("what", views.FindingLevel(r.Severity), r.Text)
+	f.text("what", views.FindingLevel(r.Severity), r.Why)
 	f.text("means", theme.Default, r.Meaning)
 	f.text("do", theme.Strong, r.Next)
 	f.text("unknown", theme.Default, r.more...)
 	f.text("source", theme.Dim, r.Source)
-	p.drawFacts(a, safe.String(r.Kind), f)
+	p.drawFacts(a, safe.String(r.Cause), f)
 }

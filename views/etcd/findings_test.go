@@ -8,6 +8,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/exp/golden"
 
+	"fathom/analysis/finding"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/draw"
@@ -50,7 +51,7 @@ func TestFindingsRows(t *testing.T) {
 	p := findingsPane(t, false, membersFixture())
 	rows := func() []*findingRow { return rowsOf[*findingRow](p.ListPane) }
 	all := rows()
-	if len(all) < 6 || all[0].Kind != etcd.FoundAlarm || all[len(all)-1].Kind != unknownKind {
+	if len(all) < 6 || all[0].Cause != etcd.FoundAlarm || all[len(all)-1].Cause != unknownKind {
 		t.Fatalf("%d rows, the first %+v", len(all), all[0])
 	}
 	ids := map[string]bool{}
@@ -62,7 +63,7 @@ func TestFindingsRows(t *testing.T) {
 		if i > 0 && r.Severity > all[i-1].Severity {
 			t.Errorf("%s stands below something less severe", r.id)
 		}
-		if r.Kind != unknownKind && (r.Meaning == "" || r.Next == "" || r.Source == "") && !strings.HasPrefix(r.Kind, etcd.FoundUnreachable) {
+		if r.Cause != unknownKind && (r.Meaning == "" || r.Next == "" || r.Source == "") && !strings.HasPrefix(r.Cause, etcd.FoundUnreachable) {
 			t.Errorf("%s says too little: %+v", r.id, r)
 		}
 	}
@@ -135,7 +136,7 @@ func TestFindingsPrint(t *testing.T) {
 func TestFindingsHostileText(t *testing.T) {
 	s := membersFixture()
 	evil := "\x1b[2J\x1b]52;c;AAAA\x07\u009b31m\u202e\nx"
-	s.Findings[0] = etcd.Finding{Kind: evil, Text: evil, Meaning: evil, Next: evil, Source: evil}
+	s.Findings[0] = etcd.Finding{Finding: finding.Finding{Cause: evil, Why: evil, Meaning: evil, Next: evil, Source: evil}}
 	for _, m := range s.Members {
 		m.Name, m.Version, m.MetricsWhy = evil, evil, evil
 	}

@@ -144,7 +144,7 @@ func (p *members) drawFindings(a draw.Area, now time.Time) int {
 		style := views.FindingLevel(f.Severity)
 		a.Glyph(0, y, style, p.Env.Theme.StateGlyph(style))
 		age := safe.String(figure.Age(max(0, now.Sub(f.Since))))
-		a.Sub(draw.Rect{W: max(0, a.W()-age.Width()-1), H: h}).Text(2, y, style, safe.String(f.Text))
+		a.Sub(draw.Rect{W: max(0, a.W()-age.Width()-1), H: h}).Text(2, y, style, safe.String(f.Why))
 		a.TextAligned(a.W()-age.Width(), y, age.Width(), draw.Right, theme.Dim, age)
 		if y++; f.Next == "" || spare == 0 || i+1 < len(shown) && shown[i+1].Next == f.Next { // show the same advice only once
 			continue
@@ -196,7 +196,7 @@ func (p *members) drawAdvice(a draw.Area) {
 		}
 		style := views.FindingLevel(x.Severity)
 		a.Glyph(0, i+1, style, p.Env.Theme.StateGlyph(style))
-		a.Text(2, i+1, style, safe.String(x.Text))
+		a.Text(2, i+1, style, safe.String(x.Why))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"fathom/actions"
+	"fathom/analysis/finding"
 	"fathom/cluster"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
@@ -75,12 +76,12 @@ func membersFixture() *etcd.Snapshot {
 			{At: testviews.Now.Add(-4 * time.Minute), Term: 7, Leader: lead.MemberID, LeaderName: "etcd-1", From: lag.MemberID, FromName: "etcd-2", Without: 2100 * time.Millisecond},
 		},
 		Findings: []etcd.Finding{
-			{Kind: etcd.FoundAlarm, Severity: etcd.Critical, Since: testviews.Now.Add(-3 * time.Minute),
+			{Finding: finding.Finding{Cause: etcd.FoundAlarm, Severity: finding.Critical, Since: testviews.Now.Add(-3 * time.Minute),
 				Meaning: "the database has reached its quota; reads and deletions go on, everything else is refused until the alarm is disarmed",
 				Next:    "compact, defragment one member after the other, then disarm the alarm", Source: "https://etcd.io/docs/latest/op-guide/maintenance/#space-quota",
-				Text: "alarm NOSPACE of etcd-2: etcd refuses writes; compact, defragment each member, then disarm the alarm"},
-			{Kind: etcd.FoundUnreachable, Severity: etcd.Warning, Since: testviews.Now.Add(-72 * time.Second), Member: dead.ID(),
-				Meaning: "a member that stays away is one that can be lost less", Next: "look at its process and its log; when its disk is lost, remove it and add it anew", Text: "etcd-3 does not answer: connection refused"},
+				Why: "alarm NOSPACE of etcd-2: etcd refuses writes; compact, defragment each member, then disarm the alarm"}},
+			{Member: dead.ID(), Finding: finding.Finding{Cause: etcd.FoundUnreachable, Severity: finding.Warning, Since: testviews.Now.Add(-72 * time.Second),
+				Meaning: "a member that stays away is one that can be lost less", Next: "look at its process and its log; when its disk is lost, remove it and add it anew", Why: "etcd-3 does not answer: connection refused"}},
 		},
 	}
 }
@@ -223,9 +224,9 @@ func TestGoldenMembers(t *testing.T) {
 	quorumLost.Members[0].Role, quorumLost.Members[0].LeaderID = etcd.NoLeader, 0
 	quorumLost.Members[0].Errors = []string{"etcdserver: no leader"}
 	quorumLost.Quorum = etcd.Quorum{Lost: true, Voters: 3, Reachable: 1, Term: 8, Changes: 1, Why: "no member that answers knows a leader"}
-	quorumLost.Findings = []etcd.Finding{{Kind: etcd.FoundNoQuorum, Severity: etcd.Critical, Since: testviews.Now.Add(-9 * time.Second),
-		Text: "no quorum: no member that answers knows a leader", Meaning: "nothing can be written, and what is read may be old",
-		Next: "bring one of etcd-2, etcd-3 back; do not remove members and do not restore while a majority can still come back"}}
+	quorumLost.Findings = []etcd.Finding{{Finding: finding.Finding{Cause: etcd.FoundNoQuorum, Severity: finding.Critical, Since: testviews.Now.Add(-9 * time.Second),
+		Why: "no quorum: no member that answers knows a leader", Meaning: "nothing can be written, and what is read may be old",
+		Next: "bring one of etcd-2, etcd-3 back; do not remove members and do not restore while a majority can still come back"}}}
 	neverReached := &etcd.Snapshot{Gen: 1, Polled: true, At: testviews.Now, State: watchers.State{Phase: watchers.Connecting},
 		Quorum:  etcd.Quorum{Lost: true, Voters: 1, Why: "no voting member answers"},
 		Members: []*etcd.MemberRow{{Endpoint: "https://10.0.0.1:2379", Role: etcd.Unreachable, Polled: true, Errors: []string{"no answer within 1s"}}}}
@@ -262,7 +263,7 @@ func TestMembersHostileText(t *testing.T) {
 		m.Name, m.Version, m.StorageVersion, m.Endpoint = evil+m.Name, evil, evil, evil
 		m.PeerURLs, m.Errors = []string{evil}, []string{evil}
 	}
-	s.Findings[0].Text, s.Quorum.LeaderName = evil, evil
+	s.Findings[0].Why, s.Quorum.LeaderName = evil, evil
 	for _, size := range [][2]int{{80, 20}, {198, 56}, {20, 5}, {3, 2}, {0, 0}} {
 		out := testviews.Frame(membersPane(t, false, s), size[0], size[1])
 		if i := strings.IndexAny(out, "\x1b\x07\u009b\u202e"); i >= 0 {

@@ -73,7 +73,7 @@ func (p *appList) Previewed(bool) {}
 func health(a *apps.App) (string, theme.Style) {
 	switch {
 	case a.Fault != nil:
-		return a.Fault.Cause, faultStyle(a.Fault.Level)
+		return a.Fault.Cause, views.FindingLevel(a.Fault.Severity)
 	case a.Unplaced > 0:
 		return "pending", theme.Info
 	case a.Ready < a.Desired:

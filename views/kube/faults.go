@@ -8,6 +8,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/faults"
+	"fathom/analysis/finding"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -31,12 +32,12 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return p, p.list(env, r, views.List{
 		One: "fault", Sort: "cause",
 		Columns: []views.Column{
-			views.Styled("CAUSE", "cause", func(f F) (string, theme.Style) { return f.Cause, faultStyle(f.Level) }).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
+			views.Styled("CAUSE", "cause", func(f F) (string, theme.Style) { return f.Cause, views.FindingLevel(f.Severity) }).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
 			namespaceColumn(), p.kindColumn().WithPriority(1), objectColumn(),
 			views.When("SINCE", "since", func(f F) time.Time { return f.Since }).WithPriority(2),
 			views.Word("WHY", "why", func(f F) string { return f.Why }).WithPriority(0).Flex().WithMin(32).Long(),
 			views.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
-			views.Data("level", func(f F) any { return f.Level.String() }),
+			views.Data("level", func(f F) any { return faultLevels[f.Severity] }),
 			views.Data("pod", func(f F) any { return f.Pod }),
 		},
 		Empty: nothingFound("No faults found."), Enter: p.explain,
@@ -100,6 +101,5 @@ func faultsOf(of watchers.Resource, namespace string) pane.Ref {
 	}}}
 }
 
-func faultStyle(l faults.Level) theme.Style {
-	return [...]theme.Style{faults.Minor: theme.Info, faults.Partial: theme.Warn, faults.Down: theme.Bad}[l]
-}
+// faultLevels are the words for the severities in JSON.
+var faultLevels = [...]string{finding.Info: "minor", finding.Warning: "partial", finding.Critical: "down"}

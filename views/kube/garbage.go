@@ -23,7 +23,7 @@ func garbageView() views.View {
 func newGarbage(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *garbage.Finding
 	p := &garbageList{newMixed(func() search { return garbage.Open(env.Group, env.Hub, r.Namespace) }, func(f F) (watchers.Resource, watchers.Row) { return f.Of, f.Row })}
-	sort := views.Styled("FINDING", "finding", func(f F) (string, theme.Style) { return f.Category.String(), garbageStyle(f.Category) }).WithWidth(15).WithPriority(0).Rules()
+	sort := views.Styled("FINDING", "finding", func(f F) (string, theme.Style) { return f.Category.String(), garbageStyle(f) }).WithWidth(15).WithPriority(0).Rules()
 	sort.SortKey = func(r watchers.Row) watchers.SortKey { return watchers.SortKey{Number: int64(r.(F).Category)} }
 	return p, p.list(env, r, views.List{
 		One: "finding", Sort: "finding",
@@ -39,16 +39,11 @@ func newGarbage(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	})
 }
 
-func garbageStyle(s garbage.Category) theme.Style {
-	switch s {
-	case garbage.Stuck:
-		return theme.Bad
-	case garbage.Orphan, garbage.Overdue:
-		return theme.Warn
-	case garbage.Expiring:
+func garbageStyle(f *garbage.Finding) theme.Style {
+	if f.Category == garbage.Expiring {
 		return theme.Dim
 	}
-	return theme.Info
+	return views.FindingLevel(f.Severity)
 }
 
 // expiresColumn shows how long it takes until Kubernetes deletes something.

@@ -72,14 +72,14 @@ func (d *overviewData) etcdSection(now time.Time) overviewSection {
 		if views.Severity(level) < views.Severity(theme.Warn) {
 			list = &rest
 		} else if l.level = worst(l.level, level); s.issue == "" {
-			s.issue = "etcd " + strings.ReplaceAll(f.Kind, "-", " ")
+			s.issue = "etcd " + strings.ReplaceAll(f.Cause, "-", " ")
 		}
-		id := strings.Join([]string{"finding", f.Kind, f.Meaning}, "/")
+		id := strings.Join([]string{"finding", f.Cause, f.Meaning}, "/")
 		if i := slices.IndexFunc(*list, func(l overviewLine) bool { return l.id == id }); i >= 0 { // the same about another member
-			(*list)[i].detail += "; " + f.Text
+			(*list)[i].detail += "; " + f.Why
 			continue
 		}
-		*list = append(*list, overviewLine{id: id, level: level, name: strings.ReplaceAll(f.Kind, "-", " "), detail: f.Text, at: f.Since, ref: &pane.Ref{View: "findings"}})
+		*list = append(*list, overviewLine{id: id, level: level, name: strings.ReplaceAll(f.Cause, "-", " "), detail: f.Why, at: f.Since, ref: &pane.Ref{View: "findings"}})
 	}
 	s.compact = len(s.list)
 	l.detail = strings.Join(facts, " · ")

@@ -10,6 +10,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/finding"
 	"fathom/internal/config/remember"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
@@ -68,10 +69,10 @@ func overviewFixture() overviewData {
 	}
 	dead := member("etcd-3", 3, etcd.Unreachable)
 	dead.LastSeen, dead.Errors = ago(50*time.Second), []string{"connection refused"}
-	findings := []etcd.Finding{{Kind: etcd.FoundUnreachable, Severity: etcd.Warning, Member: "3", Text: "etcd-3 does not answer: connection refused"}}
+	findings := []etcd.Finding{{Member: "3", Finding: finding.Finding{Cause: etcd.FoundUnreachable, Severity: finding.Warning, Why: "etcd-3 does not answer: connection refused"}}}
 	for _, m := range []string{"1", "2"} {
-		findings = append(findings, etcd.Finding{Kind: etcd.FoundRTT, Severity: etcd.Warning, Member: m,
-			Text: "the round trip from etcd-" + m + " to a peer takes 770ms (p99 of the last minutes)"})
+		findings = append(findings, etcd.Finding{Member: m, Finding: finding.Finding{Cause: etcd.FoundRTT, Severity: finding.Warning,
+			Why: "the round trip from etcd-" + m + " to a peer takes 770ms (p99 of the last minutes)"}})
 	}
 	return overviewData{api: true, plane: plane,
 		pic: &watchers.DerivedSnapshot[watchers.Overview]{Gen: 5, Value: o, State: testviews.Live(), At: testviews.Now},

@@ -8,17 +8,15 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/version"
+
+	"fathom/analysis/finding"
 )
 
-// Advice is a known problem of a version that a member runs, and what to do about it.
+// Advice is a known problem of a version that a member runs, and what to do about it. Its Cause is the stable ID of the
+// rule, such as "defrag-snapshot", and Why names the members and their versions.
 type Advice struct {
-	ID       string // stable ID of the rule: "defrag-snapshot"
-	Severity Severity
-	Members  []string // row IDs, in the order of the input
-	Text     string   // a sentence that names the members and their versions; untrusted text
-	Meaning  string   // the possible consequences
-	Next     string   // what to do
-	Source   string   // URL of the source
+	finding.Finding
+	Members []string // row IDs, in the order of the input
 }
 
 // Advisory is the result of [Advise].
@@ -158,12 +156,12 @@ func Advise(in AdvisorInput) Advisory {
 				continue
 			}
 		}
-		out.Advice = append(out.Advice, Advice{ID: d.id, Severity: d.severity, Members: ids(hit), Text: text, Meaning: d.meaning,
-			Next: cmp.Or(d.next, upgradeTo(hit, d.in)), Source: d.source})
+		out.Advice = append(out.Advice, Advice{Members: ids(hit), Finding: finding.Finding{Cause: d.id, Severity: d.severity, Why: text, Meaning: d.meaning,
+			Next: cmp.Or(d.next, upgradeTo(hit, d.in)), Source: d.source}})
 	}
 	out.Advice = append(out.Advice, paths(known)...)
 	out.Advice = append(out.Advice, downgrades(in)...)
-	slices.SortStableFunc(out.Advice, func(a, b Advice) int { return cmp.Compare(b.Severity, a.Severity) })
+	slices.SortStableFunc(out.Advice, finding.WorstFirst)
 	if guessed {
 		unknown("whether authentication is on: asking would propose an entry to raft, so fathom does not")
 	}
@@ -206,22 +204,22 @@ func upgradeTo(hit []release, in []affectedRange) string {
 
 // general returns advice that does not concern a particular bug.
 func general(known []release) (out []Advice) {
-	add := func(hit []release, id string, sev Severity, text, meaning, next, source string) {
+	add := func(hit []release, id string, sev finding.Severity, text, meaning, next, source string) {
 		if len(hit) > 0 {
-			out = append(out, Advice{ID: id, Severity: sev, Members: ids(hit), Text: who(hit, known) + " " + text, Meaning: meaning, Next: next, Source: source})
+			out = append(out, Advice{Members: ids(hit), Finding: finding.Finding{Cause: id, Severity: sev, Why: who(hit, known) + " " + text, Meaning: meaning, Next: next, Source: source}})
 		}
 	}
-	add(pick(known, func(r *release) bool { return r.v.LessThan(oldestLine) }), "end-of-life", Warning,
+	add(pick(known, func(r *release) bool { return r.v.LessThan(oldestLine) }), "end-of-life", finding.Warning,
 		"is of a line that has had no fixes for years", "known defects and vulnerabilities of this line stay as they are, and this table does not hold them",
 		"upgrade one minor version at a time, beginning with a snapshot", "https://etcd.io/docs/latest/upgrades/")
-	add(pick(known, func(r *release) bool { return r.line == "3.4" }), "end-of-life-3.4", Warning, "is of a line that ended on 2026-06-01",
+	add(pick(known, func(r *release) bool { return r.line == "3.4" }), "end-of-life-3.4", finding.Warning, "is of a line that ended on 2026-06-01",
 		"defects and vulnerabilities found since are not fixed in 3.4; 3.4.45 is its last release", "upgrade to 3.5, newest patch, one member at a time",
 		changelogs+"/CHANGELOG-3.4.md")
-	add(pick(known, func(r *release) bool { return r.pre }), "pre-release", Warning, "is a pre-release", "it was published to be tried out, not to keep data",
+	add(pick(known, func(r *release) bool { return r.pre }), "pre-release", finding.Warning, "is a pre-release", "it was published to be tried out, not to keep data",
 		"upgrade to a release", "https://github.com/etcd-io/etcd/releases")
 	low, high := skew(known)
 	if high > low+1 {
-		add(known, "minor-skew", Critical, "runs on members that are more than one minor version apart",
+		add(known, "minor-skew", finding.Critical, "runs on members that are more than one minor version apart",
 			"etcd supports members of two neighbouring minor versions, and those only while it is being upgraded",
 			"bring the members to one minor version, one step at a time; take a snapshot first", "https://etcd.io/docs/latest/upgrades/")
 	}
@@ -251,8 +249,8 @@ func paths(known []release) (out []Advice) {
 		if slices.ContainsFunc(hit, func(r release) bool { return r.v.LessThan(version.MustParseSemantic(u.atLeast)) }) {
 			next = fmt.Sprintf("first upgrade every member to %s or newer; %s", u.atLeast, next)
 		}
-		out = append(out, Advice{ID: "upgrade-" + u.to, Severity: Info, Members: ids(hit), Text: fmt.Sprintf("before an upgrade from %s to %s", u.from, u.to),
-			Meaning: u.meaning, Next: next, Source: u.source})
+		out = append(out, Advice{Members: ids(hit), Finding: finding.Finding{Cause: "upgrade-" + u.to, Severity: finding.Info, Why: fmt.Sprintf("before an upgrade from %s to %s", u.from, u.to),
+			Meaning: u.meaning, Next: next, Source: u.source}})
 	}
 	return out
 }
@@ -282,21 +280,21 @@ func downgrades(in AdvisorInput) (out []Advice) {
 				waiting, newer = append(waiting, fmt.Sprintf("%s (%s)", m.Name, m.Version)), append(newer, m.ID)
 			}
 		}
-		a := Advice{ID: "downgrade", Severity: Warning, Text: fmt.Sprintf("a downgrade to %s is enabled", target), Source: downgradeDocs}
+		a := Advice{Finding: finding.Finding{Cause: "downgrade", Severity: finding.Warning, Why: fmt.Sprintf("a downgrade to %s is enabled", target), Source: downgradeDocs}}
 		switch {
 		case len(raised) > 0:
-			a.ID, a.Members = "downgrade-storage", unready
-			a.Text += ", but not prepared by " + strings.Join(raised, ", ")
+			a.Cause, a.Members = "downgrade-storage", unready
+			a.Why += ", but not prepared by " + strings.Join(raised, ", ")
 			a.Meaning = "the older binary does not start on data of a newer storage version; etcd lowers it some seconds after the downgrade was enabled, unless a member's version or newer entries in the log stand against it"
 			a.Next = "do not replace the binaries of these members yet; look for \"invalid downgrade target\" and \"failed to update storage version\" in the members' logs, or give it up with `etcdctl downgrade cancel`"
 		case len(waiting) > 0:
 			a.Members = newer
-			a.Text += " and not ended: it waits for the older binary on " + strings.Join(waiting, ", ")
+			a.Why += " and not ended: it waits for the older binary on " + strings.Join(waiting, ", ")
 			a.Meaning = "until it ends the cluster speaks the older version: what is new in the newer one is off, and it cannot be upgraded"
 			a.Next = "replace the binaries of these members, one after the other, or give it up with `etcdctl downgrade cancel`"
 		case old == len(in.Members):
-			a.ID = "downgrade-not-ended"
-			a.Text += ", though all members run it"
+			a.Cause = "downgrade-not-ended"
+			a.Why += ", though all members run it"
 			a.Meaning = "etcd ends a downgrade by itself within seconds; while it has not, the cluster cannot be upgraded"
 			a.Next = "look for \"failed to cancel downgrade\" in the leader's log, and end it with `etcdctl downgrade cancel`"
 		default:

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/version"
 
+	"fathom/analysis/finding"
 	"fathom/cluster"
 )
 
@@ -21,7 +22,7 @@ func advise(auth Fact, versions ...string) Advisory {
 
 func adviceIDs(a Advisory) (out []string) {
 	for _, x := range a.Advice {
-		out = append(out, x.ID)
+		out = append(out, x.Cause)
 	}
 	return out
 }
@@ -67,8 +68,8 @@ func TestAdvisorConditions(t *testing.T) {
 		t.Errorf("three members without authentication: %v", got)
 	}
 	a := advise(FactUnknown, "3.5.3")
-	i := slices.IndexFunc(a.Advice, func(x Advice) bool { return x.ID == "auth-panic" })
-	if i < 0 || !strings.Contains(a.Advice[i].Text, "if authentication is on") {
+	i := slices.IndexFunc(a.Advice, func(x Advice) bool { return x.Cause == "auth-panic" })
+	if i < 0 || !strings.Contains(a.Advice[i].Why, "if authentication is on") {
 		t.Errorf("what depends on something unknown must say so: %+v", a.Advice)
 	}
 	if !strings.Contains(strings.Join(a.Unknown, "\n"), "whether authentication is on") {
@@ -123,18 +124,18 @@ func TestAdvisorReleases(t *testing.T) {
 
 func TestAdvisorTogether(t *testing.T) {
 	a := advise(FactNo, "3.5.4", "3.5.20", "3.6.8")
-	i := slices.IndexFunc(a.Advice, func(x Advice) bool { return x.ID == "defrag-snapshot" })
+	i := slices.IndexFunc(a.Advice, func(x Advice) bool { return x.Cause == "defrag-snapshot" })
 	if i < 0 {
 		t.Fatalf("%v", adviceIDs(a))
 	}
 	x := a.Advice[i]
-	if !strings.HasPrefix(x.Text, "etcd 3.5.4 (etcd-1), 3.5.20 (etcd-2) can") || !slices.Equal(x.Members, []string{"1", "2"}) {
+	if !strings.HasPrefix(x.Why, "etcd 3.5.4 (etcd-1), 3.5.20 (etcd-2) can") || !slices.Equal(x.Members, []string{"1", "2"}) {
 		t.Errorf("%+v: it names the members and their versions, and not etcd-3, which has the fix", x)
 	}
-	if same := advise(FactNo, "3.6.4", "3.6.4"); !strings.HasPrefix(same.Advice[0].Text, "etcd 3.6.4 can") {
-		t.Errorf("all of the same version: %q", same.Advice[0].Text)
+	if same := advise(FactNo, "3.6.4", "3.6.4"); !strings.HasPrefix(same.Advice[0].Why, "etcd 3.6.4 can") {
+		t.Errorf("all of the same version: %q", same.Advice[0].Why)
 	}
-	i = slices.IndexFunc(a.Advice, func(x Advice) bool { return x.ID == "stale-reads" })
+	i = slices.IndexFunc(a.Advice, func(x Advice) bool { return x.Cause == "stale-reads" })
 	if want := "upgrade to 3.5.28 or newer (3.5.33 is the newest known here); upgrade to 3.6.9 or newer (3.6.14 is the newest known here)"; i < 0 || a.Advice[i].Next != want {
 		t.Errorf("next %q, want %q", a.Advice[i].Next, want)
 	}
@@ -144,10 +145,10 @@ func TestAdvisorTogether(t *testing.T) {
 	if slices.Contains(adviceIDs(a), "minor-skew") {
 		t.Error("3.5 and 3.6 may run side by side while it is upgraded")
 	}
-	if got := advise(FactNo, "3.4.45", "3.6.14"); got.Advice[0].ID != "minor-skew" {
+	if got := advise(FactNo, "3.4.45", "3.6.14"); got.Advice[0].Cause != "minor-skew" {
 		t.Errorf("3.4 beside 3.6: %v", adviceIDs(got))
 	}
-	i = slices.IndexFunc(a.Advice, func(x Advice) bool { return x.ID == "upgrade-3.6" })
+	i = slices.IndexFunc(a.Advice, func(x Advice) bool { return x.Cause == "upgrade-3.6" })
 	if i < 0 || !strings.Contains(a.Advice[i].Next, "3.5.32") || !strings.Contains(a.Advice[i].Next, "etcdutl check v2store") {
 		t.Errorf("the way from 3.5 to 3.6: %+v", a.Advice)
 	}
@@ -179,15 +180,15 @@ func TestAdvisorDowngrade(t *testing.T) {
 		}
 		var got []Advice
 		for _, a := range Advise(in).Advice {
-			if strings.HasPrefix(a.ID, "downgrade") {
+			if strings.HasPrefix(a.Cause, "downgrade") {
 				got = append(got, a)
 			}
 		}
 		switch {
 		case c.id == "" && len(got) == 0:
-		case len(got) != 1 || got[0].ID != c.id || !slices.Equal(got[0].Members, c.hit) || !strings.Contains(got[0].Text, c.text):
+		case len(got) != 1 || got[0].Cause != c.id || !slices.Equal(got[0].Members, c.hit) || !strings.Contains(got[0].Why, c.text):
 			t.Errorf("%s: %+v", name, got)
-		case got[0].Meaning == "" || got[0].Next == "" || got[0].Source == "" || got[0].Severity != Warning:
+		case got[0].Meaning == "" || got[0].Next == "" || got[0].Source == "" || got[0].Severity != finding.Warning:
 			t.Errorf("%s says too little: %+v", name, got[0])
 		}
 	}

@@ -3,6 +3,7 @@ package etcd
 import (
 	"time"
 
+	"fathom/analysis/finding"
 	"fathom/cluster"
 )
 
@@ -12,7 +13,7 @@ func Elsewhere(r *cluster.Recognition) []Finding {
 	if why == "" {
 		return nil
 	}
-	f := Finding{Kind: FoundElsewhere, Severity: Critical, Since: time.Now(), Text: why}
+	f := Finding{Finding: finding.Finding{Cause: FoundElsewhere, Severity: finding.Critical, Since: time.Now(), Why: why}}
 	f.explain()
 	return []Finding{f}
 }

@@ -1,35 +1,20 @@
 package etcd
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
+
+	"fathom/analysis/finding"
 )
 
-// Severity is how serious a finding is.
-type Severity uint8
-
-// The severities.
-const (
-	Info Severity = iota
-	Warning
-	Critical
-)
-
-// Finding is a problem of the cluster, or something else that the user should know.
+// Finding is a problem of the cluster, or something else that the user should know. Its Cause is one of the Found constants.
 type Finding struct {
-	Kind     string // one of the Found constants: "no-quorum", "alarm", ...
-	Severity Severity
-	Member   string // row ID; empty if it concerns the cluster
-	Text     string // what is the case, in a sentence; untrusted text
-	Meaning  string // what that means, in one or two sentences; may be empty; untrusted text
-	Next     string // what to do, in the imperative; may be empty; untrusted text
-	Source   string // URL of the documentation; may be empty
-	Since    time.Time
+	finding.Finding
+	Member string // row ID; empty if it concerns the cluster
 }
 
-// The kinds of findings.
+// The causes of findings.
 const (
 	FoundNoQuorum     = "no-quorum"
 	FoundElsewhere    = "other-clusters-etcd" // it does not belong to the API server
@@ -71,13 +56,13 @@ type draft struct {
 	confirm time.Duration // how long it must be true before it is reported
 }
 
-func (d *draft) key() string { return d.Kind + " " + d.Member + " " + d.about }
+func (d *draft) key() string { return d.Cause + " " + d.Member + " " + d.about }
 
 // drafts collects what is currently true.
 type drafts []draft
 
-func (ds *drafts) add(kind string, sev Severity, member *MemberRow, format string, args ...any) *draft {
-	d := draft{Finding: Finding{Kind: kind, Severity: sev, Text: fmt.Sprintf(format, args...)}}
+func (ds *drafts) add(kind string, sev finding.Severity, member *MemberRow, format string, args ...any) *draft {
+	d := draft{Finding: Finding{Finding: finding.Finding{Cause: kind, Severity: sev, Why: fmt.Sprintf(format, args...)}}}
 	if member != nil {
 		d.Member = member.ID()
 	}
@@ -110,7 +95,7 @@ func (m *model) findings(s *Snapshot, now time.Time) []Finding {
 	for i := range out {
 		out[i].explain()
 	}
-	slices.SortStableFunc(out, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
+	slices.SortStableFunc(out, finding.WorstFirst)
 	return out
 }
 

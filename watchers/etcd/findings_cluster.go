@@ -11,6 +11,8 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"fathom/analysis/finding"
 )
 
 // How long some findings must be true before they are reported, because members are not polled at exactly the same
@@ -25,14 +27,14 @@ const (
 func (m *model) clusterFindings(ds *drafts, s *Snapshot, now time.Time) {
 	q := &s.Quorum
 	if s.Polled && q.Lost {
-		ds.add(FoundNoQuorum, Critical, nil, "no quorum: %s", q.Why)
+		ds.add(FoundNoQuorum, finding.Critical, nil, "no quorum: %s", q.Why)
 	}
 	if s.Polled && m.list != nil {
 		switch {
 		case q.Voters == 1:
-			ds.add(FoundSingle, Info, nil, "a single member: if it fails, etcd stops")
+			ds.add(FoundSingle, finding.Info, nil, "a single member: if it fails, etcd stops")
 		case q.Voters > 0 && q.Voters%2 == 0:
-			ds.add(FoundEven, Info, nil, "%d voting members: %d can fail, no more than with %d", q.Voters, q.Voters/2-1, q.Voters-1)
+			ds.add(FoundEven, finding.Info, nil, "%d voting members: %d can fail, no more than with %d", q.Voters, q.Voters/2-1, q.Voters-1)
 		}
 	}
 	m.alarmFindings(ds, s)
@@ -47,12 +49,12 @@ func (m *model) clusterFindings(ds *drafts, s *Snapshot, now time.Time) {
 		if other := leaders[at]; other == nil {
 			leaders[at] = r
 		} else if other.LeaderID != r.LeaderID {
-			ds.add(FoundTwoLeaders, Critical, r, "two leaders in term %d: %s says %s, %s says %s", r.Term, other.GetName(), m.name(other.LeaderID),
+			ds.add(FoundTwoLeaders, finding.Critical, r, "two leaders in term %d: %s says %s, %s says %s", r.Term, other.GetName(), m.name(other.LeaderID),
 				r.GetName(), m.name(r.LeaderID)).confirm = confirmLeaders
 		}
 	}
 	if c := &m.compact; c.stalled() {
-		ds.add(FoundCompaction, Warning, nil, "the API server has not compacted etcd for %s, in which %d revisions were written",
+		ds.add(FoundCompaction, finding.Warning, nil, "the API server has not compacted etcd for %s, in which %d revisions were written",
 			c.looked.Sub(c.since).Round(time.Second), c.revision-c.from)
 	}
 	certFinding(ds, nil, "our client certificate", m.ours, now)
@@ -69,7 +71,7 @@ func (m *model) alarmFindings(ds *drafts, s *Snapshot) {
 		for _, e := range r.Errors {
 			if strings.Contains(e, "alarm:") && !seen[e] {
 				seen[e] = true
-				d := ds.add(FoundAlarm, Critical, nil, "%s", m.explainAlarm(e, s.Members))
+				d := ds.add(FoundAlarm, finding.Critical, nil, "%s", m.explainAlarm(e, s.Members))
 				d.about = e
 				if strings.Contains(e, "CORRUPT") {
 					d.Meaning, d.Next, d.Source = meaningCorrupt.Meaning, meaningCorrupt.Next, meaningCorrupt.Source
@@ -120,10 +122,10 @@ func versionFindings(ds *drafts, s *Snapshot) {
 		for _, v := range slices.Sorted(maps.Keys(versions)) {
 			parts = append(parts, fmt.Sprintf("%s (%s)", v, strings.Join(versions[v], ", ")))
 		}
-		ds.add(FoundVersions, Info, nil, "members run different versions: %s", strings.Join(parts, ", "))
+		ds.add(FoundVersions, finding.Info, nil, "members run different versions: %s", strings.Join(parts, ", "))
 	case len(versions) == 1 && len(storage) > 0:
 		for _, v := range slices.Sorted(maps.Keys(storage)) {
-			d := ds.add(FoundStorage, Info, nil, "the storage version of %s is %s, though all members run %s%s", strings.Join(storage[v], ", "), v,
+			d := ds.add(FoundStorage, finding.Info, nil, "the storage version of %s is %s, though all members run %s%s", strings.Join(storage[v], ", "), v,
 				slices.Collect(maps.Keys(versions))[0], downgrade)
 			d.about, d.confirm = v, confirmStorage
 		}
@@ -161,7 +163,7 @@ func hostFindings(ds *drafts, s *Snapshot) {
 	}
 	for _, h := range slices.Sorted(maps.Keys(hosts)) {
 		if len(hosts[h]) > 1 {
-			ds.add(FoundOneHost, Warning, nil, "%s are on one host, %s", strings.Join(hosts[h], " and "), h).about = h
+			ds.add(FoundOneHost, finding.Warning, nil, "%s are on one host, %s", strings.Join(hosts[h], " and "), h).about = h
 		}
 	}
 }

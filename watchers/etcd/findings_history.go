@@ -5,6 +5,8 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"fathom/analysis/finding"
 )
 
 // wentBack detects values that decreased although they should only increase. It only compares with values from the same
@@ -12,7 +14,7 @@ import (
 // enough. The caller holds m.mu.
 func (m *model) wentBack(k *known, now time.Time, h *pb.ResponseHeader, st *pb.StatusResponse) {
 	event := func(kind, format string, args ...any) {
-		m.event(Finding{Kind: kind, Severity: Critical, Member: rowID(h.MemberId, ""), Text: fmt.Sprintf(format, args...), Since: now})
+		m.event(Finding{Member: rowID(h.MemberId, ""), Finding: finding.Finding{Cause: kind, Severity: finding.Critical, Why: fmt.Sprintf(format, args...), Since: now}})
 	}
 	if h.MemberId == 0 {
 		return
@@ -46,8 +48,8 @@ func (m *model) appliedAhead(k *known, now time.Time, h *pb.ResponseHeader, st *
 		return
 	}
 	if k.ahead++; k.ahead == polls {
-		m.event(Finding{Kind: FoundAppliedAhead, Severity: Critical, Member: rowID(h.MemberId, ""), Since: now,
-			Text: fmt.Sprintf("%s had applied entry %d, and knows only of %d as committed", m.name(h.MemberId), k.row.AppliedIndex, st.RaftIndex)})
+		m.event(Finding{Member: rowID(h.MemberId, ""), Finding: finding.Finding{Cause: FoundAppliedAhead, Severity: finding.Critical, Since: now,
+			Why: fmt.Sprintf("%s had applied entry %d, and knows only of %d as committed", m.name(h.MemberId), k.row.AppliedIndex, st.RaftIndex)}})
 	}
 }
 

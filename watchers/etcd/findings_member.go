@@ -7,6 +7,8 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"fathom/analysis/finding"
 )
 
 // How much of the quota a database may use before that is a finding. As in etcd's own alerts (contrib/mixin), the
@@ -41,41 +43,41 @@ func (m *model) memberFindings(ds *drafts, s *Snapshot, r *MemberRow, now time.T
 	}
 	switch {
 	case r.Role == Unstarted:
-		d := ds.add(FoundUnstarted, Warning, r, "%s was added and has not joined", name)
+		d := ds.add(FoundUnstarted, finding.Warning, r, "%s was added and has not joined", name)
 		if r.IsLearner {
-			d.Severity = Info
+			d.Severity = finding.Info
 		}
 		return
 	case r.Role == Denied:
-		ds.add(FoundDenied, Warning, r, "%s does not report its status: %s", name, strings.Join(r.Errors, "; "))
+		ds.add(FoundDenied, finding.Warning, r, "%s does not report its status: %s", name, strings.Join(r.Errors, "; "))
 		return
 	case !r.Reachable:
 		if r.Polled {
-			ds.add(FoundUnreachable, Warning, r, "%s does not answer: %s", name, strings.Join(r.Errors, "; "))
+			ds.add(FoundUnreachable, finding.Warning, r, "%s does not answer: %s", name, strings.Join(r.Errors, "; "))
 		}
 		return
 	}
 	k := m.known[r.ID()]
 	switch c := m.connOf(r.ID()); {
 	case r.ClusterID != s.ClusterID:
-		ds.add(FoundTwoClusters, Critical, r, "%s belongs to another cluster (%x) than the others (%x)", name, r.ClusterID, s.ClusterID)
+		ds.add(FoundTwoClusters, finding.Critical, r, "%s belongs to another cluster (%x) than the others (%x)", name, r.ClusterID, s.ClusterID)
 	case m.list != nil && !slices.ContainsFunc(m.list, func(l *pb.Member) bool { return l.ID == r.MemberID }):
 		// A member list from before the member was first seen cannot contain it.
 		if k == nil || m.listed1.IsZero() || m.listed1.After(k.first) {
-			ds.add(FoundStranger, Critical, r, "%s answers and is not in the member list", name)
+			ds.add(FoundStranger, finding.Critical, r, "%s answers and is not in the member list", name)
 		}
 	case c != nil && c.differs >= confirmLists && !sameList(c.list, m.list):
 		text := fmt.Sprintf("the member list of %s differs from the leader's: %s", name, m.differs(c.list))
 		if len(c.list) == 1 && c.list[0].ID == r.MemberID {
 			text = fmt.Sprintf("%s has a member list of itself alone, the others have %d members", name, len(m.list))
 		}
-		ds.add(FoundLists, Critical, r, "%s", text)
+		ds.add(FoundLists, finding.Critical, r, "%s", text)
 	}
 	switch {
 	case r.LeaderID == 0 && q.Has:
-		ds.add(FoundNoLeader, Warning, r, "%s knows no leader, the others do: it may be cut off from them", name)
+		ds.add(FoundNoLeader, finding.Warning, r, "%s knows no leader, the others do: it may be cut off from them", name)
 	case r.LeaderID != 0 && r.Linearizable.Err != "" && !r.IsLearner:
-		ds.add(FoundReads, Warning, r, "%s knows a leader and answers no linearizable read: %s", name, r.Linearizable.Err)
+		ds.add(FoundReads, finding.Warning, r, "%s knows a leader and answers no linearizable read: %s", name, r.Linearizable.Err)
 	}
 	spaceFindings(ds, r)
 	if k != nil {
@@ -89,15 +91,15 @@ func spaceFindings(ds *drafts, r *MemberRow) {
 	p := part(r.DBSize, r.Quota)
 	switch g := r.Growth; {
 	case p >= quotaCritical:
-		ds.add(FoundNearQuota, Critical, r, "the database of %s is at %.0f %% of its quota: at 100 %% etcd refuses writes", name, 100*p)
+		ds.add(FoundNearQuota, finding.Critical, r, "the database of %s is at %.0f %% of its quota: at 100 %% etcd refuses writes", name, 100*p)
 	case p >= quotaWarning:
-		ds.add(FoundNearQuota, Warning, r, "the database of %s is at %.0f %% of its quota: at 100 %% etcd refuses writes", name, 100*p)
+		ds.add(FoundNearQuota, finding.Warning, r, "the database of %s is at %.0f %% of its quota: at 100 %% etcd refuses writes", name, 100*p)
 	case g.Known && g.UntilQuota > 0 && g.UntilQuota < quotaSoon:
-		ds.add(FoundNearQuota, Warning, r, "the database of %s grows by %.0f kB/s: it reaches its quota in %s", name, g.BytesPerSecond/1000,
+		ds.add(FoundNearQuota, finding.Warning, r, "the database of %s grows by %.0f kB/s: it reaches its quota in %s", name, g.BytesPerSecond/1000,
 			g.UntilQuota.Round(time.Minute))
 	}
 	if r.DBSize > fragmentedSize && r.DBSizeInUse > 0 && float64(r.DBSizeInUse) < fragmentedPart*float64(r.DBSize) {
-		ds.add(FoundFragmented, Warning, r, "of the database of %s, %d MB, only %.0f %% is in use", name, r.DBSize>>20, 100*part(r.DBSizeInUse, r.DBSize))
+		ds.add(FoundFragmented, finding.Warning, r, "of the database of %s, %d MB, only %.0f %% is in use", name, r.DBSize>>20, 100*part(r.DBSizeInUse, r.DBSize))
 	}
 }
 
@@ -105,7 +107,7 @@ func spaceFindings(ds *drafts, r *MemberRow) {
 // The caller holds m.mu.
 func (m *model) lagFindings(ds *drafts, k *known, r *MemberRow, now time.Time) {
 	if r.IsLearner && r.Lag < lagNear {
-		ready := ds.add(FoundLearnerReady, Info, r, "%s is a learner and has caught up", r.GetName())
+		ready := ds.add(FoundLearnerReady, finding.Info, r, "%s is a learner and has caught up", r.GetName())
 		ready.confirm = readyLong
 		return
 	}
@@ -130,7 +132,7 @@ func (m *model) lagFindings(ds *drafts, k *known, r *MemberRow, now time.Time) {
 	if r.IsLearner {
 		kind = FoundLearner
 	}
-	ds.add(kind, Warning, r, "%s", text)
+	ds.add(kind, finding.Warning, r, "%s", text)
 }
 
 // metricsFindings compares a member's metrics with the thresholds of etcd's own alerts.
@@ -141,17 +143,17 @@ func metricsFindings(ds *drafts, r *MemberRow, now time.Time) {
 	}
 	over := func(d *time.Duration, limit time.Duration) bool { return d != nil && *d > limit }
 	if over(t.FsyncP99, FsyncWarning) {
-		sev := Warning
+		sev := finding.Warning
 		if over(t.FsyncP99, FsyncCritical) {
-			sev = Critical
+			sev = finding.Critical
 		}
 		ds.add(FoundFsync, sev, r, "%s needs %s for a WAL fsync (p99 of the last minute)", r.GetName(), short(*t.FsyncP99))
 	}
 	if over(t.CommitP99, CommitWarning) {
-		ds.add(FoundCommit, Warning, r, "%s needs %s for a commit of its backend (p99 of the last minute)", r.GetName(), short(*t.CommitP99))
+		ds.add(FoundCommit, finding.Warning, r, "%s needs %s for a commit of its backend (p99 of the last minute)", r.GetName(), short(*t.CommitP99))
 	}
 	if over(t.PeerRTTP99, PeerRTTWarning) {
-		ds.add(FoundRTT, Warning, r, "the round trip from %s to a peer takes %s (p99 of the last minutes)", r.GetName(), short(*t.PeerRTTP99))
+		ds.add(FoundRTT, finding.Warning, r, "the round trip from %s to a peer takes %s (p99 of the last minutes)", r.GetName(), short(*t.PeerRTTP99))
 	}
 }
 
@@ -165,11 +167,11 @@ func certFinding(ds *drafts, r *MemberRow, which string, c Certificate, now time
 	var d *draft
 	switch {
 	case left <= 0:
-		d = ds.add(FoundCertificate, Critical, r, "%s has expired on %s", which, day)
+		d = ds.add(FoundCertificate, finding.Critical, r, "%s has expired on %s", which, day)
 	case left < CertCritical:
-		d = ds.add(FoundCertificate, Critical, r, "%s expires in %s, on %s", which, days(left), day)
+		d = ds.add(FoundCertificate, finding.Critical, r, "%s expires in %s, on %s", which, days(left), day)
 	case left < CertWarning:
-		d = ds.add(FoundCertificate, Warning, r, "%s expires in %s, on %s", which, days(left), day)
+		d = ds.add(FoundCertificate, finding.Warning, r, "%s expires in %s, on %s", which, days(left), day)
 	default:
 		return
 	}

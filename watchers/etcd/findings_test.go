@@ -10,18 +10,19 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"fathom/analysis/finding"
 	"fathom/watchers"
 )
 
 // found is the finding of a kind; nil: there is none.
 func found(s *Snapshot, kind string) *Finding {
-	if i := slices.IndexFunc(s.Findings, func(f Finding) bool { return f.Kind == kind }); i >= 0 {
+	if i := slices.IndexFunc(s.Findings, func(f Finding) bool { return f.Cause == kind }); i >= 0 {
 		return &s.Findings[i]
 	}
 	return nil
 }
 
-func (f *facts) want(s *Snapshot, kind string, sev Severity, text string) {
+func (f *facts) want(s *Snapshot, kind string, sev finding.Severity, text string) {
 	f.t.Helper()
 	got := found(s, kind)
 	switch {
@@ -29,7 +30,7 @@ func (f *facts) want(s *Snapshot, kind string, sev Severity, text string) {
 		f.t.Errorf("found %s without a reason: %+v", kind, got)
 	case text != "" && got == nil:
 		f.t.Errorf("%s is not found: %+v", kind, s.Findings)
-	case text != "" && (got.Severity != sev || !strings.Contains(got.Text, text)):
+	case text != "" && (got.Severity != sev || !strings.Contains(got.Why, text)):
 		f.t.Errorf("%+v, want %q with severity %d", got, text, sev)
 	}
 }
@@ -45,7 +46,7 @@ func TestFindingsMeanSomething(t *testing.T) {
 		t.Errorf("%d kinds and %d meanings", len(kinds), len(meanings))
 	}
 	for _, k := range kinds {
-		f := Finding{Kind: k[1]}
+		f := Finding{Finding: finding.Finding{Cause: k[1]}}
 		if f.explain(); f.Meaning == "" || f.Next == "" || !strings.HasPrefix(f.Source, "https://") {
 			t.Errorf("%s: %+v", k[1], f)
 		}
@@ -59,7 +60,7 @@ func TestFindingsOfTheMemberList(t *testing.T) {
 		f.list[i].PeerURLs = hosts[i : i+1]
 	}
 	s := f.all(0, 1, 4)
-	f.want(s, FoundOneHost, Warning, "etcd-1 and etcd-2 are on one host, 10.0.0.1")
+	f.want(s, FoundOneHost, finding.Warning, "etcd-1 and etcd-2 are on one host, 10.0.0.1")
 	for i := range f.list {
 		f.list[i].PeerURLs = []string{"https://127.0.0.1:2380"}
 	}
@@ -70,10 +71,10 @@ func TestFindingsOfTheMemberList(t *testing.T) {
 	f.list = append(f.list, &pb.Member{ID: 4, ClientURLs: []string{"http://10.0.0.4:2379"}})
 	f.refused["http://10.0.0.4:2379"] = os.ErrInvalid.Error()
 	s = f.all(1000, 1, 4)
-	f.want(s, FoundEven, Info, "4 voting members: 1 can fail, no more than with 3")
-	f.want(s, FoundUnstarted, Warning, "was added and has not joined")
+	f.want(s, FoundEven, finding.Info, "4 voting members: 1 can fail, no more than with 3")
+	f.want(s, FoundUnstarted, finding.Warning, "was added and has not joined")
 	f.list = f.list[:1]
-	f.want(f.at(ms(1500)), FoundSingle, Info, "a single member: if it fails")
+	f.want(f.at(ms(1500)), FoundSingle, finding.Info, "a single member: if it fails")
 }
 
 func TestFindingsOfMembersThatDisagree(t *testing.T) {
@@ -91,17 +92,17 @@ func TestFindingsOfMembersThatDisagree(t *testing.T) {
 	f.listed(f.conns[3], ms(8000), alone)
 	f.want(f.all(8000, 1, 4), FoundLists, 0, "") // members come and go
 	f.listed(f.conns[3], ms(11_000), alone)
-	f.want(f.all(11_000, 1, 4), FoundLists, Critical, "etcd-3 has a member list of itself alone, the others have 3 members")
+	f.want(f.all(11_000, 1, 4), FoundLists, finding.Critical, "etcd-3 has a member list of itself alone, the others have 3 members")
 	ghost := append(slices.Clone(full[:1]), full[2], &pb.Member{ID: 9, Name: "ghost"})
 	for at := 19_000; at <= 21_000; at += 1000 {
 		f.listed(f.conns[3], ms(at), ghost)
 	}
-	f.want(f.all(21_000, 1, 4), FoundLists, Critical, "the member list of etcd-3 differs from the leader's: it lacks etcd-2, it has ghost")
+	f.want(f.all(21_000, 1, 4), FoundLists, finding.Critical, "the member list of etcd-3 differs from the leader's: it lacks etcd-2, it has ghost")
 	f.listed(f.conns[3], ms(31_000), full)
 	f.want(f.all(31_000, 1, 4), FoundLists, 0, "")
 	// A zombie: it answers, and the list, which is younger than that, does not have it.
 	f.list = full[:2]
-	f.want(f.all(32_000, 1, 4), FoundStranger, Critical, "etcd-3 answers and is not in the member list")
+	f.want(f.all(32_000, 1, 4), FoundStranger, finding.Critical, "etcd-3 answers and is not in the member list")
 }
 
 func TestFindingsOfSpace(t *testing.T) {
@@ -112,7 +113,7 @@ func TestFindingsOfSpace(t *testing.T) {
 		f.say(ms(at), ms(at+1), st)
 		return f.at(ms(at + 2))
 	}
-	f.want(say(0, 300<<20, 100<<20, 1<<30), FoundFragmented, Warning, "of the database of etcd-1, 300 MB, only 33 % is in use")
+	f.want(say(0, 300<<20, 100<<20, 1<<30), FoundFragmented, finding.Warning, "of the database of etcd-1, 300 MB, only 33 % is in use")
 	f.want(say(1000, 90<<20, 10<<20, 1<<30), FoundFragmented, 0, "")
 	f.want(say(2000, 300<<20, 200<<20, 1<<30), FoundFragmented, 0, "")
 	// 1 MB a second: 500 MB are full in less than nine minutes.
@@ -127,7 +128,7 @@ func TestFindingsOfSpace(t *testing.T) {
 	if !g.Known || g.BytesPerSecond < 0.99*(1<<20) || g.BytesPerSecond > 1.01*(1<<20) || g.UntilQuota.Round(10*time.Second) != 500*time.Second {
 		t.Errorf("growth %+v", g)
 	}
-	f.want(s, FoundNearQuota, Warning, "grows by 1049 kB/s: it reaches its quota in 8m0s")
+	f.want(s, FoundNearQuota, finding.Warning, "grows by 1049 kB/s: it reaches its quota in 8m0s")
 	if s = say(400_000, 100<<20, 90<<20, 1000<<20); s.Members[0].Growth.Known {
 		t.Error("after a defragmentation it begins anew")
 	}
@@ -156,14 +157,14 @@ func TestFindingsOfLag(t *testing.T) {
 		return f.at(ms(from + 1000*seconds))
 	}
 	s := run(0, 60, func(i int) uint64 { return 900_000 - uint64(50_000*min(i, 16)) })
-	f.want(s, FoundLearner, Warning, "etcd-3 is 100000 entries behind the leader and") // etcd's own gate would let it pass at 99 %
+	f.want(s, FoundLearner, finding.Warning, "etcd-3 is 100000 entries behind the leader and") // etcd's own gate would let it pass at 99 %
 	s = run(60_000, 20, func(i int) uint64 { return 100_000 - uint64(1000*i) })
 	f.want(s, FoundLearner, 0, "") // it comes nearer
 	s = run(80_000, 700, func(int) uint64 { return 3 })
 	f.want(s, FoundLearner, 0, "")
-	f.want(s, FoundLearnerReady, Info, "etcd-3 is a learner and has caught up")
+	f.want(s, FoundLearnerReady, finding.Info, "etcd-3 is a learner and has caught up")
 	s = run(800_000, 40, func(i int) uint64 { return 2000 + uint64(10*i) })
-	f.want(s, FoundLearner, Warning, "not catching up")
+	f.want(s, FoundLearner, finding.Warning, "not catching up")
 	f.want(s, FoundLag, 0, "")
 	f.list[2].IsLearner = false
 	for i := range 40 {
@@ -171,7 +172,7 @@ func TestFindingsOfLag(t *testing.T) {
 		f.say(ms(at), ms(at+1), status(1, 1, 4, commit, commit))
 		f.say(ms(at+50), ms(at+51), status(3, 1, 4, commit, commit-6000))
 	}
-	f.want(f.at(ms(940_000)), FoundLag, Warning, "etcd-3 is 6000 entries behind")
+	f.want(f.at(ms(940_000)), FoundLag, finding.Warning, "etcd-3 is 6000 entries behind")
 }
 
 func TestFindingsOfMetrics(t *testing.T) {
@@ -183,9 +184,9 @@ func TestFindingsOfMetrics(t *testing.T) {
 		return f.at(ms(1000))
 	}
 	s := set(&Metrics{At: ms(900), FsyncP99: &half, CommitP99: &half, PeerRTTP99: &half})
-	f.want(s, FoundFsync, Warning, "etcd-2 needs 600ms for a WAL fsync")
-	f.want(s, FoundCommit, Warning, "600ms for a commit")
-	f.want(s, FoundRTT, Warning, "from etcd-2 to a peer takes 600ms")
+	f.want(s, FoundFsync, finding.Warning, "etcd-2 needs 600ms for a WAL fsync")
+	f.want(s, FoundCommit, finding.Warning, "600ms for a commit")
+	f.want(s, FoundRTT, finding.Warning, "from etcd-2 to a peer takes 600ms")
 	s = set(&Metrics{At: ms(900), FsyncP99: &tiny})
 	for _, k := range []string{FoundFsync, FoundCommit, FoundRTT} {
 		f.want(s, k, 0, "")
@@ -206,16 +207,16 @@ func TestFindingsOfCertificates(t *testing.T) {
 		return Certificate{Use: use, URL: "https://x", NotAfter: ms(100).Add(left), At: ms(50)}
 	}
 	f.showed(f.conns[2], []Certificate{cert(CertServer, 40*day), cert(CertPeer, 20*day)})
-	f.want(f.at(ms(100)), FoundCertificate, Warning, "the certificate that etcd-2 shows to its peers expires in 20 days")
+	f.want(f.at(ms(100)), FoundCertificate, finding.Warning, "the certificate that etcd-2 shows to its peers expires in 20 days")
 	f.showed(f.conns[2], []Certificate{cert(CertServer, 40*day), {Use: CertPeer, URL: "https://x", Why: "connection refused"}})
 	if c := f.row(2, ms(100)).Certs[1]; c.NotAfter.IsZero() || c.Why != "connection refused" {
 		t.Errorf("what was shown before is forgotten: %+v", c)
 	}
 	f.showed(f.conns[2], []Certificate{cert(CertServer, -time.Hour)})
-	f.want(f.at(ms(100)), FoundCertificate, Critical, "the certificate that etcd-2 shows to clients has expired on 2026-11-21")
+	f.want(f.at(ms(100)), FoundCertificate, finding.Critical, "the certificate that etcd-2 shows to clients has expired on 2026-11-21")
 	f.showed(f.conns[2], []Certificate{cert(CertServer, 40*day)})
 	f.ours = cert(CertOurs, 36*time.Hour)
-	f.want(f.at(ms(100)), FoundCertificate, Critical, "our client certificate expires in 36 hours")
+	f.want(f.at(ms(100)), FoundCertificate, finding.Critical, "our client certificate expires in 36 hours")
 	f.ours = Certificate{}
 	f.want(f.at(ms(100)), FoundCertificate, 0, "")
 }
@@ -231,7 +232,7 @@ func TestFindingsOfCompaction(t *testing.T) {
 	for i := 30; i <= 42; i++ {
 		f.compact.see(minute(i), 20, int64(7000+200*i))
 	}
-	f.want(f.at(minute(42)), FoundCompaction, Warning, "not compacted etcd for 12m0s, in which 2400 revisions were written")
+	f.want(f.at(minute(42)), FoundCompaction, finding.Warning, "not compacted etcd for 12m0s, in which 2400 revisions were written")
 	for i := 43; i < 60; i++ {
 		f.compact.see(minute(i), 21, 20_000) // nothing is written: there is nothing to compact
 	}
@@ -258,12 +259,12 @@ func TestFindingsOfVersions(t *testing.T) {
 		return f.at(ms(at + 2))
 	}
 	f.want(say(0, "3.6.8", "3.5.0"), FoundStorage, 0, "") // as it is for some seconds after an upgrade
-	f.want(say(61_000, "3.6.8", "3.5.0"), FoundStorage, Info, "the storage version of etcd-2 is 3.5.0, though all members run 3.6.8")
+	f.want(say(61_000, "3.6.8", "3.5.0"), FoundStorage, finding.Info, "the storage version of etcd-2 is 3.5.0, though all members run 3.6.8")
 	f.want(say(62_000, "3.6.8", "3.6.0"), FoundStorage, 0, "")
 	downgrade = &pb.DowngradeInfo{Enabled: true, TargetVersion: "3.5.0"}
 	say(63_000, "3.6.8", "3.5.0")
 	s := say(124_000, "3.6.8", "3.5.0")
-	f.want(s, FoundStorage, Info, "though all members run 3.6.8; a downgrade to 3.5.0 is enabled")
+	f.want(s, FoundStorage, finding.Info, "though all members run 3.6.8; a downgrade to 3.5.0 is enabled")
 	advised := func(s *Snapshot) (out []string) {
 		for _, m := range AdvisorInputOf(s).Members {
 			out = append(out, m.Storage+" "+m.Downgrade)
@@ -294,7 +295,7 @@ func TestFindingsOfAppliedBeyondCommit(t *testing.T) {
 	for i := range 4 {
 		say(30_000+1000*i, 100, 200)
 	}
-	f.want(f.at(ms(35_000)), FoundAppliedAhead, Critical, "etcd-1 had applied entry 200, and knows only of 100 as committed")
+	f.want(f.at(ms(35_000)), FoundAppliedAhead, finding.Critical, "etcd-1 had applied entry 200, and knows only of 100 as committed")
 }
 
 // Before 3.5.32 and 3.6.12 authentication keeps the status from all but root: the members answer, and have a quorum as far as can be seen.
@@ -311,7 +312,7 @@ func TestDeniedStatus(t *testing.T) {
 	if s.State.Phase != watchers.Denied || s.State.Why == "" || len(s.Members) != 3 || s.Members[0].Role != Denied || s.Members[0].Name != "etcd-1" {
 		t.Errorf("state %+v, members %+v", s.State, s.Members[0])
 	}
-	f.want(s, FoundDenied, Warning, "permission denied")
+	f.want(s, FoundDenied, finding.Warning, "permission denied")
 	f.want(s, FoundUnreachable, 0, "")
 	f.want(s, FoundNoQuorum, 0, "")
 }
@@ -326,7 +327,7 @@ func TestDeniedStatusIsNotLostQuorum(t *testing.T) {
 	for id, c := range f.conns {
 		f.probed(c, false, ReadProbe{At: ms(int(id)), Err: "no answer within 1.5s"})
 	}
-	f.want(f.at(ms(20)), FoundNoQuorum, Critical, "none answers a linearizable read")
+	f.want(f.at(ms(20)), FoundNoQuorum, finding.Critical, "none answers a linearizable read")
 }
 
 func TestQuorumInWords(t *testing.T) {
@@ -412,5 +413,5 @@ func TestReplacedMemberIsNoStranger(t *testing.T) {
 	f.listed(f.conns[3], ms(5002), now)
 	f.want(f.at(ms(5003)), FoundStranger, 0, "")
 	f.listed(f.conns[1], ms(6000), old) // the leader does not know it: it is none
-	f.want(f.at(ms(6003)), FoundStranger, Critical, "is not in the member list")
+	f.want(f.at(ms(6003)), FoundStranger, finding.Critical, "is not in the member list")
 }

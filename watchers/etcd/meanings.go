@@ -7,7 +7,7 @@ type meaning struct{ Meaning, Next, Source string }
 
 // explain sets the explanation for the kind of finding, unless the finding has its own.
 func (f *Finding) explain() {
-	m := meanings[f.Kind]
+	m := meanings[f.Cause]
 	f.Meaning, f.Next, f.Source = cmp.Or(f.Meaning, m.Meaning), cmp.Or(f.Next, m.Next), cmp.Or(f.Source, m.Source)
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"fathom/analysis/finding"
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testcluster"
@@ -165,14 +166,14 @@ func TestIntegrationMembers(t *testing.T) {
 		return nil
 	})
 	for _, f := range s.Findings {
-		if f.Kind == FoundTwoLeaders || f.Kind == FoundTermBack || f.Kind == FoundRevisionBack || f.Kind == FoundTwoClusters {
+		if f.Cause == FoundTwoLeaders || f.Cause == FoundTermBack || f.Cause == FoundRevisionBack || f.Cause == FoundTwoClusters {
 			t.Errorf("found what is not so: %+v", f)
 		}
 	}
 	c.Run(t, "heal", old.LeaderName)
 	s = recovered()
 	for _, f := range s.Findings {
-		if f.Severity == Critical {
+		if f.Severity == finding.Critical {
 			t.Errorf("after all is well again: %+v", f)
 		}
 	}

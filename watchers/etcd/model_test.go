@@ -9,6 +9,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"fathom/analysis/finding"
 	"fathom/cluster"
 	"fathom/watchers"
 )
@@ -189,7 +190,7 @@ func TestLeadership(t *testing.T) {
 func TestFindings(t *testing.T) {
 	find := func(s *Snapshot, kind string) *Finding {
 		for i := range s.Findings {
-			if s.Findings[i].Kind == kind {
+			if s.Findings[i].Cause == kind {
 				return &s.Findings[i]
 			}
 		}
@@ -198,21 +199,21 @@ func TestFindings(t *testing.T) {
 	for name, c := range map[string]struct {
 		kind   string
 		change func(st *pb.StatusResponse) // of member 2
-		sev    Severity
+		sev    finding.Severity
 		text   string
 	}{
-		"another cluster": {FoundTwoClusters, func(st *pb.StatusResponse) { st.Header.ClusterId = 0xdd }, Critical, "etcd-2 belongs to another cluster (dd)"},
-		"two leaders":     {FoundTwoLeaders, func(st *pb.StatusResponse) { st.Leader = 2 }, Critical, "two leaders in term 4"},
-		"no leader":       {FoundNoLeader, func(st *pb.StatusResponse) { st.Leader = 0 }, Warning, "etcd-2 knows no leader"},
-		"no space": {FoundAlarm, func(st *pb.StatusResponse) { st.Errors = []string{"memberID:2 alarm:NOSPACE "} }, Critical,
+		"another cluster": {FoundTwoClusters, func(st *pb.StatusResponse) { st.Header.ClusterId = 0xdd }, finding.Critical, "etcd-2 belongs to another cluster (dd)"},
+		"two leaders":     {FoundTwoLeaders, func(st *pb.StatusResponse) { st.Leader = 2 }, finding.Critical, "two leaders in term 4"},
+		"no leader":       {FoundNoLeader, func(st *pb.StatusResponse) { st.Leader = 0 }, finding.Warning, "etcd-2 knows no leader"},
+		"no space": {FoundAlarm, func(st *pb.StatusResponse) { st.Errors = []string{"memberID:2 alarm:NOSPACE "} }, finding.Critical,
 			"alarm NOSPACE of etcd-2"},
-		"corrupt": {FoundAlarm, func(st *pb.StatusResponse) { st.Errors = []string{"memberID:3 alarm:CORRUPT "} }, Critical,
+		"corrupt": {FoundAlarm, func(st *pb.StatusResponse) { st.Errors = []string{"memberID:3 alarm:CORRUPT "} }, finding.Critical,
 			"alarm CORRUPT on etcd-3"},
 		"the alarm of a member that is gone": {FoundAlarm, func(st *pb.StatusResponse) { st.Errors = []string{"memberID:77 alarm:NOSPACE "} },
-			Critical, "no member any more"},
-		"near the quota":       {FoundNearQuota, func(st *pb.StatusResponse) { st.DbSize, st.DbSizeQuota = 85, 100 }, Warning, "85 %"},
-		"nearer the quota":     {FoundNearQuota, func(st *pb.StatusResponse) { st.DbSize, st.DbSizeQuota = 96, 100 }, Critical, "96 %"},
-		"mixed versions":       {FoundVersions, func(st *pb.StatusResponse) { st.Version = "3.5.21" }, Info, "3.5.21 (etcd-2)"},
+			finding.Critical, "no member any more"},
+		"near the quota":       {FoundNearQuota, func(st *pb.StatusResponse) { st.DbSize, st.DbSizeQuota = 85, 100 }, finding.Warning, "85 %"},
+		"nearer the quota":     {FoundNearQuota, func(st *pb.StatusResponse) { st.DbSize, st.DbSizeQuota = 96, 100 }, finding.Critical, "96 %"},
+		"mixed versions":       {FoundVersions, func(st *pb.StatusResponse) { st.Version = "3.5.21" }, finding.Info, "3.5.21 (etcd-2)"},
 		"no quota is known":    {FoundNearQuota, func(st *pb.StatusResponse) { st.DbSize = 1 << 40 }, 0, ""},
 		"all is well":          {FoundNoQuorum, func(*pb.StatusResponse) {}, 0, ""},
 		"a term of its own":    {FoundTwoLeaders, func(st *pb.StatusResponse) { st.Leader, st.RaftTerm = 2, 5 }, 0, ""},
@@ -239,7 +240,7 @@ func TestFindings(t *testing.T) {
 		switch {
 		case c.text == "" && got != nil:
 			t.Errorf("%s: found %+v", name, got)
-		case c.text != "" && (got == nil || got.Severity != c.sev || !strings.Contains(got.Text, c.text)):
+		case c.text != "" && (got == nil || got.Severity != c.sev || !strings.Contains(got.Why, c.text)):
 			t.Errorf("%s: found %+v, want %q", name, s.Findings, c.text)
 		case c.text != "" && len(s.Findings) != 1:
 			t.Errorf("%s: more than one finding: %+v", name, s.Findings)
@@ -254,8 +255,8 @@ func TestFindings(t *testing.T) {
 func TestWentBack(t *testing.T) {
 	kinds := func(s *Snapshot) (out []string) {
 		for _, f := range s.Findings {
-			if f.Kind != FoundSingle {
-				out = append(out, f.Kind)
+			if f.Cause != FoundSingle {
+				out = append(out, f.Cause)
 			}
 		}
 		return out

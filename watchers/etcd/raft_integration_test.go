@@ -12,6 +12,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"fathom/analysis/finding"
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testcluster"
@@ -212,7 +213,7 @@ func TestIntegrationRaft(t *testing.T) {
 		return nil
 	})
 	for _, f := range w.Snapshot().Findings {
-		if f.Severity == Critical && f.Kind != FoundFsync {
+		if f.Severity == finding.Critical && f.Cause != FoundFsync {
 			t.Errorf("after all is well again: %+v", f)
 		}
 	}

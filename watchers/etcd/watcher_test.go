@@ -90,7 +90,7 @@ func TestWatcherMemberGoesAndComesBack(t *testing.T) {
 	}
 	found := false
 	for _, fi := range s.Findings {
-		found = found || fi.Kind == FoundUnreachable && fi.Member == "2"
+		found = found || fi.Cause == FoundUnreachable && fi.Member == "2"
 	}
 	if !found {
 		t.Errorf("no finding: %+v", s.Findings)
@@ -207,7 +207,7 @@ func TestWatcherReadsFail(t *testing.T) {
 	if m := s.named("etcd-2"); !m.Serializable.OK() || m.Linearizable.Err != "etcdserver: no leader" {
 		t.Errorf("reads %+v, %+v", m.Serializable, m.Linearizable)
 	}
-	if s.Findings[0].Kind != FoundReads || !s.Quorum.Has {
+	if s.Findings[0].Cause != FoundReads || !s.Quorum.Has {
 		t.Errorf("quorum %+v, findings %+v", s.Quorum, s.Findings)
 	}
 }

@@ -248,7 +248,7 @@ func TestSilenceCountsFromFirstAnswer(t *testing.T) {
 	m.with(func() { m.leader = 0xa })
 	eventually(t, "the watch anew", func() bool {
 		for _, f := range w.Snapshot().Findings {
-			if f.Kind == FoundSilent {
+			if f.Cause == FoundSilent {
 				t.Fatalf("%+v", f)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"fathom/analysis/finding"
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers/etcd"
@@ -173,11 +174,11 @@ func (c *Checker) report() {
 			continue
 		}
 		seen[at{b.Member, b.Rule}] = true
-		fs = append(fs, etcd.Finding{Kind: FoundBreach, Severity: etcd.Critical, Member: fmt.Sprintf("%x", b.Member), Since: b.At,
-			Text:    fmt.Sprintf("a watch on %s broke a promise (%s): %s", b.Name, b.Rule, b.Text),
+		fs = append(fs, etcd.Finding{Member: fmt.Sprintf("%x", b.Member), Finding: finding.Finding{Cause: FoundBreach, Severity: finding.Critical, Since: b.At,
+			Why:     fmt.Sprintf("a watch on %s broke a promise (%s): %s", b.Name, b.Rule, b.Text),
 			Meaning: words[b.Rule].meaning,
 			Next:    "Keep the evidence that :consistency shows; look at the version advisor for defects of this version; restart the API servers to be sure of their caches.",
-			Source:  "https://etcd.io/docs/latest/learning/api_guarantees/"})
+			Source:  "https://etcd.io/docs/latest/learning/api_guarantees/"}})
 	}
 	now := time.Now()
 	for _, m := range live.Members {
@@ -188,15 +189,15 @@ func (c *Checker) report() {
 		}
 		switch {
 		case !m.Watching && now.Sub(m.Since) > c.timing.silent && now.Sub(able) > c.timing.silent:
-			fs = append(fs, etcd.Finding{Kind: FoundSilent, Severity: etcd.Warning, Member: fmt.Sprintf("%x", m.ID), Since: m.Since,
-				Text:    fmt.Sprintf("%s answers, but a watch on it receives nothing: %s", m.Name, m.Why),
+			fs = append(fs, etcd.Finding{Member: fmt.Sprintf("%x", m.ID), Finding: finding.Finding{Cause: FoundSilent, Severity: finding.Warning, Since: m.Since,
+				Why:     fmt.Sprintf("%s answers, but a watch on it receives nothing: %s", m.Name, m.Why),
 				Meaning: "Clients that watch this member, such as an API server, miss all changes.",
-				Next:    "Look at the member's log and load; an API server can be pointed at another member."})
+				Next:    "Look at the member's log and load; an API server can be pointed at another member."}})
 		case m.Watching && m.Late > lateWarning:
-			fs = append(fs, etcd.Finding{Kind: FoundLate, Severity: etcd.Warning, Member: fmt.Sprintf("%x", m.ID), Since: now,
-				Text:    fmt.Sprintf("events come from %s %s later than from the first member that tells them", m.Name, m.Late.Round(10*time.Millisecond)),
+			fs = append(fs, etcd.Finding{Member: fmt.Sprintf("%x", m.ID), Finding: finding.Finding{Cause: FoundLate, Severity: finding.Warning, Since: now,
+				Why:     fmt.Sprintf("events come from %s %s later than from the first member that tells them", m.Name, m.Late.Round(10*time.Millisecond)),
 				Meaning: "The member is slow to apply or to send: clients that watch it act on an older state.",
-				Next:    "Look at its lag, its disk (WAL fsync, backend commit) and its slow watchers."})
+				Next:    "Look at its lag, its disk (WAL fsync, backend commit) and its slow watchers."}})
 		}
 	}
 	c.watcher.Report("check", fs)
@@ -223,10 +224,10 @@ func (c *Checker) hashFindings() []etcd.Finding {
 	if h == nil || h.Running() || h.Verdict != Differs && h.Verdict != Apart {
 		return nil
 	}
-	f := etcd.Finding{Kind: FoundHash, Severity: etcd.Critical, Since: h.Ended, Text: h.Text,
+	f := etcd.Finding{Finding: finding.Finding{Cause: FoundHash, Severity: finding.Critical, Since: h.Ended, Why: h.Text,
 		Meaning: "The members do not hold the same data: what a client reads depends on whom it asks. Raft does not mend that by itself.",
 		Source:  "https://etcd.io/docs/latest/op-guide/data_corruption/",
-		Next:    "Save a snapshot of every member first; do not restart members that check for corruption. Then compare keys, decide who is right, and replace the others."}
+		Next:    "Save a snapshot of every member first; do not restart members that check for corruption. Then compare keys, decide who is right, and replace the others."}}
 	if h.Verdict == Differs {
 		f.Next = "Save a snapshot of a member of the majority. Then replace the one that differs: remove it, delete its data folder, add it as a learner, promote it. Do not restart it: " +
 			"a member that checks for corruption refuses to start."

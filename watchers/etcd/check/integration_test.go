@@ -195,8 +195,8 @@ func TestIntegrationHashes(t *testing.T) {
 		testcluster.Eventually(t, time.Minute, "the finding", func() error {
 			has := ""
 			for _, f := range w.Snapshot().Findings {
-				if f.Kind == FoundHash {
-					has = f.Text
+				if f.Cause == FoundHash {
+					has = f.Why
 				}
 			}
 			if (has != "") != want {
