@@ -11,6 +11,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 
 	"fathom/cluster"
@@ -123,25 +124,21 @@ func orphans(ctx context.Context, c *cluster.Cluster, t Target) []string {
 // ownedBy returns the names of the objects of a kind that an object owns.
 func ownedBy(ctx context.Context, c *cluster.Cluster, k Target, uid string) (names []string, err error) {
 	client := c.Kube().Typed().CoreV1().RESTClient()
-	for next := ""; ; {
+	page := func(ctx context.Context, o metav1.ListOptions) (*metav1.PartialObjectMetadataList, error) {
 		var list metav1.PartialObjectMetadataList
-		raw, err := client.Get().AbsPath(k.path("")...).Param("limit", "500").Param("continue", next).
+		raw, err := client.Get().AbsPath(k.path("")...).VersionedParams(&o, scheme.ParameterCodec).
 			SetHeader("Accept", "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1").Do(ctx).Raw()
-		if err == nil {
-			err = json.Unmarshal(raw, &list)
-		}
 		if err != nil {
-			return names, err
+			return nil, err
 		}
-		for i := range list.Items {
-			if slices.ContainsFunc(list.Items[i].OwnerReferences, func(r metav1.OwnerReference) bool { return string(r.UID) == uid }) {
-				names = append(names, k.Kind+" "+list.Items[i].Name)
-			}
-		}
-		if next = list.Continue; next == "" {
-			return names, nil
-		}
+		return &list, json.Unmarshal(raw, &list)
 	}
+	err = cluster.Each(ctx, page, func(o *metav1.PartialObjectMetadata) {
+		if slices.ContainsFunc(o.OwnerReferences, func(r metav1.OwnerReference) bool { return string(r.UID) == uid }) {
+			names = append(names, k.Kind+" "+o.Name)
+		}
+	})
+	return names, err
 }
 
 // countObjects returns the number of objects of a kind, without reading them all.

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"fathom/analysis/schedule"
 	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/run"
@@ -102,7 +103,11 @@ func foresee(ctx context.Context, c *cluster.Cluster, t Target) (*forecast, erro
 	} else {
 		f.ask(budgets.Items)
 	}
-	if o, err := readCluster(ctx, k, f); err != nil {
+	var pods []*corev1.Pod
+	for _, l := range f.leaving {
+		pods = append(pods, l.pod)
+	}
+	if o, err := schedule.Read(ctx, k, f.node.Name, pods...); err != nil {
 		f.unknown = append(f.unknown, "Where the pods could go is not known: "+cluster.Explain(err))
 	} else {
 		f.place(ctx, o)

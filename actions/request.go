@@ -9,6 +9,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/uuid"
 	"k8s.io/client-go/rest"
@@ -129,4 +130,12 @@ func reading[T any](ctx context.Context, what string, read func(context.Context)
 		return v, unsent(fmt.Errorf("read %s: %w", what, err))
 	}
 	return v, nil
+}
+
+// listAll reads a whole list for a question.
+func listAll[T, L runtime.Object](ctx context.Context, what string, list func(context.Context, metav1.ListOptions) (L, error)) ([]T, error) {
+	return reading(ctx, what, func(ctx context.Context) (all []T, err error) {
+		err = cluster.Each(ctx, list, func(o T) { all = append(all, o) })
+		return all, err
+	})
 }

@@ -28,8 +28,8 @@ type Devices struct {
 	Claims  []*resourcev1.ResourceClaim // of all namespaces
 }
 
-// MayNeedDevices reports whether the verdicts on a pod can depend on [Devices].
-func MayNeedDevices(pod *corev1.Pod) bool {
+// mayNeedDevices reports whether the verdicts on a pod can depend on [Devices].
+func mayNeedDevices(pod *corev1.Pod) bool {
 	return len(pod.Spec.ResourceClaims) > 0 || slices.ContainsFunc(slices.Collect(maps.Keys(requests(pod))), func(name corev1.ResourceName) bool {
 		return strings.Contains(string(name), "/") // an extended resource, which a device class may provide
 	})
@@ -48,7 +48,7 @@ const (
 
 // devices requires that the node has the devices that the pod claims. The allocator is the scheduler's own.
 func devices(c *Cluster, pod *corev1.Pod) []check {
-	if c.devices == nil || !MayNeedDevices(pod) {
+	if c.devices == nil || !mayNeedDevices(pod) {
 		return nil
 	}
 	checks, open := c.deviceClaims(pod)
@@ -197,7 +197,7 @@ func (c *Cluster) taken(pod *corev1.Pod) []resourcev1.AllocationResult {
 
 // promise gives a pod its devices on a node on which it does not run yet.
 func (c *Cluster) promise(pod *corev1.Pod, n *node) {
-	if c.devices == nil || n.Name == pod.Spec.NodeName || !MayNeedDevices(pod) {
+	if c.devices == nil || n.Name == pod.Spec.NodeName || !mayNeedDevices(pod) {
 		return
 	}
 	_, open := c.deviceClaims(pod)

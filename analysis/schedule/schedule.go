@@ -1,5 +1,5 @@
 // Package schedule tells on which nodes a pod could run, and why not on the others. It follows the filters of kube-scheduler
-// (k8s.io/kubernetes/pkg/scheduler/framework/plugins) and reads nothing itself.
+// (k8s.io/kubernetes/pkg/scheduler/framework/plugins). [Read] asks an API server for what they look at.
 //
 // [Cluster.Unjudged] names what it does not check.
 package schedule

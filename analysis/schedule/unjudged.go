@@ -11,7 +11,7 @@ func (c *Cluster) Unjudged(pod *corev1.Pod) (what []string) {
 	if by := pod.Spec.SchedulerName; by != "" && by != corev1.DefaultSchedulerName {
 		what = append(what, "the rules of its own scheduler, "+by)
 	}
-	if c.devices == nil && len(pod.Spec.ResourceClaims) > 0 || c.devicesLate && MayNeedDevices(pod) {
+	if c.devices == nil && len(pod.Spec.ResourceClaims) > 0 || c.devicesLate && mayNeedDevices(pod) {
 		what = append(what, "whether the node has the devices that it claims")
 	}
 	if c.drivers == nil && slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil || v.Ephemeral != nil }) {

@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"fathom/actions"
 	"fathom/analysis/schedule"
 	"fathom/internal/figure"
 	"fathom/keymap"
@@ -88,7 +87,7 @@ func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			if k == nil {
 				return nil, nil, errors.New("there is no API server")
 			}
-			verdicts, unjudged, err := actions.CouldRun(ctx, k.Typed(), &pod)
+			verdicts, unjudged, err := schedule.CouldRun(ctx, k.Typed(), &pod)
 			rows := make([]watchers.Row, len(verdicts))
 			for i, v := range verdicts {
 				rows[i] = &verdictRow{Verdict: v, here: v.Node == pod.Spec.NodeName}

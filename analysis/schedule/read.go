@@ -1,0 +1,139 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+
+	"fathom/cluster"
+)
+
+// CouldRun returns for each node whether a pod could run there now, by the rules of the scheduler. A pod that has a node is judged as if it were
+// looking for one. unjudged is what the scheduler also looks at. It reads all pods and nodes, which takes a while in a large cluster.
+func CouldRun(ctx context.Context, k kubernetes.Interface, pod *corev1.Pod) (vs []Verdict, unjudged []string, err error) {
+	o, err := Read(ctx, k, "", pod)
+	if err != nil {
+		return nil, nil, err
+	}
+	o.Pods = slices.DeleteFunc(o.Pods, func(p *corev1.Pod) bool { return p.Namespace == pod.Namespace && p.Name == pod.Name })
+	c := New(o)
+	return c.Fit(pod), c.Unjudged(pod), nil
+}
+
+// Read reads what the scheduler will look at once a node, if any, is cordoned and these pods leave it.
+// Volumes and devices are read only if the leaving pods need some.
+func Read(ctx context.Context, k kubernetes.Interface, node string, leaving ...*corev1.Pod) (o Objects, err error) {
+	o.Pods = slices.Clone(leaving)
+	err = errors.Join(
+		cluster.Each(ctx, k.CoreV1().Nodes().List, func(n *corev1.Node) {
+			n.Spec.Unschedulable = n.Spec.Unschedulable || n.Name == node
+			o.Nodes = append(o.Nodes, n)
+		}),
+		cluster.Each(ctx, k.CoreV1().Namespaces().List, func(n *corev1.Namespace) { o.Namespaces = append(o.Namespaces, n) }),
+		cluster.Each(ctx, k.CoreV1().Pods("").List, func(p *corev1.Pod) {
+			if p.Spec.NodeName != "" && p.Spec.NodeName != node {
+				o.Pods = append(o.Pods, lean(p))
+			}
+		}),
+	)
+	if err == nil && slices.ContainsFunc(leaving, mayNeedDevices) {
+		o.Devices, err = readDevices(ctx, k)
+	}
+	var spaces []string
+	for _, p := range leaving {
+		if slices.ContainsFunc(p.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil || v.Ephemeral != nil }) {
+			spaces = append(spaces, p.Namespace)
+		}
+	}
+	if err != nil || len(spaces) == 0 {
+		return o, err
+	}
+	if o.Drivers, err = readDrivers(ctx, k); err != nil {
+		return o, err
+	}
+	if o.Drivers != nil && slices.ContainsFunc(o.Drivers.Nodes, limited) {
+		spaces = []string{metav1.NamespaceAll} // what all pods have attached counts
+	}
+	slices.Sort(spaces)
+	for _, ns := range slices.Compact(spaces) {
+		err = errors.Join(err, cluster.Each(ctx, k.CoreV1().PersistentVolumeClaims(ns).List, func(c *corev1.PersistentVolumeClaim) { o.Claims = append(o.Claims, c) }))
+	}
+	return o, errors.Join(err,
+		cluster.Each(ctx, k.CoreV1().PersistentVolumes().List, func(v *corev1.PersistentVolume) { o.Volumes = append(o.Volumes, v) }),
+		cluster.Each(ctx, k.StorageV1().StorageClasses().List, func(c *storagev1.StorageClass) { o.Classes = append(o.Classes, c) }))
+}
+
+// readDrivers reads what the drivers of volumes say. It returns nil if the user may not read that.
+func readDrivers(ctx context.Context, k kubernetes.Interface) (*Drivers, error) {
+	d, s := &Drivers{}, k.StorageV1()
+	err := errors.Join(
+		cluster.Each(ctx, s.CSIDrivers().List, func(x *storagev1.CSIDriver) { d.List = append(d.List, x) }),
+		cluster.Each(ctx, s.CSINodes().List, func(x *storagev1.CSINode) { d.Nodes = append(d.Nodes, x) }),
+		cluster.Each(ctx, s.VolumeAttachments().List, func(x *storagev1.VolumeAttachment) { d.Attachments = append(d.Attachments, x) }),
+		cluster.Each(ctx, s.CSIStorageCapacities("").List, func(x *storagev1.CSIStorageCapacity) { d.Capacities = append(d.Capacities, x) }),
+	)
+	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
+		return nil, nil
+	}
+	return d, err
+}
+
+// readDevices reads the devices and their claims. It returns nil if the user may not read them, or if the cluster has no such API.
+func readDevices(ctx context.Context, k kubernetes.Interface) (*Devices, error) {
+	d, r := &Devices{}, k.ResourceV1()
+	err := errors.Join(
+		cluster.Each(ctx, r.DeviceClasses().List, func(x *resourcev1.DeviceClass) { d.Classes = append(d.Classes, x) }),
+		cluster.Each(ctx, r.ResourceSlices().List, func(x *resourcev1.ResourceSlice) { d.Slices = append(d.Slices, x) }),
+		cluster.Each(ctx, r.ResourceClaims("").List, func(x *resourcev1.ResourceClaim) { d.Claims = append(d.Claims, x) }),
+	)
+	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
+		return nil, nil
+	}
+	return d, err
+}
+
+// limited reports whether a node can attach only so many volumes of a driver.
+func limited(n *storagev1.CSINode) bool {
+	return slices.ContainsFunc(n.Spec.Drivers, func(d storagev1.CSINodeDriver) bool { return d.Allocatable != nil && d.Allocatable.Count != nil })
+}
+
+// lean returns what the scheduler's rules need of a pod on another node. In a large cluster, the pods would otherwise take gigabytes.
+func lean(p *corev1.Pod) *corev1.Pod {
+	containers := func(all []corev1.Container) (out []corev1.Container) {
+		for _, c := range all {
+			out = append(out, corev1.Container{Name: c.Name, Resources: c.Resources, Ports: c.Ports, RestartPolicy: c.RestartPolicy})
+		}
+		return out
+	}
+	out := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Name, Labels: p.Labels, OwnerReferences: p.OwnerReferences, DeletionTimestamp: p.DeletionTimestamp},
+		Spec: corev1.PodSpec{
+			NodeName: p.Spec.NodeName, Affinity: p.Spec.Affinity, Overhead: p.Spec.Overhead, Resources: p.Spec.Resources,
+			InitContainers: containers(p.Spec.InitContainers), Containers: containers(p.Spec.Containers),
+		},
+		Status: corev1.PodStatus{Phase: p.Status.Phase, Resize: p.Status.Resize, Resources: p.Status.Resources, AllocatedResources: p.Status.AllocatedResources},
+	}
+	for _, v := range p.Spec.Volumes {
+		if v.PersistentVolumeClaim != nil {
+			out.Spec.Volumes = append(out.Spec.Volumes, v)
+		} else if v.Ephemeral != nil { // its claim is known by name
+			out.Spec.Volumes = append(out.Spec.Volumes, corev1.Volume{Name: v.Name, VolumeSource: corev1.VolumeSource{Ephemeral: &corev1.EphemeralVolumeSource{}}})
+		}
+	}
+	for _, c := range p.Status.Conditions {
+		if c.Type == corev1.PodResizePending {
+			out.Status.Conditions = append(out.Status.Conditions, c)
+		}
+	}
+	for _, c := range p.Status.ContainerStatuses {
+		out.Status.ContainerStatuses = append(out.Status.ContainerStatuses, corev1.ContainerStatus{Name: c.Name, Resources: c.Resources, AllocatedResources: c.AllocatedResources})
+	}
+	return out
+}
