@@ -104,7 +104,7 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	// The outcome of a running change must be in the journal before its connections are closed or the process exits.
 	env.Changes = run.NewGroup(s.Context(), crash)
 	s.Finally(func() { env.Changes.StopWithin(actions.EndsWithin) })
-	env.Backups = f.folder(env.Group, c)
+	env.Backups = app.Backups(env.Group, c, f.backupDir, f.workDir)
 	env.Clipboard = clipboard(os.Getenv, c.ReadOnly())
 	if !c.ReadOnly() { // read-only mode starts no helper processes
 		env.Edit = func(ctx context.Context, file string) error { return edit(ctx, s, os.Getenv, file) }

@@ -45,7 +45,7 @@ func TestNothingOutlivesTheSession(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	env.Backups = f.folder(env.Group, c)
+	env.Backups = app.Backups(env.Group, c, f.backupDir, f.workDir)
 	cat := views.NewCatalog(env, app.Views(), "")
 	var panes []pane.Pane
 	for _, v := range app.Views() {

@@ -85,7 +85,7 @@ func printView(ctx context.Context, f *flags, line, filter string, format views.
 	if env.Hub != nil {
 		env.Hub.WholeCells()
 	}
-	env.Backups = f.folder(env.Group, c)
+	env.Backups = app.Backups(env.Group, c, f.backupDir, f.workDir)
 	f.config.apply(env)
 	cat := views.NewCatalog(env, app.Views(), f.namespace(c, nil))
 	cat.Only(f.only(c))

@@ -15,17 +15,13 @@ import (
 	"fathom/backup"
 	"fathom/backup/snapfile"
 	"fathom/backup/worker"
-	"fathom/cluster"
+	"fathom/cmd/fathom/app"
 	"fathom/internal/private"
-	"fathom/internal/run"
 	"fathom/views"
 )
 
 // exitBad is the exit code for a snapshot that should not be relied on.
 const exitBad = 3
-
-// workerCommand is the hidden command that opens, restores and serves snapshots in a separate process.
-const workerCommand = "snapshot-worker"
 
 func newSnapshot(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
@@ -176,7 +172,7 @@ func readSnapshot(ctx context.Context, file, dir, step string) (backup.Status, e
 	p := newProgress(os.Stderr)
 	defer p.end()
 	return backup.Read(ctx, file, dir, func(file string) (backup.Inside, error) {
-		return backup.Self(workerCommand).Inspect(ctx, file)
+		return backup.Self(app.WorkerCommand).Inspect(ctx, file)
 	}, p.step(step))
 }
 
@@ -196,7 +192,7 @@ func newSnapshotDrill(f *flags) *cobra.Command {
 
 func snapshotDrill(ctx context.Context, f *flags, file, dir, out string) error {
 	if f.readOnly {
-		return errors.New("drill: " + noDrill)
+		return errors.New("drill: " + app.NoDrill)
 	}
 	if err := paths(&file, &dir); err != nil {
 		return err
@@ -208,7 +204,7 @@ func snapshotDrill(ctx context.Context, f *flags, file, dir, out string) error {
 	defer c.Close()
 	p := newProgress(os.Stderr)
 	r, err := backup.Drill(ctx, backup.DrillOptions{
-		File: file, Live: c.Etcd(), Dir: dir, Worker: backup.Self(workerCommand),
+		File: file, Live: c.Etcd(), Dir: dir, Worker: backup.Self(app.WorkerCommand),
 		Progress: func(step string, done, total int64) { p.step(step)(done, total) },
 	})
 	p.end()
@@ -218,28 +214,9 @@ func snapshotDrill(ctx context.Context, f *flags, file, dir, out string) error {
 	return printReport(r, out)
 }
 
-// noDrill says why drills are not possible in read-only mode.
-const noDrill = "fathom runs in read-only mode, in which it starts no process; a drill starts a member of etcd of its own"
-
-// folder watches the backup folder.
-func (f *flags) folder(g *run.Group, c *cluster.Cluster) *backup.Folder {
-	w := backup.Self(workerCommand)
-	if c.ReadOnly() {
-		w = backup.Worker{Refused: noDrill}
-	}
-	saved := &actions.SavedSnapshots{Journal: journal.Default()}
-	return backup.Watch(g, backup.Options{Dir: f.backupDir, WorkDir: f.workDir, Live: c.Etcd(), Worker: w,
-		Saved: func(ctx context.Context, all bool) ([]string, error) {
-			if f.backupDir == "" { // there is nothing else to show meanwhile
-				c.Recognize(ctx)
-			}
-			return saved.Files(ctx, c, all)
-		}})
-}
-
 func newSnapshotWorker() *cobra.Command {
 	return &cobra.Command{
-		Use: workerCommand, Hidden: true, Args: noArgs, Short: "Open, restore and serve snapshots, for fathom itself",
+		Use: app.WorkerCommand, Hidden: true, Args: noArgs, Short: "Open, restore and serve snapshots, for fathom itself",
 		RunE: func(*cobra.Command, []string) error { return worker.Main(os.Stdin, os.Stdout) },
 	}
 }

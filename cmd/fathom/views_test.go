@@ -151,7 +151,7 @@ func (w world) start(t *testing.T) *views.Catalog {
 	if !w.noAPI {
 		env.Hub = w.objects().Hub(t)
 	}
-	env.Backups = f.folder(env.Group, c)
+	env.Backups = app.Backups(env.Group, c, f.backupDir, f.workDir)
 	env.Changes = env.Group
 	cat := views.NewCatalog(env, app.Views(), "")
 	if !w.noAPI {

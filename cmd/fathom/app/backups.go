@@ -1,0 +1,33 @@
+package app
+
+import (
+	"context"
+
+	"fathom/actions"
+	"fathom/actions/journal"
+	"fathom/backup"
+	"fathom/cluster"
+	"fathom/internal/run"
+)
+
+// WorkerCommand is the hidden command that opens, restores and serves snapshots in a separate process.
+const WorkerCommand = "snapshot-worker"
+
+// NoDrill says why drills are not possible in read-only mode.
+const NoDrill = "fathom runs in read-only mode, in which it starts no process; a drill starts a member of etcd of its own"
+
+// Backups watches the backup folder. Drills work in workDir.
+func Backups(g *run.Group, c *cluster.Cluster, dir, workDir string) *backup.Folder {
+	w := backup.Self(WorkerCommand)
+	if c.ReadOnly() {
+		w = backup.Worker{Refused: NoDrill}
+	}
+	saved := &actions.SavedSnapshots{Journal: journal.Default()}
+	return backup.Watch(g, backup.Options{Dir: dir, WorkDir: workDir, Live: c.Etcd(), Worker: w,
+		Saved: func(ctx context.Context, all bool) ([]string, error) {
+			if dir == "" { // there is nothing else to show meanwhile
+				c.Recognize(ctx)
+			}
+			return saved.Files(ctx, c, all)
+		}})
+}
