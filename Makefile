@@ -75,7 +75,7 @@ tools:
 
 .PHONY: unit
 unit:
-	CGO_ENABLED=1 $(GO) test -vet=off -race -timeout $(FAST_TIMEOUT) ./...
+	CGO_ENABLED=1 $(GO) test -vet=off -race -timeout $(FAST_TIMEOUT) $$($(GO) list ./... | grep -v ^fathom/test/)
 
 .PHONY: sandbox-test
 sandbox-test:
@@ -84,7 +84,7 @@ sandbox-test:
 # One package at a time: each starts its own control planes, and running several at once distorts their timings.
 .PHONY: integration
 integration: build
-	$(GO) test -vet=off -tags integration -run Integration -p 1 -count 1 -timeout $(HEAVY_TIMEOUT) ./...
+	$(GO) test -vet=off -p 1 -count 1 -timeout $(HEAVY_TIMEOUT) ./test/...
 
 # Tests that take too long for `make test`: those named TestProof*, with the build tag proof, and then `make bench`. SOAK is how long the test
 # with random keys runs. A test that needs something this machine does not have is skipped, and says what is missing and how to get it.
@@ -101,11 +101,11 @@ check:
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "not gofmt-clean:"; echo "$$out"; exit 1; }
 	$(GO) vet ./...
 	$(GO) vet -tags integration,proof ./...
-	$(GO) vet -tags scale ./cmd/fathom
+	$(GO) vet -tags scale ./test/scale
 	cd cmd/sandbox && $(GO) vet ./...
 	$(GO) build -o bin/staticcheck honnef.co/go/tools/cmd/staticcheck
 	bin/staticcheck -tags integration,proof ./...
-	bin/staticcheck -tags scale ./cmd/fathom
+	bin/staticcheck -tags scale ./test/scale
 	cd cmd/sandbox && ../../bin/staticcheck ./...
 
 # Runs the Go benchmarks, then measures fathom on large clusters (NODES/PODS) and compares it with a bare informer and kubectl; see
@@ -117,12 +117,12 @@ KEYS ?= 1000000
 bench: build bin/etcdctl
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 	@failed=; for size in $(SCALE); do \
-		$(GO) test -tags scale -run '^TestScale$$' -count 1 -v -timeout 60m ./cmd/fathom -scale.nodes $${size%/*} -scale.pods $${size#*/} \
+		$(GO) test -tags scale -run '^TestScale$$' -count 1 -v -timeout 60m ./test/scale -scale.nodes $${size%/*} -scale.pods $${size#*/} \
 			-scale.json $(CURDIR)/bin/scale-$${size#*/}.json || failed="$$failed $$size"; \
 	done; \
-	$(GO) test -tags scale -run '^TestScaleKinds$$' -count 1 -v -timeout 30m ./cmd/fathom || failed="$$failed kinds"; \
+	$(GO) test -tags scale -run '^TestScaleKinds$$' -count 1 -v -timeout 30m ./test/scale || failed="$$failed kinds"; \
 	for n in $(KEYS); do \
-		$(GO) test -tags scale -run '^TestScaleKeys$$' -count 1 -v -timeout 30m ./cmd/fathom -scale.keys $$n || failed="$$failed $$n-keys"; \
+		$(GO) test -tags scale -run '^TestScaleKeys$$' -count 1 -v -timeout 30m ./test/scale -scale.keys $$n || failed="$$failed $$n-keys"; \
 	done; [ -z "$$failed" ] || { echo "make bench: missed at$$failed"; exit 1; }
 
 # Regenerates the table in docs/keys.md from the key map, and the schema of the configuration file.
@@ -133,4 +133,4 @@ keys: bin/fathom
 
 .PHONY: screenshots
 screenshots: build
-	$(GO) test -tags integration -run IntegrationScreenshots -count 1 -timeout $(HEAVY_TIMEOUT) ./cmd/fathom -screenshots ../../docs/screenshots
+	$(GO) test -tags integration -run IntegrationScreenshots -count 1 -timeout $(HEAVY_TIMEOUT) ./test/e2e -screenshots ../../docs/screenshots

@@ -26,6 +26,9 @@ const (
 	faultFatal   = "fatal"   // the Go runtime ends the process: nobody recovers, and no deferred function runs
 )
 
+// stuckTitle is the title of the terminal once the event loop hangs.
+const stuckTitle = "stuck"
+
 // faultAfter is when the fault happens. The screen has been drawn by then.
 const faultAfter = 500 * time.Millisecond
 
@@ -82,6 +85,7 @@ func (p *faultyPane) Draw(a draw.Area, focused bool) {
 		case faultPane:
 			panic("a value that must not be shown")
 		case faultStuck:
+			_, _ = os.Stdout.WriteString("\x1b]2;" + stuckTitle + "\a")
 			select {}
 		}
 	}

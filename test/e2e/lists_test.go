@@ -1,0 +1,184 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"fathom/internal/figure"
+	"fathom/internal/testutil/testcluster"
+)
+
+// sweepCRD has a date column, as VolumeSnapshots, Velero's schedules and Tekton's runs have.
+const sweepCRD = `
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: sweeps.example.com}
+spec:
+  group: example.com
+  scope: Namespaced
+  names: {plural: sweeps, singular: sweep, kind: Sweep}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+    additionalPrinterColumns:
+    - {name: Last Run, type: date, jsonPath: .status.lastRun, description: When it ran last.}
+    - {name: Every, type: string, jsonPath: .spec.every}
+`
+
+const sweeps = `
+{apiVersion: example.com/v1, kind: Sweep, metadata: {name: nightly, namespace: default}, spec: {every: 24h}, status: {lastRun: "2026-01-02T03:04:05Z"}}
+`
+
+// testNewResource installs a CRD while fathom runs, and asks for its objects at once.
+func testNewResource(t *testing.T, c *testcluster.Cluster) {
+	term := testcluster.NewTerminal(t, 100, 30, c.Env(t))
+	term.Line(testcluster.Binary(t, "fathom") + " -c nodes")
+	term.WaitFor("nodes", "live")
+	apply(t, c, sweepCRD)
+	kubectl(t, c, "wait", "--for=condition=Established", "crd/sweeps.example.com")
+	apply(t, c, sweeps)
+	command(term, "sweeps default")
+	term.WaitFor("LAST RUN", "nightly", "live")
+	command(term, "crd /sweeps")
+	term.WaitFor("customresourcedefinitions", "sweeps.example.com", "live")
+	term.Keys("Enter") // opens the objects of the kind
+	term.WaitFor("nightly", "LAST RUN")
+	command(term, "q")
+}
+
+// testTablesLikeKubectl compares lists with those of kubectl, in the columns that both have. Every kind is compared by TestProofTables.
+func testTablesLikeKubectl(t *testing.T, c *testcluster.Cluster) {
+	compareTables(t, c, "pods", "nodes", "deployments.apps", "storageclasses.storage.k8s.io", "persistentvolumeclaims", "virtualmachines.kubevirt.example.io")
+	for args, want := range map[string]string{"pods -n nosuch": "no namespace", "pods --columns nosuch": "no column", "pods -A -l app=web,tier": ""} {
+		_, errs, code := fathom(t, c.Env(t), append([]string{"print"}, strings.Fields(args)...)...)
+		if want != "" && (code == 0 || !strings.Contains(errs, want)) || want == "" && code != 0 {
+			t.Errorf("print %s: exit %d, %q", args, code, errs)
+		}
+	}
+}
+
+func apply(t *testing.T, c *testcluster.Cluster, manifest string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "manifest.yaml")
+	if err := os.WriteFile(file, []byte(manifest), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	kubectl(t, c, "apply", "-f", file)
+}
+
+func kubectl(t *testing.T, c *testcluster.Cluster, args ...string) string {
+	t.Helper()
+	cmd := exec.Command(testcluster.Binary(t, "fathom-sandbox"), append([]string{"kubectl", "--dir", c.Dir}, args...)...)
+	cmd.Env = append(os.Environ(), "HOME="+t.TempDir())
+	out, err := cmd.Output()
+	if err != nil {
+		var stderr []byte
+		if e, ok := err.(*exec.ExitError); ok {
+			stderr = e.Stderr
+		}
+		t.Fatalf("kubectl %s: %v: %s", strings.Join(args, " "), err, stderr)
+	}
+	return string(out)
+}
+
+// compareTables compares `fathom print KIND -A -o wide` with `kubectl get KIND -A -o wide`: the same rows, and the same in every column that both have.
+// The cluster goes on meanwhile, so what differs is looked at again.
+func compareTables(t *testing.T, c *testcluster.Cluster, kinds ...string) {
+	t.Helper()
+	cells := 0
+	for _, kind := range kinds {
+		var differ []string
+		for range 3 {
+			out, errs, code := fathom(t, c.Env(t), "print", kind, "-A", "-o", "wide")
+			if code != 0 {
+				differ = []string{errs}
+				break
+			}
+			var n int
+			if n, differ = compareTable(parseTable(out), parseTable(kubectl(t, c, "get", kind, "-A", "-o", "wide"))); len(differ) == 0 {
+				cells += n
+				break
+			}
+		}
+		for _, d := range differ {
+			t.Errorf("%s: %s", kind, d)
+		}
+	}
+	t.Logf("%d kinds, %d cells compared", len(kinds), cells)
+	if cells == 0 {
+		t.Error("nothing was compared")
+	}
+}
+
+func compareTable(ours, theirs map[string]map[string]string) (cells int, differ []string) {
+	for id, their := range theirs {
+		if ours[id] == nil {
+			differ = append(differ, "no "+id)
+			continue
+		}
+		for title, want := range their {
+			if got, ok := ours[id][title]; ok {
+				if cells++; !sameCell(title, got, want) {
+					differ = append(differ, fmt.Sprintf("%s: %s is %q, kubectl says %q", id, title, got, want))
+				}
+			}
+		}
+	}
+	for id := range ours {
+		if theirs[id] == nil {
+			differ = append(differ, id+", which kubectl does not have")
+		}
+	}
+	return cells, differ
+}
+
+// parseTable reads a table whose columns stand under their titles, by namespace and name.
+func parseTable(s string) map[string]map[string]string {
+	lines := strings.Split(strings.TrimRight(s, "\n"), "\n")
+	head := lines[0]
+	starts := regexp.MustCompile(`\S+( \S+)*`).FindAllStringIndex(head, -1)
+	out := map[string]map[string]string{}
+	for _, l := range lines[1:] {
+		r, row := []rune(l), map[string]string{}
+		for i, at := range starts {
+			end := len(r)
+			if i+1 < len(starts) {
+				end = min(end, starts[i+1][0])
+			}
+			row[head[at[0]:at[1]]] = strings.TrimSpace(string(r[min(at[0], end):end]))
+		}
+		out[strings.Trim(row["NAMESPACE"]+"/"+row["NAME"], "/")] = row
+	}
+	return out
+}
+
+// sameCell compares what does not change while both are asked: of ages that they are about the same.
+func sameCell(title, a, b string) bool {
+	none := []string{"", "-", "<none>", "<unset>"}
+	if strings.EqualFold(a, b) || slices.Contains(none, a) && slices.Contains(none, b) {
+		return true
+	}
+	switch title {
+	case "RESTARTS": // 5 (3m), or 5 (3m ago)
+		a, _, _ = strings.Cut(a, " ")
+		b, _, _ = strings.Cut(b, " ")
+		return a == b
+	case "READY": // 2/3, where kubectl has two columns for some kinds
+		a, _, _ = strings.Cut(a, "/")
+		return a == b
+	case "DURATION": // of a failed job kubectl counts on
+		return true
+	}
+	da, oka := figure.ParseAge(a)
+	db, okb := figure.ParseAge(b)
+	return oka && okb && (da-db).Abs() <= max(da/20, time.Minute)
+}

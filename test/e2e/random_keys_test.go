@@ -1,0 +1,111 @@
+package e2e
+
+import (
+	"bufio"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"fathom/actions/journal"
+	"fathom/internal/testutil/testcluster"
+)
+
+// testRandomKeys types randomly into fathom outside of read-only mode, with a recorder in front of the servers. As long
+// as no dialog is answered, no change is sent. Otherwise, every change is in the journal.
+func testRandomKeys(t *testing.T, c *testcluster.Cluster, long time.Duration) {
+	rec := testcluster.NewRecorder(t, c)
+	home := t.TempDir()
+	env := append(rec.Env(t, c), "HOME="+home, "XDG_STATE_HOME="+home, "TMPDIR="+home, "EDITOR=true", "FATHOM_BACKUP_DIR="+home)
+
+	mark := rec.Count()
+	m := newMasher(t, env)
+	m.run(long)
+	for _, r := range changes(rec.Since(mark)) {
+		t.Errorf("nothing was confirmed, but fathom sent: %s", r)
+	}
+
+	mark = rec.Count()
+	m.answers = true
+	m.run(long)
+	did := changes(rec.Since(mark))
+	if m.Answered > 0 && len(did) == 0 {
+		t.Errorf("%d answers were given, and nothing was changed", m.Answered)
+	}
+	records := journalOf(t, home)
+	for _, r := range did {
+		if !recorded(records, r) {
+			t.Errorf("this is not in the journal: %s, audit ID %q", r, r.AuditID)
+		}
+	}
+	t.Logf("%d changes, %d records", len(did), len(records))
+	if out, errs, code := fathom(t, env, "journal", "verify"); code != 0 {
+		t.Errorf("journal verify: exit %d: %s%s", code, out, errs)
+	}
+}
+
+// readsByRaft are reads that etcd sends through its log. Outside of read-only mode, the view of users makes them on
+// request.
+var readsByRaft = map[string]bool{
+	"/etcdserverpb.Auth/AuthStatus": true, "/etcdserverpb.Auth/UserList": true, "/etcdserverpb.Auth/UserGet": true, "/etcdserverpb.Auth/RoleList": true,
+	"/etcdserverpb.Auth/RoleGet": true,
+}
+
+// changes returns the requests that can change something: all except reads and dry runs.
+func changes(rs []testcluster.Request) []testcluster.Request {
+	var out []testcluster.Request
+	for _, r := range rs {
+		if !readsOnly(r) && !strings.Contains(r.Query, "dryRun=All") && !readsByRaft[r.Path] && !connects.MatchString(r.Path) {
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// connects matches the paths of shells and port-forwards, which their keys open without a question.
+var connects = regexp.MustCompile(`/pods/[^/]+/(exec|attach|portforward)$`)
+
+// recorded reports whether the journal contains an intent for a change. Requests to the API server contain its audit
+// ID. For etcd, it looks for an intent that was written before the request and whose outcome was not.
+func recorded(records []journal.Event, r testcluster.Request) bool {
+	ended := map[string]time.Time{}
+	for _, e := range records {
+		if e.Stage == journal.ResponseComplete {
+			ended[e.AuditID] = e.StageTimestamp.Time
+		}
+	}
+	for _, e := range records {
+		if e.Stage != journal.RequestReceived {
+			continue
+		}
+		end, over := ended[e.AuditID]
+		if r.Etcd() && !e.StageTimestamp.After(r.At) && (!over || !end.Before(r.At)) || !r.Etcd() && r.AuditID != "" && r.AuditID == e.AuditID {
+			return true
+		}
+	}
+	return false
+}
+
+func journalOf(t *testing.T, state string) []journal.Event {
+	t.Helper()
+	f, err := os.Open(filepath.Join(state, "fathom", "journal.jsonl"))
+	if os.IsNotExist(err) {
+		return nil
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	var out []journal.Event
+	for s := bufio.NewScanner(f); s.Scan(); {
+		var e journal.Event
+		if err := json.Unmarshal(s.Bytes(), &e); err != nil {
+			t.Fatal(err)
+		}
+		out = append(out, e)
+	}
+	return out
+}

@@ -1,0 +1,91 @@
+package e2e
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"fathom/cmd/fathom/app"
+	"fathom/internal/testutil/testcluster"
+	"fathom/keymap"
+)
+
+// testReadOnlyContainers visits all views for working with containers in read-only mode. They show what they always do.
+// Each key that would connect to a container is refused in one line, and nothing leaves but reads.
+func testReadOnlyContainers(t *testing.T, c *testcluster.Cluster) {
+	rec := testcluster.NewRecorder(t, c)
+	term := testcluster.NewTerminal(t, 80, 24, rec.Env(t, c))
+	term.Line(testcluster.Binary(t, "fathom") + " --read-only; echo exit=$?")
+	term.WaitFor("READ-ONLY", "overview")
+	keys, err := app.Keys()
+	if err != nil {
+		t.Fatal(err)
+	}
+	pressed := map[string]bool{} // by scope and key
+	for _, view := range []struct {
+		command string
+		see     []string
+		scope   keymap.Scope
+	}{
+		{"pods data", []string{"─ pods data", "▸ postgres-0", "CPU", "live"}, keymap.On("pods")},
+		{"containers data/postgres-0", []string{"─ containers data/postgres-0", "▸ postgres"}, keymap.On("containers")},
+		{"deployments shop", []string{"─ deployments shop", "▸ checkout", "live"}, keymap.On("deployments")},
+		{"statefulsets data", []string{"─ statefulsets data", "▸ postgres", "live"}, keymap.On("statefulsets")},
+		{"daemonsets -A", []string{"─ daemonsets", "▸ ", "live"}, keymap.On("daemonsets")},
+		{"replicasets shop", []string{"─ replicasets shop", "▸ checkout", "live"}, keymap.On("replicasets")},
+		{"jobs -A", []string{"─ jobs", "▸ ", "live"}, keymap.On("jobs")},
+		{"services shop", []string{"─ services shop", "▸ checkout", "live"}, keymap.On("services")},
+	} {
+		visit(term, view.command, view.see...)
+		for _, b := range keys.Bindings() {
+			if !b.Connects || b.Scope != view.scope {
+				continue
+			}
+			pressed[string(b.Scope)+b.Keys[0]] = true
+			term.Type(b.Keys[0])
+			s := term.WaitFor("read-only mode: ")
+			if lines := strings.Split(s, "\n"); !strings.Contains(lines[len(lines)-1], "read-only mode: ") || !strings.Contains(s, view.see[0]) {
+				t.Errorf("%s: %s is not refused in one line below the view:\n%s", view.command, b.Keys[0], s)
+			}
+			term.Keys("Escape")
+			term.WaitGone("read-only mode: ")
+		}
+	}
+	for _, b := range keys.Bindings() {
+		if b.Connects && !pressed[string(b.Scope)+b.Keys[0]] {
+			t.Errorf("this test has no view for the key %s of %q (%s)", b.Keys[0], b.Scope, b.Help)
+		}
+	}
+
+	for _, log := range []struct{ command, see, key string }{
+		{"pods data", "▸ postgres-0", "l"}, {"pods data", "▸ postgres-0", "p"}, {"deployments shop", "▸ checkout", "l"}, {"services shop", "▸ checkout", "l"},
+	} {
+		visit(term, log.command, log.see)
+		term.Type(log.key)
+		term.WaitFor("─ logs")
+	}
+	visit(term, "logs shop", "─ logs")
+	visit(term, "forwards", "─ forwards", "read-only mode: no port is forwarded")
+	visit(term, "sessions", "─ sessions", "nothing runs in the background")
+	command(term, "q")
+	term.WaitFor("exit=0")
+
+	refuseOthers(t, "the views of containers", rec.Requests())
+	for _, part := range []string{"/log", "metrics.k8s.io"} {
+		if !slices.ContainsFunc(rec.Requests(), func(r testcluster.Request) bool { return strings.Contains(r.Path, part) }) {
+			t.Errorf("nothing was read from %s", part)
+		}
+	}
+}
+
+// testReadOnlyKeys types randomly in read-only mode. Shells, copies and port-forwards do not start, and nothing leaves
+// but reads.
+func testReadOnlyKeys(t *testing.T, c *testcluster.Cluster, long time.Duration) {
+	rec := testcluster.NewRecorder(t, c)
+	newMasher(t, append(rec.Env(t, c), "FATHOM_BACKUP_DIR="+t.TempDir()), "--read-only", "-c", "pods shop").run(long)
+	refuseOthers(t, "random keys", rec.Requests())
+	if len(rec.Requests()) == 0 {
+		t.Error("the recorder has seen nothing")
+	}
+}

@@ -1,0 +1,92 @@
+package e2e
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testcluster"
+)
+
+// TestIntegrationSlowLine types a filter into fathom on a real control plane, over 300 ms there and back and 50 KB/s, while pods change.
+func TestIntegrationSlowLine(t *testing.T) {
+	c := testcluster.Start(t, "--members", "1")
+	c.Run(t, "load", "--nodes", "30", "--pods", "600")
+	for _, l := range []struct {
+		name string
+		line pty.Line
+		env  []string
+	}{
+		{"back-pressure", pty.Line{Latency: 150 * time.Millisecond, BytesPerSecond: 50_000, Buffer: 4 << 10}, nil},
+		{"over SSH", pty.Line{Latency: 150 * time.Millisecond, BytesPerSecond: 50_000, Buffer: 2 << 20}, []string{"SSH_TTY=/dev/pts/1", "SSH_CONNECTION=192.0.2.1 1 192.0.2.2 22"}},
+	} {
+		t.Run(l.name, func(t *testing.T) {
+			stop := churn(t, c)
+			defer stop()
+			x, err := pty.Start(testcluster.Binary(t, "fathom"), []string{"-c", "pods -A", "--no-etcd"},
+				pty.Options{Cols: 200, Rows: 60, Line: &l.line, Env: append(c.Env(t), l.env...), Sync: true})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer x.Close()
+			if _, err := x.WaitText(60*time.Second, "live", "Running"); err != nil {
+				t.Fatal(err)
+			}
+			_ = x.Send("/")
+			if _, err := x.WaitText(time.Minute, "label=value"); err != nil {
+				t.Fatal(err)
+			}
+			const limit = 600 * time.Millisecond // the round trip and 300 ms
+			best, queued := time.Hour, 0
+			for try := range 4 { // what it takes when the machine has time for it
+				worst := time.Duration(0)
+				for i, typed := range []string{"r", "u", "n", "n"} {
+					want := "/" + "runn"[:i+1]
+					sent := time.Now()
+					_ = x.Send(typed)
+					at, err := x.Wait(time.Minute, want, func(s *pty.Screen) bool { _, h := s.Size(); return s.Row(h-1) == want })
+					if err != nil {
+						t.Fatal(err)
+					}
+					worst = max(worst, at.Sub(sent))
+					queued = max(queued, x.Queued())
+				}
+				t.Logf("try %d: a character typed into the filter was seen after at most %v; %d bytes in the line", try, worst.Round(time.Millisecond), queued)
+				if best = min(best, worst); best <= limit {
+					break
+				}
+				_ = x.Send("\x7f\x7f\x7f\x7f")
+				if _, err := x.WaitText(time.Minute, "label=value"); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if best > limit {
+				t.Errorf("typed text appeared after %v", best)
+			}
+			if queued > 64<<10 {
+				t.Errorf("%d bytes were queued in the line", queued)
+			}
+			sent := time.Now()
+			_ = x.Send("\x03")
+			select {
+			case <-x.Exited():
+			case <-time.After(time.Minute):
+				t.Fatal("Ctrl-C did not end it")
+			}
+			if took := time.Since(sent); took > 2*time.Second {
+				t.Errorf("it ended %v after Ctrl-C", took)
+			}
+		})
+	}
+}
+
+// churn changes pods until it is stopped.
+func churn(t *testing.T, c *testcluster.Cluster) (stop func()) {
+	t.Helper()
+	x, err := pty.Start(testcluster.Binary(t, "fathom-sandbox"), []string{"churn", "--dir", c.Dir, "--rate", "200", "--for", "5m"}, pty.Options{})
+	if err != nil {
+		t.Fatal(fmt.Errorf("churn: %w", err))
+	}
+	return func() { _ = x.Close() }
+}
