@@ -112,3 +112,8 @@ func (h *Hub) Object(ctx context.Context, gvr schema.GroupVersionResource, names
 	}
 	return o, err
 }
+
+// GVR names a resource.
+func GVR(group, version, resource string) schema.GroupVersionResource {
+	return schema.GroupVersionResource{Group: group, Version: version, Resource: resource}
+}

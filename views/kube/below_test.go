@@ -49,11 +49,11 @@ func newWalker(t *testing.T) *testenv.Walker {
 		`{metadata: {name: web-x, namespace: shop, uid: x, labels: {kubernetes.io/service-name: web}}, ports: [{port: 8080}],
 		endpoints: [{addresses: [10.0.0.1], targetRef: {kind: Pod, name: first}}, {addresses: [10.0.0.2], conditions: {ready: false}}]}`,
 		`{metadata: {name: manual-y, namespace: shop, uid: z, labels: {kubernetes.io/service-name: manual}}, endpoints: [{addresses: [10.0.0.3], targetRef: {kind: Pod, name: second}}]}`)
-	putYAML[corev1.PersistentVolumeClaim](t, o, watchers.Resource{GVR: gvr("", "v1", "persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Namespaced: true},
+	putYAML[corev1.PersistentVolumeClaim](t, o, watchers.Resource{GVR: watchers.GVR("", "v1", "persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Namespaced: true},
 		"{metadata: {name: data, namespace: shop, uid: c}, spec: {volumeName: disk}}")
-	putYAML[corev1.PersistentVolume](t, o, watchers.Resource{GVR: gvr("", "v1", "persistentvolumes"), Kind: "PersistentVolume"},
+	putYAML[corev1.PersistentVolume](t, o, watchers.Resource{GVR: watchers.GVR("", "v1", "persistentvolumes"), Kind: "PersistentVolume"},
 		"{metadata: {name: disk, uid: v}, spec: {storageClassName: fast}}", "{metadata: {name: other, uid: o}}")
-	o.Put(watchers.Resource{GVR: gvr("storage.k8s.io", "v1", "storageclasses"), Kind: "StorageClass"})
+	o.Put(watchers.Resource{GVR: watchers.GVR("storage.k8s.io", "v1", "storageclasses"), Kind: "StorageClass"})
 	w := &testenv.Walker{T: t, Catalog: views.NewCatalog(testenv.OfOrigin(t, o), Views(), "shop")}
 	if err := w.Catalog.WaitForResources(t.Context()); err != nil {
 		t.Fatal(err)

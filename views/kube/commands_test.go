@@ -33,10 +33,10 @@ func commandCatalog(t *testing.T) (*views.Catalog, *views.Env) {
 	shop.SetName("shop")
 	o.Put(watchers.ResourceOf(watchers.Namespaces()), shop)
 	for _, r := range []watchers.Resource{
-		{GVR: gvr("rbac.authorization.k8s.io", "v1", "roles"), Kind: "Role", Namespaced: true},
-		{GVR: gvr("coordination.k8s.io", "v1", "leases"), Kind: "Lease", Namespaced: true},
-		{GVR: gvr("velero.io", "v1", "backups"), Kind: "Backup", Namespaced: true},
-		{GVR: gvr("longhorn.io", "v1", "nodes"), Kind: "Node", Namespaced: true},
+		{GVR: watchers.GVR("rbac.authorization.k8s.io", "v1", "roles"), Kind: "Role", Namespaced: true},
+		{GVR: watchers.GVR("coordination.k8s.io", "v1", "leases"), Kind: "Lease", Namespaced: true},
+		{GVR: watchers.GVR("velero.io", "v1", "backups"), Kind: "Backup", Namespaced: true},
+		{GVR: watchers.GVR("longhorn.io", "v1", "nodes"), Kind: "Node", Namespaced: true},
 	} {
 		o.Put(r)
 	}
@@ -376,9 +376,28 @@ func TestPrivateCommands(t *testing.T) {
 	if !c.Private("Correct-Horse-7", pane.Object{}) {
 		t.Error("what is no command would be remembered, though it may be a password")
 	}
-	for _, o := range []pane.Object{{GVR: gvr("", "v1", "secrets"), Name: "db"}, {Key: "/registry/secrets/shop/db"}} {
+	for _, o := range []pane.Object{{GVR: watchers.GVR("", "v1", "secrets"), Name: "db"}, {Key: "/registry/secrets/shop/db"}} {
 		if !c.Private("yaml", o) || c.Private("yaml", pane.Object{GVR: watchers.Pods()}) {
 			t.Errorf("a search in the text of %+v would be remembered", o)
+		}
+	}
+}
+
+// The namespace of an object can be given as in kubectl. Without one, the tree finds the object.
+func TestXrayArguments(t *testing.T) {
+	c, _ := commandCatalog(t)
+	for line, want := range map[string]string{
+		"xray": "Deployment /", "xray pods -n data": "Pod data/", "xray pods -A": "Pod /", "xray po web-1": "Pod /web-1", "xray po data/web-1": "Pod data/web-1",
+		"xray po web-1 -n data": "Pod data/web-1", "xray po -n data web-1": "Pod data/web-1", "xray -n data po web-1": "Pod data/web-1",
+		"xray po web-1 -n": "write a kind", "xray po web-1 data": "write a kind", "xray po -n Data": "not a valid namespace", "xray nodes": "only works for objects in a namespace",
+	} {
+		r, err := c.Resolve(line, pane.AllNamespaces)
+		got := r.Object.Kind + " " + r.Object.Namespace + "/" + r.Object.Name
+		if err != nil {
+			got = err.Error()
+		}
+		if got != want && (err == nil || !strings.Contains(got, want)) {
+			t.Errorf(":%s: %s, want %s", line, got, want)
 		}
 	}
 }

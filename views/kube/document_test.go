@@ -139,13 +139,13 @@ func TestYAMLFollowsItsObject(t *testing.T) {
 	put := func(version, value string) {
 		cm := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "x", Namespace: "shop", UID: "u", ResourceVersion: version, ManagedFields: []metav1.ManagedFieldsEntry{
 			{Manager: "helm", Operation: "Apply", FieldsV1: metav1.NewFieldsV1(`{"f:data":{"f:colour":{}}}`)}}}, Data: map[string]string{"colour": value, "size": "9"}}
-		o.Put(watchers.Resource{GVR: gvr("", "v1", "configmaps"), Kind: "ConfigMap", Namespaced: true}, cm)
+		o.Put(watchers.Resource{GVR: watchers.GVR("", "v1", "configmaps"), Kind: "ConfigMap", Namespaced: true}, cm)
 	}
 	put("1", "red")
 	e := testenv.OfOrigin(t, o)
 	now := testviews.Now
 	e.Now = func() time.Time { return now }
-	p := testenv.OpenDocument(t, e, newYAML, pane.Object{GVR: gvr("", "v1", "configmaps"), Kind: "ConfigMap", Namespace: "shop", Name: "x", UID: "u"})
+	p := testenv.OpenDocument(t, e, newYAML, pane.Object{GVR: watchers.GVR("", "v1", "configmaps"), Kind: "ConfigMap", Namespace: "shop", Name: "x", UID: "u"})
 	testviews.MustSay(t, testviews.Frame(p, 100, 20), "colour: red")
 	put("2", "blue")
 	for end := time.Now().Add(time.Minute); !strings.Contains(testviews.Frame(p, 100, 20), "colour: blue"); time.Sleep(time.Millisecond) {
@@ -173,7 +173,7 @@ func TestYAMLFollowsItsObject(t *testing.T) {
 func TestFieldOfALine(t *testing.T) {
 	e := testenv.OfObjects(t, true, map[string]string{"/api/v1/namespaces/shop/pods/x": `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"x","namespace":"shop"},"spec":{
 		"containers":[{"args":["a"],"image":"nginx","name":"web","ports":[{"containerPort":80,"name":"http"}]},{"name":"sidecar"}],"nodeName":"n"}}`})
-	p := testenv.OpenDocument(t, e, newYAML, pane.Object{GVR: gvr("", "v1", "pods"), Kind: "Pod", Namespace: "shop", Name: "x"})
+	p := testenv.OpenDocument(t, e, newYAML, pane.Object{GVR: watchers.GVR("", "v1", "pods"), Kind: "Pod", Namespace: "shop", Name: "x"})
 	testviews.Frame(p, 78, 40)
 	for search, want := range map[string]string{"": "pods", "nodeName": "pods.spec.nodeName", "http": "pods.spec.containers.ports.name", "sidecar": "pods.spec.containers.name", "containers": "pods.spec.containers"} {
 		if err := p.(pane.Filterer).SetFilter(search); err != nil {

@@ -22,6 +22,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/watchers"
 )
 
 const editedSecret = "h7Gq2LpX9vTz4Wkd"
@@ -122,7 +123,7 @@ func (r *editRig) question(msg any) pane.Question {
 	if !ok || len(r.saw) != len(r.does) {
 		r.t.Fatalf("no question: %+v after the editor saw %q", msg, r.saw)
 	}
-	return views.NewCatalog(r.env, Views(), "").Confirm(m)
+	return views.NewCatalog(r.env, nil, "").Confirm(m)
 }
 
 // says fails unless a text contains all of these.
@@ -158,7 +159,7 @@ const (
 )
 
 func cart() pane.Object {
-	return pane.Object{GVR: gvr("apps", "v1", "deployments"), Kind: "Deployment", Namespace: "shop", Name: "cart", UID: "u-cart"}
+	return pane.Object{GVR: watchers.GVR("apps", "v1", "deployments"), Kind: "Deployment", Namespace: "shop", Name: "cart", UID: "u-cart"}
 }
 
 // The API server's objections come back into the editor. What others have changed meanwhile stays.
@@ -208,7 +209,7 @@ func TestEditASecret(t *testing.T) {
 	const path = "/api/v1/namespaces/shop/secrets/db"
 	r := newEditRig(t, false, map[string]string{path: `{"kind":"Secret","apiVersion":"v1","metadata":{"name":"db","namespace":"shop","uid":"u-db","resourceVersion":"5"},
 		"data":{"password":"aDdHcTJMcFg5dlR6NFdrZA==","user":"c2hvcA=="}}`})
-	db := pane.Object{GVR: gvr("", "v1", "secrets"), Kind: "Secret", Namespace: "shop", Name: "db", UID: "u-db"}
+	db := pane.Object{GVR: watchers.GVR("", "v1", "secrets"), Kind: "Secret", Namespace: "shop", Name: "db", UID: "u-db"}
 	q := r.asked(db, func(s string) string { return s + "stringData:\n  user: <masked, 4 bytes>\n" }, replace("stringData:\n  user: <masked, 4 bytes>", "stringData:\n  user: market"))
 	r.says(r.saw[0], "password: <masked, ")
 	text := prepared(q.Prepare(*q.Input))

@@ -94,12 +94,5 @@ func (p *faultList) Suggests() keymap.Intent {
 	return ""
 }
 
-// faultsOf is the list of the faults of one kind.
-func faultsOf(of watchers.Resource, namespace string) pane.Ref {
-	return pane.Ref{View: "faults", Namespace: namespace, Object: pane.Object{GVR: of.GVR}, Where: &pane.Where{Label: of.GVR.Resource, Match: func(r watchers.Row) bool {
-		return r.(*faults.Fault).Of.GVR.GroupResource() == of.GVR.GroupResource()
-	}}}
-}
-
 // faultLevels are the words for the severities in JSON.
 var faultLevels = [...]string{finding.Info: "minor", finding.Warning: "partial", finding.Critical: "down"}

@@ -57,7 +57,7 @@ const noForwards = "read-only mode: no port is forwarded, because that connects 
 const readPorts = 3 * time.Second
 
 func forwardTo(t actions.Target) forward.Target {
-	return forward.Target{GroupVersionResource: gvr(t.Group, t.Version, t.Resource), Kind: t.Kind, Namespace: t.Namespace, Name: t.Name}
+	return forward.Target{GroupVersionResource: watchers.GVR(t.Group, t.Version, t.Resource), Kind: t.Kind, Namespace: t.Namespace, Name: t.Name}
 }
 
 // startForwards starts what was typed. If other machines could connect, it asks first.
@@ -219,7 +219,7 @@ func (p *forwards) Sync() bool {
 		if err != nil || len(ports) != 1 { // the file is not ours alone
 			continue
 		}
-		row := forwardRow{Target: forward.Target{GroupVersionResource: gvr(s.Group, s.Version, s.Resource), Kind: s.Kind, Namespace: s.Namespace, Name: s.Name}, port: ports[0], as: s.As}
+		row := forwardRow{Target: forward.Target{GroupVersionResource: watchers.GVR(s.Group, s.Version, s.Resource), Kind: s.Kind, Namespace: s.Namespace, Name: s.Name}, port: ports[0], as: s.As}
 		if i := slices.IndexFunc(fresh, func(f forwardRow) bool { return f.ID() == row.ID() }); i >= 0 {
 			fresh[i].as = s.As
 		} else {

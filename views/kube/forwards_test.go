@@ -40,7 +40,7 @@ func forwardingEnv(t *testing.T, readOnly bool) (*views.Env, string) {
 	file := filepath.Join(t.TempDir(), "fathom", "journal.jsonl")
 	env.Runner = actions.NewRunner(env.Cluster, journal.New(file), "test")
 	env.Memory = &remember.Memory{}
-	views.NewCatalog(env, Views(), "")
+	views.NewCatalog(env, nil, "")
 	return env, file
 }
 

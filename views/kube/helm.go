@@ -52,7 +52,7 @@ func (r *releaseRow) updated() time.Time {
 	return r.Created
 }
 
-var secretResource = watchers.Resource{GVR: gvr("", "v1", "secrets"), Kind: "Secret", Namespaced: true}
+var secretResource = watchers.Resource{GVR: watchers.GVR("", "v1", "secrets"), Kind: "Secret", Namespaced: true}
 
 func helmView() views.View {
 	return views.View{

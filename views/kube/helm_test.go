@@ -1,6 +1,8 @@
 package kube
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -19,6 +21,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/internal/config/settings"
+	"fathom/internal/mask"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
@@ -111,7 +114,7 @@ func openReleases(t *testing.T, o *testorigin.Origin, more ...func(*views.Env)) 
 	for _, change := range more {
 		change(env)
 	}
-	return &testenv.Walker{T: t, Catalog: views.NewCatalog(env, Views(), "shop")}, started
+	return &testenv.Walker{T: t, Catalog: views.NewCatalog(env, []views.View{helmView(), releaseDiffView()}, "shop")}, started
 }
 
 // d compares a revision with the last one before it, however many are missing. A secret that has changed is marked, and not shown.
@@ -237,7 +240,7 @@ func TestHelmNamesWhatIsLost(t *testing.T) {
 	o := testorigin.New()
 	o.Put(secretResource, recorded(helmSecret("web", 2, "", "", ""), string(record)), recorded(helmSecret("web", 1, "", "", ""),
 		`{"apply_method": "ssa", "hooks": [{"events": ["pre-rollback"], "manifest": "{apiVersion: batch/v1, kind: Job, metadata: {name: migrate}}"}]}`))
-	o.Put(watchers.Resource{GVR: gvr("", "v1", "persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Namespaced: true},
+	o.Put(watchers.Resource{GVR: watchers.GVR("", "v1", "persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Namespaced: true},
 		&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data", Namespace: "shop"}, Spec: corev1.PersistentVolumeClaimSpec{VolumeName: "pv"}})
 	w, _ := openReleases(t, o)
 	w.Command("helm", "deployed")
@@ -252,5 +255,36 @@ func TestHelmNamesWhatIsLost(t *testing.T) {
 				t.Errorf("%s: risk %d, %v, want %q in\n%s", key, a.Risk, err, want, got)
 			}
 		}
+	}
+}
+
+// Values and manifests of a release can contain secrets.
+func TestReleaseIsMasked(t *testing.T) {
+	var zipped bytes.Buffer
+	z := gzip.NewWriter(&zipped)
+	z.Write([]byte(`{"chart": {"metadata": {"name": "pg", "version": "1.2.3"}}, "config": {"auth": {"password": "hunter2hunter2"}, "size": 3, "v": "s3cr3ts3cr3t", "w": "h00kh00k"}, "hooks": [{"manifest": "kind: Secret\nstringData: {x: h00kh00k}"}],
+		"manifest": "---\nkind: Secret\napiVersion: v1\nstringData:\n  key: s3cr3ts3cr3t\n---\nkind: Service\napiVersion: v1\nmetadata:\n  name: pg\n---\n# Source: pg/templates/job.yaml\nkind: Job\n  a: s3cr3ts3cr3t\n"}`))
+	z.Close()
+	b64 := base64.StdEncoding.EncodeToString
+	rel, err := decodeRelease(b64([]byte(b64(zipped.Bytes()))))
+	if err == nil {
+		err = rel.parse(context.Background())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	maskReleases(mask.Options{}, rel)
+	text := rel.text()
+	for _, secret := range []string{"hunter2", "s3cr3t", "h00k"} {
+		if strings.Contains(text, secret) {
+			t.Errorf("%s is shown:\n%s", secret, text)
+		}
+	}
+	if !strings.Contains(text, "pg 1.2.3") || !strings.Contains(text, "size: 3") || !strings.Contains(text, "kind: Service") ||
+		!strings.Contains(text, "---\n# This manifest is not valid YAML, so it is not shown: it comes from pg/templates/job.yaml.\n") {
+		t.Errorf("text:\n%s", text)
+	}
+	if name, revision, ok := releaseName("sh.helm.release.v1.my.db.v12"); !ok || name != "my.db" || revision != 12 {
+		t.Errorf("%s %d %v", name, revision, ok)
 	}
 }

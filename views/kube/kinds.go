@@ -88,10 +88,6 @@ func resourceViews() []views.View {
 	})
 }
 
-func gvr(group, version, resource string) schema.GroupVersionResource {
-	return schema.GroupVersionResource{Group: group, Version: version, Resource: resource}
-}
-
 func classStyle(c watchers.PodClass) theme.Style {
 	return [...]theme.Style{
 		watchers.PodRunning: theme.Good, watchers.PodNotReady: theme.Warn, watchers.PodStarting: theme.Info, watchers.PodPending: theme.Pending,
@@ -278,7 +274,7 @@ func nodeKind() Kind {
 		},
 		Down: func(r watchers.Row) (pane.Ref, bool) {
 			name := r.GetName()
-			return pane.Ref{View: "pods", Namespace: pane.AllNamespaces, Object: pane.Object{GVR: gvr("", "v1", "nodes"), Kind: "Node", Name: name},
+			return pane.Ref{View: "pods", Namespace: pane.AllNamespaces, Object: pane.Object{GVR: watchers.GVR("", "v1", "nodes"), Kind: "Node", Name: name},
 				Where: &pane.Where{Label: "node/" + name, Within: watchers.OnNode(name)}}, true
 		},
 	}
@@ -428,4 +424,25 @@ func serviceKind() Kind {
 		},
 		Down: func(r watchers.Row) (pane.Ref, bool) { return belowService(r.(S)) },
 	}
+}
+
+// classOrder is the order in which classes of pods are listed, worst first.
+var classOrder = [...]watchers.PodClass{watchers.PodFailing, watchers.PodUnknown, watchers.PodPending, watchers.PodNotReady,
+	watchers.PodRunning, watchers.PodStarting, watchers.PodTerminating, watchers.PodCompleted}
+
+// classRank contains the position of each class in classOrder.
+var classRank = func() (rank [len(classOrder)]int) {
+	for i, class := range classOrder {
+		rank[class] = i
+	}
+	return rank
+}()
+
+// kindOf returns the declaration of a resource with typed rows, or the zero Kind.
+func kindOf(gvr schema.GroupVersionResource) Kind {
+	all := Typed()
+	if i := slices.IndexFunc(all, func(k Kind) bool { return k.GVR == gvr }); i >= 0 {
+		return all[i]
+	}
+	return Kind{}
 }

@@ -97,7 +97,7 @@ func workloadWord(w *watchers.WorkloadRow) string {
 
 // podsOfWorkload opens the pods of a workload.
 func podsOfWorkload(w *watchers.WorkloadRow) (pane.Ref, bool) {
-	gvr := gvr("apps", "v1", workloadResources[w.Kind])
+	gvr := watchers.GVR("apps", "v1", workloadResources[w.Kind])
 	ref, ok := podsOf(w.Namespace, strings.ToLower(w.Kind)+"/"+w.Name, w.Selector)
 	ref.Object = pane.Object{GVR: gvr, Kind: w.Kind, Namespace: w.Namespace, Name: w.Name, UID: w.UID}
 	return ref, ok
@@ -281,4 +281,12 @@ func cronJobKind() Kind {
 				Within: watchers.OwnedBy(c.Namespace, "CronJob", c.Name)}}, true
 		},
 	}
+}
+
+// joinWith joins a and b with sep, unless one of them is empty.
+func joinWith(a, sep, b string) string {
+	if a == "" || b == "" {
+		return a + b
+	}
+	return a + sep + b
 }

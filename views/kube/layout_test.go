@@ -17,7 +17,7 @@ import (
 // What the configuration says about a list is on screen, also if it changes while the list is open, and whether fathom or the
 // server declares the columns.
 func TestListsFollowTheConfiguration(t *testing.T) {
-	machines := watchers.Resource{GVR: gvr("kubevirt.example.io", "v1", "machines"), Kind: "Machine", Namespaced: true}
+	machines := watchers.Resource{GVR: watchers.GVR("kubevirt.example.io", "v1", "machines"), Kind: "Machine", Namespaced: true}
 	o := testorigin.New()
 	o.Fill(machines, 3, "some text")
 	env := testenv.OfOrigin(t, o)
@@ -50,7 +50,7 @@ func TestListsFollowTheConfiguration(t *testing.T) {
 	}
 	open := func(view string) pane.Pane {
 		t.Helper()
-		p, err := views.NewCatalog(env, Views(), "").Pane(pane.Ref{View: view, Namespace: "shop"})
+		p, err := views.NewCatalog(env, resourceViews(), "").Pane(pane.Ref{View: view, Namespace: "shop"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -69,7 +69,7 @@ func TestListsFollowTheConfiguration(t *testing.T) {
 
 	env.Hub = o.Hub(t)
 	lay("{machines: {columns: [{SAYS: .spec.text}]}}")
-	c := views.NewCatalog(env, Views(), "")
+	c := views.NewCatalog(env, resourceViews(), "")
 	if err := c.WaitForResources(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -334,3 +334,12 @@ func (p *logs) nextContainer() tea.Cmd {
 	p.reopen()
 	return nil
 }
+
+// logScope takes a label selector for one of pods, as in ":logs app=web". A filter of another sort is for the lines.
+func logScope(r *pane.Ref) {
+	if sel, ok := strings.CutPrefix(r.Filter, "-l "); ok && r.Where == nil {
+		if of, ok := podsOf(r.Namespace, sel, sel); ok {
+			r.Where, r.Filter = of.Where, ""
+		}
+	}
+}

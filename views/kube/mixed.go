@@ -2,10 +2,8 @@ package kube
 
 import (
 	"context"
-	"slices"
 
 	tea "charm.land/bubbletea/v2"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/actions"
 	"fathom/keymap"
@@ -58,15 +56,6 @@ func objectColumn() views.Column {
 	return views.Styled("NAME", "name", func(r watchers.Row) (string, theme.Style) { return r.GetName(), theme.Strong }).WithWidth(24).WithMax(40).WithPriority(0)
 }
 
-// kindOf returns the declaration of a resource with typed rows, or the zero Kind.
-func kindOf(gvr schema.GroupVersionResource) Kind {
-	all := Typed()
-	if i := slices.IndexFunc(all, func(k Kind) bool { return k.GVR == gvr }); i >= 0 {
-		return all[i]
-	}
-	return Kind{}
-}
-
 // object returns the kind of a row's object, and the object's own row. If it has none, that is the row of the list.
 func (p *mixed) object(r watchers.Row) (Kind, watchers.Row) {
 	of, row := p.of(r)
@@ -104,9 +93,9 @@ func (p *mixed) Preview() (pane.Ref, string) { return views.Preview(p) }
 func (p *mixed) OtherSide() tea.Cmd          { return views.WithObject(p, p.Env.KeyOf) }
 func (p *mixed) CrossCheck() tea.Cmd         { return views.WithObject(p, p.Env.CrossCheck) }
 
-// withTyped calls do with the typed row of the selected object, which it reads first if only its name is known. The row is nil if its
+// WithTyped calls do with the typed row of the selected object, which it reads first if only its name is known. The row is nil if its
 // kind has none.
-func (p *mixed) withTyped(do func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd {
+func (p *mixed) WithTyped(do func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd {
 	return views.WithObject(p, func(o pane.Object) tea.Cmd {
 		_, row := p.of(p.Row())
 		if _, unread := row.(*watchers.TableRow); row != nil && !unread {
@@ -126,19 +115,9 @@ func (p *mixed) withTyped(do func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd {
 	})
 }
 
-// withTyped calls do with the selected object of any list, and its typed row.
-func withTyped(p views.OnObject, do func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd {
-	if m, ok := p.(interface {
-		withTyped(func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd
-	}); ok {
-		return m.withTyped(do)
-	}
-	return views.WithRow(p, do)
-}
-
 // enter opens what is below the selected object, such as its pods, or its YAML.
 func (p *mixed) enter(watchers.Row) tea.Cmd {
-	return p.withTyped(func(o pane.Object, row watchers.Row) tea.Cmd { return goDown(p.Env, kindOf(o.GVR), o, row) })
+	return p.WithTyped(func(o pane.Object, row watchers.Row) tea.Cmd { return goDown(p.Env, kindOf(o.GVR), o, row) })
 }
 
 // inItsList opens the selected object in the list of its kind.

@@ -27,3 +27,13 @@ func goToNode(p views.OnObject) tea.Cmd {
 		return views.Toast("the pod is not on a node yet", false)
 	})
 }
+
+// withTyped calls do with the selected object of any list, and its typed row. A list of several kinds reads that itself.
+func withTyped(p views.OnObject, do func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd {
+	if m, ok := p.(interface {
+		WithTyped(func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd
+	}); ok {
+		return m.WithTyped(do)
+	}
+	return views.WithRow(p, do)
+}

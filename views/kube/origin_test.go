@@ -19,7 +19,7 @@ import (
 // is denied, it says so.
 func TestViewsOfAnyOrigin(t *testing.T) {
 	const n, hostile = 30, "x\x1b[2J\u202e\n"
-	machines := watchers.Resource{GVR: gvr("kubevirt.example.io", "v1", "machines"), Kind: "Machine", Namespaced: true}
+	machines := watchers.Resource{GVR: watchers.GVR("kubevirt.example.io", "v1", "machines"), Kind: "Machine", Namespaced: true}
 	full, empty, denied := testorigin.New(), testorigin.New(), testorigin.New()
 	shown := []string{"machines.kubevirt.example.io"}
 	kinds := []watchers.Resource{machines}

@@ -126,7 +126,7 @@ func millis(d time.Duration) string {
 
 func leaseLine(l watchers.Lease, now time.Time) overviewLine {
 	out := overviewLine{id: "lease/" + l.Name, name: strings.TrimPrefix(l.Name, "kube-"), kind: "Lease", namespace: "kube-system", at: l.Renewed,
-		ref: &pane.Ref{View: "yaml", Namespace: "kube-system", Object: pane.Object{GVR: gvr("coordination.k8s.io", "v1", "leases"), Kind: "Lease",
+		ref: &pane.Ref{View: "yaml", Namespace: "kube-system", Object: pane.Object{GVR: watchers.GVR("coordination.k8s.io", "v1", "leases"), Kind: "Lease",
 			Namespace: "kube-system", Name: l.Name}}}
 	switch {
 	case !l.Found && l.Err == "":
@@ -214,18 +214,6 @@ func (d *overviewData) nodesSection(now time.Time) overviewSection {
 
 func join(a, b string) string { return joinWith(a, " · ", b) }
 
-// classRank contains the position of each class in classOrder.
-var classRank = func() (rank [len(classOrder)]int) {
-	for i, class := range classOrder {
-		rank[class] = i
-	}
-	return rank
-}()
-
-// classOrder is the order in which classes of pods are listed, worst first.
-var classOrder = [...]watchers.PodClass{watchers.PodFailing, watchers.PodUnknown, watchers.PodPending, watchers.PodNotReady,
-	watchers.PodRunning, watchers.PodStarting, watchers.PodTerminating, watchers.PodCompleted}
-
 func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSection {
 	s, l, ok := d.section("Pods", now, pane.Ref{View: "pods", Namespace: d.namespace}, watchers.Key{GVR: watchers.Pods(), Namespace: d.namespace})
 	if s.swap = true; !ok {
@@ -278,14 +266,6 @@ func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSecti
 	s.worstFirst()
 	s.compact = len(s.list)
 	return s
-}
-
-// joinWith joins a and b with sep, unless one of them is empty.
-func joinWith(a, sep, b string) string {
-	if a == "" || b == "" {
-		return a + b
-	}
-	return a + sep + b
 }
 
 func (d *overviewData) workloadsSection(now time.Time) overviewSection {

@@ -14,6 +14,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
+	"fathom/views"
 	"fathom/watchers"
 )
 
@@ -234,7 +235,7 @@ func TestPlacementDrillDown(t *testing.T) {
 	if r.View != "pods" || !r.Where.Within.Holds(on("worker-01")) || r.Where.Within.Holds(on("worker-02")) {
 		t.Errorf("a node leads to %+v", r)
 	}
-	if r := testviews.Opened(t, press(p, "object.yaml")); r.View != "yaml" || r.Object.Kind != "Node" || r.Object.UID != "uid-worker-01" {
+	if r := testviews.Opened(t, views.NewCatalog(p.env, nil, "").Do(p, "object.yaml")); r.View != "yaml" || r.Object.Kind != "Node" || r.Object.UID != "uid-worker-01" {
 		t.Errorf("y on a node leads to %+v", r)
 	}
 	p.Do(keymap.Bottom)

@@ -46,7 +46,7 @@ func pluginEnv(t *testing.T, name string, readOnly bool) (c *views.Catalog, p *r
 		{Name: "elsewhere", Command: "echo", Scopes: []string{"nodes"}},
 	}
 	env.HotKeys = []k9s.HotKey{{Name: "same", ShortCut: "Shift-9", Command: "$RESOURCE_NAME $NAMESPACE"}}
-	c = views.NewCatalog(env, slices.Concat(Views(), views.Views()), "")
+	c = views.NewCatalog(env, slices.Concat(resourceViews(), views.Views()), "")
 	opened, err := c.Pane(pane.Ref{View: "pods"})
 	if err != nil {
 		t.Fatal(err)

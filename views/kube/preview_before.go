@@ -206,7 +206,7 @@ func configured(ctx context.Context, env *views.Env, namespace string, spec *cor
 	ctx, enough := context.WithCancel(ctx)
 	defer enough()
 	read := 0
-	_ = env.Hub.EachMeta(ctx, gvr("", "v1", "configmaps"), namespace, func(o *unstructured.Unstructured) { // what was read before an error counts
+	_ = env.Hub.EachMeta(ctx, watchers.GVR("", "v1", "configmaps"), namespace, func(o *unstructured.Unstructured) { // what was read before an error counts
 		if read++; read == most {
 			enough()
 		}

@@ -184,7 +184,7 @@ func aboutNode(s *subject) {
 
 func aboutNamespace(s *subject) {
 	s.pods(watchers.Selection{Namespace: s.of.Name}, false)
-	quotas, _, err := s.env.Hub.Objects(s.ctx, watchers.Selection{GVR: gvr("", "v1", "resourcequotas"), Namespace: s.of.Name})
+	quotas, _, err := s.env.Hub.Objects(s.ctx, watchers.Selection{GVR: watchers.GVR("", "v1", "resourcequotas"), Namespace: s.of.Name})
 	if err != nil {
 		s.fact("Quota", whyNot(err, "list quotas", s.of.Name))
 	}

@@ -296,10 +296,10 @@ func TestPreviewOfKinds(t *testing.T) {
 			"Taints gpu:NoSchedule", "No events."}},
 		{"Namespace", watchers.Namespaces(), "shop", []string{"Active", "Pods 1 failing, 1 running", "web-0 CrashLoopBackOff: exit code 1", "pods", "2 of 2 used"}},
 		{"Service", watchers.Services(), "x", []string{"ClusterIP", "80/TCP", "It has no endpoints: no pod with the labels app=web has an address.", "Selector app=web"}},
-		{"ConfigMap", gvr("", "v1", "configmaps"), "x", []string{"app.conf 36 B", "listen 80", "password=<masked", "level debug"}},
-		{"PersistentVolumeClaim", gvr("", "v1", "persistentvolumeclaims"), "disk", []string{"Pending", "Asks for 1Gi", "Class ssd", "Used by web-1"}},
+		{"ConfigMap", watchers.GVR("", "v1", "configmaps"), "x", []string{"app.conf 36 B", "listen 80", "password=<masked", "level debug"}},
+		{"PersistentVolumeClaim", watchers.GVR("", "v1", "persistentvolumeclaims"), "disk", []string{"Pending", "Asks for 1Gi", "Class ssd", "Used by web-1"}},
 		{"CronJob", watchers.CronJobs(), "x", []string{"suspended", "* * * * *", "It is suspended: it starts no jobs.", "Runs Failed 2m ago: too slow"}},
-		{"Thing", gvr("example.io", "v1", "things"), "x", []string{"Ready", "address 10.0.0.1", "size 3", "token <masked", "zones a, b"}},
+		{"Thing", watchers.GVR("example.io", "v1", "things"), "x", []string{"Ready", "address 10.0.0.1", "size 3", "token <masked", "zones a, b"}},
 	} {
 		e := testenv.OfServer(t, srv, true)
 		o := pane.Object{GVR: c.gvr, Kind: c.kind, Namespace: "shop", Name: c.name}

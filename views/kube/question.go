@@ -85,7 +85,7 @@ func checkVerb(ctx context.Context, h *watchers.Hub, verb string) error {
 	}
 	for _, plural := range []string{"clusterroles", "roles"} {
 		named := false
-		err := h.Each(ctx, gvr("rbac.authorization.k8s.io", "v1", plural), pane.AllNamespaces, func(o *unstructured.Unstructured) {
+		err := h.Each(ctx, watchers.GVR("rbac.authorization.k8s.io", "v1", plural), pane.AllNamespaces, func(o *unstructured.Unstructured) {
 			var r rbacv1.ClusterRole
 			named = named || runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &r) == nil &&
 				slices.ContainsFunc(r.Rules, func(rule rbacv1.PolicyRule) bool { return slices.Contains(rule.Verbs, verb) })

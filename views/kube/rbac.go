@@ -183,9 +183,9 @@ func rulesView() views.View {
 
 func roleObject(kind, namespace, name string) pane.Object {
 	if kind == "ClusterRole" {
-		return pane.Object{GVR: gvr("rbac.authorization.k8s.io", "v1", "clusterroles"), Kind: kind, Name: name}
+		return pane.Object{GVR: watchers.GVR("rbac.authorization.k8s.io", "v1", "clusterroles"), Kind: kind, Name: name}
 	}
-	return pane.Object{GVR: gvr("rbac.authorization.k8s.io", "v1", "roles"), Kind: kind, Namespace: namespace, Name: name}
+	return pane.Object{GVR: watchers.GVR("rbac.authorization.k8s.io", "v1", "roles"), Kind: kind, Namespace: namespace, Name: name}
 }
 
 // grantsOf returns what a service account may do, by itself and as a member of the groups that every service account belongs to.
@@ -206,7 +206,7 @@ func grantsOf(ctx context.Context, h *watchers.Hub, namespace, name string) (out
 	}
 	var roles []bound
 	for _, plural := range []string{"clusterrolebindings", "rolebindings"} {
-		err = h.Each(ctx, gvr("rbac.authorization.k8s.io", "v1", plural), pane.AllNamespaces, func(o *unstructured.Unstructured) {
+		err = h.Each(ctx, watchers.GVR("rbac.authorization.k8s.io", "v1", plural), pane.AllNamespaces, func(o *unstructured.Unstructured) {
 			var b rbacv1.ClusterRoleBinding // a RoleBinding has the same fields
 			if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &b) != nil || !slices.ContainsFunc(b.Subjects, means) {
 				return
@@ -312,11 +312,4 @@ func newRules(env *views.Env, r pane.Ref, scope string, read func(context.Contex
 		None: "No rule allows this.",
 	})
 	return rulesList{p}, err
-}
-
-// rulesOf opens what a role or a binding allows, or what a service account may do.
-func rulesOf(of watchers.Resource) func(r watchers.Row) (pane.Ref, bool) {
-	return func(r watchers.Row) (pane.Ref, bool) {
-		return pane.Ref{View: "rules", Namespace: r.GetNamespace(), Object: pane.Object{GVR: of.GVR, Kind: of.Kind, Namespace: r.GetNamespace(), Name: r.GetName(), UID: r.ID()}}, true
-	}
 }

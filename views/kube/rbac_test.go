@@ -3,6 +3,7 @@ package kube
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -189,5 +190,74 @@ func TestRulesWithoutEffect(t *testing.T) {
 		if got := (question{Access: cluster.Access{Verb: "create", Resource: "pods", Subresource: sub}}).allowedBy(&named); got != want {
 			t.Errorf("create pods/%s: %v", sub, got)
 		}
+	}
+}
+
+func TestRules(t *testing.T) {
+	rules := []rbacv1.PolicyRule{
+		{Verbs: []string{"get", "list"}, APIGroups: []string{"", "apps"}, Resources: []string{"pods", "deployments/scale"}},
+		{Verbs: []string{"delete", "bind"}, APIGroups: []string{""}, Resources: []string{"pods"}},
+		{Verbs: []string{"get"}, NonResourceURLs: []string{"/metrics"}},
+	}
+	rows := map[string]*ruleRow{}
+	for _, r := range matrix(rules) {
+		rows[r.GetName()] = r.(*ruleRow)
+	}
+	if r := rows["pods"]; r == nil || !r.may("get") || !r.may("delete") || r.may("create") || r.others() != "bind" || rows["deployments.apps/scale"] == nil || rows["/metrics"] == nil {
+		t.Errorf("rows %v", rows)
+	}
+	for _, c := range []struct {
+		ask  cluster.Access
+		want bool
+	}{
+		{cluster.Access{Verb: "get", Resource: "pods"}, true},
+		{cluster.Access{Verb: "create", Resource: "pods"}, false},
+		{cluster.Access{Verb: "get", Group: "apps", Resource: "deployments", Subresource: "scale"}, true},
+		{cluster.Access{Verb: "get", Group: "apps", Resource: "deployments"}, false},
+	} {
+		if got := slices.ContainsFunc(rules, func(r rbacv1.PolicyRule) bool { return question{Access: c.ask}.allowedBy(&r) }); got != c.want {
+			t.Errorf("%s: %v", c.ask, got)
+		}
+	}
+}
+
+// Enter on a service account opens what it may do and where, and on a binding what it allows.
+func TestRulesOfAccountsAndBindings(t *testing.T) {
+	const api, list = "/apis/rbac.authorization.k8s.io/v1/", `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"%sList","metadata":{},"items":[%s]}`
+	role := func(kind, verb string) string {
+		return `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"` + kind + `","metadata":{"name":"r"},"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["` + verb + `"]}]}`
+	}
+	binding := `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"RoleBinding","metadata":{"name":"b","namespace":"shop","uid":"u"},"roleRef":{"kind":"Role","name":"r"},
+		"subjects":[{"kind":"ServiceAccount","namespace":"data","name":"robot"}]}`
+	all := `{"metadata":{"name":"all"},"roleRef":{"kind":"ClusterRole","name":"r"},"subjects":[{"kind":"Group","name":"system:serviceaccounts"}]},
+		{"metadata":{"name":"others"},"roleRef":{"kind":"ClusterRole","name":"admin"},"subjects":[{"kind":"ServiceAccount","namespace":"shop","name":"robot"}]}`
+	env := testenv.OfObjects(t, true, map[string]string{
+		api + "clusterrolebindings": fmt.Sprintf(list, "ClusterRoleBinding", all), api + "rolebindings": fmt.Sprintf(list, "RoleBinding", binding),
+		api + "clusterroles/r": role("ClusterRole", "list"), api + "namespaces/shop/roles/r": role("Role", "get"), api + "namespaces/shop/rolebindings/b": binding,
+	})
+	for _, c := range []struct {
+		of   watchers.Resource
+		row  watchers.Row
+		want string
+	}{
+		{watchers.Resource{GVR: watchers.GVR("", "v1", "serviceaccounts"), Kind: "ServiceAccount"}, &watchers.Meta{Namespace: "data", Name: "robot"}, "everywhere list, shop get"},
+		{watchers.Resource{GVR: watchers.GVR("rbac.authorization.k8s.io", "v1", "rolebindings"), Kind: "RoleBinding"}, &watchers.Meta{Namespace: "shop", Name: "b", UID: "u"}, " get"},
+	} {
+		to, _ := rulesOf(c.of)(c.row)
+		p, err := rulesView().Open(env, to)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.Open()
+		testviews.CarryOut(p.(pane.Starter).Start())
+		var got []string
+		for _, r := range p.(rulesList).Shown.All() {
+			got = append(got, r.(*ruleRow).where+" "+strings.Join(slices.Sorted(maps.Keys(r.(*ruleRow).verbs)), ","))
+		}
+		slices.Sort(got)
+		if strings.Join(got, ", ") != c.want {
+			t.Errorf("%s: %q, want %q, %+v", c.of.Kind, got, c.want, p.State())
+		}
+		p.Close()
 	}
 }

@@ -104,3 +104,23 @@ func otherKeys() map[string][]views.Key {
 	}
 	return out
 }
+
+// belongsKey opens the tree of an object.
+func belongsKey() views.Key {
+	return views.ObjectKey("object.xray", "B", "what belongs to it", func(_ *views.Env, o pane.Object) tea.Cmd {
+		return views.Open(pane.Ref{View: "xray", Namespace: o.Namespace, Object: o})
+	})
+}
+
+func usedByKey() views.Key {
+	return views.ObjectKey("object.used-by", "u", "used by", func(_ *views.Env, o pane.Object) tea.Cmd {
+		return views.Open(pane.Ref{View: "usedby", Namespace: o.Namespace, Object: o})
+	}).Hinted()
+}
+
+// rulesOf opens what a role or a binding allows, or what a service account may do.
+func rulesOf(of watchers.Resource) func(r watchers.Row) (pane.Ref, bool) {
+	return func(r watchers.Row) (pane.Ref, bool) {
+		return pane.Ref{View: "rules", Namespace: r.GetNamespace(), Object: pane.Object{GVR: of.GVR, Kind: of.Kind, Namespace: r.GetNamespace(), Name: r.GetName(), UID: r.ID()}}, true
+	}
+}

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"fathom/actions"
+	"fathom/analysis/faults"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/draw"
@@ -237,3 +238,10 @@ func ageColumn() views.Column {
 
 // uidColumn is for scripts, because another object may later have the same name.
 func uidColumn() views.Column { return views.Data("uid", func(r watchers.Row) any { return r.ID() }) }
+
+// faultsOf is the list of the faults of one kind.
+func faultsOf(of watchers.Resource, namespace string) pane.Ref {
+	return pane.Ref{View: "faults", Namespace: namespace, Object: pane.Object{GVR: of.GVR}, Where: &pane.Where{Label: of.GVR.Resource, Match: func(r watchers.Row) bool {
+		return r.(*faults.Fault).Of.GVR.GroupResource() == of.GVR.GroupResource()
+	}}}
+}

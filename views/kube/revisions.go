@@ -31,8 +31,8 @@ import (
 
 // Where the API server keeps the revisions of a Deployment, and those of StatefulSets and DaemonSets.
 var (
-	replicaSets         = gvr("apps", "v1", "replicasets")
-	controllerRevisions = gvr("apps", "v1", "controllerrevisions")
+	replicaSets         = watchers.GVR("apps", "v1", "replicasets")
+	controllerRevisions = watchers.GVR("apps", "v1", "controllerrevisions")
 )
 
 // revisionOf is the annotation with the number of a ReplicaSet's revision, and changeCause the one with the reason for it.

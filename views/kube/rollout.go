@@ -14,7 +14,7 @@ func RolloutOf(h *watchers.Hub) func(context.Context, actions.Target) (views.Rol
 	return func(ctx context.Context, t actions.Target) (views.Rollout, error) {
 		ctx, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
-		rows, _, err := h.Some(ctx, watchers.Selection{GVR: gvr(t.Group, t.Version, t.Resource), Namespace: t.Namespace, Fields: "metadata.name=" + t.Name,
+		rows, _, err := h.Some(ctx, watchers.Selection{GVR: watchers.GVR(t.Group, t.Version, t.Resource), Namespace: t.Namespace, Fields: "metadata.name=" + t.Name,
 			Match: func(r watchers.Row) bool { return r.ID() == t.UID }})
 		if err != nil {
 			return views.Rollout{}, err

@@ -23,7 +23,7 @@ func do(p pane.Pane, in keymap.Intent) tea.Msg { return testviews.CarryOut(press
 
 // press performs an intent as its key does.
 func press(p pane.Pane, in keymap.Intent) tea.Cmd {
-	return views.NewCatalog(testenv.Picture(false), Views(), "").Do(p, in)
+	return views.NewCatalog(testenv.Picture(false), []views.View{yamlView(), describeView()}, "").Do(p, in)
 }
 
 const (

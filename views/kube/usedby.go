@@ -3,8 +3,6 @@ package kube
 import (
 	"cmp"
 
-	tea "charm.land/bubbletea/v2"
-
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
@@ -13,12 +11,6 @@ import (
 // usedByView lists what refers to an object.
 func usedByView() views.View {
 	return mixedView(views.View{Name: "usedby", Object: true, Title: "Used by", Open: newUsedBy})
-}
-
-func usedByKey() views.Key {
-	return views.ObjectKey("object.used-by", "u", "used by", func(_ *views.Env, o pane.Object) tea.Cmd {
-		return views.Open(pane.Ref{View: "usedby", Namespace: o.Namespace, Object: o})
-	}).Hinted()
 }
 
 func newUsedBy(env *views.Env, r pane.Ref) (pane.Pane, error) {

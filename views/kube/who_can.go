@@ -110,7 +110,7 @@ func whoCan(ctx context.Context, h *watchers.Hub, q question, namespace string) 
 			return
 		}
 		var unclear error
-		err = h.Each(ctx, gvr("rbac.authorization.k8s.io", "v1", plural), ns, func(o *unstructured.Unstructured) { unclear = cmp.Or(unclear, do(o)) })
+		err = h.Each(ctx, watchers.GVR("rbac.authorization.k8s.io", "v1", plural), ns, func(o *unstructured.Unstructured) { unclear = cmp.Or(unclear, do(o)) })
 		if err = cmp.Or(err, unclear); err != nil {
 			err = fmt.Errorf("reading %s: %w", plural, err)
 		}

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	tea "charm.land/bubbletea/v2"
-
 	"fathom/analysis/xray"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -20,13 +18,6 @@ func xrayView() views.View {
 	return mixedView(views.View{
 		Name: "xray", Aliases: []string{"xr", "tree"}, Help: "what belongs together: xray deploy, xray sts NAME, or B on an object",
 		Arg: xrayArg, Expects: []views.Argument{views.AResource, views.AnObject}, Open: newXray,
-	})
-}
-
-// belongsKey opens the tree of an object.
-func belongsKey() views.Key {
-	return views.ObjectKey("object.xray", "B", "what belongs to it", func(_ *views.Env, o pane.Object) tea.Cmd {
-		return views.Open(pane.Ref{View: "xray", Namespace: o.Namespace, Object: o})
 	})
 }
 

@@ -1,0 +1,71 @@
+package kube
+
+import (
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/internal/figure"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/watchers"
+)
+
+// logKeys are those of everything that has pods: workloads, jobs, services, namespaces.
+func logKeys() []views.Key {
+	return []views.Key{
+		views.NewKey("object.logs", "l", "logs", logsOfPods("logs")).Having().Hinted(),
+		views.NewKey("object.logs-previous", "p", "logs of the previous runs", logsOfPods("logs-previous")).Having(),
+	}
+}
+
+// logsOfPods opens the logs of all pods of what the cursor is on.
+func logsOfPods(view string) func(views.OnObject) tea.Cmd {
+	return func(p views.OnObject) tea.Cmd {
+		return withTyped(p, func(_ pane.Object, r watchers.Row) tea.Cmd { return logsBelow(view, r) })
+	}
+}
+
+func logsBelow(view string, r watchers.Row) tea.Cmd {
+	ref, ok := podsBelow(r)
+	if !ok {
+		return views.Toast("it has no pods, because it has no selector", false)
+	}
+	ref.View, ref.Filter = view, ""
+	return views.Open(ref)
+}
+
+// logsOfMarked opens the logs of the marked pods together, or else that of the selected one.
+func logsOfMarked(view string) func(views.OnObject) tea.Cmd {
+	return func(p views.OnObject) tea.Cmd {
+		list, ok := p.(*resource)
+		if !ok || list.Table.MarkCount() == 0 {
+			return views.Show(view)(p)
+		}
+		marked := map[string]bool{}
+		for _, id := range list.Table.Marked() {
+			marked[id] = true
+		}
+		return views.Open(pane.Ref{View: view, Namespace: list.Opened.Namespace, Where: &pane.Where{
+			Label: figure.Plural(len(marked), "marked pod"), None: "The marked pods are gone.", Match: func(r watchers.Row) bool { return marked[r.ID()] }}})
+	}
+}
+
+// podsBelow is the list of all pods that belong to a row.
+func podsBelow(r watchers.Row) (pane.Ref, bool) {
+	ns := r.GetNamespace()
+	switch r := r.(type) {
+	case *watchers.WorkloadRow:
+		return podsOfWorkload(r)
+	case *watchers.ServiceRow:
+		return podsOf(ns, "service/"+r.Name, r.Selector)
+	case *watchers.JobRow:
+		return podsOf(ns, "job/"+r.Name, r.Selector)
+	case *watchers.CronJobRow:
+		return pane.Ref{View: "pods", Namespace: ns, Where: &pane.Where{Label: "cronjob/" + r.Name, Within: watchers.InNamespace(ns), Match: func(p watchers.Row) bool {
+			pod, ok := p.(*watchers.PodRow)
+			return ok && pod.Owner.Kind == "Job" && watchers.OfCronJob(pod.Owner.Name, r.Name)
+		}}}, true
+	case *watchers.NamespaceRow:
+		return pane.Ref{View: "pods", Namespace: r.Name}, true
+	}
+	return pane.Ref{}, false
+}
