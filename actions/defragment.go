@@ -60,7 +60,7 @@ func planDefragment(ctx context.Context, c *cluster.Cluster, t Target) (*quorum,
 // With one or two voters the cluster can never do without any; the preview tells the user what that means.
 func (q *quorum) mayPause(name string) error {
 	voters, up := len(q.voting(false)), len(q.voting(true))
-	if up < voters && up-1 < majority(voters) {
+	if up < voters && up-1 < cluster.Majority(voters) {
 		return refuse("%s, so the quorum has no slack: %s would be unavailable too while it is defragmented", q.absent(), name)
 	}
 	if q.leader() == nil {

@@ -87,7 +87,7 @@ func previewDisarm(ctx context.Context, c *cluster.Cluster, t Target, _ string) 
 	}
 	var lines []string
 	for _, a := range q.alarms() {
-		lines = append(lines, fmt.Sprintf("The alarm %s about %s will be disarmed%s.", a.kind, q.whose(a), q.note(a)))
+		lines = append(lines, fmt.Sprintf("The alarm %s about %s will be disarmed%s.", a.Kind, q.whose(a), q.note(a)))
 	}
 	if len(q.raised(pb.AlarmType_NOSPACE)) > 0 {
 		lines = append(lines, "Without a NOSPACE alarm, etcd accepts writes again.")
@@ -96,12 +96,12 @@ func previewDisarm(ctx context.Context, c *cluster.Cluster, t Target, _ string) 
 }
 
 // note returns anything remarkable about the member that an alarm concerns.
-func (q *quorum) note(a alarm) string {
-	i := slices.IndexFunc(q.members, func(m *member) bool { return m.id == a.member })
+func (q *quorum) note(a cluster.Alarm) string {
+	i := slices.IndexFunc(q.members, func(m *member) bool { return m.id == a.Member })
 	switch {
-	case i < 0 && a.member != 0:
+	case i < 0 && a.Member != 0:
 		return ": a removed member cannot take it back itself"
-	case i < 0 || a.kind != pb.AlarmType_NOSPACE:
+	case i < 0 || a.Kind != pb.AlarmType_NOSPACE:
 		return ""
 	}
 	if s := q.members[i].status; s != nil && s.DbSizeQuota > 0 {
@@ -110,21 +110,21 @@ func (q *quorum) note(a alarm) string {
 	return ""
 }
 
-func (q *quorum) has(a alarm) bool { return slices.Contains(q.alarms(), a) }
+func (q *quorum) has(a cluster.Alarm) bool { return slices.Contains(q.alarms(), a) }
 
 // disarm returns the step that disarms one alarm, if it is still active.
-func (q *quorum) disarm(a alarm, t Target) Step {
+func (q *quorum) disarm(a cluster.Alarm, t Target) Step {
 	return Step{
-		Title: fmt.Sprintf("Disarm %s about %s", a.kind, q.whose(a)), Verb: "alarm-deactivate",
+		Title: fmt.Sprintf("Disarm %s about %s", a.Kind, q.whose(a)), Verb: "alarm-deactivate",
 		Do: func(ctx context.Context, c *cluster.Cluster, _ Request) (string, error) {
 			q, err := lookAt(ctx, c, t)
 			if err != nil {
 				return "", err
 			}
 			if !q.has(a) {
-				return fmt.Sprintf("%s has no alarm %s: nothing was sent", q.whose(a), a.kind), nil
+				return fmt.Sprintf("%s has no alarm %s: nothing was sent", q.whose(a), a.Kind), nil
 			}
-			if a.kind == pb.AlarmType_NOSPACE {
+			if a.Kind == pb.AlarmType_NOSPACE {
 				if err := q.room(); err != nil {
 					return "", err
 				}
@@ -133,18 +133,18 @@ func (q *quorum) disarm(a alarm, t Target) Step {
 			if at == nil {
 				return "", &Refusal{Reason: "no voting member answers, so nothing can be changed"}
 			}
-			_, err = at.conn.Maintenance().Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: a.member, Alarm: a.kind})
+			_, err = at.conn.Maintenance().Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: a.Member, Alarm: a.Kind})
 			if err != nil {
-				return "", fmt.Errorf("disarm %s through %s: %w", a.kind, at, rpctypes.Error(err))
+				return "", fmt.Errorf("disarm %s through %s: %w", a.Kind, at, rpctypes.Error(err))
 			}
-			return fmt.Sprintf("%s about %s is disarmed", a.kind, q.whose(a)), nil
+			return fmt.Sprintf("%s about %s is disarmed", a.Kind, q.whose(a)), nil
 		},
 		Verify: func(ctx context.Context, c *cluster.Cluster, _ Request) (Status, string, error) {
 			return settleOn(ctx, c, t, func(_ context.Context, q *quorum) (Status, string, error) {
 				if q.has(a) {
-					return Unknown, fmt.Sprintf("%s about %s is still reported", a.kind, q.whose(a)), nil
+					return Unknown, fmt.Sprintf("%s about %s is still reported", a.Kind, q.whose(a)), nil
 				}
-				return Done, fmt.Sprintf("%s about %s is no longer reported", a.kind, q.whose(a)), nil
+				return Done, fmt.Sprintf("%s about %s is no longer reported", a.Kind, q.whose(a)), nil
 			})
 		},
 	}

@@ -40,8 +40,8 @@ func planPromote(ctx context.Context, c *cluster.Cluster, t Target) (*quorum, *m
 		err = refuse("%s has no contact with the leader: with a vote it would count for the quorum without helping it", m)
 	case q.lag(m) > maxLag:
 		err = refuse("%s is still %s behind: with a vote it would count for the quorum without helping it; let it catch up", m, entries(q.lag(m)))
-	case well < majority(voters):
-		err = refuse("with one voter more, %d of %d are needed, and only %d are well", majority(voters), voters, well)
+	case well < cluster.Majority(voters):
+		err = refuse("with one voter more, %d of %d are needed, and only %d are well", cluster.Majority(voters), voters, well)
 	}
 	return q, m, err
 }
@@ -53,7 +53,7 @@ func previewPromote(ctx context.Context, c *cluster.Cluster, t Target, _ string)
 	}
 	n := len(q.voting(false)) + 1
 	lines := []string{
-		fmt.Sprintf("%s, %s behind, gets a vote: the quorum will be %[4]d of %[3]d voters, and %[5]d can fail.", m, entries(q.lag(m)), n, majority(n), n-majority(n)),
+		fmt.Sprintf("%s, %s behind, gets a vote: the quorum will be %[4]d of %[3]d voters, and %[5]d can fail.", m, entries(q.lag(m)), n, cluster.Majority(n), n-cluster.Majority(n)),
 		"It cannot be made a learner again: to take the vote back it has to be removed.",
 	}
 	if n%2 == 0 {
@@ -122,10 +122,10 @@ func planRemove(ctx context.Context, c *cluster.Cluster, t Target, override stri
 			p.well--
 		}
 	}
-	if phrase := "lose the quorum"; p.well < majority(p.voters) && override != phrase {
+	if phrase := "lose the quorum"; p.well < cluster.Majority(p.voters) && override != phrase {
 		return p, &Refusal{
 			Reason: fmt.Sprintf("without %s there are %d voters, of which %d are a quorum, and only %d are well: etcd would stop taking writes. Bring the others back, or remove one that is down, first. (etcd itself refuses too, unless it runs with --strict-reconfig-check=false.)",
-				m, p.voters, majority(p.voters), p.well),
+				m, p.voters, cluster.Majority(p.voters), p.well),
 			Override: phrase,
 		}
 	}
@@ -142,7 +142,7 @@ func previewRemove(ctx context.Context, c *cluster.Cluster, t Target, _ string) 
 	}
 	lines := []string{
 		fmt.Sprintf("%s will no longer be a member. Of the remaining %d voters, %d are a quorum and %d are healthy: %s.",
-			p.m, p.voters, majority(p.voters), p.well, mayFail(p.well-majority(p.voters))),
+			p.m, p.voters, cluster.Majority(p.voters), p.well, mayFail(p.well-cluster.Majority(p.voters))),
 		"Its process ends by itself. To add that host again, wipe its data folder first.",
 	}
 	if p.q.leader() == p.m {
@@ -230,7 +230,7 @@ func planUpdatePeers(ctx context.Context, c *cluster.Cluster, t Target, input st
 			if o.status == nil && o.id != m.id {
 				return nil, nil, nil, refuse("%s is a learner, and %s cannot be reached, so its version is not known: before etcd 3.5.31 and 3.6.12 a change of a learner's peer URLs gives it a vote by mistake (etcd #21694). Bring it back first, or remove the learner and add it again with the right URL", m, o)
 			}
-			if o.status != nil && !fixedIn(o.status.Version, "3.5.31", "3.6.12") {
+			if r, err := cluster.ParseRelease(o.status.GetVersion()); o.status != nil && (err != nil || !r.Contains(cluster.LearnerUpdateFix...)) {
 				return nil, nil, nil, refuse("%s is a learner, and %s runs etcd %s: before 3.5.31 and 3.6.12 a change of its peer URLs gives it a vote by mistake (etcd #21694). Remove it and add it again with the right URL", m, o, o.status.Version)
 			}
 		}
@@ -260,10 +260,10 @@ func lostByWrongPeers(ctx context.Context, s *survey, t Target, _ string) ([]str
 		return nil, err
 	}
 	up, voters := len(without(q.voting(true), m.id)), len(q.voting(false))
-	if m.learner || voters == 1 || up >= majority(voters) {
+	if m.learner || voters == 1 || up >= cluster.Majority(voters) {
 		return nil, nil
 	}
-	return []string{fmt.Sprintf("If a wrong URL cuts it off, the quorum is lost: %d of %d voters would be well, and %d are needed. Then it cannot be corrected here.", up, voters, majority(voters))}, nil
+	return []string{fmt.Sprintf("If a wrong URL cuts it off, the quorum is lost: %d of %d voters would be well, and %d are needed. Then it cannot be corrected here.", up, voters, cluster.Majority(voters))}, nil
 }
 
 func doUpdatePeers(ctx context.Context, c *cluster.Cluster, r Request) (string, error) {

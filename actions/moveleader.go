@@ -50,7 +50,7 @@ func planTransfer(ctx context.Context, c *cluster.Cluster, t Target) (transfer, 
 		return transfer{}, refuse("%s is %d entries behind: it would have to catch up before it can lead, and writes would wait; let it catch up first", to, q.lag(to))
 	case q.corrupt(to):
 		return transfer{}, refuse("the alarm CORRUPT is raised about %s: a member whose data may be corrupt must not lead", to)
-	case q.has(alarm{0, pb.AlarmType_CORRUPT}):
+	case q.has(cluster.Alarm{Member: 0, Kind: pb.AlarmType_CORRUPT}):
 		return transfer{}, refuse("the alarm CORRUPT is raised about no member in particular, so it may be %s: a member whose data may be corrupt must not lead; compare them by their hashes (:consistency)", to)
 	}
 	return transfer{from: lead, to: to, lag: q.lag(to)}, nil

@@ -108,10 +108,10 @@ func (p recovery) steps(r Request, wait time.Duration) []Step {
 	known := map[uint64]bool{}
 	for _, m := range p.q.voting(false) {
 		known[m.id] = true
-		steps = append(steps, p.q.disarm(alarm{member: m.id, kind: pb.AlarmType_NOSPACE}, r.Target))
+		steps = append(steps, p.q.disarm(cluster.Alarm{Member: m.id, Kind: pb.AlarmType_NOSPACE}, r.Target))
 	}
 	for _, a := range p.q.raised(pb.AlarmType_NOSPACE) {
-		if !known[a.member] {
+		if !known[a.Member] {
 			steps = append(steps, p.q.disarm(a, r.Target))
 		}
 	}

@@ -5,14 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"k8s.io/apimachinery/pkg/util/version"
 
 	"fathom/cluster"
 	"fathom/internal/run"
@@ -40,9 +37,6 @@ func settleMember(ctx context.Context, c *cluster.Cluster, t Target, judge func(
 		return status, text, nil
 	})
 }
-
-// majority returns how many of n voters form a quorum.
-func majority(n int) int { return n/2 + 1 }
 
 // voting returns the members with a vote or, with onlyWell, those of them that respond and are in contact with the
 // leader.
@@ -108,65 +102,48 @@ func (q *quorum) revision() int64 {
 	return r
 }
 
-// alarm is an active alarm of etcd. Its member may be 0 or no longer exist: alarms outlive members (etcd #14379), and
-// it may be unknown which member is corrupt.
-type alarm struct {
-	member uint64
-	kind   pb.AlarmType
-}
-
-var (
-	alarmMember = regexp.MustCompile(`memberID:\s*(\d+)`)
-	alarmKind   = regexp.MustCompile(`alarm:\s*([A-Z]+)`)
-)
-
-// alarms returns the alarms that any member reports, parsed from the text in its status. The Alarm RPC goes through
-// Raft, so it is not suitable for just looking.
-func (q *quorum) alarms() []alarm {
-	var out []alarm
+// alarms returns the alarms in the status of any member.
+func (q *quorum) alarms() []cluster.Alarm {
+	var out []cluster.Alarm
 	for _, m := range q.members {
 		if m.status == nil {
 			continue
 		}
 		for _, e := range m.status.Errors {
-			kind := alarmKind.FindStringSubmatch(e)
-			if kind == nil {
-				continue
-			}
-			a := alarm{kind: pb.AlarmType(pb.AlarmType_value[kind[1]])}
-			if id := alarmMember.FindStringSubmatch(e); id != nil {
-				a.member, _ = strconv.ParseUint(id[1], 10, 64) // these are digits; if there are too many, no member has this ID
-			}
-			if a.kind != pb.AlarmType_NONE && !slices.Contains(out, a) {
+			if a, _ := cluster.ParseAlarm(e); a.Kind != pb.AlarmType_NONE && !slices.Contains(out, a) {
 				out = append(out, a)
 			}
 		}
 	}
-	slices.SortFunc(out, func(a, b alarm) int { return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.member, b.member)) })
+	slices.SortFunc(out, func(a, b cluster.Alarm) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Member, b.Member))
+	})
 	return out
 }
 
 // raised returns the alarms of one kind.
-func (q *quorum) raised(kind pb.AlarmType) []alarm {
-	return slices.DeleteFunc(q.alarms(), func(a alarm) bool { return a.kind != kind })
+func (q *quorum) raised(kind pb.AlarmType) []cluster.Alarm {
+	return slices.DeleteFunc(q.alarms(), func(a cluster.Alarm) bool { return a.Kind != kind })
 }
 
 // whose names the member that an alarm concerns.
-func (q *quorum) whose(a alarm) string {
-	if a.member == 0 {
+func (q *quorum) whose(a cluster.Alarm) string {
+	if a.Member == 0 {
 		return "no member in particular"
 	}
 	for _, m := range q.members {
-		if m.id == a.member {
+		if m.id == a.Member {
 			return m.String()
 		}
 	}
-	return fmt.Sprintf("member %x, which is no longer there", a.member)
+	return fmt.Sprintf("member %x, which is no longer there", a.Member)
 }
 
 // corrupt reports whether there is a CORRUPT alarm for this member. Every member's status contains the alarms of all
 // members, so it does not matter who reports it.
-func (q *quorum) corrupt(m *member) bool { return q.has(alarm{m.id, pb.AlarmType_CORRUPT}) }
+func (q *quorum) corrupt(m *member) bool {
+	return q.has(cluster.Alarm{Member: m.id, Kind: pb.AlarmType_CORRUPT})
+}
 
 // target returns the member as the target of a step.
 func (m *member) target() Target {
@@ -178,23 +155,6 @@ func (m *member) target() Target {
 		t.Detail = map[string]string{detailDBSize: fmt.Sprint(m.status.DbSize)}
 	}
 	return t
-}
-
-// fixedIn reports whether a version contains a fix that was released in the given patch versions, oldest minor version
-// first. Later minor versions contain it too. It returns false for anything that is not a version.
-func fixedIn(is string, in ...string) bool {
-	v, err := version.ParseGeneric(is)
-	if err != nil {
-		return false
-	}
-	var newest *version.Version
-	for _, release := range in {
-		newest = version.MustParseGeneric(release)
-		if v.Major() == newest.Major() && v.Minor() == newest.Minor() {
-			return v.AtLeast(newest)
-		}
-	}
-	return newest.LessThan(v)
 }
 
 // tryEvery is the pause between two attempts of await.

@@ -126,7 +126,7 @@ func etcdHealth(s *etcd.Snapshot) (theme.Style, string) {
 	case q.Reachable < q.Voters:
 		return theme.Warn, fmt.Sprintf("etcd %d/%d", q.Reachable, q.Voters)
 	case q.CanLose < (q.Voters-1)/2: // all answer, but not all are in contact with the leader
-		return theme.Warn, fmt.Sprintf("etcd %d/%d", q.CanLose+q.Voters/2+1, q.Voters)
+		return theme.Warn, fmt.Sprintf("etcd %d/%d", q.CanLose+cluster.Majority(q.Voters), q.Voters)
 	default:
 		return theme.Good, fmt.Sprintf("etcd %d/%d", q.Reachable, q.Voters)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/views"
@@ -201,7 +202,7 @@ func memberStatus(g *theme.Glyphs, m *etcd.MemberRow, now time.Time) (string, th
 		return bad("no leader")
 	}
 	for _, e := range m.Errors {
-		if strings.Contains(e, "alarm:") {
+		if _, ok := cluster.ParseAlarm(e); ok {
 			return bad("alarm")
 		}
 	}

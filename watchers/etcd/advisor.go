@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"fathom/analysis/finding"
+	"fathom/cluster"
 )
 
 // Advice is a known problem of a version that a member runs, and what to do about it. Its Cause is the stable ID of the
@@ -67,33 +68,10 @@ func AdvisorInputOf(s *Snapshot) AdvisorInput {
 	return in
 }
 
-// release is a parsed version.
+// release is the version of a member.
 type release struct {
-	of   *AdvisedMember
-	v    *version.Version
-	line string // "3.5"
-	// build is the suffix of a distribution's build, or "" if there is none. Such a build is treated like the release
-	// on which it is based.
-	build string
-	pre   bool // a pre-release, such as a release candidate
-}
-
-// parseRelease parses versions such as "3.5.21", "3.7.0-rc.1", "3.5.9-k3s1" and "3.6.4+build".
-func parseRelease(m *AdvisedMember) (release, error) {
-	v, err := version.ParseSemantic(m.Version)
-	if err != nil {
-		return release{}, err
-	}
-	r := release{of: m, v: v, line: fmt.Sprintf("%d.%d", v.Major(), v.Minor()), build: v.BuildMetadata()}
-	switch pre := v.PreRelease(); {
-	case pre == "":
-	case slices.ContainsFunc([]string{"alpha", "beta", "rc", "pre", "dev"}, func(s string) bool { return strings.HasPrefix(pre, s) }):
-		r.pre = true
-	default: // in semantic versioning, 3.5.9-k3s1 would be older than 3.5.9
-		r.build = pre
-		r.v = version.MustParseSemantic(fmt.Sprintf("%d.%d.%d", v.Major(), v.Minor(), v.Patch()))
-	}
-	return r, nil
+	cluster.Release
+	of *AdvisedMember
 }
 
 // Advise compares the versions of the members with the table of known bugs. It takes time proportional to the length of
@@ -113,21 +91,22 @@ func Advise(in AdvisorInput) Advisory {
 			unknown("the version of %s: unknown", m.Name)
 			continue
 		}
-		r, err := parseRelease(m)
+		parsed, err := cluster.ParseRelease(m.Version)
 		if err != nil {
 			unknown("%s: its version %q cannot be compared with the table", m.Name, m.Version)
 			continue
 		}
+		r := release{parsed, m}
 		known = append(known, r)
-		lines[r.line] = true
-		newest, ok := newestKnown[r.line]
+		lines[r.Line] = true
+		newest, ok := newestKnown[r.Line]
 		switch {
-		case !ok && oldestLine.LessThan(r.v):
-			unknown("%s: the line %s is newer than the table (%s)", m.Name, r.line, tableBasis)
-		case ok && version.MustParseSemantic(newest).LessThan(r.v):
+		case !ok && oldestLine.LessThan(r.Version):
+			unknown("%s: the line %s is newer than the table (%s)", m.Name, r.Line, tableBasis)
+		case ok && version.MustParseSemantic(newest).LessThan(r.Version):
 			unknown("%s: %s is newer than the newest that the table knows of its line (%s, %s)", m.Name, r.of.Version, newest, tableBasis)
 		}
-		if r.build != "" {
+		if r.Build != "" {
 			unknown("%s: %s is a custom build of etcd, which may have fixes that the table does not know", m.Name, r.of.Version)
 		}
 	}
@@ -209,13 +188,13 @@ func general(known []release) (out []Advice) {
 			out = append(out, Advice{Members: ids(hit), Finding: finding.Finding{Cause: id, Severity: sev, Why: who(hit, known) + " " + text, Meaning: meaning, Next: next, Source: source}})
 		}
 	}
-	add(pick(known, func(r *release) bool { return r.v.LessThan(oldestLine) }), "end-of-life", finding.Warning,
+	add(pick(known, func(r *release) bool { return r.LessThan(oldestLine) }), "end-of-life", finding.Warning,
 		"is of a line that has had no fixes for years", "known defects and vulnerabilities of this line stay as they are, and this table does not hold them",
 		"upgrade one minor version at a time, beginning with a snapshot", "https://etcd.io/docs/latest/upgrades/")
-	add(pick(known, func(r *release) bool { return r.line == "3.4" }), "end-of-life-3.4", finding.Warning, "is of a line that ended on 2026-06-01",
+	add(pick(known, func(r *release) bool { return r.Line == "3.4" }), "end-of-life-3.4", finding.Warning, "is of a line that ended on 2026-06-01",
 		"defects and vulnerabilities found since are not fixed in 3.4; 3.4.45 is its last release", "upgrade to 3.5, newest patch, one member at a time",
 		changelogs+"/CHANGELOG-3.4.md")
-	add(pick(known, func(r *release) bool { return r.pre }), "pre-release", finding.Warning, "is a pre-release", "it was published to be tried out, not to keep data",
+	add(pick(known, func(r *release) bool { return r.Pre }), "pre-release", finding.Warning, "is a pre-release", "it was published to be tried out, not to keep data",
 		"upgrade to a release", "https://github.com/etcd-io/etcd/releases")
 	low, high := skew(known)
 	if high > low+1 {
@@ -229,10 +208,10 @@ func general(known []release) (out []Advice) {
 // skew returns the lowest and the highest minor version, for major version 3.
 func skew(known []release) (low, high uint) {
 	for i, r := range known {
-		if i == 0 || r.v.Minor() < low {
-			low = r.v.Minor()
+		if i == 0 || r.Minor() < low {
+			low = r.Minor()
 		}
-		high = max(high, r.v.Minor())
+		high = max(high, r.Minor())
 	}
 	return low, high
 }
@@ -241,12 +220,12 @@ func skew(known []release) (low, high uint) {
 func paths(known []release) (out []Advice) {
 	for i := range upgrades {
 		u := &upgrades[i]
-		hit := pick(known, func(r *release) bool { return r.line == u.from })
+		hit := pick(known, func(r *release) bool { return r.Line == u.from })
 		if len(hit) == 0 {
 			continue
 		}
 		next := u.next
-		if slices.ContainsFunc(hit, func(r release) bool { return r.v.LessThan(version.MustParseSemantic(u.atLeast)) }) {
+		if slices.ContainsFunc(hit, func(r release) bool { return !r.Contains(u.atLeast) }) {
 			next = fmt.Sprintf("first upgrade every member to %s or newer; %s", u.atLeast, next)
 		}
 		out = append(out, Advice{Members: ids(hit), Finding: finding.Finding{Cause: "upgrade-" + u.to, Severity: finding.Info, Why: fmt.Sprintf("before an upgrade from %s to %s", u.from, u.to),

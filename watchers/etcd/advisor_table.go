@@ -6,6 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"fathom/analysis/finding"
+	"fathom/cluster"
 )
 
 // tableBasis says where the tables below come from.
@@ -31,8 +32,7 @@ var oldestLine = version.MustParseSemantic("3.4.0-alpha")
 type affectedRange struct{ line, from, fixed string }
 
 func (a affectedRange) has(r *release) bool {
-	return r.line == a.line && (a.from == "" || !r.v.LessThan(version.MustParseSemantic(a.from))) &&
-		(a.fixed == "" || r.v.LessThan(version.MustParseSemantic(a.fixed)))
+	return r.Line == a.line && (a.from == "" || r.Contains(a.from)) && (a.fixed == "" || !r.Contains(a.fixed))
 }
 
 // before returns ranges from the first release of each minor version up to the one with the fix.
@@ -132,7 +132,7 @@ var defects = []defect{
 		meaning: "a failed member cannot be replaced by adding first; remove the failed one before", source: changelogs + "/CHANGELOG-3.6.md"},
 	{id: "cve-2026-44283", severity: finding.Warning, in: before("3.5.30", "3.6.11"),
 		text: "has a vulnerability (CVE-2026-44283)", meaning: "see the advisory for who can reach it", source: advisory},
-	{id: "update-promotes", severity: finding.Warning, in: before("3.5.31", "3.6.12"),
+	{id: "update-promotes", severity: finding.Warning, in: before(cluster.LearnerUpdateFix...),
 		text:    "promotes a learner when its peer URLs are changed",
 		meaning: "a learner that is not up to date becomes a voter: the quorum grows by a member that cannot keep up",
 		next:    "do not change the peer URLs of a learner before the upgrade: remove and add it", source: etcdIssue + "21694"},

@@ -13,6 +13,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"fathom/analysis/finding"
+	"fathom/cluster"
 )
 
 // How long some findings must be true before they are reported, because members are not polled at exactly the same
@@ -69,11 +70,11 @@ func (m *model) alarmFindings(ds *drafts, s *Snapshot) {
 			continue
 		}
 		for _, e := range r.Errors {
-			if strings.Contains(e, "alarm:") && !seen[e] {
+			if a, ok := cluster.ParseAlarm(e); ok && !seen[e] {
 				seen[e] = true
-				d := ds.add(FoundAlarm, finding.Critical, nil, "%s", m.explainAlarm(e, s.Members))
+				d := ds.add(FoundAlarm, finding.Critical, nil, "%s", cmp.Or(m.explainAlarm(a, s.Members), e))
 				d.about = e
-				if strings.Contains(e, "CORRUPT") {
+				if a.Kind == pb.AlarmType_CORRUPT {
 					d.Meaning, d.Next, d.Source = meaningCorrupt.Meaning, meaningCorrupt.Next, meaningCorrupt.Source
 				}
 			}
@@ -81,24 +82,22 @@ func (m *model) alarmFindings(ds *drafts, s *Snapshot) {
 	}
 }
 
-// explainAlarm says what an alarm means. text is in the format of Status.errors: "memberID:10276657743932975437
-// alarm:NOSPACE". The caller holds m.mu.
-func (m *model) explainAlarm(text string, rows []*MemberRow) string {
-	var id uint64
+// explainAlarm says what an alarm means. It returns "" for an unknown kind. The caller holds m.mu.
+func (m *model) explainAlarm(a cluster.Alarm, rows []*MemberRow) string {
 	who := "a member"
-	if _, err := fmt.Sscanf(text, "memberID:%d", &id); err == nil && id != 0 {
+	if id := a.Member; id != 0 {
 		who = m.name(id)
 		if !slices.ContainsFunc(rows, func(r *MemberRow) bool { return r.MemberID == id }) {
 			who += " (which is no member any more)"
 		}
 	}
-	switch {
-	case strings.Contains(text, "NOSPACE"):
+	switch a.Kind {
+	case pb.AlarmType_NOSPACE:
 		return fmt.Sprintf("alarm NOSPACE of %s: etcd refuses writes; compact, defragment each member, then disarm the alarm", who)
-	case strings.Contains(text, "CORRUPT"):
+	case pb.AlarmType_CORRUPT:
 		return fmt.Sprintf("alarm CORRUPT on %s: members have different data; it is not certain which one is wrong", who)
 	}
-	return text
+	return ""
 }
 
 // versionFindings adds findings about members with different versions, and about an outdated storage version.

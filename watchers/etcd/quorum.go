@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"fathom/cluster"
 	"fathom/watchers"
 )
 
@@ -75,7 +76,7 @@ func quorum(rows []*MemberRow, now time.Time, fresh time.Duration) Quorum {
 			q.Leader, following = leader, n
 		}
 	}
-	majority := q.Voters/2 + 1
+	majority := cluster.Majority(q.Voters)
 	lost := func(why string) { q.Lost, q.Why = true, why }
 	switch {
 	case q.Reachable == 0 && !polled:

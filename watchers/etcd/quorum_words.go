@@ -1,13 +1,17 @@
 package etcd
 
-import "fmt"
+import (
+	"fmt"
+
+	"fathom/cluster"
+)
 
 // Words describes the quorum in sentences: how many members vote, how many are needed, and how many can still fail.
 func (q *Quorum) Words() []string {
 	if q.Voters == 0 {
 		return nil
 	}
-	need := q.Voters/2 + 1
+	need := cluster.Majority(q.Voters)
 	spare := q.Voters - need
 	var out []string
 	switch {
@@ -38,7 +42,7 @@ func (q *Quorum) Words() []string {
 
 // unseen reports whether there is a quorum although less than a majority responds to us. The others may be out of reach
 // only for us.
-func (q *Quorum) unseen() bool { return q.Has && q.Reachable < q.Voters/2+1 }
+func (q *Quorum) unseen() bool { return q.Has && q.Reachable < cluster.Majority(q.Voters) }
 
 // IfGone says what happens if a member stops or is removed from the cluster. It returns "" if there is no such row.
 func (s *Snapshot) IfGone(id string) string {
@@ -47,7 +51,7 @@ func (s *Snapshot) IfGone(id string) string {
 		return ""
 	}
 	m, q := s.Members[i], &s.Quorum
-	need := q.Voters/2 + 1
+	need := cluster.Majority(q.Voters)
 	gone := !m.Reachable && m.Role != Denied
 	switch {
 	case m.MemberID == 0 || s.ClusterID != 0 && m.ClusterID != 0 && m.ClusterID != s.ClusterID:

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"fathom/cluster"
 )
 
 // Verdict is the result of comparing hashes, for one member or for all.
@@ -86,7 +88,7 @@ func (r *HashRun) judge() {
 			best = h
 		}
 	}
-	majority := r.Voters/2 + 1
+	majority := cluster.Majority(r.Voters)
 	switch {
 	case len(compared) == 0:
 		r.Verdict, r.Text = Unknown, "unknown: no member returned its hash"
