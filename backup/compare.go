@@ -15,7 +15,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/figure"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 const (
@@ -92,13 +92,13 @@ func (m *restored) readSample(ctx context.Context, r *Report) error {
 			continue
 		}
 		m.sample = append(m.sample, kv)
-		d := etcd.Decode(string(kv.Key), kv.Value, etcd.DecodeOptions{})
+		d := codec.Decode(string(kv.Key), kv.Value, codec.Options{})
 		switch {
 		case d.Kind != "":
 			kinds["objects of Kubernetes"]++
-		case d.Format == etcd.Encrypted:
+		case d.Format == codec.Encrypted:
 			kinds["encrypted objects"]++
-		case d.Format == etcd.Binary && strings.HasPrefix(string(kv.Value), "k8s\x00"):
+		case d.Format == codec.Binary && strings.HasPrefix(string(kv.Value), "k8s\x00"):
 			damaged = append(damaged, string(k))
 		default:
 			kinds["other values"]++

@@ -17,6 +17,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // Catalog finds views by name and opens them. It implements pane.Opener.
@@ -140,7 +141,7 @@ func (c *Catalog) named(name string) (o pane.Object, namespaced, ok bool) {
 	if o.GVR.Resource = strings.ToLower(name); v != nil && len(v.On) == 1 {
 		o.GVR.Resource = v.On[0]
 	}
-	o.GVR.Group, ok = etcd.GroupOf(o.GVR.Resource)
+	o.GVR.Group, ok = codec.GroupOf(o.GVR.Resource)
 	return o, false, ok
 }
 

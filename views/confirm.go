@@ -18,7 +18,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/ui/pane"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // Confirm implements pane.Opener.
@@ -155,7 +155,7 @@ func nameToType(t actions.Target) string {
 	if t.Kind != "Key" {
 		return t.Name
 	}
-	if i := strings.LastIndex(t.Name, etcd.Separator); i >= 0 && i+1 < len(t.Name) {
+	if i := strings.LastIndex(t.Name, codec.Separator); i >= 0 && i+1 < len(t.Name) {
 		return safe.String(t.Name[i+1:]).String()
 	}
 	return safe.String(t.Name).String()

@@ -9,14 +9,14 @@ import (
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/draw"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // diffContext is the number of unchanged lines around a difference.
 const diffContext = 3
 
 // DiffLines formats a comparison as a diff of at most most lines; 0 means all.
-func DiffLines(d etcd.Difference, most int) []string {
+func DiffLines(d codec.Difference, most int) []string {
 	var out []string
 	full := func() bool { return most > 0 && len(out) >= most }
 	hunks, after := linediff.Hunks(d.Lines, diffContext)

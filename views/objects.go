@@ -9,7 +9,7 @@ import (
 	"fathom/actions"
 	"fathom/ui/pane"
 	"fathom/watchers"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // WithKey adds the key under which etcd stores an object.
@@ -18,7 +18,7 @@ func (e *Env) WithKey(o pane.Object) pane.Object {
 	if c := e.Cluster.Etcd(); c != nil {
 		prefix = c.Prefix()
 	}
-	o.Key, o.OtherKey = etcd.KeyOf(prefix, etcd.ObjectID{Group: o.GVR.Group, Resource: o.GVR.Resource, Namespace: o.Namespace, Name: o.Name})
+	o.Key, o.OtherKey = codec.KeyOf(prefix, codec.ObjectID{Group: o.GVR.Group, Resource: o.GVR.Resource, Namespace: o.Namespace, Name: o.Name})
 	return o
 }
 

@@ -27,7 +27,7 @@ import (
 	"fathom/theme"
 	"fathom/views"
 	kubeviews "fathom/views/kube"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // config is the configuration file, which belongs to the user. fathom never writes it.
@@ -304,7 +304,7 @@ func (c *config) useK9s() {
 				e.Value.Columns = slices.DeleteFunc(e.Value.Columns, func(c settings.Column) bool { return c.Line == missing.Line && c.Title == missing.Value })
 			}
 		}
-		if _, known := etcd.GroupOf(name); !known && !strings.Contains(name, ".") {
+		if _, known := codec.GroupOf(name); !known && !strings.Contains(name, ".") {
 			c.ignore("views.yaml", e.Line, "%s is no resource, and fathom has no columns for aliases", name)
 		}
 	}

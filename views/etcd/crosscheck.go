@@ -17,6 +17,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // crossCheck compares an object in etcd with the API server's answer. It is read on request.
@@ -130,7 +131,7 @@ func (p *crossCheck) CrossCheck() tea.Cmd { return p.Refresh() }
 
 // objectAt returns the object with a key, in the version in which it is stored.
 func objectAt(prefix, key, apiVersion, kind string) (pane.Object, error) {
-	id, err := etcd.ObjectOf(prefix, key)
+	id, err := codec.ObjectOf(prefix, key)
 	if err != nil {
 		return pane.Object{}, err
 	}
@@ -149,7 +150,7 @@ func objectUnder(e *views.Env, keys *etcd.Keys, key string) tea.Cmd {
 	case key == "":
 		return views.Toast(onPrefix, true)
 	}
-	if _, err := etcd.ObjectOf(keys.Prefix(), key); err != nil {
+	if _, err := codec.ObjectOf(keys.Prefix(), key); err != nil {
 		return views.Toast(err.Error(), true)
 	}
 	if e.Cluster.Kube() == nil {
@@ -160,8 +161,8 @@ func objectUnder(e *views.Env, keys *etcd.Keys, key string) tea.Cmd {
 		if err != nil {
 			return views.Failed(err)
 		}
-		d := etcd.Decode(key, kv.Value, etcd.DecodeOptions{Prefix: keys.Prefix(), Err: ctx.Err})
-		if d.Format == etcd.Encrypted {
+		d := codec.Decode(key, kv.Value, codec.Options{Prefix: keys.Prefix(), Err: ctx.Err})
+		if d.Format == codec.Encrypted {
 			return views.Failed(fmt.Errorf("%q is encrypted: its version is not known; open the object from its list", key))
 		}
 		o, err := objectAt(keys.Prefix(), key, d.APIVersion, d.Kind)

@@ -14,12 +14,13 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // states compares a key at two revisions.
 type states struct {
 	old, new etcd.KV // without their values
-	diff     etcd.Difference
+	diff     codec.Difference
 	base     int64  // the revision of old
 	note     string // why one of them is not known
 }
@@ -49,7 +50,7 @@ func readStates(ctx context.Context, keys *etcd.Keys, key string, revision, base
 		before = s.old.Value
 	}
 	views.Formatting(ctx)
-	s.diff = etcd.Diff(key, before, after, etcd.DecodeOptions{Prefix: keys.Prefix(), Err: ctx.Err})
+	s.diff = codec.Diff(key, before, after, codec.Options{Prefix: keys.Prefix(), Err: ctx.Err})
 	s.old.Value, s.new.Value = nil, nil
 	return s, nil
 }
@@ -67,7 +68,7 @@ func (s *states) lines() []string {
 }
 
 // stateLine says which revision one side of a diff shows.
-func stateLine(sign string, kv etcd.KV, d etcd.Decoded, at int64) string {
+func stateLine(sign string, kv etcd.KV, d codec.Decoded, at int64) string {
 	if kv.ModRevision == 0 {
 		if sign == "---" {
 			return fmt.Sprintf("%s did not exist yet at revision %d", sign, at)

@@ -17,7 +17,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // history lists who changed what in an object or a key, newest first.
@@ -357,7 +357,7 @@ func changed(deleted, created bool) (string, theme.Style) {
 }
 
 // writerOf returns the name of the writer of an object.
-func writerOf(w etcd.Writer) string {
+func writerOf(w codec.Writer) string {
 	s := w.Manager
 	if w.Subresource != "" {
 		s += " /" + w.Subresource
@@ -369,7 +369,7 @@ func writerOf(w etcd.Writer) string {
 }
 
 // storedAs describes the version and the format in which an object is stored.
-func storedAs(s etcd.Summary) string {
+func storedAs(s codec.Summary) string {
 	if s.Kind == "" {
 		return string(s.Format)
 	}

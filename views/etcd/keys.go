@@ -21,6 +21,7 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // keyPage is the number of children of a prefix that are read at once.
@@ -77,8 +78,8 @@ func keysView() views.View {
 func newKeys(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &keyTree{env: env, Filtered: views.Filtered{Opened: r}, tree: tree.New(env.Theme), base: r.Object.Key,
 		levels: map[string]*etcd.Level{}, nodes: map[string]etcd.Child{}, open: map[string]bool{}}
-	if p.base != "" && !strings.HasSuffix(p.base, etcd.Separator) {
-		p.begins, p.base = p.base, p.base+etcd.Separator
+	if p.base != "" && !strings.HasSuffix(p.base, codec.Separator) {
+		p.begins, p.base = p.base, p.base+codec.Separator
 	}
 	if e := env.Cluster.Etcd(); e != nil {
 		p.keys = etcd.NewKeys(e)
@@ -253,7 +254,7 @@ func (p *keyTree) begin() {
 	if p.base != "" {
 		return
 	}
-	reg := strings.TrimSuffix(p.keys.Prefix(), etcd.Separator) + etcd.Separator
+	reg := strings.TrimSuffix(p.keys.Prefix(), codec.Separator) + codec.Separator
 	if slices.ContainsFunc(p.levels[""].Children, func(c etcd.Child) bool { return c.Key == reg }) {
 		p.open[reg] = true
 		p.todo = append(p.todo, reg)

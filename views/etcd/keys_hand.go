@@ -20,6 +20,7 @@ import (
 	"fathom/ui/tree"
 	"fathom/views"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // Do implements Pane.
@@ -64,7 +65,7 @@ func (p *keyTree) CrossCheck() tea.Cmd {
 // here returns the selected prefix, or the one that contains the selected key. A new key begins with it.
 func (p *keyTree) here() string {
 	if c, ok := p.node(); ok {
-		return c.Key[:strings.LastIndex(c.Key, etcd.Separator)+1]
+		return c.Key[:strings.LastIndex(c.Key, codec.Separator)+1]
 	}
 	id, _, _ := p.tree.Cursor()
 	return p.prefixOf(id)
@@ -276,7 +277,7 @@ func (p *keyTree) Print(bool) (views.Printed, bool, error) {
 		}
 		count, name := fmt.Sprint(c.Count), c.Name
 		if !c.Leaf {
-			name += etcd.Separator
+			name += codec.Separator
 		} else {
 			count = "-"
 		}

@@ -19,6 +19,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // keyTarget returns a key as the target of an action, as it was read.
@@ -76,11 +77,11 @@ func putKey(e *views.Env, a actions.Action, keys *etcd.Keys, key string) tea.Cmd
 			return views.Failed(fmt.Errorf("making %q: the key was deleted, and it held secrets, which are not kept with your text: make the key first, then e takes up your text", key))
 		}
 		// The text may come from an object whose key was deleted since. What the text masks or leaves out is still in the original value.
-		o := etcd.DecodeOptions{Prefix: keys.Prefix()}
-		ed, err := etcd.Edit(key, kept.Base, o)
-		if errors.Is(err, etcd.ErrMasked) { // as a whole; the user saw what was typed instead
+		o := codec.Options{Prefix: keys.Prefix()}
+		ed, err := codec.Edit(key, kept.Base, o)
+		if errors.Is(err, codec.ErrMasked) { // as a whole; the user saw what was typed instead
 			o.Reveal = "*"
-			ed, err = etcd.Edit(key, kept.Base, o)
+			ed, err = codec.Edit(key, kept.Base, o)
 		}
 		if err != nil {
 			return views.Failed(fmt.Errorf("making %q: %w; your text is kept", key, err))
@@ -147,10 +148,10 @@ func editKey(ctx context.Context, e *views.Env, a actions.Action, keys *etcd.Key
 	case err != nil:
 		return views.Failed(err)
 	}
-	o := etcd.DecodeOptions{Prefix: keys.Prefix(), Reveal: reveal}
-	ed, err := etcd.Edit(key, kv.Value, o)
+	o := codec.Options{Prefix: keys.Prefix(), Reveal: reveal}
+	ed, err := codec.Edit(key, kv.Value, o)
 	switch {
-	case errors.Is(err, etcd.ErrMasked):
+	case errors.Is(err, codec.ErrMasked):
 		return views.Failed(fmt.Errorf("editing %q: %w (Enter opens it, x reveals)%s", key, err, still))
 	case err != nil:
 		return views.Failed(fmt.Errorf("editing %q: %w%s", key, err, still))
@@ -204,7 +205,7 @@ func keyDetail(ctx context.Context, e *views.Env, a actions.Action, t actions.Ta
 	if a.ID != actions.IDDeleteKey {
 		after = []byte(input)
 	}
-	d := etcd.Diff(t.Name, before, after, etcd.DecodeOptions{Prefix: keys.Prefix(), Err: ctx.Err})
+	d := codec.Diff(t.Name, before, after, codec.Options{Prefix: keys.Prefix(), Err: ctx.Err})
 	var out [][]draw.Span
 	if before != nil && after != nil && d.Old.Format != d.New.Format {
 		out = append(out, views.DiffSpans(fmt.Sprintf("# it is %s now and will be %s", d.Old.Format, d.New.Format)))
@@ -216,9 +217,9 @@ func keyDetail(ctx context.Context, e *views.Env, a actions.Action, t actions.Ta
 }
 
 // changedSince shows the current value of a key, masked, if the draft was made from an earlier one.
-func changedSince(d *drafts.Draft, kv etcd.KV, o etcd.DecodeOptions) string {
+func changedSince(d *drafts.Draft, kv etcd.KV, o codec.Options) string {
 	o.Reveal = ""
-	shown := safe.Bounded(etcd.Decode(kv.Key, kv.Value, o).Text, maxLine)
+	shown := safe.Bounded(codec.Decode(kv.Key, kv.Value, o).Text, maxLine)
 	switch {
 	case kv.ModRevision == d.Revision:
 		return ""
@@ -230,7 +231,7 @@ func changedSince(d *drafts.Draft, kv etcd.KV, o etcd.DecodeOptions) string {
 
 // remarks returns the comment above a draft in the editor. It says that the text is a draft, and what happened to the key meanwhile. kv
 // is nil if the key was deleted. Differences are masked.
-func remarks(d *drafts.Draft, kv *etcd.KV, o etcd.DecodeOptions) []string {
+func remarks(d *drafts.Draft, kv *etcd.KV, o codec.Options) []string {
 	notes := []string{"This is your text, which was not written."}
 	switch {
 	case kv == nil:
@@ -246,5 +247,5 @@ func remarks(d *drafts.Draft, kv *etcd.KV, o etcd.DecodeOptions) []string {
 		notes = append(notes, fmt.Sprintf("The key was changed since, at revision %d; your text was made from revision %d. Changes that your text does not include:",
 			kv.ModRevision, d.Revision))
 	}
-	return append(notes, views.DiffLines(etcd.Diff(kv.Key, d.Base, kv.Value, o), drafts.MaxRemarks)...)
+	return append(notes, views.DiffLines(codec.Diff(kv.Key, d.Base, kv.Value, o), drafts.MaxRemarks)...)
 }

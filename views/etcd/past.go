@@ -15,6 +15,7 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 const (
@@ -54,7 +55,7 @@ func newPast(env *views.Env, o pane.Object) (*past, error) {
 	if e != nil {
 		p.keys, prefix = etcd.NewKeys(e), e.Prefix()
 	}
-	switch id, err := etcd.ObjectOf(prefix, o.Key); {
+	switch id, err := codec.ObjectOf(prefix, o.Key); {
 	case o.Key == "" && o.Name == "":
 		return nil, fmt.Errorf("which object? Press H on it, or type :history deploy shop/web")
 	case o.Key == "":

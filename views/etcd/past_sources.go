@@ -24,6 +24,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // readOlder reads changes that etcd no longer has, or all changes if it has none: from the controllers' revisions of the pod template,
@@ -315,7 +316,7 @@ func (p *past) templateChanges(ctx context.Context, all []template) (out []*past
 			}
 			a, _ := json.Marshal(before["spec"])
 			b, _ := json.Marshal(t.tree["spec"])
-			return views.DiffLines(etcd.Diff("", a, b, etcd.DecodeOptions{Err: ctx.Err}), previewLines), nil
+			return views.DiffLines(codec.Diff("", a, b, codec.Options{Err: ctx.Err}), previewLines), nil
 		}
 		out = append(out, c)
 	}

@@ -15,6 +15,7 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // spacePicture is one way to group the results of a scan.
@@ -75,7 +76,7 @@ func newSpace(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p.about, p.begin = p.drawPlan, p.scanKeys
 	if last := env.Scans.Last(); last != nil && strings.HasPrefix(p.prefix, last.Prefix) {
 		p.scan, p.at = last, last.Base()
-		if at := p.prefix[:strings.LastIndex(p.prefix, etcd.Separator)+1]; len(at) > len(p.at) {
+		if at := p.prefix[:strings.LastIndex(p.prefix, codec.Separator)+1]; len(at) > len(p.at) {
 			p.at = at
 		}
 	}
@@ -236,9 +237,9 @@ func (p *space) up() tea.Cmd {
 	if p.scan == nil || p.picture != byPrefix || len(p.at) <= len(p.scan.Base()) {
 		return nil
 	}
-	was := strings.TrimSuffix(p.at, etcd.Separator)
-	at := was[:strings.LastIndex(was, etcd.Separator)+1]
-	if at == etcd.Separator && p.scan.Base() == "" {
+	was := strings.TrimSuffix(p.at, codec.Separator)
+	at := was[:strings.LastIndex(was, codec.Separator)+1]
+	if at == codec.Separator && p.scan.Base() == "" {
 		at = "" // "/registry" is a single level
 	}
 	p.show(byPrefix, at)

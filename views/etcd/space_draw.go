@@ -14,6 +14,7 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // columns returns the columns of the current picture.
@@ -30,7 +31,7 @@ func (p *space) columns(env *views.Env) []views.Column {
 		case r.Rest:
 			return r.Name, theme.Dim
 		case p.picture == byPrefix:
-			return r.Name + etcd.Separator, theme.Strong
+			return r.Name + codec.Separator, theme.Strong
 		}
 		return r.Name, theme.Strong
 	}).WithPriority(0).WithMin(28).WithWidth(28)

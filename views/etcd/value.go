@@ -19,6 +19,7 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // value shows a key in etcd: where the value comes from, and the value itself, decoded and masked. It watches the key, so that it can say
@@ -86,7 +87,7 @@ func readValue(ctx context.Context, env *views.Env, keys *etcd.Keys, key string,
 		return views.Page{}, kv, err
 	}
 	views.Formatting(ctx)
-	d := etcd.Decode(kv.Key, kv.Value, etcd.DecodeOptions{Prefix: keys.Prefix(), Reveal: reveal, Err: ctx.Err})
+	d := codec.Decode(kv.Key, kv.Value, codec.Options{Prefix: keys.Prefix(), Reveal: reveal, Err: ctx.Err})
 	var b strings.Builder
 	// Keys and notes may contain line breaks, which could look like other lines of the text.
 	line := func(name, format string, args ...any) {
@@ -202,7 +203,7 @@ func (p *value) Write(a actions.Action) tea.Cmd {
 	if r := p.Opened.Object.Revision; r != 0 {
 		return views.Toast(fmt.Sprintf("this is what the key was at revision %d: go back to what it is", r), true)
 	}
-	return writeKey(p.Env, a, p.keys, key, key[:strings.LastIndex(key, etcd.Separator)+1], p.Revealed)
+	return writeKey(p.Env, a, p.keys, key, key[:strings.LastIndex(key, codec.Separator)+1], p.Revealed)
 }
 
 // History opens the history of the key that was read.
@@ -244,7 +245,7 @@ func (p *value) ReadAt() time.Time { return p.At }
 // drift says that an object is not stored in the version that the API server prefers for its group. It is empty if it is, or if that is
 // unknown. An object keeps its stored version until it is written again. If the API server stops serving that version, the object can no
 // longer be read.
-func drift(env *views.Env, d etcd.Decoded) string {
+func drift(env *views.Env, d codec.Decoded) string {
 	if env.Resources == nil || d.Kind == "" {
 		return ""
 	}

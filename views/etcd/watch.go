@@ -21,6 +21,7 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 const (
@@ -85,7 +86,7 @@ func newKeyWatch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	p := &keyWatch{keys: keys, last: &etcd.WatchSnapshot{}, board: watchers.NewBoard(env.Group), beside: newRowDetail(env, views.DiffSpans)}
 	p.notes.keys, p.notes.wanted = keys, make(chan onScreen, 1)
-	p.prefix = r.Object.Key == "" || strings.HasSuffix(r.Object.Key, etcd.Separator)
+	p.prefix = r.Object.Key == "" || strings.HasSuffix(r.Object.Key, codec.Separator)
 	p.ListPane, err = views.NewList(env, r, views.List{
 		Name: "watch", Scope: cmp.Or(r.Object.Key, "all keys"), One: "change", Columns: p.columns(r.Object.Key), Order: func(a, b watchers.Row) int { return cmp.Compare(b.(*changeRow).number, a.(*changeRow).number) },
 		Rows: p.board.Open, Enter: p.enter, Always: func(r watchers.Row) bool { return r.(*changeRow).Gap != "" },

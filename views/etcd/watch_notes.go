@@ -7,11 +7,12 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // changeNote is what the decoded value of a change says.
 type changeNote struct {
-	by             etcd.Writer
+	by             codec.Writer
 	removed, added int      // number of lines; negative if unknown
 	lines          []string // the diff; only for the selected change
 }
@@ -88,9 +89,9 @@ func (n *changeNotes) make(ctx context.Context, e *etcd.KeyEvent, compare bool) 
 		if !e.Created && len(e.Prev) == 0 && e.Before < 0 {
 			before, s.note = e.Value, "What it was before was compacted away."
 		}
-		s.diff = etcd.Diff(e.Key, before, e.Value, etcd.DecodeOptions{Prefix: n.keys.Prefix(), Err: ctx.Err})
+		s.diff = codec.Diff(e.Key, before, e.Value, codec.Options{Prefix: n.keys.Prefix(), Err: ctx.Err})
 		if !e.Deleted { // nothing records who deleted a key
-			note.by = etcd.Summarize(e.Value).By
+			note.by = codec.Summarize(e.Value).By
 		}
 	case compare:
 		ctx, cancel := context.WithTimeout(ctx, views.ReadTimeout)

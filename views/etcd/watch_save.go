@@ -14,6 +14,7 @@ import (
 	"fathom/internal/safe"
 	"fathom/views"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // save asks for a file and writes the changes that pass the filter into it, masked as they are on screen.
@@ -59,13 +60,13 @@ func putChanges(ctx context.Context, w io.Writer, title string, rows []etcd.KeyE
 			put("# its value is not kept any more")
 			continue
 		}
-		if s := etcd.Summarize(e.Value); s.Kind != "" {
+		if s := codec.Summarize(e.Value); s.Kind != "" {
 			put(fmt.Sprintf("# %s, newest managedFields entry: %s", storedAs(s), cmp.Or(writerOf(s.By), "none")))
 		}
 		if !e.Created && !e.Deleted && e.Before < 0 {
 			put("# what it was before was compacted away; all of it stands here as added")
 		}
-		for _, l := range views.DiffLines(etcd.Diff(e.Key, e.Prev, e.Value, etcd.DecodeOptions{Prefix: prefix}), 0) {
+		for _, l := range views.DiffLines(codec.Diff(e.Key, e.Prev, e.Value, codec.Options{Prefix: prefix}), 0) {
 			put(l)
 		}
 	}

@@ -25,7 +25,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // editKey edits the selected object, or the one that a text shows.
@@ -241,7 +241,7 @@ func difference(ctx context.Context, key string, before, after map[string]any) [
 	if errA != nil || errB != nil || bytes.Equal(a, b) {
 		return nil
 	}
-	return views.DiffLines(etcd.Diff(key, a, b, etcd.DecodeOptions{Err: ctx.Err}), maxDiff)
+	return views.DiffLines(codec.Diff(key, a, b, codec.Options{Err: ctx.Err}), maxDiff)
 }
 
 func encoded(o map[string]any) ([]byte, error) {

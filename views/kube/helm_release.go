@@ -19,7 +19,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/codec"
 )
 
 func releaseView() views.View {
@@ -64,9 +64,9 @@ func newReleaseDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		if err != nil {
 			return views.Page{}, err
 		}
-		tag := etcd.NewTag()
+		tag := codec.NewTag()
 		maskReleases(mask.Options{Err: ctx.Err, Tag: tag}, before, after)
-		diff := etcd.DiffTagged(before.text(), after.text())
+		diff := codec.DiffTagged(before.text(), after.text())
 		if diff.Added+diff.Removed == 0 {
 			return views.Page{Text: "# Both revisions have the same chart, values and manifests.\n"}, nil
 		}
@@ -77,7 +77,7 @@ func newReleaseDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 // withObjects formats a difference. Where lines are left out, it says to which object those after them belong.
-func withObjects(d etcd.Difference) []string {
+func withObjects(d codec.Difference) []string {
 	lines, object, at := views.DiffLines(d, 0), "", 0
 	for i, line := range lines {
 		n := 1 // of d.Lines that this one stands for

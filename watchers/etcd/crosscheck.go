@@ -15,14 +15,15 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/mask"
+	"fathom/watchers/etcd/codec"
 )
 
 // CrossCheck compares an object in etcd with the same object from the API server. Everything except the numbers is
 // untrusted text, with secrets masked.
 type CrossCheck struct {
 	Key    string
-	Stored KV      // without its value
-	Format Decoded // of the stored value
+	Stored KV            // without its value
+	Format codec.Decoded // of the stored value
 	GVR    schema.GroupVersionResource
 	// ResourceVersion is that of the served object. It corresponds to the mod revision of the stored one.
 	ResourceVersion string
@@ -74,7 +75,7 @@ func (k *Keys) CrossCheck(ctx context.Context, kube *cluster.Kube, key string) (
 }
 
 func (k *Keys) crossCheck(ctx context.Context, kube *cluster.Kube, key string) (CrossCheck, error) {
-	id, err := ObjectOf(k.Prefix(), key)
+	id, err := codec.ObjectOf(k.Prefix(), key)
 	if err != nil {
 		return CrossCheck{}, err
 	}
@@ -82,12 +83,12 @@ func (k *Keys) crossCheck(ctx context.Context, kube *cluster.Kube, key string) (
 	if err != nil {
 		return CrossCheck{}, err
 	}
-	o := DecodeOptions{Prefix: k.Prefix(), ManagedFields: true, Err: ctx.Err}
-	c := CrossCheck{Key: key, Format: Decode(key, kv.Value, o)}
+	o := codec.Options{Prefix: k.Prefix(), ManagedFields: true, Err: ctx.Err}
+	c := CrossCheck{Key: key, Format: codec.Decode(key, kv.Value, o)}
 	value := kv.Value
 	kv.Value = nil
 	c.Stored = kv
-	if c.Format.Format == Encrypted {
+	if c.Format.Format == codec.Encrypted {
 		return c, fmt.Errorf("comparing %q: %s", key, c.Format.Note)
 	}
 	if c.GVR, err = id.Stored(c.Format.APIVersion); err != nil {
@@ -104,17 +105,17 @@ func (k *Keys) crossCheck(ctx context.Context, kube *cluster.Kube, key string) (
 		return c, fmt.Errorf("reading %s in version %s from the API server: %w", id, c.GVR.Version, why404(err))
 	}
 	c.ResourceVersion = served.GetResourceVersion()
-	stored, err := tree(value)
+	stored, err := codec.Tree(value)
 	if err != nil {
 		return c, fmt.Errorf("comparing %q: its stored value cannot be decoded here: %w", key, err)
 	}
-	if c.Format.Format == Protobuf && embedded(stored, served.Object) {
+	if c.Format.Format == codec.Protobuf && embedded(stored, served.Object) {
 		c.Note = "apiVersion and kind of the objects within it are taken from what is served: protobuf does not hold them."
 	}
 	if c.Differences, err = Compare(stored, served.Object); err != nil {
 		return c, err
 	}
-	if isSecretKey(key, k.Prefix()) || c.Format.Masked {
+	if codec.IsSecretKey(key, k.Prefix()) || c.Format.Masked {
 		hide(c.Differences)
 	}
 	served.SetResourceVersion("")
@@ -123,11 +124,11 @@ func (k *Keys) crossCheck(ctx context.Context, kube *cluster.Kube, key string) (
 		return c, fmt.Errorf("writing %s as JSON: %w", id, err)
 	}
 	o.ManagedFields = false
-	c.ServedYAML = Decode(key, data, o).Text
+	c.ServedYAML = codec.Decode(key, data, o).Text
 	if data, err = json.Marshal(stored); err != nil {
 		return c, fmt.Errorf("writing %s as JSON: %w", id, err)
 	}
-	c.StoredYAML = Decode(key, data, o).Text
+	c.StoredYAML = codec.Decode(key, data, o).Text
 	switch n := len(c.Differences); {
 	case c.Served != "":
 		c.Verdict = fmt.Sprintf("Stored in version %s, which the API server does not serve; served in %s. %d fields are written differently, as the conversion between the two has it.",
@@ -185,19 +186,6 @@ func why404(err error) error {
 	return err
 }
 
-// tree returns a stored object as maps, lists and scalars.
-func tree(value []byte) (map[string]any, error) {
-	e := Decode("", value, DecodeOptions{}) // only for its format
-	switch e.Format {
-	case Protobuf:
-		m, _, err := protobufTree(value)
-		return m, err
-	case JSON:
-		return object(value)
-	}
-	return nil, fmt.Errorf("it is stored as %s", e.Format)
-}
-
 // Compare compares a stored object with a served one, both as in JSON. It ignores metadata.resourceVersion, which is
 // not stored. A null counts as missing, because Kubernetes versions differ in whether they write it.
 func Compare(stored, served map[string]any) ([]FieldDifference, error) {
@@ -225,7 +213,7 @@ func plainJSON(m map[string]any) (map[string]any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("writing the object as JSON: %w", err)
 	}
-	return object(data)
+	return codec.ParseObject(data)
 }
 
 func compare(path string, a, b any, out *[]FieldDifference) {

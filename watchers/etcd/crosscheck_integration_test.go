@@ -15,6 +15,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/testutil/testcluster"
+	"fathom/watchers/etcd/codec"
 )
 
 // TestIntegrationEveryStoredKind checks that everything the API server has stored decodes to the object that it serves,
@@ -55,7 +56,7 @@ func TestIntegrationEveryStoredKind(t *testing.T) {
 	converted := map[string]string{}
 	kinds, editable, none := map[string]int{}, map[string]error{}, map[string]string{}
 	for _, key := range keys {
-		id, err := ObjectOf("", key)
+		id, err := codec.ObjectOf("", key)
 		if err != nil {
 			none[key] = err.Error()
 			continue
@@ -92,16 +93,16 @@ func TestIntegrationEveryStoredKind(t *testing.T) {
 			t.Errorf("%s: the YAML differs:\n%s\n%s", key, check.StoredYAML, check.ServedYAML)
 		}
 		id.Group = check.GVR.Group
-		if again, _ := KeyOf("", id); again != key {
+		if again, _ := codec.KeyOf("", id); again != key {
 			t.Errorf("%s is the key of %s, whose key is %s", key, id, again)
 		}
 		kv, err := k.Get(ctx, key)
 		if err != nil {
 			continue
 		}
-		e, err := Edit(key, kv.Value, DecodeOptions{})
+		e, err := codec.Edit(key, kv.Value, codec.Options{})
 		if err == nil {
-			if same, encErr := e.Encode(e.Text); encErr != nil || check.Format.Format == Protobuf && string(same) != string(kv.Value) {
+			if same, encErr := e.Encode(e.Text); encErr != nil || check.Format.Format == codec.Protobuf && string(same) != string(kv.Value) {
 				t.Errorf("%s: what was not edited is not what it was (%v)", key, encErr)
 			}
 		}

@@ -15,6 +15,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/diff/changes"
+	"fathom/watchers/etcd/codec"
 )
 
 // Revision is one state of a key that etcd has kept, or its deletion. It does not contain the value; use [Keys.GetAt]
@@ -26,7 +27,7 @@ type Revision struct {
 	Lease          int64 // 0 if there is none
 	Deleted        bool
 	Size           int // of the value, in bytes
-	Summary
+	codec.Summary
 	// Seen is the latest revision at which the key was read in this state. If Revision itself has been compacted, this
 	// one can still be read.
 	Seen int64
@@ -55,7 +56,7 @@ func (r *Revision) after(before *Revision, ctx context.Context, end HistoryEnd) 
 		r.Changed = &c
 		w, ok := changes.Writer(before.Object, r.Object)
 		if r.SameBy = !ok && !r.By.At.IsZero(); ok {
-			r.By = Writer{Manager: w.Manager, Operation: w.Operation, Subresource: w.Subresource, At: w.At}
+			r.By = codec.Writer{Manager: w.Manager, Operation: w.Operation, Subresource: w.Subresource, At: w.At}
 			r.At = w.At
 		} else if len(c.What) > 0 {
 			r.At = time.Time{}
@@ -181,7 +182,7 @@ func (h *History) step(ctx context.Context) (Revision, Source, error) {
 	}
 	kv := r.Kvs[0]
 	out := Revision{Revision: kv.ModRevision, CreateRevision: kv.CreateRevision, Version: kv.Version, Lease: kv.Lease,
-		Size: len(kv.Value), Summary: Summarize(kv.Value), Seen: h.at, Object: Object(kv.Value)}
+		Size: len(kv.Value), Summary: codec.Summarize(kv.Value), Seen: h.at, Object: codec.Object(kv.Value)}
 	if h.at = kv.ModRevision - 1; h.at < 1 {
 		h.end = HistoryEnd{Reached: true, Why: "it did not exist before"}
 	}
@@ -244,13 +245,13 @@ func (k *Keys) GetAt(ctx context.Context, key string, revision int64) (KV, error
 // TimeOf returns the approximate time of a revision, or zero if it is unknown. It uses the control plane's leases,
 // which contain the time and are renewed every few seconds.
 func (k *Keys) TimeOf(ctx context.Context, revision int64) (at time.Time) {
-	from := strings.TrimSuffix(k.Prefix(), Separator) + "/leases/kube-system/"
+	from := strings.TrimSuffix(k.Prefix(), codec.Separator) + "/leases/kube-system/"
 	r, _, err := k.rangeOn(ctx, &pb.RangeRequest{Key: []byte(from), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(from)), Revision: revision, Limit: 20})
 	if err != nil {
 		return at
 	}
 	for _, kv := range r.Kvs {
-		spec, _ := Object(kv.Value)["spec"].(map[string]any)
+		spec, _ := codec.Object(kv.Value)["spec"].(map[string]any)
 		text, _ := spec["renewTime"].(string)
 		if renewed, err := time.Parse(time.RFC3339, text); err == nil && renewed.After(at) {
 			at = renewed

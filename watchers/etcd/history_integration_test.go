@@ -16,8 +16,10 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/cluster"
+	"fathom/internal/diff/linediff"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testcluster"
+	"fathom/watchers/etcd/codec"
 )
 
 // TestIntegrationHistory reads histories from a real cluster, and compares them with what an independent client did.
@@ -181,7 +183,7 @@ func TestIntegrationHistory(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if d := Diff("/h/large", a.Value, b.Value, DecodeOptions{}); changed(d) != "-12y\n+13y\n" {
+		if d := codec.Diff("/h/large", a.Value, b.Value, codec.Options{}); !slices.Equal(changedLines(d.Lines), []string{"-12y", "+13y"}) {
 			t.Errorf("%d lines removed, %d added", d.Removed, d.Added)
 		}
 		// A watch keeps the newest of such values, not all of them.
@@ -264,4 +266,14 @@ func heap() int64 {
 	runtime.GC()
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc)
+}
+
+// changedLines are the lines that differ, with their signs.
+func changedLines(lines []linediff.Line) (out []string) {
+	for _, l := range lines {
+		if l.Kind != linediff.Same {
+			out = append(out, string(" -+"[l.Kind])+l.Text)
+		}
+	}
+	return out
 }

@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/internal/testutil/testetcd"
+	"fathom/watchers/etcd/codec"
 )
 
 // walk reads a whole history in pages.
@@ -132,7 +133,7 @@ func TestHistoryTellsWho(t *testing.T) {
 		if want := []string{"kubectl status 01-03 true", "kubectl status 01-03 false", "helm status 01-02 false"}; !slices.Equal(got, want) {
 			t.Errorf("in pages of %d: %q", limit, got)
 		}
-		if r := revs[0]; r.Kind != "ConfigMap" || r.APIVersion != "v1" || r.Format != JSON || r.Size != len(object("kubectl", "2026-01-03T00:00:00Z", "3")) {
+		if r := revs[0]; r.Kind != "ConfigMap" || r.APIVersion != "v1" || r.Format != codec.JSON || r.Size != len(object("kubectl", "2026-01-03T00:00:00Z", "3")) {
 			t.Errorf("%+v", r)
 		}
 	}

@@ -9,10 +9,9 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-)
 
-// Separator separates the levels of a key, as in the API server's keys.
-const Separator = "/"
+	"fathom/watchers/etcd/codec"
+)
 
 // Child is an entry on one level of the key tree: either a key, or a prefix of other keys. If a key is also a prefix of
 // others ("a" and "a/b"), there are two children.
@@ -45,8 +44,8 @@ const countsAtOnce = 4
 // (server/storage/mvcc/index.go). For a thousand namespaces with a million keys, that would take half a minute, so in
 // large levels the ranges are kept narrow; see next and stride.
 func (k *Keys) Children(ctx context.Context, prefix, after string, limit int) (Level, error) {
-	if prefix != "" && !strings.HasSuffix(prefix, Separator) {
-		prefix += Separator
+	if prefix != "" && !strings.HasSuffix(prefix, codec.Separator) {
+		prefix += codec.Separator
 	}
 	if prefix == "" {
 		k.etcd.FindPrefix(ctx) // the level under it may be opened next
@@ -80,7 +79,7 @@ func (k *Keys) Children(ctx context.Context, prefix, after string, limit int) (L
 // returns the keys and prefixes under "/app/" whose names begin with "we". after and limit are as in [Keys.Children].
 func (k *Keys) Beginning(ctx context.Context, start, after string, limit int) (Level, error) {
 	level, at := "", start
-	if i := strings.LastIndex(start, Separator); i > 0 {
+	if i := strings.LastIndex(start, codec.Separator); i > 0 {
 		level = start[:i+1]
 	}
 	if after != "" {
@@ -363,10 +362,10 @@ func (s *scan) count(ctx context.Context, c *Child) {
 // childOf returns the child of a level to which a key belongs.
 func childOf(prefix, key string) Child {
 	name := len(prefix)
-	if prefix == "" && strings.HasPrefix(key, Separator) {
+	if prefix == "" && strings.HasPrefix(key, codec.Separator) {
 		name = 1 // the first level of "/registry/pods" is "/registry", not an empty name
 	}
-	if i := strings.Index(key[name:], Separator); i >= 0 {
+	if i := strings.Index(key[name:], codec.Separator); i >= 0 {
 		return Child{Name: key[len(prefix) : name+i], Key: key[:name+i+1]}
 	}
 	return Child{Name: key[len(prefix):], Key: key, Leaf: true, Count: 1}
@@ -375,7 +374,7 @@ func childOf(prefix, key string) Child {
 // afterChild returns where the keys after a child begin. A child that ends in the separator is a prefix, unless it is
 // the key that equals the level's own prefix.
 func afterChild(prefix, child string) string {
-	if strings.HasSuffix(child, Separator) && child != prefix && !(prefix == "" && child == Separator) {
+	if strings.HasSuffix(child, codec.Separator) && child != prefix && !(prefix == "" && child == codec.Separator) {
 		return string(prefixEnd(child))
 	}
 	return child + "\x00"

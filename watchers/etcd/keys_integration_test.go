@@ -11,18 +11,18 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/yaml"
 
-	"go.etcd.io/etcd/client/pkg/v3/transport"
-	clientv3 "go.etcd.io/etcd/client/v3"
-
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testcluster"
+	"fathom/watchers/etcd/codec"
 )
 
 func sandboxEnv(t *testing.T, c *testcluster.Cluster) map[string]string {
@@ -106,9 +106,9 @@ func TestIntegrationKeys(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			d := Decode(kv.Key, kv.Value, DecodeOptions{Prefix: keys.Prefix(), ManagedFields: true})
+			d := codec.Decode(kv.Key, kv.Value, codec.Options{Prefix: keys.Prefix(), ManagedFields: true})
 			var got corev1.Pod
-			if err := yaml.Unmarshal([]byte(d.Text), &got); err != nil || d.Format != Protobuf || d.Kind != "Pod" {
+			if err := yaml.Unmarshal([]byte(d.Text), &got); err != nil || d.Format != codec.Protobuf || d.Kind != "Pod" {
 				t.Fatalf("%s: %v, %+v", kv.Key, err, d)
 			}
 			if want.ResourceVersion != jsonNumber(kv.ModRevision) {
@@ -134,7 +134,7 @@ func TestIntegrationKeys(t *testing.T) {
 			t.Fatal(len(p.KVs), err)
 		}
 		for _, kv := range p.KVs {
-			if d := Decode(kv.Key, kv.Value, DecodeOptions{}); d.Format != Encrypted || !strings.Contains(d.Text, "provider: secretbox") || !strings.Contains(d.Text, "key name: ") {
+			if d := codec.Decode(kv.Key, kv.Value, codec.Options{}); d.Format != codec.Encrypted || !strings.Contains(d.Text, "provider: secretbox") || !strings.Contains(d.Text, "key name: ") {
 				t.Errorf("%s: %+v", kv.Key, d)
 			}
 		}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"fathom/watchers/etcd/codec"
 )
 
 // Limits on what a space scan keeps: nodes of 300 to 400 bytes each, and the largest keys.
@@ -83,7 +85,7 @@ type spaceTree struct {
 }
 
 func newSpaceTree(apiPrefix, scope string) *spaceTree {
-	base := scope[:strings.LastIndex(scope, Separator)+1]
+	base := scope[:strings.LastIndex(scope, codec.Separator)+1]
 	return &spaceTree{prefix: apiPrefix, base: base, root: &spaceNode{prefix: base}, nodes: 1, resources: map[string]*spaceNode{}}
 }
 
@@ -230,29 +232,29 @@ func (t *spaceTree) byResource(before *spaceTree) []SpaceRow {
 // resourceOf returns the resource that the API server stores under a key: "pods", "widgets.example.io". It returns ""
 // for other keys.
 func resourceOf(prefix, key string) string {
-	rest, ok := strings.CutPrefix(key, strings.TrimSuffix(prefix, Separator)+Separator)
+	rest, ok := strings.CutPrefix(key, strings.TrimSuffix(prefix, codec.Separator)+codec.Separator)
 	if !ok {
 		return ""
 	}
-	first, rest, ok := strings.Cut(rest, Separator)
+	first, rest, ok := strings.Cut(rest, codec.Separator)
 	if !ok {
 		return ""
 	}
-	second, _, deeper := strings.Cut(rest, Separator)
+	second, _, deeper := strings.Cut(rest, codec.Separator)
 	switch {
 	case first == "services" && second == "endpoints" && deeper:
 		return "endpoints"
 	case strings.Contains(first, ".") && deeper: // with a group: custom resources and their definitions
 		return second + "." + first
 	}
-	return atPlace(first).Resource
+	return codec.ResourceAt(first).Resource
 }
 
 // resourcePart returns the common prefix of all keys of the same resource.
 func resourcePart(key string) string {
 	n := 0
 	for i := range key {
-		if key[i] == Separator[0] {
+		if key[i] == codec.Separator[0] {
 			if n++; n == 3 {
 				return key[:i]
 			}

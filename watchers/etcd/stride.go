@@ -3,6 +3,8 @@ package etcd
 import (
 	"bytes"
 	"strings"
+
+	"fathom/watchers/etcd/codec"
 )
 
 // stride reads a range of keys in narrow subranges. A member walks its index to the end of a range even if only a few
@@ -79,7 +81,7 @@ const patience = 6
 // its level. Between levels, which contain different things (namespaces, resources), the steps are smaller than within
 // names.
 func (s *stride) widen(again bool) {
-	level := strings.LastIndex(s.at[:s.cut], Separator) + 1
+	level := strings.LastIndex(s.at[:s.cut], codec.Separator) + 1
 	in := s.cut - level
 	switch {
 	case in == 0:

@@ -1,4 +1,4 @@
-package etcd
+package codec
 
 import (
 	"bytes"
@@ -92,10 +92,10 @@ func TestSecretsElsewhere(t *testing.T) {
 		"inner annotation": hushJSON(t, []any{map[string]any{"kind": "Secret", "metadata": map[string]any{"annotations": map[string]any{lastApplied: `{"p":"` + hush64 + `"}`}}}}),
 	} {
 		for _, key := range []string{"/registry/x/y", "/registry/secrets/a/b", "/k8s/secrets/a/b"} {
-			if d := Decode(key, value, DecodeOptions{}); tells(d) || !d.Masked && !strings.Contains(d.Note, "left out") {
+			if d := Decode(key, value, Options{}); tells(d) || !d.Masked && !strings.Contains(d.Note, "left out") {
 				t.Errorf("%s at %s: %+v", name, key, d)
 			}
-			if d := Decode(key, value, DecodeOptions{Reveal: mask.Everything}); !tells(d) || d.Masked {
+			if d := Decode(key, value, Options{Reveal: mask.Everything}); !tells(d) || d.Masked {
 				t.Errorf("%s at %s, revealed: %+v", name, key, d)
 			}
 		}
@@ -108,7 +108,7 @@ func TestNamedValuesAreRevealedByName(t *testing.T) {
 		ObjectMeta: metav1.ObjectMeta{Name: "x", Annotations: map[string]string{"backup.example/before": `{"data":{}}`}},
 		Data:       map[string][]byte{"p": []byte(hush), "user": []byte("jane")},
 	})
-	if d := Decode("/registry/secrets/a/x", b, DecodeOptions{Reveal: "user"}); !slices.Equal(d.Keys, []string{"p", "user"}) || tells(d) || !strings.Contains(d.Text, "jane") {
+	if d := Decode("/registry/secrets/a/x", b, Options{Reveal: "user"}); !slices.Equal(d.Keys, []string{"p", "user"}) || tells(d) || !strings.Contains(d.Text, "jane") {
 		t.Errorf("%+v", d)
 	}
 }
@@ -126,11 +126,11 @@ func TestKeyOfSecrets(t *testing.T) {
 		"after the magic": append([]byte(" "+protobufMagic), hush...),
 	} {
 		for key, prefix := range map[string]string{"/registry/secrets/a/b": "", "/k8s/secrets/a/b": "", "/a/secrets/b": "/a/", "secrets/a": "/registry"} {
-			if d := Decode(key, value, DecodeOptions{Prefix: prefix}); tells(d) || !d.Masked || !slices.Equal(d.Keys, []string{mask.Everything}) {
+			if d := Decode(key, value, Options{Prefix: prefix}); tells(d) || !d.Masked || !slices.Equal(d.Keys, []string{mask.Everything}) {
 				t.Errorf("%s at %s: %+v", name, key, d)
 			}
 		}
-		if d := Decode("/registry/configmaps/a/b", value, DecodeOptions{}); d.Masked {
+		if d := Decode("/registry/configmaps/a/b", value, Options{}); d.Masked {
 			t.Errorf("%s is masked, though it is no Secret: %+v", name, d)
 		}
 	}
@@ -139,7 +139,7 @@ func TestKeyOfSecrets(t *testing.T) {
 // TestNestingIsBounded: the text does not grow with the square of the value.
 func TestNestingIsBounded(t *testing.T) {
 	for _, depth := range []int{mask.MaxDepth - 1, 5000} {
-		d := Decode("k", []byte(strings.Repeat(`{"a":`, depth)+`"`+hush+`"`+strings.Repeat("}", depth)), DecodeOptions{})
+		d := Decode("k", []byte(strings.Repeat(`{"a":`, depth)+`"`+hush+`"`+strings.Repeat("}", depth)), Options{})
 		if cut := strings.Contains(d.Note, "left out"); d.Format != JSON || len(d.Text) > 4*mask.MaxDepth*mask.MaxDepth || cut == tells(d) || cut != (depth > mask.MaxDepth) {
 			t.Errorf("%d levels: %s, %d bytes, %q", depth, d.Format, len(d.Text), d.Note)
 		}
@@ -160,7 +160,7 @@ func TestUnknownFieldsAreMentioned(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := Decode("k", append([]byte(protobufMagic), b...), DecodeOptions{})
+		d := Decode("k", append([]byte(protobufMagic), b...), Options{})
 		if d.Kind != "ConfigMap" || !strings.Contains(d.Text, "name: x") || strings.Contains(d.Note, "newer Kubernetes") != want {
 			t.Errorf("%+v", d)
 		}

@@ -1,4 +1,4 @@
-package etcd
+package codec
 
 import (
 	"bytes"
@@ -122,7 +122,7 @@ func Object(value []byte) (m map[string]any) {
 	case bytes.HasPrefix(value, []byte(cborMagic)):
 		_ = direct.Unmarshal(value, &m)
 	case first(value) == '{':
-		m, _ = object(value)
+		m, _ = ParseObject(value)
 	}
 	if m["kind"] == nil || m["metadata"] == nil {
 		return nil

@@ -1,4 +1,4 @@
-package etcd
+package codec
 
 import (
 	"bytes"
@@ -22,7 +22,7 @@ type Difference struct {
 
 // Diff compares two values of a key as [Decode] shows them. A nil value means that there is none. Secrets stay masked;
 // if one has changed, the mask of the new value says "changed". Reveal is ignored.
-func Diff(key string, before, after []byte, o DecodeOptions) Difference {
+func Diff(key string, before, after []byte, o Options) Difference {
 	o.Reveal, o.tag = "", NewTag()
 	d := Difference{Equal: bytes.Equal(before, after)}
 	if len(before) > 0 {

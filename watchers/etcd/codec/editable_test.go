@@ -1,4 +1,4 @@
-package etcd
+package codec
 
 import (
 	"bytes"
@@ -14,7 +14,7 @@ import (
 )
 
 // edited edits a value by replacing one text by another and returns what would be stored.
-func edited(t *testing.T, key string, value []byte, o DecodeOptions, from, to string) ([]byte, error) {
+func edited(t *testing.T, key string, value []byte, o Options, from, to string) ([]byte, error) {
 	t.Helper()
 	e, err := Edit(key, value, o)
 	if err != nil {
@@ -38,14 +38,14 @@ func decodePod(t *testing.T, value []byte) *corev1.Pod {
 func TestEditProtobuf(t *testing.T) {
 	const key = "/registry/pods/shop/web"
 	value := hushStored(t, "Pod", aPod())
-	e, err := Edit(key, value, DecodeOptions{})
+	e, err := Edit(key, value, Options{})
 	if err != nil || e.Ext != "yaml" {
 		t.Fatalf("%+v, %v", e, err)
 	}
 	if same, err := e.Encode(e.Text); err != nil || !bytes.Equal(same, value) {
 		t.Errorf("unchanged it is other bytes (%v)", err)
 	}
-	got, err := edited(t, key, value, DecodeOptions{}, "image: registry.example/web:1", "image: registry.example/web:2")
+	got, err := edited(t, key, value, Options{}, "image: registry.example/web:1", "image: registry.example/web:2")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestEditProtobuf(t *testing.T) {
 		"another version":    {"apiVersion: v1", "apiVersion: v2"},
 		"no, which is false": {"nodeName: node-1", "nodeName: no"},
 	} {
-		if got, err := edited(t, key, value, DecodeOptions{}, c[0], c[1]); err == nil {
+		if got, err := edited(t, key, value, Options{}, c[0], c[1]); err == nil {
 			t.Errorf("%s: accepted, %d bytes", what, len(got))
 		}
 	}
@@ -92,7 +92,7 @@ func TestEditRefusesWhatItWouldLose(t *testing.T) {
 		"binary":        {0, 1, 0xff},
 		"bad UTF-8":     []byte("text \xff with a stray byte in it"),
 	} {
-		if e, err := Edit("/registry/pods/shop/web", value, DecodeOptions{}); err == nil {
+		if e, err := Edit("/registry/pods/shop/web", value, Options{}); err == nil {
 			t.Errorf("%s can be edited:\n%s", name, e.Text)
 		} else {
 			t.Logf("%s: %v", name, err)
@@ -110,33 +110,33 @@ func TestEditASecret(t *testing.T) {
 		})
 	}
 	value := secret(hush, nil)
-	e, err := Edit(key, value, DecodeOptions{})
+	e, err := Edit(key, value, Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if strings.Contains(e.Text, hush) || strings.Contains(e.Text, hush64) {
 		t.Fatalf("the text holds the secret:\n%s", e.Text)
 	}
-	got, err := edited(t, key, value, DecodeOptions{}, "  name: db\n", "  labels:\n    a: b\n  name: db\n")
+	got, err := edited(t, key, value, Options{}, "  name: db\n", "  labels:\n    a: b\n  name: db\n")
 	if err != nil || !bytes.Equal(got, secret(hush, map[string]string{"a": "b"})) {
-		t.Errorf("editing beside what is masked: %v\n%s", err, Decode(key, got, DecodeOptions{Reveal: "*"}).Text)
+		t.Errorf("editing beside what is masked: %v\n%s", err, Decode(key, got, Options{Reveal: "*"}).Text)
 	}
-	got, err = edited(t, key, value, DecodeOptions{}, "password: <masked, 21 bytes>", "password: bmV3")
+	got, err = edited(t, key, value, Options{}, "password: <masked, 21 bytes>", "password: bmV3")
 	if err != nil || !bytes.Equal(got, secret("new", nil)) {
-		t.Errorf("overwriting what is masked: %v\n%s", err, Decode(key, got, DecodeOptions{Reveal: "*"}).Text)
+		t.Errorf("overwriting what is masked: %v\n%s", err, Decode(key, got, Options{Reveal: "*"}).Text)
 	}
-	if _, err = edited(t, key, value, DecodeOptions{}, "password: <masked, 21 bytes>", "copy: <masked, 21 bytes>"); err == nil || !strings.Contains(err.Error(), "data.copy") {
+	if _, err = edited(t, key, value, Options{}, "password: <masked, 21 bytes>", "copy: <masked, 21 bytes>"); err == nil || !strings.Contains(err.Error(), "data.copy") {
 		t.Errorf("a masked value was moved: %v", err)
 	}
-	got, err = edited(t, key, value, DecodeOptions{Reveal: "password"}, "password: "+hush64, "password: bmV3")
+	got, err = edited(t, key, value, Options{Reveal: "password"}, "password: "+hush64, "password: bmV3")
 	if err != nil || !bytes.Equal(got, secret("new", nil)) {
 		t.Errorf("changing what is revealed: %v", err)
 	}
 	for _, v := range []string{"just a password", `{"not":"an object"}`} {
-		if _, err := Edit(key, []byte(v), DecodeOptions{}); !errors.Is(err, ErrMasked) {
+		if _, err := Edit(key, []byte(v), Options{}); !errors.Is(err, ErrMasked) {
 			t.Errorf("%q among the Secrets can be edited: %v", v, err)
 		}
-		if got, err := edited(t, key, []byte(v), DecodeOptions{Reveal: "*"}, "a", "A"); err != nil || !bytes.Equal(got, []byte(strings.Replace(v, "a", "A", 1))) {
+		if got, err := edited(t, key, []byte(v), Options{Reveal: "*"}, "a", "A"); err != nil || !bytes.Equal(got, []byte(strings.Replace(v, "a", "A", 1))) {
 			t.Errorf("%q, revealed: %q, %v", v, got, err)
 		}
 	}
@@ -153,12 +153,12 @@ func TestEditJSONAndText(t *testing.T) {
 			"flag: true", "flag: false",
 			`{"apiVersion":"example.io/v1","kind":"Widget","metadata":{"managedFields":[{}],"name":"w"},"spec":{"big":9007199254740993,"exp":1.50,"flag":false,"s":"0x10"}}` + "\n"},
 	} {
-		got, err := edited(t, c.key, []byte(c.value), DecodeOptions{}, c.from, c.to)
+		got, err := edited(t, c.key, []byte(c.value), Options{}, c.from, c.to)
 		if err != nil || string(got) != c.want {
 			t.Errorf("%q became %q, want %q (%v)", c.value, got, c.want, err)
 		}
 	}
-	if _, err := edited(t, "/x", []byte(`{"a":1}`), DecodeOptions{}, "1", ""); err == nil {
+	if _, err := edited(t, "/x", []byte(`{"a":1}`), Options{}, "1", ""); err == nil {
 		t.Error("text that is no longer valid JSON was accepted")
 	}
 }
@@ -168,7 +168,7 @@ func FuzzEdit(f *testing.F) {
 	f.Add("/registry/secrets/a/b", hushStored(f, "Secret", &corev1.Secret{Data: map[string][]byte{"a": []byte(hush)}}), "data:\n  a: <masked, 21 bytes>\n")
 	f.Add("/x", []byte(`{"apiVersion":"a/b","kind":"C","x":[1e999,{"a":null}]}`), "apiVersion: a/b\nkind: C\nx: [.inf]")
 	f.Fuzz(func(t *testing.T, key string, value []byte, text string) {
-		e, err := Edit(key, value, DecodeOptions{})
+		e, err := Edit(key, value, Options{})
 		if err != nil {
 			if strings.Contains(err.Error(), "decoder failed") {
 				t.Error(err)

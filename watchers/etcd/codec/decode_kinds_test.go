@@ -1,4 +1,4 @@
-package etcd
+package codec
 
 import (
 	"bytes"
@@ -33,7 +33,7 @@ func TestDecodeEveryKindOfClientGo(t *testing.T) {
 			continue
 		}
 		kinds++
-		d := Decode("/registry/x/y", b.Bytes(), DecodeOptions{})
+		d := Decode("/registry/x/y", b.Bytes(), Options{})
 		if gvk.Kind == "Secret" {
 			secrets++
 		}

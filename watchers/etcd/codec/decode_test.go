@@ -1,4 +1,4 @@
-package etcd
+package codec
 
 import (
 	"bytes"
@@ -95,7 +95,7 @@ func TestDecode(t *testing.T) {
 		"binary":              {"/x", append([]byte{0, 1, 0xff}, bytes.Repeat([]byte{7}, 100_000)...), Binary, "", false, []string{"00 01 ff 07"}, nil},
 		"empty":               {"/x", nil, Empty, "", false, nil, nil},
 	} {
-		d := Decode(c.key, c.value, DecodeOptions{})
+		d := Decode(c.key, c.value, Options{})
 		if d.Format != c.format || d.Kind != c.kind || d.Masked != c.masked {
 			t.Errorf("%s: %s %q masked %v, want %s %q %v: %+v", name, d.Format, d.Kind, d.Masked, c.format, c.kind, c.masked, d)
 		}
@@ -113,7 +113,7 @@ func TestDecode(t *testing.T) {
 			t.Errorf("%s: %d bytes of text", name, len(d.Text))
 		}
 	}
-	if d := Decode("/registry/pods/shop/web", hushStored(t, "Pod", aPod()), DecodeOptions{ManagedFields: true}); !strings.Contains(d.Text, "managedFields:") {
+	if d := Decode("/registry/pods/shop/web", hushStored(t, "Pod", aPod()), Options{ManagedFields: true}); !strings.Contains(d.Text, "managedFields:") {
 		t.Errorf("managed fields were asked for:\n%s", d.Text)
 	}
 }
@@ -121,7 +121,7 @@ func TestDecode(t *testing.T) {
 // What is decoded is the object, field by field.
 func TestDecodedPodIsThePod(t *testing.T) {
 	pod := aPod()
-	d := Decode("/registry/pods/shop/web", hushStored(t, "Pod", pod), DecodeOptions{ManagedFields: true})
+	d := Decode("/registry/pods/shop/web", hushStored(t, "Pod", pod), Options{ManagedFields: true})
 	var got corev1.Pod
 	if err := yaml.UnmarshalStrict([]byte(d.Text), &got); err != nil {
 		t.Fatal(err)
@@ -136,7 +136,7 @@ func TestDecodedPodIsThePod(t *testing.T) {
 func TestRevealOneKey(t *testing.T) {
 	other := "another-secret-value"
 	value := hushStored(t, "Secret", &corev1.Secret{Data: map[string][]byte{"a": []byte(hush), "b": []byte(other)}})
-	d := Decode("/registry/secrets/x/y", value, DecodeOptions{Reveal: "a"})
+	d := Decode("/registry/secrets/x/y", value, Options{Reveal: "a"})
 	if !slices.Equal(d.Keys, []string{"a", "b"}) || !d.Masked {
 		t.Errorf("%+v", d)
 	}
@@ -145,7 +145,7 @@ func TestRevealOneKey(t *testing.T) {
 			t.Errorf("%q shown: %v\n%s", s, !want, d.Text)
 		}
 	}
-	if d = Decode("/registry/secrets/x/y", value, DecodeOptions{Reveal: "c"}); tells(d) || strings.Contains(d.Text, other) {
+	if d = Decode("/registry/secrets/x/y", value, Options{Reveal: "c"}); tells(d) || strings.Contains(d.Text, other) {
 		t.Errorf("a key that is not there reveals:\n%s", d.Text)
 	}
 }
@@ -159,7 +159,7 @@ func TestDecodeLargeValues(t *testing.T) {
 		"unknown": envelope(t, "x/v1", "X", bytes.Repeat([]byte{0x10, 1}, size/2)),
 		"json":    []byte(`{"a":"` + strings.Repeat("x", size) + `"}`),
 	} {
-		if d := Decode("/x", v, DecodeOptions{}); d.Text == "" || len(d.Text) > 2*size {
+		if d := Decode("/x", v, Options{}); d.Text == "" || len(d.Text) > 2*size {
 			t.Errorf("%s: %d bytes of text of %d", name, len(d.Text), len(v))
 		}
 	}
@@ -174,7 +174,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add("/x", envelope(f, "a/b", "C", []byte{0x0a, 2, 8, 1, 0x12, 1, 'x', 0x1d, 1, 2, 3, 4}))
 	f.Fuzz(func(t *testing.T, key string, value []byte) {
 		for _, reveal := range []string{"", "a", mask.Everything} {
-			d := Decode(key, value, DecodeOptions{Reveal: reveal})
+			d := Decode(key, value, Options{Reveal: reveal})
 			if d.Format == "" || d.Masked && len(d.Keys) == 0 {
 				t.Errorf("%+v", d)
 			}
@@ -196,7 +196,7 @@ func BenchmarkDecodePod(b *testing.B) {
 	value := hushStored(b, "Pod", pod)
 	b.ReportAllocs()
 	for b.Loop() {
-		if d := Decode("/registry/pods/shop/web", value, DecodeOptions{}); d.Kind != "Pod" {
+		if d := Decode("/registry/pods/shop/web", value, Options{}); d.Kind != "Pod" {
 			b.Fatal(d)
 		}
 	}

@@ -1,4 +1,4 @@
-package etcd
+package codec
 
 import (
 	"cmp"
@@ -89,13 +89,13 @@ func ObjectOf(prefix, key string) (ObjectID, error) {
 	segments := strings.Split(rest, Separator)
 	switch {
 	case segments[0] == "services" && len(segments) > 2 && (segments[1] == "specs" || segments[1] == "endpoints"):
-		o.Resource = atPlace(segments[0] + Separator + segments[1]).Resource
+		o.Resource = ResourceAt(segments[0] + Separator + segments[1]).Resource
 		segments = segments[2:]
 	case strings.Contains(segments[0], ".") && len(segments) > 2:
 		o.Group, o.Resource = segments[0], segments[1]
 		segments = segments[2:]
 	default:
-		g := atPlace(segments[0])
+		g := ResourceAt(segments[0])
 		o.Group, o.Resource = g.Group, g.Resource
 		segments = segments[1:]
 	}
@@ -120,8 +120,8 @@ func (o ObjectID) Stored(apiVersion string) (schema.GroupVersionResource, error)
 	return gv.WithResource(o.Resource), nil
 }
 
-// atPlace returns the resource that is stored at a place.
-func atPlace(place string) schema.GroupResource {
+// ResourceAt returns the resource that is stored at a place.
+func ResourceAt(place string) schema.GroupResource {
 	for r, at := range places {
 		if at == place && r.Group != "extensions" {
 			return r
@@ -162,4 +162,13 @@ func rank(group string) string {
 		return "~"
 	}
 	return group
+}
+
+// Separator separates the levels of a key, as in the API server's keys.
+const Separator = "/"
+
+// IsSecretKey reports whether a key belongs to a Secret: PREFIX/secrets/ or, because the prefix may be unknown (as in a
+// snapshot of another cluster), /secrets/ anywhere.
+func IsSecretKey(key, prefix string) bool {
+	return strings.HasPrefix(key, strings.TrimSuffix(prefix, "/")+"/secrets/") || strings.Contains("/"+key, "/secrets/")
 }

@@ -1,4 +1,4 @@
-package etcd
+package codec
 
 import (
 	"strings"
@@ -38,7 +38,7 @@ func TestEditAroundEqualMasks(t *testing.T) {
 		"a section of a text in an object is deleted": {list, drop("[db1]", "[db2]"), strings.Replace(list, `[db1]\npassword=aaaa1111\n`, "", 1)},
 		"a copied mask": {ini, func(s string) string { return s + s[strings.LastIndex(s, "password"):] }, ""},
 	} {
-		e, err := Edit("/registry/example.io/widgets/shop/w", []byte(c.value), DecodeOptions{})
+		e, err := Edit("/registry/example.io/widgets/shop/w", []byte(c.value), Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

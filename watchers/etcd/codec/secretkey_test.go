@@ -1,4 +1,4 @@
-package etcd
+package codec
 
 import (
 	"slices"
@@ -12,21 +12,21 @@ import (
 func TestSecretByTheNameOfItsKey(t *testing.T) {
 	for _, key := range []string{"/config/db/password", "/app/tokens/api_key", "app.db.password", "/shop/DB_PASSWORD", "/shop/password/current", "/app/tokens/stripe", "/jwt/signing-key/"} {
 		for _, value := range []string{hush, hush + "\n", `"` + hush + `"`, `{"a":"` + hush + `"}`, `["` + hush + `"]`, "\x00\xff" + hush} {
-			d := Decode(key, []byte(value), DecodeOptions{})
+			d := Decode(key, []byte(value), Options{})
 			if tells(d) || !d.Masked || !slices.Equal(d.Keys, []string{mask.Everything}) || !strings.Contains(d.Note, "name of the key") {
 				t.Errorf("%q at %s: %+v", value, key, d)
 			}
-			if d := Decode(key, []byte(value), DecodeOptions{Reveal: mask.Everything}); d.Format != Binary && !tells(d) || d.Masked {
+			if d := Decode(key, []byte(value), Options{Reveal: mask.Everything}); d.Format != Binary && !tells(d) || d.Masked {
 				t.Errorf("%q at %s, revealed: %+v", value, key, d)
 			}
 			if d.Format == Binary {
 				continue
 			}
-			diff := Diff(key, []byte(value), []byte("another-"+hush), DecodeOptions{})
+			diff := Diff(key, []byte(value), []byte("another-"+hush), Options{})
 			if diff.Removed != 1 || diff.Added != 1 || strings.Contains(diff.Lines[0].Text+diff.Lines[1].Text, hush) {
 				t.Errorf("%q at %s, changed: %+v", value, key, diff)
 			}
-			e, err := Edit(key, []byte(value), DecodeOptions{})
+			e, err := Edit(key, []byte(value), Options{})
 			if err != nil || strings.Contains(e.Text, hush) || !strings.HasSuffix(e.Text, "\n") {
 				t.Fatalf("%q at %s, edited: %+v, %v", value, key, e, err)
 			}
@@ -40,11 +40,11 @@ func TestSecretByTheNameOfItsKey(t *testing.T) {
 		"/registry/example.io/widgets/shop/password": string(object), "/registry/configmaps/shop/token": string(object),
 		"/config/db/user": hush, "/config/db/password_file": hush, "/app/tokens/count": hush, "/app/public_key": hush, "/password/policy": hush, "/config/monkey": hush,
 	} {
-		if d := Decode(key, []byte(value), DecodeOptions{}); !tells(d) || d.Masked {
+		if d := Decode(key, []byte(value), Options{}); !tells(d) || d.Masked {
 			t.Errorf("%s is masked: %+v", key, d)
 		}
 	}
-	if d := Decode("/config/use-password", []byte("true"), DecodeOptions{}); d.Masked {
+	if d := Decode("/config/use-password", []byte("true"), Options{}); d.Masked {
 		t.Errorf("a switch is masked: %+v", d)
 	}
 }

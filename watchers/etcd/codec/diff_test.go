@@ -1,4 +1,4 @@
-package etcd
+package codec
 
 import (
 	"context"
@@ -58,7 +58,7 @@ func TestDiff(t *testing.T) {
 		"managedFields only":      {"/k", []byte(`{"kind":"A","apiVersion":"v1","metadata":{"managedFields":[]}}`), []byte(`{"kind":"A","apiVersion":"v1","metadata":{"managedFields":[{}]}}`), "", "managedFields"},
 		"binary, beyond the dump": {"/k", append(make([]byte, 2*maxHex), 1), append(make([]byte, 2*maxHex), 2), "", "nothing visible"},
 	} {
-		d := Diff(c.key, c.before, c.after, DecodeOptions{Reveal: mask.Everything})
+		d := Diff(c.key, c.before, c.after, Options{Reveal: mask.Everything})
 		if got := changed(d); got != c.want || !strings.Contains(d.Note, c.note) || (c.note == "") != (d.Note == "") {
 			t.Errorf("%s: %q\n%swant\n%s", name, d.Note, got, c.want)
 		}
@@ -76,7 +76,7 @@ func TestDiff(t *testing.T) {
 // The tags that tell changed masks apart are not in what Decode returns otherwise, and of two comparisons they are not the same.
 func TestDiffLeavesNoTags(t *testing.T) {
 	v := hushStored(t, "Secret", &corev1.Secret{Data: map[string][]byte{"p": []byte(hush)}})
-	d := Diff("/registry/secrets/a/b", v, v, DecodeOptions{})
+	d := Diff("/registry/secrets/a/b", v, v, Options{})
 	if len(d.Lines) == 0 || changed(d) != "" || !d.Equal {
 		t.Errorf("%+v", d)
 	}
@@ -102,7 +102,7 @@ func TestMasksOfADiffStay(t *testing.T) {
 		"a text of a ConfigMap": {config("hushone"), config("hushtwo"), "password=<masked, 7 bytes, changed>"},
 		"an argument":           {args("hushone"), args("hushtwo"), "--token=<masked, 7 bytes, changed>"},
 	} {
-		d := Diff("/k", c.before, c.after, DecodeOptions{})
+		d := Diff("/k", c.before, c.after, Options{})
 		for i := range d.Lines {
 			d.Lines[i].Text = mask.Line("+" + d.Lines[i].Text)
 		}
@@ -117,7 +117,7 @@ func FuzzDiff(f *testing.F) {
 	f.Add("/x", []byte("a\nb"), []byte("b\na\n"))
 	f.Add("/x", []byte("<masked, 1 bytes, 0123456789abcdef>"), []byte(nil))
 	f.Fuzz(func(t *testing.T, key string, a, b []byte) {
-		d := Diff(key, a, b, DecodeOptions{})
+		d := Diff(key, a, b, Options{})
 		if strings.Contains(d.Old.Note+d.New.Note, "decoder failed") {
 			t.Errorf("a decoder panicked: %s %s", d.Old.Note, d.New.Note)
 		}
@@ -130,7 +130,7 @@ func FuzzDiff(f *testing.F) {
 
 // Numbers that are too large for a float64 are compared as they are written.
 func TestDiffOfLargeNumbers(t *testing.T) {
-	d := Diff("/app/n", []byte(`{"id":12345678901234567890}`), []byte(`{"id":12345678901234567999}`), DecodeOptions{})
+	d := Diff("/app/n", []byte(`{"id":12345678901234567890}`), []byte(`{"id":12345678901234567999}`), Options{})
 	if d.Removed != 1 || d.Added != 1 || d.Lines[1].Text != "id: 12345678901234567999" {
 		t.Errorf("the comparison is %+v", d)
 	}
@@ -140,7 +140,7 @@ func TestDiffOfLargeNumbers(t *testing.T) {
 func TestDiffEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if d := Diff("/app/n", []byte(`{"a":1}`), []byte(`{"a":2}`), DecodeOptions{Err: ctx.Err}); len(d.Lines) > 0 {
+	if d := Diff("/app/n", []byte(`{"a":1}`), []byte(`{"a":2}`), Options{Err: ctx.Err}); len(d.Lines) > 0 {
 		t.Errorf("it was compared: %+v", d.Lines)
 	}
 }

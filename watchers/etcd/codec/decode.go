@@ -1,4 +1,7 @@
-package etcd
+// Package codec knows how the API server stores objects in etcd: under which keys, and in which encodings. It decodes,
+// summarizes, compares and edits stored values, with secrets masked. It works on bytes, wherever they were read, and
+// needs no connection.
+package codec
 
 import (
 	"bytes"
@@ -19,8 +22,8 @@ import (
 	"fathom/internal/yamltext"
 )
 
-// DecodeOptions control how a value is shown.
-type DecodeOptions struct {
+// Options control how a value is shown.
+type Options struct {
 	Prefix string // the API server's --etcd-prefix; "/registry" if empty
 	// Reveal is the element of Decoded.Keys whose value is shown; "*" shows everything.
 	Reveal        string
@@ -32,7 +35,7 @@ type DecodeOptions struct {
 	tag func(content string) string
 }
 
-func (o *DecodeOptions) ended() bool { return o.Err != nil && o.Err() != nil }
+func (o *Options) ended() bool { return o.Err != nil && o.Err() != nil }
 
 // Format is the format in which a value is stored.
 type Format string
@@ -71,9 +74,9 @@ const cborMagic = "\xd9\xd9\xf7"
 // Decode turns a stored value into readable text. It never fails: what it does not understand is shown as bytes. It
 // masks Secrets even if they cannot be decoded, that is, everything under Prefix/secrets/. It also masks values outside
 // the API whose key has a name that suggests a secret. It does not try to decrypt encrypted values.
-func Decode(key string, value []byte, o DecodeOptions) (d Decoded) {
+func Decode(key string, value []byte, o Options) (d Decoded) {
 	o.Prefix = cmp.Or(o.Prefix, "/registry")
-	in := input{value: value, o: o, mask: mask.Options{Reveal: o.Reveal, Tag: o.tag, Err: o.Err}, secret: isSecretKey(key, o.Prefix), named: mask.SecretAt(key, value)}
+	in := input{value: value, o: o, mask: mask.Options{Reveal: o.Reveal, Tag: o.tag, Err: o.Err}, secret: IsSecretKey(key, o.Prefix), named: mask.SecretAt(key, value)}
 	defer func() {
 		// Third-party decoders process untrusted bytes here, so they may panic.
 		if v := recover(); v != nil {
@@ -109,7 +112,7 @@ func first(value []byte) byte {
 // input is one value to decode.
 type input struct {
 	value  []byte
-	o      DecodeOptions
+	o      Options
 	mask   mask.Options
 	secret bool // its key is that of a Secret
 	named  bool // the name of its key suggests a secret; for objects this is not used, because they can have any name
@@ -142,7 +145,7 @@ func (in *input) json() (Decoded, bool) {
 		}
 		return in.tree(d, list), true
 	}
-	m, err := object(in.value)
+	m, err := ParseObject(in.value)
 	if err != nil {
 		return Decoded{}, false
 	}
@@ -279,8 +282,8 @@ func printable(b []byte) bool {
 	return 4*odd <= all
 }
 
-// object parses a single JSON object. It keeps numbers as they are written.
-func object(data []byte) (map[string]any, error) {
+// ParseObject parses a single JSON object. It keeps numbers as they are written.
+func ParseObject(data []byte) (map[string]any, error) {
 	var m map[string]any
 	if err := unmarshal(data, &m); err != nil {
 		return nil, err
@@ -303,4 +306,17 @@ func unmarshal(data []byte, into any) error {
 // join joins sentences.
 func join(sentences ...string) string {
 	return strings.Join(slices.DeleteFunc(sentences, func(s string) bool { return s == "" }), " ")
+}
+
+// Tree returns a stored object as maps, lists and scalars.
+func Tree(value []byte) (map[string]any, error) {
+	e := Decode("", value, Options{}) // only for its format
+	switch e.Format {
+	case Protobuf:
+		m, _, err := protobufTree(value)
+		return m, err
+	case JSON:
+		return ParseObject(value)
+	}
+	return nil, fmt.Errorf("it is stored as %s", e.Format)
 }

@@ -1,4 +1,4 @@
-package etcd
+package codec
 
 import (
 	"bytes"
@@ -24,7 +24,7 @@ var ErrMasked = editable.ErrMasked
 // Edit prepares a stored value for editing. An object of Kubernetes is edited as YAML, but only if decoding and
 // encoding it gives the same bytes (or for JSON, the same value), so that unknown fields are not lost. Everything else
 // is edited as text. The error says why a value cannot be edited.
-func Edit(key string, value []byte, o DecodeOptions) (_ *editable.Value, err error) {
+func Edit(key string, value []byte, o Options) (_ *editable.Value, err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = fmt.Errorf("editing it is not possible: its decoder failed: %v", v)
@@ -46,7 +46,7 @@ func Edit(key string, value []byte, o DecodeOptions) (_ *editable.Value, err err
 		}
 	}
 	switch {
-	case isSecretKey(key, o.Prefix) && d.Masked:
+	case IsSecretKey(key, o.Prefix) && d.Masked:
 		return nil, ErrMasked
 	case !utf8.Valid(value):
 		return nil, errors.New("it is not valid UTF-8, and an editor would damage it; use etcdctl put with a file")
@@ -132,7 +132,7 @@ func protobufTree(value []byte) (map[string]any, runtime.Object, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("writing the %s as JSON: %w", gvk.Kind, err)
 	}
-	m, err := object(data)
+	m, err := ParseObject(data)
 	return m, obj, err
 }
 
@@ -170,7 +170,7 @@ func encodeProtobuf(m map[string]any, gvk schema.GroupVersionKind) ([]byte, erro
 // editJSON prepares an object for editing that is stored as JSON, such as a custom resource or its definition. It sorts
 // keys, as the API server does.
 func editJSON(d Decoded, value []byte) (*editable.Value, error) {
-	full, err := object(value)
+	full, err := ParseObject(value)
 	if err != nil {
 		return nil, fmt.Errorf("reading its JSON: %w", err)
 	}
