@@ -6,20 +6,16 @@ import (
 	"testing"
 
 	"fathom/cluster"
+	"fathom/cmd/fathom/app"
 	"fathom/keymap"
 	"fathom/ui"
 	"fathom/ui/pane"
 	"fathom/views"
-	etcdviews "fathom/views/etcd"
-	kubeviews "fathom/views/kube"
 )
-
-// all returns all views of fathom.
-func all() []views.View { return slices.Concat(kubeviews.Views(), etcdviews.Views(), views.Views()) }
 
 // viewOf returns the view that a command opens.
 func viewOf(name string) *views.View {
-	found := all()
+	found := app.Views()
 	i := slices.IndexFunc(found, func(v views.View) bool { return v.Name == name })
 	if i < 0 { // a resource without a view of its own
 		i = slices.IndexFunc(found, func(v views.View) bool { return v.Rest })
@@ -30,12 +26,12 @@ func viewOf(name string) *views.View {
 
 // emptyCatalog returns a catalog of all views without a cluster.
 func emptyCatalog() *views.Catalog {
-	return views.NewCatalog(&views.Env{Cluster: &cluster.Cluster{}}, all(), "")
+	return views.NewCatalog(&views.Env{Cluster: &cluster.Cluster{}}, app.Views(), "")
 }
 
 func allKeys(t *testing.T) *keymap.Map {
 	t.Helper()
-	m, err := views.KeyMap(all(), ui.Keys())
+	m, err := views.KeyMap(app.Views(), ui.Keys())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,14 +10,13 @@ import (
 	"strings"
 	"testing"
 
+	"fathom/cmd/fathom/app"
 	"fathom/internal/testutil/canary"
 	"fathom/internal/testutil/pty"
 	"fathom/internal/testutil/testcluster"
 	"fathom/keymap"
 	"fathom/ui"
 	"fathom/views"
-	etcdviews "fathom/views/etcd"
-	kubeviews "fathom/views/kube"
 )
 
 var (
@@ -224,7 +223,7 @@ func (x *screen) everyKey() {
 		"watch": "watch " + canary.Prefix, "search": "search " + canary.Prefix, "space": "space", "users": "etcd users", "drills": "backups",
 		keymap.Objects: "secrets canary", keymap.Table: "events canary", keymap.Global: "configmaps canary",
 	}
-	keys, err := views.KeyMap(slices.Concat(kubeviews.Views(), etcdviews.Views(), views.Views()), ui.Keys())
+	keys, err := views.KeyMap(app.Views(), ui.Keys())
 	if err != nil {
 		x.Fatal(err)
 	}

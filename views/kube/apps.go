@@ -21,7 +21,7 @@ import (
 // appList shows one row for each application. The keys of objects are for its main part.
 type appList struct{ *mixed }
 
-func appsView() views.View {
+func AppsView() views.View {
 	return mixedView(views.View{
 		Name: "apps", Aliases: []string{"app", "applications", "workloads", "wk"}, Help: "applications: what runs, where, whether it works, how it is reached", Whole: true,
 		Keys: []views.Key{

@@ -19,8 +19,8 @@ import (
 	"fathom/watchers"
 )
 
-// canIView is the view for ":can-i", and for ":can-i delete pods".
-func canIView() views.View {
+// CanIView is the view for ":can-i", and for ":can-i delete pods".
+func CanIView() views.View {
 	return views.View{
 		Name: "can-i", Aliases: []string{"can"}, Help: "what you may do here, or whether: can-i delete pods", Asks: true, On: []string{"can-i"}, Over: []keymap.Scope{keymap.Table}, Open: newCanI,
 		Arg: func(env *views.Env, r *pane.Ref, typed string) error {

@@ -19,8 +19,8 @@ import (
 	"fathom/watchers"
 )
 
-// containersView is the list of a pod's containers.
-func containersView() views.View {
+// ContainersView is the list of a pod's containers.
+func ContainersView() views.View {
 	return views.View{
 		Name: "containers", Aliases: []string{"co", "container"}, Help: "the containers of a pod: containers POD", Title: "Containers",
 		Bare: true, // the pods of another namespace are what is shown there

@@ -24,7 +24,7 @@ func (r *contextRow) ID() string           { return r.Name }
 func (r *contextRow) GetNamespace() string { return "" } // contexts are not namespaced
 func (r *contextRow) GetName() string      { return r.Name }
 
-func contextsView() views.View {
+func ContextsView() views.View {
 	return views.View{
 		Name: "contexts", Aliases: []string{"ctx", "context"}, Help: "contexts of the kubeconfig",
 		Arg: func(_ *views.Env, r *pane.Ref, typed string) error {

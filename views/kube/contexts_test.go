@@ -126,7 +126,7 @@ func TestContextByName(t *testing.T) {
 	if err := os.WriteFile(config, []byte(strings.TrimSuffix(text, ",")+"]}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := views.NewCatalog(env, []views.View{contextsView()}, "")
+	c := views.NewCatalog(env, []views.View{ContextsView()}, "")
 	for line, want := range map[string]any{
 		"ctx prod": pane.ContextMsg{Context: "prod", Typed: true}, "contexts stage": pane.ContextMsg{Context: "admin@Stage", Typed: true},
 		"ctx pro": pane.OpenMsg{Ref: pane.Ref{View: "contexts", Filter: "pro"}}, "ctx nothing": "there is no context nothing; :ctx shows yours",

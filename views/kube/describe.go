@@ -20,7 +20,7 @@ import (
 	"fathom/views"
 )
 
-func describeView() views.View {
+func DescribeView() views.View {
 	return views.View{Name: "describe", Object: true, Keys: []views.Key{editKey()}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newDescribe}
 }
 

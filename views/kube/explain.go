@@ -17,8 +17,8 @@ import (
 	"fathom/watchers"
 )
 
-// explainView says what the fields of a kind mean, in the words of the API server.
-func explainView() views.View {
+// ExplainView says what the fields of a kind mean, in the words of the API server.
+func ExplainView() views.View {
 	return views.View{
 		Name: "explain", Help: "what a field means: explain pods.spec.containers", On: []string{"explain"}, Over: []keymap.Scope{keymap.Table}, Open: newExplain,
 		Arg: func(_ *views.Env, r *pane.Ref, typed string) error {

@@ -19,7 +19,7 @@ import (
 // faultList shows everything that does not work, and why.
 type faultList struct{ *mixed }
 
-func faultsView() views.View {
+func FaultsView() views.View {
 	return mixedView(views.View{Name: "faults", Aliases: []string{"fault", "problems", "unhealthy"}, Help: "what does not work, and why", Whole: true, Open: newFaults})
 }
 

@@ -20,7 +20,7 @@ func TestFieldsOfIngresses(t *testing.T) {
 	secure.Spec.TLS = []networkingv1.IngressTLS{{}} // with the controller's default certificate
 	secure.Status.LoadBalancer.Ingress = []networkingv1.IngressLoadBalancerIngress{{IP: "192.0.2.1"}}
 	o.Put(watchers.ResourceOf(watchers.Ingresses()), &networkingv1.Ingress{ObjectMeta: metav1.ObjectMeta{Name: "a", Namespace: "shop", UID: "a"}}, secure)
-	p, err := newResource(testenv.OfOrigin(t, o), pane.Ref{View: "ingresses", Namespace: "shop"}, ingressKind(), false)
+	p, err := NewResource(testenv.OfOrigin(t, o), pane.Ref{View: "ingresses", Namespace: "shop"}, ingressKind(), false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ type findList struct {
 	find   *find.Search
 }
 
-func findView() views.View {
+func FindView() views.View {
 	return mixedView(views.View{Name: "find", Help: "objects of all kinds by name or label: find NAME", Whole: true, Asks: true, Arg: findArg, Open: newFind})
 }
 

@@ -117,7 +117,7 @@ func forwardState(t forward.Target, s forward.Status) string {
 	return s.Pod
 }
 
-func forwardsView() views.View {
+func ForwardsView() views.View {
 	return views.View{
 		Name: "forwards", Aliases: []string{"pf", "forward", "portforward", "port-forwards"}, Help: "port-forwards, where they lead, and their traffic", Title: "Port-forwards", Whole: true,
 		Keys: []views.Key{

@@ -16,7 +16,7 @@ import (
 // garbageList shows what should have been cleaned up and was not.
 type garbageList struct{ *mixed }
 
-func garbageView() views.View {
+func GarbageView() views.View {
 	return mixedView(views.View{Name: "gc", Aliases: []string{"garbage", "leftovers", "unused"}, Help: "what should have been cleaned up and was not", Whole: true, Open: newGarbage})
 }
 

@@ -54,7 +54,7 @@ func (r *releaseRow) updated() time.Time {
 
 var secretResource = watchers.Resource{GVR: watchers.GVR("", "v1", "secrets"), Kind: "Secret", Namespaced: true}
 
-func helmView() views.View {
+func HelmView() views.View {
 	return views.View{
 		Name: "helm", Aliases: []string{"hm", "chart", "charts", "releases"}, Help: "Helm releases and their history", On: []string{"helm"},
 		Over: []keymap.Scope{keymap.Table}, Open: newHelm,

@@ -22,15 +22,15 @@ import (
 	"fathom/watchers/etcd/codec"
 )
 
-func releaseView() views.View {
+func ReleaseView() views.View {
 	return views.View{Name: "release", Object: true, Title: "Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newRelease((*release).text)}
 }
 
-func valuesView() views.View {
+func ValuesView() views.View {
 	return views.View{Name: "values", Object: true, Title: "Values of a Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newRelease((*release).valuesText)}
 }
 
-func releaseDiffView() views.View {
+func ReleaseDiffView() views.View {
 	return views.View{Name: "release-diff", Object: true, Title: "Changes of a Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newReleaseDiff}
 }
 

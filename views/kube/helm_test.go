@@ -114,7 +114,7 @@ func openReleases(t *testing.T, o *testorigin.Origin, more ...func(*views.Env)) 
 	for _, change := range more {
 		change(env)
 	}
-	return &testenv.Walker{T: t, Catalog: views.NewCatalog(env, []views.View{helmView(), releaseDiffView()}, "shop")}, started
+	return &testenv.Walker{T: t, Catalog: views.NewCatalog(env, []views.View{HelmView(), ReleaseDiffView()}, "shop")}, started
 }
 
 // d compares a revision with the last one before it, however many are missing. A secret that has changed is marked, and not shown.

@@ -38,7 +38,7 @@ type Kind struct {
 
 // Typed are the kinds with slim typed rows, in the order the palette shows them.
 func Typed() []Kind {
-	return []Kind{podKind(), nodeKind(), namespaceKind(),
+	return []Kind{podKind(), NodeKind(), namespaceKind(),
 		workloadKind(watchers.Deployments(), "deploy", "dp", "deployment"), workloadKind(watchers.StatefulSets(), "sts", "statefulset"),
 		workloadKind(watchers.DaemonSets(), "ds", "daemonset"), workloadKind(watchers.ReplicaSets(), "rs", "replicaset"),
 		jobKind(), cronJobKind(), serviceKind(), endpointSliceKind(), ingressKind(), eventKind()}
@@ -59,8 +59,8 @@ func Columns(name string) []views.Column {
 	return nil
 }
 
-// resourceViews are the views of the kinds with typed rows, and the one of all other resources.
-func resourceViews() []views.View {
+// ResourceViews are the views of the kinds with typed rows, and the one of all other resources.
+func ResourceViews() []views.View {
 	var out []views.View
 	for _, k := range Typed() {
 		var keys []views.Key
@@ -79,7 +79,7 @@ func resourceViews() []views.View {
 		out = append(out, views.View{Keys: keys,
 			Name: k.GVR.Resource, Aliases: append(k.Short, k.GVR.GroupResource().String()), Title: k.Kind + "s",
 			On: []string{k.GVR.Resource}, Bare: !k.Namespaced, Go: k.Go, RowKeys: k.Keys, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table},
-			Open: func(env *views.Env, r pane.Ref) (pane.Pane, error) { return newResource(env, r, k, false) },
+			Open: func(env *views.Env, r pane.Ref) (pane.Pane, error) { return NewResource(env, r, k, false) },
 		})
 	}
 	return append(out, views.View{
@@ -210,7 +210,7 @@ func ownerColumn[R watchers.Row](f func(R) watchers.ObjectName) views.Column {
 	return c
 }
 
-func nodeStyle(n *watchers.NodeRow) theme.Style {
+func NodeStyle(n *watchers.NodeRow) theme.Style {
 	switch {
 	case !n.Ready:
 		return theme.Bad
@@ -220,7 +220,7 @@ func nodeStyle(n *watchers.NodeRow) theme.Style {
 	return theme.Good
 }
 
-func nodeKind() Kind {
+func NodeKind() Kind {
 	type N = *watchers.NodeRow
 	pods := views.Number("PODS", "podsAllocatable", func(n N) int64 { return n.Allocatable.Pods }).WithWidth(7)
 	pods.Cell = func(r watchers.Row, _ time.Time) (string, theme.Style) {
@@ -249,7 +249,7 @@ func nodeKind() Kind {
 		}}},
 		Row: func(r watchers.Row, related [][]watchers.Row) watchers.Row { return r.(N).WithPods(related[0]) },
 		Columns: []views.Column{
-			views.Styled("STATUS", "status", func(n N) (string, theme.Style) { return n.Status, nodeStyle(n) }).WithWidth(24).WithPriority(0).Rules(),
+			views.Styled("STATUS", "status", func(n N) (string, theme.Style) { return n.Status, NodeStyle(n) }).WithWidth(24).WithPriority(0).Rules(),
 			views.Word("ROLES", "roles", func(n N) string { return cmp.Or(n.Roles, "-") }).WithWidth(13).WithMax(24).WithPriority(4),
 			views.Word("ZONE", "zone", func(n N) string { return n.Zone }).WithWidth(14).WithMax(20).WithPriority(4),
 			taintColumn(),

@@ -21,7 +21,7 @@ func TestListsFollowTheConfiguration(t *testing.T) {
 	o := testorigin.New()
 	o.Fill(machines, 3, "some text")
 	env := testenv.OfOrigin(t, o)
-	env.Hub = hubWithPods(t, 3)
+	env.Hub = testenv.HubWithPods(t, 3)
 	lay := func(text string) {
 		t.Helper()
 		f, err := settings.Parse("config.yaml", []byte("views: "+text))
@@ -50,7 +50,7 @@ func TestListsFollowTheConfiguration(t *testing.T) {
 	}
 	open := func(view string) pane.Pane {
 		t.Helper()
-		p, err := views.NewCatalog(env, resourceViews(), "").Pane(pane.Ref{View: view, Namespace: "shop"})
+		p, err := views.NewCatalog(env, ResourceViews(), "").Pane(pane.Ref{View: view, Namespace: "shop"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -61,7 +61,7 @@ func TestListsFollowTheConfiguration(t *testing.T) {
 	lay("{po: {columns: [restarts], sort: RESTARTS desc, thresholds: {restarts: {warn: 1}}}}")
 	p := open("pods")
 	shows(p, "NAME", "RESTARTS", "pod-000002")
-	if first := p.(*resource).Shown.Row(0).GetName(); first != "pod-000002" || strings.Contains(testviews.Frame(p, 120, 8), "STATUS") {
+	if first := p.(*Resource).Shown.Row(0).GetName(); first != "pod-000002" || strings.Contains(testviews.Frame(p, 120, 8), "STATUS") {
 		t.Errorf("the first row is %s:\n%s", first, testviews.Frame(p, 120, 8))
 	}
 	lay("{pods: {columns: [NODE, {WHERE: .spec.nodeName}, LABELS]}}")
@@ -69,7 +69,7 @@ func TestListsFollowTheConfiguration(t *testing.T) {
 
 	env.Hub = o.Hub(t)
 	lay("{machines: {columns: [{SAYS: .spec.text}]}}")
-	c := views.NewCatalog(env, resourceViews(), "")
+	c := views.NewCatalog(env, ResourceViews(), "")
 	if err := c.WaitForResources(t.Context()); err != nil {
 		t.Fatal(err)
 	}

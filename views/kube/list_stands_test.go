@@ -18,12 +18,12 @@ import (
 )
 
 // listOf returns a list of a kind with these rows.
-func listOf(t *testing.T, k Kind, rows ...watchers.Row) *resource {
+func listOf(t *testing.T, k Kind, rows ...watchers.Row) *Resource {
 	t.Helper()
 	board := watchers.NewBoard(testviews.Group(t))
 	env := testenv.Picture(false)
 	env.Hub = &watchers.Hub{}
-	p, err := newResource(env, pane.Ref{View: k.GVR.Resource}, k, false)
+	p, err := NewResource(env, pane.Ref{View: k.GVR.Resource}, k, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func TestLongTextIsWhole(t *testing.T) {
 	pod := &watchers.PodRow{Meta: watchers.Meta{UID: "p", Name: "web-0"}, PodTemplate: &watchers.PodTemplate{},
 		PodState: &watchers.PodState{Status: "Pending", Class: watchers.PodPending, Unscheduled: long}}
 	for _, size := range testviews.Sizes {
-		for kind, p := range map[string]*resource{"events": listOf(t, eventKind(), event), "pods": listOf(t, podKind(), pod)} {
+		for kind, p := range map[string]*Resource{"events": listOf(t, eventKind(), event), "pods": listOf(t, podKind(), pod)} {
 			got := testviews.Frame(p, size[0], size[1])
 			if !strings.Contains(strings.Join(strings.FieldsFunc(got, func(r rune) bool { return strings.ContainsRune(" \n│", r) }), " "), long) {
 				t.Errorf("%s at %v does not show all of the text:\n%s", kind, size, got)

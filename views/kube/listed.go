@@ -25,7 +25,7 @@ func newListed(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if !ok {
 		return nil, fmt.Errorf("opening %s: this cluster has no such resource (any more)", r.View)
 	}
-	return newResource(env, r, listedKind(res), true)
+	return NewResource(env, r, listedKind(res), true)
 }
 
 // listedKind returns the kind for a resource without typed rows. It only has name and age until the server has sent its columns.

@@ -26,7 +26,7 @@ import (
 
 // paneOfJobs returns a pane of a custom resource with a column of type date. As from a real API server, the cells contain ages, and the
 // objects times.
-func paneOfJobs(t *testing.T, now func() time.Time, description string, ago map[string]time.Duration) *resource {
+func paneOfJobs(t *testing.T, now func() time.Time, description string, ago map[string]time.Duration) *Resource {
 	t.Helper()
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		q := r.URL.Query()
@@ -68,7 +68,7 @@ func paneOfJobs(t *testing.T, now func() time.Time, description string, ago map[
 		t.Fatal(err)
 	}
 	kind := listedKind(cluster.Resource{Name: "sweeps", Group: "example.com", Version: "v1", Kind: "Sweep", Namespaced: true})
-	p, err := newResource(&views.Env{Hub: hub, Theme: theme.New(theme.Options{NoColor: true}), Now: now}, pane.Ref{View: "sweeps", Namespace: "shop"}, kind, true)
+	p, err := NewResource(&views.Env{Hub: hub, Theme: theme.New(theme.Options{NoColor: true}), Now: now}, pane.Ref{View: "sweeps", Namespace: "shop"}, kind, true)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ func logsBelow(view string, r watchers.Row) tea.Cmd {
 // logsOfMarked opens the logs of the marked pods together, or else that of the selected one.
 func logsOfMarked(view string) func(views.OnObject) tea.Cmd {
 	return func(p views.OnObject) tea.Cmd {
-		list, ok := p.(*resource)
+		list, ok := p.(*Resource)
 		if !ok || list.Table.MarkCount() == 0 {
 			return views.Show(view)(p)
 		}

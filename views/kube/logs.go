@@ -67,8 +67,8 @@ func (p *logs) single() bool { return p.opts.Pod != "" }
 // tailLines is how much of a log is read at first.
 const tailLines = 500
 
-// logsView is the view of the logs of pods, or of those of their previous runs.
-func logsView(name string) views.View {
+// LogsView is the view of the logs of pods, or of those of their previous runs.
+func LogsView(name string) views.View {
 	v := views.View{Name: name, Object: true, Over: []keymap.Scope{"logs", keymap.Scroll}, Open: newLogs}
 	if name != "logs" {
 		return v

@@ -32,7 +32,7 @@ type overview struct {
 	open     map[string]bool // sections that show their whole list
 }
 
-func overviewView() views.View {
+func OverviewView() views.View {
 	return views.View{
 		Name: "overview", Aliases: []string{"ov", "pulse", "pulses", "pu"}, Help: "the condition of the cluster",
 		Keys: append([]views.Key{views.NewKey("overview.next-problem", "n", "next problem", (*overview).nextProblem).Hinted(), restartsKey()}, topKeys()...),

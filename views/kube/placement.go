@@ -32,7 +32,7 @@ type placement struct {
 	lay    placementLayout
 }
 
-func placementView() views.View {
+func PlacementView() views.View {
 	return views.View{
 		Name: "placement", Aliases: []string{"place", "pl"}, Help: "pods on nodes, by zone", Whole: true,
 		On: []string{"nodes", "pods"}, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table}, Open: newPlacement,
@@ -185,7 +185,7 @@ func (p *placement) Do(in keymap.Intent) tea.Cmd {
 		return nil
 	}
 	if n, _ := p.pic.at(p.pos); n != nil && !p.gone {
-		to, _ := nodeKind().Down(n.Node)
+		to, _ := NodeKind().Down(n.Node)
 		to.Namespace = p.Opened.Namespace
 		return views.Open(to)
 	}
@@ -202,7 +202,7 @@ func (p *placement) Object() (pane.Object, watchers.Row, string) {
 	case n != nil && n.Missing:
 		return pane.Object{}, nil, fmt.Sprintf("there is no node %s that could be read; pods say that they are on it", n.Node.Name)
 	case n != nil:
-		return objectOf(nodeKind(), n.Node), n.Node, ""
+		return objectOf(NodeKind(), n.Node), n.Node, ""
 	case pod != nil:
 		return objectOf(podKind(), pod), pod, ""
 	}
@@ -225,7 +225,7 @@ func (p *placement) Targets(a actions.Action) ([]actions.Target, string) {
 	var t actions.Target
 	what := "a node"
 	if n != nil && !n.Missing {
-		t = target(nodeKind(), n.Node)
+		t = target(NodeKind(), n.Node)
 	} else if pod != nil {
 		t, what = target(podKind(), pod), "a pod"
 	}

@@ -215,7 +215,7 @@ func (p *placement) nodeSign(n *watchers.NodePods) (rune, theme.Style) {
 	if n.Missing {
 		return p.env.Theme.Glyphs().Unknown, theme.Dim
 	}
-	s := nodeStyle(n.Node)
+	s := NodeStyle(n.Node)
 	return p.env.Theme.StateGlyph(s), s
 }
 

@@ -24,7 +24,7 @@ import (
 )
 
 // pluginEnv opens the pods of a cluster in which there is one with this name. started receives what would be started.
-func pluginEnv(t *testing.T, name string, readOnly bool) (c *views.Catalog, p *resource, started chan views.Program) {
+func pluginEnv(t *testing.T, name string, readOnly bool) (c *views.Catalog, p *Resource, started chan views.Program) {
 	t.Helper()
 	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), readOnly))
 	o := testorigin.New()
@@ -46,12 +46,12 @@ func pluginEnv(t *testing.T, name string, readOnly bool) (c *views.Catalog, p *r
 		{Name: "elsewhere", Command: "echo", Scopes: []string{"nodes"}},
 	}
 	env.HotKeys = []k9s.HotKey{{Name: "same", ShortCut: "Shift-9", Command: "$RESOURCE_NAME $NAMESPACE"}}
-	c = views.NewCatalog(env, slices.Concat(resourceViews(), views.Views()), "")
+	c = views.NewCatalog(env, slices.Concat(ResourceViews(), views.Views()), "")
 	opened, err := c.Pane(pane.Ref{View: "pods"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	p = opened.(*resource)
+	p = opened.(*Resource)
 	p.Open()
 	t.Cleanup(p.Close)
 	synced(t, p, 1)

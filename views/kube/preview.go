@@ -22,8 +22,8 @@ import (
 	"fathom/watchers"
 )
 
-// previewView is the preview next to a list.
-func previewView() views.View {
+// PreviewView is the preview next to a list.
+func PreviewView() views.View {
 	return views.View{Name: "preview", Object: true, Over: []keymap.Scope{keymap.Scroll}, Open: newPreview}
 }
 

@@ -217,8 +217,8 @@ func TestPreviewOfHostileText(t *testing.T) {
 	const bad = "A\x1b[2J\x1b]52;c;ZXZpbA==\x07B\u202eC password=hush-canary-hush "
 	srv := testapi.Start(t)
 	srv.Set(shopPath+"pods/web-0", strings.ReplaceAll(crashingPod, "no database", strings.NewReplacer("\x1b", `\u001b`, "\x07", `\u0007`).Replace(bad)))
-	srv.Set(shopPath+"pods/web-0/log", "2026-11-21T09:59:48Z "+strings.TrimSuffix(bad, "password=hush-canary-hush ")+aJWT+"\n") // recognised by its format, as in the log view
-	srv.Set(shopPath+"events", listJSON("Event", strings.ReplaceAll(strings.ReplaceAll(event("a", "Bad", bad+aJWT, 1, 1), `\x1b`, `\u001b`), `\a`, `\u0007`)))
+	srv.Set(shopPath+"pods/web-0/log", "2026-11-21T09:59:48Z "+strings.TrimSuffix(bad, "password=hush-canary-hush ")+testviews.JWT+"\n") // recognised by its format, as in the log view
+	srv.Set(shopPath+"events", listJSON("Event", strings.ReplaceAll(strings.ReplaceAll(event("a", "Bad", bad+testviews.JWT, 1, 1), `\x1b`, `\u001b`), `\a`, `\u0007`)))
 	p := previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0")
 	frame := testviews.Frame(p, 100, 40)
 	testviews.MustSay(t, frame, "exit code 1", "Log of app", "A", "Bad: A")

@@ -153,8 +153,8 @@ func matrix(rules []rbacv1.PolicyRule) []watchers.Row {
 	return out
 }
 
-// rulesView shows what a role or a binding allows, or what a service account may do.
-func rulesView() views.View {
+// RulesView shows what a role or a binding allows, or what a service account may do.
+func RulesView() views.View {
 	return views.View{Name: "rules", Object: true, Title: "Rules of a role", On: []string{"rules"}, Over: []keymap.Scope{keymap.Table}, Open: func(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return newRules(env, r, r.Object.Kind+" "+r.Object.Name, func(ctx context.Context) (grants []grant, none answer, err error) {
 			if r.Object.Kind == "ServiceAccount" {

@@ -32,7 +32,7 @@ func TestCanISaysWhatIsUnknown(t *testing.T) {
 			}
 			return asked
 		})
-		p, err := canIView().Open(testenv.OfServer(t, srv, false), pane.Ref{View: "can-i"})
+		p, err := CanIView().Open(testenv.OfServer(t, srv, false), pane.Ref{View: "can-i"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -244,7 +244,7 @@ func TestRulesOfAccountsAndBindings(t *testing.T) {
 		{watchers.Resource{GVR: watchers.GVR("rbac.authorization.k8s.io", "v1", "rolebindings"), Kind: "RoleBinding"}, &watchers.Meta{Namespace: "shop", Name: "b", UID: "u"}, " get"},
 	} {
 		to, _ := rulesOf(c.of)(c.row)
-		p, err := rulesView().Open(env, to)
+		p, err := RulesView().Open(env, to)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,19 +20,19 @@ import (
 	"fathom/watchers"
 )
 
-// resource is the pane of a resource, with typed rows or those of a server-side Table.
-type resource struct {
+// Resource is the pane of a resource, with typed rows or those of a server-side Table.
+type Resource struct {
 	metered
 	kind Kind
 	of   *parent // whose pods these are, or nil
 }
 
-// newResource returns the pane of a kind. listed means that it has no typed rows, so that its columns come with the first snapshot.
-func newResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*resource, error) {
+// NewResource returns the pane of a kind. listed means that it has no typed rows, so that its columns come with the first snapshot.
+func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, error) {
 	if k.Kind == "Namespace" && env.Memory != nil {
 		k.Columns = append([]views.Column{favouriteColumn(env)}, k.Columns...)
 	}
-	p := &resource{kind: k}
+	p := &Resource{kind: k}
 	if k.Uses != nil {
 		p.uses = newMeter(*k.Uses)
 		k.Columns = p.uses.beside(k.Columns, env.Theme)
@@ -87,24 +87,24 @@ func (k *Kind) columns() []views.Column {
 }
 
 // Open implements Pane.
-func (p *resource) Open() {
+func (p *Resource) Open() {
 	p.metered.Open()
 	p.of.open(p.Env.Hub)
 }
 
 // Close implements Pane.
-func (p *resource) Close() {
+func (p *Resource) Close() {
 	p.metered.Close()
 	p.of.close()
 }
 
 // Sync implements Pane.
-func (p *resource) Sync() bool {
+func (p *Resource) Sync() bool {
 	changed := p.of.sync()
 	return p.metered.Sync() || changed
 }
 
-func (p *resource) noServer() string {
+func (p *Resource) noServer() string {
 	if p.Env.Hub == nil {
 		return "no API server: give --kubeconfig or --context"
 	}
@@ -112,7 +112,7 @@ func (p *resource) noServer() string {
 }
 
 // WhyEmpty implements views.emptyPrinter. It checks whether the namespace exists.
-func (p *resource) WhyEmpty(ctx context.Context) error {
+func (p *Resource) WhyEmpty(ctx context.Context) error {
 	if !p.kind.Namespaced {
 		return nil
 	}
@@ -125,7 +125,7 @@ func (p *resource) WhyEmpty(ctx context.Context) error {
 }
 
 // none says why there are no rows.
-func (p *resource) none(st watchers.State) string {
+func (p *Resource) none(st watchers.State) string {
 	switch {
 	case st.Phase == watchers.Connecting && p.Env.Hub.Health().Sick:
 		return p.Env.Hub.Health().Why
@@ -145,7 +145,7 @@ func (p *resource) none(st watchers.State) string {
 	return "no " + p.Opened.View
 }
 
-func (p *resource) Object() (pane.Object, watchers.Row, string) {
+func (p *Resource) Object() (pane.Object, watchers.Row, string) {
 	r := p.Row()
 	if r == nil {
 		return pane.Object{}, nil, p.NoRow()
@@ -154,7 +154,7 @@ func (p *resource) Object() (pane.Object, watchers.Row, string) {
 }
 
 // Do implements Pane. If the rows do not say what is wrong with their objects, :faults does.
-func (p *resource) Do(in keymap.Intent) tea.Cmd {
+func (p *Resource) Do(in keymap.Intent) tea.Cmd {
 	if in == keymap.Faults && !p.HasStatus() {
 		to := faultsOf(p.kind.Resource, p.Opened.Namespace)
 		if !p.kind.Namespaced {
@@ -166,7 +166,7 @@ func (p *resource) Do(in keymap.Intent) tea.Cmd {
 }
 
 // Suggests implements pane.Suggester.
-func (p *resource) Suggests() keymap.Intent {
+func (p *Resource) Suggests() keymap.Intent {
 	if pod, ok := p.Row().(*watchers.PodRow); ok && pod.Class == watchers.PodPending {
 		return "pods.where"
 	}
@@ -174,10 +174,10 @@ func (p *resource) Suggests() keymap.Intent {
 }
 
 // Preview implements Previewer.
-func (p *resource) Preview() (pane.Ref, string) { return views.Preview(p) }
+func (p *Resource) Preview() (pane.Ref, string) { return views.Preview(p) }
 
-func (p *resource) OtherSide() tea.Cmd  { return views.WithObject(p, p.Env.KeyOf) }
-func (p *resource) CrossCheck() tea.Cmd { return views.WithObject(p, p.Env.CrossCheck) }
+func (p *Resource) OtherSide() tea.Cmd  { return views.WithObject(p, p.Env.KeyOf) }
+func (p *Resource) CrossCheck() tea.Cmd { return views.WithObject(p, p.Env.CrossCheck) }
 
 // objectOf returns a reference to the object of a row.
 func objectOf(k Kind, r watchers.Row) pane.Object {
@@ -193,7 +193,7 @@ func containersOf(p *watchers.PodRow) string {
 }
 
 // enter opens what is below a row, such as its pods, or its YAML.
-func (p *resource) enter(r watchers.Row) tea.Cmd {
+func (p *Resource) enter(r watchers.Row) tea.Cmd {
 	if e, ok := r.(*watchers.EventRow); ok {
 		if to, ok := onlyObject(p.Env, e.About.Group, e.About.Kind, e.Namespace, e.About.Name); ok {
 			return views.Open(to)

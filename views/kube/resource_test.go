@@ -16,7 +16,7 @@ import (
 
 // A pane in the background keeps only the rows around the cursor, and shows these until its source has everything again.
 func TestTrim(t *testing.T) {
-	hub := hubWithPods(t, 5_000)
+	hub := testenv.HubWithPods(t, 5_000)
 	p := podPane(t)
 	p.Env.Hub = hub
 	p.Open()
@@ -50,7 +50,7 @@ func TestTrim(t *testing.T) {
 // Marks survive while the pane is in the background.
 func TestTrimKeepsMarks(t *testing.T) {
 	p := podPane(t)
-	p.Env.Hub = hubWithPods(t, 5_000)
+	p.Env.Hub = testenv.HubWithPods(t, 5_000)
 	p.Open()
 	synced(t, p, 5_000)
 	p.Table.ToggleMark()
@@ -87,7 +87,7 @@ func TestPodNode(t *testing.T) {
 // A filter is applied immediately, without waiting for a tick.
 func TestAwait(t *testing.T) {
 	p := podPane(t)
-	p.Env.Hub = hubWithPods(t, 100)
+	p.Env.Hub = testenv.HubWithPods(t, 100)
 	p.Open()
 	defer p.Close()
 	synced(t, p, 100)
@@ -112,7 +112,7 @@ func TestAwait(t *testing.T) {
 // An empty list of pods gives the right reason, and does not suggest the key for all namespaces.
 func TestEmptyDrillDown(t *testing.T) {
 	p := podPane(t)
-	p.Env.Hub = hubWithPods(t, 3)
+	p.Env.Hub = testenv.HubWithPods(t, 3)
 	p.Opened.Namespace, p.Opened.Where = "shop", &pane.Where{Label: "node/worker-9999", Within: watchers.OnNode("worker-9999")}
 	p.Open()
 	defer p.Close()
@@ -150,7 +150,7 @@ func TestKeysWithoutARow(t *testing.T) {
 	for _, k := range []Kind{podKind(), workloadKind(watchers.Deployments())} {
 		p, want := listOf(t, k), "no "+strings.ToLower(k.Kind)+" is selected"
 		does := map[string]tea.Cmd{"enter": p.Do(keymap.Enter), "copy-name": p.CopyName(), "other-side": p.OtherSide(), "cross-check": p.CrossCheck()}
-		for _, v := range resourceViews() {
+		for _, v := range ResourceViews() {
 			if v.Name != k.GVR.Resource {
 				continue
 			}
@@ -178,7 +178,7 @@ func TestDeniedListSaysWhatHelps(t *testing.T) {
 		"pods":  "you may not list pods in namespace shop; try another: :pods NAMESPACE",
 	} {
 		i := slices.IndexFunc(Typed(), func(k Kind) bool { return k.GVR.Resource == view })
-		p, err := newResource(testenv.Picture(false), pane.Ref{View: view, Namespace: "shop"}, Typed()[i], false)
+		p, err := NewResource(testenv.Picture(false), pane.Ref{View: view, Namespace: "shop"}, Typed()[i], false)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -41,7 +41,7 @@ const (
 	changeCause = "kubernetes.io/change-cause"
 )
 
-func revisionsView() views.View {
+func RevisionsView() views.View {
 	return views.View{
 		Name: "revisions", Object: true, Title: "Revisions", On: []string{"revisions"}, Over: []keymap.Scope{keymap.Table}, Open: newRevisions,
 	}
@@ -186,7 +186,7 @@ func withTemplate(kind string, template map[string]any) map[string]any {
 	return map[string]any{"kind": kind, "spec": map[string]any{"template": template}}
 }
 
-func revisionView() views.View {
+func RevisionView() views.View {
 	return views.View{Name: "revision", Object: true, Title: "Revision", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newRevision}
 }
 

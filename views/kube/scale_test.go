@@ -53,9 +53,9 @@ func manyPods(n int) []watchers.Row {
 	return rows
 }
 
-func podPane(t testing.TB) *resource {
+func podPane(t testing.TB) *Resource {
 	t.Helper()
-	p, err := newResource(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "pods", Namespace: pane.AllNamespaces}, podKind(), false)
+	p, err := NewResource(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "pods", Namespace: pane.AllNamespaces}, podKind(), false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,12 +23,11 @@ func do(p pane.Pane, in keymap.Intent) tea.Msg { return testviews.CarryOut(press
 
 // press performs an intent as its key does.
 func press(p pane.Pane, in keymap.Intent) tea.Cmd {
-	return views.NewCatalog(testenv.Picture(false), []views.View{yamlView(), describeView()}, "").Do(p, in)
+	return views.NewCatalog(testenv.Picture(false), []views.View{YAMLView(), DescribeView()}, "").Do(p, in)
 }
 
 const (
 	hushed  = "hush-canary-hush-canary"
-	aJWT    = "eyJhbGciOiJSUzI1NiIsImtpZCI6IlhYIn0.eyJpc3MiOiJrdWJlcm5ldGVzL3NlcnZpY2VhY2NvdW50In0.c2lnbmF0dXJlLWh1c2gtY2FuYXJ5LWh1c2g"
 	aJWTEnd = "c2lnbmF0dXJlLWh1c2gtY2FuYXJ5"
 )
 
@@ -49,14 +48,14 @@ func TestSecretsOfTheAPIServer(t *testing.T) {
 		resource, kind string
 		object         m
 	}{
-		"token of a service account": {"secrets", "Secret", m{"type": "kubernetes.io/service-account-token", "data": m{"token": base64.StdEncoding.EncodeToString([]byte(aJWT)), "ca.crt": "eA=="},
+		"token of a service account": {"secrets", "Secret", m{"type": "kubernetes.io/service-account-token", "data": m{"token": base64.StdEncoding.EncodeToString([]byte(testviews.JWT)), "ca.crt": "eA=="},
 			"metadata": meta(m{"kubernetes.io/service-account.name": "default"})}},
 		"kapp's copy":                {"secrets", "Secret", m{"type": "Opaque", "data": m{"p": hushed64}, "metadata": meta(m{"kapp.k14s.io/original": secret})}},
 		"Rancher's copy":             {"secrets", "Secret", m{"type": "Opaque", "data": m{"p": hushed64}, "metadata": meta(m{"objectset.rio.cattle.io/applied": secret})}},
 		"Helm release in ConfigMap":  {"configmaps", "ConfigMap", m{"data": m{"release": hushed}, "metadata": m{"name": "x", "namespace": "shop", "labels": m{"owner": "helm", "beside": "seen-marker"}}}},
 		"manifest in a ConfigMap":    {"configmaps", "ConfigMap", m{"data": m{"a.yaml": "kind: Secret\nstringData:\n  p: " + hushed + "\n"}, "metadata": meta(nil)}},
 		"manifest, base64":           {"configmaps", "ConfigMap", m{"data": m{"a.yaml": "kind: \"Secret\"\r\ndata:\r\n  p: " + hushed64 + "\r\n"}, "metadata": meta(nil)}},
-		"web token in a ConfigMap":   {"configmaps", "ConfigMap", m{"data": m{"kubeconfig": "users:\n- token: " + aJWT}, "metadata": meta(nil)}},
+		"web token in a ConfigMap":   {"configmaps", "ConfigMap", m{"data": m{"kubeconfig": "users:\n- token: " + testviews.JWT}, "metadata": meta(nil)}},
 		"binary data of a ConfigMap": {"configmaps", "ConfigMap", m{"binaryData": m{"x": base64.StdEncoding.EncodeToString([]byte("password: " + hushed))}, "metadata": meta(nil)}},
 		"environment of a pod": {"pods", "Pod", m{"metadata": meta(nil), "spec": m{"containers": []any{m{"name": "c", "image": "i",
 			"env": []any{m{"name": "DB_PASSWORD", "value": hushed}, m{"name": "URL", "value": "postgres://app:" + hushed + "@db/x"}}, "args": []any{"--token", hushed}}}}}},
@@ -71,7 +70,7 @@ func TestSecretsOfTheAPIServer(t *testing.T) {
 				p := testenv.OpenDocument(t, env, open, id)
 				do(p, "text.wrap")
 				out := testviews.Frame(p, 400, 100)
-				if strings.Contains(out, hushed) || strings.Contains(out, hushed64) || strings.Contains(out, aJWTEnd) || strings.Contains(out, base64.StdEncoding.EncodeToString([]byte(aJWT))[:60]) {
+				if strings.Contains(out, hushed) || strings.Contains(out, hushed64) || strings.Contains(out, aJWTEnd) || strings.Contains(out, base64.StdEncoding.EncodeToString([]byte(testviews.JWT))[:60]) {
 					t.Errorf("%s, %s, read-only %v: the secret is shown:\n%s", name, view, readOnly, strings.TrimSpace(out))
 				}
 				if !strings.Contains(out, "seen-marker") {

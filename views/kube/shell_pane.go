@@ -20,8 +20,8 @@ import (
 	"fathom/watchers"
 )
 
-// shellView is the view of a shell in a container or, named "attach", of its main process.
-func shellView(name string) views.View {
+// ShellView is the view of a shell in a container or, named "attach", of its main process.
+func ShellView(name string) views.View {
 	v := views.View{Name: name, Object: true, Over: []keymap.Scope{"shell", keymap.Scroll}, Open: openShell}
 	if name == "shell" {
 		v.Over, v.Keys = v.Over[1:], []views.Key{

@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/config/remember"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
@@ -139,7 +140,7 @@ func TestPodsOpenByUsage(t *testing.T) {
 	env := podPane(t).Env
 	env.Hub, env.Memory = usageHub(t), &remember.Memory{}
 	env.Memory.SetList(remember.List{View: "pods", Sort: "memoryUsedBytes", Desc: true})
-	p, err := newResource(env, pane.Ref{View: "pods", Namespace: "shop"}, podKind(), false)
+	p, err := NewResource(env, pane.Ref{View: "pods", Namespace: "shop"}, podKind(), false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +162,7 @@ func TestPodsOpenByUsage(t *testing.T) {
 // Where there are no metrics, the frame says so once, the columns are not there, and the keys say why.
 func TestPodsWithoutMetrics(t *testing.T) {
 	p := podPane(t)
-	p.Env.Hub = hubWithPods(t, 3)
+	p.Env.Hub = testenv.HubWithPods(t, 3)
 	p.Open()
 	defer p.Close()
 	synced(t, p, 3)

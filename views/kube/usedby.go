@@ -8,8 +8,8 @@ import (
 	"fathom/watchers"
 )
 
-// usedByView lists what refers to an object.
-func usedByView() views.View {
+// UsedByView lists what refers to an object.
+func UsedByView() views.View {
 	return mixedView(views.View{Name: "usedby", Object: true, Title: "Used by", Open: newUsedBy})
 }
 

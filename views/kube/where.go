@@ -21,8 +21,8 @@ import (
 	"fathom/watchers"
 )
 
-// whereView says for each node whether a pod could run there, and why not.
-func whereView() views.View {
+// WhereView says for each node whether a pod could run there, and why not.
+func WhereView() views.View {
 	return views.View{Name: "where", Object: true, Title: "Where a pod could run", On: []string{"where"}, Over: []keymap.Scope{keymap.Table}, Open: newWhere}
 }
 

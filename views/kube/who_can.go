@@ -19,8 +19,8 @@ import (
 
 const needsBoth = "type a verb and a resource: :who-can delete pods"
 
-// whoCanView is the view for ":who-can delete pods".
-func whoCanView() views.View {
+// WhoCanView is the view for ":who-can delete pods".
+func WhoCanView() views.View {
 	return views.View{
 		Name: "who-can", Aliases: []string{"whocan"}, Help: "who may do something: who-can delete pods", On: []string{"who-can"}, Over: []keymap.Scope{keymap.Table}, Open: newWhoCan,
 		Arg: func(env *views.Env, r *pane.Ref, typed string) error {

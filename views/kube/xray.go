@@ -13,8 +13,8 @@ import (
 	"fathom/watchers"
 )
 
-// xrayView shows what belongs to an object as a tree.
-func xrayView() views.View {
+// XrayView shows what belongs to an object as a tree.
+func XrayView() views.View {
 	return mixedView(views.View{
 		Name: "xray", Aliases: []string{"xr", "tree"}, Help: "what belongs together: xray deploy, xray sts NAME, or B on an object",
 		Arg: xrayArg, Expects: []views.Argument{views.AResource, views.AnObject}, Open: newXray,

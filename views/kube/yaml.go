@@ -20,7 +20,7 @@ import (
 	"fathom/watchers"
 )
 
-func yamlView() views.View {
+func YAMLView() views.View {
 	return views.View{Name: "yaml", Object: true, Title: "YAML of an object", Keys: []views.Key{
 		views.RevealKey(), editKey(), explainKey(),
 		views.NewKey("yaml.owners", "o", "who owns which field", func(d *views.Document) tea.Cmd { return d.Toggle(owners) }).Hinted(),

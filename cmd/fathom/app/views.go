@@ -9,12 +9,23 @@ import (
 	"fathom/ui"
 	"fathom/views"
 	etcdviews "fathom/views/etcd"
-	kubeviews "fathom/views/kube"
+	"fathom/views/kube"
 )
 
 // Views returns all views, in the order in which they are listed.
 func Views() []views.View {
-	return slices.Concat(kubeviews.Views(), etcdviews.Views(), views.Views())
+	return slices.Concat(
+		[]views.View{kube.OverviewView(), kube.AppsView(), kube.FaultsView(), kube.GarbageView()},
+		kube.ResourceViews(),
+		[]views.View{
+			kube.PlacementView(), kube.FindView(), kube.XrayView(), kube.ContextsView(), kube.ForwardsView(),
+			kube.LogsView("logs"), kube.LogsView("logs-previous"), kube.ShellView("shell"), kube.ShellView("attach"),
+			kube.YAMLView(), kube.DescribeView(), kube.PreviewView(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
+			kube.HelmView(), kube.ReleaseView(), kube.ReleaseDiffView(), kube.ValuesView(),
+			kube.CanIView(), kube.WhoCanView(), kube.RulesView(), kube.UsedByView(), kube.ExplainView(), kube.WhereView(),
+		},
+		etcdviews.Views(), views.Views(),
+	)
 }
 
 // Keys returns the table of all keys, including those from the configuration file.
@@ -23,4 +34,4 @@ func Keys(own ...keymap.Own) (*keymap.Map, error) {
 }
 
 // Commands returns the commands that open no view.
-func Commands() []views.Command { return kubeviews.Commands() }
+func Commands() []views.Command { return kube.Commands() }

@@ -3,10 +3,15 @@
 package testenv
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/cluster"
 	"fathom/internal/testutil/testapi"
@@ -78,4 +83,23 @@ func OpenDocument(t *testing.T, env *views.Env, make func(*views.Env, pane.Ref) 
 		}
 	}
 	return p
+}
+
+// HubWithPods returns a hub with n pods on 3 nodes.
+func HubWithPods(t *testing.T, n int) *watchers.Hub {
+	t.Helper()
+	var pods, nodes []runtime.Object
+	for i := range n {
+		pods = append(pods, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: types.UID(fmt.Sprintf("uid-%06d", i)), Namespace: "shop", Name: fmt.Sprintf("pod-%06d", i), ResourceVersion: "1"},
+			Spec:   corev1.PodSpec{NodeName: fmt.Sprintf("worker-%04d", i%1000)},
+			Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{Name: "app", RestartCount: int32(i)}}}})
+	}
+	for i := range 3 {
+		name := fmt.Sprintf("worker-%04d", i)
+		nodes = append(nodes, &corev1.Node{ObjectMeta: metav1.ObjectMeta{UID: types.UID(name), Name: name, ResourceVersion: "1", Labels: map[string]string{"n": fmt.Sprint(i)}}})
+	}
+	o := testorigin.New()
+	o.Put(watchers.ResourceOf(watchers.Pods()), pods...)
+	o.Put(watchers.ResourceOf(watchers.Nodes()), nodes...)
+	return o.Hub(t)
 }

@@ -151,3 +151,6 @@ func MustSay(t *testing.T, frame string, texts ...string) {
 		rest = after
 	}
 }
+
+// JWT is a token that is recognised as a secret by its format.
+const JWT = "eyJhbGciOiJSUzI1NiIsImtpZCI6IlhYIn0.eyJpc3MiOiJrdWJlcm5ldGVzL3NlcnZpY2VhY2NvdW50In0.c2lnbmF0dXJlLWh1c2gtY2FuYXJ5LWh1c2g"

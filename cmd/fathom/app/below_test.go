@@ -1,4 +1,4 @@
-package kube
+package app
 
 import (
 	"testing"
@@ -14,6 +14,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 )
 
@@ -35,7 +36,7 @@ func putYAML[T any, P interface {
 
 func newWalker(t *testing.T) *testenv.Walker {
 	o, typed := testorigin.New(), watchers.ResourceOf
-	for _, k := range Typed() {
+	for _, k := range kube.Typed() {
 		o.Put(k.Resource)
 	}
 	putYAML[appsv1.Deployment](t, o, typed(watchers.Deployments()), `{metadata: {name: web, namespace: shop, uid: d}, spec: {selector: {matchLabels: {app: web}}},

@@ -1,4 +1,4 @@
-package kube
+package app
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"fathom/internal/testutil/testorigin"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 )
 
@@ -23,7 +24,7 @@ func TestViewsOfAnyOrigin(t *testing.T) {
 	full, empty, denied := testorigin.New(), testorigin.New(), testorigin.New()
 	shown := []string{"machines.kubevirt.example.io"}
 	kinds := []watchers.Resource{machines}
-	for _, k := range Typed() {
+	for _, k := range kube.Typed() {
 		shown, kinds = append(shown, k.GVR.Resource), append(kinds, k.Resource)
 	}
 	for _, k := range kinds {
@@ -88,7 +89,7 @@ func TestViewsOfAnyOrigin(t *testing.T) {
 	}
 	env := testenv.OfOrigin(t, full)
 	for _, k := range kinds {
-		p := testenv.OpenDocument(t, env, newYAML, pane.Object{GVR: k.GVR, Kind: k.Kind, Name: fmt.Sprintf("%s%06d", hostile, 0), Namespace: map[bool]string{true: "shop"}[k.Namespaced]})
+		p := testenv.OpenDocument(t, env, kube.YAMLView().Open, pane.Object{GVR: k.GVR, Kind: k.Kind, Name: fmt.Sprintf("%s%06d", hostile, 0), Namespace: map[bool]string{true: "shop"}[k.Namespaced]})
 		out, _, err := p.(views.Printer).Print(false)
 		if err != nil || !strings.Contains(out.Text, "kind: "+k.Kind) {
 			t.Errorf("the YAML of a %s: %v\n%s", k.Kind, err, out.Text)

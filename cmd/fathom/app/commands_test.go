@@ -1,4 +1,4 @@
-package kube
+package app
 
 import (
 	"context"
@@ -19,7 +19,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
-	etcdviews "fathom/views/etcd"
+	"fathom/views/kube"
 	"fathom/watchers"
 )
 
@@ -42,7 +42,7 @@ func commandCatalog(t *testing.T) (*views.Catalog, *views.Env) {
 	}
 	env := testenv.OfOrigin(t, o)
 	env.Memory = &remember.Memory{}
-	c := views.NewCatalog(env, slices.Concat(Views(), etcdviews.Views()), "")
+	c := views.NewCatalog(env, Views(), "")
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	if err := c.WaitForResources(ctx); err != nil {
@@ -80,21 +80,21 @@ func TestNamesOfBothWorlds(t *testing.T) {
 
 // Until an object is read, its preview shows what the list knows.
 func TestPreviewOfWhatOnlyTheListKnows(t *testing.T) {
-	c, env := commandCatalog(t)
+	c, _ := commandCatalog(t)
 	opened, err := c.Pane(pane.Ref{View: "pods", Namespace: "shop"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	opened.Open()
 	t.Cleanup(opened.Close)
-	p := opened.(*resource)
+	p := opened.(*kube.Resource)
 	for end := time.Now().Add(time.Minute); p.Row() == nil; time.Sleep(time.Millisecond) {
 		if p.Sync(); time.Now().After(end) {
 			t.Fatalf("no pods: %+v", p.State())
 		}
 	}
 	o, row, _ := p.Object()
-	made, err := newPreview(env, pane.Ref{View: "preview", Object: o})
+	made, err := c.Pane(pane.Ref{View: "preview", Object: o})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,6 +146,7 @@ func TestArgumentsAreCompleted(t *testing.T) {
 
 // Who may do something can be asked for one namespace, as in kubectl.
 func TestWhoCanInANamespace(t *testing.T) {
+	const needsBoth = "type a verb and a resource: :who-can delete pods"
 	c, _ := commandCatalog(t)
 	for line, want := range map[string]string{
 		"who-can get secrets": "get secrets in data", "who-can get secrets -n shop": "get secrets in shop", "who-can get secrets -A": "get secrets",
@@ -184,7 +185,7 @@ func TestObjectsAreNamedForTheirKeys(t *testing.T) {
 		t.Errorf("a pod without its namespace: %v", err)
 	}
 	env.Hub = nil // without an API server
-	if r, err := views.NewCatalog(env, slices.Concat(Views(), etcdviews.Views()), "").Resolve("history deploy shop/web", ""); err != nil || r.Object.Key != "/registry/deployments/shop/web" {
+	if r, err := views.NewCatalog(env, Views(), "").Resolve("history deploy shop/web", ""); err != nil || r.Object.Key != "/registry/deployments/shop/web" {
 		t.Errorf("without an API server it is about %q, %v", r.Object.Key, err)
 	}
 }
@@ -249,14 +250,10 @@ func TestNamespaceIsShown(t *testing.T) {
 
 // The order and the wide columns of a list are remembered. A column that no longer exists is ignored.
 func TestListsAreAsTheyWereLeft(t *testing.T) {
-	_, env := commandCatalog(t)
-	open := func(view string) *resource {
+	c, env := commandCatalog(t)
+	open := func(view string) pane.Pane {
 		t.Helper()
-		kind := podKind()
-		if view == "nodes" {
-			kind = nodeKind()
-		}
-		p, err := newResource(env, pane.Ref{View: view}, kind, false)
+		p, err := c.Pane(pane.Ref{View: view})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,4 +1,4 @@
-package kube
+package app
 
 import (
 	"time"
@@ -7,6 +7,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 )
 
@@ -27,15 +28,15 @@ type restartsRow struct {
 
 func newRestarts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type R = *restartsRow
-	k := nodeKind()
+	k := kube.NodeKind()
 	k.With, k.Row = []watchers.Relation{podsByNode}, restartsOf
 	k.Sort, k.Desc = "restarts", true
 	k.Columns = []views.Column{
-		views.Styled("STATUS", "status", func(n R) (string, theme.Style) { return n.Status, nodeStyle(n.NodeRow) }).Rules(),
+		views.Styled("STATUS", "status", func(n R) (string, theme.Style) { return n.Status, kube.NodeStyle(n.NodeRow) }).Rules(),
 		views.Number("RESTARTS", "restarts", func(n R) int64 { return n.restarts }),
 		views.When("LATEST", "latestRestart", func(n R) time.Time { return n.latest }),
 	}
-	return newResource(env, r, k, false)
+	return kube.NewResource(env, r, k, false)
 }
 
 var podsByNode = watchers.Relation{Key: watchers.Key{GVR: watchers.Pods()}, Owners: func(r watchers.Row) []string { return []string{"/" + r.(*watchers.PodRow).Node} }}

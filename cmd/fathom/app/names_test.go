@@ -1,4 +1,4 @@
-package kube
+package app
 
 import (
 	"context"
@@ -20,7 +20,6 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
-	etcdviews "fathom/views/etcd"
 	"fathom/watchers"
 )
 
@@ -39,7 +38,7 @@ func laterCatalog(t *testing.T, answer func(context.Context) (*cluster.Resources
 	env.Hub = watchers.NewHubOf(testviews.Group(t), discovering{o, answer}, watchers.Options{})
 	env.Memory = &remember.Memory{}
 	env.Commands = []views.Command{{Name: "promote", Do: func(*views.Env, string, []string) tea.Cmd { return views.Toast("promoted", false) }}}
-	return views.NewCatalog(env, slices.Concat(Views(), etcdviews.Views(), []views.View{
+	return views.NewCatalog(env, slices.Concat(Views(), []views.View{
 		{Name: "certificates", Aliases: []string{"certificate", "cert", "tls"}, Help: "when they expire", Asks: true},
 		{Name: "gateways", Aliases: []string{"gtw", "gateways.gateway.networking.k8s.io"}, On: []string{"gateways"}},
 	}), "")
@@ -135,7 +134,7 @@ func TestNamesWaitForDiscovery(t *testing.T) {
 func TestNoViewHidesACoreResource(t *testing.T) {
 	for kind := range scheme.Scheme.KnownTypes(corev1.SchemeGroupVersion) {
 		r, _ := meta.UnsafeGuessKindToResource(corev1.SchemeGroupVersion.WithKind(kind))
-		for _, v := range slices.Concat(Views(), etcdviews.Views(), views.Views()) {
+		for _, v := range Views() {
 			if (v.Name == r.Resource || slices.Contains(v.Aliases, r.Resource)) && !slices.Equal(v.On, []string{r.Resource}) {
 				t.Errorf("view %s is called %s, but is not the list of these", v.Name, r.Resource)
 			}

@@ -1,4 +1,4 @@
-package kube
+package app
 
 import (
 	"bytes"
@@ -24,13 +24,13 @@ import (
 	"fathom/ui"
 	"fathom/ui/pane"
 	"fathom/views"
-	etcdviews "fathom/views/etcd"
+	"fathom/views/kube"
 )
 
 // The example in docs/adding.md has everything that lists have, without any code for it.
 func TestASampleViewHasWhatEveryListHas(t *testing.T) {
 	env := testenv.Of(t, &cluster.Cluster{})
-	env.Hub = hubWithPods(t, 3)
+	env.Hub = testenv.HubWithPods(t, 3)
 	c := views.NewCatalog(env, append(Views(), restartsView()), "")
 	if err := c.WaitForResources(t.Context()); err != nil { // one of them might have its name
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func TestASampleViewHasWhatEveryListHas(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := made.(*resource)
+	p := made.(*kube.Resource)
 	p.Open()
 	t.Cleanup(p.Close)
 	shown := func(want ...string) {
@@ -114,10 +114,10 @@ func TestASampleActionHasWhatEveryActionHas(t *testing.T) {
 			})
 			srv.Set("/api/v1/nodes/worker-0002", node)
 			env := testenv.Of(t, testviews.OpenAPI(t, srv, readOnly))
-			env.Hub = hubWithPods(t, 3)
+			env.Hub = testenv.HubWithPods(t, 3)
 			file := filepath.Join(t.TempDir(), "fathom", "journal.jsonl")
 			env.Runner = actions.NewRunner(env.Cluster, journal.New(file), "test")
-			all := slices.Concat(Views(), etcdviews.Views(), []views.View{restartsView()})
+			all := slices.Concat(Views(), []views.View{restartsView()})
 			keys, err := views.KeyMap(all, ui.Keys())
 			if err != nil {
 				t.Fatal(err)
@@ -129,7 +129,7 @@ func TestASampleActionHasWhatEveryActionHas(t *testing.T) {
 			}
 			p.Open()
 			t.Cleanup(p.Close)
-			for end := time.Now().Add(time.Minute); p.(*resource).Row() == nil && time.Now().Before(end); time.Sleep(time.Millisecond) {
+			for end := time.Now().Add(time.Minute); p.(*kube.Resource).Row() == nil && time.Now().Before(end); time.Sleep(time.Millisecond) {
 				p.Sync()
 			}
 
