@@ -65,6 +65,9 @@ func (b *Board) State() State {
 	return b.state
 }
 
+// Rows returns all rows, in no particular order.
+func (b *Board) Rows() []Row { return b.store.all() }
+
 // Open returns a feed of the rows that match a query. Close it when it is no longer shown.
 func (b *Board) Open(q Query) *Feed {
 	var f *Feed

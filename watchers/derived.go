@@ -199,17 +199,3 @@ func (d *Derived[T]) take(full bool) map[Key]delta {
 	}
 	return deltas
 }
-
-// badness orders phases by how much they affect the result as a whole.
-func badness(p Phase) int {
-	switch p {
-	case Live:
-		return 0
-	case Connecting:
-		return 2
-	case Stale:
-		return 3
-	default: // Denied, Unsupported: the part is missing, and the pane says which
-		return 1
-	}
-}

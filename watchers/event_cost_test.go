@@ -76,24 +76,24 @@ func BenchmarkEvent(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				f := h.Open(podsKey(), Query{})
+				h.Open(podsKey(), Query{})
 				wait := func(ok func() bool) {
 					for end := time.Now().Add(time.Minute); !ok(); <-time.After(time.Millisecond) {
 						if time.Now().After(end) {
-							b.Fatalf("not within a minute: %+v", f.state())
+							b.Fatalf("not within a minute: %+v", h.sourceOf(podsKey()).status.State())
 						}
 					}
 				}
 				if !streamed {
-					wait(func() bool { return f.state().Phase == Live })
+					wait(func() bool { return h.sourceOf(podsKey()).status.State().Phase == Live })
 				}
 				var before, after runtime.MemStats
 				runtime.ReadMemStats(&before)
 				close(next)
 				if streamed {
-					wait(func() bool { return f.state().Phase == Live })
+					wait(func() bool { return h.sourceOf(podsKey()).status.State().Phase == Live })
 				} else {
-					wait(func() bool { _, ok := f.store.get("uid-last"); return ok })
+					wait(func() bool { return h.sourceOf(podsKey()).store.row("uid-last") != nil })
 				}
 				runtime.ReadMemStats(&after)
 				bytes, mallocs = bytes+after.TotalAlloc-before.TotalAlloc, mallocs+after.Mallocs-before.Mallocs
@@ -109,12 +109,4 @@ func BenchmarkEvent(b *testing.B) {
 			b.ReportMetric(float64(bytes)/events, "B/event")
 		})
 	}
-}
-
-// get returns one row.
-func (s *Store) get(id string) (Row, bool) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	r, ok := s.rows[id]
-	return r, ok
 }

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -25,18 +24,20 @@ func loose(t testing.TB, opt Options) (*Feed, *Store) {
 	}
 	t.Cleanup(g.Stop)
 	f := h.Open(podsKey(), Query{})
-	return f, f.store
+	return f, h.sourceOf(podsKey()).store
 }
 
 // still returns a feed on a store that no server fills. No goroutine builds its snapshots; the test does.
 func still(t testing.TB, within Within) (*Feed, *Store) {
-	t.Helper()
-	f, store := loose(t, Options{MinPublish: time.Hour})
-	own := &Feed{store: f.store, state: f.state, release: func() {}, start: f.start, wake: make(chan struct{}, 1), asked: make(chan struct{}, 1), query: Query{Within: within}}
-	own.cur.Store(&Snapshot{})
-	own.sub = store.subscribe(own.wake, within)
-	f.Close()
-	return own, store
+	store := newStore()
+	store.same = sameVersion
+	return stillOf(t, store, within), store
+}
+
+func stillOf(t testing.TB, store *Store, within Within) *Feed {
+	f := newFeed(store, Query{Within: within}, time.Hour, func() State { return State{} }, func() {}, func(func(context.Context)) context.CancelFunc { return func() {} })
+	t.Cleanup(f.Close)
+	return f
 }
 
 func TestNoServerConfigured(t *testing.T) {
@@ -118,53 +119,6 @@ func TestIncrementalBuildEqualsFullBuild(t *testing.T) {
 	}
 }
 
-func TestSnapshotsAreSpacedAndIdleIsIdle(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithCancel(t.Context())
-		store := newStore()
-		wake := make(chan struct{}, 1)
-		sub := store.subscribe(wake, Within{})
-		var builds []time.Time
-		done := make(chan struct{})
-		urgent := make(chan struct{}, 1)
-		go func() {
-			defer close(done)
-			pace(ctx, 100*time.Millisecond, wake, urgent, func() {
-				store.take(sub, false)
-				builds = append(builds, time.Now())
-			})
-		}()
-		for i := range 1000 { // a thousand events in one second
-			store.put(rowOf(pod(fmt.Sprint(i), "1")))
-			<-time.After(time.Millisecond)
-		}
-		<-time.After(time.Second)
-		synctest.Wait()
-		n := len(builds)
-		if n < 9 || n > 12 {
-			t.Errorf("%d snapshots in one second at 100 ms", n)
-		}
-		for i := 1; i < n; i++ {
-			if gap := builds[i].Sub(builds[i-1]); gap < 100*time.Millisecond {
-				t.Errorf("a gap of %v", gap)
-			}
-		}
-		<-time.After(time.Hour)
-		synctest.Wait()
-		if len(builds) != n {
-			t.Errorf("%d snapshots in an idle hour", len(builds)-n)
-		}
-		at := time.Now()
-		urgent <- struct{}{}
-		synctest.Wait()
-		if len(builds) != n+1 || !builds[n].Equal(at) {
-			t.Error("a new query waited")
-		}
-		cancel()
-		<-done
-	})
-}
-
 func BenchmarkProjectPod(b *testing.B) {
 	proj, p := NewProjector(), bigPod(1)
 	b.ReportAllocs()
@@ -198,7 +152,7 @@ func BenchmarkFullBuild50k(b *testing.B) {
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		store.touchAll()
+		f.SetQuery(Query{Less: compareDefault}) // an order without a name is sorted anew
 		f.build()
 	}
 }

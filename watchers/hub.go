@@ -1,3 +1,5 @@
+// Package watchers reads the objects of a cluster. The [Hub] keeps one source for each resource that is on screen. A source
+// follows an [Origin], such as the API server, turns its objects into rows, and keeps them in a store for feeds to show.
 package watchers
 
 import (

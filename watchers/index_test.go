@@ -1,100 +1,32 @@
 package watchers
 
-import (
-	"fmt"
-	"math/rand/v2"
-	"slices"
-	"testing"
-)
+import "testing"
 
-// A query restricted by an index gives the same result as one that looks at every row, however rows are added, changed
-// and removed.
-func TestWithinEqualsMatching(t *testing.T) {
-	for seed := range uint64(10) {
-		rnd := rand.New(rand.NewPCG(seed, 3))
-		f, store := still(t, Within{})
-		queries := map[string]Within{
-			"node": OnNode("n1"), "namespace": InNamespace("ns2"), "owner": OwnedBy("ns1", "ReplicaSet", "web"), "label": Labelled("ns0", "app", "a1"), "all": {},
-		}
-		same := map[string]func(*PodRow) bool{
-			"node":      func(p *PodRow) bool { return p.Node == "n1" },
-			"namespace": func(p *PodRow) bool { return p.Namespace == "ns2" },
-			"owner": func(p *PodRow) bool {
-				return p.Namespace == "ns1" && p.Owner.Kind == "ReplicaSet" && p.Owner.Name == "web"
-			},
-			"label": func(p *PodRow) bool { return p.Namespace == "ns0" && p.Labels.Get("app") == "a1" },
-			"all":   func(*PodRow) bool { return true },
-		}
-		feeds := map[string]*Feed{}
-		for name, w := range queries {
-			g := &Feed{store: f.store, state: f.state, release: func() {}, start: f.start, wake: make(chan struct{}, 1), asked: make(chan struct{}, 1), query: Query{Within: w}}
-			g.cur.Store(&Snapshot{})
-			g.sub = store.subscribe(g.wake, w)
-			feeds[name] = g
-		}
-		row := func() *PodRow {
-			p := somePod(fmt.Sprint("p", rnd.IntN(80)), fmt.Sprint("n", rnd.IntN(3)), "Running", "Running", PodRunning)
-			p.Namespace = fmt.Sprint("ns", rnd.IntN(3)) // an object does not move between namespaces; a new one may have the name
-			p.UID = p.Namespace + p.Name
-			p.Labels = Labels(fmt.Sprint("app=a", rnd.IntN(2)))
-			p.Owner = ObjectName{Kind: "ReplicaSet", Name: []string{"web", "db"}[rnd.IntN(2)]}
-			return p
-		}
-		for range 60 {
-			for range rnd.IntN(30) {
-				switch rnd.IntN(8) {
-				case 0, 1:
-					store.remove(row())
-				case 2:
-					if rnd.IntN(10) == 0 {
-						var list []Row
-						for range rnd.IntN(60) {
-							list = append(list, row())
-						}
-						store.replace(list)
-					}
-				default:
-					store.put(row())
-				}
-			}
-			for name, g := range feeds {
-				g.build()
-				want := slices.DeleteFunc(store.all(), func(r Row) bool { return !same[name](r.(*PodRow)) })
-				slices.SortFunc(want, (&Query{}).total())
-				s := g.Snapshot()
-				if !slices.Equal(s.All(), want) || s.Total != len(want) {
-					t.Fatalf("seed %d: %s has %d rows of %d, want %d", seed, name, s.Len(), s.Total, len(want))
-				}
-				for i, r := range want {
-					if j, ok := s.Find(r.ID()); !ok || j != i {
-						t.Fatalf("seed %d: %s finds %s at %d, %v", seed, name, r.ID(), j, ok)
-					}
-				}
-			}
-		}
-		for _, g := range feeds {
-			store.unsubscribe(g.sub)
-			store.unsubscribe(g.sub)
-		}
-		if len(store.indexes) != 0 {
-			t.Errorf("%d indexes are left that nobody uses", len(store.indexes))
-		}
-	}
+// item is a row that is found by its name.
+type item struct {
+	id       string
+	restarts int32
 }
 
-// A change outside the index does not wake the query.
-func TestChangesOutsideIndexDoNotWake(t *testing.T) {
+func (i *item) ID() string           { return i.id }
+func (i *item) GetNamespace() string { return "" }
+func (i *item) GetName() string      { return i.id }
+
+type byName struct{}
+
+func (byName) Values(r Row) []string { return []string{r.GetName()} }
+
+func TestIndexEndsWithItsLastQuery(t *testing.T) {
 	store := newStore()
-	wake := make(chan struct{}, 1)
-	sub := store.subscribe(wake, OnNode("n1"))
-	<-wake
-	store.take(sub, true)
-	store.put(somePod("a", "n2", "Running", "Running", PodRunning))
-	if len(wake) != 0 {
-		t.Error("woken for a pod of another node")
+	store.put(&item{id: "a"})
+	first, second := store.subscribe(nil, Within{byName{}, "a"}), store.subscribe(nil, Within{byName{}, "b"})
+	store.unsubscribe(first)
+	store.unsubscribe(first)
+	if len(store.indexes) != 1 {
+		t.Fatalf("%d indexes, although one is in use", len(store.indexes))
 	}
-	store.put(somePod("b", "n1", "Running", "Running", PodRunning))
-	if len(wake) != 1 {
-		t.Error("not woken for a pod of the node")
+	store.unsubscribe(second)
+	if len(store.indexes) != 0 {
+		t.Errorf("%d indexes are left that nobody uses", len(store.indexes))
 	}
 }

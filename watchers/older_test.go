@@ -318,10 +318,11 @@ func TestMemoryOfAPagedList(t *testing.T) {
 		return false
 	}
 	a.handle(podsPath, srv.ServeHTTP)
-	f := a.hub(calm(Options{MinPublish: time.Hour})).Open(podsKey(), Query{})
-	for end := time.Now().Add(time.Minute); f.state().Phase != Live; <-time.After(5 * time.Millisecond) {
+	h := a.hub(calm(Options{MinPublish: time.Hour}))
+	h.Open(podsKey(), Query{})
+	for end := time.Now().Add(time.Minute); h.sourceOf(podsKey()).status.State().Phase != Live; <-time.After(5 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("not within a minute: %+v", f.state())
+			t.Fatalf("not within a minute: %+v", h.sourceOf(podsKey()).status.State())
 		}
 	}
 	rows := live() - base

@@ -9,7 +9,7 @@ import (
 )
 
 func restartsThenID(a, b Row) int {
-	return cmp.Or(cmp.Compare(a.(*PodRow).Restarts, b.(*PodRow).Restarts), cmp.Compare(a.ID(), b.ID()))
+	return cmp.Or(cmp.Compare(a.(*item).restarts, b.(*item).restarts), cmp.Compare(a.ID(), b.ID()))
 }
 
 // An order always equals the sorted list, however it was changed, and earlier versions of it stay the same.
@@ -30,7 +30,7 @@ func TestOrderUnderChange(t *testing.T) {
 				before := live[id]
 				var after Row
 				if rnd.IntN(3) > 0 {
-					after = &PodRow{Meta: Meta{UID: id}, Restarts: int32(rnd.IntN(40))}
+					after = &item{id: id, restarts: int32(rnd.IntN(40))}
 					live[id] = after
 				} else {
 					delete(live, id)
@@ -69,7 +69,7 @@ func TestOrderOfAnArrivingList(t *testing.T) {
 	for i := range 20 {
 		e := o.edit(restartsThenID)
 		for j := range 500 {
-			e.change(nil, &PodRow{Meta: Meta{UID: fmt.Sprintf("%06d", i*500+j)}})
+			e.change(nil, &item{id: fmt.Sprintf("%06d", i*500+j)})
 		}
 		o = e.order()
 	}
@@ -82,14 +82,14 @@ func TestFilterLooksAtEveryRow(t *testing.T) {
 	for _, n := range []int{0, 1, chunkSize, 8*chunkSize - 1, 8 * chunkSize, 20_000} {
 		rows := make([]Row, n)
 		for i := range rows {
-			rows[i] = &PodRow{Meta: Meta{UID: fmt.Sprintf("%06d", i)}, Restarts: int32(i)}
+			rows[i] = &item{id: fmt.Sprintf("%06d", i), restarts: int32(i)}
 		}
-		o := newOrder(rows).filter(func(r Row) bool { return r.(*PodRow).Restarts%3 == 0 })
+		o := newOrder(rows).filter(func(r Row) bool { return r.(*item).restarts%3 == 0 })
 		if want := (n + 2) / 3; o.len() != want {
 			t.Errorf("%d of %d rows, want %d", o.len(), n, want)
 		}
 		for i, r := range o.all() {
-			if r.(*PodRow).Restarts != int32(3*i) {
+			if r.(*item).restarts != int32(3*i) {
 				t.Fatalf("row %d is %v", i, r)
 			}
 		}
@@ -101,10 +101,10 @@ func TestFilterLooksAtEveryRow(t *testing.T) {
 	}()
 	rows := make([]Row, 10_000)
 	for i := range rows {
-		rows[i] = &PodRow{Meta: Meta{UID: fmt.Sprint(i)}, Restarts: int32(i)}
+		rows[i] = &item{id: fmt.Sprint(i), restarts: int32(i)}
 	}
 	newOrder(rows).filter(func(r Row) bool {
-		if r.(*PodRow).Restarts == 9_999 {
+		if r.(*item).restarts == 9_999 {
 			panic("match")
 		}
 		return true
@@ -116,7 +116,7 @@ func TestSortRows(t *testing.T) {
 	for _, n := range []int{0, 1, 2, 8*chunkSize - 1, 8 * chunkSize, 20_001} {
 		rows := make([]Row, n)
 		for i := range rows {
-			rows[i] = &PodRow{Meta: Meta{UID: fmt.Sprint(i)}, Restarts: int32(rnd.IntN(50))}
+			rows[i] = &item{id: fmt.Sprint(i), restarts: int32(rnd.IntN(50))}
 		}
 		want := slices.Clone(rows)
 		slices.SortFunc(want, restartsThenID)

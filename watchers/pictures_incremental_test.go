@@ -54,7 +54,7 @@ func TestPicturesUnderChange(t *testing.T) {
 				}
 			}
 			if rnd.IntN(20) == 0 {
-				in.srcs[over.keys.pods].store.touchAll()
+				in.srcs[over.keys.pods].store.setColumns([]TableColumn{{Name: fmt.Sprint(rnd.Int())}}) // all rows count as changed
 			}
 			d := Derived[Overview]{in: in, keys: over.keys.all(), subs: map[*source]*subscription{}}
 			for k, s := range in.srcs {

@@ -50,10 +50,11 @@ func newSource(h *Hub, key Key) *source {
 		s.status.fallback = s.namespaced()
 	}
 	if key.Uses { // the index lasts as long as the source, so that the next question finds it ready
-		s.store.indexFor(byUse).users++
+		s.store.KeepIndex(byUse{})
 	}
 	s.main.slot = &ticket{slots: &h.slots, part: s.main}
 	s.store.onSync = func(rows int) { s.status.whole(); h.thrift.listed(rows) }
+	s.store.same = sameVersion
 	s.store.onChange = h.thrift.changed
 	s.status.beat(h.Health())
 	if h.origin == nil {
@@ -167,4 +168,14 @@ func jitter(d time.Duration) time.Duration { return d*3/4 + rand.N(d/2+1) }
 func (p *part) pause(ctx context.Context, d time.Duration) error {
 	run.Sleep(ctx, jitter(d), p.src.kicked())
 	return ctx.Err()
+}
+
+// sameVersion reports whether two rows of an object come from the same version of it, and therefore contain the same
+// data. The cells of a server-side Table may differ all the same.
+func sameVersion(a, b Row) bool {
+	if _, ok := a.(*TableRow); ok {
+		return false
+	}
+	ma, mb := MetaOf(a), MetaOf(b)
+	return ma != nil && mb != nil && ma.ResourceVersion != "" && ma.ResourceVersion == mb.ResourceVersion && ma.own.fields() == mb.own.fields()
 }

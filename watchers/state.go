@@ -1,6 +1,3 @@
-// Package watchers reads from the cluster: resources of the API server, and pod logs. Events become O(1) updates of a
-// store. For each open feed, a builder goroutine publishes immutable snapshots, at most one per [MinPublish], which the
-// UI fetches when it draws.
 package watchers
 
 import (
@@ -128,4 +125,18 @@ func (s *Snapshot) Window(i, n int) (*Snapshot, int) {
 	w := *s
 	w.rows, w.store, w.sub = newOrder(rows), nil, nil
 	return &w, i - from
+}
+
+// badness orders phases by how much they affect the result as a whole.
+func badness(p Phase) int {
+	switch p {
+	case Live:
+		return 0
+	case Connecting:
+		return 2
+	case Stale:
+		return 3
+	default: // Denied, Unsupported: the part is missing, and the pane says which
+		return 1
+	}
 }

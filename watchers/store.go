@@ -23,8 +23,9 @@ type Store struct {
 	subs    map[*subscription]struct{}
 	indexes map[Index]*index // those that queries use
 
-	onSync   func(rows int) // called when a complete list has arrived
-	onChange func()         // called when a row was added, replaced or removed
+	same     func(old, row Row) bool // whether a row of a new list equals the old one; replace needs it
+	onSync   func(rows int)          // called when a complete list has arrived
+	onChange func()                  // called when a row was added, replaced or removed
 }
 
 // subscription is what one builder has not seen yet. Its fields are guarded by the store's lock.
@@ -59,8 +60,8 @@ func (s *Store) subscribe(wake chan struct{}, within Within) *subscription {
 	sub := &subscription{wake: wake, within: within, changed: map[string]Row{}, all: true}
 	s.mu.Lock()
 	s.subs[sub] = struct{}{}
-	if within.index != "" {
-		s.indexFor(within.index).users++
+	if within.Index != nil {
+		s.indexFor(within.Index).users++
 	}
 	s.mu.Unlock()
 	sub.poke()
@@ -70,7 +71,7 @@ func (s *Store) subscribe(wake chan struct{}, within Within) *subscription {
 func (s *Store) unsubscribe(sub *subscription) {
 	s.mu.Lock()
 	delete(s.subs, sub)
-	if x := s.indexes[sub.within.index]; x != nil && !sub.closed {
+	if x := s.indexes[sub.within.Index]; x != nil && !sub.closed {
 		if x.users--; x.users == 0 {
 			delete(s.indexes, x.key)
 		}
@@ -126,7 +127,7 @@ func (s *Store) touch(id string, old, row Row) {
 			continue
 		}
 		before := old
-		if sub.within.index != "" {
+		if sub.within.Index != nil {
 			if before = sub.within.only(old); before == nil && !sub.within.Holds(row) {
 				continue
 			}
@@ -145,7 +146,7 @@ func (s *Store) touch(id string, old, row Row) {
 // replace replaces all rows in one step, so that nobody sees an empty store in between. Rows that are unchanged, as
 // most are after a lost connection, do not count as changes.
 func (s *Store) replace(list []Row) {
-	s.swap(byID(list), sameVersion)
+	s.swap(byID(list), s.same)
 	if s.onSync != nil {
 		s.onSync(len(list))
 	}
@@ -200,16 +201,6 @@ func (s *Store) change(gone []string, fresh []Row) {
 		s.setLocked(r.ID(), r)
 	}
 	s.pokeLocked()
-}
-
-// sameVersion reports whether two rows of an object come from the same version of it, and therefore contain the same
-// data. The cells of a server-side Table may differ all the same.
-func sameVersion(a, b Row) bool {
-	if _, ok := a.(*TableRow); ok {
-		return false
-	}
-	ma, mb := MetaOf(a), MetaOf(b)
-	return ma != nil && mb != nil && ma.ResourceVersion != "" && ma.ResourceVersion == mb.ResourceVersion && ma.own.fields() == mb.own.fields()
 }
 
 func (s *Store) pokeLocked() {
@@ -332,14 +323,14 @@ func (s *Store) take(sub *subscription, full bool) delta {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d := delta{full: full || sub.all, total: len(s.rows), columns: s.columns}
-	x := s.indexes[sub.within.index]
+	x := s.indexes[sub.within.Index]
 	if x != nil {
-		d.total = len(x.rows[sub.within.value])
+		d.total = len(x.rows[sub.within.Value])
 	}
 	switch {
 	case d.full:
 		if x != nil {
-			d.rows = slices.Clone(x.rows[sub.within.value])
+			d.rows = slices.Clone(x.rows[sub.within.Value])
 		} else {
 			d.rows = s.allLocked()
 		}
@@ -368,7 +359,7 @@ func (s *Store) take(sub *subscription, full bool) delta {
 	return d
 }
 
-// replaceNamespace replaces all rows of one namespace in one step. See parts.go.
+// replaceNamespace replaces all rows of one namespace in one step.
 func (s *Store) replaceNamespace(namespace string, list []Row) {
 	rows := byID(list)
 	s.mu.Lock()
@@ -381,7 +372,7 @@ func (s *Store) replaceNamespace(namespace string, list []Row) {
 		}
 	}
 	for id, row := range rows {
-		if old := s.rows[id]; old == nil || !sameVersion(old, row) {
+		if old := s.rows[id]; old == nil || !s.same(old, row) {
 			s.setLocked(id, row)
 		}
 	}

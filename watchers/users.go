@@ -204,7 +204,7 @@ func (u *Users) Wait(ctx context.Context) (users []*User, complete bool) {
 	case <-ctx.Done():
 		return nil, false
 	}
-	for _, r := range u.board.store.all() {
+	for _, r := range u.board.Rows() {
 		users = append(users, r.(*User))
 	}
 	slices.SortFunc(users, func(x, y *User) int { return cmp.Or(cmp.Compare(x.Idle, y.Idle), cmp.Compare(x.Name, y.Name)) })

@@ -13,7 +13,7 @@ import (
 	"fathom/internal/run"
 )
 
-// spot is a row of a board.
+// spot is a row of a join.
 type spot struct{ name, text string }
 
 func (s *spot) ID() string           { return s.name }
@@ -27,32 +27,6 @@ func seen(s *Snapshot) string {
 		out = append(out, r.(*spot).name+"="+r.(*spot).text)
 	}
 	return strings.Join(out, " ")
-}
-
-func TestBoard(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		g := run.NewGroup(context.Background(), nil)
-		defer g.Stop()
-		b := NewBoard(g)
-		f := b.Open(Query{Match: func(r Row) bool { return r.GetName() != "c" }})
-		defer f.Close()
-		want := func(state Phase, rows string) {
-			t.Helper()
-			<-time.After(2 * MinPublish)
-			if s := f.Snapshot(); s.State.Phase != state || seen(s) != rows {
-				t.Errorf("%v %q, want %v %q", s.State.Phase, seen(s), state, rows)
-			}
-		}
-		want(Connecting, "")
-		b.Set(State{Phase: Live}, &spot{"b", "1"}, &spot{"a", "1"}, &spot{"c", "1"})
-		want(Live, "a=1 b=1")
-		b.Put(State{Phase: Live}, &spot{"a", "2"}, &spot{"d", "1"})
-		want(Live, "a=2 b=1 d=1")
-		b.Mark(State{Phase: Stale})
-		want(Stale, "a=2 b=1 d=1")
-		b.Set(State{Phase: Live}, &spot{"d", "3"})
-		want(Live, "d=3")
-	})
 }
 
 // A join of nodes with the names of their pods gives the same result when it is updated by changes as when it is

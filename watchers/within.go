@@ -1,0 +1,82 @@
+package watchers
+
+import "slices"
+
+// The indexes of objects.
+type (
+	byNode      struct{}
+	byNamespace struct{}
+	byOwner     struct{}
+	byLabel     string // the label's key
+	byUse       struct{}
+)
+
+// OnNode selects the pods on a node.
+func OnNode(name string) Within { return Within{Index: byNode{}, Value: name} }
+
+// InNamespace selects the rows in a namespace.
+func InNamespace(ns string) Within { return Within{Index: byNamespace{}, Value: ns} }
+
+// OwnedBy selects the rows whose controller is the named object, in the same namespace.
+func OwnedBy(ns, kind, name string) Within {
+	return Within{Index: byOwner{}, Value: ns + "/" + kind + "/" + name}
+}
+
+// Labelled selects the rows in a namespace that have a label with this value. It is the first step in evaluating a
+// selector.
+func Labelled(ns, key, value string) Within {
+	return Within{Index: byLabel(key), Value: ns + "/" + value}
+}
+
+// using selects each [User] of an object, and those of objects whose names only differ by a number at the end; see [Use.Means]. A priority
+// class has no namespace, so the source decides where to look.
+func using(o ObjectName) Within {
+	return Within{Index: byUse{}, Value: o.Kind + "/" + unnumbered(o.Name)}
+}
+
+func (byNode) Values(r Row) []string {
+	if p, ok := r.(*PodRow); ok && p.Node != "" {
+		return []string{p.Node}
+	}
+	return nil
+}
+
+func (byNamespace) Values(r Row) []string { return []string{r.GetNamespace()} }
+
+func (byOwner) Values(r Row) []string {
+	var o ObjectName
+	switch r := r.(type) {
+	case *PodRow:
+		o = r.Owner
+	case *WorkloadRow:
+		o = r.Owner
+	case *JobRow:
+		o = r.Owner
+	}
+	if o.Kind == "" {
+		return nil
+	}
+	return []string{r.GetNamespace() + "/" + o.Kind + "/" + o.Name}
+}
+
+func (key byLabel) Values(r Row) []string {
+	if m := MetaOf(r); m != nil {
+		if v, ok := m.Labels.Lookup(string(key)); ok {
+			return []string{m.Namespace + "/" + v}
+		}
+	}
+	return nil
+}
+
+func (byUse) Values(r Row) (values []string) {
+	if u, ok := r.(*User); ok {
+		for _, x := range u.Uses {
+			if x.Numbered {
+				x.Name += "-0"
+			}
+			values = append(values, using(ObjectName{Kind: x.Kind, Name: x.Name}).Value)
+		}
+	}
+	slices.Sort(values)
+	return slices.Compact(values)
+}
