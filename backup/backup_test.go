@@ -17,16 +17,15 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-	"go.uber.org/zap"
-
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/embed"
+	"go.uber.org/goleak"
+	"go.uber.org/zap"
 
 	"fathom/backup"
 	"fathom/backup/worker"
 	"fathom/internal/run"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 const asWorker = "FATHOM_TEST_WORKER"
@@ -267,7 +266,7 @@ func TestFolder(t *testing.T) {
 	g := run.NewGroup(t.Context(), func(p run.Panic) { t.Errorf("%s: %v\n%s", p.Name, p.Value, p.Stack) })
 	defer g.Stop()
 	f := backup.Watch(g, backup.Options{Dir: dir, Worker: w, WorkDir: t.TempDir(), Every: time.Hour, Closely: 20 * time.Millisecond})
-	s := wait(t, f, "the empty folder", func(s *backup.Snapshot) bool { return s.Gen > 0 && s.State.Phase == watchers.Live })
+	s := wait(t, f, "the empty folder", func(s *backup.Snapshot) bool { return s.Gen > 0 && s.State.Phase == feed.Live })
 	if s.Newest != nil || len(s.Rows) != 0 {
 		t.Errorf("%+v", s)
 	}
@@ -295,12 +294,12 @@ func TestFolder(t *testing.T) {
 		t.Errorf("%+v", j)
 	}
 	must(t, os.Rename(dir, dir+"-away"))
-	s = wait(t, f, "the folder that is gone", func(s *backup.Snapshot) bool { return s.State.Phase == watchers.Stale })
+	s = wait(t, f, "the folder that is gone", func(s *backup.Snapshot) bool { return s.State.Phase == feed.Stale })
 	if s.Newest == nil || !strings.Contains(s.State.Why, "no such file") {
 		t.Errorf("%+v", s)
 	}
 	must(t, os.Rename(dir+"-away", dir))
-	wait(t, f, "the folder that is back", func(s *backup.Snapshot) bool { return s.State.Phase == watchers.Live })
+	wait(t, f, "the folder that is back", func(s *backup.Snapshot) bool { return s.State.Phase == feed.Live })
 }
 
 // A snapshot that fathom has saved elsewhere is listed, as long as it is there, with and without a folder.
@@ -315,7 +314,7 @@ func TestSavedElsewhere(t *testing.T) {
 				return []string{file, own, filepath.Join(there, "gone.db")}, nil
 			}})
 		s := wait(t, f, "the snapshots", func(s *backup.Snapshot) bool { return len(s.Rows) > 0 })
-		if r := s.Find(file); len(s.Rows) != 2 || r == nil || r.Name != file || s.State.Phase != watchers.Live {
+		if r := s.Find(file); len(s.Rows) != 2 || r == nil || r.Name != file || s.State.Phase != feed.Live {
 			t.Errorf("with the folder %q there are %d: %+v", dir, len(s.Rows), s)
 		}
 		g.Stop()
@@ -326,7 +325,7 @@ func TestNoFolder(t *testing.T) {
 	g := run.NewGroup(t.Context(), nil)
 	defer g.Stop()
 	f := backup.Watch(g, backup.Options{})
-	if s := f.Snapshot(); s.State.Phase != watchers.Unsupported || !strings.Contains(s.State.Why, "--backup-dir") {
+	if s := f.Snapshot(); s.State.Phase != feed.Unsupported || !strings.Contains(s.State.Why, "--backup-dir") {
 		t.Errorf("%+v", s)
 	}
 }

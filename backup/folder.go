@@ -14,7 +14,7 @@ import (
 	"fathom/backup/snapfile"
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // TooOld is the age from which on the newest snapshot causes a warning. It allows for one snapshot a day, plus an hour.
@@ -65,7 +65,7 @@ type Job struct {
 type Snapshot struct {
 	Gen    uint64 // increases with every snapshot; 0 if the folder has not been read yet
 	Dir    string // empty if no folder was configured
-	State  watchers.State
+	State  feed.State
 	Rows   []*Row // newest first, including unfinished ones
 	Others int    // number of other files
 	Free   int64  // free space on the folder's disk, in bytes; 0 if unknown
@@ -115,7 +115,7 @@ type Folder struct {
 	rows    []*Row
 	others  int
 	room    int64
-	state   watchers.State
+	state   feed.State
 	insides map[string]inside
 	jobs    map[string]*Job    // the last job for each file
 	checked map[string]*Status // the last verification of each file
@@ -133,14 +133,14 @@ type inside struct {
 }
 
 // unnamed is the state if there is no folder, and no snapshot elsewhere.
-var unnamed = watchers.State{Phase: watchers.Unsupported, Why: "no backup folder was named; give --backup-dir, or set FATHOM_BACKUP_DIR"}
+var unnamed = feed.State{Phase: feed.Unsupported, Why: "no backup folder was named; give --backup-dir, or set FATHOM_BACKUP_DIR"}
 
 // Watch watches a folder until the group ends.
 func Watch(g *run.Group, o Options) *Folder {
 	o.Every = cmp.Or(o.Every, time.Minute)
 	o.Closely = cmp.Or(o.Closely, 2*time.Second)
 	f := &Folder{o: o, group: g, wake: make(chan struct{}, 1), insides: map[string]inside{}, jobs: map[string]*Job{}, checked: map[string]*Status{}}
-	f.state, f.recent = watchers.State{Phase: watchers.Connecting}, o.Saved != nil
+	f.state, f.recent = feed.State{Phase: feed.Connecting}, o.Saved != nil
 	if o.Dir == "" && o.Saved == nil {
 		f.state = unnamed
 	}
@@ -244,14 +244,14 @@ func (f *Folder) read(elsewhere []snapfile.File, all bool) {
 	f.mu.Lock()
 	f.recent = f.recent && !all
 	switch {
-	case err != nil && f.state.Phase == watchers.Live:
-		f.state = watchers.State{Phase: watchers.Stale, Since: f.state.Since, Why: err.Error()}
-	case err != nil && f.state.Phase != watchers.Stale:
-		f.state = watchers.State{Phase: watchers.Connecting, Why: err.Error()}
+	case err != nil && f.state.Phase == feed.Live:
+		f.state = feed.State{Phase: feed.Stale, Since: f.state.Since, Why: err.Error()}
+	case err != nil && f.state.Phase != feed.Stale:
+		f.state = feed.State{Phase: feed.Connecting, Why: err.Error()}
 	case err != nil:
 		f.state.Why = err.Error()
 	default:
-		if f.state = (watchers.State{Phase: watchers.Live, Since: now}); f.o.Dir == "" && len(elsewhere) == 0 {
+		if f.state = (feed.State{Phase: feed.Live, Since: now}); f.o.Dir == "" && len(elsewhere) == 0 {
 			f.state = unnamed
 		}
 		f.others, f.room = others, room
@@ -335,7 +335,7 @@ func (f *Folder) publish() {
 	defer f.mu.Unlock()
 	f.gen++
 	s := &Snapshot{Gen: f.gen, Dir: f.o.Dir, State: f.state, Others: f.others, Free: f.room, At: time.Now(), Recent: f.recent}
-	if f.state.Phase == watchers.Connecting && f.state.Why == "" {
+	if f.state.Phase == feed.Connecting && f.state.Why == "" {
 		s.Gen = 0
 	}
 	files := make([]snapfile.File, 0, len(f.rows))
@@ -414,7 +414,7 @@ func (f *Folder) progress(j *Job, tell func()) func(string, int64, int64) {
 		news := j.Step != step
 		j.Step, j.Done, j.Total = step, done, total
 		f.mu.Unlock()
-		if now := time.Now(); news || now.Sub(last) > watchers.MinPublish {
+		if now := time.Now(); news || now.Sub(last) > feed.MinPublish {
 			last = now
 			tell()
 		}

@@ -18,7 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/table"
 	"fathom/ui/term"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // The screen is tested with panes that show numbered rows. The real panes have their own tests.
@@ -29,7 +29,7 @@ type fakePane struct {
 	ref    pane.Ref
 	table  *table.Table
 	n      int
-	state  watchers.State
+	state  feed.State
 	opens  int
 	dirty  bool
 	boom   bool
@@ -48,12 +48,12 @@ func (p *fakePane) Await() tea.Cmd {
 	return func() tea.Msg { p.answer(); return pane.PullMsg{} }
 }
 
-func (p *fakePane) Open()                 { p.opens++ }
-func (p *fakePane) Close()                { p.opens-- }
-func (p *fakePane) Sync() bool            { d := p.dirty; p.dirty = false; return d }
-func (p *fakePane) State() watchers.State { return p.state }
-func (p *fakePane) Ref() pane.Ref         { return p.ref }
-func (p *fakePane) Filter() string        { return p.flt }
+func (p *fakePane) Open()             { p.opens++ }
+func (p *fakePane) Close()            { p.opens-- }
+func (p *fakePane) Sync() bool        { d := p.dirty; p.dirty = false; return d }
+func (p *fakePane) State() feed.State { return p.state }
+func (p *fakePane) Ref() pane.Ref     { return p.ref }
+func (p *fakePane) Filter() string    { return p.flt }
 func (p *fakePane) SetFilter(s string) error {
 	if strings.Contains(s, "(") {
 		return errors.New(`filter "(": not a regular expression`)
@@ -184,7 +184,7 @@ func (w *fakeWorld) Complete(s string) ([]string, func() []string) {
 func (w *fakeWorld) In(r pane.Ref, ns string) pane.Ref { r.Namespace = ns; return r }
 func (w *fakeWorld) Shown(r pane.Ref)                  { w.shown = append(w.shown, r.View) }
 func (w *fakeWorld) Pane(r pane.Ref) (pane.Pane, error) {
-	p := &fakePane{env: w, ref: r, n: 200, table: table.New(w.th), state: watchers.State{Phase: watchers.Live}}
+	p := &fakePane{env: w, ref: r, n: 200, table: table.New(w.th), state: feed.State{Phase: feed.Live}}
 	p.table.SetColumns([]table.Column{{Title: "NAME", Flex: true}, {Title: "STATUS", Priority: 1}, {Title: "AGE", Align: draw.Right, Priority: 2}})
 	p.table.SetSource(fakeRows(p.n))
 	w.panes = append(w.panes, p)

@@ -14,7 +14,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // drawFrame draws the whole screen to the canvas.
@@ -108,7 +108,7 @@ func (m *Model) drawPane(a draw.Area, r draw.Rect, p pane.Pane, focused bool) dr
 	const least = 18 // minimum width of a state, in cells
 	room := a.W() - 5 - draw.SpansWidth(name) - draw.SpansWidth(title)
 	state, why := stateSpans(p.State(), m.o.Theme, m.o.Now(), max(least, room-t.Scope.Width()-1))
-	if aged, ok := p.(pane.Aged); ok && p.State().Phase == watchers.Live && !aged.ReadAt().IsZero() {
+	if aged, ok := p.(pane.Aged); ok && p.State().Phase == feed.Live && !aged.ReadAt().IsZero() {
 		state, why = readSpans(m.o.Now().Sub(aged.ReadAt())), safe.Text{}
 		if st := p.State(); st.Partial {
 			state[0].Style, why = theme.Warn, safe.String(st.Why)
@@ -128,13 +128,13 @@ func (m *Model) drawPane(a draw.Area, r draw.Rect, p pane.Pane, focused bool) dr
 
 // stateSpans describes the state of a source for the corner of its pane: a glyph, a word, a colour, and the age of the
 // data. A reason that does not fit there is returned separately, for the lower line of the frame.
-func stateSpans(s watchers.State, th *theme.Theme, now time.Time, room int) (spans []draw.Span, why safe.Text) {
+func stateSpans(s feed.State, th *theme.Theme, now time.Time, room int) (spans []draw.Span, why safe.Text) {
 	g := th.Glyphs()
 	var glyph rune
 	var style theme.Style
 	var word string
 	switch s.Phase {
-	case watchers.Live:
+	case feed.Live:
 		glyph, style, word = g.Good, theme.Good, "live"
 		if s.Doing != "" { // the data is correct, but no new data is coming
 			glyph, style, word = g.Pending, theme.Dim, s.Doing
@@ -142,23 +142,23 @@ func stateSpans(s watchers.State, th *theme.Theme, now time.Time, room int) (spa
 		if s.Partial {
 			glyph, style = g.Warn, theme.Warn
 		}
-	case watchers.Connecting:
+	case feed.Connecting:
 		glyph, style, word = g.Pending, theme.Info, cmp.Or(s.Doing, "connecting")
 		if s.Loaded > 0 {
 			word = "loading " + figure.Count(s.Loaded)
 		}
-	case watchers.Stale:
+	case feed.Stale:
 		glyph, style, word = g.Warn, theme.Warn, "stale"
 		if !s.Since.IsZero() {
 			word += " " + figure.Age(now.Sub(s.Since))
 		}
-	case watchers.Denied:
+	case feed.Denied:
 		glyph, style, word = g.Bad, theme.Bad, fmt.Sprintf("denied: may not %s %s", s.Verb, s.Resource)
 	default:
 		glyph, style, word = g.Unknown, theme.Dim, "not available"
 	}
 	// If live, the data is correct but incomplete, such as some namespaces only. Why there cannot be any stands in the pane.
-	if s.Why != "" && s.Phase != watchers.Denied && s.Phase != watchers.Unsupported {
+	if s.Why != "" && s.Phase != feed.Denied && s.Phase != feed.Unsupported {
 		if all := word + ": " + s.Why; safe.String(all).Width() <= room-4 {
 			word = all
 		} else {

@@ -11,7 +11,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // A preview is a second pane next to a list. It shows the selected object. It is opened only after the cursor has rested for a
@@ -101,7 +101,7 @@ func (m *Model) followIn(v *previewSlot, p pane.Previewer) tea.Cmd {
 		}
 		v.next, v.read, v.version = next, now, version
 		return m.show(next)
-	case v.next == nil && (version != v.version && now.Sub(v.read) >= refreshEvery || v.pane.State().Phase != watchers.Live && now.Sub(v.read) >= retryAfter):
+	case v.next == nil && (version != v.version && now.Sub(v.read) >= refreshEvery || v.pane.State().Phase != feed.Live && now.Sub(v.read) >= retryAfter):
 		v.read, v.version = now, version
 		if r, ok := v.pane.(pane.Refresher); ok {
 			return r.Refresh()
@@ -114,7 +114,7 @@ func (m *Model) followIn(v *previewSlot, p pane.Previewer) tea.Cmd {
 func (v *previewSlot) sync(now time.Time) bool {
 	if v.next != nil {
 		v.next.Sync()
-		if v.next.State().Phase != watchers.Connecting || now.Sub(v.read) > standIn {
+		if v.next.State().Phase != feed.Connecting || now.Sub(v.read) > standIn {
 			v.pane, v.left, v.next = v.next, false, nil
 			return true
 		}
@@ -123,7 +123,7 @@ func (v *previewSlot) sync(now time.Time) bool {
 }
 
 // failed reports whether the preview could not be read.
-func (v *previewSlot) failed() bool { return v.pane != nil && v.pane.State().Phase > watchers.Live }
+func (v *previewSlot) failed() bool { return v.pane != nil && v.pane.State().Phase > feed.Live }
 
 // leave cancels what is being read. The preview on screen stays.
 func (v *previewSlot) leave() {

@@ -11,7 +11,7 @@ import (
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // listPane is a pane whose rows have previews.
@@ -64,7 +64,7 @@ func (w *previewWorld) Pane(r pane.Ref) (pane.Pane, error) {
 		f.ref.Namespace = r.Object.Name // for the title
 		f.n = 0
 		if w.slow {
-			f.state.Phase = watchers.Connecting
+			f.state.Phase = feed.Connecting
 		}
 		w.shown = append(w.shown, &previewed{fakePane: f})
 		return w.shown[len(w.shown)-1], nil
@@ -310,7 +310,7 @@ func TestPreviewKeyInTwoPanes(t *testing.T) {
 // Why not everything is shown can be read in the title beside a preview.
 func TestReasonBesideAPreview(t *testing.T) {
 	s, w := previewScreen(t, 160, 45)
-	w.list.state = watchers.State{Phase: watchers.Live, Partial: true, Why: "only shop: may not list pods in all namespaces"}
+	w.list.state = feed.State{Phase: feed.Live, Partial: true, Why: "only shop: may not list pods in all namespaces"}
 	s.passes(time.Second)
 	s.mustShow(t, "live: only shop: may not list pods in all namespaces", "preview web-0")
 	w.list.state.Why = "only shop: may not list certificates.cert-manager.io in all namespaces" // the lower line of the frame has room for it
@@ -326,7 +326,7 @@ func TestFailedPreviewIsReadAgain(t *testing.T) {
 		t.Fatal("the list does not know of its preview")
 	}
 	p := w.shown[0]
-	p.state.Phase = watchers.Unsupported
+	p.state.Phase = feed.Unsupported
 	s.passes(2 * retryAfter)
 	if p.again < 1 || p.again > 2 {
 		t.Errorf("in %v it was read %d times", 2*retryAfter, p.again)

@@ -14,7 +14,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Compare frames at three sizes, with colours, and in ASCII without colours.
@@ -121,14 +121,14 @@ func TestReadOnlyIsAlwaysOnScreen(t *testing.T) {
 
 func TestStatesAreDrawnInTheCorner(t *testing.T) {
 	s := newScreen(t, 100, 24, theme.Options{})
-	for want, st := range map[string]watchers.State{
-		"live":                          {Phase: watchers.Live},
-		"not running: exit code 1":      {Phase: watchers.Live, Doing: "not running", Why: "exit code 1"},
-		"loading 34,120":                {Phase: watchers.Connecting, Loaded: 34120},
-		"stale 42s: connection refused": {Phase: watchers.Stale, Since: s.w.now.Add(-42 * time.Second), Why: "connection refused"},
-		"denied: may not list secrets":  {Phase: watchers.Denied, Verb: "list", Resource: "secrets"},
-		"? not available ":              {Phase: watchers.Unsupported, Why: "no such resource"}, // the pane says why
-		`stale 1s: bad\u{9b}2J`:         {Phase: watchers.Stale, Since: s.w.now.Add(-time.Second), Why: "bad\u009b2J"},
+	for want, st := range map[string]feed.State{
+		"live":                          {Phase: feed.Live},
+		"not running: exit code 1":      {Phase: feed.Live, Doing: "not running", Why: "exit code 1"},
+		"loading 34,120":                {Phase: feed.Connecting, Loaded: 34120},
+		"stale 42s: connection refused": {Phase: feed.Stale, Since: s.w.now.Add(-42 * time.Second), Why: "connection refused"},
+		"denied: may not list secrets":  {Phase: feed.Denied, Verb: "list", Resource: "secrets"},
+		"? not available ":              {Phase: feed.Unsupported, Why: "no such resource"}, // the pane says why
+		`stale 1s: bad\u{9b}2J`:         {Phase: feed.Stale, Since: s.w.now.Add(-time.Second), Why: "bad\u009b2J"},
 	} {
 		s.w.panes[0].state, s.w.panes[0].dirty = st, true
 		s.send(tickMsg(s.ticker))

@@ -11,6 +11,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/table"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Column is a column of a list: how it is drawn, printed, sorted and named in JSON.
@@ -31,13 +32,13 @@ type Column struct {
 	twice           bool // not in JSON and YAML, because another column has the same value
 	long            bool // see Long
 	// Cell returns the untrusted text on screen, and its style. now is for ages.
-	Cell func(r watchers.Row, now time.Time) (string, theme.Style)
+	Cell func(r feed.Row, now time.Time) (string, theme.Style)
 	// Printed returns what scripts expect instead of the cell's text, such as kubectl's word. If nil, the cell's text is printed.
-	Printed func(r watchers.Row) string
+	Printed func(r feed.Row) string
 	// Value returns the value in JSON. If nil, it is the printed text.
-	Value func(r watchers.Row) any
+	Value func(r feed.Row) any
 	// Text appends the text that filters search. If nil, it is the cell's text.
-	Text func(b []byte, r watchers.Row) []byte
+	Text func(b []byte, r feed.Row) []byte
 	// Unsearched means that filters do not search the column, because it changes all the time, as ages do.
 	Unsearched bool
 	// Alphabet contains the characters that the text can consist of, in lower case; empty means any. Filters with other characters skip
@@ -47,11 +48,11 @@ type Column struct {
 	ofTemplate bool
 	ages       bool // it shows ages
 	// SortKey returns what rows are sorted by. If nil, that is Rank, and then the cell's text.
-	SortKey func(r watchers.Row) watchers.SortKey
+	SortKey func(r feed.Row) feed.SortKey
 	// Rank is for columns whose order depends on the time: a crash-looping pod counts as failing even while it runs.
-	Rank func(r watchers.Row, now time.Time) int
+	Rank func(r feed.Row, now time.Time) int
 	// Compare sorts rows that have no SortKey, as cells of mixed types. It is slower on long lists.
-	Compare func(a, b watchers.Row) int
+	Compare func(a, b feed.Row) int
 	// Now is for columns that show something that changes while the rows do not, such as the CPU they use. It returns the column as it is at this moment,
 	// for sorting, and a number that changes with it.
 	Now func() (Column, uint64)
@@ -69,7 +70,7 @@ func SetColumns(t *table.Table, cols []Column) {
 }
 
 // compare orders two rows by the column at the time now.
-func (c *Column) compare(a, b watchers.Row, now time.Time) int {
+func (c *Column) compare(a, b feed.Row, now time.Time) int {
 	if c.Compare != nil {
 		return c.Compare(a, b)
 	}
@@ -80,7 +81,7 @@ func (c *Column) compare(a, b watchers.Row, now time.Time) int {
 func (c *Column) timed() bool { return c.Rank != nil || c.SortKey == nil && c.Compare == nil }
 
 // sortKey is what a row is sorted by, unless the column has its own Compare.
-func (c *Column) sortKey(r watchers.Row, now time.Time) (k watchers.SortKey) {
+func (c *Column) sortKey(r feed.Row, now time.Time) (k feed.SortKey) {
 	if c.SortKey != nil {
 		return c.SortKey(r)
 	}
@@ -102,7 +103,7 @@ func (c *Column) unit() float64 {
 func (c *Column) isHidden() bool { return c.Hidden != nil && c.Hidden() }
 
 // appendText appends what a filter looks at, as of a moment.
-func (c *Column) appendText(b []byte, r watchers.Row, now time.Time) []byte {
+func (c *Column) appendText(b []byte, r feed.Row, now time.Time) []byte {
 	switch {
 	case c.Unsearched:
 		return b
@@ -116,8 +117,8 @@ func (c *Column) appendText(b []byte, r watchers.Row, now time.Time) []byte {
 // The following functions return columns for rows of type R. For a row of another type, which would be a bug, the cells are empty.
 
 // Of converts a function of one type of row to a function of any row. It returns zero for rows of another type.
-func Of[R watchers.Row, V any](f func(R) V) func(watchers.Row) V {
-	return func(row watchers.Row) (v V) {
+func Of[R feed.Row, V any](f func(R) V) func(feed.Row) V {
+	return func(row feed.Row) (v V) {
 		if r, ok := row.(R); ok {
 			v = f(r)
 		}
@@ -126,25 +127,25 @@ func Of[R watchers.Row, V any](f func(R) V) func(watchers.Row) V {
 }
 
 // Word returns a column of plain text.
-func Word[R watchers.Row](title, key string, f func(R) string) Column {
+func Word[R feed.Row](title, key string, f func(R) string) Column {
 	text := Of(f)
 	return Column{Title: title, Key: key, Width: 12, Priority: 3,
-		Cell:    func(r watchers.Row, _ time.Time) (string, theme.Style) { return text(r), theme.Default },
-		SortKey: func(r watchers.Row) watchers.SortKey { return watchers.SortKey{Text: text(r)} },
+		Cell:    func(r feed.Row, _ time.Time) (string, theme.Style) { return text(r), theme.Default },
+		SortKey: func(r feed.Row) feed.SortKey { return feed.SortKey{Text: text(r)} },
 	}
 }
 
 // Styled returns a column whose text has a style in each row, such as a status. The worst sorts first.
-func Styled[R watchers.Row](title, key string, f func(R) (string, theme.Style)) Column {
-	cell := func(r watchers.Row, _ time.Time) (string, theme.Style) {
+func Styled[R feed.Row](title, key string, f func(R) (string, theme.Style)) Column {
+	cell := func(r feed.Row, _ time.Time) (string, theme.Style) {
 		if v, ok := r.(R); ok {
 			return f(v)
 		}
 		return "", theme.Default
 	}
-	return Column{Title: title, Key: key, Width: 12, Priority: 1, Cell: cell, SortKey: func(r watchers.Row) watchers.SortKey {
+	return Column{Title: title, Key: key, Width: 12, Priority: 1, Cell: cell, SortKey: func(r feed.Row) feed.SortKey {
 		text, st := cell(r, time.Time{})
-		return watchers.SortKey{Number: int64(-Severity(st)), Text: text}
+		return feed.SortKey{Number: int64(-Severity(st)), Text: text}
 	}}
 }
 
@@ -154,33 +155,33 @@ func Severity(s theme.Style) int {
 }
 
 // Number returns a column of right-aligned numbers.
-func Number[R watchers.Row](title, key string, f func(R) int64) Column {
+func Number[R feed.Row](title, key string, f func(R) int64) Column {
 	get := Of(f)
 	return Column{Title: title, Key: key, Width: 5, Align: draw.Right, Priority: 3,
-		Cell: func(r watchers.Row, _ time.Time) (string, theme.Style) {
+		Cell: func(r feed.Row, _ time.Time) (string, theme.Style) {
 			return strconv.FormatInt(get(r), 10), theme.Default
 		},
-		Text:     func(b []byte, r watchers.Row) []byte { return strconv.AppendInt(b, get(r), 10) },
+		Text:     func(b []byte, r feed.Row) []byte { return strconv.AppendInt(b, get(r), 10) },
 		Alphabet: "0123456789-",
-		Value:    func(r watchers.Row) any { return get(r) },
-		SortKey:  func(r watchers.Row) watchers.SortKey { return watchers.SortKey{Number: get(r)} },
+		Value:    func(r feed.Row) any { return get(r) },
+		SortKey:  func(r feed.Row) feed.SortKey { return feed.SortKey{Number: get(r)} },
 	}
 }
 
 // Ratio returns a column such as "2/3", with a warning colour if something is missing.
-func Ratio[R watchers.Row](title, key string, f func(R) (have, want int32)) Column {
-	get := func(r watchers.Row) (have, want int32) {
+func Ratio[R feed.Row](title, key string, f func(R) (have, want int32)) Column {
+	get := func(r feed.Row) (have, want int32) {
 		if v, ok := r.(R); ok {
 			have, want = f(v)
 		}
 		return have, want
 	}
-	text := func(b []byte, r watchers.Row) []byte {
+	text := func(b []byte, r feed.Row) []byte {
 		have, want := get(r)
 		return strconv.AppendInt(append(strconv.AppendInt(b, int64(have), 10), '/'), int64(want), 10)
 	}
 	return Column{Title: title, Key: key, Width: 5, Align: draw.Right, Priority: 1,
-		Cell: func(r watchers.Row, _ time.Time) (string, theme.Style) {
+		Cell: func(r feed.Row, _ time.Time) (string, theme.Style) {
 			st := theme.Default
 			if have, want := get(r); have < want {
 				st = theme.Warn
@@ -189,18 +190,18 @@ func Ratio[R watchers.Row](title, key string, f func(R) (have, want int32)) Colu
 		},
 		Text:     text,
 		Alphabet: "0123456789-/",
-		SortKey: func(r watchers.Row) watchers.SortKey { // by how many are missing, then by how many are wanted
+		SortKey: func(r feed.Row) feed.SortKey { // by how many are missing, then by how many are wanted
 			have, want := get(r)
-			return watchers.SortKey{Number: int64(want-have)<<32 + int64(want)}
+			return feed.SortKey{Number: int64(want-have)<<32 + int64(want)}
 		},
 	}
 }
 
 // When returns a column that shows a time as an age. The oldest sorts last, as in k9s.
-func When[R watchers.Row](title, key string, f func(R) time.Time) Column {
+func When[R feed.Row](title, key string, f func(R) time.Time) Column {
 	get := Of(f)
 	return Column{Title: title, Key: key, Width: 5, Align: draw.Right, Priority: 2, ages: true,
-		Cell: func(r watchers.Row, now time.Time) (string, theme.Style) {
+		Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			t := get(r)
 			if t.IsZero() {
 				return "-", theme.Dim
@@ -208,29 +209,29 @@ func When[R watchers.Row](title, key string, f func(R) time.Time) Column {
 			return figure.Age(now.Sub(t)), theme.Default
 		},
 		Unsearched: true,
-		Value:      func(r watchers.Row) any { return TimeValue(get(r)) },
-		SortKey:    func(r watchers.Row) watchers.SortKey { return NewestFirst(get(r)) },
+		Value:      func(r feed.Row) any { return TimeValue(get(r)) },
+		SortKey:    func(r feed.Row) feed.SortKey { return NewestFirst(get(r)) },
 	}
 }
 
 // NameColumn returns the column of names.
 func NameColumn() Column {
 	return Column{Title: "NAME", Key: "name", names: true, Min: 24, Width: 36, Max: 64,
-		Cell:    func(r watchers.Row, _ time.Time) (string, theme.Style) { return shownName(r), theme.Strong },
-		Value:   func(r watchers.Row) any { return r.GetName() },
-		SortKey: func(r watchers.Row) watchers.SortKey { return watchers.SortKey{Text: r.GetName()} }}
+		Cell:    func(r feed.Row, _ time.Time) (string, theme.Style) { return shownName(r), theme.Strong },
+		Value:   func(r feed.Row) any { return r.GetName() },
+		SortKey: func(r feed.Row) feed.SortKey { return feed.SortKey{Text: r.GetName()} }}
 }
 
 // NewestFirst sorts rows by a time, and those without one last.
-func NewestFirst(t time.Time) watchers.SortKey {
+func NewestFirst(t time.Time) feed.SortKey {
 	if t.IsZero() {
-		return watchers.SortKey{Number: math.MaxInt64}
+		return feed.SortKey{Number: math.MaxInt64}
 	}
-	return watchers.SortKey{Number: -t.UnixNano()}
+	return feed.SortKey{Number: -t.UnixNano()}
 }
 
 // shownName returns an object's name as the API server prints it: "standard (default)" for the default storage class.
-func shownName(r watchers.Row) string {
+func shownName(r feed.Row) string {
 	if t, ok := r.(*watchers.TableRow); ok && len(t.Cells) > 0 {
 		if s, ok := t.Cells[0].(string); ok && strings.HasPrefix(s, t.Name+" (") {
 			return s
@@ -254,7 +255,7 @@ func (c Column) WithMax(w int) Column { c.Max = w; return c }
 // Styled sets the style of the text.
 func (c Column) Styled(st theme.Style) Column {
 	cell := c.Cell
-	c.Cell = func(r watchers.Row, now time.Time) (string, theme.Style) {
+	c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		text, _ := cell(r, now)
 		return text, st
 	}
@@ -289,8 +290,8 @@ func (c Column) Beside() Column { c.beside = true; return c }
 func (c Column) Twice() Column { c.twice = true; return c }
 
 // Data returns a field that only JSON and YAML have.
-func Data[R watchers.Row](key string, f func(R) any) Column {
-	return Column{Key: key, Data: true, Unsearched: true, Cell: func(watchers.Row, time.Time) (string, theme.Style) { return "", theme.Default },
+func Data[R feed.Row](key string, f func(R) any) Column {
+	return Column{Key: key, Data: true, Unsearched: true, Cell: func(feed.Row, time.Time) (string, theme.Style) { return "", theme.Default },
 		Value: Of(f)}
 }
 
@@ -301,19 +302,19 @@ func (c Column) MadeOf(alphabet string) Column { c.Alphabet = alphabet; return c
 func (c Column) OfTemplate() Column { c.ofTemplate = true; return c }
 
 // JSON sets Value.
-func (c Column) JSON(f func(watchers.Row) any) Column { c.Value = f; return c }
+func (c Column) JSON(f func(feed.Row) any) Column { c.Value = f; return c }
 
 // Amount returns a column of quantities with a unit, and "-" for zero.
-func Amount[R watchers.Row](title, key string, f func(R) int64, show func([]byte, int64) []byte) Column {
+func Amount[R feed.Row](title, key string, f func(R) int64, show func([]byte, int64) []byte) Column {
 	c, get := Number(title, key, f).WithWidth(9), Of(f)
-	c.Text = func(b []byte, r watchers.Row) []byte {
+	c.Text = func(b []byte, r feed.Row) []byte {
 		if n := get(r); n != 0 {
 			return show(b, n)
 		}
 		return append(b, '-')
 	}
 	c.Alphabet = "0123456789-. mkgtpeib"
-	c.Cell = func(r watchers.Row, _ time.Time) (string, theme.Style) {
+	c.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) {
 		n := get(r)
 		if n == 0 {
 			return "-", theme.Dim

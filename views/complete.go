@@ -12,6 +12,7 @@ import (
 	"fathom/cluster"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // maxCompletions limits the number of suggestions.
@@ -77,7 +78,7 @@ func (c *Catalog) arguments(cmd command, typed string) (found []string, more fun
 		return nil, nil
 	}
 	res, ok := c.resource(v, cmd.name)
-	shown := func(k watchers.Key, row watchers.Row) bool {
+	shown := func(k watchers.Key, row feed.Row) bool {
 		return ok && k.GVR.GroupResource() == res.GVR().GroupResource() && (bare || watchers.Selects(r.Namespace, row.GetNamespace()))
 	}
 	switch {
@@ -89,7 +90,7 @@ func (c *Catalog) arguments(cmd command, typed string) (found []string, more fun
 		return nil, nil
 	default:
 		more = func() []string {
-			return c.known(typed, func(k watchers.Key, row watchers.Row) string {
+			return c.known(typed, func(k watchers.Key, row feed.Row) string {
 				if !shown(k, row) {
 					return ""
 				}
@@ -128,7 +129,7 @@ func (c *Catalog) argument(a Argument, args []string, typed string) (found []str
 	name := args[len(args)-1]
 	res, ok := c.resource(c.viewCalled(name), name)
 	return nil, func() []string {
-		return c.known(typed, func(k watchers.Key, row watchers.Row) string {
+		return c.known(typed, func(k watchers.Key, row feed.Row) string {
 			if !ok || k.GVR.GroupResource() != res.GVR().GroupResource() {
 				return ""
 			}
@@ -207,11 +208,11 @@ func (c *Catalog) namespaces(typed string) (found []string, more func() []string
 }
 
 // known returns names from the rows of open lists that begin with what was typed.
-func (c *Catalog) known(typed string, name func(watchers.Key, watchers.Row) string) []string {
+func (c *Catalog) known(typed string, name func(watchers.Key, feed.Row) string) []string {
 	if c.env.Hub == nil {
 		return nil
 	}
-	return c.env.Hub.Known(maxCompletions, func(k watchers.Key, r watchers.Row, put func(string)) {
+	return c.env.Hub.Known(maxCompletions, func(k watchers.Key, r feed.Row, put func(string)) {
 		if s := name(k, r); strings.HasPrefix(s, typed) && isWord(s) {
 			put(s)
 		}
@@ -219,14 +220,14 @@ func (c *Catalog) known(typed string, name func(watchers.Key, watchers.Row) stri
 }
 
 // labels completes a label selector: first the keys of labels in open lists and, after "=", their values.
-func (c *Catalog) labels(typed string, shown func(watchers.Key, watchers.Row) bool) []string {
+func (c *Catalog) labels(typed string, shown func(watchers.Key, feed.Row) bool) []string {
 	if c.env.Hub == nil {
 		return nil
 	}
 	at := strings.LastIndexByte(typed, ',') + 1
 	before, typed := typed[:at], typed[at:]
 	valued := strings.Contains(typed, "=")
-	return prefixed(before, c.env.Hub.Known(maxCompletions, func(k watchers.Key, r watchers.Row, put func(string)) {
+	return prefixed(before, c.env.Hub.Known(maxCompletions, func(k watchers.Key, r feed.Row, put func(string)) {
 		m := watchers.MetaOf(r)
 		if m == nil || !shown(k, r) {
 			return

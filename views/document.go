@@ -21,7 +21,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/ui/text"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Document is a pane with a text that is read on request: YAML, a description, the value of a key.
@@ -329,12 +329,12 @@ func (d *Document) Title() pane.Title {
 }
 
 // State implements Pane.
-func (d *Document) State() watchers.State {
+func (d *Document) State() feed.State {
 	if d.err != nil && d.At.IsZero() {
-		return watchers.State{Phase: watchers.Unsupported, Why: "could not be read"}
+		return feed.State{Phase: feed.Unsupported, Why: "could not be read"}
 	}
 	if d.At.IsZero() {
-		return watchers.State{Phase: watchers.Connecting, Doing: d.reads.doing()}
+		return feed.State{Phase: feed.Connecting, Doing: d.reads.doing()}
 	}
 	if st, ok := d.watched(); ok && d.err == nil {
 		return st

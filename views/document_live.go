@@ -13,6 +13,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // A document can follow what it shows: it is read again when that has changed, and the changed lines have a mark for a
@@ -28,8 +29,8 @@ const (
 
 // live is what a document needs to follow its object.
 type live struct {
-	open    func() *watchers.Feed // opens a list that contains only the object; nil if the document is read once
-	feed    *watchers.Feed        // while the document is shown
+	open    func() *feed.Feed // opens a list that contains only the object; nil if the document is read once
+	feed    *feed.Feed        // while the document is shown
 	reading bool
 	at      time.Time // when the newest read began
 	version string    // of the object when it was read
@@ -43,7 +44,7 @@ type live struct {
 }
 
 // Watch makes the document follow an object. open opens a list that contains only this object.
-func (d *Document) Watch(open func() *watchers.Feed) { d.live.open = open }
+func (d *Document) Watch(open func() *feed.Feed) { d.live.open = open }
 
 // Open implements Pane.
 func (d *Document) Open() {
@@ -72,7 +73,7 @@ func (d *Document) Follow() tea.Cmd {
 	if failed {
 		wait = liveRetry
 	}
-	if s.State.Phase != watchers.Live || now.Sub(l.at) < wait || !failed && (version == l.version || version == l.seen) {
+	if s.State.Phase != feed.Live || now.Sub(l.at) < wait || !failed && (version == l.version || version == l.seen) {
 		return nil
 	}
 	l.seen = version
@@ -80,7 +81,7 @@ func (d *Document) Follow() tea.Cmd {
 }
 
 // versionIn returns the version of the only object in a list, or "-" if it is gone.
-func versionIn(s *watchers.Snapshot) string {
+func versionIn(s *feed.Snapshot) string {
 	if s.Len() > 0 {
 		if m := watchers.MetaOf(s.Row(0)); m != nil {
 			return m.ResourceVersion
@@ -90,12 +91,12 @@ func versionIn(s *watchers.Snapshot) string {
 }
 
 // watched returns the state of the list that contains the object. ok is false if the document does not follow it, or may not.
-func (d *Document) watched() (st watchers.State, ok bool) {
+func (d *Document) watched() (st feed.State, ok bool) {
 	if d.live.feed == nil {
 		return st, false
 	}
 	st = d.live.feed.Snapshot().State
-	return st, st.Phase == watchers.Live || st.Phase == watchers.Stale
+	return st, st.Phase == feed.Live || st.Phase == feed.Stale
 }
 
 type showsKey struct{}

@@ -9,7 +9,7 @@ import (
 	"fathom/backup/snapfile"
 	"fathom/internal/figure"
 	"fathom/theme"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // BackupState says whether a snapshot can be relied on.
@@ -63,7 +63,7 @@ func NewestBackup(s *backup.Snapshot, now time.Time) (theme.Style, string) {
 	switch st := s.State; {
 	case s.Dir == "":
 		return theme.Dim, "no backup folder named"
-	case st.Phase == watchers.Stale || st.Phase == watchers.Connecting && st.Why != "":
+	case st.Phase == feed.Stale || st.Phase == feed.Connecting && st.Why != "":
 		return theme.Warn, "the backup folder cannot be read: " + st.Why
 	case s.Gen == 0:
 		return theme.Pending, "reading the backup folder"

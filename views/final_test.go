@@ -6,7 +6,7 @@ import (
 
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // An error that reading again would not change is shown as the answer.
@@ -14,8 +14,8 @@ func TestFinalAnswer(t *testing.T) {
 	env := pictureEnv(false)
 	env.Group = testviews.Group(t)
 	p, err := NewList(env, pane.Ref{View: "explain"}, List{
-		Columns: []Column{Word("FIELD", "field", func(r watchers.Row) string { return r.GetName() })},
-		Read:    func(context.Context) ([]watchers.Row, any, error) { return nil, nil, Final("Pod has no field foo") },
+		Columns: []Column{Word("FIELD", "field", func(r feed.Row) string { return r.GetName() })},
+		Read:    func(context.Context) ([]feed.Row, any, error) { return nil, nil, Final("Pod has no field foo") },
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -10,8 +10,8 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // identityCache keeps the identity between updates.
@@ -113,11 +113,11 @@ func etcdHealth(s *etcd.Snapshot) (theme.Style, string) {
 	switch q := s.Quorum; {
 	case s.Gen == 0:
 		return theme.Pending, "etcd"
-	case s.Kine && s.State.Phase == watchers.Unsupported: // it answers
+	case s.Kine && s.State.Phase == feed.Unsupported: // it answers
 		return theme.Good, "kine"
 	case s.Kine:
 		return theme.Bad, "kine down"
-	case !q.Has && !q.Lost && s.State.Phase == watchers.Denied:
+	case !q.Has && !q.Lost && s.State.Phase == feed.Denied:
 		return theme.Warn, "etcd denied"
 	case !q.Has && !q.Lost:
 		return theme.Pending, "etcd"

@@ -21,7 +21,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func journalView() View {
@@ -75,16 +75,16 @@ func newJournal(env *Env, r pane.Ref) (pane.Pane, error) {
 			}).WithPriority(1).WithWidth(6),
 			Word("MESSAGE", "message", func(p P) string { return p.Message }).WithPriority(4).Flex().Long(),
 		},
-		Read: func(ctx context.Context) ([]watchers.Row, any, error) {
+		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			all, err := env.Runner.Past(ctx, mostPast+1)
-			rows := make([]watchers.Row, min(len(all), mostPast))
+			rows := make([]feed.Row, min(len(all), mostPast))
 			for i := range rows {
 				rows[i] = &pastRow{all[i]}
 			}
 			return rows, len(all) > mostPast, err
 		},
 		None: "nothing was changed with fathom yet",
-		Enter: func(r watchers.Row) tea.Cmd {
+		Enter: func(r feed.Row) tea.Cmd {
 			return Open(pane.Ref{View: "change", Object: pane.Object{Kind: r.(P).Action, Name: r.(P).object(), UID: r.ID()}})
 		},
 	})
@@ -104,9 +104,9 @@ func statusStyle(status string) theme.Style {
 }
 
 // State implements Pane. It says if older changes are left out.
-func (p *past) State() watchers.State {
+func (p *past) State() feed.State {
 	st := p.ListPane.State()
-	if older, _ := p.Beside.(bool); older && st.Phase == watchers.Live {
+	if older, _ := p.Beside.(bool); older && st.Phase == feed.Live {
 		st.Partial, st.Why = true, "only the newest "+figure.Count(mostPast)+" changes; older ones are in journal.jsonl"
 	}
 	return st

@@ -17,6 +17,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Layouts are what the user's configuration says about lists.
@@ -219,9 +220,9 @@ func called(cols []Column, title string) (these, rest []Column) {
 
 // fieldColumn shows a field of the objects, or all labels.
 func fieldColumn(c settings.Column) Column {
-	text := func(r watchers.Row) string { return watchers.FieldOf(r, c.Path) }
+	text := func(r feed.Row) string { return watchers.FieldOf(r, c.Path) }
 	if c.Path == "" || c.Label != "" {
-		text = func(r watchers.Row) string {
+		text = func(r feed.Row) string {
 			m := watchers.MetaOf(r)
 			switch {
 			case m == nil:
@@ -237,7 +238,7 @@ func fieldColumn(c settings.Column) Column {
 		width = 14
 	}
 	return Column{Title: strings.ToUpper(c.Title), Key: LowerCamel(c.Title), Width: width, Max: 60,
-		Cell: func(r watchers.Row, now time.Time) (string, theme.Style) {
+		Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			s := text(r)
 			if s == "" {
 				return "-", theme.Dim
@@ -247,22 +248,22 @@ func fieldColumn(c settings.Column) Column {
 			}
 			return s, theme.Default
 		},
-		Text: func(b []byte, r watchers.Row) []byte { return append(b, text(r)...) },
-		Value: func(r watchers.Row) any {
+		Text: func(b []byte, r feed.Row) []byte { return append(b, text(r)...) },
+		Value: func(r feed.Row) any {
 			if s := text(r); s != "" {
 				return s
 			}
 			return nil
 		},
-		SortKey: func(r watchers.Row) watchers.SortKey {
+		SortKey: func(r feed.Row) feed.SortKey {
 			s := text(r)
 			if t, err := time.Parse(time.RFC3339, s); err == nil {
 				return NewestFirst(t)
 			}
 			if n, ok := quantity(s); ok {
-				return watchers.SortKey{Number: int64(max(math.MinInt64/2, min(math.MaxInt64/2, n*1000)))}
+				return feed.SortKey{Number: int64(max(math.MinInt64/2, min(math.MaxInt64/2, n*1000)))}
 			}
-			return watchers.SortKey{Number: math.MaxInt64, Text: s} // after the numbers
+			return feed.SortKey{Number: math.MaxInt64, Text: s} // after the numbers
 		},
 	}
 }
@@ -270,7 +271,7 @@ func fieldColumn(c settings.Column) Column {
 // emptyColumn stands for a column that the list does not have.
 func emptyColumn(title string) Column {
 	return Column{Title: title, Key: LowerCamel(title), Width: 5, Unsearched: true,
-		Cell: func(watchers.Row, time.Time) (string, theme.Style) { return "-", theme.Dim }}
+		Cell: func(feed.Row, time.Time) (string, theme.Style) { return "-", theme.Dim }}
 }
 
 // quantity returns the number or quantity that a text is.
@@ -286,10 +287,10 @@ func quantity(s string) (float64, bool) {
 func (c Column) standingOut(t settings.Threshold) Column {
 	cell, value := c.Cell, c.Value
 	if value == nil {
-		value = func(r watchers.Row) any { return "" }
+		value = func(r feed.Row) any { return "" }
 	}
 	unit := c.unit()
-	c.Cell = func(r watchers.Row, now time.Time) (string, theme.Style) {
+	c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		text, style := cell(r, now)
 		var reached func(l settings.Limit) bool
 		above := func(n float64) { reached = func(l settings.Limit) bool { return l.Text != "" && n >= l.Amount*unit } }

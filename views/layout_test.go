@@ -11,6 +11,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func viewsOf(t *testing.T, text string) settings.Map[settings.View] {
@@ -26,7 +27,7 @@ func viewsOf(t *testing.T, text string) settings.Map[settings.View] {
 func samples() []Column {
 	type P = *watchers.PodRow
 	return []Column{
-		{Title: "NAMESPACE", Key: "namespace", Cell: func(r watchers.Row, _ time.Time) (string, theme.Style) { return r.GetNamespace(), theme.Default }}, NameColumn(),
+		{Title: "NAMESPACE", Key: "namespace", Cell: func(r feed.Row, _ time.Time) (string, theme.Style) { return r.GetNamespace(), theme.Default }}, NameColumn(),
 		Number("RESTARTS", "restarts", func(p P) int64 { return int64(p.Restarts) }),
 		Word("SERVICE ACCOUNT", "serviceAccount", func(P) string { return "" }).OnlyWide(),
 		Amount("CPU/R", "cpuRequestMilli", func(P) int64 { return 250 }, figure.AppendCPU), Word("CPU/L", "cpuLimitMilli", func(P) string { return "" }),

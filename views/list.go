@@ -19,6 +19,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/table"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // List declares a view of rows. Every list also has a filter, sorting, marks, wide columns, mouse support, and can be printed as a table
@@ -30,15 +31,15 @@ type List struct {
 	Columns []Column
 	Sort    string // key of the column by which the rows are sorted at first; if empty, they are in Order
 	Desc    bool
-	Order   func(a, b watchers.Row) int // by namespace and name if nil
-	Labels  bool                        // the rows have labels, which filters such as "-l app=web" need
+	Order   func(a, b feed.Row) int // by namespace and name if nil
+	Labels  bool                    // the rows have labels, which filters such as "-l app=web" need
 	// Told returns the columns that the server declares, once they are known. It is nil if the server declares none.
-	Told func([]watchers.TableColumn) []Column
+	Told func([]feed.TableColumn) []Column
 
 	// Rows opens the source of the rows each time the pane becomes visible: a resource, a join or a board.
-	Rows func(watchers.Query) *watchers.Feed
+	Rows func(feed.Query) *feed.Feed
 	// Read reads the rows of a list that is read on request. It replaces Rows. beside is data that the pane shows next to the rows.
-	Read func(context.Context) (rows []watchers.Row, beside any, err error)
+	Read func(context.Context) (rows []feed.Row, beside any, err error)
 	Ages bool // the rows are soon out of date, so the frame says how old they are
 	// Missing says why there cannot be any rows, and what to do about it. It is nil or returns "" if there can.
 	Missing func() string
@@ -47,17 +48,17 @@ type List struct {
 	// None is what the pane says if there are no rows. If it is empty, that is "there are none".
 	None string
 	// Empty says why there are no rows, if that is not because of a filter, also before they have been read. It replaces None.
-	Empty func(watchers.State) string
+	Empty func(feed.State) string
 	// Always selects rows that no filter hides. It may be nil.
-	Always func(watchers.Row) bool
+	Always func(feed.Row) bool
 	// Below returns the children of a row, if the rows form a tree. A filter also keeps the rows above those that match.
-	Below func(watchers.Row) []watchers.Row
+	Below func(feed.Row) []feed.Row
 	// First selects the row on which the cursor begins, as soon as there is one. It is only for short lists, and may be nil.
-	First func(watchers.Row) bool
+	First func(feed.Row) bool
 	// Enter opens the selected row.
-	Enter func(watchers.Row) tea.Cmd
+	Enter func(feed.Row) tea.Cmd
 	// Target returns a row as the target of an action, or says why no action applies. It is nil if none applies to any row.
-	Target func(watchers.Row) (t actions.Target, why string)
+	Target func(feed.Row) (t actions.Target, why string)
 	// Above draws what is above the rows, and returns how many lines it used.
 	Above func(draw.Area) int
 }
@@ -72,10 +73,10 @@ type ListPane struct {
 	Env      *Env
 	reads    Reads
 
-	feed   *watchers.Feed
-	Shown  *watchers.Snapshot // the rows on screen
-	seen   *watchers.Snapshot // the newest ones of the feed
-	board  *watchers.Board    // only if the list is read on request
+	feed   *feed.Feed
+	Shown  *feed.Snapshot     // the rows on screen
+	seen   *feed.Snapshot     // the newest ones of the feed
+	board  *feed.StaticSource // only if the list is read on request
 	at     time.Time          // when it was read
 	err    error              // of the last read
 	Beside any                // the beside of the last read
@@ -109,9 +110,9 @@ type ListPane struct {
 
 // NewList returns the pane of a list.
 func NewList(env *Env, r pane.Ref, l List) (*ListPane, error) {
-	p := &ListPane{Filtered: Filtered{Opened: r}, decl: l, Env: env, Shown: &watchers.Snapshot{}, Table: table.New(env.Theme), sort: l.Sort, desc: l.Desc}
+	p := &ListPane{Filtered: Filtered{Opened: r}, decl: l, Env: env, Shown: &feed.Snapshot{}, Table: table.New(env.Theme), sort: l.Sort, desc: l.Desc}
 	if l.Read != nil {
-		p.board = watchers.NewBoard(env.Group)
+		p.board = feed.NewStaticSource(env.Group)
 		p.decl.Rows = p.board.Open
 	}
 	p.declared = l.Columns
@@ -191,7 +192,7 @@ func (p *ListPane) Sync() bool {
 			p.feed.SetQuery(p.query())
 		}
 	}
-	if p.Shown.Len() > 0 && (s.Gen == 0 || s.State.Phase == watchers.Connecting && (p.parted || s.Total == 0)) {
+	if p.Shown.Len() > 0 && (s.Gen == 0 || s.State.Phase == feed.Connecting && (p.parted || s.Total == 0)) {
 		// The pane was opened again, and its feed is still empty. Keep the previous rows and the cursor.
 		kept := *p.Shown
 		kept.State = s.State
@@ -205,7 +206,7 @@ func (p *ListPane) Sync() bool {
 // refit is how often columns may get narrower again.
 const refit = 10 * time.Second
 
-func (p *ListPane) show(s *watchers.Snapshot) {
+func (p *ListPane) show(s *feed.Snapshot) {
 	if p.Expr.begun && s.Len() == 0 && p.Shown.Len() > 0 && s.Total > 0 && len(p.Expr.terms) == 0 {
 		return // "cpu" finds no text, but "cpu>80%" may follow
 	}
@@ -231,13 +232,13 @@ func (p *ListPane) show(s *watchers.Snapshot) {
 		p.filtered = ""
 	}
 	if s.Tag == fmt.Sprint(p.tag) && p.conditioned != nil {
-		if p.lacking = ""; s.Total > 0 && s.State.Phase == watchers.Live {
+		if p.lacking = ""; s.Total > 0 && s.State.Phase == feed.Live {
 			p.lacking = p.conditioned.lacking()
 		}
 	}
 	if p.resorted && s.Tag == fmt.Sprint(p.tag) {
-		p.Table.Top()                                                         // the user asked for what comes first
-		p.resorted = s.State.Phase == watchers.Connecting && p.moved.IsZero() // more rows may come before it
+		p.Table.Top()                                                     // the user asked for what comes first
+		p.resorted = s.State.Phase == feed.Connecting && p.moved.IsZero() // more rows may come before it
 	}
 }
 
@@ -257,7 +258,7 @@ func (p *ListPane) Refresh() tea.Cmd {
 
 // listRead is the message with the result of a read.
 type listRead struct {
-	rows   []watchers.Row
+	rows   []feed.Row
 	beside any
 	err    error
 }
@@ -301,7 +302,7 @@ func (p *ListPane) Draw(a draw.Area, focused bool) {
 
 // Empty implements Besides.
 func (p *ListPane) Empty() bool {
-	return p.Shown.Len() == 0 && p.State().Phase != watchers.Connecting && p.Expr.IsEmpty() && p.filtered == ""
+	return p.Shown.Len() == 0 && p.State().Phase != feed.Connecting && p.Expr.IsEmpty() && p.filtered == ""
 }
 
 // Width implements Besides.
@@ -335,12 +336,12 @@ func (p *ListPane) DrawTable(a draw.Area, in draw.Rect, focused bool) {
 }
 
 // Row returns the selected row, or nil.
-func (p *ListPane) Row() watchers.Row {
+func (p *ListPane) Row() feed.Row {
 	id, _ := p.Table.Cursor()
 	return p.rowOf(id)
 }
 
-func (p *ListPane) rowOf(id string) watchers.Row {
+func (p *ListPane) rowOf(id string) feed.Row {
 	i, ok := p.Shown.Find(id)
 	if !ok {
 		return nil
@@ -349,8 +350,8 @@ func (p *ListPane) rowOf(id string) watchers.Row {
 }
 
 // Visible returns the rows that were drawn last.
-func (p *ListPane) Visible() []watchers.Row {
-	var rows []watchers.Row
+func (p *ListPane) Visible() []feed.Row {
+	var rows []feed.Row
 	for y := 0; ; y++ {
 		id, ok := p.Table.RowAt(y)
 		if !ok && y > 0 { // the first line is the header
@@ -405,15 +406,15 @@ func (p *ListPane) Wheel(lines int) tea.Cmd { p.Table.Move(lines); return nil }
 // Print implements Printer.
 func (p *ListPane) Print(wide bool) (Printed, bool, error) {
 	switch st := p.State(); {
-	case st.Phase == watchers.Denied:
+	case st.Phase == feed.Denied:
 		return Printed{}, false, fmt.Errorf("you may not %s", p.denied(st, "-n"))
-	case st.Phase == watchers.Unsupported:
+	case st.Phase == feed.Unsupported:
 		return Printed{}, false, fmt.Errorf("not available: %s", st.Why)
 	case p.decl.Usage != "":
 		return Printed{}, false, errors.New(p.decl.Usage)
 	case p.err != nil:
 		return Printed{}, false, p.err
-	case st.Phase != watchers.Live || p.feed != nil && p.Shown.Tag != fmt.Sprint(p.tag): // the answer to an earlier query
+	case st.Phase != feed.Live || p.feed != nil && p.Shown.Tag != fmt.Sprint(p.tag): // the answer to an earlier query
 		return Printed{}, false, nil
 	case p.conditioned != nil && p.conditioned.err != nil:
 		return Printed{}, false, p.conditioned.err

@@ -5,12 +5,13 @@ import (
 	"fathom/theme"
 	"fathom/ui/table"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // listSource gives the table the visible cells of a snapshot.
 type listSource struct {
 	p *ListPane
-	s *watchers.Snapshot
+	s *feed.Snapshot
 }
 
 func (s listSource) Len() int                   { return s.s.Len() }

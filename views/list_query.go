@@ -12,25 +12,26 @@ import (
 
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // query returns the current filter and order. Its functions run in the goroutine of the feed's builder, so they must not access the pane.
-func (p *ListPane) query() watchers.Query {
+func (p *ListPane) query() feed.Query {
 	p.tag++
 	p.asOf = p.Env.Now()
-	q, now := watchers.Query{Tag: fmt.Sprint(p.tag)}, p.asOf
+	q, now := feed.Query{Tag: fmt.Sprint(p.tag)}, p.asOf
 	filter := p.Expr
 	lookers := newLookers(filter, p.decl.Columns, now)
 	conditions, err := p.conditions(filter, now)
 	conditions.err = err // its column has gone, or the server has told others
 	p.conditioned = &conditions
-	var where func(watchers.Row) bool
+	var where func(feed.Row) bool
 	always := p.decl.Always
 	if p.Opened.Where != nil {
 		where, q.Within = p.Opened.Where.Match, p.Opened.Where.Within
 	}
 	if where != nil || !filter.IsEmpty() {
-		q.Match = func(r watchers.Row) bool {
+		q.Match = func(r feed.Row) bool {
 			if where != nil && !where(r) {
 				return false
 			}
@@ -59,7 +60,7 @@ func (p *ListPane) query() watchers.Query {
 	if p.sort == "" {
 		q.Less, q.Sort = p.decl.Order, "own"
 		if p.desc && p.decl.Order != nil {
-			q.Less, q.Sort = func(a, b watchers.Row) int { return p.decl.Order(b, a) }, "own, reversed"
+			q.Less, q.Sort = func(a, b feed.Row) int { return p.decl.Order(b, a) }, "own, reversed"
 		}
 		return q
 	}
@@ -85,10 +86,10 @@ func (p *ListPane) query() watchers.Query {
 		col, q.Sort = &at, q.Sort+fmt.Sprint(" ", p.sortedAt)
 	}
 	if first == nil && col.Compare == nil {
-		q.Key, q.Desc = func(r watchers.Row) watchers.SortKey { return col.sortKey(r, now) }, p.desc
+		q.Key, q.Desc = func(r feed.Row) feed.SortKey { return col.sortKey(r, now) }, p.desc
 		return q
 	}
-	q.Less = func(a, b watchers.Row) int {
+	q.Less = func(a, b feed.Row) int {
 		if c := col.compare(a, b, now); c != 0 { // cmp.Or would also compute the rest for every pair
 			return sign * c
 		}
@@ -106,8 +107,8 @@ func (p *ListPane) query() watchers.Query {
 }
 
 // withParents matches the rows of a tree that match, or that have such a row below them.
-func withParents(match func(watchers.Row) bool, below func(watchers.Row) []watchers.Row) (keep func(watchers.Row) bool) {
-	keep = func(r watchers.Row) bool { return match(r) || slices.ContainsFunc(below(r), keep) }
+func withParents(match func(feed.Row) bool, below func(feed.Row) []feed.Row) (keep func(feed.Row) bool) {
+	keep = func(r feed.Row) bool { return match(r) || slices.ContainsFunc(below(r), keep) }
 	return keep
 }
 
@@ -120,7 +121,7 @@ func (p *ListPane) column(key string) *Column {
 }
 
 // appendRowText appends the text of a row that filters search: the cells except for ages.
-func appendRowText(b []byte, cols []Column, r watchers.Row, now time.Time) []byte {
+func appendRowText(b []byte, cols []Column, r feed.Row, now time.Time) []byte {
 	for i := range cols {
 		n := len(b)
 		if n > 0 {
@@ -166,7 +167,7 @@ func newLookers(f Filter, all []Column, now time.Time) *sync.Pool {
 }
 
 // match reports whether a row passes the filter.
-func (l *looker) match(r watchers.Row, set watchers.Labels) bool {
+func (l *looker) match(r feed.Row, set watchers.Labels) bool {
 	if l.ofTemplate != nil {
 		var t *watchers.PodTemplate
 		if p, ok := r.(*watchers.PodRow); ok {

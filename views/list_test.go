@@ -12,6 +12,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // nameRow is a row that has only a name.
@@ -24,11 +25,11 @@ func (r nameRow) GetName() string    { return string(r) }
 // namesPane is a list with its own order: longest name first.
 func namesPane(t *testing.T) (*ListPane, func(names ...string)) {
 	t.Helper()
-	board := watchers.NewBoard(nil)
+	board := feed.NewStaticSource(nil)
 	p, err := NewList(&Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "names"}, List{
 		Columns: []Column{NameColumn()}, Rows: board.Open,
-		Order:  func(a, b watchers.Row) int { return cmp.Compare(len(b.GetName()), len(a.GetName())) },
-		Target: func(r watchers.Row) (actions.Target, string) { return actions.Target{Name: r.GetName()}, "" },
+		Order:  func(a, b feed.Row) int { return cmp.Compare(len(b.GetName()), len(a.GetName())) },
+		Target: func(r feed.Row) (actions.Target, string) { return actions.Target{Name: r.GetName()}, "" },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -36,11 +37,11 @@ func namesPane(t *testing.T) (*ListPane, func(names ...string)) {
 	p.Open()
 	t.Cleanup(p.Close)
 	return p, func(names ...string) {
-		var rows []watchers.Row
+		var rows []feed.Row
 		for _, n := range names {
 			rows = append(rows, nameRow(n))
 		}
-		board.Set(watchers.State{Phase: watchers.Live}, rows...)
+		board.Set(feed.State{Phase: feed.Live}, rows...)
 		p.Sync()
 	}
 }
@@ -125,9 +126,9 @@ type agedRow struct {
 // A filter keeps the order that was there. If that depends on the time, rows would no longer be found in it, and appear twice.
 func TestOrderThatDependsOnTheTime(t *testing.T) {
 	now := time.Date(2026, 12, 20, 6, 0, 0, 0, time.UTC)
-	board := watchers.NewBoard(nil)
+	board := feed.NewStaticSource(nil)
 	p, err := NewList(&Env{Theme: theme.New(theme.Options{}), Now: func() time.Time { return now }}, pane.Ref{View: "jobs"}, List{
-		Columns: []Column{NameColumn(), {Title: "FOR", Key: "for", Cell: func(r watchers.Row, now time.Time) (string, theme.Style) {
+		Columns: []Column{NameColumn(), {Title: "FOR", Key: "for", Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			return now.Sub(r.(*agedRow).from).String(), theme.Default
 		}}},
 		Rows: board.Open, Sort: "for",
@@ -138,12 +139,12 @@ func TestOrderThatDependsOnTheTime(t *testing.T) {
 	p.Open()
 	defer p.Close()
 	a, b := &agedRow{nameRow: "job-a", from: now.Add(-500 * time.Second)}, &agedRow{nameRow: "job-b", from: now.Add(-9 * time.Minute)}
-	board.Set(watchers.State{Phase: watchers.Live}, a, b) // "8m20s" and "9m0s"
-	now = now.Add(70 * time.Second)                       // "9m30s" and "10m10s", which comes first
+	board.Set(feed.State{Phase: feed.Live}, a, b) // "8m20s" and "9m0s"
+	now = now.Add(70 * time.Second)               // "9m30s" and "10m10s", which comes first
 	if err := p.SetFilter("job"); err != nil {
 		t.Fatal(err)
 	}
-	board.Put(watchers.State{Phase: watchers.Live}, &agedRow{nameRow: "job-a", from: a.from, n: 1})
+	board.Put(feed.State{Phase: feed.Live}, &agedRow{nameRow: "job-a", from: a.from, n: 1})
 	if p.Sync(); p.Shown.Len() != 2 {
 		t.Errorf("2 jobs have %d rows", p.Shown.Len())
 	}
@@ -153,7 +154,7 @@ func TestOrderThatDependsOnTheTime(t *testing.T) {
 func TestMoreColumnsTakeNoneAway(t *testing.T) {
 	env := pictureEnv(false)
 	env.Lay(NewLayouts(viewsOf(t, "views: {pods: {columns: [CPU/L, CPU/R, AGE, RESTARTS], sort: RESTARTS}}")))
-	board, cols := watchers.NewBoard(nil), samples()
+	board, cols := feed.NewStaticSource(nil), samples()
 	for i := range cols {
 		if cols[i].Wide {
 			cols[i].Priority = 1
@@ -165,7 +166,7 @@ func TestMoreColumnsTakeNoneAway(t *testing.T) {
 	}
 	p.Open()
 	defer p.Close()
-	board.Set(watchers.State{Phase: watchers.Live}, &watchers.PodRow{Meta: watchers.Meta{Name: "web-0", Namespace: "shop"}})
+	board.Set(feed.State{Phase: feed.Live}, &watchers.PodRow{Meta: watchers.Meta{Name: "web-0", Namespace: "shop"}})
 	p.Sync()
 	titles := func(width int) string { return strings.SplitN(testviews.Frame(p, width, 5), "\n", 2)[0] }
 	has := func(width int, want ...string) {

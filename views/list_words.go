@@ -9,7 +9,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // scope says what the rows are limited to.
@@ -39,9 +39,9 @@ func (p *ListPane) emptyText() safe.Text {
 	switch {
 	case answered:
 		return safe.Sprintf("%s.", string(final))
-	case st.Phase == watchers.Denied:
+	case st.Phase == feed.Denied:
 		return safe.Sprintf("you may not %s", p.denied(st, ":"+p.Opened.View+" NAMESPACE"))
-	case st.Phase == watchers.Unsupported:
+	case st.Phase == feed.Unsupported:
 		return safe.String(st.Why)
 	case p.decl.Usage != "":
 		return safe.String(p.decl.Usage)
@@ -55,16 +55,16 @@ func (p *ListPane) emptyText() safe.Text {
 		return safe.Sprintf("no %s matches /%s; Esc shows all %d", cmp.Or(p.decl.One, "row"), p.Expr.String(), p.Shown.Total)
 	case p.decl.Empty != nil:
 		return safe.String(p.decl.Empty(st))
-	case st.Phase == watchers.Connecting && st.Why != "": // the frame says why
+	case st.Phase == feed.Connecting && st.Why != "": // the frame says why
 		return safe.Lit("nothing to show yet; Ctrl-R tries again now")
-	case st.Phase == watchers.Connecting:
+	case st.Phase == feed.Connecting:
 		return safe.Lit("waiting for the first rows…")
 	}
 	return safe.String(cmp.Or(p.decl.None, "there are none"))
 }
 
 // denied says what is not allowed and, if the rows are namespaced, how to choose another namespace with the command or flag with.
-func (p *ListPane) denied(st watchers.State, with string) string {
+func (p *ListPane) denied(st feed.State, with string) string {
 	what := st.Verb + " " + st.Resource
 	switch {
 	case !slices.ContainsFunc(p.decl.Columns, func(c Column) bool { return c.Key == "namespace" }):
@@ -86,12 +86,12 @@ func (p *ListPane) missing() string {
 func (p *ListPane) idle() bool { return p.decl.Usage != "" || p.missing() != "" }
 
 // State implements Pane.
-func (p *ListPane) State() watchers.State {
+func (p *ListPane) State() feed.State {
 	if why := p.missing(); why != "" {
-		return watchers.State{Phase: watchers.Unsupported, Resource: p.Opened.View, Why: why}
+		return feed.State{Phase: feed.Unsupported, Resource: p.Opened.View, Why: why}
 	}
 	if p.decl.Usage != "" {
-		return watchers.State{Phase: watchers.Live, Doing: "nothing asked yet"}
+		return feed.State{Phase: feed.Live, Doing: "nothing asked yet"}
 	}
 	return p.Shown.State
 }
@@ -103,7 +103,7 @@ func (p *ListPane) Title() pane.Title {
 		t.Filter = safe.Sprintf("%s (no %s)", p.Expr.String(), p.lacking)
 	}
 	switch n := p.Shown.Len(); {
-	case p.Shown.Gen == 0 || p.Shown.State.Phase == watchers.Connecting && p.Shown.Total == 0:
+	case p.Shown.Gen == 0 || p.Shown.State.Phase == feed.Connecting && p.Shown.Total == 0:
 	case n != p.Shown.Total && p.Opened.Where == nil:
 		t.Count = figure.Count(n) + " of " + figure.Count(p.Shown.Total)
 	default:

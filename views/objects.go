@@ -10,6 +10,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/feed"
 )
 
 // WithKey adds the key under which etcd stores an object.
@@ -84,14 +85,14 @@ func CopyNameKey(keys string) Key {
 // OnObject is a pane in which a Kubernetes object can be selected.
 type OnObject interface {
 	// Object returns the selected object and its row. The row is nil if there is none; why then says so.
-	Object() (o pane.Object, r watchers.Row, why string)
+	Object() (o pane.Object, r feed.Row, why string)
 }
 
 // Preview implements [pane.Previewer] for panes of objects. The version also changes when the API server goes away or comes back, so that
 // the preview is read again.
 func Preview(p interface {
 	OnObject
-	State() watchers.State
+	State() feed.State
 }) (of pane.Ref, version string) {
 	o, r, _ := p.Object()
 	m := watchers.MetaOf(r)
@@ -103,7 +104,7 @@ func Preview(p interface {
 
 // WithObject calls do with the selected object, or says why there is none.
 func WithObject(p OnObject, do func(pane.Object) tea.Cmd) tea.Cmd {
-	return WithRow(p, func(o pane.Object, _ watchers.Row) tea.Cmd { return do(o) })
+	return WithRow(p, func(o pane.Object, _ feed.Row) tea.Cmd { return do(o) })
 }
 
 // TargetOf returns an object as the target of an action.
@@ -112,7 +113,7 @@ func TargetOf(o pane.Object) actions.Target {
 }
 
 // WithRow does the same with the object and its row.
-func WithRow(p OnObject, do func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd {
+func WithRow(p OnObject, do func(pane.Object, feed.Row) tea.Cmd) tea.Cmd {
 	o, r, why := p.Object()
 	if r == nil {
 		return Toast(cmp.Or(why, "nothing is selected"), true)

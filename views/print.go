@@ -21,7 +21,7 @@ import (
 	"fathom/internal/safe"
 	"fathom/internal/yamltext"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Printed is the content of a pane as data, for pipes, scripts and screen readers.
@@ -89,7 +89,7 @@ func Print(ctx context.Context, p pane.Pane, f Format, w io.Writer, columns ...s
 		case <-ctx.Done():
 			st := p.State()
 			why := cmp.Or(st.Why, "no answer in time")
-			if st.Phase == watchers.Live && st.Doing != "" {
+			if st.Phase == feed.Live && st.Doing != "" {
 				return incomplete(out, f, w, columns, fmt.Errorf("printing %s: this is incomplete (%s); a longer --timeout reads more", p.Ref().View, st.Doing))
 			}
 			return fmt.Errorf("printing %s: %s; fathom doctor says what can be reached", p.Ref().View, why)
@@ -302,7 +302,7 @@ func escape(data []byte, wide string) []byte {
 }
 
 // printRows prints rows by their columns.
-func printRows(cols []Column, rows []watchers.Row, now time.Time, wide, namespaces bool) Printed {
+func printRows(cols []Column, rows []feed.Row, now time.Time, wide, namespaces bool) Printed {
 	var out Printed
 	shown := make([]bool, len(cols))
 	for i, c := range cols {

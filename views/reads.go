@@ -11,7 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Reads runs the reads of a pane, one at a time. A new read cancels the previous one. The pane must call Stop when it is closed. The zero
@@ -115,16 +115,16 @@ type Final string
 func (f Final) Error() string { return string(f) }
 
 // ReadState returns the state of data that is read on request. at is the time of the last success, and err the error of the last attempt.
-func ReadState(at time.Time, err error) watchers.State {
+func ReadState(at time.Time, err error) feed.State {
 	switch denied := apierrors.APIStatus(nil); {
 	case apierrors.IsForbidden(err) && errors.As(err, &denied) && denied.Status().Details != nil && at.IsZero():
-		return watchers.State{Phase: watchers.Denied, Verb: "read", Resource: denied.Status().Details.Kind, Why: err.Error()}
+		return feed.State{Phase: feed.Denied, Verb: "read", Resource: denied.Status().Details.Kind, Why: err.Error()}
 	case err != nil && at.IsZero():
-		return watchers.State{Phase: watchers.Connecting, Why: err.Error()}
+		return feed.State{Phase: feed.Connecting, Why: err.Error()}
 	case err != nil:
-		return watchers.State{Phase: watchers.Stale, Since: at, Why: err.Error()}
+		return feed.State{Phase: feed.Stale, Since: at, Why: err.Error()}
 	case at.IsZero():
-		return watchers.State{Phase: watchers.Connecting}
+		return feed.State{Phase: feed.Connecting}
 	}
-	return watchers.State{Phase: watchers.Live, Since: at}
+	return feed.State{Phase: feed.Live, Since: at}
 }

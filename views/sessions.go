@@ -11,7 +11,7 @@ import (
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func sessionsView() View {
@@ -25,7 +25,7 @@ func sessionsView() View {
 // sessions lists what runs in the background.
 type sessions struct {
 	*ListPane
-	board *watchers.Board
+	board *feed.StaticSource
 	seen  []sessionRow
 }
 
@@ -40,8 +40,8 @@ func (r *sessionRow) GetName() string      { return r.What }
 
 func newSessions(env *Env, r pane.Ref) (pane.Pane, error) {
 	type S = *sessionRow
-	p := &sessions{board: watchers.NewBoard(env.Group)}
-	p.board.Set(watchers.State{Phase: watchers.Live})
+	p := &sessions{board: feed.NewStaticSource(env.Group)}
+	p.board.Set(feed.State{Phase: feed.Live})
 	var err error
 	p.ListPane, err = NewList(env, r, List{
 		One: "session", Sort: "began", Rows: p.board.Open,
@@ -51,7 +51,7 @@ func newSessions(env *Env, r pane.Ref) (pane.Pane, error) {
 			When("SINCE", "began", func(s S) time.Time { return s.Began }).WithPriority(1),
 		},
 		None:  "nothing runs in the background",
-		Enter: func(row watchers.Row) tea.Cmd { return row.(S).Show },
+		Enter: func(row feed.Row) tea.Cmd { return row.(S).Show },
 	})
 	return p, err
 }
@@ -69,11 +69,11 @@ func (p *sessions) Sync() bool {
 	}
 	if !slices.EqualFunc(fresh, p.seen, same) {
 		p.seen = fresh
-		rows := make([]watchers.Row, len(fresh))
+		rows := make([]feed.Row, len(fresh))
 		for i := range fresh {
 			rows[i] = &fresh[i]
 		}
-		p.board.Set(watchers.State{Phase: watchers.Live}, rows...)
+		p.board.Set(feed.State{Phase: feed.Live}, rows...)
 	}
 	return p.ListPane.Sync()
 }

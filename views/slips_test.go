@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func shownNames(p *ListPane) string {
@@ -56,7 +56,7 @@ func TestFilterFollowsMeasurements(t *testing.T) {
 	var gen uint64
 	p.column("restarts").Now = func() (Column, uint64) {
 		n := int64(gen)
-		return Number("RESTARTS", "restarts", func(watchers.Row) int64 { return n }), gen
+		return Number("RESTARTS", "restarts", func(feed.Row) int64 { return n }), gen
 	}
 	if err := p.SetFilter("restarts>0"); err != nil || shownNames(p) != "" || !p.Measured() {
 		t.Fatalf("before anything is measured: %q, %v", shownNames(p), err)

@@ -14,6 +14,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // notOK is the word that leaves only the rows with a problem.
@@ -174,7 +175,7 @@ func (p *ListPane) HasStatus() bool {
 }
 
 // rowTest is a condition on a row. set are its labels.
-type rowTest func(r watchers.Row, set watchers.Labels) bool
+type rowTest func(r feed.Row, set watchers.Labels) bool
 
 // conditions are those of a compound filter on the rows of a list. All must hold.
 type conditions struct {
@@ -193,7 +194,7 @@ type wanted struct {
 	found atomic.Bool // by any goroutine that filters rows
 }
 
-func (c *conditions) match(r watchers.Row, set watchers.Labels) bool {
+func (c *conditions) match(r feed.Row, set watchers.Labels) bool {
 	for _, w := range c.wanted {
 		if !w.found.Load() && w.has(r, set) {
 			w.found.Store(true)
@@ -233,7 +234,7 @@ func (p *ListPane) conditions(f Filter, now time.Time) (out conditions, err erro
 			return out, fmt.Errorf("/%s: the rows of %s have no status", notOK, p.name())
 		}
 		status := p.decl.Columns[i]
-		out.all = append(out.all, func(r watchers.Row, _ watchers.Labels) bool {
+		out.all = append(out.all, func(r feed.Row, _ watchers.Labels) bool {
 			_, style := status.Cell(r, now)
 			return Severity(style) >= Severity(theme.Pending)
 		})
@@ -245,18 +246,18 @@ func (p *ListPane) conditions(f Filter, now time.Time) (out conditions, err erro
 				t.value += ".*"
 			}
 			test = t.ofLabel()
-			out.wanted = append(out.wanted, &wanted{what: "column or label " + t.key, has: func(_ watchers.Row, set watchers.Labels) bool {
+			out.wanted = append(out.wanted, &wanted{what: "column or label " + t.key, has: func(_ feed.Row, set watchers.Labels) bool {
 				_, ok := set.Lookup(t.key)
 				return ok
 			}})
 		} else if test, err = p.termTest(t, now, &out); err != nil {
 			return out, err
 		}
-		out.all = append(out.all, func(r watchers.Row, set watchers.Labels) bool { return test(r, set) != t.not })
+		out.all = append(out.all, func(r feed.Row, set watchers.Labels) bool { return test(r, set) != t.not })
 	}
 	for _, part := range f.also {
 		lookers := newLookers(part, p.decl.Columns, now)
-		out.all = append(out.all, func(r watchers.Row, set watchers.Labels) bool {
+		out.all = append(out.all, func(r feed.Row, set watchers.Labels) bool {
 			l := lookers.Get().(*looker)
 			defer lookers.Put(l)
 			return l.match(r, set)
@@ -271,7 +272,7 @@ func (t *term) compares() bool { return t.op[0] == '<' || t.op[0] == '>' }
 // ofLabel returns the condition on a label. As for kubectl, a part of the value is not enough.
 func (t *term) ofLabel() rowTest {
 	same := matcher(t.value)
-	return func(_ watchers.Row, set watchers.Labels) bool {
+	return func(_ feed.Row, set watchers.Labels) bool {
 		v, ok := set.Lookup(t.key)
 		return (ok && same(v)) == (t.op != "!=")
 	}
@@ -295,11 +296,11 @@ func (p *ListPane) termTest(t term, now time.Time, all *conditions) (rowTest, er
 	if !t.compares() {
 		return c.is(t, want, now), nil
 	}
-	all.wanted = append(all.wanted, &wanted{what: "number in " + t.key, has: func(r watchers.Row, _ watchers.Labels) bool {
+	all.wanted = append(all.wanted, &wanted{what: "number in " + t.key, has: func(r feed.Row, _ watchers.Labels) bool {
 		_, ok := c.against(r, want, now)
 		return ok
 	}})
-	return func(r watchers.Row, _ watchers.Labels) bool {
+	return func(r feed.Row, _ watchers.Labels) bool {
 		order, ok := c.against(r, want, now)
 		return ok && Holds(t.op, order)
 	}, nil

@@ -10,10 +10,11 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // word is the text of a cell, in the form that scripts get if there are two.
-func (c *Column) word(r watchers.Row, now time.Time) string {
+func (c *Column) word(r feed.Row, now time.Time) string {
 	s, _ := c.Cell(r, now)
 	return s
 }
@@ -24,7 +25,7 @@ func (c *Column) is(t term, want limit, now time.Time) rowTest {
 	if t.op == "==" {
 		same = func(s string) bool { return strings.EqualFold(s, strings.Trim(t.value, `"`)) }
 	}
-	return func(r watchers.Row, _ watchers.Labels) bool {
+	return func(r feed.Row, _ watchers.Labels) bool {
 		text := c.word(r, now)
 		if got, ok := c.value(r); ok && want.isAmount {
 			return (got == want.amount || strings.EqualFold(text, t.value)) == (t.op != "!=")
@@ -34,7 +35,7 @@ func (c *Column) is(t term, want limit, now time.Time) rowTest {
 }
 
 // against compares a cell with a limit. ok is false if it has no such number.
-func (c *Column) against(r watchers.Row, l limit, now time.Time) (order int, ok bool) {
+func (c *Column) against(r feed.Row, l limit, now time.Time) (order int, ok bool) {
 	if n, ok := c.value(r); ok {
 		return cmp.Compare(n, l.amount), l.isAmount
 	}
@@ -49,7 +50,7 @@ func (c *Column) against(r watchers.Row, l limit, now time.Time) (order int, ok 
 }
 
 // value returns what the cell shows, if that is a number.
-func (c *Column) value(r watchers.Row) (n float64, ok bool) {
+func (c *Column) value(r feed.Row) (n float64, ok bool) {
 	if c.Value == nil {
 		return 0, false
 	}

@@ -11,6 +11,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 type termRow struct {
@@ -28,13 +29,13 @@ func thingsPane(t *testing.T) *ListPane {
 	env := envOf(t, &cluster.Cluster{})
 	env.Filters = map[string]string{"young": "age<2h", "fresh": "@young !ok"}
 	now := env.Now()
-	rows := []watchers.Row{
+	rows := []feed.Row{
 		&termRow{watchers.Meta{Name: "web", Labels: "app=web,tier=front", Created: now.Add(-time.Hour)}, "Running", 0, "80Mi", 45},
 		&termRow{watchers.Meta{Name: "db", Labels: "app=db", Created: now.Add(-48 * time.Hour)}, "CrashLoopBackOff", 12, "1.5Gi", 1540},
 		&termRow{watchers.Meta{Name: "job", Labels: "app=job", Created: now.Add(-time.Minute)}, "Completed", 1, "-", 0},
 	}
-	board := watchers.NewBoard(env.Group)
-	board.Set(watchers.State{Phase: watchers.Live}, rows...)
+	board := feed.NewStaticSource(env.Group)
+	board.Set(feed.State{Phase: feed.Live}, rows...)
 	p, err := NewList(env, pane.Ref{View: "things"}, List{Labels: true, Rows: board.Open, Columns: []Column{
 		NameColumn(),
 		Styled("STATUS", "status", func(r R) (string, theme.Style) {

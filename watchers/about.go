@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/mask"
+	"fathom/watchers/feed"
 )
 
 // These functions read what is known about one object: its events, its pods, the end of a log. They run on request.
@@ -34,7 +35,7 @@ var errOnlyAPI = errors.New("only an API server can tell")
 
 // RowOf returns the row of an object that was read on its own, and the typed object, such as a *corev1.Pod. Both are
 // nil if the resource has no typed rows.
-func RowOf(o *unstructured.Unstructured, r Resource) (row Row, typed any) {
+func RowOf(o *unstructured.Unstructured, r Resource) (row feed.Row, typed any) {
 	k := kindOf(r.GVR)
 	if k == nil {
 		return nil, nil
@@ -77,13 +78,13 @@ type Selection struct {
 	GVR            schema.GroupVersionResource
 	Namespace      string // one, or empty for all
 	Labels, Fields string
-	Match          func(Row) bool // nil: all rows match
+	Match          func(feed.Row) bool // nil: all rows match
 }
 
 // Some returns the selected rows of a kind that has typed rows. They come from an open list if there is one. Otherwise they
 // are read, and more is how many there are beyond the first maxAbout, as far as the server says.
-func (h *Hub) Some(ctx context.Context, s Selection) (rows []Row, more int, err error) {
-	keep := func(r Row) {
+func (h *Hub) Some(ctx context.Context, s Selection) (rows []feed.Row, more int, err error) {
+	keep := func(r feed.Row) {
 		if r != nil && (s.Match == nil || s.Match(r)) {
 			rows = append(rows, r)
 		}
@@ -105,9 +106,9 @@ func (h *Hub) Some(ctx context.Context, s Selection) (rows []Row, more int, err 
 }
 
 // Listed returns the row of an object in a list that is open or was closed a moment ago, or nil.
-func (h *Hub) Listed(gvr schema.GroupVersionResource, namespace, id string) Row {
+func (h *Hub) Listed(gvr schema.GroupVersionResource, namespace, id string) feed.Row {
 	for _, src := range h.sourcesOf(gvr, namespace) {
-		if r := src.store.row(id); r != nil {
+		if r := src.store.Row(id); r != nil {
 			return r
 		}
 	}
@@ -115,10 +116,10 @@ func (h *Hub) Listed(gvr schema.GroupVersionResource, namespace, id string) Row 
 }
 
 // watched returns the rows of a resource, if a list keeps those of the namespace up to date. There may be others among them.
-func (h *Hub) watched(gvr schema.GroupVersionResource, namespace string) ([]Row, bool) {
+func (h *Hub) watched(gvr schema.GroupVersionResource, namespace string) ([]feed.Row, bool) {
 	for _, src := range h.sourcesOf(gvr, namespace) {
-		if st := src.status.State(); st.Phase == Live && !st.Partial {
-			return src.store.all(), true
+		if st := src.status.State(); st.Phase == feed.Live && !st.Partial {
+			return src.store.All(), true
 		}
 	}
 	return nil, false
@@ -129,7 +130,7 @@ func (h *Hub) sourcesOf(gvr schema.GroupVersionResource, namespace string) []*so
 	all := slices.DeleteFunc(h.list(), func(s *source) bool {
 		return s.key.GVR != gvr || s.key.Name != "" || s.key.Uses || !covers(s.key.Namespace, namespace)
 	})
-	slices.SortFunc(all, func(a, b *source) int { return cmp.Compare(a.store.count(), b.store.count()) })
+	slices.SortFunc(all, func(a, b *source) int { return cmp.Compare(a.store.Count(), b.store.Count()) })
 	return all
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // breaking is an origin whose connections break at once.
@@ -27,7 +28,7 @@ func TestReadAgainFromAnotherCluster(t *testing.T) {
 	defer g.Stop()
 	o := breaking{sinks: make(chan *Sink)}
 	h := NewHubOf(g, o, Options{BackoffMin: time.Hour, BackoffMax: time.Hour})
-	defer h.Open(Key{GVR: Pods()}, Query{}).Close()
+	defer h.Open(Key{GVR: Pods()}, feed.Query{}).Close()
 	first := <-o.sinks
 	h.Kick()
 	if <-o.sinks != first {

@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 func TestMain(m *testing.M) {
@@ -249,9 +250,9 @@ func listEnd(rv string) string {
 }
 
 // eventually waits until a condition is true for a feed's snapshot.
-func eventually(t *testing.T, f *Feed, what string, ok func(*Snapshot) bool) *Snapshot {
+func eventually(t *testing.T, f *feed.Feed, what string, ok func(*feed.Snapshot) bool) *feed.Snapshot {
 	t.Helper()
-	var s *Snapshot
+	var s *feed.Snapshot
 	within(t, func() string { return fmt.Sprintf("%s; last: %d rows, %+v", what, s.Len(), s.State) }, func() bool {
 		s = f.Snapshot()
 		return ok(s)
@@ -272,12 +273,12 @@ func within(t *testing.T, what func() string, ok func() bool) {
 	}
 }
 
-func live(n int) func(*Snapshot) bool {
-	return func(s *Snapshot) bool { return s.State.Phase == Live && s.Len() == n }
+func live(n int) func(*feed.Snapshot) bool {
+	return func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() == n }
 }
 
-func phase(p Phase) func(*Snapshot) bool {
-	return func(s *Snapshot) bool { return s.State.Phase == p }
+func phase(p feed.Phase) func(*feed.Snapshot) bool {
+	return func(s *feed.Snapshot) bool { return s.State.Phase == p }
 }
 
 // sourceOf returns the open source for a key.

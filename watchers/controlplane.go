@@ -19,6 +19,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // Check is one line of a verbose health endpoint.
@@ -79,7 +80,7 @@ type ControlPlaneSnapshot struct {
 	Livez, Readyz Probe
 	Leases        []Lease // kube-controller-manager, kube-scheduler
 	Version       string  // gitVersion of the API server; the last known one
-	State         State
+	State         feed.State
 	At            time.Time
 }
 
@@ -103,13 +104,13 @@ func OpenControlPlane(h *Hub) *ControlPlane {
 	c := &ControlPlane{hub: h}
 	now := time.Now()
 	first := &ControlPlaneSnapshot{
-		At: now, State: State{Phase: Connecting, Since: now},
+		At: now, State: feed.State{Phase: feed.Connecting, Since: now},
 		Leases: []Lease{{Name: "kube-controller-manager"}, {Name: "kube-scheduler"}},
 	}
 	c.cur.Store(first)
 	switch {
 	case h.origin == nil:
-		first.State = State{Phase: Unsupported, Since: now, Why: ErrNoKube.Error()}
+		first.State = feed.State{Phase: feed.Unsupported, Since: now, Why: ErrNoKube.Error()}
 		return c
 	case h.api == nil:
 		first.Livez = Probe{At: now, Err: "it is not asked: what is shown comes from elsewhere"}
@@ -157,15 +158,15 @@ func (c *ControlPlane) publish(change func(*ControlPlaneSnapshot)) {
 	change(&next)
 	next.Gen++
 	next.At = time.Now()
-	st := State{Phase: Live, Since: next.State.Since}
+	st := feed.State{Phase: feed.Live, Since: next.State.Since}
 	if h := c.hub.Health(); h.Down {
-		st = State{Phase: Stale, Since: h.LastOK, Why: h.Why}
+		st = feed.State{Phase: feed.Stale, Since: h.LastOK, Why: h.Why}
 		if h.LastOK.IsZero() {
-			st = State{Phase: Connecting, Since: next.State.Since, Why: h.Why}
+			st = feed.State{Phase: feed.Connecting, Since: next.State.Since, Why: h.Why}
 		}
 	} else if c.hub.api != nil && next.Livez.Code == 0 && next.Readyz.Code == 0 {
-		st = State{Phase: Connecting, Since: next.State.Since, Why: next.Livez.Err}
-	} else if next.State.Phase != Live {
+		st = feed.State{Phase: feed.Connecting, Since: next.State.Since, Why: next.Livez.Err}
+	} else if next.State.Phase != feed.Live {
 		st.Since = next.At
 	}
 	next.State = st

@@ -5,22 +5,24 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"fathom/watchers/feed"
 )
 
 // The cost of a change must not depend on the number of rows. This test limits allocations and bytes, because unlike
 // times they do not depend on the machine.
 func TestCostOfAChange(t *testing.T) {
 	const n, changed = 20_000, 30 // 300 changes per second, ten snapshots per second
-	f, store := still(t, Within{})
+	f, store := still(t, feed.Within{})
 	over, placed := newOverviewBuilder(""), newPlacementBuilder("")
-	in := inputs(t, time.Now(), map[Key][]Row{})
+	in := inputs(t, time.Now(), map[Key][]feed.Row{})
 	for _, k := range over.keys.all() {
-		in.srcs[k] = &source{store: newStore()}
+		in.srcs[k] = &source{store: feed.NewStore()}
 	}
 	in.srcs[over.keys.pods] = &source{store: store}
-	d := Derived[Overview]{in: in, keys: over.keys.all(), subs: map[*source]*subscription{}}
+	d := Derived[Overview]{in: in, keys: over.keys.all(), subs: map[*source]*feed.Subscription{}}
 	for _, s := range in.srcs {
-		d.subs[s] = s.store.subscribe(make(chan struct{}, 1), Within{})
+		d.subs[s] = s.store.Subscribe(make(chan struct{}, 1), feed.Within{})
 	}
 	pod := func(i, restarts int) *PodRow {
 		p := somePod(fmt.Sprintf("pod-%05d", i), fmt.Sprintf("node-%03d", i%1000), "Running", "Running", PodRunning)
@@ -28,9 +30,9 @@ func TestCostOfAChange(t *testing.T) {
 		return p
 	}
 	for i := range n {
-		store.put(pod(i, 0))
+		store.Put(pod(i, 0))
 	}
-	f.build()
+	f.Build()
 	in.deltas = d.take(true)
 	over.build(in)
 	placed.build(in)
@@ -38,7 +40,7 @@ func TestCostOfAChange(t *testing.T) {
 	serial := 0
 	change := func(rows []*PodRow) {
 		for _, r := range rows {
-			store.put(r)
+			store.Put(r)
 		}
 	}
 	fresh := func() []*PodRow {
@@ -55,7 +57,7 @@ func TestCostOfAChange(t *testing.T) {
 		allocs, bytes uint64
 	}{
 		// A chunk of 256 rows is 4 KB; 30 changes touch about 30 of 79 chunks.
-		{"snapshot", f.build, 60, 192 << 10},
+		{"snapshot", f.Build, 60, 192 << 10},
 		{"overview", func() { in.deltas = d.take(false); over.build(in) }, 60, 16 << 10},
 		// A node's list of 50 pods, and of its zone's nodes.
 		{"placement", func() { in.deltas = d.take(false); placed.build(in) }, 160, 96 << 10},

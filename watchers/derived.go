@@ -6,23 +6,25 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"fathom/watchers/feed"
 )
 
 // Inputs is what the build function of a [Derived] may read. It is valid only during the call.
 type Inputs struct {
 	srcs   map[Key]*source
-	deltas map[Key]delta
-	states map[Key]State // as of before the rows, so that a source is never live without them
+	deltas map[Key]feed.Delta
+	states map[Key]feed.State // as of before the rows, so that a source is never live without them
 	Now    time.Time
 }
 
 // Changes returns what has changed in a source since the last build. Each change has the row before and after it;
 // either is nil if there was none. If full is true, the build has to start over: the changes then contain every current
 // row as "after". full is the same for all sources.
-func (in Inputs) Changes(k Key) (full bool, each iter.Seq2[Row, Row]) {
+func (in Inputs) Changes(k Key) (full bool, each iter.Seq2[feed.Row, feed.Row]) {
 	d, ok := in.deltas[k]
 	if !ok {
-		return true, func(yield func(before, after Row) bool) {
+		return true, func(yield func(before, after feed.Row) bool) {
 			for _, r := range in.Rows(k) {
 				if !yield(nil, r) {
 					return
@@ -30,14 +32,14 @@ func (in Inputs) Changes(k Key) (full bool, each iter.Seq2[Row, Row]) {
 			}
 		}
 	}
-	return d.full, func(yield func(before, after Row) bool) {
-		for _, r := range d.rows {
+	return d.Full, func(yield func(before, after feed.Row) bool) {
+		for _, r := range d.Rows {
 			if !yield(nil, r) {
 				return
 			}
 		}
-		for _, c := range d.changes {
-			if !yield(c.before, c.after) {
+		for _, c := range d.Changes {
+			if !yield(c.Before, c.After) {
 				return
 			}
 		}
@@ -47,26 +49,26 @@ func (in Inputs) Changes(k Key) (full bool, each iter.Seq2[Row, Row]) {
 // Changed reports whether a source has changed since the last build.
 func (in Inputs) Changed(k Key) bool {
 	d, ok := in.deltas[k]
-	return !ok || !d.empty()
+	return !ok || !d.Empty()
 }
 
 // Rows returns all rows of a source, in no particular order.
-func (in Inputs) Rows(k Key) []Row {
+func (in Inputs) Rows(k Key) []feed.Row {
 	if s := in.srcs[k]; s != nil {
-		return s.store.all()
+		return s.store.All()
 	}
 	return nil
 }
 
 // State returns the state of a source.
-func (in Inputs) State(k Key) State { return in.states[k] }
+func (in Inputs) State(k Key) feed.State { return in.states[k] }
 
 // Worst returns the worst state of all sources.
-func (in Inputs) Worst() State {
-	worst := State{Phase: Live}
+func (in Inputs) Worst() feed.State {
+	worst := feed.State{Phase: feed.Live}
 	first := true
 	for k := range in.srcs {
-		if st := in.State(k); first || badness(st.Phase) > badness(worst.Phase) {
+		if st := in.State(k); first || feed.Badness(st.Phase) > feed.Badness(worst.Phase) {
 			worst, first = st, false
 		}
 	}
@@ -76,7 +78,7 @@ func (in Inputs) Worst() State {
 // AsOf returns until when the rows are known to be true: now, unless a source no longer answers. What depends on the time, such as a pod
 // that has been starting for long, must be judged as of then.
 func (in Inputs) AsOf() time.Time {
-	if st := in.Worst(); st.Phase == Stale && !st.Since.IsZero() {
+	if st := in.Worst(); st.Phase == feed.Stale && !st.Since.IsZero() {
 		return st.Since
 	}
 	return in.Now
@@ -86,8 +88,8 @@ func (in Inputs) AsOf() time.Time {
 type DerivedSnapshot[T any] struct {
 	Gen    uint64
 	Value  *T
-	State  State         // the worst state of all sources
-	States map[Key]State // the state of each source
+	State  feed.State         // the worst state of all sources
+	States map[Key]feed.State // the state of each source
 	At     time.Time
 }
 
@@ -97,7 +99,7 @@ type Derived[T any] struct {
 	hub   *Hub
 	in    Inputs
 	keys  []Key
-	subs  map[*source]*subscription
+	subs  map[*source]*feed.Subscription
 	wake  chan struct{}
 	fn    func(Inputs) *T
 	cur   atomic.Pointer[DerivedSnapshot[T]]
@@ -110,14 +112,14 @@ type Derived[T any] struct {
 // is also called at that interval without any change, for values that depend on the time, such as "the last 15
 // minutes".
 func Derive[T any](h *Hub, keys []Key, every time.Duration, build func(Inputs) *T) *Derived[T] {
-	return deriveWithin(h, keys, Within{}, every, build)
+	return deriveWithin(h, keys, feed.Within{}, every, build)
 }
 
 // deriveWithin is like Derive, but [Inputs.Changes] only has the rows that an index selects.
-func deriveWithin[T any](h *Hub, keys []Key, within Within, every time.Duration, build func(Inputs) *T) *Derived[T] {
+func deriveWithin[T any](h *Hub, keys []Key, within feed.Within, every time.Duration, build func(Inputs) *T) *Derived[T] {
 	d := &Derived[T]{
 		hub: h, fn: build, every: every, wake: make(chan struct{}, 1),
-		in: Inputs{srcs: map[Key]*source{}}, subs: map[*source]*subscription{},
+		in: Inputs{srcs: map[Key]*source{}}, subs: map[*source]*feed.Subscription{},
 	}
 	d.cur.Store(&DerivedSnapshot[T]{Value: new(T), At: time.Now()})
 	for _, k := range keys {
@@ -127,7 +129,7 @@ func deriveWithin[T any](h *Hub, keys []Key, within Within, every time.Duration,
 		src := h.acquire(k)
 		d.keys = append(d.keys, k)
 		d.in.srcs[k] = src
-		d.subs[src] = src.store.subscribe(d.wake, within)
+		d.subs[src] = src.store.Subscribe(d.wake, within)
 	}
 	d.stop = h.start("derived", d.run)
 	return d
@@ -149,7 +151,7 @@ func (d *Derived[T]) Close() {
 	d.once.Do(func() {
 		d.stop()
 		for src, sub := range d.subs {
-			src.store.unsubscribe(sub)
+			src.store.Unsubscribe(sub)
 			d.hub.release(src)
 		}
 	})
@@ -162,19 +164,19 @@ func (d *Derived[T]) run(ctx context.Context) {
 		defer t.Stop()
 		tick = t.C
 	}
-	pace(ctx, d.hub.opt.MinPublish, d.wake, tick, d.build)
+	feed.Pace(ctx, d.hub.opt.MinPublish, d.wake, tick, d.build)
 }
 
 func (d *Derived[T]) build() {
 	prev := d.cur.Load()
 	in := d.in
 	in.Now = time.Now()
-	in.states = make(map[Key]State, len(d.keys))
-	worst := State{Phase: Live}
+	in.states = make(map[Key]feed.State, len(d.keys))
+	worst := feed.State{Phase: feed.Live}
 	for i, k := range d.keys {
 		st := d.in.srcs[k].status.State()
 		in.states[k] = st
-		if i == 0 || badness(st.Phase) > badness(worst.Phase) {
+		if i == 0 || feed.Badness(st.Phase) > feed.Badness(worst.Phase) {
 			worst = st
 		}
 	}
@@ -183,18 +185,18 @@ func (d *Derived[T]) build() {
 }
 
 // take returns what has changed in each source, or all rows of all sources if full is true or any source needs it.
-func (d *Derived[T]) take(full bool) map[Key]delta {
-	deltas := make(map[Key]delta, len(d.keys))
+func (d *Derived[T]) take(full bool) map[Key]feed.Delta {
+	deltas := make(map[Key]feed.Delta, len(d.keys))
 	anew := full
 	for _, k := range d.keys {
 		src := d.in.srcs[k]
-		deltas[k] = src.store.take(d.subs[src], full)
-		anew = anew || deltas[k].full
+		deltas[k] = src.store.Take(d.subs[src], full)
+		anew = anew || deltas[k].Full
 	}
 	for k, part := range deltas {
-		if anew && !part.full {
+		if anew && !part.Full {
 			src := d.in.srcs[k]
-			deltas[k] = src.store.take(d.subs[src], true)
+			deltas[k] = src.store.Take(d.subs[src], true)
 		}
 	}
 	return deltas

@@ -10,6 +10,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
+
+	"fathom/watchers/feed"
 )
 
 // A row needs a few hundred bytes of a pod of 5 KB. The rest (environment, volumes, probes, affinity, managedFields) is
@@ -155,7 +157,7 @@ func bytesField(src []byte, want protowire.Number) []byte {
 }
 
 // decode turns an encoded object into a row.
-func (s *source) decode(obj []byte) (Row, error) {
+func (s *source) decode(obj []byte) (feed.Row, error) {
 	if s.kind == nil {
 		row, err := s.proj.plain(obj)
 		if err == nil && isJSON(obj) {
@@ -178,7 +180,7 @@ func (s *source) decode(obj []byte) (Row, error) {
 }
 
 // plain returns the row of an object that has neither a typed row nor a Table.
-func (p *Projector) plain(obj []byte) (Row, error) {
+func (p *Projector) plain(obj []byte) (feed.Row, error) {
 	var m metav1.ObjectMeta
 	if isJSON(obj) {
 		var o wireObject

@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/internal/testutil/testobject"
+	"fathom/watchers/feed"
 )
 
 func encoded(t testing.TB, kind, group string, o runtime.Object) []byte {
@@ -90,7 +91,7 @@ func TestPlainRows(t *testing.T) {
 	}
 	want := &TableRow{Meta: Meta{UID: "u", Namespace: "shop", Name: "login", ResourceVersion: "7", Labels: "a=b"}, Cells: []any{"login"}}
 	for _, b := range [][]byte{data, inJSON} {
-		if row, err := src.decode(b); err != nil || !reflect.DeepEqual(row, Row(want)) {
+		if row, err := src.decode(b); err != nil || !reflect.DeepEqual(row, feed.Row(want)) {
 			t.Errorf("%+v, %v", row, err)
 		}
 	}

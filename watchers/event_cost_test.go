@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // frame is an event of a watch as an API server sends it in protobuf.
@@ -76,7 +77,7 @@ func BenchmarkEvent(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				h.Open(podsKey(), Query{})
+				h.Open(podsKey(), feed.Query{})
 				wait := func(ok func() bool) {
 					for end := time.Now().Add(time.Minute); !ok(); <-time.After(time.Millisecond) {
 						if time.Now().After(end) {
@@ -85,15 +86,15 @@ func BenchmarkEvent(b *testing.B) {
 					}
 				}
 				if !streamed {
-					wait(func() bool { return h.sourceOf(podsKey()).status.State().Phase == Live })
+					wait(func() bool { return h.sourceOf(podsKey()).status.State().Phase == feed.Live })
 				}
 				var before, after runtime.MemStats
 				runtime.ReadMemStats(&before)
 				close(next)
 				if streamed {
-					wait(func() bool { return h.sourceOf(podsKey()).status.State().Phase == Live })
+					wait(func() bool { return h.sourceOf(podsKey()).status.State().Phase == feed.Live })
 				} else {
-					wait(func() bool { return h.sourceOf(podsKey()).store.row("uid-last") != nil })
+					wait(func() bool { return h.sourceOf(podsKey()).store.Row("uid-last") != nil })
 				}
 				runtime.ReadMemStats(&after)
 				bytes, mallocs = bytes+after.TotalAlloc-before.TotalAlloc, mallocs+after.Mallocs-before.Mallocs

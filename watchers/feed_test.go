@@ -12,10 +12,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // loose returns a feed on a store that no server fills.
-func loose(t testing.TB, opt Options) (*Feed, *Store) {
+func loose(t testing.TB, opt Options) (*feed.Feed, *feed.Store) {
 	t.Helper()
 	g := run.NewGroup(context.Background(), nil)
 	h, err := NewHub(g, nil, opt)
@@ -23,26 +24,26 @@ func loose(t testing.TB, opt Options) (*Feed, *Store) {
 		t.Fatal(err)
 	}
 	t.Cleanup(g.Stop)
-	f := h.Open(podsKey(), Query{})
+	f := h.Open(podsKey(), feed.Query{})
 	return f, h.sourceOf(podsKey()).store
 }
 
 // still returns a feed on a store that no server fills. No goroutine builds its snapshots; the test does.
-func still(t testing.TB, within Within) (*Feed, *Store) {
-	store := newStore()
-	store.same = sameVersion
+func still(t testing.TB, within feed.Within) (*feed.Feed, *feed.Store) {
+	store := feed.NewStore()
+	store.Same = sameVersion
 	return stillOf(t, store, within), store
 }
 
-func stillOf(t testing.TB, store *Store, within Within) *Feed {
-	f := newFeed(store, Query{Within: within}, time.Hour, func() State { return State{} }, func() {}, func(func(context.Context)) context.CancelFunc { return func() {} })
+func stillOf(t testing.TB, store *feed.Store, within feed.Within) *feed.Feed {
+	f := feed.New(store, feed.Query{Within: within}, time.Hour, func() feed.State { return feed.State{} }, func() {}, func(func(context.Context)) context.CancelFunc { return func() {} })
 	t.Cleanup(f.Close)
 	return f
 }
 
 func TestNoServerConfigured(t *testing.T) {
 	f, _ := loose(t, Options{})
-	if s := f.Snapshot().State; s.Phase != Unsupported || s.Why != ErrNoKube.Error() {
+	if s := f.Snapshot().State; s.Phase != feed.Unsupported || s.Why != ErrNoKube.Error() {
 		t.Errorf("%+v", s)
 	}
 }
@@ -50,14 +51,14 @@ func TestNoServerConfigured(t *testing.T) {
 func TestQueryFiltersSortsAndTags(t *testing.T) {
 	f, store := loose(t, Options{MinPublish: time.Millisecond})
 	for i := range 10 {
-		store.put(rowOf(pod(fmt.Sprint("p", i), fmt.Sprint(i))))
+		store.Put(rowOf(pod(fmt.Sprint("p", i), fmt.Sprint(i))))
 	}
-	f.SetQuery(Query{
+	f.SetQuery(feed.Query{
 		Tag:   "even, backwards",
-		Match: func(r Row) bool { return (r.GetName()[1]-'0')%2 == 0 },
-		Less:  func(a, b Row) int { return cmp.Compare(b.GetName(), a.GetName()) },
+		Match: func(r feed.Row) bool { return (r.GetName()[1]-'0')%2 == 0 },
+		Less:  func(a, b feed.Row) int { return cmp.Compare(b.GetName(), a.GetName()) },
 	})
-	s := eventually(t, f, "the new query", func(s *Snapshot) bool { return s.Tag == "even, backwards" && s.Total == 10 })
+	s := eventually(t, f, "the new query", func(s *feed.Snapshot) bool { return s.Tag == "even, backwards" && s.Total == 10 })
 	var names []string
 	for _, r := range s.All() {
 		names = append(names, r.GetName())
@@ -65,8 +66,8 @@ func TestQueryFiltersSortsAndTags(t *testing.T) {
 	if fmt.Sprint(names) != "[p8 p6 p4 p2 p0]" {
 		t.Errorf("rows %v", names)
 	}
-	store.remove(s.Row(1))
-	s = eventually(t, f, "p6 gone", func(s *Snapshot) bool { return s.Len() == 4 })
+	store.Remove(s.Row(1))
+	s = eventually(t, f, "p6 gone", func(s *feed.Snapshot) bool { return s.Len() == 4 })
 	if i, ok := s.Find("uid-p4"); !ok || i != 1 {
 		t.Errorf("p4 is at %d, %v", i, ok)
 	}
@@ -74,9 +75,9 @@ func TestQueryFiltersSortsAndTags(t *testing.T) {
 		t.Error("p6 is still found")
 	}
 	// Equal keys: by ID.
-	f.SetQuery(Query{Tag: "equal", Less: func(a, b Row) int { return 0 }})
-	s = eventually(t, f, "equal", func(s *Snapshot) bool { return s.Tag == "equal" })
-	if !slices.IsSortedFunc(s.All(), func(a, b Row) int { return cmp.Compare(a.ID(), b.ID()) }) {
+	f.SetQuery(feed.Query{Tag: "equal", Less: func(a, b feed.Row) int { return 0 }})
+	s = eventually(t, f, "equal", func(s *feed.Snapshot) bool { return s.Tag == "equal" })
+	if !slices.IsSortedFunc(s.All(), func(a, b feed.Row) int { return cmp.Compare(a.ID(), b.ID()) }) {
 		t.Error("ties are not broken by ID")
 	}
 }
@@ -84,27 +85,27 @@ func TestQueryFiltersSortsAndTags(t *testing.T) {
 // The last snapshot does not depend on how the changes are distributed over snapshots.
 func TestIncrementalBuildEqualsFullBuild(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
-	f, store := still(t, Within{})
-	byStatus := Query{
-		Match: func(r Row) bool { return r.(*PodRow).Restarts%3 != 0 },
-		Less:  func(a, b Row) int { return cmp.Compare(a.(*PodRow).Restarts, b.(*PodRow).Restarts) },
+	f, store := still(t, feed.Within{})
+	byStatus := feed.Query{
+		Match: func(r feed.Row) bool { return r.(*PodRow).Restarts%3 != 0 },
+		Less:  func(a, b feed.Row) int { return cmp.Compare(a.(*PodRow).Restarts, b.(*PodRow).Restarts) },
 	}
 	f.SetQuery(byStatus)
 	for step := range 3000 {
 		p := pod(fmt.Sprint("p", rnd.IntN(200)), fmt.Sprint(step))
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{running(true, int32(rnd.IntN(50)))}
 		if rnd.IntN(4) == 0 {
-			store.remove(rowOf(p))
+			store.Remove(rowOf(p))
 		} else {
-			store.put(rowOf(p))
+			store.Put(rowOf(p))
 		}
 		if rnd.IntN(40) == 0 {
-			f.build()
+			f.Build()
 		}
 	}
-	f.build()
-	want := slices.DeleteFunc(store.all(), func(r Row) bool { return !byStatus.Match(r) })
-	slices.SortFunc(want, func(a, b Row) int { return cmp.Or(byStatus.Less(a, b), cmp.Compare(a.ID(), b.ID())) })
+	f.Build()
+	want := slices.DeleteFunc(store.All(), func(r feed.Row) bool { return !byStatus.Match(r) })
+	slices.SortFunc(want, func(a, b feed.Row) int { return cmp.Or(byStatus.Less(a, b), cmp.Compare(a.ID(), b.ID())) })
 	s := f.Snapshot()
 	if !slices.Equal(s.All(), want) {
 		t.Fatalf("%d rows are not those of a full build, %d", s.Len(), len(want))
@@ -129,16 +130,16 @@ func BenchmarkProjectPod(b *testing.B) {
 
 // The cost of changing one row out of 50,000 and publishing a snapshot.
 func BenchmarkUpdateAndPublish50k(b *testing.B) {
-	f, store := still(b, Within{})
+	f, store := still(b, feed.Within{})
 	for i := range 50000 {
-		store.put(rowOf(bigPod(i)))
+		store.Put(rowOf(bigPod(i)))
 	}
-	f.build()
+	f.Build()
 	p := bigPod(25000)
 	b.ReportAllocs()
 	for b.Loop() {
-		store.put(rowOf(p))
-		f.build()
+		store.Put(rowOf(p))
+		f.Build()
 	}
 	if n := f.Snapshot().Len(); n != 50000 {
 		b.Fatalf("%d rows", n)
@@ -146,14 +147,14 @@ func BenchmarkUpdateAndPublish50k(b *testing.B) {
 }
 
 func BenchmarkFullBuild50k(b *testing.B) {
-	f, store := still(b, Within{})
+	f, store := still(b, feed.Within{})
 	for i := range 50000 {
-		store.put(rowOf(bigPod(i)))
+		store.Put(rowOf(bigPod(i)))
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		f.SetQuery(Query{Less: compareDefault}) // an order without a name is sorted anew
-		f.build()
+		f.SetQuery(feed.Query{Less: feed.CompareDefault}) // an order without a name is sorted anew
+		f.Build()
 	}
 }
 
@@ -165,7 +166,7 @@ func TestWaitEndsWithTheAnswer(t *testing.T) {
 		return done
 	}
 	early := wait("asked")
-	f.SetQuery(Query{Tag: "asked"})
+	f.SetQuery(feed.Query{Tag: "asked"})
 	<-early
 	<-wait("asked") // answered already
 	never := wait("never asked")

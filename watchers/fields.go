@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/util/jsonpath"
 
 	"fathom/internal/mask"
+	"fathom/watchers/feed"
 )
 
 // userFields are fields of a resource's objects that its rows keep because the user has a column for them. Only their texts
@@ -123,7 +124,7 @@ func (f *userFields) outside() bool {
 }
 
 // keepFields adds the fields of an encoded object to its row.
-func (s *source) keepFields(row Row, obj []byte) {
+func (s *source) keepFields(row feed.Row, obj []byte) {
 	f, m := s.fields.Load(), MetaOf(row)
 	if f == nil || m == nil || len(obj) == 0 {
 		return
@@ -241,7 +242,7 @@ func textAt(p *jsonpath.JSONPath, object any) string {
 
 // FieldOf returns the text of a field that rows keep because of [Hub.KeepFields]. It is empty if the object has no such
 // field, or the row does not keep it yet.
-func FieldOf(r Row, path string) string {
+func FieldOf(r feed.Row, path string) string {
 	m := MetaOf(r)
 	if m == nil || m.own == nil {
 		return ""

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // The pace of [Findings]. There may be 150,000 pods to look at.
@@ -21,7 +22,7 @@ const (
 
 // Finding is a row of [Findings].
 type Finding[T any] interface {
-	Row
+	feed.Row
 	// Same reports whether it looks the same as an earlier version of it.
 	Same(T) bool
 }
@@ -40,7 +41,7 @@ type Findings[T Finding[T]] struct {
 	owner  *run.Group
 	finder Finder[T]
 	turns  *Turns
-	board  *Board
+	board  *feed.StaticSource
 	end    func() // ends the present search
 	closed atomic.Bool
 	news   atomic.Bool // there is something new in the kinds that are read in turn
@@ -57,7 +58,7 @@ func Find[T Finding[T]](g *run.Group, h *Hub, finder Finder[T], turns *Turns) *F
 	if turns == nil {
 		turns = &Turns{done: true}
 	}
-	f := &Findings[T]{hub: h, owner: g, finder: finder, turns: turns, board: NewBoard(g)}
+	f := &Findings[T]{hub: h, owner: g, finder: finder, turns: turns, board: feed.NewStaticSource(g)}
 	f.Continue()
 	return f
 }
@@ -74,7 +75,7 @@ func (f *Findings[T]) Continue() {
 			f.build(in)
 		}
 		if ctx.Err() != nil && f.closed.Load() { // Close may have come before the rows were set
-			f.board.Mark(State{Phase: Connecting, Since: time.Now()})
+			f.board.Mark(feed.State{Phase: feed.Connecting, Since: time.Now()})
 		}
 		return nil
 	})
@@ -97,7 +98,7 @@ func (f *Findings[T]) build(in Inputs) {
 		f.due = f.due || in.Changed(k)
 	}
 	switch {
-	case state.Phase == Connecting:
+	case state.Phase == feed.Connecting:
 		f.board.Mark(state)
 		return
 	case !f.due, in.Now.Before(f.until) && state.Phase == was.Phase:
@@ -110,14 +111,14 @@ func (f *Findings[T]) build(in Inputs) {
 
 // state returns the worst state of the sources. If pods may not be read, the list is denied. Any other such kind only makes it
 // incomplete, except for nodes and namespaces if the list is limited to some namespaces anyway.
-func (f *Findings[T]) state(in Inputs) State {
+func (f *Findings[T]) state(in Inputs) feed.State {
 	st, keys := in.Worst(), f.finder.Keys()
 	var unread []string
-	if badness(st.Phase) == badness(Denied) {
+	if feed.Badness(st.Phase) == feed.Badness(feed.Denied) {
 		st = in.State(keys[slices.IndexFunc(keys, func(k Key) bool { return k.GVR == Pods() })])
 		some := st.Partial || slices.ContainsFunc(keys, func(k Key) bool { return k.Namespace != "" })
 		for _, k := range keys {
-			if in.State(k).Phase == Denied && !(some && (k.GVR == Nodes() || k.GVR == Namespaces())) {
+			if in.State(k).Phase == feed.Denied && !(some && (k.GVR == Nodes() || k.GVR == Namespaces())) {
 				unread = append(unread, k.GVR.GroupResource().String())
 			}
 		}
@@ -126,8 +127,8 @@ func (f *Findings[T]) state(in Inputs) State {
 }
 
 // search sets the rows. What looks the same as before stays the same row.
-func (f *Findings[T]) search(in Inputs, state State) {
-	found, rows := make(map[string]T, len(f.found)), make([]Row, 0, len(f.found))
+func (f *Findings[T]) search(in Inputs, state feed.State) {
+	found, rows := make(map[string]T, len(f.found)), make([]feed.Row, 0, len(f.found))
 	f.finder.Each(in, func(x T) {
 		id := x.ID()
 		if was, ok := f.found[id]; ok && was.Same(x) {
@@ -141,7 +142,7 @@ func (f *Findings[T]) search(in Inputs, state State) {
 }
 
 // Feed opens a list of the findings that match a query.
-func (f *Findings[T]) Feed(q Query) *Feed { return f.board.Open(q) }
+func (f *Findings[T]) Feed(q feed.Query) *feed.Feed { return f.board.Open(q) }
 
 // Reread reads a kind again soon, because one of its objects was changed.
 func (f *Findings[T]) Reread(r schema.GroupResource) {
@@ -152,5 +153,5 @@ func (f *Findings[T]) Reread(r schema.GroupResource) {
 func (f *Findings[T]) Close() {
 	f.closed.Store(true)
 	f.end()
-	f.board.Mark(State{Phase: Connecting, Since: time.Now()})
+	f.board.Mark(feed.State{Phase: feed.Connecting, Since: time.Now()})
 }

@@ -12,6 +12,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // named is a finding that is the same as long as its name is.
@@ -62,7 +63,7 @@ func TestFindings(t *testing.T) {
 	rules := &podFinder{}
 	f := Find(g, h, rules, nil)
 	defer f.Close()
-	feed := f.Feed(Query{})
+	feed := f.Feed(feed.Query{})
 	defer feed.Close()
 	first := eventually(t, feed, "the first pod", live(1)).Row(0)
 	began, before := time.Now(), rules.searches.Load()
@@ -96,10 +97,10 @@ func TestFindingsWithoutAKind(t *testing.T) {
 	defer g.Stop()
 	f := Find(g, h, &podFinder{more: []Key{{GVR: Jobs()}}}, nil)
 	defer f.Close()
-	feed := f.Feed(Query{})
-	defer feed.Close()
-	eventually(t, feed, "the pod, without the jobs", func(s *Snapshot) bool {
-		return s.Total == 1 && s.State.Phase == Live && s.State.Partial && s.State.Why == "could not read all jobs.batch"
+	fd := f.Feed(feed.Query{})
+	defer fd.Close()
+	eventually(t, fd, "the pod, without the jobs", func(s *feed.Snapshot) bool {
+		return s.Total == 1 && s.State.Phase == feed.Live && s.State.Partial && s.State.Why == "could not read all jobs.batch"
 	})
 }
 
@@ -116,20 +117,20 @@ func TestFindingsContinue(t *testing.T) {
 	turns := &Turns{Hub: &Hub{origin: kindsOnly{kinds: []cluster.Resource{{Name: "widgets", Kind: "Widget"}}}}, Forget: func(string) {},
 		Look: func(context.Context, cluster.Resource) (bool, error) { looks.Add(1); return false, nil }}
 	f := Find(g, a.hub(calm(Options{Grace: time.Hour})), &podFinder{}, turns)
-	feed := f.Feed(Query{})
-	defer feed.Close()
-	complete := func(n int) func(*Snapshot) bool {
-		return func(s *Snapshot) bool { return s.State.Phase == Live && s.State.Doing == "" && s.Len() == n }
+	fd := f.Feed(feed.Query{})
+	defer fd.Close()
+	complete := func(n int) func(*feed.Snapshot) bool {
+		return func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.State.Doing == "" && s.Len() == n }
 	}
-	eventually(t, feed, "the first pod", complete(1))
+	eventually(t, fd, "the first pod", complete(1))
 	f.Close()
-	if s := feed.Snapshot(); s.Len() != 1 {
+	if s := fd.Snapshot(); s.Len() != 1 {
 		t.Errorf("%d rows while it is closed", s.Len())
 	}
 	events <- event("ADDED", pod("second", "3"))
 	f.Continue()
 	defer f.Close()
-	eventually(t, feed, "both pods", complete(2))
+	eventually(t, fd, "both pods", complete(2))
 	if looks.Load() != 1 {
 		t.Errorf("the kind was read %d times", looks.Load())
 	}

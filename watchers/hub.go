@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // ErrNoKube is why all sources are unsupported if the hub has no API server.
@@ -75,11 +76,11 @@ func NewHubOf(g *run.Group, origin Origin, opt Options) *Hub {
 
 // Open returns a feed of the rows of a resource that match a query. It does not block: the first snapshot is empty and
 // Connecting until rows arrive. Close the feed when it is no longer shown.
-func (h *Hub) Open(key Key, q Query) *Feed {
+func (h *Hub) Open(key Key, q feed.Query) *feed.Feed {
 	src := h.acquire(key)
-	return newFeed(src.store, q, h.opt.MinPublish, src.status.State, func() { h.release(src) }, func(build func(context.Context)) context.CancelFunc {
+	return feed.New(src.store, q, h.opt.MinPublish, src.status.State, func() { h.release(src) }, func(build func(context.Context)) context.CancelFunc {
 		return h.start("feed "+key.resource(), build)
-	}).begin()
+	}).Begin()
 }
 
 // WholeCells makes the hub keep the cells of Tables in full, for print, which writes each row once. Call it before the
@@ -188,7 +189,7 @@ func (h *Hub) janitor(ctx context.Context) {
 			if src.refs == 0 && time.Since(src.idle) > h.opt.Grace {
 				src.stop()
 				delete(h.sources, key)
-				h.thrift.dropped(src.store.count())
+				h.thrift.dropped(src.store.Count())
 			}
 		}
 		h.mu.Unlock()
@@ -201,7 +202,7 @@ func (h *Hub) janitor(ctx context.Context) {
 
 // Known returns up to most words from the rows of all lists that are open or were closed a moment ago, sorted. words calls
 // put with the words of a row. It sends no requests, but looks at every row, so do not call it from the event loop.
-func (h *Hub) Known(most int, words func(k Key, r Row, put func(string))) []string {
+func (h *Hub) Known(most int, words func(k Key, r feed.Row, put func(string))) []string {
 	var out []string
 	put := func(w string) {
 		if i, found := slices.BinarySearch(out, w); !found && i < most {
@@ -213,7 +214,7 @@ func (h *Hub) Known(most int, words func(k Key, r Row, put func(string))) []stri
 		if s.key.Uses {
 			continue
 		}
-		for _, r := range s.store.all() {
+		for _, r := range s.store.All() {
 			words(s.key, r, put)
 		}
 	}
@@ -221,7 +222,7 @@ func (h *Hub) Known(most int, words func(k Key, r Row, put func(string))) []stri
 }
 
 // NamespaceOf returns the namespace that a row belongs to or, in a list of namespaces, the one that it represents.
-func NamespaceOf(k Key, r Row) string {
+func NamespaceOf(k Key, r feed.Row) string {
 	if k.GVR == Namespaces() {
 		return r.GetName()
 	}

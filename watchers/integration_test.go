@@ -19,6 +19,7 @@ import (
 
 	"fathom/internal/run"
 	"fathom/internal/testutil/testcluster"
+	"fathom/watchers/feed"
 )
 
 // TestIntegration watches a real control plane. All parts share one sandbox. The last part stops and kills the API
@@ -54,8 +55,8 @@ func testTypedKinds(t *testing.T, c *testcluster.Cluster) {
 	for _, gvr := range []schema.GroupVersionResource{
 		Pods(), Nodes(), Namespaces(), Events(), Services(), Deployments(), ReplicaSets(), StatefulSets(), DaemonSets(), Jobs(), CronJobs(), Ingresses(),
 	} {
-		f := h.Open(Key{GVR: gvr}, Query{})
-		s := eventually(t, f, gvr.Resource, func(s *Snapshot) bool { return s.State.Phase == Live && s.Len() > 0 })
+		f := h.Open(Key{GVR: gvr}, feed.Query{})
+		s := eventually(t, f, gvr.Resource, func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() > 0 })
 		t.Logf("%s: %d rows, first %+v", gvr.Resource, s.Len(), s.Row(0))
 	}
 }
@@ -68,16 +69,16 @@ func testTables(t *testing.T, c *testcluster.Cluster) {
 		{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"},
 		{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "clusterroles"},
 	} {
-		f := h.Open(Key{GVR: gvr}, Query{})
-		s := eventually(t, f, gvr.Resource, func(s *Snapshot) bool { return s.State.Phase == Live && s.Len() > 0 })
+		f := h.Open(Key{GVR: gvr}, feed.Query{})
+		s := eventually(t, f, gvr.Resource, func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() > 0 })
 		r := s.Row(0).(*TableRow)
 		t.Logf("%s: %d rows, %q, columns %v, first %q %v", gvr.Resource, s.Len(), s.State.Why, s.Columns, r.Name, r.Cells)
 		if len(r.Cells) != len(s.Columns) {
 			t.Errorf("%s: %d cells, %d columns", gvr.Resource, len(r.Cells), len(s.Columns))
 		}
 	}
-	f := h.Open(Key{GVR: schema.GroupVersionResource{Group: "no.such", Version: "v1", Resource: "things"}}, Query{})
-	eventually(t, f, "unsupported", phase(Unsupported))
+	f := h.Open(Key{GVR: schema.GroupVersionResource{Group: "no.such", Version: "v1", Resource: "things"}}, feed.Query{})
+	eventually(t, f, "unsupported", phase(feed.Unsupported))
 }
 
 func testPictures(t *testing.T, c *testcluster.Cluster) {
@@ -85,12 +86,12 @@ func testPictures(t *testing.T, c *testcluster.Cluster) {
 	o, p, cp := OpenOverview(h, ""), DerivePlacement(h, "", func(p *Placement) *Placement { return p }), OpenControlPlane(h)
 	within(t, func() string { return fmt.Sprintf("overview: %+v", o.Snapshot()) }, func() bool {
 		s := o.Snapshot()
-		return s.State.Phase == Live && s.Value.Nodes.Total > 0 && s.Value.Pods.Total > 0 && s.Value.Workloads > 0
+		return s.State.Phase == feed.Live && s.Value.Nodes.Total > 0 && s.Value.Pods.Total > 0 && s.Value.Workloads > 0
 	})
 	t.Logf("overview %+v", *o.Snapshot().Value)
 	within(t, func() string { return fmt.Sprintf("placement: %+v", p.Snapshot()) }, func() bool {
 		s := p.Snapshot()
-		return s.State.Phase == Live && s.Value.Nodes > 0 && s.Value.Pods > 0 && len(s.Value.Pending) >= 3
+		return s.State.Phase == feed.Live && s.Value.Nodes > 0 && s.Value.Pods > 0 && len(s.Value.Pending) >= 3
 	})
 	for _, z := range p.Snapshot().Value.Zones {
 		t.Logf("zone %q: %d nodes, %+v of %+v", z.Name, len(z.Nodes), z.Requested, z.Allocatable)
@@ -110,8 +111,8 @@ func testPictures(t *testing.T, c *testcluster.Cluster) {
 
 func testLogs(t *testing.T, c *testcluster.Cluster) {
 	h := hubOn(t, c)
-	f := h.Open(podsKey(), Query{Match: func(r Row) bool { p := r.(*PodRow); return p.Class == PodRunning && p.Namespace == "shop" }})
-	s := eventually(t, f, "a running pod", func(s *Snapshot) bool { return s.Len() > 0 })
+	f := h.Open(podsKey(), feed.Query{Match: func(r feed.Row) bool { p := r.(*PodRow); return p.Class == PodRunning && p.Namespace == "shop" }})
+	s := eventually(t, f, "a running pod", func(s *feed.Snapshot) bool { return s.Len() > 0 })
 	r := s.Row(0).(*PodRow)
 	l := h.OpenLogs(LogOptions{Namespace: r.Namespace, Pod: r.Name, Tail: 20})
 	defer l.Close()
@@ -147,7 +148,7 @@ func testLogsOfARollout(t *testing.T, c *testcluster.Cluster) {
 		t.Fatal(err)
 	}
 	defer func() { _ = deployments.Delete(context.Background(), name, metav1.DeleteOptions{}) }()
-	s := h.OpenLogSet(LogSetOptions{Namespace: "batch", Tail: -1, Match: func(r Row) bool { return r.(*PodRow).Workload.Name == name }})
+	s := h.OpenLogSet(LogSetOptions{Namespace: "batch", Tail: -1, Match: func(r feed.Row) bool { return r.(*PodRow).Workload.Name == name }})
 	defer s.Close()
 	next := map[string]int{} // by pod: how many lines have come
 	until := func(pods int) {
@@ -186,18 +187,18 @@ func testLogsOfARollout(t *testing.T, c *testcluster.Cluster) {
 // their age is shown.
 func testAPIServerStopsAndGoesOn(t *testing.T, c *testcluster.Cluster) {
 	h := hubOn(t, c)
-	pods := h.Open(podsKey(), Query{})
-	secrets := h.Open(Key{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}}, Query{})
-	for _, f := range []*Feed{pods, secrets} {
-		eventually(t, f, "live", func(s *Snapshot) bool { return s.State.Phase == Live && s.Len() > 0 })
+	pods := h.Open(podsKey(), feed.Query{})
+	secrets := h.Open(Key{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}}, feed.Query{})
+	for _, f := range []*feed.Feed{pods, secrets} {
+		eventually(t, f, "live", func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() > 0 })
 	}
 	n := pods.Snapshot().Len()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	both := func(what string, p Phase, limit time.Duration) {
+	both := func(what string, p feed.Phase, limit time.Duration) {
 		t.Helper()
 		begun := time.Now()
-		for i, f := range []*Feed{pods, secrets} {
+		for i, f := range []*feed.Feed{pods, secrets} {
 			name, end := []string{"pods", "secrets"}[i], begun.Add(limit)
 			for f.Snapshot().State.Phase != p {
 				if time.Now().After(end) {
@@ -213,19 +214,19 @@ func testAPIServerStopsAndGoesOn(t *testing.T, c *testcluster.Cluster) {
 	}
 	t.Cleanup(func() { c.Run(t, "cont", "apiserver") })
 	c.Run(t, "stop", "apiserver")
-	both("stopped", Stale, 5*time.Second)
+	both("stopped", feed.Stale, 5*time.Second)
 	for end := time.Now().Add(15 * time.Second); time.Now().Before(end); { // long enough for the connections to be given up
-		if s := pods.Snapshot(); s.Len() != n || s.State.Phase != Stale {
+		if s := pods.Snapshot(); s.Len() != n || s.State.Phase != feed.Stale {
 			t.Fatalf("%d of %d rows are left, %+v", s.Len(), n, s.State)
 		}
 		<-tick.C
 	}
 	c.Run(t, "cont", "apiserver")
-	both("cont", Live, 15*time.Second)
+	both("cont", feed.Live, 15*time.Second)
 	c.Run(t, "kill", "apiserver")
-	both("killed", Stale, 5*time.Second)
+	both("killed", feed.Stale, 5*time.Second)
 	c.Run(t, "restart", "apiserver")
-	both("restarted", Live, 40*time.Second)
+	both("restarted", feed.Live, 40*time.Second)
 	if why := pods.Snapshot().State.Why; strings.Contains(why, "refused") {
 		t.Errorf("live, and yet: %s", why)
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"sync/atomic"
+
+	"fathom/watchers/feed"
 )
 
 // Join describes a list that is computed from several resources. It has one row for each object of the first resource,
@@ -16,7 +18,7 @@ type Join struct {
 	// no particular order. An element is nil, rather than empty, if the relation's resource has not been read yet or
 	// may not be read. Row is called whenever any of these rows changes, never concurrently, and must not keep the
 	// slices.
-	Row func(r Row, related [][]Row) Row
+	Row func(r feed.Row, related [][]feed.Row) feed.Row
 }
 
 // Relation is a resource whose objects belong to the objects of another resource.
@@ -25,46 +27,46 @@ type Relation struct {
 	// Optional makes the list ignore the state of this resource: rows are shown without it.
 	Optional bool
 	// Owners returns the objects that a row belongs to, as namespace/name, or /name for cluster-scoped objects.
-	Owners func(Row) []string
+	Owners func(feed.Row) []string
 }
 
 // NameOf returns a row's name in the form that [Relation.Owners] uses.
-func NameOf(r Row) string { return r.GetNamespace() + "/" + r.GetName() }
+func NameOf(r feed.Row) string { return r.GetNamespace() + "/" + r.GetName() }
 
 // Join returns a feed of the joined rows that match a query. Its resources are watched as long as the feed is open.
-func (h *Hub) Join(j Join, q Query) *Feed {
+func (h *Hub) Join(j Join, q feed.Query) *feed.Feed {
 	keys := []Key{j.Of}
 	for _, r := range j.With {
 		keys = append(keys, r.Key)
 	}
-	b := &joiner{Join: j, store: newStore()}
-	b.state.Store(&State{})
+	b := &joiner{Join: j, store: feed.NewStore()}
+	b.state.Store(&feed.State{})
 	d := Derive(h, keys, 0, b.build)
-	return newFeed(b.store, q, h.opt.MinPublish, func() State { return *b.state.Load() }, d.Close, func(build func(context.Context)) context.CancelFunc {
+	return feed.New(b.store, q, h.opt.MinPublish, func() feed.State { return *b.state.Load() }, d.Close, func(build func(context.Context)) context.CancelFunc {
 		return h.start("feed of a join", build)
-	}).begin()
+	}).Begin()
 }
 
 // joiner keeps the rows of a join up to date. Everything except the store and the state is used only by the building
 // goroutine.
 type joiner struct {
 	Join
-	store *Store
-	state atomic.Pointer[State]
-	of    map[string]Row     // by name
-	with  []map[string][]Row // for each relation, by the name of the owner
-	known []bool             // whether each relation has been read
-	ids   map[string]string  // IDs of the rows in the store, by the name of their object
+	store *feed.Store
+	state atomic.Pointer[feed.State]
+	of    map[string]feed.Row     // by name
+	with  []map[string][]feed.Row // for each relation, by the name of the owner
+	known []bool                  // whether each relation has been read
+	ids   map[string]string       // IDs of the rows in the store, by the name of their object
 }
 
 func (b *joiner) build(in Inputs) *struct{} {
 	full, rows := in.Changes(b.Of)
 	if full {
-		b.of, b.ids, b.with, b.known = map[string]Row{}, map[string]string{}, make([]map[string][]Row, len(b.With)), make([]bool, len(b.With))
+		b.of, b.ids, b.with, b.known = map[string]feed.Row{}, map[string]string{}, make([]map[string][]feed.Row, len(b.With)), make([]bool, len(b.With))
 	}
 	changed := map[string]bool{} // names whose rows have to be computed again
 	for before, after := range rows {
-		for _, r := range []Row{before, after} {
+		for _, r := range []feed.Row{before, after} {
 			if r != nil {
 				changed[NameOf(r)] = true
 			}
@@ -77,14 +79,14 @@ func (b *joiner) build(in Inputs) *struct{} {
 	}
 	for i, rel := range b.With {
 		if full {
-			b.with[i] = map[string][]Row{}
+			b.with[i] = map[string][]feed.Row{}
 		}
 		_, rows := in.Changes(rel.Key)
 		for before, after := range rows {
 			b.relate(i, before, after, changed)
 		}
 		phase := in.State(rel.Key).Phase
-		if known := phase == Live || phase == Stale; known != b.known[i] {
+		if known := phase == feed.Live || phase == feed.Stale; known != b.known[i] {
 			b.known[i] = known
 			for name := range b.of {
 				changed[name] = true
@@ -93,19 +95,19 @@ func (b *joiner) build(in Inputs) *struct{} {
 	}
 	worst := in.State(b.Of)
 	for _, rel := range b.With {
-		if st := in.State(rel.Key); !rel.Optional && badness(st.Phase) > badness(worst.Phase) {
+		if st := in.State(rel.Key); !rel.Optional && feed.Badness(st.Phase) > feed.Badness(worst.Phase) {
 			worst = st
 		}
 	}
 	b.publish(full, changed)
 	if was := b.state.Swap(&worst); *was != worst { // only now, so that a live list never lacks its rows
-		b.store.pokeAll()
+		b.store.PokeAll()
 	}
 	return nil
 }
 
 // relate removes the row before from its owners, and adds after to its own. Either may be nil.
-func (b *joiner) relate(i int, before, after Row, changed map[string]bool) {
+func (b *joiner) relate(i int, before, after feed.Row, changed map[string]bool) {
 	if before != nil {
 		for _, name := range b.With[i].Owners(before) {
 			rows := b.with[i][name]
@@ -128,14 +130,14 @@ func (b *joiner) relate(i int, before, after Row, changed map[string]bool) {
 
 // publish computes the rows of the changed names, or all rows if full is true.
 func (b *joiner) publish(full bool, changed map[string]bool) {
-	fresh, gone := []Row{}, []string{}
+	fresh, gone := []feed.Row{}, []string{}
 	for name := range changed {
-		var row Row
+		var row feed.Row
 		if r := b.of[name]; r != nil {
-			related := make([][]Row, len(b.With))
+			related := make([][]feed.Row, len(b.With))
 			for i := range related {
 				if related[i] = b.with[i][name]; related[i] == nil && b.known[i] {
-					related[i] = []Row{}
+					related[i] = []feed.Row{}
 				}
 			}
 			row = b.Row(r, related)
@@ -150,8 +152,8 @@ func (b *joiner) publish(full bool, changed map[string]bool) {
 		}
 	}
 	if full {
-		b.store.replaceRows(fresh)
+		b.store.ReplaceRows(fresh)
 		return
 	}
-	b.store.change(gone, fresh)
+	b.store.Change(gone, fresh)
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // spot is a row of a join.
@@ -21,7 +22,7 @@ func (s *spot) GetNamespace() string { return "" }
 func (s *spot) GetName() string      { return s.name }
 
 // seen returns the names that a feed shows, in order.
-func seen(s *Snapshot) string {
+func seen(s *feed.Snapshot) string {
 	var out []string
 	for _, r := range s.All() {
 		out = append(out, r.(*spot).name+"="+r.(*spot).text)
@@ -40,7 +41,7 @@ func TestIncrementalJoinEqualsFullJoin(t *testing.T) {
 			t.Fatal(err)
 		}
 		nodes, pods := Key{GVR: Nodes()}, Key{GVR: Pods()}
-		names := func(rows []Row) string {
+		names := func(rows []feed.Row) string {
 			var out []string
 			for _, r := range rows {
 				out = append(out, r.GetName())
@@ -48,8 +49,8 @@ func TestIncrementalJoinEqualsFullJoin(t *testing.T) {
 			slices.Sort(out)
 			return strings.Join(out, ",")
 		}
-		j := Join{Of: nodes, With: []Relation{{Key: pods, Owners: func(r Row) []string { return []string{"/" + r.(*PodRow).Node} }}},
-			Row: func(r Row, related [][]Row) Row {
+		j := Join{Of: nodes, With: []Relation{{Key: pods, Owners: func(r feed.Row) []string { return []string{"/" + r.(*PodRow).Node} }}},
+			Row: func(r feed.Row, related [][]feed.Row) feed.Row {
 				if r.GetName() == "n0" {
 					return nil
 				}
@@ -58,27 +59,27 @@ func TestIncrementalJoinEqualsFullJoin(t *testing.T) {
 				}
 				return &spot{r.GetName(), names(related[0])}
 			}}
-		f := h.Join(j, Query{})
+		f := h.Join(j, feed.Query{})
 		defer f.Close()
-		stores := map[Key]*Store{nodes: h.sourceOf(nodes).store, pods: h.sourceOf(pods).store}
+		stores := map[Key]*feed.Store{nodes: h.sourceOf(nodes).store, pods: h.sourceOf(pods).store}
 		rnd := rand.New(rand.NewPCG(7, 7))
 		for range 200 {
 			for range rnd.IntN(12) {
-				store, row := stores[nodes], Row(&NodeRow{Meta: Meta{Name: fmt.Sprint("n", rnd.IntN(5))}})
+				store, row := stores[nodes], feed.Row(&NodeRow{Meta: Meta{Name: fmt.Sprint("n", rnd.IntN(5))}})
 				if rnd.IntN(3) > 0 {
 					name := fmt.Sprint("p", rnd.IntN(30))
 					store, row = stores[pods], &PodRow{Meta: Meta{Namespace: "shop", Name: name, UID: name}, Node: fmt.Sprint("n", rnd.IntN(5))}
 				}
 				if rnd.IntN(3) == 0 {
-					store.remove(row)
+					store.Remove(row)
 				} else {
-					store.put(row)
+					store.Put(row)
 				}
 			}
-			<-time.After(4 * MinPublish)
+			<-time.After(4 * feed.MinPublish)
 			want := map[string]bool{}
-			for _, n := range stores[nodes].all() {
-				on := slices.DeleteFunc(stores[pods].all(), func(p Row) bool { return p.(*PodRow).Node != n.GetName() })
+			for _, n := range stores[nodes].All() {
+				on := slices.DeleteFunc(stores[pods].All(), func(p feed.Row) bool { return p.(*PodRow).Node != n.GetName() })
 				if n.GetName() != "n0" {
 					want[n.GetName()+"="+names(on)] = true
 				}
@@ -102,18 +103,18 @@ func TestJoinWithinAResource(t *testing.T) {
 		}
 		pods := Key{GVR: Pods()}
 		before := map[string][]string{"b": {"shop/a"}, "c": {"shop/b"}}
-		f := h.Join(Join{Of: pods, With: []Relation{{Key: pods, Owners: func(r Row) []string { return before[r.GetName()] }}}, Row: func(r Row, next [][]Row) Row {
+		f := h.Join(Join{Of: pods, With: []Relation{{Key: pods, Owners: func(r feed.Row) []string { return before[r.GetName()] }}}, Row: func(r feed.Row, next [][]feed.Row) feed.Row {
 			if len(next[0]) > 0 {
 				return nil
 			}
 			return r
-		}}, Query{})
+		}}, feed.Query{})
 		defer f.Close()
 		store := h.sourceOf(pods).store
 		for _, name := range []string{"a", "b", "c"} {
-			<-time.After(4 * MinPublish)
-			store.put(&PodRow{Meta: Meta{Namespace: "shop", Name: name, UID: name}})
-			<-time.After(4 * MinPublish)
+			<-time.After(4 * feed.MinPublish)
+			store.Put(&PodRow{Meta: Meta{Namespace: "shop", Name: name, UID: name}})
+			<-time.After(4 * feed.MinPublish)
 			if s := f.Snapshot(); s.Len() != 1 || s.Row(0).GetName() != name {
 				t.Errorf("after %s there are %d rows", name, s.Len())
 			}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"fathom/watchers/feed"
 )
 
 // podContainersKind is how a pod is read whose containers are shown.
@@ -17,8 +19,8 @@ var podContainersKind = declare(kind{Resource: podKind.Resource}, (*Projector).p
 // PodContainers is a single pod with its containers.
 type PodContainers struct {
 	Meta
-	Names      Names // of its containers
-	Containers []Row // of type *ContainerRow
+	Names      Names      // of its containers
+	Containers []feed.Row // of type *ContainerRow
 }
 
 // ContainerGroup says what a container is for.
@@ -88,23 +90,23 @@ func (r *ContainerRow) Exit() string {
 }
 
 // Containers returns a feed of the containers of a pod. Its rows are of type *ContainerRow.
-func (h *Hub) Containers(namespace, pod string, q Query) *Feed {
-	key, store := Key{GVR: Pods(), Namespace: namespace, Name: pod}, newStore()
-	var state atomic.Pointer[State]
-	state.Store(&State{})
+func (h *Hub) Containers(namespace, pod string, q feed.Query) *feed.Feed {
+	key, store := Key{GVR: Pods(), Namespace: namespace, Name: pod}, feed.NewStore()
+	var state atomic.Pointer[feed.State]
+	state.Store(&feed.State{})
 	d := Derive(h, []Key{key}, 0, func(in Inputs) *struct{} {
 		st := in.State(key) // before the rows: if it is live, they are there
-		var rows []Row
+		var rows []feed.Row
 		for _, r := range in.Rows(key) {
 			rows = append(rows, r.(*PodContainers).Containers...)
 		}
 		state.Store(&st)
-		store.replaceRows(rows)
+		store.ReplaceRows(rows)
 		return nil
 	})
-	return newFeed(store, q, h.opt.MinPublish, func() State { return *state.Load() }, d.Close, func(build func(context.Context)) context.CancelFunc {
+	return feed.New(store, q, h.opt.MinPublish, func() feed.State { return *state.Load() }, d.Close, func(build func(context.Context)) context.CancelFunc {
 		return h.start("feed of containers", build)
-	}).begin()
+	}).Begin()
 }
 
 func (p *Projector) podContainers(o *corev1.Pod) *PodContainers {

@@ -9,6 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
+
+	"fathom/watchers/feed"
 )
 
 // meshedPod has a container of each group, and one that keeps crashing.
@@ -89,7 +91,7 @@ func TestContainersAreWatched(t *testing.T) {
 	p := meshedPod(time.Now())
 	events <- event("ADDED", p)
 	events <- listEnd("1")
-	f := a.hub(Options{}).Containers("shop", "web", Query{})
+	f := a.hub(Options{}).Containers("shop", "web", feed.Query{})
 	defer f.Close()
 	eventually(t, f, "five containers", live(5))
 	p = p.DeepCopy()

@@ -7,6 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/watchers/feed"
 )
 
 var nodeKind = declare(kind{
@@ -55,7 +57,7 @@ func (t Taint) String() string {
 }
 
 // WithPods returns a copy of the node with the number of its pods. A nil slice means that the pods are not known.
-func (n *NodeRow) WithPods(pods []Row) *NodeRow {
+func (n *NodeRow) WithPods(pods []feed.Row) *NodeRow {
 	if pods == nil {
 		return n
 	}

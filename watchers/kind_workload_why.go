@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"fathom/watchers/feed"
 )
 
 // InTrouble reports whether a pod may explain why its workload lacks one. Unlike [PodRow.CrashLooping], it does not
@@ -51,7 +53,7 @@ func (w *WorkloadRow) Explained(pods []*PodRow, now time.Time) *WorkloadRow {
 		case order < 0:
 			worst, alike = p, 1
 		case order == 0:
-			if alike++; compareDefault(p, worst) < 0 {
+			if alike++; feed.CompareDefault(p, worst) < 0 {
 				worst = p
 			}
 		}

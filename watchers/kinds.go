@@ -4,6 +4,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/cluster"
+	"fathom/watchers/feed"
 )
 
 // Key identifies what a source watches: a resource, in one namespace, in several, or in all (see [Several]). With a Name,
@@ -36,7 +37,7 @@ type kind struct {
 	Resource
 	cut   cut // the fields that rows do not need; see encoded.go
 	empty func() message
-	row   func(*Projector, message) Row
+	row   func(*Projector, message) feed.Row
 }
 
 // kinds lists all declarations.
@@ -49,9 +50,9 @@ var kinds = []*kind{
 func declare[O any, P interface {
 	*O
 	message
-}, R Row](k kind, row func(*Projector, P) R) *kind {
+}, R feed.Row](k kind, row func(*Projector, P) R) *kind {
 	k.empty = func() message { return P(new(O)) }
-	k.row = func(p *Projector, o message) Row { return row(p, o.(P)) }
+	k.row = func(p *Projector, o message) feed.Row { return row(p, o.(P)) }
 	if k.cut == nil {
 		k.cut = cut{}
 	}

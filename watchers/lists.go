@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 var (
@@ -29,7 +30,7 @@ const (
 
 // page is one page of a list, as rows.
 type page struct {
-	rows []Row
+	rows []feed.Row
 	metav1.ListMeta
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // Pauses between attempts to open a stream, and between checks of a waiting container.
@@ -109,10 +110,10 @@ func (f *follower) next(ctx context.Context, err error) (now, over bool) {
 				s.finish(p, gone)
 				return false, true
 			}
-			s.setState(p, State{Phase: Live, Since: since, Doing: "the pod is gone", Why: "the next one of its name will be followed"})
+			s.setState(p, feed.State{Phase: feed.Live, Since: since, Doing: "the pod is gone", Why: "the next one of its name will be followed"})
 		case perr != nil:
 			if err == nil {
-				s.setState(p, State{Phase: Stale, Since: f.lost, Why: explain(perr)})
+				s.setState(p, feed.State{Phase: feed.Stale, Since: f.lost, Why: explain(perr)})
 				return false, false
 			}
 			return false, f.failed(err)
@@ -151,13 +152,13 @@ func (f *follower) idle(pod *corev1.Pod, c *container, since time.Time) (again, 
 	case pod.Spec.NodeName == "" && f.pos.last.IsZero():
 		// For a pod without a node, the API server returns an empty log that ends immediately.
 		f.pos.opened, f.lost = false, time.Time{}
-		s.setState(p, State{Phase: Connecting, Why: "the pod is not on a node yet"})
+		s.setState(p, feed.State{Phase: feed.Connecting, Why: "the pod is not on a node yet"})
 		return true, false
 	case f.end != nil:
-		s.setState(p, State{Phase: Live, Since: since, Doing: "not running", Why: exit(f.end) + "; waiting for the next start"})
+		s.setState(p, feed.State{Phase: feed.Live, Since: since, Doing: "not running", Why: exit(f.end) + "; waiting for the next start"})
 		return false, false
 	}
-	s.setState(p, State{Phase: Stale, Since: f.lost, Why: "the log stream ended; opening it again"})
+	s.setState(p, feed.State{Phase: feed.Stale, Since: f.lost, Why: "the log stream ended; opening it again"})
 	return time.Since(since) >= statusLag, false
 }
 
@@ -236,7 +237,7 @@ func (f *follower) stream(ctx context.Context, o *corev1.PodLogOptions) error {
 		}
 	}
 	pos.resume()
-	s.setState(p, State{Phase: Live, Since: time.Now()})
+	s.setState(p, feed.State{Phase: feed.Live, Since: time.Now()})
 	return f.read(ctx, body, again)
 }
 

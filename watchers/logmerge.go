@@ -4,12 +4,14 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
+
+	"fathom/watchers/feed"
 )
 
 // logPart is one container of a stream. Its state is guarded by the stream's lock; its queue has its own.
 type logPart struct {
 	name  string
-	state State
+	state feed.State
 	ended bool
 
 	q          *lineQueue

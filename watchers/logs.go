@@ -13,6 +13,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // Limits of a log stream.
@@ -62,7 +63,7 @@ type LogStream struct {
 	mu    sync.Mutex
 	names []string         // the containers to follow
 	parts []*logPart       // the containers that are or were followed
-	state State            // while the containers are not known yet
+	state feed.State       // while the containers are not known yet
 	told  map[podNews]bool // what was said about the pod
 }
 
@@ -74,9 +75,9 @@ func (h *Hub) OpenLogs(opt LogOptions) *LogStream {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	s := &LogStream{g: h.g.Child(), opt: opt, state: State{Phase: Connecting, Since: time.Now()}}
+	s := &LogStream{g: h.g.Child(), opt: opt, state: feed.State{Phase: feed.Connecting, Since: time.Now()}}
 	if h.closed || h.api == nil {
-		s.state = State{Phase: Unsupported, Since: time.Now(), Why: ErrNoKube.Error()}
+		s.state = feed.State{Phase: feed.Unsupported, Since: time.Now(), Why: ErrNoKube.Error()}
 		return s
 	}
 	s.kube = h.api.typed
@@ -165,43 +166,43 @@ func (s *LogStream) Ended() bool {
 // State is Live while every container's stream is open or has ended. It is Stale while one reconnects or the server
 // does not respond, Denied if access is refused, and Unsupported if the pod does not exist. Doing is set if no
 // container is running.
-func (s *LogStream) State() State {
+func (s *LogStream) State() feed.State {
 	h := s.opt.Health()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.parts) == 0 {
 		return s.state
 	}
-	worst, of, running := State{}, "", false
+	worst, of, running := feed.State{}, "", false
 	for i, p := range s.parts {
 		st := p.state
 		switch {
 		case p.ended:
 			st.Why = ""
-		case st.Phase == Live && h.Down:
-			st = State{Phase: Stale, Since: p.good(h), Why: h.Why}
-		case st.Phase == Live && st.Doing == "":
+		case st.Phase == feed.Live && h.Down:
+			st = feed.State{Phase: feed.Stale, Since: p.good(h), Why: h.Why}
+		case st.Phase == feed.Live && st.Doing == "":
 			running = true
 		}
 		if i == 0 || outweighs(st, worst) {
 			worst, of = st, p.name
 		}
 	}
-	if worst.Phase == Live && running && worst.Doing != "" { // other containers are running
+	if worst.Phase == feed.Live && running && worst.Doing != "" { // other containers are running
 		worst.Doing, worst.Why = "", worst.Doing+", "+worst.Why
 	}
-	if worst.Phase == Live && worst.Why != "" && len(s.parts) > 1 {
+	if worst.Phase == feed.Live && worst.Why != "" && len(s.parts) > 1 {
 		worst.Why = of + ": " + worst.Why
 	}
 	return worst
 }
 
 // outweighs reports whether a is worse than b. Of two stale states, the older one is worse.
-func outweighs(a, b State) bool {
-	switch d := badness(a.Phase) - badness(b.Phase); {
+func outweighs(a, b feed.State) bool {
+	switch d := feed.Badness(a.Phase) - feed.Badness(b.Phase); {
 	case d != 0:
 		return d > 0
-	case a.Phase == Stale:
+	case a.Phase == feed.Stale:
 		return a.Since.Before(b.Since)
 	}
 	return a.Why != "" && b.Why == ""
@@ -222,7 +223,7 @@ func (p *logPart) good(h Health) time.Time {
 func (s *LogStream) Close() { s.g.Stop() }
 
 // setState sets the state of a container, or of the stream while its containers are not known.
-func (s *LogStream) setState(p *logPart, st State) {
+func (s *LogStream) setState(p *logPart, st feed.State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p == nil {
@@ -275,7 +276,7 @@ func (s *LogStream) begin(names []string, n int) {
 	s.names = names
 	share := min(len(names), maxLogStreams)
 	for i := len(s.parts); i < n; i++ {
-		p := &logPart{name: names[i], q: newLineQueue(max(logLines/share, 2000), logBytes/share), state: State{Phase: Connecting, Since: time.Now()}}
+		p := &logPart{name: names[i], q: newLineQueue(max(logLines/share, 2000), logBytes/share), state: feed.State{Phase: feed.Connecting, Since: time.Now()}}
 		p.hold(time.Second)
 		s.parts = append(s.parts, p)
 	}
@@ -283,16 +284,16 @@ func (s *LogStream) begin(names []string, n int) {
 
 // fail records an error, and returns whether retrying is pointless.
 func (s *LogStream) fail(p *logPart, verb string, err error, since time.Time) bool {
-	st := State{Phase: Connecting, Since: time.Now(), Why: explain(err), Resource: "pods/log"}
+	st := feed.State{Phase: feed.Connecting, Since: time.Now(), Why: explain(err), Resource: "pods/log"}
 	if !since.IsZero() {
-		st.Phase, st.Since = Stale, since
+		st.Phase, st.Since = feed.Stale, since
 	}
 	final := true
 	switch {
 	case isDenied(err):
-		st.Phase, st.Verb = Denied, verb
+		st.Phase, st.Verb = feed.Denied, verb
 	case apierrors.IsNotFound(err):
-		st.Phase = Unsupported
+		st.Phase = feed.Unsupported
 	default:
 		final = false
 	}
@@ -309,7 +310,7 @@ func (s *LogStream) finish(p *logPart, why string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p.ended = true
-	p.state = State{Phase: Live, Since: time.Now(), Why: why}
+	p.state = feed.State{Phase: feed.Live, Since: time.Now(), Why: why}
 }
 
 // reconnected returns the first part of the note that a stream was reopened.

@@ -10,6 +10,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/watchers/feed"
 )
 
 // logServer serves the log of the container app. serve writes each stream, which ends when it returns. Streams are
@@ -143,7 +145,7 @@ func TestLogsAreStaleSinceTheStreamEnded(t *testing.T) {
 	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	within(t, func() string { return fmt.Sprintf("the second stream; %+v", s.State()) }, func() bool {
-		return opens.Load() == 2 && s.State().Phase == Live
+		return opens.Load() == 2 && s.State().Phase == feed.Live
 	})
 	a.handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
 		fail(w, 500, metav1.StatusReasonInternalError, "no kubelet")
@@ -152,7 +154,7 @@ func TestLogsAreStaleSinceTheStreamEnded(t *testing.T) {
 	close(release)
 	within(t, func() string { return fmt.Sprintf("stale since %v or later; %+v", quiet, s.State()) }, func() bool {
 		st := s.State()
-		return st.Phase == Stale && !st.Since.Before(quiet)
+		return st.Phase == feed.Stale && !st.Since.Before(quiet)
 	})
 }
 
@@ -171,7 +173,7 @@ func TestStaleLogsDoNotGetYounger(t *testing.T) {
 	collect(t, s, 1)
 	health.Store(&Health{Down: true, Why: "no answer", LastOK: time.Now()})
 	hung := s.State()
-	if hung.Phase != Stale || hung.Why != "no answer" {
+	if hung.Phase != feed.Stale || hung.Why != "no answer" {
 		t.Fatalf("while the server hangs: %+v", hung)
 	}
 	a.handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
@@ -179,7 +181,7 @@ func TestStaleLogsDoNotGetYounger(t *testing.T) {
 	})
 	close(release)
 	within(t, func() string { return fmt.Sprintf("the stream is broken; %+v", s.State()) }, func() bool { return s.State().Why != "no answer" })
-	if broken := s.State(); broken.Phase != Stale || !broken.Since.Equal(hung.Since) {
+	if broken := s.State(); broken.Phase != feed.Stale || !broken.Since.Equal(hung.Since) {
 		t.Errorf("stale since %v, then %+v", hung.Since, broken)
 	}
 }
@@ -203,7 +205,7 @@ func TestLogsContinueAfterTemporaryDenial(t *testing.T) {
 	})
 	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
-	within(t, func() string { return fmt.Sprintf("denied; %+v", s.State()) }, func() bool { return s.State().Phase == Denied })
+	within(t, func() string { return fmt.Sprintf("denied; %+v", s.State()) }, func() bool { return s.State().Phase == feed.Denied })
 	close(seen)
 	if lines, _ := collect(t, s, 0); texts(lines) != "one|two" {
 		t.Errorf("lines %q", texts(lines))

@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"fathom/watchers/feed"
 )
 
 // servePod serves a pod with one container, with the status after a number of restarts.
@@ -96,7 +98,7 @@ func TestRestartsAreNamed(t *testing.T) {
 	defer s.Close()
 	within(t, func() string { return fmt.Sprintf("waiting for the next start; %+v", s.State()) }, func() bool {
 		st := s.State()
-		return st.Phase == Live && st.Doing == "not running" && st.Why == "exit code 137 (OOMKilled); waiting for the next start"
+		return st.Phase == feed.Live && st.Doing == "not running" && st.Why == "exit code 137 (OOMKilled); waiting for the next start"
 	})
 	servePod(a, "u", 1, runsSince("2026-01-02T03:05:00Z"), killed)
 	follow(t, s, "one (app restarted at # after exit code 137 (OOMKilled))two ")

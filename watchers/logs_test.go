@@ -14,6 +14,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/watchers/feed"
 )
 
 const podPath = "/api/v1/namespaces/shop/pods/web"
@@ -94,24 +96,24 @@ func TestLogsResumeWithoutGapOrDouble(t *testing.T) {
 func TestLogStates(t *testing.T) {
 	a := newAPI(t)
 	h := a.hub(Options{})
-	until := func(s *LogStream, p Phase) {
+	until := func(s *LogStream, p feed.Phase) {
 		t.Helper()
 		defer s.Close()
 		within(t, func() string { return fmt.Sprintf("phase %v; is %+v", p, s.State()) }, func() bool { return s.State().Phase == p })
 	}
-	until(h.OpenLogs(LogOptions{Namespace: "shop", Pod: "nobody"}), Unsupported)
+	until(h.OpenLogs(LogOptions{Namespace: "shop", Pod: "nobody"}), feed.Unsupported)
 	logPod(a, corev1.ContainerState{})
 	a.handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) { fail(w, 403, metav1.StatusReasonForbidden, "no") })
-	until(h.OpenLogs(LogOptions{Namespace: "shop", Pod: "web"}), Denied)
+	until(h.OpenLogs(LogOptions{Namespace: "shop", Pod: "web"}), feed.Denied)
 	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) { stream(w, r, nil) })
 	s := h.OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
 	defer s.Close()
-	within(t, func() string { return "live" }, func() bool { return s.State().Phase == Live })
+	within(t, func() string { return "live" }, func() bool { return s.State().Phase == feed.Live })
 	a.stop() // the stream stays open
-	within(t, func() string { return "stale" }, func() bool { return s.State().Phase == Stale })
+	within(t, func() string { return "stale" }, func() bool { return s.State().Phase == feed.Stale })
 	a.cont()
-	within(t, func() string { return "live again" }, func() bool { return s.State().Phase == Live })
-	if st := NewHubOf(h.g, nil, Options{}).OpenLogs(LogOptions{}).State(); st.Phase != Unsupported {
+	within(t, func() string { return "live again" }, func() bool { return s.State().Phase == feed.Live })
+	if st := NewHubOf(h.g, nil, Options{}).OpenLogs(LogOptions{}).State(); st.Phase != feed.Unsupported {
 		t.Errorf("without a client: %+v", st)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // maxSetStreams limits how many containers of a [LogSet] are followed at once.
@@ -20,13 +21,13 @@ const leaving = 10 * time.Second
 
 // LogSetOptions selects the pods whose logs are read together.
 type LogSetOptions struct {
-	Namespace string         // if empty, all namespaces
-	Within    Within         // the part of the selection that an index can answer
-	Match     func(Row) bool // the rest; nil matches every pod
-	Container string         // read only the containers with this name; if empty, all
-	Previous  bool           // read the previous runs of containers that were restarted
-	Since     time.Duration  // as in LogOptions
-	Tail      int64          // as in LogOptions, but the lines are shared by the pods that are there at first
+	Namespace string              // if empty, all namespaces
+	Within    feed.Within         // the part of the selection that an index can answer
+	Match     func(feed.Row) bool // the rest; nil matches every pod
+	Container string              // read only the containers with this name; if empty, all
+	Previous  bool                // read the previous runs of containers that were restarted
+	Since     time.Duration       // as in LogOptions
+	Tail      int64               // as in LogOptions, but the lines are shared by the pods that are there at first
 }
 
 // LogSet reads the logs of many pods in the order of time. All of its maps have pods by namespace/name. Pods join the set when they start, and leave it when they
@@ -35,12 +36,12 @@ type LogSet struct {
 	hub   *Hub
 	g     *run.Group
 	opt   LogSetOptions
-	feed  *Feed
+	feed  *feed.Feed
 	notes *logPart // what has happened to the set
 
 	mu      sync.Mutex
-	begun   bool      // the pods that were there at first have been added
-	shown   *Snapshot // the latest one that was looked at
+	begun   bool           // the pods that were there at first have been added
+	shown   *feed.Snapshot // the latest one that was looked at
 	there   map[string]*PodRow
 	pods    map[string]*logMember
 	read    map[string]string // the UIDs of pods whose logs were read to the end
@@ -64,7 +65,7 @@ func (h *Hub) OpenLogSet(opt LogSetOptions) *LogSet {
 	if h.api == nil {
 		return s
 	}
-	s.feed = h.Open(Key{GVR: Pods(), Namespace: opt.Namespace}, Query{Match: opt.Match, Within: opt.Within})
+	s.feed = h.Open(Key{GVR: Pods(), Namespace: opt.Namespace}, feed.Query{Match: opt.Match, Within: opt.Within})
 	s.g.Go("logs of a set of pods", s.run)
 	return s
 }
@@ -74,17 +75,17 @@ func (s *LogSet) run(ctx context.Context) {
 		for _, gone := range s.update(s.feed.Snapshot()) {
 			gone.Close()
 		}
-		if !run.Sleep(ctx, MinPublish, nil) {
+		if !run.Sleep(ctx, feed.MinPublish, nil) {
 			return
 		}
 	}
 }
 
 // update adds and removes pods, and returns the streams to close.
-func (s *LogSet) update(snap *Snapshot) (done []*LogStream) {
+func (s *LogSet) update(snap *feed.Snapshot) (done []*LogStream) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.begun && snap.State.Phase != Live && snap.State.Phase != Stale {
+	if !s.begun && snap.State.Phase != feed.Live && snap.State.Phase != feed.Stale {
 		return nil
 	}
 	changed := snap != s.shown
@@ -264,18 +265,18 @@ func (s *LogSet) Ended() bool { return false }
 
 // State is that of the list of pods while it is not live. Otherwise it is Live as long as one of the logs is, and Why
 // names a pod whose log cannot be read.
-func (s *LogSet) State() State {
+func (s *LogSet) State() feed.State {
 	if s.feed == nil {
-		return State{Phase: Unsupported, Why: ErrNoKube.Error()}
+		return feed.State{Phase: feed.Unsupported, Why: ErrNoKube.Error()}
 	}
 	list := s.feed.Snapshot().State
-	if list.Phase != Live {
+	if list.Phase != feed.Live {
 		return list
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.pods) == 0 {
-		st := State{Phase: Live, Since: list.Since, Doing: "not started"}
+		st := feed.State{Phase: feed.Live, Since: list.Since, Doing: "not started"}
 		switch {
 		case len(s.there) == 0:
 			st.Doing = "no pods"
@@ -286,7 +287,7 @@ func (s *LogSet) State() State {
 		}
 		return st
 	}
-	var worst State
+	var worst feed.State
 	live, of := false, ""
 	for name, m := range s.pods {
 		if m.Ended() {
@@ -294,18 +295,18 @@ func (s *LogSet) State() State {
 			continue
 		}
 		st := m.State()
-		live = live || st.Phase == Live
-		if st.Phase != Live && (of == "" || name < of) {
+		live = live || st.Phase == feed.Live
+		if st.Phase != feed.Live && (of == "" || name < of) {
 			worst, of = st, name
 		}
 	}
 	switch {
 	case of == "":
-		return State{Phase: Live, Since: list.Since}
+		return feed.State{Phase: feed.Live, Since: list.Since}
 	case live && worst.Why == "":
-		return State{Phase: Live, Since: list.Since}
+		return feed.State{Phase: feed.Live, Since: list.Since}
 	case live:
-		return State{Phase: Live, Since: list.Since, Why: of + ": " + worst.Why}
+		return feed.State{Phase: feed.Live, Since: list.Since, Why: of + ": " + worst.Why}
 	}
 	return worst
 }

@@ -8,13 +8,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
+
+	"fathom/watchers/feed"
 )
 
 // The memory that a displayed pod needs: its row, the store, and a sorted snapshot. The whole design depends on small
 // rows (an unstructured pod of this size takes 50 KB, and a typed one 18 KB), so this test limits their size.
 func TestBytesPerPod(t *testing.T) {
 	const n, most = 20_000, 560
-	f, store := still(t, Within{})
+	f, store := still(t, feed.Within{})
 	before := heapInUse()
 	for i := range n {
 		p := bigPod(i)
@@ -23,9 +25,9 @@ func TestBytesPerPod(t *testing.T) {
 		p.UID, p.Name, p.ResourceVersion = types.UID(fmt.Sprintf("8c0a9a3e-27a4-4c2f-9d0b-%012d", i)), fmt.Sprintf("%s-7d9f8b6c5d-%05d", app, i), fmt.Sprint(10_000_000+i)
 		p.Labels = map[string]string{"app": app, "pod-template-hash": "7d9f8b6c5d", "tier": "front"}
 		p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: app + "-7d9f8b6c5d", Controller: ptr.To(true)}}
-		store.put(rowOf(p))
+		store.Put(rowOf(p))
 	}
-	f.build()
+	f.Build()
 	after := heapInUse()
 	per := int64(after-before) / n
 	t.Logf("%d bytes per pod", per)

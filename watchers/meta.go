@@ -6,6 +6,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"fathom/watchers/feed"
 )
 
 // Meta is the metadata that every row of a Kubernetes object keeps. Annotations and managedFields are never kept, so a
@@ -32,7 +34,7 @@ func (m *Meta) ID() string {
 func (m *Meta) Base() *Meta { return m }
 
 // MetaOf returns the metadata of a row of a Kubernetes object, or nil for any other row.
-func MetaOf(r Row) *Meta {
+func MetaOf(r feed.Row) *Meta {
 	if b, ok := r.(interface{ Base() *Meta }); ok {
 		return b.Base()
 	}

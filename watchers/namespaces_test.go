@@ -9,6 +9,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/watchers/feed"
 )
 
 func TestSelects(t *testing.T) {
@@ -40,7 +42,7 @@ func TestSeveralNamespaces(t *testing.T) {
 			r.pods = map[string][]string{"shop": {"a"}, "team-a": {"a"}, "other": {"x"}}
 			r.grant("", true)
 			h := r.a.hub(calm(Options{DeniedRetry: 50 * time.Millisecond}))
-			f := h.Open(key, Query{})
+			f := h.Open(key, feed.Query{})
 			s := eventually(t, f, "two pods", live(2))
 			if where(s) != "shop/a team-a/a" || s.State.Partial {
 				t.Errorf("rows %s, %+v", where(s), s.State)
@@ -49,14 +51,14 @@ func TestSeveralNamespaces(t *testing.T) {
 			r.pods["team-b"] = []string{"new"}
 			r.mu.Unlock()
 			r.events[""] <- expired()
-			eventually(t, f, "a new namespace", func(s *Snapshot) bool { return where(s) == "shop/a team-a/a team-b/new" })
+			eventually(t, f, "a new namespace", func(s *feed.Snapshot) bool { return where(s) == "shop/a team-a/a team-b/new" })
 
 			r.grant("", false)
 			for _, ns := range []string{"shop", "team-a", "team-b", "other"} {
 				r.grant(ns, true)
 			}
 			r.events[""] <- expired()
-			eventually(t, f, "only what is named", func(s *Snapshot) bool {
+			eventually(t, f, "only what is named", func(s *feed.Snapshot) bool {
 				return where(s) == "shop/a" && s.State.Partial && s.State.Why == "only shop: may not list namespaces, so others may match, too"
 			})
 			r.a.handle("/api/v1/namespaces", func(w http.ResponseWriter, _ *http.Request) {
@@ -66,8 +68,8 @@ func TestSeveralNamespaces(t *testing.T) {
 				}
 				reply(w, l)
 			})
-			eventually(t, f, "all that match", func(s *Snapshot) bool {
-				return where(s) == "shop/a team-a/a team-b/new" && s.State.Phase == Live && !s.State.Partial && s.State.Why == ""
+			eventually(t, f, "all that match", func(s *feed.Snapshot) bool {
+				return where(s) == "shop/a team-a/a team-b/new" && s.State.Phase == feed.Live && !s.State.Partial && s.State.Why == ""
 			})
 		})
 	}

@@ -16,6 +16,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/serializer/protobuf"
 	"k8s.io/client-go/kubernetes/scheme"
+
+	"fathom/watchers/feed"
 )
 
 // calm uses the normal heartbeat interval. On a busy machine, a faster heartbeat would consider the server dead and
@@ -118,7 +120,7 @@ func TestServersThatDoNotStreamLists(t *testing.T) {
 			a := newAPI(t)
 			srv := &pagedPods{n: 1234, refuse: refuse, pod: func(i int) *corev1.Pod { return pod(fmt.Sprint("p", i), "5") }}
 			a.handle(podsPath, srv.ServeHTTP)
-			f := a.hub(calm(Options{Stall: 1500 * time.Millisecond})).Open(podsKey(), Query{})
+			f := a.hub(calm(Options{Stall: 1500 * time.Millisecond})).Open(podsKey(), feed.Query{})
 			eventually(t, f, "all", live(1234))
 			srv.mu.Lock()
 			defer srv.mu.Unlock()
@@ -144,7 +146,7 @@ func TestContinueTokenExpires(t *testing.T) {
 		return false
 	}
 	a.handle(podsPath, srv.ServeHTTP)
-	f := a.hub(calm(Options{PageSize: 10})).Open(podsKey(), Query{})
+	f := a.hub(calm(Options{PageSize: 10})).Open(podsKey(), feed.Query{})
 	s := eventually(t, f, "all", live(1000))
 	if expired.Load() != 2 || s.State.Why != "" {
 		t.Errorf("%d tokens expired, %+v", expired.Load(), s.State)
@@ -176,7 +178,7 @@ func TestContinueTokenAlwaysExpires(t *testing.T) {
 		return true
 	}
 	a.handle(podsPath, srv.ServeHTTP)
-	f := a.hub(calm(Options{PageSize: 10})).Open(podsKey(), Query{})
+	f := a.hub(calm(Options{PageSize: 10})).Open(podsKey(), feed.Query{})
 	s := eventually(t, f, "all", live(900))
 	if !strings.Contains(s.State.Why, "took too long") {
 		t.Errorf("%+v", s.State)
@@ -204,7 +206,7 @@ func TestFailedPageIsRetried(t *testing.T) {
 		return false
 	}
 	a.handle(podsPath, srv.ServeHTTP)
-	f := a.hub(calm(Options{PageSize: 10})).Open(podsKey(), Query{})
+	f := a.hub(calm(Options{PageSize: 10})).Open(podsKey(), feed.Query{})
 	eventually(t, f, "all", live(30))
 	if fmt.Sprint(srv.froms) != "[0 10 10 10 20]" {
 		t.Errorf("pages from %v", srv.froms)
@@ -244,10 +246,10 @@ func TestSlowPages(t *testing.T) {
 				}
 			}
 			a.handle(podsPath, srv.ServeHTTP)
-			f := a.hub(Options{PageSize: 5, Beat: 100 * time.Millisecond, BeatTimeout: 400 * time.Millisecond}).Open(podsKey(), Query{})
+			f := a.hub(Options{PageSize: 5, Beat: 100 * time.Millisecond, BeatTimeout: 400 * time.Millisecond}).Open(podsKey(), feed.Query{})
 			seen := map[int]bool{}
-			eventually(t, f, "all", func(s *Snapshot) bool {
-				if s.State.Phase == Connecting {
+			eventually(t, f, "all", func(s *feed.Snapshot) bool {
+				if s.State.Phase == feed.Connecting {
 					if s.State.Why != "" || s.State.Loaded < s.Len()-5 {
 						t.Errorf("%d rows, %+v", s.Len(), s.State)
 					}
@@ -268,15 +270,15 @@ func TestEventDoesNotReplaceHeartbeat(t *testing.T) {
 	a, events := newAPI(t), make(chan string)
 	servePods(a, 1, events)
 	h := a.hub(Options{})
-	f := h.Open(podsKey(), Query{})
+	f := h.Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(1))
 	a.handle("/livez", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
-	s := eventually(t, f, "stale", phase(Stale))
+	s := eventually(t, f, "stale", phase(feed.Stale))
 	since := s.State.Since
 	for i := range 50 { // over five heartbeats
 		events <- event("ADDED", pod(fmt.Sprint("late", i), fmt.Sprint(10+i)))
 		<-time.After(10 * time.Millisecond)
-		if st := f.Snapshot().State; st.Phase != Stale || !st.Since.Equal(since) {
+		if st := f.Snapshot().State; st.Phase != feed.Stale || !st.Since.Equal(since) {
 			t.Fatalf("event %d: %+v", i, st)
 		}
 	}
@@ -319,8 +321,8 @@ func TestMemoryOfAPagedList(t *testing.T) {
 	}
 	a.handle(podsPath, srv.ServeHTTP)
 	h := a.hub(calm(Options{MinPublish: time.Hour}))
-	h.Open(podsKey(), Query{})
-	for end := time.Now().Add(time.Minute); h.sourceOf(podsKey()).status.State().Phase != Live; <-time.After(5 * time.Millisecond) {
+	h.Open(podsKey(), feed.Query{})
+	for end := time.Now().Add(time.Minute); h.sourceOf(podsKey()).status.State().Phase != feed.Live; <-time.After(5 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("not within a minute: %+v", h.sourceOf(podsKey()).status.State())
 		}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
+
+	"fathom/watchers/feed"
 )
 
 // Options configures a Hub. Zero fields have defaults.
@@ -45,7 +47,7 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
-	o.MinPublish = cmp.Or(o.MinPublish, MinPublish)
+	o.MinPublish = cmp.Or(o.MinPublish, feed.MinPublish)
 	o.Grace = cmp.Or(o.Grace, 30*time.Second)
 	o.Beat = cmp.Or(o.Beat, time.Second)
 	o.BeatTimeout = cmp.Or(o.BeatTimeout, 1500*time.Millisecond)

@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/cluster"
+	"fathom/watchers/feed"
 )
 
 // Origin is a source of objects: an API server or, without one, etcd itself or a file. It returns encoded objects, in
@@ -33,7 +34,7 @@ type Origin interface {
 type Sink struct {
 	part      *part
 	listing   bool
-	rows      []Row      // from the list that is arriving
+	rows      []feed.Row // from the list that is arriving
 	reflector *reflector // used by the API server to keep its state between calls of Follow
 }
 
@@ -63,25 +64,25 @@ func (s *Sink) take(kind watch.EventType, obj []byte) error {
 	return err
 }
 
-func (s *Sink) change(kind watch.EventType, row Row) {
+func (s *Sink) change(kind watch.EventType, row feed.Row) {
 	gone := kind == watch.Deleted
 	switch {
 	case !Selects(s.part.src.key.Namespace, row.GetNamespace()): // all namespaces are read, to see some
 	case s.listing && gone:
-		s.rows = slices.DeleteFunc(s.rows, func(r Row) bool { return r.ID() == row.ID() })
+		s.rows = slices.DeleteFunc(s.rows, func(r feed.Row) bool { return r.ID() == row.ID() })
 	case s.listing:
 		s.rows = append(s.rows, row)
-		s.part.rows.preview(row)
+		s.part.rows.Preview(row)
 	case gone:
-		s.part.rows.remove(row)
+		s.part.rows.Remove(row)
 	default:
-		s.part.rows.put(row)
+		s.part.rows.Put(row)
 	}
 	s.part.status.event()
 }
 
 func (s *Sink) replace() {
-	s.part.rows.replace(s.rows)
+	s.part.rows.Replace(s.rows)
 	s.listing, s.rows = false, nil
 }
 

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"fathom/watchers/feed"
 )
 
 // warnWindow is how far back the overview counts warnings.
@@ -83,7 +85,7 @@ func (b *overviewBuilder) build(in Inputs) *Overview {
 	}
 	missing := func(w *WorkloadRow) int32 { return max(w.Desired-w.Ready, crashing[w.ObjectName()]) }
 	slices.SortFunc(o.Short, func(a, b *WorkloadRow) int {
-		return cmp.Or(cmp.Compare(failing(a), failing(b)), cmp.Compare(missing(b), missing(a)), compareDefault(a, b), cmp.Compare(a.Kind, b.Kind))
+		return cmp.Or(cmp.Compare(failing(a), failing(b)), cmp.Compare(missing(b), missing(a)), feed.CompareDefault(a, b), cmp.Compare(a.Kind, b.Kind))
 	})
 	o.Short = slices.Clone(o.Short[:min(TopN, len(o.Short))])
 	for i, w := range o.Short {
@@ -94,7 +96,7 @@ func (b *overviewBuilder) build(in Inputs) *Overview {
 	return o
 }
 
-func (b *overviewBuilder) addNamespaces(rows []Row) {
+func (b *overviewBuilder) addNamespaces(rows []feed.Row) {
 	b.namespaces, b.ending = 0, nil
 	for _, r := range rows {
 		n, ok := r.(*NamespaceRow)
@@ -109,7 +111,7 @@ func (b *overviewBuilder) addNamespaces(rows []Row) {
 	slices.Sort(b.ending)
 }
 
-func (o *Overview) addNodes(rows []Row) {
+func (o *Overview) addNodes(rows []feed.Row) {
 	for _, r := range rows {
 		n, ok := r.(*NodeRow)
 		if !ok {

@@ -5,6 +5,8 @@ import (
 	"iter"
 	"slices"
 	"time"
+
+	"fathom/watchers/feed"
 )
 
 // podTally counts pods, updated one change at a time.
@@ -24,7 +26,7 @@ type problemPods struct {
 	first *PodRow // the first by namespace and name, so that it is always the same one; nil if it has to be looked up
 }
 
-func (t *podTally) apply(full bool, each iter.Seq2[Row, Row]) {
+func (t *podTally) apply(full bool, each iter.Seq2[feed.Row, feed.Row]) {
 	if full {
 		*t = podTally{problems: map[string]*problemPods{}, loops: map[*PodRow]struct{}{}, troubled: map[ObjectName]map[*PodRow]struct{}{}}
 	}
@@ -88,7 +90,7 @@ func (t *podTally) classify(p *PodRow, n int) {
 	}
 	switch {
 	case n > 0:
-		if len(g.pods) == 0 || g.first != nil && compareDefault(p, g.first) < 0 {
+		if len(g.pods) == 0 || g.first != nil && feed.CompareDefault(p, g.first) < 0 {
 			g.first = p
 		}
 		g.pods[p] = struct{}{}
@@ -128,7 +130,7 @@ func (t *podTally) counts(now time.Time) PodCounts {
 			delete(t.loops, p)
 			t.classify(p, 1)
 			continue
-		case loop.First == nil || compareDefault(p, loop.First) < 0:
+		case loop.First == nil || feed.CompareDefault(p, loop.First) < 0:
 			loop.First = p
 		}
 		loop.Count++
@@ -138,14 +140,14 @@ func (t *podTally) counts(now time.Time) PodCounts {
 	for word, g := range t.problems {
 		if g.first == nil {
 			for p := range g.pods {
-				if g.first == nil || compareDefault(p, g.first) < 0 {
+				if g.first == nil || feed.CompareDefault(p, g.first) < 0 {
 					g.first = p
 				}
 			}
 		}
 		if word == statusCrashLoop {
 			loop.Count += len(g.pods)
-			if loop.First == nil || compareDefault(g.first, loop.First) < 0 {
+			if loop.First == nil || feed.CompareDefault(g.first, loop.First) < 0 {
 				loop.First = g.first
 			}
 			continue
@@ -179,7 +181,7 @@ type workloadTally struct {
 	all   map[ObjectName]*WorkloadRow
 }
 
-func (t *workloadTally) apply(full bool, each iter.Seq2[Row, Row]) {
+func (t *workloadTally) apply(full bool, each iter.Seq2[feed.Row, feed.Row]) {
 	if full {
 		*t = workloadTally{short: map[*WorkloadRow]struct{}{}, all: map[ObjectName]*WorkloadRow{}}
 	}
@@ -202,7 +204,7 @@ func (t *workloadTally) apply(full bool, each iter.Seq2[Row, Row]) {
 }
 
 // addEvents updates the warnings.
-func (b *overviewBuilder) addEvents(full bool, each iter.Seq2[Row, Row]) {
+func (b *overviewBuilder) addEvents(full bool, each iter.Seq2[feed.Row, feed.Row]) {
 	if full {
 		b.warnings = map[*EventRow]struct{}{}
 	}

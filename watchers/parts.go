@@ -10,6 +10,8 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/watchers/feed"
 )
 
 // A user who may not list a resource in all namespaces can often list it in some. While the cluster-wide list is
@@ -29,7 +31,7 @@ type union struct {
 }
 
 // denied is called after an attempt that was denied, or for a resource that does not exist.
-func (p *part) denied(ctx context.Context, st State) {
+func (p *part) denied(ctx context.Context, st feed.State) {
 	s := p.src
 	switch {
 	case p != s.main:
@@ -38,7 +40,7 @@ func (p *part) denied(ctx context.Context, st State) {
 		if p.status.isSynced() || s.settled() {
 			p.rows.(*partRows).drop()
 		}
-	case st.Phase == Denied && p.namespace == "" && s.namespaced():
+	case st.Phase == feed.Denied && p.namespace == "" && s.namespaced():
 		s.fallBack(ctx)
 	}
 }
@@ -120,19 +122,19 @@ func (s *source) each(f func(*status)) {
 
 // state returns the worst state of the namespaces that may be read or, if there are none, own, the state of the
 // cluster-wide list.
-func (u *union) state(own State) State {
-	if own.Phase != Denied {
-		own = State{Phase: Denied, Since: own.Since, Why: own.Why, Verb: "list", Resource: u.src.status.resource}
+func (u *union) state(own feed.State) feed.State {
+	if own.Phase != feed.Denied {
+		own = feed.State{Phase: feed.Denied, Since: own.Since, Why: own.Why, Verb: "list", Resource: u.src.status.resource}
 	}
 	u.src.mu.Lock()
 	parts, total := slices.Clone(u.parts), u.total
 	u.src.mu.Unlock()
-	var out State
+	var out feed.State
 	var names, refused []string
 	loaded := 0
 	for _, p := range parts {
 		st := p.status.State()
-		if st.Phase == Denied || st.Phase == Unsupported {
+		if st.Phase == feed.Denied || st.Phase == feed.Unsupported {
 			refused = append(refused, p.namespace)
 			continue
 		}
@@ -145,9 +147,9 @@ func (u *union) state(own State) State {
 		return own
 	}
 	switch out.Phase {
-	case Connecting:
+	case feed.Connecting:
 		out.Loaded = loaded
-	case Live:
+	case feed.Live:
 		of, resource := u.src.key.Namespace, u.src.key.GVR.Resource
 		out.Partial = true
 		switch {
@@ -165,12 +167,14 @@ func (u *union) state(own State) State {
 }
 
 // worse reports whether a is a worse state than b, for the purpose of summarising the namespaces.
-func worse(a, b State) bool {
-	rank := func(s State) int { return slices.Index([]Phase{Live, Connecting, Stale}, s.Phase) }
+func worse(a, b feed.State) bool {
+	rank := func(s feed.State) int {
+		return slices.Index([]feed.Phase{feed.Live, feed.Connecting, feed.Stale}, s.Phase)
+	}
 	if ra, rb := rank(a), rank(b); ra != rb {
 		return ra > rb
 	}
-	return a.Phase == Stale && a.Since.Before(b.Since) || a.Phase == Live && a.Since.After(b.Since)
+	return a.Phase == feed.Stale && a.Since.Before(b.Since) || a.Phase == feed.Live && a.Since.After(b.Since)
 }
 
 // unionNote says how many of the namespaces are shown, and which.
@@ -193,19 +197,19 @@ func some(names []string) string {
 
 // wholeRows writes rows to the store for the part that reads all namespaces.
 type wholeRows struct {
-	*Store
+	*feed.Store
 	src *source
 }
 
-// replace replaces all rows. The other parts have ended before.
-func (w wholeRows) replace(list []Row) {
+// Replace replaces all rows. The other parts have ended before.
+func (w wholeRows) Replace(list []feed.Row) {
 	w.src.reunite()
-	w.Store.replace(list)
+	w.Store.Replace(list)
 }
 
 // partRows writes rows to the store for the part of one namespace.
 type partRows struct {
-	*Store
+	*feed.Store
 	part *part
 
 	mu    sync.Mutex
@@ -228,22 +232,22 @@ func (r *partRows) do(f func()) {
 	}
 }
 
-func (r *partRows) put(row Row)    { r.do(func() { r.Store.put(row) }) }
-func (r *partRows) remove(row Row) { r.do(func() { r.Store.remove(row) }) }
+func (r *partRows) Put(row feed.Row)    { r.do(func() { r.Store.Put(row) }) }
+func (r *partRows) Remove(row feed.Row) { r.do(func() { r.Store.Remove(row) }) }
 
-// replace replaces all rows of the namespace. If this is the first namespace that could be read, it also removes rows
+// Replace replaces all rows of the namespace. If this is the first namespace that could be read, it also removes rows
 // of other namespaces that are left from a time when all could be read.
-func (r *partRows) replace(list []Row) {
+func (r *partRows) Replace(list []feed.Row) {
 	r.do(func() {
 		r.whole = true
-		r.replaceNamespace(r.part.namespace, list)
+		r.ReplaceNamespace(r.part.namespace, list)
 	})
 	r.part.src.settle(r.part)
 	r.part.status.whole()
 }
 
 // drop removes the rows of the namespace.
-func (r *partRows) drop() { r.do(func() { r.replaceNamespace(r.part.namespace, nil) }) }
+func (r *partRows) drop() { r.do(func() { r.ReplaceNamespace(r.part.namespace, nil) }) }
 
 // settle removes the rows of namespaces without a part that keeps them, once the first part has read its namespace.
 // Parts that were denied keep none. Parts that are denied later notice it through settled; see denied.
@@ -258,11 +262,11 @@ func (s *source) settle(first *part) {
 	s.mu.Unlock()
 	names := []string{first.namespace}
 	for _, p := range parts {
-		if phase := p.status.State().Phase; phase != Denied && phase != Unsupported {
+		if phase := p.status.State().Phase; phase != feed.Denied && phase != feed.Unsupported {
 			names = append(names, p.namespace)
 		}
 	}
-	s.store.keepNamespaces(names)
+	s.store.KeepNamespaces(names)
 }
 
 // settled reports whether at least one part has read its namespace.
@@ -272,15 +276,15 @@ func (s *source) settled() bool {
 	return s.union != nil && s.union.whole.Load()
 }
 
-func (r *partRows) preview(row Row) {
+func (r *partRows) Preview(row feed.Row) {
 	r.do(func() {
 		if !r.whole {
-			r.Store.put(row)
+			r.Store.Put(row)
 		}
 	})
 }
 
-func (r *partRows) setColumns(c []TableColumn) { r.do(func() { r.Store.setColumns(c) }) }
+func (r *partRows) SetColumns(c []feed.TableColumn) { r.do(func() { r.Store.SetColumns(c) }) }
 
 // spaces caches which namespaces could be read one by one.
 type spaces struct {

@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"fathom/watchers/feed"
 )
 
 // rbac is a server of pods and virtual machines that grants access by namespace. The namespace "" means all of them.
@@ -142,7 +144,7 @@ func allKeys() map[string]Key {
 	return map[string]Key{"pods": podsKey(), "table": vm}
 }
 
-func where(s *Snapshot) string {
+func where(s *feed.Snapshot) string {
 	var out []string
 	for _, r := range s.All() {
 		out = append(out, r.GetNamespace()+"/"+r.GetName())
@@ -160,15 +162,15 @@ func TestFallBackToSingleNamespaces(t *testing.T) {
 			r.grant("shop", true)
 			r.grant("data", true)
 			h := r.a.hub(calm(Options{FallbackNamespaces: []string{"shop", "", "data", "shop", "secret"}, DeniedRetry: 100 * time.Millisecond}))
-			f := h.Open(key, Query{})
+			f := h.Open(key, feed.Query{})
 			s := eventually(t, f, "three pods", live(3))
 			if where(s) != "data/a shop/a shop/b" {
 				t.Errorf("rows %s", where(s))
 			}
-			s = eventually(t, f, "a note", func(s *Snapshot) bool {
+			s = eventually(t, f, "a note", func(s *feed.Snapshot) bool {
 				return s.State.Why == "only shop, data: may not list "+key.GVR.Resource+" in all namespaces"
 			})
-			if s.State.Phase != Live || !s.State.Partial {
+			if s.State.Phase != feed.Live || !s.State.Partial {
 				t.Errorf("%+v", s.State)
 			}
 			add := func(ns, name string) {
@@ -182,31 +184,31 @@ func TestFallBackToSingleNamespaces(t *testing.T) {
 				r.events[ns] <- event("ADDED", tab)
 			}
 			add("data", "b")
-			eventually(t, f, "an event of one namespace", func(s *Snapshot) bool { return where(s) == "data/a data/b shop/a shop/b" })
+			eventually(t, f, "an event of one namespace", func(s *feed.Snapshot) bool { return where(s) == "data/a data/b shop/a shop/b" })
 
 			r.mu.Lock()
 			r.pods["shop"] = []string{"c"} // one namespace is read again: only its rows change
 			r.mu.Unlock()
 			r.events["shop"] <- expired()
-			eventually(t, f, "shop read again", func(s *Snapshot) bool { return where(s) == "data/a data/b shop/c" })
+			eventually(t, f, "shop read again", func(s *feed.Snapshot) bool { return where(s) == "data/a data/b shop/c" })
 
 			r.grant("secret", true) // a namespace more
 			r.mu.Lock()
 			r.pods["secret"], r.pods["data"] = []string{"s"}, []string{"a", "b"}
 			r.mu.Unlock()
-			eventually(t, f, "secret too", func(s *Snapshot) bool {
+			eventually(t, f, "secret too", func(s *feed.Snapshot) bool {
 				return where(s) == "data/a data/b secret/s shop/c" && strings.HasPrefix(s.State.Why, "only shop, data, secret:")
 			})
 
 			r.grant("shop", false) // one less, noticed when its watch ends
 			r.events["shop"] <- expired()
-			eventually(t, f, "without shop", func(s *Snapshot) bool {
-				return where(s) == "data/a data/b secret/s" && strings.HasPrefix(s.State.Why, "only data, secret:") && s.State.Phase == Live
+			eventually(t, f, "without shop", func(s *feed.Snapshot) bool {
+				return where(s) == "data/a data/b secret/s" && strings.HasPrefix(s.State.Why, "only data, secret:") && s.State.Phase == feed.Live
 			})
 
 			r.grant("", true)
-			eventually(t, f, "all", func(s *Snapshot) bool {
-				return where(s) == "data/a data/b other/x secret/s shop/c" && s.State.Phase == Live && s.State.Why == "" && !s.State.Partial
+			eventually(t, f, "all", func(s *feed.Snapshot) bool {
+				return where(s) == "data/a data/b other/x secret/s shop/c" && s.State.Phase == feed.Live && s.State.Why == "" && !s.State.Partial
 			})
 			// Told until it is seen: on a busy machine a watch may be given up with the event in its hands, and this server, unlike a
 			// real one, does not tell the next watch what the last one missed.
@@ -236,8 +238,8 @@ func TestFallBackToSingleNamespaces(t *testing.T) {
 			r.grant("", false) // and back: what was seen of other namespaces goes
 			r.grant("shop", true)
 			r.events[""] <- expired()
-			eventually(t, f, "only some again", func(s *Snapshot) bool {
-				return strings.HasPrefix(s.State.Why, "only shop, data, secret:") && !strings.Contains(where(s), "other/") && s.State.Phase == Live
+			eventually(t, f, "only some again", func(s *feed.Snapshot) bool {
+				return strings.HasPrefix(s.State.Why, "only shop, data, secret:") && !strings.Contains(where(s), "other/") && s.State.Phase == feed.Live
 			})
 			r.mu.Lock()
 			defer r.mu.Unlock()
@@ -254,8 +256,8 @@ func TestNoNamespaceMayBeRead(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newRBAC(t, "shop")
 			h := r.a.hub(calm(Options{FallbackNamespaces: []string{"shop"}, DeniedRetry: 50 * time.Millisecond}))
-			f := h.Open(key, Query{})
-			s := eventually(t, f, "denied", phase(Denied))
+			f := h.Open(key, feed.Query{})
+			s := eventually(t, f, "denied", phase(feed.Denied))
 			if s.State.Verb != "list" || !strings.Contains(s.State.Why, `in ""`) {
 				t.Errorf("%+v", s.State)
 			}
@@ -290,7 +292,7 @@ func TestManyNamespaces(t *testing.T) {
 		reply(w, l)
 	})
 	h := r.a.hub(calm(Options{FallbackNamespaces: []string{"ns29", "ns28"}}))
-	s := eventually(t, h.Open(podsKey(), Query{}), "twenty", live(maxParts))
+	s := eventually(t, h.Open(podsKey(), feed.Query{}), "twenty", live(maxParts))
 	if s.State.Why != "only ns29, ns28, ns00 and 17 more (20 of 30 namespaces tried): may not list pods in all namespaces" {
 		t.Errorf("%q", s.State.Why)
 	}
@@ -310,15 +312,15 @@ func TestNoFallbackWithoutNamespaces(t *testing.T) {
 	r := newRBAC(t, "shop")
 	r.a.handle("/api/v1/nodes", func(w http.ResponseWriter, _ *http.Request) { fail(w, 403, metav1.StatusReasonForbidden, "no nodes") })
 	h := r.a.hub(calm(Options{FallbackNamespaces: []string{"shop"}}))
-	eventually(t, h.Open(Key{GVR: Nodes()}, Query{}), "denied", phase(Denied))
+	eventually(t, h.Open(Key{GVR: Nodes()}, feed.Query{}), "denied", phase(feed.Denied))
 	// A kind of which we do not know it: its path in a namespace is not there.
 	r.a.handle("/apis/example.io/v1/clusterthings", func(w http.ResponseWriter, _ *http.Request) { fail(w, 403, metav1.StatusReasonForbidden, "no") })
-	s := eventually(t, h.Open(crdKey("clusterthings"), Query{}), "denied", phase(Denied))
+	s := eventually(t, h.Open(crdKey("clusterthings"), feed.Query{}), "denied", phase(feed.Denied))
 	if s.State.Resource != "clusterthings.example.io" {
 		t.Errorf("%+v", s.State)
 	}
 	// One namespace that is denied stays so.
-	eventually(t, h.Open(Key{GVR: Pods(), Namespace: "shop"}, Query{}), "denied", phase(Denied))
+	eventually(t, h.Open(Key{GVR: Pods(), Namespace: "shop"}, feed.Query{}), "denied", phase(feed.Denied))
 }
 
 // If one of several namespaces fails, the whole list is stale, with the age of that namespace.
@@ -327,20 +329,20 @@ func TestUnionHasWorstState(t *testing.T) {
 	r.pods = map[string][]string{"shop": {"a"}, "data": {"b"}}
 	r.grant("shop", true)
 	r.grant("data", true)
-	f := r.a.hub(calm(Options{FallbackNamespaces: []string{"shop", "data"}})).Open(podsKey(), Query{})
+	f := r.a.hub(calm(Options{FallbackNamespaces: []string{"shop", "data"}})).Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(2))
 	r.a.handle("/api/v1/namespaces/data/pods", func(w http.ResponseWriter, _ *http.Request) {
 		fail(w, 500, metav1.StatusReasonInternalError, "etcd is ill")
 	})
 	r.events["data"] <- expired()
-	s := eventually(t, f, "stale", phase(Stale))
+	s := eventually(t, f, "stale", phase(feed.Stale))
 	if s.Len() != 2 || !strings.Contains(s.State.Why, "etcd is ill") {
 		t.Errorf("%d rows, %+v", s.Len(), s.State)
 	}
 	r.a.handle("/api/v1/namespaces/data/pods", r.serve("data"))
 	eventually(t, f, "live again", live(2))
 	r.a.stop()
-	eventually(t, f, "a hang is seen through the parts too", phase(Stale))
+	eventually(t, f, "a hang is seen through the parts too", phase(feed.Stale))
 	r.a.cont()
 	eventually(t, f, "live again", live(2))
 }
@@ -353,13 +355,13 @@ func TestNamespacesDeniedLaterLoseTheirRows(t *testing.T) {
 			r.pods = map[string][]string{"shop": {"a", "b"}, "data": {"x"}, "other": {"y"}}
 			r.grant("", true)
 			h := r.a.hub(calm(Options{FallbackNamespaces: []string{"shop", "data"}, DeniedRetry: 50 * time.Millisecond}))
-			f := h.Open(key, Query{})
-			eventually(t, f, "all of them", func(s *Snapshot) bool { return where(s) == "data/x other/y shop/a shop/b" })
+			f := h.Open(key, feed.Query{})
+			eventually(t, f, "all of them", func(s *feed.Snapshot) bool { return where(s) == "data/x other/y shop/a shop/b" })
 			r.grant("", false)
 			r.grant("shop", true)
 			r.events[""] <- expired()
-			s := eventually(t, f, "only what may be read", func(s *Snapshot) bool {
-				return s.State.Phase == Live && s.State.Partial && where(s) == "shop/a shop/b"
+			s := eventually(t, f, "only what may be read", func(s *feed.Snapshot) bool {
+				return s.State.Phase == feed.Live && s.State.Partial && where(s) == "shop/a shop/b"
 			})
 			if !strings.HasPrefix(s.State.Why, "only shop:") {
 				t.Errorf("%+v", s.State)

@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
+
+	"fathom/watchers/feed"
 )
 
 func somePod(name, node, phase, status string, class PodClass) *PodRow {
@@ -23,12 +25,12 @@ func someNode(name, zone string) *NodeRow {
 }
 
 // inputs returns the inputs of a first build.
-func inputs(t *testing.T, now time.Time, rows map[Key][]Row) Inputs {
+func inputs(t *testing.T, now time.Time, rows map[Key][]feed.Row) Inputs {
 	in := Inputs{srcs: map[Key]*source{}, Now: now}
 	for key, rs := range rows {
-		s := &source{store: newStore()}
+		s := &source{store: feed.NewStore()}
 		for _, r := range rs {
-			s.store.put(r)
+			s.store.Put(r)
 		}
 		in.srcs[key] = s
 	}
@@ -36,7 +38,7 @@ func inputs(t *testing.T, now time.Time, rows map[Key][]Row) Inputs {
 }
 
 func TestPlacement(t *testing.T) {
-	p := newPlacementBuilder("").build(inputs(t, time.Now(), map[Key][]Row{{GVR: Nodes()}: {someNode("n2", "z2"), someNode("n1", "z1"), someNode("n0", ""), someNode("n3", "z1")},
+	p := newPlacementBuilder("").build(inputs(t, time.Now(), map[Key][]feed.Row{{GVR: Nodes()}: {someNode("n2", "z2"), someNode("n1", "z1"), someNode("n0", ""), someNode("n3", "z1")},
 		podsKey(): {
 			somePod("b1", "n1", "Running", "Running", PodRunning), somePod("a1", "n1", "Running", "Running", PodRunning),
 			somePod("a2", "n1", "Succeeded", "Completed", PodCompleted), somePod("c1", "lost", "Running", "Unknown", PodUnknown),
@@ -68,8 +70,8 @@ func TestPlacement(t *testing.T) {
 func TestOverview(t *testing.T) {
 	k := overviewKeys("")
 	now := time.Now()
-	rows := map[Key][]Row{}
-	put := func(key Key, rs ...Row) { rows[key] = rs }
+	rows := map[Key][]feed.Row{}
+	put := func(key Key, rs ...feed.Row) { rows[key] = rs }
 	down := someNode("down", "z")
 	down.Ready, down.Cordoned = false, true
 	put(k.nodes, someNode("up", "z"), down)
@@ -115,15 +117,15 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 		return NewProjector().pod(o)
 	}
 	keys, b := overviewKeys(""), newOverviewBuilder("")
-	rows := map[Key][]Row{}
+	rows := map[Key][]feed.Row{}
 	for _, k := range keys.all() {
 		rows[k] = nil
 	}
-	rows[keys.pods] = []Row{pod(2, phases[0])}
-	rows[keys.statefulsets] = []Row{&WorkloadRow{Meta: Meta{Name: "web", UID: "w"}, Kind: "StatefulSet", Desired: 1, Ready: 1, Updated: 1, Available: 1}}
-	d := Derived[Overview]{in: inputs(t, now, rows), keys: keys.all(), subs: map[*source]*subscription{}}
+	rows[keys.pods] = []feed.Row{pod(2, phases[0])}
+	rows[keys.statefulsets] = []feed.Row{&WorkloadRow{Meta: Meta{Name: "web", UID: "w"}, Kind: "StatefulSet", Desired: 1, Ready: 1, Updated: 1, Available: 1}}
+	d := Derived[Overview]{in: inputs(t, now, rows), keys: keys.all(), subs: map[*source]*feed.Subscription{}}
 	for _, s := range d.in.srcs {
-		d.subs[s] = s.store.subscribe(make(chan struct{}, 1), Within{})
+		d.subs[s] = s.store.Subscribe(make(chan struct{}, 1), feed.Within{})
 	}
 	var short []*WorkloadRow
 	build := func(first bool) PodCounts {
@@ -137,7 +139,7 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 			ended.FinishedAt = metav1.NewTime(d.in.Now)
 		}
 		if i > 0 {
-			d.in.srcs[keys.pods].store.put(pod(int32(2+i/3), phases[i%3]))
+			d.in.srcs[keys.pods].store.Put(pod(int32(2+i/3), phases[i%3]))
 		}
 		c := build(i == 0)
 		if len(c.Problems) != 1 || c.Problems[0].Status != "CrashLoopBackOff" || c.Problems[0].Count != 1 || c.ByClass[PodFailing] != 1 || c.ByClass[PodRunning] != 0 {
@@ -150,12 +152,12 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 			t.Fatalf("phase %d: the workload is not among those that miss pods, with the reason: %+v", i, short)
 		}
 	}
-	d.in.srcs[keys.pods].store.put(pod(30, phases[0]))
+	d.in.srcs[keys.pods].store.Put(pod(30, phases[0]))
 	d.in.Now = d.in.Now.Add(CrashLoop)
 	if c := build(false); len(c.Problems) != 0 || c.ByClass[PodRunning] != 1 || c.ByClass[PodFailing] != 0 {
 		t.Errorf("ten minutes after the last crash: %+v", c)
 	}
-	d.in.srcs[keys.pods].store.remove(pod(30, phases[0]))
+	d.in.srcs[keys.pods].store.Remove(pod(30, phases[0]))
 	if c := build(false); c.Total != 0 || c.ByClass != (PodCounts{}).ByClass {
 		t.Errorf("after its deletion: %+v", c)
 	}
@@ -258,9 +260,9 @@ func TestDerivedFollowsItsSources(t *testing.T) {
 	p := DerivePlacement(h, "", func(p *Placement) *Placement { return p })
 	within(t, func() string { return fmt.Sprintf("two pending; %+v", p.Snapshot()) }, func() bool {
 		s := p.Snapshot()
-		return len(s.Value.Pending) == 2 && s.States[podsKey()].Phase == Live && s.States[Key{GVR: Nodes()}].Phase == Unsupported
+		return len(s.Value.Pending) == 2 && s.States[podsKey()].Phase == feed.Live && s.States[Key{GVR: Nodes()}].Phase == feed.Unsupported
 	})
-	if p.Snapshot().State.Phase != Unsupported { // nodes are missing: the picture says so
+	if p.Snapshot().State.Phase != feed.Unsupported { // nodes are missing: the picture says so
 		t.Errorf("state %+v", p.Snapshot().State)
 	}
 	events <- event("ADDED", pod("third", "9"))
@@ -294,7 +296,7 @@ func TestControlPlane(t *testing.T) {
 	if l := s.Leases[1]; l.Holder != "cp-1_abc" || !l.Expired() {
 		t.Errorf("lease %+v", l)
 	}
-	if s.State.Phase != Live {
+	if s.State.Phase != feed.Live {
 		t.Errorf("state %+v", s.State)
 	}
 }

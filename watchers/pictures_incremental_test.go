@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"testing"
 	"time"
+
+	"fathom/watchers/feed"
 )
 
 // The result of incremental builds does not depend on how the changes are distributed, and equals a build from scratch.
@@ -14,16 +16,16 @@ func TestPicturesUnderChange(t *testing.T) {
 		rnd := rand.New(rand.NewPCG(seed, 2))
 		now := time.Now().Truncate(time.Second)
 		over, placed := newOverviewBuilder(""), newPlacementBuilder("")
-		in := inputs(t, now, map[Key][]Row{})
-		subs := map[Key]*subscription{}
+		in := inputs(t, now, map[Key][]feed.Row{})
+		subs := map[Key]*feed.Subscription{}
 		for _, k := range over.keys.all() {
-			in.srcs[k] = &source{store: newStore()}
-			subs[k] = in.srcs[k].store.subscribe(make(chan struct{}, 1), Within{})
+			in.srcs[k] = &source{store: feed.NewStore()}
+			subs[k] = in.srcs[k].store.Subscribe(make(chan struct{}, 1), feed.Within{})
 		}
-		put := func(k Key, r Row, gone bool) {
+		put := func(k Key, r feed.Row, gone bool) {
 			store := in.srcs[k].store
-			if store.put(r); gone {
-				store.remove(r)
+			if store.Put(r); gone {
+				store.Remove(r)
 			}
 		}
 		for step := range 80 {
@@ -54,9 +56,9 @@ func TestPicturesUnderChange(t *testing.T) {
 				}
 			}
 			if rnd.IntN(20) == 0 {
-				in.srcs[over.keys.pods].store.setColumns([]TableColumn{{Name: fmt.Sprint(rnd.Int())}}) // all rows count as changed
+				in.srcs[over.keys.pods].store.SetColumns([]feed.TableColumn{{Name: fmt.Sprint(rnd.Int())}}) // all rows count as changed
 			}
-			d := Derived[Overview]{in: in, keys: over.keys.all(), subs: map[*source]*subscription{}}
+			d := Derived[Overview]{in: in, keys: over.keys.all(), subs: map[*source]*feed.Subscription{}}
 			for k, s := range in.srcs {
 				d.subs[s] = subs[k]
 			}

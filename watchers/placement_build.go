@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"fathom/watchers/feed"
 )
 
 // placementBuilder keeps the pods of every node, updated row by row. A change costs as much as its node and the node
@@ -66,7 +68,7 @@ func (b *placementBuilder) touch(name string) *NodePods {
 	return n
 }
 
-func (b *placementBuilder) node(before, after Row) {
+func (b *placementBuilder) node(before, after feed.Row) {
 	if old, ok := before.(*NodeRow); ok {
 		b.known--
 		b.dirtyZones[old.Zone] = struct{}{}
@@ -81,7 +83,7 @@ func (b *placementBuilder) node(before, after Row) {
 }
 
 // pod adds a pod to its node if n is 1, and removes it if n is -1.
-func (b *placementBuilder) pod(row Row, n int) {
+func (b *placementBuilder) pod(row feed.Row, n int) {
 	p, ok := row.(*PodRow)
 	if !ok {
 		return
@@ -168,7 +170,7 @@ func (b *placementBuilder) settle() {
 	if b.waiting {
 		pic.Pending = slices.Collect(maps.Keys(b.pending))
 		slices.SortFunc(pic.Pending, func(a, b *PodRow) int {
-			return cmp.Or(a.Created.Compare(b.Created), compareDefault(a, b), cmp.Compare(a.ID(), b.ID()))
+			return cmp.Or(a.Created.Compare(b.Created), feed.CompareDefault(a, b), cmp.Compare(a.ID(), b.ID()))
 		})
 	}
 	b.picture, b.dirty = pic, nil

@@ -10,6 +10,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/watchers/feed"
 )
 
 const podsPath = "/api/v1/pods"
@@ -35,7 +37,7 @@ func servePods(a *api, n int, events <-chan string) {
 func TestWatchListThenEvents(t *testing.T) {
 	a, events := newAPI(t), make(chan string, 9)
 	servePods(a, 3, events)
-	f := a.hub(Options{}).Open(podsKey(), Query{})
+	f := a.hub(Options{}).Open(podsKey(), feed.Query{})
 	s := eventually(t, f, "three pods", live(3))
 	if got := s.Row(1).GetName(); got != "web-1" {
 		t.Errorf("default order is by name, second row is %q", got)
@@ -48,7 +50,7 @@ func TestWatchListThenEvents(t *testing.T) {
 	events <- event("MODIFIED", p)
 	events <- event("DELETED", pod("web-0", "12"))
 	events <- event("ADDED", pod("web-9", "13"))
-	s = eventually(t, f, "web-1 running, web-0 gone, web-9 there", func(s *Snapshot) bool {
+	s = eventually(t, f, "web-1 running, web-0 gone, web-9 there", func(s *feed.Snapshot) bool {
 		i, ok := s.Find("uid-web-1")
 		_, gone := s.Find("uid-web-0")
 		_, come := s.Find("uid-web-9")
@@ -65,13 +67,13 @@ func TestWatchListThenEvents(t *testing.T) {
 func TestRowsShowWhileTheyLoad(t *testing.T) {
 	a, gate := newAPI(t), make(chan string, 2)
 	a.handle(podsPath, func(w http.ResponseWriter, r *http.Request) { stream(w, r, gate) })
-	f := a.hub(Options{}).Open(podsKey(), Query{})
+	f := a.hub(Options{}).Open(podsKey(), feed.Query{})
 	gate <- event("ADDED", pod("early", "1"))
-	s := eventually(t, f, "a preview", func(s *Snapshot) bool { return s.Len() == 1 })
-	if s.State.Phase != Connecting {
+	s := eventually(t, f, "a preview", func(s *feed.Snapshot) bool { return s.Len() == 1 })
+	if s.State.Phase != feed.Connecting {
 		t.Errorf("phase %v before the list is whole", s.State.Phase)
 	}
-	eventually(t, f, "loaded 1", func(s *Snapshot) bool { return s.State.Loaded == 1 })
+	eventually(t, f, "loaded 1", func(s *feed.Snapshot) bool { return s.State.Loaded == 1 })
 	gate <- listEnd("1")
 	eventually(t, f, "live", live(1))
 }
@@ -81,8 +83,8 @@ func TestDenied(t *testing.T) {
 	a.handle(podsPath, func(w http.ResponseWriter, _ *http.Request) {
 		fail(w, 403, metav1.StatusReasonForbidden, `pods is forbidden: User "eve" cannot list resource "pods"`)
 	})
-	f := a.hub(Options{}).Open(podsKey(), Query{})
-	s := eventually(t, f, "denied", phase(Denied))
+	f := a.hub(Options{}).Open(podsKey(), feed.Query{})
+	s := eventually(t, f, "denied", phase(feed.Denied))
 	if s.State.Verb != "list" || s.State.Resource != "pods" || !strings.Contains(s.State.Why, "eve") {
 		t.Errorf("state %+v", s.State)
 	}
@@ -92,14 +94,14 @@ func TestUnauthorizedIsNotDenied(t *testing.T) {
 	a := newAPI(t)
 	servePods(a, 1, nil)
 	h := a.hub(Options{})
-	f := h.Open(podsKey(), Query{})
+	f := h.Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(1))
 	a.handle(podsPath, func(w http.ResponseWriter, _ *http.Request) {
 		fail(w, 401, metav1.StatusReasonUnauthorized, "Unauthorized")
 	})
 	a.srv.CloseClientConnections()
-	s := eventually(t, f, "stale", func(s *Snapshot) bool {
-		return s.State.Phase == Stale && strings.Contains(s.State.Why, "401")
+	s := eventually(t, f, "stale", func(s *feed.Snapshot) bool {
+		return s.State.Phase == feed.Stale && strings.Contains(s.State.Why, "401")
 	})
 	if s.Len() != 1 {
 		t.Errorf("%d rows are left", s.Len())
@@ -108,8 +110,8 @@ func TestUnauthorizedIsNotDenied(t *testing.T) {
 
 func TestUnsupported(t *testing.T) {
 	a := newAPI(t)
-	f := a.hub(Options{}).Open(Key{GVR: CronJobs()}, Query{})
-	s := eventually(t, f, "unsupported", phase(Unsupported))
+	f := a.hub(Options{}).Open(Key{GVR: CronJobs()}, feed.Query{})
+	s := eventually(t, f, "unsupported", phase(feed.Unsupported))
 	if s.State.Resource != "cronjobs.batch" {
 		t.Errorf("state %+v", s.State)
 	}
@@ -144,7 +146,7 @@ func TestPagedListWhereListsAreNotStreamed(t *testing.T) {
 			reply(w, l)
 		}
 	})
-	f := a.hub(Options{PageSize: 2}).Open(podsKey(), Query{})
+	f := a.hub(Options{PageSize: 2}).Open(podsKey(), feed.Query{})
 	eventually(t, f, "six pods", live(6))
 	if n := lists.Load(); n != 3 {
 		t.Errorf("%d pages", n)
@@ -164,8 +166,8 @@ func TestListedButNotWatched(t *testing.T) {
 		l.Kind, l.APIVersion = "PodList", "v1"
 		reply(w, l)
 	})
-	f := a.hub(Options{Poll: 20 * time.Millisecond}).Open(podsKey(), Query{})
-	s := eventually(t, f, "live by polling", func(s *Snapshot) bool { return live(1)(s) && s.State.Why != "" })
+	f := a.hub(Options{Poll: 20 * time.Millisecond}).Open(podsKey(), feed.Query{})
+	s := eventually(t, f, "live by polling", func(s *feed.Snapshot) bool { return live(1)(s) && s.State.Why != "" })
 	if !strings.Contains(s.State.Why, "listed every 20ms") {
 		t.Errorf("why %q", s.State.Why)
 	}
@@ -175,7 +177,7 @@ func TestListedButNotWatched(t *testing.T) {
 func TestExpiredWatchReadsAgain(t *testing.T) {
 	a, events := newAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
-	f := a.hub(Options{}).Open(podsKey(), Query{})
+	f := a.hub(Options{}).Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(2))
 	servePods(a, 5, nil)
 	events <- event("ERROR", metav1.Status{
@@ -187,7 +189,7 @@ func TestExpiredWatchReadsAgain(t *testing.T) {
 func TestTornStreamResumesWhereItWas(t *testing.T) {
 	a, events := newAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
-	f := a.hub(Options{}).Open(podsKey(), Query{})
+	f := a.hub(Options{}).Open(podsKey(), feed.Query{})
 	events <- event("ADDED", pod("before", "8"))
 	eventually(t, f, "live", live(3)) // a watch that brought nothing and lasted less than a second is not resumed
 	servePods(a, 99, events)
@@ -204,13 +206,13 @@ func TestHangMakesStaleAndLiveAgain(t *testing.T) {
 	a, events := newAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
 	h := a.hub(Options{})
-	f := h.Open(podsKey(), Query{})
+	f := h.Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(2))
 	within(t, func() string { return "a first heartbeat" }, func() bool { return !h.Health().LastOK.IsZero() })
 
 	before := time.Now()
 	a.stop()
-	s := eventually(t, f, "stale", phase(Stale))
+	s := eventually(t, f, "stale", phase(feed.Stale))
 	if took := time.Since(before); took > time.Second {
 		t.Errorf("it took %v with heartbeats of 50 ms", took)
 	}
@@ -236,13 +238,13 @@ func TestASickEtcdIsNotAHang(t *testing.T) {
 	a := newAPI(t)
 	servePods(a, 1, nil)
 	h := a.hub(Options{})
-	f := h.Open(podsKey(), Query{})
+	f := h.Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(1))
 	a.handle("/livez", func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(500)
 		fmt.Fprint(w, "[+]ping ok\n[-]etcd failed: reason withheld")
 	})
-	s := eventually(t, f, "stale", phase(Stale))
+	s := eventually(t, f, "stale", phase(feed.Stale))
 	if !strings.Contains(s.State.Why, "etcd") {
 		t.Errorf("why %q", s.State.Why)
 	}
@@ -252,11 +254,11 @@ func TestNoServer(t *testing.T) {
 	a := newAPI(t)
 	servePods(a, 1, nil)
 	h := a.hub(Options{})
-	f := h.Open(podsKey(), Query{})
+	f := h.Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(1))
 	a.srv.Listener.Close()
 	a.srv.CloseClientConnections()
-	s := eventually(t, f, "stale", phase(Stale))
+	s := eventually(t, f, "stale", phase(feed.Stale))
 	if s.Len() != 1 || !strings.Contains(s.State.Why, "refused") {
 		t.Errorf("%d rows, %+v", s.Len(), s.State)
 	}
@@ -266,14 +268,14 @@ func TestSourcesAreSharedAndEndAfterGrace(t *testing.T) {
 	a := newAPI(t)
 	servePods(a, 1, nil)
 	h := a.hub(Options{Grace: 30 * time.Millisecond})
-	f, g := h.Open(podsKey(), Query{}), h.Open(podsKey(), Query{})
+	f, g := h.Open(podsKey(), feed.Query{}), h.Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(1))
 	eventually(t, g, "live", live(1))
 	if n := len(a.requests(podsPath)); n != 1 {
 		t.Errorf("two feeds made %d watches", n)
 	}
-	late := h.Open(podsKey(), Query{})
-	if s := late.Snapshot(); s.State.Phase == Live && s.Len() == 0 {
+	late := h.Open(podsKey(), feed.Query{})
+	if s := late.Snapshot(); s.State.Phase == feed.Live && s.Len() == 0 {
 		t.Error("a feed is live before it has the rows")
 	}
 	late.Close()
@@ -291,7 +293,7 @@ func TestHubWithoutServer(t *testing.T) {
 	h := a.hub(Options{})
 	h.Close()
 	h.Close()
-	if s := h.Open(podsKey(), Query{}).Snapshot(); s.State.Phase != Connecting {
+	if s := h.Open(podsKey(), feed.Query{}).Snapshot(); s.State.Phase != feed.Connecting {
 		t.Errorf("a closed hub's feed: %+v", s.State)
 	}
 }

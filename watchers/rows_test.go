@@ -1,6 +1,10 @@
 package watchers
 
-import "reflect"
+import (
+	"reflect"
+
+	"fathom/watchers/feed"
+)
 
 // byType are the kinds by the type of their objects.
 var byType = func() map[reflect.Type]*kind {
@@ -12,7 +16,7 @@ var byType = func() map[reflect.Type]*kind {
 }()
 
 // Project makes the row of an object that is decoded already.
-func (p *Projector) Project(obj any) (Row, bool) {
+func (p *Projector) Project(obj any) (feed.Row, bool) {
 	k, ok := byType[reflect.TypeOf(obj)]
 	if !ok {
 		return nil, false
@@ -24,7 +28,7 @@ func (p *Projector) Project(obj any) (Row, bool) {
 var sharing = NewProjector()
 
 // rowOf is the row of an object.
-func rowOf(obj any) Row {
+func rowOf(obj any) feed.Row {
 	row, _ := sharing.Project(obj)
 	return row
 }

@@ -11,6 +11,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/watchers/feed"
 )
 
 const (
@@ -46,7 +48,7 @@ func TestRowsWithoutSecrets(t *testing.T) {
 				map[string]any{"name": "URL", "type": "string"}, map[string]any{"name": "Login", "type": "string"}},
 			"rows": []any{map[string]any{"cells": []any{"vm", canary, "seen://app:" + canary + "@db", canaryJWT}, "object": map[string]any{"metadata": map[string]any{"name": "vm", "namespace": "shop", "uid": "u"}}}}})
 	})
-	s := eventually(t, a.hub(Options{}).Open(vmKey(), Query{}), "the machine", live(1))
+	s := eventually(t, a.hub(Options{}).Open(vmKey(), feed.Query{}), "the machine", live(1))
 	if cells := fmt.Sprint(s.Row(0).(*TableRow).Cells); tells(cells) || !strings.Contains(cells, "seen://app") {
 		t.Errorf("cells: %s", cells)
 	}
@@ -125,7 +127,7 @@ func TestColumnsAreMaskedByTheirField(t *testing.T) {
 			map[string]any{"name": "Secret", "jsonPath": ".spec.secretName"}, map[string]any{"name": "Authorization", "jsonPath": ".spec.authorization.type"},
 			map[string]any{"name": "Login", "jsonPath": ".spec.login.password"}, map[string]any{"name": "Key", "jsonPath": ".spec.apiKey.value"}}}}}})
 	})
-	s := eventually(t, a.hub(Options{}).Open(vmKey(), Query{}), "the machine", live(1))
+	s := eventually(t, a.hub(Options{}).Open(vmKey(), feed.Query{}), "the machine", live(1))
 	if got, want := fmt.Sprint(s.Row(0).(*TableRow).Cells), "[vm web-tls-cert simple-acl <masked, 20 bytes> <masked, 20 bytes>]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -181,7 +183,7 @@ func TestColumnsAreMaskedAsInTheYAML(t *testing.T) {
 			reply(w, map[string]any{"kind": "Table", "metadata": map[string]any{"resourceVersion": "1"}, "columnDefinitions": definitions,
 				"rows": []any{map[string]any{"cells": cells, "object": object}}})
 		})
-		s := eventually(t, a.hub(Options{}).Open(vmKey(), Query{}), "the machine", live(1))
+		s := eventually(t, a.hub(Options{}).Open(vmKey(), feed.Query{}), "the machine", live(1))
 		for i, c := range columns {
 			if got := s.Row(0).(*TableRow).Cells[i+1]; got != c.want {
 				t.Errorf("described %v, %s: got %v, want %v", described, c.path, got, c.want)

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"fathom/watchers/feed"
 )
 
 // mute serves a list of one object, and watches that deliver what happened before they were opened and then nothing,
@@ -67,7 +69,7 @@ func muteMachines() *mute {
 }
 
 // open opens a feed of pods, whose list is streamed, or of machines, which are read as a Table.
-func (m *mute) open(a *api) *Feed {
+func (m *mute) open(a *api) *feed.Feed {
 	path, key := podsPath, podsKey()
 	if strings.Contains(m.object("BOOKMARK", 1), "Table") {
 		path, key = vmPath, vmKey()
@@ -83,7 +85,7 @@ func (m *mute) open(a *api) *Feed {
 			fmt.Fprintln(w, listEnd("1"))
 		})
 	})
-	return a.hub(calm(Options{Silence: 600 * time.Millisecond})).Open(key, Query{})
+	return a.hub(calm(Options{Silence: 600 * time.Millisecond})).Open(key, feed.Query{})
 }
 
 // A silent watch is reopened where it ended, and missed events arrive. If it happens again, the rows are stale until
@@ -97,18 +99,18 @@ func TestSilentWatch(t *testing.T) {
 				m.bookmarks.Store(bookmarks)
 				f := m.open(a)
 				eventually(t, f, "the list", live(1))
-				eventually(t, f, "what the silent watch had missed", func(s *Snapshot) bool {
-					if s.State.Phase != Live && m.watches.Load() < 3 {
+				eventually(t, f, "what the silent watch had missed", func(s *feed.Snapshot) bool {
+					if s.State.Phase != feed.Live && m.watches.Load() < 3 {
 						t.Fatalf("%+v after %d watches", s.State, m.watches.Load())
 					}
 					return s.Len() > 1
 				})
-				s := eventually(t, f, "changes come late", phase(Stale))
+				s := eventually(t, f, "changes come late", phase(feed.Stale))
 				if !strings.Contains(s.State.Why, "changes come late") || time.Since(s.State.Since) > 5*time.Second {
 					t.Errorf("%+v", s.State)
 				}
 				m.healed.Store(true)
-				eventually(t, f, "live again", phase(Live))
+				eventually(t, f, "live again", phase(feed.Live))
 				if n := m.lists.Load(); n != 1 {
 					t.Errorf("%d lists", n)
 				}
@@ -126,8 +128,8 @@ func TestSilenceWithoutAFault(t *testing.T) {
 			m.still = true
 			f := m.open(a)
 			eventually(t, f, "the list", live(1))
-			eventually(t, f, "four watches", func(s *Snapshot) bool {
-				if s.State.Phase != Live {
+			eventually(t, f, "four watches", func(s *feed.Snapshot) bool {
+				if s.State.Phase != feed.Live {
 					t.Fatalf("%+v", s.State)
 				}
 				return m.watches.Load() >= 4

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/watchers/feed"
 )
 
 // lister serves any number of resources and counts the running lists. A streamed list runs until the bookmark that ends
@@ -145,14 +147,14 @@ func TestThreeListsAtOnce(t *testing.T) {
 		return fmt.Sprintf("%d lists run and the others wait", l.running)
 	}
 	release := hold()
-	var feeds []*Feed
+	var feeds []*feed.Feed
 	for _, k := range keys {
-		feeds = append(feeds, h.Open(k, Query{}))
+		feeds = append(feeds, h.Open(k, feed.Query{}))
 	}
 	within(t, report, full)
 	release()
 	for _, f := range feeds {
-		eventually(t, f, "live", phase(Live))
+		eventually(t, f, "live", phase(feed.Live))
 	}
 
 	release = hold()
@@ -160,10 +162,10 @@ func TestThreeListsAtOnce(t *testing.T) {
 		ch <- expired()
 	}
 	within(t, report, full)
-	eventually(t, feeds[11], "says that it waits", func(s *Snapshot) bool { return s.State.Phase == Stale && s.Len() == 2 })
+	eventually(t, feeds[11], "says that it waits", func(s *feed.Snapshot) bool { return s.State.Phase == feed.Stale && s.Len() == 2 })
 	release()
 	for _, f := range feeds {
-		eventually(t, f, "live again", phase(Live))
+		eventually(t, f, "live again", phase(feed.Live))
 	}
 	within(t, func() string { return "all lists are whole" }, func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.running == 0 && len(l.begun) == 2+2*22 })
 	l.mu.Lock()
@@ -180,17 +182,17 @@ func TestNewestPaneComesFirst(t *testing.T) {
 	a, l := newAPI(t), newLister()
 	h := a.hub(Options{})
 	release := map[string]func(){}
-	open := func(name string) *Feed {
+	open := func(name string) *feed.Feed {
 		release[name] = l.hold(t, name)
 		l.serve(a, "/apis/example.io/v1/"+name, name, nil)
-		return h.Open(crdKey(name), Query{})
+		return h.Open(crdKey(name), feed.Query{})
 	}
-	var held []*Feed
+	var held []*feed.Feed
 	for i := range maxLists {
 		held = append(held, open(fmt.Sprint("held", i)))
 	}
 	within(t, func() string { return "three lists run" }, func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.running == maxLists })
-	waits := func(s *Snapshot) bool { return s.State.Phase == Connecting && s.State.Why == waitingWhy }
+	waits := func(s *feed.Snapshot) bool { return s.State.Phase == feed.Connecting && s.State.Why == waitingWhy }
 	older := open("older")
 	eventually(t, older, "waits", waits)
 	<-time.After(2 * together) // the hand is slower than what counts as together
@@ -228,26 +230,26 @@ func TestHiddenListsGiveWay(t *testing.T) {
 				keys = []Key{{GVR: Pods()}, {GVR: Services()}, {GVR: Nodes()}}
 				paths = []string{podsPath, "/api/v1/services", "/api/v1/nodes"}
 			}
-			var left []*Feed
+			var left []*feed.Feed
 			var release []func()
 			for i, k := range keys {
 				release = append(release, l.hold(t, k.GVR.Resource))
 				l.serve(a, paths[i], k.GVR.Resource, nil)
-				left = append(left, h.Open(k, Query{}))
+				left = append(left, h.Open(k, feed.Query{}))
 			}
 			within(t, func() string { return "three lists run" }, func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.running == maxLists })
 			for _, f := range left {
 				f.Close()
 			}
 			l.serve(a, "/apis/example.io/v1/wanted", "wanted", nil)
-			eventually(t, h.Open(crdKey("wanted"), Query{}), "live while the others hang", live(2))
+			eventually(t, h.Open(crdKey("wanted"), feed.Query{}), "live while the others hang", live(2))
 			for i, k := range keys {
 				release[i]()
 				want := live(2)
 				if typed {
-					want = phase(Live)
+					want = phase(feed.Live)
 				}
-				eventually(t, h.Open(k, Query{}), "looked at again", want)
+				eventually(t, h.Open(k, feed.Query{}), "looked at again", want)
 			}
 		})
 	}
@@ -263,14 +265,14 @@ func TestHungListsReleaseSlots(t *testing.T) {
 	}
 	releasePods := l.hold(t, "pods")
 	l.serve(a, podsPath, "pods", nil)
-	hung := h.Open(crdKey("a"), Query{})
-	h.Open(crdKey("b"), Query{})
-	h.Open(podsKey(), Query{})
+	hung := h.Open(crdKey("a"), feed.Query{})
+	h.Open(crdKey("b"), feed.Query{})
+	h.Open(podsKey(), feed.Query{})
 	within(t, func() string { return "three lists run" }, func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.running == maxLists })
 	l.serve(a, "/apis/example.io/v1/good", "good", nil)
-	eventually(t, h.Open(crdKey("good"), Query{}), "live", live(2))
-	s := eventually(t, hung, "says why", func(s *Snapshot) bool { return strings.Contains(s.State.Why, errStalled.Error()) })
-	if s.State.Phase != Connecting {
+	eventually(t, h.Open(crdKey("good"), feed.Query{}), "live", live(2))
+	s := eventually(t, hung, "says why", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, errStalled.Error()) })
+	if s.State.Phase != feed.Connecting {
 		t.Errorf("%+v", s.State)
 	}
 	within(t, func() string { return "the hung ones try again" }, func() bool { return l.count("a") >= 3 && l.count("b") >= 3 && l.count("pods") >= 1 })
@@ -281,14 +283,14 @@ func TestHungListsReleaseSlots(t *testing.T) {
 func TestCloseWhileListsWait(t *testing.T) {
 	a, l := newAPI(t), newLister()
 	h := a.hub(Options{Grace: 10 * time.Millisecond})
-	var feeds []*Feed
+	var feeds []*feed.Feed
 	for i := range 9 {
 		name := fmt.Sprint("n", i)
 		l.hold(t, name)
 		l.serve(a, "/apis/example.io/v1/"+name, name, nil)
-		feeds = append(feeds, h.Open(crdKey(name), Query{}))
+		feeds = append(feeds, h.Open(crdKey(name), feed.Query{}))
 	}
-	eventually(t, feeds[8], "connecting", phase(Connecting))
+	eventually(t, feeds[8], "connecting", phase(feed.Connecting))
 	within(t, func() string { return "six wait" }, func() bool {
 		h.slots.mu.Lock()
 		defer h.slots.mu.Unlock()

@@ -10,6 +10,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // source is one watched resource: a store, its state, and the part that keeps it up to date. While listing all
@@ -19,7 +20,7 @@ type source struct {
 	key    Key
 	kind   *kind // nil if its rows are TableRows
 	proj   *Projector
-	store  *Store
+	store  *feed.Store
 	status *status
 	stop   context.CancelFunc
 	main   *part
@@ -41,9 +42,9 @@ type source struct {
 }
 
 func newSource(h *Hub, key Key) *source {
-	s := &source{hub: h, key: key, kind: key.kind(), proj: NewProjector(), store: newStore(), kicks: make(chan struct{}), stop: func() {}}
+	s := &source{hub: h, key: key, kind: key.kind(), proj: NewProjector(), store: feed.NewStore(), kicks: make(chan struct{}), stop: func() {}}
 	s.other, s.changed = context.WithCancel(context.Background())
-	s.status = newStatus(key.resource(), s.store.pokeAll)
+	s.status = newStatus(key.resource(), s.store.PokeAll)
 	s.main = &part{src: s, namespace: key.Namespace, status: s.status, rows: wholeRows{s.store, s}}
 	if Several(key.Namespace) { // the list of all is cheaper than one for each, and notices new ones
 		s.main.namespace = ""
@@ -53,9 +54,9 @@ func newSource(h *Hub, key Key) *source {
 		s.store.KeepIndex(byUse{})
 	}
 	s.main.slot = &ticket{slots: &h.slots, part: s.main}
-	s.store.onSync = func(rows int) { s.status.whole(); h.thrift.listed(rows) }
-	s.store.same = sameVersion
-	s.store.onChange = h.thrift.changed
+	s.store.OnSync = func(rows int) { s.status.whole(); h.thrift.listed(rows) }
+	s.store.Same = sameVersion
+	s.store.OnChange = h.thrift.changed
 	s.status.beat(h.Health())
 	if h.origin == nil {
 		s.status.failed(ErrNoKube)
@@ -99,11 +100,11 @@ type part struct {
 
 // rowStore is how a part writes to the store.
 type rowStore interface {
-	put(Row)
-	remove(Row)
-	replace([]Row)
-	preview(Row)
-	setColumns([]TableColumn)
+	Put(feed.Row)
+	Remove(feed.Row)
+	Replace([]feed.Row)
+	Preview(feed.Row)
+	SetColumns([]feed.TableColumn)
 }
 
 // run follows the origin until ctx ends. Pauses between attempts grow while attempts end immediately. A kick ends a
@@ -135,7 +136,7 @@ func (p *part) run(ctx context.Context) {
 		switch st := p.status.own(); {
 		case p.status.isPolling():
 			limit = opt.Poll
-		case st.Phase == Denied || st.Phase == Unsupported:
+		case st.Phase == feed.Denied || st.Phase == feed.Unsupported:
 			// Not at once, because a server that has just started denies everything for a moment.
 			limit = opt.DeniedRetry
 			p.denied(ctx, st)
@@ -172,7 +173,7 @@ func (p *part) pause(ctx context.Context, d time.Duration) error {
 
 // sameVersion reports whether two rows of an object come from the same version of it, and therefore contain the same
 // data. The cells of a server-side Table may differ all the same.
-func sameVersion(a, b Row) bool {
+func sameVersion(a, b feed.Row) bool {
 	if _, ok := a.(*TableRow); ok {
 		return false
 	}

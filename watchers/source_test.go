@@ -9,6 +9,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"fathom/cluster"
+	"fathom/watchers/feed"
 )
 
 // endless is a transport whose answers are always too long.
@@ -31,7 +32,7 @@ func TestEndlessListsBackOff(t *testing.T) {
 			Client: func(*rest.Config) (*http.Client, error) { return &http.Client{Transport: e}, nil },
 		})
 		begun := time.Now()
-		h.Open(key, Query{})
+		h.Open(key, feed.Query{})
 		within(t, func() string { return name + ": 7 lists" }, func() bool { return e.lists.Load() >= 7 })
 		if took := time.Since(begun); took < 450*time.Millisecond { // three quarters of 10 + 20 + 40 + … + 320 ms
 			t.Errorf("%s: 7 lists in %v", name, took)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"fathom/watchers/feed"
 )
 
 // reopenGrace is how long a watch may be closed before its data counts as stale. Servers end every watch after some
@@ -31,27 +33,27 @@ type status struct {
 	silence   silence
 	err       error
 	health    Health
-	fallback  bool                  // listing all namespaces is denied, so they are tried one by one
-	union     func(own State) State // while namespaces are read one by one: computes their combined state
-	cur       State
+	fallback  bool                            // listing all namespaces is denied, so they are tried one by one
+	union     func(own feed.State) feed.State // while namespaces are read one by one: computes their combined state
+	cur       feed.State
 }
 
 func newStatus(resource string, changed func()) *status {
-	return &status{resource: resource, changed: changed, cur: State{Phase: Connecting, Since: time.Now()}}
+	return &status{resource: resource, changed: changed, cur: feed.State{Phase: feed.Connecting, Since: time.Now()}}
 }
 
 // State returns the current state.
-func (s *status) State() State {
+func (s *status) State() feed.State {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.cur.Phase == Connecting && s.union == nil {
+	if s.cur.Phase == feed.Connecting && s.union == nil {
 		s.cur.Loaded = s.loaded
 	}
 	return s.cur
 }
 
 // own returns the state of the source's own requests, ignoring those for single namespaces.
-func (s *status) own() State {
+func (s *status) own() feed.State {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.compute(time.Now())
@@ -74,10 +76,10 @@ func (s *status) set(f func()) {
 	switch {
 	case s.union != nil:
 		next = s.union(next)
-	case s.fallback && next.Phase == Denied:
-		next = State{Phase: Connecting, Since: now, Why: next.Why}
+	case s.fallback && next.Phase == feed.Denied:
+		next = feed.State{Phase: feed.Connecting, Since: now, Why: next.Why}
 	}
-	if next.Phase == s.cur.Phase && next.Phase != Stale {
+	if next.Phase == s.cur.Phase && next.Phase != feed.Stale {
 		next.Since = s.cur.Since
 	}
 	diff := next != s.cur
@@ -88,22 +90,22 @@ func (s *status) set(f func()) {
 	}
 }
 
-func (s *status) compute(now time.Time) State {
+func (s *status) compute(now time.Time) feed.State {
 	switch {
 	case s.err != nil && isDenied(s.err):
-		return State{Phase: Denied, Since: now, Why: explain(s.err), Verb: "list", Resource: s.resource}
+		return feed.State{Phase: feed.Denied, Since: now, Why: explain(s.err), Verb: "list", Resource: s.resource}
 	case s.err != nil && isUnsupported(s.err):
-		return State{Phase: Unsupported, Since: now, Why: explain(s.err), Verb: "list", Resource: s.resource}
+		return feed.State{Phase: feed.Unsupported, Since: now, Why: explain(s.err), Verb: "list", Resource: s.resource}
 	case !s.synced:
-		return State{Phase: Connecting, Since: now, Why: s.trouble(), Loaded: s.loaded}
+		return feed.State{Phase: feed.Connecting, Since: now, Why: s.trouble(), Loaded: s.loaded}
 	case s.health.Down:
 		since := s.health.LastOK
 		if s.lost.Before(since) && !s.lost.IsZero() && !s.open {
 			since = s.lost
 		}
-		return State{Phase: Stale, Since: since, Why: s.health.Why}
+		return feed.State{Phase: feed.Stale, Since: since, Why: s.health.Why}
 	case s.err != nil, !s.throttled.IsZero() && !s.open, !s.open && now.Sub(s.lost) > reopenGrace:
-		st := State{Phase: Stale, Since: s.lost, Why: s.trouble()}
+		st := feed.State{Phase: feed.Stale, Since: s.lost, Why: s.trouble()}
 		if st.Why == "" && s.listing {
 			st.Why = fmt.Sprintf("everything is read again, %d so far", s.loaded)
 		} else if st.Why == "" {
@@ -114,13 +116,13 @@ func (s *status) compute(now time.Time) State {
 		}
 		return st
 	case s.silence.stale():
-		return State{Phase: Stale, Since: s.silence.opened, Why: s.silence.why()}
+		return feed.State{Phase: feed.Stale, Since: s.silence.opened, Why: s.silence.why()}
 	case s.polling == 0 && !s.listed.IsZero() && now.Sub(s.listed) > reopenGrace:
-		return State{Phase: Stale, Since: s.listed, Why: "the API server has not opened the watch yet: what is shown was listed"}
+		return feed.State{Phase: feed.Stale, Since: s.listed, Why: "the API server has not opened the watch yet: what is shown was listed"}
 	case s.polling > 0:
-		return State{Phase: Live, Since: now, Why: fmt.Sprintf("no watch: listed every %v", s.polling)}
+		return feed.State{Phase: feed.Live, Since: now, Why: fmt.Sprintf("no watch: listed every %v", s.polling)}
 	}
-	return State{Phase: Live, Since: now, Why: s.note}
+	return feed.State{Phase: feed.Live, Since: now, Why: s.note}
 }
 
 // trouble returns what keeps a source from being live, or "" if nothing does.

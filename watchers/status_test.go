@@ -6,6 +6,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"fathom/watchers/feed"
 )
 
 // The list is answered but the watch after it is not, as with a proxy that buffers answers. Changes would not be seen,
@@ -37,8 +39,8 @@ func TestListedButNoWatchOpens(t *testing.T) {
 					pods.ServeHTTP(w, r)
 				}
 			})
-			f := a.hub(calm(Options{})).Open(key, Query{})
-			s := eventually(t, f, "one row that is not live", func(s *Snapshot) bool { return s.Len() == 1 && s.State.Phase == Stale })
+			f := a.hub(calm(Options{})).Open(key, feed.Query{})
+			s := eventually(t, f, "one row that is not live", func(s *feed.Snapshot) bool { return s.Len() == 1 && s.State.Phase == feed.Stale })
 			if s.State.Since.Before(begun) || time.Since(s.State.Since) < reopenGrace || s.State.Why == "" {
 				t.Errorf("%+v", s.State)
 			}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"fathom/watchers/feed"
 )
 
 // TableRow is a row of a kind that has no typed row. If the API server has formatted it, its cells belong to
@@ -35,8 +37,8 @@ func (r *reflector) row(w *wireRow) (*TableRow, error) {
 }
 
 // learn processes the columns of a list that is about to arrive.
-func (r *reflector) learn(ctx context.Context, columns []TableColumn) error {
-	r.part.rows.setColumns(columns)
+func (r *reflector) learn(ctx context.Context, columns []feed.TableColumn) error {
+	r.part.rows.SetColumns(columns)
 	before := r.dates.objects
 	if !slices.Equal(columns, r.dates.columns) {
 		r.dates = r.datesOf(ctx, columns)
@@ -51,9 +53,9 @@ func (r *reflector) learn(ctx context.Context, columns []TableColumn) error {
 // in their metadata.
 var errObjects = errors.New("dates of these objects are not in their metadata")
 
-func columnsOf(w *wireTable) []TableColumn {
+func columnsOf(w *wireTable) []feed.TableColumn {
 	if len(w.ColumnDefinitions) == 0 {
-		return []TableColumn{{Name: "Name", Type: "string", Format: "name"}}
+		return []feed.TableColumn{{Name: "Name", Type: "string", Format: "name"}}
 	}
 	return w.ColumnDefinitions
 }

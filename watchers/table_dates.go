@@ -13,6 +13,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/internal/mask"
+	"fathom/watchers/feed"
 )
 
 // Ago is the cell of a date column for which the server has only sent a rounded age, such as "76m".
@@ -25,7 +26,7 @@ type Ago struct {
 // object last changed, which neither grows nor can be sorted. The time itself is in the object, at the path that the
 // CRD defines.
 type dates struct {
-	columns []TableColumn
+	columns []feed.TableColumn
 	paths   []*objectPath // by column; nil if it is not a date or its path is not known
 	fields  []columnField // by column
 	objects bool          // the paths point outside the metadata, so whole objects are needed
@@ -38,10 +39,10 @@ type objectPath struct {
 }
 
 // isDate reports whether the cells of a column are times. The Age column is not, because rows have their creation time.
-func isDate(c TableColumn) bool { return c.Type == "date" && c.Name != "Age" }
+func isDate(c feed.TableColumn) bool { return c.Type == "date" && c.Name != "Age" }
 
 // datesOf finds out which fields of the objects the columns of a Table show.
-func (r *reflector) datesOf(ctx context.Context, columns []TableColumn) dates {
+func (r *reflector) datesOf(ctx context.Context, columns []feed.TableColumn) dates {
 	d := dates{columns: columns, paths: make([]*objectPath, len(columns)), fields: make([]columnField, len(columns))}
 	for i, path := range r.columnPaths(ctx, columns) {
 		d.fields[i] = newColumnField(path, columns[i].Name)
@@ -56,7 +57,7 @@ func (r *reflector) datesOf(ctx context.Context, columns []TableColumn) dates {
 
 // columnPaths returns the JSONPath of each column, or "" if it is not known. The server puts it into the column's
 // description, unless the CRD's author has written one. In that case the CRD is read, if that is allowed.
-func (r *reflector) columnPaths(ctx context.Context, columns []TableColumn) []string {
+func (r *reflector) columnPaths(ctx context.Context, columns []feed.TableColumn) []string {
 	paths := make([]string, len(columns))
 	read, custom := false, !scheme.Scheme.IsGroupRegistered(r.key.GVR.Group)
 	for i, c := range columns {

@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"fathom/watchers/feed"
 )
 
 // A CRD's columns may contain long texts. A row keeps only as much as it can show.
@@ -44,7 +46,7 @@ func TestLongCellsAreNotKept(t *testing.T) {
 	}
 	h := a.hub(Options{})
 	before := heap()
-	s := eventually(t, h.Open(vmKey(), Query{}), "all of them", live(objects))
+	s := eventually(t, h.Open(vmKey(), feed.Query{}), "all of them", live(objects))
 	if grown := int64(heap()) - int64(before); grown > 4<<20 {
 		t.Errorf("%d objects with a cell of %d bytes take %d bytes", objects, pieces*len(piece), grown)
 	}

@@ -12,6 +12,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/watchers/feed"
 )
 
 const vmPath = "/apis/kubevirt.example.io/v1/namespaces/shop/virtualmachines"
@@ -62,7 +64,7 @@ func TestTableListAndWatch(t *testing.T) {
 			reply(w, vmTable("5", "", "c"))
 		}
 	})
-	f := a.hub(Options{PageSize: 2}).Open(vmKey(), Query{})
+	f := a.hub(Options{PageSize: 2}).Open(vmKey(), feed.Query{})
 	s := eventually(t, f, "three machines", live(3))
 	r := s.Row(0).(*TableRow)
 	if len(s.Columns) != 3 || s.Columns[2].Priority != 1 || r.Cells[1] != "Running" || r.Labels != "os=linux" || r.Created.Year() != 2026 {
@@ -74,12 +76,12 @@ func TestTableListAndWatch(t *testing.T) {
 	events <- event("ADDED", vmTable("6", "", "d"))
 	events <- event("DELETED", vmTable("7", "", "a"))
 	events <- event("BOOKMARK", map[string]any{"kind": "Table", "metadata": map[string]any{"resourceVersion": "70"}, "rows": []any{}})
-	s = eventually(t, f, "d for a", func(s *Snapshot) bool { _, ok := s.Find("uid-a"); return s.Len() == 3 && !ok })
+	s = eventually(t, f, "d for a", func(s *feed.Snapshot) bool { _, ok := s.Find("uid-a"); return s.Len() == 3 && !ok })
 	if len(s.Columns) != 3 {
 		t.Error("the columns were lost")
 	}
 	events <- event("ERROR", metav1.Status{Code: 410, Reason: metav1.StatusReasonExpired, Status: "Failure"})
-	eventually(t, f, "listed again", func(s *Snapshot) bool { _, ok := s.Find("uid-a"); return ok && live(3)(s) })
+	eventually(t, f, "listed again", func(s *feed.Snapshot) bool { _, ok := s.Find("uid-a"); return ok && live(3)(s) })
 	if n := lists.Load(); n != 4 {
 		t.Errorf("%d lists", n)
 	}
@@ -87,7 +89,7 @@ func TestTableListAndWatch(t *testing.T) {
 	a.srv.CloseClientConnections()                                                                        // torn: resumes, without a list
 	within(t, func() string { return "a new watch" }, func() bool { return len(a.requests(vmPath)) > n }) // not the old handler's event
 	events <- event("ADDED", vmTable("9", "", "e"))
-	eventually(t, f, "e after the tear", func(s *Snapshot) bool { _, ok := s.Find("uid-e"); return ok && live(4)(s) })
+	eventually(t, f, "e after the tear", func(s *feed.Snapshot) bool { _, ok := s.Find("uid-e"); return ok && live(4)(s) })
 	if n := lists.Load(); n != 4 {
 		t.Errorf("%d lists after a torn watch", n)
 	}
@@ -103,8 +105,8 @@ func TestTableWithoutWatchIsPolled(t *testing.T) {
 		}
 		reply(w, vmTable("1", "", fmt.Sprint("vm-", lists.Add(1))))
 	})
-	f := a.hub(Options{Poll: 20 * time.Millisecond}).Open(vmKey(), Query{})
-	s := eventually(t, f, "polled three times", func(s *Snapshot) bool { return lists.Load() >= 3 && live(1)(s) })
+	f := a.hub(Options{Poll: 20 * time.Millisecond}).Open(vmKey(), feed.Query{})
+	s := eventually(t, f, "polled three times", func(s *feed.Snapshot) bool { return lists.Load() >= 3 && live(1)(s) })
 	if !strings.Contains(s.State.Why, "no watch") {
 		t.Errorf("state %+v", s.State)
 	}
@@ -113,13 +115,13 @@ func TestTableWithoutWatchIsPolled(t *testing.T) {
 func TestTableStates(t *testing.T) {
 	a := newAPI(t)
 	h := a.hub(Options{})
-	f := h.Open(vmKey(), Query{})
-	if s := eventually(t, f, "no such kind", phase(Unsupported)); s.State.Resource != "virtualmachines.kubevirt.example.io" {
+	f := h.Open(vmKey(), feed.Query{})
+	if s := eventually(t, f, "no such kind", phase(feed.Unsupported)); s.State.Resource != "virtualmachines.kubevirt.example.io" {
 		t.Errorf("%+v", s.State)
 	}
 	a.handle(vmPath, func(w http.ResponseWriter, _ *http.Request) { fail(w, 403, metav1.StatusReasonForbidden, "no") })
 	h.Kick()
-	if s := eventually(t, f, "denied", phase(Denied)); s.State.Verb != "list" {
+	if s := eventually(t, f, "denied", phase(feed.Denied)); s.State.Verb != "list" {
 		t.Errorf("%+v", s.State)
 	}
 }
@@ -135,7 +137,7 @@ func TestPlainListFromAServerWithoutTables(t *testing.T) {
 			map[string]any{"metadata": map[string]any{"name": "x", "namespace": "shop", "uid": "u"}},
 		}})
 	})
-	s := eventually(t, a.hub(Options{}).Open(vmKey(), Query{}), "one", live(1))
+	s := eventually(t, a.hub(Options{}).Open(vmKey(), feed.Query{}), "one", live(1))
 	if s.Columns[0].Name != "Name" || s.Row(0).(*TableRow).Cells[0] != "x" {
 		t.Errorf("%v %+v", s.Columns, s.Row(0))
 	}
@@ -166,8 +168,8 @@ func TestTableIsListedAgainWhenNoWatchLives(t *testing.T) {
 				}
 				stream(w, r, nil)
 			})
-			f := a.hub(Options{}).Open(vmKey(), Query{})
-			eventually(t, f, "the second list", func(s *Snapshot) bool { return live(1)(s) && s.Row(0).GetName() == "vm-2" })
+			f := a.hub(Options{}).Open(vmKey(), feed.Query{})
+			eventually(t, f, "the second list", func(s *feed.Snapshot) bool { return live(1)(s) && s.Row(0).GetName() == "vm-2" })
 		})
 	}
 }
@@ -196,8 +198,8 @@ func TestColumnsChangeTogetherWithRows(t *testing.T) {
 			reply(w, swapped(vmTable("6", "", "b")))
 		}
 	})
-	f := a.hub(Options{Stall: time.Minute}).Open(vmKey(), Query{})
-	of := func(s *Snapshot) string {
+	f := a.hub(Options{Stall: time.Minute}).Open(vmKey(), feed.Query{})
+	of := func(s *feed.Snapshot) string {
 		var b strings.Builder
 		for _, r := range s.All() {
 			for i, c := range r.(*TableRow).Cells {
@@ -206,16 +208,16 @@ func TestColumnsChangeTogetherWithRows(t *testing.T) {
 		}
 		return strings.TrimSpace(b.String())
 	}
-	eventually(t, f, "the first list", func(s *Snapshot) bool { return live(1)(s) && of(s) == "Name=a Phase=Running CPU=4" })
+	eventually(t, f, "the first list", func(s *feed.Snapshot) bool { return live(1)(s) && of(s) == "Name=a Phase=Running CPU=4" })
 	events <- expired()
 	<-held // the first page of the second list, with the new columns, has been taken in
-	f.SetQuery(Query{Tag: "now"})
+	f.SetQuery(feed.Query{Tag: "now"})
 	f.Wait(t.Context(), "now")
 	if got := of(f.Snapshot()); got != "Name=a Phase=Running CPU=4" {
 		t.Errorf("while the list arrives: %s", got)
 	}
 	release <- struct{}{}
-	eventually(t, f, "the second list", func(s *Snapshot) bool {
+	eventually(t, f, "the second list", func(s *feed.Snapshot) bool {
 		return live(2)(s) && of(s) == "Name=a CPU=4 Phase=Running Name=b CPU=4 Phase=Running"
 	})
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/watchers/feed"
 )
 
 // throttler answers 429 like API priority and fairness while it is switched on.
@@ -68,14 +70,14 @@ func TestThrottlingIsReportedAndRespected(t *testing.T) {
 	}
 	h := a.hub(calm(Options{}))
 	begun := time.Now()
-	var feeds []*Feed
+	var feeds []*feed.Feed
 	for path, k := range paths {
 		a.handle(path, x.wrap(http.NotFound))
-		feeds = append(feeds, h.Open(k, Query{}))
+		feeds = append(feeds, h.Open(k, feed.Query{}))
 	}
 	for _, f := range feeds {
-		s := eventually(t, f, "says that it is throttled", func(s *Snapshot) bool {
-			return s.State.Phase == Connecting && strings.HasPrefix(s.State.Why, "throttled by the API server (429) until ")
+		s := eventually(t, f, "says that it is throttled", func(s *feed.Snapshot) bool {
+			return s.State.Phase == feed.Connecting && strings.HasPrefix(s.State.Why, "throttled by the API server (429) until ")
 		})
 		at := s.State.Why[strings.LastIndexByte(s.State.Why, ' ')+1:]
 		if _, err := time.Parse(time.TimeOnly, at); err != nil {
@@ -120,8 +122,8 @@ func TestRetryAfterIsRespected(t *testing.T) {
 	events := make(chan string)
 	servePods(a, 2, events)
 	a.handle(podsPath, x.wrap(a.on[podsPath]))
-	f := a.hub(calm(Options{})).Open(podsKey(), Query{})
-	eventually(t, f, "throttled", func(s *Snapshot) bool { return strings.Contains(s.State.Why, "429") })
+	f := a.hub(calm(Options{})).Open(podsKey(), feed.Query{})
+	eventually(t, f, "throttled", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, "429") })
 	x.on.Store(false)
 	s := eventually(t, f, "live", live(2))
 	if s.State.Why != "" {
@@ -148,9 +150,9 @@ func TestAnHourIsCapped(t *testing.T) {
 	x.on.Store(true)
 	a.handle(podsPath, x.wrap(http.NotFound))
 	h := a.hub(calm(Options{}))
-	f := h.Open(podsKey(), Query{})
+	f := h.Open(podsKey(), feed.Query{})
 	before := time.Now()
-	eventually(t, f, "throttled", func(s *Snapshot) bool { return strings.Contains(s.State.Why, "429") })
+	eventually(t, f, "throttled", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, "429") })
 	status := h.sourceOf(podsKey()).status
 	status.mu.Lock()
 	until := status.throttled
@@ -209,14 +211,14 @@ func TestThrottledWatchResumes(t *testing.T) {
 					inner(w, r)
 				})
 			}
-			f := a.hub(calm(Options{})).Open(k, Query{})
+			f := a.hub(calm(Options{})).Open(k, feed.Query{})
 			eventually(t, f, "live", live(1))
 			events <- add("before", "8")
 			eventually(t, f, "an event", live(2))
 			x.on.Store(true)
 			a.srv.CloseClientConnections()
-			s := eventually(t, f, "stale", func(s *Snapshot) bool {
-				return s.State.Phase == Stale && strings.HasPrefix(s.State.Why, "throttled")
+			s := eventually(t, f, "stale", func(s *feed.Snapshot) bool {
+				return s.State.Phase == feed.Stale && strings.HasPrefix(s.State.Why, "throttled")
 			})
 			if s.Len() != 2 || s.State.Since.IsZero() {
 				t.Errorf("%d rows, %+v", s.Len(), s.State)
@@ -251,8 +253,8 @@ func TestThrottledBetweenPages(t *testing.T) {
 			reply(w, vmTable("5", "", "b"))
 		}
 	})
-	f := a.hub(calm(Options{})).Open(vmKey(), Query{})
-	s := eventually(t, f, "throttled", func(s *Snapshot) bool { return strings.Contains(s.State.Why, "429") })
+	f := a.hub(calm(Options{})).Open(vmKey(), feed.Query{})
+	s := eventually(t, f, "throttled", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, "429") })
 	if s.State.Loaded != 1 {
 		t.Errorf("%+v", s.State)
 	}
@@ -282,8 +284,8 @@ func TestWatchesThatEndAtOnce(t *testing.T) {
 		stream(w, r, closed)
 	})
 	begun := time.Now()
-	f := a.hub(calm(Options{BackoffMin: 400 * time.Millisecond, BackoffMax: 5 * time.Second})).Open(podsKey(), Query{})
-	eventually(t, f, "a row", func(s *Snapshot) bool { return s.Len() == 1 })
+	f := a.hub(calm(Options{BackoffMin: 400 * time.Millisecond, BackoffMax: 5 * time.Second})).Open(podsKey(), feed.Query{})
+	eventually(t, f, "a row", func(s *feed.Snapshot) bool { return s.Len() == 1 })
 	within(t, func() string { return fmt.Sprint(watches.Load(), " watches") }, func() bool { return watches.Load() == 3 })
 	if took := time.Since(begun); lists.Load() != 1 || took < 2*time.Second { // three quarters of 0.4 + 0.8 + 1.6 s
 		t.Errorf("%d lists, 3 watches in %v", lists.Load(), took)

@@ -14,6 +14,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // The pace of [Turns]. It keeps the load on the API server low, however many kinds there are.
@@ -227,7 +228,7 @@ func (t *Turns) Read(name string) bool {
 
 // Progress adds to the state of a list that it is not complete until every kind was read once, and which could not be read. unread are others that
 // could not.
-func (t *Turns) Progress(st State, unread ...string) State {
+func (t *Turns) Progress(st feed.State, unread ...string) feed.State {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for name, failed := range t.failed {
@@ -236,7 +237,7 @@ func (t *Turns) Progress(st State, unread ...string) State {
 		}
 	}
 	switch {
-	case st.Phase != Live:
+	case st.Phase != feed.Live:
 	case !t.done:
 		st.Doing = fmt.Sprintf("%d/%d kinds", t.fresh(), t.all)
 		if t.all == 0 {

@@ -14,6 +14,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // kindsOnly is an origin that only tells which kinds there are.
@@ -41,15 +42,15 @@ func TestTurnsWithoutKinds(t *testing.T) {
 	if _, err := turns.kinds(t.Context()); err == nil {
 		t.Error("kinds without an answer")
 	}
-	if st := turns.Progress(State{Phase: Live}); st.Doing == "" {
+	if st := turns.Progress(feed.State{Phase: feed.Live}); st.Doing == "" {
 		t.Errorf("complete without kinds: %+v", st)
 	}
 	down.Store(false)
 	g.Go("turns", func(ctx context.Context) { turns.Run(ctx, func() {}) })
 	within(t, func() string {
-		return fmt.Sprintf("complete, but for a group; %+v", turns.Progress(State{Phase: Live}))
+		return fmt.Sprintf("complete, but for a group; %+v", turns.Progress(feed.State{Phase: feed.Live}))
 	}, func() bool {
-		return turns.Progress(State{Phase: Live}).Why == "could not read all custom.example.com/v1"
+		return turns.Progress(feed.State{Phase: feed.Live}).Why == "could not read all custom.example.com/v1"
 	})
 }
 
@@ -78,7 +79,7 @@ func TestTurns(t *testing.T) {
 		defer mu.Unlock()
 		return slices.Equal(read, []string{"widgets", "secrets", "widgets"})
 	})
-	if st := turns.Progress(State{Phase: Live}); !st.Partial || st.Why != "could not read all custom.example.com/v1, secrets" {
+	if st := turns.Progress(feed.State{Phase: feed.Live}); !st.Partial || st.Why != "could not read all custom.example.com/v1, secrets" {
 		t.Errorf("%+v", st)
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // UsageOf says whose usage is read from the metrics API: that of all nodes, of the pods in a namespace or, if it is
@@ -61,8 +62,8 @@ func (u Usage) follow(before Usage) Usage {
 
 // Usages is what the metrics API said last. It is immutable.
 type Usages struct {
-	Gen   uint64 // different for every answer and every failure; 0 until the first
-	State State  // if Stale, the usage is old, or there has been none so far
+	Gen   uint64     // different for every answer and every failure; 0 until the first
+	State feed.State // if Stale, the usage is old, or there has been none so far
 	of    map[uint64]Usage
 }
 
@@ -179,23 +180,23 @@ func (m *meter) ask(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, usageTimeout)
 	defer cancel()
 	before := m.cur.Load()
-	next := &Usages{Gen: answers.Add(1), State: State{Phase: Live, Since: time.Now()}, of: make(map[uint64]Usage, len(before.of))}
+	next := &Usages{Gen: answers.Add(1), State: feed.State{Phase: feed.Live, Since: time.Now()}, of: make(map[uint64]Usage, len(before.of))}
 	err := m.read(ctx, next)
 	if _, lost := errors.AsType[*url.Error](err); lost && !errors.Is(err, context.DeadlineExceeded) {
 		return // the API server is away, and the list that shows the usage says so
 	}
 	if err != nil {
-		next.of, next.State = before.of, State{Phase: Stale, Since: before.State.Since, Why: explain(err)}
+		next.of, next.State = before.of, feed.State{Phase: feed.Stale, Since: before.State.Since, Why: explain(err)}
 		switch {
 		case isDenied(err):
-			next.State = State{Phase: Denied, Why: explain(err), Verb: "list", Resource: m.of.gvr("").GroupResource().String()}
+			next.State = feed.State{Phase: feed.Denied, Why: explain(err), Verb: "list", Resource: m.of.gvr("").GroupResource().String()}
 		case isUnsupported(err), errors.Is(err, errOnlyAPI):
-			next.State = State{Phase: Unsupported, Why: "this cluster has no metrics API, which a metrics server provides"}
+			next.State = feed.State{Phase: feed.Unsupported, Why: "this cluster has no metrics API, which a metrics server provides"}
 		case statusCode(err) == http.StatusServiceUnavailable: // said by the API server, which passes these requests on
 			next.State.Why = "the metrics server does not answer"
 		}
 	}
-	if next.State.Phase == Live {
+	if next.State.Phase == feed.Live {
 		for k, u := range next.of {
 			next.of[k] = u.follow(before.of[k])
 		}

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"fathom/watchers/feed"
 )
 
 // measured is what a metrics server says of a pod.
@@ -50,7 +52,7 @@ func TestUsage(t *testing.T) {
 	latest, done := a.hub(Options{}).Usage(UsageOf{})
 	defer done()
 	u := settled(t, latest, 0)
-	if u.State.Phase != Live {
+	if u.State.Phase != feed.Live {
 		t.Fatalf("%+v", u.State)
 	}
 	for name, milli := range map[string]int32{
@@ -82,14 +84,14 @@ func TestUsageThatCannotBeRead(t *testing.T) {
 	defer done()
 	settled(t, latest, 0)
 	for _, c := range []struct {
-		phase Phase
+		phase feed.Phase
 		h     http.HandlerFunc
 	}{
-		{Stale, func(w http.ResponseWriter, _ *http.Request) {
+		{feed.Stale, func(w http.ResponseWriter, _ *http.Request) {
 			fail(w, http.StatusServiceUnavailable, "ServiceUnavailable", "the metrics server is away")
 		}},
-		{Denied, func(w http.ResponseWriter, _ *http.Request) { fail(w, http.StatusForbidden, "Forbidden", "no") }},
-		{Unsupported, http.NotFound},
+		{feed.Denied, func(w http.ResponseWriter, _ *http.Request) { fail(w, http.StatusForbidden, "Forbidden", "no") }},
+		{feed.Unsupported, http.NotFound},
 	} {
 		set(c.h)
 		within(t, func() string { return fmt.Sprintf("phase %d: %+v", c.phase, latest().State) }, func() bool { return latest().State.Phase == c.phase })

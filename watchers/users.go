@@ -17,6 +17,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/run"
+	"fathom/watchers/feed"
 )
 
 // ReferredTo are the resources whose objects other objects use; see [Hub.Users].
@@ -122,7 +123,7 @@ func userKind[O any, P interface {
 
 // Users is the live list of what uses an object. Its rows are a [User] each.
 type Users struct {
-	board    *Board
+	board    *feed.StaticSource
 	live     *Derived[struct{}]
 	answered chan struct{} // closed when the first rows are there
 	once     sync.Once
@@ -140,7 +141,7 @@ func (h *Hub) Users(g *run.Group, of ObjectName) *Users {
 			keys = append(keys, Key{GVR: k.GVR, Namespace: of.Namespace, Uses: true})
 		}
 	}
-	u := &Users{board: NewBoard(g), answered: make(chan struct{})}
+	u := &Users{board: feed.NewStaticSource(g), answered: make(chan struct{})}
 	all := map[ObjectName]*User{}
 	u.live = deriveWithin(h, keys, using(of), 0, func(in Inputs) *struct{} {
 		if full, _ := in.Changes(keys[0]); full {
@@ -163,12 +164,12 @@ func (h *Hub) Users(g *run.Group, of ObjectName) *Users {
 	return u
 }
 
-func (u *Users) show(st State, all map[ObjectName]*User) {
-	if st.Phase == Connecting { // until all kinds are there, owners may be missing
+func (u *Users) show(st feed.State, all map[ObjectName]*User) {
+	if st.Phase == feed.Connecting { // until all kinds are there, owners may be missing
 		u.board.Mark(st)
 		return
 	}
-	var rows []Row
+	var rows []feed.Row
 	for _, x := range all {
 		if all[x.Owner] == nil {
 			rows = append(rows, x)
@@ -179,22 +180,22 @@ func (u *Users) show(st State, all map[ObjectName]*User) {
 }
 
 // usersState returns the worst state of the sources. Kinds that cannot be read make the list incomplete, unless that is true of all.
-func usersState(in Inputs, keys []Key) State {
+func usersState(in Inputs, keys []Key) feed.State {
 	st := in.Worst()
 	var unread []string
 	for _, k := range keys {
-		if of := in.State(k); of.Phase == Denied || of.Phase == Unsupported || of.Partial {
+		if of := in.State(k); of.Phase == feed.Denied || of.Phase == feed.Unsupported || of.Partial {
 			unread = append(unread, k.resource())
 		}
 	}
-	if len(unread) == 0 || st.Phase == Connecting || st.Phase == Stale || st.Phase != Live && len(unread) == len(keys) {
+	if len(unread) == 0 || st.Phase == feed.Connecting || st.Phase == feed.Stale || st.Phase != feed.Live && len(unread) == len(keys) {
 		return st
 	}
-	return State{Phase: Live, Partial: true, Why: "could not read all " + KindNames(unread)}
+	return feed.State{Phase: feed.Live, Partial: true, Why: "could not read all " + KindNames(unread)}
 }
 
 // Feed opens a list of the users that match a query.
-func (u *Users) Feed(q Query) *Feed { return u.board.Open(q) }
+func (u *Users) Feed(q feed.Query) *feed.Feed { return u.board.Open(q) }
 
 // Wait waits until all sources have answered or ctx ends, and returns the users, those that run first. complete is false if there
 // may be more.
@@ -209,7 +210,7 @@ func (u *Users) Wait(ctx context.Context) (users []*User, complete bool) {
 	}
 	slices.SortFunc(users, func(x, y *User) int { return cmp.Or(cmp.Compare(x.Idle, y.Idle), cmp.Compare(x.Name, y.Name)) })
 	st := u.board.State()
-	return users, st.Phase == Live && !st.Partial
+	return users, st.Phase == feed.Live && !st.Partial
 }
 
 // Close releases the sources.

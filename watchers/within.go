@@ -1,6 +1,10 @@
 package watchers
 
-import "slices"
+import (
+	"slices"
+
+	"fathom/watchers/feed"
+)
 
 // The indexes of objects.
 type (
@@ -12,38 +16,38 @@ type (
 )
 
 // OnNode selects the pods on a node.
-func OnNode(name string) Within { return Within{Index: byNode{}, Value: name} }
+func OnNode(name string) feed.Within { return feed.Within{Index: byNode{}, Value: name} }
 
 // InNamespace selects the rows in a namespace.
-func InNamespace(ns string) Within { return Within{Index: byNamespace{}, Value: ns} }
+func InNamespace(ns string) feed.Within { return feed.Within{Index: byNamespace{}, Value: ns} }
 
 // OwnedBy selects the rows whose controller is the named object, in the same namespace.
-func OwnedBy(ns, kind, name string) Within {
-	return Within{Index: byOwner{}, Value: ns + "/" + kind + "/" + name}
+func OwnedBy(ns, kind, name string) feed.Within {
+	return feed.Within{Index: byOwner{}, Value: ns + "/" + kind + "/" + name}
 }
 
 // Labelled selects the rows in a namespace that have a label with this value. It is the first step in evaluating a
 // selector.
-func Labelled(ns, key, value string) Within {
-	return Within{Index: byLabel(key), Value: ns + "/" + value}
+func Labelled(ns, key, value string) feed.Within {
+	return feed.Within{Index: byLabel(key), Value: ns + "/" + value}
 }
 
 // using selects each [User] of an object, and those of objects whose names only differ by a number at the end; see [Use.Means]. A priority
 // class has no namespace, so the source decides where to look.
-func using(o ObjectName) Within {
-	return Within{Index: byUse{}, Value: o.Kind + "/" + unnumbered(o.Name)}
+func using(o ObjectName) feed.Within {
+	return feed.Within{Index: byUse{}, Value: o.Kind + "/" + unnumbered(o.Name)}
 }
 
-func (byNode) Values(r Row) []string {
+func (byNode) Values(r feed.Row) []string {
 	if p, ok := r.(*PodRow); ok && p.Node != "" {
 		return []string{p.Node}
 	}
 	return nil
 }
 
-func (byNamespace) Values(r Row) []string { return []string{r.GetNamespace()} }
+func (byNamespace) Values(r feed.Row) []string { return []string{r.GetNamespace()} }
 
-func (byOwner) Values(r Row) []string {
+func (byOwner) Values(r feed.Row) []string {
 	var o ObjectName
 	switch r := r.(type) {
 	case *PodRow:
@@ -59,7 +63,7 @@ func (byOwner) Values(r Row) []string {
 	return []string{r.GetNamespace() + "/" + o.Kind + "/" + o.Name}
 }
 
-func (key byLabel) Values(r Row) []string {
+func (key byLabel) Values(r feed.Row) []string {
 	if m := MetaOf(r); m != nil {
 		if v, ok := m.Labels.Lookup(string(key)); ok {
 			return []string{m.Namespace + "/" + v}
@@ -68,7 +72,7 @@ func (key byLabel) Values(r Row) []string {
 	return nil
 }
 
-func (byUse) Values(r Row) (values []string) {
+func (byUse) Values(r feed.Row) (values []string) {
 	if u, ok := r.(*User); ok {
 		for _, x := range u.Uses {
 			if x.Numbered {

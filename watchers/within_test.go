@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"fathom/watchers/feed"
 )
 
 // A query restricted by an index gives the same result as one that looks at every row, however rows are added, changed
@@ -12,8 +14,8 @@ import (
 func TestWithinEqualsMatching(t *testing.T) {
 	for seed := range uint64(10) {
 		rnd := rand.New(rand.NewPCG(seed, 3))
-		_, store := still(t, Within{})
-		queries := map[string]Within{
+		_, store := still(t, feed.Within{})
+		queries := map[string]feed.Within{
 			"node": OnNode("n1"), "namespace": InNamespace("ns2"), "owner": OwnedBy("ns1", "ReplicaSet", "web"), "label": Labelled("ns0", "app", "a1"), "all": {},
 		}
 		same := map[string]func(*PodRow) bool{
@@ -25,7 +27,7 @@ func TestWithinEqualsMatching(t *testing.T) {
 			"label": func(p *PodRow) bool { return p.Namespace == "ns0" && p.Labels.Get("app") == "a1" },
 			"all":   func(*PodRow) bool { return true },
 		}
-		feeds := map[string]*Feed{}
+		feeds := map[string]*feed.Feed{}
 		for name, w := range queries {
 			feeds[name] = stillOf(t, store, w)
 		}
@@ -41,23 +43,23 @@ func TestWithinEqualsMatching(t *testing.T) {
 			for range rnd.IntN(30) {
 				switch rnd.IntN(8) {
 				case 0, 1:
-					store.remove(row())
+					store.Remove(row())
 				case 2:
 					if rnd.IntN(10) == 0 {
-						var list []Row
+						var list []feed.Row
 						for range rnd.IntN(60) {
 							list = append(list, row())
 						}
-						store.replace(list)
+						store.Replace(list)
 					}
 				default:
-					store.put(row())
+					store.Put(row())
 				}
 			}
 			for name, g := range feeds {
-				g.build()
-				want := slices.DeleteFunc(store.all(), func(r Row) bool { return !same[name](r.(*PodRow)) })
-				slices.SortFunc(want, compareDefault)
+				g.Build()
+				want := slices.DeleteFunc(store.All(), func(r feed.Row) bool { return !same[name](r.(*PodRow)) })
+				slices.SortFunc(want, feed.CompareDefault)
 				s := g.Snapshot()
 				if !slices.Equal(s.All(), want) || s.Total != len(want) {
 					t.Fatalf("seed %d: %s has %d rows of %d, want %d", seed, name, s.Len(), s.Total, len(want))
@@ -74,16 +76,16 @@ func TestWithinEqualsMatching(t *testing.T) {
 
 // A change outside the index does not wake the query.
 func TestChangesOutsideIndexDoNotWake(t *testing.T) {
-	store := newStore()
+	store := feed.NewStore()
 	wake := make(chan struct{}, 1)
-	sub := store.subscribe(wake, OnNode("n1"))
+	sub := store.Subscribe(wake, OnNode("n1"))
 	<-wake
-	store.take(sub, true)
-	store.put(somePod("a", "n2", "Running", "Running", PodRunning))
+	store.Take(sub, true)
+	store.Put(somePod("a", "n2", "Running", "Running", PodRunning))
 	if len(wake) != 0 {
 		t.Error("woken for a pod of another node")
 	}
-	store.put(somePod("b", "n1", "Running", "Running", PodRunning))
+	store.Put(somePod("b", "n1", "Running", "Running", PodRunning))
 	if len(wake) != 1 {
 		t.Error("not woken for a pod of the node")
 	}

@@ -10,6 +10,7 @@ import (
 
 	"fathom/analysis/faults"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // App is an application. All texts are untrusted.
@@ -18,7 +19,7 @@ type App struct {
 	Name      string
 	By        string                // what says that its parts belong together: "Kafka/events", "label app.kubernetes.io/instance", "its name"
 	Parts     []watchers.ObjectName // workloads, cron jobs, and pods on their own, the largest first
-	Main      watchers.Row          // of the part with the worst fault, or else of the largest
+	Main      feed.Row              // of the part with the worst fault, or else of the largest
 	MainKind  string
 	Ready     int // pods
 	Desired   int
@@ -86,7 +87,7 @@ func nameOf(m *watchers.Meta, kind string, owner watchers.ObjectName) (name, by 
 }
 
 // Broke reports whether a fault is about a part of the application.
-func (a *App) Broke(r watchers.Row) bool {
+func (a *App) Broke(r feed.Row) bool {
 	f, ok := r.(*faults.Fault)
 	if !ok {
 		return false

@@ -21,6 +21,7 @@ import (
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func meta(name string, labels map[string]string, owner ...metav1.OwnerReference) metav1.ObjectMeta {
@@ -73,7 +74,7 @@ func TestApps(t *testing.T) {
 	defer g.Stop()
 	f := Open(g, o.Hub(t), "")
 	defer f.Close()
-	feed := f.Feed(watchers.Query{})
+	feed := f.Feed(feed.Query{})
 	defer feed.Close()
 	var got map[string]*App
 	deadline := time.Now().Add(time.Minute)
@@ -123,7 +124,7 @@ func TestTag(t *testing.T) {
 func TestTalliesOfChanges(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	one := func(of ...string) string { return of[r.IntN(len(of))] }
-	row := func(o runtime.Object, of watchers.Resource) watchers.Row {
+	row := func(o runtime.Object, of watchers.Resource) feed.Row {
 		m, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 		if err != nil {
 			t.Fatal(err)
@@ -131,7 +132,7 @@ func TestTalliesOfChanges(t *testing.T) {
 		row, _ := watchers.RowOf(&unstructured.Unstructured{Object: m}, of)
 		return row
 	}
-	var fixed []watchers.Row
+	var fixed []feed.Row
 	for _, name := range []string{"a", "b"} {
 		fixed = append(fixed, row(deployment(name, nil), watchers.ResourceOf(watchers.Deployments())), row(&corev1.Service{ObjectMeta: meta(name, nil),
 			Spec: corev1.ServiceSpec{ClusterIP: "None", Selector: map[string]string{"run": name}}}, watchers.ResourceOf(watchers.Services())))
@@ -147,7 +148,7 @@ func TestTalliesOfChanges(t *testing.T) {
 		}
 		return f
 	}
-	kept, pods, ready := begin(), map[string]watchers.Row{}, 0
+	kept, pods, ready := begin(), map[string]feed.Row{}, 0
 	var published, copied []string
 	for step := range 2000 {
 		name := one("1", "2", "3", "4", "5", "6")

@@ -16,6 +16,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Open starts looking for applications in a namespace, or in all if it is empty.
@@ -123,7 +124,7 @@ type finder struct {
 	keys   []watchers.Key
 
 	tallies     map[watchers.ObjectName]*tally
-	parts       map[watchers.ObjectName]watchers.Row
+	parts       map[watchers.ObjectName]feed.Row
 	services    map[string]map[*watchers.ServiceRow]labels.Selector // by namespace
 	routes      map[*watchers.IngressRow]struct{}
 	runs        map[watchers.ObjectName]map[*watchers.JobRow]struct{}      // of each cron job
@@ -152,7 +153,7 @@ func (f *finder) reset() {
 	f.zoneChanges = 1
 	f.serving = map[watchers.ObjectName]map[*watchers.WorkloadRow]struct{}{}
 	f.runs = map[watchers.ObjectName]map[*watchers.JobRow]struct{}{}
-	f.tallies, f.parts, f.rolled, f.zones = map[watchers.ObjectName]*tally{}, map[watchers.ObjectName]watchers.Row{}, map[watchers.ObjectName]time.Time{}, map[string]string{}
+	f.tallies, f.parts, f.rolled, f.zones = map[watchers.ObjectName]*tally{}, map[watchers.ObjectName]feed.Row{}, map[watchers.ObjectName]time.Time{}, map[string]string{}
 	f.services, f.routes = map[string]map[*watchers.ServiceRow]labels.Selector{}, map[*watchers.IngressRow]struct{}{}
 }
 
@@ -192,7 +193,7 @@ func (f *finder) Each(in watchers.Inputs, put func(*App)) {
 }
 
 // take adds a row, or removes it if n is -1.
-func (f *finder) take(r watchers.Row, n int) {
+func (f *finder) take(r feed.Row, n int) {
 	switch r := r.(type) {
 	case *watchers.PodRow:
 		f.pod(r, n)
@@ -252,7 +253,7 @@ func member[R comparable](sets map[watchers.ObjectName]map[R]struct{}, owner wat
 	}
 }
 
-func (f *finder) part(id watchers.ObjectName, r watchers.Row, n int) {
+func (f *finder) part(id watchers.ObjectName, r feed.Row, n int) {
 	if n > 0 {
 		f.parts[id] = r
 	} else if f.parts[id] == r {

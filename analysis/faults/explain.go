@@ -4,11 +4,12 @@ import (
 	"time"
 
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Explain judges one object by rows that were read once: those of its pods, and the events about it and them. It returns nil if the object
 // works.
-func Explain(now time.Time, object watchers.Row, related ...watchers.Row) (f *Fault) {
+func Explain(now time.Time, object feed.Row, related ...feed.Row) (f *Fault) {
 	j := NewJudge("")
 	j.reset()
 	for _, r := range append(related, object) {

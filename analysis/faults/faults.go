@@ -11,6 +11,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Fault is an object that does not work, and the reason. If the pods of a workload are the reason, there is one fault
@@ -19,7 +20,7 @@ type Fault struct {
 	watchers.Meta
 	finding.Finding
 	Of     watchers.Resource // the resource of the object
-	Row    watchers.Row      // of the object; nil if it has no typed row
+	Row    feed.Row          // of the object; nil if it has no typed row
 	Pod    string            // the pod that explains it; empty if it is none, or the object itself
 	ReadAt time.Time         // when it was read; zero if it is watched
 	// Affects are the workloads that cannot do their work because of it, such as those behind a service with a wrong port.

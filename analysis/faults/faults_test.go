@@ -14,6 +14,7 @@ import (
 
 	"fathom/analysis/finding"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 var now = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
@@ -242,7 +243,7 @@ func TestRefusedPods(t *testing.T) {
 
 // A service is a fault if it has pods and none is ready, or if something leads to it from outside and it has none.
 func TestServicesWithoutPods(t *testing.T) {
-	rows := func(of watchers.Resource, texts ...string) (out []watchers.Row) {
+	rows := func(of watchers.Resource, texts ...string) (out []feed.Row) {
 		for _, text := range texts {
 			row, _ := watchers.RowOf(object(t, text), of)
 			out = append(out, row)
@@ -293,7 +294,7 @@ func TestServicesWithoutPods(t *testing.T) {
 
 // The rest of what is watched: workloads whose pods are refused, and nodes.
 func TestExplain(t *testing.T) {
-	workload := func(resource watchers.Resource, text string) watchers.Row {
+	workload := func(resource watchers.Resource, text string) feed.Row {
 		row, _ := watchers.RowOf(object(t, text), resource)
 		return row
 	}

@@ -13,6 +13,7 @@ import (
 	"fathom/analysis/finding"
 	"fathom/internal/figure"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // workloads are the resources whose objects explain themselves by their pods.
@@ -98,7 +99,7 @@ var (
 	spaceResource = watchers.ResourceOf(watchers.Namespaces())
 )
 
-func (j *Judge) fault(r watchers.Row, of watchers.Resource, l finding.Severity, f *Reason) *Fault {
+func (j *Judge) fault(r feed.Row, of watchers.Resource, l finding.Severity, f *Reason) *Fault {
 	out := f.fault(*watchers.MetaOf(r), of, l)
 	out.Row = r
 	return out
@@ -277,7 +278,7 @@ func (j *Judge) refused(id watchers.ObjectName, w *watchers.WorkloadRow) *Reason
 
 // notCreated returns the event that new pods of a workload are not accepted, unless one was created since, or it is about an earlier workload
 // of the same name.
-func (j *Judge) notCreated(id watchers.ObjectName, owner watchers.Row) *watchers.EventRow {
+func (j *Judge) notCreated(id watchers.ObjectName, owner feed.Row) *watchers.EventRow {
 	e := j.events[id]["FailedCreate"]
 	if e == nil || !about(e, owner) {
 		return nil
@@ -291,7 +292,7 @@ func (j *Judge) notCreated(id watchers.ObjectName, owner watchers.Row) *watchers
 }
 
 // about reports whether an event is about an object, and not about an earlier one of the same name.
-func about(e *watchers.EventRow, r watchers.Row) bool {
+func about(e *watchers.EventRow, r feed.Row) bool {
 	if p, ok := r.(*watchers.PodRow); ok && p.Owner.Kind == "Node" {
 		return true // see [watchers.PodRow.EventUID]
 	}

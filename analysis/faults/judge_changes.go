@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // patience is how long something may take before it counts as a fault, such as a pod that is not ready after its start.
@@ -14,13 +15,13 @@ const patience = time.Minute
 type Judge struct {
 	events map[watchers.ObjectName]map[string]*watchers.EventRow // the latest warning about an object, by its reason
 	pods   map[watchers.ObjectName]map[*watchers.PodRow]struct{} // pods in trouble, by what they belong to
-	owners map[watchers.ObjectName]watchers.Row                  // workloads and jobs
+	owners map[watchers.ObjectName]feed.Row                      // workloads and jobs
 	nodes  map[watchers.ObjectName]*watchers.NodeRow             // in trouble
 	spaces map[watchers.ObjectName]*watchers.NamespaceRow        // that are being deleted
 	// succeeded is when the latest successful job of a cron job was created.
 	succeeded map[watchers.ObjectName]time.Time
-	since     map[watchers.ObjectName]time.Time                 // when a workload without an explanation was first seen without all of its pods
-	parts     map[watchers.Key]func(before, after watchers.Row) // what to do with the changes of each source
+	since     map[watchers.ObjectName]time.Time             // when a workload without an explanation was first seen without all of its pods
+	parts     map[watchers.Key]func(before, after feed.Row) // what to do with the changes of each source
 
 	cluster bool                             // nodes are judged, too
 	changed map[watchers.ObjectName]struct{} // workloads and pods that have to be judged again
@@ -32,7 +33,7 @@ type Judge struct {
 func NewJudge(namespace string) *Judge {
 	j := &Judge{cluster: namespace == ""}
 	in := func(k watchers.Key) watchers.Key { k.Namespace = namespace; return k }
-	j.parts = map[watchers.Key]func(before, after watchers.Row){
+	j.parts = map[watchers.Key]func(before, after feed.Row){
 		in(watchers.Key{GVR: watchers.Pods()}):   j.pod,
 		in(watchers.Key{GVR: watchers.Events()}): j.event,
 	}
@@ -56,7 +57,7 @@ func (j *Judge) Keys() (keys []watchers.Key) {
 
 func (j *Judge) reset() {
 	j.events, j.pods = map[watchers.ObjectName]map[string]*watchers.EventRow{}, map[watchers.ObjectName]map[*watchers.PodRow]struct{}{}
-	j.owners, j.nodes, j.spaces = map[watchers.ObjectName]watchers.Row{}, map[watchers.ObjectName]*watchers.NodeRow{}, map[watchers.ObjectName]*watchers.NamespaceRow{}
+	j.owners, j.nodes, j.spaces = map[watchers.ObjectName]feed.Row{}, map[watchers.ObjectName]*watchers.NodeRow{}, map[watchers.ObjectName]*watchers.NamespaceRow{}
 	j.succeeded = map[watchers.ObjectName]time.Time{}
 	j.since, j.changed, j.judged = map[watchers.ObjectName]time.Time{}, map[watchers.ObjectName]struct{}{}, time.Time{}
 }
@@ -76,8 +77,8 @@ func (j *Judge) Take(in watchers.Inputs) {
 	}
 }
 
-func (j *Judge) event(before, after watchers.Row) {
-	for _, r := range []watchers.Row{before, after} {
+func (j *Judge) event(before, after feed.Row) {
+	for _, r := range []feed.Row{before, after} {
 		if e, ok := r.(*watchers.EventRow); ok && e.Type == "Warning" && e.About.Kind != "Pod" { // what pods say is looked at when they change
 			j.changed[e.About] = struct{}{}
 		}
@@ -101,7 +102,7 @@ func (j *Judge) event(before, after watchers.Row) {
 	}
 }
 
-func (j *Judge) pod(before, after watchers.Row) {
+func (j *Judge) pod(before, after feed.Row) {
 	if p, ok := before.(*watchers.PodRow); ok && suspicious(p) {
 		id := p.BelongsTo()
 		j.changed[id] = struct{}{}
@@ -124,7 +125,7 @@ func suspicious(p *watchers.PodRow) bool {
 	return p.InTrouble() || p.Class == watchers.PodStarting || p.Killed > 0
 }
 
-func (j *Judge) owner(before, after watchers.Row) {
+func (j *Judge) owner(before, after feed.Row) {
 	if before != nil {
 		id := ownerID(before)
 		j.changed[id] = struct{}{}
@@ -144,7 +145,7 @@ func (j *Judge) owner(before, after watchers.Row) {
 	}
 }
 
-func ownerID(r watchers.Row) watchers.ObjectName {
+func ownerID(r feed.Row) watchers.ObjectName {
 	switch r := r.(type) {
 	case *watchers.WorkloadRow:
 		return r.ObjectName()
@@ -154,7 +155,7 @@ func ownerID(r watchers.Row) watchers.ObjectName {
 	return watchers.ObjectName{}
 }
 
-func (j *Judge) node(before, after watchers.Row) {
+func (j *Judge) node(before, after feed.Row) {
 	if before != nil {
 		delete(j.nodes, nodeResource.NameOf(before))
 	}
@@ -163,7 +164,7 @@ func (j *Judge) node(before, after watchers.Row) {
 	}
 }
 
-func (j *Judge) space(before, after watchers.Row) {
+func (j *Judge) space(before, after feed.Row) {
 	if before != nil {
 		delete(j.spaces, spaceResource.NameOf(before))
 	}

@@ -9,6 +9,7 @@ import (
 
 	"fathom/analysis/finding"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Judging only what has changed finds the same as judging everything.
@@ -16,12 +17,12 @@ func TestJudgeOfChanges(t *testing.T) {
 	const steps = 2000
 	r := rand.New(rand.NewPCG(1, 2))
 	one := func(of ...string) string { return of[r.IntN(len(of))] }
-	deployment := func(name string) watchers.Row {
+	deployment := func(name string) feed.Row {
 		row, _ := watchers.RowOf(object(t, fmt.Sprintf("metadata: {name: %s}\nspec: {replicas: 2}\nstatus: {readyReplicas: %s, updatedReplicas: 2, availableReplicas: %s}",
 			name, one("0", "2"), one("1", "2"))), watchers.ResourceOf(watchers.Deployments()))
 		return row
 	}
-	newPod := func(name string) watchers.Row {
+	newPod := func(name string) feed.Row {
 		p := podRow(t, pod(one("CrashLoopBackOff", "ImagePullBackOff", "ContainerCreating"), "not found", "startedAt: '2026-11-21T09:59:00Z', exitCode: "+one("1", "137")))
 		p.Name, p.UID = name, name
 		template := *p.PodTemplate
@@ -32,11 +33,11 @@ func TestJudgeOfChanges(t *testing.T) {
 		p.PodTemplate = &template
 		return p
 	}
-	newEvent := func(id string) watchers.Row {
+	newEvent := func(id string) feed.Row {
 		return &watchers.EventRow{Type: "Warning", About: watchers.ObjectName{Group: "apps", Kind: "Deployment", Name: id[len(id)-1:]}, Reason: "FailedCreate", First: now.Add(-time.Hour), Last: now,
 			Message: "pods are forbidden: exceeded quota: " + one("small", "tiny") + ", requested: pods=1"}
 	}
-	all := map[string]watchers.Row{}
+	all := map[string]feed.Row{}
 	found := func(b *Judge) (out []string) {
 		b.Each(now, func(f *Fault) {
 			out = append(out, fmt.Sprintf("%s/%s %v %s %s %s", f.Of.Kind, f.Name, f.Severity, f.Cause, f.Why, f.Pod))
@@ -48,7 +49,7 @@ func TestJudgeOfChanges(t *testing.T) {
 	kept.reset()
 	for step := range steps {
 		id := one("deployment", "pod", "pod", "event") + "/" + one("a", "b", "c", "d")
-		before, after := all[id], watchers.Row(nil)
+		before, after := all[id], feed.Row(nil)
 		delete(all, id)
 		take := kept.owner
 		if r.IntN(4) > 0 {
@@ -74,7 +75,7 @@ func TestJudgeOfChanges(t *testing.T) {
 		anew := NewJudge("")
 		anew.reset()
 		for id, row := range all {
-			map[string]func(before, after watchers.Row){"dep": anew.owner, "pod": anew.pod, "eve": anew.event}[id[:3]](nil, row)
+			map[string]func(before, after feed.Row){"dep": anew.owner, "pod": anew.pod, "eve": anew.event}[id[:3]](nil, row)
 		}
 		got, want := found(kept), found(anew)
 		if !slices.Equal(got, want) {
@@ -97,7 +98,7 @@ func TestLongRollout(t *testing.T) {
 		b.Each(at, func(f *Fault) { all = append(all, f.Cause) })
 		return all
 	}
-	var before watchers.Row
+	var before feed.Row
 	at := now
 	for i := range 5 {
 		p := podRow(t, fmt.Sprintf("metadata: {name: db-%d, creationTimestamp: %q}\nspec: {nodeName: n1, containers: [{name: app}]}\n"+

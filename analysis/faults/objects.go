@@ -16,13 +16,14 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/mask"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // suspect is an object that is not as it should be. It only counts as a fault after a while, because most objects are not ready at once.
 type suspect struct {
 	watchers.Meta
 	of      watchers.Resource
-	row     watchers.Row // nil if it has no typed row
+	row     feed.Row // nil if it has no typed row
 	level   finding.Severity
 	saw     Reason
 	readAt  time.Time

@@ -17,6 +17,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/run"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 var (
@@ -40,7 +41,7 @@ type backend struct {
 }
 
 // allPods returns the pods from the list that is watched anyway. It waits until that is complete.
-func (s *sweep) allPods(ctx context.Context) ([]watchers.Row, error) {
+func (s *sweep) allPods(ctx context.Context) ([]feed.Row, error) {
 	const pause, tries = time.Second, 60
 	for range tries {
 		pods, more, err := s.Hub.Some(ctx, watchers.Selection{GVR: watchers.Pods(), Namespace: s.Namespace})
@@ -154,7 +155,7 @@ func add(found []*suspect, x *suspect) []*suspect {
 
 // unanswered judges services by their pods. A service without pods is only a fault if it can be reached from outside, or if a workload with the same
 // name has pods: many are scaled to zero, not in use yet, or for replicas that an operator does not always run.
-func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRow, pods []watchers.Row, lost map[string]port) (found []*suspect) {
+func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRow, pods []feed.Row, lost map[string]port) (found []*suspect) {
 	byName, byNamespace := map[string]*backend{}, map[string][]*backend{}
 	for _, r := range services {
 		b := &backend{ServiceRow: r}

@@ -13,6 +13,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Hit is an object that was found.
@@ -49,7 +50,7 @@ type Search struct {
 	hub    *watchers.Hub
 	group  *run.Group
 	wanted Wanted
-	board  *watchers.Board
+	board  *feed.StaticSource
 
 	end context.CancelFunc // interrupts it
 
@@ -63,7 +64,7 @@ type Search struct {
 
 // New returns a search. It does not begin before Continue.
 func New(g *run.Group, h *watchers.Hub, w Wanted) *Search {
-	return &Search{hub: h, group: g, wanted: w, board: watchers.NewBoard(g), found: map[string]bool{}, end: func() {}}
+	return &Search{hub: h, group: g, wanted: w, board: feed.NewStaticSource(g), found: map[string]bool{}, end: func() {}}
 }
 
 // Continue begins the search, or continues it after Close.
@@ -81,7 +82,7 @@ func (s *Search) Continue() {
 func (s *Search) Close() { s.end() }
 
 // Feed opens a list of what was found.
-func (s *Search) Feed(q watchers.Query) *watchers.Feed { return s.board.Open(q) }
+func (s *Search) Feed(q feed.Query) *feed.Feed { return s.board.Open(q) }
 
 // Progress returns how far the search is.
 func (s *Search) Progress() Progress {
@@ -94,13 +95,13 @@ func (s *Search) run(ctx context.Context) {
 	s.running.Lock() // the goroutine that Close interrupted may not have ended yet
 	defer s.running.Unlock()
 	if s.Progress().All == 0 { // until the server has said which kinds it has
-		s.board.Mark(watchers.State{Phase: watchers.Connecting, Since: time.Now()})
+		s.board.Mark(feed.State{Phase: feed.Connecting, Since: time.Now()})
 	}
 	for !s.Progress().Done && run.Sleep(ctx, pause, nil) {
 		if s.Progress().All == 0 {
 			all, err := s.hub.Resources(ctx)
 			if err != nil {
-				s.board.Mark(watchers.State{Phase: watchers.Connecting, Why: cluster.Explain(err)})
+				s.board.Mark(feed.State{Phase: feed.Connecting, Why: cluster.Explain(err)})
 				run.Sleep(ctx, time.Second, nil)
 				continue
 			}
@@ -125,10 +126,10 @@ func (s *Search) look(ctx context.Context, place int) {
 	if !r.Namespaced {
 		in = ""
 	}
-	var hits []watchers.Row
+	var hits []feed.Row
 	put := func() {
 		if len(hits) > 0 {
-			s.board.Put(watchers.State{Phase: watchers.Live}, hits...)
+			s.board.Put(feed.State{Phase: feed.Live}, hits...)
 			hits = nil
 		}
 	}
@@ -164,7 +165,7 @@ func (s *Search) tell(change func(*Progress)) {
 	s.mu.Lock()
 	change(&s.at)
 	s.mu.Unlock()
-	s.board.Mark(watchers.State{Phase: watchers.Live})
+	s.board.Mark(feed.State{Phase: feed.Live})
 }
 
 // order begins with the kinds that people look for most, and ends with those whose objects belong to others with the same name.

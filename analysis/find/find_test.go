@@ -13,6 +13,7 @@ import (
 	"fathom/internal/run"
 	"fathom/internal/testutil/testapi"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // list is a page of the metadata of objects, each as namespace/name.
@@ -26,7 +27,7 @@ func list(next string, objects ...string) string {
 }
 
 func found(s *Search) (names []string) {
-	f := s.Feed(watchers.Query{})
+	f := s.Feed(feed.Query{})
 	defer f.Close()
 	for _, r := range f.Snapshot().All() {
 		names = append(names, r.(*Hit).Of.Kind+" "+r.GetNamespace()+"/"+r.GetName())

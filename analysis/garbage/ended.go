@@ -10,6 +10,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // ended keeps what has finished among the objects that are watched: pods, jobs, and ReplicaSets of earlier revisions.
@@ -71,7 +72,7 @@ func (e *ended) Take(in watchers.Inputs) {
 	}
 }
 
-func (e *ended) remove(r watchers.Row) {
+func (e *ended) remove(r feed.Row) {
 	switch r := r.(type) {
 	case *watchers.PodRow:
 		delete(e.pods, r.ID())
@@ -84,7 +85,7 @@ func (e *ended) remove(r watchers.Row) {
 	}
 }
 
-func (e *ended) add(r watchers.Row) {
+func (e *ended) add(r feed.Row) {
 	switch r := r.(type) {
 	case *watchers.PodRow:
 		if r.Class != watchers.PodTerminating && (r.Phase == "Succeeded" || r.Phase == "Failed") {
@@ -124,7 +125,7 @@ func (e *ended) each(now time.Time, f facts, put func(*Finding)) {
 	}
 }
 
-func newFinding(r watchers.Row, gvr schema.GroupVersionResource, s Category, since time.Time, why string) *Finding {
+func newFinding(r feed.Row, gvr schema.GroupVersionResource, s Category, since time.Time, why string) *Finding {
 	return &Finding{Meta: *watchers.MetaOf(r), Of: watchers.ResourceOf(gvr), Row: r, Category: s, Finding: s.finding(since, why)}
 }
 

@@ -8,6 +8,7 @@ import (
 	"fathom/analysis/finding"
 	"fathom/internal/run"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Category says why an object is listed.
@@ -41,7 +42,7 @@ type Finding struct {
 	watchers.Meta
 	finding.Finding
 	Of       watchers.Resource // the resource of the object
-	Row      watchers.Row      // of the object; nil if it has no typed row
+	Row      feed.Row          // of the object; nil if it has no typed row
 	Category Category
 	Expires  time.Time // when Kubernetes will delete it; zero if it will not
 	ReadAt   time.Time // when it was read; zero if it is watched

@@ -12,6 +12,7 @@ import (
 
 	"fathom/analysis/faults"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // id names an object.
@@ -20,7 +21,7 @@ type id = watchers.ObjectName
 // object is an object, and what is known of it.
 type object struct {
 	of     watchers.Resource
-	row    watchers.Row
+	row    feed.Row
 	owners []id
 	how    string // how it belongs to them, if they do not own it
 	state  string
@@ -71,7 +72,7 @@ func (g *graph) put(at id, x *object) {
 }
 
 // add adds an object that is watched.
-func (g *graph) add(of watchers.Resource, r watchers.Row) {
+func (g *graph) add(of watchers.Resource, r feed.Row) {
 	at, owner := of.NameOf(r), id{}
 	switch r := r.(type) {
 	case *watchers.PodRow:

@@ -10,6 +10,7 @@ import (
 	"fathom/analysis/faults"
 	"fathom/internal/run"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Of says what to show: one object, or all objects of a kind if it has no name.
@@ -22,14 +23,14 @@ type Of struct {
 type Node struct {
 	watchers.Meta
 	Of     watchers.Resource
-	Row    watchers.Row // of the object
-	Prefix string       // the lines that lead to it: "│  └─ "
-	How    string       // how it belongs to the object above it, if that does not own it: "volume config"
+	Row    feed.Row // of the object
+	Prefix string   // the lines that lead to it: "│  └─ "
+	How    string   // how it belongs to the object above it, if that does not own it: "volume config"
 	State  string
-	Level  int            // how good that is; see the constants
-	Why    string         // the reason, if it is broken
-	Below  []watchers.Row // the nodes directly below it
-	place  int            // in the tree
+	Level  int        // how good that is; see the constants
+	Why    string     // the reason, if it is broken
+	Below  []feed.Row // the nodes directly below it
+	place  int        // in the tree
 	path   string
 }
 
@@ -52,7 +53,7 @@ func Less(a, b *Node) int { return a.place - b.place }
 // Same implements [watchers.Finding].
 func (n *Node) Same(o *Node) bool {
 	return n.Row == o.Row && n.Prefix == o.Prefix && n.How == o.How && n.State == o.State && n.Level == o.Level && n.Why == o.Why && n.place == o.place &&
-		slices.EqualFunc(n.Below, o.Below, func(a, b watchers.Row) bool { return a.ID() == b.ID() && a.(*Node).Same(b.(*Node)) })
+		slices.EqualFunc(n.Below, o.Below, func(a, b feed.Row) bool { return a.ID() == b.ID() && a.(*Node).Same(b.(*Node)) })
 }
 
 // finder builds the tree.
@@ -81,7 +82,7 @@ func (f finder) Keys() []watchers.Key {
 func (f finder) Each(in watchers.Inputs, put func(*Node)) {
 	t := f.graph()
 	t.judge = f.Judge
-	if in.State(watchers.Key{GVR: watchers.Services(), Namespace: f.of.Namespace}).Phase == watchers.Denied {
+	if in.State(watchers.Key{GVR: watchers.Services(), Namespace: f.of.Namespace}).Phase == feed.Denied {
 		delete(t.read, schema.GroupKind{Kind: "Service"}) // none is known, which does not mean that there is none
 	}
 	for _, k := range f.Keys() {

@@ -18,8 +18,8 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 func newPrint(f *flags) *cobra.Command {
@@ -117,7 +117,7 @@ func printView(ctx context.Context, f *flags, line, filter string, format views.
 	if d, ok := p.(interface{ Doubt() string }); ok && d.Doubt() != "" {
 		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(d.Doubt()))
 	}
-	if st := p.State(); st.Partial || st.Phase == watchers.Denied {
+	if st := p.State(); st.Partial || st.Phase == feed.Denied {
 		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(st.Why))
 	}
 	return nil

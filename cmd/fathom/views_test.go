@@ -28,6 +28,7 @@ import (
 	"fathom/views"
 	kubeviews "fathom/views/kube"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // hostile is what a screen must survive: clearing it, setting the clipboard, a link that never ends, a bell, C1 controls, text that
@@ -101,7 +102,7 @@ func (w world) test(t *testing.T) {
 			if s, ok := p.(pane.Starter); ok {
 				h.settle(s.Start())
 			}
-			h.until("the source to answer, or to say why it does not", func() bool { st := p.State(); return st.Phase != watchers.Connecting || st.Why != "" })
+			h.until("the source to answer, or to say why it does not", func() bool { st := p.State(); return st.Phase != feed.Connecting || st.Why != "" })
 			w.looks(h)
 			w.previews(h)
 			w.keepsStatus(h)

@@ -32,7 +32,7 @@ import (
 	"fathom/ui"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // onlooker uses fathom's screen in read-only mode, without a terminal, so that it can wait for what a key starts. It
@@ -202,7 +202,7 @@ func (x *onlooker) settle() {
 		ticks++
 		const still, long = 20 * time.Millisecond, time.Second
 		quiet, took := time.Since(x.changed), time.Since(began)
-		waits := x.running > 1 || x.cat.focus != nil && x.cat.focus.State().Phase == watchers.Connecting
+		waits := x.running > 1 || x.cat.focus != nil && x.cat.focus.State().Phase == feed.Connecting
 		if ticks > 1 && !waits && quiet > still || took > long && quiet > long/2 || took > 10*long {
 			break
 		}

@@ -13,7 +13,7 @@ import (
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/ui/draw"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Pane is one view on the screen. All methods are called from the UI goroutine. Sync, Draw and Do do no I/O, and cost
@@ -28,7 +28,7 @@ type Pane interface {
 	// Title returns the text in the frame.
 	Title() Title
 	// State returns the state of the pane's source. The frame always shows it in the same corner.
-	State() watchers.State
+	State() feed.State
 	// Draw draws the pane inside its frame.
 	Draw(a draw.Area, focused bool)
 	// Do performs an intent that every table or text supports, such as moving. The command that it returns may do I/O.

@@ -3,7 +3,7 @@ package pane
 import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // AllNamespaces is the Namespace of a Ref that shows all namespaces.
@@ -39,8 +39,8 @@ type Object struct {
 
 // Where restricts a list, for example to the pods of a node or a deployment.
 type Where struct {
-	Label  string                  // shown in the title: "node/worker-3"
-	None   string                  // what to say if nothing matches; if empty, it is made of Label
-	Within watchers.Within         // the part that an index can answer
-	Match  func(watchers.Row) bool // the rest; nil matches everything
+	Label  string              // shown in the title: "node/worker-3"
+	None   string              // what to say if nothing matches; if empty, it is made of Label
+	Within feed.Within         // the part that an index can answer
+	Match  func(feed.Row) bool // the rest; nil matches everything
 }

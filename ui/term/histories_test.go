@@ -25,7 +25,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/ui/term"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // These tests simulate thousands of users who type different things at different times, over lines that delay, split
@@ -348,7 +348,7 @@ func (p *pods) Open()                    {}
 func (p *pods) Close()                   {}
 func (p *pods) Sync() bool               { return false }
 func (p *pods) Ref() pane.Ref            { return p.ref }
-func (p *pods) State() watchers.State    { return watchers.State{Phase: watchers.Live} }
+func (p *pods) State() feed.State        { return feed.State{Phase: feed.Live} }
 func (p *pods) Title() pane.Title        { return pane.Title{Name: safe.String(p.ref.View)} }
 func (p *pods) Draw(a draw.Area, _ bool) {
 	for y := range a.H() {

@@ -18,7 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // backupReport is the pane of a snapshot: its content, and the results of its verification and its restore test.
@@ -76,7 +76,7 @@ func (p *backupReport) Sync() bool {
 func (p *backupReport) take(s *backup.Snapshot) {
 	p.snap = s
 	row := s.Find(p.ref.Object.Key)
-	p.gone = row == nil && s.State.Phase == watchers.Live // nothing is known about a folder that cannot be read
+	p.gone = row == nil && s.State.Phase == feed.Live // nothing is known about a folder that cannot be read
 	if row != nil {
 		p.row = row
 	}
@@ -211,7 +211,7 @@ func (p *backupReport) Title() pane.Title {
 }
 
 // State implements Pane.
-func (p *backupReport) State() watchers.State { return p.env.Backups.Snapshot().State }
+func (p *backupReport) State() feed.State { return p.env.Backups.Snapshot().State }
 
 // Draw implements Pane.
 func (p *backupReport) Draw(a draw.Area, focused bool) {

@@ -12,7 +12,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // The ages in a report are updated, and the report says if the snapshot was deleted.
@@ -30,7 +30,7 @@ func TestBackupReport(t *testing.T) {
 	if s := testviews.Frame(p, 80, 20); !strings.Contains(s, "drill passed 60m ago") {
 		t.Errorf("an hour later:\n%s", s)
 	}
-	p.take(&backup.Snapshot{Gen: 2, Dir: "/b", State: watchers.State{Phase: watchers.Live}})
+	p.take(&backup.Snapshot{Gen: 2, Dir: "/b", State: feed.State{Phase: feed.Live}})
 	if s := testviews.Frame(p, 80, 20); !strings.Contains(s, "not in the folder any more") || !strings.Contains(s, "drill passed") {
 		t.Errorf("once it has gone:\n%s", s)
 	}

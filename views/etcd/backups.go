@@ -21,15 +21,15 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // backups is the pane of the folder with snapshots of etcd: how old the newest is, and whether they can be relied on.
 type backups struct {
 	*views.ListPane
 	seen  *backup.Snapshot // of the folder
-	files *watchers.Board
+	files *feed.StaticSource
 	leave func() // ends the detailed reading of the folder; nil if it is not active
 }
 
@@ -67,11 +67,11 @@ func newBackups(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if env.Backups == nil {
 		return nil, errors.New("no backup folder is watched here")
 	}
-	p := &backups{seen: &backup.Snapshot{}, files: watchers.NewBoard(env.Group)}
+	p := &backups{seen: &backup.Snapshot{}, files: feed.NewStaticSource(env.Group)}
 	var err error
 	p.ListPane, err = views.NewList(env, r, views.List{
 		One: "snapshot", Columns: backupColumns(env), Sort: "modified", Rows: p.files.Open, Empty: p.none,
-		Enter: func(watchers.Row) tea.Cmd { return p.job(nil) },
+		Enter: func(feed.Row) tea.Cmd { return p.job(nil) },
 	})
 	return p, err
 }
@@ -220,7 +220,7 @@ func backupColumns(env *views.Env) []views.Column {
 				return 0
 			}
 			return r.Brief.Revision
-		}).WithPriority(2).JSON(func(r watchers.Row) any {
+		}).WithPriority(2).JSON(func(r feed.Row) any {
 			if b := r.(R).Brief; b != nil {
 				return b.Revision
 			}
@@ -231,7 +231,7 @@ func backupColumns(env *views.Env) []views.Column {
 				return "-", theme.Dim
 			}
 			return cmp.Or(r.Brief.StorageVersion, "<3.6"), theme.Default
-		}).WithWidth(7).WithPriority(4).JSON(func(r watchers.Row) any {
+		}).WithWidth(7).WithPriority(4).JSON(func(r feed.Row) any {
 			if b := r.(R).Brief; b != nil {
 				return b.StorageVersion
 			}
@@ -243,7 +243,7 @@ func backupColumns(env *views.Env) []views.Column {
 		views.Styled("STATE", "state", func(r R) (string, theme.Style) {
 			st := state(r)
 			return fmt.Sprintf("%c %s", st.Glyph, st.Word), st.Style
-		}).WithWidth(16).WithMax(40).WithPriority(0).JSON(func(r watchers.Row) any { return state(r.(R)).Word }),
+		}).WithWidth(16).WithMax(40).WithPriority(0).JSON(func(r feed.Row) any { return state(r.(R)).Word }),
 	}
 }
 
@@ -298,7 +298,7 @@ func (p *backups) summary() []draw.Span {
 }
 
 // none says why there are no snapshots.
-func (p *backups) none(st watchers.State) string {
+func (p *backups) none(st feed.State) string {
 	one, anywhere := "; s saves one", "; s saves a snapshot anywhere"
 	if p.Env.Cluster.ReadOnly() {
 		one, anywhere = "", ""

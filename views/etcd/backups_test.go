@@ -8,7 +8,7 @@ import (
 	"fathom/backup/snapfile"
 	"fathom/theme"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // A new file is not necessarily a good backup: it may be damaged, a copy of an old one, or from another cluster.
@@ -27,7 +27,7 @@ func TestANewFileIsNoProofOfABackup(t *testing.T) {
 		"damaged":             {backup.Row{Job: verified, Status: &backup.Status{Problem: "a page is damaged"}}, theme.Bad, "the newest is 5s old, bad"},
 	} {
 		tt.row.File = snapfile.File{Path: "/b/a.db", Modified: now.Add(-5 * time.Second), Sum: true}
-		style, says := views.NewestBackup(&backup.Snapshot{Gen: 1, Dir: "/b", State: watchers.State{Phase: watchers.Live}, Newest: &tt.row}, now)
+		style, says := views.NewestBackup(&backup.Snapshot{Gen: 1, Dir: "/b", State: feed.State{Phase: feed.Live}, Newest: &tt.row}, now)
 		if style != tt.want || says != tt.says {
 			t.Errorf("%s: %q in style %d, want %q in %d", name, says, style, tt.says, tt.want)
 		}

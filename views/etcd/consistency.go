@@ -16,9 +16,9 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/check"
+	"fathom/watchers/feed"
 )
 
 // consistency is the pane of what etcd guarantees: whether the members store the same data, which is compared on request, and the results
@@ -65,7 +65,7 @@ func (p *consistency) Sync() bool {
 }
 
 // rows updates the rows of the members and the text below them. There are only a few members, and at most 32 breaches.
-func (p *consistency) rows() []watchers.Row {
+func (p *consistency) rows() []feed.Row {
 	hashes, watches := map[uint64]check.MemberHash{}, map[uint64]check.LiveMember{}
 	if p.hash != nil {
 		for _, h := range p.hash.Members {
@@ -121,7 +121,7 @@ func (p *consistency) Wheel(lines int) tea.Cmd { p.view.Move(lines); return nil 
 
 // Draw implements Pane.
 func (p *consistency) Draw(a draw.Area, _ bool) {
-	if p.State().Phase == watchers.Unsupported {
+	if p.State().Phase == feed.Unsupported {
 		p.DrawTable(a, draw.Rect{W: a.W(), H: a.H()}, false)
 		return
 	}
@@ -225,10 +225,10 @@ func (p *consistency) columns(env *views.Env) []views.Column {
 		views.Styled("MEMBER", "member", func(r R) (string, theme.Style) { return r.GetName(), theme.Strong }).WithPriority(0).WithMax(32),
 		views.Data("id", func(r R) any { return r.ID() }),
 		views.Styled("DATA", "verdict", func(r R) (string, theme.Style) { return dataCell(g, &r.hash) }).
-			JSON(func(r watchers.Row) any { return verdictNames[r.(R).hash.Verdict] }),
+			JSON(func(r feed.Row) any { return verdictNames[r.(R).hash.Verdict] }),
 		hashed("HASH", "hash", func(r R) (string, theme.Style) { return fmt.Sprintf("%08x", r.hash.Hash), theme.Default }).WithPriority(3),
 		hashed("REVISION", "revision", func(R) (string, theme.Style) { return fmt.Sprint(p.hash.Revision), theme.Default }).Right().Beside().
-			JSON(func(r watchers.Row) any {
+			JSON(func(r feed.Row) any {
 				if r.(R).hash.Phase != check.Answered {
 					return 0
 				}
@@ -239,13 +239,13 @@ func (p *consistency) columns(env *views.Env) []views.Column {
 				return "never", theme.Dim
 			}
 			return fmt.Sprint(r.hash.CompactRevision), theme.Default
-		}).Right().WithPriority(6).JSON(func(r watchers.Row) any { return r.(R).hash.CompactRevision }),
+		}).Right().WithPriority(6).JSON(func(r feed.Row) any { return r.(R).hash.CompactRevision }),
 		views.Word("WHY", "why", func(r R) string {
 			if p.hash == nil {
 				return ""
 			}
 			return cmp.Or(r.hash.Why, p.hash.Text)
-		}).Beside().JSON(func(r watchers.Row) any { return r.(R).hash.Why }),
+		}).Beside().JSON(func(r feed.Row) any { return r.(R).hash.Why }),
 		views.Styled("TOOK", "took", func(r R) (string, theme.Style) {
 			switch h := &r.hash; {
 			case h.Began.IsZero():
@@ -257,9 +257,9 @@ func (p *consistency) columns(env *views.Env) []views.Column {
 			}
 		}).WithWidth(6).Right().WithPriority(7).Twice(),
 		views.Styled("WATCH", "watching", func(r R) (string, theme.Style) { return watchCell(g, r, env.Now()) }).
-			JSON(func(r watchers.Row) any { return r.(R).live.Watching }),
+			JSON(func(r feed.Row) any { return r.(R).live.Watching }),
 		watched("EVENTS", "events", func(l *check.LiveMember) (string, theme.Style) { return fmt.Sprint(l.Events), theme.Default }).WithPriority(4).
-			JSON(func(r watchers.Row) any { return r.(R).live.Events }),
+			JSON(func(r feed.Row) any { return r.(R).live.Events }),
 		watched("FROM WRITE", "fromWrite", func(l *check.LiveMember) (string, theme.Style) {
 			if l.HasDelay && l.Delay < -10*time.Millisecond {
 				return "clock " + lasted(-l.Delay) + " ahead", theme.Dim
@@ -273,7 +273,7 @@ func (p *consistency) columns(env *views.Env) []views.Column {
 				return fmt.Sprint(l.Breaches), theme.Bad
 			}
 			return "0", theme.Default
-		}).WithPriority(2).JSON(func(r watchers.Row) any { return r.(R).live.Breaches }),
+		}).WithPriority(2).JSON(func(r feed.Row) any { return r.(R).live.Breaches }),
 	}
 }
 

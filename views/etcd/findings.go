@@ -16,8 +16,8 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // findings lists the problems of etcd that the watcher has found and the advice for its versions, each with its meaning, the next step
@@ -51,8 +51,8 @@ func newFindings(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &findings{}
 	var err error
 	p.polled, err = newPolled(env, r, views.List{
-		One: "finding", Columns: findingColumns(env.Theme), Order: func(a, b watchers.Row) int { return cmp.Compare(a.(*findingRow).place, b.(*findingRow).place) },
-		Empty: func(st watchers.State) string {
+		One: "finding", Columns: findingColumns(env.Theme), Order: func(a, b feed.Row) int { return cmp.Compare(a.(*findingRow).place, b.(*findingRow).place) },
+		Empty: func(st feed.State) string {
 			if p.etcd.Polled {
 				return "no problems found"
 			}
@@ -67,16 +67,16 @@ func findingColumns(th *theme.Theme) []views.Column {
 	severity := views.Styled("SEVERITY", "severity", func(r F) (string, theme.Style) {
 		style := views.FindingLevel(r.Severity)
 		return string(th.StateGlyph(style)) + " " + r.Severity.String(), style
-	}).WithWidth(10).WithPriority(0).Judged().JSON(func(r watchers.Row) any { return r.(F).Severity.String() })
-	severity.Compare = func(a, b watchers.Row) int { return cmp.Compare(a.(F).place, b.(F).place) }
+	}).WithWidth(10).WithPriority(0).Judged().JSON(func(r feed.Row) any { return r.(F).Severity.String() })
+	severity.Compare = func(a, b feed.Row) int { return cmp.Compare(a.(F).place, b.(F).place) }
 	kind := views.Data("kind", func(r F) any { return r.Cause })
-	kind.Unsearched, kind.Text = false, func(b []byte, r watchers.Row) []byte { return append(b, r.(F).Cause...) }
+	kind.Unsearched, kind.Text = false, func(b []byte, r feed.Row) []byte { return append(b, r.(F).Cause...) }
 	return []views.Column{
 		kind,
 		severity,
 		views.When("SINCE", "since", func(r F) time.Time { return r.Since }).WithPriority(2).Styled(theme.Dim),
 		views.Word("MEMBER", "members", func(r F) string { return cmp.Or(r.members, "cluster") }).WithPriority(1).
-			WithMax(20).JSON(func(r watchers.Row) any { return r.(F).members }),
+			WithMax(20).JSON(func(r feed.Row) any { return r.(F).members }),
 		views.Styled("FINDING", "text", func(r F) (string, theme.Style) {
 			if r.Severity == finding.Info {
 				return r.Why, theme.Default
@@ -84,14 +84,14 @@ func findingColumns(th *theme.Theme) []views.Column {
 			return r.Why, views.FindingLevel(r.Severity)
 		}).WithPriority(0).Flex().WithMin(20),
 		views.Word("DO", "next", func(r F) string { return r.Next }).Beside(),
-		views.Word("MEANS", "meaning", func(r F) string { return cmp.Or(r.Meaning, strings.Join(r.more, "; ")) }).OnlyWide().JSON(func(r watchers.Row) any { return r.(F).Meaning }),
+		views.Word("MEANS", "meaning", func(r F) string { return cmp.Or(r.Meaning, strings.Join(r.more, "; ")) }).OnlyWide().JSON(func(r feed.Row) any { return r.(F).Meaning }),
 		views.Word("SOURCE", "source", func(r F) string { return r.Source }).OnlyWide(),
 		views.Data("unknown", func(r F) any { return append([]string{}, r.more...) }),
 	}
 }
 
 // rows returns the findings and the advice, worst first, and what could not be checked.
-func (p *findings) rows() []watchers.Row {
+func (p *findings) rows() []feed.Row {
 	s := p.etcd
 	if s.Gen == 0 || s.Kine {
 		return nil

@@ -13,8 +13,8 @@ import (
 	"fathom/keymap"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 func findingsPane(t *testing.T, ascii bool, s *etcd.Snapshot) *findings {
@@ -107,8 +107,8 @@ func TestFindingsStates(t *testing.T) {
 		snap *etcd.Snapshot
 		want string
 	}{
-		"connecting": {&etcd.Snapshot{State: watchers.State{Phase: watchers.Connecting, Why: "https://10.0.0.1:2379: no answer within 1s"}}, "no answer within 1s"},
-		"kine":       {&etcd.Snapshot{Gen: 1, Kine: true, State: watchers.State{Phase: watchers.Unsupported, Why: "this is kine"}}, "this is kine"},
+		"connecting": {&etcd.Snapshot{State: feed.State{Phase: feed.Connecting, Why: "https://10.0.0.1:2379: no answer within 1s"}}, "no answer within 1s"},
+		"kine":       {&etcd.Snapshot{Gen: 1, Kine: true, State: feed.State{Phase: feed.Unsupported, Why: "this is kine"}}, "this is kine"},
 		"nothing":    {&etcd.Snapshot{}, "asking the members"},
 	} {
 		if out := testviews.Frame(findingsPane(t, false, c.snap), 80, 20); !strings.Contains(out, c.want) {

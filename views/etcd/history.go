@@ -16,14 +16,14 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/feed"
 )
 
 // history lists who changed what in an object or a key, newest first.
 type history struct {
 	*views.ListPane
-	board *watchers.Board // of *pastChange
+	board *feed.StaticSource // of *pastChange
 	reads views.Reads
 	past  *past // only the running read may access it
 
@@ -61,7 +61,7 @@ func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &history{past: first, board: watchers.NewBoard(env.Group), beside: newRowDetail(env, views.DiffSpans)}
+	p := &history{past: first, board: feed.NewStaticSource(env.Group), beside: newRowDetail(env, views.DiffSpans)}
 	p.beside.from = 160 // the description of a change needs the width
 	scope := r.Object.Key
 	if r.Object.Name != "" {
@@ -69,10 +69,10 @@ func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	p.ListPane, err = views.NewList(env, r, views.List{
 		Scope: scope, One: "change", Columns: historyColumns(first.object.Name != ""),
-		Order: func(a, b watchers.Row) int { return cmp.Compare(a.(*pastChange).order, b.(*pastChange).order) },
+		Order: func(a, b feed.Row) int { return cmp.Compare(a.(*pastChange).order, b.(*pastChange).order) },
 		Rows:  p.board.Open, Enter: p.enter,
-		Empty: func(st watchers.State) string {
-			if st.Phase == watchers.Live && p.far.all {
+		Empty: func(st feed.State) string {
+			if st.Phase == feed.Live && p.far.all {
 				return p.far.note
 			}
 			return cmp.Or(st.Why, "reading…")
@@ -208,7 +208,7 @@ func (p *history) Do(in keymap.Intent) tea.Cmd {
 }
 
 // enter opens the object as it was after a change, or unfolds minor updates.
-func (p *history) enter(row watchers.Row) tea.Cmd {
+func (p *history) enter(row feed.Row) tea.Cmd {
 	switch c := row.(*pastChange); {
 	case c.updates > 1:
 		return p.unfold()
@@ -305,7 +305,7 @@ func historyColumns(object bool) []views.Column {
 				return "unknown", theme.Dim
 			}
 			return r.writer(), theme.Default
-		}).WithPriority(1).WithWidth(18).WithMax(24).JSON(func(r watchers.Row) any { return r.(R).by })),
+		}).WithPriority(1).WithWidth(18).WithMax(24).JSON(func(r feed.Row) any { return r.(R).by })),
 		views.Word("KNOWN FROM", "source", func(r R) string { return r.source }).WithPriority(2).WithWidth(14).WithMax(18),
 		views.Data("updates", func(r R) any { return r.updates }),
 		views.Data("revision", func(r R) any { return r.Revision.Revision }),
@@ -316,7 +316,7 @@ func historyColumns(object bool) []views.Column {
 		views.Data("subresource", func(r R) any { return r.By.Subresource }),
 		views.Styled("STORED AS", "format", func(r R) (string, theme.Style) { return storedAs(r.Summary), theme.Dim }).WithWidth(20).WithPriority(4).
 			WithMax(40).OnlyWide().
-			JSON(func(r watchers.Row) any { return string(r.(R).Format) }),
+			JSON(func(r feed.Row) any { return string(r.(R).Format) }),
 		views.Data("apiVersion", func(r R) any { return r.APIVersion }),
 		views.Data("kind", func(r R) any { return r.Kind }),
 		only(!object, views.Word("LEASE", "lease", func(r R) string {
@@ -329,9 +329,9 @@ func historyColumns(object bool) []views.Column {
 }
 
 // blank leaves some cells of a column empty.
-func blank[R watchers.Row](c views.Column, in func(R) bool) views.Column {
+func blank[R feed.Row](c views.Column, in func(R) bool) views.Column {
 	cell := c.Cell
-	c.Cell = func(r watchers.Row, now time.Time) (string, theme.Style) {
+	c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		if in(r.(R)) {
 			return "", theme.Default
 		}
@@ -341,7 +341,7 @@ func blank[R watchers.Row](c views.Column, in func(R) bool) views.Column {
 }
 
 // decimal returns a column of numbers that may be unknown.
-func decimal[R watchers.Row](title, key string, f func(R) int64) views.Column {
+func decimal[R feed.Row](title, key string, f func(R) int64) views.Column {
 	return views.Amount(title, key, f, func(b []byte, n int64) []byte { return strconv.AppendInt(b, n, 10) })
 }
 

@@ -18,8 +18,8 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // storedObject returns an object as the API server stores it.
@@ -133,7 +133,7 @@ func TestHistoryComparesAndStaysMasked(t *testing.T) {
 	if out := testviews.Frame(made, 100, 30); !strings.Contains(out, "as it was at revision 5 of 7") || !strings.Contains(out, "user: <masked, 2 bytes>") {
 		t.Errorf("the value at a revision:\n%s", out)
 	}
-	if made.Sync(); made.State().Phase != watchers.Live {
+	if made.Sync(); made.State().Phase != feed.Live {
 		t.Errorf("what is past has changed: %+v", made.State())
 	}
 	s.CompactTo(5)
@@ -344,7 +344,7 @@ func TestKeyWatchMarksGaps(t *testing.T) {
 
 // The size of the values that are kept is limited. Rows do not refer to dropped values, but keep what was found out about them.
 func TestKeyWatchLetsGoOfValues(t *testing.T) {
-	p := &keyWatch{board: watchers.NewBoard(nil)}
+	p := &keyWatch{board: feed.NewStaticSource(nil)}
 	p.last = &etcd.WatchSnapshot{Events: []etcd.KeyEvent{{Key: "/k", Revision: 2, Kept: true, Value: []byte("2")}, {Key: "/k", Revision: 3, Kept: true}}}
 	p.arrange()
 	second, note := p.rows[1], &changeNote{}

@@ -22,6 +22,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/feed"
 )
 
 // keyPage is the number of children of a prefix that are read at once.
@@ -387,16 +388,16 @@ func (p *keyTree) Title() pane.Title {
 }
 
 // State implements Pane.
-func (p *keyTree) State() watchers.State {
+func (p *keyTree) State() feed.State {
 	switch {
 	case p.keys == nil:
-		return watchers.State{Phase: watchers.Unsupported, Resource: "keys", Why: views.NoEtcd(p.env)}
+		return feed.State{Phase: feed.Unsupported, Resource: "keys", Why: views.NoEtcd(p.env)}
 	case errors.Is(p.err, rpctypes.ErrPermissionDenied):
 		what := "keys"
 		if p.base != "" {
 			what = fmt.Sprintf("keys below %q", p.base)
 		}
-		return watchers.State{Phase: watchers.Denied, Verb: "read", Resource: what, Why: p.err.Error()}
+		return feed.State{Phase: feed.Denied, Verb: "read", Resource: what, Why: p.err.Error()}
 	}
 	return views.ReadState(p.at, p.err)
 }

@@ -19,7 +19,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // keyEnv returns an environment with an etcd for this test.
@@ -205,7 +205,7 @@ func TestKeysFailuresAndLateReplies(t *testing.T) {
 	// A missing permission is visible even in a narrow pane.
 	s.Refuse(status.Error(codes.PermissionDenied, "etcdserver: permission denied"))
 	refused := openKeys(t, keyEnv(t, false, true, s), "/other", 40, 20)
-	if st := refused.State(); st.Phase != watchers.Denied || st.Verb != "read" || st.Resource != `keys below "/other/"` {
+	if st := refused.State(); st.Phase != feed.Denied || st.Verb != "read" || st.Resource != `keys below "/other/"` {
 		t.Errorf("state %+v", st)
 	}
 	if out := testviews.Frame(refused, 40, 20); !strings.Contains(out, "permission denied") {
@@ -217,11 +217,11 @@ func TestKeysFailuresAndLateReplies(t *testing.T) {
 	testviews.CarryOut(p.Refresh())
 	s.Refuse(status.Error(codes.PermissionDenied, "late"))
 	testviews.CarryOut(late)
-	if out := testviews.Frame(p, 78, 20); strings.Contains(out, "late") || p.State().Phase != watchers.Live || !strings.Contains(out, "aaa") {
+	if out := testviews.Frame(p, 78, 20); strings.Contains(out, "late") || p.State().Phase != feed.Live || !strings.Contains(out, "aaa") {
 		t.Errorf("a late reply was taken: %+v\n%s", p.State(), out)
 	}
 	testviews.CarryOut(p.Refresh())
-	if st := p.State(); st.Phase != watchers.Stale || !strings.Contains(st.Why, s.URL) {
+	if st := p.State(); st.Phase != feed.Stale || !strings.Contains(st.Why, s.URL) {
 		t.Errorf("a failed refresh: %+v", st)
 	}
 	if out := testviews.Frame(p, 78, 20); !strings.Contains(out, "aaa") {
@@ -317,7 +317,7 @@ func TestValueStaysMaskedReadOnly(t *testing.T) {
 func TestValueSaysThatItChanged(t *testing.T) {
 	s := keyFixture(t)
 	p := openValue(t, keyEnv(t, false, true, s), "/config/ui")
-	if p.State().Phase != watchers.Live {
+	if p.State().Phase != feed.Live {
 		t.Fatalf("%+v", p.State())
 	}
 	waitFor := func(what string) {
@@ -336,18 +336,18 @@ func TestValueSaysThatItChanged(t *testing.T) {
 	}
 	rev := s.Set("/config/ui", `{"dark":false}`)
 	waitFor(fmt.Sprintf("changed at revision %d", rev))
-	if st := p.State(); st.Phase != watchers.Stale {
+	if st := p.State(); st.Phase != feed.Stale {
 		t.Errorf("%+v", st)
 	}
 	testviews.CarryOut(p.Refresh())
 	p.Sync()
-	if st := p.State(); st.Phase != watchers.Live || !strings.Contains(testviews.Frame(p, 100, 30), "dark: false") {
+	if st := p.State(); st.Phase != feed.Live || !strings.Contains(testviews.Frame(p, 100, 30), "dark: false") {
 		t.Errorf("read again: %+v\n%s", st, testviews.Frame(p, 100, 30))
 	}
 	s.Delete("/config/ui")
 	waitFor("deleted")
 	testviews.CarryOut(p.Refresh())
-	if st := p.State(); st.Phase != watchers.Stale || !strings.Contains(st.Why, "no such key") {
+	if st := p.State(); st.Phase != feed.Stale || !strings.Contains(st.Why, "no such key") {
 		t.Errorf("a deleted key: %+v", st)
 	}
 }
@@ -365,7 +365,7 @@ func TestKeysWithoutEtcd(t *testing.T) {
 		t.Fatal(err)
 	}
 	testviews.CarryOut(p.(pane.Starter).Start())
-	if st := p.State(); st.Phase != watchers.Unsupported || !strings.Contains(st.Why, "--etcd-endpoints") {
+	if st := p.State(); st.Phase != feed.Unsupported || !strings.Contains(st.Why, "--etcd-endpoints") {
 		t.Errorf("%+v", st)
 	}
 	if out := testviews.Frame(p, 118, 20); !strings.Contains(out, "--etcd-endpoints") {

@@ -10,6 +10,7 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // pictureEnv returns an environment without a cluster.
@@ -19,7 +20,7 @@ func pictureEnv(ascii bool) *views.Env {
 }
 
 // rowsOf returns the rows of a list.
-func rowsOf[R watchers.Row](p *views.ListPane) (rows []R) {
+func rowsOf[R feed.Row](p *views.ListPane) (rows []R) {
 	p.Sync()
 	for _, r := range p.Shown.All() {
 		rows = append(rows, r.(R))

@@ -18,8 +18,8 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // leases lists etcd's leases. etcd's list only contains their IDs. More is read only for those on screen.
@@ -41,20 +41,20 @@ func newLeases(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	var err error
 	p.ListPane, err = views.NewList(env, r, views.List{
 		Scope: "etcd", One: "lease", Columns: leaseColumns(), Missing: env.MissingEtcd, Above: p.above,
-		Rows: func(q watchers.Query) *watchers.Feed { return p.source.Open(q) },
-		Empty: func(st watchers.State) string {
+		Rows: func(q feed.Query) *feed.Feed { return p.source.Open(q) },
+		Empty: func(st feed.State) string {
 			switch {
 			case st.Why != "":
 				return st.Why + "; Ctrl-R tries again"
-			case st.Phase == watchers.Connecting:
+			case st.Phase == feed.Connecting:
 				return "listing the leases…"
 			}
 			return "there are no leases"
 		},
-		Enter: func(r watchers.Row) tea.Cmd {
+		Enter: func(r feed.Row) tea.Cmd {
 			return views.Open(pane.Ref{View: "lease-keys", Object: pane.Object{Kind: "Lease", Name: r.ID()}})
 		},
-		Target: func(r watchers.Row) (actions.Target, string) {
+		Target: func(r feed.Row) (actions.Target, string) {
 			return actions.Target{Kind: "Lease", Resource: "leases", Name: r.ID(), UID: r.ID()}, ""
 		},
 	})
@@ -65,7 +65,7 @@ func leaseColumns() []views.Column {
 	type L = *etcd.LeaseRow
 	// known returns a column whose cells are empty until the lease has been read.
 	known := func(c views.Column, cell func(L, time.Time) (string, theme.Style)) views.Column {
-		c.Cell = func(r watchers.Row, now time.Time) (string, theme.Style) {
+		c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 			switch l := r.(L); {
 			case l.Asked.IsZero():
 				return "…", theme.Dim
@@ -78,7 +78,7 @@ func leaseColumns() []views.Column {
 			}
 		}
 		value := c.Value
-		c.Value = func(r watchers.Row) any {
+		c.Value = func(r feed.Row) any {
 			if l := r.(L); l.Asked.IsZero() || l.Why != "" {
 				return nil
 			}
@@ -98,7 +98,7 @@ func leaseColumns() []views.Column {
 			return "no key is attached", theme.Dim
 		}
 		return l.First, theme.Default
-	}).WithPriority(3).Flex().WithMin(20).JSON(func(r watchers.Row) any {
+	}).WithPriority(3).Flex().WithMin(20).JSON(func(r feed.Row) any {
 		if l := r.(L); !l.Asked.IsZero() && l.Why == "" {
 			return l.First
 		}
@@ -119,7 +119,7 @@ func leaseColumns() []views.Column {
 		known(views.Number("KEYS", "keys", func(l L) int64 { return int64(l.Keys) }).WithPriority(1),
 			func(l L, _ time.Time) (string, theme.Style) { return figure.Count(l.Keys), theme.Default }),
 		first,
-		{Key: "error", Data: true, Unsearched: true, Cell: func(r watchers.Row, _ time.Time) (string, theme.Style) { return r.(L).Why, theme.Default }},
+		{Key: "error", Data: true, Unsearched: true, Cell: func(r feed.Row, _ time.Time) (string, theme.Style) { return r.(L).Why, theme.Default }},
 	}
 }
 
@@ -166,7 +166,7 @@ func (p *leases) Update(msg any) tea.Cmd {
 }
 
 // look tells the source which leases are on screen.
-func (p *leases) look(rows []watchers.Row) {
+func (p *leases) look(rows []feed.Row) {
 	var ids []int64
 	for _, r := range rows {
 		ids = append(ids, r.(*etcd.LeaseRow).LeaseID)
@@ -209,7 +209,7 @@ func (p *leases) ReadAt() time.Time {
 func (p *leases) Print(wide bool) (views.Printed, bool, error) {
 	n := min(p.Shown.Len(), etcd.MaxLeaseAsks)
 	p.look(p.Shown.All()[:n])
-	if p.State().Phase == watchers.Live && p.source.Asked() < n {
+	if p.State().Phase == feed.Live && p.source.Asked() < n {
 		return views.Printed{}, false, nil
 	}
 	return p.ListPane.Print(wide)
@@ -233,20 +233,20 @@ func newLease(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p, err = views.NewList(env, r, views.List{
 		Name: "lease", Scope: r.Object.Name, One: "key", Ages: true,
 		Columns: []views.Column{views.Word("ATTACHED KEY", "name", (*named).GetName).Styled(theme.Strong).Flex().WithMin(20)},
-		Read: func(ctx context.Context) (rows []watchers.Row, beside any, err error) {
+		Read: func(ctx context.Context) (rows []feed.Row, beside any, err error) {
 			d, err := keys.Lease(ctx, int64(id))
 			for _, k := range d.Attached {
 				rows = append(rows, &named{k, k})
 			}
 			return rows, d, err
 		},
-		Empty: func(st watchers.State) string {
-			if st.Phase != watchers.Live {
+		Empty: func(st feed.State) string {
+			if st.Phase != feed.Live {
 				return cmp.Or(st.Why, "reading…")
 			}
 			return "no key is attached to it"
 		},
-		Enter: func(r watchers.Row) tea.Cmd { return openKey("value", r.ID()) },
+		Enter: func(r feed.Row) tea.Cmd { return openKey("value", r.ID()) },
 		Above: func(a draw.Area) int {
 			d, ok := p.Beside.(etcd.LeaseDetail)
 			switch {

@@ -16,8 +16,8 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // members is the pane of etcd's members: whether there is a quorum, who leads, and how far behind the others are.
@@ -44,14 +44,14 @@ func newMembers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	var err error
 	p.polled, err = newPolled(env, r, views.List{
 		One: "member", Columns: memberColumns(env), Sort: "name",
-		Target: func(r watchers.Row) (actions.Target, string) {
+		Target: func(r feed.Row) (actions.Target, string) {
 			m := r.(*etcd.MemberRow)
 			if m.MemberID == 0 {
 				return actions.Target{}, fmt.Sprintf("it is not known which member %s is: it has never answered", m.Endpoint)
 			}
 			return memberTarget(m), ""
 		},
-	}, func() []watchers.Row { return asRows(p.etcd.Members) })
+	}, func() []feed.Row { return asRows(p.etcd.Members) })
 	if err == nil && r.Object.UID != "" {
 		p.Table.MoveTo(r.Object.UID)
 	}

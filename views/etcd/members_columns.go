@@ -11,8 +11,8 @@ import (
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // memberColumns returns the columns of the members. Those that show whether a member is healthy are dropped last.
@@ -20,7 +20,7 @@ func memberColumns(env *views.Env) []views.Column {
 	type M = *etcd.MemberRow
 	g := env.Theme.Glyphs()
 	by := func(c views.Column, get func(M) float64) views.Column {
-		c.Compare = func(a, b watchers.Row) int { return cmp.Compare(get(a.(M)), get(b.(M))) }
+		c.Compare = func(a, b feed.Row) int { return cmp.Compare(get(a.(M)), get(b.(M))) }
 		return c.WithWidth(7).Right()
 	}
 	number := func(title, key string, get func(M) float64, cell func(M) (string, theme.Style)) views.Column {
@@ -67,7 +67,7 @@ func memberColumns(env *views.Env) []views.Column {
 			return m.GetName(), theme.Strong
 		}).WithPriority(0).WithWidth(16).WithMax(40), // the ID if a member has no name
 		views.Styled("ROLE", "role", func(m M) (string, theme.Style) { return memberRole(g, m) }).WithMin(11).WithWidth(14),
-		{Title: "STATUS", Key: "status", Width: 14, Max: 30, Cell: func(r watchers.Row, now time.Time) (string, theme.Style) { return memberStatus(g, r.(M), now) }},
+		{Title: "STATUS", Key: "status", Width: 14, Max: 30, Cell: func(r feed.Row, now time.Time) (string, theme.Style) { return memberStatus(g, r.(M), now) }},
 		count("TERM", "term", func(m M) uint64 { return m.Term }).WithPriority(6),
 		count("COMMIT", "commitIndex", func(m M) uint64 { return m.CommitIndex }).WithPriority(10),
 		count("APPLIED", "appliedIndex", func(m M) uint64 { return m.AppliedIndex }).WithPriority(10),
@@ -131,7 +131,7 @@ func memberColumns(env *views.Env) []views.Column {
 	}
 	for i := range cols {
 		cell := cols[i].Cell
-		cols[i].Cell = func(r watchers.Row, now time.Time) (string, theme.Style) {
+		cols[i].Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 			text, style := cell(r, now)
 			if !r.(M).Reachable && style == theme.Default {
 				style = theme.Dim // the last known value

@@ -17,8 +17,8 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 func memberHistory(n int, ok func(i int) bool) []etcd.Sample {
@@ -227,7 +227,7 @@ func TestGoldenMembers(t *testing.T) {
 	quorumLost.Findings = []etcd.Finding{{Finding: finding.Finding{Cause: etcd.FoundNoQuorum, Severity: finding.Critical, Since: testviews.Now.Add(-9 * time.Second),
 		Why: "no quorum: no member that answers knows a leader", Meaning: "nothing can be written, and what is read may be old",
 		Next: "bring one of etcd-2, etcd-3 back; do not remove members and do not restore while a majority can still come back"}}}
-	neverReached := &etcd.Snapshot{Gen: 1, Polled: true, At: testviews.Now, State: watchers.State{Phase: watchers.Connecting},
+	neverReached := &etcd.Snapshot{Gen: 1, Polled: true, At: testviews.Now, State: feed.State{Phase: feed.Connecting},
 		Quorum:  etcd.Quorum{Lost: true, Voters: 1, Why: "no voting member answers"},
 		Members: []*etcd.MemberRow{{Endpoint: "https://10.0.0.1:2379", Role: etcd.Unreachable, Polled: true, Errors: []string{"no answer within 1s"}}}}
 	healthy := healthyMembers(3)
@@ -404,7 +404,7 @@ func TestMembersPrint(t *testing.T) {
 // If no member answers any more, the last known data and the problems are printed.
 func TestPrintWhileNoMemberAnswers(t *testing.T) {
 	s := membersFixture()
-	s.State = watchers.State{Phase: watchers.Stale, Why: "no member answers"}
+	s.State = feed.State{Phase: feed.Stale, Why: "no member answers"}
 	for _, p := range []views.Printer{membersPane(t, false, s), findingsPane(t, false, s)} {
 		if out, ready, err := p.Print(false); err != nil || !ready || len(out.Rows) < 3 {
 			t.Errorf("%T: %d rows, ready %v, %v", p, len(out.Rows), ready, err)
@@ -425,7 +425,7 @@ func TestMembersWithoutEtcd(t *testing.T) {
 		t.Fatal(err)
 	}
 	st := p.State()
-	if st.Phase != watchers.Unsupported || !strings.Contains(st.Why, "--no-etcd") || !strings.Contains(st.Why, "--etcd-endpoints") {
+	if st.Phase != feed.Unsupported || !strings.Contains(st.Why, "--no-etcd") || !strings.Contains(st.Why, "--etcd-endpoints") {
 		t.Errorf("state %+v: it does not say why and how", st)
 	}
 	if out := testviews.Frame(p, 118, 20); !strings.Contains(out, "--etcd-endpoints") {

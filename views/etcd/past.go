@@ -13,9 +13,9 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/feed"
 )
 
 const (
@@ -157,7 +157,7 @@ func (p *past) oldest() *etcd.Revision {
 }
 
 // rows returns the changes, newest first. Consecutive minor updates are folded into one row unless unfolded is true.
-func (p *past) rows(unfolded bool) []watchers.Row {
+func (p *past) rows(unfolded bool) []feed.Row {
 	var all []*pastChange
 	put := func(c *pastChange) {
 		if n := len(all); n > 0 && !unfolded && c.updates > 0 && all[n-1].updates > 0 {

@@ -11,25 +11,25 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // polled is a list of data that the watcher of the members has collected. Below the rows there may be details of the selected one. Enter
 // zooms these.
 type polled struct {
 	*views.ListPane
-	board   *watchers.Board
+	board   *feed.StaticSource
 	etcd    *etcd.Snapshot
-	advice  etcd.Advisory         // for the versions of the members
-	advised string                // the members that advice is for
-	arrange func() []watchers.Row // returns the rows
-	zoomed  bool                  // the details replace the rows
-	scroll  int                   // the first visible line of the zoomed part
+	advice  etcd.Advisory     // for the versions of the members
+	advised string            // the members that advice is for
+	arrange func() []feed.Row // returns the rows
+	zoomed  bool              // the details replace the rows
+	scroll  int               // the first visible line of the zoomed part
 }
 
-func newPolled(env *views.Env, r pane.Ref, l views.List, arrange func() []watchers.Row) (polled, error) {
-	p := polled{board: watchers.NewBoard(env.Group), etcd: &etcd.Snapshot{}, arrange: arrange}
+func newPolled(env *views.Env, r pane.Ref, l views.List, arrange func() []feed.Row) (polled, error) {
+	p := polled{board: feed.NewStaticSource(env.Group), etcd: &etcd.Snapshot{}, arrange: arrange}
 	l.Scope, l.Missing, l.Rows = "etcd", env.UnwatchedEtcd, p.board.Open
 	if l.Empty == nil {
 		l.Empty = noAnswer
@@ -40,7 +40,7 @@ func newPolled(env *views.Env, r pane.Ref, l views.List, arrange func() []watche
 }
 
 // noAnswer says why there is no data although the members are being polled.
-func noAnswer(st watchers.State) string {
+func noAnswer(st feed.State) string {
 	if st.Why != "" {
 		return "no member has answered yet: " + st.Why
 	}
@@ -127,7 +127,7 @@ func (p *polled) drawFacts(a draw.Area, title safe.Text, f *facts) int {
 
 // Print implements Printer. It waits until every member has answered or timed out. If none has answered, that is a result too.
 func (p *polled) Print(wide bool) (views.Printed, bool, error) {
-	if st := p.State(); st.Phase == watchers.Unsupported {
+	if st := p.State(); st.Phase == feed.Unsupported {
 		return views.Printed{}, false, fmt.Errorf("not available: %s", st.Why)
 	}
 	if !p.etcd.Polled {
@@ -160,14 +160,14 @@ func (r *named) GetNamespace() string { return "" }
 func (r *named) GetName() string { return r.name }
 
 // selected returns the selected row, or nil.
-func selected[R watchers.Row](p *views.ListPane) R {
+func selected[R feed.Row](p *views.ListPane) R {
 	r, _ := p.Row().(R)
 	return r
 }
 
 // asRows converts rows for a board.
-func asRows[R watchers.Row](all []R) []watchers.Row {
-	rows := make([]watchers.Row, len(all))
+func asRows[R feed.Row](all []R) []feed.Row {
+	rows := make([]feed.Row, len(all))
 	for i, r := range all {
 		rows[i] = r
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	tea "charm.land/bubbletea/v2"
-
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/internal/figure"
@@ -16,8 +15,8 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // scan is an operation that reads many keys, which may take minutes.
@@ -157,18 +156,18 @@ func drawProgress(a draw.Area, env *views.Env, p etcd.Progress, end string, err 
 }
 
 // scanState returns the state of the pane of a scan.
-func scanState(p etcd.Progress, done bool, err error, resource string) watchers.State {
+func scanState(p etcd.Progress, done bool, err error, resource string) feed.State {
 	switch {
 	case err != nil && errors.Is(err, rpctypes.ErrPermissionDenied):
-		return watchers.State{Phase: watchers.Denied, Verb: "read", Resource: resource, Why: err.Error()}
+		return feed.State{Phase: feed.Denied, Verb: "read", Resource: resource, Why: err.Error()}
 	case err != nil && p.Looked == 0:
-		return watchers.State{Phase: watchers.Connecting, Why: err.Error()}
+		return feed.State{Phase: feed.Connecting, Why: err.Error()}
 	case err != nil:
-		return watchers.State{Phase: watchers.Stale, Since: p.Ends, Why: err.Error()}
+		return feed.State{Phase: feed.Stale, Since: p.Ends, Why: err.Error()}
 	case !done && p.Looked == 0:
-		return watchers.State{Phase: watchers.Connecting}
+		return feed.State{Phase: feed.Connecting}
 	}
-	return watchers.State{Phase: watchers.Live, Since: p.Began}
+	return feed.State{Phase: feed.Live, Since: p.Began}
 }
 
 // beginElsewhere is what to do if the user may not read a range of keys.

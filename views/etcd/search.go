@@ -14,8 +14,8 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // search searches the keys in etcd, and shows results as they are found.
@@ -68,11 +68,11 @@ func newSearch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 					return "-", theme.Dim
 				}
 				return fmt.Sprintf("%016x", uint64(h.Lease)), theme.Default
-			}).WithWidth(16).WithPriority(4).JSON(func(r watchers.Row) any { return fmt.Sprintf("%x", uint64(r.(H).Lease)) }),
+			}).WithWidth(16).WithPriority(4).JSON(func(r feed.Row) any { return fmt.Sprintf("%x", uint64(r.(H).Lease)) }),
 			views.Data("keyBase64", func(h H) any { return []byte(h.Key) }),
 		},
-		Rows: func(q watchers.Query) *watchers.Feed { return p.scan.Open(q) }, Empty: p.none, Above: p.drawSummary,
-		Enter: func(r watchers.Row) tea.Cmd { return openKey("value", r.ID()) },
+		Rows: func(q feed.Query) *feed.Feed { return p.scan.Open(q) }, Empty: p.none, Above: p.drawSummary,
+		Enter: func(r feed.Row) tea.Cmd { return openKey("value", r.ID()) },
 	})
 	p.about, p.begin = p.drawSyntax, p.ask
 	return p, err
@@ -94,7 +94,7 @@ func (p *search) Refresh() tea.Cmd {
 	}
 	p.Stop()
 	p.ListPane.Close()
-	p.scan, p.Shown = etcd.NewSearch(p.Env.Group, e, p.query), &watchers.Snapshot{}
+	p.scan, p.Shown = etcd.NewSearch(p.Env.Group, e, p.query), &feed.Snapshot{}
 	p.ListPane.Open()
 	p.Sync()
 	return nil
@@ -142,7 +142,7 @@ func (p *search) drawSummary(a draw.Area) int {
 }
 
 // none says why nothing was found.
-func (p *search) none(watchers.State) string {
+func (p *search) none(feed.State) string {
 	switch s := p.status; {
 	case s.Err != nil:
 		return scanError(s.Err)
@@ -168,12 +168,12 @@ func (p *search) Title() pane.Title {
 }
 
 // State implements Pane.
-func (p *search) State() watchers.State {
+func (p *search) State() feed.State {
 	switch {
 	case p.Env.Cluster.Etcd() == nil:
 		return p.ListPane.State()
 	case p.scan == nil:
-		return watchers.State{Phase: watchers.Live}
+		return feed.State{Phase: feed.Live}
 	}
 	return scanState(p.status.Progress, p.status.Done, p.status.Err, "keys")
 }

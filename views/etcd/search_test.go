@@ -15,7 +15,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // settled opens a pane and waits for its final picture.
@@ -68,7 +68,7 @@ func TestSearchPane(t *testing.T) {
 	if !has("/registry/pods/shop/web-1", "/registry/pods/shop/web-2", "/registry/deployments/shop/web", "KEY", "WRITES")(out) || strings.Contains(out, "pg-0") {
 		t.Errorf("found:\n%s", out)
 	}
-	if st, title := p.State(), p.Title(); st.Phase != watchers.Live || title.Count != "3" {
+	if st, title := p.State(), p.Title(); st.Phase != feed.Live || title.Count != "3" {
 		t.Errorf("%+v, %+v", st, title)
 	}
 	if err := p.SetFilter("web-2"); err != nil {
@@ -104,7 +104,7 @@ func TestSearchThatMayNotRead(t *testing.T) {
 	s.Refuse(status.Error(codes.PermissionDenied, "etcdserver: permission denied"))
 	p := openPane(t, keyEnv(t, false, true, s), pane.Ref{View: "search", Filter: "web"}, newSearch).(*search)
 	out := settled(t, p, 118, 20, "the refusal", has("permission denied"))
-	if !strings.Contains(out, "begin with a prefix") || p.State().Phase != watchers.Denied {
+	if !strings.Contains(out, "begin with a prefix") || p.State().Phase != feed.Denied {
 		t.Errorf("%+v\n%s", p.State(), out)
 	}
 }

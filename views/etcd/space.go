@@ -13,9 +13,9 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/feed"
 )
 
 // spacePicture is one way to group the results of a scan.
@@ -34,7 +34,7 @@ var pictureNames = [spacePictures]string{"by prefix", "by resource", "largest va
 // space shows what uses the space in etcd's database. The scan reads all values, so it only begins when the user asks for it.
 type space struct {
 	scanned[*etcd.Space] // each level and each list has a ListPane of its own
-	board                *watchers.Board
+	board                *feed.StaticSource
 	prefix               string
 	snap                 etcd.SpaceSnapshot
 	plan                 *spacePlan // what a scan will read; nil if it is not known yet
@@ -72,7 +72,7 @@ func spaceView() views.View {
 }
 
 func newSpace(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	p := &space{prefix: r.Object.Key, board: watchers.NewBoard(env.Group)}
+	p := &space{prefix: r.Object.Key, board: feed.NewStaticSource(env.Group)}
 	p.about, p.begin = p.drawPlan, p.scanKeys
 	if last := env.Scans.Last(); last != nil && strings.HasPrefix(p.prefix, last.Prefix) {
 		p.scan, p.at = last, last.Base()
@@ -91,7 +91,7 @@ func (p *space) list(env *views.Env, r pane.Ref) (err error) {
 	}
 	p.ListPane, err = views.NewList(env, r, views.List{
 		One: "row", Columns: p.columns(env), Sort: sort, Desc: true, Missing: env.MissingEtcd, Rows: p.board.Open, Empty: p.none, Above: p.drawSummary,
-		Enter: func(watchers.Row) tea.Cmd { return p.enter(true) },
+		Enter: func(feed.Row) tea.Cmd { return p.enter(true) },
 	})
 	return err
 }
@@ -168,7 +168,7 @@ func (p *space) arrange() {
 	for _, k := range keys {
 		all = append(all, etcd.SpaceRow{Name: k.Key, Leaf: true, SpaceUse: etcd.SpaceUse{Keys: 1, ValueBytes: k.Bytes, Writes: k.Version, Largest: k}})
 	}
-	rows := make([]watchers.Row, len(all))
+	rows := make([]feed.Row, len(all))
 	p.rows, p.total = len(all), 0
 	for i, r := range all {
 		id := "n" + r.Name
@@ -178,7 +178,7 @@ func (p *space) arrange() {
 		rows[i] = &spaceRow{named{id, r.Name}, r}
 		p.total += r.Bytes()
 	}
-	p.board.Set(watchers.State{Phase: watchers.Live}, rows...)
+	p.board.Set(feed.State{Phase: feed.Live}, rows...)
 }
 
 // show switches to another level or picture.
@@ -270,7 +270,7 @@ func (p *space) Title() pane.Title {
 }
 
 // State implements Pane.
-func (p *space) State() watchers.State {
+func (p *space) State() feed.State {
 	switch {
 	case p.Env.Cluster.Etcd() == nil:
 		return p.ListPane.State()
@@ -279,9 +279,9 @@ func (p *space) State() watchers.State {
 	case p.err != nil:
 		return scanState(etcd.Progress{}, true, p.err, "keys")
 	case p.plan == nil:
-		return watchers.State{Phase: watchers.Connecting}
+		return feed.State{Phase: feed.Connecting}
 	}
-	return watchers.State{Phase: watchers.Live}
+	return feed.State{Phase: feed.Live}
 }
 
 // Print implements Printer. It starts a scan, because that is what printing the view asks for.

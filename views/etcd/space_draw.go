@@ -12,9 +12,9 @@ import (
 	"fathom/ui/chart"
 	"fathom/ui/draw"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/feed"
 )
 
 // columns returns the columns of the current picture.
@@ -74,7 +74,7 @@ func (p *space) columns(env *views.Env) []views.Column {
 	}).WithWidth(18).WithPriority(2).Right()
 	largest := views.Word("LARGEST KEY", "largestKey", func(r R) string { return r.Largest.Key }).WithPriority(7).Flex().WithMin(20).Styled(theme.Dim)
 	by := func(c *views.Column, get func(R) int64) {
-		c.Unsearched, c.Compare = true, func(a, b watchers.Row) int { return cmp.Compare(get(a.(R)), get(b.(R))) }
+		c.Unsearched, c.Compare = true, func(a, b feed.Row) int { return cmp.Compare(get(a.(R)), get(b.(R))) }
 	}
 	by(&share, func(r R) int64 { return r.Bytes() })
 	by(&writes, func(r R) int64 { return r.Most.Version })
@@ -162,7 +162,7 @@ func (p *space) drawDatabase(a draw.Area, y int) int {
 }
 
 // none says why the list is empty.
-func (p *space) none(watchers.State) string {
+func (p *space) none(feed.State) string {
 	switch s := &p.snap; {
 	case s.Err != nil:
 		return "nothing was read"

@@ -16,14 +16,14 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // users shows etcd's users and roles. Reading them writes to the Raft log, so it requires a key press.
 type users struct {
 	*views.ListPane
-	board  *watchers.Board
+	board  *feed.StaticSource
 	keys   *etcd.Keys // nil without etcd
 	guess  etcd.AuthGuess
 	err    error     // of finding out whether authentication is on
@@ -55,14 +55,14 @@ func usersView() views.View {
 
 func newUsers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type U = *userRow
-	p := &users{board: watchers.NewBoard(env.Group)}
+	p := &users{board: feed.NewStaticSource(env.Group)}
 	if e := env.Cluster.Etcd(); e != nil {
 		p.keys = etcd.NewKeys(e)
 	}
 	var err error
 	p.ListPane, err = views.NewList(env, r, views.List{
 		Scope: "etcd", One: "user or role", Missing: env.MissingEtcd, Rows: p.board.Open,
-		Order: func(a, b watchers.Row) int { return cmp.Compare(b.ID()[0], a.ID()[0]) }, // users, then roles
+		Order: func(a, b feed.Row) int { return cmp.Compare(b.ID()[0], a.ID()[0]) }, // users, then roles
 		Columns: []views.Column{
 			views.Styled("KIND", "kind", func(u U) (string, theme.Style) {
 				if u.role {
@@ -146,14 +146,14 @@ func (p *users) ask() tea.Cmd {
 		a, err := p.keys.Auth(ctx)
 		return a.Proposals, func() {
 			p.auth = &a
-			var rows []watchers.Row
+			var rows []feed.Row
 			for _, u := range a.Users {
 				rows = append(rows, &userRow{named: named{"u" + u, u}})
 			}
 			for _, r := range a.Roles {
 				rows = append(rows, &userRow{named: named{"r" + r, r}, role: true})
 			}
-			p.board.Set(watchers.State{Phase: watchers.Live}, rows...)
+			p.board.Set(feed.State{Phase: feed.Live}, rows...)
 		}, err
 	})
 }
@@ -179,7 +179,7 @@ func (p *users) Do(in keymap.Intent) tea.Cmd {
 			roles, err = p.keys.AuthUser(ctx, r.name)
 			known.told = cmp.Or(strings.Join(roles, ", "), "no role")
 		}
-		return 1, func() { p.board.Put(watchers.State{Phase: watchers.Live}, &known) }, err
+		return 1, func() { p.board.Put(feed.State{Phase: feed.Live}, &known) }, err
 	})
 }
 
@@ -249,18 +249,18 @@ func (p *users) Title() pane.Title {
 }
 
 // State implements Pane.
-func (p *users) State() watchers.State {
+func (p *users) State() feed.State {
 	switch {
 	case p.keys == nil:
 		return p.ListPane.State()
 	case p.failed != nil:
-		return watchers.State{Phase: watchers.Stale, Why: p.failed.Error()}
+		return feed.State{Phase: feed.Stale, Why: p.failed.Error()}
 	case p.err != nil:
-		return watchers.State{Phase: watchers.Connecting, Why: p.err.Error()}
+		return feed.State{Phase: feed.Connecting, Why: p.err.Error()}
 	case p.guess.Text == "" && p.auth == nil:
-		return watchers.State{Phase: watchers.Connecting}
+		return feed.State{Phase: feed.Connecting}
 	}
-	return watchers.State{Phase: watchers.Live, Since: p.ReadAt()}
+	return feed.State{Phase: feed.Live, Since: p.ReadAt()}
 }
 
 // ReadAt implements Aged.

@@ -17,9 +17,9 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/feed"
 )
 
 // value shows a key in etcd: where the value comes from, and the value itself, decoded and masked. It watches the key, so that it can say
@@ -190,11 +190,11 @@ func newsOf(s *etcd.WatchSnapshot, shown int64) string {
 }
 
 // State implements Pane.
-func (p *value) State() watchers.State {
-	if st := p.Document.State(); st.Phase != watchers.Live || p.news == "" {
+func (p *value) State() feed.State {
+	if st := p.Document.State(); st.Phase != feed.Live || p.news == "" {
 		return st
 	}
-	return watchers.State{Phase: watchers.Stale, Since: p.At, Why: p.news}
+	return feed.State{Phase: feed.Stale, Since: p.At, Why: p.news}
 }
 
 // Write starts an action on the key; see act in package views.

@@ -19,9 +19,9 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/feed"
 )
 
 const (
@@ -35,7 +35,7 @@ const (
 // keyWatch shows live changes of a key, or of all keys with a prefix, newest first.
 type keyWatch struct {
 	*views.ListPane
-	board  *watchers.Board // of *changeRow
+	board  *feed.StaticSource // of *changeRow
 	prefix bool
 	keys   *etcd.Keys
 
@@ -84,15 +84,15 @@ func newKeyWatch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &keyWatch{keys: keys, last: &etcd.WatchSnapshot{}, board: watchers.NewBoard(env.Group), beside: newRowDetail(env, views.DiffSpans)}
+	p := &keyWatch{keys: keys, last: &etcd.WatchSnapshot{}, board: feed.NewStaticSource(env.Group), beside: newRowDetail(env, views.DiffSpans)}
 	p.notes.keys, p.notes.wanted = keys, make(chan onScreen, 1)
 	p.prefix = r.Object.Key == "" || strings.HasSuffix(r.Object.Key, codec.Separator)
 	p.ListPane, err = views.NewList(env, r, views.List{
-		Name: "watch", Scope: cmp.Or(r.Object.Key, "all keys"), One: "change", Columns: p.columns(r.Object.Key), Order: func(a, b watchers.Row) int { return cmp.Compare(b.(*changeRow).number, a.(*changeRow).number) },
-		Rows: p.board.Open, Enter: p.enter, Always: func(r watchers.Row) bool { return r.(*changeRow).Gap != "" },
-		Empty: func(watchers.State) string {
+		Name: "watch", Scope: cmp.Or(r.Object.Key, "all keys"), One: "change", Columns: p.columns(r.Object.Key), Order: func(a, b feed.Row) int { return cmp.Compare(b.(*changeRow).number, a.(*changeRow).number) },
+		Rows: p.board.Open, Enter: p.enter, Always: func(r feed.Row) bool { return r.(*changeRow).Gap != "" },
+		Empty: func(feed.State) string {
 			switch st := p.last.State; {
-			case st.Phase == watchers.Live:
+			case st.Phase == feed.Live:
 				return "no change yet: they are shown as they come"
 			case st.Why != "":
 				return st.Why
@@ -196,15 +196,15 @@ func (p *keyWatch) Title() pane.Title {
 }
 
 // State implements Pane.
-func (p *keyWatch) State() watchers.State {
+func (p *keyWatch) State() feed.State {
 	if p.last.State.Phase == 0 && p.last.Gen == 0 {
-		return watchers.State{Phase: watchers.Connecting}
+		return feed.State{Phase: feed.Connecting}
 	}
 	return p.last.State
 }
 
 // enter opens the diff of the selected change.
-func (p *keyWatch) enter(row watchers.Row) tea.Cmd {
+func (p *keyWatch) enter(row feed.Row) tea.Cmd {
 	e := row.(*changeRow)
 	if e.Gap != "" {
 		return views.Toast(e.Gap, true)
@@ -267,14 +267,14 @@ func (p *keyWatch) columns(key string) []views.Column {
 		}
 	}
 	at := views.Styled("TIME", "time", func(r R) (string, theme.Style) { return r.At.Format("15:04:05"), theme.Dim }).WithPriority(0).WithWidth(8)
-	at.Unsearched, at.Value = true, func(r watchers.Row) any { return views.TimeValue(r.(R).At) }
+	at.Unsearched, at.Value = true, func(r feed.Row) any { return views.TimeValue(r.(R).At) }
 	cols := []views.Column{
 		at,
 		of(views.Number("REVISION", "revision", func(r R) int64 { return r.Revision }).WithPriority(4)),
 		views.Styled("CHANGE", "change", func(r R) (string, theme.Style) { return kindOfChange(&r.KeyEvent) }).WithPriority(1).WithWidth(7),
 	}
 	if p.prefix {
-		cols = append(cols, views.Styled("KEY", "key", orGap(name)).WithPriority(1).Flex().WithMin(20).JSON(func(r watchers.Row) any { return r.(R).Key }))
+		cols = append(cols, views.Styled("KEY", "key", orGap(name)).WithPriority(1).Flex().WithMin(20).JSON(func(r feed.Row) any { return r.(R).Key }))
 	}
 	cols = append(cols,
 		of(views.Word("SIZE", "size", func(r R) string { return sizeChange(&r.KeyEvent) }).WithWidth(8).WithPriority(5).Right()),

@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/feed"
 )
 
 // changeNote is what the decoded value of a change says.
@@ -26,7 +26,7 @@ type changeNotes struct {
 
 // onScreen says which changes need a note.
 type onScreen struct {
-	rows     []watchers.Row
+	rows     []feed.Row
 	selected *changeRow // the change whose diff is visible, or nil
 }
 

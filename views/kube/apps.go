@@ -16,6 +16,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // appList shows one row for each application. The keys of objects are for its main part.
@@ -34,7 +35,7 @@ func AppsView() views.View {
 
 func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type A = *apps.App
-	p := &appList{newMixed(func() search { return apps.Open(env.Group, env.Hub, r.Namespace) }, func(a A) (watchers.Resource, watchers.Row) {
+	p := &appList{newMixed(func() search { return apps.Open(env.Group, env.Hub, r.Namespace) }, func(a A) (watchers.Resource, feed.Row) {
 		all := Typed()
 		return all[slices.IndexFunc(all, func(k Kind) bool { return k.Kind == a.MainKind })].Resource, a.Main
 	})}
@@ -45,25 +46,25 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			views.Styled("NAME", "name", func(a A) (string, theme.Style) { return a.Name, theme.Strong }).WithWidth(20).WithMax(36).WithPriority(0),
 			views.Styled("HEALTH", "health", health).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
 			views.Ratio("READY", "ready", func(a A) (int32, int32) { return int32(a.Ready), int32(a.Desired) }),
-			views.Word("VERSION", "versions", versions).WithWidth(14).WithMax(28).WithPriority(2).JSON(func(r watchers.Row) any { return list(r.(A).Versions) }),
-			views.Word("NODES", "nodes", func(a A) string { return several(a.Nodes) }).WithWidth(12).WithMax(32).WithPriority(2).JSON(func(r watchers.Row) any { return list(r.(A).Nodes) }),
-			views.Word("ZONES", "zones", func(a A) string { return zones(a.Zones) }).WithWidth(10).WithMax(28).WithPriority(5).JSON(func(r watchers.Row) any { return list(r.(A).Zones) }),
+			views.Word("VERSION", "versions", versions).WithWidth(14).WithMax(28).WithPriority(2).JSON(func(r feed.Row) any { return list(r.(A).Versions) }),
+			views.Word("NODES", "nodes", func(a A) string { return several(a.Nodes) }).WithWidth(12).WithMax(32).WithPriority(2).JSON(func(r feed.Row) any { return list(r.(A).Nodes) }),
+			views.Word("ZONES", "zones", func(a A) string { return zones(a.Zones) }).WithWidth(10).WithMax(28).WithPriority(5).JSON(func(r feed.Row) any { return list(r.(A).Zones) }),
 			views.Number("RESTARTS", "restarts", func(a A) int64 { return a.Restarts }).WithPriority(4),
 			views.When("CHANGED", "changedAt", func(a A) time.Time { return a.Changed }).WithPriority(3),
 			views.Word("WHY", "why", whyBroken).OnlyWide().Long(),
 			views.Word("REACHED BY", "hosts", func(a A) string { return strings.Join(a.Hosts, " ") }).WithPriority(1).Flex().WithMin(18).Long().
-				JSON(func(r watchers.Row) any { return list(r.(A).Hosts) }),
+				JSON(func(r feed.Row) any { return list(r.(A).Hosts) }),
 			views.Word("PARTS", "parts", parts).WithMax(60).OnlyWide(),
 			views.Word("GROUPED BY", "by", func(a A) string { return a.By }).WithMax(40).OnlyWide(),
 			views.Data("previousVersions", func(a A) any { return list(a.Previous) }),
 		},
-		Target: func(r watchers.Row) (actions.Target, string) {
+		Target: func(r feed.Row) (actions.Target, string) {
 			if a := r.(A); len(a.Parts) > 1 {
 				return actions.Target{}, fmt.Sprintf("%s has %d parts (%s): change them in their own lists", a.Name, len(a.Parts), parts(a))
 			}
 			return target(p.object(r)), ""
 		},
-		Enter: func(r watchers.Row) tea.Cmd { return views.Open(appRef("pods", r.(A))) },
+		Enter: func(r feed.Row) tea.Cmd { return views.Open(appRef("pods", r.(A))) },
 	})
 }
 
@@ -155,7 +156,7 @@ func list(words []string) []string { return append([]string{}, words...) }
 
 // appRef opens a view that is restricted to the pods of an application.
 func appRef(view string, a *apps.App) pane.Ref {
-	return pane.Ref{View: view, Namespace: a.Namespace, Where: &pane.Where{Label: "app/" + a.Name, Within: watchers.InNamespace(a.Namespace), Match: func(r watchers.Row) bool {
+	return pane.Ref{View: view, Namespace: a.Namespace, Where: &pane.Where{Label: "app/" + a.Name, Within: watchers.InNamespace(a.Namespace), Match: func(r feed.Row) bool {
 		p, ok := r.(*watchers.PodRow)
 		return ok && a.Has(p)
 	}}}
@@ -169,7 +170,7 @@ func belowApp(view string) func(*appList) tea.Cmd {
 		case !ok:
 			return views.Toast(p.NoRow(), true)
 		case view == "faults":
-			return views.Open(pane.Ref{View: view, Namespace: a.Namespace, Where: &pane.Where{Label: "app/" + a.Name, Match: func(r watchers.Row) bool { return a.Broke(r) }}})
+			return views.Open(pane.Ref{View: view, Namespace: a.Namespace, Where: &pane.Where{Label: "app/" + a.Name, Match: func(r feed.Row) bool { return a.Broke(r) }}})
 		}
 		return views.Open(appRef(view, a))
 	}

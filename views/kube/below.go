@@ -9,6 +9,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // below knows where Enter leads from objects whose rows do not say so, by their resource. A function returns false if nothing is below the
@@ -46,7 +47,7 @@ func classOf(env *views.Env, o *unstructured.Unstructured) (pane.Ref, bool) {
 }
 
 // goDown opens what is below an object, or its YAML if nothing is. row is nil if only the name of the object is known.
-func goDown(env *views.Env, k Kind, o pane.Object, row watchers.Row) tea.Cmd {
+func goDown(env *views.Env, k Kind, o pane.Object, row feed.Row) tea.Cmd {
 	yaml := pane.Ref{View: "yaml", Namespace: o.Namespace, Object: o}
 	if k.Down != nil && row != nil {
 		if to, ok := k.Down(row); ok {

@@ -17,6 +17,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // ContainersView is the list of a pod's containers.
@@ -68,25 +69,25 @@ func newContainers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	p := &containers{metered: metered{uses: newMeter(uses{
 		after: "lastExit", against: [2]string{"/R", "/L"}, of: func(ns string) watchers.UsageOf { return watchers.UsageOf{Namespace: ns, Pod: pod.Name} },
-		row: func(r watchers.Row) (string, string, allowance) {
+		row: func(r feed.Row) (string, string, allowance) {
 			c := r.(*watchers.ContainerRow)
 			return "", c.Name, allowance{c.Requests, c.Limits}
 		},
 	})}}
 	resize := views.Word("RESIZE", "resize", func(c *watchers.ContainerRow) string { return c.Resize.String() }).WithWidth(40).WithMin(20).WithPriority(1).Flex().Long().
-		JSON(func(r watchers.Row) any { return r.(*watchers.ContainerRow).Resize })
+		JSON(func(r feed.Row) any { return r.(*watchers.ContainerRow).Resize })
 	resize.Hidden = func() bool { return !p.resizes }
 	var err error
 	p.ListPane, err = views.NewList(env, r, views.List{
 		Scope: views.NameOf(pod), One: "container", Columns: p.uses.beside(append(containerColumns(), resize), env.Theme), Order: containerOrder, Labels: true,
-		Rows: func(q watchers.Query) *watchers.Feed { return env.Hub.Containers(pod.Namespace, pod.Name, q) },
-		Empty: func(st watchers.State) string {
-			if st.Phase == watchers.Connecting {
+		Rows: func(q feed.Query) *feed.Feed { return env.Hub.Containers(pod.Namespace, pod.Name, q) },
+		Empty: func(st feed.State) string {
+			if st.Phase == feed.Connecting {
 				return cmp.Or(st.Why, "reading the pod…")
 			}
 			return fmt.Sprintf("No pod %q in %s", pod.Name, pod.Namespace)
 		},
-		Enter: func(watchers.Row) tea.Cmd { return views.Show("logs")(p) },
+		Enter: func(feed.Row) tea.Cmd { return views.Show("logs")(p) },
 	})
 	return p, err
 }
@@ -106,7 +107,7 @@ func (p *containers) Sync() bool {
 }
 
 // containerOrder lists the containers that do the work first, and each group in the order of the pod.
-func containerOrder(a, b watchers.Row) int {
+func containerOrder(a, b feed.Row) int {
 	x, y := a.(*watchers.ContainerRow), b.(*watchers.ContainerRow)
 	return cmp.Or(cmp.Compare(x.Group, y.Group), cmp.Compare(x.Index, y.Index))
 }
@@ -115,30 +116,30 @@ func containerColumns() []views.Column {
 	type C = *watchers.ContainerRow
 	name := views.NameColumn().WithWidth(20).WithMin(12).WithMax(40)
 	state := views.Column{Title: "STATE", Key: "state", Width: 17, Max: 26, Priority: 0,
-		Cell: func(r watchers.Row, now time.Time) (string, theme.Style) {
+		Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			s, class := r.(C).StateAt(now)
 			return s, classStyle(class)
 		},
-		Rank: func(r watchers.Row, now time.Time) int {
+		Rank: func(r feed.Row, now time.Time) int {
 			_, class := r.(C).StateAt(now)
 			return slices.Index(classOrder[:], class)
 		},
 	}.Rules()
 	restarts := views.Number("RESTARTS", "restarts", func(c C) int64 { return int64(c.Restarts) }).WithWidth(8)
-	restarts.Cell = func(r watchers.Row, _ time.Time) (string, theme.Style) {
+	restarts.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) {
 		if n := r.(C).Restarts; n > 0 {
 			return strconv.Itoa(int(n)), theme.Warn
 		}
 		return "0", theme.Dim
 	}
 	exit := views.Word("LAST EXIT", "lastExit", C.Exit).WithWidth(24).WithMax(36)
-	exit.SortKey = func(r watchers.Row) watchers.SortKey {
+	exit.SortKey = func(r feed.Row) feed.SortKey {
 		if e := r.(C).LastExit; e != nil {
 			return views.NewestFirst(e.FinishedAt.Time)
 		}
 		return views.NewestFirst(time.Time{})
 	}
-	exit.Cell = func(r watchers.Row, now time.Time) (string, theme.Style) {
+	exit.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		e := r.(C).LastExit
 		if e == nil {
 			return "-", theme.Dim
@@ -177,7 +178,7 @@ func containerColumns() []views.Column {
 }
 
 // Object implements views.OnObject.
-func (p *containers) Object() (pane.Object, watchers.Row, string) {
+func (p *containers) Object() (pane.Object, feed.Row, string) {
 	c, ok := p.Row().(*watchers.ContainerRow)
 	if !ok {
 		return pane.Object{}, nil, p.NoRow()

@@ -14,7 +14,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // contextRow is a context of the kubeconfig.
@@ -46,7 +46,7 @@ func newContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 					return "current", theme.Good
 				}
 				return "", theme.Default
-			}).WithWidth(7).WithPriority(0).JSON(func(r watchers.Row) any { return r.(R).Current }),
+			}).WithWidth(7).WithPriority(0).JSON(func(r feed.Row) any { return r.(R).Current }),
 			views.Styled("CONTEXT", "name", func(c R) (string, theme.Style) { return c.Name, theme.Strong }).WithWidth(24).WithPriority(0).Flex().Names(),
 			views.Word("CLUSTER", "cluster", func(c R) string { return c.Cluster }).WithWidth(16).WithPriority(0).WithMax(40),
 			views.Word("USER", "user", func(c R) string { return c.User }).WithWidth(16).WithPriority(1).WithMax(40),
@@ -54,23 +54,23 @@ func newContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			views.Word("NAMESPACE", "contextNamespace", func(c R) string { return c.Namespace }).WithPriority(2).WithMax(30),
 			views.Word("SERVER", "server", func(c R) string { return c.Server }).WithWidth(24).WithPriority(3).WithMax(60),
 		},
-		Read: func(context.Context) (rows []watchers.Row, _ any, err error) {
+		Read: func(context.Context) (rows []feed.Row, _ any, err error) {
 			all, err := env.Cluster.Options().Contexts()
 			for _, c := range all {
 				rows = append(rows, &contextRow{c})
 			}
 			return rows, nil, err
 		},
-		Empty: func(st watchers.State) string {
+		Empty: func(st feed.State) string {
 			switch {
 			case st.Why != "":
 				return st.Why
-			case st.Phase == watchers.Connecting:
+			case st.Phase == feed.Connecting:
 				return "reading…"
 			}
 			return "the kubeconfig has no contexts"
 		},
-		Enter: func(r watchers.Row) tea.Cmd {
+		Enter: func(r feed.Row) tea.Cmd {
 			return func() tea.Msg { return pane.ContextMsg{Context: r.GetName()} }
 		},
 	})
@@ -86,7 +86,7 @@ func lastSeen() views.Column {
 	}).WithPriority(1)
 	c.Align = draw.Left
 	age := c.Cell
-	c.Cell = func(r watchers.Row, now time.Time) (string, theme.Style) {
+	c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		if r.(*contextRow).Seen == nil {
 			return "never", theme.Dim
 		}

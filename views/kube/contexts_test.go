@@ -13,19 +13,19 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // If the selected row disappears, the next one is selected, also in panes whose rows are not those of a resource.
 func TestCursorWhenItsRowIsGone(t *testing.T) {
-	board := watchers.NewBoard(nil)
-	names := func(all ...string) (rows []watchers.Row) {
+	board := feed.NewStaticSource(nil)
+	names := func(all ...string) (rows []feed.Row) {
 		for _, n := range all {
 			rows = append(rows, &contextRow{cluster.ContextInfo{Name: n}})
 		}
 		return rows
 	}
-	board.Set(watchers.State{Phase: watchers.Live}, names("a", "b", "c", "d", "e")...)
+	board.Set(feed.State{Phase: feed.Live}, names("a", "b", "c", "d", "e")...)
 	p, err := views.NewList(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{}, views.List{Columns: []views.Column{views.NameColumn()}, Rows: board.Open})
 	if err != nil {
 		t.Fatal(err)
@@ -45,7 +45,7 @@ func TestCursorWhenItsRowIsGone(t *testing.T) {
 		t.Fatal(err)
 	}
 	on("c")
-	board.Set(watchers.State{Phase: watchers.Live}, names("a", "d", "e")...)
+	board.Set(feed.State{Phase: feed.Live}, names("a", "d", "e")...)
 	on("d")
 }
 
@@ -110,7 +110,7 @@ func TestContextsAreReadByACommand(t *testing.T) {
 	write([]byte("{"))
 	testviews.CarryOut(p.(pane.Refresher).Refresh())
 	see("current")
-	if s := p.State(); s.Phase != watchers.Stale {
+	if s := p.State(); s.Phase != feed.Stale {
 		t.Errorf("after a failed read the state is %+v", s)
 	}
 }

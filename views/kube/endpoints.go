@@ -14,6 +14,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func endpointSliceKind() Kind {
@@ -41,7 +42,7 @@ func endpointSliceKind() Kind {
 				return cmp.Or(strings.Join(all, " "), "-")
 			}).WithPriority(1).Flex().WithMin(16).Long(),
 		},
-		Down: func(r watchers.Row) (pane.Ref, bool) {
+		Down: func(r feed.Row) (pane.Ref, bool) {
 			var pods []string
 			for _, e := range r.(S).Endpoints {
 				if e.Pod != "" {
@@ -56,11 +57,11 @@ func endpointSliceKind() Kind {
 // podsNamed is the list of some pods.
 func podsNamed(namespace, label string, names []string) pane.Ref {
 	return pane.Ref{View: "pods", Namespace: namespace, Where: &pane.Where{Label: label, Within: watchers.InNamespace(namespace),
-		Match: func(r watchers.Row) bool { return slices.Contains(names, r.GetName()) }}}
+		Match: func(r feed.Row) bool { return slices.Contains(names, r.GetName()) }}}
 }
 
 // slicesOf selects the EndpointSlices of a service.
-func slicesOf(namespace, service string) watchers.Within {
+func slicesOf(namespace, service string) feed.Within {
 	return watchers.Labelled(namespace, discoveryv1.LabelServiceName, service)
 }
 
@@ -84,7 +85,7 @@ type endpoints struct {
 	ports      []string
 }
 
-func endpointsIn(rows []watchers.Row) (all endpoints) {
+func endpointsIn(rows []feed.Row) (all endpoints) {
 	seen, ports := map[string]bool{}, map[string]bool{}
 	for _, r := range rows {
 		s := r.(*watchers.EndpointSliceRow)
@@ -108,7 +109,7 @@ func endpointsIn(rows []watchers.Row) (all endpoints) {
 }
 
 // endpointsSay sums up the EndpointSlices of a service.
-func endpointsSay(rows []watchers.Row) (string, theme.Style) {
+func endpointsSay(rows []feed.Row) (string, theme.Style) {
 	e := endpointsIn(rows)
 	n := len(e.ready) + len(e.not)
 	text := fmt.Sprintf("%d of %s ready", len(e.ready), figure.Plural(n, "endpoint"))

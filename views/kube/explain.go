@@ -14,7 +14,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // ExplainView says what the fields of a kind mean, in the words of the API server.
@@ -68,9 +68,9 @@ func newExplain(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			}
 			return ""
 		},
-		Read: func(ctx context.Context) ([]watchers.Row, any, error) {
+		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			f, err := explain(ctx, env, typed)
-			var rows []watchers.Row
+			var rows []feed.Row
 			for i := range f.Fields {
 				rows = append(rows, &fieldRow{f.Fields[i]})
 			}
@@ -89,7 +89,7 @@ func newExplain(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return 1 + views.Sentence(a, 0, max(1, most), theme.Default, f.Type+": "+f.About)
 		},
 		None:  "It has no fields.",
-		Enter: func(row watchers.Row) tea.Cmd { return openExplain(typed + "." + row.GetName()) },
+		Enter: func(row feed.Row) tea.Cmd { return openExplain(typed + "." + row.GetName()) },
 	})
 	return p, err
 }

@@ -11,14 +11,14 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // A field without others below it is printed itself.
 func TestPrintExplainsField(t *testing.T) {
 	l, err := views.NewList(testenv.OfOrigin(t, testorigin.New()), pane.Ref{View: "explain"}, views.List{
 		Columns: []views.Column{views.Word("FIELD", "field", func(f *fieldRow) string { return f.Name })},
-		Read: func(context.Context) ([]watchers.Row, any, error) {
+		Read: func(context.Context) ([]feed.Row, any, error) {
 			return nil, skeleton.Field{Name: "nodeName", Type: "string", About: "Where it runs."}, nil
 		},
 	})

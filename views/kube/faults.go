@@ -14,6 +14,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // faultList shows everything that does not work, and why.
@@ -28,7 +29,7 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &faultList{newMixed(func() search {
 		return faults.Open(env.Group, env.Hub, r.Namespace, !env.Cluster.ReadOnly(), r.Object.GVR.GroupResource())
 	},
-		func(f F) (watchers.Resource, watchers.Row) { return f.Of, f.Row })}
+		func(f F) (watchers.Resource, feed.Row) { return f.Of, f.Row })}
 	return p, p.list(env, r, views.List{
 		One: "fault", Sort: "cause",
 		Columns: []views.Column{
@@ -41,7 +42,7 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			views.Data("pod", func(f F) any { return f.Pod }),
 		},
 		Empty: nothingFound("No faults found."), Enter: p.explain,
-		Target: func(r watchers.Row) (actions.Target, string) {
+		Target: func(r feed.Row) (actions.Target, string) {
 			if r.(F).Of == faults.Release {
 				return actions.Target{}, ofRelease
 			}
@@ -51,7 +52,7 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 // explain opens what says most about a fault.
-func (p *faultList) explain(r watchers.Row) tea.Cmd {
+func (p *faultList) explain(r feed.Row) tea.Cmd {
 	f := r.(*faults.Fault)
 	switch {
 	case f.Cause == faults.NoNodeFits:
@@ -67,7 +68,7 @@ func (p *faultList) explain(r watchers.Row) tea.Cmd {
 const ofRelease = "this is a Helm release: enter opens its revisions, where it can be rolled back"
 
 // Object implements views.OnObject.
-func (p *faultList) Object() (pane.Object, watchers.Row, string) {
+func (p *faultList) Object() (pane.Object, feed.Row, string) {
 	if f, ok := p.Row().(*faults.Fault); ok && f.Of == faults.Release {
 		return pane.Object{}, nil, ofRelease
 	}

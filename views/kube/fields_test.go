@@ -12,6 +12,7 @@ import (
 	"fathom/internal/testutil/testorigin"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func TestFieldsOfIngresses(t *testing.T) {
@@ -37,7 +38,7 @@ func TestFieldsOfIngresses(t *testing.T) {
 
 // The API server has this column for CRDs and roles. On screen, the age says the same.
 func TestCreatedAtIsOnlyAField(t *testing.T) {
-	cols := tableColumns([]watchers.TableColumn{{Name: "Name", Format: "name"}, {Name: "Created At", Type: "date"}})
+	cols := tableColumns([]feed.TableColumn{{Name: "Name", Format: "name"}, {Name: "Created At", Type: "date"}})
 	row := &watchers.TableRow{Meta: watchers.Meta{Created: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}}
 	if len(cols) != 1 || cols[0].Key != "createdAt2" || !cols[0].Data || cols[0].Value(row) != "2026-01-02T03:04:05Z" {
 		t.Errorf("columns %+v", cols)

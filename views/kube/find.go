@@ -11,6 +11,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // findList shows the objects of all kinds that have a name or a label.
@@ -54,12 +55,12 @@ func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if env.Hub != nil {
 		p.find = find.New(env.Group, env.Hub, wanted)
 	}
-	p.mixed = newMixed(func() search { p.find.Continue(); return p.find }, func(h H) (watchers.Resource, watchers.Row) { return h.Of, nil })
+	p.mixed = newMixed(func() search { p.find.Continue(); return p.find }, func(h H) (watchers.Resource, feed.Row) { return h.Of, nil })
 	r.Filter = "" // it says what to look for, and filters nothing that was found
 	return p, p.list(env, r, views.List{
 		One: "object", Scope: joinWith(r.Object.GVR.Resource, "/", p.wanted),
 		// In the order in which they are found, so that no row moves while more arrive.
-		Order: func(a, b watchers.Row) int {
+		Order: func(a, b feed.Row) int {
 			return cmp.Or(cmp.Compare(a.(H).Place, b.(H).Place), cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetName(), b.GetName()))
 		},
 		Columns: []views.Column{
@@ -80,9 +81,9 @@ func (p *findList) ReadAt() time.Time {
 }
 
 // State implements Pane. It says how far the search is, and what could not be read.
-func (p *findList) State() watchers.State {
+func (p *findList) State() feed.State {
 	st := p.ListPane.State()
-	if p.find == nil || st.Phase != watchers.Live {
+	if p.find == nil || st.Phase != feed.Live {
 		return st
 	}
 	switch at := p.find.Progress(); {
@@ -99,7 +100,7 @@ func (p *findList) State() watchers.State {
 	return st
 }
 
-func (p *findList) none(watchers.State) string {
+func (p *findList) none(feed.State) string {
 	if p.wanted == "" {
 		return "Type what to look for: :find web, :find app=web, :find web -n shop"
 	}

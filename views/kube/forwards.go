@@ -21,6 +21,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // forwardKeys are those of everything that ports can be forwarded to.
@@ -133,9 +134,9 @@ func ForwardsView() views.View {
 // forwards lists the port-forwards of this session, and those that are saved for this context.
 type forwards struct {
 	*views.ListPane
-	board *watchers.Board
+	board *feed.StaticSource
 	seen  []forwardRow
-	state watchers.State
+	state feed.State
 }
 
 type forwardRow struct {
@@ -164,8 +165,8 @@ func (r *forwardRow) state() (string, theme.Style) {
 
 func newForwards(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *forwardRow
-	p := &forwards{board: watchers.NewBoard(env.Group)}
-	p.board.Set(watchers.State{Phase: watchers.Live})
+	p := &forwards{board: feed.NewStaticSource(env.Group)}
+	p.board.Set(feed.State{Phase: feed.Live})
 	var err error
 	p.ListPane, err = views.NewList(env, r, views.List{
 		One: "port-forward", Rows: p.board.Open,
@@ -197,13 +198,13 @@ func newForwards(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			views.Word("SAVED AS", "savedAs", func(f F) string { return f.as }).WithMax(24).WithPriority(5),
 			views.Word("LAST ERROR", "lastError", func(f F) string { return f.now.Failure }).WithWidth(20).Flex().Long().WithPriority(6),
 		},
-		Empty: func(watchers.State) string {
+		Empty: func(feed.State) string {
 			if env.Cluster.ReadOnly() {
 				return "read-only mode: no port is forwarded"
 			}
 			return "no port is forwarded; F on a pod, a workload or a service forwards some"
 		},
-		Enter: func(watchers.Row) tea.Cmd { return p.open() },
+		Enter: func(feed.Row) tea.Cmd { return p.open() },
 	})
 	return p, err
 }
@@ -226,14 +227,14 @@ func (p *forwards) Sync() bool {
 			fresh = append(fresh, row)
 		}
 	}
-	state := watchers.State{Phase: watchers.Live}
+	state := feed.State{Phase: feed.Live}
 	if hub := p.Env.Hub; hub != nil && hub.Health().Down { // all of them go through the API server
 		h := hub.Health()
-		state = watchers.State{Phase: watchers.Stale, Since: h.LastOK, Why: h.Why}
+		state = feed.State{Phase: feed.Stale, Since: h.LastOK, Why: h.Why}
 	}
 	if !slices.Equal(fresh, p.seen) || state != p.state {
 		p.seen, p.state = fresh, state
-		rows := make([]watchers.Row, len(fresh))
+		rows := make([]feed.Row, len(fresh))
 		for i := range fresh {
 			rows[i] = &fresh[i]
 		}

@@ -7,7 +7,7 @@ import (
 	"fathom/actions"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // found is a list whose rows are looked for while it is open.
@@ -19,22 +19,22 @@ type found struct {
 }
 
 type search interface {
-	Feed(watchers.Query) *watchers.Feed
+	Feed(feed.Query) *feed.Feed
 	Close()
 }
 
 // list completes the declaration of the list, and creates its pane.
 func (p *found) list(env *views.Env, r pane.Ref, l views.List) (err error) {
-	l.Rows, l.Missing = func(q watchers.Query) *watchers.Feed { return p.search.Feed(q) }, env.NoAPI
+	l.Rows, l.Missing = func(q feed.Query) *feed.Feed { return p.search.Feed(q) }, env.NoAPI
 	p.ListPane, err = views.NewList(env, r, l)
 	return err
 }
 
 // nothingFound returns the text of an empty list. That is only none once everything has been read.
-func nothingFound(none string) func(watchers.State) string {
-	return func(st watchers.State) string {
+func nothingFound(none string) func(feed.State) string {
+	return func(st feed.State) string {
 		switch {
-		case st.Phase != watchers.Live:
+		case st.Phase != feed.Live:
 			return "waiting for the API server…"
 		case st.Doing != "":
 			return "Nothing so far."

@@ -11,6 +11,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // garbageList shows what should have been cleaned up and was not.
@@ -22,9 +23,9 @@ func GarbageView() views.View {
 
 func newGarbage(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *garbage.Finding
-	p := &garbageList{newMixed(func() search { return garbage.Open(env.Group, env.Hub, r.Namespace) }, func(f F) (watchers.Resource, watchers.Row) { return f.Of, f.Row })}
+	p := &garbageList{newMixed(func() search { return garbage.Open(env.Group, env.Hub, r.Namespace) }, func(f F) (watchers.Resource, feed.Row) { return f.Of, f.Row })}
 	sort := views.Styled("FINDING", "finding", func(f F) (string, theme.Style) { return f.Category.String(), garbageStyle(f) }).WithWidth(15).WithPriority(0).Rules()
-	sort.SortKey = func(r watchers.Row) watchers.SortKey { return watchers.SortKey{Number: int64(r.(F).Category)} }
+	sort.SortKey = func(r feed.Row) feed.SortKey { return feed.SortKey{Number: int64(r.(F).Category)} }
 	return p, p.list(env, r, views.List{
 		One: "finding", Sort: "finding",
 		Columns: []views.Column{
@@ -50,7 +51,7 @@ func garbageStyle(f *garbage.Finding) theme.Style {
 func expiresColumn() views.Column {
 	at := views.Of(func(f *garbage.Finding) time.Time { return f.Expires })
 	c := views.When("EXPIRES", "expiresAt", func(f *garbage.Finding) time.Time { return f.Expires }).WithWidth(7).WithPriority(2)
-	c.Cell = func(r watchers.Row, now time.Time) (string, theme.Style) {
+	c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		switch t := at(r); {
 		case t.IsZero():
 			return "-", theme.Dim

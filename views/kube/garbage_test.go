@@ -11,13 +11,14 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // foundRows are the rows of a search that has ended.
-type foundRows struct{ *watchers.Board }
+type foundRows struct{ *feed.StaticSource }
 
-func (f foundRows) Feed(q watchers.Query) *watchers.Feed { return f.Open(q) }
-func (f foundRows) Close()                               {}
+func (f foundRows) Feed(q feed.Query) *feed.Feed { return f.Open(q) }
+func (f foundRows) Close()                       {}
 
 // What may still be in use cannot be deleted together with other things. What has finished can.
 func TestWhatMayBeUsedIsDeletedAlone(t *testing.T) {
@@ -28,11 +29,11 @@ func TestWhatMayBeUsedIsDeletedAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := made.(*garbageList)
-	rows := foundRows{watchers.NewBoard(testviews.Group(t))}
+	rows := foundRows{feed.NewStaticSource(testviews.Group(t))}
 	p.search = rows
 	p.Open()
 	t.Cleanup(p.Close)
-	find := func(name string, s garbage.Category) watchers.Row {
+	find := func(name string, s garbage.Category) feed.Row {
 		return &garbage.Finding{Meta: watchers.Meta{UID: name, Name: name, Namespace: "shop"}, Of: watchers.ResourceOf(watchers.Jobs()), Category: s}
 	}
 	rows.Set(testviews.Live(), find("a", garbage.Finished), find("b", garbage.Finished), find("c", garbage.Unused))
@@ -65,13 +66,13 @@ func TestCursorWhileFindingsArrive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, rows := made.(*garbageList), foundRows{watchers.NewBoard(testviews.Group(t))}
+	p, rows := made.(*garbageList), foundRows{feed.NewStaticSource(testviews.Group(t))}
 	p.begin = func() search { return rows }
 	p.Open()
 	t.Cleanup(p.Close)
 	arrives := func(c garbage.Category, cursor garbage.Category) {
 		t.Helper()
-		rows.Put(watchers.State{Phase: watchers.Live, Doing: "1/9 kinds"}, &garbage.Finding{Meta: watchers.Meta{UID: c.String(), Name: c.String()}, Category: c})
+		rows.Put(feed.State{Phase: feed.Live, Doing: "1/9 kinds"}, &garbage.Finding{Meta: watchers.Meta{UID: c.String(), Name: c.String()}, Category: c})
 		if p.Sync(); p.Row().GetName() != cursor.String() {
 			t.Errorf("after %s, the cursor is on %s", c, p.Row().GetName())
 		}

@@ -13,6 +13,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Helm keeps each revision of a release in a Secret. Its labels say everything except the chart.
@@ -141,7 +142,7 @@ func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if of != "" {
 		l.Scope, l.Sort, l.Desc = of, "revision", true
 	}
-	l.Enter = func(row watchers.Row) tea.Cmd {
+	l.Enter = func(row feed.Row) tea.Cmd {
 		to := pane.Ref{View: "helm", Namespace: row.GetNamespace(), Object: row.(R).object()}
 		if of != "" {
 			to.View = "release"

@@ -17,6 +17,7 @@ import (
 	"fathom/internal/mask"
 	"fathom/internal/run"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // releases are the rows of a list of releases. Only the Secret of a release says from which chart it was made, and that can have a megabyte. So
@@ -26,14 +27,14 @@ type releases struct {
 	group     *run.Group
 	namespace string
 	of        string // the release whose revisions are listed; empty for the newest revision of each release
-	board     *watchers.Board
+	board     *feed.StaticSource
 	end       context.CancelFunc
 
 	running sync.Mutex            // held while it runs; guards the fields below
 	charts  map[string]releasedBy // see chartKey
 	rows    map[string]*releaseRow
 	unread  []*releaseRow
-	state   watchers.State
+	state   feed.State
 }
 
 // releasedBy is what only the Secret of a revision says: what it was made from, and how that went.
@@ -49,7 +50,7 @@ const (
 )
 
 func newReleases(h *watchers.Hub, g *run.Group, namespace, of string) *releases {
-	return &releases{hub: h, group: g, namespace: namespace, of: of, board: watchers.NewBoard(g), end: func() {}, charts: map[string]releasedBy{}}
+	return &releases{hub: h, group: g, namespace: namespace, of: of, board: feed.NewStaticSource(g), end: func() {}, charts: map[string]releasedBy{}}
 }
 
 // begin reads until Close is called. What was read before is kept.
@@ -61,7 +62,7 @@ func (r *releases) begin() search {
 }
 
 // Feed implements search.
-func (r *releases) Feed(q watchers.Query) *watchers.Feed { return r.board.Open(q) }
+func (r *releases) Feed(q feed.Query) *feed.Feed { return r.board.Open(q) }
 
 // Close implements search.
 func (r *releases) Close() { r.end() }
@@ -69,14 +70,14 @@ func (r *releases) Close() { r.end() }
 func (r *releases) run(ctx context.Context) {
 	r.running.Lock() // the goroutine that Close interrupted may not have ended yet
 	defer r.running.Unlock()
-	feed := r.hub.Open(watchers.Key{GVR: secretResource.GVR, Namespace: r.namespace}, watchers.Query{Match: func(s watchers.Row) bool {
+	f := r.hub.Open(watchers.Key{GVR: secretResource.GVR, Namespace: r.namespace}, feed.Query{Match: func(s feed.Row) bool {
 		name, _, ok := releaseName(s.GetName())
 		return ok && (r.of == "" || r.of == name)
 	}})
-	defer feed.Close()
-	var seen *watchers.Snapshot
+	defer f.Close()
+	var seen *feed.Snapshot
 	for pause := time.Duration(0); run.Sleep(ctx, pause, nil); {
-		if s := feed.Snapshot(); s != seen {
+		if s := f.Snapshot(); s != seen {
 			seen = s
 			r.take(s)
 		}
@@ -92,11 +93,11 @@ func (r *releases) run(ctx context.Context) {
 }
 
 // take shows the releases of a snapshot, with the charts that are known.
-func (r *releases) take(s *watchers.Snapshot) {
+func (r *releases) take(s *feed.Snapshot) {
 	before := r.rows
 	listed := r.listed(s.All())
 	r.rows, r.unread, r.state = make(map[string]*releaseRow, len(listed)), nil, s.State
-	rows := make([]watchers.Row, len(listed))
+	rows := make([]feed.Row, len(listed))
 	for i, row := range listed {
 		by, known := r.charts[row.chartKey()]
 		row.releasedBy = by
@@ -112,7 +113,7 @@ func (r *releases) take(s *watchers.Snapshot) {
 }
 
 // listed returns the rows for some Secrets, without their charts.
-func (r *releases) listed(secrets []watchers.Row) (rows []releaseRow) {
+func (r *releases) listed(secrets []feed.Row) (rows []releaseRow) {
 	history := map[string][]releaseRow{}
 	for _, s := range secrets {
 		name, revision, _ := releaseName(s.GetName())
@@ -134,9 +135,9 @@ func (r *releases) listed(secrets []watchers.Row) (rows []releaseRow) {
 }
 
 // progress is the state of the list. As long as charts are read, it says how many are missing.
-func (r *releases) progress() watchers.State {
+func (r *releases) progress() feed.State {
 	st := r.state
-	if n := len(r.rows); st.Phase == watchers.Live && len(r.unread) > 0 {
+	if n := len(r.rows); st.Phase == feed.Live && len(r.unread) > 0 {
 		st.Doing = fmt.Sprintf("%d/%d charts", n-len(r.unread), n)
 	}
 	return st

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // synced waits until the pane is live and has n rows.
@@ -17,7 +17,7 @@ func synced(t *testing.T, p *Resource, n int) {
 	defer tick.Stop()
 	for {
 		p.Sync()
-		if p.Shown.Len() == n && p.State().Phase == watchers.Live {
+		if p.Shown.Len() == n && p.State().Phase == feed.Live {
 			return
 		}
 		select {

@@ -18,6 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Kind is how one resource is shown.
@@ -28,12 +29,12 @@ type Kind struct {
 	Keys    []views.Key                                // of its rows, beside those that every object has
 	Sort    string                                     // key of the column it is sorted by at first; empty: namespace, name
 	Desc    bool                                       // it is sorted from the largest down
-	Down    func(r watchers.Row) (pane.Ref, bool)      // Enter; nil: YAML
+	Down    func(r feed.Row) (pane.Ref, bool)          // Enter; nil: YAML
 	Go      func(env *views.Env, typed string) tea.Cmd // see [views.View]
 	// With are other resources that its rows are made of, by Row, as in [watchers.Join]. Their namespace is the pane's.
 	With []watchers.Relation
 	Uses *uses // the CPU and memory that its objects use; nil: none
-	Row  func(r watchers.Row, related [][]watchers.Row) watchers.Row
+	Row  func(r feed.Row, related [][]feed.Row) feed.Row
 }
 
 // Typed are the kinds with slim typed rows, in the order the palette shows them.
@@ -107,7 +108,7 @@ func classGlyph(th *theme.Theme, c watchers.PodClass) rune {
 func podKind() Kind {
 	type P = *watchers.PodRow
 	restarts := views.Number("RESTARTS", "restarts", func(p P) int64 { return int64(p.Restarts) }).WithWidth(9)
-	restarts.Cell = func(r watchers.Row, now time.Time) (string, theme.Style) {
+	restarts.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		p, ok := r.(P)
 		if !ok || p.Restarts == 0 {
 			return "0", theme.Dim
@@ -119,7 +120,7 @@ func podKind() Kind {
 		return s, theme.Warn
 	}
 	status := views.Column{Title: "STATUS", Key: "status", Width: 17, Max: 26,
-		Cell: func(r watchers.Row, now time.Time) (string, theme.Style) {
+		Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			if p, ok := r.(P); ok {
 				class := p.ClassAt(now)
 				if class == watchers.PodRunning && now.Sub(p.LastRestart) < watchers.CrashLoop {
@@ -129,7 +130,7 @@ func podKind() Kind {
 			}
 			return "", theme.Default
 		},
-		Rank: func(r watchers.Row, now time.Time) int {
+		Rank: func(r feed.Row, now time.Time) int {
 			if p, ok := r.(P); ok {
 				return classRank[p.ClassAt(now)]
 			}
@@ -137,7 +138,7 @@ func podKind() Kind {
 		},
 		Printed: views.Of(func(p P) string { return p.Status }),
 	}.Rules()
-	health := views.Column{Key: "health", Data: true, Unsearched: true, Cell: func(r watchers.Row, now time.Time) (string, theme.Style) {
+	health := views.Column{Key: "health", Data: true, Unsearched: true, Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 		if p, ok := r.(P); ok {
 			return p.ClassAt(now).String(), theme.Default
 		}
@@ -145,7 +146,7 @@ func podKind() Kind {
 	}}
 	return Kind{
 		Resource: watchers.ResourceOf(watchers.Pods()), Short: []string{"po", "pod"}, Keys: podKeys(),
-		Uses: &uses{after: "restarts", against: [2]string{"/R", "/L"}, of: podUsage, row: func(r watchers.Row) (string, string, allowance) {
+		Uses: &uses{after: "restarts", against: [2]string{"/R", "/L"}, of: podUsage, row: func(r feed.Row) (string, string, allowance) {
 			var may allowance
 			if p, ok := r.(P); ok {
 				may = allowance{p.Requests, p.Limits}
@@ -170,7 +171,7 @@ func podKind() Kind {
 			views.Word("READINESS GATES", "readinessGates", gates).MadeOf("0123456789-/").OnlyWide(),
 			views.Word("MESSAGE", "message", func(p P) string { return cmp.Or(p.Unscheduled, p.Message) }).WithWidth(30).Flex().Long().OnlyWide(),
 		},
-		Down: func(r watchers.Row) (pane.Ref, bool) {
+		Down: func(r feed.Row) (pane.Ref, bool) {
 			p := r.(P)
 			return pane.Ref{View: "containers", Namespace: p.Namespace, Object: pane.Object{GVR: watchers.Pods(), Kind: "Pod",
 				Namespace: p.Namespace, Name: p.Name, UID: p.UID, Containers: containersOf(p)}}, true
@@ -197,10 +198,10 @@ func owner(o watchers.ObjectName) string {
 }
 
 // ownerColumn is what a row belongs to, as kind/name.
-func ownerColumn[R watchers.Row](f func(R) watchers.ObjectName) views.Column {
+func ownerColumn[R feed.Row](f func(R) watchers.ObjectName) views.Column {
 	get := views.Of(f)
 	c := views.Word("OWNER", "owner", func(v R) string { return owner(f(v)) }).WithWidth(20)
-	c.Text = func(b []byte, r watchers.Row) []byte {
+	c.Text = func(b []byte, r feed.Row) []byte {
 		o := get(r)
 		if o.Kind == "" {
 			return append(b, '-')
@@ -223,38 +224,38 @@ func NodeStyle(n *watchers.NodeRow) theme.Style {
 func NodeKind() Kind {
 	type N = *watchers.NodeRow
 	pods := views.Number("PODS", "podsAllocatable", func(n N) int64 { return n.Allocatable.Pods }).WithWidth(7)
-	pods.Cell = func(r watchers.Row, _ time.Time) (string, theme.Style) {
+	pods.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) {
 		n, ok := r.(N)
 		if !ok || n.Pods < 0 {
 			return "-", theme.Dim
 		}
 		return fmt.Sprintf("%d/%d", n.Pods, n.Allocatable.Pods), theme.Default
 	}
-	pods.Text, pods.Compare = nil, func(a, b watchers.Row) int { return cmp.Compare(a.(N).Pods, b.(N).Pods) }
+	pods.Text, pods.Compare = nil, func(a, b feed.Row) int { return cmp.Compare(a.(N).Pods, b.(N).Pods) }
 	return Kind{
 		Resource: watchers.ResourceOf(watchers.Nodes()), Short: []string{"no", "node"}, Keys: []views.Key{nodeShellKey(), views.CopyNameKey("Y")},
 		Uses: &uses{after: "conditions", against: [2]string{"", "/A"}, of: func(string) watchers.UsageOf { return watchers.UsageOf{Nodes: true} },
-			row: func(r watchers.Row) (string, string, allowance) {
+			row: func(r feed.Row) (string, string, allowance) {
 				var may allowance
 				if n, ok := r.(N); ok {
 					may.limit = n.Allocatable
 				}
 				return "", r.GetName(), may
 			}},
-		With: []watchers.Relation{{Key: watchers.Key{GVR: watchers.Pods()}, Optional: true, Owners: func(r watchers.Row) []string {
+		With: []watchers.Relation{{Key: watchers.Key{GVR: watchers.Pods()}, Optional: true, Owners: func(r feed.Row) []string {
 			if p, ok := r.(*watchers.PodRow); ok && p.Node != "" {
 				return []string{"/" + p.Node}
 			}
 			return nil
 		}}},
-		Row: func(r watchers.Row, related [][]watchers.Row) watchers.Row { return r.(N).WithPods(related[0]) },
+		Row: func(r feed.Row, related [][]feed.Row) feed.Row { return r.(N).WithPods(related[0]) },
 		Columns: []views.Column{
 			views.Styled("STATUS", "status", func(n N) (string, theme.Style) { return n.Status, NodeStyle(n) }).WithWidth(24).WithPriority(0).Rules(),
 			views.Word("ROLES", "roles", func(n N) string { return cmp.Or(n.Roles, "-") }).WithWidth(13).WithMax(24).WithPriority(4),
 			views.Word("ZONE", "zone", func(n N) string { return n.Zone }).WithWidth(14).WithMax(20).WithPriority(4),
 			taintColumn(),
 			views.Word("CONDITIONS", "conditions", func(n N) string { return strings.Join(n.Conditions, ",") }).WithMax(30).WithPriority(4).
-				JSON(func(r watchers.Row) any { return append([]string{}, r.(N).Conditions...) }),
+				JSON(func(r feed.Row) any { return append([]string{}, r.(N).Conditions...) }),
 			views.Amount("CPU/A", "cpuAllocatableMilli", func(n N) int64 { return n.Allocatable.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(5),
 			views.Amount("MEM/A", "memoryAllocatableBytes", func(n N) int64 { return n.Allocatable.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(5),
 			pods.WithPriority(6), views.Data("pods", func(n N) any {
@@ -272,7 +273,7 @@ func NodeKind() Kind {
 			views.Word("RUNTIME", "containerRuntime", func(n N) string { return n.Runtime }).WithWidth(18).WithMax(28).OnlyWide(),
 			views.Word("ARCH", "architecture", func(n N) string { return n.Arch }).WithWidth(5).OnlyWide(),
 		},
-		Down: func(r watchers.Row) (pane.Ref, bool) {
+		Down: func(r feed.Row) (pane.Ref, bool) {
 			name := r.GetName()
 			return pane.Ref{View: "pods", Namespace: pane.AllNamespaces, Object: pane.Object{GVR: watchers.GVR("", "v1", "nodes"), Kind: "Node", Name: name},
 				Where: &pane.Where{Label: "node/" + name, Within: watchers.OnNode(name)}}, true
@@ -283,11 +284,11 @@ func NodeKind() Kind {
 // taintColumn shows the taints of a node, on screen without the domains of Kubernetes, which nearly all of them begin with.
 func taintColumn() views.Column {
 	short := strings.NewReplacer("node-role.kubernetes.io/", "", "node.kubernetes.io/", "", "node.cloudprovider.kubernetes.io/", "")
-	whole := func(r watchers.Row) string { return taints(r.(*watchers.NodeRow).Taints) }
+	whole := func(r feed.Row) string { return taints(r.(*watchers.NodeRow).Taints) }
 	c := views.Word("TAINTS", "taints", func(n *watchers.NodeRow) string { return short.Replace(taints(n.Taints)) }).WithWidth(24).WithMax(40).WithPriority(5)
 	c.Printed = whole
-	c.Text = func(b []byte, r watchers.Row) []byte { return append(b, whole(r)...) }
-	return c.JSON(func(r watchers.Row) any { return taintList(r.(*watchers.NodeRow).Taints) })
+	c.Text = func(b []byte, r feed.Row) []byte { return append(b, whole(r)...) }
+	return c.JSON(func(r feed.Row) any { return taintList(r.(*watchers.NodeRow).Taints) })
 }
 
 func taints(ts []watchers.Taint) string {
@@ -318,13 +319,13 @@ func namespaceKind() Kind {
 	}
 	return Kind{
 		Resource: watchers.ResourceOf(watchers.Namespaces()), Short: []string{"ns", "namespace"}, Keys: logKeys(), Go: goToNamespace,
-		Uses: &uses{after: "phase", of: func(string) watchers.UsageOf { return watchers.UsageOf{} }, row: func(r watchers.Row) (string, string, allowance) {
+		Uses: &uses{after: "phase", of: func(string) watchers.UsageOf { return watchers.UsageOf{} }, row: func(r feed.Row) (string, string, allowance) {
 			return r.GetName(), "", allowance{}
 		}},
 		Columns: []views.Column{
 			views.Styled("STATUS", "phase", func(n N) (string, theme.Style) { return n.Phase, style(n) }).WithPriority(0).Rules(),
 			views.Word("FINALIZERS", "finalizers", func(n N) string { return string(n.Finalizers) }).WithMax(40).WithPriority(4).
-				JSON(func(r watchers.Row) any { return append([]string{}, r.(N).Finalizers.Split()...) }),
+				JSON(func(r feed.Row) any { return append([]string{}, r.(N).Finalizers.Split()...) }),
 			views.Word("BLOCKED BY", "blocked", func(n N) string { return n.Blocked }).WithPriority(2).Flex().WithMin(20).Long(),
 		},
 	}
@@ -402,11 +403,11 @@ func ingressKind() Kind {
 			views.Word("TLS", "tls", func(i I) string { return cmp.Or(string(i.TLS), "-") }).WithMax(40).WithPriority(5),
 			views.Word("ROUTES", "routes", func(i I) string { return i.Routes }).WithMax(80).OnlyWide().Long(),
 		},
-		Down: func(r watchers.Row) (pane.Ref, bool) {
+		Down: func(r feed.Row) (pane.Ref, bool) {
 			i := r.(I)
 			to := i.Services.Split()
 			return pane.Ref{View: "services", Namespace: i.Namespace, Where: &pane.Where{Label: "ingress/" + i.Name, Within: watchers.InNamespace(i.Namespace),
-				Match: func(s watchers.Row) bool { return slices.Contains(to, s.GetName()) }}}, len(to) > 0
+				Match: func(s feed.Row) bool { return slices.Contains(to, s.GetName()) }}}, len(to) > 0
 		},
 	}
 }
@@ -422,7 +423,7 @@ func serviceKind() Kind {
 			views.Word("PORTS", "ports", func(s S) string { return s.Ports }).WithWidth(16).WithPriority(1).WithMax(48),
 			views.Word("SELECTOR", "selector", func(s S) string { return s.Selector }).WithWidth(20).WithPriority(4).WithMax(48),
 		},
-		Down: func(r watchers.Row) (pane.Ref, bool) { return belowService(r.(S)) },
+		Down: func(r feed.Row) (pane.Ref, bool) { return belowService(r.(S)) },
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // podsOf is the drill-down from something with a label selector to its pods, in one or all namespaces. An empty selector selects nothing.
@@ -37,7 +38,7 @@ func podsOf(namespace, label, selector string) (pane.Ref, bool) {
 	if label == selector {
 		none = fmt.Sprintf("No pods%s match %s.", inWords(namespace), selector)
 	}
-	return pane.Ref{View: "pods", Namespace: namespace, Where: &pane.Where{Label: label, None: none, Within: within, Match: func(r watchers.Row) bool {
+	return pane.Ref{View: "pods", Namespace: namespace, Where: &pane.Where{Label: label, None: none, Within: within, Match: func(r feed.Row) bool {
 		m := watchers.MetaOf(r)
 		return m != nil && watchers.Selects(namespace, m.Namespace) && sel.Matches(m.Labels)
 	}}}, true
@@ -51,9 +52,9 @@ func inWords(namespace string) string {
 	return " in " + namespace
 }
 
-func inNamespace(ns string) watchers.Within {
+func inNamespace(ns string) feed.Within {
 	if watchers.Several(ns) {
-		return watchers.Within{}
+		return feed.Within{}
 	}
 	return watchers.InNamespace(ns)
 }
@@ -108,7 +109,7 @@ var workloadResources = map[string]string{"Deployment": "deployments", "Stateful
 
 // troubledPods returns the pods that can explain why a workload is missing some: they are in trouble, or are only just starting.
 func troubledPods(kind string) watchers.Relation {
-	return watchers.Relation{Key: watchers.Key{GVR: watchers.Pods()}, Optional: true, Owners: func(r watchers.Row) []string {
+	return watchers.Relation{Key: watchers.Key{GVR: watchers.Pods()}, Optional: true, Owners: func(r feed.Row) []string {
 		p, ok := r.(*watchers.PodRow)
 		if !ok || !p.InTrouble() && p.Class != watchers.PodStarting {
 			return nil
@@ -123,7 +124,7 @@ func troubledPods(kind string) watchers.Relation {
 }
 
 // explained is a workload and the reason why it is missing pods.
-func explained(r watchers.Row, related [][]watchers.Row) watchers.Row {
+func explained(r feed.Row, related [][]feed.Row) feed.Row {
 	w, ok := r.(*watchers.WorkloadRow)
 	if !ok {
 		return r
@@ -140,7 +141,7 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 	owner := ownerColumn(func(w W) watchers.ObjectName { return w.Owner })
 	owner.Wide = gvr != watchers.ReplicaSets() // the others rarely have an owner
 	of := watchers.ResourceOf(gvr)
-	sum := &uses{after: "state", of: podUsage, row: func(r watchers.Row) (string, string, allowance) {
+	sum := &uses{after: "state", of: podUsage, row: func(r feed.Row) (string, string, allowance) {
 		return r.GetNamespace(), of.Kind + "/" + r.GetName(), allowance{}
 	}}
 	if gvr == watchers.ReplicaSets() { // the names of their pods tell only the deployment
@@ -154,13 +155,13 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 			views.Number("AVAILABLE", "available", func(w W) int64 { return int64(w.Available) }).WithPriority(4),
 			views.Styled("STATE", "state", func(w W) (string, theme.Style) { return workloadWord(w), workloadStyle(w) }).WithWidth(15).WithPriority(0).Rules(),
 			views.Word("IMAGES", "images", func(w W) string { return string(w.Images) }).WithWidth(24).WithPriority(5).WithMax(60).
-				JSON(func(r watchers.Row) any { return append([]string{}, r.(W).Images.Split()...) }),
+				JSON(func(r feed.Row) any { return append([]string{}, r.(W).Images.Split()...) }),
 			views.Word("PROBLEM", "problem", func(w W) string { return w.Problem }).WithPriority(3).Flex().WithMin(16).Long(),
 			views.Word("SELECTOR", "selector", func(w W) string { return w.Selector }).WithWidth(20).WithMax(48).OnlyWide(),
 			views.Word("STRATEGY", "strategy", func(w W) string { return w.Strategy }).OnlyWide(),
 			owner,
 		},
-		Down: func(r watchers.Row) (pane.Ref, bool) {
+		Down: func(r feed.Row) (pane.Ref, bool) {
 			return podsOfWorkload(r.(W))
 		},
 	}
@@ -178,7 +179,7 @@ func jobKind() Kind {
 		return theme.Info
 	}
 	duration := views.Word("DURATION", "durationSeconds", func(j J) string { return "" }).WithPriority(3)
-	duration.Cell = func(r watchers.Row, now time.Time) (string, theme.Style) {
+	duration.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		j, ok := r.(J)
 		switch {
 		case !ok || j.Started.IsZero():
@@ -188,7 +189,7 @@ func jobKind() Kind {
 		}
 		return figure.Age(j.Finished.Sub(j.Started)), theme.Default
 	}
-	duration.SortKey, duration.Rank = nil, func(r watchers.Row, now time.Time) int {
+	duration.SortKey, duration.Rank = nil, func(r feed.Row, now time.Time) int {
 		j, ok := r.(J)
 		switch {
 		case !ok || j.Started.IsZero():
@@ -198,7 +199,7 @@ func jobKind() Kind {
 		}
 		return int(j.Finished.Sub(j.Started))
 	}
-	duration.Value = func(r watchers.Row) any {
+	duration.Value = func(r feed.Row) any {
 		if j := r.(J); !j.Started.IsZero() && !j.Finished.IsZero() {
 			return int64(j.Finished.Sub(j.Started) / time.Second)
 		}
@@ -206,7 +207,7 @@ func jobKind() Kind {
 	}
 	// "goes in" is the countdown of the TTL controller. "kept" means that the job is never removed automatically.
 	ttl := views.Word("REMOVED", "ttlSecondsAfterFinished", func(j J) string { return "" }).WithPriority(4)
-	ttl.Cell = func(r watchers.Row, now time.Time) (string, theme.Style) {
+	ttl.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		j, ok := r.(J)
 		switch {
 		case !ok:
@@ -218,17 +219,17 @@ func jobKind() Kind {
 		}
 		return "in " + figure.Age(max(0, j.Finished.Add(j.TTL).Sub(now))), theme.Default
 	}
-	ttl.SortKey = func(r watchers.Row) watchers.SortKey { // what is removed first comes first
+	ttl.SortKey = func(r feed.Row) feed.SortKey { // what is removed first comes first
 		switch j, ok := r.(J); {
 		case !ok || j.TTL < 0:
-			return watchers.SortKey{Number: math.MaxInt64}
+			return feed.SortKey{Number: math.MaxInt64}
 		case j.Finished.IsZero():
-			return watchers.SortKey{Number: math.MaxInt64 - 1}
+			return feed.SortKey{Number: math.MaxInt64 - 1}
 		default:
-			return watchers.SortKey{Number: j.Finished.Add(j.TTL).UnixNano()}
+			return feed.SortKey{Number: j.Finished.Add(j.TTL).UnixNano()}
 		}
 	}
-	ttl.Value = func(r watchers.Row) any {
+	ttl.Value = func(r feed.Row) any {
 		if j := r.(J); j.TTL >= 0 {
 			return int64(j.TTL / time.Second)
 		}
@@ -250,7 +251,7 @@ func jobKind() Kind {
 			ownerColumn(func(j J) watchers.ObjectName { return j.Owner }).WithPriority(5),
 			views.Word("PROBLEM", "problem", func(j J) string { return j.Problem }).WithPriority(4).Flex().WithMin(16).Long(),
 		},
-		Down: func(r watchers.Row) (pane.Ref, bool) {
+		Down: func(r feed.Row) (pane.Ref, bool) {
 			j := r.(J)
 			return podsOf(j.Namespace, "job/"+j.Name, j.Selector)
 		},
@@ -269,13 +270,13 @@ func cronJobKind() Kind {
 					return "suspended", theme.Warn
 				}
 				return "on", theme.Good
-			}).WithWidth(9).WithPriority(0).JSON(func(r watchers.Row) any { return r.(C).Suspended }),
+			}).WithWidth(9).WithPriority(0).JSON(func(r feed.Row) any { return r.(C).Suspended }),
 			views.Number("ACTIVE", "active", func(c C) int64 { return int64(c.Active) }).WithPriority(2),
 			views.When("LAST RUN", "lastScheduleTime", func(c C) time.Time { return c.LastRun }).WithPriority(1),
 			views.When("LAST SUCCESS", "lastSuccessfulTime", func(c C) time.Time { return c.LastSuccess }).WithPriority(3),
 			views.Word("IMAGES", "images", func(c C) string { return string(c.Images) }).WithPriority(5).WithMax(60),
 		},
-		Down: func(r watchers.Row) (pane.Ref, bool) {
+		Down: func(r feed.Row) (pane.Ref, bool) {
 			c := r.(C)
 			return pane.Ref{View: "jobs", Namespace: c.Namespace, Where: &pane.Where{Label: "cronjob/" + c.Name,
 				Within: watchers.OwnedBy(c.Namespace, "CronJob", c.Name)}}, true

@@ -15,12 +15,13 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // listOf returns a list of a kind with these rows.
-func listOf(t *testing.T, k Kind, rows ...watchers.Row) *Resource {
+func listOf(t *testing.T, k Kind, rows ...feed.Row) *Resource {
 	t.Helper()
-	board := watchers.NewBoard(testviews.Group(t))
+	board := feed.NewStaticSource(testviews.Group(t))
 	env := testenv.Picture(false)
 	env.Hub = &watchers.Hub{}
 	p, err := NewResource(env, pane.Ref{View: k.GVR.Resource}, k, false)
@@ -39,9 +40,9 @@ func listOf(t *testing.T, k Kind, rows ...watchers.Row) *Resource {
 }
 
 // somePods returns n pods whose fields have different lengths.
-func somePods(n int) []watchers.Row {
+func somePods(n int) []feed.Row {
 	ago := func(seconds int) time.Time { return testviews.Now.Add(-time.Duration(seconds) * time.Second) }
-	rows := make([]watchers.Row, n)
+	rows := make([]feed.Row, n)
 	for i := range rows {
 		name := fmt.Sprintf("%05d-%s", i, strings.Repeat("x", i%70))
 		rows[i] = &watchers.PodRow{Meta: watchers.Meta{UID: name, Namespace: strings.Repeat("n", 1+i%40), Name: name, Created: ago(i * i)},
@@ -137,7 +138,7 @@ func TestSortGoesToTheWorst(t *testing.T) {
 		wait()
 	}
 	p.Sync()
-	if at, _ := p.Table.Position(); at != 1 || p.Row() != watchers.Row(loops) {
+	if at, _ := p.Table.Position(); at != 1 || p.Row() != feed.Row(loops) {
 		t.Errorf("the cursor is in row %d, on %s, want %s in the first", at, p.Row().GetName(), loops.Name)
 	}
 	if text, style := p.kind.Columns[1].Cell(loops, testviews.Now); text != "CrashLoopBackOff" || style != theme.Bad {
@@ -149,7 +150,7 @@ func TestSortGoesToTheWorst(t *testing.T) {
 func TestEventLeadsToItsObject(t *testing.T) {
 	p := listOf(t, eventKind(), &watchers.EventRow{Meta: watchers.Meta{UID: "e", Name: "e", Namespace: "shop"}, About: watchers.ObjectName{Group: "apps", Kind: "Deployment", Name: "web"}})
 	r := testviews.Opened(t, p.Do(keymap.Enter))
-	named := func(name string) watchers.Row { return &watchers.WorkloadRow{Meta: watchers.Meta{Name: name}} }
+	named := func(name string) feed.Row { return &watchers.WorkloadRow{Meta: watchers.Meta{Name: name}} }
 	if r.View != "deployments" || r.Namespace != "shop" || !r.Where.Match(named("web")) || r.Where.Match(named("web-2")) {
 		t.Errorf("it opens %+v", r)
 	}
@@ -157,7 +158,7 @@ func TestEventLeadsToItsObject(t *testing.T) {
 
 // Only what is broken, in events, is warnings.
 func TestOnlyWarnings(t *testing.T) {
-	board := watchers.NewBoard(nil)
+	board := feed.NewStaticSource(nil)
 	p, err := views.NewList(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "events"}, views.List{Columns: eventKind().Columns, Rows: board.Open})
 	if err != nil {
 		t.Fatal(err)
@@ -165,7 +166,7 @@ func TestOnlyWarnings(t *testing.T) {
 	p.Open()
 	defer p.Close()
 	p.Do(keymap.Faults)
-	board.Set(watchers.State{Phase: watchers.Live}, &watchers.EventRow{Meta: watchers.Meta{Name: "a", UID: "a"}, Type: "Normal"},
+	board.Set(feed.State{Phase: feed.Live}, &watchers.EventRow{Meta: watchers.Meta{Name: "a", UID: "a"}, Type: "Normal"},
 		&watchers.EventRow{Meta: watchers.Meta{Name: "b", UID: "b"}, Type: "Warning"})
 	p.Sync()
 	if p.Shown.Len() != 1 || p.Shown.Row(0).GetName() != "b" {

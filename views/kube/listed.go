@@ -17,6 +17,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // newListed opens a resource without typed rows.
@@ -35,7 +36,7 @@ func listedKind(r cluster.Resource) Kind {
 		k.Down = rulesOf(k.Resource)
 	}
 	if r.FullName() == "customresourcedefinitions.apiextensions.k8s.io" {
-		k.Down = func(r watchers.Row) (pane.Ref, bool) {
+		k.Down = func(r feed.Row) (pane.Ref, bool) {
 			return pane.Ref{View: r.GetName(), Namespace: pane.AllNamespaces}, true
 		}
 	}
@@ -43,14 +44,14 @@ func listedKind(r cluster.Resource) Kind {
 }
 
 // tableColumns converts the columns of a server-side Table, without name and age, which fathom adds itself.
-func tableColumns(defs []watchers.TableColumn) []views.Column {
+func tableColumns(defs []feed.TableColumn) []views.Column {
 	var cols []views.Column
 	taken := []string{"namespace", "name", "createdAt"} // fields that every row has
 	for i, d := range defs {
 		if d.Name == "Name" && d.Format == "name" || d.Name == "Age" {
 			continue
 		}
-		get := func(r watchers.Row) any {
+		get := func(r feed.Row) any {
 			if t, ok := r.(*watchers.TableRow); ok && i < len(t.Cells) {
 				return t.Cells[i]
 			}
@@ -66,7 +67,7 @@ func tableColumns(defs []watchers.TableColumn) []views.Column {
 			continue
 		}
 		c := views.Column{Title: strings.ToUpper(d.Name), Key: key, Priority: 3 + int(d.Priority), Wide: d.Priority > 0, Width: 14, Max: 48,
-			Cell: func(r watchers.Row, _ time.Time) (string, theme.Style) {
+			Cell: func(r feed.Row, _ time.Time) (string, theme.Style) {
 				v := get(r)
 				if v == nil {
 					return "-", theme.Dim
@@ -74,7 +75,7 @@ func tableColumns(defs []watchers.TableColumn) []views.Column {
 				return views.CellText(v), theme.Default
 			},
 			Value:   get,
-			Compare: func(a, b watchers.Row) int { return compareCells(get(a), get(b)) },
+			Compare: func(a, b feed.Row) int { return compareCells(get(a), get(b)) },
 		}
 		if slices.Contains([]string{"status", "phase", "state"}, strings.ToLower(d.Name)) {
 			c = stateColumn(c, get)
@@ -84,7 +85,7 @@ func tableColumns(defs []watchers.TableColumn) []views.Column {
 		}
 		if d.Type == "integer" || d.Type == "number" {
 			c.Align, c.Width, c.Max = draw.Right, 5, 0
-			c.Compare = func(a, b watchers.Row) int {
+			c.Compare = func(a, b feed.Row) int {
 				fa, _ := get(a).(float64)
 				fb, _ := get(b).(float64)
 				return cmp.Compare(fa, fb)
@@ -96,8 +97,8 @@ func tableColumns(defs []watchers.TableColumn) []views.Column {
 }
 
 // stateColumn colours and sorts a column of states by whether they suggest a problem.
-func stateColumn(c views.Column, get func(watchers.Row) any) views.Column {
-	s := views.Styled(c.Title, c.Key, func(r watchers.Row) (string, theme.Style) {
+func stateColumn(c views.Column, get func(feed.Row) any) views.Column {
+	s := views.Styled(c.Title, c.Key, func(r feed.Row) (string, theme.Style) {
 		word := views.CellText(get(r))
 		return cmp.Or(word, "-"), wordStyle(word)
 	}).WithWidth(c.Width).WithMax(c.Max).WithPriority(0).Rules()
@@ -124,8 +125,8 @@ func wordStyle(word string) theme.Style {
 }
 
 // dateColumn returns a column of times, shown as ages.
-func dateColumn(c views.Column, get func(watchers.Row) any) views.Column {
-	at := func(r watchers.Row) time.Time {
+func dateColumn(c views.Column, get func(feed.Row) any) views.Column {
+	at := func(r feed.Row) time.Time {
 		switch v := get(r).(type) {
 		case time.Time:
 			return v
@@ -135,7 +136,7 @@ func dateColumn(c views.Column, get func(watchers.Row) any) views.Column {
 		return time.Time{}
 	}
 	other := c.Cell // for cells that are empty or without a time
-	c.Cell = func(r watchers.Row, now time.Time) (string, theme.Style) {
+	c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		t := at(r)
 		switch ahead := t.Sub(now); {
 		case t.IsZero():
@@ -146,7 +147,7 @@ func dateColumn(c views.Column, get func(watchers.Row) any) views.Column {
 		return figure.Age(now.Sub(t)), theme.Default
 	}
 	c.Align, c.Unsearched, c.Width, c.Max = draw.Right, true, 5, 0
-	c.Value = func(r watchers.Row) any {
+	c.Value = func(r feed.Row) any {
 		switch v := get(r).(type) {
 		case time.Time:
 			return v.UTC().Format(time.RFC3339)
@@ -156,7 +157,7 @@ func dateColumn(c views.Column, get func(watchers.Row) any) views.Column {
 			return v
 		}
 	}
-	c.SortKey, c.Compare = func(r watchers.Row) watchers.SortKey { return views.NewestFirst(at(r)) }, nil
+	c.SortKey, c.Compare = func(r feed.Row) feed.SortKey { return views.NewestFirst(at(r)) }, nil
 	return c
 }
 

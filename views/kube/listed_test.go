@@ -22,6 +22,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // paneOfJobs returns a pane of a custom resource with a column of type date. As from a real API server, the cells contain ages, and the
@@ -164,7 +165,7 @@ func TestCellsSortByWhatTheyMeasure(t *testing.T) {
 // The titles of columns come from the author of a CRD. Escape sequences in them must not reach the terminal, and the output of -o json
 // must be valid and complete.
 func TestPrintOfColumnsThatAServerNames(t *testing.T) {
-	cols := tableColumns([]watchers.TableColumn{
+	cols := tableColumns([]feed.TableColumn{
 		{Name: "Name", Format: "name"}, {Name: "\x1b]0;owned\x07\u009b31m\tx"}, {Name: "gr\u00f6\u00dfe \u00e4nderung"}, {Name: "Namespace"}, {Name: "Phase"}, {Name: "phase"},
 	})
 	row := &watchers.TableRow{Cells: []any{"web", "a", "b", "c", "d", "e"}}

@@ -7,6 +7,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // logKeys are those of everything that has pods: workloads, jobs, services, namespaces.
@@ -20,11 +21,11 @@ func logKeys() []views.Key {
 // logsOfPods opens the logs of all pods of what the cursor is on.
 func logsOfPods(view string) func(views.OnObject) tea.Cmd {
 	return func(p views.OnObject) tea.Cmd {
-		return withTyped(p, func(_ pane.Object, r watchers.Row) tea.Cmd { return logsBelow(view, r) })
+		return withTyped(p, func(_ pane.Object, r feed.Row) tea.Cmd { return logsBelow(view, r) })
 	}
 }
 
-func logsBelow(view string, r watchers.Row) tea.Cmd {
+func logsBelow(view string, r feed.Row) tea.Cmd {
 	ref, ok := podsBelow(r)
 	if !ok {
 		return views.Toast("it has no pods, because it has no selector", false)
@@ -45,12 +46,12 @@ func logsOfMarked(view string) func(views.OnObject) tea.Cmd {
 			marked[id] = true
 		}
 		return views.Open(pane.Ref{View: view, Namespace: list.Opened.Namespace, Where: &pane.Where{
-			Label: figure.Plural(len(marked), "marked pod"), None: "The marked pods are gone.", Match: func(r watchers.Row) bool { return marked[r.ID()] }}})
+			Label: figure.Plural(len(marked), "marked pod"), None: "The marked pods are gone.", Match: func(r feed.Row) bool { return marked[r.ID()] }}})
 	}
 }
 
 // podsBelow is the list of all pods that belong to a row.
-func podsBelow(r watchers.Row) (pane.Ref, bool) {
+func podsBelow(r feed.Row) (pane.Ref, bool) {
 	ns := r.GetNamespace()
 	switch r := r.(type) {
 	case *watchers.WorkloadRow:
@@ -60,7 +61,7 @@ func podsBelow(r watchers.Row) (pane.Ref, bool) {
 	case *watchers.JobRow:
 		return podsOf(ns, "job/"+r.Name, r.Selector)
 	case *watchers.CronJobRow:
-		return pane.Ref{View: "pods", Namespace: ns, Where: &pane.Where{Label: "cronjob/" + r.Name, Within: watchers.InNamespace(ns), Match: func(p watchers.Row) bool {
+		return pane.Ref{View: "pods", Namespace: ns, Where: &pane.Where{Label: "cronjob/" + r.Name, Within: watchers.InNamespace(ns), Match: func(p feed.Row) bool {
 			pod, ok := p.(*watchers.PodRow)
 			return ok && pod.Owner.Kind == "Job" && watchers.OfCronJob(pod.Owner.Name, r.Name)
 		}}}, true

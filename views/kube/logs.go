@@ -18,6 +18,7 @@ import (
 	"fathom/ui/text"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Bounds of the log that is kept for one pane.
@@ -38,7 +39,7 @@ type logs struct {
 	waiting    int      // pods, or containers of a single one, that are not followed, as too many others are
 	ring       *text.Ring
 	view       *text.LogView
-	state      watchers.State
+	state      feed.State
 	dropped    uint64 // lines that the stream had no room for
 	before     uint64 // lines that the ring had dropped when the stream began
 	first      uint64 // number of the stream's first line in the ring
@@ -57,7 +58,7 @@ type logSource interface {
 	Dropped() uint64
 	Unfinished() int64
 	Ended() bool
-	State() watchers.State
+	State() feed.State
 	Close()
 }
 
@@ -126,7 +127,7 @@ func (p *logs) Open() {
 		return
 	}
 	p.empty()
-	p.state = watchers.State{Phase: watchers.Connecting}
+	p.state = feed.State{Phase: feed.Connecting}
 	if p.single() {
 		p.stream = p.env.Hub.OpenLogs(p.opts)
 		return

@@ -11,6 +11,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func (p *logs) Title() pane.Title {
@@ -41,15 +42,15 @@ func (p *logs) Title() pane.Title {
 }
 
 // State implements Pane. Why a log is as it is stands below it.
-func (p *logs) State() watchers.State {
+func (p *logs) State() feed.State {
 	st := p.state
 	if p.ended() {
-		st = watchers.State{Phase: watchers.Live, Doing: "ended"}
+		st = feed.State{Phase: feed.Live, Doing: "ended"}
 		if p.opts.Previous && p.ring.Len() == 0 {
 			st.Doing = "no log"
 		}
 	}
-	if st.Phase == watchers.Connecting && st.Why != "" {
+	if st.Phase == feed.Connecting && st.Why != "" {
 		st.Doing = cmp.Or(st.Doing, "waiting")
 	}
 	st.Why = ""
@@ -64,13 +65,13 @@ func (p *logs) about() (text string, style theme.Style) {
 	st := p.state
 	text, style = st.Doing, theme.Dim
 	switch st.Phase {
-	case watchers.Connecting:
+	case feed.Connecting:
 		text, style = cmp.Or(st.Doing, "no log yet"), theme.Info
-	case watchers.Stale:
+	case feed.Stale:
 		text, style = "not up to date", theme.Warn
-	case watchers.Denied:
+	case feed.Denied:
 		text, style = "you may not read logs", theme.Bad
-	case watchers.Unsupported:
+	case feed.Unsupported:
 		text, style = "not available", theme.Warn
 	}
 	switch text = joinWith(text, ": ", st.Why); {
@@ -87,7 +88,7 @@ func (p *logs) about() (text string, style theme.Style) {
 		text = join(text, fmt.Sprintf("%s below; s follows", figure.Plural(below, "line")))
 	case !p.view.Following():
 		text = join(text, "paused; s follows")
-	case st.Phase == watchers.Live:
+	case st.Phase == feed.Live:
 		text = cmp.Or(text, "following")
 	}
 	text = join(join(text, p.began()), p.saidAround())
@@ -133,7 +134,7 @@ func (p *logs) began() string {
 }
 
 // unfollowed reports whether there are no pods, or none with a log.
-func (p *logs) unfollowed() bool { return !p.single() && p.state.Phase == watchers.Live && p.pods == 0 }
+func (p *logs) unfollowed() bool { return !p.single() && p.state.Phase == feed.Live && p.pods == 0 }
 
 // whyUnfollowed says why no pod is followed.
 func (p *logs) whyUnfollowed() string {
@@ -170,7 +171,7 @@ func (p *logs) none() (text string, style theme.Style) {
 		return p.name() + " has not been restarted: there is no previous log.", theme.Dim
 	case p.ended():
 		return "The log is empty.", theme.Dim
-	case st.Phase == watchers.Denied || st.Phase == watchers.Unsupported || p.unfinished > 0:
+	case st.Phase == feed.Denied || st.Phase == feed.Unsupported || p.unfinished > 0:
 		return p.about()
 	case api.Sick:
 		return "No log yet: " + api.Why, theme.Warn
@@ -180,7 +181,7 @@ func (p *logs) none() (text string, style theme.Style) {
 		return fmt.Sprintf("No log yet: the API server has not answered for %s.", figure.Age(p.env.Now().Sub(api.LastOK))), theme.Warn
 	case p.unfollowed():
 		return p.whyUnfollowed(), theme.Dim
-	case st.Phase != watchers.Live || st.Doing != "" || st.Why != "":
+	case st.Phase != feed.Live || st.Doing != "" || st.Why != "":
 		return p.about()
 	case p.opts.Since > 0:
 		return fmt.Sprintf("Nothing was logged in the last %s.", figure.Age(p.opts.Since)), theme.Dim

@@ -8,11 +8,12 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // source is a log that says what it is told to.
 type source struct {
-	state      watchers.State
+	state      feed.State
 	ended      bool
 	unfinished int64
 }
@@ -21,7 +22,7 @@ func (s *source) Drain(int) []watchers.LogLine { return nil }
 func (s *source) Dropped() uint64              { return 0 }
 func (s *source) Unfinished() int64            { return s.unfinished }
 func (s *source) Ended() bool                  { return s.ended }
-func (s *source) State() watchers.State        { return s.state }
+func (s *source) State() feed.State            { return s.state }
 func (s *source) Close()                       {}
 
 // A log without lines says why.

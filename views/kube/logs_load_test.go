@@ -11,6 +11,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // firehose is a log that brings perFrame lines with each frame.
@@ -27,11 +28,11 @@ func (f *firehose) Drain(int) []watchers.LogLine {
 	}
 	return out
 }
-func (f *firehose) Dropped() uint64       { return 0 }
-func (f *firehose) Unfinished() int64     { return 0 }
-func (f *firehose) Ended() bool           { return false }
-func (f *firehose) State() watchers.State { return testviews.Live() }
-func (f *firehose) Close()                {}
+func (f *firehose) Dropped() uint64   { return 0 }
+func (f *firehose) Unfinished() int64 { return 0 }
+func (f *firehose) Ended() bool       { return false }
+func (f *firehose) State() feed.State { return testviews.Live() }
+func (f *firehose) Close()            {}
 
 // logKey is something that users do with a log.
 type logKey struct {

@@ -18,7 +18,7 @@ import (
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 var (
@@ -119,7 +119,7 @@ func logsAtRate(t *testing.T, tick time.Duration) {
 	if most > early*3/2 {
 		t.Errorf("memory grows from %d to %d MB", early>>20, most>>20)
 	}
-	if p.state.Phase != watchers.Live {
+	if p.state.Phase != feed.Live {
 		t.Errorf("%+v", p.state)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"fathom/ui/text"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func logPane(lines int) *logs {
@@ -128,7 +129,7 @@ func TestLogThatHasEnded(t *testing.T) {
 	for p.State().Doing != "ended" && time.Now().Before(deadline) {
 		time.Sleep(time.Millisecond)
 	}
-	if st := p.State(); st.Phase != watchers.Live || st.Doing != "ended" || !strings.HasPrefix(p.(*logs).says(), "end of the log") {
+	if st := p.State(); st.Phase != feed.Live || st.Doing != "ended" || !strings.HasPrefix(p.(*logs).says(), "end of the log") {
 		t.Errorf("%+v", st)
 	}
 }

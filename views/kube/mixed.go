@@ -11,13 +11,14 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // mixed is a list of objects of several kinds, such as all that have a fault. On each row, the keys of its kind work.
 type mixed struct {
 	found
 	// of returns the resource of a row's object, and the object's typed row. That is nil if it has none, or if it is not known.
-	of func(watchers.Row) (watchers.Resource, watchers.Row)
+	of func(feed.Row) (watchers.Resource, feed.Row)
 }
 
 // mixedView completes the declaration of a view whose pane is a mixed list.
@@ -30,8 +31,8 @@ func mixedView(v views.View) views.View {
 }
 
 // newMixed returns a list of what a search finds. Call list before it is used.
-func newMixed[R watchers.Row](begin func() search, of func(R) (watchers.Resource, watchers.Row)) *mixed {
-	return &mixed{found: found{begin: begin}, of: func(r watchers.Row) (watchers.Resource, watchers.Row) { return of(r.(R)) }}
+func newMixed[R feed.Row](begin func() search, of func(R) (watchers.Resource, feed.Row)) *mixed {
+	return &mixed{found: found{begin: begin}, of: func(r feed.Row) (watchers.Resource, feed.Row) { return of(r.(R)) }}
 }
 
 // list completes the declaration of the list, and creates its pane. Unless it says otherwise, Enter opens what is below an object, and
@@ -39,7 +40,7 @@ func newMixed[R watchers.Row](begin func() search, of func(R) (watchers.Resource
 func (p *mixed) list(env *views.Env, r pane.Ref, l views.List) error {
 	l.Labels, l.Columns = true, append(l.Columns, uidColumn())
 	if l.Target == nil {
-		l.Target = func(r watchers.Row) (actions.Target, string) { return target(p.object(r)), "" }
+		l.Target = func(r feed.Row) (actions.Target, string) { return target(p.object(r)), "" }
 	}
 	if l.Enter == nil {
 		l.Enter = p.enter
@@ -48,16 +49,16 @@ func (p *mixed) list(env *views.Env, r pane.Ref, l views.List) error {
 }
 
 func (p *mixed) kindColumn() views.Column {
-	return views.Word("KIND", "kind", func(r watchers.Row) string { of, _ := p.of(r); return of.Kind }).WithWidth(11).WithMax(24).WithPriority(2)
+	return views.Word("KIND", "kind", func(r feed.Row) string { of, _ := p.of(r); return of.Kind }).WithWidth(11).WithMax(24).WithPriority(2)
 }
 
 // objectColumn has the name of a row's object.
 func objectColumn() views.Column {
-	return views.Styled("NAME", "name", func(r watchers.Row) (string, theme.Style) { return r.GetName(), theme.Strong }).WithWidth(24).WithMax(40).WithPriority(0)
+	return views.Styled("NAME", "name", func(r feed.Row) (string, theme.Style) { return r.GetName(), theme.Strong }).WithWidth(24).WithMax(40).WithPriority(0)
 }
 
 // object returns the kind of a row's object, and the object's own row. If it has none, that is the row of the list.
-func (p *mixed) object(r watchers.Row) (Kind, watchers.Row) {
+func (p *mixed) object(r feed.Row) (Kind, feed.Row) {
 	of, row := p.of(r)
 	if row == nil {
 		row = r
@@ -79,7 +80,7 @@ func (p *mixed) On() string {
 }
 
 // Object implements views.OnObject.
-func (p *mixed) Object() (pane.Object, watchers.Row, string) {
+func (p *mixed) Object() (pane.Object, feed.Row, string) {
 	r := p.Row()
 	if r == nil {
 		return pane.Object{}, nil, p.NoRow()
@@ -95,7 +96,7 @@ func (p *mixed) CrossCheck() tea.Cmd         { return views.WithObject(p, p.Env.
 
 // WithTyped calls do with the typed row of the selected object, which it reads first if only its name is known. The row is nil if its
 // kind has none.
-func (p *mixed) WithTyped(do func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd {
+func (p *mixed) WithTyped(do func(pane.Object, feed.Row) tea.Cmd) tea.Cmd {
 	return views.WithObject(p, func(o pane.Object) tea.Cmd {
 		_, row := p.of(p.Row())
 		if _, unread := row.(*watchers.TableRow); row != nil && !unread {
@@ -116,12 +117,12 @@ func (p *mixed) WithTyped(do func(pane.Object, watchers.Row) tea.Cmd) tea.Cmd {
 }
 
 // enter opens what is below the selected object, such as its pods, or its YAML.
-func (p *mixed) enter(watchers.Row) tea.Cmd {
-	return p.WithTyped(func(o pane.Object, row watchers.Row) tea.Cmd { return goDown(p.Env, kindOf(o.GVR), o, row) })
+func (p *mixed) enter(feed.Row) tea.Cmd {
+	return p.WithTyped(func(o pane.Object, row feed.Row) tea.Cmd { return goDown(p.Env, kindOf(o.GVR), o, row) })
 }
 
 // inItsList opens the selected object in the list of its kind.
-func (p *mixed) inItsList(watchers.Row) tea.Cmd {
+func (p *mixed) inItsList(feed.Row) tea.Cmd {
 	return views.WithObject(p, func(o pane.Object) tea.Cmd {
 		if to, ok := onlyObject(p.Env, o.GVR.Group, o.Kind, o.Namespace, o.Name); ok {
 			return views.Open(to)

@@ -12,6 +12,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // overview is the first view that users see. It says whether the cluster is healthy and, if not, where to look.
@@ -156,7 +157,7 @@ func (p *overview) Title() pane.Title {
 }
 
 // State implements Pane. It is the worst state of all parts.
-func (p *overview) State() watchers.State { return p.data.state() }
+func (p *overview) State() feed.State { return p.data.state() }
 
 func (p *overview) Draw(a draw.Area, focused bool) {
 	if a.W() <= 0 || a.H() <= 0 {

@@ -11,8 +11,8 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // etcdSection says whether etcd can commit, how many more members can fail, and how its members are.
@@ -24,9 +24,9 @@ func (d *overviewData) etcdSection(now time.Time) overviewSection {
 		l.ref = nil
 		l.level, l.status, l.detail = theme.Default, "not available", d.noEtcd
 		return s
-	case e.State.Phase == watchers.Unsupported || e.State.Phase == watchers.Denied:
+	case e.State.Phase == feed.Unsupported || e.State.Phase == feed.Denied:
 		l.level, l.status, l.detail, _ = missing(e.State)
-		if e.State.Phase == watchers.Denied {
+		if e.State.Phase == feed.Denied {
 			l.detail = cmp.Or(e.State.Why, l.detail)
 		}
 		s.unseen = l.status

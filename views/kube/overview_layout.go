@@ -10,6 +10,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Sizes of the overview, in cells.
@@ -419,7 +420,7 @@ func (d *overviewData) verdict(th *theme.Theme, secs []overviewSection) []draw.S
 		style, text = theme.Pending, "asking the cluster"
 	case blind(secs):
 		style, text = theme.Warn, "nothing can be seen here"
-		if d.part(watchers.Key{GVR: watchers.Pods(), Namespace: d.namespace}).Phase == watchers.Denied {
+		if d.part(watchers.Key{GVR: watchers.Pods(), Namespace: d.namespace}).Phase == feed.Denied {
 			text, unseen = "You may not list pods in "+cmp.Or(d.namespace, "all namespaces")+". Try :overview -n NAME", ""
 		}
 	case unseen != "" || !d.api || d.etcd == nil:

@@ -13,6 +13,7 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // overviewData is the data of the overview: immutable snapshots, each of which may be missing.
@@ -90,8 +91,8 @@ func worst(a, b theme.Style) theme.Style {
 
 // worse returns the worse of two states, in the order of watchers.Derived. Missing data is visible as such, but stale data may be
 // misleading.
-func worse(a, b watchers.State) watchers.State {
-	rank := [...]int{watchers.Live: 0, watchers.Denied: 1, watchers.Unsupported: 1, watchers.Connecting: 2, watchers.Stale: 3}
+func worse(a, b feed.State) feed.State {
+	rank := [...]int{feed.Live: 0, feed.Denied: 1, feed.Unsupported: 1, feed.Connecting: 2, feed.Stale: 3}
 	if rank[b.Phase] > rank[a.Phase] {
 		return b
 	}
@@ -99,15 +100,15 @@ func worse(a, b watchers.State) watchers.State {
 }
 
 // state returns the worst state of the existing parts.
-func (d *overviewData) state() watchers.State {
-	var st watchers.State
+func (d *overviewData) state() feed.State {
+	var st feed.State
 	switch {
 	case !d.api && d.etcd == nil:
-		return watchers.State{Phase: watchers.Unsupported, Why: "neither an API server nor etcd was found; fathom doctor says where it looked"}
+		return feed.State{Phase: feed.Unsupported, Why: "neither an API server nor etcd was found; fathom doctor says where it looked"}
 	case !d.api:
 		return d.etcd.State
 	case d.pic == nil || d.pic.Gen == 0:
-		st = watchers.State{Phase: watchers.Connecting, Why: d.health.Why}
+		st = feed.State{Phase: feed.Connecting, Why: d.health.Why}
 	default:
 		st = d.pic.State
 	}
@@ -121,11 +122,11 @@ func (d *overviewData) state() watchers.State {
 }
 
 // part returns the state of some of the sources.
-func (d *overviewData) part(keys ...watchers.Key) watchers.State {
+func (d *overviewData) part(keys ...watchers.Key) feed.State {
 	if d.pic == nil || d.pic.Gen == 0 {
-		return watchers.State{Phase: watchers.Connecting, Why: d.health.Why}
+		return feed.State{Phase: feed.Connecting, Why: d.health.Why}
 	}
-	st := watchers.State{Phase: watchers.Live}
+	st := feed.State{Phase: feed.Live}
 	for _, k := range keys {
 		if s, ok := d.pic.States[k]; ok {
 			st = worse(st, s)
@@ -135,21 +136,21 @@ func (d *overviewData) part(keys ...watchers.Key) watchers.State {
 }
 
 // missing says why a part cannot be shown. ok is true if it can.
-func missing(st watchers.State) (level theme.Style, status, detail string, ok bool) {
+func missing(st feed.State) (level theme.Style, status, detail string, ok bool) {
 	switch st.Phase {
-	case watchers.Connecting:
+	case feed.Connecting:
 		return theme.Pending, "waiting", st.Why, false
-	case watchers.Denied:
+	case feed.Denied:
 		return theme.Default, "denied", "you may not " + st.Verb + " " + st.Resource, false
-	case watchers.Unsupported:
+	case feed.Unsupported:
 		return theme.Default, "not available", st.Why, false
 	}
 	return 0, "", "", true
 }
 
 // aged returns the age of a stale part.
-func aged(st watchers.State, now time.Time) string {
-	if st.Phase != watchers.Stale {
+func aged(st feed.State, now time.Time) string {
+	if st.Phase != feed.Stale {
 		return ""
 	}
 	if st.Since.IsZero() {

@@ -14,6 +14,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // sections returns the sections in the order of importance. The cost is limited by watchers.TopN, not by the size of the cluster.
@@ -145,7 +146,7 @@ func leaseLine(l watchers.Lease, now time.Time) overviewLine {
 		out.detail = "renewed " + figure.Age(max(0, now.Sub(l.Renewed))) + " ago · " + l.Holder
 		if l.Err != "" {
 			out.level, out.status = theme.Warn, "unknown"
-			out.stale = aged(watchers.State{Phase: watchers.Stale, Since: l.CheckedAt}, now)
+			out.stale = aged(feed.State{Phase: feed.Stale, Since: l.CheckedAt}, now)
 		}
 	}
 	return out
@@ -191,7 +192,7 @@ func (d *overviewData) nodesSection(now time.Time) overviewSection {
 		l.detail = join(l.detail, fmt.Sprintf("%d %s", n, word))
 	}
 	add(down, theme.Bad, "not ready", pane.Ref{View: "nodes", Filter: "NotReady"})
-	add(c.Pressure, theme.Warn, "under pressure", pane.Ref{View: "nodes", Where: &pane.Where{Label: "under pressure", Match: func(r watchers.Row) bool {
+	add(c.Pressure, theme.Warn, "under pressure", pane.Ref{View: "nodes", Where: &pane.Where{Label: "under pressure", Match: func(r feed.Row) bool {
 		n, ok := r.(*watchers.NodeRow)
 		return ok && n.Ready && len(n.Conditions) > 0
 	}}})
@@ -248,14 +249,14 @@ func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSecti
 		ref := pane.Ref{View: "pods", Namespace: d.namespace, Filter: pr.Status}
 		if pr.First.CrashLooping(now) { // the status says Running between two crashes
 			ref.Filter = ""
-			ref.Where = &pane.Where{Label: "crash-looping", Match: func(r watchers.Row) bool {
+			ref.Where = &pane.Where{Label: "crash-looping", Match: func(r feed.Row) bool {
 				p, ok := r.(*watchers.PodRow)
 				return ok && p.CrashLooping(time.Now())
 			}}
 		}
 		if pr.Class == watchers.PodNotReady {
 			ref.Filter = ""
-			ref.Where = &pane.Where{Label: "not ready", Match: func(r watchers.Row) bool {
+			ref.Where = &pane.Where{Label: "not ready", Match: func(r feed.Row) bool {
 				p, ok := r.(*watchers.PodRow)
 				return ok && p.Class == watchers.PodNotReady
 			}}
@@ -367,7 +368,7 @@ func (d *overviewData) inUse(o *watchers.Overview) overviewLine {
 		l.status, l.detail = "not measured yet", ""
 		return l
 	}
-	if used, ok := d.usage.Of("", ""); ok && d.usage.State.Phase == watchers.Live { // old numbers would look as if they were of now
+	if used, ok := d.usage.Of("", ""); ok && d.usage.State.Phase == feed.Live { // old numbers would look as if they were of now
 		l.level = theme.Good
 		cpu, memory := int64(used.MilliCPU), used.Memory
 		l.status = fmt.Sprintf("cpu %s (%s)", figure.CPU(cpu), percentOf(cpu, o.Allocable.MilliCPU))
@@ -418,7 +419,7 @@ func eventsOf(w *watchers.WarningGroup) *pane.Ref {
 	if w.Event != nil {
 		uid = w.Event.ObjectUID
 	}
-	return &pane.Ref{View: "events", Namespace: ns, Where: &pane.Where{Label: "of " + strings.ToLower(kind) + "/" + name, Match: func(r watchers.Row) bool {
+	return &pane.Ref{View: "events", Namespace: ns, Where: &pane.Where{Label: "of " + strings.ToLower(kind) + "/" + name, Match: func(r feed.Row) bool {
 		e, ok := r.(*watchers.EventRow)
 		if !ok || e.About.Kind != kind || e.About.Name != name {
 			return false

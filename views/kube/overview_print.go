@@ -6,7 +6,7 @@ import (
 
 	"fathom/theme"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Print implements Printer. It prints an object for each line, with complete lists. status is the state as text, and level is one of ok,
@@ -50,7 +50,7 @@ func levelWord(s theme.Style) string {
 
 // answered reports whether every part has its data, or a reason why there is none.
 func (d *overviewData) answered() bool {
-	if d.etcd != nil && !d.etcd.Polled && d.etcd.State.Phase == watchers.Connecting {
+	if d.etcd != nil && !d.etcd.Polled && d.etcd.State.Phase == feed.Connecting {
 		return false
 	}
 	if !d.api {
@@ -64,9 +64,9 @@ func (d *overviewData) answered() bool {
 			return false
 		}
 	}
-	if d.pic.State.Phase != watchers.Connecting {
+	if d.pic.State.Phase != feed.Connecting {
 		for _, st := range d.pic.States {
-			if st.Phase == watchers.Connecting {
+			if st.Phase == feed.Connecting {
 				return false
 			}
 		}

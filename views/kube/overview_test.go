@@ -18,6 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
 )
 
 // overviewFixture is a cluster with every common problem.
@@ -115,12 +116,12 @@ func overviewPane(t testing.TB, ascii bool, d overviewData) *overview {
 
 func TestGoldenOverview(t *testing.T) {
 	denied := overviewFixture()
-	denied.pic.States = map[watchers.Key]watchers.State{{GVR: watchers.Nodes()}: {Phase: watchers.Denied, Verb: "list", Resource: "nodes"}}
+	denied.pic.States = map[watchers.Key]feed.State{{GVR: watchers.Nodes()}: {Phase: feed.Denied, Verb: "list", Resource: "nodes"}}
 	denied.pic.State = denied.pic.States[watchers.Key{GVR: watchers.Nodes()}]
 	denied.etcd = nil
 	down := overviewFixture()
-	stale := watchers.State{Phase: watchers.Stale, Since: testviews.Now.Add(-34 * time.Second), Why: "connection refused"}
-	down.pic.States = map[watchers.Key]watchers.State{}
+	stale := feed.State{Phase: feed.Stale, Since: testviews.Now.Add(-34 * time.Second), Why: "connection refused"}
+	down.pic.States = map[watchers.Key]feed.State{}
 	for _, k := range []watchers.Key{{GVR: watchers.Nodes()}, {GVR: watchers.Pods()}, {GVR: watchers.Events()}, {GVR: watchers.Deployments()}} {
 		down.pic.States[k] = stale
 	}
@@ -199,13 +200,13 @@ func TestOverviewDrillDown(t *testing.T) {
 	if r := goTo("problem/CrashLoopBackOff"); r.View != "pods" || r.Where == nil || r.Where.Label != "crash-looping" {
 		t.Errorf("failing pods: %+v", r)
 	}
-	pod := func(name, app string) watchers.Row {
+	pod := func(name, app string) feed.Row {
 		return &watchers.PodRow{Meta: watchers.Meta{Namespace: "shop", Name: name, Labels: watchers.Labels("app=" + app)}, PodState: &watchers.PodState{}}
 	}
 	if r := goTo("workload/w0"); r.View != "pods" || r.Namespace != "shop" || !r.Where.Match(pod("a", "cart")) || r.Where.Match(pod("b", "other")) {
 		t.Errorf("a workload: %+v", r)
 	}
-	event := func(object string) watchers.Row {
+	event := func(object string) feed.Row {
 		return &watchers.EventRow{About: watchers.ObjectName{Kind: "Pod", Name: object}}
 	}
 	if r := goTo("warning/Pod/shop/cart-5f6d7c9b8-0/BackOff"); r.View != "events" || !r.Where.Match(event("cart-5f6d7c9b8-0")) || r.Where.Match(event("other")) {
@@ -220,9 +221,9 @@ func TestOverviewDrillDown(t *testing.T) {
 func TestOverviewOfWhoMaySeeNothing(t *testing.T) {
 	d := healthyFixture()
 	d.etcd = nil
-	d.pic.States = map[watchers.Key]watchers.State{}
+	d.pic.States = map[watchers.Key]feed.State{}
 	for _, k := range []schema.GroupVersionResource{watchers.Nodes(), watchers.Pods(), watchers.Deployments(), watchers.StatefulSets(), watchers.DaemonSets(), watchers.Events()} {
-		d.pic.States[watchers.Key{GVR: k}] = watchers.State{Phase: watchers.Denied, Verb: "list", Resource: k.Resource}
+		d.pic.States[watchers.Key{GVR: k}] = feed.State{Phase: feed.Denied, Verb: "list", Resource: k.Resource}
 	}
 	p := overviewPane(t, false, d)
 	got := testviews.Rendered(p, p.env.Theme, 118, 36)
@@ -274,14 +275,14 @@ func TestOverviewCursorIsIdentity(t *testing.T) {
 
 func TestOverviewState(t *testing.T) {
 	d := overviewFixture()
-	if st := d.state(); st.Phase != watchers.Live {
+	if st := d.state(); st.Phase != feed.Live {
 		t.Errorf("all parts are live: %+v", st)
 	}
-	d.etcd.State.Phase = watchers.Stale
-	if st := d.state(); st.Phase != watchers.Stale {
+	d.etcd.State.Phase = feed.Stale
+	if st := d.state(); st.Phase != feed.Stale {
 		t.Errorf("etcd is stale: %+v", st)
 	}
-	if st := (&overviewData{}).state(); st.Phase != watchers.Unsupported {
+	if st := (&overviewData{}).state(); st.Phase != feed.Unsupported {
 		t.Errorf("there is nothing: %+v", st)
 	}
 }

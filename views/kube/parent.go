@@ -8,15 +8,16 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // parent is the line above the pods of a workload or a service. It says what the list of pods cannot: why pods are missing, or which of
 // them get requests. It may be nil.
 type parent struct {
-	begin func(*watchers.Hub) *watchers.Feed
-	says  func([]watchers.Row) (string, theme.Style) // empty if there is nothing to say
-	feed  *watchers.Feed
-	shown *watchers.Snapshot
+	begin func(*watchers.Hub) *feed.Feed
+	says  func([]feed.Row) (string, theme.Style) // empty if there is nothing to say
+	feed  *feed.Feed
+	shown *feed.Snapshot
 	text  string
 	style theme.Style
 }
@@ -26,18 +27,18 @@ func parentOf(o pane.Object) *parent {
 	switch k := kindOf(o.GVR); {
 	case o.Name == "":
 	case workloadResources[k.Kind] != "":
-		return &parent{says: workloadSays, begin: func(h *watchers.Hub) *watchers.Feed {
-			return k.open(h, watchers.Key{GVR: k.GVR, Namespace: o.Namespace}, watchers.Query{Match: func(r watchers.Row) bool { return r.GetName() == o.Name }})
+		return &parent{says: workloadSays, begin: func(h *watchers.Hub) *feed.Feed {
+			return k.open(h, watchers.Key{GVR: k.GVR, Namespace: o.Namespace}, feed.Query{Match: func(r feed.Row) bool { return r.GetName() == o.Name }})
 		}}
 	case k.GVR == watchers.Services():
-		return &parent{says: endpointsSay, begin: func(h *watchers.Hub) *watchers.Feed {
-			return h.Open(watchers.Key{GVR: watchers.EndpointSlices(), Namespace: o.Namespace}, watchers.Query{Within: slicesOf(o.Namespace, o.Name)})
+		return &parent{says: endpointsSay, begin: func(h *watchers.Hub) *feed.Feed {
+			return h.Open(watchers.Key{GVR: watchers.EndpointSlices(), Namespace: o.Namespace}, feed.Query{Within: slicesOf(o.Namespace, o.Name)})
 		}}
 	}
 	return nil
 }
 
-func workloadSays(rows []watchers.Row) (string, theme.Style) {
+func workloadSays(rows []feed.Row) (string, theme.Style) {
 	r, ok := rows[0].(*watchers.WorkloadRow)
 	if !ok {
 		return "", theme.Default

@@ -14,6 +14,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // placement shows which pods are on which nodes, the free capacity of the nodes, and why pending pods have no node.
@@ -131,18 +132,18 @@ func (p *placement) Title() pane.Title {
 	return t
 }
 
-func (p *placement) State() watchers.State {
+func (p *placement) State() feed.State {
 	switch {
 	case p.env.Hub == nil && p.snap.Gen == 0:
-		return watchers.State{Phase: watchers.Unsupported, Why: "no API server: give --kubeconfig or --context"}
+		return feed.State{Phase: feed.Unsupported, Why: "no API server: give --kubeconfig or --context"}
 	case p.snap.Gen == 0:
-		return watchers.State{Phase: watchers.Connecting}
+		return feed.State{Phase: feed.Connecting}
 	}
 	return p.snap.State
 }
 
 // part returns the state of one of the two sources.
-func (p *placement) part(k watchers.Key) watchers.State { return p.snap.States[k] }
+func (p *placement) part(k watchers.Key) feed.State { return p.snap.States[k] }
 
 func (p *placement) Draw(a draw.Area, focused bool) {
 	if a.W() > 0 && a.H() > 0 {
@@ -195,7 +196,7 @@ func (p *placement) Do(in keymap.Intent) tea.Cmd {
 // whyGone says why an action is not possible after the selected item has disappeared.
 const whyGone = "what the cursor was on is gone; move to what you mean first"
 
-func (p *placement) Object() (pane.Object, watchers.Row, string) {
+func (p *placement) Object() (pane.Object, feed.Row, string) {
 	switch n, pod := p.pic.at(p.pos); {
 	case p.gone:
 		return pane.Object{}, nil, whyGone

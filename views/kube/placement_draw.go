@@ -13,6 +13,7 @@ import (
 	"fathom/ui/chart"
 	"fathom/ui/draw"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func (p *placement) draw(a draw.Area, focused bool) {
@@ -87,9 +88,9 @@ func (p *placement) emptyText() safe.Text {
 	switch {
 	case p.env.Hub == nil && p.snap.Gen == 0:
 		return safe.Lit("no API server: give --kubeconfig or --context")
-	case p.snap.Gen == 0 || st.Phase == watchers.Connecting:
+	case p.snap.Gen == 0 || st.Phase == feed.Connecting:
 		return safe.Lit("waiting for the nodes…")
-	case st.Phase == watchers.Denied:
+	case st.Phase == feed.Denied:
 		return safe.Sprintf("you may not %s nodes, and no pod that you may see is on one", st.Verb)
 	case !p.Expr.IsEmpty() && len(p.pic.pending) == 0:
 		return safe.Sprintf("no node and no pending pod matches /%s; Esc shows all %d nodes", p.Expr.String(), p.pic.allNodes)
@@ -201,7 +202,7 @@ func (p *placement) drawZone(a draw.Area, y int, z *placedZone) {
 
 // words describes the problems of a node. It includes taints where these are not listed.
 func (p *placement) words(n *watchers.NodePods, withTaints bool) string {
-	if n.Missing && p.part(watchers.Key{GVR: watchers.Nodes()}).Phase != watchers.Live {
+	if n.Missing && p.part(watchers.Key{GVR: watchers.Nodes()}).Phase != feed.Live {
 		return "not seen"
 	}
 	w := nodeWords(n)

@@ -9,6 +9,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Print implements Printer. It prints an array of nodes and pending pods. Their type is "node" or "pending", and fields of the other type
@@ -17,15 +18,15 @@ func (p *placement) Print(bool) (views.Printed, bool, error) {
 	switch st := p.part(watchers.Key{GVR: watchers.Nodes()}); {
 	case p.env.Hub == nil && p.snap.Gen == 0:
 		return views.Printed{}, false, errors.New(p.State().Why)
-	case p.snap.Gen == 0 || st.Phase == watchers.Connecting:
+	case p.snap.Gen == 0 || st.Phase == feed.Connecting:
 		return views.Printed{}, false, nil
-	case st.Phase == watchers.Denied:
+	case st.Phase == feed.Denied:
 		return views.Printed{}, false, fmt.Errorf("you may not %s nodes, and without them there is no placement", st.Verb)
 	}
 	switch st := p.part(watchers.Key{GVR: watchers.Pods(), Namespace: p.Opened.Namespace}); st.Phase {
-	case watchers.Connecting:
+	case feed.Connecting:
 		return views.Printed{}, false, nil
-	case watchers.Denied:
+	case feed.Denied:
 		return views.Printed{}, false, fmt.Errorf("you may not %s pods here; a namespace that you may read can be chosen with -n", st.Verb)
 	}
 	out := views.Printed{

@@ -16,6 +16,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // placementFixture is a small cluster with every common problem.
@@ -80,7 +81,7 @@ func placementPane(t testing.TB, ascii bool, pic *watchers.Placement, filter str
 // show does what Sync does when the watcher has a new picture.
 func (p *placement) show(pic *watchers.Placement) {
 	p.take(&watchers.DerivedSnapshot[placed]{Gen: p.snap.Gen + 1, Value: place(pic, p.Expr, p.pic), State: testviews.Live(),
-		States: map[watchers.Key]watchers.State{{GVR: watchers.Nodes()}: testviews.Live(), {GVR: watchers.Pods()}: testviews.Live()}})
+		States: map[watchers.Key]feed.State{{GVR: watchers.Nodes()}: testviews.Live(), {GVR: watchers.Pods()}: testviews.Live()}})
 }
 
 func TestGoldenPlacement(t *testing.T) {
@@ -229,7 +230,7 @@ func TestPlacementDrillDown(t *testing.T) {
 	p := placementPane(t, false, placementFixture(3, 4, 9), "")
 	testviews.Rendered(p, p.env.Theme, 118, 36)
 	r := testviews.Opened(t, p.Do(keymap.Enter))
-	on := func(node string) watchers.Row {
+	on := func(node string) feed.Row {
 		return &watchers.PodRow{Node: node, PodTemplate: &watchers.PodTemplate{}, PodState: &watchers.PodState{}}
 	}
 	if r.View != "pods" || !r.Where.Within.Holds(on("worker-01")) || r.Where.Within.Holds(on("worker-02")) {
@@ -286,7 +287,7 @@ func TestPlacementPrint(t *testing.T) {
 		t.Fatal(err)
 	}
 	golden.RequireEqual(t, data)
-	p.snap.States = map[watchers.Key]watchers.State{{GVR: watchers.Nodes()}: {Phase: watchers.Denied, Verb: "list"}}
+	p.snap.States = map[watchers.Key]feed.State{{GVR: watchers.Nodes()}: {Phase: feed.Denied, Verb: "list"}}
 	if _, _, err := p.Print(false); err == nil {
 		t.Error("nodes are denied, and it prints")
 	}

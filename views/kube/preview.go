@@ -20,6 +20,7 @@ import (
 	"fathom/ui/text"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // PreviewView is the preview next to a list.
@@ -191,18 +192,18 @@ func (p *preview) Title() pane.Title {
 }
 
 // State implements Pane.
-func (p *preview) State() watchers.State {
+func (p *preview) State() feed.State {
 	switch h := p.env.Hub.Health(); {
 	case h.Down && p.at.IsZero():
-		return watchers.State{Phase: watchers.Stale, Since: h.LastOK}
+		return feed.State{Phase: feed.Stale, Since: h.LastOK}
 	case h.Down, p.err != nil && !p.at.IsZero():
-		return watchers.State{Phase: watchers.Stale, Since: p.at}
+		return feed.State{Phase: feed.Stale, Since: p.at}
 	case p.err != nil:
-		return watchers.State{Phase: watchers.Unsupported}
+		return feed.State{Phase: feed.Unsupported}
 	case p.at.IsZero():
-		return watchers.State{Phase: watchers.Connecting, Doing: "reading"}
+		return feed.State{Phase: feed.Connecting, Doing: "reading"}
 	}
-	return watchers.State{Phase: watchers.Live}
+	return feed.State{Phase: feed.Live}
 }
 
 // ReadAt implements Aged.

@@ -22,14 +22,15 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // about is what a preview says about an object.
 type about struct {
-	kind   *Kind        // nil: it has no typed rows
-	row    watchers.Row // nil, too
-	own    watchers.Row // the same, as it is without what its pods say
-	typed  any          // the object, such as a *corev1.Pod; nil, too
+	kind   *Kind    // nil: it has no typed rows
+	row    feed.Row // nil, too
+	own    feed.Row // the same, as it is without what its pods say
+	typed  any      // the object, such as a *corev1.Pod; nil, too
 	pods   []*watchers.PodRow
 	phase  string   // of an object without a row
 	says   []string // why it is so, what it waits for, conditions that are not as they should be

@@ -19,6 +19,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // justBefore is how long before a fault a change may have been to be mentioned.
@@ -31,7 +32,7 @@ type change struct {
 }
 
 // fault explains why a workload or a pod does not work, by what was read for its preview. It returns nil if it works.
-func (a *about) fault(now time.Time, events ...watchers.Row) *faults.Fault {
+func (a *about) fault(now time.Time, events ...feed.Row) *faults.Fault {
 	switch a.own.(type) {
 	case *watchers.WorkloadRow, *watchers.PodRow:
 		return faults.Explain(now, a.own, slices.Concat(rowsOf(a.events), rowsOf(a.pods), events)...)
@@ -101,7 +102,7 @@ func templateSpec(u *unstructured.Unstructured) *corev1.PodSpec {
 	return &spec
 }
 
-func rowsOf[T watchers.Row](typed []T) (out []watchers.Row) {
+func rowsOf[T feed.Row](typed []T) (out []feed.Row) {
 	for _, r := range typed {
 		out = append(out, r)
 	}

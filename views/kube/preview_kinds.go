@@ -19,6 +19,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/chart"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // abouts has what previews say about each kind, most important first, in addition to what they say about all objects: the status, the
@@ -156,7 +157,7 @@ func aboutNode(s *subject) {
 	if n.Cordoned {
 		s.add("It is cordoned: no new pods are placed on it.")
 	}
-	here := func(r watchers.Row) bool { return r.(*watchers.PodRow).Node == n.Name }
+	here := func(r feed.Row) bool { return r.(*watchers.PodRow).Node == n.Name }
 	pods, known := s.pods(watchers.Selection{Fields: "spec.nodeName=" + n.Name, Match: here}, false)
 	if known {
 		var asked watchers.Amount
@@ -242,7 +243,7 @@ func aboutService(s *subject) {
 		return
 	}
 	rows, _, err := s.env.Hub.Some(s.ctx, watchers.Selection{GVR: watchers.EndpointSlices(), Namespace: r.Namespace, Labels: discoveryv1.LabelServiceName + "=" + r.Name,
-		Match: func(x watchers.Row) bool { return x.(*watchers.EndpointSliceRow).Service == r.Name }})
+		Match: func(x feed.Row) bool { return x.(*watchers.EndpointSliceRow).Service == r.Name }})
 	if err != nil {
 		s.fact("Endpoints", whyNot(err, "list endpointslices", r.Namespace))
 	}

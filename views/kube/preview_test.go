@@ -16,6 +16,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 const shopPath = "/api/v1/namespaces/shop/"
@@ -193,7 +194,7 @@ func TestPreviewOfWhatIsGone(t *testing.T) {
 	srv.Set(shopPath+"events", listJSON("Event"))
 	p := previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0")
 	testviews.MustSay(t, testviews.Frame(p, 62, 40), "Pod shop/web-0 was deleted")
-	if st := p.State(); st.Phase == watchers.Connecting {
+	if st := p.State(); st.Phase == feed.Connecting {
 		t.Errorf("%+v", st)
 	}
 
@@ -207,7 +208,7 @@ func TestPreviewOfWhatIsGone(t *testing.T) {
 	e.Patience, now = 100*time.Millisecond, now.Add(40*time.Second)
 	testviews.CarryOut(p.(pane.Refresher).Refresh())
 	testviews.MustSay(t, testviews.Frame(p, 62, 40), "; read 40s ago", "CrashLoopBackOff")
-	if st := p.State(); st.Phase != watchers.Stale || !st.Since.Equal(testviews.Now) {
+	if st := p.State(); st.Phase != feed.Stale || !st.Since.Equal(testviews.Now) {
 		t.Errorf("%+v", st)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func aboutWorkload(s *subject) {
@@ -91,14 +92,14 @@ func aboutCronJob(s *subject) {
 	if c.Suspended {
 		s.add("It is suspended: it starts no jobs.")
 	}
-	rows, more, err := s.env.Hub.Some(s.ctx, watchers.Selection{GVR: watchers.Jobs(), Namespace: c.Namespace, Match: func(r watchers.Row) bool {
+	rows, more, err := s.env.Hub.Some(s.ctx, watchers.Selection{GVR: watchers.Jobs(), Namespace: c.Namespace, Match: func(r feed.Row) bool {
 		o := r.(*watchers.JobRow).Owner
 		return o.Kind == "CronJob" && o.Name == c.Name
 	}})
 	if err != nil {
 		s.fact("Runs", whyNot(err, "list jobs", c.Namespace))
 	}
-	slices.SortFunc(rows, func(a, b watchers.Row) int { return b.(*watchers.JobRow).Created.Compare(a.(*watchers.JobRow).Created) })
+	slices.SortFunc(rows, func(a, b feed.Row) int { return b.(*watchers.JobRow).Created.Compare(a.(*watchers.JobRow).Created) })
 	name := "Runs"
 	for _, r := range rows[:min(len(rows), 6)] {
 		j := r.(*watchers.JobRow)

@@ -18,6 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // verbs are those that have a column. All others are listed by name.
@@ -66,8 +67,8 @@ func (r *ruleRow) what() string {
 }
 
 // order sorts rules for many resources first, and URLs last.
-func (r *ruleRow) order() watchers.SortKey {
-	k := watchers.SortKey{Number: 1, Text: r.what()}
+func (r *ruleRow) order() feed.SortKey {
+	k := feed.SortKey{Number: 1, Text: r.what()}
 	switch {
 	case r.resource == "*.*":
 		k.Number = -1
@@ -113,7 +114,7 @@ type answer struct {
 }
 
 // matrix turns rules into one row for each resource.
-func matrix(rules []rbacv1.PolicyRule) []watchers.Row {
+func matrix(rules []rbacv1.PolicyRule) []feed.Row {
 	rows := map[string]*ruleRow{}
 	add := func(resource, names string, allowed []string) {
 		r := &ruleRow{resource: resource, names: names, verbs: map[string]bool{}}
@@ -146,7 +147,7 @@ func matrix(rules []rbacv1.PolicyRule) []watchers.Row {
 			add(url, names, rule.Verbs)
 		}
 	}
-	out := make([]watchers.Row, 0, len(rows))
+	out := make([]feed.Row, 0, len(rows))
 	for _, r := range rows {
 		out = append(out, r)
 	}
@@ -248,9 +249,9 @@ func grantsOf(ctx context.Context, h *watchers.Hub, namespace, name string) (out
 type rulesList struct{ *views.ListPane }
 
 // State implements Pane.
-func (p rulesList) State() watchers.State {
+func (p rulesList) State() feed.State {
 	st := p.ListPane.State()
-	if a, _ := p.Beside.(answer); a.partial != "" && st.Phase == watchers.Live {
+	if a, _ := p.Beside.(answer); a.partial != "" && st.Phase == feed.Live {
 		st.Partial, st.Why = true, a.partial
 	}
 	return st
@@ -268,7 +269,7 @@ func (p rulesList) Print(wide bool) (views.Printed, bool, error) {
 func newRules(env *views.Env, r pane.Ref, scope string, read func(context.Context) ([]grant, answer, error)) (pane.Pane, error) {
 	type R = *ruleRow
 	what := views.Word("RESOURCE", "resource", R.what).WithPriority(0).WithWidth(34).WithMin(24).WithMax(60).Long().
-		JSON(func(row watchers.Row) any { return row.(R).resource })
+		JSON(func(row feed.Row) any { return row.(R).resource })
 	what.SortKey = views.Of(R.order)
 	cols := []views.Column{what}
 	if r.Object.Kind == "ServiceAccount" {
@@ -284,15 +285,15 @@ func newRules(env *views.Env, r pane.Ref, scope string, read func(context.Contex
 				return "(" + yes + ")", theme.Default
 			}
 			return yes, theme.Good
-		}).WithWidth(len(v)).WithPriority(1).JSON(func(row watchers.Row) any { return row.(R).may(v) }))
+		}).WithWidth(len(v)).WithPriority(1).JSON(func(row feed.Row) any { return row.(R).may(v) }))
 	}
 	cols = append(cols, views.Word("OTHER", "other", R.others).WithPriority(2).WithMax(40), views.Data("names", func(r R) any { return r.names }))
 	var p *views.ListPane
 	p, err := views.NewList(env, r, views.List{
 		One: "rule", Scope: scope, Columns: cols, Sort: "resource", Ages: true,
-		Read: func(ctx context.Context) ([]watchers.Row, any, error) {
+		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			grants, answer, err := read(ctx)
-			var rows []watchers.Row
+			var rows []feed.Row
 			for _, g := range grants {
 				for _, row := range matrix(g.rules) {
 					row.(*ruleRow).where = g.where
@@ -301,7 +302,7 @@ func newRules(env *views.Env, r pane.Ref, scope string, read func(context.Contex
 			}
 			return rows, answer, err
 		},
-		Always: func(row watchers.Row) bool { return row.(R).isWide() }, // it may be for what the filter names
+		Always: func(row feed.Row) bool { return row.(R).isWide() }, // it may be for what the filter names
 		Above: func(a draw.Area) int {
 			answer, _ := p.Beside.(answer)
 			if answer.says == "" {

@@ -20,6 +20,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Some authorizers cannot list what they allow. Then the view says so, and does not pretend that this is all.
@@ -96,7 +97,7 @@ func TestWhatRulesAreFor(t *testing.T) {
 	rows := matrix([]rbacv1.PolicyRule{
 		{Verbs: []string{"get"}, NonResourceURLs: []string{"/healthz", "*"}}, rule("", "secrets", "alpha"), rule("apps", "*"), rule("", "*"), rule("*", "*"), rule("apps", "deployments/scale"),
 	})
-	slices.SortFunc(rows, func(a, b watchers.Row) int { return a.(*ruleRow).order().Compare(b.(*ruleRow).order()) })
+	slices.SortFunc(rows, func(a, b feed.Row) int { return a.(*ruleRow).order().Compare(b.(*ruleRow).order()) })
 	var got []string
 	for _, r := range rows {
 		got = append(got, r.(*ruleRow).what())
@@ -237,7 +238,7 @@ func TestRulesOfAccountsAndBindings(t *testing.T) {
 	})
 	for _, c := range []struct {
 		of   watchers.Resource
-		row  watchers.Row
+		row  feed.Row
 		want string
 	}{
 		{watchers.Resource{GVR: watchers.GVR("", "v1", "serviceaccounts"), Kind: "ServiceAccount"}, &watchers.Meta{Namespace: "data", Name: "robot"}, "everywhere list, shop get"},

@@ -13,6 +13,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // ownerKey goes from an object to the one that owns it.
@@ -44,7 +45,7 @@ func ownerKey() views.Key {
 // onlyObject is a list that contains only one object.
 func onlyObject(env *views.Env, group, kind, namespace, name string) (pane.Ref, bool) {
 	to := pane.Ref{Namespace: namespace, Where: &pane.Where{Label: kind + "/" + name, None: kind + " " + name + " does not exist.",
-		Match: func(r watchers.Row) bool { return r.GetName() == name }}}
+		Match: func(r feed.Row) bool { return r.GetName() == name }}}
 	for _, k := range Typed() {
 		if k.Kind == kind && k.GVR.Group == group {
 			to.View = k.GVR.Resource
@@ -76,7 +77,7 @@ func eventsKey() views.Key {
 }
 
 // aboutOrBelow reports which events are about an object or what it owns. Names tell, because the owned objects may be gone.
-func aboutOrBelow(o pane.Object) func(watchers.Row) bool {
+func aboutOrBelow(o pane.Object) func(feed.Row) bool {
 	const (
 		letter = `[bcdfghjklmnpqrstvwxz2456789]` // of generated names, which have no vowels so that they spell no words
 		hash   = `-` + letter + `{5,10}`
@@ -90,7 +91,7 @@ func aboutOrBelow(o pane.Object) func(watchers.Row) bool {
 	}[o.Kind] {
 		below[kind] = regexp.MustCompile("^" + regexp.QuoteMeta(o.Name) + suffix + "$")
 	}
-	return func(r watchers.Row) bool {
+	return func(r feed.Row) bool {
 		e, ok := r.(*watchers.EventRow)
 		return ok && (e.About.Kind == o.Kind && e.About.Name == o.Name || below[e.About.Kind] != nil && below[e.About.Kind].MatchString(e.About.Name))
 	}
@@ -119,8 +120,8 @@ func usedByKey() views.Key {
 }
 
 // rulesOf opens what a role or a binding allows, or what a service account may do.
-func rulesOf(of watchers.Resource) func(r watchers.Row) (pane.Ref, bool) {
-	return func(r watchers.Row) (pane.Ref, bool) {
+func rulesOf(of watchers.Resource) func(r feed.Row) (pane.Ref, bool) {
+	return func(r feed.Row) (pane.Ref, bool) {
 		return pane.Ref{View: "rules", Namespace: r.GetNamespace(), Object: pane.Object{GVR: of.GVR, Kind: of.Kind, Namespace: r.GetNamespace(), Name: r.GetName(), UID: r.ID()}}, true
 	}
 }

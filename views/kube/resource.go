@@ -18,6 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Resource is the pane of a resource, with typed rows or those of a server-side Table.
@@ -41,9 +42,9 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 	if k.Namespaced {
 		key.Namespace = r.Namespace
 	}
-	var told func([]watchers.TableColumn) []views.Column
+	var told func([]feed.TableColumn) []views.Column
 	if listed {
-		told = func(defs []watchers.TableColumn) []views.Column {
+		told = func(defs []feed.TableColumn) []views.Column {
 			k.Columns = tableColumns(defs)
 			return k.columns()
 		}
@@ -56,14 +57,14 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 		Above: func(a draw.Area) int { return p.of.draw(a, env.Theme) },
 		One:   strings.ToLower(k.Kind),
 		Told:  told, Columns: k.columns(), Sort: k.Sort, Desc: k.Desc,
-		Rows: func(q watchers.Query) *watchers.Feed { return k.open(p.Env.Hub, key, q) }, Missing: p.noServer,
-		Empty: p.none, Enter: p.enter, Labels: true, Target: func(r watchers.Row) (actions.Target, string) { return target(k, r), "" },
+		Rows: func(q feed.Query) *feed.Feed { return k.open(p.Env.Hub, key, q) }, Missing: p.noServer,
+		Empty: p.none, Enter: p.enter, Labels: true, Target: func(r feed.Row) (actions.Target, string) { return target(k, r), "" },
 	})
 	return p, err
 }
 
 // open opens the rows of the kind.
-func (k *Kind) open(h *watchers.Hub, key watchers.Key, q watchers.Query) *watchers.Feed {
+func (k *Kind) open(h *watchers.Hub, key watchers.Key, q feed.Query) *feed.Feed {
 	if k.Row == nil {
 		return h.Open(key, q)
 	}
@@ -125,15 +126,15 @@ func (p *Resource) WhyEmpty(ctx context.Context) error {
 }
 
 // none says why there are no rows.
-func (p *Resource) none(st watchers.State) string {
+func (p *Resource) none(st feed.State) string {
 	switch {
-	case st.Phase == watchers.Connecting && p.Env.Hub.Health().Sick:
+	case st.Phase == feed.Connecting && p.Env.Hub.Health().Sick:
 		return p.Env.Hub.Health().Why
-	case st.Phase == watchers.Connecting && p.Env.Hub.Health().Down && p.Env.Etcd != nil:
+	case st.Phase == feed.Connecting && p.Env.Hub.Health().Down && p.Env.Etcd != nil:
 		return "the API server does not answer, so there are no rows yet; :keys shows what etcd stores"
-	case st.Phase == watchers.Connecting && p.Env.Hub.Health().Down:
+	case st.Phase == feed.Connecting && p.Env.Hub.Health().Down:
 		return "the API server does not answer, so there are no rows yet"
-	case st.Phase == watchers.Connecting:
+	case st.Phase == feed.Connecting:
 		return "waiting for the first rows…"
 	case p.Opened.Where != nil && p.Opened.Where.None != "":
 		return p.Opened.Where.None
@@ -145,7 +146,7 @@ func (p *Resource) none(st watchers.State) string {
 	return "no " + p.Opened.View
 }
 
-func (p *Resource) Object() (pane.Object, watchers.Row, string) {
+func (p *Resource) Object() (pane.Object, feed.Row, string) {
 	r := p.Row()
 	if r == nil {
 		return pane.Object{}, nil, p.NoRow()
@@ -180,7 +181,7 @@ func (p *Resource) OtherSide() tea.Cmd  { return views.WithObject(p, p.Env.KeyOf
 func (p *Resource) CrossCheck() tea.Cmd { return views.WithObject(p, p.Env.CrossCheck) }
 
 // objectOf returns a reference to the object of a row.
-func objectOf(k Kind, r watchers.Row) pane.Object {
+func objectOf(k Kind, r feed.Row) pane.Object {
 	o := pane.Object{GVR: k.GVR, Kind: k.Kind, Namespace: r.GetNamespace(), Name: r.GetName(), UID: r.ID()}
 	if pod, ok := r.(*watchers.PodRow); ok {
 		o.Containers = containersOf(pod)
@@ -193,7 +194,7 @@ func containersOf(p *watchers.PodRow) string {
 }
 
 // enter opens what is below a row, such as its pods, or its YAML.
-func (p *Resource) enter(r watchers.Row) tea.Cmd {
+func (p *Resource) enter(r feed.Row) tea.Cmd {
 	if e, ok := r.(*watchers.EventRow); ok {
 		if to, ok := onlyObject(p.Env, e.About.Group, e.About.Kind, e.Namespace, e.About.Name); ok {
 			return views.Open(to)
@@ -206,7 +207,7 @@ func (p *Resource) enter(r watchers.Row) tea.Cmd {
 }
 
 // target returns a row as the target of an action.
-func target(k Kind, r watchers.Row) actions.Target {
+func target(k Kind, r feed.Row) actions.Target {
 	t := actions.Target{Kind: k.Kind, Group: k.GVR.Group, Version: k.GVR.Version, Resource: k.GVR.Resource,
 		Namespace: r.GetNamespace(), Name: r.GetName(), UID: r.ID(), Detail: map[string]string{}}
 	if m := watchers.MetaOf(r); m != nil {
@@ -221,13 +222,13 @@ func target(k Kind, r watchers.Row) actions.Target {
 // namespaceColumn is visible if there can be several namespaces.
 func namespaceColumn() views.Column {
 	return views.Column{Title: "NAMESPACE", Key: "namespace", Width: 12, Max: 24,
-		Cell:    func(r watchers.Row, _ time.Time) (string, theme.Style) { return r.GetNamespace(), theme.Default },
-		SortKey: func(r watchers.Row) watchers.SortKey { return watchers.SortKey{Text: r.GetNamespace()} }}
+		Cell:    func(r feed.Row, _ time.Time) (string, theme.Style) { return r.GetNamespace(), theme.Default },
+		SortKey: func(r feed.Row) feed.SortKey { return feed.SortKey{Text: r.GetNamespace()} }}
 }
 
 // ageColumn shows the time since the creation of an object.
 func ageColumn() views.Column {
-	created := func(r watchers.Row) time.Time {
+	created := func(r feed.Row) time.Time {
 		if m := watchers.MetaOf(r); m != nil {
 			return m.Created
 		}
@@ -237,11 +238,11 @@ func ageColumn() views.Column {
 }
 
 // uidColumn is for scripts, because another object may later have the same name.
-func uidColumn() views.Column { return views.Data("uid", func(r watchers.Row) any { return r.ID() }) }
+func uidColumn() views.Column { return views.Data("uid", func(r feed.Row) any { return r.ID() }) }
 
 // faultsOf is the list of the faults of one kind.
 func faultsOf(of watchers.Resource, namespace string) pane.Ref {
-	return pane.Ref{View: "faults", Namespace: namespace, Object: pane.Object{GVR: of.GVR}, Where: &pane.Where{Label: of.GVR.Resource, Match: func(r watchers.Row) bool {
+	return pane.Ref{View: "faults", Namespace: namespace, Object: pane.Object{GVR: of.GVR}, Where: &pane.Where{Label: of.GVR.Resource, Match: func(r feed.Row) bool {
 		return r.(*faults.Fault).Of.GVR.GroupResource() == of.GVR.GroupResource()
 	}}}
 }

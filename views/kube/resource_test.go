@@ -12,6 +12,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // A pane in the background keeps only the rows around the cursor, and shows these until its source has everything again.
@@ -69,7 +70,7 @@ func TestTrimKeepsMarks(t *testing.T) {
 // onPod returns a pane with one pod.
 type onPod struct{ row *watchers.PodRow }
 
-func (p onPod) Object() (pane.Object, watchers.Row, string) { return pane.Object{}, p.row, "" }
+func (p onPod) Object() (pane.Object, feed.Row, string) { return pane.Object{}, p.row, "" }
 
 // The node of a pod opens, and not one whose name only begins with the same text or matches as a pattern.
 func TestPodNode(t *testing.T) {
@@ -183,7 +184,7 @@ func TestDeniedListSaysWhatHelps(t *testing.T) {
 			t.Fatal(err)
 		}
 		p.Env.Hub = &watchers.Hub{}
-		p.Shown = &watchers.Snapshot{Gen: 1, State: watchers.State{Phase: watchers.Denied, Verb: "list", Resource: view}}
+		p.Shown = &feed.Snapshot{Gen: 1, State: feed.State{Phase: feed.Denied, Verb: "list", Resource: view}}
 		if got := testviews.Frame(p, 118, 5); !strings.Contains(got, want) {
 			t.Errorf("%s:\n%s", view, got)
 		}

@@ -27,6 +27,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Where the API server keeps the revisions of a Deployment, and those of StatefulSets and DaemonSets.
@@ -99,18 +100,18 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			views.Word("ROLLING BACK WOULD CHANGE", "changes", func(r R) string { return strings.Join(r.what, ", ") }).WithPriority(0).Flex().WithMin(30).Long(),
 			views.Word("CAUSE", "cause", func(r R) string { return cmp.Or(r.cause, "-") }).WithPriority(2).WithMax(40),
 		},
-		Read: func(ctx context.Context) ([]watchers.Row, any, error) {
+		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			rows, err := revisions(ctx, env, of)
 			return rows, nil, err
 		},
 		None:  "there is no earlier revision",
-		First: func(r watchers.Row) bool { return r.(R).ready > 0 }, // those after it may be broken too
-		Enter: func(row watchers.Row) tea.Cmd {
+		First: func(r feed.Row) bool { return r.(R).ready > 0 }, // those after it may be broken too
+		Enter: func(row feed.Row) tea.Cmd {
 			return views.Open(pane.Ref{View: "revision", Namespace: of.Namespace, Object: pane.Object{
 				GVR: of.GVR, Kind: of.Kind, Namespace: of.Namespace, Name: of.Name, UID: of.UID, Revision: row.(R).number,
 			}})
 		},
-		Target: func(row watchers.Row) (actions.Target, string) {
+		Target: func(row feed.Row) (actions.Target, string) {
 			t, rev := views.TargetOf(of), row.(R)
 			template, err := json.Marshal(rev.template)
 			notes, errNotes := json.Marshal(rev.notes)
@@ -124,14 +125,14 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 // revisions reads the earlier revisions of a workload.
-func revisions(ctx context.Context, env *views.Env, of pane.Object) ([]watchers.Row, error) {
+func revisions(ctx context.Context, env *views.Env, of pane.Object) ([]feed.Row, error) {
 	now, err := fetchObject(ctx, env.Hub, of)
 	if err != nil {
 		return nil, err
 	}
 	all, err := revisionsOf(ctx, env, of, now)
 	present := withTemplate(of.Kind, podTemplate(now.Object))
-	var rows []watchers.Row
+	var rows []feed.Row
 	for _, r := range all {
 		if len(edits.Between(present, withTemplate(of.Kind, r.template))) > 0 {
 			r.what = changes.Between(present, withTemplate(of.Kind, r.template), ctx.Err).What
@@ -204,7 +205,7 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		if err != nil {
 			return views.Page{}, err
 		}
-		i := slices.IndexFunc(rows, func(x watchers.Row) bool { return x.(*revisionRow).number == r.Object.Revision })
+		i := slices.IndexFunc(rows, func(x feed.Row) bool { return x.(*revisionRow).number == r.Object.Revision })
 		if i < 0 {
 			return views.Page{Text: fmt.Sprintf("Revision %d is the present one, or is gone.", r.Object.Revision)}, nil
 		}

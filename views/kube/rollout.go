@@ -7,6 +7,7 @@ import (
 	"fathom/actions"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // RolloutOf returns the function that says how far the pods of a workload are as they should be. See [views.Env].
@@ -15,7 +16,7 @@ func RolloutOf(h *watchers.Hub) func(context.Context, actions.Target) (views.Rol
 		ctx, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
 		rows, _, err := h.Some(ctx, watchers.Selection{GVR: watchers.GVR(t.Group, t.Version, t.Resource), Namespace: t.Namespace, Fields: "metadata.name=" + t.Name,
-			Match: func(r watchers.Row) bool { return r.ID() == t.UID }})
+			Match: func(r feed.Row) bool { return r.ID() == t.UID }})
 		if err != nil {
 			return views.Rollout{}, err
 		}
@@ -28,7 +29,7 @@ func RolloutOf(h *watchers.Hub) func(context.Context, actions.Target) (views.Rol
 			if err != nil {
 				return views.Rollout{}, err
 			}
-			w = explained(w, [][]watchers.Row{pods}).(*watchers.WorkloadRow)
+			w = explained(w, [][]feed.Row{pods}).(*watchers.WorkloadRow)
 		}
 		r := views.Rollout{Text: fmt.Sprintf("%d of %d pods are new, %d are ready", w.Updated, w.Desired, w.Ready), Done: w.AtStrength() || w.Paused}
 		if !w.Passing && !r.Done {

@@ -19,12 +19,13 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // manyPods returns rows as in a large cluster: in the order of the list, and with shared strings.
-func manyPods(n int) []watchers.Row {
+func manyPods(n int) []feed.Row {
 	const perApp = 125
-	rows := make([]watchers.Row, n)
+	rows := make([]feed.Row, n)
 	now := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 	nodes := make([]string, 1000)
 	for i := range nodes {
@@ -63,15 +64,15 @@ func podPane(t testing.TB) *Resource {
 }
 
 // queryOf returns the query of a list of pods with a filter, after some keys were pressed.
-func queryOf(t testing.TB, filter string, keys ...keymap.Intent) watchers.Query {
+func queryOf(t testing.TB, filter string, keys ...keymap.Intent) feed.Query {
 	t.Helper()
-	var got watchers.Query
+	var got feed.Query
 	k := podKind()
 	p, err := views.NewList(testenv.Picture(false), pane.Ref{View: "pods", Namespace: pane.AllNamespaces, Filter: filter}, views.List{
 		Columns: k.columns(), Labels: true,
-		Rows: func(q watchers.Query) *watchers.Feed {
+		Rows: func(q feed.Query) *feed.Feed {
 			got = q
-			return watchers.NewBoard(nil).Open(q)
+			return feed.NewStaticSource(nil).Open(q)
 		}})
 	if err != nil {
 		t.Fatal(err)
@@ -118,14 +119,14 @@ func BenchmarkResort50k(b *testing.B) {
 	g := run.NewGroup(context.Background(), nil)
 	defer g.Stop()
 	defer debug.SetGCPercent(debug.SetGCPercent(50))
-	board := watchers.NewBoard(g)
-	board.Set(watchers.State{}, rows...)
+	board := feed.NewStaticSource(g)
+	board.Set(feed.State{}, rows...)
 	byAge, byStatus := queryOf(b, "", keymap.SortAge), queryOf(b, "", keymap.SortStatus)
 	byAge.Tag, byStatus.Tag = "age", "status"
 	f := board.Open(byAge)
 	defer f.Close()
 	f.Wait(b.Context(), "age")
-	for _, q := range []watchers.Query{byStatus, byAge} {
+	for _, q := range []feed.Query{byStatus, byAge} {
 		b.Run(q.Tag, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
@@ -145,7 +146,7 @@ func BenchmarkResort50k(b *testing.B) {
 }
 
 // textOf returns all text of a row that filters can search.
-func textOf(cols []views.Column, r watchers.Row) string {
+func textOf(cols []views.Column, r feed.Row) string {
 	var b []byte
 	for _, c := range cols {
 		before := len(b)

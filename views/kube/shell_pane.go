@@ -17,7 +17,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // ShellView is the view of a shell in a container or, named "attach", of its main process.
@@ -176,23 +176,23 @@ func (p *shellPane) Title() pane.Title {
 }
 
 // State implements Pane.
-func (p *shellPane) State() watchers.State {
+func (p *shellPane) State() feed.State {
 	p.shell.mu.Lock()
 	defer p.shell.mu.Unlock()
 	switch {
 	case p.shell.phase == connecting:
-		return watchers.State{Phase: watchers.Connecting}
+		return feed.State{Phase: feed.Connecting}
 	case p.shell.phase == ended:
-		return watchers.State{Phase: watchers.Live, Doing: "ended"}
+		return feed.State{Phase: feed.Live, Doing: "ended"}
 	case p.shell.attach && !p.shell.container.Stdin:
-		return watchers.State{Phase: watchers.Live, Doing: "reads no input"}
+		return feed.State{Phase: feed.Live, Doing: "reads no input"}
 	}
 	if p.env.Hub != nil && p.shell.typedAt.After(p.shell.wroteAt) {
 		if h := p.env.Hub.Health(); h.Down && !h.LastOK.IsZero() {
-			return watchers.State{Phase: watchers.Live, Partial: true, Doing: "no answer for " + figure.Age(p.env.Now().Sub(h.LastOK)) + "; your keys are waiting"}
+			return feed.State{Phase: feed.Live, Partial: true, Doing: "no answer for " + figure.Age(p.env.Now().Sub(h.LastOK)) + "; your keys are waiting"}
 		}
 	}
-	return watchers.State{Phase: watchers.Live, Doing: "ctrl+] Esc: back"}
+	return feed.State{Phase: feed.Live, Doing: "ctrl+] Esc: back"}
 }
 
 // Draw implements Pane.

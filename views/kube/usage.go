@@ -14,6 +14,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // uses says which usage a kind's list shows beside its rows.
@@ -21,7 +22,7 @@ type uses struct {
 	after string // key of the column behind which it stands
 	of    func(namespace string) watchers.UsageOf
 	// row returns the name under which the usage of a row is known, and what it may be compared with. Amounts of 0 are none.
-	row func(r watchers.Row) (namespace, name string, may allowance)
+	row func(r feed.Row) (namespace, name string, may allowance)
 	// against names what is requested and what may be used, in the titles of the columns: "/R" and "/L". Empty: there is no such amount.
 	against [2]string
 }
@@ -71,7 +72,7 @@ func (m *meter) sync() (changed, columns bool) {
 // hidden reports whether there is no usage to show.
 func (m *meter) hidden() bool {
 	s := m.now.State
-	return s.Phase == watchers.Denied || s.Phase == watchers.Unsupported || s.Phase == watchers.Stale && s.Since.IsZero()
+	return s.Phase == feed.Denied || s.Phase == feed.Unsupported || s.Phase == feed.Stale && s.Since.IsZero()
 }
 
 // patience is how long print waits for the metrics API.
@@ -83,16 +84,16 @@ func (m *meter) settled(needed bool) bool {
 }
 
 // note says once, beside the state of the rows, why there is no usage, or that it is old.
-func (m *meter) note(st watchers.State) watchers.State {
-	if m == nil || st.Phase != watchers.Live || st.Why != "" {
+func (m *meter) note(st feed.State) feed.State {
+	if m == nil || st.Phase != feed.Live || st.Why != "" {
 		return st
 	}
 	switch m.now.State.Phase {
-	case watchers.Unsupported:
+	case feed.Unsupported:
 		st.Why = "no metrics API"
-	case watchers.Denied:
+	case feed.Denied:
 		st.Why = "you may not read usage"
-	case watchers.Stale:
+	case feed.Stale:
 		st.Why = "no usage: " + m.now.State.Why
 		if since := m.now.State.Since; !since.IsZero() {
 			st.Why = "usage from " + since.Local().Format("15:04:05") + ": " + m.now.State.Why
@@ -143,7 +144,7 @@ func (m *meter) columns(th *theme.Theme) []views.Column {
 		}
 	}
 	trend := views.Column{Title: "CPU TREND", Key: "cpuTrend", Width: watchers.TrendLength + 1, Priority: 8, Unsearched: true, Hidden: m.hidden,
-		Cell: func(r watchers.Row, _ time.Time) (string, theme.Style) {
+		Cell: func(r feed.Row, _ time.Time) (string, theme.Style) {
 			ns, name, _ := m.row(r)
 			u, ok := m.now.Of(ns, name)
 			if !ok {
@@ -164,7 +165,7 @@ type shown struct {
 
 // column shows a number of each row's usage. Where there is none but others have one, it is a dash.
 func (m *meter) column(title, key string, usages func() *watchers.Usages, s shown) views.Column {
-	value := func(r watchers.Row, get reading) (int64, bool) {
+	value := func(r feed.Row, get reading) (int64, bool) {
 		ns, name, may := m.row(r)
 		u, ok := usages().Of(ns, name)
 		if !ok {
@@ -174,7 +175,7 @@ func (m *meter) column(title, key string, usages func() *watchers.Usages, s show
 	}
 	return views.Column{
 		Title: title, Key: key, Align: draw.Right, Unsearched: true, Hidden: m.hidden,
-		Cell: func(r watchers.Row, _ time.Time) (string, theme.Style) {
+		Cell: func(r feed.Row, _ time.Time) (string, theme.Style) {
 			n, ok := value(r, s.get)
 			switch {
 			case usages().Len() == 0:
@@ -189,17 +190,17 @@ func (m *meter) column(title, key string, usages func() *watchers.Usages, s show
 			var room [16]byte
 			return string(s.show(room[:0], n)), style
 		},
-		Value: func(r watchers.Row) any {
+		Value: func(r feed.Row) any {
 			if n, ok := value(r, s.get); ok {
 				return n
 			}
 			return nil
 		},
-		SortKey: func(r watchers.Row) watchers.SortKey {
+		SortKey: func(r feed.Row) feed.SortKey {
 			if n, ok := value(r, s.get); ok {
-				return watchers.SortKey{Number: n}
+				return feed.SortKey{Number: n}
 			}
-			return watchers.SortKey{Number: -1}
+			return feed.SortKey{Number: -1}
 		},
 		Now: func() (views.Column, uint64) {
 			u := usages()
@@ -278,7 +279,7 @@ func (p *metered) Trim() {
 }
 
 // State implements Pane.
-func (p *metered) State() watchers.State { return p.uses.note(p.ListPane.State()) }
+func (p *metered) State() feed.State { return p.uses.note(p.ListPane.State()) }
 
 // Print implements views.Printer.
 func (p *metered) Print(wide bool) (views.Printed, bool, error) {

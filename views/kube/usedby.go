@@ -6,6 +6,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // UsedByView lists what refers to an object.
@@ -16,10 +17,10 @@ func UsedByView() views.View {
 func newUsedBy(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type U = *watchers.User
 	used := watchers.ObjectName{Group: r.Object.GVR.Group, Kind: r.Object.Kind, Namespace: r.Object.Namespace, Name: r.Object.Name}
-	p := newMixed(func() search { return env.Hub.Users(env.Group, used) }, func(u U) (watchers.Resource, watchers.Row) { return u.Of, nil })
+	p := newMixed(func() search { return env.Hub.Users(env.Group, used) }, func(u U) (watchers.Resource, feed.Row) { return u.Of, nil })
 	return p, p.list(env, r, views.List{
 		One: "object", Scope: used.Kind + " " + used.Name,
-		Order: func(a, b watchers.Row) int { // what runs comes first
+		Order: func(a, b feed.Row) int { // what runs comes first
 			return cmp.Or(cmp.Compare(a.(U).Idle, b.(U).Idle), cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetName(), b.GetName()))
 		},
 		Columns: []views.Column{

@@ -18,7 +18,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // WhereView says for each node whether a pod could run there, and why not.
@@ -67,14 +67,14 @@ func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	var p *views.ListPane
 	p, err := views.NewList(env, r, views.List{
 		Name: "where", One: "node", Scope: r.Object.Name, Ages: true,
-		Order: func(a, b watchers.Row) int { return schedule.Closer(a.(V).Verdict, b.(V).Verdict) },
+		Order: func(a, b feed.Row) int { return schedule.Closer(a.(V).Verdict, b.(V).Verdict) },
 		Columns: []views.Column{
 			views.Word("NODE", "name", func(v V) string { return v.Node }).WithWidth(20).WithMax(40).WithPriority(0),
 			views.Styled("VERDICT", "verdict", V.word).WithWidth(9).WithPriority(0).Rules(),
 			views.Word("WHY NOT", "why", V.why).WithPriority(0).Flex().WithMin(30).Long(),
 		},
 		Missing: env.NoAPI,
-		Read: func(ctx context.Context) ([]watchers.Row, any, error) {
+		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			u, err := fetchObject(ctx, env.Hub, r.Object)
 			if err != nil {
 				return nil, nil, err
@@ -88,7 +88,7 @@ func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				return nil, nil, errors.New("there is no API server")
 			}
 			verdicts, unjudged, err := schedule.CouldRun(ctx, k.Typed(), &pod)
-			rows := make([]watchers.Row, len(verdicts))
+			rows := make([]feed.Row, len(verdicts))
 			for i, v := range verdicts {
 				rows[i] = &verdictRow{Verdict: v, here: v.Node == pod.Spec.NodeName}
 			}
@@ -98,7 +98,7 @@ func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			}
 			return rows, says, err
 		},
-		Enter: func(row watchers.Row) tea.Cmd {
+		Enter: func(row feed.Row) tea.Cmd {
 			to, _ := onlyObject(env, "", "Node", "", row.GetName())
 			return views.Open(to)
 		},

@@ -15,6 +15,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 const needsBoth = "type a verb and a resource: :who-can delete pods"
@@ -82,15 +83,15 @@ func newWhoCan(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			views.Word("KIND", "kind", func(s S) string { return s.Kind }).WithWidth(14).WithPriority(2),
 			views.Word("NAME", "name", S.who).WithWidth(36).WithMax(64).WithPriority(0).Names(),
 			views.Word("WHERE", "where", S.may).WithWidth(30).WithMin(16).WithMax(60).WithPriority(0).Long().
-				JSON(func(r watchers.Row) any { return r.(S).where }),
+				JSON(func(r feed.Row) any { return r.(S).where }),
 			views.Word("BINDING", "binding", func(s S) string { _, name, _ := strings.Cut(s.binding, " "); return name }).WithWidth(36).WithMin(24).WithMax(64).WithPriority(1).Names().
-				JSON(func(r watchers.Row) any { return r.(S).binding + ", " + r.(S).role }),
+				JSON(func(r feed.Row) any { return r.(S).binding + ", " + r.(S).role }),
 			views.Word("ROLE", "role", func(s S) string { return s.role }).WithWidth(24).WithMax(64).WithPriority(5),
 			views.Data("names", func(s S) any { return s.names }),
 		},
 		Usage:   usage,
 		Missing: env.NoAPI,
-		Read: func(ctx context.Context) ([]watchers.Row, any, error) {
+		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			q, err := understand(ctx, env, r.Object.Name)
 			if err != nil {
 				return nil, nil, err
@@ -103,7 +104,7 @@ func newWhoCan(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 // whoCan evaluates all roles and bindings.
-func whoCan(ctx context.Context, h *watchers.Hub, q question, namespace string) (rows []watchers.Row, err error) {
+func whoCan(ctx context.Context, h *watchers.Hub, q question, namespace string) (rows []feed.Row, err error) {
 	roles := map[string]string{} // that allow it, by kind/namespace/name; the value has the only names
 	each := func(plural, ns string, do func(o *unstructured.Unstructured) error) {
 		if err != nil {

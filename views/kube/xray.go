@@ -11,6 +11,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // XrayView shows what belongs to an object as a tree.
@@ -72,7 +73,7 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		o = pane.Object{GVR: watchers.Deployments(), Kind: "Deployment", Namespace: r.Namespace}
 	}
 	of := xray.Of{Resource: watchers.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: true}, Namespace: o.Namespace, Name: o.Name}
-	p := newMixed(func() search { return xray.Open(env.Group, env.Hub, of) }, func(n N) (watchers.Resource, watchers.Row) {
+	p := newMixed(func() search { return xray.Open(env.Group, env.Hub, of) }, func(n N) (watchers.Resource, feed.Row) {
 		if n.Row != nil {
 			return n.Of, n.Row
 		}
@@ -87,14 +88,14 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		scope = o.Kind + " " + o.Name
 	}
 	return p, p.list(env, r, views.List{
-		One: "object", Scope: scope, Below: func(r watchers.Row) []watchers.Row { return r.(N).Below }, Order: func(a, b watchers.Row) int { return xray.Less(a.(N), b.(N)) },
-		First: func(r watchers.Row) bool {
+		One: "object", Scope: scope, Below: func(r feed.Row) []feed.Row { return r.(N).Below }, Order: func(a, b feed.Row) int { return xray.Less(a.(N), b.(N)) },
+		First: func(r feed.Row) bool {
 			return r.GetName() == o.Name && r.(N).Of.Kind == o.Kind && r.(N).Of.GVR.Group == o.GVR.Group
 		},
 		Columns: []views.Column{
 			namespaceColumn(),
 			views.Styled("NAME", "name", func(n N) (string, theme.Style) { return n.Prefix + n.Name, theme.Strong }).WithWidth(40).WithMin(24).WithMax(64).WithPriority(0).Names().
-				JSON(func(r watchers.Row) any { return r.GetName() }),
+				JSON(func(r feed.Row) any { return r.GetName() }),
 			views.Word("KIND", "kind", func(n N) string { return n.Of.Kind }).WithWidth(11).WithMax(24).WithPriority(1),
 			views.Styled("STATE", "state", func(n N) (string, theme.Style) { return n.State, xrayStyle(n.Level) }).WithWidth(12).WithMax(20).WithPriority(0).Rules(),
 			views.Word("WHY", "why", func(n N) string {

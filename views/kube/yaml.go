@@ -18,6 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func YAMLView() views.View {
@@ -35,8 +36,8 @@ func newYAML(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	d := views.NewDocument(env, r, views.YAMLLine, func(ctx context.Context, reveal string) (views.Page, error) {
 		return fetchYAML(ctx, env, r.Object, reveal)
 	})
-	d.Watch(func() *watchers.Feed {
-		return env.Hub.Open(watchers.Key{GVR: r.Object.GVR, Namespace: r.Object.Namespace, Name: r.Object.Name}, watchers.Query{})
+	d.Watch(func() *feed.Feed {
+		return env.Hub.Open(watchers.Key{GVR: r.Object.GVR, Namespace: r.Object.Namespace, Name: r.Object.Name}, feed.Query{})
 	})
 	d.Reveal(r.Reveal)
 	d.Whole = fmt.Sprintf("kubectl get %s %s", r.Object.GVR.GroupResource(), r.Object.Name)

@@ -11,7 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"fathom/analysis/finding"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // found is the finding of a kind; nil: there is none.
@@ -309,7 +309,7 @@ func TestDeniedStatus(t *testing.T) {
 	if q := s.Quorum; !q.Has || q.Reachable != 3 || q.Voters != 3 || q.Leader != 0 {
 		t.Errorf("quorum %+v", q)
 	}
-	if s.State.Phase != watchers.Denied || s.State.Why == "" || len(s.Members) != 3 || s.Members[0].Role != Denied || s.Members[0].Name != "etcd-1" {
+	if s.State.Phase != feed.Denied || s.State.Why == "" || len(s.Members) != 3 || s.Members[0].Role != Denied || s.Members[0].Name != "etcd-1" {
 		t.Errorf("state %+v, members %+v", s.State, s.Members[0])
 	}
 	f.want(s, FoundDenied, finding.Warning, "permission denied")

@@ -8,16 +8,15 @@ import (
 	"sync"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	grpcstatus "google.golang.org/grpc/status"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Limits on requests about leases. The list of leases only contains their IDs, and everything else takes one request
@@ -59,11 +58,11 @@ func (r *LeaseRow) Remaining(now time.Time) time.Duration {
 // Leases lists the leases of an etcd cluster, and requests the details of those on screen. Both only read: they make no
 // Raft proposals and do not extend leases. The list is read at the start and on request.
 type Leases struct {
-	*watchers.Board // of *LeaseRow
-	keys            *Keys
-	group           *run.Group
-	list            chan struct{} // contains a token if the list should be read
-	want            chan []int64  // contains the leases that are on screen
+	*feed.StaticSource // of *LeaseRow
+	keys               *Keys
+	group              *run.Group
+	list               chan struct{} // contains a token if the list should be read
+	want               chan []int64  // contains the leases that are on screen
 
 	mu   sync.Mutex
 	rows map[int64]*LeaseRow
@@ -74,7 +73,7 @@ type Leases struct {
 // NewLeases starts reading the list. It ends with Close, or with the group.
 func NewLeases(g *run.Group, e *cluster.Etcd) *Leases {
 	l := &Leases{keys: NewKeys(e), group: g.Child(), list: make(chan struct{}, 1), want: make(chan []int64, 1), rows: map[int64]*LeaseRow{}}
-	l.Board = watchers.NewBoard(l.group)
+	l.StaticSource = feed.NewStaticSource(l.group)
 	l.Refresh()
 	l.group.Go("etcd: leases", l.run)
 	return l
@@ -130,7 +129,7 @@ func (l *Leases) listed(ids []int64) {
 	l.mu.Lock()
 	before := l.rows
 	l.rows, l.at, l.told = make(map[int64]*LeaseRow, len(ids)), time.Now(), 0
-	rows := make([]watchers.Row, len(ids))
+	rows := make([]feed.Row, len(ids))
 	for i, id := range ids {
 		r := before[id]
 		if r == nil {
@@ -141,7 +140,7 @@ func (l *Leases) listed(ids []int64) {
 		}
 		l.rows[id], rows[i] = r, r
 	}
-	state := watchers.State{Phase: watchers.Live, Since: l.at}
+	state := feed.State{Phase: feed.Live, Since: l.at}
 	l.mu.Unlock()
 	l.Set(state, rows...)
 }
@@ -200,15 +199,15 @@ func (l *Leases) readList(ctx context.Context) {
 	text := "listing the leases: " + err.Error()
 	switch before := l.Listed(); {
 	case errors.Is(err, rpctypes.ErrPermissionDenied):
-		l.Mark(watchers.State{Phase: watchers.Denied, Verb: "list", Resource: "leases", Why: text})
+		l.Mark(feed.State{Phase: feed.Denied, Verb: "list", Resource: "leases", Why: text})
 	case grpcstatus.Code(err) == codes.Unimplemented:
-		l.Mark(watchers.State{Phase: watchers.Unsupported, Resource: "leases", Why: text})
+		l.Mark(feed.State{Phase: feed.Unsupported, Resource: "leases", Why: text})
 	default:
-		phase := watchers.Connecting
+		phase := feed.Connecting
 		if !before.IsZero() {
-			phase = watchers.Stale
+			phase = feed.Stale
 		}
-		l.Mark(watchers.State{Phase: phase, Since: before, Why: text})
+		l.Mark(feed.State{Phase: phase, Since: before, Why: text})
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // loggedIn watches the fake as user jane with a password.
@@ -41,7 +41,7 @@ func TestRefusedPassword(t *testing.T) {
 	f.accounts = map[string]string{"jane": "right"}
 	w, keys := f.loggedIn(t, "wrong")
 	s := eventually(t, w, "the members are denied for a while", func(s *Snapshot) string {
-		if s.State.Phase != watchers.Denied || len(s.Members) != 3 || s.Gen < 50 {
+		if s.State.Phase != feed.Denied || len(s.Members) != 3 || s.Gen < 50 {
 			return fmt.Sprintf("%d members, state %+v", len(s.Members), s.State)
 		}
 		return ""

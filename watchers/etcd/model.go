@@ -13,7 +13,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/cluster/discover"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // model is the state that the pollers have collected. Its methods receive the current time as an argument.
@@ -36,7 +36,7 @@ type model struct {
 	since   map[string]time.Time // when the current and the possible findings began
 	events  []Finding            // findings about past events, such as a term that decreased
 	extra   map[string][]Finding // findings of other checks, by name of the check
-	state   watchers.State
+	state   feed.State
 	ours    Certificate
 	compact compaction
 	listed1 time.Time         // when the current member list was received
@@ -98,7 +98,7 @@ const maxNames = 1000
 
 func newModel(now time.Time) *model {
 	return &model{known: map[string]*known{}, refused: map[string]string{}, names: map[uint64]string{}, since: map[string]time.Time{}, extra: map[string][]Finding{},
-		state: watchers.State{Phase: watchers.Connecting, Since: now}}
+		state: feed.State{Phase: feed.Connecting, Since: now}}
 }
 
 // with runs do while holding the lock.

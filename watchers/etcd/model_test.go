@@ -11,7 +11,7 @@ import (
 
 	"fathom/analysis/finding"
 	"fathom/cluster"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 var t0 = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
@@ -359,7 +359,7 @@ func TestKine(t *testing.T) {
 	c, _ := f.conn(&cluster.Member{Endpoint: "http://127.0.0.1:2379"})
 	f.answered(c, ms(0), ms(1), &pb.StatusResponse{Header: &pb.ResponseHeader{}, DbSize: 4096, Version: "3.5.13"})
 	s := f.at(ms(2))
-	if !s.Kine || s.State.Phase != watchers.Unsupported || !strings.Contains(s.State.Why, "kine") || s.Quorum.Has || len(s.Findings) != 0 {
+	if !s.Kine || s.State.Phase != feed.Unsupported || !strings.Contains(s.State.Why, "kine") || s.Quorum.Has || len(s.Findings) != 0 {
 		t.Errorf("snapshot %+v", s)
 	}
 	if len(s.Members) != 1 || s.Members[0].DBSize != 4096 || s.Members[0].Role != Kine || s.Members[0].ID() != "http://127.0.0.1:2379" {
@@ -380,7 +380,7 @@ func TestKineGoesDown(t *testing.T) {
 	if !s.Kine || len(s.Findings) != 0 {
 		t.Errorf("kine is down: kine %v, findings %+v", s.Kine, s.Findings)
 	}
-	if s.State.Phase != watchers.Stale || !strings.Contains(s.State.Why, "connection refused") {
+	if s.State.Phase != feed.Stale || !strings.Contains(s.State.Why, "connection refused") {
 		t.Errorf("state %+v", s.State)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/internal/testutil/foreign"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // TestProofForeignEtcds reads from other versions of etcd with authentication enabled, and compares the results with
@@ -116,7 +116,7 @@ func proveEtcd(t *testing.T, server, ctl string) {
 
 	w, _ = proveOpen(t, client, "wrong")
 	s = eventually(t, w, "a refused password", func(s *Snapshot) string {
-		if s.State.Phase != watchers.Denied || !strings.Contains(s.State.Why, "does not take this user or password") {
+		if s.State.Phase != feed.Denied || !strings.Contains(s.State.Why, "does not take this user or password") {
 			return fmt.Sprintf("%+v", s.State)
 		}
 		return ""

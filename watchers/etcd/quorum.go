@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"fathom/cluster"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Quorum says whether the cluster can commit, according to its members.
@@ -154,8 +154,8 @@ func (m *model) complete() bool {
 const kine = "this is kine, a database behind a part of etcd's API: it has no members and no raft"
 
 // judge returns the state of the source. The caller holds m.mu.
-func (m *model) judge(s *Snapshot, now time.Time) watchers.State {
-	next := watchers.State{Phase: watchers.Live}
+func (m *model) judge(s *Snapshot, now time.Time) feed.State {
+	next := feed.State{Phase: feed.Live}
 	why := ""
 	ok, denied := false, false
 	for _, c := range m.conns {
@@ -166,13 +166,13 @@ func (m *model) judge(s *Snapshot, now time.Time) watchers.State {
 	}
 	switch {
 	case !ok && denied:
-		next = watchers.State{Phase: watchers.Denied, Why: why, Verb: "read", Resource: "the status of etcd's members"}
+		next = feed.State{Phase: feed.Denied, Why: why, Verb: "read", Resource: "the status of etcd's members"}
 	case !ok && m.contact.IsZero():
-		next = watchers.State{Phase: watchers.Connecting, Why: why}
+		next = feed.State{Phase: feed.Connecting, Why: why}
 	case !ok:
-		next = watchers.State{Phase: watchers.Stale, Why: why, Since: m.contact}
+		next = feed.State{Phase: feed.Stale, Why: why, Since: m.contact}
 	case s.Kine:
-		next = watchers.State{Phase: watchers.Unsupported, Why: kine, Resource: "members"}
+		next = feed.State{Phase: feed.Unsupported, Why: kine, Resource: "members"}
 	}
 	if next.Since.IsZero() {
 		next.Since = now

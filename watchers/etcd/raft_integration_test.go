@@ -16,7 +16,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testcluster"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // openSandbox opens the etcd of a sandbox as fathom does.
@@ -276,7 +276,7 @@ func TestIntegrationStatusDenied(t *testing.T) {
 		call(t, step.what, step.do)
 	}
 	s := wait(30*time.Second, "the members answer and deny", func(s *Snapshot) error {
-		if s.State.Phase != watchers.Denied || !s.Quorum.Has || s.Quorum.Reachable != 3 || found(s, FoundDenied) == nil || found(s, FoundUnreachable) != nil {
+		if s.State.Phase != feed.Denied || !s.Quorum.Has || s.Quorum.Reachable != 3 || found(s, FoundDenied) == nil || found(s, FoundUnreachable) != nil {
 			return fmt.Errorf("state %+v", s.State)
 		}
 		return nil

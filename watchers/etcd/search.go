@@ -9,7 +9,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // MaxHits is how many keys a search finds before it ends and says so. Each takes about 150 bytes plus the key itself.
@@ -46,14 +46,14 @@ type SearchSnapshot struct {
 // Search goes through the keys in a range and collects those that match. It reads no values, and limits the load on the
 // member.
 type Search struct {
-	*watchers.Board // of *Hit
+	*feed.StaticSource // of *Hit
 	job
 	query SearchQuery
 
 	// Used only by the search's goroutine.
 	found int
-	fresh []watchers.Row // hits that are not on the board yet
-	at    time.Time      // time of the last snapshot
+	fresh []feed.Row // hits that are not on the board yet
+	at    time.Time  // time of the last snapshot
 
 	cur atomic.Pointer[SearchSnapshot]
 }
@@ -64,7 +64,7 @@ func NewSearch(g *run.Group, e *cluster.Etcd, q SearchQuery) *Search {
 }
 
 func newSearch(g *run.Group, e *cluster.Etcd, q SearchQuery, pace Pace) *Search {
-	s := &Search{Board: watchers.NewBoard(g), job: job{g.Child(), newGate()}, query: q}
+	s := &Search{StaticSource: feed.NewStaticSource(g), job: job{g.Child(), newGate()}, query: q}
 	s.cur.Store(&SearchSnapshot{Progress: Progress{Began: time.Now()}})
 	sw := &sweep{etcd: e, from: q.from, end: q.end, floor: q.floor, keysOnly: true, pace: newPacer(pace), probe: time.Second, gate: s.gate, page: s.page}
 	s.group.Go("etcd: search of "+q.expr, func(ctx context.Context) {
@@ -91,7 +91,7 @@ func (s *Search) page(kvs []*mvccpb.KeyValue, p Progress) bool {
 		s.found++
 		s.fresh = append(s.fresh, &Hit{Key: string(kv.Key), CreateRevision: kv.CreateRevision, ModRevision: kv.ModRevision, Version: kv.Version, Lease: kv.Lease})
 	}
-	if now := time.Now(); kvs == nil || now.Sub(s.at) >= watchers.MinPublish || s.cur.Load().Gen == 0 {
+	if now := time.Now(); kvs == nil || now.Sub(s.at) >= feed.MinPublish || s.cur.Load().Gen == 0 {
 		s.at = now
 		s.publish(p, func(*SearchSnapshot) {})
 	}
@@ -101,7 +101,7 @@ func (s *Search) page(kvs []*mvccpb.KeyValue, p Progress) bool {
 func (s *Search) publish(p Progress, end func(*SearchSnapshot)) {
 	n := &SearchSnapshot{Progress: p, Gen: s.cur.Load().Gen + 1, Found: s.found}
 	end(n)
-	s.Put(watchers.State{Phase: watchers.Live}, s.fresh...)
+	s.Put(feed.State{Phase: feed.Live}, s.fresh...)
 	s.fresh = nil
 	s.cur.Store(n)
 }

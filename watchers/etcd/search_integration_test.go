@@ -15,7 +15,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/testutil/testcluster"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // TestIntegrationScans searches, scans and lists on a real cluster of three members, and looks at what it costs: no raft entry, and nothing
@@ -107,7 +107,7 @@ func TestIntegrationScans(t *testing.T) {
 	leases := NewLeases(g, cl.Etcd())
 	leases.Look([]int64{int64(lease.ID)})
 	until(t, "the lease", func() bool { return !leases.Listed().IsZero() && leases.Asked() > 0 })
-	f := leases.Open(watchers.Query{})
+	f := leases.Open(feed.Query{})
 	i, found := f.Snapshot().Find(fmt.Sprintf("%016x", uint64(lease.ID)))
 	if !found {
 		t.Fatalf("the lease is not listed: %+v", f.Snapshot().State)

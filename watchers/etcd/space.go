@@ -12,7 +12,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Database is the size of a member's database.
@@ -120,7 +120,7 @@ func (s *Space) page(kvs []*mvccpb.KeyValue, p Progress) bool {
 	}
 	now := time.Now()
 	first := s.s.Gen == 0
-	if kvs == nil || now.Sub(s.at) >= 2*watchers.MinPublish || first {
+	if kvs == nil || now.Sub(s.at) >= 2*feed.MinPublish || first {
 		s.at = now
 		s.publish(p)
 	}

@@ -13,7 +13,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // hurry is a pace for tests.
@@ -205,7 +205,7 @@ func TestSearchEndsAtItsBound(t *testing.T) {
 	q, _ = ParseSearch("/k/ 019999")
 	se = newSearch(testGroup(t), e, q, hurry)
 	until(t, "the end", func() bool { return !se.Running() })
-	if got := se.Snapshot(); got.Cut || got.Stopped || got.Err != nil || got.Found != 1 || se.Open(watchers.Query{}).Snapshot().Row(0).ID() != "/k/019999" || got.Looked != 2*MaxHits {
+	if got := se.Snapshot(); got.Cut || got.Stopped || got.Err != nil || got.Found != 1 || se.Open(feed.Query{}).Snapshot().Row(0).ID() != "/k/019999" || got.Looked != 2*MaxHits {
 		t.Errorf("%+v", got)
 	}
 }

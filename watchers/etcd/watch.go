@@ -15,7 +15,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // KeyEvent is a change of a key, or a gap in the known changes.
@@ -56,7 +56,7 @@ type WatchSnapshot struct {
 	// Revision is the latest revision up to which all changes are known, or 0 if there is none yet.
 	Revision int64
 	Member   string
-	State    watchers.State
+	State    feed.State
 }
 
 // WatchOptions say what to watch.
@@ -116,7 +116,7 @@ func newWatch(g *run.Group, e *cluster.Etcd, o WatchOptions, t watchTiming) *Wat
 			w.add(&w.s, e)
 		}
 	}
-	w.s.State = watchers.State{Phase: watchers.Connecting, Since: time.Now()}
+	w.s.State = feed.State{Phase: feed.Connecting, Since: time.Now()}
 	w.group.Go(fmt.Sprintf("etcd: watch of %q", o.Key), w.run)
 	return w
 }
@@ -187,18 +187,18 @@ func (w *Watch) failed(m *cluster.Member, err error) {
 	w.change(func(s *WatchSnapshot) {
 		text := fmt.Sprintf("watch on etcd %s: %s", m.Endpoint, why(err, w.timing.quiet+w.timing.hung))
 		if errors.Is(err, rpctypes.ErrPermissionDenied) || errors.Is(err, cluster.ErrReadOnly) {
-			s.State = watchers.State{Phase: watchers.Denied, Since: time.Now(), Verb: "watch", Resource: "etcd keys", Why: text}
+			s.State = feed.State{Phase: feed.Denied, Since: time.Now(), Verb: "watch", Resource: "etcd keys", Why: text}
 			return
 		}
 		since := s.State.Since
-		if s.State.Phase == watchers.Live {
+		if s.State.Phase == feed.Live {
 			since = time.Now()
 		}
-		phase := watchers.Stale
+		phase := feed.Stale
 		if s.Revision == 0 {
-			phase = watchers.Connecting
+			phase = feed.Connecting
 		}
-		s.State = watchers.State{Phase: phase, Since: since, Why: text}
+		s.State = feed.State{Phase: phase, Since: since, Why: text}
 	})
 }
 
@@ -322,8 +322,8 @@ func (w *Watch) take(m *cluster.Member, r clientv3.WatchResponse) error {
 	}
 	w.change(func(s *WatchSnapshot) {
 		now := time.Now()
-		if s.State.Phase != watchers.Live {
-			s.State = watchers.State{Phase: watchers.Live, Since: now}
+		if s.State.Phase != feed.Live {
+			s.State = feed.State{Phase: feed.Live, Since: now}
 		}
 		s.Member = m.Endpoint
 		for _, ev := range r.Events {

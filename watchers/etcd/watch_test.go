@@ -10,7 +10,7 @@ import (
 
 	"fathom/internal/run"
 	"fathom/internal/testutil/testetcd"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func startWatch(t *testing.T, o WatchOptions, servers ...*testetcd.Server) *Watch {
@@ -42,7 +42,7 @@ func (w *Watch) wait(t *testing.T, what string, ok func(*WatchSnapshot) bool) *W
 	}
 }
 
-func live(s *WatchSnapshot) bool { return s.State.Phase == watchers.Live }
+func live(s *WatchSnapshot) bool { return s.State.Phase == feed.Live }
 
 func TestWatch(t *testing.T) {
 	s := testetcd.Start(t)
@@ -102,7 +102,7 @@ func TestWatchSurvivesSilenceAndCompaction(t *testing.T) {
 	}
 	// Neither answers: the state says so, and what was seen stays.
 	b.Hang()
-	got = w.wait(t, "stale", func(s *WatchSnapshot) bool { return s.State.Phase == watchers.Stale })
+	got = w.wait(t, "stale", func(s *WatchSnapshot) bool { return s.State.Phase == feed.Stale })
 	if len(got.Events) != 1 || !strings.Contains(got.State.Why, "watch on etcd http://") {
 		t.Errorf("with both silent: %+v", got)
 	}
@@ -154,7 +154,7 @@ func TestWatchGoesOnWhereNothingHappens(t *testing.T) {
 	s.Set("/k", "2")
 	w.wait(t, "the change", func(s *WatchSnapshot) bool { return len(s.Events) == 1 })
 	s.Hang()
-	w.wait(t, "stale", func(s *WatchSnapshot) bool { return s.State.Phase == watchers.Stale })
+	w.wait(t, "stale", func(s *WatchSnapshot) bool { return s.State.Phase == feed.Stale })
 }
 
 // A cluster that was restored has less than what was told: the watch would wait until it has as much again, and miss what happens until then.
@@ -182,7 +182,7 @@ func TestWatchIsRefused(t *testing.T) {
 	s := testetcd.Start(t)
 	s.Refuse(rpctypes.ErrGRPCPermissionDenied)
 	w := startWatch(t, WatchOptions{Prefix: true}, s)
-	w.wait(t, "denied", func(s *WatchSnapshot) bool { return s.State.Phase == watchers.Denied && s.State.Verb == "watch" })
+	w.wait(t, "denied", func(s *WatchSnapshot) bool { return s.State.Phase == feed.Denied && s.State.Verb == "watch" })
 	s.Refuse(nil)
 	w.wait(t, "the watch", live)
 	s.Set("anything", "x")

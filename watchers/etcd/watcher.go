@@ -17,7 +17,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // Snapshot is an immutable snapshot of the members of an etcd cluster.
@@ -30,7 +30,7 @@ type Snapshot struct {
 	Timeline []Leadership
 	// OurCert is our client certificate for etcd. Its NotAfter is zero if there is none.
 	OurCert Certificate
-	State   watchers.State
+	State   feed.State
 	At      time.Time // when it was built
 	// Polled is set once every member has responded or timed out at least once, including those from the member list.
 	Polled bool
@@ -70,7 +70,7 @@ var usual = timing{
 	probe: 2 * time.Second, probeTimeout: 1500 * time.Millisecond,
 	metrics: 5 * time.Second, metricsTimeout: 3 * time.Second, certs: 10 * time.Minute, house: time.Minute,
 	calmProbe: 10 * time.Second, calmMetrics: 15 * time.Second, attention: 10 * time.Second,
-	list: 10 * time.Second, behind: 50 * time.Millisecond, publish: watchers.MinPublish,
+	list: 10 * time.Second, behind: 50 * time.Millisecond, publish: feed.MinPublish,
 }
 
 // Watcher polls the members of one etcd cluster.
@@ -92,7 +92,7 @@ func newWatcher(g *run.Group, e *cluster.Etcd, t timing) *Watcher {
 	now := time.Now()
 	w := &Watcher{etcd: e, group: g.Child(), timing: t, started: now, model: newModel(now), dirty: make(chan struct{}, 1)}
 	w.attention.span, w.attention.looked = t.attention, now
-	w.cur.Store(&Snapshot{At: now, State: watchers.State{Phase: watchers.Connecting, Since: now}})
+	w.cur.Store(&Snapshot{At: now, State: feed.State{Phase: feed.Connecting, Since: now}})
 	w.adopt()
 	w.group.Go("etcd: snapshots", w.publish)
 	w.group.Go("etcd: compaction and our certificate", w.keepHouse)

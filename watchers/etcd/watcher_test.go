@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fathom/internal/run"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 func TestWatcherHealthy(t *testing.T) {
@@ -27,7 +27,7 @@ func TestWatcherHealthy(t *testing.T) {
 	if q.Voters != 3 || q.Reachable != 3 || q.CanLose != 1 || q.Leader != 1 || q.LeaderName != "etcd-1" || q.Term != 4 || q.LeaderSince.IsZero() || q.Changes != 0 {
 		t.Errorf("quorum %+v", q)
 	}
-	if s.State.Phase != watchers.Live || len(s.Findings) != 0 || !s.Polled || s.ClusterID != 0xc1 {
+	if s.State.Phase != feed.Live || len(s.Findings) != 0 || !s.Polled || s.ClusterID != 0xc1 {
 		t.Errorf("state %+v, findings %+v, polled %v, cluster %x", s.State, s.Findings, s.Polled, s.ClusterID)
 	}
 }
@@ -177,14 +177,14 @@ func TestWatcherNothingAnswers(t *testing.T) {
 	if len(s.Members) != 1 || s.Members[0].ID() != "http://"+f.members[0].addr || s.Members[0].Role != Unreachable || len(s.Members[0].Errors) == 0 {
 		t.Errorf("members %+v", s.Members)
 	}
-	if s.State.Phase != watchers.Connecting || s.State.Why == "" || s.Quorum.Has {
+	if s.State.Phase != feed.Connecting || s.State.Why == "" || s.Quorum.Has {
 		t.Errorf("state %+v, quorum %+v", s.State, s.Quorum)
 	}
 	f.members[0].start()
 	eventually(t, w, "it answers", allUp(1))
 	f.members[0].stop()
 	s = eventually(t, w, "stale", func(s *Snapshot) string {
-		if s.State.Phase != watchers.Stale {
+		if s.State.Phase != feed.Stale {
 			return fmt.Sprintf("%+v", s.State)
 		}
 		return ""
@@ -309,7 +309,7 @@ func TestWatcherPublishesNotTooOften(t *testing.T) {
 	g := run.NewGroup(t.Context(), nil)
 	defer g.Stop()
 	w := newWatcher(g, first.Etcd(), slow)
-	if s := w.Snapshot(); s == nil || s.State.Phase != watchers.Connecting {
+	if s := w.Snapshot(); s == nil || s.State.Phase != feed.Connecting {
 		t.Errorf("the first snapshot: %+v", s)
 	}
 	began := eventually(t, w, "the first", func(s *Snapshot) string {

@@ -21,6 +21,7 @@ import (
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // commandCatalog returns a catalog of all views, with a cluster that has some pods, and resources with the same names as views.
@@ -123,7 +124,7 @@ func TestArgumentsAreCompleted(t *testing.T) {
 		}
 		p.Open()
 		t.Cleanup(p.Close)
-		for end := time.Now().Add(time.Minute); !p.Sync() || p.State().Phase != watchers.Live; time.Sleep(time.Millisecond) {
+		for end := time.Now().Add(time.Minute); !p.Sync() || p.State().Phase != feed.Live; time.Sleep(time.Millisecond) {
 			if time.Now().After(end) {
 				t.Fatalf("%s are not read: %+v", view, p.State())
 			}

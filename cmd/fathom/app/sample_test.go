@@ -9,6 +9,7 @@ import (
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // restartsView lists nodes by the restarts of their pods. It is the example in docs/adding.md.
@@ -39,9 +40,9 @@ func newRestarts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return kube.NewResource(env, r, k, false)
 }
 
-var podsByNode = watchers.Relation{Key: watchers.Key{GVR: watchers.Pods()}, Owners: func(r watchers.Row) []string { return []string{"/" + r.(*watchers.PodRow).Node} }}
+var podsByNode = watchers.Relation{Key: watchers.Key{GVR: watchers.Pods()}, Owners: func(r feed.Row) []string { return []string{"/" + r.(*watchers.PodRow).Node} }}
 
-func restartsOf(r watchers.Row, related [][]watchers.Row) watchers.Row {
+func restartsOf(r feed.Row, related [][]feed.Row) feed.Row {
 	out := &restartsRow{NodeRow: r.(*watchers.NodeRow)}
 	for _, p := range related[0] {
 		pod := p.(*watchers.PodRow)

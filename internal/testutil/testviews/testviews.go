@@ -17,7 +17,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/feed"
 )
 
 // CarryOut runs a command of a pane and those that follow from it. It returns the message for the screen, if there is
@@ -48,7 +48,7 @@ func Frame(p pane.Pane, w, h int) string {
 var Now = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
 
 // Live returns the state of a source that responds.
-func Live() watchers.State { return watchers.State{Phase: watchers.Live} }
+func Live() feed.State { return feed.State{Phase: feed.Live} }
 
 // Rendered returns what a pane draws, with the theme's control sequences.
 func Rendered(p pane.Pane, th *theme.Theme, w, h int) string {

@@ -1,4 +1,4 @@
-package watchers
+package feed
 
 import (
 	"context"
@@ -15,7 +15,7 @@ func TestStaticSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := run.NewGroup(context.Background(), nil)
 		defer g.Stop()
-		b := NewBoard(g)
+		b := NewStaticSource(g)
 		f := b.Open(Query{Match: func(r Row) bool { return r.GetName() != "c" }})
 		defer f.Close()
 		want := func(state Phase, rows string) {

@@ -1,4 +1,4 @@
-package watchers
+package feed
 
 import (
 	"maps"
@@ -20,16 +20,16 @@ type Store struct {
 	columns []TableColumn
 	next    []TableColumn // from the list that is arriving, while the rows are still those of the previous one; nil otherwise
 	synced  bool
-	subs    map[*subscription]struct{}
+	subs    map[*Subscription]struct{}
 	indexes map[Index]*index // those that queries use
 
-	same     func(old, row Row) bool // whether a row of a new list equals the old one; replace needs it
-	onSync   func(rows int)          // called when a complete list has arrived
-	onChange func()                  // called when a row was added, replaced or removed
+	Same     func(old, row Row) bool // whether a row of a new list equals the old one; replace needs it
+	OnSync   func(rows int)          // called when a complete list has arrived
+	OnChange func()                  // called when a row was added, replaced or removed
 }
 
-// subscription is what one builder has not seen yet. Its fields are guarded by the store's lock.
-type subscription struct {
+// Subscription is what one builder has not seen yet. Its fields are guarded by the store's lock.
+type Subscription struct {
 	wake    chan struct{}
 	within  Within         // the rows that it subscribes to
 	changed map[string]Row // rows that were added, replaced or removed, as the builder last saw them; nil if they are new to it
@@ -45,19 +45,19 @@ type take struct {
 	before map[string]Row
 }
 
-func (s *subscription) poke() {
+func (s *Subscription) poke() {
 	select {
 	case s.wake <- struct{}{}:
 	default:
 	}
 }
 
-func newStore() *Store {
-	return &Store{rows: map[string]Row{}, subs: map[*subscription]struct{}{}}
+func NewStore() *Store {
+	return &Store{rows: map[string]Row{}, subs: map[*Subscription]struct{}{}}
 }
 
-func (s *Store) subscribe(wake chan struct{}, within Within) *subscription {
-	sub := &subscription{wake: wake, within: within, changed: map[string]Row{}, all: true}
+func (s *Store) Subscribe(wake chan struct{}, within Within) *Subscription {
+	sub := &Subscription{wake: wake, within: within, changed: map[string]Row{}, all: true}
 	s.mu.Lock()
 	s.subs[sub] = struct{}{}
 	if within.Index != nil {
@@ -68,7 +68,7 @@ func (s *Store) subscribe(wake chan struct{}, within Within) *subscription {
 	return sub
 }
 
-func (s *Store) unsubscribe(sub *subscription) {
+func (s *Store) Unsubscribe(sub *Subscription) {
 	s.mu.Lock()
 	delete(s.subs, sub)
 	if x := s.indexes[sub.within.Index]; x != nil && !sub.closed {
@@ -80,13 +80,13 @@ func (s *Store) unsubscribe(sub *subscription) {
 	s.mu.Unlock()
 }
 
-func (s *Store) put(row Row) {
+func (s *Store) Put(row Row) {
 	s.mu.Lock()
 	s.setLocked(row.ID(), row)
 	s.mu.Unlock()
 }
 
-func (s *Store) remove(row Row) {
+func (s *Store) Remove(row Row) {
 	s.mu.Lock()
 	s.removeLocked(row.ID())
 	s.mu.Unlock()
@@ -118,8 +118,8 @@ func (s *Store) removeLocked(id string) {
 // touch notifies the builders that a row has changed. old is nil for a new row, and row is nil for a removed one. The
 // caller holds the lock.
 func (s *Store) touch(id string, old, row Row) {
-	if s.onChange != nil {
-		s.onChange()
+	if s.OnChange != nil {
+		s.OnChange()
 	}
 	for sub := range s.subs {
 		if sub.all {
@@ -143,17 +143,17 @@ func (s *Store) touch(id string, old, row Row) {
 	}
 }
 
-// replace replaces all rows in one step, so that nobody sees an empty store in between. Rows that are unchanged, as
+// Replace replaces all rows in one step, so that nobody sees an empty store in between. Rows that are unchanged, as
 // most are after a lost connection, do not count as changes.
-func (s *Store) replace(list []Row) {
-	s.swap(byID(list), s.same)
-	if s.onSync != nil {
-		s.onSync(len(list))
+func (s *Store) Replace(list []Row) {
+	s.swap(byID(list), s.Same)
+	if s.OnSync != nil {
+		s.OnSync(len(list))
 	}
 }
 
-// replaceRows is like replace, but for computed rows, which may differ even if their object has not changed.
-func (s *Store) replaceRows(list []Row) {
+// ReplaceRows is like replace, but for computed rows, which may differ even if their object has not changed.
+func (s *Store) ReplaceRows(list []Row) {
 	s.swap(byID(list), func(Row, Row) bool { return false })
 }
 
@@ -190,8 +190,8 @@ func (s *Store) swap(rows map[string]Row, same func(old, row Row) bool) {
 	s.pokeLocked()
 }
 
-// change removes some rows, and adds or replaces others, in one step.
-func (s *Store) change(gone []string, fresh []Row) {
+// Change removes some rows, and adds or replaces others, in one step.
+func (s *Store) Change(gone []string, fresh []Row) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, id := range gone {
@@ -216,8 +216,8 @@ func (s *Store) touchAll() {
 	}
 }
 
-// pokeAll wakes the builders because the source's state has changed.
-func (s *Store) pokeAll() {
+// PokeAll wakes the builders because the source's state has changed.
+func (s *Store) PokeAll() {
 	s.mu.RLock()
 	for sub := range s.subs {
 		sub.poke()
@@ -225,9 +225,9 @@ func (s *Store) pokeAll() {
 	s.mu.RUnlock()
 }
 
-// preview adds a row from a list that is still arriving to a store that has never been complete, so that there is
+// Preview adds a row from a list that is still arriving to a store that has never been complete, so that there is
 // something to see while fifty thousand pods load. replace corrects it later.
-func (s *Store) preview(row Row) {
+func (s *Store) Preview(row Row) {
 	s.mu.Lock()
 	if !s.synced {
 		s.setLocked(row.ID(), row)
@@ -235,9 +235,9 @@ func (s *Store) preview(row Row) {
 	s.mu.Unlock()
 }
 
-// setColumns sets the columns of a list that is about to arrive. The current rows keep theirs until replace, so that no
+// SetColumns sets the columns of a list that is about to arrive. The current rows keep theirs until replace, so that no
 // cell appears under the wrong title.
-func (s *Store) setColumns(c []TableColumn) {
+func (s *Store) SetColumns(c []TableColumn) {
 	s.mu.Lock()
 	if s.next = c; !s.synced {
 		s.columnsLocked()
@@ -254,22 +254,22 @@ func (s *Store) columnsLocked() {
 	s.next = nil
 }
 
-// count returns the number of rows.
-func (s *Store) count() int {
+// Count returns the number of rows.
+func (s *Store) Count() int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return len(s.rows)
 }
 
-// row returns a row by its ID, or nil.
-func (s *Store) row(id string) Row {
+// Row returns a row by its ID, or nil.
+func (s *Store) Row(id string) Row {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.rows[id]
 }
 
-// all returns every row, in no particular order.
-func (s *Store) all() []Row {
+// All returns every row, in no particular order.
+func (s *Store) All() []Row {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.allLocked()
@@ -280,7 +280,7 @@ func (s *Store) allLocked() []Row {
 }
 
 // rowAt returns a row as it was at the subscriber's seq-th take. known is false if that is too long ago.
-func (s *Store) rowAt(sub *subscription, seq uint64, id string) (r Row, known bool) {
+func (s *Store) rowAt(sub *Subscription, seq uint64, id string) (r Row, known bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	switch {
@@ -303,36 +303,36 @@ func (s *Store) rowAt(sub *subscription, seq uint64, id string) (r Row, known bo
 }
 
 // change is a row before and after a change. Either is nil if there was none.
-type change struct{ before, after Row }
+type change struct{ Before, After Row }
 
-// delta is what a builder takes from a store.
-type delta struct {
-	full    bool
-	rows    []Row    // if full: all rows
-	changes []change // if not full: what has changed
+// Delta is what a builder takes from a store.
+type Delta struct {
+	Full    bool
+	Rows    []Row    // if full: all rows
+	Changes []change // if not full: what has changed
 	seq     uint64
 	total   int
 	columns []TableColumn
 }
 
-func (d *delta) empty() bool { return !d.full && len(d.changes) == 0 }
+func (d *Delta) Empty() bool { return !d.Full && len(d.Changes) == 0 }
 
-// take returns what has changed for a subscriber since the last call, or all rows if full is true or too much has
+// Take returns what has changed for a subscriber since the last call, or all rows if full is true or too much has
 // changed.
-func (s *Store) take(sub *subscription, full bool) delta {
+func (s *Store) Take(sub *Subscription, full bool) Delta {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d := delta{full: full || sub.all, total: len(s.rows), columns: s.columns}
+	d := Delta{Full: full || sub.all, total: len(s.rows), columns: s.columns}
 	x := s.indexes[sub.within.Index]
 	if x != nil {
 		d.total = len(x.rows[sub.within.Value])
 	}
 	switch {
-	case d.full:
+	case d.Full:
 		if x != nil {
-			d.rows = slices.Clone(x.rows[sub.within.Value])
+			d.Rows = slices.Clone(x.rows[sub.within.Value])
 		} else {
-			d.rows = s.allLocked()
+			d.Rows = s.allLocked()
 		}
 		sub.recent = nil
 		if sub.changed != nil {
@@ -340,10 +340,10 @@ func (s *Store) take(sub *subscription, full bool) delta {
 		}
 		sub.seq++
 	case len(sub.changed) > 0:
-		d.changes = make([]change, 0, len(sub.changed))
+		d.Changes = make([]change, 0, len(sub.changed))
 		for id, before := range sub.changed {
 			if after := sub.within.only(s.rows[id]); before != after {
-				d.changes = append(d.changes, change{before, after})
+				d.Changes = append(d.Changes, change{before, after})
 			}
 		}
 		sub.seq++
@@ -359,8 +359,8 @@ func (s *Store) take(sub *subscription, full bool) delta {
 	return d
 }
 
-// replaceNamespace replaces all rows of one namespace in one step.
-func (s *Store) replaceNamespace(namespace string, list []Row) {
+// ReplaceNamespace replaces all rows of one namespace in one step.
+func (s *Store) ReplaceNamespace(namespace string, list []Row) {
 	rows := byID(list)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -372,15 +372,15 @@ func (s *Store) replaceNamespace(namespace string, list []Row) {
 		}
 	}
 	for id, row := range rows {
-		if old := s.rows[id]; old == nil || !s.same(old, row) {
+		if old := s.rows[id]; old == nil || !s.Same(old, row) {
 			s.setLocked(id, row)
 		}
 	}
 	s.pokeLocked()
 }
 
-// keepNamespaces removes the rows of all other namespaces.
-func (s *Store) keepNamespaces(names []string) {
+// KeepNamespaces removes the rows of all other namespaces.
+func (s *Store) KeepNamespaces(names []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for id, old := range s.rows {

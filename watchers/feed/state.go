@@ -1,4 +1,7 @@
-package watchers
+// Package feed turns rows that change into lists that can be drawn. A change is an O(1) update of a [Store]. For each open
+// [Feed], a builder goroutine publishes immutable snapshots, sorted and filtered, at most one per [MinPublish], which the UI
+// fetches when it draws. The package does not know what the rows stand for.
+package feed
 
 import (
 	"time"
@@ -75,7 +78,7 @@ type Snapshot struct {
 	rows  order
 	total func(a, b Row) int
 	store *Store
-	sub   *subscription
+	sub   *Subscription
 	seq   uint64
 }
 
@@ -127,8 +130,8 @@ func (s *Snapshot) Window(i, n int) (*Snapshot, int) {
 	return &w, i - from
 }
 
-// badness orders phases by how much they affect the result as a whole.
-func badness(p Phase) int {
+// Badness orders phases by how much they affect the result as a whole.
+func Badness(p Phase) int {
 	switch p {
 	case Live:
 		return 0

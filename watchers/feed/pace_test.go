@@ -1,4 +1,4 @@
-package watchers
+package feed
 
 import (
 	"context"
@@ -11,21 +11,21 @@ import (
 func TestSnapshotsAreSpacedAndIdleIsIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		store := newStore()
+		store := NewStore()
 		wake := make(chan struct{}, 1)
-		sub := store.subscribe(wake, Within{})
+		sub := store.Subscribe(wake, Within{})
 		var builds []time.Time
 		done := make(chan struct{})
 		urgent := make(chan struct{}, 1)
 		go func() {
 			defer close(done)
-			pace(ctx, 100*time.Millisecond, wake, urgent, func() {
-				store.take(sub, false)
+			Pace(ctx, 100*time.Millisecond, wake, urgent, func() {
+				store.Take(sub, false)
 				builds = append(builds, time.Now())
 			})
 		}()
 		for i := range 1000 { // a thousand events in one second
-			store.put(&item{id: fmt.Sprint(i)})
+			store.Put(&item{id: fmt.Sprint(i)})
 			<-time.After(time.Millisecond)
 		}
 		<-time.After(time.Second)

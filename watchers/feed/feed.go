@@ -1,4 +1,4 @@
-package watchers
+package feed
 
 import (
 	"context"
@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Feed is a sorted and filtered list of rows: of one resource ([Hub.Open]), computed from several resources
-// ([Hub.Join]), or set by a poller ([Board.Open]). Its builder goroutine publishes snapshots; reading the latest one is
+// Feed is a sorted and filtered list of rows: of one resource (watchers.Hub.Open), computed from several resources
+// (watchers.Hub.Join), or set by a poller ([StaticSource.Open]). Its builder goroutine publishes snapshots; reading the latest one is
 // an atomic load.
 type Feed struct {
 	store   *Store
@@ -18,7 +18,7 @@ type Feed struct {
 	few     func() bool // reports whether the caller may build synchronously, because there are few rows; nil: never
 	wake    chan struct{}
 	asked   chan struct{} // signals a new query, which is built at once
-	sub     *subscription
+	sub     *Subscription
 	cur     atomic.Pointer[Snapshot]
 
 	mu      sync.Mutex
@@ -38,21 +38,21 @@ type Feed struct {
 	sort     string     // Query.Sort of that order
 }
 
-// newFeed opens a feed of a store. start runs the builder in a goroutine, once it is needed, and returns a function
+// New opens a feed of a store. start runs the builder in a goroutine, once it is needed, and returns a function
 // that stops it.
-func newFeed(store *Store, q Query, min time.Duration, state func() State, release func(), start func(func(context.Context)) context.CancelFunc) *Feed {
+func New(store *Store, q Query, min time.Duration, state func() State, release func(), start func(func(context.Context)) context.CancelFunc) *Feed {
 	f := &Feed{store: store, state: state, release: release, min: min, query: q, start: start, wake: make(chan struct{}, 1), asked: make(chan struct{}, 1)}
 	first := &Snapshot{Tag: q.Tag, State: state(), At: time.Now()}
 	if first.State.Phase == Live { // the source is shared and already live, but this feed has no rows yet
 		first.State = State{Phase: Connecting, Since: first.At}
 	}
 	f.cur.Store(first)
-	f.sub = store.subscribe(f.wake, q.Within)
+	f.sub = store.Subscribe(f.wake, q.Within)
 	return f
 }
 
-// begin starts the builder and returns f.
-func (f *Feed) begin() *Feed {
+// Begin starts the builder and returns f.
+func (f *Feed) Begin() *Feed {
 	f.begun.Do(func() {
 		f.asked <- struct{}{} // if the store already has rows, show them at once
 		f.stop = f.start(f.run)
@@ -64,17 +64,17 @@ func (f *Feed) begin() *Feed {
 func (f *Feed) Snapshot() *Snapshot { return f.cur.Load() }
 
 // SetQuery changes which rows are shown and in what order. The next snapshot is built at once and carries the query's
-// Tag. On a board with few rows, it is ready when SetQuery returns.
+// Tag. On a static source with few rows, it is ready when SetQuery returns.
 func (f *Feed) SetQuery(q Query) {
 	f.mu.Lock()
 	f.query = q
 	f.qgen++
 	f.mu.Unlock()
 	if f.few != nil && f.few() {
-		f.build()
+		f.Build()
 		return
 	}
-	f.begin()
+	f.Begin()
 	select {
 	case f.asked <- struct{}{}:
 	default:
@@ -111,17 +111,17 @@ func (f *Feed) Close() {
 		f.closed = true
 		f.answeredLocked()
 		f.mu.Unlock()
-		f.store.unsubscribe(f.sub)
+		f.store.Unsubscribe(f.sub)
 		f.release()
 	})
 }
 
 func (f *Feed) run(ctx context.Context) {
-	pace(ctx, f.min, f.wake, f.asked, f.build)
+	Pace(ctx, f.min, f.wake, f.asked, f.Build)
 }
 
-// pace calls build after wake, at most once per interval min, and immediately after urgent.
-func pace[T any](ctx context.Context, min time.Duration, wake <-chan struct{}, urgent <-chan T, build func()) {
+// Pace calls build after wake, at most once per interval min, and immediately after urgent.
+func Pace[T any](ctx context.Context, min time.Duration, wake <-chan struct{}, urgent <-chan T, build func()) {
 	var last time.Time
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -150,9 +150,9 @@ func pace[T any](ctx context.Context, min time.Duration, wake <-chan struct{}, u
 	}
 }
 
-// build publishes the next snapshot. The cost depends on how many rows have changed. Only a new filter looks at every
+// Build publishes the next snapshot. The cost depends on how many rows have changed. Only a new filter looks at every
 // row, and only a new order sorts.
-func (f *Feed) build() {
+func (f *Feed) Build() {
 	f.building.Lock()
 	defer f.building.Unlock()
 	f.mu.Lock()
@@ -165,8 +165,8 @@ func (f *Feed) build() {
 	requery := f.built != qgen || prev.Gen == 0
 	resort := prev.Gen == 0 || f.built != qgen && (q.Sort == "" || q.Sort != f.sort)
 	state := f.state() // read before taking the rows: if it is live, all rows are there
-	d := f.store.take(f.sub, resort)
-	if d.empty() && state == prev.State && !requery {
+	d := f.store.Take(f.sub, resort)
+	if d.Empty() && state == prev.State && !requery {
 		return
 	}
 	next := &Snapshot{
@@ -177,21 +177,21 @@ func (f *Feed) build() {
 		next.total = q.total()
 	}
 	switch {
-	case d.full:
-		f.sorted, f.sort = q.sorted(d.rows), q.Sort
+	case d.Full:
+		f.sorted, f.sort = q.sorted(d.Rows), q.Sort
 		next.rows = filterOrder(f.sorted, q.Match)
 	case requery:
-		f.sorted = amend(f.sorted, d.changes, next.total, nil)
+		f.sorted = amend(f.sorted, d.Changes, next.total, nil)
 		if q.Narrows != "" && q.Narrows == prev.Tag {
-			next.rows = filterOrder(amend(prev.rows, d.changes, next.total, q.Match), q.Match)
+			next.rows = filterOrder(amend(prev.rows, d.Changes, next.total, q.Match), q.Match)
 		} else {
 			next.rows = filterOrder(f.sorted, q.Match)
 		}
-	case len(d.changes) > 0:
-		f.sorted = amend(f.sorted, d.changes, next.total, nil)
+	case len(d.Changes) > 0:
+		f.sorted = amend(f.sorted, d.Changes, next.total, nil)
 		next.rows = f.sorted
 		if q.Match != nil {
-			next.rows = amend(prev.rows, d.changes, next.total, q.Match)
+			next.rows = amend(prev.rows, d.Changes, next.total, q.Match)
 		}
 	}
 	f.built = qgen
@@ -224,11 +224,11 @@ func amend(o order, changes []change, total func(a, b Row) int, match func(Row) 
 	}
 	e := o.edit(total)
 	for _, c := range changes {
-		after := c.after
+		after := c.After
 		if after != nil && match != nil && !match(after) {
 			after = nil
 		}
-		e.change(c.before, after)
+		e.change(c.Before, after)
 	}
 	return e.order()
 }

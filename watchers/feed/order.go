@@ -1,4 +1,4 @@
-package watchers
+package feed
 
 import (
 	"cmp"
@@ -95,8 +95,8 @@ func (k SortKey) Compare(other SortKey) int {
 	return strings.Compare(k.Text, other.Text)
 }
 
-// compareDefault sorts rows by namespace, then name.
-func compareDefault(a, b Row) int {
+// CompareDefault sorts rows by namespace, then name.
+func CompareDefault(a, b Row) int {
 	if c := strings.Compare(a.GetNamespace(), b.GetNamespace()); c != 0 {
 		return c
 	}
@@ -113,7 +113,7 @@ func (q *Query) total() func(a, b Row) int {
 					return q.sign(c)
 				}
 			}
-			return compareDefault(a, b)
+			return CompareDefault(a, b)
 		}
 	}
 	return func(a, b Row) int {

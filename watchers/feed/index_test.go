@@ -1,4 +1,4 @@
-package watchers
+package feed
 
 import "testing"
 
@@ -17,15 +17,15 @@ type byName struct{}
 func (byName) Values(r Row) []string { return []string{r.GetName()} }
 
 func TestIndexEndsWithItsLastQuery(t *testing.T) {
-	store := newStore()
-	store.put(&item{id: "a"})
-	first, second := store.subscribe(nil, Within{byName{}, "a"}), store.subscribe(nil, Within{byName{}, "b"})
-	store.unsubscribe(first)
-	store.unsubscribe(first)
+	store := NewStore()
+	store.Put(&item{id: "a"})
+	first, second := store.Subscribe(nil, Within{byName{}, "a"}), store.Subscribe(nil, Within{byName{}, "b"})
+	store.Unsubscribe(first)
+	store.Unsubscribe(first)
 	if len(store.indexes) != 1 {
 		t.Fatalf("%d indexes, although one is in use", len(store.indexes))
 	}
-	store.unsubscribe(second)
+	store.Unsubscribe(second)
 	if len(store.indexes) != 0 {
 		t.Errorf("%d indexes are left that nobody uses", len(store.indexes))
 	}
