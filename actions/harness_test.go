@@ -53,7 +53,7 @@ func newRig(t *testing.T, s servers) *rig {
 	t.Cleanup(c.Close)
 	j := journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl"))
 	r := NewRunner(c, j, "test")
-	r.verifyFor = 300 * time.Millisecond // a busy machine takes 50 for one look
+	r.VerifyFor = 300 * time.Millisecond // a busy machine takes 50 for one look
 	return &rig{Runner: r, t: t, cluster: c, journal: j}
 }
 

@@ -211,7 +211,7 @@ func TestAnswers(t *testing.T) {
 			}
 			r := newRig(t, servers{api: api})
 			if tc.want == Unknown { // it takes all of the time, and must have read once in it
-				r.verifyFor = time.Second
+				r.VerifyFor = time.Second
 			}
 			o := r.act("objects.delete", "", podTarget())
 			if o.Status != tc.want {
@@ -272,9 +272,9 @@ func TestLostAnswers(t *testing.T) {
 			api.mu.Lock()
 			api.mutate = lose(t, tc.effect)
 			api.mu.Unlock()
-			r.verifyFor = 20 * time.Second // it ends with the first clear finding
+			r.VerifyFor = 20 * time.Second // it ends with the first clear finding
 			if tc.want == Unknown {
-				r.verifyFor = time.Second // and without one it takes all of it
+				r.VerifyFor = time.Second // and without one it takes all of it
 			}
 			o := r.act(tc.id, tc.input, tc.target)
 			if o.Status != tc.want {

@@ -371,7 +371,7 @@ func TestCutConnections(t *testing.T) {
 			etcd.cut = tc.method
 			target := tc.prepare(etcd)
 			r := newRig(t, servers{etcd: etcd})
-			r.verifyFor = 20 * time.Second
+			r.VerifyFor = 20 * time.Second
 			o := r.act(tc.id, tc.input, target)
 			said := o.Message
 			for _, s := range o.Steps {

@@ -25,8 +25,8 @@ type Runner struct {
 	cluster *cluster.Cluster
 	journal *journal.Journal
 	version string
-	// verifyFor is how long to check what happened after an answer was lost.
-	verifyFor time.Duration
+	// VerifyFor is how long to check what happened after an answer was lost.
+	VerifyFor time.Duration
 
 	mu           sync.Mutex
 	exclusive    string // the exclusive action that is running, if any
@@ -39,7 +39,7 @@ type Runner struct {
 
 // NewRunner returns a runner for a cluster. version is fathom's own, for the journal.
 func NewRunner(c *cluster.Cluster, j *journal.Journal, version string) *Runner {
-	return &Runner{cluster: c, journal: j, version: version, verifyFor: verifyFor}
+	return &Runner{cluster: c, journal: j, version: version, VerifyFor: verifyFor}
 }
 
 // Done returns what fathom has done to an object according to the journal, oldest first.
@@ -418,7 +418,7 @@ func (r *Runner) perform(ctx context.Context, a Action, req Request) Outcome {
 	if !v.ambiguous {
 		return Outcome{Status: v.status, Message: v.message, cause: err}
 	}
-	verifyCtx, cancel := verifying(ctx, r.verifyFor)
+	verifyCtx, cancel := verifying(ctx, r.VerifyFor)
 	defer cancel()
 	lost := silence(a, err)
 	found, text, unread := a.Verify(verifyCtx, r.cluster, req)

@@ -53,10 +53,11 @@ type Space struct {
 
 // SpaceScans keeps the last scan while the program runs, to compare the next one with it.
 type SpaceScans struct {
-	mu     sync.Mutex
-	last   *Space // the latest scan
-	ended  *Space // the latest scan that was completed
-	custom Pace
+	Pace Pace // if zero, the usual one
+
+	mu    sync.Mutex
+	last  *Space // the latest scan
+	ended *Space // the latest scan that was completed
 }
 
 // Last returns the latest scan, or nil if there was none.
@@ -81,7 +82,7 @@ func (h *SpaceScans) Start(g *run.Group, e *cluster.Etcd, prefix string) *Space 
 	if h.ended != nil && strings.HasPrefix(prefix, h.ended.Prefix) {
 		before = h.ended
 	}
-	h.last = newSpace(g, e, prefix, before, cmp.Or(h.custom, spacePace))
+	h.last = newSpace(g, e, prefix, before, cmp.Or(h.Pace, spacePace))
 	return h.last
 }
 

@@ -1,6 +1,7 @@
 //go:build proof
 
-package schedule
+// Package scheduler compares where fathom says that a pod fits with what the real scheduler does.
+package scheduler
 
 import (
 	"context"
@@ -23,6 +24,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/yaml"
 
+	"fathom/analysis/schedule"
 	"fathom/internal/testutil/testcluster"
 )
 
@@ -74,8 +76,8 @@ func (g *generator) until(n int, what string, next func() string) {
 
 // check compares the verdicts on a pod with what the scheduler does, and returns what it says of a pod that gets no node.
 func (g *generator) check(p *corev1.Pod) string {
-	verdicts := New(g.objects()).Fit(p)
-	fits, node := Fitting(verdicts), g.schedule(p)
+	verdicts := schedule.New(g.objects()).Fit(p)
+	fits, node := schedule.Fitting(verdicts), g.schedule(p)
 	explain := func(what string, args ...any) {
 		spec, _ := yaml.Marshal(p.Spec)
 		all := ""
@@ -99,7 +101,7 @@ func (g *generator) check(p *corev1.Pod) string {
 	return ours
 }
 
-// words are the reasons of this package and those of the scheduler, in the order of its filters.
+// words are the reasons of package schedule and those of the scheduler, in the order of its filters.
 var words = [][]struct{ ours, theirs string }{
 	{{`^cordoned$`, "node(s) were unschedulable"}},
 	{{`^taint `, "node(s) had untolerated taint(s)"}},
@@ -120,7 +122,7 @@ var words = [][]struct{ ours, theirs string }{
 }
 
 // translate returns what the scheduler says if its verdicts are the same. It names the first filter that refuses a node.
-func translate(p *corev1.Pod, vs []Verdict) string {
+func translate(p *corev1.Pod, vs []schedule.Verdict) string {
 	only := "" // the node that the pod names
 	if a := p.Spec.Affinity.NodeAffinity; a != nil {
 		for _, f := range a.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms[0].MatchFields {
@@ -165,7 +167,7 @@ func translate(p *corev1.Pod, vs []Verdict) string {
 }
 
 // objects reads what the scheduler sees.
-func (g *generator) objects() (o Objects) {
+func (g *generator) objects() (o schedule.Objects) {
 	core, storage := g.k.CoreV1(), g.k.StorageV1()
 	o.Nodes = items(g, core.Nodes().List, func(l *corev1.NodeList) []corev1.Node { return l.Items })
 	o.Pods = items(g, core.Pods("").List, func(l *corev1.PodList) []corev1.Pod { return l.Items })
@@ -173,14 +175,14 @@ func (g *generator) objects() (o Objects) {
 	o.Claims = items(g, core.PersistentVolumeClaims("").List, func(l *corev1.PersistentVolumeClaimList) []corev1.PersistentVolumeClaim { return l.Items })
 	o.Volumes = items(g, core.PersistentVolumes().List, func(l *corev1.PersistentVolumeList) []corev1.PersistentVolume { return l.Items })
 	o.Classes = items(g, storage.StorageClasses().List, func(l *storagev1.StorageClassList) []storagev1.StorageClass { return l.Items })
-	o.Drivers = &Drivers{
+	o.Drivers = &schedule.Drivers{
 		List:        items(g, storage.CSIDrivers().List, func(l *storagev1.CSIDriverList) []storagev1.CSIDriver { return l.Items }),
 		Nodes:       items(g, storage.CSINodes().List, func(l *storagev1.CSINodeList) []storagev1.CSINode { return l.Items }),
 		Attachments: items(g, storage.VolumeAttachments().List, func(l *storagev1.VolumeAttachmentList) []storagev1.VolumeAttachment { return l.Items }),
 		Capacities:  items(g, storage.CSIStorageCapacities("").List, func(l *storagev1.CSIStorageCapacityList) []storagev1.CSIStorageCapacity { return l.Items }),
 	}
 	devices := g.k.ResourceV1()
-	o.Devices = &Devices{
+	o.Devices = &schedule.Devices{
 		Classes: items(g, devices.DeviceClasses().List, func(l *resourcev1.DeviceClassList) []resourcev1.DeviceClass { return l.Items }),
 		Slices:  items(g, devices.ResourceSlices().List, func(l *resourcev1.ResourceSliceList) []resourcev1.ResourceSlice { return l.Items }),
 		Claims:  items(g, devices.ResourceClaims("").List, func(l *resourcev1.ResourceClaimList) []resourcev1.ResourceClaim { return l.Items }),

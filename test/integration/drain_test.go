@@ -1,14 +1,12 @@
-//go:build integration
-
-package actions
+package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -18,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"fathom/actions"
 	"fathom/internal/figure"
 )
 
@@ -54,24 +53,28 @@ func testDrain(t *testing.T, s *sandbox) {
 
 	node, err := core.Nodes().Get(t.Context(), "drain-1", metav1.GetOptions{})
 	must(t, err)
-	target := Target{Kind: "Node", Version: "v1", Resource: "nodes", Name: node.Name, UID: string(node.UID)}
-	r := s.runner(t, s.Kubeconfig(), false)
-	f, err := foresee(t.Context(), r.cluster, target)
-	if f == nil {
-		t.Fatal(err)
+	target := actions.Target{Kind: "Node", Version: "v1", Resource: "nodes", Name: node.Name, UID: string(node.UID)}
+	r := s.runner(t)
+	drain := r.Action("nodes.drain")
+	forecast, err := r.Preview(t.Context(), drain, target, "")
+	if refused, ok := errors.AsType[*actions.Refusal](err); !ok || refused.Override == "" {
+		t.Fatalf("the preview does not ask whether the pod and the data may be lost: %v", err)
 	}
-	said := strings.Join(f.lines(), "\n")
+	said := strings.Join(forecast.Lines, "\n")
 	t.Log(said)
 	wantContains(t, said, "7 pods evicted", drainSpace+"/web lets 1 of 3 pods go at a time", drainSpace+"/single never lets its only pod go", drainSpace+"/bare\tis lost",
 		"would be pending: 2 nodes: not enough cpu", "loses its local data")
+	for _, app := range []string{"web", "single", "cache", "big"} {
+		wantContains(t, said, "\n"+drainSpace+"/"+app+"-")
+	}
 
-	c, err := r.Confirm(drain(100*time.Millisecond), "", target)
+	c, err := r.Confirm(drain, "", target)
 	must(t, err)
 	c.Override("lose 1 pod and data")
-	done := make(chan Outcome, 1)
+	done := make(chan actions.Outcome, 1)
 	go func() { done <- r.Run(context.Background(), c, nil)[0] }()
 	eventually(t, "the drain to wait for one budget only", func(context.Context) bool {
-		steps := slices.DeleteFunc(slices.Clone(c.Progress().Steps), func(p StepProgress) bool { return p.Phase != Running })
+		steps := slices.DeleteFunc(slices.Clone(c.Progress().Steps), func(p actions.StepProgress) bool { return p.Phase != actions.Running })
 		return len(steps) == 1 && strings.Contains(steps[0].Title, "/single-") && strings.Contains(steps[0].Doing, "budget single needs 1 healthy")
 	})
 	c.Stop()
@@ -82,26 +85,31 @@ func testDrain(t *testing.T, s *sandbox) {
 	}
 	t.Log(ended)
 	wantContains(t, ended, "is pending: 0/15 nodes are available", "/bare is gone\n", "The disruption budget single")
-	if left := s.podsOf(t, "drain-1", true); o.Status != Stopped || len(left) != 1 || left[0].Labels["app"] != "single" {
+	if left := s.podsOf(t, "drain-1", true); o.Status != actions.Stopped || len(left) != 1 || left[0].Labels["app"] != "single" {
 		t.Errorf("stopped: %s: %s; left %d pods", o.Status, o.Message, len(left))
 	}
 	must(t, s.kube.PolicyV1().PodDisruptionBudgets(drainSpace).Delete(t.Context(), "single", metav1.DeleteOptions{}))
-	if o = r.runAll(drain(100*time.Millisecond), "", target)[0]; o.Status != Done {
+	if o = r.RunAction(drain, "", target); o.Status != actions.Done {
 		t.Errorf("outcome %+v", o)
 	}
 	t.Log(o.Message)
 
 	for _, p := range s.podsOf(t, "", false) {
-		i := slices.IndexFunc(f.leaving, func(l *leaving) bool { return l.pod.Labels["app"] == p.Labels["app"] })
-		switch said := f.leaving[i]; {
-		case said.pending != "" && p.Spec.NodeName != "", said.pending == "" && !slices.Contains(said.to, p.Spec.NodeName):
-			t.Errorf("%s is on %q; the forecast was %v (%s)", p.Name, p.Spec.NodeName, said.to, said.pending)
+		for _, line := range forecast.Lines { // those of one app are alike
+			name, fate, ok := strings.Cut(line, "\t")
+			if !ok || !strings.HasPrefix(name, drainSpace+"/"+p.Labels["app"]+"-") {
+				continue
+			}
+			_, to, _ := strings.Cut(fate, "can go to ")
+			if pending := strings.Contains(fate, "would be pending"); pending != (p.Spec.NodeName == "") || !strings.Contains(to, p.Spec.NodeName) {
+				t.Errorf("%s is on %q; the forecast was: %s", p.Name, p.Spec.NodeName, fate)
+			}
 		}
 	}
 	if now := s.daemons(t); len(stay) == 0 || !slices.Equal(now, stay) {
 		t.Errorf("the pods of DaemonSets were %v, and are %v", stay, now)
 	}
-	if rep := r.journalled(); len(rep.Open) != 0 || strings.Count(r.journalText(), `"verb":"evict"`) != 2*8 {
+	if rep := r.Journalled(); len(rep.Open) != 0 || strings.Count(r.JournalText(), `"verb":"evict"`) != 2*8 {
 		t.Errorf("journal %+v", rep)
 	}
 
@@ -109,12 +117,12 @@ func testDrain(t *testing.T, s *sandbox) {
 	must(t, err)
 	target.Name, target.UID = node.Name, string(node.UID)
 	here := s.podsOf(t, node.Name, false)
-	wantContains(t, r.preview("nodes.taint", "ill:NoExecute", target), figure.Plural(len(here), "pod")+" will be deleted", here[0].Name+"\tis deleted at once")
-	if o = r.act("nodes.taint", "ill:NoExecute", target); o.Status != Done {
+	wantContains(t, r.Previewed("nodes.taint", "ill:NoExecute", target), figure.Plural(len(here), "pod")+" will be deleted", here[0].Name+"\tis deleted at once")
+	if o = r.Act("nodes.taint", "ill:NoExecute", target); o.Status != actions.Done {
 		t.Errorf("outcome %+v", o)
 	}
 	eventually(t, "the pods to leave a node with a taint", func(context.Context) bool { return len(s.podsOf(t, node.Name, false)) == 0 })
-	if o = r.act("nodes.taint", "ill-", target); o.Status != Done {
+	if o = r.Act("nodes.taint", "ill-", target); o.Status != actions.Done {
 		t.Errorf("outcome %+v", o)
 	}
 }
@@ -182,7 +190,7 @@ func (s *sandbox) podsOf(t *testing.T, node string, running bool) []corev1.Pod {
 // daemons returns the UIDs of the pods of DaemonSets on drain-1.
 func (s *sandbox) daemons(t *testing.T) (uids []string) {
 	t.Helper()
-	list, err := s.kube.CoreV1().Pods("").List(t.Context(), podsOn("drain-1"))
+	list, err := s.kube.CoreV1().Pods("").List(t.Context(), metav1.ListOptions{FieldSelector: "spec.nodeName=drain-1"})
 	must(t, err)
 	for _, p := range list.Items {
 		if by := metav1.GetControllerOf(&p); by != nil && by.Kind == "DaemonSet" {

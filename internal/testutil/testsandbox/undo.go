@@ -1,27 +1,29 @@
-//go:build integration
-
-package actions
+package testsandbox
 
 import (
-	"context"
+	_ "embed"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
-	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/yaml"
 
+	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/diff/edits"
+	"fathom/internal/testutil/testcluster"
 )
+
+//go:embed testdata/objects.yaml
+var manyKinds string
 
 // generated are the fields that the API server and the controllers generate. They are different after an object was created again.
 var generated = map[string][]string{
@@ -32,30 +34,25 @@ var generated = map[string][]string{
 	"Deployment": {"metadata.annotations"},
 }
 
-func gvrOf(t Target) schema.GroupVersionResource {
+func gvrOf(t actions.Target) schema.GroupVersionResource {
 	return schema.GroupVersionResource{Group: t.Group, Version: t.Version, Resource: t.Resource}
 }
 
-// testUndo changes objects of many kinds and takes that back, and deletes them and brings them back. An independent client compares
-// each with what it was before.
-func testUndo(t *testing.T, s *sandbox, each int) {
-	r := s.runner(t, s.Kubeconfig(), false)
-	config, err := clientcmd.BuildConfigFromFlags("", s.Kubeconfig())
+// UndoManyKinds changes objects of many kinds and takes that back, and deletes them and brings them back. An independent client compares
+// each with what it was before. It makes the given number of objects of each kind, in the namespace undo.
+func UndoManyKinds(t *testing.T, c *testcluster.Cluster, each int) {
+	r := NewRunner(t, Options(t, c.Kubeconfig(), c.EtcdEnv(t)...))
+	client, err := dynamic.NewForConfig(Config(t, c))
 	must(t, err)
-	config.QPS = -1
-	client, err := dynamic.NewForConfig(config)
-	must(t, err)
-	text, err := os.ReadFile("testdata/objects.yaml")
-	must(t, err)
-	_, err = client.Resource(gvrOf(Target{Version: "v1", Resource: "namespaces"})).Create(t.Context(), &unstructured.Unstructured{Object: map[string]any{
+	_, err = client.Resource(gvrOf(actions.Target{Version: "v1", Resource: "namespaces"})).Create(t.Context(), &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": "undo"}}}, metav1.CreateOptions{})
 	must(t, err)
-	known, err := r.cluster.Kube().Resources(t.Context())
+	known, err := r.Cluster.Kube().Resources(t.Context())
 	must(t, err)
 	differs := map[string]map[string]bool{} // the generated fields by kind
 	objects := 0
 	for n := range each {
-		for doc := range strings.SplitSeq(strings.ReplaceAll(string(text), "NAME", fmt.Sprintf("x%d", n)), "---\n") {
+		for doc := range strings.SplitSeq(strings.ReplaceAll(manyKinds, "NAME", fmt.Sprintf("x%d", n)), "---\n") {
 			o := &unstructured.Unstructured{}
 			data, err := yaml.YAMLToJSON([]byte(doc))
 			must(t, err)
@@ -68,7 +65,7 @@ func testUndo(t *testing.T, s *sandbox, each int) {
 			if i < 0 {
 				t.Fatalf("no resource for %s", o.GetKind())
 			}
-			target := Target{Kind: o.GetKind(), Group: group, Version: version, Resource: known.List[i].Name, Namespace: o.GetNamespace(), Name: o.GetName()}
+			target := actions.Target{Kind: o.GetKind(), Group: group, Version: version, Resource: known.List[i].Name, Namespace: o.GetNamespace(), Name: o.GetName()}
 			objectsOf := client.Resource(gvrOf(target)).Namespace(target.Namespace)
 			made, err := objectsOf.Create(t.Context(), o, metav1.CreateOptions{})
 			must(t, err)
@@ -97,26 +94,28 @@ func testUndo(t *testing.T, s *sandbox, each int) {
 			}
 
 			before := read()
-			labelled := r.act("objects.label", "changed=yes", target)
-			if labelled.Status != Done || read().GetLabels()["changed"] != "yes" {
+			labelled := r.Act("objects.label", "changed=yes", target)
+			if labelled.Status != actions.Done || read().GetLabels()["changed"] != "yes" {
 				t.Errorf("%s: labelled: %+v", target, labelled)
 				continue
 			}
-			if back, err := r.undo(labelled); err != nil || back.Status != Done {
+			if back, err := r.takeBack(labelled); err != nil || back.Status != actions.Done {
 				t.Errorf("%s: label undone: %+v, %v", target, back, err)
 			}
 			same("changed back", before, read())
 
-			deleted := r.act("objects.delete", "", target)
-			if deleted.Status != Done {
+			deleted := r.Act("objects.delete", "", target)
+			if deleted.Status != actions.Done {
 				t.Errorf("%s: deleted: %+v", target, deleted)
 				continue
 			}
-			eventually(t, target.String()+" is gone", func(ctx context.Context) bool {
-				_, err := objectsOf.Get(ctx, target.Name, metav1.GetOptions{})
-				return apierrors.IsNotFound(err)
+			testcluster.Eventually(t, 2*time.Minute, target.String()+" is gone", func() error {
+				if _, err := objectsOf.Get(t.Context(), target.Name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+					return fmt.Errorf("not yet (%v)", err)
+				}
+				return nil
 			})
-			if back, err := r.undo(deleted); err != nil || back.Status != Done {
+			if back, err := r.takeBack(deleted); err != nil || back.Status != actions.Done {
 				t.Errorf("%s: created again: %+v, %v", target, back, err)
 				continue
 			}
@@ -127,12 +126,4 @@ func testUndo(t *testing.T, s *sandbox, each int) {
 		t.Logf("%s: generated anew: %s", kind, strings.Join(slices.Sorted(maps.Keys(differs[kind])), ", "))
 	}
 	t.Logf("%d objects of %d kinds", objects, len(differs))
-
-	// The pods must not run on the nodes of the next test.
-	namespaces := client.Resource(gvrOf(Target{Version: "v1", Resource: "namespaces"}))
-	must(t, namespaces.Delete(t.Context(), "undo", metav1.DeleteOptions{}))
-	eventually(t, "the namespace is gone", func(ctx context.Context) bool {
-		_, err := namespaces.Get(ctx, "undo", metav1.GetOptions{})
-		return apierrors.IsNotFound(err)
-	})
 }

@@ -1,6 +1,7 @@
 //go:build proof
 
-package etcd
+// Package etcdversions proves that fathom reads other versions of etcd.
+package etcdversions
 
 import (
 	"bytes"
@@ -17,6 +18,8 @@ import (
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/internal/testutil/foreign"
+	"fathom/internal/testutil/testcluster"
+	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
 
@@ -79,7 +82,9 @@ func proveEtcd(t *testing.T, server, ctl string) {
 	user = "root:right"
 
 	w, keys := proveOpen(t, client, "right")
-	s := eventually(t, w, "one member", allUp(1))
+	s := eventually(t, w, "one member", func(s *etcd.Snapshot) bool {
+		return len(s.Members) == 1 && s.Quorum.Has && s.Members[0].Reachable && s.Members[0].Name != "" && s.Members[0].Serializable.OK() && s.Members[0].Linearizable.OK()
+	})
 	var want []struct {
 		Status struct {
 			Header struct {
@@ -115,18 +120,31 @@ func proveEtcd(t *testing.T, server, ctl string) {
 	t.Logf("as etcdctl has it: version, member, leader, term, revision, size: %s; %d keys; users %q, roles %q", got, n, a.Users, a.Roles)
 
 	w, _ = proveOpen(t, client, "wrong")
-	s = eventually(t, w, "a refused password", func(s *Snapshot) string {
-		if s.State.Phase != feed.Denied || !strings.Contains(s.State.Why, "does not take this user or password") {
-			return fmt.Sprintf("%+v", s.State)
-		}
-		return ""
+	s = eventually(t, w, "a refused password", func(s *etcd.Snapshot) bool {
+		return s.State.Phase == feed.Denied && strings.Contains(s.State.Why, "does not take this user or password")
 	})
-	if s.Quorum.Lost || found(s, FoundNoQuorum) != nil {
+	if s.Quorum.Lost {
 		t.Errorf("a refused password is a lost quorum: %+v", s.Quorum)
+	}
+	for _, f := range s.Findings {
+		if f.Cause == etcd.FoundNoQuorum {
+			t.Errorf("a refused password is found to be a lost quorum: %+v", f)
+		}
 	}
 }
 
-func proveOpen(t *testing.T, url, password string) (*Watcher, *Keys) {
+func eventually(t *testing.T, w *etcd.Watcher, what string, ok func(*etcd.Snapshot) bool) (s *etcd.Snapshot) {
+	t.Helper()
+	testcluster.Eventually(t, time.Minute, what, func() error {
+		if s = w.Snapshot(); !ok(s) {
+			return fmt.Errorf("%+v", s)
+		}
+		return nil
+	})
+	return s
+}
+
+func proveOpen(t *testing.T, url, password string) (*etcd.Watcher, *etcd.Keys) {
 	t.Helper()
 	env := map[string]string{"ETCDCTL_USER": "root", "ETCDCTL_PASSWORD": password}
 	c, err := cluster.Open(cluster.Options{Etcd: cluster.EtcdOptions{Endpoints: []string{url}, Env: func(k string) string { return env[k] }}})
@@ -136,7 +154,7 @@ func proveOpen(t *testing.T, url, password string) (*Watcher, *Keys) {
 	t.Cleanup(c.Close)
 	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("panic in %s: %v", p.Name, p.Value) })
 	t.Cleanup(g.Stop)
-	return NewWatcher(g, c.Etcd()), NewKeys(c.Etcd())
+	return etcd.NewWatcher(g, c.Etcd()), etcd.NewKeys(c.Etcd())
 }
 
 func freeURL(t *testing.T) string {

@@ -1,53 +1,32 @@
-//go:build integration
-
-package cluster
+package integration
 
 import (
-	"context"
 	"errors"
 	"strings"
 	"testing"
-	"time"
-
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"fathom/internal/testutil/testcluster"
+	"fathom/cluster"
+	"fathom/internal/testutil/testsandbox"
 )
 
-// TestIntegration connects to a real control plane. All parts share one sandbox, because they change nothing.
-func TestIntegration(t *testing.T) {
-	s := testcluster.Start(t, "--seed", "none", "--nodes", "1")
-	t.Run("Doctor", func(t *testing.T) { testDoctor(t, s) })
-	t.Run("Viewer", func(t *testing.T) { testViewer(t, s) })
-	t.Run("ReadOnly", func(t *testing.T) { testReadOnly(t, s) })
-}
-
-// openSandbox connects to the sandbox, and finds etcd by its static pod manifests.
-func openSandbox(t *testing.T, s *testcluster.Cluster, readOnly bool, kubeconfig string) *Cluster {
+// discover connects to the sandbox, and finds etcd by its static pod manifests.
+func (s *sandbox) discover(t *testing.T, readOnly bool, kubeconfig string) *cluster.Cluster {
 	t.Helper()
-	flags := genericclioptions.NewConfigFlags(false)
-	flags.KubeConfig = &kubeconfig
-	c, err := Open(Options{
-		Flags: flags, ReadOnly: readOnly,
-		Etcd: EtcdOptions{HostRoot: s.HostRoot(), Env: func(string) string { return "" }},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	return c
+	o := testsandbox.Options(t, kubeconfig)
+	o.ReadOnly, o.Etcd.HostRoot = readOnly, s.HostRoot()
+	return testsandbox.Open(t, o)
 }
 
-func testDoctor(t *testing.T, s *testcluster.Cluster) {
+func testDoctor(t *testing.T, s *sandbox) {
 	for _, readOnly := range []bool{false, true} {
-		c := openSandbox(t, s, readOnly, s.Kubeconfig())
-		if err := Preflight(t.Context(), c); err != nil {
+		c := s.discover(t, readOnly, s.Kubeconfig())
+		if err := cluster.Preflight(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
-		r := Doctor(t.Context(), c, c.Identity().Namespace)
+		r := cluster.Doctor(t.Context(), c, c.Identity().Namespace)
 		var b strings.Builder
 		if err := r.WriteTable(&b); err != nil {
 			t.Fatal(err)
@@ -85,15 +64,15 @@ func testDoctor(t *testing.T, s *testcluster.Cluster) {
 	}
 }
 
-func testViewer(t *testing.T, s *testcluster.Cluster) {
-	c := openSandbox(t, s, false, s.ViewerKubeconfig())
+func testViewer(t *testing.T, s *sandbox) {
+	c := s.discover(t, false, s.ViewerKubeconfig())
 	for _, q := range []struct {
-		a    Access
+		a    cluster.Access
 		want bool
 	}{
-		{Access{Verb: "list", Resource: "pods"}, true},
-		{Access{Verb: "delete", Resource: "pods"}, false},
-		{Access{Verb: "list", Resource: "secrets"}, false},
+		{cluster.Access{Verb: "list", Resource: "pods"}, true},
+		{cluster.Access{Verb: "delete", Resource: "pods"}, false},
+		{cluster.Access{Verb: "list", Resource: "secrets"}, false},
 	} {
 		d, err := c.Kube().Can(t.Context(), q.a)
 		if err != nil || d.Allowed != q.want {
@@ -102,10 +81,9 @@ func testViewer(t *testing.T, s *testcluster.Cluster) {
 	}
 }
 
-func testReadOnly(t *testing.T, s *testcluster.Cluster) {
-	c := openSandbox(t, s, true, s.Kubeconfig())
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
+func testReadOnly(t *testing.T, s *sandbox) {
+	c := s.discover(t, true, s.Kubeconfig())
+	ctx := t.Context()
 	m := c.Etcd().Members()[0]
 	calls := map[string]func() error{
 		"delete pod": func() error {
@@ -124,7 +102,7 @@ func testReadOnly(t *testing.T, s *testcluster.Cluster) {
 		"grant":       func() error { _, err := m.Client().Grant(ctx, 60); return err },
 	}
 	for name, call := range calls {
-		if err := call(); !errors.Is(err, ErrReadOnly) {
+		if err := call(); !errors.Is(err, cluster.ErrReadOnly) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -1,6 +1,4 @@
-//go:build integration
-
-package check
+package integration
 
 import (
 	"context"
@@ -10,46 +8,19 @@ import (
 	"testing"
 	"time"
 
-	"go.etcd.io/etcd/client/pkg/v3/transport"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
 
-	"fathom/cluster"
-	"fathom/internal/run"
 	"fathom/internal/testutil/testcluster"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/check"
 )
 
-// start opens a sandbox in read-only mode and checks it in more of a hurry than usual.
-func start(t *testing.T, c *testcluster.Cluster) (*Checker, *etcd.Watcher, *clientv3.Client) {
+// startChecker checks a sandbox in read-only mode.
+func startChecker(t *testing.T, c *testcluster.Cluster) (*check.Checker, *etcd.Watcher, *clientv3.Client) {
 	t.Helper()
-	env := map[string]string{}
-	for _, kv := range c.EtcdEnv(t) {
-		k, v, _ := strings.Cut(kv, "=")
-		env[k] = v
-	}
-	cl, err := cluster.Open(cluster.Options{ReadOnly: true, Etcd: cluster.EtcdOptions{Env: func(k string) string { return env[k] }}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(cl.Close)
-	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
-	t.Cleanup(g.Stop)
-	w := etcd.NewWatcher(g, cl.Etcd())
-	quick := usual
-	quick.adopt, quick.progress, quick.retry = 200*time.Millisecond, 500*time.Millisecond, 200*time.Millisecond
-	k := newChecker(g, w, quick)
-
-	cfg, err := transport.TLSInfo{CertFile: env["ETCDCTL_CERT"], KeyFile: env["ETCDCTL_KEY"], TrustedCAFile: env["ETCDCTL_CACERT"]}.ClientConfig()
-	if err != nil {
-		t.Fatal(err)
-	}
-	cli, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(env["ETCDCTL_ENDPOINTS"], ","), TLS: cfg, DialTimeout: 10 * time.Second, Logger: zap.NewNop()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cli.Close() })
-	return k, w, cli
+	g := group(t)
+	w := etcd.NewWatcher(g, readEtcd(t, c))
+	return check.New(g, w), w, c.Etcd(t)
 }
 
 // write makes changes of every sort, transactions too, and compacts at the newest revision now and then, until the context ends.
@@ -78,7 +49,7 @@ func write(ctx context.Context, cli *clientv3.Client) {
 }
 
 // noBreach fails if a guarantee was broken, because the sandbox's etcd keeps all of them.
-func noBreach(t *testing.T, k *Checker) *Live {
+func noBreach(t *testing.T, k *check.Checker) *check.Live {
 	t.Helper()
 	l := k.Live()
 	for _, b := range l.Breaches {
@@ -87,22 +58,23 @@ func noBreach(t *testing.T, k *Checker) *Live {
 	return l
 }
 
-// TestIntegrationCanary watches a real cluster with many changes, while members die and return, and history is
+// TestEtcdCanary watches a real cluster with many changes, while members die and return, and history is
 // compacted. No guarantee may be broken, and all of them have to be checked.
-func TestIntegrationCanary(t *testing.T) {
+func TestEtcdCanary(t *testing.T) {
+	t.Parallel()
 	c := testcluster.Start(t, "--etcd-only")
-	k, w, cli := start(t, c)
+	k, w, cli := startChecker(t, c)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { defer close(done); write(ctx, cli) }()
 	t.Cleanup(func() { cancel(); <-done })
-	watched := func(within time.Duration, what string) {
+	watched := func(what string) {
 		t.Helper()
 		before := map[uint64]uint64{}
 		for _, m := range k.Live().Members {
 			before[m.ID] = m.Events
 		}
-		testcluster.Eventually(t, within, what, func() error {
+		await(t, what, func() error {
 			l := noBreach(t, k)
 			if len(l.Members) != 3 {
 				return fmt.Errorf("%d members are watched", len(l.Members))
@@ -120,7 +92,7 @@ func TestIntegrationCanary(t *testing.T) {
 			return nil
 		})
 	}
-	watched(time.Minute, "all members are watched, and all is checked")
+	watched("all members are watched, and all is checked")
 	for _, m := range k.Live().Members {
 		if !m.HasLate || m.HasDelay {
 			t.Errorf("%+v", m)
@@ -130,11 +102,11 @@ func TestIntegrationCanary(t *testing.T) {
 	leader := w.Snapshot().Quorum.LeaderName
 	c.Run(t, "kill", leader)
 	c.Run(t, "restart", leader)
-	watched(time.Minute, "the watches go on after the leader was killed")
+	watched("the watches go on after the leader was killed")
 	for _, n := range []string{"etcd-1", "etcd-2"} {
 		c.Run(t, "blackhole", n)
 	}
-	testcluster.Eventually(t, time.Minute, "the watches on black holes are given up", func() error {
+	await(t, "the watches on black holes are given up", func() error {
 		for _, m := range k.Live().Members {
 			if m.Watching != (m.Name == "etcd-3") {
 				return fmt.Errorf("%+v", m)
@@ -145,14 +117,15 @@ func TestIntegrationCanary(t *testing.T) {
 	for _, n := range []string{"etcd-1", "etcd-2"} {
 		c.Run(t, "heal", n)
 	}
-	watched(time.Minute, "the watches go on after the black holes")
+	watched("the watches go on after the black holes")
 }
 
-// TestIntegrationHashes compares members that are identical, one that was modified without etcd's knowledge, and a case
+// TestEtcdHashes compares members that are identical, one that was modified without etcd's knowledge, and a case
 // without a majority.
-func TestIntegrationHashes(t *testing.T) {
+func TestEtcdHashes(t *testing.T) {
+	t.Parallel()
 	c := testcluster.Start(t, "--etcd-only")
-	k, w, cli := start(t, c)
+	k, w, cli := startChecker(t, c)
 	for i := range 50 {
 		if _, err := cli.Put(t.Context(), fmt.Sprintf("key%d", i%20), fmt.Sprint(i)); err != nil {
 			t.Fatal(err)
@@ -160,7 +133,7 @@ func TestIntegrationHashes(t *testing.T) {
 	}
 	allUp := func() {
 		t.Helper()
-		testcluster.Eventually(t, time.Minute, "three members that answer", func() error {
+		await(t, "three members that answer", func() error {
 			s := w.Snapshot()
 			for _, m := range s.Members {
 				if !m.Reachable || m.LeaderID == 0 || !m.Linearizable.OK() {
@@ -173,15 +146,15 @@ func TestIntegrationHashes(t *testing.T) {
 			return nil
 		})
 	}
-	compare := func() *HashRun {
+	compare := func() *check.HashRun {
 		t.Helper()
 		if err := k.CompareHashes(); err != nil {
 			t.Fatal(err)
 		}
-		if err := k.CompareHashes(); err != nil && err != ErrRunning { //nolint:errorlint // the sentinel itself
+		if err := k.CompareHashes(); err != nil && err != check.ErrRunning { //nolint:errorlint // the sentinel itself
 			t.Error(err)
 		}
-		testcluster.Eventually(t, time.Minute, "the comparison ends", func() error {
+		await(t, "the comparison ends", func() error {
 			if k.Hash().Running() {
 				return fmt.Errorf("%+v", k.Hash())
 			}
@@ -192,10 +165,10 @@ func TestIntegrationHashes(t *testing.T) {
 	}
 	found := func(want bool) {
 		t.Helper()
-		testcluster.Eventually(t, time.Minute, "the finding", func() error {
+		await(t, "the finding", func() error {
 			has := ""
 			for _, f := range w.Snapshot().Findings {
-				if f.Cause == FoundHash {
+				if f.Cause == check.FoundHash {
 					has = f.Why
 				}
 			}
@@ -206,28 +179,28 @@ func TestIntegrationHashes(t *testing.T) {
 		})
 	}
 	allUp()
-	if r := compare(); r.Verdict != Same || r.Voters != 3 || r.Revision < 50 || !r.Members[2].Leader {
+	if r := compare(); r.Verdict != check.Same || r.Voters != 3 || r.Revision < 50 || !r.Members[2].Leader {
 		t.Fatalf("%+v", r)
 	}
 	found(false)
 
 	c.Run(t, "alter", "etcd-2")
 	allUp()
-	var r *HashRun
-	testcluster.Eventually(t, time.Minute, "every member to tell its hash", func() error { // the restart may not have been noticed yet
+	var r *check.HashRun
+	await(t, "every member to tell its hash", func() error { // the restart may not have been noticed yet
 		r = compare()
 		for _, m := range r.Members {
-			if m.Verdict == Unknown {
+			if m.Verdict == check.Unknown {
 				return errors.New(m.Name + ": " + m.Why)
 			}
 		}
 		return nil
 	})
-	if r.Verdict != Differs || !strings.HasPrefix(r.Text, "etcd-2 does not hold") {
+	if r.Verdict != check.Differs || !strings.HasPrefix(r.Text, "etcd-2 does not hold") {
 		t.Errorf("%+v", r)
 	}
 	for _, m := range r.Members {
-		if (m.Verdict == Differs) != (m.Name == "etcd-2") || m.Verdict == Unknown {
+		if (m.Verdict == check.Differs) != (m.Name == "etcd-2") || m.Verdict == check.Unknown {
 			t.Errorf("%+v", m)
 		}
 	}
@@ -235,7 +208,7 @@ func TestIntegrationHashes(t *testing.T) {
 
 	// Two answer, and they differ: the third one could be on either side.
 	c.Run(t, "stop", "etcd-1")
-	testcluster.Eventually(t, time.Minute, "etcd-1 is frozen and the others have a leader", func() error {
+	await(t, "etcd-1 is frozen and the others have a leader", func() error {
 		s := w.Snapshot()
 		for _, m := range s.Members {
 			if m.Reachable == (m.Name == "etcd-1") || m.Reachable && m.LeaderID == 0 {
@@ -244,7 +217,7 @@ func TestIntegrationHashes(t *testing.T) {
 		}
 		return nil
 	})
-	if r := compare(); r.Verdict != Apart || !strings.Contains(r.Text, "not known who is right") {
+	if r := compare(); r.Verdict != check.Apart || !strings.Contains(r.Text, "not known who is right") {
 		t.Errorf("%+v", r)
 	}
 	c.Run(t, "cont", "etcd-1")

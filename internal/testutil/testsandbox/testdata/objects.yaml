@@ -1,4 +1,4 @@
-# One object of each of many kinds, for TestIntegration/Undo. NAME is different for each run over the file.
+# One object of each of many kinds, for UndoManyKinds. NAME is different for each run over the file.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: NAME, namespace: undo, annotations: {note: "a line\nand \"another\""}}

@@ -1,6 +1,4 @@
-//go:build integration
-
-package actions
+package integration
 
 import (
 	"context"
@@ -16,31 +14,26 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/actions"
 	"fathom/actions/filecopy"
 	"fathom/actions/forward"
-	"fathom/internal/run"
 )
 
 // testForward asks through a port-forward to a Deployment again and again while its pod is deleted. Every request is
 // answered, and the later ones by another pod.
 func testForward(t *testing.T, s *sandbox) {
-	r := s.runner(t, s.Kubeconfig(), false)
-	d, err := s.kube.AppsV1().Deployments("shop").Get(t.Context(), "checkout", metav1.GetOptions{})
-	must(t, err)
-	target := Target{Kind: "Deployment", Group: "apps", Version: "v1", Resource: "deployments", Namespace: d.Namespace, Name: d.Name, UID: string(d.UID)}
-
-	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("%s: %v", p.Name, p.Value) })
-	defer g.Stop()
+	r := s.runner(t)
+	target, g := s.deployment(t), group(t)
 	var f *forward.Forward
-	a := ForwardPorts(func(ctx context.Context, req Request, ports []forward.Port) (string, error) {
-		all, err := forward.New(g, r.cluster.Kube()).Start(ctx, forward.Target{GroupVersionResource: schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"},
+	a := actions.ForwardPorts(func(ctx context.Context, req actions.Request, ports []forward.Port) (string, error) {
+		all, err := forward.New(g, r.Cluster.Kube()).Start(ctx, forward.Target{GroupVersionResource: schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"},
 			Kind: target.Kind, Namespace: target.Namespace, Name: target.Name}, ports, req.AuditID)
 		if err == nil {
 			f = all[0]
 		}
 		return "started", err
 	})
-	if o := r.runAll(a, ":8080", target)[0]; o.Status != Done {
+	if o := r.RunAction(a, ":8080", target); o.Status != actions.Done {
 		t.Fatalf("%+v", o)
 	}
 
@@ -61,7 +54,7 @@ func testForward(t *testing.T, s *sandbox) {
 				body = string(b)
 			}
 			mu.Lock()
-			if pod, ok := strings.CutPrefix(body, "pod shop/"); ok {
+			if pod, ok := strings.CutPrefix(body, "pod "+target.Namespace+"/"); ok {
 				answers[strings.Fields(pod)[0]]++
 			} else {
 				failures++
@@ -74,7 +67,7 @@ func testForward(t *testing.T, s *sandbox) {
 	for range 2 {
 		var old string
 		eventually(t, "answers", func(context.Context) bool { old = f.Status().Pod; return f.Status().Ready && answered(old) > 10 })
-		must(t, s.kube.CoreV1().Pods("shop").Delete(t.Context(), old, metav1.DeleteOptions{}))
+		must(t, s.kube.CoreV1().Pods(target.Namespace).Delete(t.Context(), old, metav1.DeleteOptions{}))
 		eventually(t, "answers of another pod", func(context.Context) bool {
 			now := f.Status()
 			return now.Ready && now.Pod != old && answered(now.Pod) > 10
@@ -90,13 +83,8 @@ func testForward(t *testing.T, s *sandbox) {
 
 // testCopy copies a folder to a container and back. What returns is what was sent.
 func testCopy(t *testing.T, s *sandbox) {
-	r := s.runner(t, s.Kubeconfig(), false)
-	pods, err := s.kube.CoreV1().Pods("shop").List(t.Context(), metav1.ListOptions{LabelSelector: "app=frontend", FieldSelector: "status.phase=Running"})
-	must(t, err)
-	pod := &pods.Items[0]
-	target := Target{Kind: "Pod", Version: "v1", Resource: "pods", Namespace: pod.Namespace, Name: pod.Name, UID: string(pod.UID)}
-	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("%s: %v", p.Name, p.Value) })
-	defer g.Stop()
+	r := s.runner(t)
+	target, g := s.pod(t, s.deployment(t)), group(t)
 	dir, data := t.TempDir(), make([]byte, 5<<20)
 	_, _ = rand.NewChaCha8([32]byte{1}).Read(data)
 	must(t, os.MkdirAll(filepath.Join(dir, "sent", "sub"), 0o755))
@@ -105,8 +93,8 @@ func testCopy(t *testing.T, s *sandbox) {
 	copied := func(files filecopy.Copy) {
 		t.Helper()
 		var p filecopy.Progress
-		o := r.runAll(CopyFiles(t.Context(), g, files, &p), files.String(), target)[0]
-		if done, _ := p.Now(); o.Status != Done || !strings.Contains(o.Message, "the checksums match") || done < int64(len(data)) {
+		o := r.RunAction(actions.CopyFiles(t.Context(), g, files, &p), files.String(), target)
+		if done, _ := p.Now(); o.Status != actions.Done || !strings.Contains(o.Message, "the checksums match") || done < int64(len(data)) {
 			t.Fatalf("%+v, after %d bytes", o, done)
 		}
 	}

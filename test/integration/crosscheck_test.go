@@ -1,47 +1,26 @@
-//go:build integration
-
-package etcd
+package integration
 
 import (
-	"context"
 	"errors"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"k8s.io/cli-runtime/pkg/genericclioptions"
-
-	"fathom/cluster"
-	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/testsandbox"
+	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 )
 
-// TestIntegrationEveryStoredKind checks that everything the API server has stored decodes to the object that it serves,
+// testEveryStoredKind checks that everything the API server has stored decodes to the object that it serves,
 // and that the object leads back to its key. Keys that do not contain an object are listed with the reason. For each
 // kind, it also reports whether it can be edited.
-func TestIntegrationEveryStoredKind(t *testing.T) {
-	s := testcluster.Start(t)
-	env := map[string]string{}
-	for _, kv := range s.EtcdEnv(t) {
-		k, v, _ := strings.Cut(kv, "=")
-		env[k] = v
-	}
-	kubeconfig := s.Kubeconfig()
-	flags := genericclioptions.NewConfigFlags(false)
-	flags.KubeConfig = &kubeconfig
-	c, err := cluster.Open(cluster.Options{ReadOnly: true, Flags: flags, Etcd: cluster.EtcdOptions{HostRoot: t.TempDir(), Env: func(k string) string { return env[k] }}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	k := NewKeys(c.Etcd())
+func testEveryStoredKind(t *testing.T, s *sandbox) {
+	c, ctx := testsandbox.Open(t, readOnly(s.options(t))), t.Context()
+	k := etcd.NewKeys(c.Etcd())
 	var keys []string
 	for after := ""; ; {
-		p, err := k.Page(ctx, "/registry/", after, MaxPage, true)
+		p, err := k.Page(ctx, "/registry/", after, etcd.MaxPage, true)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -61,7 +40,7 @@ func TestIntegrationEveryStoredKind(t *testing.T) {
 			none[key] = err.Error()
 			continue
 		}
-		var check CrossCheck
+		var check etcd.CrossCheck
 		// The sandbox lives: objects come, go and change while they are looked at.
 		for range 10 {
 			if check, err = k.CrossCheck(ctx, c.Kube(), key); err != nil || check.Same || !strings.Contains(check.Verdict, "changes while") {
@@ -69,7 +48,7 @@ func TestIntegrationEveryStoredKind(t *testing.T) {
 			}
 		}
 		if err != nil {
-			if _, gone := k.Get(ctx, key); errors.Is(gone, ErrNoKey) {
+			if _, gone := k.Get(ctx, key); errors.Is(gone, etcd.ErrNoKey) {
 				continue
 			}
 			t.Errorf("%s: %v", key, err)

@@ -1,6 +1,6 @@
 //go:build proof
 
-package schedule
+package scheduler
 
 import (
 	"fmt"
@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
+	"sigs.k8s.io/yaml"
 
 	"fathom/internal/testutil/testcluster"
 )
@@ -276,4 +277,12 @@ func (g *generator) prepare() {
 		}
 		return nil
 	})
+}
+
+func read[T any](text string) *T {
+	var v T
+	if err := yaml.UnmarshalStrict([]byte(text), &v); err != nil {
+		panic(err)
+	}
+	return &v
 }

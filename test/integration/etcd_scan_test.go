@@ -1,6 +1,4 @@
-//go:build integration
-
-package etcd
+package integration
 
 import (
 	"context"
@@ -15,22 +13,18 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/testsandbox"
+	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
 
-// TestIntegrationScans searches, scans and lists on a real cluster of three members, and looks at what it costs: no raft entry, and nothing
+// TestEtcdScans searches, scans and lists on a real cluster of three members, and looks at what it costs: no raft entry, and nothing
 // of the leader.
-func TestIntegrationScans(t *testing.T) {
+func TestEtcdScans(t *testing.T) {
+	t.Parallel()
 	c := testcluster.Start(t, "--etcd-only", "--members", "3")
-	env := sandboxEnv(t, c)
-	cl, err := cluster.Open(cluster.Options{ReadOnly: true, Etcd: cluster.EtcdOptions{Env: func(k string) string { return env[k] }}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(cl.Close)
-	other := independent(t, env)
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-	defer cancel()
+	e, other := readEtcd(t, c), c.Etcd(t)
+	ctx := t.Context()
 	var bytes int64
 	for i := range 40 {
 		var ops []clientv3.Op
@@ -54,18 +48,10 @@ func TestIntegrationScans(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	index := func() uint64 {
-		t.Helper()
-		st, err := other.Status(ctx, cl.Etcd().Members()[0].Endpoint)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return st.RaftIndex
-	}
 	// Every member has all of it before it is looked at.
 	rev := int64(0)
-	testcluster.Eventually(t, time.Minute, "equal revisions", func() error {
-		for _, m := range cl.Etcd().Members() {
+	await(t, "equal revisions", func() error {
+		for _, m := range e.Members() {
 			st, err := m.Status(ctx)
 			if err != nil {
 				return err
@@ -76,65 +62,72 @@ func TestIntegrationScans(t *testing.T) {
 		}
 		return nil
 	})
-	g := testGroup(t)
-	before := index()
 
-	q, err := ParseSearch(`/registry/pods/ ~ ns-1\d/pod-09[05]$`)
-	if err != nil {
-		t.Fatal(err)
-	}
-	se := NewSearch(g, cl.Etcd(), q)
-	until(t, "the end of the search", func() bool { return !se.Running() })
-	if s := se.Snapshot(); s.Err != nil || s.Found != 20 || s.Looked != 4000 || s.Role != Follower {
-		t.Errorf("%d found of %d, from a %s, %v", s.Found, s.Looked, s.Role, s.Err)
-	}
-	scans := &SpaceScans{}
-	sp := scans.Start(g, cl.Etcd(), "")
-	until(t, "the end of the scan", func() bool { return !sp.Running() })
-	s := sp.Snapshot()
-	all, err := other.Get(ctx, "\x00", clientv3.WithFromKey(), clientv3.WithCountOnly())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if s.Err != nil || s.All.Keys != all.Count || s.All.Bytes() < bytes || s.Role != Follower || s.Database.InUse <= 0 {
-		t.Errorf("%+v, want %d keys of %d bytes or more", s, all.Count, bytes)
-	}
-	for _, r := range sp.Resources() {
-		if r.Name == "pods" && (r.Keys != 4000 || r.Largest.Bytes != 990) {
-			t.Errorf("pods: %+v", r)
+	proposesNothing(t, c, func(t *testing.T) {
+		g := group(t)
+		w := etcd.NewWatch(g, e, etcd.WatchOptions{Prefix: true})
+		began := seen(t, w, "the watch", func(s *etcd.WatchSnapshot) bool { return live(s) && s.Revision > 0 })
+		q, err := etcd.ParseSearch(`/registry/pods/ ~ ns-1\d/pod-09[05]$`)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	leases := NewLeases(g, cl.Etcd())
-	leases.Look([]int64{int64(lease.ID)})
-	until(t, "the lease", func() bool { return !leases.Listed().IsZero() && leases.Asked() > 0 })
-	f := leases.Open(feed.Query{})
-	i, found := f.Snapshot().Find(fmt.Sprintf("%016x", uint64(lease.ID)))
-	if !found {
-		t.Fatalf("the lease is not listed: %+v", f.Snapshot().State)
-	}
-	if r := f.Snapshot().Row(i).(*LeaseRow); r.Keys != 3 || r.First != "/leased/0" || r.Granted != 600*time.Second || r.TTL <= 0 {
-		t.Errorf("%+v", r)
-	}
-	f.Close()
-	leases.Cancel()
-	keys := NewKeys(cl.Etcd())
-	if guess, err := keys.AuthGuess(ctx); err != nil || guess.On {
-		t.Errorf("%+v, %v", guess, err)
-	}
-	if _, err := keys.Auth(ctx); !errors.Is(err, cluster.ErrReadOnly) {
-		t.Errorf("users are asked for in read-only mode: %v", err)
-	}
-	if after := index(); after != before {
-		t.Errorf("the raft index went from %d to %d", before, after)
-	}
+		se := etcd.NewSearch(g, e, q)
+		eventually(t, "the end of the search", func(context.Context) bool { return !se.Running() })
+		if s := se.Snapshot(); s.Err != nil || s.Found != 20 || s.Looked != 4000 || s.Role != etcd.Follower {
+			t.Errorf("%d found of %d, from a %s, %v", s.Found, s.Looked, s.Role, s.Err)
+		}
+		scans := &etcd.SpaceScans{}
+		sp := scans.Start(g, e, "")
+		eventually(t, "the end of the scan", func(context.Context) bool { return !sp.Running() })
+		s := sp.Snapshot()
+		all, err := other.Get(ctx, "\x00", clientv3.WithFromKey(), clientv3.WithCountOnly())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s.Err != nil || s.All.Keys != all.Count || s.All.Bytes() < bytes || s.Role != etcd.Follower || s.Database.InUse <= 0 {
+			t.Errorf("%+v, want %d keys of %d bytes or more", s, all.Count, bytes)
+		}
+		for _, r := range sp.Resources() {
+			if r.Name == "pods" && (r.Keys != 4000 || r.Largest.Bytes != 990) {
+				t.Errorf("pods: %+v", r)
+			}
+		}
+		leases := etcd.NewLeases(g, e)
+		leases.Look([]int64{int64(lease.ID)})
+		eventually(t, "the lease", func(context.Context) bool { return !leases.Listed().IsZero() && leases.Asked() > 0 })
+		f := leases.Open(feed.Query{})
+		i, found := f.Snapshot().Find(fmt.Sprintf("%016x", uint64(lease.ID)))
+		if !found {
+			t.Fatalf("the lease is not listed: %+v", f.Snapshot().State)
+		}
+		if r := f.Snapshot().Row(i).(*etcd.LeaseRow); r.Keys != 3 || r.First != "/leased/0" || r.Granted != 600*time.Second || r.TTL <= 0 {
+			t.Errorf("%+v", r)
+		}
+		f.Close()
+		leases.Cancel()
+		keys := etcd.NewKeys(e)
+		if guess, err := keys.AuthGuess(ctx); err != nil || guess.On {
+			t.Errorf("%+v, %v", guess, err)
+		}
+		if _, err := keys.Auth(ctx); !errors.Is(err, cluster.ErrReadOnly) {
+			t.Errorf("users are asked for in read-only mode: %v", err)
+		}
+		for _, prefix := range []string{"", "/registry/", "/registry/pods/"} {
+			_, err := keys.Children(ctx, prefix, "", etcd.MaxPage)
+			must(t, err)
+		}
+		if kv, err := keys.Get(ctx, "/leased/0"); err != nil || kv.TTL <= 0 {
+			t.Errorf("a key with a lease: %+v, %v", kv, err)
+		}
+		seen(t, w, "the progress of the quiet watch", func(s *etcd.WatchSnapshot) bool { return live(s) && s.Gen > began.Gen })
+	})
 	t.Run("a follower that dies is gone on without", func(t *testing.T) {
-		slow := spacePace
-		slow.Page, slow.BytesPerSecond = 100, 300<<10
-		sp := newSpace(g, cl.Etcd(), "/registry/", nil, slow)
-		until(t, "the first keys", func() bool { return sp.Snapshot().Looked > 0 })
+		slow := &etcd.SpaceScans{Pace: etcd.Pace{Page: 100, PageBytes: 512 << 10, BytesPerSecond: 300 << 10, Share: 0.34, Patience: patience}}
+		sp := slow.Start(group(t), e, "/registry/")
+		eventually(t, "the first keys", func(context.Context) bool { return sp.Snapshot().Looked > 0 })
 		first := sp.Snapshot().Member
 		c.Run(t, "kill", memberAt(t, other, first))
-		until(t, "the end of the scan", func() bool { return !sp.Running() })
+		eventually(t, "the end of the scan", func(context.Context) bool { return !sp.Running() })
 		if s := sp.Snapshot(); s.Err != nil || s.All.Keys != 4000 || s.Moved == "" || s.Member == first {
 			t.Errorf("%+v", s)
 		}
@@ -144,7 +137,7 @@ func TestIntegrationScans(t *testing.T) {
 // memberAt is the name of the member with a client URL.
 func memberAt(t *testing.T, cl *clientv3.Client, endpoint string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	r, err := cl.MemberList(ctx)
 	if err != nil {
@@ -161,13 +154,12 @@ func memberAt(t *testing.T, cl *clientv3.Client, endpoint string) string {
 	return ""
 }
 
-// TestIntegrationUsers asks for users and roles where authentication is on, as root and as a user who may read one prefix.
-func TestIntegrationUsers(t *testing.T) {
+// TestEtcdUsers asks for users and roles where authentication is on, as root and as a user who may read one prefix.
+func TestEtcdUsers(t *testing.T) {
+	t.Parallel()
 	c := testcluster.Start(t, "--etcd-only", "--members", "1")
-	env := sandboxEnv(t, c)
-	other := independent(t, env)
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-	defer cancel()
+	other := c.Etcd(t)
+	ctx := t.Context()
 	for _, do := range []func() error{
 		func() error { _, err := other.Put(ctx, "/app/a", "v"); return err },
 		func() error { _, err := other.Put(ctx, "/other/b", "v"); return err },
@@ -187,19 +179,9 @@ func TestIntegrationUsers(t *testing.T) {
 		}
 	}
 	as := func(user string) *cluster.Cluster {
-		cl, err := cluster.Open(cluster.Options{Etcd: cluster.EtcdOptions{Env: func(k string) string {
-			if k == "ETCDCTL_USER" {
-				return user
-			}
-			return env[k]
-		}}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(cl.Close)
-		return cl
+		return testsandbox.Open(t, etcdOptions(t, c, "ETCDCTL_USER="+user))
 	}
-	root := NewKeys(as("root:r").Etcd())
+	root := etcd.NewKeys(as("root:r").Etcd())
 	a, err := root.Auth(ctx)
 	if err != nil || !a.Enabled || strings.Join(a.Users, ",") != "jane,root" || strings.Join(a.Roles, ",") != "app" || a.Proposals != 3 {
 		t.Errorf("%+v, %v", a, err)
@@ -211,21 +193,21 @@ func TestIntegrationUsers(t *testing.T) {
 		t.Errorf("%+v, %v", role, err)
 	}
 	limited := as("jane:j").Etcd()
-	jane := NewKeys(limited)
+	jane := etcd.NewKeys(limited)
 	if g, err := jane.AuthGuess(ctx); err != nil || !g.On {
 		t.Errorf("%+v, %v", g, err)
 	}
 	if _, err := jane.Auth(ctx); !errors.Is(err, rpctypes.ErrPermissionDenied) {
 		t.Errorf("jane asks for users: %v", err)
 	}
-	g := testGroup(t)
+	g := group(t)
 	for expr, found := range map[string]int{"/app/": 1, "b": -1} {
-		q, err := ParseSearch(expr)
+		q, err := etcd.ParseSearch(expr)
 		if err != nil {
 			t.Fatal(err)
 		}
-		se := NewSearch(g, limited, q)
-		until(t, "the end of the search", func() bool { return !se.Running() })
+		se := etcd.NewSearch(g, limited, q)
+		eventually(t, "the end of the search", func(context.Context) bool { return !se.Running() })
 		s := se.Snapshot()
 		if found < 0 && !errors.Is(s.Err, rpctypes.ErrPermissionDenied) || found >= 0 && (s.Err != nil || s.Found != found) {
 			t.Errorf("jane looks for %s: %d found, %v", expr, s.Found, s.Err)

@@ -1,6 +1,4 @@
-//go:build integration
-
-package etcd
+package integration
 
 import (
 	"context"
@@ -15,35 +13,19 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"fathom/cluster"
 	"fathom/internal/diff/linediff"
-	"fathom/internal/run"
 	"fathom/internal/testutil/testcluster"
+	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/feed"
 )
 
-// TestIntegrationHistory reads histories from a real cluster, and compares them with what an independent client did.
-func TestIntegrationHistory(t *testing.T) {
+// TestEtcdHistory reads histories from a real cluster, and compares them with what an independent client did.
+func TestEtcdHistory(t *testing.T) {
+	// Not parallel: it measures the heap.
 	c := testcluster.Start(t, "--etcd-only", "--members", "3")
-	env := sandboxEnv(t, c)
-	ctx, cancel := context.WithTimeout(context.Background(), 4*time.Minute)
-	defer cancel()
-	open := func(endpoints string) *cluster.Cluster {
-		t.Helper()
-		cl, err := cluster.Open(cluster.Options{ReadOnly: true, Etcd: cluster.EtcdOptions{Env: func(k string) string {
-			if k == "ETCDCTL_ENDPOINTS" && endpoints != "" {
-				return endpoints
-			}
-			return env[k]
-		}}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(cl.Close)
-		return cl
-	}
-	cl := open("")
-	keys, other := NewKeys(cl.Etcd()), independent(t, env)
+	e, ctx := readEtcd(t, c), t.Context()
+	keys, other := etcd.NewKeys(e), c.Etcd(t)
 	put := func(key, value string) int64 {
 		t.Helper()
 		r, err := other.Put(ctx, key, value)
@@ -55,8 +37,8 @@ func TestIntegrationHistory(t *testing.T) {
 	// settled waits until every member has what was written: a serializable read of one that lags is true, though old.
 	settled := func(revision int64) {
 		t.Helper()
-		for _, m := range cl.Etcd().Members() {
-			testcluster.Eventually(t, time.Minute, m.Endpoint+" has everything", func() error {
+		for _, m := range e.Members() {
+			await(t, m.Endpoint+" has everything", func() error {
 				st, err := m.Status(ctx)
 				if err == nil && st.Header.Revision < revision {
 					err = fmt.Errorf("revision %d of %d", st.Header.Revision, revision)
@@ -70,10 +52,9 @@ func TestIntegrationHistory(t *testing.T) {
 		if _, err := other.Compact(ctx, revision); err != nil {
 			t.Fatal(err)
 		}
-		for _, m := range cl.Etcd().Members() { // it is applied by one after the other
-			one := NewKeys(open(m.Endpoint).Etcd())
-			testcluster.Eventually(t, time.Minute, m.Endpoint+" has compacted", func() error {
-				if got, err := one.compacted(ctx); err != nil || got < revision {
+		for _, m := range e.Members() { // it is applied by one after the other
+			await(t, m.Endpoint+" has compacted", func() error {
+				if got, err := m.Compacted(ctx); err != nil || got < revision {
 					return fmt.Errorf("%d of %d, %v", got, revision, err)
 				}
 				return nil
@@ -143,19 +124,15 @@ func TestIntegrationHistory(t *testing.T) {
 		settled(put("/h/after", "x"))
 		before := heap()
 		h := keys.History("/h/busy")
-		began := time.Now()
 		p, err := h.Next(ctx, 100)
 		if err != nil || len(p.Revisions) != 100 || p.End.Reached || p.Revisions[0].Version != n {
 			t.Fatalf("the first page: %d revisions, %v", len(p.Revisions), err)
 		}
-		first := time.Since(began)
 		rest, end := walk(t, h, 500)
 		if len(rest) != n-100 || rest[len(rest)-1].Version != 1 || !end.Reached {
 			t.Errorf("%d revisions, %+v", len(rest), end)
 		}
-		grown := heap() - before
-		t.Logf("a page of 100 in %v, all %d in %v, %d KiB of memory", first.Round(time.Millisecond), n, time.Since(began).Round(time.Millisecond), grown>>10)
-		if grown > 8<<20 {
+		if grown := heap() - before; grown > 8<<20 {
 			t.Errorf("%d revisions of 1 KB take %d bytes", n, grown)
 		}
 		runtime.KeepAlive(rest)
@@ -187,10 +164,9 @@ func TestIntegrationHistory(t *testing.T) {
 			t.Errorf("%d lines removed, %d added", d.Removed, d.Added)
 		}
 		// A watch keeps the newest of such values, not all of them.
-		g := run.NewGroup(ctx, func(p run.Panic) { t.Errorf("%s: %v", p.Name, p.Value) })
-		defer g.Stop()
-		w := NewWatch(g, cl.Etcd(), WatchOptions{Key: "/h/large", Revision: rev - 10, Values: 4 << 20})
-		s := w.wait(t, "ten large changes", func(s *WatchSnapshot) bool { return s.Total == 10 })
+		g := group(t)
+		w := etcd.NewWatch(g, e, etcd.WatchOptions{Key: "/h/large", Revision: rev - 10, Values: 4 << 20})
+		s := seen(t, w, "ten large changes", func(s *etcd.WatchSnapshot) bool { return s.Total == 10 })
 		kept := 0
 		for _, e := range s.Events {
 			if e.Kept {
@@ -204,21 +180,17 @@ func TestIntegrationHistory(t *testing.T) {
 
 	// The fault table's "compaction during a watch": what the member missed while it was down is compacted away when the watch comes back.
 	t.Run("a compaction during a watch", func(t *testing.T) {
-		endpoints := strings.Split(env["ETCDCTL_ENDPOINTS"], ",")
-		one := open(endpoints[0])
-		g := run.NewGroup(ctx, func(p run.Panic) { t.Errorf("%s: %v", p.Name, p.Value) })
-		defer g.Stop()
-		w := NewWatch(g, one.Etcd(), WatchOptions{Key: "/h/w/", Prefix: true})
-		w.wait(t, "the watch", live)
+		endpoints := other.Endpoints()
+		g := group(t)
+		w := etcd.NewWatch(g, readEtcd(t, c, "ETCDCTL_ENDPOINTS="+endpoints[0]), etcd.WatchOptions{Key: "/h/w/", Prefix: true})
+		seen(t, w, "the watch", live)
 		put("/h/w/a", "seen")
-		w.wait(t, "a change", func(s *WatchSnapshot) bool { return s.Total == 1 })
+		seen(t, w, "a change", func(s *etcd.WatchSnapshot) bool { return s.Total == 1 })
 		c.Run(t, "kill", "etcd-1")
-		var others []string
-		others = append(others, endpoints[1:]...)
-		rest := independent(t, map[string]string{"ETCDCTL_ENDPOINTS": strings.Join(others, ","), "ETCDCTL_CACERT": env["ETCDCTL_CACERT"],
-			"ETCDCTL_CERT": env["ETCDCTL_CERT"], "ETCDCTL_KEY": env["ETCDCTL_KEY"]})
+		rest := c.Etcd(t)
+		rest.SetEndpoints(endpoints[1:]...)
 		var rev int64
-		testcluster.Eventually(t, time.Minute, "writes without the member", func() error {
+		await(t, "writes without the member", func() error {
 			short, cancel := context.WithTimeout(ctx, 5*time.Second)
 			defer cancel()
 			for range 5 {
@@ -232,8 +204,8 @@ func TestIntegrationHistory(t *testing.T) {
 			return err
 		})
 		c.Run(t, "restart", "etcd-1")
-		s := waitWithin(t, w, time.Minute, "the gap", func(s *WatchSnapshot) bool { return s.Gaps > 0 && live(s) })
-		gap := slices.IndexFunc(s.Events, func(e KeyEvent) bool { return e.Gap != "" })
+		s := seen(t, w, "the gap", func(s *etcd.WatchSnapshot) bool { return s.Gaps > 0 && live(s) })
+		gap := slices.IndexFunc(s.Events, func(e etcd.KeyEvent) bool { return e.Gap != "" })
 		if gap < 1 || s.Events[gap].Revision > rev || !strings.Contains(s.Events[gap].Gap, "compacted away before it was seen") {
 			t.Errorf("%+v", s.Events)
 		}
@@ -241,23 +213,13 @@ func TestIntegrationHistory(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s = waitWithin(t, w, time.Minute, "the change after the gap", func(s *WatchSnapshot) bool { return s.Events[len(s.Events)-1].Revision == after.Header.Revision })
-		if slices.ContainsFunc(s.Events, func(e KeyEvent) bool { return e.Revision > s.Events[0].Revision && e.Revision < rev && e.Gap == "" }) {
+		s = seen(t, w, "the change after the gap", func(s *etcd.WatchSnapshot) bool { return s.Events[len(s.Events)-1].Revision == after.Header.Revision })
+		if slices.ContainsFunc(s.Events, func(e etcd.KeyEvent) bool {
+			return e.Revision > s.Events[0].Revision && e.Revision < rev && e.Gap == ""
+		}) {
 			t.Errorf("a change that was compacted away: %+v", s.Events)
 		}
 	})
-}
-
-// waitWithin is wait with more patience.
-func waitWithin(t *testing.T, w *Watch, within time.Duration, what string, ok func(*WatchSnapshot) bool) *WatchSnapshot {
-	t.Helper()
-	testcluster.Eventually(t, within, what, func() error {
-		if s := w.Snapshot(); !ok(s) {
-			return fmt.Errorf("%d events, %d gaps, %+v", len(s.Events), s.Gaps, s.State)
-		}
-		return nil
-	})
-	return w.Snapshot()
 }
 
 func heap() int64 {
@@ -276,4 +238,44 @@ func changedLines(lines []linediff.Line) (out []string) {
 		}
 	}
 	return out
+}
+
+// seen waits for a snapshot of a watch.
+func seen(t *testing.T, w *etcd.Watch, what string, ok func(*etcd.WatchSnapshot) bool) (s *etcd.WatchSnapshot) {
+	t.Helper()
+	await(t, what, func() error {
+		if s = w.Snapshot(); !ok(s) {
+			return fmt.Errorf("%d events, %d gaps, %+v", len(s.Events), s.Gaps, s.State)
+		}
+		return nil
+	})
+	return s
+}
+
+func live(s *etcd.WatchSnapshot) bool { return s.State.Phase == feed.Live }
+
+// walk reads a history to its end.
+func walk(t *testing.T, h *etcd.History, limit int) (all []etcd.Revision, end etcd.HistoryEnd) {
+	t.Helper()
+	for !end.Reached {
+		p, err := h.Next(t.Context(), limit)
+		must(t, err)
+		if len(p.Revisions) > limit {
+			t.Fatalf("%d revisions in a page of %d", len(p.Revisions), limit)
+		}
+		all, end = append(all, p.Revisions...), p.End
+	}
+	return all, end
+}
+
+func said(revs []etcd.Revision) string {
+	var out []string
+	for _, r := range revs {
+		if r.Deleted {
+			out = append(out, fmt.Sprintf("%d deleted", r.Revision))
+		} else {
+			out = append(out, fmt.Sprintf("%d v%d", r.Revision, r.Version))
+		}
+	}
+	return strings.Join(out, ", ")
 }

@@ -1,6 +1,4 @@
-//go:build integration
-
-package actions
+package integration
 
 import (
 	"context"
@@ -9,34 +7,35 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 
-	"fathom/actions/journal"
-	"fathom/cluster"
+	"fathom/actions"
 	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/testsandbox"
 )
 
-// TestIntegrationOperations performs every operation on members of real clusters, and checks its effect with another
+// TestEtcdOperations performs every operation on members of real clusters, and checks its effect with another
 // client.
-func TestIntegrationOperations(t *testing.T) {
+func TestEtcdOperations(t *testing.T) {
+	t.Parallel()
 	for _, n := range []int{3, 5} {
-		t.Run(fmt.Sprintf("%d members", n), func(t *testing.T) { testOperations(t, n) })
+		t.Run(fmt.Sprintf("%d members", n), func(t *testing.T) {
+			t.Parallel()
+			testOperations(t, n)
+		})
 	}
-	t.Run("NOSPACE", testNospace)
-	t.Run("LostAnswers", testLostAnswers)
-	t.Run("DefragmentationKilled", testDefragmentationKilled)
 }
 
 // etcdRig is a real etcd cluster with a runner, and a client that is independent of fathom.
 type etcdRig struct {
-	*rig
+	*testsandbox.Runner
+	t   *testing.T
 	c   *testcluster.Cluster
 	cli *clientv3.Client
 }
@@ -44,41 +43,20 @@ type etcdRig struct {
 func startEtcd(t *testing.T, args ...string) *etcdRig {
 	t.Helper()
 	c := testcluster.Start(t, append([]string{"--etcd-only"}, args...)...)
-	s := &sandbox{Cluster: c, env: etcdEnv(c.EtcdEnv(t))}
-	return &etcdRig{rig: openEtcd(t, s.env), c: c, cli: s.etcd(t)}
-}
-
-func etcdEnv(kvs []string) map[string]string {
-	env := map[string]string{}
-	for _, kv := range kvs {
-		k, v, _ := strings.Cut(kv, "=")
-		env[k] = v
-	}
-	return env
-}
-
-func openEtcd(t *testing.T, env map[string]string) *rig {
-	t.Helper()
-	o := cluster.Options{Flags: genericclioptions.NewConfigFlags(false)}
-	o.Etcd = cluster.EtcdOptions{HostRoot: t.TempDir(), Env: func(k string) string { return env[k] }}
-	c, err := cluster.Open(o)
-	must(t, err)
-	t.Cleanup(c.Close)
-	j := journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl"))
-	return &rig{Runner: NewRunner(c, j, "integration"), t: t, cluster: c, journal: j}
+	return &etcdRig{testsandbox.NewRunner(t, etcdOptions(t, c)), t, c, c.Etcd(t)}
 }
 
 // do performs an action that has to succeed. etcd refuses membership changes for five seconds after a member has
 // connected.
-func (e *etcdRig) do(id, input string, target Target) Outcome {
+func (e *etcdRig) do(id, input string, target actions.Target) actions.Outcome {
 	e.t.Helper()
-	var o Outcome
+	var o actions.Outcome
 	eventually(e.t, id, func(context.Context) bool {
-		o = e.act(id, input, target)
+		o = e.Act(id, input, target)
 		e.t.Logf("%s: %s: %s", id, o.Status, o.Message)
-		return o.Status != Failed || !strings.Contains(o.Message, "unhealthy cluster") && !strings.Contains(o.Message, "in sync with leader")
+		return o.Status != actions.Failed || !strings.Contains(o.Message, "unhealthy cluster") && !strings.Contains(o.Message, "in sync with leader")
 	})
-	if o.Status != Done {
+	if o.Status != actions.Done {
 		e.t.Fatalf("%s: outcome %+v", id, o)
 	}
 	return o
@@ -100,18 +78,18 @@ func (e *etcdRig) status(m *pb.Member) *clientv3.StatusResponse {
 
 func (e *etcdRig) leader() uint64 { return e.status(e.members()[0]).Leader }
 
-func (e *etcdRig) whole() Target {
+func (e *etcdRig) whole() actions.Target {
 	e.t.Helper()
 	got, err := e.cli.Get(e.t.Context(), "x")
 	must(e.t, err)
-	return Target{Kind: "Etcd", Resource: "etcd", Name: "etcd", UID: fmt.Sprintf("%x", got.Header.ClusterId),
-		Detail: map[string]string{detailRevision: fmt.Sprint(got.Header.Revision)}}
+	return actions.Target{Kind: "Etcd", Resource: "etcd", Name: "etcd", UID: fmt.Sprintf("%x", got.Header.ClusterId),
+		Detail: map[string]string{"revision": fmt.Sprint(got.Header.Revision)}}
 }
 
-func (e *etcdRig) targetOf(m *pb.Member) Target {
-	t := Target{Kind: "Member", Resource: "members", Name: m.Name, Member: m.ID, UID: fmt.Sprintf("%x", m.ID)}
+func (e *etcdRig) targetOf(m *pb.Member) actions.Target {
+	t := actions.Target{Kind: "Member", Resource: "members", Name: m.Name, Member: m.ID, UID: fmt.Sprintf("%x", m.ID)}
 	if len(m.ClientURLs) > 0 {
-		t.Detail = map[string]string{detailDBSize: fmt.Sprint(e.status(m).DbSize)}
+		t.Detail = map[string]string{"dbSize": fmt.Sprint(e.status(m).DbSize)}
 	}
 	return t
 }
@@ -141,7 +119,6 @@ func (e *etcdRig) fill(prefix string, n, rounds, size int) error {
 
 func testOperations(t *testing.T, n int) {
 	e := startEtcd(t, "--members", fmt.Sprint(n))
-	e.t = t
 	must(t, e.fill("/fill/", 200, 20, 4096))
 
 	to := e.follower()
@@ -151,10 +128,10 @@ func testOperations(t *testing.T, n int) {
 	}
 
 	target := e.whole()
-	rev := target.Detail[detailRevision] // all history but the newest, so that there is something to free
-	t.Log(e.preview("etcd.compact", rev, target))
+	rev := target.Detail["revision"] // all history but the newest, so that there is something to free
+	t.Log(e.Previewed("etcd.compact", rev, target))
 	e.do("etcd.compact", rev, target)
-	at, err := parseRevision(rev)
+	at, err := strconv.ParseInt(rev, 10, 64)
 	must(t, err)
 	if _, err := e.cli.Get(t.Context(), "/fill/00000", clientv3.WithRev(at-1)); !errors.Is(err, rpctypes.ErrCompacted) {
 		t.Errorf("the history before revision %d: %v", at, err)
@@ -170,7 +147,7 @@ func testOperations(t *testing.T, n int) {
 		t.Errorf("another client says that the database of %s went from %d to %d bytes", small.Name, before, after)
 	}
 
-	t.Log(e.preview("etcd.defragment-all", "", target))
+	t.Log(e.Previewed("etcd.defragment-all", "", target))
 	led := e.leader()
 	o := e.do("etcd.defragment-all", "", target)
 	if len(o.Steps) != n+1 || e.leader() == led {
@@ -186,14 +163,14 @@ func testOperations(t *testing.T, n int) {
 	ghost := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: 0x99, Alarm: pb.AlarmType_NOSPACE}
 	_, err = pb.NewMaintenanceClient(e.cli.ActiveConnection()).Alarm(t.Context(), ghost)
 	must(t, err)
-	wantContains(t, e.preview("etcd.disarm", "", target), "member 99, which is no longer there")
+	wantContains(t, e.Previewed("etcd.disarm", "", target), "member 99, which is no longer there")
 	e.do("etcd.disarm", "", target)
 	if alarms, err := e.cli.AlarmList(t.Context()); err != nil || len(alarms.Alarms) != 0 {
 		t.Errorf("alarms %v, %v", alarms, err)
 	}
 
 	testNewMember(t, e, n)
-	if rep := e.journalled(); len(rep.Open) != 0 {
+	if rep := e.Journalled(); len(rep.Open) != 0 {
 		t.Errorf("journal %+v", rep)
 	}
 }
@@ -219,7 +196,7 @@ func testNewMember(t *testing.T, e *etcdRig, n int) {
 	if m == nil || !m.IsLearner {
 		t.Fatalf("another client sees the members %v", e.members())
 	}
-	if o := e.act("members.promote", "", e.targetOf(m)); o.Status != Refused {
+	if o := e.Act("members.promote", "", e.targetOf(m)); o.Status != actions.Refused {
 		t.Errorf("promoted before it was started: %+v", o)
 	}
 	_, command, _ := strings.Cut(o.Message, "etcd --name")
@@ -231,7 +208,7 @@ func testNewMember(t *testing.T, e *etcdRig, n int) {
 		st, err := e.cli.Status(ctx, m.ClientURLs[0])
 		return err == nil && st.IsLearner && st.Leader != 0 && st.RaftAppliedIndex > 0
 	})
-	if o := e.act("members.update-peers", elsewhere, e.targetOf(m)); o.Status != Refused || !strings.Contains(o.Message, "#21694") {
+	if o := e.Act("members.update-peers", elsewhere, e.targetOf(m)); o.Status != actions.Refused || !strings.Contains(o.Message, "#21694") {
 		t.Errorf("peer URLs of a learner: %+v", o)
 	}
 	e.do("members.promote", "", e.targetOf(m))
@@ -248,7 +225,7 @@ func testNewMember(t *testing.T, e *etcdRig, n int) {
 		st, err := e.cli.Status(ctx, m.ClientURLs[0])
 		return err == nil && st.Leader == e.leader()
 	})
-	t.Log(e.preview("members.remove", "", e.targetOf(m)))
+	t.Log(e.Previewed("members.remove", "", e.targetOf(m)))
 	e.do("members.remove", "", e.targetOf(m))
 	if find() != nil || len(e.members()) != n {
 		t.Errorf("another client sees the members %v", e.members())
@@ -256,16 +233,17 @@ func testNewMember(t *testing.T, e *etcdRig, n int) {
 	stop()
 }
 
-func testNospace(t *testing.T) {
+func TestEtcdNospace(t *testing.T) {
+	t.Parallel()
 	e := startEtcd(t, "--members", "3", "--quota-bytes", fmt.Sprint(16<<20))
 	if err := e.fill("/fill/", 64, 1000, 16384); !errors.Is(err, rpctypes.ErrNoSpace) {
 		t.Fatalf("filling it up: %v", err)
 	}
 	target := e.whole()
-	if o := e.act("etcd.disarm", "", target); o.Status != Refused || !strings.Contains(o.Message, "the cause is still there") {
+	if o := e.Act("etcd.disarm", "", target); o.Status != actions.Refused || !strings.Contains(o.Message, "the cause is still there") {
 		t.Errorf("disarmed although the database is full: %+v", o)
 	}
-	t.Log(e.preview("etcd.recover-nospace", "", target))
+	t.Log(e.Previewed("etcd.recover-nospace", "", target))
 	o := e.do("etcd.recover-nospace", "", target)
 	for _, s := range o.Steps {
 		t.Log(s.Message)
@@ -276,7 +254,7 @@ func testNospace(t *testing.T) {
 	if _, err := e.cli.Put(t.Context(), "/after", "1"); err != nil {
 		t.Errorf("a write afterwards: %v", err)
 	}
-	if got, err := e.cli.Get(t.Context(), WriteCheckPrefix, clientv3.WithPrefix()); err != nil || got.Count != 0 {
+	if got, err := e.cli.Get(t.Context(), actions.WriteCheckPrefix, clientv3.WithPrefix()); err != nil || got.Count != 0 {
 		t.Errorf("the key of the write check was not deleted: %v, %v", got, err)
 	}
 	for _, m := range e.members() {
@@ -286,29 +264,30 @@ func testNospace(t *testing.T) {
 	}
 }
 
-// testLostAnswers resets the stream of each request after etcd has answered. fathom then checks the outcome, and sends
+// TestEtcdLostAnswers resets the stream of each request after etcd has answered. fathom then checks the outcome, and sends
 // nothing twice.
-func testLostAnswers(t *testing.T) {
+func TestEtcdLostAnswers(t *testing.T) {
+	t.Parallel()
 	e := startEtcd(t, "--members", "3")
 	must(t, e.fill("/fill/", 100, 20, 4096))
 	rec := testcluster.NewRecorder(t, e.c)
-	through := openEtcd(t, etcdEnv(rec.EtcdEnv()))
-	through.verifyFor = 20 * time.Second
+	through := testsandbox.NewRunner(t, testsandbox.Options(t, "", rec.EtcdEnv()...))
+	through.VerifyFor = patience // it ends with the first clear finding
 	mutates := func(r testcluster.Request) bool {
 		return slices.Contains([]string{"MoveLeader", "Defragment", "Compact", "MemberAdd", "MemberRemove", "Alarm"}, filepath.Base(r.Path))
 	}
 	rec.Cut(mutates)
-	lose := func(id, input string, target Target) {
+	lose := func(id, input string, target actions.Target) {
 		t.Helper()
 		mark := rec.Count()
-		o := through.act(id, input, target)
+		o := through.Act(id, input, target)
 		said := o.Message
 		for _, s := range o.Steps {
 			said += "; " + s.Message
 		}
 		t.Log(said)
 		sent := slices.DeleteFunc(rec.Since(mark), func(r testcluster.Request) bool { return !mutates(r) })
-		if o.Status != Done || !strings.Contains(said, "fathom did not retry") || len(sent) != 1 {
+		if o.Status != actions.Done || !strings.Contains(said, "fathom did not retry") || len(sent) != 1 {
 			t.Errorf("%s: outcome %+v; sent %v", id, o, sent)
 		}
 	}
@@ -339,9 +318,10 @@ func testLostAnswers(t *testing.T) {
 	}
 }
 
-// testDefragmentationKilled kills a member while it is rewriting its database. The outcome is reported as unknown, and
+// TestEtcdDefragmentationKilled kills a member while it is rewriting its database. The outcome is reported as unknown, and
 // the member restarts with its old data.
-func testDefragmentationKilled(t *testing.T) {
+func TestEtcdDefragmentationKilled(t *testing.T) {
+	t.Parallel()
 	e := startEtcd(t, "--members", "3")
 	must(t, e.fill("/big/", 192, 1, 1<<20))
 	m := e.follower()
@@ -351,11 +331,10 @@ func testDefragmentationKilled(t *testing.T) {
 		root = filepath.Join(e.c.Dir, "members", m.Name)
 	}
 	snap := filepath.Join(root, "var/lib/etcd/member/snap")
-	out := make(chan Outcome, 1)
+	out := make(chan actions.Outcome, 1)
 	target := e.targetOf(m)
-	e.verifyFor = 3 * time.Second
-	go func() { out <- e.act("members.defragment", "", target) }()
-	testcluster.Eventually(t, time.Minute, "the new database file", func() error {
+	go func() { out <- e.Act("members.defragment", "", target) }()
+	await(t, "the new database file", func() error {
 		tmp, err := filepath.Glob(filepath.Join(snap, "db.tmp.*"))
 		if err == nil && len(tmp) == 0 {
 			err = errors.New("not there yet")
@@ -365,7 +344,7 @@ func testDefragmentationKilled(t *testing.T) {
 	e.c.Run(t, "kill", m.Name)
 	o := <-out
 	t.Log(o.Message)
-	if o.Status != Unknown || !strings.Contains(o.Message, "fathom did not retry") {
+	if o.Status != actions.Unknown || !strings.Contains(o.Message, "fathom did not retry") {
 		t.Errorf("outcome %+v", o)
 	}
 	e.c.Run(t, "restart", m.Name)
@@ -380,7 +359,7 @@ func testDefragmentationKilled(t *testing.T) {
 		}
 	}
 	eventually(t, "fathom's own connection to the member again", func(ctx context.Context) bool {
-		_, err := e.Preview(ctx, e.action("members.defragment"), e.targetOf(m), "")
+		_, err := e.Preview(ctx, e.Action("members.defragment"), e.targetOf(m), "")
 		return err == nil
 	})
 	e.do("members.defragment", "", e.targetOf(m))

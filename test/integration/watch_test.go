@@ -1,10 +1,9 @@
-//go:build integration
-
-package watchers
+package integration
 
 import (
 	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -15,75 +14,75 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/tools/clientcmd"
 
 	"fathom/internal/run"
-	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/testsandbox"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
-// TestIntegration watches a real control plane. All parts share one sandbox. The last part stops and kills the API
-// server.
-func TestIntegration(t *testing.T) {
-	c := testcluster.Start(t)
-	t.Run("TypedKinds", func(t *testing.T) { testTypedKinds(t, c) })
-	t.Run("Tables", func(t *testing.T) { testTables(t, c) })
-	t.Run("Pictures", func(t *testing.T) { testPictures(t, c) })
-	t.Run("Logs", func(t *testing.T) { testLogs(t, c) })
-	t.Run("LogsOfARollout", func(t *testing.T) { testLogsOfARollout(t, c) })
-	t.Run("APIServerStopsAndGoesOn", func(t *testing.T) { testAPIServerStopsAndGoesOn(t, c) })
-}
-
-// hubOn returns a hub for the sandbox's API server.
-func hubOn(t *testing.T, c *testcluster.Cluster) *Hub {
+func (s *sandbox) hub(t *testing.T) *watchers.Hub {
 	t.Helper()
-	cfg, err := clientcmd.BuildConfigFromFlags("", c.Kubeconfig())
-	if err != nil {
-		t.Fatal(err)
-	}
-	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
-	h, err := NewHub(g, cfg, Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(g.Stop)
+	h, err := watchers.NewHub(group(t), testsandbox.Config(t, s.Cluster), watchers.Options{})
+	must(t, err)
 	return h
 }
 
-func testTypedKinds(t *testing.T, c *testcluster.Cluster) {
-	h := hubOn(t, c)
+// within polls until ok; what describes the last thing seen.
+func within(t *testing.T, what func() string, ok func() bool) {
+	t.Helper()
+	await(t, "waiting", func() error {
+		if !ok() {
+			return errors.New(what())
+		}
+		return nil
+	})
+}
+
+// fed waits for a snapshot of a feed.
+func fed(t *testing.T, f *feed.Feed, what string, ok func(*feed.Snapshot) bool) (s *feed.Snapshot) {
+	t.Helper()
+	within(t, func() string { return fmt.Sprintf("%s; last: %d rows, %+v", what, s.Len(), s.State) }, func() bool {
+		s = f.Snapshot()
+		return ok(s)
+	})
+	return s
+}
+
+func testTypedKinds(t *testing.T, c *sandbox) {
+	h := c.hub(t)
 	for _, gvr := range []schema.GroupVersionResource{
-		Pods(), Nodes(), Namespaces(), Events(), Services(), Deployments(), ReplicaSets(), StatefulSets(), DaemonSets(), Jobs(), CronJobs(), Ingresses(),
+		watchers.Pods(), watchers.Nodes(), watchers.Namespaces(), watchers.Events(), watchers.Services(), watchers.Deployments(), watchers.ReplicaSets(), watchers.StatefulSets(), watchers.DaemonSets(), watchers.Jobs(), watchers.CronJobs(), watchers.Ingresses(),
 	} {
-		f := h.Open(Key{GVR: gvr}, feed.Query{})
-		s := eventually(t, f, gvr.Resource, func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() > 0 })
+		f := h.Open(watchers.Key{GVR: gvr}, feed.Query{})
+		s := fed(t, f, gvr.Resource, func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() > 0 })
 		t.Logf("%s: %d rows, first %+v", gvr.Resource, s.Len(), s.Row(0))
 	}
 }
 
-func testTables(t *testing.T, c *testcluster.Cluster) {
-	h := hubOn(t, c)
+func testTables(t *testing.T, c *sandbox) {
+	h := c.hub(t)
 	for _, gvr := range []schema.GroupVersionResource{
 		{Version: "v1", Resource: "secrets"}, {Version: "v1", Resource: "configmaps"}, {Version: "v1", Resource: "componentstatuses"},
 		{Group: "policy", Version: "v1", Resource: "poddisruptionbudgets"},
 		{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"},
 		{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "clusterroles"},
 	} {
-		f := h.Open(Key{GVR: gvr}, feed.Query{})
-		s := eventually(t, f, gvr.Resource, func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() > 0 })
-		r := s.Row(0).(*TableRow)
+		f := h.Open(watchers.Key{GVR: gvr}, feed.Query{})
+		s := fed(t, f, gvr.Resource, func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() > 0 })
+		r := s.Row(0).(*watchers.TableRow)
 		t.Logf("%s: %d rows, %q, columns %v, first %q %v", gvr.Resource, s.Len(), s.State.Why, s.Columns, r.Name, r.Cells)
 		if len(r.Cells) != len(s.Columns) {
 			t.Errorf("%s: %d cells, %d columns", gvr.Resource, len(r.Cells), len(s.Columns))
 		}
 	}
-	f := h.Open(Key{GVR: schema.GroupVersionResource{Group: "no.such", Version: "v1", Resource: "things"}}, feed.Query{})
-	eventually(t, f, "unsupported", phase(feed.Unsupported))
+	f := h.Open(watchers.Key{GVR: schema.GroupVersionResource{Group: "no.such", Version: "v1", Resource: "things"}}, feed.Query{})
+	fed(t, f, "unsupported", func(s *feed.Snapshot) bool { return s.State.Phase == feed.Unsupported })
 }
 
-func testPictures(t *testing.T, c *testcluster.Cluster) {
-	h := hubOn(t, c)
-	o, p, cp := OpenOverview(h, ""), DerivePlacement(h, "", func(p *Placement) *Placement { return p }), OpenControlPlane(h)
+func testPictures(t *testing.T, c *sandbox) {
+	h := c.hub(t)
+	o, p, cp := watchers.OpenOverview(h, ""), watchers.DerivePlacement(h, "", func(p *watchers.Placement) *watchers.Placement { return p }), watchers.OpenControlPlane(h)
 	within(t, func() string { return fmt.Sprintf("overview: %+v", o.Snapshot()) }, func() bool {
 		s := o.Snapshot()
 		return s.State.Phase == feed.Live && s.Value.Nodes.Total > 0 && s.Value.Pods.Total > 0 && s.Value.Workloads > 0
@@ -109,14 +108,17 @@ func testPictures(t *testing.T, c *testcluster.Cluster) {
 	t.Logf("control plane %+v", cp.Snapshot())
 }
 
-func testLogs(t *testing.T, c *testcluster.Cluster) {
-	h := hubOn(t, c)
-	f := h.Open(podsKey(), feed.Query{Match: func(r feed.Row) bool { p := r.(*PodRow); return p.Class == PodRunning && p.Namespace == "shop" }})
-	s := eventually(t, f, "a running pod", func(s *feed.Snapshot) bool { return s.Len() > 0 })
-	r := s.Row(0).(*PodRow)
-	l := h.OpenLogs(LogOptions{Namespace: r.Namespace, Pod: r.Name, Tail: 20})
+func testLogs(t *testing.T, c *sandbox) {
+	h := c.hub(t)
+	f := h.Open(watchers.Key{GVR: watchers.Pods()}, feed.Query{Match: func(r feed.Row) bool {
+		p := r.(*watchers.PodRow)
+		return p.Class == watchers.PodRunning && p.Namespace == "shop"
+	}})
+	s := fed(t, f, "a running pod", func(s *feed.Snapshot) bool { return s.Len() > 0 })
+	r := s.Row(0).(*watchers.PodRow)
+	l := h.OpenLogs(watchers.LogOptions{Namespace: r.Namespace, Pod: r.Name, Tail: 20})
 	defer l.Close()
-	var lines []LogLine
+	var lines []watchers.LogLine
 	within(t, func() string { return fmt.Sprintf("lines of %s: %d, %+v", r.Name, len(lines), l.State()) }, func() bool {
 		for _, line := range l.Drain(100) {
 			if !line.Note {
@@ -129,14 +131,15 @@ func testLogs(t *testing.T, c *testcluster.Cluster) {
 }
 
 // While a Deployment is rolled out, its log has every line of the old and of the new pods once. Their containers count.
-func testLogsOfARollout(t *testing.T, c *testcluster.Cluster) {
+func testLogsOfARollout(t *testing.T, c *sandbox) {
 	const name, replicas, cycle = "counter", 3, 1000
 	var count strings.Builder
 	for i := range cycle {
 		fmt.Fprintln(&count, i)
 	}
-	h := hubOn(t, c)
-	deployments := h.api.typed.AppsV1().Deployments("batch")
+	h := c.hub(t)
+	namespace := c.namespace(t)
+	deployments := c.kube.AppsV1().Deployments(namespace)
 	labels := map[string]string{"app": name}
 	if _, err := deployments.Create(t.Context(), &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{Name: name},
@@ -148,7 +151,7 @@ func testLogsOfARollout(t *testing.T, c *testcluster.Cluster) {
 		t.Fatal(err)
 	}
 	defer func() { _ = deployments.Delete(context.Background(), name, metav1.DeleteOptions{}) }()
-	s := h.OpenLogSet(LogSetOptions{Namespace: "batch", Tail: -1, Match: func(r feed.Row) bool { return r.(*PodRow).Workload.Name == name }})
+	s := h.OpenLogSet(watchers.LogSetOptions{Namespace: namespace, Tail: -1, Match: func(r feed.Row) bool { return r.(*watchers.PodRow).Workload.Name == name }})
 	defer s.Close()
 	next := map[string]int{} // by pod: how many lines have come
 	until := func(pods int) {
@@ -185,48 +188,37 @@ func testLogsOfARollout(t *testing.T, c *testcluster.Cluster) {
 
 // The API server is stopped (its connections stay open), continued, killed and restarted. The rows stay on screen, and
 // their age is shown.
-func testAPIServerStopsAndGoesOn(t *testing.T, c *testcluster.Cluster) {
-	h := hubOn(t, c)
-	pods := h.Open(podsKey(), feed.Query{})
-	secrets := h.Open(Key{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}}, feed.Query{})
+func testAPIServerStopsAndGoesOn(t *testing.T, c *sandbox) {
+	h := c.hub(t)
+	pods := h.Open(watchers.Key{GVR: watchers.Pods()}, feed.Query{})
+	secrets := h.Open(watchers.Key{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}}, feed.Query{})
 	for _, f := range []*feed.Feed{pods, secrets} {
-		eventually(t, f, "live", func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() > 0 })
+		fed(t, f, "live", func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() > 0 })
 	}
-	n := pods.Snapshot().Len()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	both := func(what string, p feed.Phase, limit time.Duration) {
+	both := func(what string, p feed.Phase) {
 		t.Helper()
-		begun := time.Now()
-		for i, f := range []*feed.Feed{pods, secrets} {
-			name, end := []string{"pods", "secrets"}[i], begun.Add(limit)
-			for f.Snapshot().State.Phase != p {
-				if time.Now().After(end) {
-					t.Fatalf("%s: %s not %v within %v: %+v", what, name, p, limit, f.Snapshot().State)
-				}
-				<-tick.C
-			}
-			t.Logf("%s: %s after %v: %+v", what, name, time.Since(begun).Round(10*time.Millisecond), f.Snapshot().State)
-			if f.Snapshot().Len() == 0 {
+		for _, f := range []*feed.Feed{pods, secrets} {
+			if s := fed(t, f, what, func(s *feed.Snapshot) bool { return s.State.Phase == p }); s.Len() == 0 {
 				t.Errorf("%s: no rows", what)
 			}
 		}
 	}
 	t.Cleanup(func() { c.Run(t, "cont", "apiserver") })
 	c.Run(t, "stop", "apiserver")
-	both("stopped", feed.Stale, 5*time.Second)
-	for end := time.Now().Add(15 * time.Second); time.Now().Before(end); { // long enough for the connections to be given up
+	both("stopped", feed.Stale)
+	n := pods.Snapshot().Len()
+	// The outage lasts long enough for the connections to be given up.
+	for end := time.Now().Add(15 * time.Second); time.Now().Before(end) && run.Sleep(t.Context(), 100*time.Millisecond, nil); {
 		if s := pods.Snapshot(); s.Len() != n || s.State.Phase != feed.Stale {
 			t.Fatalf("%d of %d rows are left, %+v", s.Len(), n, s.State)
 		}
-		<-tick.C
 	}
 	c.Run(t, "cont", "apiserver")
-	both("cont", feed.Live, 15*time.Second)
+	both("cont", feed.Live)
 	c.Run(t, "kill", "apiserver")
-	both("killed", feed.Stale, 5*time.Second)
+	both("killed", feed.Stale)
 	c.Run(t, "restart", "apiserver")
-	both("restarted", feed.Live, 40*time.Second)
+	both("restarted", feed.Live)
 	if why := pods.Snapshot().State.Why; strings.Contains(why, "refused") {
 		t.Errorf("live, and yet: %s", why)
 	}

@@ -1,0 +1,146 @@
+// Package integration tests fathom's packages, by their exported names, on real control planes and etcd clusters.
+//
+// Each top-level test has a sandbox of its own and runs beside the others. The parts of a test share its sandbox, and each can run alone.
+package integration
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+
+	"fathom/cluster"
+	"fathom/internal/run"
+	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/testsandbox"
+)
+
+// TestControlPlane has the parts that leave the control plane running. Those that look at all of the sample workloads come first, then
+// those that change something in a namespace of their own.
+func TestControlPlane(t *testing.T) {
+	t.Parallel()
+	s := startSandbox(t)
+	s.sideBySide(t, parts{
+		"Doctor": testDoctor, "Viewer": testViewer, "ReadOnly": testReadOnly,
+		"TypedKinds": testTypedKinds, "Tables": testTables, "Pictures": testPictures, "Logs": testLogs, "EveryStoredKind": testEveryStoredKind,
+	})
+	s.sideBySide(t, parts{
+		"Preconditions": testPreconditions, "ViewerAndReadOnly": testViewerAndReadOnly, "Workloads": testWorkloads,
+		"Forward": testForward, "Copy": testCopy, "LogsOfARollout": testLogsOfARollout,
+		"Undo": func(t *testing.T, s *sandbox) { testsandbox.UndoManyKinds(t, s.Cluster, 1) },
+	})
+	t.Run("Members", func(t *testing.T) { testMembersBelowKubernetes(t, s) }) // requests time out while the leader changes
+}
+
+// TestDisruptions has the parts that need a control plane to themselves.
+func TestDisruptions(t *testing.T) {
+	t.Parallel()
+	s := startSandbox(t, "--encrypt")
+	t.Run("Stored", func(t *testing.T) { testStored(t, s) })
+	t.Run("Drain", func(t *testing.T) { testDrain(t, s) }) // pods of others would land on its nodes
+	t.Run("APIServerStopsAndGoesOn", func(t *testing.T) { testAPIServerStopsAndGoesOn(t, s) })
+}
+
+// sandbox is a running control plane, with a client for checking that is independent of fathom.
+type sandbox struct {
+	*testcluster.Cluster
+	kube kubernetes.Interface
+}
+
+func startSandbox(t *testing.T, args ...string) *sandbox {
+	t.Helper()
+	c := testcluster.Start(t, args...)
+	return &sandbox{c, kubernetes.NewForConfigOrDie(testsandbox.Config(t, c))}
+}
+
+type parts map[string]func(*testing.T, *sandbox)
+
+// sideBySide runs parts at the same time. They mostly wait, so they do not count against the limit of parallel tests.
+func (s *sandbox) sideBySide(t *testing.T, all parts) {
+	var wg sync.WaitGroup
+	for name, part := range all {
+		wg.Go(func() { t.Run(name, func(t *testing.T) { part(t, s) }) })
+	}
+	wg.Wait()
+}
+
+// options reach the sandbox as its admin.
+func (s *sandbox) options(t *testing.T) cluster.Options {
+	return testsandbox.Options(t, s.Kubeconfig(), s.EtcdEnv(t)...)
+}
+
+func (s *sandbox) runner(t *testing.T) *testsandbox.Runner {
+	return testsandbox.NewRunner(t, s.options(t))
+}
+
+// namespace creates a namespace for one test. It goes with the sandbox.
+func (s *sandbox) namespace(t *testing.T) string {
+	t.Helper()
+	ns, err := s.kube.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}, metav1.CreateOptions{})
+	must(t, err)
+	return ns.Name
+}
+
+// etcdOptions reach only the etcd of a sandbox. env overrides its ETCDCTL_ variables.
+func etcdOptions(t *testing.T, c *testcluster.Cluster, env ...string) cluster.Options {
+	return testsandbox.Options(t, "", append(c.EtcdEnv(t), env...)...)
+}
+
+func readOnly(o cluster.Options) cluster.Options {
+	o.ReadOnly = true
+	return o
+}
+
+// readEtcd connects to the etcd of a sandbox in read-only mode.
+func readEtcd(t *testing.T, c *testcluster.Cluster, env ...string) *cluster.Etcd {
+	t.Helper()
+	return testsandbox.Open(t, readOnly(etcdOptions(t, c, env...))).Etcd()
+}
+
+func group(t *testing.T) *run.Group {
+	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
+	t.Cleanup(g.Stop)
+	return g
+}
+
+// patience ends a wait for what will never come. It is no limit on how long anything may take.
+const patience = 2 * time.Minute
+
+// await polls until check returns nil.
+func await(t *testing.T, what string, check func() error) {
+	t.Helper()
+	testcluster.Eventually(t, patience, what, check)
+}
+
+// eventually polls until ok. It asks less often than await, because ok sends requests.
+func eventually(t *testing.T, what string, ok func(context.Context) bool) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	for !ok(ctx) {
+		if !run.Sleep(ctx, 100*time.Millisecond, nil) {
+			t.Fatalf("never seen: %s", what)
+		}
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantContains(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, p := range parts {
+		if !strings.Contains(text, p) {
+			t.Errorf("%q does not contain %q", text, p)
+		}
+	}
+}
