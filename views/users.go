@@ -24,7 +24,7 @@ func (c *Catalog) users(ctx context.Context, t actions.Target) []string {
 	ctx, cancel := context.WithTimeout(ctx, usersTimeout)
 	defer cancel()
 	used := watchers.ObjectName{Group: t.Group, Kind: t.Kind, Namespace: t.Namespace, Name: t.Name}
-	list := c.env.Hub.Users(c.env.Group, used)
+	list := watchers.OpenUsers(c.env.Group, c.env.Hub, used)
 	defer list.Close()
 	users, complete := list.Wait(ctx)
 	switch {

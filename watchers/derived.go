@@ -112,11 +112,11 @@ type Derived[T any] struct {
 // is also called at that interval without any change, for values that depend on the time, such as "the last 15
 // minutes".
 func Derive[T any](h *Hub, keys []Key, every time.Duration, build func(Inputs) *T) *Derived[T] {
-	return deriveWithin(h, keys, feed.Within{}, every, build)
+	return DeriveWithin(h, keys, feed.Within{}, every, build)
 }
 
-// deriveWithin is like Derive, but [Inputs.Changes] only has the rows that an index selects.
-func deriveWithin[T any](h *Hub, keys []Key, within feed.Within, every time.Duration, build func(Inputs) *T) *Derived[T] {
+// DeriveWithin is like Derive, but [Inputs.Changes] only has the rows that an index selects.
+func DeriveWithin[T any](h *Hub, keys []Key, within feed.Within, every time.Duration, build func(Inputs) *T) *Derived[T] {
 	d := &Derived[T]{
 		hub: h, fn: build, every: every, wake: make(chan struct{}, 1),
 		in: Inputs{srcs: map[Key]*source{}}, subs: map[*source]*feed.Subscription{},

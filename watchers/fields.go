@@ -85,7 +85,7 @@ func (s *source) sameFields(ctx context.Context) (same context.Context, again fu
 
 // fieldsLocked returns the fields for a key, or nil if there are none.
 func (h *Hub) fieldsLocked(key Key) *userFields {
-	if h.keep == nil || key.Name != "" || key.Uses {
+	if h.keep == nil || key.Name != "" || key.As != nil {
 		return nil
 	}
 	f := &userFields{cut: cut{metadata: drop(17)}} // managedFields

@@ -1,137 +1,117 @@
-package watchers
+package watchers_test
 
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/cluster"
-	"fathom/internal/run"
+	"fathom/internal/testutil/testorigin"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 // named is a finding that is the same as long as its name is.
-type named struct{ *PodRow }
+type named struct{ *watchers.PodRow }
 
 func (n named) Same(o named) bool { return n.Name == o.Name }
 
 // podFinder finds all pods.
 type podFinder struct {
-	more     []Key // that it watches
-	pods     map[string]*PodRow
+	more     []watchers.Key // that it watches
 	searches atomic.Int32
 }
 
-func (f *podFinder) Keys() []Key { return append(f.more, podsKey()) }
+func (f *podFinder) Keys() []watchers.Key { return append(f.more, watchers.Key{GVR: watchers.Pods()}) }
 
-func (f *podFinder) Take(in Inputs) {
-	full, changes := in.Changes(podsKey())
-	if full {
-		f.pods = map[string]*PodRow{}
-	}
-	for before, after := range changes {
-		if before != nil {
-			delete(f.pods, before.ID())
-		}
-		if after != nil {
-			f.pods[after.ID()] = after.(*PodRow)
-		}
+func (f *podFinder) Take(watchers.Inputs) {}
+
+func (f *podFinder) Each(in watchers.Inputs, put func(named)) {
+	f.searches.Add(1)
+	for _, p := range in.Rows(watchers.Key{GVR: watchers.Pods()}) {
+		put(named{p.(*watchers.PodRow)})
 	}
 }
 
-func (f *podFinder) Each(_ Inputs, put func(named)) {
-	f.searches.Add(1)
-	for _, p := range f.pods {
-		put(named{p})
+// putPods gives an origin n pods, all in a new version.
+func putPods(o *testorigin.Origin, n int) *testorigin.Origin {
+	var pods []runtime.Object
+	for i := range n {
+		name := fmt.Sprint("p", i)
+		pods = append(pods, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), ResourceVersion: fmt.Sprint(n)}})
 	}
+	o.Put(watchers.ResourceOf(watchers.Pods()), pods...)
+	return o
 }
 
 // However fast pods change, a search takes place only now and then. The last one has everything, and what looks the same stays the same row.
-func TestFindings(t *testing.T) {
-	a := newAPI(t)
-	events := make(chan string, 1000)
-	a.handle("/api/v1/pods", func(w http.ResponseWriter, r *http.Request) { stream(w, r, events) })
-	events <- event("ADDED", pod("first", "1"))
-	events <- event("BOOKMARK", listEnd("2"))
-	h, g := a.hub(calm(Options{})), run.NewGroup(t.Context(), nil)
-	defer g.Stop()
-	rules := &podFinder{}
-	f := Find(g, h, rules, nil)
-	defer f.Close()
-	feed := f.Feed(feed.Query{})
-	defer feed.Close()
-	first := eventually(t, feed, "the first pod", live(1)).Row(0)
-	began, before := time.Now(), rules.searches.Load()
-	for i := range 400 {
-		events <- event("ADDED", pod(fmt.Sprint("p", i), fmt.Sprint(10+i)))
-		<-time.After(time.Millisecond)
-	}
-	events <- event("MODIFIED", pod("first", "1000"))
-	eventually(t, feed, "all pods", live(401))
-	if searches, most := rules.searches.Load()-before, 2+int32(time.Since(began)/findPause); searches > most {
-		t.Errorf("%d searches in %v", searches, time.Since(began))
-	}
-	for _, r := range feed.Snapshot().All() {
-		if r.GetName() == "first" && r != first {
-			t.Error("a finding that looks the same has become another row")
+func TestAnalysis(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, rules := putPods(testorigin.New(), 1), &podFinder{}
+		list := watchers.Find(owner(t), o.Hub(t), rules, nil).Feed(feed.Query{})
+		pass(2 * time.Second)
+		first, before := list.Snapshot().Row(0), rules.searches.Load()
+		for n := range 100 {
+			putPods(o, n+1)
+			pass(30 * time.Millisecond)
 		}
-	}
+		pass(2 * time.Second)
+		if searches := rules.searches.Load() - before; searches > 5 {
+			t.Errorf("%d searches in 5 seconds", searches)
+		}
+		if s := list.Snapshot(); s.Len() != 100 || s.Row(0) != first {
+			t.Errorf("%d rows; the first is the same: %v", s.Len(), s.Row(0) == first)
+		}
+	})
 }
 
 // A kind that may not be read hides nothing of what was found elsewhere, and the list says that it is missing.
-func TestFindingsWithoutAKind(t *testing.T) {
-	a := newAPI(t)
-	events := make(chan string, 10)
-	a.handle("/api/v1/pods", func(w http.ResponseWriter, r *http.Request) { stream(w, r, events) })
-	a.handle("/apis/batch/v1/jobs", func(w http.ResponseWriter, _ *http.Request) {
-		fail(w, 403, metav1.StatusReasonForbidden, "no jobs for you")
-	})
-	events <- event("ADDED", pod("first", "1"))
-	events <- event("BOOKMARK", listEnd("2"))
-	h, g := a.hub(calm(Options{})), run.NewGroup(t.Context(), nil)
-	defer g.Stop()
-	f := Find(g, h, &podFinder{more: []Key{{GVR: Jobs()}}}, nil)
-	defer f.Close()
-	fd := f.Feed(feed.Query{})
-	defer fd.Close()
-	eventually(t, fd, "the pod, without the jobs", func(s *feed.Snapshot) bool {
-		return s.Total == 1 && s.State.Phase == feed.Live && s.State.Partial && s.State.Why == "could not read all jobs.batch"
+func TestAnalysisWithoutAKind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := putPods(testorigin.New(), 1)
+		o.Deny(watchers.ResourceOf(watchers.Jobs()))
+		list := watchers.Find(owner(t), o.Hub(t), &podFinder{more: []watchers.Key{{GVR: watchers.Jobs()}}}, nil).Feed(feed.Query{})
+		pass(10 * time.Second)
+		if s := list.Snapshot(); s.Total != 1 || s.State.Phase != feed.Live || !s.State.Partial || s.State.Why != "could not read all jobs.batch" {
+			t.Errorf("%d rows, %+v", s.Total, s.State)
+		}
 	})
 }
 
 // Who comes back to a list finds its rows still there, and kinds that were just read are not read again.
-func TestFindingsContinue(t *testing.T) {
-	a := newAPI(t)
-	events := make(chan string, 10)
-	a.handle("/api/v1/pods", func(w http.ResponseWriter, r *http.Request) { stream(w, r, events) })
-	events <- event("ADDED", pod("first", "1"))
-	events <- event("BOOKMARK", listEnd("2"))
-	g := run.NewGroup(t.Context(), nil)
-	defer g.Stop()
-	var looks atomic.Int32
-	turns := &Turns{Hub: &Hub{origin: kindsOnly{kinds: []cluster.Resource{{Name: "widgets", Kind: "Widget"}}}}, Forget: func(string) {},
-		Look: func(context.Context, cluster.Resource) (bool, error) { looks.Add(1); return false, nil }}
-	f := Find(g, a.hub(calm(Options{Grace: time.Hour})), &podFinder{}, turns)
-	fd := f.Feed(feed.Query{})
-	defer fd.Close()
-	complete := func(n int) func(*feed.Snapshot) bool {
-		return func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.State.Doing == "" && s.Len() == n }
-	}
-	eventually(t, fd, "the first pod", complete(1))
-	f.Close()
-	if s := fd.Snapshot(); s.Len() != 1 {
-		t.Errorf("%d rows while it is closed", s.Len())
-	}
-	events <- event("ADDED", pod("second", "3"))
-	f.Continue()
-	defer f.Close()
-	eventually(t, fd, "both pods", complete(2))
-	if looks.Load() != 1 {
-		t.Errorf("the kind was read %d times", looks.Load())
-	}
+func TestAnalysisContinues(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var scans atomic.Int32
+		s := &watchers.Turns{Hub: kindsOnly{kinds: []string{"widgets"}}.hub(t), Forget: func(string) {}}
+		s.Look = func(context.Context, cluster.Resource) (bool, error) { scans.Add(1); return false, nil }
+		o := putPods(testorigin.New(), 1)
+		a := watchers.Find(owner(t), o.Hub(t), &podFinder{}, s)
+		list := a.Feed(feed.Query{})
+		complete := func(n int) {
+			t.Helper()
+			pass(3 * time.Second)
+			if s := list.Snapshot(); s.State.Phase != feed.Live || s.State.Doing != "" || s.Len() != n {
+				t.Errorf("%d rows, %+v", s.Len(), s.State)
+			}
+		}
+		complete(1)
+		a.Close()
+		if s := list.Snapshot(); s.Len() != 1 {
+			t.Errorf("%d rows while it is closed", s.Len())
+		}
+		putPods(o, 2)
+		a.Continue()
+		complete(2)
+		if scans.Load() != 1 {
+			t.Errorf("the kind was read %d times", scans.Load())
+		}
+	})
 }

@@ -211,7 +211,7 @@ func (h *Hub) Known(most int, words func(k Key, r feed.Row, put func(string))) [
 		}
 	}
 	for _, s := range h.list() {
-		if s.key.Uses {
+		if s.key.As != nil {
 			continue
 		}
 		for _, r := range s.store.All() {

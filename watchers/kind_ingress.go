@@ -31,6 +31,14 @@ type IngressRow struct {
 	ToServices []Route
 }
 
+// Route is a way by which a service can be reached from outside.
+type Route struct {
+	Host      string // empty or "*": any
+	Path      string // empty: any
+	Namespace string // of the service
+	Service   string
+}
+
 func (p *Projector) ingress(o *networkingv1.Ingress) *IngressRow {
 	r := &IngressRow{Meta: p.meta(&o.ObjectMeta), Class: p.share(cmp.Or(ptr.Deref(o.Spec.IngressClassName, ""), "<default>")), HTTPS: len(o.Spec.TLS) > 0}
 	var hosts, services, routes, tls, secrets, at []string

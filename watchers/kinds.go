@@ -1,7 +1,12 @@
 package watchers
 
 import (
+	"maps"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/cluster"
 	"fathom/watchers/feed"
@@ -13,7 +18,7 @@ type Key struct {
 	GVR       schema.GroupVersionResource
 	Namespace string
 	Name      string
-	Uses      bool // its rows are a [User] each, instead of the usual ones
+	As        *Projection // nil: its rows are the usual ones
 }
 
 // resource returns "pods" or "deployments.apps", the form that authorization errors use.
@@ -60,11 +65,36 @@ func declare[O any, P interface {
 	return &k
 }
 
-// kindOf returns the declaration of a resource, or nil if it has no typed rows.
-func kindOf(gvr schema.GroupVersionResource) *kind { return kindIn(kinds, gvr) }
+// Projection makes other rows than the usual ones of the objects of a built-in kind; see [Key].
+type Projection struct {
+	kind
+	index feed.Index // by which its rows are asked for
+}
 
-func kindIn(all []*kind, gvr schema.GroupVersionResource) *kind {
-	for _, k := range all {
+// Project declares a projection. Of a pod, row gets what [Hub.EachPod] reads. share returns a string that rows can share.
+func Project(of Resource, index feed.Index, row func(o runtime.Object, m Meta, share func(string) string) feed.Row) *Projection {
+	return &Projection{kind{Resource: of, cut: maps.Clone(cutFor(of)).into(metadata, cutMeta), empty: of.empty, row: func(p *Projector, o message) feed.Row {
+		return row(o.(runtime.Object), p.meta(o.(metav1.ObjectMetaAccessor).GetObjectMeta().(*metav1.ObjectMeta)), p.share)
+	}}, index}
+}
+
+// cutFor returns the fields that need not be decoded to tell what the objects of a resource refer to.
+func cutFor(r Resource) cut {
+	if r.GVR == Pods() {
+		return cutToUses
+	}
+	return cut{metadata: drop(17)} // managedFields
+}
+
+// empty returns a new object of a built-in kind.
+func (r Resource) empty() message {
+	o, _ := scheme.Scheme.New(r.GVR.GroupVersion().WithKind(r.Kind))
+	return o.(message)
+}
+
+// kindOf returns the declaration of a resource, or nil if it has no typed rows.
+func kindOf(gvr schema.GroupVersionResource) *kind {
+	for _, k := range kinds {
 		if k.GVR == gvr {
 			return k
 		}
@@ -75,8 +105,8 @@ func kindIn(all []*kind, gvr schema.GroupVersionResource) *kind {
 // kind returns the declaration for the objects of a key, or nil if they have no typed rows.
 func (k Key) kind() *kind {
 	switch {
-	case k.Uses:
-		return kindIn(userKinds, k.GVR)
+	case k.As != nil:
+		return &k.As.kind
 	case k.Name != "" && k.GVR == Pods():
 		return podContainersKind
 	}

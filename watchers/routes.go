@@ -10,14 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// Route is a way by which a service can be reached from outside.
-type Route struct {
-	Host      string // empty or "*": any
-	Path      string // empty: any
-	Namespace string // of the service
-	Service   string
-}
-
 // router is an object that leads to services.
 type router struct{ *unstructured.Unstructured }
 

@@ -50,8 +50,8 @@ func newSource(h *Hub, key Key) *source {
 		s.main.namespace = ""
 		s.status.fallback = s.namespaced()
 	}
-	if key.Uses { // the index lasts as long as the source, so that the next question finds it ready
-		s.store.KeepIndex(byUse{})
+	if key.As != nil { // the index lasts as long as the source, so that the next question finds it ready
+		s.store.KeepIndex(key.As.index)
 	}
 	s.main.slot = &ticket{slots: &h.slots, part: s.main}
 	s.store.OnSync = func(rows int) { s.status.whole(); h.thrift.listed(rows) }

@@ -1,26 +1,27 @@
-package watchers
+package watchers_test
 
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 // kindsOnly is an origin that only tells which kinds there are.
 type kindsOnly struct {
-	Origin
-	kinds []cluster.Resource
+	watchers.Origin
+	kinds []string
 	down  *atomic.Bool // nil: it always answers
 }
 
@@ -28,58 +29,71 @@ func (o kindsOnly) Resources(context.Context) (*cluster.Resources, error) {
 	if o.down != nil && o.down.Load() {
 		return nil, errors.New("no answer")
 	}
-	return &cluster.Resources{List: o.kinds, Partial: []cluster.GroupFailure{{GroupVersion: "custom.example.com/v1"}}}, nil
+	all := &cluster.Resources{Partial: []cluster.GroupFailure{{GroupVersion: "custom.example.com/v1"}}}
+	for _, name := range o.kinds {
+		all.List = append(all.List, cluster.Resource{Name: name})
+	}
+	return all, nil
+}
+
+func (o kindsOnly) hub(t *testing.T) *watchers.Hub {
+	return watchers.NewHubOf(owner(t), o, watchers.Options{})
+}
+
+// owner returns a group that ends with the test.
+func owner(t *testing.T) *run.Group {
+	g := run.NewGroup(t.Context(), nil)
+	t.Cleanup(g.Stop)
+	return g
+}
+
+// pass lets time pass in a bubble.
+func pass(d time.Duration) {
+	<-time.After(d)
+	synctest.Wait()
 }
 
 // A list is not complete before the API server has said which kinds there are. Groups that it does not know are named.
-func TestTurnsWithoutKinds(t *testing.T) {
-	g := run.NewGroup(t.Context(), nil)
-	defer g.Stop()
-	down := &atomic.Bool{}
-	down.Store(true)
-	turns := &Turns{Hub: &Hub{origin: kindsOnly{kinds: []cluster.Resource{{Name: "widgets", Kind: "Widget"}}, down: down}}, Forget: func(string) {}}
-	turns.Look = func(context.Context, cluster.Resource) (bool, error) { return false, nil }
-	if _, err := turns.kinds(t.Context()); err == nil {
-		t.Error("kinds without an answer")
-	}
-	if st := turns.Progress(feed.State{Phase: feed.Live}); st.Doing == "" {
-		t.Errorf("complete without kinds: %+v", st)
-	}
-	down.Store(false)
-	g.Go("turns", func(ctx context.Context) { turns.Run(ctx, func() {}) })
-	within(t, func() string {
-		return fmt.Sprintf("complete, but for a group; %+v", turns.Progress(feed.State{Phase: feed.Live}))
-	}, func() bool {
-		return turns.Progress(feed.State{Phase: feed.Live}).Why == "could not read all custom.example.com/v1"
+func TestScannerWithoutKinds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		down := &atomic.Bool{}
+		down.Store(true)
+		s := &watchers.Turns{Hub: kindsOnly{kinds: []string{"widgets"}, down: down}.hub(t), Forget: func(string) {}}
+		s.Look = func(context.Context, cluster.Resource) (bool, error) { return false, nil }
+		owner(t).Go("scanner", func(ctx context.Context) { s.Run(ctx, func() {}) })
+		pass(time.Minute)
+		if st := s.Progress(feed.State{Phase: feed.Live}); st.Doing == "" {
+			t.Errorf("complete without kinds: %+v", st)
+		}
+		down.Store(false)
+		pass(2 * time.Second)
+		if st := s.Progress(feed.State{Phase: feed.Live}); st.Why != "could not read all custom.example.com/v1" {
+			t.Errorf("%+v", st)
+		}
 	})
 }
 
 // A kind that changes while it is read is read again, and one that cannot be read is named.
-func TestTurns(t *testing.T) {
-	g := run.NewGroup(t.Context(), nil)
-	defer g.Stop()
-	h := &Hub{origin: kindsOnly{kinds: []cluster.Resource{{Name: "widgets", Kind: "Widget"}, {Name: "secrets", Kind: "Secret"}}}}
-	var mu sync.Mutex
-	var read []string
-	turns := &Turns{Hub: h, Forget: func(string) {}}
-	turns.Look = func(_ context.Context, r cluster.Resource) (bool, error) {
-		mu.Lock()
-		defer mu.Unlock()
-		if read = append(read, r.Name); len(read) == 1 {
-			turns.Soon(schema.GroupResource{Resource: r.Name})
+func TestScanner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var read []string
+		s := &watchers.Turns{Hub: kindsOnly{kinds: []string{"widgets", "secrets"}}.hub(t), Forget: func(string) {}}
+		s.Look = func(_ context.Context, r cluster.Resource) (bool, error) {
+			if read = append(read, r.Name); len(read) == 1 {
+				s.Soon(schema.GroupResource{Resource: r.Name})
+			}
+			if r.Name == "secrets" {
+				return false, apierrors.NewForbidden(schema.GroupResource{Resource: r.Name}, "", errors.New("no"))
+			}
+			return false, nil
 		}
-		if r.Name == "secrets" {
-			return false, apierrors.NewForbidden(schema.GroupResource{Resource: r.Name}, "", errors.New("no"))
+		owner(t).Go("scanner", func(ctx context.Context) { s.Run(ctx, func() {}) })
+		pass(10 * time.Second)
+		if !slices.Equal(read, []string{"widgets", "secrets", "widgets"}) {
+			t.Errorf("it has read %q", read)
 		}
-		return false, nil
-	}
-	g.Go("turns", func(ctx context.Context) { turns.Run(ctx, func() {}) })
-	within(t, func() string { return "widgets are read again" }, func() bool {
-		mu.Lock()
-		defer mu.Unlock()
-		return slices.Equal(read, []string{"widgets", "secrets", "widgets"})
+		if st := s.Progress(feed.State{Phase: feed.Live}); !st.Partial || st.Why != "could not read all custom.example.com/v1, secrets" {
+			t.Errorf("%+v", st)
+		}
 	})
-	if st := turns.Progress(feed.State{Phase: feed.Live}); !st.Partial || st.Why != "could not read all custom.example.com/v1, secrets" {
-		t.Errorf("%+v", st)
-	}
 }

@@ -3,7 +3,6 @@ package watchers
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -13,14 +12,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/run"
 	"fathom/watchers/feed"
 )
 
-// ReferredTo are the resources whose objects other objects use; see [Hub.Users].
+// ReferredTo are the resources whose objects other objects use; see [OpenUsers].
 var ReferredTo = []string{"secrets", "configmaps", "persistentvolumeclaims", "serviceaccounts", "priorityclasses.scheduling.k8s.io"}
 
 // User is an object with the references that it has to others. It is the row of a [Key] with Uses.
@@ -48,77 +47,102 @@ func (u *User) How(used ObjectName) string {
 	return text
 }
 
-// userKinds declare the rows of all resources whose objects can use others.
-var userKinds = []*kind{
-	userKind(deploymentKind.Resource, nil, func(o *appsv1.Deployment) ([]Use, string) {
-		return UsesOf(&o.Spec.Template.Spec), scaledToZero(o.Spec.Replicas)
-	}),
-	userKind(statefulSetKind.Resource, nil, func(o *appsv1.StatefulSet) ([]Use, string) {
-		all := UsesOf(&o.Spec.Template.Spec)
+// byUse is the index of what is referred to.
+type byUse struct{}
+
+func (byUse) Values(r feed.Row) (values []string) {
+	for _, x := range r.(*User).Uses {
+		if x.Numbered {
+			x.Name += "-0"
+		}
+		values = append(values, indexValue(x.Kind, x.Name))
+	}
+	slices.Sort(values)
+	return slices.Compact(values)
+}
+
+// indexValue is the same for objects whose names only differ by a number at the end; see [Use.Means]. It has no namespace,
+// because a priority class has none.
+func indexValue(kind, name string) string { return kind + "/" + unnumbered(name) }
+
+// userKinds are the resources whose objects can use others.
+var userKinds = []Key{
+	userKey(ResourceOf(Deployments())), userKey(ResourceOf(StatefulSets())),
+	userKey(ResourceOf(ReplicaSets())), userKey(ResourceOf(DaemonSets())),
+	userKey(ResourceOf(CronJobs())), userKey(ResourceOf(Jobs())),
+	userKey(ResourceOf(Pods())), userKey(ResourceOf(Ingresses())),
+	userKey(Resource{GVR: corev1.SchemeGroupVersion.WithResource("serviceaccounts"), Kind: "ServiceAccount", Namespaced: true}),
+}
+
+// userKey returns the key whose rows are a [User] each.
+func userKey(of Resource) Key {
+	return Key{GVR: of.GVR, As: Project(of, byUse{}, func(o runtime.Object, m Meta, share func(string) string) feed.Row {
+		u := &User{Meta: m, Of: of, Uses: usesOfObject(o), Idle: idle(o)}
+		if by := metav1.GetControllerOfNoCopy(o.(metav1.Object)); by != nil {
+			u.Owner = NameIn(m.Namespace, share(by.APIVersion), share(by.Kind), share(by.Name))
+		}
+		for i, x := range u.Uses {
+			u.Uses[i].Name, u.Uses[i].How = share(x.Name), share(x.How)
+		}
+		return u
+	})}
+}
+
+func usesOfObject(o runtime.Object) (all []Use) {
+	switch o := o.(type) {
+	case *corev1.Pod:
+		return UsesOfPod(o)
+	case *appsv1.Deployment:
+		return UsesOf(&o.Spec.Template.Spec)
+	case *appsv1.ReplicaSet:
+		return UsesOf(&o.Spec.Template.Spec)
+	case *appsv1.DaemonSet:
+		return UsesOf(&o.Spec.Template.Spec)
+	case *batchv1.Job:
+		return UsesOf(&o.Spec.Template.Spec)
+	case *batchv1.CronJob:
+		return UsesOf(&o.Spec.JobTemplate.Spec.Template.Spec)
+	case *appsv1.StatefulSet:
+		all = UsesOf(&o.Spec.Template.Spec)
 		for _, c := range o.Spec.VolumeClaimTemplates { // it takes such a claim again when it grows
 			all = append(all, Use{Kind: "PersistentVolumeClaim", Name: c.Name + "-" + o.Name, How: "volume claim template " + c.Name, Numbered: true})
 		}
-		return all, scaledToZero(o.Spec.Replicas)
-	}),
-	userKind(replicaSetKind.Resource, nil, func(o *appsv1.ReplicaSet) ([]Use, string) {
-		idle := scaledToZero(o.Spec.Replicas)
-		if idle != "" && metav1.GetControllerOfNoCopy(o) != nil {
-			idle = "an earlier revision"
-		}
-		return UsesOf(&o.Spec.Template.Spec), idle
-	}),
-	userKind(daemonSetKind.Resource, nil, func(o *appsv1.DaemonSet) ([]Use, string) { return UsesOf(&o.Spec.Template.Spec), "" }),
-	userKind(cronJobKind.Resource, nil, func(o *batchv1.CronJob) ([]Use, string) {
-		return UsesOf(&o.Spec.JobTemplate.Spec.Template.Spec), ""
-	}),
-	userKind(jobKind.Resource, nil, func(o *batchv1.Job) ([]Use, string) {
-		if o.Status.CompletionTime != nil || slices.ContainsFunc(o.Status.Conditions, func(c batchv1.JobCondition) bool { return c.Type == batchv1.JobFailed }) {
-			return UsesOf(&o.Spec.Template.Spec), "finished"
-		}
-		return UsesOf(&o.Spec.Template.Spec), ""
-	}),
-	userKind(podKind.Resource, cutToUses, func(o *corev1.Pod) ([]Use, string) { return UsesOfPod(o), "" }),
-	userKind(ingressKind.Resource, nil, func(o *networkingv1.Ingress) (all []Use, _ string) {
+	case *networkingv1.Ingress:
 		for _, t := range o.Spec.TLS {
 			all = append(all, Use{Kind: "Secret", Name: t.SecretName, How: "TLS certificate"})
 		}
-		return all, ""
-	}),
-	userKind(serviceAccounts, nil, func(o *corev1.ServiceAccount) (all []Use, _ string) {
+	case *corev1.ServiceAccount:
 		for _, s := range o.Secrets {
 			all = append(all, Use{Kind: "Secret", Name: s.Name, How: "secrets"})
 		}
 		for _, s := range o.ImagePullSecrets {
 			all = append(all, Use{Kind: "Secret", Name: s.Name, How: "image pull secret"})
 		}
-		return all, ""
-	}),
+	}
+	return all
 }
 
-var serviceAccounts = Resource{GVR: schema.GroupVersionResource{Version: "v1", Resource: "serviceaccounts"}, Kind: "ServiceAccount", Namespaced: true}
-
-func scaledToZero(replicas *int32) string {
-	if ptr.Deref(replicas, 1) == 0 {
+// idle says why an object runs no pods. It is empty if it may.
+func idle(o runtime.Object) string {
+	var replicas *int32
+	switch o := o.(type) {
+	case *appsv1.Deployment:
+		replicas = o.Spec.Replicas
+	case *appsv1.StatefulSet:
+		replicas = o.Spec.Replicas
+	case *appsv1.ReplicaSet:
+		if replicas = o.Spec.Replicas; ptr.Equal(replicas, new(int32)) && metav1.GetControllerOfNoCopy(o) != nil {
+			return "an earlier revision"
+		}
+	case *batchv1.Job:
+		if o.Status.CompletionTime != nil || slices.ContainsFunc(o.Status.Conditions, func(c batchv1.JobCondition) bool { return c.Type == batchv1.JobFailed }) {
+			return "finished"
+		}
+	}
+	if ptr.Equal(replicas, new(int32)) {
 		return "scaled to zero"
 	}
 	return ""
-}
-
-// userKind declares that the rows of a resource are a [User].
-func userKind[O any, P interface {
-	*O
-	message
-	metav1.ObjectMetaAccessor
-}](of Resource, c cut, uses func(P) (all []Use, idle string)) *kind {
-	return declare(kind{Resource: of, cut: maps.Clone(c)}, func(p *Projector, o P) *User {
-		m := o.GetObjectMeta().(*metav1.ObjectMeta)
-		u := &User{Meta: p.meta(m), Of: of, Owner: p.controller(m)}
-		u.Uses, u.Idle = uses(o)
-		for i := range u.Uses {
-			u.Uses[i].Name, u.Uses[i].How = p.share(u.Uses[i].Name), p.share(u.Uses[i].How)
-		}
-		return u
-	})
 }
 
 // Users is the live list of what uses an object. Its rows are a [User] each.
@@ -129,21 +153,22 @@ type Users struct {
 	once     sync.Once
 }
 
-// Users opens the list of what uses an object of one of the resources in [ReferredTo]. A user is left out if its owner is in the list, so
+// OpenUsers opens the list of what uses an object of one of the resources in [ReferredTo]. A user is left out if its owner is in the list, so
 // that a Deployment stands for its ReplicaSets and their pods.
 //
 // The answer comes from an index of the references in the object's namespace, which watches keep up to date. All questions about
 // that namespace share it, and it is dropped some time after the last one.
-func (h *Hub) Users(g *run.Group, of ObjectName) *Users {
+func OpenUsers(g *run.Group, h *Hub, of ObjectName) *Users {
 	var keys []Key
 	for _, k := range userKinds {
 		if HavePods(k.GVR.GroupResource()) || of.Kind == "Secret" {
-			keys = append(keys, Key{GVR: k.GVR, Namespace: of.Namespace, Uses: true})
+			k.Namespace = of.Namespace
+			keys = append(keys, k)
 		}
 	}
 	u := &Users{board: feed.NewStaticSource(g), answered: make(chan struct{})}
 	all := map[ObjectName]*User{}
-	u.live = deriveWithin(h, keys, using(of), 0, func(in Inputs) *struct{} {
+	u.live = DeriveWithin(h, keys, feed.Within{Index: byUse{}, Value: indexValue(of.Kind, of.Name)}, 0, func(in Inputs) *struct{} {
 		if full, _ := in.Changes(keys[0]); full {
 			clear(all)
 		}
@@ -185,7 +210,7 @@ func usersState(in Inputs, keys []Key) feed.State {
 	var unread []string
 	for _, k := range keys {
 		if of := in.State(k); of.Phase == feed.Denied || of.Phase == feed.Unsupported || of.Partial {
-			unread = append(unread, k.resource())
+			unread = append(unread, k.GVR.GroupResource().String())
 		}
 	}
 	if len(unread) == 0 || st.Phase == feed.Connecting || st.Phase == feed.Stale || st.Phase != feed.Live && len(unread) == len(keys) {

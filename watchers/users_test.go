@@ -54,7 +54,7 @@ func TestUsers(t *testing.T) {
 	wants := func(claim, want string) {
 		t.Helper()
 		used := watchers.ObjectName{Kind: "PersistentVolumeClaim", Namespace: "shop", Name: claim}
-		list := h.Users(g, used)
+		list := watchers.OpenUsers(g, h, used)
 		defer list.Close()
 		for {
 			users, complete := list.Wait(ctx)

@@ -16,12 +16,12 @@ var podSpecs = map[schema.GroupResource][]string{
 	{Resource: "pods"}:                               {"spec"},
 	{Resource: "podtemplates"}:                       {"template", "spec"},
 	{Resource: "replicationcontrollers"}:             {"spec", "template", "spec"},
-	deploymentKind.GVR.GroupResource():               {"spec", "template", "spec"},
-	replicaSetKind.GVR.GroupResource():               {"spec", "template", "spec"},
-	statefulSetKind.GVR.GroupResource():              {"spec", "template", "spec"},
-	daemonSetKind.GVR.GroupResource():                {"spec", "template", "spec"},
-	jobKind.GVR.GroupResource():                      {"spec", "template", "spec"},
-	cronJobKind.GVR.GroupResource():                  {"spec", "jobTemplate", "spec", "template", "spec"},
+	{Group: "apps", Resource: "deployments"}:         {"spec", "template", "spec"},
+	{Group: "apps", Resource: "replicasets"}:         {"spec", "template", "spec"},
+	{Group: "apps", Resource: "statefulsets"}:        {"spec", "template", "spec"},
+	{Group: "apps", Resource: "daemonsets"}:          {"spec", "template", "spec"},
+	{Group: "batch", Resource: "jobs"}:               {"spec", "template", "spec"},
+	{Group: "batch", Resource: "cronjobs"}:           {"spec", "jobTemplate", "spec", "template", "spec"},
 	{Group: "apps", Resource: "controllerrevisions"}: {"data", "spec", "template", "spec"},
 }
 

@@ -1,10 +1,6 @@
 package watchers
 
-import (
-	"slices"
-
-	"fathom/watchers/feed"
-)
+import "fathom/watchers/feed"
 
 // The indexes of objects.
 type (
@@ -12,7 +8,6 @@ type (
 	byNamespace struct{}
 	byOwner     struct{}
 	byLabel     string // the label's key
-	byUse       struct{}
 )
 
 // OnNode selects the pods on a node.
@@ -30,12 +25,6 @@ func OwnedBy(ns, kind, name string) feed.Within {
 // selector.
 func Labelled(ns, key, value string) feed.Within {
 	return feed.Within{Index: byLabel(key), Value: ns + "/" + value}
-}
-
-// using selects each [User] of an object, and those of objects whose names only differ by a number at the end; see [Use.Means]. A priority
-// class has no namespace, so the source decides where to look.
-func using(o ObjectName) feed.Within {
-	return feed.Within{Index: byUse{}, Value: o.Kind + "/" + unnumbered(o.Name)}
 }
 
 func (byNode) Values(r feed.Row) []string {
@@ -70,17 +59,4 @@ func (key byLabel) Values(r feed.Row) []string {
 		}
 	}
 	return nil
-}
-
-func (byUse) Values(r feed.Row) (values []string) {
-	if u, ok := r.(*User); ok {
-		for _, x := range u.Uses {
-			if x.Numbered {
-				x.Name += "-0"
-			}
-			values = append(values, using(ObjectName{Kind: x.Kind, Name: x.Name}).Value)
-		}
-	}
-	slices.Sort(values)
-	return slices.Compact(values)
 }

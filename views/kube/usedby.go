@@ -17,7 +17,7 @@ func UsedByView() views.View {
 func newUsedBy(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type U = *watchers.User
 	used := watchers.ObjectName{Group: r.Object.GVR.Group, Kind: r.Object.Kind, Namespace: r.Object.Namespace, Name: r.Object.Name}
-	p := newMixed(func() search { return env.Hub.Users(env.Group, used) }, func(u U) (watchers.Resource, feed.Row) { return u.Of, nil })
+	p := newMixed(func() search { return watchers.OpenUsers(env.Group, env.Hub, used) }, func(u U) (watchers.Resource, feed.Row) { return u.Of, nil })
 	return p, p.list(env, r, views.List{
 		One: "object", Scope: used.Kind + " " + used.Name,
 		Order: func(a, b feed.Row) int { // what runs comes first
