@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/actions"
+	"fathom/analysis/refs"
 	"fathom/internal/figure"
 	"fathom/watchers"
 )
@@ -18,13 +19,13 @@ const usersTimeout = 4 * time.Second
 
 // users says what refers to an object that is about to be deleted.
 func (c *Catalog) users(ctx context.Context, t actions.Target) []string {
-	if c.env.Hub == nil || !slices.Contains(watchers.ReferredTo, schema.GroupResource{Group: t.Group, Resource: t.Resource}.String()) {
+	if c.env.Hub == nil || !slices.Contains(refs.ReferredTo, schema.GroupResource{Group: t.Group, Resource: t.Resource}.String()) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, usersTimeout)
 	defer cancel()
 	used := watchers.ObjectName{Group: t.Group, Kind: t.Kind, Namespace: t.Namespace, Name: t.Name}
-	list := watchers.OpenUsers(c.env.Group, c.env.Hub, used)
+	list := refs.OpenReferrers(c.env.Group, c.env.Hub, used)
 	defer list.Close()
 	users, complete := list.Wait(ctx)
 	switch {

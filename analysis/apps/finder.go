@@ -13,41 +13,43 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/scan"
 )
 
 // Open starts looking for applications in a namespace, or in all if it is empty.
-func Open(g *run.Group, h *watchers.Hub, namespace string) *watchers.Findings[*App] {
+func Open(g *run.Group, h *watchers.Hub, namespace string) *scan.Analysis[*App] {
 	f := newFinder(h, namespace)
-	return watchers.Find(g, h, f, f.turns())
+	return scan.Analyze(g, h, f, f.turns())
 }
 
 // around are the kinds whose faults can keep an application from working although its pods are ready, or explain why they are not.
 var around = []string{"services", "horizontalpodautoscalers.autoscaling", "persistentvolumeclaims"}
 
 // turns reads these kinds in turn, and the routes that lead to services besides ingresses.
-func (f *finder) turns() *watchers.Turns {
-	t := &f.faults.Turns
+func (f *finder) turns() *scan.Scanner {
+	t := &f.faults.Scanner
 	keep := func(kind string, routes map[types.NamespacedName][]string) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.reached[kind] = routes
 	}
-	judge, forget := t.Look, t.Forget
+	judge, forget := t.Scan, t.Forget
 	t.First = around
 	t.Only = func(r cluster.Resource) bool {
-		return watchers.LeadsToServices(r.Group, r.Kind) || slices.Contains(around, r.FullName())
+		return refs.LeadsToServices(r.Group, r.Kind) || slices.Contains(around, r.FullName())
 	}
 	t.Forget = func(kind string) { keep(kind, nil); forget(kind) }
-	t.Look = func(ctx context.Context, r cluster.Resource) (bool, error) {
+	t.Scan = func(ctx context.Context, r cluster.Resource) (bool, error) {
 		if slices.Contains(around, r.FullName()) {
 			return judge(ctx, r)
 		}
 		found := map[types.NamespacedName][]string{}
-		err := t.Hub.Each(ctx, r.GVR(), t.Namespace, func(o *unstructured.Unstructured) { leadTo(found, watchers.RoutesOf(o)) })
+		err := t.Hub.Each(ctx, r.GVR(), t.Namespace, func(o *unstructured.Unstructured) { leadTo(found, refs.RoutesOf(o)) })
 		if err == nil {
 			keep(r.FullName(), found)
 		}

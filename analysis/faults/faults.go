@@ -12,6 +12,7 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/scan"
 )
 
 // Fault is an object that does not work, and the reason. If the pods of a workload are the reason, there is one fault
@@ -47,12 +48,12 @@ func NewFinder(h *watchers.Hub, namespace string, secrets bool) Finder {
 }
 
 // Open starts looking for faults; see [NewFinder]. If only is not empty, it reads just the kinds needed to judge that resource.
-func Open(g *run.Group, h *watchers.Hub, namespace string, secrets bool, only schema.GroupResource) *watchers.Findings[*Fault] {
+func Open(g *run.Group, h *watchers.Hub, namespace string, secrets bool, only schema.GroupResource) *scan.Analysis[*Fault] {
 	f := NewFinder(h, namespace, secrets)
 	if !only.Empty() { // ingresses and their Secrets are judged with the services
 		f.Only = func(r cluster.Resource) bool { return r.FullName() == only.String() || r.FullName() == "services" }
 	}
-	return watchers.Find(g, h, f, &f.Turns)
+	return scan.Analyze(g, h, f, &f.Scanner)
 }
 
 // Each implements [watchers.Finder]. A lost node stands for the workloads that it has only weakened.

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/finding"
+	"fathom/analysis/refs"
 	"fathom/watchers"
 )
 
@@ -67,13 +68,13 @@ func (s *sweep) waiting(ctx context.Context, found []*suspect) {
 		}
 		for i := range pods {
 			row, _ := watchers.RowOf(&pods[i], podResource)
-			spec := watchers.PodSpecOf(watchers.Pods().GroupResource(), &pods[i])
+			spec := refs.PodSpecOf(watchers.Pods().GroupResource(), &pods[i])
 			if row == nil || spec == nil {
 				continue
 			}
-			uses := watchers.UsesOf(spec)
+			uses := refs.UsesOf(spec)
 			for _, x := range found {
-				if slices.ContainsFunc(uses, func(u watchers.Use) bool { return u.Kind == "PersistentVolumeClaim" && u.Name == x.Name }) {
+				if slices.ContainsFunc(uses, func(u refs.Reference) bool { return u.Kind == "PersistentVolumeClaim" && u.Name == x.Name }) {
 					x.partOf = append(x.partOf, row.(*watchers.PodRow).BelongsTo())
 				}
 			}

@@ -9,11 +9,12 @@ import (
 
 	"fathom/cluster"
 	"fathom/watchers"
+	"fathom/watchers/scan"
 )
 
 // sweep reads all kinds in turn that are not watched, and keeps what may be a fault.
 type sweep struct {
-	watchers.Turns
+	scan.Scanner
 	certificates certificates
 
 	mu       sync.Mutex
@@ -21,8 +22,8 @@ type sweep struct {
 }
 
 func newSweep(h *watchers.Hub, namespace string, secrets bool) *sweep {
-	s := &sweep{certificates: certificates{never: !secrets}, Turns: watchers.Turns{Hub: h, Namespace: namespace, Order: watchers.Order{First: first, Never: never}}, suspects: map[string][]*suspect{}}
-	s.Look, s.Forget = s.look, func(name string) { s.keep(name, nil) }
+	s := &sweep{certificates: certificates{never: !secrets}, Scanner: scan.Scanner{Hub: h, Namespace: namespace, Order: scan.Order{First: first, Never: never}}, suspects: map[string][]*suspect{}}
+	s.Scan, s.Forget = s.look, func(name string) { s.keep(name, nil) }
 	return s
 }
 

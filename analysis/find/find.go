@@ -14,6 +14,7 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/scan"
 )
 
 // Hit is an object that was found.
@@ -170,7 +171,7 @@ func (s *Search) tell(change func(*Progress)) {
 
 // order begins with the kinds that people look for most, and ends with those whose objects belong to others with the same name.
 // Events are never read: they are named after the object that they are about.
-var order = watchers.Order{
+var order = scan.Order{
 	First: []string{"deployments.apps", "statefulsets.apps", "daemonsets.apps", "cronjobs.batch", "jobs.batch", "pods", "services", "ingresses.networking.k8s.io",
 		"configmaps", "secrets", "persistentvolumeclaims", "persistentvolumes", "namespaces", "nodes", "serviceaccounts"},
 	Last:  []string{"replicasets.apps", "endpoints", "endpointslices.discovery.k8s.io", "controllerrevisions.apps", "leases.coordination.k8s.io", "csinodes.storage.k8s.io"},

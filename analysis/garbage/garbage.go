@@ -9,6 +9,7 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/scan"
 )
 
 // Category says why an object is listed.
@@ -63,9 +64,9 @@ type finder struct {
 }
 
 // Open starts looking in a namespace, or in the whole cluster if it is empty.
-func Open(g *run.Group, h *watchers.Hub, namespace string) *watchers.Findings[*Finding] {
+func Open(g *run.Group, h *watchers.Hub, namespace string) *scan.Analysis[*Finding] {
 	f := finder{newEnded(namespace), newSweep(h, namespace)}
-	return watchers.Find(g, h, f, &f.Turns)
+	return scan.Analyze(g, h, f, &f.Scanner)
 }
 
 // Each implements [watchers.Finder].

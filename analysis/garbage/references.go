@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/kubernetes/scheme"
 
+	"fathom/analysis/refs"
 	"fathom/internal/figure"
 	"fathom/watchers"
 )
@@ -53,7 +54,7 @@ func hasReader(kind string, o metav1.Object) bool {
 			return true
 		}
 	}
-	return o.GetLabels()["owner"] == "helm" || watchers.IsPublished(o.GetName()) ||
+	return o.GetLabels()["owner"] == "helm" || refs.IsPublished(o.GetName()) ||
 		slices.Contains([]string{"istio-ca-secret", "cacerts"}, o.GetName()) || o.GetLabels()["app.kubernetes.io/part-of"] == "argocd"
 }
 
@@ -66,7 +67,7 @@ var inventories = []string{"resources", "inventory", "operationState", "history"
 
 // refersTo keeps to which configuration an object refers.
 func (r *reader) refersTo(o *unstructured.Unstructured) {
-	spec := watchers.PodSpecOf(r.of.GVR.GroupResource(), o)
+	spec := refs.PodSpecOf(r.of.GVR.GroupResource(), o)
 	if spec != nil {
 		r.uses(o, spec)
 	}
@@ -124,7 +125,7 @@ func (r *reader) pod(p *corev1.Pod) {
 
 // uses keeps to what a pod refers, and what its commands mention.
 func (r *reader) uses(o metav1.Object, spec *corev1.PodSpec) {
-	for _, u := range watchers.UsesOf(spec) {
+	for _, u := range refs.UsesOf(spec) {
 		if r.names.has(u.Name) {
 			r.refs[watchers.ObjectName{Kind: u.Kind, Namespace: o.GetNamespace(), Name: u.Name}] = struct{}{}
 		}
@@ -192,12 +193,12 @@ func (refs references) include(c *config) bool {
 
 // unused returns the configuration to which nothing refers.
 func (s *sweep) unused() (all []*Finding) {
-	refs, oldest, looked, missed, narrow := references{}, time.Now(), 0, 0, false
+	named, oldest, looked, missed, narrow := references{}, time.Now(), 0, 0, false
 	for kind, r := range s.readings {
 		switch {
 		case slices.Contains(configKinds, kind):
 			continue
-		case r.err != nil && (watchers.HavePods(r.res.GVR().GroupResource()) || kind == "ingresses.networking.k8s.io" || kind == "serviceaccounts"):
+		case r.err != nil && (refs.HavePods(r.res.GVR().GroupResource()) || kind == "ingresses.networking.k8s.io" || kind == "serviceaccounts"):
 			return nil // most references are there
 		case r.err != nil:
 			missed++
@@ -208,7 +209,7 @@ func (s *sweep) unused() (all []*Finding) {
 			oldest = r.at
 		}
 		for ref := range r.refs {
-			refs[ref] = struct{}{}
+			named[ref] = struct{}{}
 		}
 	}
 	where := ""
@@ -227,7 +228,7 @@ func (s *sweep) unused() (all []*Finding) {
 			continue
 		}
 		for _, c := range r.config {
-			if !c.known.After(oldest) && !refs.include(c) {
+			if !c.known.After(oldest) && !named.include(c) {
 				x := *c.Finding
 				x.Why = nothing + " refers to it. A program may still read it by its name: " + where + "."
 				if kind == "persistentvolumeclaims" {

@@ -16,12 +16,13 @@ import (
 	"fathom/analysis/faults"
 	"fathom/cluster"
 	"fathom/watchers"
+	"fathom/watchers/scan"
 )
 
 // sweep reads all kinds in turn, and keeps what may be a finding.
 type sweep struct {
-	watchers.Turns        // through the whole cluster: what is used in one namespace may be named in another
-	within         string // the namespace in which findings count; empty: all
+	scan.Scanner        // through the whole cluster: what is used in one namespace may be named in another
+	within       string // the namespace in which findings count; empty: all
 
 	mu       sync.Mutex
 	readings map[string]*reading // by the full name of the resource
@@ -60,8 +61,8 @@ var never = []string{"events", "events.events.k8s.io", "componentstatuses"}
 var onlyMeta = []string{"secrets", "configmaps", "endpoints", "endpointslices.discovery.k8s.io", "leases.coordination.k8s.io"}
 
 func newSweep(h *watchers.Hub, namespace string) *sweep {
-	s := &sweep{within: namespace, Turns: watchers.Turns{Hub: h, Order: watchers.Order{First: first, Last: last, Never: never}}, readings: map[string]*reading{}, owners: map[string]fate{}}
-	s.Look, s.After = s.look, s.finish
+	s := &sweep{within: namespace, Scanner: scan.Scanner{Hub: h, Order: scan.Order{First: first, Last: last, Never: never}}, readings: map[string]*reading{}, owners: map[string]fate{}}
+	s.Scan, s.After = s.look, s.finish
 	s.Forget = func(kind string) {
 		s.mu.Lock()
 		defer s.mu.Unlock()

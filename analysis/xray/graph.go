@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/refs"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -38,7 +39,7 @@ type link struct {
 type graph struct {
 	objects  map[id]*object
 	owned    map[id][]id
-	uses     map[id][]watchers.Use
+	uses     map[id][]refs.Reference
 	pods     map[id]watchers.Labels              // of pods, and of one pod of each workload
 	labels   map[string]map[watchers.Labels]bool // of all pods, by namespace
 	selects  map[id]labels.Selector              // of the services
@@ -52,7 +53,7 @@ type graph struct {
 }
 
 func newGraph() *graph {
-	return &graph{objects: map[id]*object{}, owned: map[id][]id{}, uses: map[id][]watchers.Use{}, pods: map[id]watchers.Labels{}, labels: map[string]map[watchers.Labels]bool{}, selects: map[id]labels.Selector{}, services: map[string][]id{},
+	return &graph{objects: map[id]*object{}, owned: map[id][]id{}, uses: map[id][]refs.Reference{}, pods: map[id]watchers.Labels{}, labels: map[string]map[watchers.Labels]bool{}, selects: map[id]labels.Selector{}, services: map[string][]id{},
 		routes: map[id][]watchers.Route{}, routers: map[id][]id{}, faults: map[id]*faults.Fault{}, global: map[schema.GroupKind]bool{}, read: map[schema.GroupKind]bool{{Kind: "Service"}: true}}
 }
 
@@ -97,7 +98,7 @@ func (g *graph) add(of watchers.Resource, r feed.Row) {
 	case *watchers.IngressRow:
 		g.route(at, r.ToServices)
 		for _, name := range r.Secrets.Split() {
-			g.uses[at] = append(g.uses[at], watchers.Use{Kind: "Secret", Name: name, How: "TLS certificate"})
+			g.uses[at] = append(g.uses[at], refs.Reference{Kind: "Secret", Name: name, How: "TLS certificate"})
 		}
 	}
 	x := &object{of: of, row: r}
@@ -174,7 +175,7 @@ func (g *graph) links(at, from id) (all []link) {
 				}
 			}
 		}
-	case g.routes[at] != nil && (from == (id{}) || watchers.IsGateway(from.Group, from.Kind)):
+	case g.routes[at] != nil && (from == (id{}) || refs.IsGateway(from.Group, from.Kind)):
 		for _, r := range g.routes[at] {
 			if to := serviceOf(r); !slices.ContainsFunc(all, func(l link) bool { return l.to == to }) {
 				all = append(all, link{to: to, how: "gets its requests"})
@@ -283,7 +284,7 @@ func (g *graph) called(of Of) (all []id) {
 	}
 	if watchers.Several(of.Namespace) && len(all) == 0 && of.GVR.Group == "" && slices.Contains(config, of.Kind) {
 		for user, uses := range g.uses {
-			if slices.ContainsFunc(uses, func(u watchers.Use) bool { return u.Kind == of.Kind && u.Name == of.Name }) {
+			if slices.ContainsFunc(uses, func(u refs.Reference) bool { return u.Kind == of.Kind && u.Name == of.Name }) {
 				all = append(all, id{Kind: of.Kind, Namespace: user.Namespace, Name: of.Name})
 			}
 		}

@@ -14,13 +14,15 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/watchers"
+	"fathom/watchers/scan"
 )
 
 // others reads in turn what is not watched: objects of all other kinds, and what pods refer to.
 type others struct {
-	watchers.Turns
+	scan.Scanner
 	asked schema.GroupResource // all objects of this resource are kept
 
 	mu    sync.Mutex
@@ -34,7 +36,7 @@ type reading struct {
 	within  string // the namespaces that were read
 	asked   bool
 	objects map[id]*object
-	uses    map[id][]watchers.Use
+	uses    map[id][]refs.Reference
 	routes  map[id][]watchers.Route
 	faults  map[id]*faults.Fault
 }
@@ -51,8 +53,8 @@ var never = []string{"events", "events.events.k8s.io", "componentstatuses", "end
 var config = []string{"ConfigMap", "Secret", "PersistentVolumeClaim", "ServiceAccount"}
 
 func newOthers(h *watchers.Hub, of Of) *others {
-	o := &others{Turns: watchers.Turns{Hub: h, Namespace: of.Namespace, Order: watchers.Order{First: first, Never: never}}, asked: of.GVR.GroupResource(), kinds: map[string]*reading{}}
-	o.Look, o.Forget = o.look, func(kind string) {
+	o := &others{Scanner: scan.Scanner{Hub: h, Namespace: of.Namespace, Order: scan.Order{First: first, Never: never}}, asked: of.GVR.GroupResource(), kinds: map[string]*reading{}}
+	o.Scan, o.Forget = o.look, func(kind string) {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		delete(o.kinds, kind)
@@ -63,7 +65,7 @@ func newOthers(h *watchers.Hub, of Of) *others {
 // look reads all objects of a kind.
 func (o *others) look(ctx context.Context, res cluster.Resource) (seldom bool, err error) {
 	of, kind := watchers.Discovered(res), res.FullName()
-	r := &reading{kind: schema.GroupKind{Group: res.Group, Kind: res.Kind}, global: !res.Namespaced, within: o.Namespace, asked: of.GVR.GroupResource() == o.asked, objects: map[id]*object{}, uses: map[id][]watchers.Use{}, routes: map[id][]watchers.Route{}, faults: map[id]*faults.Fault{}}
+	r := &reading{kind: schema.GroupKind{Group: res.Group, Kind: res.Kind}, global: !res.Namespaced, within: o.Namespace, asked: of.GVR.GroupResource() == o.asked, objects: map[id]*object{}, uses: map[id][]refs.Reference{}, routes: map[id][]watchers.Route{}, faults: map[id]*faults.Fault{}}
 	switch take := func(u *unstructured.Unstructured) { r.take(u, of) }; kind {
 	case "pods":
 		err = o.Hub.EachPod(ctx, o.Namespace, func(p *corev1.Pod) { r.refersTo(p, of, &p.Spec) })
@@ -81,7 +83,7 @@ func (o *others) look(ctx context.Context, res cluster.Resource) (seldom bool, e
 }
 
 func (r *reading) take(u *unstructured.Unstructured, of watchers.Resource) {
-	spec := watchers.PodSpecOf(of.GVR.GroupResource(), u)
+	spec := refs.PodSpecOf(of.GVR.GroupResource(), u)
 	if spec != nil {
 		r.refersTo(u, of, spec)
 		if isMaker(of.NameOf(u)) {
@@ -98,7 +100,7 @@ func (r *reading) take(u *unstructured.Unstructured, of watchers.Resource) {
 		x.owners, x.how = []id{watchers.NameIn(u.GetNamespace(), target["apiVersion"], target["kind"], target["name"])}, "scales it"
 	case "ServiceAccount":
 		for _, s := range watchers.ObjectsAt(u.Object, "imagePullSecrets") {
-			r.uses[of.NameOf(u)] = append(r.uses[of.NameOf(u)], watchers.Use{Kind: "Secret", Name: watchers.TextAt(s, "name"), How: "image pull secret"})
+			r.uses[of.NameOf(u)] = append(r.uses[of.NameOf(u)], refs.Reference{Kind: "Secret", Name: watchers.TextAt(s, "name"), How: "image pull secret"})
 		}
 	case "PersistentVolumeClaim":
 		x.state = watchers.TextAt(u.Object, "status", "phase")
@@ -106,10 +108,10 @@ func (r *reading) take(u *unstructured.Unstructured, of watchers.Resource) {
 	if u.GetDeletionTimestamp() != nil {
 		x.state = "Terminating"
 	}
-	if routes := watchers.RoutesOf(u); routes != nil {
+	if routes := refs.RoutesOf(u); routes != nil {
 		r.routes[of.NameOf(u)] = routes
 	}
-	for _, to := range watchers.GatewaysOf(u) {
+	for _, to := range refs.GatewaysOf(u) {
 		if watchers.Selects(r.within, to.Namespace) { // others would seem to be missing
 			x.owners, x.how = append(x.owners, to), "is attached to it"
 		}
@@ -133,9 +135,9 @@ func isConfig(x id) bool { return x.Group == "" && slices.Contains(config, x.Kin
 
 // refersTo keeps what a pod refers to. What was made from a template refers to the same as that, except for the claims of a StatefulSet's pods.
 func (r *reading) refersTo(o metav1.Object, of watchers.Resource, spec *corev1.PodSpec) {
-	uses, by := watchers.UsesOf(spec), metav1.GetControllerOf(o)
+	uses, by := refs.UsesOf(spec), metav1.GetControllerOf(o)
 	if by != nil && isMaker(watchers.NameIn(o.GetNamespace(), by.APIVersion, by.Kind, by.Name)) {
-		uses = slices.DeleteFunc(uses, func(u watchers.Use) bool { return by.Kind != "StatefulSet" || u.Kind != "PersistentVolumeClaim" })
+		uses = slices.DeleteFunc(uses, func(u refs.Reference) bool { return by.Kind != "StatefulSet" || u.Kind != "PersistentVolumeClaim" })
 	}
 	if len(uses) > 0 {
 		r.uses[of.NameOf(o)] = uses

@@ -11,6 +11,7 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/scan"
 )
 
 // Of says what to show: one object, or all objects of a kind if it has no name.
@@ -64,9 +65,9 @@ type finder struct {
 }
 
 // Open starts looking.
-func Open(g *run.Group, h *watchers.Hub, of Of) *watchers.Findings[*Node] {
+func Open(g *run.Group, h *watchers.Hub, of Of) *scan.Analysis[*Node] {
 	f := finder{faults.NewJudge(of.Namespace), newOthers(h, of), of}
-	return watchers.Find(g, h, f, &f.Turns)
+	return scan.Analyze(g, h, f, &f.Scanner)
 }
 
 // Keys implements [watchers.Finder].

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/refs"
 	"fathom/watchers"
 )
 
@@ -44,9 +45,9 @@ func shop() *graph {
 	g.put(id{Kind: "HTTPRoute", Namespace: "shop", Name: "gate"}, &object{of: watchers.Resource{Kind: "HTTPRoute"}, row: &watchers.TableRow{Meta: meta("gate")}})
 	g.route(id{Kind: "HTTPRoute", Namespace: "shop", Name: "gate"}, []watchers.Route{{Host: "example.com", Namespace: "shop", Service: "idle"}})
 	g.put(id{Kind: "Secret", Namespace: "shop", Name: "token"}, &object{of: watchers.Resource{Kind: "Secret"}, row: &watchers.TableRow{Meta: meta("token")}})
-	g.uses[owner("Deployment", "web")] = []watchers.Use{{Kind: "Secret", Name: "token", How: "variable A"}, {Kind: "Secret", Name: "token", How: "variable B"},
+	g.uses[owner("Deployment", "web")] = []refs.Reference{{Kind: "Secret", Name: "token", How: "variable A"}, {Kind: "Secret", Name: "token", How: "variable B"},
 		{Kind: "ConfigMap", Name: "gone", How: "volume c"}, {Kind: "ConfigMap", Name: "extra", How: "volume d", Optional: true}, {Kind: "ServiceAccount", Name: "default"}}
-	g.uses[id{Kind: "Pod", Namespace: "shop", Name: "db-0"}] = []watchers.Use{{Kind: "PersistentVolumeClaim", Name: "data-db-0", How: "volume data"}}
+	g.uses[id{Kind: "Pod", Namespace: "shop", Name: "db-0"}] = []refs.Reference{{Kind: "PersistentVolumeClaim", Name: "data-db-0", How: "volume data"}}
 	return g
 }
 

@@ -6,6 +6,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"fathom/analysis/refs"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
@@ -54,10 +55,10 @@ func goDown(env *views.Env, k Kind, o pane.Object, row feed.Row) tea.Cmd {
 			return views.Open(to)
 		}
 	}
-	if watchers.LeadsToServices(o.GVR.Group, o.Kind) { // below it are services, and their pods
+	if refs.LeadsToServices(o.GVR.Group, o.Kind) { // below it are services, and their pods
 		return views.Open(pane.Ref{View: "xray", Namespace: o.Namespace, Object: o})
 	}
-	if watchers.IsGateway(o.GVR.Group, o.Kind) { // its routes may be in any namespace
+	if refs.IsGateway(o.GVR.Group, o.Kind) { // its routes may be in any namespace
 		o.Namespace = pane.AllNamespaces
 		return views.Open(pane.Ref{View: "xray", Object: o})
 	}

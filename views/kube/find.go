@@ -12,6 +12,7 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/scan"
 )
 
 // findList shows the objects of all kinds that have a name or a label.
@@ -92,7 +93,7 @@ func (p *findList) State() feed.State {
 	case at.Cut:
 		st.Partial, st.Why = true, fmt.Sprintf("there are more than %d: write more of the name, or -n NAMESPACE", p.Shown.Total-1)
 	case len(at.Unread) > 0:
-		st.Partial, st.Why = true, "could not read all "+watchers.KindNames(at.Unread)
+		st.Partial, st.Why = true, "could not read all "+scan.KindNames(at.Unread)
 		if p.Opened.Namespace == pane.AllNamespaces {
 			st.Why += "; -n NAMESPACE looks in one namespace"
 		}

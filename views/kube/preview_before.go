@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/refs"
 	"fathom/internal/diff/changes"
 	"fathom/internal/figure"
 	"fathom/ui/pane"
@@ -199,7 +200,7 @@ func scaled(events []*watchers.EventRow, kind string) (all []change) {
 
 // configured returns when the ConfigMaps were changed that a pod uses.
 func configured(ctx context.Context, env *views.Env, namespace string, spec *corev1.PodSpec) (all []change) {
-	used := slices.DeleteFunc(configMaps(spec), watchers.IsPublished)
+	used := slices.DeleteFunc(configMaps(spec), refs.IsPublished)
 	if len(used) == 0 {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/refs"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
@@ -100,7 +101,7 @@ func aboutOrBelow(o pane.Object) func(feed.Row) bool {
 // otherKeys are the keys of kinds without typed rows.
 func otherKeys() map[string][]views.Key {
 	out, usedBy := map[string][]views.Key{"secrets": {revealSecretKey()}}, usedByKey()
-	for _, r := range watchers.ReferredTo {
+	for _, r := range refs.ReferredTo {
 		out[r] = append(out[r], usedBy)
 	}
 	return out

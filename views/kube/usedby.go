@@ -3,6 +3,7 @@ package kube
 import (
 	"cmp"
 
+	"fathom/analysis/refs"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
@@ -15,9 +16,9 @@ func UsedByView() views.View {
 }
 
 func newUsedBy(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	type U = *watchers.User
+	type U = *refs.Referrer
 	used := watchers.ObjectName{Group: r.Object.GVR.Group, Kind: r.Object.Kind, Namespace: r.Object.Namespace, Name: r.Object.Name}
-	p := newMixed(func() search { return watchers.OpenUsers(env.Group, env.Hub, used) }, func(u U) (watchers.Resource, feed.Row) { return u.Of, nil })
+	p := newMixed(func() search { return refs.OpenReferrers(env.Group, env.Hub, used) }, func(u U) (watchers.Resource, feed.Row) { return u.Of, nil })
 	return p, p.list(env, r, views.List{
 		One: "object", Scope: used.Kind + " " + used.Name,
 		Order: func(a, b feed.Row) int { // what runs comes first

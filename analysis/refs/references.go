@@ -1,4 +1,4 @@
-package watchers
+package refs
 
 import (
 	"cmp"
@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/watchers"
 )
 
 // podSpecs are where the objects of some resources contain a pod.
@@ -47,8 +49,8 @@ func IsPublished(name string) bool {
 	return slices.Contains([]string{"kube-root-ca.crt", "openshift-service-ca.crt", "istio-ca-root-cert"}, name)
 }
 
-// Use is a reference of a pod to an object, which is in the same namespace, if it is in any.
-type Use struct {
+// Reference is a reference of a pod to an object, which is in the same namespace, if it is in any.
+type Reference struct {
 	Kind, Name string // "Secret", "token"
 	How        string // "volume certificates", "variable TOKEN"
 	Optional   bool   // the pod starts without it
@@ -56,7 +58,7 @@ type Use struct {
 }
 
 // Means reports whether the reference is to an object.
-func (u Use) Means(o ObjectName) bool {
+func (u Reference) Means(o watchers.ObjectName) bool {
 	if u.Numbered {
 		return u.Kind == o.Kind && u.Name == unnumbered(o.Name) && u.Name != o.Name
 	}
@@ -72,21 +74,21 @@ func unnumbered(name string) string {
 }
 
 // UsesOfPod is like [UsesOf], and adds the claims of ephemeral volumes, which are named after the pod.
-func UsesOfPod(pod *corev1.Pod) []Use {
+func UsesOfPod(pod *corev1.Pod) []Reference {
 	all := UsesOf(&pod.Spec)
 	for _, v := range pod.Spec.Volumes {
 		if v.Ephemeral != nil {
-			all = append(all, Use{Kind: "PersistentVolumeClaim", Name: pod.Name + "-" + v.Name, How: "volume " + v.Name})
+			all = append(all, Reference{Kind: "PersistentVolumeClaim", Name: pod.Name + "-" + v.Name, How: "volume " + v.Name})
 		}
 	}
 	return all
 }
 
 // UsesOf returns what a pod refers to: its service account, priority class, claims, and configuration.
-func UsesOf(spec *corev1.PodSpec) (all []Use) {
+func UsesOf(spec *corev1.PodSpec) (all []Reference) {
 	add := func(kind, name, how string, optional ...*bool) {
 		if name != "" {
-			all = append(all, Use{Kind: kind, Name: name, How: how, Optional: slices.ContainsFunc(optional, func(o *bool) bool { return o != nil && *o })})
+			all = append(all, Reference{Kind: kind, Name: name, How: how, Optional: slices.ContainsFunc(optional, func(o *bool) bool { return o != nil && *o })})
 		}
 	}
 	add("ServiceAccount", cmp.Or(spec.ServiceAccountName, "default"), "service account")

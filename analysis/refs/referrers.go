@@ -1,4 +1,4 @@
-package watchers
+package refs
 
 import (
 	"cmp"
@@ -16,23 +16,25 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/run"
+	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/scan"
 )
 
 // ReferredTo are the resources whose objects other objects use; see [OpenUsers].
 var ReferredTo = []string{"secrets", "configmaps", "persistentvolumeclaims", "serviceaccounts", "priorityclasses.scheduling.k8s.io"}
 
-// User is an object with the references that it has to others. It is the row of a [Key] with Uses.
-type User struct {
-	Meta
-	Of    Resource
-	Owner ObjectName // its controller
-	Uses  []Use
+// Referrer is an object with the references that it has to others. It is the row of a [Key] with Uses.
+type Referrer struct {
+	watchers.Meta
+	Of    watchers.Resource
+	Owner watchers.ObjectName // its controller
+	Uses  []Reference
 	Idle  string // why it runs no pods, such as "finished"; empty if it may
 }
 
 // How says how it uses an object: "variable TOKEN, volume certificates".
-func (u *User) How(used ObjectName) string {
+func (u *Referrer) How(used watchers.ObjectName) string {
 	var how []string
 	for _, x := range u.Uses {
 		if x.Means(used) {
@@ -51,7 +53,7 @@ func (u *User) How(used ObjectName) string {
 type byUse struct{}
 
 func (byUse) Values(r feed.Row) (values []string) {
-	for _, x := range r.(*User).Uses {
+	for _, x := range r.(*Referrer).Uses {
 		if x.Numbered {
 			x.Name += "-0"
 		}
@@ -66,20 +68,20 @@ func (byUse) Values(r feed.Row) (values []string) {
 func indexValue(kind, name string) string { return kind + "/" + unnumbered(name) }
 
 // userKinds are the resources whose objects can use others.
-var userKinds = []Key{
-	userKey(ResourceOf(Deployments())), userKey(ResourceOf(StatefulSets())),
-	userKey(ResourceOf(ReplicaSets())), userKey(ResourceOf(DaemonSets())),
-	userKey(ResourceOf(CronJobs())), userKey(ResourceOf(Jobs())),
-	userKey(ResourceOf(Pods())), userKey(ResourceOf(Ingresses())),
-	userKey(Resource{GVR: corev1.SchemeGroupVersion.WithResource("serviceaccounts"), Kind: "ServiceAccount", Namespaced: true}),
+var userKinds = []watchers.Key{
+	userKey(watchers.ResourceOf(watchers.Deployments())), userKey(watchers.ResourceOf(watchers.StatefulSets())),
+	userKey(watchers.ResourceOf(watchers.ReplicaSets())), userKey(watchers.ResourceOf(watchers.DaemonSets())),
+	userKey(watchers.ResourceOf(watchers.CronJobs())), userKey(watchers.ResourceOf(watchers.Jobs())),
+	userKey(watchers.ResourceOf(watchers.Pods())), userKey(watchers.ResourceOf(watchers.Ingresses())),
+	userKey(watchers.Resource{GVR: corev1.SchemeGroupVersion.WithResource("serviceaccounts"), Kind: "ServiceAccount", Namespaced: true}),
 }
 
 // userKey returns the key whose rows are a [User] each.
-func userKey(of Resource) Key {
-	return Key{GVR: of.GVR, As: Project(of, byUse{}, func(o runtime.Object, m Meta, share func(string) string) feed.Row {
-		u := &User{Meta: m, Of: of, Uses: usesOfObject(o), Idle: idle(o)}
+func userKey(of watchers.Resource) watchers.Key {
+	return watchers.Key{GVR: of.GVR, As: watchers.Project(of, byUse{}, func(o runtime.Object, m watchers.Meta, share func(string) string) feed.Row {
+		u := &Referrer{Meta: m, Of: of, Uses: usesOfObject(o), Idle: idle(o)}
 		if by := metav1.GetControllerOfNoCopy(o.(metav1.Object)); by != nil {
-			u.Owner = NameIn(m.Namespace, share(by.APIVersion), share(by.Kind), share(by.Name))
+			u.Owner = watchers.NameIn(m.Namespace, share(by.APIVersion), share(by.Kind), share(by.Name))
 		}
 		for i, x := range u.Uses {
 			u.Uses[i].Name, u.Uses[i].How = share(x.Name), share(x.How)
@@ -88,7 +90,7 @@ func userKey(of Resource) Key {
 	})}
 }
 
-func usesOfObject(o runtime.Object) (all []Use) {
+func usesOfObject(o runtime.Object) (all []Reference) {
 	switch o := o.(type) {
 	case *corev1.Pod:
 		return UsesOfPod(o)
@@ -105,18 +107,18 @@ func usesOfObject(o runtime.Object) (all []Use) {
 	case *appsv1.StatefulSet:
 		all = UsesOf(&o.Spec.Template.Spec)
 		for _, c := range o.Spec.VolumeClaimTemplates { // it takes such a claim again when it grows
-			all = append(all, Use{Kind: "PersistentVolumeClaim", Name: c.Name + "-" + o.Name, How: "volume claim template " + c.Name, Numbered: true})
+			all = append(all, Reference{Kind: "PersistentVolumeClaim", Name: c.Name + "-" + o.Name, How: "volume claim template " + c.Name, Numbered: true})
 		}
 	case *networkingv1.Ingress:
 		for _, t := range o.Spec.TLS {
-			all = append(all, Use{Kind: "Secret", Name: t.SecretName, How: "TLS certificate"})
+			all = append(all, Reference{Kind: "Secret", Name: t.SecretName, How: "TLS certificate"})
 		}
 	case *corev1.ServiceAccount:
 		for _, s := range o.Secrets {
-			all = append(all, Use{Kind: "Secret", Name: s.Name, How: "secrets"})
+			all = append(all, Reference{Kind: "Secret", Name: s.Name, How: "secrets"})
 		}
 		for _, s := range o.ImagePullSecrets {
-			all = append(all, Use{Kind: "Secret", Name: s.Name, How: "image pull secret"})
+			all = append(all, Reference{Kind: "Secret", Name: s.Name, How: "image pull secret"})
 		}
 	}
 	return all
@@ -145,40 +147,40 @@ func idle(o runtime.Object) string {
 	return ""
 }
 
-// Users is the live list of what uses an object. Its rows are a [User] each.
-type Users struct {
+// Referrers is the live list of what uses an object. Its rows are a [User] each.
+type Referrers struct {
 	board    *feed.StaticSource
-	live     *Derived[struct{}]
+	live     *watchers.Derived[struct{}]
 	answered chan struct{} // closed when the first rows are there
 	once     sync.Once
 }
 
-// OpenUsers opens the list of what uses an object of one of the resources in [ReferredTo]. A user is left out if its owner is in the list, so
+// OpenReferrers opens the list of what uses an object of one of the resources in [ReferredTo]. A user is left out if its owner is in the list, so
 // that a Deployment stands for its ReplicaSets and their pods.
 //
 // The answer comes from an index of the references in the object's namespace, which watches keep up to date. All questions about
 // that namespace share it, and it is dropped some time after the last one.
-func OpenUsers(g *run.Group, h *Hub, of ObjectName) *Users {
-	var keys []Key
+func OpenReferrers(g *run.Group, h *watchers.Hub, of watchers.ObjectName) *Referrers {
+	var keys []watchers.Key
 	for _, k := range userKinds {
 		if HavePods(k.GVR.GroupResource()) || of.Kind == "Secret" {
 			k.Namespace = of.Namespace
 			keys = append(keys, k)
 		}
 	}
-	u := &Users{board: feed.NewStaticSource(g), answered: make(chan struct{})}
-	all := map[ObjectName]*User{}
-	u.live = DeriveWithin(h, keys, feed.Within{Index: byUse{}, Value: indexValue(of.Kind, of.Name)}, 0, func(in Inputs) *struct{} {
+	u := &Referrers{board: feed.NewStaticSource(g), answered: make(chan struct{})}
+	all := map[watchers.ObjectName]*Referrer{}
+	u.live = watchers.DeriveWithin(h, keys, feed.Within{Index: byUse{}, Value: indexValue(of.Kind, of.Name)}, 0, func(in watchers.Inputs) *struct{} {
 		if full, _ := in.Changes(keys[0]); full {
 			clear(all)
 		}
 		for _, k := range keys {
 			_, changes := in.Changes(k)
 			for before, after := range changes {
-				if x, ok := before.(*User); ok && all[x.Of.NameOf(x)] == x {
+				if x, ok := before.(*Referrer); ok && all[x.Of.NameOf(x)] == x {
 					delete(all, x.Of.NameOf(x))
 				}
-				if x, ok := after.(*User); ok && slices.ContainsFunc(x.Uses, func(u Use) bool { return u.Means(of) }) {
+				if x, ok := after.(*Referrer); ok && slices.ContainsFunc(x.Uses, func(u Reference) bool { return u.Means(of) }) {
 					all[x.Of.NameOf(x)] = x
 				}
 			}
@@ -189,7 +191,7 @@ func OpenUsers(g *run.Group, h *Hub, of ObjectName) *Users {
 	return u
 }
 
-func (u *Users) show(st feed.State, all map[ObjectName]*User) {
+func (u *Referrers) show(st feed.State, all map[watchers.ObjectName]*Referrer) {
 	if st.Phase == feed.Connecting { // until all kinds are there, owners may be missing
 		u.board.Mark(st)
 		return
@@ -205,7 +207,7 @@ func (u *Users) show(st feed.State, all map[ObjectName]*User) {
 }
 
 // usersState returns the worst state of the sources. Kinds that cannot be read make the list incomplete, unless that is true of all.
-func usersState(in Inputs, keys []Key) feed.State {
+func usersState(in watchers.Inputs, keys []watchers.Key) feed.State {
 	st := in.Worst()
 	var unread []string
 	for _, k := range keys {
@@ -216,27 +218,27 @@ func usersState(in Inputs, keys []Key) feed.State {
 	if len(unread) == 0 || st.Phase == feed.Connecting || st.Phase == feed.Stale || st.Phase != feed.Live && len(unread) == len(keys) {
 		return st
 	}
-	return feed.State{Phase: feed.Live, Partial: true, Why: "could not read all " + KindNames(unread)}
+	return feed.State{Phase: feed.Live, Partial: true, Why: "could not read all " + scan.KindNames(unread)}
 }
 
 // Feed opens a list of the users that match a query.
-func (u *Users) Feed(q feed.Query) *feed.Feed { return u.board.Open(q) }
+func (u *Referrers) Feed(q feed.Query) *feed.Feed { return u.board.Open(q) }
 
 // Wait waits until all sources have answered or ctx ends, and returns the users, those that run first. complete is false if there
 // may be more.
-func (u *Users) Wait(ctx context.Context) (users []*User, complete bool) {
+func (u *Referrers) Wait(ctx context.Context) (users []*Referrer, complete bool) {
 	select {
 	case <-u.answered:
 	case <-ctx.Done():
 		return nil, false
 	}
 	for _, r := range u.board.Rows() {
-		users = append(users, r.(*User))
+		users = append(users, r.(*Referrer))
 	}
-	slices.SortFunc(users, func(x, y *User) int { return cmp.Or(cmp.Compare(x.Idle, y.Idle), cmp.Compare(x.Name, y.Name)) })
+	slices.SortFunc(users, func(x, y *Referrer) int { return cmp.Or(cmp.Compare(x.Idle, y.Idle), cmp.Compare(x.Name, y.Name)) })
 	st := u.board.State()
 	return users, st.Phase == feed.Live && !st.Partial
 }
 
 // Close releases the sources.
-func (u *Users) Close() { u.live.Close() }
+func (u *Referrers) Close() { u.live.Close() }

@@ -1,4 +1,4 @@
-package watchers
+package scan
 
 import (
 	"cmp"
@@ -14,6 +14,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
@@ -58,13 +59,13 @@ func (o Order) Kinds(known *cluster.Resources, selection string) (kinds []cluste
 	return kinds, hidden
 }
 
-// Turns reads all kinds of objects that nobody watches, one after the other, again and again.
-type Turns struct {
-	Hub       *Hub
+// Scanner reads all kinds of objects that nobody watches, one after the other, again and again.
+type Scanner struct {
+	Hub       *watchers.Hub
 	Namespace string // empty: all, and cluster-scoped objects too
 	Order
-	// Look reads the objects of a kind. seldom means that there is nothing to tell about them.
-	Look func(context.Context, cluster.Resource) (seldom bool, err error)
+	// Scan reads the objects of a kind. seldom means that there is nothing to tell about them.
+	Scan func(context.Context, cluster.Resource) (seldom bool, err error)
 	// Forget drops what is known of a kind that no longer exists, by its full name.
 	Forget func(string)
 	// After is called when all kinds have had their turn. It may be nil.
@@ -85,7 +86,7 @@ type Turns struct {
 }
 
 // resume notes that Run begins again. The list is incomplete until the kinds that are overdue have been read.
-func (t *Turns) resume() {
+func (t *Scanner) resume() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.began = time.Now()
@@ -93,7 +94,7 @@ func (t *Turns) resume() {
 }
 
 // fresh returns how many kinds have been read, and were not overdue when Run began. The caller holds the lock.
-func (t *Turns) fresh() (n int) {
+func (t *Scanner) fresh() (n int) {
 	for _, due := range t.due {
 		if due.After(t.began) {
 			n++
@@ -103,7 +104,7 @@ func (t *Turns) fresh() (n int) {
 }
 
 // Run reads kinds until ctx ends. It calls changed when there may be something new. It can be called again, and then goes on where it was.
-func (t *Turns) Run(ctx context.Context, changed func()) {
+func (t *Scanner) Run(ctx context.Context, changed func()) {
 	t.running.Lock() // the call before may not have returned yet
 	defer t.running.Unlock()
 	for pause := turnFirst; ; pause = turnPause {
@@ -120,7 +121,7 @@ func (t *Turns) Run(ctx context.Context, changed func()) {
 			}
 			t.begin(r.FullName())
 			began, wait := time.Now(), turnSeldom
-			seldom, err := t.Look(ctx, r)
+			seldom, err := t.Scan(ctx, r)
 			if ctx.Err() != nil {
 				return // it is still due
 			}
@@ -146,7 +147,7 @@ func (t *Turns) Run(ctx context.Context, changed func()) {
 }
 
 // finish notes that all kinds have been read, and reports whether that was the first time.
-func (t *Turns) finish(all bool) (first bool) {
+func (t *Scanner) finish(all bool) (first bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	first = all && !t.done
@@ -155,7 +156,7 @@ func (t *Turns) finish(all bool) (first bool) {
 }
 
 // kinds returns the kinds to read. It asks the API server for them now and then.
-func (t *Turns) kinds(ctx context.Context) (kinds []cluster.Resource, err error) {
+func (t *Scanner) kinds(ctx context.Context) (kinds []cluster.Resource, err error) {
 	if t.known == nil || time.Since(t.asked) > turnAgain {
 		known, err := t.Hub.Resources(ctx)
 		if err == nil {
@@ -180,20 +181,20 @@ func (t *Turns) kinds(ctx context.Context) (kinds []cluster.Resource, err error)
 	return kinds, nil
 }
 
-func (t *Turns) isDue(name string) bool {
+func (t *Scanner) isDue(name string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return !time.Now().Before(t.due[name])
 }
 
-func (t *Turns) begin(name string) {
+func (t *Scanner) begin(name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.soon, name)
 }
 
 // end notes when a kind has to be read again. That is at once if it has changed meanwhile.
-func (t *Turns) end(name string, again time.Time, err error) {
+func (t *Scanner) end(name string, again time.Time, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.due == nil {
@@ -206,7 +207,7 @@ func (t *Turns) end(name string, again time.Time, err error) {
 }
 
 // Soon makes a kind due at once, because it has changed.
-func (t *Turns) Soon(r schema.GroupResource) {
+func (t *Scanner) Soon(r schema.GroupResource) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.soon == nil {
@@ -219,7 +220,7 @@ func (t *Turns) Soon(r schema.GroupResource) {
 }
 
 // Read reports whether a kind has been read, or tried, or does not have to be.
-func (t *Turns) Read(name string) bool {
+func (t *Scanner) Read(name string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	_, read := t.due[name]
@@ -228,7 +229,7 @@ func (t *Turns) Read(name string) bool {
 
 // Progress adds to the state of a list that it is not complete until every kind was read once, and which could not be read. unread are others that
 // could not.
-func (t *Turns) Progress(st feed.State, unread ...string) feed.State {
+func (t *Scanner) Progress(st feed.State, unread ...string) feed.State {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for name, failed := range t.failed {

@@ -1,4 +1,4 @@
-package watchers_test
+package refs_test
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"fathom/analysis/refs"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers"
@@ -54,7 +55,7 @@ func TestUsers(t *testing.T) {
 	wants := func(claim, want string) {
 		t.Helper()
 		used := watchers.ObjectName{Kind: "PersistentVolumeClaim", Namespace: "shop", Name: claim}
-		list := watchers.OpenUsers(g, h, used)
+		list := refs.OpenReferrers(g, h, used)
 		defer list.Close()
 		for {
 			users, complete := list.Wait(ctx)

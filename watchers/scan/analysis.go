@@ -1,4 +1,4 @@
-package watchers
+package scan
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/run"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
@@ -27,20 +28,20 @@ type Finding[T any] interface {
 	Same(T) bool
 }
 
-// Finder finds the rows of [Findings]. All methods are called by the same goroutine.
-type Finder[T Finding[T]] interface {
-	Keys() []Key          // the sources that are watched for it, with that of pods
-	Take(Inputs)          // takes over what has changed in them
-	Each(Inputs, func(T)) // calls the function with everything that is found
+// Analyzer finds the rows of [Findings]. All methods are called by the same goroutine.
+type Analyzer[T Finding[T]] interface {
+	Keys() []watchers.Key          // the sources that are watched for it, with that of pods
+	Take(watchers.Inputs)          // takes over what has changed in them
+	Each(watchers.Inputs, func(T)) // calls the function with everything that is found
 }
 
-// Findings is a list of what is found in watched sources, and in other kinds of objects that are read in turn.
+// Analysis is a list of what is found in watched sources, and in other kinds of objects that are read in turn.
 // What has been found stays when it is closed, so that the user comes back to the same rows.
-type Findings[T Finding[T]] struct {
-	hub    *Hub
+type Analysis[T Finding[T]] struct {
+	hub    *watchers.Hub
 	owner  *run.Group
-	finder Finder[T]
-	turns  *Turns
+	finder Analyzer[T]
+	turns  *Scanner
 	board  *feed.StaticSource
 	end    func() // ends the present search
 	closed atomic.Bool
@@ -53,22 +54,22 @@ type Findings[T Finding[T]] struct {
 	until     time.Time // when the next search may begin
 }
 
-// Find starts a list of findings. turns may be nil if all of them are in watched sources.
-func Find[T Finding[T]](g *run.Group, h *Hub, finder Finder[T], turns *Turns) *Findings[T] {
+// Analyze starts a list of findings. turns may be nil if all of them are in watched sources.
+func Analyze[T Finding[T]](g *run.Group, h *watchers.Hub, finder Analyzer[T], turns *Scanner) *Analysis[T] {
 	if turns == nil {
-		turns = &Turns{done: true}
+		turns = &Scanner{done: true}
 	}
-	f := &Findings[T]{hub: h, owner: g, finder: finder, turns: turns, board: feed.NewStaticSource(g)}
+	f := &Analysis[T]{hub: h, owner: g, finder: finder, turns: turns, board: feed.NewStaticSource(g)}
 	f.Continue()
 	return f
 }
 
 // Continue searches again after Close. Kinds that were read a moment ago are not read again before their turn.
-func (f *Findings[T]) Continue() {
+func (f *Analysis[T]) Continue() {
 	f.closed.Store(false)
 	ctx, cancel := context.WithCancel(f.owner.Context())
 	f.turns.resume()
-	live := Derive(f.hub, f.finder.Keys(), findPause, func(in Inputs) *struct{} {
+	live := watchers.Derive(f.hub, f.finder.Keys(), findPause, func(in watchers.Inputs) *struct{} {
 		f.searching.Lock()
 		defer f.searching.Unlock()
 		if ctx.Err() == nil {
@@ -79,7 +80,7 @@ func (f *Findings[T]) Continue() {
 		}
 		return nil
 	})
-	if f.turns.Look != nil {
+	if f.turns.Scan != nil {
 		f.owner.Go("reading kinds in turn", func(context.Context) {
 			f.turns.Run(ctx, func() { f.news.Store(true); live.Again() })
 		})
@@ -89,7 +90,7 @@ func (f *Findings[T]) Continue() {
 
 // build searches if it is time to. Until all sources are there it only waits, because the worst must come first, and not after the user has
 // begun to read.
-func (f *Findings[T]) build(in Inputs) {
+func (f *Analysis[T]) build(in watchers.Inputs) {
 	f.finder.Take(in)
 	news := f.news.Swap(false) // before asking for the progress, so that it never runs ahead of the rows
 	state, was := f.state(in), f.board.State()
@@ -111,14 +112,14 @@ func (f *Findings[T]) build(in Inputs) {
 
 // state returns the worst state of the sources. If pods may not be read, the list is denied. Any other such kind only makes it
 // incomplete, except for nodes and namespaces if the list is limited to some namespaces anyway.
-func (f *Findings[T]) state(in Inputs) feed.State {
+func (f *Analysis[T]) state(in watchers.Inputs) feed.State {
 	st, keys := in.Worst(), f.finder.Keys()
 	var unread []string
 	if feed.Badness(st.Phase) == feed.Badness(feed.Denied) {
-		st = in.State(keys[slices.IndexFunc(keys, func(k Key) bool { return k.GVR == Pods() })])
-		some := st.Partial || slices.ContainsFunc(keys, func(k Key) bool { return k.Namespace != "" })
+		st = in.State(keys[slices.IndexFunc(keys, func(k watchers.Key) bool { return k.GVR == watchers.Pods() })])
+		some := st.Partial || slices.ContainsFunc(keys, func(k watchers.Key) bool { return k.Namespace != "" })
 		for _, k := range keys {
-			if in.State(k).Phase == feed.Denied && !(some && (k.GVR == Nodes() || k.GVR == Namespaces())) {
+			if in.State(k).Phase == feed.Denied && !(some && (k.GVR == watchers.Nodes() || k.GVR == watchers.Namespaces())) {
 				unread = append(unread, k.GVR.GroupResource().String())
 			}
 		}
@@ -127,7 +128,7 @@ func (f *Findings[T]) state(in Inputs) feed.State {
 }
 
 // search sets the rows. What looks the same as before stays the same row.
-func (f *Findings[T]) search(in Inputs, state feed.State) {
+func (f *Analysis[T]) search(in watchers.Inputs, state feed.State) {
 	found, rows := make(map[string]T, len(f.found)), make([]feed.Row, 0, len(f.found))
 	f.finder.Each(in, func(x T) {
 		id := x.ID()
@@ -142,15 +143,15 @@ func (f *Findings[T]) search(in Inputs, state feed.State) {
 }
 
 // Feed opens a list of the findings that match a query.
-func (f *Findings[T]) Feed(q feed.Query) *feed.Feed { return f.board.Open(q) }
+func (f *Analysis[T]) Feed(q feed.Query) *feed.Feed { return f.board.Open(q) }
 
 // Reread reads a kind again soon, because one of its objects was changed.
-func (f *Findings[T]) Reread(r schema.GroupResource) {
+func (f *Analysis[T]) Reread(r schema.GroupResource) {
 	f.turns.Soon(r)
 }
 
 // Close ends the search. It does not wait for the goroutines, because the screen calls it; their owner does.
-func (f *Findings[T]) Close() {
+func (f *Analysis[T]) Close() {
 	f.closed.Store(true)
 	f.end()
 	f.board.Mark(feed.State{Phase: feed.Connecting, Since: time.Now()})

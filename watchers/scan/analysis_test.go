@@ -1,4 +1,4 @@
-package watchers_test
+package scan_test
 
 import (
 	"context"
@@ -17,6 +17,7 @@ import (
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/scan"
 )
 
 // named is a finding that is the same as long as its name is.
@@ -56,7 +57,7 @@ func putPods(o *testorigin.Origin, n int) *testorigin.Origin {
 func TestAnalysis(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, rules := putPods(testorigin.New(), 1), &podFinder{}
-		list := watchers.Find(owner(t), o.Hub(t), rules, nil).Feed(feed.Query{})
+		list := scan.Analyze(owner(t), o.Hub(t), rules, nil).Feed(feed.Query{})
 		pass(2 * time.Second)
 		first, before := list.Snapshot().Row(0), rules.searches.Load()
 		for n := range 100 {
@@ -78,7 +79,7 @@ func TestAnalysisWithoutAKind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := putPods(testorigin.New(), 1)
 		o.Deny(watchers.ResourceOf(watchers.Jobs()))
-		list := watchers.Find(owner(t), o.Hub(t), &podFinder{more: []watchers.Key{{GVR: watchers.Jobs()}}}, nil).Feed(feed.Query{})
+		list := scan.Analyze(owner(t), o.Hub(t), &podFinder{more: []watchers.Key{{GVR: watchers.Jobs()}}}, nil).Feed(feed.Query{})
 		pass(10 * time.Second)
 		if s := list.Snapshot(); s.Total != 1 || s.State.Phase != feed.Live || !s.State.Partial || s.State.Why != "could not read all jobs.batch" {
 			t.Errorf("%d rows, %+v", s.Total, s.State)
@@ -90,10 +91,10 @@ func TestAnalysisWithoutAKind(t *testing.T) {
 func TestAnalysisContinues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var scans atomic.Int32
-		s := &watchers.Turns{Hub: kindsOnly{kinds: []string{"widgets"}}.hub(t), Forget: func(string) {}}
-		s.Look = func(context.Context, cluster.Resource) (bool, error) { scans.Add(1); return false, nil }
+		s := &scan.Scanner{Hub: kindsOnly{kinds: []string{"widgets"}}.hub(t), Forget: func(string) {}}
+		s.Scan = func(context.Context, cluster.Resource) (bool, error) { scans.Add(1); return false, nil }
 		o := putPods(testorigin.New(), 1)
-		a := watchers.Find(owner(t), o.Hub(t), &podFinder{}, s)
+		a := scan.Analyze(owner(t), o.Hub(t), &podFinder{}, s)
 		list := a.Feed(feed.Query{})
 		complete := func(n int) {
 			t.Helper()

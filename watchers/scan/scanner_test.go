@@ -1,4 +1,4 @@
-package watchers_test
+package scan_test
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/scan"
 )
 
 // kindsOnly is an origin that only tells which kinds there are.
@@ -58,8 +59,8 @@ func TestScannerWithoutKinds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		down := &atomic.Bool{}
 		down.Store(true)
-		s := &watchers.Turns{Hub: kindsOnly{kinds: []string{"widgets"}, down: down}.hub(t), Forget: func(string) {}}
-		s.Look = func(context.Context, cluster.Resource) (bool, error) { return false, nil }
+		s := &scan.Scanner{Hub: kindsOnly{kinds: []string{"widgets"}, down: down}.hub(t), Forget: func(string) {}}
+		s.Scan = func(context.Context, cluster.Resource) (bool, error) { return false, nil }
 		owner(t).Go("scanner", func(ctx context.Context) { s.Run(ctx, func() {}) })
 		pass(time.Minute)
 		if st := s.Progress(feed.State{Phase: feed.Live}); st.Doing == "" {
@@ -77,8 +78,8 @@ func TestScannerWithoutKinds(t *testing.T) {
 func TestScanner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var read []string
-		s := &watchers.Turns{Hub: kindsOnly{kinds: []string{"widgets", "secrets"}}.hub(t), Forget: func(string) {}}
-		s.Look = func(_ context.Context, r cluster.Resource) (bool, error) {
+		s := &scan.Scanner{Hub: kindsOnly{kinds: []string{"widgets", "secrets"}}.hub(t), Forget: func(string) {}}
+		s.Scan = func(_ context.Context, r cluster.Resource) (bool, error) {
 			if read = append(read, r.Name); len(read) == 1 {
 				s.Soon(schema.GroupResource{Resource: r.Name})
 			}
