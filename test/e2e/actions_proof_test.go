@@ -31,8 +31,7 @@ func pressEverything(t *testing.T, c *testcluster.Cluster) {
 	if err := os.WriteFile(editor, []byte("#!/bin/sh\nsed -i 's/mode: light/mode: dark/' \"$1\"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	term := testcluster.NewTerminal(t, 120, 40, append(c.Env(t), "EDITOR="+editor))
-	term.Line(testcluster.Binary(t, "fathom") + " -c 'configmaps pressing'; echo exit=$?")
+	term := testcluster.Open(t, 120, 40, append(c.Env(t), "EDITOR="+editor), "-c 'configmaps pressing'")
 	term.WaitFor("─ configmaps pressing", "▸ ", "live")
 	for _, p := range everyPress {
 		resource, name, _ := strings.Cut(p.on, " ")
@@ -41,7 +40,7 @@ func pressEverything(t *testing.T, c *testcluster.Cluster) {
 		if slices.Contains([]string{"nodes", "certificatesigningrequests"}, resource) {
 			scope = " /"
 		}
-		visit(term, resource+scope+name, "─ "+resource, "▸ "+name, "live")
+		term.Command(resource+scope+name, "─ "+resource, "▸ "+name, "live")
 		key, _, _ := strings.Cut(a.Key.Keys, " ")
 		title := a.Title
 		switch p.id {
@@ -65,9 +64,9 @@ func pressEverything(t *testing.T, c *testcluster.Cluster) {
 		}
 		term.WaitFor("─ "+title, "Type ")
 		if phrase := "y"; p.name {
-			answer(t, term, name)
+			term.Answer(name)
 		} else {
-			answer(t, term, phrase)
+			term.Answer(phrase)
 		}
 		if p.id == "objects.create" {
 			name += "-copy"
@@ -77,7 +76,7 @@ func pressEverything(t *testing.T, c *testcluster.Cluster) {
 			args = append(args, "-n", "pressing")
 		}
 		testcluster.Eventually(t, 15*time.Second, p.id+" has changed "+p.on, func() error {
-			if got := kubectl(t, c, args...); !strings.Contains(got, p.want) || p.want == "" && got != "" {
+			if got := c.Kubectl(t, args...); !strings.Contains(got, p.want) || p.want == "" && got != "" {
 				return fmt.Errorf("%s is %q, want %q", p.field, got, p.want)
 			}
 			return nil
@@ -99,10 +98,10 @@ func prepareEveryAction(t *testing.T, c *testcluster.Cluster) {
 			"spec":{"signerName":"pressing.example/any","usages":["client auth"],"request":"` + certificateRequest(t) + `"}}`
 	}
 	t.Cleanup(func() {
-		kubectl(t, c, "delete", "namespace", "pressing", "--wait=false", "--ignore-not-found")
-		kubectl(t, c, "delete", "crd/caches.pressing.example", "node/pressed", "pv/pressed", "storageclass/pressed", "csr/pressed-1", "csr/pressed-2", "--wait=false", "--ignore-not-found")
+		c.Kubectl(t, "delete", "namespace", "pressing", "--wait=false", "--ignore-not-found")
+		c.Kubectl(t, "delete", "crd/caches.pressing.example", "node/pressed", "pv/pressed", "storageclass/pressed", "csr/pressed-1", "csr/pressed-2", "--wait=false", "--ignore-not-found")
 	})
-	apply(t, c, `{"kind":"List","apiVersion":"v1","items":[
+	c.Apply(t, `{"kind":"List","apiVersion":"v1","items":[
 		{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"pressing"}},
 		{"kind":"CustomResourceDefinition","apiVersion":"apiextensions.k8s.io/v1","metadata":{"name":"caches.pressing.example"},"spec":{"group":"pressing.example","scope":"Namespaced",
 			"names":{"plural":"caches","singular":"cache","kind":"Cache"},"versions":[{"name":"v1","served":true,"storage":true,
@@ -124,9 +123,9 @@ func prepareEveryAction(t *testing.T, c *testcluster.Cluster) {
 		{"kind":"CronJob","apiVersion":"batch/v1","metadata":{"name":"tick","namespace":"pressing"},"spec":{"schedule":"0 0 1 1 *","suspend":false,
 			"jobTemplate":{"spec":{"template":{"spec":`+never+`}}}}},
 		`+request("pressed-1")+`,`+request("pressed-2")+`]}`)
-	kubectl(t, c, "wait", "--for=condition=Established", "crd/caches.pressing.example", "--timeout=30s")
-	kubectl(t, c, "wait", "--for=jsonpath={.status.phase}=Bound", "pvc/disk", "-n", "pressing", "--timeout=60s")
-	apply(t, c, `{"kind":"Cache","apiVersion":"pressing.example/v1","metadata":{"name":"some","namespace":"pressing"},"spec":{"replicas":2}}`)
+	c.Kubectl(t, "wait", "--for=condition=Established", "crd/caches.pressing.example", "--timeout=30s")
+	c.Kubectl(t, "wait", "--for=jsonpath={.status.phase}=Bound", "pvc/disk", "-n", "pressing", "--timeout=60s")
+	c.Apply(t, `{"kind":"Cache","apiVersion":"pressing.example/v1","metadata":{"name":"some","namespace":"pressing"},"spec":{"replicas":2}}`)
 }
 
 // certificateRequest returns a new certificate request, as the API expects it.

@@ -17,7 +17,7 @@ import (
 // type things that do not answer it: keys typed before they could see the question, and keys meant for something else.
 // No pod may be deleted. (ui/term tests thousands of users without a cluster.)
 func testAnswers(t *testing.T, c *testcluster.Cluster) {
-	before, err := kube(t, c).CoreV1().Pods("shop").List(t.Context(), metav1.ListOptions{})
+	before, err := c.Kube(t).CoreV1().Pods("shop").List(t.Context(), metav1.ListOptions{})
 	if err != nil || len(before.Items) == 0 {
 		t.Fatalf("%d pods, %v", len(before.Items), err)
 	}

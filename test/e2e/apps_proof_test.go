@@ -6,9 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -103,14 +101,7 @@ func TestProofApps(t *testing.T) {
 // gateway adds a route of the Gateway API to a service of the sample.
 func gateway(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
-	apply := func(text string) {
-		file := filepath.Join(t.TempDir(), "object.yaml")
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		kubectl(t, c, "apply", "-f", file)
-	}
-	apply(`
+	c.Apply(t, `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: httproutes.gateway.networking.k8s.io, annotations: {api-approved.kubernetes.io: unapproved}}
@@ -120,8 +111,8 @@ spec:
   names: {plural: httproutes, singular: httproute, kind: HTTPRoute}
   versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
 `)
-	kubectl(t, c, "wait", "--for=condition=Established", "--timeout=60s", "crd/httproutes.gateway.networking.k8s.io")
-	apply(`
+	c.Kubectl(t, "wait", "--for=condition=Established", "--timeout=60s", "crd/httproutes.gateway.networking.k8s.io")
+	c.Apply(t, `
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata: {name: gate, namespace: shop}
@@ -167,7 +158,7 @@ func appLine(ready string, restarts int64, lists ...[]string) string {
 func appsByScript(t *testing.T, c *testcluster.Cluster) map[string]string {
 	t.Helper()
 	var list struct{ Items []*listed }
-	text := kubectl(t, c, "get", "-A", "-o", "json", "pods,deployments,statefulsets,daemonsets,replicasets,jobs,cronjobs,services,ingresses,nodes,endpointslices,httproutes")
+	text := c.Kubectl(t, "get", "-A", "-o", "json", "pods,deployments,statefulsets,daemonsets,replicasets,jobs,cronjobs,services,ingresses,nodes,endpointslices,httproutes")
 	if err := json.Unmarshal([]byte(text), &list); err != nil {
 		t.Fatal(err)
 	}

@@ -122,9 +122,7 @@ func open(t *testing.T, c *testcluster.Cluster, found *findings, mode string, ar
 	if err := os.WriteFile(editor, []byte("#!/bin/sh\ncp \"$1\" \"$HOME/edited-$$\"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	env := slices.DeleteFunc(c.Env(t), func(kv string) bool {
-		return strings.HasPrefix(kv, "HOME=") || strings.HasPrefix(kv, "XDG_STATE_HOME=")
-	})
+	env := testcluster.Without(c.Env(t), "HOME=", "XDG_STATE_HOME=")
 	env = append(env, "HOME="+home, "XDG_STATE_HOME="+home+"/state", "TMPDIR="+home, "EDITOR="+editor, "FATHOM_BACKUP_DIR="+t.TempDir(),
 		"DISPLAY=", "WAYLAND_DISPLAY=") // so that text for the clipboard goes through the terminal
 	term, err := pty.Start(testcluster.Binary(t, "fathom"), args, pty.Options{Cols: cols, Rows: rows, Env: env, Dir: home, Sync: true, Each: x.take})

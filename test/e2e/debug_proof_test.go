@@ -28,7 +28,7 @@ func testRealDebug(t *testing.T, c *testcluster.Cluster) {
 	bare := testnode.Container("app", "")
 	bare.Image, bare.Command = testnode.BareImage, nil
 	applyPod(t, c, testnode.Pod("bare", bare))
-	term := openFathom(t, c, 120, 40, "-c 'pods default /bare'")
+	term := c.Open(t, 120, 40, "-c 'pods default /bare'")
 	term.WaitFor("▸ bare", "Running")
 	term.Type("s")
 	t.Log(term.WaitFor("the image of container app has no shell", "Image, then optionally a profile", "Enter: continue"))
@@ -49,7 +49,7 @@ func testRealDebug(t *testing.T, c *testcluster.Cluster) {
 	ended := func(n int) {
 		t.Helper()
 		testcluster.Eventually(t, time.Minute, "the debug containers end with their shells", func() error {
-			if got := kubectl(t, c, "get", "pod", "bare", "-o", "jsonpath={.status.ephemeralContainerStatuses[*].state.terminated.exitCode}"); got != strings.TrimSpace(strings.Repeat("0 ", n)) {
+			if got := c.Kubectl(t, "get", "pod", "bare", "-o", "jsonpath={.status.ephemeralContainerStatuses[*].state.terminated.exitCode}"); got != strings.TrimSpace(strings.Repeat("0 ", n)) {
 				return fmt.Errorf("exit codes %q", got)
 			}
 			return nil
@@ -73,7 +73,7 @@ func testRealDebug(t *testing.T, c *testcluster.Cluster) {
 
 // testRealNodeShell works as root on the node.
 func testRealNodeShell(t *testing.T, c *testcluster.Cluster) {
-	term := openFathom(t, c, 120, 40, "-c 'nodes /"+testnode.Name+"'")
+	term := c.Open(t, 120, 40, "-c 'nodes /"+testnode.Name+"'")
 	term.WaitFor("▸ "+testnode.Name, "s root shell")
 	term.Type("s")
 	term.WaitFor("Image, ", "Enter: continue")
@@ -86,7 +86,7 @@ func testRealNodeShell(t *testing.T, c *testcluster.Cluster) {
 	term.Line("cat /proc/1/comm; ls -d " + c.Dir + "; echo uid=$(id -u)")
 	t.Log(term.WaitFor("\n│"+c.Dir, "uid=0"))
 	job := func() string {
-		return kubectl(t, c, "get", "jobs,pods", "-n", "kube-system", "-l", "app.kubernetes.io/managed-by=fathom", "-o", "name")
+		return c.Kubectl(t, "get", "jobs,pods", "-n", "kube-system", "-l", "app.kubernetes.io/managed-by=fathom", "-o", "name")
 	}
 	if got := job(); !strings.Contains(got, "job") {
 		t.Errorf("no Job: %q", got)
@@ -94,7 +94,7 @@ func testRealNodeShell(t *testing.T, c *testcluster.Cluster) {
 	term.Keys("C-]", "x")
 	term.WaitFor("▸ " + testnode.Name)
 	testcluster.Eventually(t, time.Minute, "nothing is left", func() error {
-		if got := job() + kubectl(t, c, "get", "pods", "-n", "kube-system", "--field-selector=spec.nodeName="+testnode.Name, "-o", "name"); got != "" {
+		if got := job() + c.Kubectl(t, "get", "pods", "-n", "kube-system", "--field-selector=spec.nodeName="+testnode.Name, "-o", "name"); got != "" {
 			return fmt.Errorf("there is %s", got)
 		}
 		return nil
@@ -106,7 +106,7 @@ func testRealShells(t *testing.T, c *testcluster.Cluster) {
 	applyPod(t, c, testnode.Pod("many", testnode.Container("app", "true"+stays)))
 	var pod *corev1.Pod
 	testcluster.Eventually(t, time.Minute, "the pod runs", func() (err error) {
-		if pod, err = kube(t, c).CoreV1().Pods(metav1.NamespaceDefault).Get(t.Context(), "many", metav1.GetOptions{}); err == nil && pod.Status.Phase != corev1.PodRunning {
+		if pod, err = c.Kube(t).CoreV1().Pods(metav1.NamespaceDefault).Get(t.Context(), "many", metav1.GetOptions{}); err == nil && pod.Status.Phase != corev1.PodRunning {
 			err = fmt.Errorf("it is %s", pod.Status.Phase)
 		}
 		return err

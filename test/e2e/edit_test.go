@@ -12,14 +12,14 @@ import (
 
 // testEditing edits objects of four kinds in the editor, which is a script, and reads them with kubectl.
 func testEditing(t *testing.T, c *testcluster.Cluster) {
-	apply(t, c, `{"kind":"List","apiVersion":"v1","items":[
+	c.Apply(t, `{"kind":"List","apiVersion":"v1","items":[
 		{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"editing"}},
 		{"kind":"Deployment","apiVersion":"apps/v1","metadata":{"name":"web","namespace":"editing"},"spec":{"replicas":0,"selector":{"matchLabels":{"app":"web"}},
 			"template":{"metadata":{"labels":{"app":"web"}},"spec":{"containers":[{"name":"app","image":"web:1","env":[{"name":"DB_PASSWORD","value":"hunter2hunter2"}]}]}}}},
 		{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"ui","namespace":"editing"},"data":{"mode":"light"}},
 		{"kind":"Secret","apiVersion":"v1","metadata":{"name":"db","namespace":"editing"},"stringData":{"password":"hunter2hunter2","user":"shop"}},
 		{"kind":"VirtualMachine","apiVersion":"kubevirt.example.io/v1","metadata":{"name":"vm","namespace":"editing","labels":{"size":"small"}},"spec":{"cpus":1,"memory":"1Gi"}}]}`)
-	t.Cleanup(func() { kubectl(t, c, "delete", "namespace", "editing", "--wait=false") })
+	t.Cleanup(func() { c.Kubectl(t, "delete", "namespace", "editing", "--wait=false") })
 	editor := filepath.Join(t.TempDir(), "editor")
 	script := `#!/bin/sh
 sed -i -e 's/image: web:1/image: web:2/' -e 's/mode: light/mode: dark/' -e 's/size: small/size: large/' "$1"
@@ -28,8 +28,7 @@ if grep -q '^kind: Secret' "$1"; then echo 'stringData: {user: market}' >>"$1"; 
 	if err := os.WriteFile(editor, []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	term := testcluster.NewTerminal(t, 120, 40, append(c.Env(t), "EDITOR="+editor))
-	term.Line(testcluster.Binary(t, "fathom") + " -c 'deployments editing'; echo exit=$?")
+	term := testcluster.Open(t, 120, 40, append(c.Env(t), "EDITOR="+editor), "-c 'deployments editing'")
 	for _, x := range []struct{ resource, name, see, field, want string }{
 		{"deployments", "web", "image web:1", "{.spec.template.spec.containers[0].image} {.spec.template.spec.containers[0].env[0].value}", "web:2 hunter2hunter2"},
 		{"configmaps", "ui", "mode: dark", "{.data.mode}", "dark"},
@@ -37,7 +36,7 @@ if grep -q '^kind: Secret' "$1"; then echo 'stringData: {user: market}' >>"$1"; 
 		{"virtualmachines", "vm", "size: large", "{.metadata.labels.size}", "large"},
 	} {
 		if x.resource != "deployments" {
-			command(term, x.resource+" editing /"+x.name)
+			term.Command(x.resource + " editing /" + x.name)
 		}
 		term.WaitFor("─ "+x.resource, "▸ "+x.name, "live")
 		term.Type("e")
@@ -46,9 +45,9 @@ if grep -q '^kind: Secret' "$1"; then echo 'stringData: {user: market}' >>"$1"; 
 			phrase = x.name
 		}
 		term.WaitFor(x.see)
-		answer(t, term, phrase)
+		term.Answer(phrase)
 		testcluster.Eventually(t, time.Minute, x.resource+" are edited", func() error {
-			if got := kubectl(t, c, "get", x.resource, x.name, "-n", "editing", "-o", "jsonpath="+x.field); got != x.want {
+			if got := c.Kubectl(t, "get", x.resource, x.name, "-n", "editing", "-o", "jsonpath="+x.field); got != x.want {
 				return fmt.Errorf("%s, want %s", got, x.want)
 			}
 			return nil

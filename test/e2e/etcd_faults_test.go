@@ -20,7 +20,7 @@ import (
 // same etcd, which is repaired after each.
 func TestIntegrationEtcdFaults(t *testing.T) {
 	f := &faults{T: t, c: testcluster.Start(t, "--etcd-only")}
-	f.cli = etcdClient(t, f.c)
+	f.cli = f.c.Etcd(t)
 	for i := range 20 {
 		if _, err := f.cli.Put(t.Context(), fmt.Sprintf("/config/key%d", i), "value"); err != nil {
 			t.Fatal(err)
@@ -280,7 +280,7 @@ func quorumLoss(f *faults) {
 	// The dialog of an operation that needs a quorum says why it is not possible, and offers no button.
 	_ = f.x.Send("m")
 	f.wait("why the leader cannot be moved", func(s *pty.Screen) bool {
-		return s.Contains("etcd has no quorum: 1 of 3") && !s.Contains(asksYes)
+		return s.Contains("etcd has no quorum: 1 of 3") && !s.Contains(testcluster.AsksYes)
 	})
 	for closed := false; !closed; { // a dialog that has just been drawn takes no answer
 		_ = f.x.Send("q")
@@ -364,7 +364,7 @@ func limitedUser(f *faults) {
 	check(err)
 	_, err = f.cli.AuthEnable(ctx)
 	check(err)
-	root := etcdClientAs(f.T, f.c, "root", "secret")
+	root := f.c.EtcdAs(f, "root", "secret")
 	defer func() {
 		testcluster.Eventually(f, faultTime, "authentication is turned off", func() error {
 			op, cancel := context.WithTimeout(context.Background(), 5*time.Second)

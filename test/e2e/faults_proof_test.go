@@ -7,6 +7,7 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/x509"
+	_ "embed"
 	"encoding/base64"
 	"encoding/pem"
 	"fmt"
@@ -19,6 +20,9 @@ import (
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testnode"
 )
+
+//go:embed testdata/faults.yaml
+var faultsManifest string
 
 // causedFaults are those of testdata/faults.yaml.
 var causedFaults = []struct {
@@ -53,16 +57,16 @@ var causedFaults = []struct {
 // well, and when all is mended, there are none.
 func TestProofFaults(t *testing.T) {
 	c := testnode.Start(t, "--lean", "--members", "1", "--nodes", "4", "--seed", "none")
-	kubectl(t, c, "cordon", "worker-c1") // it will be lost, and must take no pods with it
+	c.Kubectl(t, "cordon", "worker-c1") // it will be lost, and must take no pods with it
 	isHealthy(t, c)
 
-	apply(t, c, testdata(t, "faults.yaml"))
-	apply(t, c, expiredSecret(t))
-	kubectl(t, c, "wait", "--for=condition=Established", "crd/widgets.example.com", "--timeout=60s")
-	apply(t, c, "{apiVersion: example.com/v1, kind: Widget, metadata: {name: w1, namespace: old, finalizers: [example.com/cleanup]}}")
-	kubectl(t, c, "delete", "namespace", "old", "--wait=false")
-	kubectl(t, c, "delete", "apiservice", "v1beta1.metrics.k8s.io")
-	kubectl(t, c, "label", "node", "worker-c1", "sandbox.example.io/simulated-") // nobody renews its lease any more
+	c.Apply(t, faultsManifest)
+	c.Apply(t, expiredSecret(t))
+	c.Kubectl(t, "wait", "--for=condition=Established", "crd/widgets.example.com", "--timeout=60s")
+	c.Apply(t, "{apiVersion: example.com/v1, kind: Widget, metadata: {name: w1, namespace: old, finalizers: [example.com/cleanup]}}")
+	c.Kubectl(t, "delete", "namespace", "old", "--wait=false")
+	c.Kubectl(t, "delete", "apiservice", "v1beta1.metrics.k8s.io")
+	c.Kubectl(t, "label", "node", "worker-c1", "sandbox.example.io/simulated-") // nobody renews its lease any more
 	testcluster.Eventually(t, 4*time.Minute, "all faults", func() error {
 		found := printFaults(t, c)
 		var wrong []string
@@ -87,12 +91,12 @@ func TestProofFaults(t *testing.T) {
 	})
 
 	// Some are mended, the others deleted.
-	kubectl(t, c, "patch", "configmap", "settings", "-n", "config", "-p", `{"data":{"DATABASE_URL":"postgres://db"}}`)
-	kubectl(t, c, "patch", "service", "shop", "-n", "services", "-p", `{"spec":{"selector":{"app":"shop"}}}`)
-	kubectl(t, c, "patch", "pdb", "queue", "-n", "budget", "-p", `{"spec":{"minAvailable":0}}`)
-	kubectl(t, c, "patch", "widget", "w1", "-n", "old", "--type", "merge", "-p", `{"metadata":{"finalizers":null}}`)
-	kubectl(t, c, "label", "node", "worker-c1", "sandbox.example.io/simulated=true")
-	kubectl(t, c, "delete", "namespace", "--wait=false", "probes", "admission", "quota", "storage", "scaling", "certs", "jobs", "crash", "memory", "image",
+	c.Kubectl(t, "patch", "configmap", "settings", "-n", "config", "-p", `{"data":{"DATABASE_URL":"postgres://db"}}`)
+	c.Kubectl(t, "patch", "service", "shop", "-n", "services", "-p", `{"spec":{"selector":{"app":"shop"}}}`)
+	c.Kubectl(t, "patch", "pdb", "queue", "-n", "budget", "-p", `{"spec":{"minAvailable":0}}`)
+	c.Kubectl(t, "patch", "widget", "w1", "-n", "old", "--type", "merge", "-p", `{"metadata":{"finalizers":null}}`)
+	c.Kubectl(t, "label", "node", "worker-c1", "sandbox.example.io/simulated=true")
+	c.Kubectl(t, "delete", "namespace", "--wait=false", "probes", "admission", "quota", "storage", "scaling", "certs", "jobs", "crash", "memory", "image",
 		"readiness", "room", "mount", "task", "security")
 	testcluster.Eventually(t, 2*time.Minute, "no faults after all are mended", func() error { return noFaults(t, c) })
 }

@@ -6,14 +6,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"go.etcd.io/etcd/client/pkg/v3/transport"
 
 	"fathom/internal/testutil/testcluster"
 )
@@ -24,7 +20,7 @@ const hostile = "A\x1b[2J\x1b[HB\x1b]52;c;ZXZpbA==\x07C\x1b]8;;http://evil\x1b\\
 // intact, the text visible, and the terminal's modes and title unchanged.
 func testHostile(t *testing.T, c *testcluster.Cluster) {
 	ctx := context.Background()
-	k := kube(t, c)
+	k := c.Kube(t)
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: "hostile", Namespace: "default", Annotations: map[string]string{"note": hostile, "long": strings.Repeat("x", 200<<10)}},
 		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "busybox", Env: []corev1.EnvVar{{Name: "X", Value: hostile}}}},
@@ -59,7 +55,7 @@ func testHostile(t *testing.T, c *testcluster.Cluster) {
 	if _, err := k.CoreV1().Events("default").Create(ctx, event, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	etcd := etcdClient(t, c)
+	etcd := c.Etcd(t)
 	keys := map[string]string{
 		"/hostile/value":             hostile + "\xff\xfe\xc3",
 		"/hostile/long":              strings.Repeat("L", 1_000_000),
@@ -73,7 +69,7 @@ func testHostile(t *testing.T, c *testcluster.Cluster) {
 	}
 	t.Cleanup(func() { _, _ = etcd.Delete(ctx, "/hostile/", clientv3.WithPrefix()) })
 
-	term := openFathom(t, c, 120, 40, "-c 'pods default /hostile'")
+	term := c.Open(t, 120, 40, "-c 'pods default /hostile'")
 	term.WaitUntil("the name of the cluster", func(s string) bool { return !strings.Contains(s, "not reached yet") }) // it is in the title too
 	title := term.Tmux("display-message", "-p", "#{pane_title}")
 	term.Tmux("set", "-g", "monitor-bell", "on")
@@ -117,14 +113,14 @@ func testHostile(t *testing.T, c *testcluster.Cluster) {
 	term.Type("d")
 	check("describe", "describe Pod default/hostile", "Annotations:")
 	back("pods default")
-	command(term, "pods default /loud")
+	term.Command("pods default /loud")
 	term.WaitFor("▸ loud", "Running")
 	term.Type("l")
 	check("a log", "logs default/loud", "␛[2J", "red end")
 	term.Type("w")
 	check("a wrapped log", "logs default/loud", "␛[2J")
 	back("pods default")
-	command(term, "pods default /huge")
+	term.Command("pods default /huge")
 	term.WaitFor("▸ huge", "Running")
 	term.Type("l")
 	check("a log with lines of a megabyte", "logs default/huge", "live")
@@ -132,13 +128,13 @@ func testHostile(t *testing.T, c *testcluster.Cluster) {
 	term.Type("w")
 	check("wrapped lines of a megabyte", "logs default/huge")
 	back("pods default")
-	command(term, "events default /Hostile")
+	term.Command("events default /Hostile")
 	check("the events", "Hostile", "␛[2J")
-	command(term, "keys /hostile")
+	term.Command("keys /hostile")
 	check("the keys", "value", "long", "␛[2J", `\x{ff}`)
 	// Open every value in turn, because the order of the keys may vary.
 	for _, key := range []string{"/hostile/value", "/hostile/long"} {
-		out, errs, code := fathom(t, c.Env(t), "print", "keys", "/hostile")
+		out, errs, code := testcluster.Fathom(t, c.Env(t), "print", "keys", "/hostile")
 		if code != 0 || strings.ContainsRune(out, 0x1b) {
 			t.Errorf("print keys of %s: exit %d, %s, %q", key, code, errs, out)
 		}
@@ -151,7 +147,7 @@ func testHostile(t *testing.T, c *testcluster.Cluster) {
 		term.Keys("Down")
 	}
 	for _, format := range []string{"table", "json", "yaml"} {
-		out, _, code := fathom(t, c.Env(t), "print", "events", "-n", "default", "--filter", "Hostile", "-o", format)
+		out, _, code := testcluster.Fathom(t, c.Env(t), "print", "events", "-n", "default", "--filter", "Hostile", "-o", format)
 		if code != 0 || !strings.Contains(out, "Hostile") {
 			t.Errorf("print -o %s: exit %d: %q", format, code, out)
 		}
@@ -162,31 +158,4 @@ func testHostile(t *testing.T, c *testcluster.Cluster) {
 			}
 		}
 	}
-}
-
-// etcdClient returns an etcd client that is independent of fathom.
-func etcdClient(t *testing.T, c *testcluster.Cluster) *clientv3.Client {
-	t.Helper()
-	return etcdClientAs(t, c, "", "")
-}
-
-// etcdClientAs is like etcdClient with a user and a password.
-func etcdClientAs(t *testing.T, c *testcluster.Cluster, user, password string) *clientv3.Client {
-	t.Helper()
-	env := map[string]string{}
-	for _, kv := range c.EtcdEnv(t) {
-		k, v, _ := strings.Cut(kv, "=")
-		env[k] = v
-	}
-	cfg, err := transport.TLSInfo{CertFile: env["ETCDCTL_CERT"], KeyFile: env["ETCDCTL_KEY"], TrustedCAFile: env["ETCDCTL_CACERT"]}.ClientConfig()
-	if err != nil {
-		t.Fatal(err)
-	}
-	cli, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(env["ETCDCTL_ENDPOINTS"], ","), TLS: cfg, DialTimeout: 10 * time.Second, Logger: zap.NewNop(),
-		Username: user, Password: password})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cli.Close() })
-	return cli
 }

@@ -5,7 +5,6 @@ package e2e
 import (
 	"bytes"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,8 +23,8 @@ func TestProofKine(t *testing.T) {
 	url := startKine(t, foreign.Go(t, "github.com/k3s-io/kine", "v0.17.6"))
 	c := testcluster.Start(t, "--lean", "--members", "1", "--nodes", "1", "--seed", "none")
 	kubeconfig := startAPIServerOn(t, c, url)
-	kubectl(t, c, "--kubeconfig", kubeconfig, "create", "namespace", "shop")
-	kubectl(t, c, "--kubeconfig", kubeconfig, "--namespace", "shop", "create", "configmap", "prices", "--from-literal=tea=3")
+	c.Kubectl(t, "--kubeconfig", kubeconfig, "create", "namespace", "shop")
+	c.Kubectl(t, "--kubeconfig", kubeconfig, "--namespace", "shop", "create", "configmap", "prices", "--from-literal=tea=3")
 
 	home := t.TempDir()
 	env := []string{"HOME=" + home, "XDG_STATE_HOME=" + home, "PATH=" + os.Getenv("PATH"), "LANG=C.UTF-8", "TERM=xterm-256color",
@@ -42,15 +41,15 @@ func TestProofKine(t *testing.T) {
 		want []string
 	}{
 		{[]string{"doctor"}, 0, []string{` kine +reachable .* kine\n`, `it holds the objects of this API server`}},
-		{[]string{"print", "members"}, exitFailed, []string{`not available: this is kine`}},
+		{[]string{"print", "members"}, testcluster.ExitFailed, []string{`not available: this is kine`}},
 		{[]string{"print", "overview"}, 0, []string{`etcd +unknown +not available +this is kine`}},
 		{[]string{"print", "search", "/registry/configmaps/"}, 0, strings.Fields(string(keys))},
 		{[]string{"print", "history", "/registry/configmaps/shop/prices"}, 0, []string{`created +- .*kubectl-create`}},
-		{[]string{"print", "findings"}, exitFailed, []string{`not available: this is kine`}},
-		{[]string{"print", "etcd", "leases"}, exitFailed, []string{`this is kine, .*: lease leases is not supported`}},
-		{[]string{"snapshot", "save", filepath.Join(home, "snapshot")}, exitFailed, []string{`this is kine, .*: snapshot is not supported`}},
+		{[]string{"print", "findings"}, testcluster.ExitFailed, []string{`not available: this is kine`}},
+		{[]string{"print", "etcd", "leases"}, testcluster.ExitFailed, []string{`this is kine, .*: lease leases is not supported`}},
+		{[]string{"snapshot", "save", filepath.Join(home, "snapshot")}, testcluster.ExitFailed, []string{`this is kine, .*: snapshot is not supported`}},
 	} {
-		out, errs, code := fathom(t, env, x.args...)
+		out, errs, code := testcluster.Fathom(t, env, x.args...)
 		said := out + errs
 		for _, want := range x.want {
 			if !regexp.MustCompile(want).MatchString(said) {
@@ -66,19 +65,19 @@ func TestProofKine(t *testing.T) {
 	term.Line(testcluster.Binary(t, "fathom") + "; echo exit=$?")
 	term.WaitFor("─ overview", "✓ kine")
 	for _, view := range []string{"members", "findings", "keys /registry", "overview"} {
-		visit(term, view, "─ "+strings.Fields(view)[0], "✓ API up ✓ kine")
+		term.Command(view, "─ "+strings.Fields(view)[0], "✓ API up ✓ kine")
 		if s := term.WaitFor("kine"); regexp.MustCompile(`no leader|quorum|✗ etcd`).MatchString(s) {
 			t.Errorf("a false alarm:\n%s", s)
 		}
 	}
-	command(term, "q")
+	term.Command("q")
 	term.WaitFor("exit=0")
 }
 
 // startKine starts kine on a SQLite file and returns its URL.
 func startKine(t *testing.T, program string) string {
 	t.Helper()
-	address := "127.0.0.1:" + freePort(t)
+	address := "127.0.0.1:" + fmt.Sprint(testcluster.FreePort(t))
 	cmd := exec.Command(program, "--listen-address", address, "--metrics-bind-address", "0")
 	cmd.Dir = t.TempDir() // it keeps its database there
 	startProcess(t, cmd)
@@ -98,7 +97,7 @@ func startAPIServerOn(t *testing.T, c *testcluster.Cluster, datastore string) st
 		t.Fatal(err)
 	}
 	args := slices.DeleteFunc(strings.Split(strings.Trim(string(line), "\x00"), "\x00")[1:], func(s string) bool { return strings.HasPrefix(s, "--etcd-") })
-	port := freePort(t)
+	port := fmt.Sprint(testcluster.FreePort(t))
 	cmd := exec.Command(testcluster.Binary(t, "fathom-sandbox"), append(args, "--etcd-servers="+datastore, "--secure-port="+port)...)
 	cmd.Env = append(os.Environ(), fmt.Sprintf("FATHOM_SANDBOX_PARENT=%d", os.Getpid()))
 	startProcess(t, cmd)
@@ -137,15 +136,4 @@ func startProcess(t *testing.T, cmd *exec.Cmd) {
 			t.Logf("%s:\n%s", filepath.Base(cmd.Path), out.String()[max(0, out.Len()-4000):])
 		}
 	})
-}
-
-func freePort(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	return port
 }

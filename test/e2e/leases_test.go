@@ -99,7 +99,7 @@ func (h *keyHand) testRevokeLease(t *testing.T) {
 	}
 
 	ask()
-	answer(t, term, id)
+	term.Answer(id)
 	testcluster.Eventually(t, time.Minute, "the lease and its keys to be gone", func() error {
 		r, err := h.cli.TimeToLive(t.Context(), mine.id, clientv3.WithAttachedKeys())
 		if err != nil {

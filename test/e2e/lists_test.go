@@ -2,9 +2,6 @@ package e2e
 
 import (
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -38,58 +35,6 @@ const sweeps = `
 {apiVersion: example.com/v1, kind: Sweep, metadata: {name: nightly, namespace: default}, spec: {every: 24h}, status: {lastRun: "2026-01-02T03:04:05Z"}}
 `
 
-// testNewResource installs a CRD while fathom runs, and asks for its objects at once.
-func testNewResource(t *testing.T, c *testcluster.Cluster) {
-	term := testcluster.NewTerminal(t, 100, 30, c.Env(t))
-	term.Line(testcluster.Binary(t, "fathom") + " -c nodes")
-	term.WaitFor("nodes", "live")
-	apply(t, c, sweepCRD)
-	kubectl(t, c, "wait", "--for=condition=Established", "crd/sweeps.example.com")
-	apply(t, c, sweeps)
-	command(term, "sweeps default")
-	term.WaitFor("LAST RUN", "nightly", "live")
-	command(term, "crd /sweeps")
-	term.WaitFor("customresourcedefinitions", "sweeps.example.com", "live")
-	term.Keys("Enter") // opens the objects of the kind
-	term.WaitFor("nightly", "LAST RUN")
-	command(term, "q")
-}
-
-// testTablesLikeKubectl compares lists with those of kubectl, in the columns that both have. Every kind is compared by TestProofTables.
-func testTablesLikeKubectl(t *testing.T, c *testcluster.Cluster) {
-	compareTables(t, c, "pods", "nodes", "deployments.apps", "storageclasses.storage.k8s.io", "persistentvolumeclaims", "virtualmachines.kubevirt.example.io")
-	for args, want := range map[string]string{"pods -n nosuch": "no namespace", "pods --columns nosuch": "no column", "pods -A -l app=web,tier": ""} {
-		_, errs, code := fathom(t, c.Env(t), append([]string{"print"}, strings.Fields(args)...)...)
-		if want != "" && (code == 0 || !strings.Contains(errs, want)) || want == "" && code != 0 {
-			t.Errorf("print %s: exit %d, %q", args, code, errs)
-		}
-	}
-}
-
-func apply(t *testing.T, c *testcluster.Cluster, manifest string) {
-	t.Helper()
-	file := filepath.Join(t.TempDir(), "manifest.yaml")
-	if err := os.WriteFile(file, []byte(manifest), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	kubectl(t, c, "apply", "-f", file)
-}
-
-func kubectl(t *testing.T, c *testcluster.Cluster, args ...string) string {
-	t.Helper()
-	cmd := exec.Command(testcluster.Binary(t, "fathom-sandbox"), append([]string{"kubectl", "--dir", c.Dir}, args...)...)
-	cmd.Env = append(os.Environ(), "HOME="+t.TempDir())
-	out, err := cmd.Output()
-	if err != nil {
-		var stderr []byte
-		if e, ok := err.(*exec.ExitError); ok {
-			stderr = e.Stderr
-		}
-		t.Fatalf("kubectl %s: %v: %s", strings.Join(args, " "), err, stderr)
-	}
-	return string(out)
-}
-
 // compareTables compares `fathom print KIND -A -o wide` with `kubectl get KIND -A -o wide`: the same rows, and the same in every column that both have.
 // The cluster goes on meanwhile, so what differs is looked at again.
 func compareTables(t *testing.T, c *testcluster.Cluster, kinds ...string) {
@@ -98,13 +43,13 @@ func compareTables(t *testing.T, c *testcluster.Cluster, kinds ...string) {
 	for _, kind := range kinds {
 		var differ []string
 		for range 3 {
-			out, errs, code := fathom(t, c.Env(t), "print", kind, "-A", "-o", "wide")
+			out, errs, code := testcluster.Fathom(t, c.Env(t), "print", kind, "-A", "-o", "wide")
 			if code != 0 {
 				differ = []string{errs}
 				break
 			}
 			var n int
-			if n, differ = compareTable(parseTable(out), parseTable(kubectl(t, c, "get", kind, "-A", "-o", "wide"))); len(differ) == 0 {
+			if n, differ = compareTable(parseTable(out), parseTable(c.Kubectl(t, "get", kind, "-A", "-o", "wide"))); len(differ) == 0 {
 				cells += n
 				break
 			}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -101,14 +100,14 @@ func testFastLog(t *testing.T, c *testcluster.Cluster) {
 	pod := testnode.Pod("fast", testnode.Container("app", "echo begins"))
 	pod.Spec.RestartPolicy = corev1.RestartPolicyNever
 	applyPod(t, c, pod)
-	kubectl(t, c, "wait", "--for=jsonpath={.status.phase}=Succeeded", "pod/fast")
+	c.Kubectl(t, "wait", "--for=jsonpath={.status.phase}=Succeeded", "pod/fast")
 	writeLog(t, testnode.Logs(t, c, "fast", "app")[0], lines)
 
-	term := openFathom(t, c, 160, 40, "-c 'pods default /fast'")
+	term := c.Open(t, 160, 40, "-c 'pods default /fast'")
 	term.WaitFor("Completed")
 	term.Type("l")
 	began := time.Now()
-	kubectl(t, c, "config", "current-context")
+	c.Kubectl(t, "config", "current-context")
 	starting := time.Since(began) // what kubectl needs before it asks for anything does not count
 	shell := testcluster.NewTerminal(t, 160, 40, c.Env(t))
 	best := map[string]time.Duration{}
@@ -150,7 +149,7 @@ func testFastLog(t *testing.T, c *testcluster.Cluster) {
 func kubectlReads(t *testing.T, c *testcluster.Cluster, pod string, lines int) time.Duration {
 	t.Helper()
 	began := time.Now()
-	cmd := exec.Command(testcluster.Binary(t, "fathom-sandbox"), "kubectl", "--dir", c.Dir, "logs", "--follow", pod)
+	cmd := c.KubectlCommand("logs", "--follow", pod)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -76,7 +75,7 @@ func testManifestsLikeKubectl(t *testing.T, c *testcluster.Cluster) {
 	}
 	t.Cleanup(conn.Close)
 	t.Cleanup(func() {
-		kubectl(t, c, "delete", "--wait=false", "--ignore-not-found", "ns/"+ours, "ns/"+theirs, "crd/forms."+ours+".example.io", "crd/forms."+theirs+".example.io")
+		c.Kubectl(t, "delete", "--wait=false", "--ignore-not-found", "ns/"+ours, "ns/"+theirs, "crd/forms."+ours+".example.io", "crd/forms."+theirs+".example.io")
 	})
 	runner := actions.NewRunner(conn, journal.New(filepath.Join(home, "fathom", "journal.jsonl")), "test")
 	env := &views.Env{Cluster: conn, Runner: runner, Group: testviews.Group(t)}
@@ -104,8 +103,7 @@ func testManifestsLikeKubectl(t *testing.T, c *testcluster.Cluster) {
 		return nil
 	}
 	withKubectl := func(file string) error {
-		cmd := exec.Command(testcluster.Binary(t, "fathom-sandbox"), "kubectl", "--dir", c.Dir, "apply", "--server-side", "-n", theirs, "-f", file)
-		cmd.Env = append(os.Environ(), "HOME="+home)
+		cmd := c.KubectlCommand("apply", "--server-side", "-n", theirs, "-f", file)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("%w: %s", err, out)
 		}
@@ -124,12 +122,12 @@ func testManifestsLikeKubectl(t *testing.T, c *testcluster.Cluster) {
 			}
 		}
 		if i == 0 {
-			kubectl(t, c, "wait", "--for=condition=established", "crd/forms."+ours+".example.io", "crd/forms."+theirs+".example.io")
+			c.Kubectl(t, "wait", "--for=condition=established", "crd/forms."+ours+".example.io", "crd/forms."+theirs+".example.io")
 		}
 	}
 	stored := func(space string) map[string]string {
 		var list unstructured.UnstructuredList
-		out := kubectl(t, c, "get", "configmaps,secrets,pods,roles.rbac.authorization.k8s.io,forms."+space+".example.io", "-n", space, "-o", "json")
+		out := c.Kubectl(t, "get", "configmaps,secrets,pods,roles.rbac.authorization.k8s.io,forms."+space+".example.io", "-n", space, "-o", "json")
 		if err := list.UnmarshalJSON([]byte(strings.ReplaceAll(out, space, "SPACE"))); err != nil {
 			t.Fatal(err)
 		}

@@ -71,7 +71,7 @@ func testRealTables(t *testing.T, c *testcluster.Cluster) {
 	} {
 		applyPod(t, c, x.pod)
 		testcluster.Eventually(t, time.Minute, x.pod.Name+" is "+x.want, func() error {
-			row := strings.Fields(kubectl(t, c, "get", "pod", x.pod.Name, "--no-headers"))
+			row := strings.Fields(c.Kubectl(t, "get", "pod", x.pod.Name, "--no-headers"))
 			if got := row[1] + " " + row[2]; got != x.want {
 				return fmt.Errorf("it is %s", got)
 			}
@@ -92,7 +92,7 @@ func testRealLogs(t *testing.T, c *testcluster.Cluster) {
 		log.is(t, container, kubectlLogs(t, c, "ends", "logs", "-c", container))
 	}
 	tail := readLog(t, c, watchers.LogOptions{Pod: "logs", Containers: []string{"app"}, Tail: 20})
-	tail.is(t, "app", kubectl(t, c, "logs", "--timestamps", "logs", "-c", "app", "--tail=20"))
+	tail.is(t, "app", c.Kubectl(t, "logs", "--timestamps", "logs", "-c", "app", "--tail=20"))
 }
 
 // testRealRestart follows a container that is started again, and whose pod is then replaced by another one of its name.
@@ -101,12 +101,12 @@ func testRealRestart(t *testing.T, c *testcluster.Cluster) {
 	applyPod(t, c, pod)
 	kubectlLogs(t, c, "begins", "web")
 	log := readLog(t, c, watchers.LogOptions{Pod: "web", Tail: -1})
-	term := openFathom(t, c, 160, 40, "-c 'pods default /web'")
+	term := c.Open(t, 160, 40, "-c 'pods default /web'")
 	term.WaitFor("1/1", "Running")
 	term.Type("l")
 	term.WaitFor("begins")
 
-	kubectl(t, c, "exec", "web", "--", "touch", "/tmp/end")
+	c.Kubectl(t, "exec", "web", "--", "touch", "/tmp/end")
 	restarted := "─ app restarted at # after exit code 3 (Error)\n"
 	before := kubectlLogs(t, c, "ends", "web", "--previous")
 	want := before + restarted + kubectlLogs(t, c, "begins", "web")
@@ -115,7 +115,7 @@ func testRealRestart(t *testing.T, c *testcluster.Cluster) {
 	previous := readLog(t, c, watchers.LogOptions{Pod: "web", Previous: true, Tail: -1})
 	previous.is(t, "app", before+"─ end of the previous log\n")
 
-	kubectl(t, c, "delete", "pod", "web")
+	c.Kubectl(t, "delete", "pod", "web")
 	want += "─ web was gone by #\n"
 	log.is(t, "app", want)
 	applyPod(t, c, pod)
@@ -149,7 +149,7 @@ func testRotatedLog(t *testing.T, c *testcluster.Cluster) {
 		return nil
 	})
 
-	kubectl(t, c, "exec", "busy", "--", "touch", "/tmp/go")
+	c.Kubectl(t, "exec", "busy", "--", "touch", "/tmp/go")
 	if err := follow.Wait(); err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +158,7 @@ func testRotatedLog(t *testing.T, c *testcluster.Cluster) {
 		t.Fatal(err)
 	}
 	log.is(t, "app", string(all)+"─ app terminated at #, exit code 0 (Completed)\n")
-	left := kubectl(t, c, "logs", "--timestamps", "busy")
+	left := c.Kubectl(t, "logs", "--timestamps", "busy")
 	if n := strings.Count(left, "\n"); n > 400 {
 		t.Errorf("the log was not rotated: %d lines are left", n)
 	}
@@ -172,14 +172,14 @@ func applyPod(t *testing.T, c *testcluster.Cluster, pod *corev1.Pod) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	apply(t, c, string(manifest))
+	c.Apply(t, string(manifest))
 }
 
 // kubectlLogs waits until a log has a line that begins so, and returns all of it.
 func kubectlLogs(t *testing.T, c *testcluster.Cluster, line string, args ...string) (log string) {
 	t.Helper()
 	testcluster.Eventually(t, time.Minute, "a log with "+line, func() error {
-		cmd := exec.Command(testcluster.Binary(t, "fathom-sandbox"), append([]string{"kubectl", "--dir", c.Dir, "logs", "--timestamps"}, args...)...)
+		cmd := c.KubectlCommand(append([]string{"logs", "--timestamps"}, args...)...)
 		out, err := cmd.CombinedOutput()
 		if log = string(out); err == nil && !strings.Contains(log, "Z "+line) {
 			err = fmt.Errorf("it has %d lines", strings.Count(log, "\n"))
@@ -254,15 +254,15 @@ func testRealResize(t *testing.T, c *testcluster.Cluster) {
 		pod := testnode.Pod(name, testnode.Container("app", "true"+stays))
 		pod.Spec.Containers[0].Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m")}
 		applyPod(t, c, pod)
-		kubectl(t, c, "wait", "--for=condition=Ready", "pod/"+name, "--timeout=60s")
+		c.Kubectl(t, "wait", "--for=condition=Ready", "pod/"+name, "--timeout=60s")
 	}
-	term := openFathom(t, c, 220, 40, "-c 'containers default/resized'")
+	term := c.Open(t, 220, 40, "-c 'containers default/resized'")
 	term.WaitFor("app", "Running")
 	resize := func(cpu string) {
-		kubectl(t, c, "patch", "pod", "resized", "--subresource", "resize", "-p",
+		c.Kubectl(t, "patch", "pod", "resized", "--subresource", "resize", "-p",
 			`{"spec":{"containers":[{"name":"app","resources":{"requests":{"cpu":"`+cpu+`"}}}]}}`)
 	}
-	all := kubectl(t, c, "get", "node", testnode.Name, "-o", "jsonpath={.status.allocatable.cpu}")
+	all := c.Kubectl(t, "get", "node", testnode.Name, "-o", "jsonpath={.status.allocatable.cpu}")
 	resize(all)
 	term.WaitFor("RESIZE", "deferred: CPU request "+all+" wanted, 10m granted, 10m real")
 	resize("20m")

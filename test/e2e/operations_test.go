@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -37,9 +36,9 @@ type hand struct {
 func openMembers(t *testing.T, w, h int, args ...string) *hand {
 	t.Helper()
 	c := testcluster.Start(t, append([]string{"--etcd-only"}, args...)...)
-	env := slices.DeleteFunc(c.Env(t), func(kv string) bool { return strings.HasPrefix(kv, "KUBECONFIG=") })
+	env := testcluster.Without(c.Env(t), "KUBECONFIG=")
 	term := testcluster.NewTerminal(t, w, h, env)
-	x := &hand{t: t, c: c, term: term, cli: etcdClient(t, c), env: env}
+	x := &hand{t: t, c: c, term: term, cli: c.Etcd(t), env: env}
 	term.Line(testcluster.Binary(t, "fathom") + " -c members; echo exit=$?")
 	term.WaitFor("members", "etcd-1", "leader", "follower")
 	return x
@@ -49,7 +48,7 @@ func openMembers(t *testing.T, w, h int, args ...string) *hand {
 func (x *hand) to(name string) {
 	x.t.Helper()
 	x.term.Type("/")
-	x.term.WaitUntil("the filter line", func(s string) bool { return strings.HasPrefix(lastLine(s), "/") })
+	x.term.WaitUntil("the filter line", func(s string) bool { return strings.HasPrefix(testcluster.LastLine(s), "/") })
 	x.term.Keys("C-u")
 	x.term.Type(name)
 	x.term.Keys("Enter")
@@ -71,7 +70,7 @@ func (x *hand) input(prompt, value string) {
 // typed types what a critical action asks for.
 func (x *hand) typed(phrase string) {
 	x.t.Helper()
-	answer(x.t, x.term, phrase)
+	x.term.Answer(phrase)
 }
 
 // closed puts the dialog of what was done away.
@@ -172,8 +171,8 @@ func testOperationKeys(t *testing.T, n int) {
 	}
 	x.to(to)
 	term.Type("m")
-	term.WaitFor("Move leader", to, asksYes)
-	answerYes(t, term)
+	term.WaitFor("Move leader", to, testcluster.AsksYes)
+	term.Answer("y")
 	testcluster.Eventually(t, time.Minute, "the leadership to move", func() error {
 		if got := x.c.Run(t, "leader"); got != to {
 			return errors.New(got + " leads")
@@ -200,8 +199,8 @@ func testOperationKeys(t *testing.T, n int) {
 	before := x.status(follower).DbSize
 	x.to(follower.Name)
 	term.Type("f")
-	term.WaitFor("Defragment member", follower.Name, asksYes)
-	answerYes(t, term)
+	term.WaitFor("Defragment member", follower.Name, testcluster.AsksYes)
+	term.Answer("y")
 	testcluster.Eventually(t, time.Minute, follower.Name+" to be smaller", func() error {
 		if after := x.status(follower).DbSize; after >= before {
 			return fmt.Errorf("from %d to %d bytes", before, after)
@@ -213,8 +212,8 @@ func testOperationKeys(t *testing.T, n int) {
 
 	// F: all of them; the steps stay on the screen.
 	term.Type("F")
-	term.WaitFor("Defragment all members", "one after the other", asksYes)
-	answerYes(t, term)
+	term.WaitFor("Defragment all members", "one after the other", testcluster.AsksYes)
+	term.Answer("y")
 	x.closed(fmt.Sprintf("all %d steps are done", n+1), "leads now, and no longer")
 	if got := x.c.Run(t, "leader"); got == to {
 		t.Errorf("%s still leads, though it was defragmented", got)
@@ -229,8 +228,8 @@ func testOperationKeys(t *testing.T, n int) {
 	x.alarm(0x99)
 	term.WaitFor("NOSPACE")
 	term.Type("D")
-	term.WaitFor("Disarm alarms", "about member 99", asksYes)
-	answerYes(t, term)
+	term.WaitFor("Disarm alarms", "about member 99", testcluster.AsksYes)
+	term.Answer("y")
 	x.closed("is disarmed")
 	if err := x.noAlarms(); err != nil {
 		t.Error(err)
@@ -245,17 +244,19 @@ func testOperationKeys(t *testing.T, n int) {
 	x.again("the member to be added", func() {
 		term.Type("a")
 		x.input("Name and peer URL", name+"="+peer)
-		term.WaitFor("Its command line", asksYes)
-		answerYes(t, term)
+		term.WaitFor("Its command line", testcluster.AsksYes)
+		term.Answer("y")
 	}, func() bool { return x.find(isNew) != nil })
 	s := x.closed("--initial-cluster-state=existing", "c copies")
 	stop := x.c.JoinMember(t, commandOnScreen(t, s), "--listen-peer-urls="+peer+","+elsewhere)
 	term.WaitFor(name, "learner")
 	x.to(name)
 	x.again("the learner to be promoted", func() {
-		until(term, "the dialog to say what would be", func() { term.Type("p") }, func(s string) bool { return strings.Contains(s, asksYes) || strings.Contains(s, "Esc closes") })
-		if strings.Contains(term.Screen(), asksYes) {
-			answerYes(t, term)
+		until(term, "the dialog to say what would be", func() { term.Type("p") }, func(s string) bool {
+			return strings.Contains(s, testcluster.AsksYes) || strings.Contains(s, "Esc closes")
+		})
+		if strings.Contains(term.Screen(), testcluster.AsksYes) {
+			term.Answer("y")
 			return
 		}
 		x.closed()
@@ -264,8 +265,8 @@ func testOperationKeys(t *testing.T, n int) {
 		// Etcd may have done what was asked before while its dialog still waits for the answer, and takes the key.
 		until(term, "the dialog of the peer URLs", func() { term.Type("e") }, func(s string) bool { return strings.Contains(s, "Peer URLs of the member") })
 		x.input("Peer URLs of the member", elsewhere)
-		term.WaitFor("Change peer URLs", asksYes)
-		answerYes(t, term)
+		term.WaitFor("Change peer URLs", testcluster.AsksYes)
+		term.Answer("y")
 	}, func() bool { m := x.find(isNew); return slices.Equal(m.PeerURLs, []string{elsewhere}) })
 	x.again("the member to be removed", func() {
 		until(term, "the dialog of the removal", func() { term.Keys("C-d") }, func(s string) bool { return strings.Contains(s, "Remove member") })
@@ -275,7 +276,7 @@ func testOperationKeys(t *testing.T, n int) {
 	if got := len(x.members()); got != n {
 		t.Errorf("%d members", got)
 	}
-	out, errs, code := fathom(t, x.env, "journal", "verify")
+	out, errs, code := testcluster.Fathom(t, x.env, "journal", "verify")
 	if code != 0 || !strings.Contains(out, "records") {
 		t.Errorf("journal verify: exit %d, %s%s", code, out, errs)
 	}
@@ -309,26 +310,4 @@ func commandOnScreen(t *testing.T, s string) string {
 		out += r
 	}
 	return out
-}
-
-func testNospaceKeys(t *testing.T) {
-	x := openMembers(t, 80, 24, "--members", "3", "--quota-bytes", fmt.Sprint(16<<20))
-	if err := x.fill(1000); !errors.Is(err, rpctypes.ErrNoSpace) {
-		t.Fatalf("filling it up: %v", err)
-	}
-	x.term.WaitFor("NOSPACE")
-	x.term.Type("n")
-	x.term.WaitFor("Recover from NOSPACE", "lines, arrows scroll")
-	x.typed("etcd")
-	x.term.WaitFor("steps are done")
-	testcluster.Eventually(t, time.Minute, "etcd to take writes", func() error {
-		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-		defer cancel()
-		if _, err := x.cli.Put(ctx, "/after", "1"); err != nil {
-			return err
-		}
-		return x.noAlarms()
-	})
-	x.closed("steps are done")
-	x.term.WaitGone("NOSPACE")
 }

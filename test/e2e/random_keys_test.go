@@ -1,10 +1,6 @@
 package e2e
 
 import (
-	"bufio"
-	"encoding/json"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -42,7 +38,7 @@ func testRandomKeys(t *testing.T, c *testcluster.Cluster, long time.Duration) {
 		}
 	}
 	t.Logf("%d changes, %d records", len(did), len(records))
-	if out, errs, code := fathom(t, env, "journal", "verify"); code != 0 {
+	if out, errs, code := testcluster.Fathom(t, env, "journal", "verify"); code != 0 {
 		t.Errorf("journal verify: exit %d: %s%s", code, out, errs)
 	}
 }
@@ -89,23 +85,13 @@ func recorded(records []journal.Event, r testcluster.Request) bool {
 	return false
 }
 
-func journalOf(t *testing.T, state string) []journal.Event {
-	t.Helper()
-	f, err := os.Open(filepath.Join(state, "fathom", "journal.jsonl"))
-	if os.IsNotExist(err) {
-		return nil
+// testReadOnlyKeys types randomly in read-only mode. Shells, copies and port-forwards do not start, and nothing leaves
+// but reads.
+func testReadOnlyKeys(t *testing.T, c *testcluster.Cluster, long time.Duration) {
+	rec := testcluster.NewRecorder(t, c)
+	newMasher(t, append(rec.Env(t, c), "FATHOM_BACKUP_DIR="+t.TempDir()), "--read-only", "-c", "pods shop").run(long)
+	refuseOthers(t, "random keys", rec.Requests())
+	if len(rec.Requests()) == 0 {
+		t.Error("the recorder has seen nothing")
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	var out []journal.Event
-	for s := bufio.NewScanner(f); s.Scan(); {
-		var e journal.Event
-		if err := json.Unmarshal(s.Bytes(), &e); err != nil {
-			t.Fatal(err)
-		}
-		out = append(out, e)
-	}
-	return out
 }

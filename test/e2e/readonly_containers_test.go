@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"fathom/cmd/fathom/app"
 	"fathom/internal/testutil/testcluster"
@@ -15,8 +14,7 @@ import (
 // Each key that would connect to a container is refused in one line, and nothing leaves but reads.
 func testReadOnlyContainers(t *testing.T, c *testcluster.Cluster) {
 	rec := testcluster.NewRecorder(t, c)
-	term := testcluster.NewTerminal(t, 80, 24, rec.Env(t, c))
-	term.Line(testcluster.Binary(t, "fathom") + " --read-only; echo exit=$?")
+	term := testcluster.Open(t, 80, 24, rec.Env(t, c), "--read-only")
 	term.WaitFor("READ-ONLY", "overview")
 	keys, err := app.Keys()
 	if err != nil {
@@ -37,7 +35,7 @@ func testReadOnlyContainers(t *testing.T, c *testcluster.Cluster) {
 		{"jobs -A", []string{"─ jobs", "▸ ", "live"}, keymap.On("jobs")},
 		{"services shop", []string{"─ services shop", "▸ checkout", "live"}, keymap.On("services")},
 	} {
-		visit(term, view.command, view.see...)
+		term.Command(view.command, view.see...)
 		for _, b := range keys.Bindings() {
 			if !b.Connects || b.Scope != view.scope {
 				continue
@@ -61,14 +59,14 @@ func testReadOnlyContainers(t *testing.T, c *testcluster.Cluster) {
 	for _, log := range []struct{ command, see, key string }{
 		{"pods data", "▸ postgres-0", "l"}, {"pods data", "▸ postgres-0", "p"}, {"deployments shop", "▸ checkout", "l"}, {"services shop", "▸ checkout", "l"},
 	} {
-		visit(term, log.command, log.see)
+		term.Command(log.command, log.see)
 		term.Type(log.key)
 		term.WaitFor("─ logs")
 	}
-	visit(term, "logs shop", "─ logs")
-	visit(term, "forwards", "─ forwards", "read-only mode: no port is forwarded")
-	visit(term, "sessions", "─ sessions", "nothing runs in the background")
-	command(term, "q")
+	term.Command("logs shop", "─ logs")
+	term.Command("forwards", "─ forwards", "read-only mode: no port is forwarded")
+	term.Command("sessions", "─ sessions", "nothing runs in the background")
+	term.Command("q")
 	term.WaitFor("exit=0")
 
 	refuseOthers(t, "the views of containers", rec.Requests())
@@ -76,16 +74,5 @@ func testReadOnlyContainers(t *testing.T, c *testcluster.Cluster) {
 		if !slices.ContainsFunc(rec.Requests(), func(r testcluster.Request) bool { return strings.Contains(r.Path, part) }) {
 			t.Errorf("nothing was read from %s", part)
 		}
-	}
-}
-
-// testReadOnlyKeys types randomly in read-only mode. Shells, copies and port-forwards do not start, and nothing leaves
-// but reads.
-func testReadOnlyKeys(t *testing.T, c *testcluster.Cluster, long time.Duration) {
-	rec := testcluster.NewRecorder(t, c)
-	newMasher(t, append(rec.Env(t, c), "FATHOM_BACKUP_DIR="+t.TempDir()), "--read-only", "-c", "pods shop").run(long)
-	refuseOthers(t, "random keys", rec.Requests())
-	if len(rec.Requests()) == 0 {
-		t.Error("the recorder has seen nothing")
 	}
 }

@@ -6,21 +6,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/actions"
 	"fathom/actions/journal"
@@ -44,96 +38,10 @@ func TestIntegrationReadOnly(t *testing.T) {
 	t.Run("IdleEtcd", testIdleEtcd)
 }
 
-// A second copy of the allow-list, so that the test does not rely on the guard.
-var (
-	readablePaths = []*regexp.Regexp{
-		regexp.MustCompile(`^/(version|livez|readyz|healthz|openapi/v2|openapi/v3)$`),
-		regexp.MustCompile(`^/(livez|readyz|openapi/v3)/[a-z0-9./-]+$`),
-		regexp.MustCompile(`^/(api|apis)$`),
-		regexp.MustCompile(`^/(api/v1|apis/[a-z0-9.-]+|apis/[a-z0-9.-]+/v[a-z0-9]+)$`),
-		// /api/v1/{resource}[/{name}[/{subresource}]], in a namespace or not.
-		regexp.MustCompile(`^/(api/v1|apis/[a-z0-9.-]+/v[a-z0-9]+)(/namespaces/[a-z0-9-]+)?/[a-z]+(/[a-zA-Z0-9.:-]+(/(status|scale|log))?)?$`),
-	}
-	readableReviews = map[string]bool{
-		"/apis/authorization.k8s.io/v1/selfsubjectaccessreviews": true,
-		"/apis/authorization.k8s.io/v1/selfsubjectrulesreviews":  true,
-		"/apis/authentication.k8s.io/v1/selfsubjectreviews":      true,
-	}
-	readableCalls = map[string]bool{
-		"/etcdserverpb.KV/Range":              true,
-		"/etcdserverpb.Watch/Watch":           true,
-		"/etcdserverpb.Cluster/MemberList":    true,
-		"/etcdserverpb.Maintenance/Status":    true,
-		"/etcdserverpb.Maintenance/Hash":      true,
-		"/etcdserverpb.Maintenance/HashKV":    true,
-		"/etcdserverpb.Lease/LeaseTimeToLive": true,
-		"/etcdserverpb.Lease/LeaseLeases":     true,
-	}
-)
-
-// readsOnly reports whether a request that has reached a proxy is on the allow-list.
-func readsOnly(r testcluster.Request) bool {
-	if r.Upgrade != "" || strings.Contains(strings.ToLower(r.Query), "dryrun") {
-		return false
-	}
-	if r.Etcd() {
-		metrics := r.Method == http.MethodGet && r.Path == "/metrics" && r.Query == ""
-		return metrics || r.Method == http.MethodPost && readableCalls[r.Path]
-	}
-	if r.Method == http.MethodPost {
-		return readableReviews[r.Path]
-	}
-	if r.Method != http.MethodGet {
-		return false
-	}
-	for _, p := range readablePaths {
-		if p.MatchString(r.Path) {
-			return true
-		}
-	}
-	return false
-}
-
-// refuseOthers reports requests that are not on the allow-list.
-func refuseOthers(t *testing.T, what string, rs []testcluster.Request) {
-	t.Helper()
-	for _, r := range rs {
-		if !readsOnly(r) {
-			t.Errorf("%s: fathom sent this in read-only mode: %s", what, r)
-		}
-	}
-}
-
-// openRecorded opens the cluster behind the recorder in the same way as the program.
-func openRecorded(t *testing.T, rec *testcluster.Recorder, readOnly bool, more ...func(*cluster.Options)) *cluster.Cluster {
-	t.Helper()
-	env := map[string]string{}
-	for _, kv := range rec.EtcdEnv() {
-		k, v, _ := strings.Cut(kv, "=")
-		env[k] = v
-	}
-	flags := genericclioptions.NewConfigFlags(false)
-	kubeconfig := rec.Kubeconfig()
-	flags.KubeConfig = &kubeconfig
-	o := cluster.Options{
-		Flags: flags, ReadOnly: readOnly,
-		Etcd: cluster.EtcdOptions{HostRoot: t.TempDir(), Env: func(k string) string { return env[k] }},
-	}
-	for _, set := range more {
-		set(&o)
-	}
-	cl, err := cluster.Open(o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(cl.Close)
-	return cl
-}
-
 // targetsOf returns a real target for every resource that has actions, using clients that are independent of fathom.
 func targetsOf(t *testing.T, c *testcluster.Cluster) map[string][]actions.Target {
 	t.Helper()
-	ctx, k := t.Context(), kube(t, c)
+	ctx, k := t.Context(), c.Kube(t)
 	out := map[string][]actions.Target{}
 	add := func(kind, group, resource string, m metav1.ObjectMeta, replicas *int32) {
 		target := actions.Target{Kind: kind, Group: group, Version: "v1", Resource: resource, Namespace: m.Namespace, Name: m.Name, UID: string(m.UID),
@@ -149,7 +57,7 @@ func targetsOf(t *testing.T, c *testcluster.Cluster) map[string][]actions.Target
 			t.Fatal(err)
 		}
 	}
-	applied, err := exec.Command(testcluster.Binary(t, "fathom-sandbox"), "kubectl", "--dir", c.Dir, "apply", "-f", "testdata/one-of-each.yaml", "-o", "json").Output()
+	applied, err := c.KubectlCommand("apply", "-f", "testdata/one-of-each.yaml", "-o", "json").Output()
 	check(err)
 	var each struct {
 		Items []metav1.PartialObjectMetadata
@@ -199,17 +107,17 @@ func targetsOf(t *testing.T, c *testcluster.Cluster) map[string][]actions.Target
 	for _, r := range replicaSets.Items {
 		add("ReplicaSet", "apps", "replicasets", r.ObjectMeta, r.Spec.Replicas)
 	}
-	got, err := etcdClient(t, c).Get(ctx, "x")
+	got, err := c.Etcd(t).Get(ctx, "x")
 	check(err)
 	out["etcd"] = []actions.Target{{
 		Kind: "Etcd", Resource: "etcd", Name: "sandbox", UID: fmt.Sprintf("%x", got.Header.ClusterId), Detail: map[string]string{"revision": fmt.Sprint(got.Header.Revision)},
 	}}
-	for _, m := range membersOf(t, etcdClient(t, c)) {
+	for _, m := range membersOf(t, c.Etcd(t)) {
 		if !m.leader { // leadership can be moved to it, and it can be defragmented
 			out["members"] = append(out["members"], actions.Target{Kind: "Member", Resource: "members", Name: m.name, Member: m.id, Endpoint: m.endpoint})
 		}
 	}
-	cli := etcdClient(t, c)
+	cli := c.Etcd(t)
 	key := func(name string) actions.Target {
 		r, err := cli.Get(ctx, name)
 		check(err)
@@ -224,32 +132,6 @@ func targetsOf(t *testing.T, c *testcluster.Cluster) map[string][]actions.Target
 	check(err)
 	id := strconv.FormatInt(int64(lease.ID), 16)
 	out["leases"] = []actions.Target{{Kind: "Lease", Resource: "leases", Name: id, UID: id}}
-	return out
-}
-
-// memberState is the status of a member according to an independent client.
-type memberState struct {
-	id, index, term uint64
-	name, endpoint  string
-	leader          bool
-}
-
-func membersOf(t *testing.T, cli *clientv3.Client) []memberState {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
-	list, err := cli.MemberList(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var out []memberState
-	for _, m := range list.Members {
-		s, err := cli.Status(ctx, m.ClientURLs[0])
-		if err != nil {
-			t.Fatal(err)
-		}
-		out = append(out, memberState{id: m.ID, index: s.RaftIndex, term: s.RaftTerm, name: m.Name, endpoint: m.ClientURLs[0], leader: s.Leader == m.ID})
-	}
 	return out
 }
 
@@ -382,79 +264,4 @@ func stopped(rs []testcluster.Request) int {
 		}
 	}
 	return n
-}
-
-// testReadOnlyReads makes all kinds of reads that read-only mode allows, through the guard and the proxies.
-func testReadOnlyReads(t *testing.T, c *testcluster.Cluster, pod actions.Target) {
-	rec := testcluster.NewRecorder(t, c)
-	cl := openRecorded(t, rec, true)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	m := cl.Etcd().Members()[0]
-	pods := cl.Kube().Typed().CoreV1().Pods(pod.Namespace)
-	for path, read := range map[string]func() error{
-		"/etcdserverpb.Maintenance/HashKV": func() error {
-			_, err := m.Maintenance().HashKV(ctx, &pb.HashKVRequest{})
-			return err
-		},
-		"/etcdserverpb.Maintenance/Status": func() error { _, err := m.Status(ctx); return err },
-		"/etcdserverpb.Cluster/MemberList": func() error {
-			list, err := cl.Etcd().MemberList(ctx)
-			if err != nil {
-				return err
-			}
-			for _, member := range list.Members {
-				if _, ok := cl.Etcd().Member(member.ClientURLs[0]); !ok {
-					return fmt.Errorf("the member list bypasses the recorder: %v", member.ClientURLs)
-				}
-			}
-			return nil
-		},
-		"/etcdserverpb.KV/Range":              func() error { _, err := m.Client().Get(ctx, "/registry/namespaces/default"); return err },
-		"/etcdserverpb.Lease/LeaseLeases":     func() error { _, err := m.Client().Leases(ctx); return err },
-		"/etcdserverpb.Lease/LeaseTimeToLive": func() error { _, err := m.Client().TimeToLive(ctx, 1); return err },
-		"/etcdserverpb.Watch/Watch": func() error {
-			ctx, cancel := context.WithCancel(ctx)
-			defer cancel()
-			r := <-m.Client().Watch(ctx, "/registry/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
-			if !r.Created {
-				return fmt.Errorf("the watch was not created: %+v, %w", r, r.Err())
-			}
-			return nil
-		},
-		"/api/v1/namespaces/" + pod.Namespace + "/pods/" + pod.Name + "/log": func() error {
-			_, err := pods.GetLogs(pod.Name, &corev1.PodLogOptions{}).DoRaw(ctx)
-			return err
-		},
-		"/api/v1/namespaces/" + pod.Namespace + "/pods": func() error {
-			w, err := pods.Watch(ctx, metav1.ListOptions{})
-			if err != nil {
-				return err
-			}
-			defer w.Stop()
-			if _, ok := <-w.ResultChan(); !ok {
-				return errors.New("the watch ended")
-			}
-			return nil
-		},
-		"/apis/authorization.k8s.io/v1/selfsubjectaccessreviews": func() error {
-			_, err := cl.Kube().Can(ctx, cluster.Access{Verb: "delete", Resource: "pods"})
-			return err
-		},
-	} {
-		mark := rec.Count()
-		if err := read(); err != nil {
-			t.Errorf("%s: %v", path, err)
-		}
-		seen := 0
-		for _, r := range rec.Since(mark) {
-			if r.Path == path {
-				seen++
-			}
-		}
-		if seen == 0 {
-			t.Errorf("%s: the recorder saw %v", path, rec.Since(mark))
-		}
-		refuseOthers(t, path, rec.Since(mark))
-	}
 }

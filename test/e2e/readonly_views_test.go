@@ -129,7 +129,7 @@ func changesOf(t *testing.T, c *testcluster.Cluster) func() []string {
 // in a folder. After that, it ends everything that changes objects by itself. It returns what it has changed.
 func leavePast(t *testing.T, c *testcluster.Cluster, folder string) pane.Object {
 	t.Helper()
-	web, err := kube(t, c).AppsV1().Deployments("canary").Get(t.Context(), "web", metav1.GetOptions{})
+	web, err := c.Kube(t).AppsV1().Deployments("canary").Get(t.Context(), "web", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +144,7 @@ func leavePast(t *testing.T, c *testcluster.Cluster, folder string) pane.Object 
 		t.Fatalf("%+v", out)
 	}
 	testcluster.Eventually(t, time.Minute, "a second revision", func() error {
-		all, err := kube(t, c).AppsV1().ReplicaSets("canary").List(t.Context(), metav1.ListOptions{LabelSelector: "app=web"})
+		all, err := c.Kube(t).AppsV1().ReplicaSets("canary").List(t.Context(), metav1.ListOptions{LabelSelector: "app=web"})
 		if err == nil && len(all.Items) < 2 {
 			err = errors.New("there is none")
 		}

@@ -31,7 +31,7 @@ func TestIntegrationScreenshots(t *testing.T) {
 		{"placement", "-c placement -A", []string{"eu-central-1a", "huge-solver", "live"}, "not seen"},
 		{"pods", "-c 'pods shop'", []string{"CrashLoopBackOff", "live", "etcd 3/3"}, "not reached yet"},
 	} {
-		term := openFathom(t, c, w, h, shot.args)
+		term := c.Open(t, w, h, shot.args)
 		term.WaitFor(shot.wait...)
 		term.WaitGone(shot.gone)
 		svg := testcluster.SVG(term.Coloured(), w, h)

@@ -16,34 +16,13 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/zap"
-
-	"go.etcd.io/etcd/client/pkg/v3/transport"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
+	"go.uber.org/zap"
 
 	"fathom/backup"
 	"fathom/internal/testutil/testcluster"
 )
-
-// Exit codes, as documented.
-const exitFailed, exitBad = 1, 3
-
-// independent is a client of the test's own.
-func independent(t *testing.T, env []string) *clientv3.Client {
-	t.Helper()
-	get := func(name string) string { return envOf(t, env, name) }
-	config, err := transport.TLSInfo{CertFile: get("ETCDCTL_CERT"), KeyFile: get("ETCDCTL_KEY"), TrustedCAFile: get("ETCDCTL_CACERT")}.ClientConfig()
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(get("ETCDCTL_ENDPOINTS"), ","), TLS: config, Logger: zap.NewNop(), DialTimeout: 10 * time.Second})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
-	return c
-}
 
 // fill writes n objects, changes and deletes some, gives one a short lease, and compacts.
 func fill(t *testing.T, c *clientv3.Client, n int) {
@@ -80,12 +59,12 @@ func fill(t *testing.T, c *clientv3.Client, n int) {
 func TestIntegrationSnapshots(t *testing.T) {
 	c := testcluster.Start(t, "--etcd-only", "--members", "3")
 	env := append(c.Env(t), "KUBECONFIG=")
-	client := independent(t, c.EtcdEnv(t))
+	client := c.Etcd(t)
 	fill(t, client, 400)
 	dir := t.TempDir()
 	file := filepath.Join(dir, "good.db")
 	leader := c.Run(t, "leader")
-	out, errs, code := fathom(t, env, "snapshot", "save", file, "-o", "json")
+	out, errs, code := testcluster.Fathom(t, env, "snapshot", "save", file, "-o", "json")
 	if code != 0 {
 		t.Fatalf("save: exit %d\n%s%s", code, out, errs)
 	}
@@ -106,13 +85,13 @@ func TestIntegrationSnapshots(t *testing.T) {
 	if err != nil || theirs.Hash != saved.Hash || theirs.Revision != saved.Revision || int64(theirs.TotalKey) != saved.Keys {
 		t.Errorf("etcd's own library: %+v, %v; fathom: %s", theirs, err, out)
 	}
-	if _, errs, code := fathom(t, env, "snapshot", "save", file); code != exitFailed || !strings.Contains(errs, "exists already") {
+	if _, errs, code := testcluster.Fathom(t, env, "snapshot", "save", file); code != testcluster.ExitFailed || !strings.Contains(errs, "exists already") {
 		t.Errorf("saving over it: exit %d, %s", code, errs)
 	}
-	if _, errs, code := fathom(t, env, "snapshot", "save", filepath.Join(dir, "ro.db"), "--read-only"); code != exitFailed || !strings.Contains(errs, "read-only mode") || strings.Count(errs, "\n") != 1 {
+	if _, errs, code := testcluster.Fathom(t, env, "snapshot", "save", filepath.Join(dir, "ro.db"), "--read-only"); code != testcluster.ExitFailed || !strings.Contains(errs, "read-only mode") || strings.Count(errs, "\n") != 1 {
 		t.Errorf("in read-only mode: exit %d, %q", code, errs)
 	}
-	if out, errs, code := fathom(t, env, "journal", "verify"); code != 0 || strings.Contains(out, "open:") {
+	if out, errs, code := testcluster.Fathom(t, env, "journal", "verify"); code != 0 || strings.Contains(out, "open:") {
 		t.Errorf("the journal: exit %d, %s%s", code, out, errs)
 	}
 	t.Run("Drill", func(t *testing.T) { testDrill(t, env, file) })
@@ -134,15 +113,15 @@ func testDrill(t *testing.T, env []string, file string) {
 		verdict      backup.Verdict
 	}{
 		{"good", "", good, 0, backup.Passed},
-		{"truncated", "cut off", good[:len(good)/3], exitBad, backup.Refused},
-		{"flipped", "not what its checksum says", flipped, exitBad, backup.Refused},
+		{"truncated", "cut off", good[:len(good)/3], testcluster.ExitBad, backup.Refused},
+		{"flipped", "not what its checksum says", flipped, testcluster.ExitBad, backup.Refused},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			f, work := filepath.Join(t.TempDir(), "s.db"), t.TempDir()
 			if err := os.WriteFile(f, tc.data, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			out, errs, code := fathom(t, env, "snapshot", "drill", f, "-o", "json", "--work-dir", work)
+			out, errs, code := testcluster.Fathom(t, env, "snapshot", "drill", f, "-o", "json", "--work-dir", work)
 			var r backup.Report
 			if err := json.Unmarshal([]byte(out), &r); err != nil {
 				t.Fatalf("exit %d: %v\n%s%s", code, err, out, errs)
@@ -229,7 +208,7 @@ func testKilledSave(t *testing.T, env []string) {
 	cmd, _ := begin()
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait()
-	if _, errs, code := fathom(t, env, "snapshot", "save", file); code != 0 {
+	if _, errs, code := testcluster.Fathom(t, env, "snapshot", "save", file); code != 0 {
 		t.Errorf("the save after one that was killed: exit %d, %s", code, errs)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
@@ -267,16 +246,15 @@ func testBackupsScreen(t *testing.T, env []string, dir string) {
 			t.Fatal(err)
 		}
 	}
-	term := testcluster.NewTerminal(t, 80, 24, append(env, "FATHOM_BACKUP_DIR="+dir))
-	term.Line(testcluster.Binary(t, "fathom") + " -c overview")
+	term := testcluster.Open(t, 80, 24, append(env, "FATHOM_BACKUP_DIR="+dir), "-c overview")
 	term.WaitFor("the newest is 30h old", "etcd 3/3") // who could send a snapshot is known
-	command(term, "backups")
+	term.Command("backups")
 	term.WaitFor("! the newest is 30h old", "old.db", "good.db", "not verified")
 	term.Type("s")
 	term.WaitFor("File to save it in", "Enter: continue")
 	term.Keys("Enter")
 	term.WaitFor("every Secret")
-	answerYes(t, term)
+	term.Answer("y")
 	term.WaitUntil("the new snapshot", func(s string) bool {
 		return strings.Contains(s, "the newest is") && !strings.Contains(s, "30h old") && strings.Contains(s, "Z.db")
 	})

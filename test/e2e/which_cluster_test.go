@@ -17,7 +17,7 @@ import (
 // testWhichCluster opens one etcd through the contexts of different clusters: fathom says whose it is, asks before it changes another
 // cluster's, and helps when no API server is there to tell.
 func testWhichCluster(t *testing.T, c *testcluster.Cluster) {
-	cli := etcdClient(t, c)
+	cli := c.Etcd(t)
 	const kubeSystem = "/registry/namespaces/kube-system"
 	uid := "0a8b6c1e-5d7f-4a3b-9c2d-1e0f5a6b7c8d"
 	if r, err := cli.Get(t.Context(), kubeSystem); err != nil {
@@ -41,14 +41,11 @@ func testWhichCluster(t *testing.T, c *testcluster.Cluster) {
 		return len(r.Kvs) > 0
 	}
 	home := t.TempDir()
-	base := slices.DeleteFunc(c.Env(t), func(kv string) bool {
-		return strings.HasPrefix(kv, "HOME=") || strings.HasPrefix(kv, "XDG_STATE_HOME=") || strings.HasPrefix(kv, "KUBECONFIG=")
-	})
+	base := testcluster.Without(c.Env(t), "HOME=", "XDG_STATE_HOME=", "KUBECONFIG=")
 	open := func(context, server, args string) *testcluster.Terminal {
 		t.Helper()
 		file := testapi.Kubeconfig(t, home, context, server, `{"token":"t"}`)
-		term := testcluster.NewTerminal(t, 80, 24, append(slices.Clone(base), "HOME="+home, "XDG_STATE_HOME="+home, "KUBECONFIG="+file))
-		term.Line(testcluster.Binary(t, "fathom") + " -c 'keys /app' " + args + "; echo exit=$?")
+		term := testcluster.Open(t, 80, 24, append(slices.Clone(base), "HOME="+home, "XDG_STATE_HOME="+home, "KUBECONFIG="+file), "-c 'keys /app' "+args)
 		term.WaitFor("keys", "k3")
 		return term
 	}
@@ -61,7 +58,7 @@ func testWhichCluster(t *testing.T, c *testcluster.Cluster) {
 	}
 	quit := func(term *testcluster.Terminal) {
 		t.Helper()
-		command(term, "q")
+		term.Command("q")
 		term.WaitFor("exit=0")
 	}
 	journal := func() string {

@@ -31,10 +31,10 @@ import (
 func testRealCopy(t *testing.T, c *testcluster.Cluster) {
 	applyPod(t, c, testnode.Pod("files", testnode.Container("app", "head -c 200000000 /dev/urandom > /tmp/big; sha256sum < /tmp/big; echo ends"+stays)))
 	kubectlLogs(t, c, "ends", "files")
-	sum := strings.Fields(kubectl(t, c, "logs", "files"))[0]
+	sum := strings.Fields(c.Kubectl(t, "logs", "files"))[0]
 	here := filepath.Join(t.TempDir(), "big")
 
-	term := openFathom(t, c, 160, 40, "-c 'pods default /files'")
+	term := c.Open(t, 160, 40, "-c 'pods default /files'")
 	term.WaitFor("1/1", "Running")
 	copied := func(way, from, to string) {
 		t.Helper()
@@ -47,7 +47,7 @@ func testRealCopy(t *testing.T, c *testcluster.Cluster) {
 		term.WaitFor(way + " " + from + " to")
 		term.Line(to)
 		if way == "upload" {
-			answerYes(t, term)
+			term.Answer("y")
 		}
 		testcluster.Eventually(t, 5*time.Minute, "the copy", func() error {
 			if s := term.Screen(); !strings.Contains(s, "the checksums match") {
@@ -55,7 +55,7 @@ func testRealCopy(t *testing.T, c *testcluster.Cluster) {
 			}
 			return nil
 		})
-		command(term, "pods default /files")
+		term.Command("pods default /files")
 		term.WaitGone("the checksums match")
 	}
 	start := time.Now()
@@ -67,7 +67,7 @@ func testRealCopy(t *testing.T, c *testcluster.Cluster) {
 	start = time.Now()
 	copied("upload", here, "/tmp/back")
 	t.Logf("200 MB went into the container in %v", time.Since(start).Round(time.Second))
-	if got := strings.Fields(kubectl(t, c, "exec", "files", "--", "sha256sum", "/tmp/back"))[0]; got != sum {
+	if got := strings.Fields(c.Kubectl(t, "exec", "files", "--", "sha256sum", "/tmp/back"))[0]; got != sum {
 		t.Errorf("the checksum of what was copied into the container is %s, want %s", got, sum)
 	}
 }
@@ -108,11 +108,11 @@ func testRealForward(t *testing.T, c *testcluster.Cluster) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		apply(t, c, string(manifest))
-		kubectl(t, c, "rollout", "status", "deployment/web", "--timeout=2m")
+		c.Apply(t, string(manifest))
+		c.Kubectl(t, "rollout", "status", "deployment/web", "--timeout=2m")
 	}
 	rollOut("v1")
-	term := openFathom(t, c, 160, 40, "-c 'deployments default /web'")
+	term := c.Open(t, 160, 40, "-c 'deployments default /web'")
 	term.WaitFor("▸ web")
 	term.Type("F")
 	term.WaitFor("Ports ")
@@ -153,7 +153,7 @@ func testRealForward(t *testing.T, c *testcluster.Cluster) {
 			return nil
 		})
 	}
-	command(term, "forwards")
+	term.Command("forwards")
 	shown := term.WaitFor("web:http")
 	cancel()
 	<-done
@@ -181,7 +181,7 @@ func get(ctx context.Context, client *http.Client, url string) (string, error) {
 // emulator has to show the same.
 func testRealShell(t *testing.T, c *testcluster.Cluster) {
 	applyPod(t, c, testnode.Pod("shell", testnode.Container("app", "true"+stays)))
-	term := openFathom(t, c, 100, 30, "-c 'pods default /shell'")
+	term := c.Open(t, 100, 30, "-c 'pods default /shell'")
 	term.WaitFor("▸ shell", "Running")
 	term.Type("s")
 	term.WaitFor("ctrl+] Esc: back", "/ #")
@@ -198,7 +198,7 @@ func testRealShell(t *testing.T, c *testcluster.Cluster) {
 	term.WaitFor("Load average", "COMMAND")
 	term.Type("q")
 	term.Line("exit")
-	if got := kubectl(t, c, "exec", "shell", "--", "cat", "/tmp/note"); got != "horses\n" {
+	if got := c.Kubectl(t, "exec", "shell", "--", "cat", "/tmp/note"); got != "horses\n" {
 		t.Errorf("vi has written %q", got)
 	}
 

@@ -89,7 +89,7 @@ func (r *scaleRun) rest() {
 // measured meanwhile waits: once three of five turns of one were hit, and one of the other's.
 func (r *scaleRun) even() {
 	r.t.Helper()
-	kubectl := exec.Command(testcluster.Binary(r.t, "fathom-sandbox"), "kubectl", "--dir", r.c.Dir, "get", "--raw", "/debug/pprof/heap?gc=1&debug=1")
+	kubectl := r.c.KubectlCommand("get", "--raw", "/debug/pprof/heap?gc=1&debug=1")
 	if out, err := kubectl.CombinedOutput(); err != nil {
 		r.t.Fatalf("make the API server collect its garbage: %v: %.200s", err, out)
 	}

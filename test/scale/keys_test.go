@@ -15,7 +15,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"go.etcd.io/etcd/client/pkg/v3/transport"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"fathom/internal/testutil/pty"
@@ -41,7 +40,7 @@ type keysRun struct {
 func TestScaleKeys(t *testing.T) {
 	r := &keysRun{scaleRun: scaleRun{t: t}}
 	r.c = testcluster.Start(t, "--etcd-only", "--members", fmt.Sprint(*scaleKeysMembers), "--quota-bytes", fmt.Sprint(8<<30))
-	r.connect()
+	r.client = r.c.Etcd(t)
 	took := r.load(*scaleKeys)
 	r.note("%d keys on %s, loaded in %s", *scaleKeys, machine(), sec(took))
 	page, count := r.etcdctl("--keys-only", "--limit", "200"), r.etcdctl("--count-only", "--write-out", "fields")
@@ -69,23 +68,6 @@ func (r *keysRun) add(what, must string, etcdctl, floor, got time.Duration, ok b
 		l.fathom = ""
 	}
 	r.lines = append(r.lines, l)
-}
-
-func (r *keysRun) connect() {
-	r.t.Helper()
-	env := map[string]string{}
-	for _, kv := range r.c.EtcdEnv(r.t) {
-		k, v, _ := strings.Cut(kv, "=")
-		env[k] = v
-	}
-	tls, err := transport.TLSInfo{TrustedCAFile: env["ETCDCTL_CACERT"], CertFile: env["ETCDCTL_CERT"], KeyFile: env["ETCDCTL_KEY"]}.ClientConfig()
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	if r.client, err = clientv3.New(clientv3.Config{Endpoints: strings.Split(env["ETCDCTL_ENDPOINTS"], ","), TLS: tls}); err != nil {
-		r.t.Fatal(err)
-	}
-	r.t.Cleanup(func() { _ = r.client.Close() })
 }
 
 // load writes keys in transactions of 128 operations, which is what a member accepts (--max-txn-ops).

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	"fathom/internal/testutil/pty"
-	"fathom/internal/testutil/testcluster"
 )
 
 var (
@@ -47,13 +45,8 @@ func TestScaleKinds(t *testing.T) {
 	}
 }
 
-func (r *scaleRun) kubectlCommand(args ...string) *exec.Cmd {
-	r.t.Helper()
-	return exec.Command(testcluster.Binary(r.t, "fathom-sandbox"), append([]string{"kubectl", "--dir", r.c.Dir}, args...)...)
-}
-
 func (r *scaleRun) node() string {
-	out, err := r.kubectlCommand("get", "nodes", "-o", "name").Output()
+	out, err := r.c.KubectlCommand("get", "nodes", "-o", "name").Output()
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -84,7 +77,7 @@ spec:
 	if err := os.WriteFile(file, []byte(all.String()), 0o600); err != nil {
 		r.t.Fatal(err)
 	}
-	if out, err := r.kubectlCommand("create", "-f", file).CombinedOutput(); err != nil && !strings.Contains(string(out), "AlreadyExists") && !strings.Contains(string(out), "already exists") {
+	if out, err := r.c.KubectlCommand("create", "-f", file).CombinedOutput(); err != nil && !strings.Contains(string(out), "AlreadyExists") && !strings.Contains(string(out), "already exists") {
 		r.t.Fatalf("create %d kinds: %v\n%.500s", *scaleKinds, err, out)
 	}
 	r.note("%d kinds and %d namespaces are there", *scaleKinds, *scaleSpaces)

@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -26,10 +25,9 @@ const Prefix = "/apps/canary/"
 //go:embed testdata
 var testdata embed.FS
 
-// kubectl runs the sandbox's kubectl.
-func kubectl(t *testing.T, c *testcluster.Cluster, args ...string) (string, error) {
-	t.Helper()
-	out, err := exec.Command(testcluster.Binary(t, "fathom-sandbox"), append([]string{"kubectl", "--dir", c.Dir}, args...)...).CombinedOutput()
+// kubectl runs a kubectl that may fail.
+func kubectl(c *testcluster.Cluster, args ...string) (string, error) {
+	out, err := c.KubectlCommand(args...).CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, out)
 	}
@@ -48,7 +46,7 @@ func (s *Set) Plant(t *testing.T, c *testcluster.Cluster) (keys []string) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	if out, err := kubectl(t, c, "create", "namespace", "canary"); err != nil && !strings.Contains(out, "(AlreadyExists)") {
+	if out, err := kubectl(c, "create", "namespace", "canary"); err != nil && !strings.Contains(out, "(AlreadyExists)") {
 		t.Fatal(err)
 	}
 	for _, f := range []string{"configmaps", "secrets", "workloads", "others", "hostile", "resource", "status"} {
@@ -61,7 +59,7 @@ func (s *Set) Plant(t *testing.T, c *testcluster.Cluster) (keys []string) {
 			args = []string{"apply", "--server-side", "--force-conflicts", "--subresource=status", "-f", path}
 		}
 		testcluster.Eventually(t, time.Minute, "plant "+f, func() error { // a custom resource is known some time after its definition
-			out, err := kubectl(t, c, args...)
+			out, err := kubectl(c, args...)
 			if strings.Count(out, "Error") == strings.Count(out, "(AlreadyExists)") {
 				return nil
 			}
@@ -69,7 +67,7 @@ func (s *Set) Plant(t *testing.T, c *testcluster.Cluster) (keys []string) {
 		})
 	}
 	testcluster.Eventually(t, time.Minute, "the token of a service account", func() error {
-		token, err := kubectl(t, c, "get", "secret", "-n", "canary", "robot", "-o", "go-template={{.data.token | base64decode}}")
+		token, err := kubectl(c, "get", "secret", "-n", "canary", "robot", "-o", "go-template={{.data.token | base64decode}}")
 		parts := strings.Split(token, ".")
 		if err == nil && len(parts) != 3 {
 			err = errors.New("there is none: " + token)

@@ -198,6 +198,12 @@ func Eventually(t testing.TB, within time.Duration, what string, check func() er
 // Etcd returns an etcd client that is independent of fathom.
 func (c *Cluster) Etcd(t testing.TB) *clientv3.Client {
 	t.Helper()
+	return c.EtcdAs(t, "", "")
+}
+
+// EtcdAs is like Etcd with a user and a password.
+func (c *Cluster) EtcdAs(t testing.TB, user, password string) *clientv3.Client {
+	t.Helper()
 	env := map[string]string{}
 	for _, kv := range c.EtcdEnv(t) {
 		k, v, _ := strings.Cut(kv, "=")
@@ -207,7 +213,8 @@ func (c *Cluster) Etcd(t testing.TB) *clientv3.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cli, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(env["ETCDCTL_ENDPOINTS"], ","), TLS: tls, Logger: zap.NewNop()})
+	cli, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(env["ETCDCTL_ENDPOINTS"], ","), TLS: tls, Logger: zap.NewNop(),
+		Username: user, Password: password})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,7 +22,7 @@ import (
 // and an environment with the user's kubeconfig, whose context contains the first namespace.
 func tenant(t *testing.T, c *testcluster.Cluster, namespaces ...string) (admin kubernetes.Interface, env []string) {
 	t.Helper()
-	admin = kube(t, c)
+	admin = c.Kube(t)
 	ctx, name, home := t.Context(), "tenant", namespaces[0]
 	if _, err := admin.CoreV1().ServiceAccounts(home).Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
@@ -60,7 +59,7 @@ func tenant(t *testing.T, c *testcluster.Cluster, namespaces ...string) (admin k
 	if err := clientcmd.WriteToFile(*raw, file); err != nil {
 		t.Fatal(err)
 	}
-	env = slices.DeleteFunc(c.Env(t), func(kv string) bool { return strings.HasPrefix(kv, "KUBECONFIG=") || strings.HasPrefix(kv, "ETCDCTL_") })
+	env = testcluster.Without(c.Env(t), "KUBECONFIG=", "ETCDCTL_")
 	return admin, append(env, "KUBECONFIG="+file)
 }
 
@@ -82,8 +81,7 @@ func grantAll(ctx context.Context, admin kubernetes.Interface, name string, rule
 // key.
 func testTenant(t *testing.T, c *testcluster.Cluster) {
 	admin, env := tenant(t, c, "shop", "data")
-	term := testcluster.NewTerminal(t, 160, 45, env)
-	term.Line(testcluster.Binary(t, "fathom") + " -c 'pods -A'; echo exit=$?")
+	term := testcluster.Open(t, 160, 45, env, "-c 'pods -A'")
 	see := func(what string, limit time.Duration, ok func(screen string) bool) string {
 		t.Helper()
 		begun := time.Now()
@@ -104,16 +102,16 @@ func testTenant(t *testing.T, c *testcluster.Cluster) {
 	if strings.Contains(below, "postgres") || strings.Contains(below, "kube-system") {
 		t.Errorf("pods of other namespaces:\n%s", s)
 	}
-	visit(term, "ingresses -A", "only shop: may not list ingresses in all namespaces") // a server-side Table
-	visit(term, "overview -A", "overview")
+	term.Command("ingresses -A", "only shop: may not list ingresses in all namespaces") // a server-side Table
+	term.Command("overview -A", "overview")
 	see("the overview counts shop's pods", 15*time.Second, func(s string) bool {
 		return strings.Contains(s, "denied: may not list nodes") && strings.Contains(s, "running")
 	})
-	visit(term, "nodes", "denied: may not list nodes")
-	visit(term, "pods data", "postgres-0", "live")
-	visit(term, "pods -A", "only shop: may not list pods in all namespaces")
+	term.Command("nodes", "denied: may not list nodes")
+	term.Command("pods data", "postgres-0", "live")
+	term.Command("pods -A", "only shop: may not list pods in all namespaces")
 
-	out, errs, code := fathom(t, env, "print", "pods", "-A")
+	out, errs, code := testcluster.Fathom(t, env, "print", "pods", "-A")
 	if code != 0 || !strings.Contains(out, "shop") || strings.Contains(out, "postgres") || errs != "fathom: only shop: may not list pods in all namespaces\n" {
 		t.Errorf("print: exit %d, %s\n%s", code, errs, out)
 	}

@@ -1,22 +1,69 @@
 package e2e
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"fathom/internal/testutil/testcluster"
 )
 
-// TestIntegrationIdlePanes opens all panes of an idle etcd in read-only mode, and then types randomly. All requests
-// have to be on the allow-list, and the Raft index of the members must not move.
-func TestIntegrationIdlePanes(t *testing.T) {
-	testIdlePanes(t, 20*time.Second, mashFor)
+// steadyMembers returns the members once they agree on an index that has not moved for two seconds.
+func steadyMembers(t *testing.T, cli *clientv3.Client) []memberState {
+	t.Helper()
+	var last []memberState
+	var since time.Time
+	testcluster.Eventually(t, time.Minute, "the raft index stands still", func() error {
+		now := membersOf(t, cli)
+		for _, m := range now {
+			if m.index != now[0].index || m.term != now[0].term {
+				return fmt.Errorf("the members are apart: %+v", now)
+			}
+		}
+		if !slices.Equal(now, last) {
+			last, since = now, time.Now()
+		}
+		if time.Since(since) < 2*time.Second {
+			return fmt.Errorf("still for %v: %+v", time.Since(since), now)
+		}
+		return nil
+	})
+	return last
+}
+
+// memberState is the status of a member according to an independent client.
+type memberState struct {
+	id, index, term uint64
+	name, endpoint  string
+	leader          bool
+}
+
+func membersOf(t *testing.T, cli *clientv3.Client) []memberState {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	list, err := cli.MemberList(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out []memberState
+	for _, m := range list.Members {
+		s, err := cli.Status(ctx, m.ClientURLs[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		out = append(out, memberState{id: m.ID, index: s.RaftIndex, term: s.RaftTerm, name: m.Name, endpoint: m.ClientURLs[0], leader: s.Leader == m.ID})
+	}
+	return out
 }
 
 func testIdlePanes(t *testing.T, walk, random time.Duration) {
 	c := testcluster.Start(t, "--etcd-only")
-	cli := etcdClient(t, c)
+	cli := c.Etcd(t)
 	for _, k := range []string{"/config/a", "/config/b", "/config/a"} {
 		if _, err := cli.Put(t.Context(), k, "value"); err != nil {
 			t.Fatal(err)
@@ -59,28 +106,28 @@ func testIdlePanes(t *testing.T, walk, random time.Duration) {
 // walkIdlePanes repeatedly opens every pane for etcd, and returns how often.
 func walkIdlePanes(t *testing.T, rec *testcluster.Recorder, c *testcluster.Cluster, long time.Duration) (rounds int) {
 	t.Helper()
-	term := openThrough(t, rec, c, "--read-only -c members")
+	term := rec.Open(t, c, "--read-only -c members")
 	term.WaitFor("READ-ONLY", "etcd-1", "etcd-2", "etcd-3", "leader", "follower")
 	for end := time.Now().Add(long); time.Now().Before(end); rounds++ {
-		visit(term, "members", "─ members", "quorum 3/3")
-		visit(term, "findings", "─ findings", "etcd 3.6.8")
-		visit(term, "consistency", "─ consistency", "Live checks")
+		term.Command("members", "─ members", "quorum 3/3")
+		term.Command("findings", "─ findings", "etcd 3.6.8")
+		term.Command("consistency", "─ consistency", "Live checks")
 		term.Type("H")
 		term.WaitFor("all 3 voters hold the same data")
-		visit(term, "keys /config", "─ keys", "b")
+		term.Command("keys /config", "─ keys", "b")
 		term.Keys("Enter")
 		term.WaitFor("Revisions:")
-		visit(term, "history /config/a", "─ history", "created")
-		visit(term, "watch /config/", "─ watch", "live")
-		visit(term, "search /config/ b", "─ search", "/config/b")
-		visit(term, "space", "─ space")
+		term.Command("history /config/a", "─ history", "created")
+		term.Command("watch /config/", "─ watch", "live")
+		term.Command("search /config/ b", "─ search", "/config/b")
+		term.Command("space", "─ space")
 		term.Type("r")
 		term.WaitFor("2 keys in")
-		visit(term, "etcd leases", "─ leases")
-		visit(term, "etcd users", "─ users", "raft proposal")
-		visit(term, "backups", "─ backups")
+		term.Command("etcd leases", "─ leases")
+		term.Command("etcd users", "─ users", "raft proposal")
+		term.Command("backups", "─ backups")
 	}
-	command(term, "q")
+	term.Command("q")
 	term.WaitFor("exit=0")
 	return rounds
 }

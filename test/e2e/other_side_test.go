@@ -19,12 +19,12 @@ import (
 func testOtherSide(t *testing.T, c *testcluster.Cluster) {
 	const namespace, name = "shop", "seen-from-both-sides"
 	const key = "/registry/configmaps/" + namespace + "/" + name
-	configMaps := kube(t, c).CoreV1().ConfigMaps(namespace)
+	configMaps := c.Kube(t).CoreV1().ConfigMaps(namespace)
 	made, err := configMaps.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}, Data: map[string]string{"colour": "green"}}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	cli := etcdClient(t, c)
+	cli := c.Etcd(t)
 	stored := func() (revision int64, value []byte) {
 		t.Helper()
 		r, err := cli.Get(t.Context(), key)
@@ -38,7 +38,7 @@ func testOtherSide(t *testing.T, c *testcluster.Cluster) {
 		t.Fatalf("stored as %q, but this test needs protobuf", value)
 	}
 
-	term := openFathom(t, c, 120, 40, "-c 'configmaps "+namespace+" /"+name+"'")
+	term := c.Open(t, 120, 40, "-c 'configmaps "+namespace+" /"+name+"'")
 	term.WaitFor("configmaps "+namespace, "▸ "+name)
 
 	// From the object to its key, decoded, and back, and once more to the key: nothing of the list remains on the screen.
@@ -94,7 +94,7 @@ func testOtherSide(t *testing.T, c *testcluster.Cluster) {
 	}
 
 	// From the keys to the object, and the comparison there.
-	command(term, "keys /registry/configmaps/"+namespace)
+	term.Command("keys /registry/configmaps/" + namespace)
 	until(term, "the cursor on the key", func() { term.Type("j") }, func(s string) bool {
 		return regexp.MustCompile(`▸ +` + name).MatchString(s)
 	})
@@ -113,7 +113,7 @@ func testOtherSide(t *testing.T, c *testcluster.Cluster) {
 		{"nodes /worker-a1", "worker-a1", "/registry/minions/worker-a1", "v1 Node"},
 		{"vm vms /legacy-erp", "legacy-erp", "/registry/kubevirt.example.io/virtualmachines/vms/legacy-erp", "VirtualMachine"},
 	} {
-		command(term, x.list)
+		term.Command(x.list)
 		term.WaitFor("▸ "+x.row, "1 of ")
 		term.Type("K")
 		term.WaitFor("value "+x.key, x.kind, "Revisions:")

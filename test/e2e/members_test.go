@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -28,7 +27,7 @@ type finding struct {
 
 // write writes a key five times a second until the test ends.
 func write(t *testing.T, c *testcluster.Cluster) {
-	cli := etcdClient(t, c)
+	cli := c.Etcd(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
@@ -53,10 +52,9 @@ func write(t *testing.T, c *testcluster.Cluster) {
 // after the leader was killed, and what to do about it.
 func TestIntegrationMembersPane(t *testing.T) {
 	c := testcluster.Start(t, "--etcd-only", "--fsync", "--members", "3")
-	env := slices.DeleteFunc(c.Env(t), func(kv string) bool { return strings.HasPrefix(kv, "KUBECONFIG=") })
+	env := testcluster.Without(c.Env(t), "KUBECONFIG=")
 	open := func(w, h int, args string) *testcluster.Terminal {
-		term := testcluster.NewTerminal(t, w, h, env)
-		term.Line(testcluster.Binary(t, "fathom") + " " + args + "; echo exit=$?")
+		term := testcluster.Open(t, w, h, env, args)
 		return term
 	}
 	write(t, c) // without writes there is no fsync to measure
@@ -101,7 +99,7 @@ func TestIntegrationMembersPane(t *testing.T) {
 	small.Type("w")
 	s = small.WaitFor("findings", "SEVERITY", before.Name+" does not answer", "means", "do ")
 	checkFrame(t, s, 80, 24)
-	out, errs, code := fathom(t, env, "print", "findings", "-o", "json")
+	out, errs, code := testcluster.Fathom(t, env, "print", "findings", "-o", "json")
 	if code != 0 {
 		t.Fatalf("print findings: exit %d: %s", code, errs)
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +15,7 @@ import (
 // TestIntegrationHistoryScreen opens a key's history and watches keys in a terminal while another client writes.
 func TestIntegrationHistoryScreen(t *testing.T) {
 	c := testcluster.Start(t, "--etcd-only", "--members", "3")
-	cli := etcdClient(t, c)
+	cli := c.Etcd(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
 	put := func(key, value string) int64 {
@@ -42,9 +41,8 @@ func TestIntegrationHistoryScreen(t *testing.T) {
 			put(settings, object("ConfigMap", "helm", `{"color":"blue"}`))
 			put(secret, object("Secret", "kubectl", `{"password":"aHVzaC1odXNo"}`))
 			put(secret, object("Secret", "rotator", `{"password":"SFVTSC1IVVNI"}`))
-			env := slices.DeleteFunc(c.Env(t), func(kv string) bool { return strings.HasPrefix(kv, "KUBECONFIG=") })
-			term := testcluster.NewTerminal(t, size.w, size.h, env)
-			term.Line(testcluster.Binary(t, "fathom") + " " + size.flags + " -c 'keys /registry/configmaps/" + ns + "/'; echo exit=$?")
+			env := testcluster.Without(c.Env(t), "KUBECONFIG=")
+			term := testcluster.Open(t, size.w, size.h, env, size.flags+" -c 'keys /registry/configmaps/"+ns+"/'")
 			term.WaitFor("keys", "settings")
 
 			// Open the history, the diff with the previous revision, and the old value.
@@ -64,14 +62,14 @@ func TestIntegrationHistoryScreen(t *testing.T) {
 			term.WaitFor("history " + settings)
 
 			// A Secret stays masked, but the screen says that it has changed.
-			visit(term, "history "+secret, "rotator", "password: <masked, 9 bytes, changed>")
+			term.Command("history "+secret, "rotator", "password: <masked, 9 bytes, changed>")
 			s = term.Screen()
 			if strings.Contains(s, "SFVTSC1IVVNI") || strings.Contains(s, "aHVzaC1odXNo") {
 				t.Errorf("a Secret is on the screen:\n%s", s)
 			}
 
 			// The watch shows another client's changes within two seconds.
-			visit(term, "watch /registry/configmaps/"+ns+"/", "no change yet", "live")
+			term.Command("watch /registry/configmaps/"+ns+"/", "no change yet", "live")
 			rev := put(settings, object("ConfigMap", "argocd", fmt.Sprintf(`{"color":"green-%d"}`, size.w)))
 			began := time.Now()
 			s = term.WaitFor(fmt.Sprint(rev), "settings", "argocd", fmt.Sprintf("+  color: green-%d", size.w))
@@ -124,8 +122,8 @@ func TestIntegrationHistoryScreen(t *testing.T) {
 			checkFrame(t, s, size.w, size.h)
 			rev = put(settings, object("ConfigMap", "argocd", `{"color":"after"}`))
 			term.WaitFor(fmt.Sprint(rev), "1 gap")
-			visit(term, "history "+settings, "etcd was compacted up to")
-			command(term, "q")
+			term.Command("history "+settings, "etcd was compacted up to")
+			term.Command("q")
 			term.WaitFor("exit=0")
 		})
 	}

@@ -1,0 +1,79 @@
+package testcluster
+
+import (
+	"bytes"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+// Exit codes of fathom, as documented.
+const (
+	ExitFailed = 1
+	ExitBad    = 3
+)
+
+// Fathom runs the program once and returns its output and exit code.
+func Fathom(t testing.TB, env []string, args ...string) (stdout, stderr string, code int) {
+	t.Helper()
+	cmd := exec.Command(Binary(t, "fathom"), args...)
+	cmd.Env = env
+	var out, errs bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &errs
+	err := cmd.Run()
+	if cmd.ProcessState == nil {
+		t.Fatalf("fathom %s: %v", strings.Join(args, " "), err)
+	}
+	return out.String(), errs.String(), cmd.ProcessState.ExitCode()
+}
+
+// Open starts fathom in a new terminal. When it ends, the shell prints "exit=" and its code.
+func Open(t testing.TB, w, h int, env []string, args string) *Terminal {
+	t.Helper()
+	term := NewTerminal(t, w, h, env)
+	term.Line(Binary(t, "fathom") + " " + args + "; echo exit=$?")
+	return term
+}
+
+// Open starts fathom on this cluster, and waits until it has reached the API server.
+func (c *Cluster) Open(t testing.TB, w, h int, args string) *Terminal {
+	t.Helper()
+	term := Open(t, w, h, c.Env(t), args)
+	term.WaitFor("fathom ", "API up")
+	return term
+}
+
+// Open starts fathom with the recorder in front of the servers.
+func (r *Recorder) Open(t testing.TB, c *Cluster, args string) *Terminal {
+	t.Helper()
+	return Open(t, 140, 45, append(r.Env(t, c), "FATHOM_BACKUP_DIR="+t.TempDir()), args)
+}
+
+// LastLine returns the last line of a screen.
+func LastLine(screen string) string { return screen[strings.LastIndexByte(screen, '\n')+1:] }
+
+func prompts(screen string) bool { return strings.HasPrefix(LastLine(screen), ":") }
+
+// Command types a command of fathom after ":", and waits until the texts are on the screen.
+func (x *Terminal) Command(line string, see ...string) {
+	x.t.Helper()
+	x.Type(":")
+	x.WaitUntil("a prompt", prompts)
+	x.Line(line)
+	x.WaitUntil("no prompt after :"+line, func(s string) bool { return !prompts(s) }) // what is typed may contain the texts
+	if len(see) > 0 {
+		x.WaitFor(see...)
+	}
+}
+
+// AsksYes is on the screen while a dialog waits for a yes.
+const AsksYes = "Type y to continue"
+
+// Answer types what a dialog asks for, once it says so.
+func (x *Terminal) Answer(phrase string) {
+	x.t.Helper()
+	asks := "Type " + phrase + " to continue"
+	x.WaitFor(asks)
+	x.Line(phrase)
+	x.WaitGone(asks)
+}

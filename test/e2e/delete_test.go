@@ -1,0 +1,69 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/internal/testutil/testcluster"
+)
+
+// podUID returns the UID of a pod, or "" if it does not exist.
+func podUID(t *testing.T, c *testcluster.Cluster, namespace, name string) string {
+	t.Helper()
+	p, err := c.Kube(t).CoreV1().Pods(namespace).Get(context.Background(), name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return ""
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(p.UID)
+}
+
+func podTerminating(t *testing.T, c *testcluster.Cluster, namespace, name string) bool {
+	t.Helper()
+	p, err := c.Kube(t).CoreV1().Pods(namespace).Get(context.Background(), name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return true
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p.DeletionTimestamp != nil
+}
+
+// testDelete deletes a pod with the keys, and asks an independent client whether it is gone.
+func testDelete(t *testing.T, c *testcluster.Cluster) {
+	env := c.Env(t)
+	term := testcluster.Open(t, 100, 30, env, "-c 'pods shop /frontend'")
+	s := term.WaitUntil("a running frontend pod", func(s string) bool { return strings.Contains(s, "frontend-") && strings.Contains(s, "Running") })
+	name := regexp.MustCompile(`frontend-[a-z0-9]+-[a-z0-9]+`).FindString(s)
+	uid := podUID(t, c, "shop", name)
+	term.Keys("C-d")
+	term.WaitFor("─ Delete ─", "shop/"+name, testcluster.AsksYes, "will be deleted")
+	term.Keys("Escape")
+	term.WaitGone(testcluster.AsksYes)
+	if podUID(t, c, "shop", name) != uid {
+		t.Fatal("the pod was deleted though the dialog was cancelled")
+	}
+	term.Keys("C-d")
+	term.WaitFor(testcluster.AsksYes, "will be deleted")
+	term.Answer("y")
+	testcluster.Eventually(t, time.Minute, "the pod is gone or replaced", func() error {
+		if got := podUID(t, c, "shop", name); got == uid && !podTerminating(t, c, "shop", name) {
+			return fmt.Errorf("pod %s still has UID %s", name, got)
+		}
+		return nil
+	})
+	out, errs, code := testcluster.Fathom(t, env, "journal", "verify")
+	if code != 0 || !strings.Contains(out, "records") {
+		t.Errorf("journal verify: exit %d, %s%s", code, out, errs)
+	}
+}

@@ -1,0 +1,24 @@
+package e2e
+
+import (
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/internal/testutil/testcluster"
+)
+
+// testManyShells holds that nothing is left of shells that have been closed.
+func testManyShells(t *testing.T, c *testcluster.Cluster) {
+	pods, err := c.Kube(t).CoreV1().Pods("shop").List(t.Context(), metav1.ListOptions{LabelSelector: "app=frontend"})
+	if err != nil || len(pods.Items) == 0 {
+		t.Fatalf("%d pods, %v", len(pods.Items), err)
+	}
+	s := newShells(t, c, &pods.Items[0], "root@")
+	s.close(s.open(1)) // connections that are kept are open now
+	before := s.left()
+	for range 5 {
+		s.close(s.open(10))
+	}
+	s.nothingLeft(before)
+}

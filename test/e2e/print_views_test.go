@@ -1,0 +1,49 @@
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"fathom/internal/testutil/testcluster"
+)
+
+func testPrintViews(t *testing.T, c *testcluster.Cluster) {
+	env := c.Env(t)
+	for view, want := range map[string]string{"namespaces /^kube-s": "kube-system", "search /registry/namespaces/ kube-s": "kube-system"} {
+		out, errs, code := testcluster.Fathom(t, env, "print", view)
+		if code != 0 || !strings.Contains(out, want) || strings.Contains(out, "default") {
+			t.Errorf("print %q: exit %d, %q\n%s", view, code, errs, out)
+		}
+	}
+	for _, view := range []string{"overview", "members", "keys", "placement", "pods", "nodes", "namespaces", "deployments", "replicasets",
+		"statefulsets", "daemonsets", "jobs", "cronjobs", "services", "events", "ingresses", "netpol", "pdb", "hpa", "vm", "pvc", "secrets", "crd"} {
+		for _, format := range []string{"table", "json", "yaml"} {
+			out, errs, code := testcluster.Fathom(t, env, "print", view, "-A", "-o", format)
+			if code != 0 || strings.TrimSpace(out) == "" || errs != "" {
+				t.Errorf("print %s -o %s: exit %d, %q, %d bytes", view, format, code, errs, len(out))
+				continue
+			}
+			if format == "json" {
+				var objects []map[string]any
+				if err := json.Unmarshal([]byte(out), &objects); err != nil || len(objects) == 0 {
+					t.Errorf("print %s -o json: %d objects, %v", view, len(objects), err)
+				}
+			}
+		}
+	}
+	out, errs, code := testcluster.Fathom(t, env, "print", "gc")
+	if code != 0 || !strings.Contains(out, "db-migrate-42") || strings.Contains(out, "frontend-config") || strings.Contains(out, "owner is gone") {
+		t.Errorf("print gc: exit %d, %q\n%s", code, errs, out)
+	}
+	// The crash-looping pod runs for some seconds now and then; it is found then, too, and its health says why.
+	testcluster.Eventually(t, 90*time.Second, "a crash-looping pod is printed", func() error {
+		out, _, _ := testcluster.Fathom(t, env, "print", "pods", "-A", "--filter", "CrashLoop", "-o", "json")
+		if !strings.Contains(out, `"health": "failing"`) || strings.Contains(out, `"health": "running"`) {
+			return fmt.Errorf("printed %s", out)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,100 @@
+package e2e
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"fathom/internal/testutil/testcluster"
+)
+
+// testIdleEtcd looks at an etcd to which nobody writes. fathom must not move its Raft index, whether in read-only mode
+// or not.
+func testIdleEtcd(t *testing.T) {
+	c := testcluster.Start(t, "--seed", "none", "--nodes", "1")
+	for _, name := range []string{"kwok", "scheduler", "controller-manager", "apiserver"} {
+		c.Run(t, "kill", name)
+	}
+	cli := c.Etcd(t)
+	leases, err := cli.Leases(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, l := range leases.Leases { // each would expire by a raft proposal
+		if _, err := cli.Revoke(t.Context(), l.ID); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, args := range []string{"--read-only -c members", "-c members"} {
+		t.Run(args, func(t *testing.T) { lookAtIdleEtcd(t, c, cli, args) })
+	}
+	// Check that the index would show it: requesting the alarms is a proposal, although it only reads.
+	before := steadyMembers(t, cli)
+	if _, err := cli.AlarmList(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if after := steadyMembers(t, cli); after[0].index <= before[0].index {
+		t.Errorf("the Raft index is %d after a proposal and was %d before, so this test proves nothing", after[0].index, before[0].index)
+	}
+}
+
+// lookAtIdleEtcd compares the Raft index before and after fathom was open. An election also adds an entry, so if there
+// was one because the machine was busy, it tries again.
+func lookAtIdleEtcd(t *testing.T, c *testcluster.Cluster, cli *clientv3.Client, args string) {
+	const attempts = 3
+	for attempt := 1; ; attempt++ {
+		before := steadyMembers(t, cli)
+		watchIdleEtcd(t, c, args)
+		after := steadyMembers(t, cli)
+		if slices.Equal(before, after) {
+			t.Logf("raft index %d, term %d, before and after", after[0].index, after[0].term)
+			return
+		}
+		if before[0].term == after[0].term || attempt == attempts {
+			t.Fatalf("before %+v, after %+v", before, after)
+		}
+		t.Logf("the term went from %d to %d by an election: again", before[0].term, after[0].term)
+	}
+}
+
+// watchIdleEtcd opens the members and the keys until every member has been polled many times.
+func watchIdleEtcd(t *testing.T, c *testcluster.Cluster, args string) {
+	t.Helper()
+	const refreshes = 12 // one a second
+	rec := testcluster.NewRecorder(t, c)
+	term := rec.Open(t, c, args)
+	term.WaitFor("members", "etcd-1", "etcd-2", "etcd-3", "leader", "follower")
+	calls := func(path string) map[string]int {
+		n := map[string]int{}
+		for _, r := range rec.Requests() {
+			if r.Path == path {
+				n[r.Server]++
+			}
+		}
+		return n
+	}
+	testcluster.Eventually(t, time.Minute, "the members were read again and again", func() error {
+		for _, path := range []string{"/etcdserverpb.Maintenance/Status", "/etcdserverpb.KV/Range"} {
+			n := calls(path)
+			if len(n) != 3 {
+				return fmt.Errorf("%s: %v", path, n)
+			}
+			for server, n := range n {
+				if path == "/etcdserverpb.Maintenance/Status" && n < refreshes || n == 0 {
+					return fmt.Errorf("%s of %s: %d", path, server, n)
+				}
+			}
+		}
+		return nil
+	})
+	term.Command("keys /registry", "keys", "namespaces")
+	term.Command("keys /registry/namespaces", "kube-system")
+	term.Keys("Enter")
+	term.WaitFor("kind: Namespace")
+	term.Command("q")
+	term.WaitFor("exit=0")
+	refuseOthers(t, args, rec.Requests())
+}

@@ -1,0 +1,83 @@
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"fathom/internal/testutil/testcluster"
+)
+
+// launch starts fathom in a terminal and records the terminal's modes before and after.
+func launch(t *testing.T, term *testcluster.Terminal, args string) {
+	t.Helper()
+	launchCommand(term, testcluster.Binary(t, "fathom")+" "+args)
+}
+
+func launchCommand(term *testcluster.Terminal, command string) {
+	term.Line("clear; stty -a >before; echo ready")
+	term.WaitFor("ready")
+	term.Line("clear; sh -c 'echo $$ >pid; exec " + command + "'; echo exit=$?; stty -a >after")
+}
+
+// here opens a terminal with a shell in its own folder.
+func here(t *testing.T, c *testcluster.Cluster, w, h int) (*testcluster.Terminal, string) {
+	t.Helper()
+	dir := t.TempDir()
+	term := testcluster.NewTerminal(t, w, h, c.Env(t))
+	term.Line("cd " + dir)
+	return term, dir
+}
+
+func pidOf(t *testing.T, dir string) int {
+	t.Helper()
+	var pid int
+	testcluster.Eventually(t, time.Minute, "the process ID is written", func() error {
+		data, err := os.ReadFile(filepath.Join(dir, "pid"))
+		if err != nil {
+			return err
+		}
+		pid, err = strconv.Atoi(strings.TrimSpace(string(data)))
+		return err
+	})
+	return pid
+}
+
+// checkGivenBack checks that the terminal has been restored.
+func checkGivenBack(t *testing.T, term *testcluster.Terminal, dir string) {
+	t.Helper()
+	testcluster.Eventually(t, time.Minute, "stty has run", func() error {
+		_, err := os.Stat(filepath.Join(dir, "after"))
+		return err
+	})
+	term.Line("echo still-$((40+2))") // the shell reads and echoes lines
+	term.WaitFor("still-42")
+	before, _ := os.ReadFile(filepath.Join(dir, "before"))
+	after, _ := os.ReadFile(filepath.Join(dir, "after"))
+	if string(before) != string(after) {
+		t.Errorf("the terminal's modes have changed:\n%s\n%s", before, after)
+	}
+	if alt, cursor, mouse := term.Flags(); alt || !cursor || mouse {
+		t.Errorf("alternate screen %v, cursor %v, mouse %v", alt, cursor, mouse)
+	}
+}
+
+// testEnds ends fathom with every signal that should end it.
+func testEnds(t *testing.T, c *testcluster.Cluster) {
+	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGABRT} {
+		t.Run(sig.String(), func(t *testing.T) {
+			term, dir := here(t, c, 100, 30)
+			launch(t, term, "--mouse -c \"pods shop\"")
+			term.WaitFor("frontend-")
+			if err := syscall.Kill(pidOf(t, dir), sig); err != nil {
+				t.Fatal(err)
+			}
+			term.WaitFor("fathom: ended by", "exit="+strconv.Itoa(128+int(sig)))
+			checkGivenBack(t, term, dir)
+		})
+	}
+}

@@ -1,0 +1,19 @@
+package e2e
+
+import (
+	"testing"
+
+	"fathom/internal/testutil/testcluster"
+)
+
+// testViewer opens fathom as somebody who may only view: what is denied says so, and the rest works.
+func testViewer(t *testing.T, c *testcluster.Cluster) {
+	term := testcluster.Open(t, 100, 30, c.Env(t), "--no-etcd --kubeconfig "+c.ViewerKubeconfig()+" -c nodes")
+	term.WaitFor("denied", "nodes")
+	term.Command("secrets -A")
+	term.WaitFor("denied", "secrets")
+	term.Command("pods shop")
+	term.WaitFor("frontend-", "live")
+	term.Keys("C-d")
+	term.WaitFor("delete", "Esc closes") // the missing verb is named, no button is offered
+}
