@@ -3,10 +3,11 @@ package e2e
 import (
 	"testing"
 
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
 // TestHealthyCluster looks for faults where there are none.
 func TestHealthyCluster(t *testing.T) {
-	isHealthy(t, testcluster.Start(t, "--lean", "--members", "1", "--nodes", "4", "--seed", "none"))
+	scenario.IsHealthy(t, testcluster.Start(t, "--lean", "--members", "1", "--nodes", "4", "--seed", "none"))
 }

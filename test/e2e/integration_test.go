@@ -3,6 +3,7 @@ package e2e
 import (
 	"testing"
 
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
@@ -39,5 +40,5 @@ func TestIntegration(t *testing.T) {
 	t.Run("FirstFrame", func(t *testing.T) { testFirstFrame(t, c) })
 	t.Run("FrozenServer", func(t *testing.T) { testFrozenServer(t, c) })
 	t.Run("KilledLeader", func(t *testing.T) { testKilledLeader(t, c) })
-	t.Run("RandomKeys", func(t *testing.T) { testRandomKeys(t, c, mashFor) })
+	t.Run("RandomKeys", func(t *testing.T) { scenario.RandomKeys(t, c, scenario.MashFor) })
 }

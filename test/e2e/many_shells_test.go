@@ -5,6 +5,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
@@ -14,11 +15,11 @@ func testManyShells(t *testing.T, c *testcluster.Cluster) {
 	if err != nil || len(pods.Items) == 0 {
 		t.Fatalf("%d pods, %v", len(pods.Items), err)
 	}
-	s := newShells(t, c, &pods.Items[0], "root@")
-	s.close(s.open(1)) // connections that are kept are open now
-	before := s.left()
+	s := scenario.NewShells(t, c, &pods.Items[0], "root@")
+	s.Close(s.Open(1)) // connections that are kept are open now
+	before := s.Left()
 	for range 5 {
-		s.close(s.open(10))
+		s.Close(s.Open(10))
 	}
-	s.nothingLeft(before)
+	s.NothingLeft(before)
 }

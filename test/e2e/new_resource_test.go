@@ -3,6 +3,7 @@ package e2e
 import (
 	"testing"
 
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
@@ -10,9 +11,9 @@ import (
 func testNewResource(t *testing.T, c *testcluster.Cluster) {
 	term := testcluster.Open(t, 100, 30, c.Env(t), "-c nodes")
 	term.WaitFor("nodes", "live")
-	c.Apply(t, sweepCRD)
+	c.Apply(t, scenario.SweepCRD)
 	c.Kubectl(t, "wait", "--for=condition=Established", "crd/sweeps.example.com")
-	c.Apply(t, sweeps)
+	c.Apply(t, scenario.Sweeps)
 	term.Command("sweeps default")
 	term.WaitFor("LAST RUN", "nightly", "live")
 	term.Command("crd /sweeps")

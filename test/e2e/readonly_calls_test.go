@@ -28,6 +28,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
@@ -44,7 +45,7 @@ type call struct {
 func testReadOnlyCalls(t *testing.T, c *testcluster.Cluster, pod actions.Target) {
 	rec := testcluster.NewRecorder(t, c)
 	rec.Stop(func(testcluster.Request) bool { return true })
-	auditor, admin := openRecorded(t, rec, true), openRecorded(t, rec, false)
+	auditor, admin := scenario.OpenRecorded(t, rec, true), scenario.OpenRecorded(t, rec, false)
 	for _, x := range append(kubeCalls(pod), etcdCalls()...) {
 		t.Run(x.name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"fathom/cmd/fathom/app"
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 	"fathom/keymap"
 )
@@ -69,7 +70,7 @@ func testReadOnlyContainers(t *testing.T, c *testcluster.Cluster) {
 	term.Command("q")
 	term.WaitFor("exit=0")
 
-	refuseOthers(t, "the views of containers", rec.Requests())
+	scenario.RefuseOthers(t, "the views of containers", rec.Requests())
 	for _, part := range []string{"/log", "metrics.k8s.io"} {
 		if !slices.ContainsFunc(rec.Requests(), func(r testcluster.Request) bool { return strings.Contains(r.Path, part) }) {
 			t.Errorf("nothing was read from %s", part)

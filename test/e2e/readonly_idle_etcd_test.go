@@ -8,6 +8,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
@@ -32,12 +33,12 @@ func testIdleEtcd(t *testing.T) {
 		t.Run(args, func(t *testing.T) { lookAtIdleEtcd(t, c, cli, args) })
 	}
 	// Check that the index would show it: requesting the alarms is a proposal, although it only reads.
-	before := steadyMembers(t, cli)
+	before := scenario.SteadyMembers(t, cli)
 	if _, err := cli.AlarmList(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if after := steadyMembers(t, cli); after[0].index <= before[0].index {
-		t.Errorf("the Raft index is %d after a proposal and was %d before, so this test proves nothing", after[0].index, before[0].index)
+	if after := scenario.SteadyMembers(t, cli); after[0].Index <= before[0].Index {
+		t.Errorf("the Raft index is %d after a proposal and was %d before, so this test proves nothing", after[0].Index, before[0].Index)
 	}
 }
 
@@ -46,17 +47,17 @@ func testIdleEtcd(t *testing.T) {
 func lookAtIdleEtcd(t *testing.T, c *testcluster.Cluster, cli *clientv3.Client, args string) {
 	const attempts = 3
 	for attempt := 1; ; attempt++ {
-		before := steadyMembers(t, cli)
+		before := scenario.SteadyMembers(t, cli)
 		watchIdleEtcd(t, c, args)
-		after := steadyMembers(t, cli)
+		after := scenario.SteadyMembers(t, cli)
 		if slices.Equal(before, after) {
-			t.Logf("raft index %d, term %d, before and after", after[0].index, after[0].term)
+			t.Logf("raft index %d, term %d, before and after", after[0].Index, after[0].Term)
 			return
 		}
-		if before[0].term == after[0].term || attempt == attempts {
+		if before[0].Term == after[0].Term || attempt == attempts {
 			t.Fatalf("before %+v, after %+v", before, after)
 		}
-		t.Logf("the term went from %d to %d by an election: again", before[0].term, after[0].term)
+		t.Logf("the term went from %d to %d by an election: again", before[0].Term, after[0].Term)
 	}
 }
 
@@ -96,5 +97,5 @@ func watchIdleEtcd(t *testing.T, c *testcluster.Cluster, args string) {
 	term.WaitFor("kind: Namespace")
 	term.Command("q")
 	term.WaitFor("exit=0")
-	refuseOthers(t, args, rec.Requests())
+	scenario.RefuseOthers(t, args, rec.Requests())
 }

@@ -14,13 +14,14 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
 // testReadOnlyReads makes all kinds of reads that read-only mode allows, through the guard and the proxies.
 func testReadOnlyReads(t *testing.T, c *testcluster.Cluster, pod actions.Target) {
 	rec := testcluster.NewRecorder(t, c)
-	cl := openRecorded(t, rec, true)
+	cl := scenario.OpenRecorded(t, rec, true)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	m := cl.Etcd().Members()[0]
@@ -88,6 +89,6 @@ func testReadOnlyReads(t *testing.T, c *testcluster.Cluster, pod actions.Target)
 		if seen == 0 {
 			t.Errorf("%s: the recorder saw %v", path, rec.Since(mark))
 		}
-		refuseOthers(t, path, rec.Since(mark))
+		scenario.RefuseOthers(t, path, rec.Since(mark))
 	}
 }

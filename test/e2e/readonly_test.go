@@ -19,6 +19,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/cluster"
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
@@ -33,7 +34,7 @@ func TestIntegrationReadOnly(t *testing.T) {
 		t.Run("Reads", func(t *testing.T) { testReadOnlyReads(t, c, targets["pods"][0]) })
 		t.Run("Screen", func(t *testing.T) { testReadOnlyWalk(t, c) })
 		t.Run("Containers", func(t *testing.T) { testReadOnlyContainers(t, c) })
-		t.Run("Views", func(t *testing.T) { testReadOnlyViews(t, c, false) }) // the last, because it ends the controllers
+		t.Run("Views", func(t *testing.T) { scenario.ReadOnlyViews(t, c, false) }) // the last, because it ends the controllers
 	})
 	t.Run("IdleEtcd", testIdleEtcd)
 }
@@ -112,9 +113,9 @@ func targetsOf(t *testing.T, c *testcluster.Cluster) map[string][]actions.Target
 	out["etcd"] = []actions.Target{{
 		Kind: "Etcd", Resource: "etcd", Name: "sandbox", UID: fmt.Sprintf("%x", got.Header.ClusterId), Detail: map[string]string{"revision": fmt.Sprint(got.Header.Revision)},
 	}}
-	for _, m := range membersOf(t, c.Etcd(t)) {
-		if !m.leader { // leadership can be moved to it, and it can be defragmented
-			out["members"] = append(out["members"], actions.Target{Kind: "Member", Resource: "members", Name: m.name, Member: m.id, Endpoint: m.endpoint})
+	for _, m := range scenario.MembersOf(t, c.Etcd(t)) {
+		if !m.Leader { // leadership can be moved to it, and it can be defragmented
+			out["members"] = append(out["members"], actions.Target{Kind: "Member", Resource: "members", Name: m.Name, Member: m.ID, Endpoint: m.Endpoint})
 		}
 	}
 	cli := c.Etcd(t)
@@ -157,8 +158,8 @@ func inputFor(t *testing.T, a actions.Action, target actions.Target) string {
 // read-only mode, and stops the request at the proxy, to show that it would have been noticed.
 func testReadOnlyActions(t *testing.T, c *testcluster.Cluster, targets map[string][]actions.Target) {
 	rec := testcluster.NewRecorder(t, c)
-	auditor, admin := openRecorded(t, rec, true), openRecorded(t, rec, false)
-	rec.Stop(func(r testcluster.Request) bool { return !readsOnly(r) })
+	auditor, admin := scenario.OpenRecorded(t, rec, true), scenario.OpenRecorded(t, rec, false)
+	rec.Stop(func(r testcluster.Request) bool { return !scenario.ReadsOnly(r) })
 	runner := actions.NewRunner(auditor, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test")
 	all := actions.All()
 	if len(all) < 7 {
@@ -215,7 +216,7 @@ func testReadOnlyActions(t *testing.T, c *testcluster.Cluster, targets map[strin
 				if rec.Count() == mark {
 					t.Error("the recorder has received nothing, not even the preview's reads")
 				}
-				refuseOthers(t, a.ID, rec.Since(mark))
+				scenario.RefuseOthers(t, a.ID, rec.Since(mark))
 
 				if refused {
 					return
@@ -259,7 +260,7 @@ func first(ctx context.Context, a actions.Action, c *cluster.Cluster, r actions.
 func stopped(rs []testcluster.Request) int {
 	n := 0
 	for _, r := range rs {
-		if !readsOnly(r) {
+		if !scenario.ReadsOnly(r) {
 			n++
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"fathom/actions"
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
@@ -79,7 +80,7 @@ func testReadOnlyWalk(t *testing.T, c *testcluster.Cluster) {
 	term.WaitFor("exit=0")
 
 	rs := rec.Requests()
-	refuseOthers(t, "the screen", rs)
+	scenario.RefuseOthers(t, "the screen", rs)
 	seen := map[string]int{}
 	for _, r := range rs {
 		seen[r.Path]++

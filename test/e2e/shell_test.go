@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fathom/internal/run"
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
@@ -34,7 +35,7 @@ func testShell(t *testing.T, c *testcluster.Cluster) {
 		run.Sleep(t.Context(), time.Second, nil)
 		return strings.Contains(term.Screen(), "exit=0")
 	})
-	records := journalOf(t, home)
+	records := scenario.Journal(t, home)
 	if len(records) != 2 || records[0].Verb != "create" || records[0].ObjectRef.Subresource != "exec" || strings.Contains(fmt.Sprintf("%+v", records), "6*7") {
 		t.Errorf("the journal: %+v", records)
 	}

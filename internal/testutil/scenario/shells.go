@@ -1,4 +1,4 @@
-package e2e
+package scenario
 
 import (
 	"context"
@@ -33,7 +33,7 @@ type shells struct {
 	canvas *draw.Canvas
 }
 
-func newShells(t *testing.T, c *testcluster.Cluster, pod *corev1.Pod, prompt string) *shells {
+func NewShells(t *testing.T, c *testcluster.Cluster, pod *corev1.Pod, prompt string) *shells {
 	t.Helper()
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	flags, config := genericclioptions.NewConfigFlags(false), c.Kubeconfig()
@@ -53,24 +53,24 @@ func newShells(t *testing.T, c *testcluster.Cluster, pod *corev1.Pod, prompt str
 		ref: pane.Ref{View: "shell", Object: pane.Object{Kind: "Pod", Namespace: pod.Namespace, Name: pod.Name, UID: string(pod.UID)}}}
 }
 
-func (s *shells) until(what string, done func() bool) {
+func (s *shells) Until(what string, done func() bool) {
 	s.Helper()
 	for end := time.Now().Add(time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
-			s.Fatalf("%s: %+v\n%s", what, use(s.T), s.canvas.Plain())
+			s.Fatalf("%s: %+v\n%s", what, Use(s.T), s.canvas.Plain())
 		}
 	}
 }
 
-// screen returns what a pane shows.
-func (s *shells) screen(p pane.Pane) string {
+// Screen returns what a pane shows.
+func (s *shells) Screen(p pane.Pane) string {
 	s.canvas.Clear()
 	p.Draw(s.canvas.Area(), true)
 	return s.canvas.Plain()
 }
 
-// open opens some shells, and waits for their prompts.
-func (s *shells) open(n int) []pane.Pane {
+// Open opens some shells, and waits for their prompts.
+func (s *shells) Open(n int) []pane.Pane {
 	s.Helper()
 	var panes []pane.Pane
 	for range n {
@@ -82,13 +82,13 @@ func (s *shells) open(n int) []pane.Pane {
 		panes = append(panes, p)
 	}
 	for _, p := range panes {
-		s.until("no prompt", func() bool { return strings.Contains(s.screen(p), s.prompt) })
+		s.Until("no prompt", func() bool { return strings.Contains(s.Screen(p), s.prompt) })
 	}
 	return panes
 }
 
-// close closes the panes and ends their shells.
-func (s *shells) close(panes []pane.Pane) {
+// Close closes the panes and ends their shells.
+func (s *shells) Close(panes []pane.Pane) {
 	s.Helper()
 	for _, p := range panes {
 		p.Close()
@@ -97,7 +97,7 @@ func (s *shells) close(panes []pane.Pane) {
 	for _, x := range all {
 		x.End()
 	}
-	s.until("shells do not end", func() bool { all, _ := s.env.Sessions.All(); return len(all) == 0 })
+	s.Until("shells do not end", func() bool { all, _ := s.env.Sessions.All(); return len(all) == 0 })
 }
 
 // used is what this process uses.
@@ -106,7 +106,7 @@ type used struct {
 	heap              uint64 // bytes
 }
 
-func use(t *testing.T) used {
+func Use(t *testing.T) used {
 	all, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
 		t.Fatal(err)
@@ -117,29 +117,29 @@ func use(t *testing.T) used {
 	return used{runtime.NumGoroutine(), len(all), m.HeapAlloc}
 }
 
-// left returns what is in use once that no longer changes.
-func (s *shells) left() (now used) {
+// Left returns what is in use once that no longer changes.
+func (s *shells) Left() (now used) {
 	s.Helper()
-	s.until("it does not become quiet", func() bool {
+	s.Until("it does not become quiet", func() bool {
 		was := now.goroutines
-		now = use(s.T)
+		now = Use(s.T)
 		run.Sleep(context.Background(), time.Second, nil)
 		return was == now.goroutines
 	})
 	return now
 }
 
-// nothingLeft waits until no more is in use than before. The screen of one shell takes more memory than what is allowed here.
-func (s *shells) nothingLeft(before used) {
+// NothingLeft waits until no more is in use than before. The screen of one shell takes more memory than what is allowed here.
+func (s *shells) NothingLeft(before used) {
 	s.Helper()
 	s.Cleanup(func() {
 		if s.Failed() { // what is left is still there
 			_ = pprof.Lookup("goroutine").WriteTo(os.Stderr, 1)
 		}
 	})
-	s.until(fmt.Sprintf("something is left, before it was %+v", before), func() bool {
-		now := use(s.T)
+	s.Until(fmt.Sprintf("something is left, before it was %+v", before), func() bool {
+		now := Use(s.T)
 		return now.goroutines <= before.goroutines+2 && now.files <= before.files+1 && now.heap <= before.heap+1<<20
 	})
-	s.Logf("before %+v, now %+v", before, use(s.T))
+	s.Logf("before %+v, now %+v", before, Use(s.T))
 }

@@ -1,6 +1,6 @@
 //go:build proof
 
-package e2e
+package proof
 
 import (
 	"context"
@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"fathom/internal/run"
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testnode"
 	"fathom/watchers"
@@ -78,7 +79,7 @@ func testRealTables(t *testing.T, c *testcluster.Cluster) {
 			return nil
 		})
 	}
-	compareTables(t, c, "pods", "nodes")
+	scenario.CompareTables(t, c, "pods", "nodes")
 }
 
 // testRealLogs reads two containers at once: a burst, and lines that come slowly. Both logs stay below the size at which the kubelet rotates them.

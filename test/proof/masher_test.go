@@ -1,12 +1,13 @@
 //go:build proof
 
-package e2e
+package proof
 
 import (
 	"os"
 	"testing"
 	"time"
 
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
@@ -21,8 +22,8 @@ func TestProofRandomKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	t.Run("ReadOnlyEtcd", func(t *testing.T) { testIdlePanes(t, 0, long/4) })
+	t.Run("ReadOnlyEtcd", func(t *testing.T) { scenario.IdlePanes(t, 0, long/4) })
 	c := testcluster.Start(t)
-	t.Run("ReadOnly", func(t *testing.T) { testReadOnlyKeys(t, c, long/4) })
-	t.Run("Normal", func(t *testing.T) { testRandomKeys(t, c, long/4) })
+	t.Run("ReadOnly", func(t *testing.T) { scenario.ReadOnlyKeys(t, c, long/4) })
+	t.Run("Normal", func(t *testing.T) { scenario.RandomKeys(t, c, long/4) })
 }

@@ -1,4 +1,4 @@
-package e2e
+package scenario
 
 import (
 	"errors"
@@ -43,11 +43,11 @@ var otherResources = []string{"secrets", "configmaps", "serviceaccounts", "roles
 // closed are views that read-only mode does not open, and why.
 var closed = map[string]string{"shell": "it runs commands", "attach": "it sends input", "backup": "it reads snapshots, in another process"}
 
-// testReadOnlyViews opens every declared view in read-only mode, and every view to which Enter leads. If keys is true,
+// ReadOnlyViews opens every declared view in read-only mode, and every view to which Enter leads. If keys is true,
 // it also presses all keys there, and visits the views to which they lead. A new view is covered without a line here,
 // unless it needs an argument. There are secrets, and text that is hostile to terminals, wherever real clusters have
 // them. The scheduler and the controllers have ended afterwards.
-func testReadOnlyViews(t *testing.T, c *testcluster.Cluster, keys bool) {
+func ReadOnlyViews(t *testing.T, c *testcluster.Cluster, keys bool) {
 	var set canary.Set
 	set.Plant(t, c)
 	x, web := newOnlooker(t, c, &set, keys)
@@ -133,7 +133,7 @@ func leavePast(t *testing.T, c *testcluster.Cluster, folder string) pane.Object 
 	if err != nil {
 		t.Fatal(err)
 	}
-	runner := actions.NewRunner(openRecorded(t, testcluster.NewRecorder(t, c), false), journal.Default(), "test")
+	runner := actions.NewRunner(OpenRecorded(t, testcluster.NewRecorder(t, c), false), journal.Default(), "test")
 	restart, _ := actions.Lookup("workloads.restart")
 	confirmed, err := runner.Confirm(restart, "", actions.Target{Kind: "Deployment", Group: "apps", Version: "v1", Resource: "deployments",
 		Namespace: "canary", Name: "web", UID: string(web.UID), ResourceVersion: web.ResourceVersion})

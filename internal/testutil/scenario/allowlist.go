@@ -1,4 +1,4 @@
-package e2e
+package scenario
 
 import (
 	"net/http"
@@ -39,8 +39,8 @@ var (
 	}
 )
 
-// readsOnly reports whether a request that has reached a proxy is on the allow-list.
-func readsOnly(r testcluster.Request) bool {
+// ReadsOnly reports whether a request that has reached a proxy is on the allow-list.
+func ReadsOnly(r testcluster.Request) bool {
 	if r.Upgrade != "" || strings.Contains(strings.ToLower(r.Query), "dryrun") {
 		return false
 	}
@@ -62,18 +62,18 @@ func readsOnly(r testcluster.Request) bool {
 	return false
 }
 
-// refuseOthers reports requests that are not on the allow-list.
-func refuseOthers(t *testing.T, what string, rs []testcluster.Request) {
+// RefuseOthers reports requests that are not on the allow-list.
+func RefuseOthers(t *testing.T, what string, rs []testcluster.Request) {
 	t.Helper()
 	for _, r := range rs {
-		if !readsOnly(r) {
+		if !ReadsOnly(r) {
 			t.Errorf("%s: fathom sent this in read-only mode: %s", what, r)
 		}
 	}
 }
 
-// openRecorded opens the cluster behind the recorder in the same way as the program.
-func openRecorded(t *testing.T, rec *testcluster.Recorder, readOnly bool, more ...func(*cluster.Options)) *cluster.Cluster {
+// OpenRecorded opens the cluster behind the recorder in the same way as the program.
+func OpenRecorded(t *testing.T, rec *testcluster.Recorder, readOnly bool, more ...func(*cluster.Options)) *cluster.Cluster {
 	t.Helper()
 	env := map[string]string{}
 	for _, kv := range rec.EtcdEnv() {

@@ -1,4 +1,4 @@
-package e2e
+package scenario
 
 import (
 	"flag"
@@ -19,8 +19,8 @@ import (
 
 var mashSeed = flag.Uint64("mash.seed", 0, "type the random keys of this seed; 0 takes another one each time")
 
-// mashFor is how long random keys are typed in the test suite. TestProofRandomKeys takes longer.
-const mashFor = 30 * time.Second
+// MashFor is how long random keys are typed in the test suite. TestProofRandomKeys takes longer.
+const MashFor = 30 * time.Second
 
 // masher types randomly into fathom: every key in the key table, commands, filters, mouse events and pastes. It also
 // resizes the terminal.

@@ -1,4 +1,4 @@
-package e2e
+package scenario
 
 import (
 	"bufio"
@@ -10,7 +10,7 @@ import (
 	"fathom/actions/journal"
 )
 
-func journalOf(t *testing.T, state string) []journal.Event {
+func Journal(t *testing.T, state string) []journal.Event {
 	t.Helper()
 	f, err := os.Open(filepath.Join(state, "fathom", "journal.jsonl"))
 	if os.IsNotExist(err) {

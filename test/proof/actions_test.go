@@ -1,6 +1,6 @@
 //go:build proof
 
-package e2e
+package proof
 
 import (
 	"crypto/ecdsa"
@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"fathom/actions"
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
@@ -33,9 +34,9 @@ func pressEverything(t *testing.T, c *testcluster.Cluster) {
 	}
 	term := testcluster.Open(t, 120, 40, append(c.Env(t), "EDITOR="+editor), "-c 'configmaps pressing'")
 	term.WaitFor("─ configmaps pressing", "▸ ", "live")
-	for _, p := range everyPress {
-		resource, name, _ := strings.Cut(p.on, " ")
-		a, _ := actions.Lookup(p.id)
+	for _, p := range scenario.EveryPress {
+		resource, name, _ := strings.Cut(p.On, " ")
+		a, _ := actions.Lookup(p.ID)
 		scope := " pressing /"
 		if slices.Contains([]string{"nodes", "certificatesigningrequests"}, resource) {
 			scope = " /"
@@ -43,7 +44,7 @@ func pressEverything(t *testing.T, c *testcluster.Cluster) {
 		term.Command(resource+scope+name, "─ "+resource, "▸ "+name, "live")
 		key, _, _ := strings.Cut(a.Key.Keys, " ")
 		title := a.Title
-		switch p.id {
+		switch p.ID {
 		case "workloads.rollback":
 			term.Type("R")
 			term.WaitFor("─ revisions", "▸ ")
@@ -53,31 +54,31 @@ func pressEverything(t *testing.T, c *testcluster.Cluster) {
 			key, title = "E", "Duplicate"
 		}
 		term.Keys(strings.Replace(key, "ctrl+", "C-", 1))
-		if p.id == "objects.create" {
+		if p.ID == "objects.create" {
 			term.WaitFor("name of the copy")
 			term.Keys("Enter")
 		}
-		if p.input != "" {
+		if p.Input != "" {
 			term.WaitFor("─ "+a.Title, a.Input.Prompt, "Enter: continue")
 			term.Keys("C-u")
-			term.Line(p.input)
+			term.Line(p.Input)
 		}
 		term.WaitFor("─ "+title, "Type ")
-		if phrase := "y"; p.name {
+		if phrase := "y"; p.Name {
 			term.Answer(name)
 		} else {
 			term.Answer(phrase)
 		}
-		if p.id == "objects.create" {
+		if p.ID == "objects.create" {
 			name += "-copy"
 		}
-		args := []string{"get", resource, name, "--ignore-not-found", "-o", "jsonpath=" + p.field}
+		args := []string{"get", resource, name, "--ignore-not-found", "-o", "jsonpath=" + p.Field}
 		if strings.Contains(scope, "pressing") {
 			args = append(args, "-n", "pressing")
 		}
-		testcluster.Eventually(t, 15*time.Second, p.id+" has changed "+p.on, func() error {
-			if got := c.Kubectl(t, args...); !strings.Contains(got, p.want) || p.want == "" && got != "" {
-				return fmt.Errorf("%s is %q, want %q", p.field, got, p.want)
+		testcluster.Eventually(t, 15*time.Second, p.ID+" has changed "+p.On, func() error {
+			if got := c.Kubectl(t, args...); !strings.Contains(got, p.Want) || p.Want == "" && got != "" {
+				return fmt.Errorf("%s is %q, want %q", p.Field, got, p.Want)
 			}
 			return nil
 		})

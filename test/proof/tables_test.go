@@ -1,24 +1,25 @@
 //go:build proof
 
-package e2e
+package proof
 
 import (
 	"slices"
 	"strings"
 	"testing"
 
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
 // TestProofTables compares every kind that can be listed with kubectl.
 func TestProofTables(t *testing.T) {
 	c := testcluster.Start(t)
-	c.Apply(t, sweepCRD)
+	c.Apply(t, scenario.SweepCRD)
 	c.Kubectl(t, "wait", "--for=condition=Established", "crd/sweeps.example.com")
-	c.Apply(t, sweeps)
+	c.Apply(t, scenario.Sweeps)
 	kinds := strings.Fields(c.Kubectl(t, "api-resources", "--verbs=list", "-o", "name"))
 	kinds = slices.DeleteFunc(kinds, func(k string) bool {
 		return strings.HasPrefix(k, "events") || k == "leases.coordination.k8s.io" // they change faster than both can be asked
 	})
-	compareTables(t, c, kinds...)
+	scenario.CompareTables(t, c, kinds...)
 }

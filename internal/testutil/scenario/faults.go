@@ -1,4 +1,4 @@
-package e2e
+package scenario
 
 import (
 	_ "embed"
@@ -13,28 +13,28 @@ import (
 //go:embed testdata/healthy.yaml
 var healthy string
 
-// fault is a row of `print faults`.
-type fault struct{ Cause, Namespace, Kind, Name, Why string }
+// Fault is a row of `print faults`.
+type Fault struct{ Cause, Namespace, Kind, Name, Why string }
 
-// isHealthy creates workloads that work, waits until they do, and checks that :faults is empty.
-func isHealthy(t *testing.T, c *testcluster.Cluster) {
+// IsHealthy creates workloads that work, waits until they do, and checks that :faults is empty.
+func IsHealthy(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	c.Apply(t, healthy)
 	for _, state := range [][]string{{"condition=Available", "deployment/shop"}, {"jsonpath={.status.readyReplicas}=1", "statefulset/db"}, {"condition=Complete", "job/migrate"}} {
 		c.Kubectl(t, "wait", "-n", "healthy", "--timeout=60s", "--for="+state[0], state[1])
 	}
-	testcluster.Eventually(t, time.Minute, "no faults in a healthy cluster", func() error { return noFaults(t, c) })
+	testcluster.Eventually(t, time.Minute, "no faults in a healthy cluster", func() error { return NoFaults(t, c) })
 }
 
-func noFaults(t *testing.T, c *testcluster.Cluster) error {
-	if found := printFaults(t, c); len(found) > 0 {
+func NoFaults(t *testing.T, c *testcluster.Cluster) error {
+	if found := Faults(t, c); len(found) > 0 {
 		return fmt.Errorf("%+v", found)
 	}
 	return nil
 }
 
-// printFaults returns all faults, after all kinds of objects have been read.
-func printFaults(t *testing.T, c *testcluster.Cluster) (found []fault) {
+// Faults returns all faults, after all kinds of objects have been read.
+func Faults(t *testing.T, c *testcluster.Cluster) (found []Fault) {
 	t.Helper()
 	out, errs, code := testcluster.Fathom(t, c.Env(t), "print", "faults", "-A", "-o", "json", "--timeout", "1m")
 	if err := json.Unmarshal([]byte(out), &found); err != nil || code != 0 {

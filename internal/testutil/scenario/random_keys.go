@@ -1,4 +1,4 @@
-package e2e
+package scenario
 
 import (
 	"regexp"
@@ -10,9 +10,9 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// testRandomKeys types randomly into fathom outside of read-only mode, with a recorder in front of the servers. As long
+// RandomKeys types randomly into fathom outside of read-only mode, with a recorder in front of the servers. As long
 // as no dialog is answered, no change is sent. Otherwise, every change is in the journal.
-func testRandomKeys(t *testing.T, c *testcluster.Cluster, long time.Duration) {
+func RandomKeys(t *testing.T, c *testcluster.Cluster, long time.Duration) {
 	rec := testcluster.NewRecorder(t, c)
 	home := t.TempDir()
 	env := append(rec.Env(t, c), "HOME="+home, "XDG_STATE_HOME="+home, "TMPDIR="+home, "EDITOR=true", "FATHOM_BACKUP_DIR="+home)
@@ -31,7 +31,7 @@ func testRandomKeys(t *testing.T, c *testcluster.Cluster, long time.Duration) {
 	if m.Answered > 0 && len(did) == 0 {
 		t.Errorf("%d answers were given, and nothing was changed", m.Answered)
 	}
-	records := journalOf(t, home)
+	records := Journal(t, home)
 	for _, r := range did {
 		if !recorded(records, r) {
 			t.Errorf("this is not in the journal: %s, audit ID %q", r, r.AuditID)
@@ -54,7 +54,7 @@ var readsByRaft = map[string]bool{
 func changes(rs []testcluster.Request) []testcluster.Request {
 	var out []testcluster.Request
 	for _, r := range rs {
-		if !readsOnly(r) && !strings.Contains(r.Query, "dryRun=All") && !readsByRaft[r.Path] && !connects.MatchString(r.Path) {
+		if !ReadsOnly(r) && !strings.Contains(r.Query, "dryRun=All") && !readsByRaft[r.Path] && !connects.MatchString(r.Path) {
 			out = append(out, r)
 		}
 	}
@@ -85,12 +85,12 @@ func recorded(records []journal.Event, r testcluster.Request) bool {
 	return false
 }
 
-// testReadOnlyKeys types randomly in read-only mode. Shells, copies and port-forwards do not start, and nothing leaves
+// ReadOnlyKeys types randomly in read-only mode. Shells, copies and port-forwards do not start, and nothing leaves
 // but reads.
-func testReadOnlyKeys(t *testing.T, c *testcluster.Cluster, long time.Duration) {
+func ReadOnlyKeys(t *testing.T, c *testcluster.Cluster, long time.Duration) {
 	rec := testcluster.NewRecorder(t, c)
 	newMasher(t, append(rec.Env(t, c), "FATHOM_BACKUP_DIR="+t.TempDir()), "--read-only", "-c", "pods shop").run(long)
-	refuseOthers(t, "random keys", rec.Requests())
+	RefuseOthers(t, "random keys", rec.Requests())
 	if len(rec.Requests()) == 0 {
 		t.Error("the recorder has seen nothing")
 	}

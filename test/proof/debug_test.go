@@ -1,6 +1,6 @@
 //go:build proof
 
-package e2e
+package proof
 
 import (
 	"flag"
@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"fathom/internal/run"
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testnode"
 	"fathom/ui/pane"
@@ -111,36 +112,36 @@ func testRealShells(t *testing.T, c *testcluster.Cluster) {
 		}
 		return err
 	})
-	s := newShells(t, c, pod, "/ #")
-	s.close(s.open(1)) // connections that are kept are open now
-	before := s.left()
+	s := scenario.NewShells(t, c, pod, "/ #")
+	s.Close(s.Open(1)) // connections that are kept are open now
+	before := s.Left()
 	for range 5 {
-		s.close(s.open(10))
+		s.Close(s.Open(10))
 	}
-	s.nothingLeft(before)
+	s.NothingLeft(before)
 
-	panes := s.open(10)
+	panes := s.Open(10)
 	for _, p := range panes {
 		p.(pane.Terminal).Paste("i=0; while sleep 0.05; do i=$((i+1)); echo line $i of a shell that is open; done")
 		p.(pane.Terminal).Key(tea.KeyPressMsg{Code: tea.KeyEnter})
 	}
 	last := func(p pane.Pane) (n int) {
-		if all := regexp.MustCompile(`line (\d+) of`).FindAllStringSubmatch(s.screen(p), -1); len(all) > 0 {
+		if all := regexp.MustCompile(`line (\d+) of`).FindAllStringSubmatch(s.Screen(p), -1); len(all) > 0 {
 			n, _ = strconv.Atoi(all[len(all)-1][1])
 		}
 		return n
 	}
 	for end := time.Now().Add(*shellsOpen); time.Now().Before(end); run.Sleep(t.Context(), 100*time.Millisecond, nil) {
 		for _, p := range panes {
-			s.screen(p)
+			s.Screen(p)
 		}
 	}
-	t.Logf("ten shells use %+v", use(t))
+	t.Logf("ten shells use %+v", scenario.Use(t))
 	for i, p := range panes {
 		was := last(p)
-		s.until(fmt.Sprintf("shell %d no longer writes", i), func() bool { return last(p) > was })
+		s.Until(fmt.Sprintf("shell %d no longer writes", i), func() bool { return last(p) > was })
 		t.Logf("shell %d has written %d lines", i, last(p))
 	}
-	s.close(panes)
-	s.nothingLeft(before)
+	s.Close(panes)
+	s.NothingLeft(before)
 }

@@ -1,4 +1,4 @@
-package e2e
+package scenario
 
 import (
 	"context"
@@ -12,15 +12,15 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// steadyMembers returns the members once they agree on an index that has not moved for two seconds.
-func steadyMembers(t *testing.T, cli *clientv3.Client) []memberState {
+// SteadyMembers returns the members once they agree on an index that has not moved for two seconds.
+func SteadyMembers(t *testing.T, cli *clientv3.Client) []memberState {
 	t.Helper()
 	var last []memberState
 	var since time.Time
 	testcluster.Eventually(t, time.Minute, "the raft index stands still", func() error {
-		now := membersOf(t, cli)
+		now := MembersOf(t, cli)
 		for _, m := range now {
-			if m.index != now[0].index || m.term != now[0].term {
+			if m.Index != now[0].Index || m.Term != now[0].Term {
 				return fmt.Errorf("the members are apart: %+v", now)
 			}
 		}
@@ -37,12 +37,12 @@ func steadyMembers(t *testing.T, cli *clientv3.Client) []memberState {
 
 // memberState is the status of a member according to an independent client.
 type memberState struct {
-	id, index, term uint64
-	name, endpoint  string
-	leader          bool
+	ID, Index, Term uint64
+	Name, Endpoint  string
+	Leader          bool
 }
 
-func membersOf(t *testing.T, cli *clientv3.Client) []memberState {
+func MembersOf(t *testing.T, cli *clientv3.Client) []memberState {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
@@ -56,12 +56,12 @@ func membersOf(t *testing.T, cli *clientv3.Client) []memberState {
 		if err != nil {
 			t.Fatal(err)
 		}
-		out = append(out, memberState{id: m.ID, index: s.RaftIndex, term: s.RaftTerm, name: m.Name, endpoint: m.ClientURLs[0], leader: s.Leader == m.ID})
+		out = append(out, memberState{ID: m.ID, Index: s.RaftIndex, Term: s.RaftTerm, Name: m.Name, Endpoint: m.ClientURLs[0], Leader: s.Leader == m.ID})
 	}
 	return out
 }
 
-func testIdlePanes(t *testing.T, walk, random time.Duration) {
+func IdlePanes(t *testing.T, walk, random time.Duration) {
 	c := testcluster.Start(t, "--etcd-only")
 	cli := c.Etcd(t)
 	for _, k := range []string{"/config/a", "/config/b", "/config/a"} {
@@ -72,18 +72,18 @@ func testIdlePanes(t *testing.T, walk, random time.Duration) {
 	rec := testcluster.NewRecorder(t, c)
 	const attempts = 3
 	for attempt := 1; ; attempt++ { // an election, on a machine that is too busy, is an entry of its own
-		before := steadyMembers(t, cli)
+		before := SteadyMembers(t, cli)
 		mark, began := rec.Count(), time.Now()
 		rounds := walkIdlePanes(t, rec, c, walk)
 		newMasher(t, append(rec.Env(t, c), "FATHOM_BACKUP_DIR="+t.TempDir()), "--read-only", "-c", "members").run(random)
-		after := steadyMembers(t, cli)
-		refuseOthers(t, "the panes", rec.Since(mark))
+		after := SteadyMembers(t, cli)
+		RefuseOthers(t, "the panes", rec.Since(mark))
 		seen := map[string]int{}
 		for _, r := range rec.Since(mark) {
 			seen[r.Path]++
 		}
 		if slices.Equal(before, after) {
-			t.Logf("raft index %d, term %d, before and after %v on all panes, %d times; asked: %v", after[0].index, after[0].term,
+			t.Logf("raft index %d, term %d, before and after %v on all panes, %d times; asked: %v", after[0].Index, after[0].Term,
 				time.Since(began).Round(time.Second), rounds, seen)
 			for _, path := range []string{"/etcdserverpb.Maintenance/Status", "/etcdserverpb.KV/Range", "/etcdserverpb.Watch/Watch", "/etcdserverpb.Maintenance/HashKV",
 				"/etcdserverpb.Cluster/MemberList", "/etcdserverpb.Lease/LeaseLeases"} {
@@ -93,10 +93,10 @@ func testIdlePanes(t *testing.T, walk, random time.Duration) {
 			}
 			break
 		}
-		if before[0].term == after[0].term || attempt == attempts {
+		if before[0].Term == after[0].Term || attempt == attempts {
 			t.Fatalf("before %+v, after %+v", before, after)
 		}
-		t.Logf("the term went from %d to %d by an election: again", before[0].term, after[0].term)
+		t.Logf("the term went from %d to %d by an election: again", before[0].Term, after[0].Term)
 	}
 	if _, err := cli.AlarmList(t.Context()); err != nil {
 		t.Fatal(err)

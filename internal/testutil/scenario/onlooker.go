@@ -1,4 +1,4 @@
-package e2e
+package scenario
 
 import (
 	"bytes"
@@ -89,7 +89,7 @@ func newOnlooker(t *testing.T, c *testcluster.Cluster, set *canary.Set, press bo
 		t.Fatal(err)
 	}
 	cluster.SilenceKlog(log)
-	cl := openRecorded(t, rec, true, func(o *cluster.Options) {
+	cl := OpenRecorded(t, rec, true, func(o *cluster.Options) {
 		o.Log, o.Memory = log, cluster.NewMemory(filepath.Join(state, "clusters.jsonl"))
 	})
 	memory := remember.Open(filepath.Join(state, "remembered.jsonl"), remember.Context{Name: cl.Identity().Context}, true)
@@ -210,7 +210,7 @@ func (x *onlooker) settle() {
 	rs := x.rec.Since(x.asked)
 	x.asked += len(rs)
 	for _, r := range rs {
-		if !readsOnly(r) || r.Method == http.MethodPost && !r.Etcd() && !asksAboutItself(r) {
+		if !ReadsOnly(r) || r.Method == http.MethodPost && !r.Etcd() && !asksAboutItself(r) {
 			x.Errorf("%s: fathom sent %s\n%s", x.where, r, r.Body())
 		}
 	}

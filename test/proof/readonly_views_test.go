@@ -1,11 +1,12 @@
 //go:build proof
 
-package e2e
+package proof
 
 import (
 	"flag"
 	"testing"
 
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
@@ -14,8 +15,8 @@ var readOnlySandbox = flag.String("readonly.sandbox", "", "a running sandbox for
 // TestProofReadOnlyViews presses every key of every view in read-only mode.
 func TestProofReadOnlyViews(t *testing.T) {
 	if *readOnlySandbox != "" {
-		testReadOnlyViews(t, testcluster.At(t, *readOnlySandbox), true)
+		scenario.ReadOnlyViews(t, testcluster.At(t, *readOnlySandbox), true)
 		return
 	}
-	testReadOnlyViews(t, testcluster.Start(t, "--members", "1", "--nodes", "8"), true)
+	scenario.ReadOnlyViews(t, testcluster.Start(t, "--members", "1", "--nodes", "8"), true)
 }

@@ -1,4 +1,4 @@
-package e2e
+package scenario
 
 import (
 	"fmt"
@@ -12,8 +12,8 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// sweepCRD has a date column, as VolumeSnapshots, Velero's schedules and Tekton's runs have.
-const sweepCRD = `
+// SweepCRD has a date column, as VolumeSnapshots, Velero's schedules and Tekton's runs have.
+const SweepCRD = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: sweeps.example.com}
@@ -31,13 +31,13 @@ spec:
     - {name: Every, type: string, jsonPath: .spec.every}
 `
 
-const sweeps = `
+const Sweeps = `
 {apiVersion: example.com/v1, kind: Sweep, metadata: {name: nightly, namespace: default}, spec: {every: 24h}, status: {lastRun: "2026-01-02T03:04:05Z"}}
 `
 
-// compareTables compares `fathom print KIND -A -o wide` with `kubectl get KIND -A -o wide`: the same rows, and the same in every column that both have.
+// CompareTables compares `fathom print KIND -A -o wide` with `kubectl get KIND -A -o wide`: the same rows, and the same in every column that both have.
 // The cluster goes on meanwhile, so what differs is looked at again.
-func compareTables(t *testing.T, c *testcluster.Cluster, kinds ...string) {
+func CompareTables(t *testing.T, c *testcluster.Cluster, kinds ...string) {
 	t.Helper()
 	cells := 0
 	for _, kind := range kinds {

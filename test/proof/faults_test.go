@@ -1,6 +1,6 @@
 //go:build proof
 
-package e2e
+package proof
 
 import (
 	"crypto/ecdsa"
@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testnode"
 )
@@ -58,7 +59,7 @@ var causedFaults = []struct {
 func TestProofFaults(t *testing.T) {
 	c := testnode.Start(t, "--lean", "--members", "1", "--nodes", "4", "--seed", "none")
 	c.Kubectl(t, "cordon", "worker-c1") // it will be lost, and must take no pods with it
-	isHealthy(t, c)
+	scenario.IsHealthy(t, c)
 
 	c.Apply(t, faultsManifest)
 	c.Apply(t, expiredSecret(t))
@@ -68,10 +69,10 @@ func TestProofFaults(t *testing.T) {
 	c.Kubectl(t, "delete", "apiservice", "v1beta1.metrics.k8s.io")
 	c.Kubectl(t, "label", "node", "worker-c1", "sandbox.example.io/simulated-") // nobody renews its lease any more
 	testcluster.Eventually(t, 4*time.Minute, "all faults", func() error {
-		found := printFaults(t, c)
+		found := scenario.Faults(t, c)
 		var wrong []string
 		for _, want := range causedFaults {
-			i := slices.IndexFunc(found, func(f fault) bool {
+			i := slices.IndexFunc(found, func(f scenario.Fault) bool {
 				return f.Cause == want.cause && f.Namespace+"/"+f.Kind+"/"+f.Name == want.object &&
 					!slices.ContainsFunc(want.says, func(part string) bool { return !strings.Contains(f.Why, part) })
 			})
@@ -98,7 +99,7 @@ func TestProofFaults(t *testing.T) {
 	c.Kubectl(t, "label", "node", "worker-c1", "sandbox.example.io/simulated=true")
 	c.Kubectl(t, "delete", "namespace", "--wait=false", "probes", "admission", "quota", "storage", "scaling", "certs", "jobs", "crash", "memory", "image",
 		"readiness", "room", "mount", "task", "security")
-	testcluster.Eventually(t, 2*time.Minute, "no faults after all are mended", func() error { return noFaults(t, c) })
+	testcluster.Eventually(t, 2*time.Minute, "no faults after all are mended", func() error { return scenario.NoFaults(t, c) })
 }
 
 func expiredSecret(t *testing.T) string {

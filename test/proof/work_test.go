@@ -1,6 +1,6 @@
 //go:build proof
 
-package e2e
+package proof
 
 import (
 	"context"
