@@ -26,7 +26,7 @@ func ContainersView() views.View {
 		Name: "containers", Aliases: []string{"co", "container"}, Help: "the containers of a pod: containers POD", Title: "Containers",
 		Bare: true, // the pods of another namespace are what is shown there
 		On:   []string{"containers"}, Over: []keymap.Scope{keymap.Objects, keymap.Table}, Arg: containersArg, Open: newContainers,
-		Keys: topKeys(),
+		Keys: TopKeys(),
 		RowKeys: slices.Concat([]views.Key{
 			views.NewKey("containers.logs", "l", "logs", views.Show("logs")).Having().Hinted(),
 			views.NewKey("containers.logs-previous", "p", "logs of the previous run", views.Show("logs-previous")).Having().Hinted(),
@@ -67,8 +67,8 @@ func newContainers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if pod.Name == "" {
 		return nil, errors.New("showing containers: of which pod? Press Enter on one in :pods")
 	}
-	p := &containers{metered: metered{uses: newMeter(uses{
-		after: "lastExit", against: [2]string{"/R", "/L"}, of: func(ns string) watchers.UsageOf { return watchers.UsageOf{Namespace: ns, Pod: pod.Name} },
+	p := &containers{metered: metered{uses: NewMeter(Uses{
+		after: "lastExit", against: [2]string{"/R", "/L"}, Of: func(ns string) watchers.UsageOf { return watchers.UsageOf{Namespace: ns, Pod: pod.Name} },
 		row: func(r feed.Row) (string, string, allowance) {
 			c := r.(*watchers.ContainerRow)
 			return "", c.Name, allowance{c.Requests, c.Limits}
@@ -118,11 +118,11 @@ func containerColumns() []views.Column {
 	state := views.Column{Title: "STATE", Key: "state", Width: 17, Max: 26, Priority: 0,
 		Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			s, class := r.(C).StateAt(now)
-			return s, classStyle(class)
+			return s, ClassStyle(class)
 		},
 		Rank: func(r feed.Row, now time.Time) int {
 			_, class := r.(C).StateAt(now)
-			return slices.Index(classOrder[:], class)
+			return slices.Index(ClassOrder[:], class)
 		},
 	}.Rules()
 	restarts := views.Number("RESTARTS", "restarts", func(c C) int64 { return int64(c.Restarts) }).WithWidth(8)

@@ -59,7 +59,7 @@ func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p.mixed = newMixed(func() search { p.find.Continue(); return p.find }, func(h H) (watchers.Resource, feed.Row) { return h.Of, nil })
 	r.Filter = "" // it says what to look for, and filters nothing that was found
 	return p, p.list(env, r, views.List{
-		One: "object", Scope: joinWith(r.Object.GVR.Resource, "/", p.wanted),
+		One: "object", Scope: JoinWith(r.Object.GVR.Resource, "/", p.wanted),
 		// In the order in which they are found, so that no row moves while more arrive.
 		Order: func(a, b feed.Row) int {
 			return cmp.Or(cmp.Compare(a.(H).Place, b.(H).Place), cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetName(), b.GetName()))

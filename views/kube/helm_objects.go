@@ -172,7 +172,7 @@ func (c *helmChange) name(begin string, objects []chartObject) {
 		if o.Namespace == c.row.Namespace {
 			o.Namespace = ""
 		}
-		names = append(names, o.Kind+" "+joinWith(o.Namespace, "/", o.Name))
+		names = append(names, o.Kind+" "+JoinWith(o.Namespace, "/", o.Name))
 	}
 	if len(names) > 0 {
 		c.says = append(c.says, begin+strings.Join(names, ", ")+".")

@@ -33,7 +33,7 @@ type Kind struct {
 	Go      func(env *views.Env, typed string) tea.Cmd // see [views.View]
 	// With are other resources that its rows are made of, by Row, as in [watchers.Join]. Their namespace is the pane's.
 	With []watchers.Relation
-	Uses *uses // the CPU and memory that its objects use; nil: none
+	Uses *Uses // the CPU and memory that its objects use; nil: none
 	Row  func(r feed.Row, related [][]feed.Row) feed.Row
 }
 
@@ -53,7 +53,7 @@ func Columns(name string) []views.Column {
 			continue
 		}
 		if k.Uses != nil {
-			k.Columns = newMeter(*k.Uses).beside(k.Columns, nil)
+			k.Columns = NewMeter(*k.Uses).beside(k.Columns, nil)
 		}
 		return k.columns()
 	}
@@ -66,10 +66,10 @@ func ResourceViews() []views.View {
 	for _, k := range Typed() {
 		var keys []views.Key
 		if k.Uses != nil {
-			keys = topKeys()
+			keys = TopKeys()
 		}
 		if k.GVR == watchers.Pods() {
-			keys = append(keys, restartsKey(), addressKey())
+			keys = append(keys, RestartsKey(), addressKey())
 		}
 		if slices.Contains(actions.ForwardPorts(nil).Resources, k.GVR.Resource) {
 			k.Keys = append(slices.Clone(k.Keys), forwardKeys()...)
@@ -89,15 +89,15 @@ func ResourceViews() []views.View {
 	})
 }
 
-func classStyle(c watchers.PodClass) theme.Style {
+func ClassStyle(c watchers.PodClass) theme.Style {
 	return [...]theme.Style{
 		watchers.PodRunning: theme.Good, watchers.PodNotReady: theme.Warn, watchers.PodStarting: theme.Info, watchers.PodPending: theme.Pending,
 		watchers.PodFailing: theme.Bad, watchers.PodTerminating: theme.Gone, watchers.PodCompleted: theme.Dim, watchers.PodUnknown: theme.Warn,
 	}[c]
 }
 
-// classGlyph tells classes of pods apart without colour.
-func classGlyph(th *theme.Theme, c watchers.PodClass) rune {
+// ClassGlyph tells classes of pods apart without colour.
+func ClassGlyph(th *theme.Theme, c watchers.PodClass) rune {
 	g := th.Glyphs()
 	return [...]rune{
 		watchers.PodRunning: g.Cell, watchers.PodNotReady: g.Warn, watchers.PodStarting: g.Info, watchers.PodPending: g.Pending,
@@ -126,7 +126,7 @@ func podKind() Kind {
 				if class == watchers.PodRunning && now.Sub(p.LastRestart) < watchers.CrashLoop {
 					return p.StatusAt(now), theme.Warn
 				}
-				return p.StatusAt(now), classStyle(class)
+				return p.StatusAt(now), ClassStyle(class)
 			}
 			return "", theme.Default
 		},
@@ -134,7 +134,7 @@ func podKind() Kind {
 			if p, ok := r.(P); ok {
 				return classRank[p.ClassAt(now)]
 			}
-			return len(classOrder)
+			return len(ClassOrder)
 		},
 		Printed: views.Of(func(p P) string { return p.Status }),
 	}.Rules()
@@ -146,7 +146,7 @@ func podKind() Kind {
 	}}
 	return Kind{
 		Resource: watchers.ResourceOf(watchers.Pods()), Short: []string{"po", "pod"}, Keys: podKeys(),
-		Uses: &uses{after: "restarts", against: [2]string{"/R", "/L"}, of: podUsage, row: func(r feed.Row) (string, string, allowance) {
+		Uses: &Uses{after: "restarts", against: [2]string{"/R", "/L"}, Of: podUsage, row: func(r feed.Row) (string, string, allowance) {
 			var may allowance
 			if p, ok := r.(P); ok {
 				may = allowance{p.Requests, p.Limits}
@@ -234,7 +234,7 @@ func NodeKind() Kind {
 	pods.Text, pods.Compare = nil, func(a, b feed.Row) int { return cmp.Compare(a.(N).Pods, b.(N).Pods) }
 	return Kind{
 		Resource: watchers.ResourceOf(watchers.Nodes()), Short: []string{"no", "node"}, Keys: []views.Key{nodeShellKey(), views.CopyNameKey("Y")},
-		Uses: &uses{after: "conditions", against: [2]string{"", "/A"}, of: func(string) watchers.UsageOf { return watchers.UsageOf{Nodes: true} },
+		Uses: &Uses{after: "conditions", against: [2]string{"", "/A"}, Of: func(string) watchers.UsageOf { return watchers.UsageOf{Nodes: true} },
 			row: func(r feed.Row) (string, string, allowance) {
 				var may allowance
 				if n, ok := r.(N); ok {
@@ -319,7 +319,7 @@ func namespaceKind() Kind {
 	}
 	return Kind{
 		Resource: watchers.ResourceOf(watchers.Namespaces()), Short: []string{"ns", "namespace"}, Keys: logKeys(), Go: goToNamespace,
-		Uses: &uses{after: "phase", of: func(string) watchers.UsageOf { return watchers.UsageOf{} }, row: func(r feed.Row) (string, string, allowance) {
+		Uses: &Uses{after: "phase", Of: func(string) watchers.UsageOf { return watchers.UsageOf{} }, row: func(r feed.Row) (string, string, allowance) {
 			return r.GetName(), "", allowance{}
 		}},
 		Columns: []views.Column{
@@ -427,13 +427,13 @@ func serviceKind() Kind {
 	}
 }
 
-// classOrder is the order in which classes of pods are listed, worst first.
-var classOrder = [...]watchers.PodClass{watchers.PodFailing, watchers.PodUnknown, watchers.PodPending, watchers.PodNotReady,
+// ClassOrder is the order in which classes of pods are listed, worst first.
+var ClassOrder = [...]watchers.PodClass{watchers.PodFailing, watchers.PodUnknown, watchers.PodPending, watchers.PodNotReady,
 	watchers.PodRunning, watchers.PodStarting, watchers.PodTerminating, watchers.PodCompleted}
 
 // classRank contains the position of each class in classOrder.
-var classRank = func() (rank [len(classOrder)]int) {
-	for i, class := range classOrder {
+var classRank = func() (rank [len(ClassOrder)]int) {
+	for i, class := range ClassOrder {
 		rank[class] = i
 	}
 	return rank

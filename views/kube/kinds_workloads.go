@@ -59,7 +59,7 @@ func inNamespace(ns string) feed.Within {
 	return watchers.InNamespace(ns)
 }
 
-func workloadStyle(w *watchers.WorkloadRow) theme.Style {
+func WorkloadStyle(w *watchers.WorkloadRow) theme.Style {
 	switch {
 	case w.Crashing > 0:
 		return theme.Bad
@@ -73,8 +73,8 @@ func workloadStyle(w *watchers.WorkloadRow) theme.Style {
 	return theme.Info
 }
 
-// workloadWord returns the state as a word, because colour is not enough.
-func workloadWord(w *watchers.WorkloadRow) string {
+// WorkloadWord returns the state as a word, because colour is not enough.
+func WorkloadWord(w *watchers.WorkloadRow) string {
 	switch {
 	case w.Paused:
 		return "paused"
@@ -96,16 +96,16 @@ func workloadWord(w *watchers.WorkloadRow) string {
 	return "updating"
 }
 
-// podsOfWorkload opens the pods of a workload.
-func podsOfWorkload(w *watchers.WorkloadRow) (pane.Ref, bool) {
-	gvr := watchers.GVR("apps", "v1", workloadResources[w.Kind])
+// PodsOfWorkload opens the pods of a workload.
+func PodsOfWorkload(w *watchers.WorkloadRow) (pane.Ref, bool) {
+	gvr := watchers.GVR("apps", "v1", WorkloadResources[w.Kind])
 	ref, ok := podsOf(w.Namespace, strings.ToLower(w.Kind)+"/"+w.Name, w.Selector)
 	ref.Object = pane.Object{GVR: gvr, Kind: w.Kind, Namespace: w.Namespace, Name: w.Name, UID: w.UID}
 	return ref, ok
 }
 
-// workloadResources are the resources that keep pods running.
-var workloadResources = map[string]string{"Deployment": "deployments", "StatefulSet": "statefulsets", "DaemonSet": "daemonsets", "ReplicaSet": "replicasets"}
+// WorkloadResources are the resources that keep pods running.
+var WorkloadResources = map[string]string{"Deployment": "deployments", "StatefulSet": "statefulsets", "DaemonSet": "daemonsets", "ReplicaSet": "replicasets"}
 
 // troubledPods returns the pods that can explain why a workload is missing some: they are in trouble, or are only just starting.
 func troubledPods(kind string) watchers.Relation {
@@ -141,7 +141,7 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 	owner := ownerColumn(func(w W) watchers.ObjectName { return w.Owner })
 	owner.Wide = gvr != watchers.ReplicaSets() // the others rarely have an owner
 	of := watchers.ResourceOf(gvr)
-	sum := &uses{after: "state", of: podUsage, row: func(r feed.Row) (string, string, allowance) {
+	sum := &Uses{after: "state", Of: podUsage, row: func(r feed.Row) (string, string, allowance) {
 		return r.GetNamespace(), of.Kind + "/" + r.GetName(), allowance{}
 	}}
 	if gvr == watchers.ReplicaSets() { // the names of their pods tell only the deployment
@@ -153,7 +153,7 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 			views.Ratio("READY", "ready", func(w W) (int32, int32) { return w.Ready, w.Desired }),
 			views.Number("UP-TO-DATE", "updated", func(w W) int64 { return int64(w.Updated) }).WithPriority(4),
 			views.Number("AVAILABLE", "available", func(w W) int64 { return int64(w.Available) }).WithPriority(4),
-			views.Styled("STATE", "state", func(w W) (string, theme.Style) { return workloadWord(w), workloadStyle(w) }).WithWidth(15).WithPriority(0).Rules(),
+			views.Styled("STATE", "state", func(w W) (string, theme.Style) { return WorkloadWord(w), WorkloadStyle(w) }).WithWidth(15).WithPriority(0).Rules(),
 			views.Word("IMAGES", "images", func(w W) string { return string(w.Images) }).WithWidth(24).WithPriority(5).WithMax(60).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(W).Images.Split()...) }),
 			views.Word("PROBLEM", "problem", func(w W) string { return w.Problem }).WithPriority(3).Flex().WithMin(16).Long(),
@@ -162,7 +162,7 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 			owner,
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
-			return podsOfWorkload(r.(W))
+			return PodsOfWorkload(r.(W))
 		},
 	}
 }
@@ -284,10 +284,13 @@ func cronJobKind() Kind {
 	}
 }
 
-// joinWith joins a and b with sep, unless one of them is empty.
-func joinWith(a, sep, b string) string {
+// JoinWith joins a and b with sep, unless one of them is empty.
+func JoinWith(a, sep, b string) string {
 	if a == "" || b == "" {
 		return a + b
 	}
 	return a + sep + b
 }
+
+// JoinDotted joins two parts of a line with a dot, unless one of them is empty.
+func JoinDotted(a, b string) string { return JoinWith(a, " · ", b) }

@@ -55,7 +55,7 @@ func podsBelow(r feed.Row) (pane.Ref, bool) {
 	ns := r.GetNamespace()
 	switch r := r.(type) {
 	case *watchers.WorkloadRow:
-		return podsOfWorkload(r)
+		return PodsOfWorkload(r)
 	case *watchers.ServiceRow:
 		return podsOf(ns, "service/"+r.Name, r.Selector)
 	case *watchers.JobRow:

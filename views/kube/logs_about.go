@@ -74,7 +74,7 @@ func (p *logs) about() (text string, style theme.Style) {
 	case feed.Unsupported:
 		text, style = "not available", theme.Warn
 	}
-	switch text = joinWith(text, ": ", st.Why); {
+	switch text = JoinWith(text, ": ", st.Why); {
 	case p.unfollowed():
 		text = strings.TrimSuffix(p.whyUnfollowed(), ".")
 	case !p.ended():
@@ -85,33 +85,33 @@ func (p *logs) about() (text string, style theme.Style) {
 	}
 	switch _, below, _ := p.view.Position(); {
 	case below > 0:
-		text = join(text, fmt.Sprintf("%s below; s follows", figure.Plural(below, "line")))
+		text = JoinDotted(text, fmt.Sprintf("%s below; s follows", figure.Plural(below, "line")))
 	case !p.view.Following():
-		text = join(text, "paused; s follows")
+		text = JoinDotted(text, "paused; s follows")
 	case st.Phase == feed.Live:
 		text = cmp.Or(text, "following")
 	}
-	text = join(join(text, p.began()), p.saidAround())
+	text = JoinDotted(JoinDotted(text, p.began()), p.saidAround())
 	if p.unfinished > 0 {
-		text = join(text, fmt.Sprintf("%s of a line have come, but not yet its end", figure.Bytes(p.unfinished)))
+		text = JoinDotted(text, fmt.Sprintf("%s of a line have come, but not yet its end", figure.Bytes(p.unfinished)))
 	}
 	if !p.single() {
 		if p.pods > 0 {
-			text = join(text, figure.Plural(p.pods, "pod"))
+			text = JoinDotted(text, figure.Plural(p.pods, "pod"))
 		}
 		if p.waiting > 0 {
 			text += fmt.Sprintf(", %s more have to wait until one of these ends", figure.Count(p.waiting))
 		}
 	} else if n := len(p.containers); p.waiting > 0 {
-		text = join(text, fmt.Sprintf("%s of %s containers followed", figure.Count(n-p.waiting), figure.Count(n)))
+		text = JoinDotted(text, fmt.Sprintf("%s of %s containers followed", figure.Count(n-p.waiting), figure.Count(n)))
 	} else if n > 1 && len(p.opts.Containers) != 1 {
-		text = join(text, figure.Plural(n, "container"))
+		text = JoinDotted(text, figure.Plural(n, "container"))
 	}
 	if n := p.view.Missed(); n > 0 {
-		text = join(text, figure.Plural(int(n), "line")+" came too fast for the filter")
+		text = JoinDotted(text, figure.Plural(int(n), "line")+" came too fast for the filter")
 	}
 	if d := p.dropped + p.ring.Dropped() - p.before; d > 0 {
-		text = join(text, fmt.Sprintf("%d older dropped", d))
+		text = JoinDotted(text, fmt.Sprintf("%d older dropped", d))
 	}
 	return text, style
 }

@@ -26,7 +26,7 @@ type parent struct {
 func parentOf(o pane.Object) *parent {
 	switch k := kindOf(o.GVR); {
 	case o.Name == "":
-	case workloadResources[k.Kind] != "":
+	case WorkloadResources[k.Kind] != "":
 		return &parent{says: workloadSays, begin: func(h *watchers.Hub) *feed.Feed {
 			return k.open(h, watchers.Key{GVR: k.GVR, Namespace: o.Namespace}, feed.Query{Match: func(r feed.Row) bool { return r.GetName() == o.Name }})
 		}}
@@ -43,7 +43,7 @@ func workloadSays(rows []feed.Row) (string, theme.Style) {
 	if !ok {
 		return "", theme.Default
 	}
-	return joinWith(fmt.Sprintf("%s · %d of %d ready", workloadWord(r), r.Ready, r.Desired), " · ", r.Problem), workloadStyle(r)
+	return JoinWith(fmt.Sprintf("%s · %d of %d ready", WorkloadWord(r), r.Ready, r.Desired), " · ", r.Problem), WorkloadStyle(r)
 }
 
 func (p *parent) open(h *watchers.Hub) {

@@ -304,7 +304,7 @@ func (p *placement) drawPods(a draw.Area, x, y, w, h int, pods []*watchers.PodRo
 			if i > 0 && !sameWorkload(pods[i-1], pod) {
 				x++
 			}
-			a.Glyph(x, y, classStyle(pod.Class), classGlyph(th, pod.Class))
+			a.Glyph(x, y, ClassStyle(pod.Class), ClassGlyph(th, pod.Class))
 			x++
 		}
 		return
@@ -314,7 +314,7 @@ func (p *placement) drawPods(a draw.Area, x, y, w, h int, pods []*watchers.PodRo
 		if i > 0 && !sameWorkload(pods[i-1], pods[i]) {
 			odd ^= theme.Under
 		}
-		return classGlyph(th, pods[i].Class), classStyle(pods[i].Class) | odd
+		return ClassGlyph(th, pods[i].Class), ClassStyle(pods[i].Class) | odd
 	})
 }
 
@@ -338,7 +338,7 @@ func (p *placement) drawPending(a draw.Area, focused bool) {
 	names = min(names, a.W()*2/5)
 	for i, pod := range shown {
 		c := a.Sub(draw.Rect{Y: 1 + i, W: a.W(), H: 1})
-		c.Glyph(1, 0, classStyle(pod.Class), classGlyph(th, pod.Class))
+		c.Glyph(1, 0, ClassStyle(pod.Class), ClassGlyph(th, pod.Class))
 		c.TextAligned(cardGutter, 0, 6, draw.Right, theme.Dim, safe.String(figure.Age(now.Sub(pod.Created))))
 		c.TextAligned(cardGutter+7, 0, names, draw.Left, theme.Strong, safe.Bounded(pod.Namespace+"/"+pod.Name, 60))
 		reason := pendingReason(pod)
@@ -362,12 +362,12 @@ func (p *placement) drawPending(a draw.Area, focused bool) {
 // drawLegend explains the cells, with the number of pods of each kind.
 func (p *placement) drawLegend(a draw.Area) {
 	x := 1
-	for _, c := range classOrder {
+	for _, c := range ClassOrder {
 		n := p.pic.classes[c]
 		if n == 0 {
 			continue
 		}
-		a.Glyph(x, 0, classStyle(c), classGlyph(p.env.Theme, c))
+		a.Glyph(x, 0, ClassStyle(c), ClassGlyph(p.env.Theme, c))
 		x = a.Text(x+2, 0, theme.Dim, safe.Sprintf("%s %s", figure.Count(n), c)) + 2
 	}
 	how := safe.Lit("a gap or underline: another workload")
@@ -391,7 +391,7 @@ func (p *placement) drawDetail(a draw.Area) {
 	for y := range a.H() {
 		line := ""
 		for len(words) > 0 {
-			next := joinWith(line, " ", words[0])
+			next := JoinWith(line, " ", words[0])
 			if line != "" && y < a.H()-1 && safe.String(next).Width() > a.W()-2 {
 				break
 			}

@@ -418,5 +418,5 @@ func (p *preview) logTitle(now time.Time) string {
 	if !l.crashed.IsZero() {
 		s += ", which crashed " + figure.Age(now.Sub(l.crashed)) + " ago"
 	}
-	return joinWith(s, " in ", l.of)
+	return JoinWith(s, " in ", l.of)
 }

@@ -309,9 +309,9 @@ func (s *subject) pods(of watchers.Selection, log bool) (pods []*watchers.PodRow
 	if len(pods) > 0 {
 		text = ""
 	}
-	for _, class := range classOrder {
+	for _, class := range ClassOrder {
 		if n := count[class]; n > 0 {
-			text = joinWith(text, ", ", figure.Count(n)+" "+class.String())
+			text = JoinWith(text, ", ", figure.Count(n)+" "+class.String())
 		}
 	}
 	if more > 0 {
@@ -328,9 +328,9 @@ func (s *subject) pods(of watchers.Selection, log bool) (pods []*watchers.PodRow
 		text := p.Name + " " + p.StatusAt(s.now)
 		if says := podSays(p); says != why { // the same is said once
 			why = says
-			text = joinWith(text, ": ", says)
+			text = JoinWith(text, ": ", says)
 		}
-		s.facts = append(s.facts, fact{text: text, style: classStyle(class)})
+		s.facts = append(s.facts, fact{text: text, style: ClassStyle(class)})
 		if told++; told == 1 && log && (class == watchers.PodFailing || class == watchers.PodNotReady) {
 			s.logOf(p)
 		}

@@ -118,7 +118,7 @@ func aboutPod(s *subject) {
 	if name := s.of.Container; name != "" && name != s.log.container {
 		s.log = logOf{namespace: o.Namespace, pod: o.Name, container: name}
 	}
-	s.fact("Node", joinWith(p.Node, ", ", p.IP))
+	s.fact("Node", JoinWith(p.Node, ", ", p.IP))
 	if p.Workload.Kind != "" {
 		s.fact("Owner", p.Workload.Kind+" "+p.Workload.Name)
 	}
@@ -136,7 +136,7 @@ func amounts(a watchers.Amount) string {
 	if a.Memory > 0 {
 		memory = figure.Bytes(a.Memory) + " memory"
 	}
-	return joinWith(cpu, ", ", memory)
+	return JoinWith(cpu, ", ", memory)
 }
 
 // images shows the images of containers, with the containers' names if there are several.
@@ -145,7 +145,7 @@ func (s *subject) images(of []corev1.Container) {
 	for _, c := range of {
 		text := c.Image
 		if len(of) > 1 {
-			text = joinWith(c.Name, ": ", text)
+			text = JoinWith(c.Name, ": ", text)
 		}
 		s.fact(name, text)
 		name = ""
@@ -178,9 +178,9 @@ func aboutNode(s *subject) {
 			name = ""
 		}
 	}
-	s.fact("Machine", joinWith(joinWith(n.InstanceType, ", ", n.Zone), ", ", n.InternalIP))
-	s.fact("Kubelet", joinWith(n.Version, ", ", o.Status.NodeInfo.ContainerRuntimeVersion))
-	s.fact("System", joinWith(n.OSImage, ", ", n.Kernel))
+	s.fact("Machine", JoinWith(JoinWith(n.InstanceType, ", ", n.Zone), ", ", n.InternalIP))
+	s.fact("Kubelet", JoinWith(n.Version, ", ", o.Status.NodeInfo.ContainerRuntimeVersion))
+	s.fact("System", JoinWith(n.OSImage, ", ", n.Kernel))
 }
 
 func aboutNamespace(s *subject) {
@@ -249,7 +249,7 @@ func aboutService(s *subject) {
 	}
 	found := endpointsIn(rows)
 	ready, not := found.ready, found.not
-	where := func(e watchers.Endpoint) string { return joinWith(cmp.Or(e.Pod, e.Address), " on ", e.Node) }
+	where := func(e watchers.Endpoint) string { return JoinWith(cmp.Or(e.Pod, e.Address), " on ", e.Node) }
 	switch all := len(ready) + len(not); {
 	case err != nil:
 	case all == 0 && r.Selector == "":

@@ -114,7 +114,7 @@ func aboutCronJob(s *subject) {
 		if !j.Finished.IsZero() {
 			text += ", took " + figure.Age(j.Finished.Sub(j.Started))
 		}
-		s.facts = append(s.facts, fact{name: name, text: joinWith(text, ": ", j.Problem), style: style})
+		s.facts = append(s.facts, fact{name: name, text: JoinWith(text, ": ", j.Problem), style: style})
 		name = ""
 	}
 	if more > 0 {

@@ -35,7 +35,7 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 	}
 	p := &Resource{kind: k}
 	if k.Uses != nil {
-		p.uses = newMeter(*k.Uses)
+		p.uses = NewMeter(*k.Uses)
 		k.Columns = p.uses.beside(k.Columns, env.Theme)
 	}
 	key := watchers.Key{GVR: k.GVR}

@@ -17,10 +17,10 @@ import (
 	"fathom/watchers/feed"
 )
 
-// uses says which usage a kind's list shows beside its rows.
-type uses struct {
+// Uses says which usage a kind's list shows beside its rows.
+type Uses struct {
 	after string // key of the column behind which it stands
-	of    func(namespace string) watchers.UsageOf
+	Of    func(namespace string) watchers.UsageOf
 	// row returns the name under which the usage of a row is known, and what it may be compared with. Amounts of 0 are none.
 	row func(r feed.Row) (namespace, name string, may allowance)
 	// against names what is requested and what may be used, in the titles of the columns: "/R" and "/L". Empty: there is no such amount.
@@ -30,48 +30,48 @@ type uses struct {
 // allowance is how much something requests, and how much it may use at most.
 type allowance struct{ request, limit watchers.Amount }
 
-// meter is the usage that a list shows. It is read only while the list is on screen.
-type meter struct {
-	uses
-	now    *watchers.Usages // never nil
+// Meter is the usage that a list shows. It is read only while the list is on screen.
+type Meter struct {
+	Uses
+	Now    *watchers.Usages // never nil
 	latest func() *watchers.Usages
 	done   func()
 	opened time.Time
 }
 
-func newMeter(u uses) *meter { return &meter{uses: u, now: &watchers.Usages{}} }
+func NewMeter(u Uses) *Meter { return &Meter{Uses: u, Now: &watchers.Usages{}} }
 
-func (m *meter) open(h *watchers.Hub, namespace string) {
+func (m *Meter) Open(h *watchers.Hub, namespace string) {
 	if m == nil || m.latest != nil || h == nil {
 		return
 	}
-	m.latest, m.done = h.Usage(m.of(namespace))
+	m.latest, m.done = h.Usage(m.Of(namespace))
 	m.opened = time.Now()
 }
 
-func (m *meter) close() {
+func (m *Meter) Close() {
 	if m != nil && m.latest != nil {
 		m.done()
 		m.latest = nil
 	}
 }
 
-// sync takes over what was measured, and reports whether there is anything new, and whether that shows or hides the columns.
-func (m *meter) sync() (changed, columns bool) {
+// Sync takes over what was measured, and reports whether there is anything new, and whether that shows or hides the columns.
+func (m *Meter) Sync() (changed, columns bool) {
 	if m == nil || m.latest == nil {
 		return false, false
 	}
 	now, hidden := m.latest(), m.hidden()
-	if now.Gen == 0 || now == m.now { // what was seen before stays until there is something new
+	if now.Gen == 0 || now == m.Now { // what was seen before stays until there is something new
 		return false, false
 	}
-	m.now = now
+	m.Now = now
 	return true, hidden != m.hidden()
 }
 
 // hidden reports whether there is no usage to show.
-func (m *meter) hidden() bool {
-	s := m.now.State
+func (m *Meter) hidden() bool {
+	s := m.Now.State
 	return s.Phase == feed.Denied || s.Phase == feed.Unsupported || s.Phase == feed.Stale && s.Since.IsZero()
 }
 
@@ -79,24 +79,24 @@ func (m *meter) hidden() bool {
 const patience = 3 * time.Second
 
 // settled reports whether the first answer has come, or takes too long to wait for it. If it is needed, nothing does.
-func (m *meter) settled(needed bool) bool {
-	return m == nil || m.now.Gen > 0 || !needed && time.Since(m.opened) > patience
+func (m *Meter) settled(needed bool) bool {
+	return m == nil || m.Now.Gen > 0 || !needed && time.Since(m.opened) > patience
 }
 
 // note says once, beside the state of the rows, why there is no usage, or that it is old.
-func (m *meter) note(st feed.State) feed.State {
+func (m *Meter) note(st feed.State) feed.State {
 	if m == nil || st.Phase != feed.Live || st.Why != "" {
 		return st
 	}
-	switch m.now.State.Phase {
+	switch m.Now.State.Phase {
 	case feed.Unsupported:
 		st.Why = "no metrics API"
 	case feed.Denied:
 		st.Why = "you may not read usage"
 	case feed.Stale:
-		st.Why = "no usage: " + m.now.State.Why
-		if since := m.now.State.Since; !since.IsZero() {
-			st.Why = "usage from " + since.Local().Format("15:04:05") + ": " + m.now.State.Why
+		st.Why = "no usage: " + m.Now.State.Why
+		if since := m.Now.State.Since; !since.IsZero() {
+			st.Why = "usage from " + since.Local().Format("15:04:05") + ": " + m.Now.State.Why
 		}
 	}
 	return st
@@ -117,8 +117,8 @@ var resources = []struct {
 }
 
 // columns are those of the usage.
-func (m *meter) columns(th *theme.Theme) []views.Column {
-	latest := func() *watchers.Usages { return m.now }
+func (m *Meter) columns(th *theme.Theme) []views.Column {
+	latest := func() *watchers.Usages { return m.Now }
 	percent := func(b []byte, n int64) []byte { return append(strconv.AppendInt(b, n, 10), '%') }
 	part := 5 // priority of the percentages: where nothing is requested, as of nodes, they say the most
 	if m.against[0] == "" {
@@ -146,7 +146,7 @@ func (m *meter) columns(th *theme.Theme) []views.Column {
 	trend := views.Column{Title: "CPU TREND", Key: "cpuTrend", Width: watchers.TrendLength + 1, Priority: 8, Unsearched: true, Hidden: m.hidden,
 		Cell: func(r feed.Row, _ time.Time) (string, theme.Style) {
 			ns, name, _ := m.row(r)
-			u, ok := m.now.Of(ns, name)
+			u, ok := m.Now.Of(ns, name)
 			if !ok {
 				return "", theme.Dim
 			}
@@ -164,7 +164,7 @@ type shown struct {
 }
 
 // column shows a number of each row's usage. Where there is none but others have one, it is a dash.
-func (m *meter) column(title, key string, usages func() *watchers.Usages, s shown) views.Column {
+func (m *Meter) column(title, key string, usages func() *watchers.Usages, s shown) views.Column {
 	value := func(r feed.Row, get reading) (int64, bool) {
 		ns, name, may := m.row(r)
 		u, ok := usages().Of(ns, name)
@@ -235,7 +235,7 @@ func overRequest(percent int64) theme.Style {
 }
 
 // beside puts the columns of the usage among the others.
-func (m *meter) beside(cols []views.Column, th *theme.Theme) []views.Column {
+func (m *Meter) beside(cols []views.Column, th *theme.Theme) []views.Column {
 	at := 1 + slices.IndexFunc(cols, func(c views.Column) bool { return c.Key == m.after })
 	if at == 0 {
 		at = len(cols)
@@ -246,24 +246,24 @@ func (m *meter) beside(cols []views.Column, th *theme.Theme) []views.Column {
 // metered is a list with the usage of its rows.
 type metered struct {
 	*views.ListPane
-	uses *meter // nil: they have none
+	uses *Meter // nil: they have none
 }
 
 // Open implements Pane.
 func (p *metered) Open() {
 	p.ListPane.Open()
-	p.uses.open(p.Env.Hub, cmp.Or(p.Opened.Object.Namespace, p.Opened.Namespace))
+	p.uses.Open(p.Env.Hub, cmp.Or(p.Opened.Object.Namespace, p.Opened.Namespace))
 }
 
 // Close implements Pane.
 func (p *metered) Close() {
 	p.ListPane.Close()
-	p.uses.close()
+	p.uses.Close()
 }
 
 // Sync implements Pane.
 func (p *metered) Sync() bool {
-	measured, columns := p.uses.sync()
+	measured, columns := p.uses.Sync()
 	if columns {
 		p.Arrange()
 	}
@@ -274,7 +274,7 @@ func (p *metered) Sync() bool {
 func (p *metered) Trim() {
 	p.ListPane.Trim()
 	if p.uses != nil && p.uses.latest == nil {
-		p.uses.now = &watchers.Usages{State: p.uses.now.State}
+		p.uses.Now = &watchers.Usages{State: p.uses.Now.State}
 	}
 }
 
@@ -290,14 +290,14 @@ func (p *metered) Print(wide bool) (views.Printed, bool, error) {
 // top puts the rows first that use most.
 func (p *metered) top(column string) tea.Cmd {
 	if p.uses.hidden() {
-		return views.Toast("there is no usage to sort by: "+p.uses.now.State.Why, true)
+		return views.Toast("there is no usage to sort by: "+p.uses.Now.State.Why, true)
 	}
 	p.SortBy(column, true)
 	return nil
 }
 
-// restartsKey puts the pods first that were restarted most.
-func restartsKey() views.Key {
+// RestartsKey puts the pods first that were restarted most.
+func RestartsKey() views.Key {
 	return views.NewKey("pods.top-restarts", "T", "most restarts first", func(p interface{ mostRestarts() tea.Cmd }) tea.Cmd { return p.mostRestarts() })
 }
 
@@ -314,8 +314,8 @@ func (p *metered) mostRestarts() tea.Cmd {
 	return nil
 }
 
-// topKeys are the keys of lists with usage.
-func topKeys() []views.Key {
+// TopKeys are the keys of lists with usage.
+func TopKeys() []views.Key {
 	top := func(column string) func(interface{ top(string) tea.Cmd }) tea.Cmd {
 		return func(p interface{ top(string) tea.Cmd }) tea.Cmd { return p.top(column) }
 	}

@@ -93,7 +93,7 @@ func TestPodsByUsage(t *testing.T) {
 	p.Open()
 	defer p.Close()
 	synced(t, p, 4)
-	until(t, "usage", func() bool { p.Sync(); return p.uses.now.Gen > 0 })
+	until(t, "usage", func() bool { p.Sync(); return p.uses.Now.Gen > 0 })
 	frame := frameOf(p, 200, 20)
 	for _, want := range []string{"190m 190% 95%", "100Mi 156% 78%"} {
 		if !strings.Contains(frame, want) {
@@ -118,10 +118,10 @@ func TestRowsStandStillWhileRead(t *testing.T) {
 	p.Open()
 	defer p.Close()
 	synced(t, p, 4)
-	until(t, "usage", func() bool { p.Sync(); return p.uses.now.Gen > 0 })
+	until(t, "usage", func() bool { p.Sync(); return p.uses.Now.Gen > 0 })
 	p.top("cpuUsedMilli")
 	until(t, "sorted", func() bool { p.Sync(); return names(p.ListPane) == "busy large calm new" })
-	later := *p.uses.now
+	later := *p.uses.Now
 	later.Gen++ // measured again
 	p.Do(keymap.Down)
 	p.uses.latest = func() *watchers.Usages { return &later }
@@ -144,7 +144,7 @@ func TestPodsOpenByUsage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.uses.latest, p.uses.done = func() *watchers.Usages { return p.uses.now }, func() {} // nothing is known yet
+	p.uses.latest, p.uses.done = func() *watchers.Usages { return p.uses.Now }, func() {} // nothing is known yet
 	p.Open()
 	defer p.Close()
 	synced(t, p, 4)
@@ -152,7 +152,7 @@ func TestPodsOpenByUsage(t *testing.T) {
 		t.Errorf("without usage, it begins on %s", at)
 	}
 	p.uses.latest = nil
-	p.uses.open(env.Hub, "shop")
+	p.uses.Open(env.Hub, "shop")
 	until(t, "the order", func() bool { p.Sync(); return names(p.ListPane) == "large busy calm new" })
 	if at := p.Row().GetName(); at != "large" {
 		t.Errorf("it begins on %s", at)
@@ -166,7 +166,7 @@ func TestPodsWithoutMetrics(t *testing.T) {
 	p.Open()
 	defer p.Close()
 	synced(t, p, 3)
-	until(t, "usage", func() bool { p.Sync(); return p.uses.now.Gen > 0 })
+	until(t, "usage", func() bool { p.Sync(); return p.uses.Now.Gen > 0 })
 	if st := p.State(); st.Why != "no metrics API" {
 		t.Errorf("state %+v", st)
 	}
@@ -197,7 +197,7 @@ func TestFromPodToContainerToLog(t *testing.T) {
 	c := at.(*containers)
 	c.Open()
 	defer c.Close()
-	until(t, "three containers", func() bool { c.Sync(); return c.Shown.Len() == 3 && c.uses.now.Gen > 0 })
+	until(t, "three containers", func() bool { c.Sync(); return c.Shown.Len() == 3 && c.uses.Now.Gen > 0 })
 	if got := names(c.ListPane); got != "app proxy migrate" {
 		t.Errorf("the containers are %s", got)
 	}

@@ -10,12 +10,13 @@ import (
 	"fathom/views"
 	etcdviews "fathom/views/etcd"
 	"fathom/views/kube"
+	"fathom/views/kube/overview"
 )
 
 // Views returns all views, in the order in which they are listed.
 func Views() []views.View {
 	return slices.Concat(
-		[]views.View{kube.OverviewView(), kube.AppsView(), kube.FaultsView(), kube.GarbageView()},
+		[]views.View{overview.View(), kube.AppsView(), kube.FaultsView(), kube.GarbageView()},
 		kube.ResourceViews(),
 		[]views.View{
 			kube.PlacementView(), kube.FindView(), kube.XrayView(), kube.ContextsView(), kube.ForwardsView(),

@@ -1,4 +1,5 @@
-package kube
+// Package overview shows on one screen how a cluster and its etcd are doing, the worst first. Each line leads to a list.
+package overview
 
 import (
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -23,7 +25,7 @@ type overview struct {
 
 	pic   *watchers.Derived[watchers.Overview]
 	plane *watchers.ControlPlane
-	uses  *meter
+	uses  *kube.Meter
 
 	lay      overviewLayout
 	w, h     int // of the last frame
@@ -33,10 +35,10 @@ type overview struct {
 	open     map[string]bool // sections that show their whole list
 }
 
-func OverviewView() views.View {
+func View() views.View {
 	return views.View{
 		Name: "overview", Aliases: []string{"ov", "pulse", "pulses", "pu"}, Help: "the condition of the cluster",
-		Keys: append([]views.Key{views.NewKey("overview.next-problem", "n", "next problem", (*overview).nextProblem).Hinted(), restartsKey()}, topKeys()...),
+		Keys: append([]views.Key{views.NewKey("overview.next-problem", "n", "next problem", (*overview).nextProblem).Hinted(), kube.RestartsKey()}, kube.TopKeys()...),
 		Over: []keymap.Scope{keymap.Table}, Open: newOverview,
 	}
 }
@@ -46,10 +48,10 @@ func newOverview(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &overview{env: env, ref: r, open: map[string]bool{}, w: 80, h: 24}
 	p.data.namespace = r.Namespace
 	p.data.api = env.Hub != nil
-	p.uses = newMeter(uses{of: func(ns string) watchers.UsageOf {
+	p.uses = kube.NewMeter(kube.Uses{Of: func(ns string) watchers.UsageOf {
 		return watchers.UsageOf{Nodes: ns == pane.AllNamespaces, Namespace: ns}
 	}})
-	p.data.usage = p.uses.now
+	p.data.usage = p.uses.Now
 	if p.data.noEtcd = env.UnwatchedEtcd(); p.data.noEtcd == "" {
 		p.data.etcd = env.Etcd.Snapshot()
 	}
@@ -62,7 +64,7 @@ func (p *overview) Open() {
 	}
 	p.pic = watchers.OpenOverview(p.env.Hub, p.ref.Namespace)
 	p.plane = watchers.OpenControlPlane(p.env.Hub)
-	p.uses.open(p.env.Hub, p.ref.Namespace)
+	p.uses.Open(p.env.Hub, p.ref.Namespace)
 }
 
 // Close implements Pane. The data stays until the pane is opened again.
@@ -71,7 +73,7 @@ func (p *overview) Close() {
 		p.pic.Close()
 		p.plane.Close()
 		p.pic, p.plane = nil, nil
-		p.uses.close()
+		p.uses.Close()
 	}
 }
 
@@ -84,8 +86,8 @@ func (p *overview) Sync() bool {
 		if s := p.plane.Snapshot(); s != p.data.plane && (s.Gen > 0 || p.data.plane == nil) {
 			p.data.plane, changed = s, true
 		}
-		if fresh, _ := p.uses.sync(); fresh {
-			p.data.usage, changed = p.uses.now, true
+		if fresh, _ := p.uses.Sync(); fresh {
+			p.data.usage, changed = p.uses.Now, true
 		}
 		p.data.health = p.env.Hub.Health()
 	}
@@ -168,7 +170,7 @@ func (p *overview) Draw(a draw.Area, focused bool) {
 	p.layout()
 	overviewPainter{th: p.env.Theme, focused: focused, cursor: p.cursor}.draw(a.Sub(draw.Rect{W: p.w, H: p.h}), &p.lay)
 	if l := p.line(); l != nil && whole > 0 {
-		views.DrawWhole(a.Sub(draw.Rect{Y: p.h, W: p.w, H: whole}), p.env.Theme, views.Whole{Title: l.name, Text: joinWith(l.status, ": ", l.detail)})
+		views.DrawWhole(a.Sub(draw.Rect{Y: p.h, W: p.w, H: whole}), p.env.Theme, views.Whole{Title: l.name, Text: kube.JoinWith(l.status, ": ", l.detail)})
 	}
 }
 

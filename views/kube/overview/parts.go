@@ -1,4 +1,4 @@
-package kube
+package overview
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 	"fathom/ui/chart"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -189,7 +190,7 @@ func (d *overviewData) nodesSection(now time.Time) overviewSection {
 		l.level = worst(l.level, level)
 		s.list = append(s.list, overviewLine{id: "nodes/" + word, level: level, name: word, status: figure.Count(n) + " of " + figure.Count(c.Total),
 			kind: "Node", value: n64(int64(n)), total: l.total, ref: &ref})
-		l.detail = join(l.detail, fmt.Sprintf("%d %s", n, word))
+		l.detail = kube.JoinDotted(l.detail, fmt.Sprintf("%d %s", n, word))
 	}
 	add(down, theme.Bad, "not ready", pane.Ref{View: "nodes", Filter: "NotReady"})
 	add(c.Pressure, theme.Warn, "under pressure", pane.Ref{View: "nodes", Where: &pane.Where{Label: "under pressure", Match: func(r feed.Row) bool {
@@ -213,8 +214,6 @@ func (d *overviewData) nodesSection(now time.Time) overviewSection {
 	return s
 }
 
-func join(a, b string) string { return joinWith(a, " · ", b) }
-
 func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSection {
 	s, l, ok := d.section("Pods", now, pane.Ref{View: "pods", Namespace: d.namespace}, watchers.Key{GVR: watchers.Pods(), Namespace: d.namespace})
 	if s.swap = true; !ok {
@@ -222,13 +221,13 @@ func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSecti
 	}
 	c := &d.pic.Value.Pods
 	l.status, l.value = figure.Count(c.Total), n64(int64(c.Total))
-	for _, class := range classOrder {
+	for _, class := range kube.ClassOrder {
 		n := c.ByClass[class]
 		if n == 0 {
 			continue
 		}
-		l.stack = append(l.stack, chart.Part{Value: float64(n), Label: safe.Sprintf("%s %s", figure.Count(n), class), Style: classStyle(class), Glyph: classGlyph(th, class)})
-		l.detail = join(l.detail, figure.Count(n)+" "+class.String())
+		l.stack = append(l.stack, chart.Part{Value: float64(n), Label: safe.Sprintf("%s %s", figure.Count(n), class), Style: kube.ClassStyle(class), Glyph: kube.ClassGlyph(th, class)})
+		l.detail = kube.JoinDotted(l.detail, figure.Count(n)+" "+class.String())
 		level := theme.Good
 		switch class {
 		case watchers.PodFailing, watchers.PodUnknown:
@@ -238,7 +237,7 @@ func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSecti
 		}
 		l.level = worst(l.level, level) // the worst are first
 		if level == l.level && level != theme.Good {
-			s.issue = joinWith(s.issue, ", ", fmt.Sprintf("%s %s", figure.Plural(n, "pod"), class))
+			s.issue = kube.JoinWith(s.issue, ", ", fmt.Sprintf("%s %s", figure.Plural(n, "pod"), class))
 		}
 	}
 	for _, pr := range c.Problems {
@@ -261,7 +260,7 @@ func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSecti
 				return ok && p.Class == watchers.PodNotReady
 			}}
 		}
-		s.list = append(s.list, overviewLine{id: "problem/" + pr.Status, level: classStyle(pr.Class), lead: fmt.Sprint(pr.Count), name: name,
+		s.list = append(s.list, overviewLine{id: "problem/" + pr.Status, level: kube.ClassStyle(pr.Class), lead: fmt.Sprint(pr.Count), name: name,
 			status: pr.Status, detail: cmp.Or(pr.First.Unscheduled, pr.First.Message), value: n64(int64(pr.Count)), kind: "Pod", ref: &ref})
 	}
 	s.worstFirst()
@@ -280,14 +279,14 @@ func (d *overviewData) workloadsSection(now time.Time) overviewSection {
 	l.value, l.total = n64(int64(o.Workloads-o.ShortTotal)), n64(int64(o.Workloads))
 	l.status = figure.Count(o.Workloads-o.ShortTotal) + "/" + figure.Count(o.Workloads) + " fully running"
 	for _, w := range o.Short {
-		level := workloadStyle(w)
+		level := kube.WorkloadStyle(w)
 		l.level = worst(l.level, level)
-		ref, ok := podsOfWorkload(w)
+		ref, ok := kube.PodsOfWorkload(w)
 		if !ok {
-			ref = pane.Ref{View: workloadResources[w.Kind], Namespace: w.Namespace, Filter: w.Name}
+			ref = pane.Ref{View: kube.WorkloadResources[w.Kind], Namespace: w.Namespace, Filter: w.Name}
 		}
 		s.list = append(s.list, overviewLine{id: "workload/" + w.ID(), level: level, lead: fmt.Sprintf("%d/%d", w.Ready, w.Desired), name: d.named(w.Namespace, w.Name),
-			status: workloadWord(w), detail: w.Problem, namespace: w.Namespace, kind: w.Kind,
+			status: kube.WorkloadWord(w), detail: w.Problem, namespace: w.Namespace, kind: w.Kind,
 			value: n64(int64(w.Ready)), total: n64(int64(w.Desired)), ref: &ref})
 	}
 	if o.ShortTotal > 0 {
@@ -321,7 +320,7 @@ func (d *overviewData) capacitySection(now time.Time) overviewSection {
 	}
 	st := d.part(watchers.Key{GVR: watchers.Nodes()}, watchers.Key{GVR: watchers.Pods(), Namespace: d.namespace})
 	if level, status, detail, ok := missing(st); !ok {
-		s.head = []overviewLine{{id: "capacity", level: level, name: "capacity", status: status, detail: joinWith("needs nodes and pods", ": ", detail)}}
+		s.head = []overviewLine{{id: "capacity", level: level, name: "capacity", status: status, detail: kube.JoinWith("needs nodes and pods", ": ", detail)}}
 		return s
 	}
 	o := d.pic.Value
@@ -339,7 +338,7 @@ func (d *overviewData) capacitySection(now time.Time) overviewSection {
 			l.level, l.detail = theme.Warn, "getting full"
 		}
 		if views.Severity(l.level) >= views.Severity(theme.Warn) {
-			s.issue = joinWith(s.issue, ", ", name+" requests at "+percentOf(have, total))
+			s.issue = kube.JoinWith(s.issue, ", ", name+" requests at "+percentOf(have, total))
 		}
 		s.head = append(s.head, l)
 	}

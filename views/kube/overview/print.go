@@ -1,4 +1,4 @@
-package kube
+package overview
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 
 	"fathom/theme"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers/feed"
 )
 
@@ -28,7 +29,7 @@ func (p *overview) Print(bool) (views.Printed, bool, error) {
 	for i := range secs {
 		s := &secs[i]
 		for _, l := range append(s.head, s.list...) {
-			out.Rows = append(out.Rows, []string{s.key, l.name, levelWord(l.level), l.status, joinWith(l.detail, " · ", l.stale)})
+			out.Rows = append(out.Rows, []string{s.key, l.name, levelWord(l.level), l.status, kube.JoinWith(l.detail, " · ", l.stale)})
 			out.Values = append(out.Values, []any{s.key, l.name, levelWord(l.level), l.status, l.detail, l.namespace, l.kind, number64(l.value),
 				number64(l.total), l.unit, views.TimeValue(l.at), l.stale != ""})
 		}

@@ -1,4 +1,4 @@
-package kube
+package overview
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -103,7 +104,7 @@ func memberLine(m *etcd.MemberRow, now time.Time) overviewLine {
 		if !m.LastSeen.IsZero() {
 			l.detail = "last seen " + figure.Age(now.Sub(m.LastSeen)) + " ago"
 		}
-		l.detail = join(l.detail, strings.Join(m.Errors, ", "))
+		l.detail = kube.JoinDotted(l.detail, strings.Join(m.Errors, ", "))
 		return l
 	case m.Role == etcd.NoLeader || m.Role == etcd.Unstarted || len(m.Errors) > 0:
 		l.level = theme.Warn

@@ -1,4 +1,4 @@
-package kube
+package overview
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -401,15 +402,15 @@ func (d *overviewData) verdict(th *theme.Theme, secs []overviewSection) []draw.S
 			}
 			level = worst(level, s.level())
 			if s.level() == theme.Pending {
-				waiting = joinWith(waiting, ", ", s.key)
+				waiting = kube.JoinWith(waiting, ", ", s.key)
 			} else if s.issue != "" {
-				issues = joinWith(issues, ", ", s.issue)
+				issues = kube.JoinWith(issues, ", ", s.issue)
 			}
 		}
 	}
 	for i := range secs {
 		if s := &secs[i]; s.unseen != "" && s.level() != theme.Pending {
-			unseen = joinWith(unseen, ", ", fmt.Sprintf("%s (%s)", s.key, s.unseen))
+			unseen = kube.JoinWith(unseen, ", ", fmt.Sprintf("%s (%s)", s.key, s.unseen))
 		}
 	}
 	style, text := level, ""
