@@ -62,7 +62,7 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			if a := r.(A); len(a.Parts) > 1 {
 				return actions.Target{}, fmt.Sprintf("%s has %d parts (%s): change them in their own lists", a.Name, len(a.Parts), parts(a))
 			}
-			return target(p.object(r)), ""
+			return TargetOf(p.object(r)), ""
 		},
 		Enter: func(r feed.Row) tea.Cmd { return views.Open(appRef("pods", r.(A))) },
 	})

@@ -46,7 +46,7 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			if r.(F).Of == faults.Release {
 				return actions.Target{}, ofRelease
 			}
-			return target(p.object(r)), ""
+			return TargetOf(p.object(r)), ""
 		},
 	})
 }

@@ -39,7 +39,7 @@ type Kind struct {
 
 // Typed are the kinds with slim typed rows, in the order the palette shows them.
 func Typed() []Kind {
-	return []Kind{podKind(), NodeKind(), namespaceKind(),
+	return []Kind{PodKind(), NodeKind(), namespaceKind(),
 		workloadKind(watchers.Deployments(), "deploy", "dp", "deployment"), workloadKind(watchers.StatefulSets(), "sts", "statefulset"),
 		workloadKind(watchers.DaemonSets(), "ds", "daemonset"), workloadKind(watchers.ReplicaSets(), "rs", "replicaset"),
 		jobKind(), cronJobKind(), serviceKind(), endpointSliceKind(), ingressKind(), eventKind()}
@@ -105,7 +105,7 @@ func ClassGlyph(th *theme.Theme, c watchers.PodClass) rune {
 	}[c]
 }
 
-func podKind() Kind {
+func PodKind() Kind {
 	type P = *watchers.PodRow
 	restarts := views.Number("RESTARTS", "restarts", func(p P) int64 { return int64(p.Restarts) }).WithWidth(9)
 	restarts.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
@@ -190,7 +190,7 @@ func gates(p *watchers.PodRow) string {
 	return strconv.Itoa(int(p.GatesReady)) + "/" + strconv.Itoa(int(p.Gates))
 }
 
-func owner(o watchers.ObjectName) string {
+func Owner(o watchers.ObjectName) string {
 	if o.Kind == "" {
 		return "-"
 	}
@@ -200,7 +200,7 @@ func owner(o watchers.ObjectName) string {
 // ownerColumn is what a row belongs to, as kind/name.
 func ownerColumn[R feed.Row](f func(R) watchers.ObjectName) views.Column {
 	get := views.Of(f)
-	c := views.Word("OWNER", "owner", func(v R) string { return owner(f(v)) }).WithWidth(20)
+	c := views.Word("OWNER", "owner", func(v R) string { return Owner(f(v)) }).WithWidth(20)
 	c.Text = func(b []byte, r feed.Row) []byte {
 		o := get(r)
 		if o.Kind == "" {
@@ -284,21 +284,21 @@ func NodeKind() Kind {
 // taintColumn shows the taints of a node, on screen without the domains of Kubernetes, which nearly all of them begin with.
 func taintColumn() views.Column {
 	short := strings.NewReplacer("node-role.kubernetes.io/", "", "node.kubernetes.io/", "", "node.cloudprovider.kubernetes.io/", "")
-	whole := func(r feed.Row) string { return taints(r.(*watchers.NodeRow).Taints) }
-	c := views.Word("TAINTS", "taints", func(n *watchers.NodeRow) string { return short.Replace(taints(n.Taints)) }).WithWidth(24).WithMax(40).WithPriority(5)
+	whole := func(r feed.Row) string { return Taints(r.(*watchers.NodeRow).Taints) }
+	c := views.Word("TAINTS", "taints", func(n *watchers.NodeRow) string { return short.Replace(Taints(n.Taints)) }).WithWidth(24).WithMax(40).WithPriority(5)
 	c.Printed = whole
 	c.Text = func(b []byte, r feed.Row) []byte { return append(b, whole(r)...) }
-	return c.JSON(func(r feed.Row) any { return taintList(r.(*watchers.NodeRow).Taints) })
+	return c.JSON(func(r feed.Row) any { return TaintList(r.(*watchers.NodeRow).Taints) })
 }
 
-func taints(ts []watchers.Taint) string {
+func Taints(ts []watchers.Taint) string {
 	if len(ts) == 0 {
 		return "-"
 	}
-	return strings.Join(taintList(ts), ",")
+	return strings.Join(TaintList(ts), ",")
 }
 
-func taintList(ts []watchers.Taint) []string {
+func TaintList(ts []watchers.Taint) []string {
 	s := make([]string, len(ts))
 	for i, t := range ts {
 		s[i] = t.String()

@@ -40,7 +40,7 @@ func newMixed[R feed.Row](begin func() search, of func(R) (watchers.Resource, fe
 func (p *mixed) list(env *views.Env, r pane.Ref, l views.List) error {
 	l.Labels, l.Columns = true, append(l.Columns, uidColumn())
 	if l.Target == nil {
-		l.Target = func(r feed.Row) (actions.Target, string) { return target(p.object(r)), "" }
+		l.Target = func(r feed.Row) (actions.Target, string) { return TargetOf(p.object(r)), "" }
 	}
 	if l.Enter == nil {
 		l.Enter = p.enter
@@ -86,7 +86,7 @@ func (p *mixed) Object() (pane.Object, feed.Row, string) {
 		return pane.Object{}, nil, p.NoRow()
 	}
 	k, row := p.object(r)
-	return objectOf(k, row), row, ""
+	return ObjectOf(k, row), row, ""
 }
 
 // Preview implements Previewer.

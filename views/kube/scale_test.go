@@ -56,7 +56,7 @@ func manyPods(n int) []feed.Row {
 
 func podPane(t testing.TB) *Resource {
 	t.Helper()
-	p, err := NewResource(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "pods", Namespace: pane.AllNamespaces}, podKind(), false)
+	p, err := NewResource(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "pods", Namespace: pane.AllNamespaces}, PodKind(), false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func podPane(t testing.TB) *Resource {
 func queryOf(t testing.TB, filter string, keys ...keymap.Intent) feed.Query {
 	t.Helper()
 	var got feed.Query
-	k := podKind()
+	k := PodKind()
 	p, err := views.NewList(testenv.Picture(false), pane.Ref{View: "pods", Namespace: pane.AllNamespaces, Filter: filter}, views.List{
 		Columns: k.columns(), Labels: true,
 		Rows: func(q feed.Query) *feed.Feed {
@@ -167,7 +167,7 @@ func textOf(cols []views.Column, r feed.Row) string {
 
 // Skipping columns and reusing the result of the previous row do not change what a filter finds.
 func TestFilterTakesNoWrongShortCut(t *testing.T) {
-	k := podKind()
+	k := PodKind()
 	all := k.columns()
 	rows := manyPods(2000)
 	back := slices.Clone(rows)

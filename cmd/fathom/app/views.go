@@ -11,6 +11,7 @@ import (
 	etcdviews "fathom/views/etcd"
 	"fathom/views/kube"
 	"fathom/views/kube/overview"
+	"fathom/views/kube/placement"
 )
 
 // Views returns all views, in the order in which they are listed.
@@ -19,7 +20,7 @@ func Views() []views.View {
 		[]views.View{overview.View(), kube.AppsView(), kube.FaultsView(), kube.GarbageView()},
 		kube.ResourceViews(),
 		[]views.View{
-			kube.PlacementView(), kube.FindView(), kube.XrayView(), kube.ContextsView(), kube.ForwardsView(),
+			placement.View(), kube.FindView(), kube.XrayView(), kube.ContextsView(), kube.ForwardsView(),
 			kube.LogsView("logs"), kube.LogsView("logs-previous"), kube.ShellView("shell"), kube.ShellView("attach"),
 			kube.YAMLView(), kube.DescribeView(), kube.PreviewView(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
 			kube.HelmView(), kube.ReleaseView(), kube.ReleaseDiffView(), kube.ValuesView(),

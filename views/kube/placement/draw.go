@@ -1,4 +1,4 @@
-package kube
+package placement
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/chart"
 	"fathom/ui/draw"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -216,7 +217,7 @@ func (p *placement) nodeSign(n *watchers.NodePods) (rune, theme.Style) {
 	if n.Missing {
 		return p.env.Theme.Glyphs().Unknown, theme.Dim
 	}
-	s := NodeStyle(n.Node)
+	s := kube.NodeStyle(n.Node)
 	return p.env.Theme.StateGlyph(s), s
 }
 
@@ -256,7 +257,7 @@ func (p *placement) drawCard(a draw.Area, n *watchers.NodePods) {
 	x := a.Text(cardGutter, 0, theme.Strong, safe.Bounded(n.Node.Name, max(8, a.W()/2))) + 1
 	x = a.Text(x, 0, style, safe.String(cmp.Or(p.words(n, false), "Ready"))) + 1
 	if len(n.Node.Taints) > 0 && x < a.W() {
-		t := safe.String(taints(n.Node.Taints)).Truncate(a.W() - x)
+		t := safe.String(kube.Taints(n.Node.Taints)).Truncate(a.W() - x)
 		a.Text(max(x, a.W()-t.Width()), 0, theme.Dim, t)
 	}
 	p.drawPods(a, cardGutter, 1, a.W()-cardGutter, p.lay.podRow, n.Pods)
@@ -304,7 +305,7 @@ func (p *placement) drawPods(a draw.Area, x, y, w, h int, pods []*watchers.PodRo
 			if i > 0 && !sameWorkload(pods[i-1], pod) {
 				x++
 			}
-			a.Glyph(x, y, ClassStyle(pod.Class), ClassGlyph(th, pod.Class))
+			a.Glyph(x, y, kube.ClassStyle(pod.Class), kube.ClassGlyph(th, pod.Class))
 			x++
 		}
 		return
@@ -314,7 +315,7 @@ func (p *placement) drawPods(a draw.Area, x, y, w, h int, pods []*watchers.PodRo
 		if i > 0 && !sameWorkload(pods[i-1], pods[i]) {
 			odd ^= theme.Under
 		}
-		return ClassGlyph(th, pods[i].Class), ClassStyle(pods[i].Class) | odd
+		return kube.ClassGlyph(th, pods[i].Class), kube.ClassStyle(pods[i].Class) | odd
 	})
 }
 
@@ -338,7 +339,7 @@ func (p *placement) drawPending(a draw.Area, focused bool) {
 	names = min(names, a.W()*2/5)
 	for i, pod := range shown {
 		c := a.Sub(draw.Rect{Y: 1 + i, W: a.W(), H: 1})
-		c.Glyph(1, 0, ClassStyle(pod.Class), ClassGlyph(th, pod.Class))
+		c.Glyph(1, 0, kube.ClassStyle(pod.Class), kube.ClassGlyph(th, pod.Class))
 		c.TextAligned(cardGutter, 0, 6, draw.Right, theme.Dim, safe.String(figure.Age(now.Sub(pod.Created))))
 		c.TextAligned(cardGutter+7, 0, names, draw.Left, theme.Strong, safe.Bounded(pod.Namespace+"/"+pod.Name, 60))
 		reason := pendingReason(pod)
@@ -362,12 +363,12 @@ func (p *placement) drawPending(a draw.Area, focused bool) {
 // drawLegend explains the cells, with the number of pods of each kind.
 func (p *placement) drawLegend(a draw.Area) {
 	x := 1
-	for _, c := range ClassOrder {
+	for _, c := range kube.ClassOrder {
 		n := p.pic.classes[c]
 		if n == 0 {
 			continue
 		}
-		a.Glyph(x, 0, ClassStyle(c), ClassGlyph(p.env.Theme, c))
+		a.Glyph(x, 0, kube.ClassStyle(c), kube.ClassGlyph(p.env.Theme, c))
 		x = a.Text(x+2, 0, theme.Dim, safe.Sprintf("%s %s", figure.Count(n), c)) + 2
 	}
 	how := safe.Lit("a gap or underline: another workload")
@@ -385,13 +386,13 @@ func (p *placement) drawDetail(a draw.Area) {
 	case n != nil:
 		text = p.nodeDetail(n)
 	case pod != nil:
-		text = fmt.Sprintf("%s/%s · %s · %s", pod.Namespace, pod.Name, owner(pod.Workload), pendingReason(pod))
+		text = fmt.Sprintf("%s/%s · %s · %s", pod.Namespace, pod.Name, kube.Owner(pod.Workload), pendingReason(pod))
 	}
 	words := strings.Fields(text)
 	for y := range a.H() {
 		line := ""
 		for len(words) > 0 {
-			next := JoinWith(line, " ", words[0])
+			next := kube.JoinWith(line, " ", words[0])
 			if line != "" && y < a.H()-1 && safe.String(next).Width() > a.W()-2 {
 				break
 			}
@@ -413,7 +414,7 @@ func (p *placement) nodeDetail(n *watchers.NodePods) string {
 		parts = append(parts, strings.Join(n.Node.Conditions, ", "))
 	}
 	if len(n.Node.Taints) > 0 {
-		parts = append(parts, "taints "+strings.Join(taintList(n.Node.Taints), ", "))
+		parts = append(parts, "taints "+strings.Join(kube.TaintList(n.Node.Taints), ", "))
 	}
 	type count struct {
 		name string

@@ -1,4 +1,4 @@
-package kube
+package placement
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 )
 
@@ -89,12 +90,12 @@ func samePlaces(a, b *placed) bool {
 
 // nodeText and pendingText return the text that filters search.
 func nodeText(n *watchers.NodePods) string {
-	return strings.Join([]string{n.Node.Name, n.Node.Zone, n.Node.Status, n.Node.Roles, strings.Join(taintList(n.Node.Taints), " "),
+	return strings.Join([]string{n.Node.Name, n.Node.Zone, n.Node.Status, n.Node.Roles, strings.Join(kube.TaintList(n.Node.Taints), " "),
 		strings.Join(n.Node.Conditions, " ")}, " ")
 }
 
 func pendingText(p *watchers.PodRow) string {
-	return strings.Join([]string{p.Namespace, p.Name, p.Status, owner(p.Workload), pendingReason(p)}, " ")
+	return strings.Join([]string{p.Namespace, p.Name, p.Status, kube.Owner(p.Workload), pendingReason(p)}, " ")
 }
 
 // pendingReason returns the scheduler's reason for a pending pod.

@@ -1,4 +1,5 @@
-package kube
+// Package placement draws which pods run on which nodes, zone by zone.
+package placement
 
 import (
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -33,7 +35,7 @@ type placement struct {
 	lay    placementLayout
 }
 
-func PlacementView() views.View {
+func View() views.View {
 	return views.View{
 		Name: "placement", Aliases: []string{"place", "pl"}, Help: "pods on nodes, by zone", Whole: true,
 		On: []string{"nodes", "pods"}, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table}, Open: newPlacement,
@@ -186,7 +188,7 @@ func (p *placement) Do(in keymap.Intent) tea.Cmd {
 		return nil
 	}
 	if n, _ := p.pic.at(p.pos); n != nil && !p.gone {
-		to, _ := NodeKind().Down(n.Node)
+		to, _ := kube.NodeKind().Down(n.Node)
 		to.Namespace = p.Opened.Namespace
 		return views.Open(to)
 	}
@@ -203,9 +205,9 @@ func (p *placement) Object() (pane.Object, feed.Row, string) {
 	case n != nil && n.Missing:
 		return pane.Object{}, nil, fmt.Sprintf("there is no node %s that could be read; pods say that they are on it", n.Node.Name)
 	case n != nil:
-		return objectOf(NodeKind(), n.Node), n.Node, ""
+		return kube.ObjectOf(kube.NodeKind(), n.Node), n.Node, ""
 	case pod != nil:
-		return objectOf(podKind(), pod), pod, ""
+		return kube.ObjectOf(kube.PodKind(), pod), pod, ""
 	}
 	return pane.Object{}, nil, ""
 }
@@ -226,9 +228,9 @@ func (p *placement) Targets(a actions.Action) ([]actions.Target, string) {
 	var t actions.Target
 	what := "a node"
 	if n != nil && !n.Missing {
-		t = target(NodeKind(), n.Node)
+		t = kube.TargetOf(kube.NodeKind(), n.Node)
 	} else if pod != nil {
-		t, what = target(podKind(), pod), "a pod"
+		t, what = kube.TargetOf(kube.PodKind(), pod), "a pod"
 	}
 	switch {
 	case p.gone:

@@ -1,4 +1,4 @@
-package kube
+package placement
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -42,8 +43,8 @@ func (p *placement) Print(bool) (views.Printed, bool, error) {
 			status = "Missing"
 		}
 		out.Rows = append(out.Rows, []string{"node", cmp.Or(n.Node.Zone, "-"), n.Node.Name, status, g[0].gauge.Label.String(),
-			g[1].gauge.Label.String(), g[2].gauge.Label.String(), taints(n.Node.Taints), ""})
-		out.Values = append(out.Values, []any{"node", n.Node.Name, nil, n.Node.Zone, status, n.Node.Ready, n.Node.Cordoned, taintList(n.Node.Taints),
+			g[1].gauge.Label.String(), g[2].gauge.Label.String(), kube.Taints(n.Node.Taints), ""})
+		out.Values = append(out.Values, []any{"node", n.Node.Name, nil, n.Node.Zone, status, n.Node.Ready, n.Node.Cordoned, kube.TaintList(n.Node.Taints),
 			append([]string{}, n.Node.Conditions...), r.MilliCPU, alloc.MilliCPU, r.Memory, alloc.Memory, len(n.Pods), r.Pods, alloc.Pods,
 			views.TimeValue(n.Node.Created), nil})
 	}

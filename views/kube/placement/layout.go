@@ -1,4 +1,4 @@
-package kube
+package placement
 
 // Sizes of the placement, in cells.
 const (
