@@ -67,7 +67,7 @@ func goDown(env *views.Env, k Kind, o pane.Object, row feed.Row) tea.Cmd {
 		return views.Open(yaml)
 	}
 	return env.Ask("reading an object", o.Name, func(ctx context.Context) tea.Msg {
-		u, err := fetchObject(ctx, env.Hub, o)
+		u, err := FetchObject(ctx, env.Hub, o)
 		if err != nil {
 			return views.Failed(err)
 		}

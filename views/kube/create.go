@@ -106,7 +106,7 @@ func duplicate(env *views.Env, of pane.Object, name string) tea.Cmd {
 	t := makes{env: env, o: o, as: "objects.duplicate", back: fmt.Sprintf("Your text is kept. Press E on %s and type %s to continue.", of.Name, name)}
 	t.again = func() tea.Cmd { return duplicate(env, of, name) }
 	return t.inEditor(func(ctx context.Context) (string, map[string]any, error) {
-		u, err := fetchObject(ctx, env.Hub, of)
+		u, err := FetchObject(ctx, env.Hub, of)
 		if err != nil {
 			return "", nil, err
 		}

@@ -49,7 +49,7 @@ func describeLine(s string) []draw.Span {
 // because kubectl prints the tokens of service accounts.
 func fetchDescription(ctx context.Context, e *views.Env, o pane.Object) (string, error) {
 	if o.GVR.GroupResource() == (schema.GroupResource{Resource: "secrets"}) {
-		u, err := fetchObject(ctx, e.Hub, o)
+		u, err := FetchObject(ctx, e.Hub, o)
 		if err != nil {
 			return "", err
 		}

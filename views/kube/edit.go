@@ -58,7 +58,7 @@ func editObject(env *views.Env, o pane.Object) tea.Cmd {
 		if env.Refused(reading, a, t) != "" {
 			return refused
 		}
-		u, err := fetchObject(reading, env.Hub, o)
+		u, err := FetchObject(reading, env.Hub, o)
 		if err != nil {
 			return views.Failed(err)
 		}

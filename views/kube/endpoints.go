@@ -69,7 +69,7 @@ func slicesOf(namespace, service string) feed.Within {
 // else maintains its endpoints, and it is the list of these.
 func belowService(s *watchers.ServiceRow) (pane.Ref, bool) {
 	label := "service/" + s.Name
-	to, ok := podsOf(s.Namespace, label, s.Selector)
+	to, ok := PodsOf(s.Namespace, label, s.Selector)
 	if !ok {
 		return pane.Ref{View: "endpointslices", Namespace: s.Namespace, Where: &pane.Where{Label: label, Within: slicesOf(s.Namespace, s.Name),
 			None: "Service " + s.Name + " has no endpoints, and no selector to find pods with."}}, s.Type != "ExternalName"
@@ -81,11 +81,11 @@ func belowService(s *watchers.ServiceRow) (pane.Ref, bool) {
 
 // endpoints are those of a service, each pod once.
 type endpoints struct {
-	ready, not []watchers.Endpoint
-	ports      []string
+	Ready, Not []watchers.Endpoint
+	Ports      []string
 }
 
-func endpointsIn(rows []feed.Row) (all endpoints) {
+func EndpointsIn(rows []feed.Row) (all endpoints) {
 	seen, ports := map[string]bool{}, map[string]bool{}
 	for _, r := range rows {
 		s := r.(*watchers.EndpointSliceRow)
@@ -97,32 +97,32 @@ func endpointsIn(rows []feed.Row) (all endpoints) {
 			switch {
 			case seen[name]:
 			case e.Ready:
-				all.ready = append(all.ready, e)
+				all.Ready = append(all.Ready, e)
 			default:
-				all.not = append(all.not, e)
+				all.Not = append(all.Not, e)
 			}
 			seen[name] = true
 		}
 	}
-	all.ports = slices.Sorted(maps.Keys(ports))
+	all.Ports = slices.Sorted(maps.Keys(ports))
 	return all
 }
 
 // endpointsSay sums up the EndpointSlices of a service.
 func endpointsSay(rows []feed.Row) (string, theme.Style) {
-	e := endpointsIn(rows)
-	n := len(e.ready) + len(e.not)
-	text := fmt.Sprintf("%d of %s ready", len(e.ready), figure.Plural(n, "endpoint"))
+	e := EndpointsIn(rows)
+	n := len(e.Ready) + len(e.Not)
+	text := fmt.Sprintf("%d of %s ready", len(e.Ready), figure.Plural(n, "endpoint"))
 	switch {
 	case n == 0:
 		return "no endpoints, so requests to the service fail", theme.Bad
-	case len(e.ready) == 0:
+	case len(e.Ready) == 0:
 		return text + ", so requests to the service fail", theme.Bad
-	case len(e.ports) == 0:
+	case len(e.Ports) == 0:
 		return text + " · no target port", theme.Warn
 	}
-	text += " · target port " + strings.Join(e.ports, ", ")
-	if len(e.not) > 0 {
+	text += " · target port " + strings.Join(e.Ports, ", ")
+	if len(e.Not) > 0 {
 		return text, theme.Warn
 	}
 	return text, theme.Good

@@ -19,8 +19,8 @@ type deleted struct{ text string }
 func (e *deleted) Error() string        { return e.text }
 func (e *deleted) Is(target error) bool { return target == views.ErrDeleted }
 
-// fetchObject reads an object and checks that it still has the same UID.
-func fetchObject(ctx context.Context, h *watchers.Hub, o pane.Object) (*unstructured.Unstructured, error) {
+// FetchObject reads an object and checks that it still has the same UID.
+func FetchObject(ctx context.Context, h *watchers.Hub, o pane.Object) (*unstructured.Unstructured, error) {
 	if h == nil {
 		return nil, fmt.Errorf("reading %s %s: there is no API server", o.Kind, views.NameOf(o))
 	}

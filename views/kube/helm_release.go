@@ -126,7 +126,7 @@ type release struct {
 }
 
 func readRelease(ctx context.Context, h *watchers.Hub, secret pane.Object) (*release, error) {
-	u, err := fetchObject(ctx, h, secret)
+	u, err := FetchObject(ctx, h, secret)
 	if err != nil {
 		return nil, err
 	}

@@ -132,7 +132,7 @@ func PodKind() Kind {
 		},
 		Rank: func(r feed.Row, now time.Time) int {
 			if p, ok := r.(P); ok {
-				return classRank[p.ClassAt(now)]
+				return ClassRank[p.ClassAt(now)]
 			}
 			return len(ClassOrder)
 		},
@@ -431,8 +431,8 @@ func serviceKind() Kind {
 var ClassOrder = [...]watchers.PodClass{watchers.PodFailing, watchers.PodUnknown, watchers.PodPending, watchers.PodNotReady,
 	watchers.PodRunning, watchers.PodStarting, watchers.PodTerminating, watchers.PodCompleted}
 
-// classRank contains the position of each class in classOrder.
-var classRank = func() (rank [len(ClassOrder)]int) {
+// ClassRank contains the position of each class in classOrder.
+var ClassRank = func() (rank [len(ClassOrder)]int) {
 	for i, class := range ClassOrder {
 		rank[class] = i
 	}

@@ -19,8 +19,8 @@ import (
 	"fathom/watchers/feed"
 )
 
-// podsOf is the drill-down from something with a label selector to its pods, in one or all namespaces. An empty selector selects nothing.
-func podsOf(namespace, label, selector string) (pane.Ref, bool) {
+// PodsOf is the drill-down from something with a label selector to its pods, in one or all namespaces. An empty selector selects nothing.
+func PodsOf(namespace, label, selector string) (pane.Ref, bool) {
 	sel, err := labels.Parse(selector)
 	if err != nil || selector == "" {
 		return pane.Ref{}, false
@@ -99,7 +99,7 @@ func WorkloadWord(w *watchers.WorkloadRow) string {
 // PodsOfWorkload opens the pods of a workload.
 func PodsOfWorkload(w *watchers.WorkloadRow) (pane.Ref, bool) {
 	gvr := watchers.GVR("apps", "v1", WorkloadResources[w.Kind])
-	ref, ok := podsOf(w.Namespace, strings.ToLower(w.Kind)+"/"+w.Name, w.Selector)
+	ref, ok := PodsOf(w.Namespace, strings.ToLower(w.Kind)+"/"+w.Name, w.Selector)
 	ref.Object = pane.Object{GVR: gvr, Kind: w.Kind, Namespace: w.Namespace, Name: w.Name, UID: w.UID}
 	return ref, ok
 }
@@ -253,7 +253,7 @@ func jobKind() Kind {
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			j := r.(J)
-			return podsOf(j.Namespace, "job/"+j.Name, j.Selector)
+			return PodsOf(j.Namespace, "job/"+j.Name, j.Selector)
 		},
 	}
 }

@@ -57,9 +57,9 @@ func podsBelow(r feed.Row) (pane.Ref, bool) {
 	case *watchers.WorkloadRow:
 		return PodsOfWorkload(r)
 	case *watchers.ServiceRow:
-		return podsOf(ns, "service/"+r.Name, r.Selector)
+		return PodsOf(ns, "service/"+r.Name, r.Selector)
 	case *watchers.JobRow:
-		return podsOf(ns, "job/"+r.Name, r.Selector)
+		return PodsOf(ns, "job/"+r.Name, r.Selector)
 	case *watchers.CronJobRow:
 		return pane.Ref{View: "pods", Namespace: ns, Where: &pane.Where{Label: "cronjob/" + r.Name, Within: watchers.InNamespace(ns), Match: func(p feed.Row) bool {
 			pod, ok := p.(*watchers.PodRow)

@@ -221,7 +221,7 @@ func (p *logs) take(l watchers.LogLine) {
 
 // line is a line of a log with the pod and the container that wrote it.
 func (p *logs) line(l watchers.LogLine) text.Line {
-	out := logLine(l)
+	out := LogLine(l)
 	if p.single() {
 		l.Namespace, l.Pod = "", ""
 	}
@@ -229,8 +229,8 @@ func (p *logs) line(l watchers.LogLine) text.Line {
 	return out
 }
 
-// logLine is a line of a log without its container.
-func logLine(l watchers.LogLine) text.Line {
+// LogLine is a line of a log without its container.
+func LogLine(l watchers.LogLine) text.Line {
 	out := text.Line{Time: l.Time.Local(), Text: l.Text}
 	if l.Cut > 0 {
 		out.Text += fmt.Sprintf(" (%s more in this line)", figure.Bytes(int64(l.Cut)))
@@ -339,7 +339,7 @@ func (p *logs) nextContainer() tea.Cmd {
 // logScope takes a label selector for one of pods, as in ":logs app=web". A filter of another sort is for the lines.
 func logScope(r *pane.Ref) {
 	if sel, ok := strings.CutPrefix(r.Filter, "-l "); ok && r.Where == nil {
-		if of, ok := podsOf(r.Namespace, sel, sel); ok {
+		if of, ok := PodsOf(r.Namespace, sel, sel); ok {
 			r.Where, r.Filter = of.Where, ""
 		}
 	}

@@ -27,7 +27,7 @@ func (s *source) Close()                       {}
 
 // A log without lines says why.
 func TestEmptyLogsSayWhy(t *testing.T) {
-	selected, ok := podsOf("shop", "app=web", "app=web")
+	selected, ok := PodsOf("shop", "app=web", "app=web")
 	ofWorkload, _ := PodsOfWorkload(&watchers.WorkloadRow{Meta: watchers.Meta{Namespace: "shop", Name: "web"}, Kind: "Deployment", Selector: "app=web"})
 	if !ok {
 		t.Fatal("a selector is refused")

@@ -31,16 +31,16 @@ func (p *logs) paint(dst []draw.Span, l *text.Line) []draw.Span {
 	if p.raw {
 		return asWritten(dst, l)
 	}
-	return readable(dst, l, !p.view.Times())
+	return Readable(dst, l, !p.view.Times())
 }
 
 func asWritten(dst []draw.Span, l *text.Line) []draw.Span {
 	return draw.LogSpans(dst, safe.LogLine([]byte(l.Text)))
 }
 
-// readable draws a line so that it can be read at a glance. Of one with fields, the time, the level and the message come first. Of another one, the level gives
+// Readable draws a line so that it can be read at a glance. Of one with fields, the time, the level and the message come first. Of another one, the level gives
 // the colour, unless it has colours of its own.
-func readable(dst []draw.Span, l *text.Line, clock bool) []draw.Span {
+func Readable(dst []draw.Span, l *text.Line, clock bool) []draw.Span {
 	r, ok := logline.Parse(l.Text)
 	if !ok {
 		n := len(dst)

@@ -106,7 +106,7 @@ func (p *mixed) WithTyped(do func(pane.Object, feed.Row) tea.Cmd) tea.Cmd {
 			return do(o, nil)
 		}
 		return p.Env.Ask("reading an object", o.Name, func(ctx context.Context) tea.Msg {
-			u, err := fetchObject(ctx, p.Env.Hub, o)
+			u, err := FetchObject(ctx, p.Env.Hub, o)
 			if err != nil {
 				return views.Failed(err)
 			}

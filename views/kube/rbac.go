@@ -162,13 +162,13 @@ func RulesView() views.View {
 				grants, err = grantsOf(ctx, env.Hub, r.Object.Namespace, r.Object.Name)
 				return grants, none, err
 			}
-			u, err := fetchObject(ctx, env.Hub, r.Object)
+			u, err := FetchObject(ctx, env.Hub, r.Object)
 			if err != nil {
 				return nil, none, err
 			}
 			if kind, _, _ := unstructured.NestedString(u.Object, "roleRef", "kind"); kind != "" {
 				name, _, _ := unstructured.NestedString(u.Object, "roleRef", "name")
-				if u, err = fetchObject(ctx, env.Hub, roleObject(kind, u.GetNamespace(), name)); err != nil {
+				if u, err = FetchObject(ctx, env.Hub, roleObject(kind, u.GetNamespace(), name)); err != nil {
 					return nil, none, err
 				}
 			}
@@ -223,7 +223,7 @@ func grantsOf(ctx context.Context, h *watchers.Hub, namespace, name string) (out
 	}
 	places := map[string][]rbacv1.PolicyRule{}
 	for _, b := range roles {
-		u, err := fetchObject(ctx, h, b.role)
+		u, err := FetchObject(ctx, h, b.role)
 		if errors.Is(err, views.ErrDeleted) { // a binding to it allows nothing
 			continue
 		}

@@ -21,7 +21,7 @@ import (
 func ownerKey() views.Key {
 	return views.ObjectKey("object.owner", "J", "its owner", func(env *views.Env, o pane.Object) tea.Cmd {
 		return env.Ask("reading an owner", o.Name, func(ctx context.Context) tea.Msg {
-			u, err := fetchObject(ctx, env.Hub, o)
+			u, err := FetchObject(ctx, env.Hub, o)
 			if err != nil {
 				return views.Toast(err.Error(), true)()
 			}
@@ -69,7 +69,7 @@ func eventsKey() views.Key {
 		if ns == "" {
 			ns = metav1.NamespaceDefault // where events of cluster-scoped objects are
 		}
-		where := &pane.Where{Label: strings.ToLower(o.Kind) + "/" + o.Name, Within: watchers.InNamespace(ns), Match: aboutOrBelow(o)}
+		where := &pane.Where{Label: strings.ToLower(o.Kind) + "/" + o.Name, Within: watchers.InNamespace(ns), Match: AboutOrBelow(o)}
 		if o.Kind == "Namespace" {
 			ns, where = o.Name, nil
 		}
@@ -77,8 +77,8 @@ func eventsKey() views.Key {
 	})
 }
 
-// aboutOrBelow reports which events are about an object or what it owns. Names tell, because the owned objects may be gone.
-func aboutOrBelow(o pane.Object) func(feed.Row) bool {
+// AboutOrBelow reports which events are about an object or what it owns. Names tell, because the owned objects may be gone.
+func AboutOrBelow(o pane.Object) func(feed.Row) bool {
 	const (
 		letter = `[bcdfghjklmnpqrstvwxz2456789]` // of generated names, which have no vowels so that they spell no words
 		hash   = `-` + letter + `{5,10}`

@@ -62,20 +62,20 @@ func workloadKeys(of watchers.Resource) []views.Key {
 	return append(logKeys(), revisionsKey())
 }
 
-// revisionRow is an earlier revision of a workload.
-type revisionRow struct {
-	number   int64
-	created  time.Time
+// RevisionRow is an earlier revision of a workload.
+type RevisionRow struct {
+	Number   int64
+	Created  time.Time
 	cause    string
 	ready    int64 // its pods that are ready; only known for Deployments
-	template map[string]any
+	Template map[string]any
 	notes    map[string]string // the annotations of its ReplicaSet
 	what     []string          // how it differs from the present template
 }
 
-func (r *revisionRow) ID() string           { return r.GetName() }
-func (r *revisionRow) GetNamespace() string { return "" }
-func (r *revisionRow) GetName() string      { return strconv.FormatInt(r.number, 10) }
+func (r *RevisionRow) ID() string           { return r.GetName() }
+func (r *RevisionRow) GetNamespace() string { return "" }
+func (r *RevisionRow) GetName() string      { return strconv.FormatInt(r.Number, 10) }
 
 // errNoRevisions is the error without an API server.
 var errNoRevisions = errors.New("reading revisions: there is no API server")
@@ -84,13 +84,13 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if env.Hub == nil {
 		return nil, errNoRevisions
 	}
-	type R = *revisionRow
+	type R = *RevisionRow
 	of := r.Object
 	return views.NewList(env, r, views.List{
 		One: "revision", Scope: of.Kind + " " + of.Name, Sort: "revision", Desc: true, Ages: true,
 		Columns: []views.Column{
-			views.Number("REVISION", "revision", func(r R) int64 { return r.number }).WithPriority(0).WithMin(8),
-			views.When("AGE", "createdAt", func(r R) time.Time { return r.created }).WithPriority(0),
+			views.Number("REVISION", "revision", func(r R) int64 { return r.Number }).WithPriority(0).WithMin(8),
+			views.When("AGE", "createdAt", func(r R) time.Time { return r.Created }).WithPriority(0),
 			views.Styled("PODS", "pods", func(r R) (string, theme.Style) {
 				if r.ready > 0 {
 					return fmt.Sprintf("%d ready", r.ready), theme.Good
@@ -108,12 +108,12 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		First: func(r feed.Row) bool { return r.(R).ready > 0 }, // those after it may be broken too
 		Enter: func(row feed.Row) tea.Cmd {
 			return views.Open(pane.Ref{View: "revision", Namespace: of.Namespace, Object: pane.Object{
-				GVR: of.GVR, Kind: of.Kind, Namespace: of.Namespace, Name: of.Name, UID: of.UID, Revision: row.(R).number,
+				GVR: of.GVR, Kind: of.Kind, Namespace: of.Namespace, Name: of.Name, UID: of.UID, Revision: row.(R).Number,
 			}})
 		},
 		Target: func(row feed.Row) (actions.Target, string) {
 			t, rev := views.TargetOf(of), row.(R)
-			template, err := json.Marshal(rev.template)
+			template, err := json.Marshal(rev.Template)
 			notes, errNotes := json.Marshal(rev.notes)
 			if err = errors.Join(err, errNotes); err != nil {
 				return t, err.Error()
@@ -126,24 +126,24 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 
 // revisions reads the earlier revisions of a workload.
 func revisions(ctx context.Context, env *views.Env, of pane.Object) ([]feed.Row, error) {
-	now, err := fetchObject(ctx, env.Hub, of)
+	now, err := FetchObject(ctx, env.Hub, of)
 	if err != nil {
 		return nil, err
 	}
-	all, err := revisionsOf(ctx, env, of, now)
-	present := withTemplate(of.Kind, podTemplate(now.Object))
+	all, err := RevisionsOf(ctx, env, of, now)
+	present := WithTemplate(of.Kind, podTemplate(now.Object))
 	var rows []feed.Row
 	for _, r := range all {
-		if len(edits.Between(present, withTemplate(of.Kind, r.template))) > 0 {
-			r.what = changes.Between(present, withTemplate(of.Kind, r.template), ctx.Err).What
+		if len(edits.Between(present, WithTemplate(of.Kind, r.Template))) > 0 {
+			r.what = changes.Between(present, WithTemplate(of.Kind, r.Template), ctx.Err).What
 			rows = append(rows, r)
 		}
 	}
 	return rows, err
 }
 
-// revisionsOf reads all revisions of a workload, with the present one.
-func revisionsOf(ctx context.Context, env *views.Env, of pane.Object, now *unstructured.Unstructured) (all []*revisionRow, err error) {
+// RevisionsOf reads all revisions of a workload, with the present one.
+func RevisionsOf(ctx context.Context, env *views.Env, of pane.Object, now *unstructured.Unstructured) (all []*RevisionRow, err error) {
 	in := controllerRevisions
 	if of.Kind == "Deployment" {
 		in = replicaSets
@@ -158,19 +158,19 @@ func revisionsOf(ctx context.Context, env *views.Env, of pane.Object, now *unstr
 		if owner := metav1.GetControllerOf(o); owner == nil || string(owner.UID) != of.UID {
 			continue
 		}
-		r := &revisionRow{created: o.GetCreationTimestamp().Time, cause: o.GetAnnotations()[changeCause]}
+		r := &RevisionRow{Created: o.GetCreationTimestamp().Time, cause: o.GetAnnotations()[changeCause]}
 		if of.Kind == "Deployment" {
-			r.number, _ = strconv.ParseInt(o.GetAnnotations()[revisionOf], 10, 64)
+			r.Number, _ = strconv.ParseInt(o.GetAnnotations()[revisionOf], 10, 64)
 			r.ready, _, _ = unstructured.NestedInt64(o.Object, "status", "readyReplicas")
-			r.template, r.notes = podTemplate(o.Object), o.GetAnnotations()
-			unstructured.RemoveNestedField(r.template, "metadata", "labels", "pod-template-hash")
+			r.Template, r.notes = podTemplate(o.Object), o.GetAnnotations()
+			unstructured.RemoveNestedField(r.Template, "metadata", "labels", "pod-template-hash")
 		} else {
-			r.number, _, _ = unstructured.NestedInt64(o.Object, "revision")
+			r.Number, _, _ = unstructured.NestedInt64(o.Object, "revision")
 			data, _, _ := unstructured.NestedMap(o.Object, "data")
-			r.template = podTemplate(data)
-			delete(r.template, "$patch")
+			r.Template = podTemplate(data)
+			delete(r.Template, "$patch")
 		}
-		if r.template != nil {
+		if r.Template != nil {
 			all = append(all, r)
 		}
 	}
@@ -182,8 +182,8 @@ func podTemplate(o map[string]any) map[string]any {
 	return t
 }
 
-// withTemplate returns an object with nothing but a pod template.
-func withTemplate(kind string, template map[string]any) map[string]any {
+// WithTemplate returns an object with nothing but a pod template.
+func WithTemplate(kind string, template map[string]any) map[string]any {
 	return map[string]any{"kind": kind, "spec": map[string]any{"template": template}}
 }
 
@@ -197,7 +197,7 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return nil, errNoRevisions
 	}
 	return views.NewDocument(env, r, views.ChangeLine, func(ctx context.Context, _ string) (views.Page, error) {
-		now, err := fetchObject(ctx, env.Hub, r.Object)
+		now, err := FetchObject(ctx, env.Hub, r.Object)
 		if err != nil {
 			return views.Page{}, err
 		}
@@ -205,15 +205,15 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		if err != nil {
 			return views.Page{}, err
 		}
-		i := slices.IndexFunc(rows, func(x feed.Row) bool { return x.(*revisionRow).number == r.Object.Revision })
+		i := slices.IndexFunc(rows, func(x feed.Row) bool { return x.(*RevisionRow).Number == r.Object.Revision })
 		if i < 0 {
 			return views.Page{Text: fmt.Sprintf("Revision %d is the present one, or is gone.", r.Object.Revision)}, nil
 		}
 		masked := func(template map[string]any) map[string]any {
-			o, _ := mask.Object(withTemplate(r.Object.Kind, template), mask.Options{Err: ctx.Err})
+			o, _ := mask.Object(WithTemplate(r.Object.Kind, template), mask.Options{Err: ctx.Err})
 			return o.(map[string]any)
 		}
-		diff := edits.Between(masked(podTemplate(now.Object)), masked(rows[i].(*revisionRow).template))
+		diff := edits.Between(masked(podTemplate(now.Object)), masked(rows[i].(*RevisionRow).Template))
 		return views.Page{Text: fmt.Sprintf("Going back to revision %d changes:\n", r.Object.Revision) + views.EditLines(diff)}, nil
 	}), nil
 }
@@ -243,7 +243,7 @@ func runAgainKey() views.Key {
 // createFrom asks whether to create a job that is made from an object, under a name of its own. id is that of the action.
 func createFrom(env *views.Env, o pane.Object, id string, make func(*unstructured.Unstructured) *unstructured.Unstructured) tea.Cmd {
 	return env.Ask("reading what to run", o.Name, func(ctx context.Context) tea.Msg {
-		from, err := fetchObject(ctx, env.Hub, o)
+		from, err := FetchObject(ctx, env.Hub, o)
 		if err != nil {
 			return views.Toast(err.Error(), true)()
 		}

@@ -24,7 +24,7 @@ func RolloutOf(h *watchers.Hub) func(context.Context, actions.Target) (views.Rol
 			return views.Rollout{Text: "it was deleted", Done: true}, nil
 		}
 		w := rows[0].(*watchers.WorkloadRow)
-		if of, ok := podsOf(w.Namespace, "", w.Selector); ok && !w.AtStrength() {
+		if of, ok := PodsOf(w.Namespace, "", w.Selector); ok && !w.AtStrength() {
 			pods, _, err := h.Some(ctx, watchers.Selection{GVR: watchers.Pods(), Namespace: w.Namespace, Labels: w.Selector, Match: of.Where.Match})
 			if err != nil {
 				return views.Rollout{}, err

@@ -75,7 +75,7 @@ func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		},
 		Missing: env.NoAPI,
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
-			u, err := fetchObject(ctx, env.Hub, r.Object)
+			u, err := FetchObject(ctx, env.Hub, r.Object)
 			if err != nil {
 				return nil, nil, err
 			}

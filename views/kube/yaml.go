@@ -67,7 +67,7 @@ const (
 // fetchYAML reads an object and returns it as YAML, without managedFields and the copy that kubectl apply keeps, unless they are asked
 // for. It masks all secrets except for the revealed one.
 func fetchYAML(ctx context.Context, env *views.Env, o pane.Object, reveal string) (views.Page, error) {
-	u, err := fetchObject(ctx, env.Hub, o)
+	u, err := FetchObject(ctx, env.Hub, o)
 	if err != nil {
 		return views.Page{}, err
 	}

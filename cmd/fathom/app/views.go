@@ -12,6 +12,7 @@ import (
 	"fathom/views/kube"
 	"fathom/views/kube/overview"
 	"fathom/views/kube/placement"
+	"fathom/views/kube/preview"
 )
 
 // Views returns all views, in the order in which they are listed.
@@ -22,7 +23,7 @@ func Views() []views.View {
 		[]views.View{
 			placement.View(), kube.FindView(), kube.XrayView(), kube.ContextsView(), kube.ForwardsView(),
 			kube.LogsView("logs"), kube.LogsView("logs-previous"), kube.ShellView("shell"), kube.ShellView("attach"),
-			kube.YAMLView(), kube.DescribeView(), kube.PreviewView(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
+			kube.YAMLView(), kube.DescribeView(), preview.View(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
 			kube.HelmView(), kube.ReleaseView(), kube.ReleaseDiffView(), kube.ValuesView(),
 			kube.CanIView(), kube.WhoCanView(), kube.RulesView(), kube.UsedByView(), kube.ExplainView(), kube.WhereView(),
 		},

@@ -1,4 +1,4 @@
-package kube
+package preview
 
 import (
 	"cmp"
@@ -21,16 +21,17 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 // about is what a preview says about an object.
 type about struct {
-	kind   *Kind    // nil: it has no typed rows
-	row    feed.Row // nil, too
-	own    feed.Row // the same, as it is without what its pods say
-	typed  any      // the object, such as a *corev1.Pod; nil, too
+	kind   *kube.Kind // nil: it has no typed rows
+	row    feed.Row   // nil, too
+	own    feed.Row   // the same, as it is without what its pods say
+	typed  any        // the object, such as a *corev1.Pod; nil, too
 	pods   []*watchers.PodRow
 	phase  string   // of an object without a row
 	says   []string // why it is so, what it waits for, conditions that are not as they should be
@@ -45,7 +46,7 @@ type about struct {
 // listed is what an open list knows of an object.
 func listed(h *watchers.Hub, o pane.Object) about {
 	a := about{row: h.Listed(o.GVR, o.Namespace, o.UID)}
-	for _, k := range Typed() {
+	for _, k := range kube.Typed() {
 		if k.GVR == o.GVR {
 			a.kind = &k
 		}
@@ -115,7 +116,7 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 	var err error
 	if o.GVR.Group == "" && o.GVR.Resource == "secrets" { // moving past a Secret must not read it, which the audit log would show
 		a.add("Its values are read when you open it.")
-	} else if u, e := fetchObject(ctx, env.Hub, o); e != nil {
+	} else if u, e := kube.FetchObject(ctx, env.Hub, o); e != nil {
 		err = e
 	} else {
 		(&subject{about: &a, ctx: ctx, env: env, of: o, now: env.Now()}).take(u)
@@ -165,7 +166,7 @@ func gist(message string) string {
 func (s *subject) take(u *unstructured.Unstructured) {
 	s.row, s.typed = watchers.RowOf(u, watchers.Resource{GVR: s.of.GVR})
 	s.own = s.row
-	for _, k := range Typed() {
+	for _, k := range kube.Typed() {
 		if k.GVR == s.of.GVR {
 			s.kind = &k
 		}
@@ -278,7 +279,7 @@ func (a *about) addConditions(u *unstructured.Unstructured) {
 
 // podsOf summarises the pods of a selector, and chooses the log of the worst one.
 func (s *subject) podsOf(namespace, selector string) []*watchers.PodRow {
-	to, ok := podsOf(namespace, "", selector)
+	to, ok := kube.PodsOf(namespace, "", selector)
 	if !ok {
 		return nil
 	}
@@ -295,7 +296,7 @@ func (s *subject) pods(of watchers.Selection, log bool) (pods []*watchers.PodRow
 		return nil, false
 	}
 	count := map[watchers.PodClass]int{}
-	rank := func(p *watchers.PodRow) int { return classRank[p.ClassAt(s.now)] }
+	rank := func(p *watchers.PodRow) int { return kube.ClassRank[p.ClassAt(s.now)] }
 	for _, r := range rows {
 		if p, ok := r.(*watchers.PodRow); ok {
 			pods = append(pods, p)
@@ -309,9 +310,9 @@ func (s *subject) pods(of watchers.Selection, log bool) (pods []*watchers.PodRow
 	if len(pods) > 0 {
 		text = ""
 	}
-	for _, class := range ClassOrder {
+	for _, class := range kube.ClassOrder {
 		if n := count[class]; n > 0 {
-			text = JoinWith(text, ", ", figure.Count(n)+" "+class.String())
+			text = kube.JoinWith(text, ", ", figure.Count(n)+" "+class.String())
 		}
 	}
 	if more > 0 {
@@ -328,9 +329,9 @@ func (s *subject) pods(of watchers.Selection, log bool) (pods []*watchers.PodRow
 		text := p.Name + " " + p.StatusAt(s.now)
 		if says := podSays(p); says != why { // the same is said once
 			why = says
-			text = JoinWith(text, ": ", says)
+			text = kube.JoinWith(text, ": ", says)
 		}
-		s.facts = append(s.facts, fact{text: text, style: ClassStyle(class)})
+		s.facts = append(s.facts, fact{text: text, style: kube.ClassStyle(class)})
 		if told++; told == 1 && log && (class == watchers.PodFailing || class == watchers.PodNotReady) {
 			s.logOf(p)
 		}

@@ -1,4 +1,4 @@
-package kube
+package preview
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/theme"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -114,7 +115,7 @@ func aboutCronJob(s *subject) {
 		if !j.Finished.IsZero() {
 			text += ", took " + figure.Age(j.Finished.Sub(j.Started))
 		}
-		s.facts = append(s.facts, fact{name: name, text: JoinWith(text, ": ", j.Problem), style: style})
+		s.facts = append(s.facts, fact{name: name, text: kube.JoinWith(text, ": ", j.Problem), style: style})
 		name = ""
 	}
 	if more > 0 {

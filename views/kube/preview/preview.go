@@ -1,4 +1,6 @@
-package kube
+// Package preview shows the selected object beside a list: its status and the reason for it, what was changed before, its
+// events and the end of its log. Lists open it by name.
+package preview
 
 import (
 	"cmp"
@@ -19,12 +21,13 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
-// PreviewView is the preview next to a list.
-func PreviewView() views.View {
+// View is the preview next to a list.
+func View() views.View {
 	return views.View{Name: "preview", Object: true, Over: []keymap.Scope{keymap.Scroll}, Open: newPreview}
 }
 
@@ -72,7 +75,7 @@ func newPreview(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p.view = text.NewLogView(env.Theme, p.log)
 	p.view.SetWrap(true)
 	p.listed = listed(env.Hub, r.Object)
-	p.view.SetPaint(func(dst []draw.Span, l *text.Line) []draw.Span { return readable(dst, l, true) })
+	p.view.SetPaint(func(dst []draw.Span, l *text.Line) []draw.Span { return kube.Readable(dst, l, true) })
 	return p, nil
 }
 
@@ -161,7 +164,7 @@ func (p *preview) Update(msg any) tea.Cmd {
 			cause = causeOf(m.lines)
 		}
 		for i, l := range m.lines {
-			line := logLine(l)
+			line := kube.LogLine(l)
 			if i == cause {
 				p.causeAt, p.cause = p.log.End(), line.String()
 				line.Style = theme.Bad
@@ -322,7 +325,7 @@ func (p *preview) headLog(t *sheet, title string) {
 
 // rowsOf is how many rows a line of the log takes.
 func (p *preview) rowsOf(line uint64, w int) int {
-	return 1 + max(0, draw.SpansWidth(readable(nil, p.log.At(line), true))-1)/w
+	return 1 + max(0, draw.SpansWidth(kube.Readable(nil, p.log.At(line), true))-1)/w
 }
 
 // wholeLines returns how many rows the last lines of the log take that fit into room, so that it does not begin in the middle of a
@@ -418,5 +421,5 @@ func (p *preview) logTitle(now time.Time) string {
 	if !l.crashed.IsZero() {
 		s += ", which crashed " + figure.Age(now.Sub(l.crashed)) + " ago"
 	}
-	return JoinWith(s, " in ", l.of)
+	return kube.JoinWith(s, " in ", l.of)
 }

@@ -1,4 +1,4 @@
-package kube
+package preview
 
 import (
 	"cmp"
@@ -18,6 +18,7 @@ import (
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/chart"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -118,7 +119,7 @@ func aboutPod(s *subject) {
 	if name := s.of.Container; name != "" && name != s.log.container {
 		s.log = logOf{namespace: o.Namespace, pod: o.Name, container: name}
 	}
-	s.fact("Node", JoinWith(p.Node, ", ", p.IP))
+	s.fact("Node", kube.JoinWith(p.Node, ", ", p.IP))
 	if p.Workload.Kind != "" {
 		s.fact("Owner", p.Workload.Kind+" "+p.Workload.Name)
 	}
@@ -136,7 +137,7 @@ func amounts(a watchers.Amount) string {
 	if a.Memory > 0 {
 		memory = figure.Bytes(a.Memory) + " memory"
 	}
-	return JoinWith(cpu, ", ", memory)
+	return kube.JoinWith(cpu, ", ", memory)
 }
 
 // images shows the images of containers, with the containers' names if there are several.
@@ -145,7 +146,7 @@ func (s *subject) images(of []corev1.Container) {
 	for _, c := range of {
 		text := c.Image
 		if len(of) > 1 {
-			text = JoinWith(c.Name, ": ", text)
+			text = kube.JoinWith(c.Name, ": ", text)
 		}
 		s.fact(name, text)
 		name = ""
@@ -178,9 +179,9 @@ func aboutNode(s *subject) {
 			name = ""
 		}
 	}
-	s.fact("Machine", JoinWith(JoinWith(n.InstanceType, ", ", n.Zone), ", ", n.InternalIP))
-	s.fact("Kubelet", JoinWith(n.Version, ", ", o.Status.NodeInfo.ContainerRuntimeVersion))
-	s.fact("System", JoinWith(n.OSImage, ", ", n.Kernel))
+	s.fact("Machine", kube.JoinWith(kube.JoinWith(n.InstanceType, ", ", n.Zone), ", ", n.InternalIP))
+	s.fact("Kubelet", kube.JoinWith(n.Version, ", ", o.Status.NodeInfo.ContainerRuntimeVersion))
+	s.fact("System", kube.JoinWith(n.OSImage, ", ", n.Kernel))
 }
 
 func aboutNamespace(s *subject) {
@@ -247,9 +248,9 @@ func aboutService(s *subject) {
 	if err != nil {
 		s.fact("Endpoints", whyNot(err, "list endpointslices", r.Namespace))
 	}
-	found := endpointsIn(rows)
-	ready, not := found.ready, found.not
-	where := func(e watchers.Endpoint) string { return JoinWith(cmp.Or(e.Pod, e.Address), " on ", e.Node) }
+	found := kube.EndpointsIn(rows)
+	ready, not := found.Ready, found.Not
+	where := func(e watchers.Endpoint) string { return kube.JoinWith(cmp.Or(e.Pod, e.Address), " on ", e.Node) }
 	switch all := len(ready) + len(not); {
 	case err != nil:
 	case all == 0 && r.Selector == "":
@@ -270,7 +271,7 @@ func aboutService(s *subject) {
 		name = ""
 	}
 	if len(ready) > 0 {
-		s.fact("Target port", strings.Join(found.ports, ","))
+		s.fact("Target port", strings.Join(found.Ports, ","))
 	}
 	if r.Selector != "" && (len(ready) == 0 || len(not) > 0) { // the pods say why
 		s.podsOf(r.Namespace, r.Selector)

@@ -1,4 +1,4 @@
-package kube
+package preview
 
 import (
 	"cmp"
@@ -19,6 +19,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -62,13 +63,13 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 	var all []change
 	if alone, ok := a.typed.(*corev1.Pod); !ok || pod.Workload.Kind != "" {
 		if ok {
-			i := slices.IndexFunc(Typed(), func(k Kind) bool { return k.Kind == pod.Workload.Kind })
+			i := slices.IndexFunc(kube.Typed(), func(k kube.Kind) bool { return k.Kind == pod.Workload.Kind })
 			if i < 0 {
 				return out
 			}
-			o = pane.Object{GVR: Typed()[i].GVR, Kind: pod.Workload.Kind, Namespace: o.Namespace, Name: pod.Workload.Name}
+			o = pane.Object{GVR: kube.Typed()[i].GVR, Kind: pod.Workload.Kind, Namespace: o.Namespace, Name: pod.Workload.Name}
 		}
-		u, err := fetchObject(ctx, env.Hub, o)
+		u, err := kube.FetchObject(ctx, env.Hub, o)
 		if err != nil {
 			return out
 		}
@@ -133,19 +134,19 @@ func revised(ctx context.Context, env *views.Env, o pane.Object, u *unstructured
 	if o.Kind != "Deployment" && o.Kind != "StatefulSet" && o.Kind != "DaemonSet" {
 		return nil
 	}
-	all, err := revisionsOf(ctx, env, o, u)
+	all, err := kube.RevisionsOf(ctx, env, o, u)
 	if err != nil || len(all) < 2 {
 		return nil
 	}
-	slices.SortFunc(all, func(a, b *revisionRow) int { return cmp.Compare(b.number, a.number) })
+	slices.SortFunc(all, func(a, b *kube.RevisionRow) int { return cmp.Compare(b.Number, a.Number) })
 	for i, now := range all[:len(all)-1] {
 		old := all[i+1]
-		what := changes.Between(withTemplate(o.Kind, old.template), withTemplate(o.Kind, now.template), ctx.Err).What
+		what := changes.Between(kube.WithTemplate(o.Kind, old.Template), kube.WithTemplate(o.Kind, now.Template), ctx.Err).What
 		if len(what) == 0 || len(what) == 1 && what[0] == "restarted" { // that changes nothing, and may be what somebody tried first
 			continue
 		}
-		at, how := now.created, "a new revision: "
-		if i == 0 && at.Before(old.created) { // an old one has become the present one again
+		at, how := now.Created, "a new revision: "
+		if i == 0 && at.Before(old.Created) { // an old one has become the present one again
 			at, how = time.Time{}, "going back to an old revision: "
 			for _, e := range changes.Entries(u.Object) {
 				if e.Template() && e.At.After(at) {
@@ -164,7 +165,7 @@ func revised(ctx context.Context, env *views.Env, o pane.Object, u *unstructured
 
 // sickSince returns when the containers of a workload first failed, as far as events still say. Somebody may have tried several changes since.
 func sickSince(ctx context.Context, env *views.Env, o pane.Object) (first time.Time) {
-	is := aboutOrBelow(o)
+	is := kube.AboutOrBelow(o)
 	events, _, err := env.Hub.Some(ctx, watchers.Selection{GVR: watchers.Events(), Namespace: o.Namespace, Fields: "type=Warning,involvedObject.kind=Pod", Match: is})
 	if err != nil {
 		return first
