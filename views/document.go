@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -101,20 +100,9 @@ type documented interface{ doc() *Document }
 
 func (d *Document) doc() *Document { return d }
 
-// textKeys are the keys of every text.
-func textKeys() []Key {
-	return []Key{
-		NewKey("text.search-next", "n", "next match", func(p documented) tea.Cmd { return p.doc().find(true) }).Hinted(),
-		NewKey("text.search-prev", "N", "previous match", func(p documented) tea.Cmd { return p.doc().find(false) }).Hinted(),
-		NewKey("text.wrap", "w", "wrap", func(p documented) tea.Cmd {
-			v := p.doc().view
-			v.SetWrap(!v.Wrapped())
-			return nil
-		}).Hinted(),
-		NewKey("text.copy", "c", "copy", func(p documented) tea.Cmd { return p.doc().copy() }).Hinted(),
-		NewKey("text.save", "ctrl+s", "save", func(p documented) tea.Cmd { return p.doc().save() }).Hinted(),
-		HistoryKey(), OtherSideKey(), CrossCheckKey(),
-	}
+// AsText implements Textual.
+func (d *Document) AsText() Text {
+	return Text{Find: d.find, Wrap: func() { d.view.SetWrap(!d.view.Wrapped()) }, Copy: d.copy, Save: d.save}
 }
 
 // Idle implements pane.Idler.
@@ -403,37 +391,6 @@ func (d *Document) SetFilter(expr string) error {
 	d.search = expr
 	d.view.SetSearch(find)
 	return nil
-}
-
-// Places returns a function that finds the matches of the filter in a line, or nil if matches have no position.
-func (f Filter) Places() text.MatchFunc {
-	if f.not || f.fuzzy != nil {
-		return nil
-	}
-	find, _ := finder(f.expr) // it was parsed before, so there is no error
-	return find
-}
-
-// finder converts an expression to a search: a regular expression, or else plain text.
-func finder(expr string) (text.MatchFunc, error) {
-	if expr == "" {
-		return nil, nil
-	}
-	f, err := ParseFilter(expr)
-	if err != nil {
-		return nil, err
-	}
-	re := f.re
-	if re == nil {
-		re = regexp.MustCompile("(?i)" + regexp.QuoteMeta(expr))
-	}
-	return func(line string) [][2]int {
-		var out [][2]int
-		for _, m := range re.FindAllStringIndex(line, 64) {
-			out = append(out, [2]int{m[0], m[1]})
-		}
-		return out
-	}, nil
 }
 
 // Do implements Pane.

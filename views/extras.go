@@ -98,17 +98,6 @@ func (c *Catalog) vars(p pane.Pane) k9s.Vars {
 	return v
 }
 
-// Cells returns the texts of the selected row, by the titles of all columns.
-func (p *ListPane) Cells() map[string]string {
-	out, r := map[string]string{}, p.Row()
-	for _, c := range p.decl.Columns {
-		if r != nil && c.Cell != nil && c.Title != "" {
-			out[c.Title], _ = c.Cell(r, p.Env.Now())
-		}
-	}
-	return out
-}
-
 // NoPrograms says why no program of the user's can be run on the cluster, or returns "".
 func (e *Env) NoPrograms() string {
 	switch {

@@ -6,10 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/labels"
+
+	"fathom/ui/text"
 )
 
 // Filter is a parsed filter expression. The zero Filter matches everything.
@@ -145,16 +146,39 @@ func (f Filter) inOneCell() bool {
 	return f.substr != "" && f.apart == nil && !strings.Contains(f.substr, " ")
 }
 
-// columns returns the columns that can match.
-func (f Filter) columns(all []Column) []Column {
-	whole := f.inOneCell()
-	return slices.DeleteFunc(slices.Clone(all), func(c Column) bool {
-		return c.Unsearched || whole && c.Alphabet != "" && strings.Trim(f.substr, c.Alphabet) != ""
-	})
-}
-
 // NeedsText reports whether Match needs the row's text, and not only its labels.
 func (f Filter) NeedsText() bool { return f.expr != "" && f.selector == nil }
 
 // timed reports whether the result may change although no row does.
 func (f Filter) timed() bool { return len(f.terms) > 0 || f.notOK }
+
+// Places returns a function that finds the matches of the filter in a line, or nil if matches have no position.
+func (f Filter) Places() text.MatchFunc {
+	if f.not || f.fuzzy != nil {
+		return nil
+	}
+	find, _ := finder(f.expr) // it was parsed before, so there is no error
+	return find
+}
+
+// finder converts an expression to a search: a regular expression, or else plain text.
+func finder(expr string) (text.MatchFunc, error) {
+	if expr == "" {
+		return nil, nil
+	}
+	f, err := ParseFilter(expr)
+	if err != nil {
+		return nil, err
+	}
+	re := f.re
+	if re == nil {
+		re = regexp.MustCompile("(?i)" + regexp.QuoteMeta(expr))
+	}
+	return func(line string) [][2]int {
+		var out [][2]int
+		for _, m := range re.FindAllStringIndex(line, 64) {
+			out = append(out, [2]int{m[0], m[1]})
+		}
+		return out
+	}, nil
+}

@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/labels"
-
-	"fathom/internal/figure"
 )
 
 func TestFilter(t *testing.T) {
@@ -53,14 +51,6 @@ func TestFilterInvalid(t *testing.T) {
 		}
 		if !strings.Contains(err.Error(), "filter") || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%q: unclear error %q", expr, err)
-		}
-	}
-}
-
-func TestCount(t *testing.T) {
-	for n, want := range map[int]string{0: "0", 999: "999", 1000: "1,000", 150_001: "150,001", 1_234_567: "1,234,567", -1000: "-1,000", -100: "-100"} {
-		if got := figure.Count(n); got != want {
-			t.Errorf("%d is shown as %s", n, got)
 		}
 	}
 }

@@ -151,7 +151,7 @@ type looker struct {
 
 // newLookers returns a pool of lookers.
 func newLookers(f Filter, all []Column, now time.Time) *sync.Pool {
-	cols := f.columns(all)
+	cols := searchable(f, all)
 	var ofTemplate []Column
 	if f.inOneCell() {
 		for _, c := range cols {
@@ -301,4 +301,12 @@ func (p *ListPane) Trim() {
 	at, _ := p.Table.Position()
 	p.Shown, _ = p.Shown.Window(at-1, parting)
 	p.Table.SetSource(listSource{p, p.Shown})
+}
+
+// searchable returns the columns in which a filter can match.
+func searchable(f Filter, all []Column) []Column {
+	whole := f.inOneCell()
+	return slices.DeleteFunc(slices.Clone(all), func(c Column) bool {
+		return c.Unsearched || whole && c.Alphabet != "" && strings.Trim(f.substr, c.Alphabet) != ""
+	})
 }

@@ -1,6 +1,14 @@
 package views
 
-import "fathom/ui/pane"
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"fathom/ui/pane"
+)
 
 // Filtered is embedded in panes whose rows can be filtered. It holds the reference that opened the pane, and the current filter.
 type Filtered struct {
@@ -26,4 +34,33 @@ func (n *Filtered) Narrow(f Filter, err error, show func()) error {
 	n.Expr = f
 	show()
 	return nil
+}
+
+// namedFilter is a word of a filter that stands for one of the user's own: "@broken".
+var namedFilter = regexp.MustCompile(`(^|\s)@\S*`)
+
+// filterOf replaces the names of filters in an expression by what they stand for. A filter can contain others.
+func (e *Env) filterOf(expr string) (string, error) {
+	const deepest = 5
+	var unknown string
+	for range deepest {
+		if len(e.Filters) == 0 || !namedFilter.MatchString(expr) {
+			break
+		}
+		expr = namedFilter.ReplaceAllStringFunc(expr, func(word string) string {
+			before, name, _ := strings.Cut(word, "@")
+			if f, ok := e.Filters[name]; ok {
+				return before + f
+			}
+			unknown = name
+			return word
+		})
+	}
+	if unknown != "" {
+		return expr, fmt.Errorf("there is no filter @%s, but @%s", unknown, strings.Join(slices.Sorted(maps.Keys(e.Filters)), ", @"))
+	}
+	if len(e.Filters) > 0 && namedFilter.MatchString(expr) {
+		return expr, fmt.Errorf("the filter %s contains itself, or others more than %d deep", strings.TrimSpace(namedFilter.FindString(expr)), deepest)
+	}
+	return expr, nil
 }

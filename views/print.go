@@ -301,42 +301,6 @@ func escape(data []byte, wide string) []byte {
 	return b.Bytes()
 }
 
-// printRows prints rows by their columns.
-func printRows(cols []Column, rows []feed.Row, now time.Time, wide, namespaces bool) Printed {
-	var out Printed
-	shown := make([]bool, len(cols))
-	for i, c := range cols {
-		if !c.twice {
-			out.Keys = append(out.Keys, c.Key)
-		}
-		if shown[i] = !c.Data && !c.isHidden() && (wide || !c.Wide) && (c.Key != "namespace" || namespaces); shown[i] {
-			out.Titles = append(out.Titles, c.Title)
-		}
-	}
-	for _, r := range rows {
-		var cells []string
-		var values []any
-		for i := range cols {
-			text, _ := cols[i].Cell(r, now)
-			if cols[i].Printed != nil {
-				text = cols[i].Printed(r)
-			}
-			if shown[i] {
-				cells = append(cells, text)
-			}
-			switch {
-			case cols[i].twice:
-			case cols[i].Value != nil:
-				values = append(values, cols[i].Value(r))
-			default:
-				values = append(values, text)
-			}
-		}
-		out.Rows, out.Values = append(out.Rows, cells), append(out.Values, values)
-	}
-	return out
-}
-
 // CellText returns a JSON value as text for a cell.
 func CellText(v any) string {
 	if v == nil {

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"fathom/internal/figure"
 )
 
 // The output of -o json and -o yaml can be read back unchanged, and contains nothing that a terminal would interpret.
@@ -69,5 +71,13 @@ func TestPrintOnlySomeColumns(t *testing.T) {
 	p := pods()
 	if err := p.only([]string{"nope"}); err == nil || !strings.Contains(err.Error(), "no column nope. Columns: NAME, RESTARTS, FIRST KEY. In JSON: name, restarts, createdAt") {
 		t.Errorf("%v", err)
+	}
+}
+
+func TestCount(t *testing.T) {
+	for n, want := range map[int]string{0: "0", 999: "999", 1000: "1,000", 150_001: "150,001", 1_234_567: "1,234,567", -1000: "-1,000", -100: "-100"} {
+		if got := figure.Count(n); got != want {
+			t.Errorf("%d is shown as %s", n, got)
+		}
 	}
 }

@@ -104,24 +104,3 @@ func TestSlowQuestionCanBeGivenUp(t *testing.T) {
 		t.Error("there is no answer")
 	}
 }
-
-// A text with cut lines says so, says how to print all of it, and does not claim that the rest has no match.
-func TestCutLinesAreSaid(t *testing.T) {
-	env := pictureEnv(false)
-	env.Group = run.NewGroup(context.Background(), nil)
-	t.Cleanup(env.Group.Stop)
-	d := NewDocument(env, pane.Ref{View: "value", Object: pane.Object{Key: "/app/large"}}, YAMLLine, func(context.Context, string) (Page, error) {
-		return Page{Text: "a: " + strings.Repeat("x", 2*MaxLineCells) + "needle\n"}, nil
-	})
-	d.Whole = "fathom print value /app/large"
-	testviews.CarryOut(d.Start())
-	if s := testviews.Frame(d, 90, 5); !strings.Contains(s, "# Lines are cut here after 16,384 characters. Whole: fathom print value /app/large") {
-		t.Errorf("it does not say that a line is cut:\n%s", s)
-	}
-	if err := d.SetFilter("needle"); err != nil || d.Title().Count != "no match in what is shown" {
-		t.Errorf("the title says %q, %v", d.Title().Count, err)
-	}
-	if p, _, _ := d.Print(false); !strings.HasPrefix(p.Text, "a: x") || !strings.Contains(p.Text, "needle") {
-		t.Errorf("%d bytes are printed", len(p.Text))
-	}
-}

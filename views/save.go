@@ -13,11 +13,9 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"fathom/internal/figure"
 	"fathom/internal/private"
 	"fathom/internal/safe"
 	"fathom/ui/pane"
-	"fathom/watchers"
 )
 
 // Save asks for the name of a new file and writes it. It offers a name with the time in it. Only the user can read the file. what is saved is
@@ -40,18 +38,6 @@ func (e *Env) Save(name, format, what string, write func(ctx context.Context, w 
 			})
 		}}
 	return func() tea.Msg { return ask }
-}
-
-// save writes the rows into a file, as `fathom print -o wide` does.
-func (p *ListPane) save() tea.Cmd {
-	shown, columns, now, namespaces := p.Shown, p.decl.Columns, p.Env.Now(), watchers.Several(p.Opened.Namespace)
-	if shown.Len() == 0 {
-		return Toast("there is no row to save", true)
-	}
-	return p.Env.Save("fathom-"+p.Opened.View, "txt", figure.Plural(shown.Len(), "row"), func(_ context.Context, w io.Writer) error {
-		rows := printRows(columns, shown.All(), now, true, namespaces)
-		return rows.Write(WideFormat, w)
-	})
 }
 
 // writeNew writes a new file. One that exists is not touched, and none is left half written.

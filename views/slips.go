@@ -10,62 +10,6 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 )
 
-// spellings turn the ways in which people write conditions into the one that is parsed, in this order.
-var spellings = []struct {
-	from *regexp.Regexp
-	to   string
-}{
-	{regexp.MustCompile(`\x{a0}`), " "},
-	{regexp.MustCompile(`[“”„]`), `"`},
-	{regexp.MustCompile(`([=<>])\s*['‘]([^'’]*)['’]`), `$1"$2"`},
-	{regexp.MustCompile(`(?:≥|=\s*>|>\s+=)(\s*[\d.])`), ">=$1"},
-	{regexp.MustCompile(`(?:≤|=\s*<|<\s+=)(\s*[\d.])`), "<=$1"},
-	{regexp.MustCompile(`≠|<>|!==|!~|=!|!\s+=`), "!="},
-	{regexp.MustCompile(`===|=\s+=`), "=="},
-	{regexp.MustCompile(`=~`), "="},
-	{regexp.MustCompile(`(^|\s)!\s+`), "$1!"},
-	{spacedTerm, "$1$2$3$4$5$6$7$8"},
-	{regexp.MustCompile(`(^|\s)(?:/|-l\s+)(` + termKey + termOp + `)`), "$1$2"},
-	{regexp.MustCompile(`(?i)(^|\s)not\s+(` + termKey + termOp + `)`), "$1!$2"},
-	{regexp.MustCompile(`(?i)(?:\s*(?:[,;]|&&)\s*|\s+and\s+)(!ok\b|!?` + termKey + termOp + `)`), " $1"},
-}
-
-var (
-	// filterWord is a word of a filter. A value in quotes may have blanks.
-	filterWord = regexp.MustCompile(`[^\s"]+="[^"]*"|\S+`)
-	// selectorOption is how kubectl takes labels, besides "-l app=web".
-	selectorOption = regexp.MustCompile(`^(?:-l=|--selector[= ]|-L )\s*`)
-	eitherTerm     = regexp.MustCompile(`(?i)` + termOp + `\S+(?:\s*\|\|?\s*|\s+or\s+)` + termKey + termOp)
-	reversedTerm   = regexp.MustCompile(`(?:^|\s)\d[\d.]*(?:[KMGT]i|[%mshd])?\s*(?:[<>]=?)\s*[\pL%][\pL/]*(?:$|[\s<>])`)
-	// almostTerm is a word that may be meant as a condition on a column: "status:crash", "restarts>", "-l status=Running".
-	almostTerm = regexp.MustCompile(`(?:^|[\s,])` + termKey + `(?::|` + termOp + `)`)
-)
-
-// Slip is the error of a filter that could be read, but would not give the rows that it seems to ask for.
-type Slip string
-
-func (s Slip) Error() string { return string(s) }
-
-// filterWords returns the words of a filter of rows, with each condition as one word.
-func filterWords(expr string) ([]string, error) {
-	for _, s := range spellings {
-		expr = s.from.ReplaceAllString(expr, s.to)
-	}
-	switch {
-	case eitherTerm.MatchString(expr):
-		return nil, Slip(`all conditions must hold, there is no "or"; for one column write status=crash|error`)
-	case reversedTerm.MatchString(expr):
-		return nil, Slip("write the column first, as in restarts>5")
-	}
-	return filterWord.FindAllString(expr, -1), nil
-}
-
-// hasOption reports whether a filter begins with -l or -f, to which all the rest belongs.
-func hasOption(expr string) bool {
-	first, _, _ := strings.Cut(strings.TrimSpace(expr), " ")
-	return first == "-l" || first == "-f" || selectorOption.MatchString(expr)
-}
-
 // takesUnit reports whether the word after a condition belongs to its value, as in "mem>300 Mi" and "age<1h 30m".
 func (p *ListPane) takesUnit(t term, word string) bool {
 	t.value += word

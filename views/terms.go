@@ -2,7 +2,6 @@ package views
 
 import (
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,142 +15,6 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
-
-// notOK is the word that leaves only the rows with a problem.
-const notOK = "!ok"
-
-// term is a condition on a column or a label: "restarts>=5".
-type term struct {
-	key, op, value string
-	not            bool // "!restarts>=5"
-}
-
-const (
-	termKey = `([\pL%][\pL\pN_.@%/-]*)`
-	termOp  = `(==|!=|>=|<=|=|>|<)`
-)
-
-var (
-	termShape = regexp.MustCompile(`^(!?)` + termKey + termOp + `(.+)$`)
-	// spacedTerm is a term with blanks around its operator. "worker <none>" is not one.
-	spacedTerm = regexp.MustCompile(`(^|\s)` + termKey + `(?:\s*` + termOp + `\s+(\S)|\s+(==|=|!=)(\S)|\s+(>=|<=|>|<)([\d.]))`)
-	// openTerm is a word at the end of a filter that means nothing yet: "!", "cpu!", "cpu>", or a number whose unit may follow.
-	openTerm = regexp.MustCompile(`(?:^|\s)(?:!|` + termKey + `(?:!|\s*` + termOp + `[<>=]?\s*([\d.]*)\s*))$`)
-)
-
-// ParseRows parses a filter of rows. Unlike that of a text, it can have several terms, which must all match:
-//
-//	status=crash               a column that contains this; see [Part]
-//	status==Running            a column with exactly this text, except for case
-//	cpu>80% age<1h restarts>=5 numbers, ages and quantities; there may be blanks around the operator
-//	app=web                    a label with this value, if there is no such column; the value may be a regular expression
-//	web !completed             a text that must be there, and one that must not
-//	!ok                        rows with a problem
-//
-// Without any of these, it is the same as [ParseFilter], and blanks are literal.
-func ParseRows(expr string) (Filter, error) {
-	return parseRows(expr, func(term, string) bool { return false })
-}
-
-// parseRows is ParseRows for a list, which knows whether the word after a term is its unit.
-func parseRows(expr string, takesUnit func(t term, word string) bool) (Filter, error) {
-	if expr = strings.TrimSpace(expr); hasOption(expr) || expr == "" {
-		return parseCells(selectorOption.ReplaceAllString(expr, "-l "))
-	}
-	words, err := filterWords(expr)
-	if err != nil {
-		return Filter{}, fmt.Errorf("/%s: %w", expr, err)
-	}
-	f := Filter{expr: expr}
-	var rest []string
-	for i := 0; i < len(words); i++ {
-		w := words[i]
-		m := termShape.FindStringSubmatch(w)
-		switch {
-		case strings.EqualFold(w, notOK):
-			f.notOK = true
-		case m != nil && !strings.HasSuffix(w, m[2]+m[3]+"="): // "a>=" has no value
-			t := term{key: m[2], op: m[3], value: m[4], not: m[1] != ""}
-			for ; i+1 < len(words) && takesUnit(t, words[i+1]); i++ {
-				t.value += words[i+1]
-			}
-			f.terms = append(f.terms, t)
-		case i > 0 && len(w) > 1 && w[0] == '!':
-			not, err := parseCells(w)
-			if err != nil {
-				return f, err
-			}
-			f.also = append(f.also, not)
-		default:
-			rest = append(rest, w)
-		}
-	}
-	if !f.compound() {
-		if strings.HasPrefix(expr, "! ") {
-			expr = "!" + strings.TrimSpace(expr[1:])
-		}
-		return parseCells(expr)
-	}
-	text, err := parseCells(strings.Join(rest, " "))
-	if err != nil {
-		return text, err
-	}
-	if !text.IsEmpty() {
-		f.also = append(f.also, text)
-	}
-	return f, nil
-}
-
-// parseCells parses an expression for the text of a row. There, ^ and $ mean the beginning and the end of a cell.
-func parseCells(expr string) (Filter, error) {
-	f, err := ParseFilter(expr)
-	if f.re == nil {
-		return f, err
-	}
-	s := f.re.String()
-	for _, anchor := range []struct{ at, begin string }{{"(?i)^", "(?i)(?:^| )"}, {"|^", "|(?:^| )"}, {"(^", "((?:^| )"}} {
-		s = strings.ReplaceAll(s, anchor.at, anchor.begin)
-	}
-	if strings.HasSuffix(s, "$") && !strings.HasSuffix(s, `\$`) {
-		s = strings.TrimSuffix(s, "$") + "(?: |$)"
-	}
-	if re, err := regexp.Compile(s); err == nil {
-		f.re = re
-	}
-	return f, nil
-}
-
-// namedFilter is a word of a filter that stands for one of the user's own: "@broken".
-var namedFilter = regexp.MustCompile(`(^|\s)@\S*`)
-
-// filterOf replaces the names of filters in an expression by what they stand for. A filter can contain others.
-func (e *Env) filterOf(expr string) (string, error) {
-	const deepest = 5
-	var unknown string
-	for range deepest {
-		if len(e.Filters) == 0 || !namedFilter.MatchString(expr) {
-			break
-		}
-		expr = namedFilter.ReplaceAllStringFunc(expr, func(word string) string {
-			before, name, _ := strings.Cut(word, "@")
-			if f, ok := e.Filters[name]; ok {
-				return before + f
-			}
-			unknown = name
-			return word
-		})
-	}
-	if unknown != "" {
-		return expr, fmt.Errorf("there is no filter @%s, but @%s", unknown, strings.Join(slices.Sorted(maps.Keys(e.Filters)), ", @"))
-	}
-	if len(e.Filters) > 0 && namedFilter.MatchString(expr) {
-		return expr, fmt.Errorf("the filter %s contains itself, or others more than %d deep", strings.TrimSpace(namedFilter.FindString(expr)), deepest)
-	}
-	return expr, nil
-}
-
-// compound reports whether the filter consists of several terms.
-func (f *Filter) compound() bool { return len(f.terms)+len(f.also) > 0 || f.notOK }
 
 // onlyFaults adds the condition that leaves rows with a problem to the filter, or removes it.
 func (p *ListPane) onlyFaults() tea.Cmd {
@@ -264,18 +127,6 @@ func (p *ListPane) conditions(f Filter, now time.Time) (out conditions, err erro
 		})
 	}
 	return out, nil
-}
-
-// compares reports whether the term is about more and less.
-func (t *term) compares() bool { return t.op[0] == '<' || t.op[0] == '>' }
-
-// ofLabel returns the condition on a label. As for kubectl, a part of the value is not enough.
-func (t *term) ofLabel() rowTest {
-	same := matcher(t.value)
-	return func(_ feed.Row, set watchers.Labels) bool {
-		v, ok := set.Lookup(t.key)
-		return (ok && same(v)) == (t.op != "!=")
-	}
 }
 
 // termTest returns the condition on a column, and notes in all what it depends on.

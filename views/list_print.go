@@ -1,0 +1,72 @@
+package views
+
+import (
+	"context"
+	"io"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/internal/figure"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+)
+
+// Cells returns the texts of the selected row, by the titles of all columns.
+func (p *ListPane) Cells() map[string]string {
+	out, r := map[string]string{}, p.Row()
+	for _, c := range p.decl.Columns {
+		if r != nil && c.Cell != nil && c.Title != "" {
+			out[c.Title], _ = c.Cell(r, p.Env.Now())
+		}
+	}
+	return out
+}
+
+// printRows prints rows by their columns.
+func printRows(cols []Column, rows []feed.Row, now time.Time, wide, namespaces bool) Printed {
+	var out Printed
+	shown := make([]bool, len(cols))
+	for i, c := range cols {
+		if !c.twice {
+			out.Keys = append(out.Keys, c.Key)
+		}
+		if shown[i] = !c.Data && !c.isHidden() && (wide || !c.Wide) && (c.Key != "namespace" || namespaces); shown[i] {
+			out.Titles = append(out.Titles, c.Title)
+		}
+	}
+	for _, r := range rows {
+		var cells []string
+		var values []any
+		for i := range cols {
+			text, _ := cols[i].Cell(r, now)
+			if cols[i].Printed != nil {
+				text = cols[i].Printed(r)
+			}
+			if shown[i] {
+				cells = append(cells, text)
+			}
+			switch {
+			case cols[i].twice:
+			case cols[i].Value != nil:
+				values = append(values, cols[i].Value(r))
+			default:
+				values = append(values, text)
+			}
+		}
+		out.Rows, out.Values = append(out.Rows, cells), append(out.Values, values)
+	}
+	return out
+}
+
+// save writes the rows into a file, as `fathom print -o wide` does.
+func (p *ListPane) save() tea.Cmd {
+	shown, columns, now, namespaces := p.Shown, p.decl.Columns, p.Env.Now(), watchers.Several(p.Opened.Namespace)
+	if shown.Len() == 0 {
+		return Toast("there is no row to save", true)
+	}
+	return p.Env.Save("fathom-"+p.Opened.View, "txt", figure.Plural(shown.Len(), "row"), func(_ context.Context, w io.Writer) error {
+		rows := printRows(columns, shown.All(), now, true, namespaces)
+		return rows.Write(WideFormat, w)
+	})
+}
