@@ -40,7 +40,7 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return all[slices.IndexFunc(all, func(k Kind) bool { return k.Kind == a.MainKind })].Resource, a.Main
 	})}
 	return p, p.found.list(env, r, views.List{
-		One: "application", None: "No applications" + inWords(r.Namespace) + ".", Sort: "health",
+		One: "application", None: "No applications" + InWords(r.Namespace) + ".", Sort: "health",
 		Columns: []views.Column{
 			namespaceColumn(),
 			views.Styled("NAME", "name", func(a A) (string, theme.Style) { return a.Name, theme.Strong }).WithWidth(20).WithMax(36).WithPriority(0),

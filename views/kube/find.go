@@ -105,7 +105,7 @@ func (p *findList) none(feed.State) string {
 	if p.wanted == "" {
 		return "Type what to look for: :find web, :find app=web, :find web -n shop"
 	}
-	return nothingFound("No object" + inWords(p.Opened.Namespace) + " matches.")(p.State())
+	return nothingFound("No object" + InWords(p.Opened.Namespace) + " matches.")(p.State())
 }
 
 // Ref implements Pane.

@@ -36,7 +36,7 @@ func PodsOf(namespace, label, selector string) (pane.Ref, bool) {
 	}
 	none := label + " has no pods."
 	if label == selector {
-		none = fmt.Sprintf("No pods%s match %s.", inWords(namespace), selector)
+		none = fmt.Sprintf("No pods%s match %s.", InWords(namespace), selector)
 	}
 	return pane.Ref{View: "pods", Namespace: namespace, Where: &pane.Where{Label: label, None: none, Within: within, Match: func(r feed.Row) bool {
 		m := watchers.MetaOf(r)
@@ -44,8 +44,8 @@ func PodsOf(namespace, label, selector string) (pane.Ref, bool) {
 	}}}, true
 }
 
-// inWords returns " in shop", for the end of a sentence or a title, or "" for all namespaces.
-func inWords(namespace string) string {
+// InWords returns " in shop", for the end of a sentence or a title, or "" for all namespaces.
+func InWords(namespace string) string {
 	if namespace == pane.AllNamespaces {
 		return ""
 	}

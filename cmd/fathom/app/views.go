@@ -10,6 +10,7 @@ import (
 	"fathom/views"
 	etcdviews "fathom/views/etcd"
 	"fathom/views/kube"
+	"fathom/views/kube/logs"
 	"fathom/views/kube/overview"
 	"fathom/views/kube/placement"
 	"fathom/views/kube/preview"
@@ -22,7 +23,7 @@ func Views() []views.View {
 		kube.ResourceViews(),
 		[]views.View{
 			placement.View(), kube.FindView(), kube.XrayView(), kube.ContextsView(), kube.ForwardsView(),
-			kube.LogsView("logs"), kube.LogsView("logs-previous"), kube.ShellView("shell"), kube.ShellView("attach"),
+			logs.View("logs"), logs.View("logs-previous"), kube.ShellView("shell"), kube.ShellView("attach"),
 			kube.YAMLView(), kube.DescribeView(), preview.View(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
 			kube.HelmView(), kube.ReleaseView(), kube.ReleaseDiffView(), kube.ValuesView(),
 			kube.CanIView(), kube.WhoCanView(), kube.RulesView(), kube.UsedByView(), kube.ExplainView(), kube.WhereView(),

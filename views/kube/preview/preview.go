@@ -22,6 +22,7 @@ import (
 	"fathom/ui/text"
 	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/kube/logs"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -75,7 +76,7 @@ func newPreview(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p.view = text.NewLogView(env.Theme, p.log)
 	p.view.SetWrap(true)
 	p.listed = listed(env.Hub, r.Object)
-	p.view.SetPaint(func(dst []draw.Span, l *text.Line) []draw.Span { return kube.Readable(dst, l, true) })
+	p.view.SetPaint(func(dst []draw.Span, l *text.Line) []draw.Span { return logs.Readable(dst, l, true) })
 	return p, nil
 }
 
@@ -164,7 +165,7 @@ func (p *preview) Update(msg any) tea.Cmd {
 			cause = causeOf(m.lines)
 		}
 		for i, l := range m.lines {
-			line := kube.LogLine(l)
+			line := logs.Line(l)
 			if i == cause {
 				p.causeAt, p.cause = p.log.End(), line.String()
 				line.Style = theme.Bad
@@ -325,7 +326,7 @@ func (p *preview) headLog(t *sheet, title string) {
 
 // rowsOf is how many rows a line of the log takes.
 func (p *preview) rowsOf(line uint64, w int) int {
-	return 1 + max(0, draw.SpansWidth(kube.Readable(nil, p.log.At(line), true))-1)/w
+	return 1 + max(0, draw.SpansWidth(logs.Readable(nil, p.log.At(line), true))-1)/w
 }
 
 // wholeLines returns how many rows the last lines of the log take that fit into room, so that it does not begin in the middle of a

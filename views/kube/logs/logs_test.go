@@ -1,4 +1,4 @@
-package kube
+package logs
 
 import (
 	"fmt"
@@ -19,20 +19,20 @@ import (
 	"fathom/watchers/feed"
 )
 
-func logPane(lines int) *logs {
+func logPane(lines int) *logsPane {
 	env := &views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}
-	p := &logs{env: env, Filtered: views.Filtered{Opened: pane.Ref{View: "logs", Object: pane.Object{Namespace: "shop", Name: "web-0"}}}, ring: text.NewRing(lines, logBytes), opts: watchers.LogOptions{Pod: "web-0"}}
+	p := &logsPane{env: env, Filtered: views.Filtered{Opened: pane.Ref{View: "logs", Object: pane.Object{Namespace: "shop", Name: "web-0"}}}, ring: text.NewRing(lines, logBytes), opts: watchers.LogOptions{Pod: "web-0"}}
 	p.view = text.NewLogView(env.Theme, p.ring)
 	return p
 }
 
-func (p *logs) add(lines ...string) {
+func (p *logsPane) add(lines ...string) {
 	for _, l := range lines {
 		p.ring.Append(text.Line{Text: l})
 	}
 }
 
-func (p *logs) says() string { text, _ := p.about(); return text }
+func (p *logsPane) says() string { text, _ := p.about(); return text }
 
 // The lines that are dropped are those of the log as it is shown, not of one that was read before it.
 func TestLogsCountWhatIsDropped(t *testing.T) {
@@ -129,7 +129,7 @@ func TestLogThatHasEnded(t *testing.T) {
 	for p.State().Doing != "ended" && time.Now().Before(deadline) {
 		time.Sleep(time.Millisecond)
 	}
-	if st := p.State(); st.Phase != feed.Live || st.Doing != "ended" || !strings.HasPrefix(p.(*logs).says(), "end of the log") {
+	if st := p.State(); st.Phase != feed.Live || st.Doing != "ended" || !strings.HasPrefix(p.(*logsPane).says(), "end of the log") {
 		t.Errorf("%+v", st)
 	}
 }

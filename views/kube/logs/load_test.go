@@ -1,4 +1,4 @@
-package kube
+package logs
 
 import (
 	"fmt"
@@ -40,7 +40,7 @@ type logKey struct {
 	press func() tea.Cmd
 }
 
-func keysOfLogs(p *logs) []logKey {
+func keysOfLogs(p *logsPane) []logKey {
 	return []logKey{
 		{"a filter by fields", func() tea.Cmd { _ = p.SetFilter("level=info order>10"); return nil }},
 		{"up", func() tea.Cmd { return p.Do(keymap.Up) }},

@@ -1,4 +1,4 @@
-package kube
+package logs
 
 import (
 	"cmp"
@@ -10,16 +10,17 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
-func (p *logs) Title() pane.Title {
+func (p *logsPane) Title() pane.Title {
 	scope := views.NameOf(p.Opened.Object)
 	switch w := p.Opened.Where; {
 	case p.single():
 	case w != nil:
-		scope = w.Label + inWords(p.opts.Namespace)
+		scope = w.Label + kube.InWords(p.opts.Namespace)
 	default:
 		scope = cmp.Or(p.opts.Namespace, "all namespaces")
 	}
@@ -42,7 +43,7 @@ func (p *logs) Title() pane.Title {
 }
 
 // State implements Pane. Why a log is as it is stands below it.
-func (p *logs) State() feed.State {
+func (p *logsPane) State() feed.State {
 	st := p.state
 	if p.ended() {
 		st = feed.State{Phase: feed.Live, Doing: "ended"}
@@ -58,10 +59,10 @@ func (p *logs) State() feed.State {
 }
 
 // ended reports whether nothing more will come.
-func (p *logs) ended() bool { return p.stream != nil && p.stream.Ended() }
+func (p *logsPane) ended() bool { return p.stream != nil && p.stream.Ended() }
 
 // about says what the stream does, and what part of the log this is: for a line of its own below the log.
-func (p *logs) about() (text string, style theme.Style) {
+func (p *logsPane) about() (text string, style theme.Style) {
 	st := p.state
 	text, style = st.Doing, theme.Dim
 	switch st.Phase {
@@ -74,7 +75,7 @@ func (p *logs) about() (text string, style theme.Style) {
 	case feed.Unsupported:
 		text, style = "not available", theme.Warn
 	}
-	switch text = JoinWith(text, ": ", st.Why); {
+	switch text = kube.JoinWith(text, ": ", st.Why); {
 	case p.unfollowed():
 		text = strings.TrimSuffix(p.whyUnfollowed(), ".")
 	case !p.ended():
@@ -85,39 +86,39 @@ func (p *logs) about() (text string, style theme.Style) {
 	}
 	switch _, below, _ := p.view.Position(); {
 	case below > 0:
-		text = JoinDotted(text, fmt.Sprintf("%s below; s follows", figure.Plural(below, "line")))
+		text = kube.JoinDotted(text, fmt.Sprintf("%s below; s follows", figure.Plural(below, "line")))
 	case !p.view.Following():
-		text = JoinDotted(text, "paused; s follows")
+		text = kube.JoinDotted(text, "paused; s follows")
 	case st.Phase == feed.Live:
 		text = cmp.Or(text, "following")
 	}
-	text = JoinDotted(JoinDotted(text, p.began()), p.saidAround())
+	text = kube.JoinDotted(kube.JoinDotted(text, p.began()), p.saidAround())
 	if p.unfinished > 0 {
-		text = JoinDotted(text, fmt.Sprintf("%s of a line have come, but not yet its end", figure.Bytes(p.unfinished)))
+		text = kube.JoinDotted(text, fmt.Sprintf("%s of a line have come, but not yet its end", figure.Bytes(p.unfinished)))
 	}
 	if !p.single() {
 		if p.pods > 0 {
-			text = JoinDotted(text, figure.Plural(p.pods, "pod"))
+			text = kube.JoinDotted(text, figure.Plural(p.pods, "pod"))
 		}
 		if p.waiting > 0 {
 			text += fmt.Sprintf(", %s more have to wait until one of these ends", figure.Count(p.waiting))
 		}
 	} else if n := len(p.containers); p.waiting > 0 {
-		text = JoinDotted(text, fmt.Sprintf("%s of %s containers followed", figure.Count(n-p.waiting), figure.Count(n)))
+		text = kube.JoinDotted(text, fmt.Sprintf("%s of %s containers followed", figure.Count(n-p.waiting), figure.Count(n)))
 	} else if n > 1 && len(p.opts.Containers) != 1 {
-		text = JoinDotted(text, figure.Plural(n, "container"))
+		text = kube.JoinDotted(text, figure.Plural(n, "container"))
 	}
 	if n := p.view.Missed(); n > 0 {
-		text = JoinDotted(text, figure.Plural(int(n), "line")+" came too fast for the filter")
+		text = kube.JoinDotted(text, figure.Plural(int(n), "line")+" came too fast for the filter")
 	}
 	if d := p.dropped + p.ring.Dropped() - p.before; d > 0 {
-		text = JoinDotted(text, fmt.Sprintf("%d older dropped", d))
+		text = kube.JoinDotted(text, fmt.Sprintf("%d older dropped", d))
 	}
 	return text, style
 }
 
 // began says where the lines begin.
-func (p *logs) began() string {
+func (p *logsPane) began() string {
 	if p.opts.Tail < 0 && p.opts.Since == 0 && p.ring.Dropped() == p.before {
 		return "from the beginning"
 	}
@@ -134,10 +135,10 @@ func (p *logs) began() string {
 }
 
 // unfollowed reports whether there are no pods, or none with a log.
-func (p *logs) unfollowed() bool { return !p.single() && p.state.Phase == feed.Live && p.pods == 0 }
+func (p *logsPane) unfollowed() bool { return !p.single() && p.state.Phase == feed.Live && p.pods == 0 }
 
 // whyUnfollowed says why no pod is followed.
-func (p *logs) whyUnfollowed() string {
+func (p *logsPane) whyUnfollowed() string {
 	none, one := fmt.Sprintf("None of the %d pods has", p.matching), p.matching == 1
 	if one {
 		none = "The pod has not"
@@ -147,7 +148,7 @@ func (p *logs) whyUnfollowed() string {
 	case p.matching == 0 && w != nil:
 		return cmp.Or(w.None, w.Label+" has no pods.")
 	case p.matching == 0:
-		return "No pods" + inWords(p.opts.Namespace) + "."
+		return "No pods" + kube.InWords(p.opts.Namespace) + "."
 	case p.state.Doing == "ended":
 		return "The logs have ended."
 	case p.opts.Previous && one:
@@ -159,7 +160,7 @@ func (p *logs) whyUnfollowed() string {
 }
 
 // none says why there are no lines.
-func (p *logs) none() (text string, style theme.Style) {
+func (p *logsPane) none() (text string, style theme.Style) {
 	var api watchers.Health
 	if p.env.Hub != nil {
 		api = p.env.Hub.Health()
@@ -190,7 +191,7 @@ func (p *logs) none() (text string, style theme.Style) {
 }
 
 // name returns the name of a single pod, or of the container that was chosen.
-func (p *logs) name() string {
+func (p *logsPane) name() string {
 	if len(p.containers) > 1 && len(p.opts.Containers) == 1 {
 		return p.opts.Containers[0]
 	}

@@ -1,4 +1,5 @@
-package kube
+// Package logs shows the logs of a container, or of all pods that belong to something, as they are written.
+package logs
 
 import (
 	"cmp"
@@ -17,6 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -27,8 +29,8 @@ const (
 	logBytes = 32 << 20
 )
 
-// logs shows the log of a pod, or those of all pods of something, in the order of time.
-type logs struct {
+// logsPane shows the log of a pod, or those of all pods of something, in the order of time.
+type logsPane struct {
 	views.Filtered
 	env        *views.Env
 	stream     logSource // nil while it is closed
@@ -63,40 +65,40 @@ type logSource interface {
 }
 
 // single reports whether this is the log of one pod.
-func (p *logs) single() bool { return p.opts.Pod != "" }
+func (p *logsPane) single() bool { return p.opts.Pod != "" }
 
 // tailLines is how much of a log is read at first.
 const tailLines = 500
 
-// LogsView is the view of the logs of pods, or of those of their previous runs.
-func LogsView(name string) views.View {
+// View is the view of the logs of pods, or of those of their previous runs.
+func View(name string) views.View {
 	v := views.View{Name: name, Object: true, Over: []keymap.Scope{"logs", keymap.Scroll}, Open: newLogs}
 	if name != "logs" {
 		return v
 	}
 	v.Object, v.Help = false, "logs of all pods of a namespace, or with some labels"
 	// turned is a key that switches something of the picture.
-	turned := func(id keymap.Intent, keys, help string, turn func(*logs)) views.Key {
-		return views.NewKey(id, keys, help, func(p *logs) tea.Cmd { turn(p); return nil })
+	turned := func(id keymap.Intent, keys, help string, turn func(*logsPane)) views.Key {
+		return views.NewKey(id, keys, help, func(p *logsPane) tea.Cmd { turn(p); return nil })
 	}
 	v.Over, v.Keys = v.Over[1:], []views.Key{
-		views.NewKey("logs.tail", "0", "from the tail", func(p *logs) tea.Cmd { return p.from(tailLines, 0) }).Overriding(),
-		views.NewKey("logs.head", "1", "from the head", func(p *logs) tea.Cmd { return p.from(-1, 0) }).Overriding(),
+		views.NewKey("logs.tail", "0", "from the tail", func(p *logsPane) tea.Cmd { return p.from(tailLines, 0) }).Overriding(),
+		views.NewKey("logs.head", "1", "from the head", func(p *logsPane) tea.Cmd { return p.from(-1, 0) }).Overriding(),
 		sinceKey("2", time.Minute, "last minute"), sinceKey("3", 5*time.Minute, "last 5 minutes"), sinceKey("4", 15*time.Minute, "last 15 minutes"),
 		sinceKey("5", 30*time.Minute, "last 30 minutes"), sinceKey("6", time.Hour, "last hour"), sinceKey("7", 3*time.Hour, "last 3 hours"),
 		sinceKey("8", 12*time.Hour, "last 12 hours"), sinceKey("9", 24*time.Hour, "last 24 hours"),
-		turned("logs.follow", "s", "pause or follow", func(p *logs) { p.follow(!p.view.Following()) }).Hinted(),
-		views.NewKey("logs.previous", "p", "previous runs", (*logs).turnPrevious).Hinted(),
-		views.NewKey("logs.save", "ctrl+s", "save", (*logs).save).Hinted(),
-		turned("logs.timestamps", "t", "timestamps", func(p *logs) { p.view.SetTimes(!p.view.Times()) }),
-		views.NewKey("logs.all-containers", "a", "all containers", (*logs).nextContainer).Hinted(),
-		turned("logs.wrap", "w", "wrap", func(p *logs) { p.view.SetWrap(!p.view.Wrapped()) }).Hinted(),
-		turned("logs.mark", "m", "draw a line here", (*logs).mark),
-		views.NewKey("logs.line", "enter", "fields", (*logs).unfold).Hinted(),
-		turned("logs.raw", "r", "lines as they were written", func(p *logs) { p.raw = !p.raw; p.view.Repaint() }),
-		views.NewKey("logs.around", "x", "lines around each match", (*logs).turnAround),
-		views.NewKey("logs.copy", "c", "copy the chosen line, or the last ones", (*logs).copy),
-		turned("logs.clear", "C", "clear", func(p *logs) { p.ring.Clear(); p.sift() }),
+		turned("logs.follow", "s", "pause or follow", func(p *logsPane) { p.follow(!p.view.Following()) }).Hinted(),
+		views.NewKey("logs.previous", "p", "previous runs", (*logsPane).turnPrevious).Hinted(),
+		views.NewKey("logs.save", "ctrl+s", "save", (*logsPane).save).Hinted(),
+		turned("logs.timestamps", "t", "timestamps", func(p *logsPane) { p.view.SetTimes(!p.view.Times()) }),
+		views.NewKey("logs.all-containers", "a", "all containers", (*logsPane).nextContainer).Hinted(),
+		turned("logs.wrap", "w", "wrap", func(p *logsPane) { p.view.SetWrap(!p.view.Wrapped()) }).Hinted(),
+		turned("logs.mark", "m", "draw a line here", (*logsPane).mark),
+		views.NewKey("logs.line", "enter", "fields", (*logsPane).unfold).Hinted(),
+		turned("logs.raw", "r", "lines as they were written", func(p *logsPane) { p.raw = !p.raw; p.view.Repaint() }),
+		views.NewKey("logs.around", "x", "lines around each match", (*logsPane).turnAround),
+		views.NewKey("logs.copy", "c", "copy the chosen line, or the last ones", (*logsPane).copy),
+		turned("logs.clear", "C", "clear", func(p *logsPane) { p.ring.Clear(); p.sift() }),
 	}
 	return v
 }
@@ -106,7 +108,7 @@ func newLogs(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return nil, errors.New("reading logs: there is no API server, and logs come through it")
 	}
 	logScope(&r)
-	p := &logs{env: env, Filtered: views.Filtered{Opened: r}, ring: text.NewRing(logLines, logBytes)}
+	p := &logsPane{env: env, Filtered: views.Filtered{Opened: r}, ring: text.NewRing(logLines, logBytes)}
 	p.view = text.NewLogView(env.Theme, p.ring)
 	p.view.SetPaint(p.paint)
 	p.opts = watchers.LogOptions{Namespace: r.Namespace, Tail: tailLines, Previous: r.View == "logs-previous"}
@@ -122,7 +124,7 @@ func newLogs(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return p, p.SetFilter(r.Filter)
 }
 
-func (p *logs) Open() {
+func (p *logsPane) Open() {
 	if p.stream != nil {
 		return
 	}
@@ -141,13 +143,13 @@ func (p *logs) Open() {
 }
 
 // follow follows the log or stays where it is, also once the filter is cleared.
-func (p *logs) follow(on bool) {
+func (p *logsPane) follow(on bool) {
 	p.view.SetFollow(on)
 	p.unfiltered = p.view.Place()
 }
 
 // empty makes room for a stream, which begins with the tail again: nothing of it is dropped yet.
-func (p *logs) empty() {
+func (p *logsPane) empty() {
 	p.ring.Clear()
 	p.sift()
 	p.names = logNames{}
@@ -156,19 +158,19 @@ func (p *logs) empty() {
 	p.follow(p.opts.Tail >= 0 || p.opts.Since > 0) // who reads the whole log begins with its first line
 }
 
-func (p *logs) Close() {
+func (p *logsPane) Close() {
 	if p.stream != nil {
 		p.stream.Close()
 		p.stream = nil
 	}
 }
 
-func (p *logs) reopen() {
+func (p *logsPane) reopen() {
 	p.Close()
 	p.Open()
 }
 
-func (p *logs) Sync() bool {
+func (p *logsPane) Sync() bool {
 	if p.stream == nil {
 		return false
 	}
@@ -191,7 +193,7 @@ func (p *logs) Sync() bool {
 }
 
 // count counts the pods and the containers, and reports whether there are others than before.
-func (p *logs) count() bool {
+func (p *logsPane) count() bool {
 	matching, pods, waiting, names := p.matching, p.pods, p.waiting, p.containers
 	switch s := p.stream.(type) {
 	case *watchers.LogSet:
@@ -207,7 +209,7 @@ func (p *logs) count() bool {
 }
 
 // take adds a line. A note is drawn across the pane, so that nobody takes it for a line of the log.
-func (p *logs) take(l watchers.LogLine) {
+func (p *logsPane) take(l watchers.LogLine) {
 	if !l.Note {
 		p.ring.Append(p.line(l))
 		return
@@ -220,8 +222,8 @@ func (p *logs) take(l watchers.LogLine) {
 }
 
 // line is a line of a log with the pod and the container that wrote it.
-func (p *logs) line(l watchers.LogLine) text.Line {
-	out := LogLine(l)
+func (p *logsPane) line(l watchers.LogLine) text.Line {
+	out := Line(l)
 	if p.single() {
 		l.Namespace, l.Pod = "", ""
 	}
@@ -229,8 +231,8 @@ func (p *logs) line(l watchers.LogLine) text.Line {
 	return out
 }
 
-// LogLine is a line of a log without its container.
-func LogLine(l watchers.LogLine) text.Line {
+// Line is a line of a log without its container.
+func Line(l watchers.LogLine) text.Line {
 	out := text.Line{Time: l.Time.Local(), Text: l.Text}
 	if l.Cut > 0 {
 		out.Text += fmt.Sprintf(" (%s more in this line)", figure.Bytes(int64(l.Cut)))
@@ -239,7 +241,7 @@ func LogLine(l watchers.LogLine) text.Line {
 }
 
 // Draw implements Pane. Why there is no log stands in its place.
-func (p *logs) Draw(a draw.Area, focused bool) {
+func (p *logsPane) Draw(a draw.Area, focused bool) {
 	const least = 4 // lines from which on one is for the state
 	a = views.Padded(a)
 	if p.ring.Len() == 0 {
@@ -258,7 +260,7 @@ func (p *logs) Draw(a draw.Area, focused bool) {
 }
 
 // SetFilter implements Filterer.
-func (p *logs) SetFilter(expr string) error {
+func (p *logsPane) SetFilter(expr string) error {
 	f, err := parseLineFilter(expr)
 	if err != nil {
 		return err
@@ -280,7 +282,7 @@ func (p *logs) SetFilter(expr string) error {
 	return nil
 }
 
-func (p *logs) Do(in keymap.Intent) tea.Cmd {
+func (p *logsPane) Do(in keymap.Intent) tea.Cmd {
 	if p.chosen.open && (in == keymap.PageDown || in == keymap.PageUp) {
 		views.Scroll(p.chosen.view, in)
 		return nil
@@ -291,24 +293,24 @@ func (p *logs) Do(in keymap.Intent) tea.Cmd {
 
 // sinceKey is a key that shows the last part of a log.
 func sinceKey(keys string, d time.Duration, last string) views.Key {
-	return views.NewKey(keymap.Intent("logs.since-"+keys), keys, last, func(p *logs) tea.Cmd { return p.from(-1, d) }).Overriding()
+	return views.NewKey(keymap.Intent("logs.since-"+keys), keys, last, func(p *logsPane) tea.Cmd { return p.from(-1, d) }).Overriding()
 }
 
 // from reads the log again: its last lines, or those of some time. A tail of -1 is everything.
-func (p *logs) from(tail int64, since time.Duration) tea.Cmd {
+func (p *logsPane) from(tail int64, since time.Duration) tea.Cmd {
 	p.opts.Tail, p.opts.Since = tail, since
 	p.reopen()
 	return nil
 }
 
 // mark draws a line below what has come so far.
-func (p *logs) mark() {
+func (p *logsPane) mark() {
 	now := p.env.Now()
 	p.ring.Append(text.Line{Marker: true, Time: now, Text: now.Format("15:04:05")})
 }
 
 // turnPrevious shows the logs of the previous runs, or those of the current ones again.
-func (p *logs) turnPrevious() tea.Cmd {
+func (p *logsPane) turnPrevious() tea.Cmd {
 	p.opts.Previous = !p.opts.Previous
 	p.Opened.View = "logs"
 	if p.opts.Previous {
@@ -319,7 +321,7 @@ func (p *logs) turnPrevious() tea.Cmd {
 }
 
 // nextContainer goes round: all containers, then each one alone.
-func (p *logs) nextContainer() tea.Cmd {
+func (p *logsPane) nextContainer() tea.Cmd {
 	if len(p.containers) < 2 {
 		return nil
 	}
@@ -339,7 +341,7 @@ func (p *logs) nextContainer() tea.Cmd {
 // logScope takes a label selector for one of pods, as in ":logs app=web". A filter of another sort is for the lines.
 func logScope(r *pane.Ref) {
 	if sel, ok := strings.CutPrefix(r.Filter, "-l "); ok && r.Where == nil {
-		if of, ok := PodsOf(r.Namespace, sel, sel); ok {
+		if of, ok := kube.PodsOf(r.Namespace, sel, sel); ok {
 			r.Where, r.Filter = of.Where, ""
 		}
 	}

@@ -1,6 +1,6 @@
 //go:build proof
 
-package kube
+package logs
 
 import (
 	"flag"
@@ -49,7 +49,7 @@ func logsAtRate(t *testing.T, tick time.Duration) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := opened.(*logs)
+	p := opened.(*logsPane)
 	p.Open()
 	defer p.Close()
 

@@ -1,4 +1,4 @@
-package kube
+package logs
 
 import (
 	"context"
@@ -27,7 +27,7 @@ var levelStyles = [...]theme.Style{
 }
 
 // paint draws a line.
-func (p *logs) paint(dst []draw.Span, l *text.Line) []draw.Span {
+func (p *logsPane) paint(dst []draw.Span, l *text.Line) []draw.Span {
 	if p.raw {
 		return asWritten(dst, l)
 	}
@@ -76,7 +76,7 @@ type unfolded struct {
 }
 
 // unfold chooses a line and shows all of it; then it makes more room for that, and back.
-func (p *logs) unfold() tea.Cmd {
+func (p *logsPane) unfold() tea.Cmd {
 	if p.ring.Len() == 0 {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (p *logs) unfold() tea.Cmd {
 }
 
 // Stop implements Stopper: Esc folds the line.
-func (p *logs) Stop() bool {
+func (p *logsPane) Stop() bool {
 	was := p.chosen.open
 	p.chosen = unfolded{}
 	p.view.Unchoose()
@@ -99,7 +99,7 @@ func (p *logs) Stop() bool {
 }
 
 // Click implements Clicker.
-func (p *logs) Click(_, y int) tea.Cmd {
+func (p *logsPane) Click(_, y int) tea.Cmd {
 	if !p.chosen.open {
 		p.unfold()
 	}
@@ -108,7 +108,7 @@ func (p *logs) Click(_, y int) tea.Cmd {
 }
 
 // drawLine draws the line that is chosen at the bottom, and returns how many rows it took.
-func (p *logs) drawLine(a draw.Area, focused bool) int {
+func (p *logsPane) drawLine(a draw.Area, focused bool) int {
 	if !p.chosen.open || a.H() < 10 {
 		return 0
 	}
@@ -181,7 +181,7 @@ func allOf(l *text.Line, by logName) [][]draw.Span {
 var around = []int{0, 3, 10}
 
 // turnAround shows more lines around those that pass the filter, then all lines, then only those again.
-func (p *logs) turnAround() tea.Cmd {
+func (p *logsPane) turnAround() tea.Cmd {
 	switch i := slices.Index(around, p.around); {
 	case p.Expr.IsEmpty():
 		return views.Toast("/ filters; then this key shows the lines around each match", false)
@@ -197,7 +197,7 @@ func (p *logs) turnAround() tea.Cmd {
 }
 
 // sift shows the lines that pass the filter, and those around them.
-func (p *logs) sift() {
+func (p *logsPane) sift() {
 	p.view.SetAround(max(0, p.around))
 	p.view.SetFilter(nil)
 	if f := p.lines; !p.Expr.IsEmpty() && p.around >= 0 {
@@ -206,7 +206,7 @@ func (p *logs) sift() {
 }
 
 // saidAround is what the line below the log says about that.
-func (p *logs) saidAround() string {
+func (p *logsPane) saidAround() string {
 	switch {
 	case p.Expr.IsEmpty() || p.around == 0:
 		return ""
@@ -233,12 +233,12 @@ func (l savedLine) String() string {
 	return safe.String(s).String() // masked, and without control characters
 }
 
-func (p *logs) saved(l *text.Line) savedLine {
+func (p *logsPane) saved(l *text.Line) savedLine {
 	return savedLine{l.Time, p.names.full(l.Prefix).String(), l.String()}
 }
 
 // save writes the lines that are shown into a file.
-func (p *logs) save() tea.Cmd {
+func (p *logsPane) save() tea.Cmd {
 	var lines []savedLine
 	p.view.Shown(func(l *text.Line) { lines = append(lines, p.saved(l)) })
 	if len(lines) == 0 {
@@ -261,7 +261,7 @@ func (p *logs) save() tea.Cmd {
 const copied = 200
 
 // copy copies the line that is chosen, or the last ones that are shown.
-func (p *logs) copy() tea.Cmd {
+func (p *logsPane) copy() tea.Cmd {
 	if p.env.Clipboard == nil {
 		return views.Toast("over SSH the clipboard is off; ctrl+s saves the lines to a file", true)
 	}

@@ -1,4 +1,4 @@
-package kube
+package logs
 
 import (
 	"strings"
@@ -7,6 +7,7 @@ import (
 
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -27,8 +28,8 @@ func (s *source) Close()                       {}
 
 // A log without lines says why.
 func TestEmptyLogsSayWhy(t *testing.T) {
-	selected, ok := PodsOf("shop", "app=web", "app=web")
-	ofWorkload, _ := PodsOfWorkload(&watchers.WorkloadRow{Meta: watchers.Meta{Namespace: "shop", Name: "web"}, Kind: "Deployment", Selector: "app=web"})
+	selected, ok := kube.PodsOf("shop", "app=web", "app=web")
+	ofWorkload, _ := kube.PodsOfWorkload(&watchers.WorkloadRow{Meta: watchers.Meta{Namespace: "shop", Name: "web"}, Kind: "Deployment", Selector: "app=web"})
 	if !ok {
 		t.Fatal("a selector is refused")
 	}
