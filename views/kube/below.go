@@ -18,7 +18,7 @@ import (
 var below = map[string]func(*views.Env, *unstructured.Unstructured) (pane.Ref, bool){
 	"persistentvolumeclaims": func(env *views.Env, o *unstructured.Unstructured) (pane.Ref, bool) {
 		if name := watchers.TextAt(o.Object, "spec", "volumeName"); name != "" {
-			return onlyObject(env, "", "PersistentVolume", "", name)
+			return OnlyObject(env, "", "PersistentVolume", "", name)
 		}
 		return classOf(env, o) // which should make one
 	},
@@ -37,18 +37,18 @@ var below = map[string]func(*views.Env, *unstructured.Unstructured) (pane.Ref, b
 	"horizontalpodautoscalers.autoscaling": func(env *views.Env, o *unstructured.Unstructured) (pane.Ref, bool) {
 		ref, _, _ := unstructured.NestedStringMap(o.Object, "spec", "scaleTargetRef")
 		to := watchers.NameIn(o.GetNamespace(), ref["apiVersion"], ref["kind"], ref["name"])
-		return onlyObject(env, to.Group, to.Kind, to.Namespace, to.Name)
+		return OnlyObject(env, to.Group, to.Kind, to.Namespace, to.Name)
 	},
 }
 
 func classOf(env *views.Env, o *unstructured.Unstructured) (pane.Ref, bool) {
 	name := watchers.TextAt(o.Object, "spec", "storageClassName")
-	to, ok := onlyObject(env, "storage.k8s.io", "StorageClass", "", name)
+	to, ok := OnlyObject(env, "storage.k8s.io", "StorageClass", "", name)
 	return to, ok && name != ""
 }
 
-// goDown opens what is below an object, or its YAML if nothing is. row is nil if only the name of the object is known.
-func goDown(env *views.Env, k Kind, o pane.Object, row feed.Row) tea.Cmd {
+// GoDown opens what is below an object, or its YAML if nothing is. row is nil if only the name of the object is known.
+func GoDown(env *views.Env, k Kind, o pane.Object, row feed.Row) tea.Cmd {
 	yaml := pane.Ref{View: "yaml", Namespace: o.Namespace, Object: o}
 	if k.Down != nil && row != nil {
 		if to, ok := k.Down(row); ok {

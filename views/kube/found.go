@@ -10,28 +10,28 @@ import (
 	"fathom/watchers/feed"
 )
 
-// found is a list whose rows are looked for while it is open.
-type found struct {
+// Found is a list whose rows are looked for while it is open.
+type Found struct {
 	*views.ListPane
-	search search
-	begin  func() search
+	Search Search
+	Begin  func() Search
 	paused bool // the search was closed, and can be continued
 }
 
-type search interface {
+type Search interface {
 	Feed(feed.Query) *feed.Feed
 	Close()
 }
 
-// list completes the declaration of the list, and creates its pane.
-func (p *found) list(env *views.Env, r pane.Ref, l views.List) (err error) {
-	l.Rows, l.Missing = func(q feed.Query) *feed.Feed { return p.search.Feed(q) }, env.NoAPI
+// List completes the declaration of the list, and creates its pane.
+func (p *Found) List(env *views.Env, r pane.Ref, l views.List) (err error) {
+	l.Rows, l.Missing = func(q feed.Query) *feed.Feed { return p.Search.Feed(q) }, env.NoAPI
 	p.ListPane, err = views.NewList(env, r, l)
 	return err
 }
 
-// nothingFound returns the text of an empty list. That is only none once everything has been read.
-func nothingFound(none string) func(feed.State) string {
+// NothingFound returns the text of an empty list. That is only none once everything has been read.
+func NothingFound(none string) func(feed.State) string {
 	return func(st feed.State) string {
 		switch {
 		case st.Phase != feed.Live:
@@ -49,32 +49,32 @@ func nothingFound(none string) func(feed.State) string {
 type resumable interface{ Continue() }
 
 // Open implements Pane.
-func (p *found) Open() {
-	switch s, ok := p.search.(resumable); {
+func (p *Found) Open() {
+	switch s, ok := p.Search.(resumable); {
 	case ok && p.paused:
 		s.Continue()
-	case p.search == nil && p.Env.Hub != nil:
-		p.search = p.begin()
+	case p.Search == nil && p.Env.Hub != nil:
+		p.Search = p.Begin()
 	}
 	p.paused = false
 	p.ListPane.Open()
 }
 
 // Close implements Pane.
-func (p *found) Close() {
+func (p *Found) Close() {
 	p.ListPane.Close()
-	if p.search != nil && !p.paused {
-		p.search.Close()
+	if p.Search != nil && !p.paused {
+		p.Search.Close()
 	}
-	if _, p.paused = p.search.(resumable); !p.paused {
-		p.search = nil
+	if _, p.paused = p.Search.(resumable); !p.paused {
+		p.Search = nil
 	}
 }
 
 // Acted implements Acted. Kinds that nobody watches are read again soon when something has changed.
-func (p *found) Acted(outs []actions.Outcome) tea.Cmd {
+func (p *Found) Acted(outs []actions.Outcome) tea.Cmd {
 	for _, o := range outs {
-		if s, ok := p.search.(interface{ Reread(schema.GroupResource) }); ok {
+		if s, ok := p.Search.(interface{ Reread(schema.GroupResource) }); ok {
 			s.Reread(schema.GroupResource{Group: o.Target.Group, Resource: o.Target.Resource})
 		}
 	}
@@ -82,7 +82,7 @@ func (p *found) Acted(outs []actions.Outcome) tea.Cmd {
 }
 
 // Print implements Printer. It waits until every kind has been read.
-func (p *found) Print(wide bool) (views.Printed, bool, error) {
+func (p *Found) Print(wide bool) (views.Printed, bool, error) {
 	out, ok, err := p.ListPane.Print(wide)
 	return out, ok && p.State().Doing == "", err
 }

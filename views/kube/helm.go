@@ -29,8 +29,8 @@ func releaseName(secret string) (release string, revision int, ok bool) {
 	return rest[:i], revision, err == nil
 }
 
-// releaseSecret returns the name of the Secret of a revision.
-func releaseSecret(release string, revision int) string {
+// ReleaseSecret returns the name of the Secret of a revision.
+func ReleaseSecret(release string, revision int) string {
 	return fmt.Sprintf("sh.helm.release.v1.%s.v%d", release, revision)
 }
 
@@ -67,7 +67,7 @@ func HelmView() views.View {
 }
 
 // helm is a list of releases, or of the revisions of one.
-type helm struct{ found }
+type helm struct{ Found }
 
 // withRelease calls do with the marked or selected row, or says why there is none.
 func (p *helm) withRelease(do func(*releaseRow) tea.Cmd) tea.Cmd {
@@ -124,11 +124,11 @@ func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type R = *releaseRow
 	of, _, _ := releaseName(r.Object.Name)
 	p := &helm{}
-	p.begin = newReleases(env.Hub, env.Group, r.Namespace, of).begin
+	p.Begin = newReleases(env.Hub, env.Group, r.Namespace, of).begin
 	l := views.List{
 		One: "release", Sort: "name", Labels: true,
 		Columns: []views.Column{
-			namespaceColumn(),
+			NamespaceColumn(),
 			views.Styled("NAME", "name", func(h R) (string, theme.Style) { return h.release, theme.Strong }).WithWidth(24).WithMax(48).WithPriority(0),
 			views.Number("REVISION", "revision", func(h R) int64 { return int64(h.revision) }).WithPriority(2).WithMin(8),
 			views.Styled("STATUS", "status", func(h R) (string, theme.Style) { return h.status(), releaseStyle(h.status()) }).WithWidth(16).WithPriority(0).Rules(),
@@ -149,7 +149,7 @@ func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		}
 		return views.Open(to)
 	}
-	return p, p.list(env, r, l)
+	return p, p.List(env, r, l)
 }
 
 func releaseStyle(status string) theme.Style {

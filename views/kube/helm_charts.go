@@ -54,7 +54,7 @@ func newReleases(h *watchers.Hub, g *run.Group, namespace, of string) *releases 
 }
 
 // begin reads until Close is called. What was read before is kept.
-func (r *releases) begin() search {
+func (r *releases) begin() Search {
 	ctx, cancel := context.WithCancel(r.group.Context())
 	r.end = cancel
 	r.group.Go("reading the charts of releases", func(context.Context) { defer cancel(); r.run(ctx) })

@@ -54,7 +54,7 @@ func newRelease(text func(*release) string) func(*views.Env, pane.Ref) (pane.Pan
 // newReleaseDiff shows what has changed in the chart, the values and the manifests since the revision in the object's Base.
 func newReleaseDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	name, revision, _ := releaseName(r.Object.Name)
-	base := pane.Object{GVR: secretResource.GVR, Kind: secretResource.Kind, Namespace: r.Object.Namespace, Name: releaseSecret(name, int(r.Object.Base))}
+	base := pane.Object{GVR: secretResource.GVR, Kind: secretResource.Kind, Namespace: r.Object.Namespace, Name: ReleaseSecret(name, int(r.Object.Base))}
 	d := views.NewDocument(env, r, views.DiffSpans, func(ctx context.Context, _ string) (views.Page, error) {
 		after, err := readRelease(ctx, env.Hub, r.Object)
 		if err != nil {

@@ -439,8 +439,8 @@ var ClassRank = func() (rank [len(ClassOrder)]int) {
 	return rank
 }()
 
-// kindOf returns the declaration of a resource with typed rows, or the zero Kind.
-func kindOf(gvr schema.GroupVersionResource) Kind {
+// KindOf returns the declaration of a resource with typed rows, or the zero Kind.
+func KindOf(gvr schema.GroupVersionResource) Kind {
 	all := Typed()
 	if i := slices.IndexFunc(all, func(k Kind) bool { return k.GVR == gvr }); i >= 0 {
 		return all[i]

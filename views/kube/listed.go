@@ -63,7 +63,7 @@ func tableColumns(defs []feed.TableColumn) []views.Column {
 		}
 		taken = append(taken, key)
 		if d.Name == "Created At" && d.Type == "date" { // the age says the same, but scripts read the field
-			cols = append(cols, views.Data(key, ageColumn().Value))
+			cols = append(cols, views.Data(key, AgeColumn().Value))
 			continue
 		}
 		c := views.Column{Title: strings.ToUpper(d.Name), Key: key, Priority: 3 + int(d.Priority), Wide: d.Priority > 0, Width: 14, Max: 48,

@@ -24,7 +24,7 @@ type parent struct {
 
 // parentOf returns the line for the object whose pods are shown, or nil.
 func parentOf(o pane.Object) *parent {
-	switch k := kindOf(o.GVR); {
+	switch k := KindOf(o.GVR); {
 	case o.Name == "":
 	case WorkloadResources[k.Kind] != "":
 		return &parent{says: workloadSays, begin: func(h *watchers.Hub) *feed.Feed {

@@ -34,7 +34,7 @@ func ownerKey() views.Key {
 				of = *c
 			}
 			gv, _ := schema.ParseGroupVersion(of.APIVersion)
-			to, ok := onlyObject(env, gv.Group, of.Kind, o.Namespace, of.Name)
+			to, ok := OnlyObject(env, gv.Group, of.Kind, o.Namespace, of.Name)
 			if !ok {
 				return views.Toast(fmt.Sprintf("Its owner is %s %s, but this cluster has no such kind", of.Kind, of.Name), true)()
 			}
@@ -43,8 +43,8 @@ func ownerKey() views.Key {
 	})
 }
 
-// onlyObject is a list that contains only one object.
-func onlyObject(env *views.Env, group, kind, namespace, name string) (pane.Ref, bool) {
+// OnlyObject is a list that contains only one object.
+func OnlyObject(env *views.Env, group, kind, namespace, name string) (pane.Ref, bool) {
 	to := pane.Ref{Namespace: namespace, Where: &pane.Where{Label: kind + "/" + name, None: kind + " " + name + " does not exist.",
 		Match: func(r feed.Row) bool { return r.GetName() == name }}}
 	for _, k := range Typed() {

@@ -79,12 +79,12 @@ func (k *Kind) open(h *watchers.Hub, key watchers.Key, q feed.Query) *feed.Feed 
 func (k *Kind) columns() []views.Column {
 	cols := make([]views.Column, 0, len(k.Columns)+4)
 	if k.Namespaced {
-		cols = append(cols, namespaceColumn())
+		cols = append(cols, NamespaceColumn())
 	}
 	if k.Kind == "Event" { // the name of an event is meaningless
-		return append(append(cols, k.Columns...), uidColumn())
+		return append(append(cols, k.Columns...), UIDColumn())
 	}
-	return append(append(append(cols, views.NameColumn()), k.Columns...), ageColumn(), uidColumn())
+	return append(append(append(cols, views.NameColumn()), k.Columns...), AgeColumn(), UIDColumn())
 }
 
 // Open implements Pane.
@@ -196,14 +196,14 @@ func containersOf(p *watchers.PodRow) string {
 // enter opens what is below a row, such as its pods, or its YAML.
 func (p *Resource) enter(r feed.Row) tea.Cmd {
 	if e, ok := r.(*watchers.EventRow); ok {
-		if to, ok := onlyObject(p.Env, e.About.Group, e.About.Kind, e.Namespace, e.About.Name); ok {
+		if to, ok := OnlyObject(p.Env, e.About.Group, e.About.Kind, e.Namespace, e.About.Name); ok {
 			return views.Open(to)
 		}
 	}
 	if p.kind.Kind == "Namespace" {
 		return func() tea.Msg { return pane.NamespaceMsg{Namespace: r.GetName(), View: "pods"} }
 	}
-	return goDown(p.Env, p.kind, ObjectOf(p.kind, r), r)
+	return GoDown(p.Env, p.kind, ObjectOf(p.kind, r), r)
 }
 
 // TargetOf returns a row as the target of an action.
@@ -219,15 +219,15 @@ func TargetOf(k Kind, r feed.Row) actions.Target {
 	return t
 }
 
-// namespaceColumn is visible if there can be several namespaces.
-func namespaceColumn() views.Column {
+// NamespaceColumn is visible if there can be several namespaces.
+func NamespaceColumn() views.Column {
 	return views.Column{Title: "NAMESPACE", Key: "namespace", Width: 12, Max: 24,
 		Cell:    func(r feed.Row, _ time.Time) (string, theme.Style) { return r.GetNamespace(), theme.Default },
 		SortKey: func(r feed.Row) feed.SortKey { return feed.SortKey{Text: r.GetNamespace()} }}
 }
 
-// ageColumn shows the time since the creation of an object.
-func ageColumn() views.Column {
+// AgeColumn shows the time since the creation of an object.
+func AgeColumn() views.Column {
 	created := func(r feed.Row) time.Time {
 		if m := watchers.MetaOf(r); m != nil {
 			return m.Created
@@ -237,8 +237,8 @@ func ageColumn() views.Column {
 	return views.When("AGE", "createdAt", created)
 }
 
-// uidColumn is for scripts, because another object may later have the same name.
-func uidColumn() views.Column { return views.Data("uid", func(r feed.Row) any { return r.ID() }) }
+// UIDColumn is for scripts, because another object may later have the same name.
+func UIDColumn() views.Column { return views.Data("uid", func(r feed.Row) any { return r.ID() }) }
 
 // faultsOf is the list of the faults of one kind.
 func faultsOf(of watchers.Resource, namespace string) pane.Ref {

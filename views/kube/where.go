@@ -99,7 +99,7 @@ func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return rows, says, err
 		},
 		Enter: func(row feed.Row) tea.Cmd {
-			to, _ := onlyObject(env, "", "Node", "", row.GetName())
+			to, _ := OnlyObject(env, "", "Node", "", row.GetName())
 			return views.Open(to)
 		},
 		Above: func(a draw.Area) int {

@@ -10,6 +10,7 @@ import (
 	"fathom/views"
 	etcdviews "fathom/views/etcd"
 	"fathom/views/kube"
+	"fathom/views/kube/diagnose"
 	"fathom/views/kube/logs"
 	"fathom/views/kube/overview"
 	"fathom/views/kube/placement"
@@ -19,14 +20,14 @@ import (
 // Views returns all views, in the order in which they are listed.
 func Views() []views.View {
 	return slices.Concat(
-		[]views.View{overview.View(), kube.AppsView(), kube.FaultsView(), kube.GarbageView()},
+		[]views.View{overview.View(), diagnose.AppsView(), diagnose.FaultsView(), diagnose.GarbageView()},
 		kube.ResourceViews(),
 		[]views.View{
-			placement.View(), kube.FindView(), kube.XrayView(), kube.ContextsView(), kube.ForwardsView(),
+			placement.View(), diagnose.FindView(), diagnose.XrayView(), kube.ContextsView(), kube.ForwardsView(),
 			logs.View("logs"), logs.View("logs-previous"), kube.ShellView("shell"), kube.ShellView("attach"),
 			kube.YAMLView(), kube.DescribeView(), preview.View(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
 			kube.HelmView(), kube.ReleaseView(), kube.ReleaseDiffView(), kube.ValuesView(),
-			kube.CanIView(), kube.WhoCanView(), kube.RulesView(), kube.UsedByView(), kube.ExplainView(), kube.WhereView(),
+			kube.CanIView(), kube.WhoCanView(), kube.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),
 		},
 		etcdviews.Views(), views.Views(),
 	)

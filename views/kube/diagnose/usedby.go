@@ -1,4 +1,4 @@
-package kube
+package diagnose
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"fathom/analysis/refs"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -18,16 +19,16 @@ func UsedByView() views.View {
 func newUsedBy(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type U = *refs.Referrer
 	used := watchers.ObjectName{Group: r.Object.GVR.Group, Kind: r.Object.Kind, Namespace: r.Object.Namespace, Name: r.Object.Name}
-	p := newMixed(func() search { return refs.OpenReferrers(env.Group, env.Hub, used) }, func(u U) (watchers.Resource, feed.Row) { return u.Of, nil })
+	p := newMixed(func() kube.Search { return refs.OpenReferrers(env.Group, env.Hub, used) }, func(u U) (watchers.Resource, feed.Row) { return u.Of, nil })
 	return p, p.list(env, r, views.List{
 		One: "object", Scope: used.Kind + " " + used.Name,
 		Order: func(a, b feed.Row) int { // what runs comes first
 			return cmp.Or(cmp.Compare(a.(U).Idle, b.(U).Idle), cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetName(), b.GetName()))
 		},
 		Columns: []views.Column{
-			p.kindColumn().WithPriority(0), namespaceColumn(), objectColumn(),
+			p.kindColumn().WithPriority(0), kube.NamespaceColumn(), objectColumn(),
 			views.Word("HOW", "how", func(u U) string { return u.How(used) }).WithPriority(1).Flex().WithMin(24).Long(),
 		},
-		Empty: nothingFound("No workload, pod, service account or ingress refers to it. Volumes, custom resources and programs may still use it."),
+		Empty: kube.NothingFound("No workload, pod, service account or ingress refers to it. Volumes, custom resources and programs may still use it."),
 	})
 }

@@ -1,4 +1,4 @@
-package kube
+package diagnose
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"fathom/analysis/find"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/scan"
@@ -56,18 +57,18 @@ func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if env.Hub != nil {
 		p.find = find.New(env.Group, env.Hub, wanted)
 	}
-	p.mixed = newMixed(func() search { p.find.Continue(); return p.find }, func(h H) (watchers.Resource, feed.Row) { return h.Of, nil })
+	p.mixed = newMixed(func() kube.Search { p.find.Continue(); return p.find }, func(h H) (watchers.Resource, feed.Row) { return h.Of, nil })
 	r.Filter = "" // it says what to look for, and filters nothing that was found
 	return p, p.list(env, r, views.List{
-		One: "object", Scope: JoinWith(r.Object.GVR.Resource, "/", p.wanted),
+		One: "object", Scope: kube.JoinWith(r.Object.GVR.Resource, "/", p.wanted),
 		// In the order in which they are found, so that no row moves while more arrive.
 		Order: func(a, b feed.Row) int {
 			return cmp.Or(cmp.Compare(a.(H).Place, b.(H).Place), cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetName(), b.GetName()))
 		},
 		Columns: []views.Column{
-			p.kindColumn().WithWidth(14).WithMax(28).WithPriority(0), namespaceColumn(), objectColumn().WithWidth(30).WithMax(60),
+			p.kindColumn().WithWidth(14).WithMax(28).WithPriority(0), kube.NamespaceColumn(), objectColumn().WithWidth(30).WithMax(60),
 			views.Word("LABELS", "labels", func(h H) string { return strings.ReplaceAll(string(h.Labels), ",", " ") }).WithPriority(3).Flex().WithMin(24).Long(),
-			ageColumn(),
+			kube.AgeColumn(),
 		},
 		Empty: p.none, Enter: p.inItsList,
 	})
@@ -105,7 +106,7 @@ func (p *findList) none(feed.State) string {
 	if p.wanted == "" {
 		return "Type what to look for: :find web, :find app=web, :find web -n shop"
 	}
-	return nothingFound("No object" + InWords(p.Opened.Namespace) + " matches.")(p.State())
+	return kube.NothingFound("No object" + kube.InWords(p.Opened.Namespace) + " matches.")(p.State())
 }
 
 // Ref implements Pane.

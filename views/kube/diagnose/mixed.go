@@ -1,4 +1,6 @@
-package kube
+// Package diagnose lists objects of several kinds that belong together: applications, faults, garbage, the tree of an object,
+// what has a name, and what uses an object. The rules are in analysis; on each row, the keys of its kind work.
+package diagnose
 
 import (
 	"context"
@@ -10,20 +12,21 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 // mixed is a list of objects of several kinds, such as all that have a fault. On each row, the keys of its kind work.
 type mixed struct {
-	found
+	kube.Found
 	// of returns the resource of a row's object, and the object's typed row. That is nil if it has none, or if it is not known.
 	of func(feed.Row) (watchers.Resource, feed.Row)
 }
 
 // mixedView completes the declaration of a view whose pane is a mixed list.
 func mixedView(v views.View) views.View {
-	for _, k := range Typed() {
+	for _, k := range kube.Typed() {
 		v.On = append(v.On, k.GVR.Resource)
 	}
 	v.Over = []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table}
@@ -31,21 +34,21 @@ func mixedView(v views.View) views.View {
 }
 
 // newMixed returns a list of what a search finds. Call list before it is used.
-func newMixed[R feed.Row](begin func() search, of func(R) (watchers.Resource, feed.Row)) *mixed {
-	return &mixed{found: found{begin: begin}, of: func(r feed.Row) (watchers.Resource, feed.Row) { return of(r.(R)) }}
+func newMixed[R feed.Row](begin func() kube.Search, of func(R) (watchers.Resource, feed.Row)) *mixed {
+	return &mixed{Found: kube.Found{Begin: begin}, of: func(r feed.Row) (watchers.Resource, feed.Row) { return of(r.(R)) }}
 }
 
 // list completes the declaration of the list, and creates its pane. Unless it says otherwise, Enter opens what is below an object, and
 // actions apply to it.
 func (p *mixed) list(env *views.Env, r pane.Ref, l views.List) error {
-	l.Labels, l.Columns = true, append(l.Columns, uidColumn())
+	l.Labels, l.Columns = true, append(l.Columns, kube.UIDColumn())
 	if l.Target == nil {
-		l.Target = func(r feed.Row) (actions.Target, string) { return TargetOf(p.object(r)), "" }
+		l.Target = func(r feed.Row) (actions.Target, string) { return kube.TargetOf(p.object(r)), "" }
 	}
 	if l.Enter == nil {
 		l.Enter = p.enter
 	}
-	return p.found.list(env, r, l)
+	return p.Found.List(env, r, l)
 }
 
 func (p *mixed) kindColumn() views.Column {
@@ -58,12 +61,12 @@ func objectColumn() views.Column {
 }
 
 // object returns the kind of a row's object, and the object's own row. If it has none, that is the row of the list.
-func (p *mixed) object(r feed.Row) (Kind, feed.Row) {
+func (p *mixed) object(r feed.Row) (kube.Kind, feed.Row) {
 	of, row := p.of(r)
 	if row == nil {
 		row = r
 	}
-	return Kind{Resource: of}, row
+	return kube.Kind{Resource: of}, row
 }
 
 // On implements onOne: the keys of the kind of the selected row work.
@@ -73,7 +76,7 @@ func (p *mixed) On() string {
 		return ""
 	}
 	of, _ := p.of(r)
-	if kindOf(of.GVR).Kind != "" {
+	if kube.KindOf(of.GVR).Kind != "" {
 		return of.GVR.Resource
 	}
 	return of.GVR.GroupResource().String()
@@ -86,7 +89,7 @@ func (p *mixed) Object() (pane.Object, feed.Row, string) {
 		return pane.Object{}, nil, p.NoRow()
 	}
 	k, row := p.object(r)
-	return ObjectOf(k, row), row, ""
+	return kube.ObjectOf(k, row), row, ""
 }
 
 // Preview implements Previewer.
@@ -102,11 +105,11 @@ func (p *mixed) WithTyped(do func(pane.Object, feed.Row) tea.Cmd) tea.Cmd {
 		if _, unread := row.(*watchers.TableRow); row != nil && !unread {
 			return do(o, row)
 		}
-		if kindOf(o.GVR).Kind == "" {
+		if kube.KindOf(o.GVR).Kind == "" {
 			return do(o, nil)
 		}
 		return p.Env.Ask("reading an object", o.Name, func(ctx context.Context) tea.Msg {
-			u, err := FetchObject(ctx, p.Env.Hub, o)
+			u, err := kube.FetchObject(ctx, p.Env.Hub, o)
 			if err != nil {
 				return views.Failed(err)
 			}
@@ -118,13 +121,13 @@ func (p *mixed) WithTyped(do func(pane.Object, feed.Row) tea.Cmd) tea.Cmd {
 
 // enter opens what is below the selected object, such as its pods, or its YAML.
 func (p *mixed) enter(feed.Row) tea.Cmd {
-	return p.WithTyped(func(o pane.Object, row feed.Row) tea.Cmd { return goDown(p.Env, kindOf(o.GVR), o, row) })
+	return p.WithTyped(func(o pane.Object, row feed.Row) tea.Cmd { return kube.GoDown(p.Env, kube.KindOf(o.GVR), o, row) })
 }
 
 // inItsList opens the selected object in the list of its kind.
 func (p *mixed) inItsList(feed.Row) tea.Cmd {
 	return views.WithObject(p, func(o pane.Object) tea.Cmd {
-		if to, ok := onlyObject(p.Env, o.GVR.Group, o.Kind, o.Namespace, o.Name); ok {
+		if to, ok := kube.OnlyObject(p.Env, o.GVR.Group, o.Kind, o.Namespace, o.Name); ok {
 			return views.Open(to)
 		}
 		return views.Show("yaml")(p)

@@ -1,4 +1,4 @@
-package kube
+package diagnose
 
 import (
 	"errors"
@@ -10,6 +10,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -73,7 +74,7 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		o = pane.Object{GVR: watchers.Deployments(), Kind: "Deployment", Namespace: r.Namespace}
 	}
 	of := xray.Of{Resource: watchers.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: true}, Namespace: o.Namespace, Name: o.Name}
-	p := newMixed(func() search { return xray.Open(env.Group, env.Hub, of) }, func(n N) (watchers.Resource, feed.Row) {
+	p := newMixed(func() kube.Search { return xray.Open(env.Group, env.Hub, of) }, func(n N) (watchers.Resource, feed.Row) {
 		if n.Row != nil {
 			return n.Of, n.Row
 		}
@@ -93,7 +94,7 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return r.GetName() == o.Name && r.(N).Of.Kind == o.Kind && r.(N).Of.GVR.Group == o.GVR.Group
 		},
 		Columns: []views.Column{
-			namespaceColumn(),
+			kube.NamespaceColumn(),
 			views.Styled("NAME", "name", func(n N) (string, theme.Style) { return n.Prefix + n.Name, theme.Strong }).WithWidth(40).WithMin(24).WithMax(64).WithPriority(0).Names().
 				JSON(func(r feed.Row) any { return r.GetName() }),
 			views.Word("KIND", "kind", func(n N) string { return n.Of.Kind }).WithWidth(11).WithMax(24).WithPriority(1),
@@ -105,7 +106,7 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				return n.Why
 			}).WithPriority(5).Flex().WithMin(24).Long(), // below the rows, there is room for it if the names need this
 			views.Data("depth", func(n N) any { return len([]rune(n.Prefix)) / 3 }),
-			ageColumn().OnlyWide(),
+			kube.AgeColumn().OnlyWide(),
 		},
 	})
 }

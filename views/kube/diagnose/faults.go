@@ -1,4 +1,4 @@
-package kube
+package diagnose
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -26,7 +27,7 @@ func FaultsView() views.View {
 
 func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *faults.Fault
-	p := &faultList{newMixed(func() search {
+	p := &faultList{newMixed(func() kube.Search {
 		return faults.Open(env.Group, env.Hub, r.Namespace, !env.Cluster.ReadOnly(), r.Object.GVR.GroupResource())
 	},
 		func(f F) (watchers.Resource, feed.Row) { return f.Of, f.Row })}
@@ -34,19 +35,19 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		One: "fault", Sort: "cause",
 		Columns: []views.Column{
 			views.Styled("CAUSE", "cause", func(f F) (string, theme.Style) { return f.Cause, views.FindingLevel(f.Severity) }).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
-			namespaceColumn(), p.kindColumn().WithPriority(1), objectColumn(),
+			kube.NamespaceColumn(), p.kindColumn().WithPriority(1), objectColumn(),
 			views.When("SINCE", "since", func(f F) time.Time { return f.Since }).WithPriority(2),
 			views.Word("WHY", "why", func(f F) string { return f.Why }).WithPriority(0).Flex().WithMin(32).Long(),
 			views.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
 			views.Data("level", func(f F) any { return faultLevels[f.Severity] }),
 			views.Data("pod", func(f F) any { return f.Pod }),
 		},
-		Empty: nothingFound("No faults found."), Enter: p.explain,
+		Empty: kube.NothingFound("No faults found."), Enter: p.explain,
 		Target: func(r feed.Row) (actions.Target, string) {
 			if r.(F).Of == faults.Release {
 				return actions.Target{}, ofRelease
 			}
-			return TargetOf(p.object(r)), ""
+			return kube.TargetOf(p.object(r)), ""
 		},
 	})
 }
@@ -59,7 +60,7 @@ func (p *faultList) explain(r feed.Row) tea.Cmd {
 		pod := pane.Object{GVR: watchers.Pods(), Kind: "Pod", Namespace: f.Namespace, Name: cmp.Or(f.Pod, f.Name)}
 		return views.Open(pane.Ref{View: "where", Namespace: f.Namespace, Object: pod})
 	case f.Of == faults.Release:
-		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: releaseSecret(f.Name, 1)}})
+		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: kube.ReleaseSecret(f.Name, 1)}})
 	}
 	return p.enter(r)
 }

@@ -1,4 +1,4 @@
-package kube
+package diagnose
 
 import (
 	"strings"
@@ -10,6 +10,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -30,7 +31,7 @@ func TestWhatMayBeUsedIsDeletedAlone(t *testing.T) {
 	}
 	p := made.(*garbageList)
 	rows := foundRows{feed.NewStaticSource(testviews.Group(t))}
-	p.search = rows
+	p.Search = rows
 	p.Open()
 	t.Cleanup(p.Close)
 	find := func(name string, s garbage.Category) feed.Row {
@@ -67,7 +68,7 @@ func TestCursorWhileFindingsArrive(t *testing.T) {
 		t.Fatal(err)
 	}
 	p, rows := made.(*garbageList), foundRows{feed.NewStaticSource(testviews.Group(t))}
-	p.begin = func() search { return rows }
+	p.Begin = func() kube.Search { return rows }
 	p.Open()
 	t.Cleanup(p.Close)
 	arrives := func(c garbage.Category, cursor garbage.Category) {

@@ -1,4 +1,4 @@
-package kube
+package diagnose
 
 import (
 	"cmp"
@@ -15,6 +15,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -35,14 +36,14 @@ func AppsView() views.View {
 
 func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type A = *apps.App
-	p := &appList{newMixed(func() search { return apps.Open(env.Group, env.Hub, r.Namespace) }, func(a A) (watchers.Resource, feed.Row) {
-		all := Typed()
-		return all[slices.IndexFunc(all, func(k Kind) bool { return k.Kind == a.MainKind })].Resource, a.Main
+	p := &appList{newMixed(func() kube.Search { return apps.Open(env.Group, env.Hub, r.Namespace) }, func(a A) (watchers.Resource, feed.Row) {
+		all := kube.Typed()
+		return all[slices.IndexFunc(all, func(k kube.Kind) bool { return k.Kind == a.MainKind })].Resource, a.Main
 	})}
-	return p, p.found.list(env, r, views.List{
-		One: "application", None: "No applications" + InWords(r.Namespace) + ".", Sort: "health",
+	return p, p.Found.List(env, r, views.List{
+		One: "application", None: "No applications" + kube.InWords(r.Namespace) + ".", Sort: "health",
 		Columns: []views.Column{
-			namespaceColumn(),
+			kube.NamespaceColumn(),
 			views.Styled("NAME", "name", func(a A) (string, theme.Style) { return a.Name, theme.Strong }).WithWidth(20).WithMax(36).WithPriority(0),
 			views.Styled("HEALTH", "health", health).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
 			views.Ratio("READY", "ready", func(a A) (int32, int32) { return int32(a.Ready), int32(a.Desired) }),
@@ -62,7 +63,7 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			if a := r.(A); len(a.Parts) > 1 {
 				return actions.Target{}, fmt.Sprintf("%s has %d parts (%s): change them in their own lists", a.Name, len(a.Parts), parts(a))
 			}
-			return TargetOf(p.object(r)), ""
+			return kube.TargetOf(p.object(r)), ""
 		},
 		Enter: func(r feed.Row) tea.Cmd { return views.Open(appRef("pods", r.(A))) },
 	})

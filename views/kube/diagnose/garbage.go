@@ -1,4 +1,4 @@
-package kube
+package diagnose
 
 import (
 	"time"
@@ -10,6 +10,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -23,20 +24,20 @@ func GarbageView() views.View {
 
 func newGarbage(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *garbage.Finding
-	p := &garbageList{newMixed(func() search { return garbage.Open(env.Group, env.Hub, r.Namespace) }, func(f F) (watchers.Resource, feed.Row) { return f.Of, f.Row })}
+	p := &garbageList{newMixed(func() kube.Search { return garbage.Open(env.Group, env.Hub, r.Namespace) }, func(f F) (watchers.Resource, feed.Row) { return f.Of, f.Row })}
 	sort := views.Styled("FINDING", "finding", func(f F) (string, theme.Style) { return f.Category.String(), garbageStyle(f) }).WithWidth(15).WithPriority(0).Rules()
 	sort.SortKey = func(r feed.Row) feed.SortKey { return feed.SortKey{Number: int64(r.(F).Category)} }
 	return p, p.list(env, r, views.List{
 		One: "finding", Sort: "finding",
 		Columns: []views.Column{
-			sort, namespaceColumn(), p.kindColumn(), objectColumn(),
+			sort, kube.NamespaceColumn(), p.kindColumn(), objectColumn(),
 			views.When("SINCE", "since", func(f F) time.Time { return f.Since }).WithPriority(3),
 			expiresColumn(),
 			views.Word("WHY", "why", func(f F) string { return f.Why }).WithPriority(0).Flex().WithMin(32).Long(),
 			views.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
-			ageColumn().OnlyWide(),
+			kube.AgeColumn().OnlyWide(),
 		},
-		Empty: nothingFound("Nothing is left over."), Enter: p.inItsList,
+		Empty: kube.NothingFound("Nothing is left over."), Enter: p.inItsList,
 	})
 }
 
