@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strconv"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,13 +14,14 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/ptr"
 
 	"fathom/internal/mask"
 	"fathom/watchers/feed"
 )
 
 // These functions read what is known about one object: its events, its pods, the end of a log. They run on request.
-// Each sends one request with a bounded answer, and works only if the origin is an API server.
+// Each sends one request with a bounded answer.
 
 const (
 	maxEventsAbout = 500
@@ -49,9 +49,6 @@ func RowOf(o *unstructured.Unstructured, r Resource) (row feed.Row, typed any) {
 
 // EventsAbout returns the events of an object, newest first. For a namespace, these are the warnings in it.
 func (h *Hub) EventsAbout(ctx context.Context, kind, namespace, name, uid string) ([]*EventRow, error) {
-	if h.api == nil {
-		return nil, errOnlyAPI
-	}
 	about := fields.Set{"involvedObject.uid": uid}
 	switch {
 	case uid == "", kind == "Node": // the kubelet gives the node's name as its UID
@@ -60,14 +57,14 @@ func (h *Hub) EventsAbout(ctx context.Context, kind, namespace, name, uid string
 		namespace, about = name, fields.Set{"type": corev1.EventTypeWarning}
 	}
 	// Events about cluster-scoped objects are in the default namespace.
-	list, err := h.api.typed.CoreV1().Events(cmp.Or(namespace, metav1.NamespaceDefault)).List(ctx, metav1.ListOptions{
-		FieldSelector: about.String(), Limit: maxEventsAbout})
+	opt := ListOptions{GVR: Events(), Namespace: cmp.Or(namespace, metav1.NamespaceDefault), Fields: about.String(), Form: Compact, Limit: maxEventsAbout}
+	events, _, err := readPage(ctx, h, opt, typed[corev1.Event](eventKind.cut))
 	if err != nil {
 		return nil, err
 	}
-	rows, p := make([]*EventRow, len(list.Items)), NewProjector()
-	for i := range list.Items {
-		rows[i] = p.event(&list.Items[i])
+	rows, p := make([]*EventRow, len(events)), NewProjector()
+	for i, e := range events {
+		rows[i] = p.event(e)
 	}
 	slices.SortStableFunc(rows, func(a, b *EventRow) int { return b.Last.Compare(a.Last) })
 	return rows, nil
@@ -84,25 +81,13 @@ type Selection struct {
 // Some returns the selected rows of a kind that has typed rows. They come from an open list if there is one. Otherwise they
 // are read, and more is how many there are beyond the first maxAbout, as far as the server says.
 func (h *Hub) Some(ctx context.Context, s Selection) (rows []feed.Row, more int, err error) {
-	keep := func(r feed.Row) {
-		if r != nil && (s.Match == nil || s.Match(r)) {
-			rows = append(rows, r)
-		}
+	rows, ok := h.watched(s.GVR, s.Namespace)
+	if k := kindOf(s.GVR); !ok && k != nil {
+		rows, more, err = firstPage(ctx, h, s, Compact, k.rows(NewProjector()))
 	}
-	if all, ok := h.watched(s.GVR, s.Namespace); ok {
-		for _, r := range all {
-			if Selects(s.Namespace, r.GetNamespace()) {
-				keep(r)
-			}
-		}
-		return rows, 0, nil
-	}
-	items, more, err := h.Objects(ctx, s)
-	for i := range items {
-		row, _ := RowOf(&items[i], Resource{GVR: s.GVR})
-		keep(row)
-	}
-	return rows, more, err
+	return slices.DeleteFunc(rows, func(r feed.Row) bool {
+		return !Selects(s.Namespace, r.GetNamespace()) || s.Match != nil && !s.Match(r)
+	}), more, err
 }
 
 // Listed returns the row of an object in a list that is open or was closed a moment ago, or nil.
@@ -135,31 +120,17 @@ func (h *Hub) sourcesOf(gvr schema.GroupVersionResource, namespace string) []*so
 }
 
 // Objects reads the selected objects, at most maxAbout. more is how many there are beyond those, as far as the server says.
-func (h *Hub) Objects(ctx context.Context, s Selection) (items []unstructured.Unstructured, more int, err error) {
-	if h.api == nil {
-		return nil, 0, errOnlyAPI
+func (h *Hub) Objects(ctx context.Context, s Selection) (items []*unstructured.Unstructured, more int, err error) {
+	return firstPage(ctx, h, s, Whole, unstructuredOf)
+}
+
+func firstPage[T any](ctx context.Context, h *Hub, s Selection, form Form, decode decoder[T]) (items []T, more int, err error) {
+	opt := ListOptions{GVR: s.GVR, Namespace: s.Namespace, Labels: s.Labels, Fields: s.Fields, Form: form, Limit: maxAbout}
+	items, list, err := readPage(ctx, h, opt, decode)
+	if list.Continue != "" {
+		more = int(ptr.Deref(list.RemainingItemCount, 1))
 	}
-	get := h.api.at(s.GVR, s.Namespace).Param("limit", strconv.Itoa(maxAbout))
-	for name, selector := range map[string]string{"labelSelector": s.Labels, "fieldSelector": s.Fields} {
-		if selector != "" {
-			get.Param(name, selector)
-		}
-	}
-	data, err := get.Do(ctx).Raw()
-	if err != nil {
-		return nil, 0, err
-	}
-	var list unstructured.UnstructuredList
-	if err := list.UnmarshalJSON(data); err != nil {
-		return nil, 0, err
-	}
-	if list.GetContinue() != "" {
-		more = 1
-	}
-	if n := list.GetRemainingItemCount(); n != nil {
-		more = int(*n)
-	}
-	return list.Items, more, nil
+	return items, more, err
 }
 
 // TellingContainer returns the container whose log is most likely to explain what is wrong with a pod, or the first

@@ -1,11 +1,15 @@
 package watchers
 
 import (
+	"bufio"
 	"context"
+	"fmt"
 	"net"
 	"net/http"
+	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes"
@@ -73,6 +77,40 @@ func (a *apiServer) Get(ctx context.Context, gvr schema.GroupVersionResource, na
 		return nil, err
 	}
 	return res.Raw()
+}
+
+// accepts are the Accept headers for each form.
+var accepts = map[Form]string{
+	Whole:    runtime.ContentTypeJSON,
+	Compact:  acceptObjects,
+	OnlyMeta: "application/vnd.kubernetes.protobuf;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1",
+}
+
+// List implements Origin.
+func (a *apiServer) List(ctx context.Context, opt ListOptions) (page Page, err error) {
+	params := &metav1.ListOptions{LabelSelector: opt.Labels, FieldSelector: opt.Fields, Limit: opt.Limit, Continue: opt.Continue}
+	body, err := a.at(opt.GVR, opt.Namespace).SetHeader("Accept", accepts[opt.Form]).
+		SpecificallyVersionedParams(params, scheme.ParameterCodec, schema.GroupVersion{Version: "v1"}).Stream(ctx)
+	if err != nil {
+		return page, err
+	}
+	defer body.Close()
+	add := func(obj []byte) error {
+		page.Items = append(page.Items, obj)
+		return nil
+	}
+	var w wireTable
+	in := bufio.NewReader(body)
+	if first, _ := in.Peek(1); isJSON(first) {
+		err = readTable(in, &w, func(*wireRow) error { return nil }, add)
+	} else {
+		w.Metadata, err = readList(in, add)
+	}
+	if err != nil {
+		return Page{}, fmt.Errorf("read the list of %s: %w", opt.GVR.Resource, err)
+	}
+	page.ListMeta, page.Kind = w.Metadata, strings.TrimSuffix(w.Kind, "List")
+	return page, nil
 }
 
 // Resources implements Origin.

@@ -9,7 +9,6 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"fathom/watchers/feed"
 )
@@ -165,13 +164,8 @@ func (s *source) decode(obj []byte) (feed.Row, error) {
 		}
 		return row, err
 	}
-	o, err := s.kind.empty(), error(nil)
-	if isJSON(obj) {
-		err = utiljson.Unmarshal(obj, o)
-	} else {
-		err = s.kind.cut.decode(unwrap(obj), o)
-	}
-	if err != nil {
+	o := s.kind.empty()
+	if err := s.kind.cut.decodeObject(obj, o); err != nil {
 		return nil, fmt.Errorf("decode %s: %w", s.key.resource(), err)
 	}
 	row := s.kind.row(s.proj, o)

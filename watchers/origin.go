@@ -5,10 +5,8 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
-	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/cluster"
 	"fathom/watchers/feed"
@@ -24,6 +22,8 @@ type Origin interface {
 	Resources(ctx context.Context) (*cluster.Resources, error)
 	// Get returns one object. The namespace is empty for cluster-scoped resources.
 	Get(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) ([]byte, error)
+	// List returns one page of objects. A page can be short, even empty, and still not be the last.
+	List(ctx context.Context, opt ListOptions) (Page, error)
 	// Follow sends all objects of a key to the sink, and then their changes, until ctx ends or it cannot continue. If
 	// that is because of a problem, it returns an error. It is called again after a pause. An origin whose objects
 	// never change waits for the end of ctx.
@@ -96,22 +96,14 @@ func (h *Hub) Resources(ctx context.Context) (*cluster.Resources, error) {
 
 // Object reads one object.
 func (h *Hub) Object(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) (*unstructured.Unstructured, error) {
-	o := &unstructured.Unstructured{}
 	if h.origin == nil {
 		return nil, ErrNoKube
 	}
 	data, err := h.origin.Get(ctx, gvr, namespace, name)
-	if err == nil && isJSON(data) {
-		return o, o.UnmarshalJSON(data)
-	}
 	if err != nil {
 		return nil, err
 	}
-	typed, _, err := scheme.Codecs.UniversalDeserializer().Decode(data, nil, nil)
-	if err == nil {
-		o.Object, err = runtime.DefaultUnstructuredConverter.ToUnstructured(typed)
-	}
-	return o, err
+	return unstructuredOf(data, schema.GroupVersionKind{})
 }
 
 // GVR names a resource.

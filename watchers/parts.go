@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"fathom/watchers/feed"
 )
@@ -304,18 +304,13 @@ const maxSpaces = 2000
 func (n *spaces) names(ctx context.Context, h *Hub, selection string) (names []string, total int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if h.api != nil && (n.asked.IsZero() || time.Since(n.asked) > h.opt.DeniedRetry/2) {
+	if n.asked.IsZero() || time.Since(n.asked) > h.opt.DeniedRetry/2 {
 		ctx, cancel := context.WithTimeout(ctx, spacesTimeout)
 		defer cancel()
-		list, err := h.api.typed.CoreV1().Namespaces().List(ctx, metav1.ListOptions{Limit: maxSpaces})
-		n.list, n.more, n.asked = nil, 0, time.Now()
-		if err == nil {
-			for i := range list.Items {
-				n.list = append(n.list, list.Items[i].Name)
-			}
-			if list.RemainingItemCount != nil {
-				n.more = int(*list.RemainingItemCount)
-			}
+		all, list, err := readPage(ctx, h, ListOptions{GVR: Namespaces(), Form: Compact, Limit: maxSpaces}, namespaceKind.rows(NewProjector()))
+		n.list, n.more, n.asked = nil, int(ptr.Deref(list.RemainingItemCount, 0)), time.Now()
+		for _, r := range all {
+			n.list = append(n.list, r.GetName())
 		}
 		n.known.Store(err == nil && n.more == 0)
 	}

@@ -66,9 +66,9 @@ func (s *sweep) waiting(ctx context.Context, found []*suspect) {
 		if err != nil {
 			return // then the claims have rows of their own
 		}
-		for i := range pods {
-			row, _ := watchers.RowOf(&pods[i], podResource)
-			spec := refs.PodSpecOf(watchers.Pods().GroupResource(), &pods[i])
+		for _, pod := range pods {
+			row, _ := watchers.RowOf(pod, podResource)
+			spec := refs.PodSpecOf(watchers.Pods().GroupResource(), pod)
 			if row == nil || spec == nil {
 				continue
 			}

@@ -153,8 +153,7 @@ func RevisionsOf(ctx context.Context, env *views.Env, of pane.Object, now *unstr
 	if err != nil {
 		return nil, err
 	}
-	for i := range items {
-		o := &items[i]
+	for _, o := range items {
 		if owner := metav1.GetControllerOf(o); owner == nil || string(owner.UID) != of.UID {
 			continue
 		}

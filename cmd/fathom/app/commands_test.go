@@ -103,7 +103,7 @@ func TestPreviewOfWhatOnlyTheListKnows(t *testing.T) {
 	testviews.MustSay(t, testviews.Frame(made, 60, 24), "reading…", pod.Status, "Namespace shop", "Node "+pod.Node, "Age")
 }
 
-// Completion after a view offers recent namespaces, then names and labels from open lists, and contexts. It sends no requests.
+// Completion after a view offers recent namespaces, then the cluster's, then names and labels from open lists, and contexts.
 func TestArgumentsAreCompleted(t *testing.T) {
 	c, env := commandCatalog(t)
 	all := func(line string) string {
@@ -114,7 +114,7 @@ func TestArgumentsAreCompleted(t *testing.T) {
 		return strings.Join(lines, "|")
 	}
 	env.Memory.Favour("team")
-	if got := all("po "); got != "po team" {
+	if got := all("po "); got != "po team|po shop" {
 		t.Errorf("before any list is open :po is offered %q", got)
 	}
 	for _, view := range []string{"pods", "nodes"} {
@@ -131,13 +131,13 @@ func TestArgumentsAreCompleted(t *testing.T) {
 		}
 	}
 	for line, want := range map[string]string{
-		"po ": "po team|po data|po shop", "po s": "po shop", "ns sh": "ns shop", "po -n ": "po -n team|po -n data|po -n shop",
+		"po ": "po team|po shop|po data", "po s": "po shop", "ns sh": "ns shop", "po -n ": "po -n team|po -n shop|po -n data",
 		"po shop ": "po shop web-000000|po shop web-000002", "pods -A web-000001": "pods -A web-000001", "no worker-000001": "no worker-000001",
-		"po /x": "", "-l ": "", "-n ": "-n team|-n data|-n shop", "po shop -l a": "", "po shop -l ": "po shop -l text=", "po te": "po team|po text=",
-		"po text=": "po text=web-", "po -A text=w": "po -A text=web-", "no a=b,te": "no a=b,text=", "po a=b ": "po a=b team|po a=b data|po a=b shop", "keys /": "", "po shop,d": "po shop,data",
+		"po /x": "", "-l ": "", "-n ": "-n team|-n shop|-n data", "po shop -l a": "", "po shop -l ": "po shop -l text=", "po te": "po team|po text=",
+		"po text=": "po text=web-", "po -A text=w": "po -A text=web-", "no a=b,te": "no a=b,text=", "po a=b ": "po a=b team|po a=b shop|po a=b data", "keys /": "", "po shop,d": "po shop,data",
 		"xray pod": "xray pods", "xray po web-000002": "xray po web-000002", "who-can del": "who-can delete", "who-can get no": "who-can get nodes|who-can get nodes.longhorn.io",
 		"who-can get po -n s": "who-can get po -n shop",
-		"explain svc":         "explain services", "nonsense ": "nonsense team|nonsense data|nonsense shop",
+		"explain svc":         "explain services", "nonsense ": "nonsense team|nonsense shop|nonsense data",
 	} {
 		if got := all(line); got != want {
 			t.Errorf(":%s is offered %q, want %q", line, got, want)

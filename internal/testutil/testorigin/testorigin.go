@@ -8,11 +8,13 @@ package testorigin
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -170,6 +172,39 @@ func (o *Origin) Get(_ context.Context, gvr schema.GroupVersionResource, namespa
 		}
 	}
 	return nil, apierrors.NewNotFound(gvr.GroupResource(), name)
+}
+
+// List implements watchers.Origin. Like an API server, it only says how many objects remain if there is no selector.
+func (o *Origin) List(_ context.Context, opt watchers.ListOptions) (page watchers.Page, err error) {
+	r, _, err := o.of(opt.GVR, "")
+	if err != nil {
+		return page, err
+	}
+	selected, err := opt.Filter()
+	if err != nil {
+		return page, apierrors.NewBadRequest(err.Error())
+	}
+	from, _ := strconv.Atoi(opt.Continue)
+	remaining := int64(0)
+	for i := from; i < len(r.objects); i++ {
+		obj := r.objects[i]
+		switch {
+		case opt.Namespace != "" && opt.Namespace != obj.namespace:
+		case int64(len(page.Items)) == opt.Limit:
+			page.Continue = cmp.Or(page.Continue, strconv.Itoa(i))
+			remaining++
+		default:
+			if ok, err := selected(obj.data); err != nil {
+				return watchers.Page{}, err
+			} else if ok {
+				page.Items = append(page.Items, obj.data)
+			}
+		}
+	}
+	if remaining > 0 && opt.Labels == "" && opt.Fields == "" {
+		page.RemainingItemCount = &remaining
+	}
+	return page, nil
 }
 
 // Usage implements watchers.UsageOrigin.

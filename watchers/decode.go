@@ -1,0 +1,69 @@
+package watchers
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"fathom/watchers/feed"
+)
+
+// decoder decodes an object from an origin. kind is that of the list, for objects that do not name theirs.
+type decoder[T any] func(obj []byte, kind schema.GroupVersionKind) (T, error)
+
+// unstructuredOf decodes a whole object.
+func unstructuredOf(obj []byte, kind schema.GroupVersionKind) (*unstructured.Unstructured, error) {
+	o := &unstructured.Unstructured{}
+	if isJSON(obj) {
+		err := utiljson.Unmarshal(obj, &o.Object)
+		if o.GetKind() == "" && kind.Kind != "" {
+			o.SetGroupVersionKind(kind)
+		}
+		return o, err
+	}
+	typed, _, err := scheme.Codecs.UniversalDeserializer().Decode(obj, nil, nil)
+	if err == nil {
+		o.Object, err = runtime.DefaultUnstructuredConverter.ToUnstructured(typed)
+	}
+	return o, err
+}
+
+// metadataOf decodes the metadata of an object, and nothing else that the origin may have sent.
+func metadataOf(obj []byte, _ schema.GroupVersionKind) (*unstructured.Unstructured, error) {
+	var m metav1.PartialObjectMetadata
+	if err := cut(nil).decodeObject(obj, &m); err != nil {
+		return nil, err
+	}
+	o, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&m.ObjectMeta)
+	return &unstructured.Unstructured{Object: map[string]any{"metadata": o}}, err
+}
+
+// typed returns a decoder for a built-in kind, which removes some fields first.
+func typed[O any, P Typed[O]](c cut) decoder[P] {
+	return func(obj []byte, _ schema.GroupVersionKind) (P, error) {
+		o := P(new(O))
+		return o, c.decodeObject(obj, o)
+	}
+}
+
+// rows returns a decoder for the rows of the kind.
+func (k *kind) rows(p *Projector) decoder[feed.Row] {
+	return func(obj []byte, _ schema.GroupVersionKind) (feed.Row, error) {
+		o := k.empty()
+		if err := k.cut.decodeObject(obj, o); err != nil {
+			return nil, err
+		}
+		return k.row(p, o), nil
+	}
+}
+
+// decodeObject decodes an object in either encoding. Only protobuf is cut.
+func (c cut) decodeObject(obj []byte, into message) error {
+	if isJSON(obj) {
+		return utiljson.Unmarshal(obj, into)
+	}
+	return c.decode(unwrap(obj), into)
+}
