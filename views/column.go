@@ -332,3 +332,20 @@ func TimeValue(t time.Time) any {
 	}
 	return t.UTC().Format(time.RFC3339)
 }
+
+// Blank leaves some cells of a column empty.
+func Blank[R feed.Row](c Column, in func(R) bool) Column {
+	cell := c.Cell
+	c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
+		if in(r.(R)) {
+			return "", theme.Default
+		}
+		return cell(r, now)
+	}
+	return c
+}
+
+// Decimal returns a column of numbers that may be unknown.
+func Decimal[R feed.Row](title, key string, f func(R) int64) Column {
+	return Amount(title, key, f, func(b []byte, n int64) []byte { return strconv.AppendInt(b, n, 10) })
+}

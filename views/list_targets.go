@@ -7,6 +7,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/watchers/feed"
 )
 
 // AtMarked moves the cursor to the marked row, for what works on one row. If several are marked, it says why that is not possible.
@@ -85,4 +86,10 @@ func (p *ListPane) Acted(outs []actions.Outcome) tea.Cmd {
 		p.Table.Deleted(ids...)
 	}
 	return p.Refresh() // which does nothing if the rows are watched
+}
+
+// Selected returns the selected row, or nil.
+func Selected[R feed.Row](p *ListPane) R {
+	r, _ := p.Row().(R)
+	return r
 }

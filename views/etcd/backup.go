@@ -18,6 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/watchers/feed"
 )
 
@@ -86,21 +87,21 @@ func (p *backupReport) lines() [][]draw.Span {
 	var out [][]draw.Span
 	line := func(spans ...draw.Span) { out = append(out, spans) }
 	field := func(name, format string, args ...any) {
-		line(span(theme.Key, "%-10s ", name+":"), span(theme.Default, format, args...))
+		line(detail.Span(theme.Key, "%-10s ", name+":"), detail.Span(theme.Default, format, args...))
 	}
 	r, g := p.row, p.env.Theme.Glyphs()
 	if p.gone {
-		line(span(theme.Warn, "%c This snapshot is not in the folder any more. What follows was so before it went.", g.Gone))
+		line(detail.Span(theme.Warn, "%c This snapshot is not in the folder any more. What follows was so before it went.", g.Gone))
 		line()
 	}
 	field("File", "%s", r.Path)
 	field("Saved", "%s", r.Modified.Local().Format(time.RFC1123))
 	field("Size", "%s (%d bytes), mode %s", figure.Bytes(r.Size), r.Size, r.Mode.Perm())
 	if open := r.Mode.Perm() & 0o077; open != 0 {
-		line(span(theme.Warn, "%11s%c others on this machine may read it, and every Secret in it", "", g.Warn))
+		line(detail.Span(theme.Warn, "%11s%c others on this machine may read it, and every Secret in it", "", g.Warn))
 	}
 	st := views.BackupStateOf(g, r, p.env.Now())
-	line(span(theme.Key, "%-10s ", "State:"), span(st.Style, "%c %s", st.Glyph, st.Word))
+	line(detail.Span(theme.Key, "%-10s ", "State:"), detail.Span(st.Style, "%c %s", st.Glyph, st.Word))
 	var in *backup.Inside
 	switch j := r.Job; {
 	case j != nil && j.Report != nil:
@@ -165,11 +166,11 @@ func (p *backupReport) jobLines() [][]draw.Span {
 // checkLines returns the lines of one check: its verdict, its name, and the explanation.
 func (p *backupReport) checkLines(c backup.Check) (out [][]draw.Span) {
 	style := checkStyle(c.Verdict)
-	head := []draw.Span{span(style, "%c %-8s", p.env.Theme.StateGlyph(style), c.Verdict), span(theme.Key, "%-13s", c.Name)}
+	head := []draw.Span{detail.Span(style, "%c %-8s", p.env.Theme.StateGlyph(style), c.Verdict), detail.Span(theme.Key, "%-13s", c.Name)}
 	const indent = 2 + 8 + 13
 	for i, l := range draw.Wrap(c.Text, max(p.w-indent, 10)) {
 		if i > 0 {
-			head = []draw.Span{span(theme.Default, "%*s", indent, "")}
+			head = []draw.Span{detail.Span(theme.Default, "%*s", indent, "")}
 		}
 		out = append(out, append(head, draw.Span{Text: l}))
 	}

@@ -21,6 +21,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -97,7 +98,7 @@ func (p *backups) Close() {
 func (p *backups) Sync() bool {
 	if s := p.Env.Backups.Snapshot(); s != p.seen {
 		p.seen = s
-		p.files.Set(s.State, asRows(s.Rows)...)
+		p.files.Set(s.State, feed.AsRows(s.Rows)...)
 	}
 	return p.ListPane.Sync()
 }
@@ -215,7 +216,7 @@ func backupColumns(env *views.Env) []views.Column {
 		views.Data("path", func(r R) any { return r.Path }),
 		views.When("AGE", "modified", func(r R) time.Time { return r.Modified }).WithPriority(0),
 		views.Amount("SIZE", "size", func(r R) int64 { return r.Size }, figure.AppendBytes).WithPriority(0),
-		decimal("REVISION", "revision", func(r R) int64 {
+		views.Decimal("REVISION", "revision", func(r R) int64 {
 			if r.Brief == nil {
 				return 0
 			}
@@ -283,18 +284,18 @@ func drawJob(a draw.Area, th *theme.Theme, j *backup.Job) {
 // summary says in one line whether there is a snapshot to rely on.
 func (p *backups) summary() []draw.Span {
 	level, text := views.NewestBackup(p.seen, p.Env.Now())
-	line := headline(p.Env.Theme)
-	line.say(level, "%c %s", p.Env.Theme.StateGlyph(level), text)
+	line := detail.Headline(p.Env.Theme)
+	line.Say(level, "%c %s", p.Env.Theme.StateGlyph(level), text)
 	if p.seen.Free > 0 {
-		line.say(theme.Dim, "%s free", figure.Bytes(p.seen.Free))
+		line.Say(theme.Dim, "%s free", figure.Bytes(p.seen.Free))
 	}
 	if p.seen.Others > 0 {
-		line.say(theme.Dim, "%s", figure.Plural(p.seen.Others, "other file"))
+		line.Say(theme.Dim, "%s", figure.Plural(p.seen.Others, "other file"))
 	}
 	if p.Env.Cluster.ReadOnly() {
-		line.say(theme.Dim, "read-only: no file is opened")
+		line.Say(theme.Dim, "read-only: no file is opened")
 	}
-	return line.spans
+	return line.Spans
 }
 
 // none says why there are no snapshots.

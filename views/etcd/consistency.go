@@ -16,6 +16,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/check"
 	"fathom/watchers/feed"
@@ -80,7 +81,7 @@ func (p *consistency) rows() []feed.Row {
 		rows = append(rows, &consistencyRow{m, hashes[m.MemberID], watches[m.MemberID]})
 	}
 	p.view.SetLines(p.lines(rows))
-	return asRows(rows)
+	return feed.AsRows(rows)
 }
 
 // Title implements Pane.
@@ -162,19 +163,11 @@ func (p *consistency) verdict(now time.Time) (style theme.Style, said, more stri
 		return theme.Pending, fmt.Sprintf("comparing the members, %d of %d done: %s", done, len(h.Members), which), "H ends it after this member"
 	}
 	style = map[check.Verdict]theme.Style{check.Same: theme.Good, check.Differs: theme.Bad, check.Apart: theme.Bad, check.Partly: theme.Warn, check.Unknown: theme.Info}[h.Verdict]
-	more = fmt.Sprintf("compared %s ago in %s; H compares again", figure.Age(now.Sub(h.Ended)), lasted(h.Ended.Sub(h.Began)))
+	more = fmt.Sprintf("compared %s ago in %s; H compares again", figure.Age(now.Sub(h.Ended)), figure.Lasted(h.Ended.Sub(h.Began)))
 	if h.Canceled {
 		more = "ended before all members were asked; " + more
 	}
 	return style, h.Text, more
-}
-
-// lasted formats a duration.
-func lasted(d time.Duration) string {
-	if d < 10*time.Second {
-		return rtt(d)
-	}
-	return figure.Age(d)
 }
 
 // Print implements Printer. It starts a comparison, because there is nobody to press the key.
@@ -217,9 +210,9 @@ func (p *consistency) columns(env *views.Env) []views.Column {
 		case !known:
 			return "-", theme.Dim
 		case d > time.Second:
-			return lasted(d), theme.Warn
+			return figure.Lasted(d), theme.Warn
 		}
-		return rtt(max(0, d)), theme.Default
+		return figure.RTT(max(0, d)), theme.Default
 	}
 	return []views.Column{
 		views.Styled("MEMBER", "member", func(r R) (string, theme.Style) { return r.GetName(), theme.Strong }).WithPriority(0).WithMax(32),
@@ -253,7 +246,7 @@ func (p *consistency) columns(env *views.Env) []views.Column {
 			case h.Phase == check.Hashing:
 				return figure.Age(env.Now().Sub(h.Began)), theme.Pending
 			default:
-				return lasted(h.Took), theme.Default
+				return figure.Lasted(h.Took), theme.Default
 			}
 		}).WithWidth(6).Right().WithPriority(7).Twice(),
 		views.Styled("WATCH", "watching", func(r R) (string, theme.Style) { return watchCell(g, r, env.Now()) }).
@@ -262,7 +255,7 @@ func (p *consistency) columns(env *views.Env) []views.Column {
 			JSON(func(r feed.Row) any { return r.(R).live.Events }),
 		watched("FROM WRITE", "fromWrite", func(l *check.LiveMember) (string, theme.Style) {
 			if l.HasDelay && l.Delay < -10*time.Millisecond {
-				return "clock " + lasted(-l.Delay) + " ahead", theme.Dim
+				return "clock " + figure.Lasted(-l.Delay) + " ahead", theme.Dim
 			}
 			return latency(l.Delay, l.HasDelay)
 		}).WithMax(18).WithPriority(5).Twice(),
@@ -332,25 +325,25 @@ func (p *consistency) lines(rows []*consistencyRow) [][]draw.Span {
 	line := func(spans ...draw.Span) { out = append(out, spans) }
 	for _, m := range rows {
 		if h := &m.hash; h.Why != "" && h.Phase > check.Hashing {
-			line(span(theme.Key, "%s  ", h.Name), span(theme.Warn, "%s", h.Why))
+			line(detail.Span(theme.Key, "%s  ", h.Name), detail.Span(theme.Warn, "%s", h.Why))
 		}
 		if l := &m.live; !l.Watching && l.Why != "" {
-			line(span(theme.Key, "%s  ", l.Name), span(theme.Warn, "no watch: %s", l.Why))
+			line(detail.Span(theme.Key, "%s  ", l.Name), detail.Span(theme.Warn, "no watch: %s", l.Why))
 		}
 	}
 	if len(out) > 0 {
 		line()
 	}
-	line(span(theme.Title, "Live checks"), span(theme.Dim, "  since %s", p.live.Since.Format("15:04:05")))
+	line(detail.Span(theme.Title, "Live checks"), detail.Span(theme.Dim, "  since %s", p.live.Since.Format("15:04:05")))
 	if what, prefix, _ := strings.Cut(p.live.What, ", "); what != "" {
-		line(span(theme.Dim, "each member has a watch of %s", what))
-		line(span(theme.Dim, "%s", prefix))
+		line(detail.Span(theme.Dim, "each member has a watch of %s", what))
+		line(detail.Span(theme.Dim, "%s", prefix))
 	}
 	for _, b := range p.live.Breaches[:min(3, len(p.live.Breaches))] {
-		line(span(theme.Bad, "%c %s  %s", g.Bad, b.At.Format("15:04:05"), b.Name), span(theme.Default, "  %s", b.Text))
+		line(detail.Span(theme.Bad, "%c %s  %s", g.Bad, b.At.Format("15:04:05"), b.Name), detail.Span(theme.Default, "  %s", b.Text))
 	}
 	rule := func(style theme.Style, promise, format string, args ...any) {
-		line(span(style, "%c ", p.Env.Theme.StateGlyph(style)), span(theme.Default, "%-46s", promise), span(theme.Dim, format, args...))
+		line(detail.Span(style, "%c ", p.Env.Theme.StateGlyph(style)), detail.Span(theme.Default, "%-46s", promise), detail.Span(theme.Dim, format, args...))
 	}
 	for _, r := range p.live.Rules {
 		switch {
@@ -378,13 +371,13 @@ func (p *consistency) lines(rows []*consistencyRow) [][]draw.Span {
 		{"LATE", "than the first member that told the event; 90th percentile"},
 		{"PROGRESS", "time to answer how far the watch is; last one"},
 	} {
-		line(span(theme.Key, "%-12s", l[0]), span(theme.Dim, "%s", l[1]))
+		line(detail.Span(theme.Key, "%-12s", l[0]), detail.Span(theme.Dim, "%s", l[1]))
 	}
 	for _, b := range p.live.Breaches {
 		line()
-		line(span(theme.Bad, "%c %s  %s  %s", g.Bad, b.At.Format("15:04:05"), b.Name, b.Rule), span(theme.Default, "  %s", b.Text))
+		line(detail.Span(theme.Bad, "%c %s  %s  %s", g.Bad, b.At.Format("15:04:05"), b.Name, b.Rule), detail.Span(theme.Default, "  %s", b.Text))
 		for _, e := range b.Evidence {
-			line(span(theme.Dim, "    %s", e))
+			line(detail.Span(theme.Dim, "    %s", e))
 		}
 	}
 	return out

@@ -16,6 +16,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -26,7 +27,7 @@ type findings struct{ polled }
 
 // findingRow is one finding.
 type findingRow struct {
-	named
+	feed.NamedRow
 	etcd.Finding
 	members string // names; empty if it concerns the whole cluster
 	more    []string
@@ -115,7 +116,7 @@ func (p *findings) rows() []feed.Row {
 		if used[id]++; used[id] > 1 {
 			id = fmt.Sprintf("%s#%d", id, used[id])
 		}
-		r := &findingRow{named: named{id, f.Cause}, Finding: f, members: members}
+		r := &findingRow{NamedRow: feed.NamedRow{UID: id, Name: f.Cause}, Finding: f, members: members}
 		out = append(out, r)
 		return r
 	}
@@ -137,11 +138,11 @@ func (p *findings) rows() []feed.Row {
 	for i, r := range out {
 		r.place = i
 	}
-	return asRows(out)
+	return feed.AsRows(out)
 }
 
 func (p *findings) goToMember() tea.Cmd {
-	r := selected[*findingRow](p.ListPane)
+	r := views.Selected[*findingRow](p.ListPane)
 	if r == nil || r.Member == "" {
 		return views.Toast("this does not concern a single member", true)
 	}
@@ -150,7 +151,7 @@ func (p *findings) goToMember() tea.Cmd {
 
 // Draw implements Pane. Below the findings, it shows the selected one in full.
 func (p *findings) Draw(a draw.Area, focused bool) {
-	r := selected[*findingRow](p.ListPane)
+	r := views.Selected[*findingRow](p.ListPane)
 	if r != nil && p.zoomed {
 		p.drawDetail(a, r)
 		return
@@ -166,11 +167,11 @@ func (p *findings) Draw(a draw.Area, focused bool) {
 }
 
 func (p *findings) drawDetail(a draw.Area, r *findingRow) {
-	f := &facts{width: min(a.W(), 120), label: 9}
-	f.text("what", views.FindingLevel(r.Severity), r.Why)
-	f.text("means", theme.Default, r.Meaning)
-	f.text("do", theme.Strong, r.Next)
-	f.text("unknown", theme.Default, r.more...)
-	f.text("source", theme.Dim, r.Source)
+	f := &detail.Facts{Width: min(a.W(), 120), Label: 9}
+	f.Text("what", views.FindingLevel(r.Severity), r.Why)
+	f.Text("means", theme.Default, r.Meaning)
+	f.Text("do", theme.Strong, r.Next)
+	f.Text("unknown", theme.Default, r.more...)
+	f.Text("source", theme.Dim, r.Source)
 	p.drawFacts(a, safe.String(r.Cause), f)
 }

@@ -56,15 +56,15 @@ func TestFindingsRows(t *testing.T) {
 	}
 	ids := map[string]bool{}
 	for i, r := range all {
-		if ids[r.id] {
-			t.Errorf("two rows are %s", r.id)
+		if ids[r.UID] {
+			t.Errorf("two rows are %s", r.UID)
 		}
-		ids[r.id] = true
+		ids[r.UID] = true
 		if i > 0 && r.Severity > all[i-1].Severity {
-			t.Errorf("%s stands below something less severe", r.id)
+			t.Errorf("%s stands below something less severe", r.UID)
 		}
 		if r.Cause != unknownKind && (r.Meaning == "" || r.Next == "" || r.Source == "") && !strings.HasPrefix(r.Cause, etcd.FoundUnreachable) {
-			t.Errorf("%s says too little: %+v", r.id, r)
+			t.Errorf("%s says too little: %+v", r.UID, r)
 		}
 	}
 	if err := p.SetFilter("unreachable"); err != nil || len(rows()) != 1 || rows()[0].members != "etcd-3" {

@@ -16,6 +16,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
 )
@@ -33,7 +34,7 @@ type history struct {
 	reading  bool
 	unfolded bool
 
-	beside rowDetail // what the selected change changed
+	beside detail.Text // what the selected change changed
 }
 
 // historyRead is the message with the result of a read.
@@ -61,8 +62,8 @@ func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &history{past: first, board: feed.NewStaticSource(env.Group), beside: newRowDetail(env, views.DiffSpans)}
-	p.beside.from = 160 // the description of a change needs the width
+	p := &history{past: first, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, views.DiffSpans)}
+	p.beside.From = 160 // the description of a change needs the width
 	scope := r.Object.Key
 	if r.Object.Name != "" {
 		scope = cmp.Or(r.Object.Kind, r.Object.GVR.Resource) + " " + views.NameOf(r.Object)
@@ -102,7 +103,7 @@ func (p *history) Start() tea.Cmd {
 func (p *history) Close() {
 	p.reads.Stop()
 	p.reading = false
-	p.beside.stop()
+	p.beside.Stop()
 	p.ListPane.Close()
 }
 
@@ -112,7 +113,7 @@ func (p *history) Refresh() tea.Cmd {
 	if err != nil {
 		return views.Toast(err.Error(), true)
 	}
-	p.past, p.far, p.beside.id = again, reach{}, ""
+	p.past, p.far, p.beside.ID = again, reach{}, ""
 	return p.read((*past).next)
 }
 
@@ -144,9 +145,9 @@ func (p *history) ReadAll() tea.Cmd {
 // Update implements Updater.
 func (p *history) Update(msg any) tea.Cmd {
 	switch m := msg.(type) {
-	case previewRead:
+	case detail.Read:
 		id, _ := p.Table.Cursor()
-		p.beside.take(m, id)
+		p.beside.Take(m, id)
 		return p.look()
 	case historyRead:
 		if m.past != p.past {
@@ -174,11 +175,11 @@ func (p *history) more() tea.Cmd {
 
 // look reads the details of the selected change, if there is space for them.
 func (p *history) look() tea.Cmd {
-	c := selected[*pastChange](p.ListPane)
+	c := views.Selected[*pastChange](p.ListPane)
 	if c == nil {
 		return nil
 	}
-	return p.beside.look(p.Env, p, c.id, func(ctx context.Context) ([]string, error) {
+	return p.beside.Look(p.Env, p, c.UID, func(ctx context.Context) ([]string, error) {
 		lines, err := c.detail(ctx)
 		return append(c.words(), lines...), err
 	})
@@ -227,7 +228,7 @@ func (p *history) unfold() tea.Cmd {
 		return views.Toast("the history is still being read", false)
 	}
 	p.unfolded = !p.unfolded
-	p.beside.id = ""
+	p.beside.ID = ""
 	return p.read(func(*past, context.Context) error { return nil })
 }
 
@@ -247,7 +248,7 @@ func (p *history) compare() tea.Cmd {
 			of = append(of, p.Shown.Row(i).(*pastChange))
 		}
 	}
-	if c := selected[*pastChange](p.ListPane); c != nil && len(of) == 0 {
+	if c := views.Selected[*pastChange](p.ListPane); c != nil && len(of) == 0 {
 		of = append(of, c)
 	} else if len(of) != 2 {
 		return views.Toast(fmt.Sprintf("%s: mark two to compare them, or none to compare with the one before; Esc clears the marks",
@@ -309,7 +310,7 @@ func historyColumns(object bool) []views.Column {
 		views.Word("KNOWN FROM", "source", func(r R) string { return r.source }).WithPriority(2).WithWidth(14).WithMax(18),
 		views.Data("updates", func(r R) any { return r.updates }),
 		views.Data("revision", func(r R) any { return r.Revision.Revision }),
-		only(!object, decimal("VERSION", "version", func(r R) int64 { return r.Version })),
+		only(!object, views.Decimal("VERSION", "version", func(r R) int64 { return r.Version })),
 		views.Data("createRevision", func(r R) any { return r.CreateRevision }),
 		only(!object, views.Amount("SIZE", "size", func(r R) int64 { return int64(r.Size) }, figure.AppendBytes)),
 		views.Data("operation", func(r R) any { return r.By.Operation }),
@@ -326,23 +327,6 @@ func historyColumns(object bool) []views.Column {
 			return strconv.FormatInt(r.Lease, 16)
 		}).WithWidth(16).WithPriority(5)),
 	}
-}
-
-// blank leaves some cells of a column empty.
-func blank[R feed.Row](c views.Column, in func(R) bool) views.Column {
-	cell := c.Cell
-	c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
-		if in(r.(R)) {
-			return "", theme.Default
-		}
-		return cell(r, now)
-	}
-	return c
-}
-
-// decimal returns a column of numbers that may be unknown.
-func decimal[R feed.Row](title, key string, f func(R) int64) views.Column {
-	return views.Amount(title, key, f, func(b []byte, n int64) []byte { return strconv.AppendInt(b, n, 10) })
 }
 
 // changed returns the word for a change, and its style.
@@ -386,10 +370,10 @@ func (p *history) Draw(a draw.Area, focused bool) {
 		views.Sentence(views.Padded(a), a.H()-n, most, style, note.String())
 		body = a.Sub(draw.Rect{W: a.W(), H: a.H() - n})
 	}
-	t, v, ok := p.beside.place(body, p.Shown.Len(), p.Shown.Len()+1, 55)
+	t, v, ok := p.beside.Place(body, p.Shown.Len(), p.Shown.Len()+1, 55)
 	p.DrawTable(body, t, focused)
-	if c := selected[*pastChange](p.ListPane); ok && c != nil {
-		p.beside.draw(body, p.Env.Theme, t, v, safe.String(cmp.Or(c.known(), "what changed")), c.id)
+	if c := views.Selected[*pastChange](p.ListPane); ok && c != nil {
+		p.beside.Draw(body, p.Env.Theme, t, v, safe.String(cmp.Or(c.known(), "what changed")), c.UID)
 	}
 }
 

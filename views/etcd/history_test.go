@@ -425,11 +425,11 @@ func TestHistoryBeginsOnAChange(t *testing.T) {
 		s.Set(webKey, deployment(replicas, "web:1", i))
 	}
 	p := openHistory(t, keyEnv(t, false, true, s), webKey, 120, 40)
-	if c := selected[*pastChange](p.ListPane); c == nil || c.text() != "replicas 2 → 3" {
+	if c := views.Selected[*pastChange](p.ListPane); c == nil || c.text() != "replicas 2 → 3" {
 		t.Errorf("it begins on %+v of %q", c, toldBy(p))
 	}
 	do(p, keymap.Up)
-	if c := selected[*pastChange](p.ListPane); c == nil || c.updates != 2 {
+	if c := views.Selected[*pastChange](p.ListPane); c == nil || c.updates != 2 {
 		t.Errorf("above it is %+v", c)
 	}
 }

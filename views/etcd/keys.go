@@ -19,6 +19,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/tree"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
@@ -49,7 +50,7 @@ type keyTree struct {
 	gen    int       // incremented when everything is read again, so that answers to earlier reads are dropped
 	todo   []string  // prefixes that still have to be read
 
-	preview rowDetail // the value of the selected key
+	preview detail.Text // the value of the selected key
 }
 
 // levelRead is the message with a level.
@@ -88,8 +89,8 @@ func newKeys(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	} else {
 		p.tree.SetEmpty(safe.String(views.NoEtcd(env)))
 	}
-	p.preview = newRowDetail(env, views.YAMLLine)
-	p.preview.view.SetWrap(true)
+	p.preview = detail.NewText(env, views.YAMLLine)
+	p.preview.View.SetWrap(true)
 	return p, p.SetFilter(r.Filter)
 }
 
@@ -97,7 +98,7 @@ func newKeys(env *views.Env, r pane.Ref) (pane.Pane, error) {
 func (p *keyTree) Open() {}
 
 // Close implements Pane.
-func (p *keyTree) Close() { p.preview.stop() }
+func (p *keyTree) Close() { p.preview.Stop() }
 
 // Sync implements Pane.
 func (p *keyTree) Sync() bool { return false }
@@ -118,7 +119,7 @@ func (p *keyTree) Refresh() tea.Cmd {
 		}
 	}
 	slices.Sort(p.todo)
-	p.preview.id = "" // read the value again too
+	p.preview.ID = "" // read the value again too
 	return p.read(p.base, "")
 }
 
@@ -183,8 +184,8 @@ func (p *keyTree) Update(msg any) tea.Cmd {
 	switch m := msg.(type) {
 	case caughtUp:
 		return p.Refresh()
-	case previewRead:
-		p.preview.take(m, p.leaf().Key)
+	case detail.Read:
+		p.preview.Take(m, p.leaf().Key)
 		return p.look()
 	case levelRead:
 		if m.gen != p.gen {

@@ -19,6 +19,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/tree"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 )
@@ -202,7 +203,7 @@ func (p *keyTree) Wheel(lines int) tea.Cmd {
 // look reads the selected value, if there is space for it.
 func (p *keyTree) look() tea.Cmd {
 	key := p.leaf().Key
-	return p.preview.look(p.env, p, key, func(ctx context.Context) ([]string, error) {
+	return p.preview.Look(p.env, p, key, func(ctx context.Context) ([]string, error) {
 		page, _, err := readValue(ctx, p.env, p.keys, key, 0, "", "Enter opens it, x then reveals")
 		if errors.Is(err, etcd.ErrNoKey) {
 			err = errors.New("the key is gone; Ctrl-R reads the tree again")
@@ -221,8 +222,8 @@ func (p *keyTree) leaf() etcd.Child {
 
 // Draw implements Pane.
 func (p *keyTree) Draw(a draw.Area, focused bool) {
-	p.preview.wanted = a.W() >= previewWidth
-	if !p.preview.wanted {
+	p.preview.Wanted = a.W() >= detail.Wide
+	if !p.preview.Wanted {
 		p.tree.Draw(a, focused)
 		return
 	}
@@ -232,8 +233,8 @@ func (p *keyTree) Draw(a draw.Area, focused bool) {
 		a.Glyph(w, y, theme.Border, p.env.Theme.Glyphs().Vertical)
 	}
 	right := a.Sub(draw.Rect{X: w + 2, W: a.W() - w - 3, H: a.H()})
-	if key := p.leaf().Key; key != "" && key == p.preview.id {
-		p.preview.view.Draw(right, false)
+	if key := p.leaf().Key; key != "" && key == p.preview.ID {
+		p.preview.View.Draw(right, false)
 		return
 	}
 	p.drawAbout(right)
@@ -248,7 +249,7 @@ func (p *keyTree) drawAbout(a draw.Area) {
 	a.Text(0, 0, theme.Key, safe.Bounded(c.Key, max(a.W(), 1)))
 	if c.Leaf {
 		what := safe.Lit("Enter shows its value")
-		if p.preview.reading {
+		if p.preview.Reading {
 			what = safe.Lit("reading…")
 		}
 		a.Text(0, 1, theme.Dim, what)

@@ -379,16 +379,16 @@ func TestKeysWithoutEtcd(t *testing.T) {
 // The same applies next to a list of keys or revisions.
 func TestPreviewEndsWithItsPane(t *testing.T) {
 	p := &keyTree{env: envOf(t, &cluster.Cluster{})}
-	p.preview.reading = true
+	p.preview.Reading = true
 	began := make(chan struct{}, 1)
-	answer := testviews.InBackground(p.preview.reads.Begin(p.env, p, "reading a value", func(ctx context.Context) any {
+	answer := testviews.InBackground(p.preview.Reads.Begin(p.env, p, "reading a value", func(ctx context.Context) any {
 		began <- struct{}{}
 		<-ctx.Done()
 		return ctx.Err()
 	}, nil))
 	testviews.Within(t, "the read", began)
 	p.Close()
-	if msg := testviews.Within(t, "the answer", answer); msg != nil || p.preview.reading {
-		t.Errorf("it goes on: %v, %v", msg, p.preview.reading)
+	if msg := testviews.Within(t, "the answer", answer); msg != nil || p.preview.Reading {
+		t.Errorf("it goes on: %v, %v", msg, p.preview.Reading)
 	}
 }

@@ -232,11 +232,11 @@ func newLease(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	var p *views.ListPane
 	p, err = views.NewList(env, r, views.List{
 		Name: "lease", Scope: r.Object.Name, One: "key", Ages: true,
-		Columns: []views.Column{views.Word("ATTACHED KEY", "name", (*named).GetName).Styled(theme.Strong).Flex().WithMin(20)},
+		Columns: []views.Column{views.Word("ATTACHED KEY", "name", (*feed.NamedRow).GetName).Styled(theme.Strong).Flex().WithMin(20)},
 		Read: func(ctx context.Context) (rows []feed.Row, beside any, err error) {
 			d, err := keys.Lease(ctx, int64(id))
 			for _, k := range d.Attached {
-				rows = append(rows, &named{k, k})
+				rows = append(rows, &feed.NamedRow{UID: k, Name: k})
 			}
 			return rows, d, err
 		},

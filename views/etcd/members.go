@@ -51,7 +51,7 @@ func newMembers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			}
 			return memberTarget(m), ""
 		},
-	}, func() []feed.Row { return asRows(p.etcd.Members) })
+	}, func() []feed.Row { return feed.AsRows(p.etcd.Members) })
 	if err == nil && r.Object.UID != "" {
 		p.Table.MoveTo(r.Object.UID)
 	}

@@ -47,7 +47,7 @@ func memberColumns(env *views.Env) []views.Column {
 			case p.Err != "":
 				return "failed", theme.Bad
 			default:
-				return rtt(p.RTT), theme.Default
+				return figure.RTT(p.RTT), theme.Default
 			}
 		}), func(m M) float64 { return float64(get(m).RTT) })
 	}
@@ -140,18 +140,6 @@ func memberColumns(env *views.Env) []views.Column {
 		}
 	}
 	return cols
-}
-
-// rtt formats a round-trip time: 0.3ms, 12ms, 1.4s.
-func rtt(d time.Duration) string {
-	ms := float64(d) / float64(time.Millisecond)
-	switch {
-	case ms < 10:
-		return fmt.Sprintf("%.1fms", ms)
-	case ms < 1000:
-		return fmt.Sprintf("%.0fms", ms)
-	}
-	return fmt.Sprintf("%.1fs", ms/1000)
 }
 
 func quotaUsed(m *etcd.MemberRow) float64 {

@@ -12,6 +12,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/chart"
 	"fathom/ui/draw"
+	"fathom/views/detail"
 	"fathom/watchers/etcd"
 )
 
@@ -25,13 +26,13 @@ func (p *members) drawDetail(a draw.Area, m *etcd.MemberRow, now time.Time) int 
 
 // memberFacts returns the lines about a member, for an area of w by h cells. Those that are always present come first, so that they do
 // not move.
-func (p *members) memberFacts(m *etcd.MemberRow, w, h int, now time.Time) *facts {
-	f := &facts{width: w, label: 13}
+func (p *members) memberFacts(m *etcd.MemberRow, w, h int, now time.Time) *detail.Facts {
+	f := &detail.Facts{Width: w, Label: 13}
 	seen := !m.LastSeen.IsZero()
 	if errs := memberErrors(m); len(errs) == 0 {
-		f.text("errors", theme.Dim, "none")
+		f.Text("errors", theme.Dim, "none")
 	} else {
-		f.text("errors", theme.Bad, errs...)
+		f.Text("errors", theme.Bad, errs...)
 	}
 	if text := p.etcd.IfGone(m.ID()); text != "" {
 		style := theme.Default
@@ -39,29 +40,29 @@ func (p *members) memberFacts(m *etcd.MemberRow, w, h int, now time.Time) *facts
 			style = theme.Warn
 		}
 		if h < 16 && !p.zoomed { // only one line, to leave space for the sparklines
-			f.spans("quorum", span(style, "%s", text))
+			f.Spans("quorum", detail.Span(style, "%s", text))
 		} else {
-			f.text("quorum", style, text)
+			f.Text("quorum", style, text)
 		}
 	}
 	if seen {
 		databaseFacts(f, m)
 	}
 	p.sparkFacts(f, m)
-	f.spans("proposals", countSpans(m, counters[:3])...)
-	f.spans("leadership", countSpans(m, counters[3:])...)
-	f.spans("certificates", certSpans(m, now)...)
+	f.Spans("proposals", countSpans(m, counters[:3])...)
+	f.Spans("leadership", countSpans(m, counters[3:])...)
+	f.Spans("certificates", certSpans(m, now)...)
 	if seen {
 		if m.LastRole != etcd.Kine {
-			f.text("raft", theme.Default, fmt.Sprintf("term %d, commit %d, applied %d; revision %d", m.Term, m.CommitIndex, m.AppliedIndex, m.Revision))
+			f.Text("raft", theme.Default, fmt.Sprintf("term %d, commit %d, applied %d; revision %d", m.Term, m.CommitIndex, m.AppliedIndex, m.Revision))
 		}
 		version := fmt.Sprintf("%s, storage %s", cmp.Or(m.Version, "unknown"), cmp.Or(m.StorageVersion, "unknown (etcd reports it from 3.6 on)"))
 		if m.Downgrade != "" {
 			version += fmt.Sprintf(", a downgrade to %s is enabled", m.Downgrade)
 		}
-		f.text("version", theme.Default, version)
+		f.Text("version", theme.Default, version)
 	}
-	f.text("endpoint", theme.Default, m.Endpoint)
+	f.Text("endpoint", theme.Default, m.Endpoint)
 	id := "not known: it has never answered"
 	switch {
 	case m.MemberID != 0:
@@ -69,29 +70,29 @@ func (p *members) memberFacts(m *etcd.MemberRow, w, h int, now time.Time) *facts
 	case seen:
 		id = "none: kine has no members"
 	}
-	f.text("id", theme.Default, id)
-	f.text("peer URLs", theme.Default, strings.Join(m.PeerURLs, " "))
+	f.Text("id", theme.Default, id)
+	f.Text("peer URLs", theme.Default, strings.Join(m.PeerURLs, " "))
 	if m.Reachable {
-		f.text("status", theme.Default, fmt.Sprintf("answered within %s, %s ago", rtt(m.StatusRTT), figure.Age(max(0, now.Sub(m.LastSeen)))))
+		f.Text("status", theme.Default, fmt.Sprintf("answered within %s, %s ago", figure.RTT(m.StatusRTT), figure.Age(max(0, now.Sub(m.LastSeen)))))
 	}
-	f.metricsFacts(p.etcd, m, now)
+	metricsFacts(f, p.etcd, m, now)
 	return f
 }
 
 // metricsFacts says where the metrics come from, and adds those that have no column.
-func (f *facts) metricsFacts(s *etcd.Snapshot, m *etcd.MemberRow, now time.Time) {
+func metricsFacts(f *detail.Facts, s *etcd.Snapshot, m *etcd.MemberRow, now time.Time) {
 	x := m.Metrics
 	switch {
 	case x == nil && m.MetricsWhy == "":
-		f.text("metrics", theme.Dim, "not asked for yet")
+		f.Text("metrics", theme.Dim, "not asked for yet")
 		return
 	case x == nil:
-		f.text("metrics", theme.Warn, noMetrics+": "+m.MetricsWhy)
+		f.Text("metrics", theme.Warn, noMetrics+": "+m.MetricsWhy)
 		return
 	case m.MetricsWhy != "":
-		f.text("metrics", theme.Warn, fmt.Sprintf("those of %s ago: %s", figure.Age(max(0, now.Sub(x.At))), m.MetricsWhy))
+		f.Text("metrics", theme.Warn, fmt.Sprintf("those of %s ago: %s", figure.Age(max(0, now.Sub(x.At))), m.MetricsWhy))
 	default:
-		f.text("metrics", theme.Default, fmt.Sprintf("%s, read %s ago, p99 of the last %s", x.URL, figure.Age(max(0, now.Sub(x.At))), figure.Age(x.Over)))
+		f.Text("metrics", theme.Default, fmt.Sprintf("%s, read %s ago, p99 of the last %s", x.URL, figure.Age(max(0, now.Sub(x.At))), figure.Age(x.Over)))
 	}
 	var peers []string
 	for _, r := range x.Peers {
@@ -101,11 +102,11 @@ func (f *facts) metricsFacts(s *etcd.Snapshot, m *etcd.MemberRow, now time.Time)
 		}
 		text := "nothing observed"
 		if r.P99 != nil {
-			text = rtt(*r.P99)
+			text = figure.RTT(*r.P99)
 		}
 		peers = append(peers, name+" "+text)
 	}
-	f.text("peers p99", theme.Default, strings.Join(peers, ", "))
+	f.Text("peers p99", theme.Default, strings.Join(peers, ", "))
 	var parts []string
 	if !x.Started.IsZero() {
 		parts = append(parts, "up for "+figure.Age(max(0, now.Sub(x.Started))))
@@ -122,29 +123,29 @@ func (f *facts) metricsFacts(s *etcd.Snapshot, m *etcd.MemberRow, now time.Time)
 	if x.SlowWatchers != nil && *x.SlowWatchers > 0 {
 		parts = append(parts, fmt.Sprintf("%d slow watchers", *x.SlowWatchers))
 	}
-	f.text("process", theme.Default, strings.Join(parts, ", "))
+	f.Text("process", theme.Default, strings.Join(parts, ", "))
 }
 
 // databaseFacts adds a bar of the quota, how much of the file is in use, and when the quota will be reached.
-func databaseFacts(f *facts, m *etcd.MemberRow) {
+func databaseFacts(f *detail.Facts, m *etcd.MemberRow) {
 	if quota := memberQuota(m); quota > 0 {
-		f.gauge("database", chart.Gauge{Value: float64(m.DBSize), Total: float64(quota), WarnAt: 0.8, BadAt: 0.95,
+		f.Gauge("database", chart.Gauge{Value: float64(m.DBSize), Total: float64(quota), WarnAt: 0.8, BadAt: 0.95,
 			Label: safe.Sprintf("%s of %s (%s)", figure.Bytes(m.DBSize), figure.Bytes(quota), percentText(quotaUsed(m)))})
 	} else {
-		f.text("database", theme.Default, figure.Bytes(m.DBSize)+", quota not known (etcd tells it from 3.6 on, its metrics before)")
+		f.Text("database", theme.Default, figure.Bytes(m.DBSize)+", quota not known (etcd tells it from 3.6 on, its metrics before)")
 	}
-	use := clauses{between: ", "}
+	use := detail.Clauses{Between: ", "}
 	if m.DBSizeInUse > 0 {
 		style := theme.Default
 		if fragmented(m) {
 			style = theme.Warn
 		}
-		use.say(theme.Default, "%s in use", figure.Bytes(m.DBSizeInUse))
-		use.say(style, "%s fragmented", percentText(fragmentation(m)))
+		use.Say(theme.Default, "%s in use", figure.Bytes(m.DBSizeInUse))
+		use.Say(style, "%s fragmented", percentText(fragmentation(m)))
 	}
 	text, style := growthText(m)
-	use.say(style, "%s", text)
-	f.spans("", use.spans...)
+	use.Say(style, "%s", text)
+	f.Spans("", use.Spans...)
 }
 
 // growthText says whether the database is growing, and when it will be full.
@@ -199,7 +200,7 @@ type spark struct {
 }
 
 // sparkFacts adds a sparkline of the last two minutes for each measure.
-func (p *members) sparkFacts(f *facts, m *etcd.MemberRow) {
+func (p *members) sparkFacts(f *detail.Facts, m *etcd.MemberRow) {
 	duration := func(get func(*etcd.Sample) time.Duration) func(*etcd.Sample) float64 {
 		return func(s *etcd.Sample) float64 {
 			if v := get(s); v > 0 {
@@ -208,12 +209,12 @@ func (p *members) sparkFacts(f *facts, m *etcd.MemberRow) {
 			return math.NaN()
 		}
 	}
-	ms := func(v float64) string { return rtt(time.Duration(v)) }
+	ms := func(v float64) string { return figure.RTT(time.Duration(v)) }
 	sparks := []spark{
 		{name: "lag", get: func(s *etcd.Sample) float64 { return float64(s.Lag) }, text: func(v float64) string { return fmt.Sprintf("%.0f", v) },
 			warn: lagWarning, lack: "not known", more: trend(m)},
 		{name: "read", get: duration(func(s *etcd.Sample) time.Duration { return s.RTT }), text: ms, lack: "failed",
-			more: span(theme.Default, "serializable %s", readText(m.Serializable))},
+			more: detail.Span(theme.Default, "serializable %s", readText(m.Serializable))},
 	}
 	for i := range quantiles {
 		q := &quantiles[i]
@@ -222,14 +223,14 @@ func (p *members) sparkFacts(f *facts, m *etcd.MemberRow) {
 	sparks = append(sparks, spark{name: "db size", get: func(s *etcd.Sample) float64 { return float64(s.DBSize) }, lack: "not known",
 		text: func(v float64) string { return figure.Bytes(int64(v)) }})
 	for i := range sparks {
-		f.spans(sparks[i].name, p.sparkSpans(f, m, &sparks[i])...)
+		f.Spans(sparks[i].name, p.sparkSpans(f, m, &sparks[i])...)
 	}
 }
 
 // sparkSpans returns a sparkline, the newest value, and the highest one that is visible. It only reads the visible part of the history.
-func (p *members) sparkSpans(f *facts, m *etcd.MemberRow, s *spark) []draw.Span {
+func (p *members) sparkSpans(f *detail.Facts, m *etcd.MemberRow, s *spark) []draw.Span {
 	const numbers = 36 // width of the numbers after the sparkline
-	w := min(f.room()-numbers, etcd.HistoryLen)
+	w := min(f.Room()-numbers, etcd.HistoryLen)
 	if w < 8 {
 		w = 0
 	}
@@ -246,29 +247,29 @@ func (p *members) sparkSpans(f *facts, m *etcd.MemberRow, s *spark) []draw.Span 
 		}
 	}
 	known := !math.IsNaN(high)
-	out := clauses{between: " "}
+	out := detail.Clauses{Between: " "}
 	if w > 0 && known {
 		line := chart.Spark(p.Env.Theme, values, w)
 		// The newest value is on the right, so that the numbers are aligned.
-		out.spans = []draw.Span{{Text: safe.Concat(safe.String(strings.Repeat(" ", max(0, w-line.Width()))), line), Style: theme.BarFill}}
+		out.Spans = []draw.Span{{Text: safe.Concat(safe.String(strings.Repeat(" ", max(0, w-line.Width()))), line), Style: theme.BarFill}}
 	}
 	switch {
 	case math.IsNaN(last) && !m.Reachable:
-		out.say(theme.Dim, "-")
+		out.Say(theme.Dim, "-")
 	case math.IsNaN(last):
-		out.say(theme.Dim, "%s", s.lack)
+		out.Say(theme.Dim, "%s", s.lack)
 	case s.warn > 0 && last >= s.warn:
-		out.say(theme.Warn, "%s", s.text(last))
+		out.Say(theme.Warn, "%s", s.text(last))
 	default:
-		out.say(theme.Default, "%s", s.text(last))
+		out.Say(theme.Default, "%s", s.text(last))
 	}
 	if known {
-		out.say(theme.Dim, "max %s", s.text(high))
+		out.Say(theme.Dim, "max %s", s.text(high))
 	}
 	if m.Reachable && !s.more.Text.IsEmpty() {
-		out.say(s.more.Style, "%s", s.more.Text)
+		out.Say(s.more.Style, "%s", s.more.Text)
 	}
-	return out.spans
+	return out.Spans
 }
 
 // trend says whether a lag is growing or shrinking. It is empty if the lag does not change.
@@ -277,9 +278,9 @@ func trend(m *etcd.MemberRow) draw.Span {
 	case !ok || math.Abs(v) < 1:
 		return draw.Span{}
 	case v > 0:
-		return span(theme.Warn, "growing %.0f/s", v)
+		return detail.Span(theme.Warn, "growing %.0f/s", v)
 	default:
-		return span(theme.Good, "catching up %.0f/s", -v)
+		return detail.Span(theme.Good, "catching up %.0f/s", -v)
 	}
 }
 
@@ -290,5 +291,5 @@ func readText(r etcd.ReadProbe) string {
 	case r.Err != "":
 		return "failed"
 	}
-	return rtt(r.RTT)
+	return figure.RTT(r.RTT)
 }

@@ -11,6 +11,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/watchers/etcd"
 )
 
@@ -27,7 +28,7 @@ func (p *members) Draw(a draw.Area, focused bool) {
 		return
 	}
 	now := p.Env.Now()
-	m := selected[*etcd.MemberRow](p.ListPane)
+	m := views.Selected[*etcd.MemberRow](p.ListPane)
 	y := p.drawHead(a, now)
 	if p.zoomed && (m != nil || p.timeline) {
 		p.drawPart(a.Sub(draw.Rect{Y: y, W: a.W(), H: a.H() - y}), m, now)
@@ -72,47 +73,47 @@ func (p *members) drawHead(a draw.Area, now time.Time) int {
 // members can fail.
 func (p *members) summary(now time.Time, alone bool) []draw.Span {
 	q, g := &p.etcd.Quorum, p.Env.Theme.Glyphs()
-	line := headline(p.Env.Theme)
+	line := detail.Headline(p.Env.Theme)
 	switch {
 	case p.etcd.Kine:
-		line.say(theme.Warn, "%c %s", g.Warn, q.Why)
-		return line.spans
+		line.Say(theme.Warn, "%c %s", g.Warn, q.Why)
+		return line.Spans
 	case !q.Has && !p.etcd.Polled:
-		line.say(theme.Pending, "%c asking %d members", g.Pending, len(p.etcd.Members))
+		line.Say(theme.Pending, "%c asking %d members", g.Pending, len(p.etcd.Members))
 	case !q.Has && !q.Lost:
-		line.say(theme.Pending, "%c quorum not known", g.Pending)
-		line.say(theme.Default, "%s", q.Why)
+		line.Say(theme.Pending, "%c quorum not known", g.Pending)
+		line.Say(theme.Default, "%s", q.Why)
 	case !q.Has:
-		line.say(theme.Bad, "%c no quorum %d/%d", g.Bad, q.Reachable, q.Voters)
-		line.say(theme.Bad, "%s", q.Why)
+		line.Say(theme.Bad, "%c no quorum %d/%d", g.Bad, q.Reachable, q.Voters)
+		line.Say(theme.Bad, "%s", q.Why)
 	case q.CanLose < (q.Voters-1)/2:
-		line.say(theme.Warn, "%c quorum %d/%d", g.Warn, q.Reachable, q.Voters)
+		line.Say(theme.Warn, "%c quorum %d/%d", g.Warn, q.Reachable, q.Voters)
 	default:
-		line.say(theme.Good, "%c quorum %d/%d", g.Good, q.Reachable, q.Voters)
+		line.Say(theme.Good, "%c quorum %d/%d", g.Good, q.Reachable, q.Voters)
 	}
 	switch {
 	case !q.Has:
 	case q.Voters == 1:
-		line.say(theme.Default, "a single member")
+		line.Say(theme.Default, "a single member")
 	case q.CanLose == 0:
-		line.say(theme.Warn, "no other can fail")
+		line.Say(theme.Warn, "no other can fail")
 	case alone:
-		line.say(theme.Default, "%d can fail", q.CanLose)
+		line.Say(theme.Default, "%d can fail", q.CanLose)
 	}
 	switch {
 	case q.Leader != 0:
-		line.say(theme.Strong, "leader %s", cmp.Or(q.LeaderName, fmt.Sprintf("%x", q.Leader)))
+		line.Say(theme.Strong, "leader %s", cmp.Or(q.LeaderName, fmt.Sprintf("%x", q.Leader)))
 		seen := ""
 		if q.Changes == 0 {
 			seen = "at least " // it was already the leader when fathom started
 		}
-		line.say(theme.Default, "for %s%s", seen, figure.Age(now.Sub(q.LeaderSince)))
+		line.Say(theme.Default, "for %s%s", seen, figure.Age(now.Sub(q.LeaderSince)))
 	case q.Has:
-		line.say(theme.Bad, "no leader")
+		line.Say(theme.Bad, "no leader")
 	}
-	line.say(theme.Default, "term %d", q.Term)
-	line.say(theme.Dim, "changes %d", q.Changes)
-	return line.spans
+	line.Say(theme.Default, "term %d", q.Term)
+	line.Say(theme.Dim, "changes %d", q.Changes)
+	return line.Spans
 }
 
 // drawFindings draws the worst findings in one line each and, if there is space, what to do about them. It returns how many lines it
@@ -213,8 +214,8 @@ func (p *members) drawTimeline(a draw.Area, now time.Time, from int) {
 	}
 	views.Rule(a, p.Env.Theme, 0, safe.Lit("terms and leaders"), right)
 	body := a.Sub(draw.Rect{Y: 1, W: a.W(), H: a.H() - 1})
-	f := &facts{width: a.W(), label: 10}
-	for i := n - 1; i >= 0 && len(f.lines) < from+body.H()+1; i-- {
+	f := &detail.Facts{Width: a.W(), Label: 10}
+	for i := n - 1; i >= 0 && len(f.Lines) < from+body.H()+1; i-- {
 		l := &p.etcd.Timeline[i]
 		p.leadershipFacts(f, l, l.Without > 0 || i > 0 && p.etcd.Timeline[i-1].Leader == 0, now)
 	}
@@ -223,33 +224,33 @@ func (p *members) drawTimeline(a draw.Area, now time.Time, from int) {
 		if p.etcd.Kine {
 			text = "kine has none"
 		}
-		f.text("", theme.Dim, text)
+		f.Text("", theme.Dim, text)
 	}
 	if from > 0 {
-		p.scroll = f.clamp(from, body.H())
+		p.scroll = f.Clamp(from, body.H())
 		from = p.scroll
 	}
-	f.draw(body, p.Env.Theme, from)
+	f.Draw(body, p.Env.Theme, from)
 }
 
 // leadershipFacts adds the lines of a change of leadership. follows means that it ends a period without a leader, which has the same
 // causes.
-func (p *members) leadershipFacts(f *facts, l *etcd.Leadership, follows bool, now time.Time) {
+func (p *members) leadershipFacts(f *detail.Facts, l *etcd.Leadership, follows bool, now time.Time) {
 	style := theme.Strong
 	if l.Leader == 0 {
 		style = theme.Bad
 	}
-	f.text(l.At.Format("15:04:05"), style, fmt.Sprintf("term %d: %s, %s ago", l.Term, leadershipText(l), figure.Age(max(0, now.Sub(l.At)))))
+	f.Text(l.At.Format("15:04:05"), style, fmt.Sprintf("term %d: %s, %s ago", l.Term, leadershipText(l), figure.Age(max(0, now.Sub(l.At)))))
 	if l.First {
 		return
 	}
 	switch {
 	case len(l.Before) > 0:
-		f.text("   before", theme.Warn, l.Before[0])
-		f.text("", theme.Default, l.Before[1:]...)
+		f.Text("   before", theme.Warn, l.Before[0])
+		f.Text("", theme.Default, l.Before[1:]...)
 	case l.Moved || follows:
 	default:
-		f.text("", theme.Dim, "nothing was seen before it"+p.blind())
+		f.Text("", theme.Dim, "nothing was seen before it"+p.blind())
 	}
 }
 
@@ -284,7 +285,7 @@ func leadershipText(l *etcd.Leadership) string {
 		text = name + " leads"
 	}
 	if l.Without > 0 {
-		text += fmt.Sprintf(", %s without a leader", rtt(l.Without))
+		text += fmt.Sprintf(", %s without a leader", figure.RTT(l.Without))
 	}
 	return text
 }

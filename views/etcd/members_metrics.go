@@ -9,6 +9,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/draw"
+	"fathom/views/detail"
 	"fathom/watchers/etcd"
 )
 
@@ -44,9 +45,9 @@ func (q *quantile) cell(m *etcd.MemberRow) (string, theme.Style) {
 	case d < 0:
 		return untold(m), theme.Dim
 	case d >= q.warn:
-		return rtt(d), theme.Warn
+		return figure.RTT(d), theme.Warn
 	default:
-		return rtt(d), theme.Default
+		return figure.RTT(d), theme.Default
 	}
 }
 
@@ -62,7 +63,7 @@ func (q *quantile) lack(m *etcd.MemberRow) string {
 	case q.now(x) == nil:
 		return "nothing in the last " + figure.Age(x.Over)
 	}
-	return rtt(*q.now(m.Metrics)) + " then" // the last read failed
+	return figure.RTT(*q.now(m.Metrics)) + " then" // the last read failed
 }
 
 // counter is a number in the metrics that should not grow.
@@ -123,34 +124,34 @@ func untold(m *etcd.MemberRow) string {
 // countSpans formats counters: "0 pending, 3 failed (2 lately)".
 func countSpans(m *etcd.MemberRow, counters []counter) []draw.Span {
 	if m.Metrics == nil {
-		return []draw.Span{span(theme.Dim, noMetrics)}
+		return []draw.Span{detail.Span(theme.Dim, noMetrics)}
 	}
-	out := clauses{between: ", "}
+	out := detail.Clauses{Between: ", "}
 	for i := range counters {
 		c := &counters[i]
 		switch n := c.of(m); {
 		case n == nil:
-			out.say(theme.Dim, "%s unknown", c.name)
+			out.Say(theme.Dim, "%s unknown", c.name)
 		case n.Recent > 0:
-			out.say(theme.Warn, "%d %s (%d lately)", n.Total, c.name, n.Recent)
+			out.Say(theme.Warn, "%d %s (%d lately)", n.Total, c.name, n.Recent)
 		default:
-			out.say(theme.Default, "%d %s", n.Total, c.name)
+			out.Say(theme.Default, "%d %s", n.Total, c.name)
 		}
 	}
-	return out.spans
+	return out.Spans
 }
 
 // certSpans says when the member's certificates expire.
 func certSpans(m *etcd.MemberRow, now time.Time) []draw.Span {
 	if len(m.Certs) == 0 {
-		return []draw.Span{span(theme.Dim, "not seen yet, or there is no TLS")}
+		return []draw.Span{detail.Span(theme.Dim, "not seen yet, or there is no TLS")}
 	}
-	out := clauses{between: ", "}
+	out := detail.Clauses{Between: ", "}
 	for _, c := range m.Certs {
 		text, style := certText(c, now)
-		out.say(style, "%s %s", c.Use, text)
+		out.Say(style, "%s %s", c.Use, text)
 	}
-	return out.spans
+	return out.Spans
 }
 
 // certText says when a certificate expires: "ends in 364d".

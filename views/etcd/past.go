@@ -176,12 +176,12 @@ func (p *past) rows(unfolded bool) []feed.Row {
 		clone := *c // because fold changes it
 		put(&clone)
 	}
-	return asRows(all)
+	return feed.AsRows(all)
 }
 
 // pastChange is a row of a history.
 type pastChange struct {
-	named
+	feed.NamedRow
 	etcd.Revision // zero if the change is not from etcd
 	order         int
 	at            time.Time
@@ -204,7 +204,7 @@ type pastChange struct {
 // changeOf returns the row of a revision.
 func (p *past) changeOf(r *etcd.Revision) *pastChange {
 	id := strconv.FormatInt(r.Revision, 10)
-	c := &pastChange{named: named{id, id}, Revision: *r, at: r.At, source: "etcd " + id, rank: fromEtcd}
+	c := &pastChange{NamedRow: feed.NamedRow{UID: id, Name: id}, Revision: *r, at: r.At, source: "etcd " + id, rank: fromEtcd}
 	c.Object = nil
 	if !r.SameBy {
 		c.by = r.By.Manager

@@ -25,6 +25,7 @@ import (
 	"fathom/views"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/feed"
 )
 
 // readOlder reads changes that etcd no longer has, or all changes if it has none: from the controllers' revisions of the pod template,
@@ -220,7 +221,7 @@ func journalled(e journal.Event) []string {
 
 // newChange returns a row for a change that is not from etcd.
 func (p *past) newChange(id string, rank int, source string, at time.Time) *pastChange {
-	return &pastChange{named: named{id, id}, rank: rank, source: source, at: at,
+	return &pastChange{NamedRow: feed.NamedRow{UID: id, Name: id}, rank: rank, source: source, at: at,
 		open: pane.Ref{View: "yaml", Namespace: p.object.Namespace, Object: p.object}}
 }
 

@@ -11,6 +11,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -70,7 +71,7 @@ func (p *polled) take(s *etcd.Snapshot) {
 
 // Do implements Pane.
 func (p *polled) Do(in keymap.Intent) tea.Cmd {
-	if p.zoomed && scrollBy(&p.scroll, in) {
+	if p.zoomed && detail.ScrollBy(&p.scroll, in) {
 		return nil
 	}
 	p.scroll = 0
@@ -106,23 +107,23 @@ func (p *polled) Wheel(lines int) tea.Cmd {
 }
 
 // drawFacts draws lines about the selected row, and says if there are more. It returns how many lines it used.
-func (p *polled) drawFacts(a draw.Area, title safe.Text, f *facts) int {
+func (p *polled) drawFacts(a draw.Area, title safe.Text, f *detail.Facts) int {
 	if a.H() <= 0 {
 		return 0
 	}
 	body := a.Sub(draw.Rect{Y: 1, W: a.W(), H: a.H() - 1})
 	from, right := 0, safe.Text{}
-	if more := len(f.lines) > body.H(); p.zoomed {
-		p.scroll = f.clamp(p.scroll, body.H())
+	if more := len(f.Lines) > body.H(); p.zoomed {
+		p.scroll = f.Clamp(p.scroll, body.H())
 		if from = p.scroll; more {
-			right = safe.Sprintf("%d-%d of %d, PgDn", from+1, from+body.H(), len(f.lines))
+			right = safe.Sprintf("%d-%d of %d, PgDn", from+1, from+body.H(), len(f.Lines))
 		}
 	} else if more {
 		right = safe.Lit("Enter: all of it")
 	}
 	views.Rule(a, p.Env.Theme, 0, title, right)
-	f.draw(body, p.Env.Theme, from)
-	return 1 + min(len(f.lines), body.H())
+	f.Draw(body, p.Env.Theme, from)
+	return 1 + min(len(f.Lines), body.H())
 }
 
 // Print implements Printer. It waits until every member has answered or timed out. If none has answered, that is a result too.
@@ -145,31 +146,4 @@ func keysOf(env *views.Env, doing string) (*etcd.Keys, error) {
 		return etcd.NewKeys(e), nil
 	}
 	return nil, errors.New(doing + ": " + views.NoEtcd(env))
-}
-
-// named is a row without a namespace.
-type named struct{ id, name string }
-
-// ID implements watchers.Row.
-func (r *named) ID() string { return r.id }
-
-// GetNamespace implements watchers.Row.
-func (r *named) GetNamespace() string { return "" }
-
-// GetName implements watchers.Row.
-func (r *named) GetName() string { return r.name }
-
-// selected returns the selected row, or nil.
-func selected[R feed.Row](p *views.ListPane) R {
-	r, _ := p.Row().(R)
-	return r
-}
-
-// asRows converts rows for a board.
-func asRows[R feed.Row](all []R) []feed.Row {
-	rows := make([]feed.Row, len(all))
-	for i, r := range all {
-		rows[i] = r
-	}
-	return rows
 }

@@ -133,9 +133,9 @@ func drawProgress(a draw.Area, env *views.Env, p etcd.Progress, end string, err 
 		}
 		say(theme.Dim, "Esc stops it")
 	case "done":
-		say(theme.Default, of+" in "+lasted(p.Ends.Sub(p.Began)))
+		say(theme.Default, of+" in "+figure.Lasted(p.Ends.Sub(p.Began)))
 	default:
-		say(theme.Warn, end+" after "+of+", "+lasted(p.Ends.Sub(p.Began)))
+		say(theme.Warn, end+" after "+of+", "+figure.Lasted(p.Ends.Sub(p.Began)))
 	}
 	switch p.Role {
 	case etcd.Follower, etcd.Leader, etcd.Learner:

@@ -14,6 +14,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -62,7 +63,7 @@ func newSearch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			views.Styled("KEY", "key", func(h H) (string, theme.Style) { return h.Key, theme.Strong }).WithPriority(0).Flex().WithMin(36),
 			views.Number("MODIFIED AT", "modRevision", func(h H) int64 { return h.ModRevision }).WithPriority(1),
 			views.Number("CREATED AT", "createRevision", func(h H) int64 { return h.CreateRevision }).WithPriority(3),
-			decimal("WRITES", "version", func(h H) int64 { return h.Version }).WithPriority(2),
+			views.Decimal("WRITES", "version", func(h H) int64 { return h.Version }).WithPriority(2),
 			views.Styled("LEASE", "lease", func(h H) (string, theme.Style) {
 				if h.Lease == 0 {
 					return "-", theme.Dim
@@ -115,12 +116,12 @@ func (p *search) Sync() bool {
 func (p *search) drawSyntax(a draw.Area) {
 	a = views.Padded(a)
 	a.Text(0, 0, theme.Default, safe.Lit("Look for keys by their names: e, or :search and one of these"))
-	f := &facts{width: a.W(), label: 28}
+	f := &detail.Facts{Width: a.W(), Label: 28}
 	for _, s := range etcd.SearchSyntax {
-		f.text(s[0], theme.Default, s[1])
+		f.Text(s[0], theme.Default, s[1])
 	}
-	f.draw(a.Sub(draw.Rect{Y: 2, W: a.W(), H: len(f.lines)}), p.Env.Theme, 0)
-	views.Sentence(a, 3+len(f.lines), a.H(), theme.Dim, fmt.Sprintf("Each key there is looked at, without its value, from a follower if there is one, with rests. "+
+	f.Draw(a.Sub(draw.Rect{Y: 2, W: a.W(), H: len(f.Lines)}), p.Env.Theme, 0)
+	views.Sentence(a, 3+len(f.Lines), a.H(), theme.Dim, fmt.Sprintf("Each key there is looked at, without its value, from a follower if there is one, with rests. "+
 		"It ends at %s keys found. Esc stops it.", figure.Count(etcd.MaxHits)))
 }
 
@@ -130,9 +131,9 @@ func (p *search) drawSummary(a draw.Area) int {
 		return 0
 	}
 	s := p.status
-	what := span(theme.Strong, "%s found", figure.Plural(s.Found, "key"))
+	what := detail.Span(theme.Strong, "%s found", figure.Plural(s.Found, "key"))
 	if s.Cut {
-		what = span(theme.Warn, "the first %s found, and stopped there: name less to look at, or more to look for", figure.Count(s.Found))
+		what = detail.Span(theme.Warn, "the first %s found, and stopped there: name less to look at, or more to look for", figure.Count(s.Found))
 	}
 	err := s.Err
 	if s.Found == 0 {

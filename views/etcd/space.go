@@ -48,7 +48,7 @@ type space struct {
 
 // spaceRow is a prefix, a resource, or a key.
 type spaceRow struct {
-	named
+	feed.NamedRow
 	etcd.SpaceRow
 }
 
@@ -175,7 +175,7 @@ func (p *space) arrange() {
 		if r.Rest { // the name is not from etcd, where a prefix may have the same one
 			id = "r" + r.Name
 		}
-		rows[i] = &spaceRow{named{id, r.Name}, r}
+		rows[i] = &spaceRow{feed.NamedRow{UID: id, Name: r.Name}, r}
 		p.total += r.Bytes()
 	}
 	p.board.Set(feed.State{Phase: feed.Live}, rows...)
@@ -299,7 +299,7 @@ func (p *space) Print(wide bool) (views.Printed, bool, error) {
 	out.Keys, out.Values = []string{"resource", "keys", "keyBytes", "valueBytes", "largestKey", "largestBytes", "writes"}, nil
 	for _, row := range p.Shown.All() {
 		r := row.(*spaceRow)
-		out.Values = append(out.Values, []any{r.Name, r.Keys, r.KeyBytes, r.ValueBytes, r.Largest.Key, r.Largest.Bytes, r.Writes})
+		out.Values = append(out.Values, []any{r.SpaceRow.Name, r.Keys, r.KeyBytes, r.ValueBytes, r.Largest.Key, r.Largest.Bytes, r.Writes})
 	}
 	return out, ready && p.snap.Done && p.Shown.Total == p.rows, err
 }

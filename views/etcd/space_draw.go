@@ -12,6 +12,7 @@ import (
 	"fathom/ui/chart"
 	"fathom/ui/draw"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
@@ -29,11 +30,11 @@ func (p *space) columns(env *views.Env) []views.Column {
 	name := views.Styled("NAME", "name", func(r R) (string, theme.Style) {
 		switch {
 		case r.Rest:
-			return r.Name, theme.Dim
+			return r.SpaceRow.Name, theme.Dim
 		case p.picture == byPrefix:
-			return r.Name + codec.Separator, theme.Strong
+			return r.SpaceRow.Name + codec.Separator, theme.Strong
 		}
-		return r.Name, theme.Strong
+		return r.SpaceRow.Name, theme.Strong
 	}).WithPriority(0).WithMin(28).WithWidth(28)
 	if p.picture >= byValue {
 		name.Title = "KEY"
@@ -114,7 +115,7 @@ func (p *space) drawPlan(a draw.Area) {
 	views.Sentence(a.Sub(draw.Rect{X: 1, W: min(a.W()-2, 100), H: a.H()}), 2, a.H(), theme.Default, "r scans them: each is read once, with its value, of which the size is kept. "+
 		"It reads from a follower if there is one, slowly, so that the cluster does not notice: at most 16 MiB a second and a third of the time. "+
 		"While the member is slow it waits, and when that lasts it gives up. Esc stops it. "+
-		fmt.Sprintf("For so many keys it takes %s or more.", lasted(max(time.Second, etcd.LeastScan(p.plan.keys)))))
+		fmt.Sprintf("For so many keys it takes %s or more.", figure.Lasted(max(time.Second, etcd.LeastScan(p.plan.keys)))))
 }
 
 // drawSummary draws the progress and the result of the scan, and returns the next line.
@@ -123,7 +124,7 @@ func (p *space) drawSummary(a draw.Area) int {
 		return 0
 	}
 	s := &p.snap
-	y := drawProgress(a, p.Env, s.Progress, endOf(s.Done, s.Stopped, false, s.Err), s.Err, span(theme.Strong, "%s of keys and values", figure.Bytes(s.All.Bytes())))
+	y := drawProgress(a, p.Env, s.Progress, endOf(s.Done, s.Stopped, false, s.Err), s.Err, detail.Span(theme.Strong, "%s of keys and values", figure.Bytes(s.All.Bytes())))
 	return y + p.drawDatabase(a, y) + 1
 }
 

@@ -36,7 +36,7 @@ type users struct {
 
 // userRow is a user or a role.
 type userRow struct {
-	named
+	feed.NamedRow
 	role bool
 	told string // its roles or permissions; empty if they have not been read
 }
@@ -70,7 +70,7 @@ func newUsers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				}
 				return "user", theme.Info
 			}).WithWidth(4).WithPriority(0),
-			views.Styled("NAME", "name", func(u U) (string, theme.Style) { return u.name, theme.Strong }).WithPriority(0).WithMin(12).WithMax(40),
+			views.Styled("NAME", "name", func(u U) (string, theme.Style) { return u.Name, theme.Strong }).WithPriority(0).WithMin(12).WithMax(40),
 			views.Styled("ROLES AND PERMISSIONS", "permissions", func(u U) (string, theme.Style) {
 				if u.told == "" {
 					return "Enter asks", theme.Dim
@@ -148,10 +148,10 @@ func (p *users) ask() tea.Cmd {
 			p.auth = &a
 			var rows []feed.Row
 			for _, u := range a.Users {
-				rows = append(rows, &userRow{named: named{"u" + u, u}})
+				rows = append(rows, &userRow{NamedRow: feed.NamedRow{UID: "u" + u, Name: u}})
 			}
 			for _, r := range a.Roles {
-				rows = append(rows, &userRow{named: named{"r" + r, r}, role: true})
+				rows = append(rows, &userRow{NamedRow: feed.NamedRow{UID: "r" + r, Name: r}, role: true})
 			}
 			p.board.Set(feed.State{Phase: feed.Live}, rows...)
 		}, err
@@ -163,20 +163,20 @@ func (p *users) Do(in keymap.Intent) tea.Cmd {
 	if in != keymap.Enter {
 		return p.ListPane.Do(in)
 	}
-	r := selected[*userRow](p.ListPane)
+	r := views.Selected[*userRow](p.ListPane)
 	if r == nil {
 		return views.Toast(cmp.Or(p.refused(), "a asks for the users first"), true)
 	}
-	return p.propose("asking for "+r.name, func(ctx context.Context) (int, func(), error) {
+	return p.propose("asking for "+r.Name, func(ctx context.Context) (int, func(), error) {
 		known := *r
 		var err error
 		if r.role {
 			var role etcd.AuthRole
-			role, err = p.keys.AuthRole(ctx, r.name)
+			role, err = p.keys.AuthRole(ctx, r.Name)
 			known.told = permissions(role)
 		} else {
 			var roles []string
-			roles, err = p.keys.AuthUser(ctx, r.name)
+			roles, err = p.keys.AuthUser(ctx, r.Name)
 			known.told = cmp.Or(strings.Join(roles, ", "), "no role")
 		}
 		return 1, func() { p.board.Put(feed.State{Phase: feed.Live}, &known) }, err

@@ -19,6 +19,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
@@ -48,9 +49,9 @@ type keyWatch struct {
 	rows     []*changeRow // oldest first
 
 	notes    changeNotes
-	decoding *run.Group // owns the goroutine that decodes values
-	noted    uint64     // number of decoded changes that are drawn
-	beside   rowDetail  // what the selected change changed
+	decoding *run.Group  // owns the goroutine that decodes values
+	noted    uint64      // number of decoded changes that are drawn
+	beside   detail.Text // what the selected change changed
 }
 
 // changeRow is a change of a key, or a gap in the watch.
@@ -84,7 +85,7 @@ func newKeyWatch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &keyWatch{keys: keys, last: &etcd.WatchSnapshot{}, board: feed.NewStaticSource(env.Group), beside: newRowDetail(env, views.DiffSpans)}
+	p := &keyWatch{keys: keys, last: &etcd.WatchSnapshot{}, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, views.DiffSpans)}
 	p.notes.keys, p.notes.wanted = keys, make(chan onScreen, 1)
 	p.prefix = r.Object.Key == "" || strings.HasSuffix(r.Object.Key, codec.Separator)
 	p.ListPane, err = views.NewList(env, r, views.List{
@@ -101,7 +102,7 @@ func newKeyWatch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		},
 	})
 	p.Table.FollowTop(func() int { return 0 })
-	p.beside.view.SetWrap(true)
+	p.beside.View.SetWrap(true)
 	return p, err
 }
 
@@ -180,7 +181,7 @@ func (p *keyWatch) arrange() {
 			p.rows = append(p.rows, r)
 		}
 	}
-	p.board.Set(s.State, asRows(p.rows)...)
+	p.board.Set(s.State, feed.AsRows(p.rows)...)
 }
 
 // Title implements Pane.
@@ -214,7 +215,7 @@ func (p *keyWatch) enter(row feed.Row) tea.Cmd {
 
 // History opens the history of the key that was changed.
 func (p *keyWatch) History() tea.Cmd {
-	switch e := selected[*changeRow](p.ListPane); {
+	switch e := views.Selected[*changeRow](p.ListPane); {
 	case e == nil:
 		return nil
 	case e.Gap != "":
@@ -246,7 +247,7 @@ func (p *keyWatch) pause() tea.Cmd {
 func (p *keyWatch) columns(key string) []views.Column {
 	type R = *changeRow
 	// of returns a column that is empty for gaps.
-	of := func(c views.Column) views.Column { return blank(c, func(r R) bool { return r.Gap != "" }) }
+	of := func(c views.Column) views.Column { return views.Blank(c, func(r R) bool { return r.Gap != "" }) }
 	orGap := func(f func(R) (string, theme.Style)) func(R) (string, theme.Style) {
 		return func(r R) (string, theme.Style) {
 			if r.Gap != "" {
@@ -315,9 +316,9 @@ func sizeChange(e *etcd.KeyEvent) string {
 func (p *keyWatch) Draw(a draw.Area, focused bool) {
 	p.drawSummary(a)
 	body := a.Sub(draw.Rect{Y: 1, W: a.W(), H: a.H() - 1})
-	t, v, ok := p.beside.place(body, p.Shown.Len(), max(p.Shown.Len()+1, body.H()/2), 58)
+	t, v, ok := p.beside.Place(body, p.Shown.Len(), max(p.Shown.Len()+1, body.H()/2), 58)
 	p.DrawTable(a, draw.Rect{X: t.X, Y: t.Y + 1, W: t.W, H: t.H}, focused)
-	e := selected[*changeRow](p.ListPane)
+	e := views.Selected[*changeRow](p.ListPane)
 	if !ok {
 		e = nil
 	}
@@ -330,11 +331,11 @@ func (p *keyWatch) Draw(a draw.Area, focused bool) {
 		title = safe.Bounded(fmt.Sprintf("%s at %d", e.Key, e.Revision), max(v.W-4, 1))
 	}
 	if e.Gap != "" {
-		p.beside.show(e.ID(), []string{"# " + e.Gap})
+		p.beside.Show(e.ID(), []string{"# " + e.Gap})
 	} else if n := e.note.Load(); n != nil && n.lines != nil {
-		p.beside.show(e.ID(), n.lines)
+		p.beside.Show(e.ID(), n.lines)
 	}
-	p.beside.draw(body, p.Env.Theme, t, v, title, e.ID())
+	p.beside.Draw(body, p.Env.Theme, t, v, title, e.ID())
 }
 
 // rateSeconds is the period of the rate.
@@ -342,24 +343,24 @@ const rateSeconds = 10
 
 // drawSummary draws the number of changes and their rate.
 func (p *keyWatch) drawSummary(a draw.Area) {
-	now, s, line := p.Env.Now(), p.last, headline(p.Env.Theme)
+	now, s, line := p.Env.Now(), p.last, detail.Headline(p.Env.Theme)
 	if p.paused != nil {
-		line.say(theme.Warn, "PAUSED, %d new; space goes on", s.Total-p.paused.Total)
+		line.Say(theme.Warn, "PAUSED, %d new; space goes on", s.Total-p.paused.Total)
 	}
 	rate := s.Rate // its methods need a pointer
-	line.say(theme.Strong, "%.1f/s", rate.PerSecond(now, rateSeconds))
+	line.Say(theme.Strong, "%.1f/s", rate.PerSecond(now, rateSeconds))
 	if w := 30; a.W() >= 70 {
-		line.spans = append(line.spans, draw.Span{Text: safe.Lit(" ")}, draw.Span{Text: chart.Spark(p.Env.Theme, rate.Seconds(now, w), w), Style: theme.BarFill})
+		line.Spans = append(line.Spans, draw.Span{Text: safe.Lit(" ")}, draw.Span{Text: chart.Spark(p.Env.Theme, rate.Seconds(now, w), w), Style: theme.BarFill})
 	}
-	line.say(theme.Default, "%s since %s", figure.Plural(int(s.Total), "change"), p.started.Format("15:04:05"))
+	line.Say(theme.Default, "%s since %s", figure.Plural(int(s.Total), "change"), p.started.Format("15:04:05"))
 	if s.Gaps > 0 {
-		line.say(theme.Warn, "%s", figure.Plural(int(s.Gaps), "gap"))
+		line.Say(theme.Warn, "%s", figure.Plural(int(s.Gaps), "gap"))
 	}
 	if s.Dropped > 0 {
-		line.say(theme.Dim, "%d older dropped", s.Dropped)
+		line.Say(theme.Dim, "%d older dropped", s.Dropped)
 	}
 	if s.Member != "" {
-		line.say(theme.Dim, "from %s", s.Member)
+		line.Say(theme.Dim, "from %s", s.Member)
 	}
-	a.Spans(1, 0, a.W()-2, line.spans)
+	a.Spans(1, 0, a.W()-2, line.Spans)
 }

@@ -9,6 +9,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"fathom/analysis/finding"
+	"fathom/internal/figure"
 )
 
 // How much of the quota a database may use before that is a finding. As in etcd's own alerts (contrib/mixin), the
@@ -147,13 +148,13 @@ func metricsFindings(ds *drafts, r *MemberRow, now time.Time) {
 		if over(t.FsyncP99, FsyncCritical) {
 			sev = finding.Critical
 		}
-		ds.add(FoundFsync, sev, r, "%s needs %s for a WAL fsync (p99 of the last minute)", r.GetName(), short(*t.FsyncP99))
+		ds.add(FoundFsync, sev, r, "%s needs %s for a WAL fsync (p99 of the last minute)", r.GetName(), figure.Short(*t.FsyncP99))
 	}
 	if over(t.CommitP99, CommitWarning) {
-		ds.add(FoundCommit, finding.Warning, r, "%s needs %s for a commit of its backend (p99 of the last minute)", r.GetName(), short(*t.CommitP99))
+		ds.add(FoundCommit, finding.Warning, r, "%s needs %s for a commit of its backend (p99 of the last minute)", r.GetName(), figure.Short(*t.CommitP99))
 	}
 	if over(t.PeerRTTP99, PeerRTTWarning) {
-		ds.add(FoundRTT, finding.Warning, r, "the round trip from %s to a peer takes %s (p99 of the last minutes)", r.GetName(), short(*t.PeerRTTP99))
+		ds.add(FoundRTT, finding.Warning, r, "the round trip from %s to a peer takes %s (p99 of the last minutes)", r.GetName(), figure.Short(*t.PeerRTTP99))
 	}
 }
 

@@ -3,6 +3,8 @@ package etcd
 import (
 	"fmt"
 	"time"
+
+	"fathom/internal/figure"
 )
 
 // Pace limits the load on a member while many keys are read from it.
@@ -87,9 +89,9 @@ func (p *pacer) probed(now time.Time, took time.Duration) (wait string, err erro
 	if p.slow.IsZero() {
 		p.slow = now
 	}
-	why := fmt.Sprintf("a small read takes %s, %s before", short(took), short(p.rtt))
+	why := fmt.Sprintf("a small read takes %s, %s before", figure.Short(took), figure.Short(p.rtt))
 	if now.Sub(p.slow) >= p.Patience {
-		return "", fmt.Errorf("given up so as not to make it worse: %s, for %s", why, short(now.Sub(p.slow)))
+		return "", fmt.Errorf("given up so as not to make it worse: %s, for %s", why, figure.Short(now.Sub(p.slow)))
 	}
 	return why, nil
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"fathom/internal/figure"
 )
 
 // TimelineLen is the maximum length of the timeline.
@@ -78,27 +80,16 @@ func (m *model) omensOf(c *conn, before, r *reading) {
 		return nil
 	}
 	if d := p99(r.fsync, before.fsync); d != nil && *d > FsyncWarning {
-		add(weightFsync, ": the p99 of its WAL fsync was %s, above %s: a leader that cannot write sends no heartbeats", short(*d), short(FsyncWarning))
+		add(weightFsync, ": the p99 of its WAL fsync was %s, above %s: a leader that cannot write sends no heartbeats", figure.Short(*d), figure.Short(FsyncWarning))
 	}
 	if n := r.values[nameHeartbeatFailures] - before.values[nameHeartbeatFailures]; n > 0 {
 		add(weightHeartbeat, " could not send %.0f heartbeats in time: slow disk, too little processor, or a slow network", n)
 	}
 	for id, h := range r.rtt {
 		if d := p99(h, before.rtt[id]); d != nil && *d > PeerRTTWarning {
-			add(weightRTT, ": the round trip to %s took %s, above %s", m.name(id), short(*d), short(PeerRTTWarning))
+			add(weightRTT, ": the round trip to %s took %s, above %s", m.name(id), figure.Short(*d), figure.Short(PeerRTTWarning))
 		}
 	}
-}
-
-// short formats a duration without unnecessary digits.
-func short(d time.Duration) string {
-	switch {
-	case d < 10*time.Millisecond:
-		return d.Round(10 * time.Microsecond).String()
-	case d < time.Second:
-		return d.Round(time.Millisecond).String()
-	}
-	return d.Round(10 * time.Millisecond).String()
 }
 
 // follow updates the current leadership, the number of changes, and the timeline. The caller holds m.mu.

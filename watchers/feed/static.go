@@ -93,3 +93,24 @@ func (b *StaticSource) leave(f *Feed) {
 	defer b.mu.Unlock()
 	b.feeds = slices.DeleteFunc(b.feeds, func(o *Feed) bool { return o == f })
 }
+
+// NamedRow is a row without a namespace, for embedding.
+type NamedRow struct{ UID, Name string }
+
+// ID implements Row.
+func (r *NamedRow) ID() string { return r.UID }
+
+// GetNamespace implements Row.
+func (r *NamedRow) GetNamespace() string { return "" }
+
+// GetName implements Row.
+func (r *NamedRow) GetName() string { return r.Name }
+
+// AsRows converts rows for a board.
+func AsRows[R Row](all []R) []Row {
+	rows := make([]Row, len(all))
+	for i, r := range all {
+		rows[i] = r
+	}
+	return rows
+}

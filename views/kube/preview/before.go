@@ -37,7 +37,7 @@ type change struct {
 func (a *about) fault(now time.Time, events ...feed.Row) *faults.Fault {
 	switch a.own.(type) {
 	case *watchers.WorkloadRow, *watchers.PodRow:
-		return faults.Explain(now, a.own, slices.Concat(rowsOf(a.events), rowsOf(a.pods), events)...)
+		return faults.Explain(now, a.own, slices.Concat(feed.AsRows(a.events), feed.AsRows(a.pods), events)...)
 	}
 	return nil
 }
@@ -54,7 +54,7 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 	if i := slices.IndexFunc(a.pods, func(p *watchers.PodRow) bool { return p.Name == f.Pod }); i >= 0 { // its events say when it began
 		pod = a.pods[i]
 		if events, err := env.Hub.EventsAbout(ctx, "Pod", pod.Namespace, pod.Name, pod.EventUID()); err == nil {
-			f = cmp.Or(a.fault(env.Now(), rowsOf(events)...), f)
+			f = cmp.Or(a.fault(env.Now(), feed.AsRows(events)...), f)
 		}
 	}
 	if f.Since.IsZero() {
@@ -102,13 +102,6 @@ func templateSpec(u *unstructured.Unstructured) *corev1.PodSpec {
 		return &corev1.PodSpec{}
 	}
 	return &spec
-}
-
-func rowsOf[T feed.Row](typed []T) (out []feed.Row) {
-	for _, r := range typed {
-		out = append(out, r)
-	}
-	return out
 }
 
 // latest names the last change before a fault began. Times in Kubernetes are whole seconds.
