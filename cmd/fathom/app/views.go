@@ -11,6 +11,7 @@ import (
 	etcdviews "fathom/views/etcd"
 	"fathom/views/kube"
 	"fathom/views/kube/diagnose"
+	"fathom/views/kube/helm"
 	"fathom/views/kube/logs"
 	"fathom/views/kube/overview"
 	"fathom/views/kube/placement"
@@ -26,7 +27,7 @@ func Views() []views.View {
 			placement.View(), diagnose.FindView(), diagnose.XrayView(), kube.ContextsView(), kube.ForwardsView(),
 			logs.View("logs"), logs.View("logs-previous"), kube.ShellView("shell"), kube.ShellView("attach"),
 			kube.YAMLView(), kube.DescribeView(), preview.View(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
-			kube.HelmView(), kube.ReleaseView(), kube.ReleaseDiffView(), kube.ValuesView(),
+			helm.View(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
 			kube.CanIView(), kube.WhoCanView(), kube.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),
 		},
 		etcdviews.Views(), views.Views(),

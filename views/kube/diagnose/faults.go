@@ -14,6 +14,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/kube/helm"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -60,7 +61,7 @@ func (p *faultList) explain(r feed.Row) tea.Cmd {
 		pod := pane.Object{GVR: watchers.Pods(), Kind: "Pod", Namespace: f.Namespace, Name: cmp.Or(f.Pod, f.Name)}
 		return views.Open(pane.Ref{View: "where", Namespace: f.Namespace, Object: pod})
 	case f.Of == faults.Release:
-		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: kube.ReleaseSecret(f.Name, 1)}})
+		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: helm.ReleaseSecret(f.Name, 1)}})
 	}
 	return p.enter(r)
 }

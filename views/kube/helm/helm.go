@@ -1,4 +1,5 @@
-package kube
+// Package helm shows Helm releases, their revisions, values and differences, and has them rolled back or uninstalled.
+package helm
 
 import (
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -55,22 +57,22 @@ func (r *releaseRow) updated() time.Time {
 
 var secretResource = watchers.Resource{GVR: watchers.GVR("", "v1", "secrets"), Kind: "Secret", Namespaced: true}
 
-func HelmView() views.View {
+func View() views.View {
 	return views.View{
 		Name: "helm", Aliases: []string{"hm", "chart", "charts", "releases"}, Help: "Helm releases and their history", On: []string{"helm"},
 		Over: []keymap.Scope{keymap.Table}, Open: newHelm,
 		Keys: append([]views.Key{
-			views.NewKey("helm.values", "v", "values", (*helm).values).Hinted(),
-			views.NewKey("helm.diff", "d", "what has changed", (*helm).diff).Hinted(),
+			views.NewKey("helm.values", "v", "values", (*releaseList).values).Hinted(),
+			views.NewKey("helm.diff", "d", "what has changed", (*releaseList).diff).Hinted(),
 		}, helmChangeKeys()...),
 	}
 }
 
-// helm is a list of releases, or of the revisions of one.
-type helm struct{ Found }
+// releaseList is a list of releases, or of the revisions of one.
+type releaseList struct{ kube.Found }
 
 // withRelease calls do with the marked or selected row, or says why there is none.
-func (p *helm) withRelease(do func(*releaseRow) tea.Cmd) tea.Cmd {
+func (p *releaseList) withRelease(do func(*releaseRow) tea.Cmd) tea.Cmd {
 	if why := p.AtMarked(); why != "" {
 		return views.Toast(why, true)
 	}
@@ -81,14 +83,14 @@ func (p *helm) withRelease(do func(*releaseRow) tea.Cmd) tea.Cmd {
 }
 
 // values shows the values that were given for a release.
-func (p *helm) values() tea.Cmd {
+func (p *releaseList) values() tea.Cmd {
 	return p.withRelease(func(r *releaseRow) tea.Cmd {
 		return views.Open(pane.Ref{View: "values", Namespace: r.Namespace, Object: r.object()})
 	})
 }
 
 // diff compares a revision with the one before it, or two marked revisions with each other.
-func (p *helm) diff() tea.Cmd {
+func (p *releaseList) diff() tea.Cmd {
 	compare := func(r *releaseRow, base int) tea.Cmd {
 		if base == 0 {
 			return views.Toast("this is the oldest revision of "+r.release+"; enter shows all of it", false)
@@ -123,12 +125,12 @@ func (r *releaseRow) object() pane.Object {
 func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type R = *releaseRow
 	of, _, _ := releaseName(r.Object.Name)
-	p := &helm{}
+	p := &releaseList{}
 	p.Begin = newReleases(env.Hub, env.Group, r.Namespace, of).begin
 	l := views.List{
 		One: "release", Sort: "name", Labels: true,
 		Columns: []views.Column{
-			NamespaceColumn(),
+			kube.NamespaceColumn(),
 			views.Styled("NAME", "name", func(h R) (string, theme.Style) { return h.release, theme.Strong }).WithWidth(24).WithMax(48).WithPriority(0),
 			views.Number("REVISION", "revision", func(h R) int64 { return int64(h.revision) }).WithPriority(2).WithMin(8),
 			views.Styled("STATUS", "status", func(h R) (string, theme.Style) { return h.status(), releaseStyle(h.status()) }).WithWidth(16).WithPriority(0).Rules(),

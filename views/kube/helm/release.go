@@ -1,4 +1,4 @@
-package kube
+package helm
 
 import (
 	"bytes"
@@ -18,6 +18,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
 )
@@ -126,7 +127,7 @@ type release struct {
 }
 
 func readRelease(ctx context.Context, h *watchers.Hub, secret pane.Object) (*release, error) {
-	u, err := FetchObject(ctx, h, secret)
+	u, err := kube.FetchObject(ctx, h, secret)
 	if err != nil {
 		return nil, err
 	}

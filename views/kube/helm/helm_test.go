@@ -1,4 +1,4 @@
-package kube
+package helm
 
 import (
 	"bytes"
@@ -76,8 +76,8 @@ func TestHelmShowsCharts(t *testing.T) {
 	if got := printed(p); got != "web 2 deployed nginx-1.1.0 1.27\n<nil>" {
 		t.Errorf("the releases of a chart:\n%s", got)
 	}
-	opened := p.(*helm).values()().(pane.OpenMsg).Ref
-	history := p.(*helm).Do(keymap.Enter)().(pane.OpenMsg).Ref
+	opened := p.(*releaseList).values()().(pane.OpenMsg).Ref
+	history := p.(*releaseList).Do(keymap.Enter)().(pane.OpenMsg).Ref
 	p.Close()
 	values, err := newRelease((*release).valuesText)(env, opened)
 	if err != nil {
@@ -114,7 +114,7 @@ func openReleases(t *testing.T, o *testorigin.Origin, more ...func(*views.Env)) 
 	for _, change := range more {
 		change(env)
 	}
-	return &testenv.Walker{T: t, Catalog: views.NewCatalog(env, []views.View{HelmView(), ReleaseDiffView()}, "shop")}, started
+	return &testenv.Walker{T: t, Catalog: views.NewCatalog(env, []views.View{View(), ReleaseDiffView()}, "shop")}, started
 }
 
 // d compares a revision with the last one before it, however many are missing. A secret that has changed is marked, and not shown.

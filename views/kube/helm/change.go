@@ -1,4 +1,4 @@
-package kube
+package helm
 
 import (
 	"cmp"
@@ -48,8 +48,8 @@ type helmChange struct {
 }
 
 // changeRelease returns the function of a key that finds out what a change does, and then asks.
-func changeRelease(prepare func(*helmChange, context.Context) error) func(*helm) tea.Cmd {
-	return func(p *helm) tea.Cmd {
+func changeRelease(prepare func(*helmChange, context.Context) error) func(*releaseList) tea.Cmd {
+	return func(p *releaseList) tea.Cmd {
 		if why := p.Env.NoPrograms(); why != "" {
 			return views.Toast(why, true)
 		}

@@ -1,4 +1,4 @@
-package kube
+package helm
 
 import (
 	"cmp"
@@ -16,6 +16,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/mask"
 	"fathom/internal/run"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -54,7 +55,7 @@ func newReleases(h *watchers.Hub, g *run.Group, namespace, of string) *releases 
 }
 
 // begin reads until Close is called. What was read before is kept.
-func (r *releases) begin() Search {
+func (r *releases) begin() kube.Search {
 	ctx, cancel := context.WithCancel(r.group.Context())
 	r.end = cancel
 	r.group.Go("reading the charts of releases", func(context.Context) { defer cancel(); r.run(ctx) })

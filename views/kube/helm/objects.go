@@ -1,4 +1,4 @@
-package kube
+package helm
 
 import (
 	"cmp"
@@ -16,6 +16,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/views/kube"
 	"fathom/watchers"
 )
 
@@ -172,7 +173,7 @@ func (c *helmChange) name(begin string, objects []chartObject) {
 		if o.Namespace == c.row.Namespace {
 			o.Namespace = ""
 		}
-		names = append(names, o.Kind+" "+JoinWith(o.Namespace, "/", o.Name))
+		names = append(names, o.Kind+" "+kube.JoinWith(o.Namespace, "/", o.Name))
 	}
 	if len(names) > 0 {
 		c.says = append(c.says, begin+strings.Join(names, ", ")+".")
