@@ -33,7 +33,7 @@ func newListed(env *views.Env, r pane.Ref) (pane.Pane, error) {
 func listedKind(r cluster.Resource) Kind {
 	k := Kind{Resource: watchers.Discovered(r)}
 	if r.Group == "rbac.authorization.k8s.io" || r.FullName() == "serviceaccounts" {
-		k.Down = rulesOf(k.Resource)
+		k.Down = RulesOf(k.Resource)
 	}
 	if r.FullName() == "customresourcedefinitions.apiextensions.k8s.io" {
 		k.Down = func(r feed.Row) (pane.Ref, bool) {

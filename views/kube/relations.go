@@ -120,8 +120,8 @@ func usedByKey() views.Key {
 	}).Hinted()
 }
 
-// rulesOf opens what a role or a binding allows, or what a service account may do.
-func rulesOf(of watchers.Resource) func(r feed.Row) (pane.Ref, bool) {
+// RulesOf opens what a role or a binding allows, or what a service account may do.
+func RulesOf(of watchers.Resource) func(r feed.Row) (pane.Ref, bool) {
 	return func(r feed.Row) (pane.Ref, bool) {
 		return pane.Ref{View: "rules", Namespace: r.GetNamespace(), Object: pane.Object{GVR: of.GVR, Kind: of.Kind, Namespace: r.GetNamespace(), Name: r.GetName(), UID: r.ID()}}, true
 	}

@@ -16,6 +16,7 @@ import (
 	"fathom/views/kube/overview"
 	"fathom/views/kube/placement"
 	"fathom/views/kube/preview"
+	"fathom/views/kube/rbac"
 )
 
 // Views returns all views, in the order in which they are listed.
@@ -28,7 +29,7 @@ func Views() []views.View {
 			logs.View("logs"), logs.View("logs-previous"), kube.ShellView("shell"), kube.ShellView("attach"),
 			kube.YAMLView(), kube.DescribeView(), preview.View(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
 			helm.View(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
-			kube.CanIView(), kube.WhoCanView(), kube.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),
+			rbac.CanIView(), rbac.WhoCanView(), rbac.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),
 		},
 		etcdviews.Views(), views.Views(),
 	)

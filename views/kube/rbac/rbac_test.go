@@ -1,4 +1,4 @@
-package kube
+package rbac
 
 import (
 	"context"
@@ -19,6 +19,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -244,7 +245,7 @@ func TestRulesOfAccountsAndBindings(t *testing.T) {
 		{watchers.Resource{GVR: watchers.GVR("", "v1", "serviceaccounts"), Kind: "ServiceAccount"}, &watchers.Meta{Namespace: "data", Name: "robot"}, "everywhere list, shop get"},
 		{watchers.Resource{GVR: watchers.GVR("rbac.authorization.k8s.io", "v1", "rolebindings"), Kind: "RoleBinding"}, &watchers.Meta{Namespace: "shop", Name: "b", UID: "u"}, " get"},
 	} {
-		to, _ := rulesOf(c.of)(c.row)
+		to, _ := kube.RulesOf(c.of)(c.row)
 		p, err := RulesView().Open(env, to)
 		if err != nil {
 			t.Fatal(err)

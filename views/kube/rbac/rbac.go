@@ -1,4 +1,5 @@
-package kube
+// Package rbac shows the rules of roles and service accounts, what the user may do, and who may do something.
+package rbac
 
 import (
 	"cmp"
@@ -17,6 +18,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -162,13 +164,13 @@ func RulesView() views.View {
 				grants, err = grantsOf(ctx, env.Hub, r.Object.Namespace, r.Object.Name)
 				return grants, none, err
 			}
-			u, err := FetchObject(ctx, env.Hub, r.Object)
+			u, err := kube.FetchObject(ctx, env.Hub, r.Object)
 			if err != nil {
 				return nil, none, err
 			}
 			if kind, _, _ := unstructured.NestedString(u.Object, "roleRef", "kind"); kind != "" {
 				name, _, _ := unstructured.NestedString(u.Object, "roleRef", "name")
-				if u, err = FetchObject(ctx, env.Hub, roleObject(kind, u.GetNamespace(), name)); err != nil {
+				if u, err = kube.FetchObject(ctx, env.Hub, roleObject(kind, u.GetNamespace(), name)); err != nil {
 					return nil, none, err
 				}
 			}
@@ -223,7 +225,7 @@ func grantsOf(ctx context.Context, h *watchers.Hub, namespace, name string) (out
 	}
 	places := map[string][]rbacv1.PolicyRule{}
 	for _, b := range roles {
-		u, err := FetchObject(ctx, h, b.role)
+		u, err := kube.FetchObject(ctx, h, b.role)
 		if errors.Is(err, views.ErrDeleted) { // a binding to it allows nothing
 			continue
 		}
