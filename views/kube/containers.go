@@ -16,6 +16,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube/exec"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -30,7 +31,7 @@ func ContainersView() views.View {
 		RowKeys: slices.Concat([]views.Key{
 			views.NewKey("containers.logs", "l", "logs", views.Show("logs")).Having().Hinted(),
 			views.NewKey("containers.logs-previous", "p", "logs of the previous run", views.Show("logs-previous")).Having().Hinted(),
-		}, shellKeys(), forwardKeys(), []views.Key{copyKey()}),
+		}, exec.ShellKeys(), exec.ForwardKeys(), []views.Key{exec.CopyKey()}),
 	}
 }
 

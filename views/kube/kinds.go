@@ -17,6 +17,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube/exec"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -72,10 +73,10 @@ func ResourceViews() []views.View {
 			keys = append(keys, RestartsKey(), addressKey())
 		}
 		if slices.Contains(actions.ForwardPorts(nil).Resources, k.GVR.Resource) {
-			k.Keys = append(slices.Clone(k.Keys), forwardKeys()...)
+			k.Keys = append(slices.Clone(k.Keys), exec.ForwardKeys()...)
 		}
 		if k.GVR == watchers.Pods() {
-			k.Keys = append(k.Keys, copyKey())
+			k.Keys = append(k.Keys, exec.CopyKey())
 		}
 		out = append(out, views.View{Keys: keys,
 			Name: k.GVR.Resource, Aliases: append(k.Short, k.GVR.GroupResource().String()), Title: k.Kind + "s",
@@ -233,7 +234,7 @@ func NodeKind() Kind {
 	}
 	pods.Text, pods.Compare = nil, func(a, b feed.Row) int { return cmp.Compare(a.(N).Pods, b.(N).Pods) }
 	return Kind{
-		Resource: watchers.ResourceOf(watchers.Nodes()), Short: []string{"no", "node"}, Keys: []views.Key{nodeShellKey(), views.CopyNameKey("Y")},
+		Resource: watchers.ResourceOf(watchers.Nodes()), Short: []string{"no", "node"}, Keys: []views.Key{exec.NodeShellKey(), views.CopyNameKey("Y")},
 		Uses: &Uses{after: "conditions", against: [2]string{"", "/A"}, Of: func(string) watchers.UsageOf { return watchers.UsageOf{Nodes: true} },
 			row: func(r feed.Row) (string, string, allowance) {
 				var may allowance

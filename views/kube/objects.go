@@ -5,13 +5,14 @@ import (
 
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube/exec"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 // podKeys are the keys for pods, in addition to those of all objects.
 func podKeys() []views.Key {
-	return append(shellKeys(), []views.Key{
+	return append(exec.ShellKeys(), []views.Key{
 		views.NewKey("pods.logs", "l", "logs", logsOfMarked("logs")).Having().Hinted(),
 		views.NewKey("pods.logs-previous", "p", "logs of the previous run", logsOfMarked("logs-previous")).Having(),
 		views.NewKey("pods.node", "o", "go to the pod's node", goToNode),

@@ -21,6 +21,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube/exec"
 	"fathom/watchers"
 )
 
@@ -208,7 +209,7 @@ func TestFromPodToContainerToLog(t *testing.T) {
 		t.Errorf("Enter opens %+v", ref)
 	}
 	p.Env.Sessions = new(pane.Sessions)
-	for _, key := range shellKeys() {
+	for _, key := range exec.ShellKeys() {
 		if key.Writes { // it asks first
 			continue
 		}

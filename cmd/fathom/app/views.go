@@ -11,6 +11,7 @@ import (
 	etcdviews "fathom/views/etcd"
 	"fathom/views/kube"
 	"fathom/views/kube/diagnose"
+	"fathom/views/kube/exec"
 	"fathom/views/kube/helm"
 	"fathom/views/kube/logs"
 	"fathom/views/kube/overview"
@@ -25,8 +26,8 @@ func Views() []views.View {
 		[]views.View{overview.View(), diagnose.AppsView(), diagnose.FaultsView(), diagnose.GarbageView()},
 		kube.ResourceViews(),
 		[]views.View{
-			placement.View(), diagnose.FindView(), diagnose.XrayView(), kube.ContextsView(), kube.ForwardsView(),
-			logs.View("logs"), logs.View("logs-previous"), kube.ShellView("shell"), kube.ShellView("attach"),
+			placement.View(), diagnose.FindView(), diagnose.XrayView(), kube.ContextsView(), exec.ForwardsView(),
+			logs.View("logs"), logs.View("logs-previous"), exec.ShellView("shell"), exec.ShellView("attach"),
 			kube.YAMLView(), kube.DescribeView(), preview.View(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
 			helm.View(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
 			rbac.CanIView(), rbac.WhoCanView(), rbac.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),

@@ -1,4 +1,6 @@
-package kube
+// Package exec connects to containers: shells, debug containers, copies of files and port-forwards. The lists of resources
+// import it for its keys.
+package exec
 
 import (
 	"bytes"

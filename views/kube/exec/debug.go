@@ -1,4 +1,4 @@
-package kube
+package exec
 
 import (
 	"cmp"
@@ -24,7 +24,7 @@ func debugKey() views.Key {
 	return k
 }
 
-func nodeShellKey() views.Key {
+func NodeShellKey() views.Key {
 	k := views.ObjectKey("nodes.shell", "s", "root shell", nodeShell).Hinted().Overriding()
 	k.Writes = true
 	return k

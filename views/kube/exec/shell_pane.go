@@ -1,4 +1,4 @@
-package kube
+package exec
 
 import (
 	"errors"
@@ -34,8 +34,8 @@ func ShellView(name string) views.View {
 	return v
 }
 
-// shellKeys open a terminal in the selected pod or container.
-func shellKeys() []views.Key {
+// ShellKeys open a terminal in the selected pod or container.
+func ShellKeys() []views.Key {
 	keys := []views.Key{
 		views.ObjectKey("pods.shell", "s", "shell", toShell).Hinted().Overriding(),
 		views.NewKey("pods.attach", "a", "attach to the main process", views.Show("attach")),

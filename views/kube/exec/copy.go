@@ -1,4 +1,4 @@
-package kube
+package exec
 
 import (
 	"cmp"
@@ -17,8 +17,8 @@ import (
 	"fathom/views"
 )
 
-// copyKey copies files from or to a pod or one of its containers.
-func copyKey() views.Key {
+// CopyKey copies files from or to a pod or one of its containers.
+func CopyKey() views.Key {
 	k := views.ObjectKey("pods.copy", "t", "copy files", askCopy)
 	k.Connects = true
 	return k

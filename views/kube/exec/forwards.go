@@ -1,4 +1,4 @@
-package kube
+package exec
 
 import (
 	"cmp"
@@ -24,8 +24,8 @@ import (
 	"fathom/watchers/feed"
 )
 
-// forwardKeys are those of everything that ports can be forwarded to.
-func forwardKeys() []views.Key {
+// ForwardKeys are those of everything that ports can be forwarded to.
+func ForwardKeys() []views.Key {
 	start := views.ObjectKey("ports.forward", "F", "forward ports", askPorts)
 	start.Connects = true
 	return []views.Key{start, views.NewKey("ports.list", "f", "port-forwards", views.To("forwards"))}
