@@ -4,9 +4,6 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-
-	"fathom/watchers"
-	"fathom/watchers/feed"
 )
 
 // spellings turn the ways in which people write conditions into the one that is parsed, in this order.
@@ -174,12 +171,3 @@ func (f *Filter) compound() bool { return len(f.terms)+len(f.also) > 0 || f.notO
 
 // compares reports whether the term is about more and less.
 func (t *term) compares() bool { return t.op[0] == '<' || t.op[0] == '>' }
-
-// ofLabel returns the condition on a label. As for kubectl, a part of the value is not enough.
-func (t *term) ofLabel() rowTest {
-	same := matcher(t.value)
-	return func(_ feed.Row, set watchers.Labels) bool {
-		v, ok := set.Lookup(t.key)
-		return (ok && same(v)) == (t.op != "!=")
-	}
-}

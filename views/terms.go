@@ -108,7 +108,7 @@ func (p *ListPane) conditions(f Filter, now time.Time) (out conditions, err erro
 			if begun && i == len(f.terms)-1 {
 				t.value += ".*"
 			}
-			test = t.ofLabel()
+			test = labelTest(t)
 			out.wanted = append(out.wanted, &wanted{what: "column or label " + t.key, has: func(_ feed.Row, set watchers.Labels) bool {
 				_, ok := set.Lookup(t.key)
 				return ok
@@ -250,4 +250,13 @@ func Holds(op string, c int) bool {
 		return c < 0
 	}
 	return c <= 0
+}
+
+// labelTest returns the condition on a label. As for kubectl, a part of the value is not enough.
+func labelTest(t term) rowTest {
+	same := matcher(t.value)
+	return func(_ feed.Row, set watchers.Labels) bool {
+		v, ok := set.Lookup(t.key)
+		return (ok && same(v)) == (t.op != "!=")
+	}
 }

@@ -47,17 +47,17 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			views.Styled("NAME", "name", func(a A) (string, theme.Style) { return a.Name, theme.Strong }).WithWidth(20).WithMax(36).WithPriority(0),
 			views.Styled("HEALTH", "health", health).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
 			views.Ratio("READY", "ready", func(a A) (int32, int32) { return int32(a.Ready), int32(a.Desired) }),
-			views.Word("VERSION", "versions", versions).WithWidth(14).WithMax(28).WithPriority(2).JSON(func(r feed.Row) any { return list(r.(A).Versions) }),
-			views.Word("NODES", "nodes", func(a A) string { return several(a.Nodes) }).WithWidth(12).WithMax(32).WithPriority(2).JSON(func(r feed.Row) any { return list(r.(A).Nodes) }),
-			views.Word("ZONES", "zones", func(a A) string { return zones(a.Zones) }).WithWidth(10).WithMax(28).WithPriority(5).JSON(func(r feed.Row) any { return list(r.(A).Zones) }),
+			views.Word("VERSION", "versions", versions).WithWidth(14).WithMax(28).WithPriority(2).JSON(func(r feed.Row) any { return copyOf(r.(A).Versions) }),
+			views.Word("NODES", "nodes", func(a A) string { return several(a.Nodes) }).WithWidth(12).WithMax(32).WithPriority(2).JSON(func(r feed.Row) any { return copyOf(r.(A).Nodes) }),
+			views.Word("ZONES", "zones", func(a A) string { return zones(a.Zones) }).WithWidth(10).WithMax(28).WithPriority(5).JSON(func(r feed.Row) any { return copyOf(r.(A).Zones) }),
 			views.Number("RESTARTS", "restarts", func(a A) int64 { return a.Restarts }).WithPriority(4),
 			views.When("CHANGED", "changedAt", func(a A) time.Time { return a.Changed }).WithPriority(3),
 			views.Word("WHY", "why", whyBroken).OnlyWide().Long(),
 			views.Word("REACHED BY", "hosts", func(a A) string { return strings.Join(a.Hosts, " ") }).WithPriority(1).Flex().WithMin(18).Long().
-				JSON(func(r feed.Row) any { return list(r.(A).Hosts) }),
+				JSON(func(r feed.Row) any { return copyOf(r.(A).Hosts) }),
 			views.Word("PARTS", "parts", parts).WithMax(60).OnlyWide(),
 			views.Word("GROUPED BY", "by", func(a A) string { return a.By }).WithMax(40).OnlyWide(),
-			views.Data("previousVersions", func(a A) any { return list(a.Previous) }),
+			views.Data("previousVersions", func(a A) any { return copyOf(a.Previous) }),
 		},
 		Target: func(r feed.Row) (actions.Target, string) {
 			if a := r.(A); len(a.Parts) > 1 {
@@ -152,8 +152,8 @@ func several(words []string) string {
 	return fmt.Sprintf("%d: %s", len(words), strings.Join(words, " "))
 }
 
-// list is a list in JSON, which is never null.
-func list(words []string) []string { return append([]string{}, words...) }
+// copyOf is a list in JSON, which is never null.
+func copyOf(words []string) []string { return append([]string{}, words...) }
 
 // appRef opens a view that is restricted to the pods of an application.
 func appRef(view string, a *apps.App) pane.Ref {
