@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"fathom/ui/pane"
+	"fathom/views/filter"
 )
 
 // command is a parsed line of what was typed after ":", such as "po shop app=web" or "etcd leases".
@@ -272,7 +273,7 @@ func parseScope(r *pane.Ref, words []string, bare bool) error {
 		return fmt.Errorf("%q and %q: rows are chosen by one of them, a name, labels or a text", filters[0], filters[1])
 	}
 	r.Filter = strings.Join(filters, "")
-	_, err := ParseRows(r.Filter)
+	_, err := filter.ParseRows(r.Filter)
 	return err
 }
 

@@ -20,6 +20,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/ui/text"
+	"fathom/views/filter"
 	"fathom/watchers/feed"
 )
 
@@ -384,7 +385,7 @@ func (d *Document) Filter() string { return d.search }
 
 // SetFilter implements Filterer.
 func (d *Document) SetFilter(expr string) error {
-	find, err := finder(expr)
+	find, err := filter.Search(expr)
 	if err != nil {
 		return err
 	}

@@ -207,7 +207,7 @@ func (p *ListPane) Sync() bool {
 const refit = 10 * time.Second
 
 func (p *ListPane) show(s *feed.Snapshot) {
-	if p.Expr.begun && s.Len() == 0 && p.Shown.Len() > 0 && s.Total > 0 && len(p.Expr.terms) == 0 {
+	if p.Expr.Begun && s.Len() == 0 && p.Shown.Len() > 0 && s.Total > 0 && len(p.Expr.Terms) == 0 {
 		return // "cpu" finds no text, but "cpu>80%" may follow
 	}
 	at, _ := p.Table.Position()

@@ -11,6 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/ui/pane"
+	"fathom/views/filter"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -42,7 +43,7 @@ func (p *ListPane) query() feed.Query {
 			if m := watchers.MetaOf(r); m != nil {
 				set = m.Labels
 			}
-			if filter.compound() {
+			if filter.Compound() {
 				return conditions.match(r, set)
 			}
 			if !filter.NeedsText() {
@@ -137,7 +138,7 @@ func appendRowText(b []byte, cols []Column, r feed.Row, now time.Time) []byte {
 
 // looker matches rows with a filter. Each goroutine uses its own.
 type looker struct {
-	filter Filter
+	filter filter.Filter
 	cols   []Column
 	text   []byte
 	now    time.Time // the time for columns that depend on it
@@ -150,10 +151,10 @@ type looker struct {
 }
 
 // newLookers returns a pool of lookers.
-func newLookers(f Filter, all []Column, now time.Time) *sync.Pool {
+func newLookers(f filter.Filter, all []Column, now time.Time) *sync.Pool {
 	cols := searchable(f, all)
 	var ofTemplate []Column
-	if f.inOneCell() {
+	if f.InOneCell() {
 		for _, c := range cols {
 			if c.ofTemplate {
 				ofTemplate = append(ofTemplate, c)
@@ -175,14 +176,14 @@ func (l *looker) match(r feed.Row, set watchers.Labels) bool {
 		}
 		if t == nil || t != l.template {
 			l.text = appendRowText(l.text[:0], l.ofTemplate, r, l.now)
-			l.template, l.found = t, l.filter.matchText(l.text, set) != l.filter.not
+			l.template, l.found = t, l.filter.MatchText(l.text, set) != l.filter.Not
 		}
 		if l.found {
-			return !l.filter.not
+			return !l.filter.Not
 		}
 	}
 	l.text = appendRowText(l.text[:0], l.cols, r, l.now)
-	return l.filter.matchText(l.text, set)
+	return l.filter.MatchText(l.text, set)
 }
 
 // SetFilter implements Filterer.
@@ -194,9 +195,9 @@ func (p *ListPane) setFilter(expr string, typing bool) error {
 	if err != nil {
 		return err
 	}
-	f, err := ParseRows(expr)
-	f.begun = typing && p.mayGoOn(f)
-	if err != nil || f.String() == p.Expr.String() && f.begun == p.Expr.begun {
+	f, err := filter.ParseRows(expr)
+	f.Begun = typing && p.mayGoOn(f)
+	if err != nil || f.String() == p.Expr.String() && f.Begun == p.Expr.Begun {
 		return err
 	}
 	if _, err := p.conditions(f, p.Env.Now()); err != nil && (p.decl.Told == nil || len(p.Shown.Columns) > 0) { // or they are not known yet
@@ -205,7 +206,7 @@ func (p *ListPane) setFilter(expr string, typing bool) error {
 	if !f.IsEmpty() && !f.NeedsText() && !p.decl.Labels {
 		return fmt.Errorf("/%s: the rows of %s have no labels; type a part of one instead", expr, p.name())
 	}
-	narrows := f.narrows(p.Expr)
+	narrows := f.Narrows(p.Expr)
 	p.Expr = f
 	p.filtered = fmt.Sprint(p.tag + 1) // the tag of the next query
 	p.requery(narrows)
@@ -235,7 +236,7 @@ func (p *ListPane) outdated() bool {
 		}
 	}
 	since := p.Env.Now().Sub(p.asOf)
-	if p.Expr.timed() && since >= termsLast || p.conditioned.outdated() {
+	if p.Expr.Timed() && since >= termsLast || p.conditioned.outdated() {
 		return true
 	}
 	if since < asOfLasts {
@@ -304,9 +305,9 @@ func (p *ListPane) Trim() {
 }
 
 // searchable returns the columns in which a filter can match.
-func searchable(f Filter, all []Column) []Column {
-	whole := f.inOneCell()
+func searchable(f filter.Filter, all []Column) []Column {
+	whole := f.InOneCell()
 	return slices.DeleteFunc(slices.Clone(all), func(c Column) bool {
-		return c.Unsearched || whole && c.Alphabet != "" && strings.Trim(f.substr, c.Alphabet) != ""
+		return c.Unsearched || whole && c.Alphabet != "" && strings.Trim(f.Substr, c.Alphabet) != ""
 	})
 }

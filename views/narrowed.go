@@ -8,12 +8,13 @@ import (
 	"strings"
 
 	"fathom/ui/pane"
+	"fathom/views/filter"
 )
 
 // Filtered is embedded in panes whose rows can be filtered. It holds the reference that opened the pane, and the current filter.
 type Filtered struct {
 	Opened pane.Ref
-	Expr   Filter
+	Expr   filter.Filter
 }
 
 // Ref implements Pane.
@@ -27,7 +28,7 @@ func (n *Filtered) Ref() pane.Ref {
 func (n *Filtered) Filter() string { return n.Expr.String() }
 
 // Narrow sets a parsed filter and shows the rows that pass it.
-func (n *Filtered) Narrow(f Filter, err error, show func()) error {
+func (n *Filtered) Narrow(f filter.Filter, err error, show func()) error {
 	if err != nil {
 		return err
 	}

@@ -8,16 +8,18 @@ import (
 	"strings"
 
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
+
+	"fathom/views/filter"
 )
 
 // takesUnit reports whether the word after a condition belongs to its value, as in "mem>300 Mi" and "age<1h 30m".
-func (p *ListPane) takesUnit(t term, word string) bool {
-	t.value += word
+func (p *ListPane) takesUnit(t filter.Term, word string) bool {
+	t.Value += word
 	c := p.columnFor(t)
-	if c == nil || isDigit(word[0]) && (!c.ages || isDigit(t.value[len(t.value)-len(word)-1])) {
+	if c == nil || isDigit(word[0]) && (!c.ages || isDigit(t.Value[len(t.Value)-len(word)-1])) {
 		return false
 	}
-	if _, err := c.limit(t.value); err != nil {
+	if _, err := c.limit(t.Value); err != nil {
 		return false
 	}
 	counts := c.Alphabet != "" && !strings.Contains(c.Alphabet, "m") // "restarts>1 db" looks for db
@@ -26,15 +28,15 @@ func (p *ListPane) takesUnit(t term, word string) bool {
 
 // hint says how to write a filter that has found nothing, if it looks like a condition on a column that it is not.
 func (p *ListPane) hint() string {
-	for _, m := range almostTerm.FindAllStringSubmatch(p.Expr.String(), -1) {
-		isTerm := slices.ContainsFunc(p.Expr.terms, func(t term) bool { return t.key == m[1] })
-		if !isTerm && p.columnFor(term{key: m[1]}) != nil {
+	for _, m := range filter.AlmostTerm.FindAllStringSubmatch(p.Expr.String(), -1) {
+		isTerm := slices.ContainsFunc(p.Expr.Terms, func(t filter.Term) bool { return t.Key == m[1] })
+		if !isTerm && p.columnFor(filter.Term{Key: m[1]}) != nil {
 			return fmt.Sprintf("a condition on the column is written /%s=VALUE", m[1])
 		}
 	}
-	for _, t := range p.Expr.terms {
-		if strings.Contains(t.value, ",") {
-			return fmt.Sprintf("one of several values is written /%s=%s", t.key, strings.ReplaceAll(t.value, ",", "|"))
+	for _, t := range p.Expr.Terms {
+		if strings.Contains(t.Value, ",") {
+			return fmt.Sprintf("one of several values is written /%s=%s", t.Key, strings.ReplaceAll(t.Value, ",", "|"))
 		}
 	}
 	return ""

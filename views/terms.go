@@ -12,18 +12,19 @@ import (
 
 	"fathom/theme"
 	"fathom/ui/draw"
+	"fathom/views/filter"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 // onlyFaults adds the condition that leaves rows with a problem to the filter, or removes it.
 func (p *ListPane) onlyFaults() tea.Cmd {
-	words := slices.DeleteFunc(strings.Fields(p.Expr.String()), func(w string) bool { return strings.EqualFold(w, notOK) })
+	words := slices.DeleteFunc(strings.Fields(p.Expr.String()), func(w string) bool { return strings.EqualFold(w, filter.NotOK) })
 	expr := strings.Join(words, " ")
-	if !p.Expr.notOK {
-		expr = strings.TrimSpace(expr + " " + notOK)
+	if !p.Expr.NotOK {
+		expr = strings.TrimSpace(expr + " " + filter.NotOK)
 	}
-	if hasOption(expr) && !p.Expr.notOK {
+	if filter.HasOption(expr) && !p.Expr.NotOK {
 		return Toast("Z does not work together with the filter "+p.Expr.String()+"; write conditions on labels as app=web", true)
 	}
 	if err := p.SetFilter(expr); err != nil {
@@ -86,15 +87,15 @@ func (c *conditions) outdated() bool {
 }
 
 // conditions returns those of a filter, as of a moment.
-func (p *ListPane) conditions(f Filter, now time.Time) (out conditions, err error) {
-	begun := f.begun
-	if f, err = parseRows(f.expr, p.takesUnit); err != nil { // the columns may have changed since it was typed
+func (p *ListPane) conditions(f filter.Filter, now time.Time) (out conditions, err error) {
+	begun := f.Begun
+	if f, err = filter.ParseWithUnits(f.Expr, p.takesUnit); err != nil { // the columns may have changed since it was typed
 		return out, err
 	}
-	if f.notOK {
+	if f.NotOK {
 		i := slices.IndexFunc(p.decl.Columns, func(c Column) bool { return c.rules })
 		if i < 0 {
-			return out, fmt.Errorf("/%s: the rows of %s have no status", notOK, p.name())
+			return out, fmt.Errorf("/%s: the rows of %s have no status", filter.NotOK, p.name())
 		}
 		status := p.decl.Columns[i]
 		out.all = append(out.all, func(r feed.Row, _ watchers.Labels) bool {
@@ -102,23 +103,23 @@ func (p *ListPane) conditions(f Filter, now time.Time) (out conditions, err erro
 			return Severity(style) >= Severity(theme.Pending)
 		})
 	}
-	for i, t := range f.terms {
+	for i, t := range f.Terms {
 		var test rowTest
-		if p.decl.Labels && p.columnFor(t) == nil && !t.compares() {
-			if begun && i == len(f.terms)-1 {
-				t.value += ".*"
+		if p.decl.Labels && p.columnFor(t) == nil && !t.Compares() {
+			if begun && i == len(f.Terms)-1 {
+				t.Value += ".*"
 			}
 			test = labelTest(t)
-			out.wanted = append(out.wanted, &wanted{what: "column or label " + t.key, has: func(_ feed.Row, set watchers.Labels) bool {
-				_, ok := set.Lookup(t.key)
+			out.wanted = append(out.wanted, &wanted{what: "column or label " + t.Key, has: func(_ feed.Row, set watchers.Labels) bool {
+				_, ok := set.Lookup(t.Key)
 				return ok
 			}})
 		} else if test, err = p.termTest(t, now, &out); err != nil {
 			return out, err
 		}
-		out.all = append(out.all, func(r feed.Row, set watchers.Labels) bool { return test(r, set) != t.not })
+		out.all = append(out.all, func(r feed.Row, set watchers.Labels) bool { return test(r, set) != t.Not })
 	}
-	for _, part := range f.also {
+	for _, part := range f.Also {
 		lookers := newLookers(part, p.decl.Columns, now)
 		out.all = append(out.all, func(r feed.Row, set watchers.Labels) bool {
 			l := lookers.Get().(*looker)
@@ -130,35 +131,35 @@ func (p *ListPane) conditions(f Filter, now time.Time) (out conditions, err erro
 }
 
 // termTest returns the condition on a column, and notes in all what it depends on.
-func (p *ListPane) termTest(t term, now time.Time, all *conditions) (rowTest, error) {
+func (p *ListPane) termTest(t filter.Term, now time.Time, all *conditions) (rowTest, error) {
 	c := p.columnFor(t)
 	if c == nil {
-		return nil, fmt.Errorf("no column %s. Columns: %s", t.key, strings.Join(p.columnNames(), ", "))
+		return nil, fmt.Errorf("no column %s. Columns: %s", t.Key, strings.Join(p.columnNames(), ", "))
 	}
 	if c.Now != nil {
 		all.measured = c.Now
 		c = new(Column)
 		*c, all.at = all.measured()
 	}
-	want, err := c.limit(t.value)
-	if err != nil && (t.compares() || c.Align == draw.Right && commaNumber.MatchString(t.value)) {
-		return nil, fmt.Errorf("/%s%s%s: %w", t.key, t.op, t.value, err)
+	want, err := c.limit(t.Value)
+	if err != nil && (t.Compares() || c.Align == draw.Right && commaNumber.MatchString(t.Value)) {
+		return nil, fmt.Errorf("/%s%s%s: %w", t.Key, t.Op, t.Value, err)
 	}
-	if !t.compares() {
+	if !t.Compares() {
 		return c.is(t, want, now), nil
 	}
-	all.wanted = append(all.wanted, &wanted{what: "number in " + t.key, has: func(r feed.Row, _ watchers.Labels) bool {
+	all.wanted = append(all.wanted, &wanted{what: "number in " + t.Key, has: func(r feed.Row, _ watchers.Labels) bool {
 		_, ok := c.against(r, want, now)
 		return ok
 	}})
 	return func(r feed.Row, _ watchers.Labels) bool {
 		order, ok := c.against(r, want, now)
-		return ok && Holds(t.op, order)
+		return ok && Holds(t.Op, order)
 	}, nil
 }
 
 // columnFor finds the column that a term means: by its title, its name in JSON or, for percentages, by the beginning of its title.
-func (p *ListPane) columnFor(t term) *Column {
+func (p *ListPane) columnFor(t filter.Term) *Column {
 	match := func(is func(c *Column) bool) *Column {
 		for i := range p.decl.Columns {
 			if c := &p.decl.Columns[i]; is(c) && !c.isHidden() {
@@ -167,14 +168,14 @@ func (p *ListPane) columnFor(t term) *Column {
 		}
 		return nil
 	}
-	if strings.HasSuffix(t.value, "%") && !strings.Contains(t.key, "%") {
-		if c := match(func(c *Column) bool { return strings.HasPrefix(strings.ToLower(c.Title), "%"+strings.ToLower(t.key)) }); c != nil {
+	if strings.HasSuffix(t.Value, "%") && !strings.Contains(t.Key, "%") {
+		if c := match(func(c *Column) bool { return strings.HasPrefix(strings.ToLower(c.Title), "%"+strings.ToLower(t.Key)) }); c != nil {
 			return c
 		}
 	}
 	for _, is := range []func(c *Column) bool{
-		func(c *Column) bool { return strings.EqualFold(strings.ReplaceAll(c.Title, " ", "-"), t.key) },
-		func(c *Column) bool { return strings.EqualFold(c.Key, t.key) },
+		func(c *Column) bool { return strings.EqualFold(strings.ReplaceAll(c.Title, " ", "-"), t.Key) },
+		func(c *Column) bool { return strings.EqualFold(c.Key, t.Key) },
 	} {
 		if c := match(is); c != nil {
 			return c
@@ -185,33 +186,33 @@ func (p *ListPane) columnFor(t term) *Column {
 
 // DraftFilter implements Drafter. Rows do not come and go while a condition is typed whose value, or its unit, is not complete.
 func (p *ListPane) DraftFilter(expr string) error {
-	if hasOption(expr) {
+	if filter.HasOption(expr) {
 		return p.SetFilter(expr)
 	}
-	if m := openTerm.FindStringSubmatch(expr); m != nil && (m[3] == "" || p.needsUnit(term{key: m[1], value: m[3]})) {
+	if m := filter.OpenTerm.FindStringSubmatch(expr); m != nil && (m[3] == "" || p.needsUnit(filter.Term{Key: m[1], Value: m[3]})) {
 		return p.SetFilter(strings.TrimSuffix(expr, m[0]))
 	}
 	return p.setFilter(expr, true)
 }
 
 // mayGoOn reports whether the last word of a filter that is being typed may be the beginning of a condition.
-func (p *ListPane) mayGoOn(f Filter) bool {
-	if n := len(f.terms); n > 0 && strings.HasSuffix(f.expr, f.terms[n-1].value) {
+func (p *ListPane) mayGoOn(f filter.Filter) bool {
+	if n := len(f.Terms); n > 0 && strings.HasSuffix(f.Expr, f.Terms[n-1].Value) {
 		return true
 	}
-	last := strings.ToLower(f.expr[strings.LastIndexByte(f.expr, ' ')+1:])
+	last := strings.ToLower(f.Expr[strings.LastIndexByte(f.Expr, ' ')+1:])
 	return last != "" && slices.ContainsFunc(p.columnNames(), func(name string) bool { return strings.HasPrefix(name, last) })
 }
 
 // needsUnit reports whether a number means something else with what may follow it: in "cpu>50%" or "age<2h".
-func (p *ListPane) needsUnit(t term) bool {
+func (p *ListPane) needsUnit(t filter.Term) bool {
 	c := p.columnFor(t)
 	if c != nil {
-		if _, err := c.limit(t.value); err != nil {
+		if _, err := c.limit(t.Value); err != nil {
 			return true
 		}
 	}
-	t.value += "%"
+	t.Value += "%"
 	return p.columnFor(t) != c
 }
 
@@ -253,10 +254,10 @@ func Holds(op string, c int) bool {
 }
 
 // labelTest returns the condition on a label. As for kubectl, a part of the value is not enough.
-func labelTest(t term) rowTest {
-	same := matcher(t.value)
+func labelTest(t filter.Term) rowTest {
+	same := matcher(t.Value)
 	return func(_ feed.Row, set watchers.Labels) bool {
-		v, ok := set.Lookup(t.key)
-		return (ok && same(v)) == (t.op != "!=")
+		v, ok := set.Lookup(t.Key)
+		return (ok && same(v)) == (t.Op != "!=")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"fathom/internal/figure"
+	"fathom/views/filter"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -20,17 +21,17 @@ func (c *Column) word(r feed.Row, now time.Time) string {
 }
 
 // is returns the condition that a cell has a value, or does not have it.
-func (c *Column) is(t term, want limit, now time.Time) rowTest {
-	same := Part(t.value)
-	if t.op == "==" {
-		same = func(s string) bool { return strings.EqualFold(s, strings.Trim(t.value, `"`)) }
+func (c *Column) is(t filter.Term, want limit, now time.Time) rowTest {
+	same := Part(t.Value)
+	if t.Op == "==" {
+		same = func(s string) bool { return strings.EqualFold(s, strings.Trim(t.Value, `"`)) }
 	}
 	return func(r feed.Row, _ watchers.Labels) bool {
 		text := c.word(r, now)
 		if got, ok := c.value(r); ok && want.isAmount {
-			return (got == want.amount || strings.EqualFold(text, t.value)) == (t.op != "!=")
+			return (got == want.amount || strings.EqualFold(text, t.Value)) == (t.Op != "!=")
 		}
-		return same(text) == (t.op != "!=")
+		return same(text) == (t.Op != "!=")
 	}
 }
 

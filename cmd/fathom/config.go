@@ -26,6 +26,7 @@ import (
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/views"
+	"fathom/views/filter"
 	kubeviews "fathom/views/kube"
 	"fathom/watchers/etcd/codec"
 )
@@ -169,8 +170,8 @@ func (c *config) parse(data []byte, cmd *cobra.Command) error {
 		}
 	}
 	for _, e := range c.Filters {
-		_, err := views.ParseRows(strings.TrimPrefix(e.Value.Value, "/"))
-		if _, slip := errors.AsType[views.Slip](err); slip { // released versions accept it, so it is refused only when it is used
+		_, err := filter.ParseRows(strings.TrimPrefix(e.Value.Value, "/"))
+		if _, slip := errors.AsType[filter.Slip](err); slip { // released versions accept it, so it is refused only when it is used
 			err = nil
 		}
 		if err != nil || strings.ContainsFunc(e.Name, unicode.IsSpace) {

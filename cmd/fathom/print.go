@@ -18,12 +18,13 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/filter"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
 
 func newPrint(f *flags) *cobra.Command {
-	var out, filter, selector string
+	var out, expr, selector string
 	var columns []string
 	var timeout time.Duration
 	cmd := &cobra.Command{
@@ -40,21 +41,21 @@ func newPrint(f *flags) *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
-			case selector != "" && filter != "":
+			case selector != "" && expr != "":
 				return usageError{errors.New("--selector and --filter: give one of them")}
 			case selector != "":
-				filter = "-l " + selector
+				expr = "-l " + selector
 			}
-			if _, err := views.ParseRows(filter); err != nil {
+			if _, err := filter.ParseRows(expr); err != nil {
 				return usageError{err}
 			}
 			return within(cmd.Context(), timeout, overtime, func(ctx context.Context) error {
-				return printView(ctx, f, strings.Join(args, " "), filter, views.Format(out), columns)
+				return printView(ctx, f, strings.Join(args, " "), expr, views.Format(out), columns)
 			})
 		},
 	}
 	outputFlag(cmd, &out, string(views.TableFormat), string(views.WideFormat), string(views.JSONFormat), string(views.YAMLFormat))
-	cmd.Flags().StringVar(&filter, "filter", "", "show only rows that match, as after '/'")
+	cmd.Flags().StringVar(&expr, "filter", "", "show only rows that match, as after '/'")
 	cmd.Flags().StringVarP(&selector, "selector", "l", "", "show only objects with these labels: app=web,tier!=db")
 	cmd.Flags().StringSliceVar(&columns, "columns", nil, "show only these columns, named by their headers or as in -o json: name,status,createdAt")
 	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for the servers")

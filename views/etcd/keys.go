@@ -20,6 +20,7 @@ import (
 	"fathom/ui/tree"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/filter"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
@@ -408,7 +409,7 @@ func (p *keyTree) ReadAt() time.Time { return p.at }
 
 // SetFilter implements Filterer. It searches whole keys, but only those that were read.
 func (p *keyTree) SetFilter(expr string) error {
-	f, err := views.ParseFilter(expr)
+	f, err := filter.Parse(expr)
 	if err == nil && !f.IsEmpty() && !f.NeedsText() {
 		err = fmt.Errorf("/%s: keys have no labels; type a part of the key instead", expr)
 	}

@@ -18,6 +18,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/filter"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -175,7 +176,7 @@ func TestFilterTakesNoWrongShortCut(t *testing.T) {
 	rows = append(rows, back...)
 	for _, expr := range []string{"pa", "42", "2/2", "app-1", "-", "mib", "250m", "0", "running", "!42", "!app", "!app-1", "512.0 mib", "team-01 app", ".", "worker", "x9",
 		"deployment/app-7", "burst", "10.0.1", "^team", "-f tm7"} {
-		f, err := views.ParseFilter(expr)
+		f, err := filter.Parse(expr)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,6 +10,7 @@ import (
 	"fathom/analysis/find"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/filter"
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -42,7 +43,7 @@ func findArg(env *views.Env, r *pane.Ref, typed string) error {
 func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type H = *find.Hit
 	p := &findList{wanted: r.Filter}
-	filter, err := views.ParseFilter(p.wanted)
+	filter, err := filter.Parse(p.wanted)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"fathom/internal/logline"
 	"fathom/ui/text"
 	"fathom/views"
+	"fathom/views/filter"
 	"fathom/watchers"
 )
 
@@ -20,8 +21,8 @@ import (
 //	level>=warn user=42           lines with these fields
 //	duration_ms>500 checkout      the same, and a text
 type lineFilter struct {
-	text   views.Filter
-	not    []views.Filter
+	text   filter.Filter
+	not    []filter.Filter
 	fields []condition
 	line   logline.Record // the last one, whose memory the next one uses again
 }
@@ -51,7 +52,7 @@ func parseLineFilter(expr string) (f lineFilter, err error) {
 			continue
 		}
 		if i > 0 && len(w) > 1 && w[0] == '!' {
-			not, err := views.ParseFilter(w[1:])
+			not, err := filter.Parse(w[1:])
 			if err != nil {
 				return f, err
 			}
@@ -63,7 +64,7 @@ func parseLineFilter(expr string) (f lineFilter, err error) {
 	if len(f.fields)+len(f.not) == 0 {
 		rest = []string{expr}
 	}
-	f.text, err = views.ParseFilter(strings.Join(rest, " "))
+	f.text, err = filter.Parse(strings.Join(rest, " "))
 	return f, err
 }
 

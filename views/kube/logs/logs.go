@@ -18,6 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
+	"fathom/views/filter"
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -265,7 +266,7 @@ func (p *logsPane) SetFilter(expr string) error {
 	if err != nil {
 		return err
 	}
-	whole, err := views.ParseFilter(expr)
+	whole, err := filter.Parse(expr)
 	if err != nil {
 		return err
 	}

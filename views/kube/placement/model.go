@@ -6,7 +6,7 @@ import (
 	"sort"
 	"strings"
 
-	"fathom/views"
+	"fathom/views/filter"
 	"fathom/views/kube"
 	"fathom/watchers"
 )
@@ -39,7 +39,7 @@ const placedName = 24
 
 // place creates the picture of the nodes and pending pods that pass the filter, in a single pass. It reuses what has not changed since
 // before, the previous picture, which may be nil.
-func place(pic *watchers.Placement, f views.Filter, before *placed) *placed {
+func place(pic *watchers.Placement, f filter.Filter, before *placed) *placed {
 	p := &placed{allNodes: pic.Nodes, names: 8, nodes: make([]*watchers.NodePods, 0, pic.Nodes)}
 	for i := range pic.Zones {
 		z := &pic.Zones[i]

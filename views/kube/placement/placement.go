@@ -14,6 +14,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/filter"
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -43,7 +44,7 @@ func View() views.View {
 }
 
 func newPlacement(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	f, err := views.ParseFilter(r.Filter)
+	f, err := filter.Parse(r.Filter)
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +168,7 @@ func (p *placement) On() string {
 // SetFilter implements Filterer. It searches the names, zones, states, taints, conditions and labels of nodes, and the names, owners,
 // reasons and labels of pending pods.
 func (p *placement) SetFilter(expr string) error {
-	f, err := views.ParseFilter(expr)
+	f, err := filter.Parse(expr)
 	if err != nil {
 		return err
 	}

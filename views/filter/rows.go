@@ -1,4 +1,4 @@
-package views
+package filter
 
 import (
 	"fmt"
@@ -33,8 +33,8 @@ var (
 	selectorOption = regexp.MustCompile(`^(?:-l=|--selector[= ]|-L )\s*`)
 	eitherTerm     = regexp.MustCompile(`(?i)` + termOp + `\S+(?:\s*\|\|?\s*|\s+or\s+)` + termKey + termOp)
 	reversedTerm   = regexp.MustCompile(`(?:^|\s)\d[\d.]*(?:[KMGT]i|[%mshd])?\s*(?:[<>]=?)\s*[\pL%][\pL/]*(?:$|[\s<>])`)
-	// almostTerm is a word that may be meant as a condition on a column: "status:crash", "restarts>", "-l status=Running".
-	almostTerm = regexp.MustCompile(`(?:^|[\s,])` + termKey + `(?::|` + termOp + `)`)
+	// AlmostTerm is a word that may be meant as a condition on a column: "status:crash", "restarts>", "-l status=Running".
+	AlmostTerm = regexp.MustCompile(`(?:^|[\s,])` + termKey + `(?::|` + termOp + `)`)
 )
 
 // Slip is the error of a filter that could be read, but would not give the rows that it seems to ask for.
@@ -56,19 +56,19 @@ func filterWords(expr string) ([]string, error) {
 	return filterWord.FindAllString(expr, -1), nil
 }
 
-// hasOption reports whether a filter begins with -l or -f, to which all the rest belongs.
-func hasOption(expr string) bool {
+// HasOption reports whether a filter begins with -l or -f, to which all the rest belongs.
+func HasOption(expr string) bool {
 	first, _, _ := strings.Cut(strings.TrimSpace(expr), " ")
 	return first == "-l" || first == "-f" || selectorOption.MatchString(expr)
 }
 
-// notOK is the word that leaves only the rows with a problem.
-const notOK = "!ok"
+// NotOK is the word that leaves only the rows with a problem.
+const NotOK = "!ok"
 
-// term is a condition on a column or a label: "restarts>=5".
-type term struct {
-	key, op, value string
-	not            bool // "!restarts>=5"
+// Term is a condition on a column or a label: "restarts>=5".
+type Term struct {
+	Key, Op, Value string
+	Not            bool // "!restarts>=5"
 }
 
 const (
@@ -80,58 +80,58 @@ var (
 	termShape = regexp.MustCompile(`^(!?)` + termKey + termOp + `(.+)$`)
 	// spacedTerm is a term with blanks around its operator. "worker <none>" is not one.
 	spacedTerm = regexp.MustCompile(`(^|\s)` + termKey + `(?:\s*` + termOp + `\s+(\S)|\s+(==|=|!=)(\S)|\s+(>=|<=|>|<)([\d.]))`)
-	// openTerm is a word at the end of a filter that means nothing yet: "!", "cpu!", "cpu>", or a number whose unit may follow.
-	openTerm = regexp.MustCompile(`(?:^|\s)(?:!|` + termKey + `(?:!|\s*` + termOp + `[<>=]?\s*([\d.]*)\s*))$`)
+	// OpenTerm is a word at the end of a filter that means nothing yet: "!", "cpu!", "cpu>", or a number whose unit may follow.
+	OpenTerm = regexp.MustCompile(`(?:^|\s)(?:!|` + termKey + `(?:!|\s*` + termOp + `[<>=]?\s*([\d.]*)\s*))$`)
 )
 
 // ParseRows parses a filter of rows. Unlike that of a text, it can have several terms, which must all match:
 //
-//	status=crash               a column that contains this; see [Part]
+//	status=crash               a column that contains this
 //	status==Running            a column with exactly this text, except for case
 //	cpu>80% age<1h restarts>=5 numbers, ages and quantities; there may be blanks around the operator
 //	app=web                    a label with this value, if there is no such column; the value may be a regular expression
 //	web !completed             a text that must be there, and one that must not
 //	!ok                        rows with a problem
 //
-// Without any of these, it is the same as [ParseFilter], and blanks are literal.
+// Without any of these, it is the same as [Parse], and blanks are literal.
 func ParseRows(expr string) (Filter, error) {
-	return parseRows(expr, func(term, string) bool { return false })
+	return ParseWithUnits(expr, func(Term, string) bool { return false })
 }
 
-// parseRows is ParseRows for a list, which knows whether the word after a term is its unit.
-func parseRows(expr string, takesUnit func(t term, word string) bool) (Filter, error) {
-	if expr = strings.TrimSpace(expr); hasOption(expr) || expr == "" {
+// ParseWithUnits is ParseRows for a list, which knows whether the word after a term is its unit.
+func ParseWithUnits(expr string, takesUnit func(t Term, word string) bool) (Filter, error) {
+	if expr = strings.TrimSpace(expr); HasOption(expr) || expr == "" {
 		return parseCells(selectorOption.ReplaceAllString(expr, "-l "))
 	}
 	words, err := filterWords(expr)
 	if err != nil {
 		return Filter{}, fmt.Errorf("/%s: %w", expr, err)
 	}
-	f := Filter{expr: expr}
+	f := Filter{Expr: expr}
 	var rest []string
 	for i := 0; i < len(words); i++ {
 		w := words[i]
 		m := termShape.FindStringSubmatch(w)
 		switch {
-		case strings.EqualFold(w, notOK):
-			f.notOK = true
+		case strings.EqualFold(w, NotOK):
+			f.NotOK = true
 		case m != nil && !strings.HasSuffix(w, m[2]+m[3]+"="): // "a>=" has no value
-			t := term{key: m[2], op: m[3], value: m[4], not: m[1] != ""}
+			t := Term{Key: m[2], Op: m[3], Value: m[4], Not: m[1] != ""}
 			for ; i+1 < len(words) && takesUnit(t, words[i+1]); i++ {
-				t.value += words[i+1]
+				t.Value += words[i+1]
 			}
-			f.terms = append(f.terms, t)
+			f.Terms = append(f.Terms, t)
 		case i > 0 && len(w) > 1 && w[0] == '!':
 			not, err := parseCells(w)
 			if err != nil {
 				return f, err
 			}
-			f.also = append(f.also, not)
+			f.Also = append(f.Also, not)
 		default:
 			rest = append(rest, w)
 		}
 	}
-	if !f.compound() {
+	if !f.Compound() {
 		if strings.HasPrefix(expr, "! ") {
 			expr = "!" + strings.TrimSpace(expr[1:])
 		}
@@ -142,14 +142,14 @@ func parseRows(expr string, takesUnit func(t term, word string) bool) (Filter, e
 		return text, err
 	}
 	if !text.IsEmpty() {
-		f.also = append(f.also, text)
+		f.Also = append(f.Also, text)
 	}
 	return f, nil
 }
 
 // parseCells parses an expression for the text of a row. There, ^ and $ mean the beginning and the end of a cell.
 func parseCells(expr string) (Filter, error) {
-	f, err := ParseFilter(expr)
+	f, err := Parse(expr)
 	if f.re == nil {
 		return f, err
 	}
@@ -166,8 +166,8 @@ func parseCells(expr string) (Filter, error) {
 	return f, nil
 }
 
-// compound reports whether the filter consists of several terms.
-func (f *Filter) compound() bool { return len(f.terms)+len(f.also) > 0 || f.notOK }
+// Compound reports whether the filter consists of several terms.
+func (f *Filter) Compound() bool { return len(f.Terms)+len(f.Also) > 0 || f.NotOK }
 
-// compares reports whether the term is about more and less.
-func (t *term) compares() bool { return t.op[0] == '<' || t.op[0] == '>' }
+// Compares reports whether the term is about more and less.
+func (t *Term) Compares() bool { return t.Op[0] == '<' || t.Op[0] == '>' }

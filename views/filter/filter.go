@@ -1,4 +1,6 @@
-package views
+// Package filter parses what users type after "/", and matches it against text: words, regular expressions, label selectors
+// and fuzzy letters. For rows it also parses conditions such as restarts>5, which a list evaluates on its columns.
+package filter
 
 import (
 	"bytes"
@@ -21,9 +23,9 @@ import (
 //	-l app=web    a label selector
 //	-f wb         fuzzy: the letters in this order
 type Filter struct {
-	expr     string
-	not      bool
-	substr   string
+	Expr     string
+	Not      bool
+	Substr   string
 	needle   []byte // the text to find
 	apart    []byte // needle with a space instead of its only "/", for namespace/name; nil if it does not have exactly one
 	re       *regexp.Regexp
@@ -31,16 +33,16 @@ type Filter struct {
 	fuzzy    [][]byte // the letters to find
 
 	// The following are only in filters of rows; see [ParseRows]. All must match.
-	terms []term
-	also  []Filter
-	notOK bool
-	begun bool // the last word is being typed, and may become a condition
+	Terms []Term
+	Also  []Filter
+	NotOK bool
+	Begun bool // the last word is being typed, and may become a condition
 }
 
-// ParseFilter parses an expression. An invalid filter is an error that says how to correct it, and never shows everything.
-func ParseFilter(expr string) (Filter, error) {
-	f := Filter{expr: strings.TrimSpace(expr)}
-	s := f.expr
+// Parse parses an expression. An invalid filter is an error that says how to correct it, and never shows everything.
+func Parse(expr string) (Filter, error) {
+	f := Filter{Expr: strings.TrimSpace(expr)}
+	s := f.Expr
 	switch {
 	case s == "":
 		return Filter{}, nil
@@ -55,16 +57,16 @@ func ParseFilter(expr string) (Filter, error) {
 		f.fuzzy = bytes.Split([]byte(strings.ToLower(strings.ReplaceAll(s[2:], " ", ""))), nil)
 		return f, nil
 	case strings.HasPrefix(s, "!"):
-		f.not = true
+		f.Not = true
 		s = s[1:]
 		if s == "" {
 			return Filter{}, errors.New(`filter "!": write what must not match, as in !web`)
 		}
 	}
 	if regexp.QuoteMeta(s) == s {
-		f.substr = strings.ToLower(s)
-		f.needle = []byte(f.substr)
-		if strings.Count(f.substr, "/") == 1 {
+		f.Substr = strings.ToLower(s)
+		f.needle = []byte(f.Substr)
+		if strings.Count(f.Substr, "/") == 1 {
 			f.apart = bytes.ReplaceAll(f.needle, []byte("/"), []byte(" "))
 		}
 		return f, nil
@@ -79,29 +81,29 @@ func ParseFilter(expr string) (Filter, error) {
 }
 
 // IsEmpty reports whether the filter matches everything.
-func (f Filter) IsEmpty() bool { return f.expr == "" }
+func (f Filter) IsEmpty() bool { return f.Expr == "" }
 
 // String returns the expression as it was typed.
-func (f Filter) String() string { return f.expr }
+func (f Filter) String() string { return f.Expr }
 
 // Match reports whether a row passes. text consists of the row's cells, joined by spaces (see NeedsText), and set of its labels.
-func (f Filter) Match(text string, set labels.Labels) bool { return f.matchText([]byte(text), set) }
+func (f Filter) Match(text string, set labels.Labels) bool { return f.MatchText([]byte(text), set) }
 
-// matchText is like Match, but may overwrite the text.
-func (f Filter) matchText(text []byte, set labels.Labels) bool {
+// MatchText is like Match, but may overwrite the text.
+func (f Filter) MatchText(text []byte, set labels.Labels) bool {
 	switch {
-	case f.expr == "":
+	case f.Expr == "":
 		return true
 	case f.selector != nil:
 		return f.selector.Matches(set)
 	case f.re != nil:
-		return f.re.Match(text) != f.not
+		return f.re.Match(text) != f.Not
 	}
 	if !lowerASCII(text) {
 		text = bytes.ToLower(text)
 	}
-	if f.substr != "" {
-		return (bytes.Contains(text, f.needle) || f.apart != nil && bytes.Contains(text, f.apart)) != f.not
+	if f.Substr != "" {
+		return (bytes.Contains(text, f.needle) || f.apart != nil && bytes.Contains(text, f.apart)) != f.Not
 	}
 	for _, letter := range f.fuzzy {
 		var found bool
@@ -136,37 +138,37 @@ func lowerASCII(text []byte) bool {
 	return true
 }
 
-// narrows reports whether every row that passes f also passes before.
-func (f Filter) narrows(before Filter) bool {
-	return !f.compound() && !before.compound() && before.substr != "" && f.substr != "" && !before.not && !f.not && strings.Contains(f.substr, before.substr)
+// Narrows reports whether every row that passes f also passes before.
+func (f Filter) Narrows(before Filter) bool {
+	return !f.Compound() && !before.Compound() && before.Substr != "" && f.Substr != "" && !before.Not && !f.Not && strings.Contains(f.Substr, before.Substr)
 }
 
-// inOneCell reports whether the filter looks for a word without spaces, which can only match within a single cell.
-func (f Filter) inOneCell() bool {
-	return f.substr != "" && f.apart == nil && !strings.Contains(f.substr, " ")
+// InOneCell reports whether the filter looks for a word without spaces, which can only match within a single cell.
+func (f Filter) InOneCell() bool {
+	return f.Substr != "" && f.apart == nil && !strings.Contains(f.Substr, " ")
 }
 
 // NeedsText reports whether Match needs the row's text, and not only its labels.
-func (f Filter) NeedsText() bool { return f.expr != "" && f.selector == nil }
+func (f Filter) NeedsText() bool { return f.Expr != "" && f.selector == nil }
 
-// timed reports whether the result may change although no row does.
-func (f Filter) timed() bool { return len(f.terms) > 0 || f.notOK }
+// Timed reports whether the result may change although no row does.
+func (f Filter) Timed() bool { return len(f.Terms) > 0 || f.NotOK }
 
 // Places returns a function that finds the matches of the filter in a line, or nil if matches have no position.
 func (f Filter) Places() text.MatchFunc {
-	if f.not || f.fuzzy != nil {
+	if f.Not || f.fuzzy != nil {
 		return nil
 	}
-	find, _ := finder(f.expr) // it was parsed before, so there is no error
+	find, _ := Search(f.Expr) // it was parsed before, so there is no error
 	return find
 }
 
-// finder converts an expression to a search: a regular expression, or else plain text.
-func finder(expr string) (text.MatchFunc, error) {
+// Search converts an expression to a search: a regular expression, or else plain text.
+func Search(expr string) (text.MatchFunc, error) {
 	if expr == "" {
 		return nil, nil
 	}
-	f, err := ParseFilter(expr)
+	f, err := Parse(expr)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package views
+package filter
 
 import (
 	"bytes"
@@ -32,7 +32,7 @@ func TestFilter(t *testing.T) {
 		{"-f 1ws", "shop web-1", false},
 		{"größe", "Die GRÖSSE? nein: GRÖßE", true},
 	} {
-		f, err := ParseFilter(c.expr)
+		f, err := Parse(c.expr)
 		if err != nil {
 			t.Fatalf("%q: %v", c.expr, err)
 		}
@@ -44,7 +44,7 @@ func TestFilter(t *testing.T) {
 
 func TestFilterInvalid(t *testing.T) {
 	for _, expr := range []string{"web(", "[a", "-l app=(", "!", `a{2,1}`} {
-		f, err := ParseFilter(expr)
+		f, err := Parse(expr)
 		if err == nil {
 			t.Errorf("%q was accepted as %+v", expr, f)
 			continue
@@ -85,15 +85,15 @@ func TestNarrows(t *testing.T) {
 		{"pay", "paym", true}, {"pay", "epay", true}, {"PAY", "payment", true}, {"pay", "pa", false}, {"!pay", "!paym", false}, {"pay", "!paym", false},
 		{"", "p", false}, {"p", "", false}, {"pa", "^pa", false}, {"-l a=b", "-l a=bc", false}, {"-f pa", "-f pay", false},
 	} {
-		before, err := ParseFilter(c.before)
+		before, err := Parse(c.before)
 		if err != nil {
 			t.Fatal(err)
 		}
-		after, err := ParseFilter(c.after)
+		after, err := Parse(c.after)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := after.narrows(before); got != c.want {
+		if got := after.Narrows(before); got != c.want {
 			t.Errorf("%q after %q narrows: %v", c.after, c.before, got)
 		}
 	}
