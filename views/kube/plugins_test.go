@@ -21,6 +21,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/activity"
 )
 
 // pluginEnv opens the pods of a cluster in which there is one with this name. started receives what would be started.
@@ -46,7 +47,7 @@ func pluginEnv(t *testing.T, name string, readOnly bool) (c *views.Catalog, p *R
 		{Name: "elsewhere", Command: "echo", Scopes: []string{"nodes"}},
 	}
 	env.HotKeys = []k9s.HotKey{{Name: "same", ShortCut: "Shift-9", Command: "$RESOURCE_NAME $NAMESPACE"}}
-	c = views.NewCatalog(env, slices.Concat(ResourceViews(), views.Views()), "")
+	c = views.NewCatalog(env, slices.Concat(ResourceViews(), activity.Views()), "")
 	opened, err := c.Pane(pane.Ref{View: "pods"})
 	if err != nil {
 		t.Fatal(err)

@@ -26,6 +26,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/activity"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -195,7 +196,7 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if env.Hub == nil {
 		return nil, errNoRevisions
 	}
-	return views.NewDocument(env, r, views.ChangeLine, func(ctx context.Context, _ string) (views.Page, error) {
+	return views.NewDocument(env, r, activity.ChangeLine, func(ctx context.Context, _ string) (views.Page, error) {
 		now, err := FetchObject(ctx, env.Hub, r.Object)
 		if err != nil {
 			return views.Page{}, err
@@ -213,7 +214,7 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return o.(map[string]any)
 		}
 		diff := edits.Between(masked(podTemplate(now.Object)), masked(rows[i].(*RevisionRow).Template))
-		return views.Page{Text: fmt.Sprintf("Going back to revision %d changes:\n", r.Object.Revision) + views.EditLines(diff)}, nil
+		return views.Page{Text: fmt.Sprintf("Going back to revision %d changes:\n", r.Object.Revision) + activity.EditLines(diff)}, nil
 	}), nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui"
 	"fathom/views"
+	"fathom/views/activity"
 	etcdviews "fathom/views/etcd"
 	"fathom/views/kube"
 	"fathom/views/kube/diagnose"
@@ -32,7 +33,7 @@ func Views() []views.View {
 			helm.View(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
 			rbac.CanIView(), rbac.WhoCanView(), rbac.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),
 		},
-		etcdviews.Views(), views.Views(),
+		etcdviews.Views(), activity.Views(),
 	)
 }
 

@@ -14,6 +14,7 @@ import (
 	"fathom/internal/vt"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/activity"
 )
 
 // shell is a program in a container and the screen that it draws: a shell, or the container's main process. It continues
@@ -94,7 +95,7 @@ func (s *shell) begin() uint64 {
 	}
 	x := pane.Session{What: s.what(), Kind: map[string]string{"shell": "shells", "attach": "connections"}[s.view()], Began: s.env.Now(), Status: s.status, End: s.stop, Of: s}
 	at := pane.Ref{View: s.view(), Namespace: s.of.Namespace, Object: s.of}
-	x.Show = views.ShowSession(&at)
+	x.Show = activity.ShowSession(&at)
 	at.Session = s.env.Sessions.Begin(x)
 	return at.Session
 }

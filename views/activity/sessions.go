@@ -1,4 +1,4 @@
-package views
+package activity
 
 import (
 	"slices"
@@ -11,20 +11,21 @@ import (
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
+	"fathom/views"
 	"fathom/watchers/feed"
 )
 
-func sessionsView() View {
-	return View{
+func sessionsView() views.View {
+	return views.View{
 		Name: "sessions", Aliases: []string{"session"}, Help: "what runs in the background", Whole: true,
-		Keys: []Key{NewKey("sessions.end", "x", "end it", (*sessions).end).Hinted().OnRow()},
+		Keys: []views.Key{views.NewKey("sessions.end", "x", "end it", (*sessions).end).Hinted().OnRow()},
 		Over: []keymap.Scope{keymap.Table}, Open: newSessions,
 	}
 }
 
 // sessions lists what runs in the background.
 type sessions struct {
-	*ListPane
+	*views.ListPane
 	board *feed.StaticSource
 	seen  []sessionRow
 }
@@ -38,17 +39,17 @@ func (r *sessionRow) ID() string           { return strconv.FormatUint(r.Session
 func (r *sessionRow) GetNamespace() string { return "" }
 func (r *sessionRow) GetName() string      { return r.What }
 
-func newSessions(env *Env, r pane.Ref) (pane.Pane, error) {
+func newSessions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type S = *sessionRow
 	p := &sessions{board: feed.NewStaticSource(env.Group)}
 	p.board.Set(feed.State{Phase: feed.Live})
 	var err error
-	p.ListPane, err = NewList(env, r, List{
+	p.ListPane, err = views.NewList(env, r, views.List{
 		One: "session", Sort: "began", Rows: p.board.Open,
-		Columns: []Column{
-			Styled("WHAT", "what", func(s S) (string, theme.Style) { return s.What, theme.Strong }).WithPriority(0).WithMin(20).WithMax(60),
-			Word("STATE", "state", func(s S) string { return s.status.Text }).WithPriority(0).Flex().WithMin(20),
-			When("SINCE", "began", func(s S) time.Time { return s.Began }).WithPriority(1),
+		Columns: []views.Column{
+			views.Styled("WHAT", "what", func(s S) (string, theme.Style) { return s.What, theme.Strong }).WithPriority(0).WithMin(20).WithMax(60),
+			views.Word("STATE", "state", func(s S) string { return s.status.Text }).WithPriority(0).Flex().WithMin(20),
+			views.When("SINCE", "began", func(s S) time.Time { return s.Began }).WithPriority(1),
 		},
 		None:  "nothing runs in the background",
 		Enter: func(row feed.Row) tea.Cmd { return row.(S).Show },
@@ -84,15 +85,15 @@ func (p *sessions) end() tea.Cmd {
 	case !ok:
 		return nil
 	case s.End == nil:
-		return Toast(s.What+" cannot be ended here", true)
+		return views.Toast(s.What+" cannot be ended here", true)
 	}
 	s.End()
 	what := strings.ToLower(s.What[:1]) + s.What[1:]
 	switch s.status.Lost {
 	case pane.Closes:
-		return Toast("Closing the "+what, false)
+		return views.Toast("Closing the "+what, false)
 	case pane.Stops:
-		return Toast("Stopping: "+what, false)
+		return views.Toast("Stopping: "+what, false)
 	}
 	return nil
 }

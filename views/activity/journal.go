@@ -1,4 +1,4 @@
-package views
+package activity
 
 import (
 	"context"
@@ -21,13 +21,14 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
+	"fathom/views"
 	"fathom/watchers/feed"
 )
 
-func journalView() View {
-	return View{
+func journalView() views.View {
+	return views.View{
 		Name: "journal", Aliases: []string{"undo"}, Help: "what was changed with fathom; u takes it back", Title: "Journal", Whole: true,
-		Keys: []Key{{Key: keymap.Key{Keys: "u", Help: "undo", Hint: true}, ID: "journal.undo", Writes: true, Do: func(env *Env, p pane.Pane) tea.Cmd { return p.(*past).undo() }}},
+		Keys: []views.Key{{Key: keymap.Key{Keys: "u", Help: "undo", Hint: true}, ID: "journal.undo", Writes: true, Do: func(env *views.Env, p pane.Pane) tea.Cmd { return p.(*past).undo() }}},
 		Over: []keymap.Scope{keymap.Table}, Open: newJournal,
 	}
 }
@@ -36,7 +37,7 @@ func journalView() View {
 const mostPast = 2000
 
 // past lists the changes that were made with fathom.
-type past struct{ *ListPane }
+type past struct{ *views.ListPane }
 
 type pastRow struct{ actions.Past }
 
@@ -53,18 +54,18 @@ func (r *pastRow) object() string {
 	return strings.TrimSpace(r.Object.Resource + " " + name)
 }
 
-func newJournal(env *Env, r pane.Ref) (pane.Pane, error) {
+func newJournal(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type P = *pastRow
-	l, err := NewList(env, r, List{
+	l, err := views.NewList(env, r, views.List{
 		One: "change", Sort: "at", Ages: true,
-		Columns: []Column{
-			When("WHEN", "at", func(p P) time.Time { return p.At }).WithPriority(0),
-			Word("WHAT", "action", func(p P) string { return p.Action }).WithPriority(0).WithMax(28),
-			Word("OF", "object", P.object).WithPriority(0).WithWidth(34).WithMin(24).WithMax(50),
-			Styled("RESULT", "result", func(p P) (string, theme.Style) { return p.Status, statusStyle(p.Status) }).WithPriority(0).WithWidth(8),
-			Word("WHO", "who", func(p P) string { return p.Who }).WithPriority(3).WithWidth(24).WithMax(30),
-			Word("CLUSTER", "cluster", func(p P) string { return p.Cluster }).WithPriority(2).WithWidth(24).WithMax(30),
-			Word("UNDO", "undoable", func(p P) string {
+		Columns: []views.Column{
+			views.When("WHEN", "at", func(p P) time.Time { return p.At }).WithPriority(0),
+			views.Word("WHAT", "action", func(p P) string { return p.Action }).WithPriority(0).WithMax(28),
+			views.Word("OF", "object", P.object).WithPriority(0).WithWidth(34).WithMin(24).WithMax(50),
+			views.Styled("RESULT", "result", func(p P) (string, theme.Style) { return p.Status, statusStyle(p.Status) }).WithPriority(0).WithWidth(8),
+			views.Word("WHO", "who", func(p P) string { return p.Who }).WithPriority(3).WithWidth(24).WithMax(30),
+			views.Word("CLUSTER", "cluster", func(p P) string { return p.Cluster }).WithPriority(2).WithWidth(24).WithMax(30),
+			views.Word("UNDO", "undoable", func(p P) string {
 				switch {
 				case p.Undone:
 					return "undone"
@@ -73,7 +74,7 @@ func newJournal(env *Env, r pane.Ref) (pane.Pane, error) {
 				}
 				return "-"
 			}).WithPriority(1).WithWidth(6),
-			Word("MESSAGE", "message", func(p P) string { return p.Message }).WithPriority(4).Flex().Long(),
+			views.Word("MESSAGE", "message", func(p P) string { return p.Message }).WithPriority(4).Flex().Long(),
 		},
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			all, err := env.Runner.Past(ctx, mostPast+1)
@@ -85,7 +86,7 @@ func newJournal(env *Env, r pane.Ref) (pane.Pane, error) {
 		},
 		None: "nothing was changed with fathom yet",
 		Enter: func(r feed.Row) tea.Cmd {
-			return Open(pane.Ref{View: "change", Object: pane.Object{Kind: r.(P).Action, Name: r.(P).object(), UID: r.ID()}})
+			return views.Open(pane.Ref{View: "change", Object: pane.Object{Kind: r.(P).Action, Name: r.(P).object(), UID: r.ID()}})
 		},
 	})
 	return &past{l}, err
@@ -118,22 +119,22 @@ func (p *past) Acted([]actions.Outcome) tea.Cmd { return p.Refresh() }
 // undo asks whether to take the selected change back.
 func (p *past) undo() tea.Cmd {
 	if why := p.AtMarked(); why != "" {
-		return Toast(why, true)
+		return views.Toast(why, true)
 	}
 	r, ok := p.Row().(*pastRow)
 	if !ok {
-		return Toast(p.NoRow(), true)
+		return views.Toast(p.NoRow(), true)
 	}
 	if p.Env.Cluster.ReadOnly() {
-		return Toast("read-only mode: nothing can be changed", true)
+		return views.Toast("read-only mode: nothing can be changed", true)
 	}
 	return p.Env.Ask("reading what was changed", r.object(), func(ctx context.Context) tea.Msg {
 		u, err := p.Env.Runner.Undo(r.Past)
 		if err != nil {
-			return Toast(cluster.Explain(err), true)()
+			return views.Toast(cluster.Explain(err), true)()
 		}
 		if again, err := p.Env.Runner.Again(ctx, r.Past, u); err == nil && again != nil {
-			return Toast(fmt.Sprintf("You changed it again %s ago (%s); undo that first.", figure.Age(p.Env.Now().Sub(again.At)), again.Action), true)()
+			return views.Toast(fmt.Sprintf("You changed it again %s ago (%s); undo that first.", figure.Age(p.Env.Now().Sub(again.At)), again.Action), true)()
 		}
 		if secrets := u.Secrets(); len(secrets) > 0 {
 			return p.askSecrets(ctx, r.AuditID, u, secrets)
@@ -146,7 +147,7 @@ func (p *past) undo() tea.Cmd {
 func undoing(u *actions.Undo, secrets map[string]string) tea.Msg {
 	a, t, input, err := u.Back(secrets)
 	if err != nil {
-		return Failed(err)
+		return views.Failed(err)
 	}
 	m := pane.ActMsg{Action: a, Targets: []actions.Target{t}}
 	if a.Input != nil {
@@ -159,7 +160,7 @@ func undoing(u *actions.Undo, secrets map[string]string) tea.Msg {
 func (p *past) askSecrets(ctx context.Context, id string, u *actions.Undo, secrets map[string]string) tea.Msg {
 	text, err := yamltext.Marshal(secrets)
 	if err != nil {
-		return Failed(err)
+		return views.Failed(err)
 	}
 	ed := editable.New(string(text), "yaml", func(text string) ([]byte, error) {
 		given, err := secretsIn(text, secrets)
@@ -181,7 +182,7 @@ func (p *past) askSecrets(ctx context.Context, id string, u *actions.Undo, secre
 		d.Revision = 0
 		notes = append(notes, "What you leave masked stays as it is now.")
 	}
-	y := &Typing{Env: p.Env, Key: "undo " + id, Draft: d, Back: "Your text is kept. Press u on the change to continue."}
+	y := &views.Typing{Env: p.Env, Key: "undo " + id, Draft: d, Back: "Your text is kept. Press u on the change to continue."}
 	msg := y.InEditor(ctx, pane.ActMsg{}, ed, p.Env.Drafts.Of(y.Key), notes)
 	m, ok := msg.(pane.ActMsg)
 	if !ok {
@@ -189,7 +190,7 @@ func (p *past) askSecrets(ctx context.Context, id string, u *actions.Undo, secre
 	}
 	var given map[string]string
 	if err := json.Unmarshal([]byte(*m.Input), &given); err != nil {
-		return Failed(err)
+		return views.Failed(err)
 	}
 	msg = undoing(u, given)
 	if asked, ok := msg.(pane.ActMsg); ok {
@@ -220,25 +221,25 @@ func secretsIn(text string, fields map[string]string) (map[string]string, error)
 	return out, nil
 }
 
-func changeView() View {
-	return View{Name: "change", Object: true, Title: "Change", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newChange}
+func changeView() views.View {
+	return views.View{Name: "change", Object: true, Title: "Change", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newChange}
 }
 
 // newChange shows one change of the past: who did what, and what is different since.
-func newChange(env *Env, r pane.Ref) (pane.Pane, error) {
-	return NewDocument(env, r, ChangeLine, func(ctx context.Context, _ string) (Page, error) {
+func newChange(env *views.Env, r pane.Ref) (pane.Pane, error) {
+	return views.NewDocument(env, r, ChangeLine, func(ctx context.Context, _ string) (views.Page, error) {
 		all, err := env.Runner.Since(ctx, r.Object.UID)
 		if err != nil {
-			return Page{}, err
+			return views.Page{}, err
 		}
 		if len(all) > 0 {
 			return describeChange(env, &pastRow{all[len(all)-1]})
 		}
-		return Page{}, errors.New("the journal no longer has this change")
+		return views.Page{}, errors.New("the journal no longer has this change")
 	}), nil
 }
 
-func describeChange(env *Env, p *pastRow) (Page, error) {
+func describeChange(env *views.Env, p *pastRow) (views.Page, error) {
 	var b strings.Builder
 	for _, line := range [][2]string{
 		{"What", p.Action}, {"Of", p.object()}, {"Input", p.Input}, {"Result", strings.TrimSuffix(p.Status+": "+p.Message, ": ")}, {"When", p.At.Format("2006-01-02 15:04:05 MST")},
@@ -250,7 +251,7 @@ func describeChange(env *Env, p *pastRow) (Page, error) {
 	}
 	u, err := env.Runner.Changed(p.Past)
 	if err != nil || u == nil {
-		return Page{Text: b.String()}, err
+		return views.Page{Text: b.String()}, err
 	}
 	if len(u.Lost) > 0 {
 		fmt.Fprintf(&b, "\nfathom keeps no secrets. Whoever undoes this has to know: %s\n", strings.Join(u.Lost, ", "))
@@ -262,11 +263,11 @@ func describeChange(env *Env, p *pastRow) (Page, error) {
 	if u.Deleted != nil {
 		text, err := yamltext.Marshal(u.Deleted)
 		if err != nil {
-			return Page{}, err
+			return views.Page{}, err
 		}
 		fmt.Fprintf(&b, "\nDeleted:\n%s", eachLine("- ", string(text)))
 	}
-	return Page{Text: b.String()}, nil
+	return views.Page{Text: b.String()}, nil
 }
 
 // EditLines returns edits as text: each field with its old and its new value. [ChangeLine] colours it.
@@ -303,7 +304,7 @@ func eachLine(prefix, text string) string {
 
 // ChangeLine colours a line of a difference.
 func ChangeLine(s string) []draw.Span {
-	spans := YAMLLine(s)
+	spans := views.YAMLLine(s)
 	style := theme.Good
 	switch {
 	case strings.HasPrefix(s, "- "):

@@ -1,4 +1,4 @@
-package views
+package activity
 
 import (
 	"strings"
@@ -7,13 +7,15 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
+	"fathom/views"
 )
 
 func TestSessionsAreListedShownAndEnded(t *testing.T) {
-	env := pictureEnv(false)
+	env := testenv.Picture(false)
 	env.Sessions = &pane.Sessions{}
 	status, ends := pane.SessionStatus{Text: "restoring", Lost: pane.Stops}, 0
 	env.Sessions.Begin(pane.Session{What: "drill of a.db", Began: env.Now().Add(-time.Minute), Status: func() pane.SessionStatus { return status },
@@ -24,7 +26,9 @@ func TestSessionsAreListedShownAndEnded(t *testing.T) {
 	}
 	p.Open()
 	t.Cleanup(p.Close)
-	press := func(in keymap.Intent) tea.Msg { return testviews.CarryOut(NewCatalog(env, Views(), "").Do(p, in)) }
+	press := func(in keymap.Intent) tea.Msg {
+		return testviews.CarryOut(views.NewCatalog(env, Views(), "").Do(p, in))
+	}
 	shown := func() string { p.Sync(); return testviews.Frame(p, 78, 10) }
 	if f := shown(); !strings.Contains(f, "drill of a.db") || !strings.Contains(f, "restoring") {
 		t.Errorf("the drill is not in the list:\n%s", f)
