@@ -23,8 +23,8 @@ type Clipboard struct {
 // copyWithin limits how long the program may take.
 const copyWithin = 2 * time.Second
 
-// copy puts a text on the clipboard. done is what to say then: "copied web".
-func (e *Env) copy(text, done string) tea.Cmd {
+// Copy puts a text on the clipboard. done is what to say then: "copied web".
+func (e *Env) Copy(text, done string) tea.Cmd {
 	unsure := done + ", if the terminal allows it"
 	if e.Clipboard.Tmux {
 		unsure = done + ", if tmux allows it: set-clipboard must be on"
@@ -51,7 +51,7 @@ func (e *Env) CopyName(name string) tea.Cmd {
 			return pane.ToastMsg{Text: safe.Sprintf("over SSH the clipboard is off; the name is %s", text)}
 		}
 	}
-	return e.copy(text.String(), "copied "+text.String())
+	return e.Copy(text.String(), "copied "+text.String())
 }
 
 // CopyText copies a text of several lines.
@@ -63,5 +63,5 @@ func (e *Env) CopyText(text string) tea.Cmd {
 	for i, l := range lines {
 		lines[i] = safe.String(l).String()
 	}
-	return e.copy(strings.Join(lines, "\n"), "copied")
+	return e.Copy(strings.Join(lines, "\n"), "copied")
 }

@@ -206,7 +206,7 @@ func (p *Printed) Write(f Format, w io.Writer) error {
 		return err
 	}
 	if p.Text != "" {
-		return writeLines(w, p.Text)
+		return WriteLines(w, p.Text)
 	}
 	tw := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	line := func(row []string) { // titles are untrusted too: those of a CRD come from its author
@@ -223,8 +223,8 @@ func (p *Printed) Write(f Format, w io.Writer) error {
 	return tw.Flush()
 }
 
-// writeLines writes untrusted text line by line.
-func writeLines(w io.Writer, text string) error {
+// WriteLines writes untrusted text line by line.
+func WriteLines(w io.Writer, text string) error {
 	for line := range strings.SplitSeq(strings.TrimRight(text, "\n"), "\n") {
 		if _, err := fmt.Fprintln(w, safe.String(line).String()); err != nil {
 			return err

@@ -89,8 +89,8 @@ func (r *Reads) Stop() {
 	}
 }
 
-// doing says whether the newest read is still reading or already formatting.
-func (r *Reads) doing() string {
+// Doing says whether the newest read is still reading or already formatting.
+func (r *Reads) Doing() string {
 	if r.now != nil && r.now.formatting.Load() {
 		return "formatting"
 	}

@@ -9,8 +9,8 @@ import (
 	"fathom/ui/table"
 )
 
-// mover is implemented by tables, trees and texts.
-type mover interface {
+// Mover is implemented by tables, trees and texts.
+type Mover interface {
 	Move(int)
 	Page(int)
 	Top()
@@ -18,7 +18,7 @@ type mover interface {
 }
 
 // Move performs the intents that all of them support.
-func Move(v mover, in keymap.Intent) bool {
+func Move(v Mover, in keymap.Intent) bool {
 	switch in {
 	case keymap.Down:
 		v.Move(1)

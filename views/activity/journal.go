@@ -22,6 +22,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers/feed"
 )
 
@@ -227,19 +228,19 @@ func changeView() views.View {
 
 // newChange shows one change of the past: who did what, and what is different since.
 func newChange(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	return views.NewDocument(env, r, ChangeLine, func(ctx context.Context, _ string) (views.Page, error) {
+	return document.New(env, r, ChangeLine, func(ctx context.Context, _ string) (document.Page, error) {
 		all, err := env.Runner.Since(ctx, r.Object.UID)
 		if err != nil {
-			return views.Page{}, err
+			return document.Page{}, err
 		}
 		if len(all) > 0 {
 			return describeChange(env, &pastRow{all[len(all)-1]})
 		}
-		return views.Page{}, errors.New("the journal no longer has this change")
+		return document.Page{}, errors.New("the journal no longer has this change")
 	}), nil
 }
 
-func describeChange(env *views.Env, p *pastRow) (views.Page, error) {
+func describeChange(env *views.Env, p *pastRow) (document.Page, error) {
 	var b strings.Builder
 	for _, line := range [][2]string{
 		{"What", p.Action}, {"Of", p.object()}, {"Input", p.Input}, {"Result", strings.TrimSuffix(p.Status+": "+p.Message, ": ")}, {"When", p.At.Format("2006-01-02 15:04:05 MST")},
@@ -251,7 +252,7 @@ func describeChange(env *views.Env, p *pastRow) (views.Page, error) {
 	}
 	u, err := env.Runner.Changed(p.Past)
 	if err != nil || u == nil {
-		return views.Page{Text: b.String()}, err
+		return document.Page{Text: b.String()}, err
 	}
 	if len(u.Lost) > 0 {
 		fmt.Fprintf(&b, "\nfathom keeps no secrets. Whoever undoes this has to know: %s\n", strings.Join(u.Lost, ", "))
@@ -263,11 +264,11 @@ func describeChange(env *views.Env, p *pastRow) (views.Page, error) {
 	if u.Deleted != nil {
 		text, err := yamltext.Marshal(u.Deleted)
 		if err != nil {
-			return views.Page{}, err
+			return document.Page{}, err
 		}
 		fmt.Fprintf(&b, "\nDeleted:\n%s", eachLine("- ", string(text)))
 	}
-	return views.Page{Text: b.String()}, nil
+	return document.Page{Text: b.String()}, nil
 }
 
 // EditLines returns edits as text: each field with its old and its new value. [ChangeLine] colours it.
@@ -304,7 +305,7 @@ func eachLine(prefix, text string) string {
 
 // ChangeLine colours a line of a difference.
 func ChangeLine(s string) []draw.Span {
-	spans := views.YAMLLine(s)
+	spans := document.YAMLLine(s)
 	style := theme.Good
 	switch {
 	case strings.HasPrefix(s, "- "):

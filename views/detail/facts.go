@@ -10,7 +10,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/chart"
 	"fathom/ui/draw"
-	"fathom/views"
+	"fathom/views/document"
 )
 
 // fact is a line with a name and a text.
@@ -78,7 +78,7 @@ func (f *Facts) Clamp(from, h int) int { return max(0, min(from, len(f.Lines)-h)
 
 // Span returns untrusted text with a style.
 func Span(style theme.Style, format string, args ...any) draw.Span {
-	return draw.Span{Text: safe.Bounded(fmt.Sprintf(format, args...), views.MaxLineCells), Style: style}
+	return draw.Span{Text: safe.Bounded(fmt.Sprintf(format, args...), document.MaxLineCells), Style: style}
 }
 
 // Clauses are parts of a line, with the same separator between them.

@@ -19,6 +19,7 @@ import (
 	"fathom/ui/text"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/document"
 	"fathom/watchers/feed"
 )
 
@@ -224,7 +225,7 @@ func (p *backupReport) Draw(a draw.Area, focused bool) {
 		h--
 		drawJob(a.Sub(draw.Rect{X: 1, Y: h, W: a.W() - 2, H: 1}), p.env.Theme, p.row.Job)
 	}
-	p.view.Draw(views.Padded(a.Sub(draw.Rect{W: a.W(), H: h})), focused)
+	p.view.Draw(document.Padded(a.Sub(draw.Rect{W: a.W(), H: h})), focused)
 }
 
 // Ref implements Pane.
@@ -232,7 +233,7 @@ func (p *backupReport) Ref() pane.Ref { return p.ref }
 
 // Do implements Pane.
 func (p *backupReport) Do(in keymap.Intent) tea.Cmd {
-	views.Scroll(p.view, in)
+	document.Scroll(p.view, in)
 	return nil
 }
 

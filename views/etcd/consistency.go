@@ -17,6 +17,7 @@ import (
 	"fathom/ui/text"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/document"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/check"
 	"fathom/watchers/feed"
@@ -95,7 +96,7 @@ func (p *consistency) Title() pane.Title {
 
 // Do implements Pane.
 func (p *consistency) Do(in keymap.Intent) tea.Cmd {
-	views.Scroll(p.view, in)
+	document.Scroll(p.view, in)
 	return nil
 }
 
@@ -138,7 +139,7 @@ func (p *consistency) Draw(a draw.Area, _ bool) {
 	rows := min(max(p.Shown.Len(), 1)+1, max(2, a.H()-y))
 	p.DrawTable(a, draw.Rect{Y: y, W: a.W(), H: rows}, false)
 	if y += rows + 1; y < a.H() {
-		p.view.Draw(views.Padded(a.Sub(draw.Rect{Y: y, W: a.W(), H: a.H() - y})), false)
+		p.view.Draw(document.Padded(a.Sub(draw.Rect{Y: y, W: a.W(), H: a.H() - y})), false)
 	}
 }
 

@@ -16,12 +16,13 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 )
 
 // crossCheck compares an object in etcd with the API server's answer. It is read on request.
-type crossCheck struct{ *views.Document }
+type crossCheck struct{ *document.Document }
 
 func crossCheckView() views.View {
 	return views.View{Name: "crosscheck", Object: true, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newCrossCheck}
@@ -39,15 +40,15 @@ func newCrossCheck(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return nil, errors.New("comparing: no object was chosen; choose one in its list or under :keys and press V")
 	}
 	p := &crossCheck{}
-	p.Document = views.NewDocument(env, r, crossLine, func(ctx context.Context, _ string) (views.Page, error) {
+	p.Document = document.New(env, r, crossLine, func(ctx context.Context, _ string) (document.Page, error) {
 		c, err := keys.CrossCheck(ctx, k, r.Object.Key)
 		if errors.Is(err, etcd.ErrNoKey) && r.Object.OtherKey != "" {
 			c, err = keys.CrossCheck(ctx, k, r.Object.OtherKey)
 		}
 		if err != nil {
-			return views.Page{}, err
+			return document.Page{}, err
 		}
-		return views.Page{Text: crossText(c)}, nil
+		return document.Page{Text: crossText(c)}, nil
 	})
 	return p, nil
 }
@@ -112,13 +113,13 @@ func fieldValue(v any) string {
 func crossLine(s string) []draw.Span {
 	switch {
 	case strings.HasPrefix(s, "Differs:"):
-		return []draw.Span{{Text: safe.Bounded(s, views.MaxLineCells), Style: theme.Warn}}
+		return []draw.Span{{Text: safe.Bounded(s, document.MaxLineCells), Style: theme.Warn}}
 	case s == "" || strings.HasPrefix(s, "+") || strings.HasPrefix(s, "-"):
-		return views.DiffSpans(s)
+		return document.DiffSpans(s)
 	case s[0] == ' ':
-		return append([]draw.Span{{Text: safe.Lit(" ")}}, views.YAMLLine(s[1:])...)
+		return append([]draw.Span{{Text: safe.Lit(" ")}}, document.YAMLLine(s[1:])...)
 	}
-	return views.YAMLLine(s)
+	return document.YAMLLine(s)
 }
 
 // OtherSide implements sided. It opens the value in etcd.

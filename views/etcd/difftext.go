@@ -13,6 +13,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 )
@@ -60,7 +61,7 @@ const previewLines = 400
 
 // lines returns the diff for the space next to a table.
 func (s *states) lines() []string {
-	lines := views.DiffLines(s.diff, previewLines)
+	lines := document.DiffLines(s.diff, previewLines)
 	if s.note != "" {
 		lines = append([]string{"# " + s.note}, lines...)
 	}
@@ -106,10 +107,10 @@ func newDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if err != nil {
 		return nil, err
 	}
-	return views.NewDocument(env, r, views.DiffSpans, func(ctx context.Context, _ string) (views.Page, error) {
+	return document.New(env, r, document.DiffSpans, func(ctx context.Context, _ string) (document.Page, error) {
 		s, err := readStates(ctx, keys, r.Object.Key, r.Object.Revision, r.Object.Base)
 		if err != nil {
-			return views.Page{}, err
+			return document.Page{}, err
 		}
 		var out []string
 		if s.note != "" {
@@ -125,6 +126,6 @@ func newDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		default:
 			out = append(out, fmt.Sprintf("# %s removed, %s added", figure.Plural(s.diff.Removed, "line"), figure.Plural(s.diff.Added, "line")))
 		}
-		return views.Page{Text: strings.Join(append(out, views.DiffLines(s.diff, 0)...), "\n"), At: s.between(r.Object.Revision)}, nil
+		return document.Page{Text: strings.Join(append(out, document.DiffLines(s.diff, 0)...), "\n"), At: s.between(r.Object.Revision)}, nil
 	}), nil
 }

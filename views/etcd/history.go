@@ -17,6 +17,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/document"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
 )
@@ -62,11 +63,11 @@ func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &history{past: first, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, views.DiffSpans)}
+	p := &history{past: first, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, document.DiffSpans)}
 	p.beside.From = 160 // the description of a change needs the width
 	scope := r.Object.Key
 	if r.Object.Name != "" {
-		scope = cmp.Or(r.Object.Kind, r.Object.GVR.Resource) + " " + views.NameOf(r.Object)
+		scope = cmp.Or(r.Object.Kind, r.Object.GVR.Resource) + " " + document.NameOf(r.Object)
 	}
 	p.ListPane, err = views.NewList(env, r, views.List{
 		Scope: scope, One: "change", Columns: historyColumns(first.object.Name != ""),
@@ -367,7 +368,7 @@ func (p *history) Draw(a draw.Area, focused bool) {
 	if !note.IsEmpty() { // its end says what to do
 		most := max(1, a.H()/4)
 		n := min(len(draw.Wrap(note.String(), a.W()-2)), most)
-		views.Sentence(views.Padded(a), a.H()-n, most, style, note.String())
+		views.Sentence(document.Padded(a), a.H()-n, most, style, note.String())
 		body = a.Sub(draw.Rect{W: a.W(), H: a.H() - n})
 	}
 	t, v, ok := p.beside.Place(body, p.Shown.Len(), p.Shown.Len()+1, 55)

@@ -20,6 +20,7 @@ import (
 	"fathom/ui/tree"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/document"
 	"fathom/views/filter"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
@@ -90,7 +91,7 @@ func newKeys(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	} else {
 		p.tree.SetEmpty(safe.String(views.NoEtcd(env)))
 	}
-	p.preview = detail.NewText(env, views.YAMLLine)
+	p.preview = detail.NewText(env, document.YAMLLine)
 	p.preview.View.SetWrap(true)
 	return p, p.SetFilter(r.Filter)
 }

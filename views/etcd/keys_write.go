@@ -18,6 +18,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 )
@@ -208,10 +209,10 @@ func keyDetail(ctx context.Context, e *views.Env, a actions.Action, t actions.Ta
 	d := codec.Diff(t.Name, before, after, codec.Options{Prefix: keys.Prefix(), Err: ctx.Err})
 	var out [][]draw.Span
 	if before != nil && after != nil && d.Old.Format != d.New.Format {
-		out = append(out, views.DiffSpans(fmt.Sprintf("# it is %s now and will be %s", d.Old.Format, d.New.Format)))
+		out = append(out, document.DiffSpans(fmt.Sprintf("# it is %s now and will be %s", d.Old.Format, d.New.Format)))
 	}
-	for _, l := range views.DiffLines(d, maxDetail) {
-		out = append(out, views.DiffSpans(l))
+	for _, l := range document.DiffLines(d, maxDetail) {
+		out = append(out, document.DiffSpans(l))
 	}
 	return out
 }
@@ -247,5 +248,5 @@ func remarks(d *drafts.Draft, kv *etcd.KV, o codec.Options) []string {
 		notes = append(notes, fmt.Sprintf("The key was changed since, at revision %d; your text was made from revision %d. Changes that your text does not include:",
 			kv.ModRevision, d.Revision))
 	}
-	return append(notes, views.DiffLines(codec.Diff(kv.Key, d.Base, kv.Value, o), drafts.MaxRemarks)...)
+	return append(notes, document.DiffLines(codec.Diff(kv.Key, d.Base, kv.Value, o), drafts.MaxRemarks)...)
 }

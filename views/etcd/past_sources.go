@@ -22,7 +22,7 @@ import (
 	"fathom/internal/diff/changes"
 	"fathom/internal/figure"
 	"fathom/ui/pane"
-	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
@@ -110,7 +110,7 @@ func (p *past) current(ctx context.Context) (*unstructured.Unstructured, error) 
 	}
 	u, err := p.env.Hub.Object(ctx, o.GVR, o.Namespace, o.Name)
 	if err != nil {
-		return nil, fmt.Errorf("reading %s %s: %s", o.Kind, views.NameOf(*o), cluster.Explain(err))
+		return nil, fmt.Errorf("reading %s %s: %s", o.Kind, document.NameOf(*o), cluster.Explain(err))
 	}
 	return u, nil
 }
@@ -317,7 +317,7 @@ func (p *past) templateChanges(ctx context.Context, all []template) (out []*past
 			}
 			a, _ := json.Marshal(before["spec"])
 			b, _ := json.Marshal(t.tree["spec"])
-			return views.DiffLines(codec.Diff("", a, b, codec.Options{Err: ctx.Err}), previewLines), nil
+			return document.DiffLines(codec.Diff("", a, b, codec.Options{Err: ctx.Err}), previewLines), nil
 		}
 		out = append(out, c)
 	}

@@ -15,6 +15,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/document"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -114,7 +115,7 @@ func (p *search) Sync() bool {
 
 // drawSyntax explains what can be typed.
 func (p *search) drawSyntax(a draw.Area) {
-	a = views.Padded(a)
+	a = document.Padded(a)
 	a.Text(0, 0, theme.Default, safe.Lit("Look for keys by their names: e, or :search and one of these"))
 	f := &detail.Facts{Width: a.W(), Label: 28}
 	for _, s := range etcd.SearchSyntax {

@@ -13,6 +13,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/document"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
@@ -105,7 +106,7 @@ func (p *space) drawPlan(a draw.Area) {
 	}
 	switch {
 	case p.err != nil:
-		views.Sentence(views.Padded(a), 0, a.H(), theme.Bad, scanError(p.err))
+		views.Sentence(document.Padded(a), 0, a.H(), theme.Bad, scanError(p.err))
 		return
 	case p.plan == nil:
 		a.Text(1, 0, theme.Dim, safe.Sprintf("counting the keys %s…", under))

@@ -16,6 +16,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -202,7 +203,7 @@ func (p *users) Draw(a draw.Area, focused bool) {
 		return
 	}
 	y := 0
-	say := func(style theme.Style, text string) { y = views.Sentence(views.Padded(a), y, a.H(), style, text) }
+	say := func(style theme.Style, text string) { y = views.Sentence(document.Padded(a), y, a.H(), style, text) }
 	told := p.auth != nil && p.auth.Told
 	switch {
 	case told && p.auth.Enabled:

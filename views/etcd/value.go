@@ -17,6 +17,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
@@ -25,7 +26,7 @@ import (
 // value shows a key in etcd: where the value comes from, and the value itself, decoded and masked. It watches the key, so that it can say
 // when the value is out of date.
 type value struct {
-	*views.Document
+	*document.Document
 	keys *etcd.Keys
 	last atomic.Pointer[etcd.KV] // what was read, without the value; set by the goroutines that read
 
@@ -37,7 +38,7 @@ func valueView() views.View {
 	return views.View{
 		Name: "value", Help: "the value of an etcd key: value KEY", Title: "Value of a key", Arg: keyArg,
 		Keys: []views.Key{
-			views.RevealKey(),
+			document.RevealKey(),
 			views.NewKey("value.watch", "W", "watch the key", func(p *value) tea.Cmd { return openKey("watch", p.key()) }),
 		},
 		On: []string{"keys"}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newValue,
@@ -53,7 +54,7 @@ func newValue(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return nil, errors.New("reading a key: none was named; choose one under :keys")
 	}
 	p := &value{keys: keys}
-	p.Document = views.NewDocument(env, r, views.YAMLLine, p.fetch)
+	p.Document = document.New(env, r, document.YAMLLine, p.fetch)
 	if r.Object.Revision == 0 {
 		p.Whole = "fathom print value " + quoteKey(r.Object.Key)
 		p.Instead = "with more time: " + p.Whole + " --timeout 5m"
@@ -61,7 +62,7 @@ func newValue(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return p, nil
 }
 
-func (p *value) fetch(ctx context.Context, reveal string) (views.Page, error) {
+func (p *value) fetch(ctx context.Context, reveal string) (document.Page, error) {
 	o := p.Opened.Object
 	page, kv, err := readValue(ctx, p.Env, p.keys, o.Key, o.Revision, reveal, "x reveals")
 	if errors.Is(err, etcd.ErrNoKey) && o.OtherKey != "" {
@@ -75,7 +76,7 @@ func (p *value) fetch(ctx context.Context, reveal string) (views.Page, error) {
 
 // readValue reads a key, at a revision if that is not 0, and returns its metadata and its decoded value as text. how says how to reveal
 // masked values.
-func readValue(ctx context.Context, env *views.Env, keys *etcd.Keys, key string, revision int64, reveal, how string) (views.Page, etcd.KV, error) {
+func readValue(ctx context.Context, env *views.Env, keys *etcd.Keys, key string, revision int64, reveal, how string) (document.Page, etcd.KV, error) {
 	var kv etcd.KV
 	var err error
 	if revision != 0 {
@@ -84,7 +85,7 @@ func readValue(ctx context.Context, env *views.Env, keys *etcd.Keys, key string,
 		kv, err = keys.Get(ctx, key)
 	}
 	if err != nil {
-		return views.Page{}, kv, err
+		return document.Page{}, kv, err
 	}
 	views.Formatting(ctx)
 	d := codec.Decode(kv.Key, kv.Value, codec.Options{Prefix: keys.Prefix(), Reveal: reveal, Err: ctx.Err})
@@ -143,7 +144,7 @@ func readValue(ctx context.Context, env *views.Env, keys *etcd.Keys, key string,
 	b.WriteByte('\n')
 	b.WriteString(d.Text)
 	kv.Value = nil
-	return views.Page{Text: b.String(), Names: d.Keys}, kv, nil
+	return document.Page{Text: b.String(), Names: d.Keys}, kv, nil
 }
 
 // Close implements Pane. It masks revealed values again.

@@ -20,6 +20,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/document"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
@@ -85,7 +86,7 @@ func newKeyWatch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &keyWatch{keys: keys, last: &etcd.WatchSnapshot{}, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, views.DiffSpans)}
+	p := &keyWatch{keys: keys, last: &etcd.WatchSnapshot{}, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, document.DiffSpans)}
 	p.notes.keys, p.notes.wanted = keys, make(chan onScreen, 1)
 	p.prefix = r.Object.Key == "" || strings.HasSuffix(r.Object.Key, codec.Separator)
 	p.ListPane, err = views.NewList(env, r, views.List{

@@ -13,6 +13,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 )
@@ -66,7 +67,7 @@ func putChanges(ctx context.Context, w io.Writer, title string, rows []etcd.KeyE
 		if !e.Created && !e.Deleted && e.Before < 0 {
 			put("# what it was before was compacted away; all of it stands here as added")
 		}
-		for _, l := range views.DiffLines(codec.Diff(e.Key, e.Prev, e.Value, codec.Options{Prefix: prefix}), 0) {
+		for _, l := range document.DiffLines(codec.Diff(e.Key, e.Prev, e.Value, codec.Options{Prefix: prefix}), 0) {
 			put(l)
 		}
 	}

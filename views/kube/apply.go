@@ -17,6 +17,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers"
 )
 
@@ -81,17 +82,17 @@ func appliedLines(ctx context.Context, p *actions.Apply) (out [][]draw.Span) {
 		case out != nil:
 			out = append(out, nil)
 		}
-		out = append(out, views.DiffSpans(fmt.Sprintf("+++ %s (%s)", o.Target, o.From)))
+		out = append(out, document.DiffSpans(fmt.Sprintf("+++ %s (%s)", o.Target, o.From)))
 		if data, _ := encoded(e.Stored); yamltext.Values(data) > maxDiffValues {
-			out = append(out, views.DiffSpans("# It is too large to show here."))
+			out = append(out, document.DiffSpans("# It is too large to show here."))
 			continue
 		}
 		for _, l := range difference(ctx, "", e.Before, e.Stored) {
-			out = append(out, views.DiffSpans(l))
+			out = append(out, document.DiffSpans(l))
 		}
 	}
 	if more > 0 {
-		out = append(out, nil, views.DiffSpans(fmt.Sprintf("# There is no room for the differences of %s.", figure.Plural(more, "more object"))))
+		out = append(out, nil, document.DiffSpans(fmt.Sprintf("# There is no room for the differences of %s.", figure.Plural(more, "more object"))))
 	}
 	return out
 }

@@ -16,6 +16,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/views/kube/exec"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -80,7 +81,7 @@ func newContainers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	resize.Hidden = func() bool { return !p.resizes }
 	var err error
 	p.ListPane, err = views.NewList(env, r, views.List{
-		Scope: views.NameOf(pod), One: "container", Columns: p.uses.beside(append(containerColumns(), resize), env.Theme), Order: containerOrder, Labels: true,
+		Scope: document.NameOf(pod), One: "container", Columns: p.uses.beside(append(containerColumns(), resize), env.Theme), Order: containerOrder, Labels: true,
 		Rows: func(q feed.Query) *feed.Feed { return env.Hub.Containers(pod.Namespace, pod.Name, q) },
 		Empty: func(st feed.State) string {
 			if st.Phase == feed.Connecting {

@@ -23,6 +23,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers"
 )
 
@@ -173,7 +174,7 @@ func (n *makes) inEditor(read func(context.Context) (text string, full map[strin
 	if env.Cluster.ReadOnly() {
 		return func() tea.Msg { return refused("read-only mode: nothing can be changed") }
 	}
-	return env.Ask("making an object", views.NameOf(n.o), func(ctx context.Context) tea.Msg {
+	return env.Ask("making an object", document.NameOf(n.o), func(ctx context.Context) tea.Msg {
 		reading, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
 		if why := env.Refused(reading, a, t); why != "" {
@@ -187,7 +188,7 @@ func (n *makes) inEditor(read func(context.Context) (text string, full map[strin
 		if err != nil {
 			return views.Failed(fmt.Errorf("making %s: %w", t, err))
 		}
-		y := &views.Typing{Env: env, Key: "new " + n.o.GVR.GroupResource().String() + " " + views.NameOf(n.o), Back: n.back, Again: n.again, AsIs: true,
+		y := &views.Typing{Env: env, Key: "new " + n.o.GVR.GroupResource().String() + " " + document.NameOf(n.o), Back: n.back, Again: n.again, AsIs: true,
 			Draft: &drafts.Draft{Base: []byte(ed.Text), Shown: true, Revision: n.revision, Secret: n.o.GVR.Resource == "secrets"}}
 		kept := env.Drafts.Of(y.Key)
 		notes := []string{t.String() + ", a new object."}
@@ -213,7 +214,7 @@ func (n *makes) inEditor(read func(context.Context) (text string, full map[strin
 				return nil
 			}
 			for _, l := range difference(ctx, "", nil, o) {
-				out = append(out, views.DiffSpans(l))
+				out = append(out, document.DiffSpans(l))
 			}
 			return out
 		}

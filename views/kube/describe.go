@@ -18,6 +18,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 )
 
 func DescribeView() views.View {
@@ -28,9 +29,9 @@ func newDescribe(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if env.Hub == nil {
 		return nil, errors.New("describing: there is no API server; the stored object can be read under :keys")
 	}
-	return views.NewDocument(env, r, describeLine, func(ctx context.Context, _ string) (views.Page, error) {
+	return document.New(env, r, describeLine, func(ctx context.Context, _ string) (document.Page, error) {
 		s, err := fetchDescription(ctx, env, r.Object)
-		return views.Page{Text: s}, err
+		return document.Page{Text: s}, err
 	}), nil
 }
 
@@ -39,10 +40,10 @@ func describeLine(s string) []draw.Span {
 	body := strings.TrimLeft(s, " ")
 	i := strings.Index(body, ":")
 	if i <= 0 || i > 40 || i+1 < len(body) && body[i+1] != ' ' || strings.Contains(body[:i], "  ") {
-		return []draw.Span{{Text: safe.Bounded(s, views.MaxLineCells)}}
+		return []draw.Span{{Text: safe.Bounded(s, document.MaxLineCells)}}
 	}
 	i += len(s) - len(body)
-	return []draw.Span{{Text: safe.Bounded(s[:i+1], views.MaxLineCells), Style: theme.Key}, {Text: safe.Bounded(s[i+1:], views.MaxLineCells)}}
+	return []draw.Span{{Text: safe.Bounded(s[:i+1], document.MaxLineCells), Style: theme.Key}, {Text: safe.Bounded(s[i+1:], document.MaxLineCells)}}
 }
 
 // fetchDescription returns the output of kubectl describe. Its code only receives masked objects. Secrets are described by fathom,
@@ -57,7 +58,7 @@ func fetchDescription(ctx context.Context, e *views.Env, o pane.Object) (string,
 	}
 	k := e.Cluster.Kube()
 	if k == nil {
-		return "", fmt.Errorf("describing %s %s takes an API server; y shows its YAML", o.Kind, views.NameOf(o))
+		return "", fmt.Errorf("describing %s %s takes an API server; y shows its YAML", o.Kind, document.NameOf(o))
 	}
 	gvk := o.GVR.GroupVersion().WithKind(o.Kind)
 	cfg := k.MaskedConfig(ctx) // describe does not accept a context
@@ -74,7 +75,7 @@ func fetchDescription(ctx context.Context, e *views.Env, o pane.Object) (string,
 	}
 	s, err := d.Describe(o.Namespace, o.Name, describe.DescriberSettings{ShowEvents: true, ChunkSize: 500})
 	if err != nil {
-		return "", fmt.Errorf("describing %s %s: %s", o.Kind, views.NameOf(o), cluster.Explain(err))
+		return "", fmt.Errorf("describing %s %s: %s", o.Kind, document.NameOf(o), cluster.Explain(err))
 	}
 	views.Formatting(ctx)
 	return mask.Text(s), nil

@@ -25,6 +25,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers/etcd/codec"
 )
 
@@ -52,7 +53,7 @@ func editObject(env *views.Env, o pane.Object) tea.Cmd {
 	if env.Cluster.ReadOnly() {
 		return func() tea.Msg { return refused }
 	}
-	return env.Ask("editing an object", views.NameOf(o), func(ctx context.Context) tea.Msg {
+	return env.Ask("editing an object", document.NameOf(o), func(ctx context.Context) tea.Msg {
 		reading, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
 		if env.Refused(reading, a, t) != "" {
@@ -73,7 +74,7 @@ func editObject(env *views.Env, o pane.Object) tea.Cmd {
 		}
 		revision, _ := strconv.ParseInt(t.ResourceVersion, 10, 64)
 		y := &views.Typing{
-			Env: env, Key: o.GVR.GroupResource().String() + " " + views.NameOf(o), Back: "Your text is kept. Press e on the object to continue.",
+			Env: env, Key: o.GVR.GroupResource().String() + " " + document.NameOf(o), Back: "Your text is kept. Press e on the object to continue.",
 			Draft: &drafts.Draft{Base: []byte(ed.Text), Shown: true, Revision: max(revision, 1), Secret: o.GVR.Resource == "secrets"},
 			Again: func() tea.Cmd { return editObject(env, o) },
 		}
@@ -222,14 +223,14 @@ const maxDiff = 5000
 func effectLines(ctx context.Context, e actions.Effect, key string) (out [][]draw.Span) {
 	mine := difference(ctx, key, e.Before, e.Wanted)
 	for _, l := range mine {
-		out = append(out, views.DiffSpans(l))
+		out = append(out, document.DiffSpans(l))
 	}
 	theirs := difference(ctx, key, e.Wanted, e.Stored)
 	if len(theirs) > 0 {
-		out = append(out, nil, views.DiffSpans("# The API server would change this as well:"))
+		out = append(out, nil, document.DiffSpans("# The API server would change this as well:"))
 	}
 	for _, l := range theirs {
-		out = append(out, views.DiffSpans(l))
+		out = append(out, document.DiffSpans(l))
 	}
 	return out
 }
@@ -241,7 +242,7 @@ func difference(ctx context.Context, key string, before, after map[string]any) [
 	if errA != nil || errB != nil || bytes.Equal(a, b) {
 		return nil
 	}
-	return views.DiffLines(codec.Diff(key, a, b, codec.Options{Err: ctx.Err}), maxDiff)
+	return document.DiffLines(codec.Diff(key, a, b, codec.Options{Err: ctx.Err}), maxDiff)
 }
 
 func encoded(o map[string]any) ([]byte, error) {

@@ -14,6 +14,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers/feed"
 )
 
@@ -85,7 +86,7 @@ func newExplain(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			if len(f.Fields) == 0 {
 				most = a.H() - 4
 			}
-			a = views.Padded(a)
+			a = document.Padded(a)
 			return 1 + views.Sentence(a, 0, max(1, most), theme.Default, f.Type+": "+f.About)
 		},
 		None:  "It has no fields.",
@@ -141,7 +142,7 @@ func explain(ctx context.Context, env *views.Env, typed string) (f skeleton.Fiel
 
 // explainKey explains the field of the current match, or else of the first line on screen.
 func explainKey() views.Key {
-	return views.NewKey("yaml.explain", "i", "what a field means", func(d *views.Document) tea.Cmd {
+	return views.NewKey("yaml.explain", "i", "what a field means", func(d *document.Document) tea.Cmd {
 		return openExplain(strings.Join(append([]string{d.Opened.Object.GVR.GroupResource().String()}, d.Field()...), "."))
 	}).Hinted()
 }

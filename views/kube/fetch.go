@@ -10,23 +10,23 @@ import (
 
 	"fathom/cluster"
 	"fathom/ui/pane"
-	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers"
 )
 
 type deleted struct{ text string }
 
 func (e *deleted) Error() string        { return e.text }
-func (e *deleted) Is(target error) bool { return target == views.ErrDeleted }
+func (e *deleted) Is(target error) bool { return target == document.ErrDeleted }
 
 // FetchObject reads an object and checks that it still has the same UID.
 func FetchObject(ctx context.Context, h *watchers.Hub, o pane.Object) (*unstructured.Unstructured, error) {
 	if h == nil {
-		return nil, fmt.Errorf("reading %s %s: there is no API server", o.Kind, views.NameOf(o))
+		return nil, fmt.Errorf("reading %s %s: there is no API server", o.Kind, document.NameOf(o))
 	}
 	u, err := h.Object(ctx, o.GVR, o.Namespace, o.Name)
 	if err != nil {
-		text := fmt.Sprintf("reading %s %s: %s", o.Kind, views.NameOf(o), cluster.Explain(err))
+		text := fmt.Sprintf("reading %s %s: %s", o.Kind, document.NameOf(o), cluster.Explain(err))
 		if apierrors.IsNotFound(err) {
 			return nil, &deleted{text}
 		}
@@ -34,7 +34,7 @@ func FetchObject(ctx context.Context, h *watchers.Hub, o pane.Object) (*unstruct
 	}
 	if o.UID != "" && string(u.GetUID()) != o.UID {
 		return nil, fmt.Errorf("%s %s is gone; another object of the same name was made at %s: go back and open that one",
-			o.Kind, views.NameOf(o), u.GetCreationTimestamp().UTC().Format("2006-01-02 15:04:05Z"))
+			o.Kind, document.NameOf(o), u.GetCreationTimestamp().UTC().Format("2006-01-02 15:04:05Z"))
 	}
 	return u, nil
 }

@@ -27,6 +27,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/activity"
+	"fathom/views/document"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -196,25 +197,25 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if env.Hub == nil {
 		return nil, errNoRevisions
 	}
-	return views.NewDocument(env, r, activity.ChangeLine, func(ctx context.Context, _ string) (views.Page, error) {
+	return document.New(env, r, activity.ChangeLine, func(ctx context.Context, _ string) (document.Page, error) {
 		now, err := FetchObject(ctx, env.Hub, r.Object)
 		if err != nil {
-			return views.Page{}, err
+			return document.Page{}, err
 		}
 		rows, err := revisions(ctx, env, r.Object)
 		if err != nil {
-			return views.Page{}, err
+			return document.Page{}, err
 		}
 		i := slices.IndexFunc(rows, func(x feed.Row) bool { return x.(*RevisionRow).Number == r.Object.Revision })
 		if i < 0 {
-			return views.Page{Text: fmt.Sprintf("Revision %d is the present one, or is gone.", r.Object.Revision)}, nil
+			return document.Page{Text: fmt.Sprintf("Revision %d is the present one, or is gone.", r.Object.Revision)}, nil
 		}
 		masked := func(template map[string]any) map[string]any {
 			o, _ := mask.Object(WithTemplate(r.Object.Kind, template), mask.Options{Err: ctx.Err})
 			return o.(map[string]any)
 		}
 		diff := edits.Between(masked(podTemplate(now.Object)), masked(rows[i].(*RevisionRow).Template))
-		return views.Page{Text: fmt.Sprintf("Going back to revision %d changes:\n", r.Object.Revision) + activity.EditLines(diff)}, nil
+		return document.Page{Text: fmt.Sprintf("Going back to revision %d changes:\n", r.Object.Revision) + activity.EditLines(diff)}, nil
 	}), nil
 }
 

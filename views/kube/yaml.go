@@ -17,15 +17,16 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 func YAMLView() views.View {
 	return views.View{Name: "yaml", Object: true, Title: "YAML of an object", Keys: []views.Key{
-		views.RevealKey(), editKey(), explainKey(),
-		views.NewKey("yaml.owners", "o", "who owns which field", func(d *views.Document) tea.Cmd { return d.Toggle(owners) }).Hinted(),
-		views.NewKey("yaml.managed", "m", "with what the server adds for itself", func(d *views.Document) tea.Cmd { return d.Toggle(managed) }),
+		document.RevealKey(), editKey(), explainKey(),
+		views.NewKey("yaml.owners", "o", "who owns which field", func(d *document.Document) tea.Cmd { return d.Toggle(owners) }).Hinted(),
+		views.NewKey("yaml.managed", "m", "with what the server adds for itself", func(d *document.Document) tea.Cmd { return d.Toggle(managed) }),
 	}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newYAML}
 }
 
@@ -33,7 +34,7 @@ func newYAML(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if env.Hub == nil {
 		return nil, errors.New("reading YAML: there is no API server; the stored object can be read under :keys")
 	}
-	d := views.NewDocument(env, r, views.YAMLLine, func(ctx context.Context, reveal string) (views.Page, error) {
+	d := document.New(env, r, document.YAMLLine, func(ctx context.Context, reveal string) (document.Page, error) {
 		return fetchYAML(ctx, env, r.Object, reveal)
 	})
 	d.Watch(func() *feed.Feed {
@@ -66,14 +67,14 @@ const (
 
 // fetchYAML reads an object and returns it as YAML, without managedFields and the copy that kubectl apply keeps, unless they are asked
 // for. It masks all secrets except for the revealed one.
-func fetchYAML(ctx context.Context, env *views.Env, o pane.Object, reveal string) (views.Page, error) {
+func fetchYAML(ctx context.Context, env *views.Env, o pane.Object, reveal string) (document.Page, error) {
 	u, err := FetchObject(ctx, env.Hub, o)
 	if err != nil {
-		return views.Page{}, err
+		return document.Page{}, err
 	}
 	views.Formatting(ctx)
 	entries := changes.Entries(u.Object)
-	if !views.Shows(ctx, managed) {
+	if !document.Shows(ctx, managed) {
 		u.SetManagedFields(nil)
 		if notes := u.GetAnnotations(); notes[corev1.LastAppliedConfigAnnotation] != "" {
 			delete(notes, corev1.LastAppliedConfigAnnotation)
@@ -82,15 +83,15 @@ func fetchYAML(ctx context.Context, env *views.Env, o pane.Object, reveal string
 	}
 	tree, r := mask.Object(u.Object, mask.Options{Reveal: reveal, Err: ctx.Err})
 	if ctx.Err() != nil {
-		return views.Page{}, nil
+		return document.Page{}, nil
 	}
 	data, err := yamltext.Marshal(tree)
 	if err != nil {
-		return views.Page{}, fmt.Errorf("writing %s %s as YAML: %w", o.Kind, views.NameOf(o), err)
+		return document.Page{}, fmt.Errorf("writing %s %s as YAML: %w", o.Kind, document.NameOf(o), err)
 	}
 	note := maskedNote(r, reveal, env.Cluster.ReadOnly())
-	page := views.Page{Text: note + r.Decoded(string(data)), Names: r.Names, Version: u.GetResourceVersion(), Value: r.Value()}
-	if views.Shows(ctx, owners) && reveal == "" {
+	page := document.Page{Text: note + r.Decoded(string(data)), Names: r.Names, Version: u.GetResourceVersion(), Value: r.Value()}
+	if document.Shows(ctx, owners) && reveal == "" {
 		page.Beside, err = ownersBeside(note+string(data), entries, env.Now())
 	}
 	return page, err

@@ -15,6 +15,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/activity"
+	"fathom/views/document"
 )
 
 // shell is a program in a container and the screen that it draws: a shell, or the container's main process. It continues
@@ -112,9 +113,9 @@ func (s *shell) what() string {
 	case s.of.Kind == "Node":
 		return "root shell on " + s.of.Name
 	case s.view() == "attach":
-		return "connection to " + views.NameOf(s.of)
+		return "connection to " + document.NameOf(s.of)
 	}
-	return "shell in " + views.NameOf(s.of)
+	return "shell in " + document.NameOf(s.of)
 }
 
 // isIn reports whether this is an open shell in a pod or, if one is named, in its container.

@@ -17,6 +17,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers/feed"
 )
 
@@ -162,7 +163,7 @@ func (p *shellPane) Ref() pane.Ref { return p.ref }
 func (p *shellPane) Title() pane.Title {
 	p.shell.mu.Lock()
 	defer p.shell.mu.Unlock()
-	t := pane.Title{Name: safe.String(p.ref.View), Scope: safe.String(views.NameOf(p.ref.Object) + " " + p.shell.container.Name)}
+	t := pane.Title{Name: safe.String(p.ref.View), Scope: safe.String(document.NameOf(p.ref.Object) + " " + p.shell.container.Name)}
 	if p.ref.Object.Kind == "Node" {
 		t.Scope = safe.String("root on " + p.ref.Object.Name)
 	}

@@ -18,6 +18,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
@@ -38,13 +39,13 @@ func ReleaseDiffView() views.View {
 // newRelease returns how to open a revision, of which text returns what is shown.
 func newRelease(text func(*release) string) func(*views.Env, pane.Ref) (pane.Pane, error) {
 	return func(env *views.Env, r pane.Ref) (pane.Pane, error) {
-		d := views.NewDocument(env, r, views.YAMLLine, func(ctx context.Context, _ string) (views.Page, error) {
+		d := document.New(env, r, document.YAMLLine, func(ctx context.Context, _ string) (document.Page, error) {
 			rel, err := readRelease(ctx, env.Hub, r.Object)
 			if err != nil {
-				return views.Page{}, err
+				return document.Page{}, err
 			}
 			maskReleases(mask.Options{Err: ctx.Err}, rel)
-			return views.Page{Text: text(rel)}, nil
+			return document.Page{Text: text(rel)}, nil
 		})
 		name, revision, _ := releaseName(r.Object.Name)
 		d.Scope = fmt.Sprintf("%s/%s, revision %d", r.Object.Namespace, name, revision)
@@ -56,22 +57,22 @@ func newRelease(text func(*release) string) func(*views.Env, pane.Ref) (pane.Pan
 func newReleaseDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	name, revision, _ := releaseName(r.Object.Name)
 	base := pane.Object{GVR: secretResource.GVR, Kind: secretResource.Kind, Namespace: r.Object.Namespace, Name: ReleaseSecret(name, int(r.Object.Base))}
-	d := views.NewDocument(env, r, views.DiffSpans, func(ctx context.Context, _ string) (views.Page, error) {
+	d := document.New(env, r, document.DiffSpans, func(ctx context.Context, _ string) (document.Page, error) {
 		after, err := readRelease(ctx, env.Hub, r.Object)
 		if err != nil {
-			return views.Page{}, err
+			return document.Page{}, err
 		}
 		before, err := readRelease(ctx, env.Hub, base)
 		if err != nil {
-			return views.Page{}, err
+			return document.Page{}, err
 		}
 		tag := codec.NewTag()
 		maskReleases(mask.Options{Err: ctx.Err, Tag: tag}, before, after)
 		diff := codec.DiffTagged(before.text(), after.text())
 		if diff.Added+diff.Removed == 0 {
-			return views.Page{Text: "# Both revisions have the same chart, values and manifests.\n"}, nil
+			return document.Page{Text: "# Both revisions have the same chart, values and manifests.\n"}, nil
 		}
-		return views.Page{Text: strings.Join(withObjects(diff), "\n") + "\n"}, nil
+		return document.Page{Text: strings.Join(withObjects(diff), "\n") + "\n"}, nil
 	})
 	d.Scope = fmt.Sprintf("%s/%s, revision %d to %d", r.Object.Namespace, name, r.Object.Base, revision)
 	return d, nil
@@ -79,7 +80,7 @@ func newReleaseDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 
 // withObjects formats a difference. Where lines are left out, it says to which object those after them belong.
 func withObjects(d codec.Difference) []string {
-	lines, object, at := views.DiffLines(d, 0), "", 0
+	lines, object, at := document.DiffLines(d, 0), "", 0
 	for i, line := range lines {
 		n := 1 // of d.Lines that this one stands for
 		_, err := fmt.Sscanf(strings.ReplaceAll(line, ",", ""), "@@ %d", &n)

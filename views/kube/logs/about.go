@@ -9,14 +9,14 @@ import (
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/pane"
-	"fathom/views"
+	"fathom/views/document"
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 func (p *logsPane) Title() pane.Title {
-	scope := views.NameOf(p.Opened.Object)
+	scope := document.NameOf(p.Opened.Object)
 	switch w := p.Opened.Where; {
 	case p.single():
 	case w != nil:

@@ -18,6 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/views/filter"
 	"fathom/views/kube"
 	"fathom/watchers"
@@ -244,7 +245,7 @@ func Line(l watchers.LogLine) text.Line {
 // Draw implements Pane. Why there is no log stands in its place.
 func (p *logsPane) Draw(a draw.Area, focused bool) {
 	const least = 4 // lines from which on one is for the state
-	a = views.Padded(a)
+	a = document.Padded(a)
 	if p.ring.Len() == 0 {
 		text, style := p.none()
 		views.Sentence(a, 0, a.H(), style, text)
@@ -285,10 +286,10 @@ func (p *logsPane) SetFilter(expr string) error {
 
 func (p *logsPane) Do(in keymap.Intent) tea.Cmd {
 	if p.chosen.open && (in == keymap.PageDown || in == keymap.PageUp) {
-		views.Scroll(p.chosen.view, in)
+		document.Scroll(p.chosen.view, in)
 		return nil
 	}
-	views.Scroll(p.view, in)
+	document.Scroll(p.view, in)
 	return nil
 }
 

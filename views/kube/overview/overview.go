@@ -12,6 +12,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -215,7 +216,7 @@ func (p *overview) Do(in keymap.Intent) tea.Cmd {
 		p.layout()
 	}
 	p.moved = true
-	if !views.Scroll(p, in) && in == keymap.Enter {
+	if !document.Scroll(p, in) && in == keymap.Enter {
 		return p.enter()
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/views/filter"
 	"fathom/views/kube"
 	"fathom/watchers"
@@ -185,7 +186,7 @@ func (p *placement) SetFilter(expr string) error {
 }
 
 func (p *placement) Do(in keymap.Intent) tea.Cmd {
-	if views.Scroll(p, in) || in != keymap.Enter {
+	if document.Scroll(p, in) || in != keymap.Enter {
 		return nil
 	}
 	if n, _ := p.pic.at(p.pos); n != nil && !p.gone {

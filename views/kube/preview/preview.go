@@ -21,6 +21,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/views/kube"
 	"fathom/views/kube/logs"
 	"fathom/watchers"
@@ -218,13 +219,13 @@ func (p *preview) Ref() pane.Ref { return p.opened }
 
 // Do implements Pane.
 func (p *preview) Do(in keymap.Intent) tea.Cmd {
-	views.Scroll(p.view, in)
+	document.Scroll(p.view, in)
 	return nil
 }
 
 // Draw implements Pane.
 func (p *preview) Draw(a draw.Area, focused bool) {
-	a = views.Padded(a)
+	a = document.Padded(a)
 	if now := p.env.Now().Unix(); p.laid.above == nil || p.laid.w != a.W() || p.laid.h != a.H() || p.laid.second != now {
 		p.laid = p.lay(a.W(), a.H())
 		p.laid.w, p.laid.h, p.laid.second = a.W(), a.H(), now
@@ -400,8 +401,8 @@ func (p *preview) trouble(t *sheet) {
 		why = "No answer from the API server"
 	case h.Down:
 		why = "No answer from the API server for " + figure.Age(t.now.Sub(h.LastOK))
-	case errors.Is(p.err, views.ErrDeleted):
-		style, why = theme.Gone, p.opened.Object.Kind+" "+views.NameOf(p.opened.Object)+" was deleted"
+	case errors.Is(p.err, document.ErrDeleted):
+		style, why = theme.Gone, p.opened.Object.Kind+" "+document.NameOf(p.opened.Object)+" was deleted"
 	case p.err != nil:
 		why = p.err.Error()
 	case p.at.IsZero():

@@ -18,6 +18,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -226,7 +227,7 @@ func grantsOf(ctx context.Context, h *watchers.Hub, namespace, name string) (out
 	places := map[string][]rbacv1.PolicyRule{}
 	for _, b := range roles {
 		u, err := kube.FetchObject(ctx, h, b.role)
-		if errors.Is(err, views.ErrDeleted) { // a binding to it allows nothing
+		if errors.Is(err, document.ErrDeleted) { // a binding to it allows nothing
 			continue
 		}
 		if err != nil {
@@ -310,7 +311,7 @@ func newRules(env *views.Env, r pane.Ref, scope string, read func(context.Contex
 			if answer.says == "" {
 				return 0
 			}
-			return 1 + views.Sentence(views.Padded(a), 0, 4, theme.Default, answer.says)
+			return 1 + views.Sentence(document.Padded(a), 0, 4, theme.Default, answer.says)
 		},
 		None: "No rule allows this.",
 	})

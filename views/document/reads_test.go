@@ -1,4 +1,4 @@
-package views
+package document
 
 import (
 	"context"
@@ -9,8 +9,10 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/internal/run"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
+	"fathom/views"
 	"fathom/watchers/feed"
 )
 
@@ -18,12 +20,12 @@ import (
 // every read.
 func slowDocument(t *testing.T, patience time.Duration) (d *Document, began chan context.Context, more chan struct{}) {
 	t.Helper()
-	env := pictureEnv(false)
+	env := testenv.Picture(false)
 	env.Group = run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("%s: %v", p.Name, p.Value) })
 	env.Patience = patience
 	began, more = make(chan context.Context, 10), make(chan struct{})
-	d = NewDocument(env, pane.Ref{View: "value", Object: pane.Object{Key: "/app/large"}}, YAMLLine, func(ctx context.Context, _ string) (Page, error) {
-		Formatting(ctx)
+	d = New(env, pane.Ref{View: "value", Object: pane.Object{Key: "/app/large"}}, YAMLLine, func(ctx context.Context, _ string) (Page, error) {
+		views.Formatting(ctx)
 		began <- ctx
 		<-ctx.Done()
 		<-more
@@ -89,7 +91,7 @@ func TestSlowQuestionCanBeGivenUp(t *testing.T) {
 	edited := false
 	msg := testviews.Within(t, "the message", testviews.InBackground(d.Env.Ask("editing a key", "/app/large", func(ctx context.Context) tea.Msg {
 		<-ctx.Done()
-		edited = Ready(ctx)
+		edited = views.Ready(ctx)
 		return pane.ActMsg{}
 	})))
 	w, ok := msg.(pane.WaitMsg)

@@ -1,4 +1,6 @@
-package views
+// Package document is the pane that shows a text, such as an object in YAML or a diff. A view gives it a function that reads,
+// and gets search, wrapping, copying, saving, live refresh and the revealing of masked values.
+package document
 
 import (
 	"cmp"
@@ -20,16 +22,17 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/ui/text"
+	"fathom/views"
 	"fathom/views/filter"
 	"fathom/watchers/feed"
 )
 
 // Document is a pane with a text that is read on request: YAML, a description, the value of a key.
 type Document struct {
-	Env       *Env
+	Env       *views.Env
 	Opened    pane.Ref
 	view      *text.View
-	reads     Reads
+	reads     views.Reads
 	read      func(ctx context.Context, reveal string) (Page, error)
 	paint     func(line string) []draw.Span
 	lines     lines
@@ -92,7 +95,7 @@ type lines struct {
 // searchOn is the message that continues a search.
 type searchOn struct{}
 
-func NewDocument(env *Env, r pane.Ref, paint func(string) []draw.Span, read func(context.Context, string) (Page, error)) *Document {
+func New(env *views.Env, r pane.Ref, paint func(string) []draw.Span, read func(context.Context, string) (Page, error)) *Document {
 	return &Document{Env: env, Opened: r, view: text.NewView(env.Theme), read: read, paint: paint}
 }
 
@@ -102,8 +105,8 @@ type documented interface{ doc() *Document }
 func (d *Document) doc() *Document { return d }
 
 // AsText implements Textual.
-func (d *Document) AsText() Text {
-	return Text{Find: d.find, Wrap: func() { d.view.SetWrap(!d.view.Wrapped()) }, Copy: d.copy, Save: d.save}
+func (d *Document) AsText() views.Text {
+	return views.Text{Find: d.find, Wrap: func() { d.view.SetWrap(!d.view.Wrapped()) }, Copy: d.copy, Save: d.save}
 }
 
 // Idle implements pane.Idler.
@@ -121,11 +124,11 @@ func (d *Document) Idle(in keymap.Intent) bool {
 func (d *Document) copy() tea.Cmd {
 	switch {
 	case d.value != "" && d.Env.Clipboard != nil:
-		return d.Env.copy(d.value, "copied "+d.Revealed+", decoded")
+		return d.Env.Copy(d.value, "copied "+d.Revealed+", decoded")
 	case d.plain.text == "":
-		return Toast("there is nothing to copy yet", true)
+		return views.Toast("there is nothing to copy yet", true)
 	case d.Env.Clipboard == nil:
-		return Toast("over SSH the clipboard is off; ctrl+s saves the text to a file", true)
+		return views.Toast("over SSH the clipboard is off; ctrl+s saves the text to a file", true)
 	}
 	return d.Env.CopyText(d.plain.text)
 }
@@ -133,14 +136,14 @@ func (d *Document) copy() tea.Cmd {
 // save writes the text into a file, with the same masks as copy.
 func (d *Document) save() tea.Cmd {
 	if d.plain.text == "" {
-		return Toast("there is nothing to save yet", true)
+		return views.Toast("there is nothing to save yet", true)
 	}
 	whole, n := d.plain.text, len(d.plain.each)
 	name := "fathom-" + d.Opened.View
 	if o := d.Opened.Object; d.Opened.View == "yaml" {
 		name = strings.ToLower(o.Kind) + "-" + o.Name
 	}
-	return d.Env.Save(name, d.Opened.View, figure.Plural(n, "line"), func(_ context.Context, w io.Writer) error { return writeLines(w, whole) })
+	return d.Env.Save(name, d.Opened.View, figure.Plural(n, "line"), func(_ context.Context, w io.Writer) error { return views.WriteLines(w, whole) })
 }
 
 // Close implements Pane. It masks a revealed value again and cancels reads.
@@ -269,7 +272,7 @@ func (d *Document) show(l lines) {
 
 // Sync implements Pane. It masks a revealed value again after a while.
 func (d *Document) Sync() bool {
-	if doing := d.reads.doing(); d.At.IsZero() && doing != d.doing {
+	if doing := d.reads.Doing(); d.At.IsZero() && doing != d.doing {
 		d.doing = doing
 		return true
 	}
@@ -323,12 +326,12 @@ func (d *Document) State() feed.State {
 		return feed.State{Phase: feed.Unsupported, Why: "could not be read"}
 	}
 	if d.At.IsZero() {
-		return feed.State{Phase: feed.Connecting, Doing: d.reads.doing()}
+		return feed.State{Phase: feed.Connecting, Doing: d.reads.Doing()}
 	}
 	if st, ok := d.watched(); ok && d.err == nil {
 		return st
 	}
-	return ReadState(d.At, d.err)
+	return views.ReadState(d.At, d.err)
 }
 
 // Acted implements pane.Acted. It reads the object again if it was changed.
@@ -353,7 +356,7 @@ func (d *Document) Draw(a draw.Area, focused bool) {
 	switch {
 	case d.err != nil:
 		d.view.SetEmpty(safe.String(d.err.Error()))
-	case d.reads.doing() == "formatting":
+	case d.reads.Doing() == "formatting":
 		d.view.SetEmpty(safe.Lit("it was read, and is being made readable; Esc gives up"))
 	default:
 		d.view.SetEmpty(safe.Lit("reading…"))
@@ -408,9 +411,9 @@ func (d *Document) find(next bool) tea.Cmd {
 	}
 	switch {
 	case d.search == "":
-		return Toast("no search text yet: press /", false)
+		return views.Toast("no search text yet: press /", false)
 	case !step():
-		return Toast("no match for "+d.search, true)
+		return views.Toast("no match for "+d.search, true)
 	}
 	return nil
 }
@@ -419,7 +422,7 @@ func (d *Document) find(next bool) tea.Cmd {
 func (d *Document) History() tea.Cmd {
 	o := d.Opened.Object
 	o.Revision, o.Base = 0, 0
-	return Open(pane.Ref{View: "history", Namespace: o.Namespace, Object: o})
+	return views.Open(pane.Ref{View: "history", Namespace: o.Namespace, Object: o})
 }
 
 // OtherSide implements sided.
@@ -430,7 +433,7 @@ func (d *Document) CrossCheck() tea.Cmd { return d.Env.CrossCheck(d.Opened.Objec
 
 // scroller is implemented by text.View and text.LogView.
 type scroller interface {
-	mover
+	views.Mover
 	Left()
 	Right()
 }
@@ -443,14 +446,14 @@ func Scroll(v scroller, in keymap.Intent) bool {
 	case keymap.ScrollRight:
 		v.Right()
 	default:
-		return Move(v, in)
+		return views.Move(v, in)
 	}
 	return true
 }
 
 // Print implements Printer.
-func (d *Document) Print(bool) (Printed, bool, error) {
-	return Printed{Text: d.lines.text}, !d.At.IsZero(), d.err
+func (d *Document) Print(bool) (views.Printed, bool, error) {
+	return views.Printed{Text: d.lines.text}, !d.At.IsZero(), d.err
 }
 
 // ErrDeleted is the error for an object that no longer exists.

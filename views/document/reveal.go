@@ -1,4 +1,4 @@
-package views
+package document
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/keymap"
+	"fathom/views"
 	"fathom/watchers/etcd"
 )
 
@@ -18,8 +19,8 @@ const revealFor = 30 * time.Second
 const revealIntent keymap.Intent = "text.reveal"
 
 // RevealKey reveals one masked value of a text at a time.
-func RevealKey() Key {
-	k := NewKey(revealIntent, "x", "reveal the next masked value for 30 s", func(p documented) tea.Cmd { return p.doc().revealNext() }).Hinted()
+func RevealKey() views.Key {
+	k := views.NewKey(revealIntent, "x", "reveal the next masked value for 30 s", func(p documented) tea.Cmd { return p.doc().revealNext() }).Hinted()
 	k.Unmask = true
 	return k
 }
@@ -28,9 +29,9 @@ func RevealKey() Key {
 func (d *Document) revealNext() tea.Cmd {
 	switch {
 	case d.Env.Cluster.ReadOnly():
-		return Toast("masked values cannot be revealed in read-only mode", true)
+		return views.Toast("masked values cannot be revealed in read-only mode", true)
 	case len(d.names) == 0:
-		return Toast("nothing is masked here", false)
+		return views.Toast("nothing is masked here", false)
 	}
 	next := d.names[(slices.Index(d.names, d.Revealed)+1)%len(d.names)]
 	d.hide()
@@ -69,9 +70,9 @@ func (d *Document) nothingRevealed(err error) tea.Cmd {
 		if d.Opened.Object.Key == "" {
 			what = strings.ToLower(d.Opened.Object.Kind)
 		}
-		return Toast("this "+what+" was deleted: there is nothing to reveal", true)
+		return views.Toast("this "+what+" was deleted: there is nothing to reveal", true)
 	}
-	return Toast("nothing was revealed: "+err.Error(), true)
+	return views.Toast("nothing was revealed: "+err.Error(), true)
 }
 
 // revealed returns the line and byte at which a text differs from the one in which the value is masked.

@@ -1,4 +1,4 @@
-package views
+package document
 
 import (
 	"context"
@@ -6,16 +6,17 @@ import (
 	"testing"
 
 	"fathom/internal/run"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 )
 
 // A text with cut lines says so, says how to print all of it, and does not claim that the rest has no match.
 func TestCutLinesAreSaid(t *testing.T) {
-	env := pictureEnv(false)
+	env := testenv.Picture(false)
 	env.Group = run.NewGroup(context.Background(), nil)
 	t.Cleanup(env.Group.Stop)
-	d := NewDocument(env, pane.Ref{View: "value", Object: pane.Object{Key: "/app/large"}}, YAMLLine, func(context.Context, string) (Page, error) {
+	d := New(env, pane.Ref{View: "value", Object: pane.Object{Key: "/app/large"}}, YAMLLine, func(context.Context, string) (Page, error) {
 		return Page{Text: "a: " + strings.Repeat("x", 2*MaxLineCells) + "needle\n"}, nil
 	})
 	d.Whole = "fathom print value /app/large"
