@@ -67,7 +67,7 @@ type Env struct {
 	Plugins    []k9s.Plugin
 	Kubeconfig string // the file, or several as in KUBECONFIG
 
-	layouts *Layouts // see Lay
+	Layouts *Layouts // see Lay
 
 	Memory *remember.Memory // what the user has set up; nil remembers nothing
 	Drafts drafts.Set       // texts that were typed for keys, but not written yet

@@ -34,7 +34,7 @@ func NewLayouts(files ...settings.Map[settings.View]) *Layouts {
 
 // Lay makes lists look as the user's configuration says. Those on screen change at their next Sync.
 func (e *Env) Lay(l *Layouts) {
-	e.layouts = l
+	e.Layouts = l
 	if e.Hub != nil {
 		e.Hub.KeepFields(func(of schema.GroupResource) []string { return l.paths(e, of) })
 	}
@@ -62,12 +62,12 @@ func (l *Layouts) paths(e *Env, of schema.GroupResource) (paths []string) {
 // isField reports whether a column shows a field that rows do not have anyway.
 func isField(c settings.Column) bool { return c.Path != "" && c.Label == "" }
 
-// layout returns what the configuration says about the list of a view in a namespace.
-func (e *Env) layout(r pane.Ref) (out settings.View) {
-	if e.layouts == nil {
+// LayoutOf returns what the configuration says about the list of a view in a namespace.
+func (e *Env) LayoutOf(r pane.Ref) (out settings.View) {
+	if e.Layouts == nil {
 		return out
 	}
-	for _, v := range e.layouts.all {
+	for _, v := range e.Layouts.all {
 		name, ns, scoped := strings.Cut(v.Name, "@")
 		if scoped && !matchesNamespace(ns, r.Namespace) || name != r.View && (e.ViewOf == nil || e.ViewOf(name) != r.View) {
 			continue

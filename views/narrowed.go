@@ -40,8 +40,8 @@ func (n *Filtered) Narrow(f filter.Filter, err error, show func()) error {
 // namedFilter is a word of a filter that stands for one of the user's own: "@broken".
 var namedFilter = regexp.MustCompile(`(^|\s)@\S*`)
 
-// filterOf replaces the names of filters in an expression by what they stand for. A filter can contain others.
-func (e *Env) filterOf(expr string) (string, error) {
+// ExpandFilter replaces the names of filters in an expression by what they stand for. A filter can contain others.
+func (e *Env) ExpandFilter(expr string) (string, error) {
 	const deepest = 5
 	var unknown string
 	for range deepest {

@@ -25,9 +25,9 @@ import (
 	"fathom/internal/private"
 	"fathom/keymap"
 	"fathom/theme"
-	"fathom/views"
 	"fathom/views/filter"
 	kubeviews "fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers/etcd/codec"
 )
 
@@ -195,7 +195,7 @@ func (c *config) parse(data []byte, cmd *cobra.Command) error {
 	for _, e := range c.Views {
 		name, _, _ := strings.Cut(e.Name, "@")
 		cols := kubeviews.Columns(strings.ToLower(name))
-		if missing := views.Missing(cols, e.Value); cols != nil && len(missing) > 0 {
+		if missing := list.Missing(cols, e.Value); cols != nil && len(missing) > 0 {
 			return c.errorf(missing[0].Line, "no column %s in %s. Columns: %s", missing[0].Value, name, strings.Join(titles(cols), ", "))
 		}
 	}
@@ -211,7 +211,7 @@ func (c *config) parse(data []byte, cmd *cobra.Command) error {
 	return nil
 }
 
-func titles(cols []views.Column) (titles []string) {
+func titles(cols []list.Column) (titles []string) {
 	for _, c := range cols {
 		if !c.Data {
 			titles = append(titles, c.Title)
@@ -300,7 +300,7 @@ func (c *config) useK9s() {
 		e := &c.k9s.Views[i]
 		name, _, _ := strings.Cut(e.Name, "@")
 		if cols := kubeviews.Columns(name); cols != nil {
-			for _, missing := range views.Missing(cols, e.Value) {
+			for _, missing := range list.Missing(cols, e.Value) {
 				c.ignore("views.yaml", missing.Line, "%s has no column %s", name, missing.Value)
 				e.Value.Columns = slices.DeleteFunc(e.Value.Columns, func(c settings.Column) bool { return c.Line == missing.Line && c.Title == missing.Value })
 			}

@@ -23,6 +23,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
+	"fathom/views/list"
 	"fathom/watchers/feed"
 )
 
@@ -38,7 +39,7 @@ func journalView() views.View {
 const mostPast = 2000
 
 // past lists the changes that were made with fathom.
-type past struct{ *views.ListPane }
+type past struct{ *list.Pane }
 
 type pastRow struct{ actions.Past }
 
@@ -57,16 +58,16 @@ func (r *pastRow) object() string {
 
 func newJournal(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type P = *pastRow
-	l, err := views.NewList(env, r, views.List{
+	l, err := list.New(env, r, list.Spec{
 		One: "change", Sort: "at", Ages: true,
-		Columns: []views.Column{
-			views.When("WHEN", "at", func(p P) time.Time { return p.At }).WithPriority(0),
-			views.Word("WHAT", "action", func(p P) string { return p.Action }).WithPriority(0).WithMax(28),
-			views.Word("OF", "object", P.object).WithPriority(0).WithWidth(34).WithMin(24).WithMax(50),
-			views.Styled("RESULT", "result", func(p P) (string, theme.Style) { return p.Status, statusStyle(p.Status) }).WithPriority(0).WithWidth(8),
-			views.Word("WHO", "who", func(p P) string { return p.Who }).WithPriority(3).WithWidth(24).WithMax(30),
-			views.Word("CLUSTER", "cluster", func(p P) string { return p.Cluster }).WithPriority(2).WithWidth(24).WithMax(30),
-			views.Word("UNDO", "undoable", func(p P) string {
+		Columns: []list.Column{
+			list.When("WHEN", "at", func(p P) time.Time { return p.At }).WithPriority(0),
+			list.Word("WHAT", "action", func(p P) string { return p.Action }).WithPriority(0).WithMax(28),
+			list.Word("OF", "object", P.object).WithPriority(0).WithWidth(34).WithMin(24).WithMax(50),
+			list.Styled("RESULT", "result", func(p P) (string, theme.Style) { return p.Status, statusStyle(p.Status) }).WithPriority(0).WithWidth(8),
+			list.Word("WHO", "who", func(p P) string { return p.Who }).WithPriority(3).WithWidth(24).WithMax(30),
+			list.Word("CLUSTER", "cluster", func(p P) string { return p.Cluster }).WithPriority(2).WithWidth(24).WithMax(30),
+			list.Word("UNDO", "undoable", func(p P) string {
 				switch {
 				case p.Undone:
 					return "undone"
@@ -75,7 +76,7 @@ func newJournal(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				}
 				return "-"
 			}).WithPriority(1).WithWidth(6),
-			views.Word("MESSAGE", "message", func(p P) string { return p.Message }).WithPriority(4).Flex().Long(),
+			list.Word("MESSAGE", "message", func(p P) string { return p.Message }).WithPriority(4).Flex().Long(),
 		},
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			all, err := env.Runner.Past(ctx, mostPast+1)
@@ -107,7 +108,7 @@ func statusStyle(status string) theme.Style {
 
 // State implements Pane. It says if older changes are left out.
 func (p *past) State() feed.State {
-	st := p.ListPane.State()
+	st := p.Pane.State()
 	if older, _ := p.Beside.(bool); older && st.Phase == feed.Live {
 		st.Partial, st.Why = true, "only the newest "+figure.Count(mostPast)+" changes; older ones are in journal.jsonl"
 	}

@@ -12,6 +12,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/feed"
 )
 
@@ -25,7 +26,7 @@ func sessionsView() views.View {
 
 // sessions lists what runs in the background.
 type sessions struct {
-	*views.ListPane
+	*list.Pane
 	board *feed.StaticSource
 	seen  []sessionRow
 }
@@ -44,12 +45,12 @@ func newSessions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &sessions{board: feed.NewStaticSource(env.Group)}
 	p.board.Set(feed.State{Phase: feed.Live})
 	var err error
-	p.ListPane, err = views.NewList(env, r, views.List{
+	p.Pane, err = list.New(env, r, list.Spec{
 		One: "session", Sort: "began", Rows: p.board.Open,
-		Columns: []views.Column{
-			views.Styled("WHAT", "what", func(s S) (string, theme.Style) { return s.What, theme.Strong }).WithPriority(0).WithMin(20).WithMax(60),
-			views.Word("STATE", "state", func(s S) string { return s.status.Text }).WithPriority(0).Flex().WithMin(20),
-			views.When("SINCE", "began", func(s S) time.Time { return s.Began }).WithPriority(1),
+		Columns: []list.Column{
+			list.Styled("WHAT", "what", func(s S) (string, theme.Style) { return s.What, theme.Strong }).WithPriority(0).WithMin(20).WithMax(60),
+			list.Word("STATE", "state", func(s S) string { return s.status.Text }).WithPriority(0).Flex().WithMin(20),
+			list.When("SINCE", "began", func(s S) time.Time { return s.Began }).WithPriority(1),
 		},
 		None:  "nothing runs in the background",
 		Enter: func(row feed.Row) tea.Cmd { return row.(S).Show },
@@ -76,7 +77,7 @@ func (p *sessions) Sync() bool {
 		}
 		p.board.Set(feed.State{Phase: feed.Live}, rows...)
 	}
-	return p.ListPane.Sync()
+	return p.Pane.Sync()
 }
 
 func (p *sessions) end() tea.Cmd {

@@ -13,6 +13,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
+	"fathom/views/list"
 )
 
 // Text shows a text about the selected row, next to the rows or below them.
@@ -105,7 +106,7 @@ func (v *Text) Place(a draw.Area, n, lines, percent int) (rows, beside draw.Rect
 // Draw draws the text, and the line between it and the rows.
 func (v *Text) Draw(a draw.Area, th *theme.Theme, rows, beside draw.Rect, title safe.Text, id string) {
 	if beside.Y > 0 {
-		views.Rule(a, th, rows.H, title, safe.Text{})
+		list.Rule(a, th, rows.H, title, safe.Text{})
 	} else {
 		for y := range a.H() {
 			a.Glyph(rows.W, y, theme.Border, th.Glyphs().Vertical)

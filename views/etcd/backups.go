@@ -22,13 +22,14 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
 
 // backups is the pane of the folder with snapshots of etcd: how old the newest is, and whether they can be relied on.
 type backups struct {
-	*views.ListPane
+	*list.Pane
 	seen  *backup.Snapshot // of the folder
 	files *feed.StaticSource
 	leave func() // ends the detailed reading of the folder; nil if it is not active
@@ -70,7 +71,7 @@ func newBackups(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	p := &backups{seen: &backup.Snapshot{}, files: feed.NewStaticSource(env.Group)}
 	var err error
-	p.ListPane, err = views.NewList(env, r, views.List{
+	p.Pane, err = list.New(env, r, list.Spec{
 		One: "snapshot", Columns: backupColumns(env), Sort: "modified", Rows: p.files.Open, Empty: p.none,
 		Enter: func(feed.Row) tea.Cmd { return p.job(nil) },
 	})
@@ -82,12 +83,12 @@ func (p *backups) Open() {
 	if p.leave == nil {
 		p.leave = p.Env.Backups.Look()
 	}
-	p.ListPane.Open()
+	p.Pane.Open()
 }
 
 // Close implements Pane.
 func (p *backups) Close() {
-	p.ListPane.Close()
+	p.Pane.Close()
 	if p.leave != nil {
 		p.leave()
 		p.leave = nil
@@ -100,12 +101,12 @@ func (p *backups) Sync() bool {
 		p.seen = s
 		p.files.Set(s.State, feed.AsRows(s.Rows)...)
 	}
-	return p.ListPane.Sync()
+	return p.Pane.Sync()
 }
 
 // Title implements Pane.
 func (p *backups) Title() pane.Title {
-	t := p.ListPane.Title()
+	t := p.Pane.Title()
 	switch {
 	case p.seen.Dir != "":
 		t.Scope = safe.String(p.seen.Dir)
@@ -208,15 +209,15 @@ func snapshotMember(s *etcd.Snapshot) *etcd.MemberRow {
 	return best
 }
 
-func backupColumns(env *views.Env) []views.Column {
+func backupColumns(env *views.Env) []list.Column {
 	type R = *backup.Row
 	state := func(r R) views.BackupState { return views.BackupStateOf(env.Theme.Glyphs(), r, env.Now()) }
-	return []views.Column{
-		views.Styled("NAME", "name", func(r R) (string, theme.Style) { return r.Name, theme.Strong }).WithPriority(0).Flex().WithMin(25).WithMax(70),
-		views.Data("path", func(r R) any { return r.Path }),
-		views.When("AGE", "modified", func(r R) time.Time { return r.Modified }).WithPriority(0),
-		views.Amount("SIZE", "size", func(r R) int64 { return r.Size }, figure.AppendBytes).WithPriority(0),
-		views.Decimal("REVISION", "revision", func(r R) int64 {
+	return []list.Column{
+		list.Styled("NAME", "name", func(r R) (string, theme.Style) { return r.Name, theme.Strong }).WithPriority(0).Flex().WithMin(25).WithMax(70),
+		list.Data("path", func(r R) any { return r.Path }),
+		list.When("AGE", "modified", func(r R) time.Time { return r.Modified }).WithPriority(0),
+		list.Amount("SIZE", "size", func(r R) int64 { return r.Size }, figure.AppendBytes).WithPriority(0),
+		list.Decimal("REVISION", "revision", func(r R) int64 {
 			if r.Brief == nil {
 				return 0
 			}
@@ -227,7 +228,7 @@ func backupColumns(env *views.Env) []views.Column {
 			}
 			return nil
 		}),
-		views.Styled("STORAGE", "storageVersion", func(r R) (string, theme.Style) {
+		list.Styled("STORAGE", "storageVersion", func(r R) (string, theme.Style) {
 			if r.Brief == nil {
 				return "-", theme.Dim
 			}
@@ -238,10 +239,10 @@ func backupColumns(env *views.Env) []views.Column {
 			}
 			return ""
 		}),
-		views.Styled("SAVED", "saved", func(r R) (string, theme.Style) { return r.Modified.Local().Format("2006-01-02 15:04"), theme.Default }).
+		list.Styled("SAVED", "saved", func(r R) (string, theme.Style) { return r.Modified.Local().Format("2006-01-02 15:04"), theme.Default }).
 			WithWidth(16).WithPriority(3).Twice(),
-		views.Data("checksum", func(r R) any { return r.Sum }),
-		views.Styled("STATE", "state", func(r R) (string, theme.Style) {
+		list.Data("checksum", func(r R) any { return r.Sum }),
+		list.Styled("STATE", "state", func(r R) (string, theme.Style) {
 			st := state(r)
 			return fmt.Sprintf("%c %s", st.Glyph, st.Word), st.Style
 		}).WithWidth(16).WithMax(40).WithPriority(0).JSON(func(r feed.Row) any { return state(r.(R)).Word }),
@@ -327,5 +328,5 @@ func (p *backups) Print(wide bool) (views.Printed, bool, error) {
 	case p.seen.Gen == 0 || slices.ContainsFunc(p.seen.Rows, func(r *backup.Row) bool { return r.Brief == nil && r.Why == "" && !r.Part && r.Damage == "" }):
 		return views.Printed{}, false, nil
 	}
-	return p.ListPane.Print(wide)
+	return p.Pane.Print(wide)
 }

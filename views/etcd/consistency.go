@@ -18,6 +18,7 @@ import (
 	"fathom/views"
 	"fathom/views/detail"
 	"fathom/views/document"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/check"
 	"fathom/watchers/feed"
@@ -51,7 +52,7 @@ func newConsistency(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &consistency{live: &check.Live{}, view: text.NewView(env.Theme)}
 	p.view.SetWrap(true)
 	var err error
-	p.polled, err = newPolled(env, r, views.List{One: "member", Columns: p.columns(env)}, p.rows)
+	p.polled, err = newPolled(env, r, list.Spec{One: "member", Columns: p.columns(env)}, p.rows)
 	return p, err
 }
 
@@ -134,8 +135,8 @@ func (p *consistency) Draw(a draw.Area, _ bool) {
 	}
 	a.Glyph(0, 0, style, glyph)
 	beside := a.Sub(draw.Rect{X: 2, W: a.W() - 2, H: a.H()})
-	y := views.Sentence(beside, 0, max(1, a.H()/4), style, said)
-	y = views.Sentence(beside, y, max(0, a.H()/3-y), theme.Dim, more) + 1
+	y := list.Sentence(beside, 0, max(1, a.H()/4), style, said)
+	y = list.Sentence(beside, y, max(0, a.H()/3-y), theme.Dim, more) + 1
 	rows := min(max(p.Shown.Len(), 1)+1, max(2, a.H()-y))
 	p.DrawTable(a, draw.Rect{Y: y, W: a.W(), H: rows}, false)
 	if y += rows + 1; y < a.H() {
@@ -183,19 +184,19 @@ func (p *consistency) Print(wide bool) (views.Printed, bool, error) {
 var verdictNames = map[check.Verdict]string{check.Unknown: "unknown", check.Same: "same", check.Partly: "partly", check.Differs: "differs", check.Apart: "apart"}
 
 // columns returns the columns of the members: the result of the comparison, then the state of the live checks.
-func (p *consistency) columns(env *views.Env) []views.Column {
+func (p *consistency) columns(env *views.Env) []list.Column {
 	type R = *consistencyRow
 	g := env.Theme.Glyphs()
-	hashed := func(title, key string, f func(R) (string, theme.Style)) views.Column {
-		return views.Styled(title, key, func(r R) (string, theme.Style) {
+	hashed := func(title, key string, f func(R) (string, theme.Style)) list.Column {
+		return list.Styled(title, key, func(r R) (string, theme.Style) {
 			if r.hash.Phase != check.Answered {
 				return "-", theme.Dim
 			}
 			return f(r)
 		})
 	}
-	watched := func(title, key string, f func(*check.LiveMember) (string, theme.Style)) views.Column {
-		return views.Styled(title, key, func(r R) (string, theme.Style) {
+	watched := func(title, key string, f func(*check.LiveMember) (string, theme.Style)) list.Column {
+		return list.Styled(title, key, func(r R) (string, theme.Style) {
 			if r.live.ID == 0 {
 				return "-", theme.Dim
 			}
@@ -215,10 +216,10 @@ func (p *consistency) columns(env *views.Env) []views.Column {
 		}
 		return figure.RTT(max(0, d)), theme.Default
 	}
-	return []views.Column{
-		views.Styled("MEMBER", "member", func(r R) (string, theme.Style) { return r.GetName(), theme.Strong }).WithPriority(0).WithMax(32),
-		views.Data("id", func(r R) any { return r.ID() }),
-		views.Styled("DATA", "verdict", func(r R) (string, theme.Style) { return dataCell(g, &r.hash) }).
+	return []list.Column{
+		list.Styled("MEMBER", "member", func(r R) (string, theme.Style) { return r.GetName(), theme.Strong }).WithPriority(0).WithMax(32),
+		list.Data("id", func(r R) any { return r.ID() }),
+		list.Styled("DATA", "verdict", func(r R) (string, theme.Style) { return dataCell(g, &r.hash) }).
 			JSON(func(r feed.Row) any { return verdictNames[r.(R).hash.Verdict] }),
 		hashed("HASH", "hash", func(r R) (string, theme.Style) { return fmt.Sprintf("%08x", r.hash.Hash), theme.Default }).WithPriority(3),
 		hashed("REVISION", "revision", func(R) (string, theme.Style) { return fmt.Sprint(p.hash.Revision), theme.Default }).Right().Beside().
@@ -234,13 +235,13 @@ func (p *consistency) columns(env *views.Env) []views.Column {
 			}
 			return fmt.Sprint(r.hash.CompactRevision), theme.Default
 		}).Right().WithPriority(6).JSON(func(r feed.Row) any { return r.(R).hash.CompactRevision }),
-		views.Word("WHY", "why", func(r R) string {
+		list.Word("WHY", "why", func(r R) string {
 			if p.hash == nil {
 				return ""
 			}
 			return cmp.Or(r.hash.Why, p.hash.Text)
 		}).Beside().JSON(func(r feed.Row) any { return r.(R).hash.Why }),
-		views.Styled("TOOK", "took", func(r R) (string, theme.Style) {
+		list.Styled("TOOK", "took", func(r R) (string, theme.Style) {
 			switch h := &r.hash; {
 			case h.Began.IsZero():
 				return "-", theme.Dim
@@ -250,7 +251,7 @@ func (p *consistency) columns(env *views.Env) []views.Column {
 				return figure.Lasted(h.Took), theme.Default
 			}
 		}).WithWidth(6).Right().WithPriority(7).Twice(),
-		views.Styled("WATCH", "watching", func(r R) (string, theme.Style) { return watchCell(g, r, env.Now()) }).
+		list.Styled("WATCH", "watching", func(r R) (string, theme.Style) { return watchCell(g, r, env.Now()) }).
 			JSON(func(r feed.Row) any { return r.(R).live.Watching }),
 		watched("EVENTS", "events", func(l *check.LiveMember) (string, theme.Style) { return fmt.Sprint(l.Events), theme.Default }).WithPriority(4).
 			JSON(func(r feed.Row) any { return r.(R).live.Events }),

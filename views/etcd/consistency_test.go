@@ -30,7 +30,7 @@ func consistencyPane(t *testing.T, ascii bool, h *check.HashRun, live *check.Liv
 	t.Cleanup(c.Close)
 	c.hash, c.live = h, live
 	c.take(membersFixture())
-	c.ListPane.Sync()
+	c.Pane.Sync()
 	return c
 }
 
@@ -73,7 +73,7 @@ func hashFixture(verdict check.Verdict, text string, each ...check.Verdict) *che
 // Results of a watch that has ended are not shown as current.
 func TestEndedWatchIsDimmed(t *testing.T) {
 	p := consistencyPane(t, false, nil, liveFixture())
-	rows := rowsOf[*consistencyRow](p.ListPane)
+	rows := rowsOf[*consistencyRow](p.Pane)
 	for _, c := range p.columns(p.Env) {
 		switch c.Title {
 		case "EVENTS", "FROM WRITE", "LATE", "PROGRESS":

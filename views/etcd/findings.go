@@ -17,6 +17,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -51,7 +52,7 @@ func findingsView() views.View {
 func newFindings(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &findings{}
 	var err error
-	p.polled, err = newPolled(env, r, views.List{
+	p.polled, err = newPolled(env, r, list.Spec{
 		One: "finding", Columns: findingColumns(env.Theme), Order: func(a, b feed.Row) int { return cmp.Compare(a.(*findingRow).place, b.(*findingRow).place) },
 		Empty: func(st feed.State) string {
 			if p.etcd.Polled {
@@ -63,31 +64,31 @@ func newFindings(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return p, err
 }
 
-func findingColumns(th *theme.Theme) []views.Column {
+func findingColumns(th *theme.Theme) []list.Column {
 	type F = *findingRow
-	severity := views.Styled("SEVERITY", "severity", func(r F) (string, theme.Style) {
+	severity := list.Styled("SEVERITY", "severity", func(r F) (string, theme.Style) {
 		style := views.FindingLevel(r.Severity)
 		return string(th.StateGlyph(style)) + " " + r.Severity.String(), style
 	}).WithWidth(10).WithPriority(0).Judged().JSON(func(r feed.Row) any { return r.(F).Severity.String() })
 	severity.Compare = func(a, b feed.Row) int { return cmp.Compare(a.(F).place, b.(F).place) }
-	kind := views.Data("kind", func(r F) any { return r.Cause })
+	kind := list.Data("kind", func(r F) any { return r.Cause })
 	kind.Unsearched, kind.Text = false, func(b []byte, r feed.Row) []byte { return append(b, r.(F).Cause...) }
-	return []views.Column{
+	return []list.Column{
 		kind,
 		severity,
-		views.When("SINCE", "since", func(r F) time.Time { return r.Since }).WithPriority(2).Styled(theme.Dim),
-		views.Word("MEMBER", "members", func(r F) string { return cmp.Or(r.members, "cluster") }).WithPriority(1).
+		list.When("SINCE", "since", func(r F) time.Time { return r.Since }).WithPriority(2).Styled(theme.Dim),
+		list.Word("MEMBER", "members", func(r F) string { return cmp.Or(r.members, "cluster") }).WithPriority(1).
 			WithMax(20).JSON(func(r feed.Row) any { return r.(F).members }),
-		views.Styled("FINDING", "text", func(r F) (string, theme.Style) {
+		list.Styled("FINDING", "text", func(r F) (string, theme.Style) {
 			if r.Severity == finding.Info {
 				return r.Why, theme.Default
 			}
 			return r.Why, views.FindingLevel(r.Severity)
 		}).WithPriority(0).Flex().WithMin(20),
-		views.Word("DO", "next", func(r F) string { return r.Next }).Beside(),
-		views.Word("MEANS", "meaning", func(r F) string { return cmp.Or(r.Meaning, strings.Join(r.more, "; ")) }).OnlyWide().JSON(func(r feed.Row) any { return r.(F).Meaning }),
-		views.Word("SOURCE", "source", func(r F) string { return r.Source }).OnlyWide(),
-		views.Data("unknown", func(r F) any { return append([]string{}, r.more...) }),
+		list.Word("DO", "next", func(r F) string { return r.Next }).Beside(),
+		list.Word("MEANS", "meaning", func(r F) string { return cmp.Or(r.Meaning, strings.Join(r.more, "; ")) }).OnlyWide().JSON(func(r feed.Row) any { return r.(F).Meaning }),
+		list.Word("SOURCE", "source", func(r F) string { return r.Source }).OnlyWide(),
+		list.Data("unknown", func(r F) any { return append([]string{}, r.more...) }),
 	}
 }
 
@@ -142,7 +143,7 @@ func (p *findings) rows() []feed.Row {
 }
 
 func (p *findings) goToMember() tea.Cmd {
-	r := views.Selected[*findingRow](p.ListPane)
+	r := list.Selected[*findingRow](p.Pane)
 	if r == nil || r.Member == "" {
 		return views.Toast("this does not concern a single member", true)
 	}
@@ -151,7 +152,7 @@ func (p *findings) goToMember() tea.Cmd {
 
 // Draw implements Pane. Below the findings, it shows the selected one in full.
 func (p *findings) Draw(a draw.Area, focused bool) {
-	r := views.Selected[*findingRow](p.ListPane)
+	r := list.Selected[*findingRow](p.Pane)
 	if r != nil && p.zoomed {
 		p.drawDetail(a, r)
 		return

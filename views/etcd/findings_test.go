@@ -29,7 +29,7 @@ func findingsPane(t *testing.T, ascii bool, s *etcd.Snapshot) *findings {
 	f.Open()
 	t.Cleanup(f.Close)
 	f.take(s)
-	f.ListPane.Sync()
+	f.Pane.Sync()
 	return f
 }
 
@@ -49,7 +49,7 @@ func TestGoldenFindings(t *testing.T) {
 // Every finding says what it means and what to do. The worst come first, and what could not be checked last.
 func TestFindingsRows(t *testing.T) {
 	p := findingsPane(t, false, membersFixture())
-	rows := func() []*findingRow { return rowsOf[*findingRow](p.ListPane) }
+	rows := func() []*findingRow { return rowsOf[*findingRow](p.Pane) }
 	all := rows()
 	if len(all) < 6 || all[0].Cause != etcd.FoundAlarm || all[len(all)-1].Cause != unknownKind {
 		t.Fatalf("%d rows, the first %+v", len(all), all[0])

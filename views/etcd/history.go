@@ -18,13 +18,14 @@ import (
 	"fathom/views"
 	"fathom/views/detail"
 	"fathom/views/document"
+	"fathom/views/list"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
 )
 
 // history lists who changed what in an object or a key, newest first.
 type history struct {
-	*views.ListPane
+	*list.Pane
 	board *feed.StaticSource // of *pastChange
 	reads views.Reads
 	past  *past // only the running read may access it
@@ -69,7 +70,7 @@ func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if r.Object.Name != "" {
 		scope = cmp.Or(r.Object.Kind, r.Object.GVR.Resource) + " " + document.NameOf(r.Object)
 	}
-	p.ListPane, err = views.NewList(env, r, views.List{
+	p.Pane, err = list.New(env, r, list.Spec{
 		Scope: scope, One: "change", Columns: historyColumns(first.object.Name != ""),
 		Order: func(a, b feed.Row) int { return cmp.Compare(a.(*pastChange).order, b.(*pastChange).order) },
 		Rows:  p.board.Open, Enter: p.enter,
@@ -105,7 +106,7 @@ func (p *history) Close() {
 	p.reads.Stop()
 	p.reading = false
 	p.beside.Stop()
-	p.ListPane.Close()
+	p.Pane.Close()
 }
 
 // Refresh implements Refresher. It reads everything again.
@@ -176,7 +177,7 @@ func (p *history) more() tea.Cmd {
 
 // look reads the details of the selected change, if there is space for them.
 func (p *history) look() tea.Cmd {
-	c := views.Selected[*pastChange](p.ListPane)
+	c := list.Selected[*pastChange](p.Pane)
 	if c == nil {
 		return nil
 	}
@@ -188,7 +189,7 @@ func (p *history) look() tea.Cmd {
 
 // Title implements Pane.
 func (p *history) Title() pane.Title {
-	t := p.ListPane.Title()
+	t := p.Pane.Title()
 	if at, n := p.Table.Position(); n > 0 {
 		t.Count = fmt.Sprintf("%d of %d", at, n)
 		if !p.far.all {
@@ -204,9 +205,9 @@ func (p *history) ReadAt() time.Time { return p.at }
 // Do implements Pane.
 func (p *history) Do(in keymap.Intent) tea.Cmd {
 	if in == keymap.Enter {
-		return p.ListPane.Do(in)
+		return p.Pane.Do(in)
 	}
-	return tea.Batch(p.ListPane.Do(in), p.more())
+	return tea.Batch(p.Pane.Do(in), p.more())
 }
 
 // enter opens the object as it was after a change, or unfolds minor updates.
@@ -249,7 +250,7 @@ func (p *history) compare() tea.Cmd {
 			of = append(of, p.Shown.Row(i).(*pastChange))
 		}
 	}
-	if c := views.Selected[*pastChange](p.ListPane); c != nil && len(of) == 0 {
+	if c := list.Selected[*pastChange](p.Pane); c != nil && len(of) == 0 {
 		of = append(of, c)
 	} else if len(of) != 2 {
 		return views.Toast(fmt.Sprintf("%s: mark two to compare them, or none to compare with the one before; Esc clears the marks",
@@ -284,7 +285,7 @@ func (p *history) further() tea.Cmd {
 }
 
 // Click implements Clicker.
-func (p *history) Click(x, y int) tea.Cmd { return tea.Batch(p.ListPane.Click(x, y), p.more()) }
+func (p *history) Click(x, y int) tea.Cmd { return tea.Batch(p.Pane.Click(x, y), p.more()) }
 
 // Wheel implements pane.Wheeler.
 func (p *history) Wheel(lines int) tea.Cmd {
@@ -293,13 +294,13 @@ func (p *history) Wheel(lines int) tea.Cmd {
 }
 
 // historyColumns returns the columns for an object or for another key. For the latter, the time and the writer are not known.
-func historyColumns(object bool) []views.Column {
+func historyColumns(object bool) []list.Column {
 	type R = *pastChange
-	only := func(here bool, c views.Column) views.Column { c.Wide = !here; return c }
-	return []views.Column{
-		only(object, views.When("AGE", "time", func(r R) time.Time { return r.when() }).WithPriority(0)),
-		views.Styled("CHANGE", "change", func(r R) (string, theme.Style) { return r.text(), r.style() }).WithPriority(0).Flex().WithMin(24).Rules(),
-		only(object, views.Styled("BY", "manager", func(r R) (string, theme.Style) {
+	only := func(here bool, c list.Column) list.Column { c.Wide = !here; return c }
+	return []list.Column{
+		only(object, list.When("AGE", "time", func(r R) time.Time { return r.when() }).WithPriority(0)),
+		list.Styled("CHANGE", "change", func(r R) (string, theme.Style) { return r.text(), r.style() }).WithPriority(0).Flex().WithMin(24).Rules(),
+		only(object, list.Styled("BY", "manager", func(r R) (string, theme.Style) {
 			switch {
 			case r.Deleted: // nothing records who deleted an object
 				return "-", theme.Dim
@@ -308,20 +309,20 @@ func historyColumns(object bool) []views.Column {
 			}
 			return r.writer(), theme.Default
 		}).WithPriority(1).WithWidth(18).WithMax(24).JSON(func(r feed.Row) any { return r.(R).by })),
-		views.Word("KNOWN FROM", "source", func(r R) string { return r.source }).WithPriority(2).WithWidth(14).WithMax(18),
-		views.Data("updates", func(r R) any { return r.updates }),
-		views.Data("revision", func(r R) any { return r.Revision.Revision }),
-		only(!object, views.Decimal("VERSION", "version", func(r R) int64 { return r.Version })),
-		views.Data("createRevision", func(r R) any { return r.CreateRevision }),
-		only(!object, views.Amount("SIZE", "size", func(r R) int64 { return int64(r.Size) }, figure.AppendBytes)),
-		views.Data("operation", func(r R) any { return r.By.Operation }),
-		views.Data("subresource", func(r R) any { return r.By.Subresource }),
-		views.Styled("STORED AS", "format", func(r R) (string, theme.Style) { return storedAs(r.Summary), theme.Dim }).WithWidth(20).WithPriority(4).
+		list.Word("KNOWN FROM", "source", func(r R) string { return r.source }).WithPriority(2).WithWidth(14).WithMax(18),
+		list.Data("updates", func(r R) any { return r.updates }),
+		list.Data("revision", func(r R) any { return r.Revision.Revision }),
+		only(!object, list.Decimal("VERSION", "version", func(r R) int64 { return r.Version })),
+		list.Data("createRevision", func(r R) any { return r.CreateRevision }),
+		only(!object, list.Amount("SIZE", "size", func(r R) int64 { return int64(r.Size) }, figure.AppendBytes)),
+		list.Data("operation", func(r R) any { return r.By.Operation }),
+		list.Data("subresource", func(r R) any { return r.By.Subresource }),
+		list.Styled("STORED AS", "format", func(r R) (string, theme.Style) { return storedAs(r.Summary), theme.Dim }).WithWidth(20).WithPriority(4).
 			WithMax(40).OnlyWide().
 			JSON(func(r feed.Row) any { return string(r.(R).Format) }),
-		views.Data("apiVersion", func(r R) any { return r.APIVersion }),
-		views.Data("kind", func(r R) any { return r.Kind }),
-		only(!object, views.Word("LEASE", "lease", func(r R) string {
+		list.Data("apiVersion", func(r R) any { return r.APIVersion }),
+		list.Data("kind", func(r R) any { return r.Kind }),
+		only(!object, list.Word("LEASE", "lease", func(r R) string {
 			if r.Lease == 0 {
 				return ""
 			}
@@ -368,12 +369,12 @@ func (p *history) Draw(a draw.Area, focused bool) {
 	if !note.IsEmpty() { // its end says what to do
 		most := max(1, a.H()/4)
 		n := min(len(draw.Wrap(note.String(), a.W()-2)), most)
-		views.Sentence(document.Padded(a), a.H()-n, most, style, note.String())
+		list.Sentence(document.Padded(a), a.H()-n, most, style, note.String())
 		body = a.Sub(draw.Rect{W: a.W(), H: a.H() - n})
 	}
 	t, v, ok := p.beside.Place(body, p.Shown.Len(), p.Shown.Len()+1, 55)
 	p.DrawTable(body, t, focused)
-	if c := views.Selected[*pastChange](p.ListPane); ok && c != nil {
+	if c := list.Selected[*pastChange](p.Pane); ok && c != nil {
 		p.beside.Draw(body, p.Env.Theme, t, v, safe.String(cmp.Or(c.known(), "what changed")), c.UID)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -425,11 +426,11 @@ func TestHistoryBeginsOnAChange(t *testing.T) {
 		s.Set(webKey, deployment(replicas, "web:1", i))
 	}
 	p := openHistory(t, keyEnv(t, false, true, s), webKey, 120, 40)
-	if c := views.Selected[*pastChange](p.ListPane); c == nil || c.text() != "replicas 2 → 3" {
+	if c := list.Selected[*pastChange](p.Pane); c == nil || c.text() != "replicas 2 → 3" {
 		t.Errorf("it begins on %+v of %q", c, toldBy(p))
 	}
 	do(p, keymap.Up)
-	if c := views.Selected[*pastChange](p.ListPane); c == nil || c.updates != 2 {
+	if c := list.Selected[*pastChange](p.Pane); c == nil || c.updates != 2 {
 		t.Errorf("above it is %+v", c)
 	}
 }

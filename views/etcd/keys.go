@@ -22,6 +22,7 @@ import (
 	"fathom/views/detail"
 	"fathom/views/document"
 	"fathom/views/filter"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
@@ -231,7 +232,7 @@ func (p *keyTree) arrived(m levelRead) {
 		if errors.Is(short, rpctypes.ErrPermissionDenied) {
 			short = fmt.Errorf("permission denied: %s", beginElsewhere) // every member gives the same reason, so show only what to do
 		}
-		p.tree.SetFailed(p.idOf(m.prefix), safe.Bounded(short.Error(), views.MaxCell))
+		p.tree.SetFailed(p.idOf(m.prefix), safe.Bounded(short.Error(), list.MaxCell))
 		return
 	}
 	p.source, p.at = m.level.Source, p.env.Now()
@@ -360,9 +361,9 @@ func keyNode(id string, c etcd.Child) tree.Node {
 	case c.Leaf && c.Name == "":
 		n.Label = []draw.Span{{Text: safe.Lit("(the prefix itself)"), Style: theme.Dim}}
 	case c.Leaf:
-		n.Label = []draw.Span{{Text: safe.Bounded(c.Name, views.MaxCell)}}
+		n.Label = []draw.Span{{Text: safe.Bounded(c.Name, list.MaxCell)}}
 	default:
-		n.Label = []draw.Span{{Text: safe.Bounded(c.Name, views.MaxCell), Style: theme.Key}, {Text: safe.Lit("/"), Style: theme.Dim}}
+		n.Label = []draw.Span{{Text: safe.Bounded(c.Name, list.MaxCell), Style: theme.Key}, {Text: safe.Lit("/"), Style: theme.Dim}}
 		n.Right = []draw.Span{{Text: safe.Sprintf("%d ", c.Count), Style: theme.Dim}}
 	}
 	return n

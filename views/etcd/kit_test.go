@@ -8,6 +8,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/theme"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
@@ -20,7 +21,7 @@ func pictureEnv(ascii bool) *views.Env {
 }
 
 // rowsOf returns the rows of a list.
-func rowsOf[R feed.Row](p *views.ListPane) (rows []R) {
+func rowsOf[R feed.Row](p *list.Pane) (rows []R) {
 	p.Sync()
 	for _, r := range p.Shown.All() {
 		rows = append(rows, r.(R))

@@ -18,13 +18,14 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
 
 // leases lists etcd's leases. etcd's list only contains their IDs. More is read only for those on screen.
 type leases struct {
-	*views.ListPane
+	*list.Pane
 	source *etcd.Leases // nil while the pane is not visible
 	looked []int64      // the leases that were requested last
 }
@@ -39,7 +40,7 @@ func leasesView() views.View {
 func newLeases(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &leases{}
 	var err error
-	p.ListPane, err = views.NewList(env, r, views.List{
+	p.Pane, err = list.New(env, r, list.Spec{
 		Scope: "etcd", One: "lease", Columns: leaseColumns(), Missing: env.MissingEtcd, Above: p.above,
 		Rows: func(q feed.Query) *feed.Feed { return p.source.Open(q) },
 		Empty: func(st feed.State) string {
@@ -61,10 +62,10 @@ func newLeases(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return p, err
 }
 
-func leaseColumns() []views.Column {
+func leaseColumns() []list.Column {
 	type L = *etcd.LeaseRow
 	// known returns a column whose cells are empty until the lease has been read.
-	known := func(c views.Column, cell func(L, time.Time) (string, theme.Style)) views.Column {
+	known := func(c list.Column, cell func(L, time.Time) (string, theme.Style)) list.Column {
 		c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 			switch l := r.(L); {
 			case l.Asked.IsZero():
@@ -86,7 +87,7 @@ func leaseColumns() []views.Column {
 		}
 		return c
 	}
-	first := views.Styled("FIRST KEY", "firstKey", func(l L) (string, theme.Style) {
+	first := list.Styled("FIRST KEY", "firstKey", func(l L) (string, theme.Style) {
 		switch {
 		case l.Why != "":
 			return l.Why, theme.Bad
@@ -104,9 +105,9 @@ func leaseColumns() []views.Column {
 		}
 		return nil
 	})
-	return []views.Column{
-		views.Styled("LEASE", "id", func(l L) (string, theme.Style) { return l.ID(), theme.Strong }).WithWidth(16).WithPriority(0),
-		known(views.Number("REMAINING", "ttlSeconds", func(l L) int64 { return int64(l.TTL / time.Second) }).
+	return []list.Column{
+		list.Styled("LEASE", "id", func(l L) (string, theme.Style) { return l.ID(), theme.Strong }).WithWidth(16).WithPriority(0),
+		known(list.Number("REMAINING", "ttlSeconds", func(l L) int64 { return int64(l.TTL / time.Second) }).
 			WithPriority(1), func(l L, now time.Time) (string, theme.Style) {
 			left := l.Remaining(now)
 			if left < l.Granted/5 {
@@ -114,9 +115,9 @@ func leaseColumns() []views.Column {
 			}
 			return figure.Age(left), theme.Default
 		}),
-		known(views.Number("GRANTED", "grantedTTLSeconds", func(l L) int64 { return int64(l.Granted / time.Second) }).WithPriority(2),
+		known(list.Number("GRANTED", "grantedTTLSeconds", func(l L) int64 { return int64(l.Granted / time.Second) }).WithPriority(2),
 			func(l L, _ time.Time) (string, theme.Style) { return figure.Age(l.Granted), theme.Default }),
-		known(views.Number("KEYS", "keys", func(l L) int64 { return int64(l.Keys) }).WithPriority(1),
+		known(list.Number("KEYS", "keys", func(l L) int64 { return int64(l.Keys) }).WithPriority(1),
 			func(l L, _ time.Time) (string, theme.Style) { return figure.Count(l.Keys), theme.Default }),
 		first,
 		{Key: "error", Data: true, Unsearched: true, Cell: func(r feed.Row, _ time.Time) (string, theme.Style) { return r.(L).Why, theme.Default }},
@@ -128,12 +129,12 @@ func (p *leases) Open() {
 	if e := p.Env.Cluster.Etcd(); e != nil && p.source == nil {
 		p.source, p.looked = etcd.NewLeases(p.Env.Group, e), nil
 	}
-	p.ListPane.Open()
+	p.Pane.Open()
 }
 
 // Close implements Pane.
 func (p *leases) Close() {
-	p.ListPane.Close()
+	p.Pane.Close()
 	if p.source != nil {
 		p.source.Cancel()
 		p.source = nil
@@ -193,7 +194,7 @@ func (p *leases) above(a draw.Area) int {
 
 // Draw implements Pane.
 func (p *leases) Draw(a draw.Area, focused bool) {
-	p.ListPane.Draw(a, focused)
+	p.Pane.Draw(a, focused)
 	p.look(p.Visible())
 }
 
@@ -212,7 +213,7 @@ func (p *leases) Print(wide bool) (views.Printed, bool, error) {
 	if p.State().Phase == feed.Live && p.source.Asked() < n {
 		return views.Printed{}, false, nil
 	}
-	return p.ListPane.Print(wide)
+	return p.Pane.Print(wide)
 }
 
 func leaseView() views.View {
@@ -229,10 +230,10 @@ func newLease(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading lease %q: its ID is a number in hex, as :etcd leases shows it", r.Object.Name)
 	}
-	var p *views.ListPane
-	p, err = views.NewList(env, r, views.List{
+	var p *list.Pane
+	p, err = list.New(env, r, list.Spec{
 		Name: "lease", Scope: r.Object.Name, One: "key", Ages: true,
-		Columns: []views.Column{views.Word("ATTACHED KEY", "name", (*feed.NamedRow).GetName).Styled(theme.Strong).Flex().WithMin(20)},
+		Columns: []list.Column{list.Word("ATTACHED KEY", "name", (*feed.NamedRow).GetName).Styled(theme.Strong).Flex().WithMin(20)},
 		Read: func(ctx context.Context) (rows []feed.Row, beside any, err error) {
 			d, err := keys.Lease(ctx, int64(id))
 			for _, k := range d.Attached {

@@ -16,6 +16,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -42,7 +43,7 @@ func membersView() views.View {
 func newMembers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &members{}
 	var err error
-	p.polled, err = newPolled(env, r, views.List{
+	p.polled, err = newPolled(env, r, list.Spec{
 		One: "member", Columns: memberColumns(env), Sort: "name",
 		Target: func(r feed.Row) (actions.Target, string) {
 			m := r.(*etcd.MemberRow)
@@ -91,7 +92,7 @@ func (p *members) Targets(a actions.Action) ([]actions.Target, string) {
 	if why, ok := single[a.ID]; ok && p.Table.MarkCount() > 1 {
 		return nil, why + ": mark one, or none and move to it"
 	}
-	return p.ListPane.Targets(a)
+	return p.Pane.Targets(a)
 }
 
 // memberKeys are the names and the order of the fields in JSON. Scripts rely on both.
@@ -120,7 +121,7 @@ func memberValues(m *etcd.MemberRow) []any {
 		total := counters[i].total(m)
 		values = append(values, known(total, total >= 0))
 	}
-	return append(values, views.TimeValue(firstEnd(m.Certs, etcd.CertServer).NotAfter), views.TimeValue(firstEnd(m.Certs, etcd.CertPeer).NotAfter), metricsState(m))
+	return append(values, list.TimeValue(firstEnd(m.Certs, etcd.CertServer).NotAfter), list.TimeValue(firstEnd(m.Certs, etcd.CertPeer).NotAfter), metricsState(m))
 }
 
 // known returns nil, which is null in JSON, for unknown values.

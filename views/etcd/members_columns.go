@@ -11,27 +11,28 @@ import (
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
 
 // memberColumns returns the columns of the members. Those that show whether a member is healthy are dropped last.
-func memberColumns(env *views.Env) []views.Column {
+func memberColumns(env *views.Env) []list.Column {
 	type M = *etcd.MemberRow
 	g := env.Theme.Glyphs()
-	by := func(c views.Column, get func(M) float64) views.Column {
+	by := func(c list.Column, get func(M) float64) list.Column {
 		c.Compare = func(a, b feed.Row) int { return cmp.Compare(get(a.(M)), get(b.(M))) }
 		return c.WithWidth(7).Right()
 	}
-	number := func(title, key string, get func(M) float64, cell func(M) (string, theme.Style)) views.Column {
-		return by(views.Styled(title, key, func(m M) (string, theme.Style) {
+	number := func(title, key string, get func(M) float64, cell func(M) (string, theme.Style)) list.Column {
+		return by(list.Styled(title, key, func(m M) (string, theme.Style) {
 			if m.LastSeen.IsZero() {
 				return "-", theme.Dim
 			}
 			return cell(m)
 		}), get)
 	}
-	count := func(title, key string, get func(M) uint64) views.Column {
+	count := func(title, key string, get func(M) uint64) list.Column {
 		return number(title, key, func(m M) float64 { return float64(get(m)) }, func(m M) (string, theme.Style) {
 			if m.LastRole == etcd.Kine {
 				return "-", theme.Dim
@@ -39,8 +40,8 @@ func memberColumns(env *views.Env) []views.Column {
 			return fmt.Sprint(get(m)), theme.Default
 		})
 	}
-	read := func(title, key string, get func(M) etcd.ReadProbe) views.Column {
-		return by(views.Styled(title, key, func(m M) (string, theme.Style) {
+	read := func(title, key string, get func(M) etcd.ReadProbe) list.Column {
+		return by(list.Styled(title, key, func(m M) (string, theme.Style) {
 			switch p := get(m); {
 			case p.At.IsZero():
 				return "-", theme.Dim
@@ -51,22 +52,22 @@ func memberColumns(env *views.Env) []views.Column {
 			}
 		}), func(m M) float64 { return float64(get(m).RTT) })
 	}
-	certs := by(views.Styled("CERTS", "certNotAfter", func(m M) (string, theme.Style) { return certCell(m, env.Now()) }), func(m M) float64 {
+	certs := by(list.Styled("CERTS", "certNotAfter", func(m M) (string, theme.Style) { return certCell(m, env.Now()) }), func(m M) float64 {
 		if t := firstEnd(m.Certs, etcd.CertServer, etcd.CertPeer).NotAfter; !t.IsZero() {
 			return float64(t.Unix())
 		}
 		return math.Inf(1)
 	})
 	certs.Unsearched = true
-	cols := []views.Column{
-		views.Styled("NAME", "name", func(m M) (string, theme.Style) {
+	cols := []list.Column{
+		list.Styled("NAME", "name", func(m M) (string, theme.Style) {
 			_, host, ok := strings.Cut(m.GetName(), "://")
 			if m.Name == "" && ok { // the name comes later, with the member list; a column that starts wide would stay wide
 				return host, theme.Strong
 			}
 			return m.GetName(), theme.Strong
 		}).WithPriority(0).WithWidth(16).WithMax(40), // the ID if a member has no name
-		views.Styled("ROLE", "role", func(m M) (string, theme.Style) { return memberRole(g, m) }).WithMin(11).WithWidth(14),
+		list.Styled("ROLE", "role", func(m M) (string, theme.Style) { return memberRole(g, m) }).WithMin(11).WithWidth(14),
 		{Title: "STATUS", Key: "status", Width: 14, Max: 30, Cell: func(r feed.Row, now time.Time) (string, theme.Style) { return memberStatus(g, r.(M), now) }},
 		count("TERM", "term", func(m M) uint64 { return m.Term }).WithPriority(6),
 		count("COMMIT", "commitIndex", func(m M) uint64 { return m.CommitIndex }).WithPriority(10),
@@ -110,20 +111,20 @@ func memberColumns(env *views.Env) []views.Column {
 		cols = append(cols, number(q.title, q.key, func(m M) float64 { return q.of(m).Seconds() }, q.cell).WithPriority(q.priority))
 	}
 	cols = append(cols,
-		views.Word("VERSION", "version", func(m M) string { return m.Version }).WithWidth(7).WithPriority(6).WithMax(16),
+		list.Word("VERSION", "version", func(m M) string { return m.Version }).WithWidth(7).WithPriority(6).WithMax(16),
 		read("RTT SER", "serializableRTT", func(m M) etcd.ReadProbe { return m.Serializable }).WithPriority(8),
 		read("RTT LIN", "linearizableRTT", func(m M) etcd.ReadProbe { return m.Linearizable }).WithPriority(3),
 		certs.WithPriority(8),
-		views.Word("ENDPOINT", "endpoint", func(m M) string { return m.Endpoint }).WithWidth(26).WithPriority(8).WithMax(48),
-		views.Word("ID", "id", func(m M) string {
+		list.Word("ENDPOINT", "endpoint", func(m M) string { return m.Endpoint }).WithWidth(26).WithPriority(8).WithMax(48),
+		list.Word("ID", "id", func(m M) string {
 			if m.MemberID == 0 {
 				return "-"
 			}
 			return m.ID()
 		}).WithWidth(16).WithPriority(12).Styled(theme.Dim),
-		views.Word("ERRORS", "errors", func(m M) string { return strings.Join(memberErrors(m), "; ") }).WithPriority(9).Flex().WithMin(12).Styled(theme.Bad),
-		views.Word("STORAGE", "storageVersion", func(m M) string { return cmp.Or(m.StorageVersion, "-") }).WithPriority(10).OnlyWide(),
-		views.Word("PEER URLS", "peerURLs", func(m M) string { return strings.Join(m.PeerURLs, ",") }).WithPriority(11).OnlyWide().WithMax(64),
+		list.Word("ERRORS", "errors", func(m M) string { return strings.Join(memberErrors(m), "; ") }).WithPriority(9).Flex().WithMin(12).Styled(theme.Bad),
+		list.Word("STORAGE", "storageVersion", func(m M) string { return cmp.Or(m.StorageVersion, "-") }).WithPriority(10).OnlyWide(),
+		list.Word("PEER URLS", "peerURLs", func(m M) string { return strings.Join(m.PeerURLs, ",") }).WithPriority(11).OnlyWide().WithMax(64),
 	)
 	for i := range counters {
 		c := &counters[i]

@@ -12,6 +12,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 )
 
@@ -28,7 +29,7 @@ func (p *members) Draw(a draw.Area, focused bool) {
 		return
 	}
 	now := p.Env.Now()
-	m := views.Selected[*etcd.MemberRow](p.ListPane)
+	m := list.Selected[*etcd.MemberRow](p.Pane)
 	y := p.drawHead(a, now)
 	if p.zoomed && (m != nil || p.timeline) {
 		p.drawPart(a.Sub(draw.Rect{Y: y, W: a.W(), H: a.H() - y}), m, now)
@@ -151,7 +152,7 @@ func (p *members) drawFindings(a draw.Area, now time.Time) int {
 			continue
 		}
 		a.Text(4, y, theme.Key, safe.Lit("do:"))
-		end := views.Sentence(a.Sub(draw.Rect{X: 8, W: a.W() - 10, H: h}), y, min(spare, 3), theme.Default, f.Next)
+		end := list.Sentence(a.Sub(draw.Rect{X: 8, W: a.W() - 10, H: h}), y, min(spare, 3), theme.Default, f.Next)
 		spare, y = spare-(end-y), end
 	}
 	if len(shown) < len(all) {
@@ -189,7 +190,7 @@ func (p *members) drawAdvice(a draw.Area) {
 	if a.H() < 2 {
 		return
 	}
-	views.Rule(a, p.Env.Theme, 0, safe.Lit("versions"), safe.Lit("w shows what they mean"))
+	list.Rule(a, p.Env.Theme, 0, safe.Lit("versions"), safe.Lit("w shows what they mean"))
 	for i, x := range p.advice.Advice {
 		if i+2 == a.H() && i+1 < len(p.advice.Advice) {
 			a.Text(2, a.H()-1, theme.Dim, safe.Sprintf("and %d more", len(p.advice.Advice)-i))
@@ -212,7 +213,7 @@ func (p *members) drawTimeline(a draw.Area, now time.Time, from int) {
 	if n > 1 {
 		right = safe.Sprintf("changes seen: %d", n-1)
 	}
-	views.Rule(a, p.Env.Theme, 0, safe.Lit("terms and leaders"), right)
+	list.Rule(a, p.Env.Theme, 0, safe.Lit("terms and leaders"), right)
 	body := a.Sub(draw.Rect{Y: 1, W: a.W(), H: a.H() - 1})
 	f := &detail.Facts{Width: a.W(), Label: 10}
 	for i := n - 1; i >= 0 && len(f.Lines) < from+body.H()+1; i-- {

@@ -211,7 +211,7 @@ func membersPane(t *testing.T, ascii bool, s *etcd.Snapshot) *members {
 	m.Open()
 	t.Cleanup(m.Close)
 	m.take(s)
-	m.ListPane.Sync()
+	m.Pane.Sync()
 	return m
 }
 
@@ -275,7 +275,7 @@ func TestMembersHostileText(t *testing.T) {
 func TestMembersFilterAndSort(t *testing.T) {
 	p := membersPane(t, false, membersFixture())
 	order := func() (out string) {
-		for _, m := range rowsOf[*etcd.MemberRow](p.ListPane) {
+		for _, m := range rowsOf[*etcd.MemberRow](p.Pane) {
 			out += m.Name[len("etcd-"):]
 		}
 		return out
@@ -341,7 +341,7 @@ func TestMembersTargets(t *testing.T) {
 	s := membersFixture()
 	s.Members = s.Members[:2] // the selected one was removed
 	p.take(s)
-	p.ListPane.Sync()
+	p.Pane.Sync()
 	if ts, why := p.Targets(defrag); len(ts) != 0 || !strings.Contains(why, "gone") {
 		t.Errorf("acts on %v in the place of the member that is gone (%s)", ts, why)
 	}

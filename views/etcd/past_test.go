@@ -80,7 +80,7 @@ func historyOf(t *testing.T, env *views.Env, o pane.Object) (*history, []string)
 }
 
 func toldBy(p *history) (out []string) {
-	for _, c := range rowsOf[*pastChange](p.ListPane) {
+	for _, c := range rowsOf[*pastChange](p.Pane) {
 		at := "-"
 		if !c.when().IsZero() {
 			at = c.when().UTC().Format("15:04:05")

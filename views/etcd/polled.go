@@ -12,6 +12,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -19,7 +20,7 @@ import (
 // polled is a list of data that the watcher of the members has collected. Below the rows there may be details of the selected one. Enter
 // zooms these.
 type polled struct {
-	*views.ListPane
+	*list.Pane
 	board   *feed.StaticSource
 	etcd    *etcd.Snapshot
 	advice  etcd.Advisory     // for the versions of the members
@@ -29,14 +30,14 @@ type polled struct {
 	scroll  int               // the first visible line of the zoomed part
 }
 
-func newPolled(env *views.Env, r pane.Ref, l views.List, arrange func() []feed.Row) (polled, error) {
+func newPolled(env *views.Env, r pane.Ref, l list.Spec, arrange func() []feed.Row) (polled, error) {
 	p := polled{board: feed.NewStaticSource(env.Group), etcd: &etcd.Snapshot{}, arrange: arrange}
 	l.Scope, l.Missing, l.Rows = "etcd", env.UnwatchedEtcd, p.board.Open
 	if l.Empty == nil {
 		l.Empty = noAnswer
 	}
 	var err error
-	p.ListPane, err = views.NewList(env, r, l)
+	p.Pane, err = list.New(env, r, l)
 	return p, err
 }
 
@@ -57,7 +58,7 @@ func (p *polled) Sync() bool {
 	if s := p.Env.Etcd.Snapshot(); s != p.etcd {
 		p.take(s)
 	}
-	return p.ListPane.Sync()
+	return p.Pane.Sync()
 }
 
 func (p *polled) take(s *etcd.Snapshot) {
@@ -79,7 +80,7 @@ func (p *polled) Do(in keymap.Intent) tea.Cmd {
 		p.zoomed = !p.zoomed
 		return nil
 	}
-	return p.ListPane.Do(in)
+	return p.Pane.Do(in)
 }
 
 // Stop implements Stopper. It shows the rows again.
@@ -100,7 +101,7 @@ func (p *polled) Click(_, y int) tea.Cmd {
 // Wheel implements pane.Wheeler.
 func (p *polled) Wheel(lines int) tea.Cmd {
 	if !p.zoomed {
-		return p.ListPane.Wheel(lines)
+		return p.Pane.Wheel(lines)
 	}
 	p.scroll = max(0, p.scroll+lines)
 	return nil
@@ -121,7 +122,7 @@ func (p *polled) drawFacts(a draw.Area, title safe.Text, f *detail.Facts) int {
 	} else if more {
 		right = safe.Lit("Enter: all of it")
 	}
-	views.Rule(a, p.Env.Theme, 0, title, right)
+	list.Rule(a, p.Env.Theme, 0, title, right)
 	f.Draw(body, p.Env.Theme, from)
 	return 1 + min(len(f.Lines), body.H())
 }

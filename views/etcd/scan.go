@@ -15,6 +15,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -29,7 +30,7 @@ type scan interface {
 
 // scanned is a list of the results of a scan. The scan is paused while the pane is not visible.
 type scanned[S scan] struct {
-	*views.ListPane
+	*list.Pane
 	scan  S               // the zero value before the first scan
 	about func(draw.Area) // draws a description of the scan before it begins
 	begin func() tea.Cmd  // called by Enter before the scan begins
@@ -44,13 +45,13 @@ func (p *scanned[S]) begun() bool {
 func (p *scanned[S]) Open() {
 	if p.begun() {
 		p.scan.Pause(false)
-		p.ListPane.Open()
+		p.Pane.Open()
 	}
 }
 
 // Close implements Pane.
 func (p *scanned[S]) Close() {
-	p.ListPane.Close()
+	p.Pane.Close()
 	if p.begun() {
 		p.scan.Pause(true)
 	}
@@ -70,7 +71,7 @@ func (p *scanned[S]) Do(in keymap.Intent) tea.Cmd {
 	if in == keymap.Enter && !p.begun() {
 		return p.begin()
 	}
-	return p.ListPane.Do(in)
+	return p.Pane.Do(in)
 }
 
 // Draw implements Pane.
@@ -79,7 +80,7 @@ func (p *scanned[S]) Draw(a draw.Area, focused bool) {
 		p.about(a)
 		return
 	}
-	p.ListPane.Draw(a, focused)
+	p.Pane.Draw(a, focused)
 }
 
 func prompt(line string) tea.Cmd { return func() tea.Msg { return pane.PromptMsg{Line: line} } }
@@ -148,9 +149,9 @@ func drawProgress(a draw.Area, env *views.Env, p etcd.Progress, end string, err 
 	}
 	switch {
 	case err != nil:
-		return views.Sentence(a, 1, max(1, a.H()/4), theme.Bad, scanError(err))
+		return list.Sentence(a, 1, max(1, a.H()/4), theme.Bad, scanError(err))
 	case p.Waiting != "" && end == "":
-		return views.Sentence(a, 1, max(1, a.H()/4), theme.Warn, "waiting: "+p.Waiting)
+		return list.Sentence(a, 1, max(1, a.H()/4), theme.Warn, "waiting: "+p.Waiting)
 	}
 	return 1
 }

@@ -16,6 +16,7 @@ import (
 	"fathom/views"
 	"fathom/views/detail"
 	"fathom/views/document"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -58,20 +59,20 @@ func newSearch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		}
 	}
 	r.Filter = "" // it is the search text, and not a filter of the results
-	p.ListPane, err = views.NewList(env, r, views.List{
+	p.Pane, err = list.New(env, r, list.Spec{
 		Scope: safe.Bounded(p.expr, 60).String(), One: "key found", Missing: env.MissingEtcd,
-		Columns: []views.Column{
-			views.Styled("KEY", "key", func(h H) (string, theme.Style) { return h.Key, theme.Strong }).WithPriority(0).Flex().WithMin(36),
-			views.Number("MODIFIED AT", "modRevision", func(h H) int64 { return h.ModRevision }).WithPriority(1),
-			views.Number("CREATED AT", "createRevision", func(h H) int64 { return h.CreateRevision }).WithPriority(3),
-			views.Decimal("WRITES", "version", func(h H) int64 { return h.Version }).WithPriority(2),
-			views.Styled("LEASE", "lease", func(h H) (string, theme.Style) {
+		Columns: []list.Column{
+			list.Styled("KEY", "key", func(h H) (string, theme.Style) { return h.Key, theme.Strong }).WithPriority(0).Flex().WithMin(36),
+			list.Number("MODIFIED AT", "modRevision", func(h H) int64 { return h.ModRevision }).WithPriority(1),
+			list.Number("CREATED AT", "createRevision", func(h H) int64 { return h.CreateRevision }).WithPriority(3),
+			list.Decimal("WRITES", "version", func(h H) int64 { return h.Version }).WithPriority(2),
+			list.Styled("LEASE", "lease", func(h H) (string, theme.Style) {
 				if h.Lease == 0 {
 					return "-", theme.Dim
 				}
 				return fmt.Sprintf("%016x", uint64(h.Lease)), theme.Default
 			}).WithWidth(16).WithPriority(4).JSON(func(r feed.Row) any { return fmt.Sprintf("%x", uint64(r.(H).Lease)) }),
-			views.Data("keyBase64", func(h H) any { return []byte(h.Key) }),
+			list.Data("keyBase64", func(h H) any { return []byte(h.Key) }),
 		},
 		Rows: func(q feed.Query) *feed.Feed { return p.scan.Open(q) }, Empty: p.none, Above: p.drawSummary,
 		Enter: func(r feed.Row) tea.Cmd { return openKey("value", r.ID()) },
@@ -95,9 +96,9 @@ func (p *search) Refresh() tea.Cmd {
 		return nil
 	}
 	p.Stop()
-	p.ListPane.Close()
+	p.Pane.Close()
 	p.scan, p.Shown = etcd.NewSearch(p.Env.Group, e, p.query), &feed.Snapshot{}
-	p.ListPane.Open()
+	p.Pane.Open()
 	p.Sync()
 	return nil
 }
@@ -110,7 +111,7 @@ func (p *search) Sync() bool {
 	s := p.scan.Snapshot()
 	changed := s != p.status
 	p.status = s
-	return p.ListPane.Sync() || changed
+	return p.Pane.Sync() || changed
 }
 
 // drawSyntax explains what can be typed.
@@ -122,7 +123,7 @@ func (p *search) drawSyntax(a draw.Area) {
 		f.Text(s[0], theme.Default, s[1])
 	}
 	f.Draw(a.Sub(draw.Rect{Y: 2, W: a.W(), H: len(f.Lines)}), p.Env.Theme, 0)
-	views.Sentence(a, 3+len(f.Lines), a.H(), theme.Dim, fmt.Sprintf("Each key there is looked at, without its value, from a follower if there is one, with rests. "+
+	list.Sentence(a, 3+len(f.Lines), a.H(), theme.Dim, fmt.Sprintf("Each key there is looked at, without its value, from a follower if there is one, with rests. "+
 		"It ends at %s keys found. Esc stops it.", figure.Count(etcd.MaxHits)))
 }
 
@@ -160,7 +161,7 @@ func (p *search) none(feed.State) string {
 
 // Title implements Pane.
 func (p *search) Title() pane.Title {
-	t := p.ListPane.Title()
+	t := p.Pane.Title()
 	if p.scan == nil {
 		t.Count = ""
 	} else if p.status.Cut {
@@ -173,7 +174,7 @@ func (p *search) Title() pane.Title {
 func (p *search) State() feed.State {
 	switch {
 	case p.Env.Cluster.Etcd() == nil:
-		return p.ListPane.State()
+		return p.Pane.State()
 	case p.scan == nil:
 		return feed.State{Phase: feed.Live}
 	}
@@ -203,5 +204,5 @@ func (p *search) Print(wide bool) (views.Printed, bool, error) {
 	case p.scan != nil && (!p.status.Done || p.Shown.Total < p.status.Found):
 		return views.Printed{}, false, nil
 	}
-	return p.ListPane.Print(wide)
+	return p.Pane.Print(wide)
 }

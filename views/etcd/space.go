@@ -13,6 +13,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
@@ -89,7 +90,7 @@ func (p *space) list(env *views.Env, r pane.Ref) (err error) {
 	if p.picture == byWrites {
 		sort = "writes"
 	}
-	p.ListPane, err = views.NewList(env, r, views.List{
+	p.Pane, err = list.New(env, r, list.Spec{
 		One: "row", Columns: p.columns(env), Sort: sort, Desc: true, Missing: env.MissingEtcd, Rows: p.board.Open, Empty: p.none, Above: p.drawSummary,
 		Enter: func(feed.Row) tea.Cmd { return p.enter(true) },
 	})
@@ -148,7 +149,7 @@ func (p *space) Sync() bool {
 		p.snap = s
 		p.arrange()
 	}
-	return p.ListPane.Sync() || changed
+	return p.Pane.Sync() || changed
 }
 
 // arrange updates the rows. There are at most about 2,000, however many keys there are.
@@ -184,11 +185,11 @@ func (p *space) arrange() {
 // show switches to another level or picture.
 func (p *space) show(picture spacePicture, at string) {
 	p.picture, p.at = picture, at
-	p.ListPane.Close()
+	p.Pane.Close()
 	_ = p.list(p.Env, p.Ref()) // the filter was valid before
 	p.arrange()
-	p.ListPane.Open()
-	p.ListPane.Sync()
+	p.Pane.Open()
+	p.Pane.Sync()
 }
 
 func (p *space) nextPicture() tea.Cmd {
@@ -257,7 +258,7 @@ func (p *space) ReadAt() time.Time {
 
 // Title implements Pane.
 func (p *space) Title() pane.Title {
-	t, scope := p.ListPane.Title(), p.prefix
+	t, scope := p.Pane.Title(), p.prefix
 	t.Count = ""
 	if p.scan != nil {
 		t.Count = pictureNames[p.picture]
@@ -273,7 +274,7 @@ func (p *space) Title() pane.Title {
 func (p *space) State() feed.State {
 	switch {
 	case p.Env.Cluster.Etcd() == nil:
-		return p.ListPane.State()
+		return p.Pane.State()
 	case p.scan != nil:
 		return scanState(p.snap.Progress, p.snap.Done, p.snap.Err, "keys")
 	case p.err != nil:
@@ -295,7 +296,7 @@ func (p *space) Print(wide bool) (views.Printed, bool, error) {
 	case p.scan != nil && p.snap.Done && p.picture != byResource:
 		p.show(byResource, p.at)
 	}
-	out, ready, err := p.ListPane.Print(wide)
+	out, ready, err := p.Pane.Print(wide)
 	out.Keys, out.Values = []string{"resource", "keys", "keyBytes", "valueBytes", "largestKey", "largestBytes", "writes"}, nil
 	for _, row := range p.Shown.All() {
 		r := row.(*spaceRow)

@@ -14,21 +14,22 @@ import (
 	"fathom/views"
 	"fathom/views/detail"
 	"fathom/views/document"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
 )
 
 // columns returns the columns of the current picture.
-func (p *space) columns(env *views.Env) []views.Column {
+func (p *space) columns(env *views.Env) []list.Column {
 	type R = *spaceRow
-	bytes := func(title, key string, f func(R) int64) views.Column {
-		return views.Amount(title, key, f, figure.AppendBytes)
+	bytes := func(title, key string, f func(R) int64) list.Column {
+		return list.Amount(title, key, f, figure.AppendBytes)
 	}
-	count := func(title, key string, f func(R) int64) views.Column {
-		return views.Amount(title, key, f, func(b []byte, n int64) []byte { return append(b, figure.Count(int(n))...) })
+	count := func(title, key string, f func(R) int64) list.Column {
+		return list.Amount(title, key, f, func(b []byte, n int64) []byte { return append(b, figure.Count(int(n))...) })
 	}
-	name := views.Styled("NAME", "name", func(r R) (string, theme.Style) {
+	name := list.Styled("NAME", "name", func(r R) (string, theme.Style) {
 		switch {
 		case r.Rest:
 			return r.SpaceRow.Name, theme.Dim
@@ -39,7 +40,7 @@ func (p *space) columns(env *views.Env) []views.Column {
 	}).WithPriority(0).WithMin(28).WithWidth(28)
 	if p.picture >= byValue {
 		name.Title = "KEY"
-		return []views.Column{
+		return []list.Column{
 			name.Flex(), bytes("VALUE", "bytes", func(r R) int64 { return r.ValueBytes }).
 				WithPriority(0), count("WRITES", "writes", func(r R) int64 { return r.Writes }).WithPriority(1),
 		}
@@ -48,20 +49,20 @@ func (p *space) columns(env *views.Env) []views.Column {
 		name.Title = "RESOURCE"
 	}
 	g := env.Theme.Glyphs()
-	share := views.Styled("SHARE", "share", func(r R) (string, theme.Style) {
+	share := list.Styled("SHARE", "share", func(r R) (string, theme.Style) {
 		const cells = 10
 		part := float64(r.Bytes()) / float64(max(1, p.total))
 		full := int(part*cells + 0.5)
 		bar := strings.Repeat(string(g.Bar[len(g.Bar)-1]), full) + strings.Repeat(string(g.BarEmpty), cells-full)
 		return fmt.Sprintf("%s %3.0f%%", bar, 100*part), theme.BarFill
 	}).WithWidth(15).WithPriority(3)
-	writes := views.Styled("WRITES/KEY", "writes", func(r R) (string, theme.Style) {
+	writes := list.Styled("WRITES/KEY", "writes", func(r R) (string, theme.Style) {
 		if r.Writes == 0 {
 			return "-", theme.Dim
 		}
 		return fmt.Sprintf("%.1f, max %s", float64(r.Writes)/float64(max(1, r.Keys)), figure.Count(int(r.Most.Version))), theme.Default
 	}).WithWidth(14).WithPriority(6).Right()
-	grown := views.Styled("GROWTH", "growth", func(r R) (string, theme.Style) {
+	grown := list.Styled("GROWTH", "growth", func(r R) (string, theme.Style) {
 		if r.Before == nil {
 			return "-", theme.Dim
 		}
@@ -74,15 +75,15 @@ func (p *space) columns(env *views.Env) []views.Column {
 			return fmt.Sprintf("-%s, %+d keys", figure.Bytes(-n), keys), theme.Good
 		}
 	}).WithWidth(18).WithPriority(2).Right()
-	largest := views.Word("LARGEST KEY", "largestKey", func(r R) string { return r.Largest.Key }).WithPriority(7).Flex().WithMin(20).Styled(theme.Dim)
-	by := func(c *views.Column, get func(R) int64) {
+	largest := list.Word("LARGEST KEY", "largestKey", func(r R) string { return r.Largest.Key }).WithPriority(7).Flex().WithMin(20).Styled(theme.Dim)
+	by := func(c *list.Column, get func(R) int64) {
 		c.Unsearched, c.Compare = true, func(a, b feed.Row) int { return cmp.Compare(get(a.(R)), get(b.(R))) }
 	}
 	by(&share, func(r R) int64 { return r.Bytes() })
 	by(&writes, func(r R) int64 { return r.Most.Version })
 	by(&grown, growthOf)
 	by(&largest, func(r R) int64 { return r.Largest.Size() })
-	return []views.Column{
+	return []list.Column{
 		name.WithMax(48), count("KEYS", "keys", func(r R) int64 { return r.Keys }).
 			WithPriority(0), bytes("BYTES", "bytes", func(r R) int64 { return r.Bytes() }).WithPriority(0), share,
 		bytes("MEAN", "mean", func(r R) int64 { return r.Bytes() / max(1, r.Keys) }).WithPriority(5),
@@ -106,14 +107,14 @@ func (p *space) drawPlan(a draw.Area) {
 	}
 	switch {
 	case p.err != nil:
-		views.Sentence(document.Padded(a), 0, a.H(), theme.Bad, scanError(p.err))
+		list.Sentence(document.Padded(a), 0, a.H(), theme.Bad, scanError(p.err))
 		return
 	case p.plan == nil:
 		a.Text(1, 0, theme.Dim, safe.Sprintf("counting the keys %s…", under))
 		return
 	}
 	a.Text(1, 0, theme.Strong, safe.Sprintf("%s %s.", figure.Plural(int(p.plan.keys), "key"), under))
-	views.Sentence(a.Sub(draw.Rect{X: 1, W: min(a.W()-2, 100), H: a.H()}), 2, a.H(), theme.Default, "r scans them: each is read once, with its value, of which the size is kept. "+
+	list.Sentence(a.Sub(draw.Rect{X: 1, W: min(a.W()-2, 100), H: a.H()}), 2, a.H(), theme.Default, "r scans them: each is read once, with its value, of which the size is kept. "+
 		"It reads from a follower if there is one, slowly, so that the cluster does not notice: at most 16 MiB a second and a third of the time. "+
 		"While the member is slow it waits, and when that lasts it gives up. Esc stops it. "+
 		fmt.Sprintf("For so many keys it takes %s or more.", figure.Lasted(max(time.Second, etcd.LeastScan(p.plan.keys)))))

@@ -17,13 +17,14 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
 
 // users shows etcd's users and roles. Reading them writes to the Raft log, so it requires a key press.
 type users struct {
-	*views.ListPane
+	*list.Pane
 	board  *feed.StaticSource
 	keys   *etcd.Keys // nil without etcd
 	guess  etcd.AuthGuess
@@ -61,18 +62,18 @@ func newUsers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		p.keys = etcd.NewKeys(e)
 	}
 	var err error
-	p.ListPane, err = views.NewList(env, r, views.List{
+	p.Pane, err = list.New(env, r, list.Spec{
 		Scope: "etcd", One: "user or role", Missing: env.MissingEtcd, Rows: p.board.Open,
 		Order: func(a, b feed.Row) int { return cmp.Compare(b.ID()[0], a.ID()[0]) }, // users, then roles
-		Columns: []views.Column{
-			views.Styled("KIND", "kind", func(u U) (string, theme.Style) {
+		Columns: []list.Column{
+			list.Styled("KIND", "kind", func(u U) (string, theme.Style) {
 				if u.role {
 					return "role", theme.Dim
 				}
 				return "user", theme.Info
 			}).WithWidth(4).WithPriority(0),
-			views.Styled("NAME", "name", func(u U) (string, theme.Style) { return u.Name, theme.Strong }).WithPriority(0).WithMin(12).WithMax(40),
-			views.Styled("ROLES AND PERMISSIONS", "permissions", func(u U) (string, theme.Style) {
+			list.Styled("NAME", "name", func(u U) (string, theme.Style) { return u.Name, theme.Strong }).WithPriority(0).WithMin(12).WithMax(40),
+			list.Styled("ROLES AND PERMISSIONS", "permissions", func(u U) (string, theme.Style) {
 				if u.told == "" {
 					return "Enter asks", theme.Dim
 				}
@@ -162,9 +163,9 @@ func (p *users) ask() tea.Cmd {
 // Do implements Pane. Enter reads more about the selected user or role. A click does not.
 func (p *users) Do(in keymap.Intent) tea.Cmd {
 	if in != keymap.Enter {
-		return p.ListPane.Do(in)
+		return p.Pane.Do(in)
 	}
-	r := views.Selected[*userRow](p.ListPane)
+	r := list.Selected[*userRow](p.Pane)
 	if r == nil {
 		return views.Toast(cmp.Or(p.refused(), "a asks for the users first"), true)
 	}
@@ -199,11 +200,11 @@ func permissions(r etcd.AuthRole) string {
 // Draw implements Pane.
 func (p *users) Draw(a draw.Area, focused bool) {
 	if p.keys == nil {
-		p.ListPane.Draw(a, focused)
+		p.Pane.Draw(a, focused)
 		return
 	}
 	y := 0
-	say := func(style theme.Style, text string) { y = views.Sentence(document.Padded(a), y, a.H(), style, text) }
+	say := func(style theme.Style, text string) { y = list.Sentence(document.Padded(a), y, a.H(), style, text) }
 	told := p.auth != nil && p.auth.Told
 	switch {
 	case told && p.auth.Enabled:
@@ -242,7 +243,7 @@ func (p *users) Draw(a draw.Area, focused bool) {
 
 // Title implements Pane.
 func (p *users) Title() pane.Title {
-	t := p.ListPane.Title()
+	t := p.Pane.Title()
 	if p.auth != nil {
 		t.Count = fmt.Sprintf("%s, %s", figure.Plural(len(p.auth.Users), "user"), figure.Plural(len(p.auth.Roles), "role"))
 	}
@@ -253,7 +254,7 @@ func (p *users) Title() pane.Title {
 func (p *users) State() feed.State {
 	switch {
 	case p.keys == nil:
-		return p.ListPane.State()
+		return p.Pane.State()
 	case p.failed != nil:
 		return feed.State{Phase: feed.Stale, Why: p.failed.Error()}
 	case p.err != nil:

@@ -21,6 +21,7 @@ import (
 	"fathom/views"
 	"fathom/views/detail"
 	"fathom/views/document"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
@@ -36,7 +37,7 @@ const (
 
 // keyWatch shows live changes of a key, or of all keys with a prefix, newest first.
 type keyWatch struct {
-	*views.ListPane
+	*list.Pane
 	board  *feed.StaticSource // of *changeRow
 	prefix bool
 	keys   *etcd.Keys
@@ -89,7 +90,7 @@ func newKeyWatch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &keyWatch{keys: keys, last: &etcd.WatchSnapshot{}, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, document.DiffSpans)}
 	p.notes.keys, p.notes.wanted = keys, make(chan onScreen, 1)
 	p.prefix = r.Object.Key == "" || strings.HasSuffix(r.Object.Key, codec.Separator)
-	p.ListPane, err = views.NewList(env, r, views.List{
+	p.Pane, err = list.New(env, r, list.Spec{
 		Name: "watch", Scope: cmp.Or(r.Object.Key, "all keys"), One: "change", Columns: p.columns(r.Object.Key), Order: func(a, b feed.Row) int { return cmp.Compare(b.(*changeRow).number, a.(*changeRow).number) },
 		Rows: p.board.Open, Enter: p.enter, Always: func(r feed.Row) bool { return r.(*changeRow).Gap != "" },
 		Empty: func(feed.State) string {
@@ -109,7 +110,7 @@ func newKeyWatch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 
 // Open implements Pane. It continues the previous watch if that ended recently.
 func (p *keyWatch) Open() {
-	p.ListPane.Open()
+	p.Pane.Open()
 	if p.watch != nil {
 		return
 	}
@@ -134,7 +135,7 @@ func (p *keyWatch) Open() {
 
 // Close implements Pane.
 func (p *keyWatch) Close() {
-	p.ListPane.Close()
+	p.Pane.Close()
 	if p.watch == nil {
 		return
 	}
@@ -158,7 +159,7 @@ func (p *keyWatch) Sync() bool {
 			}
 		}
 	}
-	return p.ListPane.Sync() || changed
+	return p.Pane.Sync() || changed
 }
 
 // arrange updates the rows. A row is reused until the value of its change is dropped, because it refers to that value.
@@ -187,7 +188,7 @@ func (p *keyWatch) arrange() {
 
 // Title implements Pane.
 func (p *keyWatch) Title() pane.Title {
-	t := p.ListPane.Title()
+	t := p.Pane.Title()
 	if t.Count == "" {
 		t.Count = "0"
 	}
@@ -216,7 +217,7 @@ func (p *keyWatch) enter(row feed.Row) tea.Cmd {
 
 // History opens the history of the key that was changed.
 func (p *keyWatch) History() tea.Cmd {
-	switch e := views.Selected[*changeRow](p.ListPane); {
+	switch e := list.Selected[*changeRow](p.Pane); {
 	case e == nil:
 		return nil
 	case e.Gap != "":
@@ -245,10 +246,10 @@ func (p *keyWatch) pause() tea.Cmd {
 }
 
 // columns returns the columns for a watch of key. Some of them need the decoded value, which comes with the notes.
-func (p *keyWatch) columns(key string) []views.Column {
+func (p *keyWatch) columns(key string) []list.Column {
 	type R = *changeRow
 	// of returns a column that is empty for gaps.
-	of := func(c views.Column) views.Column { return views.Blank(c, func(r R) bool { return r.Gap != "" }) }
+	of := func(c list.Column) list.Column { return list.Blank(c, func(r R) bool { return r.Gap != "" }) }
 	orGap := func(f func(R) (string, theme.Style)) func(R) (string, theme.Style) {
 		return func(r R) (string, theme.Style) {
 			if r.Gap != "" {
@@ -268,19 +269,19 @@ func (p *keyWatch) columns(key string) []views.Column {
 			return writerOf(n.by), theme.Default
 		}
 	}
-	at := views.Styled("TIME", "time", func(r R) (string, theme.Style) { return r.At.Format("15:04:05"), theme.Dim }).WithPriority(0).WithWidth(8)
-	at.Unsearched, at.Value = true, func(r feed.Row) any { return views.TimeValue(r.(R).At) }
-	cols := []views.Column{
+	at := list.Styled("TIME", "time", func(r R) (string, theme.Style) { return r.At.Format("15:04:05"), theme.Dim }).WithPriority(0).WithWidth(8)
+	at.Unsearched, at.Value = true, func(r feed.Row) any { return list.TimeValue(r.(R).At) }
+	cols := []list.Column{
 		at,
-		of(views.Number("REVISION", "revision", func(r R) int64 { return r.Revision }).WithPriority(4)),
-		views.Styled("CHANGE", "change", func(r R) (string, theme.Style) { return kindOfChange(&r.KeyEvent) }).WithPriority(1).WithWidth(7),
+		of(list.Number("REVISION", "revision", func(r R) int64 { return r.Revision }).WithPriority(4)),
+		list.Styled("CHANGE", "change", func(r R) (string, theme.Style) { return kindOfChange(&r.KeyEvent) }).WithPriority(1).WithWidth(7),
 	}
 	if p.prefix {
-		cols = append(cols, views.Styled("KEY", "key", orGap(name)).WithPriority(1).Flex().WithMin(20).JSON(func(r feed.Row) any { return r.(R).Key }))
+		cols = append(cols, list.Styled("KEY", "key", orGap(name)).WithPriority(1).Flex().WithMin(20).JSON(func(r feed.Row) any { return r.(R).Key }))
 	}
 	cols = append(cols,
-		of(views.Word("SIZE", "size", func(r R) string { return sizeChange(&r.KeyEvent) }).WithWidth(8).WithPriority(5).Right()),
-		of(views.Word("LINES", "lines", func(r R) string {
+		of(list.Word("SIZE", "size", func(r R) string { return sizeChange(&r.KeyEvent) }).WithWidth(8).WithPriority(5).Right()),
+		of(list.Word("LINES", "lines", func(r R) string {
 			if n := r.note.Load(); n != nil && n.added >= 0 {
 				return fmt.Sprintf("+%d -%d", n.added, n.removed)
 			}
@@ -288,9 +289,9 @@ func (p *keyWatch) columns(key string) []views.Column {
 		}).WithWidth(8).WithPriority(3).Right()),
 	)
 	if p.prefix {
-		return append(cols, of(views.Styled("MANAGER", "manager", who).WithPriority(2).WithMax(32)))
+		return append(cols, of(list.Styled("MANAGER", "manager", who).WithPriority(2).WithMax(32)))
 	}
-	return append(cols, views.Styled("MANAGER", "manager", orGap(who)).WithPriority(2).Flex()) // the title contains the key
+	return append(cols, list.Styled("MANAGER", "manager", orGap(who)).WithPriority(2).Flex()) // the title contains the key
 }
 
 // kindOfChange returns the word for a change.
@@ -319,7 +320,7 @@ func (p *keyWatch) Draw(a draw.Area, focused bool) {
 	body := a.Sub(draw.Rect{Y: 1, W: a.W(), H: a.H() - 1})
 	t, v, ok := p.beside.Place(body, p.Shown.Len(), max(p.Shown.Len()+1, body.H()/2), 58)
 	p.DrawTable(a, draw.Rect{X: t.X, Y: t.Y + 1, W: t.W, H: t.H}, focused)
-	e := views.Selected[*changeRow](p.ListPane)
+	e := list.Selected[*changeRow](p.Pane)
 	if !ok {
 		e = nil
 	}

@@ -18,6 +18,7 @@ import (
 	"fathom/views"
 	"fathom/views/document"
 	"fathom/views/kube/exec"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -76,11 +77,11 @@ func newContainers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return "", c.Name, allowance{c.Requests, c.Limits}
 		},
 	})}}
-	resize := views.Word("RESIZE", "resize", func(c *watchers.ContainerRow) string { return c.Resize.String() }).WithWidth(40).WithMin(20).WithPriority(1).Flex().Long().
+	resize := list.Word("RESIZE", "resize", func(c *watchers.ContainerRow) string { return c.Resize.String() }).WithWidth(40).WithMin(20).WithPriority(1).Flex().Long().
 		JSON(func(r feed.Row) any { return r.(*watchers.ContainerRow).Resize })
 	resize.Hidden = func() bool { return !p.resizes }
 	var err error
-	p.ListPane, err = views.NewList(env, r, views.List{
+	p.Pane, err = list.New(env, r, list.Spec{
 		Scope: document.NameOf(pod), One: "container", Columns: p.uses.beside(append(containerColumns(), resize), env.Theme), Order: containerOrder, Labels: true,
 		Rows: func(q feed.Query) *feed.Feed { return env.Hub.Containers(pod.Namespace, pod.Name, q) },
 		Empty: func(st feed.State) string {
@@ -114,10 +115,10 @@ func containerOrder(a, b feed.Row) int {
 	return cmp.Or(cmp.Compare(x.Group, y.Group), cmp.Compare(x.Index, y.Index))
 }
 
-func containerColumns() []views.Column {
+func containerColumns() []list.Column {
 	type C = *watchers.ContainerRow
-	name := views.NameColumn().WithWidth(20).WithMin(12).WithMax(40)
-	state := views.Column{Title: "STATE", Key: "state", Width: 17, Max: 26, Priority: 0,
+	name := list.NameColumn().WithWidth(20).WithMin(12).WithMax(40)
+	state := list.Column{Title: "STATE", Key: "state", Width: 17, Max: 26, Priority: 0,
 		Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			s, class := r.(C).StateAt(now)
 			return s, ClassStyle(class)
@@ -127,19 +128,19 @@ func containerColumns() []views.Column {
 			return slices.Index(ClassOrder[:], class)
 		},
 	}.Rules()
-	restarts := views.Number("RESTARTS", "restarts", func(c C) int64 { return int64(c.Restarts) }).WithWidth(8)
+	restarts := list.Number("RESTARTS", "restarts", func(c C) int64 { return int64(c.Restarts) }).WithWidth(8)
 	restarts.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) {
 		if n := r.(C).Restarts; n > 0 {
 			return strconv.Itoa(int(n)), theme.Warn
 		}
 		return "0", theme.Dim
 	}
-	exit := views.Word("LAST EXIT", "lastExit", C.Exit).WithWidth(24).WithMax(36)
+	exit := list.Word("LAST EXIT", "lastExit", C.Exit).WithWidth(24).WithMax(36)
 	exit.SortKey = func(r feed.Row) feed.SortKey {
 		if e := r.(C).LastExit; e != nil {
-			return views.NewestFirst(e.FinishedAt.Time)
+			return list.NewestFirst(e.FinishedAt.Time)
 		}
-		return views.NewestFirst(time.Time{})
+		return list.NewestFirst(time.Time{})
 	}
 	exit.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		e := r.(C).LastExit
@@ -155,9 +156,9 @@ func containerColumns() []views.Column {
 		}
 		return text, style
 	}
-	return []views.Column{
+	return []list.Column{
 		name,
-		views.Styled("TYPE", "type", func(c C) (string, theme.Style) {
+		list.Styled("TYPE", "type", func(c C) (string, theme.Style) {
 			if c.Group == watchers.MainContainer {
 				return c.Group.String(), theme.Default
 			}
@@ -165,17 +166,17 @@ func containerColumns() []views.Column {
 		}).WithWidth(7).WithPriority(1),
 		state,
 		restarts.WithPriority(1), exit.WithPriority(3),
-		views.When("STARTED", "startedAt", func(c C) time.Time { return c.Started }).WithWidth(7).WithPriority(5),
-		views.Word("IMAGE", "image", func(c C) string { return c.Image }).WithWidth(28).WithMin(20).WithMax(70).WithPriority(2),
-		views.Word("PROBES", "probes", func(c C) string { return cmp.Or(c.Probes, "-") }).WithWidth(19).WithMax(28).WithPriority(6),
-		views.Word("PORTS", "ports", func(c C) string { return cmp.Or(c.Ports, "-") }).WithWidth(12).WithMax(36).WithPriority(5),
-		views.Amount("CPU/R", "cpuRequestMilli", func(c C) int64 { return c.Requests.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(4),
-		views.Amount("CPU/L", "cpuLimitMilli", func(c C) int64 { return c.Limits.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(4),
-		views.Amount("MEM/R", "memoryRequestBytes", func(c C) int64 { return c.Requests.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(4),
-		views.Amount("MEM/L", "memoryLimitBytes", func(c C) int64 { return c.Limits.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(4),
-		views.Word("MESSAGE", "message", func(c C) string { return c.Message }).WithWidth(30).Flex().Long().OnlyWide(),
-		views.Data("ready", func(c C) any { return c.Ready }),
-		views.Data("pod", func(c C) any { return c.Pod.Name }),
+		list.When("STARTED", "startedAt", func(c C) time.Time { return c.Started }).WithWidth(7).WithPriority(5),
+		list.Word("IMAGE", "image", func(c C) string { return c.Image }).WithWidth(28).WithMin(20).WithMax(70).WithPriority(2),
+		list.Word("PROBES", "probes", func(c C) string { return cmp.Or(c.Probes, "-") }).WithWidth(19).WithMax(28).WithPriority(6),
+		list.Word("PORTS", "ports", func(c C) string { return cmp.Or(c.Ports, "-") }).WithWidth(12).WithMax(36).WithPriority(5),
+		list.Amount("CPU/R", "cpuRequestMilli", func(c C) int64 { return c.Requests.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(4),
+		list.Amount("CPU/L", "cpuLimitMilli", func(c C) int64 { return c.Limits.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(4),
+		list.Amount("MEM/R", "memoryRequestBytes", func(c C) int64 { return c.Requests.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(4),
+		list.Amount("MEM/L", "memoryLimitBytes", func(c C) int64 { return c.Limits.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(4),
+		list.Word("MESSAGE", "message", func(c C) string { return c.Message }).WithWidth(30).Flex().Long().OnlyWide(),
+		list.Data("ready", func(c C) any { return c.Ready }),
+		list.Data("pod", func(c C) any { return c.Pod.Name }),
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/feed"
 )
 
@@ -38,21 +39,21 @@ func ContextsView() views.View {
 // newContexts lists the contexts of the kubeconfig. Enter reconnects to one.
 func newContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type R = *contextRow
-	return views.NewList(env, r, views.List{
+	return list.New(env, r, list.Spec{
 		Name: "contexts", One: "context",
-		Columns: []views.Column{
-			views.Styled("", "current", func(c R) (string, theme.Style) {
+		Columns: []list.Column{
+			list.Styled("", "current", func(c R) (string, theme.Style) {
 				if c.Current {
 					return "current", theme.Good
 				}
 				return "", theme.Default
 			}).WithWidth(7).WithPriority(0).JSON(func(r feed.Row) any { return r.(R).Current }),
-			views.Styled("CONTEXT", "name", func(c R) (string, theme.Style) { return c.Name, theme.Strong }).WithWidth(24).WithPriority(0).Flex().Names(),
-			views.Word("CLUSTER", "cluster", func(c R) string { return c.Cluster }).WithWidth(16).WithPriority(0).WithMax(40),
-			views.Word("USER", "user", func(c R) string { return c.User }).WithWidth(16).WithPriority(1).WithMax(40),
+			list.Styled("CONTEXT", "name", func(c R) (string, theme.Style) { return c.Name, theme.Strong }).WithWidth(24).WithPriority(0).Flex().Names(),
+			list.Word("CLUSTER", "cluster", func(c R) string { return c.Cluster }).WithWidth(16).WithPriority(0).WithMax(40),
+			list.Word("USER", "user", func(c R) string { return c.User }).WithWidth(16).WithPriority(1).WithMax(40),
 			lastSeen(),
-			views.Word("NAMESPACE", "contextNamespace", func(c R) string { return c.Namespace }).WithPriority(2).WithMax(30),
-			views.Word("SERVER", "server", func(c R) string { return c.Server }).WithWidth(24).WithPriority(3).WithMax(60),
+			list.Word("NAMESPACE", "contextNamespace", func(c R) string { return c.Namespace }).WithPriority(2).WithMax(30),
+			list.Word("SERVER", "server", func(c R) string { return c.Server }).WithWidth(24).WithPriority(3).WithMax(60),
 		},
 		Read: func(context.Context) (rows []feed.Row, _ any, err error) {
 			all, err := env.Cluster.Options().Contexts()
@@ -77,8 +78,8 @@ func newContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 // lastSeen returns when the cluster of a context last answered.
-func lastSeen() views.Column {
-	c := views.When("LAST SEEN", "lastSeen", func(r *contextRow) (at time.Time) {
+func lastSeen() list.Column {
+	c := list.When("LAST SEEN", "lastSeen", func(r *contextRow) (at time.Time) {
 		if r.Seen != nil {
 			at = r.Seen.At
 		}

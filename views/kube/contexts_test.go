@@ -13,6 +13,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/feed"
 )
 
@@ -26,7 +27,7 @@ func TestCursorWhenItsRowIsGone(t *testing.T) {
 		return rows
 	}
 	board.Set(feed.State{Phase: feed.Live}, names("a", "b", "c", "d", "e")...)
-	p, err := views.NewList(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{}, views.List{Columns: []views.Column{views.NameColumn()}, Rows: board.Open})
+	p, err := list.New(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{}, list.Spec{Columns: []list.Column{list.NameColumn()}, Rows: board.Open})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +56,7 @@ func TestContextsFilter(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := made.(*views.ListPane)
+	p := made.(*list.Pane)
 	p.Open()
 	defer p.Close()
 	testviews.CarryOut(p.Start())

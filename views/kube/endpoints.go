@@ -12,7 +12,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/pane"
-	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -21,9 +21,9 @@ func endpointSliceKind() Kind {
 	type S = *watchers.EndpointSliceRow
 	return Kind{
 		Resource: watchers.ResourceOf(watchers.EndpointSlices()), Short: []string{"endpointslice"},
-		Columns: []views.Column{
-			views.Word("SERVICE", "service", func(s S) string { return cmp.Or(s.Service, "-") }).WithWidth(16).WithMax(40).WithPriority(3),
-			views.Ratio("READY", "ready", func(s S) (ready, all int32) {
+		Columns: []list.Column{
+			list.Word("SERVICE", "service", func(s S) string { return cmp.Or(s.Service, "-") }).WithWidth(16).WithMax(40).WithPriority(3),
+			list.Ratio("READY", "ready", func(s S) (ready, all int32) {
 				for _, e := range s.Endpoints {
 					if e.Ready {
 						ready++
@@ -31,10 +31,10 @@ func endpointSliceKind() Kind {
 				}
 				return ready, int32(len(s.Endpoints))
 			}),
-			views.Word("ADDRESSTYPE", "addressType", func(s S) string { return s.AddressType }).WithWidth(11).WithPriority(5),
-			views.Data("addresstype", func(s S) any { return s.AddressType }), // as scripts know it from the API server's columns
-			views.Word("PORTS", "ports", func(s S) string { return cmp.Or(string(s.Ports), "-") }).WithWidth(9).WithMax(24).WithPriority(2),
-			views.Word("ENDPOINTS", "endpoints", func(s S) string {
+			list.Word("ADDRESSTYPE", "addressType", func(s S) string { return s.AddressType }).WithWidth(11).WithPriority(5),
+			list.Data("addresstype", func(s S) any { return s.AddressType }), // as scripts know it from the API server's columns
+			list.Word("PORTS", "ports", func(s S) string { return cmp.Or(string(s.Ports), "-") }).WithWidth(9).WithMax(24).WithPriority(2),
+			list.Word("ENDPOINTS", "endpoints", func(s S) string {
 				var all []string
 				for _, e := range s.Endpoints {
 					all = append(all, e.Address)

@@ -15,6 +15,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
+	"fathom/views/list"
 	"fathom/watchers/feed"
 )
 
@@ -47,18 +48,18 @@ func newExplain(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	typed := strings.Trim(r.Object.Name, ".")
 	p := &explainPane{}
 	var err error
-	p.ListPane, err = views.NewList(env, r, views.List{
+	p.Pane, err = list.New(env, r, list.Spec{
 		Scope: typed, One: "field", Sort: "field",
-		Columns: []views.Column{
-			views.Styled("FIELD", "field", func(f F) (string, theme.Style) { return f.Name, theme.Strong }).WithWidth(26).WithMax(40).WithPriority(0),
-			views.Word("TYPE", "type", func(f F) string { return f.Type }).WithWidth(20).WithMax(36).WithPriority(1),
-			views.Word("REQUIRED", "required", func(f F) string {
+		Columns: []list.Column{
+			list.Styled("FIELD", "field", func(f F) (string, theme.Style) { return f.Name, theme.Strong }).WithWidth(26).WithMax(40).WithPriority(0),
+			list.Word("TYPE", "type", func(f F) string { return f.Type }).WithWidth(20).WithMax(36).WithPriority(1),
+			list.Word("REQUIRED", "required", func(f F) string {
 				if f.Required {
 					return "yes"
 				}
 				return ""
 			}).WithWidth(8).WithPriority(2),
-			views.Word("MEANING", "meaning", func(f F) string { return f.About }).WithPriority(0).Flex().WithMin(30).Long(),
+			list.Word("MEANING", "meaning", func(f F) string { return f.About }).WithPriority(0).Flex().WithMin(30).Long(),
 		},
 		Missing: func() string {
 			switch {
@@ -87,7 +88,7 @@ func newExplain(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				most = a.H() - 4
 			}
 			a = document.Padded(a)
-			return 1 + views.Sentence(a, 0, max(1, most), theme.Default, f.Type+": "+f.About)
+			return 1 + list.Sentence(a, 0, max(1, most), theme.Default, f.Type+": "+f.About)
 		},
 		None:  "It has no fields.",
 		Enter: func(row feed.Row) tea.Cmd { return openExplain(typed + "." + row.GetName()) },
@@ -96,11 +97,11 @@ func newExplain(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 // explainPane is a list of the fields below a field.
-type explainPane struct{ *views.ListPane }
+type explainPane struct{ *list.Pane }
 
 // Print implements Printer. A field without others below it is printed itself.
 func (p *explainPane) Print(wide bool) (views.Printed, bool, error) {
-	out, ready, err := p.ListPane.Print(wide)
+	out, ready, err := p.Pane.Print(wide)
 	if f, ok := p.Beside.(skeleton.Field); ok && ready && len(f.Fields) == 0 {
 		required := ""
 		if f.Required {

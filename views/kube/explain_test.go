@@ -10,14 +10,14 @@ import (
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
-	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/feed"
 )
 
 // A field without others below it is printed itself.
 func TestPrintExplainsField(t *testing.T) {
-	l, err := views.NewList(testenv.OfOrigin(t, testorigin.New()), pane.Ref{View: "explain"}, views.List{
-		Columns: []views.Column{views.Word("FIELD", "field", func(f *fieldRow) string { return f.Name })},
+	l, err := list.New(testenv.OfOrigin(t, testorigin.New()), pane.Ref{View: "explain"}, list.Spec{
+		Columns: []list.Column{list.Word("FIELD", "field", func(f *fieldRow) string { return f.Name })},
 		Read: func(context.Context) ([]feed.Row, any, error) {
 			return nil, skeleton.Field{Name: "nodeName", Type: "string", About: "Where it runs."}, nil
 		},

@@ -7,12 +7,13 @@ import (
 	"fathom/actions"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/feed"
 )
 
 // Found is a list whose rows are looked for while it is open.
 type Found struct {
-	*views.ListPane
+	*list.Pane
 	Search Search
 	Begin  func() Search
 	paused bool // the search was closed, and can be continued
@@ -24,9 +25,9 @@ type Search interface {
 }
 
 // List completes the declaration of the list, and creates its pane.
-func (p *Found) List(env *views.Env, r pane.Ref, l views.List) (err error) {
+func (p *Found) List(env *views.Env, r pane.Ref, l list.Spec) (err error) {
 	l.Rows, l.Missing = func(q feed.Query) *feed.Feed { return p.Search.Feed(q) }, env.NoAPI
-	p.ListPane, err = views.NewList(env, r, l)
+	p.Pane, err = list.New(env, r, l)
 	return err
 }
 
@@ -57,12 +58,12 @@ func (p *Found) Open() {
 		p.Search = p.Begin()
 	}
 	p.paused = false
-	p.ListPane.Open()
+	p.Pane.Open()
 }
 
 // Close implements Pane.
 func (p *Found) Close() {
-	p.ListPane.Close()
+	p.Pane.Close()
 	if p.Search != nil && !p.paused {
 		p.Search.Close()
 	}
@@ -78,11 +79,11 @@ func (p *Found) Acted(outs []actions.Outcome) tea.Cmd {
 			s.Reread(schema.GroupResource{Group: o.Target.Group, Resource: o.Target.Resource})
 		}
 	}
-	return p.ListPane.Acted(outs)
+	return p.Pane.Acted(outs)
 }
 
 // Print implements Printer. It waits until every kind has been read.
 func (p *Found) Print(wide bool) (views.Printed, bool, error) {
-	out, ok, err := p.ListPane.Print(wide)
+	out, ok, err := p.Pane.Print(wide)
 	return out, ok && p.State().Doing == "", err
 }

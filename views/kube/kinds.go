@@ -18,6 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube/exec"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -26,7 +27,7 @@ import (
 type Kind struct {
 	watchers.Resource
 	Short   []string                                   // names beside the plural that open it: "po", "pod"
-	Columns []views.Column                             // without namespace, name and age, which every kind has
+	Columns []list.Column                              // without namespace, name and age, which every kind has
 	Keys    []views.Key                                // of its rows, beside those that every object has
 	Sort    string                                     // key of the column it is sorted by at first; empty: namespace, name
 	Desc    bool                                       // it is sorted from the largest down
@@ -48,7 +49,7 @@ func Typed() []Kind {
 
 // Columns returns the columns of a list whose columns do not depend on the cluster, by any name that opens it. For others, it
 // returns nil.
-func Columns(name string) []views.Column {
+func Columns(name string) []list.Column {
 	for _, k := range Typed() {
 		if name != k.GVR.Resource && name != k.GVR.GroupResource().String() && !slices.Contains(k.Short, name) {
 			continue
@@ -108,7 +109,7 @@ func ClassGlyph(th *theme.Theme, c watchers.PodClass) rune {
 
 func PodKind() Kind {
 	type P = *watchers.PodRow
-	restarts := views.Number("RESTARTS", "restarts", func(p P) int64 { return int64(p.Restarts) }).WithWidth(9)
+	restarts := list.Number("RESTARTS", "restarts", func(p P) int64 { return int64(p.Restarts) }).WithWidth(9)
 	restarts.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		p, ok := r.(P)
 		if !ok || p.Restarts == 0 {
@@ -120,7 +121,7 @@ func PodKind() Kind {
 		}
 		return s, theme.Warn
 	}
-	status := views.Column{Title: "STATUS", Key: "status", Width: 17, Max: 26,
+	status := list.Column{Title: "STATUS", Key: "status", Width: 17, Max: 26,
 		Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			if p, ok := r.(P); ok {
 				class := p.ClassAt(now)
@@ -137,9 +138,9 @@ func PodKind() Kind {
 			}
 			return len(ClassOrder)
 		},
-		Printed: views.Of(func(p P) string { return p.Status }),
+		Printed: list.Of(func(p P) string { return p.Status }),
 	}.Rules()
-	health := views.Column{Key: "health", Data: true, Unsearched: true, Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
+	health := list.Column{Key: "health", Data: true, Unsearched: true, Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 		if p, ok := r.(P); ok {
 			return p.ClassAt(now).String(), theme.Default
 		}
@@ -154,23 +155,23 @@ func PodKind() Kind {
 			}
 			return r.GetNamespace(), r.GetName(), may
 		}},
-		Columns: []views.Column{
-			views.Ratio("READY", "ready", func(p P) (int32, int32) { return p.ReadyCount, p.ContainerCount }),
+		Columns: []list.Column{
+			list.Ratio("READY", "ready", func(p P) (int32, int32) { return p.ReadyCount, p.ContainerCount }),
 			status, health,
 			restarts.WithPriority(2),
-			views.Word("IP", "ip", func(p P) string { return p.IP }).WithWidth(15).WithMax(26).MadeOf("0123456789abcdef.:").WithPriority(5),
-			views.Word("NODE", "node", func(p P) string { return p.Node }).WithWidth(16).WithPriority(3).WithMax(32),
+			list.Word("IP", "ip", func(p P) string { return p.IP }).WithWidth(15).WithMax(26).MadeOf("0123456789abcdef.:").WithPriority(5),
+			list.Word("NODE", "node", func(p P) string { return p.Node }).WithWidth(16).WithPriority(3).WithMax(32),
 			ownerColumn(func(p P) watchers.ObjectName { return p.Workload }).WithPriority(6).WithMax(40).OfTemplate(),
-			views.Amount("CPU/R", "cpuRequestMilli", func(p P) int64 { return p.Requests.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(7).OfTemplate(),
-			views.Amount("MEM/R", "memoryRequestBytes", func(p P) int64 { return p.Requests.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(7).OfTemplate(),
-			views.Amount("CPU/L", "cpuLimitMilli", func(p P) int64 { return p.Limits.MilliCPU }, figure.AppendCPU).WithWidth(5).OnlyWide().OfTemplate(),
-			views.Amount("MEM/L", "memoryLimitBytes", func(p P) int64 { return p.Limits.Memory }, figure.AppendMemory).WithWidth(5).OnlyWide().OfTemplate(),
-			views.Word("QOS", "qosClass", func(p P) string { return p.QoS }).OnlyWide().OfTemplate(),
-			views.Word("PRIORITY CLASS", "priorityClass", func(p P) string { return p.PriorityClass }).WithMax(24).OnlyWide().OfTemplate(),
-			views.Word("SERVICE ACCOUNT", "serviceAccount", func(p P) string { return p.ServiceAccount }).WithMax(32).OnlyWide().OfTemplate(),
-			views.Word("NOMINATED NODE", "nominatedNode", func(p P) string { return cmp.Or(p.NominatedNode, "-") }).OnlyWide(),
-			views.Word("READINESS GATES", "readinessGates", gates).MadeOf("0123456789-/").OnlyWide(),
-			views.Word("MESSAGE", "message", func(p P) string { return cmp.Or(p.Unscheduled, p.Message) }).WithWidth(30).Flex().Long().OnlyWide(),
+			list.Amount("CPU/R", "cpuRequestMilli", func(p P) int64 { return p.Requests.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(7).OfTemplate(),
+			list.Amount("MEM/R", "memoryRequestBytes", func(p P) int64 { return p.Requests.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(7).OfTemplate(),
+			list.Amount("CPU/L", "cpuLimitMilli", func(p P) int64 { return p.Limits.MilliCPU }, figure.AppendCPU).WithWidth(5).OnlyWide().OfTemplate(),
+			list.Amount("MEM/L", "memoryLimitBytes", func(p P) int64 { return p.Limits.Memory }, figure.AppendMemory).WithWidth(5).OnlyWide().OfTemplate(),
+			list.Word("QOS", "qosClass", func(p P) string { return p.QoS }).OnlyWide().OfTemplate(),
+			list.Word("PRIORITY CLASS", "priorityClass", func(p P) string { return p.PriorityClass }).WithMax(24).OnlyWide().OfTemplate(),
+			list.Word("SERVICE ACCOUNT", "serviceAccount", func(p P) string { return p.ServiceAccount }).WithMax(32).OnlyWide().OfTemplate(),
+			list.Word("NOMINATED NODE", "nominatedNode", func(p P) string { return cmp.Or(p.NominatedNode, "-") }).OnlyWide(),
+			list.Word("READINESS GATES", "readinessGates", gates).MadeOf("0123456789-/").OnlyWide(),
+			list.Word("MESSAGE", "message", func(p P) string { return cmp.Or(p.Unscheduled, p.Message) }).WithWidth(30).Flex().Long().OnlyWide(),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			p := r.(P)
@@ -199,9 +200,9 @@ func Owner(o watchers.ObjectName) string {
 }
 
 // ownerColumn is what a row belongs to, as kind/name.
-func ownerColumn[R feed.Row](f func(R) watchers.ObjectName) views.Column {
-	get := views.Of(f)
-	c := views.Word("OWNER", "owner", func(v R) string { return Owner(f(v)) }).WithWidth(20)
+func ownerColumn[R feed.Row](f func(R) watchers.ObjectName) list.Column {
+	get := list.Of(f)
+	c := list.Word("OWNER", "owner", func(v R) string { return Owner(f(v)) }).WithWidth(20)
 	c.Text = func(b []byte, r feed.Row) []byte {
 		o := get(r)
 		if o.Kind == "" {
@@ -224,7 +225,7 @@ func NodeStyle(n *watchers.NodeRow) theme.Style {
 
 func NodeKind() Kind {
 	type N = *watchers.NodeRow
-	pods := views.Number("PODS", "podsAllocatable", func(n N) int64 { return n.Allocatable.Pods }).WithWidth(7)
+	pods := list.Number("PODS", "podsAllocatable", func(n N) int64 { return n.Allocatable.Pods }).WithWidth(7)
 	pods.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) {
 		n, ok := r.(N)
 		if !ok || n.Pods < 0 {
@@ -250,29 +251,29 @@ func NodeKind() Kind {
 			return nil
 		}}},
 		Row: func(r feed.Row, related [][]feed.Row) feed.Row { return r.(N).WithPods(related[0]) },
-		Columns: []views.Column{
-			views.Styled("STATUS", "status", func(n N) (string, theme.Style) { return n.Status, NodeStyle(n) }).WithWidth(24).WithPriority(0).Rules(),
-			views.Word("ROLES", "roles", func(n N) string { return cmp.Or(n.Roles, "-") }).WithWidth(13).WithMax(24).WithPriority(4),
-			views.Word("ZONE", "zone", func(n N) string { return n.Zone }).WithWidth(14).WithMax(20).WithPriority(4),
+		Columns: []list.Column{
+			list.Styled("STATUS", "status", func(n N) (string, theme.Style) { return n.Status, NodeStyle(n) }).WithWidth(24).WithPriority(0).Rules(),
+			list.Word("ROLES", "roles", func(n N) string { return cmp.Or(n.Roles, "-") }).WithWidth(13).WithMax(24).WithPriority(4),
+			list.Word("ZONE", "zone", func(n N) string { return n.Zone }).WithWidth(14).WithMax(20).WithPriority(4),
 			taintColumn(),
-			views.Word("CONDITIONS", "conditions", func(n N) string { return strings.Join(n.Conditions, ",") }).WithMax(30).WithPriority(4).
+			list.Word("CONDITIONS", "conditions", func(n N) string { return strings.Join(n.Conditions, ",") }).WithMax(30).WithPriority(4).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(N).Conditions...) }),
-			views.Amount("CPU/A", "cpuAllocatableMilli", func(n N) int64 { return n.Allocatable.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(5),
-			views.Amount("MEM/A", "memoryAllocatableBytes", func(n N) int64 { return n.Allocatable.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(5),
-			pods.WithPriority(6), views.Data("pods", func(n N) any {
+			list.Amount("CPU/A", "cpuAllocatableMilli", func(n N) int64 { return n.Allocatable.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(5),
+			list.Amount("MEM/A", "memoryAllocatableBytes", func(n N) int64 { return n.Allocatable.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(5),
+			pods.WithPriority(6), list.Data("pods", func(n N) any {
 				if n.Pods < 0 {
 					return nil // not known
 				}
 				return n.Pods
 			}),
-			views.Word("INSTANCE", "instanceType", func(n N) string { return n.InstanceType }).WithMax(18).WithPriority(6),
-			views.Word("VERSION", "kubeletVersion", func(n N) string { return n.Version }).WithMax(18).WithPriority(2),
-			views.Word("INTERNAL-IP", "internalIP", func(n N) string { return n.InternalIP }).WithWidth(13).WithMax(26).WithPriority(6),
-			views.Word("EXTERNAL-IP", "externalIP", func(n N) string { return cmp.Or(n.ExternalIP, "-") }).WithWidth(13).WithMax(26).OnlyWide(),
-			views.Word("OS", "osImage", func(n N) string { return n.OSImage }).WithWidth(20).WithMax(36).OnlyWide(),
-			views.Word("KERNEL", "kernel", func(n N) string { return n.Kernel }).WithWidth(16).WithMax(32).OnlyWide(),
-			views.Word("RUNTIME", "containerRuntime", func(n N) string { return n.Runtime }).WithWidth(18).WithMax(28).OnlyWide(),
-			views.Word("ARCH", "architecture", func(n N) string { return n.Arch }).WithWidth(5).OnlyWide(),
+			list.Word("INSTANCE", "instanceType", func(n N) string { return n.InstanceType }).WithMax(18).WithPriority(6),
+			list.Word("VERSION", "kubeletVersion", func(n N) string { return n.Version }).WithMax(18).WithPriority(2),
+			list.Word("INTERNAL-IP", "internalIP", func(n N) string { return n.InternalIP }).WithWidth(13).WithMax(26).WithPriority(6),
+			list.Word("EXTERNAL-IP", "externalIP", func(n N) string { return cmp.Or(n.ExternalIP, "-") }).WithWidth(13).WithMax(26).OnlyWide(),
+			list.Word("OS", "osImage", func(n N) string { return n.OSImage }).WithWidth(20).WithMax(36).OnlyWide(),
+			list.Word("KERNEL", "kernel", func(n N) string { return n.Kernel }).WithWidth(16).WithMax(32).OnlyWide(),
+			list.Word("RUNTIME", "containerRuntime", func(n N) string { return n.Runtime }).WithWidth(18).WithMax(28).OnlyWide(),
+			list.Word("ARCH", "architecture", func(n N) string { return n.Arch }).WithWidth(5).OnlyWide(),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			name := r.GetName()
@@ -283,10 +284,10 @@ func NodeKind() Kind {
 }
 
 // taintColumn shows the taints of a node, on screen without the domains of Kubernetes, which nearly all of them begin with.
-func taintColumn() views.Column {
+func taintColumn() list.Column {
 	short := strings.NewReplacer("node-role.kubernetes.io/", "", "node.kubernetes.io/", "", "node.cloudprovider.kubernetes.io/", "")
 	whole := func(r feed.Row) string { return Taints(r.(*watchers.NodeRow).Taints) }
-	c := views.Word("TAINTS", "taints", func(n *watchers.NodeRow) string { return short.Replace(Taints(n.Taints)) }).WithWidth(24).WithMax(40).WithPriority(5)
+	c := list.Word("TAINTS", "taints", func(n *watchers.NodeRow) string { return short.Replace(Taints(n.Taints)) }).WithWidth(24).WithMax(40).WithPriority(5)
 	c.Printed = whole
 	c.Text = func(b []byte, r feed.Row) []byte { return append(b, whole(r)...) }
 	return c.JSON(func(r feed.Row) any { return TaintList(r.(*watchers.NodeRow).Taints) })
@@ -323,11 +324,11 @@ func namespaceKind() Kind {
 		Uses: &Uses{after: "phase", Of: func(string) watchers.UsageOf { return watchers.UsageOf{} }, row: func(r feed.Row) (string, string, allowance) {
 			return r.GetName(), "", allowance{}
 		}},
-		Columns: []views.Column{
-			views.Styled("STATUS", "phase", func(n N) (string, theme.Style) { return n.Phase, style(n) }).WithPriority(0).Rules(),
-			views.Word("FINALIZERS", "finalizers", func(n N) string { return string(n.Finalizers) }).WithMax(40).WithPriority(4).
+		Columns: []list.Column{
+			list.Styled("STATUS", "phase", func(n N) (string, theme.Style) { return n.Phase, style(n) }).WithPriority(0).Rules(),
+			list.Word("FINALIZERS", "finalizers", func(n N) string { return string(n.Finalizers) }).WithMax(40).WithPriority(4).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(N).Finalizers.Split()...) }),
-			views.Word("BLOCKED BY", "blocked", func(n N) string { return n.Blocked }).WithPriority(2).Flex().WithMin(20).Long(),
+			list.Word("BLOCKED BY", "blocked", func(n N) string { return n.Blocked }).WithPriority(2).Flex().WithMin(20).Long(),
 		},
 	}
 }
@@ -343,8 +344,8 @@ func goToNamespace(_ *views.Env, name string) tea.Cmd {
 }
 
 // favouriteColumn shows which key goes to a namespace.
-func favouriteColumn(env *views.Env) views.Column {
-	c := views.Styled("KEY", "key", func(n *watchers.NamespaceRow) (string, theme.Style) {
+func favouriteColumn(env *views.Env) list.Column {
+	c := list.Styled("KEY", "key", func(n *watchers.NamespaceRow) (string, theme.Style) {
 		if i := slices.Index(env.Memory.Favourites(), n.Name); i >= 0 {
 			return strconv.Itoa(i + 1), theme.Key
 		}
@@ -366,21 +367,21 @@ func eventKind() Kind {
 		Resource: watchers.ResourceOf(watchers.Events()),
 		Short:    []string{"ev", "event", "events.events.k8s.io"}, // the same objects under their newer name
 		Sort:     "lastSeen",
-		Columns: []views.Column{
-			views.When("LAST", "lastSeen", func(e E) time.Time { return e.Last }).WithPriority(1),
-			views.Styled("TYPE", "type", func(e E) (string, theme.Style) { return e.Type, style(e) }).WithWidth(7).WithPriority(3).Rules(),
-			views.Styled("REASON", "reason", func(e E) (string, theme.Style) {
+		Columns: []list.Column{
+			list.When("LAST", "lastSeen", func(e E) time.Time { return e.Last }).WithPriority(1),
+			list.Styled("TYPE", "type", func(e E) (string, theme.Style) { return e.Type, style(e) }).WithWidth(7).WithPriority(3).Rules(),
+			list.Styled("REASON", "reason", func(e E) (string, theme.Style) {
 				if e.Type == "Warning" {
 					return e.Reason, theme.Warn // narrow lists have no TYPE
 				}
 				return e.Reason, theme.Default
 			}).WithWidth(17).WithPriority(2).WithMin(10).WithMax(28),
-			views.Word("OBJECT", "object", func(e E) string { return e.About.Kind + "/" + e.About.Name }).WithWidth(40).WithPriority(0).WithMin(14).WithMax(64),
-			views.Number("COUNT", "count", func(e E) int64 { return int64(e.Count) }).WithPriority(5),
-			views.Word("MESSAGE", "message", func(e E) string { return e.Message }).WithWidth(40).WithPriority(0).Flex().WithMin(24).Long(),
-			views.Word("SOURCE", "source", func(e E) string { return e.Source }).WithWidth(18).WithMax(30).OnlyWide(),
-			views.When("FIRST SEEN", "firstSeen", func(e E) time.Time { return e.First }).OnlyWide(),
-			views.Word("NAME", "name", func(e E) string { return e.Name }).WithMax(48).OnlyWide(),
+			list.Word("OBJECT", "object", func(e E) string { return e.About.Kind + "/" + e.About.Name }).WithWidth(40).WithPriority(0).WithMin(14).WithMax(64),
+			list.Number("COUNT", "count", func(e E) int64 { return int64(e.Count) }).WithPriority(5),
+			list.Word("MESSAGE", "message", func(e E) string { return e.Message }).WithWidth(40).WithPriority(0).Flex().WithMin(24).Long(),
+			list.Word("SOURCE", "source", func(e E) string { return e.Source }).WithWidth(18).WithMax(30).OnlyWide(),
+			list.When("FIRST SEEN", "firstSeen", func(e E) time.Time { return e.First }).OnlyWide(),
+			list.Word("NAME", "name", func(e E) string { return e.Name }).WithMax(48).OnlyWide(),
 		},
 	}
 }
@@ -389,20 +390,20 @@ func ingressKind() Kind {
 	type I = *watchers.IngressRow
 	return Kind{
 		Resource: watchers.ResourceOf(watchers.Ingresses()), Short: []string{"ing", "ingress"},
-		Columns: []views.Column{
-			views.Word("CLASS", "class", func(i I) string { return i.Class }).WithPriority(4).WithMax(24),
-			views.Word("HOSTS", "hosts", func(i I) string { return string(i.Hosts) }).WithWidth(24).WithMax(48).WithPriority(1),
-			views.Word("SERVICES", "services", func(i I) string { return string(i.Services) }).WithWidth(16).WithMax(40).WithPriority(2),
-			views.Word("ADDRESS", "address", func(i I) string { return cmp.Or(i.Address, "-") }).WithWidth(14).WithMax(32).WithPriority(3).
-				JSON(views.Of(func(i I) any { return i.Address })),
-			views.Data("ports", func(i I) any {
+		Columns: []list.Column{
+			list.Word("CLASS", "class", func(i I) string { return i.Class }).WithPriority(4).WithMax(24),
+			list.Word("HOSTS", "hosts", func(i I) string { return string(i.Hosts) }).WithWidth(24).WithMax(48).WithPriority(1),
+			list.Word("SERVICES", "services", func(i I) string { return string(i.Services) }).WithWidth(16).WithMax(40).WithPriority(2),
+			list.Word("ADDRESS", "address", func(i I) string { return cmp.Or(i.Address, "-") }).WithWidth(14).WithMax(32).WithPriority(3).
+				JSON(list.Of(func(i I) any { return i.Address })),
+			list.Data("ports", func(i I) any {
 				if i.HTTPS {
 					return "80, 443"
 				}
 				return "80"
 			}),
-			views.Word("TLS", "tls", func(i I) string { return cmp.Or(string(i.TLS), "-") }).WithMax(40).WithPriority(5),
-			views.Word("ROUTES", "routes", func(i I) string { return i.Routes }).WithMax(80).OnlyWide().Long(),
+			list.Word("TLS", "tls", func(i I) string { return cmp.Or(string(i.TLS), "-") }).WithMax(40).WithPriority(5),
+			list.Word("ROUTES", "routes", func(i I) string { return i.Routes }).WithMax(80).OnlyWide().Long(),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			i := r.(I)
@@ -417,12 +418,12 @@ func serviceKind() Kind {
 	type S = *watchers.ServiceRow
 	return Kind{
 		Resource: watchers.ResourceOf(watchers.Services()), Short: []string{"svc", "service"}, Keys: logKeys(),
-		Columns: []views.Column{
-			views.Word("TYPE", "type", func(s S) string { return s.Type }).WithPriority(1),
-			views.Word("CLUSTER-IP", "clusterIP", func(s S) string { return s.ClusterIP }).WithWidth(13).WithMax(26).WithPriority(2),
-			views.Word("EXTERNAL", "external", func(s S) string { return s.External }).WithPriority(3).WithMax(32),
-			views.Word("PORTS", "ports", func(s S) string { return s.Ports }).WithWidth(16).WithPriority(1).WithMax(48),
-			views.Word("SELECTOR", "selector", func(s S) string { return s.Selector }).WithWidth(20).WithPriority(4).WithMax(48),
+		Columns: []list.Column{
+			list.Word("TYPE", "type", func(s S) string { return s.Type }).WithPriority(1),
+			list.Word("CLUSTER-IP", "clusterIP", func(s S) string { return s.ClusterIP }).WithWidth(13).WithMax(26).WithPriority(2),
+			list.Word("EXTERNAL", "external", func(s S) string { return s.External }).WithPriority(3).WithMax(32),
+			list.Word("PORTS", "ports", func(s S) string { return s.Ports }).WithWidth(16).WithPriority(1).WithMax(48),
+			list.Word("SELECTOR", "selector", func(s S) string { return s.Selector }).WithWidth(20).WithPriority(4).WithMax(48),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) { return belowService(r.(S)) },
 	}

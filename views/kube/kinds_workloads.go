@@ -14,7 +14,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/pane"
-	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -149,16 +149,16 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 	}
 	return Kind{
 		Resource: of, Short: short, Keys: workloadKeys(of), Uses: sum, With: []watchers.Relation{troubledPods(of.Kind)}, Row: explained,
-		Columns: []views.Column{
-			views.Ratio("READY", "ready", func(w W) (int32, int32) { return w.Ready, w.Desired }),
-			views.Number("UP-TO-DATE", "updated", func(w W) int64 { return int64(w.Updated) }).WithPriority(4),
-			views.Number("AVAILABLE", "available", func(w W) int64 { return int64(w.Available) }).WithPriority(4),
-			views.Styled("STATE", "state", func(w W) (string, theme.Style) { return WorkloadWord(w), WorkloadStyle(w) }).WithWidth(15).WithPriority(0).Rules(),
-			views.Word("IMAGES", "images", func(w W) string { return string(w.Images) }).WithWidth(24).WithPriority(5).WithMax(60).
+		Columns: []list.Column{
+			list.Ratio("READY", "ready", func(w W) (int32, int32) { return w.Ready, w.Desired }),
+			list.Number("UP-TO-DATE", "updated", func(w W) int64 { return int64(w.Updated) }).WithPriority(4),
+			list.Number("AVAILABLE", "available", func(w W) int64 { return int64(w.Available) }).WithPriority(4),
+			list.Styled("STATE", "state", func(w W) (string, theme.Style) { return WorkloadWord(w), WorkloadStyle(w) }).WithWidth(15).WithPriority(0).Rules(),
+			list.Word("IMAGES", "images", func(w W) string { return string(w.Images) }).WithWidth(24).WithPriority(5).WithMax(60).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(W).Images.Split()...) }),
-			views.Word("PROBLEM", "problem", func(w W) string { return w.Problem }).WithPriority(3).Flex().WithMin(16).Long(),
-			views.Word("SELECTOR", "selector", func(w W) string { return w.Selector }).WithWidth(20).WithMax(48).OnlyWide(),
-			views.Word("STRATEGY", "strategy", func(w W) string { return w.Strategy }).OnlyWide(),
+			list.Word("PROBLEM", "problem", func(w W) string { return w.Problem }).WithPriority(3).Flex().WithMin(16).Long(),
+			list.Word("SELECTOR", "selector", func(w W) string { return w.Selector }).WithWidth(20).WithMax(48).OnlyWide(),
+			list.Word("STRATEGY", "strategy", func(w W) string { return w.Strategy }).OnlyWide(),
 			owner,
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
@@ -178,7 +178,7 @@ func jobKind() Kind {
 		}
 		return theme.Info
 	}
-	duration := views.Word("DURATION", "durationSeconds", func(j J) string { return "" }).WithPriority(3)
+	duration := list.Word("DURATION", "durationSeconds", func(j J) string { return "" }).WithPriority(3)
 	duration.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		j, ok := r.(J)
 		switch {
@@ -206,7 +206,7 @@ func jobKind() Kind {
 		return nil
 	}
 	// "goes in" is the countdown of the TTL controller. "kept" means that the job is never removed automatically.
-	ttl := views.Word("REMOVED", "ttlSecondsAfterFinished", func(j J) string { return "" }).WithPriority(4)
+	ttl := list.Word("REMOVED", "ttlSecondsAfterFinished", func(j J) string { return "" }).WithPriority(4)
 	ttl.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		j, ok := r.(J)
 		switch {
@@ -237,19 +237,19 @@ func jobKind() Kind {
 	}
 	return Kind{
 		Resource: watchers.ResourceOf(watchers.Jobs()), Short: []string{"job", "jo"}, Keys: append(logKeys(), runAgainKey()),
-		Columns: []views.Column{
-			views.Styled("STATUS", "status", func(j J) (string, theme.Style) { return j.Status, style(j) }).WithPriority(0).Rules(),
-			views.Word("COMPLETIONS", "completions", func(j J) string {
+		Columns: []list.Column{
+			list.Styled("STATUS", "status", func(j J) (string, theme.Style) { return j.Status, style(j) }).WithPriority(0).Rules(),
+			list.Word("COMPLETIONS", "completions", func(j J) string {
 				if j.Completions < 0 {
 					return fmt.Sprintf("%d/1 of %d", j.Succeeded, j.Parallelism)
 				}
 				return fmt.Sprintf("%d/%d", j.Succeeded, j.Completions)
 			}).WithWidth(11).WithPriority(1),
-			views.Number("ACTIVE", "active", func(j J) int64 { return int64(j.Active) }).WithPriority(3),
-			views.Number("FAILED", "failed", func(j J) int64 { return int64(j.Failed) }).WithPriority(3),
+			list.Number("ACTIVE", "active", func(j J) int64 { return int64(j.Active) }).WithPriority(3),
+			list.Number("FAILED", "failed", func(j J) int64 { return int64(j.Failed) }).WithPriority(3),
 			duration, ttl,
 			ownerColumn(func(j J) watchers.ObjectName { return j.Owner }).WithPriority(5),
-			views.Word("PROBLEM", "problem", func(j J) string { return j.Problem }).WithPriority(4).Flex().WithMin(16).Long(),
+			list.Word("PROBLEM", "problem", func(j J) string { return j.Problem }).WithPriority(4).Flex().WithMin(16).Long(),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			j := r.(J)
@@ -262,19 +262,19 @@ func cronJobKind() Kind {
 	type C = *watchers.CronJobRow
 	return Kind{
 		Resource: watchers.ResourceOf(watchers.CronJobs()), Short: []string{"cj", "cronjob"}, Keys: append(logKeys(), runNowKey()),
-		Columns: []views.Column{
-			views.Word("SCHEDULE", "schedule", func(c C) string { return c.Schedule }).WithPriority(1),
-			views.Word("TIME ZONE", "timeZone", func(c C) string { return cmp.Or(c.TimeZone, "-") }).WithMax(20).WithPriority(5),
-			views.Styled("STATE", "suspended", func(c C) (string, theme.Style) {
+		Columns: []list.Column{
+			list.Word("SCHEDULE", "schedule", func(c C) string { return c.Schedule }).WithPriority(1),
+			list.Word("TIME ZONE", "timeZone", func(c C) string { return cmp.Or(c.TimeZone, "-") }).WithMax(20).WithPriority(5),
+			list.Styled("STATE", "suspended", func(c C) (string, theme.Style) {
 				if c.Suspended {
 					return "suspended", theme.Warn
 				}
 				return "on", theme.Good
 			}).WithWidth(9).WithPriority(0).JSON(func(r feed.Row) any { return r.(C).Suspended }),
-			views.Number("ACTIVE", "active", func(c C) int64 { return int64(c.Active) }).WithPriority(2),
-			views.When("LAST RUN", "lastScheduleTime", func(c C) time.Time { return c.LastRun }).WithPriority(1),
-			views.When("LAST SUCCESS", "lastSuccessfulTime", func(c C) time.Time { return c.LastSuccess }).WithPriority(3),
-			views.Word("IMAGES", "images", func(c C) string { return string(c.Images) }).WithPriority(5).WithMax(60),
+			list.Number("ACTIVE", "active", func(c C) int64 { return int64(c.Active) }).WithPriority(2),
+			list.When("LAST RUN", "lastScheduleTime", func(c C) time.Time { return c.LastRun }).WithPriority(1),
+			list.When("LAST SUCCESS", "lastSuccessfulTime", func(c C) time.Time { return c.LastSuccess }).WithPriority(3),
+			list.Word("IMAGES", "images", func(c C) string { return string(c.Images) }).WithPriority(5).WithMax(60),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			c := r.(C)

@@ -14,6 +14,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -28,12 +29,12 @@ func listOf(t *testing.T, k Kind, rows ...feed.Row) *Resource {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.ListPane, err = views.NewList(env, p.Opened, views.List{One: strings.ToLower(k.Kind), Columns: k.columns(), Rows: board.Open, Sort: k.Sort, Enter: p.enter})
+	p.Pane, err = list.New(env, p.Opened, list.Spec{One: strings.ToLower(k.Kind), Columns: k.columns(), Rows: board.Open, Sort: k.Sort, Enter: p.enter})
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.ListPane.Open()
-	t.Cleanup(p.ListPane.Close)
+	p.Pane.Open()
+	t.Cleanup(p.Pane.Close)
 	board.Set(testviews.Live(), rows...)
 	synced(t, p, len(rows))
 	return p
@@ -159,7 +160,7 @@ func TestEventLeadsToItsObject(t *testing.T) {
 // Only what is broken, in events, is warnings.
 func TestOnlyWarnings(t *testing.T) {
 	board := feed.NewStaticSource(nil)
-	p, err := views.NewList(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "events"}, views.List{Columns: eventKind().Columns, Rows: board.Open})
+	p, err := list.New(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "events"}, list.Spec{Columns: eventKind().Columns, Rows: board.Open})
 	if err != nil {
 		t.Fatal(err)
 	}

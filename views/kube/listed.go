@@ -16,6 +16,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -44,8 +45,8 @@ func listedKind(r cluster.Resource) Kind {
 }
 
 // tableColumns converts the columns of a server-side Table, without name and age, which fathom adds itself.
-func tableColumns(defs []feed.TableColumn) []views.Column {
-	var cols []views.Column
+func tableColumns(defs []feed.TableColumn) []list.Column {
+	var cols []list.Column
 	taken := []string{"namespace", "name", "createdAt"} // fields that every row has
 	for i, d := range defs {
 		if d.Name == "Name" && d.Format == "name" || d.Name == "Age" {
@@ -63,10 +64,10 @@ func tableColumns(defs []feed.TableColumn) []views.Column {
 		}
 		taken = append(taken, key)
 		if d.Name == "Created At" && d.Type == "date" { // the age says the same, but scripts read the field
-			cols = append(cols, views.Data(key, AgeColumn().Value))
+			cols = append(cols, list.Data(key, AgeColumn().Value))
 			continue
 		}
-		c := views.Column{Title: strings.ToUpper(d.Name), Key: key, Priority: 3 + int(d.Priority), Wide: d.Priority > 0, Width: 14, Max: 48,
+		c := list.Column{Title: strings.ToUpper(d.Name), Key: key, Priority: 3 + int(d.Priority), Wide: d.Priority > 0, Width: 14, Max: 48,
 			Cell: func(r feed.Row, _ time.Time) (string, theme.Style) {
 				v := get(r)
 				if v == nil {
@@ -97,8 +98,8 @@ func tableColumns(defs []feed.TableColumn) []views.Column {
 }
 
 // stateColumn colours and sorts a column of states by whether they suggest a problem.
-func stateColumn(c views.Column, get func(feed.Row) any) views.Column {
-	s := views.Styled(c.Title, c.Key, func(r feed.Row) (string, theme.Style) {
+func stateColumn(c list.Column, get func(feed.Row) any) list.Column {
+	s := list.Styled(c.Title, c.Key, func(r feed.Row) (string, theme.Style) {
 		word := views.CellText(get(r))
 		return cmp.Or(word, "-"), wordStyle(word)
 	}).WithWidth(c.Width).WithMax(c.Max).WithPriority(0).Rules()
@@ -125,7 +126,7 @@ func wordStyle(word string) theme.Style {
 }
 
 // dateColumn returns a column of times, shown as ages.
-func dateColumn(c views.Column, get func(feed.Row) any) views.Column {
+func dateColumn(c list.Column, get func(feed.Row) any) list.Column {
 	at := func(r feed.Row) time.Time {
 		switch v := get(r).(type) {
 		case time.Time:
@@ -157,7 +158,7 @@ func dateColumn(c views.Column, get func(feed.Row) any) views.Column {
 			return v
 		}
 	}
-	c.SortKey, c.Compare = func(r feed.Row) feed.SortKey { return views.NewestFirst(at(r)) }, nil
+	c.SortKey, c.Compare = func(r feed.Row) feed.SortKey { return list.NewestFirst(at(r)) }, nil
 	return c
 }
 

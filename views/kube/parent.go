@@ -6,7 +6,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
-	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -76,5 +76,5 @@ func (p *parent) draw(a draw.Area, th *theme.Theme) int {
 		return 0
 	}
 	a.Glyph(0, 0, p.style, th.StateGlyph(p.style))
-	return views.Sentence(a.Sub(draw.Rect{X: 2, W: a.W() - 3, H: most}), 0, most, p.style, p.text)
+	return list.Sentence(a.Sub(draw.Rect{X: 2, W: a.W() - 3, H: most}), 0, most, p.style, p.text)
 }

@@ -17,6 +17,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -31,7 +32,7 @@ type Resource struct {
 // NewResource returns the pane of a kind. listed means that it has no typed rows, so that its columns come with the first snapshot.
 func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, error) {
 	if k.Kind == "Namespace" && env.Memory != nil {
-		k.Columns = append([]views.Column{favouriteColumn(env)}, k.Columns...)
+		k.Columns = append([]list.Column{favouriteColumn(env)}, k.Columns...)
 	}
 	p := &Resource{kind: k}
 	if k.Uses != nil {
@@ -42,9 +43,9 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 	if k.Namespaced {
 		key.Namespace = r.Namespace
 	}
-	var told func([]feed.TableColumn) []views.Column
+	var told func([]feed.TableColumn) []list.Column
 	if listed {
-		told = func(defs []feed.TableColumn) []views.Column {
+		told = func(defs []feed.TableColumn) []list.Column {
 			k.Columns = tableColumns(defs)
 			return k.columns()
 		}
@@ -53,7 +54,7 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 		p.of = parentOf(r.Object)
 	}
 	var err error
-	p.ListPane, err = views.NewList(env, r, views.List{
+	p.Pane, err = list.New(env, r, list.Spec{
 		Above: func(a draw.Area) int { return p.of.draw(a, env.Theme) },
 		One:   strings.ToLower(k.Kind),
 		Told:  told, Columns: k.columns(), Sort: k.Sort, Desc: k.Desc,
@@ -76,15 +77,15 @@ func (k *Kind) open(h *watchers.Hub, key watchers.Key, q feed.Query) *feed.Feed 
 }
 
 // columns returns the columns of the kind, and those of all kinds.
-func (k *Kind) columns() []views.Column {
-	cols := make([]views.Column, 0, len(k.Columns)+4)
+func (k *Kind) columns() []list.Column {
+	cols := make([]list.Column, 0, len(k.Columns)+4)
 	if k.Namespaced {
 		cols = append(cols, NamespaceColumn())
 	}
 	if k.Kind == "Event" { // the name of an event is meaningless
 		return append(append(cols, k.Columns...), UIDColumn())
 	}
-	return append(append(append(cols, views.NameColumn()), k.Columns...), AgeColumn(), UIDColumn())
+	return append(append(append(cols, list.NameColumn()), k.Columns...), AgeColumn(), UIDColumn())
 }
 
 // Open implements Pane.
@@ -220,25 +221,25 @@ func TargetOf(k Kind, r feed.Row) actions.Target {
 }
 
 // NamespaceColumn is visible if there can be several namespaces.
-func NamespaceColumn() views.Column {
-	return views.Column{Title: "NAMESPACE", Key: "namespace", Width: 12, Max: 24,
+func NamespaceColumn() list.Column {
+	return list.Column{Title: "NAMESPACE", Key: "namespace", Width: 12, Max: 24,
 		Cell:    func(r feed.Row, _ time.Time) (string, theme.Style) { return r.GetNamespace(), theme.Default },
 		SortKey: func(r feed.Row) feed.SortKey { return feed.SortKey{Text: r.GetNamespace()} }}
 }
 
 // AgeColumn shows the time since the creation of an object.
-func AgeColumn() views.Column {
+func AgeColumn() list.Column {
 	created := func(r feed.Row) time.Time {
 		if m := watchers.MetaOf(r); m != nil {
 			return m.Created
 		}
 		return time.Time{}
 	}
-	return views.When("AGE", "createdAt", created)
+	return list.When("AGE", "createdAt", created)
 }
 
 // UIDColumn is for scripts, because another object may later have the same name.
-func UIDColumn() views.Column { return views.Data("uid", func(r feed.Row) any { return r.ID() }) }
+func UIDColumn() list.Column { return list.Data("uid", func(r feed.Row) any { return r.ID() }) }
 
 // faultsOf is the list of the faults of one kind.
 func faultsOf(of watchers.Resource, namespace string) pane.Ref {

@@ -28,6 +28,7 @@ import (
 	"fathom/views"
 	"fathom/views/activity"
 	"fathom/views/document"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -88,19 +89,19 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	type R = *RevisionRow
 	of := r.Object
-	return views.NewList(env, r, views.List{
+	return list.New(env, r, list.Spec{
 		One: "revision", Scope: of.Kind + " " + of.Name, Sort: "revision", Desc: true, Ages: true,
-		Columns: []views.Column{
-			views.Number("REVISION", "revision", func(r R) int64 { return r.Number }).WithPriority(0).WithMin(8),
-			views.When("AGE", "createdAt", func(r R) time.Time { return r.Created }).WithPriority(0),
-			views.Styled("PODS", "pods", func(r R) (string, theme.Style) {
+		Columns: []list.Column{
+			list.Number("REVISION", "revision", func(r R) int64 { return r.Number }).WithPriority(0).WithMin(8),
+			list.When("AGE", "createdAt", func(r R) time.Time { return r.Created }).WithPriority(0),
+			list.Styled("PODS", "pods", func(r R) (string, theme.Style) {
 				if r.ready > 0 {
 					return fmt.Sprintf("%d ready", r.ready), theme.Good
 				}
 				return "-", theme.Default
 			}).WithWidth(8),
-			views.Word("ROLLING BACK WOULD CHANGE", "changes", func(r R) string { return strings.Join(r.what, ", ") }).WithPriority(0).Flex().WithMin(30).Long(),
-			views.Word("CAUSE", "cause", func(r R) string { return cmp.Or(r.cause, "-") }).WithPriority(2).WithMax(40),
+			list.Word("ROLLING BACK WOULD CHANGE", "changes", func(r R) string { return strings.Join(r.what, ", ") }).WithPriority(0).Flex().WithMin(30).Long(),
+			list.Word("CAUSE", "cause", func(r R) string { return cmp.Or(r.cause, "-") }).WithPriority(2).WithMax(40),
 		},
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			rows, err := revisions(ctx, env, of)

@@ -19,6 +19,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/filter"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -69,7 +70,7 @@ func queryOf(t testing.TB, filter string, keys ...keymap.Intent) feed.Query {
 	t.Helper()
 	var got feed.Query
 	k := PodKind()
-	p, err := views.NewList(testenv.Picture(false), pane.Ref{View: "pods", Namespace: pane.AllNamespaces, Filter: filter}, views.List{
+	p, err := list.New(testenv.Picture(false), pane.Ref{View: "pods", Namespace: pane.AllNamespaces, Filter: filter}, list.Spec{
 		Columns: k.columns(), Labels: true,
 		Rows: func(q feed.Query) *feed.Feed {
 			got = q
@@ -147,7 +148,7 @@ func BenchmarkResort50k(b *testing.B) {
 }
 
 // textOf returns all text of a row that filters can search.
-func textOf(cols []views.Column, r feed.Row) string {
+func textOf(cols []list.Column, r feed.Row) string {
 	var b []byte
 	for _, c := range cols {
 		before := len(b)

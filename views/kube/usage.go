@@ -13,6 +13,7 @@ import (
 	"fathom/ui/chart"
 	"fathom/ui/draw"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -117,14 +118,14 @@ var resources = []struct {
 }
 
 // columns are those of the usage.
-func (m *Meter) columns(th *theme.Theme) []views.Column {
+func (m *Meter) columns(th *theme.Theme) []list.Column {
 	latest := func() *watchers.Usages { return m.Now }
 	percent := func(b []byte, n int64) []byte { return append(strconv.AppendInt(b, n, 10), '%') }
 	part := 5 // priority of the percentages: where nothing is requested, as of nodes, they say the most
 	if m.against[0] == "" {
 		part = 3
 	}
-	var out []views.Column
+	var out []list.Column
 	for _, r := range resources {
 		share := func(of func(allowance) watchers.Amount) reading {
 			return func(u watchers.Usage, may allowance) (int64, bool) {
@@ -143,7 +144,7 @@ func (m *Meter) columns(th *theme.Theme) []views.Column {
 			out = append(out, m.column("%"+r.title+name, r.key+"OfLimitPercent", latest, shown{ofLimit, percent, ofLimit, nearLimit}).WithWidth(6).WithPriority(part))
 		}
 	}
-	trend := views.Column{Title: "CPU TREND", Key: "cpuTrend", Width: watchers.TrendLength + 1, Priority: 8, Unsearched: true, Hidden: m.hidden,
+	trend := list.Column{Title: "CPU TREND", Key: "cpuTrend", Width: watchers.TrendLength + 1, Priority: 8, Unsearched: true, Hidden: m.hidden,
 		Cell: func(r feed.Row, _ time.Time) (string, theme.Style) {
 			ns, name, _ := m.row(r)
 			u, ok := m.Now.Of(ns, name)
@@ -164,7 +165,7 @@ type shown struct {
 }
 
 // column shows a number of each row's usage. Where there is none but others have one, it is a dash.
-func (m *Meter) column(title, key string, usages func() *watchers.Usages, s shown) views.Column {
+func (m *Meter) column(title, key string, usages func() *watchers.Usages, s shown) list.Column {
 	value := func(r feed.Row, get reading) (int64, bool) {
 		ns, name, may := m.row(r)
 		u, ok := usages().Of(ns, name)
@@ -173,7 +174,7 @@ func (m *Meter) column(title, key string, usages func() *watchers.Usages, s show
 		}
 		return get(u, may)
 	}
-	return views.Column{
+	return list.Column{
 		Title: title, Key: key, Align: draw.Right, Unsearched: true, Hidden: m.hidden,
 		Cell: func(r feed.Row, _ time.Time) (string, theme.Style) {
 			n, ok := value(r, s.get)
@@ -202,7 +203,7 @@ func (m *Meter) column(title, key string, usages func() *watchers.Usages, s show
 			}
 			return feed.SortKey{Number: -1}
 		},
-		Now: func() (views.Column, uint64) {
+		Now: func() (list.Column, uint64) {
 			u := usages()
 			return m.column(title, key, func() *watchers.Usages { return u }, s), u.Gen
 		},
@@ -235,8 +236,8 @@ func overRequest(percent int64) theme.Style {
 }
 
 // beside puts the columns of the usage among the others.
-func (m *Meter) beside(cols []views.Column, th *theme.Theme) []views.Column {
-	at := 1 + slices.IndexFunc(cols, func(c views.Column) bool { return c.Key == m.after })
+func (m *Meter) beside(cols []list.Column, th *theme.Theme) []list.Column {
+	at := 1 + slices.IndexFunc(cols, func(c list.Column) bool { return c.Key == m.after })
 	if at == 0 {
 		at = len(cols)
 	}
@@ -245,19 +246,19 @@ func (m *Meter) beside(cols []views.Column, th *theme.Theme) []views.Column {
 
 // metered is a list with the usage of its rows.
 type metered struct {
-	*views.ListPane
+	*list.Pane
 	uses *Meter // nil: they have none
 }
 
 // Open implements Pane.
 func (p *metered) Open() {
-	p.ListPane.Open()
+	p.Pane.Open()
 	p.uses.Open(p.Env.Hub, cmp.Or(p.Opened.Object.Namespace, p.Opened.Namespace))
 }
 
 // Close implements Pane.
 func (p *metered) Close() {
-	p.ListPane.Close()
+	p.Pane.Close()
 	p.uses.Close()
 }
 
@@ -267,23 +268,23 @@ func (p *metered) Sync() bool {
 	if columns {
 		p.Arrange()
 	}
-	return p.ListPane.Sync() || measured
+	return p.Pane.Sync() || measured
 }
 
 // Trim implements Trimmer.
 func (p *metered) Trim() {
-	p.ListPane.Trim()
+	p.Pane.Trim()
 	if p.uses != nil && p.uses.latest == nil {
 		p.uses.Now = &watchers.Usages{State: p.uses.Now.State}
 	}
 }
 
 // State implements Pane.
-func (p *metered) State() feed.State { return p.uses.note(p.ListPane.State()) }
+func (p *metered) State() feed.State { return p.uses.note(p.Pane.State()) }
 
 // Print implements views.Printer.
 func (p *metered) Print(wide bool) (views.Printed, bool, error) {
-	out, ready, err := p.ListPane.Print(wide)
+	out, ready, err := p.Pane.Print(wide)
 	return out, ready && p.uses.settled(p.Measured()), err
 }
 

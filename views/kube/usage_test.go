@@ -20,8 +20,8 @@ import (
 	"fathom/keymap"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
-	"fathom/views"
 	"fathom/views/kube/exec"
+	"fathom/views/list"
 	"fathom/watchers"
 )
 
@@ -57,7 +57,7 @@ func usageHub(t *testing.T) *watchers.Hub {
 }
 
 // names are those of the rows, in their order.
-func names(p *views.ListPane) string {
+func names(p *list.Pane) string {
 	var s []string
 	for _, r := range p.Shown.All() {
 		s = append(s, r.GetName())
@@ -103,7 +103,7 @@ func TestPodsByUsage(t *testing.T) {
 	}
 	for column, want := range map[string]string{"cpuUsedMilli": "busy large calm new", "memoryUsedBytes": "large busy calm new"} {
 		p.top(column)
-		until(t, column+": "+want, func() bool { p.Sync(); return names(p.ListPane) == want })
+		until(t, column+": "+want, func() bool { p.Sync(); return names(p.Pane) == want })
 		if frame := frameOf(p, 78, 20); !strings.Contains(frame, "Mi") && !strings.Contains(frame, "190m") {
 			t.Errorf("where there is little room, the column by which the rows are sorted is not shown:\n%s", frame)
 		}
@@ -121,7 +121,7 @@ func TestRowsStandStillWhileRead(t *testing.T) {
 	synced(t, p, 4)
 	until(t, "usage", func() bool { p.Sync(); return p.uses.Now.Gen > 0 })
 	p.top("cpuUsedMilli")
-	until(t, "sorted", func() bool { p.Sync(); return names(p.ListPane) == "busy large calm new" })
+	until(t, "sorted", func() bool { p.Sync(); return names(p.Pane) == "busy large calm new" })
 	later := *p.uses.Now
 	later.Gen++ // measured again
 	p.Do(keymap.Down)
@@ -154,7 +154,7 @@ func TestPodsOpenByUsage(t *testing.T) {
 	}
 	p.uses.latest = nil
 	p.uses.Open(env.Hub, "shop")
-	until(t, "the order", func() bool { p.Sync(); return names(p.ListPane) == "large busy calm new" })
+	until(t, "the order", func() bool { p.Sync(); return names(p.Pane) == "large busy calm new" })
 	if at := p.Row().GetName(); at != "large" {
 		t.Errorf("it begins on %s", at)
 	}
@@ -199,7 +199,7 @@ func TestFromPodToContainerToLog(t *testing.T) {
 	c.Open()
 	defer c.Close()
 	until(t, "three containers", func() bool { c.Sync(); return c.Shown.Len() == 3 && c.uses.Now.Gen > 0 })
-	if got := names(c.ListPane); got != "app proxy migrate" {
+	if got := names(c.Pane); got != "app proxy migrate" {
 		t.Errorf("the containers are %s", got)
 	}
 	if frame := frameOf(c, 200, 20); !strings.Contains(frame, "10m 10% 5%") || !strings.Contains(frame, "sidecar") {

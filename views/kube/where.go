@@ -18,6 +18,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/feed"
 )
 
@@ -64,14 +65,14 @@ func (v *verdictRow) why() string {
 
 func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type V = *verdictRow
-	var p *views.ListPane
-	p, err := views.NewList(env, r, views.List{
+	var p *list.Pane
+	p, err := list.New(env, r, list.Spec{
 		Name: "where", One: "node", Scope: r.Object.Name, Ages: true,
 		Order: func(a, b feed.Row) int { return schedule.Closer(a.(V).Verdict, b.(V).Verdict) },
-		Columns: []views.Column{
-			views.Word("NODE", "name", func(v V) string { return v.Node }).WithWidth(20).WithMax(40).WithPriority(0),
-			views.Styled("VERDICT", "verdict", V.word).WithWidth(9).WithPriority(0).Rules(),
-			views.Word("WHY NOT", "why", V.why).WithPriority(0).Flex().WithMin(30).Long(),
+		Columns: []list.Column{
+			list.Word("NODE", "name", func(v V) string { return v.Node }).WithWidth(20).WithMax(40).WithPriority(0),
+			list.Styled("VERDICT", "verdict", V.word).WithWidth(9).WithPriority(0).Rules(),
+			list.Word("WHY NOT", "why", V.why).WithPriority(0).Flex().WithMin(30).Long(),
 		},
 		Missing: env.NoAPI,
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
@@ -107,7 +108,7 @@ func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			if says == "" || a.H() < 10 {
 				return 0
 			}
-			return 1 + views.Sentence(a.Sub(draw.Rect{X: 2, W: a.W() - 3, H: 5}), 0, 5, theme.Default, says)
+			return 1 + list.Sentence(a.Sub(draw.Rect{X: 2, W: a.W() - 3, H: 5}), 0, 5, theme.Default, says)
 		},
 	})
 	return p, err

@@ -8,6 +8,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -32,10 +33,10 @@ func newRestarts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	k := kube.NodeKind()
 	k.With, k.Row = []watchers.Relation{podsByNode}, restartsOf
 	k.Sort, k.Desc = "restarts", true
-	k.Columns = []views.Column{
-		views.Styled("STATUS", "status", func(n R) (string, theme.Style) { return n.Status, kube.NodeStyle(n.NodeRow) }).Rules(),
-		views.Number("RESTARTS", "restarts", func(n R) int64 { return n.restarts }),
-		views.When("LATEST", "latestRestart", func(n R) time.Time { return n.latest }),
+	k.Columns = []list.Column{
+		list.Styled("STATUS", "status", func(n R) (string, theme.Style) { return n.Status, kube.NodeStyle(n.NodeRow) }).Rules(),
+		list.Number("RESTARTS", "restarts", func(n R) int64 { return n.restarts }),
+		list.When("LATEST", "latestRestart", func(n R) time.Time { return n.latest }),
 	}
 	return kube.NewResource(env, r, k, false)
 }

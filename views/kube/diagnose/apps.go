@@ -16,6 +16,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -40,24 +41,24 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		all := kube.Typed()
 		return all[slices.IndexFunc(all, func(k kube.Kind) bool { return k.Kind == a.MainKind })].Resource, a.Main
 	})}
-	return p, p.Found.List(env, r, views.List{
+	return p, p.Found.List(env, r, list.Spec{
 		One: "application", None: "No applications" + kube.InWords(r.Namespace) + ".", Sort: "health",
-		Columns: []views.Column{
+		Columns: []list.Column{
 			kube.NamespaceColumn(),
-			views.Styled("NAME", "name", func(a A) (string, theme.Style) { return a.Name, theme.Strong }).WithWidth(20).WithMax(36).WithPriority(0),
-			views.Styled("HEALTH", "health", health).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
-			views.Ratio("READY", "ready", func(a A) (int32, int32) { return int32(a.Ready), int32(a.Desired) }),
-			views.Word("VERSION", "versions", versions).WithWidth(14).WithMax(28).WithPriority(2).JSON(func(r feed.Row) any { return copyOf(r.(A).Versions) }),
-			views.Word("NODES", "nodes", func(a A) string { return several(a.Nodes) }).WithWidth(12).WithMax(32).WithPriority(2).JSON(func(r feed.Row) any { return copyOf(r.(A).Nodes) }),
-			views.Word("ZONES", "zones", func(a A) string { return zones(a.Zones) }).WithWidth(10).WithMax(28).WithPriority(5).JSON(func(r feed.Row) any { return copyOf(r.(A).Zones) }),
-			views.Number("RESTARTS", "restarts", func(a A) int64 { return a.Restarts }).WithPriority(4),
-			views.When("CHANGED", "changedAt", func(a A) time.Time { return a.Changed }).WithPriority(3),
-			views.Word("WHY", "why", whyBroken).OnlyWide().Long(),
-			views.Word("REACHED BY", "hosts", func(a A) string { return strings.Join(a.Hosts, " ") }).WithPriority(1).Flex().WithMin(18).Long().
+			list.Styled("NAME", "name", func(a A) (string, theme.Style) { return a.Name, theme.Strong }).WithWidth(20).WithMax(36).WithPriority(0),
+			list.Styled("HEALTH", "health", health).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
+			list.Ratio("READY", "ready", func(a A) (int32, int32) { return int32(a.Ready), int32(a.Desired) }),
+			list.Word("VERSION", "versions", versions).WithWidth(14).WithMax(28).WithPriority(2).JSON(func(r feed.Row) any { return copyOf(r.(A).Versions) }),
+			list.Word("NODES", "nodes", func(a A) string { return several(a.Nodes) }).WithWidth(12).WithMax(32).WithPriority(2).JSON(func(r feed.Row) any { return copyOf(r.(A).Nodes) }),
+			list.Word("ZONES", "zones", func(a A) string { return zones(a.Zones) }).WithWidth(10).WithMax(28).WithPriority(5).JSON(func(r feed.Row) any { return copyOf(r.(A).Zones) }),
+			list.Number("RESTARTS", "restarts", func(a A) int64 { return a.Restarts }).WithPriority(4),
+			list.When("CHANGED", "changedAt", func(a A) time.Time { return a.Changed }).WithPriority(3),
+			list.Word("WHY", "why", whyBroken).OnlyWide().Long(),
+			list.Word("REACHED BY", "hosts", func(a A) string { return strings.Join(a.Hosts, " ") }).WithPriority(1).Flex().WithMin(18).Long().
 				JSON(func(r feed.Row) any { return copyOf(r.(A).Hosts) }),
-			views.Word("PARTS", "parts", parts).WithMax(60).OnlyWide(),
-			views.Word("GROUPED BY", "by", func(a A) string { return a.By }).WithMax(40).OnlyWide(),
-			views.Data("previousVersions", func(a A) any { return copyOf(a.Previous) }),
+			list.Word("PARTS", "parts", parts).WithMax(60).OnlyWide(),
+			list.Word("GROUPED BY", "by", func(a A) string { return a.By }).WithMax(40).OnlyWide(),
+			list.Data("previousVersions", func(a A) any { return copyOf(a.Previous) }),
 		},
 		Target: func(r feed.Row) (actions.Target, string) {
 			if a := r.(A); len(a.Parts) > 1 {

@@ -15,6 +15,7 @@ import (
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/views/kube/helm"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -32,16 +33,16 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return faults.Open(env.Group, env.Hub, r.Namespace, !env.Cluster.ReadOnly(), r.Object.GVR.GroupResource())
 	},
 		func(f F) (watchers.Resource, feed.Row) { return f.Of, f.Row })}
-	return p, p.list(env, r, views.List{
+	return p, p.list(env, r, list.Spec{
 		One: "fault", Sort: "cause",
-		Columns: []views.Column{
-			views.Styled("CAUSE", "cause", func(f F) (string, theme.Style) { return f.Cause, views.FindingLevel(f.Severity) }).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
+		Columns: []list.Column{
+			list.Styled("CAUSE", "cause", func(f F) (string, theme.Style) { return f.Cause, views.FindingLevel(f.Severity) }).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
 			kube.NamespaceColumn(), p.kindColumn().WithPriority(1), objectColumn(),
-			views.When("SINCE", "since", func(f F) time.Time { return f.Since }).WithPriority(2),
-			views.Word("WHY", "why", func(f F) string { return f.Why }).WithPriority(0).Flex().WithMin(32).Long(),
-			views.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
-			views.Data("level", func(f F) any { return faultLevels[f.Severity] }),
-			views.Data("pod", func(f F) any { return f.Pod }),
+			list.When("SINCE", "since", func(f F) time.Time { return f.Since }).WithPriority(2),
+			list.Word("WHY", "why", func(f F) string { return f.Why }).WithPriority(0).Flex().WithMin(32).Long(),
+			list.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
+			list.Data("level", func(f F) any { return faultLevels[f.Severity] }),
+			list.Data("pod", func(f F) any { return f.Pod }),
 		},
 		Empty: kube.NothingFound("No faults found."), Enter: p.explain,
 		Target: func(r feed.Row) (actions.Target, string) {

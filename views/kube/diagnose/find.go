@@ -12,6 +12,7 @@ import (
 	"fathom/views"
 	"fathom/views/filter"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/scan"
@@ -60,15 +61,15 @@ func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	p.mixed = newMixed(func() kube.Search { p.find.Continue(); return p.find }, func(h H) (watchers.Resource, feed.Row) { return h.Of, nil })
 	r.Filter = "" // it says what to look for, and filters nothing that was found
-	return p, p.list(env, r, views.List{
+	return p, p.list(env, r, list.Spec{
 		One: "object", Scope: kube.JoinWith(r.Object.GVR.Resource, "/", p.wanted),
 		// In the order in which they are found, so that no row moves while more arrive.
 		Order: func(a, b feed.Row) int {
 			return cmp.Or(cmp.Compare(a.(H).Place, b.(H).Place), cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetName(), b.GetName()))
 		},
-		Columns: []views.Column{
+		Columns: []list.Column{
 			p.kindColumn().WithWidth(14).WithMax(28).WithPriority(0), kube.NamespaceColumn(), objectColumn().WithWidth(30).WithMax(60),
-			views.Word("LABELS", "labels", func(h H) string { return strings.ReplaceAll(string(h.Labels), ",", " ") }).WithPriority(3).Flex().WithMin(24).Long(),
+			list.Word("LABELS", "labels", func(h H) string { return strings.ReplaceAll(string(h.Labels), ",", " ") }).WithPriority(3).Flex().WithMin(24).Long(),
 			kube.AgeColumn(),
 		},
 		Empty: p.none, Enter: p.inItsList,
@@ -85,7 +86,7 @@ func (p *findList) ReadAt() time.Time {
 
 // State implements Pane. It says how far the search is, and what could not be read.
 func (p *findList) State() feed.State {
-	st := p.ListPane.State()
+	st := p.Pane.State()
 	if p.find == nil || st.Phase != feed.Live {
 		return st
 	}
@@ -122,6 +123,6 @@ func (p *findList) Print(wide bool) (views.Printed, bool, error) {
 	if p.wanted == "" {
 		return views.Printed{}, false, errors.New("say what to look for: fathom print 'find web'")
 	}
-	out, ok, err := p.ListPane.Print(wide)
+	out, ok, err := p.Pane.Print(wide)
 	return out, ok && p.find != nil && p.find.Progress().Done, err
 }

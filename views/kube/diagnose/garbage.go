@@ -11,6 +11,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -25,16 +26,16 @@ func GarbageView() views.View {
 func newGarbage(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *garbage.Finding
 	p := &garbageList{newMixed(func() kube.Search { return garbage.Open(env.Group, env.Hub, r.Namespace) }, func(f F) (watchers.Resource, feed.Row) { return f.Of, f.Row })}
-	sort := views.Styled("FINDING", "finding", func(f F) (string, theme.Style) { return f.Category.String(), garbageStyle(f) }).WithWidth(15).WithPriority(0).Rules()
+	sort := list.Styled("FINDING", "finding", func(f F) (string, theme.Style) { return f.Category.String(), garbageStyle(f) }).WithWidth(15).WithPriority(0).Rules()
 	sort.SortKey = func(r feed.Row) feed.SortKey { return feed.SortKey{Number: int64(r.(F).Category)} }
-	return p, p.list(env, r, views.List{
+	return p, p.list(env, r, list.Spec{
 		One: "finding", Sort: "finding",
-		Columns: []views.Column{
+		Columns: []list.Column{
 			sort, kube.NamespaceColumn(), p.kindColumn(), objectColumn(),
-			views.When("SINCE", "since", func(f F) time.Time { return f.Since }).WithPriority(3),
+			list.When("SINCE", "since", func(f F) time.Time { return f.Since }).WithPriority(3),
 			expiresColumn(),
-			views.Word("WHY", "why", func(f F) string { return f.Why }).WithPriority(0).Flex().WithMin(32).Long(),
-			views.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
+			list.Word("WHY", "why", func(f F) string { return f.Why }).WithPriority(0).Flex().WithMin(32).Long(),
+			list.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
 			kube.AgeColumn().OnlyWide(),
 		},
 		Empty: kube.NothingFound("Nothing is left over."), Enter: p.inItsList,
@@ -49,9 +50,9 @@ func garbageStyle(f *garbage.Finding) theme.Style {
 }
 
 // expiresColumn shows how long it takes until Kubernetes deletes something.
-func expiresColumn() views.Column {
-	at := views.Of(func(f *garbage.Finding) time.Time { return f.Expires })
-	c := views.When("EXPIRES", "expiresAt", func(f *garbage.Finding) time.Time { return f.Expires }).WithWidth(7).WithPriority(2)
+func expiresColumn() list.Column {
+	at := list.Of(func(f *garbage.Finding) time.Time { return f.Expires })
+	c := list.When("EXPIRES", "expiresAt", func(f *garbage.Finding) time.Time { return f.Expires }).WithWidth(7).WithPriority(2)
 	c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		switch t := at(r); {
 		case t.IsZero():
@@ -66,7 +67,7 @@ func expiresColumn() views.Column {
 
 // Targets implements Actor. What may be in use is deleted one by one, after a look at each.
 func (p *garbageList) Targets(a actions.Action) ([]actions.Target, string) {
-	ts, why := p.ListPane.Targets(a)
+	ts, why := p.Pane.Targets(a)
 	for _, t := range ts {
 		i, ok := p.Shown.Find(t.UID)
 		if !ok || len(ts) == 1 || a.Verb != "delete" {

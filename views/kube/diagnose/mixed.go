@@ -13,6 +13,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -40,7 +41,7 @@ func newMixed[R feed.Row](begin func() kube.Search, of func(R) (watchers.Resourc
 
 // list completes the declaration of the list, and creates its pane. Unless it says otherwise, Enter opens what is below an object, and
 // actions apply to it.
-func (p *mixed) list(env *views.Env, r pane.Ref, l views.List) error {
+func (p *mixed) list(env *views.Env, r pane.Ref, l list.Spec) error {
 	l.Labels, l.Columns = true, append(l.Columns, kube.UIDColumn())
 	if l.Target == nil {
 		l.Target = func(r feed.Row) (actions.Target, string) { return kube.TargetOf(p.object(r)), "" }
@@ -51,13 +52,13 @@ func (p *mixed) list(env *views.Env, r pane.Ref, l views.List) error {
 	return p.Found.List(env, r, l)
 }
 
-func (p *mixed) kindColumn() views.Column {
-	return views.Word("KIND", "kind", func(r feed.Row) string { of, _ := p.of(r); return of.Kind }).WithWidth(11).WithMax(24).WithPriority(2)
+func (p *mixed) kindColumn() list.Column {
+	return list.Word("KIND", "kind", func(r feed.Row) string { of, _ := p.of(r); return of.Kind }).WithWidth(11).WithMax(24).WithPriority(2)
 }
 
 // objectColumn has the name of a row's object.
-func objectColumn() views.Column {
-	return views.Styled("NAME", "name", func(r feed.Row) (string, theme.Style) { return r.GetName(), theme.Strong }).WithWidth(24).WithMax(40).WithPriority(0)
+func objectColumn() list.Column {
+	return list.Styled("NAME", "name", func(r feed.Row) (string, theme.Style) { return r.GetName(), theme.Strong }).WithWidth(24).WithMax(40).WithPriority(0)
 }
 
 // object returns the kind of a row's object, and the object's own row. If it has none, that is the row of the list.

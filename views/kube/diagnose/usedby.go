@@ -7,6 +7,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -20,14 +21,14 @@ func newUsedBy(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type U = *refs.Referrer
 	used := watchers.ObjectName{Group: r.Object.GVR.Group, Kind: r.Object.Kind, Namespace: r.Object.Namespace, Name: r.Object.Name}
 	p := newMixed(func() kube.Search { return refs.OpenReferrers(env.Group, env.Hub, used) }, func(u U) (watchers.Resource, feed.Row) { return u.Of, nil })
-	return p, p.list(env, r, views.List{
+	return p, p.list(env, r, list.Spec{
 		One: "object", Scope: used.Kind + " " + used.Name,
 		Order: func(a, b feed.Row) int { // what runs comes first
 			return cmp.Or(cmp.Compare(a.(U).Idle, b.(U).Idle), cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetName(), b.GetName()))
 		},
-		Columns: []views.Column{
+		Columns: []list.Column{
 			p.kindColumn().WithPriority(0), kube.NamespaceColumn(), objectColumn(),
-			views.Word("HOW", "how", func(u U) string { return u.How(used) }).WithPriority(1).Flex().WithMin(24).Long(),
+			list.Word("HOW", "how", func(u U) string { return u.How(used) }).WithPriority(1).Flex().WithMin(24).Long(),
 		},
 		Empty: kube.NothingFound("No workload, pod, service account or ingress refers to it. Volumes, custom resources and programs may still use it."),
 	})

@@ -11,6 +11,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -88,24 +89,24 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if o.Name != "" {
 		scope = o.Kind + " " + o.Name
 	}
-	return p, p.list(env, r, views.List{
+	return p, p.list(env, r, list.Spec{
 		One: "object", Scope: scope, Below: func(r feed.Row) []feed.Row { return r.(N).Below }, Order: func(a, b feed.Row) int { return xray.Less(a.(N), b.(N)) },
 		First: func(r feed.Row) bool {
 			return r.GetName() == o.Name && r.(N).Of.Kind == o.Kind && r.(N).Of.GVR.Group == o.GVR.Group
 		},
-		Columns: []views.Column{
+		Columns: []list.Column{
 			kube.NamespaceColumn(),
-			views.Styled("NAME", "name", func(n N) (string, theme.Style) { return n.Prefix + n.Name, theme.Strong }).WithWidth(40).WithMin(24).WithMax(64).WithPriority(0).Names().
+			list.Styled("NAME", "name", func(n N) (string, theme.Style) { return n.Prefix + n.Name, theme.Strong }).WithWidth(40).WithMin(24).WithMax(64).WithPriority(0).Names().
 				JSON(func(r feed.Row) any { return r.GetName() }),
-			views.Word("KIND", "kind", func(n N) string { return n.Of.Kind }).WithWidth(11).WithMax(24).WithPriority(1),
-			views.Styled("STATE", "state", func(n N) (string, theme.Style) { return n.State, xrayStyle(n.Level) }).WithWidth(12).WithMax(20).WithPriority(0).Rules(),
-			views.Word("WHY", "why", func(n N) string {
+			list.Word("KIND", "kind", func(n N) string { return n.Of.Kind }).WithWidth(11).WithMax(24).WithPriority(1),
+			list.Styled("STATE", "state", func(n N) (string, theme.Style) { return n.State, xrayStyle(n.Level) }).WithWidth(12).WithMax(20).WithPriority(0).Rules(),
+			list.Word("WHY", "why", func(n N) string {
 				if n.Why == "" {
 					return n.How
 				}
 				return n.Why
 			}).WithPriority(5).Flex().WithMin(24).Long(), // below the rows, there is room for it if the names need this
-			views.Data("depth", func(n N) any { return len([]rune(n.Prefix)) / 3 }),
+			list.Data("depth", func(n N) any { return len([]rune(n.Prefix)) / 3 }),
 			kube.AgeColumn().OnlyWide(),
 		},
 	})

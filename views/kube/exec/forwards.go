@@ -20,6 +20,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -133,7 +134,7 @@ func ForwardsView() views.View {
 
 // forwards lists the port-forwards of this session, and those that are saved for this context.
 type forwards struct {
-	*views.ListPane
+	*list.Pane
 	board *feed.StaticSource
 	seen  []forwardRow
 	state feed.State
@@ -168,35 +169,35 @@ func newForwards(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &forwards{board: feed.NewStaticSource(env.Group)}
 	p.board.Set(feed.State{Phase: feed.Live})
 	var err error
-	p.ListPane, err = views.NewList(env, r, views.List{
+	p.Pane, err = list.New(env, r, list.Spec{
 		One: "port-forward", Rows: p.board.Open,
-		Columns: []views.Column{
-			views.Styled("LOCAL", "local", func(f F) (string, theme.Style) {
+		Columns: []list.Column{
+			list.Styled("LOCAL", "local", func(f F) (string, theme.Style) {
 				if f.port.Others() {
 					return f.port.Listens(), theme.Warn
 				}
 				return f.port.Listens(), theme.Strong
 			}).WithWidth(15).WithMax(24).WithPriority(0),
-			views.Word("TO", "target", func(f F) string { return f.Target.String() + ":" + f.port.Remote }).WithWidth(27).WithMax(60).WithPriority(0).Flex(),
-			views.Styled("POD", "pod", F.state).WithWidth(26).WithMax(50).WithPriority(0).Rules(),
-			views.Number("OPEN", "connections", func(f F) int64 { return f.now.Clients }).WithPriority(1),
-			views.Number("TOTAL", "total", func(f F) int64 { return f.now.Total }).WithPriority(4),
-			views.Amount("SENT", "sentBytes", func(f F) int64 { return f.now.Sent }, figure.AppendBytes).WithPriority(3),
-			views.Amount("RECEIVED", "receivedBytes", func(f F) int64 { return f.now.Received }, figure.AppendBytes).WithPriority(3),
-			views.Styled("ERRORS", "errors", func(f F) (string, theme.Style) {
+			list.Word("TO", "target", func(f F) string { return f.Target.String() + ":" + f.port.Remote }).WithWidth(27).WithMax(60).WithPriority(0).Flex(),
+			list.Styled("POD", "pod", F.state).WithWidth(26).WithMax(50).WithPriority(0).Rules(),
+			list.Number("OPEN", "connections", func(f F) int64 { return f.now.Clients }).WithPriority(1),
+			list.Number("TOTAL", "total", func(f F) int64 { return f.now.Total }).WithPriority(4),
+			list.Amount("SENT", "sentBytes", func(f F) int64 { return f.now.Sent }, figure.AppendBytes).WithPriority(3),
+			list.Amount("RECEIVED", "receivedBytes", func(f F) int64 { return f.now.Received }, figure.AppendBytes).WithPriority(3),
+			list.Styled("ERRORS", "errors", func(f F) (string, theme.Style) {
 				if f.now.Failed == 0 {
 					return "0", theme.Dim
 				}
 				return figure.Count(int(f.now.Failed)), theme.Bad
 			}).WithWidth(6).Right().WithPriority(1),
-			views.When("SINCE", "began", func(f F) (at time.Time) {
+			list.When("SINCE", "began", func(f F) (at time.Time) {
 				if f.live != nil {
 					at = f.live.Began
 				}
 				return at
 			}).WithPriority(5),
-			views.Word("SAVED AS", "savedAs", func(f F) string { return f.as }).WithMax(24).WithPriority(5),
-			views.Word("LAST ERROR", "lastError", func(f F) string { return f.now.Failure }).WithWidth(20).Flex().Long().WithPriority(6),
+			list.Word("SAVED AS", "savedAs", func(f F) string { return f.as }).WithMax(24).WithPriority(5),
+			list.Word("LAST ERROR", "lastError", func(f F) string { return f.now.Failure }).WithWidth(20).Flex().Long().WithPriority(6),
 		},
 		Empty: func(feed.State) string {
 			if env.Cluster.ReadOnly() {
@@ -240,7 +241,7 @@ func (p *forwards) Sync() bool {
 		}
 		p.board.Set(state, rows...)
 	}
-	return p.ListPane.Sync()
+	return p.Pane.Sync()
 }
 
 // open copies the URL, or starts a forward that is only saved.

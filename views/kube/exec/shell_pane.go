@@ -18,6 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
+	"fathom/views/list"
 	"fathom/watchers/feed"
 )
 
@@ -226,7 +227,7 @@ func (p *shellPane) Draw(a draw.Area, focused bool) {
 	default:
 		return
 	}
-	rows := views.Broken(text, a.W()-2, max(1, a.H()/2))
+	rows := list.Broken(text, a.W()-2, max(1, a.H()/2))
 	at := 0
 	if s.phase == ended { // below what the program has written
 		at = min(p.snap.CursorY+1, a.H()-len(rows))

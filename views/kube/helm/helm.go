@@ -14,6 +14,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -127,17 +128,17 @@ func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	of, _, _ := releaseName(r.Object.Name)
 	p := &releaseList{}
 	p.Begin = newReleases(env.Hub, env.Group, r.Namespace, of).begin
-	l := views.List{
+	l := list.Spec{
 		One: "release", Sort: "name", Labels: true,
-		Columns: []views.Column{
+		Columns: []list.Column{
 			kube.NamespaceColumn(),
-			views.Styled("NAME", "name", func(h R) (string, theme.Style) { return h.release, theme.Strong }).WithWidth(24).WithMax(48).WithPriority(0),
-			views.Number("REVISION", "revision", func(h R) int64 { return int64(h.revision) }).WithPriority(2).WithMin(8),
-			views.Styled("STATUS", "status", func(h R) (string, theme.Style) { return h.status(), releaseStyle(h.status()) }).WithWidth(16).WithPriority(0).Rules(),
-			views.Word("CHART", "chart", func(h R) string { return h.chart }).WithWidth(24).WithMax(48).WithPriority(1),
-			views.Word("APP VERSION", "appVersion", func(h R) string { return h.app }).WithWidth(11).WithMax(24).WithPriority(2),
-			views.When("UPDATED", "updatedAt", R.updated).WithPriority(2),
-			views.Word("DESCRIPTION", "description", func(h R) string { return h.description }).WithPriority(3).Flex().WithMin(20).Long(),
+			list.Styled("NAME", "name", func(h R) (string, theme.Style) { return h.release, theme.Strong }).WithWidth(24).WithMax(48).WithPriority(0),
+			list.Number("REVISION", "revision", func(h R) int64 { return int64(h.revision) }).WithPriority(2).WithMin(8),
+			list.Styled("STATUS", "status", func(h R) (string, theme.Style) { return h.status(), releaseStyle(h.status()) }).WithWidth(16).WithPriority(0).Rules(),
+			list.Word("CHART", "chart", func(h R) string { return h.chart }).WithWidth(24).WithMax(48).WithPriority(1),
+			list.Word("APP VERSION", "appVersion", func(h R) string { return h.app }).WithWidth(11).WithMax(24).WithPriority(2),
+			list.When("UPDATED", "updatedAt", R.updated).WithPriority(2),
+			list.Word("DESCRIPTION", "description", func(h R) string { return h.description }).WithPriority(3).Flex().WithMin(20).Long(),
 		},
 		None: "no Helm releases here",
 	}

@@ -9,8 +9,8 @@ import (
 
 	"fathom/internal/logline"
 	"fathom/ui/text"
-	"fathom/views"
 	"fathom/views/filter"
+	"fathom/views/list"
 	"fathom/watchers"
 )
 
@@ -45,7 +45,7 @@ func parseLineFilter(expr string) (f lineFilter, err error) {
 	for i, w := range strings.Fields(expr) {
 		if m := conditions.FindStringSubmatch(w); m != nil {
 			c := condition{key: m[1], op: m[2], value: strings.Trim(m[3], `"`), literal: strings.ToLower(m[1] + "=" + m[3])}
-			if c.same = views.Part(c.value); c.op == "==" {
+			if c.same = list.Part(c.value); c.op == "==" {
 				c.same = func(s string) bool { return strings.EqualFold(s, c.value) }
 			}
 			f.fields = append(f.fields, c)
@@ -97,7 +97,7 @@ func (f *lineFilter) match(l *text.Line) bool {
 // match reports whether a line satisfies the condition. One without fields has to contain "key=value", but its level is known.
 func (c *condition) match(r *logline.Record, fields bool, line string) bool {
 	if want := logline.ParseLevel(c.value); logline.IsLevel(c.key) && want != logline.Unknown {
-		return r.Level != logline.Unknown && views.Holds(c.op, cmp.Compare(r.Level, want)) || r.Level == logline.Unknown && c.op == "!="
+		return r.Level != logline.Unknown && list.Holds(c.op, cmp.Compare(r.Level, want)) || r.Level == logline.Unknown && c.op == "!="
 	}
 	if !fields {
 		return (c.op[0] == '=' || c.op == "!=") && strings.Contains(strings.ToLower(line), c.literal) == (c.op != "!=")
@@ -114,7 +114,7 @@ func (c *condition) compare(value string) bool {
 	if c.op[0] == '<' || c.op[0] == '>' {
 		a, ok := number(value)
 		b, and := number(c.value)
-		return ok && and && views.Holds(c.op, cmp.Compare(a, b))
+		return ok && and && list.Holds(c.op, cmp.Compare(a, b))
 	}
 	return c.same(value) == (c.op != "!=")
 }

@@ -21,6 +21,7 @@ import (
 	"fathom/views/document"
 	"fathom/views/filter"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -248,7 +249,7 @@ func (p *logsPane) Draw(a draw.Area, focused bool) {
 	a = document.Padded(a)
 	if p.ring.Len() == 0 {
 		text, style := p.none()
-		views.Sentence(a, 0, a.H(), style, text)
+		list.Sentence(a, 0, a.H(), style, text)
 		return
 	}
 	a = a.Sub(draw.Rect{W: a.W(), H: a.H() - p.drawLine(a, focused)})

@@ -7,6 +7,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 )
 
 // backups adds the age of the newest snapshot to the section of etcd. If no folder is configured, only the list says so, because that is
@@ -25,7 +26,7 @@ func (s *overviewSection) backups(b *backup.Snapshot, now time.Time) {
 	if n := b.Newest; n != nil {
 		l.at, l.detail = n.Modified, n.Name
 	}
-	if views.Severity(l.level) >= views.Severity(theme.Warn) && s.issue == "" {
+	if list.Severity(l.level) >= list.Severity(theme.Warn) && s.issue == "" {
 		s.issue = "backups: " + l.status
 	}
 	s.head = append(s.head, l)

@@ -12,6 +12,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -69,18 +70,18 @@ func (d *overviewData) etcdSection(now time.Time) overviewSection {
 	}
 	var rest []overviewLine // findings that are no problems
 	for _, f := range e.Findings {
-		list, level := &s.list, views.FindingLevel(f.Severity)
-		if views.Severity(level) < views.Severity(theme.Warn) {
-			list = &rest
+		all, level := &s.list, views.FindingLevel(f.Severity)
+		if list.Severity(level) < list.Severity(theme.Warn) {
+			all = &rest
 		} else if l.level = worst(l.level, level); s.issue == "" {
 			s.issue = "etcd " + strings.ReplaceAll(f.Cause, "-", " ")
 		}
 		id := strings.Join([]string{"finding", f.Cause, f.Meaning}, "/")
-		if i := slices.IndexFunc(*list, func(l overviewLine) bool { return l.id == id }); i >= 0 { // the same about another member
-			(*list)[i].detail += "; " + f.Why
+		if i := slices.IndexFunc(*all, func(l overviewLine) bool { return l.id == id }); i >= 0 { // the same about another member
+			(*all)[i].detail += "; " + f.Why
 			continue
 		}
-		*list = append(*list, overviewLine{id: id, level: level, name: strings.ReplaceAll(f.Cause, "-", " "), detail: f.Why, at: f.Since, ref: &pane.Ref{View: "findings"}})
+		*all = append(*all, overviewLine{id: id, level: level, name: strings.ReplaceAll(f.Cause, "-", " "), detail: f.Why, at: f.Since, ref: &pane.Ref{View: "findings"}})
 	}
 	s.compact = len(s.list)
 	l.detail = strings.Join(facts, " · ")

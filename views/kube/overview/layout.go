@@ -8,8 +8,8 @@ import (
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/draw"
-	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -53,11 +53,11 @@ func (r overviewRow) id() string {
 func (r overviewRow) severity() int {
 	switch {
 	case r.more > 0:
-		return views.Severity(r.hidden)
+		return list.Severity(r.hidden)
 	case r.line == nil:
 		return 0
 	}
-	return views.Severity(r.line.level)
+	return list.Severity(r.line.level)
 }
 
 // overviewColumn is a column of the screen, which scrolls independently.
@@ -184,7 +184,7 @@ func (s *overviewSection) below(n, w, most int) (lines [][]safe.Text, all int) {
 	beside := room(s.cells(n, w, true), w)
 	for i := range lines {
 		if d := s.list[i].detail; d != "" && safe.Bounded(d, 300).Width() > beside {
-			lines[i] = views.Broken(d, w-overviewGutter-2, most)
+			lines[i] = list.Broken(d, w-overviewGutter-2, most)
 			all += len(lines[i])
 		}
 	}
@@ -347,7 +347,7 @@ func (lay *overviewLayout) problems() []overviewProblem {
 			if row.list {
 				listed[row.sec] = max(listed[row.sec], bad)
 			}
-			if bad >= views.Severity(theme.Warn) && (row.list || listed[row.sec] < bad) {
+			if bad >= list.Severity(theme.Warn) && (row.list || listed[row.sec] < bad) {
 				out = append(out, overviewProblem{bad, c, r})
 			}
 		}
@@ -397,7 +397,7 @@ func (d *overviewData) verdict(th *theme.Theme, secs []overviewSection) []draw.S
 	for pass := 4; pass >= 2; pass-- { // worst first
 		for i := range secs {
 			s := &secs[i]
-			if views.Severity(s.level()) != pass {
+			if list.Severity(s.level()) != pass {
 				continue
 			}
 			level = worst(level, s.level())

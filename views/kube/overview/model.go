@@ -10,7 +10,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/chart"
 	"fathom/ui/pane"
-	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
@@ -54,7 +54,7 @@ func (s *overviewSection) level() theme.Style {
 
 // worstFirst sorts the list by level, so that the worst lines are not hidden when it is shortened.
 func (s *overviewSection) worstFirst() {
-	slices.SortStableFunc(s.list, func(a, b overviewLine) int { return cmp.Compare(views.Severity(b.level), views.Severity(a.level)) })
+	slices.SortStableFunc(s.list, func(a, b overviewLine) int { return cmp.Compare(list.Severity(b.level), list.Severity(a.level)) })
 }
 
 // overviewLine is a line about one thing. Print outputs its fields, and the screen shows them in columns.
@@ -83,7 +83,7 @@ func n64(n int64) *int64 { return &n }
 
 // worst returns the worse of two levels.
 func worst(a, b theme.Style) theme.Style {
-	if views.Severity(b) > views.Severity(a) {
+	if list.Severity(b) > list.Severity(a) {
 		return b
 	}
 	return a

@@ -14,6 +14,7 @@ import (
 	"fathom/views"
 	"fathom/views/document"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -166,12 +167,12 @@ func (p *overview) Draw(a draw.Area, focused bool) {
 	if a.W() <= 0 || a.H() <= 0 {
 		return
 	}
-	whole := views.WholeLines(a.H())
+	whole := list.WholeLines(a.H())
 	p.w, p.h = a.W(), a.H()-whole
 	p.layout()
 	overviewPainter{th: p.env.Theme, focused: focused, cursor: p.cursor}.draw(a.Sub(draw.Rect{W: p.w, H: p.h}), &p.lay)
 	if l := p.line(); l != nil && whole > 0 {
-		views.DrawWhole(a.Sub(draw.Rect{Y: p.h, W: p.w, H: whole}), p.env.Theme, views.Whole{Title: l.name, Text: kube.JoinWith(l.status, ": ", l.detail)})
+		list.DrawWhole(a.Sub(draw.Rect{Y: p.h, W: p.w, H: whole}), p.env.Theme, list.Whole{Title: l.name, Text: kube.JoinWith(l.status, ": ", l.detail)})
 	}
 }
 

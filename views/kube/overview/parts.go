@@ -12,8 +12,8 @@ import (
 	"fathom/theme"
 	"fathom/ui/chart"
 	"fathom/ui/pane"
-	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -337,7 +337,7 @@ func (d *overviewData) capacitySection(now time.Time) overviewSection {
 		case g.Level() == chart.Warn:
 			l.level, l.detail = theme.Warn, "getting full"
 		}
-		if views.Severity(l.level) >= views.Severity(theme.Warn) {
+		if list.Severity(l.level) >= list.Severity(theme.Warn) {
 			s.issue = kube.JoinWith(s.issue, ", ", name+" requests at "+percentOf(have, total))
 		}
 		s.head = append(s.head, l)

@@ -7,6 +7,7 @@ import (
 	"fathom/theme"
 	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers/feed"
 )
 
@@ -31,7 +32,7 @@ func (p *overview) Print(bool) (views.Printed, bool, error) {
 		for _, l := range append(s.head, s.list...) {
 			out.Rows = append(out.Rows, []string{s.key, l.name, levelWord(l.level), l.status, kube.JoinWith(l.detail, " · ", l.stale)})
 			out.Values = append(out.Values, []any{s.key, l.name, levelWord(l.level), l.status, l.detail, l.namespace, l.kind, number64(l.value),
-				number64(l.total), l.unit, views.TimeValue(l.at), l.stale != ""})
+				number64(l.total), l.unit, list.TimeValue(l.at), l.stale != ""})
 		}
 	}
 	return out, true, nil

@@ -9,6 +9,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/views"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -46,14 +47,14 @@ func (p *placement) Print(bool) (views.Printed, bool, error) {
 			g[1].gauge.Label.String(), g[2].gauge.Label.String(), kube.Taints(n.Node.Taints), ""})
 		out.Values = append(out.Values, []any{"node", n.Node.Name, nil, n.Node.Zone, status, n.Node.Ready, n.Node.Cordoned, kube.TaintList(n.Node.Taints),
 			append([]string{}, n.Node.Conditions...), r.MilliCPU, alloc.MilliCPU, r.Memory, alloc.Memory, len(n.Pods), r.Pods, alloc.Pods,
-			views.TimeValue(n.Node.Created), nil})
+			list.TimeValue(n.Node.Created), nil})
 	}
 	for _, pod := range p.pic.pending {
 		reason := pendingReason(pod)
 		out.Rows = append(out.Rows, []string{"pending", "-", pod.Namespace + "/" + pod.Name, pod.Status, figure.CPU(pod.Requests.MilliCPU), figure.Bytes(pod.Requests.Memory),
 			"", "", strings.TrimSpace(reason)})
 		out.Values = append(out.Values, []any{"pending", pod.Name, pod.Namespace, nil, pod.Status, nil, nil, nil, nil, pod.Requests.MilliCPU, nil,
-			pod.Requests.Memory, nil, nil, nil, nil, views.TimeValue(pod.Created), reason})
+			pod.Requests.Memory, nil, nil, nil, nil, list.TimeValue(pod.Created), reason})
 	}
 	return out, true, nil
 }

@@ -20,6 +20,7 @@ import (
 	"fathom/views"
 	"fathom/views/document"
 	"fathom/views/kube"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -249,11 +250,11 @@ func grantsOf(ctx context.Context, h *watchers.Hub, namespace, name string) (out
 }
 
 // rulesList shows what is allowed.
-type rulesList struct{ *views.ListPane }
+type rulesList struct{ *list.Pane }
 
 // State implements Pane.
 func (p rulesList) State() feed.State {
-	st := p.ListPane.State()
+	st := p.Pane.State()
 	if a, _ := p.Beside.(answer); a.partial != "" && st.Phase == feed.Live {
 		st.Partial, st.Why = true, a.partial
 	}
@@ -262,7 +263,7 @@ func (p rulesList) State() feed.State {
 
 // Print implements Printer. Whoever asks a question wants only the answer.
 func (p rulesList) Print(wide bool) (views.Printed, bool, error) {
-	out, ready, err := p.ListPane.Print(wide)
+	out, ready, err := p.Pane.Print(wide)
 	if a, _ := p.Beside.(answer); ready && a.says != "" {
 		out = views.Printed{Titles: []string{"ANSWER"}, Rows: [][]string{{a.says}}, Keys: []string{"allowed", "answer"}, Values: [][]any{{a.allowed, a.says}}}
 	}
@@ -271,16 +272,16 @@ func (p rulesList) Print(wide bool) (views.Printed, bool, error) {
 
 func newRules(env *views.Env, r pane.Ref, scope string, read func(context.Context) ([]grant, answer, error)) (pane.Pane, error) {
 	type R = *ruleRow
-	what := views.Word("RESOURCE", "resource", R.what).WithPriority(0).WithWidth(34).WithMin(24).WithMax(60).Long().
+	what := list.Word("RESOURCE", "resource", R.what).WithPriority(0).WithWidth(34).WithMin(24).WithMax(60).Long().
 		JSON(func(row feed.Row) any { return row.(R).resource })
-	what.SortKey = views.Of(R.order)
-	cols := []views.Column{what}
+	what.SortKey = list.Of(R.order)
+	cols := []list.Column{what}
 	if r.Object.Kind == "ServiceAccount" {
-		cols = append(cols, views.Word("WHERE", "where", func(r R) string { return r.where }).WithPriority(0).WithMax(32))
+		cols = append(cols, list.Word("WHERE", "where", func(r R) string { return r.where }).WithPriority(0).WithMax(32))
 	}
 	yes := string(env.Theme.Glyphs().Good)
 	for _, v := range verbs {
-		cols = append(cols, views.Styled(strings.ToUpper(v), v, func(r R) (string, theme.Style) {
+		cols = append(cols, list.Styled(strings.ToUpper(v), v, func(r R) (string, theme.Style) {
 			switch {
 			case !r.may(v):
 				return "", theme.Default
@@ -290,9 +291,9 @@ func newRules(env *views.Env, r pane.Ref, scope string, read func(context.Contex
 			return yes, theme.Good
 		}).WithWidth(len(v)).WithPriority(1).JSON(func(row feed.Row) any { return row.(R).may(v) }))
 	}
-	cols = append(cols, views.Word("OTHER", "other", R.others).WithPriority(2).WithMax(40), views.Data("names", func(r R) any { return r.names }))
-	var p *views.ListPane
-	p, err := views.NewList(env, r, views.List{
+	cols = append(cols, list.Word("OTHER", "other", R.others).WithPriority(2).WithMax(40), list.Data("names", func(r R) any { return r.names }))
+	var p *list.Pane
+	p, err := list.New(env, r, list.Spec{
 		One: "rule", Scope: scope, Columns: cols, Sort: "resource", Ages: true,
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			grants, answer, err := read(ctx)
@@ -311,7 +312,7 @@ func newRules(env *views.Env, r pane.Ref, scope string, read func(context.Contex
 			if answer.says == "" {
 				return 0
 			}
-			return 1 + views.Sentence(document.Padded(a), 0, 4, theme.Default, answer.says)
+			return 1 + list.Sentence(document.Padded(a), 0, 4, theme.Default, answer.says)
 		},
 		None: "No rule allows this.",
 	})

@@ -14,6 +14,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -77,17 +78,17 @@ func newWhoCan(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	} else if r.Namespace != pane.AllNamespaces {
 		scope += " in " + r.Namespace
 	}
-	return views.NewList(env, r, views.List{
+	return list.New(env, r, list.Spec{
 		One: "subject", Scope: scope, Sort: "name", Ages: true,
-		Columns: []views.Column{
-			views.Word("KIND", "kind", func(s S) string { return s.Kind }).WithWidth(14).WithPriority(2),
-			views.Word("NAME", "name", S.who).WithWidth(36).WithMax(64).WithPriority(0).Names(),
-			views.Word("WHERE", "where", S.may).WithWidth(30).WithMin(16).WithMax(60).WithPriority(0).Long().
+		Columns: []list.Column{
+			list.Word("KIND", "kind", func(s S) string { return s.Kind }).WithWidth(14).WithPriority(2),
+			list.Word("NAME", "name", S.who).WithWidth(36).WithMax(64).WithPriority(0).Names(),
+			list.Word("WHERE", "where", S.may).WithWidth(30).WithMin(16).WithMax(60).WithPriority(0).Long().
 				JSON(func(r feed.Row) any { return r.(S).where }),
-			views.Word("BINDING", "binding", func(s S) string { _, name, _ := strings.Cut(s.binding, " "); return name }).WithWidth(36).WithMin(24).WithMax(64).WithPriority(1).Names().
+			list.Word("BINDING", "binding", func(s S) string { _, name, _ := strings.Cut(s.binding, " "); return name }).WithWidth(36).WithMin(24).WithMax(64).WithPriority(1).Names().
 				JSON(func(r feed.Row) any { return r.(S).binding + ", " + r.(S).role }),
-			views.Word("ROLE", "role", func(s S) string { return s.role }).WithWidth(24).WithMax(64).WithPriority(5),
-			views.Data("names", func(s S) any { return s.names }),
+			list.Word("ROLE", "role", func(s S) string { return s.role }).WithWidth(24).WithMax(64).WithPriority(5),
+			list.Data("names", func(s S) any { return s.names }),
 		},
 		Usage:   usage,
 		Missing: env.NoAPI,

@@ -1,7 +1,9 @@
+// Package list is the pane that shows the rows of a feed. A view declares a [Spec] with its columns, and gets filtering, sorting,
+// marks, wide columns, the mouse and printing.
 // Package views contains what all views share: the declarations of views, lists, columns, texts and keys, printing, and the catalog of
 // all views. Panes are plain structs that the model in package ui drives. They read immutable snapshots from the watchers and never do
 // I/O themselves.
-package views
+package list
 
 import (
 	"cmp"
@@ -18,13 +20,14 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/ui/table"
+	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
-// List declares a view of rows. Every list also has a filter, sorting, marks, wide columns, mouse support, and can be printed as a table
+// Spec declares a view of rows. Every list also has a filter, sorting, marks, wide columns, mouse support, and can be printed as a table
 // and as JSON. A view that shows more than rows embeds its [ListPane].
-type List struct {
+type Spec struct {
 	Name    string // in the title; the name of the view if empty
 	Scope   string // in the title, next to the name: "etcd"
 	One     string // what a row is called in sentences; "row" if empty
@@ -63,15 +66,15 @@ type List struct {
 	Above func(draw.Area) int
 }
 
-// ListPane is the pane of a list.
-type ListPane struct {
-	Filtered
-	decl List
+// Pane is the pane of a list.
+type Pane struct {
+	views.Filtered
+	decl Spec
 	// declared are the columns of the view, and decl.Columns those that the user's configuration makes of them.
 	declared []Column
-	laid     *Layouts
-	Env      *Env
-	reads    Reads
+	laid     *views.Layouts
+	Env      *views.Env
+	reads    views.Reads
 
 	feed   *feed.Feed
 	Shown  *feed.Snapshot     // the rows on screen
@@ -108,9 +111,9 @@ type ListPane struct {
 	parted      bool      // Shown is only a window of what was seen: the rest was given back
 }
 
-// NewList returns the pane of a list.
-func NewList(env *Env, r pane.Ref, l List) (*ListPane, error) {
-	p := &ListPane{Filtered: Filtered{Opened: r}, decl: l, Env: env, Shown: &feed.Snapshot{}, Table: table.New(env.Theme), sort: l.Sort, desc: l.Desc}
+// New returns the pane of a list.
+func New(env *views.Env, r pane.Ref, l Spec) (*Pane, error) {
+	p := &Pane{Filtered: views.Filtered{Opened: r}, decl: l, Env: env, Shown: &feed.Snapshot{}, Table: table.New(env.Theme), sort: l.Sort, desc: l.Desc}
 	if l.Read != nil {
 		p.board = feed.NewStaticSource(env.Group)
 		p.decl.Rows = p.board.Open
@@ -130,7 +133,7 @@ const lastShown = 100
 
 // arrange decides which columns are shown: the wide ones on request, the namespace when there is more than one, and the one by which the rows are
 // sorted also where there is little room.
-func (p *ListPane) arrange() {
+func (p *Pane) arrange() {
 	p.cols = slices.DeleteFunc(slices.Clone(p.decl.Columns), func(c Column) bool {
 		return c.Data || (c.Wide || c.beside) && !p.wide || c.Key == "namespace" && !watchers.Several(p.Opened.Namespace) || c.isHidden()
 	})
@@ -148,17 +151,17 @@ func (p *ListPane) arrange() {
 }
 
 // Arrange shows and hides columns when what [Column.Hidden] returns has changed.
-func (p *ListPane) Arrange() { p.arrange() }
+func (p *Pane) Arrange() { p.arrange() }
 
 // Open implements Pane.
-func (p *ListPane) Open() {
+func (p *Pane) Open() {
 	if p.feed == nil && !p.idle() {
 		p.feed = p.decl.Rows(p.query())
 	}
 }
 
 // Close implements Pane.
-func (p *ListPane) Close() {
+func (p *Pane) Close() {
 	p.reads.Stop()
 	if p.feed != nil {
 		p.chosen = true
@@ -168,11 +171,11 @@ func (p *ListPane) Close() {
 }
 
 // Sync implements Pane.
-func (p *ListPane) Sync() bool {
+func (p *Pane) Sync() bool {
 	if p.feed == nil {
 		return false
 	}
-	if p.laid != p.Env.layouts { // the user has changed the configuration
+	if p.laid != p.Env.Layouts { // the user has changed the configuration
 		p.sortAs(p.lay().Sort)
 		p.reorder()
 		return true
@@ -206,7 +209,7 @@ func (p *ListPane) Sync() bool {
 // refit is how often columns may get narrower again.
 const refit = 10 * time.Second
 
-func (p *ListPane) show(s *feed.Snapshot) {
+func (p *Pane) show(s *feed.Snapshot) {
 	if p.Expr.Begun && s.Len() == 0 && p.Shown.Len() > 0 && s.Total > 0 && len(p.Expr.Terms) == 0 {
 		return // "cpu" finds no text, but "cpu>80%" may follow
 	}
@@ -243,10 +246,10 @@ func (p *ListPane) show(s *feed.Snapshot) {
 }
 
 // Start implements Starter.
-func (p *ListPane) Start() tea.Cmd { return p.Refresh() }
+func (p *Pane) Start() tea.Cmd { return p.Refresh() }
 
 // Refresh implements Refresher.
-func (p *ListPane) Refresh() tea.Cmd {
+func (p *Pane) Refresh() tea.Cmd {
 	if p.decl.Read == nil || p.idle() {
 		return nil
 	}
@@ -264,24 +267,24 @@ type listRead struct {
 }
 
 // Update implements Updater.
-func (p *ListPane) Update(msg any) tea.Cmd {
+func (p *Pane) Update(msg any) tea.Cmd {
 	m, ok := msg.(listRead)
 	if !ok {
 		return nil
 	}
 	p.err = m.err
-	if _, final := errors.AsType[Final](m.err); m.err != nil && !final {
-		p.board.Mark(ReadState(p.at, m.err))
+	if _, final := errors.AsType[views.Final](m.err); m.err != nil && !final {
+		p.board.Mark(views.ReadState(p.at, m.err))
 	} else {
 		p.at, p.Beside = p.Env.Now(), m.beside
-		p.board.Set(ReadState(p.at, nil), m.rows...)
+		p.board.Set(views.ReadState(p.at, nil), m.rows...)
 	}
 	p.Sync()
 	return nil
 }
 
 // ReadAt implements Aged.
-func (p *ListPane) ReadAt() time.Time {
+func (p *Pane) ReadAt() time.Time {
 	if !p.decl.Ages {
 		return time.Time{}
 	}
@@ -289,10 +292,10 @@ func (p *ListPane) ReadAt() time.Time {
 }
 
 // name returns the name of the view.
-func (p *ListPane) name() string { return cmp.Or(p.decl.Name, p.Opened.View) }
+func (p *Pane) name() string { return cmp.Or(p.decl.Name, p.Opened.View) }
 
 // Draw implements Pane.
-func (p *ListPane) Draw(a draw.Area, focused bool) {
+func (p *Pane) Draw(a draw.Area, focused bool) {
 	y := 0
 	if p.decl.Above != nil {
 		y = p.decl.Above(a)
@@ -301,12 +304,12 @@ func (p *ListPane) Draw(a draw.Area, focused bool) {
 }
 
 // Empty implements Besides.
-func (p *ListPane) Empty() bool {
+func (p *Pane) Empty() bool {
 	return p.Shown.Len() == 0 && p.State().Phase != feed.Connecting && p.Expr.IsEmpty() && p.filtered == ""
 }
 
 // Width implements Besides.
-func (p *ListPane) Width() int {
+func (p *Pane) Width() int {
 	w := p.Table.Width()
 	if slices.ContainsFunc(p.cols, func(c Column) bool { return c.long }) {
 		w += longText
@@ -318,10 +321,10 @@ func (p *ListPane) Width() int {
 const longText = 40
 
 // Previewed implements Besides.
-func (p *ListPane) Previewed(shown bool) { p.previewed = shown }
+func (p *Pane) Previewed(shown bool) { p.previewed = shown }
 
 // DrawTable draws the rows in a part of the pane's area, for views that show more than rows.
-func (p *ListPane) DrawTable(a draw.Area, in draw.Rect, focused bool) {
+func (p *Pane) DrawTable(a draw.Area, in draw.Rect, focused bool) {
 	p.top = in.Y
 	p.Table.SetEmpty(p.emptyText())
 	whole := 0
@@ -336,12 +339,12 @@ func (p *ListPane) DrawTable(a draw.Area, in draw.Rect, focused bool) {
 }
 
 // Row returns the selected row, or nil.
-func (p *ListPane) Row() feed.Row {
+func (p *Pane) Row() feed.Row {
 	id, _ := p.Table.Cursor()
 	return p.rowOf(id)
 }
 
-func (p *ListPane) rowOf(id string) feed.Row {
+func (p *Pane) rowOf(id string) feed.Row {
 	i, ok := p.Shown.Find(id)
 	if !ok {
 		return nil
@@ -350,7 +353,7 @@ func (p *ListPane) rowOf(id string) feed.Row {
 }
 
 // Visible returns the rows that were drawn last.
-func (p *ListPane) Visible() []feed.Row {
+func (p *Pane) Visible() []feed.Row {
 	var rows []feed.Row
 	for y := 0; ; y++ {
 		id, ok := p.Table.RowAt(y)
@@ -364,7 +367,7 @@ func (p *ListPane) Visible() []feed.Row {
 }
 
 // Do implements Pane.
-func (p *ListPane) Do(in keymap.Intent) tea.Cmd {
+func (p *Pane) Do(in keymap.Intent) tea.Cmd {
 	p.moved = p.Env.Now()
 	switch in {
 	case keymap.Faults:
@@ -374,55 +377,55 @@ func (p *ListPane) Do(in keymap.Intent) tea.Cmd {
 	}
 	if in == keymap.Wide && !p.wide {
 		p.resort(in)
-		return Toast("all columns; → goes to those that do not fit", false)
+		return views.Toast("all columns; → goes to those that do not fit", false)
 	}
 	if in == keymap.SortReverse && !p.reversed { // in k9s, this key sorts by a column
 		p.reversed = true
 		p.resort(in)
-		return Toast("O has reversed the order; shift+right sorts by the next column", false)
+		return views.Toast("O has reversed the order; shift+right sorts by the next column", false)
 	}
-	if MoveTable(p.Table, in) || p.resort(in) || in != keymap.Enter || p.decl.Enter == nil {
+	if views.MoveTable(p.Table, in) || p.resort(in) || in != keymap.Enter || p.decl.Enter == nil {
 		return nil
 	}
 	if r := p.Row(); r != nil {
 		return p.decl.Enter(r)
 	}
-	return Toast(p.NoRow(), true)
+	return views.Toast(p.NoRow(), true)
 }
 
 // Click implements Clicker. It selects a row, or opens it if it is already selected.
-func (p *ListPane) Click(_, y int) tea.Cmd { return ClickTable(p.Table, y-p.top, p.Do) }
+func (p *Pane) Click(_, y int) tea.Cmd { return views.ClickTable(p.Table, y-p.top, p.Do) }
 
 // Point selects the row on a line of the pane, for views in which a click opens nothing.
-func (p *ListPane) Point(y int) {
+func (p *Pane) Point(y int) {
 	if id, ok := p.Table.RowAt(y - p.top); ok {
 		p.Table.MoveTo(id)
 	}
 }
 
 // Wheel implements Wheeler. It always moves the cursor, even if the view uses the keys for something else.
-func (p *ListPane) Wheel(lines int) tea.Cmd { p.Table.Move(lines); return nil }
+func (p *Pane) Wheel(lines int) tea.Cmd { p.Table.Move(lines); return nil }
 
 // Print implements Printer.
-func (p *ListPane) Print(wide bool) (Printed, bool, error) {
+func (p *Pane) Print(wide bool) (views.Printed, bool, error) {
 	switch st := p.State(); {
 	case st.Phase == feed.Denied:
-		return Printed{}, false, fmt.Errorf("you may not %s", p.denied(st, "-n"))
+		return views.Printed{}, false, fmt.Errorf("you may not %s", p.denied(st, "-n"))
 	case st.Phase == feed.Unsupported:
-		return Printed{}, false, fmt.Errorf("not available: %s", st.Why)
+		return views.Printed{}, false, fmt.Errorf("not available: %s", st.Why)
 	case p.decl.Usage != "":
-		return Printed{}, false, errors.New(p.decl.Usage)
+		return views.Printed{}, false, errors.New(p.decl.Usage)
 	case p.err != nil:
-		return Printed{}, false, p.err
+		return views.Printed{}, false, p.err
 	case st.Phase != feed.Live || p.feed != nil && p.Shown.Tag != fmt.Sprint(p.tag): // the answer to an earlier query
-		return Printed{}, false, nil
+		return views.Printed{}, false, nil
 	case p.conditioned != nil && p.conditioned.err != nil:
-		return Printed{}, false, p.conditioned.err
+		return views.Printed{}, false, p.conditioned.err
 	}
 	return p.Printed(wide), true, nil
 }
 
 // Printed returns the current rows, however old, for lists that are useful even if nothing answers.
-func (p *ListPane) Printed(wide bool) Printed {
+func (p *Pane) Printed(wide bool) views.Printed {
 	return printRows(p.decl.Columns, p.Shown.All(), p.Env.Now(), wide, watchers.Several(p.Opened.Namespace))
 }

@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"fmt"
@@ -13,7 +13,7 @@ import (
 )
 
 // takesUnit reports whether the word after a condition belongs to its value, as in "mem>300 Mi" and "age<1h 30m".
-func (p *ListPane) takesUnit(t filter.Term, word string) bool {
+func (p *Pane) takesUnit(t filter.Term, word string) bool {
 	t.Value += word
 	c := p.columnFor(t)
 	if c == nil || isDigit(word[0]) && (!c.ages || isDigit(t.Value[len(t.Value)-len(word)-1])) {
@@ -27,7 +27,7 @@ func (p *ListPane) takesUnit(t filter.Term, word string) bool {
 }
 
 // hint says how to write a filter that has found nothing, if it looks like a condition on a column that it is not.
-func (p *ListPane) hint() string {
+func (p *Pane) hint() string {
 	for _, m := range filter.AlmostTerm.FindAllStringSubmatch(p.Expr.String(), -1) {
 		isTerm := slices.ContainsFunc(p.Expr.Terms, func(t filter.Term) bool { return t.Key == m[1] })
 		if !isTerm && p.columnFor(filter.Term{Key: m[1]}) != nil {
@@ -43,7 +43,7 @@ func (p *ListPane) hint() string {
 }
 
 // Doubt says what may be wrong with a filter that was accepted, or returns "".
-func (p *ListPane) Doubt() string {
+func (p *Pane) Doubt() string {
 	switch {
 	case p.lacking != "":
 		return fmt.Sprintf("no %s. Columns: %s", p.lacking, strings.Join(p.columnNames(), ", "))

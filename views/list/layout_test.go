@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"strings"
@@ -7,9 +7,11 @@ import (
 
 	"fathom/internal/config/settings"
 	"fathom/internal/figure"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/theme"
 	"fathom/ui/pane"
+	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -86,15 +88,15 @@ func TestThresholds(t *testing.T) {
 
 // What is said for a namespace goes over what is said for all, and the first file over the others.
 func TestWhichLayout(t *testing.T) {
-	env := pictureEnv(false)
-	env.Lay(NewLayouts(
+	env := testenv.Picture(false)
+	env.Lay(views.NewLayouts(
 		viewsOf(t, "views: {nodes: {sort: AGE}, 'pods@kube-*': {columns: [IP]}, pods: {columns: [NODE], sort: NODE desc}}"),
 		viewsOf(t, "views: {pods: {thresholds: {AGE: {warn: 1d}}}, pods@shop: {columns: [AGE]}, 'events@(a|b)x': {sort: NAME}}")))
 	for ref, want := range map[pane.Ref]string{
 		{View: "pods", Namespace: "kube-system"}: "IP NODE 1", {View: "pods", Namespace: "shop"}: "NODE NODE 1", {View: "pods"}: "NODE NODE 1",
 		{View: "nodes"}: " AGE 0", {View: "events", Namespace: "bx"}: " NAME 0", {View: "events", Namespace: "cx"}: "  0", {View: "events"}: "  0",
 	} {
-		v, first := env.layout(ref), ""
+		v, first := env.LayoutOf(ref), ""
 		if len(v.Columns) > 0 {
 			first = v.Columns[0].Title
 		}

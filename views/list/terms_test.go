@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"slices"
@@ -8,6 +8,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/figure"
+	"fathom/internal/testutil/testenv"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/watchers"
@@ -23,10 +24,10 @@ type termRow struct {
 }
 
 // thingsPane shows three rows with labels and columns of all sorts.
-func thingsPane(t *testing.T) *ListPane {
+func thingsPane(t *testing.T) *Pane {
 	t.Helper()
 	type R = *termRow
-	env := envOf(t, &cluster.Cluster{})
+	env := testenv.Of(t, &cluster.Cluster{})
 	env.Filters = map[string]string{"young": "age<2h", "fresh": "@young !ok"}
 	now := env.Now()
 	rows := []feed.Row{
@@ -36,7 +37,7 @@ func thingsPane(t *testing.T) *ListPane {
 	}
 	board := feed.NewStaticSource(env.Group)
 	board.Set(feed.State{Phase: feed.Live}, rows...)
-	p, err := NewList(env, pane.Ref{View: "things"}, List{Labels: true, Rows: board.Open, Columns: []Column{
+	p, err := New(env, pane.Ref{View: "things"}, Spec{Labels: true, Rows: board.Open, Columns: []Column{
 		NameColumn(),
 		Styled("STATUS", "status", func(r R) (string, theme.Style) {
 			return r.status, map[string]theme.Style{"CrashLoopBackOff": theme.Bad, "Running": theme.Good}[r.status]

@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"cmp"
@@ -7,11 +7,12 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/views"
 	"fathom/watchers/feed"
 )
 
 // AtMarked moves the cursor to the marked row, for what works on one row. If several are marked, it says why that is not possible.
-func (p *ListPane) AtMarked() (why string) {
+func (p *Pane) AtMarked() (why string) {
 	ids := p.Table.Marked()
 	if len(ids) > 1 {
 		return fmt.Sprintf("this works on one at a time, and %d are marked", len(ids))
@@ -23,18 +24,18 @@ func (p *ListPane) AtMarked() (why string) {
 }
 
 // NoRow says that no row is selected, because there is none.
-func (p *ListPane) NoRow() string { return "no " + cmp.Or(p.decl.One, "row") + " is selected" }
+func (p *Pane) NoRow() string { return "no " + cmp.Or(p.decl.One, "row") + " is selected" }
 
 // CopyName copies the name of the selected row.
-func (p *ListPane) CopyName() tea.Cmd {
+func (p *Pane) CopyName() tea.Cmd {
 	if r := p.Row(); r != nil {
 		return p.Env.CopyName(r.GetName())
 	}
-	return Toast(p.NoRow(), true)
+	return views.Toast(p.NoRow(), true)
 }
 
 // Gone says that the row under the cursor went away, so that the next key is not for the row that took its place. It is empty otherwise.
-func (p *ListPane) Gone() string {
+func (p *Pane) Gone() string {
 	if _, gone := p.Table.Gone(); gone {
 		return "the " + cmp.Or(p.decl.One, "row") + " you were on is gone; move to the one you mean first"
 	}
@@ -42,7 +43,7 @@ func (p *ListPane) Gone() string {
 }
 
 // Targets implements Actor.
-func (p *ListPane) Targets(a actions.Action) ([]actions.Target, string) {
+func (p *Pane) Targets(a actions.Action) ([]actions.Target, string) {
 	ids := p.Table.Marked()
 	if p.decl.Target == nil {
 		return nil, fmt.Sprintf("%s does not apply to %s", a.Title, p.name())
@@ -72,10 +73,10 @@ func (p *ListPane) Targets(a actions.Action) ([]actions.Target, string) {
 }
 
 // Unmark implements Actor.
-func (p *ListPane) Unmark() { p.Table.ClearMarks() }
+func (p *Pane) Unmark() { p.Table.ClearMarks() }
 
 // Acted implements Acted.
-func (p *ListPane) Acted(outs []actions.Outcome) tea.Cmd {
+func (p *Pane) Acted(outs []actions.Outcome) tea.Cmd {
 	var ids []string
 	for _, o := range outs {
 		if a, ok := actions.Lookup(o.Action); ok && a.Verb == "delete" && o.Status == actions.Done {
@@ -89,7 +90,7 @@ func (p *ListPane) Acted(outs []actions.Outcome) tea.Cmd {
 }
 
 // Selected returns the selected row, or nil.
-func Selected[R feed.Row](p *ListPane) R {
+func Selected[R feed.Row](p *Pane) R {
 	r, _ := p.Row().(R)
 	return r
 }

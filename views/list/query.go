@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"context"
@@ -17,7 +17,7 @@ import (
 )
 
 // query returns the current filter and order. Its functions run in the goroutine of the feed's builder, so they must not access the pane.
-func (p *ListPane) query() feed.Query {
+func (p *Pane) query() feed.Query {
 	p.tag++
 	p.asOf = p.Env.Now()
 	q, now := feed.Query{Tag: fmt.Sprint(p.tag)}, p.asOf
@@ -113,7 +113,7 @@ func withParents(match func(feed.Row) bool, below func(feed.Row) []feed.Row) (ke
 	return keep
 }
 
-func (p *ListPane) column(key string) *Column {
+func (p *Pane) column(key string) *Column {
 	i := slices.IndexFunc(p.decl.Columns, func(c Column) bool { return c.Key == key })
 	if i < 0 {
 		return nil
@@ -187,11 +187,11 @@ func (l *looker) match(r feed.Row, set watchers.Labels) bool {
 }
 
 // SetFilter implements Filterer.
-func (p *ListPane) SetFilter(expr string) error { return p.setFilter(expr, false) }
+func (p *Pane) SetFilter(expr string) error { return p.setFilter(expr, false) }
 
 // setFilter sets the filter. typing means that its last word may not be complete.
-func (p *ListPane) setFilter(expr string, typing bool) error {
-	expr, err := p.Env.filterOf(expr)
+func (p *Pane) setFilter(expr string, typing bool) error {
+	expr, err := p.Env.ExpandFilter(expr)
 	if err != nil {
 		return err
 	}
@@ -226,7 +226,7 @@ const reading = 3 * time.Second
 const unread = time.Second
 
 // outdated reports whether the query depends on the time and has to be repeated.
-func (p *ListPane) outdated() bool {
+func (p *Pane) outdated() bool {
 	if c := p.column(p.sort); c != nil && c.Now != nil {
 		if _, at := c.Now(); at != p.sortedAt && p.Env.Now().Sub(p.moved) >= reading {
 			if p.sortedAt == 0 && p.moved.IsZero() && p.Env.Now().Sub(p.asOf) < unread {
@@ -249,13 +249,13 @@ func (p *ListPane) outdated() bool {
 }
 
 // Measured reports whether the filter or the order depends on a column with [Column.Now].
-func (p *ListPane) Measured() bool {
+func (p *Pane) Measured() bool {
 	c := p.column(p.sort)
 	return c != nil && c.Now != nil || p.conditioned != nil && p.conditioned.measured != nil
 }
 
 // requery sends a new query to the feed. narrows means that its result is a subset of the current rows.
-func (p *ListPane) requery(narrows bool) {
+func (p *Pane) requery(narrows bool) {
 	if p.feed != nil {
 		before := fmt.Sprint(p.tag)
 		q := p.query()
@@ -272,7 +272,7 @@ func (p *ListPane) requery(narrows bool) {
 const answerWait = 2 * time.Second
 
 // Await implements Awaiter.
-func (p *ListPane) Await() tea.Cmd {
+func (p *Pane) Await() tea.Cmd {
 	f, tag := p.feed, p.asked
 	if f == nil || tag == "" {
 		return nil
@@ -291,7 +291,7 @@ const parting = 128
 
 // Trim implements Trimmer. It keeps what will be on screen when the pane is opened again, until the source has everything. If rows are
 // marked it keeps all of them, because an action on them may follow.
-func (p *ListPane) Trim() {
+func (p *Pane) Trim() {
 	if p.feed != nil || p.parted {
 		return
 	}

@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"math"
@@ -12,14 +12,15 @@ import (
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/draw"
+	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 // lay gives the list the columns that the configuration says.
-func (p *ListPane) lay() settings.View {
-	v := p.Env.layout(p.Opened)
-	p.laid, p.decl.Columns = p.Env.layouts, layColumns(p.declared, v)
+func (p *Pane) lay() settings.View {
+	v := p.Env.LayoutOf(p.Opened)
+	p.laid, p.decl.Columns = p.Env.Layouts, layColumns(p.declared, v)
 	return v
 }
 
@@ -146,7 +147,7 @@ func fieldColumn(c settings.Column) Column {
 	if c.Label != "" {
 		width = 14
 	}
-	return Column{Title: strings.ToUpper(c.Title), Key: LowerCamel(c.Title), Width: width, Max: 60,
+	return Column{Title: strings.ToUpper(c.Title), Key: views.LowerCamel(c.Title), Width: width, Max: 60,
 		Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			s := text(r)
 			if s == "" {
@@ -179,7 +180,7 @@ func fieldColumn(c settings.Column) Column {
 
 // emptyColumn stands for a column that the list does not have.
 func emptyColumn(title string) Column {
-	return Column{Title: title, Key: LowerCamel(title), Width: 5, Unsearched: true,
+	return Column{Title: title, Key: views.LowerCamel(title), Width: 5, Unsearched: true,
 		Cell: func(feed.Row, time.Time) (string, theme.Style) { return "-", theme.Dim }}
 }
 

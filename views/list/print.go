@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"context"
@@ -8,12 +8,13 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/internal/figure"
+	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 // Cells returns the texts of the selected row, by the titles of all columns.
-func (p *ListPane) Cells() map[string]string {
+func (p *Pane) Cells() map[string]string {
 	out, r := map[string]string{}, p.Row()
 	for _, c := range p.decl.Columns {
 		if r != nil && c.Cell != nil && c.Title != "" {
@@ -24,8 +25,8 @@ func (p *ListPane) Cells() map[string]string {
 }
 
 // printRows prints rows by their columns.
-func printRows(cols []Column, rows []feed.Row, now time.Time, wide, namespaces bool) Printed {
-	var out Printed
+func printRows(cols []Column, rows []feed.Row, now time.Time, wide, namespaces bool) views.Printed {
+	var out views.Printed
 	shown := make([]bool, len(cols))
 	for i, c := range cols {
 		if !c.twice {
@@ -60,13 +61,13 @@ func printRows(cols []Column, rows []feed.Row, now time.Time, wide, namespaces b
 }
 
 // save writes the rows into a file, as `fathom print -o wide` does.
-func (p *ListPane) save() tea.Cmd {
+func (p *Pane) save() tea.Cmd {
 	shown, columns, now, namespaces := p.Shown, p.decl.Columns, p.Env.Now(), watchers.Several(p.Opened.Namespace)
 	if shown.Len() == 0 {
-		return Toast("there is no row to save", true)
+		return views.Toast("there is no row to save", true)
 	}
 	return p.Env.Save("fathom-"+p.Opened.View, "txt", figure.Plural(shown.Len(), "row"), func(_ context.Context, w io.Writer) error {
 		rows := printRows(columns, shown.All(), now, true, namespaces)
-		return rows.Write(WideFormat, w)
+		return rows.Write(views.WideFormat, w)
 	})
 }

@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"fathom/internal/safe"
@@ -10,7 +10,7 @@ import (
 
 // listSource gives the table the visible cells of a snapshot.
 type listSource struct {
-	p *ListPane
+	p *Pane
 	s *feed.Snapshot
 }
 

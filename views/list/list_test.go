@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"cmp"
@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"fathom/actions"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
+	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -23,10 +25,10 @@ func (nameRow) GetNamespace() string { return "" }
 func (r nameRow) GetName() string    { return string(r) }
 
 // namesPane is a list with its own order: longest name first.
-func namesPane(t *testing.T) (*ListPane, func(names ...string)) {
+func namesPane(t *testing.T) (*Pane, func(names ...string)) {
 	t.Helper()
 	board := feed.NewStaticSource(nil)
-	p, err := NewList(&Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "names"}, List{
+	p, err := New(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "names"}, Spec{
 		Columns: []Column{NameColumn()}, Rows: board.Open,
 		Order:  func(a, b feed.Row) int { return cmp.Compare(len(b.GetName()), len(a.GetName())) },
 		Target: func(r feed.Row) (actions.Target, string) { return actions.Target{Name: r.GetName()}, "" },
@@ -49,9 +51,9 @@ func namesPane(t *testing.T) (*ListPane, func(names ...string)) {
 // If the marked rows are gone or filtered out, an action must not fall back to the selected row.
 func TestNoTargetInThePlaceOfAMarkedRow(t *testing.T) {
 	del, _ := actions.Lookup("objects.delete")
-	for what, lose := range map[string]func(p *ListPane, set func(...string)){
-		"replaced":     func(_ *ListPane, set func(...string)) { set("bb", "c") },
-		"filtered out": func(p *ListPane, _ func(...string)) { _ = p.SetFilter("!^aaa") },
+	for what, lose := range map[string]func(p *Pane, set func(...string)){
+		"replaced":     func(_ *Pane, set func(...string)) { set("bb", "c") },
+		"filtered out": func(p *Pane, _ func(...string)) { _ = p.SetFilter("!^aaa") },
 	} {
 		p, set := namesPane(t)
 		set("aaa", "bb", "c")
@@ -127,7 +129,7 @@ type agedRow struct {
 func TestOrderThatDependsOnTheTime(t *testing.T) {
 	now := time.Date(2026, 12, 20, 6, 0, 0, 0, time.UTC)
 	board := feed.NewStaticSource(nil)
-	p, err := NewList(&Env{Theme: theme.New(theme.Options{}), Now: func() time.Time { return now }}, pane.Ref{View: "jobs"}, List{
+	p, err := New(&views.Env{Theme: theme.New(theme.Options{}), Now: func() time.Time { return now }}, pane.Ref{View: "jobs"}, Spec{
 		Columns: []Column{NameColumn(), {Title: "FOR", Key: "for", Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			return now.Sub(r.(*agedRow).from).String(), theme.Default
 		}}},
@@ -152,15 +154,15 @@ func TestOrderThatDependsOnTheTime(t *testing.T) {
 
 // All columns never means fewer of those that were there, and the column by which the rows are sorted stays in a narrow window.
 func TestMoreColumnsTakeNoneAway(t *testing.T) {
-	env := pictureEnv(false)
-	env.Lay(NewLayouts(viewsOf(t, "views: {pods: {columns: [CPU/L, CPU/R, AGE, RESTARTS], sort: RESTARTS}}")))
+	env := testenv.Picture(false)
+	env.Lay(views.NewLayouts(viewsOf(t, "views: {pods: {columns: [CPU/L, CPU/R, AGE, RESTARTS], sort: RESTARTS}}")))
 	board, cols := feed.NewStaticSource(nil), samples()
 	for i := range cols {
 		if cols[i].Wide {
 			cols[i].Priority = 1
 		}
 	}
-	p, err := NewList(env, pane.Ref{View: "pods", Namespace: "shop"}, List{Columns: cols, Rows: board.Open})
+	p, err := New(env, pane.Ref{View: "pods", Namespace: "shop"}, Spec{Columns: cols, Rows: board.Open})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"cmp"
@@ -9,11 +9,12 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/ui/pane"
+	"fathom/views"
 	"fathom/watchers/feed"
 )
 
 // scope says what the rows are limited to.
-func (p *ListPane) scope() string {
+func (p *Pane) scope() string {
 	where, in := p.decl.Scope, p.Opened.Namespace
 	if p.Opened.Where != nil {
 		where = p.Opened.Where.Label
@@ -33,9 +34,9 @@ func (p *ListPane) scope() string {
 	return where + " in " + in
 }
 
-func (p *ListPane) emptyText() safe.Text {
+func (p *Pane) emptyText() safe.Text {
 	st := p.State()
-	final, answered := errors.AsType[Final](p.err)
+	final, answered := errors.AsType[views.Final](p.err)
 	switch {
 	case answered:
 		return safe.Sprintf("%s.", string(final))
@@ -64,7 +65,7 @@ func (p *ListPane) emptyText() safe.Text {
 }
 
 // denied says what is not allowed and, if the rows are namespaced, how to choose another namespace with the command or flag with.
-func (p *ListPane) denied(st feed.State, with string) string {
+func (p *Pane) denied(st feed.State, with string) string {
 	what := st.Verb + " " + st.Resource
 	switch {
 	case !slices.ContainsFunc(p.decl.Columns, func(c Column) bool { return c.Key == "namespace" }):
@@ -75,7 +76,7 @@ func (p *ListPane) denied(st feed.State, with string) string {
 	return what + " in namespace " + p.Opened.Namespace + "; try another: " + with
 }
 
-func (p *ListPane) missing() string {
+func (p *Pane) missing() string {
 	if p.decl.Missing == nil {
 		return ""
 	}
@@ -83,10 +84,10 @@ func (p *ListPane) missing() string {
 }
 
 // idle reports whether there is nothing to read.
-func (p *ListPane) idle() bool { return p.decl.Usage != "" || p.missing() != "" }
+func (p *Pane) idle() bool { return p.decl.Usage != "" || p.missing() != "" }
 
 // State implements Pane.
-func (p *ListPane) State() feed.State {
+func (p *Pane) State() feed.State {
 	if why := p.missing(); why != "" {
 		return feed.State{Phase: feed.Unsupported, Resource: p.Opened.View, Why: why}
 	}
@@ -97,7 +98,7 @@ func (p *ListPane) State() feed.State {
 }
 
 // Title implements Pane.
-func (p *ListPane) Title() pane.Title {
+func (p *Pane) Title() pane.Title {
 	t := pane.Title{Name: safe.String(p.name()), Scope: safe.String(p.scope()), Filter: safe.String(p.Expr.String()), Marks: p.Table.MarkCount()}
 	if p.lacking != "" && p.Shown.Len() > 0 {
 		t.Filter = safe.Sprintf("%s (no %s)", p.Expr.String(), p.lacking)

@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"fmt"
@@ -12,29 +12,30 @@ import (
 
 	"fathom/theme"
 	"fathom/ui/draw"
+	"fathom/views"
 	"fathom/views/filter"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 // onlyFaults adds the condition that leaves rows with a problem to the filter, or removes it.
-func (p *ListPane) onlyFaults() tea.Cmd {
+func (p *Pane) onlyFaults() tea.Cmd {
 	words := slices.DeleteFunc(strings.Fields(p.Expr.String()), func(w string) bool { return strings.EqualFold(w, filter.NotOK) })
 	expr := strings.Join(words, " ")
 	if !p.Expr.NotOK {
 		expr = strings.TrimSpace(expr + " " + filter.NotOK)
 	}
 	if filter.HasOption(expr) && !p.Expr.NotOK {
-		return Toast("Z does not work together with the filter "+p.Expr.String()+"; write conditions on labels as app=web", true)
+		return views.Toast("Z does not work together with the filter "+p.Expr.String()+"; write conditions on labels as app=web", true)
 	}
 	if err := p.SetFilter(expr); err != nil {
-		return Toast(err.Error(), true)
+		return views.Toast(err.Error(), true)
 	}
 	return nil
 }
 
 // HasStatus reports whether a column tells which rows have a problem.
-func (p *ListPane) HasStatus() bool {
+func (p *Pane) HasStatus() bool {
 	return slices.ContainsFunc(p.decl.Columns, func(c Column) bool { return c.rules })
 }
 
@@ -87,7 +88,7 @@ func (c *conditions) outdated() bool {
 }
 
 // conditions returns those of a filter, as of a moment.
-func (p *ListPane) conditions(f filter.Filter, now time.Time) (out conditions, err error) {
+func (p *Pane) conditions(f filter.Filter, now time.Time) (out conditions, err error) {
 	begun := f.Begun
 	if f, err = filter.ParseWithUnits(f.Expr, p.takesUnit); err != nil { // the columns may have changed since it was typed
 		return out, err
@@ -131,7 +132,7 @@ func (p *ListPane) conditions(f filter.Filter, now time.Time) (out conditions, e
 }
 
 // termTest returns the condition on a column, and notes in all what it depends on.
-func (p *ListPane) termTest(t filter.Term, now time.Time, all *conditions) (rowTest, error) {
+func (p *Pane) termTest(t filter.Term, now time.Time, all *conditions) (rowTest, error) {
 	c := p.columnFor(t)
 	if c == nil {
 		return nil, fmt.Errorf("no column %s. Columns: %s", t.Key, strings.Join(p.columnNames(), ", "))
@@ -159,7 +160,7 @@ func (p *ListPane) termTest(t filter.Term, now time.Time, all *conditions) (rowT
 }
 
 // columnFor finds the column that a term means: by its title, its name in JSON or, for percentages, by the beginning of its title.
-func (p *ListPane) columnFor(t filter.Term) *Column {
+func (p *Pane) columnFor(t filter.Term) *Column {
 	match := func(is func(c *Column) bool) *Column {
 		for i := range p.decl.Columns {
 			if c := &p.decl.Columns[i]; is(c) && !c.isHidden() {
@@ -185,7 +186,7 @@ func (p *ListPane) columnFor(t filter.Term) *Column {
 }
 
 // DraftFilter implements Drafter. Rows do not come and go while a condition is typed whose value, or its unit, is not complete.
-func (p *ListPane) DraftFilter(expr string) error {
+func (p *Pane) DraftFilter(expr string) error {
 	if filter.HasOption(expr) {
 		return p.SetFilter(expr)
 	}
@@ -196,7 +197,7 @@ func (p *ListPane) DraftFilter(expr string) error {
 }
 
 // mayGoOn reports whether the last word of a filter that is being typed may be the beginning of a condition.
-func (p *ListPane) mayGoOn(f filter.Filter) bool {
+func (p *Pane) mayGoOn(f filter.Filter) bool {
 	if n := len(f.Terms); n > 0 && strings.HasSuffix(f.Expr, f.Terms[n-1].Value) {
 		return true
 	}
@@ -205,7 +206,7 @@ func (p *ListPane) mayGoOn(f filter.Filter) bool {
 }
 
 // needsUnit reports whether a number means something else with what may follow it: in "cpu>50%" or "age<2h".
-func (p *ListPane) needsUnit(t filter.Term) bool {
+func (p *Pane) needsUnit(t filter.Term) bool {
 	c := p.columnFor(t)
 	if c != nil {
 		if _, err := c.limit(t.Value); err != nil {
@@ -216,7 +217,7 @@ func (p *ListPane) needsUnit(t filter.Term) bool {
 	return p.columnFor(t) != c
 }
 
-func (p *ListPane) columnNames() (names []string) {
+func (p *Pane) columnNames() (names []string) {
 	for i := range p.decl.Columns {
 		if c := &p.decl.Columns[i]; c.Title != "" && !c.isHidden() {
 			names = append(names, strings.ToLower(strings.ReplaceAll(c.Title, " ", "-")))

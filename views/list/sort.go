@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"slices"
@@ -9,7 +9,7 @@ import (
 )
 
 // resort performs the intents that change the order or the visible columns, and remembers the result. It returns false for other intents.
-func (p *ListPane) resort(in keymap.Intent) bool {
+func (p *Pane) resort(in keymap.Intent) bool {
 	if !p.rearrange(in) {
 		return false
 	}
@@ -17,12 +17,12 @@ func (p *ListPane) resort(in keymap.Intent) bool {
 	return true
 }
 
-func (p *ListPane) remember() {
+func (p *Pane) remember() {
 	p.Env.Memory.SetList(remember.List{View: p.Opened.View, Sort: p.sort, Desc: p.desc, Wide: p.wide})
 }
 
 // SortBy sorts by a column. If desc, the largest value is the first.
-func (p *ListPane) SortBy(key string, desc bool) {
+func (p *Pane) SortBy(key string, desc bool) {
 	p.sort, p.desc = key, desc
 	p.reorder()
 	p.remember()
@@ -30,7 +30,7 @@ func (p *ListPane) SortBy(key string, desc bool) {
 
 // sortAs sorts the rows as the user's configuration says. It returns false if that says nothing, or names a column that the
 // list does not have.
-func (p *ListPane) sortAs(s settings.Sort) bool {
+func (p *Pane) sortAs(s settings.Sort) bool {
 	i := slices.IndexFunc(p.decl.Columns, func(c Column) bool { return c.isCalled(s.By) })
 	if i >= 0 {
 		p.sort, p.desc = p.decl.Columns[i].Key, s.Desc
@@ -38,13 +38,13 @@ func (p *ListPane) sortAs(s settings.Sort) bool {
 	return i >= 0
 }
 
-func (p *ListPane) reorder() {
+func (p *Pane) reorder() {
 	p.arrange()
 	p.resorted = true
 	p.requery(false)
 }
 
-func (p *ListPane) rearrange(in keymap.Intent) bool {
+func (p *Pane) rearrange(in keymap.Intent) bool {
 	keys := []string{""}
 	for _, c := range p.cols {
 		keys = append(keys, c.Key)

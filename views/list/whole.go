@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"cmp"
@@ -84,7 +84,7 @@ func Rule(a draw.Area, th *theme.Theme, y int, title, right safe.Text) {
 }
 
 // whole returns what the table does not show of a row: the first long text that was cut, and the columns that were cut or dropped.
-func (p *ListPane) whole(r feed.Row) Whole {
+func (p *Pane) whole(r feed.Row) Whole {
 	w, now := Whole{Title: cmp.Or(r.GetName(), p.name())}, p.Env.Now()
 	for i := range p.decl.Columns {
 		c := &p.decl.Columns[i]

@@ -1,21 +1,23 @@
-package views
+package list
 
 import (
 	"context"
 	"testing"
 
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
+	"fathom/views"
 	"fathom/watchers/feed"
 )
 
 // An error that reading again would not change is shown as the answer.
 func TestFinalAnswer(t *testing.T) {
-	env := pictureEnv(false)
+	env := testenv.Picture(false)
 	env.Group = testviews.Group(t)
-	p, err := NewList(env, pane.Ref{View: "explain"}, List{
+	p, err := New(env, pane.Ref{View: "explain"}, Spec{
 		Columns: []Column{Word("FIELD", "field", func(r feed.Row) string { return r.GetName() })},
-		Read:    func(context.Context) ([]feed.Row, any, error) { return nil, nil, Final("Pod has no field foo") },
+		Read:    func(context.Context) ([]feed.Row, any, error) { return nil, nil, views.Final("Pod has no field foo") },
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package views
+package list
 
 import (
 	"slices"
@@ -8,7 +8,7 @@ import (
 	"fathom/watchers/feed"
 )
 
-func shownNames(p *ListPane) string {
+func shownNames(p *Pane) string {
 	var names []string
 	for _, r := range p.Shown.All() {
 		names = append(names, r.GetName())
