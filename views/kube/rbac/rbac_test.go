@@ -1,7 +1,6 @@
 package rbac
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"net/http"
@@ -9,13 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	rbacv1 "k8s.io/api/rbac/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-
-	"fathom/cluster"
+	"fathom/analysis/rbac"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
-	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -62,167 +57,6 @@ func TestWhoCanSaysHowToAsk(t *testing.T) {
 	}
 }
 
-// Several rules of a role that allow the same for different names add up, and nothing is said before everything was read.
-func TestWhoCan(t *testing.T) {
-	const rbac = "/apis/rbac.authorization.k8s.io/v1/"
-	const subjects = `"subjects":[{"kind":"User","name":"ada"}]`
-	list := func(kind, items string) string {
-		return `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"` + kind + `List","items":[` + items + `]}`
-	}
-	answers := map[string]string{
-		rbac + "clusterroles": list("ClusterRole", ""), rbac + "clusterrolebindings": list("ClusterRoleBinding", ""),
-		rbac + "namespaces/shop/roles": list("Role", `{"metadata":{"name":"two","namespace":"shop"},"rules":[
-			{"apiGroups":[""],"resources":["secrets"],"verbs":["get"],"resourceNames":["alpha"]},
-			{"apiGroups":[""],"resources":["secrets"],"verbs":["get"],"resourceNames":["omega"]}]}`),
-		rbac + "namespaces/shop/rolebindings": list("RoleBinding", `{"metadata":{"name":"b","namespace":"shop"},"roleRef":{"kind":"Role","name":"two"},`+subjects+`}`),
-	}
-	rows, err := whoCan(t.Context(), testenv.OfObjects(t, false, answers).Hub, question{Access: cluster.Access{Verb: "get", Resource: "secrets"}, namespaced: true}, "shop")
-	if err != nil || len(rows) != 1 || rows[0].(*subjectRow).names != "alpha,omega" {
-		t.Errorf("%v, %+v", err, rows)
-	}
-	delete(answers, rbac+"clusterroles")
-	p, err := newWhoCan(testenv.OfObjects(t, false, answers), pane.Ref{Namespace: "shop", Object: pane.Object{Name: "get secrets"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if s := testviews.Frame(p, 100, 8); strings.Contains(s, "no role allows it") {
-		t.Errorf("an answer before anything was read:\n%s", s)
-	}
-}
-
-// Rules for everything, for the core group and for URLs are told apart, as are those for some objects only. URLs come last.
-func TestWhatRulesAreFor(t *testing.T) {
-	rule := func(group, resource string, names ...string) rbacv1.PolicyRule {
-		return rbacv1.PolicyRule{Verbs: []string{"get"}, APIGroups: []string{group}, Resources: []string{resource}, ResourceNames: names}
-	}
-	rows := matrix([]rbacv1.PolicyRule{
-		{Verbs: []string{"get"}, NonResourceURLs: []string{"/healthz", "*"}}, rule("", "secrets", "alpha"), rule("apps", "*"), rule("", "*"), rule("*", "*"), rule("apps", "deployments/scale"),
-	})
-	slices.SortFunc(rows, func(a, b feed.Row) int { return a.(*ruleRow).order().Compare(b.(*ruleRow).order()) })
-	var got []string
-	for _, r := range rows {
-		got = append(got, r.(*ruleRow).what())
-	}
-	want := []string{"all resources", "all core resources", "all resources in apps", "deployments.apps/scale", "secrets, only alpha", "/healthz", "all non-resource URLs"}
-	if !slices.Equal(got, want) {
-		t.Errorf("%q, want %q", got, want)
-	}
-}
-
-// The API server's answer comes first, in words, and then the rules that explain it. A binding in a namespace allows nothing outside of
-// namespaces, except with the namespace itself.
-func TestCanIAnswers(t *testing.T) {
-	all := rbacv1.PolicyRule{Verbs: []string{"*"}, APIGroups: []string{"*"}, Resources: []string{"*"}}
-	named := rbacv1.PolicyRule{Verbs: []string{"get"}, APIGroups: []string{""}, Resources: []string{"secrets"}, ResourceNames: []string{"alpha"}}
-	other := rbacv1.PolicyRule{Verbs: []string{"get"}, APIGroups: []string{""}, Resources: []string{"services"}}
-	ask := func(verb, resource string, namespaced bool) question {
-		return question{cluster.Access{Verb: verb, Resource: resource}, namespaced, verb + " " + resource}
-	}
-	for _, c := range []struct {
-		q       question
-		ns      string
-		rule    rbacv1.PolicyRule
-		allowed func(cluster.Access) bool
-		want    string
-		rules   int
-	}{
-		{ask("delete", "pods", true), "shop", all, func(cluster.Access) bool { return true }, "Yes, you may delete pods in all namespaces.", 1},
-		{ask("delete", "pods", true), "shop", all, func(a cluster.Access) bool { return a.Namespace == "shop" }, "Yes, you may delete pods in namespace shop, but not in all namespaces.", 1},
-		{ask("delete", "pods", true), "", all, func(a cluster.Access) bool { return a.Namespace == "shop" }, "No, you may not delete pods in all namespaces. Add -n to ask about one of them.", 0},
-		{ask("delete", "nodes", false), "shop", all, func(a cluster.Access) bool { return a.Namespace == "shop" }, "No, you may not delete nodes.", 0},
-		{ask("delete", "namespaces", false), "shop", all, func(a cluster.Access) bool { return a.Namespace == "shop" }, "No, you may not delete namespaces, only shop.", 1},
-		{ask("get", "secrets", true), "shop", named, func(a cluster.Access) bool { return a.Name == "alpha" }, "No, you may not get secrets in namespace shop, only alpha.", 1},
-	} {
-		a, why, err := c.q.ask(t.Context(), func(_ context.Context, a cluster.Access) (cluster.Decision, error) {
-			return cluster.Decision{Allowed: c.allowed(a)}, nil
-		}, c.ns, []rbacv1.PolicyRule{other, c.rule})
-		if err != nil || a.says != c.want || len(why) != c.rules || a.allowed != strings.HasPrefix(c.want, "Yes") {
-			t.Errorf("%+v with %d rules, %v, want %q with %d", a, len(why), err, c.want, c.rules)
-		}
-	}
-}
-
-// A RoleBinding to cluster-admin does not allow anybody to delete nodes.
-func TestWhoCanOutsideOfNamespaces(t *testing.T) {
-	const rbac = "/apis/rbac.authorization.k8s.io/v1/"
-	list := func(kind, items string) string {
-		return `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"` + kind + `List","items":[` + items + `]}`
-	}
-	env := testenv.OfObjects(t, false, map[string]string{
-		rbac + "clusterroles":        list("ClusterRole", `{"metadata":{"name":"admin"},"rules":[{"apiGroups":["*"],"resources":["*"],"verbs":["*"]}]}`),
-		rbac + "clusterrolebindings": list("ClusterRoleBinding", ""), rbac + "roles": list("Role", ""),
-		rbac + "rolebindings": list("RoleBinding", `{"metadata":{"name":"b","namespace":"shop"},"roleRef":{"kind":"ClusterRole","name":"admin"},"subjects":[{"kind":"User","name":"ada"}]}`),
-	})
-	for what, want := range map[string]int{"delete nodes": 0, "list namespaces": 0, "delete namespaces": 1, "delete pods": 1} {
-		verb, resource, _ := strings.Cut(what, " ")
-		rows, err := whoCan(t.Context(), env.Hub, question{Access: cluster.Access{Verb: verb, Resource: resource}, namespaced: resource == "pods"}, "")
-		if err != nil || len(rows) != want {
-			t.Errorf("%s: %v, %v", what, rows, err)
-		}
-	}
-	if err := checkVerb(t.Context(), env.Hub, "fly"); err == nil || !strings.Contains(err.Error(), `"fly"`) {
-		t.Errorf("an invented verb: %v", err)
-	}
-}
-
-// A RoleBinding allows nothing outside of namespaces, and a rule with names does not allow creating.
-func TestRulesWithoutEffect(t *testing.T) {
-	o := testorigin.New()
-	for _, gvr := range []schema.GroupVersionResource{watchers.Pods(), watchers.Nodes(), watchers.Namespaces()} {
-		o.Put(watchers.ResourceOf(gvr))
-	}
-	rules := []rbacv1.PolicyRule{{Verbs: []string{"get", "list"}, APIGroups: []string{""}, Resources: []string{"pods", "nodes", "nodes/status", "namespaces"}}}
-	left := func(rules []rbacv1.PolicyRule) string {
-		var all []string
-		for _, r := range rules {
-			all = append(all, r.Resources[0]+" "+strings.Join(r.Verbs, ","))
-		}
-		return strings.Join(all, "; ")
-	}
-	h := o.Hub(t)
-	if got := left(boundInNamespace(t.Context(), h, rules)); got != "pods get,list; namespaces get" {
-		t.Errorf("in a namespace: %s", got)
-	}
-	listNodes := func(a cluster.Access) bool { return a == cluster.Access{Verb: "list", Resource: "nodes"} }
-	if got := left(inEffect(t.Context(), h, rules, listNodes)); got != "pods get,list; nodes list; namespaces get" {
-		t.Errorf("with a ClusterRoleBinding: %s", got)
-	}
-	named := rbacv1.PolicyRule{Verbs: []string{"*"}, APIGroups: []string{""}, Resources: []string{"pods", "pods/exec"}, ResourceNames: []string{"web"}}
-	for sub, want := range map[string]bool{"": false, "exec": true} {
-		if got := (question{Access: cluster.Access{Verb: "create", Resource: "pods", Subresource: sub}}).allowedBy(&named); got != want {
-			t.Errorf("create pods/%s: %v", sub, got)
-		}
-	}
-}
-
-func TestRules(t *testing.T) {
-	rules := []rbacv1.PolicyRule{
-		{Verbs: []string{"get", "list"}, APIGroups: []string{"", "apps"}, Resources: []string{"pods", "deployments/scale"}},
-		{Verbs: []string{"delete", "bind"}, APIGroups: []string{""}, Resources: []string{"pods"}},
-		{Verbs: []string{"get"}, NonResourceURLs: []string{"/metrics"}},
-	}
-	rows := map[string]*ruleRow{}
-	for _, r := range matrix(rules) {
-		rows[r.GetName()] = r.(*ruleRow)
-	}
-	if r := rows["pods"]; r == nil || !r.may("get") || !r.may("delete") || r.may("create") || r.others() != "bind" || rows["deployments.apps/scale"] == nil || rows["/metrics"] == nil {
-		t.Errorf("rows %v", rows)
-	}
-	for _, c := range []struct {
-		ask  cluster.Access
-		want bool
-	}{
-		{cluster.Access{Verb: "get", Resource: "pods"}, true},
-		{cluster.Access{Verb: "create", Resource: "pods"}, false},
-		{cluster.Access{Verb: "get", Group: "apps", Resource: "deployments", Subresource: "scale"}, true},
-		{cluster.Access{Verb: "get", Group: "apps", Resource: "deployments"}, false},
-	} {
-		if got := slices.ContainsFunc(rules, func(r rbacv1.PolicyRule) bool { return question{Access: c.ask}.allowedBy(&r) }); got != c.want {
-			t.Errorf("%s: %v", c.ask, got)
-		}
-	}
-}
-
 // Enter on a service account opens what it may do and where, and on a binding what it allows.
 func TestRulesOfAccountsAndBindings(t *testing.T) {
 	const api, list = "/apis/rbac.authorization.k8s.io/v1/", `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"%sList","metadata":{},"items":[%s]}`
@@ -254,12 +88,22 @@ func TestRulesOfAccountsAndBindings(t *testing.T) {
 		testviews.CarryOut(p.(pane.Starter).Start())
 		var got []string
 		for _, r := range p.(rulesList).Shown.All() {
-			got = append(got, r.(*ruleRow).where+" "+strings.Join(slices.Sorted(maps.Keys(r.(*ruleRow).verbs)), ","))
+			got = append(got, r.(*rbac.Rule).Where+" "+strings.Join(slices.Sorted(maps.Keys(r.(*rbac.Rule).Verbs)), ","))
 		}
 		slices.Sort(got)
 		if strings.Join(got, ", ") != c.want {
 			t.Errorf("%s: %q, want %q, %+v", c.of.Kind, got, c.want, p.State())
 		}
 		p.Close()
+	}
+}
+
+func TestWhoCanSaysNothingBeforeItHasRead(t *testing.T) {
+	p, err := newWhoCan(testenv.OfObjects(t, false, nil), pane.Ref{Namespace: "shop", Object: pane.Object{Name: "get secrets"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s := testviews.Frame(p, 100, 8); strings.Contains(s, "no role allows it") {
+		t.Errorf("an answer before anything was read:\n%s", s)
 	}
 }

@@ -37,7 +37,7 @@ func inEffect(ctx context.Context, h *watchers.Hub, rules []rbacv1.PolicyRule, e
 				one := rbacv1.PolicyRule{APIGroups: []string{group}, Resources: []string{resource}, ResourceNames: rule.ResourceNames, Verbs: rule.Verbs}
 				if plain, sub, _ := strings.Cut(resource, "/"); outside(group, plain) {
 					one.Verbs = slices.DeleteFunc(slices.Clone(rule.Verbs), func(verb string) bool {
-						q := question{Access: cluster.Access{Verb: verb, Group: group, Resource: plain, Subresource: sub}}
+						q := Question{Access: cluster.Access{Verb: verb, Group: group, Resource: plain, Subresource: sub}}
 						if len(rule.ResourceNames) > 0 {
 							q.Name = rule.ResourceNames[0]
 						}

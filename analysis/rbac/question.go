@@ -7,29 +7,32 @@ import (
 	"strings"
 
 	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"fathom/cluster"
-	"fathom/ui/pane"
-	"fathom/views"
 	"fathom/watchers"
 )
 
-// question is what ":can-i" and ":who-can" are asked, such as "delete pods".
-type question struct {
+// Question is what ":can-i" and ":who-can" are asked, such as "delete pods".
+type Question struct {
 	cluster.Access
 	namespaced bool   // the resource is
 	words      string // the question with the resource's full name, and what the API server calls it if that is something else
 }
+
+// Invalid is the error for a question that makes no sense in this cluster.
+type Invalid string
+
+func (e Invalid) Error() string { return string(e) }
 
 // onPods are commands of kubectl that people ask about like verbs, and what the API server must allow for them.
 var onPods = map[string]string{
 	"exec": "create pods/exec", "attach": "create pods/attach", "port-forward": "create pods/portforward", "logs": "get pods/log",
 }
 
-// meaning returns what was typed, followed by what the API server calls it if that is something else.
-func meaning(typed string) string {
+// Meaning returns what was typed, followed by what the API server calls it if that is something else.
+func Meaning(typed string) string {
 	verb, _, _ := strings.Cut(typed, " ")
 	if means := onPods[verb]; means != "" {
 		return typed + " (" + means + ")"
@@ -37,26 +40,26 @@ func meaning(typed string) string {
 	return typed
 }
 
-// understand finds the resource that a question is about. It returns an error if there is no such resource or verb.
-func understand(ctx context.Context, env *views.Env, typed string) (q question, err error) {
+// Understand finds the resource that a question is about. The error is [Invalid] if there is no such resource or verb.
+func Understand(ctx context.Context, h *watchers.Hub, typed string) (q Question, err error) {
 	verb, resource, _ := strings.Cut(typed, " ")
 	plain, sub, _ := strings.Cut(resource, "/")
 	if plain == "*" {
-		q = question{cluster.Access{Verb: verb, Group: "*", Resource: "*", Subresource: sub}, true, verb + " all resources"}
+		q = Question{cluster.Access{Verb: verb, Group: "*", Resource: "*", Subresource: sub}, true, verb + " all resources"}
 		if verb == "*" {
 			q.words = "do everything"
 		}
-		return q, checkVerb(ctx, env.Hub, verb)
+		return q, checkVerb(ctx, h, verb)
 	}
-	known, err := env.Cluster.Kube().Resources(ctx)
+	known, err := h.Resources(ctx)
 	if err != nil {
 		return q, err
 	}
 	r, ok := known.Lookup(plain)
 	if !ok {
-		return q, views.Final(fmt.Sprintf("this cluster has no resource %q", plain))
+		return q, Invalid(fmt.Sprintf("this cluster has no resource %q", plain))
 	}
-	q = question{cluster.Access{Verb: verb, Group: r.Group, Resource: r.Name, Subresource: sub}, r.Namespaced, verb + " " + r.Name}
+	q = Question{cluster.Access{Verb: verb, Group: r.Group, Resource: r.Name, Subresource: sub}, r.Namespaced, verb + " " + r.Name}
 	if sub != "" {
 		q.words += "/" + sub
 	}
@@ -65,17 +68,20 @@ func understand(ctx context.Context, env *views.Env, typed string) (q question, 
 	}
 	if means := onPods[verb]; means != "" {
 		if r.Name != "pods" || r.Group != "" || sub != "" {
-			return q, views.Final(fmt.Sprintf("%q can only be asked about pods", verb))
+			return q, Invalid(fmt.Sprintf("%q can only be asked about pods", verb))
 		}
-		q.words = meaning(q.words)
+		q.words = Meaning(q.words)
 		q.Verb, resource, _ = strings.Cut(means, " ")
 		_, q.Subresource, _ = strings.Cut(resource, "/")
 	}
-	return q, checkVerb(ctx, env.Hub, q.Verb)
+	return q, checkVerb(ctx, h, q.Verb)
 }
 
 // knownVerbs are those that Kubernetes itself checks.
-var knownVerbs = append([]string{"*", "deletecollection", "use", "bind", "escalate", "impersonate", "approve", "sign", "attest"}, verbs...)
+var knownVerbs = append([]string{"*", "deletecollection", "use", "bind", "escalate", "impersonate", "approve", "sign", "attest"}, Verbs...)
+
+// IsVerb reports whether a question can begin with a word in every cluster.
+func IsVerb(word string) bool { return slices.Contains(knownVerbs, word) || onPods[word] != "" }
 
 // checkVerb returns an error if nothing suggests that a verb exists. Other programs can have verbs of their own, which some role
 // then names.
@@ -85,26 +91,25 @@ func checkVerb(ctx context.Context, h *watchers.Hub, verb string) error {
 	}
 	for _, plural := range []string{"clusterroles", "roles"} {
 		named := false
-		err := h.Each(ctx, watchers.GVR("rbac.authorization.k8s.io", "v1", plural), pane.AllNamespaces, func(o *unstructured.Unstructured) {
-			var r rbacv1.ClusterRole
-			named = named || runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &r) == nil &&
-				slices.ContainsFunc(r.Rules, func(rule rbacv1.PolicyRule) bool { return slices.Contains(rule.Verbs, verb) })
+		err := h.Each(ctx, watchers.GVR("rbac.authorization.k8s.io", "v1", plural), metav1.NamespaceAll, func(o *unstructured.Unstructured) {
+			rules, err := rulesIn(o)
+			named = named || err == nil && slices.ContainsFunc(rules, func(rule rbacv1.PolicyRule) bool { return slices.Contains(rule.Verbs, verb) })
 		})
 		if named || err != nil { // who may not read roles can still ask
 			return nil
 		}
 	}
-	return views.Final(fmt.Sprintf("no role has a verb %q; the usual ones are %s", verb, strings.Join(verbs, ", ")))
+	return Invalid(fmt.Sprintf("no role has a verb %q; the usual ones are %s", verb, strings.Join(Verbs, ", ")))
 }
 
 // inNamespaces reports whether a RoleBinding can allow it. Roles in a namespace also apply to the namespace itself, but to nothing
 // else that is outside of namespaces.
-func (q question) inNamespaces() bool {
+func (q Question) inNamespaces() bool {
 	return q.namespaced || q.Group == "" && q.Resource == "namespaces" && !slices.Contains([]string{"list", "watch", "create", "deletecollection"}, q.Verb)
 }
 
 // allowedBy reports whether a rule allows it, at least for some names.
-func (q question) allowedBy(rule *rbacv1.PolicyRule) bool {
+func (q Question) allowedBy(rule *rbacv1.PolicyRule) bool {
 	has := func(list []string, want string) bool {
 		return slices.Contains(list, want) || slices.Contains(list, "*")
 	}
