@@ -16,8 +16,8 @@ import (
 	"fathom/cluster"
 	"fathom/keymap"
 	"fathom/ui/pane"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 )
 
 // Catalog finds views by name and opens them. It implements pane.Opener.
@@ -47,7 +47,7 @@ func NewCatalog(env *Env, views []View, namespace string) *Catalog {
 		env.Sessions = &pane.Sessions{}
 	}
 	if env.Scans == nil {
-		env.Scans = &etcd.SpaceScans{}
+		env.Scans = &keys.SpaceScans{}
 	}
 	if env.Forwards == nil && env.Cluster != nil {
 		env.Forwards = forward.New(env.Group, env.Cluster.Kube())

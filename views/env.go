@@ -20,6 +20,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/check"
+	"fathom/watchers/etcd/keys"
 )
 
 // Env is what panes need. Hub is nil without an API server, and Etcd without etcd.
@@ -33,7 +34,7 @@ type Env struct {
 	Theme    *theme.Theme
 	Group    *run.Group        // owns what panes start
 	Changes  *run.Group        // owns the actions that run: whoever ends the session waits for them, for [actions.EndsWithin]
-	Scans    *etcd.SpaceScans  // of this session; the catalog makes it
+	Scans    *keys.SpaceScans  // of this session; the catalog makes it
 	Forwards *forward.Forwards // the port-forwards of this session; the catalog makes them
 	// Sessions are what goes on behind the panes. The screen has the same.
 	Sessions *pane.Sessions

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"fathom/internal/testutil/testsandbox"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 )
 
 // testEveryStoredKind checks that everything the API server has stored decodes to the object that it serves,
@@ -17,30 +17,30 @@ import (
 // kind, it also reports whether it can be edited.
 func testEveryStoredKind(t *testing.T, s *sandbox) {
 	c, ctx := testsandbox.Open(t, readOnly(s.options(t))), t.Context()
-	k := etcd.NewKeys(c.Etcd())
-	var keys []string
+	k := keys.NewReader(c.Etcd())
+	var reader []string
 	for after := ""; ; {
-		p, err := k.Page(ctx, "/registry/", after, etcd.MaxPage, true)
+		p, err := k.Page(ctx, "/registry/", after, keys.MaxPage, true)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, kv := range p.KVs {
-			keys = append(keys, kv.Key)
+			reader = append(reader, kv.Key)
 		}
 		if !p.More {
 			break
 		}
-		after = keys[len(keys)-1]
+		after = reader[len(reader)-1]
 	}
 	converted := map[string]string{}
 	kinds, editable, none := map[string]int{}, map[string]error{}, map[string]string{}
-	for _, key := range keys {
+	for _, key := range reader {
 		id, err := codec.ObjectOf("", key)
 		if err != nil {
 			none[key] = err.Error()
 			continue
 		}
-		var check etcd.CrossCheck
+		var check keys.CrossCheck
 		// The sandbox lives: objects come, go and change while they are looked at.
 		for range 10 {
 			if check, err = k.CrossCheck(ctx, c.Kube(), key); err != nil || check.Same || !strings.Contains(check.Verdict, "changes while") {
@@ -48,7 +48,7 @@ func testEveryStoredKind(t *testing.T, s *sandbox) {
 			}
 		}
 		if err != nil {
-			if _, gone := k.Get(ctx, key); errors.Is(gone, etcd.ErrNoKey) {
+			if _, gone := k.Get(ctx, key); errors.Is(gone, keys.ErrNoKey) {
 				continue
 			}
 			t.Errorf("%s: %v", key, err)

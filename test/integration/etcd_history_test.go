@@ -15,8 +15,8 @@ import (
 
 	"fathom/internal/diff/linediff"
 	"fathom/internal/testutil/testcluster"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -25,7 +25,7 @@ func TestEtcdHistory(t *testing.T) {
 	// Not parallel: it measures the heap.
 	c := testcluster.Start(t, "--etcd-only", "--members", "3")
 	e, ctx := readEtcd(t, c), t.Context()
-	keys, other := etcd.NewKeys(e), c.Etcd(t)
+	reader, other := keys.NewReader(e), c.Etcd(t)
 	put := func(key, value string) int64 {
 		t.Helper()
 		r, err := other.Put(ctx, key, value)
@@ -86,22 +86,22 @@ func TestEtcdHistory(t *testing.T) {
 			slices.Reverse(s)
 			return strings.Join(s, ", ")
 		}
-		got, end := walk(t, keys.History("/h/k"), 4)
+		got, end := walk(t, reader.History("/h/k"), 4)
 		if said(got) != newestFirst(want) || end.Why != "it did not exist before" {
 			t.Fatalf("got  %s; %+v\nwant %s", said(got), end, newestFirst(want))
 		}
 		// At a deletion, within a life, and to the newest. A compaction keeps the state at its revision, so that one is still told.
 		for _, i := range []int{4, 7, len(revs) - 1} {
 			compact(revs[i])
-			got, end = walk(t, keys.History("/h/k"), 100)
+			got, end = walk(t, reader.History("/h/k"), 100)
 			if w := newestFirst(want[i:]); said(got) != w || end.Compacted != revs[i] || !strings.Contains(end.Why, fmt.Sprintf("before revision %d was compacted away", revs[i])) {
 				t.Errorf("compacted at %s: got %s; %+v\nwant %s", want[i], said(got), end, w)
 			}
 		}
-		if _, err := keys.GetAt(ctx, "/h/k", revs[0]); !errors.Is(err, rpctypes.ErrCompacted) {
+		if _, err := reader.GetAt(ctx, "/h/k", revs[0]); !errors.Is(err, rpctypes.ErrCompacted) {
 			t.Errorf("a compacted revision: %v", err)
 		}
-		got, end = walk(t, keys.History("/h/none"), 10)
+		got, end = walk(t, reader.History("/h/none"), 10)
 		if len(got) != 0 || end.Compacted != revs[len(revs)-1] {
 			t.Errorf("a key that never was: %s; %+v", said(got), end)
 		}
@@ -123,7 +123,7 @@ func TestEtcdHistory(t *testing.T) {
 		wg.Wait()
 		settled(put("/h/after", "x"))
 		before := heap()
-		h := keys.History("/h/busy")
+		h := reader.History("/h/busy")
 		p, err := h.Next(ctx, 100)
 		if err != nil || len(p.Revisions) != 100 || p.End.Reached || p.Revisions[0].Version != n {
 			t.Fatalf("the first page: %d revisions, %v", len(p.Revisions), err)
@@ -144,7 +144,7 @@ func TestEtcdHistory(t *testing.T) {
 			rev = put("/h/large", fmt.Sprint(i)+strings.Repeat("y\n", 700<<10))
 		}
 		settled(rev)
-		h := keys.History("/h/large")
+		h := reader.History("/h/large")
 		p, err := h.Next(ctx, 100)
 		if err != nil || len(p.Revisions) < 11 || len(p.Revisions) > 12 || p.End.Reached || p.Revisions[0].Size < 1400<<10 {
 			t.Fatalf("a page: %d revisions, %v", len(p.Revisions), err)
@@ -152,11 +152,11 @@ func TestEtcdHistory(t *testing.T) {
 		if rest, _ := walk(t, h, 100); len(p.Revisions)+len(rest) != 14 {
 			t.Errorf("%d and %d revisions", len(p.Revisions), len(rest))
 		}
-		a, err := keys.GetAt(ctx, "/h/large", rev-1)
+		a, err := reader.GetAt(ctx, "/h/large", rev-1)
 		if err != nil {
 			t.Fatal(err)
 		}
-		b, err := keys.GetAt(ctx, "/h/large", rev)
+		b, err := reader.GetAt(ctx, "/h/large", rev)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -165,8 +165,8 @@ func TestEtcdHistory(t *testing.T) {
 		}
 		// A watch keeps the newest of such values, not all of them.
 		g := group(t)
-		w := etcd.NewWatch(g, e, etcd.WatchOptions{Key: "/h/large", Revision: rev - 10, Values: 4 << 20})
-		s := seen(t, w, "ten large changes", func(s *etcd.WatchSnapshot) bool { return s.Total == 10 })
+		w := keys.NewWatch(g, e, keys.WatchOptions{Key: "/h/large", Revision: rev - 10, Values: 4 << 20})
+		s := seen(t, w, "ten large changes", func(s *keys.WatchSnapshot) bool { return s.Total == 10 })
 		kept := 0
 		for _, e := range s.Events {
 			if e.Kept {
@@ -182,10 +182,10 @@ func TestEtcdHistory(t *testing.T) {
 	t.Run("a compaction during a watch", func(t *testing.T) {
 		endpoints := other.Endpoints()
 		g := group(t)
-		w := etcd.NewWatch(g, readEtcd(t, c, "ETCDCTL_ENDPOINTS="+endpoints[0]), etcd.WatchOptions{Key: "/h/w/", Prefix: true})
+		w := keys.NewWatch(g, readEtcd(t, c, "ETCDCTL_ENDPOINTS="+endpoints[0]), keys.WatchOptions{Key: "/h/w/", Prefix: true})
 		seen(t, w, "the watch", live)
 		put("/h/w/a", "seen")
-		seen(t, w, "a change", func(s *etcd.WatchSnapshot) bool { return s.Total == 1 })
+		seen(t, w, "a change", func(s *keys.WatchSnapshot) bool { return s.Total == 1 })
 		c.Run(t, "kill", "etcd-1")
 		rest := c.Etcd(t)
 		rest.SetEndpoints(endpoints[1:]...)
@@ -204,8 +204,8 @@ func TestEtcdHistory(t *testing.T) {
 			return err
 		})
 		c.Run(t, "restart", "etcd-1")
-		s := seen(t, w, "the gap", func(s *etcd.WatchSnapshot) bool { return s.Gaps > 0 && live(s) })
-		gap := slices.IndexFunc(s.Events, func(e etcd.KeyEvent) bool { return e.Gap != "" })
+		s := seen(t, w, "the gap", func(s *keys.WatchSnapshot) bool { return s.Gaps > 0 && live(s) })
+		gap := slices.IndexFunc(s.Events, func(e keys.Event) bool { return e.Gap != "" })
 		if gap < 1 || s.Events[gap].Revision > rev || !strings.Contains(s.Events[gap].Gap, "compacted away before it was seen") {
 			t.Errorf("%+v", s.Events)
 		}
@@ -213,8 +213,8 @@ func TestEtcdHistory(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s = seen(t, w, "the change after the gap", func(s *etcd.WatchSnapshot) bool { return s.Events[len(s.Events)-1].Revision == after.Header.Revision })
-		if slices.ContainsFunc(s.Events, func(e etcd.KeyEvent) bool {
+		s = seen(t, w, "the change after the gap", func(s *keys.WatchSnapshot) bool { return s.Events[len(s.Events)-1].Revision == after.Header.Revision })
+		if slices.ContainsFunc(s.Events, func(e keys.Event) bool {
 			return e.Revision > s.Events[0].Revision && e.Revision < rev && e.Gap == ""
 		}) {
 			t.Errorf("a change that was compacted away: %+v", s.Events)
@@ -241,7 +241,7 @@ func changedLines(lines []linediff.Line) (out []string) {
 }
 
 // seen waits for a snapshot of a watch.
-func seen(t *testing.T, w *etcd.Watch, what string, ok func(*etcd.WatchSnapshot) bool) (s *etcd.WatchSnapshot) {
+func seen(t *testing.T, w *keys.Watch, what string, ok func(*keys.WatchSnapshot) bool) (s *keys.WatchSnapshot) {
 	t.Helper()
 	await(t, what, func() error {
 		if s = w.Snapshot(); !ok(s) {
@@ -252,10 +252,10 @@ func seen(t *testing.T, w *etcd.Watch, what string, ok func(*etcd.WatchSnapshot)
 	return s
 }
 
-func live(s *etcd.WatchSnapshot) bool { return s.State.Phase == feed.Live }
+func live(s *keys.WatchSnapshot) bool { return s.State.Phase == feed.Live }
 
 // walk reads a history to its end.
-func walk(t *testing.T, h *etcd.History, limit int) (all []etcd.Revision, end etcd.HistoryEnd) {
+func walk(t *testing.T, h *keys.History, limit int) (all []keys.Revision, end keys.HistoryEnd) {
 	t.Helper()
 	for !end.Reached {
 		p, err := h.Next(t.Context(), limit)
@@ -268,7 +268,7 @@ func walk(t *testing.T, h *etcd.History, limit int) (all []etcd.Revision, end et
 	return all, end
 }
 
-func said(revs []etcd.Revision) string {
+func said(revs []keys.Revision) string {
 	var out []string
 	for _, r := range revs {
 		if r.Deleted {

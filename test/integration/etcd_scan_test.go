@@ -15,6 +15,7 @@ import (
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testsandbox"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -65,18 +66,18 @@ func TestEtcdScans(t *testing.T) {
 
 	proposesNothing(t, c, func(t *testing.T) {
 		g := group(t)
-		w := etcd.NewWatch(g, e, etcd.WatchOptions{Prefix: true})
-		began := seen(t, w, "the watch", func(s *etcd.WatchSnapshot) bool { return live(s) && s.Revision > 0 })
-		q, err := etcd.ParseSearch(`/registry/pods/ ~ ns-1\d/pod-09[05]$`)
+		w := keys.NewWatch(g, e, keys.WatchOptions{Prefix: true})
+		began := seen(t, w, "the watch", func(s *keys.WatchSnapshot) bool { return live(s) && s.Revision > 0 })
+		q, err := keys.ParseSearch(`/registry/pods/ ~ ns-1\d/pod-09[05]$`)
 		if err != nil {
 			t.Fatal(err)
 		}
-		se := etcd.NewSearch(g, e, q)
+		se := keys.NewSearch(g, e, q)
 		eventually(t, "the end of the search", func(context.Context) bool { return !se.Running() })
 		if s := se.Snapshot(); s.Err != nil || s.Found != 20 || s.Looked != 4000 || s.Role != etcd.Follower {
 			t.Errorf("%d found of %d, from a %s, %v", s.Found, s.Looked, s.Role, s.Err)
 		}
-		scans := &etcd.SpaceScans{}
+		scans := &keys.SpaceScans{}
 		sp := scans.Start(g, e, "")
 		eventually(t, "the end of the scan", func(context.Context) bool { return !sp.Running() })
 		s := sp.Snapshot()
@@ -92,7 +93,7 @@ func TestEtcdScans(t *testing.T) {
 				t.Errorf("pods: %+v", r)
 			}
 		}
-		leases := etcd.NewLeases(g, e)
+		leases := keys.NewLeases(g, e)
 		leases.Look([]int64{int64(lease.ID)})
 		eventually(t, "the lease", func(context.Context) bool { return !leases.Listed().IsZero() && leases.Asked() > 0 })
 		f := leases.Open(feed.Query{})
@@ -100,29 +101,29 @@ func TestEtcdScans(t *testing.T) {
 		if !found {
 			t.Fatalf("the lease is not listed: %+v", f.Snapshot().State)
 		}
-		if r := f.Snapshot().Row(i).(*etcd.LeaseRow); r.Keys != 3 || r.First != "/leased/0" || r.Granted != 600*time.Second || r.TTL <= 0 {
+		if r := f.Snapshot().Row(i).(*keys.LeaseRow); r.Keys != 3 || r.First != "/leased/0" || r.Granted != 600*time.Second || r.TTL <= 0 {
 			t.Errorf("%+v", r)
 		}
 		f.Close()
 		leases.Cancel()
-		keys := etcd.NewKeys(e)
-		if guess, err := keys.AuthGuess(ctx); err != nil || guess.On {
+		reader := keys.NewReader(e)
+		if guess, err := reader.AuthGuess(ctx); err != nil || guess.On {
 			t.Errorf("%+v, %v", guess, err)
 		}
-		if _, err := keys.Auth(ctx); !errors.Is(err, cluster.ErrReadOnly) {
+		if _, err := reader.Auth(ctx); !errors.Is(err, cluster.ErrReadOnly) {
 			t.Errorf("users are asked for in read-only mode: %v", err)
 		}
 		for _, prefix := range []string{"", "/registry/", "/registry/pods/"} {
-			_, err := keys.Children(ctx, prefix, "", etcd.MaxPage)
+			_, err := reader.Children(ctx, prefix, "", keys.MaxPage)
 			must(t, err)
 		}
-		if kv, err := keys.Get(ctx, "/leased/0"); err != nil || kv.TTL <= 0 {
+		if kv, err := reader.Get(ctx, "/leased/0"); err != nil || kv.TTL <= 0 {
 			t.Errorf("a key with a lease: %+v, %v", kv, err)
 		}
-		seen(t, w, "the progress of the quiet watch", func(s *etcd.WatchSnapshot) bool { return live(s) && s.Gen > began.Gen })
+		seen(t, w, "the progress of the quiet watch", func(s *keys.WatchSnapshot) bool { return live(s) && s.Gen > began.Gen })
 	})
 	t.Run("a follower that dies is gone on without", func(t *testing.T) {
-		slow := &etcd.SpaceScans{Pace: etcd.Pace{Page: 100, PageBytes: 512 << 10, BytesPerSecond: 300 << 10, Share: 0.34, Patience: patience}}
+		slow := &keys.SpaceScans{Pace: keys.Pace{Page: 100, PageBytes: 512 << 10, BytesPerSecond: 300 << 10, Share: 0.34, Patience: patience}}
 		sp := slow.Start(group(t), e, "/registry/")
 		eventually(t, "the first keys", func(context.Context) bool { return sp.Snapshot().Looked > 0 })
 		first := sp.Snapshot().Member
@@ -181,7 +182,7 @@ func TestEtcdUsers(t *testing.T) {
 	as := func(user string) *cluster.Cluster {
 		return testsandbox.Open(t, etcdOptions(t, c, "ETCDCTL_USER="+user))
 	}
-	root := etcd.NewKeys(as("root:r").Etcd())
+	root := keys.NewReader(as("root:r").Etcd())
 	a, err := root.Auth(ctx)
 	if err != nil || !a.Enabled || strings.Join(a.Users, ",") != "jane,root" || strings.Join(a.Roles, ",") != "app" || a.Proposals != 3 {
 		t.Errorf("%+v, %v", a, err)
@@ -193,7 +194,7 @@ func TestEtcdUsers(t *testing.T) {
 		t.Errorf("%+v, %v", role, err)
 	}
 	limited := as("jane:j").Etcd()
-	jane := etcd.NewKeys(limited)
+	jane := keys.NewReader(limited)
 	if g, err := jane.AuthGuess(ctx); err != nil || !g.On {
 		t.Errorf("%+v, %v", g, err)
 	}
@@ -202,11 +203,11 @@ func TestEtcdUsers(t *testing.T) {
 	}
 	g := group(t)
 	for expr, found := range map[string]int{"/app/": 1, "b": -1} {
-		q, err := etcd.ParseSearch(expr)
+		q, err := keys.ParseSearch(expr)
 		if err != nil {
 			t.Fatal(err)
 		}
-		se := etcd.NewSearch(g, limited, q)
+		se := keys.NewSearch(g, limited, q)
 		eventually(t, "the end of the search", func(context.Context) bool { return !se.Running() })
 		s := se.Snapshot()
 		if found < 0 && !errors.Is(s.Err, rpctypes.ErrPermissionDenied) || found >= 0 && (s.Err != nil || s.Found != found) {

@@ -14,14 +14,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 )
 
 // testStored reads what an API server that encrypts Secrets has stored.
 func testStored(t *testing.T, s *sandbox) {
 	e, ctx := readEtcd(t, s.Cluster), t.Context()
-	keys, other := etcd.NewKeys(e), s.Etcd(t)
+	reader, other := keys.NewReader(e), s.Etcd(t)
 
 	t.Run("levels are those of a list of all keys", func(t *testing.T) {
 		// Events come and go; the others are compared when nothing was written meanwhile.
@@ -34,7 +34,7 @@ func testStored(t *testing.T, s *sandbox) {
 			for _, kv := range all.Kvs {
 				names = append(names, string(kv.Key))
 			}
-			level, err := keys.Children(ctx, "/registry", "", etcd.MaxPage)
+			level, err := reader.Children(ctx, "/registry", "", keys.MaxPage)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -55,11 +55,11 @@ func testStored(t *testing.T, s *sandbox) {
 		}
 		same := 0
 		for _, want := range pods.Items {
-			kv, err := keys.Get(ctx, "/registry/pods/"+want.Namespace+"/"+want.Name)
+			kv, err := reader.Get(ctx, "/registry/pods/"+want.Namespace+"/"+want.Name)
 			if err != nil {
 				t.Fatal(err)
 			}
-			d := codec.Decode(kv.Key, kv.Value, codec.Options{Prefix: keys.Prefix(), ManagedFields: true})
+			d := codec.Decode(kv.Key, kv.Value, codec.Options{Prefix: reader.Prefix(), ManagedFields: true})
 			var got corev1.Pod
 			if err := yaml.Unmarshal([]byte(d.Text), &got); err != nil || d.Format != codec.Protobuf || d.Kind != "Pod" {
 				t.Fatalf("%s: %v, %+v", kv.Key, err, d)
@@ -82,7 +82,7 @@ func testStored(t *testing.T, s *sandbox) {
 	})
 
 	t.Run("encrypted Secrets", func(t *testing.T) {
-		p, err := keys.Page(ctx, "/registry/secrets/", "", 10, false)
+		p, err := reader.Page(ctx, "/registry/secrets/", "", 10, false)
 		if err != nil || len(p.KVs) == 0 {
 			t.Fatal(len(p.KVs), err)
 		}
@@ -94,11 +94,11 @@ func testStored(t *testing.T, s *sandbox) {
 	})
 
 	t.Run("leases", func(t *testing.T) {
-		p, err := keys.Page(ctx, "/registry/events/", "", 1, true)
+		p, err := reader.Page(ctx, "/registry/events/", "", 1, true)
 		if err != nil || len(p.KVs) == 0 {
 			t.Fatal(len(p.KVs), err)
 		}
-		kv, err := keys.Get(ctx, p.KVs[0].Key)
+		kv, err := reader.Get(ctx, p.KVs[0].Key)
 		if err != nil || kv.Lease == 0 || kv.TTL <= 0 || kv.TTL > kv.GrantedTTL {
 			t.Errorf("%+v, %v", kv, err)
 		}
@@ -107,27 +107,27 @@ func testStored(t *testing.T, s *sandbox) {
 	t.Run("hostile keys and a live watch", func(t *testing.T) {
 		hostile := "/hostile/\x1b[2J\u202e\xff\x00/end"
 		g := group(t)
-		w := etcd.NewWatch(g, e, etcd.WatchOptions{Key: "/hostile/", Prefix: true})
+		w := keys.NewWatch(g, e, keys.WatchOptions{Key: "/hostile/", Prefix: true})
 		seen(t, w, "the watch", live)
 		if _, err := other.Put(ctx, hostile, "v"); err != nil {
 			t.Fatal(err)
 		}
-		got := seen(t, w, "the change", func(s *etcd.WatchSnapshot) bool { return len(s.Events) == 1 })
+		got := seen(t, w, "the change", func(s *keys.WatchSnapshot) bool { return len(s.Events) == 1 })
 		if got.Events[0].Key != hostile || !got.Events[0].Created {
 			t.Errorf("%+v", got.Events)
 		}
-		l, err := keys.Children(ctx, "/hostile/", "", 10)
+		l, err := reader.Children(ctx, "/hostile/", "", 10)
 		if err != nil || len(l.Children) != 1 || l.Children[0].Key != strings.TrimSuffix(hostile, "end") || l.Children[0].Count != 1 {
 			t.Errorf("%+v, %v", l, err)
 		}
-		if kv, err := keys.Get(ctx, hostile); err != nil || string(kv.Value) != "v" {
+		if kv, err := reader.Get(ctx, hostile); err != nil || string(kv.Value) != "v" {
 			t.Errorf("%+v, %v", kv, err)
 		}
 		if _, err := other.Delete(ctx, hostile); err != nil {
 			t.Fatal(err)
 		}
-		seen(t, w, "the deletion", func(s *etcd.WatchSnapshot) bool { return len(s.Events) == 2 && s.Events[1].Deleted })
-		if _, err = keys.Get(ctx, hostile); !errors.Is(err, etcd.ErrNoKey) {
+		seen(t, w, "the deletion", func(s *keys.WatchSnapshot) bool { return len(s.Events) == 2 && s.Events[1].Deleted })
+		if _, err = reader.Get(ctx, hostile); !errors.Is(err, keys.ErrNoKey) {
 			t.Error(err)
 		}
 	})
@@ -136,7 +136,7 @@ func testStored(t *testing.T, s *sandbox) {
 func jsonNumber(n int64) string { b, _ := json.Marshal(n); return string(b) }
 
 // diffLevels compares the level below /registry with all keys, but for the events, of which there are new ones all the time.
-func diffLevels(got []etcd.Child, keys []string) string {
+func diffLevels(got []keys.Child, keys []string) string {
 	differ := map[string]int64{}
 	for _, key := range keys {
 		if name, _, deeper := strings.Cut(strings.TrimPrefix(key, "/registry/"), "/"); deeper {

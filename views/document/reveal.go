@@ -10,7 +10,7 @@ import (
 
 	"fathom/keymap"
 	"fathom/views"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/keys"
 )
 
 // revealFor is how long a revealed value stays visible.
@@ -65,7 +65,7 @@ var errNoValue = errors.New("what was masked there has changed; x reveals what i
 // nothingRevealed says why a value was not revealed.
 func (d *Document) nothingRevealed(err error) tea.Cmd {
 	d.Revealed, d.fresh = "", false
-	if errors.Is(err, ErrDeleted) || errors.Is(err, etcd.ErrNoKey) {
+	if errors.Is(err, ErrDeleted) || errors.Is(err, keys.ErrNoKey) {
 		what := "key"
 		if d.Opened.Object.Key == "" {
 			what = strings.ToLower(d.Opened.Object.Kind)

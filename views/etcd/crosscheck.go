@@ -17,8 +17,8 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 )
 
 // crossCheck compares an object in etcd with the API server's answer. It is read on request.
@@ -29,7 +29,7 @@ func crossCheckView() views.View {
 }
 
 func newCrossCheck(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	keys, err := keysOf(env, "comparing")
+	reader, err := keysOf(env, "comparing")
 	k := env.Cluster.Kube()
 	switch {
 	case err != nil:
@@ -41,9 +41,9 @@ func newCrossCheck(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	p := &crossCheck{}
 	p.Document = document.New(env, r, crossLine, func(ctx context.Context, _ string) (document.Page, error) {
-		c, err := keys.CrossCheck(ctx, k, r.Object.Key)
-		if errors.Is(err, etcd.ErrNoKey) && r.Object.OtherKey != "" {
-			c, err = keys.CrossCheck(ctx, k, r.Object.OtherKey)
+		c, err := reader.CrossCheck(ctx, k, r.Object.Key)
+		if errors.Is(err, keys.ErrNoKey) && r.Object.OtherKey != "" {
+			c, err = reader.CrossCheck(ctx, k, r.Object.OtherKey)
 		}
 		if err != nil {
 			return document.Page{}, err
@@ -54,7 +54,7 @@ func newCrossCheck(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 // crossText formats a comparison: the verdict, the fields that differ, and a diff of both sides.
-func crossText(c etcd.CrossCheck) string {
+func crossText(c keys.CrossCheck) string {
 	var b strings.Builder
 	line := func(name, format string, args ...any) {
 		fmt.Fprintf(&b, "%-11s %s\n", name+":", safe.String(fmt.Sprintf(format, args...)))
@@ -144,7 +144,7 @@ func objectAt(prefix, key, apiVersion, kind string) (pane.Object, error) {
 }
 
 // objectUnder opens the object with a key as the API server returns it. It reads the key to find out the object's version.
-func objectUnder(e *views.Env, keys *etcd.Keys, key string) tea.Cmd {
+func objectUnder(e *views.Env, keys *keys.Reader, key string) tea.Cmd {
 	switch {
 	case keys == nil:
 		return views.Toast(views.NoEtcd(e), true)

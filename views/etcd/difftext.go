@@ -14,13 +14,13 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 )
 
 // states compares a key at two revisions.
 type states struct {
-	old, new etcd.KV // without their values
+	old, new keys.KV // without their values
 	diff     codec.Difference
 	base     int64  // the revision of old
 	note     string // why one of them is not known
@@ -28,10 +28,10 @@ type states struct {
 
 // readStates reads a key at two revisions and compares them. If base is 0, it is the revision before the last change. It is not an error
 // if the key did not exist at one of them, or if base was compacted; then the note says so.
-func readStates(ctx context.Context, keys *etcd.Keys, key string, revision, base int64) (states, error) {
+func readStates(ctx context.Context, reader *keys.Reader, key string, revision, base int64) (states, error) {
 	var s states
 	var err error
-	if s.new, err = keys.GetAt(ctx, key, revision); err != nil && !errors.Is(err, etcd.ErrNoKey) {
+	if s.new, err = reader.GetAt(ctx, key, revision); err != nil && !errors.Is(err, keys.ErrNoKey) {
 		return s, err
 	}
 	if base == 0 {
@@ -40,8 +40,8 @@ func readStates(ctx context.Context, keys *etcd.Keys, key string, revision, base
 	s.base = base
 	after := s.new.Value
 	before := after
-	switch s.old, err = keys.GetAt(ctx, key, base); {
-	case base == 0 || errors.Is(err, etcd.ErrNoKey):
+	switch s.old, err = reader.GetAt(ctx, key, base); {
+	case base == 0 || errors.Is(err, keys.ErrNoKey):
 		before = nil
 	case errors.Is(err, rpctypes.ErrCompacted):
 		s.note = fmt.Sprintf("The version before revision %d is gone, because etcd was compacted.", base+1)
@@ -51,7 +51,7 @@ func readStates(ctx context.Context, keys *etcd.Keys, key string, revision, base
 		before = s.old.Value
 	}
 	views.Formatting(ctx)
-	s.diff = codec.Diff(key, before, after, codec.Options{Prefix: keys.Prefix(), Err: ctx.Err})
+	s.diff = codec.Diff(key, before, after, codec.Options{Prefix: reader.Prefix(), Err: ctx.Err})
 	s.old.Value, s.new.Value = nil, nil
 	return s, nil
 }
@@ -69,7 +69,7 @@ func (s *states) lines() []string {
 }
 
 // stateLine says which revision one side of a diff shows.
-func stateLine(sign string, kv etcd.KV, d codec.Decoded, at int64) string {
+func stateLine(sign string, kv keys.KV, d codec.Decoded, at int64) string {
 	if kv.ModRevision == 0 {
 		if sign == "---" {
 			return fmt.Sprintf("%s did not exist yet at revision %d", sign, at)

@@ -19,7 +19,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/list"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -346,11 +346,11 @@ func TestKeyWatchMarksGaps(t *testing.T) {
 // The size of the values that are kept is limited. Rows do not refer to dropped values, but keep what was found out about them.
 func TestKeyWatchLetsGoOfValues(t *testing.T) {
 	p := &keyWatch{board: feed.NewStaticSource(nil)}
-	p.last = &etcd.WatchSnapshot{Events: []etcd.KeyEvent{{Key: "/k", Revision: 2, Kept: true, Value: []byte("2")}, {Key: "/k", Revision: 3, Kept: true}}}
+	p.last = &keys.WatchSnapshot{Events: []keys.Event{{Key: "/k", Revision: 2, Kept: true, Value: []byte("2")}, {Key: "/k", Revision: 3, Kept: true}}}
 	p.arrange()
 	second, note := p.rows[1], &changeNote{}
 	p.rows[0].note.Store(note)
-	p.last = &etcd.WatchSnapshot{Events: []etcd.KeyEvent{{Key: "/k", Revision: 2}, p.last.Events[1], {Key: "/k", Revision: 4}}}
+	p.last = &keys.WatchSnapshot{Events: []keys.Event{{Key: "/k", Revision: 2}, p.last.Events[1], {Key: "/k", Revision: 4}}}
 	p.arrange()
 	if len(p.rows) != 3 || p.rows[0].Kept || p.rows[0].Value != nil || p.rows[0].note.Load() != note || p.rows[1] != second {
 		t.Errorf("%+v", p.rows)

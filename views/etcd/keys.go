@@ -24,8 +24,8 @@ import (
 	"fathom/views/filter"
 	"fathom/views/list"
 	"fathom/watchers"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -36,18 +36,18 @@ const keyPage = 200
 type keyTree struct {
 	views.Filtered
 	env  *views.Env
-	keys *etcd.Keys // nil without etcd
+	keys *keys.Reader // nil without etcd
 	tree *tree.Tree
 	base string // the prefix whose children are at the top
 	// begins is what the user typed, if that does not end in a separator. If there are no keys below it, the tree shows those that begin
 	// with it.
 	begins string
 
-	levels map[string]*etcd.Level // the children that were read, by prefix
-	nodes  map[string]etcd.Child  // by their ID in the tree
+	levels map[string]*keys.Level // the children that were read, by prefix
+	nodes  map[string]keys.Child  // by their ID in the tree
 	open   map[string]bool        // the open prefixes
 	shown  int                    // number of nodes that pass the filter
-	source etcd.Source
+	source keys.Source
 	at     time.Time // when the last level was read
 	err    error     // of the base level
 	gen    int       // incremented when everything is read again, so that answers to earlier reads are dropped
@@ -60,7 +60,7 @@ type keyTree struct {
 type levelRead struct {
 	gen           int
 	prefix, after string
-	level         etcd.Level
+	level         keys.Level
 	err           error
 }
 
@@ -82,12 +82,12 @@ func keysView() views.View {
 
 func newKeys(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &keyTree{env: env, Filtered: views.Filtered{Opened: r}, tree: tree.New(env.Theme), base: r.Object.Key,
-		levels: map[string]*etcd.Level{}, nodes: map[string]etcd.Child{}, open: map[string]bool{}}
+		levels: map[string]*keys.Level{}, nodes: map[string]keys.Child{}, open: map[string]bool{}}
 	if p.base != "" && !strings.HasSuffix(p.base, codec.Separator) {
 		p.begins, p.base = p.base, p.base+codec.Separator
 	}
 	if e := env.Cluster.Etcd(); e != nil {
-		p.keys = etcd.NewKeys(e)
+		p.keys = keys.NewReader(e)
 		p.tree.SetEmpty(safe.Lit("reading…"))
 	} else {
 		p.tree.SetEmpty(safe.String(views.NoEtcd(env)))
@@ -130,7 +130,7 @@ func (p *keyTree) Refresh() tea.Cmd {
 func (p *keyTree) read(prefix, after string) tea.Cmd {
 	gen, limit := p.gen, keyPage
 	if l := p.levels[prefix]; l != nil && after == "" {
-		limit = max(limit, min(len(l.Children), etcd.MaxPage))
+		limit = max(limit, min(len(l.Children), keys.MaxPage))
 	}
 	return p.env.Read(p, "reading keys", func(ctx context.Context) any {
 		level, err := p.children(ctx, prefix, after, limit)
@@ -138,7 +138,7 @@ func (p *keyTree) read(prefix, after string) tea.Cmd {
 	})
 }
 
-func (p *keyTree) children(ctx context.Context, prefix, after string, limit int) (etcd.Level, error) {
+func (p *keyTree) children(ctx context.Context, prefix, after string, limit int) (keys.Level, error) {
 	if prefix != p.base || p.begins == "" {
 		return p.keys.Children(ctx, prefix, after, limit)
 	}
@@ -166,10 +166,10 @@ func (p *keyTree) ReadAll() tea.Cmd {
 	p.gen++
 	gen := p.gen
 	return p.env.Read(p, "reading keys", func(ctx context.Context) any {
-		var all etcd.Level
+		var all keys.Level
 		after := ""
 		for {
-			level, err := p.children(ctx, p.base, after, etcd.MaxPage)
+			level, err := p.children(ctx, p.base, after, keys.MaxPage)
 			if err != nil {
 				return levelRead{gen: gen, prefix: p.base, err: err}
 			}
@@ -260,14 +260,14 @@ func (p *keyTree) begin() {
 		return
 	}
 	reg := strings.TrimSuffix(p.keys.Prefix(), codec.Separator) + codec.Separator
-	if slices.ContainsFunc(p.levels[""].Children, func(c etcd.Child) bool { return c.Key == reg }) {
+	if slices.ContainsFunc(p.levels[""].Children, func(c keys.Child) bool { return c.Key == reg }) {
 		p.open[reg] = true
 		p.todo = append(p.todo, reg)
 	}
 }
 
 // prune removes the levels below children that no longer exist.
-func (p *keyTree) prune(old, now []etcd.Child) {
+func (p *keyTree) prune(old, now []keys.Child) {
 	there := make(map[string]bool, len(now))
 	for _, c := range now {
 		there[c.Key] = true
@@ -288,7 +288,7 @@ func (p *keyTree) prune(old, now []etcd.Child) {
 // IDs in the tree. They differ because a key and a prefix may have the same name.
 func prefixID(prefix string) string { return "p" + prefix }
 
-func childID(c etcd.Child) string {
+func childID(c keys.Child) string {
 	if c.Leaf {
 		return "k" + c.Key
 	}
@@ -333,7 +333,7 @@ func (p *keyTree) deliver(prefix string) {
 }
 
 // nodesOf returns the children that pass the filter, as nodes of the tree.
-func (p *keyTree) nodesOf(children []etcd.Child) []tree.Node {
+func (p *keyTree) nodesOf(children []keys.Child) []tree.Node {
 	nodes := make([]tree.Node, 0, len(children))
 	for _, c := range children {
 		if p.passes(c) {
@@ -347,7 +347,7 @@ func (p *keyTree) nodesOf(children []etcd.Child) []tree.Node {
 }
 
 // passes reports whether the filter matches a child, or anything that was read below it.
-func (p *keyTree) passes(c etcd.Child) bool {
+func (p *keyTree) passes(c keys.Child) bool {
 	if p.Expr.Match(c.Key, nil) {
 		return true
 	}
@@ -355,7 +355,7 @@ func (p *keyTree) passes(c etcd.Child) bool {
 	return !c.Leaf && l != nil && slices.ContainsFunc(l.Children, p.passes)
 }
 
-func keyNode(id string, c etcd.Child) tree.Node {
+func keyNode(id string, c keys.Child) tree.Node {
 	n := tree.Node{ID: id, Leaf: c.Leaf}
 	switch {
 	case c.Leaf && c.Name == "":

@@ -20,8 +20,8 @@ import (
 	"fathom/ui/tree"
 	"fathom/views"
 	"fathom/views/detail"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 )
 
 // Do implements Pane.
@@ -129,7 +129,7 @@ func (p *keyTree) enter(id string, kind tree.Kind, through bool) tea.Cmd {
 }
 
 // node returns the selected key or prefix.
-func (p *keyTree) node() (etcd.Child, bool) {
+func (p *keyTree) node() (keys.Child, bool) {
 	id, kind, _ := p.tree.Cursor()
 	c, ok := p.nodes[id]
 	return c, ok && kind == tree.IsNode
@@ -205,7 +205,7 @@ func (p *keyTree) look() tea.Cmd {
 	key := p.leaf().Key
 	return p.preview.Look(p.env, p, key, func(ctx context.Context) ([]string, error) {
 		page, _, err := readValue(ctx, p.env, p.keys, key, 0, "", "Enter opens it, x then reveals")
-		if errors.Is(err, etcd.ErrNoKey) {
+		if errors.Is(err, keys.ErrNoKey) {
 			err = errors.New("the key is gone; Ctrl-R reads the tree again")
 		}
 		return strings.Split(strings.TrimRight(page.Text, "\n"), "\n"), err
@@ -213,11 +213,11 @@ func (p *keyTree) look() tea.Cmd {
 }
 
 // leaf returns the selected key. Its name is empty if no key is selected.
-func (p *keyTree) leaf() etcd.Child {
+func (p *keyTree) leaf() keys.Child {
 	if c, ok := p.node(); ok && c.Leaf {
 		return c
 	}
-	return etcd.Child{}
+	return keys.Child{}
 }
 
 // Draw implements Pane.

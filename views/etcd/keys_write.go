@@ -19,12 +19,12 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 )
 
 // keyTarget returns a key as the target of an action, as it was read.
-func keyTarget(kv etcd.KV) actions.Target {
+func keyTarget(kv keys.KV) actions.Target {
 	return actions.Target{
 		Kind: "Key", Resource: "keys", Name: kv.Key, UID: kv.Key, ResourceVersion: fmt.Sprint(kv.ModRevision),
 		Detail: map[string]string{"version": fmt.Sprint(kv.Version)},
@@ -36,49 +36,49 @@ const onPrefix = "a prefix is no key: open it and choose one"
 
 // writeKey starts an action that changes a key. key is the selected one, base the prefix for a new one, and reveal names the revealed
 // values. In read-only mode it reads nothing and opens no editor, and the dialog says why.
-func writeKey(e *views.Env, a actions.Action, keys *etcd.Keys, key, base, reveal string) tea.Cmd {
+func writeKey(e *views.Env, a actions.Action, reader *keys.Reader, key, base, reveal string) tea.Cmd {
 	switch {
-	case keys == nil:
+	case reader == nil:
 		return views.Toast(views.NoEtcd(e), true)
 	case key == "" && a.ID != actions.IDPutKey:
 		return views.Toast(onPrefix, true)
 	case e.Cluster.ReadOnly():
 		none := ""
-		t := keyTarget(etcd.KV{Key: cmp.Or(key, base)})
+		t := keyTarget(keys.KV{Key: cmp.Or(key, base)})
 		return func() tea.Msg { return pane.ActMsg{Action: a, Targets: []actions.Target{t}, Input: &none} }
 	}
 	switch a.ID {
 	case actions.IDPutKey:
 		return func() tea.Msg {
-			return pane.AskMsg{Label: safe.Lit("new key:"), Value: base, Answer: func(key string) tea.Cmd { return putKey(e, a, keys, key) }}
+			return pane.AskMsg{Label: safe.Lit("new key:"), Value: base, Answer: func(key string) tea.Cmd { return putKey(e, a, reader, key) }}
 		}
 	case actions.IDDeleteKey:
 		return e.Ask("reading a key", key, func(ctx context.Context) tea.Msg {
-			kv, err := getKey(ctx, keys.GetCurrent, key)
+			kv, err := getKey(ctx, reader.GetCurrent, key)
 			if err != nil {
 				return views.Failed(err)
 			}
 			return askAbout(e, a, kv, nil)
 		})
 	}
-	return e.Ask("editing a key", key, func(ctx context.Context) tea.Msg { return editKey(ctx, e, a, keys, key, reveal) })
+	return e.Ask("editing a key", key, func(ctx context.Context) tea.Msg { return editKey(ctx, e, a, reader, key, reveal) })
 }
 
 // putKey asks for the value of a new key, and for confirmation. The request to etcd requires that the key does not exist yet.
-func putKey(e *views.Env, a actions.Action, keys *etcd.Keys, key string) tea.Cmd {
+func putKey(e *views.Env, a actions.Action, reader *keys.Reader, key string) tea.Cmd {
 	if key == "" {
 		return views.Toast("a key has a name of at least one character", true)
 	}
 	kept := e.Drafts.Of(key)
 	return e.Ask("making a key", key, func(ctx context.Context) tea.Msg {
 		if kept == nil {
-			return askAbout(e, a, etcd.KV{Key: key}, &drafts.Draft{})
+			return askAbout(e, a, keys.KV{Key: key}, &drafts.Draft{})
 		}
 		if kept.Revision != 0 && kept.Base == nil {
 			return views.Failed(fmt.Errorf("making %q: the key was deleted, and it held secrets, which are not kept with your text: make the key first, then e takes up your text", key))
 		}
 		// The text may come from an object whose key was deleted since. What the text masks or leaves out is still in the original value.
-		o := codec.Options{Prefix: keys.Prefix()}
+		o := codec.Options{Prefix: reader.Prefix()}
 		ed, err := codec.Edit(key, kept.Base, o)
 		if errors.Is(err, codec.ErrMasked) { // as a whole; the user saw what was typed instead
 			o.Reveal = "*"
@@ -88,7 +88,7 @@ func putKey(e *views.Env, a actions.Action, keys *etcd.Keys, key string) tea.Cmd
 			return views.Failed(fmt.Errorf("making %q: %w; your text is kept", key, err))
 		}
 		d := &drafts.Draft{Base: kept.Base, Secret: o.Reveal != ""}
-		m := askAbout(e, a, etcd.KV{Key: key}, d)
+		m := askAbout(e, a, keys.KV{Key: key}, d)
 		if line, err := ed.Encode(kept.Text); err == nil && ed.Ext == "txt" && oneLine(line) && !mask.Marked(kept.Text) {
 			m.Targets[0].Detail["value"], m.Note = string(line), "This is your text, which was not written. Esc drops it."
 			return m
@@ -98,7 +98,7 @@ func putKey(e *views.Env, a actions.Action, keys *etcd.Keys, key string) tea.Cmd
 }
 
 // askAbout asks for confirmation of an action on a key. Text that is typed in the dialog is kept as d, unless d is nil.
-func askAbout(e *views.Env, a actions.Action, kv etcd.KV, d *drafts.Draft) pane.ActMsg {
+func askAbout(e *views.Env, a actions.Action, kv keys.KV, d *drafts.Draft) pane.ActMsg {
 	t := keyTarget(kv)
 	m := pane.ActMsg{Action: a, Targets: []actions.Target{t}, Detail: func(ctx context.Context, input string) [][]draw.Span { return keyDetail(ctx, e, a, t, input) }}
 	if d != nil {
@@ -114,7 +114,7 @@ func typing(e *views.Env, key string, d *drafts.Draft) *views.Typing {
 
 // getKey reads a key within the time limit of a pane. Before a write, get must be [etcd.Keys.GetCurrent], which does not return an old
 // value.
-func getKey(ctx context.Context, get func(context.Context, string) (etcd.KV, error), key string) (etcd.KV, error) {
+func getKey(ctx context.Context, get func(context.Context, string) (keys.KV, error), key string) (keys.KV, error) {
 	ctx, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 	defer cancel()
 	return get(ctx, key)
@@ -136,20 +136,20 @@ const maxLine = 200
 
 // editKey reads a key and lets the user edit its value: in the dialog if it is a short line, and otherwise in the editor. If a draft was
 // kept for the key, editing continues with that.
-func editKey(ctx context.Context, e *views.Env, a actions.Action, keys *etcd.Keys, key, reveal string) tea.Msg {
+func editKey(ctx context.Context, e *views.Env, a actions.Action, reader *keys.Reader, key, reveal string) tea.Msg {
 	kept := e.Drafts.Of(key)
 	still := ""
 	if kept != nil {
 		still = "; your text is kept"
 	}
-	kv, err := getKey(ctx, keys.GetCurrent, key)
+	kv, err := getKey(ctx, reader.GetCurrent, key)
 	switch {
-	case errors.Is(err, etcd.ErrNoKey) && kept != nil:
+	case errors.Is(err, keys.ErrNoKey) && kept != nil:
 		return views.Failed(fmt.Errorf("%w; your text is kept: a with its name makes the key with it", err))
 	case err != nil:
 		return views.Failed(err)
 	}
-	o := codec.Options{Prefix: keys.Prefix(), Reveal: reveal}
+	o := codec.Options{Prefix: reader.Prefix(), Reveal: reveal}
 	ed, err := codec.Edit(key, kv.Value, o)
 	switch {
 	case errors.Is(err, codec.ErrMasked):
@@ -194,7 +194,7 @@ const maxDetail = 5000
 // keyDetail returns the diff between the current and the new value of a key, decoded and masked. It does not ask a server. If the key has
 // changed since it was read, it returns nothing, because the preview says so.
 func keyDetail(ctx context.Context, e *views.Env, a actions.Action, t actions.Target, input string) [][]draw.Span {
-	keys := etcd.NewKeys(e.Cluster.Etcd())
+	keys := keys.NewReader(e.Cluster.Etcd())
 	var before, after []byte
 	if a.ID != actions.IDPutKey {
 		kv, err := keys.GetCurrent(ctx, t.Name)
@@ -218,7 +218,7 @@ func keyDetail(ctx context.Context, e *views.Env, a actions.Action, t actions.Ta
 }
 
 // changedSince shows the current value of a key, masked, if the draft was made from an earlier one.
-func changedSince(d *drafts.Draft, kv etcd.KV, o codec.Options) string {
+func changedSince(d *drafts.Draft, kv keys.KV, o codec.Options) string {
 	o.Reveal = ""
 	shown := safe.Bounded(codec.Decode(kv.Key, kv.Value, o).Text, maxLine)
 	switch {
@@ -232,7 +232,7 @@ func changedSince(d *drafts.Draft, kv etcd.KV, o codec.Options) string {
 
 // remarks returns the comment above a draft in the editor. It says that the text is a draft, and what happened to the key meanwhile. kv
 // is nil if the key was deleted. Differences are masked.
-func remarks(d *drafts.Draft, kv *etcd.KV, o codec.Options) []string {
+func remarks(d *drafts.Draft, kv *keys.KV, o codec.Options) []string {
 	notes := []string{"This is your text, which was not written."}
 	switch {
 	case kv == nil:

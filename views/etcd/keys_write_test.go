@@ -14,7 +14,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/keys"
 )
 
 // typist is an editor that makes the next change to the text each time it opens.
@@ -160,7 +160,7 @@ func TestWritesBeginWithWhatIsStoredNow(t *testing.T) {
 	env, _ := writerAt(t, apart.URL, well.URL)
 	for _, in := range []string{actions.IDEditKey, actions.IDDeleteKey} {
 		a, _ := actions.Lookup(in)
-		m, ok := writeKey(env, a, etcd.NewKeys(env.Cluster.Etcd()), "/k", "", "")().(pane.ActMsg)
+		m, ok := writeKey(env, a, keys.NewReader(env.Cluster.Etcd()), "/k", "", "")().(pane.ActMsg)
 		if !ok || m.Targets[0].ResourceVersion != "3" {
 			t.Fatalf("%s: %+v", in, m)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"fathom/internal/testutil/testviews"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/keys"
 )
 
 // Kine reports neither Raft indexes nor the version of a key. These cells are empty and not 0.
@@ -19,7 +20,7 @@ func TestKineInLists(t *testing.T) {
 	}
 	want = map[string]string{"VERSION": "-"}
 	for _, c := range historyColumns(false) {
-		if text, _ := c.Cell(&pastChange{Revision: etcd.Revision{Revision: 5, CreateRevision: 5}}, testviews.Now); want[c.Title] != "" && text != want[c.Title] {
+		if text, _ := c.Cell(&pastChange{Revision: keys.Revision{Revision: 5, CreateRevision: 5}}, testviews.Now); want[c.Title] != "" && text != want[c.Title] {
 			t.Errorf("%s is %q, want %q", c.Title, text, want[c.Title])
 		}
 	}

@@ -10,14 +10,14 @@ import (
 	"fathom/views"
 	"fathom/views/list"
 	"fathom/watchers"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
 // pictureEnv returns an environment without a cluster.
 func pictureEnv(ascii bool) *views.Env {
 	return &views.Env{Cluster: &cluster.Cluster{}, Theme: theme.New(theme.Options{ASCII: ascii, NoColor: ascii}), Now: func() time.Time { return testviews.Now },
-		Scans: &etcd.SpaceScans{}}
+		Scans: &keys.SpaceScans{}}
 }
 
 // rowsOf returns the rows of a list.

@@ -19,14 +19,14 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/list"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
 // leases lists etcd's leases. etcd's list only contains their IDs. More is read only for those on screen.
 type leases struct {
 	*list.Pane
-	source *etcd.Leases // nil while the pane is not visible
+	source *keys.Leases // nil while the pane is not visible
 	looked []int64      // the leases that were requested last
 }
 
@@ -63,7 +63,7 @@ func newLeases(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 func leaseColumns() []list.Column {
-	type L = *etcd.LeaseRow
+	type L = *keys.LeaseRow
 	// known returns a column whose cells are empty until the lease has been read.
 	known := func(c list.Column, cell func(L, time.Time) (string, theme.Style)) list.Column {
 		c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
@@ -127,7 +127,7 @@ func leaseColumns() []list.Column {
 // Open implements Pane.
 func (p *leases) Open() {
 	if e := p.Env.Cluster.Etcd(); e != nil && p.source == nil {
-		p.source, p.looked = etcd.NewLeases(p.Env.Group, e), nil
+		p.source, p.looked = keys.NewLeases(p.Env.Group, e), nil
 	}
 	p.Pane.Open()
 }
@@ -170,7 +170,7 @@ func (p *leases) Update(msg any) tea.Cmd {
 func (p *leases) look(rows []feed.Row) {
 	var ids []int64
 	for _, r := range rows {
-		ids = append(ids, r.(*etcd.LeaseRow).LeaseID)
+		ids = append(ids, r.(*keys.LeaseRow).LeaseID)
 	}
 	if p.source != nil && !slices.Equal(ids, p.looked) {
 		p.looked = ids
@@ -208,7 +208,7 @@ func (p *leases) ReadAt() time.Time {
 
 // Print implements Printer. It reads the first leases, as on a screen.
 func (p *leases) Print(wide bool) (views.Printed, bool, error) {
-	n := min(p.Shown.Len(), etcd.MaxLeaseAsks)
+	n := min(p.Shown.Len(), keys.MaxLeaseAsks)
 	p.look(p.Shown.All()[:n])
 	if p.State().Phase == feed.Live && p.source.Asked() < n {
 		return views.Printed{}, false, nil
@@ -222,7 +222,7 @@ func leaseView() views.View {
 
 // newLease returns the pane of a lease and the keys that are deleted with it.
 func newLease(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	keys, err := keysOf(env, "reading a lease")
+	reader, err := keysOf(env, "reading a lease")
 	if err != nil {
 		return nil, err
 	}
@@ -235,7 +235,7 @@ func newLease(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		Name: "lease", Scope: r.Object.Name, One: "key", Ages: true,
 		Columns: []list.Column{list.Word("ATTACHED KEY", "name", (*feed.NamedRow).GetName).Styled(theme.Strong).Flex().WithMin(20)},
 		Read: func(ctx context.Context) (rows []feed.Row, beside any, err error) {
-			d, err := keys.Lease(ctx, int64(id))
+			d, err := reader.Lease(ctx, int64(id))
 			for _, k := range d.Attached {
 				rows = append(rows, &feed.NamedRow{UID: k, Name: k})
 			}
@@ -249,7 +249,7 @@ func newLease(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		},
 		Enter: func(r feed.Row) tea.Cmd { return openKey("value", r.ID()) },
 		Above: func(a draw.Area) int {
-			d, ok := p.Beside.(etcd.LeaseDetail)
+			d, ok := p.Beside.(keys.LeaseDetail)
 			switch {
 			case !ok:
 				return 0

@@ -13,8 +13,8 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -27,13 +27,13 @@ const (
 // (past_sources.go). It is not safe for concurrent use.
 type past struct {
 	env    *views.Env
-	object pane.Object // has no name if the key does not belong to an object
-	keys   *etcd.Keys  // nil without etcd
+	object pane.Object  // has no name if the key does not belong to an object
+	keys   *keys.Reader // nil without etcd
 	key    string
 	other  string // another key under which the object may be stored
-	walk   *etcd.History
+	walk   *keys.History
 
-	revisions []etcd.Revision // newest first
+	revisions []keys.Revision // newest first
 	revision  int64           // etcd's revision when they were read
 	older     []*pastChange   // from other sources
 	far       reach
@@ -53,7 +53,7 @@ func newPast(env *views.Env, o pane.Object) (*past, error) {
 	p := &past{env: env, object: o, key: o.Key, other: o.OtherKey}
 	e, prefix := env.Cluster.Etcd(), ""
 	if e != nil {
-		p.keys, prefix = etcd.NewKeys(e), e.Prefix()
+		p.keys, prefix = keys.NewReader(e), e.Prefix()
 	}
 	switch id, err := codec.ObjectOf(prefix, o.Key); {
 	case o.Key == "" && o.Name == "":
@@ -93,7 +93,7 @@ func (p *past) next(ctx context.Context) error {
 }
 
 // nextPage reads the next page of revisions from etcd. If the key has none at all, it continues with the object's other key.
-func (p *past) nextPage(ctx context.Context) (etcd.HistoryEnd, error) {
+func (p *past) nextPage(ctx context.Context) (keys.HistoryEnd, error) {
 	page, err := p.walk.Next(ctx, historyPage)
 	if err != nil {
 		return page.End, err
@@ -111,7 +111,7 @@ func (p *past) nextPage(ctx context.Context) (etcd.HistoryEnd, error) {
 }
 
 // finish notes why etcd has no more revisions. If older ones were compacted away, it reads what other sources know.
-func (p *past) finish(ctx context.Context, end etcd.HistoryEnd) error {
+func (p *past) finish(ctx context.Context, end keys.HistoryEnd) error {
 	switch oldest := p.oldest(); {
 	case oldest == nil: // another etcd may have it, as is usual for events
 		if !p.hasOtherSources() || p.readOlder(ctx, "This etcd does not have it. Its") != nil {
@@ -135,7 +135,7 @@ func (p *past) finish(ctx context.Context, end etcd.HistoryEnd) error {
 }
 
 // addTimes estimates the time of revisions that do not contain it, such as scaling and deletions.
-func (p *past) addTimes(ctx context.Context, all []etcd.Revision) {
+func (p *past) addTimes(ctx context.Context, all []keys.Revision) {
 	if p.object.Name == "" {
 		return
 	}
@@ -149,7 +149,7 @@ func (p *past) addTimes(ctx context.Context, all []etcd.Revision) {
 }
 
 // oldest returns the oldest revision that etcd still has, or nil if it has none.
-func (p *past) oldest() *etcd.Revision {
+func (p *past) oldest() *keys.Revision {
 	if len(p.revisions) == 0 {
 		return nil
 	}
@@ -182,7 +182,7 @@ func (p *past) rows(unfolded bool) []feed.Row {
 // pastChange is a row of a history.
 type pastChange struct {
 	feed.NamedRow
-	etcd.Revision // zero if the change is not from etcd
+	keys.Revision // zero if the change is not from etcd
 	order         int
 	at            time.Time
 	vague         bool     // at is only a lower bound
@@ -202,7 +202,7 @@ type pastChange struct {
 }
 
 // changeOf returns the row of a revision.
-func (p *past) changeOf(r *etcd.Revision) *pastChange {
+func (p *past) changeOf(r *keys.Revision) *pastChange {
 	id := strconv.FormatInt(r.Revision, 10)
 	c := &pastChange{NamedRow: feed.NamedRow{UID: id, Name: id}, Revision: *r, at: r.At, source: "etcd " + id, rank: fromEtcd}
 	c.Object = nil

@@ -23,8 +23,8 @@ import (
 	"fathom/internal/figure"
 	"fathom/ui/pane"
 	"fathom/views/document"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -124,7 +124,7 @@ func (p *past) isInEtcd(c *pastChange) bool {
 	if c.at.After(oldest.At.Add(maxSkew)) {
 		return true
 	}
-	return slices.ContainsFunc(p.revisions, func(r etcd.Revision) bool {
+	return slices.ContainsFunc(p.revisions, func(r keys.Revision) bool {
 		if r.Changed == nil || !c.vague && r.At.Sub(c.at).Abs() > maxSkew {
 			return false
 		}
@@ -134,7 +134,7 @@ func (p *past) isInEtcd(c *pastChange) bool {
 
 // oldestChange returns the row of the oldest revision that etcd has. There is no earlier one to compare it with, so managedFields must say
 // what changed.
-func (p *past) oldestChange(r *etcd.Revision) *pastChange {
+func (p *past) oldestChange(r *keys.Revision) *pastChange {
 	c := p.changeOf(r)
 	if status := r.By.Subresource == "status"; status || r.Kind == "Lease" {
 		c.update(status)

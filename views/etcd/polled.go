@@ -14,6 +14,7 @@ import (
 	"fathom/views/detail"
 	"fathom/views/list"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -142,9 +143,9 @@ func (p *polled) Print(wide bool) (views.Printed, bool, error) {
 type answered func()
 
 // keysOf returns the keys of etcd, or an error that begins with doing if there is no etcd.
-func keysOf(env *views.Env, doing string) (*etcd.Keys, error) {
+func keysOf(env *views.Env, doing string) (*keys.Reader, error) {
 	if e := env.Cluster.Etcd(); e != nil {
-		return etcd.NewKeys(e), nil
+		return keys.NewReader(e), nil
 	}
 	return nil, errors.New(doing + ": " + views.NoEtcd(env))
 }

@@ -17,6 +17,7 @@ import (
 	"fathom/views"
 	"fathom/views/list"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -102,7 +103,7 @@ func endOf(done, stopped, cut bool, err error) string {
 
 // drawProgress draws the progress of a scan in one line: the results so far, how far it is, and which member it reads from. If the scan
 // is waiting or has failed, a second line says why. It returns the next line.
-func drawProgress(a draw.Area, env *views.Env, p etcd.Progress, end string, err error, what draw.Span) int {
+func drawProgress(a draw.Area, env *views.Env, p keys.Progress, end string, err error, what draw.Span) int {
 	g := env.Theme.Glyphs()
 	x := a.Spans(0, 0, a.W(), []draw.Span{what})
 	say := func(style theme.Style, text string) {
@@ -157,7 +158,7 @@ func drawProgress(a draw.Area, env *views.Env, p etcd.Progress, end string, err 
 }
 
 // scanState returns the state of the pane of a scan.
-func scanState(p etcd.Progress, done bool, err error, resource string) feed.State {
+func scanState(p keys.Progress, done bool, err error, resource string) feed.State {
 	switch {
 	case err != nil && errors.Is(err, rpctypes.ErrPermissionDenied):
 		return feed.State{Phase: feed.Denied, Verb: "read", Resource: resource, Why: err.Error()}

@@ -17,16 +17,16 @@ import (
 	"fathom/views/detail"
 	"fathom/views/document"
 	"fathom/views/list"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
 // search searches the keys in etcd, and shows results as they are found.
 type search struct {
-	scanned[*etcd.Search]
+	scanned[*keys.Search]
 	expr   string
-	query  etcd.SearchQuery
-	status *etcd.SearchSnapshot
+	query  keys.SearchQuery
+	status *keys.SearchSnapshot
 }
 
 func searchView() views.View {
@@ -45,16 +45,16 @@ func searchArg(_ *views.Env, r *pane.Ref, typed string) error {
 	if r.Filter = typed; typed == "" {
 		return nil
 	}
-	_, err := etcd.ParseSearch(typed)
+	_, err := keys.ParseSearch(typed)
 	return err
 }
 
 func newSearch(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	type H = *etcd.Hit
-	p := &search{status: &etcd.SearchSnapshot{}, expr: strings.TrimSpace(r.Filter)}
+	type H = *keys.Hit
+	p := &search{status: &keys.SearchSnapshot{}, expr: strings.TrimSpace(r.Filter)}
 	var err error
 	if p.expr != "" {
-		if p.query, err = etcd.ParseSearch(p.expr); err != nil {
+		if p.query, err = keys.ParseSearch(p.expr); err != nil {
 			return nil, err
 		}
 	}
@@ -97,7 +97,7 @@ func (p *search) Refresh() tea.Cmd {
 	}
 	p.Stop()
 	p.Pane.Close()
-	p.scan, p.Shown = etcd.NewSearch(p.Env.Group, e, p.query), &feed.Snapshot{}
+	p.scan, p.Shown = keys.NewSearch(p.Env.Group, e, p.query), &feed.Snapshot{}
 	p.Pane.Open()
 	p.Sync()
 	return nil
@@ -119,12 +119,12 @@ func (p *search) drawSyntax(a draw.Area) {
 	a = document.Padded(a)
 	a.Text(0, 0, theme.Default, safe.Lit("Look for keys by their names: e, or :search and one of these"))
 	f := &detail.Facts{Width: a.W(), Label: 28}
-	for _, s := range etcd.SearchSyntax {
+	for _, s := range keys.SearchSyntax {
 		f.Text(s[0], theme.Default, s[1])
 	}
 	f.Draw(a.Sub(draw.Rect{Y: 2, W: a.W(), H: len(f.Lines)}), p.Env.Theme, 0)
 	list.Sentence(a, 3+len(f.Lines), a.H(), theme.Dim, fmt.Sprintf("Each key there is looked at, without its value, from a follower if there is one, with rests. "+
-		"It ends at %s keys found. Esc stops it.", figure.Count(etcd.MaxHits)))
+		"It ends at %s keys found. Esc stops it.", figure.Count(keys.MaxHits)))
 }
 
 // drawSummary draws the progress, and returns the next line.

@@ -14,8 +14,8 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/list"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -34,10 +34,10 @@ var pictureNames = [spacePictures]string{"by prefix", "by resource", "largest va
 
 // space shows what uses the space in etcd's database. The scan reads all values, so it only begins when the user asks for it.
 type space struct {
-	scanned[*etcd.Space] // each level and each list has a ListPane of its own
+	scanned[*keys.Space] // each level and each list has a ListPane of its own
 	board                *feed.StaticSource
 	prefix               string
-	snap                 etcd.SpaceSnapshot
+	snap                 keys.SpaceSnapshot
 	plan                 *spacePlan // what a scan will read; nil if it is not known yet
 	err                  error      // of counting for the plan
 
@@ -50,7 +50,7 @@ type space struct {
 // spaceRow is a prefix, a resource, or a key.
 type spaceRow struct {
 	feed.NamedRow
-	etcd.SpaceRow
+	keys.SpaceRow
 }
 
 // spacePlan says what a scan will read.
@@ -103,7 +103,7 @@ func (p *space) Start() tea.Cmd {
 	if e == nil || p.scan != nil || p.plan != nil {
 		return nil
 	}
-	keys := etcd.NewKeys(e)
+	keys := keys.NewReader(e)
 	return p.Env.Read(p, "counting keys", func(ctx context.Context) any {
 		n, _, err := keys.Count(ctx, p.prefix)
 		return answered(func() {
@@ -154,20 +154,20 @@ func (p *space) Sync() bool {
 
 // arrange updates the rows. There are at most about 2,000, however many keys there are.
 func (p *space) arrange() {
-	var all []etcd.SpaceRow
-	var keys []etcd.SpaceKey
+	var all []keys.SpaceRow
+	var reader []keys.SpaceKey
 	switch p.picture {
 	case byPrefix:
 		all = p.scan.Level(p.at)
 	case byResource:
 		all = p.scan.Resources()
 	case byValue:
-		keys = p.scan.Largest()
+		reader = p.scan.Largest()
 	case byWrites:
-		keys = p.scan.MostWritten()
+		reader = p.scan.MostWritten()
 	}
-	for _, k := range keys {
-		all = append(all, etcd.SpaceRow{Name: k.Key, Leaf: true, SpaceUse: etcd.SpaceUse{Keys: 1, ValueBytes: k.Bytes, Writes: k.Version, Largest: k}})
+	for _, k := range reader {
+		all = append(all, keys.SpaceRow{Name: k.Key, Leaf: true, SpaceUse: keys.SpaceUse{Keys: 1, ValueBytes: k.Bytes, Writes: k.Version, Largest: k}})
 	}
 	rows := make([]feed.Row, len(all))
 	p.rows, p.total = len(all), 0
@@ -209,7 +209,7 @@ func (p *space) scanKeys() tea.Cmd {
 		return views.Toast("a scan is already running; Esc stops it", false)
 	}
 	again := p.scan != nil && p.scan.Prefix == p.prefix
-	p.scan, p.snap = p.Env.Scans.Start(p.Env.Group, e, p.prefix), etcd.SpaceSnapshot{}
+	p.scan, p.snap = p.Env.Scans.Start(p.Env.Group, e, p.prefix), keys.SpaceSnapshot{}
 	if !again {
 		p.at = p.scan.Base()
 	}
@@ -278,7 +278,7 @@ func (p *space) State() feed.State {
 	case p.scan != nil:
 		return scanState(p.snap.Progress, p.snap.Done, p.snap.Err, "keys")
 	case p.err != nil:
-		return scanState(etcd.Progress{}, true, p.err, "keys")
+		return scanState(keys.Progress{}, true, p.err, "keys")
 	case p.plan == nil:
 		return feed.State{Phase: feed.Connecting}
 	}

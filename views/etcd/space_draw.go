@@ -15,8 +15,8 @@ import (
 	"fathom/views/detail"
 	"fathom/views/document"
 	"fathom/views/list"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -117,7 +117,7 @@ func (p *space) drawPlan(a draw.Area) {
 	list.Sentence(a.Sub(draw.Rect{X: 1, W: min(a.W()-2, 100), H: a.H()}), 2, a.H(), theme.Default, "r scans them: each is read once, with its value, of which the size is kept. "+
 		"It reads from a follower if there is one, slowly, so that the cluster does not notice: at most 16 MiB a second and a third of the time. "+
 		"While the member is slow it waits, and when that lasts it gives up. Esc stops it. "+
-		fmt.Sprintf("For so many keys it takes %s or more.", figure.Lasted(max(time.Second, etcd.LeastScan(p.plan.keys)))))
+		fmt.Sprintf("For so many keys it takes %s or more.", figure.Lasted(max(time.Second, keys.LeastScan(p.plan.keys)))))
 }
 
 // drawSummary draws the progress and the result of the scan, and returns the next line.

@@ -18,7 +18,7 @@ import (
 	"fathom/views"
 	"fathom/views/document"
 	"fathom/views/list"
-	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -26,11 +26,11 @@ import (
 type users struct {
 	*list.Pane
 	board  *feed.StaticSource
-	keys   *etcd.Keys // nil without etcd
-	guess  etcd.AuthGuess
+	keys   *keys.Reader // nil without etcd
+	guess  keys.AuthGuess
 	err    error     // of finding out whether authentication is on
 	at     time.Time // when that was found out
-	auth   *etcd.Auth
+	auth   *keys.Auth
 	asking string // what is being read; empty if nothing is
 	failed error  // of the last read
 	spent  int    // number of proposals so far
@@ -59,7 +59,7 @@ func newUsers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type U = *userRow
 	p := &users{board: feed.NewStaticSource(env.Group)}
 	if e := env.Cluster.Etcd(); e != nil {
-		p.keys = etcd.NewKeys(e)
+		p.keys = keys.NewReader(e)
 	}
 	var err error
 	p.Pane, err = list.New(env, r, list.Spec{
@@ -173,7 +173,7 @@ func (p *users) Do(in keymap.Intent) tea.Cmd {
 		known := *r
 		var err error
 		if r.role {
-			var role etcd.AuthRole
+			var role keys.AuthRole
 			role, err = p.keys.AuthRole(ctx, r.Name)
 			known.told = permissions(role)
 		} else {
@@ -186,7 +186,7 @@ func (p *users) Do(in keymap.Intent) tea.Cmd {
 }
 
 // permissions describes the permissions of a role.
-func permissions(r etcd.AuthRole) string {
+func permissions(r keys.AuthRole) string {
 	if r.Name == "root" {
 		return "everything"
 	}

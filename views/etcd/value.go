@@ -18,8 +18,8 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -27,10 +27,10 @@ import (
 // when the value is out of date.
 type value struct {
 	*document.Document
-	keys *etcd.Keys
-	last atomic.Pointer[etcd.KV] // what was read, without the value; set by the goroutines that read
+	keys *keys.Reader
+	last atomic.Pointer[keys.KV] // what was read, without the value; set by the goroutines that read
 
-	watch *etcd.Watch
+	watch *keys.Watch
 	news  string // what happened to the key since; empty if nothing did
 }
 
@@ -65,7 +65,7 @@ func newValue(env *views.Env, r pane.Ref) (pane.Pane, error) {
 func (p *value) fetch(ctx context.Context, reveal string) (document.Page, error) {
 	o := p.Opened.Object
 	page, kv, err := readValue(ctx, p.Env, p.keys, o.Key, o.Revision, reveal, "x reveals")
-	if errors.Is(err, etcd.ErrNoKey) && o.OtherKey != "" {
+	if errors.Is(err, keys.ErrNoKey) && o.OtherKey != "" {
 		page, kv, err = readValue(ctx, p.Env, p.keys, o.OtherKey, o.Revision, reveal, "x reveals")
 	}
 	if err == nil {
@@ -76,19 +76,19 @@ func (p *value) fetch(ctx context.Context, reveal string) (document.Page, error)
 
 // readValue reads a key, at a revision if that is not 0, and returns its metadata and its decoded value as text. how says how to reveal
 // masked values.
-func readValue(ctx context.Context, env *views.Env, keys *etcd.Keys, key string, revision int64, reveal, how string) (document.Page, etcd.KV, error) {
-	var kv etcd.KV
+func readValue(ctx context.Context, env *views.Env, reader *keys.Reader, key string, revision int64, reveal, how string) (document.Page, keys.KV, error) {
+	var kv keys.KV
 	var err error
 	if revision != 0 {
-		kv, err = keys.GetAt(ctx, key, revision)
+		kv, err = reader.GetAt(ctx, key, revision)
 	} else {
-		kv, err = keys.Get(ctx, key)
+		kv, err = reader.Get(ctx, key)
 	}
 	if err != nil {
 		return document.Page{}, kv, err
 	}
 	views.Formatting(ctx)
-	d := codec.Decode(kv.Key, kv.Value, codec.Options{Prefix: keys.Prefix(), Reveal: reveal, Err: ctx.Err})
+	d := codec.Decode(kv.Key, kv.Value, codec.Options{Prefix: reader.Prefix(), Reveal: reveal, Err: ctx.Err})
 	var b strings.Builder
 	// Keys and notes may contain line breaks, which could look like other lines of the text.
 	line := func(name, format string, args ...any) {
@@ -165,7 +165,7 @@ func (p *value) Sync() bool {
 	}
 	if p.watch == nil {
 		// Watch from the revision of the read on, so that no change is missed.
-		p.watch = etcd.NewWatch(p.Env.Group, p.Env.Cluster.Etcd(), etcd.WatchOptions{Key: last.Key, Revision: last.Revision, Ring: 16})
+		p.watch = keys.NewWatch(p.Env.Group, p.Env.Cluster.Etcd(), keys.WatchOptions{Key: last.Key, Revision: last.Revision, Ring: 16})
 	}
 	if news := newsOf(p.watch.Snapshot(), last.ModRevision); news != p.news {
 		p.news, changed = news, true
@@ -174,7 +174,7 @@ func (p *value) Sync() bool {
 }
 
 // newsOf says what happened to a key after the revision that is shown.
-func newsOf(s *etcd.WatchSnapshot, shown int64) string {
+func newsOf(s *keys.WatchSnapshot, shown int64) string {
 	if len(s.Events) == 0 {
 		return ""
 	}

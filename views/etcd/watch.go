@@ -22,8 +22,8 @@ import (
 	"fathom/views/detail"
 	"fathom/views/document"
 	"fathom/views/list"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -40,11 +40,11 @@ type keyWatch struct {
 	*list.Pane
 	board  *feed.StaticSource // of *changeRow
 	prefix bool
-	keys   *etcd.Keys
+	keys   *keys.Reader
 
-	watch    *etcd.Watch // nil while the pane is closed
-	last     *etcd.WatchSnapshot
-	paused   *etcd.WatchSnapshot // shown instead of the live changes while it is not nil
+	watch    *keys.Watch // nil while the pane is closed
+	last     *keys.WatchSnapshot
+	paused   *keys.WatchSnapshot // shown instead of the live changes while it is not nil
 	closedAt time.Time
 	started  time.Time
 	cleared  uint64       // changes up to this number are hidden
@@ -58,7 +58,7 @@ type keyWatch struct {
 
 // changeRow is a change of a key, or a gap in the watch.
 type changeRow struct {
-	etcd.KeyEvent
+	keys.Event
 	number uint64                     // counted from the beginning of the watch
 	note   atomic.Pointer[changeNote] // nil until the value has been decoded
 }
@@ -83,12 +83,12 @@ func watchView() views.View {
 }
 
 func newKeyWatch(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	keys, err := keysOf(env, "watching keys")
+	reader, err := keysOf(env, "watching keys")
 	if err != nil {
 		return nil, err
 	}
-	p := &keyWatch{keys: keys, last: &etcd.WatchSnapshot{}, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, document.DiffSpans)}
-	p.notes.keys, p.notes.wanted = keys, make(chan onScreen, 1)
+	p := &keyWatch{keys: reader, last: &keys.WatchSnapshot{}, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, document.DiffSpans)}
+	p.notes.keys, p.notes.wanted = reader, make(chan onScreen, 1)
 	p.prefix = r.Object.Key == "" || strings.HasSuffix(r.Object.Key, codec.Separator)
 	p.Pane, err = list.New(env, r, list.Spec{
 		Name: "watch", Scope: cmp.Or(r.Object.Key, "all keys"), One: "change", Columns: p.columns(r.Object.Key), Order: func(a, b feed.Row) int { return cmp.Compare(b.(*changeRow).number, a.(*changeRow).number) },
@@ -114,21 +114,21 @@ func (p *keyWatch) Open() {
 	if p.watch != nil {
 		return
 	}
-	o := etcd.WatchOptions{Key: p.Opened.Object.Key, Prefix: p.prefix, Ring: watchRing, Values: watchValues}
+	o := keys.WatchOptions{Key: p.Opened.Object.Key, Prefix: p.prefix, Ring: watchRing, Values: watchValues}
 	now := p.Env.Now()
 	switch {
 	case p.started.IsZero():
 		p.started = now
 	case now.Sub(p.closedAt) > watchAway:
 		after := *p.last
-		after.Events = append(slices.Clone(after.Events), etcd.KeyEvent{At: now, Revision: after.Revision, Before: -1,
+		after.Events = append(slices.Clone(after.Events), keys.Event{At: now, Revision: after.Revision, Before: -1,
 			Gap: fmt.Sprintf("changes after revision %d were not watched: this view was away for %s", after.Revision, figure.Age(now.Sub(p.closedAt)))})
 		after.Revision, after.Gaps = 0, after.Gaps+1
 		o.After = &after
 	default:
 		o.After = p.last
 	}
-	p.watch = etcd.NewWatch(p.Env.Group, p.Env.Cluster.Etcd(), o)
+	p.watch = keys.NewWatch(p.Env.Group, p.Env.Cluster.Etcd(), o)
 	p.decoding = p.Env.Group.Child()
 	p.decoding.Go("etcd: decoding of changes", p.notes.run)
 }
@@ -174,11 +174,11 @@ func (p *keyWatch) arrange() {
 		switch {
 		case number <= p.cleared:
 		case len(old) == 0:
-			p.rows = append(p.rows, &changeRow{KeyEvent: *e, number: number})
+			p.rows = append(p.rows, &changeRow{Event: *e, number: number})
 		case old[0].Kept == e.Kept:
 			p.rows = append(p.rows, old[0])
 		default:
-			r := &changeRow{KeyEvent: *e, number: number}
+			r := &changeRow{Event: *e, number: number}
 			r.note.Store(old[0].note.Load())
 			p.rows = append(p.rows, r)
 		}
@@ -274,13 +274,13 @@ func (p *keyWatch) columns(key string) []list.Column {
 	cols := []list.Column{
 		at,
 		of(list.Number("REVISION", "revision", func(r R) int64 { return r.Revision }).WithPriority(4)),
-		list.Styled("CHANGE", "change", func(r R) (string, theme.Style) { return kindOfChange(&r.KeyEvent) }).WithPriority(1).WithWidth(7),
+		list.Styled("CHANGE", "change", func(r R) (string, theme.Style) { return kindOfChange(&r.Event) }).WithPriority(1).WithWidth(7),
 	}
 	if p.prefix {
 		cols = append(cols, list.Styled("KEY", "key", orGap(name)).WithPriority(1).Flex().WithMin(20).JSON(func(r feed.Row) any { return r.(R).Key }))
 	}
 	cols = append(cols,
-		of(list.Word("SIZE", "size", func(r R) string { return sizeChange(&r.KeyEvent) }).WithWidth(8).WithPriority(5).Right()),
+		of(list.Word("SIZE", "size", func(r R) string { return sizeChange(&r.Event) }).WithWidth(8).WithPriority(5).Right()),
 		of(list.Word("LINES", "lines", func(r R) string {
 			if n := r.note.Load(); n != nil && n.added >= 0 {
 				return fmt.Sprintf("+%d -%d", n.added, n.removed)
@@ -295,7 +295,7 @@ func (p *keyWatch) columns(key string) []list.Column {
 }
 
 // kindOfChange returns the word for a change.
-func kindOfChange(e *etcd.KeyEvent) (string, theme.Style) {
+func kindOfChange(e *keys.Event) (string, theme.Style) {
 	if e.Gap != "" {
 		return "gap", theme.Warn
 	}
@@ -303,7 +303,7 @@ func kindOfChange(e *etcd.KeyEvent) (string, theme.Style) {
 }
 
 // sizeChange returns the size of a value, and by how much it has grown.
-func sizeChange(e *etcd.KeyEvent) string {
+func sizeChange(e *keys.Event) string {
 	switch d := e.Size - e.Before; {
 	case e.Deleted:
 		return "-"

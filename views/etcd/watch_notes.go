@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 
 	"fathom/views"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -19,7 +19,7 @@ type changeNote struct {
 
 // changeNotes decodes and compares the values of visible changes in its own goroutine.
 type changeNotes struct {
-	keys   *etcd.Keys
+	keys   *keys.Reader
 	wanted chan onScreen // holds only the newest request
 	made   atomic.Uint64 // number of notes
 }
@@ -51,7 +51,7 @@ func (n *changeNotes) run(ctx context.Context) {
 			}
 			continue
 		}
-		note := n.make(ctx, &r.KeyEvent, compare)
+		note := n.make(ctx, &r.Event, compare)
 		if ctx.Err() != nil { // it was cancelled
 			return
 		}
@@ -80,7 +80,7 @@ func (s *onScreen) next() (r *changeRow, compare bool) {
 }
 
 // make creates a note. It reads values that are no longer kept again, but only for the selected change.
-func (n *changeNotes) make(ctx context.Context, e *etcd.KeyEvent, compare bool) *changeNote {
+func (n *changeNotes) make(ctx context.Context, e *keys.Event, compare bool) *changeNote {
 	note := &changeNote{removed: -1, added: -1}
 	var s states
 	switch {

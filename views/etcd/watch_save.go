@@ -14,8 +14,8 @@ import (
 	"fathom/internal/safe"
 	"fathom/views"
 	"fathom/views/document"
-	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 )
 
 // save asks for a file and writes the changes that pass the filter into it, masked as they are on screen.
@@ -23,9 +23,9 @@ func (p *keyWatch) save() tea.Cmd {
 	if p.Shown.Len() == 0 {
 		return views.Toast("there is no change to save yet", true)
 	}
-	title, prefix, rows := p.title(), p.keys.Prefix(), []etcd.KeyEvent{}
+	title, prefix, rows := p.title(), p.keys.Prefix(), []keys.Event{}
 	for _, r := range p.Shown.All() {
-		rows = append(rows, r.(*changeRow).KeyEvent)
+		rows = append(rows, r.(*changeRow).Event)
 	}
 	return p.Env.Save("fathom-watch", "txt", figure.Plural(len(rows), "change"), func(ctx context.Context, w io.Writer) error {
 		return putChanges(ctx, w, title, rows, prefix)
@@ -42,7 +42,7 @@ func (p *keyWatch) title() string {
 	return fmt.Sprintf("%s, %s, saved %s", s, p.Env.Cluster.Recognition().OfEtcd(now), now.UTC().Format(time.RFC3339))
 }
 
-func putChanges(ctx context.Context, w io.Writer, title string, rows []etcd.KeyEvent, prefix string) error {
+func putChanges(ctx context.Context, w io.Writer, title string, rows []keys.Event, prefix string) error {
 	put := func(line string) { fmt.Fprintln(w, safe.String(line).String()) } // who reads the file has a terminal, too
 	put("# " + title)
 	for _, e := range slices.Backward(rows) {

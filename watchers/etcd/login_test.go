@@ -2,14 +2,11 @@ package etcd
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/cluster"
 	"fathom/internal/run"
@@ -17,7 +14,7 @@ import (
 )
 
 // loggedIn watches the fake as user jane with a password.
-func (f *fakeCluster) loggedIn(t *testing.T, password string) (*Watcher, *Keys) {
+func (f *fakeCluster) loggedIn(t *testing.T, password string) *Watcher {
 	t.Helper()
 	var endpoints []string
 	for _, m := range f.members {
@@ -31,7 +28,13 @@ func (f *fakeCluster) loggedIn(t *testing.T, password string) (*Watcher, *Keys) 
 	t.Cleanup(c.Close)
 	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
 	t.Cleanup(g.Stop)
-	return newWatcher(g, c.Etcd(), f.timing), NewKeys(c.Etcd())
+	return newWatcher(g, c.Etcd(), f.timing)
+}
+
+// readKey reads with the connection of a watcher.
+func readKey(t *testing.T, w *Watcher) error {
+	_, err := w.Etcd().Members()[0].KV().Range(t.Context(), &pb.RangeRequest{Key: []byte("k"), Serializable: true})
+	return err
 }
 
 // A wrong password counts as an answer, not as a lost quorum. It is only sent once, because checking it takes etcd a
@@ -39,7 +42,7 @@ func (f *fakeCluster) loggedIn(t *testing.T, password string) (*Watcher, *Keys) 
 func TestRefusedPassword(t *testing.T) {
 	f := newFake(t, 3)
 	f.accounts = map[string]string{"jane": "right"}
-	w, keys := f.loggedIn(t, "wrong")
+	w := f.loggedIn(t, "wrong")
 	s := eventually(t, w, "the members are denied for a while", func(s *Snapshot) string {
 		if s.State.Phase != feed.Denied || len(s.Members) != 3 || s.Gen < 50 {
 			return fmt.Sprintf("%d members, state %+v", len(s.Members), s.State)
@@ -58,8 +61,8 @@ func TestRefusedPassword(t *testing.T) {
 	if s.Quorum.Has || found(s, FoundNoQuorum) != nil || found(s, FoundUnreachable) != nil {
 		t.Errorf("quorum %+v, findings %+v", s.Quorum, s.Findings)
 	}
-	if _, _, err := keys.Count(t.Context(), ""); err == nil || !strings.Contains(err.Error(), says) || !errors.Is(err, rpctypes.ErrAuthFailed) {
-		t.Errorf("keys: %v", err)
+	if err := readKey(t, w); err == nil || !strings.Contains(Explain(err, 0), says) {
+		t.Errorf("reading a key: %v", err)
 	}
 	f.change(func() {
 		if f.logins != 1 {
@@ -71,9 +74,9 @@ func TestRefusedPassword(t *testing.T) {
 func TestAcceptedPassword(t *testing.T) {
 	f := newFake(t, 3)
 	f.accounts = map[string]string{"jane": "right"}
-	w, keys := f.loggedIn(t, "right")
+	w := f.loggedIn(t, "right")
 	eventually(t, w, "three members", allUp(3))
-	if _, _, err := keys.Count(t.Context(), ""); err != nil {
+	if err := readKey(t, w); err != nil {
 		t.Error(err)
 	}
 	f.change(func() {
@@ -81,26 +84,4 @@ func TestAcceptedPassword(t *testing.T) {
 			t.Errorf("%d logins, want one for each member", f.logins)
 		}
 	})
-}
-
-// UserList and RoleList implement pb.AuthServer as etcd 3.4 does, which has no AuthStatus.
-func (s *fakeServer) UserList(context.Context, *pb.AuthUserListRequest) (*pb.AuthUserListResponse, error) {
-	return &pb.AuthUserListResponse{Users: []string{"root", "jane"}}, nil
-}
-
-func (s *fakeServer) RoleList(context.Context, *pb.AuthRoleListRequest) (*pb.AuthRoleListResponse, error) {
-	return &pb.AuthRoleListResponse{Roles: []string{"root"}}, nil
-}
-
-func TestUsersOfEtcd34(t *testing.T) {
-	f := newFake(t, 1)
-	f.accounts = map[string]string{"jane": "right"}
-	_, keys := f.loggedIn(t, "right")
-	a, err := keys.Auth(t.Context())
-	if err != nil || !slices.Equal(a.Users, []string{"jane", "root"}) || !slices.Equal(a.Roles, []string{"root"}) {
-		t.Errorf("%+v, %v", a, err)
-	}
-	if g, err := keys.AuthGuess(t.Context()); err != nil || !g.On {
-		t.Errorf("we are logged in, and authentication is %+v, %v", g, err)
-	}
 }

@@ -25,12 +25,12 @@ func (w *Watcher) poll(ctx context.Context, c *conn) {
 		}
 		now := time.Now()
 		if err != nil {
-			w.model.failed(c, now, why(err, w.timing.pollTimeout), denied(err))
+			w.model.failed(c, now, Explain(err, w.timing.pollTimeout), IsDenied(err))
 		} else {
 			w.model.answered(c, asked, now, st)
 		}
 		w.changed()
-		if (err == nil || denied(err)) && w.model.wantsList(c, now, w.timing.list) {
+		if (err == nil || IsDenied(err)) && w.model.wantsList(c, now, w.timing.list) {
 			w.list(ctx, c)
 		}
 		for now = time.Now(); !next.After(now); {
@@ -62,8 +62,8 @@ func (w *Watcher) list(ctx context.Context, c *conn) {
 	w.changed()
 }
 
-// probeKey does not exist. etcdctl endpoint health reads it too, so roles often have access to it.
-const probeKey = "health"
+// ProbeKey does not exist. etcdctl endpoint health reads it too, so roles often have access to it.
+const ProbeKey = "health"
 
 // probe repeatedly makes a small read, either from the member's own store or with a confirmation from the leader. Both
 // are needed, because a member with a leader may still not answer linearizable reads (etcd issue 22214).
@@ -85,7 +85,7 @@ func (w *Watcher) read(ctx context.Context, c *conn, serializable bool) ReadProb
 	ctx, cancel := context.WithTimeout(ctx, w.timing.probeTimeout)
 	defer cancel()
 	asked := time.Now()
-	_, err := c.member.KV().Range(ctx, &pb.RangeRequest{Key: []byte(probeKey), CountOnly: true, Serializable: serializable})
+	_, err := c.member.KV().Range(ctx, &pb.RangeRequest{Key: []byte(ProbeKey), CountOnly: true, Serializable: serializable})
 	p := ReadProbe{At: time.Now()}
 	p.RTT = p.At.Sub(asked)
 	// "Permission denied" counts as an answer too, because it comes after the read index
@@ -93,19 +93,19 @@ func (w *Watcher) read(ctx context.Context, c *conn, serializable bool) ReadProb
 	switch {
 	case cluster.Classify(err) == cluster.FaultAccount:
 		return ReadProbe{} // nothing was sent, so this says nothing about the member
-	case err != nil && !denied(err):
-		p.Err = why(err, w.timing.probeTimeout)
+	case err != nil && !IsDenied(err):
+		p.Err = Explain(err, w.timing.probeTimeout)
 	}
 	return p
 }
 
-// denied reports whether a call was refused because authentication is enabled and this user lacks permission.
-func denied(err error) bool {
+// IsDenied reports whether a call was refused because authentication is enabled and this user lacks permission.
+func IsDenied(err error) bool {
 	return cluster.Classify(err).Denied() || errors.Is(rpctypes.Error(err), rpctypes.ErrUserNotFound)
 }
 
-// why describes the error of a call.
-func why(err error, timeout time.Duration) string {
+// Explain describes the error of a call.
+func Explain(err error, timeout time.Duration) string {
 	switch cluster.Classify(err) {
 	case cluster.FaultTimeout: // gRPC's deadline error may contain a more informative connection error, which is a different fault
 		return fmt.Sprintf("no answer within %s", timeout)

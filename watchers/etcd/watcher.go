@@ -1,4 +1,5 @@
-// Package etcd reads from etcd: the status of its members, and its keys.
+// Package etcd watches the members of etcd: their status, the quorum, and what is wrong with them. Package keys reads
+// what they store.
 //
 // A [Watcher] requests the status of every member once a second, in parallel, with a connection and a deadline for
 // each. Every two seconds it measures the latency of reads, and every five it reads the metrics (every ten and fifteen

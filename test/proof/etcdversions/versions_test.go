@@ -20,6 +20,7 @@ import (
 	"fathom/internal/testutil/foreign"
 	"fathom/internal/testutil/testcluster"
 	"fathom/watchers/etcd"
+	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -144,7 +145,7 @@ func eventually(t *testing.T, w *etcd.Watcher, what string, ok func(*etcd.Snapsh
 	return s
 }
 
-func proveOpen(t *testing.T, url, password string) (*etcd.Watcher, *etcd.Keys) {
+func proveOpen(t *testing.T, url, password string) (*etcd.Watcher, *keys.Reader) {
 	t.Helper()
 	env := map[string]string{"ETCDCTL_USER": "root", "ETCDCTL_PASSWORD": password}
 	c, err := cluster.Open(cluster.Options{Etcd: cluster.EtcdOptions{Endpoints: []string{url}, Env: func(k string) string { return env[k] }}})
@@ -154,7 +155,7 @@ func proveOpen(t *testing.T, url, password string) (*etcd.Watcher, *etcd.Keys) {
 	t.Cleanup(c.Close)
 	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("panic in %s: %v", p.Name, p.Value) })
 	t.Cleanup(g.Stop)
-	return etcd.NewWatcher(g, c.Etcd()), etcd.NewKeys(c.Etcd())
+	return etcd.NewWatcher(g, c.Etcd()), keys.NewReader(c.Etcd())
 }
 
 func freeURL(t *testing.T) string {

@@ -1,4 +1,4 @@
-package etcd
+package keys
 
 import (
 	"context"
@@ -15,11 +15,12 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
 
-// KeyEvent is a change of a key, or a gap in the known changes.
-type KeyEvent struct {
+// Event is a change of a key, or a gap in the known changes.
+type Event struct {
 	At       time.Time // when it was received
 	Revision int64     // of the change
 	Key      string    // untrusted bytes; empty for a gap
@@ -38,7 +39,7 @@ type KeyEvent struct {
 }
 
 // ID identifies a change. A key changes at most once per revision.
-func (e *KeyEvent) ID() string {
+func (e *Event) ID() string {
 	if e.Gap != "" {
 		return "gap " + strconv.FormatInt(e.At.UnixNano(), 10)
 	}
@@ -48,10 +49,10 @@ func (e *KeyEvent) ID() string {
 // WatchSnapshot is an immutable snapshot of a watch.
 type WatchSnapshot struct {
 	Gen     uint64
-	Events  []KeyEvent // newest last, at most WatchOptions.Ring
-	Dropped uint64     // number of events that are no longer in Events
-	Gaps    uint64     // how often changes were missed
-	Total   uint64     // number of events since the watch began, including dropped ones
+	Events  []Event // newest last, at most WatchOptions.Ring
+	Dropped uint64  // number of events that are no longer in Events
+	Gaps    uint64  // how often changes were missed
+	Total   uint64  // number of events since the watch began, including dropped ones
 	Rate    Rate
 	// Revision is the latest revision up to which all changes are known, or 0 if there is none yet.
 	Revision int64
@@ -146,7 +147,7 @@ func (w *Watch) change(fn func(s *WatchSnapshot)) {
 }
 
 // add adds an event to the ring. The caller holds w.mu.
-func (w *Watch) add(s *WatchSnapshot, e KeyEvent) {
+func (w *Watch) add(s *WatchSnapshot, e Event) {
 	s.Events = append(s.Events, e)
 	w.bytes += len(e.Value) + len(e.Prev)
 	n := max(len(s.Events)-w.opt.Ring, 0)
@@ -185,7 +186,7 @@ func (w *Watch) run(ctx context.Context) {
 // failed records why the watch on a member ended.
 func (w *Watch) failed(m *cluster.Member, err error) {
 	w.change(func(s *WatchSnapshot) {
-		text := fmt.Sprintf("watch on etcd %s: %s", m.Endpoint, why(err, w.timing.quiet+w.timing.hung))
+		text := fmt.Sprintf("watch on etcd %s: %s", m.Endpoint, etcd.Explain(err, w.timing.quiet+w.timing.hung))
 		if errors.Is(err, rpctypes.ErrPermissionDenied) || errors.Is(err, cluster.ErrReadOnly) {
 			s.State = feed.State{Phase: feed.Denied, Since: time.Now(), Verb: "watch", Resource: "etcd keys", Why: text}
 			return
@@ -288,7 +289,7 @@ func (w *Watch) newest(ctx context.Context, m *cluster.Member) int64 {
 	switch {
 	case err == nil:
 		return r.GetHeader().GetRevision()
-	case isAnswer(err) || denied(err):
+	case isAnswer(err) || etcd.IsDenied(err):
 		return 0
 	}
 	return -1
@@ -300,7 +301,7 @@ func (w *Watch) wentBack(m *cluster.Member, known, newest int64) {
 	w.change(func(s *WatchSnapshot) {
 		s.Revision = newest
 		s.Gaps++
-		w.add(s, KeyEvent{At: time.Now(), Revision: newest, Before: -1,
+		w.add(s, Event{At: time.Now(), Revision: newest, Before: -1,
 			Gap: fmt.Sprintf("the revision of etcd %s went back from %d to %d: restored from a backup, or far behind; read again", m.Endpoint, known, newest)})
 	})
 }
@@ -327,7 +328,7 @@ func (w *Watch) take(m *cluster.Member, r clientv3.WatchResponse) error {
 		}
 		s.Member = m.Endpoint
 		for _, ev := range r.Events {
-			e := KeyEvent{At: now, Revision: ev.Kv.ModRevision, Key: string(ev.Kv.Key), Deleted: ev.Type == clientv3.EventTypeDelete,
+			e := Event{At: now, Revision: ev.Kv.ModRevision, Key: string(ev.Kv.Key), Deleted: ev.Type == clientv3.EventTypeDelete,
 				Created: ev.IsCreate(), Version: ev.Kv.Version, Size: len(ev.Kv.Value), Before: -1}
 			if ev.PrevKv != nil {
 				e.Before = len(ev.PrevKv.Value)
@@ -358,7 +359,7 @@ func (w *Watch) gap(r clientv3.WatchResponse) {
 		// The oldest revision that can be watched is the compacted one.
 		s.Revision = max(s.Revision, r.CompactRevision-1)
 		s.Gaps++
-		w.add(s, KeyEvent{At: time.Now(), Revision: r.CompactRevision, Before: -1,
+		w.add(s, Event{At: time.Now(), Revision: r.CompactRevision, Before: -1,
 			Gap: fmt.Sprintf("compacted away before it was seen: changes before revision %d; read again", r.CompactRevision)})
 	})
 }

@@ -1,4 +1,4 @@
-package etcd
+package keys
 
 import (
 	"context"
@@ -86,7 +86,7 @@ func TestHistory(t *testing.T) {
 			if c.compact > 0 {
 				s.CompactTo(c.compact)
 			}
-			revs, end := walk(t, NewKeys(openEtcd(t, s)).History("/k"), limit)
+			revs, end := walk(t, NewReader(openEtcd(t, s)).History("/k"), limit)
 			if said(revs) != c.want || end.Why != c.why {
 				t.Errorf("%s, in pages of %d: %s; %+v", c.name, limit, said(revs), end)
 			}
@@ -98,7 +98,7 @@ func TestHistory(t *testing.T) {
 func TestHistoryLooksThrough(t *testing.T) {
 	s := testetcd.Start(t)
 	lives(s)
-	h := NewKeys(openEtcd(t, s)).History("/k")
+	h := NewReader(openEtcd(t, s)).History("/k")
 	h.through = 4 // of the revisions 9 to 12
 	revs, end := walk(t, h, 10)
 	if said(revs) != "11 v2, 10 v1" || end.Unseen != 8 || !strings.Contains(end.Why, "before revision 9 was not looked for") {
@@ -125,7 +125,7 @@ func TestHistoryTellsWho(t *testing.T) {
 	s.Set("/k", object("kubectl", "2026-01-03T00:00:00Z", "2"))
 	s.Set("/k", object("kubectl", "2026-01-03T00:00:00Z", "3")) // by somebody who took a field away
 	for _, limit := range []int{1, 10} {
-		revs, _ := walk(t, NewKeys(openEtcd(t, s)).History("/k"), limit)
+		revs, _ := walk(t, NewReader(openEtcd(t, s)).History("/k"), limit)
 		var got []string
 		for _, r := range revs {
 			got = append(got, fmt.Sprintf("%s %s %s %v", r.By.Manager, r.By.Subresource, r.By.At.Format("01-02"), r.SameBy))
@@ -147,7 +147,7 @@ func TestHistoryTellsWhat(t *testing.T) {
 		s.Set("/k", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"k"},`+o+`}`)
 	}
 	told := func() (out []string) {
-		revs, _ := walk(t, NewKeys(openEtcd(t, s)).History("/k"), 2)
+		revs, _ := walk(t, NewReader(openEtcd(t, s)).History("/k"), 2)
 		for _, r := range revs {
 			switch {
 			case r.Changed != nil:
@@ -175,7 +175,7 @@ func TestTimeOf(t *testing.T) {
 	lease("09:00:00") // 2
 	s.Set("/k", "x")
 	lease("09:00:02") // 4
-	k := NewKeys(openEtcd(t, s))
+	k := NewReader(openEtcd(t, s))
 	for revision, want := range map[int64]string{1: "00:00:00", 3: "09:00:00", 4: "09:00:02"} {
 		if got := k.TimeOf(t.Context(), revision).Format("15:04:05"); got != want {
 			t.Errorf("revision %d was at %s, want %s", revision, got, want)
@@ -190,7 +190,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	for i := range 30 {
 		s.Set("/k", fmt.Sprint(i, big))
 	}
-	h := NewKeys(openEtcd(t, s)).History("/k")
+	h := NewReader(openEtcd(t, s)).History("/k")
 	p, err := h.Next(t.Context(), 100)
 	if err != nil || len(p.Revisions) < 8 || len(p.Revisions) > 11 || p.End.Reached {
 		t.Fatalf("%d revisions of 1.5 MiB in a page, %v", len(p.Revisions), err)
@@ -214,7 +214,7 @@ func TestHistoryIsBounded(t *testing.T) {
 func TestGetAt(t *testing.T) {
 	s := testetcd.Start(t)
 	lives(s)
-	k := NewKeys(openEtcd(t, s))
+	k := NewReader(openEtcd(t, s))
 	if kv, err := k.GetAt(t.Context(), "/k", 6); !errors.Is(err, ErrNoKey) {
 		t.Errorf("%+v, %v", kv, err)
 	}

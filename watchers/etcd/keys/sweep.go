@@ -1,4 +1,4 @@
-package etcd
+package keys
 
 import (
 	"context"
@@ -9,24 +9,24 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc"
-
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/watchers/etcd"
 )
 
 // Progress is the progress of reading many keys.
 type Progress struct {
-	Member      string // the endpoint that is read
-	Role        Role   // the member's role at the beginning
-	Looked      int64  // number of keys so far
-	Total       int64  // number of keys at the beginning
-	Bytes       int64  // bytes of keys and values received
-	Reads       int64  // number of requests
+	Member      string    // the endpoint that is read
+	Role        etcd.Role // the member's role at the beginning
+	Looked      int64     // number of keys so far
+	Total       int64     // number of keys at the beginning
+	Bytes       int64     // bytes of keys and values received
+	Reads       int64     // number of requests
 	Began, Ends time.Time
 	First       int64  // revision of the first answer; later ones may be newer
 	Waiting     string // why reading is paused; empty if it is not
@@ -75,7 +75,7 @@ var errStopped = errors.New("stopped")
 func (s *sweep) run(ctx context.Context) error {
 	s.p.Began = time.Now()
 	defer func() { s.p.Ends = time.Now() }()
-	var roles []Role
+	var roles []etcd.Role
 	s.members, roles = followersFirst(ctx, s.etcd)
 	if len(s.members) == 0 {
 		return errNoEndpoint
@@ -135,7 +135,7 @@ func (s *sweep) read(ctx context.Context, m *cluster.Member, step *stride) (done
 	case isAnswer(err) || errors.Is(err, cluster.ErrReadOnly):
 		return false, fmt.Errorf("etcd %s: %w", m.Endpoint, plain(err, sweepTimeout))
 	default:
-		return false, &memberFailed{fmt.Sprintf("etcd %s: %s", m.Endpoint, why(err, sweepTimeout))}
+		return false, &memberFailed{fmt.Sprintf("etcd %s: %s", m.Endpoint, etcd.Explain(err, sweepTimeout))}
 	}
 	if s.p.First == 0 {
 		s.p.First, s.p.Total = r.Header.GetRevision(), r.Count // the first read covers the whole range
@@ -179,7 +179,7 @@ func tooLarge(err error) bool { return err != nil && strings.Contains(err.Error(
 func (s *sweep) watchOut(ctx context.Context, m *cluster.Member) error {
 	for {
 		asked := time.Now()
-		_, err := s.ask(ctx, m, &pb.RangeRequest{Key: []byte(probeKey), CountOnly: true, Serializable: true})
+		_, err := s.ask(ctx, m, &pb.RangeRequest{Key: []byte(etcd.ProbeKey), CountOnly: true, Serializable: true})
 		s.p.Reads++
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -189,7 +189,7 @@ func (s *sweep) watchOut(ctx context.Context, m *cluster.Member) error {
 			if isAnswer(err) {
 				return fmt.Errorf("etcd %s: %w", m.Endpoint, plain(err, sweepTimeout))
 			}
-			return &memberFailed{fmt.Sprintf("etcd %s: %s", m.Endpoint, why(err, sweepTimeout))}
+			return &memberFailed{fmt.Sprintf("etcd %s: %s", m.Endpoint, etcd.Explain(err, sweepTimeout))}
 		}
 		wait, err := s.pace.probed(time.Now(), time.Since(asked))
 		if err != nil {
@@ -219,28 +219,28 @@ func (s *sweep) rest(ctx context.Context, d time.Duration) error {
 
 // followersFirst sorts the members by how little a heavy load on them matters: first followers, then the leader, then
 // learners, which may lag, and last those that do not respond. It requests their status in parallel.
-func followersFirst(ctx context.Context, e *cluster.Etcd) ([]*cluster.Member, []Role) {
+func followersFirst(ctx context.Context, e *cluster.Etcd) ([]*cluster.Member, []etcd.Role) {
 	ctx, cancel := context.WithTimeout(ctx, leaseTimeout)
 	defer cancel()
 	all := e.Members()
-	roles := make([]Role, len(all))
+	roles := make([]etcd.Role, len(all))
 	for a := range cluster.Statuses(ctx, all) {
-		role := Follower
+		role := etcd.Follower
 		switch st, err := a.Said, a.Err; {
 		case err != nil && isAnswer(err), err == nil && st.Leader == 0:
-			role = NoLeader // it responds: kine, a user without permission, or no quorum
+			role = etcd.NoLeader // it responds: kine, a user without permission, or no quorum
 		case err != nil:
-			role = Unreachable
+			role = etcd.Unreachable
 		case st.IsLearner:
-			role = Learner
+			role = etcd.Learner
 		case st.Leader == st.Header.GetMemberId():
-			role = Leader
+			role = etcd.Leader
 		}
 		roles[slices.Index(all, a.From)] = role
 	}
 	var members []*cluster.Member
-	var is []Role
-	for _, want := range []Role{Follower, Leader, NoLeader, Learner, Unreachable} {
+	var is []etcd.Role
+	for _, want := range []etcd.Role{etcd.Follower, etcd.Leader, etcd.NoLeader, etcd.Learner, etcd.Unreachable} {
 		for i, m := range all {
 			if roles[i] == want {
 				members, is = append(members, m), append(is, want)

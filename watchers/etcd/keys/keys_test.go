@@ -1,4 +1,4 @@
-package etcd
+package keys
 
 import (
 	"context"
@@ -46,7 +46,7 @@ func TestChildren(t *testing.T) {
 		put(fmt.Sprintf("/registry/leases/kube-node-lease/node-%03d", i))
 	}
 	slices.Sort(keys)
-	k := NewKeys(openEtcd(t, s))
+	k := NewReader(openEtcd(t, s))
 	ctx := t.Context()
 	for _, prefix := range []string{"", "/", "/registry/", "/registry/pods/", "/registry/pods/default/", "/registry//", "/registry/leases/kube-node-lease/", "user/", "nothing/"} {
 		want := levelOf(keys, prefix)
@@ -87,7 +87,7 @@ func TestPageCountGet(t *testing.T) {
 	rev := s.Set("/a/00", "new")
 	s.Set("/b", "v")
 	s.Lease("/a/01", 0x77, 42)
-	k := NewKeys(openEtcd(t, s))
+	k := NewReader(openEtcd(t, s))
 	ctx := t.Context()
 	if n, src, err := k.Count(ctx, "/a/"); n != 25 || err != nil || src.Revision != s.Revision() {
 		t.Error(n, src, err)
@@ -132,7 +132,7 @@ func TestGetCurrentIgnoresPartitionedMember(t *testing.T) {
 	apart.Set("/k", "old")
 	well.Set("/k", "old")
 	well.Set("/k", "new")
-	k := NewKeys(openEtcd(t, apart, well))
+	k := NewReader(openEtcd(t, apart, well))
 	if kv, err := k.Get(t.Context(), "/k"); err != nil || string(kv.Value) != "old" {
 		t.Fatalf("a serializable read: %+v, %v", kv, err)
 	}
@@ -159,7 +159,7 @@ func TestAnotherMemberAnswers(t *testing.T) {
 	a, b := testetcd.Start(t), testetcd.Start(t)
 	a.Set("/k", "a")
 	b.Set("/k", "b")
-	k := NewKeys(openEtcd(t, a, b))
+	k := NewReader(openEtcd(t, a, b))
 	k.attempt = 600 * time.Millisecond // short, for it is waited for, and not too short for a busy machine to answer
 	a.Hang()
 	kv, err := k.Get(t.Context(), "/k")

@@ -1,4 +1,4 @@
-package etcd
+package keys
 
 import (
 	"context"
@@ -16,14 +16,14 @@ import (
 	"fathom/internal/testutil/testetcd"
 )
 
-func keysOf(t *testing.T, url string) *Keys {
+func keysOf(t *testing.T, url string) *Reader {
 	t.Helper()
 	c, err := cluster.Open(cluster.Options{ReadOnly: true, Etcd: cluster.EtcdOptions{Endpoints: []string{url}, Env: func(string) string { return "" }}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	return NewKeys(c.Etcd())
+	return NewReader(c.Etcd())
 }
 
 // The API server's prefix is found by the namespace kube-system, which every cluster has.

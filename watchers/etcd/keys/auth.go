@@ -1,4 +1,4 @@
-package etcd
+package keys
 
 import (
 	"context"
@@ -61,7 +61,7 @@ type AuthGuess struct {
 }
 
 // AuthGuess finds out whether authentication is enabled by making a read that requires full permissions.
-func (k *Keys) AuthGuess(ctx context.Context) (AuthGuess, error) {
+func (k *Reader) AuthGuess(ctx context.Context) (AuthGuess, error) {
 	// The range is almost empty, but etcd checks permissions for the range, not for the keys in it.
 	_, src, err := k.rangeOn(ctx, &pb.RangeRequest{Key: []byte("\xff\xff\xff"), RangeEnd: []byte{0}, CountOnly: true, Limit: 1})
 	switch {
@@ -78,7 +78,7 @@ func (k *Keys) AuthGuess(ctx context.Context) (AuthGuess, error) {
 }
 
 // loggedIn reports whether a member has given us a token. It only does so if authentication is enabled.
-func (k *Keys) loggedIn(endpoint string) bool {
+func (k *Reader) loggedIn(endpoint string) bool {
 	m, ok := k.etcd.Member(endpoint)
 	return ok && m.LoggedIn()
 }
@@ -88,7 +88,7 @@ const authTimeout = 5 * time.Second
 
 // Auth reads whether authentication is enabled, and the names of the users and roles, with three proposals. It asks one
 // member, once. If it fails, the error says how far it got.
-func (k *Keys) Auth(ctx context.Context) (Auth, error) {
+func (k *Reader) Auth(ctx context.Context) (Auth, error) {
 	var a Auth
 	err := k.propose(ctx, "asking for users and roles", func(ctx context.Context, c pb.AuthClient, member string) error {
 		a.Member = member
@@ -120,7 +120,7 @@ func (k *Keys) Auth(ctx context.Context) (Auth, error) {
 }
 
 // AuthUser reads the roles of a user, with one proposal.
-func (k *Keys) AuthUser(ctx context.Context, name string) (roles []string, err error) {
+func (k *Reader) AuthUser(ctx context.Context, name string) (roles []string, err error) {
 	err = k.propose(ctx, fmt.Sprintf("asking for the roles of user %q", name), func(ctx context.Context, c pb.AuthClient, _ string) error {
 		r, err := c.UserGet(ctx, &pb.AuthUserGetRequest{Name: name})
 		roles = r.GetRoles()
@@ -130,7 +130,7 @@ func (k *Keys) AuthUser(ctx context.Context, name string) (roles []string, err e
 }
 
 // AuthRole reads the permissions of a role, with one proposal.
-func (k *Keys) AuthRole(ctx context.Context, name string) (AuthRole, error) {
+func (k *Reader) AuthRole(ctx context.Context, name string) (AuthRole, error) {
 	role := AuthRole{Name: name}
 	err := k.propose(ctx, fmt.Sprintf("asking for the permissions of role %q", name), func(ctx context.Context, c pb.AuthClient, _ string) error {
 		r, err := c.RoleGet(ctx, &pb.AuthRoleGetRequest{Role: name})
@@ -144,7 +144,7 @@ func (k *Keys) AuthRole(ctx context.Context, name string) (AuthRole, error) {
 
 // propose sends the request to the member that answered last. It does not try another member, so that no proposal is
 // repeated.
-func (k *Keys) propose(ctx context.Context, what string, do func(context.Context, pb.AuthClient, string) error) error {
+func (k *Reader) propose(ctx context.Context, what string, do func(context.Context, pb.AuthClient, string) error) error {
 	ms := k.order()
 	if len(ms) == 0 {
 		return errNoEndpoint

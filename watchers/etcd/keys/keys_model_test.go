@@ -1,4 +1,4 @@
-package etcd
+package keys
 
 import (
 	"context"
@@ -58,14 +58,19 @@ func (s *keySpace) set(keys []string) {
 	s.keys, s.calls, s.visited = slices.Compact(keys), 0, 0
 }
 
-func (s *keySpace) serve(t testing.TB) *Keys {
+func (s *keySpace) serve(t testing.TB) *Reader {
+	return serve(t, nil, func(srv *grpc.Server) { pb.RegisterKVServer(srv, s) })
+}
+
+// serve returns a reader of a server with some services. env has etcdctl's variables.
+func serve(t testing.TB, env map[string]string, register func(*grpc.Server)) *Reader {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	srv, done := grpc.NewServer(), make(chan struct{})
-	pb.RegisterKVServer(srv, s)
+	register(srv)
 	go func() {
 		defer close(done)
 		_ = srv.Serve(l) // ends with Stop
@@ -74,12 +79,12 @@ func (s *keySpace) serve(t testing.TB) *Keys {
 		srv.Stop()
 		<-done
 	})
-	c, err := cluster.Open(cluster.Options{Etcd: cluster.EtcdOptions{Endpoints: []string{"http://" + l.Addr().String()}, Env: func(string) string { return "" }}})
+	c, err := cluster.Open(cluster.Options{Etcd: cluster.EtcdOptions{Endpoints: []string{"http://" + l.Addr().String()}, Env: func(k string) string { return env[k] }}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	return NewKeys(c.Etcd())
+	return NewReader(c.Etcd())
 }
 
 // levelOf lists a level by looking at every key.

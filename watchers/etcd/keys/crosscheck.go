@@ -1,4 +1,4 @@
-package etcd
+package keys
 
 import (
 	"context"
@@ -54,7 +54,7 @@ const crossTries = 5
 // CrossCheck reads the value of a key and the corresponding object from the API server, in the version in which it is
 // stored, and compares them field by field. If their revisions differ, it reads both again, a few times. The error says
 // why there is nothing to compare.
-func (k *Keys) CrossCheck(ctx context.Context, kube *cluster.Kube, key string) (CrossCheck, error) {
+func (k *Reader) CrossCheck(ctx context.Context, kube *cluster.Kube, key string) (CrossCheck, error) {
 	var c CrossCheck
 	for try := range crossTries {
 		var err error
@@ -74,7 +74,7 @@ func (k *Keys) CrossCheck(ctx context.Context, kube *cluster.Kube, key string) (
 	return c, nil
 }
 
-func (k *Keys) crossCheck(ctx context.Context, kube *cluster.Kube, key string) (CrossCheck, error) {
+func (k *Reader) crossCheck(ctx context.Context, kube *cluster.Kube, key string) (CrossCheck, error) {
 	id, err := codec.ObjectOf(k.Prefix(), key)
 	if err != nil {
 		return CrossCheck{}, err

@@ -1,4 +1,4 @@
-package etcd
+package keys
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"fathom/cluster"
+	"fathom/watchers/etcd"
 )
 
 // leaseTimeout is how long reading a key waits for the remaining time of its lease. Followers have to ask the leader,
@@ -17,7 +18,7 @@ const leaseTimeout = time.Second
 
 // lease sets the remaining time of a key's lease. LeaseTimeToLive is a read: it writes no Raft entry and does not
 // extend the lease.
-func (k *Keys) lease(ctx context.Context, kv *KV) {
+func (k *Reader) lease(ctx context.Context, kv *KV) {
 	m, ok := k.etcd.Member(kv.Member)
 	if !ok {
 		kv.TTLWhy = "the member is gone"
@@ -30,7 +31,7 @@ func (k *Keys) lease(ctx context.Context, kv *KV) {
 	case errors.Is(err, cluster.ErrReadOnly):
 		kv.TTLWhy = err.Error()
 	case err != nil:
-		kv.TTLWhy = why(err, leaseTimeout)
+		kv.TTLWhy = etcd.Explain(err, leaseTimeout)
 	case r.TTL < 0:
 		kv.TTLWhy = fmt.Sprintf("lease %x has expired", kv.Lease)
 	default:

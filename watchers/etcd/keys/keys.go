@@ -1,4 +1,6 @@
-package etcd
+// Package keys reads what etcd stores: single keys, the levels of their tree, their history and their leases. It also
+// watches them, searches them and measures their space, at a pace that spares the cluster. Package codec decodes the values.
+package keys
 
 import (
 	"context"
@@ -18,12 +20,13 @@ import (
 	"k8s.io/utils/lru"
 
 	"fathom/cluster"
+	"fathom/watchers/etcd"
 )
 
-// Keys reads the keys of an etcd cluster. Except for [Keys.GetCurrent], all reads are serializable: one member answers
+// Reader reads the keys of an etcd cluster. Except for [Keys.GetCurrent], all reads are serializable: one member answers
 // from its own store, even without a leader, and the result may be older than the leader's. Every answer says which
-// member gave it, and at what revision. Keys is safe for concurrent use.
-type Keys struct {
+// member gave it, and at what revision. A Reader is safe for concurrent use.
+type Reader struct {
 	etcd *cluster.Etcd
 	// good is the endpoint that answered last. It is asked first.
 	good atomic.Pointer[string]
@@ -35,13 +38,13 @@ type Keys struct {
 	memos *lru.Cache // of levelMemo, by prefix
 }
 
-// NewKeys returns a reader. It sends nothing yet.
-func NewKeys(e *cluster.Etcd) *Keys {
-	return &Keys{etcd: e, attempt: 2 * time.Second, many: manyKeys, memos: lru.New(maxMemos)}
+// NewReader returns a reader. It sends nothing yet.
+func NewReader(e *cluster.Etcd) *Reader {
+	return &Reader{etcd: e, attempt: 2 * time.Second, many: manyKeys, memos: lru.New(maxMemos)}
 }
 
 // Prefix returns the API server's --etcd-prefix, or "/registry" if it is not known.
-func (k *Keys) Prefix() string { return k.etcd.Prefix() }
+func (k *Reader) Prefix() string { return k.etcd.Prefix() }
 
 // Source says which member answered a read.
 type Source struct {
@@ -70,8 +73,8 @@ type KV struct {
 	TTLWhy          string
 }
 
-// PageOf is a part of a range of keys, sorted by bytes.
-type PageOf struct {
+// Page is a part of a range of keys, sorted by bytes.
+type Page struct {
 	Source
 	KVs  []KV
 	More bool // more keys follow
@@ -79,7 +82,7 @@ type PageOf struct {
 
 // Count returns the number of keys that begin with prefix. An empty prefix counts all keys. The member goes through its
 // index without reading values, which takes about a tenth of a second for a million keys.
-func (k *Keys) Count(ctx context.Context, prefix string) (int64, Source, error) {
+func (k *Reader) Count(ctx context.Context, prefix string) (int64, Source, error) {
 	r, src, err := k.rangeOn(ctx, &pb.RangeRequest{Key: from(prefix), RangeEnd: prefixEnd(prefix), CountOnly: true})
 	if err != nil {
 		return 0, src, fmt.Errorf("counting the keys under %q: %w", prefix, err)
@@ -89,16 +92,16 @@ func (k *Keys) Count(ctx context.Context, prefix string) (int64, Source, error) 
 
 // Page returns up to limit keys that begin with prefix and come after the key after, or from the first one on if after
 // is empty. limit can be at most [MaxPage]. With keysOnly, no values are sent.
-func (k *Keys) Page(ctx context.Context, prefix, after string, limit int, keysOnly bool) (PageOf, error) {
+func (k *Reader) Page(ctx context.Context, prefix, after string, limit int, keysOnly bool) (Page, error) {
 	start := from(prefix)
 	if after >= prefix && after != "" {
 		start = []byte(after + "\x00")
 	}
 	r, src, err := k.rangeOn(ctx, &pb.RangeRequest{Key: start, RangeEnd: prefixEnd(prefix), KeysOnly: keysOnly, Limit: int64(min(max(limit, 1), MaxPage))})
 	if err != nil {
-		return PageOf{Source: src}, fmt.Errorf("reading the keys under %q: %w", prefix, err)
+		return Page{Source: src}, fmt.Errorf("reading the keys under %q: %w", prefix, err)
 	}
-	p := PageOf{Source: src, More: r.More, KVs: make([]KV, len(r.Kvs))}
+	p := Page{Source: src, More: r.More, KVs: make([]KV, len(r.Kvs))}
 	for i, kv := range r.Kvs {
 		p.KVs[i] = newKV(kv, src)
 	}
@@ -106,7 +109,7 @@ func (k *Keys) Page(ctx context.Context, prefix, after string, limit int, keysOn
 }
 
 // Get returns a key and the remaining time of its lease. The error matches [ErrNoKey] if the key does not exist.
-func (k *Keys) Get(ctx context.Context, key string) (KV, error) {
+func (k *Reader) Get(ctx context.Context, key string) (KV, error) {
 	if key == "" {
 		return KV{}, errors.New("reading a key: its name is empty")
 	}
@@ -122,7 +125,7 @@ func (k *Keys) Get(ctx context.Context, key string) (KV, error) {
 // answers serializable reads with outdated data for ever, and a write based on that would always be refused. It asks
 // all members in parallel, and remembers the first that answers for later reads. If none answers in time, it falls back
 // to Get. Writing is not possible in that case anyway, and the write reports it.
-func (k *Keys) GetCurrent(ctx context.Context, key string) (KV, error) {
+func (k *Reader) GetCurrent(ctx context.Context, key string) (KV, error) {
 	asking, cancel := context.WithTimeout(ctx, k.attempt)
 	defer cancel()
 	r, m, err := cluster.First(asking, k.etcd.Members(), func(ctx context.Context, m *cluster.Member) (*pb.RangeResponse, error) {
@@ -136,7 +139,7 @@ func (k *Keys) GetCurrent(ctx context.Context, key string) (KV, error) {
 }
 
 // single returns the result of reading one key.
-func (k *Keys) single(ctx context.Context, key string, r *pb.RangeResponse, src Source) (KV, error) {
+func (k *Reader) single(ctx context.Context, key string, r *pb.RangeResponse, src Source) (KV, error) {
 	if len(r.Kvs) == 0 {
 		return KV{Source: src}, fmt.Errorf("reading key %q from %s at revision %d: %w", key, src.Member, src.Revision, ErrNoKey)
 	}
@@ -157,7 +160,7 @@ var errNoEndpoint = errors.New("no etcd endpoint is known; give --etcd-endpoints
 
 // oneOf asks the members one after the other until one answers, starting with the one that answered last. Each has the
 // same timeout. at is the endpoint that gave the result, or an error that every member would give.
-func oneOf[T any](ctx context.Context, k *Keys, attempt time.Duration, ask func(context.Context, *cluster.Member) (T, error)) (said T, at string, err error) {
+func oneOf[T any](ctx context.Context, k *Reader, attempt time.Duration, ask func(context.Context, *cluster.Member) (T, error)) (said T, at string, err error) {
 	var errs []string
 	for _, m := range k.order() {
 		asking, cancel := context.WithTimeout(ctx, attempt)
@@ -180,7 +183,7 @@ func oneOf[T any](ctx context.Context, k *Keys, attempt time.Duration, ask func(
 }
 
 // rangeOn reads from the first member that answers, from its own store.
-func (k *Keys) rangeOn(ctx context.Context, req *pb.RangeRequest) (*pb.RangeResponse, Source, error) {
+func (k *Reader) rangeOn(ctx context.Context, req *pb.RangeRequest) (*pb.RangeResponse, Source, error) {
 	req.Serializable = true
 	r, at, err := oneOf(ctx, k, k.attempt, func(ctx context.Context, m *cluster.Member) (*pb.RangeResponse, error) { return m.KV().Range(ctx, req) })
 	return r, Source{Member: at, Revision: r.GetHeader().GetRevision()}, err
@@ -189,7 +192,7 @@ func (k *Keys) rangeOn(ctx context.Context, req *pb.RangeRequest) (*pb.RangeResp
 // CatchUp waits until the member from which we read has applied everything that was committed before, so that
 // serializable reads show our own writes. It waits no longer than for a single read. It makes one linearizable read and
 // ignores errors, because the next read shows whether it worked.
-func (k *Keys) CatchUp(ctx context.Context) {
+func (k *Reader) CatchUp(ctx context.Context) {
 	ms := k.order()
 	if len(ms) == 0 {
 		return
@@ -200,7 +203,7 @@ func (k *Keys) CatchUp(ctx context.Context) {
 }
 
 // order returns the members in the order in which to ask them.
-func (k *Keys) order() []*cluster.Member {
+func (k *Reader) order() []*cluster.Member {
 	ms := k.etcd.Members()
 	if good := k.good.Load(); good != nil {
 		if i := slices.IndexFunc(ms, func(m *cluster.Member) bool { return m.Endpoint == *good }); i > 0 {
@@ -221,7 +224,7 @@ func isAnswer(err error) bool {
 
 // plain returns an error with readable text that still works with errors.Is.
 func plain(err error, timeout time.Duration) error {
-	return &callError{text: why(err, timeout), err: rpctypes.Error(err)}
+	return &callError{text: etcd.Explain(err, timeout), err: rpctypes.Error(err)}
 }
 
 type callError struct {

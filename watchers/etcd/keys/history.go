@@ -1,4 +1,4 @@
-package etcd
+package keys
 
 import (
 	"cmp"
@@ -106,7 +106,7 @@ const (
 // next read uses its mod_revision minus one. Each read costs the member one index lookup, and it does not have to go
 // through the revisions of other keys. Only where the key did not exist, a filtered watch searches for its deletions.
 type History struct {
-	keys *Keys
+	keys *Reader
 	key  string
 
 	at        int64 // the next revision to read; 0 for the newest
@@ -119,7 +119,9 @@ type History struct {
 }
 
 // History returns the history of a key. It sends nothing yet.
-func (k *Keys) History(key string) *History { return &History{keys: k, key: key, through: lookThrough} }
+func (k *Reader) History(key string) *History {
+	return &History{keys: k, key: key, through: lookThrough}
+}
 
 // LookThrough sets how many of the newest revisions may be searched for deletions. Use it if [HistoryEnd.Unseen] says
 // that some were skipped. One member has to read that many revisions, of about a kilobyte each.
@@ -229,7 +231,7 @@ func (h *History) deleted(ctx context.Context) (Revision, error) {
 
 // GetAt returns a key as it was at a revision. The error matches [ErrNoKey] if the key did not exist, and
 // rpctypes.ErrCompacted if etcd has deleted the revision.
-func (k *Keys) GetAt(ctx context.Context, key string, revision int64) (KV, error) {
+func (k *Reader) GetAt(ctx context.Context, key string, revision int64) (KV, error) {
 	r, src, err := k.rangeOn(ctx, &pb.RangeRequest{Key: []byte(key), Revision: revision})
 	switch {
 	case errors.Is(err, rpctypes.ErrCompacted):
@@ -244,7 +246,7 @@ func (k *Keys) GetAt(ctx context.Context, key string, revision int64) (KV, error
 
 // TimeOf returns the approximate time of a revision, or zero if it is unknown. It uses the control plane's leases,
 // which contain the time and are renewed every few seconds.
-func (k *Keys) TimeOf(ctx context.Context, revision int64) (at time.Time) {
+func (k *Reader) TimeOf(ctx context.Context, revision int64) (at time.Time) {
 	from := strings.TrimSuffix(k.Prefix(), codec.Separator) + "/leases/kube-system/"
 	r, _, err := k.rangeOn(ctx, &pb.RangeRequest{Key: []byte(from), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(from)), Revision: revision, Limit: 20})
 	if err != nil {
@@ -261,7 +263,7 @@ func (k *Keys) TimeOf(ctx context.Context, revision int64) (at time.Time) {
 }
 
 // compacted returns the revision before which etcd has deleted everything, or 0 if nothing was compacted.
-func (k *Keys) compacted(ctx context.Context) (int64, error) {
+func (k *Reader) compacted(ctx context.Context) (int64, error) {
 	rev, _, err := oneOf(ctx, k, deletionsTimeout, func(ctx context.Context, m *cluster.Member) (int64, error) { return m.Compacted(ctx) })
 	if err != nil {
 		return 0, fmt.Errorf("asking for the compacted revision: %w", err)
@@ -271,7 +273,7 @@ func (k *Keys) compacted(ctx context.Context) (int64, error) {
 
 // deletions returns the revisions that deleted a key, starting at from, in ascending order. It contains all of them up
 // to upTo.
-func (k *Keys) deletions(ctx context.Context, key string, from, upTo int64) ([]int64, error) {
+func (k *Reader) deletions(ctx context.Context, key string, from, upTo int64) ([]int64, error) {
 	revs, _, err := oneOf(ctx, k, deletionsTimeout, func(ctx context.Context, m *cluster.Member) (revs []int64, _ error) {
 		ctx, w, end := m.Watcher(ctx)
 		defer end()

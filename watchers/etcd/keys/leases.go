@@ -1,4 +1,4 @@
-package etcd
+package keys
 
 import (
 	"context"
@@ -59,7 +59,7 @@ func (r *LeaseRow) Remaining(now time.Time) time.Duration {
 // Raft proposals and do not extend leases. The list is read at the start and on request.
 type Leases struct {
 	*feed.StaticSource // of *LeaseRow
-	keys               *Keys
+	keys               *Reader
 	group              *run.Group
 	list               chan struct{} // contains a token if the list should be read
 	want               chan []int64  // contains the leases that are on screen
@@ -72,7 +72,7 @@ type Leases struct {
 
 // NewLeases starts reading the list. It ends with Close, or with the group.
 func NewLeases(g *run.Group, e *cluster.Etcd) *Leases {
-	l := &Leases{keys: NewKeys(e), group: g.Child(), list: make(chan struct{}, 1), want: make(chan []int64, 1), rows: map[int64]*LeaseRow{}}
+	l := &Leases{keys: NewReader(e), group: g.Child(), list: make(chan struct{}, 1), want: make(chan []int64, 1), rows: map[int64]*LeaseRow{}}
 	l.StaticSource = feed.NewStaticSource(l.group)
 	l.Refresh()
 	l.group.Go("etcd: leases", l.run)
@@ -250,7 +250,7 @@ type LeaseDetail struct {
 
 // Lease returns the remaining time and the attached keys of a lease. Followers ask the leader. The error is also in the
 // row.
-func (k *Keys) Lease(ctx context.Context, id int64) (LeaseDetail, error) {
+func (k *Reader) Lease(ctx context.Context, id int64) (LeaseDetail, error) {
 	d := LeaseDetail{LeaseRow: LeaseRow{LeaseID: id}}
 	r, _, err := oneOf(ctx, k, k.attempt, func(ctx context.Context, m *cluster.Member) (*pb.LeaseTimeToLiveResponse, error) {
 		return m.Lease().LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: id, Keys: true}, grpc.MaxCallRecvMsgSize(maxAnswer))

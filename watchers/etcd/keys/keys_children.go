@@ -1,4 +1,4 @@
-package etcd
+package keys
 
 import (
 	"bytes"
@@ -43,7 +43,7 @@ const countsAtOnce = 4
 // keys of that child. etcd walks its index to the end of a range even if only one key is requested
 // (server/storage/mvcc/index.go). For a thousand namespaces with a million keys, that would take half a minute, so in
 // large levels the ranges are kept narrow; see next and stride.
-func (k *Keys) Children(ctx context.Context, prefix, after string, limit int) (Level, error) {
+func (k *Reader) Children(ctx context.Context, prefix, after string, limit int) (Level, error) {
 	if prefix != "" && !strings.HasSuffix(prefix, codec.Separator) {
 		prefix += codec.Separator
 	}
@@ -77,7 +77,7 @@ func (k *Keys) Children(ctx context.Context, prefix, after string, limit int) (L
 
 // Beginning returns a part of a level whose keys begin with start, which may end inside a name. For "/app/we", it
 // returns the keys and prefixes under "/app/" whose names begin with "we". after and limit are as in [Keys.Children].
-func (k *Keys) Beginning(ctx context.Context, start, after string, limit int) (Level, error) {
+func (k *Reader) Beginning(ctx context.Context, start, after string, limit int) (Level, error) {
 	level, at := "", start
 	if i := strings.LastIndex(start, codec.Separator); i > 0 {
 		level = start[:i+1]
@@ -118,7 +118,7 @@ func (k *Keys) Beginning(ctx context.Context, start, after string, limit int) (L
 
 // scan reads one level.
 type scan struct {
-	keys   *Keys
+	keys   *Reader
 	prefix string
 	at     string // where to continue
 	limit  int
@@ -334,7 +334,7 @@ const memoFresh = time.Second
 // maxMemos is the maximum number of levels that are remembered.
 const maxMemos = 256
 
-func (k *Keys) memo(prefix string) levelMemo {
+func (k *Reader) memo(prefix string) levelMemo {
 	known, _ := k.memos.Get(prefix)
 	m, _ := known.(levelMemo)
 	return m
