@@ -12,7 +12,6 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
-	"fathom/internal/mask"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
@@ -69,16 +68,9 @@ func changeRelease(prepare func(*helmChange, context.Context) error) func(*relea
 	}
 }
 
-func revisionOfSecret(m *watchers.Meta) int { _, n, _ := releaseName(m.Name); return n }
-
 // unchanged returns the Secrets of all revisions, the newest first, if the release is still what the user saw.
 func (c *helmChange) unchanged(ctx context.Context) (all []*watchers.Meta, err error) {
-	err = c.env.Hub.Metas(ctx, secretResource.GVR, c.row.Namespace, "", func(m *watchers.Meta) {
-		if of, _, ok := releaseName(m.Name); ok && of == c.row.release {
-			all = append(all, m)
-		}
-	})
-	slices.SortFunc(all, func(a, b *watchers.Meta) int { return revisionOfSecret(b) - revisionOfSecret(a) })
+	all, err = History(ctx, c.env.Hub, c.row.Namespace, c.row.release)
 	if err == nil && (!slices.ContainsFunc(all, func(m *watchers.Meta) bool { return m.UID == c.row.UID }) || revisionOfSecret(all[0]) != c.row.newest) {
 		err = fmt.Errorf("helm was not started, because somebody has changed release %s meanwhile", c.row.release)
 	}
@@ -91,12 +83,6 @@ func (c *helmChange) revision(ctx context.Context, m *watchers.Meta) (*release, 
 		c.read = append(c.read, r)
 	}
 	return r, err
-}
-
-// worked reports whether a revision has ever been deployed. After a rollback, Helm also calls one superseded that had failed.
-func worked(m *watchers.Meta, r *release) bool {
-	status := m.Labels.Get("status")
-	return status == "deployed" || status == "superseded" && !strings.Contains(r.Info.Description, " failed: ")
 }
 
 // rollBack goes back to the selected revision or, from the newest one, to the last one before it that has worked.
@@ -145,9 +131,9 @@ func (c *helmChange) uninstall(ctx context.Context) error {
 		return nil
 	}
 	all := c.objects(now.Manifest)
-	c.remove(ctx, "Deleted with it: ", slices.DeleteFunc(slices.Clone(all), func(o chartObject) bool { return o.kept }))
+	c.remove(ctx, "Deleted with it: ", slices.DeleteFunc(slices.Clone(all), func(o chartObject) bool { return o.Kept }))
 	c.name("Kept, as the chart says: ", slices.DeleteFunc(all, func(o chartObject) bool {
-		return !o.kept || slices.ContainsFunc(c.deleted, func(t actions.Target) bool { return t.Kind == "Namespace" && t.Name == o.Namespace })
+		return !o.Kept || slices.ContainsFunc(c.deleted, func(t actions.Target) bool { return t.Kind == "Namespace" && t.Name == o.Namespace })
 	}))
 	c.hooks(ctx, now, "delete")
 	return nil
@@ -184,7 +170,7 @@ func (c *helmChange) ask() tea.Msg {
 			program.Argv = slices.DeleteFunc(slices.Clone(program.Argv), func(s string) bool { return s == forceConflicts })
 			out, err = env.Start(ctx, program)
 		}
-		return c.failure(ctx, out, err)
+		return failure(ctx, out, err, c.read...)
 	}})
 	if why := forbidden(); why != "" {
 		return views.Toast(why, true)()
@@ -193,18 +179,4 @@ func (c *helmChange) ask() tea.Msg {
 		a.Risk = actions.Critical
 	}
 	return pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Helm release", Resource: "releases", Namespace: r.Namespace, Name: r.release, UID: r.UID}}}
-}
-
-// failure says why helm has failed, without the secrets that it may quote. out is what it has written.
-func (c *helmChange) failure(ctx context.Context, out string, err error) error {
-	if err == nil || strings.TrimSpace(out) == "" {
-		return err
-	}
-	_, said, ok := strings.Cut("\n"+out, "\nError: ")
-	if !ok {
-		return errors.New("helm has failed; the history of the release may say why")
-	}
-	c.read[0].Info.Description = said
-	maskReleases(mask.Options{Err: ctx.Err}, c.read...)
-	return errors.New("helm: " + c.read[0].Info.Description)
 }

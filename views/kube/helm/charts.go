@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -14,7 +13,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"fathom/cluster"
-	"fathom/internal/mask"
 	"fathom/internal/run"
 	"fathom/views/kube"
 	"fathom/watchers"
@@ -37,9 +35,6 @@ type releases struct {
 	unread  []*releaseRow
 	state   feed.State
 }
-
-// releasedBy is what only the Secret of a revision says: what it was made from, and how that went.
-type releasedBy struct{ chart, app, description string }
 
 // chartKey changes when the Secret has to be read again.
 func (r *releaseRow) chartKey() string { return r.UID + " " + r.status() }
@@ -164,26 +159,4 @@ func (r *releases) read(ctx context.Context, row *releaseRow) error {
 	r.rows[row.UID], r.unread = &now, r.unread[1:]
 	r.board.Put(r.progress(), &now)
 	return nil
-}
-
-// usualDescription matches what Helm says if all went well. Anything else may quote a secret.
-var usualDescription = regexp.MustCompile(`^(|(Install|Upgrade|Uninstallation) complete|Rollback to \d+|Preparing upgrade|Initial install underway)$`)
-
-// summary returns what the list shows of a revision. It is empty if that cannot be decoded; the revision's own view says why.
-func summary(ctx context.Context, data string) (by releasedBy) {
-	rel, err := decodeRelease(data)
-	if err != nil {
-		return by
-	}
-	if m := &rel.Chart.Metadata; m.Name != "" {
-		by.chart, by.app = m.Name+"-"+m.Version, m.AppVersion
-	}
-	if !usualDescription.MatchString(rel.Info.Description) {
-		if rel.parse(ctx) != nil {
-			return by
-		}
-		maskReleases(mask.Options{Err: ctx.Err}, rel)
-	}
-	by.description = mask.Message(rel.Info.Description, watchers.MaxMessage)
-	return by
 }

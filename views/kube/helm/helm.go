@@ -2,7 +2,6 @@
 package helm
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -18,24 +17,6 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
-
-// Helm keeps each revision of a release in a Secret. Its labels say everything except the chart.
-
-// releaseName splits the name of such a Secret: sh.helm.release.v1.NAME.v12.
-func releaseName(secret string) (release string, revision int, ok bool) {
-	rest, ok := strings.CutPrefix(secret, "sh.helm.release.v1.")
-	i := strings.LastIndex(rest, ".v")
-	if !ok || i < 0 {
-		return "", 0, false
-	}
-	revision, err := strconv.Atoi(rest[i+2:])
-	return rest[:i], revision, err == nil
-}
-
-// ReleaseSecret returns the name of the Secret of a revision.
-func ReleaseSecret(release string, revision int) string {
-	return fmt.Sprintf("sh.helm.release.v1.%s.v%d", release, revision)
-}
 
 // releaseRow is a revision of a release.
 type releaseRow struct {
@@ -55,8 +36,6 @@ func (r *releaseRow) updated() time.Time {
 	}
 	return r.Created
 }
-
-var secretResource = watchers.Resource{GVR: watchers.GVR("", "v1", "secrets"), Kind: "Secret", Namespaced: true}
 
 func View() views.View {
 	return views.View{

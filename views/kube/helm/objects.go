@@ -12,23 +12,16 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
-	"sigs.k8s.io/yaml"
 
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/views/kube"
-	"fathom/watchers"
 )
 
-const resourcePolicy = "helm.sh/resource-policy"
-
-// chartObject is an object in the manifests of a revision.
+// chartObject is an object of a revision, and where it is in the cluster.
 type chartObject struct {
 	actions.Target
-	manifest *unstructured.Unstructured
-	// kept means that an uninstall leaves it. For that, Helm looks at the document, not at the items of a list, and
-	// leaves what has any policy (pkg/action/resource_policy.go).
-	kept bool
+	Object
 }
 
 func (o chartObject) is(t actions.Target) bool {
@@ -37,36 +30,12 @@ func (o chartObject) is(t actions.Target) bool {
 
 // objects returns the objects in manifests.
 func (c *helmChange) objects(manifests string) (all []chartObject) {
-	for part := range strings.SplitSeq("\n"+manifests, "\n---") {
-		var fields map[string]any
-		if yaml.Unmarshal([]byte(part), &fields) != nil {
-			c.says = append(c.says, "A manifest is not valid YAML, so what is in it is not known.")
-			continue
-		}
-		_, kept, _ := unstructured.NestedFieldNoCopy(fields, "metadata", "annotations", resourcePolicy)
-		for _, o := range flatten(fields) {
-			all = append(all, chartObject{c.target(o), o, kept})
-		}
+	found, invalid := Objects(manifests)
+	for range invalid {
+		c.says = append(c.says, "A manifest is not valid YAML, so what is in it is not known.")
 	}
-	return all
-}
-
-// flatten returns an object or, for a list of any kind, its items. Those of a ConfigMapList need not say what they are.
-func flatten(fields map[string]any) (all []*unstructured.Unstructured) {
-	o := &unstructured.Unstructured{Object: fields}
-	if len(fields) == 0 {
-		return nil
-	}
-	if _, isList := fields["items"]; !isList {
-		return append(all, o)
-	}
-	items, _ := fields["items"].([]any)
-	for _, item := range items {
-		one, _ := item.(map[string]any)
-		if len(one) > 0 && one["kind"] == nil && one["apiVersion"] == nil {
-			one["kind"], one["apiVersion"] = strings.TrimSuffix(o.GetKind(), "List"), o.GetAPIVersion()
-		}
-		all = append(all, flatten(one)...)
+	for _, o := range found {
+		all = append(all, chartObject{c.target(o.Manifest), o})
 	}
 	return all
 }
@@ -120,10 +89,10 @@ func (c *helmChange) replace(ctx context.Context, now, to []chartObject) {
 		}
 		var from *unstructured.Unstructured
 		if i := slices.IndexFunc(now, func(was chartObject) bool { return was.is(o.Target) }); i >= 0 {
-			from = now[i].manifest
+			from = now[i].Manifest
 		}
 		if live, ok := c.withData(ctx, o); ok {
-			c.loss.Apply(ctx, c.env.Cluster, o.Target, live, from, o.manifest)
+			c.loss.Apply(ctx, c.env.Cluster, o.Target, live, from, o.Manifest)
 		}
 	}
 	var gone, kept []chartObject
@@ -133,9 +102,9 @@ func (c *helmChange) replace(ctx context.Context, now, to []chartObject) {
 		}
 		live, err := c.live(ctx, o) // here, Helm goes by the annotation in the cluster
 		if err != nil {
-			live = o.manifest
+			live = o.Manifest
 		}
-		if watchers.TextAt(live.Object, "metadata", "annotations", resourcePolicy) == "keep" {
+		if RollbackKeeps(live) {
 			kept = append(kept, o)
 		} else {
 			gone = append(gone, o)

@@ -1,0 +1,222 @@
+package helm
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"sigs.k8s.io/yaml"
+
+	"fathom/internal/mask"
+	"fathom/watchers"
+)
+
+// manifestStart begins a manifest, and is followed by its kind and name.
+const manifestStart = "--- # "
+
+// record is the part of Helm's record of a revision that is shown.
+type record struct {
+	Info struct {
+		Description string `json:"description"`
+	} `json:"info"`
+	Chart struct {
+		Metadata struct {
+			Name       string `json:"name"`
+			Version    string `json:"version"`
+			AppVersion string `json:"appVersion"`
+		} `json:"metadata"`
+	} `json:"chart"`
+	Config   json.RawMessage `json:"config"`
+	Manifest string          `json:"manifest"`
+	Hooks    []struct {
+		Manifest string   `json:"manifest"`
+		Events   []string `json:"events"`
+	} `json:"hooks"`
+	ApplyMethod string `json:"apply_method"` // "ssa" if Helm 4 has applied it on the server
+}
+
+// release is a revision with its values and manifests parsed. Its secrets are in clear text until maskReleases is called.
+type release struct {
+	record
+	values    any
+	manifests []any // one that cannot be parsed is a string
+}
+
+// Limits of a release. Kubernetes limits a Secret to 1 MiB, but this one is compressed, and an item takes up to 1 KB while it is parsed.
+const (
+	maxRelease      = 32 << 20  // bytes
+	maxReleaseItems = 1_000_000 // in all of its manifests; see items
+	maxPartItems    = 200_000   // in its values, or in one manifest
+)
+
+var errReleaseTooLarge = errors.New("it is too large to be shown here; helm get shows it")
+
+// items estimates how many values a text in YAML or JSON has.
+func items(text string) int { return strings.Count(text, "\n") + strings.Count(text, ",") + 1 }
+
+// decodeRelease decodes what Helm stores: JSON, compressed, and in base64 twice, once by Helm and once by Kubernetes.
+func decodeRelease(data string) (*release, error) {
+	outer, err := base64.StdEncoding.DecodeString(data)
+	if err != nil {
+		return nil, fmt.Errorf("decode it: %w", err)
+	}
+	raw, err := base64.StdEncoding.DecodeString(string(outer))
+	if err != nil {
+		return nil, fmt.Errorf("decode it: %w", err)
+	}
+	if zipped, err := gzip.NewReader(bytes.NewReader(raw)); err == nil { // old releases are not compressed
+		if raw, err = io.ReadAll(io.LimitReader(zipped, maxRelease)); err != nil {
+			return nil, fmt.Errorf("decompress it: %w", err)
+		}
+	}
+	if len(raw) == maxRelease || bytes.Count(raw, []byte(",")) > maxReleaseItems {
+		return nil, errReleaseTooLarge
+	}
+	r := &release{}
+	if err := json.Unmarshal(raw, &r.record); err != nil {
+		return nil, fmt.Errorf("decode it: %w", err)
+	}
+	return r, nil
+}
+
+// parse parses the values and the manifests.
+func (r *release) parse(ctx context.Context) error {
+	texts := []string{"", r.Manifest}
+	for _, h := range r.Hooks {
+		texts = append(texts, h.Manifest)
+	}
+	text := strings.Join(texts, "\n---\n")
+	if items(string(r.Config)) > maxPartItems || items(text) > maxReleaseItems {
+		return errReleaseTooLarge
+	}
+	var values map[string]any
+	if len(r.Config) > 0 {
+		if err := json.Unmarshal(r.Config, &values); err != nil {
+			return fmt.Errorf("decode its values: %w", err)
+		}
+	}
+	r.values = values
+	for part := range strings.SplitSeq(text, "\n---") {
+		var o map[string]any
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case items(part) > maxPartItems: // the secrets in it would not be known, so nothing else can be shown either
+			return errReleaseTooLarge
+		case yaml.Unmarshal([]byte(part), &o) != nil:
+			r.manifests = append(r.manifests, part)
+		case len(o) > 0:
+			r.manifests = append(r.manifests, o)
+		}
+	}
+	return nil
+}
+
+// quotedValue matches a value that the API server quotes when it refuses an object: a string, or a whole structure.
+var quotedValue = regexp.MustCompile(`(?i)\b(value: )(?:"(?:[^"\\]|\\.)*"|\S*[{\[].*[}\]])`)
+
+// withoutValues returns the first line of what Helm says, without the values in it. They may be secrets of another revision, and further
+// lines are a comparison of whole objects.
+func withoutValues(said string) string {
+	first, _, _ := strings.Cut(strings.TrimSpace(said), "\n")
+	return quotedValue.ReplaceAllString(first, "${1}…")
+}
+
+// maskReleases masks the secrets of some revisions. What is secret in one place is masked in all.
+func maskReleases(o mask.Options, releases ...*release) {
+	var all []any
+	for _, r := range releases {
+		all = append(append(all, r.values, withoutValues(r.Info.Description)), r.manifests...)
+	}
+	mask.Related(all, o)
+	for _, r := range releases {
+		r.Info.Description, _ = all[1].(string)
+		r.values, r.manifests, all = all[0], all[2:2+len(r.manifests)], all[2+len(r.manifests):]
+	}
+}
+
+// valuesText returns the values that were given.
+func (r *release) valuesText() string {
+	if m, ok := r.values.(map[string]any); r.values == nil || ok && len(m) == 0 {
+		return "# No values were given, so those of the chart apply.\n"
+	}
+	text, err := yaml.Marshal(r.values)
+	if err != nil {
+		return "# The values cannot be shown: " + strings.ReplaceAll(err.Error(), "\n", " ") + "\n"
+	}
+	return string(text)
+}
+
+// text returns the chart of a release, its values, and the manifests that came out of it.
+func (r *release) text() string {
+	var b strings.Builder
+	m := &r.Chart.Metadata
+	fmt.Fprintf(&b, "# Chart %s %s (app version %s)\n# %s\n\n# Values that were given\n", m.Name, m.Version, m.AppVersion, r.Info.Description)
+	b.WriteString(r.valuesText() + "\n# Manifests\n")
+	for _, o := range r.manifests {
+		if broken, ok := o.(string); ok {
+			b.WriteString("---\n# This manifest is not valid YAML, so it is not shown" + templateOf(broken) + ".\n")
+		} else if text, err := yaml.Marshal(o); err == nil {
+			m, _ := o.(map[string]any)
+			b.WriteString(manifestStart + strings.Join(strings.Fields(watchers.TextAt(m, "kind")+" "+watchers.TextAt(m, "metadata", "name")), " ") + "\n")
+			b.Write(text)
+		}
+	}
+	return b.String()
+}
+
+// templateOf says from which template of the chart a manifest comes, according to the comment that Helm puts above it.
+func templateOf(manifest string) string {
+	_, path, ok := strings.Cut(manifest, "\n# Source: ")
+	if path, _, _ = strings.Cut(path, "\n"); !ok {
+		return ""
+	}
+	return ": it comes from " + path
+}
+
+// releasedBy is what only the Secret of a revision says: what it was made from, and how that went.
+type releasedBy struct{ chart, app, description string }
+
+// usualDescription matches what Helm says if all went well. Anything else may quote a secret.
+var usualDescription = regexp.MustCompile(`^(|(Install|Upgrade|Uninstallation) complete|Rollback to \d+|Preparing upgrade|Initial install underway)$`)
+
+// summary returns what the list shows of a revision. It is empty if that cannot be decoded; the revision's own view says why.
+func summary(ctx context.Context, data string) (by releasedBy) {
+	rel, err := decodeRelease(data)
+	if err != nil {
+		return by
+	}
+	if m := &rel.Chart.Metadata; m.Name != "" {
+		by.chart, by.app = m.Name+"-"+m.Version, m.AppVersion
+	}
+	if !usualDescription.MatchString(rel.Info.Description) {
+		if rel.parse(ctx) != nil {
+			return by
+		}
+		maskReleases(mask.Options{Err: ctx.Err}, rel)
+	}
+	by.description = mask.Message(rel.Info.Description, watchers.MaxMessage)
+	return by
+}
+
+// failure says why helm has failed, without the secrets that it may quote. out is what it has written, and read are the
+// revisions that it has worked on.
+func failure(ctx context.Context, out string, err error, read ...*release) error {
+	if err == nil || strings.TrimSpace(out) == "" {
+		return err
+	}
+	_, said, ok := strings.Cut("\n"+out, "\nError: ")
+	if !ok {
+		return errors.New("helm has failed; the history of the release may say why")
+	}
+	read[0].Info.Description = said
+	maskReleases(mask.Options{Err: ctx.Err}, read...)
+	return errors.New("helm: " + read[0].Info.Description)
+}
