@@ -9,12 +9,12 @@ import (
 	"fathom/actions"
 	"fathom/analysis/faults"
 	"fathom/analysis/finding"
+	"fathom/analysis/helm"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
-	"fathom/views/kube/helm"
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -62,7 +62,7 @@ func (p *faultList) explain(r feed.Row) tea.Cmd {
 		pod := pane.Object{GVR: watchers.Pods(), Kind: "Pod", Namespace: f.Namespace, Name: cmp.Or(f.Pod, f.Name)}
 		return views.Open(pane.Ref{View: "where", Namespace: f.Namespace, Object: pod})
 	case f.Of == faults.Release:
-		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: helm.ReleaseSecret(f.Name, 1)}})
+		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: helm.SecretName(f.Name, 1)}})
 	}
 	return p.enter(r)
 }

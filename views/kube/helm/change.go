@@ -12,6 +12,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/analysis/helm"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
@@ -35,7 +36,7 @@ type helmChange struct {
 	env     *views.Env
 	row     *releaseRow // that was selected
 	history []*watchers.Meta
-	read    []*release // the revisions whose secrets helm may quote
+	read    []*helm.Release // the revisions whose secrets helm may quote
 
 	action           func(actions.Helm) actions.Action
 	command          string
@@ -70,14 +71,14 @@ func changeRelease(prepare func(*helmChange, context.Context) error) func(*relea
 
 // unchanged returns the Secrets of all revisions, the newest first, if the release is still what the user saw.
 func (c *helmChange) unchanged(ctx context.Context) (all []*watchers.Meta, err error) {
-	all, err = History(ctx, c.env.Hub, c.row.Namespace, c.row.release)
-	if err == nil && (!slices.ContainsFunc(all, func(m *watchers.Meta) bool { return m.UID == c.row.UID }) || revisionOfSecret(all[0]) != c.row.newest) {
+	all, err = helm.History(ctx, c.env.Hub, c.row.Namespace, c.row.release)
+	if err == nil && (!slices.ContainsFunc(all, func(m *watchers.Meta) bool { return m.UID == c.row.UID }) || helm.Revision(all[0]) != c.row.newest) {
 		err = fmt.Errorf("helm was not started, because somebody has changed release %s meanwhile", c.row.release)
 	}
 	return all, err
 }
 
-func (c *helmChange) revision(ctx context.Context, m *watchers.Meta) (*release, error) {
+func (c *helmChange) revision(ctx context.Context, m *watchers.Meta) (*helm.Release, error) {
 	r, err := readRelease(ctx, c.env.Hub, (&releaseRow{Meta: *m}).object())
 	if err == nil {
 		c.read = append(c.read, r)
@@ -100,12 +101,12 @@ func (c *helmChange) rollBack(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if !chosen && !worked(m, to) {
+		if !chosen && !helm.Worked(m, to) {
 			continue
 		}
-		c.action, c.command, c.args = actions.Helm.RollBack, "rollback", []string{strconv.Itoa(revisionOfSecret(m))}
+		c.action, c.command, c.args = actions.Helm.RollBack, "rollback", []string{strconv.Itoa(helm.Revision(m))}
 		c.says = []string{fmt.Sprintf("It goes from revision %d back to %s, as a new revision.", c.row.newest, c.args[0])}
-		if !worked(m, to) {
+		if !helm.Worked(m, to) {
 			c.says = append(c.says, "Revision "+c.args[0]+" was never deployed successfully.")
 		}
 		c.flags = []string{"--history-max", "0"} // or Helm deletes all but ten revisions
@@ -170,7 +171,7 @@ func (c *helmChange) ask() tea.Msg {
 			program.Argv = slices.DeleteFunc(slices.Clone(program.Argv), func(s string) bool { return s == forceConflicts })
 			out, err = env.Start(ctx, program)
 		}
-		return failure(ctx, out, err, c.read...)
+		return helm.Failure(ctx, out, err, c.read...)
 	}})
 	if why := forbidden(); why != "" {
 		return views.Toast(why, true)()

@@ -12,6 +12,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"fathom/analysis/helm"
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/views/kube"
@@ -29,8 +30,8 @@ type releases struct {
 	board     *feed.StaticSource
 	end       context.CancelFunc
 
-	running sync.Mutex            // held while it runs; guards the fields below
-	charts  map[string]releasedBy // see chartKey
+	running sync.Mutex              // held while it runs; guards the fields below
+	charts  map[string]helm.Summary // see chartKey
 	rows    map[string]*releaseRow
 	unread  []*releaseRow
 	state   feed.State
@@ -46,7 +47,7 @@ const (
 )
 
 func newReleases(h *watchers.Hub, g *run.Group, namespace, of string) *releases {
-	return &releases{hub: h, group: g, namespace: namespace, of: of, board: feed.NewStaticSource(g), end: func() {}, charts: map[string]releasedBy{}}
+	return &releases{hub: h, group: g, namespace: namespace, of: of, board: feed.NewStaticSource(g), end: func() {}, charts: map[string]helm.Summary{}}
 }
 
 // begin reads until Close is called. What was read before is kept.
@@ -66,8 +67,8 @@ func (r *releases) Close() { r.end() }
 func (r *releases) run(ctx context.Context) {
 	r.running.Lock() // the goroutine that Close interrupted may not have ended yet
 	defer r.running.Unlock()
-	f := r.hub.Open(watchers.Key{GVR: secretResource.GVR, Namespace: r.namespace}, feed.Query{Match: func(s feed.Row) bool {
-		name, _, ok := releaseName(s.GetName())
+	f := r.hub.Open(watchers.Key{GVR: helm.Secrets.GVR, Namespace: r.namespace}, feed.Query{Match: func(s feed.Row) bool {
+		name, _, ok := helm.ParseSecretName(s.GetName())
 		return ok && (r.of == "" || r.of == name)
 	}})
 	defer f.Close()
@@ -96,7 +97,7 @@ func (r *releases) take(s *feed.Snapshot) {
 	rows := make([]feed.Row, len(listed))
 	for i, row := range listed {
 		by, known := r.charts[row.chartKey()]
-		row.releasedBy = by
+		row.Summary = by
 		now := &row
 		if was := before[row.UID]; was != nil && *was == row {
 			now = was // it counts as unchanged
@@ -112,7 +113,7 @@ func (r *releases) take(s *feed.Snapshot) {
 func (r *releases) listed(secrets []feed.Row) (rows []releaseRow) {
 	history := map[string][]releaseRow{}
 	for _, s := range secrets {
-		name, revision, _ := releaseName(s.GetName())
+		name, revision, _ := helm.ParseSecretName(s.GetName())
 		id := s.GetNamespace() + "/" + name
 		history[id] = append(history[id], releaseRow{Meta: *watchers.MetaOf(s), release: name, revision: revision})
 	}
@@ -141,10 +142,10 @@ func (r *releases) progress() feed.State {
 
 // read reads the chart of the next release. If it cannot be read, it stays empty. There is only an error if the API server has not answered.
 func (r *releases) read(ctx context.Context, row *releaseRow) error {
-	var by releasedBy
-	secret, err := r.hub.Object(ctx, secretResource.GVR, row.Namespace, row.Name)
+	var by helm.Summary
+	secret, err := r.hub.Object(ctx, helm.Secrets.GVR, row.Namespace, row.Name)
 	if err == nil {
-		by = summary(ctx, watchers.TextAt(secret.Object, "data", "release"))
+		by = helm.Summarize(ctx, watchers.TextAt(secret.Object, "data", "release"))
 	} else if status := apierrors.APIStatus(nil); !errors.As(err, &status) {
 		return err
 	} else if !apierrors.IsNotFound(err) {
@@ -155,7 +156,7 @@ func (r *releases) read(ctx context.Context, row *releaseRow) error {
 	}
 	r.charts[row.chartKey()] = by
 	now := *row
-	now.releasedBy = by
+	now.Summary = by
 	r.rows[row.UID], r.unread = &now, r.unread[1:]
 	r.board.Put(r.progress(), &now)
 	return nil

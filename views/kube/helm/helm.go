@@ -8,6 +8,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/analysis/helm"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -25,7 +26,7 @@ type releaseRow struct {
 	revision      int
 	previous      int // the revision before it that still exists; 0 if there is none
 	newest        int // the newest revision of the release
-	releasedBy
+	helm.Summary
 }
 
 func (r *releaseRow) status() string { return r.Labels.Get("status") }
@@ -98,13 +99,13 @@ func (p *releaseList) diff() tea.Cmd {
 
 // object returns the Secret of a revision.
 func (r *releaseRow) object() pane.Object {
-	return pane.Object{GVR: secretResource.GVR, Kind: secretResource.Kind, Namespace: r.Namespace, Name: r.Name, UID: r.UID}
+	return pane.Object{GVR: helm.Secrets.GVR, Kind: helm.Secrets.Kind, Namespace: r.Namespace, Name: r.Name, UID: r.UID}
 }
 
 // newHelm lists the newest revision of each release or, if it is opened from one, all of its revisions.
 func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type R = *releaseRow
-	of, _, _ := releaseName(r.Object.Name)
+	of, _, _ := helm.ParseSecretName(r.Object.Name)
 	p := &releaseList{}
 	p.Begin = newReleases(env.Hub, env.Group, r.Namespace, of).begin
 	l := list.Spec{
@@ -114,10 +115,10 @@ func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Styled("NAME", "name", func(h R) (string, theme.Style) { return h.release, theme.Strong }).WithWidth(24).WithMax(48).WithPriority(0),
 			list.Number("REVISION", "revision", func(h R) int64 { return int64(h.revision) }).WithPriority(2).WithMin(8),
 			list.Styled("STATUS", "status", func(h R) (string, theme.Style) { return h.status(), releaseStyle(h.status()) }).WithWidth(16).WithPriority(0).Rules(),
-			list.Word("CHART", "chart", func(h R) string { return h.chart }).WithWidth(24).WithMax(48).WithPriority(1),
-			list.Word("APP VERSION", "appVersion", func(h R) string { return h.app }).WithWidth(11).WithMax(24).WithPriority(2),
+			list.Word("CHART", "chart", func(h R) string { return h.Chart }).WithWidth(24).WithMax(48).WithPriority(1),
+			list.Word("APP VERSION", "appVersion", func(h R) string { return h.App }).WithWidth(11).WithMax(24).WithPriority(2),
 			list.When("UPDATED", "updatedAt", R.updated).WithPriority(2),
-			list.Word("DESCRIPTION", "description", func(h R) string { return h.description }).WithPriority(3).Flex().WithMin(20).Long(),
+			list.Word("DESCRIPTION", "description", func(h R) string { return h.Description }).WithPriority(3).Flex().WithMin(20).Long(),
 		},
 		None: "no Helm releases here",
 	}

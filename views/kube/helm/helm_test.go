@@ -17,6 +17,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/analysis/helm"
 	"fathom/internal/config/settings"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
@@ -44,7 +45,7 @@ func TestHelmShowsCharts(t *testing.T) {
 	o := testorigin.New()
 	broken := helmSecret("broken", 1, "", "", "").(*corev1.Secret)
 	broken.Data = nil
-	o.Put(secretResource, helmSecret("web", 1, "nginx", "1.0.0", "1.26"), helmSecret("web", 2, "nginx", "1.1.0", "1.27"), helmSecret("db", 7, "pg", "16.2.5", "17.2"), broken)
+	o.Put(helm.Secrets, helmSecret("web", 1, "nginx", "1.0.0", "1.26"), helmSecret("web", 2, "nginx", "1.1.0", "1.27"), helmSecret("db", 7, "pg", "16.2.5", "17.2"), broken)
 	env := testenv.OfOrigin(t, o)
 	p, err := newHelm(env, pane.Ref{View: "helm", Namespace: "shop"})
 	if err != nil {
@@ -75,7 +76,7 @@ func TestHelmShowsCharts(t *testing.T) {
 	opened := p.(*releaseList).values()().(pane.OpenMsg).Ref
 	history := p.(*releaseList).Do(keymap.Enter)().(pane.OpenMsg).Ref
 	p.Close()
-	values, err := newRelease((*release).valuesText)(env, opened)
+	values, err := newRelease((*helm.Release).ValuesText)(env, opened)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +118,7 @@ func openReleases(t *testing.T, o *testorigin.Origin, more ...func(*views.Env)) 
 func TestHelmDiff(t *testing.T) {
 	o := testorigin.New()
 	changed := recorded(helmSecret("web", 60, "nginx", "1.1.0", "1.27"), `{"config": {"size": 60, "password": "hunter3hunter3"}}`)
-	o.Put(secretResource, helmSecret("web", 1, "nginx", "1.0.0", "1.26"), changed)
+	o.Put(helm.Secrets, helmSecret("web", 1, "nginx", "1.0.0", "1.26"), changed)
 	w, _ := openReleases(t, o)
 	w.Command("helm", "60", "!nginx-1.0.0")
 	p, err := w.Catalog.Pane(w.Press("helm.diff"))
@@ -141,7 +142,7 @@ func TestHelmRollback(t *testing.T) {
 	}
 	all := []runtime.Object{revision(1, "deployed"), revision(2, "superseded"), revision(3, "failed")}
 	recorded(all[1], `{"info": {"description": "Upgrade \"web\" failed: no"}}`)
-	o.Put(secretResource, all...)
+	o.Put(helm.Secrets, all...)
 	w, started := openReleases(t, o)
 	w.Command("helm", "nginx-1.3")
 	question := testviews.CarryOut(w.Catalog.Do(w.Pane, "helm.rollback")).(pane.ActMsg)
@@ -151,7 +152,7 @@ func TestHelmRollback(t *testing.T) {
 	if got := strings.Join((<-started).Argv, " "); got != "helm rollback --history-max 0 --kube-context c --namespace shop -- web 1" {
 		t.Error(got)
 	}
-	o.Put(secretResource, append(all, revision(4, "deployed"))...)
+	o.Put(helm.Secrets, append(all, revision(4, "deployed"))...)
 	w.Command("helm", "nginx-1.4")
 	if out := w.Catalog.Confirm(question).Run("", "")[0]; out.Status == actions.Done || len(started) != 0 {
 		t.Errorf("after another upgrade: %+v", out)
@@ -162,7 +163,7 @@ func TestHelmRollback(t *testing.T) {
 func TestRulesForTheObjectsOfARelease(t *testing.T) {
 	o := testorigin.New()
 	first := helmSecret("web", 1, "nginx", "1.0", "1")
-	o.Put(secretResource, first, recorded(helmSecret("web", 2, "", "", ""), `{"manifest": "{apiVersion: v1, kind: ConfigMap, metadata: {name: extra, namespace: prod}}"}`))
+	o.Put(helm.Secrets, first, recorded(helmSecret("web", 2, "", "", ""), `{"manifest": "{apiVersion: v1, kind: ConfigMap, metadata: {name: extra, namespace: prod}}"}`))
 	words := func(s string) []settings.Text { return []settings.Text{{Value: s}} }
 	for rule, denied := range map[*settings.Rule]bool{{For: words("delete")}: true, {In: words("prod")}: true, {In: words("test")}: false} {
 		rule.Deny, rule.Because.Value = true, "no way"
@@ -182,7 +183,7 @@ func TestRulesForTheObjectsOfARelease(t *testing.T) {
 func TestRulesForKeptObjects(t *testing.T) {
 	const kept = `{"manifest": "{apiVersion: v1, kind: ConfigMap, metadata: {name: data, namespace: prod, annotations: {helm.sh/resource-policy: keep}}}"}`
 	o := testorigin.New()
-	o.Put(secretResource, recorded(helmSecret("web", 1, "", "", ""), kept), helmSecret("web", 2, "nginx", "1.0", "1"))
+	o.Put(helm.Secrets, recorded(helmSecret("web", 1, "", "", ""), kept), helmSecret("web", 2, "nginx", "1.0", "1"))
 	rule := settings.Rule{In: []settings.Text{{Value: "prod"}}, Deny: true, Because: settings.Text{Value: "no way"}}
 	w, _ := openReleases(t, o, func(env *views.Env) { env.Runner.Restrict(actions.Restrictions{Rules: []settings.Rule{rule}}) })
 	w.Command("helm", "deployed")
@@ -203,7 +204,7 @@ func TestHelmNamesWhatIsLost(t *testing.T) {
 	}, "\n---\n")
 	record, _ := json.Marshal(map[string]any{"manifest": manifest})
 	o := testorigin.New()
-	o.Put(secretResource, recorded(helmSecret("web", 2, "", "", ""), string(record)), recorded(helmSecret("web", 1, "", "", ""),
+	o.Put(helm.Secrets, recorded(helmSecret("web", 2, "", "", ""), string(record)), recorded(helmSecret("web", 1, "", "", ""),
 		`{"apply_method": "ssa", "hooks": [{"events": ["pre-rollback"], "manifest": "{apiVersion: batch/v1, kind: Job, metadata: {name: migrate}}"}]}`))
 	o.Put(watchers.Resource{GVR: watchers.GVR("", "v1", "persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Namespaced: true},
 		&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data", Namespace: "shop"}, Spec: corev1.PersistentVolumeClaimSpec{VolumeName: "pv"}})

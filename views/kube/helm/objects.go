@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/actions"
+	"fathom/analysis/helm"
 	"fathom/cluster"
 	"fathom/views/kube"
 )
@@ -21,7 +22,7 @@ import (
 // chartObject is an object of a revision, and where it is in the cluster.
 type chartObject struct {
 	actions.Target
-	Object
+	helm.Object
 }
 
 func (o chartObject) is(t actions.Target) bool {
@@ -30,7 +31,7 @@ func (o chartObject) is(t actions.Target) bool {
 
 // objects returns the objects in manifests.
 func (c *helmChange) objects(manifests string) (all []chartObject) {
-	found, invalid := Objects(manifests)
+	found, invalid := helm.Objects(manifests)
 	for range invalid {
 		c.says = append(c.says, "A manifest is not valid YAML, so what is in it is not known.")
 	}
@@ -104,7 +105,7 @@ func (c *helmChange) replace(ctx context.Context, now, to []chartObject) {
 		if err != nil {
 			live = o.Manifest
 		}
-		if RollbackKeeps(live) {
+		if helm.RollbackKeeps(live) {
 			kept = append(kept, o)
 		} else {
 			gone = append(gone, o)
@@ -115,7 +116,7 @@ func (c *helmChange) replace(ctx context.Context, now, to []chartObject) {
 }
 
 // hooks notes the hooks that run before and after an event. Helm deletes an object that is in the way of one (pkg/action/hooks.go).
-func (c *helmChange) hooks(ctx context.Context, r *release, event string) {
+func (c *helmChange) hooks(ctx context.Context, r *helm.Release, event string) {
 	var all, replaced []chartObject
 	for _, h := range r.Hooks {
 		if slices.Contains(h.Events, "pre-"+event) || slices.Contains(h.Events, "post-"+event) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"fathom/analysis/helm"
 	"fathom/internal/mask"
 	"fathom/keymap"
 	"fathom/ui/pane"
@@ -16,11 +17,11 @@ import (
 )
 
 func ReleaseView() views.View {
-	return views.View{Name: "release", Object: true, Title: "Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newRelease((*release).text)}
+	return views.View{Name: "release", Object: true, Title: "Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newRelease((*helm.Release).Text)}
 }
 
 func ValuesView() views.View {
-	return views.View{Name: "values", Object: true, Title: "Values of a Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newRelease((*release).valuesText)}
+	return views.View{Name: "values", Object: true, Title: "Values of a Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newRelease((*helm.Release).ValuesText)}
 }
 
 func ReleaseDiffView() views.View {
@@ -28,17 +29,17 @@ func ReleaseDiffView() views.View {
 }
 
 // newRelease returns how to open a revision, of which text returns what is shown.
-func newRelease(text func(*release) string) func(*views.Env, pane.Ref) (pane.Pane, error) {
+func newRelease(text func(*helm.Release) string) func(*views.Env, pane.Ref) (pane.Pane, error) {
 	return func(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		d := document.New(env, r, document.YAMLLine, func(ctx context.Context, _ string) (document.Page, error) {
 			rel, err := readRelease(ctx, env.Hub, r.Object)
 			if err != nil {
 				return document.Page{}, err
 			}
-			maskReleases(mask.Options{Err: ctx.Err}, rel)
+			helm.Mask(mask.Options{Err: ctx.Err}, rel)
 			return document.Page{Text: text(rel)}, nil
 		})
-		name, revision, _ := releaseName(r.Object.Name)
+		name, revision, _ := helm.ParseSecretName(r.Object.Name)
 		d.Scope = fmt.Sprintf("%s/%s, revision %d", r.Object.Namespace, name, revision)
 		return d, nil
 	}
@@ -46,8 +47,8 @@ func newRelease(text func(*release) string) func(*views.Env, pane.Ref) (pane.Pan
 
 // newReleaseDiff shows what has changed in the chart, the values and the manifests since the revision in the object's Base.
 func newReleaseDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	name, revision, _ := releaseName(r.Object.Name)
-	base := pane.Object{GVR: secretResource.GVR, Kind: secretResource.Kind, Namespace: r.Object.Namespace, Name: ReleaseSecret(name, int(r.Object.Base))}
+	name, revision, _ := helm.ParseSecretName(r.Object.Name)
+	base := pane.Object{GVR: helm.Secrets.GVR, Kind: helm.Secrets.Kind, Namespace: r.Object.Namespace, Name: helm.SecretName(name, int(r.Object.Base))}
 	d := document.New(env, r, document.DiffSpans, func(ctx context.Context, _ string) (document.Page, error) {
 		after, err := readRelease(ctx, env.Hub, r.Object)
 		if err != nil {
@@ -58,8 +59,8 @@ func newReleaseDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return document.Page{}, err
 		}
 		tag := codec.NewTag()
-		maskReleases(mask.Options{Err: ctx.Err, Tag: tag}, before, after)
-		diff := codec.DiffTagged(before.text(), after.text())
+		helm.Mask(mask.Options{Err: ctx.Err, Tag: tag}, before, after)
+		diff := codec.DiffTagged(before.Text(), after.Text())
 		if diff.Added+diff.Removed == 0 {
 			return document.Page{Text: "# Both revisions have the same chart, values and manifests.\n"}, nil
 		}
@@ -76,7 +77,7 @@ func withObjects(d codec.Difference) []string {
 		n := 1 // of d.Lines that this one stands for
 		_, err := fmt.Sscanf(strings.ReplaceAll(line, ",", ""), "@@ %d", &n)
 		for end := min(at+n, len(d.Lines)); at < end; at++ {
-			if name, ok := strings.CutPrefix(d.Lines[at].Text, manifestStart); ok {
+			if name, ok := strings.CutPrefix(d.Lines[at].Text, helm.ManifestStart); ok {
 				object = name
 			}
 		}
@@ -87,14 +88,14 @@ func withObjects(d codec.Difference) []string {
 	return lines
 }
 
-func readRelease(ctx context.Context, h *watchers.Hub, secret pane.Object) (*release, error) {
+func readRelease(ctx context.Context, h *watchers.Hub, secret pane.Object) (*helm.Release, error) {
 	u, err := kube.FetchObject(ctx, h, secret)
 	if err != nil {
 		return nil, err
 	}
-	r, err := decodeRelease(watchers.TextAt(u.Object, "data", "release"))
+	r, err := helm.Decode(watchers.TextAt(u.Object, "data", "release"))
 	if err == nil {
-		err = r.parse(ctx)
+		err = r.Parse(ctx)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("reading release %s: %w", secret.Name, err)

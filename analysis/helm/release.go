@@ -1,3 +1,5 @@
+// Package helm reads what Helm records of its releases: their revisions, and the chart, values and objects of each. It
+// masks the secrets in them, and knows which objects Helm keeps. Changes are left to helm itself.
 package helm
 
 import (
@@ -18,8 +20,8 @@ import (
 	"fathom/watchers"
 )
 
-// manifestStart begins a manifest, and is followed by its kind and name.
-const manifestStart = "--- # "
+// ManifestStart begins a manifest, and is followed by its kind and name.
+const ManifestStart = "--- # "
 
 // record is the part of Helm's record of a revision that is shown.
 type record struct {
@@ -42,8 +44,8 @@ type record struct {
 	ApplyMethod string `json:"apply_method"` // "ssa" if Helm 4 has applied it on the server
 }
 
-// release is a revision with its values and manifests parsed. Its secrets are in clear text until maskReleases is called.
-type release struct {
+// Release is a revision with its values and manifests parsed. Its secrets are in clear text until maskReleases is called.
+type Release struct {
 	record
 	values    any
 	manifests []any // one that cannot be parsed is a string
@@ -56,13 +58,13 @@ const (
 	maxPartItems    = 200_000   // in its values, or in one manifest
 )
 
-var errReleaseTooLarge = errors.New("it is too large to be shown here; helm get shows it")
+var errTooLarge = errors.New("it is too large to be shown here; helm get shows it")
 
 // items estimates how many values a text in YAML or JSON has.
 func items(text string) int { return strings.Count(text, "\n") + strings.Count(text, ",") + 1 }
 
-// decodeRelease decodes what Helm stores: JSON, compressed, and in base64 twice, once by Helm and once by Kubernetes.
-func decodeRelease(data string) (*release, error) {
+// Decode decodes what Helm stores: JSON, compressed, and in base64 twice, once by Helm and once by Kubernetes.
+func Decode(data string) (*Release, error) {
 	outer, err := base64.StdEncoding.DecodeString(data)
 	if err != nil {
 		return nil, fmt.Errorf("decode it: %w", err)
@@ -77,24 +79,24 @@ func decodeRelease(data string) (*release, error) {
 		}
 	}
 	if len(raw) == maxRelease || bytes.Count(raw, []byte(",")) > maxReleaseItems {
-		return nil, errReleaseTooLarge
+		return nil, errTooLarge
 	}
-	r := &release{}
+	r := &Release{}
 	if err := json.Unmarshal(raw, &r.record); err != nil {
 		return nil, fmt.Errorf("decode it: %w", err)
 	}
 	return r, nil
 }
 
-// parse parses the values and the manifests.
-func (r *release) parse(ctx context.Context) error {
+// Parse parses the values and the manifests.
+func (r *Release) Parse(ctx context.Context) error {
 	texts := []string{"", r.Manifest}
 	for _, h := range r.Hooks {
 		texts = append(texts, h.Manifest)
 	}
 	text := strings.Join(texts, "\n---\n")
 	if items(string(r.Config)) > maxPartItems || items(text) > maxReleaseItems {
-		return errReleaseTooLarge
+		return errTooLarge
 	}
 	var values map[string]any
 	if len(r.Config) > 0 {
@@ -109,7 +111,7 @@ func (r *release) parse(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case items(part) > maxPartItems: // the secrets in it would not be known, so nothing else can be shown either
-			return errReleaseTooLarge
+			return errTooLarge
 		case yaml.Unmarshal([]byte(part), &o) != nil:
 			r.manifests = append(r.manifests, part)
 		case len(o) > 0:
@@ -129,8 +131,8 @@ func withoutValues(said string) string {
 	return quotedValue.ReplaceAllString(first, "${1}…")
 }
 
-// maskReleases masks the secrets of some revisions. What is secret in one place is masked in all.
-func maskReleases(o mask.Options, releases ...*release) {
+// Mask masks the secrets of some revisions. What is secret in one place is masked in all.
+func Mask(o mask.Options, releases ...*Release) {
 	var all []any
 	for _, r := range releases {
 		all = append(append(all, r.values, withoutValues(r.Info.Description)), r.manifests...)
@@ -142,8 +144,8 @@ func maskReleases(o mask.Options, releases ...*release) {
 	}
 }
 
-// valuesText returns the values that were given.
-func (r *release) valuesText() string {
+// ValuesText returns the values that were given.
+func (r *Release) ValuesText() string {
 	if m, ok := r.values.(map[string]any); r.values == nil || ok && len(m) == 0 {
 		return "# No values were given, so those of the chart apply.\n"
 	}
@@ -154,18 +156,18 @@ func (r *release) valuesText() string {
 	return string(text)
 }
 
-// text returns the chart of a release, its values, and the manifests that came out of it.
-func (r *release) text() string {
+// Text returns the chart of a release, its values, and the manifests that came out of it.
+func (r *Release) Text() string {
 	var b strings.Builder
 	m := &r.Chart.Metadata
 	fmt.Fprintf(&b, "# Chart %s %s (app version %s)\n# %s\n\n# Values that were given\n", m.Name, m.Version, m.AppVersion, r.Info.Description)
-	b.WriteString(r.valuesText() + "\n# Manifests\n")
+	b.WriteString(r.ValuesText() + "\n# Manifests\n")
 	for _, o := range r.manifests {
 		if broken, ok := o.(string); ok {
 			b.WriteString("---\n# This manifest is not valid YAML, so it is not shown" + templateOf(broken) + ".\n")
 		} else if text, err := yaml.Marshal(o); err == nil {
 			m, _ := o.(map[string]any)
-			b.WriteString(manifestStart + strings.Join(strings.Fields(watchers.TextAt(m, "kind")+" "+watchers.TextAt(m, "metadata", "name")), " ") + "\n")
+			b.WriteString(ManifestStart + strings.Join(strings.Fields(watchers.TextAt(m, "kind")+" "+watchers.TextAt(m, "metadata", "name")), " ") + "\n")
 			b.Write(text)
 		}
 	}
@@ -181,34 +183,34 @@ func templateOf(manifest string) string {
 	return ": it comes from " + path
 }
 
-// releasedBy is what only the Secret of a revision says: what it was made from, and how that went.
-type releasedBy struct{ chart, app, description string }
+// Summary is what only the Secret of a revision says: what it was made from, and how that went.
+type Summary struct{ Chart, App, Description string }
 
 // usualDescription matches what Helm says if all went well. Anything else may quote a secret.
 var usualDescription = regexp.MustCompile(`^(|(Install|Upgrade|Uninstallation) complete|Rollback to \d+|Preparing upgrade|Initial install underway)$`)
 
-// summary returns what the list shows of a revision. It is empty if that cannot be decoded; the revision's own view says why.
-func summary(ctx context.Context, data string) (by releasedBy) {
-	rel, err := decodeRelease(data)
+// Summarize returns what the list shows of a revision. It is empty if that cannot be decoded; the revision's own view says why.
+func Summarize(ctx context.Context, data string) (by Summary) {
+	rel, err := Decode(data)
 	if err != nil {
 		return by
 	}
 	if m := &rel.Chart.Metadata; m.Name != "" {
-		by.chart, by.app = m.Name+"-"+m.Version, m.AppVersion
+		by.Chart, by.App = m.Name+"-"+m.Version, m.AppVersion
 	}
 	if !usualDescription.MatchString(rel.Info.Description) {
-		if rel.parse(ctx) != nil {
+		if rel.Parse(ctx) != nil {
 			return by
 		}
-		maskReleases(mask.Options{Err: ctx.Err}, rel)
+		Mask(mask.Options{Err: ctx.Err}, rel)
 	}
-	by.description = mask.Message(rel.Info.Description, watchers.MaxMessage)
+	by.Description = mask.Message(rel.Info.Description, watchers.MaxMessage)
 	return by
 }
 
-// failure says why helm has failed, without the secrets that it may quote. out is what it has written, and read are the
+// Failure says why helm has failed, without the secrets that it may quote. out is what it has written, and read are the
 // revisions that it has worked on.
-func failure(ctx context.Context, out string, err error, read ...*release) error {
+func Failure(ctx context.Context, out string, err error, read ...*Release) error {
 	if err == nil || strings.TrimSpace(out) == "" {
 		return err
 	}
@@ -217,6 +219,6 @@ func failure(ctx context.Context, out string, err error, read ...*release) error
 		return errors.New("helm has failed; the history of the release may say why")
 	}
 	read[0].Info.Description = said
-	maskReleases(mask.Options{Err: ctx.Err}, read...)
+	Mask(mask.Options{Err: ctx.Err}, read...)
 	return errors.New("helm: " + read[0].Info.Description)
 }

@@ -18,11 +18,11 @@ import (
 func TestReleaseThatIsTooLarge(t *testing.T) {
 	for _, record := range []string{`{"config":{"a":[` + strings.Repeat("{},", maxPartItems) + `{}]}}`, `{"hooks":[` + strings.Repeat("{},", maxReleaseItems+1) + `{}]}`} {
 		b64 := base64.StdEncoding.EncodeToString
-		r, err := decodeRelease(b64([]byte(b64([]byte(record)))))
+		r, err := Decode(b64([]byte(b64([]byte(record)))))
 		if err == nil {
-			err = r.parse(t.Context())
+			err = r.Parse(t.Context())
 		}
-		if !errors.Is(err, errReleaseTooLarge) {
+		if !errors.Is(err, errTooLarge) {
 			t.Errorf("%.20s: %v", record, err)
 		}
 	}
@@ -30,7 +30,7 @@ func TestReleaseThatIsTooLarge(t *testing.T) {
 
 // What helm says may quote secrets, also those of other revisions.
 func TestHelmQuotesNoSecret(t *testing.T) {
-	r := &release{manifests: []any{map[string]any{"kind": "Secret", "stringData": map[string]any{"a": "CANARYown7xyz"}}}}
+	r := &Release{manifests: []any{map[string]any{"kind": "Secret", "stringData": map[string]any{"a": "CANARYown7xyz"}}}}
 	for out, want := range map[string]string{
 		"warning\nError: label CANARYown7xyz is bad\n":                                     "helm: label <masked, 13 bytes> is bad",
 		`Error: Invalid value: "CANARY\"old": too long, port: Invalid value: 99999`:        "helm: Invalid value: …: too long, port: Invalid value: 99999",
@@ -39,7 +39,7 @@ func TestHelmQuotesNoSecret(t *testing.T) {
 	} {
 		own := *r
 		own.manifests = []any{runtime.DeepCopyJSONValue(r.manifests[0])}
-		if err := failure(t.Context(), out, errors.New(out), &own); err.Error() != want {
+		if err := Failure(t.Context(), out, errors.New(out), &own); err.Error() != want {
 			t.Errorf("%q, want %q", err, want)
 		}
 	}
@@ -53,15 +53,15 @@ func TestReleaseIsMasked(t *testing.T) {
 		"manifest": "---\nkind: Secret\napiVersion: v1\nstringData:\n  key: s3cr3ts3cr3t\n---\nkind: Service\napiVersion: v1\nmetadata:\n  name: pg\n---\n# Source: pg/templates/job.yaml\nkind: Job\n  a: s3cr3ts3cr3t\n"}`))
 	z.Close()
 	b64 := base64.StdEncoding.EncodeToString
-	rel, err := decodeRelease(b64([]byte(b64(zipped.Bytes()))))
+	rel, err := Decode(b64([]byte(b64(zipped.Bytes()))))
 	if err == nil {
-		err = rel.parse(context.Background())
+		err = rel.Parse(context.Background())
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	maskReleases(mask.Options{}, rel)
-	text := rel.text()
+	Mask(mask.Options{}, rel)
+	text := rel.Text()
 	for _, secret := range []string{"hunter2", "s3cr3t", "h00k"} {
 		if strings.Contains(text, secret) {
 			t.Errorf("%s is shown:\n%s", secret, text)
@@ -71,7 +71,7 @@ func TestReleaseIsMasked(t *testing.T) {
 		!strings.Contains(text, "---\n# This manifest is not valid YAML, so it is not shown: it comes from pg/templates/job.yaml.\n") {
 		t.Errorf("text:\n%s", text)
 	}
-	if name, revision, ok := releaseName("sh.helm.release.v1.my.db.v12"); !ok || name != "my.db" || revision != 12 {
+	if name, revision, ok := ParseSecretName("sh.helm.release.v1.my.db.v12"); !ok || name != "my.db" || revision != 12 {
 		t.Errorf("%s %d %v", name, revision, ok)
 	}
 }

@@ -1,0 +1,52 @@
+package helm
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"fathom/watchers"
+)
+
+// Helm keeps each revision of a release in a Secret. Its labels say everything except the chart.
+
+// Secrets is where the revisions are.
+var Secrets = watchers.Resource{GVR: watchers.GVR("", "v1", "secrets"), Kind: "Secret", Namespaced: true}
+
+// ParseSecretName splits the name of such a Secret: sh.helm.release.v1.NAME.v12.
+func ParseSecretName(secret string) (release string, revision int, ok bool) {
+	rest, ok := strings.CutPrefix(secret, "sh.helm.release.v1.")
+	i := strings.LastIndex(rest, ".v")
+	if !ok || i < 0 {
+		return "", 0, false
+	}
+	revision, err := strconv.Atoi(rest[i+2:])
+	return rest[:i], revision, err == nil
+}
+
+// SecretName returns the name of the Secret of a revision.
+func SecretName(release string, revision int) string {
+	return fmt.Sprintf("sh.helm.release.v1.%s.v%d", release, revision)
+}
+
+// Revision returns the number of the revision in a Secret.
+func Revision(m *watchers.Meta) int { _, n, _ := ParseSecretName(m.Name); return n }
+
+// Worked reports whether a revision has ever been deployed. After a rollback, Helm also calls one superseded that had failed.
+func Worked(m *watchers.Meta, r *Release) bool {
+	status := m.Labels.Get("status")
+	return status == "deployed" || status == "superseded" && !strings.Contains(r.Info.Description, " failed: ")
+}
+
+// History returns the Secrets of all revisions of a release, the newest first.
+func History(ctx context.Context, h *watchers.Hub, namespace, name string) (all []*watchers.Meta, err error) {
+	err = h.Metas(ctx, Secrets.GVR, namespace, "", func(m *watchers.Meta) {
+		if of, _, ok := ParseSecretName(m.Name); ok && of == name {
+			all = append(all, m)
+		}
+	})
+	slices.SortFunc(all, func(a, b *watchers.Meta) int { return Revision(b) - Revision(a) })
+	return all, err
+}
