@@ -107,7 +107,7 @@ func foresee(ctx context.Context, c *cluster.Cluster, t Target) (*forecast, erro
 	for _, l := range f.leaving {
 		pods = append(pods, l.pod)
 	}
-	if o, err := schedule.Read(ctx, k, f.node.Name, pods...); err != nil {
+	if o, err := schedule.Read(ctx, c.Kube().EachOfKind, f.node.Name, pods...); err != nil {
 		f.unknown = append(f.unknown, "Where the pods could go is not known: "+cluster.Explain(err))
 	} else {
 		f.place(ctx, o)

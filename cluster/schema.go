@@ -10,11 +10,7 @@ import (
 
 // Schemas returns the OpenAPI schemas of an API group, by name.
 func (k *Kube) Schemas(ctx context.Context, gv schema.GroupVersion) (map[string]any, error) {
-	path := []string{"openapi", "v3", "apis", gv.Group, gv.Version}
-	if gv.Group == "" {
-		path = []string{"openapi", "v3", "api", gv.Version}
-	}
-	raw, err := k.typed.CoreV1().RESTClient().Get().AbsPath(path...).SetHeader("Accept", "application/json").Do(ctx).Raw()
+	raw, err := k.typed.CoreV1().RESTClient().Get().AbsPath("/openapi/v3", APIPath(gv)).SetHeader("Accept", "application/json").Do(ctx).Raw()
 	if err != nil {
 		return nil, fmt.Errorf("read the schemas of %s: %w", gv, err)
 	}

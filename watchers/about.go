@@ -14,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/utils/ptr"
 
 	"fathom/internal/mask"
 	"fathom/watchers/feed"
@@ -58,7 +57,7 @@ func (h *Hub) EventsAbout(ctx context.Context, kind, namespace, name, uid string
 	}
 	// Events about cluster-scoped objects are in the default namespace.
 	opt := ListOptions{GVR: Events(), Namespace: cmp.Or(namespace, metav1.NamespaceDefault), Fields: about.String(), Form: Compact, Limit: maxEventsAbout}
-	events, _, err := readPage(ctx, h, opt, typed[corev1.Event](eventKind.cut))
+	events, _, err := firstPage(ctx, h, opt, typed[corev1.Event](eventKind.cut))
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +82,7 @@ type Selection struct {
 func (h *Hub) Some(ctx context.Context, s Selection) (rows []feed.Row, more int, err error) {
 	rows, ok := h.watched(s.GVR, s.Namespace)
 	if k := kindOf(s.GVR); !ok && k != nil {
-		rows, more, err = firstPage(ctx, h, s, Compact, k.rows(NewProjector()))
+		rows, more, err = firstPage(ctx, h, s.first(Compact), k.rows(NewProjector()))
 	}
 	return slices.DeleteFunc(rows, func(r feed.Row) bool {
 		return !Selects(s.Namespace, r.GetNamespace()) || s.Match != nil && !s.Match(r)
@@ -121,16 +120,11 @@ func (h *Hub) sourcesOf(gvr schema.GroupVersionResource, namespace string) []*so
 
 // Objects reads the selected objects, at most maxAbout. more is how many there are beyond those, as far as the server says.
 func (h *Hub) Objects(ctx context.Context, s Selection) (items []*unstructured.Unstructured, more int, err error) {
-	return firstPage(ctx, h, s, Whole, unstructuredOf)
+	return firstPage(ctx, h, s.first(Whole), unstructuredOf)
 }
 
-func firstPage[T any](ctx context.Context, h *Hub, s Selection, form Form, decode decoder[T]) (items []T, more int, err error) {
-	opt := ListOptions{GVR: s.GVR, Namespace: s.Namespace, Labels: s.Labels, Fields: s.Fields, Form: form, Limit: maxAbout}
-	items, list, err := readPage(ctx, h, opt, decode)
-	if list.Continue != "" {
-		more = int(ptr.Deref(list.RemainingItemCount, 1))
-	}
-	return items, more, err
+func (s Selection) first(form Form) ListOptions {
+	return ListOptions{GVR: s.GVR, Namespace: s.Namespace, Labels: s.Labels, Fields: s.Fields, Form: form, Limit: maxAbout}
 }
 
 // TellingContainer returns the container whose log is most likely to explain what is wrong with a pod, or the first

@@ -63,11 +63,7 @@ func newAPIServer(h *Hub, cfg *rest.Config) (*apiServer, error) {
 
 // at starts a GET request for a resource.
 func (a *apiServer) at(gvr schema.GroupVersionResource, namespace string) *rest.Request {
-	path := "/apis/" + gvr.Group + "/" + gvr.Version
-	if gvr.Group == "" {
-		path = "/api/" + gvr.Version
-	}
-	return a.raw.Get().AbsPath(path).NamespaceIfScoped(namespace, namespace != "").Resource(gvr.Resource)
+	return a.raw.Get().AbsPath(cluster.APIPath(gvr.GroupVersion())).NamespaceIfScoped(namespace, namespace != "").Resource(gvr.Resource)
 }
 
 // Get implements Origin.

@@ -1,6 +1,8 @@
 package watchers
 
 import (
+	"fmt"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -13,6 +15,18 @@ import (
 
 // decoder decodes an object from an origin. kind is that of the list, for objects that do not name theirs.
 type decoder[T any] func(obj []byte, kind schema.GroupVersionKind) (T, error)
+
+// page calls do with each object of a page.
+func (decode decoder[T]) page(page Page, of ListOptions, do func(T)) error {
+	for _, obj := range page.Items {
+		o, err := decode(obj, of.GVR.GroupVersion().WithKind(page.Kind))
+		if err != nil {
+			return fmt.Errorf("read the list of %s: %w", of.GVR.Resource, err)
+		}
+		do(o)
+	}
+	return nil
+}
 
 // unstructuredOf decodes a whole object.
 func unstructuredOf(obj []byte, kind schema.GroupVersionKind) (*unstructured.Unstructured, error) {
@@ -46,6 +60,24 @@ func typed[O any, P Typed[O]](c cut) decoder[P] {
 	return func(obj []byte, _ schema.GroupVersionKind) (P, error) {
 		o := P(new(O))
 		return o, c.decodeObject(obj, o)
+	}
+}
+
+// object is an object of any built-in kind.
+type object interface {
+	runtime.Object
+	message
+	namespaced
+}
+
+// ofKind is like typed, for a kind that is named.
+func ofKind(kind schema.GroupVersionKind) decoder[object] {
+	return func(obj []byte, _ schema.GroupVersionKind) (object, error) {
+		o, err := scheme.Scheme.New(kind)
+		if err != nil {
+			return nil, err
+		}
+		return o.(object), cut(nil).decodeObject(obj, o.(object))
 	}
 }
 

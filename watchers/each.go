@@ -2,14 +2,15 @@ package watchers
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/ptr"
 
 	"fathom/internal/run"
 	"fathom/watchers/feed"
@@ -44,6 +45,12 @@ type Typed[O any] interface {
 // EachOf reads whole objects of a built-in kind, which is several times as fast as [Hub.Each]. labels may be empty.
 func EachOf[O any, P Typed[O]](ctx context.Context, h *Hub, gvr schema.GroupVersionResource, selection, labels string, do func(P)) error {
 	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Labels: labels, Form: Compact, Limit: pageSize}, 0, typed[O, P](nil), do)
+}
+
+// EachOfKind is like [EachOf], for callers that name the kind. It is a [cluster.Lister].
+func (h *Hub) EachOfKind(ctx context.Context, kind schema.GroupVersionKind, selection string, do func(runtime.Object)) error {
+	gvr, _ := meta.UnsafeGuessKindToResource(kind)
+	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Form: Compact, Limit: h.opt.PageSize}, 0, ofKind(kind), func(o object) { do(o) })
 }
 
 // cutToUses leaves of a pod what [UsesOf] needs, its commands, its node, and its metadata.
@@ -88,44 +95,72 @@ func (h *Hub) Metas(ctx context.Context, gvr schema.GroupVersionResource, select
 
 type namespaced interface{ GetNamespace() string }
 
-// each reads a list to its end, with a pause between its pages. opt.Namespace is a selection here.
+// each reads a list to its end, with a pause between its pages. opt.Namespace is a selection here. While one page is decoded, the next
+// one is read, but no more.
 func each[T namespaced](ctx context.Context, h *Hub, opt ListOptions, pause time.Duration, decode decoder[T], do func(T)) error {
-	selection := opt.Namespace
-	return h.inEach(ctx, selection, func(namespace string) error {
-		for opt.Namespace = namespace; ; {
-			objects, list, err := readPage(ctx, h, opt, decode)
-			for _, o := range objects {
-				if Selects(selection, o.GetNamespace()) {
-					do(o)
-				}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	pages, failed := make(chan Page), context.Canceled
+	if !h.g.Go("list of "+opt.GVR.Resource, func(hub context.Context) {
+		defer close(pages)
+		defer context.AfterFunc(hub, cancel)()
+		failed = h.inEach(ctx, opt.Namespace, func(namespace string) error { return h.pages(ctx, opt, namespace, pause, pages) })
+	}) {
+		return failed
+	}
+	for page := range pages {
+		err := decode.page(page, opt, func(o T) {
+			if Selects(opt.Namespace, o.GetNamespace()) {
+				do(o)
 			}
-			if opt.Continue = list.Continue; err != nil || opt.Continue == "" {
-				return err
-			}
-			if !run.Sleep(ctx, pause, nil) {
-				return ctx.Err()
-			}
+		})
+		if err != nil {
+			return err
 		}
-	})
+	}
+	return failed
 }
 
-// readPage reads and decodes one page. An aggregated API server that never answers must not keep other kinds waiting.
-func readPage[T any](ctx context.Context, h *Hub, opt ListOptions, decode decoder[T]) (objects []T, list metav1.ListMeta, err error) {
+// pages sends the pages of a list in one namespace, or in all.
+func (h *Hub) pages(ctx context.Context, opt ListOptions, namespace string, pause time.Duration, to chan<- Page) error {
+	for opt.Namespace = namespace; ; {
+		page, err := h.page(ctx, opt)
+		if err != nil {
+			return err
+		}
+		select {
+		case to <- page:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if opt.Continue = page.Continue; opt.Continue == "" {
+			return nil
+		}
+		if !run.Sleep(ctx, pause, nil) {
+			return ctx.Err()
+		}
+	}
+}
+
+// page reads one page. An aggregated API server that never answers must not keep other kinds waiting.
+func (h *Hub) page(ctx context.Context, opt ListOptions) (Page, error) {
 	if h.origin == nil {
-		return nil, list, ErrNoKube
+		return Page{}, ErrNoKube
 	}
 	ctx, cancel := context.WithTimeout(ctx, pageTime)
 	defer cancel()
-	page, err := h.origin.List(ctx, opt)
+	return h.origin.List(ctx, opt)
+}
+
+// firstPage reads and decodes one page. more is how many objects follow, as far as the origin says.
+func firstPage[T any](ctx context.Context, h *Hub, opt ListOptions, decode decoder[T]) (objects []T, more int, err error) {
+	page, err := h.page(ctx, opt)
 	if err != nil {
-		return nil, list, err
+		return nil, 0, err
 	}
-	for _, obj := range page.Items {
-		o, err := decode(obj, opt.GVR.GroupVersion().WithKind(page.Kind))
-		if err != nil {
-			return nil, list, fmt.Errorf("read the list of %s: %w", opt.GVR.Resource, err)
-		}
-		objects = append(objects, o)
+	if page.Continue != "" {
+		more = int(ptr.Deref(page.RemainingItemCount, 1))
 	}
-	return objects, page.ListMeta, nil
+	err = decode.page(page, opt, func(o T) { objects = append(objects, o) })
+	return objects, more, err
 }

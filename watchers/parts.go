@@ -9,8 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"k8s.io/utils/ptr"
-
 	"fathom/watchers/feed"
 )
 
@@ -307,8 +305,8 @@ func (n *spaces) names(ctx context.Context, h *Hub, selection string) (names []s
 	if n.asked.IsZero() || time.Since(n.asked) > h.opt.DeniedRetry/2 {
 		ctx, cancel := context.WithTimeout(ctx, spacesTimeout)
 		defer cancel()
-		all, list, err := readPage(ctx, h, ListOptions{GVR: Namespaces(), Form: Compact, Limit: maxSpaces}, namespaceKind.rows(NewProjector()))
-		n.list, n.more, n.asked = nil, int(ptr.Deref(list.RemainingItemCount, 0)), time.Now()
+		all, more, err := firstPage(ctx, h, ListOptions{GVR: Namespaces(), Form: Compact, Limit: maxSpaces}, namespaceKind.rows(NewProjector()))
+		n.list, n.more, n.asked = nil, more, time.Now()
 		for _, r := range all {
 			n.list = append(n.list, r.GetName())
 		}

@@ -10,15 +10,16 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/cluster"
 )
 
 // CouldRun returns for each node whether a pod could run there now, by the rules of the scheduler. A pod that has a node is judged as if it were
 // looking for one. unjudged is what the scheduler also looks at. It reads all pods and nodes, which takes a while in a large cluster.
-func CouldRun(ctx context.Context, k kubernetes.Interface, pod *corev1.Pod) (vs []Verdict, unjudged []string, err error) {
-	o, err := Read(ctx, k, "", pod)
+func CouldRun(ctx context.Context, list cluster.Lister, pod *corev1.Pod) (vs []Verdict, unjudged []string, err error) {
+	o, err := Read(ctx, list, "", pod)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -29,22 +30,22 @@ func CouldRun(ctx context.Context, k kubernetes.Interface, pod *corev1.Pod) (vs 
 
 // Read reads what the scheduler will look at once a node, if any, is cordoned and these pods leave it.
 // Volumes and devices are read only if the leaving pods need some.
-func Read(ctx context.Context, k kubernetes.Interface, node string, leaving ...*corev1.Pod) (o Objects, err error) {
+func Read(ctx context.Context, list cluster.Lister, node string, leaving ...*corev1.Pod) (o Objects, err error) {
 	o.Pods = slices.Clone(leaving)
 	err = errors.Join(
-		cluster.Each(ctx, k.CoreV1().Nodes().List, func(n *corev1.Node) {
+		each(ctx, list, "", func(n *corev1.Node) {
 			n.Spec.Unschedulable = n.Spec.Unschedulable || n.Name == node
 			o.Nodes = append(o.Nodes, n)
 		}),
-		cluster.Each(ctx, k.CoreV1().Namespaces().List, func(n *corev1.Namespace) { o.Namespaces = append(o.Namespaces, n) }),
-		cluster.Each(ctx, k.CoreV1().Pods("").List, func(p *corev1.Pod) {
+		each(ctx, list, "", func(n *corev1.Namespace) { o.Namespaces = append(o.Namespaces, n) }),
+		each(ctx, list, "", func(p *corev1.Pod) {
 			if p.Spec.NodeName != "" && p.Spec.NodeName != node {
 				o.Pods = append(o.Pods, lean(p))
 			}
 		}),
 	)
 	if err == nil && slices.ContainsFunc(leaving, mayNeedDevices) {
-		o.Devices, err = readDevices(ctx, k)
+		o.Devices, err = readDevices(ctx, list)
 	}
 	var spaces []string
 	for _, p := range leaving {
@@ -55,7 +56,7 @@ func Read(ctx context.Context, k kubernetes.Interface, node string, leaving ...*
 	if err != nil || len(spaces) == 0 {
 		return o, err
 	}
-	if o.Drivers, err = readDrivers(ctx, k); err != nil {
+	if o.Drivers, err = readDrivers(ctx, list); err != nil {
 		return o, err
 	}
 	if o.Drivers != nil && slices.ContainsFunc(o.Drivers.Nodes, limited) {
@@ -63,21 +64,21 @@ func Read(ctx context.Context, k kubernetes.Interface, node string, leaving ...*
 	}
 	slices.Sort(spaces)
 	for _, ns := range slices.Compact(spaces) {
-		err = errors.Join(err, cluster.Each(ctx, k.CoreV1().PersistentVolumeClaims(ns).List, func(c *corev1.PersistentVolumeClaim) { o.Claims = append(o.Claims, c) }))
+		err = errors.Join(err, each(ctx, list, ns, func(c *corev1.PersistentVolumeClaim) { o.Claims = append(o.Claims, c) }))
 	}
 	return o, errors.Join(err,
-		cluster.Each(ctx, k.CoreV1().PersistentVolumes().List, func(v *corev1.PersistentVolume) { o.Volumes = append(o.Volumes, v) }),
-		cluster.Each(ctx, k.StorageV1().StorageClasses().List, func(c *storagev1.StorageClass) { o.Classes = append(o.Classes, c) }))
+		each(ctx, list, "", func(v *corev1.PersistentVolume) { o.Volumes = append(o.Volumes, v) }),
+		each(ctx, list, "", func(c *storagev1.StorageClass) { o.Classes = append(o.Classes, c) }))
 }
 
 // readDrivers reads what the drivers of volumes say. It returns nil if the user may not read that.
-func readDrivers(ctx context.Context, k kubernetes.Interface) (*Drivers, error) {
-	d, s := &Drivers{}, k.StorageV1()
+func readDrivers(ctx context.Context, list cluster.Lister) (*Drivers, error) {
+	d := &Drivers{}
 	err := errors.Join(
-		cluster.Each(ctx, s.CSIDrivers().List, func(x *storagev1.CSIDriver) { d.List = append(d.List, x) }),
-		cluster.Each(ctx, s.CSINodes().List, func(x *storagev1.CSINode) { d.Nodes = append(d.Nodes, x) }),
-		cluster.Each(ctx, s.VolumeAttachments().List, func(x *storagev1.VolumeAttachment) { d.Attachments = append(d.Attachments, x) }),
-		cluster.Each(ctx, s.CSIStorageCapacities("").List, func(x *storagev1.CSIStorageCapacity) { d.Capacities = append(d.Capacities, x) }),
+		each(ctx, list, "", func(x *storagev1.CSIDriver) { d.List = append(d.List, x) }),
+		each(ctx, list, "", func(x *storagev1.CSINode) { d.Nodes = append(d.Nodes, x) }),
+		each(ctx, list, "", func(x *storagev1.VolumeAttachment) { d.Attachments = append(d.Attachments, x) }),
+		each(ctx, list, "", func(x *storagev1.CSIStorageCapacity) { d.Capacities = append(d.Capacities, x) }),
 	)
 	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
 		return nil, nil
@@ -86,17 +87,29 @@ func readDrivers(ctx context.Context, k kubernetes.Interface) (*Drivers, error) 
 }
 
 // readDevices reads the devices and their claims. It returns nil if the user may not read them, or if the cluster has no such API.
-func readDevices(ctx context.Context, k kubernetes.Interface) (*Devices, error) {
-	d, r := &Devices{}, k.ResourceV1()
+func readDevices(ctx context.Context, list cluster.Lister) (*Devices, error) {
+	d := &Devices{}
 	err := errors.Join(
-		cluster.Each(ctx, r.DeviceClasses().List, func(x *resourcev1.DeviceClass) { d.Classes = append(d.Classes, x) }),
-		cluster.Each(ctx, r.ResourceSlices().List, func(x *resourcev1.ResourceSlice) { d.Slices = append(d.Slices, x) }),
-		cluster.Each(ctx, r.ResourceClaims("").List, func(x *resourcev1.ResourceClaim) { d.Claims = append(d.Claims, x) }),
+		each(ctx, list, "", func(x *resourcev1.DeviceClass) { d.Classes = append(d.Classes, x) }),
+		each(ctx, list, "", func(x *resourcev1.ResourceSlice) { d.Slices = append(d.Slices, x) }),
+		each(ctx, list, "", func(x *resourcev1.ResourceClaim) { d.Claims = append(d.Claims, x) }),
 	)
 	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
 		return nil, nil
 	}
 	return d, err
+}
+
+// each reads the objects of the kind that add takes.
+func each[O any, P interface {
+	*O
+	runtime.Object
+}](ctx context.Context, list cluster.Lister, namespace string, add func(P)) error {
+	kinds, _, err := scheme.Scheme.ObjectKinds(P(new(O)))
+	if err != nil {
+		return err
+	}
+	return list(ctx, kinds[0], namespace, func(o runtime.Object) { add(o.(P)) })
 }
 
 // limited reports whether a node can attach only so many volumes of a driver.

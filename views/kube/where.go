@@ -2,7 +2,6 @@ package kube
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -84,11 +83,7 @@ func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &pod); err != nil {
 				return nil, nil, err
 			}
-			k := env.Cluster.Kube()
-			if k == nil {
-				return nil, nil, errors.New("there is no API server")
-			}
-			verdicts, unjudged, err := schedule.CouldRun(ctx, k.Typed(), &pod)
+			verdicts, unjudged, err := schedule.CouldRun(ctx, env.Hub.EachOfKind, &pod)
 			rows := make([]feed.Row, len(verdicts))
 			for i, v := range verdicts {
 				rows[i] = &verdictRow{Verdict: v, here: v.Node == pod.Spec.NodeName}
