@@ -1,5 +1,6 @@
 // Package actions changes the cluster. Each action is one record that declares what it does and to what, how risky it
-// is, which permissions it needs, what it will do (preview), and how to do it. No other package changes anything.
+// is, which permissions it needs, what it will do (preview), and how to do it. The records are in the packages kube, etcd
+// and exec below this one, and package registry lists them. No other package changes anything.
 //
 // An action goes through these steps on a [Runner]:
 //
@@ -35,6 +36,9 @@ const (
 	Reversible Risk = iota // it can be undone, or comes back by itself: confirmed by typing "y"
 	Critical               // it destroys data: confirmed by typing the name
 )
+
+// KindFiles is the kind of a target that stands for the objects in some files.
+const KindFiles = "Files"
 
 // Target identifies the object of an action. Its UID (or member ID) is a precondition, so an object that was replaced
 // under the same name is not changed. A Target without one is refused.
@@ -140,13 +144,13 @@ type Request struct {
 	At      time.Time // when it was begun
 	// Override is the phrase that the user typed to override a [Refusal].
 	Override string
+	Edits    []edits.Edit         // what the question said will change; see [Action.Try]
+	Keep     func(*Undo)          // keeps what is needed to take the change back; may be nil
+	Shown    *cluster.Recognition // the cluster that the question named
 
-	edits     []edits.Edit         // what the question said will change, for an action with a Change; nil if it was not asked
-	keep      func(*Undo)          // keeps what is needed to take the change back; may be nil
-	elsewhere bool                 // the user has confirmed that it goes to another cluster's etcd
-	named     bool                 // the user has typed the name of the target
-	allowed   bool                 // it belongs to something that the user's configuration has allowed as a whole
-	shown     *cluster.Recognition // the cluster that the question named
+	elsewhere bool // the user has confirmed that it goes to another cluster's etcd
+	named     bool // the user has typed the name of the target
+	allowed   bool // it belongs to something that the user's configuration has allowed as a whole
 	tell      func(doing string, done, total int64)
 	stopping  func() bool
 	dryRun    bool
@@ -174,9 +178,15 @@ type Action struct {
 	Risk      Risk
 	// RiskOf raises Risk for some targets. It may be nil. See [Runner.Risk].
 	RiskOf func(c *cluster.Cluster, t Target) Risk
-	// loses says what data the action destroys with this input. It may read. If there is any, the question names it and is
+	// Loses says what data the action destroys with this input. It may read. If there is any, the question names it and is
 	// confirmed with the name, whatever Risk says. It may be nil.
-	loses func(ctx context.Context, s *survey, t Target, input string) ([]string, error)
+	Loses func(ctx context.Context, c *cluster.Cluster, input string, targets ...Target) Losses
+	// AmountsTo returns another action whose rules apply too with this input, or nil. It may be nil.
+	AmountsTo func(input string) *Action
+	// ChangesNothing allows the action in a locked context, and on another cluster's etcd.
+	ChangesNothing bool
+	// CleansUp means that the action removes what fathom has started, which no rule forbids.
+	CleansUp bool
 	// Etcd means that the action changes etcd itself, past the API server.
 	Etcd       bool
 	Permission func(Target) []Permission // nil if nobody can be asked for permissions, as for etcd
@@ -201,8 +211,12 @@ type Action struct {
 	// longer can) or Unknown.
 	Verify  func(ctx context.Context, c *cluster.Cluster, r Request) (Status, string, error)
 	Timeout time.Duration // of Do; 0 means 15 s
-	// Change is set for actions that only change fields of an object. Preview, Do and Verify then follow from it.
-	Change *Change
+	// Try is set for actions that only change fields of an object. It is like Preview, and also returns the edits, so that
+	// exactly these are made. Decide returns them for a target about which nobody was asked.
+	Try    func(ctx context.Context, c *cluster.Cluster, t Target, input string) (Preview, error)
+	Decide func(ctx context.Context, c *cluster.Cluster, r Request) ([]edits.Edit, error)
+	// Rollout means that pods are replaced, added or removed, which takes a while and can fail.
+	Rollout bool
 	// Steps returns the requests of an action that needs several, in order, after reading the current state. It changes
 	// nothing. Such an action has no Do and Verify, and only one target.
 	Steps func(ctx context.Context, c *cluster.Cluster, r Request) ([]Step, error)
@@ -231,6 +245,17 @@ func (a Action) Applies(resource string) bool { return slices.Contains(a.Resourc
 // AppliesTo reports whether the action is available for a target.
 func (a Action) AppliesTo(t Target) bool {
 	return a.Applies(t.Resource) || t.Version != "" && a.Applies(AnyObject)
+}
+
+// Set is a list of actions.
+type Set []Action
+
+// Lookup returns the action with an ID.
+func (s Set) Lookup(id string) (Action, bool) {
+	if i := slices.IndexFunc(s, func(a Action) bool { return a.ID == id }); i >= 0 {
+		return s[i], true
+	}
+	return Action{}, false
 }
 
 // Status is the result of an action.
@@ -293,9 +318,6 @@ func refuse(format string, args ...any) error {
 	return &Refusal{Reason: fmt.Sprintf(format, args...)}
 }
 
-// errNoLeader refuses requests that need a Raft proposal.
-var errNoLeader = refuse("etcd has no leader now, so it accepts no changes: wait until an election is over")
-
 // StoppedError means that Do ended before it sent anything, because it was stopped while it waited.
 type StoppedError struct{ Reason string }
 
@@ -305,3 +327,11 @@ func (e *StoppedError) Error() string { return e.Reason }
 type ConflictError struct{ Reason string }
 
 func (e *ConflictError) Error() string { return e.Reason }
+
+// memberName returns a member of etcd as it appears in sentences.
+func memberName(name string, id uint64) string {
+	if name == "" {
+		return fmt.Sprintf("Member %x", id)
+	}
+	return fmt.Sprintf("Member %s (%x)", name, id)
+}

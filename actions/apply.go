@@ -88,11 +88,9 @@ func (p *Apply) newKind(i int, tried []packed) (definition Target, ok bool) {
 	return Target{}, false
 }
 
-const kindFiles = "Files"
-
 // Target returns what the action is done to: the files together.
 func (p *Apply) Target(path string) Target {
-	return Target{Kind: kindFiles, Resource: "files", Name: path, UID: path}
+	return Target{Kind: KindFiles, Resource: "files", Name: path, UID: path}
 }
 
 // Effect returns what the latest preview has found for an object, for a diff in the question. It is empty if the object
@@ -111,7 +109,7 @@ func (p *Apply) Effect(i int) Effect {
 func (p *Apply) Action() Action {
 	return Action{
 		ID: "objects.apply", Title: "Apply", Verb: "apply", Resources: []string{"files"}, Risk: Reversible, PreviewTimeout: time.Duration(len(p.all)) * time.Second,
-		loses: p.loses,
+		Loses: surveyed(p.loses),
 		Permission: func(Target) (out []Permission) {
 			for _, o := range p.all {
 				may := Permission{Verb: "patch", Group: o.Target.Group, Resource: o.Target.Resource, Namespace: o.Target.Namespace}
@@ -366,8 +364,8 @@ func applyOne(ctx context.Context, c *cluster.Cluster, r Request, o *unstructure
 			if len(all) == 0 {
 				return r.Target.String() + " is as in the files already: nothing was sent", nil
 			}
-			if r.keep != nil {
-				r.keep(undoOf(r.Target, "", before, &unstructured.Unstructured{Object: now.Stored}, all))
+			if r.Keep != nil {
+				r.Keep(undoOf(r.Target, "", before, &unstructured.Unstructured{Object: now.Stored}, all))
 			}
 		}
 		after, err := sendApply(ctx, c, r, before, o)
@@ -378,7 +376,7 @@ func applyOne(ctx context.Context, c *cluster.Cluster, r Request, o *unstructure
 			return "", err
 		}
 		if before == nil && onlyOurs(after) {
-			r.keepCreated(after)
+			keepCreated(r, after)
 		}
 		return r.Target.String() + " is applied", nil
 	}

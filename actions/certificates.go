@@ -27,7 +27,7 @@ func denyCertificate() Action {
 func decide(a Action, condition, done string) Action {
 	a.Resources, a.Subresource = []string{"certificatesigningrequests"}, "approval"
 	a.KeyOn = "certificatesigningrequests.certificates.k8s.io"
-	return a.With(Change{
+	return With(a, Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error {
 			all, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
 			for _, c := range all {

@@ -2,11 +2,14 @@ package actions
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
 
 	"fathom/cluster"
 	"fathom/internal/diff/changes"
@@ -24,43 +27,43 @@ type Change struct {
 	Preview func(ctx context.Context, c *cluster.Cluster, t Target, before, after *unstructured.Unstructured) []string
 	// Done completes the sentence "Deployment shop/cart ...": "is paused".
 	Done func(r Request) string
-	// Rollout means that pods are replaced, added or removed, which takes a while and can fail.
+	// Rollout is that of the action.
 	Rollout bool
 	// Final means that it makes no sense to take the change back, as for a restart.
 	Final bool
 }
 
 // With completes an action that only changes fields of an object.
-func (a Action) With(ch Change) Action {
-	a.Verb, a.Change = "patch", &ch
+func With(a Action, change Change) Action {
+	ch := changing{change, a.Subresource}
 	if a.Permission == nil {
 		a.Permission = func(t Target) []Permission { return patching(t, a.Subresource) }
 	}
 	a.Preview = func(ctx context.Context, c *cluster.Cluster, t Target, input string) ([]string, error) {
-		p, err := a.preview(ctx, c, t, input)
+		p, err := ch.preview(ctx, c, t, input)
 		return p.Lines, err
 	}
-	a.Do, a.Verify, a.loses = a.change, a.changed, a.lostByEdit
+	a.Verb, a.Rollout, a.Loses = "patch", ch.Rollout, surveyed(ch.lostByEdit)
+	a.Try, a.Decide, a.Do, a.Verify = ch.preview, ch.decide, ch.change, ch.changed
 	return a
 }
 
+// changing is a change of an object, or of one of its subresources.
+type changing struct {
+	Change
+	Subresource string
+}
+
 // read reads what the action changes: the object, or its scale. Reading other subresources needs further permissions.
-func (a Action) read(ctx context.Context, c *cluster.Cluster, t Target) (*unstructured.Unstructured, error) {
+func (a changing) read(ctx context.Context, c *cluster.Cluster, t Target) (*unstructured.Unstructured, error) {
 	if a.Subresource == "scale" {
 		return getScale(ctx, c, t)
 	}
 	return getObject(ctx, c, t, "")
 }
 
-// Effect is what a change does to an object.
-type Effect struct {
-	Before map[string]any
-	Wanted map[string]any // with the change
-	Stored map[string]any // what the API server would store: with its defaults, and with the changes of webhooks
-}
-
 // preview returns the preview of a change. If the object changes while it is tried, it is read again.
-func (a Action) preview(ctx context.Context, c *cluster.Cluster, t Target, input string) (p Preview, err error) {
+func (a changing) preview(ctx context.Context, c *cluster.Cluster, t Target, input string) (p Preview, err error) {
 	for left := attempts; ; left-- {
 		p, err = a.tryChange(ctx, c, t, input)
 		if !apierrors.IsConflict(err) {
@@ -73,18 +76,18 @@ func (a Action) preview(ctx context.Context, c *cluster.Cluster, t Target, input
 }
 
 // tryChange makes the change in a dry run. It returns the API server's own error if the object has changed meanwhile.
-func (a Action) tryChange(ctx context.Context, c *cluster.Cluster, t Target, input string) (p Preview, err error) {
+func (a changing) tryChange(ctx context.Context, c *cluster.Cluster, t Target, input string) (p Preview, err error) {
 	before, err := a.read(ctx, c, t)
 	if err != nil {
 		return p, err
 	}
 	r, after := dryRun(t, input), before.DeepCopy()
-	if err := a.Change.Edit(after, r); err != nil {
+	if err := a.Edit(after, r); err != nil {
 		return p, err
 	}
-	p.edits = edits.Between(before.Object, after.Object)
-	if len(p.edits) == 0 {
-		return p, refuse("%s %s already: nothing will be sent", t, a.Change.Done(r))
+	p.Edits = edits.Between(before.Object, after.Object)
+	if len(p.Edits) == 0 {
+		return p, refuse("%s %s already: nothing will be sent", t, a.Done(r))
 	}
 	var lines []string
 	stored := after
@@ -107,8 +110,8 @@ func (a Action) tryChange(ctx context.Context, c *cluster.Cluster, t Target, inp
 	if what := changes.Between(before.Object, stored.Object, ctx.Err).What; len(what) > 0 {
 		lines = append([]string{willChange(t, what)}, lines...)
 	}
-	if a.Change.Preview != nil {
-		lines = append(lines, a.Change.Preview(ctx, c, t, before, stored)...)
+	if a.Preview != nil {
+		lines = append(lines, a.Preview(ctx, c, t, before, stored)...)
 	}
 	p.Lines = append(lines, whoUndoes(before)...)
 	return p, nil
@@ -118,13 +121,13 @@ func (a Action) tryChange(ctx context.Context, c *cluster.Cluster, t Target, inp
 const attempts = 4
 
 // decide finds out which edits to make, if nobody was asked about them.
-func (a Action) decide(ctx context.Context, c *cluster.Cluster, r Request) ([]edits.Edit, error) {
+func (a changing) decide(ctx context.Context, c *cluster.Cluster, r Request) ([]edits.Edit, error) {
 	before, err := a.read(ctx, c, r.Target)
 	if err != nil {
 		return nil, err
 	}
 	after := before.DeepCopy()
-	if err := a.Change.Edit(after, r); err != nil {
+	if err := a.Edit(after, r); err != nil {
 		return nil, err
 	}
 	return edits.Between(before.Object, after.Object), nil
@@ -132,10 +135,10 @@ func (a Action) decide(ctx context.Context, c *cluster.Cluster, r Request) ([]ed
 
 // change makes the edits that were confirmed. The API server refuses them if the object has changed since it was read.
 // Then nothing has happened, and it is read again.
-func (a Action) change(ctx context.Context, c *cluster.Cluster, r Request) (string, error) {
-	if r.edits == nil {
+func (a changing) change(ctx context.Context, c *cluster.Cluster, r Request) (string, error) {
+	if r.Edits == nil {
 		var err error
-		if r.edits, err = a.decide(ctx, c, r); err != nil {
+		if r.Edits, err = a.decide(ctx, c, r); err != nil {
 			return "", err
 		}
 	}
@@ -145,15 +148,15 @@ func (a Action) change(ctx context.Context, c *cluster.Cluster, r Request) (stri
 			return "", err
 		}
 		after := before.DeepCopy()
-		if c := edits.Apply(after.Object, r.edits); c != nil {
-			return "", overtaken(r.Target, before.Object, r.edits, c)
+		if c := edits.Apply(after.Object, r.Edits); c != nil {
+			return "", overtaken(r.Target, before.Object, r.Edits, c)
 		}
 		all := edits.Between(before.Object, after.Object)
 		if len(all) == 0 {
-			return fmt.Sprintf("%s %s already: nothing was sent", r.Target, a.Change.Done(r)), nil
+			return fmt.Sprintf("%s %s already: nothing was sent", r.Target, a.Done(r)), nil
 		}
-		if r.keep != nil && !a.Change.Final {
-			r.keep(undoOf(r.Target, a.Subresource, before, after, all))
+		if r.Keep != nil && !a.Final {
+			r.Keep(undoOf(r.Target, a.Subresource, before, after, all))
 		}
 		stored, err := patchObject(ctx, c, r, a.Subresource, before.GetResourceVersion(), edits.Patch(before.Object, after.Object))
 		if apierrors.IsConflict(err) && left > 1 {
@@ -162,18 +165,18 @@ func (a Action) change(ctx context.Context, c *cluster.Cluster, r Request) (stri
 		if err != nil {
 			return "", err
 		}
-		if r.keep != nil && !a.Change.Final { // with what the API server has made of it
-			r.keep(undoOf(r.Target, a.Subresource, before, stored, trial{Effect: Effect{Before: before.Object, Stored: stored.Object}}.edits()))
+		if r.Keep != nil && !a.Final { // with what the API server has made of it
+			r.Keep(undoOf(r.Target, a.Subresource, before, stored, trial{Effect: Effect{Before: before.Object, Stored: stored.Object}}.edits()))
 		}
-		return fmt.Sprintf("%s %s", r.Target, a.Change.Done(r)), nil
+		return fmt.Sprintf("%s %s", r.Target, a.Done(r)), nil
 	}
 }
 
 // changed finds out whether the edits were made, after the answer was lost.
-func (a Action) changed(ctx context.Context, c *cluster.Cluster, r Request) (Status, string, error) {
+func (a changing) changed(ctx context.Context, c *cluster.Cluster, r Request) (Status, string, error) {
 	return settleObject(ctx, c, r.Target, a.read, func(o *unstructured.Unstructured) (bool, string) {
-		if len(r.edits) > 0 && edits.Made(o.Object, r.edits) {
-			return true, fmt.Sprintf("%s %s", r.Target, a.Change.Done(r))
+		if len(r.Edits) > 0 && edits.Made(o.Object, r.Edits) {
+			return true, fmt.Sprintf("%s %s", r.Target, a.Done(r))
 		}
 		return false, r.Target.String() + " was not changed by this"
 	})
@@ -198,3 +201,57 @@ func willChange(t Target, what []string) string {
 	}
 	return fmt.Sprintf("%s %s.", t, strings.Join(parts, " and "))
 }
+
+// lostByEdit says what data the change destroys.
+func (a changing) lostByEdit(ctx context.Context, s *survey, t Target, input string) ([]string, error) {
+	if !mayLose(t) {
+		return nil, nil
+	}
+	before, err := a.read(ctx, s.cluster, t)
+	if err != nil {
+		return nil, err
+	}
+	after := before.DeepCopy()
+	if err := a.Edit(after, dryRun(t, input)); err != nil {
+		return nil, err
+	}
+	if a.Subresource == "scale" { // the rest is in the object itself
+		want := replicas(after)
+		if want >= replicas(before) {
+			return nil, nil
+		}
+		if before, err = getObject(ctx, s.cluster, t, ""); err != nil {
+			return nil, err
+		}
+		after = before.DeepCopy()
+		_ = unstructured.SetNestedField(after.Object, want, "spec", "replicas") // spec is a map
+	}
+	return s.lostByChange(ctx, t, before, after)
+}
+
+// patchObject sends a JSON merge patch for an object or one of its subresources, and returns the result. The patch only
+// takes effect if the object still has this UID and resource version.
+func patchObject(ctx context.Context, c *cluster.Cluster, r Request, subresource, resourceVersion string, patch map[string]any) (*unstructured.Unstructured, error) {
+	client, err := objectClient(c)
+	if err != nil {
+		return nil, err
+	}
+	meta, _ := patch["metadata"].(map[string]any)
+	if meta == nil {
+		meta = map[string]any{}
+		patch["metadata"] = meta
+	}
+	meta["uid"], meta["resourceVersion"] = r.Target.UID, resourceVersion
+	raw, err := json.Marshal(patch)
+	if err != nil {
+		return nil, unsent(fmt.Errorf("encode the patch: %w", err))
+	}
+	o, err := send(ctx, strict(write(client.Patch(types.MergePatchType).AbsPath(r.Target.path(subresource)...), r)).Body(raw))
+	if err == nil && subresource == "scale" {
+		return explicit(o), nil
+	}
+	return o, err
+}
+
+// strict makes the API server refuse fields that do not exist. Otherwise it would drop them.
+func strict(r *rest.Request) *rest.Request { return r.Param("fieldValidation", "Strict") }

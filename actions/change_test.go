@@ -90,7 +90,7 @@ func (r *rig) undo(o Outcome) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	a, target, input, err := u.Back(r.secrets)
+	a, target, input, err := Back(u, r.secrets)
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -105,7 +105,7 @@ func TestUndoOfCreation(t *testing.T) {
 	u := &Undo{Action: "objects.apply", Created: true, Target: Target{Kind: "ConfigMap", Version: "v1", Resource: "configmaps", Namespace: "shop", Name: "ui", UID: "u-ui"}}
 	api.set("/api/v1/namespaces/shop/configmaps/ui", `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"ui","namespace":"shop","uid":"u-ui","resourceVersion":"5","managedFields":[
 		{"manager":"fathom","operation":"Apply","time":"2026-01-02T03:04:05Z"},{"manager":"kubectl-edit","operation":"Update","time":"2026-01-02T03:05:05Z"}]}}`)
-	a, target, input, err := u.Back(nil)
+	a, target, input, err := Back(u, nil)
 	must(t, err)
 	about, err := r.Preview(t.Context(), a, target, input)
 	must(t, err)
@@ -261,7 +261,7 @@ func TestPastIsComplete(t *testing.T) {
 		}
 	}
 	a, _ := Lookup("workloads.image")
-	req := Request{Target: webTarget(), AuditID: "a-1", At: time.Now(), shown: r.cluster.Recognition()}
+	req := Request{Target: webTarget(), AuditID: "a-1", At: time.Now(), Shown: r.cluster.Recognition()}
 	r.withJournal(t.Context(), a, req, nil, func(ctx context.Context) Outcome {
 		all, err = r.Past(ctx, 10)
 		return Outcome{Status: Done}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,11 +28,10 @@ import (
 type survey struct {
 	cluster *cluster.Cluster
 
-	mu     sync.Mutex
-	claims map[string]func() ([]*corev1.PersistentVolumeClaim, error) // by namespace
-	owners map[types.UID]func() (*unstructured.Unstructured, error)
-	// deleted are the claims that were found to go, for the user's rules. One without a name stands for those that could not be read.
-	deleted []Target
+	mu      sync.Mutex
+	claims  map[string]func() ([]*corev1.PersistentVolumeClaim, error) // by namespace
+	owners  map[types.UID]func() (*unstructured.Unstructured, error)
+	deleted []Target // see [Losses]
 }
 
 func (s *survey) willDelete(namespace, claim string) {
@@ -163,7 +163,7 @@ func (s *survey) lostByScaling(ctx context.Context, t Target, before, after *uns
 		return nil, err
 	}
 	if was.Status.Replicas > ptr.Deref(was.Spec.Replicas, 1) && retention(was).WhenScaled != retention(is).WhenScaled {
-		was.Spec.Replicas = ptr.To[int32](maxReplicas) // the new policy also applies to the pods that are still on their way out
+		was.Spec.Replicas = ptr.To[int32](math.MaxInt32 / 2) // the new policy also applies to the pods that are still on their way out
 	}
 	from, to := ordinals(was)
 	start, end := ordinals(is)

@@ -75,6 +75,10 @@ func contents(ctx context.Context, c *cluster.Cluster, t Target, o *unstructured
 
 // eachKind calls do for some kinds at the same time, and returns when all are done.
 func eachKind(kinds []Target, do func(i int, k Target)) {
+	if len(kinds) == 1 {
+		do(0, kinds[0])
+		return
+	}
 	var wg sync.WaitGroup
 	turn := make(chan struct{}, countingAtOnce)
 	for i, k := range kinds {

@@ -52,7 +52,7 @@ func CopyFiles(until context.Context, g *run.Group, files filecopy.Copy, p *file
 			}
 			message, err := files.Run(ctx, g, programs(c.Kube(), r, container), p)
 			if err != nil {
-				return "", settledError{err}
+				return "", settled(err)
 			}
 			return message, nil
 		},

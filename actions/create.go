@@ -48,7 +48,7 @@ func creation(id, title, resource string) Action {
 			o, err := post(ctx, c, r)
 			switch {
 			case err == nil:
-				r.keepCreated(o)
+				keepCreated(r, o)
 			case apierrors.IsAlreadyExists(err):
 				return "", &ConflictError{Reason: r.Target.String() + " exists already: nothing was created"}
 			case apierrors.IsNotFound(err):

@@ -100,7 +100,7 @@ func TestTerminalWaitsForItsContainer(t *testing.T) {
 			`{"waiting":{"reason":"ErrImagePull","message":"tools:1: not found"}}`),
 	}
 	open := func() Outcome {
-		o, _ := r.Terminal(t.Context(), Terminal{Pod: podTarget(), Container: "debugger-1", Attach: true, Found: func(Container) { t.Error("it connects") }, Waits: func(why string) {
+		o, _ := Connect(t.Context(), r.Runner, Terminal{Pod: podTarget(), Container: "debugger-1", Attach: true, Found: func(Container) { t.Error("it connects") }, Waits: func(why string) {
 			waits = append(waits, why)
 			api.set(podPath, then[why])
 		}})
@@ -165,12 +165,12 @@ func TestNodeShell(t *testing.T) {
 	api.set(job, `{"kind":"Status","apiVersion":"v1","status":"Success"}`)
 	api.set("/api/v1/namespaces/kube-system/pods", `{"kind":"PodList","apiVersion":"v1","items":[]}`)
 	api.set("/api/v1/namespaces/kube-system/events", `{"kind":"EventList","apiVersion":"v1","items":[{"message":"Error creating: exceeded quota"}]}`)
-	if end, _ := r.NodeTerminal(o.AuditID)(t.Context(), Terminal{}); end.Status != Failed || end.Message != "Error creating: exceeded quota" {
+	if end, _ := NodeTerminal(r.Runner, o.AuditID)(t.Context(), Terminal{}); end.Status != Failed || end.Message != "Error creating: exceeded quota" {
 		t.Errorf("without a pod: %+v", end)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	r.NodeTerminal(o.AuditID)(ctx, Terminal{})
+	NodeTerminal(r.Runner, o.AuditID)(ctx, Terminal{})
 	for _, s := range api.writes()[2:] {
 		if s.Method != "DELETE" || s.Path != job {
 			t.Errorf("sent %+v", s)
@@ -183,15 +183,15 @@ func TestNodeShell(t *testing.T) {
 	api.mutate = func(w http.ResponseWriter, _ *http.Request, _ string) {
 		failure(w, http.StatusForbidden, "Forbidden", "no", "")
 	}
-	if end, _ := r.NodeTerminal(o.AuditID)(t.Context(), Terminal{}); end.Status != Unknown || !strings.Contains(end.Message, "was not deleted, and runs for up to 5 minutes") {
+	if end, _ := NodeTerminal(r.Runner, o.AuditID)(t.Context(), Terminal{}); end.Status != Unknown || !strings.Contains(end.Message, "was not deleted, and runs for up to 5 minutes") {
 		t.Errorf("if it cannot be deleted: %+v", end)
 	}
-	if left := r.NodeJobs(); len(left) != 1 || left[0] != "kube-system/"+nodeJob(o.AuditID) {
+	if left := r.Leftovers(); len(left) != 1 || left[0] != "kube-system/"+nodeJob(o.AuditID) {
 		t.Errorf("the Jobs that may still run are %q", left)
 	}
 	api.mutate = nil
-	if end := r.EndNodeShell(t.Context(), o.AuditID); end.Status != Done || len(r.NodeJobs()) != 0 {
-		t.Errorf("the second attempt: %+v, left: %q", end, r.NodeJobs())
+	if end := EndNodeShell(t.Context(), r.Runner, o.AuditID); end.Status != Done || len(r.Leftovers()) != 0 {
+		t.Errorf("the second attempt: %+v, left: %q", end, r.Leftovers())
 	}
 }
 
@@ -203,7 +203,7 @@ func TestDeadlineOfANodeShell(t *testing.T) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		r.extend(ctx, Request{Target: nodeJobOf("1a2b3c4d"), AuditID: "1a2b3c4d"}, 10*time.Millisecond)
+		extend(ctx, r.cluster, Request{Target: nodeJobOf("1a2b3c4d"), AuditID: "1a2b3c4d"}, 10*time.Millisecond)
 	}()
 	eventually(t, "it is extended again and again", func(context.Context) bool { return len(api.writes()) > 1 })
 	stop()

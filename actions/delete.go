@@ -22,6 +22,12 @@ func deleteObject() Action {
 	return deletion(Action{
 		ID: "objects.delete", Title: "Delete", Resources: []string{AnyObject},
 		Key: keymap.Key{Keys: "ctrl+d", Help: "delete", Hint: true}, RiskOf: deletionRisk,
+		AmountsTo: func(input string) *Action {
+			if slices.Contains(strings.Fields(input), force) {
+				return new(killPod())
+			}
+			return nil
+		},
 		Input: &Input{
 			Prompt: "Or first choose", Example: "foreground", Optional: true,
 			Means: map[string]string{orphan: "keep what it owns", foreground: "delete what it owns first", force: "do not wait for it to stop", grace + "60": "seconds to stop"},
@@ -119,10 +125,7 @@ func deletion(a Action, always string) Action {
 		}
 		return doDelete(ctx, c, r, options)
 	}
-	a.loses = func(ctx context.Context, s *survey, t Target, input string) ([]string, error) {
-		return s.lostByDeletion(ctx, t, slices.Contains(strings.Fields(input), orphan))
-	}
-	a.Verify = verifyDelete
+	a.Loses, a.Verify = surveyed(lostByDeletion), verifyDelete
 	return a
 }
 
@@ -192,12 +195,12 @@ func doDelete(ctx context.Context, c *cluster.Cluster, r Request, options map[st
 	if err != nil {
 		return "", err
 	}
-	if r.keep != nil {
+	if r.Keep != nil {
 		o, err := getObject(ctx, c, r.Target, "")
 		if err != nil {
 			return "", err
 		}
-		r.keep(undoOfDelete(r.Target, o))
+		r.Keep(undoOfDelete(r.Target, o))
 	}
 	all := map[string]any{"kind": "DeleteOptions", "apiVersion": "v1", "preconditions": map[string]string{"uid": r.Target.UID}}
 	for k, v := range options {
@@ -236,4 +239,20 @@ func verifyDelete(ctx context.Context, c *cluster.Cluster, r Request) (Status, s
 			return Unknown, t.String() + " still exists and is not marked for deletion", nil
 		}
 	})
+}
+
+// lostByDeletion says what does not come back after an object was deleted.
+func lostByDeletion(ctx context.Context, s *survey, t Target, input string) (lines []string, err error) {
+	if t.Resource == "pods" && t.Group == "" { // many are deleted at once, so they are not read one by one
+		return s.lostClaims(ctx, t), nil
+	}
+	o, err := getObject(ctx, s.cluster, t, "")
+	if err != nil {
+		return nil, err
+	}
+	lines = s.lostWith(ctx, t, o, slices.Contains(strings.Fields(input), orphan))
+	if lost := undoOfDelete(t, o).Lost; len(lost) > 0 && (t.Resource == "secrets" || metav1.GetControllerOf(o) == nil) {
+		lines = append(lines, "To create it again, you need what fathom does not keep, because it is secret: "+strings.Join(lost, ", ")+".")
+	}
+	return lines, nil
 }

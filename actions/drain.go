@@ -60,24 +60,10 @@ func planDrain(ctx context.Context, c *cluster.Cluster, t Target, override strin
 	if len(f.leaving) == 0 && node.Spec.Unschedulable {
 		return f, refuse("%s is drained already: nothing will be sent", t)
 	}
-	if why, phrase := f.losses(); phrase != override && phrase != "" {
+	if why, phrase := lostPods(f.pods()); phrase != override && phrase != "" {
 		return f, &Refusal{Reason: why, Override: phrase}
 	}
 	return f, nil
-}
-
-func readPodsOn(ctx context.Context, c *cluster.Cluster, node Target) ([]corev1.Pod, error) {
-	return reading(ctx, "the pods on "+node.String(), func(ctx context.Context) ([]corev1.Pod, error) {
-		list, err := c.Kube().Typed().CoreV1().Pods("").List(ctx, podsOn(node.Name))
-		if err != nil {
-			return nil, err
-		}
-		return list.Items, nil
-	})
-}
-
-func podsOn(node string) metav1.ListOptions {
-	return metav1.ListOptions{FieldSelector: "spec.nodeName=" + node}
 }
 
 func previewDrain(ctx context.Context, c *cluster.Cluster, t Target, _ string) ([]string, error) {
@@ -103,11 +89,7 @@ func foresee(ctx context.Context, c *cluster.Cluster, t Target) (*forecast, erro
 	} else {
 		f.ask(budgets.Items)
 	}
-	var pods []*corev1.Pod
-	for _, l := range f.leaving {
-		pods = append(pods, l.pod)
-	}
-	if o, err := schedule.Read(ctx, c.Kube().EachOfKind, f.node.Name, pods...); err != nil {
+	if o, err := schedule.Read(ctx, c.Kube().EachOfKind, f.node.Name, f.pods()...); err != nil {
 		f.unknown = append(f.unknown, "Where the pods could go is not known: "+cluster.Explain(err))
 	} else {
 		f.place(ctx, o)
@@ -147,7 +129,7 @@ func (d *draining) evict(ctx context.Context, c *cluster.Cluster, r Request, l *
 			break
 		}
 		if apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
-			if was := r.shown.Namespace(); was.UID != "" { // the address may lead to another cluster by now
+			if was := r.Shown.Namespace(); was.UID != "" { // the address may lead to another cluster by now
 				if uid, err := c.NamespaceUID(ctx, was.Name); err != nil || uid != was.UID {
 					return "", &ConflictError{Reason: "the API server is no longer that of the same cluster, or does not say so; whether " + nameOf(l.pod) + " is gone is not known"}
 				}
@@ -156,7 +138,7 @@ func (d *draining) evict(ctx context.Context, c *cluster.Cluster, r Request, l *
 		}
 		if !apierrors.IsTooManyRequests(err) {
 			if strings.Contains(err.Error(), "more than one PodDisruptionBudget") {
-				err = settledError{err}
+				err = settled(err)
 			}
 			return "", err
 		}
@@ -242,5 +224,3 @@ func (d *draining) summary() string {
 	}
 	return s
 }
-
-func nameOf(o metav1.Object) string { return o.GetNamespace() + "/" + o.GetName() }

@@ -55,7 +55,7 @@ func newForecast(node *corev1.Node, pods []corev1.Pod) *forecast {
 		} else if owner != nil && owner.Kind == "DaemonSet" && owner.APIVersion == "apps/v1" && !finished(p) {
 			f.daemons++
 		} else {
-			f.leaving = append(f.leaving, newLeaving(p))
+			f.leaving = append(f.leaving, &leaving{pod: p, local: !finished(p) && len(scratch(p)) > 0})
 		}
 	}
 	slices.SortFunc(f.leaving, func(a, b *leaving) int {
@@ -64,8 +64,12 @@ func newForecast(node *corev1.Node, pods []corev1.Pod) *forecast {
 	return f
 }
 
-func newLeaving(p *corev1.Pod) *leaving {
-	return &leaving{pod: p, local: !finished(p) && len(scratch(p)) > 0}
+// pods returns the leaving pods.
+func (f *forecast) pods() (all []*corev1.Pod) {
+	for _, l := range f.leaving {
+		all = append(all, l.pod)
+	}
+	return all
 }
 
 // over reports whether the pod has finished.
@@ -79,40 +83,6 @@ func (l *leaving) returns() bool { return metav1.GetControllerOf(l.pod) != nil &
 
 // lost reports whether nothing will replace the pod, although it still runs.
 func (l *leaving) lost() bool { return !l.returns() && !l.over() }
-
-// losses says what cannot be brought back, and what the user has to type to agree. Both are empty if nothing is lost.
-func (f *forecast) losses() (why, phrase string) {
-	var pods, data, claims []string
-	for _, l := range f.leaving {
-		if l.lost() {
-			pods = append(pods, nameOf(l.pod))
-		}
-		if l.local && slices.ContainsFunc(l.pod.Spec.Volumes, func(v corev1.Volume) bool { return v.EmptyDir != nil }) {
-			data = append(data, nameOf(l.pod))
-		}
-		if l.local && slices.ContainsFunc(l.pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Ephemeral != nil }) {
-			claims = append(claims, nameOf(l.pod))
-		}
-	}
-	var reasons, words []string
-	if n := len(pods); n > 0 {
-		reasons = append(reasons, fmt.Sprintf("Nothing brings %s back: no controller.", some(pods, "and")))
-		words = append(words, figure.Plural(n, "pod"))
-	}
-	if len(data) > 0 {
-		reasons = append(reasons, fmt.Sprintf("Local data (emptyDir) is lost: %s.", some(data, "and")))
-	}
-	if len(claims) > 0 {
-		reasons = append(reasons, fmt.Sprintf("Ephemeral volumes are deleted: %s.", some(claims, "and")))
-	}
-	if len(data)+len(claims) > 0 {
-		words = append(words, "data")
-	}
-	if len(words) == 0 {
-		return "", ""
-	}
-	return strings.Join(reasons, " "), "lose " + strings.Join(words, " and ")
-}
 
 // ask finds the budgets that evictions have to obey.
 func (f *forecast) ask(all []policyv1.PodDisruptionBudget) {
@@ -322,16 +292,4 @@ func (f *forecast) fate(l *leaving) string {
 		s += "; loses its local data"
 	}
 	return s
-}
-
-// some lists up to three names: "a, b or c", "a or 5 others".
-func some(names []string, word string) string {
-	if n := len(names); n > 3 {
-		return fmt.Sprintf("%s %s %d others", names[0], word, n-1)
-	}
-	last := len(names) - 1
-	if last == 0 {
-		return names[0]
-	}
-	return strings.Join(names[:last], ", ") + " " + word + " " + names[last]
 }

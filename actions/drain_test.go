@@ -78,7 +78,7 @@ shop/report-1	has finished`
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	why, phrase := f.losses()
+	why, phrase := lostPods(f.pods())
 	if phrase != "lose 1 pod and data" || why != "Nothing brings shop/debug back: no controller. Local data (emptyDir) is lost: shop/cart-2." {
 		t.Errorf("%q, %q", why, phrase)
 	}

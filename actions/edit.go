@@ -12,13 +12,13 @@ import (
 
 // EditObject returns the action that makes the edits which its input contains; see [EditsInput].
 func EditObject() Action {
-	return Action{
+	return With(Action{
 		ID: "objects.edit", Title: "Edit", Resources: []string{AnyObject}, Risk: Reversible,
 		Input: &Input{
 			Prompt: "Edits", Example: `[{"path":["metadata","labels","tier"],"is":"web"}]`, Exact: true, Hidden: true,
 			Check: func(_ Target, s string) error { _, err := editsOf(s); return err },
 		},
-	}.With(Change{
+	}, Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error {
 			all, err := editsOf(r.Input)
 			if err != nil {

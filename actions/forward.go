@@ -37,25 +37,10 @@ func ForwardPorts(start func(ctx context.Context, r Request, ports []forward.Por
 			}
 			message, err := start(ctx, r, ports)
 			if err != nil {
-				return "", settledError{err}
+				return "", settled(err)
 			}
 			return message, nil
 		},
 		Verify: notStarted,
 	}
-}
-
-// connecting returns the permission to connect to a container. The API server checks it for the pod. Since Kubernetes
-// 1.35, it is "create" for WebSockets, too.
-func connecting(t Target, subresource string) []Permission {
-	p := Permission{Verb: "create", Resource: "pods", Subresource: subresource, Namespace: t.Namespace}
-	if t.Resource == "pods" {
-		p.Name = t.Name
-	}
-	return []Permission{p}
-}
-
-// notStarted verifies an action that has started nothing if it returned an error.
-func notStarted(_ context.Context, _ *cluster.Cluster, r Request) (Status, string, error) {
-	return Failed, "nothing was started for " + r.Target.String(), nil
 }

@@ -52,7 +52,7 @@ func newRig(t *testing.T, s servers) *rig {
 	must(t, err)
 	t.Cleanup(c.Close)
 	j := journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl"))
-	r := NewRunner(c, j, "test")
+	r := NewRunner(c, j, "test", Known())
 	r.VerifyFor = 300 * time.Millisecond // a busy machine takes 50 for one look
 	return &rig{Runner: r, t: t, cluster: c, journal: j}
 }

@@ -18,7 +18,7 @@ import (
 var imageName = regexp.MustCompile(`^(?:[\w.-]+(?::\d+)?/)?[a-z0-9]+(?:[._/-]+[a-z0-9]+)*(?::\w[\w.-]{0,127})?(?:@[a-z0-9+._-]+:[0-9a-fA-F]{32,})?$`)
 
 func setImage() Action {
-	return Action{
+	return With(Action{
 		ID: "workloads.image", Title: "Set image", Risk: Reversible,
 		Key:       keymap.Key{Keys: "i", Help: "set image", Hint: true},
 		Resources: []string{"deployments", "statefulsets", "daemonsets", "cronjobs", "pods"},
@@ -58,7 +58,7 @@ func setImage() Action {
 				return strings.Join(line, " "), "CONTAINER=IMAGE for each. What you leave out stays as it is.", nil
 			},
 		},
-	}.With(Change{
+	}, Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error { return setImages(o, r.Input) },
 		Preview: func(_ context.Context, _ *cluster.Cluster, _ Target, before, _ *unstructured.Unstructured) []string {
 			switch before.GetKind() {

@@ -77,11 +77,6 @@ func endsJobs(o *unstructured.Unstructured) string {
 	return line
 }
 
-func ttlOf(job *unstructured.Unstructured) (ttl time.Duration, has bool) {
-	seconds, has, _ := unstructured.NestedInt64(job.Object, "spec", "ttlSecondsAfterFinished")
-	return time.Duration(seconds) * time.Second, has
-}
-
 // expiry says what a job's time to live leads to. It counts from when the job finished, not from when it was set.
 func expiry(o *unstructured.Unstructured, now time.Time) []string {
 	ttl, has := ttlOf(o)

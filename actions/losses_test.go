@@ -194,7 +194,7 @@ func TestReplacedValuesOfASecretAreLost(t *testing.T) {
 		"data: {a: YQ==}":                                "in b.",
 		"{data: {a: eA==, b: Yg==}, stringData: {b: x}}": "in a, b.",
 	} {
-		lines, err := lostByChange["secrets"](nil, t.Context(), Target{}, before, manifestOf(t, after))
+		lines, err := byChange["secrets"](nil, t.Context(), Target{}, before, manifestOf(t, after))
 		if got := strings.Join(lines, " "); err != nil || (got == "") != (want == "") || !strings.HasSuffix(got, want) {
 			t.Errorf("%s: %q, %v", after, got, err)
 		}
@@ -220,7 +220,7 @@ func TestChangesThatMakeAControllerDeleteData(t *testing.T) {
 		{"statefulsets.apps", f(set, 2, "Retain"), f(set, 2, "Delete"), ""},
 	} {
 		s := newSurvey(newRig(t, servers{api: claimedAPI(t, "", "")}).cluster)
-		lines, err := lostByChange[tc.resource](s, t.Context(), Target{Namespace: "shop"}, manifestOf(t, tc.before), manifestOf(t, tc.after))
+		lines, err := byChange[tc.resource](s, t.Context(), Target{Namespace: "shop"}, manifestOf(t, tc.before), manifestOf(t, tc.after))
 		if got := strings.Join(lines, " "); err != nil || (got == "") != (tc.want == "") || !strings.Contains(got, tc.want) {
 			t.Errorf("%s to %s: %q, %v", tc.before, tc.after, got, err)
 		}

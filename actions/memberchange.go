@@ -207,7 +207,7 @@ func updatePeers() Action {
 				return err
 			},
 		},
-		Preview: previewUpdatePeers, Do: doUpdatePeers, Verify: verifyUpdatePeers, loses: lostByWrongPeers,
+		Preview: previewUpdatePeers, Do: doUpdatePeers, Verify: verifyUpdatePeers, Loses: surveyed(lostByWrongPeers),
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/cluster"
 )
@@ -16,13 +17,6 @@ import (
 // healthy member is a few entries behind, idle or busy. Thousands mean that it is still catching up, perhaps by
 // applying a snapshot.
 const maxLag = 1000
-
-func memberName(name string, id uint64) string {
-	if name == "" {
-		return fmt.Sprintf("Member %x", id)
-	}
-	return fmt.Sprintf("Member %s (%x)", name, id)
-}
 
 // member is the current state of one etcd member.
 type member struct {
@@ -209,4 +203,48 @@ func names(ms []*member) string {
 		out[i] = m.String()
 	}
 	return strings.Join(out, ", ")
+}
+
+// errNoLeader refuses requests that need a Raft proposal.
+var errNoLeader = refuse("etcd has no leader now, so it accepts no changes: wait until an election is over")
+
+// etcdOf returns the members behind all known endpoints.
+func etcdOf(c *cluster.Cluster) ([]*cluster.Member, error) {
+	if c.Etcd() == nil {
+		return nil, unsent(errors.New("there is no etcd to ask: give --etcd-endpoints, --etcd-cacert, --etcd-cert and --etcd-key"))
+	}
+	return c.Etcd().Members(), nil
+}
+
+// firstOf asks all members in parallel and returns the first successful answer. It also returns the member that gave
+// it, which is a good one to send a write to, because it has just shown that it reaches the others. If none succeeds,
+// none turns the errors into the text of a [Refusal].
+func firstOf[T any](ctx context.Context, c *cluster.Cluster, what, none string, ask func(context.Context, *cluster.Member) (T, error)) (T, *cluster.Member, error) {
+	type reply struct {
+		got    T
+		denied error
+	}
+	var nothing T
+	members, err := etcdOf(c)
+	if err != nil {
+		return nothing, nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	r, from, err := cluster.First(ctx, members, func(ctx context.Context, m *cluster.Member) (reply, error) {
+		got, err := ask(ctx, m)
+		if err = rpctypes.Error(err); errors.Is(err, cluster.ErrReadOnly) || errors.Is(err, rpctypes.ErrPermissionDenied) {
+			return reply{denied: err}, nil
+		}
+		return reply{got: got}, err
+	})
+	switch {
+	case err == nil && r.denied == nil:
+		return r.got, from, nil
+	case err == nil:
+		return nothing, nil, unsent(fmt.Errorf("read %s: %w", what, r.denied))
+	case ctx.Err() == context.Canceled: // we cancelled, so a missing answer says nothing about the members
+		return nothing, nil, unsent(fmt.Errorf("read %s: %w", what, ctx.Err()))
+	}
+	return nothing, nil, refuse(none, err)
 }

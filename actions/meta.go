@@ -63,7 +63,7 @@ func metadata(a Action, field string, split func(string) []string) Action {
 			return "", strings.Join(all, "\n"), nil
 		},
 	}
-	return a.With(Change{
+	return With(a, Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error {
 			for _, one := range split(r.Input) {
 				k, v, sets := strings.Cut(one, "=")
@@ -100,7 +100,7 @@ var finalizersOf = map[string]string{
 }
 
 func removeFinalizer() Action {
-	return Action{
+	return With(Action{
 		ID: "objects.finalizer", Title: "Remove a finalizer", Resources: []string{AnyObject}, Risk: Critical,
 		Key: keymap.Key{Keys: "ctrl+x", Help: "remove a finalizer"},
 		Input: &Input{
@@ -126,7 +126,7 @@ func removeFinalizer() Action {
 				return all[0], "It has these, of which one is removed at a time:\n" + strings.Join(all, "\n"), nil
 			},
 		},
-	}.With(Change{
+	}, Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error {
 			all := o.GetFinalizers()
 			i := slices.Index(all, r.Input)

@@ -14,9 +14,9 @@ import (
 )
 
 func cordon() Action {
-	return Action{
+	return With(Action{
 		ID: "nodes.cordon", Title: "Cordon node", Resources: []string{"nodes"}, Key: keymap.Key{Keys: "c", Help: "cordon", Hint: true, Instead: true},
-	}.With(Change{
+	}, Change{
 		Edit: func(o *unstructured.Unstructured, _ Request) error {
 			return unstructured.SetNestedField(o.Object, true, "spec", "unschedulable")
 		},
@@ -28,9 +28,9 @@ func cordon() Action {
 }
 
 func uncordon() Action {
-	return Action{
+	return With(Action{
 		ID: "nodes.uncordon", Title: "Uncordon node", Resources: []string{"nodes"}, Key: keymap.Key{Keys: "u", Help: "uncordon", Hint: true},
-	}.With(Change{
+	}, Change{
 		Edit: func(o *unstructured.Unstructured, _ Request) error {
 			unstructured.RemoveNestedField(o.Object, "spec", "unschedulable")
 			return nil

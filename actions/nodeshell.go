@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -36,7 +34,7 @@ for shell in bash sh; do nsenter -t 1 -m $shell -c : 2>/dev/null && exec nsenter
 cd /host && echo "This node has no shell of its own. This one is in a container; the node's files are in /host."
 exec sh`
 
-// NodeShell returns the action that starts a shell on a node, in a privileged pod that a Job owns. [Runner.NodeTerminal] connects to it. image is
+// NodeShell returns the action that starts a shell on a node, in a privileged pod that a Job owns. [NodeTerminal] connects to it. image is
 // the suggested image.
 func NodeShell(image string) Action {
 	return Action{
@@ -130,44 +128,27 @@ func createNodeJob(ctx context.Context, c *cluster.Cluster, r Request) error {
 	return write(k.BatchV1().RESTClient().Post().Namespace(nodeShellNamespace).Resource("jobs").Body(job), r).Do(ctx).Error()
 }
 
-// NodeJobs returns the Jobs of node shells that fathom has started and not deleted yet, such as kube-system/fathom-shell-1a2b3c4d.
-func (r *Runner) NodeJobs() []string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.Sorted(maps.Keys(r.nodeJobs))
-}
-
-func (r *Runner) keepNodeJob(job Target, runs bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if name := job.Namespace + "/" + job.Name; !runs {
-		delete(r.nodeJobs, name)
-	} else if r.nodeJobs == nil {
-		r.nodeJobs = map[string]bool{name: true}
-	} else {
-		r.nodeJobs[name] = true
-	}
-}
-
 func nodeJobOf(auditID string) Target {
 	return Target{Kind: "Job", Group: "batch", Version: "v1", Resource: "jobs", Namespace: nodeShellNamespace, Name: nodeJob(auditID)}
 }
 
-// NodeTerminal returns a function like [Runner.Terminal] for the shell that [NodeShell] has started under an audit ID. It tries once to delete
-// the Job at the end. If that fails, the outcome is Unknown, and [Runner.EndNodeShell] can try again.
-func (r *Runner) NodeTerminal(auditID string) func(context.Context, Terminal) (o Outcome, noShell bool) {
+// NodeTerminal returns a function like [Connect] for the shell that [NodeShell] has started under an audit ID. It tries once to delete
+// the Job at the end. If that fails, the outcome is Unknown, and [EndNodeShell] can try again.
+func NodeTerminal(r *Runner, auditID string) func(context.Context, Terminal) (o Outcome, noShell bool) {
 	job := nodeJobOf(auditID)
-	r.keepNodeJob(job, true)
+	r.SetLeftover(job, true)
 	return func(ctx context.Context, t Terminal) (o Outcome, noShell bool) { // Unknown if the Job may still run
 		g := run.NewGroup(ctx, nil)
 		defer g.Stop()
-		g.Go("deadline of a node shell", func(ctx context.Context) { r.extend(ctx, Request{Target: job, AuditID: auditID}, extendEvery) })
-		pod, err := r.podOf(ctx, job)
+		g.Go("deadline of a node shell", func(ctx context.Context) {
+			extend(ctx, r.Cluster(), Request{Target: job, AuditID: auditID}, extendEvery)
+		})
+		pod, err := podOfJob(ctx, r.Cluster(), job)
 		if err == nil {
 			t.Pod, t.Attach = Target{Kind: "Pod", Version: "v1", Resource: "pods", Namespace: pod.Namespace, Name: pod.Name, UID: string(pod.UID)}, true
-			o, _ = r.Terminal(ctx, t)
+			o, _ = Connect(ctx, r, t)
 		} else {
-			o = Outcome{Target: job, Status: Failed, Message: err.Error(), cause: err}
+			o = Outcome{Target: job, Status: Failed, Message: err.Error()}
 		}
 		wait := writeTimeout
 		if ctx.Err() != nil { // fathom may be ending, and the outcome must be in the journal before that
@@ -175,7 +156,7 @@ func (r *Runner) NodeTerminal(auditID string) func(context.Context, Terminal) (o
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), wait)
 		defer cancel()
-		if end := r.EndNodeShell(ctx, auditID); end.Status != Done {
+		if end := EndNodeShell(ctx, r, auditID); end.Status != Done {
 			o.Status = Unknown
 			o.Message += fmt.Sprintf(". %s was not deleted, and runs for up to %.0f minutes: %s", job, aloneFor.Minutes(), end.Message)
 		}
@@ -184,39 +165,36 @@ func (r *Runner) NodeTerminal(auditID string) func(context.Context, Terminal) (o
 }
 
 func endNodeShell() Action {
-	return Action{ID: "nodes.shell-end", Title: "End the shell on a node", Verb: "delete"}
+	return Action{ID: "nodes.shell-end", Title: "End the shell on a node", Verb: "delete", CleansUp: true}
 }
 
 // extend moves the deadline of a Job that has just begun, again and again until ctx ends. The journal has that under the Job's creation, whose
 // audit ID the requests carry.
-func (r *Runner) extend(ctx context.Context, job Request, every time.Duration) {
+func extend(ctx context.Context, c *cluster.Cluster, job Request, every time.Duration) {
 	for began := time.Now(); run.Sleep(ctx, every, nil); {
 		deadline := map[string]any{"spec": map[string]any{"activeDeadlineSeconds": int64((time.Since(began) + aloneFor).Seconds())}}
 		// If it fails, the next attempt is early enough.
-		_ = patch(ctx, r.cluster.Kube().Typed().BatchV1().RESTClient(), types.MergePatchType, job, nil, deadline)
+		_ = patch(ctx, c.Kube().Typed().BatchV1().RESTClient(), types.MergePatchType, job, nil, deadline)
 	}
 }
 
 // EndNodeShell deletes the Job of a node shell.
-func (r *Runner) EndNodeShell(ctx context.Context, auditID string) Outcome {
+func EndNodeShell(ctx context.Context, r *Runner, auditID string) Outcome {
 	job := nodeJobOf(auditID)
-	req := newRequest(&Confirmation{shown: r.cluster.Recognition()}, job)
-	req.allowed = true
-	return r.withJournal(ctx, endNodeShell(), req, nil, func(ctx context.Context) Outcome {
+	return r.RunUnasked(ctx, endNodeShell(), job, nil, func(ctx context.Context, req Request) Outcome {
 		with := &metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}
-		err := write(r.cluster.Kube().Typed().BatchV1().RESTClient().Delete().Namespace(job.Namespace).Resource(job.Resource).Name(job.Name).Body(with), req).Do(ctx).Error()
+		err := write(r.Cluster().Kube().Typed().BatchV1().RESTClient().Delete().Namespace(job.Namespace).Resource(job.Resource).Name(job.Name).Body(with), req).Do(ctx).Error()
 		if err != nil && !apierrors.IsNotFound(err) {
-			v := judge(err)
-			return Outcome{Status: v.status, Message: v.message, cause: err}
+			return outcomeOf(err)
 		}
-		r.keepNodeJob(job, false)
+		r.SetLeftover(job, false)
 		return Outcome{Status: Done, Message: job.String() + " is deleted"}
 	})
 }
 
-// podOf waits until a Job has a pod, or an event says why it cannot have one.
-func (r *Runner) podOf(ctx context.Context, job Target) (*corev1.Pod, error) {
-	core := r.cluster.Kube().Typed().CoreV1()
+// podOfJob waits until a Job has a pod, or an event says why it cannot have one.
+func podOfJob(ctx context.Context, c *cluster.Cluster, job Target) (*corev1.Pod, error) {
+	core := c.Kube().Typed().CoreV1()
 	for {
 		pods, err := reading(ctx, job.String(), func(ctx context.Context) (*corev1.PodList, error) {
 			return core.Pods(job.Namespace).List(ctx, metav1.ListOptions{LabelSelector: batchv1.JobNameLabel + "=" + job.Name})

@@ -2,13 +2,14 @@ package actions
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/runtime"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
 	"fathom/cluster"
@@ -55,33 +56,6 @@ func getObject(ctx context.Context, c *cluster.Cluster, t Target, subresource st
 	return readObject(ctx, t, t.String(), get)
 }
 
-// patchObject sends a JSON merge patch for an object or one of its subresources, and returns the result. The patch only
-// takes effect if the object still has this UID and resource version.
-func patchObject(ctx context.Context, c *cluster.Cluster, r Request, subresource, resourceVersion string, patch map[string]any) (*unstructured.Unstructured, error) {
-	client, err := objectClient(c)
-	if err != nil {
-		return nil, err
-	}
-	meta, _ := patch["metadata"].(map[string]any)
-	if meta == nil {
-		meta = map[string]any{}
-		patch["metadata"] = meta
-	}
-	meta["uid"], meta["resourceVersion"] = r.Target.UID, resourceVersion
-	raw, err := json.Marshal(patch)
-	if err != nil {
-		return nil, unsent(fmt.Errorf("encode the patch: %w", err))
-	}
-	o, err := send(ctx, strict(write(client.Patch(types.MergePatchType).AbsPath(r.Target.path(subresource)...), r)).Body(raw))
-	if err == nil && subresource == "scale" {
-		return explicit(o), nil
-	}
-	return o, err
-}
-
-// strict makes the API server refuse fields that do not exist. Otherwise it would drop them.
-func strict(r *rest.Request) *rest.Request { return r.Param("fieldValidation", "Strict") }
-
 // send sends a request and decodes the object that the API server returns.
 func send(ctx context.Context, r *rest.Request) (*unstructured.Unstructured, error) {
 	result := r.SetHeader("Accept", "application/json").Do(ctx)
@@ -97,4 +71,18 @@ func send(ctx context.Context, r *rest.Request) (*unstructured.Unstructured, err
 		return nil, fmt.Errorf("decode the answer: %w", err)
 	}
 	return u, nil
+}
+
+// kubeOf returns the guarded client of the API server.
+func kubeOf(c *cluster.Cluster) (kubernetes.Interface, error) {
+	if c.Kube() == nil {
+		return nil, unsent(errors.New("there is no API server to ask: open fathom with a kubeconfig"))
+	}
+	return c.Kube().Typed(), nil
+}
+
+// typed converts an object that the API server has sent or accepted.
+func typed[T any](o *unstructured.Unstructured) (*T, error) {
+	out := new(T)
+	return out, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, out)
 }

@@ -18,17 +18,19 @@ import (
 	"fathom/cluster"
 )
 
-// unsentError marks an error that occurred before the request was sent, so nothing has changed.
 type unsentError struct{ error }
 
 func (e unsentError) Unwrap() error { return e.error }
 
+// unsent marks an error that occurred before the request was sent, so nothing has changed.
 func unsent(err error) error { return unsentError{err} }
 
-// settledError marks an error after which it is certain that nothing has changed, even though something was sent.
 type settledError struct{ error }
 
 func (e settledError) Unwrap() error { return e.error }
+
+// settled marks an error after which it is certain that nothing has changed, even though something was sent.
+func settled(err error) error { return settledError{err} }
 
 // verdict is the interpretation of an error from Do. It is ambiguous if the change may have been made.
 type verdict struct {
@@ -45,7 +47,7 @@ func judge(err error) verdict {
 		conflict *ConflictError
 		stopped  *StoppedError
 		early    unsentError
-		settled  settledError
+		certain  settledError
 	)
 	switch {
 	case errors.Is(err, cluster.ErrReadOnly):
@@ -60,7 +62,7 @@ func judge(err error) verdict {
 	sent := !errors.As(err, &early)
 	v := judgeAnswer(err)
 	v.message = strings.ReplaceAll(v.message, "\n", "; ") // these are several errors; further lines are reserved for text to copy
-	if errors.As(err, &settled) {
+	if errors.As(err, &certain) {
 		v.ambiguous = false
 	}
 	if !sent {
@@ -71,6 +73,12 @@ func judge(err error) verdict {
 		}
 	}
 	return v
+}
+
+// outcomeOf returns the outcome of a request that has ended with an error.
+func outcomeOf(err error) Outcome {
+	v := judge(err)
+	return Outcome{Status: v.status, Message: v.message, cause: err}
 }
 
 func judgeAnswer(err error) verdict {

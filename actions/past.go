@@ -123,7 +123,7 @@ func (r *Runner) pastUntil(ctx context.Context, last func(*journal.Event) bool) 
 			continue
 		}
 		p := Past{
-			AuditID: e.AuditID, At: e.RequestReceivedTimestamp.Time, Action: titleOf(a[annotationAction]), Status: a[annotationOutcome], Who: e.User.Username,
+			AuditID: e.AuditID, At: e.RequestReceivedTimestamp.Time, Action: r.titleOf(a[annotationAction]), Status: a[annotationOutcome], Who: e.User.Username,
 			Object: e.ObjectRef, Input: a[annotationInput], Cluster: cmp.Or(a[annotationContext], a[annotationCluster]), UID: a[annotationUID],
 			Parts: len(parts[e.AuditID]) > 1, did: part{e.AuditID, e.ObjectRef.UID},
 		}
@@ -157,11 +157,11 @@ func (r *Runner) pastUntil(ctx context.Context, last func(*journal.Event) bool) 
 	return out, nil
 }
 
-func titleOf(id string) string {
+func (r *Runner) titleOf(id string) string {
 	if strings.HasPrefix(id, "undo.") {
 		return "Undo"
 	}
-	if a, ok := Lookup(id); ok {
+	if a, ok := r.known.Lookup(id); ok {
 		return a.Title
 	}
 	_, does, ok := strings.Cut(id, ".") // one that a view has made
@@ -200,8 +200,8 @@ func (r *Runner) Undo(p Past) (*Undo, error) {
 	}
 	u, err := decodeUndo(kept)
 	if err == nil {
-		if u.change = p.did.id; p.open {
-			u.open = p.Action
+		if u.AuditID = p.did.id; p.open {
+			u.Unended = p.Action
 		}
 		u.Target.of = p.of // it may take a while until the question is answered
 	}

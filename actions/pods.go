@@ -43,16 +43,6 @@ func podDeletion(ctx context.Context, c *cluster.Cluster, t Target, seconds *int
 	return append(lines, budgets(ctx, c, pod)...)
 }
 
-func finished(pod *corev1.Pod) bool {
-	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
-}
-
-// mirrors reports whether a pod only stands for a static one.
-func mirrors(pod *corev1.Pod) bool {
-	_, mirror := pod.Annotations[corev1.MirrorPodAnnotationKey]
-	return mirror
-}
-
 // scratch returns the names of the volumes whose data lives as long as the pod.
 func scratch(pod *corev1.Pod) (names []string) {
 	for _, v := range pod.Spec.Volumes {

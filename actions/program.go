@@ -2,10 +2,47 @@ package actions
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"fathom/cluster"
 )
+
+// Helm is a change of a release that the user's own helm carries out. Rules for plugins apply to it too.
+type Helm struct {
+	Says     []string // what will happen
+	Destroys bool     // data are lost that no revision has
+	Argv     []string
+	Run      func(context.Context) error
+}
+
+// RollBack returns the action that runs helm rollback.
+func (h Helm) RollBack() Action { return h.action("rollback", "Roll back", "create") }
+
+// Uninstall returns the action that runs helm uninstall. Rules for deleting apply to it.
+func (h Helm) Uninstall() Action {
+	a := h.action("uninstall", "Uninstall", "delete")
+	a.Verb = "delete"
+	return a
+}
+
+// action runs a command of helm. verb is what that does with the Secrets of the release; only the chart knows what else it needs.
+func (h Helm) action(command, title, verb string) Action {
+	a := Program(command, title, strings.Join(h.Argv, " "), "releases", verb == "delete" || h.Destroys, func(ctx context.Context) (string, error) {
+		return "helm " + command + " has succeeded", h.Run(ctx)
+	})
+	runs := a.Preview
+	a.ID = "helm." + command
+	a.Permission = func(t Target) []Permission {
+		return []Permission{{Verb: verb, Resource: "secrets", Namespace: t.Namespace}}
+	}
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t Target, input string) ([]string, error) {
+		lines, err := runs(ctx, c, t, input)
+		return slices.Concat(h.Says, lines), err
+	}
+	return a
+}
 
 // Program returns the action that starts a program of the user's for an object. line is what it runs, as untrusted text.
 // run runs it and says what came of it.
@@ -21,7 +58,7 @@ func Program(name, title, line, resource string, dangerous bool, run func(contex
 			}
 			message, err := run(ctx)
 			if err != nil {
-				return "", settledError{err}
+				return "", settled(err)
 			}
 			return message, nil
 		},

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"fathom/actions/journal"
+	"fathom/cluster"
 )
 
 // The annotations of a journal record.
@@ -64,7 +65,7 @@ func (r *Runner) record(a Action, req Request) journal.Event {
 		}
 	}
 	about[annotationUndoes] = a.Undoes.AuditID
-	if near := req.shown.Near; near.UID != "" {
+	if near := req.Shown.Near; near.UID != "" {
 		about[annotationNear] = near.Name + " " + near.UID
 	}
 	for k, v := range about {
@@ -132,4 +133,13 @@ func osUser() string {
 		return "unknown"
 	}
 	return u.Username
+}
+
+// endpoints returns the client URLs of etcd, separated by commas. It is untrusted text.
+func endpoints(c *cluster.Cluster) string {
+	var out []string
+	for _, m := range c.Etcd().Members() {
+		out = append(out, m.Endpoint)
+	}
+	return strings.Join(out, ",")
 }

@@ -19,7 +19,7 @@ import (
 var storage = []string{"spec", "resources", "requests", "storage"}
 
 func expandClaim() Action {
-	return Action{
+	return With(Action{
 		ID: "claims.expand", Title: "Expand volume", Resources: []string{"persistentvolumeclaims"}, Risk: Critical,
 		Key: keymap.Key{Keys: "s", Help: "size", Hint: true, Instead: true},
 		Input: &Input{
@@ -34,24 +34,26 @@ func expandClaim() Action {
 				return size, "A volume can grow, but not shrink.", nil
 			},
 		},
-	}.With(Change{
-		Edit: func(o *unstructured.Unstructured, r Request) error {
-			was, _, _ := unstructured.NestedString(o.Object, storage...)
-			has, _, _ := unstructured.NestedString(o.Object, "status", "capacity", "storage")
-			want := resource.MustParse(r.Input)
-			asked, _ := resource.ParseQuantity(was) // 0 if it is missing
-			// After an expansion has failed, less may be asked for, as long as that is more than the volume has.
-			if size, err := resource.ParseQuantity(has); want.Cmp(asked) < 0 && (err != nil || want.Cmp(size) <= 0) {
-				return refuse("%s has %s, and a volume cannot shrink", r.Target, cmp.Or(has, was))
-			}
-			return unstructured.SetNestedField(o.Object, r.Input, storage...)
-		},
+	}, Change{
+		Edit: requestStorage,
 		Preview: func(context.Context, *cluster.Cluster, Target, *unstructured.Unstructured, *unstructured.Unstructured) []string {
 			return []string{"This cannot be taken back. Some file systems only grow when a pod mounts them again."}
 		},
 		Done:  func(r Request) string { return "will grow to " + r.Input },
 		Final: true,
 	})
+}
+
+func requestStorage(o *unstructured.Unstructured, r Request) error {
+	was, _, _ := unstructured.NestedString(o.Object, storage...)
+	has, _, _ := unstructured.NestedString(o.Object, "status", "capacity", "storage")
+	want := resource.MustParse(r.Input)
+	asked, _ := resource.ParseQuantity(was) // 0 if it is missing
+	// After an expansion has failed, less may be asked for, as long as that is more than the volume has.
+	if size, err := resource.ParseQuantity(has); want.Cmp(asked) < 0 && (err != nil || want.Cmp(size) <= 0) {
+		return refuse("%s has %s, and a volume cannot shrink", r.Target, cmp.Or(has, was))
+	}
+	return unstructured.SetNestedField(o.Object, r.Input, storage...)
 }
 
 func checkQuantity(s string) error {
@@ -62,14 +64,14 @@ func checkQuantity(s string) error {
 }
 
 func jobTTL() Action {
-	return Action{
+	return With(Action{
 		ID: "jobs.ttl", Title: "Delete after it has finished", Resources: []string{"jobs"}, Risk: Reversible,
 		Key: keymap.Key{Keys: "T", Help: "when to delete it after it has finished"},
 		Input: &Input{
 			Prompt: "After", Example: "2h", Initial: func(Target) string { return "1h" },
 			Check: func(_ Target, s string) error { _, err := parseTTL(s); return err },
 		},
-	}.With(Change{
+	}, Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error {
 			ttl, err := parseTTL(r.Input)
 			if ttl < 0 || err != nil {
@@ -108,7 +110,7 @@ func parseTTL(s string) (int64, error) {
 }
 
 func resizePod() Action {
-	return Action{
+	return With(Action{
 		ID: "pods.resize", Title: "Resize", Resources: []string{"pods"}, Risk: Reversible, Subresource: "resize",
 		Key: keymap.Key{Keys: "R", Help: "change CPU and memory"},
 		Input: &Input{
@@ -127,7 +129,7 @@ func resizePod() Action {
 				return strings.Join(all, ", "), "CONTAINER cpu=REQUEST/LIMIT memory=REQUEST/LIMIT; what you leave out stays as it is.", nil
 			},
 		},
-	}.With(Change{
+	}, Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error {
 			sizes, err := parseSizes(r.Input)
 			if err != nil {

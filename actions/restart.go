@@ -17,11 +17,11 @@ import (
 const restartedAt = "kubectl.kubernetes.io/restartedAt"
 
 func restart() Action {
-	return Action{
+	return With(Action{
 		ID: "workloads.restart", Title: "Restart rollout", Risk: Reversible,
 		Key:       keymap.Key{Keys: "r", Help: "restart", Hint: true},
 		Resources: []string{"deployments", "statefulsets", "daemonsets"},
-	}.With(Change{
+	}, Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error {
 			if paused(o) {
 				return refuse("%s is paused, so no pod would restart: resume its rollout first", r.Target)

@@ -47,28 +47,30 @@ func restoreAnnotations(o *unstructured.Unstructured, revision map[string]string
 // rollBack returns a workload to the pod template of an earlier revision. Its target is the workload, and the revision is in
 // Target.Detail.
 func rollBack() Action {
-	return Action{
+	return With(Action{
 		ID: "workloads.rollback", Title: "Roll back", Resources: []string{"deployments", "statefulsets", "daemonsets"}, KeyOn: "revisions", Risk: Reversible,
 		Key: keymap.Key{Keys: "r", Help: "roll back to it", Hint: true},
-	}.With(Change{
-		Edit: func(o *unstructured.Unstructured, r Request) error {
-			if paused(o) {
-				return refuse("%s is paused, so no pod would go back: resume its rollout first", r.Target)
-			}
-			var annotations map[string]string
-			if utiljson.Unmarshal([]byte(r.Target.Detail[DetailAnnotations]), &annotations) == nil && annotations != nil {
-				restoreAnnotations(o, annotations)
-			}
-			var template map[string]any
-			if err := utiljson.Unmarshal([]byte(r.Target.Detail[DetailTemplate]), &template); err != nil || template == nil {
-				return errors.New("the revision has no pod template")
-			}
-			return unstructured.SetNestedMap(o.Object, template, "spec", "template")
-		},
+	}, Change{
+		Edit: restoreRevision,
 		Preview: func(_ context.Context, _ *cluster.Cluster, _ Target, before, _ *unstructured.Unstructured) []string {
 			return rollout(before)
 		},
 		Rollout: true,
 		Done:    func(r Request) string { return "is rolled back to revision " + r.Target.Detail[DetailRevision] },
 	})
+}
+
+func restoreRevision(o *unstructured.Unstructured, r Request) error {
+	if paused(o) {
+		return refuse("%s is paused, so no pod would go back: resume its rollout first", r.Target)
+	}
+	var annotations map[string]string
+	if utiljson.Unmarshal([]byte(r.Target.Detail[DetailAnnotations]), &annotations) == nil && annotations != nil {
+		restoreAnnotations(o, annotations)
+	}
+	var template map[string]any
+	if err := utiljson.Unmarshal([]byte(r.Target.Detail[DetailTemplate]), &template); err != nil || template == nil {
+		return errors.New("the revision has no pod template")
+	}
+	return unstructured.SetNestedMap(o.Object, template, "spec", "template")
 }

@@ -13,11 +13,11 @@ import (
 
 // Absent returns the custom kinds and the namespaces in rules that a cluster does not have: "kind widgts", "namespace shpo".
 // What cannot be read counts as there.
-func Absent(ctx context.Context, k *cluster.Kube, rules []settings.Rule) (absent []settings.Text) {
+func (s Set) Absent(ctx context.Context, k *cluster.Kube, rules []settings.Rule) (absent []settings.Text) {
 	var kinds, patterns []settings.Text
 	for _, rule := range rules {
 		for _, f := range rule.For {
-			if kind, _ := splitName(f.Value); mayBeCustom(kind) {
+			if kind, _ := splitName(f.Value); s.mayBeCustom(kind) {
 				kinds = append(kinds, settings.Text{Value: kind, Line: f.Line})
 			}
 		}
@@ -45,8 +45,8 @@ func Absent(ctx context.Context, k *cluster.Kube, rules []settings.Rule) (absent
 }
 
 // mayBeCustom reports whether only a cluster can tell what the first part of a name in a rule means.
-func mayBeCustom(kind string) bool {
+func (s Set) mayBeCustom(kind string) bool {
 	_, builtin := builtIn().Lookup(kind)
 	return kind != "" && !builtin && !strings.Contains(kind, "*") && families[kind] == nil && !slices.Contains(ownKinds, kind) &&
-		!slices.ContainsFunc(everything(), func(a Action) bool { return strings.HasPrefix(a.ID, kind+".") })
+		!slices.ContainsFunc(s, func(a Action) bool { return strings.HasPrefix(a.ID, kind+".") })
 }

@@ -26,14 +26,18 @@ func (c change) definesKind(kind string, served *cluster.Resources) bool {
 	})
 }
 
+// claimTarget returns a volume claim as a target.
 func claimTarget(namespace, name string) Target {
 	return Target{Kind: "PersistentVolumeClaim", Version: "v1", Resource: "persistentvolumeclaims", Namespace: namespace, Name: name}
 }
 
-// restrictedClaims applies the rules to the claims that a survey has found to be deleted. It says why the configuration does
+// deleting is what the rules see happen to a claim that goes with something else.
+var deleting = Action{ID: "objects.delete", Verb: "delete"}
+
+// restrictedClaims applies the rules to the claims that were found to be deleted. It says why the configuration does
 // not allow that, and for which reason the name has to be typed. at-most only counts what the user has selected.
-func (r *Runner) restrictedClaims(s *survey) (forbidden, mustName string) {
-	for _, rule := range r.rules(changesTo(deleteObject(), s.deleted)) {
+func (r *Runner) restrictedClaims(claims []Target) (forbidden, mustName string) {
+	for _, rule := range r.rules(changesTo(deleting, claims)) {
 		switch {
 		case rule.Deny && rule.first.Name == "":
 			return rule.forbids("because it deletes volume claims"), ""
@@ -48,17 +52,16 @@ func (r *Runner) restrictedClaims(s *survey) (forbidden, mustName string) {
 
 // deniedByClaims says why the configuration does not allow a request in view of the claims that it deletes by now, or returns "".
 func (r *Runner) deniedByClaims(ctx context.Context, a Action, req Request) string {
-	if a.loses == nil || a.Etcd || !r.hasRules() {
+	if a.Loses == nil || a.Etcd || !r.hasRules() {
 		return ""
 	}
-	if ns := req.Target.Namespace; ns != "" && r.rules([]change{{deleteObject(), claimTarget(ns, "")}}) == nil { // saves the reads
+	if ns := req.Target.Namespace; ns != "" && r.rules([]change{{deleting, claimTarget(ns, "")}}) == nil { // saves the reads
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, planFor)
 	defer cancel()
-	s := newSurvey(r.cluster)
-	_, _ = a.loses(ctx, s, req.Target, req.Input) // what cannot be read now, the action itself reports
-	forbidden, mustName := r.restrictedClaims(s)
+	lost := a.Loses(ctx, r.cluster, req.Input, req.Target) // what cannot be read now, the action itself reports
+	forbidden, mustName := r.restrictedClaims(lost.Claims)
 	if mustName != "" && !req.named {
 		return notNamed + mustName
 	}

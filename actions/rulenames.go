@@ -50,7 +50,7 @@ func (c change) named(name string, served *cluster.Resources) (is, everywhere bo
 	if !slices.ContainsFunc(does, func(d string) bool { return strings.EqualFold(d, what) }) {
 		return false, false
 	}
-	outside := c.namespaces()[0] == "" && c.on.Kind != "Key" && c.on.Kind != kindFiles && (c.ID != "nodes.drain" || what == "cordon")
+	outside := c.namespaces()[0] == "" && c.on.Kind != "Key" && c.on.Kind != KindFiles && (c.ID != "nodes.drain" || what == "cordon")
 	if kind == "" || kind == "*" {
 		return true, outside && what != "shell" && what != "delete" && slices.Contains([]string{"nodes", "members", "etcd", "leases", "certificates"}, to[0])
 	}
@@ -86,7 +86,7 @@ func (c change) named(name string, served *cluster.Resources) (is, everywhere bo
 
 // alsoDoes is what else an action, or a step with a verb, amounts to.
 var alsoDoes = map[string]string{
-	"evict": "delete", "leaserevoke": "delete", "memberremove": "delete", "jobs.ttl": "delete", IDPutKey: "create",
+	"evict": "delete", "leaserevoke": "delete", "memberremove": "delete", "jobs.ttl": "delete", "keys.put": "create",
 	"alarm-deactivate": "disarm", "moveleader": "move-leader", "drain": "cordon",
 }
 
@@ -127,16 +127,16 @@ func (c change) does() (to, does []string) {
 }
 
 // CheckRule says what is wrong with the names in a rule, and in which line, or returns "".
-func CheckRule(rule settings.Rule) (why string, line int) {
+func (s Set) CheckRule(rule settings.Rule) (why string, line int) {
 	for _, f := range rule.For {
-		if why := checkName(f.Value, rule.TypeName); why != "" {
+		if why := s.checkName(f.Value, rule.TypeName); why != "" {
 			return why, f.Line
 		}
 	}
 	return "", 0
 }
 
-func checkName(name string, typeName bool) string {
+func (s Set) checkName(name string, typeName bool) string {
 	kind, does := splitName(name)
 	if kind == "plugin" && does != "" {
 		return ""
@@ -154,13 +154,13 @@ func checkName(name string, typeName bool) string {
 		return fmt.Sprintf("%q is no resource; write %s.%s, or a custom one with its group", kind, slipOf(short), does)
 	}
 	known := false
-	for _, a := range everything() {
+	for _, a := range s {
 		for _, resource := range a.Resources {
 			t := Target{Resource: resource, Group: object.Group}
 			if resource == AnyObject || resource == "files" {
 				t = object
 			}
-			if is, _ := (change{a, t}).named(name, nil); !is || !slices.Contains(ruleNames(), does) {
+			if is, _ := (change{a, t}).named(name, nil); !is || !slices.Contains(s.ruleNames(), does) {
 				continue
 			}
 			if a.ID == "objects.scale" && builtin && r.Name != "replicationcontrollers" { // the others that can be scaled have an action of their own
@@ -172,16 +172,16 @@ func checkName(name string, typeName bool) string {
 		}
 	}
 	if !known {
-		return fmt.Sprintf("%q is nothing that fathom changes; there are %s", name, strings.Join(ruleNames(), ", "))
+		return fmt.Sprintf("%q is nothing that fathom changes; there are %s", name, strings.Join(s.ruleNames(), ", "))
 	}
 	return ""
 }
 
 // ruleNames returns what can be done, as rules name it: delete, scale, shell.
-func ruleNames() []string {
+func (s Set) ruleNames() []string {
 	all := []string{"plugin", "undo"}
-	for _, a := range everything() {
-		if of, does, _ := strings.Cut(a.ID, "."); of != "plugin" && of != "undo" {
+	for _, a := range s {
+		if of, does, _ := strings.Cut(a.ID, "."); of != "plugin" && of != "undo" && !a.CleansUp {
 			all = append(all, does)
 		}
 	}

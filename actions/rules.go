@@ -82,7 +82,7 @@ func (r *Runner) LockName() string {
 
 // Forbidden says why the configuration does not allow an action on these targets together, or returns "".
 func (r *Runner) Forbidden(a Action, targets ...Target) string {
-	if r.Locked() && a.ID != IDSnapshot { // which changes nothing
+	if r.Locked() && !a.ChangesNothing {
 		return r.lockedBy() + " locks " + r.LockName() + ". :unlock allows changes."
 	}
 	for _, rule := range r.rules(changesTo(a, targets)) {
@@ -98,9 +98,11 @@ func (r *Runner) restricted(a Action, req Request) string {
 	if req.allowed {
 		return ""
 	}
-	if a.ID == "objects.delete" && slices.Contains(strings.Fields(req.Input), force) {
-		if why := r.Forbidden(killPod(), req.Target); why != "" {
-			return why
+	if a.AmountsTo != nil {
+		if other := a.AmountsTo(req.Input); other != nil {
+			if why := r.Forbidden(*other, req.Target); why != "" {
+				return why
+			}
 		}
 	}
 	if why := r.Forbidden(a, req.Target); why != "" {
@@ -138,7 +140,7 @@ func (r *Runner) restrictedSteps(a Action, on Target, steps []Step) (forbidden, 
 		}
 	}
 	for _, rule := range r.rules(all) {
-		if on.Kind != kindFiles { // the user has chosen one node, however many pods it has
+		if on.Kind != KindFiles { // the user has chosen one node, however many pods it has
 			rule.count = 1
 		}
 		if why := rule.forbids("for " + rule.first.String()); why != "" {
@@ -223,7 +225,7 @@ func (c change) concerns(rule settings.Rule, served *cluster.Resources) bool {
 
 // discover finds out by which names rules can mean the cluster's custom resources. If it fails, their plurals and kinds still hold.
 func (r *Runner) discover(ctx context.Context, t Target) {
-	if !r.hasRules() || r.cluster.Kube() == nil || t.Version == "" && t.Kind != kindFiles && t.Resource != "releases" {
+	if !r.hasRules() || r.cluster.Kube() == nil || t.Version == "" && t.Kind != KindFiles && t.Resource != "releases" {
 		return
 	}
 	if all, err := r.cluster.Kube().Resources(ctx); err == nil {

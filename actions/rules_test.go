@@ -96,7 +96,7 @@ func TestRulesNameEveryAction(t *testing.T) {
 				c, err := r.Confirm(a, inputOf(a), target)
 				must(t, err)
 				r.restrict(false, rule)
-				if why, _ := CheckRule(r.restrictions.Rules[0]); why != "" && !strings.HasSuffix(name, ".") {
+				if why, _ := Known().CheckRule(r.restrictions.Rules[0]); why != "" && !strings.HasSuffix(name, ".") {
 					t.Errorf("%s is refused in the configuration: %s", name, why)
 				}
 				if o := r.Run(t.Context(), c, nil)[0]; o.Status != Denied || !strings.Contains(o.Message, "it is the rule") {
@@ -108,7 +108,7 @@ func TestRulesNameEveryAction(t *testing.T) {
 	if len(api.mutations()) > 0 || len(etcd.mutations()) > 0 {
 		t.Errorf("sent: %+v, %v", api.mutations(), etcd.mutations())
 	}
-	for _, name := range ruleNames() {
+	for _, name := range Known().ruleNames() {
 		if !used[name] {
 			t.Errorf("%s is accepted, and is the name of no action", name)
 		}
@@ -135,7 +135,7 @@ func TestRulesForANamespace(t *testing.T) {
 		return NewApply(objects).Action()
 	}
 	api.mutate = func(w http.ResponseWriter, _ *http.Request, body string) { fmt.Fprint(w, body) }
-	folder := Target{Kind: kindFiles, Resource: "files", Name: "folder", UID: "folder"}
+	folder := Target{Kind: KindFiles, Resource: "files", Name: "folder", UID: "folder"}
 	ui, shop := in("ConfigMap", "configmaps", "shop", "ui"), in("Namespace", "namespaces", "", "shop")
 	for name, tt := range map[string]struct {
 		a      Action
@@ -176,7 +176,7 @@ func TestRulesForANamespace(t *testing.T) {
 		c, err := r.Confirm(tt.a, inputOf(tt.a), tt.on)
 		must(t, err)
 		r.restrict(false, "{"+tt.rule+", because: it is the rule}")
-		if why, _ := CheckRule(r.restrictions.Rules[0]); why != "" {
+		if why, _ := Known().CheckRule(r.restrictions.Rules[0]); why != "" {
 			t.Errorf("%s: the configuration refuses the rule: %s", name, why)
 		}
 		asked := r.Forbidden(tt.a, tt.on) + r.MustName(tt.a, tt.on)
@@ -270,7 +270,7 @@ func TestRuleSpellings(t *testing.T) {
 		got := "refused"
 		if f, err := settings.Parse("config.yaml", []byte("contexts: {prod: {rules: {"+rule+", deny: true, because: x}}}")); err == nil {
 			rules := f.Contexts[0].Value.Rules
-			if why, _ := CheckRule(rules[0]); why == "" {
+			if why, _ := Known().CheckRule(rules[0]); why == "" {
 				r.Restrict(Restrictions{Rules: rules})
 				got = map[bool]string{true: "passes", false: "holds"}[r.Forbidden(tt.c.Action, tt.c.on) == ""]
 			}

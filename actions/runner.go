@@ -25,6 +25,7 @@ type Runner struct {
 	cluster *cluster.Cluster
 	journal *journal.Journal
 	version string
+	known   Set
 	// VerifyFor is how long to check what happened after an answer was lost.
 	VerifyFor time.Duration
 
@@ -33,14 +34,19 @@ type Runner struct {
 	restrictions Restrictions
 	served       *cluster.Resources // for the names in rules; may be nil
 	unlocked     bool
-	nodeJobs     map[string]bool // see [Runner.NodeJobs]
+	leftovers    map[string]bool // see [Runner.Leftovers]
 	underWay     map[string]bool // by audit ID
 }
 
-// NewRunner returns a runner for a cluster. version is fathom's own, for the journal.
-func NewRunner(c *cluster.Cluster, j *journal.Journal, version string) *Runner {
-	return &Runner{cluster: c, journal: j, version: version, VerifyFor: verifyFor}
+// NewRunner returns a runner for a cluster. version is fathom's own, for the journal. known gives the changes in
+// the journal their titles; the runner performs any action.
+func NewRunner(c *cluster.Cluster, j *journal.Journal, version string, known Set) *Runner {
+	return &Runner{cluster: c, journal: j, version: version, known: known, VerifyFor: verifyFor,
+		leftovers: map[string]bool{}, underWay: map[string]bool{}}
 }
+
+// Cluster returns the cluster that the runner changes.
+func (r *Runner) Cluster() *cluster.Cluster { return r.cluster }
 
 // Done returns what fathom has done to an object according to the journal, oldest first.
 func (r *Runner) Done(ctx context.Context, uid string) ([]journal.Event, error) {
@@ -95,7 +101,7 @@ func (r *Runner) Confirm(a Action, input string, targets ...Target) (*Confirmati
 
 // Previewed records what the question said about a target, so that exactly this is done. Call it before the run.
 func (c *Confirmation) Previewed(t Target, p Preview) {
-	c.edits[t.UID], c.spares[t.UID] = p.edits, !p.Destroys
+	c.edits[t.UID], c.spares[t.UID] = p.Edits, !p.Destroys
 }
 
 // Named records that the user typed the name of the target to confirm. Call it before the run.
@@ -174,6 +180,7 @@ func (r *Runner) Preflight(ctx context.Context, a Action, t Target) (Decision, e
 	return d, nil
 }
 
+// readOnlyReason is the message of what is denied in read-only mode.
 const readOnlyReason = "fathom runs in read-only mode: nothing can be changed"
 
 // phrase describes what an action may not do: "delete pods in shop", "patch deployments/scale in shop", "open a shell in shop".
@@ -195,13 +202,20 @@ func phrase(a Action, p Permission) string {
 // Preview is what will happen to one target.
 type Preview struct {
 	Lines []string // in full sentences; untrusted text
-	// Effect is what an action with a [Change] does to the object.
+	// Effect is what an action with [Action.Try] does to the object.
 	Effect Effect
 	// MustName is the reason for which the user's configuration asks for the name, if only the steps of the action showed that.
 	MustName string
 	// Destroys means that data is lost, as Lines say, so that the name has to be typed.
 	Destroys bool
-	edits    []edits.Edit
+	Edits    []edits.Edit // those of Effect that fathom will send
+}
+
+// Effect is what a change does to an object.
+type Effect struct {
+	Before map[string]any
+	Wanted map[string]any // with the change
+	Stored map[string]any // what the API server would store: with its defaults, and with the changes of webhooks
 }
 
 // Preview finds out what will happen. It returns a *[Refusal] if fathom will not perform the action now, and a
@@ -214,14 +228,14 @@ func (r *Runner) Preview(ctx context.Context, a Action, t Target, input string) 
 	if a.Etcd && !asked(r.cluster.Recognition().Etcd) {
 		r.Recognize(ctx, a) // finds out which keys belong to Kubernetes
 	}
-	if a.Change == nil {
+	if a.Try == nil {
 		p.Lines, err = a.Preview(ctx, r.cluster, t, input)
 	} else {
-		p, err = a.preview(ctx, r.cluster, t, input)
+		p, err = a.Try(ctx, r.cluster, t, input)
 	}
 	refused, _ := errors.AsType[*Refusal](err)
 	possible := err == nil || refused != nil && refused.Override != ""
-	if possible && a.loses != nil {
+	if possible && a.Loses != nil {
 		if forbidden := r.addLosses(ctx, a, t, input, &p); forbidden != "" {
 			possible, err = false, &Refusal{Reason: forbidden}
 		}
@@ -323,15 +337,14 @@ func (r *Runner) one(ctx context.Context, c *Confirmation, t Target, tell func(s
 	req := newRequest(c, t)
 	req.tell = tell
 	var lost error
-	req.keep = func(u *Undo) { lost = r.keep(req, c.action, u) }
+	req.Keep = func(u *Undo) { lost = r.keep(req, c.action, u) }
 	o = r.withJournal(ctx, c.action, req, nil, func(ctx context.Context) Outcome {
 		err := r.unannounced(ctx, c, t)
-		if err == nil && c.action.Change != nil && req.edits == nil {
-			req.edits, err = c.action.decide(ctx, r.cluster, req)
+		if err == nil && c.action.Decide != nil && req.Edits == nil {
+			req.Edits, err = c.action.Decide(ctx, r.cluster, req)
 		}
 		if err != nil {
-			v := judge(unsent(err))
-			return Outcome{Status: v.status, Message: v.message, cause: err}
+			return outcomeOf(unsent(err))
 		}
 		return r.perform(ctx, c.action, req)
 	})
@@ -349,7 +362,15 @@ func (r *Runner) one(ctx context.Context, c *Confirmation, t Target, tell func(s
 
 func newRequest(c *Confirmation, t Target) Request {
 	return Request{Target: t, Input: c.input, AuditID: string(uuid.NewUUID()), At: time.Now(), Override: c.override, elsewhere: c.elsewhere,
-		named: c.named, shown: c.shown, edits: c.edits[t.UID], stopping: c.stopping}
+		named: c.named, Shown: c.shown, Edits: c.edits[t.UID], stopping: c.stopping}
+}
+
+// RunUnasked performs an action that has no question, such as opening a shell, within the user's rules. It records the
+// intent with some notes, calls do, and records the outcome.
+func (r *Runner) RunUnasked(ctx context.Context, a Action, t Target, notes map[string]string, do func(context.Context, Request) Outcome) Outcome {
+	req := newRequest(&Confirmation{shown: r.cluster.Recognition()}, t)
+	req.allowed = a.CleansUp
+	return r.withJournal(ctx, a, req, notes, func(ctx context.Context) Outcome { return do(ctx, req) })
 }
 
 // withJournal records the intent, calls do, and records the outcome. It fills in the fields of the outcome that do
@@ -383,8 +404,8 @@ func (r *Runner) withJournal(ctx context.Context, a Action, req Request, notes m
 		o.Message = "nothing was sent, because the intent could not be journalled: " + err.Error()
 		return o
 	}
-	r.setUnderWay(req.AuditID, true)
-	defer r.setUnderWay(req.AuditID, false)
+	r.set(r.underWay, req.AuditID, true)
+	defer r.set(r.underWay, req.AuditID, false)
 	did := do(ctx)
 	o.AuditID, o.Status, o.Message, o.Steps, o.cause = req.AuditID, did.Status, did.Message, did.Steps, did.cause
 	// The outcome must be recorded, whatever ended ctx.
@@ -395,15 +416,25 @@ func (r *Runner) withJournal(ctx context.Context, a Action, req Request, notes m
 	return o
 }
 
-func (r *Runner) setUnderWay(auditID string, is bool) {
+// set adds a key to one of the runner's sets, or removes it.
+func (r *Runner) set(all map[string]bool, key string, is bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.underWay == nil {
-		r.underWay = map[string]bool{}
+	if delete(all, key); is {
+		all[key] = true
 	}
-	if delete(r.underWay, auditID); is {
-		r.underWay[auditID] = true
-	}
+}
+
+// SetLeftover notes whether an object exists that fathom has created for its own use, such as the Job of a node shell.
+func (r *Runner) SetLeftover(t Target, exists bool) {
+	r.set(r.leftovers, t.Namespace+"/"+t.Name, exists)
+}
+
+// Leftovers returns the objects that fathom has not deleted yet, such as kube-system/fathom-shell-1a2b3c4d.
+func (r *Runner) Leftovers() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Sorted(maps.Keys(r.leftovers))
 }
 
 // perform sends the request once, and checks what happened if the answer was lost.
@@ -414,9 +445,8 @@ func (r *Runner) perform(ctx context.Context, a Action, req Request) Outcome {
 	if err == nil {
 		return Outcome{Status: Done, Message: message}
 	}
-	v := judge(err)
-	if !v.ambiguous {
-		return Outcome{Status: v.status, Message: v.message, cause: err}
+	if !judge(err).ambiguous {
+		return outcomeOf(err)
 	}
 	verifyCtx, cancel := verifying(ctx, r.VerifyFor)
 	defer cancel()

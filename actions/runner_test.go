@@ -18,7 +18,7 @@ import (
 
 // every returns all actions, also those that are made where they begin, with something to do.
 func every(t *testing.T) []Action {
-	all := everything()
+	all := slices.DeleteFunc(Known(), func(a Action) bool { return a.CleansUp }) // see TestNodeShell
 	replace := func(a Action) {
 		i := slices.IndexFunc(all, func(was Action) bool { return was.ID == a.ID })
 		if i < 0 {
@@ -50,7 +50,7 @@ func targetFor(a Action, resource string, api *fakeAPI, etcd *fakeEtcd) Target {
 	case "nodes":
 		target = nodeTarget()
 	case "files":
-		target = Target{Kind: kindFiles, Resource: "files", Name: "folder", UID: "folder"}
+		target = Target{Kind: KindFiles, Resource: "files", Name: "folder", UID: "folder"}
 	case "members", "keys", "leases":
 	default:
 		kind := map[string]string{"pods": "Pod", "cronjobs": "CronJob", "deployments": "Deployment", AnyObject: "ConfigMap"}[resource]

@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"strconv"
 
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/ptr"
 
 	"fathom/cluster"
 	"fathom/internal/figure"
@@ -66,7 +69,7 @@ func explicit(scale *unstructured.Unstructured) *unstructured.Unstructured {
 func scaling(a Action) Action {
 	a.Title, a.Subresource, a.Risk = "Scale", "scale", Reversible
 	a.Input.Prompt, a.Input.Check = "Replicas", func(_ Target, s string) error { _, err := parseReplicas(s); return err }
-	return a.With(Change{
+	return With(a, Change{
 		Edit: func(o *unstructured.Unstructured, r Request) error {
 			want, err := parseReplicas(r.Input)
 			if err != nil {
@@ -113,4 +116,26 @@ func previewScale(ctx context.Context, c *cluster.Cluster, t Target, before, aft
 		lines = append(lines, whoUndoes(o)...)
 	}
 	return append(lines, autoscalers(ctx, c, t)...)
+}
+
+// autoscalers returns the HorizontalPodAutoscalers that will change the number of replicas again.
+func autoscalers(ctx context.Context, c *cluster.Cluster, t Target) []string {
+	k, err := kubeOf(c)
+	if err != nil {
+		return nil
+	}
+	list, err := listAll[*autoscalingv2.HorizontalPodAutoscaler](ctx, "the autoscalers", k.AutoscalingV2().HorizontalPodAutoscalers(t.Namespace).List)
+	if err != nil {
+		return []string{"Whether a HorizontalPodAutoscaler scales it could not be read."}
+	}
+	var lines []string
+	for _, h := range list {
+		ref := h.Spec.ScaleTargetRef
+		if ref.Kind != t.Kind || ref.Name != t.Name || schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).Group != t.Group {
+			continue
+		}
+		lines = append(lines, fmt.Sprintf("HorizontalPodAutoscaler %s scales it between %d and %d and will change the number again (0 switches it off).",
+			h.Name, ptr.Deref(h.Spec.MinReplicas, 1), h.Spec.MaxReplicas))
+	}
+	return lines
 }

@@ -49,7 +49,7 @@ var free = snapfile.Free
 
 func saveSnapshot() Action {
 	return Action{
-		ID: IDSnapshot, Title: "Save snapshot", Verb: "snapshot", Etcd: true, Resources: []string{"members"},
+		ID: IDSnapshot, Title: "Save snapshot", Verb: "snapshot", Etcd: true, ChangesNothing: true, Resources: []string{"members"},
 		Key: keymap.Key{Keys: "s", Help: "save a new snapshot", Hint: true}, KeyOn: "snapshots",
 		Risk: Reversible, Timeout: snapshotTimeout,
 		Input: &Input{
@@ -207,7 +207,7 @@ func doSnapshot(ctx context.Context, c *cluster.Cluster, r Request) (string, err
 	began := time.Now()
 	whole, err := p.save(ctx, r.Tell)
 	if err != nil {
-		return "", settledError{fmt.Errorf("saving a snapshot of %s: %w", p.m, err)}
+		return "", settled(fmt.Errorf("saving a snapshot of %s: %w", p.m, err))
 	}
 	return fmt.Sprintf(savedAs+"%s: %s from %s in %s; its contents match its SHA-256 sum (%x)",
 		p.file, bytes(whole.FileSize), p.m, time.Since(began).Round(time.Millisecond), whole.SHA256), nil

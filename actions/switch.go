@@ -54,7 +54,7 @@ func resumeCronJob() Action {
 // switching completes an action that sets a yes-or-no field of the spec. done completes the sentence "CronJob batch/report ...".
 // follows says what the controller then does with the changed object; it may be nil.
 func (a Action) switching(field string, to bool, done string, follows func(*unstructured.Unstructured) []string) Action {
-	return a.With(Change{
+	return With(a, Change{
 		Edit: func(o *unstructured.Unstructured, _ Request) error {
 			if now, _, _ := unstructured.NestedBool(o.Object, "spec", field); now == to {
 				return nil

@@ -6,13 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation"
-	"k8s.io/klog/v2"
 
 	"fathom/cluster"
 	"fathom/internal/figure"
@@ -20,7 +18,7 @@ import (
 )
 
 func taint() Action {
-	return Action{
+	return With(Action{
 		ID: "nodes.taint", Title: "Taint node", Resources: []string{"nodes"}, Risk: Reversible, Table: true,
 		Key: keymap.Key{Keys: "T", Help: "taint or untaint"},
 		Input: &Input{
@@ -42,7 +40,7 @@ func taint() Action {
 			},
 			Complete: completeTaint,
 		},
-	}.With(Change{
+	}, Change{
 		Edit: editTaints, Preview: previewTaints,
 		Done: func(r Request) string { return taintWords(r.Input) },
 	})
@@ -185,16 +183,6 @@ func editTaints(o *unstructured.Unstructured, r Request) error {
 	return unstructured.SetNestedSlice(o.Object, now, "spec", "taints")
 }
 
-// addedTaints returns the new taints that keep pods away or end them.
-func addedTaints(before, after *unstructured.Unstructured) []corev1.Taint {
-	old := taintsOf(before)
-	return slices.DeleteFunc(taintsOf(after), func(x corev1.Taint) bool {
-		return x.Effect == corev1.TaintEffectPreferNoSchedule || slices.Contains(old, x)
-	})
-}
-
-func evicts(t corev1.Taint) bool { return t.Effect == corev1.TaintEffectNoExecute }
-
 // previewTaints says what the new taints do to the pods on the node.
 func previewTaints(ctx context.Context, c *cluster.Cluster, t Target, before, after *unstructured.Unstructured) []string {
 	added := addedTaints(before, after)
@@ -233,41 +221,4 @@ func previewTaints(ctx context.Context, c *cluster.Cluster, t Target, before, af
 		line = fmt.Sprintf("New pods that do not tolerate %s are kept away.", what)
 	}
 	return append(append([]string{line}, deleted...), stay...)
-}
-
-func taintsOf(o *unstructured.Unstructured) (out []corev1.Taint) {
-	all, _, _ := unstructured.NestedSlice(o.Object, "spec", "taints")
-	for _, x := range all {
-		m, _ := x.(map[string]any)
-		text := func(key string) string { s, _ := m[key].(string); return s }
-		out = append(out, corev1.Taint{Key: text("key"), Value: text("value"), Effect: corev1.TaintEffect(text("effect"))})
-	}
-	return out
-}
-
-// tolerance reports whether taints end a pod, and when, and whether such a pod could still come to the node.
-func tolerance(pod *corev1.Pod, taints []corev1.Taint) (until time.Duration, ends, comes bool) {
-	comes = true
-	for i := range taints {
-		tolerated := false
-		for _, t := range pod.Spec.Tolerations {
-			if !t.ToleratesTaint(klog.Logger{}, &taints[i], true) {
-				continue
-			}
-			tolerated = true
-			if s := t.TolerationSeconds; s != nil && taints[i].Effect == corev1.TaintEffectNoExecute {
-				if after := time.Duration(max(*s, 0)) * time.Second; !ends || after < until {
-					until, ends = after, true
-				}
-			}
-			break // the controller only looks at the first that matches
-		}
-		if !tolerated {
-			comes = false
-			if taints[i].Effect == corev1.TaintEffectNoExecute {
-				return 0, true, false
-			}
-		}
-	}
-	return until, ends, comes
 }

@@ -62,7 +62,7 @@ var (
 	windowsShells = [][]string{{"powershell"}, {"cmd"}}
 )
 
-// connection returns the action that [Runner.Terminal] performs.
+// connection returns the action that [Connect] performs.
 func connection(attach bool) Action {
 	a := Action{ID: "pods.shell", Title: "Open a shell", Verb: "create", Resources: []string{"pods"}, Subresource: "exec", Unasked: true}
 	if attach {
@@ -72,24 +72,19 @@ func connection(attach bool) Action {
 	return a
 }
 
-// Terminal runs until the program or ctx ends. The journal records that it was opened, by whom and where, and when and
+// Connect runs until the program or ctx ends. The journal records that it was opened, by whom and where, and when and
 // how it ended, but nothing of what was typed or shown. The outcome is Done if the program has ended by itself or ctx was
 // cancelled. noShell means that the container's image has no shell.
-func (r *Runner) Terminal(ctx context.Context, t Terminal) (o Outcome, noShell bool) {
+func Connect(ctx context.Context, r *Runner, t Terminal) (o Outcome, noShell bool) {
 	a := connection(t.Attach)
-	failed := func(err error) Outcome {
-		v := judge(err)
-		if lost(err) {
-			v.message = lostConnection
-		}
-		return Outcome{Action: a.ID, Target: t.Pod, Status: v.status, Message: v.message, cause: err}
-	}
-	if r.cluster.ReadOnly() {
+	if r.Cluster().ReadOnly() {
 		return Outcome{Action: a.ID, Target: t.Pod, Status: Denied, Message: readOnlyReason}, false
 	}
-	pod, c, err := r.started(ctx, t)
+	pod, c, err := t.started(ctx, r.Cluster())
 	if err != nil {
-		return failed(err), false
+		o = failed(err)
+		o.Action, o.Target = a.ID, t.Pod
+		return o, false
 	}
 	if !t.Attach {
 		c.TTY, c.Stdin = true, true
@@ -99,10 +94,9 @@ func (r *Runner) Terminal(ctx context.Context, t Terminal) (o Outcome, noShell b
 	if pod.Spec.OS != nil && pod.Spec.OS.Name == corev1.Windows {
 		commands = windowsShells
 	}
-	req := newRequest(&Confirmation{shown: r.cluster.Recognition()}, t.Pod)
-	o = r.withJournal(ctx, a, req, map[string]string{annotationContainer: c.Name}, func(ctx context.Context) Outcome {
+	o = r.RunUnasked(ctx, a, t.Pod, map[string]string{annotationContainer: c.Name}, func(ctx context.Context, req Request) Outcome {
 		for _, command := range commands {
-			typed, err := t.stream(ctx, r.cluster.Kube(), req, c, command)
+			typed, err := t.stream(ctx, r.Cluster().Kube(), req, c, command)
 			end := ending(ctx, err)
 			if noShell = !t.Attach && !typed && missing(err); noShell {
 				continue
@@ -123,9 +117,9 @@ func (r *Runner) Terminal(ctx context.Context, t Terminal) (o Outcome, noShell b
 const startsEvery = 300 * time.Millisecond
 
 // started waits until the container runs, or cannot start.
-func (r *Runner) started(ctx context.Context, t Terminal) (*corev1.Pod, Container, error) {
+func (t Terminal) started(ctx context.Context, in *cluster.Cluster) (*corev1.Pod, Container, error) {
 	for {
-		pod, err := getPod(ctx, r.cluster, t.Pod)
+		pod, err := getPod(ctx, in, t.Pod)
 		if err != nil {
 			return nil, Container{}, err
 		}
@@ -149,18 +143,18 @@ func starting(pod *corev1.Pod, name string) (waits string, err error) {
 		case s.Name != name:
 			continue
 		case end != nil:
-			return "", settledError{fmt.Errorf("container %s has ended: %s", name, detail(end.Reason, end.Message, fmt.Sprintf("exit code %d", end.ExitCode)))}
+			return "", settled(fmt.Errorf("container %s has ended: %s", name, detail(end.Reason, end.Message, fmt.Sprintf("exit code %d", end.ExitCode))))
 		case w == nil:
 			return "", nil
 		case w.Reason == "" || w.Reason == "ContainerCreating" || w.Reason == "PodInitializing":
 			return fmt.Sprintf("container %s is starting; its image %s may have to be pulled first", name, s.Image), nil
 		}
-		return "", settledError{fmt.Errorf("container %s cannot start: %s", name, detail(w.Reason, w.Message))}
+		return "", settled(fmt.Errorf("container %s cannot start: %s", name, detail(w.Reason, w.Message)))
 	}
 	added := slices.ContainsFunc(pod.Spec.EphemeralContainers, func(e corev1.EphemeralContainer) bool { return e.Name == name })
 	switch {
 	case pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded:
-		return "", settledError{fmt.Errorf("the pod has ended: %s", detail(string(pod.Status.Phase), pod.Status.Reason, pod.Status.Message))}
+		return "", settled(fmt.Errorf("the pod has ended: %s", detail(string(pod.Status.Phase), pod.Status.Reason, pod.Status.Message)))
 	case pod.Status.Phase == corev1.PodPending && pod.Spec.NodeName == "":
 		waits = pod.Name + " is Pending: no node yet"
 		for _, c := range pod.Status.Conditions {
@@ -221,14 +215,16 @@ func ending(ctx context.Context, err error) Outcome {
 	case errors.As(err, &code):
 		return Outcome{Status: Done, Message: fmt.Sprintf("it has ended with exit code %d", code.Code)}
 	}
-	v := judge(err)
-	if lost(err) {
-		v.message = lostConnection
-	}
-	return Outcome{Status: v.status, Message: v.message, cause: err}
+	return failed(err)
 }
 
-const lostConnection = "Lost the connection to the API server."
+func failed(err error) Outcome {
+	o := outcomeOf(err)
+	if lost(err) {
+		o.Message = "Lost the connection to the API server."
+	}
+	return o
+}
 
 // lost reports whether a connection broke, or the server did not answer. The streams of a terminal pass such errors on as text.
 func lost(err error) bool {

@@ -27,7 +27,7 @@ func TestUndeleteClaim(t *testing.T) {
 		must(t, err)
 		u, err := r.Undo(past[0])
 		must(t, err)
-		a, back, input, err := u.Back(nil)
+		a, back, input, err := Back(u, nil)
 		must(t, err)
 		about, err := r.Preview(t.Context(), a, back, input)
 		c, invalid := r.Confirm(a, input, back)

@@ -18,7 +18,7 @@ import (
 
 // Secrets returns the values that somebody has to know to take the change back, by field. fathom has not kept them, so
 // they are masked.
-func (u *Undo) Secrets() map[string]string {
+func Secrets(u *Undo) map[string]string {
 	out := map[string]string{}
 	note := func(field, masked string) string { out[field] = masked; return masked }
 	fill(u.Deleted, "", note)
@@ -58,7 +58,7 @@ func fill(v any, field string, write func(field, masked string) string) any {
 }
 
 // restore returns a value with the secrets that the user knows, in clear text by field. The others stay masked.
-func (u *Undo) restore(v any, field string, secrets map[string]string) any {
+func restore(u *Undo, v any, field string, secrets map[string]string) any {
 	return fill(v, field, func(field, masked string) string {
 		s, ok := secrets[field]
 		switch {
@@ -72,24 +72,24 @@ func (u *Undo) restore(v any, field string, secrets map[string]string) any {
 }
 
 // Back returns the action that takes the change back, with its target and its input. secrets are the values of
-// [Undo.Secrets] in clear text. It returns a *Refusal if one is missing without which that is not possible.
-func (u *Undo) Back(secrets map[string]string) (Action, Target, string, error) {
-	a, t, input, err := u.back(secrets)
+// [Secrets] in clear text. It returns a *Refusal if one is missing without which that is not possible.
+func Back(u *Undo, secrets map[string]string) (Action, Target, string, error) {
+	a, t, input, err := undoing(u, secrets)
 	if a.Undoes.Action == "" {
-		a.Undoes = Undone{Action: u.Action, AuditID: u.change}
+		a.Undoes = Undone{Action: u.Action, AuditID: u.AuditID}
 	}
 	return a, t, input, err
 }
 
-func (u *Undo) back(secrets map[string]string) (Action, Target, string, error) {
+func undoing(u *Undo, secrets map[string]string) (Action, Target, string, error) {
 	missing := func() error {
-		return refuse("fathom keeps no secrets. To undo this, write %s of %s.", strings.Join(slices.Sorted(maps.Keys(u.Secrets())), ", "), u.Target)
+		return refuse("fathom keeps no secrets. To undo this, write %s of %s.", strings.Join(slices.Sorted(maps.Keys(Secrets(u))), ", "), u.Target)
 	}
 	if u.Created {
-		return u.uncreate(), u.Target, "", nil
+		return uncreate(u), u.Target, "", nil
 	}
 	if u.Deleted != nil {
-		o := u.restore(u.Deleted, "", secrets)
+		o := restore(u, u.Deleted, "", secrets)
 		if holdsMask(o) {
 			return Action{}, u.Target, "", missing()
 		}
@@ -106,7 +106,7 @@ func (u *Undo) back(secrets map[string]string) (Action, Target, string, error) {
 			plain = append(plain, e)
 			continue
 		}
-		e.Is = u.restore(e.Is, e.Field(), secrets)
+		e.Is = restore(u, e.Is, e.Field(), secrets)
 		if holdsMask(e.Is) {
 			stays = append(stays, e.Field())
 			continue

@@ -15,7 +15,7 @@ import (
 func TestEveryActionIsDocumented(t *testing.T) {
 	doc, err := os.ReadFile("../docs/actions.md")
 	must(t, err)
-	for _, a := range append(everything(), endNodeShell()) {
+	for _, a := range Known() {
 		id := a.ID
 		if strings.HasSuffix(id, ".") { // the rest comes from a plugin, or from what is undone
 			id += "NAME"
@@ -37,11 +37,11 @@ func TestRollbackRestoresAnnotations(t *testing.T) {
 	o := object(t, `{"kind":"Deployment","metadata":{"annotations":{"kubernetes.io/change-cause":"bad","new":"x","deployment.kubernetes.io/revision":"2"}},"spec":{}}`)
 	r := Request{Target: Target{Detail: map[string]string{DetailTemplate: `{}`,
 		DetailAnnotations: `{"kubernetes.io/change-cause":"good","deployment.kubernetes.io/revision":"1","deployment.kubernetes.io/max-replicas":"4"}`}}}
-	must(t, rollBack().Change.Edit(o, r))
+	must(t, restoreRevision(o, r))
 	if got := o.GetAnnotations(); !maps.Equal(got, map[string]string{"kubernetes.io/change-cause": "good", "deployment.kubernetes.io/revision": "2"}) {
 		t.Errorf("annotations %v", got)
 	}
-	if rollBack().Change.Edit(object(t, `{"kind":"Deployment","spec":{"paused":true}}`), r) == nil {
+	if restoreRevision(object(t, `{"kind":"Deployment","spec":{"paused":true}}`), r) == nil {
 		t.Error("a paused Deployment is rolled back")
 	}
 }
@@ -82,7 +82,7 @@ func TestImageOfAllContainers(t *testing.T) {
 func TestAskingForLessAfterAFailedExpansion(t *testing.T) {
 	for size, ok := range map[string]bool{"20Gi": true, "10Gi": false} {
 		o := object(t, `{"kind":"PersistentVolumeClaim","spec":{"resources":{"requests":{"storage":"9Ti"}}},"status":{"capacity":{"storage":"10Gi"}}}`)
-		if err := expandClaim().Change.Edit(o, Request{Input: size}); (err == nil) != ok {
+		if err := requestStorage(o, Request{Input: size}); (err == nil) != ok {
 			t.Errorf("%s: %v", size, err)
 		}
 	}

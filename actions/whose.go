@@ -72,9 +72,9 @@ func Unbound(a Action, now *cluster.Recognition) string {
 func asked(s cluster.Sign) bool { return s.State != cluster.Silent || s.Why != "" }
 
 // Elsewhere returns a refusal if an action would change the etcd of a cluster other than the one in the kubeconfig, and
-// nil otherwise. Saving a snapshot changes nothing, so it is allowed.
+// nil otherwise.
 func Elsewhere(a Action, now *cluster.Recognition) *Refusal {
-	if why := now.Elsewhere(); why != "" && a.Etcd && a.ID != IDSnapshot {
+	if why := now.Elsewhere(); why != "" && a.Etcd && !a.ChangesNothing {
 		return &Refusal{Reason: why, Override: overrideElsewhere}
 	}
 	return nil
@@ -123,7 +123,7 @@ func (r *Runner) recognized(ctx context.Context, a Action, req Request) (status 
 	if !a.Etcd {
 		return r.sameKube(ctx, req)
 	}
-	was, now := req.shown, r.Recognize(ctx, a)
+	was, now := req.Shown, r.Recognize(ctx, a)
 	if was.EtcdID != 0 && now.EtcdID != was.EtcdID || was.Etcd.UID != "" && now.Etcd.UID != "" && now.Etcd.UID != was.Etcd.UID {
 		return Conflict, fmt.Sprintf("this is another etcd cluster (%x) than the one that was confirmed (%x)%s", now.EtcdID, was.EtcdID, lookAgain)
 	}
@@ -139,7 +139,7 @@ const answerWithin = 8 * time.Second
 // sameKube is recognized for a change through the API server. Without an answer, nothing may be sent: the address may lead
 // to another cluster by now.
 func (r *Runner) sameKube(ctx context.Context, req Request) (status Status, problem string) {
-	was, than := req.shown.Namespace(), "when this was confirmed"
+	was, than := req.Shown.Namespace(), "when this was confirmed"
 	if of := req.Target.of; of.UID != "" {
 		was, than = of, "the one where this was done"
 	}

@@ -178,7 +178,7 @@ func TestAnotherNamespaceTellsTheCluster(t *testing.T) {
 	must(t, err)
 	u, err := r.Undo(past[0])
 	must(t, err)
-	back, old, manifest, err := u.Back(nil)
+	back, old, manifest, err := Back(u, nil)
 	must(t, err)
 	sent := len(api.mutations())
 

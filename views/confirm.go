@@ -73,7 +73,7 @@ func (c *Catalog) Confirm(a pane.ActMsg) pane.Question {
 		},
 		Copy: c.env.CopyText,
 	}
-	if ch := a.Action.Change; ch != nil && ch.Rollout && a.Then == nil && c.env.Rollout != nil {
+	if a.Action.Rollout && a.Then == nil && c.env.Rollout != nil {
 		q.Then = func(string, actions.Outcome) tea.Cmd { return c.env.followAll(a.Targets) }
 	}
 	switch in := a.Action.Input; {

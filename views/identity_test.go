@@ -68,7 +68,7 @@ func TestNoQuestionAboutWhatCannotBeSent(t *testing.T) {
 	}))
 	defer srv.Close()
 	env := envOf(t, testviews.OpenObjects(t, false, nil, func(o *cluster.Options) { o.Flags.APIServer = &srv.URL }))
-	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test")
+	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test", nil)
 	restart, _ := actions.Lookup("workloads.restart")
 	target := func(name string) actions.Target {
 		return actions.Target{Kind: "Deployment", Group: "apps", Version: "v1", Resource: "deployments", Namespace: "shop", Name: name, UID: "u-web"}
@@ -99,7 +99,7 @@ func TestNoQuestionAboutWhatCannotBeSent(t *testing.T) {
 func TestTheEndWaitsForWhatIsUnderWay(t *testing.T) {
 	env := envOf(t, testviews.OpenEtcd(t, false, testetcd.Start(t).URL))
 	path := filepath.Join(t.TempDir(), "fathom", "journal.jsonl")
-	env.Runner = actions.NewRunner(env.Cluster, journal.New(path), "test")
+	env.Runner = actions.NewRunner(env.Cluster, journal.New(path), "test", nil)
 	entered := make(chan struct{})
 	a := actions.Action{
 		ID: "test.hang", Title: "Hang", Verb: "hang", Resources: []string{"members"},

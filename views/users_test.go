@@ -44,7 +44,7 @@ func TestDeletingSaysWhatRefersToIt(t *testing.T) {
 	}))
 	defer srv.Close()
 	env := envOf(t, testviews.OpenObjects(t, false, nil, func(o *cluster.Options) { o.Flags.APIServer = &srv.URL }))
-	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test")
+	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test", nil)
 	env.Hub = o.Hub(t)
 	remove, _ := actions.Lookup("objects.delete")
 	for name, want := range map[string]string{

@@ -365,7 +365,7 @@ func (c *config) context(s settings.Context) error {
 				}
 			}
 		}
-		if why, line := actions.CheckRule(r); why != "" {
+		if why, line := actions.Known().CheckRule(r); why != "" {
 			return c.errorf(line, "%s", why)
 		}
 	}

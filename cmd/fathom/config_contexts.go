@@ -111,7 +111,7 @@ func (c *config) checkRules(env *views.Env) tea.Cmd {
 		ctx, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
 		var parts []string
-		for _, m := range actions.Absent(ctx, env.Cluster.Kube(), rules) {
+		for _, m := range actions.Known().Absent(ctx, env.Cluster.Kube(), rules) {
 			parts = append(parts, fmt.Sprintf("%s (%s:%d)", m.Value, file, m.Line))
 		}
 		if parts == nil {

@@ -35,7 +35,7 @@ func TestConfigurationIsReadAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := testviews.OpenAPI(t, testapi.Start(t), false)
-	env := &views.Env{Cluster: c, Group: testviews.Group(t), Theme: theme.New(theme.Options{}), Runner: actions.NewRunner(c, nil, "test")}
+	env := &views.Env{Cluster: c, Group: testviews.Group(t), Theme: theme.New(theme.Options{}), Runner: actions.NewRunner(c, nil, "test", nil)}
 	f.config.apply(env)
 	next := f.watchConfig(env)
 	for _, step := range []struct {
@@ -73,7 +73,7 @@ func TestReadOnlyOfK9sLocks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := actions.NewRunner(c, nil, "test")
+		r := actions.NewRunner(c, nil, "test", nil)
 		f.config.restrict(r, c.Identity())
 		if why := r.Forbidden(actions.Action{}); strings.HasPrefix(why, "k9s' readOnly locks ") != locked {
 			t.Errorf("%s: %q", text, why)

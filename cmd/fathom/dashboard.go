@@ -178,9 +178,9 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 }
 
 // nodeShellsLeft says which privileged pods may still run, because fathom could not delete their Jobs.
-func nodeShellsLeft(r interface{ NodeJobs() []string }) string {
+func nodeShellsLeft(r interface{ Leftovers() []string }) string {
 	var s strings.Builder
-	for _, job := range r.NodeJobs() {
+	for _, job := range r.Leftovers() {
 		namespace, name, _ := strings.Cut(job, "/")
 		fmt.Fprintf(&s, "fathom: the privileged pod of a node shell may still run, because its Job could not be deleted. Delete it: kubectl delete job -n %s %s\n", namespace, name)
 	}

@@ -7,7 +7,7 @@ import (
 
 type nodeJobs []string
 
-func (j nodeJobs) NodeJobs() []string { return j }
+func (j nodeJobs) Leftovers() []string { return j }
 
 // Whoever quits while a privileged pod may still run is told how to delete it.
 func TestNodeShellsLeft(t *testing.T) {

@@ -97,7 +97,7 @@ func snapshotSave(ctx context.Context, f *flags, file, member string, force bool
 	if c.Etcd() == nil {
 		return errors.New("there is no etcd to take a snapshot of: " + views.NoEtcd(&views.Env{Cluster: c}))
 	}
-	runner := actions.NewRunner(c, journal.Default(), version)
+	runner := actions.NewRunner(c, journal.Default(), version, nil)
 	f.config.restrict(runner, c.Identity())
 	a, _ := actions.Lookup(actions.IDSnapshot)
 	if d, err := runner.Preflight(ctx, a, actions.Target{}); err != nil {

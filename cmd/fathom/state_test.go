@@ -46,7 +46,9 @@ func (s stateFolder) journal() *journal.Journal {
 	return journal.New(filepath.Join(s.dir, "journal.jsonl"))
 }
 
-func (s stateFolder) runner() *actions.Runner { return actions.NewRunner(nil, s.journal(), "test") }
+func (s stateFolder) runner() *actions.Runner {
+	return actions.NewRunner(nil, s.journal(), "test", actions.Known())
+}
 
 func (s stateFolder) clusters() *cluster.Memory {
 	return cluster.NewMemory(filepath.Join(s.dir, "clusters.jsonl"))

@@ -77,7 +77,7 @@ func testManifestsLikeKubectl(t *testing.T, c *testcluster.Cluster) {
 	t.Cleanup(func() {
 		c.Kubectl(t, "delete", "--wait=false", "--ignore-not-found", "ns/"+ours, "ns/"+theirs, "crd/forms."+ours+".example.io", "crd/forms."+theirs+".example.io")
 	})
-	runner := actions.NewRunner(conn, journal.New(filepath.Join(home, "fathom", "journal.jsonl")), "test")
+	runner := actions.NewRunner(conn, journal.New(filepath.Join(home, "fathom", "journal.jsonl")), "test", nil)
 	env := &views.Env{Cluster: conn, Runner: runner, Group: testviews.Group(t)}
 	withFathom := func(file string) error {
 		var msg any

@@ -160,7 +160,7 @@ func testReadOnlyActions(t *testing.T, c *testcluster.Cluster, targets map[strin
 	rec := testcluster.NewRecorder(t, c)
 	auditor, admin := scenario.OpenRecorded(t, rec, true), scenario.OpenRecorded(t, rec, false)
 	rec.Stop(func(r testcluster.Request) bool { return !scenario.ReadsOnly(r) })
-	runner := actions.NewRunner(auditor, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test")
+	runner := actions.NewRunner(auditor, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test", nil)
 	all := actions.All()
 	if len(all) < 7 {
 		t.Fatalf("only %d actions are registered", len(all))

@@ -27,7 +27,7 @@ func writer(t *testing.T, s *testetcd.Server) (*views.Env, *typist) {
 func writerAt(t *testing.T, urls ...string) (*views.Env, *typist) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	env := keyEnvOf(t, false, false, urls...)
-	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "journal")), "test")
+	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "journal")), "test", nil)
 	y := &typist{t: t}
 	env.Edit = y.edit
 	t.Cleanup(y.gone)

@@ -46,7 +46,7 @@ func newEditRig(t *testing.T, readOnly bool, objects map[string]string) *editRig
 	r := &editRig{t: t, objects: objects, journal: filepath.Join(t.TempDir(), "fathom", "journal.jsonl")}
 	srv := testapi.Start(t, r.answer).SetCluster("u-prod")
 	r.env = testenv.Of(t, testviews.OpenAPI(t, srv, readOnly))
-	r.env.Runner = actions.NewRunner(r.env.Cluster, journal.New(r.journal), "test")
+	r.env.Runner = actions.NewRunner(r.env.Cluster, journal.New(r.journal), "test", nil)
 	r.env.Edit = r.edit
 	return r
 }

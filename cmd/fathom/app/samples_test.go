@@ -116,7 +116,7 @@ func TestASampleActionHasWhatEveryActionHas(t *testing.T) {
 			env := testenv.Of(t, testviews.OpenAPI(t, srv, readOnly))
 			env.Hub = testenv.HubWithPods(t, 3)
 			file := filepath.Join(t.TempDir(), "fathom", "journal.jsonl")
-			env.Runner = actions.NewRunner(env.Cluster, journal.New(file), "test")
+			env.Runner = actions.NewRunner(env.Cluster, journal.New(file), "test", actions.Known())
 			all := slices.Concat(Views(), []views.View{restartsView()})
 			keys, err := views.KeyMap(all, ui.Keys())
 			if err != nil {

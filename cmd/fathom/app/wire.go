@@ -62,6 +62,6 @@ func Wire(ctx context.Context, c *cluster.Cluster, th *theme.Theme, version stri
 			}
 		})
 	})
-	env.Runner = actions.NewRunner(c, journal.Default(), version)
+	env.Runner = actions.NewRunner(c, journal.Default(), version, actions.Known())
 	return env, func() { g.StopWithin(350 * time.Millisecond) }, nil
 }

@@ -133,7 +133,7 @@ func leavePast(t *testing.T, c *testcluster.Cluster, folder string) pane.Object 
 	if err != nil {
 		t.Fatal(err)
 	}
-	runner := actions.NewRunner(OpenRecorded(t, testcluster.NewRecorder(t, c), false), journal.Default(), "test")
+	runner := actions.NewRunner(OpenRecorded(t, testcluster.NewRecorder(t, c), false), journal.Default(), "test", nil)
 	restart, _ := actions.Lookup("workloads.restart")
 	confirmed, err := runner.Confirm(restart, "", actions.Target{Kind: "Deployment", Group: "apps", Version: "v1", Resource: "deployments",
 		Namespace: "canary", Name: "web", UID: string(web.UID), ResourceVersion: web.ResourceVersion})

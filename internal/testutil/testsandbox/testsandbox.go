@@ -67,7 +67,7 @@ type Runner struct {
 func NewRunner(t testing.TB, o cluster.Options) *Runner {
 	t.Helper()
 	c, j := Open(t, o), journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl"))
-	return &Runner{Runner: actions.NewRunner(c, j, "integration"), Cluster: c, t: t, journal: j}
+	return &Runner{Runner: actions.NewRunner(c, j, "integration", actions.Known()), Cluster: c, t: t, journal: j}
 }
 
 // Action returns the action with an ID.
@@ -139,7 +139,7 @@ func (r *Runner) takeBack(o actions.Outcome) (actions.Outcome, error) {
 	if err != nil {
 		return actions.Outcome{}, err
 	}
-	a, target, input, err := u.Back(nil)
+	a, target, input, err := actions.Back(u, nil)
 	if err != nil {
 		return actions.Outcome{}, err
 	}

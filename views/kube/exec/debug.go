@@ -49,11 +49,11 @@ func nodeShell(env *views.Env, node pane.Object) tea.Cmd {
 		return pane.ActMsg{Action: a, Targets: []actions.Target{views.TargetOf(node)}, Then: func(input string, o actions.Outcome) tea.Cmd {
 			env.Image = input
 			s := newShell(env, node, true)
-			connect := env.Runner.NodeTerminal(o.AuditID)
+			connect := actions.NodeTerminal(env.Runner, o.AuditID)
 			s.connect = func(ctx context.Context, t actions.Terminal) (actions.Outcome, bool) {
 				end, noShell := connect(ctx, t)
 				if end.Status == actions.Unknown {
-					removeNodePod(env, node.Name, func(ctx context.Context) actions.Outcome { return env.Runner.EndNodeShell(ctx, o.AuditID) })
+					removeNodePod(env, node.Name, func(ctx context.Context) actions.Outcome { return actions.EndNodeShell(ctx, env.Runner, o.AuditID) })
 				}
 				return end, noShell
 			}

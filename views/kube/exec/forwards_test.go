@@ -38,7 +38,7 @@ func forwardingEnv(t *testing.T, readOnly bool) (*views.Env, string) {
 	}
 	env := testenv.Of(t, testviews.OpenAPI(t, srv, readOnly))
 	file := filepath.Join(t.TempDir(), "fathom", "journal.jsonl")
-	env.Runner = actions.NewRunner(env.Cluster, journal.New(file), "test")
+	env.Runner = actions.NewRunner(env.Cluster, journal.New(file), "test", nil)
 	env.Memory = &remember.Memory{}
 	views.NewCatalog(env, nil, "")
 	return env, file

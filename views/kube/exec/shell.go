@@ -26,7 +26,7 @@ type shell struct {
 	attach  bool        // to the container's main process
 	own     bool        // that process is a shell which fathom has started
 	screen  *vt.Terminal
-	connect func(context.Context, actions.Terminal) (o actions.Outcome, noShell bool) // [actions.Runner.Terminal]
+	connect func(context.Context, actions.Terminal) (o actions.Outcome, noShell bool) // [actions.Connect]
 
 	shownBy *shellPane // whose size it has, among the panes that show it; only for the UI goroutine
 
@@ -71,7 +71,10 @@ const (
 )
 
 func newShell(env *views.Env, of pane.Object, attach bool) *shell {
-	return &shell{env: env, of: of, attach: attach, connect: env.Runner.Terminal, screen: vt.New(80, 24, vt.Options{Lines: shellLines}),
+	connect := func(ctx context.Context, t actions.Terminal) (actions.Outcome, bool) {
+		return actions.Connect(ctx, env.Runner, t)
+	}
+	return &shell{env: env, of: of, attach: attach, connect: connect, screen: vt.New(80, 24, vt.Options{Lines: shellLines}),
 		cells: actions.Size{Width: 80, Height: 24}, typed: make(chan struct{}, 1), sized: make(chan struct{}, 1), changed: make(chan struct{})}
 }
 

@@ -106,7 +106,7 @@ func recorded(secret runtime.Object, text string) runtime.Object {
 func openReleases(t *testing.T, o *testorigin.Origin, more ...func(*views.Env)) (w *testenv.Walker, started chan views.Program) {
 	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), false))
 	env.Hub, started = o.Hub(t), make(chan views.Program, 9)
-	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test")
+	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test", nil)
 	env.Start = func(_ context.Context, p views.Program) (string, error) { started <- p; return "", nil }
 	for _, change := range more {
 		change(env)
