@@ -206,7 +206,7 @@ func (c *Catalog) Pane(r pane.Ref) (pane.Pane, error) {
 		}
 		v = c.rest(r.View)
 	}
-	return v.Open(c.env, r)
+	return v.open(c.env, r)
 }
 
 // Views implements pane.Opener.

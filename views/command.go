@@ -28,6 +28,7 @@ type Command struct {
 	Name    string
 	Aliases []string
 	Help    string
+	Needs   Needs // what it cannot work without
 	// Resource means that its first argument is a resource.
 	Resource bool
 	// Files means that its argument is the path of a file or a folder on this machine. It is passed whole, with its spaces.
@@ -87,6 +88,9 @@ func (c *Catalog) Carry(line, namespace string) tea.Cmd {
 	}
 	cmd := c.parse(line)
 	if own := c.does(cmd.name); own != nil {
+		if err := c.env.Lacks(own.Needs); err != nil {
+			return Toast(err.Error(), true)
+		}
 		if own.Files && cmd.text != "" {
 			cmd.args = []string{cmd.text}
 		}
@@ -154,6 +158,9 @@ func (c *Catalog) Resolve(line, namespace string) (pane.Ref, error) {
 		}
 		if v.Arg != nil {
 			err := v.Arg(c.env, &r, cmd.text)
+			if err != nil && v.Needs&Objects != 0 { // without objects, no word is known as a resource
+				err = cmp.Or(c.env.Lacks(Objects), err)
+			}
 			r.Named = r.Named && !v.Asks
 			return r, err
 		}

@@ -125,14 +125,6 @@ func Toast(text string, bad bool) tea.Cmd {
 // Open opens a view.
 func Open(r pane.Ref) tea.Cmd { return func() tea.Msg { return pane.OpenMsg{Ref: r} } }
 
-// NoAPI says that there is no API server, or returns "" if there is one. See [List.Missing].
-func (e *Env) NoAPI() string {
-	if e.Hub == nil {
-		return "no API server: give --kubeconfig or --context"
-	}
-	return ""
-}
-
 // Refused says why an action is not allowed, or returns "" if it is or if that cannot be found out now.
 func (e *Env) Refused(ctx context.Context, a actions.Action, t actions.Target) string {
 	if d, err := e.Runner.Preflight(ctx, a, t); err == nil && !d.Allowed {

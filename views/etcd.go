@@ -81,32 +81,6 @@ func NewestBackup(s *backup.Snapshot, now time.Time) (theme.Style, string) {
 	return st.Style, fmt.Sprintf("the newest is %s old, %s", figure.Age(age), st.Word)
 }
 
-// MissingEtcd says why there is no connection to etcd. It is empty if there is one.
-func (e *Env) MissingEtcd() string {
-	if e.Cluster.Etcd() == nil {
-		return NoEtcd(e)
-	}
-	return ""
-}
-
-// UnwatchedEtcd says why the etcd members are not being watched. It is empty if they are.
-func (e *Env) UnwatchedEtcd() string {
-	if e.Etcd == nil {
-		return NoEtcd(e)
-	}
-	return ""
-}
-
-// NoEtcd says why there is no connection to etcd, and how to configure one.
-func NoEtcd(env *Env) string {
-	for _, m := range env.Cluster.Missing() {
-		if m.What == "etcd" {
-			return m.Why + "; " + m.Fix
-		}
-	}
-	return "no etcd was found; give --etcd-endpoints, --etcd-cacert, --etcd-cert and --etcd-key"
-}
-
 // FindingLevel returns the style for a severity.
 func FindingLevel(v finding.Severity) theme.Style {
 	switch v {

@@ -25,10 +25,6 @@ func (e *Env) WithKey(o pane.Object) pane.Object {
 
 // KeyOf opens the value of the key under which an object is stored.
 func (e *Env) KeyOf(o pane.Object) tea.Cmd {
-	c := e.Cluster.Etcd()
-	if c == nil {
-		return Toast(NoEtcd(e), true)
-	}
 	if o.Name == "" {
 		return Toast("there is no object here", false)
 	}
@@ -37,12 +33,7 @@ func (e *Env) KeyOf(o pane.Object) tea.Cmd {
 
 // CrossCheck compares an object in etcd with the API server's answer.
 func (e *Env) CrossCheck(o pane.Object) tea.Cmd {
-	c := e.Cluster.Etcd()
 	switch {
-	case c == nil:
-		return Toast(NoEtcd(e), true)
-	case e.Cluster.Kube() == nil:
-		return Toast("there is no API server to compare with: give --kubeconfig or --context", true)
 	case o.Key == "" && o.Name == "":
 		return Toast("there is no object here", false)
 	case o.Key == "":

@@ -19,6 +19,7 @@ type View struct {
 	Name    string // as typed after ":"
 	Aliases []string
 	Help    string // what it shows, in a few words
+	Needs   Needs  // what it cannot work without
 	Object  bool   // shows one object, and is therefore opened from a list and not by name
 	Whole   bool   // shows the whole cluster, unless a namespace was chosen
 	Etcd    bool   // belongs to etcd, so ":etcd NAME" also opens it
@@ -83,6 +84,9 @@ func (v *View) Scopes(on string) []keymap.Scope {
 
 // scopesOf returns the key scopes of a pane.
 func (v *View) scopesOf(p pane.Pane) []keymap.Scope {
+	if _, ok := p.(*unavailable); ok {
+		return nil
+	}
 	switch one, ok := p.(onOne); {
 	case ok:
 		return v.Scopes(one.On())
@@ -100,6 +104,7 @@ type Key struct {
 	Unmask bool          // it shows what is masked
 	// Connects is whether it opens a connection into a container.
 	Connects bool
+	Needs    Needs // what it cannot work without, besides what its view needs
 	Do       func(*Env, pane.Pane) tea.Cmd
 }
 
@@ -128,6 +133,12 @@ func (k Key) Having() Key { k.Noun = true; return k }
 
 // Overriding makes the key replace one of all objects, tables, texts or the screen.
 func (k Key) Overriding() Key { k.Instead = true; return k }
+
+// Needing says what the key needs, besides what its view needs.
+func (k Key) Needing(n Needs) Key { k.Needs |= n; return k }
+
+// Writing says that the key changes objects by itself, and not as the key of an action.
+func (k Key) Writing() Key { k.Writes = true; return k.Needing(APIServer) }
 
 // OnRow keeps the key from being applied to another row, if the cursor's row went away under the user's hands. Keys of actions, and those that
 // connect to an object, have this already.
@@ -166,10 +177,10 @@ func bind(views []View) (all []keymap.Binding, stacks [][]keymap.Scope, do handl
 		for _, k := range keys {
 			b := k.Bind(k.ID)
 			b.Scope, b.Group, b.Writes, b.Unmask, b.Connects = scope, title, k.Writes, k.Unmask, k.Connects
-			all, do[k.ID] = append(all, b), k.Do
 			if k.Connects {
-				do[k.ID] = unlessGone(k.Do)
+				k = k.OnRow().Needing(APIServer)
 			}
+			all, do[k.ID] = append(all, b), needing(k.Needs, k.Do)
 		}
 	}
 	titles := map[keymap.Scope]string{} // for the keys of actions: the title of the first view that only has such rows

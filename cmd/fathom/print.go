@@ -107,7 +107,7 @@ func printView(ctx context.Context, f *flags, line, filter string, format views.
 	if err != nil {
 		return err
 	}
-	if _, filters := p.(pane.Filterer); !filters && filter != "" {
+	if _, filters := p.(pane.Filterer); !filters && filter != "" && p.State().Phase != feed.Unsupported {
 		fmt.Fprintf(os.Stderr, "fathom: %s has nothing to filter, so all of it is printed\n", ref.View)
 	}
 	w := bufio.NewWriter(stdout)

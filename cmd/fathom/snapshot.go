@@ -94,8 +94,8 @@ func snapshotSave(ctx context.Context, f *flags, file, member string, force bool
 		return err
 	}
 	defer c.Close()
-	if c.Etcd() == nil {
-		return errors.New("there is no etcd to take a snapshot of: " + views.NoEtcd(&views.Env{Cluster: c}))
+	if err := (&views.Env{Cluster: c}).Lacks(views.Etcd); err != nil {
+		return fmt.Errorf("there is no etcd to take a snapshot of: %w", err)
 	}
 	runner := actions.NewRunner(c, journal.Default(), version, nil)
 	f.config.restrict(runner, c.Identity())

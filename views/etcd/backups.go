@@ -179,8 +179,8 @@ func beginJob(e *views.Env, path string, begin func(path string) error) tea.Cmd 
 
 // Targets implements Actor. The target is the member that sends a new snapshot.
 func (p *backups) Targets(actions.Action) ([]actions.Target, string) {
-	if p.Env.Etcd == nil {
-		return nil, views.NoEtcd(p.Env)
+	if err := p.Env.Lacks(views.Etcd); err != nil { // the other keys only need files
+		return nil, err.Error()
 	}
 	m := snapshotMember(p.Env.Etcd.Snapshot())
 	if m == nil {

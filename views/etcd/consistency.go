@@ -44,7 +44,7 @@ func consistencyView() views.View {
 	return views.View{
 		Name: "consistency", Aliases: []string{"hash", "checks"}, Help: "whether all members hold the same data", Whole: true,
 		Keys: []views.Key{views.NewKey("consistency.hash", "H", "compare what the members hold, or end that", (*consistency).compare).Hinted()},
-		Over: []keymap.Scope{keymap.Scroll}, Open: newConsistency,
+		Over: []keymap.Scope{keymap.Scroll}, Needs: views.Etcd, Open: newConsistency,
 	}
 }
 
@@ -58,11 +58,9 @@ func newConsistency(env *views.Env, r pane.Ref) (pane.Pane, error) {
 
 // Sync implements Pane. A comparison continues while the pane is closed.
 func (p *consistency) Sync() bool {
-	if c := p.Env.Check; c != nil {
-		if live, hash := c.Live(), c.Hash(); live != p.live || hash != p.hash {
-			p.live, p.hash = live, hash
-			p.take(p.etcd)
-		}
+	if live, hash := p.Env.Check.Live(), p.Env.Check.Hash(); live != p.live || hash != p.hash {
+		p.live, p.hash = live, hash
+		p.take(p.etcd)
 	}
 	return p.polled.Sync()
 }
@@ -103,9 +101,6 @@ func (p *consistency) Do(in keymap.Intent) tea.Cmd {
 
 // compare starts or stops a comparison.
 func (p *consistency) compare() tea.Cmd {
-	if p.Env.Check == nil {
-		return views.Toast("no etcd to compare", true)
-	}
 	if p.hash != nil && p.hash.Running() {
 		p.Env.Check.StopHashes()
 		return views.Toast("no more members will be compared; the current one finishes its hash", false)

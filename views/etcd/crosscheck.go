@@ -25,18 +25,12 @@ import (
 type crossCheck struct{ *document.Document }
 
 func crossCheckView() views.View {
-	return views.View{Name: "crosscheck", Object: true, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newCrossCheck}
+	return views.View{Name: "crosscheck", Object: true, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Etcd | views.APIServer, Open: newCrossCheck}
 }
 
 func newCrossCheck(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	reader, err := keysOf(env, "comparing")
-	k := env.Cluster.Kube()
-	switch {
-	case err != nil:
-		return nil, err
-	case k == nil:
-		return nil, errors.New("comparing: there is no API server to compare with: give --kubeconfig or --context")
-	case r.Object.Key == "":
+	reader, k := keys.NewReader(env.Cluster.Etcd()), env.Cluster.Kube()
+	if r.Object.Key == "" {
 		return nil, errors.New("comparing: no object was chosen; choose one in its list or under :keys and press V")
 	}
 	p := &crossCheck{}
@@ -145,17 +139,11 @@ func objectAt(prefix, key, apiVersion, kind string) (pane.Object, error) {
 
 // objectUnder opens the object with a key as the API server returns it. It reads the key to find out the object's version.
 func objectUnder(e *views.Env, keys *keys.Reader, key string) tea.Cmd {
-	switch {
-	case keys == nil:
-		return views.Toast(views.NoEtcd(e), true)
-	case key == "":
+	if key == "" {
 		return views.Toast(onPrefix, true)
 	}
 	if _, err := codec.ObjectOf(keys.Prefix(), key); err != nil {
 		return views.Toast(err.Error(), true)
-	}
-	if e.Cluster.Kube() == nil {
-		return views.Toast("there is no API server to serve the object: give --kubeconfig or --context", true)
 	}
 	return e.Job("reading a key", func(ctx context.Context) tea.Msg {
 		kv, err := getKey(ctx, keys.Get, key)

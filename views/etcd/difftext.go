@@ -98,17 +98,14 @@ func (s *states) between(at int64) string {
 }
 
 func diffView() views.View {
-	return views.View{Name: "diff", Object: true, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newDiff}
+	return views.View{Name: "diff", Object: true, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Etcd, Open: newDiff}
 }
 
 // newDiff returns the pane that compares a key at two revisions.
 func newDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	keys, err := keysOf(env, "comparing revisions")
-	if err != nil {
-		return nil, err
-	}
+	reader := keys.NewReader(env.Cluster.Etcd())
 	return document.New(env, r, document.DiffSpans, func(ctx context.Context, _ string) (document.Page, error) {
-		s, err := readStates(ctx, keys, r.Object.Key, r.Object.Revision, r.Object.Base)
+		s, err := readStates(ctx, reader, r.Object.Key, r.Object.Revision, r.Object.Base)
 		if err != nil {
 			return document.Page{}, err
 		}

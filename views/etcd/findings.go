@@ -45,7 +45,7 @@ func findingsView() views.View {
 	return views.View{
 		Name: "findings", Aliases: []string{"finding", "advisor", "wrong"}, Help: "what is wrong with etcd, and what to do",
 		Keys: []views.Key{views.NewKey("findings.member", "o", "go to the member", (*findings).goToMember).Hinted()},
-		Over: []keymap.Scope{keymap.Table}, Open: newFindings,
+		Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newFindings,
 	}
 }
 

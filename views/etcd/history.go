@@ -236,7 +236,7 @@ func (p *history) unfold() tea.Cmd {
 
 // watch shows live changes of the key.
 func (p *history) watch() tea.Cmd {
-	if p.far.key == "" {
+	if p.far.key == "" { // the history comes from other sources
 		return views.Toast("no etcd to watch", true)
 	}
 	return openKey("watch", p.far.key)

@@ -216,9 +216,13 @@ func TestHistoryFailsAndPrints(t *testing.T) {
 	defer c.Close()
 	env = pictureEnv(false)
 	env.Cluster = c
-	for _, open := range []func(*views.Env, pane.Ref) (pane.Pane, error){newHistory, newKeyWatch, newDiff} {
-		if _, err := open(env, pane.Ref{Object: pane.Object{Key: "/k", Revision: 2}}); err == nil || !strings.Contains(err.Error(), "--etcd-endpoints") {
-			t.Errorf("without an etcd: %v", err)
+	for _, view := range []string{"history", "watch", "diff"} {
+		p, err := views.NewCatalog(env, Views(), "").Pane(pane.Ref{View: view, Object: pane.Object{Key: "/k", Revision: 2}})
+		if err == nil {
+			err = views.Print(t.Context(), p, views.TableFormat, &b)
+		}
+		if err == nil || !strings.Contains(err.Error(), "--etcd-endpoints") {
+			t.Errorf("%s without an etcd: %v", view, err)
 		}
 	}
 }

@@ -36,7 +36,7 @@ const keyPage = 200
 type keyTree struct {
 	views.Filtered
 	env  *views.Env
-	keys *keys.Reader // nil without etcd
+	keys *keys.Reader
 	tree *tree.Tree
 	base string // the prefix whose children are at the top
 	// begins is what the user typed, if that does not end in a separator. If there are no keys below it, the tree shows those that begin
@@ -76,7 +76,7 @@ func keysView() views.View {
 			views.NewKey("keys.space", "u", "what fills the space below here", func(p *keyTree) tea.Cmd { return openKey("space", p.here()) }),
 			views.OtherSideKey().Hinted(), views.CrossCheckKey(),
 		},
-		On: []string{"keys"}, Over: []keymap.Scope{keymap.Table}, Open: newKeys,
+		On: []string{"keys"}, Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newKeys,
 	}
 }
 
@@ -86,12 +86,8 @@ func newKeys(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if p.base != "" && !strings.HasSuffix(p.base, codec.Separator) {
 		p.begins, p.base = p.base, p.base+codec.Separator
 	}
-	if e := env.Cluster.Etcd(); e != nil {
-		p.keys = keys.NewReader(e)
-		p.tree.SetEmpty(safe.Lit("reading…"))
-	} else {
-		p.tree.SetEmpty(safe.String(views.NoEtcd(env)))
-	}
+	p.keys = keys.NewReader(env.Cluster.Etcd())
+	p.tree.SetEmpty(safe.Lit("reading…"))
 	p.preview = detail.NewText(env, document.YAMLLine)
 	p.preview.View.SetWrap(true)
 	return p, p.SetFilter(r.Filter)
@@ -111,9 +107,6 @@ func (p *keyTree) Start() tea.Cmd { return p.Refresh() }
 
 // Refresh implements Refresher. It reads every open level again, beginning at the top. The cursor stays where it is.
 func (p *keyTree) Refresh() tea.Cmd {
-	if p.keys == nil {
-		return nil
-	}
 	p.gen++
 	p.todo = p.todo[:0]
 	for prefix := range p.levels {
@@ -160,9 +153,6 @@ func (p *keyTree) scope() string {
 
 // ReadAll implements views.allReader.
 func (p *keyTree) ReadAll() tea.Cmd {
-	if p.keys == nil {
-		return nil
-	}
 	p.gen++
 	gen := p.gen
 	return p.env.Read(p, "reading keys", func(ctx context.Context) any {
@@ -393,10 +383,7 @@ func (p *keyTree) Title() pane.Title {
 
 // State implements Pane.
 func (p *keyTree) State() feed.State {
-	switch {
-	case p.keys == nil:
-		return feed.State{Phase: feed.Unsupported, Resource: "keys", Why: views.NoEtcd(p.env)}
-	case errors.Is(p.err, rpctypes.ErrPermissionDenied):
+	if errors.Is(p.err, rpctypes.ErrPermissionDenied) {
 		what := "keys"
 		if p.base != "" {
 			what = fmt.Sprintf("keys below %q", p.base)

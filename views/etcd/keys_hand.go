@@ -90,7 +90,7 @@ func quoteKey(key string) string {
 
 // Acted implements Acted. It reads again what was written.
 func (p *keyTree) Acted(outs []actions.Outcome) tea.Cmd {
-	if p.keys == nil || !touched(outs, "") {
+	if !touched(outs, "") {
 		return nil
 	}
 	return catchUp(p.env, p, p.keys.CatchUp)
@@ -261,9 +261,6 @@ func (p *keyTree) drawAbout(a draw.Area) {
 
 // Print implements Printer. It prints the children of the prefix.
 func (p *keyTree) Print(bool) (views.Printed, bool, error) {
-	if p.keys == nil {
-		return views.Printed{}, false, fmt.Errorf("not available: %s", views.NoEtcd(p.env))
-	}
 	if p.err != nil {
 		return views.Printed{}, false, p.err
 	}

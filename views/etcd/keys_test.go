@@ -19,6 +19,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
@@ -360,18 +361,18 @@ func TestKeysWithoutEtcd(t *testing.T) {
 	}
 	defer c.Close()
 	env.Cluster = c
-	p, err := newKeys(env, pane.Ref{View: "keys"})
+	cat := views.NewCatalog(env, Views(), "")
+	p, err := cat.Pane(pane.Ref{View: "keys"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	testviews.CarryOut(p.(pane.Starter).Start())
 	if st := p.State(); st.Phase != feed.Unsupported || !strings.Contains(st.Why, "--etcd-endpoints") {
 		t.Errorf("%+v", st)
 	}
 	if out := testviews.Frame(p, 118, 20); !strings.Contains(out, "--etcd-endpoints") {
 		t.Errorf("the screen does not say how to give an etcd:\n%s", out)
 	}
-	if _, err = newValue(env, pane.Ref{View: "value", Object: pane.Object{Key: "/x"}}); err == nil {
+	if _, err = cat.Pane(env.KeyOf(pane.Object{GVR: watchers.Pods(), Name: "x"})().(pane.OpenMsg).Ref); err == nil {
 		t.Error("a value without an etcd")
 	}
 }

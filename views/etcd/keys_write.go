@@ -38,8 +38,6 @@ const onPrefix = "a prefix is no key: open it and choose one"
 // values. In read-only mode it reads nothing and opens no editor, and the dialog says why.
 func writeKey(e *views.Env, a actions.Action, reader *keys.Reader, key, base, reveal string) tea.Cmd {
 	switch {
-	case reader == nil:
-		return views.Toast(views.NoEtcd(e), true)
 	case key == "" && a.ID != actions.IDPutKey:
 		return views.Toast(onPrefix, true)
 	case e.Cluster.ReadOnly():

@@ -33,7 +33,7 @@ type leases struct {
 func leasesView() views.View {
 	return views.View{
 		Name: "leases", Aliases: []string{"lease", "ttl"}, Taken: []string{"leases", "lease"}, Help: "etcd's leases", Title: "etcd leases",
-		On: []string{"leases"}, Over: []keymap.Scope{keymap.Table}, Open: newLeases,
+		On: []string{"leases"}, Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newLeases,
 	}
 }
 
@@ -41,7 +41,7 @@ func newLeases(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &leases{}
 	var err error
 	p.Pane, err = list.New(env, r, list.Spec{
-		Scope: "etcd", One: "lease", Columns: leaseColumns(), Missing: env.MissingEtcd, Above: p.above,
+		Scope: "etcd", One: "lease", Columns: leaseColumns(), Above: p.above,
 		Rows: func(q feed.Query) *feed.Feed { return p.source.Open(q) },
 		Empty: func(st feed.State) string {
 			switch {
@@ -126,8 +126,8 @@ func leaseColumns() []list.Column {
 
 // Open implements Pane.
 func (p *leases) Open() {
-	if e := p.Env.Cluster.Etcd(); e != nil && p.source == nil {
-		p.source, p.looked = keys.NewLeases(p.Env.Group, e), nil
+	if p.source == nil {
+		p.source, p.looked = keys.NewLeases(p.Env.Group, p.Env.Cluster.Etcd()), nil
 	}
 	p.Pane.Open()
 }
@@ -217,15 +217,12 @@ func (p *leases) Print(wide bool) (views.Printed, bool, error) {
 }
 
 func leaseView() views.View {
-	return views.View{Name: "lease-keys", Object: true, Over: []keymap.Scope{keymap.Table}, Open: newLease}
+	return views.View{Name: "lease-keys", Object: true, Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newLease}
 }
 
 // newLease returns the pane of a lease and the keys that are deleted with it.
 func newLease(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	reader, err := keysOf(env, "reading a lease")
-	if err != nil {
-		return nil, err
-	}
+	reader := keys.NewReader(env.Cluster.Etcd())
 	id, err := strconv.ParseUint(r.Object.Name, 16, 64)
 	if err != nil {
 		return nil, fmt.Errorf("reading lease %q: its ID is a number in hex, as :etcd leases shows it", r.Object.Name)

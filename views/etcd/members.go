@@ -36,7 +36,7 @@ func membersView() views.View {
 			views.NewKey("members.timeline", "t", "terms and leaders", (*members).turnTimeline).Hinted(),
 			views.NewKey("members.consistency", "H", "whether they hold the same data", views.To("consistency")),
 		},
-		On: []string{"members"}, Over: []keymap.Scope{keymap.On("etcd"), keymap.Table}, Open: newMembers,
+		On: []string{"members"}, Over: []keymap.Scope{keymap.On("etcd"), keymap.Table}, Needs: views.Etcd, Open: newMembers,
 	}
 }
 

@@ -24,7 +24,7 @@ const (
 // Draw implements Pane: the quorum, the members, the problems, and details of the selected member. Parts that come and go are below the
 // members, so that these do not move.
 func (p *members) Draw(a draw.Area, focused bool) {
-	if p.Env.Etcd == nil || p.etcd.Gen == 0 || p.etcd.Kine && len(p.etcd.Members) == 0 {
+	if p.etcd.Gen == 0 || p.etcd.Kine && len(p.etcd.Members) == 0 {
 		p.DrawTable(a, draw.Rect{W: a.W(), H: a.H()}, focused)
 		return
 	}

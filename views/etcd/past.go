@@ -65,7 +65,7 @@ func newPast(env *views.Env, o pane.Object) (*past, error) {
 		p.object.GVR.Group, p.object.GVR.Resource, p.object.Namespace, p.object.Name = id.Group, id.Resource, id.Namespace, id.Name
 	}
 	if e == nil && !p.hasOtherSources() {
-		return nil, fmt.Errorf("reading a history: %s", views.NoEtcd(env))
+		return nil, fmt.Errorf("reading a history: %w", env.Lacks(views.Etcd))
 	}
 	if e != nil {
 		p.walk = p.keys.History(p.key)

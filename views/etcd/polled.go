@@ -1,7 +1,6 @@
 package etcd
 
 import (
-	"errors"
 	"fmt"
 
 	tea "charm.land/bubbletea/v2"
@@ -14,7 +13,6 @@ import (
 	"fathom/views/detail"
 	"fathom/views/list"
 	"fathom/watchers/etcd"
-	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 )
 
@@ -33,7 +31,7 @@ type polled struct {
 
 func newPolled(env *views.Env, r pane.Ref, l list.Spec, arrange func() []feed.Row) (polled, error) {
 	p := polled{board: feed.NewStaticSource(env.Group), etcd: &etcd.Snapshot{}, arrange: arrange}
-	l.Scope, l.Missing, l.Rows = "etcd", env.UnwatchedEtcd, p.board.Open
+	l.Scope, l.Rows = "etcd", p.board.Open
 	if l.Empty == nil {
 		l.Empty = noAnswer
 	}
@@ -52,9 +50,6 @@ func noAnswer(st feed.State) string {
 
 // Sync implements Pane. The watcher runs until the program ends.
 func (p *polled) Sync() bool {
-	if p.Env.Etcd == nil {
-		return false
-	}
 	p.Env.Etcd.Look()
 	if s := p.Env.Etcd.Snapshot(); s != p.etcd {
 		p.take(s)
@@ -141,11 +136,3 @@ func (p *polled) Print(wide bool) (views.Printed, bool, error) {
 
 // answered is the result of a read, as a change to its pane.
 type answered func()
-
-// keysOf returns the keys of etcd, or an error that begins with doing if there is no etcd.
-func keysOf(env *views.Env, doing string) (*keys.Reader, error) {
-	if e := env.Cluster.Etcd(); e != nil {
-		return keys.NewReader(e), nil
-	}
-	return nil, errors.New(doing + ": " + views.NoEtcd(env))
-}

@@ -77,7 +77,7 @@ func (p *scanned[S]) Do(in keymap.Intent) tea.Cmd {
 
 // Draw implements Pane.
 func (p *scanned[S]) Draw(a draw.Area, focused bool) {
-	if !p.begun() && p.Env.Cluster.Etcd() != nil {
+	if !p.begun() {
 		p.about(a)
 		return
 	}

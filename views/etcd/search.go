@@ -36,7 +36,7 @@ func searchView() views.View {
 			views.NewKey("search.query", "e", "change what is looked for", (*search).ask).Hinted(),
 			views.NewKey("search.copy", "c", "copy the key", (*search).CopyName),
 		},
-		Over: []keymap.Scope{keymap.Table}, Open: newSearch,
+		Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newSearch,
 	}
 }
 
@@ -60,7 +60,7 @@ func newSearch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	r.Filter = "" // it is the search text, and not a filter of the results
 	p.Pane, err = list.New(env, r, list.Spec{
-		Scope: safe.Bounded(p.expr, 60).String(), One: "key found", Missing: env.MissingEtcd,
+		Scope: safe.Bounded(p.expr, 60).String(), One: "key found",
 		Columns: []list.Column{
 			list.Styled("KEY", "key", func(h H) (string, theme.Style) { return h.Key, theme.Strong }).WithPriority(0).Flex().WithMin(36),
 			list.Number("MODIFIED AT", "modRevision", func(h H) int64 { return h.ModRevision }).WithPriority(1),
@@ -91,13 +91,12 @@ func (p *search) Start() tea.Cmd {
 
 // Refresh implements Refresher. It repeats the search.
 func (p *search) Refresh() tea.Cmd {
-	e := p.Env.Cluster.Etcd()
-	if e == nil || p.expr == "" {
+	if p.expr == "" {
 		return nil
 	}
 	p.Stop()
 	p.Pane.Close()
-	p.scan, p.Shown = keys.NewSearch(p.Env.Group, e, p.query), &feed.Snapshot{}
+	p.scan, p.Shown = keys.NewSearch(p.Env.Group, p.Env.Cluster.Etcd(), p.query), &feed.Snapshot{}
 	p.Pane.Open()
 	p.Sync()
 	return nil
@@ -172,10 +171,7 @@ func (p *search) Title() pane.Title {
 
 // State implements Pane.
 func (p *search) State() feed.State {
-	switch {
-	case p.Env.Cluster.Etcd() == nil:
-		return p.Pane.State()
-	case p.scan == nil:
+	if p.scan == nil {
 		return feed.State{Phase: feed.Live}
 	}
 	return scanState(p.status.Progress, p.status.Done, p.status.Err, "keys")

@@ -68,7 +68,7 @@ func spaceView() views.View {
 			views.NewKey("space.into", "right l", "a level deeper", func(p *space) tea.Cmd { return p.enter(false) }).Overriding(),
 			views.NewKey("space.up", "left h", "a level up", (*space).up).Hinted().Overriding(),
 		},
-		Over: []keymap.Scope{keymap.Table}, Open: newSpace,
+		Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newSpace,
 	}
 }
 
@@ -91,7 +91,7 @@ func (p *space) list(env *views.Env, r pane.Ref) (err error) {
 		sort = "writes"
 	}
 	p.Pane, err = list.New(env, r, list.Spec{
-		One: "row", Columns: p.columns(env), Sort: sort, Desc: true, Missing: env.MissingEtcd, Rows: p.board.Open, Empty: p.none, Above: p.drawSummary,
+		One: "row", Columns: p.columns(env), Sort: sort, Desc: true, Rows: p.board.Open, Empty: p.none, Above: p.drawSummary,
 		Enter: func(feed.Row) tea.Cmd { return p.enter(true) },
 	})
 	return err
@@ -99,11 +99,10 @@ func (p *space) list(env *views.Env, r pane.Ref) (err error) {
 
 // Start implements Starter. It counts what a scan will read.
 func (p *space) Start() tea.Cmd {
-	e := p.Env.Cluster.Etcd()
-	if e == nil || p.scan != nil || p.plan != nil {
+	if p.scan != nil || p.plan != nil {
 		return nil
 	}
-	keys := keys.NewReader(e)
+	keys := keys.NewReader(p.Env.Cluster.Etcd())
 	return p.Env.Read(p, "counting keys", func(ctx context.Context) any {
 		n, _, err := keys.Count(ctx, p.prefix)
 		return answered(func() {
@@ -201,15 +200,11 @@ func (p *space) nextPicture() tea.Cmd {
 
 // scanKeys starts a scan.
 func (p *space) scanKeys() tea.Cmd {
-	e := p.Env.Cluster.Etcd()
-	if e == nil {
-		return views.Toast(views.NoEtcd(p.Env), true)
-	}
 	if p.scan != nil && p.scan.Running() {
 		return views.Toast("a scan is already running; Esc stops it", false)
 	}
 	again := p.scan != nil && p.scan.Prefix == p.prefix
-	p.scan, p.snap = p.Env.Scans.Start(p.Env.Group, e, p.prefix), keys.SpaceSnapshot{}
+	p.scan, p.snap = p.Env.Scans.Start(p.Env.Group, p.Env.Cluster.Etcd(), p.prefix), keys.SpaceSnapshot{}
 	if !again {
 		p.at = p.scan.Base()
 	}
@@ -273,8 +268,6 @@ func (p *space) Title() pane.Title {
 // State implements Pane.
 func (p *space) State() feed.State {
 	switch {
-	case p.Env.Cluster.Etcd() == nil:
-		return p.Pane.State()
 	case p.scan != nil:
 		return scanState(p.snap.Progress, p.snap.Done, p.snap.Err, "keys")
 	case p.err != nil:
@@ -288,7 +281,7 @@ func (p *space) State() feed.State {
 // Print implements Printer. It starts a scan, because that is what printing the view asks for.
 func (p *space) Print(wide bool) (views.Printed, bool, error) {
 	switch {
-	case p.scan == nil && p.Env.Cluster.Etcd() != nil:
+	case p.scan == nil:
 		p.scanKeys()
 		return views.Printed{}, false, nil
 	case p.snap.Err != nil:

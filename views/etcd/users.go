@@ -26,7 +26,7 @@ import (
 type users struct {
 	*list.Pane
 	board  *feed.StaticSource
-	keys   *keys.Reader // nil without etcd
+	keys   *keys.Reader
 	guess  keys.AuthGuess
 	err    error     // of finding out whether authentication is on
 	at     time.Time // when that was found out
@@ -51,19 +51,16 @@ func usersView() views.View {
 	return views.View{
 		Name: "users", Aliases: []string{"user", "roles", "auth"}, Taken: []string{"roles"}, Help: "etcd's users and roles", Title: "etcd users and roles",
 		Keys: []views.Key{views.NewKey("users.ask", "a", "ask for them: raft proposals", (*users).ask).Hinted()},
-		Over: []keymap.Scope{keymap.Table}, Open: newUsers,
+		Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newUsers,
 	}
 }
 
 func newUsers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type U = *userRow
-	p := &users{board: feed.NewStaticSource(env.Group)}
-	if e := env.Cluster.Etcd(); e != nil {
-		p.keys = keys.NewReader(e)
-	}
+	p := &users{board: feed.NewStaticSource(env.Group), keys: keys.NewReader(env.Cluster.Etcd())}
 	var err error
 	p.Pane, err = list.New(env, r, list.Spec{
-		Scope: "etcd", One: "user or role", Missing: env.MissingEtcd, Rows: p.board.Open,
+		Scope: "etcd", One: "user or role", Rows: p.board.Open,
 		Order: func(a, b feed.Row) int { return cmp.Compare(b.ID()[0], a.ID()[0]) }, // users, then roles
 		Columns: []list.Column{
 			list.Styled("KIND", "kind", func(u U) (string, theme.Style) {
@@ -90,9 +87,6 @@ func (p *users) Start() tea.Cmd { return p.Refresh() }
 
 // Refresh implements Refresher. It finds out again whether authentication is on, which does not need a proposal. It does not read users.
 func (p *users) Refresh() tea.Cmd {
-	if p.keys == nil {
-		return nil
-	}
 	return p.Env.Read(p, "looking whether authentication is on", func(ctx context.Context) any {
 		g, err := p.keys.AuthGuess(ctx)
 		return answered(func() {
@@ -115,8 +109,6 @@ func (p *users) Update(msg any) tea.Cmd {
 // refused says why users cannot be read. It is empty if they can.
 func (p *users) refused() string {
 	switch {
-	case p.keys == nil:
-		return views.NoEtcd(p.Env)
 	case p.Env.Cluster.ReadOnly():
 		return "read-only mode: asking for users and roles is a raft proposal, which changes the log of every member, so it is not sent"
 	case p.asking != "":
@@ -199,10 +191,6 @@ func permissions(r keys.AuthRole) string {
 
 // Draw implements Pane.
 func (p *users) Draw(a draw.Area, focused bool) {
-	if p.keys == nil {
-		p.Pane.Draw(a, focused)
-		return
-	}
 	y := 0
 	say := func(style theme.Style, text string) { y = list.Sentence(document.Padded(a), y, a.H(), style, text) }
 	told := p.auth != nil && p.auth.Told
@@ -253,8 +241,6 @@ func (p *users) Title() pane.Title {
 // State implements Pane.
 func (p *users) State() feed.State {
 	switch {
-	case p.keys == nil:
-		return p.Pane.State()
 	case p.failed != nil:
 		return feed.State{Phase: feed.Stale, Why: p.failed.Error()}
 	case p.err != nil:

@@ -41,19 +41,15 @@ func valueView() views.View {
 			document.RevealKey(),
 			views.NewKey("value.watch", "W", "watch the key", func(p *value) tea.Cmd { return openKey("watch", p.key()) }),
 		},
-		On: []string{"keys"}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newValue,
+		On: []string{"keys"}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Etcd, Open: newValue,
 	}
 }
 
 func newValue(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	keys, err := keysOf(env, "reading a key")
-	switch {
-	case err != nil:
-		return nil, err
-	case r.Object.Key == "":
+	if r.Object.Key == "" {
 		return nil, errors.New("reading a key: none was named; choose one under :keys")
 	}
-	p := &value{keys: keys}
+	p := &value{keys: keys.NewReader(env.Cluster.Etcd())}
 	p.Document = document.New(env, r, document.YAMLLine, p.fetch)
 	if r.Object.Revision == 0 {
 		p.Whole = "fathom print value " + quoteKey(r.Object.Key)

@@ -78,17 +78,15 @@ func watchView() views.View {
 			views.HistoryKey().Hinted(),
 			views.NewKey("watch.clear", "C", "clear", (*keyWatch).clear),
 		},
-		Over: []keymap.Scope{keymap.Table}, Open: newKeyWatch,
+		Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newKeyWatch,
 	}
 }
 
 func newKeyWatch(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	reader, err := keysOf(env, "watching keys")
-	if err != nil {
-		return nil, err
-	}
+	reader := keys.NewReader(env.Cluster.Etcd())
 	p := &keyWatch{keys: reader, last: &keys.WatchSnapshot{}, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, document.DiffSpans)}
 	p.notes.keys, p.notes.wanted = reader, make(chan onScreen, 1)
+	var err error
 	p.prefix = r.Object.Key == "" || strings.HasSuffix(r.Object.Key, codec.Separator)
 	p.Pane, err = list.New(env, r, list.Spec{
 		Name: "watch", Scope: cmp.Or(r.Object.Key, "all keys"), One: "change", Columns: p.columns(r.Object.Key), Order: func(a, b feed.Row) int { return cmp.Compare(b.(*changeRow).number, a.(*changeRow).number) },

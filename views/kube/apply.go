@@ -29,8 +29,6 @@ func applyFiles(env *views.Env, namespace string, args []string) tea.Cmd {
 		return views.Toast("write a file or a folder, for example :apply web.yaml", true)
 	case env.Cluster.ReadOnly():
 		return views.Toast("read-only mode: nothing can be changed", true)
-	case env.Cluster.Kube() == nil:
-		return views.Toast(":apply needs an API server: open fathom with a kubeconfig", true)
 	}
 	return env.Ask("reading files", path, func(ctx context.Context) tea.Msg {
 		path, err := private.Path(path)

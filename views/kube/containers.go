@@ -28,7 +28,7 @@ func ContainersView() views.View {
 	return views.View{
 		Name: "containers", Aliases: []string{"co", "container"}, Help: "the containers of a pod: containers POD", Title: "Containers",
 		Bare: true, // the pods of another namespace are what is shown there
-		On:   []string{"containers"}, Over: []keymap.Scope{keymap.Objects, keymap.Table}, Arg: containersArg, Open: newContainers,
+		On:   []string{"containers"}, Over: []keymap.Scope{keymap.Objects, keymap.Table}, Arg: containersArg, Needs: views.Objects, Open: newContainers,
 		Keys: TopKeys(),
 		RowKeys: slices.Concat([]views.Key{
 			views.NewKey("containers.logs", "l", "logs", views.Show("logs")).Having().Hinted(),
@@ -63,9 +63,6 @@ type containers struct {
 }
 
 func newContainers(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	if env.Hub == nil {
-		return nil, errors.New("showing containers: there is no API server")
-	}
 	pod := r.Object
 	if pod.Name == "" {
 		return nil, errors.New("showing containers: of which pod? Press Enter on one in :pods")

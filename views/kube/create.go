@@ -30,8 +30,8 @@ import (
 // Commands returns the commands that do something instead of opening a view.
 func Commands() []views.Command {
 	return []views.Command{
-		{Name: "new", Help: "make an object in the editor: KIND NAME", Do: newObject, Resource: true},
-		{Name: "apply", Aliases: []string{"dir"}, Help: "apply the objects in a file or a folder: PATH", Files: true, Do: applyFiles},
+		{Name: "new", Help: "make an object in the editor: KIND NAME", Needs: views.Objects | views.APIServer, Do: newObject, Resource: true},
+		{Name: "apply", Aliases: []string{"dir"}, Help: "apply the objects in a file or a folder: PATH", Files: true, Needs: views.APIServer, Do: applyFiles},
 	}
 }
 
@@ -45,8 +45,6 @@ func newObject(env *views.Env, namespace string, args []string) tea.Cmd {
 	}
 	o, namespaced, ok := env.Resource(args[0])
 	switch {
-	case env.Cluster.Kube() == nil:
-		return views.Toast(":new needs an API server: open fathom with a kubeconfig", true)
 	case !ok || o.Kind == "":
 		return views.Toast(fmt.Sprintf("%q is not a resource of this cluster", args[0]), true)
 	case namespaced && watchers.Several(namespace):
@@ -76,11 +74,9 @@ func newObject(env *views.Env, namespace string, args []string) tea.Cmd {
 
 // duplicateKey makes a copy of an object under a new name.
 func duplicateKey() views.Key {
-	k := views.ObjectKey("objects.duplicate", "E", "duplicate", func(env *views.Env, o pane.Object) tea.Cmd {
+	return views.ObjectKey("objects.duplicate", "E", "duplicate", func(env *views.Env, o pane.Object) tea.Cmd {
 		return askName(env, o, safe.Sprintf("name of the copy of %s", o.Name), o.Name+"-copy", func(name string) tea.Cmd { return duplicate(env, o, name) })
-	})
-	k.Writes = true
-	return k
+	}).Writing()
 }
 
 // askName asks for the name of a new object like o, unless none may be created.

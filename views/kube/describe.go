@@ -2,7 +2,6 @@ package kube
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -22,13 +21,10 @@ import (
 )
 
 func DescribeView() views.View {
-	return views.View{Name: "describe", Object: true, Keys: []views.Key{editKey()}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newDescribe}
+	return views.View{Name: "describe", Object: true, Keys: []views.Key{editKey()}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Objects | views.APIServer, Open: newDescribe}
 }
 
 func newDescribe(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	if env.Hub == nil {
-		return nil, errors.New("describing: there is no API server; the stored object can be read under :keys")
-	}
 	return document.New(env, r, describeLine, func(ctx context.Context, _ string) (document.Page, error) {
 		s, err := fetchDescription(ctx, env, r.Object)
 		return document.Page{Text: s}, err
@@ -57,9 +53,6 @@ func fetchDescription(ctx context.Context, e *views.Env, o pane.Object) (string,
 		return describeSecret(u.Object), nil
 	}
 	k := e.Cluster.Kube()
-	if k == nil {
-		return "", fmt.Errorf("describing %s %s takes an API server; y shows its YAML", o.Kind, document.NameOf(o))
-	}
 	gvk := o.GVR.GroupVersion().WithKind(o.Kind)
 	cfg := k.MaskedConfig(ctx) // describe does not accept a context
 	d, ok := describe.DescriberFor(gvk.GroupKind(), cfg)

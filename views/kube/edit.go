@@ -31,7 +31,7 @@ import (
 
 // editKey edits the selected object, or the one that a text shows.
 func editKey() views.Key {
-	return views.Key{Key: keymap.Key{Keys: "e", Help: "edit", Hint: true}, ID: "objects.edit", Writes: true, Do: func(env *views.Env, p pane.Pane) tea.Cmd {
+	return views.Key{Key: keymap.Key{Keys: "e", Help: "edit", Hint: true}, ID: "objects.edit", Do: func(env *views.Env, p pane.Pane) tea.Cmd {
 		if l, ok := p.(interface{ AtMarked() string }); ok {
 			if why := l.AtMarked(); why != "" {
 				return views.Toast(why, true)
@@ -41,7 +41,7 @@ func editKey() views.Key {
 			return views.WithObject(on, func(o pane.Object) tea.Cmd { return editObject(env, o) })
 		}
 		return editObject(env, p.Ref().Object)
-	}}
+	}}.Writing()
 }
 
 // editObject lets the user edit an object in the editor, and asks for confirmation. If something prevents that, it says so before anything

@@ -22,7 +22,7 @@ import (
 // ExplainView says what the fields of a kind mean, in the words of the API server.
 func ExplainView() views.View {
 	return views.View{
-		Name: "explain", Help: "what a field means: explain pods.spec.containers", On: []string{"explain"}, Over: []keymap.Scope{keymap.Table}, Open: newExplain,
+		Name: "explain", Help: "what a field means: explain pods.spec.containers", On: []string{"explain"}, Over: []keymap.Scope{keymap.Table}, Needs: views.Objects | views.APIServer, Open: newExplain,
 		Arg: func(_ *views.Env, r *pane.Ref, typed string) error {
 			if strings.Contains(typed, " ") {
 				return errors.New(needsField)
@@ -46,6 +46,9 @@ func (r *fieldRow) GetName() string      { return r.Name }
 func newExplain(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *fieldRow
 	typed := strings.Trim(r.Object.Name, ".")
+	if typed == "" {
+		return views.Unavailable(env, r, needsField), nil
+	}
 	p := &explainPane{}
 	var err error
 	p.Pane, err = list.New(env, r, list.Spec{
@@ -60,15 +63,6 @@ func newExplain(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				return ""
 			}).WithWidth(8).WithPriority(2),
 			list.Word("MEANING", "meaning", func(f F) string { return f.About }).WithPriority(0).Flex().WithMin(30).Long(),
-		},
-		Missing: func() string {
-			switch {
-			case typed == "":
-				return needsField
-			case env.Hub == nil || env.Cluster.Kube() == nil:
-				return "no API server: give --kubeconfig or --context"
-			}
-			return ""
 		},
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			f, err := explain(ctx, env, typed)

@@ -21,9 +21,6 @@ func (e *deleted) Is(target error) bool { return target == document.ErrDeleted }
 
 // FetchObject reads an object and checks that it still has the same UID.
 func FetchObject(ctx context.Context, h *watchers.Hub, o pane.Object) (*unstructured.Unstructured, error) {
-	if h == nil {
-		return nil, fmt.Errorf("reading %s %s: there is no API server", o.Kind, document.NameOf(o))
-	}
 	u, err := h.Object(ctx, o.GVR, o.Namespace, o.Name)
 	if err != nil {
 		text := fmt.Sprintf("reading %s %s: %s", o.Kind, document.NameOf(o), cluster.Explain(err))

@@ -26,7 +26,7 @@ type Search interface {
 
 // List completes the declaration of the list, and creates its pane.
 func (p *Found) List(env *views.Env, r pane.Ref, l list.Spec) (err error) {
-	l.Rows, l.Missing = func(q feed.Query) *feed.Feed { return p.Search.Feed(q) }, env.NoAPI
+	l.Rows = func(q feed.Query) *feed.Feed { return p.Search.Feed(q) }
 	p.Pane, err = list.New(env, r, l)
 	return err
 }
@@ -54,7 +54,7 @@ func (p *Found) Open() {
 	switch s, ok := p.Search.(resumable); {
 	case ok && p.paused:
 		s.Continue()
-	case p.Search == nil && p.Env.Hub != nil:
+	case p.Search == nil:
 		p.Search = p.Begin()
 	}
 	p.paused = false

@@ -82,12 +82,12 @@ func ResourceViews() []views.View {
 		out = append(out, views.View{Keys: keys,
 			Name: k.GVR.Resource, Aliases: append(k.Short, k.GVR.GroupResource().String()), Title: k.Kind + "s",
 			On: []string{k.GVR.Resource}, Bare: !k.Namespaced, Go: k.Go, RowKeys: k.Keys, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table},
-			Open: func(env *views.Env, r pane.Ref) (pane.Pane, error) { return NewResource(env, r, k, false) },
+			Needs: views.Objects, Open: func(env *views.Env, r pane.Ref) (pane.Pane, error) { return NewResource(env, r, k, false) },
 		})
 	}
 	return append(out, views.View{
 		Name: "other resources", Rest: true, Title: "Objects", Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table},
-		Shared: []views.Key{editKey(), duplicateKey(), ownerKey(), belongsKey(), eventsKey()}, Other: otherKeys(), Open: newListed,
+		Shared: []views.Key{editKey(), duplicateKey(), ownerKey(), belongsKey(), eventsKey()}, Other: otherKeys(), Needs: views.Objects, Open: newListed,
 	})
 }
 

@@ -47,7 +47,7 @@ func workloadSays(rows []feed.Row) (string, theme.Style) {
 }
 
 func (p *parent) open(h *watchers.Hub) {
-	if p != nil && p.feed == nil && h != nil {
+	if p != nil && p.feed == nil {
 		p.feed = p.begin(h)
 	}
 }

@@ -58,7 +58,7 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 		Above: func(a draw.Area) int { return p.of.draw(a, env.Theme) },
 		One:   strings.ToLower(k.Kind),
 		Told:  told, Columns: k.columns(), Sort: k.Sort, Desc: k.Desc,
-		Rows: func(q feed.Query) *feed.Feed { return k.open(p.Env.Hub, key, q) }, Missing: p.noServer,
+		Rows:  func(q feed.Query) *feed.Feed { return k.open(p.Env.Hub, key, q) },
 		Empty: p.none, Enter: p.enter, Labels: true, Target: func(r feed.Row) (actions.Target, string) { return TargetOf(k, r), "" },
 	})
 	return p, err
@@ -104,13 +104,6 @@ func (p *Resource) Close() {
 func (p *Resource) Sync() bool {
 	changed := p.of.sync()
 	return p.metered.Sync() || changed
-}
-
-func (p *Resource) noServer() string {
-	if p.Env.Hub == nil {
-		return "no API server: give --kubeconfig or --context"
-	}
-	return ""
 }
 
 // WhyEmpty implements views.emptyPrinter. It checks whether the namespace exists.

@@ -47,7 +47,7 @@ const (
 
 func RevisionsView() views.View {
 	return views.View{
-		Name: "revisions", Object: true, Title: "Revisions", On: []string{"revisions"}, Over: []keymap.Scope{keymap.Table}, Open: newRevisions,
+		Name: "revisions", Object: true, Title: "Revisions", On: []string{"revisions"}, Over: []keymap.Scope{keymap.Table}, Needs: views.Objects, Open: newRevisions,
 	}
 }
 
@@ -80,13 +80,7 @@ func (r *RevisionRow) ID() string           { return r.GetName() }
 func (r *RevisionRow) GetNamespace() string { return "" }
 func (r *RevisionRow) GetName() string      { return strconv.FormatInt(r.Number, 10) }
 
-// errNoRevisions is the error without an API server.
-var errNoRevisions = errors.New("reading revisions: there is no API server")
-
 func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	if env.Hub == nil {
-		return nil, errNoRevisions
-	}
 	type R = *RevisionRow
 	of := r.Object
 	return list.New(env, r, list.Spec{
@@ -190,14 +184,11 @@ func WithTemplate(kind string, template map[string]any) map[string]any {
 }
 
 func RevisionView() views.View {
-	return views.View{Name: "revision", Object: true, Title: "Revision", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newRevision}
+	return views.View{Name: "revision", Object: true, Title: "Revision", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Objects, Open: newRevision}
 }
 
 // newRevision shows field by field what going back to a revision changes.
 func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	if env.Hub == nil {
-		return nil, errNoRevisions
-	}
 	return document.New(env, r, activity.ChangeLine, func(ctx context.Context, _ string) (document.Page, error) {
 		now, err := FetchObject(ctx, env.Hub, r.Object)
 		if err != nil {
@@ -222,24 +213,20 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 
 // runNowKey starts a job of a CronJob at once, as kubectl create job --from does.
 func runNowKey() views.Key {
-	k := views.ObjectKey("cronjobs.trigger", "t", "run now", func(env *views.Env, o pane.Object) tea.Cmd {
+	return views.ObjectKey("cronjobs.trigger", "t", "run now", func(env *views.Env, o pane.Object) tea.Cmd {
 		return createFrom(env, o, "cronjobs.trigger", actions.JobOf)
-	}).Hinted()
-	k.Writes = true
-	return k
+	}).Hinted().Writing()
 }
 
 // runAgainKey starts a copy of a job.
 func runAgainKey() views.Key {
-	k := views.ObjectKey("jobs.again", "r", "run again", func(env *views.Env, o pane.Object) tea.Cmd {
+	return views.ObjectKey("jobs.again", "r", "run again", func(env *views.Env, o pane.Object) tea.Cmd {
 		return createFrom(env, o, "jobs.again", func(was *unstructured.Unstructured) *unstructured.Unstructured {
 			forCopy(was)
 			unstructured.RemoveNestedField(was.Object, "metadata", "annotations", batchv1.CronJobScheduledTimestampAnnotation)
 			return was
 		})
-	}).Hinted()
-	k.Writes = true
-	return k
+	}).Hinted().Writing()
 }
 
 // createFrom asks whether to create a job that is made from an object, under a name of its own. id is that of the action.

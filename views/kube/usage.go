@@ -43,7 +43,7 @@ type Meter struct {
 func NewMeter(u Uses) *Meter { return &Meter{Uses: u, Now: &watchers.Usages{}} }
 
 func (m *Meter) Open(h *watchers.Hub, namespace string) {
-	if m == nil || m.latest != nil || h == nil {
+	if m == nil || m.latest != nil {
 		return
 	}
 	m.latest, m.done = h.Usage(m.Of(namespace))
@@ -299,7 +299,7 @@ func (p *metered) top(column string) tea.Cmd {
 
 // RestartsKey puts the pods first that were restarted most.
 func RestartsKey() views.Key {
-	return views.NewKey("pods.top-restarts", "T", "most restarts first", func(p interface{ mostRestarts() tea.Cmd }) tea.Cmd { return p.mostRestarts() })
+	return views.NewKey("pods.top-restarts", "T", "most restarts first", func(p interface{ mostRestarts() tea.Cmd }) tea.Cmd { return p.mostRestarts() }).Needing(views.Objects)
 }
 
 // addressKey sorts pods by their IP.
@@ -321,7 +321,7 @@ func TopKeys() []views.Key {
 		return func(p interface{ top(string) tea.Cmd }) tea.Cmd { return p.top(column) }
 	}
 	return []views.Key{
-		views.NewKey("usage.top-cpu", "C", "most CPU first", top("cpuUsedMilli")),
-		views.NewKey("usage.top-memory", "M", "most memory first", top("memoryUsedBytes")),
+		views.NewKey("usage.top-cpu", "C", "most CPU first", top("cpuUsedMilli")).Needing(views.Objects),
+		views.NewKey("usage.top-memory", "M", "most memory first", top("memoryUsedBytes")).Needing(views.Objects),
 	}
 }

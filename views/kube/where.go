@@ -23,7 +23,7 @@ import (
 
 // WhereView says for each node whether a pod could run there, and why not.
 func WhereView() views.View {
-	return views.View{Name: "where", Object: true, Title: "Where a pod could run", On: []string{"where"}, Over: []keymap.Scope{keymap.Table}, Open: newWhere}
+	return views.View{Name: "where", Object: true, Title: "Where a pod could run", On: []string{"where"}, Over: []keymap.Scope{keymap.Table}, Needs: views.Objects, Open: newWhere}
 }
 
 func whereKey() views.Key {
@@ -73,7 +73,6 @@ func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Styled("VERDICT", "verdict", V.word).WithWidth(9).WithPriority(0).Rules(),
 			list.Word("WHY NOT", "why", V.why).WithPriority(0).Flex().WithMin(30).Long(),
 		},
-		Missing: env.NoAPI,
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			u, err := FetchObject(ctx, env.Hub, r.Object)
 			if err != nil {

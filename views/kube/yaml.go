@@ -2,7 +2,6 @@ package kube
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -27,13 +26,10 @@ func YAMLView() views.View {
 		document.RevealKey(), editKey(), explainKey(),
 		views.NewKey("yaml.owners", "o", "who owns which field", func(d *document.Document) tea.Cmd { return d.Toggle(owners) }).Hinted(),
 		views.NewKey("yaml.managed", "m", "with what the server adds for itself", func(d *document.Document) tea.Cmd { return d.Toggle(managed) }),
-	}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newYAML}
+	}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Objects, Open: newYAML}
 }
 
 func newYAML(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	if env.Hub == nil {
-		return nil, errors.New("reading YAML: there is no API server; the stored object can be read under :keys")
-	}
 	d := document.New(env, r, document.YAMLLine, func(ctx context.Context, reveal string) (document.Page, error) {
 		return fetchYAML(ctx, env, r.Object, reveal)
 	})

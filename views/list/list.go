@@ -44,8 +44,6 @@ type Spec struct {
 	// Read reads the rows of a list that is read on request. It replaces Rows. beside is data that the pane shows next to the rows.
 	Read func(context.Context) (rows []feed.Row, beside any, err error)
 	Ages bool // the rows are soon out of date, so the frame says how old they are
-	// Missing says why there cannot be any rows, and what to do about it. It is nil or returns "" if there can.
-	Missing func() string
 	// Usage says how to use the view if it was opened without the words that it needs. There are no rows then. It is empty otherwise.
 	Usage string
 	// None is what the pane says if there are no rows. If it is empty, that is "there are none".
@@ -155,7 +153,7 @@ func (p *Pane) Arrange() { p.arrange() }
 
 // Open implements Pane.
 func (p *Pane) Open() {
-	if p.feed == nil && !p.idle() {
+	if p.feed == nil && p.decl.Usage == "" {
 		p.feed = p.decl.Rows(p.query())
 	}
 }
@@ -250,7 +248,7 @@ func (p *Pane) Start() tea.Cmd { return p.Refresh() }
 
 // Refresh implements Refresher.
 func (p *Pane) Refresh() tea.Cmd {
-	if p.decl.Read == nil || p.idle() {
+	if p.decl.Read == nil || p.decl.Usage != "" {
 		return nil
 	}
 	return p.reads.Begin(p.Env, p, "reading "+p.name(), func(ctx context.Context) any {

@@ -76,21 +76,8 @@ func (p *Pane) denied(st feed.State, with string) string {
 	return what + " in namespace " + p.Opened.Namespace + "; try another: " + with
 }
 
-func (p *Pane) missing() string {
-	if p.decl.Missing == nil {
-		return ""
-	}
-	return p.decl.Missing()
-}
-
-// idle reports whether there is nothing to read.
-func (p *Pane) idle() bool { return p.decl.Usage != "" || p.missing() != "" }
-
 // State implements Pane.
 func (p *Pane) State() feed.State {
-	if why := p.missing(); why != "" {
-		return feed.State{Phase: feed.Unsupported, Resource: p.Opened.View, Why: why}
-	}
 	if p.decl.Usage != "" {
 		return feed.State{Phase: feed.Live, Doing: "nothing asked yet"}
 	}

@@ -16,7 +16,7 @@ import (
 // restartsView lists nodes by the restarts of their pods. It is the example in docs/adding.md.
 func restartsView() views.View {
 	return views.View{
-		Name: "restarts", Help: "nodes by the restarts of their pods",
+		Name: "restarts", Help: "nodes by the restarts of their pods", Needs: views.Objects,
 		On: []string{"nodes"}, RowKeys: []views.Key{views.ActionKey(markNode())}, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table}, Open: newRestarts,
 	}
 }

@@ -31,7 +31,7 @@ func AppsView() views.View {
 			views.NewKey("apps.logs", "l", "logs", belowApp("logs")).Hinted().OnRow().Overriding(),
 			views.NewKey("apps.faults", "f", "its faults", belowApp("faults")).Hinted().OnRow().Overriding(),
 		},
-		Open: newApps,
+		Needs: views.Objects, Open: newApps,
 	})
 }
 

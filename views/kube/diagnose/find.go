@@ -33,7 +33,7 @@ func FindView() views.View {
 func findArg(env *views.Env, r *pane.Ref, typed string) error {
 	r.Namespace = pane.AllNamespaces
 	typed = strings.TrimSpace(typed)
-	if kind, rest, ok := strings.Cut(typed, "/"); ok && kind != "" && env.Hub != nil {
+	if kind, rest, ok := strings.Cut(typed, "/"); ok && kind != "" {
 		if o, _, known := env.Resource(kind); known {
 			r.Object.GVR, typed = o.GVR, rest
 		}
@@ -56,9 +56,7 @@ func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if p.wanted != "" {
 		wanted.Match = func(m *watchers.Meta) bool { return filter.Match(m.Name, m.Labels) }
 	}
-	if env.Hub != nil {
-		p.find = find.New(env.Group, env.Hub, wanted)
-	}
+	p.find = find.New(env.Group, env.Hub, wanted)
 	p.mixed = newMixed(func() kube.Search { p.find.Continue(); return p.find }, func(h H) (watchers.Resource, feed.Row) { return h.Of, nil })
 	r.Filter = "" // it says what to look for, and filters nothing that was found
 	return p, p.list(env, r, list.Spec{

@@ -30,7 +30,7 @@ func mixedView(v views.View) views.View {
 	for _, k := range kube.Typed() {
 		v.On = append(v.On, k.GVR.Resource)
 	}
-	v.Over = []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table}
+	v.Needs, v.Over = views.Objects, []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table}
 	return v
 }
 

@@ -20,7 +20,7 @@ import (
 func XrayView() views.View {
 	return mixedView(views.View{
 		Name: "xray", Aliases: []string{"xr", "tree"}, Help: "what belongs together: xray deploy, xray sts NAME, or B on an object",
-		Arg: xrayArg, Expects: []views.Argument{views.AResource, views.AnObject}, Open: newXray,
+		Arg: xrayArg, Expects: []views.Argument{views.AResource, views.AnObject}, Needs: views.Objects, Open: newXray,
 	})
 }
 
@@ -37,9 +37,6 @@ func xrayArg(env *views.Env, r *pane.Ref, typed string) error {
 	}
 	if len(words) > 2 || slices.ContainsFunc(words, func(w string) bool { return w[0] == '-' }) {
 		return errors.New(":xray: write a kind, the name of an object, and -n NAMESPACE: xray sts postgres -n data")
-	}
-	if env.Hub == nil {
-		return errors.New(":xray: there is no API server: give --kubeconfig or --context")
 	}
 	o, namespaced, ok := pane.Object{GVR: watchers.Deployments(), Kind: "Deployment"}, true, true
 	if len(words) > 0 {

@@ -19,15 +19,11 @@ import (
 const defaultImage = "busybox"
 
 func debugKey() views.Key {
-	k := views.ObjectKey("pods.debug", "D", "debug container", func(env *views.Env, o pane.Object) tea.Cmd { return debugPod(env, o, o.Container, "") })
-	k.Writes = true
-	return k
+	return views.ObjectKey("pods.debug", "D", "debug container", func(env *views.Env, o pane.Object) tea.Cmd { return debugPod(env, o, o.Container, "") }).Writing()
 }
 
 func NodeShellKey() views.Key {
-	k := views.ObjectKey("nodes.shell", "s", "root shell", nodeShell).Hinted().Overriding()
-	k.Writes = true
-	return k
+	return views.ObjectKey("nodes.shell", "s", "root shell", nodeShell).Hinted().Overriding().Writing()
 }
 
 // debugPod asks about a debug container for a container of a pod, and opens the shell in it. why says why the user needs one.

@@ -24,7 +24,7 @@ import (
 
 // ShellView is the view of a shell in a container or, named "attach", of its main process.
 func ShellView(name string) views.View {
-	v := views.View{Name: name, Object: true, Over: []keymap.Scope{"shell", keymap.Scroll}, Open: openShell}
+	v := views.View{Name: name, Object: true, Over: []keymap.Scope{"shell", keymap.Scroll}, Needs: views.Objects | views.APIServer, Open: openShell}
 	if name == "shell" {
 		v.Over, v.Keys = v.Over[1:], []views.Key{
 			views.NewKey("shell.container", "c", "next container", (*shellPane).nextContainer).Hinted(),
@@ -76,8 +76,6 @@ func openShell(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	switch {
 	case env.Cluster.ReadOnly():
 		return nil, errors.New("read-only mode: nothing connects to a container, because that can change it")
-	case env.Cluster.Kube() == nil:
-		return nil, errors.New("there is no API server, and a shell is opened through it")
 	case r.Session != 0:
 		x, _ := env.Sessions.Find(r.Session)
 		if p.shell, _ = x.Of.(*shell); p.shell == nil {
@@ -189,7 +187,7 @@ func (p *shellPane) State() feed.State {
 	case p.shell.attach && !p.shell.container.Stdin:
 		return feed.State{Phase: feed.Live, Doing: "reads no input"}
 	}
-	if p.env.Hub != nil && p.shell.typedAt.After(p.shell.wroteAt) {
+	if p.shell.typedAt.After(p.shell.wroteAt) {
 		if h := p.env.Hub.Health(); h.Down && !h.LastOK.IsZero() {
 			return feed.State{Phase: feed.Live, Partial: true, Doing: "no answer for " + figure.Age(p.env.Now().Sub(h.LastOK)) + "; your keys are waiting"}
 		}

@@ -21,14 +21,10 @@ import (
 // Releases are changed by the user's own helm, which knows their hooks and the order of their objects.
 
 func helmChangeKeys() []views.Key {
-	keys := []views.Key{
-		views.NewKey("helm.rollback", "r", "roll back", changeRelease((*helmChange).rollBack)).Hinted().OnRow(),
-		views.NewKey("helm.uninstall", "ctrl+d", "uninstall", changeRelease((*helmChange).uninstall)).Hinted().OnRow(),
+	return []views.Key{
+		views.NewKey("helm.rollback", "r", "roll back", changeRelease((*helmChange).rollBack)).Hinted().OnRow().Writing(),
+		views.NewKey("helm.uninstall", "ctrl+d", "uninstall", changeRelease((*helmChange).uninstall)).Hinted().OnRow().Writing(),
 	}
-	for i := range keys {
-		keys[i].Writes = true
-	}
-	return keys
 }
 
 // helmChange is a change of a release that is being prepared.

@@ -41,7 +41,7 @@ func (r *releaseRow) updated() time.Time {
 func View() views.View {
 	return views.View{
 		Name: "helm", Aliases: []string{"hm", "chart", "charts", "releases"}, Help: "Helm releases and their history", On: []string{"helm"},
-		Over: []keymap.Scope{keymap.Table}, Open: newHelm,
+		Over: []keymap.Scope{keymap.Table}, Needs: views.Objects, Open: newHelm,
 		Keys: append([]views.Key{
 			views.NewKey("helm.values", "v", "values", (*releaseList).values).Hinted(),
 			views.NewKey("helm.diff", "d", "what has changed", (*releaseList).diff).Hinted(),

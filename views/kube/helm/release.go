@@ -17,15 +17,15 @@ import (
 )
 
 func ReleaseView() views.View {
-	return views.View{Name: "release", Object: true, Title: "Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newRelease((*helm.Release).Text)}
+	return views.View{Name: "release", Object: true, Title: "Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Objects, Open: newRelease((*helm.Release).Text)}
 }
 
 func ValuesView() views.View {
-	return views.View{Name: "values", Object: true, Title: "Values of a Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newRelease((*helm.Release).ValuesText)}
+	return views.View{Name: "values", Object: true, Title: "Values of a Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Objects, Open: newRelease((*helm.Release).ValuesText)}
 }
 
 func ReleaseDiffView() views.View {
-	return views.View{Name: "release-diff", Object: true, Title: "Changes of a Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Open: newReleaseDiff}
+	return views.View{Name: "release-diff", Object: true, Title: "Changes of a Helm release", Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Objects, Open: newReleaseDiff}
 }
 
 // newRelease returns how to open a revision, of which text returns what is shown.

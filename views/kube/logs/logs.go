@@ -3,7 +3,6 @@ package logs
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -75,7 +74,7 @@ const tailLines = 500
 
 // View is the view of the logs of pods, or of those of their previous runs.
 func View(name string) views.View {
-	v := views.View{Name: name, Object: true, Over: []keymap.Scope{"logs", keymap.Scroll}, Open: newLogs}
+	v := views.View{Name: name, Object: true, Over: []keymap.Scope{"logs", keymap.Scroll}, Needs: views.Objects | views.APIServer, Open: newLogs}
 	if name != "logs" {
 		return v
 	}
@@ -107,9 +106,6 @@ func View(name string) views.View {
 }
 
 func newLogs(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	if env.Hub == nil {
-		return nil, errors.New("reading logs: there is no API server, and logs come through it")
-	}
 	logScope(&r)
 	p := &logsPane{env: env, Filtered: views.Filtered{Opened: r}, ring: text.NewRing(logLines, logBytes)}
 	p.view = text.NewLogView(env.Theme, p.ring)

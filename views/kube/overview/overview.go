@@ -54,7 +54,9 @@ func newOverview(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return watchers.UsageOf{Nodes: ns == pane.AllNamespaces, Namespace: ns}
 	}})
 	p.data.usage = p.uses.Now
-	if p.data.noEtcd = env.UnwatchedEtcd(); p.data.noEtcd == "" {
+	if err := env.Lacks(views.Etcd); err != nil { // it shows the half of the cluster that there is
+		p.data.noEtcd = err.Error()
+	} else {
 		p.data.etcd = env.Etcd.Snapshot()
 	}
 	return p, nil
@@ -194,18 +196,10 @@ func (p *overview) Find() pane.Ref {
 	return pane.Ref{View: "pods", Namespace: p.ref.Namespace}
 }
 
-// top opens the pods, with those first that use most.
+func (p *overview) mostRestarts() tea.Cmd { return p.top("restarts") }
+
+// top opens the pods in the order of a column, from the largest down.
 func (p *overview) top(column string) tea.Cmd {
-	if p.env.Hub == nil {
-		return views.Toast("without an API server, nothing is known about usage", true)
-	}
-	return p.sorted(column)
-}
-
-func (p *overview) mostRestarts() tea.Cmd { return p.sorted("restarts") }
-
-// sorted opens the pods in the order of a column, from the largest down.
-func (p *overview) sorted(column string) tea.Cmd {
 	list, _ := p.env.Memory.List("pods")
 	list.View, list.Sort, list.Desc = "pods", column, true
 	p.env.Memory.SetList(list)

@@ -87,8 +87,6 @@ func (p *placement) drawGrid(a draw.Area, focused bool) {
 func (p *placement) emptyText() safe.Text {
 	st := p.part(watchers.Key{GVR: watchers.Nodes()})
 	switch {
-	case p.env.Hub == nil && p.snap.Gen == 0:
-		return safe.Lit("no API server: give --kubeconfig or --context")
 	case p.snap.Gen == 0 || st.Phase == feed.Connecting:
 		return safe.Lit("waiting for the nodes…")
 	case st.Phase == feed.Denied:

@@ -40,7 +40,7 @@ type placement struct {
 func View() views.View {
 	return views.View{
 		Name: "placement", Aliases: []string{"place", "pl"}, Help: "pods on nodes, by zone", Whole: true,
-		On: []string{"nodes", "pods"}, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table}, Open: newPlacement,
+		On: []string{"nodes", "pods"}, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table}, Needs: views.Objects, Open: newPlacement,
 	}
 }
 
@@ -55,7 +55,7 @@ func newPlacement(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 func (p *placement) Open() {
-	if p.source != nil || p.env.Hub == nil {
+	if p.source != nil {
 		return
 	}
 	f, before := p.Expr, (*placed)(nil)
@@ -137,10 +137,7 @@ func (p *placement) Title() pane.Title {
 }
 
 func (p *placement) State() feed.State {
-	switch {
-	case p.env.Hub == nil && p.snap.Gen == 0:
-		return feed.State{Phase: feed.Unsupported, Why: "no API server: give --kubeconfig or --context"}
-	case p.snap.Gen == 0:
+	if p.snap.Gen == 0 {
 		return feed.State{Phase: feed.Connecting}
 	}
 	return p.snap.State

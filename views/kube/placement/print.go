@@ -2,7 +2,6 @@ package placement
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -18,8 +17,6 @@ import (
 // are null.
 func (p *placement) Print(bool) (views.Printed, bool, error) {
 	switch st := p.part(watchers.Key{GVR: watchers.Nodes()}); {
-	case p.env.Hub == nil && p.snap.Gen == 0:
-		return views.Printed{}, false, errors.New(p.State().Why)
 	case p.snap.Gen == 0 || st.Phase == feed.Connecting:
 		return views.Printed{}, false, nil
 	case st.Phase == feed.Denied:

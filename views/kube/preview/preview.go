@@ -30,7 +30,7 @@ import (
 
 // View is the preview next to a list.
 func View() views.View {
-	return views.View{Name: "preview", Object: true, Over: []keymap.Scope{keymap.Scroll}, Open: newPreview}
+	return views.View{Name: "preview", Object: true, Over: []keymap.Scope{keymap.Scroll}, Needs: views.Objects, Open: newPreview}
 }
 
 // preview is a summary of an object: its status and the reason for it, its latest events, and the end of the most relevant log.
@@ -70,9 +70,6 @@ const besideLog = 140
 const logTail = 60
 
 func newPreview(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	if env.Hub == nil {
-		return nil, errors.New("a preview needs an API server")
-	}
 	p := &preview{env: env, opened: r, log: text.NewRing(logTail, 256<<10)}
 	p.view = text.NewLogView(env.Theme, p.log)
 	p.view.SetWrap(true)

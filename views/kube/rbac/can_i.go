@@ -3,7 +3,6 @@ package rbac
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -17,7 +16,7 @@ import (
 // CanIView is the view for ":can-i", and for ":can-i delete pods".
 func CanIView() views.View {
 	return views.View{
-		Name: "can-i", Aliases: []string{"can"}, Help: "what you may do here, or whether: can-i delete pods", Asks: true, On: []string{"can-i"}, Over: []keymap.Scope{keymap.Table}, Open: newCanI,
+		Name: "can-i", Aliases: []string{"can"}, Help: "what you may do here, or whether: can-i delete pods", Asks: true, On: []string{"can-i"}, Over: []keymap.Scope{keymap.Table}, Needs: views.Objects | views.APIServer, Open: newCanI,
 		Arg: func(env *views.Env, r *pane.Ref, typed string) error {
 			words := strings.Fields(typed)
 			switch {
@@ -37,9 +36,6 @@ func newCanI(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	scope := cmp.Or(rbac.Meaning(r.Object.Name), "namespace "+rbac.Asked(r.Namespace))
 	return newRules(env, r, scope, func(ctx context.Context) ([]feed.Row, rbac.Answer, error) {
 		k := env.Cluster.Kube()
-		if k == nil {
-			return nil, rbac.Answer{}, errors.New("there is no API server")
-		}
 		rules, a, err := rbac.CanI(ctx, env.Hub, k, r.Object.Name, r.Namespace)
 		return rules, a, final(err)
 	})

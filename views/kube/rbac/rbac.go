@@ -20,7 +20,7 @@ import (
 
 // RulesView shows what a role or a binding allows, or what a service account may do.
 func RulesView() views.View {
-	return views.View{Name: "rules", Object: true, Title: "Rules of a role", On: []string{"rules"}, Over: []keymap.Scope{keymap.Table}, Open: func(env *views.Env, r pane.Ref) (pane.Pane, error) {
+	return views.View{Name: "rules", Object: true, Needs: views.Objects, Title: "Rules of a role", On: []string{"rules"}, Over: []keymap.Scope{keymap.Table}, Open: func(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return newRules(env, r, r.Object.Kind+" "+r.Object.Name, func(ctx context.Context) (rules []feed.Row, none rbac.Answer, err error) {
 			if r.Object.Kind == "ServiceAccount" {
 				rules, err = rbac.RulesOfAccount(ctx, env.Hub, r.Object.Namespace, r.Object.Name)

@@ -18,7 +18,7 @@ const needsBoth = "type a verb and a resource: :who-can delete pods"
 // WhoCanView is the view for ":who-can delete pods".
 func WhoCanView() views.View {
 	return views.View{
-		Name: "who-can", Aliases: []string{"whocan"}, Help: "who may do something: who-can delete pods", On: []string{"who-can"}, Over: []keymap.Scope{keymap.Table}, Open: newWhoCan,
+		Name: "who-can", Aliases: []string{"whocan"}, Help: "who may do something: who-can delete pods", On: []string{"who-can"}, Over: []keymap.Scope{keymap.Table}, Needs: views.Objects, Open: newWhoCan,
 		Arg: func(env *views.Env, r *pane.Ref, typed string) error {
 			words := strings.Fields(typed)
 			if len(words) == 0 {
@@ -54,8 +54,7 @@ func newWhoCan(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Word("ROLE", "role", func(s S) string { return s.Role }).WithWidth(24).WithMax(64).WithPriority(5),
 			list.Data("names", func(s S) any { return s.Names }),
 		},
-		Usage:   usage,
-		Missing: env.NoAPI,
+		Usage: usage,
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			q, err := rbac.Understand(ctx, env.Hub, r.Object.Name)
 			if err != nil {

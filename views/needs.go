@@ -1,0 +1,96 @@
+package views
+
+import (
+	"errors"
+	"fmt"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/cluster"
+	"fathom/internal/safe"
+	"fathom/keymap"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/ui/table"
+	"fathom/watchers/feed"
+)
+
+// Needs is what a view, a key or a command cannot work without. The catalog refuses it if one of them is lacking, so that it never has to
+// check. A server that is configured but does not answer is not lacking: the view opens, and fills when the server is back.
+type Needs uint8
+
+// What can be needed.
+const (
+	Objects   Needs = 1 << iota // Kubernetes objects, from any origin
+	APIServer                   // what only an API server does, such as logs, access reviews and changes of objects
+	Etcd                        // a connection to etcd
+)
+
+// Lacks says which of the needs is not met, and what to do about it. It returns nil if all are.
+func (e *Env) Lacks(n Needs) error {
+	switch {
+	case n&Etcd != 0 && e.Cluster.Etcd() == nil:
+		for _, m := range e.Cluster.Missing() {
+			if m.What == cluster.WhatEtcd {
+				return errors.New(m.Why + "; " + m.Fix)
+			}
+		}
+		return errors.New("no etcd was found; give --etcd-endpoints, --etcd-cacert, --etcd-cert and --etcd-key")
+	case n&Objects != 0 && e.Hub == nil, n&APIServer != 0 && e.Cluster.Kube() == nil:
+		return errors.New("no API server: give --kubeconfig or --context")
+	}
+	return nil
+}
+
+// open opens the view, unless something that it needs is lacking. A view of one object is then refused, so that the user stays on its row.
+// Any other opens and says why it is empty.
+func (v *View) open(env *Env, r pane.Ref) (pane.Pane, error) {
+	switch err := env.Lacks(v.Needs); {
+	case err == nil:
+		return v.Open(env, r)
+	case v.Object || r.Object.GVR.Resource != "":
+		return nil, err
+	default:
+		return Unavailable(env, r, err.Error()), nil
+	}
+}
+
+// needing returns a function for a key that calls do only if the needs are met.
+func needing(n Needs, do func(*Env, pane.Pane) tea.Cmd) func(*Env, pane.Pane) tea.Cmd {
+	return func(env *Env, p pane.Pane) tea.Cmd {
+		if err := env.Lacks(n); err != nil {
+			return Toast(err.Error(), true)
+		}
+		return do(env, p)
+	}
+}
+
+// unavailable is the pane of a view that cannot show anything. It has none of the view's keys.
+type unavailable struct {
+	ref   pane.Ref
+	why   string
+	table *table.Table
+}
+
+// Unavailable returns a pane that only says why a view cannot show anything.
+func Unavailable(env *Env, r pane.Ref, why string) pane.Pane {
+	p := &unavailable{ref: r, why: why, table: table.New(env.Theme)}
+	p.table.SetEmpty(safe.String(why))
+	return p
+}
+
+func (p *unavailable) Open()                          {}
+func (p *unavailable) Close()                         {}
+func (p *unavailable) Sync() bool                     { return false }
+func (p *unavailable) Do(keymap.Intent) tea.Cmd       { return nil }
+func (p *unavailable) Ref() pane.Ref                  { return p.ref }
+func (p *unavailable) Title() pane.Title              { return pane.Title{Name: safe.String(p.ref.View)} }
+func (p *unavailable) Draw(a draw.Area, focused bool) { p.table.Draw(a, focused) }
+
+func (p *unavailable) State() feed.State {
+	return feed.State{Phase: feed.Unsupported, Resource: p.ref.View, Why: p.why}
+}
+
+func (p *unavailable) Print(bool) (Printed, bool, error) {
+	return Printed{}, false, fmt.Errorf("not available: %s", p.why)
+}
