@@ -9,6 +9,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/exp/golden"
 
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/theme"
 	"fathom/ui/draw"
@@ -19,7 +20,7 @@ import (
 
 func consistencyPane(t *testing.T, ascii bool, h *check.HashRun, live *check.Live) *consistency {
 	t.Helper()
-	env := pictureEnv(ascii)
+	env := testenv.Picture(ascii)
 	env.Etcd, env.Check = &etcd.Watcher{}, &check.Checker{}
 	p, err := newConsistency(env, pane.Ref{View: "consistency"})
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/keymap"
+	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
@@ -125,4 +126,35 @@ func newDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		}
 		return document.Page{Text: strings.Join(append(out, document.DiffLines(s.diff, 0)...), "\n"), At: s.between(r.Object.Revision)}, nil
 	}), nil
+}
+
+// changed returns the word for a change, and its style.
+func changed(deleted, created bool) (string, theme.Style) {
+	switch {
+	case deleted:
+		return "deleted", theme.Gone
+	case created:
+		return "created", theme.Good
+	}
+	return "changed", theme.Default
+}
+
+// writerOf returns the name of the writer of an object.
+func writerOf(w codec.Writer) string {
+	s := w.Manager
+	if w.Subresource != "" {
+		s += " /" + w.Subresource
+	}
+	if w.Operation == "Apply" {
+		s += " (apply)"
+	}
+	return s
+}
+
+// storedAs describes the version and the format in which an object is stored.
+func storedAs(s codec.Summary) string {
+	if s.Kind == "" {
+		return string(s.Format)
+	}
+	return fmt.Sprintf("%s %s, %s", s.APIVersion, s.Kind, s.Format)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"fathom/analysis/finding"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/draw"
@@ -19,7 +20,7 @@ import (
 
 func findingsPane(t *testing.T, ascii bool, s *etcd.Snapshot) *findings {
 	t.Helper()
-	env := pictureEnv(ascii)
+	env := testenv.Picture(ascii)
 	env.Etcd = &etcd.Watcher{}
 	p, err := newFindings(env, pane.Ref{View: "findings"})
 	if err != nil {

@@ -19,7 +19,6 @@ import (
 	"fathom/views/detail"
 	"fathom/views/document"
 	"fathom/views/list"
-	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
 )
 
@@ -329,37 +328,6 @@ func historyColumns(object bool) []list.Column {
 			return strconv.FormatInt(r.Lease, 16)
 		}).WithWidth(16).WithPriority(5)),
 	}
-}
-
-// changed returns the word for a change, and its style.
-func changed(deleted, created bool) (string, theme.Style) {
-	switch {
-	case deleted:
-		return "deleted", theme.Gone
-	case created:
-		return "created", theme.Good
-	}
-	return "changed", theme.Default
-}
-
-// writerOf returns the name of the writer of an object.
-func writerOf(w codec.Writer) string {
-	s := w.Manager
-	if w.Subresource != "" {
-		s += " /" + w.Subresource
-	}
-	if w.Operation == "Apply" {
-		s += " (apply)"
-	}
-	return s
-}
-
-// storedAs describes the version and the format in which an object is stored.
-func storedAs(s codec.Summary) string {
-	if s.Kind == "" {
-		return string(s.Format)
-	}
-	return fmt.Sprintf("%s %s, %s", s.APIVersion, s.Kind, s.Format)
 }
 
 // Draw implements Pane.

@@ -11,6 +11,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/internal/drafts"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -26,7 +27,7 @@ func writer(t *testing.T, s *testetcd.Server) (*views.Env, *typist) {
 // writerAt is like writer for the members at these URLs.
 func writerAt(t *testing.T, urls ...string) (*views.Env, *typist) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
-	env := keyEnvOf(t, false, false, urls...)
+	env := testenv.OfMembers(t, false, false, urls...)
 	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "journal")), "test", nil)
 	y := &typist{t: t}
 	env.Edit = y.edit

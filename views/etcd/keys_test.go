@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"fathom/cluster"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
@@ -22,19 +23,6 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
-
-// keyEnv returns an environment with an etcd for this test.
-func keyEnv(t *testing.T, ascii, readOnly bool, s *testetcd.Server) *views.Env {
-	t.Helper()
-	return keyEnvOf(t, ascii, readOnly, s.URL)
-}
-
-func keyEnvOf(t *testing.T, ascii, readOnly bool, urls ...string) *views.Env {
-	t.Helper()
-	env := envOf(t, testviews.OpenEtcd(t, readOnly, urls...))
-	env.Theme = pictureEnv(ascii).Theme
-	return env
-}
 
 func keyFixture(t *testing.T) *testetcd.Server {
 	s := testetcd.Start(t)
@@ -57,7 +45,7 @@ func do(p pane.Pane, in keymap.Intent) tea.Msg { return testviews.CarryOut(press
 
 // press performs an intent as its key does.
 func press(p pane.Pane, in keymap.Intent) tea.Cmd {
-	return views.NewCatalog(pictureEnv(false), Views(), "").Do(p, in)
+	return views.NewCatalog(testenv.Picture(false), Views(), "").Do(p, in)
 }
 
 func openKeys(t *testing.T, env *views.Env, key string, w, h int) *keyTree {
@@ -74,19 +62,14 @@ func openKeys(t *testing.T, env *views.Env, key string, w, h int) *keyTree {
 	return p
 }
 
-// masks the port, which differs between runs
-func steady(s *testetcd.Server, text string) string {
-	return strings.ReplaceAll(text, s.URL, "http://127.0.0.1:"+strings.Repeat("9", len(s.URL)-len("http://127.0.0.1:")))
-}
-
 func TestGoldenKeys(t *testing.T) {
 	s := keyFixture(t)
 	for _, size := range [][2]int{{78, 20}, {198, 56}} { // the inside of frames of 80x24 and 200x60
 		for _, ascii := range []bool{false, true} {
-			env := keyEnv(t, ascii, true, s)
+			env := testenv.OfEtcd(t, ascii, true, s)
 			p := openKeys(t, env, "", size[0], size[1])
 			t.Run(fmt.Sprintf("registry/%dx%d/ascii=%v", size[0], size[1], ascii), func(t *testing.T) {
-				golden.RequireEqual(t, []byte(steady(s, testviews.Rendered(p, env.Theme, size[0], size[1]))))
+				golden.RequireEqual(t, []byte(testetcd.Steady(s, testviews.Rendered(p, env.Theme, size[0], size[1]))))
 			})
 			for range 3 { // config/, registry/, configmaps/, deployments/, events/
 				do(p, keymap.Down)
@@ -101,11 +84,11 @@ func TestGoldenKeys(t *testing.T) {
 				do(p, "keys.expand")
 			}
 			t.Run(fmt.Sprintf("secret/%dx%d/ascii=%v", size[0], size[1], ascii), func(t *testing.T) {
-				golden.RequireEqual(t, []byte(steady(s, testviews.Rendered(p, env.Theme, size[0], size[1]))))
+				golden.RequireEqual(t, []byte(testetcd.Steady(s, testviews.Rendered(p, env.Theme, size[0], size[1]))))
 			})
 			v := openValue(t, env, "/registry/secrets/shop/db")
 			t.Run(fmt.Sprintf("value/%dx%d/ascii=%v", size[0], size[1], ascii), func(t *testing.T) {
-				golden.RequireEqual(t, []byte(steady(s, testviews.Rendered(v, env.Theme, size[0], size[1]))))
+				golden.RequireEqual(t, []byte(testetcd.Steady(s, testviews.Rendered(v, env.Theme, size[0], size[1]))))
 			})
 		}
 	}
@@ -126,7 +109,7 @@ func openValue(t *testing.T, env *views.Env, key string) *value {
 
 func TestKeysPagesAndCursor(t *testing.T) {
 	s := keyFixture(t)
-	p := openKeys(t, keyEnv(t, false, true, s), "/registry/events/shop", 78, 20)
+	p := openKeys(t, testenv.OfEtcd(t, false, true, s), "/registry/events/shop", 78, 20)
 	if title := p.Title(); title.Count != "200 loaded" || title.Scope.String() != "/registry/events/shop/" {
 		t.Errorf("title %+v", title)
 	}
@@ -157,7 +140,7 @@ func TestKeysPagesAndCursor(t *testing.T) {
 
 func TestKeysTreeHand(t *testing.T) {
 	s := keyFixture(t)
-	p := openKeys(t, keyEnv(t, false, true, s), "", 78, 20)
+	p := openKeys(t, testenv.OfEtcd(t, false, true, s), "", 78, 20)
 	p.tree.MoveTo("p/registry/pods/")
 	do(p, keymap.Enter)
 	do(p, "keys.expand") // selects its first child
@@ -190,7 +173,7 @@ func TestKeysTreeHand(t *testing.T) {
 
 func TestKeysFailuresAndLateReplies(t *testing.T) {
 	s := keyFixture(t)
-	p := openKeys(t, keyEnv(t, false, true, s), "", 78, 20)
+	p := openKeys(t, testenv.OfEtcd(t, false, true, s), "", 78, 20)
 	p.tree.MoveTo("p/registry/pods/")
 	s.Refuse(status.Error(codes.PermissionDenied, "etcdserver: permission denied"))
 	do(p, keymap.Enter)
@@ -205,7 +188,7 @@ func TestKeysFailuresAndLateReplies(t *testing.T) {
 	}
 	// A missing permission is visible even in a narrow pane.
 	s.Refuse(status.Error(codes.PermissionDenied, "etcdserver: permission denied"))
-	refused := openKeys(t, keyEnv(t, false, true, s), "/other", 40, 20)
+	refused := openKeys(t, testenv.OfEtcd(t, false, true, s), "/other", 40, 20)
 	if st := refused.State(); st.Phase != feed.Denied || st.Verb != "read" || st.Resource != `keys below "/other/"` {
 		t.Errorf("state %+v", st)
 	}
@@ -233,7 +216,7 @@ func TestKeysFailuresAndLateReplies(t *testing.T) {
 func TestKeysPrint(t *testing.T) {
 	s := keyFixture(t)
 	var b strings.Builder
-	made, err := newKeys(keyEnv(t, false, true, s), pane.Ref{View: "keys", Object: pane.Object{Key: "/registry"}})
+	made, err := newKeys(testenv.OfEtcd(t, false, true, s), pane.Ref{View: "keys", Object: pane.Object{Key: "/registry"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -258,7 +241,7 @@ func TestKeysPrint(t *testing.T) {
 	if n["/registry/events/"] != 250 || n["/registry/pods/"] != 4 || n["/registry/pods"] != 1 || len(got) != 6 {
 		t.Errorf("%+v", got)
 	}
-	made, _ = newKeys(keyEnv(t, false, true, s), pane.Ref{View: "keys", Object: pane.Object{Key: "/registry/events/shop"}})
+	made, _ = newKeys(testenv.OfEtcd(t, false, true, s), pane.Ref{View: "keys", Object: pane.Object{Key: "/registry/events/shop"}})
 	b.Reset()
 	if err := views.Print(t.Context(), made, views.TableFormat, &b); err != nil || strings.Count(b.String(), "\n") != 251 {
 		t.Errorf("%d lines, %v", strings.Count(b.String(), "\n"), err)
@@ -271,7 +254,7 @@ func TestKeysPrint(t *testing.T) {
 
 func TestValueRevealsOneAtATime(t *testing.T) {
 	s := keyFixture(t)
-	env := keyEnv(t, false, false, s)
+	env := testenv.OfEtcd(t, false, false, s)
 	now := testviews.Now
 	env.Now = func() time.Time { return now }
 	p := openValue(t, env, "/registry/secrets/shop/db")
@@ -305,7 +288,7 @@ func TestValueRevealsOneAtATime(t *testing.T) {
 
 func TestValueStaysMaskedReadOnly(t *testing.T) {
 	s := keyFixture(t)
-	p := openValue(t, keyEnv(t, false, true, s), "/registry/secrets/shop/db")
+	p := openValue(t, testenv.OfEtcd(t, false, true, s), "/registry/secrets/shop/db")
 	msg, ok := do(p, "text.reveal").(pane.ToastMsg)
 	if !ok || !strings.Contains(msg.Text.String(), "read-only") {
 		t.Errorf("%#v", msg)
@@ -317,7 +300,7 @@ func TestValueStaysMaskedReadOnly(t *testing.T) {
 
 func TestValueSaysThatItChanged(t *testing.T) {
 	s := keyFixture(t)
-	p := openValue(t, keyEnv(t, false, true, s), "/config/ui")
+	p := openValue(t, testenv.OfEtcd(t, false, true, s), "/config/ui")
 	if p.State().Phase != feed.Live {
 		t.Fatalf("%+v", p.State())
 	}
@@ -354,7 +337,7 @@ func TestValueSaysThatItChanged(t *testing.T) {
 }
 
 func TestKeysWithoutEtcd(t *testing.T) {
-	env := pictureEnv(false)
+	env := testenv.Picture(false)
 	c, err := cluster.Open(cluster.Options{Etcd: cluster.EtcdOptions{Disabled: true, Why: "--no-etcd was given", Env: func(string) string { return "" }}})
 	if err != nil {
 		t.Fatal(err)
@@ -379,7 +362,7 @@ func TestKeysWithoutEtcd(t *testing.T) {
 
 // The same applies next to a list of keys or revisions.
 func TestPreviewEndsWithItsPane(t *testing.T) {
-	p := &keyTree{env: envOf(t, &cluster.Cluster{})}
+	p := &keyTree{env: testenv.Of(t, &cluster.Cluster{})}
 	p.preview.Reading = true
 	began := make(chan struct{}, 1)
 	answer := testviews.InBackground(p.preview.Reads.Begin(p.env, p, "reading a value", func(ctx context.Context) any {
@@ -391,5 +374,26 @@ func TestPreviewEndsWithItsPane(t *testing.T) {
 	p.Close()
 	if msg := testviews.Within(t, "the answer", answer); msg != nil || p.preview.Reading {
 		t.Errorf("it goes on: %v, %v", msg, p.preview.Reading)
+	}
+}
+
+// A drift is only reported for groups that the API server serves in another version.
+func TestDrift(t *testing.T) {
+	s := testetcd.Start(t)
+	s.Set("/registry/cronjobs/shop/c", `{"apiVersion":"batch/v1beta1","kind":"CronJob","metadata":{"name":"c"}}`)
+	s.Set("/registry/apiextensions.k8s.io/customresourcedefinitions/c", `{"apiVersion":"apiextensions.k8s.io/v1beta1","kind":"CustomResourceDefinition","metadata":{"name":"c"}}`)
+	s.Set("/registry/jobs/shop/j", `{"apiVersion":"batch/v1","kind":"Job","metadata":{"name":"j"}}`)
+	env := testenv.OfEtcd(t, false, true, s)
+	env.Resources = func() *cluster.Resources {
+		return &cluster.Resources{List: []cluster.Resource{{Name: "cronjobs", Kind: "CronJob", Group: "batch", Version: "v1"}, {Name: "jobs", Kind: "Job", Group: "batch", Version: "v1"},
+			{Name: "customresourcedefinitions", Kind: "CustomResourceDefinition", Group: "apiextensions.k8s.io", Version: "v1"}}}
+	}
+	if out := testviews.Frame(openValue(t, env, "/registry/cronjobs/shop/c"), 140, 30); !strings.Contains(out, "Drift:     stored as batch/v1beta1, the API server prefers batch/v1") {
+		t.Errorf("a drift is not said:\n%s", out)
+	}
+	for _, key := range []string{"/registry/jobs/shop/j", "/registry/apiextensions.k8s.io/customresourcedefinitions/c"} {
+		if out := testviews.Frame(openValue(t, env, key), 140, 30); strings.Contains(out, "Drift") || !strings.Contains(out, "kind:") {
+			t.Errorf("a drift is said where there is none:\n%s", out)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testetcd"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -16,7 +17,7 @@ func TestKeysAsTyped(t *testing.T) {
 	for _, key := range []string{"/app/web", "/app/web-1/x", "/app/web-1/y", "/app/zoo", "flat-1", "flat-2", "odd\xff\x00key"} {
 		s.Set(key, "v")
 	}
-	env := keyEnv(t, false, true, s)
+	env := testenv.OfEtcd(t, false, true, s)
 	for typed, want := range map[string][]string{
 		"flat":     {"flat-1", "flat-2"},
 		"/app/we":  {"/app/web", "/app/web-1/"},
@@ -50,6 +51,6 @@ func TestKeysAsTyped(t *testing.T) {
 func TestSearchWithoutAHit(t *testing.T) {
 	s := testetcd.Start(t)
 	s.Set("/app/web", "v")
-	p := openPane(t, keyEnv(t, false, true, s), pane.Ref{View: "search", Filter: "nothing-like-this"}, newSearch)
+	p := testenv.Open(t, testenv.OfEtcd(t, false, true, s), pane.Ref{View: "search", Filter: "nothing-like-this"}, newSearch)
 	settled(t, p, 100, 12, "the end", has("looked at all keys: none matches"))
 }

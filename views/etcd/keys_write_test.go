@@ -10,6 +10,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/drafts"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
@@ -63,7 +64,7 @@ func TestEditAKey(t *testing.T) {
 	s := testetcd.Start(t)
 	rev := s.Set("/config/ui", "{\"dark\":true}\n")
 	s.Set("/config/one", "on")
-	env := keyEnv(t, false, false, s)
+	env := testenv.OfEtcd(t, false, false, s)
 	for _, c := range []struct {
 		name string
 		does []func(string) string
@@ -126,7 +127,7 @@ func TestEditAMaskedKey(t *testing.T) {
 	s := testetcd.Start(t)
 	s.Set("/registry/secrets/shop/db", `{"apiVersion":"v1","data":{"password":"aHVzaC1odXNo","user":"bWU="},"kind":"Secret","metadata":{"name":"db"}}`)
 	s.Set("/registry/secrets/shop/raw", "a password\nin two lines\n")
-	env := keyEnv(t, false, false, s)
+	env := testenv.OfEtcd(t, false, false, s)
 	y := &typist{t: t, does: []func(string) string{change("name: db", "name: db\n  labels: {a: b}")}}
 	env.Edit = y.edit
 	m, ok := do(openValue(t, env, "/registry/secrets/shop/db"), "keys.edit").(pane.ActMsg)
@@ -177,7 +178,7 @@ func TestWritesBeginWithWhatIsStoredNow(t *testing.T) {
 // In read-only mode, keys that write say so. No editor or dialog opens.
 func TestKeysWriteNothingInReadOnlyMode(t *testing.T) {
 	s := keyFixture(t)
-	env := keyEnv(t, false, true, s)
+	env := testenv.OfEtcd(t, false, true, s)
 	p := openKeys(t, env, "/config", 78, 20)
 	p.tree.MoveTo("k/config/ui")
 	env.Edit = func(context.Context, string) error { t.Error("an editor started"); return nil }
@@ -195,7 +196,7 @@ func TestKeysWriteNothingInReadOnlyMode(t *testing.T) {
 // K explains why it does nothing without an API server, or if the selected key is not an object.
 func TestOtherSideOfAKey(t *testing.T) {
 	s := keyFixture(t)
-	p := openKeys(t, keyEnv(t, false, true, s), "", 78, 20)
+	p := openKeys(t, testenv.OfEtcd(t, false, true, s), "", 78, 20)
 	p.tree.MoveTo("kcompact_rev_key")
 	if m, ok := do(p, "object.key").(pane.ToastMsg); !ok || !strings.Contains(m.Text.String(), "Kubernetes keeps no object there") {
 		t.Errorf("%+v", m)

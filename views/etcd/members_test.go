@@ -12,11 +12,13 @@ import (
 	"fathom/actions"
 	"fathom/analysis/finding"
 	"fathom/cluster"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -201,7 +203,7 @@ func memberMetrics(n int) *etcd.Metrics {
 
 func membersPane(t *testing.T, ascii bool, s *etcd.Snapshot) *members {
 	t.Helper()
-	env := pictureEnv(ascii)
+	env := testenv.Picture(ascii)
 	env.Etcd = &etcd.Watcher{}
 	p, err := newMembers(env, pane.Ref{View: "members"})
 	if err != nil {
@@ -413,7 +415,7 @@ func TestPrintWhileNoMemberAnswers(t *testing.T) {
 }
 
 func TestMembersWithoutEtcd(t *testing.T) {
-	env := pictureEnv(false)
+	env := testenv.Picture(false)
 	c, err := cluster.Open(cluster.Options{Etcd: cluster.EtcdOptions{Disabled: true, Why: "--no-etcd was given", Env: func(string) string { return "" }}})
 	if err != nil {
 		t.Fatal(err)
@@ -434,4 +436,13 @@ func TestMembersWithoutEtcd(t *testing.T) {
 	if _, _, err := p.(views.Printer).Print(false); err == nil {
 		t.Error("printing without an etcd is no error")
 	}
+}
+
+// rowsOf returns the rows of a list.
+func rowsOf[R feed.Row](p *list.Pane) (rows []R) {
+	p.Sync()
+	for _, r := range p.Shown.All() {
+		rows = append(rows, r.(R))
+	}
+	return rows
 }

@@ -14,6 +14,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/cluster"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
@@ -80,7 +81,9 @@ func historyOf(t *testing.T, env *views.Env, o pane.Object) (*history, []string)
 }
 
 func toldBy(p *history) (out []string) {
-	for _, c := range rowsOf[*pastChange](p.Pane) {
+	p.Sync()
+	for _, r := range p.Shown.All() {
+		c := r.(*pastChange)
 		at := "-"
 		if !c.when().IsZero() {
 			at = c.when().UTC().Format("15:04:05")
@@ -102,7 +105,7 @@ func TestHistoryWithoutEtcd(t *testing.T) {
 	srv := serveWeb(t, deployment(3, "web:1", 3, entry("kubectl-create", "09:00:00", `{"f:metadata":{"f:labels":{"f:app":{}}}}`), entry("kubectl-set", "09:30:00", ownsImage), entry("kubectl", "", ownsReplicas), entry("fathom", "", ownsReplicas)),
 		replicaSet("09:00:00", "3", "1", "web:1"),
 		strings.Replace(replicaSet("09:30:01", "2", "", "web:2"), `"annotations":{`, `"annotations":{"kubernetes.io/change-cause":"faster checkout",`, 1))
-	env := envOf(t, testviews.OpenAPI(t, srv, true))
+	env := testenv.Of(t, testviews.OpenAPI(t, srv, true))
 	j := journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl"))
 	env.Runner = actions.NewRunner(env.Cluster, j, "test", actions.Known())
 	for _, uid := range []string{"u-web", "u-other"} {
@@ -152,7 +155,7 @@ func TestHistoryGoesBeyondEtcd(t *testing.T) {
 	last := deployment(4, "web:3", 2, create, entry("kubectl-set", "09:45:00", ownsImage), entry("kubectl", "", ownsReplicas))
 	s.Set(webKey, last) // revision 8
 	srv := serveWeb(t, last, replicaSet("09:00:00", "1", "", "web:1"), replicaSet("09:30:01", "2", "", "web:2"), replicaSet("09:45:01", "3", "", "web:3"))
-	env := envOf(t, testviews.OpenAPI(t, srv, true, func(o *cluster.Options) {
+	env := testenv.Of(t, testviews.OpenAPI(t, srv, true, func(o *cluster.Options) {
 		o.Etcd = cluster.EtcdOptions{Endpoints: []string{s.URL}, Env: func(string) string { return "" }}
 	}))
 	newest := []string{"09:45:00; image web:2 → 3; kubectl-set; etcd 8", "09:39:59; replicas 2 → 4; kubectl; etcd 7"}
@@ -193,7 +196,7 @@ func TestHistoryMasksNamesOfElements(t *testing.T) {
 	s.Set(key, gate("09:10:00", "ZQXgatekeyA", "ZQXgatekeyB")) // revision 3
 	s.Set(key, gate("09:20:00", "ZQXgatekeyA", "ZQXgatekeyB", "ZQXgatekeyC"))
 	s.CompactTo(3)
-	env := keyEnv(t, false, true, s)
+	env := testenv.OfEtcd(t, false, true, s)
 	p, got := historyOf(t, env, pane.Object{Key: key})
 	wantTold(t, got, "09:20:00; apiKeys changed; kubectl-edit; etcd 4", "09:10:00; changed apiKeys; kubectl-edit; etcd 3")
 	for range got {

@@ -133,6 +133,3 @@ func (p *polled) Print(wide bool) (views.Printed, bool, error) {
 	}
 	return p.Printed(wide), true, nil
 }
-
-// answered is the result of a read, as a change to its pane.
-type answered func()

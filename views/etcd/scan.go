@@ -187,3 +187,6 @@ func scanError(err error) string {
 func openKey(view, key string) tea.Cmd {
 	return views.Open(pane.Ref{View: view, Object: pane.Object{Key: key}})
 }
+
+// answered is the result of a read, as a change to its pane.
+type answered func()

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"fathom/actions"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
@@ -35,20 +36,6 @@ func settled(t *testing.T, p pane.Pane, w, h int, what string, ok func(screen st
 	}
 }
 
-func openPane(t *testing.T, env *views.Env, r pane.Ref, make func(*views.Env, pane.Ref) (pane.Pane, error)) pane.Pane {
-	t.Helper()
-	p, err := make(env, r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.Open()
-	t.Cleanup(p.Close)
-	if s, ok := p.(pane.Starter); ok {
-		testviews.CarryOut(s.Start())
-	}
-	return p
-}
-
 func has(texts ...string) func(string) bool {
 	return func(s string) bool {
 		for _, t := range texts {
@@ -62,8 +49,8 @@ func has(texts ...string) func(string) bool {
 
 func TestSearchPane(t *testing.T) {
 	s := keyFixture(t)
-	env := keyEnv(t, false, true, s)
-	p := openPane(t, env, pane.Ref{View: "search", Filter: "/registry/ WEB"}, newSearch).(*search)
+	env := testenv.OfEtcd(t, false, true, s)
+	p := testenv.Open(t, env, pane.Ref{View: "search", Filter: "/registry/ WEB"}, newSearch).(*search)
 	out := settled(t, p, 78, 20, "the end", has("3 keys found", " keys in ")) // the deployment and two pods
 	if !has("/registry/pods/shop/web-1", "/registry/pods/shop/web-2", "/registry/deployments/shop/web", "KEY", "WRITES")(out) || strings.Contains(out, "pg-0") {
 		t.Errorf("found:\n%s", out)
@@ -86,11 +73,11 @@ func TestSearchPane(t *testing.T) {
 	if p.Stop() {
 		t.Error("a search that has ended can be stopped")
 	}
-	p = openPane(t, env, pane.Ref{View: "search", Filter: `~ evil`}, newSearch).(*search)
+	p = testenv.Open(t, env, pane.Ref{View: "search", Filter: `~ evil`}, newSearch).(*search)
 	if out = settled(t, p, 78, 20, "the end", has("1 key found", " keys in ")); strings.Contains(out, "\x1b") || strings.Contains(out, "\u202e") {
 		t.Errorf("a hostile key got through:\n%q", out)
 	}
-	p = openPane(t, env, pane.Ref{View: "search"}, newSearch).(*search)
+	p = testenv.Open(t, env, pane.Ref{View: "search"}, newSearch).(*search)
 	if out = testviews.Frame(p, 78, 20); !has("/registry/pods/ web", "~ web-", "Esc stops it")(out) {
 		t.Errorf("the syntax is not explained:\n%s", out)
 	}
@@ -102,7 +89,7 @@ func TestSearchPane(t *testing.T) {
 func TestSearchThatMayNotRead(t *testing.T) {
 	s := keyFixture(t)
 	s.Refuse(status.Error(codes.PermissionDenied, "etcdserver: permission denied"))
-	p := openPane(t, keyEnv(t, false, true, s), pane.Ref{View: "search", Filter: "web"}, newSearch).(*search)
+	p := testenv.Open(t, testenv.OfEtcd(t, false, true, s), pane.Ref{View: "search", Filter: "web"}, newSearch).(*search)
 	out := settled(t, p, 118, 20, "the refusal", has("permission denied"))
 	if !strings.Contains(out, "begin with a prefix") || p.State().Phase != feed.Denied {
 		t.Errorf("%+v\n%s", p.State(), out)
@@ -110,7 +97,7 @@ func TestSearchThatMayNotRead(t *testing.T) {
 }
 
 func TestCatalogTakesSearchesWhole(t *testing.T) {
-	c := views.NewCatalog(pictureEnv(false), Views(), "")
+	c := views.NewCatalog(testenv.Picture(false), Views(), "")
 	r, err := c.Resolve(`search /registry/ ~ a  b`, "shop")
 	if err != nil || r.View != "search" || r.Filter != "/registry/ ~ a  b" {
 		t.Errorf("%+v, %v", r, err)
@@ -124,7 +111,7 @@ func TestCatalogTakesSearchesWhole(t *testing.T) {
 }
 
 func TestTreeOpensSearchAndSpace(t *testing.T) {
-	p := openKeys(t, keyEnv(t, false, true, keyFixture(t)), "", 78, 20)
+	p := openKeys(t, testenv.OfEtcd(t, false, true, keyFixture(t)), "", 78, 20)
 	p.tree.MoveTo("p/registry/pods/")
 	if m, ok := do(p, "keys.search").(pane.PromptMsg); !ok || m.Line != "search /registry/pods/ " {
 		t.Errorf("s asks for %+v", m)
@@ -141,8 +128,8 @@ func TestSpacePane(t *testing.T) {
 	s := keyFixture(t)
 	s.Set("/registry/services/specs/shop/web", "v")
 	s.Set("/registry/widgets.example.io/widgets/shop/w", strings.Repeat("w", 50000))
-	env := keyEnv(t, false, true, s)
-	p := openPane(t, env, pane.Ref{View: "space"}, newSpace).(*space)
+	env := testenv.OfEtcd(t, false, true, s)
+	p := testenv.Open(t, env, pane.Ref{View: "space"}, newSpace).(*space)
 	if out := testviews.Frame(p, 118, 30); !has("262 keys in the database", "r scans them")(out) || p.scan != nil {
 		t.Errorf("before it is asked for:\n%s", out)
 	}
@@ -188,7 +175,7 @@ func TestSpacePane(t *testing.T) {
 		s.Set(fmt.Sprintf("/registry/events/shop/new-%d", i), strings.Repeat("x", 100))
 	}
 	s.Delete("/registry/pods/data/pg-0")
-	p = openPane(t, env, pane.Ref{View: "space"}, newSpace).(*space)
+	p = testenv.Open(t, env, pane.Ref{View: "space"}, newSpace).(*space)
 	p.Sync()
 	if p.scan == nil || !strings.Contains(testviews.Frame(p, 118, 30), "262 keys in ") {
 		t.Error("the scan of before is gone")
@@ -211,9 +198,9 @@ func TestLeasesPane(t *testing.T) {
 	for i := range 300 {
 		s.Grant(int64(0x2000+i), 60)
 	}
-	env := keyEnv(t, false, true, s)
+	env := testenv.OfEtcd(t, false, true, s)
 	env.Now = time.Now
-	p := openPane(t, env, pane.Ref{View: "leases"}, newLeases).(*leases)
+	p := testenv.Open(t, env, pane.Ref{View: "leases"}, newLeases).(*leases)
 	out := settled(t, p, 98, 20, "what is on the screen", func(out string) bool {
 		return has("301 leases", "/registry/events/a", "no key is attached")(out) && !strings.Contains(out, "…")
 	})
@@ -239,7 +226,7 @@ func TestLeasesPane(t *testing.T) {
 	if !ok || m.Ref.View != "lease-keys" {
 		t.Fatalf("Enter opens %+v", m)
 	}
-	l := openPane(t, env, m.Ref, newLease)
+	l := testenv.Open(t, env, m.Ref, newLease)
 	if out := testviews.Frame(l, 98, 20); !has("/registry/events/a", "/registry/events/b", "its 2 keys are deleted")(out) {
 		t.Errorf("the lease:\n%s", out)
 	}
@@ -252,7 +239,7 @@ func TestLeasesPane(t *testing.T) {
 func TestScanErrorIsWhole(t *testing.T) {
 	s := keyFixture(t)
 	s.Refuse(status.Error(codes.PermissionDenied, "etcdserver: permission denied"))
-	p := openPane(t, keyEnv(t, false, true, s), pane.Ref{View: "space"}, newSpace)
+	p := testenv.Open(t, testenv.OfEtcd(t, false, true, s), pane.Ref{View: "space"}, newSpace)
 	if out := strings.Join(strings.Fields(testviews.Frame(p, 78, 20)), " "); !strings.Contains(out, "permission denied") || !strings.HasSuffix(out, beginElsewhere) {
 		t.Errorf("it says %q", out)
 	}
@@ -260,7 +247,7 @@ func TestScanErrorIsWhole(t *testing.T) {
 
 func TestUsersAreNotAskedForUnasked(t *testing.T) {
 	s := keyFixture(t)
-	p := openPane(t, keyEnv(t, false, true, s), pane.Ref{View: "users"}, newUsers).(*users)
+	p := testenv.Open(t, testenv.OfEtcd(t, false, true, s), pane.Ref{View: "users"}, newUsers).(*users)
 	if out := testviews.Frame(p, 98, 20); !has("may read every key", "raft proposal", "read-only")(out) {
 		t.Errorf("%s", out)
 	}

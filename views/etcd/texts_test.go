@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"fathom/internal/drafts"
+	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -22,7 +23,7 @@ func TestUnsavedTextIsFoundAgain(t *testing.T) {
 	state := filepath.Join(t.TempDir(), "state")
 	swap := func(file string) string { return filepath.Join(filepath.Dir(file), ".value.txt.swp") }
 
-	env := keyEnv(t, false, false, s)
+	env := testenv.OfEtcd(t, false, false, s)
 	texts := drafts.NewTexts(state, "c")
 	if found := env.Drafts.KeepIn(texts, env.Now()); len(found) > 0 {
 		t.Fatalf("%q are kept, and nobody has typed", found)
@@ -35,7 +36,7 @@ func TestUnsavedTextIsFoundAgain(t *testing.T) {
 	do(openValue(t, env, "/config/ui"), "keys.edit")
 	texts.Close()
 
-	env = keyEnv(t, false, false, s)
+	env = testenv.OfEtcd(t, false, false, s)
 	if found := env.Drafts.KeepIn(drafts.NewTexts(state, "c"), env.Now()); len(found) != 1 || found[0] != "/config/ui" {
 		t.Fatalf("%q are kept", found)
 	}
@@ -63,7 +64,7 @@ func TestTypedSecretLeavesTheDisk(t *testing.T) {
 	s := testetcd.Start(t)
 	s.Set("/config/ui", "two\nlines\n")
 	state := filepath.Join(t.TempDir(), "state")
-	env := keyEnv(t, false, false, s)
+	env := testenv.OfEtcd(t, false, false, s)
 	env.Drafts.KeepIn(drafts.NewTexts(state, "c"), env.Now())
 	const typed = "password: typed-by-hand\n"
 	env.Edit = func(_ context.Context, file string) error { return os.WriteFile(file, []byte(typed), 0o600) }
@@ -92,7 +93,7 @@ func TestEditAKeyWithASecretName(t *testing.T) {
 	s := testetcd.Start(t)
 	s.Set(key, "hush")
 	state := filepath.Join(t.TempDir(), "state")
-	env := keyEnv(t, false, false, s)
+	env := testenv.OfEtcd(t, false, false, s)
 	env.Drafts.KeepIn(drafts.NewTexts(state, "c"), env.Now())
 	env.Edit = func(_ context.Context, file string) error {
 		if b, err := os.ReadFile(file); err != nil || string(b) != "<masked, 4 bytes>\n" || strings.HasPrefix(file, state) {
