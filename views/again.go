@@ -78,7 +78,7 @@ func (c *Catalog) ForgetNamespaces() tea.Cmd {
 	if len(all) == 0 || c.env.Hub == nil {
 		return nil
 	}
-	return c.env.Job("looking for remembered namespaces", func(ctx context.Context) (msg tea.Msg) {
+	return c.env.Go(Job{What: "looking for remembered namespaces"}, func(ctx context.Context) (msg tea.Msg) {
 		ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 		defer cancel()
 		for i, ns := range all {
@@ -102,7 +102,7 @@ func (c *Catalog) Missing(namespace, before string) tea.Cmd {
 	if c.env.Hub == nil || namespace == "" {
 		return nil
 	}
-	return c.env.Job("looking for a namespace", func(ctx context.Context) tea.Msg {
+	return c.env.Go(Job{What: "looking for a namespace"}, func(ctx context.Context) tea.Msg {
 		ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 		defer cancel()
 		for _, ns := range watchers.Named(namespace) {

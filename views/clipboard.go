@@ -33,7 +33,7 @@ func (e *Env) Copy(text, done string) tea.Cmd {
 	if e.Clipboard.Program == nil {
 		return ask
 	}
-	return e.Job("copying", func(ctx context.Context) tea.Msg {
+	return e.Go(Job{What: "copying"}, func(ctx context.Context) tea.Msg {
 		ctx, cancel := context.WithTimeout(ctx, copyWithin)
 		defer cancel()
 		if e.Clipboard.Program(ctx, text) != nil {

@@ -85,38 +85,6 @@ func (e *Env) patience() time.Duration {
 	return ReadTimeout
 }
 
-// Four functions read or work in the background:
-//   - Job runs a function for as long as it takes, and passes its message to the screen.
-//   - Read is a Job with a time limit, whose result goes to a pane.
-//   - Ask is a Job that ends in a question to the user, who can cancel it with Esc.
-//   - Reads.Begin also cancels what the pane was reading before.
-
-// Read returns a command that reads something for a pane and passes the result to its Update. ctx ends after [Env.Patience] or with the
-// program.
-func (e *Env) Read(to pane.Pane, what string, fn func(ctx context.Context) any) tea.Cmd {
-	return e.Job(what, func(ctx context.Context) tea.Msg {
-		ctx, cancel := context.WithTimeout(ctx, e.patience())
-		defer cancel()
-		return pane.PaneMsg{To: to, Msg: fn(ctx)}
-	})
-}
-
-// Job returns a command that runs fn in [Env.Group], without a time limit. fn must return soon after its context has ended. Its message
-// goes to the screen.
-func (e *Env) Job(what string, fn func(ctx context.Context) tea.Msg) tea.Cmd {
-	return func() tea.Msg {
-		done := make(chan tea.Msg, 1)
-		if !e.Group.Go(what, func(ctx context.Context) {
-			var msg tea.Msg
-			defer func() { done <- msg }()
-			msg = fn(ctx)
-		}) {
-			return nil
-		}
-		return <-done
-	}
-}
-
 // Toast shows a message of one line.
 func Toast(text string, bad bool) tea.Cmd {
 	return func() tea.Msg { return pane.ToastMsg{Text: safe.String(text), Bad: bad} }

@@ -77,7 +77,7 @@ func (e *Env) follow(t actions.Target) tea.Cmd {
 			if !told && r.Problem != "" && time.Since(since) > rolloutStuck {
 				told = true
 				stuck := pane.ToastMsg{Text: safe.Sprintf("The rollout of %s gets no further: %s", t.String(), r.Problem), Bad: true}
-				return tea.BatchMsg{func() tea.Msg { return stuck }, e.Job("following a rollout", watch)}
+				return tea.BatchMsg{func() tea.Msg { return stuck }, e.Go(Job{What: "following a rollout"}, watch)}
 			}
 		}
 		defer over.Store(true)
@@ -87,5 +87,5 @@ func (e *Env) follow(t actions.Target) tea.Cmd {
 		}
 		return pane.ToastMsg{Text: safe.String(fmt.Sprintf("%s is rolled out, after %s", t, figure.Age(time.Since(began))))}
 	}
-	return e.Job("following a rollout", watch)
+	return e.Go(Job{What: "following a rollout"}, watch)
 }

@@ -23,7 +23,7 @@ func unlock(env *Env) tea.Cmd {
 	name := env.Runner.LockName()
 	return func() tea.Msg {
 		return pane.AskMsg{Label: safe.Sprintf("Type %s to allow changes:", name), Answer: func(typed string) tea.Cmd {
-			return env.Job("unlocking", func(ctx context.Context) tea.Msg {
+			return env.Go(Job{What: "unlocking"}, func(ctx context.Context) tea.Msg {
 				if err := env.Runner.Unlock(ctx, typed); err != nil {
 					return pane.ToastMsg{Text: safe.String(err.Error()), Bad: true}
 				}

@@ -29,7 +29,7 @@ func (e *Env) Save(name, format, what string, write func(ctx context.Context, w 
 			if strings.TrimSpace(path) == "" {
 				return Toast("not saved: no file name was given", true)
 			}
-			return e.Job("saving "+what, func(ctx context.Context) tea.Msg {
+			return e.Go(Job{What: "saving " + what}, func(ctx context.Context) tea.Msg {
 				full, err := writeNew(ctx, path, write)
 				if err != nil {
 					return pane.ToastMsg{Text: safe.String(err.Error()), Bad: true}

@@ -107,7 +107,7 @@ func (c *config) checkRules(env *views.Env) tea.Cmd {
 	if len(rules) == 0 || env.Cluster.Kube() == nil {
 		return nil
 	}
-	return env.Job("the names in your rules", func(ctx context.Context) tea.Msg {
+	return env.Go(views.Job{What: "the names in your rules"}, func(ctx context.Context) tea.Msg {
 		ctx, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
 		var parts []string

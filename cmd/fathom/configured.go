@@ -106,7 +106,7 @@ func (f *flags) watchConfig(env *views.Env) tea.Cmd {
 // configAfter is watchConfig for a file that had this stamp when it was last read.
 func (f *flags) configAfter(env *views.Env, was string) tea.Cmd {
 	file, given := f.config.file, f.config.given
-	return env.Job("the configuration file", func(ctx context.Context) tea.Msg {
+	return env.Go(views.Job{What: "the configuration file"}, func(ctx context.Context) tea.Msg {
 		now := was
 		for now == was || now != stamp(file) { // until it has changed, and whoever writes it has finished
 			now = stamp(file)

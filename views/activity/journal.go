@@ -130,7 +130,7 @@ func (p *past) undo() tea.Cmd {
 	if p.Env.Cluster.ReadOnly() {
 		return views.Toast("read-only mode: nothing can be changed", true)
 	}
-	return p.Env.Ask("reading what was changed", r.object(), func(ctx context.Context) tea.Msg {
+	return p.Env.Go(views.Job{What: "reading what was changed", Awaited: r.object()}, func(ctx context.Context) tea.Msg {
 		u, err := p.Env.Runner.Undo(r.Past)
 		if err != nil {
 			return views.Toast(cluster.Explain(err), true)()

@@ -44,8 +44,8 @@ func (v *Text) Look(env *views.Env, p pane.Pane, id string, read func(context.Co
 		return nil
 	}
 	v.Reading = true
-	failed := func(err error) any { return Read{id, strings.Split("# "+err.Error(), "\n")} }
-	return v.Reads.Begin(env, p, "reading for a preview", func(ctx context.Context) any {
+	failed := func(err error) tea.Msg { return Read{id, strings.Split("# "+err.Error(), "\n")} }
+	return env.Go(views.Job{What: "reading for a preview", For: p, Reads: &v.Reads, Late: failed}, func(ctx context.Context) tea.Msg {
 		lines, err := read(ctx)
 		if late := env.Overdue(ctx); late != nil && err == nil {
 			err = late
@@ -54,7 +54,7 @@ func (v *Text) Look(env *views.Env, p pane.Pane, id string, read func(context.Co
 			return failed(err)
 		}
 		return Read{id, lines}
-	}, failed)
+	})
 }
 
 // Take shows the text if its row is still selected.

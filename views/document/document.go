@@ -161,7 +161,8 @@ func (d *Document) Refresh() tea.Cmd {
 	d.seq++
 	d.live.reading, d.live.at = true, d.Env.Now()
 	seq, reveal, plain, before, shows := d.seq, d.Revealed, d.plain, d.compared(), d.live.shows
-	return d.reads.Begin(d.Env, d, "reading "+d.Opened.View, func(ctx context.Context) any {
+	late := func(err error) tea.Msg { return docRead{seq: seq, err: d.late(err)} }
+	return d.Env.Go(views.Job{What: "reading " + d.Opened.View, For: d, Reads: &d.reads, Late: late}, func(ctx context.Context) tea.Msg {
 		p, err := d.read(context.WithValue(ctx, showsKey{}, shows), reveal)
 		if late := d.Env.Overdue(ctx); err == nil && late != nil { // the text is incomplete
 			err = d.late(late)
@@ -179,7 +180,7 @@ func (d *Document) Refresh() tea.Cmd {
 			r.changed = changedLines(before, r.lines)
 		}
 		return r
-	}, func(err error) any { return docRead{seq: seq, err: d.late(err)} })
+	})
 }
 
 // cutNote begins the first line if other lines were cut.

@@ -89,7 +89,7 @@ func TestSlowQuestionCanBeGivenUp(t *testing.T) {
 	d, _, more := slowDocument(t, time.Hour)
 	close(more)
 	edited := false
-	msg := testviews.Within(t, "the message", testviews.InBackground(d.Env.Ask("editing a key", "/app/large", func(ctx context.Context) tea.Msg {
+	msg := testviews.Within(t, "the message", testviews.InBackground(d.Env.Go(views.Job{What: "editing a key", Awaited: "/app/large"}, func(ctx context.Context) tea.Msg {
 		<-ctx.Done()
 		edited = views.Ready(ctx)
 		return pane.ActMsg{}
@@ -102,7 +102,7 @@ func TestSlowQuestionCanBeGivenUp(t *testing.T) {
 	if msg := testviews.Within(t, "the end", testviews.InBackground(w.Then)); msg != nil || edited || !w.Over() {
 		t.Errorf("after Esc: %+v, edited %v", msg, edited)
 	}
-	if msg := testviews.Within(t, "the answer", testviews.InBackground(d.Env.Ask("", "", func(context.Context) tea.Msg { return pane.ActMsg{Note: "x"} }))); msg == nil {
+	if msg := testviews.Within(t, "the answer", testviews.InBackground(d.Env.Go(views.Job{Awaited: "/app/small"}, func(context.Context) tea.Msg { return pane.ActMsg{Note: "x"} }))); msg == nil {
 		t.Error("there is no answer")
 	}
 }

@@ -145,7 +145,7 @@ func objectUnder(e *views.Env, keys *keys.Reader, key string) tea.Cmd {
 	if _, err := codec.ObjectOf(keys.Prefix(), key); err != nil {
 		return views.Toast(err.Error(), true)
 	}
-	return e.Job("reading a key", func(ctx context.Context) tea.Msg {
+	return e.Go(views.Job{What: "reading a key"}, func(ctx context.Context) tea.Msg {
 		kv, err := getKey(ctx, keys.Get, key)
 		if err != nil {
 			return views.Failed(err)

@@ -122,13 +122,14 @@ func (p *history) Refresh() tea.Cmd {
 func (p *history) read(do func(*past, context.Context) error) tea.Cmd {
 	p.reading = true
 	past, unfolded := p.past, p.unfolded
-	return p.reads.Begin(p.Env, p, "reading a history", func(ctx context.Context) any {
+	late := func(err error) tea.Msg { return historyRead{past: past, err: err} }
+	return p.Env.Go(views.Job{What: "reading a history", For: p, Reads: &p.reads, Late: late}, func(ctx context.Context) tea.Msg {
 		err := do(past, ctx)
 		if rows := past.rows(unfolded); ctx.Err() == nil && err == nil {
 			p.board.Set(views.ReadState(p.Env.Now(), nil), rows...)
 		}
 		return historyRead{past, past.far, err}
-	}, func(err error) any { return historyRead{past: past, err: err} })
+	})
 }
 
 // ReadAll implements views.allReader.

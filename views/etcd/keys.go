@@ -125,7 +125,7 @@ func (p *keyTree) read(prefix, after string) tea.Cmd {
 	if l := p.levels[prefix]; l != nil && after == "" {
 		limit = max(limit, min(len(l.Children), keys.MaxPage))
 	}
-	return p.env.Read(p, "reading keys", func(ctx context.Context) any {
+	return p.env.Go(views.Job{What: "reading keys", For: p}, func(ctx context.Context) tea.Msg {
 		level, err := p.children(ctx, prefix, after, limit)
 		return levelRead{gen, prefix, after, level, err}
 	})
@@ -155,7 +155,7 @@ func (p *keyTree) scope() string {
 func (p *keyTree) ReadAll() tea.Cmd {
 	p.gen++
 	gen := p.gen
-	return p.env.Read(p, "reading keys", func(ctx context.Context) any {
+	return p.env.Go(views.Job{What: "reading keys", For: p}, func(ctx context.Context) tea.Msg {
 		var all keys.Level
 		after := ""
 		for {

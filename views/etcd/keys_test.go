@@ -365,11 +365,11 @@ func TestPreviewEndsWithItsPane(t *testing.T) {
 	p := &keyTree{env: testenv.Of(t, &cluster.Cluster{})}
 	p.preview.Reading = true
 	began := make(chan struct{}, 1)
-	answer := testviews.InBackground(p.preview.Reads.Begin(p.env, p, "reading a value", func(ctx context.Context) any {
+	answer := testviews.InBackground(p.env.Go(views.Job{What: "reading a value", For: p, Reads: &p.preview.Reads}, func(ctx context.Context) tea.Msg {
 		began <- struct{}{}
 		<-ctx.Done()
 		return ctx.Err()
-	}, nil))
+	}))
 	testviews.Within(t, "the read", began)
 	p.Close()
 	if msg := testviews.Within(t, "the answer", answer); msg != nil || p.preview.Reading {

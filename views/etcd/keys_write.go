@@ -51,7 +51,7 @@ func writeKey(e *views.Env, a actions.Action, reader *keys.Reader, key, base, re
 			return pane.AskMsg{Label: safe.Lit("new key:"), Value: base, Answer: func(key string) tea.Cmd { return putKey(e, a, reader, key) }}
 		}
 	case actions.IDDeleteKey:
-		return e.Ask("reading a key", key, func(ctx context.Context) tea.Msg {
+		return e.Go(views.Job{What: "reading a key", Awaited: key}, func(ctx context.Context) tea.Msg {
 			kv, err := getKey(ctx, reader.GetCurrent, key)
 			if err != nil {
 				return views.Failed(err)
@@ -59,7 +59,7 @@ func writeKey(e *views.Env, a actions.Action, reader *keys.Reader, key, base, re
 			return askAbout(e, a, kv, nil)
 		})
 	}
-	return e.Ask("editing a key", key, func(ctx context.Context) tea.Msg { return editKey(ctx, e, a, reader, key, reveal) })
+	return e.Go(views.Job{What: "editing a key", Awaited: key}, func(ctx context.Context) tea.Msg { return editKey(ctx, e, a, reader, key, reveal) })
 }
 
 // putKey asks for the value of a new key, and for confirmation. The request to etcd requires that the key does not exist yet.
@@ -68,7 +68,7 @@ func putKey(e *views.Env, a actions.Action, reader *keys.Reader, key string) tea
 		return views.Toast("a key has a name of at least one character", true)
 	}
 	kept := e.Drafts.Of(key)
-	return e.Ask("making a key", key, func(ctx context.Context) tea.Msg {
+	return e.Go(views.Job{What: "making a key", Awaited: key}, func(ctx context.Context) tea.Msg {
 		if kept == nil {
 			return askAbout(e, a, keys.KV{Key: key}, &drafts.Draft{})
 		}
@@ -123,7 +123,7 @@ type caughtUp struct{}
 
 // catchUp lets a pane read a recent write. A follower may receive it later.
 func catchUp(e *views.Env, p pane.Pane, wait func(context.Context)) tea.Cmd {
-	return e.Read(p, "reading what was written", func(ctx context.Context) any {
+	return e.Go(views.Job{What: "reading what was written", For: p}, func(ctx context.Context) tea.Msg {
 		wait(ctx)
 		return caughtUp{}
 	})

@@ -103,7 +103,7 @@ func (p *space) Start() tea.Cmd {
 		return nil
 	}
 	keys := keys.NewReader(p.Env.Cluster.Etcd())
-	return p.Env.Read(p, "counting keys", func(ctx context.Context) any {
+	return p.Env.Go(views.Job{What: "counting keys", For: p}, func(ctx context.Context) tea.Msg {
 		n, _, err := keys.Count(ctx, p.prefix)
 		return answered(func() {
 			if p.err = err; err == nil {

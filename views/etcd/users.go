@@ -87,7 +87,7 @@ func (p *users) Start() tea.Cmd { return p.Refresh() }
 
 // Refresh implements Refresher. It finds out again whether authentication is on, which does not need a proposal. It does not read users.
 func (p *users) Refresh() tea.Cmd {
-	return p.Env.Read(p, "looking whether authentication is on", func(ctx context.Context) any {
+	return p.Env.Go(views.Job{What: "looking whether authentication is on", For: p}, func(ctx context.Context) tea.Msg {
 		g, err := p.keys.AuthGuess(ctx)
 		return answered(func() {
 			if p.err = err; err == nil {
@@ -123,7 +123,7 @@ func (p *users) propose(what string, read func(context.Context) (proposals int, 
 		return views.Toast(why, true)
 	}
 	p.asking = what
-	return p.Env.Read(p, what, func(ctx context.Context) any {
+	return p.Env.Go(views.Job{What: what, For: p}, func(ctx context.Context) tea.Msg {
 		proposals, show, err := read(ctx)
 		return answered(func() {
 			p.asking, p.failed = "", err

@@ -30,7 +30,7 @@ func applyFiles(env *views.Env, namespace string, args []string) tea.Cmd {
 	case env.Cluster.ReadOnly():
 		return views.Toast("read-only mode: nothing can be changed", true)
 	}
-	return env.Ask("reading files", path, func(ctx context.Context) tea.Msg {
+	return env.Go(views.Job{What: "reading files", Awaited: path}, func(ctx context.Context) tea.Msg {
 		path, err := private.Path(path)
 		if err != nil {
 			return views.Failed(err)

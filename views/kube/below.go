@@ -66,7 +66,7 @@ func GoDown(env *views.Env, k Kind, o pane.Object, row feed.Row) tea.Cmd {
 	if down == nil {
 		return views.Open(yaml)
 	}
-	return env.Ask("reading an object", o.Name, func(ctx context.Context) tea.Msg {
+	return env.Go(views.Job{What: "reading an object", Awaited: o.Name}, func(ctx context.Context) tea.Msg {
 		u, err := FetchObject(ctx, env.Hub, o)
 		if err != nil {
 			return views.Failed(err)

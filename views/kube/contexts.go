@@ -99,7 +99,7 @@ func lastSeen() list.Column {
 
 // goToContext switches to the context with a name, or to the only one whose name contains it.
 func goToContext(env *views.Env, name string) tea.Cmd {
-	return env.Job("looking for context "+name, func(context.Context) tea.Msg {
+	return env.Go(views.Job{What: "looking for context " + name}, func(context.Context) tea.Msg {
 		all, err := env.Cluster.Options().Contexts()
 		if err != nil {
 			return pane.ToastMsg{Text: safe.String(err.Error()), Bad: true}

@@ -81,7 +81,7 @@ func duplicateKey() views.Key {
 
 // askName asks for the name of a new object like o, unless none may be created.
 func askName(env *views.Env, o pane.Object, label safe.Text, value string, then func(name string) tea.Cmd) tea.Cmd {
-	return env.Ask("making an object", "what you may do", func(ctx context.Context) tea.Msg {
+	return env.Go(views.Job{What: "making an object", Awaited: "what you may do"}, func(ctx context.Context) tea.Msg {
 		ctx, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
 		if why := env.Refused(ctx, actions.CreateObject(), views.TargetOf(o)); why != "" {
@@ -170,7 +170,7 @@ func (n *makes) inEditor(read func(context.Context) (text string, full map[strin
 	if env.Cluster.ReadOnly() {
 		return func() tea.Msg { return refused("read-only mode: nothing can be changed") }
 	}
-	return env.Ask("making an object", document.NameOf(n.o), func(ctx context.Context) tea.Msg {
+	return env.Go(views.Job{What: "making an object", Awaited: document.NameOf(n.o)}, func(ctx context.Context) tea.Msg {
 		reading, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
 		if why := env.Refused(reading, a, t); why != "" {

@@ -53,7 +53,7 @@ func editObject(env *views.Env, o pane.Object) tea.Cmd {
 	if env.Cluster.ReadOnly() {
 		return func() tea.Msg { return refused }
 	}
-	return env.Ask("editing an object", document.NameOf(o), func(ctx context.Context) tea.Msg {
+	return env.Go(views.Job{What: "editing an object", Awaited: document.NameOf(o)}, func(ctx context.Context) tea.Msg {
 		reading, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
 		if env.Refused(reading, a, t) != "" {

@@ -20,7 +20,7 @@ import (
 // ownerKey goes from an object to the one that owns it.
 func ownerKey() views.Key {
 	return views.ObjectKey("object.owner", "J", "its owner", func(env *views.Env, o pane.Object) tea.Cmd {
-		return env.Ask("reading an owner", o.Name, func(ctx context.Context) tea.Msg {
+		return env.Go(views.Job{What: "reading an owner", Awaited: o.Name}, func(ctx context.Context) tea.Msg {
 			u, err := FetchObject(ctx, env.Hub, o)
 			if err != nil {
 				return views.Toast(err.Error(), true)()

@@ -251,10 +251,11 @@ func (p *Pane) Refresh() tea.Cmd {
 	if p.decl.Read == nil || p.decl.Usage != "" {
 		return nil
 	}
-	return p.reads.Begin(p.Env, p, "reading "+p.name(), func(ctx context.Context) any {
+	late := func(err error) tea.Msg { return listRead{err: err} }
+	return p.Env.Go(views.Job{What: "reading " + p.name(), For: p, Reads: &p.reads, Late: late}, func(ctx context.Context) tea.Msg {
 		rows, beside, err := p.decl.Read(ctx)
 		return listRead{rows, beside, err}
-	}, func(err error) any { return listRead{err: err} })
+	})
 }
 
 // listRead is the message with the result of a read.

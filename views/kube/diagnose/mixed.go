@@ -109,7 +109,7 @@ func (p *mixed) WithTyped(do func(pane.Object, feed.Row) tea.Cmd) tea.Cmd {
 		if kube.KindOf(o.GVR).Kind == "" {
 			return do(o, nil)
 		}
-		return p.Env.Ask("reading an object", o.Name, func(ctx context.Context) tea.Msg {
+		return p.Env.Go(views.Job{What: "reading an object", Awaited: o.Name}, func(ctx context.Context) tea.Msg {
 			u, err := kube.FetchObject(ctx, p.Env.Hub, o)
 			if err != nil {
 				return views.Failed(err)

@@ -38,7 +38,7 @@ func askPorts(env *views.Env, o pane.Object) tea.Cmd {
 		return views.Toast(noForwards, true)
 	}
 	t := views.TargetOf(o)
-	return env.Job("reading the ports of "+t.String(), func(ctx context.Context) tea.Msg {
+	return env.Go(views.Job{What: "reading the ports of " + t.String()}, func(ctx context.Context) tea.Msg {
 		ctx, cancel := context.WithTimeout(ctx, readPorts)
 		defer cancel()
 		found, _ := env.Forwards.Look(ctx, forwardTo(t)) // without it, a port can still be typed; why it fails is said then
@@ -256,7 +256,7 @@ func (p *forwards) open() tea.Cmd {
 		return views.Toast(noForwards, true)
 	}
 	env := p.Env
-	return env.Job("starting a port-forward", func(ctx context.Context) tea.Msg {
+	return env.Go(views.Job{What: "starting a port-forward"}, func(ctx context.Context) tea.Msg {
 		ctx, cancel := context.WithTimeout(ctx, readPorts)
 		defer cancel()
 		found, err := env.Forwards.Look(ctx, f.Target)

@@ -50,7 +50,7 @@ func changeRelease(prepare func(*helmChange, context.Context) error) func(*relea
 			return views.Toast(why, true)
 		}
 		return p.withRelease(func(r *releaseRow) tea.Cmd {
-			return p.Env.Ask("reading a release", r.release, func(ctx context.Context) tea.Msg {
+			return p.Env.Go(views.Job{What: "reading a release", Awaited: r.release}, func(ctx context.Context) tea.Msg {
 				c := &helmChange{env: p.Env, row: r}
 				var err error
 				if c.history, err = c.unchanged(ctx); err == nil {

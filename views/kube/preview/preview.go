@@ -95,14 +95,14 @@ type previewFailed struct{ err error }
 
 // Refresh implements Refresher.
 func (p *preview) Refresh() tea.Cmd {
-	failed := func(err error) any { return previewFailed{err} }
-	return p.reads.Begin(p.env, p, "reading for a preview", func(ctx context.Context) any {
+	failed := func(err error) tea.Msg { return previewFailed{err} }
+	return p.env.Go(views.Job{What: "reading for a preview", For: p, Reads: &p.reads, Late: failed}, func(ctx context.Context) tea.Msg {
 		a, err := readAbout(ctx, p.env, p.opened.Object)
 		if err = cmp.Or(p.env.Overdue(ctx), err); err != nil {
 			return failed(err)
 		}
 		return a
-	}, failed)
+	})
 }
 
 // previewLog is the end of a log.
@@ -120,9 +120,10 @@ func (p *preview) readBefore() tea.Cmd {
 		return nil
 	}
 	a := p.about
-	return p.further.Begin(p.env, p, "reading what was changed for a preview", func(ctx context.Context) any {
+	late := func(error) tea.Msg { return a.explanation }
+	return p.env.Go(views.Job{What: "reading what was changed for a preview", For: p, Reads: &p.further, Late: late}, func(ctx context.Context) tea.Msg {
 		return whatHappened(ctx, p.env, &a, p.opened.Object)
-	}, func(error) any { return a.explanation })
+	})
 }
 
 // readLog reads the most relevant log. It comes from a kubelet, which may be slow, so everything else is shown first.
@@ -132,10 +133,11 @@ func (p *preview) readLog() tea.Cmd {
 		p.log.Clear()
 		return nil
 	}
-	return p.reads.Begin(p.env, p, "reading a log for a preview", func(ctx context.Context) any {
+	late := func(err error) tea.Msg { return previewLog{err: err} }
+	return p.env.Go(views.Job{What: "reading a log for a preview", For: p, Reads: &p.reads, Late: late}, func(ctx context.Context) tea.Msg {
 		lines, err := p.env.Hub.Tail(ctx, l.namespace, l.pod, l.container, l.previous, logTail)
 		return previewLog{lines, err}
-	}, func(err error) any { return previewLog{err: err} })
+	})
 }
 
 // Update implements Updater.
