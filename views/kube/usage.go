@@ -288,8 +288,8 @@ func (p *metered) Print(wide bool) (views.Printed, bool, error) {
 	return out, ready && p.uses.settled(p.Measured()), err
 }
 
-// top puts the rows first that use most.
-func (p *metered) top(column string) tea.Cmd {
+// MostUsed puts the rows first that use most.
+func (p *metered) MostUsed(column string) tea.Cmd {
 	if p.uses.hidden() {
 		return views.Toast("there is no usage to sort by: "+p.uses.Now.State.Why, true)
 	}
@@ -297,9 +297,15 @@ func (p *metered) top(column string) tea.Cmd {
 	return nil
 }
 
+// ByUsage is a pane in which [TopKeys] and [RestartsKey] work.
+type ByUsage interface {
+	MostUsed(column string) tea.Cmd
+	MostRestarts() tea.Cmd
+}
+
 // RestartsKey puts the pods first that were restarted most.
 func RestartsKey() views.Key {
-	return views.NewKey("pods.top-restarts", "T", "most restarts first", func(p interface{ mostRestarts() tea.Cmd }) tea.Cmd { return p.mostRestarts() }).Needing(views.Objects)
+	return views.NewKey("pods.top-restarts", "T", "most restarts first", ByUsage.MostRestarts).Needing(views.Objects)
 }
 
 // addressKey sorts pods by their IP.
@@ -310,15 +316,15 @@ func addressKey() views.Key {
 	})
 }
 
-func (p *metered) mostRestarts() tea.Cmd {
+func (p *metered) MostRestarts() tea.Cmd {
 	p.SortBy("restarts", true)
 	return nil
 }
 
 // TopKeys are the keys of lists with usage.
 func TopKeys() []views.Key {
-	top := func(column string) func(interface{ top(string) tea.Cmd }) tea.Cmd {
-		return func(p interface{ top(string) tea.Cmd }) tea.Cmd { return p.top(column) }
+	top := func(column string) func(ByUsage) tea.Cmd {
+		return func(p ByUsage) tea.Cmd { return p.MostUsed(column) }
 	}
 	return []views.Key{
 		views.NewKey("usage.top-cpu", "C", "most CPU first", top("cpuUsedMilli")).Needing(views.Objects),

@@ -102,7 +102,7 @@ func TestPodsByUsage(t *testing.T) {
 		}
 	}
 	for column, want := range map[string]string{"cpuUsedMilli": "busy large calm new", "memoryUsedBytes": "large busy calm new"} {
-		p.top(column)
+		p.MostUsed(column)
 		until(t, column+": "+want, func() bool { p.Sync(); return names(p.Pane) == want })
 		if frame := frameOf(p, 78, 20); !strings.Contains(frame, "Mi") && !strings.Contains(frame, "190m") {
 			t.Errorf("where there is little room, the column by which the rows are sorted is not shown:\n%s", frame)
@@ -120,7 +120,7 @@ func TestRowsStandStillWhileRead(t *testing.T) {
 	defer p.Close()
 	synced(t, p, 4)
 	until(t, "usage", func() bool { p.Sync(); return p.uses.Now.Gen > 0 })
-	p.top("cpuUsedMilli")
+	p.MostUsed("cpuUsedMilli")
 	until(t, "sorted", func() bool { p.Sync(); return names(p.Pane) == "busy large calm new" })
 	later := *p.uses.Now
 	later.Gen++ // measured again
@@ -174,7 +174,7 @@ func TestPodsWithoutMetrics(t *testing.T) {
 	if frame := frameOf(p, 200, 20); strings.Contains(frame, "TREND") {
 		t.Errorf("there are columns of usage:\n%s", frame)
 	}
-	if m, ok := p.top("cpuUsedMilli")().(pane.ToastMsg); !ok || !strings.Contains(m.Text.String(), "no metrics API") {
+	if m, ok := p.MostUsed("cpuUsedMilli")().(pane.ToastMsg); !ok || !strings.Contains(m.Text.String(), "no metrics API") {
 		t.Errorf("the key says %v", m)
 	}
 }

@@ -196,10 +196,10 @@ func (p *overview) Find() pane.Ref {
 	return pane.Ref{View: "pods", Namespace: p.ref.Namespace}
 }
 
-func (p *overview) mostRestarts() tea.Cmd { return p.top("restarts") }
+func (p *overview) MostRestarts() tea.Cmd { return p.MostUsed("restarts") }
 
-// top opens the pods in the order of a column, from the largest down.
-func (p *overview) top(column string) tea.Cmd {
+// MostUsed opens the pods in the order of a column, from the largest down.
+func (p *overview) MostUsed(column string) tea.Cmd {
 	list, _ := p.env.Memory.List("pods")
 	list.View, list.Sort, list.Desc = "pods", column, true
 	p.env.Memory.SetList(list)

@@ -16,6 +16,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
+	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
@@ -395,10 +396,13 @@ func TestOverviewLeadsToPods(t *testing.T) {
 		t.Errorf("without an API server: %+v", p.Find())
 	}
 	p.env.Hub, p.env.Memory = &watchers.Hub{}, &remember.Memory{}
-	if r := testviews.Opened(t, p.top("cpuUsedMilli")); r.View != "pods" || r.Namespace != "shop" {
-		t.Errorf("most CPU: %+v", r)
-	}
-	if l, ok := p.env.Memory.List("pods"); !ok || l.Sort != "cpuUsedMilli" || !l.Desc {
-		t.Errorf("the order of the pods: %+v", l)
+	c := views.NewCatalog(testenv.Picture(false), []views.View{View()}, "")
+	for key, column := range map[keymap.Intent]string{"usage.top-cpu": "cpuUsedMilli", "usage.top-memory": "memoryUsedBytes", "pods.top-restarts": "restarts"} {
+		if r := testviews.Opened(t, c.Do(p, key)); r.View != "pods" || r.Namespace != "shop" {
+			t.Errorf("%s: %+v", key, r)
+		}
+		if l, ok := p.env.Memory.List("pods"); !ok || l.Sort != column || !l.Desc {
+			t.Errorf("%s: the order of the pods: %+v", key, l)
+		}
 	}
 }
