@@ -85,9 +85,7 @@ func appliedLines(ctx context.Context, p *actions.Apply) (out [][]draw.Span) {
 			out = append(out, document.DiffSpans("# It is too large to show here."))
 			continue
 		}
-		for _, l := range difference(ctx, "", e.Before, e.Stored) {
-			out = append(out, document.DiffSpans(l))
-		}
+		out = append(out, difference(ctx, "", e.Before, e.Stored)...)
 	}
 	if more > 0 {
 		out = append(out, nil, document.DiffSpans(fmt.Sprintf("# There is no room for the differences of %s.", figure.Plural(more, "more object"))))

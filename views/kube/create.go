@@ -204,15 +204,12 @@ func (n *makes) inEditor(read func(context.Context) (text string, full map[strin
 			return views.Failed(err)
 		}
 		m.Targets = []actions.Target{to}
-		m.Detail = func(ctx context.Context, input string) (out [][]draw.Span) {
+		m.Detail = func(ctx context.Context, input string) [][]draw.Span {
 			var o map[string]any
 			if json.Unmarshal([]byte(input), &o) != nil {
 				return nil
 			}
-			for _, l := range difference(ctx, "", nil, o) {
-				out = append(out, document.DiffSpans(l))
-			}
-			return out
+			return difference(ctx, "", nil, o)
 		}
 		return m
 	})

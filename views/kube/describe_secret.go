@@ -8,6 +8,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/internal/figure"
@@ -46,7 +47,7 @@ func describeSecret(o map[string]any) string {
 	}
 	pairs("Labels", "=", u.GetLabels())
 	notes := u.GetAnnotations()
-	delete(notes, "kubectl.kubernetes.io/last-applied-configuration") // as kubectl does
+	delete(notes, corev1.LastAppliedConfigAnnotation) // as kubectl does
 	pairs("Annotations", ": ", notes)
 	if t := u.GetCreationTimestamp(); !t.IsZero() {
 		fmt.Fprintf(w, "Created:\t%s\n", t.UTC().Format("2006-01-02 15:04:05Z"))

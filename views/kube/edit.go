@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
@@ -161,16 +162,14 @@ func editableObject(o map[string]any, write func([]edits.Edit) ([]byte, error)) 
 		if err != nil {
 			return nil, err
 		}
-		if copied, ok, _ := unstructured.NestedString(o, "metadata", "annotations", lastApplied); ok { // the user has not seen it
-			if err := unstructured.SetNestedField(after, copied, "metadata", "annotations", lastApplied); err != nil {
+		if copied, ok, _ := unstructured.NestedString(o, "metadata", "annotations", corev1.LastAppliedConfigAnnotation); ok { // the user has not seen it
+			if err := unstructured.SetNestedField(after, copied, "metadata", "annotations", corev1.LastAppliedConfigAnnotation); err != nil {
 				return nil, err
 			}
 		}
 		return write(edits.Between(o, after))
 	})
 }
-
-const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
 // visible returns a copy of an object without what nobody edits: what the API server maintains, and kubectl's copy of the object.
 func visible(o map[string]any) map[string]any {
@@ -179,7 +178,7 @@ func visible(o map[string]any) map[string]any {
 	for _, f := range []string{"managedFields", "resourceVersion", "generation", "creationTimestamp", "uid", "selfLink"} {
 		unstructured.RemoveNestedField(o, "metadata", f)
 	}
-	unstructured.RemoveNestedField(o, "metadata", "annotations", lastApplied)
+	unstructured.RemoveNestedField(o, "metadata", "annotations", corev1.LastAppliedConfigAnnotation)
 	if notes, ok, _ := unstructured.NestedMap(o, "metadata", "annotations"); ok && len(notes) == 0 {
 		unstructured.RemoveNestedField(o, "metadata", "annotations")
 	}
@@ -220,29 +219,25 @@ func normal(m map[string]any) (map[string]any, error) {
 const maxDiff = 5000
 
 // effectLines returns the diff of an object: what the user has changed, and what the API server adds to it.
-func effectLines(ctx context.Context, e actions.Effect, key string) (out [][]draw.Span) {
-	mine := difference(ctx, key, e.Before, e.Wanted)
-	for _, l := range mine {
-		out = append(out, document.DiffSpans(l))
-	}
-	theirs := difference(ctx, key, e.Wanted, e.Stored)
-	if len(theirs) > 0 {
-		out = append(out, nil, document.DiffSpans("# The API server would change this as well:"))
-	}
-	for _, l := range theirs {
-		out = append(out, document.DiffSpans(l))
+func effectLines(ctx context.Context, e actions.Effect, key string) [][]draw.Span {
+	out := difference(ctx, key, e.Before, e.Wanted)
+	if theirs := difference(ctx, key, e.Wanted, e.Stored); len(theirs) > 0 {
+		out = append(append(out, nil, document.DiffSpans("# The API server would change this as well:")), theirs...)
 	}
 	return out
 }
 
 // difference compares two versions of an object.
-func difference(ctx context.Context, key string, before, after map[string]any) []string {
+func difference(ctx context.Context, key string, before, after map[string]any) (out [][]draw.Span) {
 	a, errA := encoded(before)
 	b, errB := encoded(after)
 	if errA != nil || errB != nil || bytes.Equal(a, b) {
 		return nil
 	}
-	return document.DiffLines(codec.Diff(key, a, b, codec.Options{Err: ctx.Err}), maxDiff)
+	for _, l := range document.DiffLines(codec.Diff(key, a, b, codec.Options{Err: ctx.Err}), maxDiff) {
+		out = append(out, document.DiffSpans(l))
+	}
+	return out
 }
 
 func encoded(o map[string]any) ([]byte, error) {

@@ -85,6 +85,7 @@ type endpoints struct {
 	Ports      []string
 }
 
+// EndpointsIn sums up EndpointSlices.
 func EndpointsIn(rows []feed.Row) (all endpoints) {
 	seen, ports := map[string]bool{}, map[string]bool{}
 	for _, r := range rows {

@@ -19,6 +19,7 @@ type Found struct {
 	paused bool // the search was closed, and can be continued
 }
 
+// Search looks for the rows of a [Found] list until it is closed.
 type Search interface {
 	Feed(feed.Query) *feed.Feed
 	Close()

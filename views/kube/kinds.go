@@ -41,7 +41,7 @@ type Kind struct {
 
 // Typed are the kinds with slim typed rows, in the order the palette shows them.
 func Typed() []Kind {
-	return []Kind{PodKind(), NodeKind(), namespaceKind(),
+	return []Kind{podKind(), NodeKind(), namespaceKind(),
 		workloadKind(watchers.Deployments(), "deploy", "dp", "deployment"), workloadKind(watchers.StatefulSets(), "sts", "statefulset"),
 		workloadKind(watchers.DaemonSets(), "ds", "daemonset"), workloadKind(watchers.ReplicaSets(), "rs", "replicaset"),
 		jobKind(), cronJobKind(), serviceKind(), endpointSliceKind(), ingressKind(), eventKind()}
@@ -91,6 +91,7 @@ func ResourceViews() []views.View {
 	})
 }
 
+// ClassStyle is the colour of a class of pods.
 func ClassStyle(c watchers.PodClass) theme.Style {
 	return [...]theme.Style{
 		watchers.PodRunning: theme.Good, watchers.PodNotReady: theme.Warn, watchers.PodStarting: theme.Info, watchers.PodPending: theme.Pending,
@@ -107,7 +108,7 @@ func ClassGlyph(th *theme.Theme, c watchers.PodClass) rune {
 	}[c]
 }
 
-func PodKind() Kind {
+func podKind() Kind {
 	type P = *watchers.PodRow
 	restarts := list.Number("RESTARTS", "restarts", func(p P) int64 { return int64(p.Restarts) }).WithWidth(9)
 	restarts.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
@@ -192,6 +193,7 @@ func gates(p *watchers.PodRow) string {
 	return strconv.Itoa(int(p.GatesReady)) + "/" + strconv.Itoa(int(p.Gates))
 }
 
+// Owner writes an owner as kind/name, or "-".
 func Owner(o watchers.ObjectName) string {
 	if o.Kind == "" {
 		return "-"
@@ -213,6 +215,7 @@ func ownerColumn[R feed.Row](f func(R) watchers.ObjectName) list.Column {
 	return c
 }
 
+// NodeStyle is the colour of a node's state.
 func NodeStyle(n *watchers.NodeRow) theme.Style {
 	switch {
 	case !n.Ready:
@@ -223,6 +226,7 @@ func NodeStyle(n *watchers.NodeRow) theme.Style {
 	return theme.Good
 }
 
+// NodeKind declares the list of nodes.
 func NodeKind() Kind {
 	type N = *watchers.NodeRow
 	pods := list.Number("PODS", "podsAllocatable", func(n N) int64 { return n.Allocatable.Pods }).WithWidth(7)
@@ -293,6 +297,7 @@ func taintColumn() list.Column {
 	return c.JSON(func(r feed.Row) any { return TaintList(r.(*watchers.NodeRow).Taints) })
 }
 
+// Taints writes taints in one cell.
 func Taints(ts []watchers.Taint) string {
 	if len(ts) == 0 {
 		return "-"
@@ -300,6 +305,7 @@ func Taints(ts []watchers.Taint) string {
 	return strings.Join(TaintList(ts), ",")
 }
 
+// TaintList writes each taint as kubectl does.
 func TaintList(ts []watchers.Taint) []string {
 	s := make([]string, len(ts))
 	for i, t := range ts {

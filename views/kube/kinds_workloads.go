@@ -25,8 +25,10 @@ func PodsOf(namespace, label, selector string) (pane.Ref, bool) {
 	if err != nil || selector == "" {
 		return pane.Ref{}, false
 	}
-	within := inNamespace(namespace)
-	if reqs, ok := sel.Requirements(); ok && !watchers.Several(namespace) {
+	var within feed.Within
+	if !watchers.Several(namespace) {
+		within = watchers.InNamespace(namespace)
+		reqs, _ := sel.Requirements()
 		for _, r := range reqs {
 			if v, one := r.ValuesUnsorted(), r.Operator() == selection.Equals || r.Operator() == selection.In; one && len(v) == 1 {
 				within = watchers.Labelled(namespace, r.Key(), v[0])
@@ -44,21 +46,7 @@ func PodsOf(namespace, label, selector string) (pane.Ref, bool) {
 	}}}, true
 }
 
-// InWords returns " in shop", for the end of a sentence or a title, or "" for all namespaces.
-func InWords(namespace string) string {
-	if namespace == pane.AllNamespaces {
-		return ""
-	}
-	return " in " + namespace
-}
-
-func inNamespace(ns string) feed.Within {
-	if watchers.Several(ns) {
-		return feed.Within{}
-	}
-	return watchers.InNamespace(ns)
-}
-
+// WorkloadStyle is the colour of a workload's state.
 func WorkloadStyle(w *watchers.WorkloadRow) theme.Style {
 	switch {
 	case w.Crashing > 0:
@@ -179,26 +167,23 @@ func jobKind() Kind {
 		return theme.Info
 	}
 	duration := list.Word("DURATION", "durationSeconds", func(j J) string { return "" }).WithPriority(3)
+	ran := func(r feed.Row, now time.Time) (time.Duration, bool) {
+		j, ok := r.(J)
+		if !ok || j.Started.IsZero() {
+			return -1, false
+		}
+		if !j.Finished.IsZero() {
+			now = j.Finished
+		}
+		return now.Sub(j.Started), true
+	}
 	duration.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
-		j, ok := r.(J)
-		switch {
-		case !ok || j.Started.IsZero():
-			return "-", theme.Dim
-		case j.Finished.IsZero():
-			return figure.Age(now.Sub(j.Started)), theme.Default
+		if d, ok := ran(r, now); ok {
+			return figure.Age(d), theme.Default
 		}
-		return figure.Age(j.Finished.Sub(j.Started)), theme.Default
+		return "-", theme.Dim
 	}
-	duration.SortKey, duration.Rank = nil, func(r feed.Row, now time.Time) int {
-		j, ok := r.(J)
-		switch {
-		case !ok || j.Started.IsZero():
-			return -1
-		case j.Finished.IsZero():
-			return int(now.Sub(j.Started))
-		}
-		return int(j.Finished.Sub(j.Started))
-	}
+	duration.SortKey, duration.Rank = nil, func(r feed.Row, now time.Time) int { d, _ := ran(r, now); return int(d) }
 	duration.Value = func(r feed.Row) any {
 		if j := r.(J); !j.Started.IsZero() && !j.Finished.IsZero() {
 			return int64(j.Finished.Sub(j.Started) / time.Second)
@@ -283,14 +268,3 @@ func cronJobKind() Kind {
 		},
 	}
 }
-
-// JoinWith joins a and b with sep, unless one of them is empty.
-func JoinWith(a, sep, b string) string {
-	if a == "" || b == "" {
-		return a + b
-	}
-	return a + sep + b
-}
-
-// JoinDotted joins two parts of a line with a dot, unless one of them is empty.
-func JoinDotted(a, b string) string { return JoinWith(a, " · ", b) }

@@ -56,7 +56,7 @@ func somePods(n int) []feed.Row {
 
 // While j is held, neither the columns nor anything below the rows moves.
 func TestHeaderStandsStill(t *testing.T) {
-	p := listOf(t, PodKind(), somePods(5_000)...)
+	p := listOf(t, podKind(), somePods(5_000)...)
 	c := draw.NewCanvas(118, 36)
 	shown := func() (header string, below int) {
 		c.Clear()
@@ -86,7 +86,7 @@ func TestLongTextIsWhole(t *testing.T) {
 	pod := &watchers.PodRow{Meta: watchers.Meta{UID: "p", Name: "web-0"}, PodTemplate: &watchers.PodTemplate{},
 		PodState: &watchers.PodState{Status: "Pending", Class: watchers.PodPending, Unscheduled: long}}
 	for _, size := range testviews.Sizes {
-		for kind, p := range map[string]*Resource{"events": listOf(t, eventKind(), event), "pods": listOf(t, PodKind(), pod)} {
+		for kind, p := range map[string]*Resource{"events": listOf(t, eventKind(), event), "pods": listOf(t, podKind(), pod)} {
 			got := testviews.Frame(p, size[0], size[1])
 			if !strings.Contains(strings.Join(strings.FieldsFunc(got, func(r rune) bool { return strings.ContainsRune(" \n│", r) }), " "), long) {
 				t.Errorf("%s at %v does not show all of the text:\n%s", kind, size, got)
@@ -111,7 +111,7 @@ func TestEventsKeepTheirMessage(t *testing.T) {
 
 // Scripts get the same status as from kubectl, whatever the screen shows, and the real state in another field.
 func TestPodsArePrintedAsByKubectl(t *testing.T) {
-	p := listOf(t, PodKind(), &watchers.PodRow{Meta: watchers.Meta{UID: "p", Name: "web-0"}, PodTemplate: &watchers.PodTemplate{},
+	p := listOf(t, podKind(), &watchers.PodRow{Meta: watchers.Meta{UID: "p", Name: "web-0"}, PodTemplate: &watchers.PodTemplate{},
 		PodState: &watchers.PodState{Status: "Running", Loops: true}, LastRestart: testviews.Now.Add(-time.Minute)})
 	if got := testviews.Frame(p, 78, 20); !strings.Contains(got, "CrashLoopBackOff") {
 		t.Errorf("on screen:\n%s", got)
@@ -131,7 +131,7 @@ func TestSortGoesToTheWorst(t *testing.T) {
 	}
 	loops := pods[150].(*watchers.PodRow)
 	loops.Status, loops.Loops, loops.LastRestart = "Running", true, testviews.Now.Add(-time.Minute)
-	p := listOf(t, PodKind(), pods...)
+	p := listOf(t, podKind(), pods...)
 	p.Do(keymap.Bottom)
 	p.Do(keymap.SortStatus)
 	p.Do(keymap.SortStatus) // repeating it does not reverse the order

@@ -3,6 +3,7 @@ package kube
 import (
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/internal/figure"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube/exec"
@@ -38,4 +39,65 @@ func withTyped(p views.OnObject, do func(pane.Object, feed.Row) tea.Cmd) tea.Cmd
 		return m.WithTyped(do)
 	}
 	return views.WithRow(p, do)
+}
+
+// logKeys are those of everything that has pods: workloads, jobs, services, namespaces.
+func logKeys() []views.Key {
+	return []views.Key{
+		views.NewKey("object.logs", "l", "logs", logsOfPods("logs")).Having().Hinted(),
+		views.NewKey("object.logs-previous", "p", "logs of the previous runs", logsOfPods("logs-previous")).Having(),
+	}
+}
+
+// logsOfPods opens the logs of all pods of what the cursor is on.
+func logsOfPods(view string) func(views.OnObject) tea.Cmd {
+	return func(p views.OnObject) tea.Cmd {
+		return withTyped(p, func(_ pane.Object, r feed.Row) tea.Cmd { return logsBelow(view, r) })
+	}
+}
+
+func logsBelow(view string, r feed.Row) tea.Cmd {
+	ref, ok := podsBelow(r)
+	if !ok {
+		return views.Toast("it has no pods, because it has no selector", false)
+	}
+	ref.View, ref.Filter = view, ""
+	return views.Open(ref)
+}
+
+// logsOfMarked opens the logs of the marked pods together, or else that of the selected one.
+func logsOfMarked(view string) func(views.OnObject) tea.Cmd {
+	return func(p views.OnObject) tea.Cmd {
+		list, ok := p.(*Resource)
+		if !ok || list.Table.MarkCount() == 0 {
+			return views.Show(view)(p)
+		}
+		marked := map[string]bool{}
+		for _, id := range list.Table.Marked() {
+			marked[id] = true
+		}
+		return views.Open(pane.Ref{View: view, Namespace: list.Opened.Namespace, Where: &pane.Where{
+			Label: figure.Plural(len(marked), "marked pod"), None: "The marked pods are gone.", Match: func(r feed.Row) bool { return marked[r.ID()] }}})
+	}
+}
+
+// podsBelow is the list of all pods that belong to a row.
+func podsBelow(r feed.Row) (pane.Ref, bool) {
+	ns := r.GetNamespace()
+	switch r := r.(type) {
+	case *watchers.WorkloadRow:
+		return PodsOfWorkload(r)
+	case *watchers.ServiceRow:
+		return PodsOf(ns, "service/"+r.Name, r.Selector)
+	case *watchers.JobRow:
+		return PodsOf(ns, "job/"+r.Name, r.Selector)
+	case *watchers.CronJobRow:
+		return pane.Ref{View: "pods", Namespace: ns, Where: &pane.Where{Label: "cronjob/" + r.Name, Within: watchers.InNamespace(ns), Match: func(p feed.Row) bool {
+			pod, ok := p.(*watchers.PodRow)
+			return ok && pod.Owner.Kind == "Job" && watchers.OfCronJob(pod.Owner.Name, r.Name)
+		}}}, true
+	case *watchers.NamespaceRow:
+		return pane.Ref{View: "pods", Namespace: r.Name}, true
+	}
+	return pane.Ref{}, false
 }

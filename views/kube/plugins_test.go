@@ -29,7 +29,7 @@ func pluginEnv(t *testing.T, name string, readOnly bool) (c *views.Catalog, p *R
 	t.Helper()
 	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), readOnly))
 	o := testorigin.New()
-	o.Put(PodKind().Resource, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: types.UID("uid"), Namespace: "shop", Name: name, ResourceVersion: "1"}})
+	o.Put(podKind().Resource, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: types.UID("uid"), Namespace: "shop", Name: name, ResourceVersion: "1"}})
 	env.Hub = o.Hub(t)
 	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test", nil)
 	started = make(chan views.Program, 9)

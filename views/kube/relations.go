@@ -23,7 +23,7 @@ func ownerKey() views.Key {
 		return env.Go(views.Job{What: "reading an owner", Awaited: o.Name}, func(ctx context.Context) tea.Msg {
 			u, err := FetchObject(ctx, env.Hub, o)
 			if err != nil {
-				return views.Toast(err.Error(), true)()
+				return views.Failed(err)
 			}
 			owners := u.GetOwnerReferences()
 			if len(owners) == 0 {

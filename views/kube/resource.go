@@ -59,7 +59,7 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 		One:   strings.ToLower(k.Kind),
 		Told:  told, Columns: k.columns(), Sort: k.Sort, Desc: k.Desc,
 		Rows:  func(q feed.Query) *feed.Feed { return k.open(p.Env.Hub, key, q) },
-		Empty: p.none, Enter: p.enter, Labels: true, Target: func(r feed.Row) (actions.Target, string) { return TargetOf(k, r), "" },
+		Empty: p.none, Enter: p.enter, Labels: true, Target: func(r feed.Row) (actions.Target, string) { return TargetOf(k.Resource, r), "" },
 	})
 	return p, err
 }
@@ -145,7 +145,7 @@ func (p *Resource) Object() (pane.Object, feed.Row, string) {
 	if r == nil {
 		return pane.Object{}, nil, p.NoRow()
 	}
-	return ObjectOf(p.kind, r), r, ""
+	return ObjectOf(p.kind.Resource, r), r, ""
 }
 
 // Do implements Pane. If the rows do not say what is wrong with their objects, :faults does.
@@ -175,7 +175,7 @@ func (p *Resource) OtherSide() tea.Cmd  { return views.WithObject(p, p.Env.KeyOf
 func (p *Resource) CrossCheck() tea.Cmd { return views.WithObject(p, p.Env.CrossCheck) }
 
 // ObjectOf returns a reference to the object of a row.
-func ObjectOf(k Kind, r feed.Row) pane.Object {
+func ObjectOf(k watchers.Resource, r feed.Row) pane.Object {
 	o := pane.Object{GVR: k.GVR, Kind: k.Kind, Namespace: r.GetNamespace(), Name: r.GetName(), UID: r.ID()}
 	if pod, ok := r.(*watchers.PodRow); ok {
 		o.Containers = containersOf(pod)
@@ -197,13 +197,13 @@ func (p *Resource) enter(r feed.Row) tea.Cmd {
 	if p.kind.Kind == "Namespace" {
 		return func() tea.Msg { return pane.NamespaceMsg{Namespace: r.GetName(), View: "pods"} }
 	}
-	return GoDown(p.Env, p.kind, ObjectOf(p.kind, r), r)
+	return GoDown(p.Env, p.kind, ObjectOf(p.kind.Resource, r), r)
 }
 
 // TargetOf returns a row as the target of an action.
-func TargetOf(k Kind, r feed.Row) actions.Target {
-	t := actions.Target{Kind: k.Kind, Group: k.GVR.Group, Version: k.GVR.Version, Resource: k.GVR.Resource,
-		Namespace: r.GetNamespace(), Name: r.GetName(), UID: r.ID(), Detail: map[string]string{}}
+func TargetOf(k watchers.Resource, r feed.Row) actions.Target {
+	t := views.TargetOf(ObjectOf(k, r))
+	t.Detail = map[string]string{}
 	if m := watchers.MetaOf(r); m != nil {
 		t.ResourceVersion = m.ResourceVersion
 	}

@@ -126,7 +126,7 @@ func TestEmptyDrillDown(t *testing.T) {
 // The logs of marked pods are read together, wherever the cursor is.
 func TestLogsOfMarkedPods(t *testing.T) {
 	pods := somePods(5)
-	p := listOf(t, PodKind(), pods...)
+	p := listOf(t, podKind(), pods...)
 	p.Do(keymap.Mark)
 	p.Do(keymap.Mark)
 	for _, view := range []string{"logs", "logs-previous"} {
@@ -148,7 +148,7 @@ func TestLogsOfMarkedPods(t *testing.T) {
 
 // On an empty list, every key for an object says that there is none.
 func TestKeysWithoutARow(t *testing.T) {
-	for _, k := range []Kind{PodKind(), workloadKind(watchers.Deployments())} {
+	for _, k := range []Kind{podKind(), workloadKind(watchers.Deployments())} {
 		p, want := listOf(t, k), "no "+strings.ToLower(k.Kind)+" is selected"
 		does := map[string]tea.Cmd{"enter": p.Do(keymap.Enter), "copy-name": p.CopyName(), "other-side": p.OtherSide(), "cross-check": p.CrossCheck()}
 		for _, v := range ResourceViews() {

@@ -234,7 +234,7 @@ func createFrom(env *views.Env, o pane.Object, id string, make func(*unstructure
 	return env.Go(views.Job{What: "reading what to run", Awaited: o.Name}, func(ctx context.Context) tea.Msg {
 		from, err := FetchObject(ctx, env.Hub, o)
 		if err != nil {
-			return views.Toast(err.Error(), true)()
+			return views.Failed(err)
 		}
 		job := make(from)
 		job.SetAPIVersion("batch/v1")
@@ -243,7 +243,7 @@ func createFrom(env *views.Env, o pane.Object, id string, make func(*unstructure
 		job.SetName(strings.TrimRight(o.Name[:min(len(o.Name), 52)], "-.") + "-" + rand.String(5))
 		manifest, err := json.Marshal(job.Object)
 		if err != nil {
-			return views.Toast(err.Error(), true)()
+			return views.Failed(err)
 		}
 		a, _ := actions.Lookup(id)
 		input := string(manifest)

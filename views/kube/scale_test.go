@@ -58,7 +58,7 @@ func manyPods(n int) []feed.Row {
 
 func podPane(t testing.TB) *Resource {
 	t.Helper()
-	p, err := NewResource(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "pods", Namespace: pane.AllNamespaces}, PodKind(), false)
+	p, err := NewResource(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "pods", Namespace: pane.AllNamespaces}, podKind(), false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func podPane(t testing.TB) *Resource {
 func queryOf(t testing.TB, filter string, keys ...keymap.Intent) feed.Query {
 	t.Helper()
 	var got feed.Query
-	k := PodKind()
+	k := podKind()
 	p, err := list.New(testenv.Picture(false), pane.Ref{View: "pods", Namespace: pane.AllNamespaces, Filter: filter}, list.Spec{
 		Columns: k.columns(), Labels: true,
 		Rows: func(q feed.Query) *feed.Feed {
@@ -169,7 +169,7 @@ func textOf(cols []list.Column, r feed.Row) string {
 
 // Skipping columns and reusing the result of the previous row do not change what a filter finds.
 func TestFilterTakesNoWrongShortCut(t *testing.T) {
-	k := PodKind()
+	k := podKind()
 	all := k.columns()
 	rows := manyPods(2000)
 	back := slices.Clone(rows)

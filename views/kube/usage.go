@@ -40,6 +40,7 @@ type Meter struct {
 	opened time.Time
 }
 
+// NewMeter returns a meter that reads nothing until it is opened.
 func NewMeter(u Uses) *Meter { return &Meter{Uses: u, Now: &watchers.Usages{}} }
 
 func (m *Meter) Open(h *watchers.Hub, namespace string) {

@@ -41,7 +41,7 @@ func usedPod(name string, init ...corev1.Container) *corev1.Pod {
 // usageHub has four pods, of which three were measured.
 func usageHub(t *testing.T) *watchers.Hub {
 	o := testorigin.New()
-	o.Put(PodKind().Resource, usedPod("calm", corev1.Container{Name: "migrate", Image: "shop/migrate:1"},
+	o.Put(podKind().Resource, usedPod("calm", corev1.Container{Name: "migrate", Image: "shop/migrate:1"},
 		corev1.Container{Name: "proxy", Image: "mesh/proxy:2", RestartPolicy: ptr.To(corev1.ContainerRestartPolicyAlways)}),
 		usedPod("busy"), usedPod("large"), usedPod("new"))
 	o.Measured = func(of watchers.UsageOf) string {
@@ -141,7 +141,7 @@ func TestPodsOpenByUsage(t *testing.T) {
 	env := podPane(t).Env
 	env.Hub, env.Memory = usageHub(t), &remember.Memory{}
 	env.Memory.SetList(remember.List{View: "pods", Sort: "memoryUsedBytes", Desc: true})
-	p, err := NewResource(env, pane.Ref{View: "pods", Namespace: "shop"}, PodKind(), false)
+	p, err := NewResource(env, pane.Ref{View: "pods", Namespace: "shop"}, podKind(), false)
 	if err != nil {
 		t.Fatal(err)
 	}

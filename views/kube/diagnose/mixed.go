@@ -61,13 +61,13 @@ func objectColumn() list.Column {
 	return list.Styled("NAME", "name", func(r feed.Row) (string, theme.Style) { return r.GetName(), theme.Strong }).WithWidth(24).WithMax(40).WithPriority(0)
 }
 
-// object returns the kind of a row's object, and the object's own row. If it has none, that is the row of the list.
-func (p *mixed) object(r feed.Row) (kube.Kind, feed.Row) {
+// object returns the resource of a row's object, and the object's own row. If it has none, that is the row of the list.
+func (p *mixed) object(r feed.Row) (watchers.Resource, feed.Row) {
 	of, row := p.of(r)
 	if row == nil {
 		row = r
 	}
-	return kube.Kind{Resource: of}, row
+	return of, row
 }
 
 // On implements onOne: the keys of the kind of the selected row work.

@@ -58,10 +58,10 @@ func (r *releases) begin() kube.Search {
 	return r
 }
 
-// Feed implements search.
+// Feed implements kube.Search.
 func (r *releases) Feed(q feed.Query) *feed.Feed { return r.board.Open(q) }
 
-// Close implements search.
+// Close implements kube.Search.
 func (r *releases) Close() { r.end() }
 
 func (r *releases) run(ctx context.Context) {

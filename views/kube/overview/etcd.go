@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"fathom/backup"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -38,7 +39,7 @@ func (d *overviewData) etcdSection(now time.Time) overviewSection {
 		return s
 	}
 	q := e.Quorum
-	l.value, l.total, l.stale = n64(int64(q.Reachable)), n64(int64(q.Voters)), aged(e.State, now)
+	l.value, l.total, l.stale = new(int64(q.Reachable)), new(int64(q.Voters)), aged(e.State, now)
 	l.status = fmt.Sprintf("quorum %d/%d", q.Reachable, q.Voters)
 	var facts []string
 	switch {
@@ -118,4 +119,26 @@ func memberLine(m *etcd.MemberRow, now time.Time) overviewLine {
 		l.detail += " · read " + millis(m.Linearizable.RTT)
 	}
 	return l
+}
+
+// backups adds the age of the newest snapshot to the section of etcd. If no folder is configured, only the list says so, because that is
+// not a problem of the cluster.
+func (s *overviewSection) backups(b *backup.Snapshot, now time.Time) {
+	if b == nil {
+		return
+	}
+	l := overviewLine{id: "backups", name: "backups", ref: &pane.Ref{View: "backups"}}
+	if b.Dir == "" {
+		l.status, l.detail = "no backup folder", "--backup-dir sets it"
+		s.list = append(s.list, l)
+		return
+	}
+	l.level, l.status = views.NewestBackup(b, now)
+	if n := b.Newest; n != nil {
+		l.at, l.detail = n.Modified, n.Name
+	}
+	if list.Severity(l.level) >= list.Severity(theme.Warn) && s.issue == "" {
+		s.issue = "backups: " + l.status
+	}
+	s.head = append(s.head, l)
 }

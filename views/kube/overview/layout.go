@@ -49,7 +49,7 @@ func (r overviewRow) id() string {
 	return r.line.id
 }
 
-// severity says how bad the state of the line is, as [views.Severity].
+// severity says how bad the state of the line is, as [list.Severity].
 func (r overviewRow) severity() int {
 	switch {
 	case r.more > 0:

@@ -79,8 +79,6 @@ type overviewLine struct {
 	repeats bool   // the detail repeats the list, and is not needed next to it
 }
 
-func n64(n int64) *int64 { return &n }
-
 // worst returns the worse of two levels.
 func worst(a, b theme.Style) theme.Style {
 	if list.Severity(b) > list.Severity(a) {

@@ -230,7 +230,7 @@ func (p *overview) nextProblem() tea.Cmd {
 	return nil
 }
 
-// The cursor moves as in a text (see [views.Scroll]). Left and right switch the column.
+// The cursor moves as in a text (see [document.Scroll]). Left and right switch the column.
 
 func (p *overview) Page(n int) { p.Move(n * max(1, p.lay.h-1)) }
 func (p *overview) Top()       { p.goTo(0, 0) }

@@ -181,7 +181,7 @@ func (d *overviewData) nodesSection(now time.Time) overviewSection {
 	}
 	c := d.pic.Value.Nodes
 	down := c.Total - c.Ready
-	l.value, l.total = n64(int64(c.Ready)), n64(int64(c.Total))
+	l.value, l.total = new(int64(c.Ready)), new(int64(c.Total))
 	l.status = figure.Count(c.Ready) + "/" + figure.Count(c.Total) + " ready"
 	add := func(n int, level theme.Style, word string, ref pane.Ref) {
 		if n == 0 {
@@ -189,7 +189,7 @@ func (d *overviewData) nodesSection(now time.Time) overviewSection {
 		}
 		l.level = worst(l.level, level)
 		s.list = append(s.list, overviewLine{id: "nodes/" + word, level: level, name: word, status: figure.Count(n) + " of " + figure.Count(c.Total),
-			kind: "Node", value: n64(int64(n)), total: l.total, ref: &ref})
+			kind: "Node", value: new(int64(n)), total: l.total, ref: &ref})
 		l.detail = kube.JoinDotted(l.detail, fmt.Sprintf("%d %s", n, word))
 	}
 	add(down, theme.Bad, "not ready", pane.Ref{View: "nodes", Filter: "NotReady"})
@@ -220,7 +220,7 @@ func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSecti
 		return s
 	}
 	c := &d.pic.Value.Pods
-	l.status, l.value = figure.Count(c.Total), n64(int64(c.Total))
+	l.status, l.value = figure.Count(c.Total), new(int64(c.Total))
 	for _, class := range kube.ClassOrder {
 		n := c.ByClass[class]
 		if n == 0 {
@@ -261,7 +261,7 @@ func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSecti
 			}}
 		}
 		s.list = append(s.list, overviewLine{id: "problem/" + pr.Status, level: kube.ClassStyle(pr.Class), lead: fmt.Sprint(pr.Count), name: name,
-			status: pr.Status, detail: cmp.Or(pr.First.Unscheduled, pr.First.Message), value: n64(int64(pr.Count)), kind: "Pod", ref: &ref})
+			status: pr.Status, detail: cmp.Or(pr.First.Unscheduled, pr.First.Message), value: new(int64(pr.Count)), kind: "Pod", ref: &ref})
 	}
 	s.worstFirst()
 	s.compact = len(s.list)
@@ -276,7 +276,7 @@ func (d *overviewData) workloadsSection(now time.Time) overviewSection {
 	}
 	s.texts = true
 	o := d.pic.Value
-	l.value, l.total = n64(int64(o.Workloads-o.ShortTotal)), n64(int64(o.Workloads))
+	l.value, l.total = new(int64(o.Workloads-o.ShortTotal)), new(int64(o.Workloads))
 	l.status = figure.Count(o.Workloads-o.ShortTotal) + "/" + figure.Count(o.Workloads) + " fully running"
 	for _, w := range o.Short {
 		level := kube.WorkloadStyle(w)
@@ -287,7 +287,7 @@ func (d *overviewData) workloadsSection(now time.Time) overviewSection {
 		}
 		s.list = append(s.list, overviewLine{id: "workload/" + w.ID(), level: level, lead: fmt.Sprintf("%d/%d", w.Ready, w.Desired), name: d.named(w.Namespace, w.Name),
 			status: kube.WorkloadWord(w), detail: w.Problem, namespace: w.Namespace, kind: w.Kind,
-			value: n64(int64(w.Ready)), total: n64(int64(w.Desired)), ref: &ref})
+			value: new(int64(w.Ready)), total: new(int64(w.Desired)), ref: &ref})
 	}
 	if o.ShortTotal > 0 {
 		s.issue = figure.Plural(o.ShortTotal, "workload") + " missing pods"
@@ -308,7 +308,7 @@ func (d *overviewData) namespacesSection(now time.Time) overviewSection {
 		return s
 	}
 	s.head = []overviewLine{{id: "namespaces", level: theme.Gone, name: "namespaces", status: fmt.Sprintf("%d terminating", len(o.Ending)),
-		detail: strings.Join(o.Ending, ", "), value: n64(int64(len(o.Ending))), total: n64(int64(o.Namespaces)), stale: aged(st, now),
+		detail: strings.Join(o.Ending, ", "), value: new(int64(len(o.Ending))), total: new(int64(o.Namespaces)), stale: aged(st, now),
 		ref: &pane.Ref{View: "namespaces", Filter: "Terminating"}}}
 	return s
 }
@@ -327,7 +327,7 @@ func (d *overviewData) capacitySection(now time.Time) overviewSection {
 	add := func(name, unit string, have, total int64, show func(int64) string) {
 		g := chart.Gauge{Value: float64(have), Total: float64(total), WarnAt: 0.8, BadAt: 0.95}
 		g.Label = safe.String(fmt.Sprintf("%4s  %s/%s", percentOf(have, total), show(have), show(total)))
-		l := overviewLine{id: "capacity/" + name, level: theme.Good, name: name, value: n64(have), total: n64(total), unit: unit, gauge: &g,
+		l := overviewLine{id: "capacity/" + name, level: theme.Good, name: name, value: new(have), total: new(total), unit: unit, gauge: &g,
 			stale: aged(st, now), ref: &pane.Ref{View: "placement", Namespace: d.namespace}, status: show(have) + "/" + show(total)}
 		switch {
 		case total == 0:
@@ -389,7 +389,7 @@ func (d *overviewData) warningsSection(now time.Time) overviewSection {
 		return s
 	}
 	o := d.pic.Value
-	l.status, l.value = "none", n64(int64(o.WarnTotal))
+	l.status, l.value = "none", new(int64(o.WarnTotal))
 	if o.WarnTotal > 0 {
 		l.level, l.status = theme.Warn, fmt.Sprint(o.WarnTotal)
 	}
@@ -406,7 +406,7 @@ func (d *overviewData) warningsSection(now time.Time) overviewSection {
 		}
 		s.list = append(s.list, overviewLine{id: strings.Join([]string{"warning", w.Kind, w.Namespace, w.Object, w.Reason}, "/"), level: theme.Warn,
 			lead: figure.Age(now.Sub(w.Last)), name: object, status: reason, detail: w.Message, namespace: w.Namespace, kind: w.Kind,
-			value: n64(int64(w.Count)), at: w.Last, ref: eventsOf(w)})
+			value: new(int64(w.Count)), at: w.Last, ref: eventsOf(w)})
 	}
 	s.compact = len(s.list)
 	return s

@@ -194,6 +194,8 @@ func (p *placement) Do(in keymap.Intent) tea.Cmd {
 	return views.Show("describe")(p)
 }
 
+var nodeResource, podResource = watchers.ResourceOf(watchers.Nodes()), watchers.ResourceOf(watchers.Pods())
+
 // whyGone says why an action is not possible after the selected item has disappeared.
 const whyGone = "what the cursor was on is gone; move to what you mean first"
 
@@ -204,9 +206,9 @@ func (p *placement) Object() (pane.Object, feed.Row, string) {
 	case n != nil && n.Missing:
 		return pane.Object{}, nil, fmt.Sprintf("there is no node %s that could be read; pods say that they are on it", n.Node.Name)
 	case n != nil:
-		return kube.ObjectOf(kube.NodeKind(), n.Node), n.Node, ""
+		return kube.ObjectOf(nodeResource, n.Node), n.Node, ""
 	case pod != nil:
-		return kube.ObjectOf(kube.PodKind(), pod), pod, ""
+		return kube.ObjectOf(podResource, pod), pod, ""
 	}
 	return pane.Object{}, nil, ""
 }
@@ -227,9 +229,9 @@ func (p *placement) Targets(a actions.Action) ([]actions.Target, string) {
 	var t actions.Target
 	what := "a node"
 	if n != nil && !n.Missing {
-		t = kube.TargetOf(kube.NodeKind(), n.Node)
+		t = kube.TargetOf(nodeResource, n.Node)
 	} else if pod != nil {
-		t, what = kube.TargetOf(kube.PodKind(), pod), "a pod"
+		t, what = kube.TargetOf(podResource, pod), "a pod"
 	}
 	switch {
 	case p.gone:
@@ -247,7 +249,7 @@ func (p *placement) Targets(a actions.Action) ([]actions.Target, string) {
 // Unmark implements Actor. Nothing can be marked.
 func (p *placement) Unmark() {}
 
-// The cursor moves as in a text (see [views.Scroll]). Nodes are next to each other in rows, with the pending pods below.
+// The cursor moves as in a text (see [document.Scroll]). Nodes are next to each other in rows, with the pending pods below.
 
 func (p *placement) Page(n int) { p.Move(n * max(1, p.lay.shown-1)) }
 func (p *placement) Top()       { p.goTo(0) }

@@ -28,10 +28,10 @@ import (
 
 // about is what a preview says about an object.
 type about struct {
-	kind   *kube.Kind // nil: it has no typed rows
-	row    feed.Row   // nil, too
-	own    feed.Row   // the same, as it is without what its pods say
-	typed  any        // the object, such as a *corev1.Pod; nil, too
+	kind   kube.Kind // zero: it has no typed rows
+	row    feed.Row  // nil then
+	own    feed.Row  // the same, as it is without what its pods say
+	typed  any       // the object, such as a *corev1.Pod; nil, too
 	pods   []*watchers.PodRow
 	phase  string   // of an object without a row
 	says   []string // why it is so, what it waits for, conditions that are not as they should be
@@ -45,12 +45,7 @@ type about struct {
 
 // listed is what an open list knows of an object.
 func listed(h *watchers.Hub, o pane.Object) about {
-	a := about{row: h.Listed(o.GVR, o.Namespace, o.UID)}
-	for _, k := range kube.Typed() {
-		if k.GVR == o.GVR {
-			a.kind = &k
-		}
-	}
+	a := about{kind: kube.KindOf(o.GVR), row: h.Listed(o.GVR, o.Namespace, o.UID)}
 	if p, ok := a.row.(*watchers.PodRow); ok {
 		a.add(podSays(p))
 	}
@@ -65,16 +60,14 @@ func (a *about) cells(now time.Time) (out []fact) {
 		}
 	}
 	add("Namespace", a.row.GetNamespace())
-	if a.kind != nil {
-		for _, c := range a.kind.Columns {
-			if c.Priority > 2 && !c.Wide && !c.Data {
-				text, _ := c.Cell(a.row, now)
-				name := c.Title
-				if len(name) > 3 && !strings.Contains(name, "/") {
-					name = name[:1] + strings.ToLower(name[1:])
-				}
-				add(name, text)
+	for _, c := range a.kind.Columns {
+		if c.Priority > 2 && !c.Wide && !c.Data {
+			text, _ := c.Cell(a.row, now)
+			name := c.Title
+			if len(name) > 3 && !strings.Contains(name, "/") {
+				name = name[:1] + strings.ToLower(name[1:])
 			}
+			add(name, text)
 		}
 	}
 	if m := watchers.MetaOf(a.row); m != nil && !m.Created.IsZero() {
@@ -165,12 +158,7 @@ func gist(message string) string {
 // take fills in what the object itself says, and then what matters for its kind.
 func (s *subject) take(u *unstructured.Unstructured) {
 	s.row, s.typed = watchers.RowOf(u, watchers.Resource{GVR: s.of.GVR})
-	s.own = s.row
-	for _, k := range kube.Typed() {
-		if k.GVR == s.of.GVR {
-			s.kind = &k
-		}
-	}
+	s.own, s.kind = s.row, kube.KindOf(s.of.GVR)
 	if s.row == nil {
 		phase, _, _ := unstructured.NestedString(u.Object, "status", "phase")
 		s.phase = mask.Message(phase, watchers.MaxMessage)
@@ -395,7 +383,7 @@ func (a *about) status(now time.Time) (string, theme.Style) {
 	if e, ok := a.row.(*watchers.EventRow); ok {
 		return e.Reason + " · " + e.About.Kind + " " + e.About.Name, eventStyle(e)
 	}
-	if a.kind == nil || a.row == nil {
+	if a.kind.Kind == "" || a.row == nil {
 		return a.phase, theme.Strong
 	}
 	word, of := "", theme.Strong

@@ -83,7 +83,7 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 			return out
 		}
 		all = append(all, scaled(a.events, o.Kind)...)
-		all = append(all, configured(ctx, env, o.Namespace, templateSpec(u))...)
+		all = append(all, configured(ctx, env, o.Namespace, cmp.Or(refs.PodSpecOf(o.GVR.GroupResource(), u), &corev1.PodSpec{}))...)
 	} else {
 		all = configured(ctx, env, o.Namespace, &alone.Spec)
 	}
@@ -92,16 +92,6 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 	}
 	out.before = latest(all, f.Since)
 	return out
-}
-
-// templateSpec returns what the pods of a workload are made of.
-func templateSpec(u *unstructured.Unstructured) *corev1.PodSpec {
-	from, _, _ := unstructured.NestedMap(u.Object, "spec", "template", "spec")
-	var spec corev1.PodSpec
-	if runtime.DefaultUnstructuredConverter.FromUnstructured(from, &spec) != nil {
-		return &corev1.PodSpec{}
-	}
-	return &spec
 }
 
 // latest names the last change before a fault began. Times in Kubernetes are whole seconds.
@@ -194,7 +184,12 @@ func scaled(events []*watchers.EventRow, kind string) (all []change) {
 
 // configured returns when the ConfigMaps were changed that a pod uses.
 func configured(ctx context.Context, env *views.Env, namespace string, spec *corev1.PodSpec) (all []change) {
-	used := slices.DeleteFunc(configMaps(spec), refs.IsPublished)
+	var used []string
+	for _, u := range refs.UsesOf(spec) {
+		if u.Kind == "ConfigMap" && !refs.IsPublished(u.Name) {
+			used = append(used, u.Name)
+		}
+	}
 	if len(used) == 0 {
 		return nil
 	}
@@ -221,35 +216,6 @@ func configured(ctx context.Context, env *views.Env, namespace string, spec *cor
 		}
 	})
 	return all
-}
-
-// configMaps returns the names of the ConfigMaps that a pod uses.
-func configMaps(spec *corev1.PodSpec) (names []string) {
-	for _, v := range spec.Volumes {
-		if v.ConfigMap != nil {
-			names = append(names, v.ConfigMap.Name)
-		}
-		if v.Projected != nil {
-			for _, s := range v.Projected.Sources {
-				if s.ConfigMap != nil {
-					names = append(names, s.ConfigMap.Name)
-				}
-			}
-		}
-	}
-	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
-		for _, e := range c.EnvFrom {
-			if e.ConfigMapRef != nil {
-				names = append(names, e.ConfigMapRef.Name)
-			}
-		}
-		for _, e := range c.Env {
-			if e.ValueFrom != nil && e.ValueFrom.ConfigMapKeyRef != nil {
-				names = append(names, e.ValueFrom.ConfigMapKeyRef.Name)
-			}
-		}
-	}
-	return names
 }
 
 // disturbed returns what happened to a node, as far as its conditions and taints say when.
