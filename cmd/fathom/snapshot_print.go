@@ -17,7 +17,7 @@ import (
 	"fathom/internal/plain"
 	"fathom/internal/run"
 	"fathom/internal/safe"
-	etcdviews "fathom/views/etcd"
+	backupviews "fathom/views/etcd/backup"
 )
 
 // progress shows the progress of an operation on a terminal, in one line that is overwritten.
@@ -131,7 +131,7 @@ func printStatus(s savedStatus, out string) error {
 		}
 		switch {
 		case s.Verdict == backup.Unverified:
-			line("verdict", "UNVERIFIED: %s", etcdviews.NoChecksum)
+			line("verdict", "UNVERIFIED: %s", backupviews.NoChecksum)
 		case s.Bad():
 			line("verdict", "BAD: %s", s.Problem)
 		default:
@@ -172,7 +172,7 @@ func printReport(r backup.Report, out string) error {
 		for _, c := range r.Checks {
 			rows = append(rows, []string{string(c.Verdict), c.Name, c.Text})
 		}
-		fmt.Fprintf(stdout, "%s%s\n", plain.Table(rows...), safe.String(etcdviews.DrillVerdict(r)))
+		fmt.Fprintf(stdout, "%s%s\n", plain.Table(rows...), safe.String(backupviews.DrillVerdict(r)))
 	}
 	if err == nil && r.Verdict != backup.Passed {
 		return exitCode(exitBad)

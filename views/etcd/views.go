@@ -1,13 +1,19 @@
-// Package etcd contains the views of etcd: its members, its keys, what uses its space, and its backups.
+// Package etcd lists the views of etcd, which are in the packages below it and in package history.
 package etcd
 
-import "fathom/views"
+import (
+	"fathom/views"
+	"fathom/views/etcd/backup"
+	"fathom/views/etcd/keys"
+	"fathom/views/etcd/members"
+	"fathom/views/history"
+)
 
 // Views returns the views of etcd, in the order in which they are offered.
 func Views() []views.View {
 	all := []views.View{
-		membersView(), findingsView(), keysView(), valueView(), historyView(), watchView(), searchView(), spaceView(),
-		leasesView(), usersView(), consistencyView(), backupsView(), backupView(), diffView(), leaseView(), crossCheckView(),
+		members.View(), members.FindingsView(), keys.View(), keys.ValueView(), history.View(), keys.WatchView(), keys.SearchView(), keys.SpaceView(),
+		keys.LeasesView(), keys.UsersView(), members.ConsistencyView(), backup.View(), backup.ReportView(), keys.DiffView(), keys.LeaseView(), keys.CrossCheckView(),
 	}
 	for i := range all {
 		all[i].Etcd = true

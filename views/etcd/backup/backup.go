@@ -1,0 +1,252 @@
+package backup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/backup"
+	"fathom/internal/figure"
+	"fathom/internal/safe"
+	"fathom/keymap"
+	"fathom/theme"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/ui/text"
+	"fathom/views"
+	"fathom/views/detail"
+	"fathom/views/document"
+	"fathom/watchers/feed"
+)
+
+// backupReport is the pane of a snapshot: its content, and the results of its verification and its restore test.
+type backupReport struct {
+	env   *views.Env
+	ref   pane.Ref
+	snap  *backup.Snapshot
+	row   *backup.Row // as last seen in the folder; nil if it never was
+	gone  bool        // it is no longer in the folder
+	view  *text.View
+	leave func()
+	w     int // width at which lines are wrapped
+}
+
+func ReportView() views.View {
+	return views.View{Name: "backup", Object: true, Over: []keymap.Scope{drills, keymap.Scroll}, Open: newBackup}
+}
+
+func newBackup(env *views.Env, r pane.Ref) (pane.Pane, error) {
+	if env.Backups == nil || r.Object.Key == "" {
+		return nil, errors.New("no snapshot was named; choose one under :backups")
+	}
+	p := &backupReport{env: env, ref: r, view: text.NewView(env.Theme), w: 78}
+	p.view.SetWrap(true)
+	p.view.SetEmpty(safe.Lit("this snapshot is not in the folder any more"))
+	return p, nil
+}
+
+// Open implements Pane.
+func (p *backupReport) Open() {
+	if p.leave == nil {
+		p.leave = p.env.Backups.Look()
+	}
+}
+
+// Close implements Pane. A restore test continues until it is cancelled or fathom ends.
+func (p *backupReport) Close() {
+	if p.leave != nil {
+		p.leave()
+		p.leave = nil
+	}
+}
+
+// Sync implements Pane.
+func (p *backupReport) Sync() bool {
+	s := p.env.Backups.Snapshot()
+	if s == p.snap {
+		return false
+	}
+	p.take(s)
+	return true
+}
+
+// take looks up the snapshot in the folder. If it was deleted, the report stays and says so.
+func (p *backupReport) take(s *backup.Snapshot) {
+	p.snap = s
+	row := s.Find(p.ref.Object.Key)
+	p.gone = row == nil && s.State.Phase == feed.Live // nothing is known about a folder that cannot be read
+	if row != nil {
+		p.row = row
+	}
+}
+
+func (p *backupReport) lines() [][]draw.Span {
+	var out [][]draw.Span
+	line := func(spans ...draw.Span) { out = append(out, spans) }
+	field := func(name, format string, args ...any) {
+		line(detail.Span(theme.Key, "%-10s ", name+":"), detail.Span(theme.Default, format, args...))
+	}
+	r, g := p.row, p.env.Theme.Glyphs()
+	if p.gone {
+		line(detail.Span(theme.Warn, "%c This snapshot is not in the folder any more. What follows was so before it went.", g.Gone))
+		line()
+	}
+	field("File", "%s", r.Path)
+	field("Saved", "%s", r.Modified.Local().Format(time.RFC1123))
+	field("Size", "%s (%d bytes), mode %s", figure.Bytes(r.Size), r.Size, r.Mode.Perm())
+	if open := r.Mode.Perm() & 0o077; open != 0 {
+		line(detail.Span(theme.Warn, "%11s%c others on this machine may read it, and every Secret in it", "", g.Warn))
+	}
+	st := views.BackupStateOf(g, r, p.env.Now())
+	line(detail.Span(theme.Key, "%-10s ", "State:"), detail.Span(st.Style, "%c %s", st.Glyph, st.Word))
+	var in *backup.Inside
+	switch j := r.Job; {
+	case j != nil && j.Report != nil:
+		in = j.Report.Inside
+	case r.Status != nil:
+		in = r.Status.Inside
+	}
+	switch {
+	case in != nil:
+		field("Revision", "%d, history since %d", in.At(), in.CompactRevision)
+		field("Keys", "%d (%d revisions stored)", in.Keys, in.Revisions)
+		field("Hash", "%08x, HashKV %08x", in.Hash, in.HashKV)
+		field("Storage", "%s", cmp.Or(in.StorageVersion, "from before etcd 3.6"))
+	case r.Brief != nil:
+		field("Revision", "%d", r.Brief.Revision)
+		field("Storage", "%s", cmp.Or(r.Brief.StorageVersion, "from before etcd 3.6"))
+	case r.Why != "":
+		field("Inside", "%s", r.Why)
+	}
+	line()
+	return append(out, p.jobLines()...)
+}
+
+// jobLines returns the report of the last verification or restore test.
+func (p *backupReport) jobLines() [][]draw.Span {
+	var out [][]draw.Span
+	say := func(style theme.Style, format string, args ...any) {
+		for _, l := range draw.Wrap(fmt.Sprintf(format, args...), max(p.w, 10)) {
+			out = append(out, []draw.Span{{Text: l, Style: style}})
+		}
+	}
+	j := p.row.Job
+	switch {
+	case j == nil && p.row.Part:
+		say(theme.Dim, "It gets its name when it is whole, and is removed by the next save of that name when nobody writes it.")
+	case j == nil:
+		say(theme.Dim, "It was not looked at since fathom began. v verifies its checksum and every page.")
+		say(theme.Dim, "d holds a drill: it is restored into a scratch folder, a member is started on it that only fathom can talk to, and what that serves is compared with the file and with the live cluster. Nothing in the cluster changes; the scratch folder goes.")
+	case j.Ended.IsZero():
+		say(theme.Info, "The %s is running since %s; x gives it up.", j.Kind, j.Began.Local().Format("15:04:05"))
+	case j.Err != "":
+		say(theme.Bad, "The %s came to no end: %s", j.Kind, j.Err)
+	case j.Status != nil && j.Status.Verdict == backup.Unverified:
+		say(theme.Warn, "Looked at, at %s: %s.", j.Ended.Local().Format("15:04:05"), NoChecksum)
+	case j.Status != nil && j.Status.Bad():
+		say(theme.Bad, "Verified at %s: it is not to be relied on.", j.Ended.Local().Format("15:04:05"))
+		say(theme.Bad, "%s", j.Status.Problem)
+	case j.Status != nil:
+		say(theme.Good, "Verified at %s: its contents are what its SHA-256 says, and every page is sound.", j.Ended.Local().Format("15:04:05"))
+		say(theme.Dim, "SHA-256 %s", j.Status.SHA256)
+		say(theme.Dim, "Whether it can be restored only a drill shows: d.")
+	case j.Report != nil:
+		say(checkStyle(j.Report.Verdict)|theme.Bold, "%s", DrillVerdict(*j.Report))
+		out = append(out, nil)
+		for _, c := range j.Report.Checks {
+			out = append(out, p.checkLines(c)...)
+		}
+	}
+	return out
+}
+
+// checkLines returns the lines of one check: its verdict, its name, and the explanation.
+func (p *backupReport) checkLines(c backup.Check) (out [][]draw.Span) {
+	style := checkStyle(c.Verdict)
+	head := []draw.Span{detail.Span(style, "%c %-8s", p.env.Theme.StateGlyph(style), c.Verdict), detail.Span(theme.Key, "%-13s", c.Name)}
+	const indent = 2 + 8 + 13
+	for i, l := range draw.Wrap(c.Text, max(p.w-indent, 10)) {
+		if i > 0 {
+			head = []draw.Span{detail.Span(theme.Default, "%*s", indent, "")}
+		}
+		out = append(out, append(head, draw.Span{Text: l}))
+	}
+	return out
+}
+
+func checkStyle(v backup.Verdict) theme.Style {
+	switch v {
+	case backup.Passed:
+		return theme.Good
+	case backup.Unknown:
+		return theme.Dim
+	}
+	return theme.Bad
+}
+
+// NoChecksum explains the verdict [backup.Unverified].
+const NoChecksum = "every page is sound, but it has no checksum, like a member's own database, so a changed value would not show; etcdutl restores it only with --skip-hash-check"
+
+// DrillVerdict describes the result of a restore test in a sentence.
+func DrillVerdict(r backup.Report) string {
+	took := r.Took.Round(100 * time.Millisecond)
+	switch r.Verdict {
+	case backup.Refused:
+		return fmt.Sprintf("REFUSED: nothing was restored. %s", r.Reason)
+	case backup.Failed:
+		return fmt.Sprintf("FAILED after %s: %s", took, r.Reason)
+	}
+	s := fmt.Sprintf("PASSED in %s: it was restored, and what it serves is what it should", took)
+	if n := r.Unknowns(); n > 0 {
+		s += "; " + figure.Plural(n, "comparison") + " could not be made"
+	}
+	return s
+}
+
+// Title implements Pane.
+func (p *backupReport) Title() pane.Title {
+	return pane.Title{Name: safe.Lit("backup"), Scope: safe.String(filepath.Base(p.ref.Object.Key))}
+}
+
+// State implements Pane.
+func (p *backupReport) State() feed.State { return p.env.Backups.Snapshot().State }
+
+// Draw implements Pane.
+func (p *backupReport) Draw(a draw.Area, focused bool) {
+	h := a.H()
+	if p.w = a.W() - 2; p.row != nil { // a few dozen lines, with ages that change
+		p.view.SetLines(p.lines())
+	}
+	if p.row != nil && p.row.Job != nil && p.row.Job.Ended.IsZero() && h > 4 {
+		h--
+		drawJob(a.Sub(draw.Rect{X: 1, Y: h, W: a.W() - 2, H: 1}), p.env.Theme, p.row.Job)
+	}
+	p.view.Draw(document.Padded(a.Sub(draw.Rect{W: a.W(), H: h})), focused)
+}
+
+// Ref implements Pane.
+func (p *backupReport) Ref() pane.Ref { return p.ref }
+
+// Do implements Pane.
+func (p *backupReport) Do(in keymap.Intent) tea.Cmd {
+	document.Scroll(p.view, in)
+	return nil
+}
+
+// folder implements driller.
+func (p *backupReport) folder() *backup.Folder { return p.env.Backups }
+
+// job implements driller.
+func (p *backupReport) job(begin func(path string) error) tea.Cmd {
+	return beginJob(p.env, p.ref.Object.Key, begin)
+}
+
+// Click implements Clicker.
+func (p *backupReport) Click(int, int) tea.Cmd { return nil }
+
+// Wheel implements pane.Wheeler.
+func (p *backupReport) Wheel(lines int) tea.Cmd { p.view.Move(lines); return nil }

@@ -1,0 +1,35 @@
+package backup
+
+import (
+	"testing"
+	"time"
+
+	"fathom/backup"
+	"fathom/backup/snapfile"
+	"fathom/theme"
+	"fathom/views"
+	"fathom/watchers/feed"
+)
+
+// A new file is not necessarily a good backup: it may be damaged, a copy of an old one, or from another cluster.
+func TestANewFileIsNoProofOfABackup(t *testing.T) {
+	now := time.Now()
+	drilled := &backup.Job{Kind: backup.Drilling, Began: now, Ended: now, Report: &backup.Report{Verdict: backup.Passed}}
+	verified := &backup.Job{Kind: backup.Verifying, Began: now, Ended: now}
+	for name, tt := range map[string]struct {
+		row  backup.Row
+		want theme.Style
+		says string
+	}{
+		"copied a moment ago": {backup.Row{}, theme.Default, "the newest is 5s old, not verified"},
+		"verified":            {backup.Row{Job: verified, Status: &backup.Status{}}, theme.Default, "the newest is 5s old, verified 0s ago"},
+		"restored":            {backup.Row{Job: drilled}, theme.Good, "the newest is 5s old, drill passed 0s ago"},
+		"damaged":             {backup.Row{Job: verified, Status: &backup.Status{Problem: "a page is damaged"}}, theme.Bad, "the newest is 5s old, bad"},
+	} {
+		tt.row.File = snapfile.File{Path: "/b/a.db", Modified: now.Add(-5 * time.Second), Sum: true}
+		style, says := views.NewestBackup(&backup.Snapshot{Gen: 1, Dir: "/b", State: feed.State{Phase: feed.Live}, Newest: &tt.row}, now)
+		if style != tt.want || says != tt.says {
+			t.Errorf("%s: %q in style %d, want %q in %d", name, says, style, tt.says, tt.want)
+		}
+	}
+}

@@ -1,0 +1,439 @@
+// Package keys has the views of what etcd stores: the tree of keys, values and their differences, live changes, searches,
+// the use of space, leases and users. It also starts the actions that write a key.
+package keys
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"fathom/internal/safe"
+	"fathom/keymap"
+	"fathom/theme"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/ui/tree"
+	"fathom/views"
+	"fathom/views/detail"
+	"fathom/views/document"
+	"fathom/views/filter"
+	"fathom/views/list"
+	"fathom/watchers"
+	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
+	"fathom/watchers/feed"
+)
+
+// keyPage is the number of children of a prefix that are read at once.
+const keyPage = 200
+
+// keyTree shows the keys in etcd as a tree of prefixes. It reads a level when that is opened.
+type keyTree struct {
+	views.Filtered
+	env  *views.Env
+	keys *keys.Reader
+	tree *tree.Tree
+	base string // the prefix whose children are at the top
+	// begins is what the user typed, if that does not end in a separator. If there are no keys below it, the tree shows those that begin
+	// with it.
+	begins string
+
+	levels map[string]*keys.Level // the children that were read, by prefix
+	nodes  map[string]keys.Child  // by their ID in the tree
+	open   map[string]bool        // the open prefixes
+	shown  int                    // number of nodes that pass the filter
+	source keys.Source
+	at     time.Time // when the last level was read
+	err    error     // of the base level
+	gen    int       // incremented when everything is read again, so that answers to earlier reads are dropped
+	todo   []string  // prefixes that still have to be read
+
+	preview detail.Text // the value of the selected key
+}
+
+// levelRead is the message with a level.
+type levelRead struct {
+	gen           int
+	prefix, after string
+	level         keys.Level
+	err           error
+}
+
+func View() views.View {
+	return views.View{
+		Name: "keys", Aliases: []string{"key"}, Help: "etcd keys as a tree", Title: "etcd keys", Arg: Arg,
+		Keys: []views.Key{
+			views.NewKey("keys.expand", "right l", "expand", func(p *keyTree) tea.Cmd { return p.enterHere(false) }).Hinted().Overriding(),
+			views.NewKey("keys.collapse", "left h", "collapse", (*keyTree).collapseHere).Hinted().Overriding(),
+			views.HistoryKey().Hinted(),
+			views.NewKey("keys.watch", "w", "watch the key, or all below the prefix", (*keyTree).watch).Hinted(),
+			views.NewKey("keys.search", "s", "search below here", func(p *keyTree) tea.Cmd { return prompt("search " + quoteKey(p.here()) + " ") }).Hinted(),
+			views.NewKey("keys.space", "u", "what fills the space below here", func(p *keyTree) tea.Cmd { return Open("space", p.here()) }),
+			views.OtherSideKey().Hinted(), views.CrossCheckKey(),
+		},
+		On: []string{"keys"}, Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newKeys,
+	}
+}
+
+func newKeys(env *views.Env, r pane.Ref) (pane.Pane, error) {
+	p := &keyTree{env: env, Filtered: views.Filtered{Opened: r}, tree: tree.New(env.Theme), base: r.Object.Key,
+		levels: map[string]*keys.Level{}, nodes: map[string]keys.Child{}, open: map[string]bool{}}
+	if p.base != "" && !strings.HasSuffix(p.base, codec.Separator) {
+		p.begins, p.base = p.base, p.base+codec.Separator
+	}
+	p.keys = keys.NewReader(env.Cluster.Etcd())
+	p.tree.SetEmpty(safe.Lit("reading…"))
+	p.preview = detail.NewText(env, document.YAMLLine)
+	p.preview.View.SetWrap(true)
+	return p, p.SetFilter(r.Filter)
+}
+
+// Open implements Pane.
+func (p *keyTree) Open() {}
+
+// Close implements Pane.
+func (p *keyTree) Close() { p.preview.Stop() }
+
+// Sync implements Pane.
+func (p *keyTree) Sync() bool { return false }
+
+// Start implements Starter.
+func (p *keyTree) Start() tea.Cmd { return p.Refresh() }
+
+// Refresh implements Refresher. It reads every open level again, beginning at the top. The cursor stays where it is.
+func (p *keyTree) Refresh() tea.Cmd {
+	p.gen++
+	p.todo = p.todo[:0]
+	for prefix := range p.levels {
+		if prefix != p.base && p.open[prefix] {
+			p.todo = append(p.todo, prefix)
+		}
+	}
+	slices.Sort(p.todo)
+	p.preview.ID = "" // read the value again too
+	return p.read(p.base, "")
+}
+
+// read reads the next page of children after a key or, if after is empty, everything that was read before.
+func (p *keyTree) read(prefix, after string) tea.Cmd {
+	gen, limit := p.gen, keyPage
+	if l := p.levels[prefix]; l != nil && after == "" {
+		limit = max(limit, min(len(l.Children), keys.MaxPage))
+	}
+	return p.env.Go(views.Job{What: "reading keys", For: p}, func(ctx context.Context) tea.Msg {
+		level, err := p.children(ctx, prefix, after, limit)
+		return levelRead{gen, prefix, after, level, err}
+	})
+}
+
+func (p *keyTree) children(ctx context.Context, prefix, after string, limit int) (keys.Level, error) {
+	if prefix != p.base || p.begins == "" {
+		return p.keys.Children(ctx, prefix, after, limit)
+	}
+	if after == "" || strings.HasPrefix(after, p.base) {
+		if level, err := p.keys.Children(ctx, prefix, after, limit); err != nil || after != "" || len(level.Children) > 0 {
+			return level, err
+		}
+	}
+	return p.keys.Beginning(ctx, p.begins, after, limit)
+}
+
+// scope returns the common prefix of all keys shown.
+func (p *keyTree) scope() string {
+	if l := p.levels[p.base]; p.begins != "" && l != nil && (len(l.Children) == 0 || !strings.HasPrefix(l.Children[0].Key, p.base)) {
+		return p.begins
+	}
+	return p.base
+}
+
+// ReadAll implements views.allReader.
+func (p *keyTree) ReadAll() tea.Cmd {
+	p.gen++
+	gen := p.gen
+	return p.env.Go(views.Job{What: "reading keys", For: p}, func(ctx context.Context) tea.Msg {
+		var all keys.Level
+		after := ""
+		for {
+			level, err := p.children(ctx, p.base, after, keys.MaxPage)
+			if err != nil {
+				return levelRead{gen: gen, prefix: p.base, err: err}
+			}
+			all.Source, all.Children = level.Source, append(all.Children, level.Children...)
+			if !level.More {
+				return levelRead{gen: gen, prefix: p.base, level: all}
+			}
+			after = all.Children[len(all.Children)-1].Key
+		}
+	})
+}
+
+// Update implements Updater.
+func (p *keyTree) Update(msg any) tea.Cmd {
+	switch m := msg.(type) {
+	case caughtUp:
+		return p.Refresh()
+	case detail.Read:
+		p.preview.Take(m, p.leaf().Key)
+		return p.look()
+	case levelRead:
+		if m.gen != p.gen {
+			return nil
+		}
+		p.arrived(m)
+	}
+	if cmd := p.next(); cmd != nil {
+		return cmd
+	}
+	return p.look()
+}
+
+// next reads the next prefix from todo.
+func (p *keyTree) next() tea.Cmd {
+	for len(p.todo) > 0 {
+		prefix := p.todo[0]
+		p.todo = p.todo[1:]
+		if _, there := p.nodes[prefixID(prefix)]; there || prefix == p.base {
+			return p.read(prefix, "")
+		}
+	}
+	return nil
+}
+
+// arrived handles a levelRead.
+func (p *keyTree) arrived(m levelRead) {
+	if m.prefix == p.base {
+		if p.err = m.err; m.err != nil {
+			p.tree.SetEmpty(safe.String(m.err.Error()))
+		}
+	}
+	if m.err != nil {
+		if p.levels[m.prefix] == nil {
+			delete(p.open, m.prefix) // opening it again repeats the read
+		}
+		short := m.err
+		if inner := errors.Unwrap(m.err); inner != nil { // the row already says which level it is
+			short = inner
+		}
+		if errors.Is(short, rpctypes.ErrPermissionDenied) {
+			short = fmt.Errorf("permission denied: %s", beginElsewhere) // every member gives the same reason, so show only what to do
+		}
+		p.tree.SetFailed(p.idOf(m.prefix), safe.Bounded(short.Error(), list.MaxCell))
+		return
+	}
+	p.source, p.at = m.level.Source, p.env.Now()
+	page, was := m.level.Children, p.levels[m.prefix]
+	switch {
+	case was == nil:
+	case m.after == "":
+		p.prune(was.Children, page)
+	default:
+		m.level.Children = append(was.Children, page...)
+	}
+	if p.levels[m.prefix] = &m.level; m.prefix == p.base && was == nil {
+		p.begin()
+	}
+	if m.after != "" && p.Expr.IsEmpty() { // keep what was read before, only the new page is missing
+		p.tree.Append(p.idOf(m.prefix), p.nodesOf(page), m.level.More)
+		return
+	}
+	p.rebuild()
+}
+
+// begin opens the API server's prefix if the tree starts at the root.
+func (p *keyTree) begin() {
+	if p.base != "" {
+		return
+	}
+	reg := strings.TrimSuffix(p.keys.Prefix(), codec.Separator) + codec.Separator
+	if slices.ContainsFunc(p.levels[""].Children, func(c keys.Child) bool { return c.Key == reg }) {
+		p.open[reg] = true
+		p.todo = append(p.todo, reg)
+	}
+}
+
+// prune removes the levels below children that no longer exist.
+func (p *keyTree) prune(old, now []keys.Child) {
+	there := make(map[string]bool, len(now))
+	for _, c := range now {
+		there[c.Key] = true
+	}
+	for _, c := range old {
+		if c.Leaf || there[c.Key] {
+			continue
+		}
+		for prefix := range p.levels {
+			if strings.HasPrefix(prefix, c.Key) {
+				delete(p.levels, prefix)
+				delete(p.open, prefix)
+			}
+		}
+	}
+}
+
+// IDs in the tree. They differ because a key and a prefix may have the same name.
+func prefixID(prefix string) string { return "p" + prefix }
+
+func childID(c keys.Child) string {
+	if c.Leaf {
+		return "k" + c.Key
+	}
+	return prefixID(c.Key)
+}
+
+func (p *keyTree) idOf(prefix string) string {
+	if prefix == p.base {
+		return tree.Root
+	}
+	return prefixID(prefix)
+}
+
+// rebuild updates the tree with everything that was read and passes the filter. It takes time proportional to that, and only runs after a
+// change.
+func (p *keyTree) rebuild() {
+	clear(p.nodes)
+	p.shown = 0
+	p.deliver(p.base)
+	if !p.Expr.IsEmpty() {
+		p.tree.SetEmpty(safe.Sprintf("none of the %d keys and prefixes read so far matches /%s; Esc shows them", p.loaded(), p.Expr.String()))
+	} else if p.err == nil {
+		p.tree.SetEmpty(safe.Sprintf("no key begins with %q", p.scope()))
+	}
+}
+
+func (p *keyTree) deliver(prefix string) {
+	l := p.levels[prefix]
+	if l == nil {
+		return
+	}
+	p.tree.SetChildren(p.idOf(prefix), p.nodesOf(l.Children), l.More)
+	for _, c := range l.Children {
+		if c.Leaf {
+			continue
+		}
+		p.deliver(c.Key)
+		if p.open[c.Key] {
+			p.tree.Expand(prefixID(c.Key)) // its children are already being read
+		}
+	}
+}
+
+// nodesOf returns the children that pass the filter, as nodes of the tree.
+func (p *keyTree) nodesOf(children []keys.Child) []tree.Node {
+	nodes := make([]tree.Node, 0, len(children))
+	for _, c := range children {
+		if p.passes(c) {
+			id := childID(c)
+			p.nodes[id] = c
+			nodes = append(nodes, keyNode(id, c))
+		}
+	}
+	p.shown += len(nodes)
+	return nodes
+}
+
+// passes reports whether the filter matches a child, or anything that was read below it.
+func (p *keyTree) passes(c keys.Child) bool {
+	if p.Expr.Match(c.Key, nil) {
+		return true
+	}
+	l := p.levels[c.Key]
+	return !c.Leaf && l != nil && slices.ContainsFunc(l.Children, p.passes)
+}
+
+func keyNode(id string, c keys.Child) tree.Node {
+	n := tree.Node{ID: id, Leaf: c.Leaf}
+	switch {
+	case c.Leaf && c.Name == "":
+		n.Label = []draw.Span{{Text: safe.Lit("(the prefix itself)"), Style: theme.Dim}}
+	case c.Leaf:
+		n.Label = []draw.Span{{Text: safe.Bounded(c.Name, list.MaxCell)}}
+	default:
+		n.Label = []draw.Span{{Text: safe.Bounded(c.Name, list.MaxCell), Style: theme.Key}, {Text: safe.Lit("/"), Style: theme.Dim}}
+		n.Right = []draw.Span{{Text: safe.Sprintf("%d ", c.Count), Style: theme.Dim}}
+	}
+	return n
+}
+
+// loaded returns the number of keys and prefixes that were read.
+func (p *keyTree) loaded() int {
+	n := 0
+	for _, l := range p.levels {
+		n += len(l.Children)
+	}
+	return n
+}
+
+// Title implements Pane. It says if the filter has only searched a part of the keys.
+func (p *keyTree) Title() pane.Title {
+	t := pane.Title{Name: safe.Lit("keys"), Scope: safe.String(cmp.Or(p.scope(), "all")), Filter: safe.String(p.Expr.String())}
+	switch n := p.loaded(); {
+	case p.at.IsZero():
+	case p.Expr.IsEmpty():
+		t.Count = fmt.Sprintf("%d loaded", n)
+	default:
+		t.Count = fmt.Sprintf("%d of %d loaded", p.shown, n)
+	}
+	return t
+}
+
+// State implements Pane.
+func (p *keyTree) State() feed.State {
+	if errors.Is(p.err, rpctypes.ErrPermissionDenied) {
+		what := "keys"
+		if p.base != "" {
+			what = fmt.Sprintf("keys below %q", p.base)
+		}
+		return feed.State{Phase: feed.Denied, Verb: "read", Resource: what, Why: p.err.Error()}
+	}
+	return views.ReadState(p.at, p.err)
+}
+
+// ReadAt implements Aged.
+func (p *keyTree) ReadAt() time.Time { return p.at }
+
+// SetFilter implements Filterer. It searches whole keys, but only those that were read.
+func (p *keyTree) SetFilter(expr string) error {
+	f, err := filter.Parse(expr)
+	if err == nil && !f.IsEmpty() && !f.NeedsText() {
+		err = fmt.Errorf("/%s: keys have no labels; type a part of the key instead", expr)
+	}
+	return p.Narrow(f, err, func() {
+		if p.levels[p.base] != nil {
+			p.rebuild()
+		}
+	})
+}
+
+// Arg parses a key or a prefix, which may contain spaces, or an object, such as "deployments shop/web".
+func Arg(env *views.Env, r *pane.Ref, typed string) error {
+	r.Object.Key = typed
+	words := strings.Fields(typed)
+	if len(words) != 2 && len(words) != 3 || typed[0] == '/' {
+		return nil
+	}
+	o, namespaced, ok := env.Resource(words[0])
+	ns, name, whole := strings.Cut(strings.Join(words[1:], "/"), "/")
+	switch {
+	case env.Hub != nil && env.Resources() == nil && !(ok && whole):
+		return fmt.Errorf("%s: the API server has not told its resources yet: try again in a moment, or write the key", words[0])
+	case !ok:
+		return nil
+	case whole:
+		o.Namespace, o.Name = ns, name
+	case namespaced && watchers.Several(r.Namespace):
+		return fmt.Errorf("%s are in namespaces: write %s NAMESPACE/%s", o.GVR.Resource, words[0], ns)
+	case namespaced:
+		o.Namespace, o.Name = r.Namespace, ns
+	default:
+		o.Name = ns
+	}
+	r.Object = env.WithKey(o)
+	return nil
+}

@@ -1,0 +1,204 @@
+package keys
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/internal/figure"
+	"fathom/internal/safe"
+	"fathom/keymap"
+	"fathom/theme"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/detail"
+	"fathom/views/document"
+	"fathom/views/list"
+	"fathom/watchers/etcd/keys"
+	"fathom/watchers/feed"
+)
+
+// search searches the keys in etcd, and shows results as they are found.
+type search struct {
+	scanned[*keys.Search]
+	expr   string
+	query  keys.SearchQuery
+	status *keys.SearchSnapshot
+}
+
+func SearchView() views.View {
+	return views.View{
+		Name: "search", Help: "look for etcd keys by name", Title: "Search for keys", Arg: searchArg,
+		Keys: []views.Key{
+			views.NewKey("search.query", "e", "change what is looked for", (*search).ask).Hinted(),
+			views.NewKey("search.copy", "c", "copy the key", (*search).CopyName),
+		},
+		Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newSearch,
+	}
+}
+
+// searchArg parses what to search for. Spaces are part of it.
+func searchArg(_ *views.Env, r *pane.Ref, typed string) error {
+	if r.Filter = typed; typed == "" {
+		return nil
+	}
+	_, err := keys.ParseSearch(typed)
+	return err
+}
+
+func newSearch(env *views.Env, r pane.Ref) (pane.Pane, error) {
+	type H = *keys.Hit
+	p := &search{status: &keys.SearchSnapshot{}, expr: strings.TrimSpace(r.Filter)}
+	var err error
+	if p.expr != "" {
+		if p.query, err = keys.ParseSearch(p.expr); err != nil {
+			return nil, err
+		}
+	}
+	r.Filter = "" // it is the search text, and not a filter of the results
+	p.Pane, err = list.New(env, r, list.Spec{
+		Scope: safe.Bounded(p.expr, 60).String(), One: "key found",
+		Columns: []list.Column{
+			list.Styled("KEY", "key", func(h H) (string, theme.Style) { return h.Key, theme.Strong }).WithPriority(0).Flex().WithMin(36),
+			list.Number("MODIFIED AT", "modRevision", func(h H) int64 { return h.ModRevision }).WithPriority(1),
+			list.Number("CREATED AT", "createRevision", func(h H) int64 { return h.CreateRevision }).WithPriority(3),
+			list.Decimal("WRITES", "version", func(h H) int64 { return h.Version }).WithPriority(2),
+			list.Styled("LEASE", "lease", func(h H) (string, theme.Style) {
+				if h.Lease == 0 {
+					return "-", theme.Dim
+				}
+				return fmt.Sprintf("%016x", uint64(h.Lease)), theme.Default
+			}).WithWidth(16).WithPriority(4).JSON(func(r feed.Row) any { return fmt.Sprintf("%x", uint64(r.(H).Lease)) }),
+			list.Data("keyBase64", func(h H) any { return []byte(h.Key) }),
+		},
+		Rows: func(q feed.Query) *feed.Feed { return p.scan.Open(q) }, Empty: p.none, Above: p.drawSummary,
+		Enter: func(r feed.Row) tea.Cmd { return Open("value", r.ID()) },
+	})
+	p.about, p.begin = p.drawSyntax, p.ask
+	return p, err
+}
+
+// Start implements Starter.
+func (p *search) Start() tea.Cmd {
+	if p.scan == nil {
+		return p.Refresh()
+	}
+	return nil
+}
+
+// Refresh implements Refresher. It repeats the search.
+func (p *search) Refresh() tea.Cmd {
+	if p.expr == "" {
+		return nil
+	}
+	p.Stop()
+	p.Pane.Close()
+	p.scan, p.Shown = keys.NewSearch(p.Env.Group, p.Env.Cluster.Etcd(), p.query), &feed.Snapshot{}
+	p.Pane.Open()
+	p.Sync()
+	return nil
+}
+
+// Sync implements Pane.
+func (p *search) Sync() bool {
+	if p.scan == nil {
+		return false
+	}
+	s := p.scan.Snapshot()
+	changed := s != p.status
+	p.status = s
+	return p.Pane.Sync() || changed
+}
+
+// drawSyntax explains what can be typed.
+func (p *search) drawSyntax(a draw.Area) {
+	a = document.Padded(a)
+	a.Text(0, 0, theme.Default, safe.Lit("Look for keys by their names: e, or :search and one of these"))
+	f := &detail.Facts{Width: a.W(), Label: 28}
+	for _, s := range keys.SearchSyntax {
+		f.Text(s[0], theme.Default, s[1])
+	}
+	f.Draw(a.Sub(draw.Rect{Y: 2, W: a.W(), H: len(f.Lines)}), p.Env.Theme, 0)
+	list.Sentence(a, 3+len(f.Lines), a.H(), theme.Dim, fmt.Sprintf("Each key there is looked at, without its value, from a follower if there is one, with rests. "+
+		"It ends at %s keys found. Esc stops it.", figure.Count(keys.MaxHits)))
+}
+
+// drawSummary draws the progress, and returns the next line.
+func (p *search) drawSummary(a draw.Area) int {
+	if p.scan == nil {
+		return 0
+	}
+	s := p.status
+	what := detail.Span(theme.Strong, "%s found", figure.Plural(s.Found, "key"))
+	if s.Cut {
+		what = detail.Span(theme.Warn, "the first %s found, and stopped there: name less to look at, or more to look for", figure.Count(s.Found))
+	}
+	err := s.Err
+	if s.Found == 0 {
+		err = nil // it is shown instead of the rows
+	}
+	return drawProgress(a, p.Env, s.Progress, endOf(s.Done, s.Stopped, s.Cut, s.Err), err, what) + 1
+}
+
+// none says why nothing was found.
+func (p *search) none(feed.State) string {
+	switch s := p.status; {
+	case s.Err != nil:
+		return scanError(s.Err)
+	case !s.Done:
+		return "nothing found yet"
+	case s.Stopped:
+		return fmt.Sprintf("nothing found among the %s looked at before it was stopped; Ctrl-R searches again, e changes what is looked for", figure.Plural(int(s.Looked), "key"))
+	case s.Looked == 0:
+		return fmt.Sprintf("looked for %s: there are none; e changes what is looked for", p.query.Where())
+	}
+	return fmt.Sprintf("looked at %s: none matches; e changes what is looked for", p.query.Where())
+}
+
+// Title implements Pane.
+func (p *search) Title() pane.Title {
+	t := p.Pane.Title()
+	if p.scan == nil {
+		t.Count = ""
+	} else if p.status.Cut {
+		t.Count += "+"
+	}
+	return t
+}
+
+// State implements Pane.
+func (p *search) State() feed.State {
+	if p.scan == nil {
+		return feed.State{Phase: feed.Live}
+	}
+	return scanState(p.status.Progress, p.status.Done, p.status.Err, "keys")
+}
+
+// ReadAt implements Aged.
+func (p *search) ReadAt() time.Time { return p.status.Ends }
+
+// Ref implements Pane.
+func (p *search) Ref() pane.Ref {
+	r := p.Opened
+	r.Filter = p.expr
+	return r
+}
+
+// ask lets the user change the search text.
+func (p *search) ask() tea.Cmd { return prompt("search " + p.expr) }
+
+// Print implements Printer. It waits for the end of the search.
+func (p *search) Print(wide bool) (views.Printed, bool, error) {
+	switch {
+	case p.expr == "":
+		return views.Printed{}, false, fmt.Errorf("say what to look for: fathom print 'search /registry/pods/ web'")
+	case p.status.Err != nil:
+		return views.Printed{}, false, p.status.Err
+	case p.scan != nil && (!p.status.Done || p.Shown.Total < p.status.Found):
+		return views.Printed{}, false, nil
+	}
+	return p.Pane.Print(wide)
+}

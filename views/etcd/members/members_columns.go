@@ -1,0 +1,207 @@
+package members
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"fathom/cluster"
+	"fathom/internal/figure"
+	"fathom/theme"
+	"fathom/views"
+	"fathom/views/list"
+	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
+)
+
+// memberColumns returns the columns of the members. Those that show whether a member is healthy are dropped last.
+func memberColumns(env *views.Env) []list.Column {
+	type M = *etcd.MemberRow
+	g := env.Theme.Glyphs()
+	by := func(c list.Column, get func(M) float64) list.Column {
+		c.Compare = func(a, b feed.Row) int { return cmp.Compare(get(a.(M)), get(b.(M))) }
+		return c.WithWidth(7).Right()
+	}
+	number := func(title, key string, get func(M) float64, cell func(M) (string, theme.Style)) list.Column {
+		return by(list.Styled(title, key, func(m M) (string, theme.Style) {
+			if m.LastSeen.IsZero() {
+				return "-", theme.Dim
+			}
+			return cell(m)
+		}), get)
+	}
+	count := func(title, key string, get func(M) uint64) list.Column {
+		return number(title, key, func(m M) float64 { return float64(get(m)) }, func(m M) (string, theme.Style) {
+			if m.LastRole == etcd.Kine {
+				return "-", theme.Dim
+			}
+			return fmt.Sprint(get(m)), theme.Default
+		})
+	}
+	read := func(title, key string, get func(M) etcd.ReadProbe) list.Column {
+		return by(list.Styled(title, key, func(m M) (string, theme.Style) {
+			switch p := get(m); {
+			case p.At.IsZero():
+				return "-", theme.Dim
+			case p.Err != "":
+				return "failed", theme.Bad
+			default:
+				return figure.RTT(p.RTT), theme.Default
+			}
+		}), func(m M) float64 { return float64(get(m).RTT) })
+	}
+	certs := by(list.Styled("CERTS", "certNotAfter", func(m M) (string, theme.Style) { return certCell(m, env.Now()) }), func(m M) float64 {
+		if t := firstEnd(m.Certs, etcd.CertServer, etcd.CertPeer).NotAfter; !t.IsZero() {
+			return float64(t.Unix())
+		}
+		return math.Inf(1)
+	})
+	certs.Unsearched = true
+	cols := []list.Column{
+		list.Styled("NAME", "name", func(m M) (string, theme.Style) {
+			_, host, ok := strings.Cut(m.GetName(), "://")
+			if m.Name == "" && ok { // the name comes later, with the member list; a column that starts wide would stay wide
+				return host, theme.Strong
+			}
+			return m.GetName(), theme.Strong
+		}).WithPriority(0).WithWidth(16).WithMax(40), // the ID if a member has no name
+		list.Styled("ROLE", "role", func(m M) (string, theme.Style) { return memberRole(g, m) }).WithMin(11).WithWidth(14),
+		{Title: "STATUS", Key: "status", Width: 14, Max: 30, Cell: func(r feed.Row, now time.Time) (string, theme.Style) { return memberStatus(g, r.(M), now) }},
+		count("TERM", "term", func(m M) uint64 { return m.Term }).WithPriority(6),
+		count("COMMIT", "commitIndex", func(m M) uint64 { return m.CommitIndex }).WithPriority(10),
+		count("APPLIED", "appliedIndex", func(m M) uint64 { return m.AppliedIndex }).WithPriority(10),
+		number("LAG", "lag", func(m M) float64 { return float64(m.Lag) }, func(m M) (string, theme.Style) { return lagCell(g, m) }).WithPriority(2),
+		count("REVISION", "revision", func(m M) uint64 { return uint64(m.Revision) }).WithPriority(9),
+		number("DB SIZE", "dbSize", func(m M) float64 { return float64(m.DBSize) }, func(m M) (string, theme.Style) {
+			return figure.Bytes(m.DBSize), theme.Default
+		}).WithWidth(9).WithPriority(3),
+		number("FRAG", "fragmentation", fragmentation, func(m M) (string, theme.Style) {
+			switch {
+			case m.DBSizeInUse == 0:
+				return "-", theme.Dim
+			case fragmented(m):
+				return percentText(fragmentation(m)), theme.Warn
+			}
+			return percentText(fragmentation(m)), theme.Default
+		}).WithPriority(7),
+		number("QUOTA", "quotaUsed", quotaUsed, func(m M) (string, theme.Style) {
+			switch p := quotaUsed(m); {
+			case memberQuota(m) <= 0:
+				return "?", theme.Dim
+			case p >= 0.95:
+				return percentText(p), theme.Bad
+			case p >= 0.8:
+				return percentText(p), theme.Warn
+			default:
+				return percentText(p), theme.Default
+			}
+		}).WithPriority(4),
+		number("FULL IN", "quotaSecondsLeft", untilQuota, func(m M) (string, theme.Style) {
+			if left := m.Growth.UntilQuota; m.Growth.Known && left > 0 {
+				_, style := growthText(m)
+				return figure.Age(left), style
+			}
+			return "-", theme.Dim
+		}).WithPriority(8),
+	}
+	for i := range quantiles {
+		q := &quantiles[i]
+		cols = append(cols, number(q.title, q.key, func(m M) float64 { return q.of(m).Seconds() }, q.cell).WithPriority(q.priority))
+	}
+	cols = append(cols,
+		list.Word("VERSION", "version", func(m M) string { return m.Version }).WithWidth(7).WithPriority(6).WithMax(16),
+		read("RTT SER", "serializableRTT", func(m M) etcd.ReadProbe { return m.Serializable }).WithPriority(8),
+		read("RTT LIN", "linearizableRTT", func(m M) etcd.ReadProbe { return m.Linearizable }).WithPriority(3),
+		certs.WithPriority(8),
+		list.Word("ENDPOINT", "endpoint", func(m M) string { return m.Endpoint }).WithWidth(26).WithPriority(8).WithMax(48),
+		list.Word("ID", "id", func(m M) string {
+			if m.MemberID == 0 {
+				return "-"
+			}
+			return m.ID()
+		}).WithWidth(16).WithPriority(12).Styled(theme.Dim),
+		list.Word("ERRORS", "errors", func(m M) string { return strings.Join(memberErrors(m), "; ") }).WithPriority(9).Flex().WithMin(12).Styled(theme.Bad),
+		list.Word("STORAGE", "storageVersion", func(m M) string { return cmp.Or(m.StorageVersion, "-") }).WithPriority(10).OnlyWide(),
+		list.Word("PEER URLS", "peerURLs", func(m M) string { return strings.Join(m.PeerURLs, ",") }).WithPriority(11).OnlyWide().WithMax(64),
+	)
+	for i := range counters {
+		c := &counters[i]
+		cols = append(cols, number(c.title, c.key, func(m M) float64 { return c.total(m) }, c.cell).WithPriority(13).OnlyWide())
+	}
+	for i := range cols {
+		cell := cols[i].Cell
+		cols[i].Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
+			text, style := cell(r, now)
+			if !r.(M).Reachable && style == theme.Default {
+				style = theme.Dim // the last known value
+			}
+			return text, style
+		}
+	}
+	return cols
+}
+
+func quotaUsed(m *etcd.MemberRow) float64 {
+	q := memberQuota(m)
+	if q <= 0 {
+		return 0
+	}
+	return float64(m.DBSize) / float64(q)
+}
+
+// memberRole returns the member's role, or the last known one.
+func memberRole(g *theme.Glyphs, m *etcd.MemberRow) (string, theme.Style) {
+	switch m.Role {
+	case etcd.Leader:
+		return string(g.Cell) + " leader", theme.Info
+	case etcd.Follower:
+		return string(g.CellEmpty) + " follower", theme.Default
+	case etcd.Learner:
+		return string(g.Pending) + " learner", theme.Pending
+	case etcd.Unstarted:
+		return string(g.Pending) + " unstarted", theme.Pending
+	case etcd.Kine:
+		return string(g.CellEmpty) + " kine", theme.Default
+	case etcd.NoLeader:
+		return string(g.Unknown) + " no leader", theme.Bad
+	}
+	if m.LastRole == "" {
+		return string(g.Unknown) + " unknown", theme.Dim
+	}
+	return string(g.Gone) + " was " + string(m.LastRole), theme.Dim
+}
+
+// memberStatus says in a word or two whether the member is healthy.
+func memberStatus(g *theme.Glyphs, m *etcd.MemberRow, now time.Time) (string, theme.Style) {
+	bad := func(text string) (string, theme.Style) { return string(g.Bad) + " " + text, theme.Bad }
+	switch {
+	case !m.Polled:
+		return string(g.Pending) + " asking", theme.Pending
+	case m.Role == etcd.Unstarted:
+		return string(g.Pending) + " not joined", theme.Pending
+	case m.Role == etcd.Denied: // it answers, so its reads are measured
+		return string(g.Warn) + " denied", theme.Warn
+	case !m.Reachable && m.LastSeen.IsZero():
+		return bad("unreachable")
+	case !m.Reachable:
+		return bad("unreachable " + figure.Age(max(0, now.Sub(m.LastSeen))))
+	case m.Role == etcd.NoLeader:
+		return bad("no leader")
+	}
+	for _, e := range m.Errors {
+		if _, ok := cluster.ParseAlarm(e); ok {
+			return bad("alarm")
+		}
+	}
+	switch {
+	case len(m.Errors) > 0:
+		return string(g.Warn) + " errors", theme.Warn
+	case m.Serializable.Err != "":
+		return string(g.Warn) + " reads fail", theme.Warn
+	case m.Linearizable.Err != "" && !m.IsLearner:
+		return string(g.Warn) + " stale reads", theme.Warn
+	}
+	return string(g.Good) + " healthy", theme.Good
+}

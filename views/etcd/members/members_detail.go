@@ -1,0 +1,295 @@
+package members
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"fathom/internal/figure"
+	"fathom/internal/safe"
+	"fathom/theme"
+	"fathom/ui/chart"
+	"fathom/ui/draw"
+	"fathom/views/detail"
+	"fathom/watchers/etcd"
+)
+
+// noMetrics is shown instead of a number if there are no metrics. An unknown number is never shown as 0.
+const noMetrics = "no metrics"
+
+// drawDetail draws the details of a member, its last two minutes, and what would happen without it. It returns how many lines it used.
+func (p *members) drawDetail(a draw.Area, m *etcd.MemberRow, now time.Time) int {
+	return p.drawFacts(a, safe.Sprintf("%s %s", m.GetName(), string(m.Role)), p.memberFacts(m, a.W(), a.H(), now))
+}
+
+// memberFacts returns the lines about a member, for an area of w by h cells. Those that are always present come first, so that they do
+// not move.
+func (p *members) memberFacts(m *etcd.MemberRow, w, h int, now time.Time) *detail.Facts {
+	f := &detail.Facts{Width: w, Label: 13}
+	seen := !m.LastSeen.IsZero()
+	if errs := memberErrors(m); len(errs) == 0 {
+		f.Text("errors", theme.Dim, "none")
+	} else {
+		f.Text("errors", theme.Bad, errs...)
+	}
+	if text := p.etcd.IfGone(m.ID()); text != "" {
+		style := theme.Default
+		if p.etcd.Quorum.CanLose == 0 && m.Reachable && !m.IsLearner {
+			style = theme.Warn
+		}
+		if h < 16 && !p.zoomed { // only one line, to leave space for the sparklines
+			f.Spans("quorum", detail.Span(style, "%s", text))
+		} else {
+			f.Text("quorum", style, text)
+		}
+	}
+	if seen {
+		databaseFacts(f, m)
+	}
+	p.sparkFacts(f, m)
+	f.Spans("proposals", countSpans(m, counters[:3])...)
+	f.Spans("leadership", countSpans(m, counters[3:])...)
+	f.Spans("certificates", certSpans(m, now)...)
+	if seen {
+		if m.LastRole != etcd.Kine {
+			f.Text("raft", theme.Default, fmt.Sprintf("term %d, commit %d, applied %d; revision %d", m.Term, m.CommitIndex, m.AppliedIndex, m.Revision))
+		}
+		version := fmt.Sprintf("%s, storage %s", cmp.Or(m.Version, "unknown"), cmp.Or(m.StorageVersion, "unknown (etcd reports it from 3.6 on)"))
+		if m.Downgrade != "" {
+			version += fmt.Sprintf(", a downgrade to %s is enabled", m.Downgrade)
+		}
+		f.Text("version", theme.Default, version)
+	}
+	f.Text("endpoint", theme.Default, m.Endpoint)
+	id := "not known: it has never answered"
+	switch {
+	case m.MemberID != 0:
+		id = m.ID()
+	case seen:
+		id = "none: kine has no members"
+	}
+	f.Text("id", theme.Default, id)
+	f.Text("peer URLs", theme.Default, strings.Join(m.PeerURLs, " "))
+	if m.Reachable {
+		f.Text("status", theme.Default, fmt.Sprintf("answered within %s, %s ago", figure.RTT(m.StatusRTT), figure.Age(max(0, now.Sub(m.LastSeen)))))
+	}
+	metricsFacts(f, p.etcd, m, now)
+	return f
+}
+
+// metricsFacts says where the metrics come from, and adds those that have no column.
+func metricsFacts(f *detail.Facts, s *etcd.Snapshot, m *etcd.MemberRow, now time.Time) {
+	x := m.Metrics
+	switch {
+	case x == nil && m.MetricsWhy == "":
+		f.Text("metrics", theme.Dim, "not asked for yet")
+		return
+	case x == nil:
+		f.Text("metrics", theme.Warn, noMetrics+": "+m.MetricsWhy)
+		return
+	case m.MetricsWhy != "":
+		f.Text("metrics", theme.Warn, fmt.Sprintf("those of %s ago: %s", figure.Age(max(0, now.Sub(x.At))), m.MetricsWhy))
+	default:
+		f.Text("metrics", theme.Default, fmt.Sprintf("%s, read %s ago, p99 of the last %s", x.URL, figure.Age(max(0, now.Sub(x.At))), figure.Age(x.Over)))
+	}
+	var peers []string
+	for _, r := range x.Peers {
+		name := fmt.Sprintf("%x", r.Member)
+		if i, ok := s.Find(name); ok {
+			name = s.Members[i].GetName()
+		}
+		text := "nothing observed"
+		if r.P99 != nil {
+			text = figure.RTT(*r.P99)
+		}
+		peers = append(peers, name+" "+text)
+	}
+	f.Text("peers p99", theme.Default, strings.Join(peers, ", "))
+	var parts []string
+	if !x.Started.IsZero() {
+		parts = append(parts, "up for "+figure.Age(max(0, now.Sub(x.Started))))
+	}
+	if x.ResidentBytes != nil {
+		parts = append(parts, figure.Bytes(int64(*x.ResidentBytes))+" of memory")
+	}
+	if x.Keys != nil {
+		parts = append(parts, figure.Count(int(*x.Keys))+" keys")
+	}
+	if x.CompactRevision != nil {
+		parts = append(parts, fmt.Sprintf("compacted at %d", *x.CompactRevision))
+	}
+	if x.SlowWatchers != nil && *x.SlowWatchers > 0 {
+		parts = append(parts, fmt.Sprintf("%d slow watchers", *x.SlowWatchers))
+	}
+	f.Text("process", theme.Default, strings.Join(parts, ", "))
+}
+
+// databaseFacts adds a bar of the quota, how much of the file is in use, and when the quota will be reached.
+func databaseFacts(f *detail.Facts, m *etcd.MemberRow) {
+	if quota := memberQuota(m); quota > 0 {
+		f.Gauge("database", chart.Gauge{Value: float64(m.DBSize), Total: float64(quota), WarnAt: 0.8, BadAt: 0.95,
+			Label: safe.Sprintf("%s of %s (%s)", figure.Bytes(m.DBSize), figure.Bytes(quota), percentText(quotaUsed(m)))})
+	} else {
+		f.Text("database", theme.Default, figure.Bytes(m.DBSize)+", quota not known (etcd tells it from 3.6 on, its metrics before)")
+	}
+	use := detail.Clauses{Between: ", "}
+	if m.DBSizeInUse > 0 {
+		style := theme.Default
+		if fragmented(m) {
+			style = theme.Warn
+		}
+		use.Say(theme.Default, "%s in use", figure.Bytes(m.DBSizeInUse))
+		use.Say(style, "%s fragmented", percentText(fragmentation(m)))
+	}
+	text, style := growthText(m)
+	use.Say(style, "%s", text)
+	f.Spans("", use.Spans...)
+}
+
+// growthText says whether the database is growing, and when it will be full.
+func growthText(m *etcd.MemberRow) (string, theme.Style) {
+	g := m.Growth
+	grows := fmt.Sprintf("grows %s/min", figure.Bytes(int64(g.BytesPerSecond*60)))
+	full := fmt.Sprintf("%s: full in %s", grows, figure.Age(g.UntilQuota))
+	switch {
+	case !g.Known:
+		return "growth not known yet", theme.Dim
+	case g.BytesPerSecond <= 0:
+		return "does not grow", theme.Default
+	case g.UntilQuota <= 0:
+		return grows, theme.Default
+	case g.UntilQuota < 4*time.Hour: // the same period as in etcd's own alert (contrib/mixin, predict_linear)
+		return full, theme.Bad
+	case g.UntilQuota < 3*24*time.Hour:
+		return full, theme.Warn
+	}
+	return full, theme.Default
+}
+
+// memberQuota returns the quota from the status or the metrics, or 0 if it is unknown.
+func memberQuota(m *etcd.MemberRow) int64 {
+	if m.Quota > 0 {
+		return m.Quota
+	}
+	if x := m.Metrics; x != nil && x.QuotaBytes != nil {
+		return int64(*x.QuotaBytes)
+	}
+	return 0
+}
+
+func percentText(p float64) string {
+	switch {
+	case p > 0 && p < 0.01:
+		return "<1%"
+	case p < 1 && p > 0.99:
+		return "99%"
+	}
+	return fmt.Sprintf("%.0f%%", 100*p)
+}
+
+// spark is a sparkline of one measure.
+type spark struct {
+	name string
+	get  func(*etcd.Sample) float64 // NaN if unknown
+	text func(float64) string
+	warn float64 // values from here on are a warning; 0 means none are
+	lack string  // shown if the newest value is unknown
+	more draw.Span
+}
+
+// sparkFacts adds a sparkline of the last two minutes for each measure.
+func (p *members) sparkFacts(f *detail.Facts, m *etcd.MemberRow) {
+	duration := func(get func(*etcd.Sample) time.Duration) func(*etcd.Sample) float64 {
+		return func(s *etcd.Sample) float64 {
+			if v := get(s); v > 0 {
+				return float64(v)
+			}
+			return math.NaN()
+		}
+	}
+	ms := func(v float64) string { return figure.RTT(time.Duration(v)) }
+	sparks := []spark{
+		{name: "lag", get: func(s *etcd.Sample) float64 { return float64(s.Lag) }, text: func(v float64) string { return fmt.Sprintf("%.0f", v) },
+			warn: lagWarning, lack: "not known", more: trend(m)},
+		{name: "read", get: duration(func(s *etcd.Sample) time.Duration { return s.RTT }), text: ms, lack: "failed",
+			more: detail.Span(theme.Default, "serializable %s", readText(m.Serializable))},
+	}
+	for i := range quantiles {
+		q := &quantiles[i]
+		sparks = append(sparks, spark{name: q.name, get: duration(q.then), text: ms, warn: float64(q.warn), lack: q.lack(m)})
+	}
+	sparks = append(sparks, spark{name: "db size", get: func(s *etcd.Sample) float64 { return float64(s.DBSize) }, lack: "not known",
+		text: func(v float64) string { return figure.Bytes(int64(v)) }})
+	for i := range sparks {
+		f.Spans(sparks[i].name, p.sparkSpans(f, m, &sparks[i])...)
+	}
+}
+
+// sparkSpans returns a sparkline, the newest value, and the highest one that is visible. It only reads the visible part of the history.
+func (p *members) sparkSpans(f *detail.Facts, m *etcd.MemberRow, s *spark) []draw.Span {
+	const numbers = 36 // width of the numbers after the sparkline
+	w := min(f.Room()-numbers, etcd.HistoryLen)
+	if w < 8 {
+		w = 0
+	}
+	h := m.History[max(0, len(m.History)-max(w, 1)):]
+	values := make([]float64, len(h))
+	last, high := math.NaN(), math.NaN()
+	for i := range h {
+		last = math.NaN()
+		if h[i].OK {
+			last = s.get(&h[i])
+		}
+		if values[i] = last; last > high || math.IsNaN(high) {
+			high = last
+		}
+	}
+	known := !math.IsNaN(high)
+	out := detail.Clauses{Between: " "}
+	if w > 0 && known {
+		line := chart.Spark(p.Env.Theme, values, w)
+		// The newest value is on the right, so that the numbers are aligned.
+		out.Spans = []draw.Span{{Text: safe.Concat(safe.String(strings.Repeat(" ", max(0, w-line.Width()))), line), Style: theme.BarFill}}
+	}
+	switch {
+	case math.IsNaN(last) && !m.Reachable:
+		out.Say(theme.Dim, "-")
+	case math.IsNaN(last):
+		out.Say(theme.Dim, "%s", s.lack)
+	case s.warn > 0 && last >= s.warn:
+		out.Say(theme.Warn, "%s", s.text(last))
+	default:
+		out.Say(theme.Default, "%s", s.text(last))
+	}
+	if known {
+		out.Say(theme.Dim, "max %s", s.text(high))
+	}
+	if m.Reachable && !s.more.Text.IsEmpty() {
+		out.Say(s.more.Style, "%s", s.more.Text)
+	}
+	return out.Spans
+}
+
+// trend says whether a lag is growing or shrinking. It is empty if the lag does not change.
+func trend(m *etcd.MemberRow) draw.Span {
+	switch v, ok := m.LagTrend(); {
+	case !ok || math.Abs(v) < 1:
+		return draw.Span{}
+	case v > 0:
+		return detail.Span(theme.Warn, "growing %.0f/s", v)
+	default:
+		return detail.Span(theme.Good, "catching up %.0f/s", -v)
+	}
+}
+
+func readText(r etcd.ReadProbe) string {
+	switch {
+	case r.At.IsZero():
+		return "not asked yet"
+	case r.Err != "":
+		return "failed"
+	}
+	return figure.RTT(r.RTT)
+}

@@ -1,0 +1,240 @@
+package members
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"fathom/internal/figure"
+	"fathom/theme"
+	"fathom/ui/draw"
+	"fathom/views/detail"
+	"fathom/watchers/etcd"
+)
+
+// quantile is a 99th percentile. The metrics have that of the last minute, and the history those of the last two minutes.
+type quantile struct {
+	title, key string // of the column
+	priority   int
+	name       string        // in the details of a member
+	warn       time.Duration // values from here on are a warning
+	now        func(*etcd.Metrics) *time.Duration
+	then       func(*etcd.Sample) time.Duration
+}
+
+var quantiles = [...]quantile{
+	{"FSYNC", "walFsyncP99Seconds", 5, "fsync p99", etcd.FsyncWarning,
+		func(x *etcd.Metrics) *time.Duration { return x.FsyncP99 }, func(s *etcd.Sample) time.Duration { return s.FsyncP99 }},
+	{"COMMIT99", "backendCommitP99Seconds", 8, "commit p99", etcd.CommitWarning,
+		func(x *etcd.Metrics) *time.Duration { return x.CommitP99 }, func(s *etcd.Sample) time.Duration { return s.CommitP99 }},
+	{"PEER RTT", "peerRoundTripP99Seconds", 7, "peer RTT p99", etcd.PeerRTTWarning,
+		func(x *etcd.Metrics) *time.Duration { return x.PeerRTTP99 }, func(s *etcd.Sample) time.Duration { return s.PeerRTTP99 }},
+}
+
+// of returns the value from a member's metrics, which is negative if unknown.
+func (q *quantile) of(m *etcd.MemberRow) time.Duration {
+	if m.Metrics == nil || q.now(m.Metrics) == nil {
+		return -1
+	}
+	return *q.now(m.Metrics)
+}
+
+func (q *quantile) cell(m *etcd.MemberRow) (string, theme.Style) {
+	switch d := q.of(m); {
+	case d < 0:
+		return untold(m), theme.Dim
+	case d >= q.warn:
+		return figure.RTT(d), theme.Warn
+	default:
+		return figure.RTT(d), theme.Default
+	}
+}
+
+// lack says why there is no current value.
+func (q *quantile) lack(m *etcd.MemberRow) string {
+	switch x := m.Metrics; {
+	case x == nil && m.MetricsWhy == "":
+		return "not asked yet"
+	case x == nil:
+		return noMetrics
+	case q.now(x) == nil && x.Over == 0:
+		return "measuring…"
+	case q.now(x) == nil:
+		return "nothing in the last " + figure.Age(x.Over)
+	}
+	return figure.RTT(*q.now(m.Metrics)) + " then" // the last read failed
+}
+
+// counter is a number in the metrics that should not grow.
+type counter struct {
+	title, key string // of the column in the wide layout
+	name       string // in the details of a member
+	get        func(*etcd.Metrics) *etcd.Counter
+}
+
+var counters = [...]counter{
+	{"PENDING", "proposalsPending", "pending", func(x *etcd.Metrics) *etcd.Counter {
+		if x.ProposalsPending == nil {
+			return nil
+		}
+		return &etcd.Counter{Total: *x.ProposalsPending}
+	}},
+	{"FAILED", "proposalsFailed", "failed", func(x *etcd.Metrics) *etcd.Counter { return x.ProposalsFailed }},
+	{"SLOW APPLIES", "slowApplies", "slow applies", func(x *etcd.Metrics) *etcd.Counter { return x.SlowApplies }},
+	{"HB FAILED", "heartbeatFailures", "heartbeats failed", func(x *etcd.Metrics) *etcd.Counter { return x.HeartbeatFailures }},
+	{"LEADERS", "leaderChanges", "leader changes", func(x *etcd.Metrics) *etcd.Counter { return x.LeaderChanges }},
+}
+
+// of returns the value from a member's metrics, or nil if unknown.
+func (c *counter) of(m *etcd.MemberRow) *etcd.Counter {
+	if m.Metrics == nil {
+		return nil
+	}
+	return c.get(m.Metrics)
+}
+
+// total returns the number by which members are sorted.
+func (c *counter) total(m *etcd.MemberRow) float64 {
+	if n := c.of(m); n != nil {
+		return float64(n.Total)
+	}
+	return -1
+}
+
+func (c *counter) cell(m *etcd.MemberRow) (string, theme.Style) {
+	switch n := c.of(m); {
+	case n == nil:
+		return untold(m), theme.Dim
+	case n.Recent > 0:
+		return fmt.Sprint(n.Total), theme.Warn
+	default:
+		return fmt.Sprint(n.Total), theme.Default
+	}
+}
+
+// untold is shown instead of a number that only the metrics contain.
+func untold(m *etcd.MemberRow) string {
+	if m.Metrics == nil && m.MetricsWhy != "" {
+		return noMetrics
+	}
+	return "-"
+}
+
+// countSpans formats counters: "0 pending, 3 failed (2 lately)".
+func countSpans(m *etcd.MemberRow, counters []counter) []draw.Span {
+	if m.Metrics == nil {
+		return []draw.Span{detail.Span(theme.Dim, noMetrics)}
+	}
+	out := detail.Clauses{Between: ", "}
+	for i := range counters {
+		c := &counters[i]
+		switch n := c.of(m); {
+		case n == nil:
+			out.Say(theme.Dim, "%s unknown", c.name)
+		case n.Recent > 0:
+			out.Say(theme.Warn, "%d %s (%d lately)", n.Total, c.name, n.Recent)
+		default:
+			out.Say(theme.Default, "%d %s", n.Total, c.name)
+		}
+	}
+	return out.Spans
+}
+
+// certSpans says when the member's certificates expire.
+func certSpans(m *etcd.MemberRow, now time.Time) []draw.Span {
+	if len(m.Certs) == 0 {
+		return []draw.Span{detail.Span(theme.Dim, "not seen yet, or there is no TLS")}
+	}
+	out := detail.Clauses{Between: ", "}
+	for _, c := range m.Certs {
+		text, style := certText(c, now)
+		out.Say(style, "%s %s", c.Use, text)
+	}
+	return out.Spans
+}
+
+// certText says when a certificate expires: "ends in 364d".
+func certText(c etcd.Certificate, now time.Time) (string, theme.Style) {
+	switch left := c.NotAfter.Sub(now); {
+	case c.NotAfter.IsZero() && c.Why == "":
+		return "not seen yet", theme.Dim
+	case c.NotAfter.IsZero():
+		return "not known: " + c.Why, theme.Dim
+	case left <= 0:
+		return "ended " + figure.Age(-left) + " ago", theme.Bad
+	case left < etcd.CertCritical:
+		return "ends in " + figure.Age(left), theme.Bad
+	case left < etcd.CertWarning:
+		return "ends in " + figure.Age(left), theme.Warn
+	default:
+		return "ends in " + figure.Age(left), theme.Default
+	}
+}
+
+// firstEnd returns the certificate for a purpose that expires first. Its NotAfter is zero if none is known.
+func firstEnd(certs []etcd.Certificate, uses ...etcd.CertUse) (out etcd.Certificate) {
+	for _, c := range certs {
+		if slices.Contains(uses, c.Use) && !c.NotAfter.IsZero() && (out.NotAfter.IsZero() || c.NotAfter.Before(out.NotAfter)) {
+			out = c
+		}
+	}
+	return out
+}
+
+// certCell says when the first of a member's certificates expires.
+func certCell(m *etcd.MemberRow, now time.Time) (string, theme.Style) {
+	first := firstEnd(m.Certs, etcd.CertServer, etcd.CertPeer)
+	if first.NotAfter.IsZero() {
+		return "-", theme.Dim
+	}
+	_, style := certText(first, now)
+	if left := first.NotAfter.Sub(now); left > 0 {
+		return figure.Age(left), style
+	}
+	return "ended", style
+}
+
+// fragmentation returns the part of the file that a defragmentation would free, or 0 if it is unknown.
+func fragmentation(m *etcd.MemberRow) float64 {
+	if m.DBSize <= 0 || m.DBSizeInUse <= 0 || m.DBSizeInUse > m.DBSize {
+		return 0
+	}
+	return 1 - float64(m.DBSizeInUse)/float64(m.DBSize)
+}
+
+// fragmented reports whether a defragmentation is worthwhile, because more than half of a large file is unused (contrib/mixin,
+// etcdDatabaseHighFragmentationRatio).
+func fragmented(m *etcd.MemberRow) bool { return fragmentation(m) > 0.5 && m.DBSize > 100<<20 }
+
+// lagWarning is the lag from which on it is a warning, in entries. A busy etcd writes some hundred entries a second, and members are
+// polled every second.
+const lagWarning = 1000
+
+// lagCell returns the lag and its trend.
+func lagCell(g *theme.Glyphs, m *etcd.MemberRow) (string, theme.Style) {
+	if m.LastRole == etcd.Kine {
+		return "-", theme.Dim
+	}
+	text, style := fmt.Sprint(m.Lag), theme.Default
+	if m.Lag > lagWarning {
+		style = theme.Warn
+	}
+	if v, ok := m.LagTrend(); ok && m.Reachable {
+		switch {
+		case v >= 1:
+			text += string(g.SortAsc)
+		case v <= -1:
+			text += string(g.SortDesc)
+		}
+	}
+	return text, style
+}
+
+// untilQuota orders members by the time until they reach the quota. Those that do not grow are last.
+func untilQuota(m *etcd.MemberRow) float64 {
+	if g := m.Growth; g.Known && g.UntilQuota > 0 {
+		return g.UntilQuota.Seconds()
+	}
+	return math.Inf(1)
+}

@@ -1,0 +1,135 @@
+package members
+
+import (
+	"fmt"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/internal/safe"
+	"fathom/keymap"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/detail"
+	"fathom/views/list"
+	"fathom/watchers/etcd"
+	"fathom/watchers/feed"
+)
+
+// polled is a list of data that the watcher of the members has collected. Below the rows there may be details of the selected one. Enter
+// zooms these.
+type polled struct {
+	*list.Pane
+	board   *feed.StaticSource
+	etcd    *etcd.Snapshot
+	advice  etcd.Advisory     // for the versions of the members
+	advised string            // the members that advice is for
+	arrange func() []feed.Row // returns the rows
+	zoomed  bool              // the details replace the rows
+	scroll  int               // the first visible line of the zoomed part
+}
+
+func newPolled(env *views.Env, r pane.Ref, l list.Spec, arrange func() []feed.Row) (polled, error) {
+	p := polled{board: feed.NewStaticSource(env.Group), etcd: &etcd.Snapshot{}, arrange: arrange}
+	l.Scope, l.Rows = "etcd", p.board.Open
+	if l.Empty == nil {
+		l.Empty = noAnswer
+	}
+	var err error
+	p.Pane, err = list.New(env, r, l)
+	return p, err
+}
+
+// noAnswer says why there is no data although the members are being polled.
+func noAnswer(st feed.State) string {
+	if st.Why != "" {
+		return "no member has answered yet: " + st.Why
+	}
+	return "asking the members…"
+}
+
+// Sync implements Pane. The watcher runs until the program ends.
+func (p *polled) Sync() bool {
+	p.Env.Etcd.Look()
+	if s := p.Env.Etcd.Snapshot(); s != p.etcd {
+		p.take(s)
+	}
+	return p.Pane.Sync()
+}
+
+func (p *polled) take(s *etcd.Snapshot) {
+	p.etcd = s
+	in := etcd.AdvisorInputOf(s)
+	if of := fmt.Sprint(in.Members); of != p.advised {
+		p.advice, p.advised = etcd.Advise(in), of
+	}
+	p.board.Set(s.State, p.arrange()...)
+}
+
+// Do implements Pane.
+func (p *polled) Do(in keymap.Intent) tea.Cmd {
+	if p.zoomed && detail.ScrollBy(&p.scroll, in) {
+		return nil
+	}
+	p.scroll = 0
+	if in == keymap.Enter {
+		p.zoomed = !p.zoomed
+		return nil
+	}
+	return p.Pane.Do(in)
+}
+
+// Stop implements Stopper. It shows the rows again.
+func (p *polled) Stop() bool {
+	was := p.zoomed
+	p.zoomed = false
+	return was
+}
+
+// Click implements Clicker.
+func (p *polled) Click(_, y int) tea.Cmd {
+	if !p.zoomed {
+		p.Point(y)
+	}
+	return nil
+}
+
+// Wheel implements pane.Wheeler.
+func (p *polled) Wheel(lines int) tea.Cmd {
+	if !p.zoomed {
+		return p.Pane.Wheel(lines)
+	}
+	p.scroll = max(0, p.scroll+lines)
+	return nil
+}
+
+// drawFacts draws lines about the selected row, and says if there are more. It returns how many lines it used.
+func (p *polled) drawFacts(a draw.Area, title safe.Text, f *detail.Facts) int {
+	if a.H() <= 0 {
+		return 0
+	}
+	body := a.Sub(draw.Rect{Y: 1, W: a.W(), H: a.H() - 1})
+	from, right := 0, safe.Text{}
+	if more := len(f.Lines) > body.H(); p.zoomed {
+		p.scroll = f.Clamp(p.scroll, body.H())
+		if from = p.scroll; more {
+			right = safe.Sprintf("%d-%d of %d, PgDn", from+1, from+body.H(), len(f.Lines))
+		}
+	} else if more {
+		right = safe.Lit("Enter: all of it")
+	}
+	list.Rule(a, p.Env.Theme, 0, title, right)
+	f.Draw(body, p.Env.Theme, from)
+	return 1 + min(len(f.Lines), body.H())
+}
+
+// Print implements Printer. It waits until every member has answered or timed out. If none has answered, that is a result too.
+func (p *polled) Print(wide bool) (views.Printed, bool, error) {
+	if st := p.State(); st.Phase == feed.Unsupported {
+		return views.Printed{}, false, fmt.Errorf("not available: %s", st.Why)
+	}
+	if !p.etcd.Polled {
+		return views.Printed{}, false, nil
+	}
+	return p.Printed(wide), true, nil
+}

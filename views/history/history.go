@@ -1,0 +1,368 @@
+// Package history has the view of who changed what in an object or a key, from etcd's revisions and from older sources.
+package history
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/internal/figure"
+	"fathom/internal/safe"
+	"fathom/keymap"
+	"fathom/theme"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/detail"
+	"fathom/views/document"
+	"fathom/views/etcd/keys"
+	"fathom/views/list"
+	"fathom/watchers/feed"
+)
+
+// history lists who changed what in an object or a key, newest first.
+type history struct {
+	*list.Pane
+	board *feed.StaticSource // of *pastChange
+	reads views.Reads
+	past  *past // only the running read may access it
+
+	far      reach     // how far it was read
+	at       time.Time // time of the last read
+	err      error     // of the last read
+	reading  bool
+	unfolded bool
+
+	beside detail.Text // what the selected change changed
+}
+
+// historyRead is the message with the result of a read.
+type historyRead struct {
+	past *past // identifies the read; results for an earlier past are dropped
+	far  reach
+	err  error
+}
+
+func View() views.View {
+	return views.View{
+		Name: "history", Aliases: []string{"hist"}, Help: "who changed what: H on an object", Title: "History", Arg: keys.Arg,
+		Keys: []views.Key{
+			views.NewKey("history.diff", "d", "diff with the previous one, or between two marked ones", (*history).compare).Hinted(),
+			views.NewKey("history.unfold", "u", "fold or unfold status updates", (*history).unfold).Hinted(),
+			views.NewKey("history.watch", "w", "watch the key in etcd", (*history).watch).Hinted(),
+			views.NewKey("history.further", "m", "look further back for earlier lives of the key", (*history).further),
+		},
+		Over: []keymap.Scope{keymap.Table}, Open: newHistory,
+	}
+}
+
+func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
+	first, err := newPast(env, r.Object)
+	if err != nil {
+		return nil, err
+	}
+	p := &history{past: first, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, document.DiffSpans)}
+	p.beside.From = 160 // the description of a change needs the width
+	scope := r.Object.Key
+	if r.Object.Name != "" {
+		scope = cmp.Or(r.Object.Kind, r.Object.GVR.Resource) + " " + document.NameOf(r.Object)
+	}
+	p.Pane, err = list.New(env, r, list.Spec{
+		Scope: scope, One: "change", Columns: historyColumns(first.object.Name != ""),
+		Order: func(a, b feed.Row) int { return cmp.Compare(a.(*pastChange).order, b.(*pastChange).order) },
+		Rows:  p.board.Open, Enter: p.enter,
+		Empty: func(st feed.State) string {
+			if st.Phase == feed.Live && p.far.all {
+				return p.far.note
+			}
+			return cmp.Or(st.Why, "reading…")
+		},
+	})
+	p.Table.FollowTop(p.newest)
+	return p, err
+}
+
+// newest is the row of the newest change. Before it there may be one for all newer updates of the status.
+func (p *history) newest() int {
+	if p.Shown.Len() > 1 && p.Shown.Row(0).(*pastChange).updates > 0 && p.Shown.Row(1).(*pastChange).updates == 0 {
+		return 1
+	}
+	return 0
+}
+
+// Start implements Starter. It keeps what was read before.
+func (p *history) Start() tea.Cmd {
+	if !p.at.IsZero() {
+		return p.more()
+	}
+	return p.read((*past).next)
+}
+
+// Close implements Pane.
+func (p *history) Close() {
+	p.reads.Stop()
+	p.reading = false
+	p.beside.Stop()
+	p.Pane.Close()
+}
+
+// Refresh implements Refresher. It reads everything again.
+func (p *history) Refresh() tea.Cmd {
+	again, err := newPast(p.Env, p.Opened.Object)
+	if err != nil {
+		return views.Toast(err.Error(), true)
+	}
+	p.past, p.far, p.beside.ID = again, reach{}, ""
+	return p.read((*past).next)
+}
+
+// read calls do in the background and shows the result.
+func (p *history) read(do func(*past, context.Context) error) tea.Cmd {
+	p.reading = true
+	past, unfolded := p.past, p.unfolded
+	late := func(err error) tea.Msg { return historyRead{past: past, err: err} }
+	return p.Env.Go(views.Job{What: "reading a history", For: p, Reads: &p.reads, Late: late}, func(ctx context.Context) tea.Msg {
+		err := do(past, ctx)
+		if rows := past.rows(unfolded); ctx.Err() == nil && err == nil {
+			p.board.Set(views.ReadState(p.Env.Now(), nil), rows...)
+		}
+		return historyRead{past, past.far, err}
+	})
+}
+
+// ReadAll implements views.allReader.
+func (p *history) ReadAll() tea.Cmd {
+	return p.read(func(all *past, ctx context.Context) error {
+		for !all.far.all && len(all.revisions) < historyMost {
+			if err := cmp.Or(all.next(ctx), ctx.Err()); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// Update implements Updater.
+func (p *history) Update(msg any) tea.Cmd {
+	switch m := msg.(type) {
+	case detail.Read:
+		id, _ := p.Table.Cursor()
+		p.beside.Take(m, id)
+		return p.look()
+	case historyRead:
+		if m.past != p.past {
+			return nil
+		}
+		p.reading = false
+		if p.err = m.err; m.err != nil {
+			p.board.Mark(views.ReadState(p.at, m.err))
+			break
+		}
+		p.at, p.far = p.Env.Now(), m.far
+	}
+	p.Sync()
+	return p.more()
+}
+
+// more reads the next page if the cursor is near the end, and the details of the selected change.
+func (p *history) more() tea.Cmd {
+	at, n := p.Table.Position()
+	if p.err == nil && !p.reading && !p.far.all && p.far.revisions < historyMost && p.Expr.IsEmpty() && at+historyPage/2 > n {
+		return tea.Batch(p.read((*past).next), p.look())
+	}
+	return p.look()
+}
+
+// look reads the details of the selected change, if there is space for them.
+func (p *history) look() tea.Cmd {
+	c := list.Selected[*pastChange](p.Pane)
+	if c == nil {
+		return nil
+	}
+	return p.beside.Look(p.Env, p, c.UID, func(ctx context.Context) ([]string, error) {
+		lines, err := c.detail(ctx)
+		return append(c.words(), lines...), err
+	})
+}
+
+// Title implements Pane.
+func (p *history) Title() pane.Title {
+	t := p.Pane.Title()
+	if at, n := p.Table.Position(); n > 0 {
+		t.Count = fmt.Sprintf("%d of %d", at, n)
+		if !p.far.all {
+			t.Count += "+"
+		}
+	}
+	return t
+}
+
+// ReadAt implements Aged.
+func (p *history) ReadAt() time.Time { return p.at }
+
+// Do implements Pane.
+func (p *history) Do(in keymap.Intent) tea.Cmd {
+	if in == keymap.Enter {
+		return p.Pane.Do(in)
+	}
+	return tea.Batch(p.Pane.Do(in), p.more())
+}
+
+// enter opens the object as it was after a change, or unfolds minor updates.
+func (p *history) enter(row feed.Row) tea.Cmd {
+	switch c := row.(*pastChange); {
+	case c.updates > 1:
+		return p.unfold()
+	case c.Deleted:
+		return views.Toast("this is a deletion; d shows what was deleted", false)
+	case c.open.View == "":
+		return views.Toast("the content at that time is not known", false)
+	default:
+		return views.Open(c.open)
+	}
+}
+
+// unfold folds or unfolds minor updates.
+func (p *history) unfold() tea.Cmd {
+	if p.reading {
+		return views.Toast("the history is still being read", false)
+	}
+	p.unfolded = !p.unfolded
+	p.beside.ID = ""
+	return p.read(func(*past, context.Context) error { return nil })
+}
+
+// watch shows live changes of the key.
+func (p *history) watch() tea.Cmd {
+	if p.far.key == "" { // the history comes from other sources
+		return views.Toast("no etcd to watch", true)
+	}
+	return keys.Open("watch", p.far.key)
+}
+
+// compare compares the two marked revisions, or the selected one with the previous one.
+func (p *history) compare() tea.Cmd {
+	var of []*pastChange
+	for _, id := range p.Table.Marked() {
+		if i, ok := p.Shown.Find(id); ok {
+			of = append(of, p.Shown.Row(i).(*pastChange))
+		}
+	}
+	if c := list.Selected[*pastChange](p.Pane); c != nil && len(of) == 0 {
+		of = append(of, c)
+	} else if len(of) != 2 {
+		return views.Toast(fmt.Sprintf("%s: mark two to compare them, or none to compare with the one before; Esc clears the marks",
+			figure.Plural(len(of), "change")+" marked"), true)
+	}
+	for _, c := range of {
+		if c.Seen == 0 {
+			return views.Toast("etcd no longer has this revision, so it cannot be compared; Enter opens what is known", false)
+		}
+	}
+	o := pane.Object{Key: p.far.key, Revision: of[0].Seen, Base: of[0].base}
+	if len(of) == 2 {
+		o.Revision, o.Base = max(of[0].Seen, of[1].Seen), min(of[0].Seen, of[1].Seen)
+	}
+	return views.Open(pane.Ref{View: "diff", Object: o})
+}
+
+// further looks for earlier lives of the key in all revisions that etcd has.
+func (p *history) further() tea.Cmd {
+	switch {
+	case p.reading:
+		return views.Toast("the history is still being read", false)
+	case !p.far.all:
+		return views.Toast("there is more history: move down to read it", false)
+	case p.far.unseen == 0:
+		return views.Toast(p.far.note, false)
+	}
+	return p.read(func(all *past, ctx context.Context) error {
+		all.walk.LookThrough(all.revision)
+		return all.next(ctx)
+	})
+}
+
+// Click implements Clicker.
+func (p *history) Click(x, y int) tea.Cmd { return tea.Batch(p.Pane.Click(x, y), p.more()) }
+
+// Wheel implements pane.Wheeler.
+func (p *history) Wheel(lines int) tea.Cmd {
+	p.Table.Move(lines)
+	return p.more()
+}
+
+// historyColumns returns the columns for an object or for another key. For the latter, the time and the writer are not known.
+func historyColumns(object bool) []list.Column {
+	type R = *pastChange
+	only := func(here bool, c list.Column) list.Column { c.Wide = !here; return c }
+	return []list.Column{
+		only(object, list.When("AGE", "time", func(r R) time.Time { return r.when() }).WithPriority(0)),
+		list.Styled("CHANGE", "change", func(r R) (string, theme.Style) { return r.text(), r.style() }).WithPriority(0).Flex().WithMin(24).Rules(),
+		only(object, list.Styled("BY", "manager", func(r R) (string, theme.Style) {
+			switch {
+			case r.Deleted: // nothing records who deleted an object
+				return "-", theme.Dim
+			case r.by == "":
+				return "unknown", theme.Dim
+			}
+			return r.writer(), theme.Default
+		}).WithPriority(1).WithWidth(18).WithMax(24).JSON(func(r feed.Row) any { return r.(R).by })),
+		list.Word("KNOWN FROM", "source", func(r R) string { return r.source }).WithPriority(2).WithWidth(14).WithMax(18),
+		list.Data("updates", func(r R) any { return r.updates }),
+		list.Data("revision", func(r R) any { return r.Revision.Revision }),
+		only(!object, list.Decimal("VERSION", "version", func(r R) int64 { return r.Version })),
+		list.Data("createRevision", func(r R) any { return r.CreateRevision }),
+		only(!object, list.Amount("SIZE", "size", func(r R) int64 { return int64(r.Size) }, figure.AppendBytes)),
+		list.Data("operation", func(r R) any { return r.By.Operation }),
+		list.Data("subresource", func(r R) any { return r.By.Subresource }),
+		list.Styled("STORED AS", "format", func(r R) (string, theme.Style) { return keys.StoredAs(r.Summary), theme.Dim }).WithWidth(20).WithPriority(4).
+			WithMax(40).OnlyWide().
+			JSON(func(r feed.Row) any { return string(r.(R).Format) }),
+		list.Data("apiVersion", func(r R) any { return r.APIVersion }),
+		list.Data("kind", func(r R) any { return r.Kind }),
+		only(!object, list.Word("LEASE", "lease", func(r R) string {
+			if r.Lease == 0 {
+				return ""
+			}
+			return strconv.FormatInt(r.Lease, 16)
+		}).WithWidth(16).WithPriority(5)),
+	}
+}
+
+// Draw implements Pane.
+func (p *history) Draw(a draw.Area, focused bool) {
+	note, style := p.note()
+	body := a
+	if !note.IsEmpty() { // its end says what to do
+		most := max(1, a.H()/4)
+		n := min(len(draw.Wrap(note.String(), a.W()-2)), most)
+		list.Sentence(document.Padded(a), a.H()-n, most, style, note.String())
+		body = a.Sub(draw.Rect{W: a.W(), H: a.H() - n})
+	}
+	t, v, ok := p.beside.Place(body, p.Shown.Len(), p.Shown.Len()+1, 55)
+	p.DrawTable(body, t, focused)
+	if c := list.Selected[*pastChange](p.Pane); ok && c != nil {
+		p.beside.Draw(body, p.Env.Theme, t, v, safe.String(cmp.Or(c.known(), "what changed")), c.UID)
+	}
+}
+
+// note says where the history ends, or how to read on.
+func (p *history) note() (safe.Text, theme.Style) {
+	switch {
+	case p.err != nil && p.Shown.Total > 0:
+		return safe.String(p.err.Error()), theme.Bad
+	case p.Shown.Total == 0:
+		return safe.Text{}, theme.Dim
+	case !p.far.all && p.far.revisions >= historyMost:
+		return safe.Sprintf("the newest %d revisions; older ones are not shown", p.far.revisions), theme.Warn
+	case !p.far.all:
+		return safe.Sprintf("the newest %d revisions; moving down reads on", p.far.revisions), theme.Dim
+	case p.far.unseen > 0:
+		return safe.Sprintf("%s; m does it", p.far.note), theme.Warn
+	}
+	return safe.String(p.far.note), theme.Dim
+}
