@@ -12,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/mask"
@@ -32,20 +31,6 @@ const (
 // errOnlyAPI is returned for reads that other origins do not support.
 var errOnlyAPI = errors.New("only an API server can tell")
 
-// RowOf returns the row of an object that was read on its own, and the typed object, such as a *corev1.Pod. Both are
-// nil if the resource has no typed rows.
-func RowOf(o *unstructured.Unstructured, r Resource) (row feed.Row, typed any) {
-	k := kindOf(r.GVR)
-	if k == nil {
-		return nil, nil
-	}
-	obj := k.empty()
-	if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, obj) != nil {
-		return nil, nil
-	}
-	return k.row(NewProjector(), obj), obj
-}
-
 // EventsAbout returns the events of an object, newest first. For a namespace, these are the warnings in it.
 func (h *Hub) EventsAbout(ctx context.Context, kind, namespace, name, uid string) ([]*EventRow, error) {
 	about := fields.Set{"involvedObject.uid": uid}
@@ -57,13 +42,13 @@ func (h *Hub) EventsAbout(ctx context.Context, kind, namespace, name, uid string
 	}
 	// Events about cluster-scoped objects are in the default namespace.
 	opt := ListOptions{GVR: Events(), Namespace: cmp.Or(namespace, metav1.NamespaceDefault), Fields: about.String(), Form: Compact, Limit: maxEventsAbout}
-	events, _, err := firstPage(ctx, h, opt, typed[corev1.Event](eventKind.cut))
+	events, _, err := firstPage(ctx, h, opt, rowsOf(kindOf(Events())))
 	if err != nil {
 		return nil, err
 	}
-	rows, p := make([]*EventRow, len(events)), NewProjector()
+	rows := make([]*EventRow, len(events))
 	for i, e := range events {
-		rows[i] = p.event(e)
+		rows[i] = e.(*EventRow)
 	}
 	slices.SortStableFunc(rows, func(a, b *EventRow) int { return b.Last.Compare(a.Last) })
 	return rows, nil
@@ -82,7 +67,7 @@ type Selection struct {
 func (h *Hub) Some(ctx context.Context, s Selection) (rows []feed.Row, more int, err error) {
 	rows, ok := h.watched(s.GVR, s.Namespace)
 	if k := kindOf(s.GVR); !ok && k != nil {
-		rows, more, err = firstPage(ctx, h, s.first(Compact), k.rows(NewProjector()))
+		rows, more, err = firstPage(ctx, h, s.first(Compact), rowsOf(k))
 	}
 	return slices.DeleteFunc(rows, func(r feed.Row) bool {
 		return !Selects(s.Namespace, r.GetNamespace()) || s.Match != nil && !s.Match(r)

@@ -1,7 +1,6 @@
 package watchers
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -13,19 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/rest"
 
-	"fathom/internal/run"
 	"fathom/watchers/feed"
 )
-
-func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("k8s.io/klog/v2.(*flushDaemon).run.func1"))
-}
 
 // api is a minimal API server: a handler per path and a health endpoint. It can hang like a stopped process.
 type api struct {
@@ -103,26 +94,6 @@ func (a *api) requests(path string) []*http.Request {
 		}
 	}
 	return out
-}
-
-func (a *api) hub(opt Options) *Hub {
-	a.t.Helper()
-	if opt.MinPublish == 0 {
-		opt.MinPublish = 5 * time.Millisecond
-	}
-	if opt.Beat == 0 {
-		opt.Beat, opt.BeatTimeout = 50*time.Millisecond, 100*time.Millisecond
-	}
-	if opt.BackoffMin == 0 {
-		opt.BackoffMin, opt.BackoffMax = 10*time.Millisecond, 50*time.Millisecond
-	}
-	g := run.NewGroup(context.Background(), func(p run.Panic) { a.t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
-	h, err := NewHub(g, &rest.Config{Host: a.srv.URL}, opt)
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	a.t.Cleanup(g.Stop)
-	return h
 }
 
 func fail(w http.ResponseWriter, code int, reason metav1.StatusReason, msg string) {
@@ -231,14 +202,6 @@ func event(kind string, obj any) string {
 	return string(b)
 }
 
-func pod(name, rv string) *corev1.Pod {
-	return &corev1.Pod{
-		TypeMeta:   metav1.TypeMeta{Kind: "Pod", APIVersion: "v1"},
-		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "shop", UID: types.UID("uid-" + name), ResourceVersion: rv},
-		Status:     corev1.PodStatus{Phase: corev1.PodPending},
-	}
-}
-
 // listEnd returns the bookmark that ends a streamed list.
 func listEnd(rv string) string {
 	return event("BOOKMARK", &corev1.Pod{
@@ -279,11 +242,4 @@ func live(n int) func(*feed.Snapshot) bool {
 
 func phase(p feed.Phase) func(*feed.Snapshot) bool {
 	return func(s *feed.Snapshot) bool { return s.State.Phase == p }
-}
-
-// sourceOf returns the open source for a key.
-func (h *Hub) sourceOf(k Key) *source {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.sources[k]
 }

@@ -1,6 +1,7 @@
 package watchers
 
 import (
+	"encoding/json"
 	"fmt"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -81,21 +82,40 @@ func ofKind(kind schema.GroupVersionKind) decoder[object] {
 	}
 }
 
-// rows returns a decoder for the rows of the kind.
-func (k *kind) rows(p *Projector) decoder[feed.Row] {
-	return func(obj []byte, _ schema.GroupVersionKind) (feed.Row, error) {
-		o := k.empty()
-		if err := k.cut.decodeObject(obj, o); err != nil {
-			return nil, err
-		}
-		return k.row(p, o), nil
-	}
+// rowsOf returns a decoder for the rows of a kind.
+func rowsOf(k *kind) decoder[feed.Row] {
+	p := NewProjector()
+	return func(obj []byte, _ schema.GroupVersionKind) (feed.Row, error) { return k.decode(p, obj) }
 }
 
-// decodeObject decodes an object in either encoding. Only protobuf is cut.
-func (c cut) decodeObject(obj []byte, into message) error {
-	if isJSON(obj) {
-		return utiljson.Unmarshal(obj, into)
+// decode turns an encoded object into a row.
+func (s *source) decode(obj []byte) (feed.Row, error) {
+	if s.kind == nil {
+		row, err := plainRow(s.proj, obj)
+		if err == nil && isJSON(obj) {
+			s.proj.keepFields(row, obj, s.fields.Load())
+		}
+		return row, err
 	}
-	return c.decode(unwrap(obj), into)
+	row, err := s.kind.decode(s.proj, obj)
+	if err != nil {
+		return nil, fmt.Errorf("decode %s: %w", s.key.resource(), err)
+	}
+	s.proj.keepFields(row, obj, s.fields.Load())
+	return row, nil
+}
+
+// plainRow returns the row of an object that has neither a typed row nor a Table.
+func plainRow(p *Projector, obj []byte) (feed.Row, error) {
+	var m metav1.ObjectMeta
+	if isJSON(obj) {
+		var o wireObject
+		if err := json.Unmarshal(obj, &o); err != nil {
+			return nil, fmt.Errorf("decode an object: %w", err)
+		}
+		m = o.Metadata.object()
+	} else if err := cutMeta.decode(bytesField(unwrap(obj), metadata), &m); err != nil {
+		return nil, fmt.Errorf("decode an object: %w", err)
+	}
+	return &TableRow{Meta: p.meta(&m), Cells: []any{m.Name}}, nil
 }

@@ -53,13 +53,6 @@ func (h *Hub) EachOfKind(ctx context.Context, kind schema.GroupVersionKind, sele
 	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Form: Compact, Limit: h.opt.PageSize}, 0, ofKind(kind), func(o object) { do(o) })
 }
 
-// cutToUses leaves of a pod what [UsesOf] needs, its commands, its node, and its metadata.
-var (
-	cutToUses = cut{metadata: drop(4, 17), 3: nil, // status
-		2: drop(3, 4, 5, 6, 7, 14, 18, 19, 22, 23, 25, 26, 33).into(2, cutContainerToUses).into(20, cutContainerToUses)}
-	cutContainerToUses = drop(2, 5, 6, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 20, 21, 22, 23, 25)
-)
-
 // EachPod reads pods, without the fields that do not tell what they use. There may be 150,000 of them.
 func (h *Hub) EachPod(ctx context.Context, selection string, do func(*corev1.Pod)) error {
 	return each(ctx, h, ListOptions{GVR: Pods(), Namespace: selection, Form: Compact, Limit: pageSize}, 0, typed[corev1.Pod](cutToUses), do)
@@ -79,7 +72,7 @@ func (h *Hub) Metas(ctx context.Context, gvr schema.GroupVersionResource, select
 	p := NewProjector()
 	read := func(selection string) error {
 		return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Labels: labels, Form: OnlyMeta, Limit: metasPage}, metasPause,
-			func(obj []byte, _ schema.GroupVersionKind) (feed.Row, error) { return p.plain(obj) }, func(r feed.Row) { do(MetaOf(r)) })
+			func(obj []byte, _ schema.GroupVersionKind) (feed.Row, error) { return plainRow(p, obj) }, func(r feed.Row) { do(MetaOf(r)) })
 	}
 	err := read(selection)
 	if selection == "" && apierrors.IsForbidden(err) {

@@ -2,15 +2,11 @@ package watchers
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"sync"
 
 	"google.golang.org/protobuf/encoding/protowire"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"fathom/watchers/feed"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 )
 
 // A row needs a few hundred bytes of a pod of 5 KB. The rest (environment, volumes, probes, affinity, managedFields) is
@@ -155,35 +151,10 @@ func bytesField(src []byte, want protowire.Number) []byte {
 	return nil
 }
 
-// decode turns an encoded object into a row.
-func (s *source) decode(obj []byte) (feed.Row, error) {
-	if s.kind == nil {
-		row, err := s.proj.plain(obj)
-		if err == nil && isJSON(obj) {
-			s.keepFields(row, obj)
-		}
-		return row, err
-	}
-	o := s.kind.empty()
-	if err := s.kind.cut.decodeObject(obj, o); err != nil {
-		return nil, fmt.Errorf("decode %s: %w", s.key.resource(), err)
-	}
-	row := s.kind.row(s.proj, o)
-	s.keepFields(row, obj)
-	return row, nil
-}
-
-// plain returns the row of an object that has neither a typed row nor a Table.
-func (p *Projector) plain(obj []byte) (feed.Row, error) {
-	var m metav1.ObjectMeta
+// decodeObject decodes an object in either encoding. Only protobuf is cut.
+func (c cut) decodeObject(obj []byte, into message) error {
 	if isJSON(obj) {
-		var o wireObject
-		if err := json.Unmarshal(obj, &o); err != nil {
-			return nil, fmt.Errorf("decode an object: %w", err)
-		}
-		m = o.Metadata.object()
-	} else if err := cutMeta.decode(bytesField(unwrap(obj), metadata), &m); err != nil {
-		return nil, fmt.Errorf("decode an object: %w", err)
+		return utiljson.Unmarshal(obj, into)
 	}
-	return &TableRow{Meta: p.meta(&m), Cells: []any{m.Name}}, nil
+	return c.decode(unwrap(obj), into)
 }

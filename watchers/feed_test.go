@@ -120,14 +120,6 @@ func TestIncrementalBuildEqualsFullBuild(t *testing.T) {
 	}
 }
 
-func BenchmarkProjectPod(b *testing.B) {
-	proj, p := NewProjector(), bigPod(1)
-	b.ReportAllocs()
-	for b.Loop() {
-		proj.Project(p)
-	}
-}
-
 // The cost of changing one row out of 50,000 and publishing a snapshot.
 func BenchmarkUpdateAndPublish50k(b *testing.B) {
 	f, store := still(b, feed.Within{})

@@ -1,7 +1,6 @@
 package watchers
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -20,10 +19,12 @@ import (
 // userFields are fields of a resource's objects that its rows keep because the user has a column for them. Only their texts
 // are kept, after the whole object went through the masker.
 type userFields struct {
-	paths []string
-	found []*jsonpath.JSONPath
-	steps [][]jsonpath.Node // of each path; nil if along cannot follow it
-	cut   cut               // what none of them needs
+	kind    *kind // nil if the objects arrive as JSON
+	secrets bool
+	paths   []string
+	found   []*jsonpath.JSONPath
+	steps   [][]jsonpath.Node // of each path; nil if along cannot follow it
+	cut     cut               // what none of them needs
 }
 
 // fieldTexts are the texts of such fields in a row. Rows with equal texts share them.
@@ -40,56 +41,10 @@ func (t *fieldTexts) fields() *userFields {
 	return t.of
 }
 
-// KeepFields says which fields the rows of a resource keep for columns of the user's, as JSONPaths such as
-// ".spec.nodeName". of must return quickly. Lists whose fields are others than before are read again.
-func (h *Hub) KeepFields(of func(schema.GroupResource) []string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.keep = of
-	for key, s := range h.sources {
-		if f := h.fieldsLocked(key); !slices.Equal(f.all(), s.fields.Load().all()) {
-			s.fields.Store(f)
-			s.again()
-		}
-	}
-}
-
-// ReadAgain reads all lists anew. Call it when the API server is that of another cluster: a watch would continue from a
-// version that means nothing there, and rows of the old cluster would stay.
-func (h *Hub) ReadAgain() {
-	for _, s := range h.list() {
-		s.again()
-	}
-}
-
-// again ends what the source reads, and begins with a list.
-func (s *source) again() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.changed()
-	s.other, s.changed = context.WithCancel(context.Background())
-	close(s.kicks) // it may be waiting to continue its watch
-	s.kicks = make(chan struct{})
-}
-
-// sameFields returns a context that also ends when everything has to be read again, such as with other fields.
-// again reports whether that is so, also after end.
-func (s *source) sameFields(ctx context.Context) (same context.Context, again func() bool, end context.CancelFunc) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	ctx, cancel := context.WithCancel(ctx)
-	other := s.other
-	stop := context.AfterFunc(other, cancel)
-	return ctx, func() bool { return other.Err() != nil }, func() { stop(); cancel() }
-}
-
-// fieldsLocked returns the fields for a key, or nil if there are none.
-func (h *Hub) fieldsLocked(key Key) *userFields {
-	if h.keep == nil || key.Name != "" || key.As != nil {
-		return nil
-	}
-	f := &userFields{cut: cut{metadata: drop(17)}} // managedFields
-	for _, path := range h.keep(key.GVR.GroupResource()) {
+// newFields returns the fields at some JSONPaths in the objects of a resource, or nil if there are none.
+func newFields(of schema.GroupVersionResource, paths []string) *userFields {
+	f := &userFields{kind: kindOf(of), secrets: of.GroupResource().String() == "secrets", cut: cut{metadata: drop(17)}} // managedFields
+	for _, path := range paths {
 		p := jsonpath.New(path).AllowMissingKeys(true)
 		if slices.Contains(f.paths, path) || p.Parse("{"+path+"}") != nil {
 			continue
@@ -99,7 +54,7 @@ func (h *Hub) fieldsLocked(key Key) *userFields {
 	if len(f.paths) == 0 {
 		return nil
 	}
-	if k := key.kind(); k != nil && k != eventKind {
+	if f.kind != nil && f.kind != eventKind {
 		for field, root := range map[protowire.Number]string{2: ".spec", 3: ".status"} {
 			if !slices.ContainsFunc(f.paths, func(p string) bool {
 				return strings.HasPrefix(p, root) || !strings.HasPrefix(p, ".") || strings.HasPrefix(p, "..")
@@ -111,6 +66,7 @@ func (h *Hub) fieldsLocked(key Key) *userFields {
 	return f
 }
 
+// all returns the paths of the fields.
 func (f *userFields) all() []string {
 	if f == nil {
 		return nil
@@ -124,39 +80,39 @@ func (f *userFields) outside() bool {
 }
 
 // keepFields adds the fields of an encoded object to its row.
-func (s *source) keepFields(row feed.Row, obj []byte) {
-	f, m := s.fields.Load(), MetaOf(row)
+func (p *Projector) keepFields(row feed.Row, obj []byte, f *userFields) {
+	m := MetaOf(row)
 	if f == nil || m == nil || len(obj) == 0 {
 		return
 	}
-	o := s.tree(f, obj)
-	if s.key.resource() == "secrets" { // also if only the metadata was sent, which has a kind of its own
+	o := f.tree(obj)
+	if f.secrets { // also if only the metadata was sent, which has a kind of its own
 		o["kind"] = "Secret"
 	}
 	var b strings.Builder
-	for i, p := range f.found {
+	for i, path := range f.found {
 		object, _ := mask.Object(along(o, f.steps[i]), mask.Options{})
-		b.WriteString(strings.ReplaceAll(textAt(p, object), "\x00", " "))
+		b.WriteString(strings.ReplaceAll(textAt(path, object), "\x00", " "))
 		b.WriteByte(0)
 	}
-	m.own = shareIn(s.proj, s.proj.own, fieldTexts{f, s.proj.share(b.String())})
+	m.own = shareIn(p, p.own, fieldTexts{f, p.share(b.String())})
 }
 
 // tree decodes an object as far as the fields need it. It is empty if that is not possible.
-func (s *source) tree(f *userFields, obj []byte) map[string]any {
+func (f *userFields) tree(obj []byte) map[string]any {
 	o := map[string]any{}
 	if isJSON(obj) {
 		_ = utiljson.Unmarshal(obj, &o) // it has been decoded before
 		return o
 	}
-	typed := s.kind.empty()
+	typed := f.kind.empty()
 	if f.cut.decode(unwrap(obj), typed) != nil {
 		return o
 	}
 	if all, err := runtime.DefaultUnstructuredConverter.ToUnstructured(typed); err == nil {
 		o = all
 	}
-	o["kind"] = s.kind.Kind
+	o["kind"] = f.kind.Kind
 	return o
 }
 
@@ -215,6 +171,9 @@ func along(v any, steps []jsonpath.Node) any {
 // maxName is the length of the longest text that can be the name or the type of something beside it.
 const maxName = 253
 
+// maxFieldText limits the text of a field, in bytes.
+const maxFieldText = 512
+
 // textAt returns what is at a path as text: several values with commas between them, lists and objects as JSON.
 func textAt(p *jsonpath.JSONPath, object any) string {
 	found, err := p.FindResults(object)
@@ -237,7 +196,7 @@ func textAt(p *jsonpath.JSONPath, object any) string {
 			}
 		}
 	}
-	return mask.Message(strings.Join(out, ","), maxCellText)
+	return mask.Message(strings.Join(out, ","), maxFieldText)
 }
 
 // FieldOf returns the text of a field that rows keep because of [Hub.KeepFields]. It is empty if the object has no such

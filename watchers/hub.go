@@ -228,3 +228,26 @@ func NamespaceOf(k Key, r feed.Row) string {
 	}
 	return r.GetNamespace()
 }
+
+// Key identifies what a source watches: a resource, in one namespace, in several, or in all (see [Several]). With a Name,
+// it is a single object. Of a pod, the row is then a [PodContainers].
+type Key struct {
+	GVR       schema.GroupVersionResource
+	Namespace string
+	Name      string
+	As        *Projection // nil: its rows are the usual ones
+}
+
+// resource returns "pods" or "deployments.apps", the form that authorization errors use.
+func (k Key) resource() string { return k.GVR.GroupResource().String() }
+
+// kind returns the declaration for the objects of a key, or nil if they have no typed rows.
+func (k Key) kind() *kind {
+	switch {
+	case k.As != nil:
+		return k.As.Kind
+	case k.Name != "" && k.GVR == Pods():
+		return podContainersKind
+	}
+	return kindOf(k.GVR)
+}

@@ -157,3 +157,23 @@ func (b *joiner) publish(full bool, changed map[string]bool) {
 	}
 	b.store.Change(gone, fresh)
 }
+
+// Containers returns a feed of the containers of a pod. Its rows are of type *ContainerRow.
+func (h *Hub) Containers(namespace, pod string, q feed.Query) *feed.Feed {
+	key, store := Key{GVR: Pods(), Namespace: namespace, Name: pod}, feed.NewStore()
+	var state atomic.Pointer[feed.State]
+	state.Store(&feed.State{})
+	d := Derive(h, []Key{key}, 0, func(in Inputs) *struct{} {
+		st := in.State(key) // before the rows: if it is live, they are there
+		var rows []feed.Row
+		for _, r := range in.Rows(key) {
+			rows = append(rows, r.(*PodContainers).Containers...)
+		}
+		state.Store(&st)
+		store.ReplaceRows(rows)
+		return nil
+	})
+	return feed.New(store, q, h.opt.MinPublish, func() feed.State { return *state.Load() }, d.Close, func(build func(context.Context)) context.CancelFunc {
+		return h.start("feed of containers", build)
+	}).Begin()
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -120,4 +121,29 @@ func TestJoinWithinAResource(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The containers of one pod take the watch of one pod, and follow it.
+func TestContainersAreWatched(t *testing.T) {
+	a, events := newAPI(t), make(chan string, 10)
+	a.handle("/api/v1/namespaces/shop/pods", func(w http.ResponseWriter, r *http.Request) {
+		if got := r.URL.Query().Get("fieldSelector"); got != "metadata.name=web" {
+			t.Errorf("asked for %q", got)
+		}
+		stream(w, r, events)
+	})
+	p := meshedPod(time.Now())
+	events <- event("ADDED", p)
+	events <- listEnd("1")
+	f := hubOf(a, Options{}).Containers("shop", "web", feed.Query{})
+	defer f.Close()
+	eventually(t, f, "five containers", live(5))
+	p = p.DeepCopy()
+	p.ResourceVersion, p.Spec.EphemeralContainers = "2", nil
+	events <- event("MODIFIED", p)
+	eventually(t, f, "the debug container is gone", live(4))
+	p = p.DeepCopy()
+	p.ResourceVersion = "3"
+	events <- event("DELETED", p)
+	eventually(t, f, "the pod is gone", live(0))
 }

@@ -2,10 +2,8 @@ package watchers
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -87,26 +85,6 @@ func (r *ContainerRow) Exit() string {
 		return ""
 	}
 	return exit(r.LastExit)
-}
-
-// Containers returns a feed of the containers of a pod. Its rows are of type *ContainerRow.
-func (h *Hub) Containers(namespace, pod string, q feed.Query) *feed.Feed {
-	key, store := Key{GVR: Pods(), Namespace: namespace, Name: pod}, feed.NewStore()
-	var state atomic.Pointer[feed.State]
-	state.Store(&feed.State{})
-	d := Derive(h, []Key{key}, 0, func(in Inputs) *struct{} {
-		st := in.State(key) // before the rows: if it is live, they are there
-		var rows []feed.Row
-		for _, r := range in.Rows(key) {
-			rows = append(rows, r.(*PodContainers).Containers...)
-		}
-		state.Store(&st)
-		store.ReplaceRows(rows)
-		return nil
-	})
-	return feed.New(store, q, h.opt.MinPublish, func() feed.State { return *state.Load() }, d.Close, func(build func(context.Context)) context.CancelFunc {
-		return h.start("feed of containers", build)
-	}).Begin()
 }
 
 func (p *Projector) podContainers(o *corev1.Pod) *PodContainers {
@@ -198,4 +176,12 @@ func portsOf(c *corev1.Container) string {
 		s = append(s, port)
 	}
 	return strings.Join(s, ", ")
+}
+
+// exit describes how a run ended, such as "exit code 137 (OOMKilled)".
+func exit(t *corev1.ContainerStateTerminated) string {
+	if t.Reason == "" {
+		return fmt.Sprintf("exit code %d", t.ExitCode)
+	}
+	return fmt.Sprintf("exit code %d (%s)", t.ExitCode, t.Reason)
 }

@@ -482,3 +482,9 @@ func waitingMessage(o *corev1.Pod) string {
 	}
 	return ""
 }
+
+// holdsNode reports whether the pod takes up room on a node, as the scheduler counts: it is on one and has not
+// finished.
+func (r *PodRow) holdsNode() bool {
+	return r.Node != "" && r.Phase != "Succeeded" && r.Phase != "Failed"
+}

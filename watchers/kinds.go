@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
@@ -11,18 +12,6 @@ import (
 	"fathom/cluster"
 	"fathom/watchers/feed"
 )
-
-// Key identifies what a source watches: a resource, in one namespace, in several, or in all (see [Several]). With a Name,
-// it is a single object. Of a pod, the row is then a [PodContainers].
-type Key struct {
-	GVR       schema.GroupVersionResource
-	Namespace string
-	Name      string
-	As        *Projection // nil: its rows are the usual ones
-}
-
-// resource returns "pods" or "deployments.apps", the form that authorization errors use.
-func (k Key) resource() string { return k.GVR.GroupResource().String() }
 
 // Resource is a resource together with the kind of its objects.
 type Resource struct {
@@ -65,15 +54,24 @@ func declare[O any, P interface {
 	return &k
 }
 
+// decode returns the row of an encoded object.
+func (k *kind) decode(p *Projector, obj []byte) (feed.Row, error) {
+	o := k.empty()
+	if err := k.cut.decodeObject(obj, o); err != nil {
+		return nil, err
+	}
+	return k.row(p, o), nil
+}
+
 // Projection makes other rows than the usual ones of the objects of a built-in kind; see [Key].
 type Projection struct {
-	kind
+	Kind  *kind
 	index feed.Index // by which its rows are asked for
 }
 
 // Project declares a projection. Of a pod, row gets what [Hub.EachPod] reads. share returns a string that rows can share.
 func Project(of Resource, index feed.Index, row func(o runtime.Object, m Meta, share func(string) string) feed.Row) *Projection {
-	return &Projection{kind{Resource: of, cut: maps.Clone(cutFor(of)).into(metadata, cutMeta), empty: of.empty, row: func(p *Projector, o message) feed.Row {
+	return &Projection{&kind{Resource: of, cut: maps.Clone(cutFor(of)).into(metadata, cutMeta), empty: of.empty, row: func(p *Projector, o message) feed.Row {
 		return row(o.(runtime.Object), p.meta(o.(metav1.ObjectMetaAccessor).GetObjectMeta().(*metav1.ObjectMeta)), p.share)
 	}}, index}
 }
@@ -102,16 +100,26 @@ func kindOf(gvr schema.GroupVersionResource) *kind {
 	return nil
 }
 
-// kind returns the declaration for the objects of a key, or nil if they have no typed rows.
-func (k Key) kind() *kind {
-	switch {
-	case k.As != nil:
-		return &k.As.kind
-	case k.Name != "" && k.GVR == Pods():
-		return podContainersKind
-	}
-	return kindOf(k.GVR)
-}
-
 // ResourceOf returns the Resource for a GroupVersionResource that has typed rows.
 func ResourceOf(gvr schema.GroupVersionResource) Resource { return kindOf(gvr).Resource }
+
+// cutToUses leaves of a pod what [UsesOf] needs, its commands, its node, and its metadata.
+var (
+	cutToUses = cut{metadata: drop(4, 17), 3: nil, // status
+		2: drop(3, 4, 5, 6, 7, 14, 18, 19, 22, 23, 25, 26, 33).into(2, cutContainerToUses).into(20, cutContainerToUses)}
+	cutContainerToUses = drop(2, 5, 6, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 20, 21, 22, 23, 25)
+)
+
+// RowOf returns the row of an object that was read on its own, and the typed object, such as a *corev1.Pod. Both are
+// nil if the resource has no typed rows.
+func RowOf(o *unstructured.Unstructured, r Resource) (row feed.Row, typed any) {
+	k := kindOf(r.GVR)
+	if k == nil {
+		return nil, nil
+	}
+	obj := k.empty()
+	if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, obj) != nil {
+		return nil, nil
+	}
+	return k.row(NewProjector(), obj), obj
+}

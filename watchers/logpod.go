@@ -118,14 +118,6 @@ func (c *container) ended() *corev1.ContainerStateTerminated {
 	return c.state.Terminated
 }
 
-// exit describes how a run ended, such as "exit code 137 (OOMKilled)".
-func exit(t *corev1.ContainerStateTerminated) string {
-	if t.Reason == "" {
-		return fmt.Sprintf("exit code %d", t.ExitCode)
-	}
-	return fmt.Sprintf("exit code %d (%s)", t.ExitCode, t.Reason)
-}
-
 // sinceRun describes what has happened to a container between run r, which ended with end as far as is known, and its
 // current run.
 func (c *container) sinceRun(pod, name string, r logRun, end *corev1.ContainerStateTerminated) string {

@@ -62,7 +62,7 @@ func TestLogsOfACrashLoopAreQuiet(t *testing.T) {
 		}
 		fmt.Fprint(w, "failed to create fsnotify watcher: too many open files")
 	})
-	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	lines, notes := collect(t, s, 0)
 	if got := texts(lines); got != "one|two|failed to create fsnotify watcher: too many open files|three" {
@@ -83,7 +83,7 @@ func TestLogsAreReadToTheEndAfterABreak(t *testing.T) {
 		}
 		fmt.Fprint(w, "2026-01-02T03:04:06Z two\n")
 	})
-	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	if lines, notes := collect(t, s, 0); texts(lines) != "one|two" {
 		t.Errorf("lines %q, notes %q", texts(lines), notes)
@@ -102,7 +102,7 @@ func TestLogLineThatWasCutComesWhole(t *testing.T) {
 			logPod(a, logEnds)
 		}
 	})
-	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	if lines, _ := collect(t, s, 0); texts(lines) != "one|tw|two|three" {
 		t.Errorf("lines %q", texts(lines))
@@ -123,7 +123,7 @@ func TestLogsEndWhenPodIsDeleted(t *testing.T) {
 	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "web", Controller: new(true)}}
 	p.Spec.Containers = []corev1.Container{{Name: "app"}}
 	a.handle(podPath, func(w http.ResponseWriter, _ *http.Request) { reply(w, p) })
-	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	if lines, notes := collect(t, s, 0); texts(lines) != "one" || strings.Join(notes, "|") != "web was gone by #" {
 		t.Errorf("lines %q, notes %q", texts(lines), notes)
@@ -142,7 +142,7 @@ func TestLogsAreStaleSinceTheStreamEnded(t *testing.T) {
 		w.(http.Flusher).Flush()
 		waitFor(r, release)
 	})
-	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	within(t, func() string { return fmt.Sprintf("the second stream; %+v", s.State()) }, func() bool {
 		return opens.Load() == 2 && s.State().Phase == feed.Live
@@ -168,7 +168,7 @@ func TestStaleLogsDoNotGetYounger(t *testing.T) {
 	})
 	var health atomic.Pointer[Health]
 	health.Store(&Health{})
-	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Health: func() Health { return *health.Load() }})
+	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Health: func() Health { return *health.Load() }})
 	defer s.Close()
 	collect(t, s, 1)
 	health.Store(&Health{Down: true, Why: "no answer", LastOK: time.Now()})
@@ -203,7 +203,7 @@ func TestLogsContinueAfterTemporaryDenial(t *testing.T) {
 			fmt.Fprint(w, "2026-01-02T03:04:06Z two\n")
 		}
 	})
-	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	within(t, func() string { return fmt.Sprintf("denied; %+v", s.State()) }, func() bool { return s.State().Phase == feed.Denied })
 	close(seen)
@@ -229,7 +229,7 @@ func TestThrottledLogsAreSaid(t *testing.T) {
 		}
 		fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
 	})
-	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
+	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
 	defer s.Close()
 	within(t, func() string { return fmt.Sprintf("said; %+v", s.State()) }, func() bool { return strings.HasPrefix(s.State().Why, "429") })
 	if lines, _ := collect(t, s, 0); texts(lines) != "one" {

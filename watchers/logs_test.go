@@ -75,7 +75,7 @@ func TestLogsResumeWithoutGapOrDouble(t *testing.T) {
 		logPod(a, corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "Completed"}})
 		fmt.Fprint(w, strings.Join(all[1:], "\n")) // the last line has no end
 	})
-	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	lines, notes := collect(t, s, 0)
 	var got []string
@@ -95,7 +95,7 @@ func TestLogsResumeWithoutGapOrDouble(t *testing.T) {
 
 func TestLogStates(t *testing.T) {
 	a := newAPI(t)
-	h := a.hub(Options{})
+	h := hubOf(a, Options{})
 	until := func(s *LogStream, p feed.Phase) {
 		t.Helper()
 		defer s.Close()

@@ -136,7 +136,7 @@ func (s *LogSet) add(room int) {
 		for _, c := range podContainers(pod) {
 			names[c] = true
 		}
-		if s.pods[name] == nil && s.read[name] != pod.UID && pod.hasLog() && (!s.opt.Previous || pod.Restarts > 0) {
+		if s.pods[name] == nil && s.read[name] != pod.UID && hasLog(pod) && (!s.opt.Previous || pod.Restarts > 0) {
 			next = append(next, pod)
 		}
 	}
@@ -146,7 +146,7 @@ func (s *LogSet) add(room int) {
 	}
 	slices.Sort(s.names)
 	slices.SortFunc(next, func(a, b *PodRow) int {
-		return cmp.Or(cmp.Compare(a.finished(), b.finished()), b.Created.Compare(a.Created), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(finished(a), finished(b)), b.Created.Compare(a.Created), cmp.Compare(a.Name, b.Name))
 	})
 	first, waited := !s.begun, s.waiting
 	s.begun, s.waiting = true, map[string]bool{}
@@ -193,12 +193,12 @@ func podContainers(p *PodRow) []string {
 }
 
 // hasLog reports whether a container of the pod has been started.
-func (r *PodRow) hasLog() bool {
+func hasLog(r *PodRow) bool {
 	return r.Node != "" && (r.Phase != "Pending" || strings.HasPrefix(r.Status, "Init:") || r.Status == "PodInitializing")
 }
 
 // finished returns 1 if the pod will not run again, and 0 otherwise.
-func (r *PodRow) finished() int {
+func finished(r *PodRow) int {
 	if r.Phase == "Succeeded" || r.Phase == "Failed" {
 		return 1
 	}

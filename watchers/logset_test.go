@@ -61,7 +61,7 @@ func TestPodsJoinAndLeaveALogSet(t *testing.T) {
 	end0, never := make(chan struct{}), make(chan struct{})
 	zero := logged(a, "web-0", "1", end0, "2026-01-02T03:04:01Z one", "2026-01-02T03:04:03Z three")
 	servePodList(a, events, zero, logged(a, "web-1", "2", never, "2026-01-02T03:04:02Z two", "2026-01-02T03:04:04Z four"))
-	s := a.hub(Options{}).OpenLogSet(LogSetOptions{Namespace: "shop", Tail: 100})
+	s := hubOf(a, Options{}).OpenLogSet(LogSetOptions{Namespace: "shop", Tail: 100})
 	defer s.Close()
 	var lines, notes []string
 	has := func(what string, ok func() bool) {
@@ -102,7 +102,7 @@ func TestReplacedPodIsReadOnce(t *testing.T) {
 	end0, end1, never := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	old := logged(a, "job", "1", end0, "2026-01-02T03:04:01Z old")
 	servePodList(a, events, old)
-	s := a.hub(Options{}).OpenLogSet(LogSetOptions{Namespace: "shop", Tail: 100})
+	s := hubOf(a, Options{}).OpenLogSet(LogSetOptions{Namespace: "shop", Tail: 100})
 	defer s.Close()
 	read := map[string]int{}
 	has := func(what string, ok func() bool) {
@@ -145,7 +145,7 @@ func TestInitContainersEndQuietly(t *testing.T) {
 			waitFor(r, never)
 		}
 	})
-	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web-0", Containers: []string{"init", "app"}})
+	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web-0", Containers: []string{"init", "app"}})
 	defer s.Close()
 	var got []string
 	within(t, func() string { return fmt.Sprintf("%q, %+v", got, s.State()) }, func() bool {
@@ -174,7 +174,7 @@ func TestLogSetIsBounded(t *testing.T) {
 		pods = append(pods, p)
 	}
 	servePodList(a, events, pods...)
-	s := a.hub(Options{}).OpenLogSet(LogSetOptions{Namespace: "shop", Tail: 100})
+	s := hubOf(a, Options{}).OpenLogSet(LogSetOptions{Namespace: "shop", Tail: 100})
 	defer s.Close()
 	from := map[string]bool{}
 	until := func(followed, waiting, heard int) {
@@ -205,7 +205,7 @@ func TestLogSetIsBounded(t *testing.T) {
 
 // Of the pods that are there, running ones come first, then the newest. What is read of each log depends on how the pod came to be in the set.
 func TestLogSetAddsPods(t *testing.T) {
-	h := newAPI(t).hub(Options{})
+	h := hubOf(newAPI(t), Options{})
 	h.api = nil // nothing is requested
 	s := &LogSet{hub: h, notes: &logPart{q: newLineQueue(100, 1<<20)}, pods: map[string]*logMember{}, read: map[string]string{}, waiting: map[string]bool{},
 		there: map[string]*PodRow{}, opt: LogSetOptions{Tail: 300}}

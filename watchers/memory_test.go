@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
@@ -44,3 +45,9 @@ func heapInUse() uint64 {
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc
 }
+
+// sharing is where the rows that tests make share their strings.
+var sharing = NewProjector()
+
+// rowOf is the row of a pod.
+func rowOf(pod *corev1.Pod) feed.Row { return kindOf(Pods()).row(sharing, pod) }

@@ -41,6 +41,11 @@ func MetaOf(r feed.Row) *Meta {
 	return nil
 }
 
+// SameVersion reports whether two rows were made from the same version of an object, and keep the same fields. Either may be nil.
+func (m *Meta) SameVersion(o *Meta) bool {
+	return m != nil && o != nil && m.ResourceVersion != "" && m.ResourceVersion == o.ResourceVersion && m.own.fields() == o.own.fields()
+}
+
 // MetaFrom returns the metadata of an object that was read on its own.
 func MetaFrom(o metav1.Object) Meta {
 	return NewProjector().meta(&metav1.ObjectMeta{UID: o.GetUID(), Namespace: o.GetNamespace(), Name: o.GetName(), ResourceVersion: o.GetResourceVersion(),

@@ -41,7 +41,7 @@ func TestSeveralNamespaces(t *testing.T) {
 			r := newRBAC(t, "shop", "team-a", "team-b", "other")
 			r.pods = map[string][]string{"shop": {"a"}, "team-a": {"a"}, "other": {"x"}}
 			r.grant("", true)
-			h := r.a.hub(calm(Options{DeniedRetry: 50 * time.Millisecond}))
+			h := hubOf(r.a, calm(Options{DeniedRetry: 50 * time.Millisecond}))
 			f := h.Open(key, feed.Query{})
 			s := eventually(t, f, "two pods", live(2))
 			if where(s) != "shop/a team-a/a" || s.State.Partial {

@@ -120,7 +120,7 @@ func TestServersThatDoNotStreamLists(t *testing.T) {
 			a := newAPI(t)
 			srv := &pagedPods{n: 1234, refuse: refuse, pod: func(i int) *corev1.Pod { return pod(fmt.Sprint("p", i), "5") }}
 			a.handle(podsPath, srv.ServeHTTP)
-			f := a.hub(calm(Options{Stall: 1500 * time.Millisecond})).Open(podsKey(), feed.Query{})
+			f := hubOf(a, calm(Options{Stall: 1500 * time.Millisecond})).Open(podsKey(), feed.Query{})
 			eventually(t, f, "all", live(1234))
 			srv.mu.Lock()
 			defer srv.mu.Unlock()
@@ -146,7 +146,7 @@ func TestContinueTokenExpires(t *testing.T) {
 		return false
 	}
 	a.handle(podsPath, srv.ServeHTTP)
-	f := a.hub(calm(Options{PageSize: 10})).Open(podsKey(), feed.Query{})
+	f := hubOf(a, calm(Options{PageSize: 10})).Open(podsKey(), feed.Query{})
 	s := eventually(t, f, "all", live(1000))
 	if expired.Load() != 2 || s.State.Why != "" {
 		t.Errorf("%d tokens expired, %+v", expired.Load(), s.State)
@@ -178,7 +178,7 @@ func TestContinueTokenAlwaysExpires(t *testing.T) {
 		return true
 	}
 	a.handle(podsPath, srv.ServeHTTP)
-	f := a.hub(calm(Options{PageSize: 10})).Open(podsKey(), feed.Query{})
+	f := hubOf(a, calm(Options{PageSize: 10})).Open(podsKey(), feed.Query{})
 	s := eventually(t, f, "all", live(900))
 	if !strings.Contains(s.State.Why, "took too long") {
 		t.Errorf("%+v", s.State)
@@ -206,7 +206,7 @@ func TestFailedPageIsRetried(t *testing.T) {
 		return false
 	}
 	a.handle(podsPath, srv.ServeHTTP)
-	f := a.hub(calm(Options{PageSize: 10})).Open(podsKey(), feed.Query{})
+	f := hubOf(a, calm(Options{PageSize: 10})).Open(podsKey(), feed.Query{})
 	eventually(t, f, "all", live(30))
 	if fmt.Sprint(srv.froms) != "[0 10 10 10 20]" {
 		t.Errorf("pages from %v", srv.froms)
@@ -246,7 +246,7 @@ func TestSlowPages(t *testing.T) {
 				}
 			}
 			a.handle(podsPath, srv.ServeHTTP)
-			f := a.hub(Options{PageSize: 5, Beat: 100 * time.Millisecond, BeatTimeout: 400 * time.Millisecond}).Open(podsKey(), feed.Query{})
+			f := hubOf(a, Options{PageSize: 5, Beat: 100 * time.Millisecond, BeatTimeout: 400 * time.Millisecond}).Open(podsKey(), feed.Query{})
 			seen := map[int]bool{}
 			eventually(t, f, "all", func(s *feed.Snapshot) bool {
 				if s.State.Phase == feed.Connecting {
@@ -269,7 +269,7 @@ func TestSlowPages(t *testing.T) {
 func TestEventDoesNotReplaceHeartbeat(t *testing.T) {
 	a, events := newAPI(t), make(chan string)
 	servePods(a, 1, events)
-	h := a.hub(Options{})
+	h := hubOf(a, Options{})
 	f := h.Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(1))
 	a.handle("/livez", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
@@ -320,7 +320,7 @@ func TestMemoryOfAPagedList(t *testing.T) {
 		return false
 	}
 	a.handle(podsPath, srv.ServeHTTP)
-	h := a.hub(calm(Options{MinPublish: time.Hour}))
+	h := hubOf(a, calm(Options{MinPublish: time.Hour}))
 	h.Open(podsKey(), feed.Query{})
 	for end := time.Now().Add(time.Minute); h.sourceOf(podsKey()).status.State().Phase != feed.Live; <-time.After(5 * time.Millisecond) {
 		if time.Now().After(end) {

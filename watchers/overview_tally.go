@@ -79,7 +79,7 @@ func (t *podTally) add(p *PodRow, n int) {
 // classify counts a pod by its status, or removes it from the counts if n is -1.
 func (t *podTally) classify(p *PodRow, n int) {
 	t.byClass[p.Class] += n
-	word, is := p.problem()
+	word, is := problemOf(p)
 	if !is {
 		return
 	}
@@ -105,8 +105,8 @@ func (t *podTally) classify(p *PodRow, n int) {
 	}
 }
 
-// problem returns the word for what is wrong with a pod, if anything is.
-func (r *PodRow) problem() (word string, is bool) {
+// problemOf returns the word for what is wrong with a pod, if anything is.
+func problemOf(r *PodRow) (word string, is bool) {
 	switch r.Class {
 	case PodFailing, PodPending, PodUnknown:
 		return r.Status, true
@@ -114,12 +114,6 @@ func (r *PodRow) problem() (word string, is bool) {
 		return "NotReady", true
 	}
 	return "", false
-}
-
-// holdsNode reports whether the pod takes up room on a node, as the scheduler counts: it is on one and has not
-// finished.
-func (r *PodRow) holdsNode() bool {
-	return r.Node != "" && r.Phase != "Succeeded" && r.Phase != "Failed"
 }
 
 func (t *podTally) counts(now time.Time) PodCounts {

@@ -305,7 +305,7 @@ func (n *spaces) names(ctx context.Context, h *Hub, selection string) (names []s
 	if n.asked.IsZero() || time.Since(n.asked) > h.opt.DeniedRetry/2 {
 		ctx, cancel := context.WithTimeout(ctx, spacesTimeout)
 		defer cancel()
-		all, more, err := firstPage(ctx, h, ListOptions{GVR: Namespaces(), Form: Compact, Limit: maxSpaces}, namespaceKind.rows(NewProjector()))
+		all, more, err := firstPage(ctx, h, ListOptions{GVR: Namespaces(), Form: Compact, Limit: maxSpaces}, rowsOf(kindOf(Namespaces())))
 		n.list, n.more, n.asked = nil, more, time.Now()
 		for _, r := range all {
 			n.list = append(n.list, r.GetName())

@@ -161,7 +161,7 @@ func TestFallBackToSingleNamespaces(t *testing.T) {
 			r.pods = map[string][]string{"shop": {"a", "b"}, "data": {"a"}, "other": {"x"}}
 			r.grant("shop", true)
 			r.grant("data", true)
-			h := r.a.hub(calm(Options{FallbackNamespaces: []string{"shop", "", "data", "shop", "secret"}, DeniedRetry: 100 * time.Millisecond}))
+			h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"shop", "", "data", "shop", "secret"}, DeniedRetry: 100 * time.Millisecond}))
 			f := h.Open(key, feed.Query{})
 			s := eventually(t, f, "three pods", live(3))
 			if where(s) != "data/a shop/a shop/b" {
@@ -255,7 +255,7 @@ func TestNoNamespaceMayBeRead(t *testing.T) {
 	for name, key := range allKeys() {
 		t.Run(name, func(t *testing.T) {
 			r := newRBAC(t, "shop")
-			h := r.a.hub(calm(Options{FallbackNamespaces: []string{"shop"}, DeniedRetry: 50 * time.Millisecond}))
+			h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"shop"}, DeniedRetry: 50 * time.Millisecond}))
 			f := h.Open(key, feed.Query{})
 			s := eventually(t, f, "denied", phase(feed.Denied))
 			if s.State.Verb != "list" || !strings.Contains(s.State.Why, `in ""`) {
@@ -291,7 +291,7 @@ func TestManyNamespaces(t *testing.T) {
 		}
 		reply(w, l)
 	})
-	h := r.a.hub(calm(Options{FallbackNamespaces: []string{"ns29", "ns28"}}))
+	h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"ns29", "ns28"}}))
 	s := eventually(t, h.Open(podsKey(), feed.Query{}), "twenty", live(maxParts))
 	if s.State.Why != "only ns29, ns28, ns00 and 17 more (20 of 30 namespaces tried): may not list pods in all namespaces" {
 		t.Errorf("%q", s.State.Why)
@@ -311,7 +311,7 @@ func TestManyNamespaces(t *testing.T) {
 func TestNoFallbackWithoutNamespaces(t *testing.T) {
 	r := newRBAC(t, "shop")
 	r.a.handle("/api/v1/nodes", func(w http.ResponseWriter, _ *http.Request) { fail(w, 403, metav1.StatusReasonForbidden, "no nodes") })
-	h := r.a.hub(calm(Options{FallbackNamespaces: []string{"shop"}}))
+	h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"shop"}}))
 	eventually(t, h.Open(Key{GVR: Nodes()}, feed.Query{}), "denied", phase(feed.Denied))
 	// A kind of which we do not know it: its path in a namespace is not there.
 	r.a.handle("/apis/example.io/v1/clusterthings", func(w http.ResponseWriter, _ *http.Request) { fail(w, 403, metav1.StatusReasonForbidden, "no") })
@@ -329,7 +329,7 @@ func TestUnionHasWorstState(t *testing.T) {
 	r.pods = map[string][]string{"shop": {"a"}, "data": {"b"}}
 	r.grant("shop", true)
 	r.grant("data", true)
-	f := r.a.hub(calm(Options{FallbackNamespaces: []string{"shop", "data"}})).Open(podsKey(), feed.Query{})
+	f := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"shop", "data"}})).Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(2))
 	r.a.handle("/api/v1/namespaces/data/pods", func(w http.ResponseWriter, _ *http.Request) {
 		fail(w, 500, metav1.StatusReasonInternalError, "etcd is ill")
@@ -354,7 +354,7 @@ func TestNamespacesDeniedLaterLoseTheirRows(t *testing.T) {
 			r := newRBAC(t, "shop", "data")
 			r.pods = map[string][]string{"shop": {"a", "b"}, "data": {"x"}, "other": {"y"}}
 			r.grant("", true)
-			h := r.a.hub(calm(Options{FallbackNamespaces: []string{"shop", "data"}, DeniedRetry: 50 * time.Millisecond}))
+			h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"shop", "data"}, DeniedRetry: 50 * time.Millisecond}))
 			f := h.Open(key, feed.Query{})
 			eventually(t, f, "all of them", func(s *feed.Snapshot) bool { return where(s) == "data/x other/y shop/a shop/b" })
 			r.grant("", false)

@@ -3,6 +3,7 @@ package watchers
 import (
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -15,12 +16,9 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	resourcehelper "k8s.io/component-helpers/resource"
 	"k8s.io/utils/ptr"
-)
 
-func running(ready bool, restarts int32) corev1.ContainerStatus {
-	return corev1.ContainerStatus{Name: "app", Ready: ready, RestartCount: restarts,
-		State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
-}
+	"fathom/watchers/feed"
+)
 
 func waiting(reason string) corev1.ContainerStatus {
 	return corev1.ContainerStatus{Name: "app", State: corev1.ContainerState{
@@ -236,29 +234,6 @@ func TestWorkloadStrength(t *testing.T) {
 	}
 }
 
-// bigPod returns a pod of a realistic size.
-func bigPod(i int) *corev1.Pod {
-	p := pod(fmt.Sprintf("pod-%d", i), fmt.Sprint(i))
-	p.Labels = map[string]string{"app": "web", "tier": "front", "version": "v1", "team": "shop"}
-	p.Spec.NodeName = fmt.Sprintf("node-%d", i%100)
-	res := func(cpu, mem string) corev1.ResourceList {
-		return corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse(mem)}
-	}
-	for _, name := range []string{"app", "side"} {
-		c := corev1.Container{Name: name, Image: "registry.example/web:1.2.3"}
-		c.Resources.Requests, c.Resources.Limits = res("150m", "192Mi"), res("1", "256Mi")
-		for e := range 12 {
-			c.Env = append(c.Env, corev1.EnvVar{Name: fmt.Sprint("VAR_", e), Value: "value"})
-		}
-		p.Spec.Containers = append(p.Spec.Containers, c)
-		cs := running(true, 0)
-		cs.Name = name
-		p.Status.ContainerStatuses = append(p.Status.ContainerStatuses, cs)
-	}
-	p.Status.Phase, p.Status.PodIP = corev1.PodRunning, fmt.Sprintf("10.0.%d.%d", i/256%256, i%256)
-	return p
-}
-
 // Our own addition of requests and limits gives the same result as the library.
 func TestPodAmounts(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(4, 4))
@@ -373,4 +348,30 @@ func TestRowsKeepNothingOfTheObject(t *testing.T) {
 		}
 		at = (*byte)(unsafe.Add(unsafe.Pointer(at), len(s)))
 	}
+}
+
+func BenchmarkProjectPod(b *testing.B) {
+	proj, p := NewProjector(), bigPod(1)
+	b.ReportAllocs()
+	for b.Loop() {
+		proj.Project(p)
+	}
+}
+
+// byType are the kinds by the type of their objects.
+var byType = func() map[reflect.Type]*kind {
+	m := map[reflect.Type]*kind{}
+	for _, k := range kinds {
+		m[reflect.TypeOf(k.empty())] = k
+	}
+	return m
+}()
+
+// Project makes the row of an object that is decoded already.
+func (p *Projector) Project(obj any) (feed.Row, bool) {
+	k, ok := byType[reflect.TypeOf(obj)]
+	if !ok {
+		return nil, false
+	}
+	return k.row(p, obj.(message)), true
 }

@@ -37,7 +37,7 @@ func servePods(a *api, n int, events <-chan string) {
 func TestWatchListThenEvents(t *testing.T) {
 	a, events := newAPI(t), make(chan string, 9)
 	servePods(a, 3, events)
-	f := a.hub(Options{}).Open(podsKey(), feed.Query{})
+	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
 	s := eventually(t, f, "three pods", live(3))
 	if got := s.Row(1).GetName(); got != "web-1" {
 		t.Errorf("default order is by name, second row is %q", got)
@@ -67,7 +67,7 @@ func TestWatchListThenEvents(t *testing.T) {
 func TestRowsShowWhileTheyLoad(t *testing.T) {
 	a, gate := newAPI(t), make(chan string, 2)
 	a.handle(podsPath, func(w http.ResponseWriter, r *http.Request) { stream(w, r, gate) })
-	f := a.hub(Options{}).Open(podsKey(), feed.Query{})
+	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
 	gate <- event("ADDED", pod("early", "1"))
 	s := eventually(t, f, "a preview", func(s *feed.Snapshot) bool { return s.Len() == 1 })
 	if s.State.Phase != feed.Connecting {
@@ -83,7 +83,7 @@ func TestDenied(t *testing.T) {
 	a.handle(podsPath, func(w http.ResponseWriter, _ *http.Request) {
 		fail(w, 403, metav1.StatusReasonForbidden, `pods is forbidden: User "eve" cannot list resource "pods"`)
 	})
-	f := a.hub(Options{}).Open(podsKey(), feed.Query{})
+	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
 	s := eventually(t, f, "denied", phase(feed.Denied))
 	if s.State.Verb != "list" || s.State.Resource != "pods" || !strings.Contains(s.State.Why, "eve") {
 		t.Errorf("state %+v", s.State)
@@ -93,7 +93,7 @@ func TestDenied(t *testing.T) {
 func TestUnauthorizedIsNotDenied(t *testing.T) {
 	a := newAPI(t)
 	servePods(a, 1, nil)
-	h := a.hub(Options{})
+	h := hubOf(a, Options{})
 	f := h.Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(1))
 	a.handle(podsPath, func(w http.ResponseWriter, _ *http.Request) {
@@ -110,7 +110,7 @@ func TestUnauthorizedIsNotDenied(t *testing.T) {
 
 func TestUnsupported(t *testing.T) {
 	a := newAPI(t)
-	f := a.hub(Options{}).Open(Key{GVR: CronJobs()}, feed.Query{})
+	f := hubOf(a, Options{}).Open(Key{GVR: CronJobs()}, feed.Query{})
 	s := eventually(t, f, "unsupported", phase(feed.Unsupported))
 	if s.State.Resource != "cronjobs.batch" {
 		t.Errorf("state %+v", s.State)
@@ -146,7 +146,7 @@ func TestPagedListWhereListsAreNotStreamed(t *testing.T) {
 			reply(w, l)
 		}
 	})
-	f := a.hub(Options{PageSize: 2}).Open(podsKey(), feed.Query{})
+	f := hubOf(a, Options{PageSize: 2}).Open(podsKey(), feed.Query{})
 	eventually(t, f, "six pods", live(6))
 	if n := lists.Load(); n != 3 {
 		t.Errorf("%d pages", n)
@@ -166,7 +166,7 @@ func TestListedButNotWatched(t *testing.T) {
 		l.Kind, l.APIVersion = "PodList", "v1"
 		reply(w, l)
 	})
-	f := a.hub(Options{Poll: 20 * time.Millisecond}).Open(podsKey(), feed.Query{})
+	f := hubOf(a, Options{Poll: 20 * time.Millisecond}).Open(podsKey(), feed.Query{})
 	s := eventually(t, f, "live by polling", func(s *feed.Snapshot) bool { return live(1)(s) && s.State.Why != "" })
 	if !strings.Contains(s.State.Why, "listed every 20ms") {
 		t.Errorf("why %q", s.State.Why)
@@ -177,7 +177,7 @@ func TestListedButNotWatched(t *testing.T) {
 func TestExpiredWatchReadsAgain(t *testing.T) {
 	a, events := newAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
-	f := a.hub(Options{}).Open(podsKey(), feed.Query{})
+	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(2))
 	servePods(a, 5, nil)
 	events <- event("ERROR", metav1.Status{
@@ -189,7 +189,7 @@ func TestExpiredWatchReadsAgain(t *testing.T) {
 func TestTornStreamResumesWhereItWas(t *testing.T) {
 	a, events := newAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
-	f := a.hub(Options{}).Open(podsKey(), feed.Query{})
+	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
 	events <- event("ADDED", pod("before", "8"))
 	eventually(t, f, "live", live(3)) // a watch that brought nothing and lasted less than a second is not resumed
 	servePods(a, 99, events)
@@ -205,7 +205,7 @@ func TestTornStreamResumesWhereItWas(t *testing.T) {
 func TestHangMakesStaleAndLiveAgain(t *testing.T) {
 	a, events := newAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
-	h := a.hub(Options{})
+	h := hubOf(a, Options{})
 	f := h.Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(2))
 	within(t, func() string { return "a first heartbeat" }, func() bool { return !h.Health().LastOK.IsZero() })
@@ -237,7 +237,7 @@ func TestHangMakesStaleAndLiveAgain(t *testing.T) {
 func TestASickEtcdIsNotAHang(t *testing.T) {
 	a := newAPI(t)
 	servePods(a, 1, nil)
-	h := a.hub(Options{})
+	h := hubOf(a, Options{})
 	f := h.Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(1))
 	a.handle("/livez", func(w http.ResponseWriter, _ *http.Request) {
@@ -253,7 +253,7 @@ func TestASickEtcdIsNotAHang(t *testing.T) {
 func TestNoServer(t *testing.T) {
 	a := newAPI(t)
 	servePods(a, 1, nil)
-	h := a.hub(Options{})
+	h := hubOf(a, Options{})
 	f := h.Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(1))
 	a.srv.Listener.Close()
@@ -267,7 +267,7 @@ func TestNoServer(t *testing.T) {
 func TestSourcesAreSharedAndEndAfterGrace(t *testing.T) {
 	a := newAPI(t)
 	servePods(a, 1, nil)
-	h := a.hub(Options{Grace: 30 * time.Millisecond})
+	h := hubOf(a, Options{Grace: 30 * time.Millisecond})
 	f, g := h.Open(podsKey(), feed.Query{}), h.Open(podsKey(), feed.Query{})
 	eventually(t, f, "live", live(1))
 	eventually(t, g, "live", live(1))
@@ -290,7 +290,7 @@ func TestSourcesAreSharedAndEndAfterGrace(t *testing.T) {
 
 func TestHubWithoutServer(t *testing.T) {
 	a := newAPI(t)
-	h := a.hub(Options{})
+	h := hubOf(a, Options{})
 	h.Close()
 	h.Close()
 	if s := h.Open(podsKey(), feed.Query{}).Snapshot(); s.State.Phase != feed.Connecting {

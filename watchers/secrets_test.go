@@ -25,11 +25,11 @@ func tells(s string) bool { return strings.Contains(s, canary) || strings.Contai
 // Rows are shown on screen, printed, and copied to the clipboard, so they must not contain secrets.
 func TestRowsWithoutSecrets(t *testing.T) {
 	p := NewProjector()
-	row, _ := p.Project(&corev1.Event{ObjectMeta: metav1.ObjectMeta{Name: "e"}, Message: "seen: login with password=" + canary + " and Bearer " + canaryJWT + " failed"})
+	row := kindOf(Events()).row(p, &corev1.Event{ObjectMeta: metav1.ObjectMeta{Name: "e"}, Message: "seen: login with password=" + canary + " and Bearer " + canaryJWT + " failed"})
 	if e := row.(*EventRow); tells(e.Message) || !strings.HasPrefix(e.Message, "seen: ") || !strings.HasSuffix(e.Message, "failed") {
 		t.Errorf("an event: %q", e.Message)
 	}
-	row, _ = p.Project(&corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodFailed, Message: "seen: postgres://app:" + canary + "@db refused"}})
+	row = kindOf(Pods()).row(p, &corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodFailed, Message: "seen: postgres://app:" + canary + "@db refused"}})
 	if e := row.(*PodRow); tells(e.Message) || !strings.HasPrefix(e.Message, "seen: ") {
 		t.Errorf("a pod: %q", e.Message)
 	}
@@ -48,7 +48,7 @@ func TestRowsWithoutSecrets(t *testing.T) {
 				map[string]any{"name": "URL", "type": "string"}, map[string]any{"name": "Login", "type": "string"}},
 			"rows": []any{map[string]any{"cells": []any{"vm", canary, "seen://app:" + canary + "@db", canaryJWT}, "object": map[string]any{"metadata": map[string]any{"name": "vm", "namespace": "shop", "uid": "u"}}}}})
 	})
-	s := eventually(t, a.hub(Options{}).Open(vmKey(), feed.Query{}), "the machine", live(1))
+	s := eventually(t, hubOf(a, Options{}).Open(vmKey(), feed.Query{}), "the machine", live(1))
 	if cells := fmt.Sprint(s.Row(0).(*TableRow).Cells); tells(cells) || !strings.Contains(cells, "seen://app") {
 		t.Errorf("cells: %s", cells)
 	}
@@ -63,8 +63,8 @@ func TestLongTextsWithoutSecrets(t *testing.T) {
 		"seen:\napiVersion: v1\nstringData:\n  user: " + canary + "\n  zz: " + filler + "\nkind: Secret\n",
 	} {
 		p := NewProjector()
-		event, _ := p.Project(&corev1.Event{Message: text})
-		pod, _ := p.Project(&corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{
+		event := kindOf(Events()).row(p, &corev1.Event{Message: text})
+		pod := kindOf(Pods()).row(p, &corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{
 			{State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CreateContainerError", Message: text}}}}}})
 		cells := []any{text}
 		maskCells(cells, &wireObject{}, &dates{}, false)
@@ -90,7 +90,7 @@ func TestLogsWithoutTokens(t *testing.T) {
 			fmt.Fprintf(w, "2026-01-02T03:04:0%dZ %s\n", i, l)
 		}
 	})
-	s := a.hub(Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	lines, _ := collect(t, s, 0)
 	var got []string
@@ -127,7 +127,7 @@ func TestColumnsAreMaskedByTheirField(t *testing.T) {
 			map[string]any{"name": "Secret", "jsonPath": ".spec.secretName"}, map[string]any{"name": "Authorization", "jsonPath": ".spec.authorization.type"},
 			map[string]any{"name": "Login", "jsonPath": ".spec.login.password"}, map[string]any{"name": "Key", "jsonPath": ".spec.apiKey.value"}}}}}})
 	})
-	s := eventually(t, a.hub(Options{}).Open(vmKey(), feed.Query{}), "the machine", live(1))
+	s := eventually(t, hubOf(a, Options{}).Open(vmKey(), feed.Query{}), "the machine", live(1))
 	if got, want := fmt.Sprint(s.Row(0).(*TableRow).Cells), "[vm web-tls-cert simple-acl <masked, 20 bytes> <masked, 20 bytes>]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -183,7 +183,7 @@ func TestColumnsAreMaskedAsInTheYAML(t *testing.T) {
 			reply(w, map[string]any{"kind": "Table", "metadata": map[string]any{"resourceVersion": "1"}, "columnDefinitions": definitions,
 				"rows": []any{map[string]any{"cells": cells, "object": object}}})
 		})
-		s := eventually(t, a.hub(Options{}).Open(vmKey(), feed.Query{}), "the machine", live(1))
+		s := eventually(t, hubOf(a, Options{}).Open(vmKey(), feed.Query{}), "the machine", live(1))
 		for i, c := range columns {
 			if got := s.Row(0).(*TableRow).Cells[i+1]; got != c.want {
 				t.Errorf("described %v, %s: got %v, want %v", described, c.path, got, c.want)

@@ -85,7 +85,7 @@ func (m *mute) open(a *api) *feed.Feed {
 			fmt.Fprintln(w, listEnd("1"))
 		})
 	})
-	return a.hub(calm(Options{Silence: 600 * time.Millisecond})).Open(key, feed.Query{})
+	return hubOf(a, calm(Options{Silence: 600 * time.Millisecond})).Open(key, feed.Query{})
 }
 
 // A silent watch is reopened where it ended, and missed events arrive. If it happens again, the rows are stale until

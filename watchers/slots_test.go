@@ -133,7 +133,7 @@ func TestThreeListsAtOnce(t *testing.T) {
 			}
 		}
 	}
-	h := a.hub(Options{})
+	h := hubOf(a, Options{})
 	full := func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -180,7 +180,7 @@ func TestThreeListsAtOnce(t *testing.T) {
 // longer.
 func TestNewestPaneComesFirst(t *testing.T) {
 	a, l := newAPI(t), newLister()
-	h := a.hub(Options{})
+	h := hubOf(a, Options{})
 	release := map[string]func(){}
 	open := func(name string) *feed.Feed {
 		release[name] = l.hold(t, name)
@@ -223,7 +223,7 @@ func TestHiddenListsGiveWay(t *testing.T) {
 	for _, typed := range []bool{true, false} {
 		t.Run(fmt.Sprintf("streamed=%v", typed), func(t *testing.T) {
 			a, l := newAPI(t), newLister()
-			h := a.hub(Options{})
+			h := hubOf(a, Options{})
 			keys := []Key{crdKey("a"), crdKey("b"), crdKey("c")}
 			paths := []string{"/apis/example.io/v1/a", "/apis/example.io/v1/b", "/apis/example.io/v1/c"}
 			if typed {
@@ -258,7 +258,7 @@ func TestHiddenListsGiveWay(t *testing.T) {
 // Lists that receive nothing do not keep their slots for ever, whether they are streamed or not.
 func TestHungListsReleaseSlots(t *testing.T) {
 	a, l := newAPI(t), newLister()
-	h := a.hub(Options{Stall: 100 * time.Millisecond})
+	h := hubOf(a, Options{Stall: 100 * time.Millisecond})
 	for _, name := range []string{"a", "b"} {
 		l.hold(t, name)
 		l.serve(a, "/apis/example.io/v1/"+name, name, nil)
@@ -282,7 +282,7 @@ func TestHungListsReleaseSlots(t *testing.T) {
 // A hub that is closed while lists are running and others are waiting ends at once, and so does a waiting source.
 func TestCloseWhileListsWait(t *testing.T) {
 	a, l := newAPI(t), newLister()
-	h := a.hub(Options{Grace: 10 * time.Millisecond})
+	h := hubOf(a, Options{Grace: 10 * time.Millisecond})
 	var feeds []*feed.Feed
 	for i := range 9 {
 		name := fmt.Sprint("n", i)

@@ -177,6 +177,5 @@ func sameVersion(a, b feed.Row) bool {
 	if _, ok := a.(*TableRow); ok {
 		return false
 	}
-	ma, mb := MetaOf(a), MetaOf(b)
-	return ma != nil && mb != nil && ma.ResourceVersion != "" && ma.ResourceVersion == mb.ResourceVersion && ma.own.fields() == mb.own.fields()
+	return MetaOf(a).SameVersion(MetaOf(b))
 }

@@ -27,7 +27,7 @@ func (e *endless) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestEndlessListsBackOff(t *testing.T) {
 	for name, key := range map[string]Key{"pods": podsKey(), "table": vmKey()} {
 		e := &endless{}
-		h := newAPI(t).hub(Options{
+		h := hubOf(newAPI(t), Options{
 			BackoffMin: 10 * time.Millisecond, BackoffMax: 10 * time.Millisecond,
 			Client: func(*rest.Config) (*http.Client, error) { return &http.Client{Transport: e}, nil },
 		})

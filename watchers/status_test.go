@@ -39,7 +39,7 @@ func TestListedButNoWatchOpens(t *testing.T) {
 					pods.ServeHTTP(w, r)
 				}
 			})
-			f := a.hub(calm(Options{})).Open(key, feed.Query{})
+			f := hubOf(a, calm(Options{})).Open(key, feed.Query{})
 			s := eventually(t, f, "one row that is not live", func(s *feed.Snapshot) bool { return s.Len() == 1 && s.State.Phase == feed.Stale })
 			if s.State.Since.Before(begun) || time.Since(s.State.Since) < reopenGrace || s.State.Why == "" {
 				t.Errorf("%+v", s.State)

@@ -32,7 +32,7 @@ func (r *reflector) row(w *wireRow) (*TableRow, error) {
 	maskCells(cells, &w.Object, &r.dates, r.api.hub.whole)
 	m := w.Object.Metadata.object()
 	row := &TableRow{Cells: cells, Meta: r.part.src.proj.meta(&m)}
-	r.part.src.keepFields(row, w.whole)
+	r.part.src.proj.keepFields(row, w.whole, r.part.src.fields.Load())
 	return row, nil
 }
 

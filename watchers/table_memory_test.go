@@ -44,7 +44,7 @@ func TestLongCellsAreNotKept(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return m.HeapAlloc
 	}
-	h := a.hub(Options{})
+	h := hubOf(a, Options{})
 	before := heap()
 	s := eventually(t, h.Open(vmKey(), feed.Query{}), "all of them", live(objects))
 	if grown := int64(heap()) - int64(before); grown > 4<<20 {

@@ -64,7 +64,7 @@ func TestTableListAndWatch(t *testing.T) {
 			reply(w, vmTable("5", "", "c"))
 		}
 	})
-	f := a.hub(Options{PageSize: 2}).Open(vmKey(), feed.Query{})
+	f := hubOf(a, Options{PageSize: 2}).Open(vmKey(), feed.Query{})
 	s := eventually(t, f, "three machines", live(3))
 	r := s.Row(0).(*TableRow)
 	if len(s.Columns) != 3 || s.Columns[2].Priority != 1 || r.Cells[1] != "Running" || r.Labels != "os=linux" || r.Created.Year() != 2026 {
@@ -105,7 +105,7 @@ func TestTableWithoutWatchIsPolled(t *testing.T) {
 		}
 		reply(w, vmTable("1", "", fmt.Sprint("vm-", lists.Add(1))))
 	})
-	f := a.hub(Options{Poll: 20 * time.Millisecond}).Open(vmKey(), feed.Query{})
+	f := hubOf(a, Options{Poll: 20 * time.Millisecond}).Open(vmKey(), feed.Query{})
 	s := eventually(t, f, "polled three times", func(s *feed.Snapshot) bool { return lists.Load() >= 3 && live(1)(s) })
 	if !strings.Contains(s.State.Why, "no watch") {
 		t.Errorf("state %+v", s.State)
@@ -114,7 +114,7 @@ func TestTableWithoutWatchIsPolled(t *testing.T) {
 
 func TestTableStates(t *testing.T) {
 	a := newAPI(t)
-	h := a.hub(Options{})
+	h := hubOf(a, Options{})
 	f := h.Open(vmKey(), feed.Query{})
 	if s := eventually(t, f, "no such kind", phase(feed.Unsupported)); s.State.Resource != "virtualmachines.kubevirt.example.io" {
 		t.Errorf("%+v", s.State)
@@ -137,7 +137,7 @@ func TestPlainListFromAServerWithoutTables(t *testing.T) {
 			map[string]any{"metadata": map[string]any{"name": "x", "namespace": "shop", "uid": "u"}},
 		}})
 	})
-	s := eventually(t, a.hub(Options{}).Open(vmKey(), feed.Query{}), "one", live(1))
+	s := eventually(t, hubOf(a, Options{}).Open(vmKey(), feed.Query{}), "one", live(1))
 	if s.Columns[0].Name != "Name" || s.Row(0).(*TableRow).Cells[0] != "x" {
 		t.Errorf("%v %+v", s.Columns, s.Row(0))
 	}
@@ -168,7 +168,7 @@ func TestTableIsListedAgainWhenNoWatchLives(t *testing.T) {
 				}
 				stream(w, r, nil)
 			})
-			f := a.hub(Options{}).Open(vmKey(), feed.Query{})
+			f := hubOf(a, Options{}).Open(vmKey(), feed.Query{})
 			eventually(t, f, "the second list", func(s *feed.Snapshot) bool { return live(1)(s) && s.Row(0).GetName() == "vm-2" })
 		})
 	}
@@ -198,7 +198,7 @@ func TestColumnsChangeTogetherWithRows(t *testing.T) {
 			reply(w, swapped(vmTable("6", "", "b")))
 		}
 	})
-	f := a.hub(Options{Stall: time.Minute}).Open(vmKey(), feed.Query{})
+	f := hubOf(a, Options{Stall: time.Minute}).Open(vmKey(), feed.Query{})
 	of := func(s *feed.Snapshot) string {
 		var b strings.Builder
 		for _, r := range s.All() {

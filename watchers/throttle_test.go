@@ -68,7 +68,7 @@ func TestThrottlingIsReportedAndRespected(t *testing.T) {
 		name := fmt.Sprint("things", i)
 		paths["/apis/example.io/v1/"+name] = crdKey(name)
 	}
-	h := a.hub(calm(Options{}))
+	h := hubOf(a, calm(Options{}))
 	begun := time.Now()
 	var feeds []*feed.Feed
 	for path, k := range paths {
@@ -122,7 +122,7 @@ func TestRetryAfterIsRespected(t *testing.T) {
 	events := make(chan string)
 	servePods(a, 2, events)
 	a.handle(podsPath, x.wrap(a.on[podsPath]))
-	f := a.hub(calm(Options{})).Open(podsKey(), feed.Query{})
+	f := hubOf(a, calm(Options{})).Open(podsKey(), feed.Query{})
 	eventually(t, f, "throttled", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, "429") })
 	x.on.Store(false)
 	s := eventually(t, f, "live", live(2))
@@ -149,7 +149,7 @@ func TestAnHourIsCapped(t *testing.T) {
 	a, x := newAPI(t), &throttler{retryAfter: "3600"}
 	x.on.Store(true)
 	a.handle(podsPath, x.wrap(http.NotFound))
-	h := a.hub(calm(Options{}))
+	h := hubOf(a, calm(Options{}))
 	f := h.Open(podsKey(), feed.Query{})
 	before := time.Now()
 	eventually(t, f, "throttled", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, "429") })
@@ -211,7 +211,7 @@ func TestThrottledWatchResumes(t *testing.T) {
 					inner(w, r)
 				})
 			}
-			f := a.hub(calm(Options{})).Open(k, feed.Query{})
+			f := hubOf(a, calm(Options{})).Open(k, feed.Query{})
 			eventually(t, f, "live", live(1))
 			events <- add("before", "8")
 			eventually(t, f, "an event", live(2))
@@ -253,7 +253,7 @@ func TestThrottledBetweenPages(t *testing.T) {
 			reply(w, vmTable("5", "", "b"))
 		}
 	})
-	f := a.hub(calm(Options{})).Open(vmKey(), feed.Query{})
+	f := hubOf(a, calm(Options{})).Open(vmKey(), feed.Query{})
 	s := eventually(t, f, "throttled", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, "429") })
 	if s.State.Loaded != 1 {
 		t.Errorf("%+v", s.State)
@@ -284,7 +284,7 @@ func TestWatchesThatEndAtOnce(t *testing.T) {
 		stream(w, r, closed)
 	})
 	begun := time.Now()
-	f := a.hub(calm(Options{BackoffMin: 400 * time.Millisecond, BackoffMax: 5 * time.Second})).Open(podsKey(), feed.Query{})
+	f := hubOf(a, calm(Options{BackoffMin: 400 * time.Millisecond, BackoffMax: 5 * time.Second})).Open(podsKey(), feed.Query{})
 	eventually(t, f, "a row", func(s *feed.Snapshot) bool { return s.Len() == 1 })
 	within(t, func() string { return fmt.Sprint(watches.Load(), " watches") }, func() bool { return watches.Load() == 3 })
 	if took := time.Since(begun); lists.Load() != 1 || took < 2*time.Second { // three quarters of 0.4 + 0.8 + 1.6 s

@@ -49,7 +49,7 @@ func TestUsage(t *testing.T) {
 			measured("data", "agent-x1y2z", `"controller-revision-hash":"5"`, "agent 5m"),
 		))
 	})
-	latest, done := a.hub(Options{}).Usage(UsageOf{})
+	latest, done := hubOf(a, Options{}).Usage(UsageOf{})
 	defer done()
 	u := settled(t, latest, 0)
 	if u.State.Phase != feed.Live {
@@ -80,7 +80,7 @@ func TestUsageThatCannotBeRead(t *testing.T) {
 	set(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, measuredList(`{"metadata":{"name":"worker-1"},"usage":{"cpu":"1500m","memory":"2Gi"}}`))
 	})
-	latest, done := a.hub(Options{UsageEvery: time.Millisecond}).Usage(UsageOf{Nodes: true})
+	latest, done := hubOf(a, Options{UsageEvery: time.Millisecond}).Usage(UsageOf{Nodes: true})
 	defer done()
 	settled(t, latest, 0)
 	for _, c := range []struct {
@@ -107,7 +107,7 @@ func TestUsageIsReadOnlyWhileNeeded(t *testing.T) {
 	a.handle("/apis/metrics.k8s.io/v1/namespaces/shop/pods", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, measuredList(measured("shop", "web", "", "app 1m")))
 	})
-	h := a.hub(Options{UsageEvery: 20 * time.Millisecond})
+	h := hubOf(a, Options{UsageEvery: 20 * time.Millisecond})
 	first, done := h.Usage(UsageOf{Namespace: "shop"})
 	second, doneToo := h.Usage(UsageOf{Namespace: "shop"})
 	settled(t, first, 2)

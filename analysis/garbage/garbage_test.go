@@ -19,7 +19,7 @@ import (
 
 var now = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
 
-var kinds = map[string]cluster.Resource{
+var served = map[string]cluster.Resource{
 	"ConfigMap":             {Name: "configmaps", Version: "v1", Kind: "ConfigMap", Namespaced: true},
 	"Secret":                {Name: "secrets", Version: "v1", Kind: "Secret", Namespaced: true},
 	"PersistentVolumeClaim": {Name: "persistentvolumeclaims", Version: "v1", Kind: "PersistentVolumeClaim", Namespaced: true},
@@ -45,7 +45,7 @@ func swept(t *testing.T, objects ...string) *sweep {
 		byKind[o.GetKind()] = append(byKind[o.GetKind()], o)
 	}
 	read := func(kind string) {
-		r := s.reader(kinds[kind])
+		r := s.reader(served[kind])
 		for _, o := range byKind[kind] {
 			if kind != "Pod" {
 				r.object(o)
@@ -207,7 +207,7 @@ func TestFinished(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o, e := object(t, c.object), newEnded("")
-			res := kinds[o.GetKind()]
+			res := served[o.GetKind()]
 			row, _ := watchers.RowOf(o, watchers.Resource{GVR: res.GVR()})
 			e.add(row)
 			var said []*Finding
@@ -258,8 +258,8 @@ func TestOldRevisions(t *testing.T) {
 // An owner only counts as gone if the API server says so.
 func TestOwnersAreLookedUp(t *testing.T) {
 	o := testorigin.New()
-	o.Put(watchers.Discovered(kinds["Deployment"]), &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "present"}})
-	o.Deny(watchers.Discovered(kinds["Job"]))
+	o.Put(watchers.Discovered(served["Deployment"]), &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "present"}})
+	o.Deny(watchers.Discovered(served["Job"]))
 	for owner, want := range map[string]string{
 		"{apiVersion: apps/v1, kind: Deployment, name: web, uid: present}": "",
 		"{apiVersion: apps/v1, kind: Deployment, name: web, uid: earlier}": "It belonged to an earlier Deployment web, which was deleted and created again.",

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"reflect"
 	"strings"
@@ -12,72 +11,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/runtime/serializer/protobuf"
 	"k8s.io/apimachinery/pkg/watch"
-	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/internal/testutil/testobject"
 	"fathom/watchers/feed"
 )
-
-func encoded(t testing.TB, kind, group string, o runtime.Object) []byte {
-	t.Helper()
-	s := protobuf.NewSerializer(scheme.Scheme, scheme.Scheme)
-	o.GetObjectKind().SetGroupVersionKind(schema.GroupVersionKind{Group: group, Version: "v1", Kind: kind})
-	var b bytes.Buffer
-	if err := s.Encode(o, &b); err != nil {
-		t.Fatal(err)
-	}
-	return b.Bytes()
-}
-
-// Removing fields before decoding does not change the row, even if every field of the object is set. Objects in JSON
-// give the same row too.
-func TestEncodedRowsAreTheSame(t *testing.T) {
-	full := protobuf.NewSerializer(scheme.Scheme, scheme.Scheme)
-	for _, k := range kinds {
-		t.Run(k.Kind, func(t *testing.T) {
-			src := &source{key: Key{GVR: k.GVR}, kind: k, proj: NewProjector()}
-			rnd := rand.New(rand.NewPCG(11, 11))
-			shorter := 0
-			for range 300 {
-				o, err := scheme.Scheme.New(k.GVR.GroupVersion().WithKind(k.Kind))
-				if err != nil {
-					t.Fatal(err)
-				}
-				testobject.Fill(rnd, o, "", "a", "Running", "Always", "True", "False", "Completed", "PodScheduled", fmt.Sprint("text-", rnd.IntN(50)))
-				b := encoded(t, k.Kind, k.GVR.Group, o)
-				msg := unwrap(b)
-				cut, ok := k.cut.apply(nil, msg)
-				if !ok {
-					t.Fatal("not taken for a message")
-				}
-				if len(cut) < len(msg) {
-					shorter++
-				}
-				whole, _, err := full.Decode(b, nil, nil)
-				if err != nil {
-					t.Fatal(err)
-				}
-				inJSON, err := json.Marshal(whole)
-				if err != nil {
-					t.Fatal(err)
-				}
-				want, _ := src.proj.Project(whole)
-				for name, data := range map[string][]byte{"a message": b, "an item of a list": msg, "JSON": inJSON} {
-					if got, err := src.decode(data); err != nil || !reflect.DeepEqual(got, want) {
-						t.Fatalf("the row of %s is\n%+v (%v), of the whole object\n%+v", name, got, err, want)
-					}
-				}
-			}
-			if shorter < 200 {
-				t.Errorf("only %d of 300 messages got shorter", shorter)
-			}
-		})
-	}
-}
 
 // For an object without a typed row, the metadata is known except for annotations.
 func TestPlainRows(t *testing.T) {
@@ -113,7 +51,7 @@ func TestWatchesAndListsOnTheWire(t *testing.T) {
 	}
 	list := &corev1.PodList{ListMeta: metav1.ListMeta{ResourceVersion: "9", Continue: "next"}, Items: []corev1.Pod{*bigPod(1), *bigPod(2)}}
 	page := encoded(t, "PodList", "", list)
-	src, names := &source{kind: podKind, proj: NewProjector()}, ""
+	src, names := &source{kind: kindOf(Pods()), proj: NewProjector()}, ""
 	take := func(obj []byte) error {
 		row, err := src.decode(obj)
 		if err == nil {
@@ -152,7 +90,7 @@ func FuzzEncoded(f *testing.F) {
 	f.Add(frame(f, "ADDED", encoded(f, "Pod", "", bigPod(1))))
 	f.Add(encoded(f, "PodList", "", &corev1.PodList{Items: []corev1.Pod{*bigPod(1)}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, k := range []*kind{nil, podKind} {
+		for _, k := range []*kind{nil, kindOf(Pods())} {
 			src := &source{kind: k, proj: NewProjector()}
 			take := func(obj []byte) error { _, err := src.decode(obj); return err }
 			_ = take(b)
@@ -167,12 +105,12 @@ func BenchmarkDecodePod(b *testing.B) {
 	testobject.Fill(rand.New(rand.NewPCG(1, 1)), &p.Spec.Containers[0].LivenessProbe, "/healthz")
 	p.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "kubelet", FieldsV1: metav1.NewFieldsV1(strings.Repeat(`{"f:status":{}}`, 60))}}
 	data := encoded(b, "Pod", "", p)
-	for name, c := range map[string]cut{"whole": {}, "slim": podKind.cut} {
+	for name, c := range map[string]cut{"whole": {}, "slim": kindOf(Pods()).cut} {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(int64(len(data)))
 			b.ReportAllocs()
 			for b.Loop() {
-				if err := c.decode(unwrap(data), podKind.empty()); err != nil {
+				if err := c.decode(unwrap(data), kindOf(Pods()).empty()); err != nil {
 					b.Fatal(err)
 				}
 			}
