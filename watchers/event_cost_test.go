@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"fathom/internal/run"
+	"fathom/internal/testutil/testobject"
 	"fathom/watchers/feed"
 )
 
@@ -34,20 +35,20 @@ func BenchmarkEvent(b *testing.B) {
 	const pods, each = 2000, 20 // each pod changes so often
 	var list, changes []byte
 	for i := range pods {
-		list = append(list, frame(b, "ADDED", encoded(b, "Pod", "", bigPod(i)))...)
+		list = append(list, frame(b, "ADDED", testobject.Encoded(b, "Pod", "", testobject.BigPod(i)))...)
 	}
-	end := pod("", "9")
+	end := testobject.Pod("", "9")
 	end.Annotations = map[string]string{metav1.InitialEventsAnnotationKey: "true"}
-	list = append(list, frame(b, "BOOKMARK", encoded(b, "Pod", "", end))...)
+	list = append(list, frame(b, "BOOKMARK", testobject.Encoded(b, "Pod", "", end))...)
 	for range each {
 		for i := range pods {
-			p := bigPod(i)
+			p := testobject.BigPod(i)
 			p.ResourceVersion = fmt.Sprint(100 + i)
-			changes = append(changes, frame(b, "MODIFIED", encoded(b, "Pod", "", p))...)
+			changes = append(changes, frame(b, "MODIFIED", testobject.Encoded(b, "Pod", "", p))...)
 		}
 	}
-	last := pod("last", "999")
-	changes = append(changes, frame(b, "ADDED", encoded(b, "Pod", "", last))...)
+	last := testobject.Pod("last", "999")
+	changes = append(changes, frame(b, "ADDED", testobject.Encoded(b, "Pod", "", last))...)
 	for name, streamed := range map[string]bool{"listed": true, "changed": false} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()

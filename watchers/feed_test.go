@@ -12,6 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/internal/run"
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -51,14 +53,14 @@ func TestNoServerConfigured(t *testing.T) {
 func TestQueryFiltersSortsAndTags(t *testing.T) {
 	f, store := loose(t, Options{MinPublish: time.Millisecond})
 	for i := range 10 {
-		store.Put(rowOf(pod(fmt.Sprint("p", i), fmt.Sprint(i))))
+		store.Put(rowOf(testobject.Pod(fmt.Sprint("p", i), fmt.Sprint(i))))
 	}
 	f.SetQuery(feed.Query{
 		Tag:   "even, backwards",
 		Match: func(r feed.Row) bool { return (r.GetName()[1]-'0')%2 == 0 },
 		Less:  func(a, b feed.Row) int { return cmp.Compare(b.GetName(), a.GetName()) },
 	})
-	s := eventually(t, f, "the new query", func(s *feed.Snapshot) bool { return s.Tag == "even, backwards" && s.Total == 10 })
+	s := testwatch.Eventually(t, f, "the new query", func(s *feed.Snapshot) bool { return s.Tag == "even, backwards" && s.Total == 10 })
 	var names []string
 	for _, r := range s.All() {
 		names = append(names, r.GetName())
@@ -67,7 +69,7 @@ func TestQueryFiltersSortsAndTags(t *testing.T) {
 		t.Errorf("rows %v", names)
 	}
 	store.Remove(s.Row(1))
-	s = eventually(t, f, "p6 gone", func(s *feed.Snapshot) bool { return s.Len() == 4 })
+	s = testwatch.Eventually(t, f, "p6 gone", func(s *feed.Snapshot) bool { return s.Len() == 4 })
 	if i, ok := s.Find("uid-p4"); !ok || i != 1 {
 		t.Errorf("p4 is at %d, %v", i, ok)
 	}
@@ -76,7 +78,7 @@ func TestQueryFiltersSortsAndTags(t *testing.T) {
 	}
 	// Equal keys: by ID.
 	f.SetQuery(feed.Query{Tag: "equal", Less: func(a, b feed.Row) int { return 0 }})
-	s = eventually(t, f, "equal", func(s *feed.Snapshot) bool { return s.Tag == "equal" })
+	s = testwatch.Eventually(t, f, "equal", func(s *feed.Snapshot) bool { return s.Tag == "equal" })
 	if !slices.IsSortedFunc(s.All(), func(a, b feed.Row) int { return cmp.Compare(a.ID(), b.ID()) }) {
 		t.Error("ties are not broken by ID")
 	}
@@ -92,8 +94,8 @@ func TestIncrementalBuildEqualsFullBuild(t *testing.T) {
 	}
 	f.SetQuery(byStatus)
 	for step := range 3000 {
-		p := pod(fmt.Sprint("p", rnd.IntN(200)), fmt.Sprint(step))
-		p.Status.ContainerStatuses = []corev1.ContainerStatus{running(true, int32(rnd.IntN(50)))}
+		p := testobject.Pod(fmt.Sprint("p", rnd.IntN(200)), fmt.Sprint(step))
+		p.Status.ContainerStatuses = []corev1.ContainerStatus{testobject.Running(true, int32(rnd.IntN(50)))}
 		if rnd.IntN(4) == 0 {
 			store.Remove(rowOf(p))
 		} else {
@@ -124,10 +126,10 @@ func TestIncrementalBuildEqualsFullBuild(t *testing.T) {
 func BenchmarkUpdateAndPublish50k(b *testing.B) {
 	f, store := still(b, feed.Within{})
 	for i := range 50000 {
-		store.Put(rowOf(bigPod(i)))
+		store.Put(rowOf(testobject.BigPod(i)))
 	}
 	f.Build()
-	p := bigPod(25000)
+	p := testobject.BigPod(25000)
 	b.ReportAllocs()
 	for b.Loop() {
 		store.Put(rowOf(p))
@@ -141,7 +143,7 @@ func BenchmarkUpdateAndPublish50k(b *testing.B) {
 func BenchmarkFullBuild50k(b *testing.B) {
 	f, store := still(b, feed.Within{})
 	for i := range 50000 {
-		store.Put(rowOf(bigPod(i)))
+		store.Put(rowOf(testobject.BigPod(i)))
 	}
 	b.ReportAllocs()
 	for b.Loop() {

@@ -5,19 +5,21 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/internal/testutil/testobject"
 )
 
 // Rows keep the texts of the fields that the user has columns for, masked as in the object's YAML, and nothing else of it.
 func TestRowsKeepFieldsForColumns(t *testing.T) {
 	paths := []string{".spec.containers[*].image", ".metadata.annotations.team", ".spec.containers[0].env[?(@.name==\"DB_PASSWORD\")].value", ".spec.nodeName", ".nowhere"}
-	pod := bigPod(1)
+	pod := testobject.BigPod(1)
 	pod.Annotations = map[string]string{"team": "blue"}
 	pod.Spec.NodeName = "node-7"
 	pod.Spec.Containers = []corev1.Container{{Name: "a", Image: "one:1", Env: []corev1.EnvVar{{Name: "DB_PASSWORD", Value: "Sword-fish"}}}, {Name: "b", Image: "two:2"}}
 	p, fields := NewProjector(), newFields(Pods(), paths)
 	row, again := p.pod(pod), p.pod(pod)
-	p.keepFields(row, encoded(t, "Pod", "", pod), fields)
-	p.keepFields(again, encoded(t, "Pod", "", pod), fields)
+	p.keepFields(row, testobject.Encoded(t, "Pod", "", pod), fields)
+	p.keepFields(again, testobject.Encoded(t, "Pod", "", pod), fields)
 	for i, want := range []string{"one:1,two:2", "blue", "<masked, 10 bytes>", "node-7", ""} {
 		if got := FieldOf(row, paths[i]); got != want {
 			t.Errorf("%s: %q, want %q", paths[i], got, want)
@@ -36,7 +38,7 @@ func TestRowsKeepFieldsForColumns(t *testing.T) {
 }
 
 func BenchmarkKeepFields(b *testing.B) {
-	data := encoded(b, "Pod", "", bigPod(1))
+	data := testobject.Encoded(b, "Pod", "", testobject.BigPod(1))
 	for name, paths := range map[string][]string{"none": nil, "annotation": {".metadata.annotations.team"}, "image": {".spec.containers[*].image"}} {
 		b.Run(name, func(b *testing.B) {
 			p, fields := NewProjector(), newFields(Pods(), paths)

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"fathom/internal/run"
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -125,25 +127,25 @@ func TestJoinWithinAResource(t *testing.T) {
 
 // The containers of one pod take the watch of one pod, and follow it.
 func TestContainersAreWatched(t *testing.T) {
-	a, events := newAPI(t), make(chan string, 10)
-	a.handle("/api/v1/namespaces/shop/pods", func(w http.ResponseWriter, r *http.Request) {
+	a, events := testwatch.NewAPI(t), make(chan string, 10)
+	a.Handle("/api/v1/namespaces/shop/pods", func(w http.ResponseWriter, r *http.Request) {
 		if got := r.URL.Query().Get("fieldSelector"); got != "metadata.name=web" {
 			t.Errorf("asked for %q", got)
 		}
-		stream(w, r, events)
+		testwatch.Stream(w, r, events)
 	})
-	p := meshedPod(time.Now())
-	events <- event("ADDED", p)
-	events <- listEnd("1")
+	p := testobject.MeshedPod(time.Now())
+	events <- testwatch.Event("ADDED", p)
+	events <- testwatch.ListEnd("1")
 	f := hubOf(a, Options{}).Containers("shop", "web", feed.Query{})
 	defer f.Close()
-	eventually(t, f, "five containers", live(5))
+	testwatch.Eventually(t, f, "five containers", testwatch.Live(5))
 	p = p.DeepCopy()
 	p.ResourceVersion, p.Spec.EphemeralContainers = "2", nil
-	events <- event("MODIFIED", p)
-	eventually(t, f, "the debug container is gone", live(4))
+	events <- testwatch.Event("MODIFIED", p)
+	testwatch.Eventually(t, f, "the debug container is gone", testwatch.Live(4))
 	p = p.DeepCopy()
 	p.ResourceVersion = "3"
-	events <- event("DELETED", p)
-	eventually(t, f, "the pod is gone", live(0))
+	events <- testwatch.Event("DELETED", p)
+	testwatch.Eventually(t, f, "the pod is gone", testwatch.Live(0))
 }

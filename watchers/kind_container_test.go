@@ -6,11 +6,13 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/internal/testutil/testobject"
 )
 
 func TestContainersOfAPod(t *testing.T) {
 	now := time.Now()
-	rows := NewProjector().podContainers(meshedPod(now)).Containers
+	rows := NewProjector().podContainers(testobject.MeshedPod(now)).Containers
 	var got []string
 	for _, r := range rows {
 		c := r.(*ContainerRow)

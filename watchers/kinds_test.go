@@ -28,7 +28,7 @@ func TestEncodedRowsAreTheSame(t *testing.T) {
 					t.Fatal(err)
 				}
 				testobject.Fill(rnd, o, "", "a", "Running", "Always", "True", "False", "Completed", "PodScheduled", fmt.Sprint("text-", rnd.IntN(50)))
-				b := encoded(t, k.Kind, k.GVR.Group, o)
+				b := testobject.Encoded(t, k.Kind, k.GVR.Group, o)
 				msg := unwrap(b)
 				cut, ok := k.cut.apply(nil, msg)
 				if !ok {

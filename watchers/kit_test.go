@@ -9,14 +9,15 @@ import (
 	"k8s.io/client-go/rest"
 
 	"fathom/internal/run"
+	"fathom/internal/testutil/testwatch"
 )
 
 func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("k8s.io/klog/v2.(*flushDaemon).run.func1"))
 }
 
-func hubOf(a *api, opt Options) *Hub {
-	a.t.Helper()
+func hubOf(a *testwatch.API, opt Options) *Hub {
+	a.T.Helper()
 	if opt.MinPublish == 0 {
 		opt.MinPublish = 5 * time.Millisecond
 	}
@@ -26,12 +27,12 @@ func hubOf(a *api, opt Options) *Hub {
 	if opt.BackoffMin == 0 {
 		opt.BackoffMin, opt.BackoffMax = 10*time.Millisecond, 50*time.Millisecond
 	}
-	g := run.NewGroup(context.Background(), func(p run.Panic) { a.t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
-	h, err := NewHub(g, &rest.Config{Host: a.srv.URL}, opt)
+	g := run.NewGroup(context.Background(), func(p run.Panic) { a.T.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
+	h, err := NewHub(g, &rest.Config{Host: a.Server.URL}, opt)
 	if err != nil {
-		a.t.Fatal(err)
+		a.T.Fatal(err)
 	}
-	a.t.Cleanup(g.Stop)
+	a.T.Cleanup(g.Stop)
 	return h
 }
 

@@ -11,15 +11,17 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
 // logServer serves the log of the container app. serve writes each stream, which ends when it returns. Streams are
 // numbered from 1.
-func logServer(t *testing.T, state corev1.ContainerState, serve func(a *api, stream int32, w http.ResponseWriter, r *http.Request)) (*api, *atomic.Int32) {
-	a, opens := newAPI(t), &atomic.Int32{}
+func logServer(t *testing.T, state corev1.ContainerState, serve func(a *testwatch.API, stream int32, w http.ResponseWriter, r *http.Request)) (*testwatch.API, *atomic.Int32) {
+	a, opens := testwatch.NewAPI(t), &atomic.Int32{}
 	logPod(a, state)
-	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		n := opens.Add(1)
 		w.WriteHeader(http.StatusOK)
 		serve(a, n, w, r)
@@ -50,7 +52,7 @@ var (
 // The log of a crash-looping container ends as soon as it has been read, and is reopened every few seconds. That causes
 // no messages until there is something new, and the kubelet's message at the end of each stream appears only once.
 func TestLogsOfACrashLoopAreQuiet(t *testing.T) {
-	a, _ := logServer(t, logRuns, func(a *api, n int32, w http.ResponseWriter, _ *http.Request) {
+	a, _ := logServer(t, logRuns, func(a *testwatch.API, n int32, w http.ResponseWriter, _ *http.Request) {
 		if n == 1 {
 			fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
 		}
@@ -75,7 +77,7 @@ func TestLogsOfACrashLoopAreQuiet(t *testing.T) {
 
 // If a stream breaks while the container terminates, the rest of the log is read before it counts as complete.
 func TestLogsAreReadToTheEndAfterABreak(t *testing.T) {
-	a, _ := logServer(t, logEnds, func(a *api, n int32, w http.ResponseWriter, _ *http.Request) {
+	a, _ := logServer(t, logEnds, func(a *testwatch.API, n int32, w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
 		if n == 1 {
 			w.(http.Flusher).Flush()
@@ -93,7 +95,7 @@ func TestLogsAreReadToTheEndAfterABreak(t *testing.T) {
 // If a stream ends in the middle of a line without an error, as when the kubelet restarts, the line is sent again in
 // full.
 func TestLogLineThatWasCutComesWhole(t *testing.T) {
-	a, _ := logServer(t, logRuns, func(a *api, n int32, w http.ResponseWriter, _ *http.Request) {
+	a, _ := logServer(t, logRuns, func(a *testwatch.API, n int32, w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, "2026-01-02T03:04:05.5Z one\n2026-01-02T03:04:05.5Z tw")
 		if n > 1 {
 			fmt.Fprint(w, "o\n2026-01-02T03:04:05.5Z three") // no end, and it is all there is
@@ -111,18 +113,20 @@ func TestLogLineThatWasCutComesWhole(t *testing.T) {
 
 // When a pod of a Deployment is deleted, its log ends, because no other pod will have the same name.
 func TestLogsEndWhenPodIsDeleted(t *testing.T) {
-	a, _ := logServer(t, logRuns, func(a *api, _ int32, w http.ResponseWriter, _ *http.Request) {
+	a, _ := logServer(t, logRuns, func(a *testwatch.API, _ int32, w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
 		w.(http.Flusher).Flush()
-		gone := func(w http.ResponseWriter, _ *http.Request) { fail(w, 404, metav1.StatusReasonNotFound, "no such pod") }
-		a.handle(podPath, gone)
-		a.handle(podPath+"/log", gone)
+		gone := func(w http.ResponseWriter, _ *http.Request) {
+			testwatch.Fail(w, 404, metav1.StatusReasonNotFound, "no such pod")
+		}
+		a.Handle(podPath, gone)
+		a.Handle(podPath+"/log", gone)
 		panic(http.ErrAbortHandler)
 	})
-	p := pod("web", "1")
+	p := testobject.Pod("web", "1")
 	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "web", Controller: new(true)}}
 	p.Spec.Containers = []corev1.Container{{Name: "app"}}
-	a.handle(podPath, func(w http.ResponseWriter, _ *http.Request) { reply(w, p) })
+	a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) { testwatch.Reply(w, p) })
 	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	if lines, notes := collect(t, s, 0); texts(lines) != "one" || strings.Join(notes, "|") != "web was gone by #" {
@@ -134,7 +138,7 @@ func TestLogsEndWhenPodIsDeleted(t *testing.T) {
 // interruption.
 func TestLogsAreStaleSinceTheStreamEnded(t *testing.T) {
 	release := make(chan struct{})
-	a, opens := logServer(t, logRuns, func(a *api, n int32, w http.ResponseWriter, r *http.Request) {
+	a, opens := logServer(t, logRuns, func(a *testwatch.API, n int32, w http.ResponseWriter, r *http.Request) {
 		if n == 1 {
 			fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
 			return
@@ -144,15 +148,15 @@ func TestLogsAreStaleSinceTheStreamEnded(t *testing.T) {
 	})
 	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
-	within(t, func() string { return fmt.Sprintf("the second stream; %+v", s.State()) }, func() bool {
+	testwatch.Within(t, func() string { return fmt.Sprintf("the second stream; %+v", s.State()) }, func() bool {
 		return opens.Load() == 2 && s.State().Phase == feed.Live
 	})
-	a.handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
-		fail(w, 500, metav1.StatusReasonInternalError, "no kubelet")
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Fail(w, 500, metav1.StatusReasonInternalError, "no kubelet")
 	})
 	quiet := time.Now()
 	close(release)
-	within(t, func() string { return fmt.Sprintf("stale since %v or later; %+v", quiet, s.State()) }, func() bool {
+	testwatch.Within(t, func() string { return fmt.Sprintf("stale since %v or later; %+v", quiet, s.State()) }, func() bool {
 		st := s.State()
 		return st.Phase == feed.Stale && !st.Since.Before(quiet)
 	})
@@ -161,7 +165,7 @@ func TestLogsAreStaleSinceTheStreamEnded(t *testing.T) {
 // When a server hangs and its streams break later, the age of the log keeps increasing.
 func TestStaleLogsDoNotGetYounger(t *testing.T) {
 	release := make(chan struct{})
-	a, _ := logServer(t, logRuns, func(_ *api, _ int32, w http.ResponseWriter, r *http.Request) {
+	a, _ := logServer(t, logRuns, func(_ *testwatch.API, _ int32, w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
 		w.(http.Flusher).Flush()
 		waitFor(r, release)
@@ -176,11 +180,11 @@ func TestStaleLogsDoNotGetYounger(t *testing.T) {
 	if hung.Phase != feed.Stale || hung.Why != "no answer" {
 		t.Fatalf("while the server hangs: %+v", hung)
 	}
-	a.handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
-		fail(w, 500, metav1.StatusReasonInternalError, "no kubelet")
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Fail(w, 500, metav1.StatusReasonInternalError, "no kubelet")
 	})
 	close(release)
-	within(t, func() string { return fmt.Sprintf("the stream is broken; %+v", s.State()) }, func() bool { return s.State().Why != "no answer" })
+	testwatch.Within(t, func() string { return fmt.Sprintf("the stream is broken; %+v", s.State()) }, func() bool { return s.State().Why != "no answer" })
 	if broken := s.State(); broken.Phase != feed.Stale || !broken.Since.Equal(hung.Since) {
 		t.Errorf("stale since %v, then %+v", hung.Since, broken)
 	}
@@ -189,14 +193,14 @@ func TestStaleLogsDoNotGetYounger(t *testing.T) {
 // An API server that has just started denies everything for a moment. A log that was read before continues.
 func TestLogsContinueAfterTemporaryDenial(t *testing.T) {
 	seen := make(chan struct{})
-	a, opens := newAPI(t), &atomic.Int32{}
+	a, opens := testwatch.NewAPI(t), &atomic.Int32{}
 	logPod(a, logRuns)
-	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		switch opens.Add(1) {
 		case 1:
 			fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
 		case 2:
-			fail(w, 403, metav1.StatusReasonForbidden, "no role is known yet")
+			testwatch.Fail(w, 403, metav1.StatusReasonForbidden, "no role is known yet")
 		default:
 			waitFor(r, seen)
 			logPod(a, logEnds)
@@ -205,7 +209,7 @@ func TestLogsContinueAfterTemporaryDenial(t *testing.T) {
 	})
 	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
-	within(t, func() string { return fmt.Sprintf("denied; %+v", s.State()) }, func() bool { return s.State().Phase == feed.Denied })
+	testwatch.Within(t, func() string { return fmt.Sprintf("denied; %+v", s.State()) }, func() bool { return s.State().Phase == feed.Denied })
 	close(seen)
 	if lines, _ := collect(t, s, 0); texts(lines) != "one|two" {
 		t.Errorf("lines %q", texts(lines))
@@ -214,10 +218,10 @@ func TestLogsContinueAfterTemporaryDenial(t *testing.T) {
 
 // When the server throttles a log, the user is told, and the request is repeated after the requested time.
 func TestThrottledLogsAreSaid(t *testing.T) {
-	a, opens := newAPI(t), &atomic.Int32{}
+	a, opens := testwatch.NewAPI(t), &atomic.Int32{}
 	logPod(a, logEnds)
 	var refused atomic.Int64 // when, since epoch
-	a.handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
 		if opens.Add(1) == 1 {
 			refused.Store(int64(time.Since(epoch)))
 			w.Header().Set("Retry-After", "2")
@@ -231,7 +235,7 @@ func TestThrottledLogsAreSaid(t *testing.T) {
 	})
 	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
 	defer s.Close()
-	within(t, func() string { return fmt.Sprintf("said; %+v", s.State()) }, func() bool { return strings.HasPrefix(s.State().Why, "429") })
+	testwatch.Within(t, func() string { return fmt.Sprintf("said; %+v", s.State()) }, func() bool { return strings.HasPrefix(s.State().Why, "429") })
 	if lines, _ := collect(t, s, 0); texts(lines) != "one" {
 		t.Errorf("lines %q", texts(lines))
 	}

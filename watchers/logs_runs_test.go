@@ -12,18 +12,20 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
 // servePod serves a pod with one container, with the status after a number of restarts.
-func servePod(a *api, uid string, restarts int32, state corev1.ContainerState, last *corev1.ContainerStateTerminated) {
-	p := pod("web", "1")
+func servePod(a *testwatch.API, uid string, restarts int32, state corev1.ContainerState, last *corev1.ContainerStateTerminated) {
+	p := testobject.Pod("web", "1")
 	p.UID, p.CreationTimestamp = types.UID(uid), metav1.NewTime(time.Date(2026, 1, 2, 3, 4, 0, 0, time.UTC))
 	p.Spec.NodeName, p.Spec.RestartPolicy = "worker", corev1.RestartPolicyAlways
 	p.Spec.Containers = []corev1.Container{{Name: "app"}}
 	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", RestartCount: restarts, State: state,
 		LastTerminationState: corev1.ContainerState{Terminated: last}}}
-	a.handle(podPath, func(w http.ResponseWriter, _ *http.Request) { reply(w, p) })
+	a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) { testwatch.Reply(w, p) })
 }
 
 func runsSince(at string) corev1.ContainerState {
@@ -49,7 +51,7 @@ func serveLog(w http.ResponseWriter, r *http.Request, lines ...string) {
 func follow(t *testing.T, s *LogStream, want string) {
 	t.Helper()
 	got := ""
-	within(t, func() string { return fmt.Sprintf("%q; got %q, %+v", want, got, s.State()) }, func() bool {
+	testwatch.Within(t, func() string { return fmt.Sprintf("%q; got %q, %+v", want, got, s.State()) }, func() bool {
 		for _, l := range s.Drain(1000) {
 			if l.Note {
 				got += "(" + said(l) + ")"
@@ -64,9 +66,9 @@ func follow(t *testing.T, s *LogStream, want string) {
 // If another pod replaces the one whose log is read, and the old one keeps logging for a moment, the new log is shown
 // from its first line.
 func TestLogOfAReplacedPodBeginsWithItsFirstLine(t *testing.T) {
-	a, opens := newAPI(t), &atomic.Int32{}
+	a, opens := testwatch.NewAPI(t), &atomic.Int32{}
 	servePod(a, "old", 0, runsSince("2026-01-02T03:04:00Z"), nil)
-	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		if opens.Add(1) == 1 {
 			serveLog(w, r, "2026-01-02T03:04:05Z old")
 			servePod(a, "new", 0, runsSince("2026-01-02T03:04:03Z"), nil)
@@ -82,10 +84,10 @@ func TestLogOfAReplacedPodBeginsWithItsFirstLine(t *testing.T) {
 
 // When a container is killed, waits, and is restarted, each of these is reported.
 func TestRestartsAreNamed(t *testing.T) {
-	a, opens := newAPI(t), &atomic.Int32{}
+	a, opens := testwatch.NewAPI(t), &atomic.Int32{}
 	killed := &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled"}
 	servePod(a, "u", 0, runsSince("2026-01-02T03:04:00Z"), nil)
-	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		if opens.Add(1) == 1 {
 			serveLog(w, r, "2026-01-02T03:04:05Z one")
 			servePod(a, "u", 0, corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}, killed)
@@ -96,7 +98,7 @@ func TestRestartsAreNamed(t *testing.T) {
 	})
 	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
-	within(t, func() string { return fmt.Sprintf("waiting for the next start; %+v", s.State()) }, func() bool {
+	testwatch.Within(t, func() string { return fmt.Sprintf("waiting for the next start; %+v", s.State()) }, func() bool {
 		st := s.State()
 		return st.Phase == feed.Live && st.Doing == "not running" && st.Why == "exit code 137 (OOMKilled); waiting for the next start"
 	})
@@ -106,9 +108,9 @@ func TestRestartsAreNamed(t *testing.T) {
 
 // The connection breaks, and the log is rotated before it is restored.
 func TestLogGapsAreReported(t *testing.T) {
-	a, opens := newAPI(t), &atomic.Int32{}
+	a, opens := testwatch.NewAPI(t), &atomic.Int32{}
 	servePod(a, "u", 0, runsSince("2026-01-02T03:04:00Z"), nil)
-	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		if opens.Add(1) == 1 {
 			serveLog(w, r, "2026-01-02T03:04:05Z one")
 			panic(http.ErrAbortHandler)
@@ -124,21 +126,21 @@ func TestLogGapsAreReported(t *testing.T) {
 // A pod of a StatefulSet is deleted and recreated some time later. Before it disappears, its kubelet reports it as
 // failed.
 func TestLogOfAPodThatComesBackIsFollowed(t *testing.T) {
-	a, opens, asked := newAPI(t), &atomic.Int32{}, &atomic.Int32{}
+	a, opens, asked := testwatch.NewAPI(t), &atomic.Int32{}, &atomic.Int32{}
 	servePod(a, "old", 0, runsSince("2026-01-02T03:04:00Z"), nil)
-	dying := pod("web", "1")
+	dying := testobject.Pod("web", "1")
 	dying.UID, dying.DeletionTimestamp, dying.Status.Phase = "old", &metav1.Time{Time: time.Now()}, corev1.PodFailed
 	dying.Spec.NodeName, dying.Spec.Containers = "worker", []corev1.Container{{Name: "app"}}
 	dying.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137}}}}
-	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		if opens.Add(1) == 1 {
 			serveLog(w, r, "2026-01-02T03:04:05Z one")
-			a.handle(podPath, func(w http.ResponseWriter, _ *http.Request) {
+			a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) {
 				if asked.Add(1) == 1 {
-					reply(w, dying)
+					testwatch.Reply(w, dying)
 					return
 				}
-				fail(w, 404, metav1.StatusReasonNotFound, "no such pod")
+				testwatch.Fail(w, 404, metav1.StatusReasonNotFound, "no such pod")
 			})
 			return
 		}
@@ -154,12 +156,12 @@ func TestLogOfAPodThatComesBackIsFollowed(t *testing.T) {
 
 // The lines of all containers, including those of kubectl debug, are merged in the order of their times.
 func TestContainersAreReadInTheOrderOfTime(t *testing.T) {
-	a := newAPI(t)
-	p := pod("web", "1")
+	a := testwatch.NewAPI(t)
+	p := testobject.Pod("web", "1")
 	p.Spec.Containers = []corev1.Container{{Name: "app"}, {Name: "proxy"}}
 	p.Spec.EphemeralContainers = []corev1.EphemeralContainer{{EphemeralContainerCommon: corev1.EphemeralContainerCommon{Name: "debug"}}}
-	a.handle(podPath, func(w http.ResponseWriter, _ *http.Request) { reply(w, p) })
-	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) { testwatch.Reply(w, p) })
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Query().Get("container") {
 		case "app":
 			serveLog(w, r, "2026-01-02T03:04:01Z a1", "2026-01-02T03:04:04Z a4")
@@ -173,7 +175,7 @@ func TestContainersAreReadInTheOrderOfTime(t *testing.T) {
 	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	// Nothing is taken before everything has come: how long the containers wait for each other does not matter then.
-	within(t, func() string { return fmt.Sprintf("all lines are there; %+v", s.State()) }, func() bool {
+	testwatch.Within(t, func() string { return fmt.Sprintf("all lines are there; %+v", s.State()) }, func() bool {
 		n := 0
 		for _, p := range s.followed() {
 			p.q.mu.Lock()
@@ -208,14 +210,14 @@ func TestLinesWaitForASlowerContainer(t *testing.T) {
 
 // A pod with 3,000 containers does not cause 3,000 streams, and the user is told what is missing.
 func TestStreamsOfOnePodAreBounded(t *testing.T) {
-	a := newAPI(t)
-	p := pod("web", "1")
+	a := testwatch.NewAPI(t)
+	p := testobject.Pod("web", "1")
 	for i := range 3000 {
 		p.Spec.Containers = append(p.Spec.Containers, corev1.Container{Name: fmt.Sprintf("c%04d", i)})
 	}
-	a.handle(podPath, func(w http.ResponseWriter, _ *http.Request) { reply(w, p) })
+	a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) { testwatch.Reply(w, p) })
 	var open, most atomic.Int32
-	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		n := open.Add(1)
 		defer open.Add(-1)
 		for m := most.Load(); n > m && !most.CompareAndSwap(m, n); m = most.Load() {
@@ -238,21 +240,21 @@ func TestStreamsOfOnePodAreBounded(t *testing.T) {
 
 // Without a restart there is no previous log. The kubelet is not asked for one again and again.
 func TestNoPreviousLogWithoutARestart(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	servePod(a, "one", 0, runsSince("2026-01-02T03:04:00Z"), nil)
 	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Previous: true})
 	defer s.Close()
-	within(t, func() string { return fmt.Sprintf("the end; %+v", s.State()) }, s.Ended)
-	if n := len(a.requests(podPath + "/log")); n > 0 || len(s.Drain(1)) > 0 {
+	testwatch.Within(t, func() string { return fmt.Sprintf("the end; %+v", s.State()) }, s.Ended)
+	if n := len(a.Requests(podPath + "/log")); n > 0 || len(s.Drain(1)) > 0 {
 		t.Errorf("%d requests for the log", n)
 	}
 }
 
 // Of a line that is too long to keep, fathom knows how much has arrived, until its end does.
 func TestUnfinishedLine(t *testing.T) {
-	a, end := newAPI(t), make(chan struct{})
+	a, end := testwatch.NewAPI(t), make(chan struct{})
 	servePod(a, "one", 0, runsSince("2026-01-02T03:04:00Z"), nil)
-	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, "2026-01-02T03:04:01Z ", strings.Repeat("x", 1<<20))
 		w.(http.Flusher).Flush()
 		waitFor(r, end)
@@ -262,30 +264,32 @@ func TestUnfinishedLine(t *testing.T) {
 	})
 	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
-	within(t, func() string { return fmt.Sprint("a long line; has ", s.Unfinished()) }, func() bool { return s.Unfinished() > 1<<19 })
+	testwatch.Within(t, func() string { return fmt.Sprint("a long line; has ", s.Unfinished()) }, func() bool { return s.Unfinished() > 1<<19 })
 	close(end)
-	within(t, func() string { return "its end" }, func() bool { return s.Unfinished() == 0 && len(s.Drain(1)) == 1 })
+	testwatch.Within(t, func() string { return "its end" }, func() bool { return s.Unfinished() == 0 && len(s.Drain(1)) == 1 })
 }
 
 // What happens to a pod is said once, however many containers it has.
 func TestOneNoteForEachPod(t *testing.T) {
-	a, end := newAPI(t), make(chan struct{})
-	p := pod("web", "1")
+	a, end := testwatch.NewAPI(t), make(chan struct{})
+	p := testobject.Pod("web", "1")
 	yes := true
 	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "web", Controller: &yes}}
 	for _, name := range []string{"app", "proxy"} {
 		p.Spec.Containers = append(p.Spec.Containers, corev1.Container{Name: name})
 		p.Status.ContainerStatuses = append(p.Status.ContainerStatuses, corev1.ContainerStatus{Name: name, State: runsSince("2026-01-02T03:04:00Z")})
 	}
-	a.handle(podPath, func(w http.ResponseWriter, _ *http.Request) { reply(w, p) })
-	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) { testwatch.Reply(w, p) })
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		serveLog(w, r, "2026-01-02T03:04:05Z "+r.URL.Query().Get("container"))
 		waitFor(r, end)
 	})
 	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	collect(t, s, 2)
-	a.handle(podPath, func(w http.ResponseWriter, _ *http.Request) { fail(w, 404, metav1.StatusReasonNotFound, "no such pod") })
+	a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Fail(w, 404, metav1.StatusReasonNotFound, "no such pod")
+	})
 	close(end)
 	if _, notes := collect(t, s, 0); len(notes) != 1 || notes[0] != "web was gone by #" {
 		t.Errorf("%q", notes)

@@ -15,17 +15,19 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
 const podPath = "/api/v1/namespaces/shop/pods/web"
 
-func logPod(a *api, state corev1.ContainerState) {
-	p := pod("web", "1")
+func logPod(a *testwatch.API, state corev1.ContainerState) {
+	p := testobject.Pod("web", "1")
 	p.Spec.RestartPolicy = corev1.RestartPolicyNever
 	p.Spec.Containers = []corev1.Container{{Name: "app"}}
 	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", State: state}}
-	a.handle(podPath, func(w http.ResponseWriter, _ *http.Request) { reply(w, p) })
+	a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) { testwatch.Reply(w, p) })
 }
 
 var clockTimes = regexp.MustCompile(`(\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d`)
@@ -36,7 +38,7 @@ func said(l LogLine) string { return clockTimes.ReplaceAllString(l.Text, "#") }
 // collect drains a stream until it has n lines that are of the log, or has ended.
 func collect(t *testing.T, s *LogStream, n int) (lines []LogLine, notes []string) {
 	t.Helper()
-	within(t, func() string { return fmt.Sprintf("%d lines; have %d, notes %q, %+v", n, len(lines), notes, s.State()) }, func() bool {
+	testwatch.Within(t, func() string { return fmt.Sprintf("%d lines; have %d, notes %q, %+v", n, len(lines), notes, s.State()) }, func() bool {
 		ended := s.Ended() // before the drain: nothing comes after
 		for _, l := range s.Drain(10000) {
 			if l.Note {
@@ -52,14 +54,14 @@ func collect(t *testing.T, s *LogStream, n int) (lines []LogLine, notes []string
 
 // If a stream breaks in the middle of a second and of a line, no line is repeated or lost.
 func TestLogsResumeWithoutGapOrDouble(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	logPod(a, corev1.ContainerState{Running: &corev1.ContainerStateRunning{}})
 	all := []string{
 		"2026-01-02T03:04:05.100000000Z one", "2026-01-02T03:04:06.000000001Z two", "2026-01-02T03:04:06.000000001Z two",
 		"2026-01-02T03:04:06.5Z three", "2026-01-02T03:04:07Z four",
 	}
 	var opens atomic.Int32
-	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		q := r.URL.Query()
 		if q.Get("timestamps") != "true" || q.Get("follow") != "true" || q.Get("container") != "app" {
 			t.Errorf("asked for %v", q)
@@ -94,25 +96,27 @@ func TestLogsResumeWithoutGapOrDouble(t *testing.T) {
 }
 
 func TestLogStates(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	h := hubOf(a, Options{})
 	until := func(s *LogStream, p feed.Phase) {
 		t.Helper()
 		defer s.Close()
-		within(t, func() string { return fmt.Sprintf("phase %v; is %+v", p, s.State()) }, func() bool { return s.State().Phase == p })
+		testwatch.Within(t, func() string { return fmt.Sprintf("phase %v; is %+v", p, s.State()) }, func() bool { return s.State().Phase == p })
 	}
 	until(h.OpenLogs(LogOptions{Namespace: "shop", Pod: "nobody"}), feed.Unsupported)
 	logPod(a, corev1.ContainerState{})
-	a.handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) { fail(w, 403, metav1.StatusReasonForbidden, "no") })
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, "no")
+	})
 	until(h.OpenLogs(LogOptions{Namespace: "shop", Pod: "web"}), feed.Denied)
-	a.handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) { stream(w, r, nil) })
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) { testwatch.Stream(w, r, nil) })
 	s := h.OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
 	defer s.Close()
-	within(t, func() string { return "live" }, func() bool { return s.State().Phase == feed.Live })
-	a.stop() // the stream stays open
-	within(t, func() string { return "stale" }, func() bool { return s.State().Phase == feed.Stale })
-	a.cont()
-	within(t, func() string { return "live again" }, func() bool { return s.State().Phase == feed.Live })
+	testwatch.Within(t, func() string { return "live" }, func() bool { return s.State().Phase == feed.Live })
+	a.Stop() // the stream stays open
+	testwatch.Within(t, func() string { return "stale" }, func() bool { return s.State().Phase == feed.Stale })
+	a.Continue()
+	testwatch.Within(t, func() string { return "live again" }, func() bool { return s.State().Phase == feed.Live })
 	if st := NewHubOf(h.g, nil, Options{}).OpenLogs(LogOptions{}).State(); st.Phase != feed.Unsupported {
 		t.Errorf("without a client: %+v", st)
 	}
@@ -158,7 +162,7 @@ func TestQueueDropsTheOldestOnlyWhenNobodyReads(t *testing.T) {
 		}
 	}()
 	next := 0
-	within(t, func() string { return fmt.Sprint("line ", next) }, func() bool {
+	testwatch.Within(t, func() string { return fmt.Sprint("line ", next) }, func() bool {
 		for _, l := range merge([]*logPart{{q: q}}, 7) {
 			if l.Text != fmt.Sprint(next) {
 				t.Fatalf("line %s, want %d", l.Text, next)

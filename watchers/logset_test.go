@@ -11,27 +11,30 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 )
 
 // logged adds a running pod whose container has logged some lines. Its log ends when end is closed.
-func logged(a *api, name, rv string, end <-chan struct{}, lines ...string) *corev1.Pod {
-	p := pod(name, rv)
+func logged(a *testwatch.API, name, rv string, end <-chan struct{}, lines ...string) *corev1.Pod {
+	p := testobject.Pod(name, rv)
 	p.Spec.NodeName, p.Spec.RestartPolicy = "n1", corev1.RestartPolicyNever
 	p.Spec.Containers = []corev1.Container{{Name: "app"}}
 	p.Status.Phase = corev1.PodRunning
 	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", State: logRuns}}
 	path := "/api/v1/namespaces/shop/pods/" + name
-	a.handle(path, func(w http.ResponseWriter, _ *http.Request) {
+	a.Handle(path, func(w http.ResponseWriter, _ *http.Request) {
 		select {
 		case <-end:
 			over := p.DeepCopy()
 			over.Status.ContainerStatuses[0].State = logEnds
-			reply(w, over)
+			testwatch.Reply(w, over)
 		default:
-			reply(w, p)
+			testwatch.Reply(w, p)
 		}
 	})
-	a.handle(path+"/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(path+"/log", func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, strings.Join(append(lines, ""), "\n"))
 		w.(http.Flusher).Flush()
 		waitFor(r, end)
@@ -40,24 +43,24 @@ func logged(a *api, name, rv string, end <-chan struct{}, lines ...string) *core
 }
 
 // servePodList streams pods as an initial list, followed by events.
-func servePodList(a *api, events <-chan string, pods ...*corev1.Pod) {
-	a.handle("/api/v1/namespaces/shop/pods", func(w http.ResponseWriter, r *http.Request) {
+func servePodList(a *testwatch.API, events <-chan string, pods ...*corev1.Pod) {
+	a.Handle("/api/v1/namespaces/shop/pods", func(w http.ResponseWriter, r *http.Request) {
 		first := make(chan string, len(pods)+1)
 		if r.URL.Query().Get("sendInitialEvents") == "true" {
 			for _, p := range pods {
-				first <- event("ADDED", p)
+				first <- testwatch.Event("ADDED", p)
 			}
-			first <- listEnd("100")
+			first <- testwatch.ListEnd("100")
 		}
 		close(first)
-		stream(w, r, first)
-		stream(w, r, events)
+		testwatch.Stream(w, r, first)
+		testwatch.Stream(w, r, events)
 	})
 }
 
 // The logs of several pods come in the order of time. A pod that starts joins them with its first line, and one that is deleted leaves.
 func TestPodsJoinAndLeaveALogSet(t *testing.T) {
-	a, events := newAPI(t), make(chan string, 9)
+	a, events := testwatch.NewAPI(t), make(chan string, 9)
 	end0, never := make(chan struct{}), make(chan struct{})
 	zero := logged(a, "web-0", "1", end0, "2026-01-02T03:04:01Z one", "2026-01-02T03:04:03Z three")
 	servePodList(a, events, zero, logged(a, "web-1", "2", never, "2026-01-02T03:04:02Z two", "2026-01-02T03:04:04Z four"))
@@ -66,7 +69,7 @@ func TestPodsJoinAndLeaveALogSet(t *testing.T) {
 	var lines, notes []string
 	has := func(what string, ok func() bool) {
 		t.Helper()
-		within(t, func() string { return fmt.Sprintf("%s: %q, notes %q, %+v", what, lines, notes, s.State()) }, func() bool {
+		testwatch.Within(t, func() string { return fmt.Sprintf("%s: %q, notes %q, %+v", what, lines, notes, s.State()) }, func() bool {
 			for _, l := range s.Drain(100) {
 				if l.Note {
 					notes = append(notes, l.Pod+"|"+said(l))
@@ -80,16 +83,16 @@ func TestPodsJoinAndLeaveALogSet(t *testing.T) {
 	has("lines in the order of time", func() bool { return fmt.Sprint(lines) == "[web-0 one web-1 two web-0 three web-1 four]" })
 	nine := logged(a, "web-9", "101", never, "2026-01-02T03:05:00Z five")
 	nine.CreationTimestamp = metav1.Now()
-	events <- event("ADDED", nine)
+	events <- testwatch.Event("ADDED", nine)
 	has("the line of a new pod", func() bool { return slices.Contains(lines, "web-9 five") })
 	if fmt.Sprint(notes) != "[web-9|web-9 started at #]" {
 		t.Errorf("notes %q", notes)
 	}
-	if log := a.requests("/api/v1/namespaces/shop/pods/web-9/log"); log[0].URL.Query().Has("tailLines") {
+	if log := a.Requests("/api/v1/namespaces/shop/pods/web-9/log"); log[0].URL.Query().Has("tailLines") {
 		t.Errorf("only the end of a new pod's log was asked for: %v", log[0].URL)
 	}
 	close(end0)
-	events <- event("DELETED", zero)
+	events <- testwatch.Event("DELETED", zero)
 	has("two pods", func() bool { n, _ := s.Pods(); return n == 2 })
 	if last := notes[len(notes)-1]; !strings.HasPrefix(last, "web-0|app terminated") {
 		t.Errorf("the last note is %q", last)
@@ -98,7 +101,7 @@ func TestPodsJoinAndLeaveALogSet(t *testing.T) {
 
 // A pod that takes the name of a deleted one is read by the same stream, and not once more when it has ended.
 func TestReplacedPodIsReadOnce(t *testing.T) {
-	a, events := newAPI(t), make(chan string, 9)
+	a, events := testwatch.NewAPI(t), make(chan string, 9)
 	end0, end1, never := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	old := logged(a, "job", "1", end0, "2026-01-02T03:04:01Z old")
 	servePodList(a, events, old)
@@ -107,7 +110,7 @@ func TestReplacedPodIsReadOnce(t *testing.T) {
 	read := map[string]int{}
 	has := func(what string, ok func() bool) {
 		t.Helper()
-		within(t, func() string { return fmt.Sprintf("%s: %v, %+v", what, read, s.State()) }, func() bool {
+		testwatch.Within(t, func() string { return fmt.Sprintf("%s: %v, %+v", what, read, s.State()) }, func() bool {
 			for _, l := range s.Drain(100) {
 				if !l.Note {
 					read[l.Text]++
@@ -120,12 +123,12 @@ func TestReplacedPodIsReadOnce(t *testing.T) {
 	again := logged(a, "job", "101", end1, "2026-01-02T03:04:05Z new")
 	again.UID = "another"
 	close(end0)
-	events <- event("DELETED", old)
-	events <- event("ADDED", again)
+	events <- testwatch.Event("DELETED", old)
+	events <- testwatch.Event("ADDED", again)
 	has("the new pod", func() bool { return read["new"] == 1 })
 	close(end1)
 	has("the end of both", func() bool { n, _ := s.Pods(); return n == 0 })
-	events <- event("ADDED", logged(a, "other", "102", never, "2026-01-02T03:04:09Z other"))
+	events <- testwatch.Event("ADDED", logged(a, "other", "102", never, "2026-01-02T03:04:09Z other"))
 	has("another pod", func() bool { return read["other"] == 1 })
 	if read["new"] != 1 {
 		t.Errorf("lines: %v", read)
@@ -134,11 +137,11 @@ func TestReplacedPodIsReadOnce(t *testing.T) {
 
 // That an init container has succeeded is no news: every running pod has those.
 func TestInitContainersEndQuietly(t *testing.T) {
-	a, never := newAPI(t), make(chan struct{})
+	a, never := testwatch.NewAPI(t), make(chan struct{})
 	p := logged(a, "web-0", "1", never, "2026-01-02T03:04:01Z one")
 	p.Spec.InitContainers = []corev1.Container{{Name: "init"}}
 	p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "init", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}}}}
-	a.handle("/api/v1/namespaces/shop/pods/web-0/log", func(w http.ResponseWriter, r *http.Request) {
+	a.Handle("/api/v1/namespaces/shop/pods/web-0/log", func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintln(w, "2026-01-02T03:04:01Z of "+r.URL.Query().Get("container"))
 		if r.URL.Query().Get("container") == "app" {
 			w.(http.Flusher).Flush()
@@ -148,7 +151,7 @@ func TestInitContainersEndQuietly(t *testing.T) {
 	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web-0", Containers: []string{"init", "app"}})
 	defer s.Close()
 	var got []string
-	within(t, func() string { return fmt.Sprintf("%q, %+v", got, s.State()) }, func() bool {
+	testwatch.Within(t, func() string { return fmt.Sprintf("%q, %+v", got, s.State()) }, func() bool {
 		for _, l := range s.Drain(100) {
 			got = append(got, l.Text)
 		}
@@ -161,7 +164,7 @@ func TestInitContainersEndQuietly(t *testing.T) {
 
 // When there are more pods than streams, the others wait until one of them ends.
 func TestLogSetIsBounded(t *testing.T) {
-	a, events := newAPI(t), make(chan string)
+	a, events := testwatch.NewAPI(t), make(chan string)
 	end, never := make(chan struct{}), make(chan struct{})
 	var pods []*corev1.Pod
 	for i := range maxSetStreams + 3 {
@@ -179,7 +182,7 @@ func TestLogSetIsBounded(t *testing.T) {
 	from := map[string]bool{}
 	until := func(followed, waiting, heard int) {
 		t.Helper()
-		within(t, func() string {
+		testwatch.Within(t, func() string {
 			n, more := s.Pods()
 			return fmt.Sprintf("%d followed, %d waiting, lines of %d; have %d, %d, %d", followed, waiting, heard, n, more, len(from))
 		}, func() bool {
@@ -205,7 +208,7 @@ func TestLogSetIsBounded(t *testing.T) {
 
 // Of the pods that are there, running ones come first, then the newest. What is read of each log depends on how the pod came to be in the set.
 func TestLogSetAddsPods(t *testing.T) {
-	h := hubOf(newAPI(t), Options{})
+	h := hubOf(testwatch.NewAPI(t), Options{})
 	h.api = nil // nothing is requested
 	s := &LogSet{hub: h, notes: &logPart{q: newLineQueue(100, 1<<20)}, pods: map[string]*logMember{}, read: map[string]string{}, waiting: map[string]bool{},
 		there: map[string]*PodRow{}, opt: LogSetOptions{Tail: 300}}

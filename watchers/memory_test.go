@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
+	"fathom/internal/testutil/testobject"
 	"fathom/watchers/feed"
 )
 
@@ -20,7 +21,7 @@ func TestBytesPerPod(t *testing.T) {
 	f, store := still(t, feed.Within{})
 	before := heapInUse()
 	for i := range n {
-		p := bigPod(i)
+		p := testobject.BigPod(i)
 		// Names as a Deployment makes them, and nothing shorter than in a cluster.
 		app := fmt.Sprintf("service-%d", i%500)
 		p.UID, p.Name, p.ResourceVersion = types.UID(fmt.Sprintf("8c0a9a3e-27a4-4c2f-9d0b-%012d", i)), fmt.Sprintf("%s-7d9f8b6c5d-%05d", app, i), fmt.Sprint(10_000_000+i)

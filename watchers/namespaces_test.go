@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -43,7 +44,7 @@ func TestSeveralNamespaces(t *testing.T) {
 			r.grant("", true)
 			h := hubOf(r.a, calm(Options{DeniedRetry: 50 * time.Millisecond}))
 			f := h.Open(key, feed.Query{})
-			s := eventually(t, f, "two pods", live(2))
+			s := testwatch.Eventually(t, f, "two pods", testwatch.Live(2))
 			if where(s) != "shop/a team-a/a" || s.State.Partial {
 				t.Errorf("rows %s, %+v", where(s), s.State)
 			}
@@ -51,24 +52,24 @@ func TestSeveralNamespaces(t *testing.T) {
 			r.pods["team-b"] = []string{"new"}
 			r.mu.Unlock()
 			r.events[""] <- expired()
-			eventually(t, f, "a new namespace", func(s *feed.Snapshot) bool { return where(s) == "shop/a team-a/a team-b/new" })
+			testwatch.Eventually(t, f, "a new namespace", func(s *feed.Snapshot) bool { return where(s) == "shop/a team-a/a team-b/new" })
 
 			r.grant("", false)
 			for _, ns := range []string{"shop", "team-a", "team-b", "other"} {
 				r.grant(ns, true)
 			}
 			r.events[""] <- expired()
-			eventually(t, f, "only what is named", func(s *feed.Snapshot) bool {
+			testwatch.Eventually(t, f, "only what is named", func(s *feed.Snapshot) bool {
 				return where(s) == "shop/a" && s.State.Partial && s.State.Why == "only shop: may not list namespaces, so others may match, too"
 			})
-			r.a.handle("/api/v1/namespaces", func(w http.ResponseWriter, _ *http.Request) {
+			r.a.Handle("/api/v1/namespaces", func(w http.ResponseWriter, _ *http.Request) {
 				l := &corev1.NamespaceList{TypeMeta: metav1.TypeMeta{Kind: "NamespaceList", APIVersion: "v1"}}
 				for _, ns := range []string{"other", "shop", "team-a", "team-b"} {
 					l.Items = append(l.Items, corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: ns}})
 				}
-				reply(w, l)
+				testwatch.Reply(w, l)
 			})
-			eventually(t, f, "all that match", func(s *feed.Snapshot) bool {
+			testwatch.Eventually(t, f, "all that match", func(s *feed.Snapshot) bool {
 				return where(s) == "shop/a team-a/a team-b/new" && s.State.Phase == feed.Live && !s.State.Partial && s.State.Why == ""
 			})
 		})

@@ -17,6 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/serializer/protobuf"
 	"k8s.io/client-go/kubernetes/scheme"
 
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -48,10 +50,10 @@ func (s *pagedPods) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	case q.Get("watch") != "":
 		if q.Get("resourceVersion") == "" {
-			fail(w, 400, metav1.StatusReasonBadRequest, "where does the watch begin?")
+			testwatch.Fail(w, 400, metav1.StatusReasonBadRequest, "where does the watch begin?")
 			return
 		}
-		stream(w, r, nil)
+		testwatch.Stream(w, r, nil)
 		return
 	}
 	from, _ := strconv.Atoi(q.Get("continue"))
@@ -78,21 +80,21 @@ func (s *pagedPods) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func TestServersThatDoNotStreamLists(t *testing.T) {
 	for name, refuse := range map[string]http.HandlerFunc{
 		"422, the feature is off": func(w http.ResponseWriter, _ *http.Request) {
-			fail(w, 422, metav1.StatusReasonInvalid, `sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled`)
+			testwatch.Fail(w, 422, metav1.StatusReasonInvalid, `sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled`)
 		},
 		"400": func(w http.ResponseWriter, _ *http.Request) {
-			fail(w, 400, metav1.StatusReasonBadRequest, "resourceVersionMatch is forbidden for watch")
+			testwatch.Fail(w, 400, metav1.StatusReasonBadRequest, "resourceVersionMatch is forbidden for watch")
 		},
 		"405, a proxy": func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusMethodNotAllowed) },
 		"500, a proxy": func(w http.ResponseWriter, _ *http.Request) {
 			http.Error(w, "<html>oops</html>", http.StatusInternalServerError)
 		},
 		"200, not a watch": func(w http.ResponseWriter, _ *http.Request) {
-			reply(w, map[string]string{"kind": "PodList", "apiVersion": "v1"})
+			testwatch.Reply(w, map[string]string{"kind": "PodList", "apiVersion": "v1"})
 		},
 		"added, and then silence": func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
-			fmt.Fprintln(w, event("ADDED", pod("p0", "1")))
+			fmt.Fprintln(w, testwatch.Event("ADDED", testobject.Pod("p0", "1")))
 			w.(http.Flusher).Flush()
 			<-r.Context().Done()
 		},
@@ -103,25 +105,25 @@ func TestServersThatDoNotStreamLists(t *testing.T) {
 				if i == 0 {
 					kind = "ADDED"
 				}
-				fmt.Fprintln(w, event(kind, pod("p0", "1")))
+				fmt.Fprintln(w, testwatch.Event(kind, testobject.Pod("p0", "1")))
 				w.(http.Flusher).Flush()
 				<-time.After(20 * time.Millisecond)
 			}
 		},
 		"torn": func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
-			fmt.Fprintln(w, event("ADDED", pod("p0", "1")))
+			fmt.Fprintln(w, testwatch.Event("ADDED", testobject.Pod("p0", "1")))
 			w.(http.Flusher).Flush()
 			panic(http.ErrAbortHandler)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := newAPI(t)
-			srv := &pagedPods{n: 1234, refuse: refuse, pod: func(i int) *corev1.Pod { return pod(fmt.Sprint("p", i), "5") }}
-			a.handle(podsPath, srv.ServeHTTP)
+			a := testwatch.NewAPI(t)
+			srv := &pagedPods{n: 1234, refuse: refuse, pod: func(i int) *corev1.Pod { return testobject.Pod(fmt.Sprint("p", i), "5") }}
+			a.Handle(podsPath, srv.ServeHTTP)
 			f := hubOf(a, calm(Options{Stall: 1500 * time.Millisecond})).Open(podsKey(), feed.Query{})
-			eventually(t, f, "all", live(1234))
+			testwatch.Eventually(t, f, "all", testwatch.Live(1234))
 			srv.mu.Lock()
 			defer srv.mu.Unlock()
 			if fmt.Sprint(srv.limits, srv.froms) != "[500 500 500] [0 500 1000]" {
@@ -133,21 +135,21 @@ func TestServersThatDoNotStreamLists(t *testing.T) {
 
 // If the continue token expires twice, the list starts over with larger pages, and no row is lost or duplicated.
 func TestContinueTokenExpires(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	var expired atomic.Int32
-	srv := &pagedPods{n: 1000, refuse: func(w http.ResponseWriter, _ *http.Request) { fail(w, 422, metav1.StatusReasonInvalid, "no") }}
-	srv.pod = func(i int) *corev1.Pod { return pod(fmt.Sprint("p", i), "5") }
+	srv := &pagedPods{n: 1000, refuse: func(w http.ResponseWriter, _ *http.Request) { testwatch.Fail(w, 422, metav1.StatusReasonInvalid, "no") }}
+	srv.pod = func(i int) *corev1.Pod { return testobject.Pod(fmt.Sprint("p", i), "5") }
 	srv.before = func(w http.ResponseWriter, from, limit int) bool {
 		if from > 0 && limit < 160 { // pages of 10, of 40
 			expired.Add(1)
-			fail(w, 410, metav1.StatusReasonExpired, "The provided continue parameter is too old")
+			testwatch.Fail(w, 410, metav1.StatusReasonExpired, "The provided continue parameter is too old")
 			return true
 		}
 		return false
 	}
-	a.handle(podsPath, srv.ServeHTTP)
+	a.Handle(podsPath, srv.ServeHTTP)
 	f := hubOf(a, calm(Options{PageSize: 10})).Open(podsKey(), feed.Query{})
-	s := eventually(t, f, "all", live(1000))
+	s := testwatch.Eventually(t, f, "all", testwatch.Live(1000))
 	if expired.Load() != 2 || s.State.Why != "" {
 		t.Errorf("%d tokens expired, %+v", expired.Load(), s.State)
 	}
@@ -157,9 +159,9 @@ func TestContinueTokenExpires(t *testing.T) {
 // If the server is so slow that every token expires, the list continues at a newer revision, and says that it mixes
 // several points in time.
 func TestContinueTokenAlwaysExpires(t *testing.T) {
-	a := newAPI(t)
-	srv := &pagedPods{n: 900, refuse: func(w http.ResponseWriter, _ *http.Request) { fail(w, 422, metav1.StatusReasonInvalid, "no") }}
-	srv.pod = func(i int) *corev1.Pod { return pod(fmt.Sprint("p", i), "5") }
+	a := testwatch.NewAPI(t)
+	srv := &pagedPods{n: 900, refuse: func(w http.ResponseWriter, _ *http.Request) { testwatch.Fail(w, 422, metav1.StatusReasonInvalid, "no") }}
+	srv.pod = func(i int) *corev1.Pod { return testobject.Pod(fmt.Sprint("p", i), "5") }
 	fresh := map[int]bool{}
 	srv.before = func(w http.ResponseWriter, from, limit int) bool {
 		if from == 0 || fresh[from] {
@@ -177,9 +179,9 @@ func TestContinueTokenAlwaysExpires(t *testing.T) {
 		})
 		return true
 	}
-	a.handle(podsPath, srv.ServeHTTP)
+	a.Handle(podsPath, srv.ServeHTTP)
 	f := hubOf(a, calm(Options{PageSize: 10})).Open(podsKey(), feed.Query{})
-	s := eventually(t, f, "all", live(900))
+	s := testwatch.Eventually(t, f, "all", testwatch.Live(900))
 	if !strings.Contains(s.State.Why, "took too long") {
 		t.Errorf("%+v", s.State)
 	}
@@ -190,24 +192,24 @@ func TestContinueTokenAlwaysExpires(t *testing.T) {
 
 // If a page fails, only that page is requested again.
 func TestFailedPageIsRetried(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	var failed atomic.Int32
-	srv := &pagedPods{n: 30, refuse: func(w http.ResponseWriter, _ *http.Request) { fail(w, 422, metav1.StatusReasonInvalid, "no") }}
-	srv.pod = func(i int) *corev1.Pod { return pod(fmt.Sprint("p", i), "5") }
+	srv := &pagedPods{n: 30, refuse: func(w http.ResponseWriter, _ *http.Request) { testwatch.Fail(w, 422, metav1.StatusReasonInvalid, "no") }}
+	srv.pod = func(i int) *corev1.Pod { return testobject.Pod(fmt.Sprint("p", i), "5") }
 	srv.before = func(w http.ResponseWriter, from, limit int) bool {
 		if n := failed.Load(); from == 10 && n < 2 {
 			failed.Add(1)
 			if n == 0 {
-				fail(w, 500, metav1.StatusReasonInternalError, "etcdserver: request timed out")
+				testwatch.Fail(w, 500, metav1.StatusReasonInternalError, "etcdserver: request timed out")
 				return true
 			}
 			panic(http.ErrAbortHandler)
 		}
 		return false
 	}
-	a.handle(podsPath, srv.ServeHTTP)
+	a.Handle(podsPath, srv.ServeHTTP)
 	f := hubOf(a, calm(Options{PageSize: 10})).Open(podsKey(), feed.Query{})
-	eventually(t, f, "all", live(30))
+	testwatch.Eventually(t, f, "all", testwatch.Live(30))
 	if fmt.Sprint(srv.froms) != "[0 10 10 10 20]" {
 		t.Errorf("pages from %v", srv.froms)
 	}
@@ -219,7 +221,7 @@ func TestSlowPages(t *testing.T) {
 	for _, streamed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("streamed=%v", streamed), func(t *testing.T) {
 			t.Parallel()
-			a := newAPI(t)
+			a := testwatch.NewAPI(t)
 			const pages, pause = 8, 200 * time.Millisecond
 			slow := func(w http.ResponseWriter, r *http.Request) { // /livez
 				select {
@@ -227,35 +229,35 @@ func TestSlowPages(t *testing.T) {
 				case <-time.After(3 * time.Second):
 				}
 			}
-			a.handle("/livez", slow)
-			a.handle("/livez/ping", slow)
-			srv := &pagedPods{n: pages * 5, refuse: func(w http.ResponseWriter, _ *http.Request) { fail(w, 422, metav1.StatusReasonInvalid, "no") }}
-			srv.pod = func(i int) *corev1.Pod { return pod(fmt.Sprint("p", i), "5") }
+			a.Handle("/livez", slow)
+			a.Handle("/livez/ping", slow)
+			srv := &pagedPods{n: pages * 5, refuse: func(w http.ResponseWriter, _ *http.Request) { testwatch.Fail(w, 422, metav1.StatusReasonInvalid, "no") }}
+			srv.pod = func(i int) *corev1.Pod { return testobject.Pod(fmt.Sprint("p", i), "5") }
 			srv.before = func(http.ResponseWriter, int, int) bool { <-time.After(pause); return false }
 			if streamed {
 				srv.refuse = func(w http.ResponseWriter, _ *http.Request) {
 					w.Header().Set("Content-Type", "application/json")
 					for i := range pages * 5 {
-						fmt.Fprintln(w, event("ADDED", srv.pod(i)))
+						fmt.Fprintln(w, testwatch.Event("ADDED", srv.pod(i)))
 						w.(http.Flusher).Flush()
 						<-time.After(pause / 5)
 					}
-					fmt.Fprintln(w, listEnd("77"))
+					fmt.Fprintln(w, testwatch.ListEnd("77"))
 					w.(http.Flusher).Flush()
 					<-time.After(pause)
 				}
 			}
-			a.handle(podsPath, srv.ServeHTTP)
+			a.Handle(podsPath, srv.ServeHTTP)
 			f := hubOf(a, Options{PageSize: 5, Beat: 100 * time.Millisecond, BeatTimeout: 400 * time.Millisecond}).Open(podsKey(), feed.Query{})
 			seen := map[int]bool{}
-			eventually(t, f, "all", func(s *feed.Snapshot) bool {
+			testwatch.Eventually(t, f, "all", func(s *feed.Snapshot) bool {
 				if s.State.Phase == feed.Connecting {
 					if s.State.Why != "" || s.State.Loaded < s.Len()-5 {
 						t.Errorf("%d rows, %+v", s.Len(), s.State)
 					}
 					seen[s.Len()] = true
 				}
-				return live(pages * 5)(s)
+				return testwatch.Live(pages * 5)(s)
 			})
 			if len(seen) < pages/2 {
 				t.Errorf("only %d pictures while %d pages came", len(seen), pages)
@@ -267,23 +269,23 @@ func TestSlowPages(t *testing.T) {
 // An API server whose health check hangs counts as down, even if an event arrives now and then. It counts as up when
 // the health check responds.
 func TestEventDoesNotReplaceHeartbeat(t *testing.T) {
-	a, events := newAPI(t), make(chan string)
+	a, events := testwatch.NewAPI(t), make(chan string)
 	servePods(a, 1, events)
 	h := hubOf(a, Options{})
 	f := h.Open(podsKey(), feed.Query{})
-	eventually(t, f, "live", live(1))
-	a.handle("/livez", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
-	s := eventually(t, f, "stale", phase(feed.Stale))
+	testwatch.Eventually(t, f, "live", testwatch.Live(1))
+	a.Handle("/livez", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	s := testwatch.Eventually(t, f, "stale", testwatch.Phase(feed.Stale))
 	since := s.State.Since
 	for i := range 50 { // over five heartbeats
-		events <- event("ADDED", pod(fmt.Sprint("late", i), fmt.Sprint(10+i)))
+		events <- testwatch.Event("ADDED", testobject.Pod(fmt.Sprint("late", i), fmt.Sprint(10+i)))
 		<-time.After(10 * time.Millisecond)
 		if st := f.Snapshot().State; st.Phase != feed.Stale || !st.Since.Equal(since) {
 			t.Fatalf("event %d: %+v", i, st)
 		}
 	}
-	a.handle("/livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "ok") })
-	eventually(t, f, "live", live(51))
+	a.Handle("/livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "ok") })
+	testwatch.Eventually(t, f, "live", testwatch.Live(51))
 }
 
 // While 20,000 pods of 5 KB are listed, only the rows and about one page are in memory.
@@ -291,10 +293,10 @@ func TestMemoryOfAPagedList(t *testing.T) {
 	if testing.Short() {
 		t.Skip("a list of 100 MB")
 	}
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	const n = 20000
 	padding := strings.Repeat("x", 4500)
-	one := pod("p", "5")
+	one := testobject.Pod("p", "5")
 	one.Annotations = map[string]string{"padding": padding}
 	size := one.Size() // on the wire
 	live := func() int64 {
@@ -304,7 +306,7 @@ func TestMemoryOfAPagedList(t *testing.T) {
 		return int64(m.HeapAlloc)
 	}
 	var base, peak int64
-	srv := &pagedPods{n: n, refuse: func(w http.ResponseWriter, _ *http.Request) { fail(w, 422, metav1.StatusReasonInvalid, "no") }}
+	srv := &pagedPods{n: n, refuse: func(w http.ResponseWriter, _ *http.Request) { testwatch.Fail(w, 422, metav1.StatusReasonInvalid, "no") }}
 	srv.pod = func(i int) *corev1.Pod {
 		p := *one
 		p.Name, p.UID = fmt.Sprint("p", i), "" // the ID is then its name
@@ -319,7 +321,7 @@ func TestMemoryOfAPagedList(t *testing.T) {
 		peak = max(peak, held-base)
 		return false
 	}
-	a.handle(podsPath, srv.ServeHTTP)
+	a.Handle(podsPath, srv.ServeHTTP)
 	h := hubOf(a, calm(Options{MinPublish: time.Hour}))
 	h.Open(podsKey(), feed.Query{})
 	for end := time.Now().Add(time.Minute); h.sourceOf(podsKey()).status.State().Phase != feed.Live; <-time.After(5 * time.Millisecond) {

@@ -12,12 +12,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
 // rbac is a server of pods and virtual machines that grants access by namespace. The namespace "" means all of them.
 type rbac struct {
-	a *api
+	a *testwatch.API
 
 	mu     sync.Mutex
 	may    map[string]bool
@@ -29,16 +31,16 @@ type rbac struct {
 }
 
 func newRBAC(t *testing.T, namespaces ...string) *rbac {
-	r := &rbac{a: newAPI(t), may: map[string]bool{}, pods: map[string][]string{}, events: map[string]chan string{"": make(chan string, 9)}, asked: map[string]int{}}
-	r.a.handle("/api/v1/pods", r.serve(""))
-	r.a.handle("/apis/kubevirt.example.io/v1/virtualmachines", r.serveTable(""))
-	r.a.handle("/api/v1/namespaces", func(w http.ResponseWriter, _ *http.Request) {
-		fail(w, 403, metav1.StatusReasonForbidden, "namespaces is forbidden")
+	r := &rbac{a: testwatch.NewAPI(t), may: map[string]bool{}, pods: map[string][]string{}, events: map[string]chan string{"": make(chan string, 9)}, asked: map[string]int{}}
+	r.a.Handle("/api/v1/pods", r.serve(""))
+	r.a.Handle("/apis/kubevirt.example.io/v1/virtualmachines", r.serveTable(""))
+	r.a.Handle("/api/v1/namespaces", func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, "namespaces is forbidden")
 	})
 	for _, ns := range namespaces {
 		r.events[ns] = make(chan string, 9)
-		r.a.handle("/api/v1/namespaces/"+ns+"/pods", r.serve(ns))
-		r.a.handle("/apis/kubevirt.example.io/v1/namespaces/"+ns+"/virtualmachines", r.serveTable(ns))
+		r.a.Handle("/api/v1/namespaces/"+ns+"/pods", r.serve(ns))
+		r.a.Handle("/apis/kubevirt.example.io/v1/namespaces/"+ns+"/virtualmachines", r.serveTable(ns))
 	}
 	return r
 }
@@ -54,14 +56,14 @@ func (r *rbac) allowed(w http.ResponseWriter, ns string) bool {
 	defer r.mu.Unlock()
 	r.asked[ns]++
 	if !r.may[ns] {
-		fail(w, 403, metav1.StatusReasonForbidden, fmt.Sprintf("eve cannot list this in %q", ns))
+		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, fmt.Sprintf("eve cannot list this in %q", ns))
 		return false
 	}
 	return true
 }
 
 func podIn(ns, name, rv string) *corev1.Pod {
-	p := pod(name, rv)
+	p := testobject.Pod(name, rv)
 	p.Namespace, p.UID = ns, types.UID("uid-"+ns+"-"+name)
 	return p
 }
@@ -90,7 +92,7 @@ func (r *rbac) serve(ns string) http.HandlerFunc {
 			for _, p := range r.of(ns) {
 				list.Items = append(list.Items, *podIn(p[0], p[1], "5"))
 			}
-			reply(w, list)
+			testwatch.Reply(w, list)
 			return
 		}
 		if req.URL.Query().Get("sendInitialEvents") != "" {
@@ -101,14 +103,14 @@ func (r *rbac) serve(ns string) http.HandlerFunc {
 			r.mu.Unlock()
 			<-time.After(5 * time.Millisecond)
 			for _, p := range r.of(ns) {
-				fmt.Fprintln(w, event("ADDED", podIn(p[0], p[1], "5")))
+				fmt.Fprintln(w, testwatch.Event("ADDED", podIn(p[0], p[1], "5")))
 			}
 			r.mu.Lock()
 			r.lists--
 			r.mu.Unlock()
-			fmt.Fprintln(w, listEnd("5"))
+			fmt.Fprintln(w, testwatch.ListEnd("5"))
 		}
-		stream(w, req, r.events[ns])
+		testwatch.Stream(w, req, r.events[ns])
 	}
 }
 
@@ -118,7 +120,7 @@ func (r *rbac) serveTable(ns string) http.HandlerFunc {
 			return
 		}
 		if req.URL.Query().Get("watch") != "" {
-			stream(w, req, r.events[ns])
+			testwatch.Stream(w, req, r.events[ns])
 			return
 		}
 		t := vmTable("5", "")
@@ -128,12 +130,12 @@ func (r *rbac) serveTable(ns string) http.HandlerFunc {
 			meta["namespace"], meta["uid"] = p[0], "uid-"+p[0]+"-"+p[1]
 			t["rows"] = append(t["rows"].([]any), row)
 		}
-		reply(w, t)
+		testwatch.Reply(w, t)
 	}
 }
 
 func expired() string {
-	return event("ERROR", metav1.Status{
+	return testwatch.Event("ERROR", metav1.Status{
 		TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}, Code: 410, Reason: metav1.StatusReasonExpired, Status: "Failure", Message: "too old",
 	})
 }
@@ -163,11 +165,11 @@ func TestFallBackToSingleNamespaces(t *testing.T) {
 			r.grant("data", true)
 			h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"shop", "", "data", "shop", "secret"}, DeniedRetry: 100 * time.Millisecond}))
 			f := h.Open(key, feed.Query{})
-			s := eventually(t, f, "three pods", live(3))
+			s := testwatch.Eventually(t, f, "three pods", testwatch.Live(3))
 			if where(s) != "data/a shop/a shop/b" {
 				t.Errorf("rows %s", where(s))
 			}
-			s = eventually(t, f, "a note", func(s *feed.Snapshot) bool {
+			s = testwatch.Eventually(t, f, "a note", func(s *feed.Snapshot) bool {
 				return s.State.Why == "only shop, data: may not list "+key.GVR.Resource+" in all namespaces"
 			})
 			if s.State.Phase != feed.Live || !s.State.Partial {
@@ -175,45 +177,45 @@ func TestFallBackToSingleNamespaces(t *testing.T) {
 			}
 			add := func(ns, name string) {
 				if key == podsKey() {
-					r.events[ns] <- event("ADDED", podIn(ns, name, "9"))
+					r.events[ns] <- testwatch.Event("ADDED", podIn(ns, name, "9"))
 					return
 				}
 				tab := vmTable("9", "", name)
 				meta := tab["rows"].([]any)[0].(map[string]any)["object"].(map[string]any)["metadata"].(map[string]any)
 				meta["namespace"], meta["uid"] = ns, "uid-"+ns+"-"+name
-				r.events[ns] <- event("ADDED", tab)
+				r.events[ns] <- testwatch.Event("ADDED", tab)
 			}
 			add("data", "b")
-			eventually(t, f, "an event of one namespace", func(s *feed.Snapshot) bool { return where(s) == "data/a data/b shop/a shop/b" })
+			testwatch.Eventually(t, f, "an event of one namespace", func(s *feed.Snapshot) bool { return where(s) == "data/a data/b shop/a shop/b" })
 
 			r.mu.Lock()
 			r.pods["shop"] = []string{"c"} // one namespace is read again: only its rows change
 			r.mu.Unlock()
 			r.events["shop"] <- expired()
-			eventually(t, f, "shop read again", func(s *feed.Snapshot) bool { return where(s) == "data/a data/b shop/c" })
+			testwatch.Eventually(t, f, "shop read again", func(s *feed.Snapshot) bool { return where(s) == "data/a data/b shop/c" })
 
 			r.grant("secret", true) // a namespace more
 			r.mu.Lock()
 			r.pods["secret"], r.pods["data"] = []string{"s"}, []string{"a", "b"}
 			r.mu.Unlock()
-			eventually(t, f, "secret too", func(s *feed.Snapshot) bool {
+			testwatch.Eventually(t, f, "secret too", func(s *feed.Snapshot) bool {
 				return where(s) == "data/a data/b secret/s shop/c" && strings.HasPrefix(s.State.Why, "only shop, data, secret:")
 			})
 
 			r.grant("shop", false) // one less, noticed when its watch ends
 			r.events["shop"] <- expired()
-			eventually(t, f, "without shop", func(s *feed.Snapshot) bool {
+			testwatch.Eventually(t, f, "without shop", func(s *feed.Snapshot) bool {
 				return where(s) == "data/a data/b secret/s" && strings.HasPrefix(s.State.Why, "only data, secret:") && s.State.Phase == feed.Live
 			})
 
 			r.grant("", true)
-			eventually(t, f, "all", func(s *feed.Snapshot) bool {
+			testwatch.Eventually(t, f, "all", func(s *feed.Snapshot) bool {
 				return where(s) == "data/a data/b other/x secret/s shop/c" && s.State.Phase == feed.Live && s.State.Why == "" && !s.State.Partial
 			})
 			// Told until it is seen: on a busy machine a watch may be given up with the event in its hands, and this server, unlike a
 			// real one, does not tell the next watch what the last one missed.
 			told := time.Time{}
-			within(t, func() string { return "the watch of all goes on: " + where(f.Snapshot()) }, func() bool {
+			testwatch.Within(t, func() string { return "the watch of all goes on: " + where(f.Snapshot()) }, func() bool {
 				if time.Since(told) > time.Second && len(r.events[""]) == 0 {
 					add("", "late")
 					told = time.Now()
@@ -225,11 +227,11 @@ func TestFallBackToSingleNamespaces(t *testing.T) {
 			r.mu.Unlock()
 			for _, ns := range []string{"data", "secret"} { // their watches have ended
 				select {
-				case r.events[ns] <- event("ADDED", podIn(ns, "ghost", "99")):
+				case r.events[ns] <- testwatch.Event("ADDED", podIn(ns, "ghost", "99")):
 				default:
 				}
 			}
-			within(t, func() string { return "the part of shop has ended" }, func() bool {
+			testwatch.Within(t, func() string { return "the part of shop has ended" }, func() bool {
 				src := h.sourceOf(key)
 				src.mu.Lock()
 				defer src.mu.Unlock()
@@ -238,7 +240,7 @@ func TestFallBackToSingleNamespaces(t *testing.T) {
 			r.grant("", false) // and back: what was seen of other namespaces goes
 			r.grant("shop", true)
 			r.events[""] <- expired()
-			eventually(t, f, "only some again", func(s *feed.Snapshot) bool {
+			testwatch.Eventually(t, f, "only some again", func(s *feed.Snapshot) bool {
 				return strings.HasPrefix(s.State.Why, "only shop, data, secret:") && !strings.Contains(where(s), "other/") && s.State.Phase == feed.Live
 			})
 			r.mu.Lock()
@@ -257,13 +259,13 @@ func TestNoNamespaceMayBeRead(t *testing.T) {
 			r := newRBAC(t, "shop")
 			h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"shop"}, DeniedRetry: 50 * time.Millisecond}))
 			f := h.Open(key, feed.Query{})
-			s := eventually(t, f, "denied", phase(feed.Denied))
+			s := testwatch.Eventually(t, f, "denied", testwatch.Phase(feed.Denied))
 			if s.State.Verb != "list" || !strings.Contains(s.State.Why, `in ""`) {
 				t.Errorf("%+v", s.State)
 			}
 			r.pods["shop"] = []string{"a"}
 			r.grant("shop", true)
-			eventually(t, f, "live", live(1))
+			testwatch.Eventually(t, f, "live", testwatch.Live(1))
 		})
 	}
 }
@@ -281,7 +283,7 @@ func TestManyNamespaces(t *testing.T) {
 		r.grant(ns, true)
 	}
 	var asked sync.Map
-	r.a.handle("/api/v1/namespaces", func(w http.ResponseWriter, req *http.Request) {
+	r.a.Handle("/api/v1/namespaces", func(w http.ResponseWriter, req *http.Request) {
 		asked.Store(req.URL.RawQuery, true)
 		left := int64(8)
 		l := &corev1.NamespaceList{ListMeta: metav1.ListMeta{RemainingItemCount: &left, Continue: "more"}}
@@ -289,10 +291,10 @@ func TestManyNamespaces(t *testing.T) {
 		for _, ns := range names[:22] {
 			l.Items = append(l.Items, corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: ns}})
 		}
-		reply(w, l)
+		testwatch.Reply(w, l)
 	})
 	h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"ns29", "ns28"}}))
-	s := eventually(t, h.Open(podsKey(), feed.Query{}), "twenty", live(maxParts))
+	s := testwatch.Eventually(t, h.Open(podsKey(), feed.Query{}), "twenty", testwatch.Live(maxParts))
 	if s.State.Why != "only ns29, ns28, ns00 and 17 more (20 of 30 namespaces tried): may not list pods in all namespaces" {
 		t.Errorf("%q", s.State.Why)
 	}
@@ -310,17 +312,21 @@ func TestManyNamespaces(t *testing.T) {
 // Cluster-scoped kinds stay denied, and are not requested in single namespaces.
 func TestNoFallbackWithoutNamespaces(t *testing.T) {
 	r := newRBAC(t, "shop")
-	r.a.handle("/api/v1/nodes", func(w http.ResponseWriter, _ *http.Request) { fail(w, 403, metav1.StatusReasonForbidden, "no nodes") })
+	r.a.Handle("/api/v1/nodes", func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, "no nodes")
+	})
 	h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"shop"}}))
-	eventually(t, h.Open(Key{GVR: Nodes()}, feed.Query{}), "denied", phase(feed.Denied))
+	testwatch.Eventually(t, h.Open(Key{GVR: Nodes()}, feed.Query{}), "denied", testwatch.Phase(feed.Denied))
 	// A kind of which we do not know it: its path in a namespace is not there.
-	r.a.handle("/apis/example.io/v1/clusterthings", func(w http.ResponseWriter, _ *http.Request) { fail(w, 403, metav1.StatusReasonForbidden, "no") })
-	s := eventually(t, h.Open(crdKey("clusterthings"), feed.Query{}), "denied", phase(feed.Denied))
+	r.a.Handle("/apis/example.io/v1/clusterthings", func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, "no")
+	})
+	s := testwatch.Eventually(t, h.Open(crdKey("clusterthings"), feed.Query{}), "denied", testwatch.Phase(feed.Denied))
 	if s.State.Resource != "clusterthings.example.io" {
 		t.Errorf("%+v", s.State)
 	}
 	// One namespace that is denied stays so.
-	eventually(t, h.Open(Key{GVR: Pods(), Namespace: "shop"}, feed.Query{}), "denied", phase(feed.Denied))
+	testwatch.Eventually(t, h.Open(Key{GVR: Pods(), Namespace: "shop"}, feed.Query{}), "denied", testwatch.Phase(feed.Denied))
 }
 
 // If one of several namespaces fails, the whole list is stale, with the age of that namespace.
@@ -330,21 +336,21 @@ func TestUnionHasWorstState(t *testing.T) {
 	r.grant("shop", true)
 	r.grant("data", true)
 	f := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"shop", "data"}})).Open(podsKey(), feed.Query{})
-	eventually(t, f, "live", live(2))
-	r.a.handle("/api/v1/namespaces/data/pods", func(w http.ResponseWriter, _ *http.Request) {
-		fail(w, 500, metav1.StatusReasonInternalError, "etcd is ill")
+	testwatch.Eventually(t, f, "live", testwatch.Live(2))
+	r.a.Handle("/api/v1/namespaces/data/pods", func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Fail(w, 500, metav1.StatusReasonInternalError, "etcd is ill")
 	})
 	r.events["data"] <- expired()
-	s := eventually(t, f, "stale", phase(feed.Stale))
+	s := testwatch.Eventually(t, f, "stale", testwatch.Phase(feed.Stale))
 	if s.Len() != 2 || !strings.Contains(s.State.Why, "etcd is ill") {
 		t.Errorf("%d rows, %+v", s.Len(), s.State)
 	}
-	r.a.handle("/api/v1/namespaces/data/pods", r.serve("data"))
-	eventually(t, f, "live again", live(2))
-	r.a.stop()
-	eventually(t, f, "a hang is seen through the parts too", phase(feed.Stale))
-	r.a.cont()
-	eventually(t, f, "live again", live(2))
+	r.a.Handle("/api/v1/namespaces/data/pods", r.serve("data"))
+	testwatch.Eventually(t, f, "live again", testwatch.Live(2))
+	r.a.Stop()
+	testwatch.Eventually(t, f, "a hang is seen through the parts too", testwatch.Phase(feed.Stale))
+	r.a.Continue()
+	testwatch.Eventually(t, f, "live again", testwatch.Live(2))
 }
 
 // If all namespaces could be read before and now only one can, the rows of the others disappear.
@@ -356,11 +362,11 @@ func TestNamespacesDeniedLaterLoseTheirRows(t *testing.T) {
 			r.grant("", true)
 			h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"shop", "data"}, DeniedRetry: 50 * time.Millisecond}))
 			f := h.Open(key, feed.Query{})
-			eventually(t, f, "all of them", func(s *feed.Snapshot) bool { return where(s) == "data/x other/y shop/a shop/b" })
+			testwatch.Eventually(t, f, "all of them", func(s *feed.Snapshot) bool { return where(s) == "data/x other/y shop/a shop/b" })
 			r.grant("", false)
 			r.grant("shop", true)
 			r.events[""] <- expired()
-			s := eventually(t, f, "only what may be read", func(s *feed.Snapshot) bool {
+			s := testwatch.Eventually(t, f, "only what may be read", func(s *feed.Snapshot) bool {
 				return s.State.Phase == feed.Live && s.State.Partial && where(s) == "shop/a shop/b"
 			})
 			if !strings.HasPrefix(s.State.Why, "only shop:") {

@@ -11,6 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -163,38 +165,38 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 }
 
 func TestDerivedFollowsItsSources(t *testing.T) {
-	a, events := newAPI(t), make(chan string, 1)
+	a, events := testwatch.NewAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
 	h := hubOf(a, Options{})
 	p := DerivePlacement(h, "", func(p *Placement) *Placement { return p })
-	within(t, func() string { return fmt.Sprintf("two pending; %+v", p.Snapshot()) }, func() bool {
+	testwatch.Within(t, func() string { return fmt.Sprintf("two pending; %+v", p.Snapshot()) }, func() bool {
 		s := p.Snapshot()
 		return len(s.Value.Pending) == 2 && s.States[podsKey()].Phase == feed.Live && s.States[Key{GVR: Nodes()}].Phase == feed.Unsupported
 	})
 	if p.Snapshot().State.Phase != feed.Unsupported { // nodes are missing: the picture says so
 		t.Errorf("state %+v", p.Snapshot().State)
 	}
-	events <- event("ADDED", pod("third", "9"))
-	within(t, func() string { return "three pending" }, func() bool { return len(p.Snapshot().Value.Pending) == 3 })
+	events <- testwatch.Event("ADDED", testobject.Pod("third", "9"))
+	testwatch.Within(t, func() string { return "three pending" }, func() bool { return len(p.Snapshot().Value.Pending) == 3 })
 	p.Close()
 	p.Close()
 }
 
 func TestControlPlane(t *testing.T) {
-	a := newAPI(t)
-	a.handle("/readyz", func(w http.ResponseWriter, _ *http.Request) {
+	a := testwatch.NewAPI(t)
+	a.Handle("/readyz", func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(500)
 		fmt.Fprint(w, "[+]ping ok\n[-]etcd failed: reason withheld\nreadyz check failed\n")
 	})
-	a.handle("/version", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"gitVersion":"v1.36.3"}`) })
+	a.Handle("/version", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"gitVersion":"v1.36.3"}`) })
 	renewed := time.Now().Add(-time.Minute)
-	a.handle("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler", func(w http.ResponseWriter, _ *http.Request) {
-		reply(w, coordv1.Lease{TypeMeta: metav1.TypeMeta{Kind: "Lease", APIVersion: "coordination.k8s.io/v1"}, Spec: coordv1.LeaseSpec{
+	a.Handle("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler", func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Reply(w, coordv1.Lease{TypeMeta: metav1.TypeMeta{Kind: "Lease", APIVersion: "coordination.k8s.io/v1"}, Spec: coordv1.LeaseSpec{
 			HolderIdentity: ptr.To("cp-1_abc"), LeaseDurationSeconds: ptr.To(int32(15)), RenewTime: ptr.To(metav1.NewMicroTime(renewed))}})
 	})
 	c := OpenControlPlane(hubOf(a, Options{}))
 	defer c.Close()
-	within(t, func() string { return fmt.Sprintf("%+v", c.Snapshot()) }, func() bool {
+	testwatch.Within(t, func() string { return fmt.Sprintf("%+v", c.Snapshot()) }, func() bool {
 		s := c.Snapshot()
 		return s.Livez.OK && s.Readyz.Code == 500 && s.Leases[1].Found && s.Leases[0].Err != "" && s.Version == "v1.36.3"
 	})

@@ -17,6 +17,7 @@ import (
 	resourcehelper "k8s.io/component-helpers/resource"
 	"k8s.io/utils/ptr"
 
+	"fathom/internal/testutil/testobject"
 	"fathom/watchers/feed"
 )
 
@@ -47,10 +48,10 @@ func TestPodStatus(t *testing.T) {
 		class    PodClass
 	}{
 		{"running", func(p *corev1.Pod) {
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{running(true, 3)}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{testobject.Running(true, 3)}
 		}, "Running", "1/1", 3, PodRunning},
 		{"not ready", func(p *corev1.Pod) {
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{running(false, 0)}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{testobject.Running(false, 0)}
 		}, "Running", "0/1", 0, PodNotReady},
 		{"pending", func(p *corev1.Pod) { p.Status.Phase, p.Spec.NodeName = corev1.PodPending, "" }, "Pending", "0/1", 0, PodPending},
 		{"gated", func(p *corev1.Pod) {
@@ -77,11 +78,11 @@ func TestPodStatus(t *testing.T) {
 		{"one completed, one running, ready", func(p *corev1.Pod) {
 			p.Spec.Containers = append(p.Spec.Containers, corev1.Container{Name: "b"})
 			p.Status.Conditions = []corev1.PodCondition{ready}
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{terminated("Completed", 0, 0), named("b", running(true, 0))}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{terminated("Completed", 0, 0), named("b", testobject.Running(true, 0))}
 		}, "Running", "1/2", 0, PodNotReady},
 		{"one completed, one running, not ready", func(p *corev1.Pod) {
 			p.Spec.Containers = append(p.Spec.Containers, corev1.Container{Name: "b"})
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{terminated("Completed", 0, 0), named("b", running(true, 0))}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{terminated("Completed", 0, 0), named("b", testobject.Running(true, 0))}
 		}, "NotReady", "1/2", 0, PodNotReady},
 		{"one completed, one failed", func(p *corev1.Pod) {
 			p.Spec.Containers = append(p.Spec.Containers, corev1.Container{Name: "b"})
@@ -97,7 +98,7 @@ func TestPodStatus(t *testing.T) {
 		{"evicted", func(p *corev1.Pod) { p.Status.Phase, p.Status.Reason = corev1.PodFailed, "Evicted" }, "Evicted", "0/1", 0, PodFailing},
 		{"terminating", func(p *corev1.Pod) {
 			p.DeletionTimestamp = &now
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{running(true, 0)}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{testobject.Running(true, 0)}
 		}, "Terminating", "1/1", 0, PodTerminating},
 		{"deleted after it had ended", func(p *corev1.Pod) {
 			p.DeletionTimestamp, p.Status.Phase = &now, corev1.PodSucceeded
@@ -105,13 +106,13 @@ func TestPodStatus(t *testing.T) {
 		}, "Completed", "0/1", 0, PodCompleted},
 		{"node lost", func(p *corev1.Pod) {
 			p.DeletionTimestamp, p.Status.Reason = &now, nodeLost
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{running(true, 0)}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{testobject.Running(true, 0)}
 		}, "Unknown", "1/1", 0, PodUnknown},
 		{"initialising", func(p *corev1.Pod) {
 			p.Status.Phase = corev1.PodPending
 			p.Spec.InitContainers = []corev1.Container{{Name: "i1"}, {Name: "i2"}}
 			p.Status.InitContainerStatuses = []corev1.ContainerStatus{
-				named("i1", terminated("Completed", 0, 0)), named("i2", running(false, 0))}
+				named("i1", terminated("Completed", 0, 0)), named("i2", testobject.Running(false, 0))}
 			p.Status.ContainerStatuses = []corev1.ContainerStatus{waiting("PodInitializing")}
 		}, "Init:1/2", "0/1", 0, PodStarting},
 		{"init crash loop", func(p *corev1.Pod) {
@@ -128,15 +129,15 @@ func TestPodStatus(t *testing.T) {
 		}, "Init:ExitCode:2", "0/1", 0, PodFailing},
 		{"restarts of finished init containers do not count, those of sidecars do", func(p *corev1.Pod) {
 			p.Spec.InitContainers = []corev1.Container{{Name: "i1"}, sidecar}
-			i1, px := named("i1", terminated("Completed", 0, 0)), started(named("proxy", running(true, 2)))
+			i1, px := named("i1", terminated("Completed", 0, 0)), started(named("proxy", testobject.Running(true, 2)))
 			i1.RestartCount = 5
 			p.Status.InitContainerStatuses = []corev1.ContainerStatus{i1, px}
 			p.Status.Conditions = []corev1.PodCondition{ready, initialized}
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{running(true, 1)}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{testobject.Running(true, 1)}
 		}, "Running", "2/2", 3, PodRunning},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			p := pod("web", "1")
+			p := testobject.Pod("web", "1")
 			p.Spec.NodeName = "node-1"
 			p.Status.Phase = corev1.PodRunning
 			p.Spec.Containers = []corev1.Container{{Name: "app"}}
@@ -152,7 +153,7 @@ func TestPodStatus(t *testing.T) {
 }
 
 func TestPodRow(t *testing.T) {
-	p := bigPod(7)
+	p := testobject.BigPod(7)
 	p.OwnerReferences = []metav1.OwnerReference{{Kind: "ReplicaSet", Name: "web-5f7c", APIVersion: "apps/v1", Controller: ptr.To(true)}}
 	p.Labels["pod-template-hash"] = "5f7c"
 	p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "0/3 nodes are available"}}
@@ -279,7 +280,7 @@ func TestPodAmounts(t *testing.T) {
 func TestProjectionCost(t *testing.T) {
 	proj, pods, i := NewProjector(), []*corev1.Pod{}, 0
 	for i := range 101 {
-		pods = append(pods, bigPod(i))
+		pods = append(pods, testobject.BigPod(i))
 	}
 	n := testing.AllocsPerRun(100, func() { proj.Project(pods[i]); i++ })
 	if n > 2 {
@@ -290,7 +291,7 @@ func TestProjectionCost(t *testing.T) {
 // Pods of one workload that run well differ in little: what they share is not kept for each.
 func TestPodsShare(t *testing.T) {
 	p := NewProjector()
-	a, b := p.pod(bigPod(1)), p.pod(bigPod(2))
+	a, b := p.pod(testobject.BigPod(1)), p.pod(testobject.BigPod(2))
 	if a.PodTemplate != b.PodTemplate || a.PodState != b.PodState {
 		t.Errorf("two pods of one workload share nothing:\n%+v\n%+v", a, b)
 	}
@@ -327,7 +328,7 @@ func TestSharedStringsStay(t *testing.T) {
 
 // Rows do not keep strings of the decoded object, because each of these would keep a page of garbage in memory.
 func TestRowsKeepNothingOfTheObject(t *testing.T) {
-	o := bigPod(1)
+	o := testobject.BigPod(1)
 	o.UID, o.ResourceVersion, o.Status.PodIP = "8c0a9a3e-27a4-4c2f-9d0b-000000000001", "10000001", "10.0.0.1"
 	o.Status.ContainerStatuses = []corev1.ContainerStatus{{State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{
 		Reason: "CrashLoopBackOff", Message: "back-off 5m0s restarting failed container=app pod=" + o.Name,
@@ -351,7 +352,7 @@ func TestRowsKeepNothingOfTheObject(t *testing.T) {
 }
 
 func BenchmarkProjectPod(b *testing.B) {
-	proj, p := NewProjector(), bigPod(1)
+	proj, p := NewProjector(), testobject.BigPod(1)
 	b.ReportAllocs()
 	for b.Loop() {
 		proj.Project(p)

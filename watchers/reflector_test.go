@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -19,38 +21,38 @@ const podsPath = "/api/v1/pods"
 func podsKey() Key { return Key{GVR: Pods()} }
 
 // servePods streams n pods as an initial list, followed by events. A watch that resumes only gets the events.
-func servePods(a *api, n int, events <-chan string) {
-	a.handle(podsPath, func(w http.ResponseWriter, r *http.Request) {
+func servePods(a *testwatch.API, n int, events <-chan string) {
+	a.Handle(podsPath, func(w http.ResponseWriter, r *http.Request) {
 		first := make(chan string, n+1)
 		if r.URL.Query().Get("sendInitialEvents") == "true" {
 			for i := range n {
-				first <- event("ADDED", pod(fmt.Sprintf("web-%d", i), fmt.Sprint(i+1)))
+				first <- testwatch.Event("ADDED", testobject.Pod(fmt.Sprintf("web-%d", i), fmt.Sprint(i+1)))
 			}
-			first <- listEnd(fmt.Sprint(n))
+			first <- testwatch.ListEnd(fmt.Sprint(n))
 		}
 		close(first)
-		stream(w, r, first)
-		stream(w, r, events)
+		testwatch.Stream(w, r, first)
+		testwatch.Stream(w, r, events)
 	})
 }
 
 func TestWatchListThenEvents(t *testing.T) {
-	a, events := newAPI(t), make(chan string, 9)
+	a, events := testwatch.NewAPI(t), make(chan string, 9)
 	servePods(a, 3, events)
 	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
-	s := eventually(t, f, "three pods", live(3))
+	s := testwatch.Eventually(t, f, "three pods", testwatch.Live(3))
 	if got := s.Row(1).GetName(); got != "web-1" {
 		t.Errorf("default order is by name, second row is %q", got)
 	}
 	if i, ok := s.Find("uid-web-2"); !ok || i != 2 {
 		t.Errorf("Find(uid-web-2) = %d, %v", i, ok)
 	}
-	p := pod("web-1", "11")
+	p := testobject.Pod("web-1", "11")
 	p.Status.Phase = corev1.PodRunning
-	events <- event("MODIFIED", p)
-	events <- event("DELETED", pod("web-0", "12"))
-	events <- event("ADDED", pod("web-9", "13"))
-	s = eventually(t, f, "web-1 running, web-0 gone, web-9 there", func(s *feed.Snapshot) bool {
+	events <- testwatch.Event("MODIFIED", p)
+	events <- testwatch.Event("DELETED", testobject.Pod("web-0", "12"))
+	events <- testwatch.Event("ADDED", testobject.Pod("web-9", "13"))
+	s = testwatch.Eventually(t, f, "web-1 running, web-0 gone, web-9 there", func(s *feed.Snapshot) bool {
 		i, ok := s.Find("uid-web-1")
 		_, gone := s.Find("uid-web-0")
 		_, come := s.Find("uid-web-9")
@@ -59,48 +61,48 @@ func TestWatchListThenEvents(t *testing.T) {
 	if s.Total != 3 || s.Gen < 2 {
 		t.Errorf("total %d, generation %d", s.Total, s.Gen)
 	}
-	if reqs := a.requests(podsPath); len(reqs) != 1 || !strings.Contains(reqs[0].Header.Get("Accept"), "protobuf") {
+	if reqs := a.Requests(podsPath); len(reqs) != 1 || !strings.Contains(reqs[0].Header.Get("Accept"), "protobuf") {
 		t.Errorf("want one request that prefers protobuf, got %d: %v", len(reqs), reqs[0].Header)
 	}
 }
 
 func TestRowsShowWhileTheyLoad(t *testing.T) {
-	a, gate := newAPI(t), make(chan string, 2)
-	a.handle(podsPath, func(w http.ResponseWriter, r *http.Request) { stream(w, r, gate) })
+	a, gate := testwatch.NewAPI(t), make(chan string, 2)
+	a.Handle(podsPath, func(w http.ResponseWriter, r *http.Request) { testwatch.Stream(w, r, gate) })
 	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
-	gate <- event("ADDED", pod("early", "1"))
-	s := eventually(t, f, "a preview", func(s *feed.Snapshot) bool { return s.Len() == 1 })
+	gate <- testwatch.Event("ADDED", testobject.Pod("early", "1"))
+	s := testwatch.Eventually(t, f, "a preview", func(s *feed.Snapshot) bool { return s.Len() == 1 })
 	if s.State.Phase != feed.Connecting {
 		t.Errorf("phase %v before the list is whole", s.State.Phase)
 	}
-	eventually(t, f, "loaded 1", func(s *feed.Snapshot) bool { return s.State.Loaded == 1 })
-	gate <- listEnd("1")
-	eventually(t, f, "live", live(1))
+	testwatch.Eventually(t, f, "loaded 1", func(s *feed.Snapshot) bool { return s.State.Loaded == 1 })
+	gate <- testwatch.ListEnd("1")
+	testwatch.Eventually(t, f, "live", testwatch.Live(1))
 }
 
 func TestDenied(t *testing.T) {
-	a := newAPI(t)
-	a.handle(podsPath, func(w http.ResponseWriter, _ *http.Request) {
-		fail(w, 403, metav1.StatusReasonForbidden, `pods is forbidden: User "eve" cannot list resource "pods"`)
+	a := testwatch.NewAPI(t)
+	a.Handle(podsPath, func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, `pods is forbidden: User "eve" cannot list resource "pods"`)
 	})
 	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
-	s := eventually(t, f, "denied", phase(feed.Denied))
+	s := testwatch.Eventually(t, f, "denied", testwatch.Phase(feed.Denied))
 	if s.State.Verb != "list" || s.State.Resource != "pods" || !strings.Contains(s.State.Why, "eve") {
 		t.Errorf("state %+v", s.State)
 	}
 }
 
 func TestUnauthorizedIsNotDenied(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	servePods(a, 1, nil)
 	h := hubOf(a, Options{})
 	f := h.Open(podsKey(), feed.Query{})
-	eventually(t, f, "live", live(1))
-	a.handle(podsPath, func(w http.ResponseWriter, _ *http.Request) {
-		fail(w, 401, metav1.StatusReasonUnauthorized, "Unauthorized")
+	testwatch.Eventually(t, f, "live", testwatch.Live(1))
+	a.Handle(podsPath, func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Fail(w, 401, metav1.StatusReasonUnauthorized, "Unauthorized")
 	})
-	a.srv.CloseClientConnections()
-	s := eventually(t, f, "stale", func(s *feed.Snapshot) bool {
+	a.Server.CloseClientConnections()
+	s := testwatch.Eventually(t, f, "stale", func(s *feed.Snapshot) bool {
 		return s.State.Phase == feed.Stale && strings.Contains(s.State.Why, "401")
 	})
 	if s.Len() != 1 {
@@ -109,27 +111,27 @@ func TestUnauthorizedIsNotDenied(t *testing.T) {
 }
 
 func TestUnsupported(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	f := hubOf(a, Options{}).Open(Key{GVR: CronJobs()}, feed.Query{})
-	s := eventually(t, f, "unsupported", phase(feed.Unsupported))
+	s := testwatch.Eventually(t, f, "unsupported", testwatch.Phase(feed.Unsupported))
 	if s.State.Resource != "cronjobs.batch" {
 		t.Errorf("state %+v", s.State)
 	}
 }
 
 func TestPagedListWhereListsAreNotStreamed(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	var lists atomic.Int32
-	a.handle(podsPath, func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podsPath, func(w http.ResponseWriter, r *http.Request) {
 		q := r.URL.Query()
 		switch {
 		case q.Get("sendInitialEvents") != "":
-			fail(w, 422, metav1.StatusReasonInvalid, "sendInitialEvents is forbidden")
+			testwatch.Fail(w, 422, metav1.StatusReasonInvalid, "sendInitialEvents is forbidden")
 		case q.Get("watch") != "":
 			if q.Get("resourceVersion") != "77" {
 				t.Errorf("the watch begins at %q", q.Get("resourceVersion"))
 			}
-			stream(w, r, nil)
+			testwatch.Stream(w, r, nil)
 		default:
 			n := lists.Add(1)
 			if q.Get("limit") != "2" || q.Get("resourceVersion") != "" {
@@ -138,81 +140,81 @@ func TestPagedListWhereListsAreNotStreamed(t *testing.T) {
 			l := &corev1.PodList{ListMeta: metav1.ListMeta{ResourceVersion: "77"}}
 			l.Kind, l.APIVersion = "PodList", "v1"
 			for i := range 2 {
-				l.Items = append(l.Items, *pod(fmt.Sprintf("web-%d-%d", n, i), "5"))
+				l.Items = append(l.Items, *testobject.Pod(fmt.Sprintf("web-%d-%d", n, i), "5"))
 			}
 			if n < 3 {
 				l.Continue = fmt.Sprint("page ", n)
 			}
-			reply(w, l)
+			testwatch.Reply(w, l)
 		}
 	})
 	f := hubOf(a, Options{PageSize: 2}).Open(podsKey(), feed.Query{})
-	eventually(t, f, "six pods", live(6))
+	testwatch.Eventually(t, f, "six pods", testwatch.Live(6))
 	if n := lists.Load(); n != 3 {
 		t.Errorf("%d pages", n)
 	}
 }
 
 func TestListedButNotWatched(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	var lists atomic.Int32
-	a.handle(podsPath, func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podsPath, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("watch") != "" {
-			fail(w, 403, metav1.StatusReasonForbidden, `cannot watch`)
+			testwatch.Fail(w, 403, metav1.StatusReasonForbidden, `cannot watch`)
 			return
 		}
 		lists.Add(1)
-		l := &corev1.PodList{ListMeta: metav1.ListMeta{ResourceVersion: "7"}, Items: []corev1.Pod{*pod("a", "1")}}
+		l := &corev1.PodList{ListMeta: metav1.ListMeta{ResourceVersion: "7"}, Items: []corev1.Pod{*testobject.Pod("a", "1")}}
 		l.Kind, l.APIVersion = "PodList", "v1"
-		reply(w, l)
+		testwatch.Reply(w, l)
 	})
 	f := hubOf(a, Options{Poll: 20 * time.Millisecond}).Open(podsKey(), feed.Query{})
-	s := eventually(t, f, "live by polling", func(s *feed.Snapshot) bool { return live(1)(s) && s.State.Why != "" })
+	s := testwatch.Eventually(t, f, "live by polling", func(s *feed.Snapshot) bool { return testwatch.Live(1)(s) && s.State.Why != "" })
 	if !strings.Contains(s.State.Why, "listed every 20ms") {
 		t.Errorf("why %q", s.State.Why)
 	}
-	within(t, func() string { return "three lists" }, func() bool { return lists.Load() >= 3 })
+	testwatch.Within(t, func() string { return "three lists" }, func() bool { return lists.Load() >= 3 })
 }
 
 func TestExpiredWatchReadsAgain(t *testing.T) {
-	a, events := newAPI(t), make(chan string, 1)
+	a, events := testwatch.NewAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
 	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
-	eventually(t, f, "live", live(2))
+	testwatch.Eventually(t, f, "live", testwatch.Live(2))
 	servePods(a, 5, nil)
-	events <- event("ERROR", metav1.Status{
+	events <- testwatch.Event("ERROR", metav1.Status{
 		TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}, Code: 410, Reason: metav1.StatusReasonExpired, Message: "too old",
 	})
-	eventually(t, f, "five pods", live(5))
+	testwatch.Eventually(t, f, "five pods", testwatch.Live(5))
 }
 
 func TestTornStreamResumesWhereItWas(t *testing.T) {
-	a, events := newAPI(t), make(chan string, 1)
+	a, events := testwatch.NewAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
 	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
-	events <- event("ADDED", pod("before", "8"))
-	eventually(t, f, "live", live(3)) // a watch that brought nothing and lasted less than a second is not resumed
+	events <- testwatch.Event("ADDED", testobject.Pod("before", "8"))
+	testwatch.Eventually(t, f, "live", testwatch.Live(3)) // a watch that brought nothing and lasted less than a second is not resumed
 	servePods(a, 99, events)
-	a.srv.CloseClientConnections()
-	events <- event("ADDED", pod("after", "9"))
-	eventually(t, f, "the pod that came after", live(4))
-	last := a.requests(podsPath)[1].URL.Query()
+	a.Server.CloseClientConnections()
+	events <- testwatch.Event("ADDED", testobject.Pod("after", "9"))
+	testwatch.Eventually(t, f, "the pod that came after", testwatch.Live(4))
+	last := a.Requests(podsPath)[1].URL.Query()
 	if last.Get("resourceVersion") != "8" || last.Get("sendInitialEvents") != "" {
 		t.Errorf("the second watch asks for %v", last)
 	}
 }
 
 func TestHangMakesStaleAndLiveAgain(t *testing.T) {
-	a, events := newAPI(t), make(chan string, 1)
+	a, events := testwatch.NewAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
 	h := hubOf(a, Options{})
 	f := h.Open(podsKey(), feed.Query{})
-	eventually(t, f, "live", live(2))
-	within(t, func() string { return "a first heartbeat" }, func() bool { return !h.Health().LastOK.IsZero() })
+	testwatch.Eventually(t, f, "live", testwatch.Live(2))
+	testwatch.Within(t, func() string { return "a first heartbeat" }, func() bool { return !h.Health().LastOK.IsZero() })
 
 	before := time.Now()
-	a.stop()
-	s := eventually(t, f, "stale", phase(feed.Stale))
+	a.Stop()
+	s := testwatch.Eventually(t, f, "stale", testwatch.Phase(feed.Stale))
 	if took := time.Since(before); took > time.Second {
 		t.Errorf("it took %v with heartbeats of 50 ms", took)
 	}
@@ -225,53 +227,53 @@ func TestHangMakesStaleAndLiveAgain(t *testing.T) {
 	if !h.Health().Down {
 		t.Error("the heartbeat does not say down")
 	}
-	a.cont()
-	eventually(t, f, "live again", live(2))
-	events <- event("ADDED", pod("later", "9"))
-	eventually(t, f, "the watch goes on", live(3))
+	a.Continue()
+	testwatch.Eventually(t, f, "live again", testwatch.Live(2))
+	events <- testwatch.Event("ADDED", testobject.Pod("later", "9"))
+	testwatch.Eventually(t, f, "the watch goes on", testwatch.Live(3))
 	if h.Health().RTT <= 0 {
 		t.Error("no round trip time")
 	}
 }
 
 func TestASickEtcdIsNotAHang(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	servePods(a, 1, nil)
 	h := hubOf(a, Options{})
 	f := h.Open(podsKey(), feed.Query{})
-	eventually(t, f, "live", live(1))
-	a.handle("/livez", func(w http.ResponseWriter, _ *http.Request) {
+	testwatch.Eventually(t, f, "live", testwatch.Live(1))
+	a.Handle("/livez", func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(500)
 		fmt.Fprint(w, "[+]ping ok\n[-]etcd failed: reason withheld")
 	})
-	s := eventually(t, f, "stale", phase(feed.Stale))
+	s := testwatch.Eventually(t, f, "stale", testwatch.Phase(feed.Stale))
 	if !strings.Contains(s.State.Why, "etcd") {
 		t.Errorf("why %q", s.State.Why)
 	}
 }
 
 func TestNoServer(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	servePods(a, 1, nil)
 	h := hubOf(a, Options{})
 	f := h.Open(podsKey(), feed.Query{})
-	eventually(t, f, "live", live(1))
-	a.srv.Listener.Close()
-	a.srv.CloseClientConnections()
-	s := eventually(t, f, "stale", phase(feed.Stale))
+	testwatch.Eventually(t, f, "live", testwatch.Live(1))
+	a.Server.Listener.Close()
+	a.Server.CloseClientConnections()
+	s := testwatch.Eventually(t, f, "stale", testwatch.Phase(feed.Stale))
 	if s.Len() != 1 || !strings.Contains(s.State.Why, "refused") {
 		t.Errorf("%d rows, %+v", s.Len(), s.State)
 	}
 }
 
 func TestSourcesAreSharedAndEndAfterGrace(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	servePods(a, 1, nil)
 	h := hubOf(a, Options{Grace: 30 * time.Millisecond})
 	f, g := h.Open(podsKey(), feed.Query{}), h.Open(podsKey(), feed.Query{})
-	eventually(t, f, "live", live(1))
-	eventually(t, g, "live", live(1))
-	if n := len(a.requests(podsPath)); n != 1 {
+	testwatch.Eventually(t, f, "live", testwatch.Live(1))
+	testwatch.Eventually(t, g, "live", testwatch.Live(1))
+	if n := len(a.Requests(podsPath)); n != 1 {
 		t.Errorf("two feeds made %d watches", n)
 	}
 	late := h.Open(podsKey(), feed.Query{})
@@ -282,14 +284,14 @@ func TestSourcesAreSharedAndEndAfterGrace(t *testing.T) {
 	f.Close()
 	f.Close()
 	g.Close()
-	within(t, func() string { return "the source has ended" }, func() bool { return len(h.list()) == 0 })
+	testwatch.Within(t, func() string { return "the source has ended" }, func() bool { return len(h.list()) == 0 })
 	if f.Snapshot().Len() != 1 {
 		t.Error("a closed feed has lost its last snapshot")
 	}
 }
 
 func TestHubWithoutServer(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	h := hubOf(a, Options{})
 	h.Close()
 	h.Close()

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -37,18 +38,18 @@ func TestRowsWithoutSecrets(t *testing.T) {
 		t.Errorf("an error: %q", s)
 	}
 
-	a := newAPI(t)
-	a.handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
+	a := testwatch.NewAPI(t)
+	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("watch") != "" {
-			stream(w, r, nil)
+			testwatch.Stream(w, r, nil)
 			return
 		}
-		reply(w, map[string]any{"kind": "Table", "metadata": map[string]any{"resourceVersion": "1"},
+		testwatch.Reply(w, map[string]any{"kind": "Table", "metadata": map[string]any{"resourceVersion": "1"},
 			"columnDefinitions": []any{map[string]any{"name": "Name", "type": "string", "format": "name"}, map[string]any{"name": "Password", "type": "string"},
 				map[string]any{"name": "URL", "type": "string"}, map[string]any{"name": "Login", "type": "string"}},
 			"rows": []any{map[string]any{"cells": []any{"vm", canary, "seen://app:" + canary + "@db", canaryJWT}, "object": map[string]any{"metadata": map[string]any{"name": "vm", "namespace": "shop", "uid": "u"}}}}})
 	})
-	s := eventually(t, hubOf(a, Options{}).Open(vmKey(), feed.Query{}), "the machine", live(1))
+	s := testwatch.Eventually(t, hubOf(a, Options{}).Open(vmKey(), feed.Query{}), "the machine", testwatch.Live(1))
 	if cells := fmt.Sprint(s.Row(0).(*TableRow).Cells); tells(cells) || !strings.Contains(cells, "seen://app") {
 		t.Errorf("cells: %s", cells)
 	}
@@ -83,9 +84,9 @@ func TestLongTextsWithoutSecrets(t *testing.T) {
 
 // In a log, only tokens and private keys are masked, which are recognised by their format.
 func TestLogsWithoutTokens(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	logPod(a, corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "Completed"}})
-	a.handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
 		for i, l := range []string{"login with " + canaryJWT, "-----BEGIN PRIVATE KEY-----", "Y2FuYXJ5", "-----END PRIVATE KEY-----", "password=seen"} {
 			fmt.Fprintf(w, "2026-01-02T03:04:0%dZ %s\n", i, l)
 		}
@@ -106,28 +107,28 @@ func TestLogsWithoutTokens(t *testing.T) {
 // Whether a column is masked depends on the field that it shows, not on its title: cert-manager's "Secret" is a name,
 // and Strimzi's "Authorization" a type.
 func TestColumnsAreMaskedByTheirField(t *testing.T) {
-	a := newAPI(t)
-	a.handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
+	a := testwatch.NewAPI(t)
+	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("watch") != "" {
-			stream(w, r, nil)
+			testwatch.Stream(w, r, nil)
 			return
 		}
 		column := func(name, description string) any {
 			return map[string]any{"name": name, "type": "string", "description": description}
 		}
 		const path = "Custom resource definition column (in JSONPath format): "
-		reply(w, map[string]any{"kind": "Table", "metadata": map[string]any{"resourceVersion": "1"},
+		testwatch.Reply(w, map[string]any{"kind": "Table", "metadata": map[string]any{"resourceVersion": "1"},
 			"columnDefinitions": []any{map[string]any{"name": "Name", "type": "string", "format": "name"}, column("Secret", path+".spec.secretName"),
 				column("Authorization", "How clients are authorized"), column("Login", path+".spec.login.password"), column("Key", "What opens it")},
 			"rows": []any{map[string]any{"cells": []any{"vm", "web-tls-cert", "simple-acl", canary, canary}, "object": map[string]any{"metadata": map[string]any{"name": "vm", "namespace": "shop", "uid": "u"}}}}})
 	})
 	k := vmKey().GVR
-	a.handle("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"+k.Resource+"."+k.Group, func(w http.ResponseWriter, _ *http.Request) {
-		reply(w, map[string]any{"spec": map[string]any{"versions": []any{map[string]any{"name": k.Version, "additionalPrinterColumns": []any{
+	a.Handle("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"+k.Resource+"."+k.Group, func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Reply(w, map[string]any{"spec": map[string]any{"versions": []any{map[string]any{"name": k.Version, "additionalPrinterColumns": []any{
 			map[string]any{"name": "Secret", "jsonPath": ".spec.secretName"}, map[string]any{"name": "Authorization", "jsonPath": ".spec.authorization.type"},
 			map[string]any{"name": "Login", "jsonPath": ".spec.login.password"}, map[string]any{"name": "Key", "jsonPath": ".spec.apiKey.value"}}}}}})
 	})
-	s := eventually(t, hubOf(a, Options{}).Open(vmKey(), feed.Query{}), "the machine", live(1))
+	s := testwatch.Eventually(t, hubOf(a, Options{}).Open(vmKey(), feed.Query{}), "the machine", testwatch.Live(1))
 	if got, want := fmt.Sprint(s.Row(0).(*TableRow).Cells), "[vm web-tls-cert simple-acl <masked, 20 bytes> <masked, 20 bytes>]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -156,7 +157,7 @@ func TestColumnsAreMaskedAsInTheYAML(t *testing.T) {
 		{".status.conditions[?(@.type==\"Ready\")].status", "True", "True"},
 	}
 	for _, described := range []bool{false, true} { // by the author of the CRD, so that the server does not tell the paths
-		a := newAPI(t)
+		a := testwatch.NewAPI(t)
 		definitions, cells, printed := []any{map[string]any{"name": "Name", "type": "string", "format": "name"}}, []any{"vm"}, []any{}
 		for i, c := range columns {
 			name, description := fmt.Sprint("Column ", i), "Custom resource definition column (in JSONPath format): "+c.path
@@ -168,22 +169,22 @@ func TestColumnsAreMaskedAsInTheYAML(t *testing.T) {
 			cells = append(cells, c.cell)
 		}
 		k := vmKey().GVR
-		a.handle("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"+k.Resource+"."+k.Group, func(w http.ResponseWriter, _ *http.Request) {
-			reply(w, map[string]any{"spec": map[string]any{"versions": []any{map[string]any{"name": k.Version, "additionalPrinterColumns": printed}}}})
+		a.Handle("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"+k.Resource+"."+k.Group, func(w http.ResponseWriter, _ *http.Request) {
+			testwatch.Reply(w, map[string]any{"spec": map[string]any{"versions": []any{map[string]any{"name": k.Version, "additionalPrinterColumns": printed}}}})
 		})
-		a.handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
+		a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Query().Get("watch") != "" {
-				stream(w, r, nil)
+				testwatch.Stream(w, r, nil)
 				return
 			}
 			object := map[string]any{"metadata": map[string]any{"name": "vm", "namespace": "shop", "uid": "u"}}
 			if r.URL.Query().Get("includeObject") == "Object" {
 				object["spec"] = spec
 			}
-			reply(w, map[string]any{"kind": "Table", "metadata": map[string]any{"resourceVersion": "1"}, "columnDefinitions": definitions,
+			testwatch.Reply(w, map[string]any{"kind": "Table", "metadata": map[string]any{"resourceVersion": "1"}, "columnDefinitions": definitions,
 				"rows": []any{map[string]any{"cells": cells, "object": object}}})
 		})
-		s := eventually(t, hubOf(a, Options{}).Open(vmKey(), feed.Query{}), "the machine", live(1))
+		s := testwatch.Eventually(t, hubOf(a, Options{}).Open(vmKey(), feed.Query{}), "the machine", testwatch.Live(1))
 		for i, c := range columns {
 			if got := s.Row(0).(*TableRow).Cells[i+1]; got != c.want {
 				t.Errorf("described %v, %s: got %v, want %v", described, c.path, got, c.want)

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -56,33 +58,35 @@ func (m *mute) serve(w http.ResponseWriter, r *http.Request, list func()) {
 }
 
 func mutePods() *mute {
-	return &mute{object: func(kind string, n int64) string { return event(kind, pod(fmt.Sprint("web-", n), fmt.Sprint(n))) }}
+	return &mute{object: func(kind string, n int64) string {
+		return testwatch.Event(kind, testobject.Pod(fmt.Sprint("web-", n), fmt.Sprint(n)))
+	}}
 }
 
 func muteMachines() *mute {
 	return &mute{object: func(kind string, n int64) string {
 		if kind == "BOOKMARK" {
-			return event(kind, vmTable(fmt.Sprint(n), ""))
+			return testwatch.Event(kind, vmTable(fmt.Sprint(n), ""))
 		}
-		return event(kind, vmTable(fmt.Sprint(n), "", fmt.Sprint("vm-", n)))
+		return testwatch.Event(kind, vmTable(fmt.Sprint(n), "", fmt.Sprint("vm-", n)))
 	}}
 }
 
 // open opens a feed of pods, whose list is streamed, or of machines, which are read as a Table.
-func (m *mute) open(a *api) *feed.Feed {
+func (m *mute) open(a *testwatch.API) *feed.Feed {
 	path, key := podsPath, podsKey()
 	if strings.Contains(m.object("BOOKMARK", 1), "Table") {
 		path, key = vmPath, vmKey()
 	}
-	a.handle(path, func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(path, func(w http.ResponseWriter, r *http.Request) {
 		m.serve(w, r, func() {
 			if key == vmKey() {
-				reply(w, vmTable("1", "", "vm-1"))
+				testwatch.Reply(w, vmTable("1", "", "vm-1"))
 				return
 			}
 			w.Header().Set("Content-Type", "application/json")
 			fmt.Fprintln(w, m.object("ADDED", 1))
-			fmt.Fprintln(w, listEnd("1"))
+			fmt.Fprintln(w, testwatch.ListEnd("1"))
 		})
 	})
 	return hubOf(a, calm(Options{Silence: 600 * time.Millisecond})).Open(key, feed.Query{})
@@ -95,22 +99,22 @@ func TestSilentWatch(t *testing.T) {
 		for _, bookmarks := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, " bookmarks ", bookmarks), func(t *testing.T) {
 				t.Parallel()
-				a, m := newAPI(t), make()
+				a, m := testwatch.NewAPI(t), make()
 				m.bookmarks.Store(bookmarks)
 				f := m.open(a)
-				eventually(t, f, "the list", live(1))
-				eventually(t, f, "what the silent watch had missed", func(s *feed.Snapshot) bool {
+				testwatch.Eventually(t, f, "the list", testwatch.Live(1))
+				testwatch.Eventually(t, f, "what the silent watch had missed", func(s *feed.Snapshot) bool {
 					if s.State.Phase != feed.Live && m.watches.Load() < 3 {
 						t.Fatalf("%+v after %d watches", s.State, m.watches.Load())
 					}
 					return s.Len() > 1
 				})
-				s := eventually(t, f, "changes come late", phase(feed.Stale))
+				s := testwatch.Eventually(t, f, "changes come late", testwatch.Phase(feed.Stale))
 				if !strings.Contains(s.State.Why, "changes come late") || time.Since(s.State.Since) > 5*time.Second {
 					t.Errorf("%+v", s.State)
 				}
 				m.healed.Store(true)
-				eventually(t, f, "live again", phase(feed.Live))
+				testwatch.Eventually(t, f, "live again", testwatch.Phase(feed.Live))
 				if n := m.lists.Load(); n != 1 {
 					t.Errorf("%d lists", n)
 				}
@@ -124,11 +128,11 @@ func TestSilenceWithoutAFault(t *testing.T) {
 	for name, make := range map[string]func() *mute{"pods": mutePods, "table": muteMachines} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a, m := newAPI(t), make()
+			a, m := testwatch.NewAPI(t), make()
 			m.still = true
 			f := m.open(a)
-			eventually(t, f, "the list", live(1))
-			eventually(t, f, "four watches", func(s *feed.Snapshot) bool {
+			testwatch.Eventually(t, f, "the list", testwatch.Live(1))
+			testwatch.Eventually(t, f, "four watches", func(s *feed.Snapshot) bool {
 				if s.State.Phase != feed.Live {
 					t.Fatalf("%+v", s.State)
 				}

@@ -10,6 +10,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -71,12 +73,12 @@ func (l *lister) hold(t *testing.T, resource string) (release func()) {
 
 // serve answers for a resource: a typed one by a streamed list, any other by a Table of two pages. Every connection that waits for
 // its gate ends when the client goes away.
-func (l *lister) serve(a *api, path, resource string, events <-chan string) {
-	a.handle(path, func(w http.ResponseWriter, r *http.Request) {
+func (l *lister) serve(a *testwatch.API, path, resource string, events <-chan string) {
+	a.Handle(path, func(w http.ResponseWriter, r *http.Request) {
 		q := r.URL.Query()
 		stream1 := q.Get("sendInitialEvents") != ""
 		if q.Get("watch") != "" && !stream1 {
-			stream(w, r, events)
+			testwatch.Stream(w, r, events)
 			return
 		}
 		if stream1 {
@@ -89,18 +91,18 @@ func (l *lister) serve(a *api, path, resource string, events <-chan string) {
 			l.end(resource)
 			return
 		case <-time.After(time.Minute):
-			a.t.Errorf("the list of %s waits for ever", resource)
+			a.T.Errorf("the list of %s waits for ever", resource)
 		}
 		l.end(resource)
 		switch {
 		case stream1:
-			fmt.Fprintln(w, event("ADDED", pod("web", "1")))
-			fmt.Fprintln(w, listEnd("2"))
-			stream(w, r, events)
+			fmt.Fprintln(w, testwatch.Event("ADDED", testobject.Pod("web", "1")))
+			fmt.Fprintln(w, testwatch.ListEnd("2"))
+			testwatch.Stream(w, r, events)
 		case q.Get("continue") == "":
-			reply(w, vmTable("5", "more", "a"))
+			testwatch.Reply(w, vmTable("5", "more", "a"))
 		default:
-			reply(w, vmTable("5", "", "b"))
+			testwatch.Reply(w, vmTable("5", "", "b"))
 		}
 	})
 }
@@ -112,7 +114,7 @@ func crdKey(name string) Key {
 // Twelve kinds are opened at once, and listed again at once after all their watches have expired. No more than three
 // lists run at the same time.
 func TestThreeListsAtOnce(t *testing.T) {
-	a, l := newAPI(t), newLister()
+	a, l := testwatch.NewAPI(t), newLister()
 	var events []chan string
 	watch := func() chan string { events = append(events, make(chan string, 1)); return events[len(events)-1] }
 	l.serve(a, podsPath, "pods", watch())
@@ -151,23 +153,23 @@ func TestThreeListsAtOnce(t *testing.T) {
 	for _, k := range keys {
 		feeds = append(feeds, h.Open(k, feed.Query{}))
 	}
-	within(t, report, full)
+	testwatch.Within(t, report, full)
 	release()
 	for _, f := range feeds {
-		eventually(t, f, "live", phase(feed.Live))
+		testwatch.Eventually(t, f, "live", testwatch.Phase(feed.Live))
 	}
 
 	release = hold()
 	for _, ch := range events { // every watch ends
 		ch <- expired()
 	}
-	within(t, report, full)
-	eventually(t, feeds[11], "says that it waits", func(s *feed.Snapshot) bool { return s.State.Phase == feed.Stale && s.Len() == 2 })
+	testwatch.Within(t, report, full)
+	testwatch.Eventually(t, feeds[11], "says that it waits", func(s *feed.Snapshot) bool { return s.State.Phase == feed.Stale && s.Len() == 2 })
 	release()
 	for _, f := range feeds {
-		eventually(t, f, "live again", phase(feed.Live))
+		testwatch.Eventually(t, f, "live again", testwatch.Phase(feed.Live))
 	}
-	within(t, func() string { return "all lists are whole" }, func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.running == 0 && len(l.begun) == 2+2*22 })
+	testwatch.Within(t, func() string { return "all lists are whole" }, func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.running == 0 && len(l.begun) == 2+2*22 })
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.max > 3 {
@@ -179,7 +181,7 @@ func TestThreeListsAtOnce(t *testing.T) {
 // A pane that is opened while three lists are running says that it is waiting, and comes before those that have waited
 // longer.
 func TestNewestPaneComesFirst(t *testing.T) {
-	a, l := newAPI(t), newLister()
+	a, l := testwatch.NewAPI(t), newLister()
 	h := hubOf(a, Options{})
 	release := map[string]func(){}
 	open := func(name string) *feed.Feed {
@@ -191,22 +193,22 @@ func TestNewestPaneComesFirst(t *testing.T) {
 	for i := range maxLists {
 		held = append(held, open(fmt.Sprint("held", i)))
 	}
-	within(t, func() string { return "three lists run" }, func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.running == maxLists })
+	testwatch.Within(t, func() string { return "three lists run" }, func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.running == maxLists })
 	waits := func(s *feed.Snapshot) bool { return s.State.Phase == feed.Connecting && s.State.Why == waitingWhy }
 	older := open("older")
-	eventually(t, older, "waits", waits)
+	testwatch.Eventually(t, older, "waits", waits)
 	<-time.After(2 * together) // the hand is slower than what counts as together
 	newer := open("newer")
-	eventually(t, newer, "waits", waits)
+	testwatch.Eventually(t, newer, "waits", waits)
 	release["newer"]()
 	release["held0"]()
-	eventually(t, newer, "live", live(2))
+	testwatch.Eventually(t, newer, "live", testwatch.Live(2))
 	release["older"]()
-	eventually(t, older, "live", live(2))
+	testwatch.Eventually(t, older, "live", testwatch.Live(2))
 	release["held1"]()
 	release["held2"]()
 	for _, f := range held {
-		eventually(t, f, "live", live(2))
+		testwatch.Eventually(t, f, "live", testwatch.Live(2))
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -222,7 +224,7 @@ func TestNewestPaneComesFirst(t *testing.T) {
 func TestHiddenListsGiveWay(t *testing.T) {
 	for _, typed := range []bool{true, false} {
 		t.Run(fmt.Sprintf("streamed=%v", typed), func(t *testing.T) {
-			a, l := newAPI(t), newLister()
+			a, l := testwatch.NewAPI(t), newLister()
 			h := hubOf(a, Options{})
 			keys := []Key{crdKey("a"), crdKey("b"), crdKey("c")}
 			paths := []string{"/apis/example.io/v1/a", "/apis/example.io/v1/b", "/apis/example.io/v1/c"}
@@ -237,19 +239,19 @@ func TestHiddenListsGiveWay(t *testing.T) {
 				l.serve(a, paths[i], k.GVR.Resource, nil)
 				left = append(left, h.Open(k, feed.Query{}))
 			}
-			within(t, func() string { return "three lists run" }, func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.running == maxLists })
+			testwatch.Within(t, func() string { return "three lists run" }, func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.running == maxLists })
 			for _, f := range left {
 				f.Close()
 			}
 			l.serve(a, "/apis/example.io/v1/wanted", "wanted", nil)
-			eventually(t, h.Open(crdKey("wanted"), feed.Query{}), "live while the others hang", live(2))
+			testwatch.Eventually(t, h.Open(crdKey("wanted"), feed.Query{}), "live while the others hang", testwatch.Live(2))
 			for i, k := range keys {
 				release[i]()
-				want := live(2)
+				want := testwatch.Live(2)
 				if typed {
-					want = phase(feed.Live)
+					want = testwatch.Phase(feed.Live)
 				}
-				eventually(t, h.Open(k, feed.Query{}), "looked at again", want)
+				testwatch.Eventually(t, h.Open(k, feed.Query{}), "looked at again", want)
 			}
 		})
 	}
@@ -257,7 +259,7 @@ func TestHiddenListsGiveWay(t *testing.T) {
 
 // Lists that receive nothing do not keep their slots for ever, whether they are streamed or not.
 func TestHungListsReleaseSlots(t *testing.T) {
-	a, l := newAPI(t), newLister()
+	a, l := testwatch.NewAPI(t), newLister()
 	h := hubOf(a, Options{Stall: 100 * time.Millisecond})
 	for _, name := range []string{"a", "b"} {
 		l.hold(t, name)
@@ -268,20 +270,20 @@ func TestHungListsReleaseSlots(t *testing.T) {
 	hung := h.Open(crdKey("a"), feed.Query{})
 	h.Open(crdKey("b"), feed.Query{})
 	h.Open(podsKey(), feed.Query{})
-	within(t, func() string { return "three lists run" }, func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.running == maxLists })
+	testwatch.Within(t, func() string { return "three lists run" }, func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.running == maxLists })
 	l.serve(a, "/apis/example.io/v1/good", "good", nil)
-	eventually(t, h.Open(crdKey("good"), feed.Query{}), "live", live(2))
-	s := eventually(t, hung, "says why", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, errStalled.Error()) })
+	testwatch.Eventually(t, h.Open(crdKey("good"), feed.Query{}), "live", testwatch.Live(2))
+	s := testwatch.Eventually(t, hung, "says why", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, errStalled.Error()) })
 	if s.State.Phase != feed.Connecting {
 		t.Errorf("%+v", s.State)
 	}
-	within(t, func() string { return "the hung ones try again" }, func() bool { return l.count("a") >= 3 && l.count("b") >= 3 && l.count("pods") >= 1 })
+	testwatch.Within(t, func() string { return "the hung ones try again" }, func() bool { return l.count("a") >= 3 && l.count("b") >= 3 && l.count("pods") >= 1 })
 	releasePods()
 }
 
 // A hub that is closed while lists are running and others are waiting ends at once, and so does a waiting source.
 func TestCloseWhileListsWait(t *testing.T) {
-	a, l := newAPI(t), newLister()
+	a, l := testwatch.NewAPI(t), newLister()
 	h := hubOf(a, Options{Grace: 10 * time.Millisecond})
 	var feeds []*feed.Feed
 	for i := range 9 {
@@ -290,8 +292,8 @@ func TestCloseWhileListsWait(t *testing.T) {
 		l.serve(a, "/apis/example.io/v1/"+name, name, nil)
 		feeds = append(feeds, h.Open(crdKey(name), feed.Query{}))
 	}
-	eventually(t, feeds[8], "connecting", phase(feed.Connecting))
-	within(t, func() string { return "six wait" }, func() bool {
+	testwatch.Eventually(t, feeds[8], "connecting", testwatch.Phase(feed.Connecting))
+	testwatch.Within(t, func() string { return "six wait" }, func() bool {
 		h.slots.mu.Lock()
 		defer h.slots.mu.Unlock()
 		return len(h.slots.waiting) == 6
@@ -299,7 +301,7 @@ func TestCloseWhileListsWait(t *testing.T) {
 	for _, f := range feeds[:5] {
 		f.Close()
 	}
-	within(t, func() string { return "those that were closed have left the queue" }, func() bool {
+	testwatch.Within(t, func() string { return "those that were closed have left the queue" }, func() bool {
 		h.slots.mu.Lock()
 		defer h.slots.mu.Unlock()
 		return len(h.list()) == 4 && len(h.slots.running) == maxLists && len(h.slots.waiting) == 1

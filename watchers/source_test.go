@@ -9,6 +9,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"fathom/cluster"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -27,13 +28,13 @@ func (e *endless) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestEndlessListsBackOff(t *testing.T) {
 	for name, key := range map[string]Key{"pods": podsKey(), "table": vmKey()} {
 		e := &endless{}
-		h := hubOf(newAPI(t), Options{
+		h := hubOf(testwatch.NewAPI(t), Options{
 			BackoffMin: 10 * time.Millisecond, BackoffMax: 10 * time.Millisecond,
 			Client: func(*rest.Config) (*http.Client, error) { return &http.Client{Transport: e}, nil },
 		})
 		begun := time.Now()
 		h.Open(key, feed.Query{})
-		within(t, func() string { return name + ": 7 lists" }, func() bool { return e.lists.Load() >= 7 })
+		testwatch.Within(t, func() string { return name + ": 7 lists" }, func() bool { return e.lists.Load() >= 7 })
 		if took := time.Since(begun); took < 450*time.Millisecond { // three quarters of 10 + 20 + 40 + … + 320 ms
 			t.Errorf("%s: 7 lists in %v", name, took)
 		}

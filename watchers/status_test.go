@@ -7,6 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -15,24 +17,24 @@ import (
 func TestListedButNoWatchOpens(t *testing.T) {
 	for _, key := range []Key{podsKey(), vmKey()} {
 		t.Run(key.GVR.Resource, func(t *testing.T) {
-			a, release := newAPI(t), make(chan struct{})
+			a, release := testwatch.NewAPI(t), make(chan struct{})
 			begun := time.Now()
 			watch := func(w http.ResponseWriter, r *http.Request) {
 				waitFor(r, release)
-				stream(w, r, nil)
+				testwatch.Stream(w, r, nil)
 			}
-			a.handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
+			a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Query().Get("watch") != "" {
 					watch(w, r)
 					return
 				}
-				reply(w, vmTable("5", "", "a"))
+				testwatch.Reply(w, vmTable("5", "", "a"))
 			})
-			pods := &pagedPods{n: 1, pod: func(int) *corev1.Pod { return pod("a", "5") }}
-			a.handle("/api/v1/pods", func(w http.ResponseWriter, r *http.Request) {
+			pods := &pagedPods{n: 1, pod: func(int) *corev1.Pod { return testobject.Pod("a", "5") }}
+			a.Handle("/api/v1/pods", func(w http.ResponseWriter, r *http.Request) {
 				switch q := r.URL.Query(); {
 				case q.Get("sendInitialEvents") != "":
-					fail(w, 422, "Invalid", "lists are not streamed")
+					testwatch.Fail(w, 422, "Invalid", "lists are not streamed")
 				case q.Get("watch") != "":
 					watch(w, r)
 				default:
@@ -40,12 +42,12 @@ func TestListedButNoWatchOpens(t *testing.T) {
 				}
 			})
 			f := hubOf(a, calm(Options{})).Open(key, feed.Query{})
-			s := eventually(t, f, "one row that is not live", func(s *feed.Snapshot) bool { return s.Len() == 1 && s.State.Phase == feed.Stale })
+			s := testwatch.Eventually(t, f, "one row that is not live", func(s *feed.Snapshot) bool { return s.Len() == 1 && s.State.Phase == feed.Stale })
 			if s.State.Since.Before(begun) || time.Since(s.State.Since) < reopenGrace || s.State.Why == "" {
 				t.Errorf("%+v", s.State)
 			}
 			close(release)
-			eventually(t, f, "live", live(1))
+			testwatch.Eventually(t, f, "live", testwatch.Live(1))
 		})
 	}
 }

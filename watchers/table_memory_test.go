@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -15,10 +16,10 @@ import (
 func TestLongCellsAreNotKept(t *testing.T) {
 	const objects, pieces = 25, 500
 	piece := strings.Repeat(`\u00e4 long\n`, 80) // 1,040 bytes
-	a := newAPI(t)
-	a.handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
+	a := testwatch.NewAPI(t)
+	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("watch") != "" {
-			stream(w, r, nil)
+			testwatch.Stream(w, r, nil)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
@@ -46,7 +47,7 @@ func TestLongCellsAreNotKept(t *testing.T) {
 	}
 	h := hubOf(a, Options{})
 	before := heap()
-	s := eventually(t, h.Open(vmKey(), feed.Query{}), "all of them", live(objects))
+	s := testwatch.Eventually(t, h.Open(vmKey(), feed.Query{}), "all of them", testwatch.Live(objects))
 	if grown := int64(heap()) - int64(before); grown > 4<<20 {
 		t.Errorf("%d objects with a cell of %d bytes take %d bytes", objects, pieces*len(piece), grown)
 	}

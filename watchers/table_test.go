@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -43,9 +44,9 @@ func vmTable(rv, next string, names ...string) map[string]any {
 }
 
 func TestTableListAndWatch(t *testing.T) {
-	a, events := newAPI(t), make(chan string, 9)
+	a, events := testwatch.NewAPI(t), make(chan string, 9)
 	var lists atomic.Int32
-	a.handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 		q := r.URL.Query()
 		if q.Get("includeObject") != "Metadata" || !strings.Contains(r.Header.Get("Accept"), "as=Table") {
 			t.Errorf("asked for %v with %q", q, r.Header.Get("Accept"))
@@ -55,17 +56,17 @@ func TestTableListAndWatch(t *testing.T) {
 			if rv := q.Get("resourceVersion"); lists.Load() == 2 && rv != "5" {
 				t.Errorf("the watch begins at %q", rv)
 			}
-			stream(w, r, events)
+			testwatch.Stream(w, r, events)
 		case q.Get("continue") == "":
 			lists.Add(1)
-			reply(w, vmTable("5", "next", "a", "b"))
+			testwatch.Reply(w, vmTable("5", "next", "a", "b"))
 		default:
 			lists.Add(1)
-			reply(w, vmTable("5", "", "c"))
+			testwatch.Reply(w, vmTable("5", "", "c"))
 		}
 	})
 	f := hubOf(a, Options{PageSize: 2}).Open(vmKey(), feed.Query{})
-	s := eventually(t, f, "three machines", live(3))
+	s := testwatch.Eventually(t, f, "three machines", testwatch.Live(3))
 	r := s.Row(0).(*TableRow)
 	if len(s.Columns) != 3 || s.Columns[2].Priority != 1 || r.Cells[1] != "Running" || r.Labels != "os=linux" || r.Created.Year() != 2026 {
 		t.Errorf("columns %v, row %+v", s.Columns, r)
@@ -73,71 +74,73 @@ func TestTableListAndWatch(t *testing.T) {
 	if b, _ := json.Marshal(r); strings.Contains(string(b), "hunter2") {
 		t.Error("an annotation was kept")
 	}
-	events <- event("ADDED", vmTable("6", "", "d"))
-	events <- event("DELETED", vmTable("7", "", "a"))
-	events <- event("BOOKMARK", map[string]any{"kind": "Table", "metadata": map[string]any{"resourceVersion": "70"}, "rows": []any{}})
-	s = eventually(t, f, "d for a", func(s *feed.Snapshot) bool { _, ok := s.Find("uid-a"); return s.Len() == 3 && !ok })
+	events <- testwatch.Event("ADDED", vmTable("6", "", "d"))
+	events <- testwatch.Event("DELETED", vmTable("7", "", "a"))
+	events <- testwatch.Event("BOOKMARK", map[string]any{"kind": "Table", "metadata": map[string]any{"resourceVersion": "70"}, "rows": []any{}})
+	s = testwatch.Eventually(t, f, "d for a", func(s *feed.Snapshot) bool { _, ok := s.Find("uid-a"); return s.Len() == 3 && !ok })
 	if len(s.Columns) != 3 {
 		t.Error("the columns were lost")
 	}
-	events <- event("ERROR", metav1.Status{Code: 410, Reason: metav1.StatusReasonExpired, Status: "Failure"})
-	eventually(t, f, "listed again", func(s *feed.Snapshot) bool { _, ok := s.Find("uid-a"); return ok && live(3)(s) })
+	events <- testwatch.Event("ERROR", metav1.Status{Code: 410, Reason: metav1.StatusReasonExpired, Status: "Failure"})
+	testwatch.Eventually(t, f, "listed again", func(s *feed.Snapshot) bool { _, ok := s.Find("uid-a"); return ok && testwatch.Live(3)(s) })
 	if n := lists.Load(); n != 4 {
 		t.Errorf("%d lists", n)
 	}
-	n := len(a.requests(vmPath))
-	a.srv.CloseClientConnections()                                                                        // torn: resumes, without a list
-	within(t, func() string { return "a new watch" }, func() bool { return len(a.requests(vmPath)) > n }) // not the old handler's event
-	events <- event("ADDED", vmTable("9", "", "e"))
-	eventually(t, f, "e after the tear", func(s *feed.Snapshot) bool { _, ok := s.Find("uid-e"); return ok && live(4)(s) })
+	n := len(a.Requests(vmPath))
+	a.Server.CloseClientConnections()                                                                               // torn: resumes, without a list
+	testwatch.Within(t, func() string { return "a new watch" }, func() bool { return len(a.Requests(vmPath)) > n }) // not the old handler's event
+	events <- testwatch.Event("ADDED", vmTable("9", "", "e"))
+	testwatch.Eventually(t, f, "e after the tear", func(s *feed.Snapshot) bool { _, ok := s.Find("uid-e"); return ok && testwatch.Live(4)(s) })
 	if n := lists.Load(); n != 4 {
 		t.Errorf("%d lists after a torn watch", n)
 	}
 }
 
 func TestTableWithoutWatchIsPolled(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	var lists atomic.Int32
-	a.handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("watch") != "" {
-			fail(w, 405, metav1.StatusReasonMethodNotAllowed, "watch is not supported")
+			testwatch.Fail(w, 405, metav1.StatusReasonMethodNotAllowed, "watch is not supported")
 			return
 		}
-		reply(w, vmTable("1", "", fmt.Sprint("vm-", lists.Add(1))))
+		testwatch.Reply(w, vmTable("1", "", fmt.Sprint("vm-", lists.Add(1))))
 	})
 	f := hubOf(a, Options{Poll: 20 * time.Millisecond}).Open(vmKey(), feed.Query{})
-	s := eventually(t, f, "polled three times", func(s *feed.Snapshot) bool { return lists.Load() >= 3 && live(1)(s) })
+	s := testwatch.Eventually(t, f, "polled three times", func(s *feed.Snapshot) bool { return lists.Load() >= 3 && testwatch.Live(1)(s) })
 	if !strings.Contains(s.State.Why, "no watch") {
 		t.Errorf("state %+v", s.State)
 	}
 }
 
 func TestTableStates(t *testing.T) {
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	h := hubOf(a, Options{})
 	f := h.Open(vmKey(), feed.Query{})
-	if s := eventually(t, f, "no such kind", phase(feed.Unsupported)); s.State.Resource != "virtualmachines.kubevirt.example.io" {
+	if s := testwatch.Eventually(t, f, "no such kind", testwatch.Phase(feed.Unsupported)); s.State.Resource != "virtualmachines.kubevirt.example.io" {
 		t.Errorf("%+v", s.State)
 	}
-	a.handle(vmPath, func(w http.ResponseWriter, _ *http.Request) { fail(w, 403, metav1.StatusReasonForbidden, "no") })
+	a.Handle(vmPath, func(w http.ResponseWriter, _ *http.Request) {
+		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, "no")
+	})
 	h.Kick()
-	if s := eventually(t, f, "denied", phase(feed.Denied)); s.State.Verb != "list" {
+	if s := testwatch.Eventually(t, f, "denied", testwatch.Phase(feed.Denied)); s.State.Verb != "list" {
 		t.Errorf("%+v", s.State)
 	}
 }
 
 func TestPlainListFromAServerWithoutTables(t *testing.T) {
-	a := newAPI(t)
-	a.handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
+	a := testwatch.NewAPI(t)
+	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("watch") != "" {
-			stream(w, r, nil)
+			testwatch.Stream(w, r, nil)
 			return
 		}
-		reply(w, map[string]any{"kind": "VirtualMachineList", "metadata": map[string]any{"resourceVersion": "3"}, "items": []any{
+		testwatch.Reply(w, map[string]any{"kind": "VirtualMachineList", "metadata": map[string]any{"resourceVersion": "3"}, "items": []any{
 			map[string]any{"metadata": map[string]any{"name": "x", "namespace": "shop", "uid": "u"}},
 		}})
 	})
-	s := eventually(t, hubOf(a, Options{}).Open(vmKey(), feed.Query{}), "one", live(1))
+	s := testwatch.Eventually(t, hubOf(a, Options{}).Open(vmKey(), feed.Query{}), "one", testwatch.Live(1))
 	if s.Columns[0].Name != "Name" || s.Row(0).(*TableRow).Cells[0] != "x" {
 		t.Errorf("%v %+v", s.Columns, s.Row(0))
 	}
@@ -147,18 +150,18 @@ func TestPlainListFromAServerWithoutTables(t *testing.T) {
 func TestTableIsListedAgainWhenNoWatchLives(t *testing.T) {
 	for name, first := range map[string]string{
 		"closed at once": "",
-		"fault": event("ERROR", metav1.Status{
+		"fault": testwatch.Event("ERROR", metav1.Status{
 			TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}, Code: 500, Reason: metav1.StatusReasonInternalError, Status: "Failure", Message: "cannot decode",
 		}),
 		"unreadable": `{"type":"MODIFIED","object":[]}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := newAPI(t)
+			a := testwatch.NewAPI(t)
 			var lists atomic.Int32
-			a.handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
+			a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Query().Get("watch") == "" {
 					n := lists.Add(1)
-					reply(w, vmTable(fmt.Sprint(n), "", fmt.Sprint("vm-", n)))
+					testwatch.Reply(w, vmTable(fmt.Sprint(n), "", fmt.Sprint("vm-", n)))
 					return
 				}
 				if r.URL.Query().Get("resourceVersion") == "1" {
@@ -166,10 +169,10 @@ func TestTableIsListedAgainWhenNoWatchLives(t *testing.T) {
 					fmt.Fprintln(w, first)
 					return
 				}
-				stream(w, r, nil)
+				testwatch.Stream(w, r, nil)
 			})
 			f := hubOf(a, Options{}).Open(vmKey(), feed.Query{})
-			eventually(t, f, "the second list", func(s *feed.Snapshot) bool { return live(1)(s) && s.Row(0).GetName() == "vm-2" })
+			testwatch.Eventually(t, f, "the second list", func(s *feed.Snapshot) bool { return testwatch.Live(1)(s) && s.Row(0).GetName() == "vm-2" })
 		})
 	}
 }
@@ -177,25 +180,25 @@ func TestTableIsListedAgainWhenNoWatchLives(t *testing.T) {
 // The columns of a kind have changed, and its many rows are read again. Until they are complete, the old rows stay with
 // their own titles.
 func TestColumnsChangeTogetherWithRows(t *testing.T) {
-	a, events := newAPI(t), make(chan string, 9)
+	a, events := testwatch.NewAPI(t), make(chan string, 9)
 	held, release := make(chan struct{}), make(chan struct{})
 	t.Cleanup(sync.OnceFunc(func() { close(release) }))
 	var lists atomic.Int32
-	a.handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 		switch q := r.URL.Query(); {
 		case q.Get("watch") != "":
-			stream(w, r, events)
+			testwatch.Stream(w, r, events)
 		case q.Get("continue") == "" && lists.Add(1) == 1:
-			reply(w, vmTable("5", "", "a"))
+			testwatch.Reply(w, vmTable("5", "", "a"))
 		case q.Get("continue") == "":
-			reply(w, swapped(vmTable("6", "next", "a")))
+			testwatch.Reply(w, swapped(vmTable("6", "next", "a")))
 		default:
 			close(held)
 			select {
 			case <-release:
 			case <-r.Context().Done():
 			}
-			reply(w, swapped(vmTable("6", "", "b")))
+			testwatch.Reply(w, swapped(vmTable("6", "", "b")))
 		}
 	})
 	f := hubOf(a, Options{Stall: time.Minute}).Open(vmKey(), feed.Query{})
@@ -208,7 +211,7 @@ func TestColumnsChangeTogetherWithRows(t *testing.T) {
 		}
 		return strings.TrimSpace(b.String())
 	}
-	eventually(t, f, "the first list", func(s *feed.Snapshot) bool { return live(1)(s) && of(s) == "Name=a Phase=Running CPU=4" })
+	testwatch.Eventually(t, f, "the first list", func(s *feed.Snapshot) bool { return testwatch.Live(1)(s) && of(s) == "Name=a Phase=Running CPU=4" })
 	events <- expired()
 	<-held // the first page of the second list, with the new columns, has been taken in
 	f.SetQuery(feed.Query{Tag: "now"})
@@ -217,8 +220,8 @@ func TestColumnsChangeTogetherWithRows(t *testing.T) {
 		t.Errorf("while the list arrives: %s", got)
 	}
 	release <- struct{}{}
-	eventually(t, f, "the second list", func(s *feed.Snapshot) bool {
-		return live(2)(s) && of(s) == "Name=a CPU=4 Phase=Running Name=b CPU=4 Phase=Running"
+	testwatch.Eventually(t, f, "the second list", func(s *feed.Snapshot) bool {
+		return testwatch.Live(2)(s) && of(s) == "Name=a CPU=4 Phase=Running Name=b CPU=4 Phase=Running"
 	})
 }
 

@@ -11,6 +11,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -61,7 +63,7 @@ func (x *throttler) total() (n int) {
 // streams, lists and Tables. The pane says so and until when, and no slot is used meanwhile.
 func TestThrottlingIsReportedAndRespected(t *testing.T) {
 	t.Parallel()
-	a, x := newAPI(t), &throttler{retryAfter: "1"}
+	a, x := testwatch.NewAPI(t), &throttler{retryAfter: "1"}
 	x.on.Store(true)
 	paths := map[string]Key{podsPath: podsKey(), "/api/v1/services": {GVR: Services()}}
 	for i := range 6 {
@@ -72,11 +74,11 @@ func TestThrottlingIsReportedAndRespected(t *testing.T) {
 	begun := time.Now()
 	var feeds []*feed.Feed
 	for path, k := range paths {
-		a.handle(path, x.wrap(http.NotFound))
+		a.Handle(path, x.wrap(http.NotFound))
 		feeds = append(feeds, h.Open(k, feed.Query{}))
 	}
 	for _, f := range feeds {
-		s := eventually(t, f, "says that it is throttled", func(s *feed.Snapshot) bool {
+		s := testwatch.Eventually(t, f, "says that it is throttled", func(s *feed.Snapshot) bool {
 			return s.State.Phase == feed.Connecting && strings.HasPrefix(s.State.Why, "throttled by the API server (429) until ")
 		})
 		at := s.State.Why[strings.LastIndexByte(s.State.Why, ' ')+1:]
@@ -84,13 +86,13 @@ func TestThrottlingIsReportedAndRespected(t *testing.T) {
 			t.Errorf("%q: %v", s.State.Why, err)
 		}
 	}
-	within(t, func() string { return "nobody has a place" }, func() bool {
+	testwatch.Within(t, func() string { return "nobody has a place" }, func() bool {
 		h.slots.mu.Lock()
 		defer h.slots.mu.Unlock()
 		return len(h.slots.running) == 0 && len(h.slots.waiting) == 0
 	})
 	h.Kick() // the server's request takes precedence
-	within(t, func() string { return fmt.Sprintf("three requests each, now %d", x.total()) }, func() bool {
+	testwatch.Within(t, func() string { return fmt.Sprintf("three requests each, now %d", x.total()) }, func() bool {
 		for path := range paths {
 			if len(x.times(path)) < 3 {
 				return false
@@ -117,15 +119,15 @@ func TestThrottlingIsReportedAndRespected(t *testing.T) {
 // A longer Retry-After is respected, both in the header and in the Status of the API machinery. An hour is shortened.
 func TestRetryAfterIsRespected(t *testing.T) {
 	t.Parallel()
-	a, x := newAPI(t), &throttler{retryAfter: "3"}
+	a, x := testwatch.NewAPI(t), &throttler{retryAfter: "3"}
 	x.on.Store(true)
 	events := make(chan string)
 	servePods(a, 2, events)
-	a.handle(podsPath, x.wrap(a.on[podsPath]))
+	a.Handle(podsPath, x.wrap(a.On[podsPath]))
 	f := hubOf(a, calm(Options{})).Open(podsKey(), feed.Query{})
-	eventually(t, f, "throttled", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, "429") })
+	testwatch.Eventually(t, f, "throttled", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, "429") })
 	x.on.Store(false)
-	s := eventually(t, f, "live", live(2))
+	s := testwatch.Eventually(t, f, "live", testwatch.Live(2))
 	if s.State.Why != "" {
 		t.Errorf("live, and yet: %s", s.State.Why)
 	}
@@ -146,13 +148,13 @@ func TestRetryAfterHeader(t *testing.T) {
 
 func TestAnHourIsCapped(t *testing.T) {
 	t.Parallel()
-	a, x := newAPI(t), &throttler{retryAfter: "3600"}
+	a, x := testwatch.NewAPI(t), &throttler{retryAfter: "3600"}
 	x.on.Store(true)
-	a.handle(podsPath, x.wrap(http.NotFound))
+	a.Handle(podsPath, x.wrap(http.NotFound))
 	h := hubOf(a, calm(Options{}))
 	f := h.Open(podsKey(), feed.Query{})
 	before := time.Now()
-	eventually(t, f, "throttled", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, "429") })
+	testwatch.Eventually(t, f, "throttled", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, "429") })
 	status := h.sourceOf(podsKey()).status
 	status.mu.Lock()
 	until := status.throttled
@@ -171,62 +173,62 @@ func TestThrottledWatchResumes(t *testing.T) {
 	for name, k := range map[string]Key{"streamed": podsKey(), "table": vmKey()} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a, x, events := newAPI(t), &throttler{retryAfter: "1"}, make(chan string, 1)
+			a, x, events := testwatch.NewAPI(t), &throttler{retryAfter: "1"}, make(chan string, 1)
 			path, lists := podsPath, atomic.Int32{}
 			if name == "table" {
 				path = vmPath
 			}
-			a.handle(path, x.wrap(func(w http.ResponseWriter, r *http.Request) {
+			a.Handle(path, x.wrap(func(w http.ResponseWriter, r *http.Request) {
 				q := r.URL.Query()
 				switch {
 				case q.Get("sendInitialEvents") != "":
 					lists.Add(1)
 					w.Header().Set("Content-Type", "application/json")
-					fmt.Fprintln(w, event("ADDED", pod("web", "7")))
-					fmt.Fprintln(w, listEnd("7"))
-					stream(w, r, events)
+					fmt.Fprintln(w, testwatch.Event("ADDED", testobject.Pod("web", "7")))
+					fmt.Fprintln(w, testwatch.ListEnd("7"))
+					testwatch.Stream(w, r, events)
 				case q.Get("watch") == "":
 					lists.Add(1)
-					reply(w, vmTable("7", "", "a"))
+					testwatch.Reply(w, vmTable("7", "", "a"))
 				default:
 					if rv := q.Get("resourceVersion"); rv != "8" {
 						t.Errorf("resumed from %q", rv)
 					}
-					stream(w, r, events)
+					testwatch.Stream(w, r, events)
 				}
 			}))
 			add := func(name, rv string) string {
 				if k == vmKey() {
-					return event("ADDED", vmTable(rv, "", name))
+					return testwatch.Event("ADDED", vmTable(rv, "", name))
 				}
-				return event("ADDED", pod(name, rv))
+				return testwatch.Event("ADDED", testobject.Pod(name, rv))
 			}
 			if name == "table" { // its first watch begins at the list's version
-				inner := a.on[path]
-				a.handle(path, func(w http.ResponseWriter, r *http.Request) {
+				inner := a.On[path]
+				a.Handle(path, func(w http.ResponseWriter, r *http.Request) {
 					if q := r.URL.Query(); q.Get("watch") != "" && q.Get("resourceVersion") == "7" {
-						stream(w, r, events)
+						testwatch.Stream(w, r, events)
 						return
 					}
 					inner(w, r)
 				})
 			}
 			f := hubOf(a, calm(Options{})).Open(k, feed.Query{})
-			eventually(t, f, "live", live(1))
+			testwatch.Eventually(t, f, "live", testwatch.Live(1))
 			events <- add("before", "8")
-			eventually(t, f, "an event", live(2))
+			testwatch.Eventually(t, f, "an event", testwatch.Live(2))
 			x.on.Store(true)
-			a.srv.CloseClientConnections()
-			s := eventually(t, f, "stale", func(s *feed.Snapshot) bool {
+			a.Server.CloseClientConnections()
+			s := testwatch.Eventually(t, f, "stale", func(s *feed.Snapshot) bool {
 				return s.State.Phase == feed.Stale && strings.HasPrefix(s.State.Why, "throttled")
 			})
 			if s.Len() != 2 || s.State.Since.IsZero() {
 				t.Errorf("%d rows, %+v", s.Len(), s.State)
 			}
 			x.on.Store(false)
-			eventually(t, f, "live again", live(2))
+			testwatch.Eventually(t, f, "live again", testwatch.Live(2))
 			events <- add("after", "9")
-			eventually(t, f, "the watch goes on", live(3))
+			testwatch.Eventually(t, f, "the watch goes on", testwatch.Live(3))
 			if n := lists.Load(); n != 1 {
 				t.Errorf("%d lists", n)
 			}
@@ -237,28 +239,28 @@ func TestThrottledWatchResumes(t *testing.T) {
 // A list that is throttled between two pages continues with the next page.
 func TestThrottledBetweenPages(t *testing.T) {
 	t.Parallel()
-	a, x := newAPI(t), &throttler{}
+	a, x := testwatch.NewAPI(t), &throttler{}
 	var firsts atomic.Int32
-	a.handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 		switch q := r.URL.Query(); {
 		case q.Get("watch") != "":
-			stream(w, r, nil)
+			testwatch.Stream(w, r, nil)
 		case q.Get("continue") == "":
 			firsts.Add(1)
 			x.on.Store(true)
-			reply(w, vmTable("5", "more", "a"))
+			testwatch.Reply(w, vmTable("5", "more", "a"))
 		case x.on.CompareAndSwap(true, false):
-			fail(w, 429, metav1.StatusReasonTooManyRequests, "the storage is initialising")
+			testwatch.Fail(w, 429, metav1.StatusReasonTooManyRequests, "the storage is initialising")
 		default:
-			reply(w, vmTable("5", "", "b"))
+			testwatch.Reply(w, vmTable("5", "", "b"))
 		}
 	})
 	f := hubOf(a, calm(Options{})).Open(vmKey(), feed.Query{})
-	s := eventually(t, f, "throttled", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, "429") })
+	s := testwatch.Eventually(t, f, "throttled", func(s *feed.Snapshot) bool { return strings.Contains(s.State.Why, "429") })
 	if s.State.Loaded != 1 {
 		t.Errorf("%+v", s.State)
 	}
-	eventually(t, f, "live", live(2))
+	testwatch.Eventually(t, f, "live", testwatch.Live(2))
 	if firsts.Load() != 1 {
 		t.Errorf("listed %d times", firsts.Load())
 	}
@@ -268,25 +270,25 @@ func TestThrottledBetweenPages(t *testing.T) {
 // time.
 func TestWatchesThatEndAtOnce(t *testing.T) {
 	t.Parallel()
-	a := newAPI(t)
+	a := testwatch.NewAPI(t)
 	var lists, watches atomic.Int32
 	closed := make(chan string)
 	close(closed)
-	a.handle(podsPath, func(w http.ResponseWriter, r *http.Request) {
+	a.Handle(podsPath, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("sendInitialEvents") != "" {
 			lists.Add(1)
 			w.Header().Set("Content-Type", "application/json")
-			fmt.Fprintln(w, event("ADDED", pod("web", "7")))
-			fmt.Fprintln(w, listEnd("7"))
+			fmt.Fprintln(w, testwatch.Event("ADDED", testobject.Pod("web", "7")))
+			fmt.Fprintln(w, testwatch.ListEnd("7"))
 			return
 		}
 		watches.Add(1)
-		stream(w, r, closed)
+		testwatch.Stream(w, r, closed)
 	})
 	begun := time.Now()
 	f := hubOf(a, calm(Options{BackoffMin: 400 * time.Millisecond, BackoffMax: 5 * time.Second})).Open(podsKey(), feed.Query{})
-	eventually(t, f, "a row", func(s *feed.Snapshot) bool { return s.Len() == 1 })
-	within(t, func() string { return fmt.Sprint(watches.Load(), " watches") }, func() bool { return watches.Load() == 3 })
+	testwatch.Eventually(t, f, "a row", func(s *feed.Snapshot) bool { return s.Len() == 1 })
+	testwatch.Within(t, func() string { return fmt.Sprint(watches.Load(), " watches") }, func() bool { return watches.Load() == 3 })
 	if took := time.Since(begun); lists.Load() != 1 || took < 2*time.Second { // three quarters of 0.4 + 0.8 + 1.6 s
 		t.Errorf("%d lists, 3 watches in %v", lists.Load(), took)
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
@@ -33,15 +34,15 @@ func measuredList(items ...string) string {
 // settled waits for an answer of the metrics API after the given one.
 func settled(t *testing.T, latest func() *Usages, after uint64) *Usages {
 	t.Helper()
-	within(t, func() string { return fmt.Sprintf("an answer of the metrics API: %+v", latest().State) }, func() bool { return latest().Gen > after })
+	testwatch.Within(t, func() string { return fmt.Sprintf("an answer of the metrics API: %+v", latest().State) }, func() bool { return latest().Gen > after })
 	return latest()
 }
 
 // Usage is known by pod, workload, namespace, and in total. An older version of the API is used where there is no newer one.
 func TestUsage(t *testing.T) {
-	a := newAPI(t)
-	a.handle("/apis/metrics.k8s.io/v1/pods", http.NotFound)
-	a.handle("/apis/metrics.k8s.io/v1beta1/pods", func(w http.ResponseWriter, _ *http.Request) {
+	a := testwatch.NewAPI(t)
+	a.Handle("/apis/metrics.k8s.io/v1/pods", http.NotFound)
+	a.Handle("/apis/metrics.k8s.io/v1beta1/pods", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, measuredList(
 			measured("shop", "web-7d9f8b6c5-abcde", `"pod-template-hash":"7d9f8b6c5"`, "app 100m", "proxy 20500000n"),
 			measured("shop", "web-7d9f8b6c5-fghij", `"pod-template-hash":"7d9f8b6c5"`, "app 200m"),
@@ -75,8 +76,8 @@ func TestUsage(t *testing.T) {
 func TestUsageThatCannotBeRead(t *testing.T) {
 	var answer atomic.Pointer[http.HandlerFunc]
 	set := func(h http.HandlerFunc) { answer.Store(&h) }
-	a := newAPI(t)
-	a.handle("/apis/metrics.k8s.io/v1/nodes", func(w http.ResponseWriter, r *http.Request) { (*answer.Load())(w, r) })
+	a := testwatch.NewAPI(t)
+	a.Handle("/apis/metrics.k8s.io/v1/nodes", func(w http.ResponseWriter, r *http.Request) { (*answer.Load())(w, r) })
 	set(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, measuredList(`{"metadata":{"name":"worker-1"},"usage":{"cpu":"1500m","memory":"2Gi"}}`))
 	})
@@ -88,13 +89,15 @@ func TestUsageThatCannotBeRead(t *testing.T) {
 		h     http.HandlerFunc
 	}{
 		{feed.Stale, func(w http.ResponseWriter, _ *http.Request) {
-			fail(w, http.StatusServiceUnavailable, "ServiceUnavailable", "the metrics server is away")
+			testwatch.Fail(w, http.StatusServiceUnavailable, "ServiceUnavailable", "the metrics server is away")
 		}},
-		{feed.Denied, func(w http.ResponseWriter, _ *http.Request) { fail(w, http.StatusForbidden, "Forbidden", "no") }},
+		{feed.Denied, func(w http.ResponseWriter, _ *http.Request) {
+			testwatch.Fail(w, http.StatusForbidden, "Forbidden", "no")
+		}},
 		{feed.Unsupported, http.NotFound},
 	} {
 		set(c.h)
-		within(t, func() string { return fmt.Sprintf("phase %d: %+v", c.phase, latest().State) }, func() bool { return latest().State.Phase == c.phase })
+		testwatch.Within(t, func() string { return fmt.Sprintf("phase %d: %+v", c.phase, latest().State) }, func() bool { return latest().State.Phase == c.phase })
 		if got, _ := latest().Of("", "worker-1"); got.MilliCPU != 1500 {
 			t.Errorf("phase %d: what was measured before is %+v", c.phase, got)
 		}
@@ -103,8 +106,8 @@ func TestUsageThatCannotBeRead(t *testing.T) {
 
 // The metrics API is asked only while somebody wants to know, and once for all who ask for the same.
 func TestUsageIsReadOnlyWhileNeeded(t *testing.T) {
-	a := newAPI(t)
-	a.handle("/apis/metrics.k8s.io/v1/namespaces/shop/pods", func(w http.ResponseWriter, _ *http.Request) {
+	a := testwatch.NewAPI(t)
+	a.Handle("/apis/metrics.k8s.io/v1/namespaces/shop/pods", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, measuredList(measured("shop", "web", "", "app 1m")))
 	})
 	h := hubOf(a, Options{UsageEvery: 20 * time.Millisecond})
@@ -118,7 +121,7 @@ func TestUsageIsReadOnlyWhileNeeded(t *testing.T) {
 	done()
 	settled(t, second, second().Gen+1) // the other one still asks
 	doneToo()
-	within(t, func() string { return "the meter ends" }, func() bool {
+	testwatch.Within(t, func() string { return "the meter ends" }, func() bool {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		return len(h.meters) == 0

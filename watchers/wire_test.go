@@ -22,7 +22,7 @@ func TestPlainRows(t *testing.T) {
 	o := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "login", Namespace: "shop", UID: "u", ResourceVersion: "7", Labels: map[string]string{"a": "b"},
 		Annotations: map[string]string{"kubectl.kubernetes.io/last-applied-configuration": canary}}, Data: map[string][]byte{"password": []byte(canary)}}
 	src := &source{proj: NewProjector()}
-	data := encoded(t, "Secret", "", o)
+	data := testobject.Encoded(t, "Secret", "", o)
 	inJSON, err := json.Marshal(o)
 	if err != nil {
 		t.Fatal(err)
@@ -41,16 +41,16 @@ func TestPlainRows(t *testing.T) {
 // Objects in watches and lists arrive unchanged.
 func TestWatchesAndListsOnTheWire(t *testing.T) {
 	mark := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "7", Annotations: map[string]string{metav1.InitialEventsAnnotationKey: "true", "other": "x"}}}
-	for _, b := range [][]byte{encoded(t, "Pod", "", mark), []byte(`{"metadata":{"resourceVersion":"7","annotations":{"k8s.io/initial-events-end":"true"}}}`)} {
+	for _, b := range [][]byte{testobject.Encoded(t, "Pod", "", mark), []byte(`{"metadata":{"resourceVersion":"7","annotations":{"k8s.io/initial-events-end":"true"}}}`)} {
 		if version, end := bookmark(b); version != "7" || !end {
 			t.Errorf("a bookmark at %q, the end of a list %v", version, end)
 		}
 	}
-	if err := faultOf(encoded(t, "Status", "", &metav1.Status{Message: "too old", Reason: "Expired", Code: 410})); !isExpired(err) || err.Error() != "too old" {
+	if err := faultOf(testobject.Encoded(t, "Status", "", &metav1.Status{Message: "too old", Reason: "Expired", Code: 410})); !isExpired(err) || err.Error() != "too old" {
 		t.Errorf("the error %v", err)
 	}
-	list := &corev1.PodList{ListMeta: metav1.ListMeta{ResourceVersion: "9", Continue: "next"}, Items: []corev1.Pod{*bigPod(1), *bigPod(2)}}
-	page := encoded(t, "PodList", "", list)
+	list := &corev1.PodList{ListMeta: metav1.ListMeta{ResourceVersion: "9", Continue: "next"}, Items: []corev1.Pod{*testobject.BigPod(1), *testobject.BigPod(2)}}
+	page := testobject.Encoded(t, "PodList", "", list)
 	src, names := &source{kind: kindOf(Pods()), proj: NewProjector()}, ""
 	take := func(obj []byte) error {
 		row, err := src.decode(obj)
@@ -69,7 +69,7 @@ func TestWatchesAndListsOnTheWire(t *testing.T) {
 			t.Fatalf("%d bytes of %d are a list of %s", n, len(page), names)
 		}
 	}
-	events := append(frame(t, "ADDED", encoded(t, "Pod", "", bigPod(1))), frame(t, "DELETED", encoded(t, "Pod", "", bigPod(2)))...)
+	events := append(frame(t, "ADDED", testobject.Encoded(t, "Pod", "", testobject.BigPod(1))), frame(t, "DELETED", testobject.Encoded(t, "Pod", "", testobject.BigPod(2)))...)
 	for n := range len(events) + 1 {
 		names = ""
 		err := readEvents(bytes.NewReader(events[:n]), func(kind watch.EventType, obj []byte) error {
@@ -86,9 +86,9 @@ func TestWatchesAndListsOnTheWire(t *testing.T) {
 }
 
 func FuzzEncoded(f *testing.F) {
-	f.Add(encoded(f, "Pod", "", bigPod(1)))
-	f.Add(frame(f, "ADDED", encoded(f, "Pod", "", bigPod(1))))
-	f.Add(encoded(f, "PodList", "", &corev1.PodList{Items: []corev1.Pod{*bigPod(1)}}))
+	f.Add(testobject.Encoded(f, "Pod", "", testobject.BigPod(1)))
+	f.Add(frame(f, "ADDED", testobject.Encoded(f, "Pod", "", testobject.BigPod(1))))
+	f.Add(testobject.Encoded(f, "PodList", "", &corev1.PodList{Items: []corev1.Pod{*testobject.BigPod(1)}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		for _, k := range []*kind{nil, kindOf(Pods())} {
 			src := &source{kind: k, proj: NewProjector()}
@@ -101,10 +101,10 @@ func FuzzEncoded(f *testing.F) {
 }
 
 func BenchmarkDecodePod(b *testing.B) {
-	p := bigPod(1)
+	p := testobject.BigPod(1)
 	testobject.Fill(rand.New(rand.NewPCG(1, 1)), &p.Spec.Containers[0].LivenessProbe, "/healthz")
 	p.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "kubelet", FieldsV1: metav1.NewFieldsV1(strings.Repeat(`{"f:status":{}}`, 60))}}
-	data := encoded(b, "Pod", "", p)
+	data := testobject.Encoded(b, "Pod", "", p)
 	for name, c := range map[string]cut{"whole": {}, "slim": kindOf(Pods()).cut} {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(int64(len(data)))

@@ -1,4 +1,5 @@
-package watchers
+// Package testwatch is an API server whose every answer a test writes itself, for testing how lists, watches and logs are read.
+package testwatch
 
 import (
 	"encoding/json"
@@ -18,31 +19,31 @@ import (
 	"fathom/watchers/feed"
 )
 
-// api is a minimal API server: a handler per path and a health endpoint. It can hang like a stopped process.
-type api struct {
-	t    *testing.T
-	srv  *httptest.Server
-	mu   sync.Mutex
-	hung chan struct{} // closed when it goes on; nil: it runs
-	reqs []*http.Request
-	on   map[string]http.HandlerFunc
+// API is a minimal API server: a handler per path and a health endpoint. It can hang like a stopped process.
+type API struct {
+	T      *testing.T
+	Server *httptest.Server
+	mu     sync.Mutex
+	hung   chan struct{} // closed when it goes on; nil: it runs
+	reqs   []*http.Request
+	On     map[string]http.HandlerFunc
 }
 
-func newAPI(t *testing.T) *api {
-	a := &api{t: t, on: map[string]http.HandlerFunc{}}
-	a.srv = httptest.NewUnstartedServer(http.HandlerFunc(a.serve))
-	a.srv.Start()
+func NewAPI(t *testing.T) *API {
+	a := &API{T: t, On: map[string]http.HandlerFunc{}}
+	a.Server = httptest.NewUnstartedServer(http.HandlerFunc(a.serve))
+	a.Server.Start()
 	t.Cleanup(func() {
-		a.cont()
-		a.srv.CloseClientConnections()
-		a.srv.Close()
+		a.Continue()
+		a.Server.CloseClientConnections()
+		a.Server.Close()
 	})
 	return a
 }
 
-func (a *api) serve(w http.ResponseWriter, r *http.Request) {
+func (a *API) serve(w http.ResponseWriter, r *http.Request) {
 	a.mu.Lock()
-	hung, h := a.hung, a.on[r.URL.Path]
+	hung, h := a.hung, a.On[r.URL.Path]
 	a.reqs = append(a.reqs, r)
 	a.mu.Unlock()
 	if hung != nil {
@@ -58,23 +59,23 @@ func (a *api) serve(w http.ResponseWriter, r *http.Request) {
 	case strings.HasPrefix(r.URL.Path, "/livez"):
 		fmt.Fprint(w, "ok")
 	default:
-		fail(w, http.StatusNotFound, metav1.StatusReasonNotFound, "the server could not find the requested resource")
+		Fail(w, http.StatusNotFound, metav1.StatusReasonNotFound, "the server could not find the requested resource")
 	}
 }
 
-func (a *api) handle(path string, h http.HandlerFunc) {
+func (a *API) Handle(path string, h http.HandlerFunc) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.on[path] = h
+	a.On[path] = h
 }
 
-func (a *api) stop() {
+func (a *API) Stop() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.hung = make(chan struct{})
 }
 
-func (a *api) cont() {
+func (a *API) Continue() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.hung != nil {
@@ -83,8 +84,8 @@ func (a *api) cont() {
 	}
 }
 
-// requests returns the requests for a path so far.
-func (a *api) requests(path string) []*http.Request {
+// Requests returns the requests for a path so far.
+func (a *API) Requests(path string) []*http.Request {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	var out []*http.Request
@@ -96,7 +97,7 @@ func (a *api) requests(path string) []*http.Request {
 	return out
 }
 
-func fail(w http.ResponseWriter, code int, reason metav1.StatusReason, msg string) {
+func Fail(w http.ResponseWriter, code int, reason metav1.StatusReason, msg string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)
 	_ = json.NewEncoder(w).Encode(metav1.Status{
@@ -104,14 +105,14 @@ func fail(w http.ResponseWriter, code int, reason metav1.StatusReason, msg strin
 	})
 }
 
-func reply(w http.ResponseWriter, v any) {
+func Reply(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(v)
 }
 
-// stream serves a watch with the events from a channel. Like a real server, it loses no events if a connection breaks:
+// Stream serves a watch with the events from a channel. Like a real server, it loses no events if a connection breaks:
 // a watch that begins at a resource version gets everything after it that was sent to any watch on the channel.
-func stream(w http.ResponseWriter, r *http.Request, events <-chan string) {
+func Stream(w http.ResponseWriter, r *http.Request, events <-chan string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.(http.Flusher).Flush()
 	l := logOf(events)
@@ -194,7 +195,7 @@ func (l *eventLog) after(version string) int {
 	return at
 }
 
-func event(kind string, obj any) string {
+func Event(kind string, obj any) string {
 	b, err := json.Marshal(map[string]any{"type": kind, "object": obj})
 	if err != nil {
 		panic(err)
@@ -202,9 +203,9 @@ func event(kind string, obj any) string {
 	return string(b)
 }
 
-// listEnd returns the bookmark that ends a streamed list.
-func listEnd(rv string) string {
-	return event("BOOKMARK", &corev1.Pod{
+// ListEnd returns the bookmark that ends a streamed list.
+func ListEnd(rv string) string {
+	return Event("BOOKMARK", &corev1.Pod{
 		TypeMeta: metav1.TypeMeta{Kind: "Pod", APIVersion: "v1"},
 		ObjectMeta: metav1.ObjectMeta{
 			ResourceVersion: rv, Annotations: map[string]string{metav1.InitialEventsAnnotationKey: "true"},
@@ -212,18 +213,18 @@ func listEnd(rv string) string {
 	})
 }
 
-// eventually waits until a condition is true for a feed's snapshot.
-func eventually(t *testing.T, f *feed.Feed, what string, ok func(*feed.Snapshot) bool) *feed.Snapshot {
+// Eventually waits until a condition is true for a feed's snapshot.
+func Eventually(t *testing.T, f *feed.Feed, what string, ok func(*feed.Snapshot) bool) *feed.Snapshot {
 	t.Helper()
 	var s *feed.Snapshot
-	within(t, func() string { return fmt.Sprintf("%s; last: %d rows, %+v", what, s.Len(), s.State) }, func() bool {
+	Within(t, func() string { return fmt.Sprintf("%s; last: %d rows, %+v", what, s.Len(), s.State) }, func() bool {
 		s = f.Snapshot()
 		return ok(s)
 	})
 	return s
 }
 
-func within(t *testing.T, what func() string, ok func() bool) {
+func Within(t *testing.T, what func() string, ok func() bool) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); ; {
 		if ok() {
@@ -236,10 +237,10 @@ func within(t *testing.T, what func() string, ok func() bool) {
 	}
 }
 
-func live(n int) func(*feed.Snapshot) bool {
+func Live(n int) func(*feed.Snapshot) bool {
 	return func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() == n }
 }
 
-func phase(p feed.Phase) func(*feed.Snapshot) bool {
+func Phase(p feed.Phase) func(*feed.Snapshot) bool {
 	return func(s *feed.Snapshot) bool { return s.State.Phase == p }
 }

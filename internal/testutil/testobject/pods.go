@@ -1,4 +1,4 @@
-package watchers
+package testobject
 
 import (
 	"bytes"
@@ -17,7 +17,7 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-func encoded(t testing.TB, kind, group string, o runtime.Object) []byte {
+func Encoded(t testing.TB, kind, group string, o runtime.Object) []byte {
 	t.Helper()
 	s := protobuf.NewSerializer(scheme.Scheme, scheme.Scheme)
 	o.GetObjectKind().SetGroupVersionKind(schema.GroupVersionKind{Group: group, Version: "v1", Kind: kind})
@@ -28,9 +28,9 @@ func encoded(t testing.TB, kind, group string, o runtime.Object) []byte {
 	return b.Bytes()
 }
 
-// meshedPod has a container of each group, and one that keeps crashing.
-func meshedPod(now time.Time) *corev1.Pod {
-	p := pod("web", "1")
+// MeshedPod has a container of each group, and one that keeps crashing.
+func MeshedPod(now time.Time) *corev1.Pod {
+	p := Pod("web", "1")
 	p.Spec = corev1.PodSpec{
 		NodeName: "worker-1",
 		InitContainers: []corev1.Container{
@@ -61,14 +61,14 @@ func meshedPod(now time.Time) *corev1.Pod {
 	return p
 }
 
-func running(ready bool, restarts int32) corev1.ContainerStatus {
+func Running(ready bool, restarts int32) corev1.ContainerStatus {
 	return corev1.ContainerStatus{Name: "app", Ready: ready, RestartCount: restarts,
 		State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
 }
 
-// bigPod returns a pod of a realistic size.
-func bigPod(i int) *corev1.Pod {
-	p := pod(fmt.Sprintf("pod-%d", i), fmt.Sprint(i))
+// BigPod returns a pod of a realistic size.
+func BigPod(i int) *corev1.Pod {
+	p := Pod(fmt.Sprintf("pod-%d", i), fmt.Sprint(i))
 	p.Labels = map[string]string{"app": "web", "tier": "front", "version": "v1", "team": "shop"}
 	p.Spec.NodeName = fmt.Sprintf("node-%d", i%100)
 	res := func(cpu, mem string) corev1.ResourceList {
@@ -81,7 +81,7 @@ func bigPod(i int) *corev1.Pod {
 			c.Env = append(c.Env, corev1.EnvVar{Name: fmt.Sprint("VAR_", e), Value: "value"})
 		}
 		p.Spec.Containers = append(p.Spec.Containers, c)
-		cs := running(true, 0)
+		cs := Running(true, 0)
 		cs.Name = name
 		p.Status.ContainerStatuses = append(p.Status.ContainerStatuses, cs)
 	}
@@ -89,7 +89,7 @@ func bigPod(i int) *corev1.Pod {
 	return p
 }
 
-func pod(name, rv string) *corev1.Pod {
+func Pod(name, rv string) *corev1.Pod {
 	return &corev1.Pod{
 		TypeMeta:   metav1.TypeMeta{Kind: "Pod", APIVersion: "v1"},
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "shop", UID: types.UID("uid-" + name), ResourceVersion: rv},
