@@ -13,6 +13,7 @@ import (
 	"fathom/internal/safe"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // Shown implements pane.Opener. It remembers views that were opened by name, with what they were asked, but not filters, what may be secret
@@ -85,7 +86,7 @@ func (c *Catalog) ForgetNamespaces() tea.Cmd {
 			if slices.Contains(all[:i], ns) {
 				continue
 			}
-			_, err := c.env.Hub.Object(ctx, watchers.Namespaces(), "", ns)
+			_, err := c.env.Hub.Object(ctx, kinds.Namespaces(), "", ns)
 			if !apierrors.IsNotFound(err) {
 				continue // without permission to read it, nothing is known
 			}
@@ -106,7 +107,7 @@ func (c *Catalog) Missing(namespace, before string) tea.Cmd {
 		ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 		defer cancel()
 		for _, ns := range watchers.Named(namespace) {
-			if _, err := c.env.Hub.Object(ctx, watchers.Namespaces(), "", ns); !apierrors.IsNotFound(err) {
+			if _, err := c.env.Hub.Object(ctx, kinds.Namespaces(), "", ns); !apierrors.IsNotFound(err) {
 				continue
 			}
 			if watchers.Several(namespace) {

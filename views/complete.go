@@ -13,6 +13,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // maxCompletions limits the number of suggestions.
@@ -183,7 +184,7 @@ func (s *spaces) read(h *watchers.Hub) []string {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), spacesWait)
 	defer cancel()
-	rows, _, err := h.Some(ctx, watchers.Selection{GVR: watchers.Namespaces()})
+	rows, _, err := h.Some(ctx, watchers.Selection{GVR: kinds.Namespaces()})
 	if s.at = time.Now(); err != nil {
 		return s.names
 	}
@@ -228,7 +229,7 @@ func (c *Catalog) labels(typed string, shown func(watchers.Key, feed.Row) bool) 
 	before, typed := typed[:at], typed[at:]
 	valued := strings.Contains(typed, "=")
 	return prefixed(before, c.env.Hub.Known(maxCompletions, func(k watchers.Key, r feed.Row, put func(string)) {
-		m := watchers.MetaOf(r)
+		m := kinds.MetaOf(r)
 		if m == nil || !shown(k, r) {
 			return
 		}

@@ -15,7 +15,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // A view, a key and a command run only if what they need is there. Otherwise all of them, and print, say the same sentence.
@@ -51,7 +51,7 @@ func TestNeeds(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s, needs %03b: %v", c.name, needs, err)
 			}
-			_, ofObject := cat.Pane(pane.Ref{View: "things", Object: pane.Object{GVR: watchers.Pods(), Name: "web"}})
+			_, ofObject := cat.Pane(pane.Ref{View: "things", Object: pane.Object{GVR: kinds.Pods(), Name: "web"}})
 			key, _ := testviews.CarryOut(cat.Do(p, "things.do")).(pane.ToastMsg)
 			command, _ := testviews.CarryOut(cat.Carry("do.fathom", "")).(pane.ToastMsg)
 			want := c.refused[needs]

@@ -8,9 +8,9 @@ import (
 
 	"fathom/actions"
 	"fathom/ui/pane"
-	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // WithKey adds the key under which etcd stores an object.
@@ -86,7 +86,7 @@ func Preview(p interface {
 	State() feed.State
 }) (of pane.Ref, version string) {
 	o, r, _ := p.Object()
-	m := watchers.MetaOf(r)
+	m := kinds.MetaOf(r)
 	if m == nil {
 		return pane.Ref{}, ""
 	}

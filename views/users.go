@@ -11,7 +11,7 @@ import (
 	"fathom/actions"
 	"fathom/analysis/refs"
 	"fathom/internal/figure"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // usersTimeout limits the search for what refers to an object that is about to be deleted. There may be many pods.
@@ -24,7 +24,7 @@ func (c *Catalog) users(ctx context.Context, t actions.Target) []string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, usersTimeout)
 	defer cancel()
-	used := watchers.ObjectName{Group: t.Group, Kind: t.Kind, Namespace: t.Namespace, Name: t.Name}
+	used := kinds.ObjectName{Group: t.Group, Kind: t.Kind, Namespace: t.Namespace, Name: t.Name}
 	list := refs.OpenReferrers(c.env.Group, c.env.Hub, used)
 	defer list.Close()
 	users, complete := list.Wait(ctx)

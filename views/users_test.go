@@ -18,7 +18,7 @@ import (
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // Before an object is deleted, the question says what refers to it now, whatever the list showed.
@@ -28,8 +28,8 @@ func TestDeletingSaysWhatRefersToIt(t *testing.T) {
 	web.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "conf", VolumeSource: corev1.VolumeSource{
 		ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: "used"}}}}}
 	o := testorigin.New()
-	o.Put(watchers.ResourceOf(watchers.Deployments()), web)
-	o.Deny(watchers.ResourceOf(watchers.Pods()))
+	o.Put(kinds.ResourceOf(kinds.Deployments()), web)
+	o.Deny(kinds.ResourceOf(kinds.Pods()))
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		name, isMap := strings.CutPrefix(r.URL.Path, spaces+"configmaps/")

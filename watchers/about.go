@@ -16,6 +16,7 @@ import (
 
 	"fathom/internal/mask"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // These functions read what is known about one object: its events, its pods, the end of a log. They run on request.
@@ -32,7 +33,7 @@ const (
 var errOnlyAPI = errors.New("only an API server can tell")
 
 // EventsAbout returns the events of an object, newest first. For a namespace, these are the warnings in it.
-func (h *Hub) EventsAbout(ctx context.Context, kind, namespace, name, uid string) ([]*EventRow, error) {
+func (h *Hub) EventsAbout(ctx context.Context, kind, namespace, name, uid string) ([]*kinds.EventRow, error) {
 	about := fields.Set{"involvedObject.uid": uid}
 	switch {
 	case uid == "", kind == "Node": // the kubelet gives the node's name as its UID
@@ -41,16 +42,16 @@ func (h *Hub) EventsAbout(ctx context.Context, kind, namespace, name, uid string
 		namespace, about = name, fields.Set{"type": corev1.EventTypeWarning}
 	}
 	// Events about cluster-scoped objects are in the default namespace.
-	opt := ListOptions{GVR: Events(), Namespace: cmp.Or(namespace, metav1.NamespaceDefault), Fields: about.String(), Form: Compact, Limit: maxEventsAbout}
-	events, _, err := firstPage(ctx, h, opt, rowsOf(kindOf(Events())))
+	opt := ListOptions{GVR: kinds.Events(), Namespace: cmp.Or(namespace, metav1.NamespaceDefault), Fields: about.String(), Form: Compact, Limit: maxEventsAbout}
+	events, _, err := firstPage(ctx, h, opt, rowsOf(kinds.Of(kinds.Events())))
 	if err != nil {
 		return nil, err
 	}
-	rows := make([]*EventRow, len(events))
+	rows := make([]*kinds.EventRow, len(events))
 	for i, e := range events {
-		rows[i] = e.(*EventRow)
+		rows[i] = e.(*kinds.EventRow)
 	}
-	slices.SortStableFunc(rows, func(a, b *EventRow) int { return b.Last.Compare(a.Last) })
+	slices.SortStableFunc(rows, func(a, b *kinds.EventRow) int { return b.Last.Compare(a.Last) })
 	return rows, nil
 }
 
@@ -66,7 +67,7 @@ type Selection struct {
 // are read, and more is how many there are beyond the first maxAbout, as far as the server says.
 func (h *Hub) Some(ctx context.Context, s Selection) (rows []feed.Row, more int, err error) {
 	rows, ok := h.watched(s.GVR, s.Namespace)
-	if k := kindOf(s.GVR); !ok && k != nil {
+	if k := kinds.Of(s.GVR); !ok && k != nil {
 		rows, more, err = firstPage(ctx, h, s.first(Compact), rowsOf(k))
 	}
 	return slices.DeleteFunc(rows, func(r feed.Row) bool {
@@ -124,7 +125,7 @@ func TellingContainer(pod *corev1.Pod, now time.Time) (name string, previous boo
 			if t := cs.State.Terminated; t != nil {
 				last, bad = t, t.ExitCode != 0
 			} else if last != nil && last.ExitCode != 0 {
-				bad = cs.State.Running == nil || !cs.Ready || cs.RestartCount > 1 && now.Sub(last.FinishedAt.Time) < CrashLoop
+				bad = cs.State.Running == nil || !cs.Ready || cs.RestartCount > 1 && now.Sub(last.FinishedAt.Time) < kinds.CrashLoop
 			}
 			n := 0
 			switch {

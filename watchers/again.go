@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/watchers/kinds"
 )
 
 // KeepFields says which fields the rows of a resource keep for columns of the user's, as JSONPaths such as
@@ -14,7 +16,7 @@ func (h *Hub) KeepFields(of func(schema.GroupResource) []string) {
 	defer h.mu.Unlock()
 	h.keep = of
 	for key, s := range h.sources {
-		if f := h.fieldsLocked(key); !slices.Equal(f.all(), s.fields.Load().all()) {
+		if f := h.fieldsLocked(key); !slices.Equal(f.Paths(), s.fields.Load().Paths()) {
 			s.fields.Store(f)
 			s.again()
 		}
@@ -51,9 +53,9 @@ func (s *source) sameFields(ctx context.Context) (same context.Context, again fu
 }
 
 // fieldsLocked returns the fields for a key, or nil if there are none.
-func (h *Hub) fieldsLocked(key Key) *userFields {
+func (h *Hub) fieldsLocked(key Key) *kinds.Fields {
 	if h.keep == nil || key.Name != "" || key.As != nil {
 		return nil
 	}
-	return newFields(key.GVR, h.keep(key.GVR.GroupResource()))
+	return kinds.NewFields(key.GVR, h.keep(key.GVR.GroupResource()))
 }

@@ -8,6 +8,7 @@ import (
 
 	"fathom/internal/run"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // breaking is an origin whose connections break at once.
@@ -28,7 +29,7 @@ func TestReadAgainFromAnotherCluster(t *testing.T) {
 	defer g.Stop()
 	o := breaking{sinks: make(chan *Sink)}
 	h := NewHubOf(g, o, Options{BackoffMin: time.Hour, BackoffMax: time.Hour})
-	defer h.Open(Key{GVR: Pods()}, feed.Query{}).Close()
+	defer h.Open(Key{GVR: kinds.Pods()}, feed.Query{}).Close()
 	first := <-o.sinks
 	h.Kick()
 	if <-o.sinks != first {

@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/util/connrotation"
 
 	"fathom/cluster"
+	"fathom/watchers/encoded"
 )
 
 // apiServer is the [Origin] of objects that an API server serves.
@@ -97,7 +98,7 @@ func (a *apiServer) List(ctx context.Context, opt ListOptions) (page Page, err e
 	}
 	var w wireTable
 	in := bufio.NewReader(body)
-	if first, _ := in.Peek(1); isJSON(first) {
+	if first, _ := in.Peek(1); encoded.IsJSON(first) {
 		err = readTable(in, &w, func(*wireRow) error { return nil }, add)
 	} else {
 		w.Metadata, err = readList(in, add)

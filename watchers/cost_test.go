@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // The cost of a change must not depend on the number of rows. This test limits allocations and bytes, because unlike
@@ -24,8 +25,8 @@ func TestCostOfAChange(t *testing.T) {
 	for _, s := range in.srcs {
 		d.subs[s] = s.store.Subscribe(make(chan struct{}, 1), feed.Within{})
 	}
-	pod := func(i, restarts int) *PodRow {
-		p := somePod(fmt.Sprintf("pod-%05d", i), fmt.Sprintf("node-%03d", i%1000), "Running", "Running", PodRunning)
+	pod := func(i, restarts int) *kinds.PodRow {
+		p := somePod(fmt.Sprintf("pod-%05d", i), fmt.Sprintf("node-%03d", i%1000), "Running", "Running", kinds.PodRunning)
 		p.Restarts = int32(restarts)
 		return p
 	}
@@ -38,13 +39,13 @@ func TestCostOfAChange(t *testing.T) {
 	placed.build(in)
 
 	serial := 0
-	change := func(rows []*PodRow) {
+	change := func(rows []*kinds.PodRow) {
 		for _, r := range rows {
 			store.Put(r)
 		}
 	}
-	fresh := func() []*PodRow {
-		rows := make([]*PodRow, changed)
+	fresh := func() []*kinds.PodRow {
+		rows := make([]*kinds.PodRow, changed)
 		for i := range rows {
 			serial++
 			rows[i] = pod(serial*997%n, serial)

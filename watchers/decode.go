@@ -11,7 +11,9 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/client-go/kubernetes/scheme"
 
+	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // decoder decodes an object from an origin. kind is that of the list, for objects that do not name theirs.
@@ -32,7 +34,7 @@ func (decode decoder[T]) page(page Page, of ListOptions, do func(T)) error {
 // unstructuredOf decodes a whole object.
 func unstructuredOf(obj []byte, kind schema.GroupVersionKind) (*unstructured.Unstructured, error) {
 	o := &unstructured.Unstructured{}
-	if isJSON(obj) {
+	if encoded.IsJSON(obj) {
 		err := utiljson.Unmarshal(obj, &o.Object)
 		if o.GetKind() == "" && kind.Kind != "" {
 			o.SetGroupVersionKind(kind)
@@ -49,7 +51,7 @@ func unstructuredOf(obj []byte, kind schema.GroupVersionKind) (*unstructured.Uns
 // metadataOf decodes the metadata of an object, and nothing else that the origin may have sent.
 func metadataOf(obj []byte, _ schema.GroupVersionKind) (*unstructured.Unstructured, error) {
 	var m metav1.PartialObjectMetadata
-	if err := cut(nil).decodeObject(obj, &m); err != nil {
+	if err := encoded.Cut(nil).DecodeObject(obj, &m); err != nil {
 		return nil, err
 	}
 	o, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&m.ObjectMeta)
@@ -57,17 +59,17 @@ func metadataOf(obj []byte, _ schema.GroupVersionKind) (*unstructured.Unstructur
 }
 
 // typed returns a decoder for a built-in kind, which removes some fields first.
-func typed[O any, P Typed[O]](c cut) decoder[P] {
+func typed[O any, P Typed[O]](c encoded.Cut) decoder[P] {
 	return func(obj []byte, _ schema.GroupVersionKind) (P, error) {
 		o := P(new(O))
-		return o, c.decodeObject(obj, o)
+		return o, c.DecodeObject(obj, o)
 	}
 }
 
 // object is an object of any built-in kind.
 type object interface {
 	runtime.Object
-	message
+	encoded.Message
 	namespaced
 }
 
@@ -78,44 +80,44 @@ func ofKind(kind schema.GroupVersionKind) decoder[object] {
 		if err != nil {
 			return nil, err
 		}
-		return o.(object), cut(nil).decodeObject(obj, o.(object))
+		return o.(object), encoded.Cut(nil).DecodeObject(obj, o.(object))
 	}
 }
 
 // rowsOf returns a decoder for the rows of a kind.
-func rowsOf(k *kind) decoder[feed.Row] {
-	p := NewProjector()
-	return func(obj []byte, _ schema.GroupVersionKind) (feed.Row, error) { return k.decode(p, obj) }
+func rowsOf(k *kinds.Kind) decoder[feed.Row] {
+	p := kinds.NewProjector()
+	return func(obj []byte, _ schema.GroupVersionKind) (feed.Row, error) { return k.Decode(p, obj) }
 }
 
 // decode turns an encoded object into a row.
 func (s *source) decode(obj []byte) (feed.Row, error) {
 	if s.kind == nil {
 		row, err := plainRow(s.proj, obj)
-		if err == nil && isJSON(obj) {
-			s.proj.keepFields(row, obj, s.fields.Load())
+		if err == nil && encoded.IsJSON(obj) {
+			s.proj.KeepFields(row, obj, s.fields.Load())
 		}
 		return row, err
 	}
-	row, err := s.kind.decode(s.proj, obj)
+	row, err := s.kind.Decode(s.proj, obj)
 	if err != nil {
 		return nil, fmt.Errorf("decode %s: %w", s.key.resource(), err)
 	}
-	s.proj.keepFields(row, obj, s.fields.Load())
+	s.proj.KeepFields(row, obj, s.fields.Load())
 	return row, nil
 }
 
 // plainRow returns the row of an object that has neither a typed row nor a Table.
-func plainRow(p *Projector, obj []byte) (feed.Row, error) {
+func plainRow(p *kinds.Projector, obj []byte) (feed.Row, error) {
 	var m metav1.ObjectMeta
-	if isJSON(obj) {
+	if encoded.IsJSON(obj) {
 		var o wireObject
 		if err := json.Unmarshal(obj, &o); err != nil {
 			return nil, fmt.Errorf("decode an object: %w", err)
 		}
 		m = o.Metadata.object()
-	} else if err := cutMeta.decode(bytesField(unwrap(obj), metadata), &m); err != nil {
+	} else if err := encoded.CutMeta.Decode(encoded.BytesField(encoded.Unwrap(obj), encoded.Metadata), &m); err != nil {
 		return nil, fmt.Errorf("decode an object: %w", err)
 	}
-	return &TableRow{Meta: p.meta(&m), Cells: []any{m.Name}}, nil
+	return &TableRow{Meta: p.Meta(&m), Cells: []any{m.Name}}, nil
 }

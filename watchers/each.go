@@ -13,7 +13,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/run"
+	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // These functions read all objects of a resource in some namespaces, in pages, and call a function with each. The objects are not masked.
@@ -38,7 +40,7 @@ func (h *Hub) EachMeta(ctx context.Context, gvr schema.GroupVersionResource, sel
 // Typed is a pointer to an object of a built-in kind, such as a *corev1.Pod.
 type Typed[O any] interface {
 	*O
-	message
+	encoded.Message
 	namespaced
 }
 
@@ -55,24 +57,24 @@ func (h *Hub) EachOfKind(ctx context.Context, kind schema.GroupVersionKind, sele
 
 // EachPod reads pods, without the fields that do not tell what they use. There may be 150,000 of them.
 func (h *Hub) EachPod(ctx context.Context, selection string, do func(*corev1.Pod)) error {
-	return each(ctx, h, ListOptions{GVR: Pods(), Namespace: selection, Form: Compact, Limit: pageSize}, 0, typed[corev1.Pod](cutToUses), do)
+	return each(ctx, h, ListOptions{GVR: kinds.Pods(), Namespace: selection, Form: Compact, Limit: pageSize}, 0, typed[corev1.Pod](kinds.CutToUses), do)
 }
 
 // Metas calls do with the metadata that rows keep. It comes from an open list if there is one. labels may be empty. Who
 // may not list all namespaces gets those that can be read, and the error.
-func (h *Hub) Metas(ctx context.Context, gvr schema.GroupVersionResource, selection, labels string, do func(*Meta)) error {
+func (h *Hub) Metas(ctx context.Context, gvr schema.GroupVersionResource, selection, labels string, do func(*kinds.Meta)) error {
 	if rows, ok := h.watched(gvr, selection); ok && labels == "" {
 		for _, r := range rows {
-			if m := MetaOf(r); m != nil && Selects(selection, m.Namespace) {
+			if m := kinds.MetaOf(r); m != nil && Selects(selection, m.Namespace) {
 				do(m)
 			}
 		}
 		return nil
 	}
-	p := NewProjector()
+	p := kinds.NewProjector()
 	read := func(selection string) error {
 		return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Labels: labels, Form: OnlyMeta, Limit: metasPage}, metasPause,
-			func(obj []byte, _ schema.GroupVersionKind) (feed.Row, error) { return plainRow(p, obj) }, func(r feed.Row) { do(MetaOf(r)) })
+			func(obj []byte, _ schema.GroupVersionKind) (feed.Row, error) { return plainRow(p, obj) }, func(r feed.Row) { do(kinds.MetaOf(r)) })
 	}
 	err := read(selection)
 	if selection == "" && apierrors.IsForbidden(err) {

@@ -17,14 +17,15 @@ import (
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
-var secrets = watchers.Resource{GVR: corev1.SchemeGroupVersion.WithResource("secrets"), Kind: "Secret", Namespaced: true}
+var secrets = kinds.Resource{GVR: corev1.SchemeGroupVersion.WithResource("secrets"), Kind: "Secret", Namespaced: true}
 
 // Every form of a list has each object of the selected namespaces once, however many pages that takes.
 func TestListsInPages(t *testing.T) {
-	o, pods := testorigin.New(), watchers.Pods()
-	o.Fill(watchers.ResourceOf(pods), 1100, "a")
+	o, pods := testorigin.New(), kinds.Pods()
+	o.Fill(kinds.ResourceOf(pods), 1100, "a")
 	h, ctx := o.Hub(t), t.Context()
 	for selection, want := range map[string]int{"": 1100, "shop": 550, "shop,data": 1100, "other": 0} {
 		var names []string
@@ -37,7 +38,7 @@ func TestListsInPages(t *testing.T) {
 				return h.EachMeta(ctx, pods, selection, func(o *unstructured.Unstructured) { add(o.GetName()) })
 			},
 			"typed": func() error { return watchers.EachOf(ctx, h, pods, selection, "", func(o *corev1.Pod) { add(o.Name) }) },
-			"rows":  func() error { return h.Metas(ctx, pods, selection, "text=a", func(m *watchers.Meta) { add(m.Name) }) },
+			"rows":  func() error { return h.Metas(ctx, pods, selection, "text=a", func(m *kinds.Meta) { add(m.Name) }) },
 		} {
 			names = nil
 			err := read()
@@ -57,14 +58,14 @@ func TestSelectorsOfAnOriginThatFilters(t *testing.T) {
 		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Labels: map[string]string{"app": app}}, Spec: corev1.PodSpec{NodeName: node}}
 	}
 	o := testorigin.New()
-	o.Put(watchers.ResourceOf(watchers.Pods()), pod("a", "web", "n1"), pod("b", "web", ""), pod("c", "db", "n1"))
+	o.Put(kinds.ResourceOf(kinds.Pods()), pod("a", "web", "n1"), pod("b", "web", ""), pod("c", "db", "n1"))
 	h := o.Hub(t)
 	for _, c := range []struct{ labels, fields, want string }{
 		{"app=web", "", "ab"}, {"app notin (web)", "", "c"}, {"", "spec.nodeName=", "b"}, {"", "spec.nodeName=n1,metadata.name!=a", "c"},
 		{"app=web", "spec.nodeName=n1", "a"}, {"app in web", "", "refused"}, {"", "spec.nodeName", "refused"},
 	} {
 		got := ""
-		items, _, err := h.Objects(t.Context(), watchers.Selection{GVR: watchers.Pods(), Labels: c.labels, Fields: c.fields})
+		items, _, err := h.Objects(t.Context(), watchers.Selection{GVR: kinds.Pods(), Labels: c.labels, Fields: c.fields})
 		for _, o := range items {
 			got += o.GetName()
 		}
@@ -111,7 +112,7 @@ func TestPagesOfAnAPIServer(t *testing.T) {
 	}
 	var got []string
 	whole := h.Each(t.Context(), secrets.GVR, "", func(o *unstructured.Unstructured) { got = append(got, o.GetAPIVersion()+" "+o.GetKind()) })
-	metas := h.Metas(t.Context(), secrets.GVR, "", "a=b", func(m *watchers.Meta) { got = append(got, m.Name) })
+	metas := h.Metas(t.Context(), secrets.GVR, "", "a=b", func(m *kinds.Meta) { got = append(got, m.Name) })
 	if !apierrors.IsResourceExpired(whole) || !apierrors.IsResourceExpired(metas) {
 		t.Errorf("%v, %v", whole, metas)
 	}

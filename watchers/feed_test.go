@@ -15,6 +15,7 @@ import (
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // loose returns a feed on a store that no server fills.
@@ -89,8 +90,8 @@ func TestIncrementalBuildEqualsFullBuild(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	f, store := still(t, feed.Within{})
 	byStatus := feed.Query{
-		Match: func(r feed.Row) bool { return r.(*PodRow).Restarts%3 != 0 },
-		Less:  func(a, b feed.Row) int { return cmp.Compare(a.(*PodRow).Restarts, b.(*PodRow).Restarts) },
+		Match: func(r feed.Row) bool { return r.(*kinds.PodRow).Restarts%3 != 0 },
+		Less:  func(a, b feed.Row) int { return cmp.Compare(a.(*kinds.PodRow).Restarts, b.(*kinds.PodRow).Restarts) },
 	}
 	f.SetQuery(byStatus)
 	for step := range 3000 {

@@ -16,6 +16,7 @@ import (
 
 	"fathom/internal/run"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // ErrNoKube is why all sources are unsupported if the hub has no API server.
@@ -223,7 +224,7 @@ func (h *Hub) Known(most int, words func(k Key, r feed.Row, put func(string))) [
 
 // NamespaceOf returns the namespace that a row belongs to or, in a list of namespaces, the one that it represents.
 func NamespaceOf(k Key, r feed.Row) string {
-	if k.GVR == Namespaces() {
+	if k.GVR == kinds.Namespaces() {
 		return r.GetName()
 	}
 	return r.GetNamespace()
@@ -235,19 +236,19 @@ type Key struct {
 	GVR       schema.GroupVersionResource
 	Namespace string
 	Name      string
-	As        *Projection // nil: its rows are the usual ones
+	As        *kinds.Projection // nil: its rows are the usual ones
 }
 
 // resource returns "pods" or "deployments.apps", the form that authorization errors use.
 func (k Key) resource() string { return k.GVR.GroupResource().String() }
 
-// kind returns the declaration for the objects of a key, or nil if they have no typed rows.
-func (k Key) kind() *kind {
+// kindOf returns the declaration for the objects of a key, or nil if they have no typed rows.
+func (k Key) kindOf() *kinds.Kind {
 	switch {
 	case k.As != nil:
 		return k.As.Kind
-	case k.Name != "" && k.GVR == Pods():
-		return podContainersKind
+	case k.Name != "" && k.GVR == kinds.Pods():
+		return kinds.Containers
 	}
-	return kindOf(k.GVR)
+	return kinds.Of(k.GVR)
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Join describes a list that is computed from several resources. It has one row for each object of the first resource,
@@ -160,14 +161,14 @@ func (b *joiner) publish(full bool, changed map[string]bool) {
 
 // Containers returns a feed of the containers of a pod. Its rows are of type *ContainerRow.
 func (h *Hub) Containers(namespace, pod string, q feed.Query) *feed.Feed {
-	key, store := Key{GVR: Pods(), Namespace: namespace, Name: pod}, feed.NewStore()
+	key, store := Key{GVR: kinds.Pods(), Namespace: namespace, Name: pod}, feed.NewStore()
 	var state atomic.Pointer[feed.State]
 	state.Store(&feed.State{})
 	d := Derive(h, []Key{key}, 0, func(in Inputs) *struct{} {
 		st := in.State(key) // before the rows: if it is live, they are there
 		var rows []feed.Row
 		for _, r := range in.Rows(key) {
-			rows = append(rows, r.(*PodContainers).Containers...)
+			rows = append(rows, r.(*kinds.PodContainers).Containers...)
 		}
 		state.Store(&st)
 		store.ReplaceRows(rows)

@@ -15,6 +15,7 @@ import (
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // spot is a row of a join.
@@ -43,7 +44,7 @@ func TestIncrementalJoinEqualsFullJoin(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		nodes, pods := Key{GVR: Nodes()}, Key{GVR: Pods()}
+		nodes, pods := Key{GVR: kinds.Nodes()}, Key{GVR: kinds.Pods()}
 		names := func(rows []feed.Row) string {
 			var out []string
 			for _, r := range rows {
@@ -52,7 +53,7 @@ func TestIncrementalJoinEqualsFullJoin(t *testing.T) {
 			slices.Sort(out)
 			return strings.Join(out, ",")
 		}
-		j := Join{Of: nodes, With: []Relation{{Key: pods, Owners: func(r feed.Row) []string { return []string{"/" + r.(*PodRow).Node} }}},
+		j := Join{Of: nodes, With: []Relation{{Key: pods, Owners: func(r feed.Row) []string { return []string{"/" + r.(*kinds.PodRow).Node} }}},
 			Row: func(r feed.Row, related [][]feed.Row) feed.Row {
 				if r.GetName() == "n0" {
 					return nil
@@ -68,10 +69,10 @@ func TestIncrementalJoinEqualsFullJoin(t *testing.T) {
 		rnd := rand.New(rand.NewPCG(7, 7))
 		for range 200 {
 			for range rnd.IntN(12) {
-				store, row := stores[nodes], feed.Row(&NodeRow{Meta: Meta{Name: fmt.Sprint("n", rnd.IntN(5))}})
+				store, row := stores[nodes], feed.Row(&kinds.NodeRow{Meta: kinds.Meta{Name: fmt.Sprint("n", rnd.IntN(5))}})
 				if rnd.IntN(3) > 0 {
 					name := fmt.Sprint("p", rnd.IntN(30))
-					store, row = stores[pods], &PodRow{Meta: Meta{Namespace: "shop", Name: name, UID: name}, Node: fmt.Sprint("n", rnd.IntN(5))}
+					store, row = stores[pods], &kinds.PodRow{Meta: kinds.Meta{Namespace: "shop", Name: name, UID: name}, Node: fmt.Sprint("n", rnd.IntN(5))}
 				}
 				if rnd.IntN(3) == 0 {
 					store.Remove(row)
@@ -82,7 +83,7 @@ func TestIncrementalJoinEqualsFullJoin(t *testing.T) {
 			<-time.After(4 * feed.MinPublish)
 			want := map[string]bool{}
 			for _, n := range stores[nodes].All() {
-				on := slices.DeleteFunc(stores[pods].All(), func(p feed.Row) bool { return p.(*PodRow).Node != n.GetName() })
+				on := slices.DeleteFunc(stores[pods].All(), func(p feed.Row) bool { return p.(*kinds.PodRow).Node != n.GetName() })
 				if n.GetName() != "n0" {
 					want[n.GetName()+"="+names(on)] = true
 				}
@@ -104,7 +105,7 @@ func TestJoinWithinAResource(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		pods := Key{GVR: Pods()}
+		pods := Key{GVR: kinds.Pods()}
 		before := map[string][]string{"b": {"shop/a"}, "c": {"shop/b"}}
 		f := h.Join(Join{Of: pods, With: []Relation{{Key: pods, Owners: func(r feed.Row) []string { return before[r.GetName()] }}}, Row: func(r feed.Row, next [][]feed.Row) feed.Row {
 			if len(next[0]) > 0 {
@@ -116,7 +117,7 @@ func TestJoinWithinAResource(t *testing.T) {
 		store := h.sourceOf(pods).store
 		for _, name := range []string{"a", "b", "c"} {
 			<-time.After(4 * feed.MinPublish)
-			store.Put(&PodRow{Meta: Meta{Namespace: "shop", Name: name, UID: name}})
+			store.Put(&kinds.PodRow{Meta: kinds.Meta{Namespace: "shop", Name: name, UID: name}})
 			<-time.After(4 * feed.MinPublish)
 			if s := f.Snapshot(); s.Len() != 1 || s.Row(0).GetName() != name {
 				t.Errorf("after %s there are %d rows", name, s.Len())

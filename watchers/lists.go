@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"fathom/internal/run"
+	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 )
 
@@ -139,7 +140,7 @@ func (r *reflector) page(ctx context.Context, opt *metav1.ListOptions) (pg page,
 		return err
 	}
 	in := bufio.NewReader(body)
-	if first, _ := in.Peek(1); r.objects() && !isJSON(first) {
+	if first, _ := in.Peek(1); r.objects() && !encoded.IsJSON(first) {
 		pg.ListMeta, err = readList(in, object)
 	} else {
 		err = readTable(in, w, func(printed *wireRow) error {

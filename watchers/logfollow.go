@@ -14,6 +14,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/run"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Pauses between attempts to open a stream, and between checks of a waiting container.
@@ -143,7 +144,7 @@ func (f *follower) idle(pod *corev1.Pod, c *container, since time.Time) (again, 
 	f.end = c.ended()
 	switch {
 	case c.over && !(f.back && pod.DeletionTimestamp != nil): // before a deleted pod disappears, the kubelet reports it as failed
-		why := fmt.Sprintf("%s terminated%s, %s", p.name, onClock(f.end.FinishedAt.Time), exit(f.end))
+		why := fmt.Sprintf("%s terminated%s, %s", p.name, onClock(f.end.FinishedAt.Time), kinds.ExitOf(f.end))
 		if !c.ready { // every pod that runs has those
 			s.note(p, why)
 		}
@@ -155,7 +156,7 @@ func (f *follower) idle(pod *corev1.Pod, c *container, since time.Time) (again, 
 		s.setState(p, feed.State{Phase: feed.Connecting, Why: "the pod is not on a node yet"})
 		return true, false
 	case f.end != nil:
-		s.setState(p, feed.State{Phase: feed.Live, Since: since, Doing: "not running", Why: exit(f.end) + "; waiting for the next start"})
+		s.setState(p, feed.State{Phase: feed.Live, Since: since, Doing: "not running", Why: kinds.ExitOf(f.end) + "; waiting for the next start"})
 		return false, false
 	}
 	s.setState(p, feed.State{Phase: feed.Stale, Since: f.lost, Why: "the log stream ended; opening it again"})

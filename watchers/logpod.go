@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/internal/figure"
+	"fathom/watchers/kinds"
 )
 
 // podReader reads a pod for all followers of its containers. Concurrent callers share one request.
@@ -89,7 +90,7 @@ func containerIn(pod *corev1.Pod, name string) container {
 	init := false
 	for i := range pod.Spec.InitContainers {
 		if x := &pod.Spec.InitContainers[i]; x.Name == name {
-			init, always = !isSidecar(x), isSidecar(x)
+			init, always = !kinds.IsSidecar(x), kinds.IsSidecar(x)
 		}
 	}
 	debug := slices.ContainsFunc(pod.Spec.EphemeralContainers, func(x corev1.EphemeralContainer) bool { return x.Name == name })
@@ -137,7 +138,7 @@ func (c *container) sinceRun(pod, name string, r logRun, end *corev1.ContainerSt
 	if end == nil {
 		return name + " restarted" + at
 	}
-	return name + " restarted" + at + " after " + exit(end)
+	return name + " restarted" + at + " after " + kinds.ExitOf(end)
 }
 
 // onClock returns " at 15:04:05", or "" if the time is not known.

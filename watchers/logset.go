@@ -11,6 +11,7 @@ import (
 
 	"fathom/internal/run"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // maxSetStreams limits how many containers of a [LogSet] are followed at once.
@@ -42,7 +43,7 @@ type LogSet struct {
 	mu      sync.Mutex
 	begun   bool           // the pods that were there at first have been added
 	shown   *feed.Snapshot // the latest one that was looked at
-	there   map[string]*PodRow
+	there   map[string]*kinds.PodRow
 	pods    map[string]*logMember
 	read    map[string]string // the UIDs of pods whose logs were read to the end
 	waiting map[string]bool   // pods for which there is no room
@@ -65,7 +66,7 @@ func (h *Hub) OpenLogSet(opt LogSetOptions) *LogSet {
 	if h.api == nil {
 		return s
 	}
-	s.feed = h.Open(Key{GVR: Pods(), Namespace: opt.Namespace}, feed.Query{Match: opt.Match, Within: opt.Within})
+	s.feed = h.Open(Key{GVR: kinds.Pods(), Namespace: opt.Namespace}, feed.Query{Match: opt.Match, Within: opt.Within})
 	s.g.Go("logs of a set of pods", s.run)
 	return s
 }
@@ -90,9 +91,9 @@ func (s *LogSet) update(snap *feed.Snapshot) (done []*LogStream) {
 	}
 	changed := snap != s.shown
 	if changed {
-		s.shown, s.there = snap, map[string]*PodRow{}
+		s.shown, s.there = snap, map[string]*kinds.PodRow{}
 		for _, r := range snap.All() {
-			if pod, ok := r.(*PodRow); ok {
+			if pod, ok := r.(*kinds.PodRow); ok {
 				s.there[NameOf(pod)] = pod
 			}
 		}
@@ -130,7 +131,7 @@ func (s *LogSet) add(room int) {
 			delete(s.read, name)
 		}
 	}
-	var next []*PodRow
+	var next []*kinds.PodRow
 	names := map[string]bool{}
 	for name, pod := range s.there {
 		for _, c := range podContainers(pod) {
@@ -145,7 +146,7 @@ func (s *LogSet) add(room int) {
 		s.names = append(s.names, c)
 	}
 	slices.Sort(s.names)
-	slices.SortFunc(next, func(a, b *PodRow) int {
+	slices.SortFunc(next, func(a, b *kinds.PodRow) int {
 		return cmp.Or(cmp.Compare(finished(a), finished(b)), b.Created.Compare(a.Created), cmp.Compare(a.Name, b.Name))
 	})
 	first, waited := !s.begun, s.waiting
@@ -183,22 +184,22 @@ func (s *LogSet) add(room int) {
 	}
 }
 
-func (s *LogSet) note(pod *PodRow, text string) {
+func (s *LogSet) note(pod *kinds.PodRow, text string) {
 	s.notes.q.put(LogLine{Namespace: pod.Namespace, Pod: pod.Name, Time: time.Now(), Text: text, Note: true})
 }
 
 // podContainers returns the names of a pod's containers, init containers first.
-func podContainers(p *PodRow) []string {
+func podContainers(p *kinds.PodRow) []string {
 	return append(p.InitContainers.Split(), p.Containers.Split()...)
 }
 
 // hasLog reports whether a container of the pod has been started.
-func hasLog(r *PodRow) bool {
+func hasLog(r *kinds.PodRow) bool {
 	return r.Node != "" && (r.Phase != "Pending" || strings.HasPrefix(r.Status, "Init:") || r.Status == "PodInitializing")
 }
 
 // finished returns 1 if the pod will not run again, and 0 otherwise.
-func finished(r *PodRow) int {
+func finished(r *kinds.PodRow) int {
 	if r.Phase == "Succeeded" || r.Phase == "Failed" {
 		return 1
 	}

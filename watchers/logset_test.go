@@ -14,6 +14,7 @@ import (
 
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
+	"fathom/watchers/kinds"
 )
 
 // logged adds a running pod whose container has logged some lines. Its log ends when end is closed.
@@ -211,10 +212,10 @@ func TestLogSetAddsPods(t *testing.T) {
 	h := hubOf(testwatch.NewAPI(t), Options{})
 	h.api = nil // nothing is requested
 	s := &LogSet{hub: h, notes: &logPart{q: newLineQueue(100, 1<<20)}, pods: map[string]*logMember{}, read: map[string]string{}, waiting: map[string]bool{},
-		there: map[string]*PodRow{}, opt: LogSetOptions{Tail: 300}}
-	is := func(name string, age int, phase string, containers Names) {
-		s.there["shop/"+name] = &PodRow{Meta: Meta{Namespace: "shop", Name: name, UID: "uid-" + name, Created: time.Unix(int64(1e9-age), 0)}, Node: "n1",
-			PodTemplate: &PodTemplate{Containers: containers}, PodState: &PodState{Phase: phase, Status: phase}}
+		there: map[string]*kinds.PodRow{}, opt: LogSetOptions{Tail: 300}}
+	is := func(name string, age int, phase string, containers kinds.Names) {
+		s.there["shop/"+name] = &kinds.PodRow{Meta: kinds.Meta{Namespace: "shop", Name: name, UID: "uid-" + name, Created: time.Unix(int64(1e9-age), 0)}, Node: "n1",
+			PodTemplate: &kinds.PodTemplate{Containers: containers}, PodState: &kinds.PodState{Phase: phase, Status: phase}}
 	}
 	add := func(room int, want string) {
 		t.Helper()

@@ -12,6 +12,7 @@ import (
 
 	"fathom/internal/testutil/testobject"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // The memory that a displayed pod needs: its row, the store, and a sorted snapshot. The whole design depends on small
@@ -48,7 +49,7 @@ func heapInUse() uint64 {
 }
 
 // sharing is where the rows that tests make share their strings.
-var sharing = NewProjector()
+var sharing = kinds.NewProjector()
 
 // rowOf is the row of a pod.
-func rowOf(pod *corev1.Pod) feed.Row { return kindOf(Pods()).row(sharing, pod) }
+func rowOf(pod *corev1.Pod) feed.Row { return kinds.Of(kinds.Pods()).Row(sharing, pod) }

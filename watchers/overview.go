@@ -1,21 +1,25 @@
 package watchers
 
-import "time"
+import (
+	"time"
+
+	"fathom/watchers/kinds"
+)
 
 // Overview summarises the state of the cluster.
 type Overview struct {
 	Nodes      NodeCounts
 	Pods       PodCounts
-	Short      []*WorkloadRow // workloads that lack pods, failing ones first, then those that lack most; at most TopN
+	Short      []*kinds.WorkloadRow // workloads that lack pods, failing ones first, then those that lack most; at most TopN
 	ShortTotal int
 	Workloads  int
 	Warnings   []WarningGroup // most recent first; at most TopN
 	WarnTotal  int            // number of warning events in the window
 	Window     time.Duration  // how far back warnings are counted
-	Requested  Amount         // by pods that are on a node and have not finished
-	Limited    Amount
-	Allocable  Amount // allocatable on all nodes that are ready and not cordoned
-	Capacity   Amount // allocatable on all nodes
+	Requested  kinds.Amount   // by pods that are on a node and have not finished
+	Limited    kinds.Amount
+	Allocable  kinds.Amount // allocatable on all nodes that are ready and not cordoned
+	Capacity   kinds.Amount // allocatable on all nodes
 	Namespaces int
 	Ending     []string // namespaces that are terminating
 }
@@ -26,16 +30,16 @@ type NodeCounts struct{ Total, Ready, Cordoned, Pressure int }
 // PodCounts counts pods by class, and failing or waiting pods by their status.
 type PodCounts struct {
 	Total    int
-	ByClass  [PodUnknown + 1]int
+	ByClass  [kinds.PodUnknown + 1]int
 	Problems []Problem // most frequent first
 }
 
 // Problem is a status and how many pods have it.
 type Problem struct {
 	Status string
-	Class  PodClass
+	Class  kinds.PodClass
 	Count  int
-	First  *PodRow // one of them, for opening it
+	First  *kinds.PodRow // one of them, for opening it
 }
 
 // WarningGroup combines the warning events with the same reason and object.
@@ -44,7 +48,7 @@ type WarningGroup struct {
 	Message                         string // of the latest event
 	Count                           int
 	Last                            time.Time
-	Event                           *EventRow // the latest event
+	Event                           *kinds.EventRow // the latest event
 }
 
 // TopN is the maximum length of the lists in an Overview.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // warnWindow is how far back the overview counts warnings.
@@ -18,10 +19,10 @@ type overviewSources struct {
 
 func overviewKeys(ns string) overviewSources {
 	return overviewSources{
-		nodes: Key{GVR: Nodes()}, namespaces: Key{GVR: Namespaces()},
-		pods: Key{GVR: Pods(), Namespace: ns}, events: Key{GVR: Events(), Namespace: ns},
-		deployments: Key{GVR: Deployments(), Namespace: ns}, statefulsets: Key{GVR: StatefulSets(), Namespace: ns},
-		daemonsets: Key{GVR: DaemonSets(), Namespace: ns},
+		nodes: Key{GVR: kinds.Nodes()}, namespaces: Key{GVR: kinds.Namespaces()},
+		pods: Key{GVR: kinds.Pods(), Namespace: ns}, events: Key{GVR: kinds.Events(), Namespace: ns},
+		deployments: Key{GVR: kinds.Deployments(), Namespace: ns}, statefulsets: Key{GVR: kinds.StatefulSets(), Namespace: ns},
+		daemonsets: Key{GVR: kinds.DaemonSets(), Namespace: ns},
 	}
 }
 
@@ -39,7 +40,7 @@ type overviewBuilder struct {
 	namespaces int
 	ending     []string
 	workloads  map[Key]*workloadTally
-	warnings   map[*EventRow]struct{}
+	warnings   map[*kinds.EventRow]struct{}
 }
 
 func newOverviewBuilder(ns string) *overviewBuilder {
@@ -77,14 +78,14 @@ func (b *overviewBuilder) build(in Inputs) *Overview {
 		}
 	}
 	o.ShortTotal = len(o.Short)
-	failing := func(w *WorkloadRow) int { // a workload that only lacks pods may soon have them
+	failing := func(w *kinds.WorkloadRow) int { // a workload that only lacks pods may soon have them
 		if crashing[w.ObjectName()] > 0 || w.Problem != "" {
 			return 0
 		}
 		return 1
 	}
-	missing := func(w *WorkloadRow) int32 { return max(w.Desired-w.Ready, crashing[w.ObjectName()]) }
-	slices.SortFunc(o.Short, func(a, b *WorkloadRow) int {
+	missing := func(w *kinds.WorkloadRow) int32 { return max(w.Desired-w.Ready, crashing[w.ObjectName()]) }
+	slices.SortFunc(o.Short, func(a, b *kinds.WorkloadRow) int {
 		return cmp.Or(cmp.Compare(failing(a), failing(b)), cmp.Compare(missing(b), missing(a)), feed.CompareDefault(a, b), cmp.Compare(a.Kind, b.Kind))
 	})
 	o.Short = slices.Clone(o.Short[:min(TopN, len(o.Short))])
@@ -99,7 +100,7 @@ func (b *overviewBuilder) build(in Inputs) *Overview {
 func (b *overviewBuilder) addNamespaces(rows []feed.Row) {
 	b.namespaces, b.ending = 0, nil
 	for _, r := range rows {
-		n, ok := r.(*NamespaceRow)
+		n, ok := r.(*kinds.NamespaceRow)
 		if !ok {
 			continue
 		}
@@ -113,7 +114,7 @@ func (b *overviewBuilder) addNamespaces(rows []feed.Row) {
 
 func (o *Overview) addNodes(rows []feed.Row) {
 	for _, r := range rows {
-		n, ok := r.(*NodeRow)
+		n, ok := r.(*kinds.NodeRow)
 		if !ok {
 			continue
 		}
@@ -134,10 +135,10 @@ func (o *Overview) addNodes(rows []feed.Row) {
 	}
 }
 
-func (o *Overview) addWarnings(events map[*EventRow]struct{}, now time.Time) {
+func (o *Overview) addWarnings(events map[*kinds.EventRow]struct{}, now time.Time) {
 	type id struct {
 		reason string
-		about  ObjectName
+		about  kinds.ObjectName
 	}
 	groups := map[id]*WarningGroup{}
 	for e := range events {

@@ -7,43 +7,44 @@ import (
 	"time"
 
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // podTally counts pods, updated one change at a time.
 type podTally struct {
 	total              int
-	byClass            [PodUnknown + 1]int
-	requested, limited Amount
+	byClass            [kinds.PodUnknown + 1]int
+	requested, limited kinds.Amount
 	problems           map[string]*problemPods
-	loops              map[*PodRow]struct{} // crash-looping pods, whose class depends on the time
-	troubled           map[ObjectName]map[*PodRow]struct{}
+	loops              map[*kinds.PodRow]struct{} // crash-looping pods, whose class depends on the time
+	troubled           map[kinds.ObjectName]map[*kinds.PodRow]struct{}
 }
 
 // problemPods are the pods with the same status.
 type problemPods struct {
-	class PodClass
-	pods  map[*PodRow]struct{}
-	first *PodRow // the first by namespace and name, so that it is always the same one; nil if it has to be looked up
+	class kinds.PodClass
+	pods  map[*kinds.PodRow]struct{}
+	first *kinds.PodRow // the first by namespace and name, so that it is always the same one; nil if it has to be looked up
 }
 
 func (t *podTally) apply(full bool, each iter.Seq2[feed.Row, feed.Row]) {
 	if full {
-		*t = podTally{problems: map[string]*problemPods{}, loops: map[*PodRow]struct{}{}, troubled: map[ObjectName]map[*PodRow]struct{}{}}
+		*t = podTally{problems: map[string]*problemPods{}, loops: map[*kinds.PodRow]struct{}{}, troubled: map[kinds.ObjectName]map[*kinds.PodRow]struct{}{}}
 	}
 	for before, after := range each {
-		if p, ok := before.(*PodRow); ok {
+		if p, ok := before.(*kinds.PodRow); ok {
 			t.add(p, -1)
 		}
-		if p, ok := after.(*PodRow); ok {
+		if p, ok := after.(*kinds.PodRow); ok {
 			t.add(p, 1)
 		}
 	}
 }
 
 // add counts a pod, or removes it from the counts if n is -1.
-func (t *podTally) add(p *PodRow, n int) {
+func (t *podTally) add(p *kinds.PodRow, n int) {
 	t.total += n
-	if p.holdsNode() {
+	if p.HoldsNode() {
 		held := p.Requests
 		held.Pods++
 		if n > 0 {
@@ -60,7 +61,7 @@ func (t *podTally) add(p *PodRow, n int) {
 			}
 		} else {
 			if t.troubled[of] == nil {
-				t.troubled[of] = map[*PodRow]struct{}{}
+				t.troubled[of] = map[*kinds.PodRow]struct{}{}
 			}
 			t.troubled[of][p] = struct{}{}
 		}
@@ -77,7 +78,7 @@ func (t *podTally) add(p *PodRow, n int) {
 }
 
 // classify counts a pod by its status, or removes it from the counts if n is -1.
-func (t *podTally) classify(p *PodRow, n int) {
+func (t *podTally) classify(p *kinds.PodRow, n int) {
 	t.byClass[p.Class] += n
 	word, is := problemOf(p)
 	if !is {
@@ -85,7 +86,7 @@ func (t *podTally) classify(p *PodRow, n int) {
 	}
 	g := t.problems[word]
 	if g == nil {
-		g = &problemPods{class: p.Class, pods: map[*PodRow]struct{}{}}
+		g = &problemPods{class: p.Class, pods: map[*kinds.PodRow]struct{}{}}
 		t.problems[word] = g
 	}
 	switch {
@@ -106,18 +107,18 @@ func (t *podTally) classify(p *PodRow, n int) {
 }
 
 // problemOf returns the word for what is wrong with a pod, if anything is.
-func problemOf(r *PodRow) (word string, is bool) {
+func problemOf(r *kinds.PodRow) (word string, is bool) {
 	switch r.Class {
-	case PodFailing, PodPending, PodUnknown:
+	case kinds.PodFailing, kinds.PodPending, kinds.PodUnknown:
 		return r.Status, true
-	case PodNotReady:
+	case kinds.PodNotReady:
 		return "NotReady", true
 	}
 	return "", false
 }
 
 func (t *podTally) counts(now time.Time) PodCounts {
-	loop := Problem{Status: statusCrashLoop, Class: PodFailing}
+	loop := Problem{Status: kinds.StatusCrashLoop, Class: kinds.PodFailing}
 	for p := range t.loops {
 		switch {
 		case !p.CrashLooping(now): // it has run for long enough, or is being deleted
@@ -130,7 +131,7 @@ func (t *podTally) counts(now time.Time) PodCounts {
 		loop.Count++
 	}
 	c := PodCounts{Total: t.total, ByClass: t.byClass}
-	c.ByClass[PodFailing] += loop.Count
+	c.ByClass[kinds.PodFailing] += loop.Count
 	for word, g := range t.problems {
 		if g.first == nil {
 			for p := range g.pods {
@@ -139,7 +140,7 @@ func (t *podTally) counts(now time.Time) PodCounts {
 				}
 			}
 		}
-		if word == statusCrashLoop {
+		if word == kinds.StatusCrashLoop {
 			loop.Count += len(g.pods)
 			if loop.First == nil || feed.CompareDefault(g.first, loop.First) < 0 {
 				loop.First = g.first
@@ -158,8 +159,8 @@ func (t *podTally) counts(now time.Time) PodCounts {
 }
 
 // crashing returns how many pods of each workload are crash-looping.
-func (t *podTally) crashing(now time.Time) map[ObjectName]int32 {
-	out := map[ObjectName]int32{}
+func (t *podTally) crashing(now time.Time) map[kinds.ObjectName]int32 {
+	out := map[kinds.ObjectName]int32{}
 	for p := range t.loops {
 		if p.CrashLooping(now) {
 			out[p.Workload]++
@@ -171,23 +172,23 @@ func (t *podTally) crashing(now time.Time) map[ObjectName]int32 {
 // workloadTally keeps the workloads that lack pods.
 type workloadTally struct {
 	total int
-	short map[*WorkloadRow]struct{}
-	all   map[ObjectName]*WorkloadRow
+	short map[*kinds.WorkloadRow]struct{}
+	all   map[kinds.ObjectName]*kinds.WorkloadRow
 }
 
 func (t *workloadTally) apply(full bool, each iter.Seq2[feed.Row, feed.Row]) {
 	if full {
-		*t = workloadTally{short: map[*WorkloadRow]struct{}{}, all: map[ObjectName]*WorkloadRow{}}
+		*t = workloadTally{short: map[*kinds.WorkloadRow]struct{}{}, all: map[kinds.ObjectName]*kinds.WorkloadRow{}}
 	}
 	for before, after := range each {
-		if w, ok := before.(*WorkloadRow); ok {
+		if w, ok := before.(*kinds.WorkloadRow); ok {
 			t.total--
 			delete(t.short, w)
 			if t.all[w.ObjectName()] == w {
 				delete(t.all, w.ObjectName())
 			}
 		}
-		if w, ok := after.(*WorkloadRow); ok {
+		if w, ok := after.(*kinds.WorkloadRow); ok {
 			t.total++
 			t.all[w.ObjectName()] = w
 			if !w.AtStrength() {
@@ -200,13 +201,13 @@ func (t *workloadTally) apply(full bool, each iter.Seq2[feed.Row, feed.Row]) {
 // addEvents updates the warnings.
 func (b *overviewBuilder) addEvents(full bool, each iter.Seq2[feed.Row, feed.Row]) {
 	if full {
-		b.warnings = map[*EventRow]struct{}{}
+		b.warnings = map[*kinds.EventRow]struct{}{}
 	}
 	for before, after := range each {
-		if e, ok := before.(*EventRow); ok {
+		if e, ok := before.(*kinds.EventRow); ok {
 			delete(b.warnings, e)
 		}
-		if e, ok := after.(*EventRow); ok && e.Type == "Warning" {
+		if e, ok := after.(*kinds.EventRow); ok && e.Type == "Warning" {
 			b.warnings[e] = struct{}{}
 		}
 	}

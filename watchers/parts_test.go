@@ -15,6 +15,7 @@ import (
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // rbac is a server of pods and virtual machines that grants access by namespace. The namespace "" means all of them.
@@ -316,7 +317,7 @@ func TestNoFallbackWithoutNamespaces(t *testing.T) {
 		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, "no nodes")
 	})
 	h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"shop"}}))
-	testwatch.Eventually(t, h.Open(Key{GVR: Nodes()}, feed.Query{}), "denied", testwatch.Phase(feed.Denied))
+	testwatch.Eventually(t, h.Open(Key{GVR: kinds.Nodes()}, feed.Query{}), "denied", testwatch.Phase(feed.Denied))
 	// A kind of which we do not know it: its path in a namespace is not there.
 	r.a.Handle("/apis/example.io/v1/clusterthings", func(w http.ResponseWriter, _ *http.Request) {
 		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, "no")
@@ -326,7 +327,7 @@ func TestNoFallbackWithoutNamespaces(t *testing.T) {
 		t.Errorf("%+v", s.State)
 	}
 	// One namespace that is denied stays so.
-	testwatch.Eventually(t, h.Open(Key{GVR: Pods(), Namespace: "shop"}, feed.Query{}), "denied", testwatch.Phase(feed.Denied))
+	testwatch.Eventually(t, h.Open(Key{GVR: kinds.Pods(), Namespace: "shop"}, feed.Query{}), "denied", testwatch.Phase(feed.Denied))
 }
 
 // If one of several namespaces fails, the whole list is stale, with the age of that namespace.

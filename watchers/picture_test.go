@@ -14,15 +14,16 @@ import (
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
-func somePod(name, node, phase, status string, class PodClass) *PodRow {
-	return &PodRow{Meta: Meta{UID: name, Namespace: "shop", Name: name}, Node: node, PodState: &PodState{Phase: phase, Status: status, Class: class},
-		PodTemplate: &PodTemplate{Requests: Amount{MilliCPU: 100, Memory: 10}, Workload: ObjectName{"apps", "Deployment", "shop", name[:1]}}}
+func somePod(name, node, phase, status string, class kinds.PodClass) *kinds.PodRow {
+	return &kinds.PodRow{Meta: kinds.Meta{UID: name, Namespace: "shop", Name: name}, Node: node, PodState: &kinds.PodState{Phase: phase, Status: status, Class: class},
+		PodTemplate: &kinds.PodTemplate{Requests: kinds.Amount{MilliCPU: 100, Memory: 10}, Workload: kinds.ObjectName{Group: "apps", Kind: "Deployment", Namespace: "shop", Name: name[:1]}}}
 }
 
-func someNode(name, zone string) *NodeRow {
-	return &NodeRow{Meta: Meta{Name: name}, Zone: zone, Ready: true, Allocatable: Amount{1000, 100, 10}}
+func someNode(name, zone string) *kinds.NodeRow {
+	return &kinds.NodeRow{Meta: kinds.Meta{Name: name}, Zone: zone, Ready: true, Allocatable: kinds.Amount{MilliCPU: 1000, Memory: 100, Pods: 10}}
 }
 
 // inputs returns the inputs of a first build.
@@ -39,11 +40,11 @@ func inputs(t *testing.T, now time.Time, rows map[Key][]feed.Row) Inputs {
 }
 
 func TestPlacement(t *testing.T) {
-	p := newPlacementBuilder("").build(inputs(t, time.Now(), map[Key][]feed.Row{{GVR: Nodes()}: {someNode("n2", "z2"), someNode("n1", "z1"), someNode("n0", ""), someNode("n3", "z1")},
+	p := newPlacementBuilder("").build(inputs(t, time.Now(), map[Key][]feed.Row{{GVR: kinds.Nodes()}: {someNode("n2", "z2"), someNode("n1", "z1"), someNode("n0", ""), someNode("n3", "z1")},
 		podsKey(): {
-			somePod("b1", "n1", "Running", "Running", PodRunning), somePod("a1", "n1", "Running", "Running", PodRunning),
-			somePod("a2", "n1", "Succeeded", "Completed", PodCompleted), somePod("c1", "lost", "Running", "Unknown", PodUnknown),
-			somePod("w1", "", "Pending", "Pending", PodPending), somePod("x1", "", "Failed", "Evicted", PodFailing),
+			somePod("b1", "n1", "Running", "Running", kinds.PodRunning), somePod("a1", "n1", "Running", "Running", kinds.PodRunning),
+			somePod("a2", "n1", "Succeeded", "Completed", kinds.PodCompleted), somePod("c1", "lost", "Running", "Unknown", kinds.PodUnknown),
+			somePod("w1", "", "Pending", "Pending", kinds.PodPending), somePod("x1", "", "Failed", "Evicted", kinds.PodFailing),
 		}}))
 	got := ""
 	for _, z := range p.Zones {
@@ -60,7 +61,7 @@ func TestPlacement(t *testing.T) {
 		t.Errorf("placement %s", got)
 	}
 	n1 := p.Zones[0].Nodes[0]
-	if n1.Requested != (Amount{200, 20, 2}) || p.Zones[0].Allocatable != (Amount{2000, 200, 20}) || !p.Zones[2].Nodes[0].Missing {
+	if n1.Requested != (kinds.Amount{MilliCPU: 200, Memory: 20, Pods: 2}) || p.Zones[0].Allocatable != (kinds.Amount{MilliCPU: 2000, Memory: 200, Pods: 20}) || !p.Zones[2].Nodes[0].Missing {
 		t.Errorf("requested %+v, zone %+v", n1.Requested, p.Zones[0])
 	}
 	if len(p.Pending) != 1 || p.Pending[0].Name != "w1" || p.Pods != 4 || p.Nodes != 4 {
@@ -76,20 +77,20 @@ func TestOverview(t *testing.T) {
 	down := someNode("down", "z")
 	down.Ready, down.Cordoned = false, true
 	put(k.nodes, someNode("up", "z"), down)
-	put(k.pods, somePod("a", "up", "Running", "Running", PodRunning), somePod("b", "up", "Running", "CrashLoopBackOff", PodFailing),
-		somePod("c", "up", "Running", "CrashLoopBackOff", PodFailing), somePod("d", "", "Pending", "Pending", PodPending))
-	put(k.namespaces, &NamespaceRow{Meta: Meta{Name: "old"}, Phase: "Terminating"}, &NamespaceRow{Meta: Meta{Name: "new"}, Phase: "Active"})
-	put(k.deployments, &WorkloadRow{Meta: Meta{Name: "half"}, Desired: 4, Ready: 2, Updated: 4, Available: 2}, &WorkloadRow{Meta: Meta{Name: "ok"}})
-	put(k.statefulsets, &WorkloadRow{Meta: Meta{Name: "none"}, Desired: 9})
-	warn := func(id string, ago time.Duration, n int32) *EventRow {
-		return &EventRow{Meta: Meta{UID: id, Namespace: "shop"}, Type: "Warning", Reason: "BackOff", About: ObjectName{Name: "b"}, Last: now.Add(-ago), Count: n, Message: id}
+	put(k.pods, somePod("a", "up", "Running", "Running", kinds.PodRunning), somePod("b", "up", "Running", "CrashLoopBackOff", kinds.PodFailing),
+		somePod("c", "up", "Running", "CrashLoopBackOff", kinds.PodFailing), somePod("d", "", "Pending", "Pending", kinds.PodPending))
+	put(k.namespaces, &kinds.NamespaceRow{Meta: kinds.Meta{Name: "old"}, Phase: "Terminating"}, &kinds.NamespaceRow{Meta: kinds.Meta{Name: "new"}, Phase: "Active"})
+	put(k.deployments, &kinds.WorkloadRow{Meta: kinds.Meta{Name: "half"}, Desired: 4, Ready: 2, Updated: 4, Available: 2}, &kinds.WorkloadRow{Meta: kinds.Meta{Name: "ok"}})
+	put(k.statefulsets, &kinds.WorkloadRow{Meta: kinds.Meta{Name: "none"}, Desired: 9})
+	warn := func(id string, ago time.Duration, n int32) *kinds.EventRow {
+		return &kinds.EventRow{Meta: kinds.Meta{UID: id, Namespace: "shop"}, Type: "Warning", Reason: "BackOff", About: kinds.ObjectName{Name: "b"}, Last: now.Add(-ago), Count: n, Message: id}
 	}
-	put(k.events, warn("e1", time.Minute, 3), warn("e2", time.Second, 2), warn("old", time.Hour, 9), &EventRow{Meta: Meta{UID: "n"}, Type: "Normal", Last: now})
+	put(k.events, warn("e1", time.Minute, 3), warn("e2", time.Second, 2), warn("old", time.Hour, 9), &kinds.EventRow{Meta: kinds.Meta{UID: "n"}, Type: "Normal", Last: now})
 	o := newOverviewBuilder("").build(inputs(t, now, rows))
-	if o.Nodes != (NodeCounts{Total: 2, Ready: 1, Cordoned: 1}) || o.Allocable != (Amount{1000, 100, 10}) || o.Requested != (Amount{300, 30, 3}) {
+	if o.Nodes != (NodeCounts{Total: 2, Ready: 1, Cordoned: 1}) || o.Allocable != (kinds.Amount{MilliCPU: 1000, Memory: 100, Pods: 10}) || o.Requested != (kinds.Amount{MilliCPU: 300, Memory: 30, Pods: 3}) {
 		t.Errorf("nodes %+v, allocable %+v, requested %+v", o.Nodes, o.Allocable, o.Requested)
 	}
-	if o.Pods.Total != 4 || o.Pods.ByClass[PodFailing] != 2 || o.Pods.Problems[0].Status != "CrashLoopBackOff" ||
+	if o.Pods.Total != 4 || o.Pods.ByClass[kinds.PodFailing] != 2 || o.Pods.Problems[0].Status != "CrashLoopBackOff" ||
 		o.Pods.Problems[0].Count != 2 || o.Pods.Problems[0].First.Name != "b" {
 		t.Errorf("pods %+v", o.Pods)
 	}
@@ -110,12 +111,12 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 	phases := []corev1.ContainerState{
 		{Running: &corev1.ContainerStateRunning{}}, crashed, {Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff", Message: "back-off 5m0s"}},
 	}
-	pod := func(restarts int32, state corev1.ContainerState) *PodRow {
+	pod := func(restarts int32, state corev1.ContainerState) *kinds.PodRow {
 		o := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "web", UID: "web"}, Spec: corev1.PodSpec{NodeName: "up", Containers: []corev1.Container{{Name: "c"}}}}
 		o.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "web", Controller: ptr.To(true)}}
 		o.Status.Phase = corev1.PodRunning
 		o.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "c", RestartCount: restarts, State: state, LastTerminationState: crashed, Ready: state.Running != nil}}
-		return NewProjector().pod(o)
+		return kinds.NewProjector().Pod(o)
 	}
 	keys, b := overviewKeys(""), newOverviewBuilder("")
 	rows := map[Key][]feed.Row{}
@@ -123,12 +124,12 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 		rows[k] = nil
 	}
 	rows[keys.pods] = []feed.Row{pod(2, phases[0])}
-	rows[keys.statefulsets] = []feed.Row{&WorkloadRow{Meta: Meta{Name: "web", UID: "w"}, Kind: "StatefulSet", Desired: 1, Ready: 1, Updated: 1, Available: 1}}
+	rows[keys.statefulsets] = []feed.Row{&kinds.WorkloadRow{Meta: kinds.Meta{Name: "web", UID: "w"}, Kind: "StatefulSet", Desired: 1, Ready: 1, Updated: 1, Available: 1}}
 	d := Derived[Overview]{in: inputs(t, now, rows), keys: keys.all(), subs: map[*source]*feed.Subscription{}}
 	for _, s := range d.in.srcs {
 		d.subs[s] = s.store.Subscribe(make(chan struct{}, 1), feed.Within{})
 	}
-	var short []*WorkloadRow
+	var short []*kinds.WorkloadRow
 	build := func(first bool) PodCounts {
 		d.in.deltas = d.take(first)
 		o := b.build(d.in)
@@ -143,7 +144,7 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 			d.in.srcs[keys.pods].store.Put(pod(int32(2+i/3), phases[i%3]))
 		}
 		c := build(i == 0)
-		if len(c.Problems) != 1 || c.Problems[0].Status != "CrashLoopBackOff" || c.Problems[0].Count != 1 || c.ByClass[PodFailing] != 1 || c.ByClass[PodRunning] != 0 {
+		if len(c.Problems) != 1 || c.Problems[0].Status != "CrashLoopBackOff" || c.Problems[0].Count != 1 || c.ByClass[kinds.PodFailing] != 1 || c.ByClass[kinds.PodRunning] != 0 {
 			t.Fatalf("phase %d: %+v", i, c)
 		}
 		if got := c.Problems[0].First.Message; got != "exit code 3" {
@@ -154,8 +155,8 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 		}
 	}
 	d.in.srcs[keys.pods].store.Put(pod(30, phases[0]))
-	d.in.Now = d.in.Now.Add(CrashLoop)
-	if c := build(false); len(c.Problems) != 0 || c.ByClass[PodRunning] != 1 || c.ByClass[PodFailing] != 0 {
+	d.in.Now = d.in.Now.Add(kinds.CrashLoop)
+	if c := build(false); len(c.Problems) != 0 || c.ByClass[kinds.PodRunning] != 1 || c.ByClass[kinds.PodFailing] != 0 {
 		t.Errorf("ten minutes after the last crash: %+v", c)
 	}
 	d.in.srcs[keys.pods].store.Remove(pod(30, phases[0]))
@@ -171,7 +172,7 @@ func TestDerivedFollowsItsSources(t *testing.T) {
 	p := DerivePlacement(h, "", func(p *Placement) *Placement { return p })
 	testwatch.Within(t, func() string { return fmt.Sprintf("two pending; %+v", p.Snapshot()) }, func() bool {
 		s := p.Snapshot()
-		return len(s.Value.Pending) == 2 && s.States[podsKey()].Phase == feed.Live && s.States[Key{GVR: Nodes()}].Phase == feed.Unsupported
+		return len(s.Value.Pending) == 2 && s.States[podsKey()].Phase == feed.Live && s.States[Key{GVR: kinds.Nodes()}].Phase == feed.Unsupported
 	})
 	if p.Snapshot().State.Phase != feed.Unsupported { // nodes are missing: the picture says so
 		t.Errorf("state %+v", p.Snapshot().State)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // The result of incremental builds does not depend on how the changes are distributed, and equals a build from scratch.
@@ -37,20 +38,20 @@ func TestPicturesUnderChange(t *testing.T) {
 					n.UID, n.Ready = n.Name, rnd.IntN(2) == 0
 					put(over.keys.nodes, n, gone)
 				case 1:
-					w := &WorkloadRow{Meta: Meta{UID: fmt.Sprint(rnd.IntN(8)), Name: "w"}, Desired: 3, Ready: int32(rnd.IntN(4)), Updated: 3, Available: 3}
+					w := &kinds.WorkloadRow{Meta: kinds.Meta{UID: fmt.Sprint(rnd.IntN(8)), Name: "w"}, Desired: 3, Ready: int32(rnd.IntN(4)), Updated: 3, Available: 3}
 					put(over.keys.deployments, w, gone)
 				case 2:
-					e := &EventRow{Meta: Meta{UID: fmt.Sprint(rnd.IntN(20))}, Type: []string{"Normal", "Warning"}[rnd.IntN(2)], Reason: fmt.Sprint("r", rnd.IntN(3)),
+					e := &kinds.EventRow{Meta: kinds.Meta{UID: fmt.Sprint(rnd.IntN(20))}, Type: []string{"Normal", "Warning"}[rnd.IntN(2)], Reason: fmt.Sprint("r", rnd.IntN(3)),
 						Count: int32(rnd.IntN(9)), Last: now.Add(-time.Duration(rnd.IntN(30)) * time.Minute)}
 					put(over.keys.events, e, gone)
 				default:
-					p := somePod(fmt.Sprint("p", rnd.IntN(60)), fmt.Sprint("n", rnd.IntN(15)), "Running", "Running", PodClass(rnd.IntN(int(PodUnknown)+1)))
-					if p.Class == PodFailing {
+					p := somePod(fmt.Sprint("p", rnd.IntN(60)), fmt.Sprint("n", rnd.IntN(15)), "Running", "Running", kinds.PodClass(rnd.IntN(int(kinds.PodUnknown)+1)))
+					if p.Class == kinds.PodFailing {
 						p.Status = fmt.Sprint("Reason", rnd.IntN(3))
 					}
 					p.Loops, p.LastRestart = rnd.IntN(4) == 0, now.Add(-time.Duration(rnd.IntN(20))*time.Minute)
 					if rnd.IntN(5) == 0 {
-						p.Node, p.Phase, p.Class, p.Status = "", "Pending", PodPending, "Pending"
+						p.Node, p.Phase, p.Class, p.Status = "", "Pending", kinds.PodPending, "Pending"
 					}
 					put(over.keys.pods, p, gone)
 				}

@@ -1,9 +1,11 @@
 package watchers
 
+import "fathom/watchers/kinds"
+
 // Placement shows which pods are on which nodes.
 type Placement struct {
-	Zones   []Zone    // by name; nodes without a zone are last, under the empty name
-	Pending []*PodRow // pods without a node, longest waiting first; Unscheduled is the scheduler's message
+	Zones   []Zone          // by name; nodes without a zone are last, under the empty name
+	Pending []*kinds.PodRow // pods without a node, longest waiting first; Unscheduled is the scheduler's message
 	Nodes   int
 	Pods    int // number of pods on nodes, including finished ones
 }
@@ -12,17 +14,17 @@ type Placement struct {
 type Zone struct {
 	Name        string
 	Nodes       []*NodePods // sorted by name
-	Requested   Amount
-	Allocatable Amount
+	Requested   kinds.Amount
+	Allocatable kinds.Amount
 }
 
 // NodePods is a node with its pods. It is immutable, and consecutive placements share the nodes that have not changed.
 type NodePods struct {
-	Node      *NodeRow
-	Pods      []*PodRow             // by workload, then by name, so that related pods are next to each other
-	Classes   [PodUnknown + 1]int32 // number of pods in each class
-	Requested Amount                // by pods that have not finished; compare with Node.Allocatable
-	Limited   Amount
+	Node      *kinds.NodeRow
+	Pods      []*kinds.PodRow             // by workload, then by name, so that related pods are next to each other
+	Classes   [kinds.PodUnknown + 1]int32 // number of pods in each class
+	Requested kinds.Amount                // by pods that have not finished; compare with Node.Allocatable
+	Limited   kinds.Amount
 	Missing   bool // pods refer to this node but it does not exist; Node then has only a name
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // placementBuilder keeps the pods of every node, updated row by row. A change costs as much as its node and the node
@@ -15,7 +16,7 @@ type placementBuilder struct {
 
 	nodes   map[string]*NodePods // by name; shared with published placements
 	zones   map[string][]*NodePods
-	pending map[*PodRow]struct{}
+	pending map[*kinds.PodRow]struct{}
 	pods    int
 	known   int // number of nodes that exist
 
@@ -29,7 +30,7 @@ type placementBuilder struct {
 }
 
 func newPlacementBuilder(namespace string) *placementBuilder {
-	return &placementBuilder{nodesKey: Key{GVR: Nodes()}, podsKey: Key{GVR: Pods(), Namespace: namespace}}
+	return &placementBuilder{nodesKey: Key{GVR: kinds.Nodes()}, podsKey: Key{GVR: kinds.Pods(), Namespace: namespace}}
 }
 
 func (b *placementBuilder) build(in Inputs) *Placement {
@@ -37,7 +38,7 @@ func (b *placementBuilder) build(in Inputs) *Placement {
 	_, pods := in.Changes(b.podsKey)
 	b.bulk = anew || b.picture == nil
 	if b.bulk {
-		b.nodes, b.zones, b.pending = map[string]*NodePods{}, map[string][]*NodePods{}, map[*PodRow]struct{}{}
+		b.nodes, b.zones, b.pending = map[string]*NodePods{}, map[string][]*NodePods{}, map[*kinds.PodRow]struct{}{}
 		b.pods, b.known, b.picture = 0, 0, &Placement{}
 	}
 	b.dirty, b.dirtyZones, b.waiting = map[string]*NodePods{}, map[string]struct{}{}, b.bulk
@@ -62,20 +63,20 @@ func (b *placementBuilder) touch(name string) *NodePods {
 		*n = *old
 		n.Pods = slices.Clone(old.Pods)
 	} else {
-		n.Node, n.Missing = &NodeRow{Meta: Meta{Name: name}, Status: "Unknown"}, true
+		n.Node, n.Missing = &kinds.NodeRow{Meta: kinds.Meta{Name: name}, Status: "Unknown"}, true
 	}
 	b.dirty[name] = n
 	return n
 }
 
 func (b *placementBuilder) node(before, after feed.Row) {
-	if old, ok := before.(*NodeRow); ok {
+	if old, ok := before.(*kinds.NodeRow); ok {
 		b.known--
 		b.dirtyZones[old.Zone] = struct{}{}
 		n := b.touch(old.Name)
-		n.Node, n.Missing = &NodeRow{Meta: Meta{Name: old.Name}, Status: "Unknown"}, true
+		n.Node, n.Missing = &kinds.NodeRow{Meta: kinds.Meta{Name: old.Name}, Status: "Unknown"}, true
 	}
-	if fresh, ok := after.(*NodeRow); ok {
+	if fresh, ok := after.(*kinds.NodeRow); ok {
 		b.known++
 		n := b.touch(fresh.Name)
 		n.Node, n.Missing = fresh, false
@@ -84,7 +85,7 @@ func (b *placementBuilder) node(before, after feed.Row) {
 
 // pod adds a pod to its node if n is 1, and removes it if n is -1.
 func (b *placementBuilder) pod(row feed.Row, n int) {
-	p, ok := row.(*PodRow)
+	p, ok := row.(*kinds.PodRow)
 	if !ok {
 		return
 	}
@@ -102,8 +103,8 @@ func (b *placementBuilder) pod(row feed.Row, n int) {
 	b.pods += n
 	on := b.touch(p.Node)
 	on.Classes[p.Class] += int32(n)
-	var held, limited Amount
-	if p.holdsNode() {
+	var held, limited kinds.Amount
+	if p.HoldsNode() {
 		held, limited = p.Requests, p.Limits
 		held.Pods = 1
 	}
@@ -169,7 +170,7 @@ func (b *placementBuilder) settle() {
 	})
 	if b.waiting {
 		pic.Pending = slices.Collect(maps.Keys(b.pending))
-		slices.SortFunc(pic.Pending, func(a, b *PodRow) int {
+		slices.SortFunc(pic.Pending, func(a, b *kinds.PodRow) int {
 			return cmp.Or(a.Created.Compare(b.Created), feed.CompareDefault(a, b), cmp.Compare(a.ID(), b.ID()))
 		})
 	}
@@ -204,7 +205,7 @@ func (b *placementBuilder) place(old, fresh *NodePods) {
 
 func byNodeName(a, b *NodePods) int { return cmp.Compare(a.Node.Name, b.Node.Name) }
 
-func comparePlaced(a, b *PodRow) int {
+func comparePlaced(a, b *kinds.PodRow) int {
 	return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Workload.Kind, b.Workload.Kind),
 		cmp.Compare(a.Workload.Name, b.Workload.Name), cmp.Compare(a.Name, b.Name), cmp.Compare(a.UID, b.UID))
 }

@@ -16,6 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
+
+	"fathom/watchers/kinds"
 )
 
 // reflector reads a resource from an API server: first a list, and then watches, each starting where the previous one
@@ -229,7 +231,7 @@ func (r *reflector) event(kind watch.EventType, obj []byte) (version string, err
 		return "", err
 	}
 	r.to.change(kind, row)
-	return MetaOf(row).ResourceVersion, nil
+	return kinds.MetaOf(row).ResourceVersion, nil
 }
 
 // Accept headers: for objects in protobuf, and for Tables. Servers that support neither return plain objects.
@@ -250,7 +252,7 @@ func (r *reflector) request(opt *metav1.ListOptions) *rest.Request {
 	switch {
 	case r.objects():
 		return req.SetHeader("Accept", acceptObjects)
-	case r.dates.objects || r.part.src.fields.Load().outside():
+	case r.dates.objects || r.part.src.fields.Load().Outside():
 		req.Param("includeObject", "Object")
 	default:
 		req.Param("includeObject", "Metadata")

@@ -14,11 +14,12 @@ import (
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 const podsPath = "/api/v1/pods"
 
-func podsKey() Key { return Key{GVR: Pods()} }
+func podsKey() Key { return Key{GVR: kinds.Pods()} }
 
 // servePods streams n pods as an initial list, followed by events. A watch that resumes only gets the events.
 func servePods(a *testwatch.API, n int, events <-chan string) {
@@ -56,7 +57,7 @@ func TestWatchListThenEvents(t *testing.T) {
 		i, ok := s.Find("uid-web-1")
 		_, gone := s.Find("uid-web-0")
 		_, come := s.Find("uid-web-9")
-		return ok && s.Row(i).(*PodRow).Status == "Running" && !gone && come
+		return ok && s.Row(i).(*kinds.PodRow).Status == "Running" && !gone && come
 	})
 	if s.Total != 3 || s.Gen < 2 {
 		t.Errorf("total %d, generation %d", s.Total, s.Gen)
@@ -112,7 +113,7 @@ func TestUnauthorizedIsNotDenied(t *testing.T) {
 
 func TestUnsupported(t *testing.T) {
 	a := testwatch.NewAPI(t)
-	f := hubOf(a, Options{}).Open(Key{GVR: CronJobs()}, feed.Query{})
+	f := hubOf(a, Options{}).Open(Key{GVR: kinds.CronJobs()}, feed.Query{})
 	s := testwatch.Eventually(t, f, "unsupported", testwatch.Phase(feed.Unsupported))
 	if s.State.Resource != "cronjobs.batch" {
 		t.Errorf("state %+v", s.State)

@@ -14,6 +14,7 @@ import (
 
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 const (
@@ -25,13 +26,13 @@ func tells(s string) bool { return strings.Contains(s, canary) || strings.Contai
 
 // Rows are shown on screen, printed, and copied to the clipboard, so they must not contain secrets.
 func TestRowsWithoutSecrets(t *testing.T) {
-	p := NewProjector()
-	row := kindOf(Events()).row(p, &corev1.Event{ObjectMeta: metav1.ObjectMeta{Name: "e"}, Message: "seen: login with password=" + canary + " and Bearer " + canaryJWT + " failed"})
-	if e := row.(*EventRow); tells(e.Message) || !strings.HasPrefix(e.Message, "seen: ") || !strings.HasSuffix(e.Message, "failed") {
+	p := kinds.NewProjector()
+	row := kinds.Of(kinds.Events()).Row(p, &corev1.Event{ObjectMeta: metav1.ObjectMeta{Name: "e"}, Message: "seen: login with password=" + canary + " and Bearer " + canaryJWT + " failed"})
+	if e := row.(*kinds.EventRow); tells(e.Message) || !strings.HasPrefix(e.Message, "seen: ") || !strings.HasSuffix(e.Message, "failed") {
 		t.Errorf("an event: %q", e.Message)
 	}
-	row = kindOf(Pods()).row(p, &corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodFailed, Message: "seen: postgres://app:" + canary + "@db refused"}})
-	if e := row.(*PodRow); tells(e.Message) || !strings.HasPrefix(e.Message, "seen: ") {
+	row = kinds.Of(kinds.Pods()).Row(p, &corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodFailed, Message: "seen: postgres://app:" + canary + "@db refused"}})
+	if e := row.(*kinds.PodRow); tells(e.Message) || !strings.HasPrefix(e.Message, "seen: ") {
 		t.Errorf("a pod: %q", e.Message)
 	}
 	if s := explain(errors.New(`Get "https://h/api?access_token=` + canary + `": seen`)); tells(s) || !strings.Contains(s, "seen") {
@@ -63,19 +64,19 @@ func TestLongTextsWithoutSecrets(t *testing.T) {
 		`seen: {"apiVersion":"v1","data":{"user":"` + canary + `","zz":"` + filler + `"},"kind":"Secret"}`,
 		"seen:\napiVersion: v1\nstringData:\n  user: " + canary + "\n  zz: " + filler + "\nkind: Secret\n",
 	} {
-		p := NewProjector()
-		event := kindOf(Events()).row(p, &corev1.Event{Message: text})
-		pod := kindOf(Pods()).row(p, &corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{
+		p := kinds.NewProjector()
+		event := kinds.Of(kinds.Events()).Row(p, &corev1.Event{Message: text})
+		pod := kinds.Of(kinds.Pods()).Row(p, &corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{
 			{State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CreateContainerError", Message: text}}}}}})
 		cells := []any{text}
 		maskCells(cells, &wireObject{}, &dates{}, false)
 		for where, got := range map[string]string{
-			"an event": event.(*EventRow).Message, "a pod": pod.(*PodRow).Message, "a cell": cells[0].(string),
+			"an event": event.(*kinds.EventRow).Message, "a pod": pod.(*kinds.PodRow).Message, "a cell": cells[0].(string),
 			"a refusal":      explain(apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, "", errors.New(text))),
 			"a fault":        explain(apierrors.NewInternalError(errors.New(text))),
 			"a health check": shorten(errors.New(text)),
 		} {
-			if tells(got) || !strings.Contains(got, "seen:") || len(got) > MaxMessage+100 {
+			if tells(got) || !strings.Contains(got, "seen:") || len(got) > kinds.MaxMessage+100 {
 				t.Errorf("%s: %.200q", where, got)
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // lister serves any number of resources and counts the running lists. A streamed list runs until the bookmark that ends
@@ -229,7 +230,7 @@ func TestHiddenListsGiveWay(t *testing.T) {
 			keys := []Key{crdKey("a"), crdKey("b"), crdKey("c")}
 			paths := []string{"/apis/example.io/v1/a", "/apis/example.io/v1/b", "/apis/example.io/v1/c"}
 			if typed {
-				keys = []Key{{GVR: Pods()}, {GVR: Services()}, {GVR: Nodes()}}
+				keys = []Key{{GVR: kinds.Pods()}, {GVR: kinds.Services()}, {GVR: kinds.Nodes()}}
 				paths = []string{podsPath, "/api/v1/services", "/api/v1/nodes"}
 			}
 			var left []*feed.Feed

@@ -11,6 +11,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // source is one watched resource: a store, its state, and the part that keeps it up to date. While listing all
@@ -18,13 +19,13 @@ import (
 type source struct {
 	hub    *Hub
 	key    Key
-	kind   *kind // nil if its rows are TableRows
-	proj   *Projector
+	kind   *kinds.Kind // nil if its rows are TableRows
+	proj   *kinds.Projector
 	store  *feed.Store
 	status *status
 	stop   context.CancelFunc
 	main   *part
-	fields atomic.Pointer[userFields] // nil if its rows keep no others than always
+	fields atomic.Pointer[kinds.Fields] // nil if its rows keep no others than always
 
 	// Guarded by the hub's lock.
 	refs int
@@ -42,7 +43,7 @@ type source struct {
 }
 
 func newSource(h *Hub, key Key) *source {
-	s := &source{hub: h, key: key, kind: key.kind(), proj: NewProjector(), store: feed.NewStore(), kicks: make(chan struct{}), stop: func() {}}
+	s := &source{hub: h, key: key, kind: key.kindOf(), proj: kinds.NewProjector(), store: feed.NewStore(), kicks: make(chan struct{}), stop: func() {}}
 	s.other, s.changed = context.WithCancel(context.Background())
 	s.status = newStatus(key.resource(), s.store.PokeAll)
 	s.main = &part{src: s, namespace: key.Namespace, status: s.status, rows: wholeRows{s.store, s}}
@@ -51,7 +52,7 @@ func newSource(h *Hub, key Key) *source {
 		s.status.fallback = s.namespaced()
 	}
 	if key.As != nil { // the index lasts as long as the source, so that the next question finds it ready
-		s.store.KeepIndex(key.As.index)
+		s.store.KeepIndex(key.As.Index)
 	}
 	s.main.slot = &ticket{slots: &h.slots, part: s.main}
 	s.store.OnSync = func(rows int) { s.status.whole(); h.thrift.listed(rows) }
@@ -177,5 +178,5 @@ func sameVersion(a, b feed.Row) bool {
 	if _, ok := a.(*TableRow); ok {
 		return false
 	}
-	return MetaOf(a).SameVersion(MetaOf(b))
+	return kinds.MetaOf(a).SameVersion(kinds.MetaOf(b))
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // TableRow is a row of a kind that has no typed row. If the API server has formatted it, its cells belong to
@@ -16,7 +17,7 @@ import (
 // instead of the server's ages. A column named Age is as outdated as the last change, so show the age of Created
 // instead.
 type TableRow struct {
-	Meta
+	kinds.Meta
 	Cells []any // string, float64, bool, time.Time, Ago or nil
 }
 
@@ -31,8 +32,8 @@ func (r *reflector) row(w *wireRow) (*TableRow, error) {
 	r.dates.apply(cells, &w.Object, time.Now())
 	maskCells(cells, &w.Object, &r.dates, r.api.hub.whole)
 	m := w.Object.Metadata.object()
-	row := &TableRow{Cells: cells, Meta: r.part.src.proj.meta(&m)}
-	r.part.src.proj.keepFields(row, w.whole, r.part.src.fields.Load())
+	row := &TableRow{Cells: cells, Meta: r.part.src.proj.Meta(&m)}
+	r.part.src.proj.KeepFields(row, w.whole, r.part.src.fields.Load())
 	return row, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // throttler answers 429 like API priority and fairness while it is switched on.
@@ -65,7 +66,7 @@ func TestThrottlingIsReportedAndRespected(t *testing.T) {
 	t.Parallel()
 	a, x := testwatch.NewAPI(t), &throttler{retryAfter: "1"}
 	x.on.Store(true)
-	paths := map[string]Key{podsPath: podsKey(), "/api/v1/services": {GVR: Services()}}
+	paths := map[string]Key{podsPath: podsKey(), "/api/v1/services": {GVR: kinds.Services()}}
 	for i := range 6 {
 		name := fmt.Sprint("things", i)
 		paths["/apis/example.io/v1/"+name] = crdKey(name)

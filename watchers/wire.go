@@ -13,6 +13,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
+
+	"fathom/watchers/encoded"
 )
 
 // maxFrame is the maximum size of a watch event in protobuf, in bytes. It is the same as in client-go.
@@ -40,7 +42,7 @@ func readEvents(body io.Reader, take func(kind watch.EventType, obj []byte) erro
 			return errTorn
 		}
 		// The frame is a metav1.WatchEvent: its type, and the object as the value of a RawExtension.
-		if err := take(watch.EventType(bytesField(frame, 1)), bytesField(bytesField(frame, 2), 1)); err != nil {
+		if err := take(watch.EventType(encoded.BytesField(frame, 1)), encoded.BytesField(encoded.BytesField(frame, 2), 1)); err != nil {
 			return err
 		}
 	}
@@ -68,10 +70,10 @@ func readJSONEvents(body io.Reader, take func(kind watch.EventType, obj []byte) 
 func faultOf(obj []byte) error {
 	st := &metav1.Status{}
 	var err error
-	if isJSON(obj) {
+	if encoded.IsJSON(obj) {
 		err = json.Unmarshal(obj, st)
 	} else {
-		err = st.Unmarshal(unwrap(obj))
+		err = st.Unmarshal(encoded.Unwrap(obj))
 	}
 	if err != nil {
 		return fmt.Errorf("read an error event: %w", err)
@@ -82,8 +84,8 @@ func faultOf(obj []byte) error {
 // bookmark returns the version in a bookmark, and whether the bookmark ends a streamed list.
 func bookmark(obj []byte) (version string, end bool) {
 	end = bytes.Contains(obj, []byte(metav1.InitialEventsAnnotationKey))
-	if !isJSON(obj) {
-		return string(bytesField(bytesField(unwrap(obj), metadata), resourceVersion)), end
+	if !encoded.IsJSON(obj) {
+		return string(encoded.BytesField(encoded.BytesField(encoded.Unwrap(obj), encoded.Metadata), encoded.ResourceVersion)), end
 	}
 	var o struct {
 		Metadata struct {
@@ -100,8 +102,8 @@ func readList(body io.Reader, take func(obj []byte) error) (m metav1.ListMeta, e
 	if err != nil {
 		return m, err
 	}
-	envelope, ok := bytes.CutPrefix(data, protobufPrefix)
-	list := bytesField(envelope, unknownRaw)
+	envelope, ok := bytes.CutPrefix(data, encoded.ProtobufPrefix)
+	list := encoded.BytesField(envelope, encoded.UnknownRaw)
 	if !ok || list == nil {
 		return m, errors.New("the answer is no list, or only a part of one")
 	}
@@ -111,11 +113,11 @@ func readList(body io.Reader, take func(obj []byte) error) (m metav1.ListMeta, e
 			return m, protowire.ParseError(n)
 		}
 		if typ == protowire.BytesType {
-			value := bytesField(list[:n], field)
+			value := encoded.BytesField(list[:n], field)
 			switch field {
-			case metadata:
+			case encoded.Metadata:
 				err = m.Unmarshal(value)
-			case listItems:
+			case encoded.ListItems:
 				err = take(value)
 			}
 		}

@@ -14,20 +14,22 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"fathom/internal/testutil/testobject"
+	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // For an object without a typed row, the metadata is known except for annotations.
 func TestPlainRows(t *testing.T) {
 	o := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "login", Namespace: "shop", UID: "u", ResourceVersion: "7", Labels: map[string]string{"a": "b"},
 		Annotations: map[string]string{"kubectl.kubernetes.io/last-applied-configuration": canary}}, Data: map[string][]byte{"password": []byte(canary)}}
-	src := &source{proj: NewProjector()}
+	src := &source{proj: kinds.NewProjector()}
 	data := testobject.Encoded(t, "Secret", "", o)
 	inJSON, err := json.Marshal(o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := &TableRow{Meta: Meta{UID: "u", Namespace: "shop", Name: "login", ResourceVersion: "7", Labels: "a=b"}, Cells: []any{"login"}}
+	want := &TableRow{Meta: kinds.Meta{UID: "u", Namespace: "shop", Name: "login", ResourceVersion: "7", Labels: "a=b"}, Cells: []any{"login"}}
 	for _, b := range [][]byte{data, inJSON} {
 		if row, err := src.decode(b); err != nil || !reflect.DeepEqual(row, feed.Row(want)) {
 			t.Errorf("%+v, %v", row, err)
@@ -51,7 +53,7 @@ func TestWatchesAndListsOnTheWire(t *testing.T) {
 	}
 	list := &corev1.PodList{ListMeta: metav1.ListMeta{ResourceVersion: "9", Continue: "next"}, Items: []corev1.Pod{*testobject.BigPod(1), *testobject.BigPod(2)}}
 	page := testobject.Encoded(t, "PodList", "", list)
-	src, names := &source{kind: kindOf(Pods()), proj: NewProjector()}, ""
+	src, names := &source{kind: kinds.Of(kinds.Pods()), proj: kinds.NewProjector()}, ""
 	take := func(obj []byte) error {
 		row, err := src.decode(obj)
 		if err == nil {
@@ -90,8 +92,8 @@ func FuzzEncoded(f *testing.F) {
 	f.Add(frame(f, "ADDED", testobject.Encoded(f, "Pod", "", testobject.BigPod(1))))
 	f.Add(testobject.Encoded(f, "PodList", "", &corev1.PodList{Items: []corev1.Pod{*testobject.BigPod(1)}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, k := range []*kind{nil, kindOf(Pods())} {
-			src := &source{kind: k, proj: NewProjector()}
+		for _, k := range []*kinds.Kind{nil, kinds.Of(kinds.Pods())} {
+			src := &source{kind: k, proj: kinds.NewProjector()}
 			take := func(obj []byte) error { _, err := src.decode(obj); return err }
 			_ = take(b)
 			_, _ = readList(bytes.NewReader(b), take)
@@ -105,12 +107,12 @@ func BenchmarkDecodePod(b *testing.B) {
 	testobject.Fill(rand.New(rand.NewPCG(1, 1)), &p.Spec.Containers[0].LivenessProbe, "/healthz")
 	p.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "kubelet", FieldsV1: metav1.NewFieldsV1(strings.Repeat(`{"f:status":{}}`, 60))}}
 	data := testobject.Encoded(b, "Pod", "", p)
-	for name, c := range map[string]cut{"whole": {}, "slim": kindOf(Pods()).cut} {
+	for name, c := range map[string]encoded.Cut{"whole": {}, "slim": kinds.Of(kinds.Pods()).Cut} {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(int64(len(data)))
 			b.ReportAllocs()
 			for b.Loop() {
-				if err := c.decode(unwrap(data), kindOf(Pods()).empty()); err != nil {
+				if err := c.Decode(encoded.Unwrap(data), kinds.Of(kinds.Pods()).Empty()); err != nil {
 					b.Fatal(err)
 				}
 			}

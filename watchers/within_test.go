@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // A query restricted by an index gives the same result as one that looks at every row, however rows are added, changed
@@ -16,27 +17,27 @@ func TestWithinEqualsMatching(t *testing.T) {
 		rnd := rand.New(rand.NewPCG(seed, 3))
 		_, store := still(t, feed.Within{})
 		queries := map[string]feed.Within{
-			"node": OnNode("n1"), "namespace": InNamespace("ns2"), "owner": OwnedBy("ns1", "ReplicaSet", "web"), "label": Labelled("ns0", "app", "a1"), "all": {},
+			"node": kinds.OnNode("n1"), "namespace": kinds.InNamespace("ns2"), "owner": kinds.OwnedBy("ns1", "ReplicaSet", "web"), "label": kinds.Labelled("ns0", "app", "a1"), "all": {},
 		}
-		same := map[string]func(*PodRow) bool{
-			"node":      func(p *PodRow) bool { return p.Node == "n1" },
-			"namespace": func(p *PodRow) bool { return p.Namespace == "ns2" },
-			"owner": func(p *PodRow) bool {
+		same := map[string]func(*kinds.PodRow) bool{
+			"node":      func(p *kinds.PodRow) bool { return p.Node == "n1" },
+			"namespace": func(p *kinds.PodRow) bool { return p.Namespace == "ns2" },
+			"owner": func(p *kinds.PodRow) bool {
 				return p.Namespace == "ns1" && p.Owner.Kind == "ReplicaSet" && p.Owner.Name == "web"
 			},
-			"label": func(p *PodRow) bool { return p.Namespace == "ns0" && p.Labels.Get("app") == "a1" },
-			"all":   func(*PodRow) bool { return true },
+			"label": func(p *kinds.PodRow) bool { return p.Namespace == "ns0" && p.Labels.Get("app") == "a1" },
+			"all":   func(*kinds.PodRow) bool { return true },
 		}
 		feeds := map[string]*feed.Feed{}
 		for name, w := range queries {
 			feeds[name] = stillOf(t, store, w)
 		}
-		row := func() *PodRow {
-			p := somePod(fmt.Sprint("p", rnd.IntN(80)), fmt.Sprint("n", rnd.IntN(3)), "Running", "Running", PodRunning)
+		row := func() *kinds.PodRow {
+			p := somePod(fmt.Sprint("p", rnd.IntN(80)), fmt.Sprint("n", rnd.IntN(3)), "Running", "Running", kinds.PodRunning)
 			p.Namespace = fmt.Sprint("ns", rnd.IntN(3)) // an object does not move between namespaces; a new one may have the name
 			p.UID = p.Namespace + p.Name
-			p.Labels = Labels(fmt.Sprint("app=a", rnd.IntN(2)))
-			p.Owner = ObjectName{Kind: "ReplicaSet", Name: []string{"web", "db"}[rnd.IntN(2)]}
+			p.Labels = kinds.Labels(fmt.Sprint("app=a", rnd.IntN(2)))
+			p.Owner = kinds.ObjectName{Kind: "ReplicaSet", Name: []string{"web", "db"}[rnd.IntN(2)]}
 			return p
 		}
 		for range 60 {
@@ -58,7 +59,7 @@ func TestWithinEqualsMatching(t *testing.T) {
 			}
 			for name, g := range feeds {
 				g.Build()
-				want := slices.DeleteFunc(store.All(), func(r feed.Row) bool { return !same[name](r.(*PodRow)) })
+				want := slices.DeleteFunc(store.All(), func(r feed.Row) bool { return !same[name](r.(*kinds.PodRow)) })
 				slices.SortFunc(want, feed.CompareDefault)
 				s := g.Snapshot()
 				if !slices.Equal(s.All(), want) || s.Total != len(want) {
@@ -78,14 +79,14 @@ func TestWithinEqualsMatching(t *testing.T) {
 func TestChangesOutsideIndexDoNotWake(t *testing.T) {
 	store := feed.NewStore()
 	wake := make(chan struct{}, 1)
-	sub := store.Subscribe(wake, OnNode("n1"))
+	sub := store.Subscribe(wake, kinds.OnNode("n1"))
 	<-wake
 	store.Take(sub, true)
-	store.Put(somePod("a", "n2", "Running", "Running", PodRunning))
+	store.Put(somePod("a", "n2", "Running", "Running", kinds.PodRunning))
 	if len(wake) != 0 {
 		t.Error("woken for a pod of another node")
 	}
-	store.Put(somePod("b", "n1", "Running", "Running", PodRunning))
+	store.Put(somePod("b", "n1", "Running", "Running", kinds.PodRunning))
 	if len(wake) != 1 {
 		t.Error("not woken for a pod of the node")
 	}

@@ -9,17 +9,17 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/analysis/faults"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // App is an application. All texts are untrusted.
 type App struct {
 	Namespace string
 	Name      string
-	By        string                // what says that its parts belong together: "Kafka/events", "label app.kubernetes.io/instance", "its name"
-	Parts     []watchers.ObjectName // workloads, cron jobs, and pods on their own, the largest first
-	Main      feed.Row              // of the part with the worst fault, or else of the largest
+	By        string             // what says that its parts belong together: "Kafka/events", "label app.kubernetes.io/instance", "its name"
+	Parts     []kinds.ObjectName // workloads, cron jobs, and pods on their own, the largest first
+	Main      feed.Row           // of the part with the worst fault, or else of the largest
 	MainKind  string
 	Ready     int // pods
 	Desired   int
@@ -47,10 +47,10 @@ func (a *App) GetNamespace() string { return a.Namespace }
 func (a *App) GetName() string { return a.Name }
 
 // Has reports whether a pod belongs to the application.
-func (a *App) Has(p *watchers.PodRow) bool {
+func (a *App) Has(p *kinds.PodRow) bool {
 	of := partOf(p)
-	return of.Namespace == a.Namespace && slices.ContainsFunc(a.Parts, func(part watchers.ObjectName) bool {
-		return part == of || part.Kind == "CronJob" && of.Kind == "Job" && watchers.OfCronJob(of.Name, part.Name)
+	return of.Namespace == a.Namespace && slices.ContainsFunc(a.Parts, func(part kinds.ObjectName) bool {
+		return part == of || part.Kind == "CronJob" && of.Kind == "Job" && kinds.OfCronJob(of.Name, part.Name)
 	})
 }
 
@@ -66,12 +66,12 @@ var marks = []struct{ label, by string }{
 var builtin = map[string]bool{"": true, "Deployment": true, "ReplicaSet": true, "StatefulSet": true, "DaemonSet": true, "Job": true, "CronJob": true, "Node": true}
 
 // isBuiltin reports whether an object is one of these, and not one of a custom resource with the same name.
-func isBuiltin(x watchers.ObjectName) bool {
+func isBuiltin(x kinds.ObjectName) bool {
 	return builtin[x.Kind] && scheme.Scheme.IsGroupRegistered(x.Group)
 }
 
 // nameOf returns the application to which an object belongs, and what says so.
-func nameOf(m *watchers.Meta, kind string, owner watchers.ObjectName) (name, by string) {
+func nameOf(m *kinds.Meta, kind string, owner kinds.ObjectName) (name, by string) {
 	if !isBuiltin(owner) {
 		return owner.Name, owner.Kind + "/" + owner.Name
 	}
@@ -92,7 +92,7 @@ func (a *App) Broke(r feed.Row) bool {
 	if !ok {
 		return false
 	}
-	job, ok := f.Row.(*watchers.JobRow)
+	job, ok := f.Row.(*kinds.JobRow)
 	return slices.Contains(a.Parts, f.Of.NameOf(f)) || ok && slices.Contains(a.Parts, job.Owner) ||
-		slices.ContainsFunc(f.Affects, func(x watchers.ObjectName) bool { return slices.Contains(a.Parts, x) })
+		slices.ContainsFunc(f.Affects, func(x kinds.ObjectName) bool { return slices.Contains(a.Parts, x) })
 }

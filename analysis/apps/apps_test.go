@@ -20,8 +20,8 @@ import (
 
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 func meta(name string, labels map[string]string, owner ...metav1.OwnerReference) metav1.ObjectMeta {
@@ -46,27 +46,27 @@ func running(name, node string, labels map[string]string, owner metav1.OwnerRefe
 // What belongs together is one row, with everything that its parts have: nodes, zones, versions, restarts and names.
 func TestApps(t *testing.T) {
 	o := testorigin.New()
-	put := func(r watchers.Resource, objects ...runtime.Object) { o.Put(r, objects...) }
+	put := func(r kinds.Resource, objects ...runtime.Object) { o.Put(r, objects...) }
 	for _, gvr := range newFinder(nil, "").Keys() {
-		put(watchers.ResourceOf(gvr.GVR))
+		put(kinds.ResourceOf(gvr.GVR))
 	}
 	web := map[string]string{"app.kubernetes.io/instance": "store"}
 	worker, rolledBack := deployment("worker", web), metav1.NewTime(time.Now().Truncate(time.Second))
 	worker.Status.Conditions = []appsv1.DeploymentCondition{{Type: "Progressing", Status: "True", Reason: "NewReplicaSetAvailable", LastUpdateTime: rolledBack}}
-	put(watchers.ResourceOf(watchers.Deployments()), deployment("web", web), worker, deployment("broker", nil, ownedBy("Kafka", "events")), deployment("alone", nil))
+	put(kinds.ResourceOf(kinds.Deployments()), deployment("web", web), worker, deployment("broker", nil, ownedBy("Kafka", "events")), deployment("alone", nil))
 	hash := map[string]string{"app.kubernetes.io/instance": "store", "pod-template-hash": "abc", "run": "web"}
-	put(watchers.ResourceOf(watchers.Pods()), running("web-abc-1", "n1", hash, ownedBy("ReplicaSet", "web-abc")), running("web-abc-2", "n2", hash, ownedBy("ReplicaSet", "web-abc")),
+	put(kinds.ResourceOf(kinds.Pods()), running("web-abc-1", "n1", hash, ownedBy("ReplicaSet", "web-abc")), running("web-abc-2", "n2", hash, ownedBy("ReplicaSet", "web-abc")),
 		running("etcd-n1", "n1", nil, ownedBy("Node", "n1")), running("pg-1", "n1", nil, ownedBy("Cluster", "pg")), running("pg-2", "n2", nil, ownedBy("Cluster", "pg")))
 	cron := &batchv1.CronJob{ObjectMeta: meta("report", nil)}
 	ran := &batchv1.Job{ObjectMeta: meta("report-1", nil, ownedBy("CronJob", "report")), Status: batchv1.JobStatus{Failed: 1, Conditions: []batchv1.JobCondition{
 		{Type: "Failed", Status: "True", Reason: "BackoffLimitExceeded", Message: "Job has reached the specified backoff limit", LastTransitionTime: metav1.Now()}}}}
-	put(watchers.ResourceOf(watchers.CronJobs()), cron)
-	put(watchers.ResourceOf(watchers.Jobs()), ran)
-	put(watchers.ResourceOf(watchers.Nodes()), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1", UID: "n1", Labels: map[string]string{corev1.LabelTopologyZone: "z1"}}},
+	put(kinds.ResourceOf(kinds.CronJobs()), cron)
+	put(kinds.ResourceOf(kinds.Jobs()), ran)
+	put(kinds.ResourceOf(kinds.Nodes()), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1", UID: "n1", Labels: map[string]string{corev1.LabelTopologyZone: "z1"}}},
 		&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n2", UID: "n2", Labels: map[string]string{corev1.LabelTopologyZone: "z2"}}})
-	put(watchers.ResourceOf(watchers.Services()), &corev1.Service{ObjectMeta: meta("front", nil), Spec: corev1.ServiceSpec{Selector: map[string]string{"run": "web"}}},
+	put(kinds.ResourceOf(kinds.Services()), &corev1.Service{ObjectMeta: meta("front", nil), Spec: corev1.ServiceSpec{Selector: map[string]string{"run": "web"}}},
 		&corev1.Service{ObjectMeta: meta("other", nil), Spec: corev1.ServiceSpec{Selector: map[string]string{"run": "db"}}})
-	put(watchers.ResourceOf(watchers.Ingresses()), &networkingv1.Ingress{ObjectMeta: meta("in", nil), Spec: networkingv1.IngressSpec{Rules: []networkingv1.IngressRule{{Host: "shop.example.com",
+	put(kinds.ResourceOf(kinds.Ingresses()), &networkingv1.Ingress{ObjectMeta: meta("in", nil), Spec: networkingv1.IngressSpec{Rules: []networkingv1.IngressRule{{Host: "shop.example.com",
 		IngressRuleValue: networkingv1.IngressRuleValue{HTTP: &networkingv1.HTTPIngressRuleValue{Paths: []networkingv1.HTTPIngressPath{
 			{Path: "/", Backend: networkingv1.IngressBackend{Service: &networkingv1.IngressServiceBackend{Name: "front"}}}}}}}}}})
 
@@ -93,7 +93,7 @@ func TestApps(t *testing.T) {
 	}
 	a := got["store"]
 	if a.By != "label app.kubernetes.io/instance" || a.Desired != 2 || a.Ready != 2 || a.Restarts != 4 || !slices.Equal(a.Nodes, []string{"n1", "n2"}) || !slices.Equal(a.Zones, []string{"z1", "z2"}) ||
-		!slices.Equal(a.Versions, []string{"1.2"}) || !slices.Equal(a.Parts, []watchers.ObjectName{{Group: "apps", Kind: "Deployment", Namespace: "shop", Name: "web"}, {Group: "apps", Kind: "Deployment", Namespace: "shop", Name: "worker"}}) ||
+		!slices.Equal(a.Versions, []string{"1.2"}) || !slices.Equal(a.Parts, []kinds.ObjectName{{Group: "apps", Kind: "Deployment", Namespace: "shop", Name: "web"}, {Group: "apps", Kind: "Deployment", Namespace: "shop", Name: "worker"}}) ||
 		!slices.Equal(a.Hosts, []string{"shop.example.com", "front.shop.svc"}) || !a.Changed.Equal(rolledBack.Time) {
 		t.Errorf("store: %+v", a)
 	}
@@ -124,21 +124,21 @@ func TestTag(t *testing.T) {
 func TestTalliesOfChanges(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	one := func(of ...string) string { return of[r.IntN(len(of))] }
-	row := func(o runtime.Object, of watchers.Resource) feed.Row {
+	row := func(o runtime.Object, of kinds.Resource) feed.Row {
 		m, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 		if err != nil {
 			t.Fatal(err)
 		}
-		row, _ := watchers.RowOf(&unstructured.Unstructured{Object: m}, of)
+		row, _ := kinds.RowOf(&unstructured.Unstructured{Object: m}, of)
 		return row
 	}
 	var fixed []feed.Row
 	for _, name := range []string{"a", "b"} {
-		fixed = append(fixed, row(deployment(name, nil), watchers.ResourceOf(watchers.Deployments())), row(&corev1.Service{ObjectMeta: meta(name, nil),
-			Spec: corev1.ServiceSpec{ClusterIP: "None", Selector: map[string]string{"run": name}}}, watchers.ResourceOf(watchers.Services())))
+		fixed = append(fixed, row(deployment(name, nil), kinds.ResourceOf(kinds.Deployments())), row(&corev1.Service{ObjectMeta: meta(name, nil),
+			Spec: corev1.ServiceSpec{ClusterIP: "None", Selector: map[string]string{"run": name}}}, kinds.ResourceOf(kinds.Services())))
 	}
 	for _, name := range []string{"n1", "n2"} {
-		fixed = append(fixed, &watchers.NodeRow{Meta: watchers.Meta{Name: name}, Zone: "zone of " + name})
+		fixed = append(fixed, &kinds.NodeRow{Meta: kinds.Meta{Name: name}, Zone: "zone of " + name})
 	}
 	begin := func() *finder {
 		f := newFinder(nil, "")
@@ -185,10 +185,10 @@ func TestTalliesOfChanges(t *testing.T) {
 func TestPreviousVersion(t *testing.T) {
 	f := newFinder(nil, "")
 	f.reset()
-	web := &watchers.WorkloadRow{Meta: watchers.Meta{Name: "web"}, Kind: "Deployment", Images: "web:3,proxy:1"}
+	web := &kinds.WorkloadRow{Meta: kinds.Meta{Name: "web"}, Kind: "Deployment", Images: "web:3,proxy:1"}
 	f.take(web, 1)
-	for images, ready := range map[watchers.Names]int32{"web:1,proxy:1": 0, "web:2,proxy:1": 2, "web:3,proxy:1": 0} {
-		f.take(&watchers.WorkloadRow{Kind: "ReplicaSet", Owner: web.ObjectName(), Images: images, Ready: ready}, 1)
+	for images, ready := range map[kinds.Names]int32{"web:1,proxy:1": 0, "web:2,proxy:1": 2, "web:3,proxy:1": 0} {
+		f.take(&kinds.WorkloadRow{Kind: "ReplicaSet", Owner: web.ObjectName(), Images: images, Ready: ready}, 1)
 	}
 	if a := f.apps(nil)["/web"]; !slices.Equal(a.Versions, []string{"3", "1"}) || !slices.Equal(a.Previous, []string{"2"}) {
 		t.Errorf("%+v", a)

@@ -9,31 +9,31 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/analysis/faults"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // apps puts the parts together.
-func (f *finder) apps(broken map[watchers.ObjectName]*faults.Fault) map[string]*App {
+func (f *finder) apps(broken map[kinds.ObjectName]*faults.Fault) map[string]*App {
 	all, outside := map[string]*App{}, f.outside()
 	for id, r := range f.parts {
-		m, owner := watchers.MetaOf(r), watchers.ObjectName{}
+		m, owner := kinds.MetaOf(r), kinds.ObjectName{}
 		desired, changed := 0, m.Created
 		switch r := r.(type) {
-		case *watchers.WorkloadRow:
+		case *kinds.WorkloadRow:
 			owner, desired = r.Owner, int(r.Desired)
 			changed = later(changed, later(f.rolled[id], r.Progressed)) // a rollback creates no ReplicaSet
-		case *watchers.JobRow:
+		case *kinds.JobRow:
 			if owner = r.Owner; !r.Finished.IsZero() && broken[id] == nil {
 				continue // it has nothing more to do
 			}
 			desired = int(r.Active)
-		case *watchers.PodRow:
+		case *kinds.PodRow:
 			if owner, desired = r.Owner, 1; r.Phase == "Succeeded" {
 				continue
 			}
 		}
 		name, by := nameOf(m, id.Kind, owner)
-		if p, ok := r.(*watchers.PodRow); ok && owner.Kind == "Node" { // the kubelet adds the node to the names of static pods
+		if p, ok := r.(*kinds.PodRow); ok && owner.Kind == "Node" { // the kubelet adds the node to the names of static pods
 			name, by = strings.TrimSuffix(p.Name, "-"+p.Node), "static pods"
 		}
 		a := all[id.Namespace+"/"+name]
@@ -73,13 +73,13 @@ func later(a, b time.Time) time.Time {
 
 // complete adds what depends on all parts of an application, and sorts its lists.
 func (f *finder) complete(a *App) {
-	size := func(id watchers.ObjectName) int32 {
-		if w, ok := f.parts[id].(*watchers.WorkloadRow); ok {
+	size := func(id kinds.ObjectName) int32 {
+		if w, ok := f.parts[id].(*kinds.WorkloadRow); ok {
 			return 1 + w.Desired
 		}
 		return 0
 	}
-	slices.SortFunc(a.Parts, func(x, y watchers.ObjectName) int {
+	slices.SortFunc(a.Parts, func(x, y kinds.ObjectName) int {
 		return cmp.Or(cmp.Compare(size(y), size(x)), cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Name, y.Name))
 	})
 	main := a.Parts[0]
@@ -87,7 +87,7 @@ func (f *finder) complete(a *App) {
 		main = a.Fault.Of.NameOf(a.Fault)
 	}
 	a.Main, a.MainKind = f.parts[main], main.Kind
-	add := func(to *[]string, images watchers.Names) {
+	add := func(to *[]string, images kinds.Names) {
 		for _, image := range images.Split() {
 			if v := tag(image); !slices.Contains(a.Versions, v) && !slices.Contains(*to, v) {
 				*to = append(*to, v)
@@ -96,15 +96,15 @@ func (f *finder) complete(a *App) {
 	}
 	for _, id := range a.Parts {
 		switch r := f.parts[id].(type) {
-		case *watchers.WorkloadRow:
+		case *kinds.WorkloadRow:
 			add(&a.Versions, r.Images)
 			a.Updating = a.Updating || r.Kind != "Deployment" && (r.Updating || r.Observed < r.Generation)
-		case *watchers.CronJobRow:
+		case *kinds.CronJobRow:
 			add(&a.Versions, r.Images)
 		}
 	}
 	for _, id := range a.Parts {
-		w, _ := f.parts[id].(*watchers.WorkloadRow)
+		w, _ := f.parts[id].(*kinds.WorkloadRow)
 		for set := range f.serving[id] {
 			if w != nil && set.Images != w.Images {
 				add(&a.Previous, set.Images)

@@ -18,6 +18,7 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
@@ -59,7 +60,7 @@ func (f *finder) turns() *scan.Scanner {
 }
 
 // leadTo adds the names by which services are reached.
-func leadTo(names map[types.NamespacedName][]string, routes []watchers.Route) {
+func leadTo(names map[types.NamespacedName][]string, routes []kinds.Route) {
 	for _, r := range routes {
 		if r.Host != "" && !strings.HasPrefix(r.Host, "*") {
 			to := types.NamespacedName{Namespace: r.Namespace, Name: r.Service}
@@ -73,12 +74,12 @@ type tally struct {
 	pods, ready int
 	unplaced    int // pods without a node
 	restarts    int64
-	nodes       []string         // on which they run, sorted
-	counts      []int32          // how many are on each of them
-	lent        bool             // an App has nodes, so it must be copied before it is changed
-	zones       []string         // of these nodes, sorted; see zonesOf
-	zonesAsOf   int              // the finder's zoneChanges when zones was made; 0 after a change
-	sample      *watchers.PodRow // one of them, for what all have in common
+	nodes       []string      // on which they run, sorted
+	counts      []int32       // how many are on each of them
+	lent        bool          // an App has nodes, so it must be copied before it is changed
+	zones       []string      // of these nodes, sorted; see zonesOf
+	zonesAsOf   int           // the finder's zoneChanges when zones was made; 0 after a change
+	sample      *kinds.PodRow // one of them, for what all have in common
 }
 
 // on counts a pod on a node, or one less if n is -1.
@@ -118,22 +119,22 @@ func (f *finder) zonesOf(t *tally) []string {
 	return t.zones
 }
 
-var podResource, jobResource, cronJobResource = watchers.ResourceOf(watchers.Pods()), watchers.ResourceOf(watchers.Jobs()), watchers.ResourceOf(watchers.CronJobs())
+var podResource, jobResource, cronJobResource = kinds.ResourceOf(kinds.Pods()), kinds.ResourceOf(kinds.Jobs()), kinds.ResourceOf(kinds.CronJobs())
 
 // finder puts the workloads together.
 type finder struct {
 	faults faults.Finder
 	keys   []watchers.Key
 
-	tallies     map[watchers.ObjectName]*tally
-	parts       map[watchers.ObjectName]feed.Row
-	services    map[string]map[*watchers.ServiceRow]labels.Selector // by namespace
-	routes      map[*watchers.IngressRow]struct{}
-	runs        map[watchers.ObjectName]map[*watchers.JobRow]struct{}      // of each cron job
-	rolled      map[watchers.ObjectName]time.Time                          // when the newest ReplicaSet of a Deployment was created
-	serving     map[watchers.ObjectName]map[*watchers.WorkloadRow]struct{} // the ReplicaSets of a Deployment that have ready pods
-	zones       map[string]string                                          // of the nodes
-	zoneChanges int                                                        // counts from 1
+	tallies     map[kinds.ObjectName]*tally
+	parts       map[kinds.ObjectName]feed.Row
+	services    map[string]map[*kinds.ServiceRow]labels.Selector // by namespace
+	routes      map[*kinds.IngressRow]struct{}
+	runs        map[kinds.ObjectName]map[*kinds.JobRow]struct{}      // of each cron job
+	rolled      map[kinds.ObjectName]time.Time                       // when the newest ReplicaSet of a Deployment was created
+	serving     map[kinds.ObjectName]map[*kinds.WorkloadRow]struct{} // the ReplicaSets of a Deployment that have ready pods
+	zones       map[string]string                                    // of the nodes
+	zoneChanges int                                                  // counts from 1
 
 	mu      sync.Mutex
 	reached map[string]map[types.NamespacedName][]string // what the objects of other kinds lead to
@@ -142,7 +143,7 @@ type finder struct {
 func newFinder(h *watchers.Hub, namespace string) *finder {
 	f := &finder{faults: faults.NewFinder(h, namespace, false), reached: map[string]map[types.NamespacedName][]string{}}
 	f.keys = f.faults.Keys() // which include the nodes
-	for _, gvr := range []schema.GroupVersionResource{watchers.Services(), watchers.Ingresses(), watchers.CronJobs()} {
+	for _, gvr := range []schema.GroupVersionResource{kinds.Services(), kinds.Ingresses(), kinds.CronJobs()} {
 		f.keys = append(f.keys, watchers.Key{GVR: gvr, Namespace: namespace})
 	}
 	return f
@@ -153,10 +154,10 @@ func (f *finder) Keys() []watchers.Key { return f.keys }
 
 func (f *finder) reset() {
 	f.zoneChanges = 1
-	f.serving = map[watchers.ObjectName]map[*watchers.WorkloadRow]struct{}{}
-	f.runs = map[watchers.ObjectName]map[*watchers.JobRow]struct{}{}
-	f.tallies, f.parts, f.rolled, f.zones = map[watchers.ObjectName]*tally{}, map[watchers.ObjectName]feed.Row{}, map[watchers.ObjectName]time.Time{}, map[string]string{}
-	f.services, f.routes = map[string]map[*watchers.ServiceRow]labels.Selector{}, map[*watchers.IngressRow]struct{}{}
+	f.serving = map[kinds.ObjectName]map[*kinds.WorkloadRow]struct{}{}
+	f.runs = map[kinds.ObjectName]map[*kinds.JobRow]struct{}{}
+	f.tallies, f.parts, f.rolled, f.zones = map[kinds.ObjectName]*tally{}, map[kinds.ObjectName]feed.Row{}, map[kinds.ObjectName]time.Time{}, map[string]string{}
+	f.services, f.routes = map[string]map[*kinds.ServiceRow]labels.Selector{}, map[*kinds.IngressRow]struct{}{}
 }
 
 // Take implements [watchers.Finder].
@@ -168,8 +169,8 @@ func (f *finder) Take(in watchers.Inputs) {
 			f.reset()
 		}
 		for before, after := range changes {
-			if a, ok := before.(*watchers.NodeRow); ok {
-				if b, ok := after.(*watchers.NodeRow); ok && a.Zone == b.Zone {
+			if a, ok := before.(*kinds.NodeRow); ok {
+				if b, ok := after.(*kinds.NodeRow); ok && a.Zone == b.Zone {
 					continue // nothing else of a node matters here
 				}
 			}
@@ -182,9 +183,9 @@ func (f *finder) Take(in watchers.Inputs) {
 // Each implements [watchers.Finder].
 func (f *finder) Each(in watchers.Inputs, put func(*App)) {
 	unchecked := !f.faults.Read("services") // before the faults, so that it never runs ahead of them
-	broken := map[watchers.ObjectName]*faults.Fault{}
+	broken := map[kinds.ObjectName]*faults.Fault{}
 	for _, x := range f.faults.All(in) {
-		for _, id := range append([]watchers.ObjectName{x.Of.NameOf(x)}, x.Affects...) {
+		for _, id := range append([]kinds.ObjectName{x.Of.NameOf(x)}, x.Affects...) {
 			broken[id] = worse(broken[id], x)
 		}
 	}
@@ -197,9 +198,9 @@ func (f *finder) Each(in watchers.Inputs, put func(*App)) {
 // take adds a row, or removes it if n is -1.
 func (f *finder) take(r feed.Row, n int) {
 	switch r := r.(type) {
-	case *watchers.PodRow:
+	case *kinds.PodRow:
 		f.pod(r, n)
-	case *watchers.WorkloadRow:
+	case *kinds.WorkloadRow:
 		if r.Kind == "ReplicaSet" && r.Owner.Kind == "Deployment" {
 			if n > 0 && r.Created.After(f.rolled[r.Owner]) {
 				f.rolled[r.Owner] = r.Created
@@ -210,31 +211,31 @@ func (f *finder) take(r feed.Row, n int) {
 			return
 		}
 		f.part(r.ObjectName(), r, n)
-	case *watchers.JobRow:
+	case *kinds.JobRow:
 		if of := r.Owner; of.Kind == "CronJob" {
 			member(f.runs, of, r, n)
 		}
 		if r.Owner.Kind == "" || !isBuiltin(r.Owner) {
 			f.part(jobResource.NameOf(r), r, n)
 		}
-	case *watchers.CronJobRow:
+	case *kinds.CronJobRow:
 		f.part(cronJobResource.NameOf(r), r, n)
-	case *watchers.ServiceRow:
+	case *kinds.ServiceRow:
 		if f.services[r.Namespace] == nil {
-			f.services[r.Namespace] = map[*watchers.ServiceRow]labels.Selector{}
+			f.services[r.Namespace] = map[*kinds.ServiceRow]labels.Selector{}
 		}
 		if n < 0 {
 			delete(f.services[r.Namespace], r)
 		} else if sel, err := labels.Parse(r.Selector); err == nil && r.Selector != "" {
 			f.services[r.Namespace][r] = sel
 		}
-	case *watchers.IngressRow:
+	case *kinds.IngressRow:
 		if n < 0 {
 			delete(f.routes, r)
 		} else {
 			f.routes[r] = struct{}{}
 		}
-	case *watchers.NodeRow:
+	case *kinds.NodeRow:
 		if f.zoneChanges++; n > 0 {
 			f.zones[r.Name] = r.Zone
 		} else {
@@ -244,7 +245,7 @@ func (f *finder) take(r feed.Row, n int) {
 }
 
 // member adds a row to the set of its owner, or removes it if n is -1.
-func member[R comparable](sets map[watchers.ObjectName]map[R]struct{}, owner watchers.ObjectName, r R, n int) {
+func member[R comparable](sets map[kinds.ObjectName]map[R]struct{}, owner kinds.ObjectName, r R, n int) {
 	if sets[owner] == nil {
 		sets[owner] = map[R]struct{}{}
 	}
@@ -255,7 +256,7 @@ func member[R comparable](sets map[watchers.ObjectName]map[R]struct{}, owner wat
 	}
 }
 
-func (f *finder) part(id watchers.ObjectName, r feed.Row, n int) {
+func (f *finder) part(id kinds.ObjectName, r feed.Row, n int) {
 	if n > 0 {
 		f.parts[id] = r
 	} else if f.parts[id] == r {
@@ -264,19 +265,19 @@ func (f *finder) part(id watchers.ObjectName, r feed.Row, n int) {
 }
 
 // partOf returns the part to which a pod counts. One that a custom resource owns is a part of its own, because that is not watched.
-func partOf(p *watchers.PodRow) watchers.ObjectName {
+func partOf(p *kinds.PodRow) kinds.ObjectName {
 	if of := p.BelongsTo(); isBuiltin(of) {
 		return of
 	}
 	return podResource.NameOf(p)
 }
 
-func (f *finder) pod(p *watchers.PodRow, n int) {
+func (f *finder) pod(p *kinds.PodRow, n int) {
 	id := partOf(p)
 	if id == podResource.NameOf(p) {
 		f.part(id, p, n)
 	}
-	if p.Phase == "Succeeded" || p.Phase == "Failed" || p.Class == watchers.PodTerminating {
+	if p.Phase == "Succeeded" || p.Phase == "Failed" || p.Class == kinds.PodTerminating {
 		return
 	}
 	t := f.tallies[id]
@@ -285,7 +286,7 @@ func (f *finder) pod(p *watchers.PodRow, n int) {
 		f.tallies[id] = t
 	}
 	t.pods += n
-	if p.Class == watchers.PodRunning {
+	if p.Class == kinds.PodRunning {
 		t.ready += n
 	}
 	t.restarts += int64(n) * int64(p.Restarts)
@@ -317,7 +318,7 @@ func (f *finder) count(a *App, t *tally, outside map[types.NamespacedName][]stri
 }
 
 // isLatest reports whether no later run of a cron job has succeeded.
-func (f *finder) isLatest(of watchers.ObjectName, job *watchers.JobRow) bool {
+func (f *finder) isLatest(of kinds.ObjectName, job *kinds.JobRow) bool {
 	for j := range f.runs[of] {
 		if j.Status == "Complete" && j.Created.After(job.Created) {
 			return false

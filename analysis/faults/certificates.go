@@ -17,9 +17,10 @@ import (
 
 	"fathom/analysis/finding"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
-var secretResource = watchers.Resource{GVR: corev1.SchemeGroupVersion.WithResource("secrets"), Kind: "Secret", Namespaced: true}
+var secretResource = kinds.Resource{GVR: corev1.SchemeGroupVersion.WithResource("secrets"), Kind: "Secret", Namespaced: true}
 
 const (
 	mostSecrets = 500             // that are read in one turn
@@ -34,7 +35,7 @@ type tlsSecret struct {
 }
 
 // secretsOf returns the Secrets with the certificates of ingresses.
-func secretsOf(ingresses []*watchers.IngressRow) map[types.NamespacedName]*tlsSecret {
+func secretsOf(ingresses []*kinds.IngressRow) map[types.NamespacedName]*tlsSecret {
 	used := map[types.NamespacedName]*tlsSecret{}
 	for _, in := range ingresses {
 		for _, name := range in.Secrets.Split() {
@@ -96,7 +97,7 @@ func ignoreForbidden(err error) error {
 }
 
 // uncertified judges an ingress by its Secrets that do not exist.
-func uncertified(in *watchers.IngressRow, absent map[types.NamespacedName]bool) *suspect {
+func uncertified(in *kinds.IngressRow, absent map[types.NamespacedName]bool) *suspect {
 	var names []string
 	for _, name := range in.Secrets.Split() {
 		if absent[types.NamespacedName{Namespace: in.Namespace, Name: name}] {
@@ -133,7 +134,7 @@ type certificates struct {
 
 // certificate is what is kept of a Secret.
 type certificate struct {
-	watchers.Meta
+	kinds.Meta
 	version string
 	end     time.Time // zero if it has no certificate, or may not be read
 	read    time.Time
@@ -153,7 +154,7 @@ func (c *certificates) expired(ctx context.Context, h *watchers.Hub, used map[ty
 			switch {
 			case err == nil:
 				end, _ := certificateEnd(o)
-				k, ok = certificate{watchers.MetaFrom(o), s.version, end, now}, true
+				k, ok = certificate{kinds.MetaFrom(o), s.version, end, now}, true
 			case apierrors.IsForbidden(err), apierrors.IsNotFound(err):
 				k, ok = certificate{version: s.version, read: now}, true
 			default: // try again with the next turn

@@ -22,6 +22,7 @@ import (
 	"fathom/internal/run"
 	"fathom/internal/testutil/testapi"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // In read-only mode, no Secret is read: there is no hub to ask.
@@ -60,7 +61,7 @@ func TestIngressWithoutItsSecret(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			ingresses := []*watchers.IngressRow{{Meta: watchers.Meta{Namespace: "data", Name: "web"}, Secrets: "tls"}, {Meta: watchers.Meta{Namespace: "shop", Name: "web"}, Secrets: "tls"}}
+			ingresses := []*kinds.IngressRow{{Meta: kinds.Meta{Namespace: "data", Name: "web"}, Secrets: "tls"}, {Meta: kinds.Meta{Namespace: "shop", Name: "web"}, Secrets: "tls"}}
 			absent, err := newSweep(h, "", false).absent(t.Context(), secretsOf(ingresses))
 			if err != nil {
 				t.Fatal(err)

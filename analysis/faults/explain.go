@@ -3,8 +3,8 @@ package faults
 import (
 	"time"
 
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Explain judges one object by rows that were read once: those of its pods, and the events about it and them. It returns nil if the object
@@ -14,13 +14,13 @@ func Explain(now time.Time, object feed.Row, related ...feed.Row) (f *Fault) {
 	j.reset()
 	for _, r := range append(related, object) {
 		switch r.(type) {
-		case *watchers.PodRow:
+		case *kinds.PodRow:
 			j.pod(nil, r)
-		case *watchers.EventRow:
+		case *kinds.EventRow:
 			j.event(nil, r)
-		case *watchers.WorkloadRow, *watchers.JobRow:
+		case *kinds.WorkloadRow, *kinds.JobRow:
 			j.owner(nil, r)
-		case *watchers.NodeRow:
+		case *kinds.NodeRow:
 			j.node(nil, r)
 		}
 	}

@@ -12,20 +12,21 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
 // Fault is an object that does not work, and the reason. If the pods of a workload are the reason, there is one fault
 // for the workload and none for the pods. All texts are untrusted.
 type Fault struct {
-	watchers.Meta
+	kinds.Meta
 	finding.Finding
-	Of     watchers.Resource // the resource of the object
-	Row    feed.Row          // of the object; nil if it has no typed row
-	Pod    string            // the pod that explains it; empty if it is none, or the object itself
-	ReadAt time.Time         // when it was read; zero if it is watched
+	Of     kinds.Resource // the resource of the object
+	Row    feed.Row       // of the object; nil if it has no typed row
+	Pod    string         // the pod that explains it; empty if it is none, or the object itself
+	ReadAt time.Time      // when it was read; zero if it is watched
 	// Affects are the workloads that cannot do their work because of it, such as those behind a service with a wrong port.
-	Affects []watchers.ObjectName
+	Affects []kinds.ObjectName
 
 	before, node, noVolume string // see Reason
 }
@@ -67,7 +68,7 @@ func (f Finder) Each(in watchers.Inputs, put func(*Fault)) {
 func (f Finder) All(in watchers.Inputs) (all []*Fault) {
 	now := in.AsOf()
 	var read []*part
-	of := map[watchers.ObjectName][]*part{}
+	of := map[kinds.ObjectName][]*part{}
 	f.sweep.each(func(s *suspect) {
 		why := s.reason(f.events[s.of.NameOf(s)], now)
 		if why == nil {

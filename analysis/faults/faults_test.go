@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"fathom/analysis/finding"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 var now = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
@@ -35,10 +35,10 @@ func object(t *testing.T, text string) *unstructured.Unstructured {
 	return o
 }
 
-func podRow(t *testing.T, text string) *watchers.PodRow {
+func podRow(t *testing.T, text string) *kinds.PodRow {
 	t.Helper()
-	row, _ := watchers.RowOf(object(t, text), podResource)
-	p, ok := row.(*watchers.PodRow)
+	row, _ := kinds.RowOf(object(t, text), podResource)
+	p, ok := row.(*kinds.PodRow)
 	if !ok {
 		t.Fatalf("no row for %s", text)
 	}
@@ -125,7 +125,7 @@ func TestPodFaults(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			events := warnings{}
 			for reason, said := range c.events {
-				events[reason] = &watchers.EventRow{Reason: reason, Message: said, First: now.Add(-time.Minute), Last: now}
+				events[reason] = &kinds.EventRow{Reason: reason, Message: said, First: now.Add(-time.Minute), Last: now}
 			}
 			f := podFault(podRow(t, c.pod), events, now)
 			switch {
@@ -210,7 +210,7 @@ func TestOtherFaults(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			resource, group, _ := strings.Cut(c.resource, ".")
-			of := watchers.Resource{}
+			of := kinds.Resource{}
 			of.GVR.Group, of.GVR.Resource = group, resource
 			var f *Reason
 			if s := suspicion(object(t, c.object), of); s != nil {
@@ -243,14 +243,14 @@ func TestRefusedPods(t *testing.T) {
 
 // A service is a fault if it has pods and none is ready, or if something leads to it from outside and it has none.
 func TestServicesWithoutPods(t *testing.T) {
-	rows := func(of watchers.Resource, texts ...string) (out []feed.Row) {
+	rows := func(of kinds.Resource, texts ...string) (out []feed.Row) {
 		for _, text := range texts {
-			row, _ := watchers.RowOf(object(t, text), of)
+			row, _ := kinds.RowOf(object(t, text), of)
 			out = append(out, row)
 		}
 		return out
 	}
-	var services []*watchers.ServiceRow
+	var services []*kinds.ServiceRow
 	for _, text := range []string{
 		"metadata: {name: works}\nspec: {type: ClusterIP, selector: {app: works}}", "metadata: {name: down}\nspec: {type: ClusterIP, selector: {app: down}}",
 		"metadata: {name: typo}\nspec: {type: ClusterIP, selector: {app: wroks}}", "metadata: {name: public}\nspec: {type: LoadBalancer, selector: {app: none}}",
@@ -258,12 +258,12 @@ func TestServicesWithoutPods(t *testing.T) {
 		"metadata: {name: starting}\nspec: {type: ClusterIP, selector: {app: starting}}", "metadata: {name: elsewhere}\nspec: {type: ExternalName, externalName: example.com}",
 		"metadata: {name: misnamed}\nspec: {type: ClusterIP, selector: {app: works}}", "metadata: {name: works-1}\nspec: {type: ClusterIP, selector: {app: works-1}}",
 	} {
-		services = append(services, rows(serviceResource, text)[0].(*watchers.ServiceRow))
+		services = append(services, rows(serviceResource, text)[0].(*kinds.ServiceRow))
 	}
 	rule := "metadata: {name: %s}\nspec: {rules: [{host: a.example, http: {paths: [{path: /, backend: {service: {name: %s}}}]}}]}"
-	var ingresses []*watchers.IngressRow
+	var ingresses []*kinds.IngressRow
 	for _, to := range []string{"works", "typo", "by-hand", "lost"} {
-		ingresses = append(ingresses, rows(ingressResource, fmt.Sprintf(rule, "to-"+to, to))[0].(*watchers.IngressRow))
+		ingresses = append(ingresses, rows(ingressResource, fmt.Sprintf(rule, "to-"+to, to))[0].(*kinds.IngressRow))
 	}
 	pod := func(app, ready, since string) string {
 		return fmt.Sprintf("metadata: {name: %[1]s-1, labels: {app: %[1]s}, creationTimestamp: '%[3]s'}\nspec: {nodeName: n1, containers: [{name: app}]}\n"+
@@ -275,7 +275,7 @@ func TestServicesWithoutPods(t *testing.T) {
 		if f := s.reason(nil, now); f != nil {
 			got[s.Name] = f.Why
 		}
-		if (s.Name == "misnamed" || s.Name == "works-1") && !slices.Equal(s.affects, []watchers.ObjectName{{Kind: "Pod", Name: "works-1"}}) {
+		if (s.Name == "misnamed" || s.Name == "works-1") && !slices.Equal(s.affects, []kinds.ObjectName{{Kind: "Pod", Name: "works-1"}}) {
 			t.Errorf("%s affects %v", s.Name, s.affects)
 		}
 	}
@@ -294,13 +294,13 @@ func TestServicesWithoutPods(t *testing.T) {
 
 // The rest of what is watched: workloads whose pods are refused, and nodes.
 func TestExplain(t *testing.T) {
-	workload := func(resource watchers.Resource, text string) feed.Row {
-		row, _ := watchers.RowOf(object(t, text), resource)
+	workload := func(resource kinds.Resource, text string) feed.Row {
+		row, _ := kinds.RowOf(object(t, text), resource)
 		return row
 	}
-	refused := &watchers.EventRow{Type: "Warning", About: watchers.ObjectName{Group: "apps", Kind: "StatefulSet", Name: "db"}, Reason: "FailedCreate", First: now.Add(-time.Hour), Last: now,
+	refused := &kinds.EventRow{Type: "Warning", About: kinds.ObjectName{Group: "apps", Kind: "StatefulSet", Name: "db"}, Reason: "FailedCreate", First: now.Add(-time.Hour), Last: now,
 		Message: `create Pod db-0 in StatefulSet db failed error: pods "db-0" is forbidden: exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2`}
-	f := Explain(now, workload(watchers.ResourceOf(watchers.StatefulSets()), "metadata: {name: db}\nspec: {replicas: 1}"), refused)
+	f := Explain(now, workload(kinds.ResourceOf(kinds.StatefulSets()), "metadata: {name: db}\nspec: {replicas: 1}"), refused)
 	if f == nil || f.Cause != "quota" || !f.Since.Equal(refused.First) || f.Severity != finding.Critical {
 		t.Errorf("a StatefulSet over its quota: %+v", f)
 	}
@@ -322,7 +322,7 @@ func TestUpdatesAreNoFault(t *testing.T) {
 	for updating, want := range map[bool]int{true: 0, false: 1} {
 		b, found := NewJudge(""), 0
 		b.reset()
-		b.owner(nil, &watchers.WorkloadRow{Meta: watchers.Meta{Namespace: "shop", Name: "web"}, Kind: "Deployment", Desired: 5, Ready: 4, Updated: 3, Updating: updating})
+		b.owner(nil, &kinds.WorkloadRow{Meta: kinds.Meta{Namespace: "shop", Name: "web"}, Kind: "Deployment", Desired: 5, Ready: 4, Updated: 3, Updating: updating})
 		b.Each(now, func(*Fault) {})
 		b.Each(now.Add(time.Hour), func(*Fault) { found++ })
 		if found != want {

@@ -10,25 +10,25 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/finding"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // Release is the resource of the faults of Helm releases. The API server does not know it.
-var Release = watchers.Resource{GVR: schema.GroupVersionResource{Group: "helm.sh", Resource: "releases"}, Kind: "Helm release", Namespaced: true}
+var Release = kinds.Resource{GVR: schema.GroupVersionResource{Group: "helm.sh", Resource: "releases"}, Kind: "Helm release", Namespaced: true}
 
 // helmPatience is how long an installation or an upgrade may take. Helm itself waits for 5 minutes by default.
 const helmPatience = 15 * time.Minute
 
 // releases finds the Helm releases whose newest revision has failed or hangs. The labels of their Secrets tell.
 func (s *sweep) releases(ctx context.Context) ([]*suspect, error) {
-	var secrets []*watchers.Meta
-	err := s.Hub.Metas(ctx, secretResource.GVR, s.Namespace, "owner=helm", func(m *watchers.Meta) { secrets = append(secrets, m) })
+	var secrets []*kinds.Meta
+	err := s.Hub.Metas(ctx, secretResource.GVR, s.Namespace, "owner=helm", func(m *kinds.Meta) { secrets = append(secrets, m) })
 	return failedReleases(secrets), ignoreForbidden(err)
 }
 
-func failedReleases(secrets []*watchers.Meta) (found []*suspect) {
-	revision := func(m *watchers.Meta) int { n, _ := strconv.Atoi(m.Labels.Get("version")); return n }
-	newest := map[string]*watchers.Meta{}
+func failedReleases(secrets []*kinds.Meta) (found []*suspect) {
+	revision := func(m *kinds.Meta) int { n, _ := strconv.Atoi(m.Labels.Get("version")); return n }
+	newest := map[string]*kinds.Meta{}
 	for _, m := range secrets {
 		if name := m.Namespace + "/" + m.Labels.Get("name"); newest[name] == nil || revision(m) > revision(newest[name]) {
 			newest[name] = m

@@ -12,12 +12,12 @@ import (
 
 	"fathom/analysis/finding"
 	"fathom/internal/figure"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // workloads are the resources whose objects explain themselves by their pods.
-var workloads = []schema.GroupVersionResource{watchers.Deployments(), watchers.StatefulSets(), watchers.DaemonSets(), watchers.ReplicaSets(), watchers.Jobs()}
+var workloads = []schema.GroupVersionResource{kinds.Deployments(), kinds.StatefulSets(), kinds.DaemonSets(), kinds.ReplicaSets(), kinds.Jobs()}
 
 // again is how often everything is judged again, because much depends on the time and on other objects.
 const again = 5 * time.Second
@@ -26,7 +26,7 @@ const again = 5 * time.Second
 func (j *Judge) Each(now time.Time, put func(*Fault)) {
 	before := j.found
 	if now.Sub(j.judged) >= again {
-		j.found, j.judged = map[watchers.ObjectName][]*Fault{}, now
+		j.found, j.judged = map[kinds.ObjectName][]*Fault{}, now
 		for id := range j.pods {
 			j.changed[id] = struct{}{}
 		}
@@ -44,7 +44,7 @@ func (j *Judge) Each(now time.Time, put func(*Fault)) {
 			delete(j.found, id)
 		}
 	}
-	j.changed = map[watchers.ObjectName]struct{}{} // large maps never shrink
+	j.changed = map[kinds.ObjectName]struct{}{} // large maps never shrink
 	for _, found := range j.found {
 		for _, f := range found {
 			put(f)
@@ -72,12 +72,12 @@ func (f *Fault) continues(before []*Fault) {
 }
 
 // judge returns the faults of a workload or job, or of the pods that belong to none.
-func (j *Judge) judge(id watchers.ObjectName, now time.Time) (found []*Fault) {
+func (j *Judge) judge(id kinds.ObjectName, now time.Time) (found []*Fault) {
 	var f *Fault
 	switch r := j.owners[id].(type) {
-	case *watchers.WorkloadRow:
+	case *kinds.WorkloadRow:
 		f = j.workload(id, r, now)
-	case *watchers.JobRow:
+	case *kinds.JobRow:
 		f = j.job(id, r, now)
 	default:
 		for p := range j.pods[id] {
@@ -93,14 +93,14 @@ func (j *Judge) judge(id watchers.ObjectName, now time.Time) (found []*Fault) {
 }
 
 var (
-	podResource   = watchers.ResourceOf(watchers.Pods())
-	jobResource   = watchers.ResourceOf(watchers.Jobs())
-	nodeResource  = watchers.ResourceOf(watchers.Nodes())
-	spaceResource = watchers.ResourceOf(watchers.Namespaces())
+	podResource   = kinds.ResourceOf(kinds.Pods())
+	jobResource   = kinds.ResourceOf(kinds.Jobs())
+	nodeResource  = kinds.ResourceOf(kinds.Nodes())
+	spaceResource = kinds.ResourceOf(kinds.Namespaces())
 )
 
-func (j *Judge) fault(r feed.Row, of watchers.Resource, l finding.Severity, f *Reason) *Fault {
-	out := f.fault(*watchers.MetaOf(r), of, l)
+func (j *Judge) fault(r feed.Row, of kinds.Resource, l finding.Severity, f *Reason) *Fault {
+	out := f.fault(*kinds.MetaOf(r), of, l)
 	out.Row = r
 	return out
 }
@@ -115,11 +115,11 @@ func partialIf(some bool) finding.Severity {
 // group is the pods of a workload that have the same fault.
 type group struct {
 	*Reason
-	pods []*watchers.PodRow
+	pods []*kinds.PodRow
 }
 
 // groups returns the faults of some pods, the most frequent first.
-func (j *Judge) groups(pods map[*watchers.PodRow]struct{}, now time.Time) []group {
+func (j *Judge) groups(pods map[*kinds.PodRow]struct{}, now time.Time) []group {
 	var out []group
 	for p := range pods {
 		f := j.podReason(p, now)
@@ -152,8 +152,8 @@ func earlier(a, b time.Time) time.Time {
 }
 
 // workload judges a workload by its pods or, if they do not explain it, by what its controller says.
-func (j *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now time.Time) *Fault {
-	of := watchers.ResourceOf(workloadGVR(w.Kind))
+func (j *Judge) workload(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Time) *Fault {
+	of := kinds.ResourceOf(workloadGVR(w.Kind))
 	groups := j.groups(j.pods[id], now)
 	if w.AtStrength() {
 		delete(j.since, id)
@@ -176,7 +176,7 @@ func (j *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now ti
 			why.node = "" // the node does not explain everything
 		}
 		why.Since = earlier(why.Since, w.Down) // its pods may have been replaced since
-		if w.AtStrength() && why.Cause == NodeLost && g.pods[0].Class == watchers.PodTerminating {
+		if w.AtStrength() && why.Cause == NodeLost && g.pods[0].Class == kinds.PodTerminating {
 			why.Why = "All of its pods are ready. An old one is stuck on node " + g.pods[0].Node + ", which does not answer."
 		} else if all := max(int(w.Desired), len(g.pods)); all > 1 {
 			why = why.of(fmt.Sprintf("%d of %s", len(g.pods), figure.Plural(all, "pod")))
@@ -212,11 +212,11 @@ func (j *Judge) workload(id watchers.ObjectName, w *watchers.WorkloadRow, now ti
 
 // level says how much of a workload works. A pod in a crash loop never counts, although it is ready for a moment after each start, and the
 // workload learns of its crash a moment later.
-func (j *Judge) level(id watchers.ObjectName, w *watchers.WorkloadRow, now time.Time) finding.Severity {
+func (j *Judge) level(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Time) finding.Severity {
 	var looping, running int32
 	for p := range j.pods[id] {
 		if p.CrashLooping(now) {
-			if looping++; p.Class == watchers.PodRunning {
+			if looping++; p.Class == kinds.PodRunning {
 				running++
 			}
 		}
@@ -228,9 +228,9 @@ func (j *Judge) level(id watchers.ObjectName, w *watchers.WorkloadRow, now time.
 }
 
 // moving reports whether pods of a workload are stopping or starting.
-func (j *Judge) moving(id watchers.ObjectName) bool {
+func (j *Judge) moving(id kinds.ObjectName) bool {
 	for p := range j.pods[id] {
-		if p.Class != watchers.PodRunning { // these have had trouble before
+		if p.Class != kinds.PodRunning { // these have had trouble before
 			return true
 		}
 	}
@@ -246,7 +246,7 @@ func isAre(n int, one string) string {
 
 func workloadGVR(kind string) schema.GroupVersionResource {
 	for _, gvr := range workloads {
-		if watchers.ResourceOf(gvr).Kind == kind {
+		if kinds.ResourceOf(gvr).Kind == kind {
 			return gvr
 		}
 	}
@@ -255,7 +255,7 @@ func workloadGVR(kind string) schema.GroupVersionResource {
 
 // refused is why the API server does not accept new pods of a workload, such as an exceeded quota. A Deployment repeats what its ReplicaSet
 // was told; the other workloads only say it in events.
-func (j *Judge) refused(id watchers.ObjectName, w *watchers.WorkloadRow) *Reason {
+func (j *Judge) refused(id kinds.ObjectName, w *kinds.WorkloadRow) *Reason {
 	said := w.Problem
 	var since time.Time
 	told := j.notCreated(id, w)
@@ -278,7 +278,7 @@ func (j *Judge) refused(id watchers.ObjectName, w *watchers.WorkloadRow) *Reason
 
 // notCreated returns the event that new pods of a workload are not accepted, unless one was created since, or it is about an earlier workload
 // of the same name.
-func (j *Judge) notCreated(id watchers.ObjectName, owner feed.Row) *watchers.EventRow {
+func (j *Judge) notCreated(id kinds.ObjectName, owner feed.Row) *kinds.EventRow {
 	e := j.events[id]["FailedCreate"]
 	if e == nil || !about(e, owner) {
 		return nil
@@ -292,17 +292,17 @@ func (j *Judge) notCreated(id watchers.ObjectName, owner feed.Row) *watchers.Eve
 }
 
 // about reports whether an event is about an object, and not about an earlier one of the same name.
-func about(e *watchers.EventRow, r feed.Row) bool {
-	if p, ok := r.(*watchers.PodRow); ok && p.Owner.Kind == "Node" {
+func about(e *kinds.EventRow, r feed.Row) bool {
+	if p, ok := r.(*kinds.PodRow); ok && p.Owner.Kind == "Node" {
 		return true // see [watchers.PodRow.EventUID]
 	}
 	return e.ObjectUID == "" || e.ObjectUID == r.ID()
 }
 
 // refusedSince returns since when a ReplicaSet of a Deployment cannot create pods, or zero.
-func (j *Judge) refusedSince(w *watchers.WorkloadRow) (since time.Time) {
+func (j *Judge) refusedSince(w *kinds.WorkloadRow) (since time.Time) {
 	for id, r := range j.owners {
-		if set, ok := r.(*watchers.WorkloadRow); ok && set.Owner == w.ObjectName() {
+		if set, ok := r.(*kinds.WorkloadRow); ok && set.Owner == w.ObjectName() {
 			if e := j.notCreated(id, set); e != nil {
 				since = earlier(since, e.First)
 			}
@@ -342,9 +342,9 @@ func refusal(said string) *Reason {
 }
 
 // job judges a job. One that has succeeded is no fault, even if some of its pods failed.
-func (j *Judge) job(id watchers.ObjectName, job *watchers.JobRow, now time.Time) *Fault {
+func (j *Judge) job(id kinds.ObjectName, job *kinds.JobRow, now time.Time) *Fault {
 	groups := j.groups(j.pods[id], now)
-	of := watchers.ResourceOf(watchers.Jobs())
+	of := kinds.ResourceOf(kinds.Jobs())
 	switch {
 	case job.Status == "Complete" || job.Status == "SuccessCriteriaMet" || job.Status == "Suspended" || job.Status == "Terminating":
 		return nil

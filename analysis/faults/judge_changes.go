@@ -5,6 +5,7 @@ import (
 
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // patience is how long something may take before it counts as a fault, such as a pod that is not ready after its start.
@@ -13,20 +14,20 @@ const patience = time.Minute
 // Judge finds the faults of what is watched: pods, workloads, nodes and namespaces. What it keeps grows with the number
 // of objects in trouble, not with that of all objects, except for the workloads. It is not safe for concurrent use.
 type Judge struct {
-	events map[watchers.ObjectName]map[string]*watchers.EventRow // the latest warning about an object, by its reason
-	pods   map[watchers.ObjectName]map[*watchers.PodRow]struct{} // pods in trouble, by what they belong to
-	owners map[watchers.ObjectName]feed.Row                      // workloads and jobs
-	nodes  map[watchers.ObjectName]*watchers.NodeRow             // in trouble
-	spaces map[watchers.ObjectName]*watchers.NamespaceRow        // that are being deleted
+	events map[kinds.ObjectName]map[string]*kinds.EventRow // the latest warning about an object, by its reason
+	pods   map[kinds.ObjectName]map[*kinds.PodRow]struct{} // pods in trouble, by what they belong to
+	owners map[kinds.ObjectName]feed.Row                   // workloads and jobs
+	nodes  map[kinds.ObjectName]*kinds.NodeRow             // in trouble
+	spaces map[kinds.ObjectName]*kinds.NamespaceRow        // that are being deleted
 	// succeeded is when the latest successful job of a cron job was created.
-	succeeded map[watchers.ObjectName]time.Time
-	since     map[watchers.ObjectName]time.Time             // when a workload without an explanation was first seen without all of its pods
+	succeeded map[kinds.ObjectName]time.Time
+	since     map[kinds.ObjectName]time.Time                // when a workload without an explanation was first seen without all of its pods
 	parts     map[watchers.Key]func(before, after feed.Row) // what to do with the changes of each source
 
-	cluster bool                             // nodes are judged, too
-	changed map[watchers.ObjectName]struct{} // workloads and pods that have to be judged again
-	found   map[watchers.ObjectName][]*Fault // what was wrong with them
-	judged  time.Time                        // when all were judged
+	cluster bool                          // nodes are judged, too
+	changed map[kinds.ObjectName]struct{} // workloads and pods that have to be judged again
+	found   map[kinds.ObjectName][]*Fault // what was wrong with them
+	judged  time.Time                     // when all were judged
 }
 
 // NewJudge returns a judge of a namespace, or of the whole cluster if it is empty.
@@ -34,15 +35,15 @@ func NewJudge(namespace string) *Judge {
 	j := &Judge{cluster: namespace == ""}
 	in := func(k watchers.Key) watchers.Key { k.Namespace = namespace; return k }
 	j.parts = map[watchers.Key]func(before, after feed.Row){
-		in(watchers.Key{GVR: watchers.Pods()}):   j.pod,
-		in(watchers.Key{GVR: watchers.Events()}): j.event,
+		in(watchers.Key{GVR: kinds.Pods()}):   j.pod,
+		in(watchers.Key{GVR: kinds.Events()}): j.event,
 	}
 	for _, gvr := range workloads {
 		j.parts[in(watchers.Key{GVR: gvr})] = j.owner
 	}
-	j.parts[watchers.Key{GVR: watchers.Nodes()}] = j.node // also for a namespace, because they explain what is wrong with pods
+	j.parts[watchers.Key{GVR: kinds.Nodes()}] = j.node // also for a namespace, because they explain what is wrong with pods
 	if j.cluster {
-		j.parts[watchers.Key{GVR: watchers.Namespaces()}] = j.space
+		j.parts[watchers.Key{GVR: kinds.Namespaces()}] = j.space
 	}
 	return j
 }
@@ -56,10 +57,10 @@ func (j *Judge) Keys() (keys []watchers.Key) {
 }
 
 func (j *Judge) reset() {
-	j.events, j.pods = map[watchers.ObjectName]map[string]*watchers.EventRow{}, map[watchers.ObjectName]map[*watchers.PodRow]struct{}{}
-	j.owners, j.nodes, j.spaces = map[watchers.ObjectName]feed.Row{}, map[watchers.ObjectName]*watchers.NodeRow{}, map[watchers.ObjectName]*watchers.NamespaceRow{}
-	j.succeeded = map[watchers.ObjectName]time.Time{}
-	j.since, j.changed, j.judged = map[watchers.ObjectName]time.Time{}, map[watchers.ObjectName]struct{}{}, time.Time{}
+	j.events, j.pods = map[kinds.ObjectName]map[string]*kinds.EventRow{}, map[kinds.ObjectName]map[*kinds.PodRow]struct{}{}
+	j.owners, j.nodes, j.spaces = map[kinds.ObjectName]feed.Row{}, map[kinds.ObjectName]*kinds.NodeRow{}, map[kinds.ObjectName]*kinds.NamespaceRow{}
+	j.succeeded = map[kinds.ObjectName]time.Time{}
+	j.since, j.changed, j.judged = map[kinds.ObjectName]time.Time{}, map[kinds.ObjectName]struct{}{}, time.Time{}
 }
 
 // Take takes over what has changed in the sources.
@@ -79,11 +80,11 @@ func (j *Judge) Take(in watchers.Inputs) {
 
 func (j *Judge) event(before, after feed.Row) {
 	for _, r := range []feed.Row{before, after} {
-		if e, ok := r.(*watchers.EventRow); ok && e.Type == "Warning" && e.About.Kind != "Pod" { // what pods say is looked at when they change
+		if e, ok := r.(*kinds.EventRow); ok && e.Type == "Warning" && e.About.Kind != "Pod" { // what pods say is looked at when they change
 			j.changed[e.About] = struct{}{}
 		}
 	}
-	if e, ok := before.(*watchers.EventRow); ok && e.Type == "Warning" {
+	if e, ok := before.(*kinds.EventRow); ok && e.Type == "Warning" {
 		id := e.About
 		if j.events[id][e.Reason] == e {
 			if delete(j.events[id], e.Reason); len(j.events[id]) == 0 {
@@ -91,10 +92,10 @@ func (j *Judge) event(before, after feed.Row) {
 			}
 		}
 	}
-	if e, ok := after.(*watchers.EventRow); ok && e.Type == "Warning" {
+	if e, ok := after.(*kinds.EventRow); ok && e.Type == "Warning" {
 		id := e.About
 		if j.events[id] == nil {
-			j.events[id] = map[string]*watchers.EventRow{}
+			j.events[id] = map[string]*kinds.EventRow{}
 		}
 		if was := j.events[id][e.Reason]; was == nil || !e.Last.Before(was.Last) {
 			j.events[id][e.Reason] = e
@@ -103,26 +104,26 @@ func (j *Judge) event(before, after feed.Row) {
 }
 
 func (j *Judge) pod(before, after feed.Row) {
-	if p, ok := before.(*watchers.PodRow); ok && suspicious(p) {
+	if p, ok := before.(*kinds.PodRow); ok && suspicious(p) {
 		id := p.BelongsTo()
 		j.changed[id] = struct{}{}
 		if delete(j.pods[id], p); len(j.pods[id]) == 0 {
 			delete(j.pods, id)
 		}
 	}
-	if p, ok := after.(*watchers.PodRow); ok && suspicious(p) {
+	if p, ok := after.(*kinds.PodRow); ok && suspicious(p) {
 		id := p.BelongsTo()
 		j.changed[id] = struct{}{}
 		if j.pods[id] == nil {
-			j.pods[id] = map[*watchers.PodRow]struct{}{}
+			j.pods[id] = map[*kinds.PodRow]struct{}{}
 		}
 		j.pods[id][p] = struct{}{}
 	}
 }
 
 // suspicious reports whether a pod can have a fault, now or later.
-func suspicious(p *watchers.PodRow) bool {
-	return p.InTrouble() || p.Class == watchers.PodStarting || p.Killed > 0
+func suspicious(p *kinds.PodRow) bool {
+	return p.InTrouble() || p.Class == kinds.PodStarting || p.Killed > 0
 }
 
 func (j *Judge) owner(before, after feed.Row) {
@@ -139,27 +140,27 @@ func (j *Judge) owner(before, after feed.Row) {
 	if after != nil {
 		id := ownerID(after)
 		j.changed[id], j.owners[id] = struct{}{}, after
-		if job, ok := after.(*watchers.JobRow); ok && job.Status == "Complete" && job.Owner.Kind == "CronJob" && job.Created.After(j.succeeded[job.Owner]) {
+		if job, ok := after.(*kinds.JobRow); ok && job.Status == "Complete" && job.Owner.Kind == "CronJob" && job.Created.After(j.succeeded[job.Owner]) {
 			j.succeeded[job.Owner] = job.Created
 		}
 	}
 }
 
-func ownerID(r feed.Row) watchers.ObjectName {
+func ownerID(r feed.Row) kinds.ObjectName {
 	switch r := r.(type) {
-	case *watchers.WorkloadRow:
+	case *kinds.WorkloadRow:
 		return r.ObjectName()
-	case *watchers.JobRow:
+	case *kinds.JobRow:
 		return jobResource.NameOf(r)
 	}
-	return watchers.ObjectName{}
+	return kinds.ObjectName{}
 }
 
 func (j *Judge) node(before, after feed.Row) {
 	if before != nil {
 		delete(j.nodes, nodeResource.NameOf(before))
 	}
-	if n, ok := after.(*watchers.NodeRow); ok && len(n.Conditions) > 0 {
+	if n, ok := after.(*kinds.NodeRow); ok && len(n.Conditions) > 0 {
 		j.nodes[nodeResource.NameOf(n)] = n
 	}
 }
@@ -168,7 +169,7 @@ func (j *Judge) space(before, after feed.Row) {
 	if before != nil {
 		delete(j.spaces, spaceResource.NameOf(before))
 	}
-	if n, ok := after.(*watchers.NamespaceRow); ok && n.Phase == "Terminating" {
+	if n, ok := after.(*kinds.NamespaceRow); ok && n.Phase == "Terminating" {
 		j.spaces[spaceResource.NameOf(n)] = n
 	}
 }

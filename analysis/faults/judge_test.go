@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"fathom/analysis/finding"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Judging only what has changed finds the same as judging everything.
@@ -18,23 +18,23 @@ func TestJudgeOfChanges(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	one := func(of ...string) string { return of[r.IntN(len(of))] }
 	deployment := func(name string) feed.Row {
-		row, _ := watchers.RowOf(object(t, fmt.Sprintf("metadata: {name: %s}\nspec: {replicas: 2}\nstatus: {readyReplicas: %s, updatedReplicas: 2, availableReplicas: %s}",
-			name, one("0", "2"), one("1", "2"))), watchers.ResourceOf(watchers.Deployments()))
+		row, _ := kinds.RowOf(object(t, fmt.Sprintf("metadata: {name: %s}\nspec: {replicas: 2}\nstatus: {readyReplicas: %s, updatedReplicas: 2, availableReplicas: %s}",
+			name, one("0", "2"), one("1", "2"))), kinds.ResourceOf(kinds.Deployments()))
 		return row
 	}
 	newPod := func(name string) feed.Row {
 		p := podRow(t, pod(one("CrashLoopBackOff", "ImagePullBackOff", "ContainerCreating"), "not found", "startedAt: '2026-11-21T09:59:00Z', exitCode: "+one("1", "137")))
 		p.Name, p.UID = name, name
 		template := *p.PodTemplate
-		template.Workload = watchers.ObjectName{}
+		template.Workload = kinds.ObjectName{}
 		if owner := one("a", "b", "c", ""); owner != "" {
-			template.Workload = watchers.ObjectName{Group: "apps", Kind: one("Deployment", "Kafka"), Name: owner}
+			template.Workload = kinds.ObjectName{Group: "apps", Kind: one("Deployment", "Kafka"), Name: owner}
 		}
 		p.PodTemplate = &template
 		return p
 	}
 	newEvent := func(id string) feed.Row {
-		return &watchers.EventRow{Type: "Warning", About: watchers.ObjectName{Group: "apps", Kind: "Deployment", Name: id[len(id)-1:]}, Reason: "FailedCreate", First: now.Add(-time.Hour), Last: now,
+		return &kinds.EventRow{Type: "Warning", About: kinds.ObjectName{Group: "apps", Kind: "Deployment", Name: id[len(id)-1:]}, Reason: "FailedCreate", First: now.Add(-time.Hour), Last: now,
 			Message: "pods are forbidden: exceeded quota: " + one("small", "tiny") + ", requested: pods=1"}
 	}
 	all := map[string]feed.Row{}
@@ -92,7 +92,7 @@ func TestJudgeOfChanges(t *testing.T) {
 func TestLongRollout(t *testing.T) {
 	b := NewJudge("")
 	b.reset()
-	row, _ := watchers.RowOf(object(t, "metadata: {name: db}\nspec: {replicas: 3}\nstatus: {readyReplicas: 2, updatedReplicas: 1, availableReplicas: 2}"), watchers.ResourceOf(watchers.StatefulSets()))
+	row, _ := kinds.RowOf(object(t, "metadata: {name: db}\nspec: {replicas: 3}\nstatus: {readyReplicas: 2, updatedReplicas: 1, availableReplicas: 2}"), kinds.ResourceOf(kinds.StatefulSets()))
 	b.owner(nil, row)
 	causes := func(at time.Time) (all []string) {
 		b.Each(at, func(f *Fault) { all = append(all, f.Cause) })
@@ -104,7 +104,7 @@ func TestLongRollout(t *testing.T) {
 		p := podRow(t, fmt.Sprintf("metadata: {name: db-%d, creationTimestamp: %q}\nspec: {nodeName: n1, containers: [{name: app}]}\n"+
 			"status: {phase: Pending, containerStatuses: [{name: app, state: {waiting: {reason: ContainerCreating}}}]}", i, at.Format(time.RFC3339)))
 		template := *p.PodTemplate
-		template.Workload = watchers.ObjectName{Group: "apps", Kind: "StatefulSet", Name: "db"}
+		template.Workload = kinds.ObjectName{Group: "apps", Kind: "StatefulSet", Name: "db"}
 		p.PodTemplate = &template
 		b.pod(before, p)
 		before = p
@@ -114,8 +114,8 @@ func TestLongRollout(t *testing.T) {
 		at = at.Add(patience / 2)
 	}
 	b.pod(before, nil)
-	killed := *before.(*watchers.PodRow) // it runs, and was killed long ago: nothing is on its way
-	killed.PodState = &watchers.PodState{Phase: "Running", Status: "Running", Class: watchers.PodRunning, Killed: 3}
+	killed := *before.(*kinds.PodRow) // it runs, and was killed long ago: nothing is on its way
+	killed.PodState = &kinds.PodState{Phase: "Running", Status: "Running", Class: kinds.PodRunning, Killed: 3}
 	b.pod(nil, &killed)
 	if got := causes(at); got != nil {
 		t.Errorf("at once: %q", got)
@@ -130,11 +130,11 @@ func TestFaultGoesOnAfterARestart(t *testing.T) {
 	b := NewJudge("")
 	b.reset()
 	down := now.Add(-time.Hour)
-	since := func(deployment string, p *watchers.PodRow) time.Time {
-		row, _ := watchers.RowOf(object(t, deployment), watchers.ResourceOf(watchers.Deployments()))
+	since := func(deployment string, p *kinds.PodRow) time.Time {
+		row, _ := kinds.RowOf(object(t, deployment), kinds.ResourceOf(kinds.Deployments()))
 		b.owner(nil, row)
 		template := *p.PodTemplate
-		template.Workload = watchers.ObjectName{Group: "apps", Kind: "Deployment", Name: "web"}
+		template.Workload = kinds.ObjectName{Group: "apps", Kind: "Deployment", Name: "web"}
 		p.PodTemplate = &template
 		b.pod(nil, p)
 		var at time.Time
@@ -142,7 +142,7 @@ func TestFaultGoesOnAfterARestart(t *testing.T) {
 		b.pod(p, nil)
 		return at
 	}
-	failing := func(created string) *watchers.PodRow {
+	failing := func(created string) *kinds.PodRow {
 		return podRow(t, "metadata: {name: web-1, creationTimestamp: '"+created+"'}\nspec: {nodeName: n1, containers: [{name: app}]}\n"+
 			"status: {phase: Pending, startTime: '"+created+"', containerStatuses: [{name: app, state: {waiting: {reason: ImagePullBackOff}}}]}")
 	}
@@ -162,8 +162,8 @@ func TestLaterRunSucceeds(t *testing.T) {
 	b := NewJudge("")
 	b.reset()
 	run := func(name, created, condition string) {
-		row, _ := watchers.RowOf(object(t, fmt.Sprintf("metadata: {name: %s, creationTimestamp: '%s', ownerReferences: [{apiVersion: batch/v1, kind: CronJob, name: backup, controller: true}]}\n"+
-			"status: {conditions: [{type: %s, status: 'True'}]}", name, created, condition)), watchers.ResourceOf(watchers.Jobs()))
+		row, _ := kinds.RowOf(object(t, fmt.Sprintf("metadata: {name: %s, creationTimestamp: '%s', ownerReferences: [{apiVersion: batch/v1, kind: CronJob, name: backup, controller: true}]}\n"+
+			"status: {conditions: [{type: %s, status: 'True'}]}", name, created, condition)), kinds.ResourceOf(kinds.Jobs()))
 		b.owner(nil, row)
 	}
 	found := func(at time.Time) (n int) { b.Each(at, func(*Fault) { n++ }); return n }
@@ -181,10 +181,10 @@ func TestLaterRunSucceeds(t *testing.T) {
 // A crash loop keeps its rank while the workload still counts the pod as ready.
 func TestCrashLoopKeepsItsLevel(t *testing.T) {
 	for replicas, want := range map[int]finding.Severity{1: finding.Critical, 3: finding.Warning} {
-		w, _ := watchers.RowOf(object(t, fmt.Sprintf("metadata: {name: web}\nspec: {replicas: %[1]d}\nstatus: {readyReplicas: %[1]d, updatedReplicas: %[1]d, availableReplicas: %[1]d}", replicas)),
-			watchers.ResourceOf(watchers.Deployments()))
+		w, _ := kinds.RowOf(object(t, fmt.Sprintf("metadata: {name: web}\nspec: {replicas: %[1]d}\nstatus: {readyReplicas: %[1]d, updatedReplicas: %[1]d, availableReplicas: %[1]d}", replicas)),
+			kinds.ResourceOf(kinds.Deployments()))
 		p := podRow(t, pod("CrashLoopBackOff", "back-off", "exitCode: 1"))
-		p.PodTemplate = &watchers.PodTemplate{Workload: w.(*watchers.WorkloadRow).ObjectName()}
+		p.PodTemplate = &kinds.PodTemplate{Workload: w.(*kinds.WorkloadRow).ObjectName()}
 		if f := Explain(now, w, p); f == nil || f.Severity != want {
 			t.Errorf("%d replicas: %+v", replicas, f)
 		}
@@ -194,7 +194,7 @@ func TestCrashLoopKeepsItsLevel(t *testing.T) {
 // A workload that its controller has never seen is a fault at the first look, not only after fathom has watched it for a while.
 func TestNoController(t *testing.T) {
 	for created, want := range map[string]bool{"09:00:00": true, "09:59:50": false} {
-		w, _ := watchers.RowOf(object(t, "metadata: {name: web, generation: 1, creationTimestamp: '2026-11-21T"+created+"Z'}"), watchers.ResourceOf(watchers.Deployments()))
+		w, _ := kinds.RowOf(object(t, "metadata: {name: web, generation: 1, creationTimestamp: '2026-11-21T"+created+"Z'}"), kinds.ResourceOf(kinds.Deployments()))
 		if f := Explain(now, w); (f != nil && f.Cause == "no controller") != want {
 			t.Errorf("created at %s: %+v", created, f)
 		}
@@ -205,15 +205,15 @@ func TestNoController(t *testing.T) {
 func TestEventsOfEarlierObjects(t *testing.T) {
 	for _, c := range []struct{ uid, owner, want string }{{"new", "", "liveness probe"}, {"old", "", "crash loop"}, {"hash", "Node", "liveness probe"}} {
 		p := podRow(t, pod("CrashLoopBackOff", "back-off", "exitCode: 137"))
-		p.UID, p.PodTemplate = "new", &watchers.PodTemplate{Owner: watchers.ObjectName{Kind: c.owner}}
-		e := &watchers.EventRow{Type: "Warning", About: podResource.NameOf(p), ObjectUID: c.uid, Reason: "Unhealthy", Message: "Liveness probe failed: timeout"}
+		p.UID, p.PodTemplate = "new", &kinds.PodTemplate{Owner: kinds.ObjectName{Kind: c.owner}}
+		e := &kinds.EventRow{Type: "Warning", About: podResource.NameOf(p), ObjectUID: c.uid, Reason: "Unhealthy", Message: "Liveness probe failed: timeout"}
 		if f := Explain(now, p, e); f == nil || f.Cause != c.want {
 			t.Errorf("%+v: %+v", c, f)
 		}
 	}
 	for uid, want := range map[string]bool{"new": true, "old": false} {
-		w, _ := watchers.RowOf(object(t, "metadata: {name: db, uid: new, creationTimestamp: '2026-11-21T09:59:50Z'}"), watchers.ResourceOf(watchers.StatefulSets()))
-		e := &watchers.EventRow{Type: "Warning", About: w.(*watchers.WorkloadRow).ObjectName(), ObjectUID: uid, Reason: "FailedCreate", Message: "no"}
+		w, _ := kinds.RowOf(object(t, "metadata: {name: db, uid: new, creationTimestamp: '2026-11-21T09:59:50Z'}"), kinds.ResourceOf(kinds.StatefulSets()))
+		e := &kinds.EventRow{Type: "Warning", About: w.(*kinds.WorkloadRow).ObjectName(), ObjectUID: uid, Reason: "FailedCreate", Message: "no"}
 		if f := Explain(now, w, e); (f != nil) != want {
 			t.Errorf("%s: %+v", uid, f)
 		}

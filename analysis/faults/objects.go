@@ -17,19 +17,20 @@ import (
 	"fathom/internal/mask"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // suspect is an object that is not as it should be. It only counts as a fault after a while, because most objects are not ready at once.
 type suspect struct {
-	watchers.Meta
-	of      watchers.Resource
+	kinds.Meta
+	of      kinds.Resource
 	row     feed.Row // nil if it has no typed row
 	level   finding.Severity
 	saw     Reason
 	readAt  time.Time
-	grace   time.Duration         // how long it may stay like this
-	partOf  []watchers.ObjectName // watched objects: if one of them has a fault, it is the same one
-	affects []watchers.ObjectName // see [Fault]
+	grace   time.Duration      // how long it may stay like this
+	partOf  []kinds.ObjectName // watched objects: if one of them has a fault, it is the same one
+	affects []kinds.ObjectName // see [Fault]
 }
 
 // reason returns why it is a fault, or nil if it is too early to tell. events are the warnings about the object.
@@ -38,7 +39,7 @@ func (s *suspect) reason(events warnings, now time.Time) *Reason {
 	if now.Sub(f.Since) < s.grace {
 		return nil
 	}
-	var latest *watchers.EventRow
+	var latest *kinds.EventRow
 	for _, e := range events {
 		if about(e, s) && (latest == nil || e.Last.After(latest.Last)) {
 			latest = e
@@ -67,7 +68,7 @@ func conditions(o *unstructured.Unstructured) (all []condition) {
 		if at.After(time.Now()) { // a controller's wrong clock must not hide a fault
 			at = time.Time{}
 		}
-		all = append(all, condition{text("type"), text("status"), text("reason"), mask.Message(text("message"), watchers.MaxMessage), at})
+		all = append(all, condition{text("type"), text("status"), text("reason"), mask.Message(text("message"), kinds.MaxMessage), at})
 	}
 	return all
 }
@@ -82,12 +83,12 @@ func (c condition) says(cause, what string) *Reason {
 
 // suspicion judges an object of a kind that is not watched. Built-in kinds that do not use the usual conditions have rules
 // of their own.
-func suspicion(o *unstructured.Unstructured, of watchers.Resource) *suspect {
-	s := &suspect{Meta: watchers.MetaFrom(o), of: of, level: finding.Critical, grace: patience}
+func suspicion(o *unstructured.Unstructured, of kinds.Resource) *suspect {
+	s := &suspect{Meta: kinds.MetaFrom(o), of: of, level: finding.Critical, grace: patience}
 	if gone := o.GetDeletionTimestamp(); gone != nil {
 		s.level, s.grace = finding.Info, 2*patience
 		s.saw = Reason{Cause: StuckDeletion, Since: gone.Time, Why: "It is being deleted, but a finalizer keeps it: " + strings.Join(o.GetFinalizers(), ", ") + "."}
-		s.partOf = []watchers.ObjectName{{Kind: "Namespace", Name: s.Namespace}}
+		s.partOf = []kinds.ObjectName{{Kind: "Namespace", Name: s.Namespace}}
 		return s
 	}
 	judge := usual
@@ -101,13 +102,13 @@ func suspicion(o *unstructured.Unstructured, of watchers.Resource) *suspect {
 	s.saw, s.level = *f, level
 	s.saw.Since = cmp.Or(f.Since, s.Created)
 	if to, ok, _ := unstructured.NestedStringMap(o.Object, "spec", "scaleTargetRef"); ok { // an autoscaler
-		s.affects = []watchers.ObjectName{watchers.NameIn(s.Namespace, to["apiVersion"], to["kind"], to["name"])}
+		s.affects = []kinds.ObjectName{kinds.NameIn(s.Namespace, to["apiVersion"], to["kind"], to["name"])}
 	}
 	return s
 }
 
 // Object judges an object of a kind that is not watched. It returns nil if nothing is known to be wrong.
-func Object(o *unstructured.Unstructured, of watchers.Resource, now time.Time) *Fault {
+func Object(o *unstructured.Unstructured, of kinds.Resource, now time.Time) *Fault {
 	s := suspicion(o, of)
 	if s == nil {
 		return nil
@@ -155,7 +156,7 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) (*Reason, f
 		if phase != "Failed" {
 			return nil, 0
 		}
-		return &Reason{Cause: volume, Why: "It was released, but could not be reclaimed: " + withPeriod(mask.Message(said, watchers.MaxMessage))}, finding.Info
+		return &Reason{Cause: volume, Why: "It was released, but could not be reclaimed: " + withPeriod(mask.Message(said, kinds.MaxMessage))}, finding.Info
 	},
 	"horizontalpodautoscalers.autoscaling": func(o *unstructured.Unstructured, cs []condition) (*Reason, finding.Severity) {
 		for _, c := range cs {
@@ -313,7 +314,7 @@ func usual(o *unstructured.Unstructured, cs []condition) (*Reason, finding.Sever
 		}
 	}
 	says := func(said, what string) (*Reason, finding.Severity) {
-		return (condition{message: mask.Message(said, watchers.MaxMessage)}).says(cause, what), finding.Critical
+		return (condition{message: mask.Message(said, kinds.MaxMessage)}).says(cause, what), finding.Critical
 	}
 	inStatus := func(path string) string { return watchers.TextAt(o.Object, strings.Split("status."+path, ".")...) }
 	for _, s := range states {
@@ -326,7 +327,7 @@ func usual(o *unstructured.Unstructured, cs []condition) (*Reason, finding.Sever
 		return says(said, "It reports an error")
 	}
 	if r, err := status.Compute(o); err == nil && r.Status == status.FailedStatus {
-		return &Reason{Cause: cause, Why: sentence(mask.Message(r.Message, watchers.MaxMessage))}, finding.Critical
+		return &Reason{Cause: cause, Why: sentence(mask.Message(r.Message, kinds.MaxMessage))}, finding.Critical
 	}
 	return nil, 0
 }

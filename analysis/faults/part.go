@@ -13,6 +13,7 @@ import (
 	"fathom/analysis/finding"
 	"fathom/analysis/refs"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // part is a fault of an object that is not watched. If it is the same as that of a watched object, there is one row for both.
@@ -43,7 +44,7 @@ func (f *Fault) with(parts []*part) *Fault {
 	if f.noVolume != "" && first.noVolume != "" {
 		out.Why = f.before + lacksVolume("Volume claim "+first.Name, first.noVolume).Why
 	}
-	if space, ok := f.Row.(*watchers.NamespaceRow); ok {
+	if space, ok := f.Row.(*kinds.NamespaceRow); ok {
 		have := first.Of.Kind + " " + first.Name + " has"
 		if n > 1 {
 			have = fmt.Sprintf("%s %s and %d more have", first.Of.Kind, first.Name, n-1)
@@ -62,20 +63,20 @@ func (s *sweep) waiting(ctx context.Context, found []*suspect) {
 		byNamespace[x.Namespace] = append(byNamespace[x.Namespace], x)
 	}
 	for namespace, found := range byNamespace {
-		pods, _, err := s.Hub.Objects(ctx, watchers.Selection{GVR: watchers.Pods(), Namespace: namespace, Fields: "spec.nodeName="})
+		pods, _, err := s.Hub.Objects(ctx, watchers.Selection{GVR: kinds.Pods(), Namespace: namespace, Fields: "spec.nodeName="})
 		if err != nil {
 			return // then the claims have rows of their own
 		}
 		for _, pod := range pods {
-			row, _ := watchers.RowOf(pod, podResource)
-			spec := refs.PodSpecOf(watchers.Pods().GroupResource(), pod)
+			row, _ := kinds.RowOf(pod, podResource)
+			spec := refs.PodSpecOf(kinds.Pods().GroupResource(), pod)
 			if row == nil || spec == nil {
 				continue
 			}
 			uses := refs.UsesOf(spec)
 			for _, x := range found {
 				if slices.ContainsFunc(uses, func(u refs.Reference) bool { return u.Kind == "PersistentVolumeClaim" && u.Name == x.Name }) {
-					x.partOf = append(x.partOf, row.(*watchers.PodRow).BelongsTo())
+					x.partOf = append(x.partOf, row.(*kinds.PodRow).BelongsTo())
 				}
 			}
 		}

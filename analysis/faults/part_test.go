@@ -7,16 +7,16 @@ import (
 	"time"
 
 	"fathom/analysis/finding"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // What several objects say about one fault is one row, in any order.
 func TestOneFaultOfSeveralObjects(t *testing.T) {
 	of := func(kind, name, cause, why string) *part {
-		return &part{Fault: Reason{Cause: cause, Why: why}.fault(watchers.Meta{Name: name}, watchers.Resource{Kind: kind}, finding.Info)}
+		return &part{Fault: Reason{Cause: cause, Why: why}.fault(kinds.Meta{Name: name}, kinds.Resource{Kind: kind}, finding.Info)}
 	}
 	because := func(kind, name string, r Reason) *part {
-		return &part{Fault: r.fault(watchers.Meta{Name: name}, watchers.Resource{Kind: kind}, finding.Info)}
+		return &part{Fault: r.fault(kinds.Meta{Name: name}, kinds.Resource{Kind: kind}, finding.Info)}
 	}
 	widget := func(name string) *part { return of("Widget", name, "stuck deletion", "a finalizer keeps it") }
 	claim := func(name string) *part {
@@ -24,7 +24,7 @@ func TestOneFaultOfSeveralObjects(t *testing.T) {
 	}
 	space := func() *part {
 		p := of("Namespace", "old", "stuck deletion", "")
-		p.Row = &watchers.NamespaceRow{Blocked: "Some content in the namespace has finalizers remaining: example.com/keep in 2 resource instances"}
+		p.Row = &kinds.NamespaceRow{Blocked: "Some content in the namespace has finalizers remaining: example.com/keep in 2 resource instances"}
 		return p
 	}
 	for name, c := range map[string]struct {
@@ -58,11 +58,11 @@ func TestOneFaultOfSeveralObjects(t *testing.T) {
 
 // A lost node is one fault. Only what no longer works at all has a row of its own.
 func TestLostNodeIsOneFault(t *testing.T) {
-	deployments := watchers.ResourceOf(watchers.Deployments())
+	deployments := kinds.ResourceOf(kinds.Deployments())
 	workload := func(name, node string, l finding.Severity) *Fault {
-		return Reason{Cause: "node lost", node: node}.fault(watchers.Meta{Namespace: "shop", Name: name}, deployments, l)
+		return Reason{Cause: "node lost", node: node}.fault(kinds.Meta{Namespace: "shop", Name: name}, deployments, l)
 	}
-	node := Reason{Why: "It is gone."}.fault(watchers.Meta{Name: "n1"}, nodeResource, finding.Critical)
+	node := Reason{Why: "It is gone."}.fault(kinds.Meta{Name: "n1"}, nodeResource, finding.Critical)
 	got := ""
 	for _, f := range withLostNodes([]*Fault{workload("web", "n1", finding.Warning), workload("db", "n1", finding.Critical), node, workload("api", "n1", finding.Warning), workload("far", "n2", finding.Warning)}) {
 		got += f.Name + ": " + f.Why + "\n"
@@ -77,8 +77,8 @@ func TestPodsOfALostNode(t *testing.T) {
 	j, healthy := NewJudge(""), NewJudge("")
 	j.reset()
 	healthy.reset()
-	healthy.node(nil, &watchers.NodeRow{Meta: watchers.Meta{Name: "n1"}, Ready: true, Conditions: []string{"DiskPressure"}})
-	j.node(nil, &watchers.NodeRow{Meta: watchers.Meta{Name: "n1"}, Conditions: []string{"NotReady"}})
+	healthy.node(nil, &kinds.NodeRow{Meta: kinds.Meta{Name: "n1"}, Ready: true, Conditions: []string{"DiskPressure"}})
+	j.node(nil, &kinds.NodeRow{Meta: kinds.Meta{Name: "n1"}, Conditions: []string{"NotReady"}})
 	for _, text := range []string{
 		head + "status: {phase: Running, conditions: [{type: Ready, status: 'False', lastTransitionTime: '2026-11-21T09:30:00Z'}], containerStatuses: [{name: app, ready: true, state: {running: {}}}]}",
 		"metadata: {deletionTimestamp: '2026-11-21T09:30:00Z'}\nspec: {nodeName: n1, containers: [{name: app}]}\nstatus: {phase: Running}",
@@ -94,7 +94,7 @@ func TestPodsOfALostNode(t *testing.T) {
 
 // An event about an earlier object with the same name explains nothing.
 func TestEventOfAnEarlierClaim(t *testing.T) {
-	of := watchers.Resource{GVR: claims.WithVersion("v1"), Kind: "PersistentVolumeClaim"}
+	of := kinds.Resource{GVR: claims.WithVersion("v1"), Kind: "PersistentVolumeClaim"}
 	s := suspicion(object(t, "metadata: {name: data, uid: new}\nspec: {storageClassName: fast}\nstatus: {phase: Pending}"), of)
 	for uid, want := range map[string]string{"old": "It has no volume yet. The provisioner of storage class fast does not say why.", "new": "It has no volume, because storage class typo does not exist."} {
 		if r := s.reason(warnings{"ProvisioningFailed": {ObjectUID: uid, Message: `storageclass.storage.k8s.io "typo" not found`}}, now); r == nil || r.Why != want {
@@ -105,12 +105,12 @@ func TestEventOfAnEarlierClaim(t *testing.T) {
 
 // Only the newest revision of a release counts, and one that is in progress only after a while.
 func TestFailedReleases(t *testing.T) {
-	var secrets []*watchers.Meta
-	for labels, age := range map[watchers.Labels]time.Duration{
+	var secrets []*kinds.Meta
+	for labels, age := range map[kinds.Labels]time.Duration{
 		"name=a,status=deployed,version=9": time.Hour, "name=a,status=failed,version=10": 0, "name=b,status=failed,version=1": time.Hour, "name=b,status=deployed,version=2": 0,
 		"name=c,status=pending-upgrade,version=1": time.Hour, "name=d,status=pending-install,version=1": time.Minute,
 	} {
-		secrets = append(secrets, &watchers.Meta{Labels: labels, Created: now.Add(-age)})
+		secrets = append(secrets, &kinds.Meta{Labels: labels, Created: now.Add(-age)})
 	}
 	var got []string
 	for _, s := range failedReleases(secrets) {

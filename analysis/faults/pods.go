@@ -11,11 +11,11 @@ import (
 
 	"fathom/analysis/finding"
 	"fathom/internal/figure"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // podReason says what is wrong with a pod, or returns nil.
-func (j *Judge) podReason(p *watchers.PodRow, now time.Time) *Reason {
+func (j *Judge) podReason(p *kinds.PodRow, now time.Time) *Reason {
 	events := j.events[podResource.NameOf(p)]
 	for reason, e := range events {
 		if !about(e, p) {
@@ -24,11 +24,11 @@ func (j *Judge) podReason(p *watchers.PodRow, now time.Time) *Reason {
 		}
 	}
 	f := podFault(p, events, now)
-	if n := j.nodes[watchers.ObjectName{Kind: "Node", Name: p.Node}]; f != nil && n != nil && !n.Ready {
+	if n := j.nodes[kinds.ObjectName{Kind: "Node", Name: p.Node}]; f != nil && n != nil && !n.Ready {
 		switch {
 		case f.Cause == StuckDeletion:
 			f.Cause, f.Why = NodeLost, "It cannot be deleted, because node "+p.Node+" does not answer."
-		case p.Message == watchers.NotConfirmed:
+		case p.Message == kinds.NotConfirmed:
 			f.Cause, f.Why = NodeLost, "Its node "+p.Node+" does not answer."
 		}
 	}
@@ -42,22 +42,22 @@ func (j *Judge) podReason(p *watchers.PodRow, now time.Time) *Reason {
 }
 
 // Pod says what is wrong with a pod, also if its workload has the fault. It returns an empty text if nothing is.
-func (j *Judge) Pod(p *watchers.PodRow, now time.Time) string {
+func (j *Judge) Pod(p *kinds.PodRow, now time.Time) string {
 	if f := j.podReason(p, now); f != nil {
 		return f.Why
 	}
 	return ""
 }
 
-type warnings = map[string]*watchers.EventRow
+type warnings = map[string]*kinds.EventRow
 
 // podFault knows the statuses of pods.
-func podFault(p *watchers.PodRow, events warnings, now time.Time) *Reason {
+func podFault(p *kinds.PodRow, events warnings, now time.Time) *Reason {
 	late := now.Sub(cmp.Or(p.Since, p.Created)) > patience
 	switch status := strings.TrimPrefix(p.StatusAt(now), "Init:"); {
-	case p.Class == watchers.PodTerminating:
+	case p.Class == kinds.PodTerminating:
 		return terminating(p, now)
-	case p.Class == watchers.PodUnknown:
+	case p.Class == kinds.PodUnknown:
 		return &Reason{Cause: NodeLost, Why: "Its node " + p.Node + " does not answer."}
 	case status == "CrashLoopBackOff":
 		return crash(p, events)
@@ -69,26 +69,26 @@ func podFault(p *watchers.PodRow, events warnings, now time.Time) *Reason {
 	case status == "CreateContainerError", status == "RunContainerError", status == "StartError", status == "ContainerCannotRun", status == "PostStartHookError",
 		status == "PreCreateHookError", status == "PreStartHookError":
 		return &Reason{Cause: "does not start", Why: "Its container cannot be started: " + withPeriod(p.Message)}
-	case p.Class == watchers.PodPending && status == "SchedulingGated":
+	case p.Class == kinds.PodPending && status == "SchedulingGated":
 		return nil // on purpose
-	case p.Class == watchers.PodPending:
+	case p.Class == kinds.PodPending:
 		if p.Unscheduled == "" || !late {
 			return nil
 		}
 		return unscheduled(p)
-	case p.Class == watchers.PodStarting:
+	case p.Class == kinds.PodStarting:
 		if !late {
 			return nil
 		}
 		return starting(p, events)
-	case p.Class == watchers.PodNotReady:
+	case p.Class == kinds.PodNotReady:
 		if !late {
 			return nil
 		}
 		return notReady(p, events)
 	case status == "Evicted":
 		return &Reason{Cause: "evicted", Why: "Its node has evicted it: " + withPeriod(p.Message)}
-	case p.Class == watchers.PodFailing:
+	case p.Class == kinds.PodFailing:
 		return ended(p)
 	case p.Killed > 0 && now.Sub(p.LastRestart) < stillKilled:
 		why := outOfMemory(p, "uses", "is")
@@ -102,7 +102,7 @@ func podFault(p *watchers.PodRow, events warnings, now time.Time) *Reason {
 const stillKilled = time.Hour
 
 // terminating is a fault if the pod should have been gone for a while. Since is then the end of its grace period.
-func terminating(p *watchers.PodRow, now time.Time) *Reason {
+func terminating(p *kinds.PodRow, now time.Time) *Reason {
 	if p.Since.IsZero() || now.Sub(p.Since) < patience {
 		return nil
 	}
@@ -113,7 +113,7 @@ func terminating(p *watchers.PodRow, now time.Time) *Reason {
 }
 
 // container names the only container of a pod, or returns "a container".
-func container(p *watchers.PodRow) string {
+func container(p *kinds.PodRow) string {
 	if p.Containers.Len() == 1 && p.InitContainers == "" {
 		return "Container " + string(p.Containers)
 	}
@@ -121,7 +121,7 @@ func container(p *watchers.PodRow) string {
 }
 
 // crash explains why a container is restarted again and again.
-func crash(p *watchers.PodRow, events warnings) *Reason {
+func crash(p *kinds.PodRow, events warnings) *Reason {
 	f := crashCause(p, events)
 	if e := events["BackOff"]; e != nil { // between two crashes, the pod is ready
 		f.Since = e.First
@@ -129,7 +129,7 @@ func crash(p *watchers.PodRow, events warnings) *Reason {
 	return f
 }
 
-func crashCause(p *watchers.PodRow, events warnings) *Reason {
+func crashCause(p *kinds.PodRow, events warnings) *Reason {
 	how, said, _ := strings.Cut(p.Message, ": ") // "exit code 1", or "StartError, exit code 128"
 	word, code, exits := strings.Cut(how, "exit code ")
 	probe := events["Unhealthy"]
@@ -149,7 +149,7 @@ func crashCause(p *watchers.PodRow, events warnings) *Reason {
 	return &Reason{Cause: "crash loop", Why: container(p) + " ends soon after each start. Its log says why."}
 }
 
-func outOfMemory(p *watchers.PodRow, uses, is string) *Reason {
+func outOfMemory(p *kinds.PodRow, uses, is string) *Reason {
 	limit := "the node has left"
 	if p.Limits.Memory > 0 {
 		limit = "its limit"
@@ -161,7 +161,7 @@ func outOfMemory(p *watchers.PodRow, uses, is string) *Reason {
 }
 
 // exited explains an exit code, if it has a known meaning.
-func exited(p *watchers.PodRow, ends, code, said, when string) *Reason {
+func exited(p *kinds.PodRow, ends, code, said, when string) *Reason {
 	why := fmt.Sprintf("%s %s with exit code %s%s", container(p), ends, code, when)
 	switch code {
 	case "126", "127":
@@ -178,7 +178,7 @@ func exited(p *watchers.PodRow, ends, code, said, when string) *Reason {
 }
 
 // ended explains a pod that has failed and is not started again.
-func ended(p *watchers.PodRow) *Reason {
+func ended(p *kinds.PodRow) *Reason {
 	code, coded := strings.CutPrefix(p.Message, "exit code ")
 	switch status := strings.TrimPrefix(p.Status, "Init:"); {
 	case coded:
@@ -205,7 +205,7 @@ var quotedImage = regexp.MustCompile(`image "([^"]+)"`)
 var names = regexp.MustCompile(`"[^"]*"|\S+[/.:]\w\S*|manifest \S+ in `)
 
 // imagePull explains why an image cannot be pulled. The first error of the registry says more than what the kubelet repeats later.
-func imagePull(p *watchers.PodRow, events warnings) *Reason {
+func imagePull(p *kinds.PodRow, events warnings) *Reason {
 	said := p.Message
 	if e := events["Failed"]; e != nil && strings.Contains(e.Message, "pull") && !strings.HasPrefix(e.Message, "Error: ") {
 		said = e.Message
@@ -277,7 +277,7 @@ func properKind(s string) string {
 }
 
 // starting explains why the containers of a pod have not been created, or why its init containers do not end.
-func starting(p *watchers.PodRow, events warnings) *Reason {
+func starting(p *kinds.PodRow, events warnings) *Reason {
 	for _, reason := range []string{"FailedMount", "FailedAttachVolume", "FailedMapVolume", "VolumeResizeFailed"} {
 		if e := events[reason]; e != nil {
 			said := e.Message
@@ -304,8 +304,8 @@ func starting(p *watchers.PodRow, events warnings) *Reason {
 }
 
 // notReady explains why a running pod gets no requests.
-func notReady(p *watchers.PodRow, events warnings) *Reason {
-	if p.Message == watchers.NotConfirmed {
+func notReady(p *kinds.PodRow, events warnings) *Reason {
+	if p.Message == kinds.NotConfirmed {
 		return &Reason{Cause: "not ready", Why: sentence(p.Message)}
 	}
 	if p.GatesReady < p.Gates {
@@ -329,7 +329,7 @@ var unfit = regexp.MustCompile(`(\d+) ([^,.]+(?:\.[^ ][^,.]*)*)`)
 var claim = regexp.MustCompile(`unbound immediate PersistentVolumeClaims|persistentvolumeclaim "([^"]+)" not found`)
 
 // unscheduled puts the scheduler's message into words: how many nodes do not fit, and why.
-func unscheduled(p *watchers.PodRow) *Reason {
+func unscheduled(p *kinds.PodRow) *Reason {
 	f := &Reason{Cause: NoNodeFits}
 	head, reasons, ok := strings.Cut(p.Unscheduled, " nodes are available: ")
 	if !ok || !strings.HasPrefix(head, "0/") {
@@ -390,7 +390,7 @@ func after(s, part string) string {
 }
 
 // nodeReason says what is wrong with a node.
-func (j *Judge) nodeReason(id watchers.ObjectName, n *watchers.NodeRow) (*Reason, finding.Severity) {
+func (j *Judge) nodeReason(id kinds.ObjectName, n *kinds.NodeRow) (*Reason, finding.Severity) {
 	if !n.Ready {
 		f := &Reason{Cause: NodeLost, Why: "It does not answer: " + withPeriod(n.ReadyMessage)}
 		if strings.Contains(n.ReadyMessage, "stopped posting") {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"fathom/analysis/finding"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // Reason is why something does not work. All texts are untrusted.
@@ -36,7 +36,7 @@ func (r Reason) of(part string) Reason {
 }
 
 // fault returns the fault of an object that has this reason.
-func (r Reason) fault(m watchers.Meta, of watchers.Resource, s finding.Severity) *Fault {
+func (r Reason) fault(m kinds.Meta, of kinds.Resource, s finding.Severity) *Fault {
 	return &Fault{Meta: m, Of: of, Finding: finding.Finding{Severity: s, Cause: r.Cause, Why: r.Why, Since: r.Since},
 		before: r.before, node: r.node, noVolume: r.noVolume}
 }
@@ -49,7 +49,7 @@ func lacksVolume(who, rest string) *Reason {
 var noClass = regexp.MustCompile(`storageclass\.storage\.k8s\.io "([^"]+)" not found`)
 
 // addEvent completes the reason with the latest warning about the object, if there is one.
-func (r *Reason) addEvent(e *watchers.EventRow) {
+func (r *Reason) addEvent(e *kinds.EventRow) {
 	if r.silent == "" {
 		return
 	}

@@ -18,11 +18,12 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 var (
-	serviceResource = watchers.ResourceOf(watchers.Services())
-	ingressResource = watchers.ResourceOf(watchers.Ingresses())
+	serviceResource = kinds.ResourceOf(kinds.Services())
+	ingressResource = kinds.ResourceOf(kinds.Ingresses())
 )
 
 // settling is how long EndpointSlices may take to follow a change of their service.
@@ -30,21 +31,21 @@ const settling = 10 * time.Second
 
 // backend is a service with the pods that it selects.
 type backend struct {
-	*watchers.ServiceRow
+	*kinds.ServiceRow
 	selects    labels.Selector
 	by         string // the ingress that leads to it
 	all, ready int
-	partOf     []watchers.ObjectName // the workloads of the pods that are not ready
-	workloads  []watchers.ObjectName // and of all
-	namesake   *watchers.PodRow      // the latest pod of a workload with the same name as the service, which does not select it
-	since      time.Time             // when the last of its pods stopped being ready
+	partOf     []kinds.ObjectName // the workloads of the pods that are not ready
+	workloads  []kinds.ObjectName // and of all
+	namesake   *kinds.PodRow      // the latest pod of a workload with the same name as the service, which does not select it
+	since      time.Time          // when the last of its pods stopped being ready
 }
 
 // allPods returns the pods from the list that is watched anyway. It waits until that is complete.
 func (s *sweep) allPods(ctx context.Context) ([]feed.Row, error) {
 	const pause, tries = time.Second, 60
 	for range tries {
-		pods, more, err := s.Hub.Some(ctx, watchers.Selection{GVR: watchers.Pods(), Namespace: s.Namespace})
+		pods, more, err := s.Hub.Some(ctx, watchers.Selection{GVR: kinds.Pods(), Namespace: s.Namespace})
 		if err != nil || more == 0 {
 			return pods, err
 		}
@@ -65,7 +66,7 @@ func (s *sweep) lostPorts(ctx context.Context, named []port) (map[string]port, e
 		return nil, nil
 	}
 	served := map[string][]string{} // the names of the ports of each service that has endpoints
-	err := s.Hub.Each(ctx, watchers.EndpointSlices(), s.Namespace, func(o *unstructured.Unstructured) {
+	err := s.Hub.Each(ctx, kinds.EndpointSlices(), s.Namespace, func(o *unstructured.Unstructured) {
 		if len(watchers.ObjectsAt(o.Object, "endpoints")) == 0 {
 			return
 		}
@@ -90,14 +91,14 @@ func (s *sweep) lostPorts(ctx context.Context, named []port) (map[string]port, e
 
 // services finds services that nobody answers, and ingresses that lead to none.
 func (s *sweep) services(ctx context.Context) ([]*suspect, error) {
-	var services []*watchers.ServiceRow
-	var ingresses []*watchers.IngressRow
+	var services []*kinds.ServiceRow
+	var ingresses []*kinds.IngressRow
 	var named []port
 	young := map[string]bool{} // IDs of ingresses whose certificates may not have been issued yet
 	err := errors.Join(
-		s.Hub.Each(ctx, watchers.Services(), s.Namespace, func(o *unstructured.Unstructured) {
-			if r, _ := watchers.RowOf(o, serviceResource); r != nil {
-				services = append(services, r.(*watchers.ServiceRow))
+		s.Hub.Each(ctx, kinds.Services(), s.Namespace, func(o *unstructured.Unstructured) {
+			if r, _ := kinds.RowOf(o, serviceResource); r != nil {
+				services = append(services, r.(*kinds.ServiceRow))
 			}
 			for _, p := range watchers.ObjectsAt(o.Object, "spec", "ports") {
 				if target := watchers.TextAt(p, "targetPort"); target != "" && time.Since(lastChange(o)) > settling {
@@ -105,9 +106,9 @@ func (s *sweep) services(ctx context.Context) ([]*suspect, error) {
 				}
 			}
 		}),
-		s.Hub.Each(ctx, watchers.Ingresses(), s.Namespace, func(o *unstructured.Unstructured) {
-			if r, _ := watchers.RowOf(o, ingressResource); r != nil {
-				ingresses = append(ingresses, r.(*watchers.IngressRow))
+		s.Hub.Each(ctx, kinds.Ingresses(), s.Namespace, func(o *unstructured.Unstructured) {
+			if r, _ := kinds.RowOf(o, ingressResource); r != nil {
+				ingresses = append(ingresses, r.(*kinds.IngressRow))
 				young[r.ID()] = time.Since(lastChange(o)) < issuing
 			}
 		}),
@@ -155,7 +156,7 @@ func add(found []*suspect, x *suspect) []*suspect {
 
 // unanswered judges services by their pods. A service without pods is only a fault if it can be reached from outside, or if a workload with the same
 // name has pods: many are scaled to zero, not in use yet, or for replicas that an operator does not always run.
-func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRow, pods []feed.Row, lost map[string]port) (found []*suspect) {
+func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pods []feed.Row, lost map[string]port) (found []*suspect) {
 	byName, byNamespace := map[string]*backend{}, map[string][]*backend{}
 	for _, r := range services {
 		b := &backend{ServiceRow: r}
@@ -176,8 +177,8 @@ func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRo
 		}
 	}
 	for _, r := range pods {
-		p, ok := r.(*watchers.PodRow)
-		if !ok || p.Class == watchers.PodCompleted {
+		p, ok := r.(*kinds.PodRow)
+		if !ok || p.Class == kinds.PodCompleted {
 			continue
 		}
 		workload := p.BelongsTo()
@@ -191,7 +192,7 @@ func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRo
 			if !slices.Contains(b.workloads, workload) {
 				b.workloads = append(b.workloads, workload)
 			}
-			if b.all++; p.Class == watchers.PodRunning {
+			if b.all++; p.Class == kinds.PodRunning {
 				b.ready++
 				continue
 			}
@@ -207,7 +208,7 @@ func unanswered(services []*watchers.ServiceRow, ingresses []*watchers.IngressRo
 		for _, b := range all {
 			f, level := Reason{Cause: "no ready pod", Since: b.since}, finding.Critical
 			if b.all == 0 && b.namesake != nil {
-				f.Cause, b.workloads = "wrong selector", []watchers.ObjectName{b.namesake.BelongsTo()}
+				f.Cause, b.workloads = "wrong selector", []kinds.ObjectName{b.namesake.BelongsTo()}
 			}
 			switch p, isLost := lost[b.Namespace+"/"+b.Name]; {
 			case b.ready > 0 && isLost:

@@ -9,6 +9,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
@@ -53,7 +54,7 @@ var never = []string{"pods", "nodes", "namespaces", "events", "events.events.k8s
 
 // look reads all objects of a kind. Nothing can be said about those without a status.
 func (s *sweep) look(ctx context.Context, r cluster.Resource) (seldom bool, err error) {
-	of := watchers.Discovered(r)
+	of := kinds.Discovered(r)
 	if own := map[string]func(context.Context) ([]*suspect, error){"services": s.services, "secrets": s.releases}[r.FullName()]; own != nil {
 		found, err := own(ctx)
 		if err == nil {

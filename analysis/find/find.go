@@ -14,22 +14,23 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
 // Hit is an object that was found.
 type Hit struct {
-	watchers.Meta
-	Of    watchers.Resource
+	kinds.Meta
+	Of    kinds.Resource
 	Place int // of its kind among all kinds
 }
 
 // Wanted says what to look for.
 type Wanted struct {
-	Namespace string                    // a selection; see [watchers.Several]
-	Labels    string                    // a label selector, or empty
-	Only      schema.GroupResource      // if it is not empty, no other kind is read
-	Match     func(*watchers.Meta) bool // if it is nil, nothing is read
+	Namespace string                 // a selection; see [watchers.Several]
+	Labels    string                 // a label selector, or empty
+	Only      schema.GroupResource   // if it is not empty, no other kind is read
+	Match     func(*kinds.Meta) bool // if it is nil, nothing is read
 }
 
 // Progress says how far a search is.
@@ -122,7 +123,7 @@ func (s *Search) run(ctx context.Context) {
 // look reads the kind with this place.
 func (s *Search) look(ctx context.Context, place int) {
 	r := s.kinds[place]
-	of := watchers.Discovered(r)
+	of := kinds.Discovered(r)
 	in := s.wanted.Namespace
 	if !r.Namespaced {
 		in = ""
@@ -136,7 +137,7 @@ func (s *Search) look(ctx context.Context, place int) {
 	}
 	reading, enough := context.WithCancel(ctx)
 	defer enough()
-	err := s.hub.Metas(reading, r.GVR(), in, s.wanted.Labels, func(m *watchers.Meta) {
+	err := s.hub.Metas(reading, r.GVR(), in, s.wanted.Labels, func(m *kinds.Meta) {
 		switch {
 		case len(s.found) == maxHits:
 			enough()

@@ -14,6 +14,7 @@ import (
 	"fathom/internal/testutil/testapi"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // list is a page of the metadata of objects, each as namespace/name.
@@ -76,7 +77,7 @@ func TestSearch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := New(g, h, Wanted{Match: func(m *watchers.Meta) bool { return strings.Contains(m.Name, "web") }})
+	s := New(g, h, Wanted{Match: func(m *kinds.Meta) bool { return strings.Contains(m.Name, "web") }})
 	s.Continue()
 	until(t, "the second page", func() bool { return len(asked) == 2 })
 	s.Close()

@@ -11,20 +11,21 @@ import (
 	"fathom/internal/figure"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // ended keeps what has finished among the objects that are watched: pods, jobs, and ReplicaSets of earlier revisions.
 type ended struct {
 	namespace string
-	pods      map[string]*watchers.PodRow // by ID
-	jobs      map[string]*watchers.JobRow
-	sets      map[watchers.ObjectName]map[string]*watchers.WorkloadRow // the ReplicaSets of each Deployment
+	pods      map[string]*kinds.PodRow // by ID
+	jobs      map[string]*kinds.JobRow
+	sets      map[kinds.ObjectName]map[string]*kinds.WorkloadRow // the ReplicaSets of each Deployment
 }
 
 // facts are what only the configuration of other objects says.
 type facts struct {
-	limits    map[watchers.ObjectName]int // revisionHistoryLimit of the Deployments
-	threshold int                         // how many finished pods are kept
+	limits    map[kinds.ObjectName]int // revisionHistoryLimit of the Deployments
+	threshold int                      // how many finished pods are kept
 }
 
 const (
@@ -41,7 +42,7 @@ func newEnded(namespace string) *ended {
 }
 
 func (e *ended) reset() {
-	e.pods, e.jobs, e.sets = map[string]*watchers.PodRow{}, map[string]*watchers.JobRow{}, map[watchers.ObjectName]map[string]*watchers.WorkloadRow{}
+	e.pods, e.jobs, e.sets = map[string]*kinds.PodRow{}, map[string]*kinds.JobRow{}, map[kinds.ObjectName]map[string]*kinds.WorkloadRow{}
 }
 
 func (e *ended) key(gvr schema.GroupVersionResource) watchers.Key {
@@ -50,7 +51,7 @@ func (e *ended) key(gvr schema.GroupVersionResource) watchers.Key {
 
 // Keys implements [watchers.Finder].
 func (e *ended) Keys() []watchers.Key {
-	return []watchers.Key{e.key(watchers.Pods()), e.key(watchers.Jobs()), e.key(watchers.ReplicaSets())}
+	return []watchers.Key{e.key(kinds.Pods()), e.key(kinds.Jobs()), e.key(kinds.ReplicaSets())}
 }
 
 // watches reports whether a resource is one of these.
@@ -60,7 +61,7 @@ func (e *ended) watches(gvr schema.GroupVersionResource) bool {
 
 // Take implements [watchers.Finder].
 func (e *ended) Take(in watchers.Inputs) {
-	if full, _ := in.Changes(e.key(watchers.Pods())); full {
+	if full, _ := in.Changes(e.key(kinds.Pods())); full {
 		e.reset()
 	}
 	for _, k := range e.Keys() {
@@ -74,11 +75,11 @@ func (e *ended) Take(in watchers.Inputs) {
 
 func (e *ended) remove(r feed.Row) {
 	switch r := r.(type) {
-	case *watchers.PodRow:
+	case *kinds.PodRow:
 		delete(e.pods, r.ID())
-	case *watchers.JobRow:
+	case *kinds.JobRow:
 		delete(e.jobs, r.ID())
-	case *watchers.WorkloadRow:
+	case *kinds.WorkloadRow:
 		if delete(e.sets[r.Owner], r.ID()); len(e.sets[r.Owner]) == 0 {
 			delete(e.sets, r.Owner)
 		}
@@ -87,18 +88,18 @@ func (e *ended) remove(r feed.Row) {
 
 func (e *ended) add(r feed.Row) {
 	switch r := r.(type) {
-	case *watchers.PodRow:
-		if r.Class != watchers.PodTerminating && (r.Phase == "Succeeded" || r.Phase == "Failed") {
+	case *kinds.PodRow:
+		if r.Class != kinds.PodTerminating && (r.Phase == "Succeeded" || r.Phase == "Failed") {
 			e.pods[r.ID()] = r
 		}
-	case *watchers.JobRow:
+	case *kinds.JobRow:
 		if !r.Finished.IsZero() {
 			e.jobs[r.ID()] = r
 		}
-	case *watchers.WorkloadRow:
+	case *kinds.WorkloadRow:
 		if r.Owner.Kind == "Deployment" {
 			if e.sets[r.Owner] == nil {
-				e.sets[r.Owner] = map[string]*watchers.WorkloadRow{}
+				e.sets[r.Owner] = map[string]*kinds.WorkloadRow{}
 			}
 			e.sets[r.Owner][r.ID()] = r
 		}
@@ -126,12 +127,12 @@ func (e *ended) each(now time.Time, f facts, put func(*Finding)) {
 }
 
 func newFinding(r feed.Row, gvr schema.GroupVersionResource, s Category, since time.Time, why string) *Finding {
-	return &Finding{Meta: *watchers.MetaOf(r), Of: watchers.ResourceOf(gvr), Row: r, Category: s, Finding: s.finding(since, why)}
+	return &Finding{Meta: *kinds.MetaOf(r), Of: kinds.ResourceOf(gvr), Row: r, Category: s, Finding: s.finding(since, why)}
 }
 
 // finishedJob judges a job that has ended. A cron job, or whatever else has made the job, deletes it.
-func finishedJob(j *watchers.JobRow, now time.Time) *Finding {
-	x := newFinding(j, watchers.Jobs(), Finished, j.Finished, "It has no TTL, so it stays, with its pods, until somebody deletes it.")
+func finishedJob(j *kinds.JobRow, now time.Time) *Finding {
+	x := newFinding(j, kinds.Jobs(), Finished, j.Finished, "It has no TTL, so it stays, with its pods, until somebody deletes it.")
 	if j.TTL >= 0 {
 		x.Expires = j.Finished.Add(j.TTL)
 		x.Category, x.Why = Expiring, "Kubernetes deletes it, with its pods, when its TTL of "+figure.Age(j.TTL)+" is over."
@@ -159,7 +160,7 @@ func keptPods(n, threshold int, all bool) string {
 }
 
 // finishedPod judges a pod that has ended. Those of jobs and of custom resources are deleted with these.
-func finishedPod(p *watchers.PodRow, now time.Time, kept string) *Finding {
+func finishedPod(p *kinds.PodRow, now time.Time, kept string) *Finding {
 	if !slices.Contains([]string{"", "ReplicaSet", "DaemonSet", "StatefulSet", "ReplicationController"}, p.Owner.Kind) || now.Sub(p.Created) < patience {
 		return nil
 	}
@@ -170,12 +171,12 @@ func finishedPod(p *watchers.PodRow, now time.Time, kept string) *Finding {
 	if p.Status == "Evicted" {
 		why = "It was evicted: " + strings.TrimRight(p.Message, ". ") + "."
 	}
-	return newFinding(p, watchers.Pods(), Finished, p.Since, why+" "+kept)
+	return newFinding(p, kinds.Pods(), Finished, p.Since, why+" "+kept)
 }
 
 // oldRevisions finds the ReplicaSets that a Deployment no longer wants to keep, the oldest first.
-func oldRevisions(of watchers.ObjectName, sets map[string]*watchers.WorkloadRow, limit int, now time.Time, put func(*Finding)) {
-	var old []*watchers.WorkloadRow
+func oldRevisions(of kinds.ObjectName, sets map[string]*kinds.WorkloadRow, limit int, now time.Time, put func(*Finding)) {
+	var old []*kinds.WorkloadRow
 	var newest time.Time
 	for _, s := range sets {
 		if s.Desired == 0 && s.Updated == 0 {
@@ -189,10 +190,10 @@ func oldRevisions(of watchers.ObjectName, sets map[string]*watchers.WorkloadRow,
 	if len(old) <= limit || len(old) == len(sets) || now.Sub(newest) < rollout {
 		return
 	}
-	slices.SortFunc(old, func(a, b *watchers.WorkloadRow) int { return a.Created.Compare(b.Created) })
+	slices.SortFunc(old, func(a, b *kinds.WorkloadRow) int { return a.Created.Compare(b.Created) })
 	why := fmt.Sprintf("Deployment %s has %s, but its revisionHistoryLimit is %d. Kubernetes deletes the oldest when a rollout is complete.",
 		of.Name, figure.Plural(len(old), "old ReplicaSet"), limit)
 	for _, s := range old[:len(old)-limit] {
-		put(newFinding(s, watchers.ReplicaSets(), Revision, s.Created, why))
+		put(newFinding(s, kinds.ReplicaSets(), Revision, s.Created, why))
 	}
 }

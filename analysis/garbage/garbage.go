@@ -9,6 +9,7 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
@@ -40,10 +41,10 @@ func (s Category) finding(since time.Time, why string) finding.Finding {
 
 // Finding is an object that may be deleted, and the reason. All texts are untrusted.
 type Finding struct {
-	watchers.Meta
+	kinds.Meta
 	finding.Finding
-	Of       watchers.Resource // the resource of the object
-	Row      feed.Row          // of the object; nil if it has no typed row
+	Of       kinds.Resource // the resource of the object
+	Row      feed.Row       // of the object; nil if it has no typed row
 	Category Category
 	Expires  time.Time // when Kubernetes will delete it; zero if it will not
 	ReadAt   time.Time // when it was read; zero if it is watched

@@ -14,7 +14,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/testutil/testorigin"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 var now = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
@@ -51,7 +51,7 @@ func swept(t *testing.T, objects ...string) *sweep {
 				r.object(o)
 				continue
 			}
-			_, typed := watchers.RowOf(o, watchers.ResourceOf(watchers.Pods()))
+			_, typed := kinds.RowOf(o, kinds.ResourceOf(kinds.Pods()))
 			r.pod(typed.(*corev1.Pod))
 		}
 		s.readings[r.kind] = r.reading
@@ -208,7 +208,7 @@ func TestFinished(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o, e := object(t, c.object), newEnded("")
 			res := served[o.GetKind()]
-			row, _ := watchers.RowOf(o, watchers.Resource{GVR: res.GVR()})
+			row, _ := kinds.RowOf(o, kinds.Resource{GVR: res.GVR()})
 			e.add(row)
 			var said []*Finding
 			e.each(now, facts{threshold: defaultThreshold}, func(f *Finding) { said = append(said, f) })
@@ -225,9 +225,9 @@ func TestFinished(t *testing.T) {
 
 // The current ReplicaSet of a Deployment is never called old, even if the Deployment has no pods.
 func TestOldRevisions(t *testing.T) {
-	deployment := watchers.ObjectName{Group: "apps", Kind: "Deployment", Namespace: "shop", Name: "web"}
-	set := func(name string, age time.Duration, pods int32) *watchers.WorkloadRow {
-		return &watchers.WorkloadRow{Meta: watchers.Meta{UID: name, Name: name, Namespace: "shop", Created: now.Add(-age)}, Kind: "ReplicaSet", Desired: pods, Updated: pods,
+	deployment := kinds.ObjectName{Group: "apps", Kind: "Deployment", Namespace: "shop", Name: "web"}
+	set := func(name string, age time.Duration, pods int32) *kinds.WorkloadRow {
+		return &kinds.WorkloadRow{Meta: kinds.Meta{UID: name, Name: name, Namespace: "shop", Created: now.Add(-age)}, Kind: "ReplicaSet", Desired: pods, Updated: pods,
 			Owner: deployment}
 	}
 	for name, c := range map[string]struct {
@@ -243,11 +243,11 @@ func TestOldRevisions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnded("")
-			for _, s := range []*watchers.WorkloadRow{set("c", c.age, c.pods), set("a", 3*time.Hour, 0), set("b", 2*time.Hour, 0)} {
+			for _, s := range []*kinds.WorkloadRow{set("c", c.age, c.pods), set("a", 3*time.Hour, 0), set("b", 2*time.Hour, 0)} {
 				e.add(s)
 			}
 			var said []string
-			e.each(now, facts{limits: map[watchers.ObjectName]int{deployment: c.limit}}, func(f *Finding) { said = append(said, f.Name) })
+			e.each(now, facts{limits: map[kinds.ObjectName]int{deployment: c.limit}}, func(f *Finding) { said = append(said, f.Name) })
 			if strings.Join(said, " ") != c.want {
 				t.Errorf("%q", said)
 			}
@@ -258,8 +258,8 @@ func TestOldRevisions(t *testing.T) {
 // An owner only counts as gone if the API server says so.
 func TestOwnersAreLookedUp(t *testing.T) {
 	o := testorigin.New()
-	o.Put(watchers.Discovered(served["Deployment"]), &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "present"}})
-	o.Deny(watchers.Discovered(served["Job"]))
+	o.Put(kinds.Discovered(served["Deployment"]), &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "present"}})
+	o.Deny(kinds.Discovered(served["Job"]))
 	for owner, want := range map[string]string{
 		"{apiVersion: apps/v1, kind: Deployment, name: web, uid: present}": "",
 		"{apiVersion: apps/v1, kind: Deployment, name: web, uid: earlier}": "It belonged to an earlier Deployment web, which was deleted and created again.",

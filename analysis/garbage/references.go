@@ -14,6 +14,7 @@ import (
 	"fathom/analysis/refs"
 	"fathom/internal/figure"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // config is an object that is there for others: a ConfigMap, a Secret or a PersistentVolumeClaim.
@@ -32,7 +33,7 @@ func (w words) add(s string) { w[s] = struct{}{} }
 func (w words) has(s string) bool { _, ok := w[s]; return ok }
 
 // references are the names of objects to which something refers. Without a kind, it may be any; without a namespace, in any.
-type references map[watchers.ObjectName]struct{}
+type references map[kinds.ObjectName]struct{}
 
 // hasReader reports whether something is known to read an object although nothing refers to it.
 func hasReader(kind string, o metav1.Object) bool {
@@ -92,7 +93,7 @@ func (r *reader) refersTo(o *unstructured.Unstructured) {
 		for _, c := range claims {
 			m, _ := c.(map[string]any)
 			claim := watchers.TextAt(m, "metadata", "name")
-			r.refs[watchers.ObjectName{Kind: "StatefulSet", Namespace: o.GetNamespace(), Name: claim + "-" + o.GetName()}] = struct{}{}
+			r.refs[kinds.ObjectName{Kind: "StatefulSet", Namespace: o.GetNamespace(), Name: claim + "-" + o.GetName()}] = struct{}{}
 		}
 	}
 }
@@ -127,7 +128,7 @@ func (r *reader) pod(p *corev1.Pod) {
 func (r *reader) uses(o metav1.Object, spec *corev1.PodSpec) {
 	for _, u := range refs.UsesOf(spec) {
 		if r.names.has(u.Name) {
-			r.refs[watchers.ObjectName{Kind: u.Kind, Namespace: o.GetNamespace(), Name: u.Name}] = struct{}{}
+			r.refs[kinds.ObjectName{Kind: u.Kind, Namespace: o.GetNamespace(), Name: u.Name}] = struct{}{}
 		}
 	}
 	var said []any
@@ -150,9 +151,9 @@ func (r *reader) mentions(o metav1.Object, said []any) {
 		r.names.in(v, found)
 	}
 	for n := range found {
-		r.refs[watchers.ObjectName{Namespace: o.GetNamespace(), Name: n}] = struct{}{}
+		r.refs[kinds.ObjectName{Namespace: o.GetNamespace(), Name: n}] = struct{}{}
 		for space := range found {
-			r.refs[watchers.ObjectName{Namespace: space, Name: n}] = struct{}{}
+			r.refs[kinds.ObjectName{Namespace: space, Name: n}] = struct{}{}
 		}
 	}
 }
@@ -179,13 +180,13 @@ func (w words) in(v any, found words) {
 
 // include reports whether one of the references means an object.
 func (refs references) include(c *config) bool {
-	for _, r := range []watchers.ObjectName{c.Of.NameOf(c), {Namespace: c.Namespace, Name: c.Name}, {Name: c.Name}} {
+	for _, r := range []kinds.ObjectName{c.Of.NameOf(c), {Namespace: c.Namespace, Name: c.Name}, {Name: c.Name}} {
 		if _, ok := refs[r]; ok {
 			return true
 		}
 	}
 	if i := strings.LastIndexByte(c.Name, '-'); i > 0 && c.Of.Kind == "PersistentVolumeClaim" { // a StatefulSet takes it again when it grows
-		_, ok := refs[watchers.ObjectName{Kind: "StatefulSet", Namespace: c.Namespace, Name: c.Name[:i]}]
+		_, ok := refs[kinds.ObjectName{Kind: "StatefulSet", Namespace: c.Namespace, Name: c.Name[:i]}]
 		return ok
 	}
 	return false

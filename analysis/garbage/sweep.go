@@ -16,6 +16,7 @@ import (
 	"fathom/analysis/faults"
 	"fathom/cluster"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
@@ -43,8 +44,8 @@ type reading struct {
 	config map[string]*config // by UID
 	refs   references
 
-	limits    map[watchers.ObjectName]int // revisionHistoryLimit, of Deployments
-	threshold string                      // terminated-pod-gc-threshold, if the controller manager is a pod and has it
+	limits    map[kinds.ObjectName]int // revisionHistoryLimit, of Deployments
+	threshold string                   // terminated-pod-gc-threshold, if the controller manager is a pod and has it
 }
 
 // first are the kinds to which others refer, and those that own most of the others.
@@ -157,7 +158,7 @@ func (s *sweep) finish(ctx context.Context) {
 type reader struct {
 	*reading
 	kind  string
-	of    watchers.Resource
+	of    kinds.Resource
 	was   map[string]*config // by UID
 	names words              // of what others may refer to, and of namespaces
 	known []hashes           // the objects of all kinds
@@ -165,8 +166,8 @@ type reader struct {
 
 func (s *sweep) reader(res cluster.Resource) *reader {
 	r := &reader{
-		reading: &reading{res: res, at: time.Now(), uids: hashes{}, config: map[string]*config{}, refs: references{}, limits: map[watchers.ObjectName]int{}},
-		kind:    res.FullName(), of: watchers.Discovered(res), names: words{},
+		reading: &reading{res: res, at: time.Now(), uids: hashes{}, config: map[string]*config{}, refs: references{}, limits: map[kinds.ObjectName]int{}},
+		kind:    res.FullName(), of: kinds.Discovered(res), names: words{},
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -198,8 +199,8 @@ func (r *reader) object(o *unstructured.Unstructured) {
 		r.volume(o)
 		unstructured.RemoveNestedField(o.Object, "spec", "claimRef") // does not use the claim, but is used by it
 	case "namespaces":
-		if row, _ := watchers.RowOf(o, r.of); o.GetDeletionTimestamp() != nil && row != nil {
-			if space := row.(*watchers.NamespaceRow); space.Blocked != "" {
+		if row, _ := kinds.RowOf(o, r.of); o.GetDeletionTimestamp() != nil && row != nil {
+			if space := row.(*kinds.NamespaceRow); space.Blocked != "" {
 				r.found[len(r.found)-1].Why = faults.Blocked(space.Blocked, "objects in it have")
 			}
 		}
@@ -241,7 +242,7 @@ func held(o metav1.Object) string {
 }
 
 func (r *reader) finding(o metav1.Object, s Category, since time.Time, why string) *Finding {
-	return &Finding{Meta: watchers.MetaFrom(o), Of: r.of, Category: s, Finding: s.finding(since, why), ReadAt: r.at}
+	return &Finding{Meta: kinds.MetaFrom(o), Of: r.of, Category: s, Finding: s.finding(since, why), ReadAt: r.at}
 }
 
 // volume takes a PersistentVolume.

@@ -8,12 +8,13 @@ import (
 	"strings"
 
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // Helm keeps each revision of a release in a Secret. Its labels say everything except the chart.
 
 // Secrets is where the revisions are.
-var Secrets = watchers.Resource{GVR: watchers.GVR("", "v1", "secrets"), Kind: "Secret", Namespaced: true}
+var Secrets = kinds.Resource{GVR: watchers.GVR("", "v1", "secrets"), Kind: "Secret", Namespaced: true}
 
 // ParseSecretName splits the name of such a Secret: sh.helm.release.v1.NAME.v12.
 func ParseSecretName(secret string) (release string, revision int, ok bool) {
@@ -32,21 +33,21 @@ func SecretName(release string, revision int) string {
 }
 
 // Revision returns the number of the revision in a Secret.
-func Revision(m *watchers.Meta) int { _, n, _ := ParseSecretName(m.Name); return n }
+func Revision(m *kinds.Meta) int { _, n, _ := ParseSecretName(m.Name); return n }
 
 // Worked reports whether a revision has ever been deployed. After a rollback, Helm also calls one superseded that had failed.
-func Worked(m *watchers.Meta, r *Release) bool {
+func Worked(m *kinds.Meta, r *Release) bool {
 	status := m.Labels.Get("status")
 	return status == "deployed" || status == "superseded" && !strings.Contains(r.Info.Description, " failed: ")
 }
 
 // History returns the Secrets of all revisions of a release, the newest first.
-func History(ctx context.Context, h *watchers.Hub, namespace, name string) (all []*watchers.Meta, err error) {
-	err = h.Metas(ctx, Secrets.GVR, namespace, "", func(m *watchers.Meta) {
+func History(ctx context.Context, h *watchers.Hub, namespace, name string) (all []*kinds.Meta, err error) {
+	err = h.Metas(ctx, Secrets.GVR, namespace, "", func(m *kinds.Meta) {
 		if of, _, ok := ParseSecretName(m.Name); ok && of == name {
 			all = append(all, m)
 		}
 	})
-	slices.SortFunc(all, func(a, b *watchers.Meta) int { return Revision(b) - Revision(a) })
+	slices.SortFunc(all, func(a, b *kinds.Meta) int { return Revision(b) - Revision(a) })
 	return all, err
 }

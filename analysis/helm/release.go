@@ -18,6 +18,7 @@ import (
 
 	"fathom/internal/mask"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // ManifestStart begins a manifest, and is followed by its kind and name.
@@ -204,7 +205,7 @@ func Summarize(ctx context.Context, data string) (by Summary) {
 		}
 		Mask(mask.Options{Err: ctx.Err}, rel)
 	}
-	by.Description = mask.Message(rel.Info.Description, watchers.MaxMessage)
+	by.Description = mask.Message(rel.Info.Description, kinds.MaxMessage)
 	return by
 }
 

@@ -12,8 +12,8 @@ import (
 	"fathom/cluster"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Rules for everything, for the core group and for URLs are told apart, as are those for some objects only. URLs come last.
@@ -94,8 +94,8 @@ func TestWhoCanOutsideOfNamespaces(t *testing.T) {
 // A RoleBinding allows nothing outside of namespaces, and a rule with names does not allow creating.
 func TestRulesWithoutEffect(t *testing.T) {
 	o := testorigin.New()
-	for _, gvr := range []schema.GroupVersionResource{watchers.Pods(), watchers.Nodes(), watchers.Namespaces()} {
-		o.Put(watchers.ResourceOf(gvr))
+	for _, gvr := range []schema.GroupVersionResource{kinds.Pods(), kinds.Nodes(), kinds.Namespaces()} {
+		o.Put(kinds.ResourceOf(gvr))
 	}
 	rules := []rbacv1.PolicyRule{{Verbs: []string{"get", "list"}, APIGroups: []string{""}, Resources: []string{"pods", "nodes", "nodes/status", "namespaces"}}}
 	left := func(rules []rbacv1.PolicyRule) string {

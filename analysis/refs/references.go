@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // podSpecs are where the objects of some resources contain a pod.
@@ -58,7 +58,7 @@ type Reference struct {
 }
 
 // Means reports whether the reference is to an object.
-func (u Reference) Means(o watchers.ObjectName) bool {
+func (u Reference) Means(o kinds.ObjectName) bool {
 	if u.Numbered {
 		return u.Kind == o.Kind && u.Name == unnumbered(o.Name) && u.Name != o.Name
 	}

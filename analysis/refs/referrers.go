@@ -18,6 +18,7 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
@@ -26,15 +27,15 @@ var ReferredTo = []string{"secrets", "configmaps", "persistentvolumeclaims", "se
 
 // Referrer is an object with the references that it has to others. It is the row of a [Key] with Uses.
 type Referrer struct {
-	watchers.Meta
-	Of    watchers.Resource
-	Owner watchers.ObjectName // its controller
+	kinds.Meta
+	Of    kinds.Resource
+	Owner kinds.ObjectName // its controller
 	Uses  []Reference
 	Idle  string // why it runs no pods, such as "finished"; empty if it may
 }
 
 // How says how it uses an object: "variable TOKEN, volume certificates".
-func (u *Referrer) How(used watchers.ObjectName) string {
+func (u *Referrer) How(used kinds.ObjectName) string {
 	var how []string
 	for _, x := range u.Uses {
 		if x.Means(used) {
@@ -69,19 +70,19 @@ func indexValue(kind, name string) string { return kind + "/" + unnumbered(name)
 
 // userKinds are the resources whose objects can use others.
 var userKinds = []watchers.Key{
-	userKey(watchers.ResourceOf(watchers.Deployments())), userKey(watchers.ResourceOf(watchers.StatefulSets())),
-	userKey(watchers.ResourceOf(watchers.ReplicaSets())), userKey(watchers.ResourceOf(watchers.DaemonSets())),
-	userKey(watchers.ResourceOf(watchers.CronJobs())), userKey(watchers.ResourceOf(watchers.Jobs())),
-	userKey(watchers.ResourceOf(watchers.Pods())), userKey(watchers.ResourceOf(watchers.Ingresses())),
-	userKey(watchers.Resource{GVR: corev1.SchemeGroupVersion.WithResource("serviceaccounts"), Kind: "ServiceAccount", Namespaced: true}),
+	userKey(kinds.ResourceOf(kinds.Deployments())), userKey(kinds.ResourceOf(kinds.StatefulSets())),
+	userKey(kinds.ResourceOf(kinds.ReplicaSets())), userKey(kinds.ResourceOf(kinds.DaemonSets())),
+	userKey(kinds.ResourceOf(kinds.CronJobs())), userKey(kinds.ResourceOf(kinds.Jobs())),
+	userKey(kinds.ResourceOf(kinds.Pods())), userKey(kinds.ResourceOf(kinds.Ingresses())),
+	userKey(kinds.Resource{GVR: corev1.SchemeGroupVersion.WithResource("serviceaccounts"), Kind: "ServiceAccount", Namespaced: true}),
 }
 
 // userKey returns the key whose rows are a [User] each.
-func userKey(of watchers.Resource) watchers.Key {
-	return watchers.Key{GVR: of.GVR, As: watchers.Project(of, byUse{}, func(o runtime.Object, m watchers.Meta, share func(string) string) feed.Row {
+func userKey(of kinds.Resource) watchers.Key {
+	return watchers.Key{GVR: of.GVR, As: kinds.Project(of, byUse{}, func(o runtime.Object, m kinds.Meta, share func(string) string) feed.Row {
 		u := &Referrer{Meta: m, Of: of, Uses: usesOfObject(o), Idle: idle(o)}
 		if by := metav1.GetControllerOfNoCopy(o.(metav1.Object)); by != nil {
-			u.Owner = watchers.NameIn(m.Namespace, share(by.APIVersion), share(by.Kind), share(by.Name))
+			u.Owner = kinds.NameIn(m.Namespace, share(by.APIVersion), share(by.Kind), share(by.Name))
 		}
 		for i, x := range u.Uses {
 			u.Uses[i].Name, u.Uses[i].How = share(x.Name), share(x.How)
@@ -160,7 +161,7 @@ type Referrers struct {
 //
 // The answer comes from an index of the references in the object's namespace, which watches keep up to date. All questions about
 // that namespace share it, and it is dropped some time after the last one.
-func OpenReferrers(g *run.Group, h *watchers.Hub, of watchers.ObjectName) *Referrers {
+func OpenReferrers(g *run.Group, h *watchers.Hub, of kinds.ObjectName) *Referrers {
 	var keys []watchers.Key
 	for _, k := range userKinds {
 		if HavePods(k.GVR.GroupResource()) || of.Kind == "Secret" {
@@ -169,7 +170,7 @@ func OpenReferrers(g *run.Group, h *watchers.Hub, of watchers.ObjectName) *Refer
 		}
 	}
 	u := &Referrers{board: feed.NewStaticSource(g), answered: make(chan struct{})}
-	all := map[watchers.ObjectName]*Referrer{}
+	all := map[kinds.ObjectName]*Referrer{}
 	u.live = watchers.DeriveWithin(h, keys, feed.Within{Index: byUse{}, Value: indexValue(of.Kind, of.Name)}, 0, func(in watchers.Inputs) *struct{} {
 		if full, _ := in.Changes(keys[0]); full {
 			clear(all)
@@ -191,7 +192,7 @@ func OpenReferrers(g *run.Group, h *watchers.Hub, of watchers.ObjectName) *Refer
 	return u
 }
 
-func (u *Referrers) show(st feed.State, all map[watchers.ObjectName]*Referrer) {
+func (u *Referrers) show(st feed.State, all map[kinds.ObjectName]*Referrer) {
 	if st.Phase == feed.Connecting { // until all kinds are there, owners may be missing
 		u.board.Mark(st)
 		return

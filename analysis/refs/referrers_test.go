@@ -17,7 +17,7 @@ import (
 	"fathom/analysis/refs"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // Whatever refers to an object is found, also if an operator owns it, and the list follows changes. An owner stands for what it owns.
@@ -34,17 +34,17 @@ func TestUsers(t *testing.T) {
 			{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim}}}}}}
 	}
 	o := testorigin.New()
-	for _, gvr := range []schema.GroupVersionResource{watchers.DaemonSets(), watchers.Jobs(), watchers.CronJobs()} {
-		o.Put(watchers.ResourceOf(gvr))
+	for _, gvr := range []schema.GroupVersionResource{kinds.DaemonSets(), kinds.Jobs(), kinds.CronJobs()} {
+		o.Put(kinds.ResourceOf(gvr))
 	}
-	o.Put(watchers.ResourceOf(watchers.StatefulSets()), &appsv1.StatefulSet{ObjectMeta: meta("old-2", "1"),
+	o.Put(kinds.ResourceOf(kinds.StatefulSets()), &appsv1.StatefulSet{ObjectMeta: meta("old-2", "1"),
 		Spec: appsv1.StatefulSetSpec{Replicas: new(int32(0)), VolumeClaimTemplates: []corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: "data"}}}}})
-	deployments := watchers.ResourceOf(watchers.Deployments())
+	deployments := kinds.ResourceOf(kinds.Deployments())
 	o.Put(deployments, &appsv1.Deployment{ObjectMeta: meta("web", "1", "example.com/v1", "Shop", "shop"), Spec: appsv1.DeploymentSpec{Template: mounts("files")}})
-	o.Put(watchers.ResourceOf(watchers.ReplicaSets()),
+	o.Put(kinds.ResourceOf(kinds.ReplicaSets()),
 		&appsv1.ReplicaSet{ObjectMeta: meta("web-1", "1", "apps/v1", "Deployment", "web"), Spec: appsv1.ReplicaSetSpec{Replicas: new(int32(0)), Template: mounts("old")}},
 		&appsv1.ReplicaSet{ObjectMeta: meta("web-2", "1", "apps/v1", "Deployment", "web"), Spec: appsv1.ReplicaSetSpec{Template: mounts("files")}})
-	o.Put(watchers.ResourceOf(watchers.Pods()),
+	o.Put(kinds.ResourceOf(kinds.Pods()),
 		&corev1.Pod{ObjectMeta: meta("web-2-a", "1", "apps/v1", "ReplicaSet", "web-2"), Spec: mounts("files").Spec},
 		&corev1.Pod{ObjectMeta: meta("db-0", "1", "apps/v1", "StatefulSet", "db"), Spec: mounts("data-db-0").Spec})
 
@@ -54,7 +54,7 @@ func TestUsers(t *testing.T) {
 	defer cancel()
 	wants := func(claim, want string) {
 		t.Helper()
-		used := watchers.ObjectName{Kind: "PersistentVolumeClaim", Namespace: "shop", Name: claim}
+		used := kinds.ObjectName{Kind: "PersistentVolumeClaim", Namespace: "shop", Name: claim}
 		list := refs.OpenReferrers(g, h, used)
 		defer list.Close()
 		for {

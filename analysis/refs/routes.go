@@ -10,13 +10,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // router is an object that leads to services.
 type router struct{ *unstructured.Unstructured }
 
 // routers know the custom resources that lead to services, by their group and kind.
-var routers = map[schema.GroupKind]func(router) []watchers.Route{
+var routers = map[schema.GroupKind]func(router) []kinds.Route{
 	{Group: gatewayAPI, Kind: "HTTPRoute"}:                 router.gateway,
 	{Group: gatewayAPI, Kind: "GRPCRoute"}:                 router.gateway,
 	{Group: gatewayAPI, Kind: "TLSRoute"}:                  router.gateway,
@@ -33,7 +34,7 @@ func LeadsToServices(group, kind string) bool {
 }
 
 // RoutesOf returns the routes of an object of such a resource.
-func RoutesOf(o *unstructured.Unstructured) []watchers.Route {
+func RoutesOf(o *unstructured.Unstructured) []kinds.Route {
 	routes := routers[o.GroupVersionKind().GroupKind()]
 	if routes == nil {
 		return nil
@@ -47,12 +48,12 @@ const gatewayAPI = "gateway.networking.k8s.io"
 func IsGateway(group, kind string) bool { return group == gatewayAPI && kind == "Gateway" }
 
 // GatewaysOf returns the gateways to which a route of the Gateway API is attached.
-func GatewaysOf(o *unstructured.Unstructured) (all []watchers.ObjectName) {
+func GatewaysOf(o *unstructured.Unstructured) (all []kinds.ObjectName) {
 	if o.GroupVersionKind().Group != gatewayAPI {
 		return nil
 	}
 	for _, to := range watchers.ObjectsAt(o.Object, "spec", "parentRefs") {
-		name := watchers.ObjectName{Group: cmp.Or(watchers.TextAt(to, "group"), gatewayAPI), Kind: cmp.Or(watchers.TextAt(to, "kind"), "Gateway"), Namespace: cmp.Or(watchers.TextAt(to, "namespace"), o.GetNamespace()), Name: watchers.TextAt(to, "name")}
+		name := kinds.ObjectName{Group: cmp.Or(watchers.TextAt(to, "group"), gatewayAPI), Kind: cmp.Or(watchers.TextAt(to, "kind"), "Gateway"), Namespace: cmp.Or(watchers.TextAt(to, "namespace"), o.GetNamespace()), Name: watchers.TextAt(to, "name")}
 		if IsGateway(name.Group, name.Kind) && !slices.Contains(all, name) {
 			all = append(all, name)
 		}
@@ -61,7 +62,7 @@ func GatewaysOf(o *unstructured.Unstructured) (all []watchers.ObjectName) {
 }
 
 // to adds routes to a service for each host and path. Without any, there is one for all.
-func (r router) to(all []watchers.Route, hosts, paths []string, namespace, service string) []watchers.Route {
+func (r router) to(all []kinds.Route, hosts, paths []string, namespace, service string) []kinds.Route {
 	if namespace == "" {
 		namespace = r.GetNamespace()
 	}
@@ -73,7 +74,7 @@ func (r router) to(all []watchers.Route, hosts, paths []string, namespace, servi
 	}
 	for _, host := range hosts {
 		for _, path := range paths {
-			if x := (watchers.Route{Host: host, Path: path, Namespace: namespace, Service: service}); service != "" && !slices.Contains(all, x) {
+			if x := (kinds.Route{Host: host, Path: path, Namespace: namespace, Service: service}); service != "" && !slices.Contains(all, x) {
 				all = append(all, x)
 			}
 		}
@@ -81,7 +82,7 @@ func (r router) to(all []watchers.Route, hosts, paths []string, namespace, servi
 	return all
 }
 
-func (r router) gateway() (all []watchers.Route) {
+func (r router) gateway() (all []kinds.Route) {
 	hosts, _, _ := unstructured.NestedStringSlice(r.Object, "spec", "hostnames")
 	for _, rule := range watchers.ObjectsAt(r.Object, "spec", "rules") {
 		var paths []string
@@ -97,7 +98,7 @@ func (r router) gateway() (all []watchers.Route) {
 	return all
 }
 
-func (r router) istio() (all []watchers.Route) {
+func (r router) istio() (all []kinds.Route) {
 	hosts, _, _ := unstructured.NestedStringSlice(r.Object, "spec", "hosts")
 	for _, rules := range []string{"http", "tls", "tcp"} {
 		for _, rule := range watchers.ObjectsAt(r.Object, "spec", rules) {
@@ -114,7 +115,7 @@ func (r router) istio() (all []watchers.Route) {
 	return all
 }
 
-func (r router) openshift() []watchers.Route {
+func (r router) openshift() []kinds.Route {
 	host, path := watchers.TextAt(r.Object, "spec", "host"), watchers.TextAt(r.Object, "spec", "path")
 	all := r.to(nil, []string{host}, []string{path}, "", watchers.TextAt(r.Object, "spec", "to", "name"))
 	for _, to := range watchers.ObjectsAt(r.Object, "spec", "alternateBackends") {
@@ -129,7 +130,7 @@ var (
 	quoted      = regexp.MustCompile("[`'\"]([^`'\"]*)[`'\"]")
 )
 
-func (r router) traefik() (all []watchers.Route) {
+func (r router) traefik() (all []kinds.Route) {
 	for _, route := range watchers.ObjectsAt(r.Object, "spec", "routes") {
 		arguments := func(of *regexp.Regexp) (names []string) {
 			for _, call := range of.FindAllStringSubmatch(watchers.TextAt(route, "match"), -1) {
@@ -148,7 +149,7 @@ func (r router) traefik() (all []watchers.Route) {
 	return all
 }
 
-func (r router) contour() (all []watchers.Route) {
+func (r router) contour() (all []kinds.Route) {
 	host := watchers.TextAt(r.Object, "spec", "virtualhost", "fqdn")
 	for _, route := range watchers.ObjectsAt(r.Object, "spec", "routes") {
 		var paths []string

@@ -14,14 +14,15 @@ import (
 	"fathom/analysis/refs"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // id names an object.
-type id = watchers.ObjectName
+type id = kinds.ObjectName
 
 // object is an object, and what is known of it.
 type object struct {
-	of     watchers.Resource
+	of     kinds.Resource
 	row    feed.Row
 	owners []id
 	how    string // how it belongs to them, if they do not own it
@@ -40,12 +41,12 @@ type graph struct {
 	objects  map[id]*object
 	owned    map[id][]id
 	uses     map[id][]refs.Reference
-	pods     map[id]watchers.Labels              // of pods, and of one pod of each workload
-	labels   map[string]map[watchers.Labels]bool // of all pods, by namespace
-	selects  map[id]labels.Selector              // of the services
-	services map[string][]id                     // by namespace
-	routes   map[id][]watchers.Route             // of what leads to services: ingresses and others
-	routers  map[id][]id                         // by the service to which they lead
+	pods     map[id]kinds.Labels              // of pods, and of one pod of each workload
+	labels   map[string]map[kinds.Labels]bool // of all pods, by namespace
+	selects  map[id]labels.Selector           // of the services
+	services map[string][]id                  // by namespace
+	routes   map[id][]kinds.Route             // of what leads to services: ingresses and others
+	routers  map[id][]id                      // by the service to which they lead
 	faults   map[id]*faults.Fault
 	global   map[schema.GroupKind]bool // kinds without namespaces, as far as they were read
 	judge    *faults.Judge             // of pods
@@ -53,8 +54,8 @@ type graph struct {
 }
 
 func newGraph() *graph {
-	return &graph{objects: map[id]*object{}, owned: map[id][]id{}, uses: map[id][]refs.Reference{}, pods: map[id]watchers.Labels{}, labels: map[string]map[watchers.Labels]bool{}, selects: map[id]labels.Selector{}, services: map[string][]id{},
-		routes: map[id][]watchers.Route{}, routers: map[id][]id{}, faults: map[id]*faults.Fault{}, global: map[schema.GroupKind]bool{}, read: map[schema.GroupKind]bool{{Kind: "Service"}: true}}
+	return &graph{objects: map[id]*object{}, owned: map[id][]id{}, uses: map[id][]refs.Reference{}, pods: map[id]kinds.Labels{}, labels: map[string]map[kinds.Labels]bool{}, selects: map[id]labels.Selector{}, services: map[string][]id{},
+		routes: map[id][]kinds.Route{}, routers: map[id][]id{}, faults: map[id]*faults.Fault{}, global: map[schema.GroupKind]bool{}, read: map[schema.GroupKind]bool{{Kind: "Service"}: true}}
 }
 
 func kindOf(x id) schema.GroupKind { return schema.GroupKind{Group: x.Group, Kind: x.Kind} }
@@ -73,29 +74,29 @@ func (g *graph) put(at id, x *object) {
 }
 
 // add adds an object that is watched.
-func (g *graph) add(of watchers.Resource, r feed.Row) {
+func (g *graph) add(of kinds.Resource, r feed.Row) {
 	at, owner := of.NameOf(r), id{}
 	switch r := r.(type) {
-	case *watchers.PodRow:
+	case *kinds.PodRow:
 		owner = r.Owner
 		g.pods[at] = r.Labels
 		if g.labels[r.Namespace] == nil {
-			g.labels[r.Namespace] = map[watchers.Labels]bool{}
+			g.labels[r.Namespace] = map[kinds.Labels]bool{}
 		}
 		g.labels[r.Namespace][r.Labels] = true
 		if r.Workload.Kind != "" {
 			g.pods[r.Workload] = r.Labels
 		}
-	case *watchers.WorkloadRow:
+	case *kinds.WorkloadRow:
 		owner = r.Owner
-	case *watchers.JobRow:
+	case *kinds.JobRow:
 		owner = r.Owner
-	case *watchers.ServiceRow:
+	case *kinds.ServiceRow:
 		g.services[r.Namespace] = append(g.services[r.Namespace], at)
 		if sel, err := labels.Parse(r.Selector); err == nil && r.Selector != "" {
 			g.selects[at] = sel
 		}
-	case *watchers.IngressRow:
+	case *kinds.IngressRow:
 		g.route(at, r.ToServices)
 		for _, name := range r.Secrets.Split() {
 			g.uses[at] = append(g.uses[at], refs.Reference{Kind: "Secret", Name: name, How: "TLS certificate"})
@@ -109,7 +110,7 @@ func (g *graph) add(of watchers.Resource, r feed.Row) {
 }
 
 // route adds the routes of an object.
-func (g *graph) route(at id, routes []watchers.Route) {
+func (g *graph) route(at id, routes []kinds.Route) {
 	if len(routes) > 0 {
 		g.routes[at] = routes
 	}
@@ -121,7 +122,7 @@ func (g *graph) route(at id, routes []watchers.Route) {
 }
 
 // serviceOf returns the service to which a route leads.
-func serviceOf(r watchers.Route) id {
+func serviceOf(r kinds.Route) id {
 	return id{Kind: "Service", Namespace: r.Namespace, Name: r.Service}
 }
 
@@ -307,7 +308,7 @@ func (g *graph) how(at id) string {
 func (g *graph) node(l link) *Node {
 	x := g.objects[l.to]
 	if x == nil {
-		n := &Node{Meta: watchers.Meta{Namespace: l.to.Namespace, Name: l.to.Name}, Of: watchers.Resource{GVR: schema.GroupVersionResource{Group: l.to.Group}, Kind: l.to.Kind}, How: l.how}
+		n := &Node{Meta: kinds.Meta{Namespace: l.to.Namespace, Name: l.to.Name}, Of: kinds.Resource{GVR: schema.GroupVersionResource{Group: l.to.Group}, Kind: l.to.Kind}, How: l.how}
 		if g.read[kindOf(l.to)] && !l.optional {
 			n.State, n.Level, n.Why = "missing", Bad, "It does not exist."
 		} else if g.read[kindOf(l.to)] {
@@ -315,15 +316,15 @@ func (g *graph) node(l link) *Node {
 		}
 		return n
 	}
-	n := &Node{Meta: *watchers.MetaOf(x.row), Of: x.of, Row: x.row, How: l.how}
+	n := &Node{Meta: *kinds.MetaOf(x.row), Of: x.of, Row: x.row, How: l.how}
 	n.State, n.Level = stateOf(x)
-	if s, ok := x.row.(*watchers.ServiceRow); ok && s.Selector != "" && !g.hasPods(l.to) {
+	if s, ok := x.row.(*kinds.ServiceRow); ok && s.Selector != "" && !g.hasPods(l.to) {
 		n.State, n.Level, n.Why = "no pods", Partial, "No pod has the labels that it selects: "+s.Selector+"."
 	}
 	if f := g.faults[l.to]; f != nil {
 		n.State, n.Level, n.Why = f.Cause, Minor+int(f.Severity), f.Why
 	}
-	if p, ok := x.row.(*watchers.PodRow); ok && n.Why == "" && n.Level >= Minor {
+	if p, ok := x.row.(*kinds.PodRow); ok && n.Why == "" && n.Level >= Minor {
 		n.Why = cmp.Or(g.judge.Pod(p, time.Now()), p.Message, p.Unscheduled)
 	}
 	return n
@@ -347,14 +348,14 @@ func (g *graph) hasPods(service id) bool {
 
 func stateOf(x *object) (string, int) {
 	switch r := x.row.(type) {
-	case *watchers.PodRow:
-		level := map[watchers.PodClass]int{watchers.PodRunning: Good, watchers.PodCompleted: Over, watchers.PodStarting: Minor, watchers.PodPending: Partial,
-			watchers.PodTerminating: Minor, watchers.PodNotReady: Partial}
+	case *kinds.PodRow:
+		level := map[kinds.PodClass]int{kinds.PodRunning: Good, kinds.PodCompleted: Over, kinds.PodStarting: Minor, kinds.PodPending: Partial,
+			kinds.PodTerminating: Minor, kinds.PodNotReady: Partial}
 		if l, ok := level[r.ClassAt(time.Now())]; ok {
 			return r.StatusAt(time.Now()), l
 		}
 		return r.StatusAt(time.Now()), Bad
-	case *watchers.WorkloadRow:
+	case *kinds.WorkloadRow:
 		switch text := fmt.Sprintf("%d/%d", r.Ready, r.Desired); {
 		case r.Desired == 0:
 			return text, Over
@@ -363,9 +364,9 @@ func stateOf(x *object) (string, int) {
 		default:
 			return text, Partial
 		}
-	case *watchers.JobRow:
+	case *kinds.JobRow:
 		return r.Status, map[string]int{"Complete": Over, "Failed": Bad, "Running": Good}[r.Status]
-	case *watchers.CronJobRow:
+	case *kinds.CronJobRow:
 		if r.Suspended {
 			return "suspended", Over
 		}

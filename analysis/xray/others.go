@@ -17,6 +17,7 @@ import (
 	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
@@ -37,7 +38,7 @@ type reading struct {
 	asked   bool
 	objects map[id]*object
 	uses    map[id][]refs.Reference
-	routes  map[id][]watchers.Route
+	routes  map[id][]kinds.Route
 	faults  map[id]*faults.Fault
 }
 
@@ -64,8 +65,8 @@ func newOthers(h *watchers.Hub, of Of) *others {
 
 // look reads all objects of a kind.
 func (o *others) look(ctx context.Context, res cluster.Resource) (seldom bool, err error) {
-	of, kind := watchers.Discovered(res), res.FullName()
-	r := &reading{kind: schema.GroupKind{Group: res.Group, Kind: res.Kind}, global: !res.Namespaced, within: o.Namespace, asked: of.GVR.GroupResource() == o.asked, objects: map[id]*object{}, uses: map[id][]refs.Reference{}, routes: map[id][]watchers.Route{}, faults: map[id]*faults.Fault{}}
+	of, kind := kinds.Discovered(res), res.FullName()
+	r := &reading{kind: schema.GroupKind{Group: res.Group, Kind: res.Kind}, global: !res.Namespaced, within: o.Namespace, asked: of.GVR.GroupResource() == o.asked, objects: map[id]*object{}, uses: map[id][]refs.Reference{}, routes: map[id][]kinds.Route{}, faults: map[id]*faults.Fault{}}
 	switch take := func(u *unstructured.Unstructured) { r.take(u, of) }; kind {
 	case "pods":
 		err = o.Hub.EachPod(ctx, o.Namespace, func(p *corev1.Pod) { r.refersTo(p, of, &p.Spec) })
@@ -82,7 +83,7 @@ func (o *others) look(ctx context.Context, res cluster.Resource) (seldom bool, e
 	return false, err
 }
 
-func (r *reading) take(u *unstructured.Unstructured, of watchers.Resource) {
+func (r *reading) take(u *unstructured.Unstructured, of kinds.Resource) {
 	spec := refs.PodSpecOf(of.GVR.GroupResource(), u)
 	if spec != nil {
 		r.refersTo(u, of, spec)
@@ -90,14 +91,14 @@ func (r *reading) take(u *unstructured.Unstructured, of watchers.Resource) {
 			return // it is watched
 		}
 	}
-	x := &object{of: of, row: &watchers.TableRow{Meta: watchers.MetaFrom(u)}}
+	x := &object{of: of, row: &watchers.TableRow{Meta: kinds.MetaFrom(u)}}
 	for _, by := range u.GetOwnerReferences() {
-		x.owners = append(x.owners, watchers.NameIn(u.GetNamespace(), by.APIVersion, by.Kind, by.Name))
+		x.owners = append(x.owners, kinds.NameIn(u.GetNamespace(), by.APIVersion, by.Kind, by.Name))
 	}
 	switch of.Kind {
 	case "HorizontalPodAutoscaler":
 		target, _, _ := unstructured.NestedStringMap(u.Object, "spec", "scaleTargetRef")
-		x.owners, x.how = []id{watchers.NameIn(u.GetNamespace(), target["apiVersion"], target["kind"], target["name"])}, "scales it"
+		x.owners, x.how = []id{kinds.NameIn(u.GetNamespace(), target["apiVersion"], target["kind"], target["name"])}, "scales it"
 	case "ServiceAccount":
 		for _, s := range watchers.ObjectsAt(u.Object, "imagePullSecrets") {
 			r.uses[of.NameOf(u)] = append(r.uses[of.NameOf(u)], refs.Reference{Kind: "Secret", Name: watchers.TextAt(s, "name"), How: "image pull secret"})
@@ -134,9 +135,9 @@ func isMaker(x id) bool {
 func isConfig(x id) bool { return x.Group == "" && slices.Contains(config, x.Kind) }
 
 // refersTo keeps what a pod refers to. What was made from a template refers to the same as that, except for the claims of a StatefulSet's pods.
-func (r *reading) refersTo(o metav1.Object, of watchers.Resource, spec *corev1.PodSpec) {
+func (r *reading) refersTo(o metav1.Object, of kinds.Resource, spec *corev1.PodSpec) {
 	uses, by := refs.UsesOf(spec), metav1.GetControllerOf(o)
-	if by != nil && isMaker(watchers.NameIn(o.GetNamespace(), by.APIVersion, by.Kind, by.Name)) {
+	if by != nil && isMaker(kinds.NameIn(o.GetNamespace(), by.APIVersion, by.Kind, by.Name)) {
 		uses = slices.DeleteFunc(uses, func(u refs.Reference) bool { return by.Kind != "StatefulSet" || u.Kind != "PersistentVolumeClaim" })
 	}
 	if len(uses) > 0 {

@@ -7,12 +7,12 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/analysis/faults"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // An object that nothing owns is only kept if its kind was asked for. Otherwise the tree would say that it does not exist.
 func TestObjectWithoutAnOwner(t *testing.T) {
-	role := watchers.Resource{GVR: rbacv1.SchemeGroupVersion.WithResource("roles"), Kind: "Role", Namespaced: true}
+	role := kinds.Resource{GVR: rbacv1.SchemeGroupVersion.WithResource("roles"), Kind: "Role", Namespaced: true}
 	u := &unstructured.Unstructured{}
 	u.SetNamespace("shop")
 	u.SetName("reader")

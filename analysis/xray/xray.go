@@ -11,19 +11,20 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
 // Of says what to show: one object, or all objects of a kind if it has no name.
 type Of struct {
-	watchers.Resource
+	kinds.Resource
 	Namespace, Name string
 }
 
 // Node is an object in the tree. All texts are untrusted.
 type Node struct {
-	watchers.Meta
-	Of     watchers.Resource
+	kinds.Meta
+	Of     kinds.Resource
 	Row    feed.Row // of the object
 	Prefix string   // the lines that lead to it: "│  └─ "
 	How    string   // how it belongs to the object above it, if that does not own it: "volume config"
@@ -73,7 +74,7 @@ func Open(g *run.Group, h *watchers.Hub, of Of) *scan.Analysis[*Node] {
 // Keys implements [watchers.Finder].
 func (f finder) Keys() []watchers.Key {
 	keys := f.Judge.Keys()
-	for _, gvr := range []schema.GroupVersionResource{watchers.CronJobs(), watchers.Services(), watchers.Ingresses()} {
+	for _, gvr := range []schema.GroupVersionResource{kinds.CronJobs(), kinds.Services(), kinds.Ingresses()} {
 		keys = append(keys, watchers.Key{GVR: gvr, Namespace: f.of.Namespace})
 	}
 	return keys
@@ -83,13 +84,13 @@ func (f finder) Keys() []watchers.Key {
 func (f finder) Each(in watchers.Inputs, put func(*Node)) {
 	t := f.graph()
 	t.judge = f.Judge
-	if in.State(watchers.Key{GVR: watchers.Services(), Namespace: f.of.Namespace}).Phase == feed.Denied {
+	if in.State(watchers.Key{GVR: kinds.Services(), Namespace: f.of.Namespace}).Phase == feed.Denied {
 		delete(t.read, schema.GroupKind{Kind: "Service"}) // none is known, which does not mean that there is none
 	}
 	for _, k := range f.Keys() {
-		if k.GVR != watchers.Events() {
+		if k.GVR != kinds.Events() {
 			for _, row := range in.Rows(k) {
-				t.add(watchers.ResourceOf(k.GVR), row)
+				t.add(kinds.ResourceOf(k.GVR), row)
 			}
 		}
 	}

@@ -10,12 +10,13 @@ import (
 	"fathom/analysis/faults"
 	"fathom/analysis/refs"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // resource returns a resource with the group of its kind.
-func resource(kind string) watchers.Resource {
+func resource(kind string) kinds.Resource {
 	group := map[string]string{"Deployment": "apps", "StatefulSet": "apps", "Ingress": "networking.k8s.io"}[kind]
-	return watchers.Resource{GVR: schema.GroupVersionResource{Group: group}, Kind: kind}
+	return kinds.Resource{GVR: schema.GroupVersionResource{Group: group}, Kind: kind}
 }
 
 func owner(kind, name string) id { return id{Group: "apps", Kind: kind, Namespace: "shop", Name: name} }
@@ -24,27 +25,27 @@ func owner(kind, name string) id { return id{Group: "apps", Kind: kind, Namespac
 func shop() *graph {
 	g := newGraph()
 	g.read[schema.GroupKind{Kind: "Secret"}], g.read[schema.GroupKind{Kind: "ConfigMap"}] = true, true
-	meta := func(name string) watchers.Meta {
-		return watchers.Meta{UID: name, Namespace: "shop", Name: name, Labels: "app=web"}
+	meta := func(name string) kinds.Meta {
+		return kinds.Meta{UID: name, Namespace: "shop", Name: name, Labels: "app=web"}
 	}
-	pod := func(name, labels string, owner, workload watchers.ObjectName) {
+	pod := func(name, labels string, owner, workload kinds.ObjectName) {
 		m := meta(name)
-		m.Labels = watchers.Labels(labels)
-		g.add(watchers.ResourceOf(watchers.Pods()), &watchers.PodRow{Meta: m, PodTemplate: &watchers.PodTemplate{Owner: owner, Workload: workload},
-			PodState: &watchers.PodState{Phase: "Running", Status: "Running"}})
+		m.Labels = kinds.Labels(labels)
+		g.add(kinds.ResourceOf(kinds.Pods()), &kinds.PodRow{Meta: m, PodTemplate: &kinds.PodTemplate{Owner: owner, Workload: workload},
+			PodState: &kinds.PodState{Phase: "Running", Status: "Running"}})
 	}
-	g.add(watchers.ResourceOf(watchers.Deployments()), &watchers.WorkloadRow{Meta: meta("web"), Kind: "Deployment"})
-	g.add(watchers.ResourceOf(watchers.ReplicaSets()), &watchers.WorkloadRow{Meta: meta("web-1"), Kind: "ReplicaSet", Owner: owner("Deployment", "web")})
-	g.add(watchers.ResourceOf(watchers.StatefulSets()), &watchers.WorkloadRow{Meta: meta("db"), Kind: "StatefulSet"})
+	g.add(kinds.ResourceOf(kinds.Deployments()), &kinds.WorkloadRow{Meta: meta("web"), Kind: "Deployment"})
+	g.add(kinds.ResourceOf(kinds.ReplicaSets()), &kinds.WorkloadRow{Meta: meta("web-1"), Kind: "ReplicaSet", Owner: owner("Deployment", "web")})
+	g.add(kinds.ResourceOf(kinds.StatefulSets()), &kinds.WorkloadRow{Meta: meta("db"), Kind: "StatefulSet"})
 	pod("web-1-a", "app=web", owner("ReplicaSet", "web-1"), owner("Deployment", "web"))
 	pod("db-0", "app=db", owner("StatefulSet", "db"), owner("StatefulSet", "db"))
-	g.add(watchers.ResourceOf(watchers.Services()), &watchers.ServiceRow{Meta: meta("front"), Selector: "app=web"})
-	g.add(watchers.ResourceOf(watchers.Services()), &watchers.ServiceRow{Meta: meta("idle"), Selector: "app=gone"})
-	g.add(watchers.ResourceOf(watchers.Ingresses()), &watchers.IngressRow{Meta: meta("door"), Secrets: "door-tls", Services: "front,lost", Hosts: "example.com",
-		ToServices: []watchers.Route{{Host: "example.com", Path: "/", Namespace: "shop", Service: "front"}, {Host: "example.com", Path: "/old", Namespace: "shop", Service: "lost"}}})
-	g.put(id{Kind: "HTTPRoute", Namespace: "shop", Name: "gate"}, &object{of: watchers.Resource{Kind: "HTTPRoute"}, row: &watchers.TableRow{Meta: meta("gate")}})
-	g.route(id{Kind: "HTTPRoute", Namespace: "shop", Name: "gate"}, []watchers.Route{{Host: "example.com", Namespace: "shop", Service: "idle"}})
-	g.put(id{Kind: "Secret", Namespace: "shop", Name: "token"}, &object{of: watchers.Resource{Kind: "Secret"}, row: &watchers.TableRow{Meta: meta("token")}})
+	g.add(kinds.ResourceOf(kinds.Services()), &kinds.ServiceRow{Meta: meta("front"), Selector: "app=web"})
+	g.add(kinds.ResourceOf(kinds.Services()), &kinds.ServiceRow{Meta: meta("idle"), Selector: "app=gone"})
+	g.add(kinds.ResourceOf(kinds.Ingresses()), &kinds.IngressRow{Meta: meta("door"), Secrets: "door-tls", Services: "front,lost", Hosts: "example.com",
+		ToServices: []kinds.Route{{Host: "example.com", Path: "/", Namespace: "shop", Service: "front"}, {Host: "example.com", Path: "/old", Namespace: "shop", Service: "lost"}}})
+	g.put(id{Kind: "HTTPRoute", Namespace: "shop", Name: "gate"}, &object{of: kinds.Resource{Kind: "HTTPRoute"}, row: &watchers.TableRow{Meta: meta("gate")}})
+	g.route(id{Kind: "HTTPRoute", Namespace: "shop", Name: "gate"}, []kinds.Route{{Host: "example.com", Namespace: "shop", Service: "idle"}})
+	g.put(id{Kind: "Secret", Namespace: "shop", Name: "token"}, &object{of: kinds.Resource{Kind: "Secret"}, row: &watchers.TableRow{Meta: meta("token")}})
 	g.uses[owner("Deployment", "web")] = []refs.Reference{{Kind: "Secret", Name: "token", How: "variable A"}, {Kind: "Secret", Name: "token", How: "variable B"},
 		{Kind: "ConfigMap", Name: "gone", How: "volume c"}, {Kind: "ConfigMap", Name: "extra", How: "volume d", Optional: true}, {Kind: "ServiceAccount", Name: "default"}}
 	g.uses[id{Kind: "Pod", Namespace: "shop", Name: "db-0"}] = []refs.Reference{{Kind: "PersistentVolumeClaim", Name: "data-db-0", How: "volume data"}}
@@ -90,7 +91,7 @@ func TestTree(t *testing.T) {
 // All objects of a kind have a tree each.
 func TestTreesOfAKind(t *testing.T) {
 	var roots []string
-	for _, n := range shop().tree(Of{Resource: watchers.ResourceOf(watchers.Services()), Namespace: "shop"}) {
+	for _, n := range shop().tree(Of{Resource: kinds.ResourceOf(kinds.Services()), Namespace: "shop"}) {
 		if n.Prefix == "" {
 			roots = append(roots, n.Name)
 		}
@@ -102,11 +103,11 @@ func TestTreesOfAKind(t *testing.T) {
 
 // If the namespace of an object is not known, each that has one of this name has a tree.
 func TestNameInSeveralNamespaces(t *testing.T) {
-	deployment := watchers.ResourceOf(watchers.Deployments())
+	deployment := kinds.ResourceOf(kinds.Deployments())
 	for name, want := range map[string]string{"web": "data/web shop/web", "db": "shop/db", "gone": "/gone"} {
 		g := newGraph()
-		for _, at := range []watchers.Meta{{Namespace: "shop", Name: "web"}, {Namespace: "shop", Name: "db"}, {Namespace: "data", Name: "web"}} {
-			g.add(deployment, &watchers.WorkloadRow{Meta: at, Kind: "Deployment"})
+		for _, at := range []kinds.Meta{{Namespace: "shop", Name: "web"}, {Namespace: "shop", Name: "db"}, {Namespace: "data", Name: "web"}} {
+			g.add(deployment, &kinds.WorkloadRow{Meta: at, Kind: "Deployment"})
 		}
 		var roots []string
 		for _, n := range g.tree(Of{Resource: deployment, Name: name}) {
@@ -122,10 +123,10 @@ func TestNameInSeveralNamespaces(t *testing.T) {
 func TestPodsWithTheSameFault(t *testing.T) {
 	g := newGraph()
 	g.judge = faults.NewJudge("shop")
-	of := watchers.ResourceOf(watchers.Pods())
+	of := kinds.ResourceOf(kinds.Pods())
 	for _, name := range []string{"web-a", "web-b"} {
-		g.add(of, &watchers.PodRow{Meta: watchers.Meta{Namespace: "shop", Name: name}, PodTemplate: &watchers.PodTemplate{Workload: owner("Deployment", "web")},
-			PodState: &watchers.PodState{Phase: "Pending", Status: "ImagePullBackOff", Class: watchers.PodFailing, Message: `Back-off pulling image "web:9": not found`}})
+		g.add(of, &kinds.PodRow{Meta: kinds.Meta{Namespace: "shop", Name: name}, PodTemplate: &kinds.PodTemplate{Workload: owner("Deployment", "web")},
+			PodState: &kinds.PodState{Phase: "Pending", Status: "ImagePullBackOff", Class: kinds.PodFailing, Message: `Back-off pulling image "web:9": not found`}})
 	}
 	for _, n := range g.tree(Of{Resource: of, Namespace: "shop"}) {
 		if n.Why != "The registry does not have image web:9." {
@@ -137,10 +138,10 @@ func TestPodsWithTheSameFault(t *testing.T) {
 // Two objects can have the same kind and name, if their kinds are of different groups. What is done in the tree must not happen to the other.
 func TestKindsOfTheSameName(t *testing.T) {
 	g := shop()
-	knative := watchers.Resource{GVR: schema.GroupVersionResource{Group: "serving.knative.dev", Resource: "services"}, Kind: "Service"}
-	front := &watchers.TableRow{Meta: watchers.Meta{UID: "knative", Namespace: "shop", Name: "front"}}
+	knative := kinds.Resource{GVR: schema.GroupVersionResource{Group: "serving.knative.dev", Resource: "services"}, Kind: "Service"}
+	front := &watchers.TableRow{Meta: kinds.Meta{UID: "knative", Namespace: "shop", Name: "front"}}
 	g.put(knative.NameOf(front), &object{of: knative, row: front})
-	for of, uid := range map[watchers.Resource]string{knative: "knative", watchers.ResourceOf(watchers.Services()): "front"} {
+	for of, uid := range map[kinds.Resource]string{knative: "knative", kinds.ResourceOf(kinds.Services()): "front"} {
 		if n := g.tree(Of{Resource: of, Namespace: "shop", Name: "front"})[0]; n.UID != uid || n.Of != of {
 			t.Errorf("%v: %+v", of, n)
 		}
@@ -149,12 +150,12 @@ func TestKindsOfTheSameName(t *testing.T) {
 
 // An owner that is in no namespace is found from all namespaces, and each row has an ID of its own.
 func TestOwnerWithoutANamespace(t *testing.T) {
-	g, tenants, deployments := newGraph(), watchers.Resource{GVR: schema.GroupVersionResource{Group: "example.io", Resource: "tenants"}, Kind: "Tenant"}, watchers.ResourceOf(watchers.Deployments())
+	g, tenants, deployments := newGraph(), kinds.Resource{GVR: schema.GroupVersionResource{Group: "example.io", Resource: "tenants"}, Kind: "Tenant"}, kinds.ResourceOf(kinds.Deployments())
 	tenant := id{Group: "example.io", Kind: "Tenant", Name: "acme"}
 	g.read[kindOf(tenant)], g.global[kindOf(tenant)] = true, true
-	g.put(tenant, &object{of: tenants, row: &watchers.TableRow{Meta: watchers.Meta{Name: "acme"}}})
+	g.put(tenant, &object{of: tenants, row: &watchers.TableRow{Meta: kinds.Meta{Name: "acme"}}})
 	for _, ns := range []string{"a", "b"} {
-		g.add(deployments, &watchers.WorkloadRow{Meta: watchers.Meta{Namespace: ns, Name: "web"}, Owner: watchers.NameIn(ns, "example.io/v1", "Tenant", "acme")})
+		g.add(deployments, &kinds.WorkloadRow{Meta: kinds.Meta{Namespace: ns, Name: "web"}, Owner: kinds.NameIn(ns, "example.io/v1", "Tenant", "acme")})
 	}
 	ids := map[string]bool{}
 	for _, n := range g.tree(Of{Resource: deployments, Name: "web"}) {

@@ -27,8 +27,8 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	kubeviews "fathom/views/kube"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // hostile is what a screen must survive: clearing it, setting the clipboard, a link that never ends, a bell, C1 controls, text that
@@ -69,7 +69,7 @@ type world struct {
 func (w world) objects() *testorigin.Origin {
 	o := testorigin.New()
 	untyped := func(name, kind string) kubeviews.Kind {
-		return kubeviews.Kind{Resource: watchers.Resource{GVR: corev1.SchemeGroupVersion.WithResource(name), Kind: kind, Namespaced: true}}
+		return kubeviews.Kind{Resource: kinds.Resource{GVR: corev1.SchemeGroupVersion.WithResource(name), Kind: kind, Namespaced: true}}
 	}
 	for _, k := range append(kubeviews.Typed(), untyped("configmaps", "ConfigMap"), untyped("secrets", "Secret")) {
 		if w.denied {
@@ -167,7 +167,7 @@ func (w world) start(t *testing.T) *views.Catalog {
 func (w world) ref(v views.View) pane.Ref {
 	r := pane.Ref{View: v.Name}
 	name := testorigin.Name(w.text, 0)
-	r.Object = pane.Object{GVR: watchers.Pods(), Kind: "Pod", Namespace: "shop", Name: name, UID: "uid-pods-000000", Key: "/registry/pods/shop/" + name, Revision: 2}
+	r.Object = pane.Object{GVR: kinds.Pods(), Kind: "Pod", Namespace: "shop", Name: name, UID: "uid-pods-000000", Key: "/registry/pods/shop/" + name, Revision: 2}
 	switch v.Name {
 	case "other resources":
 		r.View = "configmaps"

@@ -19,6 +19,7 @@ import (
 	"fathom/internal/testutil/testsandbox"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 func (s *sandbox) hub(t *testing.T) *watchers.Hub {
@@ -52,7 +53,7 @@ func fed(t *testing.T, f *feed.Feed, what string, ok func(*feed.Snapshot) bool) 
 func testTypedKinds(t *testing.T, c *sandbox) {
 	h := c.hub(t)
 	for _, gvr := range []schema.GroupVersionResource{
-		watchers.Pods(), watchers.Nodes(), watchers.Namespaces(), watchers.Events(), watchers.Services(), watchers.Deployments(), watchers.ReplicaSets(), watchers.StatefulSets(), watchers.DaemonSets(), watchers.Jobs(), watchers.CronJobs(), watchers.Ingresses(),
+		kinds.Pods(), kinds.Nodes(), kinds.Namespaces(), kinds.Events(), kinds.Services(), kinds.Deployments(), kinds.ReplicaSets(), kinds.StatefulSets(), kinds.DaemonSets(), kinds.Jobs(), kinds.CronJobs(), kinds.Ingresses(),
 	} {
 		f := h.Open(watchers.Key{GVR: gvr}, feed.Query{})
 		s := fed(t, f, gvr.Resource, func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() > 0 })
@@ -110,12 +111,12 @@ func testPictures(t *testing.T, c *sandbox) {
 
 func testLogs(t *testing.T, c *sandbox) {
 	h := c.hub(t)
-	f := h.Open(watchers.Key{GVR: watchers.Pods()}, feed.Query{Match: func(r feed.Row) bool {
-		p := r.(*watchers.PodRow)
-		return p.Class == watchers.PodRunning && p.Namespace == "shop"
+	f := h.Open(watchers.Key{GVR: kinds.Pods()}, feed.Query{Match: func(r feed.Row) bool {
+		p := r.(*kinds.PodRow)
+		return p.Class == kinds.PodRunning && p.Namespace == "shop"
 	}})
 	s := fed(t, f, "a running pod", func(s *feed.Snapshot) bool { return s.Len() > 0 })
-	r := s.Row(0).(*watchers.PodRow)
+	r := s.Row(0).(*kinds.PodRow)
 	l := h.OpenLogs(watchers.LogOptions{Namespace: r.Namespace, Pod: r.Name, Tail: 20})
 	defer l.Close()
 	var lines []watchers.LogLine
@@ -151,7 +152,7 @@ func testLogsOfARollout(t *testing.T, c *sandbox) {
 		t.Fatal(err)
 	}
 	defer func() { _ = deployments.Delete(context.Background(), name, metav1.DeleteOptions{}) }()
-	s := h.OpenLogSet(watchers.LogSetOptions{Namespace: namespace, Tail: -1, Match: func(r feed.Row) bool { return r.(*watchers.PodRow).Workload.Name == name }})
+	s := h.OpenLogSet(watchers.LogSetOptions{Namespace: namespace, Tail: -1, Match: func(r feed.Row) bool { return r.(*kinds.PodRow).Workload.Name == name }})
 	defer s.Close()
 	next := map[string]int{} // by pod: how many lines have come
 	until := func(pods int) {
@@ -190,7 +191,7 @@ func testLogsOfARollout(t *testing.T, c *sandbox) {
 // their age is shown.
 func testAPIServerStopsAndGoesOn(t *testing.T, c *sandbox) {
 	h := c.hub(t)
-	pods := h.Open(watchers.Key{GVR: watchers.Pods()}, feed.Query{})
+	pods := h.Open(watchers.Key{GVR: kinds.Pods()}, feed.Query{})
 	secrets := h.Open(watchers.Key{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}}, feed.Query{})
 	for _, f := range []*feed.Feed{pods, secrets} {
 		fed(t, f, "live", func(s *feed.Snapshot) bool { return s.State.Phase == feed.Live && s.Len() > 0 })

@@ -12,8 +12,8 @@ import (
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/draw"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // A document can follow what it shows: it is read again when that has changed, and the changed lines have a mark for a
@@ -83,7 +83,7 @@ func (d *Document) Follow() tea.Cmd {
 // versionIn returns the version of the only object in a list, or "-" if it is gone.
 func versionIn(s *feed.Snapshot) string {
 	if s.Len() > 0 {
-		if m := watchers.MetaOf(s.Row(0)); m != nil {
+		if m := kinds.MetaOf(s.Row(0)); m != nil {
 			return m.ResourceVersion
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // below knows where Enter leads from objects whose rows do not say so, by their resource. A function returns false if nothing is below the
@@ -36,7 +37,7 @@ var below = map[string]func(*views.Env, *unstructured.Unstructured) (pane.Ref, b
 	},
 	"horizontalpodautoscalers.autoscaling": func(env *views.Env, o *unstructured.Unstructured) (pane.Ref, bool) {
 		ref, _, _ := unstructured.NestedStringMap(o.Object, "spec", "scaleTargetRef")
-		to := watchers.NameIn(o.GetNamespace(), ref["apiVersion"], ref["kind"], ref["name"])
+		to := kinds.NameIn(o.GetNamespace(), ref["apiVersion"], ref["kind"], ref["name"])
 		return OnlyObject(env, to.Group, to.Kind, to.Namespace, to.Name)
 	},
 }

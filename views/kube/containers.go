@@ -21,6 +21,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // ContainersView is the list of a pod's containers.
@@ -52,7 +53,7 @@ func containersArg(_ *views.Env, r *pane.Ref, typed string) error {
 	if err := views.CheckNamespace(ns); err != nil {
 		return err
 	}
-	r.Object = pane.Object{GVR: watchers.Pods(), Kind: "Pod", Namespace: ns, Name: name}
+	r.Object = pane.Object{GVR: kinds.Pods(), Kind: "Pod", Namespace: ns, Name: name}
 	return nil
 }
 
@@ -70,12 +71,12 @@ func newContainers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &containers{metered: metered{uses: NewMeter(Uses{
 		after: "lastExit", against: [2]string{"/R", "/L"}, Of: func(ns string) watchers.UsageOf { return watchers.UsageOf{Namespace: ns, Pod: pod.Name} },
 		row: func(r feed.Row) (string, string, allowance) {
-			c := r.(*watchers.ContainerRow)
+			c := r.(*kinds.ContainerRow)
 			return "", c.Name, allowance{c.Requests, c.Limits}
 		},
 	})}}
-	resize := list.Word("RESIZE", "resize", func(c *watchers.ContainerRow) string { return c.Resize.String() }).WithWidth(40).WithMin(20).WithPriority(1).Flex().Long().
-		JSON(func(r feed.Row) any { return r.(*watchers.ContainerRow).Resize })
+	resize := list.Word("RESIZE", "resize", func(c *kinds.ContainerRow) string { return c.Resize.String() }).WithWidth(40).WithMin(20).WithPriority(1).Flex().Long().
+		JSON(func(r feed.Row) any { return r.(*kinds.ContainerRow).Resize })
 	resize.Hidden = func() bool { return !p.resizes }
 	var err error
 	p.Pane, err = list.New(env, r, list.Spec{
@@ -97,7 +98,7 @@ func (p *containers) Sync() bool {
 	changed := p.metered.Sync()
 	resizes := false
 	for i := range p.Shown.Len() { // a pod has few containers
-		resizes = resizes || p.Shown.Row(i).(*watchers.ContainerRow).Resize != nil
+		resizes = resizes || p.Shown.Row(i).(*kinds.ContainerRow).Resize != nil
 	}
 	if resizes != p.resizes {
 		p.resizes = resizes
@@ -108,12 +109,12 @@ func (p *containers) Sync() bool {
 
 // containerOrder lists the containers that do the work first, and each group in the order of the pod.
 func containerOrder(a, b feed.Row) int {
-	x, y := a.(*watchers.ContainerRow), b.(*watchers.ContainerRow)
+	x, y := a.(*kinds.ContainerRow), b.(*kinds.ContainerRow)
 	return cmp.Or(cmp.Compare(x.Group, y.Group), cmp.Compare(x.Index, y.Index))
 }
 
 func containerColumns() []list.Column {
-	type C = *watchers.ContainerRow
+	type C = *kinds.ContainerRow
 	name := list.NameColumn().WithWidth(20).WithMin(12).WithMax(40)
 	state := list.Column{Title: "STATE", Key: "state", Width: 17, Max: 26, Priority: 0,
 		Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
@@ -156,7 +157,7 @@ func containerColumns() []list.Column {
 	return []list.Column{
 		name,
 		list.Styled("TYPE", "type", func(c C) (string, theme.Style) {
-			if c.Group == watchers.MainContainer {
+			if c.Group == kinds.MainContainer {
 				return c.Group.String(), theme.Default
 			}
 			return c.Group.String(), theme.Info
@@ -179,7 +180,7 @@ func containerColumns() []list.Column {
 
 // Object implements views.OnObject.
 func (p *containers) Object() (pane.Object, feed.Row, string) {
-	c, ok := p.Row().(*watchers.ContainerRow)
+	c, ok := p.Row().(*kinds.ContainerRow)
 	if !ok {
 		return pane.Object{}, nil, p.NoRow()
 	}

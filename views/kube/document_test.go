@@ -20,6 +20,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // A revealed value is scrolled into view, and the title says how long it stays visible.
@@ -139,7 +140,7 @@ func TestYAMLFollowsItsObject(t *testing.T) {
 	put := func(version, value string) {
 		cm := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "x", Namespace: "shop", UID: "u", ResourceVersion: version, ManagedFields: []metav1.ManagedFieldsEntry{
 			{Manager: "helm", Operation: "Apply", FieldsV1: metav1.NewFieldsV1(`{"f:data":{"f:colour":{}}}`)}}}, Data: map[string]string{"colour": value, "size": "9"}}
-		o.Put(watchers.Resource{GVR: watchers.GVR("", "v1", "configmaps"), Kind: "ConfigMap", Namespaced: true}, cm)
+		o.Put(kinds.Resource{GVR: watchers.GVR("", "v1", "configmaps"), Kind: "ConfigMap", Namespaced: true}, cm)
 	}
 	put("1", "red")
 	e := testenv.OfOrigin(t, o)

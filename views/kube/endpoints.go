@@ -13,14 +13,14 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views/list"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 func endpointSliceKind() Kind {
-	type S = *watchers.EndpointSliceRow
+	type S = *kinds.EndpointSliceRow
 	return Kind{
-		Resource: watchers.ResourceOf(watchers.EndpointSlices()), Short: []string{"endpointslice"},
+		Resource: kinds.ResourceOf(kinds.EndpointSlices()), Short: []string{"endpointslice"},
 		Columns: []list.Column{
 			list.Word("SERVICE", "service", func(s S) string { return cmp.Or(s.Service, "-") }).WithWidth(16).WithMax(40).WithPriority(3),
 			list.Ratio("READY", "ready", func(s S) (ready, all int32) {
@@ -56,18 +56,18 @@ func endpointSliceKind() Kind {
 
 // podsNamed is the list of some pods.
 func podsNamed(namespace, label string, names []string) pane.Ref {
-	return pane.Ref{View: "pods", Namespace: namespace, Where: &pane.Where{Label: label, Within: watchers.InNamespace(namespace),
+	return pane.Ref{View: "pods", Namespace: namespace, Where: &pane.Where{Label: label, Within: kinds.InNamespace(namespace),
 		Match: func(r feed.Row) bool { return slices.Contains(names, r.GetName()) }}}
 }
 
 // slicesOf selects the EndpointSlices of a service.
 func slicesOf(namespace, service string) feed.Within {
-	return watchers.Labelled(namespace, discoveryv1.LabelServiceName, service)
+	return kinds.Labelled(namespace, discoveryv1.LabelServiceName, service)
 }
 
 // belowService is the list of the pods that a service selects, with its endpoints summed up above them. Without a selector, somebody
 // else maintains its endpoints, and it is the list of these.
-func belowService(s *watchers.ServiceRow) (pane.Ref, bool) {
+func belowService(s *kinds.ServiceRow) (pane.Ref, bool) {
 	label := "service/" + s.Name
 	to, ok := PodsOf(s.Namespace, label, s.Selector)
 	if !ok {
@@ -75,13 +75,13 @@ func belowService(s *watchers.ServiceRow) (pane.Ref, bool) {
 			None: "Service " + s.Name + " has no endpoints, and no selector to find pods with."}}, s.Type != "ExternalName"
 	}
 	to.Where.None = "No pod has the labels that service " + s.Name + " selects: " + s.Selector + "."
-	to.Object = pane.Object{GVR: watchers.Services(), Kind: "Service", Namespace: s.Namespace, Name: s.Name, UID: s.UID}
+	to.Object = pane.Object{GVR: kinds.Services(), Kind: "Service", Namespace: s.Namespace, Name: s.Name, UID: s.UID}
 	return to, true
 }
 
 // endpoints are those of a service, each pod once.
 type endpoints struct {
-	Ready, Not []watchers.Endpoint
+	Ready, Not []kinds.Endpoint
 	Ports      []string
 }
 
@@ -89,7 +89,7 @@ type endpoints struct {
 func EndpointsIn(rows []feed.Row) (all endpoints) {
 	seen, ports := map[string]bool{}, map[string]bool{}
 	for _, r := range rows {
-		s := r.(*watchers.EndpointSliceRow)
+		s := r.(*kinds.EndpointSliceRow)
 		for _, port := range s.Ports.Split() {
 			ports[port] = true
 		}

@@ -13,6 +13,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 func TestFieldsOfIngresses(t *testing.T) {
@@ -20,7 +21,7 @@ func TestFieldsOfIngresses(t *testing.T) {
 	secure := &networkingv1.Ingress{ObjectMeta: metav1.ObjectMeta{Name: "b", Namespace: "shop", UID: "b"}}
 	secure.Spec.TLS = []networkingv1.IngressTLS{{}} // with the controller's default certificate
 	secure.Status.LoadBalancer.Ingress = []networkingv1.IngressLoadBalancerIngress{{IP: "192.0.2.1"}}
-	o.Put(watchers.ResourceOf(watchers.Ingresses()), &networkingv1.Ingress{ObjectMeta: metav1.ObjectMeta{Name: "a", Namespace: "shop", UID: "a"}}, secure)
+	o.Put(kinds.ResourceOf(kinds.Ingresses()), &networkingv1.Ingress{ObjectMeta: metav1.ObjectMeta{Name: "a", Namespace: "shop", UID: "a"}}, secure)
 	p, err := NewResource(testenv.OfOrigin(t, o), pane.Ref{View: "ingresses", Namespace: "shop"}, ingressKind(), false)
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +40,7 @@ func TestFieldsOfIngresses(t *testing.T) {
 // The API server has this column for CRDs and roles. On screen, the age says the same.
 func TestCreatedAtIsOnlyAField(t *testing.T) {
 	cols := tableColumns([]feed.TableColumn{{Name: "Name", Format: "name"}, {Name: "Created At", Type: "date"}})
-	row := &watchers.TableRow{Meta: watchers.Meta{Created: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}}
+	row := &watchers.TableRow{Meta: kinds.Meta{Created: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}}
 	if len(cols) != 1 || cols[0].Key != "createdAt2" || !cols[0].Data || cols[0].Value(row) != "2026-01-02T03:04:05Z" {
 		t.Errorf("columns %+v", cols)
 	}

@@ -21,11 +21,12 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Kind is how one resource is shown.
 type Kind struct {
-	watchers.Resource
+	kinds.Resource
 	Short   []string                                   // names beside the plural that open it: "po", "pod"
 	Columns []list.Column                              // without namespace, name and age, which every kind has
 	Keys    []views.Key                                // of its rows, beside those that every object has
@@ -42,8 +43,8 @@ type Kind struct {
 // Typed are the kinds with slim typed rows, in the order the palette shows them.
 func Typed() []Kind {
 	return []Kind{podKind(), NodeKind(), namespaceKind(),
-		workloadKind(watchers.Deployments(), "deploy", "dp", "deployment"), workloadKind(watchers.StatefulSets(), "sts", "statefulset"),
-		workloadKind(watchers.DaemonSets(), "ds", "daemonset"), workloadKind(watchers.ReplicaSets(), "rs", "replicaset"),
+		workloadKind(kinds.Deployments(), "deploy", "dp", "deployment"), workloadKind(kinds.StatefulSets(), "sts", "statefulset"),
+		workloadKind(kinds.DaemonSets(), "ds", "daemonset"), workloadKind(kinds.ReplicaSets(), "rs", "replicaset"),
 		jobKind(), cronJobKind(), serviceKind(), endpointSliceKind(), ingressKind(), eventKind()}
 }
 
@@ -70,13 +71,13 @@ func ResourceViews() []views.View {
 		if k.Uses != nil {
 			keys = TopKeys()
 		}
-		if k.GVR == watchers.Pods() {
+		if k.GVR == kinds.Pods() {
 			keys = append(keys, RestartsKey(), addressKey())
 		}
 		if slices.Contains(actions.ForwardPorts(nil).Resources, k.GVR.Resource) {
 			k.Keys = append(slices.Clone(k.Keys), exec.ForwardKeys()...)
 		}
-		if k.GVR == watchers.Pods() {
+		if k.GVR == kinds.Pods() {
 			k.Keys = append(k.Keys, exec.CopyKey())
 		}
 		out = append(out, views.View{Keys: keys,
@@ -92,24 +93,24 @@ func ResourceViews() []views.View {
 }
 
 // ClassStyle is the colour of a class of pods.
-func ClassStyle(c watchers.PodClass) theme.Style {
+func ClassStyle(c kinds.PodClass) theme.Style {
 	return [...]theme.Style{
-		watchers.PodRunning: theme.Good, watchers.PodNotReady: theme.Warn, watchers.PodStarting: theme.Info, watchers.PodPending: theme.Pending,
-		watchers.PodFailing: theme.Bad, watchers.PodTerminating: theme.Gone, watchers.PodCompleted: theme.Dim, watchers.PodUnknown: theme.Warn,
+		kinds.PodRunning: theme.Good, kinds.PodNotReady: theme.Warn, kinds.PodStarting: theme.Info, kinds.PodPending: theme.Pending,
+		kinds.PodFailing: theme.Bad, kinds.PodTerminating: theme.Gone, kinds.PodCompleted: theme.Dim, kinds.PodUnknown: theme.Warn,
 	}[c]
 }
 
 // ClassGlyph tells classes of pods apart without colour.
-func ClassGlyph(th *theme.Theme, c watchers.PodClass) rune {
+func ClassGlyph(th *theme.Theme, c kinds.PodClass) rune {
 	g := th.Glyphs()
 	return [...]rune{
-		watchers.PodRunning: g.Cell, watchers.PodNotReady: g.Warn, watchers.PodStarting: g.Info, watchers.PodPending: g.Pending,
-		watchers.PodFailing: g.Bad, watchers.PodTerminating: g.Gone, watchers.PodCompleted: g.CellEmpty, watchers.PodUnknown: g.Unknown,
+		kinds.PodRunning: g.Cell, kinds.PodNotReady: g.Warn, kinds.PodStarting: g.Info, kinds.PodPending: g.Pending,
+		kinds.PodFailing: g.Bad, kinds.PodTerminating: g.Gone, kinds.PodCompleted: g.CellEmpty, kinds.PodUnknown: g.Unknown,
 	}[c]
 }
 
 func podKind() Kind {
-	type P = *watchers.PodRow
+	type P = *kinds.PodRow
 	restarts := list.Number("RESTARTS", "restarts", func(p P) int64 { return int64(p.Restarts) }).WithWidth(9)
 	restarts.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		p, ok := r.(P)
@@ -126,7 +127,7 @@ func podKind() Kind {
 		Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			if p, ok := r.(P); ok {
 				class := p.ClassAt(now)
-				if class == watchers.PodRunning && now.Sub(p.LastRestart) < watchers.CrashLoop {
+				if class == kinds.PodRunning && now.Sub(p.LastRestart) < kinds.CrashLoop {
 					return p.StatusAt(now), theme.Warn
 				}
 				return p.StatusAt(now), ClassStyle(class)
@@ -148,7 +149,7 @@ func podKind() Kind {
 		return "", theme.Default
 	}}
 	return Kind{
-		Resource: watchers.ResourceOf(watchers.Pods()), Short: []string{"po", "pod"}, Keys: podKeys(),
+		Resource: kinds.ResourceOf(kinds.Pods()), Short: []string{"po", "pod"}, Keys: podKeys(),
 		Uses: &Uses{after: "restarts", against: [2]string{"/R", "/L"}, Of: podUsage, row: func(r feed.Row) (string, string, allowance) {
 			var may allowance
 			if p, ok := r.(P); ok {
@@ -162,7 +163,7 @@ func podKind() Kind {
 			restarts.WithPriority(2),
 			list.Word("IP", "ip", func(p P) string { return p.IP }).WithWidth(15).WithMax(26).MadeOf("0123456789abcdef.:").WithPriority(5),
 			list.Word("NODE", "node", func(p P) string { return p.Node }).WithWidth(16).WithPriority(3).WithMax(32),
-			ownerColumn(func(p P) watchers.ObjectName { return p.Workload }).WithPriority(6).WithMax(40).OfTemplate(),
+			ownerColumn(func(p P) kinds.ObjectName { return p.Workload }).WithPriority(6).WithMax(40).OfTemplate(),
 			list.Amount("CPU/R", "cpuRequestMilli", func(p P) int64 { return p.Requests.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(7).OfTemplate(),
 			list.Amount("MEM/R", "memoryRequestBytes", func(p P) int64 { return p.Requests.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(7).OfTemplate(),
 			list.Amount("CPU/L", "cpuLimitMilli", func(p P) int64 { return p.Limits.MilliCPU }, figure.AppendCPU).WithWidth(5).OnlyWide().OfTemplate(),
@@ -176,7 +177,7 @@ func podKind() Kind {
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			p := r.(P)
-			return pane.Ref{View: "containers", Namespace: p.Namespace, Object: pane.Object{GVR: watchers.Pods(), Kind: "Pod",
+			return pane.Ref{View: "containers", Namespace: p.Namespace, Object: pane.Object{GVR: kinds.Pods(), Kind: "Pod",
 				Namespace: p.Namespace, Name: p.Name, UID: p.UID, Containers: containersOf(p)}}, true
 		},
 	}
@@ -186,7 +187,7 @@ func podKind() Kind {
 func podUsage(namespace string) watchers.UsageOf { return watchers.UsageOf{Namespace: namespace} }
 
 // gates are a pod's readiness gates that are open, of all it has.
-func gates(p *watchers.PodRow) string {
+func gates(p *kinds.PodRow) string {
 	if p.Gates == 0 {
 		return "-"
 	}
@@ -194,7 +195,7 @@ func gates(p *watchers.PodRow) string {
 }
 
 // Owner writes an owner as kind/name, or "-".
-func Owner(o watchers.ObjectName) string {
+func Owner(o kinds.ObjectName) string {
 	if o.Kind == "" {
 		return "-"
 	}
@@ -202,7 +203,7 @@ func Owner(o watchers.ObjectName) string {
 }
 
 // ownerColumn is what a row belongs to, as kind/name.
-func ownerColumn[R feed.Row](f func(R) watchers.ObjectName) list.Column {
+func ownerColumn[R feed.Row](f func(R) kinds.ObjectName) list.Column {
 	get := list.Of(f)
 	c := list.Word("OWNER", "owner", func(v R) string { return Owner(f(v)) }).WithWidth(20)
 	c.Text = func(b []byte, r feed.Row) []byte {
@@ -216,7 +217,7 @@ func ownerColumn[R feed.Row](f func(R) watchers.ObjectName) list.Column {
 }
 
 // NodeStyle is the colour of a node's state.
-func NodeStyle(n *watchers.NodeRow) theme.Style {
+func NodeStyle(n *kinds.NodeRow) theme.Style {
 	switch {
 	case !n.Ready:
 		return theme.Bad
@@ -228,7 +229,7 @@ func NodeStyle(n *watchers.NodeRow) theme.Style {
 
 // NodeKind declares the list of nodes.
 func NodeKind() Kind {
-	type N = *watchers.NodeRow
+	type N = *kinds.NodeRow
 	pods := list.Number("PODS", "podsAllocatable", func(n N) int64 { return n.Allocatable.Pods }).WithWidth(7)
 	pods.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) {
 		n, ok := r.(N)
@@ -239,7 +240,7 @@ func NodeKind() Kind {
 	}
 	pods.Text, pods.Compare = nil, func(a, b feed.Row) int { return cmp.Compare(a.(N).Pods, b.(N).Pods) }
 	return Kind{
-		Resource: watchers.ResourceOf(watchers.Nodes()), Short: []string{"no", "node"}, Keys: []views.Key{exec.NodeShellKey(), views.CopyNameKey("Y")},
+		Resource: kinds.ResourceOf(kinds.Nodes()), Short: []string{"no", "node"}, Keys: []views.Key{exec.NodeShellKey(), views.CopyNameKey("Y")},
 		Uses: &Uses{after: "conditions", against: [2]string{"", "/A"}, Of: func(string) watchers.UsageOf { return watchers.UsageOf{Nodes: true} },
 			row: func(r feed.Row) (string, string, allowance) {
 				var may allowance
@@ -248,8 +249,8 @@ func NodeKind() Kind {
 				}
 				return "", r.GetName(), may
 			}},
-		With: []watchers.Relation{{Key: watchers.Key{GVR: watchers.Pods()}, Optional: true, Owners: func(r feed.Row) []string {
-			if p, ok := r.(*watchers.PodRow); ok && p.Node != "" {
+		With: []watchers.Relation{{Key: watchers.Key{GVR: kinds.Pods()}, Optional: true, Owners: func(r feed.Row) []string {
+			if p, ok := r.(*kinds.PodRow); ok && p.Node != "" {
 				return []string{"/" + p.Node}
 			}
 			return nil
@@ -282,7 +283,7 @@ func NodeKind() Kind {
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			name := r.GetName()
 			return pane.Ref{View: "pods", Namespace: pane.AllNamespaces, Object: pane.Object{GVR: watchers.GVR("", "v1", "nodes"), Kind: "Node", Name: name},
-				Where: &pane.Where{Label: "node/" + name, Within: watchers.OnNode(name)}}, true
+				Where: &pane.Where{Label: "node/" + name, Within: kinds.OnNode(name)}}, true
 		},
 	}
 }
@@ -290,15 +291,15 @@ func NodeKind() Kind {
 // taintColumn shows the taints of a node, on screen without the domains of Kubernetes, which nearly all of them begin with.
 func taintColumn() list.Column {
 	short := strings.NewReplacer("node-role.kubernetes.io/", "", "node.kubernetes.io/", "", "node.cloudprovider.kubernetes.io/", "")
-	whole := func(r feed.Row) string { return Taints(r.(*watchers.NodeRow).Taints) }
-	c := list.Word("TAINTS", "taints", func(n *watchers.NodeRow) string { return short.Replace(Taints(n.Taints)) }).WithWidth(24).WithMax(40).WithPriority(5)
+	whole := func(r feed.Row) string { return Taints(r.(*kinds.NodeRow).Taints) }
+	c := list.Word("TAINTS", "taints", func(n *kinds.NodeRow) string { return short.Replace(Taints(n.Taints)) }).WithWidth(24).WithMax(40).WithPriority(5)
 	c.Printed = whole
 	c.Text = func(b []byte, r feed.Row) []byte { return append(b, whole(r)...) }
-	return c.JSON(func(r feed.Row) any { return TaintList(r.(*watchers.NodeRow).Taints) })
+	return c.JSON(func(r feed.Row) any { return TaintList(r.(*kinds.NodeRow).Taints) })
 }
 
 // Taints writes taints in one cell.
-func Taints(ts []watchers.Taint) string {
+func Taints(ts []kinds.Taint) string {
 	if len(ts) == 0 {
 		return "-"
 	}
@@ -306,7 +307,7 @@ func Taints(ts []watchers.Taint) string {
 }
 
 // TaintList writes each taint as kubectl does.
-func TaintList(ts []watchers.Taint) []string {
+func TaintList(ts []kinds.Taint) []string {
 	s := make([]string, len(ts))
 	for i, t := range ts {
 		s[i] = t.String()
@@ -315,7 +316,7 @@ func TaintList(ts []watchers.Taint) []string {
 }
 
 func namespaceKind() Kind {
-	type N = *watchers.NamespaceRow
+	type N = *kinds.NamespaceRow
 	style := func(n N) theme.Style {
 		switch {
 		case n.Phase == "Active":
@@ -326,7 +327,7 @@ func namespaceKind() Kind {
 		return theme.Pending
 	}
 	return Kind{
-		Resource: watchers.ResourceOf(watchers.Namespaces()), Short: []string{"ns", "namespace"}, Keys: logKeys(), Go: goToNamespace,
+		Resource: kinds.ResourceOf(kinds.Namespaces()), Short: []string{"ns", "namespace"}, Keys: logKeys(), Go: goToNamespace,
 		Uses: &Uses{after: "phase", Of: func(string) watchers.UsageOf { return watchers.UsageOf{} }, row: func(r feed.Row) (string, string, allowance) {
 			return r.GetName(), "", allowance{}
 		}},
@@ -351,7 +352,7 @@ func goToNamespace(_ *views.Env, name string) tea.Cmd {
 
 // favouriteColumn shows which key goes to a namespace.
 func favouriteColumn(env *views.Env) list.Column {
-	c := list.Styled("KEY", "key", func(n *watchers.NamespaceRow) (string, theme.Style) {
+	c := list.Styled("KEY", "key", func(n *kinds.NamespaceRow) (string, theme.Style) {
 		if i := slices.Index(env.Memory.Favourites(), n.Name); i >= 0 {
 			return strconv.Itoa(i + 1), theme.Key
 		}
@@ -362,7 +363,7 @@ func favouriteColumn(env *views.Env) list.Column {
 }
 
 func eventKind() Kind {
-	type E = *watchers.EventRow
+	type E = *kinds.EventRow
 	style := func(e E) theme.Style {
 		if e.Type == "Warning" {
 			return theme.Warn
@@ -370,7 +371,7 @@ func eventKind() Kind {
 		return theme.Default
 	}
 	return Kind{
-		Resource: watchers.ResourceOf(watchers.Events()),
+		Resource: kinds.ResourceOf(kinds.Events()),
 		Short:    []string{"ev", "event", "events.events.k8s.io"}, // the same objects under their newer name
 		Sort:     "lastSeen",
 		Columns: []list.Column{
@@ -393,9 +394,9 @@ func eventKind() Kind {
 }
 
 func ingressKind() Kind {
-	type I = *watchers.IngressRow
+	type I = *kinds.IngressRow
 	return Kind{
-		Resource: watchers.ResourceOf(watchers.Ingresses()), Short: []string{"ing", "ingress"},
+		Resource: kinds.ResourceOf(kinds.Ingresses()), Short: []string{"ing", "ingress"},
 		Columns: []list.Column{
 			list.Word("CLASS", "class", func(i I) string { return i.Class }).WithPriority(4).WithMax(24),
 			list.Word("HOSTS", "hosts", func(i I) string { return string(i.Hosts) }).WithWidth(24).WithMax(48).WithPriority(1),
@@ -414,16 +415,16 @@ func ingressKind() Kind {
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			i := r.(I)
 			to := i.Services.Split()
-			return pane.Ref{View: "services", Namespace: i.Namespace, Where: &pane.Where{Label: "ingress/" + i.Name, Within: watchers.InNamespace(i.Namespace),
+			return pane.Ref{View: "services", Namespace: i.Namespace, Where: &pane.Where{Label: "ingress/" + i.Name, Within: kinds.InNamespace(i.Namespace),
 				Match: func(s feed.Row) bool { return slices.Contains(to, s.GetName()) }}}, len(to) > 0
 		},
 	}
 }
 
 func serviceKind() Kind {
-	type S = *watchers.ServiceRow
+	type S = *kinds.ServiceRow
 	return Kind{
-		Resource: watchers.ResourceOf(watchers.Services()), Short: []string{"svc", "service"}, Keys: logKeys(),
+		Resource: kinds.ResourceOf(kinds.Services()), Short: []string{"svc", "service"}, Keys: logKeys(),
 		Columns: []list.Column{
 			list.Word("TYPE", "type", func(s S) string { return s.Type }).WithPriority(1),
 			list.Word("CLUSTER-IP", "clusterIP", func(s S) string { return s.ClusterIP }).WithWidth(13).WithMax(26).WithPriority(2),
@@ -436,8 +437,8 @@ func serviceKind() Kind {
 }
 
 // ClassOrder is the order in which classes of pods are listed, worst first.
-var ClassOrder = [...]watchers.PodClass{watchers.PodFailing, watchers.PodUnknown, watchers.PodPending, watchers.PodNotReady,
-	watchers.PodRunning, watchers.PodStarting, watchers.PodTerminating, watchers.PodCompleted}
+var ClassOrder = [...]kinds.PodClass{kinds.PodFailing, kinds.PodUnknown, kinds.PodPending, kinds.PodNotReady,
+	kinds.PodRunning, kinds.PodStarting, kinds.PodTerminating, kinds.PodCompleted}
 
 // ClassRank contains the position of each class in classOrder.
 var ClassRank = func() (rank [len(ClassOrder)]int) {

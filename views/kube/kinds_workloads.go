@@ -17,6 +17,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // PodsOf is the drill-down from something with a label selector to its pods, in one or all namespaces. An empty selector selects nothing.
@@ -27,11 +28,11 @@ func PodsOf(namespace, label, selector string) (pane.Ref, bool) {
 	}
 	var within feed.Within
 	if !watchers.Several(namespace) {
-		within = watchers.InNamespace(namespace)
+		within = kinds.InNamespace(namespace)
 		reqs, _ := sel.Requirements()
 		for _, r := range reqs {
 			if v, one := r.ValuesUnsorted(), r.Operator() == selection.Equals || r.Operator() == selection.In; one && len(v) == 1 {
-				within = watchers.Labelled(namespace, r.Key(), v[0])
+				within = kinds.Labelled(namespace, r.Key(), v[0])
 				break
 			}
 		}
@@ -41,13 +42,13 @@ func PodsOf(namespace, label, selector string) (pane.Ref, bool) {
 		none = fmt.Sprintf("No pods%s match %s.", InWords(namespace), selector)
 	}
 	return pane.Ref{View: "pods", Namespace: namespace, Where: &pane.Where{Label: label, None: none, Within: within, Match: func(r feed.Row) bool {
-		m := watchers.MetaOf(r)
+		m := kinds.MetaOf(r)
 		return m != nil && watchers.Selects(namespace, m.Namespace) && sel.Matches(m.Labels)
 	}}}, true
 }
 
 // WorkloadStyle is the colour of a workload's state.
-func WorkloadStyle(w *watchers.WorkloadRow) theme.Style {
+func WorkloadStyle(w *kinds.WorkloadRow) theme.Style {
 	switch {
 	case w.Crashing > 0:
 		return theme.Bad
@@ -62,7 +63,7 @@ func WorkloadStyle(w *watchers.WorkloadRow) theme.Style {
 }
 
 // WorkloadWord returns the state as a word, because colour is not enough.
-func WorkloadWord(w *watchers.WorkloadRow) string {
+func WorkloadWord(w *kinds.WorkloadRow) string {
 	switch {
 	case w.Paused:
 		return "paused"
@@ -85,7 +86,7 @@ func WorkloadWord(w *watchers.WorkloadRow) string {
 }
 
 // PodsOfWorkload opens the pods of a workload.
-func PodsOfWorkload(w *watchers.WorkloadRow) (pane.Ref, bool) {
+func PodsOfWorkload(w *kinds.WorkloadRow) (pane.Ref, bool) {
 	gvr := watchers.GVR("apps", "v1", WorkloadResources[w.Kind])
 	ref, ok := PodsOf(w.Namespace, strings.ToLower(w.Kind)+"/"+w.Name, w.Selector)
 	ref.Object = pane.Object{GVR: gvr, Kind: w.Kind, Namespace: w.Namespace, Name: w.Name, UID: w.UID}
@@ -97,12 +98,12 @@ var WorkloadResources = map[string]string{"Deployment": "deployments", "Stateful
 
 // troubledPods returns the pods that can explain why a workload is missing some: they are in trouble, or are only just starting.
 func troubledPods(kind string) watchers.Relation {
-	return watchers.Relation{Key: watchers.Key{GVR: watchers.Pods()}, Optional: true, Owners: func(r feed.Row) []string {
-		p, ok := r.(*watchers.PodRow)
-		if !ok || !p.InTrouble() && p.Class != watchers.PodStarting {
+	return watchers.Relation{Key: watchers.Key{GVR: kinds.Pods()}, Optional: true, Owners: func(r feed.Row) []string {
+		p, ok := r.(*kinds.PodRow)
+		if !ok || !p.InTrouble() && p.Class != kinds.PodStarting {
 			return nil
 		}
-		for _, o := range []watchers.ObjectName{p.Owner, p.Workload} {
+		for _, o := range []kinds.ObjectName{p.Owner, p.Workload} {
 			if o.Kind == kind {
 				return []string{p.Namespace + "/" + o.Name}
 			}
@@ -113,26 +114,26 @@ func troubledPods(kind string) watchers.Relation {
 
 // explained is a workload and the reason why it is missing pods.
 func explained(r feed.Row, related [][]feed.Row) feed.Row {
-	w, ok := r.(*watchers.WorkloadRow)
+	w, ok := r.(*kinds.WorkloadRow)
 	if !ok {
 		return r
 	}
-	pods := make([]*watchers.PodRow, 0, len(related[0]))
+	pods := make([]*kinds.PodRow, 0, len(related[0]))
 	for _, p := range related[0] {
-		pods = append(pods, p.(*watchers.PodRow))
+		pods = append(pods, p.(*kinds.PodRow))
 	}
 	return w.Explained(pods, time.Now())
 }
 
 func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
-	type W = *watchers.WorkloadRow
-	owner := ownerColumn(func(w W) watchers.ObjectName { return w.Owner })
-	owner.Wide = gvr != watchers.ReplicaSets() // the others rarely have an owner
-	of := watchers.ResourceOf(gvr)
+	type W = *kinds.WorkloadRow
+	owner := ownerColumn(func(w W) kinds.ObjectName { return w.Owner })
+	owner.Wide = gvr != kinds.ReplicaSets() // the others rarely have an owner
+	of := kinds.ResourceOf(gvr)
 	sum := &Uses{after: "state", Of: podUsage, row: func(r feed.Row) (string, string, allowance) {
 		return r.GetNamespace(), of.Kind + "/" + r.GetName(), allowance{}
 	}}
-	if gvr == watchers.ReplicaSets() { // the names of their pods tell only the deployment
+	if gvr == kinds.ReplicaSets() { // the names of their pods tell only the deployment
 		sum = nil
 	}
 	return Kind{
@@ -156,7 +157,7 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 }
 
 func jobKind() Kind {
-	type J = *watchers.JobRow
+	type J = *kinds.JobRow
 	style := func(j J) theme.Style {
 		switch {
 		case j.Status == "Complete" || j.Status == "SuccessCriteriaMet":
@@ -221,7 +222,7 @@ func jobKind() Kind {
 		return nil
 	}
 	return Kind{
-		Resource: watchers.ResourceOf(watchers.Jobs()), Short: []string{"job", "jo"}, Keys: append(logKeys(), runAgainKey()),
+		Resource: kinds.ResourceOf(kinds.Jobs()), Short: []string{"job", "jo"}, Keys: append(logKeys(), runAgainKey()),
 		Columns: []list.Column{
 			list.Styled("STATUS", "status", func(j J) (string, theme.Style) { return j.Status, style(j) }).WithPriority(0).Rules(),
 			list.Word("COMPLETIONS", "completions", func(j J) string {
@@ -233,7 +234,7 @@ func jobKind() Kind {
 			list.Number("ACTIVE", "active", func(j J) int64 { return int64(j.Active) }).WithPriority(3),
 			list.Number("FAILED", "failed", func(j J) int64 { return int64(j.Failed) }).WithPriority(3),
 			duration, ttl,
-			ownerColumn(func(j J) watchers.ObjectName { return j.Owner }).WithPriority(5),
+			ownerColumn(func(j J) kinds.ObjectName { return j.Owner }).WithPriority(5),
 			list.Word("PROBLEM", "problem", func(j J) string { return j.Problem }).WithPriority(4).Flex().WithMin(16).Long(),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
@@ -244,9 +245,9 @@ func jobKind() Kind {
 }
 
 func cronJobKind() Kind {
-	type C = *watchers.CronJobRow
+	type C = *kinds.CronJobRow
 	return Kind{
-		Resource: watchers.ResourceOf(watchers.CronJobs()), Short: []string{"cj", "cronjob"}, Keys: append(logKeys(), runNowKey()),
+		Resource: kinds.ResourceOf(kinds.CronJobs()), Short: []string{"cj", "cronjob"}, Keys: append(logKeys(), runNowKey()),
 		Columns: []list.Column{
 			list.Word("SCHEDULE", "schedule", func(c C) string { return c.Schedule }).WithPriority(1),
 			list.Word("TIME ZONE", "timeZone", func(c C) string { return cmp.Or(c.TimeZone, "-") }).WithMax(20).WithPriority(5),
@@ -264,7 +265,7 @@ func cronJobKind() Kind {
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			c := r.(C)
 			return pane.Ref{View: "jobs", Namespace: c.Namespace, Where: &pane.Where{Label: "cronjob/" + c.Name,
-				Within: watchers.OwnedBy(c.Namespace, "CronJob", c.Name)}}, true
+				Within: kinds.OwnedBy(c.Namespace, "CronJob", c.Name)}}, true
 		},
 	}
 }

@@ -12,12 +12,13 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // What the configuration says about a list is on screen, also if it changes while the list is open, and whether fathom or the
 // server declares the columns.
 func TestListsFollowTheConfiguration(t *testing.T) {
-	machines := watchers.Resource{GVR: watchers.GVR("kubevirt.example.io", "v1", "machines"), Kind: "Machine", Namespaced: true}
+	machines := kinds.Resource{GVR: watchers.GVR("kubevirt.example.io", "v1", "machines"), Kind: "Machine", Namespaced: true}
 	o := testorigin.New()
 	o.Fill(machines, 3, "some text")
 	env := testenv.OfOrigin(t, o)

@@ -17,6 +17,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // listOf returns a list of a kind with these rows.
@@ -46,10 +47,10 @@ func somePods(n int) []feed.Row {
 	rows := make([]feed.Row, n)
 	for i := range rows {
 		name := fmt.Sprintf("%05d-%s", i, strings.Repeat("x", i%70))
-		rows[i] = &watchers.PodRow{Meta: watchers.Meta{UID: name, Namespace: strings.Repeat("n", 1+i%40), Name: name, Created: ago(i * i)},
-			PodState: &watchers.PodState{Status: strings.Repeat("S", 1+i%30), Class: watchers.PodClass(i % 8)}, Restarts: int32(i * i % 99999), LastRestart: ago(3600),
+		rows[i] = &kinds.PodRow{Meta: kinds.Meta{UID: name, Namespace: strings.Repeat("n", 1+i%40), Name: name, Created: ago(i * i)},
+			PodState: &kinds.PodState{Status: strings.Repeat("S", 1+i%30), Class: kinds.PodClass(i % 8)}, Restarts: int32(i * i % 99999), LastRestart: ago(3600),
 			IP: strings.Repeat("1", i%39), Node: strings.Repeat("w", i%50),
-			PodTemplate: &watchers.PodTemplate{Requests: watchers.Amount{MilliCPU: int64(i * 1234), Memory: int64(i) << (i % 40)}}}
+			PodTemplate: &kinds.PodTemplate{Requests: kinds.Amount{MilliCPU: int64(i * 1234), Memory: int64(i) << (i % 40)}}}
 	}
 	return rows
 }
@@ -82,9 +83,9 @@ func TestHeaderStandsStill(t *testing.T) {
 // Text of the selected row that was cut is complete below the rows.
 func TestLongTextIsWhole(t *testing.T) {
 	long := "0/12 nodes are available: 1 node(s) were unschedulable, 5 node(s) had untolerated taint(s), 6 Insufficient memory"
-	event := &watchers.EventRow{Meta: watchers.Meta{UID: "e", Name: "e"}, Type: "Warning", Reason: "FailedScheduling", About: watchers.ObjectName{Kind: "Pod", Name: "web-0"}, Message: long}
-	pod := &watchers.PodRow{Meta: watchers.Meta{UID: "p", Name: "web-0"}, PodTemplate: &watchers.PodTemplate{},
-		PodState: &watchers.PodState{Status: "Pending", Class: watchers.PodPending, Unscheduled: long}}
+	event := &kinds.EventRow{Meta: kinds.Meta{UID: "e", Name: "e"}, Type: "Warning", Reason: "FailedScheduling", About: kinds.ObjectName{Kind: "Pod", Name: "web-0"}, Message: long}
+	pod := &kinds.PodRow{Meta: kinds.Meta{UID: "p", Name: "web-0"}, PodTemplate: &kinds.PodTemplate{},
+		PodState: &kinds.PodState{Status: "Pending", Class: kinds.PodPending, Unscheduled: long}}
 	for _, size := range testviews.Sizes {
 		for kind, p := range map[string]*Resource{"events": listOf(t, eventKind(), event), "pods": listOf(t, podKind(), pod)} {
 			got := testviews.Frame(p, size[0], size[1])
@@ -97,7 +98,7 @@ func TestLongTextIsWhole(t *testing.T) {
 
 // The message is the most important part of an event.
 func TestEventsKeepTheirMessage(t *testing.T) {
-	event := &watchers.EventRow{Meta: watchers.Meta{UID: "e", Name: "e", Namespace: "shop"}, Type: "Warning", Reason: "FailedScheduling", About: watchers.ObjectName{Kind: "Pod", Name: "checkout-64cc66dbd5-7rg7z"}, Message: "0/12 nodes are available"}
+	event := &kinds.EventRow{Meta: kinds.Meta{UID: "e", Name: "e", Namespace: "shop"}, Type: "Warning", Reason: "FailedScheduling", About: kinds.ObjectName{Kind: "Pod", Name: "checkout-64cc66dbd5-7rg7z"}, Message: "0/12 nodes are available"}
 	for _, ns := range []string{"shop", pane.AllNamespaces} {
 		p := listOf(t, eventKind(), event)
 		p.Opened.Namespace = ns
@@ -111,8 +112,8 @@ func TestEventsKeepTheirMessage(t *testing.T) {
 
 // Scripts get the same status as from kubectl, whatever the screen shows, and the real state in another field.
 func TestPodsArePrintedAsByKubectl(t *testing.T) {
-	p := listOf(t, podKind(), &watchers.PodRow{Meta: watchers.Meta{UID: "p", Name: "web-0"}, PodTemplate: &watchers.PodTemplate{},
-		PodState: &watchers.PodState{Status: "Running", Loops: true}, LastRestart: testviews.Now.Add(-time.Minute)})
+	p := listOf(t, podKind(), &kinds.PodRow{Meta: kinds.Meta{UID: "p", Name: "web-0"}, PodTemplate: &kinds.PodTemplate{},
+		PodState: &kinds.PodState{Status: "Running", Loops: true}, LastRestart: testviews.Now.Add(-time.Minute)})
 	if got := testviews.Frame(p, 78, 20); !strings.Contains(got, "CrashLoopBackOff") {
 		t.Errorf("on screen:\n%s", got)
 	}
@@ -127,9 +128,9 @@ func TestPodsArePrintedAsByKubectl(t *testing.T) {
 func TestSortGoesToTheWorst(t *testing.T) {
 	pods := somePods(200)
 	for _, r := range pods {
-		r.(*watchers.PodRow).Class = watchers.PodRunning
+		r.(*kinds.PodRow).Class = kinds.PodRunning
 	}
-	loops := pods[150].(*watchers.PodRow)
+	loops := pods[150].(*kinds.PodRow)
 	loops.Status, loops.Loops, loops.LastRestart = "Running", true, testviews.Now.Add(-time.Minute)
 	p := listOf(t, podKind(), pods...)
 	p.Do(keymap.Bottom)
@@ -149,9 +150,9 @@ func TestSortGoesToTheWorst(t *testing.T) {
 
 // Enter on an event opens its object.
 func TestEventLeadsToItsObject(t *testing.T) {
-	p := listOf(t, eventKind(), &watchers.EventRow{Meta: watchers.Meta{UID: "e", Name: "e", Namespace: "shop"}, About: watchers.ObjectName{Group: "apps", Kind: "Deployment", Name: "web"}})
+	p := listOf(t, eventKind(), &kinds.EventRow{Meta: kinds.Meta{UID: "e", Name: "e", Namespace: "shop"}, About: kinds.ObjectName{Group: "apps", Kind: "Deployment", Name: "web"}})
 	r := testviews.Opened(t, p.Do(keymap.Enter))
-	named := func(name string) feed.Row { return &watchers.WorkloadRow{Meta: watchers.Meta{Name: name}} }
+	named := func(name string) feed.Row { return &kinds.WorkloadRow{Meta: kinds.Meta{Name: name}} }
 	if r.View != "deployments" || r.Namespace != "shop" || !r.Where.Match(named("web")) || r.Where.Match(named("web-2")) {
 		t.Errorf("it opens %+v", r)
 	}
@@ -167,8 +168,8 @@ func TestOnlyWarnings(t *testing.T) {
 	p.Open()
 	defer p.Close()
 	p.Do(keymap.Faults)
-	board.Set(feed.State{Phase: feed.Live}, &watchers.EventRow{Meta: watchers.Meta{Name: "a", UID: "a"}, Type: "Normal"},
-		&watchers.EventRow{Meta: watchers.Meta{Name: "b", UID: "b"}, Type: "Warning"})
+	board.Set(feed.State{Phase: feed.Live}, &kinds.EventRow{Meta: kinds.Meta{Name: "a", UID: "a"}, Type: "Normal"},
+		&kinds.EventRow{Meta: kinds.Meta{Name: "b", UID: "b"}, Type: "Warning"})
 	p.Sync()
 	if p.Shown.Len() != 1 || p.Shown.Row(0).GetName() != "b" {
 		t.Errorf("%d events are shown", p.Shown.Len())

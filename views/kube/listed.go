@@ -19,6 +19,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // newListed opens a resource without typed rows.
@@ -32,7 +33,7 @@ func newListed(env *views.Env, r pane.Ref) (pane.Pane, error) {
 
 // listedKind returns the kind for a resource without typed rows. It only has name and age until the server has sent its columns.
 func listedKind(r cluster.Resource) Kind {
-	k := Kind{Resource: watchers.Discovered(r)}
+	k := Kind{Resource: kinds.Discovered(r)}
 	if r.Group == "rbac.authorization.k8s.io" || r.FullName() == "serviceaccounts" {
 		k.Down = RulesOf(k.Resource)
 	}

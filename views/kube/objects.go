@@ -7,8 +7,8 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube/exec"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // podKeys are the keys for pods, in addition to those of all objects.
@@ -24,7 +24,7 @@ func podKeys() []views.Key {
 // goToNode opens the node of the selected pod.
 func goToNode(p views.OnObject) tea.Cmd {
 	return withTyped(p, func(_ pane.Object, r feed.Row) tea.Cmd {
-		if pod, ok := r.(*watchers.PodRow); ok && pod.Node != "" {
+		if pod, ok := r.(*kinds.PodRow); ok && pod.Node != "" {
 			return views.Open(pane.Ref{View: "nodes", Where: &pane.Where{Label: pod.Node, Match: func(n feed.Row) bool { return n.GetName() == pod.Node }}})
 		}
 		return views.Toast("the pod is not on a node yet", false)
@@ -85,18 +85,18 @@ func logsOfMarked(view string) func(views.OnObject) tea.Cmd {
 func podsBelow(r feed.Row) (pane.Ref, bool) {
 	ns := r.GetNamespace()
 	switch r := r.(type) {
-	case *watchers.WorkloadRow:
+	case *kinds.WorkloadRow:
 		return PodsOfWorkload(r)
-	case *watchers.ServiceRow:
+	case *kinds.ServiceRow:
 		return PodsOf(ns, "service/"+r.Name, r.Selector)
-	case *watchers.JobRow:
+	case *kinds.JobRow:
 		return PodsOf(ns, "job/"+r.Name, r.Selector)
-	case *watchers.CronJobRow:
-		return pane.Ref{View: "pods", Namespace: ns, Where: &pane.Where{Label: "cronjob/" + r.Name, Within: watchers.InNamespace(ns), Match: func(p feed.Row) bool {
-			pod, ok := p.(*watchers.PodRow)
-			return ok && pod.Owner.Kind == "Job" && watchers.OfCronJob(pod.Owner.Name, r.Name)
+	case *kinds.CronJobRow:
+		return pane.Ref{View: "pods", Namespace: ns, Where: &pane.Where{Label: "cronjob/" + r.Name, Within: kinds.InNamespace(ns), Match: func(p feed.Row) bool {
+			pod, ok := p.(*kinds.PodRow)
+			return ok && pod.Owner.Kind == "Job" && kinds.OfCronJob(pod.Owner.Name, r.Name)
 		}}}, true
-	case *watchers.NamespaceRow:
+	case *kinds.NamespaceRow:
 		return pane.Ref{View: "pods", Namespace: r.Name}, true
 	}
 	return pane.Ref{}, false

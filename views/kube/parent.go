@@ -9,6 +9,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // parent is the line above the pods of a workload or a service. It says what the list of pods cannot: why pods are missing, or which of
@@ -30,16 +31,16 @@ func parentOf(o pane.Object) *parent {
 		return &parent{says: workloadSays, begin: func(h *watchers.Hub) *feed.Feed {
 			return k.open(h, watchers.Key{GVR: k.GVR, Namespace: o.Namespace}, feed.Query{Match: func(r feed.Row) bool { return r.GetName() == o.Name }})
 		}}
-	case k.GVR == watchers.Services():
+	case k.GVR == kinds.Services():
 		return &parent{says: endpointsSay, begin: func(h *watchers.Hub) *feed.Feed {
-			return h.Open(watchers.Key{GVR: watchers.EndpointSlices(), Namespace: o.Namespace}, feed.Query{Within: slicesOf(o.Namespace, o.Name)})
+			return h.Open(watchers.Key{GVR: kinds.EndpointSlices(), Namespace: o.Namespace}, feed.Query{Within: slicesOf(o.Namespace, o.Name)})
 		}}
 	}
 	return nil
 }
 
 func workloadSays(rows []feed.Row) (string, theme.Style) {
-	r, ok := rows[0].(*watchers.WorkloadRow)
+	r, ok := rows[0].(*kinds.WorkloadRow)
 	if !ok {
 		return "", theme.Default
 	}

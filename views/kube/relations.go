@@ -13,8 +13,8 @@ import (
 	"fathom/analysis/refs"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // ownerKey goes from an object to the one that owns it.
@@ -69,7 +69,7 @@ func eventsKey() views.Key {
 		if ns == "" {
 			ns = metav1.NamespaceDefault // where events of cluster-scoped objects are
 		}
-		where := &pane.Where{Label: strings.ToLower(o.Kind) + "/" + o.Name, Within: watchers.InNamespace(ns), Match: AboutOrBelow(o)}
+		where := &pane.Where{Label: strings.ToLower(o.Kind) + "/" + o.Name, Within: kinds.InNamespace(ns), Match: AboutOrBelow(o)}
 		if o.Kind == "Namespace" {
 			ns, where = o.Name, nil
 		}
@@ -93,7 +93,7 @@ func AboutOrBelow(o pane.Object) func(feed.Row) bool {
 		below[kind] = regexp.MustCompile("^" + regexp.QuoteMeta(o.Name) + suffix + "$")
 	}
 	return func(r feed.Row) bool {
-		e, ok := r.(*watchers.EventRow)
+		e, ok := r.(*kinds.EventRow)
 		return ok && (e.About.Kind == o.Kind && e.About.Name == o.Name || below[e.About.Kind] != nil && below[e.About.Kind].MatchString(e.About.Name))
 	}
 }
@@ -121,7 +121,7 @@ func usedByKey() views.Key {
 }
 
 // RulesOf opens what a role or a binding allows, or what a service account may do.
-func RulesOf(of watchers.Resource) func(r feed.Row) (pane.Ref, bool) {
+func RulesOf(of kinds.Resource) func(r feed.Row) (pane.Ref, bool) {
 	return func(r feed.Row) (pane.Ref, bool) {
 		return pane.Ref{View: "rules", Namespace: r.GetNamespace(), Object: pane.Object{GVR: of.GVR, Kind: of.Kind, Namespace: r.GetNamespace(), Name: r.GetName(), UID: r.ID()}}, true
 	}

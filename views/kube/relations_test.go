@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // Events of an object include those of its pods, but not those of a workload whose name begins in the same way.
@@ -16,7 +16,7 @@ func TestEventsOfAWorkload(t *testing.T) {
 		"Job/web-migrate": false, "Pod/web-agent-x7k2p": false, "Pod/web-x7k2p": false,
 	} {
 		kind, name, _ := strings.Cut(about, "/")
-		if got := is(&watchers.EventRow{About: watchers.ObjectName{Kind: kind, Name: name}}); got != want {
+		if got := is(&kinds.EventRow{About: kinds.ObjectName{Kind: kind, Name: name}}); got != want {
 			t.Errorf("%s: %v", about, got)
 		}
 	}

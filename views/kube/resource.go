@@ -20,6 +20,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Resource is the pane of a resource, with typed rows or those of a server-side Table.
@@ -50,7 +51,7 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 			return k.columns()
 		}
 	}
-	if k.GVR == watchers.Pods() {
+	if k.GVR == kinds.Pods() {
 		p.of = parentOf(r.Object)
 	}
 	var err error
@@ -112,7 +113,7 @@ func (p *Resource) WhyEmpty(ctx context.Context) error {
 		return nil
 	}
 	for _, ns := range watchers.Named(p.Opened.Namespace) {
-		if _, err := p.Env.Hub.Object(ctx, watchers.Namespaces(), "", ns); apierrors.IsNotFound(err) {
+		if _, err := p.Env.Hub.Object(ctx, kinds.Namespaces(), "", ns); apierrors.IsNotFound(err) {
 			return fmt.Errorf("there is no namespace %q", ns)
 		}
 	}
@@ -162,7 +163,7 @@ func (p *Resource) Do(in keymap.Intent) tea.Cmd {
 
 // Suggests implements pane.Suggester.
 func (p *Resource) Suggests() keymap.Intent {
-	if pod, ok := p.Row().(*watchers.PodRow); ok && pod.Class == watchers.PodPending {
+	if pod, ok := p.Row().(*kinds.PodRow); ok && pod.Class == kinds.PodPending {
 		return "pods.where"
 	}
 	return ""
@@ -175,21 +176,21 @@ func (p *Resource) OtherSide() tea.Cmd  { return views.WithObject(p, p.Env.KeyOf
 func (p *Resource) CrossCheck() tea.Cmd { return views.WithObject(p, p.Env.CrossCheck) }
 
 // ObjectOf returns a reference to the object of a row.
-func ObjectOf(k watchers.Resource, r feed.Row) pane.Object {
+func ObjectOf(k kinds.Resource, r feed.Row) pane.Object {
 	o := pane.Object{GVR: k.GVR, Kind: k.Kind, Namespace: r.GetNamespace(), Name: r.GetName(), UID: r.ID()}
-	if pod, ok := r.(*watchers.PodRow); ok {
+	if pod, ok := r.(*kinds.PodRow); ok {
 		o.Containers = containersOf(pod)
 	}
 	return o
 }
 
-func containersOf(p *watchers.PodRow) string {
+func containersOf(p *kinds.PodRow) string {
 	return strings.Trim(string(p.InitContainers)+","+string(p.Containers), ",")
 }
 
 // enter opens what is below a row, such as its pods, or its YAML.
 func (p *Resource) enter(r feed.Row) tea.Cmd {
-	if e, ok := r.(*watchers.EventRow); ok {
+	if e, ok := r.(*kinds.EventRow); ok {
 		if to, ok := OnlyObject(p.Env, e.About.Group, e.About.Kind, e.Namespace, e.About.Name); ok {
 			return views.Open(to)
 		}
@@ -201,13 +202,13 @@ func (p *Resource) enter(r feed.Row) tea.Cmd {
 }
 
 // TargetOf returns a row as the target of an action.
-func TargetOf(k watchers.Resource, r feed.Row) actions.Target {
+func TargetOf(k kinds.Resource, r feed.Row) actions.Target {
 	t := views.TargetOf(ObjectOf(k, r))
 	t.Detail = map[string]string{}
-	if m := watchers.MetaOf(r); m != nil {
+	if m := kinds.MetaOf(r); m != nil {
 		t.ResourceVersion = m.ResourceVersion
 	}
-	if w, ok := r.(*watchers.WorkloadRow); ok {
+	if w, ok := r.(*kinds.WorkloadRow); ok {
 		t.Detail["replicas"] = fmt.Sprint(w.Desired)
 	}
 	return t
@@ -223,7 +224,7 @@ func NamespaceColumn() list.Column {
 // AgeColumn shows the time since the creation of an object.
 func AgeColumn() list.Column {
 	created := func(r feed.Row) time.Time {
-		if m := watchers.MetaOf(r); m != nil {
+		if m := kinds.MetaOf(r); m != nil {
 			return m.Created
 		}
 		return time.Time{}
@@ -235,7 +236,7 @@ func AgeColumn() list.Column {
 func UIDColumn() list.Column { return list.Data("uid", func(r feed.Row) any { return r.ID() }) }
 
 // faultsOf is the list of the faults of one kind.
-func faultsOf(of watchers.Resource, namespace string) pane.Ref {
+func faultsOf(of kinds.Resource, namespace string) pane.Ref {
 	return pane.Ref{View: "faults", Namespace: namespace, Object: pane.Object{GVR: of.GVR}, Where: &pane.Where{Label: of.GVR.Resource, Match: func(r feed.Row) bool {
 		return r.(*faults.Fault).Of.GVR.GroupResource() == of.GVR.GroupResource()
 	}}}

@@ -13,6 +13,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // A pane in the background keeps only the rows around the cursor, and shows these until its source has everything again.
@@ -68,18 +69,18 @@ func TestTrimKeepsMarks(t *testing.T) {
 }
 
 // onPod returns a pane with one pod.
-type onPod struct{ row *watchers.PodRow }
+type onPod struct{ row *kinds.PodRow }
 
 func (p onPod) Object() (pane.Object, feed.Row, string) { return pane.Object{}, p.row, "" }
 
 // The node of a pod opens, and not one whose name only begins with the same text or matches as a pattern.
 func TestPodNode(t *testing.T) {
-	msg, ok := goToNode(onPod{&watchers.PodRow{Node: "ip-10-0-0-1.ec2", PodTemplate: &watchers.PodTemplate{}, PodState: &watchers.PodState{}}})().(pane.OpenMsg)
+	msg, ok := goToNode(onPod{&kinds.PodRow{Node: "ip-10-0-0-1.ec2", PodTemplate: &kinds.PodTemplate{}, PodState: &kinds.PodState{}}})().(pane.OpenMsg)
 	if !ok || msg.Ref.View != "nodes" {
 		t.Fatalf("opens %+v", msg)
 	}
 	for name, want := range map[string]bool{"ip-10-0-0-1.ec2": true, "ip-10-0-0-1.ec2b": false, "ip-10-0-0-1xec2": false, "an-ip-10-0-0-1.ec2": false} {
-		if got := msg.Ref.Where.Match(&watchers.NodeRow{Meta: watchers.Meta{Name: name}}); got != want {
+		if got := msg.Ref.Where.Match(&kinds.NodeRow{Meta: kinds.Meta{Name: name}}); got != want {
 			t.Errorf("shows node %s: %v", name, got)
 		}
 	}
@@ -105,7 +106,7 @@ func TestAwait(t *testing.T) {
 	if _, ok := cmd().(pane.PullMsg); !ok {
 		t.Error("the wait does not end in a pull")
 	}
-	if p.Sync(); p.Shown.Len() != 1 || p.Shown.Row(0).(*watchers.PodRow).Node != "worker-0042" {
+	if p.Sync(); p.Shown.Len() != 1 || p.Shown.Row(0).(*kinds.PodRow).Node != "worker-0042" {
 		t.Errorf("%d rows right after the wait", p.Shown.Len())
 	}
 }
@@ -114,7 +115,7 @@ func TestAwait(t *testing.T) {
 func TestEmptyDrillDown(t *testing.T) {
 	p := podPane(t)
 	p.Env.Hub = testenv.HubWithPods(t, 3)
-	p.Opened.Namespace, p.Opened.Where = "shop", &pane.Where{Label: "node/worker-9999", Within: watchers.OnNode("worker-9999")}
+	p.Opened.Namespace, p.Opened.Where = "shop", &pane.Where{Label: "node/worker-9999", Within: kinds.OnNode("worker-9999")}
 	p.Open()
 	defer p.Close()
 	synced(t, p, 0)
@@ -148,7 +149,7 @@ func TestLogsOfMarkedPods(t *testing.T) {
 
 // On an empty list, every key for an object says that there is none.
 func TestKeysWithoutARow(t *testing.T) {
-	for _, k := range []Kind{podKind(), workloadKind(watchers.Deployments())} {
+	for _, k := range []Kind{podKind(), workloadKind(kinds.Deployments())} {
 		p, want := listOf(t, k), "no "+strings.ToLower(k.Kind)+" is selected"
 		does := map[string]tea.Cmd{"enter": p.Do(keymap.Enter), "copy-name": p.CopyName(), "other-side": p.OtherSide(), "cross-check": p.CrossCheck()}
 		for _, v := range ResourceViews() {

@@ -31,6 +31,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Where the API server keeps the revisions of a Deployment, and those of StatefulSets and DaemonSets.
@@ -58,7 +59,7 @@ func revisionsKey() views.Key {
 }
 
 // workloadKeys are the keys of Deployments, StatefulSets, DaemonSets and ReplicaSets, of which only the last have no revisions.
-func workloadKeys(of watchers.Resource) []views.Key {
+func workloadKeys(of kinds.Resource) []views.Key {
 	if of.Kind == "ReplicaSet" {
 		return logKeys()
 	}

@@ -14,7 +14,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 const webTemplate = `"template":{"metadata":{"labels":{"app":"web"HASH}},"spec":{"containers":[{"name":"app","image":"web:%[1]d"}]}}`
@@ -34,7 +34,7 @@ func TestRevisions(t *testing.T) {
 			"spec":{"selector":{"matchLabels":{"app":"web"}},` + fmt.Sprintf(strings.Replace(webTemplate, "HASH", "", 1), 3) + `}}`,
 		in + "replicasets": `{"apiVersion":"apps/v1","kind":"ReplicaSetList","metadata":{},"items":[` + replicaSet(2, "u-web") + "," + replicaSet(3, "u-web") + "," + replicaSet(9, "u-older") + `]}`,
 	}))
-	of := pane.Object{GVR: watchers.ResourceOf(watchers.Deployments()).GVR, Kind: "Deployment", Namespace: "shop", Name: "web", UID: "u-web"}
+	of := pane.Object{GVR: kinds.ResourceOf(kinds.Deployments()).GVR, Kind: "Deployment", Namespace: "shop", Name: "web", UID: "u-web"}
 	rows, err := revisions(t.Context(), env, of)
 	if err != nil || len(rows) != 1 {
 		t.Fatalf("rows %+v, %v", rows, err)

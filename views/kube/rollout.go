@@ -8,6 +8,7 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // RolloutOf returns the function that says how far the pods of a workload are as they should be. See [views.Env].
@@ -23,13 +24,13 @@ func RolloutOf(h *watchers.Hub) func(context.Context, actions.Target) (views.Rol
 		if len(rows) == 0 {
 			return views.Rollout{Text: "it was deleted", Done: true}, nil
 		}
-		w := rows[0].(*watchers.WorkloadRow)
+		w := rows[0].(*kinds.WorkloadRow)
 		if of, ok := PodsOf(w.Namespace, "", w.Selector); ok && !w.AtStrength() {
-			pods, _, err := h.Some(ctx, watchers.Selection{GVR: watchers.Pods(), Namespace: w.Namespace, Labels: w.Selector, Match: of.Where.Match})
+			pods, _, err := h.Some(ctx, watchers.Selection{GVR: kinds.Pods(), Namespace: w.Namespace, Labels: w.Selector, Match: of.Where.Match})
 			if err != nil {
 				return views.Rollout{}, err
 			}
-			w = explained(w, [][]feed.Row{pods}).(*watchers.WorkloadRow)
+			w = explained(w, [][]feed.Row{pods}).(*kinds.WorkloadRow)
 		}
 		r := views.Rollout{Text: fmt.Sprintf("%d of %d pods are new, %d are ready", w.Updated, w.Desired, w.Ready), Done: w.AtStrength() || w.Paused}
 		if !w.Passing && !r.Done {

@@ -20,8 +20,8 @@ import (
 	"fathom/views"
 	"fathom/views/filter"
 	"fathom/views/list"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // manyPods returns rows as in a large cluster: in the order of the list, and with shared strings.
@@ -34,20 +34,20 @@ func manyPods(n int) []feed.Row {
 		nodes[i] = fmt.Sprintf("worker-%04d", i)
 	}
 	var ns, app string
-	var template *watchers.PodTemplate
-	var states [4]*watchers.PodState
+	var template *kinds.PodTemplate
+	var states [4]*kinds.PodState
 	for i, status := range []string{"Running", "Running", "Running", "CrashLoopBackOff"} {
-		states[i] = &watchers.PodState{Phase: "Running", Status: status, ReadyCount: 2, ContainerCount: 2}
+		states[i] = &kinds.PodState{Phase: "Running", Status: status, ReadyCount: 2, ContainerCount: 2}
 	}
 	for i := range rows {
 		if i%perApp == 0 {
 			ns, app = fmt.Sprintf("team-%02d", i/perApp/8), fmt.Sprintf("app-%d", i/perApp)
-			template = &watchers.PodTemplate{Workload: watchers.ObjectName{Kind: "Deployment", Name: app},
-				Requests: watchers.Amount{MilliCPU: 250, Memory: 512 << 20}, Limits: watchers.Amount{MilliCPU: 1500, Memory: 1 << 30},
+			template = &kinds.PodTemplate{Workload: kinds.ObjectName{Kind: "Deployment", Name: app},
+				Requests: kinds.Amount{MilliCPU: 250, Memory: 512 << 20}, Limits: kinds.Amount{MilliCPU: 1500, Memory: 1 << 30},
 				QoS: "Burstable", ServiceAccount: app}
 		}
-		rows[i] = &watchers.PodRow{
-			Meta: watchers.Meta{UID: fmt.Sprintf("0b1c2d3e-%012d", i), Namespace: ns, Name: fmt.Sprintf("%s-7d9f8b6c5-%05d", app, i),
+		rows[i] = &kinds.PodRow{
+			Meta: kinds.Meta{UID: fmt.Sprintf("0b1c2d3e-%012d", i), Namespace: ns, Name: fmt.Sprintf("%s-7d9f8b6c5-%05d", app, i),
 				Created: now.Add(-time.Duration(i%10_000) * time.Minute)},
 			PodState: states[i%4], Restarts: int32(i % 7),
 			IP: fmt.Sprintf("10.%d.%d.%d", i>>16&255, i>>8&255, i&255), Node: nodes[i*7%1000], PodTemplate: template,
@@ -113,7 +113,7 @@ func BenchmarkFilter50k(b *testing.B) {
 func BenchmarkResort50k(b *testing.B) {
 	rows := manyPods(50_000)
 	for i, r := range rows { // as in the memory of a watch: rows are not in order
-		p := *r.(*watchers.PodRow)
+		p := *r.(*kinds.PodRow)
 		p.Name, p.UID = string([]byte(p.Name)), string([]byte(p.UID))
 		rows[i] = &p
 	}

@@ -16,6 +16,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Uses says which usage a kind's list shows beside its rows.
@@ -29,7 +30,7 @@ type Uses struct {
 }
 
 // allowance is how much something requests, and how much it may use at most.
-type allowance struct{ request, limit watchers.Amount }
+type allowance struct{ request, limit kinds.Amount }
 
 // Meter is the usage that a list shows. It is read only while the list is on screen.
 type Meter struct {
@@ -111,11 +112,11 @@ type reading func(u watchers.Usage, may allowance) (n int64, ok bool)
 var resources = []struct {
 	title, key, unit string
 	used             func(watchers.Usage) int64
-	part             func(watchers.Amount) int64
+	part             func(kinds.Amount) int64
 	show             func([]byte, int64) []byte
 }{
-	{"CPU", "cpu", "Milli", func(u watchers.Usage) int64 { return int64(u.MilliCPU) }, func(a watchers.Amount) int64 { return a.MilliCPU }, figure.AppendCPU},
-	{"MEM", "memory", "Bytes", func(u watchers.Usage) int64 { return u.Memory }, func(a watchers.Amount) int64 { return a.Memory }, figure.AppendMemory},
+	{"CPU", "cpu", "Milli", func(u watchers.Usage) int64 { return int64(u.MilliCPU) }, func(a kinds.Amount) int64 { return a.MilliCPU }, figure.AppendCPU},
+	{"MEM", "memory", "Bytes", func(u watchers.Usage) int64 { return u.Memory }, func(a kinds.Amount) int64 { return a.Memory }, figure.AppendMemory},
 }
 
 // columns are those of the usage.
@@ -128,14 +129,14 @@ func (m *Meter) columns(th *theme.Theme) []list.Column {
 	}
 	var out []list.Column
 	for _, r := range resources {
-		share := func(of func(allowance) watchers.Amount) reading {
+		share := func(of func(allowance) kinds.Amount) reading {
 			return func(u watchers.Usage, may allowance) (int64, bool) {
 				whole := r.part(of(may))
 				return r.used(u) * 100 / max(whole, 1), whole > 0
 			}
 		}
-		ofRequest := share(func(may allowance) watchers.Amount { return may.request })
-		ofLimit := share(func(may allowance) watchers.Amount { return may.limit })
+		ofRequest := share(func(may allowance) kinds.Amount { return may.request })
+		ofLimit := share(func(may allowance) kinds.Amount { return may.limit })
 		amount := func(u watchers.Usage, _ allowance) (int64, bool) { return r.used(u), true }
 		out = append(out, m.column(r.title, r.key+"Used"+r.unit, latest, shown{amount, r.show, ofLimit, nearLimit}).WithWidth(5).WithPriority(3))
 		if name := m.against[0]; name != "" {

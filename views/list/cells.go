@@ -4,8 +4,8 @@ import (
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/table"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // listSource gives the table the visible cells of a snapshot.
@@ -18,8 +18,8 @@ func (s listSource) Len() int                   { return s.s.Len() }
 func (s listSource) ID(i int) string            { return s.s.Row(i).ID() }
 func (s listSource) Find(id string) (int, bool) { return s.s.Find(id) }
 func (s listSource) Leaving(i int) bool {
-	p, ok := s.s.Row(i).(*watchers.PodRow) // other objects are deleted at once, as a rule
-	return ok && p.Class == watchers.PodTerminating
+	p, ok := s.s.Row(i).(*kinds.PodRow) // other objects are deleted at once, as a rule
+	return ok && p.Class == kinds.PodTerminating
 }
 func (s listSource) Cell(i, col int) table.Cell {
 	row, now := s.s.Row(i), s.p.Env.Now()

@@ -13,8 +13,8 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // lay gives the list the columns that the configuration says.
@@ -130,10 +130,10 @@ func called(cols []Column, title string) (these, rest []Column) {
 
 // fieldColumn shows a field of the objects, or all labels.
 func fieldColumn(c settings.Column) Column {
-	text := func(r feed.Row) string { return watchers.FieldOf(r, c.Path) }
+	text := func(r feed.Row) string { return kinds.FieldOf(r, c.Path) }
 	if c.Path == "" || c.Label != "" {
 		text = func(r feed.Row) string {
-			m := watchers.MetaOf(r)
+			m := kinds.MetaOf(r)
 			switch {
 			case m == nil:
 				return ""

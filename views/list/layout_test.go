@@ -12,8 +12,8 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 func viewsOf(t *testing.T, text string) settings.Map[settings.View] {
@@ -27,7 +27,7 @@ func viewsOf(t *testing.T, text string) settings.Map[settings.View] {
 
 // samples are columns of pods.
 func samples() []Column {
-	type P = *watchers.PodRow
+	type P = *kinds.PodRow
 	return []Column{
 		{Title: "NAMESPACE", Key: "namespace", Cell: func(r feed.Row, _ time.Time) (string, theme.Style) { return r.GetNamespace(), theme.Default }}, NameColumn(),
 		Number("RESTARTS", "restarts", func(p P) int64 { return int64(p.Restarts) }),
@@ -66,14 +66,14 @@ func TestThresholds(t *testing.T) {
 		age      time.Duration
 		want     string
 	}{{2, time.Hour, "--!!"}, {3, 49 * time.Hour, "??!!"}, {10, 0, "!-!!"}} {
-		row := &watchers.PodRow{Meta: watchers.Meta{Created: testviews.Now.Add(-tt.age), Labels: "team=7"}, Restarts: tt.restarts}
+		row := &kinds.PodRow{Meta: kinds.Meta{Created: testviews.Now.Add(-tt.age), Labels: "team=7"}, Restarts: tt.restarts}
 		got := ""
 		for _, title := range []string{"RESTARTS", "AGE", "CPU/R", "TEAM"} {
 			for _, c := range layColumns(samples(), v) {
 				if c.Title == title {
 					cell := c.Cell
 					if title == "CPU/R" {
-						cell = Number("", "cpuRequestMilli", func(*watchers.PodRow) int64 { return 250 }).standingOut(v.Thresholds.Get("CPU/R")).Cell
+						cell = Number("", "cpuRequestMilli", func(*kinds.PodRow) int64 { return 250 }).standingOut(v.Thresholds.Get("CPU/R")).Cell
 					}
 					_, st := cell(row, testviews.Now)
 					got += map[theme.Style]string{theme.Default: "-", theme.Warn: "?", theme.Bad: "!"}[st]

@@ -13,8 +13,8 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // nameRow is a row that has only a name.
@@ -168,7 +168,7 @@ func TestMoreColumnsTakeNoneAway(t *testing.T) {
 	}
 	p.Open()
 	defer p.Close()
-	board.Set(feed.State{Phase: feed.Live}, &watchers.PodRow{Meta: watchers.Meta{Name: "web-0", Namespace: "shop"}})
+	board.Set(feed.State{Phase: feed.Live}, &kinds.PodRow{Meta: kinds.Meta{Name: "web-0", Namespace: "shop"}})
 	p.Sync()
 	titles := func(width int) string { return strings.SplitN(testviews.Frame(p, width, 5), "\n", 2)[0] }
 	has := func(width int, want ...string) {

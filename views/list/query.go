@@ -12,8 +12,8 @@ import (
 
 	"fathom/ui/pane"
 	"fathom/views/filter"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // query returns the current filter and order. Its functions run in the goroutine of the feed's builder, so they must not access the pane.
@@ -39,8 +39,8 @@ func (p *Pane) query() feed.Query {
 			if always != nil && always(r) {
 				return true
 			}
-			var set watchers.Labels
-			if m := watchers.MetaOf(r); m != nil {
+			var set kinds.Labels
+			if m := kinds.MetaOf(r); m != nil {
 				set = m.Labels
 			}
 			if filter.Compound() {
@@ -146,8 +146,8 @@ type looker struct {
 	// If the filter allows it, columns of the pod template are searched separately. Consecutive rows usually share a template, so the
 	// result of the previous row can be used again.
 	ofTemplate []Column
-	template   *watchers.PodTemplate // of the previous row
-	found      bool                  // the filter's text is in template
+	template   *kinds.PodTemplate // of the previous row
+	found      bool               // the filter's text is in template
 }
 
 // newLookers returns a pool of lookers.
@@ -168,10 +168,10 @@ func newLookers(f filter.Filter, all []Column, now time.Time) *sync.Pool {
 }
 
 // match reports whether a row passes the filter.
-func (l *looker) match(r feed.Row, set watchers.Labels) bool {
+func (l *looker) match(r feed.Row, set kinds.Labels) bool {
 	if l.ofTemplate != nil {
-		var t *watchers.PodTemplate
-		if p, ok := r.(*watchers.PodRow); ok {
+		var t *kinds.PodTemplate
+		if p, ok := r.(*kinds.PodRow); ok {
 			t = p.PodTemplate
 		}
 		if t == nil || t != l.template {

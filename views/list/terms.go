@@ -14,8 +14,8 @@ import (
 	"fathom/ui/draw"
 	"fathom/views"
 	"fathom/views/filter"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // onlyFaults adds the condition that leaves rows with a problem to the filter, or removes it.
@@ -40,7 +40,7 @@ func (p *Pane) HasStatus() bool {
 }
 
 // rowTest is a condition on a row. set are its labels.
-type rowTest func(r feed.Row, set watchers.Labels) bool
+type rowTest func(r feed.Row, set kinds.Labels) bool
 
 // conditions are those of a compound filter on the rows of a list. All must hold.
 type conditions struct {
@@ -59,7 +59,7 @@ type wanted struct {
 	found atomic.Bool // by any goroutine that filters rows
 }
 
-func (c *conditions) match(r feed.Row, set watchers.Labels) bool {
+func (c *conditions) match(r feed.Row, set kinds.Labels) bool {
 	for _, w := range c.wanted {
 		if !w.found.Load() && w.has(r, set) {
 			w.found.Store(true)
@@ -99,7 +99,7 @@ func (p *Pane) conditions(f filter.Filter, now time.Time) (out conditions, err e
 			return out, fmt.Errorf("/%s: the rows of %s have no status", filter.NotOK, p.name())
 		}
 		status := p.decl.Columns[i]
-		out.all = append(out.all, func(r feed.Row, _ watchers.Labels) bool {
+		out.all = append(out.all, func(r feed.Row, _ kinds.Labels) bool {
 			_, style := status.Cell(r, now)
 			return Severity(style) >= Severity(theme.Pending)
 		})
@@ -111,18 +111,18 @@ func (p *Pane) conditions(f filter.Filter, now time.Time) (out conditions, err e
 				t.Value += ".*"
 			}
 			test = labelTest(t)
-			out.wanted = append(out.wanted, &wanted{what: "column or label " + t.Key, has: func(_ feed.Row, set watchers.Labels) bool {
+			out.wanted = append(out.wanted, &wanted{what: "column or label " + t.Key, has: func(_ feed.Row, set kinds.Labels) bool {
 				_, ok := set.Lookup(t.Key)
 				return ok
 			}})
 		} else if test, err = p.termTest(t, now, &out); err != nil {
 			return out, err
 		}
-		out.all = append(out.all, func(r feed.Row, set watchers.Labels) bool { return test(r, set) != t.Not })
+		out.all = append(out.all, func(r feed.Row, set kinds.Labels) bool { return test(r, set) != t.Not })
 	}
 	for _, part := range f.Also {
 		lookers := newLookers(part, p.decl.Columns, now)
-		out.all = append(out.all, func(r feed.Row, set watchers.Labels) bool {
+		out.all = append(out.all, func(r feed.Row, set kinds.Labels) bool {
 			l := lookers.Get().(*looker)
 			defer lookers.Put(l)
 			return l.match(r, set)
@@ -149,11 +149,11 @@ func (p *Pane) termTest(t filter.Term, now time.Time, all *conditions) (rowTest,
 	if !t.Compares() {
 		return c.is(t, want, now), nil
 	}
-	all.wanted = append(all.wanted, &wanted{what: "number in " + t.Key, has: func(r feed.Row, _ watchers.Labels) bool {
+	all.wanted = append(all.wanted, &wanted{what: "number in " + t.Key, has: func(r feed.Row, _ kinds.Labels) bool {
 		_, ok := c.against(r, want, now)
 		return ok
 	}})
-	return func(r feed.Row, _ watchers.Labels) bool {
+	return func(r feed.Row, _ kinds.Labels) bool {
 		order, ok := c.against(r, want, now)
 		return ok && Holds(t.Op, order)
 	}, nil
@@ -257,7 +257,7 @@ func Holds(op string, c int) bool {
 // labelTest returns the condition on a label. As for kubectl, a part of the value is not enough.
 func labelTest(t filter.Term) rowTest {
 	same := matcher(t.Value)
-	return func(_ feed.Row, set watchers.Labels) bool {
+	return func(_ feed.Row, set kinds.Labels) bool {
 		v, ok := set.Lookup(t.Key)
 		return (ok && same(v)) == (t.Op != "!=")
 	}

@@ -10,8 +10,8 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/views/filter"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // word is the text of a cell, in the form that scripts get if there are two.
@@ -26,7 +26,7 @@ func (c *Column) is(t filter.Term, want limit, now time.Time) rowTest {
 	if t.Op == "==" {
 		same = func(s string) bool { return strings.EqualFold(s, strings.Trim(t.Value, `"`)) }
 	}
-	return func(r feed.Row, _ watchers.Labels) bool {
+	return func(r feed.Row, _ kinds.Labels) bool {
 		text := c.word(r, now)
 		if got, ok := c.value(r); ok && want.isAmount {
 			return (got == want.amount || strings.EqualFold(text, t.Value)) == (t.Op != "!=")

@@ -11,12 +11,12 @@ import (
 	"fathom/internal/testutil/testenv"
 	"fathom/theme"
 	"fathom/ui/pane"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 type termRow struct {
-	watchers.Meta
+	kinds.Meta
 	status   string
 	restarts int64
 	memory   string
@@ -31,9 +31,9 @@ func thingsPane(t *testing.T) *Pane {
 	env.Filters = map[string]string{"young": "age<2h", "fresh": "@young !ok"}
 	now := env.Now()
 	rows := []feed.Row{
-		&termRow{watchers.Meta{Name: "web", Labels: "app=web,tier=front", Created: now.Add(-time.Hour)}, "Running", 0, "80Mi", 45},
-		&termRow{watchers.Meta{Name: "db", Labels: "app=db", Created: now.Add(-48 * time.Hour)}, "CrashLoopBackOff", 12, "1.5Gi", 1540},
-		&termRow{watchers.Meta{Name: "job", Labels: "app=job", Created: now.Add(-time.Minute)}, "Completed", 1, "-", 0},
+		&termRow{kinds.Meta{Name: "web", Labels: "app=web,tier=front", Created: now.Add(-time.Hour)}, "Running", 0, "80Mi", 45},
+		&termRow{kinds.Meta{Name: "db", Labels: "app=db", Created: now.Add(-48 * time.Hour)}, "CrashLoopBackOff", 12, "1.5Gi", 1540},
+		&termRow{kinds.Meta{Name: "job", Labels: "app=job", Created: now.Add(-time.Minute)}, "Completed", 1, "-", 0},
 	}
 	board := feed.NewStaticSource(env.Group)
 	board.Set(feed.State{Phase: feed.Live}, rows...)

@@ -12,6 +12,7 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // The pace of [Findings]. There may be 150,000 pods to look at.
@@ -116,10 +117,10 @@ func (f *Analysis[T]) state(in watchers.Inputs) feed.State {
 	st, keys := in.Worst(), f.finder.Keys()
 	var unread []string
 	if feed.Badness(st.Phase) == feed.Badness(feed.Denied) {
-		st = in.State(keys[slices.IndexFunc(keys, func(k watchers.Key) bool { return k.GVR == watchers.Pods() })])
+		st = in.State(keys[slices.IndexFunc(keys, func(k watchers.Key) bool { return k.GVR == kinds.Pods() })])
 		some := st.Partial || slices.ContainsFunc(keys, func(k watchers.Key) bool { return k.Namespace != "" })
 		for _, k := range keys {
-			if in.State(k).Phase == feed.Denied && !(some && (k.GVR == watchers.Nodes() || k.GVR == watchers.Namespaces())) {
+			if in.State(k).Phase == feed.Denied && !(some && (k.GVR == kinds.Nodes() || k.GVR == kinds.Namespaces())) {
 				unread = append(unread, k.GVR.GroupResource().String())
 			}
 		}

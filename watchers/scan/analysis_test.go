@@ -17,11 +17,12 @@ import (
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
 // named is a finding that is the same as long as its name is.
-type named struct{ *watchers.PodRow }
+type named struct{ *kinds.PodRow }
 
 func (n named) Same(o named) bool { return n.Name == o.Name }
 
@@ -31,14 +32,14 @@ type podFinder struct {
 	searches atomic.Int32
 }
 
-func (f *podFinder) Keys() []watchers.Key { return append(f.more, watchers.Key{GVR: watchers.Pods()}) }
+func (f *podFinder) Keys() []watchers.Key { return append(f.more, watchers.Key{GVR: kinds.Pods()}) }
 
 func (f *podFinder) Take(watchers.Inputs) {}
 
 func (f *podFinder) Each(in watchers.Inputs, put func(named)) {
 	f.searches.Add(1)
-	for _, p := range in.Rows(watchers.Key{GVR: watchers.Pods()}) {
-		put(named{p.(*watchers.PodRow)})
+	for _, p := range in.Rows(watchers.Key{GVR: kinds.Pods()}) {
+		put(named{p.(*kinds.PodRow)})
 	}
 }
 
@@ -49,7 +50,7 @@ func putPods(o *testorigin.Origin, n int) *testorigin.Origin {
 		name := fmt.Sprint("p", i)
 		pods = append(pods, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), ResourceVersion: fmt.Sprint(n)}})
 	}
-	o.Put(watchers.ResourceOf(watchers.Pods()), pods...)
+	o.Put(kinds.ResourceOf(kinds.Pods()), pods...)
 	return o
 }
 
@@ -78,8 +79,8 @@ func TestAnalysis(t *testing.T) {
 func TestAnalysisWithoutAKind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := putPods(testorigin.New(), 1)
-		o.Deny(watchers.ResourceOf(watchers.Jobs()))
-		list := scan.Analyze(owner(t), o.Hub(t), &podFinder{more: []watchers.Key{{GVR: watchers.Jobs()}}}, nil).Feed(feed.Query{})
+		o.Deny(kinds.ResourceOf(kinds.Jobs()))
+		list := scan.Analyze(owner(t), o.Hub(t), &podFinder{more: []watchers.Key{{GVR: kinds.Jobs()}}}, nil).Feed(feed.Query{})
 		pass(10 * time.Second)
 		if s := list.Snapshot(); s.Total != 1 || s.State.Phase != feed.Live || !s.State.Partial || s.State.Why != "could not read all jobs.batch" {
 			t.Errorf("%d rows, %+v", s.Total, s.State)

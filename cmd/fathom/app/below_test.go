@@ -16,12 +16,13 @@ import (
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 func putYAML[T any, P interface {
 	*T
 	runtime.Object
-}](t *testing.T, o *testorigin.Origin, of watchers.Resource, texts ...string) {
+}](t *testing.T, o *testorigin.Origin, of kinds.Resource, texts ...string) {
 	t.Helper()
 	var all []runtime.Object
 	for _, text := range texts {
@@ -35,26 +36,26 @@ func putYAML[T any, P interface {
 }
 
 func newWalker(t *testing.T) *testenv.Walker {
-	o, typed := testorigin.New(), watchers.ResourceOf
+	o, typed := testorigin.New(), kinds.ResourceOf
 	for _, k := range kube.Typed() {
 		o.Put(k.Resource)
 	}
-	putYAML[appsv1.Deployment](t, o, typed(watchers.Deployments()), `{metadata: {name: web, namespace: shop, uid: d}, spec: {selector: {matchLabels: {app: web}}},
+	putYAML[appsv1.Deployment](t, o, typed(kinds.Deployments()), `{metadata: {name: web, namespace: shop, uid: d}, spec: {selector: {matchLabels: {app: web}}},
 		status: {conditions: [{type: Progressing, status: "False", message: it has timed out}]}}`)
-	putYAML[appsv1.ReplicaSet](t, o, typed(watchers.ReplicaSets()),
+	putYAML[appsv1.ReplicaSet](t, o, typed(kinds.ReplicaSets()),
 		`{metadata: {name: web-1, namespace: shop, uid: r, ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: web, uid: d, controller: true}]}}`)
 	const ofWeb = "namespace: shop, labels: {app: web}, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-1, uid: r, controller: true}]"
-	putYAML[corev1.Pod](t, o, typed(watchers.Pods()), "{metadata: {name: first, uid: a, "+ofWeb+"}, status: {phase: Succeeded}}", "{metadata: {name: second, uid: b, "+ofWeb+"}, status: {phase: Succeeded}}")
-	putYAML[corev1.Service](t, o, typed(watchers.Services()), "{metadata: {name: web, namespace: shop, uid: s}, spec: {selector: {app: web}}}", "{metadata: {name: manual, namespace: shop, uid: m}}")
-	putYAML[discoveryv1.EndpointSlice](t, o, typed(watchers.EndpointSlices()),
+	putYAML[corev1.Pod](t, o, typed(kinds.Pods()), "{metadata: {name: first, uid: a, "+ofWeb+"}, status: {phase: Succeeded}}", "{metadata: {name: second, uid: b, "+ofWeb+"}, status: {phase: Succeeded}}")
+	putYAML[corev1.Service](t, o, typed(kinds.Services()), "{metadata: {name: web, namespace: shop, uid: s}, spec: {selector: {app: web}}}", "{metadata: {name: manual, namespace: shop, uid: m}}")
+	putYAML[discoveryv1.EndpointSlice](t, o, typed(kinds.EndpointSlices()),
 		`{metadata: {name: web-x, namespace: shop, uid: x, labels: {kubernetes.io/service-name: web}}, ports: [{port: 8080}],
 		endpoints: [{addresses: [10.0.0.1], targetRef: {kind: Pod, name: first}}, {addresses: [10.0.0.2], conditions: {ready: false}}]}`,
 		`{metadata: {name: manual-y, namespace: shop, uid: z, labels: {kubernetes.io/service-name: manual}}, endpoints: [{addresses: [10.0.0.3], targetRef: {kind: Pod, name: second}}]}`)
-	putYAML[corev1.PersistentVolumeClaim](t, o, watchers.Resource{GVR: watchers.GVR("", "v1", "persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Namespaced: true},
+	putYAML[corev1.PersistentVolumeClaim](t, o, kinds.Resource{GVR: watchers.GVR("", "v1", "persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Namespaced: true},
 		"{metadata: {name: data, namespace: shop, uid: c}, spec: {volumeName: disk}}")
-	putYAML[corev1.PersistentVolume](t, o, watchers.Resource{GVR: watchers.GVR("", "v1", "persistentvolumes"), Kind: "PersistentVolume"},
+	putYAML[corev1.PersistentVolume](t, o, kinds.Resource{GVR: watchers.GVR("", "v1", "persistentvolumes"), Kind: "PersistentVolume"},
 		"{metadata: {name: disk, uid: v}, spec: {storageClassName: fast}}", "{metadata: {name: other, uid: o}}")
-	o.Put(watchers.Resource{GVR: watchers.GVR("storage.k8s.io", "v1", "storageclasses"), Kind: "StorageClass"})
+	o.Put(kinds.Resource{GVR: watchers.GVR("storage.k8s.io", "v1", "storageclasses"), Kind: "StorageClass"})
 	w := &testenv.Walker{T: t, Catalog: views.NewCatalog(testenv.OfOrigin(t, o), Views(), "shop")}
 	if err := w.Catalog.WaitForResources(t.Context()); err != nil {
 		t.Fatal(err)

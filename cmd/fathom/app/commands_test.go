@@ -22,18 +22,19 @@ import (
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // commandCatalog returns a catalog of all views, with a cluster that has some pods, and resources with the same names as views.
 func commandCatalog(t *testing.T) (*views.Catalog, *views.Env) {
 	t.Helper()
 	o := testorigin.New()
-	o.Fill(watchers.ResourceOf(watchers.Pods()), 4, "web-")
-	o.Fill(watchers.ResourceOf(watchers.Nodes()), 2, "worker-")
+	o.Fill(kinds.ResourceOf(kinds.Pods()), 4, "web-")
+	o.Fill(kinds.ResourceOf(kinds.Nodes()), 2, "worker-")
 	shop := &unstructured.Unstructured{}
 	shop.SetName("shop")
-	o.Put(watchers.ResourceOf(watchers.Namespaces()), shop)
-	for _, r := range []watchers.Resource{
+	o.Put(kinds.ResourceOf(kinds.Namespaces()), shop)
+	for _, r := range []kinds.Resource{
 		{GVR: watchers.GVR("rbac.authorization.k8s.io", "v1", "roles"), Kind: "Role", Namespaced: true},
 		{GVR: watchers.GVR("coordination.k8s.io", "v1", "leases"), Kind: "Lease", Namespaced: true},
 		{GVR: watchers.GVR("velero.io", "v1", "backups"), Kind: "Backup", Namespaced: true},
@@ -99,7 +100,7 @@ func TestPreviewOfWhatOnlyTheListKnows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pod := row.(*watchers.PodRow)
+	pod := row.(*kinds.PodRow)
 	testviews.MustSay(t, testviews.Frame(made, 60, 24), "reading…", pod.Status, "Namespace shop", "Node "+pod.Node, "Age")
 }
 
@@ -375,7 +376,7 @@ func TestPrivateCommands(t *testing.T) {
 		t.Error("what is no command would be remembered, though it may be a password")
 	}
 	for _, o := range []pane.Object{{GVR: watchers.GVR("", "v1", "secrets"), Name: "db"}, {Key: "/registry/secrets/shop/db"}} {
-		if !c.Private("yaml", o) || c.Private("yaml", pane.Object{GVR: watchers.Pods()}) {
+		if !c.Private("yaml", o) || c.Private("yaml", pane.Object{GVR: kinds.Pods()}) {
 			t.Errorf("a search in the text of %+v would be remembered", o)
 		}
 	}

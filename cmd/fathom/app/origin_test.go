@@ -14,16 +14,17 @@ import (
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // Every view of Kubernetes can show, filter and print the objects of any origin, whatever their text is. If there are none, or if access
 // is denied, it says so.
 func TestViewsOfAnyOrigin(t *testing.T) {
 	const n, hostile = 30, "x\x1b[2J\u202e\n"
-	machines := watchers.Resource{GVR: watchers.GVR("kubevirt.example.io", "v1", "machines"), Kind: "Machine", Namespaced: true}
+	machines := kinds.Resource{GVR: watchers.GVR("kubevirt.example.io", "v1", "machines"), Kind: "Machine", Namespaced: true}
 	full, empty, denied := testorigin.New(), testorigin.New(), testorigin.New()
 	shown := []string{"machines.kubevirt.example.io"}
-	kinds := []watchers.Resource{machines}
+	kinds := []kinds.Resource{machines}
 	for _, k := range kube.Typed() {
 		shown, kinds = append(shown, k.GVR.Resource), append(kinds, k.Resource)
 	}

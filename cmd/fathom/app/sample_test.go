@@ -11,6 +11,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // restartsView lists nodes by the restarts of their pods. It is the example in docs/adding.md.
@@ -23,7 +24,7 @@ func restartsView() views.View {
 
 // restartsRow is a node and the restarts of its pods.
 type restartsRow struct {
-	*watchers.NodeRow
+	*kinds.NodeRow
 	restarts int64
 	latest   time.Time
 }
@@ -41,12 +42,12 @@ func newRestarts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return kube.NewResource(env, r, k, false)
 }
 
-var podsByNode = watchers.Relation{Key: watchers.Key{GVR: watchers.Pods()}, Owners: func(r feed.Row) []string { return []string{"/" + r.(*watchers.PodRow).Node} }}
+var podsByNode = watchers.Relation{Key: watchers.Key{GVR: kinds.Pods()}, Owners: func(r feed.Row) []string { return []string{"/" + r.(*kinds.PodRow).Node} }}
 
 func restartsOf(r feed.Row, related [][]feed.Row) feed.Row {
-	out := &restartsRow{NodeRow: r.(*watchers.NodeRow)}
+	out := &restartsRow{NodeRow: r.(*kinds.NodeRow)}
 	for _, p := range related[0] {
-		pod := p.(*watchers.PodRow)
+		pod := p.(*kinds.PodRow)
 		out.restarts += int64(pod.Restarts)
 		if pod.LastRestart.After(out.latest) {
 			out.latest = pod.LastRestart

@@ -26,7 +26,7 @@ import (
 	"fathom/internal/testutil/canary"
 	"fathom/internal/testutil/testcluster"
 	"fathom/ui/pane"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 var readOnlyOnly = flag.String("readonly.only", "", "the views to which the read-only tests are restricted, separated by commas")
@@ -165,7 +165,7 @@ func leavePast(t *testing.T, c *testcluster.Cluster, folder string) pane.Object 
 	for _, name := range []string{"scheduler", "controller-manager"} {
 		c.Run(t, "kill", name)
 	}
-	return pane.Object{GVR: watchers.Deployments(), Kind: "Deployment", Namespace: "canary", Name: "web", UID: string(web.UID)}
+	return pane.Object{GVR: kinds.Deployments(), Kind: "Deployment", Namespace: "canary", Name: "web", UID: string(web.UID)}
 }
 
 // only reports whether a view is to be visited.

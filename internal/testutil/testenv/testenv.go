@@ -21,6 +21,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // Of returns an environment with a cluster, until the test ends.
@@ -99,7 +100,7 @@ func HubWithPods(t *testing.T, n int) *watchers.Hub {
 		nodes = append(nodes, &corev1.Node{ObjectMeta: metav1.ObjectMeta{UID: types.UID(name), Name: name, ResourceVersion: "1", Labels: map[string]string{"n": fmt.Sprint(i)}}})
 	}
 	o := testorigin.New()
-	o.Put(watchers.ResourceOf(watchers.Pods()), pods...)
-	o.Put(watchers.ResourceOf(watchers.Nodes()), nodes...)
+	o.Put(kinds.ResourceOf(kinds.Pods()), pods...)
+	o.Put(kinds.ResourceOf(kinds.Nodes()), nodes...)
 	return o.Hub(t)
 }

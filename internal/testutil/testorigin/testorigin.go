@@ -33,6 +33,7 @@ import (
 	"fathom/internal/run"
 	"fathom/internal/testutil/testobject"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // Origin contains the resources that were added to it. It can be changed while it is in use.
@@ -45,7 +46,7 @@ type Origin struct {
 }
 
 type resource struct {
-	watchers.Resource
+	kinds.Resource
 	denied  bool
 	objects []object
 }
@@ -68,7 +69,7 @@ func (o *Origin) Hub(t testing.TB) *watchers.Hub {
 }
 
 // Put sets all objects of a resource. Without any, the resource is empty.
-func (o *Origin) Put(r watchers.Resource, objects ...runtime.Object) {
+func (o *Origin) Put(r kinds.Resource, objects ...runtime.Object) {
 	res := &resource{Resource: r}
 	for _, obj := range objects {
 		m := obj.(metav1.Object)
@@ -85,7 +86,7 @@ func Name(text string, i int) string { return fmt.Sprintf("%s%06d", text, i) }
 
 // Fill creates n objects of a resource, alternating between the namespaces shop and data. The first ones have a value
 // in every field, and text in all text fields.
-func (o *Origin) Fill(r watchers.Resource, n int, text string) {
+func (o *Origin) Fill(r kinds.Resource, n int, text string) {
 	rnd := rand.New(rand.NewPCG(1, 1))
 	objects := make([]runtime.Object, n)
 	for i := range objects {
@@ -110,7 +111,7 @@ func (o *Origin) Fill(r watchers.Resource, n int, text string) {
 }
 
 // Deny makes reading a resource fail with a denial.
-func (o *Origin) Deny(r watchers.Resource) { o.set(&resource{Resource: r, denied: true}) }
+func (o *Origin) Deny(r kinds.Resource) { o.set(&resource{Resource: r, denied: true}) }
 
 func (o *Origin) set(r *resource) {
 	o.mu.Lock()
@@ -121,7 +122,7 @@ func (o *Origin) set(r *resource) {
 }
 
 // encode encodes an object as etcd stores it.
-func encode(r watchers.Resource, obj runtime.Object) []byte {
+func encode(r kinds.Resource, obj runtime.Object) []byte {
 	obj.GetObjectKind().SetGroupVersionKind(r.GVR.GroupVersion().WithKind(r.Kind))
 	var encoder runtime.Encoder = protobuf.NewSerializer(scheme.Scheme, scheme.Scheme)
 	if _, custom := obj.(*unstructured.Unstructured); custom {

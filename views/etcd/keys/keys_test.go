@@ -20,8 +20,8 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // all are the views of this package.
@@ -358,7 +358,7 @@ func TestKeysWithoutEtcd(t *testing.T) {
 	if out := testviews.Frame(p, 118, 20); !strings.Contains(out, "--etcd-endpoints") {
 		t.Errorf("the screen does not say how to give an etcd:\n%s", out)
 	}
-	if _, err = cat.Pane(env.KeyOf(pane.Object{GVR: watchers.Pods(), Name: "x"})().(pane.OpenMsg).Ref); err == nil {
+	if _, err = cat.Pane(env.KeyOf(pane.Object{GVR: kinds.Pods(), Name: "x"})().(pane.OpenMsg).Ref); err == nil {
 		t.Error("a value without an etcd")
 	}
 }

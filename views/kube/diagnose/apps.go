@@ -17,8 +17,8 @@ import (
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/views/list"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // appList shows one row for each application. The keys of objects are for its main part.
@@ -37,7 +37,7 @@ func AppsView() views.View {
 
 func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type A = *apps.App
-	p := &appList{newMixed(func() kube.Search { return apps.Open(env.Group, env.Hub, r.Namespace) }, func(a A) (watchers.Resource, feed.Row) {
+	p := &appList{newMixed(func() kube.Search { return apps.Open(env.Group, env.Hub, r.Namespace) }, func(a A) (kinds.Resource, feed.Row) {
 		all := kube.Typed()
 		return all[slices.IndexFunc(all, func(k kube.Kind) bool { return k.Kind == a.MainKind })].Resource, a.Main
 	})}
@@ -158,8 +158,8 @@ func copyOf(words []string) []string { return append([]string{}, words...) }
 
 // appRef opens a view that is restricted to the pods of an application.
 func appRef(view string, a *apps.App) pane.Ref {
-	return pane.Ref{View: view, Namespace: a.Namespace, Where: &pane.Where{Label: "app/" + a.Name, Within: watchers.InNamespace(a.Namespace), Match: func(r feed.Row) bool {
-		p, ok := r.(*watchers.PodRow)
+	return pane.Ref{View: view, Namespace: a.Namespace, Where: &pane.Where{Label: "app/" + a.Name, Within: kinds.InNamespace(a.Namespace), Match: func(r feed.Row) bool {
+		p, ok := r.(*kinds.PodRow)
 		return ok && a.Has(p)
 	}}}
 }

@@ -16,8 +16,8 @@ import (
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/views/list"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // faultList shows everything that does not work, and why.
@@ -32,7 +32,7 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &faultList{newMixed(func() kube.Search {
 		return faults.Open(env.Group, env.Hub, r.Namespace, !env.Cluster.ReadOnly(), r.Object.GVR.GroupResource())
 	},
-		func(f F) (watchers.Resource, feed.Row) { return f.Of, f.Row })}
+		func(f F) (kinds.Resource, feed.Row) { return f.Of, f.Row })}
 	return p, p.list(env, r, list.Spec{
 		One: "fault", Sort: "cause",
 		Columns: []list.Column{
@@ -59,7 +59,7 @@ func (p *faultList) explain(r feed.Row) tea.Cmd {
 	f := r.(*faults.Fault)
 	switch {
 	case f.Cause == faults.NoNodeFits:
-		pod := pane.Object{GVR: watchers.Pods(), Kind: "Pod", Namespace: f.Namespace, Name: cmp.Or(f.Pod, f.Name)}
+		pod := pane.Object{GVR: kinds.Pods(), Kind: "Pod", Namespace: f.Namespace, Name: cmp.Or(f.Pod, f.Name)}
 		return views.Open(pane.Ref{View: "where", Namespace: f.Namespace, Object: pod})
 	case f.Of == faults.Release:
 		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: helm.SecretName(f.Name, 1)}})

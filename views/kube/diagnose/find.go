@@ -13,8 +13,8 @@ import (
 	"fathom/views/filter"
 	"fathom/views/kube"
 	"fathom/views/list"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
@@ -54,10 +54,10 @@ func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	wanted := find.Wanted{Namespace: r.Namespace, Labels: selector, Only: r.Object.GVR.GroupResource()}
 	if p.wanted != "" {
-		wanted.Match = func(m *watchers.Meta) bool { return filter.Match(m.Name, m.Labels) }
+		wanted.Match = func(m *kinds.Meta) bool { return filter.Match(m.Name, m.Labels) }
 	}
 	p.find = find.New(env.Group, env.Hub, wanted)
-	p.mixed = newMixed(func() kube.Search { p.find.Continue(); return p.find }, func(h H) (watchers.Resource, feed.Row) { return h.Of, nil })
+	p.mixed = newMixed(func() kube.Search { p.find.Continue(); return p.find }, func(h H) (kinds.Resource, feed.Row) { return h.Of, nil })
 	r.Filter = "" // it says what to look for, and filters nothing that was found
 	return p, p.list(env, r, list.Spec{
 		One: "object", Scope: kube.JoinWith(r.Object.GVR.Resource, "/", p.wanted),

@@ -12,8 +12,8 @@ import (
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/views/list"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // garbageList shows what should have been cleaned up and was not.
@@ -25,7 +25,7 @@ func GarbageView() views.View {
 
 func newGarbage(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *garbage.Finding
-	p := &garbageList{newMixed(func() kube.Search { return garbage.Open(env.Group, env.Hub, r.Namespace) }, func(f F) (watchers.Resource, feed.Row) { return f.Of, f.Row })}
+	p := &garbageList{newMixed(func() kube.Search { return garbage.Open(env.Group, env.Hub, r.Namespace) }, func(f F) (kinds.Resource, feed.Row) { return f.Of, f.Row })}
 	sort := list.Styled("FINDING", "finding", func(f F) (string, theme.Style) { return f.Category.String(), garbageStyle(f) }).WithWidth(15).WithPriority(0).Rules()
 	sort.SortKey = func(r feed.Row) feed.SortKey { return feed.SortKey{Number: int64(r.(F).Category)} }
 	return p, p.list(env, r, list.Spec{
@@ -90,7 +90,7 @@ func (p *garbageList) Suggests() keymap.Intent {
 		return ""
 	case f.Category == garbage.Stuck:
 		return "objects.finalizer"
-	case f.Category == garbage.Finished && f.Of.GVR == watchers.Jobs():
+	case f.Category == garbage.Finished && f.Of.GVR == kinds.Jobs():
 		return "jobs.ttl"
 	case f.Category == garbage.Unused:
 		return "object.used-by"

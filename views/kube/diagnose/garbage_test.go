@@ -13,6 +13,7 @@ import (
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // foundRows are the rows of a search that has ended.
@@ -35,7 +36,7 @@ func TestWhatMayBeUsedIsDeletedAlone(t *testing.T) {
 	p.Open()
 	t.Cleanup(p.Close)
 	find := func(name string, s garbage.Category) feed.Row {
-		return &garbage.Finding{Meta: watchers.Meta{UID: name, Name: name, Namespace: "shop"}, Of: watchers.ResourceOf(watchers.Jobs()), Category: s}
+		return &garbage.Finding{Meta: kinds.Meta{UID: name, Name: name, Namespace: "shop"}, Of: kinds.ResourceOf(kinds.Jobs()), Category: s}
 	}
 	rows.Set(testviews.Live(), find("a", garbage.Finished), find("b", garbage.Finished), find("c", garbage.Unused))
 	p.Sync()
@@ -73,7 +74,7 @@ func TestCursorWhileFindingsArrive(t *testing.T) {
 	t.Cleanup(p.Close)
 	arrives := func(c garbage.Category, cursor garbage.Category) {
 		t.Helper()
-		rows.Put(feed.State{Phase: feed.Live, Doing: "1/9 kinds"}, &garbage.Finding{Meta: watchers.Meta{UID: c.String(), Name: c.String()}, Category: c})
+		rows.Put(feed.State{Phase: feed.Live, Doing: "1/9 kinds"}, &garbage.Finding{Meta: kinds.Meta{UID: c.String(), Name: c.String()}, Category: c})
 		if p.Sync(); p.Row().GetName() != cursor.String() {
 			t.Errorf("after %s, the cursor is on %s", c, p.Row().GetName())
 		}

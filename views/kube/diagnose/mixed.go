@@ -16,13 +16,14 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // mixed is a list of objects of several kinds, such as all that have a fault. On each row, the keys of its kind work.
 type mixed struct {
 	kube.Found
 	// of returns the resource of a row's object, and the object's typed row. That is nil if it has none, or if it is not known.
-	of func(feed.Row) (watchers.Resource, feed.Row)
+	of func(feed.Row) (kinds.Resource, feed.Row)
 }
 
 // mixedView completes the declaration of a view whose pane is a mixed list.
@@ -35,8 +36,8 @@ func mixedView(v views.View) views.View {
 }
 
 // newMixed returns a list of what a search finds. Call list before it is used.
-func newMixed[R feed.Row](begin func() kube.Search, of func(R) (watchers.Resource, feed.Row)) *mixed {
-	return &mixed{Found: kube.Found{Begin: begin}, of: func(r feed.Row) (watchers.Resource, feed.Row) { return of(r.(R)) }}
+func newMixed[R feed.Row](begin func() kube.Search, of func(R) (kinds.Resource, feed.Row)) *mixed {
+	return &mixed{Found: kube.Found{Begin: begin}, of: func(r feed.Row) (kinds.Resource, feed.Row) { return of(r.(R)) }}
 }
 
 // list completes the declaration of the list, and creates its pane. Unless it says otherwise, Enter opens what is below an object, and
@@ -62,7 +63,7 @@ func objectColumn() list.Column {
 }
 
 // object returns the resource of a row's object, and the object's own row. If it has none, that is the row of the list.
-func (p *mixed) object(r feed.Row) (watchers.Resource, feed.Row) {
+func (p *mixed) object(r feed.Row) (kinds.Resource, feed.Row) {
 	of, row := p.of(r)
 	if row == nil {
 		row = r
@@ -114,7 +115,7 @@ func (p *mixed) WithTyped(do func(pane.Object, feed.Row) tea.Cmd) tea.Cmd {
 			if err != nil {
 				return views.Failed(err)
 			}
-			row, _ := watchers.RowOf(u, watchers.Resource{GVR: o.GVR})
+			row, _ := kinds.RowOf(u, kinds.Resource{GVR: o.GVR})
 			return do(o, row)()
 		})
 	})

@@ -8,8 +8,8 @@ import (
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/views/list"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // UsedByView lists what refers to an object.
@@ -19,8 +19,8 @@ func UsedByView() views.View {
 
 func newUsedBy(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type U = *refs.Referrer
-	used := watchers.ObjectName{Group: r.Object.GVR.Group, Kind: r.Object.Kind, Namespace: r.Object.Namespace, Name: r.Object.Name}
-	p := newMixed(func() kube.Search { return refs.OpenReferrers(env.Group, env.Hub, used) }, func(u U) (watchers.Resource, feed.Row) { return u.Of, nil })
+	used := kinds.ObjectName{Group: r.Object.GVR.Group, Kind: r.Object.Kind, Namespace: r.Object.Namespace, Name: r.Object.Name}
+	p := newMixed(func() kube.Search { return refs.OpenReferrers(env.Group, env.Hub, used) }, func(u U) (kinds.Resource, feed.Row) { return u.Of, nil })
 	return p, p.list(env, r, list.Spec{
 		One: "object", Scope: used.Kind + " " + used.Name,
 		Order: func(a, b feed.Row) int { // what runs comes first

@@ -14,6 +14,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // XrayView shows what belongs to an object as a tree.
@@ -38,7 +39,7 @@ func xrayArg(env *views.Env, r *pane.Ref, typed string) error {
 	if len(words) > 2 || slices.ContainsFunc(words, func(w string) bool { return w[0] == '-' }) {
 		return errors.New(":xray: write a kind, the name of an object, and -n NAMESPACE: xray sts postgres -n data")
 	}
-	o, namespaced, ok := pane.Object{GVR: watchers.Deployments(), Kind: "Deployment"}, true, true
+	o, namespaced, ok := pane.Object{GVR: kinds.Deployments(), Kind: "Deployment"}, true, true
 	if len(words) > 0 {
 		o, namespaced, ok = env.Resource(words[0])
 	}
@@ -69,16 +70,16 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type N = *xray.Node
 	o := r.Object
 	if o.Kind == "" { // it was opened in another namespace
-		o = pane.Object{GVR: watchers.Deployments(), Kind: "Deployment", Namespace: r.Namespace}
+		o = pane.Object{GVR: kinds.Deployments(), Kind: "Deployment", Namespace: r.Namespace}
 	}
-	of := xray.Of{Resource: watchers.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: true}, Namespace: o.Namespace, Name: o.Name}
-	p := newMixed(func() kube.Search { return xray.Open(env.Group, env.Hub, of) }, func(n N) (watchers.Resource, feed.Row) {
+	of := xray.Of{Resource: kinds.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: true}, Namespace: o.Namespace, Name: o.Name}
+	p := newMixed(func() kube.Search { return xray.Open(env.Group, env.Hub, of) }, func(n N) (kinds.Resource, feed.Row) {
 		if n.Row != nil {
 			return n.Of, n.Row
 		}
 		of := n.Of // only its kind is known, because it was not read yet or does not exist
 		if o, namespaced, ok := env.Resource(strings.TrimSuffix(of.Kind+"."+of.GVR.Group, ".")); ok {
-			of = watchers.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: namespaced}
+			of = kinds.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: namespaced}
 		}
 		return of, &watchers.TableRow{Meta: n.Meta}
 	})

@@ -7,6 +7,7 @@ import (
 	"fathom/internal/testutil/testenv"
 	"fathom/ui/pane"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // Of an object that does not exist, or was not read yet, the tree only knows the kind. The keys for it read the right
@@ -20,7 +21,7 @@ func TestTreeFindsTheResourceOfAKind(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	of, _ := p.(*mixed).of(&xray.Node{Meta: watchers.Meta{Name: "gone"}, Of: watchers.Resource{Kind: "ConfigMap"}})
+	of, _ := p.(*mixed).of(&xray.Node{Meta: kinds.Meta{Name: "gone"}, Of: kinds.Resource{Kind: "ConfigMap"}})
 	if of.GVR != watchers.GVR("", "v1", "configmaps") || !of.Namespaced {
 		t.Errorf("%+v", of)
 	}

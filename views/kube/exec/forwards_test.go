@@ -17,11 +17,11 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // checkout is what the cursor is on.
-var checkout = pane.Object{GVR: watchers.Deployments(), Kind: "Deployment", Namespace: "shop", Name: "checkout", UID: "u1"}
+var checkout = pane.Object{GVR: kinds.Deployments(), Kind: "Deployment", Namespace: "shop", Name: "checkout", UID: "u1"}
 
 // forwardingEnv has a Deployment that declares port 80, and no pods.
 func forwardingEnv(t *testing.T, readOnly bool) (*views.Env, string) {

@@ -15,7 +15,7 @@ import (
 	"fathom/analysis/helm"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // Releases are changed by the user's own helm, which knows their hooks and the order of their objects.
@@ -31,7 +31,7 @@ func helmChangeKeys() []views.Key {
 type helmChange struct {
 	env     *views.Env
 	row     *releaseRow // that was selected
-	history []*watchers.Meta
+	history []*kinds.Meta
 	read    []*helm.Release // the revisions whose secrets helm may quote
 
 	action           func(actions.Helm) actions.Action
@@ -66,15 +66,15 @@ func changeRelease(prepare func(*helmChange, context.Context) error) func(*relea
 }
 
 // unchanged returns the Secrets of all revisions, the newest first, if the release is still what the user saw.
-func (c *helmChange) unchanged(ctx context.Context) (all []*watchers.Meta, err error) {
+func (c *helmChange) unchanged(ctx context.Context) (all []*kinds.Meta, err error) {
 	all, err = helm.History(ctx, c.env.Hub, c.row.Namespace, c.row.release)
-	if err == nil && (!slices.ContainsFunc(all, func(m *watchers.Meta) bool { return m.UID == c.row.UID }) || helm.Revision(all[0]) != c.row.newest) {
+	if err == nil && (!slices.ContainsFunc(all, func(m *kinds.Meta) bool { return m.UID == c.row.UID }) || helm.Revision(all[0]) != c.row.newest) {
 		err = fmt.Errorf("helm was not started, because somebody has changed release %s meanwhile", c.row.release)
 	}
 	return all, err
 }
 
-func (c *helmChange) revision(ctx context.Context, m *watchers.Meta) (*helm.Release, error) {
+func (c *helmChange) revision(ctx context.Context, m *kinds.Meta) (*helm.Release, error) {
 	r, err := readRelease(ctx, c.env.Hub, (&releaseRow{Meta: *m}).object())
 	if err == nil {
 		c.read = append(c.read, r)

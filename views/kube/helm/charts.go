@@ -18,6 +18,7 @@ import (
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // releases are the rows of a list of releases. Only the Secret of a release says from which chart it was made, and that can have a megabyte. So
@@ -115,7 +116,7 @@ func (r *releases) listed(secrets []feed.Row) (rows []releaseRow) {
 	for _, s := range secrets {
 		name, revision, _ := helm.ParseSecretName(s.GetName())
 		id := s.GetNamespace() + "/" + name
-		history[id] = append(history[id], releaseRow{Meta: *watchers.MetaOf(s), release: name, revision: revision})
+		history[id] = append(history[id], releaseRow{Meta: *kinds.MetaOf(s), release: name, revision: revision})
 	}
 	for _, id := range slices.Sorted(maps.Keys(history)) {
 		all := history[id]

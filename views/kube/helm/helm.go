@@ -15,17 +15,17 @@ import (
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/views/list"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // releaseRow is a revision of a release.
 type releaseRow struct {
-	watchers.Meta // of the Secret
-	release       string
-	revision      int
-	previous      int // the revision before it that still exists; 0 if there is none
-	newest        int // the newest revision of the release
+	kinds.Meta // of the Secret
+	release    string
+	revision   int
+	previous   int // the revision before it that still exists; 0 if there is none
+	newest     int // the newest revision of the release
 	helm.Summary
 }
 

@@ -27,6 +27,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // helmSecret is the Secret of a revision. Old releases, like this one, are not compressed.
@@ -206,7 +207,7 @@ func TestHelmNamesWhatIsLost(t *testing.T) {
 	o := testorigin.New()
 	o.Put(helm.Secrets, recorded(helmSecret("web", 2, "", "", ""), string(record)), recorded(helmSecret("web", 1, "", "", ""),
 		`{"apply_method": "ssa", "hooks": [{"events": ["pre-rollback"], "manifest": "{apiVersion: batch/v1, kind: Job, metadata: {name: migrate}}"}]}`))
-	o.Put(watchers.Resource{GVR: watchers.GVR("", "v1", "persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Namespaced: true},
+	o.Put(kinds.Resource{GVR: watchers.GVR("", "v1", "persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Namespaced: true},
 		&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data", Namespace: "shop"}, Spec: corev1.PersistentVolumeClaimSpec{VolumeName: "pv"}})
 	w, _ := openReleases(t, o)
 	w.Command("helm", "deployed")

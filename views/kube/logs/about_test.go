@@ -10,6 +10,7 @@ import (
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // source is a log that says what it is told to.
@@ -29,7 +30,7 @@ func (s *source) Close()                       {}
 // A log without lines says why.
 func TestEmptyLogsSayWhy(t *testing.T) {
 	selected, ok := kube.PodsOf("shop", "app=web", "app=web")
-	ofWorkload, _ := kube.PodsOfWorkload(&watchers.WorkloadRow{Meta: watchers.Meta{Namespace: "shop", Name: "web"}, Kind: "Deployment", Selector: "app=web"})
+	ofWorkload, _ := kube.PodsOfWorkload(&kinds.WorkloadRow{Meta: kinds.Meta{Namespace: "shop", Name: "web"}, Kind: "Deployment", Selector: "app=web"})
 	if !ok {
 		t.Fatal("a selector is refused")
 	}

@@ -11,7 +11,7 @@ import (
 	"fathom/ui/text"
 	"fathom/views/filter"
 	"fathom/views/list"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // lineFilter is a filter of log lines: text as in lists, and conditions on fields.
@@ -70,11 +70,11 @@ func parseLineFilter(expr string) (f lineFilter, err error) {
 
 func (f *lineFilter) match(l *text.Line) bool {
 	s := l.String()
-	if !f.text.Match(s, watchers.Labels("")) {
+	if !f.text.Match(s, kinds.Labels("")) {
 		return false
 	}
 	for _, not := range f.not {
-		if not.Match(s, watchers.Labels("")) {
+		if not.Match(s, kinds.Labels("")) {
 			return false
 		}
 	}

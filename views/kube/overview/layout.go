@@ -12,6 +12,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Sizes of the overview, in cells.
@@ -421,7 +422,7 @@ func (d *overviewData) verdict(th *theme.Theme, secs []overviewSection) []draw.S
 		style, text = theme.Pending, "asking the cluster"
 	case blind(secs):
 		style, text = theme.Warn, "nothing can be seen here"
-		if d.part(watchers.Key{GVR: watchers.Pods(), Namespace: d.namespace}).Phase == feed.Denied {
+		if d.part(watchers.Key{GVR: kinds.Pods(), Namespace: d.namespace}).Phase == feed.Denied {
 			text, unseen = "You may not list pods in "+cmp.Or(d.namespace, "all namespaces")+". Try :overview -n NAME", ""
 		}
 	case unseen != "" || !d.api || d.etcd == nil:

@@ -20,37 +20,38 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // overviewFixture is a cluster with every common problem.
 func overviewFixture() overviewData {
 	ago := func(d time.Duration) time.Time { return testviews.Now.Add(-d) }
-	pod := func(name, status string, class watchers.PodClass, why string) *watchers.PodRow {
-		return &watchers.PodRow{Meta: watchers.Meta{UID: name, Namespace: "shop", Name: name},
-			PodState: &watchers.PodState{Status: status, Class: class, Message: why}, PodTemplate: &watchers.PodTemplate{}}
+	pod := func(name, status string, class kinds.PodClass, why string) *kinds.PodRow {
+		return &kinds.PodRow{Meta: kinds.Meta{UID: name, Namespace: "shop", Name: name},
+			PodState: &kinds.PodState{Status: status, Class: class, Message: why}, PodTemplate: &kinds.PodTemplate{}}
 	}
 	o := &watchers.Overview{
 		Nodes:     watchers.NodeCounts{Total: 12, Ready: 11, Cordoned: 1, Pressure: 1},
 		Workloads: 14, ShortTotal: 3, WarnTotal: 17, Window: 15 * time.Minute, Namespaces: 9, Ending: []string{"old-tenant"},
-		Requested: watchers.Amount{MilliCPU: 41500, Memory: 61 << 30, Pods: 71}, Allocable: watchers.Amount{MilliCPU: 80000, Memory: 320 << 30, Pods: 1100},
+		Requested: kinds.Amount{MilliCPU: 41500, Memory: 61 << 30, Pods: 71}, Allocable: kinds.Amount{MilliCPU: 80000, Memory: 320 << 30, Pods: 1100},
 	}
 	o.Pods.Total = 78
-	for class, n := range map[watchers.PodClass]int{watchers.PodRunning: 62, watchers.PodFailing: 3, watchers.PodPending: 4, watchers.PodStarting: 2,
-		watchers.PodCompleted: 5, watchers.PodTerminating: 1, watchers.PodNotReady: 1} {
+	for class, n := range map[kinds.PodClass]int{kinds.PodRunning: 62, kinds.PodFailing: 3, kinds.PodPending: 4, kinds.PodStarting: 2,
+		kinds.PodCompleted: 5, kinds.PodTerminating: 1, kinds.PodNotReady: 1} {
 		o.Pods.ByClass[class] = n
 	}
 	o.Pods.Problems = []watchers.Problem{
-		{Status: "Pending", Class: watchers.PodPending, Count: 4, First: pod("batch-gpu-0", "Pending", watchers.PodPending, "0/12 nodes are available: 1 node(s) had untolerated taint {gpu: true}")},
-		{Status: "CrashLoopBackOff", Class: watchers.PodFailing, Count: 2, First: pod("cart-5f6d7c9b8-x2x4z", "CrashLoopBackOff", watchers.PodFailing, "back-off 5m0s restarting failed container")},
-		{Status: "ImagePullBackOff", Class: watchers.PodFailing, Count: 1, First: pod("search-0", "ImagePullBackOff", watchers.PodFailing, "Back-off pulling image \"registry.example/search:none\"")},
-		{Status: "NotReady", Class: watchers.PodNotReady, Count: 1, First: pod("slow-1", "Running", watchers.PodNotReady, "")},
+		{Status: "Pending", Class: kinds.PodPending, Count: 4, First: pod("batch-gpu-0", "Pending", kinds.PodPending, "0/12 nodes are available: 1 node(s) had untolerated taint {gpu: true}")},
+		{Status: "CrashLoopBackOff", Class: kinds.PodFailing, Count: 2, First: pod("cart-5f6d7c9b8-x2x4z", "CrashLoopBackOff", kinds.PodFailing, "back-off 5m0s restarting failed container")},
+		{Status: "ImagePullBackOff", Class: kinds.PodFailing, Count: 1, First: pod("search-0", "ImagePullBackOff", kinds.PodFailing, "Back-off pulling image \"registry.example/search:none\"")},
+		{Status: "NotReady", Class: kinds.PodNotReady, Count: 1, First: pod("slow-1", "Running", kinds.PodNotReady, "")},
 	}
-	for i, w := range []watchers.WorkloadRow{
+	for i, w := range []kinds.WorkloadRow{
 		{Kind: "Deployment", Desired: 3, Problem: "Deployment does not have minimum availability."},
 		{Kind: "StatefulSet", Desired: 3, Ready: 2, Updated: 3, Available: 2},
 		{Kind: "DaemonSet", Desired: 12, Ready: 12, Updated: 7, Available: 12},
 	} {
-		w.Meta = watchers.Meta{UID: fmt.Sprint("w", i), Namespace: "shop", Name: []string{"cart", "orders-db", "agent"}[i]}
+		w.Meta = kinds.Meta{UID: fmt.Sprint("w", i), Namespace: "shop", Name: []string{"cart", "orders-db", "agent"}[i]}
 		w.Selector = "app=" + w.Name
 		o.Short = append(o.Short, &w)
 	}
@@ -88,7 +89,7 @@ func healthyFixture() overviewData {
 	o := *d.pic.Value
 	o.Nodes = watchers.NodeCounts{Total: 12, Ready: 12}
 	o.Pods = watchers.PodCounts{Total: 62}
-	o.Pods.ByClass[watchers.PodRunning] = 62
+	o.Pods.ByClass[kinds.PodRunning] = 62
 	o.Short, o.ShortTotal, o.Warnings, o.WarnTotal, o.Ending = nil, 0, nil, 0, nil
 	d.pic = &watchers.DerivedSnapshot[watchers.Overview]{Gen: 6, Value: &o, State: testviews.Live()}
 	plane := *d.plane
@@ -117,13 +118,13 @@ func overviewPane(t testing.TB, ascii bool, d overviewData) *overview {
 
 func TestGoldenOverview(t *testing.T) {
 	denied := overviewFixture()
-	denied.pic.States = map[watchers.Key]feed.State{{GVR: watchers.Nodes()}: {Phase: feed.Denied, Verb: "list", Resource: "nodes"}}
-	denied.pic.State = denied.pic.States[watchers.Key{GVR: watchers.Nodes()}]
+	denied.pic.States = map[watchers.Key]feed.State{{GVR: kinds.Nodes()}: {Phase: feed.Denied, Verb: "list", Resource: "nodes"}}
+	denied.pic.State = denied.pic.States[watchers.Key{GVR: kinds.Nodes()}]
 	denied.etcd = nil
 	down := overviewFixture()
 	stale := feed.State{Phase: feed.Stale, Since: testviews.Now.Add(-34 * time.Second), Why: "connection refused"}
 	down.pic.States = map[watchers.Key]feed.State{}
-	for _, k := range []watchers.Key{{GVR: watchers.Nodes()}, {GVR: watchers.Pods()}, {GVR: watchers.Events()}, {GVR: watchers.Deployments()}} {
+	for _, k := range []watchers.Key{{GVR: kinds.Nodes()}, {GVR: kinds.Pods()}, {GVR: kinds.Events()}, {GVR: kinds.Deployments()}} {
 		down.pic.States[k] = stale
 	}
 	down.plane.State, down.pic.State = stale, stale
@@ -202,13 +203,13 @@ func TestOverviewDrillDown(t *testing.T) {
 		t.Errorf("failing pods: %+v", r)
 	}
 	pod := func(name, app string) feed.Row {
-		return &watchers.PodRow{Meta: watchers.Meta{Namespace: "shop", Name: name, Labels: watchers.Labels("app=" + app)}, PodState: &watchers.PodState{}}
+		return &kinds.PodRow{Meta: kinds.Meta{Namespace: "shop", Name: name, Labels: kinds.Labels("app=" + app)}, PodState: &kinds.PodState{}}
 	}
 	if r := goTo("workload/w0"); r.View != "pods" || r.Namespace != "shop" || !r.Where.Match(pod("a", "cart")) || r.Where.Match(pod("b", "other")) {
 		t.Errorf("a workload: %+v", r)
 	}
 	event := func(object string) feed.Row {
-		return &watchers.EventRow{About: watchers.ObjectName{Kind: "Pod", Name: object}}
+		return &kinds.EventRow{About: kinds.ObjectName{Kind: "Pod", Name: object}}
 	}
 	if r := goTo("warning/Pod/shop/cart-5f6d7c9b8-0/BackOff"); r.View != "events" || !r.Where.Match(event("cart-5f6d7c9b8-0")) || r.Where.Match(event("other")) {
 		t.Errorf("a warning: %+v", r)
@@ -223,7 +224,7 @@ func TestOverviewOfWhoMaySeeNothing(t *testing.T) {
 	d := healthyFixture()
 	d.etcd = nil
 	d.pic.States = map[watchers.Key]feed.State{}
-	for _, k := range []schema.GroupVersionResource{watchers.Nodes(), watchers.Pods(), watchers.Deployments(), watchers.StatefulSets(), watchers.DaemonSets(), watchers.Events()} {
+	for _, k := range []schema.GroupVersionResource{kinds.Nodes(), kinds.Pods(), kinds.Deployments(), kinds.StatefulSets(), kinds.DaemonSets(), kinds.Events()} {
 		d.pic.States[watchers.Key{GVR: k}] = feed.State{Phase: feed.Denied, Verb: "list", Resource: k.Resource}
 	}
 	p := overviewPane(t, false, d)
@@ -380,7 +381,7 @@ func TestOverviewStripOfPods(t *testing.T) {
 	for running, want := range map[int]string{13: "✗✗" + strings.Repeat("▮", 13), 4000: strings.Repeat("█", 40)} {
 		d := healthyFixture()
 		d.pic.Value.Pods.Total = running + 2
-		d.pic.Value.Pods.ByClass[watchers.PodRunning], d.pic.Value.Pods.ByClass[watchers.PodFailing] = running, 2
+		d.pic.Value.Pods.ByClass[kinds.PodRunning], d.pic.Value.Pods.ByClass[kinds.PodFailing] = running, 2
 		p := overviewPane(t, false, d)
 		if got := testviews.Rendered(p, p.env.Theme, 118, 36); !strings.Contains(got, " "+want) || strings.Contains(got, want+"▮") {
 			t.Errorf("2 of %d pods fail, and %q is not on the screen:\n%s", running+2, want, got)

@@ -16,6 +16,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // sections returns the sections in the order of importance. The cost is limited by watchers.TopN, not by the size of the cluster.
@@ -175,7 +176,7 @@ func (d *overviewData) named(namespace, name string) string {
 }
 
 func (d *overviewData) nodesSection(now time.Time) overviewSection {
-	s, l, ok := d.section("Nodes", now, pane.Ref{View: "nodes"}, watchers.Key{GVR: watchers.Nodes()})
+	s, l, ok := d.section("Nodes", now, pane.Ref{View: "nodes"}, watchers.Key{GVR: kinds.Nodes()})
 	if !ok {
 		return s
 	}
@@ -194,7 +195,7 @@ func (d *overviewData) nodesSection(now time.Time) overviewSection {
 	}
 	add(down, theme.Bad, "not ready", pane.Ref{View: "nodes", Filter: "NotReady"})
 	add(c.Pressure, theme.Warn, "under pressure", pane.Ref{View: "nodes", Where: &pane.Where{Label: "under pressure", Match: func(r feed.Row) bool {
-		n, ok := r.(*watchers.NodeRow)
+		n, ok := r.(*kinds.NodeRow)
 		return ok && n.Ready && len(n.Conditions) > 0
 	}}})
 	add(c.Cordoned, theme.Warn, "cordoned", pane.Ref{View: "nodes", Filter: "SchedulingDisabled"})
@@ -215,7 +216,7 @@ func (d *overviewData) nodesSection(now time.Time) overviewSection {
 }
 
 func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSection {
-	s, l, ok := d.section("Pods", now, pane.Ref{View: "pods", Namespace: d.namespace}, watchers.Key{GVR: watchers.Pods(), Namespace: d.namespace})
+	s, l, ok := d.section("Pods", now, pane.Ref{View: "pods", Namespace: d.namespace}, watchers.Key{GVR: kinds.Pods(), Namespace: d.namespace})
 	if s.swap = true; !ok {
 		return s
 	}
@@ -230,9 +231,9 @@ func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSecti
 		l.detail = kube.JoinDotted(l.detail, figure.Count(n)+" "+class.String())
 		level := theme.Good
 		switch class {
-		case watchers.PodFailing, watchers.PodUnknown:
+		case kinds.PodFailing, kinds.PodUnknown:
 			level = theme.Bad
-		case watchers.PodPending, watchers.PodNotReady:
+		case kinds.PodPending, kinds.PodNotReady:
 			level = theme.Warn
 		}
 		l.level = worst(l.level, level) // the worst are first
@@ -249,15 +250,15 @@ func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSecti
 		if pr.First.CrashLooping(now) { // the status says Running between two crashes
 			ref.Filter = ""
 			ref.Where = &pane.Where{Label: "crash-looping", Match: func(r feed.Row) bool {
-				p, ok := r.(*watchers.PodRow)
+				p, ok := r.(*kinds.PodRow)
 				return ok && p.CrashLooping(time.Now())
 			}}
 		}
-		if pr.Class == watchers.PodNotReady {
+		if pr.Class == kinds.PodNotReady {
 			ref.Filter = ""
 			ref.Where = &pane.Where{Label: "not ready", Match: func(r feed.Row) bool {
-				p, ok := r.(*watchers.PodRow)
-				return ok && p.Class == watchers.PodNotReady
+				p, ok := r.(*kinds.PodRow)
+				return ok && p.Class == kinds.PodNotReady
 			}}
 		}
 		s.list = append(s.list, overviewLine{id: "problem/" + pr.Status, level: kube.ClassStyle(pr.Class), lead: fmt.Sprint(pr.Count), name: name,
@@ -269,8 +270,8 @@ func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSecti
 }
 
 func (d *overviewData) workloadsSection(now time.Time) overviewSection {
-	s, l, ok := d.section("Workloads", now, pane.Ref{View: "deployments", Namespace: d.namespace}, watchers.Key{GVR: watchers.Deployments(), Namespace: d.namespace},
-		watchers.Key{GVR: watchers.StatefulSets(), Namespace: d.namespace}, watchers.Key{GVR: watchers.DaemonSets(), Namespace: d.namespace})
+	s, l, ok := d.section("Workloads", now, pane.Ref{View: "deployments", Namespace: d.namespace}, watchers.Key{GVR: kinds.Deployments(), Namespace: d.namespace},
+		watchers.Key{GVR: kinds.StatefulSets(), Namespace: d.namespace}, watchers.Key{GVR: kinds.DaemonSets(), Namespace: d.namespace})
 	if !ok {
 		return s
 	}
@@ -299,7 +300,7 @@ func (d *overviewData) workloadsSection(now time.Time) overviewSection {
 
 func (d *overviewData) namespacesSection(now time.Time) overviewSection {
 	s := overviewSection{key: "namespaces", title: "Namespaces"}
-	st := d.part(watchers.Key{GVR: watchers.Namespaces()})
+	st := d.part(watchers.Key{GVR: kinds.Namespaces()})
 	if _, _, _, ok := missing(st); !ok {
 		return s
 	}
@@ -318,7 +319,7 @@ func (d *overviewData) capacitySection(now time.Time) overviewSection {
 	if d.namespace != pane.AllNamespaces {
 		s.title = "Capacity: requested in " + d.namespace + " of allocatable"
 	}
-	st := d.part(watchers.Key{GVR: watchers.Nodes()}, watchers.Key{GVR: watchers.Pods(), Namespace: d.namespace})
+	st := d.part(watchers.Key{GVR: kinds.Nodes()}, watchers.Key{GVR: kinds.Pods(), Namespace: d.namespace})
 	if level, status, detail, ok := missing(st); !ok {
 		s.head = []overviewLine{{id: "capacity", level: level, name: "capacity", status: status, detail: kube.JoinWith("needs nodes and pods", ": ", detail)}}
 		return s
@@ -384,7 +385,7 @@ func percentOf(have, total int64) string {
 }
 
 func (d *overviewData) warningsSection(now time.Time) overviewSection {
-	s, l, ok := d.section("Warnings", now, pane.Ref{View: "events", Namespace: d.namespace, Filter: "Warning"}, watchers.Key{GVR: watchers.Events(), Namespace: d.namespace})
+	s, l, ok := d.section("Warnings", now, pane.Ref{View: "events", Namespace: d.namespace, Filter: "Warning"}, watchers.Key{GVR: kinds.Events(), Namespace: d.namespace})
 	if s.texts = true; !ok {
 		return s
 	}
@@ -419,7 +420,7 @@ func eventsOf(w *watchers.WarningGroup) *pane.Ref {
 		uid = w.Event.ObjectUID
 	}
 	return &pane.Ref{View: "events", Namespace: ns, Where: &pane.Where{Label: "of " + strings.ToLower(kind) + "/" + name, Match: func(r feed.Row) bool {
-		e, ok := r.(*watchers.EventRow)
+		e, ok := r.(*kinds.EventRow)
 		if !ok || e.About.Kind != kind || e.About.Name != name {
 			return false
 		}

@@ -15,6 +15,7 @@ import (
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 func (p *placement) draw(a draw.Area, focused bool) {
@@ -85,7 +86,7 @@ func (p *placement) drawGrid(a draw.Area, focused bool) {
 }
 
 func (p *placement) emptyText() safe.Text {
-	st := p.part(watchers.Key{GVR: watchers.Nodes()})
+	st := p.part(watchers.Key{GVR: kinds.Nodes()})
 	switch {
 	case p.snap.Gen == 0 || st.Phase == feed.Connecting:
 		return safe.Lit("waiting for the nodes…")
@@ -105,7 +106,7 @@ type resourceGauge struct {
 	gauge chart.Gauge
 }
 
-func gauges(have, of watchers.Amount) [3]resourceGauge {
+func gauges(have, of kinds.Amount) [3]resourceGauge {
 	g := func(name string, v, t int64, label string) resourceGauge {
 		return resourceGauge{name, chart.Gauge{Value: float64(v), Total: float64(t), WarnAt: 0.8, BadAt: 0.95, Label: safe.String(label)}}
 	}
@@ -201,7 +202,7 @@ func (p *placement) drawZone(a draw.Area, y int, z *placedZone) {
 
 // words describes the problems of a node. It includes taints where these are not listed.
 func (p *placement) words(n *watchers.NodePods, withTaints bool) string {
-	if n.Missing && p.part(watchers.Key{GVR: watchers.Nodes()}).Phase != feed.Live {
+	if n.Missing && p.part(watchers.Key{GVR: kinds.Nodes()}).Phase != feed.Live {
 		return "not seen"
 	}
 	w := nodeWords(n)
@@ -287,7 +288,7 @@ func (p *placement) drawCard(a draw.Area, n *watchers.NodePods) {
 }
 
 // drawPods draws a cell for every pod, with a gap between workloads. If there is no space for gaps, it underlines every other workload.
-func (p *placement) drawPods(a draw.Area, x, y, w, h int, pods []*watchers.PodRow) {
+func (p *placement) drawPods(a draw.Area, x, y, w, h int, pods []*kinds.PodRow) {
 	if w <= 0 || len(pods) == 0 {
 		return
 	}
@@ -317,7 +318,7 @@ func (p *placement) drawPods(a draw.Area, x, y, w, h int, pods []*watchers.PodRo
 	})
 }
 
-func sameWorkload(a, b *watchers.PodRow) bool {
+func sameWorkload(a, b *kinds.PodRow) bool {
 	return a.Namespace == b.Namespace && a.Workload == b.Workload
 }
 

@@ -9,6 +9,7 @@ import (
 	"fathom/views/filter"
 	"fathom/views/kube"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // placed is an immutable picture of where pods run, prepared for drawing: filtered, flat, and indexed by identity. The goroutine of the
@@ -16,22 +17,22 @@ import (
 type placed struct {
 	zones   []placedZone
 	nodes   []*watchers.NodePods // of all zones
-	pending []*watchers.PodRow
+	pending []*kinds.PodRow
 	index   map[string]int // from identity to position: nodes first, then pending pods
 
 	allNodes  int // before filtering
 	pods      int
-	classes   [watchers.PodUnknown + 1]int // number of pods by class, on visible nodes and pending
-	mostPods  int                          // on a single node
-	mostNodes int                          // in a single zone
-	names     int                          // width of the longest name of a node, at most placedName
+	classes   [kinds.PodUnknown + 1]int // number of pods by class, on visible nodes and pending
+	mostPods  int                       // on a single node
+	mostNodes int                       // in a single zone
+	names     int                       // width of the longest name of a node, at most placedName
 }
 
 // placedZone is a zone.
 type placedZone struct {
 	name                   string
 	from, to               int // range of its nodes
-	requested, allocatable watchers.Amount
+	requested, allocatable kinds.Amount
 }
 
 // placedName limits the width of node names.
@@ -85,7 +86,7 @@ func place(pic *watchers.Placement, f filter.Filter, before *placed) *placed {
 // or removed.
 func samePlaces(a, b *placed) bool {
 	return slices.EqualFunc(a.nodes, b.nodes, func(m, n *watchers.NodePods) bool { return m == n || m.Node.ID() == n.Node.ID() }) &&
-		slices.EqualFunc(a.pending, b.pending, func(m, n *watchers.PodRow) bool { return m == n || m.ID() == n.ID() })
+		slices.EqualFunc(a.pending, b.pending, func(m, n *kinds.PodRow) bool { return m == n || m.ID() == n.ID() })
 }
 
 // nodeText and pendingText return the text that filters search.
@@ -94,12 +95,12 @@ func nodeText(n *watchers.NodePods) string {
 		strings.Join(n.Node.Conditions, " ")}, " ")
 }
 
-func pendingText(p *watchers.PodRow) string {
+func pendingText(p *kinds.PodRow) string {
 	return strings.Join([]string{p.Namespace, p.Name, p.Status, kube.Owner(p.Workload), pendingReason(p)}, " ")
 }
 
 // pendingReason returns the scheduler's reason for a pending pod.
-func pendingReason(p *watchers.PodRow) string {
+func pendingReason(p *kinds.PodRow) string {
 	return cmp.Or(p.Unscheduled, p.Message, "the scheduler has not said why")
 }
 
@@ -107,7 +108,7 @@ func pendingReason(p *watchers.PodRow) string {
 func (p *placed) len() int { return len(p.nodes) + len(p.pending) }
 
 // at returns the node or the pending pod at a position.
-func (p *placed) at(i int) (*watchers.NodePods, *watchers.PodRow) {
+func (p *placed) at(i int) (*watchers.NodePods, *kinds.PodRow) {
 	switch {
 	case i < 0 || i >= p.len():
 		return nil, nil

@@ -19,6 +19,7 @@ import (
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // placement shows which pods are on which nodes, the free capacity of the nodes, and why pending pods have no node.
@@ -194,7 +195,7 @@ func (p *placement) Do(in keymap.Intent) tea.Cmd {
 	return views.Show("describe")(p)
 }
 
-var nodeResource, podResource = watchers.ResourceOf(watchers.Nodes()), watchers.ResourceOf(watchers.Pods())
+var nodeResource, podResource = kinds.ResourceOf(kinds.Nodes()), kinds.ResourceOf(kinds.Pods())
 
 // whyGone says why an action is not possible after the selected item has disappeared.
 const whyGone = "what the cursor was on is gone; move to what you mean first"
@@ -306,7 +307,7 @@ func (p *placement) Click(x, y int) tea.Cmd {
 }
 
 // workloadName returns the name of the workload of a pod.
-func workloadName(p *watchers.PodRow) string {
+func workloadName(p *kinds.PodRow) string {
 	switch {
 	case p.Workload.Name == "":
 		return p.Namespace + "/" + p.Name

@@ -17,38 +17,39 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // placementFixture is a small cluster with every common problem.
 func placementFixture(zones, perZone, pods int) *watchers.Placement {
 	pic := &watchers.Placement{}
-	classes := []watchers.PodClass{watchers.PodRunning, watchers.PodRunning, watchers.PodRunning, watchers.PodFailing, watchers.PodRunning, watchers.PodStarting,
-		watchers.PodNotReady, watchers.PodCompleted, watchers.PodTerminating, watchers.PodUnknown}
+	classes := []kinds.PodClass{kinds.PodRunning, kinds.PodRunning, kinds.PodRunning, kinds.PodFailing, kinds.PodRunning, kinds.PodStarting,
+		kinds.PodNotReady, kinds.PodCompleted, kinds.PodTerminating, kinds.PodUnknown}
 	k := 0
 	for z := range zones {
 		zone := watchers.Zone{Name: fmt.Sprintf("zone-%c", 'a'+z%26)}
 		for i := range perZone {
 			name := fmt.Sprintf("worker-%02d", z*perZone+i+1)
-			n := &watchers.NodeRow{Meta: watchers.Meta{UID: "uid-" + name, Name: name, Labels: watchers.Labels("disk=ssd,zone=" + zone.Name), ResourceVersion: "7"},
-				Status: "Ready", Ready: true, Zone: zone.Name, Allocatable: watchers.Amount{MilliCPU: 8000, Memory: 32 << 30, Pods: 110}}
+			n := &kinds.NodeRow{Meta: kinds.Meta{UID: "uid-" + name, Name: name, Labels: kinds.Labels("disk=ssd,zone=" + zone.Name), ResourceVersion: "7"},
+				Status: "Ready", Ready: true, Zone: zone.Name, Allocatable: kinds.Amount{MilliCPU: 8000, Memory: 32 << 30, Pods: 110}}
 			np := &watchers.NodePods{Node: n}
 			switch k {
 			case 1:
 				n.Cordoned, n.Status = true, "Ready,SchedulingDisabled"
-				n.Taints = []watchers.Taint{{Key: "node.kubernetes.io/unschedulable", Effect: "NoSchedule"}}
+				n.Taints = []kinds.Taint{{Key: "node.kubernetes.io/unschedulable", Effect: "NoSchedule"}}
 			case 4:
-				n.Taints = []watchers.Taint{{Key: "nvidia.com/gpu", Value: "true", Effect: "NoSchedule"}}
+				n.Taints = []kinds.Taint{{Key: "nvidia.com/gpu", Value: "true", Effect: "NoSchedule"}}
 			case 6:
 				n.Ready, n.Status, n.Conditions = false, "NotReady", []string{"Ready=Unknown"}
 			case 7:
 				n.Conditions = []string{"MemoryPressure"}
 			}
 			for j := range pods + k%5 {
-				p := &watchers.PodRow{Meta: watchers.Meta{UID: fmt.Sprintf("%s-p%d", name, j), Namespace: "shop", Name: fmt.Sprintf("web-%d-%d", k, j)}, Node: name,
-					PodState: &watchers.PodState{Phase: "Running", Status: "Running", Class: classes[(j*j+k)%len(classes)]}, PodTemplate: &watchers.PodTemplate{Workload: watchers.ObjectName{Kind: "Deployment", Name: []string{"web", "cart", "search"}[j*3/(pods+k%5)]}}}
+				p := &kinds.PodRow{Meta: kinds.Meta{UID: fmt.Sprintf("%s-p%d", name, j), Namespace: "shop", Name: fmt.Sprintf("web-%d-%d", k, j)}, Node: name,
+					PodState: &kinds.PodState{Phase: "Running", Status: "Running", Class: classes[(j*j+k)%len(classes)]}, PodTemplate: &kinds.PodTemplate{Workload: kinds.ObjectName{Kind: "Deployment", Name: []string{"web", "cart", "search"}[j*3/(pods+k%5)]}}}
 				np.Pods = append(np.Pods, p)
 				np.Classes[p.Class]++
-				np.Requested = np.Requested.Add(watchers.Amount{Memory: 1 << 30, Pods: 1})
+				np.Requested = np.Requested.Add(kinds.Amount{Memory: 1 << 30, Pods: 1})
 			}
 			np.Requested.MilliCPU = int64(1500 + k%8*1000)
 			zone.Requested, zone.Allocatable = zone.Requested.Add(np.Requested), zone.Allocatable.Add(n.Allocatable)
@@ -61,8 +62,8 @@ func placementFixture(zones, perZone, pods int) *watchers.Placement {
 	for i, why := range []string{
 		"0/12 nodes are available: 1 node(s) had untolerated taint {nvidia.com/gpu: true}, 11 Insufficient cpu. preemption: 0/12 nodes are available: 12 Preemption is not helpful for scheduling.",
 		"0/12 nodes are available: 12 node(s) didn't match Pod's node affinity/selector.", ""} {
-		pic.Pending = append(pic.Pending, &watchers.PodRow{Meta: watchers.Meta{UID: fmt.Sprint("pending", i), Namespace: "batch", Name: fmt.Sprintf("train-%d", i), Created: testviews.Now.Add(-time.Duration(40-i) * time.Minute)},
-			PodState: &watchers.PodState{Phase: "Pending", Status: "Pending", Class: watchers.PodPending, Unscheduled: why}, PodTemplate: &watchers.PodTemplate{Workload: watchers.ObjectName{Kind: "Job", Name: "train"}}})
+		pic.Pending = append(pic.Pending, &kinds.PodRow{Meta: kinds.Meta{UID: fmt.Sprint("pending", i), Namespace: "batch", Name: fmt.Sprintf("train-%d", i), Created: testviews.Now.Add(-time.Duration(40-i) * time.Minute)},
+			PodState: &kinds.PodState{Phase: "Pending", Status: "Pending", Class: kinds.PodPending, Unscheduled: why}, PodTemplate: &kinds.PodTemplate{Workload: kinds.ObjectName{Kind: "Job", Name: "train"}}})
 	}
 	return pic
 }
@@ -81,7 +82,7 @@ func placementPane(t testing.TB, ascii bool, pic *watchers.Placement, filter str
 // show does what Sync does when the watcher has a new picture.
 func (p *placement) show(pic *watchers.Placement) {
 	p.take(&watchers.DerivedSnapshot[placed]{Gen: p.snap.Gen + 1, Value: place(pic, p.Expr, p.pic), State: testviews.Live(),
-		States: map[watchers.Key]feed.State{{GVR: watchers.Nodes()}: testviews.Live(), {GVR: watchers.Pods()}: testviews.Live()}})
+		States: map[watchers.Key]feed.State{{GVR: kinds.Nodes()}: testviews.Live(), {GVR: kinds.Pods()}: testviews.Live()}})
 }
 
 func TestGoldenPlacement(t *testing.T) {
@@ -231,7 +232,7 @@ func TestPlacementDrillDown(t *testing.T) {
 	testviews.Rendered(p, p.env.Theme, 118, 36)
 	r := testviews.Opened(t, p.Do(keymap.Enter))
 	on := func(node string) feed.Row {
-		return &watchers.PodRow{Node: node, PodTemplate: &watchers.PodTemplate{}, PodState: &watchers.PodState{}}
+		return &kinds.PodRow{Node: node, PodTemplate: &kinds.PodTemplate{}, PodState: &kinds.PodState{}}
 	}
 	if r.View != "pods" || !r.Where.Within.Holds(on("worker-01")) || r.Where.Within.Holds(on("worker-02")) {
 		t.Errorf("a node leads to %+v", r)
@@ -287,7 +288,7 @@ func TestPlacementPrint(t *testing.T) {
 		t.Fatal(err)
 	}
 	golden.RequireEqual(t, data)
-	p.snap.States = map[watchers.Key]feed.State{{GVR: watchers.Nodes()}: {Phase: feed.Denied, Verb: "list"}}
+	p.snap.States = map[watchers.Key]feed.State{{GVR: kinds.Nodes()}: {Phase: feed.Denied, Verb: "list"}}
 	if _, _, err := p.Print(false); err == nil {
 		t.Error("nodes are denied, and it prints")
 	}

@@ -11,18 +11,19 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Print implements Printer. It prints an array of nodes and pending pods. Their type is "node" or "pending", and fields of the other type
 // are null.
 func (p *placement) Print(bool) (views.Printed, bool, error) {
-	switch st := p.part(watchers.Key{GVR: watchers.Nodes()}); {
+	switch st := p.part(watchers.Key{GVR: kinds.Nodes()}); {
 	case p.snap.Gen == 0 || st.Phase == feed.Connecting:
 		return views.Printed{}, false, nil
 	case st.Phase == feed.Denied:
 		return views.Printed{}, false, fmt.Errorf("you may not %s nodes, and without them there is no placement", st.Verb)
 	}
-	switch st := p.part(watchers.Key{GVR: watchers.Pods(), Namespace: p.Opened.Namespace}); st.Phase {
+	switch st := p.part(watchers.Key{GVR: kinds.Pods(), Namespace: p.Opened.Namespace}); st.Phase {
 	case feed.Connecting:
 		return views.Printed{}, false, nil
 	case feed.Denied:

@@ -24,6 +24,7 @@ import (
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // about is what a preview says about an object.
@@ -32,12 +33,12 @@ type about struct {
 	row    feed.Row  // nil then
 	own    feed.Row  // the same, as it is without what its pods say
 	typed  any       // the object, such as a *corev1.Pod; nil, too
-	pods   []*watchers.PodRow
+	pods   []*kinds.PodRow
 	phase  string   // of an object without a row
 	says   []string // why it is so, what it waits for, conditions that are not as they should be
 	facts  []fact   // see abouts
 	first  int      // how many of them are above the log of a crash
-	events []*watchers.EventRow
+	events []*kinds.EventRow
 	silent string // why there are no events
 	log    logOf
 	explanation
@@ -46,7 +47,7 @@ type about struct {
 // listed is what an open list knows of an object.
 func listed(h *watchers.Hub, o pane.Object) about {
 	a := about{kind: kube.KindOf(o.GVR), row: h.Listed(o.GVR, o.Namespace, o.UID)}
-	if p, ok := a.row.(*watchers.PodRow); ok {
+	if p, ok := a.row.(*kinds.PodRow); ok {
 		a.add(podSays(p))
 	}
 	return a
@@ -70,7 +71,7 @@ func (a *about) cells(now time.Time) (out []fact) {
 			add(name, text)
 		}
 	}
-	if m := watchers.MetaOf(a.row); m != nil && !m.Created.IsZero() {
+	if m := kinds.MetaOf(a.row); m != nil && !m.Created.IsZero() {
 		add("Age", figure.Age(now.Sub(m.Created)))
 	}
 	return out
@@ -115,13 +116,13 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 		(&subject{about: &a, ctx: ctx, env: env, of: o, now: env.Now()}).take(u)
 	}
 	<-read
-	if p, ok := a.own.(*watchers.PodRow); ok && p.EventUID() != p.UID {
+	if p, ok := a.own.(*kinds.PodRow); ok && p.EventUID() != p.UID {
 		events(o.Kind, o.Name, p.EventUID())
 	}
-	if e, ok := a.row.(*watchers.EventRow); ok { // other events of the same object
+	if e, ok := a.row.(*kinds.EventRow); ok { // other events of the same object
 		events(e.About.Kind, e.About.Name, e.ObjectUID)
 		a.add(e.Message)
-		a.events = slices.DeleteFunc(a.events, func(o *watchers.EventRow) bool { return o.Reason == e.Reason && o.Message == e.Message })
+		a.events = slices.DeleteFunc(a.events, func(o *kinds.EventRow) bool { return o.Reason == e.Reason && o.Message == e.Message })
 	}
 	a.events = once(a.events)
 	if failed != nil {
@@ -134,14 +135,14 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 }
 
 // once merges events that say the same into the newest one.
-func once(events []*watchers.EventRow) []*watchers.EventRow {
-	same := func(a, b *watchers.EventRow) bool {
+func once(events []*kinds.EventRow) []*kinds.EventRow {
+	same := func(a, b *kinds.EventRow) bool {
 		return a.Reason == b.Reason && (a.Message == b.Message || a.Type == "Warning" && gist(a.Message) == gist(b.Message) ||
 			a.Reason == "FailedScheduling" && a.ObjectUID == b.ObjectUID) // only the newest attempt counts
 	}
-	var out []*watchers.EventRow
+	var out []*kinds.EventRow
 	for _, e := range events {
-		if i := slices.IndexFunc(out, func(o *watchers.EventRow) bool { return same(e, o) }); i >= 0 {
+		if i := slices.IndexFunc(out, func(o *kinds.EventRow) bool { return same(e, o) }); i >= 0 {
 			out[i].Count += e.Count
 		} else {
 			out = append(out, e)
@@ -157,13 +158,13 @@ func gist(message string) string {
 
 // take fills in what the object itself says, and then what matters for its kind.
 func (s *subject) take(u *unstructured.Unstructured) {
-	s.row, s.typed = watchers.RowOf(u, watchers.Resource{GVR: s.of.GVR})
+	s.row, s.typed = kinds.RowOf(u, kinds.Resource{GVR: s.of.GVR})
 	s.own, s.kind = s.row, kube.KindOf(s.of.GVR)
 	if s.row == nil {
 		phase, _, _ := unstructured.NestedString(u.Object, "status", "phase")
-		s.phase = mask.Message(phase, watchers.MaxMessage)
+		s.phase = mask.Message(phase, kinds.MaxMessage)
 	}
-	if p, ok := s.row.(*watchers.PodRow); ok {
+	if p, ok := s.row.(*kinds.PodRow); ok {
 		s.add(podSays(p))
 	}
 	s.add(leaving(u, s.now))
@@ -194,7 +195,7 @@ func (s *subject) take(u *unstructured.Unstructured) {
 // add adds sentences that have not been said yet.
 func (a *about) add(says ...string) {
 	for _, s := range says {
-		if s = mask.Message(strings.TrimSpace(s), watchers.MaxMessage); !a.said(s) {
+		if s = mask.Message(strings.TrimSpace(s), kinds.MaxMessage); !a.said(s) {
 			a.says = append(a.says, s)
 		}
 	}
@@ -205,9 +206,9 @@ func (a *about) said(s string) bool {
 }
 
 // podSays is why a pod is as it is.
-func podSays(p *watchers.PodRow) string {
+func podSays(p *kinds.PodRow) string {
 	switch {
-	case p.Class == watchers.PodTerminating:
+	case p.Class == kinds.PodTerminating:
 		return "" // see leaving
 	case p.Unscheduled != "":
 		return "It waits for a node: " + p.Unscheduled
@@ -246,7 +247,7 @@ func (a *about) addConditions(u *unstructured.Unstructured) {
 		c, _ := c.(map[string]any)
 		get := func(key string) string { s, _ := c[key].(string); return s }
 		name, status, reason := get("type"), get("status"), get("reason")
-		message := mask.Message(strings.TrimSpace(cmp.Or(get("message"), reason)), watchers.MaxMessage)
+		message := mask.Message(strings.TrimSpace(cmp.Or(get("message"), reason)), kinds.MaxMessage)
 		in := func(s string) bool { return strings.Contains(name, s) }
 		bad := slices.ContainsFunc(troubles, in)
 		known = known && (bad || slices.ContainsFunc(expected, in))
@@ -266,7 +267,7 @@ func (a *about) addConditions(u *unstructured.Unstructured) {
 }
 
 // podsOf summarises the pods of a selector, and chooses the log of the worst one.
-func (s *subject) podsOf(namespace, selector string) []*watchers.PodRow {
+func (s *subject) podsOf(namespace, selector string) []*kinds.PodRow {
 	to, ok := kube.PodsOf(namespace, "", selector)
 	if !ok {
 		return nil
@@ -276,22 +277,22 @@ func (s *subject) podsOf(namespace, selector string) []*watchers.PodRow {
 }
 
 // pods counts pods by state and says what is wrong with those that have problems, worst first. known is true if these are all.
-func (s *subject) pods(of watchers.Selection, log bool) (pods []*watchers.PodRow, known bool) {
-	of.GVR = watchers.Pods()
+func (s *subject) pods(of watchers.Selection, log bool) (pods []*kinds.PodRow, known bool) {
+	of.GVR = kinds.Pods()
 	rows, more, err := s.env.Hub.Some(s.ctx, of)
 	if err != nil {
 		s.fact("Pods", whyNot(err, "list pods", of.Namespace))
 		return nil, false
 	}
-	count := map[watchers.PodClass]int{}
-	rank := func(p *watchers.PodRow) int { return kube.ClassRank[p.ClassAt(s.now)] }
+	count := map[kinds.PodClass]int{}
+	rank := func(p *kinds.PodRow) int { return kube.ClassRank[p.ClassAt(s.now)] }
 	for _, r := range rows {
-		if p, ok := r.(*watchers.PodRow); ok {
+		if p, ok := r.(*kinds.PodRow); ok {
 			pods = append(pods, p)
 			count[p.ClassAt(s.now)]++
 		}
 	}
-	slices.SortFunc(pods, func(a, b *watchers.PodRow) int {
+	slices.SortFunc(pods, func(a, b *kinds.PodRow) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Restarts, a.Restarts), cmp.Compare(a.Name, b.Name))
 	})
 	text := "none"
@@ -311,7 +312,7 @@ func (s *subject) pods(of watchers.Selection, log bool) (pods []*watchers.PodRow
 	why, told := "", 0
 	for _, p := range pods {
 		class := p.ClassAt(s.now)
-		if class == watchers.PodRunning || class == watchers.PodCompleted || told == most {
+		if class == kinds.PodRunning || class == kinds.PodCompleted || told == most {
 			continue
 		}
 		text := p.Name + " " + p.StatusAt(s.now)
@@ -320,7 +321,7 @@ func (s *subject) pods(of watchers.Selection, log bool) (pods []*watchers.PodRow
 			text = kube.JoinWith(text, ": ", says)
 		}
 		s.facts = append(s.facts, fact{text: text, style: kube.ClassStyle(class)})
-		if told++; told == 1 && log && (class == watchers.PodFailing || class == watchers.PodNotReady) {
+		if told++; told == 1 && log && (class == kinds.PodFailing || class == kinds.PodNotReady) {
 			s.logOf(p)
 		}
 	}
@@ -329,12 +330,12 @@ func (s *subject) pods(of watchers.Selection, log bool) (pods []*watchers.PodRow
 }
 
 // logOf chooses the log of one of the object's pods.
-func (s *subject) logOf(p *watchers.PodRow) {
-	u, err := s.env.Hub.Object(s.ctx, watchers.Pods(), p.Namespace, p.Name)
+func (s *subject) logOf(p *kinds.PodRow) {
+	u, err := s.env.Hub.Object(s.ctx, kinds.Pods(), p.Namespace, p.Name)
 	if err != nil {
 		return // it is gone: others follow
 	}
-	if _, typed := watchers.RowOf(u, watchers.Resource{GVR: watchers.Pods()}); typed != nil {
+	if _, typed := kinds.RowOf(u, kinds.Resource{GVR: kinds.Pods()}); typed != nil {
 		s.log = logOfPod(typed.(*corev1.Pod), s.now)
 		s.log.of = p.Name
 	}
@@ -367,8 +368,8 @@ func (a *about) head(t *sheet) {
 	t.say(0, style|theme.Bold, lead, theme.Default, rest)
 	t.say(0, theme.Default, "", theme.Default, a.why)
 	raw := "" // what the explanation puts into words
-	if p, ok := a.own.(*watchers.PodRow); ok && a.why != "" {
-		raw = mask.Message(strings.TrimSpace(podSays(p)), watchers.MaxMessage)
+	if p, ok := a.own.(*kinds.PodRow); ok && a.why != "" {
+		raw = mask.Message(strings.TrimSpace(podSays(p)), kinds.MaxMessage)
 	}
 	for _, s := range a.says {
 		if s != raw {
@@ -380,7 +381,7 @@ func (a *about) head(t *sheet) {
 
 // status returns the state first, then the other columns with a high priority.
 func (a *about) status(now time.Time) (string, theme.Style) {
-	if e, ok := a.row.(*watchers.EventRow); ok {
+	if e, ok := a.row.(*kinds.EventRow); ok {
 		return e.Reason + " · " + e.About.Kind + " " + e.About.Name, eventStyle(e)
 	}
 	if a.kind.Kind == "" || a.row == nil {
@@ -451,7 +452,7 @@ func (a *about) listEvents(t *sheet, about pane.Object, most int) {
 	}
 }
 
-func eventStyle(e *watchers.EventRow) theme.Style {
+func eventStyle(e *kinds.EventRow) theme.Style {
 	if e.Type == "Warning" {
 		return theme.Warn
 	}

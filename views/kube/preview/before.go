@@ -22,6 +22,7 @@ import (
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // justBefore is how long before a fault a change may have been to be mentioned.
@@ -36,7 +37,7 @@ type change struct {
 // fault explains why a workload or a pod does not work, by what was read for its preview. It returns nil if it works.
 func (a *about) fault(now time.Time, events ...feed.Row) *faults.Fault {
 	switch a.own.(type) {
-	case *watchers.WorkloadRow, *watchers.PodRow:
+	case *kinds.WorkloadRow, *kinds.PodRow:
 		return faults.Explain(now, a.own, slices.Concat(feed.AsRows(a.events), feed.AsRows(a.pods), events)...)
 	}
 	return nil
@@ -50,8 +51,8 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 		return out
 	}
 	defer func() { out.why = f.Why }()
-	pod, _ := a.own.(*watchers.PodRow)
-	if i := slices.IndexFunc(a.pods, func(p *watchers.PodRow) bool { return p.Name == f.Pod }); i >= 0 { // its events say when it began
+	pod, _ := a.own.(*kinds.PodRow)
+	if i := slices.IndexFunc(a.pods, func(p *kinds.PodRow) bool { return p.Name == f.Pod }); i >= 0 { // its events say when it began
 		pod = a.pods[i]
 		if events, err := env.Hub.EventsAbout(ctx, "Pod", pod.Namespace, pod.Name, pod.EventUID()); err == nil {
 			f = cmp.Or(a.fault(env.Now(), feed.AsRows(events)...), f)
@@ -149,12 +150,12 @@ func revised(ctx context.Context, env *views.Env, o pane.Object, u *unstructured
 // sickSince returns when the containers of a workload first failed, as far as events still say. Somebody may have tried several changes since.
 func sickSince(ctx context.Context, env *views.Env, o pane.Object) (first time.Time) {
 	is := kube.AboutOrBelow(o)
-	events, _, err := env.Hub.Some(ctx, watchers.Selection{GVR: watchers.Events(), Namespace: o.Namespace, Fields: "type=Warning,involvedObject.kind=Pod", Match: is})
+	events, _, err := env.Hub.Some(ctx, watchers.Selection{GVR: kinds.Events(), Namespace: o.Namespace, Fields: "type=Warning,involvedObject.kind=Pod", Match: is})
 	if err != nil {
 		return first
 	}
 	for _, r := range events {
-		e, ok := r.(*watchers.EventRow)
+		e, ok := r.(*kinds.EventRow)
 		if ok && (e.Reason == "BackOff" || e.Reason == "Failed") && (first.IsZero() || e.First.Before(first)) {
 			first = e.First
 		}
@@ -165,7 +166,7 @@ func sickSince(ctx context.Context, env *views.Env, o pane.Object) (first time.T
 var scaling = regexp.MustCompile(`^Scaled (?:up|down) replica set (\S+) from (\d+) to (\d+)$`)
 
 // scaled finds out from its events when a Deployment was scaled. During a rollout, these are about several ReplicaSets.
-func scaled(events []*watchers.EventRow, kind string) (all []change) {
+func scaled(events []*kinds.EventRow, kind string) (all []change) {
 	set := ""
 	for _, e := range events { // the newest first
 		m := scaling.FindStringSubmatch(e.Message)
@@ -220,7 +221,7 @@ func configured(ctx context.Context, env *views.Env, namespace string, spec *cor
 
 // disturbed returns what happened to a node, as far as its conditions and taints say when.
 func disturbed(ctx context.Context, env *views.Env, name string) (all []change) {
-	u, err := env.Hub.Object(ctx, watchers.Nodes(), "", name)
+	u, err := env.Hub.Object(ctx, kinds.Nodes(), "", name)
 	if err != nil {
 		return nil
 	}

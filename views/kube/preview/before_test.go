@@ -8,7 +8,7 @@ import (
 
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testviews"
-	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // The pod of a Deployment has crashed since 09:40. The preview of both says what was changed last before that.
@@ -57,9 +57,9 @@ func TestPreviewOfWhatWasChangedBefore(t *testing.T) {
 			srv.Set(shopPath+"pods", listJSON("Pod", pod))
 			srv.Set(shopPath+"pods/web-0", pod)
 			srv.Set(shopPath+"events", listJSON("Event", append(c.events, backOff)...))
-			frames := map[string]string{"Deployment": testviews.Frame(previewOf(t, srv, watchers.Deployments(), "Deployment", "web", "d"), 100, 40)}
+			frames := map[string]string{"Deployment": testviews.Frame(previewOf(t, srv, kinds.Deployments(), "Deployment", "web", "d"), 100, 40)}
 			if c.events == nil { // only those of the Deployment tell
-				frames["Pod"] = testviews.Frame(previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0"), 100, 40)
+				frames["Pod"] = testviews.Frame(previewOf(t, srv, kinds.Pods(), "Pod", "web-0", "u0"), 100, 40)
 			}
 			for kind, frame := range frames {
 				if c.want != "" {

@@ -21,6 +21,7 @@ import (
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // abouts has what previews say about each kind, most important first, in addition to what they say about all objects: the status, the
@@ -114,7 +115,7 @@ func aboutOther(s *subject) {
 }
 
 func aboutPod(s *subject) {
-	p, o := s.row.(*watchers.PodRow), s.typed.(*corev1.Pod)
+	p, o := s.row.(*kinds.PodRow), s.typed.(*corev1.Pod)
 	s.log = logOfPod(o, s.now)
 	if name := s.of.Container; name != "" && name != s.log.container {
 		s.log = logOf{namespace: o.Namespace, pod: o.Name, container: name}
@@ -129,7 +130,7 @@ func aboutPod(s *subject) {
 }
 
 // amounts formats CPU and memory, or returns "" if there are none.
-func amounts(a watchers.Amount) string {
+func amounts(a kinds.Amount) string {
 	var cpu, memory string
 	if a.MilliCPU > 0 {
 		cpu = figure.CPU(a.MilliCPU) + " CPU"
@@ -154,14 +155,14 @@ func (s *subject) images(of []corev1.Container) {
 }
 
 func aboutNode(s *subject) {
-	n, o := s.row.(*watchers.NodeRow), s.typed.(*corev1.Node)
+	n, o := s.row.(*kinds.NodeRow), s.typed.(*corev1.Node)
 	if n.Cordoned {
 		s.add("It is cordoned: no new pods are placed on it.")
 	}
-	here := func(r feed.Row) bool { return r.(*watchers.PodRow).Node == n.Name }
+	here := func(r feed.Row) bool { return r.(*kinds.PodRow).Node == n.Name }
 	pods, known := s.pods(watchers.Selection{Fields: "spec.nodeName=" + n.Name, Match: here}, false)
 	if known {
-		var asked watchers.Amount
+		var asked kinds.Amount
 		for _, p := range pods {
 			if p.Phase != "Succeeded" && p.Phase != "Failed" {
 				asked = asked.Add(p.Requests)
@@ -238,19 +239,19 @@ func aboutConfigMap(s *subject) {
 }
 
 func aboutService(s *subject) {
-	r := s.row.(*watchers.ServiceRow)
+	r := s.row.(*kinds.ServiceRow)
 	if r.Type == string(corev1.ServiceTypeExternalName) {
 		s.add("It is an alias for " + r.External + ".")
 		return
 	}
-	rows, _, err := s.env.Hub.Some(s.ctx, watchers.Selection{GVR: watchers.EndpointSlices(), Namespace: r.Namespace, Labels: discoveryv1.LabelServiceName + "=" + r.Name,
-		Match: func(x feed.Row) bool { return x.(*watchers.EndpointSliceRow).Service == r.Name }})
+	rows, _, err := s.env.Hub.Some(s.ctx, watchers.Selection{GVR: kinds.EndpointSlices(), Namespace: r.Namespace, Labels: discoveryv1.LabelServiceName + "=" + r.Name,
+		Match: func(x feed.Row) bool { return x.(*kinds.EndpointSliceRow).Service == r.Name }})
 	if err != nil {
 		s.fact("Endpoints", whyNot(err, "list endpointslices", r.Namespace))
 	}
 	found := kube.EndpointsIn(rows)
 	ready, not := found.Ready, found.Not
-	where := func(e watchers.Endpoint) string { return kube.JoinWith(cmp.Or(e.Pod, e.Address), " on ", e.Node) }
+	where := func(e kinds.Endpoint) string { return kube.JoinWith(cmp.Or(e.Pod, e.Address), " on ", e.Node) }
 	switch all := len(ready) + len(not); {
 	case err != nil:
 	case all == 0 && r.Selector == "":
@@ -291,7 +292,7 @@ func aboutClaim(s *subject) {
 	if len(s.facts) > 1 && s.facts[0].name == "Size" && s.facts[0].text == s.facts[1].text {
 		s.facts = slices.Delete(s.facts, 1, 2)
 	}
-	pods, more, err := s.env.Hub.Objects(s.ctx, watchers.Selection{GVR: watchers.Pods(), Namespace: s.of.Namespace})
+	pods, more, err := s.env.Hub.Objects(s.ctx, watchers.Selection{GVR: kinds.Pods(), Namespace: s.of.Namespace})
 	if err != nil {
 		s.fact("Used by", whyNot(err, "list pods", s.of.Namespace))
 		return
@@ -319,7 +320,7 @@ func aboutClaim(s *subject) {
 
 // fact adds a fact, if there is anything to say.
 func (s *subject) fact(name, text string) {
-	if text = mask.Message(text, watchers.MaxMessage); text != "" {
+	if text = mask.Message(text, kinds.MaxMessage); text != "" {
 		s.facts = append(s.facts, fact{name: name, text: text})
 	}
 }

@@ -26,6 +26,7 @@ import (
 	"fathom/views/kube/logs"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // View is the preview next to a list.
@@ -189,7 +190,7 @@ func (p *preview) Title() pane.Title {
 	if p.at.IsZero() {
 		row = p.listed.row
 	}
-	if e, ok := row.(*watchers.EventRow); ok { // its own name says nothing
+	if e, ok := row.(*kinds.EventRow); ok { // its own name says nothing
 		return pane.Title{Name: safe.Lit("Event"), Scope: safe.String(e.About.Kind + " " + e.About.Name)}
 	}
 	return pane.Title{Name: safe.String(o.Kind), Scope: safe.String(o.Name)}

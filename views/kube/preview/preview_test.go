@@ -17,6 +17,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 const shopPath = "/api/v1/namespaces/shop/"
@@ -68,7 +69,7 @@ func TestPreviewOfACrashingPod(t *testing.T) {
 		"2026-11-21T09:59:48Z export DB_PASSWORD=Sword-fish\n")
 	long := strings.Repeat("the whole text of an event is there ", 4)
 	srv.Set(shopPath+"events", listJSON("Event", event("a", "Pulled", "an old one", 1, 50), event("b", "BackOff", long+"to its end", 17, 2)))
-	p := previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0")
+	p := previewOf(t, srv, kinds.Pods(), "Pod", "web-0", "u0")
 	testviews.MustSay(t, testviews.Frame(p, 62, 40), "CrashLoopBackOff · ready 1/2 · restarts 3 (12s)", "A container ends with exit code 1 soon after each start: no database.",
 		"Ready is False: containers with unready status: [app]", "Log of app, which crashed 12s ago", "starting", "panic: cannot reach db.shop:5432",
 		"DB_PASSWORD=<masked, 10 bytes>", "Node n1", "Events", "2m BackOff 17x: the whole text", "to its end", "50m Pulled: an old one")
@@ -94,7 +95,7 @@ func TestPreviewOfACrashInLittleRoom(t *testing.T) {
 	}
 	srv.Set(shopPath+"pods/web-0/log", log+"2026-11-21T09:59:48Z exit status 2\n")
 	srv.Set(shopPath+"events", listJSON("Event", event("b", "BackOff", "an event", 17, 2)))
-	p := previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0")
+	p := previewOf(t, srv, kinds.Pods(), "Pod", "web-0", "u0")
 	for _, h := range []int{7, 12, 40} { // the first is that of a terminal with 24 lines
 		frame := testviews.Frame(p, 78, h)
 		testviews.MustSay(t, frame, "CrashLoopBackOff", "no database", "panic: index out of range [7]", "frame 29", "exit status 2")
@@ -144,7 +145,7 @@ func TestPreviewOfAWorkload(t *testing.T) {
 	srv.Set(shopPath+"pods/web-0", crashingPod)
 	srv.Set(shopPath+"pods/web-0/log", "2026-11-21T09:59:48Z panic: cannot reach db.shop:5432\n")
 	srv.Set(shopPath+"events", listJSON("Event"))
-	p := previewOf(t, srv, watchers.Deployments(), "Deployment", "web", "d")
+	p := previewOf(t, srv, kinds.Deployments(), "Deployment", "web", "d")
 	testviews.MustSay(t, testviews.Frame(p, 62, 40), "failing · ready 1/2", "Pods 1 failing, 1 running", "web-0 CrashLoopBackOff: exit code 1: no database",
 		"Log of app, which crashed 12s ago in web-0", "panic", "Rollout 1 of 2 new pods are available", "Image shop/web:2", "No events.")
 }
@@ -155,7 +156,7 @@ func TestPreviewWithoutPermission(t *testing.T) {
 	srv.Set(shopPath+"pods/web-0", crashingPod)
 	srv.Set(shopPath+"pods/web-0/log", "")
 	srv.Set(shopPath+"events", "")
-	p := previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0")
+	p := previewOf(t, srv, kinds.Pods(), "Pod", "web-0", "u0")
 	testviews.MustSay(t, testviews.Frame(p, 62, 40), "CrashLoopBackOff", "Log of app", "You may not read logs in shop.", "You may not list events in shop.")
 }
 
@@ -192,7 +193,7 @@ func TestPreviewOfConditions(t *testing.T) {
 func TestPreviewOfWhatIsGone(t *testing.T) {
 	srv := testapi.Start(t)
 	srv.Set(shopPath+"events", listJSON("Event"))
-	p := previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0")
+	p := previewOf(t, srv, kinds.Pods(), "Pod", "web-0", "u0")
 	testviews.MustSay(t, testviews.Frame(p, 62, 40), "Pod shop/web-0 was deleted")
 	if st := p.State(); st.Phase == feed.Connecting {
 		t.Errorf("%+v", st)
@@ -203,7 +204,7 @@ func TestPreviewOfWhatIsGone(t *testing.T) {
 	e := testenv.OfServer(t, srv, true)
 	now := testviews.Now
 	e.Now = func() time.Time { return now }
-	p = testenv.OpenDocument(t, e, newPreview, pane.Object{GVR: watchers.Pods(), Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "u0"})
+	p = testenv.OpenDocument(t, e, newPreview, pane.Object{GVR: kinds.Pods(), Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "u0"})
 	srv.Hang()
 	e.Patience, now = 100*time.Millisecond, now.Add(40*time.Second)
 	testviews.CarryOut(p.(pane.Refresher).Refresh())
@@ -220,7 +221,7 @@ func TestPreviewOfHostileText(t *testing.T) {
 	srv.Set(shopPath+"pods/web-0", strings.ReplaceAll(crashingPod, "no database", strings.NewReplacer("\x1b", `\u001b`, "\x07", `\u0007`).Replace(bad)))
 	srv.Set(shopPath+"pods/web-0/log", "2026-11-21T09:59:48Z "+strings.TrimSuffix(bad, "password=hush-canary-hush ")+testviews.JWT+"\n") // recognised by its format, as in the log view
 	srv.Set(shopPath+"events", listJSON("Event", strings.ReplaceAll(strings.ReplaceAll(event("a", "Bad", bad+testviews.JWT, 1, 1), `\x1b`, `\u001b`), `\a`, `\u0007`)))
-	p := previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0")
+	p := previewOf(t, srv, kinds.Pods(), "Pod", "web-0", "u0")
 	frame := testviews.Frame(p, 100, 40)
 	testviews.MustSay(t, frame, "exit code 1", "Log of app", "A", "Bad: A")
 	if i := strings.IndexFunc(frame, func(r rune) bool { return r != '\n' && unicode.IsControl(r) || r == '\u202e' }); i >= 0 {
@@ -244,7 +245,7 @@ func TestPreviewMasksThePasswordsOfLogs(t *testing.T) {
 		log += "2026-11-21T09:59:48Z " + line + "\n"
 	}
 	srv.Set(shopPath+"pods/web-0/log", log+"2026-11-21T09:59:49Z the last line\n")
-	frame := testviews.Frame(previewOf(t, srv, watchers.Pods(), "Pod", "web-0", "u0"), 100, 60)
+	frame := testviews.Frame(previewOf(t, srv, kinds.Pods(), "Pod", "web-0", "u0"), 100, 60)
 	testviews.MustSay(t, frame, "the last line")
 	if strings.Contains(frame, "log-canary") {
 		t.Errorf("a password is drawn:\n%s", frame)
@@ -292,14 +293,14 @@ func TestPreviewOfKinds(t *testing.T) {
 		name string
 		says []string
 	}{
-		{"Node", watchers.Nodes(), "x", []string{"NotReady,SchedulingDisabled", "It is cordoned", "no network", "disk is full",
+		{"Node", kinds.Nodes(), "x", []string{"NotReady,SchedulingDisabled", "It is cordoned", "no network", "disk is full",
 			"Pods 1 failing, 1 running", "web-0 CrashLoopBackOff", "CPU", "500m of 2 requested", "Memory", "1.0 GiB of 4.0 GiB", "2 of 110",
 			"Taints gpu:NoSchedule", "No events."}},
-		{"Namespace", watchers.Namespaces(), "shop", []string{"Active", "Pods 1 failing, 1 running", "web-0 CrashLoopBackOff: exit code 1", "pods", "2 of 2 used"}},
-		{"Service", watchers.Services(), "x", []string{"ClusterIP", "80/TCP", "It has no endpoints: no pod with the labels app=web has an address.", "Selector app=web"}},
+		{"Namespace", kinds.Namespaces(), "shop", []string{"Active", "Pods 1 failing, 1 running", "web-0 CrashLoopBackOff: exit code 1", "pods", "2 of 2 used"}},
+		{"Service", kinds.Services(), "x", []string{"ClusterIP", "80/TCP", "It has no endpoints: no pod with the labels app=web has an address.", "Selector app=web"}},
 		{"ConfigMap", watchers.GVR("", "v1", "configmaps"), "x", []string{"app.conf 36 B", "listen 80", "password=<masked", "level debug"}},
 		{"PersistentVolumeClaim", watchers.GVR("", "v1", "persistentvolumeclaims"), "disk", []string{"Pending", "Asks for 1Gi", "Class ssd", "Used by web-1"}},
-		{"CronJob", watchers.CronJobs(), "x", []string{"suspended", "* * * * *", "It is suspended: it starts no jobs.", "Runs Failed 2m ago: too slow"}},
+		{"CronJob", kinds.CronJobs(), "x", []string{"suspended", "* * * * *", "It is suspended: it starts no jobs.", "Runs Failed 2m ago: too slow"}},
 		{"Thing", watchers.GVR("example.io", "v1", "things"), "x", []string{"Ready", "address 10.0.0.1", "size 3", "token <masked", "zones a, b"}},
 	} {
 		e := testenv.OfServer(t, srv, true)

@@ -13,10 +13,11 @@ import (
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 func aboutWorkload(s *subject) {
-	w := s.row.(*watchers.WorkloadRow)
+	w := s.row.(*kinds.WorkloadRow)
 	s.row = w.Explained(s.podsOf(w.Namespace, w.Selector), s.now) // the state, as in the list
 	s.add(w.Problem)
 	var containers []corev1.Container
@@ -79,7 +80,7 @@ func rollout(d *appsv1.Deployment, now time.Time) string {
 }
 
 func aboutJob(s *subject) {
-	j := s.row.(*watchers.JobRow)
+	j := s.row.(*kinds.JobRow)
 	s.podsOf(j.Namespace, j.Selector)
 	s.add(j.Problem)
 	fields("Backoff limit", "spec.backoffLimit", "Parallelism", "spec.parallelism")(s)
@@ -89,21 +90,21 @@ func aboutJob(s *subject) {
 }
 
 func aboutCronJob(s *subject) {
-	c := s.row.(*watchers.CronJobRow)
+	c := s.row.(*kinds.CronJobRow)
 	if c.Suspended {
 		s.add("It is suspended: it starts no jobs.")
 	}
-	rows, more, err := s.env.Hub.Some(s.ctx, watchers.Selection{GVR: watchers.Jobs(), Namespace: c.Namespace, Match: func(r feed.Row) bool {
-		o := r.(*watchers.JobRow).Owner
+	rows, more, err := s.env.Hub.Some(s.ctx, watchers.Selection{GVR: kinds.Jobs(), Namespace: c.Namespace, Match: func(r feed.Row) bool {
+		o := r.(*kinds.JobRow).Owner
 		return o.Kind == "CronJob" && o.Name == c.Name
 	}})
 	if err != nil {
 		s.fact("Runs", whyNot(err, "list jobs", c.Namespace))
 	}
-	slices.SortFunc(rows, func(a, b feed.Row) int { return b.(*watchers.JobRow).Created.Compare(a.(*watchers.JobRow).Created) })
+	slices.SortFunc(rows, func(a, b feed.Row) int { return b.(*kinds.JobRow).Created.Compare(a.(*kinds.JobRow).Created) })
 	name := "Runs"
 	for _, r := range rows[:min(len(rows), 6)] {
-		j := r.(*watchers.JobRow)
+		j := r.(*kinds.JobRow)
 		style := theme.Info
 		switch j.Status {
 		case "Complete":

@@ -17,6 +17,7 @@ import (
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Some authorizers cannot list what they allow. Then the view says so, and does not pretend that this is all.
@@ -72,12 +73,12 @@ func TestRulesOfAccountsAndBindings(t *testing.T) {
 		api + "clusterroles/r": role("ClusterRole", "list"), api + "namespaces/shop/roles/r": role("Role", "get"), api + "namespaces/shop/rolebindings/b": binding,
 	})
 	for _, c := range []struct {
-		of   watchers.Resource
+		of   kinds.Resource
 		row  feed.Row
 		want string
 	}{
-		{watchers.Resource{GVR: watchers.GVR("", "v1", "serviceaccounts"), Kind: "ServiceAccount"}, &watchers.Meta{Namespace: "data", Name: "robot"}, "everywhere list, shop get"},
-		{watchers.Resource{GVR: watchers.GVR("rbac.authorization.k8s.io", "v1", "rolebindings"), Kind: "RoleBinding"}, &watchers.Meta{Namespace: "shop", Name: "b", UID: "u"}, " get"},
+		{kinds.Resource{GVR: watchers.GVR("", "v1", "serviceaccounts"), Kind: "ServiceAccount"}, &kinds.Meta{Namespace: "data", Name: "robot"}, "everywhere list, shop get"},
+		{kinds.Resource{GVR: watchers.GVR("rbac.authorization.k8s.io", "v1", "rolebindings"), Kind: "RoleBinding"}, &kinds.Meta{Namespace: "shop", Name: "b", UID: "u"}, " get"},
 	} {
 		to, _ := kube.RulesOf(c.of)(c.row)
 		p, err := RulesView().Open(env, to)

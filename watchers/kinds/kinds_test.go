@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"encoding/json"
@@ -11,13 +11,14 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/internal/testutil/testobject"
+	"fathom/watchers/encoded"
 )
 
 // Removing fields before decoding does not change the row, even if every field of the object is set. Objects in JSON
 // give the same row too.
 func TestEncodedRowsAreTheSame(t *testing.T) {
 	full := protobuf.NewSerializer(scheme.Scheme, scheme.Scheme)
-	for _, k := range kinds {
+	for _, k := range all {
 		t.Run(k.Kind, func(t *testing.T) {
 			p := NewProjector()
 			rnd := rand.New(rand.NewPCG(11, 11))
@@ -29,8 +30,8 @@ func TestEncodedRowsAreTheSame(t *testing.T) {
 				}
 				testobject.Fill(rnd, o, "", "a", "Running", "Always", "True", "False", "Completed", "PodScheduled", fmt.Sprint("text-", rnd.IntN(50)))
 				b := testobject.Encoded(t, k.Kind, k.GVR.Group, o)
-				msg := unwrap(b)
-				cut, ok := k.cut.apply(nil, msg)
+				msg := encoded.Unwrap(b)
+				cut, ok := k.Cut.Apply(nil, msg)
 				if !ok {
 					t.Fatal("not taken for a message")
 				}
@@ -47,7 +48,7 @@ func TestEncodedRowsAreTheSame(t *testing.T) {
 				}
 				want, _ := p.Project(whole)
 				for name, data := range map[string][]byte{"a message": b, "an item of a list": msg, "JSON": inJSON} {
-					if got, err := k.decode(p, data); err != nil || !reflect.DeepEqual(got, want) {
+					if got, err := k.Decode(p, data); err != nil || !reflect.DeepEqual(got, want) {
 						t.Fatalf("the row of %s is\n%+v (%v), of the whole object\n%+v", name, got, err, want)
 					}
 				}

@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"encoding/json"
@@ -13,37 +13,38 @@ import (
 	"k8s.io/client-go/util/jsonpath"
 
 	"fathom/internal/mask"
+	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 )
 
-// userFields are fields of a resource's objects that its rows keep because the user has a column for them. Only their texts
+// Fields are fields of a resource's objects that its rows keep because the user has a column for them. Only their texts
 // are kept, after the whole object went through the masker.
-type userFields struct {
-	kind    *kind // nil if the objects arrive as JSON
+type Fields struct {
+	kind    *Kind // nil if the objects arrive as JSON
 	secrets bool
 	paths   []string
 	found   []*jsonpath.JSONPath
 	steps   [][]jsonpath.Node // of each path; nil if along cannot follow it
-	cut     cut               // what none of them needs
+	cut     encoded.Cut       // what none of them needs
 }
 
 // fieldTexts are the texts of such fields in a row. Rows with equal texts share them.
 type fieldTexts struct {
-	of    *userFields
+	of    *Fields
 	texts string // each ends with a zero byte
 }
 
 // fields returns the fields that a row keeps, or nil.
-func (t *fieldTexts) fields() *userFields {
+func (t *fieldTexts) fields() *Fields {
 	if t == nil {
 		return nil
 	}
 	return t.of
 }
 
-// newFields returns the fields at some JSONPaths in the objects of a resource, or nil if there are none.
-func newFields(of schema.GroupVersionResource, paths []string) *userFields {
-	f := &userFields{kind: kindOf(of), secrets: of.GroupResource().String() == "secrets", cut: cut{metadata: drop(17)}} // managedFields
+// NewFields returns the fields at some JSONPaths in the objects of a resource, or nil if there are none.
+func NewFields(of schema.GroupVersionResource, paths []string) *Fields {
+	f := &Fields{kind: Of(of), secrets: of.GroupResource().String() == "secrets", cut: encoded.Cut{encoded.Metadata: encoded.Drop(17)}} // managedFields
 	for _, path := range paths {
 		p := jsonpath.New(path).AllowMissingKeys(true)
 		if slices.Contains(f.paths, path) || p.Parse("{"+path+"}") != nil {
@@ -66,21 +67,21 @@ func newFields(of schema.GroupVersionResource, paths []string) *userFields {
 	return f
 }
 
-// all returns the paths of the fields.
-func (f *userFields) all() []string {
+// Paths returns the paths of the fields.
+func (f *Fields) Paths() []string {
 	if f == nil {
 		return nil
 	}
 	return f.paths
 }
 
-// outside reports whether some of the fields are not in the metadata.
-func (f *userFields) outside() bool {
-	return slices.ContainsFunc(f.all(), func(p string) bool { return !strings.HasPrefix(p, ".metadata.") })
+// Outside reports whether some of the fields are not in the metadata.
+func (f *Fields) Outside() bool {
+	return slices.ContainsFunc(f.Paths(), func(p string) bool { return !strings.HasPrefix(p, ".metadata.") })
 }
 
-// keepFields adds the fields of an encoded object to its row.
-func (p *Projector) keepFields(row feed.Row, obj []byte, f *userFields) {
+// KeepFields adds the fields of an encoded object to its row.
+func (p *Projector) KeepFields(row feed.Row, obj []byte, f *Fields) {
 	m := MetaOf(row)
 	if f == nil || m == nil || len(obj) == 0 {
 		return
@@ -99,14 +100,14 @@ func (p *Projector) keepFields(row feed.Row, obj []byte, f *userFields) {
 }
 
 // tree decodes an object as far as the fields need it. It is empty if that is not possible.
-func (f *userFields) tree(obj []byte) map[string]any {
+func (f *Fields) tree(obj []byte) map[string]any {
 	o := map[string]any{}
-	if isJSON(obj) {
+	if encoded.IsJSON(obj) {
 		_ = utiljson.Unmarshal(obj, &o) // it has been decoded before
 		return o
 	}
-	typed := f.kind.empty()
-	if f.cut.decode(unwrap(obj), typed) != nil {
+	typed := f.kind.Empty()
+	if f.cut.Decode(encoded.Unwrap(obj), typed) != nil {
 		return o
 	}
 	if all, err := runtime.DefaultUnstructuredConverter.ToUnstructured(typed); err == nil {

@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"fmt"
@@ -18,6 +18,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/testutil/testobject"
+	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 )
 
@@ -185,8 +186,8 @@ func TestPodRow(t *testing.T) {
 
 func TestProjectEveryTypedKind(t *testing.T) {
 	proj := NewProjector()
-	for _, k := range kinds { // empty objects: every pointer in them is nil
-		if row := k.row(proj, k.empty()); MetaOf(row) == nil {
+	for _, k := range all { // empty objects: every pointer in them is nil
+		if row := k.Row(proj, k.Empty()); MetaOf(row) == nil {
 			t.Errorf("%s has no usable row", k.Kind)
 		}
 	}
@@ -291,7 +292,7 @@ func TestProjectionCost(t *testing.T) {
 // Pods of one workload that run well differ in little: what they share is not kept for each.
 func TestPodsShare(t *testing.T) {
 	p := NewProjector()
-	a, b := p.pod(testobject.BigPod(1)), p.pod(testobject.BigPod(2))
+	a, b := p.Pod(testobject.BigPod(1)), p.Pod(testobject.BigPod(2))
 	if a.PodTemplate != b.PodTemplate || a.PodState != b.PodState {
 		t.Errorf("two pods of one workload share nothing:\n%+v\n%+v", a, b)
 	}
@@ -334,7 +335,7 @@ func TestRowsKeepNothingOfTheObject(t *testing.T) {
 		Reason: "CrashLoopBackOff", Message: "back-off 5m0s restarting failed container=app pod=" + o.Name,
 	}}}}
 	p := NewProjector()
-	r := p.pod(o)
+	r := p.Pod(o)
 	if _, pooled := p.pool[r.Message]; pooled || r.Message == "" {
 		t.Errorf("the message %q, which no other row has, is in the pool: %v", r.Message, pooled)
 	}
@@ -360,10 +361,10 @@ func BenchmarkProjectPod(b *testing.B) {
 }
 
 // byType are the kinds by the type of their objects.
-var byType = func() map[reflect.Type]*kind {
-	m := map[reflect.Type]*kind{}
-	for _, k := range kinds {
-		m[reflect.TypeOf(k.empty())] = k
+var byType = func() map[reflect.Type]*Kind {
+	m := map[reflect.Type]*Kind{}
+	for _, k := range all {
+		m[reflect.TypeOf(k.Empty())] = k
 	}
 	return m
 }()
@@ -374,5 +375,5 @@ func (p *Projector) Project(obj any) (feed.Row, bool) {
 	if !ok {
 		return nil, false
 	}
-	return k.row(p, obj.(message)), true
+	return k.Row(p, obj.(encoded.Message)), true
 }

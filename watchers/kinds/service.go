@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"cmp"
@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-var serviceKind = declare(kind{
+var serviceKind = declare(Kind{
 	Resource: Resource{GVR: corev1.SchemeGroupVersion.WithResource("services"), Kind: "Service", Namespaced: true},
 }, (*Projector).service)
 

@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"fmt"
@@ -10,7 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-var endpointSliceKind = declare(kind{
+var endpointSliceKind = declare(Kind{
 	Resource: Resource{GVR: discoveryv1.SchemeGroupVersion.WithResource("endpointslices"), Kind: "EndpointSlice", Namespaced: true},
 }, (*Projector).endpointSlice)
 
@@ -35,7 +35,7 @@ type Endpoint struct {
 }
 
 func (p *Projector) endpointSlice(o *discoveryv1.EndpointSlice) *EndpointSliceRow {
-	r := &EndpointSliceRow{Meta: p.meta(&o.ObjectMeta), Service: p.share(o.Labels[discoveryv1.LabelServiceName]), AddressType: p.share(string(o.AddressType))}
+	r := &EndpointSliceRow{Meta: p.Meta(&o.ObjectMeta), Service: p.share(o.Labels[discoveryv1.LabelServiceName]), AddressType: p.share(string(o.AddressType))}
 	var ports []string
 	for _, port := range o.Ports {
 		if port.Port != nil && !slices.Contains(ports, fmt.Sprint(*port.Port)) { // TCP and UDP may have the same

@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"slices"
@@ -103,8 +103,8 @@ func shareIn[T comparable](p *Projector, pool map[T]*T, v T) *T {
 	return &c
 }
 
-// meta returns the metadata of a row.
-func (p *Projector) meta(o *metav1.ObjectMeta) Meta {
+// Meta returns the metadata of a row.
+func (p *Projector) Meta(o *metav1.ObjectMeta) Meta {
 	m, _ := p.metaAnd(o, "")
 	return m
 }

@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"time"
@@ -18,8 +18,8 @@ var (
 	daemonSetKind   = declare(workloadOf("daemonsets", "DaemonSet"), (*Projector).daemonSet)
 )
 
-func workloadOf(resource, name string) kind {
-	return kind{Resource: Resource{GVR: appsv1.SchemeGroupVersion.WithResource(resource), Kind: name, Namespaced: true}}
+func workloadOf(resource, name string) Kind {
+	return Kind{Resource: Resource{GVR: appsv1.SchemeGroupVersion.WithResource(resource), Kind: name, Namespaced: true}}
 }
 
 // Deployments returns a resource of WorkloadRow.
@@ -70,7 +70,7 @@ func (w *WorkloadRow) AtStrength() bool {
 
 func (p *Projector) workload(kind string, m *metav1.ObjectMeta, sel *metav1.LabelSelector, spec *corev1.PodSpec) *WorkloadRow {
 	return &WorkloadRow{
-		Meta: p.meta(m), Kind: kind, Generation: m.Generation, Owner: p.controller(m),
+		Meta: p.Meta(m), Kind: kind, Generation: m.Generation, Owner: p.controller(m),
 		Images: p.images(spec.Containers), Selector: p.selector(sel),
 	}
 }

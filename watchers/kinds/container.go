@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"cmp"
@@ -11,8 +11,8 @@ import (
 	"fathom/watchers/feed"
 )
 
-// podContainersKind is how a pod is read whose containers are shown.
-var podContainersKind = declare(kind{Resource: podKind.Resource}, (*Projector).podContainers)
+// Containers is how a pod is read whose containers are shown.
+var Containers = declare(Kind{Resource: podKind.Resource}, (*Projector).podContainers)
 
 // PodContainers is a single pod with its containers.
 type PodContainers struct {
@@ -74,7 +74,7 @@ func (r *ContainerRow) Base() *Meta { return &r.Pod.Meta }
 // and waits in turn.
 func (r *ContainerRow) StateAt(now time.Time) (string, PodClass) {
 	if e := r.LastExit; r.State == "Running" && r.Restarts > 1 && e != nil && crashedSoon(e) && now.Sub(e.FinishedAt.Time) < CrashLoop {
-		return statusCrashLoop, PodFailing
+		return StatusCrashLoop, PodFailing
 	}
 	return r.State, r.Class
 }
@@ -84,11 +84,11 @@ func (r *ContainerRow) Exit() string {
 	if r.LastExit == nil {
 		return ""
 	}
-	return exit(r.LastExit)
+	return ExitOf(r.LastExit)
 }
 
 func (p *Projector) podContainers(o *corev1.Pod) *PodContainers {
-	r := &PodContainers{Meta: p.meta(&o.ObjectMeta)}
+	r := &PodContainers{Meta: p.Meta(&o.ObjectMeta)}
 	add := func(g ContainerGroup, c *corev1.Container, of []corev1.ContainerStatus) {
 		row := &ContainerRow{Pod: r, Name: c.Name, Group: g, Index: len(r.Containers), Image: c.Image,
 			Probes: probesOf(c), Ports: portsOf(c), Requests: amountOf(c.Resources.Requests), Limits: amountOf(c.Resources.Limits)}
@@ -108,7 +108,7 @@ func (p *Projector) podContainers(o *corev1.Pod) *PodContainers {
 	}
 	for i := range o.Spec.InitContainers {
 		c, group := &o.Spec.InitContainers[i], InitContainer
-		if isSidecar(c) {
+		if IsSidecar(c) {
 			group = SidecarContainer
 		}
 		add(group, c, o.Status.InitContainerStatuses)
@@ -178,8 +178,8 @@ func portsOf(c *corev1.Container) string {
 	return strings.Join(s, ", ")
 }
 
-// exit describes how a run ended, such as "exit code 137 (OOMKilled)".
-func exit(t *corev1.ContainerStateTerminated) string {
+// ExitOf describes how a run ended, such as "exit code 137 (OOMKilled)".
+func ExitOf(t *corev1.ContainerStateTerminated) string {
 	if t.Reason == "" {
 		return fmt.Sprintf("exit code %d", t.ExitCode)
 	}

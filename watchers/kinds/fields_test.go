@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"testing"
@@ -16,10 +16,10 @@ func TestRowsKeepFieldsForColumns(t *testing.T) {
 	pod.Annotations = map[string]string{"team": "blue"}
 	pod.Spec.NodeName = "node-7"
 	pod.Spec.Containers = []corev1.Container{{Name: "a", Image: "one:1", Env: []corev1.EnvVar{{Name: "DB_PASSWORD", Value: "Sword-fish"}}}, {Name: "b", Image: "two:2"}}
-	p, fields := NewProjector(), newFields(Pods(), paths)
-	row, again := p.pod(pod), p.pod(pod)
-	p.keepFields(row, testobject.Encoded(t, "Pod", "", pod), fields)
-	p.keepFields(again, testobject.Encoded(t, "Pod", "", pod), fields)
+	p, fields := NewProjector(), NewFields(Pods(), paths)
+	row, again := p.Pod(pod), p.Pod(pod)
+	p.KeepFields(row, testobject.Encoded(t, "Pod", "", pod), fields)
+	p.KeepFields(again, testobject.Encoded(t, "Pod", "", pod), fields)
 	for i, want := range []string{"one:1,two:2", "blue", "<masked, 10 bytes>", "node-7", ""} {
 		if got := FieldOf(row, paths[i]); got != want {
 			t.Errorf("%s: %q, want %q", paths[i], got, want)
@@ -30,8 +30,8 @@ func TestRowsKeepFieldsForColumns(t *testing.T) {
 	}
 
 	secret := &Meta{}
-	p.keepFields(secret, []byte(`{"metadata":{"name":"x","annotations":{"note":"plain"}},"data":{"token":"U3dvcmQtZmlzaA=="}}`),
-		newFields(schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, []string{".data.token", ".metadata.annotations.note"}))
+	p.KeepFields(secret, []byte(`{"metadata":{"name":"x","annotations":{"note":"plain"}},"data":{"token":"U3dvcmQtZmlzaA=="}}`),
+		NewFields(schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, []string{".data.token", ".metadata.annotations.note"}))
 	if FieldOf(secret, ".data.token") != "<masked, 10 bytes>" || FieldOf(secret, ".metadata.annotations.note") != "plain" {
 		t.Errorf("of a Secret: %q, %q", FieldOf(secret, ".data.token"), FieldOf(secret, ".metadata.annotations.note"))
 	}
@@ -41,14 +41,14 @@ func BenchmarkKeepFields(b *testing.B) {
 	data := testobject.Encoded(b, "Pod", "", testobject.BigPod(1))
 	for name, paths := range map[string][]string{"none": nil, "annotation": {".metadata.annotations.team"}, "image": {".spec.containers[*].image"}} {
 		b.Run(name, func(b *testing.B) {
-			p, fields := NewProjector(), newFields(Pods(), paths)
+			p, fields := NewProjector(), NewFields(Pods(), paths)
 			b.ReportAllocs()
 			for b.Loop() {
-				row, err := podKind.decode(p, data)
+				row, err := podKind.Decode(p, data)
 				if err != nil {
 					b.Fatal(err)
 				}
-				p.keepFields(row, data, fields)
+				p.KeepFields(row, data, fields)
 			}
 		})
 	}

@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"cmp"
@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-var eventKind = declare(kind{
+var eventKind = declare(Kind{
 	Resource: Resource{GVR: corev1.SchemeGroupVersion.WithResource("events"), Kind: "Event", Namespaced: true},
 }, (*Projector).event)
 

@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"slices"
@@ -8,12 +8,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 )
 
-var nodeKind = declare(kind{
+var nodeKind = declare(Kind{
 	Resource: Resource{GVR: corev1.SchemeGroupVersion.WithResource("nodes"), Kind: "Node"},
-	cut:      cut{3: drop(8)}, // images
+	Cut:      encoded.Cut{3: encoded.Drop(8)}, // images
 }, (*Projector).node)
 
 // Nodes returns the resource of NodeRow.
@@ -64,7 +65,7 @@ func (n *NodeRow) WithPods(pods []feed.Row) *NodeRow {
 	out := *n
 	out.Pods = 0
 	for _, r := range pods {
-		if p, ok := r.(*PodRow); ok && p.holdsNode() {
+		if p, ok := r.(*PodRow); ok && p.HoldsNode() {
 			out.Pods++
 		}
 	}
@@ -76,7 +77,7 @@ const rolePrefix = "node-role.kubernetes.io/"
 func (p *Projector) node(o *corev1.Node) *NodeRow {
 	info := &o.Status.NodeInfo
 	r := &NodeRow{
-		Meta:         p.meta(&o.ObjectMeta),
+		Meta:         p.Meta(&o.ObjectMeta),
 		Pods:         -1,
 		Cordoned:     o.Spec.Unschedulable,
 		Roles:        p.share(strings.Join(nodeRoles(o.Labels), ",")),

@@ -1,4 +1,5 @@
-package watchers
+// Package encoded works on objects as an origin delivers them, in protobuf or JSON, and removes fields before they are decoded.
+package encoded
 
 import (
 	"bytes"
@@ -15,29 +16,29 @@ import (
 // Fields that are not listed are kept, including those that newer servers add. A test checks that removing them does
 // not change the row.
 
-// cut says what to do with the fields of a message: nil removes a field, and another cut is applied to the field's own
+// Cut says what to do with the fields of a message: nil removes a field, and another cut is applied to the field's own
 // message. Fields that are not in the map are kept.
-type cut map[protowire.Number]cut
+type Cut map[protowire.Number]Cut
 
-// drop returns a cut that removes fields.
-func drop(fields ...protowire.Number) cut {
-	c := cut{}
+// Drop returns a cut that removes fields.
+func Drop(fields ...protowire.Number) Cut {
+	c := Cut{}
 	for _, f := range fields {
 		c[f] = nil
 	}
 	return c
 }
 
-// into adds a cut for the message in a field, and returns c.
-func (c cut) into(field protowire.Number, inner cut) cut {
+// Into adds a cut for the message in a field, and returns c.
+func (c Cut) Into(field protowire.Number, inner Cut) Cut {
 	c[field] = inner
 	return c
 }
 
-var cutMeta = drop(2, 4, 12, 17) // generateName, selfLink, annotations, managedFields
+var CutMeta = Drop(2, 4, 12, 17) // generateName, selfLink, annotations, managedFields
 
-// apply appends src without the removed fields to dst. It returns false if src is not a valid message.
-func (c cut) apply(dst, src []byte) ([]byte, bool) {
+// Apply appends src without the removed fields to dst. It returns false if src is not a valid message.
+func (c Cut) Apply(dst, src []byte) ([]byte, bool) {
 	for len(src) > 0 {
 		field, typ, n := protowire.ConsumeTag(src)
 		if n < 0 {
@@ -69,10 +70,10 @@ func (c cut) apply(dst, src []byte) ([]byte, bool) {
 }
 
 // enter applies the cut to body, and appends the resulting length and message.
-func (c cut) enter(dst, body []byte) ([]byte, bool) {
+func (c Cut) enter(dst, body []byte) ([]byte, bool) {
 	const room = 3 // bytes for the length of a message of up to 2 MB
 	at := len(dst)
-	dst, ok := c.apply(append(dst, 0, 0, 0), body)
+	dst, ok := c.Apply(append(dst, 0, 0, 0), body)
 	if !ok {
 		return dst, false
 	}
@@ -87,20 +88,20 @@ func (c cut) enter(dst, body []byte) ([]byte, bool) {
 	return dst[:at+len(prefix)+n], true
 }
 
-// message is an API object that can be decoded from protobuf.
-type message interface{ Unmarshal([]byte) error }
+// Message is an API object that can be decoded from protobuf.
+type Message interface{ Unmarshal([]byte) error }
 
 // buffers holds cut messages while they are decoded. Decoding copies what it keeps, so buffers can be reused.
 var buffers = sync.Pool{New: func() any { b := make([]byte, 0, 4096); return &b }}
 
-// decode cuts a message and decodes the rest.
-func (c cut) decode(msg []byte, into message) error {
+// Decode cuts a message and decodes the rest.
+func (c Cut) Decode(msg []byte, into Message) error {
 	if len(msg) == 0 {
 		return errors.New("it is empty, or damaged")
 	}
 	buf := buffers.Get().(*[]byte)
 	defer buffers.Put(buf)
-	small, ok := c.apply((*buf)[:0], msg)
+	small, ok := c.Apply((*buf)[:0], msg)
 	if cap(small) <= 64<<10 { // buffers that grew for a large object are not reused
 		*buf = small
 	}
@@ -110,29 +111,29 @@ func (c cut) decode(msg []byte, into message) error {
 	return into.Unmarshal(small)
 }
 
-var protobufPrefix = []byte("k8s\x00")
+var ProtobufPrefix = []byte("k8s\x00")
 
 // Numbers of the fields that are read here.
 const (
-	unknownRaw      = 2 // of runtime.Unknown, the envelope of an object
-	metadata        = 1 // of every object, and every list
-	listItems       = 2
-	resourceVersion = 6 // of an ObjectMeta
+	UnknownRaw      = 2 // of runtime.Unknown, the envelope of an object
+	Metadata        = 1 // of every object, and every list
+	ListItems       = 2
+	ResourceVersion = 6 // of an ObjectMeta
 )
 
-// isJSON reports whether an object is encoded as JSON. No protobuf message begins with a brace.
-func isJSON(obj []byte) bool { return len(obj) > 0 && obj[0] == '{' }
+// IsJSON reports whether an object is encoded as JSON. No protobuf message begins with a brace.
+func IsJSON(obj []byte) bool { return len(obj) > 0 && obj[0] == '{' }
 
-// unwrap returns the message inside a runtime.Unknown envelope. Items of lists have no envelope.
-func unwrap(obj []byte) []byte {
-	if envelope, ok := bytes.CutPrefix(obj, protobufPrefix); ok {
-		return bytesField(envelope, unknownRaw)
+// Unwrap returns the message inside a runtime.Unknown envelope. Items of lists have no envelope.
+func Unwrap(obj []byte) []byte {
+	if envelope, ok := bytes.CutPrefix(obj, ProtobufPrefix); ok {
+		return BytesField(envelope, UnknownRaw)
 	}
 	return obj
 }
 
-// bytesField returns the first value of a field.
-func bytesField(src []byte, want protowire.Number) []byte {
+// BytesField returns the first value of a field.
+func BytesField(src []byte, want protowire.Number) []byte {
 	for len(src) > 0 {
 		field, typ, n := protowire.ConsumeTag(src)
 		if n < 0 {
@@ -151,10 +152,10 @@ func bytesField(src []byte, want protowire.Number) []byte {
 	return nil
 }
 
-// decodeObject decodes an object in either encoding. Only protobuf is cut.
-func (c cut) decodeObject(obj []byte, into message) error {
-	if isJSON(obj) {
+// DecodeObject decodes an object in either encoding. Only protobuf is cut.
+func (c Cut) DecodeObject(obj []byte, into Message) error {
+	if IsJSON(obj) {
 		return utiljson.Unmarshal(obj, into)
 	}
-	return c.decode(unwrap(obj), into)
+	return c.Decode(Unwrap(obj), into)
 }

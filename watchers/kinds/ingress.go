@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"cmp"
@@ -10,7 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-var ingressKind = declare(kind{
+var ingressKind = declare(Kind{
 	Resource: Resource{GVR: networkingv1.SchemeGroupVersion.WithResource("ingresses"), Kind: "Ingress", Namespaced: true},
 }, (*Projector).ingress)
 
@@ -40,7 +40,7 @@ type Route struct {
 }
 
 func (p *Projector) ingress(o *networkingv1.Ingress) *IngressRow {
-	r := &IngressRow{Meta: p.meta(&o.ObjectMeta), Class: p.share(cmp.Or(ptr.Deref(o.Spec.IngressClassName, ""), "<default>")), HTTPS: len(o.Spec.TLS) > 0}
+	r := &IngressRow{Meta: p.Meta(&o.ObjectMeta), Class: p.share(cmp.Or(ptr.Deref(o.Spec.IngressClassName, ""), "<default>")), HTTPS: len(o.Spec.TLS) > 0}
 	var hosts, services, routes, tls, secrets, at []string
 	leads := func(host, path string, to *networkingv1.IngressBackend) {
 		name := ""

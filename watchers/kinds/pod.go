@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"cmp"
@@ -10,20 +10,22 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	resourcehelper "k8s.io/component-helpers/resource"
+
+	"fathom/watchers/encoded"
 )
 
-var podKind = declare(kind{
+var podKind = declare(Kind{
 	Resource: Resource{GVR: corev1.SchemeGroupVersion.WithResource("pods"), Kind: "Pod", Namespaced: true},
-	cut: cut{
+	Cut: encoded.Cut{
 		// The numbers are fields of the spec and the status.
-		2: drop(1, 7, 14, 15, 18, 22, 23, 26, 33, 34, 39).into(2, cutContainer).into(20, cutContainer),
-		3: drop(5, 12, 13, 15, 16, 18, 19, 20, 21, 22).into(2, drop(3)).into(8, cutContainerStatus).into(10, cutContainerStatus),
+		2: encoded.Drop(1, 7, 14, 15, 18, 22, 23, 26, 33, 34, 39).Into(2, cutContainer).Into(20, cutContainer),
+		3: encoded.Drop(5, 12, 13, 15, 16, 18, 19, 20, 21, 22).Into(2, encoded.Drop(3)).Into(8, cutContainerStatus).Into(10, cutContainerStatus),
 	},
-}, (*Projector).pod)
+}, (*Projector).Pod)
 
 var (
-	cutContainer       = drop(2, 3, 4, 5, 6, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 25) // keep only name, resources and restartPolicy
-	cutContainerStatus = drop(6, 7, 8, 10, 11, 12, 13, 14, 15)                                                 // image, ids, resources, mounts
+	cutContainer       = encoded.Drop(2, 3, 4, 5, 6, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 25) // keep only name, resources and restartPolicy
+	cutContainerStatus = encoded.Drop(6, 7, 8, 10, 11, 12, 13, 14, 15)                                                 // image, ids, resources, mounts
 )
 
 // Pods returns the resource of PodRow.
@@ -72,24 +74,24 @@ func crashedSoon(t *corev1.ContainerStateTerminated) bool {
 // NotConfirmed is the message of a pod that the control plane has marked as not ready. The pod alone does not tell whether its node is back.
 const NotConfirmed = "its containers are ready, but the pod was marked as not ready, as happens when a node stops answering"
 
-// statusCrashLoop is a pod's status while the kubelet waits before it restarts a container.
-const statusCrashLoop = "CrashLoopBackOff"
+// StatusCrashLoop is a pod's status while the kubelet waits before it restarts a container.
+const StatusCrashLoop = "CrashLoopBackOff"
 
 // CrashLooping reports whether a container keeps crashing. Between crashes it runs for a while, and the pod's status is
 // Running.
 func (r *PodRow) CrashLooping(now time.Time) bool {
 	if !r.Loops { // nearly all pods; a list of 150,000 is sorted by this
-		return r.Status == statusCrashLoop
+		return r.Status == StatusCrashLoop
 	}
 	over := r.Class == PodTerminating || r.Phase == "Succeeded" || r.Phase == "Failed"
-	return r.Status == statusCrashLoop || !over && now.Sub(r.LastRestart) < CrashLoop
+	return r.Status == StatusCrashLoop || !over && now.Sub(r.LastRestart) < CrashLoop
 }
 
 // StatusAt returns the status to show at a given time. For a crash-looping pod it stays the same while the container
 // runs, crashes and waits in turn. It also tells a running pod that is not ready from one that is.
 func (r *PodRow) StatusAt(now time.Time) string {
 	if r.CrashLooping(now) {
-		return statusCrashLoop
+		return StatusCrashLoop
 	}
 	if r.Class == PodNotReady && r.Status == "Running" {
 		return "NotReady"
@@ -155,7 +157,7 @@ type PodState struct {
 // nodeLost is the reason that the node lifecycle controller gives pods on a node that does not respond.
 const nodeLost = "NodeLost"
 
-func (p *Projector) pod(o *corev1.Pod) *PodRow {
+func (p *Projector) Pod(o *corev1.Pod) *PodRow {
 	tpl := PodTemplate{
 		Owner:          p.controller(&o.ObjectMeta),
 		QoS:            p.share(string(o.Status.QOSClass)),
@@ -296,7 +298,7 @@ func podStatus(o *corev1.Pod) podColumns {
 		}
 	}
 	for i := range o.Spec.InitContainers {
-		if isSidecar(&o.Spec.InitContainers[i]) {
+		if IsSidecar(&o.Spec.InitContainers[i]) {
 			st.total++
 		}
 	}
@@ -352,7 +354,7 @@ func initStatus(o *corev1.Pod, st *podColumns) (initializing bool, sidecars podC
 		sidecar := false
 		for j := range o.Spec.InitContainers {
 			if c := &o.Spec.InitContainers[j]; c.Name == cs.Name {
-				sidecar = isSidecar(c)
+				sidecar = IsSidecar(c)
 			}
 		}
 		if sidecar {
@@ -419,7 +421,7 @@ func terminatedReason(t *corev1.ContainerStateTerminated) string {
 	return fmt.Sprintf("ExitCode:%d", t.ExitCode)
 }
 
-func isSidecar(c *corev1.Container) bool {
+func IsSidecar(c *corev1.Container) bool {
 	return c.RestartPolicy != nil && *c.RestartPolicy == corev1.ContainerRestartPolicyAlways
 }
 
@@ -483,8 +485,8 @@ func waitingMessage(o *corev1.Pod) string {
 	return ""
 }
 
-// holdsNode reports whether the pod takes up room on a node, as the scheduler counts: it is on one and has not
+// HoldsNode reports whether the pod takes up room on a node, as the scheduler counts: it is on one and has not
 // finished.
-func (r *PodRow) holdsNode() bool {
+func (r *PodRow) HoldsNode() bool {
 	return r.Node != "" && r.Phase != "Succeeded" && r.Phase != "Failed"
 }

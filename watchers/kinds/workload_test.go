@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"fmt"
@@ -34,7 +34,7 @@ func TestOneCrashAfterLongWorkIsNoLoop(t *testing.T) {
 	} {
 		o := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "web"}, Spec: corev1.PodSpec{NodeName: "up", Containers: make([]corev1.Container, len(tc.of))}}
 		o.Status = corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: tc.of}
-		if r := NewProjector().pod(o); r.StatusAt(now) != tc.want || r.ClassAt(now) != tc.class {
+		if r := NewProjector().Pod(o); r.StatusAt(now) != tc.want || r.ClassAt(now) != tc.class {
 			t.Errorf("%s is %s, %s, want %s", tc.of[0].Name, r.StatusAt(now), r.ClassAt(now), tc.want)
 		}
 	}
@@ -49,7 +49,7 @@ func TestImageThatCannotBePulled(t *testing.T) {
 	} {
 		o := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "web"}, Spec: corev1.PodSpec{NodeName: "up", Containers: []corev1.Container{{Name: "c"}}}}
 		o.Status = corev1.PodStatus{Phase: corev1.PodPending, ContainerStatuses: []corev1.ContainerStatus{{Name: "c", State: corev1.ContainerState{Waiting: &w}}}}
-		r := NewProjector().pod(o)
+		r := NewProjector().Pod(o)
 		said = append(said, fmt.Sprint(r.Status, " ", r.Class, " ", r.Message))
 	}
 	if want := "ImagePullBackOff failing web:none: not found"; said[0] != want || said[1] != want {

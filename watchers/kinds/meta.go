@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"strings"
@@ -48,7 +48,7 @@ func (m *Meta) SameVersion(o *Meta) bool {
 
 // MetaFrom returns the metadata of an object that was read on its own.
 func MetaFrom(o metav1.Object) Meta {
-	return NewProjector().meta(&metav1.ObjectMeta{UID: o.GetUID(), Namespace: o.GetNamespace(), Name: o.GetName(), ResourceVersion: o.GetResourceVersion(),
+	return NewProjector().Meta(&metav1.ObjectMeta{UID: o.GetUID(), Namespace: o.GetNamespace(), Name: o.GetName(), ResourceVersion: o.GetResourceVersion(),
 		CreationTimestamp: o.GetCreationTimestamp(), Labels: o.GetLabels()})
 }
 

@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"strings"
@@ -12,10 +12,10 @@ import (
 )
 
 var (
-	jobKind = declare(kind{
+	jobKind = declare(Kind{
 		Resource: Resource{GVR: batchv1.SchemeGroupVersion.WithResource("jobs"), Kind: "Job", Namespaced: true},
 	}, (*Projector).job)
-	cronJobKind = declare(kind{
+	cronJobKind = declare(Kind{
 		Resource: Resource{GVR: batchv1.SchemeGroupVersion.WithResource("cronjobs"), Kind: "CronJob", Namespaced: true},
 	}, (*Projector).cronJob)
 )
@@ -52,7 +52,7 @@ type JobRow struct {
 func (p *Projector) job(o *batchv1.Job) *JobRow {
 	spec, s := &o.Spec, &o.Status
 	r := &JobRow{
-		Meta: p.meta(&o.ObjectMeta), Completions: ptr.Deref(spec.Completions, -1), Parallelism: ptr.Deref(spec.Parallelism, 1),
+		Meta: p.Meta(&o.ObjectMeta), Completions: ptr.Deref(spec.Completions, -1), Parallelism: ptr.Deref(spec.Parallelism, 1),
 		Succeeded: s.Succeeded, Active: s.Active, Failed: s.Failed, TTL: -1, Owner: p.controller(&o.ObjectMeta),
 		Started: ptr.Deref(s.StartTime, metav1.Time{}).Time, Finished: ptr.Deref(s.CompletionTime, metav1.Time{}).Time,
 		Selector: p.selector(spec.Selector),
@@ -105,7 +105,7 @@ type CronJobRow struct {
 
 func (p *Projector) cronJob(o *batchv1.CronJob) *CronJobRow {
 	return &CronJobRow{
-		Meta: p.meta(&o.ObjectMeta), Schedule: p.share(o.Spec.Schedule), TimeZone: p.share(ptr.Deref(o.Spec.TimeZone, "")),
+		Meta: p.Meta(&o.ObjectMeta), Schedule: p.share(o.Spec.Schedule), TimeZone: p.share(ptr.Deref(o.Spec.TimeZone, "")),
 		Suspended: ptr.Deref(o.Spec.Suspend, false), Active: int32(len(o.Status.Active)),
 		LastRun:     ptr.Deref(o.Status.LastScheduleTime, metav1.Time{}).Time,
 		LastSuccess: ptr.Deref(o.Status.LastSuccessfulTime, metav1.Time{}).Time,

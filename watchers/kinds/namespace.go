@@ -1,4 +1,4 @@
-package watchers
+package kinds
 
 import (
 	"strings"
@@ -10,7 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-var namespaceKind = declare(kind{
+var namespaceKind = declare(Kind{
 	Resource: Resource{GVR: corev1.SchemeGroupVersion.WithResource("namespaces"), Kind: "Namespace"},
 }, (*Projector).namespace)
 
@@ -27,7 +27,7 @@ type NamespaceRow struct {
 }
 
 func (p *Projector) namespace(o *corev1.Namespace) *NamespaceRow {
-	r := &NamespaceRow{Meta: p.meta(&o.ObjectMeta), Phase: p.share(string(o.Status.Phase)), Deleted: ptr.Deref(o.DeletionTimestamp, metav1.Time{}).Time}
+	r := &NamespaceRow{Meta: p.Meta(&o.ObjectMeta), Phase: p.share(string(o.Status.Phase)), Deleted: ptr.Deref(o.DeletionTimestamp, metav1.Time{}).Time}
 	fin := make([]string, 0, len(o.Spec.Finalizers)+len(o.Finalizers))
 	for _, f := range o.Spec.Finalizers {
 		fin = append(fin, string(f))
