@@ -11,6 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"fathom/analysis/finding"
+	"fathom/cluster"
 	"fathom/watchers/feed"
 )
 
@@ -266,8 +267,8 @@ func TestFindingsOfVersions(t *testing.T) {
 	s := say(124_000, "3.6.8", "3.5.0")
 	f.want(s, FoundStorage, finding.Info, "though all members run 3.6.8; a downgrade to 3.5.0 is enabled")
 	advised := func(s *Snapshot) (out []string) {
-		for _, m := range AdvisorInputOf(s).Members {
-			out = append(out, m.Storage+" "+m.Downgrade)
+		for _, m := range s.Members {
+			out = append(out, m.StorageVersion+" "+m.Downgrade)
 		}
 		return out
 	}
@@ -414,4 +415,19 @@ func TestReplacedMemberIsNoStranger(t *testing.T) {
 	f.want(f.at(ms(5003)), FoundStranger, 0, "")
 	f.listed(f.conns[1], ms(6000), old) // the leader does not know it: it is none
 	f.want(f.at(ms(6003)), FoundStranger, finding.Critical, "is not in the member list")
+}
+
+// An endpoint that is not in the member list, such as another name of an unreachable member, does not count as a second
+// voter.
+func TestOnlyListedMembersVote(t *testing.T) {
+	f := newFacts(t, 1)
+	alias, _ := f.conn(&cluster.Member{Endpoint: "http://etcd-one:2379"})
+	st := status(1, 1, 4, 100, 100)
+	st.Version = "3.5.4"
+	f.say(ms(0), ms(1), st)
+	f.failed(alias, ms(1), "no such host", false)
+	voters := slices.DeleteFunc(slices.Clone(f.at(ms(2)).Members), func(m *MemberRow) bool { return !m.Votes() })
+	if len(voters) != 1 || voters[0].Version != "3.5.4" {
+		t.Errorf("%+v", voters)
+	}
 }

@@ -5,6 +5,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/analysis/advisor"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/ui/draw"
@@ -22,7 +23,7 @@ type polled struct {
 	*list.Pane
 	board   *feed.StaticSource
 	etcd    *etcd.Snapshot
-	advice  etcd.Advisory     // for the versions of the members
+	advice  advisor.Advisory  // for the versions of the members
 	advised string            // the members that advice is for
 	arrange func() []feed.Row // returns the rows
 	zoomed  bool              // the details replace the rows
@@ -59,9 +60,9 @@ func (p *polled) Sync() bool {
 
 func (p *polled) take(s *etcd.Snapshot) {
 	p.etcd = s
-	in := etcd.AdvisorInputOf(s)
+	in := advisor.InputOf(s)
 	if of := fmt.Sprint(in.Members); of != p.advised {
-		p.advice, p.advised = etcd.Advise(in), of
+		p.advice, p.advised = advisor.Advise(in), of
 	}
 	p.board.Set(s.State, p.arrange()...)
 }

@@ -1,4 +1,6 @@
-package etcd
+// Package advisor compares the versions of etcd's members with a table of known bugs, and says what to do about them and
+// what to know before the next upgrade. It sends no request.
+package advisor
 
 import (
 	"cmp"
@@ -11,6 +13,7 @@ import (
 
 	"fathom/analysis/finding"
 	"fathom/cluster"
+	"fathom/watchers/etcd"
 )
 
 // Advice is a known problem of a version that a member runs, and what to do about it. Its Cause is the stable ID of the
@@ -38,14 +41,14 @@ const (
 	FactYes
 )
 
-// AdvisorInput is the information that [Advise] needs.
-type AdvisorInput struct {
-	Members []AdvisedMember
+// Input is the information that [Advise] needs.
+type Input struct {
+	Members []Member
 	Auth    Fact // whether etcd's authentication is enabled
 }
 
-// AdvisedMember is a member in an AdvisorInput.
-type AdvisedMember struct {
+// Member is a member in an AdvisorInput.
+type Member struct {
 	ID, Name string // row ID; untrusted text
 	Version  string // of the server's binary; empty if unknown
 	Storage  string // of the member's data; empty if unknown (before etcd 3.6)
@@ -55,11 +58,11 @@ type AdvisedMember struct {
 	NoVote    bool // it is a learner, or not in the member list
 }
 
-// AdvisorInputOf returns the input for the members of a snapshot, including those that do not respond now.
-func AdvisorInputOf(s *Snapshot) AdvisorInput {
-	var in AdvisorInput
+// InputOf returns the input for the members of a snapshot, including those that do not respond now.
+func InputOf(s *etcd.Snapshot) Input {
+	var in Input
 	for _, r := range s.Members {
-		m := AdvisedMember{ID: r.ID(), Name: r.GetName(), Version: r.Version, Storage: r.StorageVersion, NoVote: !r.Votes()}
+		m := Member{ID: r.ID(), Name: r.GetName(), Version: r.Version, Storage: r.StorageVersion, NoVote: !r.Votes()}
 		if r.Reachable { // the last known state may be outdated
 			m.Downgrade = r.Downgrade
 		}
@@ -71,12 +74,12 @@ func AdvisorInputOf(s *Snapshot) AdvisorInput {
 // release is the version of a member.
 type release struct {
 	cluster.Release
-	of *AdvisedMember
+	of *Member
 }
 
 // Advise compares the versions of the members with the table of known bugs. It takes time proportional to the length of
 // the table times the number of members.
-func Advise(in AdvisorInput) Advisory {
+func Advise(in Input) Advisory {
 	var out Advisory
 	unknown := func(format string, args ...any) { out.Unknown = append(out.Unknown, fmt.Sprintf(format, args...)) }
 	var known []release
@@ -237,7 +240,7 @@ func paths(known []release) (out []Advice) {
 // downgrades returns advice about an enabled downgrade. Within seconds, etcd lowers the cluster version and then the
 // version of each member's data. It then waits for the older binaries, and ends the downgrade within seconds once all
 // members run them (server/etcdserver/version/monitor.go). If it stays in between, it is stuck or waits for somebody.
-func downgrades(in AdvisorInput) (out []Advice) {
+func downgrades(in Input) (out []Advice) {
 	targets := map[string]bool{}
 	for _, m := range in.Members {
 		if m.Downgrade != "" {

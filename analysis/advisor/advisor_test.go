@@ -1,4 +1,4 @@
-package etcd
+package advisor
 
 import (
 	"fmt"
@@ -9,13 +9,13 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"fathom/analysis/finding"
-	"fathom/cluster"
+	"fathom/watchers/etcd"
 )
 
 func advise(auth Fact, versions ...string) Advisory {
-	in := AdvisorInput{Auth: auth}
+	in := Input{Auth: auth}
 	for i, v := range versions {
-		in.Members = append(in.Members, AdvisedMember{ID: fmt.Sprint(i + 1), Name: fmt.Sprintf("etcd-%d", i+1), Version: v})
+		in.Members = append(in.Members, Member{ID: fmt.Sprint(i + 1), Name: fmt.Sprintf("etcd-%d", i+1), Version: v})
 	}
 	return Advise(in)
 }
@@ -79,7 +79,7 @@ func TestAdvisorConditions(t *testing.T) {
 		t.Errorf("a single member: %v", adviceIDs(a))
 	}
 	// A learner is no voter.
-	in := AdvisorInput{Members: []AdvisedMember{{ID: "1", Name: "a", Version: "3.5.4"}, {ID: "2", Name: "b", Version: "3.5.4", NoVote: true}}}
+	in := Input{Members: []Member{{ID: "1", Name: "a", Version: "3.5.4"}, {ID: "2", Name: "b", Version: "3.5.4", NoVote: true}}}
 	if got := adviceIDs(Advise(in)); !slices.Contains(got, "single-durability") {
 		t.Errorf("one voter and a learner: %v", got)
 	}
@@ -152,7 +152,7 @@ func TestAdvisorTogether(t *testing.T) {
 	if i < 0 || !strings.Contains(a.Advice[i].Next, "3.5.32") || !strings.Contains(a.Advice[i].Next, "etcdutl check v2store") {
 		t.Errorf("the way from 3.5 to 3.6: %+v", a.Advice)
 	}
-	if got := Advise(AdvisorInput{}); len(got.Advice) != 0 || len(got.Unknown) == 0 {
+	if got := Advise(Input{}); len(got.Advice) != 0 || len(got.Unknown) == 0 {
 		t.Errorf("of no members: %+v", got)
 	}
 }
@@ -174,9 +174,9 @@ func TestAdvisorDowngrade(t *testing.T) {
 		"one is not known": {[][3]string{{"3.6.14", "3.6.0", "3.6.0"}, {"", "", ""}}, "downgrade", nil, "a downgrade to 3.6.0 is enabled"},
 		"no version":       {[][3]string{{"3.6.14", "3.6.0", "\x1b[2J"}}, "downgrade", nil, "a downgrade to"},
 	} {
-		in := AdvisorInput{Auth: FactNo}
+		in := Input{Auth: FactNo}
 		for i, m := range c.members {
-			in.Members = append(in.Members, AdvisedMember{ID: fmt.Sprint(i + 1), Name: fmt.Sprintf("etcd-%d", i+1), Version: m[0], Storage: m[1], Downgrade: m[2]})
+			in.Members = append(in.Members, Member{ID: fmt.Sprint(i + 1), Name: fmt.Sprintf("etcd-%d", i+1), Version: m[0], Storage: m[1], Downgrade: m[2]})
 		}
 		var got []Advice
 		for _, a := range Advise(in).Advice {
@@ -194,16 +194,16 @@ func TestAdvisorDowngrade(t *testing.T) {
 	}
 }
 
-// An endpoint that is not in the member list, such as another name of an unreachable member, does not count as a second
-// voter.
-func TestAdvisorCountsListedMembers(t *testing.T) {
-	f := newFacts(t, 1)
-	alias, _ := f.conn(&cluster.Member{Endpoint: "http://etcd-one:2379"})
-	st := status(1, 1, 4, 100, 100)
-	st.Version = "3.5.4"
-	f.say(ms(0), ms(1), st)
-	f.failed(alias, ms(1), "no such host", false)
-	if ids := adviceIDs(Advise(AdvisorInputOf(f.at(ms(2))))); !slices.Contains(ids, "single-durability") {
+// Only members with a vote make a cluster more than a single one, and only those that answer know of a downgrade.
+func TestInputOf(t *testing.T) {
+	in := InputOf(&etcd.Snapshot{Members: []*etcd.MemberRow{
+		{MemberID: 1, Reachable: true, Version: "3.5.4", StorageVersion: "3.5.0", Downgrade: "3.4.0"},
+		{MemberID: 2, IsLearner: true, Downgrade: "3.4.0"},
+	}})
+	if a, b := in.Members[0], in.Members[1]; a.Storage != "3.5.0" || a.Downgrade != "3.4.0" || b.Downgrade != "" {
+		t.Errorf("%+v", in)
+	}
+	if ids := adviceIDs(Advise(in)); !slices.Contains(ids, "single-durability") {
 		t.Errorf("%v", ids)
 	}
 }
