@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// applying answers server-side applies. conflict returns who manages the fields that one changes, in the words of an API
+// acceptApply answers server-side applies. conflict returns who manages the fields that one changes, in the words of an API
 // server.
-func (f *fakeAPI) applying(t *testing.T, conflict func(path string) string) {
+func acceptApply(t *testing.T, f *fakeAPI, conflict func(path string) string) {
 	f.mutate = func(w http.ResponseWriter, r *http.Request, body string) {
 		if others := conflict(r.URL.Path); others != "" && r.URL.Query().Get("force") == "" && r.Header.Get("Content-Type") == "application/apply-patch+yaml" {
 			w.WriteHeader(http.StatusConflict)
@@ -42,7 +42,7 @@ func (f *fakeAPI) applying(t *testing.T, conflict func(path string) string) {
 func nobody(string) string { return "" }
 
 // applies previews an apply of one object, lets others change something, and applies it.
-func (r *rig) applies(target Target, object string, meanwhile func()) (Preview, Outcome) {
+func applies(r *rig, target Target, object string, meanwhile func()) (Preview, Outcome) {
 	r.t.Helper()
 	o, err := manifest(object)
 	must(r.t, err)
@@ -63,17 +63,17 @@ func (r *rig) applies(target Target, object string, meanwhile func()) (Preview, 
 func TestApplySendsWhatTheFileSays(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	api.applying(t, nobody)
-	r := newRig(t, servers{api: api})
+	acceptApply(t, api, nobody)
+	r := newKubeRig(t, servers{api: api})
 	claim := Target{Kind: "PersistentVolumeClaim", Version: "v1", Resource: "persistentvolumeclaims", Namespace: "shop", Name: "data"}
-	_, o := r.applies(claim, `{"kind":"PersistentVolumeClaim","apiVersion":"v1","metadata":{"name":"data","uid":"u-elsewhere","managedFields":[]},"spec":{"volumeName":"b"}}`, func() {})
+	_, o := applies(r, claim, `{"kind":"PersistentVolumeClaim","apiVersion":"v1","metadata":{"name":"data","uid":"u-elsewhere","managedFields":[]},"spec":{"volumeName":"b"}}`, func() {})
 	all := api.mutations()
 	if o.Status != Done || len(all) != 1 || !strings.Contains(all[0].Body, `"volumeName":"b"`) || strings.Contains(all[0].Body, "u-elsewhere") {
 		t.Errorf("%+v after %+v", o, all)
 	}
 	volume := Target{Kind: "PersistentVolume", Version: "v1", Resource: "persistentvolumes", Name: "b"}
 	api.set("/api/v1/persistentvolumes/b", `{"kind":"PersistentVolume","apiVersion":"v1","metadata":{"name":"b","uid":"u-b","resourceVersion":"5"},"spec":{}}`)
-	if _, o = r.applies(volume, `{"kind":"PersistentVolume","apiVersion":"v1","metadata":{"name":"b"},"spec":{"claimRef":{"name":"data"}}}`, func() {}); o.Status != Done {
+	if _, o = applies(r, volume, `{"kind":"PersistentVolume","apiVersion":"v1","metadata":{"name":"b"},"spec":{"claimRef":{"name":"data"}}}`, func() {}); o.Status != Done {
 		t.Errorf("only a reference changes: %+v", o)
 	}
 }
@@ -83,8 +83,8 @@ func TestApplyOverwritesNobody(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
 	others := ""
-	api.applying(t, func(string) string { return others })
-	r := newRig(t, servers{api: api})
+	acceptApply(t, api, func(string) string { return others })
+	r := newKubeRig(t, servers{api: api})
 	const path, file = "/api/v1/namespaces/shop/configmaps/ui", `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"ui"},"data":{"a":"new","b":"old"}}`
 	target := Target{Kind: "ConfigMap", Version: "v1", Resource: "configmaps", Namespace: "shop", Name: "ui"}
 	is := func(version, data string) {
@@ -106,7 +106,7 @@ func TestApplyOverwritesNobody(t *testing.T) {
 			is("5", x.before)
 		}
 		sent := len(api.mutations())
-		_, o := r.applies(target, file, x.meanwhile)
+		_, o := applies(r, target, file, x.meanwhile)
 		if o.Status != x.want || !strings.Contains(o.Message, x.says) || (len(api.mutations()) > sent) != (x.want == Done) {
 			t.Errorf("%+v, want %s: %s", o, x.want, x.says)
 		}
@@ -120,13 +120,13 @@ func TestApply(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
 	api.set(webPath, web("web:1", "proxy:1", ""))
-	api.applying(t, func(path string) string {
+	acceptApply(t, api, func(path string) string {
 		if path != webPath {
 			return ""
 		}
 		return `conflict with "kubectl" using apps/v1`
 	})
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	target := webTarget()
 	target.UID = ""
 	p := NewApply([]Applied{
@@ -159,19 +159,19 @@ func TestApply(t *testing.T) {
 	}
 	wantContains(t, api.objects[webPath], `"replicas":3`, "web:1")
 	wantContains(t, api.objects["/api/v1/namespaces/shop/configmaps/ui"], `"ui"`)
-	back, err := r.undo(o.Steps[0])
+	back, err := undo(r, o.Steps[0])
 	must(t, err)
 	if back.Status != Done {
 		t.Errorf("undo: %+v", back)
 	}
 	wantContains(t, api.objects[webPath], `"replicas":2`)
-	back, err = r.undo(o.Steps[1])
+	back, err = undo(r, o.Steps[1])
 	must(t, err)
 	all := api.mutations()
 	if last := all[len(all)-1]; back.Status != Done || last.Method != http.MethodDelete || !strings.Contains(last.Body, `"u-new"`) {
 		t.Errorf("undo of what was created: %+v, %+v", back, last)
 	}
-	if _, err := r.undo(o); err == nil || !strings.Contains(err.Error(), "each object") {
+	if _, err := undo(r, o); err == nil || !strings.Contains(err.Error(), "each object") {
 		t.Errorf("undo of all together: %v", err)
 	}
 }
@@ -198,7 +198,7 @@ func TestApplyNewKind(t *testing.T) {
 		}
 		fmt.Fprint(w, body)
 	}
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	object := func(kind, name string, spec map[string]any) *unstructured.Unstructured {
 		return &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": kind, "metadata": map[string]any{"name": name}, "spec": spec}}
 	}

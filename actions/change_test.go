@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -31,7 +29,7 @@ func webTarget() Target {
 func TestChangeIsWhatWasConfirmed(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	const input = "app=web:2 proxy=proxy:1"
 	api.set(webPath, web("web:1", "proxy:1", ""))
 	wantContains(t, r.preview("workloads.image", input, webTarget()), "web:1 → 2", "2 pods will be replaced")
@@ -57,7 +55,7 @@ func TestChangeIsWhatWasConfirmed(t *testing.T) {
 func TestChangeOfBusyObject(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	api.set(webPath, web("web:1", "proxy:1", ""))
 	n := 0
 	api.mutate = func(w http.ResponseWriter, _ *http.Request, _ string) {
@@ -78,15 +76,8 @@ func TestChangeOfBusyObject(t *testing.T) {
 }
 
 // undo takes back what an outcome has done, as :journal does.
-func (r *rig) undo(o Outcome) (Outcome, error) {
-	r.t.Helper()
-	all, err := r.Past(r.t.Context(), 1000)
-	must(r.t, err)
-	i := slices.IndexFunc(all, func(p Past) bool { return p.AuditID == o.AuditID })
-	if i < 0 {
-		r.t.Fatalf("the journal does not show %+v", o)
-	}
-	u, err := r.Undo(all[i])
+func undo(r *rig, o Outcome) (Outcome, error) {
+	u, err := r.kept(o)
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -101,7 +92,7 @@ func (r *rig) undo(o Outcome) (Outcome, error) {
 func TestUndoOfCreation(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	u := &Undo{Action: "objects.apply", Created: true, Target: Target{Kind: "ConfigMap", Version: "v1", Resource: "configmaps", Namespace: "shop", Name: "ui", UID: "u-ui"}}
 	api.set("/api/v1/namespaces/shop/configmaps/ui", `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"ui","namespace":"shop","uid":"u-ui","resourceVersion":"5","managedFields":[
 		{"manager":"fathom","operation":"Apply","time":"2026-01-02T03:04:05Z"},{"manager":"kubectl-edit","operation":"Update","time":"2026-01-02T03:05:05Z"}]}}`)
@@ -121,28 +112,28 @@ func TestUndoOfCreation(t *testing.T) {
 func TestUndo(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	api.set(webPath, web("web:1", "proxy:1", ""))
 	o := r.act("workloads.image", "app=web:2", webTarget())
-	back, err := r.undo(o)
+	back, err := undo(r, o)
 	must(t, err)
 	if back.Status != Done {
 		t.Errorf("outcome %+v", back)
 	}
 	wantContains(t, api.objects[webPath], `"image":"web:1"`)
-	if _, err = r.undo(o); err == nil || !strings.Contains(err.Error(), "undone already") {
+	if _, err = undo(r, o); err == nil || !strings.Contains(err.Error(), "undone already") {
 		t.Errorf("a second time: %v", err)
 	}
-	if back, err = r.undo(back); err != nil || back.Status != Done {
+	if back, err = undo(r, back); err != nil || back.Status != Done {
 		t.Errorf("the undo is undone: %+v, %v", back, err)
 	}
-	if back, err = r.undo(o); err != nil || back.Status != Done {
+	if back, err = undo(r, o); err != nil || back.Status != Done {
 		t.Errorf("and it is undone again: %+v, %v", back, err)
 	}
 	if o = r.act("workloads.restart", "", webTarget()); o.Status != Done {
 		t.Fatalf("outcome %+v", o)
 	}
-	if _, err = r.undo(o); err == nil || !strings.Contains(err.Error(), "cannot be undone") {
+	if _, err = undo(r, o); err == nil || !strings.Contains(err.Error(), "cannot be undone") {
 		t.Errorf("a restart can be undone: %v", err)
 	}
 }
@@ -151,10 +142,10 @@ func TestUndo(t *testing.T) {
 func TestUndelete(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	api.set(webPath, web("web:1", "proxy:1", ""))
 	api.set(strings.TrimSuffix(webPath, "/web"), "{}")
-	back, err := r.undo(r.act("objects.delete", "", webTarget()))
+	back, err := undo(r, r.act("objects.delete", "", webTarget()))
 	must(t, err)
 	all := api.mutations()
 	if last := all[len(all)-1]; back.Status != Done || last.Method != http.MethodPost || last.Path != strings.TrimSuffix(webPath, "/web") || strings.Contains(last.Body, "u-web") {
@@ -170,11 +161,11 @@ func TestUndelete(t *testing.T) {
 		t.Errorf("the secret is kept: %s", kept)
 	}
 	var refused *Refusal
-	if _, err := r.undo(o); !errors.As(err, &refused) || !strings.Contains(refused.Reason, "env[DB_PASSWORD].value") {
+	if _, err := undo(r, o); !errors.As(err, &refused) || !strings.Contains(refused.Reason, "env[DB_PASSWORD].value") {
 		t.Errorf("created without its password: %v", err)
 	}
 	r.secrets = map[string]string{"spec.template.spec.containers[app].env[DB_PASSWORD].value": secret}
-	if back, err := r.undo(o); err != nil || back.Status != Done || !strings.Contains(api.mutations()[len(api.mutations())-1].Body, secret) {
+	if back, err := undo(r, o); err != nil || back.Status != Done || !strings.Contains(api.mutations()[len(api.mutations())-1].Body, secret) {
 		t.Errorf("with its password: %+v, %v", back, err)
 	}
 	if strings.Contains(r.journalText(), secret) {
@@ -187,7 +178,7 @@ func TestUndoKeepsNoSecrets(t *testing.T) {
 	const old, secret = "h7Gq2LpX9vTz4Wkd", "Qz8mB3nR6yKc1Jfs"
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	api.set(webPath, web("web:1", "proxy:1", `,"env":[{"name":"DB_PASSWORD","value":"`+old+`"}]`))
 	target := webTarget()
 	target.Detail = map[string]string{DetailRevision: "3", DetailTemplate: `{"spec":{"containers":[
@@ -201,7 +192,7 @@ func TestUndoKeepsNoSecrets(t *testing.T) {
 	if strings.Contains(string(kept), secret) || strings.Contains(string(kept), old) {
 		t.Errorf("a password is kept: %s", kept)
 	}
-	back, err := r.undo(o) // what can come back does
+	back, err := undo(r, o) // what can come back does
 	must(t, err)
 	wantContains(t, api.objects[webPath], `"image":"web:1"`, secret)
 	if back.Status != Done {
@@ -211,11 +202,11 @@ func TestUndoKeepsNoSecrets(t *testing.T) {
 	r.secrets = map[string]string{"spec.template.spec.containers[app].env[DB_PASSWORD].value": old}
 	stored := api.objects[webPath]
 	api.set(webPath, strings.Replace(stored, secret, "somebody-elses-longer-password-9", 1))
-	if back, err = r.undo(o); err != nil || back.Status != Conflict {
+	if back, err = undo(r, o); err != nil || back.Status != Conflict {
 		t.Errorf("after somebody else has changed it: %+v, %v", back, err)
 	}
 	api.set(webPath, stored)
-	back, err = r.undo(o)
+	back, err = undo(r, o)
 	must(t, err)
 	if back.Status != Done || !strings.Contains(api.objects[webPath], old) || strings.Contains(r.journalText(), old) {
 		t.Errorf("with the old password: %+v", back)
@@ -226,14 +217,14 @@ func TestUndoKeepsNoSecrets(t *testing.T) {
 func TestUndeleteSecret(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	target := Target{Kind: "Secret", Version: "v1", Resource: "secrets", Namespace: "shop", Name: "db", UID: "u-db"}
 	api.set("/api/v1/namespaces/shop/secrets", "{}")
 	api.set("/api/v1/namespaces/shop/secrets/db", `{"kind":"Secret","apiVersion":"v1","metadata":{"name":"db","namespace":"shop","uid":"u-db"},"data":{"tls.key":"aHVzaC1odXNo"}}`)
 	wantContains(t, r.preview("objects.delete", "", target), "To create it again, you need what fathom does not keep, because it is secret: data.tls.key.")
 	o := r.act("objects.delete", "", target)
 	r.secrets = map[string]string{"data.tls.key": "hush-hush"}
-	back, err := r.undo(o)
+	back, err := undo(r, o)
 	must(t, err)
 	all := api.mutations()
 	if last := all[len(all)-1]; back.Status != Done || !strings.Contains(last.Body, `"tls.key":"aHVzaC1odXNo"`) {
@@ -245,7 +236,7 @@ func TestUndeleteSecret(t *testing.T) {
 func TestPastIsComplete(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	api.set(webPath, web("web:1", "proxy:1", ""))
 	r.act("workloads.image", "app=web:2", webTarget())
 	r.act("workloads.image", "app=web:3", webTarget())
@@ -260,9 +251,7 @@ func TestPastIsComplete(t *testing.T) {
 			t.Errorf("after %s came %+v, want %q", all[i].Input, got, want)
 		}
 	}
-	a, _ := Lookup("workloads.image")
-	req := Request{Target: webTarget(), AuditID: "a-1", At: time.Now(), Shown: r.cluster.Recognition()}
-	r.withJournal(t.Context(), a, req, nil, func(ctx context.Context) Outcome {
+	r.RunUnasked(t.Context(), setImage(), webTarget(), nil, func(ctx context.Context, _ Request) Outcome {
 		all, err = r.Past(ctx, 10)
 		return Outcome{Status: Done}
 	})
@@ -281,7 +270,7 @@ func TestPastIsComplete(t *testing.T) {
 func TestUndoInAnotherCluster(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	api.set(webPath, web("web:1", "proxy:1", ""))
 	if o := r.act("workloads.image", "app=web:2", webTarget()); o.Status != Done {
 		t.Fatalf("outcome %+v", o)
@@ -304,7 +293,7 @@ func TestUndoInAnotherCluster(t *testing.T) {
 	}
 	api.server.CloseClientConnections()
 	api.server.Close()
-	if _, err := newRig(t, servers{api: api}).Undo(all[0]); err == nil || !strings.Contains(err.Error(), "does not answer") {
+	if _, err := newKubeRig(t, servers{api: api}).Undo(all[0]); err == nil || !strings.Contains(err.Error(), "does not answer") {
 		t.Errorf("while the API server is down: %v", err)
 	}
 }

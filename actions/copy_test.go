@@ -16,7 +16,7 @@ func TestCopyUsesTheContainerOfTheShell(t *testing.T) {
 		api.set(podPath, `{"kind":"Pod","apiVersion":"v1","metadata":{"name":"cart-0","namespace":"shop","uid":"u-pod"`+annotations+`},
 			"spec":{"containers":[{"name":"done"},{"name":"app"},{"name":"side"}]},
 			"status":{"containerStatuses":[{"name":"app","state":{"running":{}}},{"name":"side","state":{"running":{}}}]}}`)
-		r := newRig(t, servers{api: api})
+		r := newExecRig(t, servers{api: api})
 		g := run.NewGroup(context.Background(), nil)
 		defer g.Stop()
 		files := filecopy.Copy{Remote: "/etc/hosts", Local: t.TempDir() + "/x"}

@@ -27,7 +27,7 @@ func TestDebugContainer(t *testing.T) {
 	api.seed()
 	api.set(podPath, podWith("", ""))
 	api.set(podPath+"/ephemeralcontainers", podWith("", ""))
-	r := newRig(t, servers{api: api})
+	r := newExecRig(t, servers{api: api})
 	for input, want := range map[string][]string{
 		"tools:1":            {`"image":"tools:1"`, `"targetContainerName":"app"`, `"stdin":true`, `"tty":true`, `{"add":["SYS_PTRACE"]}`},
 		"tools:1 baseline":   {`"securityContext":{}`},
@@ -66,7 +66,7 @@ func TestDebugAndNodeShellRefused(t *testing.T) {
 	api.mutate = func(w http.ResponseWriter, _ *http.Request, _ string) {
 		failure(w, http.StatusForbidden, "Forbidden", `violates PodSecurity "restricted:latest"`, "")
 	}
-	r := newRig(t, servers{api: api})
+	r := newExecRig(t, servers{api: api})
 	for a, target := range map[*Action]Target{new(DebugPod("", "")): podTarget(), new(NodeShell("")): nodeTarget()} {
 		var refused *Refusal
 		if _, err := r.Preview(t.Context(), *a, target, "busybox"); !errors.As(err, &refused) || !strings.Contains(refused.Reason, "violates PodSecurity") {
@@ -92,7 +92,7 @@ func TestTerminalWaitsForItsContainer(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
 	api.set(podPath, podWith(debugger, ""))
-	r := newRig(t, servers{api: api})
+	r := newExecRig(t, servers{api: api})
 	var waits []string
 	then := map[string]string{ // what is found after it has said what it waits for
 		"node node-1 has not started container debugger-1 yet": status(`{"waiting":{"reason":"ContainerCreating"}}`),
@@ -149,7 +149,7 @@ func TestNodeShell(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
 	api.set(jobs, `{"kind":"Job","apiVersion":"batch/v1","metadata":{"name":"x","namespace":"kube-system"}}`)
-	r := newRig(t, servers{api: api})
+	r := newExecRig(t, servers{api: api})
 	preview, err := r.Preview(t.Context(), NodeShell("busybox"), nodeTarget(), "tools:1")
 	must(t, err)
 	lines := preview.Lines
@@ -198,7 +198,7 @@ func TestNodeShell(t *testing.T) {
 // While fathom is there, the Job's deadline stays ahead. An attempt that fails does not end that.
 func TestDeadlineOfANodeShell(t *testing.T) {
 	api := newFakeAPI(t)
-	r := newRig(t, servers{api: api})
+	r := newExecRig(t, servers{api: api})
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() {

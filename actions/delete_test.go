@@ -15,7 +15,7 @@ func TestDeletionChoices(t *testing.T) {
 	api.set("/api/v1/namespaces/shop/pods", `{"kind":"PartialObjectMetadataList","items":[{"metadata":{"name":"bare"}}]}`)
 	api.set("/apis/apps/v1/namespaces/shop/replicasets", `{"kind":"PartialObjectMetadataList","items":[
 		{"metadata":{"name":"cart-1","ownerReferences":[{"uid":"u-Deployment"}]}},{"metadata":{"name":"other","ownerReferences":[{"uid":"u-other"}]}}]}`)
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	for _, tc := range []struct {
 		input  string
 		target Target
@@ -48,7 +48,7 @@ func TestScaleCustomResource(t *testing.T) {
 	config := api.anyTarget("ConfigMap", "configmaps")
 	api.remove("/api/v1/namespaces/shop/configmaps/any/scale")
 	api.set("/api/v1/namespaces/shop/caches/any/scale", `{"kind":"Scale","metadata":{"name":"any","uid":"u-any","resourceVersion":"5"},"spec":{"replicas":2}}`)
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	a := r.action("objects.scale")
 	if value, _, err := a.Input.Current(t.Context(), r.cluster, cache); value != "2" || err != nil {
 		t.Errorf("present replicas %q, %v", value, err)

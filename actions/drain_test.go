@@ -132,7 +132,7 @@ func drainedAPI(t *testing.T, open <-chan struct{}) *fakeAPI {
 func TestDrain(t *testing.T) {
 	open := make(chan struct{})
 	api := drainedAPI(t, open)
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	c, err := r.Confirm(drain(10*time.Millisecond), "", nodeTarget())
 	must(t, err)
 	done := make(chan Outcome, 1)
@@ -167,7 +167,7 @@ func TestDrain(t *testing.T) {
 // Whoever stops a drain that a budget holds up gets what has been done so far, and nothing more is sent.
 func TestDrainStopped(t *testing.T) {
 	api := drainedAPI(t, nil)
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	c, err := r.Confirm(drain(10*time.Millisecond), "", nodeTarget())
 	must(t, err)
 	done := make(chan Outcome, 1)
@@ -190,7 +190,7 @@ func TestDrainLosesNothingUnasked(t *testing.T) {
 	list, err := json.Marshal(corev1.PodList{TypeMeta: metav1.TypeMeta{Kind: "PodList", APIVersion: "v1"}, Items: []corev1.Pod{placedPod("node-1", "debug", "", "1")}})
 	must(t, err)
 	api.set("/api/v1/pods", string(list))
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	preview, err := r.Preview(t.Context(), r.action("nodes.drain"), nodeTarget(), "")
 	lines := preview.Lines
 	var refused *Refusal

@@ -10,6 +10,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"fathom/cluster"
 	"fathom/internal/mask"
 )
 
@@ -104,4 +105,26 @@ func goWord(kind string) string {
 		return "true or false"
 	}
 	return "a group of fields"
+}
+
+// rejected returns the refusal of something that the API server did not accept in a dry run. If it did not answer, it
+// returns err.
+func rejected(err error) error {
+	api, ok := errors.AsType[interface {
+		error
+		apierrors.APIStatus
+	}](err)
+	if !ok {
+		return err
+	}
+	r := &Refusal{Reason: "The API server would refuse this: " + cluster.Explain(err)}
+	if d := api.Status().Details; d != nil {
+		for _, c := range d.Causes {
+			r.Causes = append(r.Causes, strings.TrimPrefix(c.Field+": "+c.Message, ": "))
+		}
+	}
+	if r.Causes == nil {
+		r.Causes = strings.Split(api.Status().Message, "\n")
+	}
+	return r
 }

@@ -16,7 +16,7 @@ import (
 
 func TestMoveLeader(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	wantContains(t, r.preview("members.move-leader", "", etcd.target(3)), "term 4", "from Member etcd-1 (1) to Member etcd-3 (3)", "0 entries behind")
 	if m := etcd.mutations(); len(m) != 0 {
 		t.Fatalf("a preview sent %v", m)
@@ -50,7 +50,7 @@ func TestMembersAreLearned(t *testing.T) {
 	first := etcd.members[0].endpoint
 	all := etcd.members
 	etcd.members = all[:1]
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	etcd.change(func() { etcd.members = all })
 	if o := r.act("members.move-leader", "", etcd.target(2)); o.Status != Done {
 		t.Fatalf("only %s was given: %+v", first, o)
@@ -89,7 +89,7 @@ func TestEtcdRefusals(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			etcd := newFakeEtcd(t, 3)
 			etcd.change(func() { tc.prepare(etcd) })
-			r := newRig(t, servers{etcd: etcd})
+			r := newEtcdRig(t, servers{etcd: etcd})
 			input := ""
 			if tc.id == IDSnapshot {
 				input = filepath.Join(t.TempDir(), "s.db")
@@ -112,7 +112,7 @@ func TestEtcdRefusals(t *testing.T) {
 
 func TestMemberThatLeft(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	gone := etcd.target(3)
 	gone.Member = 0xdead
 	for _, id := range []string{"members.move-leader", "members.defragment"} {
@@ -163,7 +163,7 @@ func TestMoveLeaderAnswers(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			etcd := newFakeEtcd(t, 3)
 			etcd.onMove = tc.on(etcd)
-			r := newRig(t, servers{etcd: etcd})
+			r := newEtcdRig(t, servers{etcd: etcd})
 			o := r.act("members.move-leader", "", etcd.target(3))
 			if o.Status != tc.want {
 				t.Fatalf("outcome %s: %s; want %s", o.Status, o.Message, tc.want)
@@ -178,7 +178,7 @@ func TestMoveLeaderAnswers(t *testing.T) {
 
 func TestDefragment(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	wantContains(t, r.preview("members.defragment", "", etcd.target(2)),
 		"Member etcd-2 (2)", "200 MiB now, 50 MiB in use", "frees about 150 MiB", "reads and writes on this member wait")
 	wantContains(t, r.preview("members.defragment", "", etcd.target(1)), "It is the leader: move the leadership")
@@ -194,7 +194,7 @@ func TestDefragment(t *testing.T) {
 func TestDefragmentLosesItsAnswer(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
 	etcd.onDefragment = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	a := r.action("members.defragment")
 	if a.Timeout < time.Minute {
 		t.Errorf("timeout %s: a large database takes minutes", a.Timeout)
@@ -218,7 +218,7 @@ func TestMaintenanceIsExclusive(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
 	entered, release := make(chan struct{}), make(chan struct{})
 	etcd.onDefragment = func(context.Context) error { close(entered); <-release; return nil }
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	first := make(chan Outcome, 1)
 	c, err := r.Confirm(r.action("members.defragment"), "", etcd.target(2))
 	must(t, err)

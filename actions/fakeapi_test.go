@@ -2,6 +2,7 @@ package actions
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -203,4 +204,10 @@ func workloadTarget(kind string) Target {
 		Kind: kind, Group: "apps", Version: "v1", Resource: strings.ToLower(kind) + "s", Namespace: "shop", Name: "cart",
 		UID: "u-" + kind, Detail: map[string]string{"replicas": "3"},
 	}
+}
+
+const kubeSystem = "/api/v1/namespaces/kube-system"
+
+func namespace(uid string) string {
+	return fmt.Sprintf(`{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"kube-system","uid":%q}}`, uid)
 }

@@ -3,6 +3,7 @@ package actions
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
@@ -187,4 +188,18 @@ func (f *fakeKV) LeaseRevoke(_ context.Context, r *pb.LeaseRevokeRequest) (*pb.L
 		return nil, f.afterTxn()
 	}
 	return &pb.LeaseRevokeResponse{}, nil
+}
+
+// keyTarget returns the target for a key, or for a key that does not exist if kv is nil.
+func keyTarget(key string, kv *mvccpb.KeyValue) Target {
+	t := Target{Kind: "Key", Resource: "keys", Name: key, UID: key, ResourceVersion: "0"}
+	if kv != nil {
+		t.ResourceVersion = fmt.Sprint(kv.ModRevision)
+		t.Detail = map[string]string{"version": fmt.Sprint(kv.Version)}
+	}
+	return t
+}
+
+func leaseTarget(id int64) Target {
+	return Target{Kind: "Lease", Resource: "leases", Name: fmt.Sprintf("%x", id), UID: fmt.Sprintf("%x", id)}
 }

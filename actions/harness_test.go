@@ -1,39 +1,42 @@
 package actions
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/actions/journal"
 	"fathom/cluster"
+	"fathom/internal/config/settings"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-// rig is a runner with real clients that are connected to recording servers.
+// rig is a runner with real clients. It runs actions as the dialog does.
 type rig struct {
 	*Runner
-	t       *testing.T
+	t       testing.TB
+	known   Set
 	cluster *cluster.Cluster
 	journal *journal.Journal
 	secrets map[string]string  // what the user knows for an undo
 	said    map[string]Preview // the last preview, by UID; the next action does exactly that
 }
 
+// servers are what a rig is connected to.
 type servers struct {
 	api      *fakeAPI
 	etcd     *fakeEtcd
 	readOnly bool
 }
 
-func newRig(t *testing.T, s servers) *rig {
+// openRig returns a rig for these actions.
+func openRig(t *testing.T, s servers, known Set) *rig {
 	t.Helper()
 	o := cluster.Options{ReadOnly: s.readOnly, Flags: genericclioptions.NewConfigFlags(false)}
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
@@ -48,13 +51,19 @@ func newRig(t *testing.T, s servers) *rig {
 	if s.etcd != nil {
 		o.Etcd.Endpoints = s.etcd.endpoints()
 	}
+	r := connectRig(t, o, known)
+	r.VerifyFor = 300 * time.Millisecond // a busy machine takes 50 for one look
+	return r
+}
+
+// connectRig returns a rig for any cluster, with a journal of its own.
+func connectRig(t testing.TB, o cluster.Options, known Set) *rig {
+	t.Helper()
 	c, err := cluster.Open(o)
 	must(t, err)
 	t.Cleanup(c.Close)
 	j := journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl"))
-	r := NewRunner(c, j, "test", Known())
-	r.VerifyFor = 300 * time.Millisecond // a busy machine takes 50 for one look
-	return &rig{Runner: r, t: t, cluster: c, journal: j}
+	return &rig{Runner: NewRunner(c, j, "test", known), known: known, t: t, cluster: c, journal: j}
 }
 
 // act confirms and runs an action on one target.
@@ -63,15 +72,17 @@ func (r *rig) act(id, input string, targets ...Target) Outcome {
 	return r.runAll(r.action(id), input, targets...)[0]
 }
 
+// action returns the action with an ID.
 func (r *rig) action(id string) Action {
 	r.t.Helper()
-	a, ok := Lookup(id)
+	a, ok := r.known.Lookup(id)
 	if !ok {
 		r.t.Fatalf("no action %s", id)
 	}
 	return a
 }
 
+// runAll confirms and runs an action.
 func (r *rig) runAll(a Action, input string, targets ...Target) []Outcome {
 	r.t.Helper()
 	c, err := r.Confirm(a, input, targets...)
@@ -105,6 +116,7 @@ func (r *rig) journalled() journal.Report {
 	return rep
 }
 
+// journalText returns the journal's file.
 func (r *rig) journalText() string {
 	r.t.Helper()
 	b, err := os.ReadFile(r.journal.Path())
@@ -112,13 +124,15 @@ func (r *rig) journalText() string {
 	return string(b)
 }
 
-func must(t *testing.T, err error) {
+// must ends the test if there is an error.
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
+// wantContains fails the test for each part that a text lacks.
 func wantContains(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, p := range parts {
@@ -142,4 +156,34 @@ func eventually(t *testing.T, what string, ok func(ctx context.Context) bool) {
 		case <-tick.C:
 		}
 	}
+}
+
+// inputOf returns a valid input for an action.
+// inputOf returns a valid input for an action.
+func inputOf(a Action) string {
+	if a.Input == nil {
+		return ""
+	}
+	return cmp.Or(a.Input.Example, "5")
+}
+
+// restrict reads rules as a user writes them.
+func (r *rig) restrict(locked bool, rules string) []settings.Rule {
+	r.t.Helper()
+	f, err := settings.Parse("config.yaml", []byte("contexts: {prod: {rules: ["+rules+"]}}"))
+	must(r.t, err)
+	r.Restrict(Restrictions{Locked: locked, Rules: f.Contexts[0].Value.Rules})
+	return f.Contexts[0].Value.Rules
+}
+
+// kept returns what was kept to take back an outcome.
+func (r *rig) kept(o Outcome) (*Undo, error) {
+	r.t.Helper()
+	all, err := r.Past(r.t.Context(), 1000)
+	must(r.t, err)
+	i := slices.IndexFunc(all, func(p Past) bool { return p.AuditID == o.AuditID })
+	if i < 0 {
+		r.t.Fatalf("the journal does not show %+v", o)
+	}
+	return r.Undo(all[i])
 }

@@ -28,7 +28,7 @@ func TestHelmScalesOnlyByItsManifests(t *testing.T) {
 		{"replicas: 3", "replicas: 3, ordinals: {start: 2}", 2},
 		{"replicas: 3, persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}", "replicas: 1", 0},
 	} {
-		r := newRig(t, servers{api: claimedAPI(t, policy, "")})
+		r := newKubeRig(t, servers{api: claimedAPI(t, policy, "")})
 		var loss HelmLoss
 		loss.Apply(t.Context(), r.cluster, workloadTarget("StatefulSet"), manifestOf(t, cartSet(3, policy)), manifestOf(t, "spec: {"+tc.from+"}"), manifestOf(t, "spec: {"+tc.to+"}"))
 		if len(loss.Claims()) != tc.claims || (loss.Lines != nil) != (tc.claims > 0) {
@@ -38,7 +38,7 @@ func TestHelmScalesOnlyByItsManifests(t *testing.T) {
 }
 
 func TestHelmNamesTheClaimsOfAnOperator(t *testing.T) {
-	r := newRig(t, servers{api: claimedAPI(t, "", `,"ownerReferences":[{"apiVersion":"example.com/v1","kind":"Cache","name":"db","uid":"u-db"}]`)})
+	r := newKubeRig(t, servers{api: claimedAPI(t, "", `,"ownerReferences":[{"apiVersion":"example.com/v1","kind":"Cache","name":"db","uid":"u-db"}]`)})
 	var loss HelmLoss
 	db := Target{Kind: "Cache", Group: "example.com", Version: "v1", Resource: "caches", Namespace: "shop", Name: "db"}
 	loss.Delete(t.Context(), r.cluster, db, manifestOf(t, "metadata: {name: db, uid: u-db}"))

@@ -9,29 +9,14 @@ import (
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
 
-// keyTarget returns the target for a key, or for a key that does not exist if kv is nil.
-func keyTarget(key string, kv *mvccpb.KeyValue) Target {
-	t := Target{Kind: "Key", Resource: "keys", Name: key, UID: key, ResourceVersion: absent}
-	if kv != nil {
-		t.ResourceVersion = fmt.Sprint(kv.ModRevision)
-		t.Detail = map[string]string{detailVersion: fmt.Sprint(kv.Version)}
-	}
-	return t
-}
-
-func leaseTarget(id int64) Target {
-	return Target{Kind: "Lease", Resource: "leases", Name: fmt.Sprintf("%x", id), UID: fmt.Sprintf("%x", id)}
-}
-
 func TestPutEditDeleteKey(t *testing.T) {
 	etcd := newFakeKeys(t, 3)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	target := keyTarget("/config/ui", nil)
 	wantContains(t, r.preview("keys.put", "secret-value", target), "Key /config/ui will be created", "12 B", "no lease")
 	if o := r.act("keys.put", "secret-value", target); o.Status != Done {
@@ -74,7 +59,7 @@ func TestPutEditDeleteKey(t *testing.T) {
 // If a key is not valid text, the journal still shows which one was written.
 func TestJournalOfABinaryKey(t *testing.T) {
 	etcd := newFakeKeys(t, 1)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	for _, key := range []string{"/a\xfe", "/a\xff"} {
 		if o := r.act("keys.put", "v", keyTarget(key, nil)); o.Status != Failed && o.Status != Done {
 			t.Fatalf("%+v", o)
@@ -87,7 +72,7 @@ func TestJournalOfABinaryKey(t *testing.T) {
 // If --max-request-bytes was raised on the server, a value can be larger than gRPC's default limit for answers.
 func TestLargeValue(t *testing.T) {
 	etcd := newFakeKeys(t, 1)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	target := etcd.kv.set("/large", strings.Repeat("x", 5<<20), 0)
 	wantContains(t, r.preview("keys.edit", "new", target), "5 MiB now, 3 B then")
 	if o := r.act("keys.edit", "new", target); o.Status != Done {
@@ -105,7 +90,7 @@ func TestKeyChangedMeanwhile(t *testing.T) {
 		} {
 			for _, late := range []bool{false, true} { // detected by fathom's own read, or only by etcd's comparison
 				etcd := newFakeKeys(t, 1)
-				r := newRig(t, servers{etcd: etcd})
+				r := newEtcdRig(t, servers{etcd: etcd})
 				target := etcd.kv.set("/a", "was", 0)
 				if late {
 					etcd.kv.onTxn = func() error { change(&etcd.kv); return nil }
@@ -162,7 +147,7 @@ func TestKeyAnswerLost(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			etcd := newFakeKeys(t, 1)
-			r := newRig(t, servers{etcd: etcd})
+			r := newEtcdRig(t, servers{etcd: etcd})
 			target := keyTarget("/a", nil)
 			if !tc.absent {
 				target = etcd.kv.set("/a", "was", 0)
@@ -185,7 +170,7 @@ func TestKeyAnswerLost(t *testing.T) {
 
 func TestKeysOfKubernetes(t *testing.T) {
 	etcd := newFakeKeys(t, 1)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	pod := etcd.kv.set("/registry/pods/shop/web", "was", 0)
 	other := etcd.kv.set("/registryish", "was", 0)
 	compact := etcd.kv.set("compact_rev_key", "7", 0)
@@ -218,7 +203,7 @@ func TestKeysOfKubernetes(t *testing.T) {
 // Without a quorum, nothing is sent, and the dialog says why.
 func TestKeysWithoutAQuorum(t *testing.T) {
 	etcd := newFakeKeys(t, 3)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	target := etcd.kv.set("/a", "was", 5)
 	etcd.kv.refuse = rpctypes.ErrGRPCNoLeader
 	for _, id := range []string{"keys.put", "keys.edit", "keys.delete", "leases.revoke"} {
@@ -244,7 +229,7 @@ func TestKeysWithoutAQuorum(t *testing.T) {
 
 func TestRevokeLease(t *testing.T) {
 	etcd := newFakeKeys(t, 3)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	for i := range 12 {
 		etcd.kv.set(fmt.Sprintf("/locks/%02d", i), "x", 0xbeef)
 	}

@@ -49,7 +49,7 @@ func TestRequests(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			api := newFakeAPI(t)
 			api.seed()
-			r := newRig(t, servers{api: api})
+			r := newKubeRig(t, servers{api: api})
 			o := r.act(tc.id, tc.input, tc.target)
 			if o.Status != Done {
 				t.Fatalf("outcome %s: %s", o.Status, o.Message)
@@ -86,7 +86,7 @@ func TestRequests(t *testing.T) {
 func TestUncordonSendsNull(t *testing.T) {
 	api := newFakeAPI(t)
 	api.set(nodePath, `{"kind":"Node","apiVersion":"v1","metadata":{"name":"node-1","uid":"u-node","resourceVersion":"9"},"spec":{"unschedulable":true}}`)
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	if o := r.act("nodes.uncordon", "", nodeTarget()); o.Status != Done {
 		t.Fatalf("outcome %+v", o)
 	}
@@ -105,7 +105,7 @@ func TestUncordonSendsNull(t *testing.T) {
 func TestPreviews(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	for _, tc := range []struct {
 		id, input string
 		target    Target
@@ -141,7 +141,7 @@ func TestPreviews(t *testing.T) {
 func TestReplacedObjects(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	for _, tc := range []struct {
 		id, input string
 		target    Target
@@ -172,7 +172,7 @@ func TestReplacedObjects(t *testing.T) {
 func TestPausedDeploymentIsRefused(t *testing.T) {
 	api := newFakeAPI(t)
 	api.set(deploymentPath, `{"kind":"Deployment","apiVersion":"apps/v1","metadata":{"name":"cart","uid":"u-Deployment"},"spec":{"paused":true}}`)
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	if o := r.act("workloads.restart", "", workloadTarget("Deployment")); o.Status != Refused {
 		t.Fatalf("outcome %+v", o)
 	}
@@ -209,7 +209,7 @@ func TestAnswers(t *testing.T) {
 				w.Header().Set("Retry-After", "0")
 				failure(w, tc.code, tc.reason, tc.message, tc.field)
 			}
-			r := newRig(t, servers{api: api})
+			r := newKubeRig(t, servers{api: api})
 			if tc.want == Unknown { // it takes all of the time, and must have read once in it
 				r.VerifyFor = time.Second
 			}
@@ -243,7 +243,7 @@ func lose(t *testing.T, effect func()) func(http.ResponseWriter, *http.Request, 
 func TestLostAnswers(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	for _, tc := range []struct {
 		name, id, input string
 		target          Target
@@ -296,7 +296,7 @@ func TestDeadline(t *testing.T) {
 		api.remove(podPath)
 		<-r.Context().Done()
 	}
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	a := r.action("objects.delete")
 	a.Timeout = 500 * time.Millisecond // in which a busy machine brings the request to the server
 	o := r.runAll(a, "", podTarget())[0]
@@ -315,7 +315,7 @@ func TestNothingToReadAgain(t *testing.T) {
 		api.mu.Unlock()
 		<-r.Context().Done()
 	}
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	a := r.action("objects.delete")
 	a.Timeout = 500 * time.Millisecond // in which a busy machine brings the request to the server
 	outs := r.runAll(a, "", podTarget(), podTarget())
@@ -331,7 +331,7 @@ func TestNothingToReadAgain(t *testing.T) {
 func TestNeverSent(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	api.server.CloseClientConnections()
 	api.server.Close()
 	for _, o := range []Outcome{r.act("objects.delete", "", podTarget()), r.act("nodes.cordon", "", nodeTarget())} {
@@ -354,7 +354,7 @@ func TestQuitDuringRequest(t *testing.T) {
 		<-r.Context().Done()
 		io.WriteString(w, "{}")
 	}
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	c, err := r.Confirm(r.action("objects.delete"), "", podTarget(), podTarget())
 	must(t, err)
 	var seen int

@@ -54,7 +54,7 @@ func TestQuestionNamesTheClaimsThatGo(t *testing.T) {
 		{deleted, "objects.delete", "", "2 claims will be deleted with all data, for good: data-cart-0, data-cart-2."},
 		{deleted, "objects.delete", "orphan", ""},
 	} {
-		r, set := newRig(t, servers{api: claimedAPI(t, tc.policy, "")}), workloadTarget("StatefulSet")
+		r, set := newKubeRig(t, servers{api: claimedAPI(t, tc.policy, "")}), workloadTarget("StatefulSet")
 		got := r.preview(tc.id, tc.input, set)
 		among := r.Losses(t.Context(), r.action(tc.id), tc.input, set)
 		if loses := tc.want != ""; r.said[set.UID].Destroys != loses || (among != nil) != loses || !strings.Contains(got, tc.want) {
@@ -66,13 +66,13 @@ func TestQuestionNamesTheClaimsThatGo(t *testing.T) {
 func TestClaimsThatCannotBeReadCountAsLost(t *testing.T) {
 	api := claimedAPI(t, `"whenScaled":"Delete"`, "")
 	api.remove(claimsPath)
-	wantContains(t, newRig(t, servers{api: api}).preview("workloads.scale", "2", workloadTarget("StatefulSet")), "their data may be lost")
+	wantContains(t, newKubeRig(t, servers{api: api}).preview("workloads.scale", "2", workloadTarget("StatefulSet")), "their data may be lost")
 }
 
 func TestUndoAndApplyNameTheClaimsThatGo(t *testing.T) {
 	const policy = `"whenScaled":"Delete"`
 	api := claimedAPI(t, policy, "")
-	r, set := newRig(t, servers{api: api}), workloadTarget("StatefulSet")
+	r, set := newKubeRig(t, servers{api: api}), workloadTarget("StatefulSet")
 	back, err := editsOf(`[{"path":["spec","replicas"],"was":3,"is":2}]`)
 	must(t, err)
 	wantContains(t, strings.Join(r.Losses(t.Context(), takeBack(Undo{Subresource: "scale"}, back, nil, nil), "", set), " "), "data-cart-2")
@@ -87,7 +87,7 @@ func TestUndoAndApplyNameTheClaimsThatGo(t *testing.T) {
 
 func TestPolicyThatChangesAfterTheQuestion(t *testing.T) {
 	api := claimedAPI(t, "", "")
-	r, set := newRig(t, servers{api: api}), workloadTarget("StatefulSet")
+	r, set := newKubeRig(t, servers{api: api}), workloadTarget("StatefulSet")
 	r.preview("workloads.scale", "2", set)
 	api.set(setPath, cartSet(3, `"whenScaled":"Delete"`))
 	if o := r.act("workloads.scale", "2", set); o.Status != Conflict || len(api.mutations()) > 0 {
@@ -100,7 +100,7 @@ func TestDeletingAnOwnerOfClaims(t *testing.T) {
 	const set = `{"apiVersion":"apps/v1","kind":"StatefulSet","name":"cart","uid":"u-StatefulSet"}`
 	for owners, lost := range map[string]bool{set: true, set + `,{"apiVersion":"apps/v1","kind":"Deployment","name":"cart","uid":"u-Deployment"}`: false} {
 		api := claimedAPI(t, "", `,"ownerReferences":[`+owners+`]`)
-		if got := newRig(t, servers{api: api}).preview("objects.delete", "", api.anyTarget("Cache", "caches")); strings.Contains(got, "data-cart-7") != lost {
+		if got := newKubeRig(t, servers{api: api}).preview("objects.delete", "", api.anyTarget("Cache", "caches")); strings.Contains(got, "data-cart-7") != lost {
 			t.Errorf("owners %s: %s", owners, got)
 		}
 	}
@@ -109,7 +109,7 @@ func TestDeletingAnOwnerOfClaims(t *testing.T) {
 func TestTaintThatEndsAPodForGood(t *testing.T) {
 	api := newFakeAPI(t)
 	api.seed() // its pods have no controller
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	for input, want := range map[string]bool{"db:NoExecute": true, "db:NoSchedule": false} {
 		if got := r.preview("nodes.taint", input, nodeTarget()); r.said["u-node"].Destroys != want {
 			t.Errorf("%s: %s", input, got)
@@ -136,7 +136,7 @@ func TestRulesForClaimsThatGo(t *testing.T) {
 		{scaled, "workloads.scale", "0", "at-most: 1", false},
 	} {
 		api := claimedAPI(t, tc.policy, "")
-		r, set := newRig(t, servers{api: api}), workloadTarget("StatefulSet")
+		r, set := newKubeRig(t, servers{api: api}), workloadTarget("StatefulSet")
 		r.restrict(false, "{"+tc.rule+", because: it is the rule}")
 		p, err := r.Preview(t.Context(), r.action(tc.id), set, tc.input)
 		if said := fmt.Sprint(p.MustName, err); strings.Contains(said, "it is the rule") != tc.holds {
@@ -155,8 +155,8 @@ func TestApplyThatDeletesClaims(t *testing.T) {
 	const policy = `"whenScaled":"Delete"`
 	for _, manager := range []string{"", `conflict with "kubectl"`} {
 		api := claimedAPI(t, policy, "")
-		api.applying(t, func(string) string { return manager })
-		r := newRig(t, servers{api: api})
+		acceptApply(t, api, func(string) string { return manager })
+		r := newKubeRig(t, servers{api: api})
 		o, err := manifest(cartSet(2, policy))
 		must(t, err)
 		p := NewApply([]Applied{{Target: workloadTarget("StatefulSet"), Object: o}})
@@ -194,7 +194,7 @@ func TestReplacedValuesOfASecretAreLost(t *testing.T) {
 		"data: {a: YQ==}":                                "in b.",
 		"{data: {a: eA==, b: Yg==}, stringData: {b: x}}": "in a, b.",
 	} {
-		lines, err := byChange["secrets"](nil, t.Context(), Target{}, before, manifestOf(t, after))
+		lines, err := newSurvey(nil).lostByChange(t.Context(), Target{Resource: "secrets"}, before, manifestOf(t, after))
 		if got := strings.Join(lines, " "); err != nil || (got == "") != (want == "") || !strings.HasSuffix(got, want) {
 			t.Errorf("%s: %q, %v", after, got, err)
 		}
@@ -219,8 +219,9 @@ func TestChangesThatMakeAControllerDeleteData(t *testing.T) {
 		{"statefulsets.apps", f(set, 3, "Retain"), f(set, 3, "Delete"), "data-cart-2"},
 		{"statefulsets.apps", f(set, 2, "Retain"), f(set, 2, "Delete"), ""},
 	} {
-		s := newSurvey(newRig(t, servers{api: claimedAPI(t, "", "")}).cluster)
-		lines, err := byChange[tc.resource](s, t.Context(), Target{Namespace: "shop"}, manifestOf(t, tc.before), manifestOf(t, tc.after))
+		s := newSurvey(newKubeRig(t, servers{api: claimedAPI(t, "", "")}).cluster)
+		resource, group, _ := strings.Cut(tc.resource, ".")
+		lines, err := s.lostByChange(t.Context(), Target{Group: group, Resource: resource, Namespace: "shop"}, manifestOf(t, tc.before), manifestOf(t, tc.after))
 		if got := strings.Join(lines, " "); err != nil || (got == "") != (tc.want == "") || !strings.Contains(got, tc.want) {
 			t.Errorf("%s to %s: %q, %v", tc.before, tc.after, got, err)
 		}
@@ -229,7 +230,7 @@ func TestChangesThatMakeAControllerDeleteData(t *testing.T) {
 
 func TestApplyNamesClaimsWithoutADryRun(t *testing.T) {
 	const policy = `"whenScaled":"Delete"`
-	r, file := newRig(t, servers{api: claimedAPI(t, policy, "")}), manifestOf(t, "spec: {replicas: 2}")
+	r, file := newKubeRig(t, servers{api: claimedAPI(t, policy, "")}), manifestOf(t, "spec: {replicas: 2}")
 	p := NewApply([]Applied{{Target: workloadTarget("StatefulSet"), Object: file}})
 	p.tried[0] = trial{Effect: Effect{Before: manifestOf(t, cartSet(3, policy)).Object, Stored: file.Object}, untried: true}.pack()
 	wantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")), " "), "data-cart-2")

@@ -1,11 +1,11 @@
 package actions
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -16,7 +16,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"fathom/actions/journal"
 	"fathom/cluster"
 )
 
@@ -42,7 +41,7 @@ func wantSent(t *testing.T, etcd *fakeEtcd, want ...string) {
 func TestDefragmentAll(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
 	etcd.leader = 2
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	target := etcd.clusterTarget()
 	wantContains(t, r.preview("etcd.defragment-all", "", target), "3 members", "Member etcd-1 (1), Member etcd-3 (3), and last Member etcd-2 (2), the leader", "frees about 450 MiB")
 	wantSent(t, etcd)
@@ -66,7 +65,7 @@ func TestDefragmentAllStopsAtUnhealthyMember(t *testing.T) {
 		etcd.change(func() { etcd.members[4].applied = 0; etcd.members[0].commit = 9000 }) // as by a snapshot that is applied
 		return nil
 	}
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	o := r.runAll(hurried(t, r, "etcd.defragment-all"), "", etcd.clusterTarget())[0]
 	if o.Status != Refused || !strings.Contains(o.Message, "1 of 6 steps are done") || !strings.Contains(o.Message, "behind") {
 		t.Fatalf("outcome %+v", o)
@@ -81,7 +80,7 @@ func TestStepWithLostAnswer(t *testing.T) {
 		etcd.change(func() { etcd.members[1].size = 200 << 20 }) // not done, as far as can be seen
 		return status.Error(codes.Unavailable, "transport is closing")
 	}
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	o := r.act("etcd.defragment-all", "", etcd.clusterTarget())
 	if o.Status != Unknown || !strings.Contains(o.Message, "it may still be working") {
 		t.Fatalf("outcome %+v", o)
@@ -94,7 +93,7 @@ func TestStopBetweenSteps(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
 	entered, release := make(chan struct{}), make(chan struct{})
 	etcd.onDefragment = func(context.Context) error { close(entered); <-release; return nil }
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	c, err := r.Confirm(r.action("etcd.defragment-all"), "", etcd.clusterTarget())
 	must(t, err)
 	out := make(chan Outcome, 1)
@@ -118,7 +117,7 @@ func TestStopBetweenSteps(t *testing.T) {
 
 func TestCompact(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	target := etcd.clusterTarget()
 	if got := r.action("etcd.compact").Input.Initial(target); got != "4000" {
 		t.Errorf("suggested revision %s", got)
@@ -151,7 +150,7 @@ func TestRecoverNospace(t *testing.T) {
 		})
 		return nil
 	}
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	target := etcd.clusterTarget()
 	if o := r.act("etcd.disarm", "", target); o.Status != Refused || !strings.Contains(o.Message, "the cause is still there") {
 		t.Errorf("disarmed at the quota: %+v", o)
@@ -173,7 +172,7 @@ func TestRecoveryThatFreesNothing(t *testing.T) {
 	etcd := newFakeEtcd(t, 1)
 	etcd.nospace(1)
 	etcd.members[0].use = 199 << 20
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	wantContains(t, r.preview("etcd.recover-nospace", "", etcd.clusterTarget()), "is not known in advance", "the only member")
 	o := r.act("etcd.recover-nospace", "", etcd.clusterTarget())
 	if o.Status != Refused || !strings.Contains(o.Message, "the cause is still there") || len(etcd.alarms) != 1 {
@@ -184,7 +183,7 @@ func TestRecoveryThatFreesNothing(t *testing.T) {
 func TestDisarm(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
 	etcd.alarms = []*pb.AlarmMember{{MemberID: 0x99, Alarm: pb.AlarmType_NOSPACE}, {MemberID: 0, Alarm: pb.AlarmType_CORRUPT}}
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	target := etcd.clusterTarget()
 	preview, err := r.Preview(t.Context(), r.action("etcd.disarm"), target, "")
 	lines := preview.Lines
@@ -230,7 +229,7 @@ func TestLeaseID(t *testing.T) {
 
 func TestMembership(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	target := etcd.clusterTarget()
 	o := r.act("etcd.add-learner", "etcd-4=https://10.0.0.4:2380", target)
 	if o.Status != Done {
@@ -264,7 +263,7 @@ func TestMembership(t *testing.T) {
 func TestPromote(t *testing.T) {
 	etcd := newFakeEtcd(t, 4)
 	etcd.members[3].learner = true
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	if o := r.act("members.promote", "", etcd.target(2)); o.Status != Refused || !strings.Contains(o.Message, "no learner") {
 		t.Errorf("a voter: %+v", o)
 	}
@@ -288,7 +287,7 @@ func TestPromote(t *testing.T) {
 
 func TestRemove(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	wantContains(t, r.preview("members.remove", "", etcd.target(1)), "Of the remaining 2 voters, 2 are a quorum", "It leads", "none of them can fail")
 	etcd.members[2].server.Stop()
 	preview, err := r.Preview(t.Context(), r.action("members.remove"), etcd.target(2), "")
@@ -321,7 +320,7 @@ func TestRemove(t *testing.T) {
 
 func TestUpdatePeers(t *testing.T) {
 	etcd := newFakeEtcd(t, 4)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	const to = "https://10.0.1.2:2380"
 	wantContains(t, r.preview("members.update-peers", to, etcd.target(2)), "will be "+to, "no longer https://10.0.0.2:2380")
 	if o := r.act("members.update-peers", to, etcd.target(2)); o.Status != Done || etcd.members[1].peers[0] != to {
@@ -370,7 +369,7 @@ func TestCutConnections(t *testing.T) {
 			etcd := newFakeEtcd(t, 4)
 			etcd.cut = tc.method
 			target := tc.prepare(etcd)
-			r := newRig(t, servers{etcd: etcd})
+			r := newEtcdRig(t, servers{etcd: etcd})
 			r.VerifyFor = 20 * time.Second
 			o := r.act(tc.id, tc.input, target)
 			said := o.Message
@@ -421,7 +420,7 @@ func TestWithoutQuorum(t *testing.T) {
 			m.server.Stop()
 		}
 		etcd.leader = 0
-		r := newRig(t, servers{etcd: etcd})
+		r := newEtcdRig(t, servers{etcd: etcd})
 		o := r.runAll(a, inputOf(a), etcd.clusterTarget())[0]
 		if o.Status != Refused && o.Status != Failed {
 			t.Errorf("%s: %+v", a.ID, o)
@@ -430,22 +429,13 @@ func TestWithoutQuorum(t *testing.T) {
 	}
 }
 
-// inputOf returns a valid input for an action.
-func inputOf(a Action) string {
-	if a.Input == nil {
-		return ""
-	}
-	return cmp.Or(a.Input.Example, "5")
-}
-
 func TestStepsNeedAJournal(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	n := 0
 	etcd.onDefragment = func(context.Context) error { // the disk is full from here on
 		n++
-		r.Runner.journal = journal.New("/dev/null/journal")
-		return nil
+		return errors.Join(os.Remove(r.journal.Path()), os.Mkdir(r.journal.Path(), 0o700))
 	}
 	o := r.act("etcd.defragment-all", "", etcd.clusterTarget())
 	if n != 1 || o.Status != Stopped || !strings.Contains(o.Message, "NOT in the journal") {

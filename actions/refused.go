@@ -2,38 +2,13 @@ package actions
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"strings"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"fathom/cluster"
 	"fathom/internal/diff/edits"
 )
-
-// rejected returns the refusal of something that the API server did not accept in a dry run. If it did not answer, it
-// returns err.
-func rejected(err error) error {
-	api, ok := errors.AsType[interface {
-		error
-		apierrors.APIStatus
-	}](err)
-	if !ok {
-		return err
-	}
-	r := &Refusal{Reason: "The API server would refuse this: " + cluster.Explain(err)}
-	if d := api.Status().Details; d != nil {
-		for _, c := range d.Causes {
-			r.Causes = append(r.Causes, strings.TrimPrefix(c.Field+": "+c.Message, ": "))
-		}
-	}
-	if r.Causes == nil {
-		r.Causes = strings.Split(api.Status().Message, "\n")
-	}
-	return r
-}
 
 // overtaken returns the error for fields that somebody else has changed since the question was asked. now is the object
 // with these changes, and all are the edits that were to be made.

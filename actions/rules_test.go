@@ -5,21 +5,11 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"fathom/cluster"
 	"fathom/internal/config/settings"
 )
-
-// restrict reads rules as a user writes them.
-func (r *rig) restrict(locked bool, rules string) {
-	r.t.Helper()
-	f, err := settings.Parse("config.yaml", []byte("contexts: {prod: {rules: ["+rules+"]}}"))
-	must(r.t, err)
-	r.Restrict(Restrictions{Locked: locked, Rules: f.Contexts[0].Value.Rules})
-}
 
 // The rules apply to whoever uses the runner. What they refuse sends nothing.
 func TestRules(t *testing.T) {
@@ -95,8 +85,7 @@ func TestRulesNameEveryAction(t *testing.T) {
 				r.restrict(false, "")
 				c, err := r.Confirm(a, inputOf(a), target)
 				must(t, err)
-				r.restrict(false, rule)
-				if why, _ := Known().CheckRule(r.restrictions.Rules[0]); why != "" && !strings.HasSuffix(name, ".") {
+				if why, _ := Known().CheckRule(r.restrict(false, rule)[0]); why != "" && !strings.HasSuffix(name, ".") {
 					t.Errorf("%s is refused in the configuration: %s", name, why)
 				}
 				if o := r.Run(t.Context(), c, nil)[0]; o.Status != Denied || !strings.Contains(o.Message, "it is the rule") {
@@ -108,7 +97,9 @@ func TestRulesNameEveryAction(t *testing.T) {
 	if len(api.mutations()) > 0 || len(etcd.mutations()) > 0 {
 		t.Errorf("sent: %+v, %v", api.mutations(), etcd.mutations())
 	}
-	for _, name := range Known().ruleNames() {
+	why, _ := Known().CheckRule(r.restrict(false, "{for: nothing, deny: true, because: x}")[0])
+	_, accepted, _ := strings.Cut(why, "; there are ")
+	for name := range strings.SplitSeq(accepted, ", ") {
 		if !used[name] {
 			t.Errorf("%s is accepted, and is the name of no action", name)
 		}
@@ -135,6 +126,7 @@ func TestRulesForANamespace(t *testing.T) {
 		return NewApply(objects).Action()
 	}
 	api.mutate = func(w http.ResponseWriter, _ *http.Request, body string) { fmt.Fprint(w, body) }
+	drain := r.action("nodes.drain")
 	folder := Target{Kind: KindFiles, Resource: "files", Name: "folder", UID: "folder"}
 	ui, shop := in("ConfigMap", "configmaps", "shop", "ui"), in("Namespace", "namespaces", "", "shop")
 	for name, tt := range map[string]struct {
@@ -158,10 +150,10 @@ func TestRulesForANamespace(t *testing.T) {
 		"another kind in a file":      {files(ui), folder, "for: secrets.apply, deny: true", true},
 		"two files":                   {files(ui, shop), folder, "at-most: 1", false},
 		"no more files than allowed":  {files(ui, shop), folder, "at-most: 2", true},
-		"the pods of a node":          {drain(time.Millisecond), nodeTarget(), "in: shop, deny: true", false},
-		"an eviction deletes":         {drain(time.Millisecond), nodeTarget(), "for: delete, in: shop, deny: true", false},
-		"pods elsewhere":              {drain(time.Millisecond), nodeTarget(), "in: pay, deny: true", true},
-		"one node with several pods":  {drain(time.Millisecond), nodeTarget(), "at-most: 1", true},
+		"the pods of a node":          {drain, nodeTarget(), "in: shop, deny: true", false},
+		"an eviction deletes":         {drain, nodeTarget(), "for: delete, in: shop, deny: true", false},
+		"pods elsewhere":              {drain, nodeTarget(), "in: pay, deny: true", true},
+		"one node with several pods":  {drain, nodeTarget(), "at-most: 1", true},
 		"where a node shell runs":     {NodeShell("x"), nodeTarget(), "in: kube-system, deny: true", false},
 		"a key":                       {r.action("keys.delete"), key("/registry/pods/shop/cart-0"), "in: shop, deny: true", false},
 		"a key elsewhere":             {r.action("keys.delete"), key("/registry/pods/pay/shop"), "in: shop, deny: true", true},
@@ -170,13 +162,12 @@ func TestRulesForANamespace(t *testing.T) {
 		"the key of a kind":           {r.action("keys.delete"), key("/registry/minions/node-1"), "for: nodes.delete, deny: true", false},
 		"each member of all of them":  {r.action("etcd.defragment-all"), etcd.clusterTarget(), "for: members.defragment, deny: true", false},
 		"the name for a file's place": {files(ui), folder, "in: shop, type-name: true", false},
-		"the name for a pod's node":   {drain(time.Millisecond), nodeTarget(), "in: shop, type-name: true", false},
+		"the name for a pod's node":   {drain, nodeTarget(), "in: shop, type-name: true", false},
 	} {
 		r.restrict(false, "")
 		c, err := r.Confirm(tt.a, inputOf(tt.a), tt.on)
 		must(t, err)
-		r.restrict(false, "{"+tt.rule+", because: it is the rule}")
-		if why, _ := Known().CheckRule(r.restrictions.Rules[0]); why != "" {
+		if why, _ := Known().CheckRule(r.restrict(false, "{"+tt.rule+", because: it is the rule}")[0]); why != "" {
 			t.Errorf("%s: the configuration refuses the rule: %s", name, why)
 		}
 		asked := r.Forbidden(tt.a, tt.on) + r.MustName(tt.a, tt.on)
@@ -236,6 +227,10 @@ func TestLock(t *testing.T) {
 // A rule holds or is refused, however it is spelled.
 func TestRuleSpellings(t *testing.T) {
 	r := newRig(t, servers{api: newFakeAPI(t)})
+	type change struct {
+		Action
+		on Target
+	}
 	remove := r.action("objects.delete")
 	set := Target{Kind: "StatefulSet", Group: "apps", Version: "v1", Resource: "statefulsets", Namespace: "shop", Name: "db"}
 	shop := Target{Kind: "Namespace", Version: "v1", Resource: "namespaces", Name: "shop"}
@@ -253,8 +248,8 @@ func TestRuleSpellings(t *testing.T) {
 		"for: '*.delete'":               {change{remove, set}, "holds"},
 		"for: secrets.delete, in: shop": {change{remove, shop}, "holds"},
 		"for: nodes.delete, in: shop":   {change{remove, nodeTarget()}, "holds"},
-		"for: cordon, in: shop":         {change{cordon(), nodeTarget()}, "holds"},
-		"for: objects.delete":           {change{killPod(), podTarget()}, "holds"},
+		"for: cordon, in: shop":         {change{r.action("nodes.cordon"), nodeTarget()}, "holds"},
+		"for: objects.delete":           {change{r.action("pods.kill"), podTarget()}, "holds"},
 		"for: delete, in: shop":         {change{remove, nodeTarget()}, "passes"},
 		"for: nodes.delete":             {change{remove, shop}, "passes"},
 		"for: certificates.delete":      {change{remove, set}, "passes"},
@@ -277,22 +272,6 @@ func TestRuleSpellings(t *testing.T) {
 		}
 		if got != tt.want {
 			t.Errorf("%s: %s, want %s", rule, got, tt.want)
-		}
-	}
-}
-
-// The objects of a custom kind are deleted with its definition.
-func TestRuleForAKindHoldsForItsDefinition(t *testing.T) {
-	r := newRig(t, servers{api: newFakeAPI(t)})
-	r.served = &cluster.Resources{List: []cluster.Resource{{Name: "caches", Kind: "Cache", ShortNames: []string{"ca"}, Group: "example.com", Version: "v1"}}}
-	crd := Target{Kind: "CustomResourceDefinition", Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions", Name: "caches.example.com"}
-	for rule, holds := range map[string]bool{
-		"caches.delete": true, "Cache.delete": true, "ca.delete, in: shop": true, "caches.example.com.delete": true, "cache.v1.example.com.delete": true,
-		"caches.other.io.delete": false, "widgets.delete": false, "pods.delete": false, "caches.edit": false,
-	} {
-		r.restrict(false, "{for: "+rule+", deny: true, because: x}")
-		if why := r.Forbidden(r.action("objects.delete"), crd); (why != "") != holds || r.Forbidden(r.action("objects.edit"), crd) != "" {
-			t.Errorf("%s: %q", rule, why)
 		}
 	}
 }

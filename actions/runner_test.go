@@ -3,6 +3,8 @@ package actions
 import (
 	"context"
 	"errors"
+	"fmt"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -28,9 +30,14 @@ func every(t *testing.T) []Action {
 	}
 	cm := Target{Kind: "ConfigMap", Version: "v1", Resource: "configmaps", Namespace: "shop", Name: "ui"}
 	apply := NewApply([]Applied{{Target: cm, Object: &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "ConfigMap"}}}})
-	apply.tried[0].stored = []byte("{}")
+	api := newFakeAPI(t)
+	api.mutate = func(w http.ResponseWriter, _ *http.Request, body string) { fmt.Fprint(w, body) }
+	_, err := newRig(t, servers{api: api}).Preview(t.Context(), apply.Action(), apply.Target("folder"), "") // finds that it is new
+	must(t, err)
 	replace(apply.Action())
-	replace(takeBack(Undo{}, []edits.Edit{{Path: []string{"metadata", "labels", "tier"}, Is: "web"}}, nil, nil))
+	undo, _, _, err := Back(&Undo{Edits: []edits.Edit{{Path: []string{"metadata", "labels", "tier"}, Was: "web"}}}, nil)
+	must(t, err)
+	replace(undo)
 	return all
 }
 
@@ -292,4 +299,18 @@ func TestRegistry(t *testing.T) {
 // applying returns the actions for a resource.
 func applying(resource string) []Action {
 	return slices.DeleteFunc(All(), func(a Action) bool { return !a.Applies(resource) })
+}
+
+func TestEveryActionIsDocumented(t *testing.T) {
+	doc, err := os.ReadFile("../docs/actions.md")
+	must(t, err)
+	for _, a := range Known() {
+		id := a.ID
+		if strings.HasSuffix(id, ".") { // the rest comes from a plugin, or from what is undone
+			id += "NAME"
+		}
+		if !strings.Contains(string(doc), "`"+id+"`") {
+			t.Errorf("docs/actions.md has no row for %s", id)
+		}
+	}
 }

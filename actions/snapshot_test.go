@@ -48,7 +48,7 @@ func left(t *testing.T, dir string) string {
 func TestSnapshotSave(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
 	etcd.snapshot = someSnapshot(t)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	dir := t.TempDir()
 	file := filepath.Join(dir, "s.db")
 	wantContains(t, r.preview(IDSnapshot, file, etcd.target(2)), "Member etcd-2 (2)", "every Secret", "0600", file)
@@ -65,7 +65,7 @@ func TestSnapshotSave(t *testing.T) {
 		t.Errorf("mode %s, %d bytes, %q", st.Mode(), len(b), left(t, dir))
 	}
 	// Save again: the file already exists.
-	if saved, err := (&SavedSnapshots{Journal: r.Runner.journal}).Files(t.Context(), r.Runner.cluster, true); err != nil || !slices.Equal(saved, []string{file}) {
+	if saved, err := (&SavedSnapshots{Journal: r.journal}).Files(t.Context(), r.cluster, true); err != nil || !slices.Equal(saved, []string{file}) {
 		t.Errorf("the journal knows of %q, %v", saved, err)
 	}
 	if o := r.act(IDSnapshot, file, etcd.target(2)); o.Status != Refused || !strings.Contains(o.Message, "exists already") {
@@ -115,7 +115,7 @@ func TestSnapshotSaveThatFails(t *testing.T) {
 			etcd := newFakeEtcd(t, 3)
 			etcd.snapshot = someSnapshot(t)
 			etcd.change(func() { tc.prepare(etcd) })
-			r := newRig(t, servers{etcd: etcd})
+			r := newEtcdRig(t, servers{etcd: etcd})
 			dir := t.TempDir()
 			o := r.act(IDSnapshot, filepath.Join(dir, "s.db"), etcd.target(2))
 			if o.Status != tc.want || !strings.Contains(o.Message, tc.text) {
@@ -132,7 +132,7 @@ func TestSnapshotSaveThatFails(t *testing.T) {
 func TestSnapshotSaveTellsHowFar(t *testing.T) {
 	etcd := newFakeEtcd(t, 1)
 	etcd.snapshot = someSnapshot(t)
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	c, err := r.Confirm(r.action(IDSnapshot), filepath.Join(t.TempDir(), "s.db"), etcd.target(1))
 	must(t, err)
 	var seen StepProgress
@@ -171,7 +171,7 @@ func TestSnapshotSaveGivenUp(t *testing.T) {
 		}
 		return nil
 	}
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	dir := t.TempDir()
 	c, err := r.Confirm(r.action(IDSnapshot), filepath.Join(dir, "s.db"), etcd.target(1))
 	must(t, err)
@@ -204,7 +204,7 @@ func TestSnapshotMember(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			etcd := newFakeEtcd(t, 3)
 			etcd.change(func() { tc.prepare(etcd) })
-			r := newRig(t, servers{etcd: etcd})
+			r := newEtcdRig(t, servers{etcd: etcd})
 			got, err := SnapshotMember(t.Context(), r.cluster, tc.want)
 			if got.Name != tc.name || (err == nil) != (tc.name != "") {
 				t.Errorf("%s, %v; want %q", got, err, tc.name)

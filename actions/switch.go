@@ -12,15 +12,15 @@ import (
 )
 
 func pauseRollout() Action {
-	return Action{
+	return switching(Action{
 		ID: "workloads.pause", Title: "Pause rollout", Resources: []string{"deployments"}, Key: keymap.Key{Keys: "W", Help: "pause the rollout"},
-	}.switching("paused", true, "is paused: no pod changes until it is resumed (u)", nil)
+	}, "paused", true, "is paused: no pod changes until it is resumed (u)", nil)
 }
 
 func resumeRollout() Action {
-	return Action{
+	return switching(Action{
 		ID: "workloads.resume", Title: "Resume rollout", Resources: []string{"deployments"}, Key: keymap.Key{Keys: "u", Help: "resume the rollout"},
-	}.switching("paused", false, "is not paused", func(o *unstructured.Unstructured) []string {
+	}, "paused", false, "is not paused", func(o *unstructured.Unstructured) []string {
 		all, _, _ := unstructured.NestedInt64(o.Object, "status", "replicas")
 		if updated, _, _ := unstructured.NestedInt64(o.Object, "status", "updatedReplicas"); updated >= all {
 			return nil
@@ -30,9 +30,9 @@ func resumeRollout() Action {
 }
 
 func suspendCronJob() Action {
-	return Action{
+	return switching(Action{
 		ID: "cronjobs.suspend", Title: "Suspend", Resources: []string{"cronjobs"}, Key: keymap.Key{Keys: "s", Help: "suspend", Hint: true, Instead: true},
-	}.switching("suspend", true, "is suspended: it starts no jobs until it is resumed (u)", func(o *unstructured.Unstructured) []string {
+	}, "suspend", true, "is suspended: it starts no jobs until it is resumed (u)", func(o *unstructured.Unstructured) []string {
 		if n := activeJobs(o); n > 0 {
 			return []string{"This does not stop what runs already: " + figure.Plural(n, "job") + "."}
 		}
@@ -41,9 +41,9 @@ func suspendCronJob() Action {
 }
 
 func resumeCronJob() Action {
-	return Action{
+	return switching(Action{
 		ID: "cronjobs.resume", Title: "Resume", Resources: []string{"cronjobs"}, Key: keymap.Key{Keys: "u", Help: "resume", Hint: true},
-	}.switching("suspend", false, "is not suspended", func(o *unstructured.Unstructured) []string {
+	}, "suspend", false, "is not suspended", func(o *unstructured.Unstructured) []string {
 		if late, limited, _ := unstructured.NestedInt64(o.Object, "spec", "startingDeadlineSeconds"); limited {
 			return []string{fmt.Sprintf("If it has missed a run in the last %d s, a job starts at once.", late)}
 		}
@@ -53,7 +53,7 @@ func resumeCronJob() Action {
 
 // switching completes an action that sets a yes-or-no field of the spec. done completes the sentence "CronJob batch/report ...".
 // follows says what the controller then does with the changed object; it may be nil.
-func (a Action) switching(field string, to bool, done string, follows func(*unstructured.Unstructured) []string) Action {
+func switching(a Action, field string, to bool, done string, follows func(*unstructured.Unstructured) []string) Action {
 	return With(a, Change{
 		Edit: func(o *unstructured.Unstructured, _ Request) error {
 			if now, _, _ := unstructured.NestedBool(o.Object, "spec", field); now == to {

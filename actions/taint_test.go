@@ -19,7 +19,7 @@ func TestTaint(t *testing.T) {
 	const gpu, old = `{"key":"gpu","value":"yes","effect":"NoSchedule"}`, `{"key":"old","effect":"PreferNoSchedule","timeAdded":"2026-01-01T00:00:00Z"}`
 	api := newFakeAPI(t)
 	api.seed()
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	for input, want := range map[string]string{
 		"dedicated=db:noexecute":                 gpu + "," + old + `,{"effect":"NoExecute","key":"dedicated","value":"db"}`,
 		"gpu=no:NoSchedule":                      `{"effect":"NoSchedule","key":"gpu","value":"no"},` + old,
@@ -86,7 +86,7 @@ func TestTaintSaysWhoHasToGo(t *testing.T) {
 	list, err := json.Marshal(pods)
 	must(t, err)
 	api.set("/api/v1/pods", string(list))
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	// The answer to the dry run is the object as it would be.
 	api.set(nodePath, taintedNode(""))
 	got := r.preview("nodes.taint", "db:NoExecute", nodeTarget())
@@ -108,7 +108,7 @@ func TestTaintCompletion(t *testing.T) {
 		{"metadata":{"name":"node-1"},"spec":{"taints":[{"key":"dedicated","value":"db","effect":"NoSchedule"}]}},
 		{"metadata":{"name":"node-2"},"spec":{"taints":[{"key":"dedicated","value":"db","effect":"NoSchedule"},{"key":"gpu","effect":"NoExecute"},
 			{"key":"node.kubernetes.io/unreachable","effect":"NoExecute","timeAdded":"2026-01-01T00:00:00Z"}]}}]}`)
-	r := newRig(t, servers{api: api})
+	r := newKubeRig(t, servers{api: api})
 	complete := r.action("nodes.taint").Input.Complete(t.Context(), r.cluster, nodeTarget())
 	for typed, want := range map[string]string{
 		"":          "[dedicated=db:NoSchedule- gpu:NoExecute node-role.kubernetes.io/control-plane:NoSchedule node.kubernetes.io/out-of-service=nodeshutdown:NoExecute]",

@@ -17,7 +17,7 @@ func TestUndeleteClaim(t *testing.T) {
 	} {
 		api := newFakeAPI(t)
 		api.seed()
-		r := newRig(t, servers{api: api})
+		r := newKubeRig(t, servers{api: api})
 		api.set(claims, "{}")
 		api.set(claims+"/data", `{"kind":"PersistentVolumeClaim","apiVersion":"v1","metadata":{"name":"data","namespace":"shop","uid":"u-data"},"spec":{"volumeName":"disk-b"}}`)
 		o := r.act("objects.delete", "", target)

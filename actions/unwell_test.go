@@ -14,7 +14,7 @@ func TestPartitionedMemberIsNotAvailable(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
 	etcd.nospace(1)
 	etcd.change(func() { etcd.members[2].apart = true })
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	for _, id := range []string{"etcd.defragment-all", "etcd.recover-nospace", "etcd.add-learner"} {
 		a := hurried(t, r, id)
 		if o := r.runAll(a, inputOf(a), etcd.clusterTarget())[0]; o.Status != Refused || !strings.Contains(o.Message, "etcd-3 (3) has no contact with the leader") {
@@ -34,7 +34,7 @@ func TestDefragmentAllStopsAtPartition(t *testing.T) {
 		etcd.change(func() { etcd.members[1].apart = true })
 		return nil
 	}
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	o := r.runAll(hurried(t, r, "etcd.defragment-all"), "", etcd.clusterTarget())[0]
 	if o.Status != Refused || !strings.Contains(o.Message, "1 of 6 steps are done") || !strings.Contains(o.Message, "etcd-2 (2) has no contact with the leader any more") {
 		t.Fatalf("outcome %+v", o)
@@ -46,7 +46,7 @@ func TestDefragmentAllStopsAtPartition(t *testing.T) {
 func TestCorruptMemberDoesNotBlockOthers(t *testing.T) {
 	etcd := newFakeEtcd(t, 3)
 	etcd.change(func() { etcd.alarms, etcd.snapshot = corruption(1), someSnapshot(t) })
-	r := newRig(t, servers{etcd: etcd})
+	r := newEtcdRig(t, servers{etcd: etcd})
 	file := filepath.Join(t.TempDir(), "s.db")
 	wantContains(t, r.preview(IDSnapshot, file, etcd.target(2)), "CORRUPT is raised about Member etcd-1 (1)", "compare the members by their hashes")
 	if o := r.act(IDSnapshot, file, etcd.target(2)); o.Status != Done {
@@ -89,7 +89,7 @@ func TestCancelledWhileAsking(t *testing.T) {
 		etcd := newFakeKeys(t, 3)
 		ctx, cancel := context.WithCancel(t.Context())
 		etcd.change(func() { etcd.onRead = func() { cancel() } })
-		r := newRig(t, servers{etcd: etcd})
+		r := newEtcdRig(t, servers{etcd: etcd})
 		a := r.action(id)
 		c, err := r.Confirm(a, inputOf(a), target)
 		must(t, err)
@@ -107,7 +107,7 @@ func TestPeerURLsTakeTheNameIfTheQuorumDependsOnThem(t *testing.T) {
 	}{{1, false, false}, {2, false, true}, {3, false, false}, {3, true, true}} {
 		etcd := newFakeEtcd(t, tt.members)
 		etcd.change(func() { etcd.members[tt.members-1].apart = tt.apart })
-		r := newRig(t, servers{etcd: etcd})
+		r := newEtcdRig(t, servers{etcd: etcd})
 		if p, err := r.Preview(t.Context(), r.action("members.update-peers"), etcd.target(1), "https://10.0.1.2:2380"); err != nil || p.Destroys != tt.want {
 			t.Errorf("%+v: %+v, %v", tt, p, err)
 		}

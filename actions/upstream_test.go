@@ -2,7 +2,6 @@ package actions
 
 import (
 	"maps"
-	"os"
 	"strings"
 	"testing"
 
@@ -11,20 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
-
-func TestEveryActionIsDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../docs/actions.md")
-	must(t, err)
-	for _, a := range Known() {
-		id := a.ID
-		if strings.HasSuffix(id, ".") { // the rest comes from a plugin, or from what is undone
-			id += "NAME"
-		}
-		if !strings.Contains(string(doc), "`"+id+"`") {
-			t.Errorf("docs/actions.md has no row for %s", id)
-		}
-	}
-}
 
 func object(t *testing.T, text string) *unstructured.Unstructured {
 	t.Helper()

@@ -1,19 +1,12 @@
 package actions
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"fathom/cluster"
 )
-
-const kubeSystem = "/api/v1/namespaces/kube-system"
-
-func namespace(uid string) string {
-	return fmt.Sprintf(`{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"kube-system","uid":%q}}`, uid)
-}
 
 // An etcd that belongs to a different cluster than the context's API server is not changed under that context's name,
 // not even if the caller of the runner asks for it.
@@ -32,7 +25,7 @@ func TestOtherClustersEtcd(t *testing.T) {
 		t.Errorf("the etcd is %s", which)
 	}
 	no := Elsewhere(del, r.Recognize(t.Context(), del))
-	if no == nil || no.Override != overrideElsewhere {
+	if no == nil || no.Override != "another cluster" {
 		t.Fatalf("the refusal: %+v", no)
 	}
 	conf, err := r.Confirm(del, "", target)
@@ -45,20 +38,6 @@ func TestOtherClustersEtcd(t *testing.T) {
 	wantContains(t, text, `"fathom/cluster-uid":"u-staging"`, `"fathom/etcd-uid":"u-production"`, `"fathom/same-cluster":"different"`, `"fathom/override":"another cluster"`)
 	if strings.Contains(text, `"fathom/cluster":"prod"`) {
 		t.Errorf("the journal names the context's cluster: %s", text)
-	}
-}
-
-// If the action has its own refusal, both phrases have to be typed.
-func TestTwoOverrides(t *testing.T) {
-	both := (&Refusal{Reason: "A.", Override: overrideElsewhere}).And(Refusal{Reason: "B.", Override: "lose the quorum"})
-	c := &Confirmation{}
-	c.Override(both.Override)
-	if !c.elsewhere || c.override != "lose the quorum" || (Request{Override: c.override, elsewhere: true}).overrides() != both.Override {
-		t.Errorf("%q became %v, %q", both.Override, c.elsewhere, c.override)
-	}
-	c = &Confirmation{}
-	if c.Override("lose the quorum"); c.elsewhere || c.override != "lose the quorum" {
-		t.Errorf("%+v", c)
 	}
 }
 
