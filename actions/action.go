@@ -72,7 +72,7 @@ type Target struct {
 func (t Target) String() string {
 	switch t.Kind {
 	case "Member":
-		return memberName(t.Name, t.Member)
+		return MemberName(t.Name, t.Member)
 	case "Etcd":
 		if t.Name == "etcd" { // it has no name of its own
 			return "etcd cluster " + t.UID
@@ -119,8 +119,8 @@ type Input struct {
 	Hidden   bool // the value may be secret or large, so the journal only contains its size
 }
 
-// words returns a function that completes one of these words.
-func words(all ...string) func(string) []string {
+// Words returns a function that completes one of these words.
+func Words(all ...string) func(string) []string {
 	return func(typed string) (out []string) {
 		for _, w := range all {
 			if strings.HasPrefix(w, typed) && !slices.Contains(out, w) {
@@ -313,8 +313,8 @@ type Refusal struct {
 
 func (r *Refusal) Error() string { return r.Reason }
 
-// refuse returns a [Refusal] that cannot be overridden.
-func refuse(format string, args ...any) error {
+// Refuse returns a [Refusal] that cannot be overridden.
+func Refuse(format string, args ...any) error {
 	return &Refusal{Reason: fmt.Sprintf(format, args...)}
 }
 
@@ -328,8 +328,8 @@ type ConflictError struct{ Reason string }
 
 func (e *ConflictError) Error() string { return e.Reason }
 
-// memberName returns a member of etcd as it appears in sentences.
-func memberName(name string, id uint64) string {
+// MemberName returns a member of etcd as it appears in sentences.
+func MemberName(name string, id uint64) string {
 	if name == "" {
 		return fmt.Sprintf("Member %x", id)
 	}

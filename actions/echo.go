@@ -107,9 +107,9 @@ func goWord(kind string) string {
 	return "a group of fields"
 }
 
-// rejected returns the refusal of something that the API server did not accept in a dry run. If it did not answer, it
+// Rejected returns the refusal of something that the API server did not accept in a dry run. If it did not answer, it
 // returns err.
-func rejected(err error) error {
+func Rejected(err error) error {
 	api, ok := errors.AsType[interface {
 		error
 		apierrors.APIStatus

@@ -16,7 +16,7 @@ func TestErrorsDoNotRepeatObjects(t *testing.T) {
 	why := fmt.Sprintf("Invalid value: %q: json: cannot unmarshal number into Go struct field ObjectMeta.metadata.labels of type string", object)
 	err := &apierrors.StatusError{ErrStatus: metav1.Status{Code: http.StatusUnprocessableEntity, Reason: metav1.StatusReasonInvalid, Message: ` "" is invalid: patch: ` + why,
 		Details: &metav1.StatusDetails{Causes: []metav1.StatusCause{{Type: metav1.CauseTypeFieldValueInvalid, Message: why, Field: "patch"}}}}}
-	r := rejected(withoutEcho(err)).(*Refusal)
+	r := Rejected(withoutEcho(err)).(*Refusal)
 	said := r.Reason + strings.Join(r.Causes, "\n")
 	if strings.Contains(said, "aHVud") || strings.Contains(said, "{") || len(r.Causes) != 1 || r.Causes[0] != "metadata.labels has a number where text is needed" {
 		t.Errorf("it says %q, causes %q", r.Reason, r.Causes)

@@ -23,7 +23,7 @@ func (r *Runner) Losses(ctx context.Context, a Action, input string, targets ...
 	}
 	lost := a.Loses(ctx, r.cluster, input, targets...)
 	for i, t := range targets {
-		lines = append(lines, headed(t, lost.Lines[i])...)
+		lines = append(lines, Headed(t, lost.Lines[i])...)
 	}
 	if lost.Unread > 0 {
 		lines = append(lines, fmt.Sprintf("Whether data is lost could not be read for %d of them.", lost.Unread))
@@ -34,8 +34,8 @@ func (r *Runner) Losses(ctx context.Context, a Action, input string, targets ...
 	return lines
 }
 
-// headed puts the name of a target before the lines about it.
-func headed(t Target, lines []string) []string {
+// Headed puts the name of a target before the lines about it.
+func Headed(t Target, lines []string) []string {
 	if len(lines) > 0 {
 		lines[0] = t.String() + ": " + lines[0]
 	}

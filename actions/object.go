@@ -18,17 +18,17 @@ import (
 // AnyObject, in [Action.Resources], stands for every resource of the API server, including custom ones.
 const AnyObject = "objects"
 
-// objectClient returns a client for objects of any kind. Their paths are absolute.
-func objectClient(c *cluster.Cluster) (rest.Interface, error) {
-	k, err := kubeOf(c)
+// ObjectClient returns a client for objects of any kind. Their paths are absolute.
+func ObjectClient(c *cluster.Cluster) (rest.Interface, error) {
+	k, err := KubeOf(c)
 	if err != nil {
 		return nil, err
 	}
 	return k.CoreV1().RESTClient(), nil
 }
 
-// path returns the path of the object, of one of its subresources, or, without a name, of all objects of its kind.
-func (t Target) path(subresource string) []string {
+// Path returns the path of the object, of one of its subresources, or, without a name, of all objects of its kind.
+func (t Target) Path(subresource string) []string {
 	p := []string{"/api", t.Version}
 	if t.Group != "" {
 		p = []string{"/apis", t.Group, t.Version}
@@ -40,24 +40,24 @@ func (t Target) path(subresource string) []string {
 	return slices.DeleteFunc(p, func(s string) bool { return s == "" })
 }
 
-// getObject reads the object that a target names, or one of its subresources. Without a UID, it is whichever has the
+// GetObject reads the object that a target names, or one of its subresources. Without a UID, it is whichever has the
 // name now.
-func getObject(ctx context.Context, c *cluster.Cluster, t Target, subresource string) (*unstructured.Unstructured, error) {
-	client, err := objectClient(c)
+func GetObject(ctx context.Context, c *cluster.Cluster, t Target, subresource string) (*unstructured.Unstructured, error) {
+	client, err := ObjectClient(c)
 	if err != nil {
 		return nil, err
 	}
 	get := func(ctx context.Context) (*unstructured.Unstructured, error) {
-		return send(ctx, client.Get().AbsPath(t.path(subresource)...))
+		return Send(ctx, client.Get().AbsPath(t.Path(subresource)...))
 	}
 	if t.UID == "" {
-		return reading(ctx, t.String(), get)
+		return Read(ctx, t.String(), get)
 	}
-	return readObject(ctx, t, t.String(), get)
+	return ReadObject(ctx, t, t.String(), get)
 }
 
-// send sends a request and decodes the object that the API server returns.
-func send(ctx context.Context, r *rest.Request) (*unstructured.Unstructured, error) {
+// Send sends a request and decodes the object that the API server returns.
+func Send(ctx context.Context, r *rest.Request) (*unstructured.Unstructured, error) {
 	result := r.SetHeader("Accept", "application/json").Do(ctx)
 	if err := result.Error(); err != nil { // unlike that of Raw, this error has the server's reason
 		return nil, withoutEcho(err)
@@ -73,16 +73,16 @@ func send(ctx context.Context, r *rest.Request) (*unstructured.Unstructured, err
 	return u, nil
 }
 
-// kubeOf returns the guarded client of the API server.
-func kubeOf(c *cluster.Cluster) (kubernetes.Interface, error) {
+// KubeOf returns the guarded client of the API server.
+func KubeOf(c *cluster.Cluster) (kubernetes.Interface, error) {
 	if c.Kube() == nil {
-		return nil, unsent(errors.New("there is no API server to ask: open fathom with a kubeconfig"))
+		return nil, Unsent(errors.New("there is no API server to ask: open fathom with a kubeconfig"))
 	}
 	return c.Kube().Typed(), nil
 }
 
-// typed converts an object that the API server has sent or accepted.
-func typed[T any](o *unstructured.Unstructured) (*T, error) {
+// Typed converts an object that the API server has sent or accepted.
+func Typed[T any](o *unstructured.Unstructured) (*T, error) {
 	out := new(T)
 	return out, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, out)
 }

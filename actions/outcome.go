@@ -22,26 +22,26 @@ type unsentError struct{ error }
 
 func (e unsentError) Unwrap() error { return e.error }
 
-// unsent marks an error that occurred before the request was sent, so nothing has changed.
-func unsent(err error) error { return unsentError{err} }
+// Unsent marks an error that occurred before the request was sent, so nothing has changed.
+func Unsent(err error) error { return unsentError{err} }
 
 type settledError struct{ error }
 
 func (e settledError) Unwrap() error { return e.error }
 
-// settled marks an error after which it is certain that nothing has changed, even though something was sent.
-func settled(err error) error { return settledError{err} }
+// Settled marks an error after which it is certain that nothing has changed, even though something was sent.
+func Settled(err error) error { return settledError{err} }
 
-// verdict is the interpretation of an error from Do. It is ambiguous if the change may have been made.
-type verdict struct {
-	status    Status
-	message   string
-	ambiguous bool
+// Verdict is the interpretation of an error from Do. It is ambiguous if the change may have been made.
+type Verdict struct {
+	Status    Status
+	Message   string
+	Ambiguous bool
 }
 
-// judge interprets an error. It is unambiguous only if it is certainly an answer of the server, or certainly nothing
+// Judge interprets an error. It is unambiguous only if it is certainly an answer of the server, or certainly nothing
 // was sent.
-func judge(err error) verdict {
+func Judge(err error) Verdict {
 	var (
 		refusal  *Refusal
 		conflict *ConflictError
@@ -51,37 +51,37 @@ func judge(err error) verdict {
 	)
 	switch {
 	case errors.Is(err, cluster.ErrReadOnly):
-		return verdict{status: Denied, message: err.Error()}
+		return Verdict{Status: Denied, Message: err.Error()}
 	case errors.As(err, &refusal):
-		return verdict{status: Refused, message: refusal.Reason}
+		return Verdict{Status: Refused, Message: refusal.Reason}
 	case errors.As(err, &conflict):
-		return verdict{status: Conflict, message: conflict.Reason}
+		return Verdict{Status: Conflict, Message: conflict.Reason}
 	case errors.As(err, &stopped):
-		return verdict{status: Stopped, message: stopped.Reason}
+		return Verdict{Status: Stopped, Message: stopped.Reason}
 	}
 	sent := !errors.As(err, &early)
 	v := judgeAnswer(err)
-	v.message = strings.ReplaceAll(v.message, "\n", "; ") // these are several errors; further lines are reserved for text to copy
+	v.Message = strings.ReplaceAll(v.Message, "\n", "; ") // these are several errors; further lines are reserved for text to copy
 	if errors.As(err, &certain) {
-		v.ambiguous = false
+		v.Ambiguous = false
 	}
 	if !sent {
-		v.ambiguous = false
-		v.message = strings.TrimSuffix(v.message, ".") + "; nothing was sent"
+		v.Ambiguous = false
+		v.Message = strings.TrimSuffix(v.Message, ".") + "; nothing was sent"
 		if u, ok := errors.AsType[*url.Error](err); ok && u.Timeout() {
-			v.message = "The API server does not answer. Nothing was changed."
+			v.Message = "The API server does not answer. Nothing was changed."
 		}
 	}
 	return v
 }
 
-// outcomeOf returns the outcome of a request that has ended with an error.
-func outcomeOf(err error) Outcome {
-	v := judge(err)
-	return Outcome{Status: v.status, Message: v.message, cause: err}
+// OutcomeOf returns the outcome of a request that has ended with an error.
+func OutcomeOf(err error) Outcome {
+	v := Judge(err)
+	return Outcome{Status: v.Status, Message: v.Message, cause: err}
 }
 
-func judgeAnswer(err error) verdict {
+func judgeAnswer(err error) Verdict {
 	if api, ok := errors.AsType[interface {
 		error
 		apierrors.APIStatus
@@ -92,27 +92,27 @@ func judgeAnswer(err error) verdict {
 		return judgeEtcd(err, code)
 	}
 	if a, ok := errors.AsType[*cluster.AnswerError](err); ok {
-		return verdict{status: Failed, message: a.Error(), ambiguous: !a.Redirect}
+		return Verdict{Status: Failed, Message: a.Error(), Ambiguous: !a.Redirect}
 	}
-	return verdict{status: Failed, message: err.Error(), ambiguous: !neverLeft(err)}
+	return Verdict{Status: Failed, Message: err.Error(), Ambiguous: !neverLeft(err)}
 }
 
-func judgeAPI(err error, s metav1.Status) verdict {
-	v := verdict{status: Failed, message: err.Error()}
+func judgeAPI(err error, s metav1.Status) Verdict {
+	v := Verdict{Status: Failed, Message: err.Error()}
 	switch {
 	case apierrors.IsForbidden(err):
-		v.status, v.message = Denied, "the API server does not allow it: "+err.Error()
+		v.Status, v.Message = Denied, "the API server does not allow it: "+err.Error()
 	case apierrors.IsUnauthorized(err):
-		v.status, v.message = Denied, "the API server does not accept the credentials: "+err.Error()
+		v.Status, v.Message = Denied, "the API server does not accept the credentials: "+err.Error()
 	case apierrors.IsNotFound(err):
-		v.status, v.message = Conflict, "Already deleted."
+		v.Status, v.Message = Conflict, "Already deleted."
 	case apierrors.IsConflict(err), s.Code == http.StatusPreconditionFailed:
-		v.status, v.message = Conflict, "it was changed or replaced since it was read: "+err.Error()+"; look at it and confirm again"
+		v.Status, v.Message = Conflict, "it was changed or replaced since it was read: "+err.Error()+"; look at it and confirm again"
 	case apierrors.IsInvalid(err) && blamesUID(s):
-		v.status, v.message = Conflict, "it was replaced by another of the same name: "+err.Error()
+		v.Status, v.Message = Conflict, "it was replaced by another of the same name: "+err.Error()
 	case s.Code >= 500:
 		// Admission comes before storage, so if a webhook could not be called, nothing was stored.
-		v.ambiguous = !strings.Contains(s.Message, "failed calling webhook")
+		v.Ambiguous = !strings.Contains(s.Message, "failed calling webhook")
 	}
 	return v
 }
@@ -136,14 +136,14 @@ func grpcCode(err error) (codes.Code, bool) {
 	return codes.OK, false
 }
 
-func judgeEtcd(err error, code codes.Code) verdict {
-	v := verdict{status: Failed, message: err.Error()}
+func judgeEtcd(err error, code codes.Code) Verdict {
+	v := Verdict{Status: Failed, Message: err.Error()}
 	switch code {
 	case codes.PermissionDenied, codes.Unauthenticated:
-		v.status, v.message = Denied, "etcd does not allow it: "+err.Error()
+		v.Status, v.Message = Denied, "etcd does not allow it: "+err.Error()
 	case codes.DeadlineExceeded, codes.Unavailable, codes.Canceled, codes.Unknown, codes.Internal, codes.Aborted:
 		// Not ambiguous: gRPC never had a connection, or etcd refused before it proposed anything.
-		v.ambiguous = !strings.Contains(err.Error(), "while dialing") && !errors.Is(err, rpctypes.ErrUnhealthy) && !errors.Is(err, rpctypes.ErrNotCapable)
+		v.Ambiguous = !strings.Contains(err.Error(), "while dialing") && !errors.Is(err, rpctypes.ErrUnhealthy) && !errors.Is(err, rpctypes.ErrNotCapable)
 	}
 	return v
 }

@@ -85,7 +85,7 @@ func (r *Runner) latest(ctx context.Context, kept map[string]bool, last func(*jo
 		}
 		e, ok := l.Event()
 		run := e.Annotations[annotationRun]
-		if !ok || e.ObjectRef == nil || e.Annotations[annotationAction] == "" || step && e.Annotations[annotationOutcome] != Done.String() {
+		if !ok || e.ObjectRef == nil || e.Annotations[AnnotationAction] == "" || step && e.Annotations[annotationOutcome] != Done.String() {
 			return
 		}
 		if step {
@@ -123,7 +123,7 @@ func (r *Runner) pastUntil(ctx context.Context, last func(*journal.Event) bool) 
 			continue
 		}
 		p := Past{
-			AuditID: e.AuditID, At: e.RequestReceivedTimestamp.Time, Action: r.titleOf(a[annotationAction]), Status: a[annotationOutcome], Who: e.User.Username,
+			AuditID: e.AuditID, At: e.RequestReceivedTimestamp.Time, Action: r.titleOf(a[AnnotationAction]), Status: a[annotationOutcome], Who: e.User.Username,
 			Object: e.ObjectRef, Input: a[annotationInput], Cluster: cmp.Or(a[annotationContext], a[annotationCluster]), UID: a[annotationUID],
 			Parts: len(parts[e.AuditID]) > 1, did: part{e.AuditID, e.ObjectRef.UID},
 		}
@@ -175,24 +175,24 @@ func (r *Runner) titleOf(id string) string {
 func (r *Runner) Undo(p Past) (*Undo, error) {
 	switch { // first what is so in every cluster, so that nobody is sent elsewhere in vain
 	case p.Parts:
-		return nil, refuse("each object that this has changed has a line of its own: undo it there")
+		return nil, Refuse("each object that this has changed has a line of its own: undo it there")
 	case p.Undone:
-		return nil, refuse("it is undone already")
+		return nil, Refuse("it is undone already")
 	case p.Status == UnderWay:
-		return nil, refuse("%s is still under way: stop it first (! shows it)", p.Action)
+		return nil, Refuse("%s is still under way: stop it first (! shows it)", p.Action)
 	case !p.Undoable:
-		return nil, refuse("%s cannot be undone: nothing was kept to take it back with", p.Action)
+		return nil, Refuse("%s cannot be undone: nothing was kept to take it back with", p.Action)
 	}
 	here := r.cluster.Recognition()
 	switch same := p.Cluster == cmp.Or(here.Names.Context, here.Names.Cluster); {
 	case p.UID != "" && here.Kube.UID == "":
-		return nil, refuse("the API server does not answer: nothing can be undone now")
+		return nil, Refuse("the API server does not answer: nothing can be undone now")
 	case !same && (p.UID == "" || p.UID != here.Kube.UID):
-		return nil, refuse("this was done in %s: go there first", p.Cluster)
+		return nil, Refuse("this was done in %s: go there first", p.Cluster)
 	case p.UID != "" && p.UID != here.Kube.UID:
-		return nil, refuse("this was done in an earlier cluster of this name: nothing of it can be undone here")
+		return nil, Refuse("this was done in an earlier cluster of this name: nothing of it can be undone here")
 	case p.of.UID == "" && here.Kube.UID != "":
-		return nil, refuse("the journal does not say in which cluster of this name this was done: it cannot be undone")
+		return nil, Refuse("the journal does not say in which cluster of this name this was done: it cannot be undone")
 	}
 	kept, err := r.journal.Kept(p.did.id)
 	if err != nil {

@@ -14,13 +14,13 @@ import (
 
 // The annotations of a journal record.
 const (
-	annotationAction   = "fathom/action"
+	AnnotationAction   = "fathom/action"
 	annotationInput    = "fathom/input"
 	annotationCluster  = "fathom/cluster"      // the name of the cluster that is changed, as far as it is known
 	annotationUID      = "fathom/cluster-uid"  // UID of kube-system according to the API server; without it, the name is not verified
 	annotationNear     = "fathom/namespace"    // without it: another namespace and its UID, "shop 0c5f..."
-	annotationEtcdID   = "fathom/etcd-cluster" // the cluster ID of etcd
-	annotationEtcdUID  = "fathom/etcd-uid"     // UID of kube-system according to etcd
+	AnnotationEtcdID   = "fathom/etcd-cluster" // the cluster ID of etcd
+	AnnotationEtcdUID  = "fathom/etcd-uid"     // UID of kube-system according to etcd
 	annotationSame     = "fathom/same-cluster" // whether etcd belongs to the API server: "same", "different", "not verified", "unknown"
 	annotationContext  = "fathom/context"
 	annotationServer   = "fathom/server"
@@ -49,7 +49,7 @@ func (r *Runner) record(a Action, req Request) journal.Event {
 			ResourceVersion: t.ResourceVersion, Subresource: a.Subresource,
 		},
 		RequestReceivedTimestamp: at, StageTimestamp: at,
-		Annotations: map[string]string{annotationAction: a.ID, annotationVersion: r.version, annotationOSUser: osUser()},
+		Annotations: map[string]string{AnnotationAction: a.ID, annotationVersion: r.version, annotationOSUser: osUser()},
 	}
 	if r.cluster.Kube() != nil {
 		if as := r.cluster.Kube().Config().Impersonate.UserName; as != "" {
@@ -58,10 +58,10 @@ func (r *Runner) record(a Action, req Request) journal.Event {
 	}
 	about := map[string]string{annotationCluster: id.Cluster, annotationUID: which.Kube.UID, annotationContext: id.Context, annotationServer: id.Server}
 	if a.Etcd {
-		about[annotationCluster], about[annotationEtcdUID], about[annotationSame] = which.EtcdName(), which.Etcd.UID, which.Verdict().String()
+		about[annotationCluster], about[AnnotationEtcdUID], about[annotationSame] = which.EtcdName(), which.Etcd.UID, which.Verdict().String()
 		about[annotationEtcd], about[annotationEndpoint] = endpoints(r.cluster), t.Endpoint
 		if which.EtcdID != 0 {
-			about[annotationEtcdID] = strconv.FormatUint(which.EtcdID, 16)
+			about[AnnotationEtcdID] = strconv.FormatUint(which.EtcdID, 16)
 		}
 	}
 	about[annotationUndoes] = a.Undoes.AuditID

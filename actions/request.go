@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	writeTimeout = 15 * time.Second       // of Do, unless the action has its own
-	readTimeout  = 3 * time.Second        // of one read for a preview, a precondition or a verification
+	WriteTimeout = 15 * time.Second       // of Do, unless the action has its own
+	ReadTimeout  = 3 * time.Second        // of one read for a preview, a precondition or a verification
 	verifyFor    = 5 * time.Second        // of Verify in total
 	verifyAtEnd  = 500 * time.Millisecond // of Verify in total when fathom is quitting
 	verifyEvery  = 500 * time.Millisecond // between two reads of Verify
@@ -32,42 +32,42 @@ const (
 // fathom that is writing.
 const EndsWithin = verifyAtEnd + 2*journal.LockWait + 500*time.Millisecond
 
-// write prepares a request that changes something. It is sent only once, although client-go would retry after an answer
+// Write prepares a request that changes something. It is sent only once, although client-go would retry after an answer
 // with Retry-After. It carries the audit ID and the deadline, so that the API server does not act long after we have
 // stopped waiting.
-func write(r *rest.Request, req Request) *rest.Request {
+func Write(r *rest.Request, req Request) *rest.Request {
 	if req.dryRun {
 		r = r.Param("dryRun", metav1.DryRunAll)
 	}
-	return r.SetHeader("Audit-ID", req.AuditID).MaxRetries(0).Timeout(writeTimeout)
+	return r.SetHeader("Audit-ID", req.AuditID).MaxRetries(0).Timeout(WriteTimeout)
 }
 
-// dryRun returns a request with which the API server and its admission plugins only say whether they would allow it.
-func dryRun(t Target, input string) Request {
+// DryRun returns a request with which the API server and its admission plugins only say whether they would allow it.
+func DryRun(t Target, input string) Request {
 	return Request{Target: t, Input: input, AuditID: string(uuid.NewUUID()), At: time.Now(), dryRun: true}
 }
 
-// patch sends one patch for the object that the target names.
-func patch(ctx context.Context, client rest.Interface, kind types.PatchType, req Request, subresources []string, body any) error {
+// Patch sends one patch for the object that the target names.
+func Patch(ctx context.Context, client rest.Interface, kind types.PatchType, req Request, subresources []string, body any) error {
 	raw, err := json.Marshal(body)
 	if err != nil {
-		return unsent(fmt.Errorf("encode the patch: %w", err))
+		return Unsent(fmt.Errorf("encode the patch: %w", err))
 	}
 	t := req.Target
 	r := client.Patch(kind).NamespaceIfScoped(t.Namespace, t.Namespace != "").Resource(t.Resource).Name(t.Name).SubResource(subresources...)
-	return write(r, req).Body(raw).Do(ctx).Error()
+	return Write(r, req).Body(raw).Do(ctx).Error()
 }
 
-// patchMeta is the metadata of a patch. It identifies the object, and the API server answers 409 or 422 if it is a
+// PatchMeta is the metadata of a patch. It identifies the object, and the API server answers 409 or 422 if it is a
 // different one.
-type patchMeta struct {
+type PatchMeta struct {
 	UID             string `json:"uid"`
 	ResourceVersion string `json:"resourceVersion,omitempty"`
 }
 
-// settle calls look until the result is Done or Failed, or ctx ends, and returns the last result. The effect of a
+// Settle calls look until the result is Done or Failed, or ctx ends, and returns the last result. The effect of a
 // request may appear a little after its answer was lost.
-func settle(ctx context.Context, look func(context.Context) (Status, string, error)) (Status, string, error) {
+func Settle(ctx context.Context, look func(context.Context) (Status, string, error)) (Status, string, error) {
 	var found string
 	var lastErr error
 	for {
@@ -89,19 +89,19 @@ func settle(ctx context.Context, look func(context.Context) (Status, string, err
 // identified is an object of the API server.
 type identified interface{ GetUID() types.UID }
 
-// readObject reads the object that a target names. It returns a conflict if the object has a different UID.
-func readObject[T identified](ctx context.Context, t Target, what string, read func(context.Context) (T, error)) (T, error) {
-	o, err := reading(ctx, what, read)
+// ReadObject reads the object that a target names. It returns a conflict if the object has a different UID.
+func ReadObject[T identified](ctx context.Context, t Target, what string, read func(context.Context) (T, error)) (T, error) {
+	o, err := Read(ctx, what, read)
 	if err == nil && string(o.GetUID()) != t.UID {
 		err = &ConflictError{Reason: fmt.Sprintf("%s was replaced by another of the same name (UID %s, confirmed was %s): nothing was sent", t, o.GetUID(), t.UID)}
 	}
 	return o, err
 }
 
-// settleObject is like settle for such an object. If it has been deleted or replaced, it can no longer change.
-func settleObject[T identified](ctx context.Context, c *cluster.Cluster, t Target, get func(context.Context, *cluster.Cluster, Target) (T, error),
+// SettleObject is like settle for such an object. If it has been deleted or replaced, it can no longer change.
+func SettleObject[T identified](ctx context.Context, c *cluster.Cluster, t Target, get func(context.Context, *cluster.Cluster, Target) (T, error),
 	judge func(T) (done bool, text string)) (Status, string, error) {
-	return settle(ctx, func(ctx context.Context) (Status, string, error) {
+	return Settle(ctx, func(ctx context.Context) (Status, string, error) {
 		o, err := get(ctx, c, t)
 		var replaced *ConflictError
 		switch {
@@ -121,20 +121,20 @@ func settleObject[T identified](ctx context.Context, c *cluster.Cluster, t Targe
 	})
 }
 
-// reading runs one read with a timeout. Its error says that nothing has been sent yet.
-func reading[T any](ctx context.Context, what string, read func(context.Context) (T, error)) (T, error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+// Read runs one read with a timeout. Its error says that nothing has been sent yet.
+func Read[T any](ctx context.Context, what string, read func(context.Context) (T, error)) (T, error) {
+	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 	defer cancel()
 	v, err := read(ctx)
 	if err != nil {
-		return v, unsent(fmt.Errorf("read %s: %w", what, err))
+		return v, Unsent(fmt.Errorf("read %s: %w", what, err))
 	}
 	return v, nil
 }
 
-// listAll reads a whole list for a question.
-func listAll[T, L runtime.Object](ctx context.Context, what string, list func(context.Context, metav1.ListOptions) (L, error)) ([]T, error) {
-	return reading(ctx, what, func(ctx context.Context) (all []T, err error) {
+// ListAll reads a whole list for a question.
+func ListAll[T, L runtime.Object](ctx context.Context, what string, list func(context.Context, metav1.ListOptions) (L, error)) ([]T, error) {
+	return Read(ctx, what, func(ctx context.Context) (all []T, err error) {
 		err = cluster.Each(ctx, list, func(o T) { all = append(all, o) })
 		return all, err
 	})

@@ -26,8 +26,8 @@ func (c change) definesKind(kind string, served *cluster.Resources) bool {
 	})
 }
 
-// claimTarget returns a volume claim as a target.
-func claimTarget(namespace, name string) Target {
+// ClaimTarget returns a volume claim as a target.
+func ClaimTarget(namespace, name string) Target {
 	return Target{Kind: "PersistentVolumeClaim", Version: "v1", Resource: "persistentvolumeclaims", Namespace: namespace, Name: name}
 }
 
@@ -55,7 +55,7 @@ func (r *Runner) deniedByClaims(ctx context.Context, a Action, req Request) stri
 	if a.Loses == nil || a.Etcd || !r.hasRules() {
 		return ""
 	}
-	if ns := req.Target.Namespace; ns != "" && r.rules([]change{{deleting, claimTarget(ns, "")}}) == nil { // saves the reads
+	if ns := req.Target.Namespace; ns != "" && r.rules([]change{{deleting, ClaimTarget(ns, "")}}) == nil { // saves the reads
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, planFor)

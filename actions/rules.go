@@ -56,7 +56,7 @@ func (r *Runner) Unlock(ctx context.Context, typed string) error {
 		return fmt.Errorf("type the whole name to unlock it: %s", r.LockName())
 	}
 	if r.cluster.ReadOnly() {
-		return errors.New(readOnlyReason)
+		return errors.New(ReadOnlyReason)
 	}
 	a := Action{ID: "context.unlock", Verb: "unlock"}
 	t := Target{Kind: "Context", Resource: "contexts", Name: typed}

@@ -1,4 +1,4 @@
-package actions
+package actions_test
 
 import (
 	"fmt"
@@ -8,18 +8,23 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"fathom/actions"
+	"fathom/actions/exec"
+	"fathom/actions/kube"
+	"fathom/actions/registry"
 	"fathom/internal/config/settings"
+	"fathom/internal/testutil/testactions"
 )
 
 // The rules apply to whoever uses the runner. What they refuse sends nothing.
 func TestRules(t *testing.T) {
-	api := newFakeAPI(t)
-	api.seed()
-	r := newRig(t, servers{api: api})
+	api := testactions.NewAPI(t)
+	api.Seed()
+	r := newRig(t, testactions.Servers{API: api})
 	const why = "because: Flux does it"
-	two := []Target{podTarget(), podTarget()}
+	two := []actions.Target{testactions.PodTarget(), testactions.PodTarget()}
 	for rule, tt := range map[string]struct {
-		targets []Target
+		targets []actions.Target
 		named   bool
 		want    string // "" if it is allowed
 	}{
@@ -37,27 +42,27 @@ func TestRules(t *testing.T) {
 		"{for: [scale, delete], deny: true, because: one of them}":       {want: "one of them"},
 		"{for: drain, deny: true, because: x}, {deny: true, because: y}": {want: "y"},
 	} {
-		r.restrict(false, rule)
+		r.SetRules(false, rule)
 		if tt.targets == nil {
 			tt.targets = two[:1]
 		}
-		api.seed()
-		before := len(api.mutations())
+		api.Seed()
+		before := len(api.Mutations())
 		got := ""
-		if c, err := r.Confirm(r.action("objects.delete"), "", tt.targets...); err != nil {
+		if c, err := r.Confirm(r.Action("objects.delete"), "", tt.targets...); err != nil {
 			got = err.Error()
 		} else {
 			if tt.named {
 				c.Named()
 			}
-			if o := r.Run(t.Context(), c, nil)[0]; o.Status == Denied {
+			if o := r.Run(t.Context(), c, nil)[0]; o.Status == actions.Denied {
 				got = o.Message
 			}
 		}
 		if !strings.Contains(got, tt.want) || got != "" && tt.want == "" {
 			t.Errorf("%s: %q, want %q", rule, got, tt.want)
 		}
-		if sent := len(api.mutations()) > before; sent != (tt.want == "") {
+		if sent := len(api.Mutations()) > before; sent != (tt.want == "") {
 			t.Errorf("%s: something was sent: %v", rule, sent)
 		}
 	}
@@ -65,10 +70,10 @@ func TestRules(t *testing.T) {
 
 // Whatever the configuration accepts as the name of an action refuses it: its full name, and the last part of it.
 func TestRulesNameEveryAction(t *testing.T) {
-	api := newFakeAPI(t)
-	api.seed()
-	etcd := newFakeEtcd(t, 3)
-	r := newRig(t, servers{api: api, etcd: etcd})
+	api := testactions.NewAPI(t)
+	api.Seed()
+	etcd := testactions.NewEtcd(t, 3)
+	r := newRig(t, testactions.Servers{API: api, Etcd: etcd})
 	used := map[string]bool{"plugin": true, "undo": true}
 	for _, a := range every(t) {
 		_, does, _ := strings.Cut(a.ID, ".")
@@ -82,22 +87,22 @@ func TestRulesNameEveryAction(t *testing.T) {
 			target := targetFor(a, resource, api, etcd)
 			for _, name := range []string{a.ID, does, target.Resource + "." + does} {
 				rule := "{for: " + name + ", deny: true, because: it is the rule}"
-				r.restrict(false, "")
-				c, err := r.Confirm(a, inputOf(a), target)
-				must(t, err)
-				if why, _ := Known().CheckRule(r.restrict(false, rule)[0]); why != "" && !strings.HasSuffix(name, ".") {
+				r.SetRules(false, "")
+				c, err := r.Confirm(a, testactions.InputOf(a), target)
+				testactions.Must(t, err)
+				if why, _ := registry.Known().CheckRule(r.SetRules(false, rule)[0]); why != "" && !strings.HasSuffix(name, ".") {
 					t.Errorf("%s is refused in the configuration: %s", name, why)
 				}
-				if o := r.Run(t.Context(), c, nil)[0]; o.Status != Denied || !strings.Contains(o.Message, "it is the rule") {
+				if o := r.Run(t.Context(), c, nil)[0]; o.Status != actions.Denied || !strings.Contains(o.Message, "it is the rule") {
 					t.Errorf("%s on %s with %s: %+v", a.ID, resource, rule, o)
 				}
 			}
 		}
 	}
-	if len(api.mutations()) > 0 || len(etcd.mutations()) > 0 {
-		t.Errorf("sent: %+v, %v", api.mutations(), etcd.mutations())
+	if len(api.Mutations()) > 0 || len(etcd.Mutations()) > 0 {
+		t.Errorf("sent: %+v, %v", api.Mutations(), etcd.Mutations())
 	}
-	why, _ := Known().CheckRule(r.restrict(false, "{for: nothing, deny: true, because: x}")[0])
+	why, _ := registry.Known().CheckRule(r.SetRules(false, "{for: nothing, deny: true, because: x}")[0])
 	_, accepted, _ := strings.Cut(why, "; there are ")
 	for name := range strings.SplitSeq(accepted, ", ") {
 		if !used[name] {
@@ -108,40 +113,40 @@ func TestRulesNameEveryAction(t *testing.T) {
 
 // A rule for a namespace holds for everything that changes something in it, and for the namespace itself.
 func TestRulesForANamespace(t *testing.T) {
-	api := newFakeAPI(t)
-	api.seed()
-	etcd := newFakeEtcd(t, 3)
-	etcd.kv.serves = true
-	r := newRig(t, servers{api: api, etcd: etcd})
-	in := func(kind, resource, ns, name string) Target {
-		return Target{Kind: kind, Version: "v1", Resource: resource, Namespace: ns, Name: name, UID: "u-" + name}
+	api := testactions.NewAPI(t)
+	api.Seed()
+	etcd := testactions.NewEtcd(t, 3)
+	etcd.KV.Serves = true
+	r := newRig(t, testactions.Servers{API: api, Etcd: etcd})
+	in := func(kind, resource, ns, name string) actions.Target {
+		return actions.Target{Kind: kind, Version: "v1", Resource: resource, Namespace: ns, Name: name, UID: "u-" + name}
 	}
-	key := func(k string) Target { return etcd.kv.set(k, "was", 0) }
-	files := func(all ...Target) Action {
-		var objects []Applied
+	key := func(k string) actions.Target { return etcd.KV.Set(k, "was", 0) }
+	files := func(all ...actions.Target) actions.Action {
+		var objects []kube.Applied
 		for _, t := range all {
 			t.UID = ""
-			objects = append(objects, Applied{Target: t, Object: &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": t.Kind}}})
+			objects = append(objects, kube.Applied{Target: t, Object: &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": t.Kind}}})
 		}
-		return NewApply(objects).Action()
+		return kube.NewApply(objects).Action()
 	}
-	api.mutate = func(w http.ResponseWriter, _ *http.Request, body string) { fmt.Fprint(w, body) }
-	drain := r.action("nodes.drain")
-	folder := Target{Kind: KindFiles, Resource: "files", Name: "folder", UID: "folder"}
+	api.Mutate = func(w http.ResponseWriter, _ *http.Request, body string) { fmt.Fprint(w, body) }
+	drain := r.Action("nodes.drain")
+	folder := actions.Target{Kind: actions.KindFiles, Resource: "files", Name: "folder", UID: "folder"}
 	ui, shop := in("ConfigMap", "configmaps", "shop", "ui"), in("Namespace", "namespaces", "", "shop")
 	for name, tt := range map[string]struct {
-		a      Action
-		on     Target
+		a      actions.Action
+		on     actions.Target
 		rule   string // the rest of it
 		passes bool
 	}{
-		"an object":                   {r.action("objects.delete"), ui, "in: shop, deny: true", false},
-		"an object elsewhere":         {r.action("objects.delete"), ui, "in: pay, deny: true", true},
-		"the namespace itself":        {r.action("objects.delete"), shop, "in: shop, deny: true", false},
-		"another namespace":           {r.action("objects.delete"), shop, "in: pay, deny: true", true},
-		"a new job":                   {r.action("cronjobs.trigger"), in("Job", "jobs", "shop", "j"), "in: shop, deny: true", false},
-		"a new job, by what is made":  {r.action("jobs.again"), in("Job", "jobs", "shop", "j"), "for: create, deny: true", false},
-		"a deleted object":            {r.action("undo.create"), ui, "in: shop, deny: true", false},
+		"an object":                   {r.Action("objects.delete"), ui, "in: shop, deny: true", false},
+		"an object elsewhere":         {r.Action("objects.delete"), ui, "in: pay, deny: true", true},
+		"the namespace itself":        {r.Action("objects.delete"), shop, "in: shop, deny: true", false},
+		"another namespace":           {r.Action("objects.delete"), shop, "in: pay, deny: true", true},
+		"a new job":                   {r.Action("cronjobs.trigger"), in("Job", "jobs", "shop", "j"), "in: shop, deny: true", false},
+		"a new job, by what is made":  {r.Action("jobs.again"), in("Job", "jobs", "shop", "j"), "for: create, deny: true", false},
+		"a deleted object":            {r.Action("undo.create"), ui, "in: shop, deny: true", false},
 		"a file":                      {files(ui), folder, "in: shop, deny: true", false},
 		"a file for the namespace":    {files(shop), folder, "in: shop, deny: true", false},
 		"a file for elsewhere":        {files(ui), folder, "in: pay, deny: true", true},
@@ -150,28 +155,28 @@ func TestRulesForANamespace(t *testing.T) {
 		"another kind in a file":      {files(ui), folder, "for: secrets.apply, deny: true", true},
 		"two files":                   {files(ui, shop), folder, "at-most: 1", false},
 		"no more files than allowed":  {files(ui, shop), folder, "at-most: 2", true},
-		"the pods of a node":          {drain, nodeTarget(), "in: shop, deny: true", false},
-		"an eviction deletes":         {drain, nodeTarget(), "for: delete, in: shop, deny: true", false},
-		"pods elsewhere":              {drain, nodeTarget(), "in: pay, deny: true", true},
-		"one node with several pods":  {drain, nodeTarget(), "at-most: 1", true},
-		"where a node shell runs":     {NodeShell("x"), nodeTarget(), "in: kube-system, deny: true", false},
-		"a key":                       {r.action("keys.delete"), key("/registry/pods/shop/cart-0"), "in: shop, deny: true", false},
-		"a key elsewhere":             {r.action("keys.delete"), key("/registry/pods/pay/shop"), "in: shop, deny: true", true},
-		"the key of a custom object":  {r.action("keys.edit"), key("/registry/example.com/caches/shop/c"), "in: shop, deny: true", false},
-		"the key of the namespace":    {r.action("keys.delete"), key("/registry/namespaces/shop"), "in: shop, deny: true", false},
-		"the key of a kind":           {r.action("keys.delete"), key("/registry/minions/node-1"), "for: nodes.delete, deny: true", false},
-		"each member of all of them":  {r.action("etcd.defragment-all"), etcd.clusterTarget(), "for: members.defragment, deny: true", false},
+		"the pods of a node":          {drain, testactions.NodeTarget(), "in: shop, deny: true", false},
+		"an eviction deletes":         {drain, testactions.NodeTarget(), "for: delete, in: shop, deny: true", false},
+		"pods elsewhere":              {drain, testactions.NodeTarget(), "in: pay, deny: true", true},
+		"one node with several pods":  {drain, testactions.NodeTarget(), "at-most: 1", true},
+		"where a node shell runs":     {exec.NodeShell("x"), testactions.NodeTarget(), "in: kube-system, deny: true", false},
+		"a key":                       {r.Action("keys.delete"), key("/registry/pods/shop/cart-0"), "in: shop, deny: true", false},
+		"a key elsewhere":             {r.Action("keys.delete"), key("/registry/pods/pay/shop"), "in: shop, deny: true", true},
+		"the key of a custom object":  {r.Action("keys.edit"), key("/registry/example.com/caches/shop/c"), "in: shop, deny: true", false},
+		"the key of the namespace":    {r.Action("keys.delete"), key("/registry/namespaces/shop"), "in: shop, deny: true", false},
+		"the key of a kind":           {r.Action("keys.delete"), key("/registry/minions/node-1"), "for: nodes.delete, deny: true", false},
+		"each member of all of them":  {r.Action("etcd.defragment-all"), etcd.ClusterTarget(), "for: members.defragment, deny: true", false},
 		"the name for a file's place": {files(ui), folder, "in: shop, type-name: true", false},
-		"the name for a pod's node":   {drain, nodeTarget(), "in: shop, type-name: true", false},
+		"the name for a pod's node":   {drain, testactions.NodeTarget(), "in: shop, type-name: true", false},
 	} {
-		r.restrict(false, "")
-		c, err := r.Confirm(tt.a, inputOf(tt.a), tt.on)
-		must(t, err)
-		if why, _ := Known().CheckRule(r.restrict(false, "{"+tt.rule+", because: it is the rule}")[0]); why != "" {
+		r.SetRules(false, "")
+		c, err := r.Confirm(tt.a, testactions.InputOf(tt.a), tt.on)
+		testactions.Must(t, err)
+		if why, _ := registry.Known().CheckRule(r.SetRules(false, "{"+tt.rule+", because: it is the rule}")[0]); why != "" {
 			t.Errorf("%s: the configuration refuses the rule: %s", name, why)
 		}
 		asked := r.Forbidden(tt.a, tt.on) + r.MustName(tt.a, tt.on)
-		about, err := r.Preview(t.Context(), tt.a, tt.on, inputOf(tt.a))
+		about, err := r.Preview(t.Context(), tt.a, tt.on, testactions.InputOf(tt.a))
 		if asked += about.MustName; err != nil {
 			asked += err.Error()
 		}
@@ -182,43 +187,43 @@ func TestRulesForANamespace(t *testing.T) {
 			continue
 		}
 		c.Override("lose 2 pods")
-		if o := r.Run(t.Context(), c, nil)[0]; o.Status != Denied || !strings.Contains(o.Message, "it is the rule") {
+		if o := r.Run(t.Context(), c, nil)[0]; o.Status != actions.Denied || !strings.Contains(o.Message, "it is the rule") {
 			t.Errorf("%s: %+v", name, o)
 		}
 	}
-	if len(api.mutations()) > 0 || len(etcd.mutations()) > 0 {
-		t.Errorf("sent: %+v, %v", api.mutations(), etcd.mutations())
+	if len(api.Mutations()) > 0 || len(etcd.Mutations()) > 0 {
+		t.Errorf("sent: %+v, %v", api.Mutations(), etcd.Mutations())
 	}
 }
 
 // A locked context accepts no change until its name is typed. The journal says who unlocked it.
 func TestLock(t *testing.T) {
-	api := newFakeAPI(t)
-	api.seed()
-	r := newRig(t, servers{api: api})
-	confirmed, err := r.Confirm(r.action("objects.delete"), "", podTarget())
-	must(t, err)
-	r.restrict(true, "")
-	if o := r.Run(t.Context(), confirmed, nil)[0]; o.Status != Denied || !strings.Contains(o.Message, "locks admin@prod") {
+	api := testactions.NewAPI(t)
+	api.Seed()
+	r := newRig(t, testactions.Servers{API: api})
+	confirmed, err := r.Confirm(r.Action("objects.delete"), "", testactions.PodTarget())
+	testactions.Must(t, err)
+	r.SetRules(true, "")
+	if o := r.Run(t.Context(), confirmed, nil)[0]; o.Status != actions.Denied || !strings.Contains(o.Message, "locks admin@prod") {
 		t.Errorf("what was confirmed before it was locked: %+v", o)
 	}
-	if d, err := r.Preflight(t.Context(), r.action("objects.delete"), podTarget()); err != nil || d.Allowed {
+	if d, err := r.Preflight(t.Context(), r.Action("objects.delete"), testactions.PodTarget()); err != nil || d.Allowed {
 		t.Errorf("preflight: %+v, %v", d, err)
 	}
 	if err := r.Unlock(t.Context(), "admin"); err == nil || !r.Locked() {
 		t.Errorf("unlocked with a part of the name: %v", err)
 	}
-	must(t, r.Unlock(t.Context(), "admin@prod"))
-	r.restrict(true, "") // the file is read again
-	if o := r.act("objects.delete", "", podTarget()); o.Status != Done {
+	testactions.Must(t, r.Unlock(t.Context(), "admin@prod"))
+	r.SetRules(true, "") // the file is read again
+	if o := r.Act("objects.delete", "", testactions.PodTarget()); o.Status != actions.Done {
 		t.Errorf("unlocked: %+v", o)
 	}
-	wantContains(t, r.journalText(), `"context.unlock"`)
+	testactions.WantContains(t, r.JournalText(), `"context.unlock"`)
 	if r.Lock(); !r.Locked() {
 		t.Error("it cannot be locked again")
 	}
-	viewer := newRig(t, servers{api: api, readOnly: true})
-	viewer.restrict(true, "")
+	viewer := newRig(t, testactions.Servers{API: api, ReadOnly: true})
+	viewer.SetRules(true, "")
 	if err := viewer.Unlock(t.Context(), "admin@prod"); err == nil || !viewer.Locked() {
 		t.Errorf("read-only mode was unlocked: %v", err)
 	}
@@ -226,14 +231,14 @@ func TestLock(t *testing.T) {
 
 // A rule holds or is refused, however it is spelled.
 func TestRuleSpellings(t *testing.T) {
-	r := newRig(t, servers{api: newFakeAPI(t)})
+	r := newRig(t, testactions.Servers{API: testactions.NewAPI(t)})
 	type change struct {
-		Action
-		on Target
+		actions.Action
+		on actions.Target
 	}
-	remove := r.action("objects.delete")
-	set := Target{Kind: "StatefulSet", Group: "apps", Version: "v1", Resource: "statefulsets", Namespace: "shop", Name: "db"}
-	shop := Target{Kind: "Namespace", Version: "v1", Resource: "namespaces", Name: "shop"}
+	remove := r.Action("objects.delete")
+	set := actions.Target{Kind: "StatefulSet", Group: "apps", Version: "v1", Resource: "statefulsets", Namespace: "shop", Name: "db"}
+	shop := actions.Target{Kind: "Namespace", Version: "v1", Resource: "namespaces", Name: "shop"}
 	for rule, tt := range map[string]struct {
 		c    change
 		want string
@@ -247,10 +252,10 @@ func TestRuleSpellings(t *testing.T) {
 		"for: workloads.delete":         {change{remove, set}, "holds"},
 		"for: '*.delete'":               {change{remove, set}, "holds"},
 		"for: secrets.delete, in: shop": {change{remove, shop}, "holds"},
-		"for: nodes.delete, in: shop":   {change{remove, nodeTarget()}, "holds"},
-		"for: cordon, in: shop":         {change{r.action("nodes.cordon"), nodeTarget()}, "holds"},
-		"for: objects.delete":           {change{r.action("pods.kill"), podTarget()}, "holds"},
-		"for: delete, in: shop":         {change{remove, nodeTarget()}, "passes"},
+		"for: nodes.delete, in: shop":   {change{remove, testactions.NodeTarget()}, "holds"},
+		"for: cordon, in: shop":         {change{r.Action("nodes.cordon"), testactions.NodeTarget()}, "holds"},
+		"for: objects.delete":           {change{r.Action("pods.kill"), testactions.PodTarget()}, "holds"},
+		"for: delete, in: shop":         {change{remove, testactions.NodeTarget()}, "passes"},
 		"for: nodes.delete":             {change{remove, shop}, "passes"},
 		"for: certificates.delete":      {change{remove, set}, "passes"},
 		"for: statefulsets.a.io.delete": {change{remove, set}, "passes"},
@@ -265,8 +270,8 @@ func TestRuleSpellings(t *testing.T) {
 		got := "refused"
 		if f, err := settings.Parse("config.yaml", []byte("contexts: {prod: {rules: {"+rule+", deny: true, because: x}}}")); err == nil {
 			rules := f.Contexts[0].Value.Rules
-			if why, _ := Known().CheckRule(rules[0]); why == "" {
-				r.Restrict(Restrictions{Rules: rules})
+			if why, _ := registry.Known().CheckRule(rules[0]); why == "" {
+				r.Restrict(actions.Restrictions{Rules: rules})
 				got = map[bool]string{true: "passes", false: "holds"}[r.Forbidden(tt.c.Action, tt.c.on) == ""]
 			}
 		}

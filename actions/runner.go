@@ -141,7 +141,7 @@ func check(a Action, t Target, input string) error {
 // journal and, for the API server, the required permissions. An error means that this could not be checked.
 func (r *Runner) Preflight(ctx context.Context, a Action, t Target) (Decision, error) {
 	if r.cluster.ReadOnly() {
-		return Decision{Reason: readOnlyReason}, nil
+		return Decision{Reason: ReadOnlyReason}, nil
 	}
 	r.discover(ctx, t)
 	if why := r.Forbidden(a, t); why != "" {
@@ -154,7 +154,7 @@ func (r *Runner) Preflight(ctx context.Context, a Action, t Target) (Decision, e
 	if a.Permission == nil {
 		return d, nil
 	}
-	if _, err := kubeOf(r.cluster); err != nil {
+	if _, err := KubeOf(r.cluster); err != nil {
 		return Decision{}, err
 	}
 	var reasons []string // one for each thing, even if it takes several permissions
@@ -180,8 +180,8 @@ func (r *Runner) Preflight(ctx context.Context, a Action, t Target) (Decision, e
 	return d, nil
 }
 
-// readOnlyReason is the message of what is denied in read-only mode.
-const readOnlyReason = "fathom runs in read-only mode: nothing can be changed"
+// ReadOnlyReason is the message of what is denied in read-only mode.
+const ReadOnlyReason = "fathom runs in read-only mode: nothing can be changed"
 
 // phrase describes what an action may not do: "delete pods in shop", "patch deployments/scale in shop", "open a shell in shop".
 func phrase(a Action, p Permission) string {
@@ -241,7 +241,7 @@ func (r *Runner) Preview(ctx context.Context, a Action, t Target, input string) 
 		}
 	}
 	if possible && a.Steps != nil && r.hasRules() {
-		try := dryRun(t, input)
+		try := DryRun(t, input)
 		if refused != nil {
 			try.Override = refused.Override
 		}
@@ -344,7 +344,7 @@ func (r *Runner) one(ctx context.Context, c *Confirmation, t Target, tell func(s
 			req.Edits, err = c.action.Decide(ctx, r.cluster, req)
 		}
 		if err != nil {
-			return outcomeOf(unsent(err))
+			return OutcomeOf(Unsent(err))
 		}
 		return r.perform(ctx, c.action, req)
 	})
@@ -379,7 +379,7 @@ func (r *Runner) withJournal(ctx context.Context, a Action, req Request, notes m
 	o = Outcome{Action: a.ID, Target: req.Target}
 	defer func() { o.Took = time.Since(req.At) }()
 	if r.cluster.ReadOnly() {
-		o.Status, o.Message = Denied, readOnlyReason
+		o.Status, o.Message = Denied, ReadOnlyReason
 		return o
 	}
 	why := r.restricted(a, req)
@@ -439,14 +439,14 @@ func (r *Runner) Leftovers() []string {
 
 // perform sends the request once, and checks what happened if the answer was lost.
 func (r *Runner) perform(ctx context.Context, a Action, req Request) Outcome {
-	doCtx, cancel := context.WithTimeout(ctx, cmp.Or(a.Timeout, writeTimeout))
+	doCtx, cancel := context.WithTimeout(ctx, cmp.Or(a.Timeout, WriteTimeout))
 	message, err := a.Do(doCtx, r.cluster, req)
 	cancel()
 	if err == nil {
 		return Outcome{Status: Done, Message: message}
 	}
-	if !judge(err).ambiguous {
-		return outcomeOf(err)
+	if !Judge(err).Ambiguous {
+		return OutcomeOf(err)
 	}
 	verifyCtx, cancel := verifying(ctx, r.VerifyFor)
 	defer cancel()

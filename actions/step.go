@@ -175,8 +175,8 @@ func (r *Runner) stepByStep(ctx context.Context, c *Confirmation, run Request) (
 	steps, err := c.action.Plan(planCtx, r.cluster, run)
 	cancel()
 	if err != nil {
-		v := judge(unsent(err))
-		return Outcome{Status: v.status, Message: v.message}
+		v := Judge(Unsent(err))
+		return Outcome{Status: v.Status, Message: v.Message}
 	}
 	if forbidden, mustName := r.restrictedSteps(c.action, run.Target, steps); forbidden != "" || mustName != "" && !run.named {
 		return Outcome{Status: Denied, Message: cmp.Or(forbidden, notNamed+mustName)}

@@ -10,6 +10,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/ui/pane"
@@ -428,7 +429,7 @@ func (d *dialog) back() (a actions.Action, ok bool) {
 	if d.stage != ended || d.c.Action.Back == "" || d.outs[0].Status == actions.Done || len(d.outs[0].Steps) == 0 || d.outs[0].Steps[0].Status != actions.Done {
 		return a, false
 	}
-	return actions.Lookup(d.c.Action.Back)
+	return registry.Lookup(d.c.Action.Back)
 }
 
 // paper returns the text for the user to copy: everything in the messages after the first line.
@@ -501,7 +502,7 @@ func outcomeToast(outs []actions.Outcome) pane.ToastMsg {
 		}
 	}
 	s := fmt.Sprintf("%d done", n[actions.Done])
-	if a, ok := actions.Lookup(outs[0].Action); ok && a.Verb == "delete" && n[actions.Done] == len(outs) {
+	if a, ok := registry.Lookup(outs[0].Action); ok && a.Verb == "delete" && n[actions.Done] == len(outs) {
 		s = fmt.Sprintf("%d %s deleted", len(outs), outs[0].Target.Resource)
 	}
 	for _, st := range []actions.Status{actions.Failed, actions.Denied, actions.Conflict, actions.Unknown, actions.Refused, actions.Stopped} {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/theme"
 	"fathom/ui/pane"
 )
@@ -12,7 +13,7 @@ import (
 // A preview can contain a table. If an action with several steps does not get to its end, the dialog offers to take back what it began with.
 func TestTableAndWayBack(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
-	a, _ := actions.Lookup("nodes.drain")
+	a, _ := registry.Lookup("nodes.drain")
 	s.w.preview = []string{"2 pods will be evicted.", "shop/cart-1\tcan go to node-2", "shop/a-name-that-is-longer-than-half-of-the-dialog\twould be pending: 3 nodes: not enough memory"}
 	s.send(pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Node", Resource: "nodes", Name: "node-1", UID: "n1"}}})
 	s.wait(time.Second)

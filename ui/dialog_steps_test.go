@@ -10,6 +10,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -18,7 +19,7 @@ import (
 // rolling opens the dialog of an action with steps, confirms it, and returns the command that delivers its outcome.
 func rolling(t *testing.T, s *screen, progress *actions.Progress) tea.Cmd {
 	t.Helper()
-	a, ok := actions.Lookup("etcd.defragment-all")
+	a, ok := registry.Lookup("etcd.defragment-all")
 	if !ok {
 		t.Fatal("no such action")
 	}

@@ -11,6 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
@@ -84,7 +85,7 @@ func (p *fakePane) Do(in keymap.Intent) tea.Cmd {
 		return func() tea.Msg { return pane.OpenMsg{Ref: pane.Ref{View: "program"}} }
 	case "objects.delete":
 		id, _ := p.table.Cursor()
-		a, _ := actions.Lookup(string(in))
+		a, _ := registry.Lookup(string(in))
 		return func() tea.Msg {
 			return pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Pod", Resource: "pods", Namespace: "shop", Name: id, UID: id}}}
 		}

@@ -12,6 +12,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	execactions "fathom/actions/exec"
 	"fathom/internal/config/k9s"
 	"fathom/internal/safe"
 	"fathom/ui/pane"
@@ -170,7 +171,7 @@ func (c *Catalog) startPlugin(x k9s.Plugin, o pane.Object, v k9s.Vars) tea.Cmd {
 	title := cmp.Or(firstLine(x.Description), x.Name)
 	t := TargetOf(o)
 	program := Program{Argv: argv, Env: env, Context: c.env.Cluster.Identity().Context, Background: x.Background}
-	a := actions.Program(x.Name, title, line, t.Resource, x.Dangerous, func(ctx context.Context) (string, error) {
+	a := execactions.Program(x.Name, title, line, t.Resource, x.Dangerous, func(ctx context.Context) (string, error) {
 		out, err := c.env.Start(ctx, program)
 		if out = lastLine(out); out != "" && x.OverwriteOutput && err == nil {
 			return out, nil

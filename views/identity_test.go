@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/actions/registry"
 	"fathom/cluster"
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testviews"
@@ -69,7 +70,7 @@ func TestNoQuestionAboutWhatCannotBeSent(t *testing.T) {
 	defer srv.Close()
 	env := envOf(t, testviews.OpenObjects(t, false, nil, func(o *cluster.Options) { o.Flags.APIServer = &srv.URL }))
 	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test", nil)
-	restart, _ := actions.Lookup("workloads.restart")
+	restart, _ := registry.Lookup("workloads.restart")
 	target := func(name string) actions.Target {
 		return actions.Target{Kind: "Deployment", Group: "apps", Version: "v1", Resource: "deployments", Namespace: "shop", Name: name, UID: "u-web"}
 	}

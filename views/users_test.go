@@ -14,6 +14,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/actions/registry"
 	"fathom/cluster"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
@@ -46,7 +47,7 @@ func TestDeletingSaysWhatRefersToIt(t *testing.T) {
 	env := envOf(t, testviews.OpenObjects(t, false, nil, func(o *cluster.Options) { o.Flags.APIServer = &srv.URL }))
 	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test", nil)
 	env.Hub = o.Hub(t)
-	remove, _ := actions.Lookup("objects.delete")
+	remove, _ := registry.Lookup("objects.delete")
 	for name, want := range map[string]string{
 		"used":   "Deployment web still refers to it (volume conf).",
 		"unused": "fathom could not find out whether something still uses it.",

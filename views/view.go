@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/keymap"
 	"fathom/ui/pane"
 )
@@ -120,7 +121,7 @@ func ObjectKey(id keymap.Intent, keys, help string, do func(*Env, pane.Object) t
 	}}
 }
 
-// ActionKey returns the key of an action on the marked or selected rows. Those of [actions.All] need not be declared.
+// ActionKey returns the key of an action on the marked or selected rows. Those of [registry.All] need not be declared.
 func ActionKey(a actions.Action) Key {
 	return Key{Key: a.Key, ID: keymap.Intent(a.ID), Writes: true, Do: func(_ *Env, p pane.Pane) tea.Cmd { return act(p, a) }}
 }
@@ -207,7 +208,7 @@ func bind(views []View) (all []keymap.Binding, stacks [][]keymap.Scope, do handl
 			}
 		}
 	}
-	for _, a := range actions.All() {
+	for _, a := range registry.All() {
 		if a.Key.Keys == "" { // views offer it in ways of their own
 			continue
 		}

@@ -17,7 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/cluster"
 	"fathom/cmd/fathom/app"
 	"fathom/internal/config/k9s"
@@ -358,14 +358,14 @@ func (c *config) context(s settings.Context) error {
 				return err
 			}
 			short, does, _ := strings.Cut(f.Value, ".")
-			_, full := actions.Lookup(f.Value)
+			_, full := registry.Lookup(f.Value)
 			for _, v := range app.Views() {
 				if !full && does != "" && slices.Contains(v.Aliases, short) && len(v.On) > 0 && !slices.Contains(v.On, short) {
 					return c.errorf(f.Line, "write %s.%s, with the full name of the resource", v.On[0], does)
 				}
 			}
 		}
-		if why, line := actions.Known().CheckRule(r); why != "" {
+		if why, line := registry.Known().CheckRule(r); why != "" {
 			return c.errorf(line, "%s", why)
 		}
 	}

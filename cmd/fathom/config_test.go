@@ -12,7 +12,7 @@ import (
 	"k8s.io/kube-openapi/pkg/validation/validate"
 	"sigs.k8s.io/yaml"
 
-	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/cluster"
 	"fathom/cmd/fathom/app"
 	"fathom/keymap"
@@ -151,7 +151,7 @@ func TestRulesForEveryKey(t *testing.T) {
 		if _, err := startWith(t, rules+"{for: "+string(b.Intent)+", deny: true, because: x}"); err != nil {
 			t.Error(err)
 		}
-		if _, ok := actions.Lookup(string(b.Intent)); !ok && b.Intent != "journal.undo" { // which does what it undoes
+		if _, ok := registry.Lookup(string(b.Intent)); !ok && b.Intent != "journal.undo" { // which does what it undoes
 			t.Errorf("%s is the name of no action, so a rule for it does nothing", b.Intent)
 		}
 	}

@@ -11,7 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"fathom/actions"
+	etcdactions "fathom/actions/etcd"
 	"fathom/actions/journal"
+	"fathom/actions/registry"
 	"fathom/backup"
 	"fathom/backup/snapfile"
 	"fathom/backup/worker"
@@ -99,7 +101,7 @@ func snapshotSave(ctx context.Context, f *flags, file, member string, force bool
 	}
 	runner := actions.NewRunner(c, journal.Default(), version, nil)
 	f.config.restrict(runner, c.Identity())
-	a, _ := actions.Lookup(actions.IDSnapshot)
+	a, _ := registry.Lookup(etcdactions.IDSnapshot)
 	if d, err := runner.Preflight(ctx, a, actions.Target{}); err != nil {
 		return fmt.Errorf("saving a snapshot: %w", err)
 	} else if !d.Allowed {
@@ -111,11 +113,11 @@ func snapshotSave(ctx context.Context, f *flags, file, member string, force bool
 	if file, err = filepath.Abs(file); err != nil {
 		return fmt.Errorf("saving a snapshot: %w", err)
 	}
-	t, err := actions.SnapshotMember(ctx, c, member)
+	t, err := etcdactions.SnapshotMember(ctx, c, member)
 	if err != nil {
 		return fmt.Errorf("saving a snapshot: %w", err)
 	}
-	t.Detail[actions.DetailForce] = fmt.Sprint(force)
+	t.Detail[etcdactions.DetailForce] = fmt.Sprint(force)
 	confirmed, err := runner.Confirm(a, file, t)
 	if err != nil {
 		return err

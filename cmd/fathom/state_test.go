@@ -16,6 +16,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/actions/registry"
 	"fathom/cluster"
 	"fathom/internal/config/remember"
 	"fathom/internal/drafts"
@@ -47,7 +48,7 @@ func (s stateFolder) journal() *journal.Journal {
 }
 
 func (s stateFolder) runner() *actions.Runner {
-	return actions.NewRunner(nil, s.journal(), "test", actions.Known())
+	return actions.NewRunner(nil, s.journal(), "test", registry.Known())
 }
 
 func (s stateFolder) clusters() *cluster.Memory {

@@ -14,7 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
-	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/cluster"
 	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
@@ -53,7 +53,7 @@ func TestEveryView(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%d views, %d keys, %d actions, %d kinds", len(app.Views()), len(keys.Bindings()), len(actions.All()), len(kubeviews.Typed()))
+	t.Logf("%d views, %d keys, %d actions, %d kinds", len(app.Views()), len(keys.Bindings()), len(registry.All()), len(kubeviews.Typed()))
 }
 
 // world is what a view finds behind it.

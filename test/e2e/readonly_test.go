@@ -17,7 +17,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"fathom/actions"
+	etcdactions "fathom/actions/etcd"
 	"fathom/actions/journal"
+	kubeactions "fathom/actions/kube"
+	"fathom/actions/registry"
 	"fathom/cluster"
 	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
@@ -146,7 +149,7 @@ func inputFor(t *testing.T, a actions.Action, target actions.Target) string {
 		return ""
 	}
 	switch {
-	case a.ID == actions.IDSnapshot:
+	case a.ID == etcdactions.IDSnapshot:
 		return filepath.Join(t.TempDir(), "snapshot.db")
 	case a.ID == "etcd.compact":
 		return a.Input.Initial(target)
@@ -161,7 +164,7 @@ func testReadOnlyActions(t *testing.T, c *testcluster.Cluster, targets map[strin
 	auditor, admin := scenario.OpenRecorded(t, rec, true), scenario.OpenRecorded(t, rec, false)
 	rec.Stop(func(r testcluster.Request) bool { return !scenario.ReadsOnly(r) })
 	runner := actions.NewRunner(auditor, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test", nil)
-	all := actions.All()
+	all := registry.All()
 	if len(all) < 7 {
 		t.Fatalf("only %d actions are registered", len(all))
 	}
@@ -176,7 +179,7 @@ func testReadOnlyActions(t *testing.T, c *testcluster.Cluster, targets map[strin
 				target = targets[resource][1]
 			}
 			if a.ID == "workloads.rollback" {
-				target.Detail = map[string]string{actions.DetailTemplate: `{"spec":{}}`}
+				target.Detail = map[string]string{kubeactions.DetailTemplate: `{"spec":{}}`}
 			}
 			t.Run(a.ID+"/"+resource, func(t *testing.T) {
 				input := inputFor(t, a, target)

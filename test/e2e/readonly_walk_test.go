@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
@@ -118,7 +119,7 @@ func pressEveryAction(t *testing.T, term *testcluster.Terminal) {
 		"certificatesigningrequests.certificates.k8s.io": {"csr", "─ certificatesigningrequests", "▸ "},
 		actions.AnyObject:                                {"configmaps shop", "─ configmaps shop", "▸ "},
 	}
-	for _, a := range actions.All() {
+	for _, a := range registry.All() {
 		if a.Key.Keys == "" { // views offer it in ways of their own
 			continue
 		}

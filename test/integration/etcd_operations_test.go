@@ -16,6 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"fathom/actions"
+	etcdactions "fathom/actions/etcd"
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testsandbox"
 )
@@ -254,7 +255,7 @@ func TestEtcdNospace(t *testing.T) {
 	if _, err := e.cli.Put(t.Context(), "/after", "1"); err != nil {
 		t.Errorf("a write afterwards: %v", err)
 	}
-	if got, err := e.cli.Get(t.Context(), actions.WriteCheckPrefix, clientv3.WithPrefix()); err != nil || got.Count != 0 {
+	if got, err := e.cli.Get(t.Context(), etcdactions.WriteCheckPrefix, clientv3.WithPrefix()); err != nil || got.Count != 0 {
 		t.Errorf("the key of the write check was not deleted: %v, %v", got, err)
 	}
 	for _, m := range e.members() {

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/actions"
+	execactions "fathom/actions/exec"
 	"fathom/actions/filecopy"
 	"fathom/actions/forward"
 )
@@ -25,7 +26,7 @@ func testForward(t *testing.T, s *sandbox) {
 	r := s.runner(t)
 	target, g := s.deployment(t), group(t)
 	var f *forward.Forward
-	a := actions.ForwardPorts(func(ctx context.Context, req actions.Request, ports []forward.Port) (string, error) {
+	a := execactions.ForwardPorts(func(ctx context.Context, req actions.Request, ports []forward.Port) (string, error) {
 		all, err := forward.New(g, r.Cluster.Kube()).Start(ctx, forward.Target{GroupVersionResource: schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"},
 			Kind: target.Kind, Namespace: target.Namespace, Name: target.Name}, ports, req.AuditID)
 		if err == nil {
@@ -93,7 +94,7 @@ func testCopy(t *testing.T, s *sandbox) {
 	copied := func(files filecopy.Copy) {
 		t.Helper()
 		var p filecopy.Progress
-		o := r.RunAction(actions.CopyFiles(t.Context(), g, files, &p), files.String(), target)
+		o := r.RunAction(execactions.CopyFiles(t.Context(), g, files, &p), files.String(), target)
 		if done, _ := p.Now(); o.Status != actions.Done || !strings.Contains(o.Message, "the checksums match") || done < int64(len(data)) {
 			t.Fatalf("%+v, after %d bytes", o, done)
 		}

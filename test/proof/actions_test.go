@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
@@ -36,7 +36,7 @@ func pressEverything(t *testing.T, c *testcluster.Cluster) {
 	term.WaitFor("─ configmaps pressing", "▸ ", "live")
 	for _, p := range scenario.EveryPress {
 		resource, name, _ := strings.Cut(p.On, " ")
-		a, _ := actions.Lookup(p.ID)
+		a, _ := registry.Lookup(p.ID)
 		scope := " pressing /"
 		if slices.Contains([]string{"nodes", "certificatesigningrequests"}, resource) {
 			scope = " /"

@@ -17,6 +17,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/internal/safe"
 	"fathom/internal/testutil/pty"
 	"fathom/keymap"
@@ -362,7 +363,7 @@ func (p *pods) Do(in keymap.Intent) tea.Cmd {
 	case keymap.Up:
 		p.at = max(p.at-1, 0)
 	case "objects.delete":
-		a, _ := actions.Lookup(string(in))
+		a, _ := registry.Lookup(string(in))
 		name := fmt.Sprintf("pod-%d", p.at)
 		return func() tea.Msg {
 			return pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Pod", Resource: "pods", Name: name, UID: name}}}

@@ -11,6 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	kubeactions "fathom/actions/kube"
 	"fathom/cluster"
 	"fathom/internal/diff/edits"
 	"fathom/internal/drafts"
@@ -138,7 +139,7 @@ func (p *past) undo() tea.Cmd {
 		if again, err := p.Env.Runner.Again(ctx, r.Past, u); err == nil && again != nil {
 			return views.Toast(fmt.Sprintf("You changed it again %s ago (%s); undo that first.", figure.Age(p.Env.Now().Sub(again.At)), again.Action), true)()
 		}
-		if secrets := actions.Secrets(u); len(secrets) > 0 {
+		if secrets := kubeactions.Secrets(u); len(secrets) > 0 {
 			return p.askSecrets(ctx, r.AuditID, u, secrets)
 		}
 		return undoing(u, nil)
@@ -147,7 +148,7 @@ func (p *past) undo() tea.Cmd {
 
 // undoing returns the question whether to take a change back.
 func undoing(u *actions.Undo, secrets map[string]string) tea.Msg {
-	a, t, input, err := actions.Back(u, secrets)
+	a, t, input, err := kubeactions.Back(u, secrets)
 	if err != nil {
 		return views.Failed(err)
 	}
@@ -169,7 +170,7 @@ func (p *past) askSecrets(ctx context.Context, id string, u *actions.Undo, secre
 		if err != nil {
 			return nil, err
 		}
-		a, t, input, err := actions.Back(u, given)
+		a, t, input, err := kubeactions.Back(u, given)
 		if err == nil && a.Input != nil {
 			err = a.Input.Check(t, input)
 		}
@@ -180,7 +181,7 @@ func (p *past) askSecrets(ctx context.Context, id string, u *actions.Undo, secre
 	})
 	notes := []string{u.Target.String() + ".", "fathom keeps no secrets. To undo the change, write these values in clear text in place of the masks."}
 	d := &drafts.Draft{Base: []byte(ed.Text), Shown: true, Secret: true, Revision: 1}
-	if _, _, _, err := actions.Back(u, nil); err == nil { // the rest can be undone without them
+	if _, _, _, err := kubeactions.Back(u, nil); err == nil { // the rest can be undone without them
 		d.Revision = 0
 		notes = append(notes, "What you leave masked stays as it is now.")
 	}

@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/actions/registry"
 	"fathom/cluster"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
@@ -107,7 +108,7 @@ func TestHistoryWithoutEtcd(t *testing.T) {
 		strings.Replace(replicaSet("09:30:01", "2", "", "web:2"), `"annotations":{`, `"annotations":{"kubernetes.io/change-cause":"faster checkout",`, 1))
 	env := testenv.Of(t, testviews.OpenAPI(t, srv, true))
 	j := journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl"))
-	env.Runner = actions.NewRunner(env.Cluster, j, "test", actions.Known())
+	env.Runner = actions.NewRunner(env.Cluster, j, "test", registry.Known())
 	for _, uid := range []string{"u-web", "u-other"} {
 		at := journal.MicroTime{Time: time.Date(2026, 11, 21, 9, 40, 0, 0, time.UTC)}
 		_, err := j.Append(t.Context(), journal.Event{AuditID: uid, Stage: journal.ResponseComplete, Verb: "patch", User: journal.User{Username: "ada"}, RequestReceivedTimestamp: at,

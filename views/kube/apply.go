@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	kubeactions "fathom/actions/kube"
 	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/manifests"
@@ -45,15 +46,15 @@ func applyFiles(env *views.Env, namespace string, args []string) tea.Cmd {
 		if err != nil {
 			return views.Failed(err)
 		}
-		var all []actions.Applied
+		var all []kubeactions.Applied
 		for _, m := range found {
 			t, err := targetIn(known, found, m, namespace)
 			if err != nil {
 				return views.Failed(fmt.Errorf("nothing is sent: %s: %w", m.From, err))
 			}
-			all = append(all, actions.Applied{Target: t, Object: m.Object, From: m.From})
+			all = append(all, kubeactions.Applied{Target: t, Object: m.Object, From: m.From})
 		}
-		p := actions.NewApply(all)
+		p := kubeactions.NewApply(all)
 		return pane.ActMsg{Action: p.Action(), Targets: []actions.Target{p.Target(path)}, Detail: func(ctx context.Context, _ string) [][]draw.Span {
 			return appliedLines(ctx, p)
 		}}
@@ -67,7 +68,7 @@ const (
 )
 
 // appliedLines returns the diffs of the objects that change.
-func appliedLines(ctx context.Context, p *actions.Apply) (out [][]draw.Span) {
+func appliedLines(ctx context.Context, p *kubeactions.Apply) (out [][]draw.Span) {
 	more := 0
 	for i, o := range p.Objects() {
 		e := p.Effect(i)
@@ -101,7 +102,7 @@ func targetIn(known *cluster.Resources, files []manifests.Manifest, m manifests.
 	if i := slices.IndexFunc(known.List, func(r cluster.Resource) bool { return r.Kind == gvk.Kind && r.Group == gvk.Group }); i >= 0 {
 		of = known.List[i]
 	} else if !slices.ContainsFunc(files, func(f manifests.Manifest) (ok bool) {
-		of, ok = actions.Defines(f.Object, gvk.Group, gvk.Kind)
+		of, ok = kubeactions.Defines(f.Object, gvk.Group, gvk.Kind)
 		return ok
 	}) {
 		return actions.Target{}, fmt.Errorf("this cluster has no kind %s in %s", gvk.Kind, gvk.GroupVersion())

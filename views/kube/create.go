@@ -14,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
+	kubeactions "fathom/actions/kube"
+	"fathom/actions/registry"
 	"fathom/internal/drafts"
 	"fathom/internal/editable"
 	"fathom/internal/mask"
@@ -84,7 +86,7 @@ func askName(env *views.Env, o pane.Object, label safe.Text, value string, then 
 	return env.Go(views.Job{What: "making an object", Awaited: "what you may do"}, func(ctx context.Context) tea.Msg {
 		ctx, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
-		if why := env.Refused(ctx, actions.CreateObject(), views.TargetOf(o)); why != "" {
+		if why := env.Refused(ctx, kubeactions.CreateObject(), views.TargetOf(o)); why != "" {
 			return pane.ToastMsg{Text: safe.String(why), Bad: true}
 		}
 		return pane.AskMsg{Label: label, Value: value, Answer: func(name string) tea.Cmd {
@@ -121,7 +123,7 @@ func duplicate(env *views.Env, of pane.Object, name string) tea.Cmd {
 
 // forCopy removes what belongs to one object only, and not to a copy of it.
 func forCopy(u *unstructured.Unstructured) {
-	actions.Strip(u)
+	kubeactions.Strip(u)
 	if u.GetKind() == "Pod" && metav1.GetControllerOf(u) != nil { // which would adopt the copy, and then delete one pod too many
 		u.SetLabels(nil)
 	}
@@ -165,7 +167,7 @@ type makes struct {
 // inEditor opens the editor with the text that read returns, and asks whether the object shall be made. full is the object with its secrets.
 func (n *makes) inEditor(read func(context.Context) (text string, full map[string]any, err error)) tea.Cmd {
 	env, t := n.env, views.TargetOf(n.o)
-	a, _ := actions.Lookup(n.as)
+	a, _ := registry.Lookup(n.as)
 	refused := func(why string) tea.Msg { return pane.ToastMsg{Text: safe.String(why), Bad: true} }
 	if env.Cluster.ReadOnly() {
 		return func() tea.Msg { return refused("read-only mode: nothing can be changed") }
@@ -244,7 +246,7 @@ func creatable(ctx context.Context, env *views.Env, t actions.Target, m map[stri
 	if t, err = newTarget(t, input); err != nil {
 		return nil, err
 	}
-	a := actions.CreateObject()
+	a := kubeactions.CreateObject()
 	if err := a.Input.Check(t, string(input)); err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"fathom/actions"
+	kubeactions "fathom/actions/kube"
 	"fathom/internal/diff/edits"
 	"fathom/internal/drafts"
 	"fathom/internal/editable"
@@ -48,7 +49,7 @@ func editKey() views.Key {
 // editObject lets the user edit an object in the editor, and asks for confirmation. If something prevents that, it says so before anything
 // is typed.
 func editObject(env *views.Env, o pane.Object) tea.Cmd {
-	a, t := actions.EditObject(), views.TargetOf(o)
+	a, t := kubeactions.EditObject(), views.TargetOf(o)
 	none := "[]"
 	refused := pane.ActMsg{Action: a, Targets: []actions.Target{t}, Input: &none}
 	if env.Cluster.ReadOnly() {
@@ -102,11 +103,11 @@ func accepted(ctx context.Context, env *views.Env, t actions.Target, all []edits
 	if len(all) == 0 {
 		return nil, actions.Effect{}, nil
 	}
-	input, err := actions.EditsInput(all)
+	input, err := kubeactions.EditsInput(all)
 	if err != nil {
 		return nil, actions.Effect{}, err
 	}
-	p, err := env.Runner.Preview(ctx, actions.EditObject(), t, string(input))
+	p, err := env.Runner.Preview(ctx, kubeactions.EditObject(), t, string(input))
 	if refused, ok := errors.AsType[*actions.Refusal](err); ok && refused.Causes != nil {
 		return nil, actions.Effect{}, errors.New(strings.Join(refused.Causes, "\n"))
 	}
@@ -135,7 +136,7 @@ func carryOver(kept *drafts.Draft, now string) []string {
 	}
 	kept.Text, kept.Base = string(text), []byte(now)
 	notes = append(notes, "Somebody else has changed the object since. Here, your changes are made to the newer version.")
-	for _, l := range actions.Overtaken(plain, all) {
+	for _, l := range kubeactions.Overtaken(plain, all) {
 		notes = append(notes, "You both changed this: "+l+".")
 	}
 	return notes

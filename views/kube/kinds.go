@@ -11,7 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/actions"
+	execactions "fathom/actions/exec"
 	"fathom/internal/figure"
 	"fathom/keymap"
 	"fathom/theme"
@@ -74,7 +74,7 @@ func ResourceViews() []views.View {
 		if k.GVR == kinds.Pods() {
 			keys = append(keys, RestartsKey(), addressKey())
 		}
-		if slices.Contains(actions.ForwardPorts(nil).Resources, k.GVR.Resource) {
+		if slices.Contains(execactions.ForwardPorts(nil).Resources, k.GVR.Resource) {
 			k.Keys = append(slices.Clone(k.Keys), exec.ForwardKeys()...)
 		}
 		if k.GVR == kinds.Pods() {

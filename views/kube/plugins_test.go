@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/actions"
+	execactions "fathom/actions/exec"
 	"fathom/actions/journal"
 	"fathom/internal/config/k9s"
 	"fathom/internal/testutil/testapi"
@@ -122,7 +123,7 @@ func TestPluginsRefuse(t *testing.T) {
 	if m, ok := extra(t, c, p, "plain").(pane.ToastMsg); !ok || !m.Bad || !strings.Contains(m.Text.String(), "read-only") {
 		t.Errorf("in read-only mode: %+v", m)
 	}
-	a := actions.Program("x", "x", "x", "pods", false, func(context.Context) (string, error) { started <- views.Program{}; return "", nil })
+	a := execactions.Program("x", "x", "x", "pods", false, func(context.Context) (string, error) { started <- views.Program{}; return "", nil })
 	if _, err := a.Do(t.Context(), p.Env.Cluster, actions.Request{}); err == nil || len(started) > 0 {
 		t.Errorf("the action started something in read-only mode: %v", err)
 	}

@@ -19,6 +19,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/rand"
 
 	"fathom/actions"
+	kubeactions "fathom/actions/kube"
+	"fathom/actions/registry"
 	"fathom/internal/diff/changes"
 	"fathom/internal/diff/edits"
 	"fathom/internal/mask"
@@ -116,7 +118,7 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			if err = errors.Join(err, errNotes); err != nil {
 				return t, err.Error()
 			}
-			t.Detail = map[string]string{actions.DetailRevision: rev.GetName(), actions.DetailTemplate: string(template), actions.DetailAnnotations: string(notes)}
+			t.Detail = map[string]string{kubeactions.DetailRevision: rev.GetName(), kubeactions.DetailTemplate: string(template), kubeactions.DetailAnnotations: string(notes)}
 			return t, ""
 		},
 	})
@@ -215,7 +217,7 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 // runNowKey starts a job of a CronJob at once, as kubectl create job --from does.
 func runNowKey() views.Key {
 	return views.ObjectKey("cronjobs.trigger", "t", "run now", func(env *views.Env, o pane.Object) tea.Cmd {
-		return createFrom(env, o, "cronjobs.trigger", actions.JobOf)
+		return createFrom(env, o, "cronjobs.trigger", kubeactions.JobOf)
 	}).Hinted().Writing()
 }
 
@@ -246,7 +248,7 @@ func createFrom(env *views.Env, o pane.Object, id string, make func(*unstructure
 		if err != nil {
 			return views.Failed(err)
 		}
-		a, _ := actions.Lookup(id)
+		a, _ := registry.Lookup(id)
 		input := string(manifest)
 		return pane.ActMsg{Action: a, Input: &input, Targets: []actions.Target{{Kind: "Job", Group: "batch", Version: "v1", Resource: "jobs", Namespace: o.Namespace, Name: job.GetName()}}}
 	})

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -47,7 +47,7 @@ func TestRevisions(t *testing.T) {
 	if err != nil || strings.Contains(string(template), "hash") || !strings.Contains(string(template), "web:2") {
 		t.Errorf("template %s, %v", template, err)
 	}
-	if a, ok := actions.Lookup("workloads.rollback"); !ok || !a.AppliesTo(views.TargetOf(of)) {
+	if a, ok := registry.Lookup("workloads.rollback"); !ok || !a.AppliesTo(views.TargetOf(of)) {
 		t.Error("a Deployment cannot be rolled back")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
@@ -50,7 +51,7 @@ func namesPane(t *testing.T) (*Pane, func(names ...string)) {
 
 // If the marked rows are gone or filtered out, an action must not fall back to the selected row.
 func TestNoTargetInThePlaceOfAMarkedRow(t *testing.T) {
-	del, _ := actions.Lookup("objects.delete")
+	del, _ := registry.Lookup("objects.delete")
 	for what, lose := range map[string]func(p *Pane, set func(...string)){
 		"replaced":     func(_ *Pane, set func(...string)) { set("bb", "c") },
 		"filtered out": func(p *Pane, _ func(...string)) { _ = p.SetFilter("!^aaa") },
@@ -72,7 +73,7 @@ func TestNoTargetInThePlaceOfAMarkedRow(t *testing.T) {
 
 // After filtering, the selected row counts as chosen by the user.
 func TestFilteredRowIsATarget(t *testing.T) {
-	del, _ := actions.Lookup("objects.delete")
+	del, _ := registry.Lookup("objects.delete")
 	p, set := namesPane(t)
 	set("aaa", "bb", "c")
 	if err := p.SetFilter("bb"); err != nil {
@@ -104,7 +105,7 @@ func TestOwnOrderCanBeReversed(t *testing.T) {
 
 // After a pod was deleted, the next key is for the next one.
 func TestCursorAfterADeletion(t *testing.T) {
-	del, _ := actions.Lookup("objects.delete")
+	del, _ := registry.Lookup("objects.delete")
 	p, set := namesPane(t)
 	set("aaa", "bb", "c")
 	p.Acted([]actions.Outcome{{Action: "nodes.cordon", Target: actions.Target{UID: "aaa"}}, {Action: del.ID, Status: actions.Failed, Target: actions.Target{UID: "aaa"}}})

@@ -7,6 +7,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/views"
 	"fathom/watchers/feed"
 )
@@ -79,7 +80,7 @@ func (p *Pane) Unmark() { p.Table.ClearMarks() }
 func (p *Pane) Acted(outs []actions.Outcome) tea.Cmd {
 	var ids []string
 	for _, o := range outs {
-		if a, ok := actions.Lookup(o.Action); ok && a.Verb == "delete" && o.Status == actions.Done {
+		if a, ok := registry.Lookup(o.Action); ok && a.Verb == "delete" && o.Status == actions.Done {
 			ids = append(ids, o.Target.UID)
 		}
 	}

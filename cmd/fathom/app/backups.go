@@ -3,7 +3,7 @@ package app
 import (
 	"context"
 
-	"fathom/actions"
+	etcdactions "fathom/actions/etcd"
 	"fathom/actions/journal"
 	"fathom/backup"
 	"fathom/cluster"
@@ -22,7 +22,7 @@ func Backups(g *run.Group, c *cluster.Cluster, dir, workDir string) *backup.Fold
 	if c.ReadOnly() {
 		w = backup.Worker{Refused: NoDrill}
 	}
-	saved := &actions.SavedSnapshots{Journal: journal.Default()}
+	saved := &etcdactions.SavedSnapshots{Journal: journal.Default()}
 	return backup.Watch(g, backup.Options{Dir: dir, WorkDir: workDir, Live: c.Etcd(), Worker: w,
 		Saved: func(ctx context.Context, all bool) ([]string, error) {
 			if dir == "" { // there is nothing else to show meanwhile

@@ -16,6 +16,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/actions/registry"
 	"fathom/cluster"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
@@ -116,7 +117,7 @@ func TestASampleActionHasWhatEveryActionHas(t *testing.T) {
 			env := testenv.Of(t, testviews.OpenAPI(t, srv, readOnly))
 			env.Hub = testenv.HubWithPods(t, 3)
 			file := filepath.Join(t.TempDir(), "fathom", "journal.jsonl")
-			env.Runner = actions.NewRunner(env.Cluster, journal.New(file), "test", actions.Known())
+			env.Runner = actions.NewRunner(env.Cluster, journal.New(file), "test", registry.Known())
 			all := slices.Concat(Views(), []views.View{restartsView()})
 			keys, err := views.KeyMap(all, ui.Keys())
 			if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/actions/registry"
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/theme"
@@ -62,6 +63,6 @@ func Wire(ctx context.Context, c *cluster.Cluster, th *theme.Theme, version stri
 			}
 		})
 	})
-	env.Runner = actions.NewRunner(c, journal.Default(), version, actions.Known())
+	env.Runner = actions.NewRunner(c, journal.Default(), version, registry.Known())
 	return env, func() { g.StopWithin(350 * time.Millisecond) }, nil
 }

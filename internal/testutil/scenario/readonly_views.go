@@ -22,6 +22,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/actions/registry"
 	"fathom/cmd/fathom/app"
 	"fathom/internal/testutil/canary"
 	"fathom/internal/testutil/testcluster"
@@ -134,7 +135,7 @@ func leavePast(t *testing.T, c *testcluster.Cluster, folder string) pane.Object 
 		t.Fatal(err)
 	}
 	runner := actions.NewRunner(OpenRecorded(t, testcluster.NewRecorder(t, c), false), journal.Default(), "test", nil)
-	restart, _ := actions.Lookup("workloads.restart")
+	restart, _ := registry.Lookup("workloads.restart")
 	confirmed, err := runner.Confirm(restart, "", actions.Target{Kind: "Deployment", Group: "apps", Version: "v1", Resource: "deployments",
 		Namespace: "canary", Name: "web", UID: string(web.UID), ResourceVersion: web.ResourceVersion})
 	if err != nil {

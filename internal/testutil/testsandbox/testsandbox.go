@@ -15,6 +15,8 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	kubeactions "fathom/actions/kube"
+	"fathom/actions/registry"
 	"fathom/cluster"
 	"fathom/internal/testutil/testcluster"
 )
@@ -67,13 +69,13 @@ type Runner struct {
 func NewRunner(t testing.TB, o cluster.Options) *Runner {
 	t.Helper()
 	c, j := Open(t, o), journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl"))
-	return &Runner{Runner: actions.NewRunner(c, j, "integration", actions.Known()), Cluster: c, t: t, journal: j}
+	return &Runner{Runner: actions.NewRunner(c, j, "integration", registry.Known()), Cluster: c, t: t, journal: j}
 }
 
 // Action returns the action with an ID.
 func (r *Runner) Action(id string) actions.Action {
 	r.t.Helper()
-	a, ok := actions.Lookup(id)
+	a, ok := registry.Lookup(id)
 	if !ok {
 		r.t.Fatalf("no action %s", id)
 	}
@@ -139,7 +141,7 @@ func (r *Runner) takeBack(o actions.Outcome) (actions.Outcome, error) {
 	if err != nil {
 		return actions.Outcome{}, err
 	}
-	a, target, input, err := actions.Back(u, nil)
+	a, target, input, err := kubeactions.Back(u, nil)
 	if err != nil {
 		return actions.Outcome{}, err
 	}

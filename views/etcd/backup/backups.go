@@ -12,6 +12,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	etcdactions "fathom/actions/etcd"
 	"fathom/backup"
 	"fathom/backup/snapfile"
 	"fathom/internal/figure"
@@ -190,7 +191,7 @@ func (p *backups) Targets(actions.Action) ([]actions.Target, string) {
 	}
 	t := members.Target(m)
 	name := snapfile.Name(p.Env.Cluster.Recognition().EtcdName(), p.Env.Now())
-	t.Detail[actions.DetailFile] = filepath.Join(p.Env.Backups.Dir(), name)
+	t.Detail[etcdactions.DetailFile] = filepath.Join(p.Env.Backups.Dir(), name)
 	return []actions.Target{t}, ""
 }
 

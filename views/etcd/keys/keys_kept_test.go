@@ -10,6 +10,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/actions/registry"
 	"fathom/internal/drafts"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testetcd"
@@ -229,7 +230,7 @@ func TestTextOfADeletedKey(t *testing.T) {
 	}
 	says(t, do(p, "keys.edit"), "your text is kept: a with its name")
 	y.saw, y.does = nil, []func(string) string{change("", "")}
-	put, _ := actions.Lookup("keys.put")
+	put, _ := registry.Lookup("keys.put")
 	c = asks(t, env, testviews.CarryOut(putKey(env, put, p.keys, key)))
 	if want := strings.Replace(was, `{"name"`, `{"labels":{"a":"b"},"name"`, 1); c.Action.ID != "keys.put" || c.Value != want {
 		t.Errorf("%s of %q, want %q", c.Action.ID, c.Value, want)

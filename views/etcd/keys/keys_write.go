@@ -12,6 +12,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	etcdactions "fathom/actions/etcd"
 	"fathom/internal/drafts"
 	"fathom/internal/mask"
 	"fathom/internal/safe"
@@ -38,7 +39,7 @@ const onPrefix = "a prefix is no key: open it and choose one"
 // values. In read-only mode it reads nothing and opens no editor, and the dialog says why.
 func writeKey(e *views.Env, a actions.Action, reader *keys.Reader, key, base, reveal string) tea.Cmd {
 	switch {
-	case key == "" && a.ID != actions.IDPutKey:
+	case key == "" && a.ID != etcdactions.IDPutKey:
 		return views.Toast(onPrefix, true)
 	case e.Cluster.ReadOnly():
 		none := ""
@@ -46,11 +47,11 @@ func writeKey(e *views.Env, a actions.Action, reader *keys.Reader, key, base, re
 		return func() tea.Msg { return pane.ActMsg{Action: a, Targets: []actions.Target{t}, Input: &none} }
 	}
 	switch a.ID {
-	case actions.IDPutKey:
+	case etcdactions.IDPutKey:
 		return func() tea.Msg {
 			return pane.AskMsg{Label: safe.Lit("new key:"), Value: base, Answer: func(key string) tea.Cmd { return putKey(e, a, reader, key) }}
 		}
-	case actions.IDDeleteKey:
+	case etcdactions.IDDeleteKey:
 		return e.Go(views.Job{What: "reading a key", Awaited: key}, func(ctx context.Context) tea.Msg {
 			kv, err := getKey(ctx, reader.GetCurrent, key)
 			if err != nil {
@@ -194,14 +195,14 @@ const maxDetail = 5000
 func keyDetail(ctx context.Context, e *views.Env, a actions.Action, t actions.Target, input string) [][]draw.Span {
 	keys := keys.NewReader(e.Cluster.Etcd())
 	var before, after []byte
-	if a.ID != actions.IDPutKey {
+	if a.ID != etcdactions.IDPutKey {
 		kv, err := keys.GetCurrent(ctx, t.Name)
 		if err != nil || fmt.Sprint(kv.ModRevision) != t.ResourceVersion {
 			return nil
 		}
 		before = kv.Value
 	}
-	if a.ID != actions.IDDeleteKey {
+	if a.ID != etcdactions.IDDeleteKey {
 		after = []byte(input)
 	}
 	d := codec.Diff(t.Name, before, after, codec.Options{Prefix: keys.Prefix(), Err: ctx.Err})

@@ -8,7 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"fathom/actions"
+	etcdactions "fathom/actions/etcd"
+	"fathom/actions/registry"
 	"fathom/internal/drafts"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testetcd"
@@ -159,13 +160,13 @@ func TestWritesBeginWithWhatIsStoredNow(t *testing.T) {
 	well.Set("/k", "new")
 	well.Lead()
 	env, _ := writerAt(t, apart.URL, well.URL)
-	for _, in := range []string{actions.IDEditKey, actions.IDDeleteKey} {
-		a, _ := actions.Lookup(in)
+	for _, in := range []string{etcdactions.IDEditKey, etcdactions.IDDeleteKey} {
+		a, _ := registry.Lookup(in)
 		m, ok := writeKey(env, a, keys.NewReader(env.Cluster.Etcd()), "/k", "", "")().(pane.ActMsg)
 		if !ok || m.Targets[0].ResourceVersion != "3" {
 			t.Fatalf("%s: %+v", in, m)
 		}
-		if v := m.Targets[0].Detail["value"]; in == actions.IDEditKey && v != "new" {
+		if v := m.Targets[0].Detail["value"]; in == etcdactions.IDEditKey && v != "new" {
 			t.Errorf("the line begins with %q", v)
 		}
 		prepared := asks(t, env, m).Prepare("newer")

@@ -10,7 +10,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/exp/golden"
 
-	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/analysis/finding"
 	"fathom/cluster"
 	"fathom/internal/testutil/testenv"
@@ -313,8 +313,8 @@ func TestMembersFilterAndSort(t *testing.T) {
 
 func TestMembersTargets(t *testing.T) {
 	p := membersPane(t, false, membersFixture())
-	lead, ok := actions.Lookup("members.move-leader")
-	defrag, ok2 := actions.Lookup("members.defragment")
+	lead, ok := registry.Lookup("members.move-leader")
+	defrag, ok2 := registry.Lookup("members.defragment")
 	if !ok || !ok2 {
 		t.Fatal("the actions of members are not registered")
 	}
@@ -353,7 +353,7 @@ func TestMembersTargets(t *testing.T) {
 func TestMembersNeverIdentified(t *testing.T) {
 	s := &etcd.Snapshot{Gen: 1, Polled: true, Members: []*etcd.MemberRow{{Endpoint: "https://10.0.0.1:2379", Role: etcd.Unreachable, Polled: true}}}
 	p := membersPane(t, false, s)
-	a, _ := actions.Lookup("members.defragment")
+	a, _ := registry.Lookup("members.defragment")
 	if ts, why := p.Targets(a); len(ts) != 0 || !strings.Contains(why, "never answered") {
 		t.Errorf("an endpoint without a member is a target: %v, %q", ts, why)
 	}

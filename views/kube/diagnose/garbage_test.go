@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/analysis/garbage"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
@@ -40,8 +40,8 @@ func TestWhatMayBeUsedIsDeletedAlone(t *testing.T) {
 	}
 	rows.Set(testviews.Live(), find("a", garbage.Finished), find("b", garbage.Finished), find("c", garbage.Unused))
 	p.Sync()
-	remove, _ := actions.Lookup("objects.delete")
-	label, _ := actions.Lookup("objects.label")
+	remove, _ := registry.Lookup("objects.delete")
+	label, _ := registry.Lookup("objects.label")
 	mark := func(want int, why string) {
 		t.Helper()
 		p.Do(keymap.Mark)

@@ -10,6 +10,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	execactions "fathom/actions/exec"
 	"fathom/actions/filecopy"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
@@ -104,7 +105,7 @@ type transfer struct {
 func newTransfer(env *views.Env, files filecopy.Copy) *transfer {
 	ctx, cancel := context.WithCancel(env.Group.Context())
 	t := &transfer{env: env, files: files, cancel: cancel}
-	t.action = actions.CopyFiles(ctx, env.Changes, files, &t.progress)
+	t.action = execactions.CopyFiles(ctx, env.Changes, files, &t.progress)
 	return t
 }
 

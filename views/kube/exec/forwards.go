@@ -11,6 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	execactions "fathom/actions/exec"
 	"fathom/actions/forward"
 	"fathom/cluster"
 	"fathom/internal/config/remember"
@@ -68,7 +69,7 @@ func startForwards(env *views.Env, t actions.Target, typed string) tea.Cmd {
 	if err != nil {
 		return views.Toast(err.Error(), true)
 	}
-	a := actions.ForwardPorts(func(ctx context.Context, r actions.Request, ports []forward.Port) (string, error) {
+	a := execactions.ForwardPorts(func(ctx context.Context, r actions.Request, ports []forward.Port) (string, error) {
 		return begin(ctx, env, r, ports)
 	})
 	if slices.ContainsFunc(ports, forward.Port.Others) {

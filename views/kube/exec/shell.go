@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"fathom/actions"
+	execactions "fathom/actions/exec"
 	"fathom/internal/vt"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -26,7 +27,7 @@ type shell struct {
 	attach  bool        // to the container's main process
 	own     bool        // that process is a shell which fathom has started
 	screen  *vt.Terminal
-	connect func(context.Context, actions.Terminal) (o actions.Outcome, noShell bool) // [actions.Connect]
+	connect func(context.Context, execactions.Terminal) (o actions.Outcome, noShell bool) // [execactions.Connect]
 
 	shownBy *shellPane // whose size it has, among the panes that show it; only for the UI goroutine
 
@@ -35,8 +36,8 @@ type shell struct {
 
 	mu        sync.Mutex
 	input     []byte
-	cells     actions.Size
-	container actions.Container
+	cells     execactions.Size
+	container execactions.Container
 	waits     string // what it waits for while it is connecting
 	phase     phase
 	outcome   actions.Outcome // once it has ended
@@ -71,18 +72,18 @@ const (
 )
 
 func newShell(env *views.Env, of pane.Object, attach bool) *shell {
-	connect := func(ctx context.Context, t actions.Terminal) (actions.Outcome, bool) {
-		return actions.Connect(ctx, env.Runner, t)
+	connect := func(ctx context.Context, t execactions.Terminal) (actions.Outcome, bool) {
+		return execactions.Connect(ctx, env.Runner, t)
 	}
 	return &shell{env: env, of: of, attach: attach, connect: connect, screen: vt.New(80, 24, vt.Options{Lines: shellLines}),
-		cells: actions.Size{Width: 80, Height: 24}, typed: make(chan struct{}, 1), sized: make(chan struct{}, 1), changed: make(chan struct{})}
+		cells: execactions.Size{Width: 80, Height: 24}, typed: make(chan struct{}, 1), sized: make(chan struct{}, 1), changed: make(chan struct{})}
 }
 
 // begin connects and lists the shell as a session, whose ID it returns.
 func (s *shell) begin() uint64 {
 	ctx, cancel := context.WithCancel(s.env.Changes.Context())
 	s.cancel = cancel
-	t := actions.Terminal{
+	t := execactions.Terminal{
 		Pod:       actions.Target{Kind: "Pod", Version: "v1", Resource: "pods", Namespace: s.of.Namespace, Name: s.of.Name, UID: s.of.UID},
 		Container: s.of.Container, Attach: s.attach, Waits: s.waiting, Found: s.found, Opened: s.opened, Input: s.next, Size: s.size, Out: s,
 	}
@@ -193,7 +194,7 @@ func (s *shell) waiting(why string) {
 	}
 }
 
-func (s *shell) found(c actions.Container) { s.change(func() { s.container = c }) }
+func (s *shell) found(c execactions.Container) { s.change(func() { s.container = c }) }
 
 func (s *shell) end(o actions.Outcome, noShell bool) {
 	s.change(func() {
@@ -243,7 +244,7 @@ func (s *shell) send(b []byte, most int) bool {
 }
 
 // size implements the Size of a terminal.
-func (s *shell) size(ctx context.Context, old actions.Size) (actions.Size, bool) {
+func (s *shell) size(ctx context.Context, old execactions.Size) (execactions.Size, bool) {
 	for {
 		s.mu.Lock()
 		now := s.cells
@@ -261,7 +262,7 @@ func (s *shell) size(ctx context.Context, old actions.Size) (actions.Size, bool)
 
 // resize makes the screen as large as the pane that shows it.
 func (s *shell) resize(w, h int) {
-	size := actions.Size{Width: uint16(w), Height: uint16(h)}
+	size := execactions.Size{Width: uint16(w), Height: uint16(h)}
 	s.mu.Lock()
 	same := s.cells == size
 	s.cells = size

@@ -13,6 +13,7 @@ import (
 	uv "github.com/charmbracelet/ultraviolet"
 
 	"fathom/actions"
+	execactions "fathom/actions/exec"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
@@ -24,15 +25,15 @@ import (
 // program is what runs in the container of a test. It sees everything that the pane sends.
 type program struct {
 	in    chan string
-	sizes chan actions.Size
+	sizes chan execactions.Size
 	out   chan string
 	end   chan actions.Outcome
 
 	noShell bool
 }
 
-func (f *program) connect(ctx context.Context, t actions.Terminal) (actions.Outcome, bool) {
-	t.Found(actions.Container{Name: "web", TTY: true, Stdin: true, Others: []string{"proxy"}})
+func (f *program) connect(ctx context.Context, t execactions.Terminal) (actions.Outcome, bool) {
+	t.Found(execactions.Container{Name: "web", TTY: true, Stdin: true, Others: []string{"proxy"}})
 	t.Opened()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -42,7 +43,7 @@ func (f *program) connect(ctx context.Context, t actions.Terminal) (actions.Outc
 		}
 	}()
 	go func() {
-		for size, ok := t.Size(ctx, actions.Size{}); ok; size, ok = t.Size(ctx, size) {
+		for size, ok := t.Size(ctx, execactions.Size{}); ok; size, ok = t.Size(ctx, size) {
 			f.sizes <- size
 		}
 	}()
@@ -63,7 +64,7 @@ func openProgram(t *testing.T) (*shellPane, *program) {
 	t.Helper()
 	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), false))
 	env.Sessions, env.Runner = &pane.Sessions{}, actions.NewRunner(env.Cluster, nil, "test", nil)
-	f := &program{in: make(chan string, 100), sizes: make(chan actions.Size, 100), out: make(chan string), end: make(chan actions.Outcome)}
+	f := &program{in: make(chan string, 100), sizes: make(chan execactions.Size, 100), out: make(chan string), end: make(chan actions.Outcome)}
 	s := newShell(env, pane.Object{Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "1"}, false)
 	s.connect = f.connect
 	opened, err := openShell(env, pane.Ref{View: "shell", Object: s.of, Session: s.begin()})
@@ -93,7 +94,7 @@ func TestShellTakesKeysPasteAndSize(t *testing.T) {
 	p, f := openProgram(t)
 	defer p.Close()
 	testviews.Frame(p, 60, 12)
-	for size := testviews.Within(t, "the size", f.sizes); size != (actions.Size{Width: 60, Height: 12}); {
+	for size := testviews.Within(t, "the size", f.sizes); size != (execactions.Size{Width: 60, Height: 12}); {
 		size = testviews.Within(t, "the size", f.sizes)
 	}
 	got := ""
@@ -119,7 +120,7 @@ func TestShellTakesKeysPasteAndSize(t *testing.T) {
 	p.Mouse(uv.MouseClickEvent{X: 3, Y: 4, Button: uv.MouseLeft})
 	sends("\x1b[<0;4;5M")
 	testviews.Frame(p, 50, 10)
-	if size := testviews.Within(t, "the new size", f.sizes); size != (actions.Size{Width: 50, Height: 10}) {
+	if size := testviews.Within(t, "the new size", f.sizes); size != (execactions.Size{Width: 50, Height: 10}) {
 		t.Errorf("the program has a terminal of %v", size)
 	}
 }
@@ -255,7 +256,7 @@ func TestShellThatHasNotStarted(t *testing.T) {
 	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), false))
 	env.Sessions, env.Runner = &pane.Sessions{}, actions.NewRunner(env.Cluster, nil, "test", nil)
 	s := newShell(env, pane.Object{Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "1"}, false)
-	s.connect = func(ctx context.Context, t actions.Terminal) (actions.Outcome, bool) {
+	s.connect = func(ctx context.Context, t execactions.Terminal) (actions.Outcome, bool) {
 		t.Waits("web-0 is Pending: no node yet")
 		<-ctx.Done()
 		return actions.Outcome{}, false
@@ -285,8 +286,8 @@ func TestAttachToASilentProgram(t *testing.T) {
 	env.Sessions, env.Runner = &pane.Sessions{}, actions.NewRunner(env.Cluster, nil, "test", nil)
 	answers := make(chan struct{})
 	s := newShell(env, pane.Object{Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "1"}, true)
-	s.connect = func(ctx context.Context, t actions.Terminal) (actions.Outcome, bool) {
-		t.Found(actions.Container{Name: "web"})
+	s.connect = func(ctx context.Context, t execactions.Terminal) (actions.Outcome, bool) {
+		t.Found(execactions.Container{Name: "web"})
 		<-answers
 		t.Opened()
 		<-ctx.Done()
@@ -314,7 +315,7 @@ func TestNoShellInReadOnlyMode(t *testing.T) {
 			t.Errorf("%s: %v", view, err)
 		}
 	}
-	if o, _ := actions.Connect(t.Context(), env.Runner, actions.Terminal{}); o.Status != actions.Denied {
+	if o, _ := execactions.Connect(t.Context(), env.Runner, execactions.Terminal{}); o.Status != actions.Denied {
 		t.Errorf("%+v", o)
 	}
 }

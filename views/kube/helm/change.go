@@ -12,6 +12,9 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	execactions "fathom/actions/exec"
+	"fathom/actions/loss"
+	"fathom/actions/registry"
 	"fathom/analysis/helm"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -34,12 +37,12 @@ type helmChange struct {
 	history []*kinds.Meta
 	read    []*helm.Release // the revisions whose secrets helm may quote
 
-	action           func(actions.Helm) actions.Action
+	action           func(execactions.Helm) actions.Action
 	command          string
 	args             []string // after the name of the release
 	flags            []string
 	says             []string
-	loss             actions.HelmLoss
+	loss             loss.Helm
 	deleted, applied []actions.Target
 }
 
@@ -100,7 +103,7 @@ func (c *helmChange) rollBack(ctx context.Context) error {
 		if !chosen && !helm.Worked(m, to) {
 			continue
 		}
-		c.action, c.command, c.args = actions.Helm.RollBack, "rollback", []string{strconv.Itoa(helm.Revision(m))}
+		c.action, c.command, c.args = execactions.Helm.RollBack, "rollback", []string{strconv.Itoa(helm.Revision(m))}
 		c.says = []string{fmt.Sprintf("It goes from revision %d back to %s, as a new revision.", c.row.newest, c.args[0])}
 		if !helm.Worked(m, to) {
 			c.says = append(c.says, "Revision "+c.args[0]+" was never deployed successfully.")
@@ -122,7 +125,7 @@ func (c *helmChange) uninstall(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.action, c.command, c.says = actions.Helm.Uninstall, "uninstall", []string{"All of its revisions are deleted. This cannot be undone."}
+	c.action, c.command, c.says = execactions.Helm.Uninstall, "uninstall", []string{"All of its revisions are deleted. This cannot be undone."}
 	if c.history[0].Labels.Get("status") == "uninstalled" {
 		c.says = append(c.says, "It was uninstalled before, so no object is deleted.")
 		return nil
@@ -151,11 +154,11 @@ func (c *helmChange) ask() tea.Msg {
 	c.deleted = append(c.deleted, c.loss.Claims()...)
 	says := slices.Concat(c.says[:1], c.loss.Lines, c.says[1:], []string{"If you quit before helm has ended, the release is left half changed, and Helm refuses to upgrade it."})
 	var a actions.Action
-	remove, _ := actions.Lookup("objects.delete")
+	remove, _ := registry.Lookup("objects.delete")
 	forbidden := func() string {
 		return cmp.Or(env.Runner.Forbidden(remove, c.deleted...), env.Runner.Forbidden(a, slices.Concat(c.deleted, c.applied)...))
 	}
-	a = c.action(actions.Helm{Says: says, Destroys: len(c.loss.Lines) > 0, Argv: program.Argv, Run: func(ctx context.Context) error {
+	a = c.action(execactions.Helm{Says: says, Destroys: len(c.loss.Lines) > 0, Argv: program.Argv, Run: func(ctx context.Context) error {
 		if why := forbidden(); why != "" {
 			return errors.New(why)
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/charmbracelet/x/exp/golden"
 
-	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
@@ -155,7 +155,7 @@ func without(pic *watchers.Placement, name string) *watchers.Placement {
 func TestPlacementCursorIsIdentity(t *testing.T) {
 	pic := placementFixture(3, 4, 9)
 	p := placementPane(t, false, pic, "")
-	cordon, _ := actions.Lookup("nodes.cordon")
+	cordon, _ := registry.Lookup("nodes.cordon")
 	testviews.Rendered(p, p.env.Theme, 198, 56)
 	p.goTo(5)
 	if p.cursor != "node/uid-worker-06" {
@@ -244,11 +244,11 @@ func TestPlacementDrillDown(t *testing.T) {
 	if r := testviews.Opened(t, p.Do(keymap.Enter)); r.View != "describe" || r.Object.UID != "pending2" {
 		t.Errorf("a pending pod leads to %+v", r)
 	}
-	del, _ := actions.Lookup("objects.delete")
+	del, _ := registry.Lookup("objects.delete")
 	if ts, why := p.Targets(del); len(ts) != 1 || ts[0].UID != "pending2" || ts[0].Kind != "Pod" {
 		t.Errorf("targets %+v (%s)", ts, why)
 	}
-	cordon, _ := actions.Lookup("nodes.cordon")
+	cordon, _ := registry.Lookup("nodes.cordon")
 	if ts, why := p.Targets(cordon); len(ts) != 0 || why == "" {
 		t.Errorf("a pending pod is cordoned: %+v (%s)", ts, why)
 	}

@@ -1,0 +1,147 @@
+package etcd
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/keymap"
+)
+
+// compactTimeout is for a physical compaction, which answers after the old revisions have been deleted. For a million
+// revisions that takes seconds.
+const compactTimeout = 5 * time.Minute
+
+// keepRevisions is how many revisions to keep by default. If there are fewer than twice as many, half of them are kept.
+const keepRevisions = 1000
+
+// detailRevision is the key in Target.Detail for the latest revision that the screen has seen, in decimal.
+const detailRevision = "revision"
+
+func compact() actions.Action {
+	return actions.Action{
+		ID: "etcd.compact", Title: "Compact history", Verb: "compact", Etcd: true, Resources: []string{"etcd"},
+		Key:  keymap.Key{Keys: "c", Help: "compact the history"},
+		Risk: actions.Critical, Exclusive: true, Timeout: compactTimeout,
+		Input: &actions.Input{
+			Prompt:  "Delete the history before which revision",
+			Example: "4000",
+			Initial: func(t actions.Target) string {
+				rev, _ := strconv.ParseInt(t.Detail[detailRevision], 10, 64)
+				return strconv.FormatInt(max(1, rev-min(keepRevisions, rev/2)), 10)
+			},
+			Check: func(_ actions.Target, s string) error {
+				_, err := parseRevision(s)
+				return err
+			},
+		},
+		Preview: previewCompact, Do: doCompact, Verify: verifyCompact,
+	}
+}
+
+func parseRevision(s string) (int64, error) {
+	rev, err := strconv.ParseInt(s, 10, 64)
+	if err != nil || rev < 1 {
+		return 0, fmt.Errorf("%q is not a revision: a whole number from 1 on", s)
+	}
+	return rev, nil
+}
+
+// compaction contains what a compaction needs.
+type compaction struct {
+	at        *member // the member that receives the request
+	rev       int64
+	now       int64 // the latest revision
+	compacted int64 // history before this revision has already been deleted; 0 if none has, as far as is known
+}
+
+func planCompact(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (compaction, error) {
+	rev, err := parseRevision(input)
+	if err != nil {
+		return compaction{}, actions.Unsent(err)
+	}
+	q, err := lookAt(ctx, c, t)
+	if err != nil {
+		return compaction{}, err
+	}
+	p := compaction{at: q.sender(0), rev: rev, now: q.revision()}
+	if q.leader() == nil {
+		return p, errNoLeader
+	}
+	p.compacted, err = actions.Read(ctx, "the revision etcd was compacted at", p.at.conn.Compacted)
+	switch {
+	case err != nil:
+		return p, err
+	case rev > p.now:
+		return p, actions.Refuse("revision %d is in the future: the newest is %d", rev, p.now)
+	case rev <= p.compacted:
+		return p, actions.Refuse("the history before revision %d is gone already: there is nothing to compact at %d", p.compacted, rev)
+	}
+	return p, nil
+}
+
+func previewCompact(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+	p, err := planCompact(ctx, c, t, input)
+	if err != nil {
+		return nil, err
+	}
+	oldest := "its beginning"
+	if p.compacted > 0 {
+		oldest = fmt.Sprintf("revision %d, the oldest that is kept,", p.compacted)
+	}
+	return []string{
+		fmt.Sprintf("The history of every key from %s to revision %d will be deleted: values that were overwritten or deleted before can no longer be read. What is stored now stays; the newest revision is %d, so the last %d are kept.",
+			oldest, p.rev, p.now, p.now-p.rev),
+		"Watches and paged lists at an older revision end with \"compacted\" and start over: clients of the API server list again, which is some load for it.",
+		"Kubernetes does not need this: the API server compacts etcd every 5 minutes. The file does not shrink; defragment the members for that.",
+	}, nil
+}
+
+func doCompact(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	p, err := planCompact(ctx, c, r.Target, r.Input)
+	if err != nil {
+		return "", err
+	}
+	if err := p.send(ctx); err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("the history before revision %d is deleted", p.rev), nil
+}
+
+// send requests a physical compaction. The answer comes once the member that was asked has deleted the old revisions;
+// the other members do so at their own pace.
+func (p compaction) send(ctx context.Context) error {
+	_, err := p.at.conn.KV().Compact(ctx, &pb.CompactionRequest{Revision: p.rev, Physical: true})
+	if err != nil {
+		return fmt.Errorf("compact at revision %d through %s: %w", p.rev, p.at, rpctypes.Error(err))
+	}
+	return nil
+}
+
+func verifyCompact(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+	rev, _ := parseRevision(r.Input) // it was checked before
+	return settleCompaction(ctx, c, r.Target, rev)
+}
+
+func settleCompaction(ctx context.Context, c *cluster.Cluster, t actions.Target, rev int64) (actions.Status, string, error) {
+	return settleOn(ctx, c, t, func(ctx context.Context, q *quorum) (actions.Status, string, error) {
+		m := q.sender(0)
+		if m == nil {
+			return actions.Unknown, "no member answers", nil
+		}
+		at, err := actions.Read(ctx, "the revision etcd was compacted at", m.conn.Compacted)
+		switch {
+		case err != nil:
+			return actions.Unknown, "", err
+		case at >= rev:
+			return actions.Done, fmt.Sprintf("the history before revision %d is gone", at), nil
+		}
+		return actions.Unknown, fmt.Sprintf("the history is kept from revision %d on", max(1, at)), nil
+	})
+}

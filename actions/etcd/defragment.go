@@ -1,0 +1,157 @@
+package etcd
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/internal/figure"
+	"fathom/keymap"
+)
+
+// defragTimeout is the timeout of a defragmentation. It copies the whole database, which takes seconds to minutes for
+// some GB on a slow disk. etcd continues even after the timeout.
+const defragTimeout = 10 * time.Minute
+
+// detailDBSize is the key in Target.Detail for the size of the member's database, in bytes, in decimal.
+const detailDBSize = "dbSize"
+
+// detailInUse is the key in Target.Detail for how much of the database is in use, in bytes, in decimal.
+const detailInUse = "dbSizeInUse"
+
+func defragment() actions.Action {
+	return actions.Action{
+		ID: "members.defragment", Title: "Defragment member", Verb: "defragment", Etcd: true, Resources: []string{"members"},
+		Key:  keymap.Key{Keys: "f", Help: "defragment", Hint: true},
+		Risk: actions.Reversible, Exclusive: true, Timeout: defragTimeout,
+		Preview: previewDefragment, Do: doDefragment, Verify: verifyDefragment,
+		Expect: func(t actions.Target) time.Duration {
+			inUse, _ := strconv.ParseInt(t.Detail[detailInUse], 10, 64)
+			return defragTakes(inUse)
+		},
+	}
+}
+
+// planDefragment reads the current state, and refuses if pausing the member would cost the quorum, or in situations in
+// which defragmenting is known to harm etcd.
+func planDefragment(ctx context.Context, c *cluster.Cluster, t actions.Target) (*quorum, *member, error) {
+	q, m, err := lookAtMember(ctx, c, t)
+	switch {
+	case err != nil:
+	case m.learner:
+		err = actions.Refuse("%s is a learner: etcd does not serve Defragment there, and it is still receiving data", m)
+	case m.status == nil:
+		err = actions.Refuse("%s does not answer: %v", m, m.err)
+	case q.apart(m):
+		err = actions.Refuse("%s has no contact with the leader: find out why its peers cannot reach it, and let it catch up first", m)
+	default:
+		err = q.mayPause(m.String())
+	}
+	return q, m, err
+}
+
+// mayPause refuses if the cluster cannot do without a voter for a while, or if its database must not be rewritten now.
+// With one or two voters the cluster can never do without any; the preview tells the user what that means.
+func (q *quorum) mayPause(name string) error {
+	voters, up := len(q.voting(false)), len(q.voting(true))
+	if up < voters && up-1 < cluster.Majority(voters) {
+		return actions.Refuse("%s, so the quorum has no slack: %s would be unavailable too while it is defragmented", q.absent(), name)
+	}
+	if q.leader() == nil {
+		return actions.Refuse("etcd has no leader now: wait until an election is over")
+	}
+	if as := q.raised(pb.AlarmType_CORRUPT); len(as) > 0 {
+		return actions.Refuse("the alarm CORRUPT is raised about %s: find out about the corruption before anything is rewritten", q.whose(as[0]))
+	}
+	for _, o := range q.members {
+		if o.learner {
+			return actions.Refuse("%s is a learner that is still catching up: defragmenting while a snapshot is sent or applied can stall it, and before etcd 3.5.23 and 3.6.5 corrupt the database", o)
+		}
+		if lag := q.lag(o); lag > maxLag {
+			return actions.Refuse("%s is %s behind, it may be applying a snapshot: defragmenting now could cost the quorum, and before etcd 3.5.23 and 3.6.5 corrupt the database", o, entries(lag))
+		}
+	}
+	return nil
+}
+
+// defragRate is how fast etcd copies the data in use on an ordinary SSD, in bytes per second. It is a conservative
+// guess, used only to estimate the time.
+const defragRate = 60 << 20
+
+// defragTakes estimates how long it takes to defragment a database with inUse bytes in use.
+func defragTakes(inUse int64) time.Duration {
+	return 200*time.Millisecond + time.Duration(float64(inUse)/defragRate*float64(time.Second))
+}
+
+// about formats an estimated duration, rounded so that it looks like an estimate.
+func about(d time.Duration) string {
+	switch {
+	case d < time.Second:
+		return "about a second"
+	case d < time.Minute:
+		return fmt.Sprintf("about %d s", int(d.Round(time.Second).Seconds()))
+	default:
+		return fmt.Sprintf("about %d min", int((d + 30*time.Second).Minutes()))
+	}
+}
+
+func previewDefragment(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+	q, m, err := planDefragment(ctx, c, t)
+	if err != nil {
+		return nil, err
+	}
+	size, used := m.status.DbSize, m.status.DbSizeInUse
+	lines := []string{
+		fmt.Sprintf("The database of %s will be rewritten: %s now, %s in use, so this frees about %s.", m, bytes(size), bytes(used), bytes(max(0, size-used))),
+		fmt.Sprintf("All reads and writes on this member wait until it is finished: %s for this size, minutes on a slow disk. etcd reports no progress.", about(defragTakes(used))),
+		fmt.Sprintf("Its disk needs up to %s more for the copy.", bytes(used)),
+	}
+	if q.leader() == m && len(q.voting(false)) > 2 {
+		lines = append(lines, "It is the leader: move the leadership to another member first, or writes stop everywhere and an election follows.")
+	}
+	return append(lines, q.pauseLines()...), nil
+}
+
+func doDefragment(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	_, m, err := planDefragment(ctx, c, r.Target)
+	if err != nil {
+		return "", err
+	}
+	return m.defragment(ctx)
+}
+
+// defragment sends the request and says what the result is.
+func (m *member) defragment(ctx context.Context) (string, error) {
+	if _, err := m.conn.Maintenance().Defragment(ctx, &pb.DefragmentRequest{}); err != nil {
+		return "", fmt.Errorf("defragment %s: %w", m, rpctypes.Error(err))
+	}
+	before := m.status.DbSize
+	after, err := m.conn.Status(ctx)
+	if err != nil {
+		return fmt.Sprintf("%s is defragmented; it was %s before", m, bytes(before)), nil
+	}
+	return fmt.Sprintf("%s is defragmented: from %s to %s", m, bytes(before), bytes(after.DbSize)), nil
+}
+
+func verifyDefragment(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+	before, _ := strconv.ParseInt(r.Target.Detail[detailDBSize], 10, 64)
+	return settleMember(ctx, c, r.Target, func(_ *quorum, m *member) (actions.Status, string) {
+		if m.status == nil {
+			return actions.Unknown, fmt.Sprintf("%s does not answer: it may still be working", m)
+		}
+		if size := m.status.DbSize; before > 0 && size < before {
+			return actions.Done, fmt.Sprintf("the database of %s went from %s to %s", m, bytes(before), bytes(size))
+		}
+		return actions.Unknown, fmt.Sprintf("the database of %s is %s, of which %s are in use: it may still be working", m, bytes(m.status.DbSize), bytes(m.status.DbSizeInUse))
+	})
+}
+
+// bytes formats a size in powers of 1024, as etcd's quota is given.
+func bytes(n int64) string { return strings.Replace(figure.Bytes(n), ".0 ", " ", 1) }

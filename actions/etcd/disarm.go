@@ -1,0 +1,152 @@
+package etcd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/keymap"
+)
+
+// roomBelow is the part of the quota below which a database must be before its NOSPACE alarm is disarmed. Just below
+// the quota, the next writes would raise the alarm again. etcd-defrag's --auto-disalarm uses the same threshold.
+const roomBelow = 0.9
+
+// overrideCorrupt is what the user must type to disarm a CORRUPT alarm.
+const overrideCorrupt = "data were checked"
+
+func disarm() actions.Action {
+	return actions.Action{
+		ID: "etcd.disarm", Title: "Disarm alarms", Verb: "alarm-deactivate", Etcd: true, Resources: []string{"etcd"},
+		Key:  keymap.Key{Keys: "D", Help: "disarm alarms"},
+		Risk: actions.Reversible, Exclusive: true, Preview: previewDisarm,
+		Steps: func(ctx context.Context, c *cluster.Cluster, r actions.Request) ([]actions.Step, error) {
+			q, err := planDisarm(ctx, c, r.Target, r.Override)
+			if err != nil {
+				return nil, err
+			}
+			var steps []actions.Step
+			for _, a := range q.alarms() {
+				steps = append(steps, q.disarm(a, r.Target))
+			}
+			return steps, nil
+		},
+	}
+}
+
+func planDisarm(ctx context.Context, c *cluster.Cluster, t actions.Target, override string) (*quorum, error) {
+	q, err := lookAt(ctx, c, t)
+	if err != nil {
+		return nil, err
+	}
+	if len(q.alarms()) == 0 {
+		return q, &actions.Refusal{Reason: "no reachable member reports an alarm: there is nothing to disarm"}
+	}
+	if q.leader() == nil {
+		return q, errNoLeader
+	}
+	if len(q.raised(pb.AlarmType_NOSPACE)) > 0 {
+		if err := q.room(); err != nil {
+			return q, err
+		}
+	}
+	if as := q.raised(pb.AlarmType_CORRUPT); len(as) > 0 && override != overrideCorrupt {
+		return q, &actions.Refusal{
+			Reason:   fmt.Sprintf("CORRUPT on %s means that members have different data for the same revision. Disarming does not mend that: etcd and Kubernetes would go on with wrong data. Compare the members by their hashes (:consistency), replace the one that differs (remove, wipe, add), and then disarm.", q.whose(as[0])),
+			Override: overrideCorrupt,
+		}
+	}
+	return q, nil
+}
+
+// room refuses while a database is too close to its quota. Members before etcd 3.6 do not report their quota. In that
+// case nothing is known, and etcd raises the alarm again if necessary.
+func (q *quorum) room() error {
+	for _, m := range q.unreachable() {
+		if !m.learner {
+			return actions.Refuse("%s cannot be reached, so it is not known whether its database has room: bring it back first", m)
+		}
+	}
+	for _, m := range q.members {
+		if s := m.status; s != nil && s.DbSizeQuota > 0 && float64(s.DbSize) >= roomBelow*float64(s.DbSizeQuota) {
+			return actions.Refuse("the cause is still there: the database of %s is %s of a quota of %s (%s in use). The next writes would raise NOSPACE again; the recovery (n) compacts and defragments first",
+				m, bytes(s.DbSize), bytes(s.DbSizeQuota), bytes(s.DbSizeInUse))
+		}
+	}
+	return nil
+}
+
+func previewDisarm(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+	q, err := planDisarm(ctx, c, t, "")
+	if q == nil || len(q.alarms()) == 0 {
+		return nil, err
+	}
+	var lines []string
+	for _, a := range q.alarms() {
+		lines = append(lines, fmt.Sprintf("The alarm %s about %s will be disarmed%s.", a.Kind, q.whose(a), q.note(a)))
+	}
+	if len(q.raised(pb.AlarmType_NOSPACE)) > 0 {
+		lines = append(lines, "Without a NOSPACE alarm, etcd accepts writes again.")
+	}
+	return lines, err
+}
+
+// note returns anything remarkable about the member that an alarm concerns.
+func (q *quorum) note(a cluster.Alarm) string {
+	i := slices.IndexFunc(q.members, func(m *member) bool { return m.id == a.Member })
+	switch {
+	case i < 0 && a.Member != 0:
+		return ": a removed member cannot take it back itself"
+	case i < 0 || a.Kind != pb.AlarmType_NOSPACE:
+		return ""
+	}
+	if s := q.members[i].status; s != nil && s.DbSizeQuota > 0 {
+		return fmt.Sprintf(" (its database is %s of a quota of %s)", bytes(s.DbSize), bytes(s.DbSizeQuota))
+	}
+	return ""
+}
+
+func (q *quorum) has(a cluster.Alarm) bool { return slices.Contains(q.alarms(), a) }
+
+// disarm returns the step that disarms one alarm, if it is still active.
+func (q *quorum) disarm(a cluster.Alarm, t actions.Target) actions.Step {
+	return actions.Step{
+		Title: fmt.Sprintf("Disarm %s about %s", a.Kind, q.whose(a)), Verb: "alarm-deactivate",
+		Do: func(ctx context.Context, c *cluster.Cluster, _ actions.Request) (string, error) {
+			q, err := lookAt(ctx, c, t)
+			if err != nil {
+				return "", err
+			}
+			if !q.has(a) {
+				return fmt.Sprintf("%s has no alarm %s: nothing was sent", q.whose(a), a.Kind), nil
+			}
+			if a.Kind == pb.AlarmType_NOSPACE {
+				if err := q.room(); err != nil {
+					return "", err
+				}
+			}
+			at := q.sender(0)
+			if at == nil {
+				return "", &actions.Refusal{Reason: "no voting member answers, so nothing can be changed"}
+			}
+			_, err = at.conn.Maintenance().Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: a.Member, Alarm: a.Kind})
+			if err != nil {
+				return "", fmt.Errorf("disarm %s through %s: %w", a.Kind, at, rpctypes.Error(err))
+			}
+			return fmt.Sprintf("%s about %s is disarmed", a.Kind, q.whose(a)), nil
+		},
+		Verify: func(ctx context.Context, c *cluster.Cluster, _ actions.Request) (actions.Status, string, error) {
+			return settleOn(ctx, c, t, func(_ context.Context, q *quorum) (actions.Status, string, error) {
+				if q.has(a) {
+					return actions.Unknown, fmt.Sprintf("%s about %s is still reported", a.Kind, q.whose(a)), nil
+				}
+				return actions.Done, fmt.Sprintf("%s about %s is no longer reported", a.Kind, q.whose(a)), nil
+			})
+		},
+	}
+}

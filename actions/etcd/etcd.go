@@ -1,0 +1,15 @@
+// Package etcd has the actions that change etcd itself: members, maintenance, snapshots, keys and leases. Each reads the
+// state of the members afresh before it sends anything, and refuses what would cost the quorum.
+package etcd
+
+import "fathom/actions"
+
+// All returns the actions, in the order in which menus show them.
+func All() actions.Set {
+	return actions.Set{
+		moveLeader(), defragment(), promote(), removeMember(), updatePeers(),
+		defragmentAll(healthWait), compact(), recoverNospace(healthWait), disarm(), addLearner(),
+		saveSnapshot(),
+		putKey(), editKey(), deleteKey(), revokeLease(),
+	}
+}

@@ -1,0 +1,308 @@
+package etcd
+
+import (
+	gobytes "bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/keymap"
+)
+
+// A target for a key has Kind "Key" and Resource "keys". Its Name and UID are the key, and its ResourceVersion is the
+// mod revision at which the key was seen, in decimal, or "0" for a key that must not exist yet. Detail["version"] is
+// the number of writes to the key at that time, which shows after a lost answer whether there was another write.
+// Detail["value"] is the initial value for the dialog, if it asks for one.
+const (
+	detailVersion = "version"
+	detailValue   = "value"
+	absent        = "0" // the ResourceVersion of a key that must not exist
+)
+
+// compactRevKey is where API servers coordinate compactions. It is outside of their prefix (apiserver,
+// pkg/storage/etcd3/compact.go).
+const compactRevKey = "compact_rev_key"
+
+// The actions on a key. Views ask for the value in an editor.
+const (
+	IDPutKey    = "keys.put"
+	IDEditKey   = "keys.edit"
+	IDDeleteKey = "keys.delete"
+)
+
+func putKey() actions.Action {
+	return actions.Action{
+		ID: IDPutKey, Title: "Make key", Verb: "txn", Etcd: true, Resources: []string{"keys"}, Risk: actions.Reversible, RiskOf: riskOfWrite,
+		Key:     keymap.Key{Keys: "a", Help: "make a key"},
+		Input:   &actions.Input{Prompt: "Value (one line; e edits it afterwards)", Initial: valueOf, Check: anyValue, Exact: true, Hidden: true},
+		Preview: previewPutKey, Do: doPutKey, Verify: verifyPutKey,
+	}
+}
+
+func editKey() actions.Action {
+	return actions.Action{
+		ID: IDEditKey, Title: "Write key", Verb: "txn", Etcd: true, Resources: []string{"keys"}, Risk: actions.Reversible, RiskOf: riskOfWrite,
+		Key:     keymap.Key{Keys: "e", Help: "edit the value", Hint: true},
+		Input:   &actions.Input{Prompt: "New value", Initial: valueOf, Check: anyValue, Exact: true, Hidden: true},
+		Preview: previewEditKey, Do: doEditKey, Verify: verifyEditKey,
+	}
+}
+
+func deleteKey() actions.Action {
+	return actions.Action{
+		ID: IDDeleteKey, Title: "Delete key", Verb: "txn", Etcd: true, Resources: []string{"keys"}, Risk: actions.Critical,
+		Key:     keymap.Key{Keys: "ctrl+d ctrl+k", Help: "delete the key"},
+		Preview: previewDeleteKey, Do: doDeleteKey, Verify: verifyDeleteKey,
+	}
+}
+
+func valueOf(t actions.Target) string { return t.Detail[detailValue] }
+
+// anyValue accepts every value. etcd stores any bytes, and refuses values that are too large itself
+// (--max-request-bytes).
+func anyValue(actions.Target, string) error { return nil }
+
+// riskOfWrite returns the risk of writing a key. Keys of Kubernetes are critical.
+func riskOfWrite(c *cluster.Cluster, t actions.Target) actions.Risk {
+	if ofKubernetes(c, t.Name) {
+		return actions.Critical
+	}
+	return actions.Reversible
+}
+
+// ofKubernetes reports whether a key belongs to the API server.
+func ofKubernetes(c *cluster.Cluster, key string) bool {
+	if c.Etcd() == nil {
+		return false
+	}
+	prefix := strings.TrimSuffix(c.Etcd().Prefix(), "/")
+	return key == compactRevKey || key == prefix || strings.HasPrefix(key, prefix+"/")
+}
+
+// seen returns the mod revision at which the target was seen.
+func seen(t actions.Target) (int64, error) {
+	n, err := strconv.ParseInt(t.ResourceVersion, 10, 64)
+	if err != nil || n < 0 {
+		return 0, actions.Unsent(fmt.Errorf("%s: %q is not a mod revision: read the key again", t, t.ResourceVersion))
+	}
+	return n, nil
+}
+
+// readKey reads a key linearizably. kv is nil if the key does not exist.
+func readKey(ctx context.Context, c *cluster.Cluster, key string) (kv *mvccpb.KeyValue, from *cluster.Member, err error) {
+	return firstOf(ctx, c, fmt.Sprintf("key %q", key), "no member of etcd answers a linearizable read (%v): without a quorum, nothing can be written",
+		func(ctx context.Context, m *cluster.Member) (*mvccpb.KeyValue, error) {
+			resp, err := m.KV().Range(ctx, &pb.RangeRequest{Key: []byte(key)})
+			if err != nil || len(resp.Kvs) == 0 {
+				return nil, err
+			}
+			return resp.Kvs[0], nil
+		})
+}
+
+// asSeen returns a conflict if the key has changed since the user saw it.
+func asSeen(t actions.Target, rev int64, kv *mvccpb.KeyValue) error {
+	switch {
+	case rev == 0 && kv != nil:
+		return &actions.ConflictError{Reason: fmt.Sprintf("%s exists already, since revision %d (now %d): edit it instead; nothing was sent", t, kv.CreateRevision, kv.ModRevision)}
+	case rev != 0 && kv == nil:
+		return &actions.ConflictError{Reason: fmt.Sprintf("%s was deleted since it was read at revision %d; nothing was sent", t, rev)}
+	case kv != nil && kv.ModRevision != rev:
+		return &actions.ConflictError{Reason: fmt.Sprintf("%s was changed at revision %d, since it was read at revision %d; nothing was sent: read it again", t, kv.ModRevision, rev)}
+	}
+	return nil
+}
+
+// planKey reads the key again and checks that it is still what the user confirmed.
+func planKey(ctx context.Context, c *cluster.Cluster, t actions.Target) (rev int64, kv *mvccpb.KeyValue, conn *cluster.Member, err error) {
+	if rev, err = seen(t); err != nil {
+		return 0, nil, nil, err
+	}
+	if kv, conn, err = readKey(ctx, c, t.Name); err != nil {
+		return 0, nil, nil, err
+	}
+	return rev, kv, conn, asSeen(t, rev, kv)
+}
+
+// previewKey is like planKey, but returns a refusal if the write is not possible, so that the dialog does not ask for
+// confirmation.
+func previewKey(ctx context.Context, c *cluster.Cluster, t actions.Target) (*mvccpb.KeyValue, error) {
+	_, kv, _, err := planKey(ctx, c, t)
+	var conflict *actions.ConflictError
+	switch {
+	case errors.As(err, &conflict):
+		return nil, &actions.Refusal{Reason: conflict.Reason}
+	case errors.Is(err, rpctypes.ErrPermissionDenied):
+		return nil, &actions.Refusal{Reason: "etcd does not allow it: " + err.Error()}
+	}
+	return kv, err
+}
+
+// commit sends a transaction that performs op if the key still has the mod revision that the user saw. It returns the
+// resulting revision. It does not use clientv3, which retries requests.
+func commit(ctx context.Context, conn *cluster.Member, t actions.Target, rev int64, op *pb.RequestOp) (int64, error) {
+	key := []byte(t.Name)
+	resp, err := conn.KV().Txn(ctx, &pb.TxnRequest{
+		Compare: []*pb.Compare{{Result: pb.Compare_EQUAL, Target: pb.Compare_MOD, Key: key, TargetUnion: &pb.Compare_ModRevision{ModRevision: rev}}},
+		Success: []*pb.RequestOp{op},
+		Failure: []*pb.RequestOp{{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: key, KeysOnly: true}}}},
+	})
+	if err != nil {
+		return 0, fmt.Errorf("write %s through %s: %w", t, conn.Endpoint, rpctypes.Error(err))
+	}
+	if resp.Succeeded {
+		return resp.GetHeader().GetRevision(), nil
+	}
+	var now *mvccpb.KeyValue
+	if len(resp.Responses) == 1 && len(resp.Responses[0].GetResponseRange().GetKvs()) == 1 {
+		now = resp.Responses[0].GetResponseRange().Kvs[0]
+	}
+	if err := asSeen(t, rev, now); err != nil {
+		return 0, &actions.ConflictError{Reason: strings.ReplaceAll(err.Error(), "nothing was sent", "etcd refused it, nothing was changed")}
+	}
+	return 0, &actions.ConflictError{Reason: fmt.Sprintf("%s was changed by somebody else meanwhile: etcd refused the write, nothing was changed", t)}
+}
+
+// put returns the operation that writes a value. An existing key keeps its lease: a put without one would detach it,
+// and an Event, for example, would stay for ever.
+func put(t actions.Target, rev int64, value string) *pb.RequestOp {
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(t.Name), Value: []byte(value), IgnoreLease: rev != 0}}}
+}
+
+func leaseLine(kv *mvccpb.KeyValue) string {
+	if kv.Lease == 0 {
+		return "It has no lease."
+	}
+	return fmt.Sprintf("It keeps its lease %x and is deleted when that ends.", kv.Lease)
+}
+
+// beneath explains why it is dangerous to write to etcd behind the API server's back.
+func beneath(c *cluster.Cluster, t actions.Target, deleting bool) []string {
+	switch {
+	case t.Name == compactRevKey:
+		return []string{"The API servers use this key to agree on compactions, every five minutes: without it, or with another value, one is done twice or left out."}
+	case !ofKubernetes(c, t.Name):
+		return nil
+	}
+	lines := []string{"This key belongs to Kubernetes, and this bypasses the API server: no admission, no validation, no authorization, no entry in its audit log."}
+	if deleting {
+		return append(lines, "No finalizer runs, nothing ends gracefully, and what the object owns is found and removed only later, if at all. "+
+			"Controllers and the API servers' caches see the object vanish. Delete it with kubectl if the API server still can.")
+	}
+	return append(lines, "API servers serve what is here, from their caches at once, with its new revision as resourceVersion; "+
+		"a value that they cannot decode makes every list of its kind fail, and controllers stop.")
+}
+
+func previewPutKey(ctx context.Context, c *cluster.Cluster, t actions.Target, value string) ([]string, error) {
+	switch {
+	case t.Name == "":
+		return nil, &actions.Refusal{Reason: "a key has a name of at least one byte"}
+	case t.ResourceVersion != absent:
+		return nil, &actions.Refusal{Reason: t.String() + " exists already: edit it instead"}
+	}
+	if _, err := previewKey(ctx, c, t); err != nil {
+		return nil, err
+	}
+	return append([]string{
+		fmt.Sprintf("%s will be created in etcd, with a value of %s and no lease.", t, bytes(int64(len(value)))),
+	}, beneath(c, t, false)...), nil
+}
+
+func doPutKey(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	if r.Target.ResourceVersion != absent {
+		return "", &actions.ConflictError{Reason: r.Target.String() + " exists: nothing was sent"}
+	}
+	rev, _, conn, err := planKey(ctx, c, r.Target)
+	if err != nil {
+		return "", err
+	}
+	at, err := commit(ctx, conn, r.Target, rev, put(r.Target, rev, r.Input))
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%s is made, at revision %d, with %s", r.Target, at, bytes(int64(len(r.Input)))), nil
+}
+
+func previewEditKey(ctx context.Context, c *cluster.Cluster, t actions.Target, value string) ([]string, error) {
+	kv, err := previewKey(ctx, c, t)
+	if err != nil {
+		return nil, err
+	}
+	if kv == nil {
+		return nil, &actions.Refusal{Reason: t.String() + " does not exist: make it instead"}
+	}
+	if gobytes.Equal(kv.Value, []byte(value)) {
+		return nil, &actions.Refusal{Reason: "the value has not changed: nothing will be sent"}
+	}
+	return append([]string{
+		fmt.Sprintf("The value of %s will be replaced: %s now, %s then.", t, bytes(int64(len(kv.Value))), bytes(int64(len(value)))),
+		fmt.Sprintf("You edited revision %d, written %s; etcd refuses this if somebody writes the key first. %s", kv.ModRevision, times(kv.Version), leaseLine(kv)),
+	}, beneath(c, t, false)...), nil
+}
+
+func times(n int64) string {
+	if n == 1 {
+		return "once"
+	}
+	return fmt.Sprintf("%d times", n)
+}
+
+func doEditKey(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	rev, kv, conn, err := planKey(ctx, c, r.Target)
+	if err != nil {
+		return "", err
+	}
+	if kv == nil {
+		return "", &actions.ConflictError{Reason: r.Target.String() + " does not exist: nothing was sent"}
+	}
+	if gobytes.Equal(kv.Value, []byte(r.Input)) {
+		return fmt.Sprintf("%s had this value already: nothing was sent", r.Target), nil
+	}
+	at, err := commit(ctx, conn, r.Target, rev, put(r.Target, rev, r.Input))
+	if err != nil {
+		return "", err
+	}
+	kept := ""
+	if kv.Lease != 0 {
+		kept = fmt.Sprintf("; it keeps lease %x", kv.Lease)
+	}
+	return fmt.Sprintf("%s is written, at revision %d (before: %d), with %s%s", r.Target, at, rev, bytes(int64(len(r.Input))), kept), nil
+}
+
+func previewDeleteKey(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+	kv, err := previewKey(ctx, c, t)
+	if err != nil {
+		return nil, err
+	}
+	if kv == nil {
+		return nil, &actions.Refusal{Reason: t.String() + " does not exist: nothing will be sent"}
+	}
+	return append([]string{
+		fmt.Sprintf("%s will be deleted: %s, created at revision %d, written %s, last at revision %d.",
+			t, bytes(int64(len(kv.Value))), kv.CreateRevision, times(kv.Version), kv.ModRevision),
+		"etcd refuses this if somebody writes the key first. Its history can still be read until the next compaction.",
+	}, beneath(c, t, true)...), nil
+}
+
+func doDeleteKey(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	rev, kv, conn, err := planKey(ctx, c, r.Target)
+	if err != nil {
+		return "", err
+	}
+	if kv == nil {
+		return "", &actions.ConflictError{Reason: r.Target.String() + " does not exist: nothing was sent"}
+	}
+	at, err := commit(ctx, conn, r.Target, rev, &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte(r.Target.Name)}}})
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%s is deleted, at revision %d; its last value can be read at revision %d until etcd is compacted", r.Target, at, rev), nil
+}

@@ -1,0 +1,123 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/internal/figure"
+	"fathom/keymap"
+)
+
+// maxLeaseKeys is how many of a lease's keys the preview names. It counts all of them.
+const maxLeaseKeys = 8
+
+// revokeLease is critical, because it deletes all keys that are attached to the lease.
+func revokeLease() actions.Action {
+	return actions.Action{
+		ID: "leases.revoke", Title: "Revoke lease", Verb: "leaserevoke", Etcd: true, Resources: []string{"leases"}, Risk: actions.Critical,
+		Key:     keymap.Key{Keys: "ctrl+d ctrl+k", Help: "revoke the lease and delete its keys", Hint: true},
+		Preview: previewRevokeLease, Do: doRevokeLease, Verify: verifyRevokeLease,
+	}
+}
+
+// leaseID parses the lease ID in a target's UID, which is hexadecimal.
+func leaseID(t actions.Target) (int64, error) {
+	bits, err := strconv.ParseUint(t.UID, 16, 64) // clients may choose the ID, which can be negative
+	id := int64(bits)
+	if err != nil || id == 0 {
+		return 0, actions.Unsent(fmt.Errorf("%q is not the ID of a lease: it is hexadecimal, as etcdctl lease list writes it", t.UID))
+	}
+	return id, nil
+}
+
+// readLease returns the remaining time and the keys of a lease, or nil if the lease no longer exists.
+func readLease(ctx context.Context, c *cluster.Cluster, id int64) (*pb.LeaseTimeToLiveResponse, *cluster.Member, error) {
+	return firstOf(ctx, c, fmt.Sprintf("lease %x", id), fmt.Sprintf("no member of etcd can say what lease %x holds (%%v): without a leader it cannot be revoked", id),
+		func(ctx context.Context, m *cluster.Member) (*pb.LeaseTimeToLiveResponse, error) {
+			resp, err := m.Lease().LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: id, Keys: true})
+			if errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseNotFound) || err == nil && resp.TTL < 0 {
+				return nil, nil
+			}
+			return resp, err
+		})
+}
+
+func previewRevokeLease(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+	id, err := leaseID(t)
+	if err != nil {
+		return nil, err
+	}
+	l, _, err := readLease(ctx, c, id)
+	switch {
+	case errors.Is(err, rpctypes.ErrPermissionDenied):
+		return nil, &actions.Refusal{Reason: "etcd does not allow it: " + err.Error()}
+	case err != nil:
+		return nil, err
+	case l == nil:
+		return nil, actions.Refuse("lease %x has ended already: nothing will be sent", id)
+	}
+	lines := []string{fmt.Sprintf("Lease %x (%d s of %d s left) will be revoked, and %s deleted with it, at once.",
+		id, l.TTL, l.GrantedTTL, figure.Plural(len(l.Keys), "key"))}
+	kubernetes := 0
+	for i, k := range l.Keys {
+		if ofKubernetes(c, string(k)) {
+			kubernetes++
+		}
+		switch {
+		case i < maxLeaseKeys:
+			lines = append(lines, "  "+string(k))
+		case i == maxLeaseKeys:
+			lines = append(lines, fmt.Sprintf("  and %d more", len(l.Keys)-maxLeaseKeys))
+		}
+	}
+	if kubernetes > 0 {
+		lines = append(lines, fmt.Sprintf("Kubernetes' own: %s. The API server is bypassed: no finalizer runs, and its audit log has no entry.", figure.Plural(kubernetes, "key")))
+	}
+	return append(lines, "Whoever keeps this lease alive (a lock, an election, a registered service) loses it. Keys attached to it until then are deleted too."), nil
+}
+
+func doRevokeLease(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	id, err := leaseID(r.Target)
+	if err != nil {
+		return "", err
+	}
+	l, conn, err := readLease(ctx, c, id)
+	if err != nil {
+		return "", err
+	}
+	if l == nil {
+		return "", &actions.ConflictError{Reason: fmt.Sprintf("lease %x has ended already: nothing was sent", id)}
+	}
+	_, err = conn.Lease().LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: id})
+	switch {
+	case errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseNotFound):
+		return "", &actions.ConflictError{Reason: fmt.Sprintf("lease %x ended before it was revoked: nothing was changed", id)}
+	case err != nil:
+		return "", fmt.Errorf("revoke lease %x through %s: %w", id, conn.Endpoint, rpctypes.Error(err))
+	}
+	return fmt.Sprintf("lease %x is revoked, and %s with it", id, figure.Plural(len(l.Keys), "key")), nil
+}
+
+func verifyRevokeLease(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+	id, err := leaseID(r.Target)
+	if err != nil {
+		return actions.Unknown, "", err
+	}
+	return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
+		l, _, err := readLease(ctx, c, id)
+		switch {
+		case err != nil:
+			return actions.Unknown, "", err
+		case l == nil:
+			return actions.Done, fmt.Sprintf("lease %x is gone", id), nil
+		}
+		return actions.Unknown, fmt.Sprintf("lease %x still exists, with %d s left", id, l.TTL), nil
+	})
+}

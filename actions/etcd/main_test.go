@@ -1,0 +1,17 @@
+package etcd
+
+import (
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"fathom/actions/kube"
+	"fathom/internal/testutil/testactions"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func newRig(t *testing.T, s testactions.Servers) *testactions.Rig {
+	t.Helper()
+	return testactions.NewRig(t, s, append(All(), kube.All()...))
+}

@@ -1,0 +1,295 @@
+package etcd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"fathom/actions"
+	"fathom/actions/loss"
+	"fathom/cluster"
+	"fathom/keymap"
+)
+
+func promote() actions.Action {
+	return actions.Action{
+		ID: "members.promote", Title: "Promote learner", Verb: "memberpromote", Etcd: true, Resources: []string{"members"},
+		Key:  keymap.Key{Keys: "p", Help: "promote a learner"},
+		Risk: actions.Reversible, Exclusive: true, Preview: previewPromote, Do: doPromote, Verify: verifyPromote,
+	}
+}
+
+// planPromote has its own limit for a learner's lag. etcd only checks the ratio of the two indices (0.9), so at index
+// 10,000,000 it would promote a learner that is 1,000,000 entries behind.
+func planPromote(ctx context.Context, c *cluster.Cluster, t actions.Target) (*quorum, *member, error) {
+	q, m, err := lookAtMember(ctx, c, t)
+	if err != nil {
+		return nil, nil, err
+	}
+	switch voters, well := len(q.voting(false))+1, len(q.voting(true))+1; {
+	case !m.learner:
+		err = actions.Refuse("%s is no learner: it has a vote already", m)
+	case m.name == "":
+		err = actions.Refuse("%s was added and has never been started: it has no data; start it, and let it catch up", m)
+	case m.status == nil:
+		err = actions.Refuse("%s does not answer (%v): with a vote it would count for the quorum without helping it", m, m.err)
+	case q.leader() == nil:
+		err = errNoLeader
+	case q.apart(m):
+		err = actions.Refuse("%s has no contact with the leader: with a vote it would count for the quorum without helping it", m)
+	case q.lag(m) > maxLag:
+		err = actions.Refuse("%s is still %s behind: with a vote it would count for the quorum without helping it; let it catch up", m, entries(q.lag(m)))
+	case well < cluster.Majority(voters):
+		err = actions.Refuse("with one voter more, %d of %d are needed, and only %d are well", cluster.Majority(voters), voters, well)
+	}
+	return q, m, err
+}
+
+func previewPromote(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+	q, m, err := planPromote(ctx, c, t)
+	if err != nil {
+		return nil, err
+	}
+	n := len(q.voting(false)) + 1
+	lines := []string{
+		fmt.Sprintf("%s, %s behind, gets a vote: the quorum will be %[4]d of %[3]d voters, and %[5]d can fail.", m, entries(q.lag(m)), n, cluster.Majority(n), n-cluster.Majority(n)),
+		"It cannot be made a learner again: to take the vote back it has to be removed.",
+	}
+	if n%2 == 0 {
+		lines = append(lines, fmt.Sprintf("%d voters survive no more failures than %d: add another one.", n, n-1))
+	}
+	return lines, nil
+}
+
+func doPromote(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	q, m, err := planPromote(ctx, c, r.Target)
+	if err != nil {
+		return "", err
+	}
+	at := q.sender(0)
+	if _, err := at.conn.Cluster().MemberPromote(ctx, &pb.MemberPromoteRequest{ID: m.id}); err != nil {
+		return "", fmt.Errorf("promote %s through %s: %w", m, at, reconfiguration(err))
+	}
+	return fmt.Sprintf("%s has a vote now: %d voters", m, len(q.voting(false))+1), nil
+}
+
+func verifyPromote(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+	return settleMember(ctx, c, r.Target, func(q *quorum, m *member) (actions.Status, string) {
+		if m.learner {
+			return actions.Unknown, fmt.Sprintf("%s is still a learner", m)
+		}
+		return actions.Done, fmt.Sprintf("%s has a vote: %d voters", m, len(q.voting(false)))
+	})
+}
+
+func removeMember() actions.Action {
+	return actions.Action{
+		ID: "members.remove", Title: "Remove member", Verb: "memberremove", Etcd: true, Resources: []string{"members"},
+		Key:  keymap.Key{Keys: "ctrl+d ctrl+k", Help: "remove from the cluster"},
+		Risk: actions.Critical, Exclusive: true, Preview: previewRemove, Do: doRemove, Verify: verifyRemove,
+	}
+}
+
+// removal describes the cluster after removing a voting member: how many voters there would be, and how many of them
+// respond.
+type removal struct {
+	q            *quorum
+	m            *member
+	voters, well int
+}
+
+func planRemove(ctx context.Context, c *cluster.Cluster, t actions.Target, override string) (removal, error) {
+	q, m, err := lookAtMember(ctx, c, t)
+	if err != nil {
+		return removal{}, err
+	}
+	p := removal{q: q, m: m, voters: len(without(q.voting(false), m.id)), well: len(without(q.voting(true), m.id))}
+	switch {
+	case q.leader() == nil:
+		return p, errNoLeader
+	case m.learner:
+		return p, nil
+	case p.voters == 0:
+		return p, actions.Refuse("%s is the only member with a vote: without it there is no cluster", m)
+	case q.sender(m.id) == nil:
+		return p, actions.Refuse("no voter but %s is healthy, so nothing can be changed", m)
+	}
+	// A member that responds does not help the quorum if it is far behind, or if an alarm says that its data cannot be
+	// trusted.
+	for _, o := range without(q.voting(true), m.id) {
+		if q.lag(o) > maxLag || q.corrupt(o) {
+			p.well--
+		}
+	}
+	if phrase := "lose the quorum"; p.well < cluster.Majority(p.voters) && override != phrase {
+		return p, &actions.Refusal{
+			Reason: fmt.Sprintf("without %s there are %d voters, of which %d are a quorum, and only %d are well: etcd would stop taking writes. Bring the others back, or remove one that is down, first. (etcd itself refuses too, unless it runs with --strict-reconfig-check=false.)",
+				m, p.voters, cluster.Majority(p.voters), p.well),
+			Override: phrase,
+		}
+	}
+	return p, nil
+}
+
+func previewRemove(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+	p, err := planRemove(ctx, c, t, "")
+	if p.m == nil {
+		return nil, err
+	}
+	if p.m.learner {
+		return []string{fmt.Sprintf("%s, a learner, will no longer be a member. The quorum stays as it is.", p.m)}, err
+	}
+	lines := []string{
+		fmt.Sprintf("%s will no longer be a member. Of the remaining %d voters, %d are a quorum and %d are healthy: %s.",
+			p.m, p.voters, cluster.Majority(p.voters), p.well, mayFail(p.well-cluster.Majority(p.voters))),
+		"Its process ends by itself. To add that host again, wipe its data folder first.",
+	}
+	if p.q.leader() == p.m {
+		lines = append(lines, "It leads: an election follows, and writes wait for it. Move the leadership to another member first.")
+	}
+	if p.m.status == nil {
+		lines = append(lines, fmt.Sprintf("It does not answer (%v).", p.m.err))
+	}
+	if p.voters%2 == 0 {
+		lines = append(lines, fmt.Sprintf("%d voters survive no more failures than %d: add another one soon.", p.voters, p.voters-1))
+	}
+	return lines, err
+}
+
+func mayFail(n int) string {
+	switch {
+	case n < 0:
+		return "the quorum is lost"
+	case n == 0:
+		return "then none of them can fail"
+	case n == 1:
+		return "one of them can fail"
+	}
+	return fmt.Sprintf("%d of them can fail", n)
+}
+
+func doRemove(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	p, err := planRemove(ctx, c, r.Target, r.Override)
+	if err != nil {
+		return "", err
+	}
+	at := p.q.sender(p.m.id)
+	if at == nil {
+		return "", &actions.Refusal{Reason: "no voting member answers, so nothing can be changed"}
+	}
+	if _, err := at.conn.Cluster().MemberRemove(ctx, &pb.MemberRemoveRequest{ID: p.m.id}); err != nil {
+		return "", fmt.Errorf("remove %s through %s: %w", p.m, at, reconfiguration(err))
+	}
+	return fmt.Sprintf("%s is no longer a member; wipe its data folder before that host is added again", p.m), nil
+}
+
+func verifyRemove(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+	return settleOn(ctx, c, r.Target, func(_ context.Context, q *quorum) (actions.Status, string, error) {
+		if m, err := q.find(r.Target); err == nil {
+			return actions.Unknown, fmt.Sprintf("%s is still a member", m), nil
+		}
+		return actions.Done, r.Target.String() + " is no longer a member", nil
+	})
+}
+
+func updatePeers() actions.Action {
+	return actions.Action{
+		ID: "members.update-peers", Title: "Change peer URLs", Verb: "memberupdate", Etcd: true, Resources: []string{"members"},
+		Key:  keymap.Key{Keys: "e", Help: "change the peer URLs"},
+		Risk: actions.Reversible, Exclusive: true,
+		Input: &actions.Input{
+			Prompt:  "Peer URLs of the member, with commas between them",
+			Example: "https://10.0.1.9:2380",
+			Initial: func(t actions.Target) string { return t.Detail[detailPeerURLs] },
+			Check: func(_ actions.Target, s string) error {
+				_, err := parsePeerURLs(s)
+				return err
+			},
+		},
+		Preview: previewUpdatePeers, Do: doUpdatePeers, Verify: verifyUpdatePeers, Loses: loss.Of(lostByWrongPeers),
+	}
+}
+
+func planUpdatePeers(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (q *quorum, m *member, urls []string, err error) {
+	if urls, err = parsePeerURLs(input); err != nil {
+		return nil, nil, nil, actions.Unsent(err)
+	}
+	if q, m, err = lookAtMember(ctx, c, t); err != nil {
+		return nil, nil, nil, err
+	}
+	switch used := q.usedBy(urls, m.id); {
+	case slices.Equal(m.peers, urls):
+		err = actions.Refuse("%s has the peer URLs %s already", m, strings.Join(urls, ", "))
+	case used != nil:
+		err = actions.Refuse("%s has this peer URL: two members cannot share one", used)
+	case q.leader() == nil:
+		err = errNoLeader
+	case m.learner:
+		for _, o := range q.members {
+			if o.status == nil && o.id != m.id {
+				return nil, nil, nil, actions.Refuse("%s is a learner, and %s cannot be reached, so its version is not known: before etcd 3.5.31 and 3.6.12 a change of a learner's peer URLs gives it a vote by mistake (etcd #21694). Bring it back first, or remove the learner and add it again with the right URL", m, o)
+			}
+			if r, err := cluster.ParseRelease(o.status.GetVersion()); o.status != nil && (err != nil || !r.Contains(cluster.LearnerUpdateFix...)) {
+				return nil, nil, nil, actions.Refuse("%s is a learner, and %s runs etcd %s: before 3.5.31 and 3.6.12 a change of its peer URLs gives it a vote by mistake (etcd #21694). Remove it and add it again with the right URL", m, o, o.status.Version)
+			}
+		}
+	}
+	return q, m, urls, err
+}
+
+func previewUpdatePeers(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+	q, m, urls, err := planUpdatePeers(ctx, c, t, input)
+	if err != nil {
+		return nil, err
+	}
+	lines := []string{
+		fmt.Sprintf("The peer URLs of %s will be %s, and no longer %s.", m, strings.Join(urls, ", "), strings.Join(m.peers, ", ")),
+		"The other members use the new URL at once. The member must listen there (--listen-peer-urls, with a certificate for the host): a wrong URL cuts it off until you correct it here.",
+	}
+	if s := q.scheme(); s != "" && !strings.HasPrefix(urls[0], s+"://") {
+		lines = append(lines, fmt.Sprintf("The peer URLs begin with %s:// now, the new one does not. Is that right?", s))
+	}
+	return lines, nil
+}
+
+// lostByWrongPeers says so if a wrong URL costs the quorum. Without one, the URL cannot be corrected either.
+func lostByWrongPeers(ctx context.Context, s *loss.Survey, t actions.Target, _ string) ([]string, error) {
+	q, m, err := lookAtMember(ctx, s.Cluster, t)
+	if err != nil {
+		return nil, err
+	}
+	up, voters := len(without(q.voting(true), m.id)), len(q.voting(false))
+	if m.learner || voters == 1 || up >= cluster.Majority(voters) {
+		return nil, nil
+	}
+	return []string{fmt.Sprintf("If a wrong URL cuts it off, the quorum is lost: %d of %d voters would be well, and %d are needed. Then it cannot be corrected here.", up, voters, cluster.Majority(voters))}, nil
+}
+
+func doUpdatePeers(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	q, m, urls, err := planUpdatePeers(ctx, c, r.Target, r.Input)
+	if err != nil {
+		return "", err
+	}
+	at := q.sender(m.id) // it may be changing its address
+	if at == nil {
+		at = q.sender(0)
+	}
+	if _, err := at.conn.Cluster().MemberUpdate(ctx, &pb.MemberUpdateRequest{ID: m.id, PeerURLs: urls}); err != nil {
+		return "", fmt.Errorf("change the peer URLs of %s through %s: %w", m, at, reconfiguration(err))
+	}
+	return fmt.Sprintf("%s is reached by its peers at %s now", m, strings.Join(urls, ", ")), nil
+}
+
+func verifyUpdatePeers(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+	urls, _ := parsePeerURLs(r.Input) // it was checked before
+	return settleMember(ctx, c, r.Target, func(_ *quorum, m *member) (actions.Status, string) {
+		status := actions.Unknown
+		if slices.Equal(m.peers, urls) {
+			status = actions.Done
+		}
+		return status, fmt.Sprintf("the peer URLs of %s are %s", m, strings.Join(m.peers, ", "))
+	})
+}

@@ -1,0 +1,116 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/keymap"
+)
+
+func moveLeader() actions.Action {
+	return actions.Action{
+		ID: "members.move-leader", Title: "Move leadership here", Verb: "moveleader", Etcd: true, Resources: []string{"members"},
+		Key:  keymap.Key{Keys: "m", Help: "move leader here", Hint: true},
+		Risk: actions.Reversible, Exclusive: true,
+		Preview: previewMoveLeader, Do: doMoveLeader, Verify: verifyMoveLeader,
+	}
+}
+
+// transfer contains what moving the leadership needs. from is nil if the target is already the leader.
+type transfer struct {
+	from, to *member
+	lag      uint64 // of to, in entries
+}
+
+// planTransfer reads the current state. It refuses what etcd would refuse, and what would lead to an election that
+// nobody wins.
+func planTransfer(ctx context.Context, c *cluster.Cluster, t actions.Target) (transfer, error) {
+	q, to, err := lookAtMember(ctx, c, t)
+	if err != nil {
+		return transfer{}, err
+	}
+	lead := q.leader()
+	switch {
+	case lead == nil:
+		return transfer{}, &actions.Refusal{Reason: "no reachable member is the leader now: there may be an election, or the leader cannot be reached"}
+	case to.learner:
+		return transfer{}, actions.Refuse("%s is a learner: it has no vote and cannot lead; promote it first", to)
+	case to.status == nil:
+		return transfer{}, actions.Refuse("%s does not answer (%v): leadership is not moved to a member that may be down", to, to.err)
+	case lead.id == to.id:
+		return transfer{to: to}, nil
+	case q.apart(to):
+		return transfer{}, actions.Refuse("%s has no contact with the leader: writes would wait for it in vain; find out why its peers cannot reach it first", to)
+	case q.lag(to) > maxLag:
+		return transfer{}, actions.Refuse("%s is %d entries behind: it would have to catch up before it can lead, and writes would wait; let it catch up first", to, q.lag(to))
+	case q.corrupt(to):
+		return transfer{}, actions.Refuse("the alarm CORRUPT is raised about %s: a member whose data may be corrupt must not lead", to)
+	case q.has(cluster.Alarm{Member: 0, Kind: pb.AlarmType_CORRUPT}):
+		return transfer{}, actions.Refuse("the alarm CORRUPT is raised about no member in particular, so it may be %s: a member whose data may be corrupt must not lead; compare them by their hashes (:consistency)", to)
+	}
+	return transfer{from: lead, to: to, lag: q.lag(to)}, nil
+}
+
+func previewMoveLeader(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+	p, err := planTransfer(ctx, c, t)
+	if err != nil {
+		return nil, err
+	}
+	if p.from == nil {
+		return nil, actions.Refuse("%s leads already: nothing will be sent", p.to)
+	}
+	return []string{
+		fmt.Sprintf("The leadership of etcd (term %d) will move from %s to %s.", p.from.status.RaftTerm, p.from, p.to),
+		fmt.Sprintf("The new leader is %s behind. Writes wait until it leads, usually a few milliseconds, at worst an election timeout. Some may fail, and their clients repeat them.", entries(p.lag)),
+	}, nil
+}
+
+func doMoveLeader(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	p, err := planTransfer(ctx, c, r.Target)
+	if err != nil {
+		return "", err
+	}
+	if p.from == nil {
+		return fmt.Sprintf("%s was already the leader: nothing was sent", p.to), nil
+	}
+	return p.send(ctx, c)
+}
+
+// send asks the leader to hand over its role. It first informs the timeline of leaders.
+func (p transfer) send(ctx context.Context, c *cluster.Cluster) (string, error) {
+	c.Etcd().NoteMove(p.to.id)
+	// Do not use clientv3's Maintenance, which retries MoveLeader after an error.
+	_, err := p.from.conn.Maintenance().MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: p.to.id})
+	switch {
+	case errors.Is(rpctypes.Error(err), rpctypes.ErrNotLeader):
+		return "", &actions.ConflictError{Reason: fmt.Sprintf("%s is no longer the leader: the leadership moved before you confirmed; look and confirm again", p.from)}
+	case err != nil:
+		return "", fmt.Errorf("move the leadership from %s to %s: %w", p.from, p.to, rpctypes.Error(err))
+	}
+	return fmt.Sprintf("%s leads now, and no longer %s", p.to, p.from), nil
+}
+
+func verifyMoveLeader(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+	return settleLeader(ctx, c, r.Target, true)
+}
+
+// settleLeader reads until a member is the leader or, if leads is false, no longer is.
+func settleLeader(ctx context.Context, c *cluster.Cluster, t actions.Target, leads bool) (actions.Status, string, error) {
+	return settleOn(ctx, c, t, func(_ context.Context, q *quorum) (actions.Status, string, error) {
+		lead := q.leader()
+		if lead == nil {
+			return actions.Unknown, "no reachable member is the leader", nil
+		}
+		status := actions.Unknown
+		if (lead.id == t.Member) == leads {
+			status = actions.Done
+		}
+		return status, fmt.Sprintf("%s leads (term %d)", lead, lead.status.RaftTerm), nil
+	})
+}

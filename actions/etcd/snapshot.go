@@ -1,0 +1,352 @@
+package etcd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"fathom/actions"
+	"fathom/actions/journal"
+	"fathom/backup/snapfile"
+	"fathom/cluster"
+	"fathom/internal/private"
+	"fathom/keymap"
+)
+
+// IDSnapshot is the action that saves a snapshot. Its target is the member that sends the snapshot, and its input the
+// file.
+const IDSnapshot = "members.snapshot"
+
+// Keys in Target.Detail for IDSnapshot.
+const (
+	// DetailFile is the file name that the dialog suggests.
+	DetailFile = "file"
+	// DetailForce is "true" if an existing file may be replaced.
+	DetailForce = "force"
+)
+
+const (
+	// snapshotTimeout limits the total time. Saves that hang are ended by snapshotStall.
+	snapshotTimeout = 24 * time.Hour
+	// snapshotReserve is how much space must remain free on the disk after the snapshot, in bytes.
+	snapshotReserve = 16 << 20
+)
+
+// snapshotStall is how long the member may send nothing before the save is aborted.
+var snapshotStall = 30 * time.Second
+
+// free is snapfile.Free. Tests replace it to simulate small disks.
+var free = snapfile.Free
+
+func saveSnapshot() actions.Action {
+	return actions.Action{
+		ID: IDSnapshot, Title: "Save snapshot", Verb: "snapshot", Etcd: true, ChangesNothing: true, Resources: []string{"members"},
+		Key: keymap.Key{Keys: "s", Help: "save a new snapshot", Hint: true}, KeyOn: "snapshots",
+		Risk: actions.Reversible, Timeout: snapshotTimeout,
+		Input: &actions.Input{
+			Prompt: "File to save it in",
+			Initial: func(t actions.Target) string {
+				if f := t.Detail[DetailFile]; f != "" {
+					return f
+				}
+				return snapfile.Name("etcd", time.Now())
+			},
+			Check: func(_ actions.Target, s string) error {
+				if strings.TrimSpace(s) == "" {
+					return errors.New("give the name of a file")
+				}
+				return nil
+			},
+		},
+		Preview: previewSnapshot, Do: doSnapshot, Verify: verifySnapshot,
+	}
+}
+
+// savedAs begins the journal's message about a saved snapshot. The absolute path and a colon follow.
+const savedAs = "Saved "
+
+// SavedSnapshots finds the snapshots that fathom has saved in the journal. It is not safe for concurrent use.
+type SavedSnapshots struct {
+	Journal *journal.Journal
+
+	found map[savedSnapshot]bool
+	whole bool // the whole journal has been read
+}
+
+// savedSnapshot is a file, and the etcd from which it was taken.
+type savedSnapshot struct{ file, uid, id string }
+
+// recentBytes is how much of the end of the journal counts as recent: about two thousand changes.
+const recentBytes = 4 << 20
+
+// Files returns the files in which fathom saved snapshots of this etcd. Some may have been deleted since. It reads the
+// whole journal only once, when all is first set, and otherwise adds the recent ones to those that it knows.
+func (s *SavedSnapshots) Files(ctx context.Context, c *cluster.Cluster, all bool) (files []string, err error) {
+	if s.found == nil {
+		s.found = map[savedSnapshot]bool{}
+	}
+	all = all && !s.whole
+	read := 0
+	err = s.Journal.Backward(ctx, func(l journal.Line) bool {
+		if l.Has(IDSnapshot) && !l.Intent() {
+			if e, ok := l.Event(); ok && e.Annotations[actions.AnnotationAction] == IDSnapshot && e.ResponseStatus != nil && e.ResponseStatus.Status == "Success" {
+				path, ok := strings.CutPrefix(e.ResponseStatus.Message, savedAs)
+				if i := strings.LastIndex(path, ": "); ok && i > 0 {
+					s.found[savedSnapshot{path[:i], e.Annotations[actions.AnnotationEtcdUID], e.Annotations[actions.AnnotationEtcdID]}] = true
+				}
+			}
+		}
+		read += len(l) + 1
+		return all || read < recentBytes
+	})
+	s.whole = s.whole || all && err == nil
+	id := c.Recognition()
+	for one := range s.found {
+		// A restored etcd has a new ID, but still the same Kubernetes. Without Kubernetes, there is only the ID.
+		if id.Etcd.UID != "" && one.uid == id.Etcd.UID || id.EtcdID != 0 && one.id == strconv.FormatUint(id.EtcdID, 16) {
+			files = append(files, one.file)
+		}
+	}
+	slices.Sort(files)
+	return slices.Compact(files), err
+}
+
+// snapshotPlan contains what a save needs.
+type snapshotPlan struct {
+	q     *quorum
+	m     *member
+	file  string // absolute
+	force bool
+	room  int64 // free space on the disk, in bytes
+}
+
+// planSnapshot reads the current state. It needs no quorum: if the other members are gone, a snapshot of the remaining
+// one is the first thing to save.
+func planSnapshot(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (p snapshotPlan, err error) {
+	if p.file, err = private.Path(strings.TrimSpace(input)); err == nil {
+		p.file, err = filepath.Abs(p.file)
+	}
+	if err != nil {
+		return p, actions.Refuse("%q is not a file name: %v", input, err)
+	}
+	p.force = t.Detail[DetailForce] == "true"
+	if p.q, err = lookAtMembers(ctx, c); err != nil {
+		return p, err
+	}
+	if p.m, err = p.q.find(t); err != nil {
+		return p, err
+	}
+	switch {
+	case p.m.status == nil:
+		return p, actions.Refuse("%s does not answer: %v", p.m, p.m.err)
+	case p.m.learner:
+		return p, actions.Refuse("%s is a learner: it may not have all of the data yet; choose a follower", p.m)
+	case p.q.corrupt(p.m):
+		return p, actions.Refuse("the alarm CORRUPT is raised about %s: a snapshot of it would contain the corruption; choose another member", p.m)
+	}
+	if err := snapfile.CanCreate(p.file, p.force); err != nil {
+		return p, actions.Refuse("%v", err)
+	}
+	if p.room, err = free(filepath.Dir(p.file)); err != nil {
+		return p, actions.Refuse("%v", err)
+	}
+	if need := p.m.status.DbSize + snapfile.SumSize; p.room < need+snapshotReserve {
+		return p, actions.Refuse("the disk of %s has %s free, and the snapshot takes %s: nothing was begun; name a folder on another disk",
+			filepath.Dir(p.file), bytes(p.room), bytes(need))
+	}
+	return p, nil
+}
+
+func previewSnapshot(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+	p, err := planSnapshot(ctx, c, t, input)
+	if err != nil {
+		return nil, err
+	}
+	st := p.m.status
+	lines := []string{
+		fmt.Sprintf("%s will send its database as of revision %d or later, %s, into %s (%s free).",
+			p.m, st.GetHeader().GetRevision(), bytes(st.DbSize), p.file, bytes(p.room)),
+		"The file will contain everything in etcd, with every Secret in clear text unless the API server encrypts them. Only you can read it (mode 0600); protect it like the cluster's keys.",
+		"The member reads its whole database from disk; reads and writes go on. Nothing in the cluster changes.",
+	}
+	if p.force {
+		lines = append(lines, "An existing file of that name is replaced once the new one is complete.")
+	}
+	if as := p.q.raised(pb.AlarmType_CORRUPT); len(as) > 0 {
+		lines = append(lines, fmt.Sprintf("The alarm CORRUPT is raised about %s. This member's data may be wrong, too: compare the members by their hashes (:consistency) before you rely on the file.",
+			p.q.whose(as[0])))
+	}
+	switch lead := p.q.leader(); {
+	case lead == nil:
+		lines = append(lines, "No reachable member is the leader: the snapshot lacks what this member has not received.")
+	case lead == p.m && len(p.q.followers()) > 0:
+		lines = append(lines, "It is the leader: a follower's snapshot is as good and disturbs less.")
+	case p.q.apart(p.m):
+		lines = append(lines, "It has no contact with the leader: the snapshot lacks everything written since it lost that. Choose another member.")
+	case p.q.lag(p.m) > maxLag:
+		lines = append(lines, fmt.Sprintf("It is %s behind: the snapshot lacks what it has not applied yet.", entries(p.q.lag(p.m))))
+	}
+	return lines, nil
+}
+
+// doSnapshot saves the snapshot. It removes the file after an error, so the outcome is never unknown.
+func doSnapshot(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	p, err := planSnapshot(ctx, c, r.Target, r.Input)
+	if err != nil {
+		return "", err
+	}
+	began := time.Now()
+	whole, err := p.save(ctx, r.Tell)
+	if err != nil {
+		return "", actions.Settled(fmt.Errorf("saving a snapshot of %s: %w", p.m, err))
+	}
+	return fmt.Sprintf(savedAs+"%s: %s from %s in %s; its contents match its SHA-256 sum (%x)",
+		p.file, bytes(whole.FileSize), p.m, time.Since(began).Round(time.Millisecond), whole.SHA256), nil
+}
+
+func (p *snapshotPlan) save(ctx context.Context, tell func(doing string, done, total int64)) (snapfile.Whole, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	// Abort if the member no longer sends anything.
+	stall := time.AfterFunc(snapshotStall, func() { cancel(fmt.Errorf("nothing came for %s", snapshotStall)) })
+	defer stall.Stop()
+	because := func(err error) error {
+		if cause := context.Cause(ctx); cause != nil && ctx.Err() != nil {
+			return fmt.Errorf("%w; nothing was kept", cause)
+		}
+		if e, ok := rpctypes.Error(err).(rpctypes.EtcdError); ok {
+			return e
+		}
+		return fmt.Errorf("%w; nothing was kept", err)
+	}
+	// Do not use clientv3, which would restart the stream after an error.
+	stream, err := p.m.conn.Maintenance().Snapshot(ctx, &pb.SnapshotRequest{})
+	if err != nil {
+		return snapfile.Whole{}, because(err)
+	}
+	resp, err := stream.Recv() // receive before creating a file, because the guard refuses here in read-only mode
+	if err != nil {
+		return snapfile.Whole{}, because(err)
+	}
+	w, err := snapfile.Create(p.file, p.force)
+	if err != nil {
+		return snapfile.Whole{}, err
+	}
+	defer w.Abort()
+	for remaining := uint64(0); ; {
+		stall.Reset(snapshotStall)
+		if _, err := w.Write(resp.Blob); err != nil {
+			return snapfile.Whole{}, err
+		}
+		remaining = resp.RemainingBytes // bytes of the database; its checksum follows
+		tell("receiving it", w.Size(), w.Size()+int64(remaining))
+		resp, err = stream.Recv()
+		if errors.Is(err, io.EOF) {
+			if remaining > 0 {
+				return snapfile.Whole{}, fmt.Errorf("the member stopped %d bytes too early; nothing was kept", remaining)
+			}
+			break
+		}
+		if err != nil {
+			return snapfile.Whole{}, because(err)
+		}
+	}
+	stall.Stop()
+	return w.Commit(ctx, func(done, total int64) { tell("reading it back", done, total) })
+}
+
+// verifySnapshot is never called, because every error of doSnapshot is unambiguous.
+func verifySnapshot(_ context.Context, _ *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+	return actions.Failed, fmt.Sprintf("no snapshot was saved in %s", r.Input), nil
+}
+
+// lookAtMembers asks every member, without requiring a quorum.
+func lookAtMembers(ctx context.Context, c *cluster.Cluster) (*quorum, error) {
+	conns, err := etcdOf(c)
+	if err != nil {
+		return nil, err
+	}
+	answers := askAll(ctx, conns)
+	var list []*pb.Member
+	if r, err := c.Etcd().MemberList(ctx); err == nil {
+		list = r.Members
+		if answers, err = learn(ctx, c, answers, list); err != nil {
+			return nil, err
+		}
+	}
+	q := &quorum{}
+	var errs []error
+	for _, a := range answers {
+		if a.Said == nil {
+			errs = append(errs, fmt.Errorf("%s: %w", a.From.Endpoint, a.Err))
+			continue
+		}
+		id := a.Said.GetHeader().GetMemberId()
+		if slices.ContainsFunc(q.members, func(m *member) bool { return m.id == id }) {
+			continue
+		}
+		m := &member{id: id, learner: a.Said.IsLearner, conn: a.From, status: a.Said}
+		if l := slices.IndexFunc(list, func(l *pb.Member) bool { return l.ID == id }); l >= 0 {
+			m.name = list[l].Name
+		}
+		q.members = append(q.members, m)
+	}
+	if len(q.members) == 0 {
+		return nil, actions.Unsent(fmt.Errorf("no member of etcd answers: %w", errors.Join(errs...)))
+	}
+	return q, nil
+}
+
+// followers returns the voters that respond and are not the leader.
+func (q *quorum) followers() []*member {
+	lead := q.leader()
+	return slices.DeleteFunc(slices.Clone(q.members), func(m *member) bool { return m == lead || m.learner || m.status == nil })
+}
+
+// SnapshotMember chooses the best member to take a snapshot from: a follower that does not lag or, if there is none,
+// any member. If want is not empty, it is the name, the hexadecimal ID or the client URL of the member to use.
+func SnapshotMember(ctx context.Context, c *cluster.Cluster, want string) (actions.Target, error) {
+	q, err := lookAtMembers(ctx, c)
+	if err != nil {
+		return actions.Target{}, err
+	}
+	var all []string
+	for _, m := range q.members {
+		if want != "" && (m.name == want || fmt.Sprintf("%x", m.id) == want || strings.TrimSuffix(m.conn.Endpoint, "/") == strings.TrimSuffix(want, "/")) {
+			return m.snapshotTarget(), nil
+		}
+		all = append(all, m.String())
+	}
+	if want != "" {
+		return actions.Target{}, fmt.Errorf("no member %q answers; there are %s", want, strings.Join(all, ", "))
+	}
+	old := func(m *member) bool { return q.apart(m) || q.lag(m) > maxLag }
+	var best *member
+	for _, m := range append(q.followers(), q.members...) {
+		if m.learner || q.corrupt(m) {
+			continue
+		}
+		if best == nil || old(best) && (!old(m) || q.lag(m) < q.lag(best)) {
+			best = m
+		}
+	}
+	if best == nil {
+		return actions.Target{}, fmt.Errorf("no member can send a reliable snapshot: %s are learners or have the alarm CORRUPT", strings.Join(all, ", "))
+	}
+	return best.snapshotTarget(), nil
+}
+
+func (m *member) snapshotTarget() actions.Target {
+	return actions.Target{Kind: "Member", Resource: "members", Name: cmp.Or(m.name, fmt.Sprintf("%x", m.id)), Member: m.id,
+		UID: fmt.Sprintf("%x", m.id), Endpoint: m.conn.Endpoint, Detail: map[string]string{}}
+}

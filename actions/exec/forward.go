@@ -1,0 +1,47 @@
+package exec
+
+import (
+	"context"
+	"fmt"
+
+	"fathom/actions"
+	"fathom/actions/forward"
+	"fathom/cluster"
+)
+
+// ForwardPorts returns the action that forwards local ports to a pod, a workload or a service. Its input is what
+// [forward.ParsePorts] reads. start starts it and says what was started.
+func ForwardPorts(start func(ctx context.Context, r actions.Request, ports []forward.Port) (string, error)) actions.Action {
+	return actions.Action{
+		ID: "ports.forward", Title: "Forward ports", Verb: "create", Subresource: "portforward", Risk: actions.Reversible, Unasked: true,
+		Resources:  []string{"pods", "services", "deployments", "statefulsets", "daemonsets", "replicasets", "jobs"},
+		Permission: func(t actions.Target) []actions.Permission { return connecting(t, "portforward") },
+		Input:      &actions.Input{Prompt: "Ports", Check: func(_ actions.Target, s string) error { _, err := forward.ParsePorts(s); return err }},
+		Preview: func(_ context.Context, _ *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+			ports, err := forward.ParsePorts(input)
+			if err != nil {
+				return nil, err
+			}
+			var lines []string
+			for _, p := range ports {
+				lines = append(lines, fmt.Sprintf("Local port %d will lead to port %s of %s.", p.Local, p.Remote, t))
+				if p.Others() {
+					lines = append(lines, fmt.Sprintf("It listens on %s. Anyone who can reach this machine can use it. Network policies do not apply.", p.Address))
+				}
+			}
+			return lines, nil
+		},
+		Do: func(ctx context.Context, _ *cluster.Cluster, r actions.Request) (string, error) {
+			ports, err := forward.ParsePorts(r.Input)
+			if err != nil {
+				return "", actions.Unsent(err)
+			}
+			message, err := start(ctx, r, ports)
+			if err != nil {
+				return "", actions.Settled(err)
+			}
+			return message, nil
+		},
+		Verify: notStarted,
+	}
+}

@@ -1,0 +1,436 @@
+package kube
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+
+	"fathom/actions"
+	"fathom/actions/loss"
+	"fathom/cluster"
+	"fathom/internal/diff/changes"
+	"fathom/internal/diff/edits"
+)
+
+// Applied is an object to apply.
+type Applied struct {
+	Target actions.Target // without a UID
+	Object *unstructured.Unstructured
+	From   string // where it comes from, for messages
+
+	repeated bool // it is in the files more than once
+}
+
+const (
+	fieldManager = "fathom"    // as which fathom applies objects
+	takeOver     = "take over" // what the user types to change fields that others manage
+)
+
+// Apply makes objects be as they are in files, by server-side apply. Fields that are not in the files stay as they are.
+type Apply struct {
+	all []Applied
+
+	mu    sync.Mutex
+	tried []packed // of each object, in the latest preview; empty if it stays as it is
+}
+
+// trial is what applying an object would do.
+type trial struct {
+	actions.Effect
+	owners  []string // who else manages the fields that change
+	untried bool     // it needs another of the objects, so Stored is what the file says
+}
+
+// NewApply returns an action for these objects. Those that others may need are applied first.
+func NewApply(all []Applied) *Apply {
+	all = inOrder(all)
+	return &Apply{all: all, tried: make([]packed, len(all))}
+}
+
+// Objects returns the objects in the order in which they are applied.
+func (p *Apply) Objects() []Applied { return p.all }
+
+// Defines reports whether an object is the definition of a custom resource for a kind, and returns what the definition
+// says about that.
+func Defines(o *unstructured.Unstructured, group, kind string) (resource cluster.Resource, ok bool) {
+	if o.GetKind() != "CustomResourceDefinition" {
+		return resource, false
+	}
+	get := func(path ...string) string {
+		s, _, _ := unstructured.NestedString(o.Object, append([]string{"spec"}, path...)...)
+		return s
+	}
+	resource = cluster.Resource{Name: get("names", "plural"), Kind: get("names", "kind"), Group: get("group"), Namespaced: get("scope") == "Namespaced"}
+	return resource, resource.Group == group && resource.Kind == kind
+}
+
+// newKind returns the definition of the kind of the object at i, if that is among the objects and will change. tried are
+// the objects before.
+func (p *Apply) newKind(i int, tried []packed) (definition actions.Target, ok bool) {
+	for j, o := range p.all[:i] {
+		if o.Target.Resource != "namespaces" && o.Target.Resource != "customresourcedefinitions" { // these come first
+			break
+		}
+		if _, ok := Defines(o.Object, p.all[i].Target.Group, p.all[i].Target.Kind); ok && tried[j].stored != nil {
+			return o.Target, true
+		}
+	}
+	return actions.Target{}, false
+}
+
+// Target returns what the action is done to: the files together.
+func (p *Apply) Target(path string) actions.Target {
+	return actions.Target{Kind: actions.KindFiles, Resource: "files", Name: path, UID: path}
+}
+
+// Effect returns what the latest preview has found for an object, for a diff in the question. It is empty if the object
+// stays as it is.
+func (p *Apply) Effect(i int) actions.Effect {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	e := p.tried[i].unpack().Effect
+	if p.tried[i].untried { // what the file leaves out would look as if it were removed
+		e.Before = nil
+	}
+	return e
+}
+
+// Action returns the action.
+func (p *Apply) Action() actions.Action {
+	return actions.Action{
+		ID: "objects.apply", Title: "Apply", Verb: "apply", Resources: []string{"files"}, Risk: actions.Reversible, PreviewTimeout: time.Duration(len(p.all)) * time.Second,
+		Loses: loss.Of(p.loses),
+		Permission: func(actions.Target) (out []actions.Permission) {
+			for _, o := range p.all {
+				may := actions.Permission{Verb: "patch", Group: o.Target.Group, Resource: o.Target.Resource, Namespace: o.Target.Namespace}
+				if !slices.Contains(out, may) {
+					out = append(out, may)
+				}
+			}
+			return out
+		},
+		Preview: func(ctx context.Context, c *cluster.Cluster, _ actions.Target, _ string) ([]string, error) {
+			return p.preview(ctx, c)
+		},
+		Steps: func(_ context.Context, _ *cluster.Cluster, _ actions.Request) (steps []actions.Step, err error) {
+			p.mu.Lock()
+			tried := p.tried
+			p.mu.Unlock()
+			waits := map[string]bool{}
+			for i, o := range p.all {
+				e := tried[i]
+				if e.stored == nil {
+					continue
+				}
+				t := o.Target
+				if d, ok := p.newKind(i, tried); ok && !waits[d.Name] {
+					waits[d.Name] = true
+					steps = append(steps, served(d, o))
+				}
+				if e.before != nil {
+					t.UID = string((&unstructured.Unstructured{Object: e.unpack().Before}).GetUID())
+				}
+				steps = append(steps, actions.Step{Title: "Apply " + t.String(), Verb: "apply", Target: t,
+					Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+						if e.untried {
+							awaitAdmission(ctx, c, o)
+						}
+						return applyOne(ctx, c, r, o.Object, e.unpack())
+					}, Verify: applied})
+			}
+			if len(steps) == 0 {
+				return nil, actions.Refuse("nothing was found that would change: nothing is sent")
+			}
+			return steps, nil
+		},
+	}
+}
+
+// onlyWithUs reports whether the fields that an apply would change are managed by fathom alone, because they were edited with it.
+func onlyWithUs(err error) bool {
+	all := managers(err)
+	return all != nil && !slices.ContainsFunc(all, func(m string) bool { return !strings.Contains(m, `("`+fieldManager+`"`) })
+}
+
+// tryAtOnce is how many objects are tried at the same time.
+const tryAtOnce = 8
+
+type tryResult struct {
+	packed
+	err error
+}
+
+// try makes a dry run for each object.
+func (p *Apply) try(ctx context.Context, c *cluster.Cluster) []tryResult {
+	results := make([]tryResult, len(p.all))
+	var next atomic.Int64
+	var all sync.WaitGroup
+	for range min(tryAtOnce, len(p.all)) {
+		all.Go(func() {
+			for i := int(next.Add(1)) - 1; i < len(results); i = int(next.Add(1)) - 1 {
+				e, err := tryApply(ctx, c, p.all[i].Target, p.all[i].Object)
+				results[i] = tryResult{e.shrink(), err}
+			}
+		})
+	}
+	all.Wait()
+	return results
+}
+
+// preview finds out what would change, and who manages these fields.
+func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (lines []string, err error) {
+	tried := make([]packed, len(p.all))
+	var owned []string
+	same := 0
+	results := p.try(ctx, c)
+	for i, o := range p.all {
+		e, err := results[i].packed, results[i].err
+		if o.repeated {
+			lines = append(lines, fmt.Sprintf("%s is in the files more than once: the last one counts (%s).", o.Target, o.From))
+		}
+		if what := p.needs(i, tried, err); what != "" {
+			is := "is new"
+			if e.before != nil {
+				is = "will change"
+			}
+			lines = append(lines, fmt.Sprintf("%s %s. It could not be tried yet, because %s comes with these files.", o.Target, is, what))
+			tried[i] = trial{Effect: actions.Effect{Stored: o.Object.Object}, untried: true}.pack()
+			tried[i].before = e.before
+			continue
+		}
+		if err != nil {
+			if refused, ok := errors.AsType[*actions.Refusal](actions.Rejected(err)); ok {
+				return nil, actions.Refuse("%s (%s): %s. Nothing is sent.", o.From, o.Target, strings.TrimSuffix(refused.Reason, "."))
+			}
+			return nil, err
+		}
+		if e.owners != nil {
+			owned = append(owned, fmt.Sprintf("%s: %s", o.Target, strings.Join(e.owners, ", ")))
+		}
+		if e.stored == nil {
+			same++
+			continue
+		}
+		if e.before == nil {
+			lines, tried[i] = append(lines, o.Target.String()+" is new."), e
+			continue
+		}
+		tried[i] = e
+		whole := e.unpack()
+		lines = append(lines, willChange(o.Target, changes.Between(whole.Before, whole.Stored, ctx.Err).What))
+		lines = append(lines, whoUndoes(&unstructured.Unstructured{Object: whole.Before})...)
+	}
+	p.mu.Lock()
+	p.tried = tried
+	p.mu.Unlock()
+	switch {
+	case same == len(p.all):
+		return nil, actions.Refuse("Everything is as in the files already: nothing will be sent.")
+	case same > 0:
+		lines = append(lines, fmt.Sprintf("%d of %d objects stay as they are.", same, len(p.all)))
+	}
+	if owned != nil {
+		return append([]string{"Others manage some of these fields: " + strings.Join(owned, "; ") + "."}, lines...),
+			&actions.Refusal{Override: takeOver, Reason: "Others manage some of these fields, as said above, and may change them back."}
+	}
+	return lines, nil
+}
+
+// served returns the step that waits until the API server accepts objects of a new kind. An API server needs a few
+// seconds for it, and says so only by accepting one.
+func served(definition actions.Target, first Applied) actions.Step {
+	wait := func(ctx context.Context, c *cluster.Cluster, _ actions.Request) (actions.Status, string, error) {
+		return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
+			_, err := sendApply(ctx, c, actions.DryRun(first.Target, ""), nil, first.Object)
+			if err != nil && (apierrors.IsNotFound(err) || actions.Judge(err).Ambiguous) {
+				return actions.Unknown, "", err
+			}
+			return actions.Done, "The API server knows " + definition.Name, nil // what is wrong with the object, its own step says
+		})
+	}
+	return actions.Step{Title: "Wait for " + definition.String(), Verb: "get", Target: definition, Timeout: 30 * time.Second, Verify: wait,
+		Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+			status, message, err := wait(ctx, c, r)
+			if status != actions.Done {
+				return "", actions.Unsent(fmt.Errorf("the API server does not accept objects of this kind yet; apply the files again: %w", err))
+			}
+			return message, nil
+		}}
+}
+
+// managers returns who manages the fields that an apply would change: `spec.replicas ("kubectl")`.
+func managers(err error) (all []string) {
+	api, ok := errors.AsType[interface {
+		error
+		apierrors.APIStatus
+	}](err)
+	if !ok || api.Status().Details == nil {
+		return nil
+	}
+	for _, c := range api.Status().Details.Causes {
+		if c.Type == metav1.CauseTypeFieldManagerConflict {
+			who, _, _ := strings.Cut(strings.TrimPrefix(c.Message, "conflict with "), " using ") // an API version, and since when
+			all = append(all, strings.TrimPrefix(c.Field, ".")+" ("+who+")")
+		}
+	}
+	return all
+}
+
+// tryApply finds out in a dry run what applying an object would do. If the object changes meanwhile, it is read again.
+func tryApply(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unstructured.Unstructured) (e trial, err error) {
+	for left := attempts; ; left-- {
+		before, err := actions.GetObject(ctx, c, t, "")
+		if err != nil && (t.UID != "" || !apierrors.IsNotFound(err)) {
+			return e, err
+		}
+		if e.Before = nil; before != nil {
+			e.Before = before.Object
+		}
+		r := actions.DryRun(t, "")
+		after, err := sendApply(ctx, c, r, before, o)
+		owners := managers(err)
+		if owners != nil {
+			r.Override = takeOver
+			after, err = sendApply(ctx, c, r, before, o)
+		}
+		if apierrors.IsConflict(err) && left > 1 {
+			continue
+		}
+		if err != nil {
+			return e, err
+		}
+		e.Wanted, e.Stored, e.owners = after.Object, after.Object, owners
+		return e, nil
+	}
+}
+
+// edits returns the fields that change, without the metadata that only the API server sets.
+func (e trial) edits() []edits.Edit {
+	before, after := &unstructured.Unstructured{Object: e.Before}, &unstructured.Unstructured{Object: e.Stored}
+	before, after = before.DeepCopy(), after.DeepCopy()
+	stripMeta(before)
+	stripMeta(after)
+	return edits.Between(before.Object, after.Object)
+}
+
+// unlike returns an error if an apply would now do something that the question did not say.
+func (e trial) unlike(shown trial, t actions.Target) error {
+	if shown.Before == nil {
+		if e.Before != nil {
+			return &actions.ConflictError{Reason: fmt.Sprintf("Somebody else has created %s meanwhile: nothing was sent.", t)}
+		}
+		return nil
+	}
+	var overwritten []edits.Edit
+	for _, change := range e.edits() {
+		if was := edits.At(shown.Before, change.Path); !reflect.DeepEqual(was, change.Was) {
+			change.Was = was
+			overwritten = append(overwritten, change)
+		}
+	}
+	if overwritten != nil {
+		return overtaken(t, e.Before, overwritten, overwritten)
+	}
+	if others := slices.DeleteFunc(e.owners, func(o string) bool { return slices.Contains(shown.owners, o) }); len(others) > 0 {
+		return &actions.ConflictError{Reason: fmt.Sprintf("Others manage fields of %s since you were asked, so nothing was sent: %s.", t, strings.Join(others, ", "))}
+	}
+	return nil
+}
+
+// applyOne applies an object if that still does what the question said, and keeps how it was before.
+func applyOne(ctx context.Context, c *cluster.Cluster, r actions.Request, o *unstructured.Unstructured, shown trial) (string, error) {
+	for left := attempts; ; left-- {
+		now, err := tryApply(ctx, c, r.Target, o)
+		if err != nil {
+			return "", actions.Unsent(err)
+		}
+		if err := now.unlike(shown, r.Target); err != nil {
+			return "", err
+		}
+		var before *unstructured.Unstructured
+		if now.Before != nil {
+			before = &unstructured.Unstructured{Object: now.Before}
+			all := now.edits()
+			if len(all) == 0 {
+				return r.Target.String() + " is as in the files already: nothing was sent", nil
+			}
+			if r.Keep != nil {
+				r.Keep(undoOf(r.Target, "", before, &unstructured.Unstructured{Object: now.Stored}, all))
+			}
+		}
+		after, err := sendApply(ctx, c, r, before, o)
+		if apierrors.IsConflict(err) && managers(err) == nil && left > 1 {
+			continue
+		}
+		if err != nil {
+			return "", err
+		}
+		if before == nil && onlyOurs(after) {
+			keepCreated(r, after)
+		}
+		return r.Target.String() + " is applied", nil
+	}
+}
+
+// onlyOurs reports whether nobody but fathom has written to an object that was just applied: then fathom has created it.
+func onlyOurs(o *unstructured.Unstructured) bool {
+	return !slices.ContainsFunc(o.GetManagedFields(), func(f metav1.ManagedFieldsEntry) bool { return f.Manager != fieldManager })
+}
+
+// sendApply sends a server-side apply of an object as it is in its file, like kubectl. If there was an object before, the
+// API server refuses unless it is still the same version.
+func sendApply(ctx context.Context, c *cluster.Cluster, r actions.Request, before, o *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	client, err := actions.ObjectClient(c)
+	if err != nil {
+		return nil, err
+	}
+	body := o.DeepCopy()
+	stripMeta(body)
+	body.SetNamespace(r.Target.Namespace) // like kubectl, this removes it from an object that cannot have one
+	if before != nil {
+		body.SetUID(before.GetUID())
+		body.SetResourceVersion(before.GetResourceVersion())
+	}
+	raw, err := json.Marshal(body.Object)
+	if err != nil {
+		return nil, actions.Unsent(err)
+	}
+	q := client.Patch(types.ApplyPatchType).AbsPath(r.Target.Path("")...).Param("fieldManager", fieldManager)
+	if r.Override == takeOver {
+		q = q.Param("force", "true")
+	}
+	after, err := actions.Send(ctx, strict(actions.Write(q, r)).Body(raw))
+	if r.Override != takeOver && apierrors.IsConflict(err) && onlyWithUs(err) {
+		r.Override = takeOver
+		return sendApply(ctx, c, r, before, o)
+	}
+	return after, err
+}
+
+// applied finds out whether an object was applied, after the answer was lost.
+func applied(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+	return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
+		o, err := actions.GetObject(ctx, c, r.Target, "")
+		if err != nil && !apierrors.IsNotFound(err) {
+			return actions.Unknown, "", err
+		}
+		if err == nil && slices.ContainsFunc(o.GetManagedFields(), func(m metav1.ManagedFieldsEntry) bool {
+			return m.Manager == fieldManager && m.Operation == metav1.ManagedFieldsOperationApply && m.Time != nil && !m.Time.Time.Before(r.At.Truncate(1e9))
+		}) {
+			return actions.Done, r.Target.String() + " is applied", nil
+		}
+		return actions.Unknown, r.Target.String() + " was not changed by this", nil
+	})
+}

@@ -1,0 +1,85 @@
+package kube
+
+import (
+	"context"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/pem"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/keymap"
+)
+
+func approveCertificate() actions.Action {
+	return decide(actions.Action{ID: "certificates.approve", Title: "Approve certificate", Risk: actions.Critical, Key: keymap.Key{Keys: "a", Help: "approve", Hint: true}}, "Approved", "is approved")
+}
+
+func denyCertificate() actions.Action {
+	return decide(actions.Action{ID: "certificates.deny", Title: "Deny certificate", Risk: actions.Reversible, Key: keymap.Key{Keys: "x", Help: "deny", Hint: true}}, "Denied", "is denied")
+}
+
+// decide completes an action that approves or denies a certificate signing request.
+func decide(a actions.Action, condition, done string) actions.Action {
+	a.Resources, a.Subresource = []string{"certificatesigningrequests"}, "approval"
+	a.KeyOn = "certificatesigningrequests.certificates.k8s.io"
+	return With(a, Change{
+		Edit: func(o *unstructured.Unstructured, r actions.Request) error {
+			all, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
+			for _, c := range all {
+				if m, _ := c.(map[string]any); m["type"] == "Approved" || m["type"] == "Denied" {
+					return actions.Refuse("%s is %s already, which is final", r.Target, strings.ToLower(fmt.Sprint(m["type"])))
+				}
+			}
+			all = append(all, map[string]any{"type": condition, "status": "True", "reason": "DecidedWithFathom", "message": "decided by a person with fathom"})
+			return unstructured.SetNestedSlice(o.Object, all, "status", "conditions")
+		},
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
+			return asksFor(before)
+		},
+		Done:  func(actions.Request) string { return done },
+		Final: true,
+	})
+}
+
+// asksFor says who asks for which certificate.
+func asksFor(o *unstructured.Unstructured) []string {
+	get := func(field string) string { s, _, _ := unstructured.NestedString(o.Object, "spec", field); return s }
+	usages, _, _ := unstructured.NestedStringSlice(o.Object, "spec", "usages")
+	lines := []string{fmt.Sprintf("%s asks %s for a certificate for %s.", get("username"), get("signerName"), strings.Join(usages, ", "))}
+	data, _ := base64.StdEncoding.DecodeString(get("request"))
+	block, _ := pem.Decode(data)
+	if block == nil {
+		return append(lines, "The request cannot be read: do not approve it.")
+	}
+	req, err := x509.ParseCertificateRequest(block.Bytes)
+	if err != nil {
+		return append(lines, "The request cannot be read: do not approve it.")
+	}
+	lines = append(lines, "Whoever has the key will be "+req.Subject.String()+".")
+	if names := slices.Concat(req.DNSNames, addresses(req), req.EmailAddresses); len(names) > 0 {
+		lines = append(lines, "It is valid for "+strings.Join(names, ", ")+".")
+	}
+	for _, g := range req.Subject.Organization {
+		if g == "system:masters" {
+			lines = append(lines, "system:masters may do everything in this cluster, and this cannot be revoked.")
+		}
+	}
+	return lines
+}
+
+func addresses(req *x509.CertificateRequest) []string {
+	var all []string
+	for _, ip := range req.IPAddresses {
+		all = append(all, ip.String())
+	}
+	for _, uri := range req.URIs {
+		all = append(all, uri.String())
+	}
+	return all
+}

@@ -1,0 +1,259 @@
+package kube
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
+
+	"fathom/actions"
+	"fathom/actions/loss"
+	"fathom/cluster"
+	"fathom/internal/diff/changes"
+	"fathom/internal/diff/edits"
+)
+
+// Change is what an action does that only changes fields of one object. Everything else follows from it: the question
+// names the fields and their values as the API server would store them, and what was confirmed is exactly what is sent.
+// If somebody else has changed one of these fields meanwhile, nothing is sent. The change can be taken back later.
+type Change struct {
+	// Edit changes the object that was just read. It returns a *Refusal if that would be pointless or harmful now. The
+	// result must only depend on the arguments.
+	Edit func(o *unstructured.Unstructured, r actions.Request) error
+	// Preview returns further sentences for the question. It may read. It may be nil.
+	Preview func(ctx context.Context, c *cluster.Cluster, t actions.Target, before, after *unstructured.Unstructured) []string
+	// Done completes the sentence "Deployment shop/cart ...": "is paused".
+	Done func(r actions.Request) string
+	// Rollout is that of the action.
+	Rollout bool
+	// Final means that it makes no sense to take the change back, as for a restart.
+	Final bool
+}
+
+// With completes an action that only changes fields of an object.
+func With(a actions.Action, change Change) actions.Action {
+	ch := changing{change, a.Subresource}
+	if a.Permission == nil {
+		a.Permission = func(t actions.Target) []actions.Permission { return Patching(t, a.Subresource) }
+	}
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+		p, err := ch.preview(ctx, c, t, input)
+		return p.Lines, err
+	}
+	a.Verb, a.Rollout, a.Loses = "patch", ch.Rollout, loss.Of(ch.lostByEdit)
+	a.Try, a.Decide, a.Do, a.Verify = ch.preview, ch.decide, ch.change, ch.changed
+	return a
+}
+
+// changing is a change of an object, or of one of its subresources.
+type changing struct {
+	Change
+	Subresource string
+}
+
+// read reads what the action changes: the object, or its scale. Reading other subresources needs further permissions.
+func (a changing) read(ctx context.Context, c *cluster.Cluster, t actions.Target) (*unstructured.Unstructured, error) {
+	if a.Subresource == "scale" {
+		return getScale(ctx, c, t)
+	}
+	return actions.GetObject(ctx, c, t, "")
+}
+
+// preview returns the preview of a change. If the object changes while it is tried, it is read again.
+func (a changing) preview(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (p actions.Preview, err error) {
+	for left := attempts; ; left-- {
+		p, err = a.tryChange(ctx, c, t, input)
+		if !apierrors.IsConflict(err) {
+			return p, err
+		}
+		if left == 1 {
+			return p, &actions.ConflictError{Reason: actions.Judge(err).Message}
+		}
+	}
+}
+
+// tryChange makes the change in a dry run. It returns the API server's own error if the object has changed meanwhile.
+func (a changing) tryChange(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (p actions.Preview, err error) {
+	before, err := a.read(ctx, c, t)
+	if err != nil {
+		return p, err
+	}
+	r, after := actions.DryRun(t, input), before.DeepCopy()
+	if err := a.Edit(after, r); err != nil {
+		return p, err
+	}
+	p.Edits = edits.Between(before.Object, after.Object)
+	if len(p.Edits) == 0 {
+		return p, actions.Refuse("%s %s already: nothing will be sent", t, a.Done(r))
+	}
+	var lines []string
+	stored := after
+	if !c.ReadOnly() {
+		stored, err = patchObject(ctx, c, r, a.Subresource, before.GetResourceVersion(), edits.Patch(before.Object, after.Object))
+	}
+	switch {
+	case err == nil:
+	case apierrors.IsBadRequest(err) && strings.Contains(err.Error(), "dry run"): // a webhook that does not support it
+		stored = after
+		lines = append(lines, "Whether the API server will accept it could not be tried: "+cluster.Explain(err))
+	case apierrors.IsConflict(err):
+		return p, err
+	case actions.Judge(err).Status == actions.Conflict: // it was replaced, or is gone
+		return p, &actions.ConflictError{Reason: actions.Judge(err).Message}
+	default:
+		return p, actions.Rejected(err)
+	}
+	p.Effect = actions.Effect{Before: before.Object, Wanted: after.Object, Stored: stored.Object}
+	if what := changes.Between(before.Object, stored.Object, ctx.Err).What; len(what) > 0 {
+		lines = append([]string{willChange(t, what)}, lines...)
+	}
+	if a.Preview != nil {
+		lines = append(lines, a.Preview(ctx, c, t, before, stored)...)
+	}
+	p.Lines = append(lines, whoUndoes(before)...)
+	return p, nil
+}
+
+// attempts is how often a change is sent if something else in the object changes at the same moment.
+const attempts = 4
+
+// decide finds out which edits to make, if nobody was asked about them.
+func (a changing) decide(ctx context.Context, c *cluster.Cluster, r actions.Request) ([]edits.Edit, error) {
+	before, err := a.read(ctx, c, r.Target)
+	if err != nil {
+		return nil, err
+	}
+	after := before.DeepCopy()
+	if err := a.Edit(after, r); err != nil {
+		return nil, err
+	}
+	return edits.Between(before.Object, after.Object), nil
+}
+
+// change makes the edits that were confirmed. The API server refuses them if the object has changed since it was read.
+// Then nothing has happened, and it is read again.
+func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	if r.Edits == nil {
+		var err error
+		if r.Edits, err = a.decide(ctx, c, r); err != nil {
+			return "", err
+		}
+	}
+	for left := attempts; ; left-- {
+		before, err := a.read(ctx, c, r.Target)
+		if err != nil {
+			return "", err
+		}
+		after := before.DeepCopy()
+		if c := edits.Apply(after.Object, r.Edits); c != nil {
+			return "", overtaken(r.Target, before.Object, r.Edits, c)
+		}
+		all := edits.Between(before.Object, after.Object)
+		if len(all) == 0 {
+			return fmt.Sprintf("%s %s already: nothing was sent", r.Target, a.Done(r)), nil
+		}
+		if r.Keep != nil && !a.Final {
+			r.Keep(undoOf(r.Target, a.Subresource, before, after, all))
+		}
+		stored, err := patchObject(ctx, c, r, a.Subresource, before.GetResourceVersion(), edits.Patch(before.Object, after.Object))
+		if apierrors.IsConflict(err) && left > 1 {
+			continue
+		}
+		if err != nil {
+			return "", err
+		}
+		if r.Keep != nil && !a.Final { // with what the API server has made of it
+			r.Keep(undoOf(r.Target, a.Subresource, before, stored, trial{Effect: actions.Effect{Before: before.Object, Stored: stored.Object}}.edits()))
+		}
+		return fmt.Sprintf("%s %s", r.Target, a.Done(r)), nil
+	}
+}
+
+// changed finds out whether the edits were made, after the answer was lost.
+func (a changing) changed(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+	return actions.SettleObject(ctx, c, r.Target, a.read, func(o *unstructured.Unstructured) (bool, string) {
+		if len(r.Edits) > 0 && edits.Made(o.Object, r.Edits) {
+			return true, fmt.Sprintf("%s %s", r.Target, a.Done(r))
+		}
+		return false, r.Target.String() + " was not changed by this"
+	})
+}
+
+// willChange says what will happen to an object. what comes from [changes.Between]: "replicas 3 → 5", "restarted".
+func willChange(t actions.Target, what []string) string {
+	var verbs, others []string
+	for _, w := range what {
+		if strings.Contains(w, " ") {
+			others = append(others, strings.TrimSuffix(w, " changed"))
+		} else {
+			verbs = append(verbs, w)
+		}
+	}
+	var parts []string
+	if len(verbs) > 0 {
+		parts = append(parts, "will be "+strings.Join(verbs, " and "))
+	}
+	if len(others) > 0 {
+		parts = append(parts, "will change: "+strings.Join(others, ", "))
+	}
+	return fmt.Sprintf("%s %s.", t, strings.Join(parts, " and "))
+}
+
+// lostByEdit says what data the change destroys.
+func (a changing) lostByEdit(ctx context.Context, s *loss.Survey, t actions.Target, input string) ([]string, error) {
+	if !loss.PossibleByChange(t) {
+		return nil, nil
+	}
+	before, err := a.read(ctx, s.Cluster, t)
+	if err != nil {
+		return nil, err
+	}
+	after := before.DeepCopy()
+	if err := a.Edit(after, actions.DryRun(t, input)); err != nil {
+		return nil, err
+	}
+	if a.Subresource == "scale" { // the rest is in the object itself
+		want := replicas(after)
+		if want >= replicas(before) {
+			return nil, nil
+		}
+		if before, err = actions.GetObject(ctx, s.Cluster, t, ""); err != nil {
+			return nil, err
+		}
+		after = before.DeepCopy()
+		_ = unstructured.SetNestedField(after.Object, want, "spec", "replicas") // spec is a map
+	}
+	return s.ByChange(ctx, t, before, after)
+}
+
+// patchObject sends a JSON merge patch for an object or one of its subresources, and returns the result. The patch only
+// takes effect if the object still has this UID and resource version.
+func patchObject(ctx context.Context, c *cluster.Cluster, r actions.Request, subresource, resourceVersion string, patch map[string]any) (*unstructured.Unstructured, error) {
+	client, err := actions.ObjectClient(c)
+	if err != nil {
+		return nil, err
+	}
+	meta, _ := patch["metadata"].(map[string]any)
+	if meta == nil {
+		meta = map[string]any{}
+		patch["metadata"] = meta
+	}
+	meta["uid"], meta["resourceVersion"] = r.Target.UID, resourceVersion
+	raw, err := json.Marshal(patch)
+	if err != nil {
+		return nil, actions.Unsent(fmt.Errorf("encode the patch: %w", err))
+	}
+	o, err := actions.Send(ctx, strict(actions.Write(client.Patch(types.MergePatchType).AbsPath(r.Target.Path(subresource)...), r)).Body(raw))
+	if err == nil && subresource == "scale" {
+		return explicit(o), nil
+	}
+	return o, err
+}
+
+// strict makes the API server refuse fields that do not exist. Otherwise it would drop them.
+func strict(r *rest.Request) *rest.Request { return r.Param("fieldValidation", "Strict") }

@@ -1,0 +1,111 @@
+package kube
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/internal/mask"
+)
+
+// CreateObject returns the action that creates the object which its input contains as JSON.
+func CreateObject() actions.Action { return creation("objects.create", "Create", actions.AnyObject) }
+
+// creation is [CreateObject] under the name of what the user asked for, which the journal and the user's rules know.
+func creation(id, title, resource string) actions.Action {
+	return actions.Action{
+		ID: id, Title: title, Verb: "create", Resources: []string{resource}, Risk: actions.Reversible,
+		Permission: func(t actions.Target) []actions.Permission {
+			return []actions.Permission{{Verb: "create", Group: t.Group, Resource: t.Resource, Namespace: t.Namespace}}
+		},
+		Input: &actions.Input{
+			Prompt: "Manifest", Example: `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"any"}}`, Exact: true, Hidden: true,
+			Check: func(_ actions.Target, s string) error { _, err := manifest(s); return err },
+		},
+		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+			if c.ReadOnly() {
+				return []string{t.String() + " would be created."}, nil
+			}
+			if _, err := post(ctx, c, actions.DryRun(t, input)); err != nil {
+				return nil, actions.Rejected(err)
+			}
+			lines := []string{t.String() + " will be created."}
+			if t.UID != "" {
+				lines = append(lines, "It gets a new UID, and nothing of its old status.")
+				if o, err := manifest(input); err == nil {
+					lines = append(lines, returning(o)...)
+				}
+			}
+			return lines, nil
+		},
+		Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+			o, err := post(ctx, c, r)
+			switch {
+			case err == nil:
+				keepCreated(r, o)
+			case apierrors.IsAlreadyExists(err):
+				return "", &actions.ConflictError{Reason: r.Target.String() + " exists already: nothing was created"}
+			case apierrors.IsNotFound(err):
+				return "", &actions.ConflictError{Reason: fmt.Sprintf("there is no namespace %s, or no kind %s any more: nothing was created", r.Target.Namespace, r.Target.Kind)}
+			}
+			return r.Target.String() + " is created", err
+		},
+		Verify: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+			return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
+				t := r.Target
+				t.UID = ""
+				o, err := actions.GetObject(ctx, c, t, "")
+				switch {
+				case apierrors.IsNotFound(err):
+					return actions.Unknown, t.String() + " does not exist", nil
+				case err != nil:
+					return actions.Unknown, "", err
+				case o.GetCreationTimestamp().Time.Before(r.At.Truncate(1e9)):
+					return actions.Failed, t.String() + " existed before", nil
+				}
+				return actions.Done, t.String() + " is created", nil
+			})
+		},
+	}
+}
+
+// manifest decodes an object from JSON.
+func manifest(text string) (*unstructured.Unstructured, error) {
+	var u unstructured.Unstructured
+	if err := utiljson.Unmarshal([]byte(text), &u.Object); err != nil {
+		return nil, fmt.Errorf("this is not an object: %w", err)
+	}
+	if u.GetAPIVersion() == "" || u.GetKind() == "" || u.GetName() == "" && u.GetGenerateName() == "" {
+		return nil, errors.New("an object needs apiVersion, kind and metadata.name")
+	}
+	if mask.Marked(text) {
+		return nil, errors.New("it still contains masked values: write the values themselves")
+	}
+	return &u, nil
+}
+
+func post(ctx context.Context, c *cluster.Cluster, r actions.Request) (*unstructured.Unstructured, error) {
+	client, err := actions.ObjectClient(c)
+	if err != nil {
+		return nil, err
+	}
+	o, err := manifest(r.Input)
+	if err != nil {
+		return nil, actions.Unsent(err)
+	}
+	o.SetResourceVersion("") // as kubectl does: a pasted object has one
+	raw, err := json.Marshal(o.Object)
+	if err != nil {
+		return nil, actions.Unsent(err)
+	}
+	all := r.Target
+	all.Name = ""
+	return actions.Send(ctx, strict(actions.Write(client.Post().AbsPath(all.Path("")...).SetHeader("Content-Type", "application/json"), r)).Body(raw))
+}

@@ -1,0 +1,260 @@
+package kube
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
+	"fathom/actions/loss"
+	"fathom/cluster"
+	"fathom/keymap"
+)
+
+func deleteObject() actions.Action {
+	return deletion(actions.Action{
+		ID: "objects.delete", Title: "Delete", Resources: []string{actions.AnyObject},
+		Key: keymap.Key{Keys: "ctrl+d", Help: "delete", Hint: true}, RiskOf: deletionRisk,
+		AmountsTo: func(input string) *actions.Action {
+			if slices.Contains(strings.Fields(input), force) {
+				return new(killPod())
+			}
+			return nil
+		},
+		Input: &actions.Input{
+			Prompt: "Or first choose", Example: "foreground", Optional: true,
+			Means: map[string]string{orphan: "keep what it owns", foreground: "delete what it owns first", force: "do not wait for it to stop", grace + "60": "seconds to stop"},
+			Check: func(t actions.Target, s string) error { _, err := parseDeletion(t, s); return err },
+			Complete: func(_ context.Context, _ *cluster.Cluster, t actions.Target) func(string) []string {
+				return actions.Words(deletionWords(t)...)
+			},
+		},
+	}, "")
+}
+
+func killPod() actions.Action {
+	return deletion(actions.Action{
+		ID: "pods.kill", Title: "Kill pod", Resources: []string{"pods"},
+		Key: keymap.Key{Keys: "ctrl+k", Help: "delete at once"},
+	}, force)
+}
+
+// The words that say how to delete something, as kubectl's options do. Without them, what the object owns is deleted
+// after it, and pods get the time to stop that they ask for.
+const (
+	orphan     = "orphan"     // keep what it owns
+	foreground = "foreground" // delete what it owns first
+	grace      = "grace="     // seconds that the containers of a pod get to stop
+	force      = "force"      // do not wait for the pod's node
+)
+
+// deletionWords returns the words that make a difference for a target.
+func deletionWords(t actions.Target) []string {
+	switch t.Resource {
+	case "pods":
+		return []string{force, grace + "60"}
+	case "namespaces", "customresourcedefinitions", "configmaps", "secrets", "serviceaccounts", "ingresses", "networkpolicies", "poddisruptionbudgets",
+		"roles", "rolebindings", "clusterroles", "clusterrolebindings", "persistentvolumeclaims", "persistentvolumes": // they own nothing
+		return nil
+	}
+	return []string{orphan, foreground}
+}
+
+// parseDeletion returns the options of a deletion for such words, separated by blanks.
+func parseDeletion(t actions.Target, s string) (map[string]any, error) {
+	o := map[string]any{"propagationPolicy": metav1.DeletePropagationBackground}
+	all := strings.Fields(s)
+	for _, w := range all {
+		seconds, timed := strings.CutPrefix(w, grace)
+		n, err := strconv.ParseInt(seconds, 10, 32)
+		switch {
+		case (timed || w == force) && t.Resource != "pods":
+			return nil, errors.New("only pods have a grace period")
+		case timed && (err != nil || n < 1):
+			return nil, fmt.Errorf("%q: write a number of seconds, such as grace=60; force does not wait at all", w)
+		case timed && slices.Contains(all, force), w == orphan && slices.Contains(all, foreground):
+			return nil, fmt.Errorf("%q: these contradict each other, so choose one", s)
+		case timed:
+			o["gracePeriodSeconds"] = n
+		case w == force:
+			o["gracePeriodSeconds"] = int64(0)
+		case w == orphan && (t.Resource == "namespaces" || t.Resource == "customresourcedefinitions"):
+			return nil, errors.New("what is in it is always deleted with it")
+		case w == orphan:
+			o["propagationPolicy"] = metav1.DeletePropagationOrphan
+		case w == foreground:
+			o["propagationPolicy"] = metav1.DeletePropagationForeground
+		default:
+			return nil, fmt.Errorf("%q is no way to delete something: choose %s", w, strings.Join(deletionWords(t), ", "))
+		}
+	}
+	return o, nil
+}
+
+// deletion completes an action that deletes objects. always is the way to do it, unless the user chooses one.
+func deletion(a actions.Action, always string) actions.Action {
+	a.Verb, a.Risk = "delete", actions.Reversible
+	a.Permission = func(t actions.Target) []actions.Permission {
+		p := actions.Permission{Verb: "delete", Group: t.Group, Resource: t.Resource, Namespace: t.Namespace, Name: t.Name}
+		read := p
+		read.Verb = "get"
+		return []actions.Permission{p, read}
+	}
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+		options, err := parseDeletion(t, cmp.Or(input, always))
+		if err != nil {
+			return nil, err
+		}
+		o, err := actions.GetObject(ctx, c, t, "")
+		if err != nil {
+			return nil, err
+		}
+		return previewDelete(ctx, c, t, o, options), nil
+	}
+	a.Do = func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+		options, err := parseDeletion(r.Target, cmp.Or(r.Input, always))
+		if err != nil {
+			return "", actions.Unsent(err)
+		}
+		return doDelete(ctx, c, r, options)
+	}
+	a.Loses, a.Verify = loss.Of(lostByDeletion), verifyDelete
+	return a
+}
+
+// deletionRisk is higher for what takes much else with it.
+func deletionRisk(_ *cluster.Cluster, t actions.Target) actions.Risk {
+	if slices.Contains([]string{"namespaces", "nodes", "persistentvolumes", "persistentvolumeclaims", "customresourcedefinitions", "apiservices"}, t.Resource) {
+		return actions.Critical
+	}
+	return actions.Reversible
+}
+
+func previewDelete(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unstructured.Unstructured, options map[string]any) []string {
+	lines := []string{t.String() + " will be deleted."}
+	var seconds *int64
+	if n, ok := options["gracePeriodSeconds"].(int64); ok {
+		seconds = &n
+	}
+	if seconds != nil && *seconds == 0 {
+		lines = []string{t.String() + " will be deleted at once. Its containers do not get time to stop, and may run on for a while if the node does not answer."}
+	}
+	switch options["propagationPolicy"] {
+	case metav1.DeletePropagationOrphan:
+		lines = append(lines, loss.Orphans(ctx, c, t)...)
+	case metav1.DeletePropagationForeground:
+		lines = append(lines, "It stays in Terminating until everything that it owns is gone.")
+	}
+	if at := o.GetDeletionTimestamp(); at != nil {
+		lines = append(lines, fmt.Sprintf("It is being deleted already, since %s.", at.UTC().Format("15:04:05 UTC")))
+	}
+	if len(o.GetFinalizers()) > 0 {
+		lines = append(lines, "It stays in Terminating until its finalizers are removed: "+strings.Join(o.GetFinalizers(), ", ")+".")
+	}
+	switch t.Resource {
+	case "pods":
+		return append(lines, podDeletion(ctx, c, t, seconds)...)
+	case "deployments", "replicasets", "statefulsets", "daemonsets":
+		n, found, _ := unstructured.NestedInt64(o.Object, "status", "replicas")
+		if !found {
+			n, _, _ = unstructured.NestedInt64(o.Object, "status", "currentNumberScheduled")
+		}
+		if n > 0 && options["propagationPolicy"] != metav1.DeletePropagationOrphan {
+			lines = append(lines, fmt.Sprintf("All its pods (%d) will be deleted with it.", n))
+		}
+	case "jobs", "cronjobs":
+		if t.Group == "batch" && options["propagationPolicy"] != metav1.DeletePropagationOrphan {
+			lines = append(lines, endsJobs(o))
+		}
+	case "services":
+		if kind, _, _ := unstructured.NestedString(o.Object, "spec", "type"); kind == "LoadBalancer" {
+			lines = append(lines, "Its load balancer is deleted with it. A new one may get another address.")
+		}
+	case "nodes":
+		lines = append(lines, "Its pods are deleted with it. The machine goes on, and its kubelet may register it again.")
+	case "namespaces", "customresourcedefinitions":
+		lines = append(lines, loss.Contents(ctx, c, t, o)...)
+	case "persistentvolumeclaims", "persistentvolumes":
+		lines = append(lines, loss.StoredData(ctx, c, t, o)...)
+	}
+	if owner := metav1.GetControllerOf(o); owner != nil {
+		return append(lines, fmt.Sprintf("%s %s controls it and may create it again.", owner.Kind, owner.Name))
+	}
+	return append(lines, whoUndoes(o)...)
+}
+
+func doDelete(ctx context.Context, c *cluster.Cluster, r actions.Request, options map[string]any) (string, error) {
+	client, err := actions.ObjectClient(c)
+	if err != nil {
+		return "", err
+	}
+	if r.Keep != nil {
+		o, err := actions.GetObject(ctx, c, r.Target, "")
+		if err != nil {
+			return "", err
+		}
+		r.Keep(undoOfDelete(r.Target, o))
+	}
+	all := map[string]any{"kind": "DeleteOptions", "apiVersion": "v1", "preconditions": map[string]string{"uid": r.Target.UID}}
+	for k, v := range options {
+		all[k] = v
+	}
+	body, err := json.Marshal(all)
+	if err != nil {
+		return "", actions.Unsent(err)
+	}
+	did := actions.Write(client.Delete().AbsPath(r.Target.Path("")...).SetHeader("Content-Type", "application/json"), r).Body(body).Do(ctx)
+	if err := did.Error(); err != nil {
+		return "", err
+	}
+	var left metav1.PartialObjectMetadata // of the object, if it still exists
+	if answer, err := did.Raw(); err == nil && json.Unmarshal(answer, &left) == nil && left.DeletionTimestamp != nil {
+		return r.Target.String() + " is being deleted", nil
+	}
+	return r.Target.String() + " is deleted", nil
+}
+
+func verifyDelete(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+	return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
+		t := r.Target
+		o, err := actions.GetObject(ctx, c, t, "")
+		var replaced *actions.ConflictError
+		switch {
+		case apierrors.IsNotFound(err):
+			return actions.Done, t.String() + " is gone", nil
+		case errors.As(err, &replaced):
+			return actions.Done, t.String() + " is gone; another one of the same name exists", nil
+		case err != nil:
+			return actions.Unknown, "", err
+		case o.GetDeletionTimestamp() != nil:
+			return actions.Done, t.String() + " is being deleted", nil
+		default:
+			return actions.Unknown, t.String() + " still exists and is not marked for deletion", nil
+		}
+	})
+}
+
+// lostByDeletion says what does not come back after an object was deleted.
+func lostByDeletion(ctx context.Context, s *loss.Survey, t actions.Target, input string) (lines []string, err error) {
+	if t.Resource == "pods" && t.Group == "" { // many are deleted at once, so they are not read one by one
+		return s.WithOwner(ctx, t), nil
+	}
+	o, err := actions.GetObject(ctx, s.Cluster, t, "")
+	if err != nil {
+		return nil, err
+	}
+	lines = s.With(ctx, t, o, slices.Contains(strings.Fields(input), orphan))
+	if lost := undoOfDelete(t, o).Lost; len(lost) > 0 && (t.Resource == "secrets" || metav1.GetControllerOf(o) == nil) {
+		lines = append(lines, "To create it again, you need what fathom does not keep, because it is secret: "+strings.Join(lost, ", ")+".")
+	}
+	return lines, nil
+}

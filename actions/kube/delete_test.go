@@ -1,0 +1,70 @@
+package kube
+
+import (
+	"testing"
+
+	"fathom/actions"
+	"fathom/internal/testutil/testactions"
+)
+
+// The question says what a deletion leaves behind, and how long containers get to stop.
+func TestDeletionChoices(t *testing.T) {
+	api := testactions.NewAPI(t)
+	api.Seed()
+	api.Set("/api", `{"kind":"APIVersions","versions":["v1"]}`)
+	api.Set("/apis", `{"kind":"APIGroupList","apiVersion":"v1","groups":[{"name":"apps","versions":[{"groupVersion":"apps/v1","version":"v1"}],
+		"preferredVersion":{"groupVersion":"apps/v1","version":"v1"}}]}`)
+	api.Set("/api/v1", `{"kind":"APIResourceList","groupVersion":"v1","resources":[{"name":"pods","namespaced":true,"kind":"Pod","verbs":["list"]},
+		{"name":"secrets","namespaced":true,"kind":"Secret","verbs":["list"]}]}`)
+	api.Set("/apis/apps/v1", `{"kind":"APIResourceList","groupVersion":"apps/v1","resources":[{"name":"replicasets","namespaced":true,"kind":"ReplicaSet","verbs":["list"]}]}`)
+	api.Set("/api/v1/namespaces/shop/pods", `{"kind":"PartialObjectMetadataList","items":[{"metadata":{"name":"bare"}}]}`)
+	api.Set("/apis/apps/v1/namespaces/shop/replicasets", `{"kind":"PartialObjectMetadataList","items":[
+		{"metadata":{"name":"cart-1","ownerReferences":[{"uid":"u-Deployment"}]}},{"metadata":{"name":"other","ownerReferences":[{"uid":"u-other"}]}}]}`)
+	r := newRig(t, testactions.Servers{API: api})
+	for _, tc := range []struct {
+		input  string
+		target actions.Target
+		want   []string
+	}{
+		{"orphan", testactions.WorkloadTarget("Deployment"), []string{"These stay, without an owner: ReplicaSet cart-1.", "1 other kind could not be read"}},
+		{"orphan", testactions.WorkloadTarget("StatefulSet"), []string{"It owns nothing that would stay."}},
+		{"foreground", testactions.WorkloadTarget("Deployment"), []string{"until everything that it owns is gone"}},
+		{"grace=60", testactions.PodTarget(), []string{"get 60 s to stop"}},
+		{"force", testactions.PodTarget(), []string{"deleted at once"}},
+	} {
+		testactions.WantContains(t, r.Previewed("objects.delete", tc.input, tc.target), tc.want...)
+	}
+	for input, target := range map[string]actions.Target{
+		"orphan":  {Kind: "Namespace", Resource: "namespaces"},
+		"force":   testactions.WorkloadTarget("Deployment"),
+		"grace=0": testactions.PodTarget(),
+		"yess":    testactions.PodTarget(),
+	} {
+		if err := r.Action("objects.delete").Input.Check(target, input); err == nil {
+			t.Errorf("%s: %q is accepted", target, input)
+		}
+	}
+}
+
+// Whatever has a scale can be scaled. For the rest, the user learns it before typing a number.
+func TestScaleCustomResource(t *testing.T) {
+	api := testactions.NewAPI(t)
+	cache := api.AnyTarget("Cache", "caches")
+	config := api.AnyTarget("ConfigMap", "configmaps")
+	api.Remove("/api/v1/namespaces/shop/configmaps/any/scale")
+	api.Set("/api/v1/namespaces/shop/caches/any/scale", `{"kind":"Scale","metadata":{"name":"any","uid":"u-any","resourceVersion":"5"},"spec":{"replicas":2}}`)
+	r := newRig(t, testactions.Servers{API: api})
+	a := r.Action("objects.scale")
+	if value, _, err := a.Input.Current(t.Context(), r.Cluster(), cache); value != "2" || err != nil {
+		t.Errorf("present replicas %q, %v", value, err)
+	}
+	if _, _, err := a.Input.Current(t.Context(), r.Cluster(), config); err == nil || err.Error() != "ConfigMap shop/any cannot be scaled: objects of its kind have no replicas" {
+		t.Errorf("a kind without a scale: %v", err)
+	}
+	if o := r.Act("objects.scale", "4", cache); o.Status != actions.Done {
+		t.Fatalf("outcome %+v", o)
+	}
+	if got := api.Mutations(); len(got) != 1 || got[0].Path != "/api/v1/namespaces/shop/caches/any/scale" {
+		t.Errorf("sent %+v", got)
+	}
+}

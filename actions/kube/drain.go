@@ -1,0 +1,230 @@
+package kube
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+
+	"fathom/actions"
+	"fathom/actions/loss"
+	"fathom/analysis/schedule"
+	"fathom/cluster"
+	"fathom/internal/figure"
+	"fathom/internal/run"
+	"fathom/keymap"
+)
+
+// evictFor is how long a drain waits for one pod: until its budget allows the eviction, and then until the pod is gone.
+const evictFor = time.Hour
+
+// drain cordons a node and evicts its pods, as kubectl drain does, all at the same time. pace is the time between two looks at them.
+func drain(pace time.Duration) actions.Action {
+	return actions.Action{
+		ID: "nodes.drain", Title: "Drain node", Verb: "drain", Resources: []string{"nodes"}, Risk: actions.Reversible, Back: "nodes.uncordon",
+		Key: keymap.Key{Keys: "r", Help: "drain", Hint: true},
+		Permission: func(t actions.Target) []actions.Permission {
+			return []actions.Permission{
+				{Verb: "patch", Resource: "nodes", Name: t.Name}, {Verb: "list", Resource: "pods"}, {Verb: "create", Resource: "pods", Subresource: "eviction"},
+			}
+		},
+		Preview: previewDrain, Table: true,
+		Steps: func(ctx context.Context, c *cluster.Cluster, r actions.Request) ([]actions.Step, error) {
+			f, err := planDrain(ctx, c, r.Target, r.Override)
+			if err != nil {
+				return nil, err
+			}
+			return newDrain(f, pace).steps(), nil
+		},
+	}
+}
+
+// planDrain reads which pods will go. It refuses if something would be lost that the user has not agreed to.
+func planDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, override string) (*forecast, error) {
+	node, err := GetNode(ctx, c, t)
+	if err != nil {
+		return nil, err
+	}
+	pods, err := loss.ReadPodsOn(ctx, c, t)
+	if err != nil {
+		return nil, err
+	}
+	f := newForecast(node, pods)
+	if len(f.leaving) == 0 && node.Spec.Unschedulable {
+		return f, actions.Refuse("%s is drained already: nothing will be sent", t)
+	}
+	if why, phrase := loss.OfPods(f.pods()); phrase != override && phrase != "" {
+		return f, &actions.Refusal{Reason: why, Override: phrase}
+	}
+	return f, nil
+}
+
+func previewDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+	f, refused := foresee(ctx, c, t)
+	if f == nil || len(f.leaving) == 0 && refused != nil {
+		return nil, refused
+	}
+	return f.lines(), refused
+}
+
+// foresee finds out what a drain would do. With a forecast, the error is a *Refusal.
+func foresee(ctx context.Context, c *cluster.Cluster, t actions.Target) (*forecast, error) {
+	f, refused := planDrain(ctx, c, t, "")
+	if f == nil || len(f.leaving) == 0 {
+		return f, refused
+	}
+	k := c.Kube().Typed()
+	budgets, err := actions.Read(ctx, "the PodDisruptionBudgets", func(ctx context.Context) (*policyv1.PodDisruptionBudgetList, error) {
+		return k.PolicyV1().PodDisruptionBudgets("").List(ctx, metav1.ListOptions{})
+	})
+	if err != nil {
+		f.unknown = append(f.unknown, "Which PodDisruptionBudgets apply could not be read. The API server obeys them in any case.")
+	} else {
+		f.ask(budgets.Items)
+	}
+	if o, err := schedule.Read(ctx, c.Kube().EachOfKind, f.node.Name, f.pods()...); err != nil {
+		f.unknown = append(f.unknown, "Where the pods could go is not known: "+cluster.Explain(err))
+	} else {
+		f.place(ctx, o)
+	}
+	return f, refused
+}
+
+// steps returns the requests: the cordon, an eviction for each pod, and a last look.
+func (d *draining) steps() []actions.Step {
+	node := cordon()
+	steps := []actions.Step{{Title: fmt.Sprintf("Cordon %s", d.f.node.Name), Verb: node.Verb, Do: node.Do, Verify: node.Verify}}
+	for _, l := range d.f.leaving {
+		t := actions.Target{Kind: "Pod", Version: "v1", Resource: "pods", Namespace: l.pod.Namespace, Name: l.pod.Name, UID: string(l.pod.UID)}
+		steps = append(steps, actions.Step{
+			Title: "Evict " + loss.NameOf(l.pod), Verb: "evict", Target: t, Timeout: evictFor, Together: true, Verify: verifyDelete,
+			Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+				return d.evict(ctx, c, r, l)
+			},
+		})
+	}
+	return append(steps, actions.Step{
+		Title: "Check that only the pods of DaemonSets and static pods are left", Verb: "list", Timeout: evictFor, Do: d.check,
+		Verify: func(context.Context, *cluster.Cluster, actions.Request) (actions.Status, string, error) {
+			return actions.Unknown, "what is left could not be read", nil
+		},
+	})
+}
+
+// evict asks until no budget refuses any more, and then waits until the pod is gone and has been replaced.
+func (d *draining) evict(ctx context.Context, c *cluster.Cluster, r actions.Request, l *leaving) (string, error) {
+	k, err := actions.KubeOf(c)
+	if err != nil {
+		return "", err
+	}
+	began := time.Now()
+	for {
+		err := sendEviction(ctx, k, r)
+		if err == nil || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) { // it goes with its namespace
+			break
+		}
+		if apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
+			if was := r.Shown.Namespace(); was.UID != "" { // the address may lead to another cluster by now
+				if uid, err := c.NamespaceUID(ctx, was.Name); err != nil || uid != was.UID {
+					return "", &actions.ConflictError{Reason: "the API server is no longer that of the same cluster, or does not say so; whether " + loss.NameOf(l.pod) + " is gone is not known"}
+				}
+			}
+			return loss.NameOf(l.pod) + " was already gone", nil
+		}
+		if !apierrors.IsTooManyRequests(err) {
+			if strings.Contains(err.Error(), "more than one PodDisruptionBudget") {
+				err = actions.Settled(err)
+			}
+			return "", err
+		}
+		why := refusedBy(err)
+		r.Tell(why, 0, 0)
+		for range asksEvery {
+			if r.Stopping() || !run.Sleep(ctx, d.pace, nil) {
+				return "", &actions.StoppedError{Reason: why}
+			}
+		}
+	}
+	r.Tell("asked to stop", 0, 0)
+	if !d.gone(ctx, k, r, l) {
+		return loss.NameOf(l.pod) + " was evicted, but has not ended yet", nil
+	}
+	if !l.returns() {
+		return loss.NameOf(l.pod) + " is gone", nil
+	}
+	return d.successor(ctx, k, r, l, began), nil
+}
+
+func sendEviction(ctx context.Context, k kubernetes.Interface, r actions.Request) error {
+	ctx, cancel := context.WithTimeout(ctx, actions.WriteTimeout)
+	defer cancel()
+	t := r.Target
+	body, err := json.Marshal(policyv1.Eviction{
+		TypeMeta:      metav1.TypeMeta{APIVersion: "policy/v1", Kind: "Eviction"},
+		ObjectMeta:    metav1.ObjectMeta{Namespace: t.Namespace, Name: t.Name},
+		DeleteOptions: metav1.NewPreconditionDeleteOptions(t.UID),
+	})
+	if err != nil {
+		return actions.Unsent(err)
+	}
+	req := k.CoreV1().RESTClient().Post().Namespace(t.Namespace).Resource("pods").Name(t.Name).SubResource("eviction").
+		SetHeader("Content-Type", "application/json").Body(body)
+	return actions.Write(req, r).Do(ctx).Error()
+}
+
+// refusedBy says which budget has refused an eviction, in the API server's words: "The disruption budget cart needs 2 healthy pods and has 2
+// currently". The server also refuses for a while if it is overloaded.
+func refusedBy(err error) string {
+	s, ok := err.(apierrors.APIStatus)
+	if !ok || s.Status().Details == nil {
+		return err.Error()
+	}
+	for _, c := range s.Status().Details.Causes {
+		if c.Type == policyv1.DisruptionBudgetCause {
+			return c.Message
+		}
+	}
+	return err.Error()
+}
+
+// check waits until all evicted pods are gone, and says what is left and where the others went.
+func (d *draining) check(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	k, err := actions.KubeOf(c)
+	if err != nil {
+		return "", err
+	}
+	for _, l := range d.f.leaving {
+		if !d.gone(ctx, k, r, l) {
+			return "", &actions.StoppedError{Reason: loss.NameOf(l.pod) + " was evicted, but has not ended yet"}
+		}
+	}
+	pods, err := d.look(ctx, k, "", loss.PodsOn(d.f.node.Name))
+	if err != nil {
+		return "", err
+	}
+	if left := newForecast(d.f.node, pods).leaving; len(left) > 0 {
+		return "", actions.Refuse("%s came while the node was drained, such as %s. Drain it again.", figure.Plural(len(left), "pod"), loss.NameOf(left[0].pod))
+	}
+	return fmt.Sprintf("%s is drained%s", r.Target, d.summary()), nil
+}
+
+// summary says where the pods went: ": 3 pods went to node-1, 1 pod to node-2".
+func (d *draining) summary() string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	s, verb := "", ": %s went to %s"
+	for _, node := range slices.Sorted(maps.Keys(d.went)) {
+		s += fmt.Sprintf(verb, figure.Plural(d.went[node], "pod"), node)
+		verb = ", %s to %s"
+	}
+	return s
+}

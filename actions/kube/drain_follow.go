@@ -1,0 +1,168 @@
+package kube
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
+
+	"fathom/actions"
+	"fathom/actions/loss"
+	"fathom/internal/run"
+)
+
+// How many looks pass until a refused eviction is sent again, and until fathom no longer waits for a pod's replacement to get a node.
+const (
+	asksEvery   = 5
+	placedAfter = 15
+)
+
+// draining is what the steps of one drain share.
+type draining struct {
+	f    *forecast
+	pace time.Duration
+
+	mu    sync.Mutex
+	seen  map[string]*look
+	taken map[types.UID]bool // the pods that have replaced one
+	went  map[string]int     // how many pods each node got
+}
+
+// look is a list of pods that is read again when it is older than the pace, however many steps ask.
+type look struct {
+	mu   sync.Mutex
+	at   time.Time
+	pods []corev1.Pod
+	err  error
+}
+
+func newDrain(f *forecast, pace time.Duration) *draining {
+	return &draining{f: f, pace: pace, seen: map[string]*look{}, taken: map[types.UID]bool{}, went: map[string]int{}}
+}
+
+func (d *draining) look(ctx context.Context, k kubernetes.Interface, namespace string, o metav1.ListOptions) ([]corev1.Pod, error) {
+	key := namespace + "?" + o.FieldSelector + o.LabelSelector
+	d.mu.Lock()
+	l := d.seen[key]
+	if l == nil {
+		l = &look{}
+		d.seen[key] = l
+	}
+	d.mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if time.Since(l.at) >= d.pace {
+		list, err := actions.Read(ctx, "the pods", func(ctx context.Context) (*corev1.PodList, error) { return k.CoreV1().Pods(namespace).List(ctx, o) })
+		if l.at, l.err = time.Now(), err; err == nil {
+			l.pods = list.Items
+		}
+	}
+	return l.pods, l.err
+}
+
+// gone waits until a pod is gone. It returns false if the user stops or ctx ends before that.
+func (d *draining) gone(ctx context.Context, k kubernetes.Interface, r actions.Request, l *leaving) bool {
+	for {
+		pods, err := d.look(ctx, k, "", loss.PodsOn(d.f.node.Name))
+		i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.UID == l.pod.UID })
+		switch {
+		case err != nil:
+			r.Tell("the API server does not answer; fathom keeps asking", 0, 0)
+		case i < 0:
+			return true
+		case pods[i].DeletionTimestamp != nil && time.Until(pods[i].DeletionTimestamp.Time) > 0:
+			r.Tell(fmt.Sprintf("asked to stop, has until %s", pods[i].DeletionTimestamp.Local().Format("15:04:05")), 0, 0)
+		case len(pods[i].Finalizers) > 0:
+			r.Tell("stays until its finalizers are removed: "+pods[i].Finalizers[0], 0, 0)
+		case pods[i].DeletionTimestamp != nil:
+			r.Tell("the kubelet has not confirmed that it ended", 0, 0)
+		}
+		if r.Stopping() || !run.Sleep(ctx, d.pace, nil) {
+			return false
+		}
+	}
+}
+
+// successor waits for the pod that replaces an evicted one to get a node, and says where that is.
+func (d *draining) successor(ctx context.Context, k kubernetes.Interface, r actions.Request, l *leaving, began time.Time) string {
+	r.Tell("gone; its replacement has no node yet", 0, 0)
+	var next *corev1.Pod
+	for range placedAfter {
+		pods, err := d.look(ctx, k, l.pod.Namespace, likeIt(l.pod))
+		if err == nil {
+			next = d.take(l.pod, next, pods, began)
+		}
+		if next != nil && next.Spec.NodeName != "" {
+			d.mu.Lock()
+			d.went[next.Spec.NodeName]++
+			d.mu.Unlock()
+			if next.Name == l.pod.Name {
+				return fmt.Sprintf("%s is on %s now", loss.NameOf(l.pod), next.Spec.NodeName)
+			}
+			return fmt.Sprintf("%s is gone, %s is on %s", loss.NameOf(l.pod), next.Name, next.Spec.NodeName)
+		}
+		if r.Stopping() || !run.Sleep(ctx, d.pace, nil) {
+			break
+		}
+	}
+	if next == nil {
+		return loss.NameOf(l.pod) + " is gone; nothing has replaced it yet"
+	}
+	why := "the scheduler has not said why"
+	for _, c := range next.Status.Conditions {
+		if c.Type == corev1.PodScheduled && c.Message != "" {
+			why, _, _ = strings.Cut(c.Message, ". ") // the rest is about preemption
+		}
+	}
+	return fmt.Sprintf("%s is gone, and %s is pending: %s", loss.NameOf(l.pod), next.Name, why)
+}
+
+// take returns the newest state of next, or, if there is none yet, a pod that the controller of an evicted pod has created since the drain
+// began and that has not replaced another one.
+func (d *draining) take(gone, next *corev1.Pod, pods []corev1.Pod, began time.Time) *corev1.Pod {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	owner := metav1.GetControllerOf(gone)
+	for i := range pods {
+		p := &pods[i]
+		if next != nil {
+			if p.UID == next.UID {
+				return p
+			}
+			continue
+		}
+		if by := metav1.GetControllerOf(p); by == nil || by.UID != owner.UID || p.UID == gone.UID || d.taken[p.UID] {
+			continue
+		}
+		sameName := owner.Kind == "StatefulSet"
+		if sameName && p.Name != gone.Name || !sameName && p.CreationTimestamp.Time.Before(began.Truncate(time.Second)) {
+			continue
+		}
+		d.taken[p.UID] = true
+		return p
+	}
+	return next
+}
+
+// likeIt selects the pods among which the successor of a pod is. Most labels are no help, because a pod can get some of its own.
+func likeIt(pod *corev1.Pod) (o metav1.ListOptions) {
+	if by := metav1.GetControllerOf(pod); by.Kind == "StatefulSet" {
+		o.FieldSelector = "metadata.name=" + pod.Name
+		return o
+	}
+	for _, key := range []string{appsv1.DefaultDeploymentUniqueLabelKey, batchv1.ControllerUidLabel} {
+		if value := pod.Labels[key]; value != "" {
+			o.LabelSelector = key + "=" + value
+		}
+	}
+	return o
+}

@@ -1,0 +1,95 @@
+package kube
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
+	"fathom/actions/loss"
+	"fathom/cluster"
+	"fathom/internal/figure"
+)
+
+// JobOf returns the job, without a name, that kubectl create job --from makes of a CronJob (kubectl/pkg/cmd/create/create_job.go).
+func JobOf(cron *unstructured.Unstructured) *unstructured.Unstructured {
+	from, _, _ := unstructured.NestedMap(cron.Object, "spec", "jobTemplate")
+	template := &unstructured.Unstructured{Object: from}
+	job := &unstructured.Unstructured{Object: map[string]any{"spec": from["spec"]}}
+	annotations := map[string]string{"cronjob.kubernetes.io/instantiate": "manual"}
+	maps.Copy(annotations, template.GetAnnotations())
+	job.SetAnnotations(annotations)
+	job.SetLabels(template.GetLabels())
+	// With blockOwnerDeletion, some clusters would demand the permission to update cronjobs/finalizers.
+	job.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "batch/v1", Kind: "CronJob", Name: cron.GetName(), UID: cron.GetUID(), Controller: new(true)}})
+	return job
+}
+
+// runNow creates the job of [JobOf]. The controller does not count it among the active ones, so the concurrency policy does
+// not apply to it.
+func runNow() actions.Action {
+	a := creation("cronjobs.trigger", "Run now", "jobs")
+	preview := a.Preview
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+		lines, err := preview(ctx, c, t, input)
+		if err != nil {
+			return nil, err
+		}
+		job, err := manifest(input)
+		if err != nil || metav1.GetControllerOf(job) == nil {
+			return lines, err
+		}
+		cron, err := actions.GetObject(ctx, c, actions.Target{Kind: "CronJob", Group: "batch", Version: "v1", Resource: "cronjobs", Namespace: t.Namespace, Name: metav1.GetControllerOf(job).Name}, "")
+		if err != nil {
+			return append(lines, "Whether other jobs of its CronJob run could not be read."), nil
+		}
+		if n := activeJobs(cron); n > 0 {
+			lines = append(lines, "It starts beside what runs already: "+figure.Plural(n, "job")+".")
+		}
+		if policy, _, _ := unstructured.NestedString(cron.Object, "spec", "concurrencyPolicy"); policy != "" && policy != string(batchv1.AllowConcurrent) {
+			lines = append(lines, fmt.Sprintf("The concurrencyPolicy %s does not apply to it: a scheduled job may run at the same time.", policy))
+		}
+		return lines, nil
+	}
+	return a
+}
+
+func activeJobs(cron *unstructured.Unstructured) int {
+	active, _, _ := unstructured.NestedSlice(cron.Object, "status", "active")
+	return len(active)
+}
+
+// endsJobs says what goes with a Job or a CronJob.
+func endsJobs(o *unstructured.Unstructured) string {
+	line, unit := "Its jobs are deleted with it, and their pods and logs.", "job"
+	n := activeJobs(o)
+	if o.GetKind() == "Job" {
+		pods, _, _ := unstructured.NestedInt64(o.Object, "status", "active")
+		line, unit, n = "Its pods and their logs are deleted with it.", "pod", int(pods)
+	}
+	if n > 0 {
+		line += " This stops what still runs: " + figure.Plural(n, unit) + "."
+	}
+	return line
+}
+
+// expiry says what a job's time to live leads to. It counts from when the job finished, not from when it was set.
+func expiry(o *unstructured.Unstructured, now time.Time) []string {
+	ttl, has := loss.TTLOf(o)
+	if !has {
+		return nil
+	}
+	job, _ := actions.Typed[batchv1.Job](o) // without a status, it has not finished
+	for _, c := range job.Status.Conditions {
+		if (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) && c.Status == corev1.ConditionTrue && !c.LastTransitionTime.Add(ttl).After(now) {
+			return []string{"It finished longer ago than that, so it is deleted at once, with its pods and their logs."}
+		}
+	}
+	return []string{"Its pods and their logs are deleted with it."}
+}

@@ -1,0 +1,16 @@
+package kube
+
+import (
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"fathom/internal/testutil/testactions"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func newRig(t *testing.T, s testactions.Servers) *testactions.Rig {
+	t.Helper()
+	return testactions.NewRig(t, s, Known())
+}

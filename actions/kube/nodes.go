@@ -1,0 +1,84 @@
+package kube
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/fields"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/keymap"
+)
+
+func cordon() actions.Action {
+	return With(actions.Action{
+		ID: "nodes.cordon", Title: "Cordon node", Resources: []string{"nodes"}, Key: keymap.Key{Keys: "c", Help: "cordon", Hint: true, Instead: true},
+	}, Change{
+		Edit: func(o *unstructured.Unstructured, _ actions.Request) error {
+			return unstructured.SetNestedField(o.Object, true, "spec", "unschedulable")
+		},
+		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, _, _ *unstructured.Unstructured) []string {
+			return []string{staying(ctx, c, t), "New pods will not be placed on it, except those that tolerate the unschedulable taint, as DaemonSet pods do."}
+		},
+		Done: func(actions.Request) string { return "is cordoned" },
+	})
+}
+
+func uncordon() actions.Action {
+	return With(actions.Action{
+		ID: "nodes.uncordon", Title: "Uncordon node", Resources: []string{"nodes"}, Key: keymap.Key{Keys: "u", Help: "uncordon", Hint: true},
+	}, Change{
+		Edit: func(o *unstructured.Unstructured, _ actions.Request) error {
+			unstructured.RemoveNestedField(o.Object, "spec", "unschedulable")
+			return nil
+		},
+		Preview: func(context.Context, *cluster.Cluster, actions.Target, *unstructured.Unstructured, *unstructured.Unstructured) []string {
+			return []string{"The scheduler may place new pods on it again, as far as its taints and conditions let it."}
+		},
+		Done: func(actions.Request) string { return "is open for scheduling" },
+	})
+}
+
+// GetNode reads the node that a target names.
+func GetNode(ctx context.Context, c *cluster.Cluster, t actions.Target) (*corev1.Node, error) {
+	k, err := actions.KubeOf(c)
+	if err != nil {
+		return nil, err
+	}
+	return actions.ReadObject(ctx, t, t.String(), func(ctx context.Context) (*corev1.Node, error) {
+		return k.CoreV1().Nodes().Get(ctx, t.Name, metav1.GetOptions{})
+	})
+}
+
+func staying(ctx context.Context, c *cluster.Cluster, t actions.Target) string {
+	const most = 1000
+	k, err := actions.KubeOf(c)
+	if err != nil {
+		return "The pods that run on it stay."
+	}
+	ctx, cancel := context.WithTimeout(ctx, actions.ReadTimeout)
+	defer cancel()
+	pods, err := k.CoreV1().Pods("").List(ctx, metav1.ListOptions{
+		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", t.Name).String(), Limit: most,
+	})
+	if err != nil {
+		return "The pods that run on it stay; how many could not be read."
+	}
+	n, more := 0, ""
+	for i := range pods.Items {
+		if p := pods.Items[i].Status.Phase; p != corev1.PodSucceeded && p != corev1.PodFailed {
+			n++
+		}
+	}
+	if pods.Continue != "" {
+		more = "at least "
+	}
+	if n == 1 && more == "" {
+		return "1 pod runs on it and stays."
+	}
+	return fmt.Sprintf("%s%d pods run on it and stay.", more, n)
+}

@@ -1,0 +1,82 @@
+package kube
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/internal/figure"
+	"fathom/keymap"
+)
+
+// restartedAt is the annotation that kubectl rollout restart sets in the pod template
+// (kubectl/pkg/polymorphichelpers/objectrestarter.go). Its value has a resolution of one second.
+const restartedAt = "kubectl.kubernetes.io/restartedAt"
+
+func restart() actions.Action {
+	return With(actions.Action{
+		ID: "workloads.restart", Title: "Restart rollout", Risk: actions.Reversible,
+		Key:       keymap.Key{Keys: "r", Help: "restart", Hint: true},
+		Resources: []string{"deployments", "statefulsets", "daemonsets"},
+	}, Change{
+		Edit: func(o *unstructured.Unstructured, r actions.Request) error {
+			if paused(o) {
+				return actions.Refuse("%s is paused, so no pod would restart: resume its rollout first", r.Target)
+			}
+			return unstructured.SetNestedField(o.Object, r.At.Format(time.RFC3339), "spec", "template", "metadata", "annotations", restartedAt)
+		},
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
+			return rollout(before)
+		},
+		Rollout: true,
+		Done:    func(actions.Request) string { return "is being restarted" },
+		Final:   true,
+	})
+}
+
+func paused(o *unstructured.Unstructured) bool {
+	p, _, _ := unstructured.NestedBool(o.Object, "spec", "paused")
+	return p
+}
+
+// rollout says how the pods of a workload are replaced after its template has changed.
+func rollout(o *unstructured.Unstructured) []string {
+	get := func(path ...string) string {
+		v, _, _ := unstructured.NestedFieldNoCopy(o.Object, append([]string{"spec"}, path...)...)
+		if v == nil {
+			return ""
+		}
+		return fmt.Sprint(v)
+	}
+	pods := replicas(o)
+	if o.GetKind() == "DaemonSet" {
+		pods, _, _ = unstructured.NestedInt64(o.Object, "status", "desiredNumberScheduled")
+	}
+	replaced := figure.Plural(int(pods), "pod") + " will be replaced"
+	all, _, _ := unstructured.NestedInt64(o.Object, "status", "replicas")
+	ready, _, _ := unstructured.NestedInt64(o.Object, "status", "readyReplicas")
+	switch kind := o.GetKind(); {
+	case paused(o):
+		return []string{"It is paused: no pod changes until its rollout is resumed."}
+	case get("updateStrategy", "type") == "OnDelete":
+		return []string{fmt.Sprintf("Its update strategy is OnDelete: its %d pods keep running until somebody deletes them.", pods)}
+	case get("strategy", "type") == "Recreate":
+		return []string{replaced + ". All of them stop before the first new one starts (strategy Recreate): the service is down meanwhile."}
+	case kind == "Deployment" && get("strategy", "rollingUpdate", "maxSurge") != "":
+		return []string{fmt.Sprintf("%s step by step: at most %s unavailable, at most %s extra.", replaced,
+			get("strategy", "rollingUpdate", "maxUnavailable"), get("strategy", "rollingUpdate", "maxSurge"))}
+	case kind == "StatefulSet" && get("updateStrategy", "rollingUpdate", "partition") != "" && get("updateStrategy", "rollingUpdate", "partition") != "0":
+		return []string{fmt.Sprintf("Only pods with an ordinal of %s or more will be replaced (partition), one after the other.", get("updateStrategy", "rollingUpdate", "partition"))}
+	case kind == "StatefulSet" && get("podManagementPolicy") == "OrderedReady" && ready < all:
+		return []string{fmt.Sprintf("%s one after the other, but only once all are ready, and %d of %d are. Delete a pod that never gets ready.", replaced, ready, all)}
+	case kind == "StatefulSet":
+		return []string{replaced + " one after the other, from the highest ordinal down."}
+	case kind == "DaemonSet" && get("updateStrategy", "rollingUpdate", "maxUnavailable") != "":
+		return []string{fmt.Sprintf("%s node by node: at most %s unavailable.", replaced, get("updateStrategy", "rollingUpdate", "maxUnavailable"))}
+	}
+	return []string{replaced + "."}
+}

@@ -1,0 +1,142 @@
+package kube
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/ptr"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/internal/figure"
+	"fathom/keymap"
+)
+
+// maxReplicas limits the input, to catch typing errors. It is far more than most clusters can run (kubernetes.io:
+// 150,000 pods in total).
+const maxReplicas = 100000
+
+// detailReplicas is the key in Target.Detail for the row's spec.replicas, in decimal.
+const detailReplicas = "replicas"
+
+func scale() actions.Action {
+	return scaling(actions.Action{
+		ID: "workloads.scale", Key: keymap.Key{Keys: "s", Help: "scale", Hint: true, Instead: true},
+		Resources: []string{"deployments", "statefulsets", "replicasets"},
+		Input:     &actions.Input{Initial: func(t actions.Target) string { return t.Detail[detailReplicas] }},
+	})
+}
+
+// scaleObject scales objects of all other kinds that have a number of replicas, such as custom resources.
+func scaleObject() actions.Action {
+	return scaling(actions.Action{
+		ID: "objects.scale", Key: keymap.Key{Keys: "s", Help: "scale, if it has replicas"}, Resources: []string{actions.AnyObject},
+		Input: &actions.Input{Whole: true, Current: func(ctx context.Context, c *cluster.Cluster, t actions.Target) (string, string, error) {
+			o, err := getScale(ctx, c, t)
+			if err != nil {
+				return "", "", err
+			}
+			return strconv.FormatInt(replicas(o), 10), "", nil
+		}},
+	})
+}
+
+// getScale reads the scale of an object. It returns a *Refusal if its kind has none.
+func getScale(ctx context.Context, c *cluster.Cluster, t actions.Target) (*unstructured.Unstructured, error) {
+	o, err := actions.GetObject(ctx, c, t, "scale")
+	if err == nil {
+		return explicit(o), nil
+	}
+	if apierrors.IsNotFound(err) {
+		if _, err := actions.GetObject(ctx, c, t, ""); err == nil {
+			return nil, actions.Refuse("%s cannot be scaled: objects of its kind have no replicas", t)
+		}
+	}
+	return o, err
+}
+
+// explicit sets the number of replicas of a scale if it is 0, which the API server leaves out.
+func explicit(scale *unstructured.Unstructured) *unstructured.Unstructured {
+	_ = unstructured.SetNestedField(scale.Object, replicas(scale), "spec", "replicas") // spec is a map
+	return scale
+}
+
+// scaling completes an action that sets the number of replicas.
+func scaling(a actions.Action) actions.Action {
+	a.Title, a.Subresource, a.Risk = "Scale", "scale", actions.Reversible
+	a.Input.Prompt, a.Input.Check = "Replicas", func(_ actions.Target, s string) error { _, err := parseReplicas(s); return err }
+	return With(a, Change{
+		Edit: func(o *unstructured.Unstructured, r actions.Request) error {
+			want, err := parseReplicas(r.Input)
+			if err != nil {
+				return err
+			}
+			have := replicas(o)
+			if seen, err := strconv.ParseInt(r.Target.Detail[detailReplicas], 10, 64); err == nil && seen != have {
+				return &actions.ConflictError{Reason: fmt.Sprintf("somebody else scaled %s to %s (it had %d): nothing was sent",
+					r.Target, figure.Plural(int(have), "replica"), seen)}
+			}
+			return unstructured.SetNestedField(o.Object, want, "spec", "replicas")
+		},
+		Preview: previewScale,
+		Rollout: true,
+		Done:    func(r actions.Request) string { return "is at " + r.Input + " replicas" },
+	})
+}
+
+func parseReplicas(s string) (int64, error) {
+	n, err := strconv.ParseInt(s, 10, 32)
+	if err != nil || n < 0 || n > maxReplicas {
+		return 0, fmt.Errorf("%q is not a number of replicas: give a whole number from 0 to %d", s, maxReplicas)
+	}
+	return n, nil
+}
+
+func replicas(o *unstructured.Unstructured) int64 {
+	n, _, _ := unstructured.NestedInt64(o.Object, "spec", "replicas")
+	return n
+}
+
+func previewScale(ctx context.Context, c *cluster.Cluster, t actions.Target, before, after *unstructured.Unstructured) []string {
+	var lines []string
+	switch have, want := replicas(before), replicas(after); {
+	case want == 0:
+		lines = append(lines, fmt.Sprintf("All its pods (%d) will be deleted, and nothing serves its requests until it is scaled up again.", have))
+	case want < have:
+		lines = append(lines, figure.Plural(int(have-want), "pod")+" will be deleted.")
+	default:
+		lines = append(lines, figure.Plural(int(want-have), "pod")+" will be created.")
+	}
+	// Only the object itself says who manages it. Reading it may not be allowed.
+	if o, err := actions.GetObject(ctx, c, t, ""); err == nil {
+		lines = append(lines, whoUndoes(o)...)
+	}
+	return append(lines, autoscalers(ctx, c, t)...)
+}
+
+// autoscalers returns the HorizontalPodAutoscalers that will change the number of replicas again.
+func autoscalers(ctx context.Context, c *cluster.Cluster, t actions.Target) []string {
+	k, err := actions.KubeOf(c)
+	if err != nil {
+		return nil
+	}
+	list, err := actions.ListAll[*autoscalingv2.HorizontalPodAutoscaler](ctx, "the autoscalers", k.AutoscalingV2().HorizontalPodAutoscalers(t.Namespace).List)
+	if err != nil {
+		return []string{"Whether a HorizontalPodAutoscaler scales it could not be read."}
+	}
+	var lines []string
+	for _, h := range list {
+		ref := h.Spec.ScaleTargetRef
+		if ref.Kind != t.Kind || ref.Name != t.Name || schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).Group != t.Group {
+			continue
+		}
+		lines = append(lines, fmt.Sprintf("HorizontalPodAutoscaler %s scales it between %d and %d and will change the number again (0 switches it off).",
+			h.Name, ptr.Deref(h.Spec.MinReplicas, 1), h.Spec.MaxReplicas))
+	}
+	return lines
+}

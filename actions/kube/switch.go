@@ -1,0 +1,73 @@
+package kube
+
+import (
+	"context"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/internal/figure"
+	"fathom/keymap"
+)
+
+func pauseRollout() actions.Action {
+	return switching(actions.Action{
+		ID: "workloads.pause", Title: "Pause rollout", Resources: []string{"deployments"}, Key: keymap.Key{Keys: "W", Help: "pause the rollout"},
+	}, "paused", true, "is paused: no pod changes until it is resumed (u)", nil)
+}
+
+func resumeRollout() actions.Action {
+	return switching(actions.Action{
+		ID: "workloads.resume", Title: "Resume rollout", Resources: []string{"deployments"}, Key: keymap.Key{Keys: "u", Help: "resume the rollout"},
+	}, "paused", false, "is not paused", func(o *unstructured.Unstructured) []string {
+		all, _, _ := unstructured.NestedInt64(o.Object, "status", "replicas")
+		if updated, _, _ := unstructured.NestedInt64(o.Object, "status", "updatedReplicas"); updated >= all {
+			return nil
+		}
+		return append([]string{"Its template has changes that are not rolled out yet. That begins now."}, rollout(o)...)
+	})
+}
+
+func suspendCronJob() actions.Action {
+	return switching(actions.Action{
+		ID: "cronjobs.suspend", Title: "Suspend", Resources: []string{"cronjobs"}, Key: keymap.Key{Keys: "s", Help: "suspend", Hint: true, Instead: true},
+	}, "suspend", true, "is suspended: it starts no jobs until it is resumed (u)", func(o *unstructured.Unstructured) []string {
+		if n := activeJobs(o); n > 0 {
+			return []string{"This does not stop what runs already: " + figure.Plural(n, "job") + "."}
+		}
+		return nil
+	})
+}
+
+func resumeCronJob() actions.Action {
+	return switching(actions.Action{
+		ID: "cronjobs.resume", Title: "Resume", Resources: []string{"cronjobs"}, Key: keymap.Key{Keys: "u", Help: "resume", Hint: true},
+	}, "suspend", false, "is not suspended", func(o *unstructured.Unstructured) []string {
+		if late, limited, _ := unstructured.NestedInt64(o.Object, "spec", "startingDeadlineSeconds"); limited {
+			return []string{fmt.Sprintf("If it has missed a run in the last %d s, a job starts at once.", late)}
+		}
+		return []string{"If it has missed a run, a job starts at once."}
+	})
+}
+
+// switching completes an action that sets a yes-or-no field of the spec. done completes the sentence "CronJob batch/report ...".
+// follows says what the controller then does with the changed object; it may be nil.
+func switching(a actions.Action, field string, to bool, done string, follows func(*unstructured.Unstructured) []string) actions.Action {
+	return With(a, Change{
+		Edit: func(o *unstructured.Unstructured, _ actions.Request) error {
+			if now, _, _ := unstructured.NestedBool(o.Object, "spec", field); now == to {
+				return nil
+			}
+			return unstructured.SetNestedField(o.Object, to, "spec", field)
+		},
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, _, after *unstructured.Unstructured) []string {
+			if follows == nil {
+				return nil
+			}
+			return follows(after)
+		},
+		Done: func(actions.Request) string { return done },
+	})
+}

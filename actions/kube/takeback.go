@@ -1,0 +1,186 @@
+package kube
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/internal/diff/edits"
+)
+
+// undoOf returns how to take back edits that turn before into after.
+func undoOf(t actions.Target, subresource string, before, after *unstructured.Unstructured, all []edits.Edit) *actions.Undo {
+	t.Detail = nil // a row can know secrets, such as those of a pod template
+	u := &actions.Undo{Target: t, Subresource: subresource}
+	a, b := masked(before.Object), masked(after.Object)
+	for _, e := range all {
+		was, is := edits.At(a, e.Path), edits.At(b, e.Path)
+		if !reflect.DeepEqual(was, e.Was) || !reflect.DeepEqual(is, e.Is) {
+			e.Was, e.Is, e.Lost = was, is, true
+			u.Lost = append(u.Lost, e.Field())
+		}
+		u.Edits = append(u.Edits, e)
+	}
+	return u
+}
+
+// lastApplied is where kubectl apply stores a copy of the object.
+const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
+
+// undoOfDelete returns how to create an object again.
+func undoOfDelete(t actions.Target, o *unstructured.Unstructured) *actions.Undo {
+	o = o.DeepCopy()
+	volume := volumeOf(o.Object)
+	claim, reserved, _ := unstructured.NestedFieldCopy(o.Object, "spec", "claimRef")
+	Strip(o)
+	if reserved { // otherwise the volume, with its data, would go to any claim
+		_ = unstructured.SetNestedField(o.Object, claim, "spec", "claimRef") // spec is a map
+	}
+	if volume != "" {
+		_ = unstructured.SetNestedField(o.Object, volume, "spec", "volumeName") // spec is a map
+	}
+	u := &actions.Undo{Target: t, Deleted: masked(o.Object)}
+	for _, e := range edits.Between(o.Object, u.Deleted) {
+		if slices.Contains(e.Path, lastApplied) { // only a copy, which kubectl makes anew
+			unstructured.RemoveNestedField(u.Deleted, "metadata", "annotations", lastApplied)
+			continue
+		}
+		u.Lost = append(u.Lost, e.Field())
+	}
+	return u
+}
+
+// keepCreated keeps that a request has created an object.
+func keepCreated(r actions.Request, o *unstructured.Unstructured) {
+	if r.Keep == nil || o.GetUID() == "" {
+		return
+	}
+	t := r.Target
+	t.Detail, t.Name, t.UID = nil, o.GetName(), string(o.GetUID())
+	r.Keep(&actions.Undo{Target: t, Created: true})
+}
+
+// returning says what is different once an object has been created again.
+func returning(o *unstructured.Unstructured) (lines []string) {
+	switch o.GetKind() {
+	case "Job":
+		lines = append(lines, "Its pods run again from the beginning, also if it had finished.")
+	case "Namespace":
+		lines = append(lines, "It comes back empty: what was in it is not created again.")
+	case "Service":
+		if ip, _, _ := unstructured.NestedString(o.Object, "spec", "clusterIP"); ip == "" {
+			lines = append(lines, "It gets a new cluster IP.")
+		}
+	}
+	if owner := metav1.GetControllerOf(o); owner != nil {
+		lines = append(lines, fmt.Sprintf("It belongs to %s %s. If that is gone or has replaced it, Kubernetes deletes it again.", owner.Kind, owner.Name))
+	}
+	return lines
+}
+
+// uncreate returns the action that deletes what the change has created. It says who has changed that since.
+func uncreate(u *actions.Undo) actions.Action {
+	_, does, _ := strings.Cut(u.Action, ".")
+	a := deletion(actions.Action{ID: "undo." + does, Title: "Undo", Resources: []string{actions.AnyObject}, RiskOf: deletionRisk}, "")
+	preview := a.Preview
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+		lines, err := preview(ctx, c, t, input)
+		if err != nil {
+			return nil, err
+		}
+		o, err := actions.GetObject(ctx, c, t, "")
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range o.GetManagedFields() {
+			if f.Manager != fieldManager && f.Subresource != "status" && !strings.HasPrefix(f.Manager, "kube-") && f.Time != nil {
+				lines = append(lines, fmt.Sprintf("%s has changed it since, at %s. That is lost.", f.Manager, f.Time.Format("2006-01-02 15:04:05 MST")))
+			}
+		}
+		return lines, nil
+	}
+	return a
+}
+
+// Strip removes what the API server generates from an object, so that it can be created again or under another name. It
+// also removes what the object got from others, such as its address or its volume.
+func Strip(o *unstructured.Unstructured) {
+	stripMeta(o)
+	delete(o.Object, "status")
+	remove := func(path ...string) { unstructured.RemoveNestedField(o.Object, path...) }
+	switch o.GroupVersionKind().GroupKind().String() {
+	case "Service":
+		if ip, _, _ := unstructured.NestedString(o.Object, "spec", "clusterIP"); ip != "None" {
+			remove("spec", "clusterIP")
+			remove("spec", "clusterIPs")
+		}
+	case "Pod":
+		remove("spec", "nodeName")
+		remove("spec", "ephemeralContainers")
+	case "PersistentVolume":
+		remove("spec", "claimRef")
+	case "PersistentVolumeClaim": // it gets a new volume
+		remove("spec", "volumeName")
+		for _, a := range []string{"pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller"} {
+			remove("metadata", "annotations", a)
+		}
+	case "Job.batch":
+		if own, _, _ := unstructured.NestedBool(o.Object, "spec", "manualSelector"); !own {
+			remove("spec", "selector")
+			for _, l := range []string{"controller-uid", "job-name", "batch.kubernetes.io/controller-uid", "batch.kubernetes.io/job-name"} {
+				remove("metadata", "labels", l)
+				remove("spec", "template", "metadata", "labels", l)
+			}
+		}
+	}
+}
+
+// stripMeta removes the metadata that only the API server sets.
+func stripMeta(o *unstructured.Unstructured) {
+	for _, f := range []string{"uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds", "managedFields", "selfLink"} {
+		unstructured.RemoveNestedField(o.Object, "metadata", f)
+	}
+}
+
+// takeBack returns the action that makes the reverse of edits. secret are those whose present value is known only masked.
+// stays are the fields that cannot be taken back. The user's rules for the action that made the change apply to it too.
+func takeBack(u actions.Undo, plain, secret []edits.Edit, stays []string) actions.Action {
+	_, does, _ := strings.Cut(u.Action, ".")
+	undoes := actions.Undone{Action: u.Action, AuditID: u.AuditID}
+	if len(stays) > 0 { // the rest can still be undone
+		undoes.AuditID = ""
+	}
+	return With(actions.Action{ID: "undo." + does, Title: "Undo", Resources: []string{actions.AnyObject}, Risk: actions.Reversible, Subresource: u.Subresource, Undoes: undoes}, Change{
+		Edit: func(o *unstructured.Unstructured, r actions.Request) error {
+			if fields := writeSecrets(o, secret); fields != nil {
+				return &actions.ConflictError{Reason: fmt.Sprintf("Somebody else has changed %s of %s since: nothing was sent.", strings.Join(fields, ", "), r.Target)}
+			}
+			if conflicts := edits.Apply(o.Object, plain); conflicts != nil {
+				return overtaken(r.Target, o.Object, plain, conflicts)
+			}
+			return nil
+		},
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
+			var lines []string
+			if slices.ContainsFunc(u.Edits, func(e edits.Edit) bool { return len(e.Path) > 2 && e.Path[0] == "spec" && e.Path[1] == "template" }) {
+				lines = rollout(before)
+			}
+			if u.Unended != "" {
+				lines = append(lines, fmt.Sprintf("It is not recorded that %q has ended. If another fathom is still at it, stop it there first.", u.Unended))
+			}
+			if len(stays) == 0 {
+				return lines
+			}
+			return append(lines, "fathom keeps no secrets. This stays as it is: "+strings.Join(stays, ", ")+".")
+		},
+		Done:    func(actions.Request) string { return "is as it was before" },
+		Rollout: slices.ContainsFunc(u.Edits, func(e edits.Edit) bool { return e.Path[0] == "spec" }),
+	})
+}

@@ -1,0 +1,103 @@
+package kube
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
+	"fathom/cluster"
+)
+
+const anotherVolume = "another volume" // what the user types if a deleted claim cannot get its volume back
+
+// volumeOf returns the volume that a claim is bound to, or "".
+func volumeOf(o map[string]any) string {
+	if o["kind"] != "PersistentVolumeClaim" {
+		return ""
+	}
+	name, _, _ := unstructured.NestedString(o, "spec", "volumeName")
+	return name
+}
+
+// createClaim returns the action that creates a deleted claim again, on the volume that has its data. A retained volume
+// refers to the deleted claim by its UID until somebody removes that.
+func createClaim(volume string) actions.Action {
+	a := creation("undo.create", "Undo", actions.AnyObject)
+	preview, create := a.Preview, a.Do
+	v := actions.Target{Kind: "PersistentVolume", Version: "v1", Resource: "persistentvolumes", Name: volume}
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+		lines, err := preview(ctx, c, t, input)
+		if err != nil || c.ReadOnly() {
+			return lines, err
+		}
+		if err := release(ctx, c, actions.DryRun(v, ""), t); err != nil {
+			return lines, &actions.Refusal{Override: anotherVolume, Reason: fmt.Sprintf("It was on volume %s, and cannot get it back: %s. On another volume, it is without its data.", volume, actions.Judge(err).Message)}
+		}
+		return append(lines, fmt.Sprintf("It gets volume %s back, with its data.", volume)), nil
+	}
+	a.Steps = func(_ context.Context, _ *cluster.Cluster, r actions.Request) ([]actions.Step, error) {
+		again := actions.Step{Title: "Create " + r.Target.String(), Verb: a.Verb, Do: create, Verify: a.Verify}
+		if r.Override == anotherVolume {
+			again.Do = func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+				o, err := manifest(r.Input)
+				if err != nil {
+					return "", actions.Unsent(err)
+				}
+				unstructured.RemoveNestedField(o.Object, "spec", "volumeName")
+				text, err := json.Marshal(o.Object)
+				if err != nil {
+					return "", actions.Unsent(err)
+				}
+				r.Input = string(text)
+				return create(ctx, c, r)
+			}
+			return []actions.Step{again}, nil
+		}
+		claim := r.Target
+		return []actions.Step{{
+			Title: "Release " + v.String(), Verb: "patch", Target: v,
+			Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+				return v.String() + " is released for " + claim.String(), release(ctx, c, r, claim)
+			},
+			Verify: func(ctx context.Context, c *cluster.Cluster, _ actions.Request) (actions.Status, string, error) {
+				return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
+					o, err := actions.GetObject(ctx, c, v, "")
+					if err != nil {
+						return actions.Unknown, "", err
+					}
+					if uid, _, _ := unstructured.NestedString(o.Object, "spec", "claimRef", "uid"); uid != "" {
+						return actions.Unknown, v.String() + " still refers to the deleted claim", nil
+					}
+					return actions.Done, v.String() + " is released for " + claim.String(), nil
+				})
+			},
+		}, again}, nil
+	}
+	return a
+}
+
+// release lets the volume that the request names be bound to a new claim of the same name.
+func release(ctx context.Context, c *cluster.Cluster, r actions.Request, claim actions.Target) error {
+	o, err := actions.GetObject(ctx, c, r.Target, "")
+	if err != nil {
+		return err
+	}
+	of := func(field string) string {
+		s, _, _ := unstructured.NestedString(o.Object, "spec", "claimRef", field)
+		return s
+	}
+	policy, _, _ := unstructured.NestedString(o.Object, "spec", "persistentVolumeReclaimPolicy")
+	switch {
+	case o.GetDeletionTimestamp() != nil || policy != "Retain":
+		return actions.Refuse("it is deleted with its claim")
+	case of("name") != "" && (of("name") != claim.Name || of("namespace") != claim.Namespace):
+		return actions.Refuse("it belongs to claim %s/%s now", of("namespace"), of("name"))
+	}
+	r.Target.UID = string(o.GetUID())
+	_, err = patchObject(ctx, c, r, "", o.GetResourceVersion(), map[string]any{"spec": map[string]any{"claimRef": map[string]any{
+		"kind": claim.Kind, "apiVersion": claim.Version, "namespace": claim.Namespace, "name": claim.Name, "uid": nil, "resourceVersion": nil}}})
+	return err
+}

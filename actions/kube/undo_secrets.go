@@ -1,0 +1,154 @@
+package kube
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"fathom/actions"
+	"fathom/internal/diff/edits"
+	"fathom/internal/mask"
+)
+
+// Secrets returns the values that somebody has to know to take the change back, by field. fathom has not kept them, so
+// they are masked.
+func Secrets(u *actions.Undo) map[string]string {
+	out := map[string]string{}
+	note := func(field, masked string) string { out[field] = masked; return masked }
+	fill(u.Deleted, "", note)
+	for _, e := range u.Edits {
+		if e.Lost {
+			fill(e.Was, e.Field(), note)
+		}
+	}
+	return out
+}
+
+// fill returns a copy of a value in which the masked texts are replaced by what write returns for them.
+func fill(v any, field string, write func(field, masked string) string) any {
+	switch v := v.(type) {
+	case map[string]any:
+		out := make(map[string]any, len(v))
+		for k, x := range v {
+			out[k] = fill(x, strings.TrimPrefix(field+"."+k, "."), write)
+		}
+		return out
+	case []any:
+		out := make([]any, len(v))
+		for i, x := range v {
+			at := fmt.Sprint(i)
+			if m, _ := x.(map[string]any); m["name"] != nil {
+				at = fmt.Sprint(m["name"])
+			}
+			out[i] = fill(x, field+"["+at+"]", write)
+		}
+		return out
+	case string:
+		if mask.Marked(v) {
+			return write(field, v)
+		}
+	}
+	return v
+}
+
+// restore returns a value with the secrets that the user knows, in clear text by field. The others stay masked.
+func restore(u *actions.Undo, v any, field string, secrets map[string]string) any {
+	return fill(v, field, func(field, masked string) string {
+		s, ok := secrets[field]
+		switch {
+		case !ok || mask.Marked(s):
+			return masked
+		case u.Target.Resource == "secrets" && u.Target.Group == "" && strings.HasPrefix(field, "data."):
+			return base64.StdEncoding.EncodeToString([]byte(s))
+		}
+		return s
+	})
+}
+
+// Back returns the action that takes the change back, with its target and its input. secrets are the values of
+// [Secrets] in clear text. It returns a *Refusal if one is missing without which that is not possible.
+func Back(u *actions.Undo, secrets map[string]string) (actions.Action, actions.Target, string, error) {
+	a, t, input, err := undoing(u, secrets)
+	if a.Undoes.Action == "" {
+		a.Undoes = actions.Undone{Action: u.Action, AuditID: u.AuditID}
+	}
+	return a, t, input, err
+}
+
+func undoing(u *actions.Undo, secrets map[string]string) (actions.Action, actions.Target, string, error) {
+	missing := func() error {
+		return actions.Refuse("fathom keeps no secrets. To undo this, write %s of %s.", strings.Join(slices.Sorted(maps.Keys(Secrets(u))), ", "), u.Target)
+	}
+	if u.Created {
+		return uncreate(u), u.Target, "", nil
+	}
+	if u.Deleted != nil {
+		o := restore(u, u.Deleted, "", secrets)
+		if holdsMask(o) {
+			return actions.Action{}, u.Target, "", missing()
+		}
+		manifest, err := json.Marshal(o)
+		if volume := volumeOf(u.Deleted); volume != "" {
+			return createClaim(volume), u.Target, string(manifest), err
+		}
+		return creation("undo.create", "Undo", actions.AnyObject), u.Target, string(manifest), err
+	}
+	var plain, secret []edits.Edit
+	var stays []string
+	for _, e := range edits.Reverse(u.Edits) {
+		if !e.Lost {
+			plain = append(plain, e)
+			continue
+		}
+		e.Is = restore(u, e.Is, e.Field(), secrets)
+		if holdsMask(e.Is) {
+			stays = append(stays, e.Field())
+			continue
+		}
+		secret = append(secret, e)
+	}
+	if len(plain)+len(secret) == 0 {
+		return actions.Action{}, u.Target, "", missing()
+	}
+	return takeBack(*u, plain, secret, stays), u.Target, "", nil
+}
+
+func holdsMask(v any) (found bool) {
+	fill(v, "", func(_, masked string) string { found = true; return masked })
+	return found
+}
+
+// writeSecrets makes edits whose old values are known only masked. It returns those whose field has changed since.
+func writeSecrets(o *unstructured.Unstructured, all []edits.Edit) (conflicts []string) {
+	now := masked(o.Object)
+	for _, e := range all {
+		if !reflect.DeepEqual(edits.At(now, e.Path), e.Was) && !reflect.DeepEqual(edits.At(o.Object, e.Path), e.Is) {
+			conflicts = append(conflicts, e.Field())
+		}
+	}
+	if conflicts == nil {
+		edits.Force(o.Object, all)
+	}
+	return conflicts
+}
+
+// masked returns a copy of an object without its secrets. What is only unpacked for display is masked as a whole.
+func masked(o map[string]any) map[string]any {
+	v, _ := mask.Object(runtime.DeepCopyJSON(o), mask.Options{})
+	m := v.(map[string]any)
+	for _, e := range edits.Between(o, m) {
+		text, was := e.Was.(string)
+		if _, is := e.Is.(string); was && !is && e.Is != nil {
+			e.Is = new(mask.Options).Mark(text)
+			edits.Force(m, []edits.Edit{e})
+		}
+	}
+	return m
+}

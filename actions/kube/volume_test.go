@@ -1,0 +1,29 @@
+package kube
+
+import (
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
+	"fathom/actions/loss"
+)
+
+// The question before a volume is deleted says whether it is in use, and what becomes of its data.
+func TestDeletingAVolume(t *testing.T) {
+	for state, want := range map[string][]string{
+		"Released Retain": {"stays in the storage system"},
+		"Bound Retain":    {"in use by claim shop/data", "stays in the storage system"},
+		"Bound Delete":    {"in use by claim shop/data", "may be deleted with it"},
+	} {
+		phase, policy, _ := strings.Cut(state, " ")
+		lines := loss.StoredData(t.Context(), nil, actions.Target{Resource: "persistentvolumes"}, &unstructured.Unstructured{Object: map[string]any{"status": map[string]any{"phase": phase},
+			"spec": map[string]any{"persistentVolumeReclaimPolicy": policy, "claimRef": map[string]any{"namespace": "shop", "name": "data"}}}})
+		for i := range want {
+			if len(lines) != len(want) || !strings.Contains(lines[i], want[i]) {
+				t.Errorf("%s: %q", state, lines)
+			}
+		}
+	}
+}

@@ -1,0 +1,309 @@
+package loss
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/internal/figure"
+)
+
+// Survey finds the volume claims that go with objects. It reads each list and each owner once, for any number of targets.
+// It is safe for concurrent use.
+type Survey struct {
+	Cluster *cluster.Cluster
+
+	mu      sync.Mutex
+	claims  map[string]func() ([]*corev1.PersistentVolumeClaim, error) // by namespace
+	owners  map[types.UID]func() (*unstructured.Unstructured, error)
+	deleted []actions.Target // see [actions.Losses]
+}
+
+func (s *Survey) willDelete(namespace, claim string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.deleted = append(s.deleted, actions.ClaimTarget(namespace, claim))
+}
+
+// NewSurvey returns a survey that has read nothing yet.
+func NewSurvey(c *cluster.Cluster) *Survey {
+	return &Survey{Cluster: c, claims: map[string]func() ([]*corev1.PersistentVolumeClaim, error){}, owners: map[types.UID]func() (*unstructured.Unstructured, error){}}
+}
+
+// readOnce returns what read has returned for the first caller with this key.
+func readOnce[K comparable, V any](mu *sync.Mutex, all map[K]func() (V, error), key K, read func() (V, error)) (V, error) {
+	mu.Lock()
+	if all[key] == nil {
+		all[key] = sync.OnceValues(read)
+	}
+	get := all[key]
+	mu.Unlock()
+	return get()
+}
+
+// claimsIn returns the claims of a namespace, or of all. The slice must not be modified.
+func (s *Survey) claimsIn(ctx context.Context, namespace string) ([]*corev1.PersistentVolumeClaim, error) {
+	return readOnce(&s.mu, s.claims, namespace, func() ([]*corev1.PersistentVolumeClaim, error) {
+		k, err := actions.KubeOf(s.Cluster)
+		if err != nil {
+			return nil, err
+		}
+		return actions.ListAll[*corev1.PersistentVolumeClaim](ctx, "the volume claims", k.CoreV1().PersistentVolumeClaims(namespace).List)
+	})
+}
+
+// ownedClaims returns the claims that the garbage collector deletes after an object. Those of ephemeral volumes are left
+// out: like an emptyDir, they are meant to go with their pod.
+func (s *Survey) ownedClaims(ctx context.Context, t actions.Target) (owned []*corev1.PersistentVolumeClaim, err error) {
+	all, err := s.claimsIn(ctx, t.Namespace)
+	for _, c := range all {
+		if by := metav1.GetControllerOf(c); by != nil && by.Kind == "Pod" && strings.HasPrefix(c.Name, by.Name+"-") {
+			continue
+		}
+		goes, failed := s.collected(ctx, c, t, nil)
+		if goes {
+			owned = append(owned, c)
+		}
+		err = errors.Join(err, failed)
+	}
+	return owned, err
+}
+
+// collected reports whether an object loses all its owners when t is deleted. below are the objects that led to it,
+// because references can form a circle.
+func (s *Survey) collected(ctx context.Context, o metav1.Object, t actions.Target, below []types.UID) (goes bool, err error) {
+	for _, ref := range o.GetOwnerReferences() {
+		if string(ref.UID) == t.UID {
+			goes = true
+			continue
+		}
+		if t.Resource == "pods" || slices.Contains(below, ref.UID) {
+			return false, nil
+		}
+		owner, err := s.owner(ctx, o.GetNamespace(), ref)
+		if harmless(err) && err != nil { // it is gone, and holds nothing
+			continue
+		}
+		if err != nil {
+			return goes, err
+		}
+		if too, err := s.collected(ctx, owner, t, append(slices.Clip(below), ref.UID)); !too {
+			return false, err
+		}
+		goes = true
+	}
+	return goes, nil
+}
+
+func (s *Survey) owner(ctx context.Context, namespace string, ref metav1.OwnerReference) (*unstructured.Unstructured, error) {
+	return readOnce(&s.mu, s.owners, ref.UID, func() (*unstructured.Unstructured, error) {
+		all, err := s.Cluster.Kube().Resources(ctx)
+		if err != nil {
+			return nil, err
+		}
+		kind := schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind()
+		for _, r := range all.List {
+			if r.GVK().GroupKind() != kind {
+				continue
+			}
+			if !r.Namespaced {
+				namespace = ""
+			}
+			return actions.GetObject(ctx, s.Cluster, actions.Target{Kind: r.Kind, Group: r.Group, Version: r.Version, Resource: r.Name, Namespace: namespace, Name: ref.Name, UID: string(ref.UID)}, "")
+		}
+		return nil, fmt.Errorf("the API server does not serve %s", kind)
+	})
+}
+
+func isStatefulSet(t actions.Target) bool { return t.Group == "apps" && t.Resource == "statefulsets" }
+
+// ordinals returns the first ordinal of the pods of a StatefulSet, and the one after the last.
+func ordinals(set *appsv1.StatefulSet) (start, end int) {
+	start = int(ptr.Deref(set.Spec.Ordinals, appsv1.StatefulSetOrdinals{}).Start)
+	return start, start + int(ptr.Deref(set.Spec.Replicas, 1))
+}
+
+func retention(set *appsv1.StatefulSet) appsv1.StatefulSetPersistentVolumeClaimRetentionPolicy {
+	return ptr.Deref(set.Spec.PersistentVolumeClaimRetentionPolicy, appsv1.StatefulSetPersistentVolumeClaimRetentionPolicy{})
+}
+
+// ordinalOf returns which pod of a StatefulSet a claim belongs to. The policy does not apply to a claim that something else
+// controls (k8s.io/kubernetes/pkg/controller/statefulset/stateful_set_utils.go).
+func ordinalOf(c *corev1.PersistentVolumeClaim, set *appsv1.StatefulSet) (n int, ok bool) {
+	start, end := ordinals(set)
+	for _, template := range set.Spec.VolumeClaimTemplates {
+		number, ok := strings.CutPrefix(c.Name, template.Name+"-"+set.Name+"-")
+		if n, err := strconv.Atoi(number); ok && err == nil && start <= n && n < end {
+			by := metav1.GetControllerOf(c)
+			return n, by == nil || by.UID == set.UID || by.Kind == "Pod" && by.Name == set.Name+"-"+number
+		}
+	}
+	return 0, false
+}
+
+// lostByScaling names the claims of the pods that a StatefulSet no longer has after a change, if its policy deletes them.
+func (s *Survey) lostByScaling(ctx context.Context, t actions.Target, before, after *unstructured.Unstructured) ([]string, error) {
+	was, errWas := actions.Typed[appsv1.StatefulSet](before)
+	is, err := actions.Typed[appsv1.StatefulSet](after)
+	if err = errors.Join(errWas, err); err != nil {
+		return nil, err
+	}
+	if was.Status.Replicas > ptr.Deref(was.Spec.Replicas, 1) && retention(was).WhenScaled != retention(is).WhenScaled {
+		was.Spec.Replicas = ptr.To[int32](math.MaxInt32 / 2) // the new policy also applies to the pods that are still on their way out
+	}
+	from, to := ordinals(was)
+	start, end := ordinals(is)
+	if retention(is).WhenScaled != appsv1.DeletePersistentVolumeClaimRetentionPolicyType || len(was.Spec.VolumeClaimTemplates) == 0 || start <= from && to <= end {
+		return nil, nil
+	}
+	const why = "Its persistentVolumeClaimRetentionPolicy says whenScaled: Delete."
+	all, err := s.claimsIn(ctx, t.Namespace)
+	if err != nil {
+		s.willDelete(t.Namespace, "")
+		return []string{"The claims of the pods that go will be deleted, and their data may be lost; they could not be read.", why}, nil
+	}
+	goes := slices.DeleteFunc(slices.Clone(all), func(c *corev1.PersistentVolumeClaim) bool {
+		n, ok := ordinalOf(c, was)
+		return !ok || start <= n && n < end
+	})
+	if len(goes) == 0 {
+		return nil, nil
+	}
+	return append(s.fates(ctx, goes), why), nil
+}
+
+// lostWithSet names the claims that are deleted with a StatefulSet: those that it owns, and those that its controller is
+// about to give it.
+func (s *Survey) lostWithSet(ctx context.Context, t actions.Target, o *unstructured.Unstructured) []string {
+	goes, _ := s.ownedClaims(ctx, t) // without the policy, it owns none unless somebody has arranged that
+	set, err := actions.Typed[appsv1.StatefulSet](o)
+	if err != nil || retention(set).WhenDeleted != appsv1.DeletePersistentVolumeClaimRetentionPolicyType || len(set.Spec.VolumeClaimTemplates) == 0 {
+		return s.fates(ctx, goes)
+	}
+	const why = "Its persistentVolumeClaimRetentionPolicy says whenDeleted: Delete."
+	all, err := s.claimsIn(ctx, t.Namespace)
+	if err != nil {
+		s.willDelete(t.Namespace, "")
+		return []string{"Its claims will be deleted, and their data may be lost; they could not be read.", why}
+	}
+	for _, c := range all {
+		if _, ok := ordinalOf(c, set); ok && len(c.OwnerReferences) == 0 {
+			goes = append(goes, c)
+		}
+	}
+	if len(goes) == 0 {
+		return nil
+	}
+	return append(s.fates(ctx, goes), why)
+}
+
+// lostByReclaiming says that a volume without a claim is emptied as soon as its policy allows it.
+func (s *Survey) lostByReclaiming(_ context.Context, _ actions.Target, before, after *unstructured.Unstructured) ([]string, error) {
+	phase, _, _ := unstructured.NestedString(before.Object, "status", "phase")
+	was, _, _ := unstructured.NestedString(before.Object, "spec", "claimRef", "uid")
+	is, _, _ := unstructured.NestedString(after.Object, "spec", "claimRef", "uid")
+	switch {
+	case !erases(after) || is == "" && was != "": // without the UID it waits for a claim
+	case phase == string(corev1.VolumeReleased) && !erases(before):
+		return []string{"Its data will be deleted at once, because its claim is gone."}, nil
+	case phase == string(corev1.VolumeBound) && is != was:
+		return []string{"Its data will be deleted at once: with another claimRef.uid, Kubernetes takes its claim for gone."}, nil
+	}
+	return nil, nil
+}
+
+// lostByOwners says that the garbage collector deletes a claim that is given only owners that do not exist, as in an old export.
+func (s *Survey) lostByOwners(ctx context.Context, t actions.Target, before, after *unstructured.Unstructured) ([]string, error) {
+	owners := after.GetOwnerReferences()
+	if len(owners) == 0 || slices.EqualFunc(owners, before.GetOwnerReferences(), func(a, b metav1.OwnerReference) bool { return a.UID == b.UID }) {
+		return nil, nil
+	}
+	for _, ref := range owners {
+		if _, err := s.owner(ctx, t.Namespace, ref); err == nil || !harmless(err) {
+			return nil, err
+		}
+	}
+	claim, err := actions.Typed[corev1.PersistentVolumeClaim](before)
+	if err != nil {
+		return nil, err
+	}
+	return append(s.fates(ctx, []*corev1.PersistentVolumeClaim{claim}), "None of its new owners exists with that UID."), nil
+}
+
+func reclaimPolicy(volume *unstructured.Unstructured) string {
+	policy, _, _ := unstructured.NestedString(volume.Object, "spec", "persistentVolumeReclaimPolicy")
+	return policy
+}
+
+// erases reports whether the data of a volume is deleted after its claim.
+func erases(volume *unstructured.Unstructured) bool {
+	p := corev1.PersistentVolumeReclaimPolicy(reclaimPolicy(volume))
+	return p == corev1.PersistentVolumeReclaimDelete || p == corev1.PersistentVolumeReclaimRecycle
+}
+
+func volumeTarget(name string) actions.Target {
+	return actions.Target{Kind: "PersistentVolume", Version: "v1", Resource: "persistentvolumes", Name: name}
+}
+
+// fates names claims that will be deleted, and says what becomes of their data, the worst first.
+func (s *Survey) fates(ctx context.Context, claims []*corev1.PersistentVolumeClaim) (lines []string) {
+	const erased, unknown, kept, empty = 0, 1, 2, 3
+	volumes, fate := make([]actions.Target, len(claims)), make([]int, len(claims))
+	for i, c := range claims {
+		volumes[i] = volumeTarget(c.Spec.VolumeName)
+		s.willDelete(c.Namespace, c.Name)
+	}
+	eachKind(volumes, func(i int, t actions.Target) {
+		if fate[i] = empty; t.Name == "" {
+			return
+		}
+		switch v, err := actions.GetObject(ctx, s.Cluster, t, ""); {
+		case apierrors.IsNotFound(err):
+		case err != nil:
+			fate[i] = unknown
+		case erases(v):
+			fate[i] = erased
+		default:
+			fate[i] = kept
+		}
+	})
+	for which, format := range []string{
+		erased:  "%s will be deleted with all data, for good: %s.",
+		unknown: "%s will be deleted, and the data may be lost (the reclaim policy could not be read): %s.",
+		kept:    "%s will be deleted: %s. The data is kept (reclaim policy Retain), but no new pod gets it.",
+		empty:   "%s without a volume will be deleted: %s.",
+	} {
+		var names []string
+		for i, c := range claims {
+			switch size, known := c.Status.Capacity[corev1.ResourceStorage]; {
+			case fate[i] != which:
+			case which == kept:
+				names = append(names, fmt.Sprintf("%s (volume %s)", c.Name, c.Spec.VolumeName))
+			case known:
+				names = append(names, fmt.Sprintf("%s (%s)", c.Name, &size))
+			default:
+				names = append(names, c.Name)
+			}
+		}
+		if len(names) > 0 {
+			lines = append(lines, fmt.Sprintf(format, figure.Plural(len(names), "claim"), strings.Join(names, ", ")))
+		}
+	}
+	return lines
+}

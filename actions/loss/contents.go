@@ -1,0 +1,190 @@
+package loss
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/internal/figure"
+)
+
+// countingAtOnce is how many kinds are counted at the same time, so that a question costs the API server little.
+const countingAtOnce = 8
+
+// Contents says what is deleted with a namespace or a custom resource definition, with the number of each kind.
+func Contents(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unstructured.Unstructured) []string {
+	all, err := c.Kube().Resources(ctx)
+	if err != nil {
+		return []string{"What is deleted with it could not be read: " + cluster.Explain(err)}
+	}
+	var kinds []actions.Target
+	for _, r := range all.List {
+		of := actions.Target{Kind: r.Singular, Group: r.Group, Version: r.Version, Resource: r.Name, Namespace: t.Name}
+		switch {
+		case t.Resource == "customresourcedefinitions" && r.FullName() == t.Name:
+			of.Namespace = ""
+		case t.Resource != "namespaces" || !r.Namespaced || r.Name == "events" || r.Group == "metrics.k8s.io":
+			continue
+		}
+		kinds = append(kinds, of)
+	}
+	type count struct {
+		of  actions.Target
+		n   int64
+		err error
+	}
+	counts := make([]count, len(kinds))
+	eachKind(kinds, func(i int, k actions.Target) {
+		n, err := countObjects(ctx, c.Kube().Typed().CoreV1().RESTClient(), k)
+		counts[i] = count{k, n, err}
+	})
+	slices.SortStableFunc(counts, func(a, b count) int { return int(b.n - a.n) })
+	var some []string
+	unread := 0
+	for _, k := range counts {
+		switch {
+		case k.err != nil:
+			unread++
+		case k.n > 0:
+			word := k.of.Resource
+			if k.n == 1 {
+				word = cmp.Or(k.of.Kind, word)
+			}
+			some = append(some, figure.Count(int(k.n))+" "+word)
+		}
+	}
+	lines := []string{"There is nothing in it."}
+	if len(some) > 0 {
+		lines = []string{"Deleted with it, for good: " + strings.Join(some, ", ") + "."}
+	}
+	if unread > 0 {
+		lines = append(lines, fmt.Sprintf("%s could not be counted; they are deleted too.", figure.Plural(unread, "other kind")))
+	}
+	return lines
+}
+
+// eachKind calls do for some kinds at the same time, and returns when all are done.
+func eachKind(kinds []actions.Target, do func(i int, k actions.Target)) {
+	if len(kinds) == 1 {
+		do(0, kinds[0])
+		return
+	}
+	var wg sync.WaitGroup
+	turn := make(chan struct{}, countingAtOnce)
+	for i, k := range kinds {
+		wg.Go(func() {
+			turn <- struct{}{}
+			defer func() { <-turn }()
+			do(i, k)
+		})
+	}
+	wg.Wait()
+}
+
+// Orphans says what stays when an object is deleted without what it owns. Only objects in its namespace can be found.
+func Orphans(ctx context.Context, c *cluster.Cluster, t actions.Target) []string {
+	const unread = "What it owns stays, without an owner."
+	if t.Namespace == "" {
+		return []string{unread}
+	}
+	all, err := c.Kube().Resources(ctx)
+	if err != nil {
+		return []string{unread + " What that is could not be read: " + cluster.Explain(err)}
+	}
+	var kinds []actions.Target
+	for _, r := range all.List {
+		if r.Namespaced && r.Name != "events" && r.Group != "metrics.k8s.io" {
+			kinds = append(kinds, actions.Target{Kind: r.Kind, Group: r.Group, Version: r.Version, Resource: r.Name, Namespace: t.Namespace})
+		}
+	}
+	owned := make([][]string, len(kinds))
+	errs := make([]error, len(kinds))
+	eachKind(kinds, func(i int, k actions.Target) { owned[i], errs[i] = ownedBy(ctx, c, k, t.UID) })
+	names := slices.Concat(owned...)
+	lines := []string{"It owns nothing that would stay."}
+	if n := len(names); n > 0 {
+		const most = 8
+		if n > most {
+			names = append(names[:most], fmt.Sprintf("and %d more", n-most))
+		}
+		lines = []string{"These stay, without an owner: " + strings.Join(names, ", ") + "."}
+	}
+	if n := len(errs) - len(slices.DeleteFunc(errs, func(err error) bool { return err != nil })); n > 0 {
+		lines = append(lines, fmt.Sprintf("%s could not be read; what it owns of these stays too.", figure.Plural(n, "other kind")))
+	}
+	return lines
+}
+
+// ownedBy returns the names of the objects of a kind that an object owns.
+func ownedBy(ctx context.Context, c *cluster.Cluster, k actions.Target, uid string) (names []string, err error) {
+	client := c.Kube().Typed().CoreV1().RESTClient()
+	page := func(ctx context.Context, o metav1.ListOptions) (*metav1.PartialObjectMetadataList, error) {
+		var list metav1.PartialObjectMetadataList
+		raw, err := client.Get().AbsPath(k.Path("")...).VersionedParams(&o, scheme.ParameterCodec).
+			SetHeader("Accept", "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1").Do(ctx).Raw()
+		if err != nil {
+			return nil, err
+		}
+		return &list, json.Unmarshal(raw, &list)
+	}
+	err = cluster.Each(ctx, page, func(o *metav1.PartialObjectMetadata) {
+		if slices.ContainsFunc(o.OwnerReferences, func(r metav1.OwnerReference) bool { return string(r.UID) == uid }) {
+			names = append(names, k.Kind+" "+o.Name)
+		}
+	})
+	return names, err
+}
+
+// countObjects returns the number of objects of a kind, without reading them all.
+func countObjects(ctx context.Context, client rest.Interface, t actions.Target) (int64, error) {
+	list, err := actions.Send(ctx, client.Get().AbsPath(t.Path("")...).Param("limit", "1"))
+	if err != nil {
+		return 0, err
+	}
+	items, _, _ := unstructured.NestedSlice(list.Object, "items")
+	more, _, _ := unstructured.NestedInt64(list.Object, "metadata", "remainingItemCount")
+	return int64(len(items)) + more, nil
+}
+
+// StoredData says what becomes of the data in a volume.
+func StoredData(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unstructured.Unstructured) []string {
+	volume := o
+	if t.Resource == "persistentvolumeclaims" {
+		name, _, _ := unstructured.NestedString(o.Object, "spec", "volumeName")
+		if name == "" {
+			return []string{"It has no volume yet, so no data is lost."}
+		}
+		var err error
+		if volume, err = actions.GetObject(ctx, c, volumeTarget(name), ""); err != nil {
+			return []string{"Its data may be lost: whether its volume is kept could not be read."}
+		}
+	}
+	text := func(path ...string) string { s, _, _ := unstructured.NestedString(volume.Object, path...); return s }
+	deletes := erases(volume)
+	switch {
+	case t.Resource == "persistentvolumeclaims" && deletes:
+		return []string{fmt.Sprintf("Its data is deleted with it: volume %s has the reclaim policy %s.", volume.GetName(), reclaimPolicy(volume))}
+	case t.Resource == "persistentvolumeclaims":
+		return []string{fmt.Sprintf("The data in volume %s is kept, but nothing refers to it any more.", volume.GetName())}
+	}
+	var lines []string
+	if text("status", "phase") == "Bound" {
+		lines = append(lines, fmt.Sprintf("It is in use by claim %s/%s. It stays Terminating until that claim is deleted, which cannot be called off.",
+			text("spec", "claimRef", "namespace"), text("spec", "claimRef", "name")))
+	}
+	if deletes {
+		return append(lines, "Its reclaim policy is "+reclaimPolicy(volume)+", so its data may be deleted with it.")
+	}
+	return append(lines, "Its data stays in the storage system, but Kubernetes no longer knows of it.")
+}

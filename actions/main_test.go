@@ -1,0 +1,17 @@
+package actions_test
+
+import (
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"fathom/actions/registry"
+	"fathom/internal/testutil/testactions"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func newRig(t *testing.T, s testactions.Servers) *testactions.Rig {
+	t.Helper()
+	return testactions.NewRig(t, s, registry.Known())
+}

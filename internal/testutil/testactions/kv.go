@@ -1,0 +1,207 @@
+package testactions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"fathom/actions"
+)
+
+// KV contains the keys and leases of a [fakeEtcd]. It supports single keys, and transactions that compare mod
+// revisions.
+type KV struct {
+	pb.UnimplementedLeaseServer
+
+	mu       sync.Mutex
+	revision int64
+	keys     map[string]*mvccpb.KeyValue
+	leases   map[int64]int64 // seconds
+	Txns     []*pb.TxnRequest
+	// OnTxn is called before a transaction, and after it has taken effect. If it returns an error, that is the answer.
+	OnTxn    func() error
+	AfterTxn func() error
+	Refuse   error // of every read
+
+	Serves bool // the members use these keys instead of a few of their own; guarded by fakeEtcd.mu
+}
+
+// NewKeys returns a cluster of n members that use the keys in its kv.
+func NewKeys(t *testing.T, n int) *Etcd {
+	f := NewEtcd(t, n)
+	f.KV.Serves = true
+	return f
+}
+
+func (f *Etcd) servesKeys() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.KV.Serves
+}
+
+// Set writes a key without fathom and returns its target.
+func (f *KV) Set(key, value string, lease int64) actions.Target {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.put(&pb.PutRequest{Key: []byte(key), Value: []byte(value), Lease: lease})
+	if lease != 0 {
+		if f.leases == nil {
+			f.leases = map[int64]int64{}
+		}
+		f.leases[lease] = 60
+	}
+	return KeyTarget(key, f.keys[key])
+}
+
+func (f *KV) Remove(key string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	delete(f.keys, key)
+	f.revision++
+}
+
+func (f *KV) Get(key string) *mvccpb.KeyValue {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.keys[key]
+}
+
+func (f *KV) put(r *pb.PutRequest) {
+	if f.keys == nil {
+		f.keys, f.revision = map[string]*mvccpb.KeyValue{}, 100
+	}
+	f.revision++
+	kv := &mvccpb.KeyValue{Key: r.Key, Value: r.Value, Lease: r.Lease, ModRevision: f.revision, CreateRevision: f.revision, Version: 1}
+	if was := f.keys[string(r.Key)]; was != nil {
+		kv.CreateRevision, kv.Version = was.CreateRevision, was.Version+1
+		if r.IgnoreLease {
+			kv.Lease = was.Lease
+		}
+	}
+	f.keys[string(r.Key)] = kv
+}
+
+func (f *KV) Range(_ context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.Refuse != nil {
+		return nil, f.Refuse
+	}
+	if r.Serializable && string(r.Key) != "/registry/namespaces/kube-system" { // by which a cluster is recognized
+		return nil, errors.New("a write is decided on by a linearizable read")
+	}
+	return f.read(r), nil
+}
+
+func (f *KV) read(r *pb.RangeRequest) *pb.RangeResponse {
+	out := &pb.RangeResponse{Header: &pb.ResponseHeader{Revision: f.revision}}
+	if kv := f.keys[string(r.Key)]; kv != nil {
+		out.Kvs = []*mvccpb.KeyValue{kv}
+	}
+	return out
+}
+
+func (f *KV) Txn(_ context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
+	f.mu.Lock()
+	on, after := f.OnTxn, f.AfterTxn
+	f.mu.Unlock()
+	if on != nil {
+		if err := on(); err != nil {
+			return nil, err
+		}
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.Txns = append(f.Txns, r)
+	out := &pb.TxnResponse{Succeeded: true}
+	for _, c := range r.Compare {
+		rev := int64(0)
+		if kv := f.keys[string(c.Key)]; kv != nil {
+			rev = kv.ModRevision
+		}
+		out.Succeeded = out.Succeeded && c.Target == pb.Compare_MOD && c.Result == pb.Compare_EQUAL && rev == c.GetModRevision()
+	}
+	ops := r.Success
+	if !out.Succeeded {
+		ops = r.Failure
+	}
+	for _, op := range ops {
+		switch o := op.Request.(type) {
+		case *pb.RequestOp_RequestPut:
+			if o.RequestPut.IgnoreLease && f.keys[string(o.RequestPut.Key)] == nil {
+				return nil, rpctypes.ErrGRPCKeyNotFound
+			}
+			f.put(o.RequestPut)
+		case *pb.RequestOp_RequestDeleteRange:
+			delete(f.keys, string(o.RequestDeleteRange.Key))
+			f.revision++
+		case *pb.RequestOp_RequestRange:
+			out.Responses = append(out.Responses, &pb.ResponseOp{Response: &pb.ResponseOp_ResponseRange{ResponseRange: f.read(o.RequestRange)}})
+		}
+	}
+	out.Header = &pb.ResponseHeader{Revision: f.revision}
+	if after != nil {
+		return nil, after()
+	}
+	return out, nil
+}
+
+func (f *KV) LeaseTimeToLive(_ context.Context, r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.Refuse != nil {
+		return nil, f.Refuse
+	}
+	ttl, ok := f.leases[r.ID]
+	if !ok {
+		return &pb.LeaseTimeToLiveResponse{ID: r.ID, TTL: -1}, nil
+	}
+	out := &pb.LeaseTimeToLiveResponse{ID: r.ID, TTL: ttl, GrantedTTL: ttl}
+	for k, kv := range f.keys {
+		if kv.Lease == r.ID && r.Keys {
+			out.Keys = append(out.Keys, []byte(k))
+		}
+	}
+	slices.SortFunc(out.Keys, slices.Compare)
+	return out, nil
+}
+
+func (f *KV) LeaseRevoke(_ context.Context, r *pb.LeaseRevokeRequest) (*pb.LeaseRevokeResponse, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if _, ok := f.leases[r.ID]; !ok {
+		return nil, rpctypes.ErrGRPCLeaseNotFound
+	}
+	delete(f.leases, r.ID)
+	for k, kv := range f.keys {
+		if kv.Lease == r.ID {
+			delete(f.keys, k)
+		}
+	}
+	f.revision++
+	if f.AfterTxn != nil {
+		return nil, f.AfterTxn()
+	}
+	return &pb.LeaseRevokeResponse{}, nil
+}
+
+// KeyTarget returns the target for a key, or for a key that does not exist if kv is nil.
+func KeyTarget(key string, kv *mvccpb.KeyValue) actions.Target {
+	t := actions.Target{Kind: "Key", Resource: "keys", Name: key, UID: key, ResourceVersion: "0"}
+	if kv != nil {
+		t.ResourceVersion = fmt.Sprint(kv.ModRevision)
+		t.Detail = map[string]string{"version": fmt.Sprint(kv.Version)}
+	}
+	return t
+}
+
+func LeaseTarget(id int64) actions.Target {
+	return actions.Target{Kind: "Lease", Resource: "leases", Name: fmt.Sprintf("%x", id), UID: fmt.Sprintf("%x", id)}
+}
