@@ -89,7 +89,7 @@ func testDrain(t *testing.T, s *sandbox) {
 		t.Errorf("stopped: %s: %s; left %d pods", o.Status, o.Message, len(left))
 	}
 	must(t, s.kube.PolicyV1().PodDisruptionBudgets(drainSpace).Delete(t.Context(), "single", metav1.DeleteOptions{}))
-	if o = r.RunAction(drain, "", target); o.Status != actions.Done {
+	if o = r.RunAll(drain, "", target)[0]; o.Status != actions.Done {
 		t.Errorf("outcome %+v", o)
 	}
 	t.Log(o.Message)

@@ -17,6 +17,7 @@ import (
 
 	"fathom/actions"
 	etcdactions "fathom/actions/etcd"
+	"fathom/internal/testutil/testactions"
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testsandbox"
 )
@@ -35,7 +36,7 @@ func TestEtcdOperations(t *testing.T) {
 
 // etcdRig is a real etcd cluster with a runner, and a client that is independent of fathom.
 type etcdRig struct {
-	*testsandbox.Runner
+	*testactions.Rig
 	t   *testing.T
 	c   *testcluster.Cluster
 	cli *clientv3.Client

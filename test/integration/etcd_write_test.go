@@ -42,7 +42,7 @@ func TestEtcdWrites(t *testing.T) {
 		if o := auditor.Act(id, input, target); o.Status != actions.Denied {
 			t.Errorf("read-only %s: %+v", id, o)
 		}
-		if _, err := auditor.Action(id).Do(t.Context(), auditor.Cluster, actions.Request{Target: target, Input: input, AuditID: "t"}); !errors.Is(err, cluster.ErrReadOnly) {
+		if _, err := auditor.Action(id).Do(t.Context(), auditor.Cluster(), actions.Request{Target: target, Input: input, AuditID: "t"}); !errors.Is(err, cluster.ErrReadOnly) {
 			t.Errorf("read-only %s past the runner: %v", id, err)
 		}
 	}

@@ -27,14 +27,14 @@ func testForward(t *testing.T, s *sandbox) {
 	target, g := s.deployment(t), group(t)
 	var f *forward.Forward
 	a := execactions.ForwardPorts(func(ctx context.Context, req actions.Request, ports []forward.Port) (string, error) {
-		all, err := forward.New(g, r.Cluster.Kube()).Start(ctx, forward.Target{GroupVersionResource: schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"},
+		all, err := forward.New(g, r.Cluster().Kube()).Start(ctx, forward.Target{GroupVersionResource: schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"},
 			Kind: target.Kind, Namespace: target.Namespace, Name: target.Name}, ports, req.AuditID)
 		if err == nil {
 			f = all[0]
 		}
 		return "started", err
 	})
-	if o := r.RunAction(a, ":8080", target); o.Status != actions.Done {
+	if o := r.RunAll(a, ":8080", target)[0]; o.Status != actions.Done {
 		t.Fatalf("%+v", o)
 	}
 
@@ -94,7 +94,7 @@ func testCopy(t *testing.T, s *sandbox) {
 	copied := func(files filecopy.Copy) {
 		t.Helper()
 		var p filecopy.Progress
-		o := r.RunAction(execactions.CopyFiles(t.Context(), g, files, &p), files.String(), target)
+		o := r.RunAll(execactions.CopyFiles(t.Context(), g, files, &p), files.String(), target)[0]
 		if done, _ := p.Now(); o.Status != actions.Done || !strings.Contains(o.Message, "the checksums match") || done < int64(len(data)) {
 			t.Fatalf("%+v, after %d bytes", o, done)
 		}

@@ -16,6 +16,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/internal/testutil/testactions"
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testsandbox"
 )
@@ -74,7 +75,7 @@ func (s *sandbox) options(t *testing.T) cluster.Options {
 	return testsandbox.Options(t, s.Kubeconfig(), s.EtcdEnv(t)...)
 }
 
-func (s *sandbox) runner(t *testing.T) *testsandbox.Runner {
+func (s *sandbox) runner(t *testing.T) *testactions.Rig {
 	return testsandbox.NewRunner(t, s.options(t))
 }
 

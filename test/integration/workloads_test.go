@@ -15,6 +15,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/testutil/testactions"
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testsandbox"
 )
@@ -120,7 +121,7 @@ func testWorkloads(t *testing.T, s *sandbox) {
 // actSettled first waits until the controllers have processed the last change of a deployment, so that they do not
 // write to it between the action's read and write. If that happens anyway, the outcome is a conflict, and actSettled
 // confirms again, as a user would.
-func (s *sandbox) actSettled(t *testing.T, r *testsandbox.Runner, id, input string, d actions.Target) (o actions.Outcome) {
+func (s *sandbox) actSettled(t *testing.T, r *testactions.Rig, id, input string, d actions.Target) (o actions.Outcome) {
 	t.Helper()
 	eventually(t, id+" without a conflict", func(ctx context.Context) bool {
 		got, err := s.kube.AppsV1().Deployments(d.Namespace).Get(ctx, d.Name, metav1.GetOptions{})
@@ -222,7 +223,7 @@ func testViewerAndReadOnly(t *testing.T, s *sandbox) {
 		t.Errorf("the viewer deletes: %+v", o)
 	}
 	auditor := testsandbox.NewRunner(t, readOnly(s.options(t)))
-	if _, err := auditor.Action("objects.delete").Do(t.Context(), auditor.Cluster, actions.Request{Target: pod, AuditID: "t"}); !errors.Is(err, cluster.ErrReadOnly) {
+	if _, err := auditor.Action("objects.delete").Do(t.Context(), auditor.Cluster(), actions.Request{Target: pod, AuditID: "t"}); !errors.Is(err, cluster.ErrReadOnly) {
 		t.Errorf("read-only: %v", err)
 	}
 	if _, err := s.kube.CoreV1().Pods(pod.Namespace).Get(t.Context(), pod.Name, metav1.GetOptions{}); err != nil {
@@ -273,7 +274,7 @@ func testMembersBelowKubernetes(t *testing.T, s *sandbox) {
 	}
 	auditor := testsandbox.NewRunner(t, readOnly(s.options(t)))
 	for _, id := range []string{"members.move-leader", "members.defragment"} {
-		if _, err := auditor.Action(id).Do(t.Context(), auditor.Cluster, actions.Request{Target: follower, AuditID: "t"}); !errors.Is(err, cluster.ErrReadOnly) {
+		if _, err := auditor.Action(id).Do(t.Context(), auditor.Cluster(), actions.Request{Target: follower, AuditID: "t"}); !errors.Is(err, cluster.ErrReadOnly) {
 			t.Errorf("read-only %s: %v", id, err)
 		}
 	}

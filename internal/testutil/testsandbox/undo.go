@@ -47,7 +47,7 @@ func UndoManyKinds(t *testing.T, c *testcluster.Cluster, each int) {
 	_, err = client.Resource(gvrOf(actions.Target{Version: "v1", Resource: "namespaces"})).Create(t.Context(), &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": "undo"}}}, metav1.CreateOptions{})
 	must(t, err)
-	known, err := r.Cluster.Kube().Resources(t.Context())
+	known, err := r.Cluster().Kube().Resources(t.Context())
 	must(t, err)
 	differs := map[string]map[string]bool{} // the generated fields by kind
 	objects := 0
@@ -99,7 +99,7 @@ func UndoManyKinds(t *testing.T, c *testcluster.Cluster, each int) {
 				t.Errorf("%s: labelled: %+v", target, labelled)
 				continue
 			}
-			if back, err := r.takeBack(labelled); err != nil || back.Status != actions.Done {
+			if back, err := takeBack(r, labelled); err != nil || back.Status != actions.Done {
 				t.Errorf("%s: label undone: %+v, %v", target, back, err)
 			}
 			same("changed back", before, read())
@@ -115,7 +115,7 @@ func UndoManyKinds(t *testing.T, c *testcluster.Cluster, each int) {
 				}
 				return nil
 			})
-			if back, err := r.takeBack(deleted); err != nil || back.Status != actions.Done {
+			if back, err := takeBack(r, deleted); err != nil || back.Status != actions.Done {
 				t.Errorf("%s: created again: %+v, %v", target, back, err)
 				continue
 			}
