@@ -35,7 +35,12 @@ var may = map[string][]string{
 	"fathom/analysis":          {"fathom/analysis", "fathom/watchers", "fathom/cluster"},
 	"fathom/analysis/finding":  {},
 	"fathom/backup":            {"fathom/backup", "fathom/watchers", "fathom/cluster"},
-	"fathom/actions":           {"fathom/actions", "fathom/analysis/schedule", "fathom/backup/snapfile", "fathom/cluster", "fathom/keymap"},
+	"fathom/actions":           {"fathom/actions/journal", "fathom/cluster", "fathom/keymap"}, // the runner knows no action
+	"fathom/actions/loss":      {"=fathom/actions", "fathom/cluster"},
+	"fathom/actions/kube":      {"=fathom/actions", "fathom/actions/loss", "fathom/analysis/schedule", "fathom/cluster", "fathom/keymap"},
+	"fathom/actions/etcd":      {"=fathom/actions", "fathom/actions/loss", "fathom/actions/journal", "fathom/backup/snapfile", "fathom/cluster", "fathom/keymap"},
+	"fathom/actions/exec":      {"=fathom/actions", "fathom/actions/kube", "fathom/actions/filecopy", "fathom/actions/forward", "fathom/cluster"},
+	"fathom/actions/registry":  {"fathom/actions"},
 	"fathom/views":             append([]string{"fathom/views"}, forViews...),
 	"fathom/ui/pane":           {"fathom/actions", "fathom/watchers", "fathom/keymap", "fathom/theme", "fathom/ui/draw"},
 	"fathom/ui":                {"fathom/ui", "fathom/actions", "fathom/watchers", "fathom/keymap", "fathom/theme"},
