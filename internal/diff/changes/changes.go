@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"fathom/internal/diff/edits"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
 )
@@ -36,7 +37,7 @@ type Change struct {
 func Between(before, after map[string]any, err func() error) Change {
 	c := Change{Status: !reflect.DeepEqual(before["status"], after["status"])}
 	d := differ{kind: fmt.Sprint(after["kind"])}
-	d.walk(nil, before, after)
+	edits.Walk(before, after, d.visit)
 	if d.values { // which may be secret
 		seed := maphash.MakeSeed()
 		o := mask.Options{Err: err, Tag: func(s string) string { return fmt.Sprintf("%016x", maphash.String(seed, s)) }}
@@ -47,7 +48,7 @@ func Between(before, after map[string]any, err func() error) Change {
 			return v
 		}
 		d = differ{kind: d.kind}
-		d.walk(nil, masked(before), masked(after))
+		edits.Walk(masked(before), masked(after), d.visit)
 	}
 	slices.SortStableFunc(d.found, func(a, b found) int { return cmp.Compare(a.rank, b.rank) })
 	told := set{}
@@ -87,42 +88,31 @@ type found struct {
 	text string
 }
 
-// walk compares the values at a path. nil means that there is none.
-func (d *differ) walk(p path, a, b any) {
+// visit describes the values at a path, or returns what is in them; see [edits.Walk]. Of that, what the new one has comes
+// first, in order, and then what was removed.
+func (d *differ) visit(at []string, a, b any) (x, y map[string]any, order []string) {
+	p := path(at)
 	if p.noise(d.kind) || same(p, a, b) {
-		return
+		return nil, nil, nil
 	}
 	s := p.subject(d.several)
 	if s.text == subjectCause && b == nil { // the next change has none
-		return
+		return nil, nil, nil
 	}
 	if !s.whole {
 		if x, y, ok := fields(p, a, b); ok {
-			d.each(p, x, y, slices.Sorted(maps.Keys(y)))
-			return
+			return x, y, slices.Sorted(maps.Keys(y))
 		}
-		if x, y, order, ok := elements(p, a, b); ok {
+		if x, y, order = elements(p, a, b); x != nil {
 			if p.last() == "containers" {
 				d.several = len(x) > 1 || len(y) > 1
 			}
-			d.each(p, x, y, order)
-			return
+			return x, y, order
 		}
 	}
 	d.values = d.values || slices.ContainsFunc(p, isElement)
 	d.found = append(d.found, found{s.rank, d.words(p, s, a, b)})
-}
-
-// each compares two maps by key: first the keys of the new one in order, then those that were removed.
-func (d *differ) each(p path, a, b map[string]any, order []string) {
-	for _, k := range order {
-		d.walk(append(p[:len(p):len(p)], k), a[k], b[k])
-	}
-	for _, k := range slices.Sorted(maps.Keys(a)) {
-		if _, ok := b[k]; !ok {
-			d.walk(append(p[:len(p):len(p)], k), a[k], nil)
-		}
-	}
+	return nil, nil, nil
 }
 
 // fields returns two values as maps, if they can be compared by key. If users choose the keys, a missing map counts as
@@ -137,53 +127,33 @@ func fields(p path, a, b any) (x, y map[string]any, ok bool) {
 // names are fields that identify the elements of a list.
 var names = []string{"name", "key", "type", "mountPath", "containerPort", "port", "ip"}
 
-// elements returns two lists as maps by the names of their elements, if they have names. order contains the names in
-// the second list.
-func elements(p path, a, b any) (x, y map[string]any, order []string, ok bool) {
+// elements returns two lists as maps by the names of their elements, or nil if one has no name or a masked one. order
+// contains the names in the second list.
+func elements(p path, a, b any) (x, y map[string]any, order []string) {
 	listA, isA := a.([]any)
 	listB, isB := b.([]any)
 	if !isA && a != nil || !isB && b != nil || len(listA)+len(listB) == 0 {
-		return nil, nil, nil, false
+		return nil, nil, nil
 	}
-	for _, name := range names {
-		x, _, ok = named(p, listA, name)
-		if ok {
-			y, order, ok = named(p, listB, name)
+	for _, by := range names {
+		nameOf := func(_ int, e any) (string, bool) {
+			name, _ := e.(string)
+			ok := name != "" && p.last() == "finalizers"
+			if m, _ := e.(map[string]any); m[by] != nil {
+				name, ok = fmt.Sprint(m[by]), true
+			}
+			return name, ok && !mask.Marked(name)
 		}
-		if ok {
-			return x, y, order, true
+		x, _ = edits.Elements(listA, nameOf)
+		if y, order = edits.Elements(listB, nameOf); x != nil && y != nil {
+			return x, y, order
 		}
 	}
-	return nil, nil, nil, false
+	return nil, nil, nil
 }
 
-// named returns the elements of a list by name. It fails if an element has no name or a masked one.
-func named(p path, list []any, by string) (all map[string]any, order []string, ok bool) {
-	all = map[string]any{}
-	for _, e := range list {
-		name, _ := e.(string)
-		if m, isMap := e.(map[string]any); isMap && m[by] != nil {
-			name = fmt.Sprint(m[by])
-		} else if name == "" || p.last() != "finalizers" {
-			return nil, nil, false
-		}
-		if mask.Marked(name) {
-			return nil, nil, false
-		}
-		name = "[" + name + "]"
-		if _, twice := all[name]; twice {
-			return nil, nil, false
-		}
-		all[name], order = e, append(order, name)
-	}
-	return all, order, true
-}
-
-// same reports whether two values are equal. The same quantity can be written in several ways.
+// same reports whether two values that differ mean the same. A quantity can be written in several ways.
 func same(p path, a, b any) bool {
-	if reflect.DeepEqual(a, b) {
-		return true
-	}
 	if !isScalar(a) || !isScalar(b) {
 		return false
 	}

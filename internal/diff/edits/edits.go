@@ -26,26 +26,14 @@ func (e Edit) Field() string { return strings.ReplaceAll(strings.Join(e.Path, ".
 
 // Between returns the differences between two versions of an object, in order of their paths. Both must have been
 // decoded with k8s.io/apimachinery/pkg/util/json.
-func Between(before, after map[string]any) []Edit { return compare(nil, before, after, nil) }
-
-func compare(path []string, a, b any, out []Edit) []Edit {
-	if reflect.DeepEqual(a, b) {
-		return out
-	}
-	x, y, ok := keyed(a, b)
-	if !ok {
-		return append(out, Edit{Path: path, Was: runtime.DeepCopyJSONValue(a), Is: runtime.DeepCopyJSONValue(b)})
-	}
-	keys := slices.Collect(maps.Keys(x))
-	for k := range y {
-		if _, both := x[k]; !both {
-			keys = append(keys, k)
+func Between(before, after map[string]any) (out []Edit) {
+	Walk(before, after, func(path []string, a, b any) (x, y map[string]any, _ []string) {
+		if x, y, ok := keyed(a, b); ok {
+			return x, y, nil
 		}
-	}
-	slices.Sort(keys)
-	for _, k := range keys {
-		out = compare(append(path[:len(path):len(path)], k), x[k], y[k], out)
-	}
+		out = append(out, Edit{Path: path, Was: runtime.DeepCopyJSONValue(a), Is: runtime.DeepCopyJSONValue(b)})
+		return nil, nil, nil
+	})
 	return out
 }
 
@@ -65,17 +53,11 @@ func keyed(a, b any) (x, y map[string]any, ok bool) {
 // named returns the elements of a list by name, and their names in order. It returns nil if one has no name of its own.
 func named(v any) (all map[string]any, names []string) {
 	list, _ := v.([]any)
-	all = make(map[string]any, len(list))
-	for _, e := range list {
+	return Elements(list, func(_ int, e any) (string, bool) {
 		m, _ := e.(map[string]any)
 		name, ok := m["name"].(string)
-		name = "[" + name + "]"
-		if _, twice := all[name]; !ok || twice {
-			return nil, nil
-		}
-		all[name], names = e, append(names, name)
-	}
-	return all, names
+		return name, ok
+	})
 }
 
 // Apply makes the edits in an object. If some of the fields have neither their old nor their new value, somebody else

@@ -4,9 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
-	"reflect"
-	"slices"
 	"strconv"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -14,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/cluster"
+	"fathom/internal/diff/edits"
 	"fathom/internal/mask"
 	"fathom/watchers/etcd/codec"
 )
@@ -203,7 +201,23 @@ func Compare(stored, served map[string]any) ([]FieldDifference, error) {
 		}
 	}
 	var out []FieldDifference
-	compare("", a, b, &out)
+	byIndex := func(i int, _ any) (string, bool) { return strconv.Itoa(i), true }
+	edits.Walk(a, b, func(path []string, a, b any) (x, y map[string]any, order []string) {
+		x, isX := a.(map[string]any)
+		y, isY := b.(map[string]any)
+		if isX && isY {
+			return x, y, nil
+		}
+		listA, isA := a.([]any)
+		listB, isB := b.([]any)
+		if isA && isB { // those that only the stored one has come last
+			x, inA := edits.Elements(listA, byIndex)
+			y, inB := edits.Elements(listB, byIndex)
+			return x, y, append(inB, inA[min(len(inA), len(inB)):]...)
+		}
+		out = append(out, FieldDifference{Path: edits.Edit{Path: path}.Field(), Stored: a, Served: b})
+		return nil, nil, nil
+	})
 	return out, nil
 }
 
@@ -214,43 +228,6 @@ func plainJSON(m map[string]any) (map[string]any, error) {
 		return nil, fmt.Errorf("writing the object as JSON: %w", err)
 	}
 	return codec.ParseObject(data)
-}
-
-func compare(path string, a, b any, out *[]FieldDifference) {
-	if reflect.DeepEqual(a, b) {
-		return
-	}
-	ma, ok1 := a.(map[string]any)
-	mb, ok2 := b.(map[string]any)
-	if ok1 && ok2 {
-		keys := slices.Collect(maps.Keys(ma))
-		keys = slices.AppendSeq(keys, maps.Keys(mb))
-		slices.Sort(keys)
-		for _, k := range slices.Compact(keys) {
-			sub := k
-			if path != "" {
-				sub = path + "." + k
-			}
-			compare(sub, ma[k], mb[k], out)
-		}
-		return
-	}
-	la, ok1 := a.([]any)
-	lb, ok2 := b.([]any)
-	if ok1 && ok2 {
-		for i := range max(len(la), len(lb)) {
-			var x, y any
-			if i < len(la) {
-				x = la[i]
-			}
-			if i < len(lb) {
-				y = lb[i]
-			}
-			compare(fmt.Sprintf("%s[%d]", path, i), x, y, out)
-		}
-		return
-	}
-	*out = append(*out, FieldDifference{Path: path, Stored: a, Served: b})
 }
 
 // hide removes the values from differences.
