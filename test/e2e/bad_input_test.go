@@ -21,7 +21,8 @@ import (
 )
 
 // Invalid input leads to a one-line error and the right exit code, and does not open the screen.
-func testBadInput(t *testing.T, c *testcluster.Cluster) {
+func TestBadInput(t *testing.T) {
+	c := sample(t)
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		p := filepath.Join(dir, name)

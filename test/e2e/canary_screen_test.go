@@ -200,7 +200,7 @@ func (x *screen) at(surface string) {
 
 func (x *screen) wait(what string, ok func(*pty.Screen) bool) bool {
 	x.Helper()
-	if _, err := x.term.Wait(time.Minute, what, ok); err != nil {
+	if _, err := x.term.Wait(testcluster.Patience, what, func(s *pty.Screen) bool { return !s.Synchronized && ok(s) }); err != nil {
 		x.Error(x.surface, err)
 		if x.failures++; x.failures == 5 {
 			x.FailNow()
@@ -223,7 +223,7 @@ func (x *screen) settle() {
 	defer tick.Stop()
 	for began := time.Now(); time.Since(began) < 5*time.Second; <-tick.C {
 		x.mu.Lock()
-		still := time.Since(x.changed) > quiet && time.Since(began) > quiet
+		still := time.Since(x.changed) > quiet && time.Since(began) > quiet && !strings.Contains(x.frames.Row(1), "connecting")
 		if still { // what stands there now counts, however its bytes have come
 			x.last = ""
 			x.frame(time.Now())
@@ -235,7 +235,16 @@ func (x *screen) settle() {
 	}
 }
 
-func prompt(s *pty.Screen) bool { return strings.HasPrefix(s.Row(rows-1), ":") }
+// sync waits until the keys that were sent have been drawn, by opening and closing the command line.
+func (x *screen) sync() {
+	x.Helper()
+	x.send(":")
+	x.wait("the command line", prompt)
+	x.send(pty.Key("esc"))
+	x.wait("no command line", func(s *pty.Screen) bool { return !prompt(s) })
+}
+
+func prompt(s *pty.Screen) bool { _, h := s.Size(); return strings.HasPrefix(s.Row(h-1), ":") }
 
 // title is that of the pane: it is the only one.
 func title(s *pty.Screen) string { return s.Row(1) }
@@ -244,10 +253,14 @@ func title(s *pty.Screen) string { return s.Row(1) }
 func (x *screen) command(line string, see ...string) bool {
 	x.Helper()
 	x.at(":" + line)
-	x.send(":")
-	if !x.wait("the command line", prompt) {
-		return false
-	}
+	eventually(x, "the command line", func() error {
+		x.send(":")
+		_, err := x.term.Wait(5*time.Second, "a prompt", prompt)
+		if err != nil { // a dialog has opened late, and has taken the key
+			x.send(pty.Key("esc"))
+		}
+		return err
+	})
 	x.send(line + "\r")
 	return x.wait("the view "+line, func(s *pty.Screen) bool {
 		if prompt(s) {
@@ -275,7 +288,7 @@ func (x *screen) read(surface, key, kind string) bool {
 		return false
 	}
 	x.send("w")
-	x.settle()
+	x.sync()
 	for range 50 {
 		var before []string
 		x.term.Look(func(s *pty.Screen) { before = position.FindStringSubmatch(title(s)) })

@@ -19,10 +19,7 @@ import (
 	"fathom/views"
 )
 
-var (
-	sandbox = flag.String("canary.sandbox", "", "the folder of a running sandbox to use")
-	report  = flag.String("canary.report", "", "write what was found to this file")
-)
+var report = flag.String("canary.report", "", "write what was found to this file")
 
 // planted are the objects that the manifests in testdata make, or lead to, by the resource and the beginning of their names.
 var planted = []struct{ resource, scope, name string }{
@@ -57,37 +54,30 @@ var planted = []struct{ resource, scope, name string }{
 // documents are the keys that open what is known of an object, and how the title of each begins.
 var documents = []struct{ key, kind string }{{"y", "yaml"}, {"d", "describe"}, {"K", "value"}, {"V", "crosscheck"}}
 
-// TestIntegrationCanaries puts secrets wherever real clusters have them, and examines everything that fathom shows and
+// TestCanaries puts secrets wherever real clusters have them, and examines everything that fathom shows and
 // writes. None of the secrets may be visible, but the marker next to each must be.
-func TestIntegrationCanaries(t *testing.T) {
-	var c *testcluster.Cluster
-	if *sandbox != "" {
-		c = testcluster.At(t, *sandbox)
-	} else {
-		c = testcluster.Start(t, "--members", "1", "--nodes", "3", "--seed", "none")
-	}
+func TestCanaries(t *testing.T) {
+	c := ownLong(t, "--members", "1", "--nodes", "3", "--seed", "none")
 	var set canary.Set
 	keys := set.Plant(t, c)
 	found := &findings{set: &set, secrets: map[string]map[string]string{}, markers: map[string]map[string]bool{}}
 	t.Run("modes", func(t *testing.T) {
 		for _, mode := range []string{"read-only", "normal"} {
-			t.Run(mode, func(t *testing.T) {
-				t.Parallel()
-				args := []string{"--mouse"}
-				if mode == "read-only" {
-					args = []string{"--read-only"}
-				}
-				x := open(t, c, found, mode, args...)
-				for _, part := range []struct {
-					name string
-					do   func()
-				}{{"objects", x.objects}, {"logs", x.logs}, {"values", func() { x.values(c, keys) }}, {"everyKey", x.everyKey}} {
-					t.Run(part.name, func(t *testing.T) {
-						x.T = t
-						part.do()
-					})
-				}
-			})
+			args := "--mouse"
+			if mode == "read-only" {
+				args = "--read-only"
+			}
+			for name, part := range map[string]func(*screen){
+				"objects":   (*screen).objects,
+				"values":    func(x *screen) { x.logs(); x.values(c, keys) },
+				"even keys": func(x *screen) { x.everyKey(0) },
+				"odd keys":  func(x *screen) { x.everyKey(1) },
+			} {
+				t.Run(mode+" "+name, func(t *testing.T) {
+					t.Parallel()
+					part(open(t, c, found, mode, args))
+				})
+			}
 		}
 		t.Run("print", func(t *testing.T) {
 			t.Parallel()
@@ -168,7 +158,7 @@ func (x *screen) logs() {
 			x.wait("the log", func(s *pty.Screen) bool { return markerForm.MatchString(s.String()) })
 		}
 		x.send("w")
-		x.settle()
+		x.sync()
 	}
 }
 
@@ -207,15 +197,14 @@ func (x *screen) values(c *testcluster.Cluster, keys []string) {
 	}
 	x.at("watch, saved")
 	x.send("s")
-	x.settle()
+	x.wait("where to save", func(s *pty.Screen) bool { return s.Contains("save to ") })
 	x.send("\r") // under the name that is suggested
-	x.settle()
-	x.send(pty.Key("esc"))
-	x.settle()
+	x.wait("the saved file", func(s *pty.Screen) bool { return s.Contains("saved ") })
 }
 
 // everyKey presses every key of the key table where it has a meaning, but for those that end fathom, reveal a value or confirm an action.
-func (x *screen) everyKey() {
+// That takes long, so there are two halves.
+func (x *screen) everyKey(half int) {
 	places := map[keymap.Scope]string{
 		keymap.On("pods"): "pods canary", keymap.On("deployments"): "deployments canary", keymap.On("nodes"): "nodes", keymap.On("members"): "members",
 		keymap.On("etcd"): "members", keymap.On("keys"): "keys " + canary.Prefix, keymap.On("leases"): "etcd leases", keymap.On("snapshots"): "backups",
@@ -227,9 +216,9 @@ func (x *screen) everyKey() {
 	if err != nil {
 		x.Fatal(err)
 	}
-	for _, b := range keys.Bindings() {
+	for i, b := range keys.Bindings() {
 		place, ok := places[b.Scope]
-		if !ok || slices.Contains([]keymap.Intent{"global.quit", "global.suspend", "global.command"}, b.Intent) {
+		if !ok || i%2 != half || slices.Contains([]keymap.Intent{"global.quit", "global.suspend", "global.command"}, b.Intent) {
 			continue
 		}
 		for _, key := range b.Keys {

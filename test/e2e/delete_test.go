@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -39,25 +38,27 @@ func podTerminating(t *testing.T, c *testcluster.Cluster, namespace, name string
 	return p.DeletionTimestamp != nil
 }
 
-// testDelete deletes a pod with the keys, and asks an independent client whether it is gone.
-func testDelete(t *testing.T, c *testcluster.Cluster) {
-	env := c.Env(t)
-	term := testcluster.Open(t, 100, 30, env, "-c 'pods shop /frontend'")
-	s := term.WaitUntil("a running frontend pod", func(s string) bool { return strings.Contains(s, "frontend-") && strings.Contains(s, "Running") })
-	name := regexp.MustCompile(`frontend-[a-z0-9]+-[a-z0-9]+`).FindString(s)
-	uid := podUID(t, c, "shop", name)
+// TestDelete deletes a pod with the keys, and asks an independent client whether it is gone.
+func TestDelete(t *testing.T) {
+	c := sample(t)
+	ns, env := namespace(t, c), c.Env(t)
+	c.Kubectl(t, "create", "deployment", "web", "-n", ns, "--image=web:1", "--replicas=2")
+	term := testcluster.Open(t, 100, 30, env, "-c 'pods "+ns+"'")
+	s := term.WaitUntil("two running pods", func(s string) bool { return strings.Count(s, "Running") >= 2 && strings.Contains(s, "▸ web-") })
+	name := regexp.MustCompile(`▸ (web-[a-z0-9]+-[a-z0-9]+)`).FindStringSubmatch(s)[1]
+	uid := podUID(t, c, ns, name)
 	term.Keys("C-d")
-	term.WaitFor("─ Delete ─", "shop/"+name, testcluster.AsksYes, "will be deleted")
+	term.WaitFor("─ Delete ─", ns+"/"+name, testcluster.AsksYes, "will be deleted")
 	term.Keys("Escape")
 	term.WaitGone(testcluster.AsksYes)
-	if podUID(t, c, "shop", name) != uid {
+	if podUID(t, c, ns, name) != uid {
 		t.Fatal("the pod was deleted though the dialog was cancelled")
 	}
 	term.Keys("C-d")
 	term.WaitFor(testcluster.AsksYes, "will be deleted")
 	term.Answer("y")
-	testcluster.Eventually(t, time.Minute, "the pod is gone or replaced", func() error {
-		if got := podUID(t, c, "shop", name); got == uid && !podTerminating(t, c, "shop", name) {
+	eventually(t, "the pod is gone or replaced", func() error {
+		if got := podUID(t, c, ns, name); got == uid && !podTerminating(t, c, ns, name) {
 			return fmt.Errorf("pod %s still has UID %s", name, got)
 		}
 		return nil

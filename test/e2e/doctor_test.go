@@ -9,7 +9,8 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-func testDoctor(t *testing.T, c *testcluster.Cluster) {
+func TestDoctor(t *testing.T) {
+	c := sample(t)
 	out, errs, code := testcluster.Fathom(t, c.Env(t), "doctor")
 	if code != 0 || !strings.Contains(out, "etcd-1") || !strings.Contains(out, "v1.36.3") {
 		t.Errorf("doctor: exit %d, %s\n%s", code, errs, out)

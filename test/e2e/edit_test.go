@@ -4,22 +4,22 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
-	"time"
 
 	"fathom/internal/testutil/testcluster"
 )
 
-// testEditing edits objects of four kinds in the editor, which is a script, and reads them with kubectl.
-func testEditing(t *testing.T, c *testcluster.Cluster) {
-	c.Apply(t, `{"kind":"List","apiVersion":"v1","items":[
-		{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"editing"}},
-		{"kind":"Deployment","apiVersion":"apps/v1","metadata":{"name":"web","namespace":"editing"},"spec":{"replicas":0,"selector":{"matchLabels":{"app":"web"}},
+// TestEditing edits objects of four kinds in the editor, which is a script, and reads them with kubectl.
+func TestEditing(t *testing.T) {
+	c := sample(t)
+	ns := namespace(t, c)
+	c.Apply(t, strings.ReplaceAll(`{"kind":"List","apiVersion":"v1","items":[
+		{"kind":"Deployment","apiVersion":"apps/v1","metadata":{"name":"web","namespace":"SPACE"},"spec":{"replicas":0,"selector":{"matchLabels":{"app":"web"}},
 			"template":{"metadata":{"labels":{"app":"web"}},"spec":{"containers":[{"name":"app","image":"web:1","env":[{"name":"DB_PASSWORD","value":"hunter2hunter2"}]}]}}}},
-		{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"ui","namespace":"editing"},"data":{"mode":"light"}},
-		{"kind":"Secret","apiVersion":"v1","metadata":{"name":"db","namespace":"editing"},"stringData":{"password":"hunter2hunter2","user":"shop"}},
-		{"kind":"VirtualMachine","apiVersion":"kubevirt.example.io/v1","metadata":{"name":"vm","namespace":"editing","labels":{"size":"small"}},"spec":{"cpus":1,"memory":"1Gi"}}]}`)
-	t.Cleanup(func() { c.Kubectl(t, "delete", "namespace", "editing", "--wait=false") })
+		{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"ui","namespace":"SPACE"},"data":{"mode":"light"}},
+		{"kind":"Secret","apiVersion":"v1","metadata":{"name":"db","namespace":"SPACE"},"stringData":{"password":"hunter2hunter2","user":"shop"}},
+		{"kind":"VirtualMachine","apiVersion":"kubevirt.example.io/v1","metadata":{"name":"vm","namespace":"SPACE","labels":{"size":"small"}},"spec":{"cpus":1,"memory":"1Gi"}}]}`, "SPACE", ns))
 	editor := filepath.Join(t.TempDir(), "editor")
 	script := `#!/bin/sh
 sed -i -e 's/image: web:1/image: web:2/' -e 's/mode: light/mode: dark/' -e 's/size: small/size: large/' "$1"
@@ -28,7 +28,7 @@ if grep -q '^kind: Secret' "$1"; then echo 'stringData: {user: market}' >>"$1"; 
 	if err := os.WriteFile(editor, []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	term := testcluster.Open(t, 120, 40, append(c.Env(t), "EDITOR="+editor), "-c 'deployments editing'")
+	term := testcluster.Open(t, 120, 40, append(c.Env(t), "EDITOR="+editor), "-c 'deployments "+ns+"'")
 	for _, x := range []struct{ resource, name, see, field, want string }{
 		{"deployments", "web", "image web:1", "{.spec.template.spec.containers[0].image} {.spec.template.spec.containers[0].env[0].value}", "web:2 hunter2hunter2"},
 		{"configmaps", "ui", "mode: dark", "{.data.mode}", "dark"},
@@ -36,7 +36,7 @@ if grep -q '^kind: Secret' "$1"; then echo 'stringData: {user: market}' >>"$1"; 
 		{"virtualmachines", "vm", "size: large", "{.metadata.labels.size}", "large"},
 	} {
 		if x.resource != "deployments" {
-			term.Command(x.resource + " editing /" + x.name)
+			term.Command(x.resource + " " + ns + " /" + x.name)
 		}
 		term.WaitFor("─ "+x.resource, "▸ "+x.name, "live")
 		term.Type("e")
@@ -46,8 +46,8 @@ if grep -q '^kind: Secret' "$1"; then echo 'stringData: {user: market}' >>"$1"; 
 		}
 		term.WaitFor(x.see)
 		term.Answer(phrase)
-		testcluster.Eventually(t, time.Minute, x.resource+" are edited", func() error {
-			if got := c.Kubectl(t, "get", x.resource, x.name, "-n", "editing", "-o", "jsonpath="+x.field); got != x.want {
+		eventually(t, x.resource+" are edited", func() error {
+			if got := c.Kubectl(t, "get", x.resource, x.name, "-n", ns, "-o", "jsonpath="+x.field); got != x.want {
 				return fmt.Errorf("%s, want %s", got, x.want)
 			}
 			return nil

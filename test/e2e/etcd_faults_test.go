@@ -15,11 +15,12 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// TestIntegrationEtcdFaults breaks a real etcd cluster with three members in various ways. It checks what the members
-// view and the findings show, whether fathom recovers by itself, and how long keys take meanwhile. All faults use the
+// TestEtcdFaults breaks a real etcd cluster with three members in various ways. It checks what the members
+// view and the findings show, whether fathom recovers by itself, and that keys work meanwhile. All faults use the
 // same etcd, which is repaired after each.
-func TestIntegrationEtcdFaults(t *testing.T) {
-	f := &faults{T: t, c: testcluster.Start(t, "--etcd-only")}
+func TestEtcdFaults(t *testing.T) {
+	hasLimits(t)
+	f := &faults{T: t, c: ownLong(t, "--etcd-only")}
 	f.cli = f.c.Etcd(t)
 	for i := range 20 {
 		if _, err := f.cli.Put(t.Context(), fmt.Sprintf("/config/key%d", i), "value"); err != nil {
@@ -95,18 +96,15 @@ func (f *faults) end() {
 	select {
 	case <-f.x.Exited():
 		f.Logf("ended %v after Ctrl-C", time.Since(sent).Round(time.Millisecond))
-	case <-time.After(20 * time.Second):
+	case <-time.After(testcluster.Patience):
 		f.Fatal("Ctrl-C did not end it")
 	}
 }
 
-// faultTime is the timeout of every wait. On an idle machine, seconds are enough.
-const faultTime = 90 * time.Second
-
 func (f *faults) wait(what string, ok func(*pty.Screen) bool) {
 	f.Helper()
 	began := time.Now()
-	if _, err := f.x.Wait(faultTime, what, ok); err != nil {
+	if _, err := f.x.Wait(testcluster.Patience, what, ok); err != nil {
 		f.Fatal(err)
 	}
 	f.Logf("%s: after %v", what, time.Since(began).Round(10*time.Millisecond))
@@ -120,18 +118,25 @@ func (f *faults) see(texts ...string) {
 	})
 }
 
+// prompt opens the command line.
+func (f *faults) prompt() {
+	f.Helper()
+	_ = f.x.Send(":")
+	f.wait("a prompt", prompt)
+}
+
 // command types a command after ":".
 func (f *faults) command(text string) {
 	f.Helper()
-	_ = f.x.Send(":")
-	f.wait("a prompt", func(s *pty.Screen) bool { _, h := s.Size(); return strings.HasPrefix(s.Row(h-1), ":") })
+	f.prompt()
 	_ = f.x.Send(text + "\r")
+	f.wait("no prompt", func(s *pty.Screen) bool { return !prompt(s) })
 }
 
 // whole waits until the cluster is healthy and the screen says so.
 func (f *faults) whole() {
 	f.Helper()
-	testcluster.Eventually(f, faultTime, "three members that answer and agree on a leader", func() error {
+	eventually(f, "three members that answer and agree on a leader", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 		defer cancel()
 		leaders := map[uint64]bool{}
@@ -155,7 +160,7 @@ func (f *faults) whole() {
 	})
 }
 
-// keys measures how long a key takes to appear on screen: j and k move the cursor between the members.
+// keys checks that keys are answered, and measures how soon: j and k move the cursor between the members.
 func (f *faults) keys(name string) {
 	f.Helper()
 	cursor := func(s *pty.Screen) string {
@@ -168,18 +173,22 @@ func (f *faults) keys(name string) {
 		return ""
 	}
 	_ = f.x.Send("g")
-	_, _ = f.x.Wait(300*time.Millisecond, "the first row", func(*pty.Screen) bool { return false }) // it may have been there already
+	f.prompt() // the cursor may have been on the first row already; it is when the next key shows
+	_ = f.x.Send("\x1b")
+	f.wait("no prompt", func(s *pty.Screen) bool { return !prompt(s) && !s.Synchronized })
 	const presses, tries = 16, 6
 	const middle, most = 50 * time.Millisecond, 250 * time.Millisecond
 	for try := 1; ; try++ { // what it takes when the machine has time for it
 		var took []time.Duration
 		for i := range presses {
-			<-time.After(time.Duration(23+i*37%61) * time.Millisecond) // at no fixed phase of what happens every second
+			if *timed {
+				<-time.After(time.Duration(23+i*37%61) * time.Millisecond) // at no fixed phase of what happens every second
+			}
 			var before string
 			f.x.Look(func(s *pty.Screen) { before = cursor(s) })
 			sent := time.Now()
 			_ = f.x.Send([]string{"j", "k"}[i%2])
-			at, err := f.x.Wait(faultTime, "the cursor on another row than "+before, func(s *pty.Screen) bool { return cursor(s) != "" && cursor(s) != before })
+			at, err := f.x.Wait(testcluster.Patience, "the cursor on another row than "+before, func(s *pty.Screen) bool { return !s.Synchronized && cursor(s) != "" && cursor(s) != before })
 			if err != nil {
 				f.Fatal(err)
 			}
@@ -187,12 +196,9 @@ func (f *faults) keys(name string) {
 		}
 		slices.Sort(took)
 		median, worst := took[presses/2], took[presses-1]
-		f.Logf("keys during %s: median %v, worst %v of %d", name, median.Round(100*time.Microsecond), worst.Round(100*time.Microsecond), presses)
-		if median <= middle && worst <= most {
-			return
-		}
-		if try == tries {
-			f.Errorf("keys are answered after %v, the slowest after %v", median, worst)
+		if !*timed || try == tries || median <= middle && worst <= most {
+			limit(f, "the median key during "+name, median, middle)
+			limit(f, "the slowest key during "+name, worst, most)
 			return
 		}
 	}
@@ -254,7 +260,7 @@ func blackHoleOfAll(f *faults) {
 	f.keys("black holes")
 	other := *f
 	other.open()
-	if _, err := other.x.WaitText(faultTime, "members"); err != nil {
+	if _, err := other.x.WaitText(testcluster.Patience, "members"); err != nil {
 		f.Fatal(err)
 	}
 	other.end()
@@ -282,16 +288,13 @@ func quorumLoss(f *faults) {
 	f.wait("why the leader cannot be moved", func(s *pty.Screen) bool {
 		return s.Contains("etcd has no quorum: 1 of 3") && !s.Contains(testcluster.AsksYes)
 	})
-	for closed := false; !closed; { // a dialog that has just been drawn takes no answer
-		_ = f.x.Send("q")
-		_, err := f.x.Wait(time.Second, "the dialog closed", func(s *pty.Screen) bool { return !s.Contains("Esc closes") })
-		closed = err == nil
-	}
+	_ = f.x.Send("\x1b")
+	f.wait("the dialog closed", func(s *pty.Screen) bool { return !s.Contains("Esc closes") })
 }
 
 // alarm raises an alarm in the same way as etcd, and disarms it.
 func alarm(f *faults, which pb.AlarmType) {
-	ctx, cancel := context.WithTimeout(context.Background(), faultTime)
+	ctx, cancel := context.WithTimeout(context.Background(), testcluster.Patience)
 	defer cancel()
 	s, err := f.cli.Status(ctx, f.cli.Endpoints()[0])
 	if err != nil {
@@ -321,7 +324,7 @@ func expiredCertificate(f *faults) {
 func olderRevision(f *faults) {
 	f.c.Run(f, "keep")
 	f.whole()
-	ctx, cancel := context.WithTimeout(context.Background(), faultTime)
+	ctx, cancel := context.WithTimeout(context.Background(), testcluster.Patience)
 	defer cancel()
 	var rev int64
 	for i := range 50 {
@@ -339,7 +342,7 @@ func olderRevision(f *faults) {
 
 // limitedUser enables authentication, so that fathom's certificate belongs to a user who can only read a few keys.
 func limitedUser(f *faults) {
-	ctx, cancel := context.WithTimeout(context.Background(), faultTime)
+	ctx, cancel := context.WithTimeout(context.Background(), testcluster.Patience)
 	defer cancel()
 	const us = "kube-etcd-healthcheck-client" // the common name of the certificate
 	check := func(err error) {
@@ -366,7 +369,7 @@ func limitedUser(f *faults) {
 	check(err)
 	root := f.c.EtcdAs(f, "root", "secret")
 	defer func() {
-		testcluster.Eventually(f, faultTime, "authentication is turned off", func() error {
+		eventually(f, "authentication is turned off", func() error {
 			op, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 			defer cancel()
 			_, err := root.AuthDisable(op)

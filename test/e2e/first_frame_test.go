@@ -5,20 +5,23 @@ import (
 	"os/exec"
 	"regexp"
 	"strconv"
-	"strings"
-	"syscall"
 	"testing"
 	"time"
 
-	"github.com/creack/pty"
-
+	"fathom/internal/testutil/pty"
 	"fathom/internal/testutil/testcluster"
 )
 
-// testFirstFrame measures the time until the first frame while no server responds.
-func testFirstFrame(t *testing.T, c *testcluster.Cluster) {
+// The first frame does not wait for a server that does not respond.
+func TestFirstFrame(t *testing.T) {
+	hasLimits(t)
+	c := sampleAlone(t)
 	c.Run(t, "stop", "apiserver")
 	t.Cleanup(func() { c.Run(t, "cont", "apiserver") })
+	best := firstFrame(t, c)
+	if !*timed {
+		return
+	}
 	begun := time.Hour
 	for range 10 {
 		start := time.Now()
@@ -33,14 +36,10 @@ func testFirstFrame(t *testing.T, c *testcluster.Cluster) {
 	// Starting the program alone takes 50 ms of these 100. On a slower machine, the first frame may take twice as long
 	// as starting.
 	most := max(100*time.Millisecond, 2*begun)
-	best, tries := time.Hour, 0
-	for ; tries < 30 && best > most; tries++ { // what it takes when the machine has time for it
+	for tries := 0; tries < 30 && best > most; tries++ { // what it takes when the machine has time for it
 		best = min(best, firstFrame(t, c))
 	}
-	t.Logf("first frame %v after the start, with the API server stopped (best of %d); fathom version takes %v", best, tries, begun)
-	if best > most {
-		t.Errorf("the first frame took %v, more than %v", best, most)
-	}
+	limit(t, "the first frame, with the API server stopped", best, most)
 }
 
 // slowestInit returns the package whose initialisation takes longest, and its share of the total time. It uses the
@@ -75,36 +74,14 @@ func slowestInit(t *testing.T) (name string, share float64) {
 // firstFrame starts fathom in a pseudo-terminal and returns the time until the frame of the pane was written.
 func firstFrame(t *testing.T, c *testcluster.Cluster) time.Duration {
 	t.Helper()
-	cmd := exec.Command(testcluster.Binary(t, "fathom"), "-c", "pods")
-	cmd.Env = c.Env(t)
-	start := time.Now()
-	f, err := pty.StartWithSize(cmd, &pty.Winsize{Rows: 24, Cols: 80})
+	x, err := pty.Start(testcluster.Binary(t, "fathom"), []string{"-c", "pods"}, pty.Options{Env: c.Env(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		go func() { // what it still writes must go somewhere
-			buf := make([]byte, 4096)
-			for {
-				if _, err := f.Read(buf); err != nil {
-					return
-				}
-			}
-		}()
-		_ = cmd.Wait()
-		_ = f.Close()
-	}()
-	var seen []byte
-	buf := make([]byte, 4096)
-	for {
-		n, err := f.Read(buf)
-		if err != nil {
-			t.Fatalf("reading the screen: %v; so far %q", err, seen)
-		}
-		seen = append(seen, buf[:n]...)
-		if strings.Contains(string(seen), "pods") && strings.Contains(string(seen), "connecting") {
-			return time.Since(start)
-		}
+	defer x.Close()
+	at, err := x.WaitText(testcluster.Patience, "pods", "connecting")
+	if err != nil {
+		t.Fatal(err)
 	}
+	return at.Sub(x.Started)
 }

@@ -4,10 +4,9 @@ import (
 	"testing"
 
 	"fathom/internal/testutil/scenario"
-	"fathom/internal/testutil/testcluster"
 )
 
 // TestHealthyCluster looks for faults where there are none.
 func TestHealthyCluster(t *testing.T) {
-	scenario.IsHealthy(t, testcluster.Start(t, "--lean", "--members", "1", "--nodes", "4", "--seed", "none"))
+	scenario.IsHealthy(t, own(t, "--members", "1", "--nodes", "4", "--seed", "none"))
 }

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,12 +11,12 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// TestIntegrationHistoryScreen opens a key's history and watches keys in a terminal while another client writes.
-func TestIntegrationHistoryScreen(t *testing.T) {
-	c := testcluster.Start(t, "--etcd-only", "--members", "3")
+// TestHistory opens a key's history and watches keys in a terminal while another client writes.
+func TestHistory(t *testing.T) {
+	hasLimits(t)
+	c := own(t, "--etcd-only", "--members", "3")
 	cli := c.Etcd(t)
-	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
-	defer cancel()
+	ctx := t.Context()
 	put := func(key, value string) int64 {
 		t.Helper()
 		r, err := cli.Put(ctx, key, value)
@@ -48,10 +47,10 @@ func TestIntegrationHistoryScreen(t *testing.T) {
 			// Open the history, the diff with the previous revision, and the old value.
 			term.Type("H")
 			s := term.WaitFor("history "+settings, "helm", "kubectl", "created", "key color changed", "All changes since it was created.", "-  color: red", "+  color: blue")
-			checkFrame(t, s, size.w, size.h)
+			checkFrame(t, s, size.h)
 			term.Type("d")
 			s = term.WaitFor("diff ", ns+"/settings from ", "--- revision", "+++ revision", "-  color: red", "+  color: blue")
-			checkFrame(t, s, size.w, size.h)
+			checkFrame(t, s, size.h)
 			term.Keys("Escape")
 			term.WaitFor("history " + settings)
 			term.Type("j")
@@ -68,17 +67,13 @@ func TestIntegrationHistoryScreen(t *testing.T) {
 				t.Errorf("a Secret is on the screen:\n%s", s)
 			}
 
-			// The watch shows another client's changes within two seconds.
+			// The watch shows another client's changes.
 			term.Command("watch /registry/configmaps/"+ns+"/", "no change yet", "live")
 			rev := put(settings, object("ConfigMap", "argocd", fmt.Sprintf(`{"color":"green-%d"}`, size.w)))
 			began := time.Now()
 			s = term.WaitFor(fmt.Sprint(rev), "settings", "argocd", fmt.Sprintf("+  color: green-%d", size.w))
-			took := time.Since(began)
-			checkFrame(t, s, size.w, size.h)
-			t.Logf("on the screen, decoded and compared, %v after the write was answered", took.Round(time.Millisecond))
-			if took > 2*time.Second {
-				t.Errorf("a change was on the screen only after %v", took)
-			}
+			limit(t, "a change is on the screen, decoded and compared", time.Since(began), 2*time.Second)
+			checkFrame(t, s, size.h)
 
 			// While the watch is paused, the rows do not move. Events that arrived meanwhile appear when it is resumed.
 			term.Keys("Space")
@@ -119,7 +114,7 @@ func TestIntegrationHistoryScreen(t *testing.T) {
 			}
 			term.Keys("Escape")
 			s = term.WaitFor("1 gap", " gap ", "compacted")
-			checkFrame(t, s, size.w, size.h)
+			checkFrame(t, s, size.h)
 			rev = put(settings, object("ConfigMap", "argocd", `{"color":"after"}`))
 			term.WaitFor(fmt.Sprint(rev), "1 gap")
 			term.Command("history "+settings, "etcd was compacted up to")

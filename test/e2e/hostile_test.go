@@ -1,13 +1,11 @@
 package e2e
 
 import (
-	"context"
 	"encoding/base64"
 	"regexp"
 	"strings"
 	"testing"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -16,43 +14,39 @@ import (
 
 const hostile = "A\x1b[2J\x1b[HB\x1b]52;c;ZXZpbA==\x07C\x1b]8;;http://evil\x1b\\D\x07E\u009b2JF\u202eG\x1b]0;owned"
 
-// testHostile puts malicious text wherever that is possible, and opens every pane that shows it. The frame has to be
+// TestHostile puts malicious text wherever that is possible, and opens every pane that shows it. The frame has to be
 // intact, the text visible, and the terminal's modes and title unchanged.
-func testHostile(t *testing.T, c *testcluster.Cluster) {
-	ctx := context.Background()
+func TestHostile(t *testing.T) {
+	c := sample(t)
+	ctx, ns := t.Context(), namespace(t, c)
 	k := c.Kube(t)
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "hostile", Namespace: "default", Annotations: map[string]string{"note": hostile, "long": strings.Repeat("x", 200<<10)}},
+		ObjectMeta: metav1.ObjectMeta{Name: "hostile", Namespace: ns, Annotations: map[string]string{"note": hostile, "long": strings.Repeat("x", 200<<10)}},
 		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "busybox", Env: []corev1.EnvVar{{Name: "X", Value: hostile}}}},
 			NodeSelector: map[string]string{"nowhere": "1"}},
 	}
-	if _, err := k.CoreV1().Pods("default").Create(ctx, pod, metav1.CreateOptions{}); err != nil {
+	if _, err := k.CoreV1().Pods(ns).Create(ctx, pod, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = k.CoreV1().Pods("default").Delete(ctx, "hostile", metav1.DeleteOptions{}) })
 	logs := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "loud", Namespace: "default", Annotations: map[string]string{
+		ObjectMeta: metav1.ObjectMeta{Name: "loud", Namespace: ns, Annotations: map[string]string{
 			"sandbox.example.io/log-base64": base64.StdEncoding.EncodeToString([]byte("loud " + hostile + "\xff\xfe\xc3 \x1b[41mred\x1b[0m end\n")),
 		}},
 		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "busybox"}}},
 	}
-	if _, err := k.CoreV1().Pods("default").Create(ctx, logs, metav1.CreateOptions{}); err != nil {
+	if _, err := k.CoreV1().Pods(ns).Create(ctx, logs, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	huge := logs.DeepCopy()
-	huge.Name, huge.Annotations = "huge", map[string]string{"sandbox.example.io/log-huge-line-bytes": "1048576"}
-	if _, err := k.CoreV1().Pods("default").Create(ctx, huge, metav1.CreateOptions{}); err != nil {
+	huge.Name, huge.Annotations = "long", map[string]string{"sandbox.example.io/log-huge-line-bytes": "1048576"}
+	if _, err := k.CoreV1().Pods(ns).Create(ctx, huge, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		_ = k.CoreV1().Pods("default").Delete(ctx, "loud", metav1.DeleteOptions{})
-		_ = k.CoreV1().Pods("default").Delete(ctx, "huge", metav1.DeleteOptions{})
-	})
 	event := &corev1.Event{
-		ObjectMeta: metav1.ObjectMeta{Name: "hostile", Namespace: "default"}, Type: "Warning", Reason: "Hostile", Message: hostile + strings.Repeat("y", 900),
-		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: "default", Name: "hostile"}, LastTimestamp: metav1.Now(), Count: 1,
+		ObjectMeta: metav1.ObjectMeta{Name: "hostile", Namespace: ns}, Type: "Warning", Reason: "Hostile", Message: hostile + strings.Repeat("y", 900),
+		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: ns, Name: "hostile"}, LastTimestamp: metav1.Now(), Count: 1,
 	}
-	if _, err := k.CoreV1().Events("default").Create(ctx, event, metav1.CreateOptions{}); err != nil {
+	if _, err := k.CoreV1().Events(ns).Create(ctx, event, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	etcd := c.Etcd(t)
@@ -67,16 +61,15 @@ func testHostile(t *testing.T, c *testcluster.Cluster) {
 			t.Fatal(err)
 		}
 	}
-	t.Cleanup(func() { _, _ = etcd.Delete(ctx, "/hostile/", clientv3.WithPrefix()) })
 
-	term := c.Open(t, 120, 40, "-c 'pods default /hostile'")
+	term := c.Open(t, 120, 40, "-c 'pods "+ns+" /hostile'")
 	term.WaitUntil("the name of the cluster", func(s string) bool { return !strings.Contains(s, "not reached yet") }) // it is in the title too
 	title := term.Tmux("display-message", "-p", "#{pane_title}")
 	term.Tmux("set", "-g", "monitor-bell", "on")
 	check := func(what string, visible ...string) {
 		t.Helper()
 		s := term.WaitFor(visible...)
-		checkFrame(t, s, 120, 40)
+		checkFrame(t, s, 40)
 		for _, r := range s {
 			if r < 0x20 && r != '\n' || r == 0x7f || 0x80 <= r && r < 0xa0 || 0x202a <= r && r <= 0x202e || 0x2066 <= r && r <= 0x2069 {
 				t.Errorf("%s: %U is on the screen:\n%s", what, r, s)
@@ -102,44 +95,40 @@ func testHostile(t *testing.T, c *testcluster.Cluster) {
 	}
 	check("the list", "hostile", "Pending")
 	term.Type("y")
-	check("YAML", "yaml Pod default/hostile", "apiVersion")
+	check("YAML", "yaml Pod "+ns+"/hostile", "apiVersion")
 	term.Type("/")
 	term.Type("note:")
 	term.Keys("Enter")
 	check("YAML of the annotation", "match 1 of", "note:")
 	term.Keys("Escape")
 	term.WaitGone("match 1 of")
-	back("pods default")
+	back("pods " + ns)
 	term.Type("d")
-	check("describe", "describe Pod default/hostile", "Annotations:")
-	back("pods default")
-	term.Command("pods default /loud")
+	check("describe", "describe Pod "+ns+"/hostile", "Annotations:")
+	back("pods " + ns)
+	term.Command("pods " + ns + " /loud")
 	term.WaitFor("▸ loud", "Running")
 	term.Type("l")
-	check("a log", "logs default/loud", "␛[2J", "red end")
+	check("a log", "logs "+ns+"/loud", "␛[2J", "red end")
 	term.Type("w")
-	check("a wrapped log", "logs default/loud", "␛[2J")
-	back("pods default")
-	term.Command("pods default /huge")
-	term.WaitFor("▸ huge", "Running")
+	check("a wrapped log", "logs "+ns+"/loud", "␛[2J")
+	back("pods " + ns)
+	term.Command("pods " + ns + " /long")
+	term.WaitFor("▸ long", "Running")
 	term.Type("l")
-	check("a log with lines of a megabyte", "logs default/huge", "live")
+	check("a log with lines of a megabyte", "logs "+ns+"/long", "live")
 	term.WaitUntil("a line", func(s string) bool { return regexp.MustCompile(`[1-9][0-9]* lines`).MatchString(s) })
 	term.Type("w")
-	check("wrapped lines of a megabyte", "logs default/huge")
-	back("pods default")
-	term.Command("events default /Hostile")
+	check("wrapped lines of a megabyte", "logs "+ns+"/long")
+	back("pods " + ns)
+	term.Command("events " + ns + " /Hostile")
 	check("the events", "Hostile", "␛[2J")
 	term.Command("keys /hostile")
 	check("the keys", "value", "long", "␛[2J", `\x{ff}`)
-	// Open every value in turn, because the order of the keys may vary.
-	for _, key := range []string{"/hostile/value", "/hostile/long"} {
-		out, errs, code := testcluster.Fathom(t, c.Env(t), "print", "keys", "/hostile")
-		if code != 0 || strings.ContainsRune(out, 0x1b) {
-			t.Errorf("print keys of %s: exit %d, %s, %q", key, code, errs, out)
-		}
+	if out, errs, code := testcluster.Fathom(t, c.Env(t), "print", "keys", "/hostile"); code != 0 || strings.ContainsRune(out, 0x1b) {
+		t.Errorf("print keys: exit %d, %s, %q", code, errs, out)
 	}
-	for range len(keys) {
+	for range len(keys) { // every value in turn, because the order of the keys may vary
 		term.Keys("Enter")
 		check("a value", "value /hostile/")
 		term.Keys("Escape")
@@ -147,7 +136,7 @@ func testHostile(t *testing.T, c *testcluster.Cluster) {
 		term.Keys("Down")
 	}
 	for _, format := range []string{"table", "json", "yaml"} {
-		out, _, code := testcluster.Fathom(t, c.Env(t), "print", "events", "-n", "default", "--filter", "Hostile", "-o", format)
+		out, _, code := testcluster.Fathom(t, c.Env(t), "print", "events", "-n", ns, "--filter", "Hostile", "-o", format)
 		if code != 0 || !strings.Contains(out, "Hostile") {
 			t.Errorf("print -o %s: exit %d: %q", format, code, out)
 		}

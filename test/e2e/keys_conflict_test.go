@@ -12,7 +12,8 @@ import (
 
 // What was changed between the question and the yes is not overwritten, and what was typed is not lost: e takes it up again, based on what is
 // stored by then. In the dialog's line and in the editor.
-func (h *keyHand) testConflict(t *testing.T) {
+func TestKeysConflict(t *testing.T) {
+	h := newKeyHand(t, sharedEtcd(t))
 	h.put(t, "/race/a", "mine")
 	h.put(t, "/race/b", "{\n  \"size\": 1,\n  \"dark\": false\n}\n")
 	// The editor types its text once; what it is given then it leaves as it is, and notes what that was.
@@ -20,9 +21,11 @@ func (h *keyHand) testConflict(t *testing.T) {
 	term := h.open(t, "-c 'keys /race'", `cp "$2" `+seen+`; sed -i 's/"size": 1,/"size": 42,/' "$2"`)
 	term.WaitFor("▸   a")
 	term.Type("e")
-	term.WaitFor("Write key", "mine")
-	until(term, "the value changed", func() { term.Type("!") }, func(s string) bool { return strings.Contains(s, "mine!") })
-	until(term, "the question", func() { term.Keys("Enter") }, func(s string) bool { return strings.Contains(s, testcluster.AsksYes) })
+	term.WaitFor("Write key", "mine", "Enter: continue")
+	term.Type("!")
+	term.WaitFor("mine!")
+	term.Keys("Enter")
+	term.WaitFor(testcluster.AsksYes)
 	typed := regexp.MustCompile(`\+(mine!+)`).FindStringSubmatch(term.Screen())
 	if typed == nil {
 		t.Fatalf("the difference does not show what was typed:\n%s", term.Screen())
@@ -31,24 +34,25 @@ func (h *keyHand) testConflict(t *testing.T) {
 	term.Answer("y")
 	term.WaitFor("was changed at revision", "Your text is kept", "Esc closes")
 	h.holds(t, "/race/a", "theirs", 0)
-	closed := func(s string) bool { return !strings.Contains(s, "Esc closes") }
-	until(term, "the dialog to close", func() { term.Keys("Escape") }, closed)
-	until(term, "the text in the line", func() { term.Type("e") }, func(s string) bool {
-		return strings.Contains(s, "This is your text") && strings.Contains(s, "now it holds: theirs") && strings.Contains(s, typed[1])
-	})
-	until(term, "the question", func() { term.Keys("Enter") }, func(s string) bool { return strings.Contains(s, testcluster.AsksYes) })
+	dismiss(term)
+	term.Type("e")
+	term.WaitFor("This is your text", "now it holds: theirs", typed[1])
+	term.Keys("Enter")
+	term.WaitFor(testcluster.AsksYes)
 	term.WaitFor("-theirs", "+"+typed[1])
 	term.Answer("y")
 	h.holds(t, "/race/a", typed[1], 0)
 
 	term.WaitUntil("the end of the dialog", func(s string) bool { return !strings.Contains(s, "Write key") })
 	until(term, "the other key", func() { term.Keys("Down") }, regexp.MustCompile(`▸ +b\b`).MatchString)
-	until(term, "the question", func() { term.Type("e") }, func(s string) bool { return strings.Contains(s, testcluster.AsksYes) && strings.Contains(s, "42") })
+	term.Type("e")
+	term.WaitFor(testcluster.AsksYes, "42")
 	h.put(t, "/race/b", "{\n  \"size\": 1,\n  \"dark\": true\n}\n")
 	term.Answer("y")
 	term.WaitFor("was changed at revision", "Your text is kept")
-	until(term, "the dialog to close", func() { term.Keys("Escape") }, closed)
-	until(term, "the question", func() { term.Type("e") }, func(s string) bool { return strings.Contains(s, testcluster.AsksYes) && strings.Contains(s, "42") })
+	dismiss(term)
+	term.Type("e")
+	term.WaitFor(testcluster.AsksYes, "42")
 	if got, err := os.ReadFile(seen); err != nil || !strings.Contains(string(got), "# fathom: This is your text") || !strings.Contains(string(got), "# fathom: +dark: true") ||
 		!strings.Contains(string(got), "\n  \"size\": 42,\n") {
 		t.Errorf("the editor was given (%v)\n%s", err, got)

@@ -9,13 +9,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
-
-	"fathom/internal/testutil/testcluster"
 )
 
 // Ctrl-C in the editor is the editor's. When fathom is ended the editor ends, nothing is left, and the terminal is as it was.
-func (h *keyHand) testEditorAndSignals(t *testing.T) {
+func TestKeysEditorAndSignals(t *testing.T) {
+	h := newKeyHand(t, sharedEtcd(t))
 	h.put(t, "/sig/a", "line 1\nline 2\n")
 	term := h.open(t, "-c 'keys /sig'", `trap 'echo interrupted' INT; echo "in the editor"; for i in 1 2 3 4 5 6 7 8 9; do sleep 100; done`)
 	term.WaitFor("▸   a")
@@ -44,7 +42,7 @@ func (h *keyHand) testEditorAndSignals(t *testing.T) {
 	term.WaitFor("exit=143")
 	term.Line("echo the shell works")
 	term.WaitFor("the shell works")
-	testcluster.Eventually(t, time.Minute, "nothing is left of the edited value", func() error {
+	eventually(t, "nothing is left of the edited value", func() error {
 		if left, _ := filepath.Glob(filepath.Join(h.dir, "fathom-edit-*")); len(left) != 0 {
 			return fmt.Errorf("left: %v", left)
 		}

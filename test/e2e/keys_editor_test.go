@@ -10,7 +10,8 @@ import (
 )
 
 // The editor has the terminal; a text that cannot be stored comes back to it with the reason.
-func (h *keyHand) testEditor(t *testing.T) {
+func TestKeysEditor(t *testing.T) {
+	h := newKeyHand(t, sharedEtcd(t))
 	h.put(t, "/json/a", "{\n  \"size\": 1\n}\n")
 	term := h.open(t, "-c 'keys /json'", `if grep -q '^# fathom: ' "$2"; then sed -i 's/"size": }/"size": 2}/' "$2"; else printf '{"size": }\n' >"$2"; fi`)
 	term.WaitFor("▸   a")

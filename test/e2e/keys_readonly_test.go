@@ -3,11 +3,11 @@ package e2e
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 )
 
-func (h *keyHand) testReadOnly(t *testing.T) {
+func TestKeysReadOnly(t *testing.T) {
+	h := newKeyHand(t, sharedEtcd(t))
 	h.put(t, "/ro/a", "line 1\nline 2\n")
 	term := h.open(t, "--read-only -c 'keys /ro'", "touch "+filepath.Join(h.dir, "started"))
 	term.WaitFor("▸   a")
@@ -17,8 +17,7 @@ func (h *keyHand) testReadOnly(t *testing.T) {
 		} else {
 			term.Keys(key)
 		}
-		term.WaitFor("read-only mode", "Esc closes")
-		until(term, "the dialog to close", func() { term.Keys("Escape") }, func(s string) bool { return !strings.Contains(s, "Esc closes") })
+		dismiss(term, "read-only mode")
 	}
 	if _, err := os.Stat(filepath.Join(h.dir, "started")); err == nil {
 		t.Error("an editor was started in read-only mode")

@@ -7,31 +7,21 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"fathom/internal/testutil/testcluster"
 )
 
-// TestIntegrationKeysByHand writes keys by the keys of the keyboard, on an etcd of three members with mTLS, and reads every effect back by
-// another client. The editor is a script.
-func TestIntegrationKeysByHand(t *testing.T) {
-	c := testcluster.Start(t, "--etcd-only", "--members", "3")
-	h := &keyHand{t: t, c: c, cli: c.Etcd(t), dir: t.TempDir()}
-	t.Run("PutEditDelete", h.testPutEditDelete)
-	t.Run("Editor", h.testEditor)
-	t.Run("EditorAndSignals", h.testEditorAndSignals)
-	t.Run("Conflict", h.testConflict)
-	t.Run("RevokeLease", h.testRevokeLease)
-	t.Run("ReadOnly", h.testReadOnly)
-}
-
+// keyHand is somebody who writes keys of etcd with fathom, and another client that reads every effect back. The editor is a script.
 type keyHand struct {
-	t   *testing.T
 	c   *testcluster.Cluster
 	cli *clientv3.Client
 	dir string
+}
+
+func newKeyHand(t *testing.T, c *testcluster.Cluster) *keyHand {
+	return &keyHand{c: c, cli: c.Etcd(t), dir: t.TempDir()}
 }
 
 // open opens fathom on a prefix; script is what the editor does, with the file as $1.
@@ -58,7 +48,7 @@ func (h *keyHand) put(t *testing.T, key, value string, opts ...clientv3.OpOption
 // holds waits until a key has a value and a lease, as the other client sees it.
 func (h *keyHand) holds(t *testing.T, key, value string, lease clientv3.LeaseID) {
 	t.Helper()
-	testcluster.Eventually(t, time.Minute, fmt.Sprintf("%s holds %q", key, value), func() error {
+	eventually(t, fmt.Sprintf("%s holds %q", key, value), func() error {
 		r, err := h.cli.Get(t.Context(), key)
 		if err != nil {
 			return err
@@ -73,22 +63,8 @@ func (h *keyHand) holds(t *testing.T, key, value string, lease clientv3.LeaseID)
 	})
 }
 
-// until presses keys again until the screen shows something: a dialog that has just been drawn does not answer.
-func until(term *testcluster.Terminal, what string, press func(), ok func(s string) bool) {
-	var last time.Time
-	term.WaitUntil(what, func(s string) bool {
-		if ok(s) {
-			return true
-		}
-		if time.Since(last) > 3*time.Second {
-			last = time.Now()
-			press()
-		}
-		return false
-	})
-}
-
-func (h *keyHand) testPutEditDelete(t *testing.T) {
+func TestKeysPutEditDelete(t *testing.T) {
+	h := newKeyHand(t, sharedEtcd(t))
 	lease, err := h.cli.Grant(t.Context(), 3600)
 	if err != nil {
 		t.Fatal(err)
@@ -100,16 +76,19 @@ func (h *keyHand) testPutEditDelete(t *testing.T) {
 	term.WaitFor("new key: /app/")
 	term.Type("second")
 	term.Keys("Enter")
-	term.WaitFor("Make key", "Key /app/second", "Value")
-	until(term, "the value to be typed", func() { term.Keys("C-u"); term.Type("2") }, regexp.MustCompile(`│ 2 +│`).MatchString)
-	until(term, "the question", func() { term.Keys("Enter") }, func(s string) bool { return strings.Contains(s, testcluster.AsksYes) })
+	term.WaitFor("Make key", "Key /app/second", "Value", "Enter: continue")
+	term.Keys("C-u")
+	term.Type("2")
+	term.WaitUntil("the value to be typed", regexp.MustCompile(`│ 2 +│`).MatchString)
+	term.Keys("Enter")
+	term.WaitFor(testcluster.AsksYes)
 	s := term.WaitFor("will be created in etcd", "no lease", "+2")
 	if !strings.Contains(s, "Key /app/second") {
 		t.Errorf("the dialog does not name the key:\n%s", s)
 	}
 	term.Answer("y")
 	r, err := h.cli.Get(t.Context(), "/app/second")
-	testcluster.Eventually(t, time.Minute, "the key is made", func() error {
+	eventually(t, "the key is made", func() error {
 		if r, err = h.cli.Get(t.Context(), "/app/second"); err != nil || len(r.Kvs) != 1 {
 			return fmt.Errorf("%v, %v", r, err)
 		}
@@ -122,17 +101,21 @@ func (h *keyHand) testPutEditDelete(t *testing.T) {
 	// Under a lease, which stays; in the dialog's line.
 	h.put(t, "/app/second", "two", clientv3.WithLease(lease.ID))
 	until(term, "the cursor on the key", func() { term.Keys("G") }, func(s string) bool { return strings.Contains(s, "▸   second") })
-	until(term, "the value in the line", func() { term.Type("e") }, func(s string) bool { return strings.Contains(s, "Write key") && strings.Contains(s, "two") })
-	until(term, "the cursor at work", func() { term.Keys("BSpace") }, func(s string) bool { return !strings.Contains(s, "two") })
-	until(term, "the question", func() { term.Keys("Enter") }, func(s string) bool { return strings.Contains(s, testcluster.AsksYes) })
+	term.Type("e")
+	term.WaitFor("Write key", "two", "Enter: continue")
+	term.Keys("BSpace")
+	term.WaitUntil("the cursor at work", func(s string) bool { return !strings.Contains(s, "two") })
+	term.Keys("Enter")
+	term.WaitFor(testcluster.AsksYes)
 	term.WaitFor("replaced", fmt.Sprintf("lease %x", lease.ID), "-two", "+tw")
 	term.Answer("y")
 	h.holds(t, "/app/second", "tw", lease.ID)
 
-	until(term, "the question of the delete", func() { term.Keys("C-d") }, func(s string) bool { return strings.Contains(s, "Type second to continue") })
+	term.Keys("C-d")
+	term.WaitFor("Type second to continue")
 	term.WaitFor("will be deleted", "-tw")
 	term.Answer("second")
-	testcluster.Eventually(t, time.Minute, "the key is gone", func() error {
+	eventually(t, "the key is gone", func() error {
 		r, err := h.cli.Get(t.Context(), "/app/second")
 		if err != nil || len(r.Kvs) != 0 {
 			return fmt.Errorf("%v, %v", r, err)

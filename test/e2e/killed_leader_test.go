@@ -2,24 +2,25 @@ package e2e
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"fathom/internal/testutil/testcluster"
 )
 
-// testKilledLeader is the last part. It kills the leader and checks what fathom says.
-func testKilledLeader(t *testing.T, c *testcluster.Cluster) {
+// TestKilledLeader kills the leader and checks what fathom says.
+func TestKilledLeader(t *testing.T) {
+	hasLimits(t)
+	c := sampleAlone(t)
 	env := c.Env(t)
-	before, _ := leaderOf(members(t, c, env))
+	before, _ := leaderOf(members(t, env))
 	term := c.Open(t, 200, 50, "-c members")
 	term.WaitFor("etcd-1", "etcd-2", "etcd-3", "leader")
 	c.Run(t, "kill", before.Name)
 	defer func() {
 		c.Run(t, "restart", before.Name)
-		testcluster.Eventually(t, time.Minute, "the killed member is back", func() error {
-			for _, m := range members(t, c, env) {
+		eventually(t, "the killed member is back", func() error {
+			for _, m := range members(t, env) {
 				if !m.Reachable || m.Role != "leader" && m.Role != "follower" {
 					return fmt.Errorf("%s is %s", m.Name, m.Role)
 				}
@@ -28,30 +29,24 @@ func testKilledLeader(t *testing.T, c *testcluster.Cluster) {
 		})
 	}()
 	killed := time.Now()
-	var took time.Duration
-	testcluster.Eventually(t, time.Minute, "a new leader is on the screen", func() error {
-		s := term.Screen()
-		for _, l := range strings.Split(s, "\n") {
-			if strings.Contains(l, "leader") && !strings.Contains(l, before.Name) && strings.Contains(l, "etcd-") && strings.Contains(s, "unreachable") {
-				took = time.Since(killed)
-				return nil
-			}
-		}
-		return fmt.Errorf("the screen:\n%s", s)
+	term.WaitUntil("a new leader", func(s string) bool {
+		return strings.Contains(s, "unreachable") && slices.ContainsFunc(strings.Split(s, "\n"), func(l string) bool {
+			return strings.Contains(l, "leader") && !strings.Contains(l, before.Name) && strings.Contains(l, "etcd-")
+		})
 	})
-	t.Logf("the new leader was on the screen %v after the kill", took)
-	if took > 5*time.Second {
-		t.Errorf("the new leader took %v to show", took)
-	}
+	limit(t, "the new leader is on the screen", time.Since(killed), 5*time.Second)
 	// The leader's last known row is kept, because the screen was open before.
 	if s := term.Screen(); !strings.Contains(s, before.Name) || !strings.Contains(s, before.Endpoint) {
 		t.Errorf("the dead member's row is gone:\n%s", s)
 	}
-	ms := members(t, c, env)
-	after, n := leaderOf(ms)
-	if n != 1 || after.Name == before.Name || after.Term <= before.Term {
-		t.Errorf("after the kill: %d leaders, %+v; before: %+v", n, after, before)
-	}
+	var ms []member
+	eventually(t, "the new leader is printed", func() error {
+		ms = members(t, env)
+		if after, n := leaderOf(ms); n != 1 || after.Name == before.Name || after.Term <= before.Term {
+			return fmt.Errorf("%d leaders, %+v; before: %+v", n, after, before)
+		}
+		return nil
+	})
 	for _, m := range ms {
 		if m.Name == before.Name && m.Reachable {
 			t.Errorf("the dead member is called reachable: %+v", m)

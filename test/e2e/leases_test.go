@@ -6,16 +6,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
-
-	"fathom/internal/testutil/testcluster"
 )
 
 // A lease is revoked by its key: not without its ID typed, not when the dialog is put away, and then with all of its keys and nothing else.
-func (h *keyHand) testRevokeLease(t *testing.T) {
+func TestRevokeLease(t *testing.T) {
+	h := newKeyHand(t, own(t, "--etcd-only")) // the list has the leases of all
 	type lease struct {
 		id   clientv3.LeaseID
 		keys []string
@@ -71,11 +69,12 @@ func (h *keyHand) testRevokeLease(t *testing.T) {
 	term.WaitUntil("the leases with their keys", func(s string) bool {
 		return !slices.ContainsFunc(all, func(l lease) bool { return !strings.Contains(row(s, fmt.Sprintf("%016x", int64(l.id))), l.keys[0]) })
 	})
-	until(term, "the cursor on "+id, func() { term.Type("j") }, func(s string) bool { return strings.Contains(s, "▸ "+id) })
+	moveTo(term, id)
 
 	ask := func() {
 		t.Helper()
-		until(term, "the dialog", func() { term.Keys("C-d") }, func(s string) bool { return strings.Contains(s, "Type "+id+" to continue") })
+		term.Keys("C-d")
+		term.WaitFor("Type " + id + " to continue")
 		said := dialogText(term.WaitFor("Revoke lease"))
 		for _, want := range append([]string{fmt.Sprintf("Lease %x (", int64(mine.id)), "3 keys deleted with it"}, mine.keys...) {
 			if !strings.Contains(said, want) {
@@ -100,7 +99,7 @@ func (h *keyHand) testRevokeLease(t *testing.T) {
 
 	ask()
 	term.Answer(id)
-	testcluster.Eventually(t, time.Minute, "the lease and its keys to be gone", func() error {
+	eventually(t, "the lease and its keys to be gone", func() error {
 		r, err := h.cli.TimeToLive(t.Context(), mine.id, clientv3.WithAttachedKeys())
 		if err != nil {
 			return err

@@ -16,7 +16,6 @@ import (
 	"fathom/actions/journal"
 	"fathom/cluster"
 	"fathom/cmd/fathom/app"
-	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -63,9 +62,10 @@ func manifestForms() (accepted, refused []string) {
 	}
 }
 
-// testManifestsLikeKubectl gives the same files to :apply and to kubectl, each in its own namespace, and compares what is stored.
-func testManifestsLikeKubectl(t *testing.T, c *testcluster.Cluster) {
-	const ours, theirs = "forms-fathom", "forms-kubectl"
+// TestManifestsLikeKubectl gives the same files to :apply and to kubectl, each in its own namespace, and compares what is stored.
+func TestManifestsLikeKubectl(t *testing.T) {
+	c := sample(t)
+	const ours, theirs = "z-forms-fathom", "z-forms-kubectl"
 	home, kubeconfig := t.TempDir(), c.Kubeconfig()
 	o := cluster.Options{Flags: genericclioptions.NewConfigFlags(false), Etcd: cluster.EtcdOptions{HostRoot: home, Env: func(string) string { return "" }}}
 	o.Flags.KubeConfig = &kubeconfig
@@ -74,9 +74,6 @@ func testManifestsLikeKubectl(t *testing.T, c *testcluster.Cluster) {
 		t.Fatal(err)
 	}
 	t.Cleanup(conn.Close)
-	t.Cleanup(func() {
-		c.Kubectl(t, "delete", "--wait=false", "--ignore-not-found", "ns/"+ours, "ns/"+theirs, "crd/forms."+ours+".example.io", "crd/forms."+theirs+".example.io")
-	})
 	runner := actions.NewRunner(conn, journal.New(filepath.Join(home, "fathom", "journal.jsonl")), "test", nil)
 	env := &views.Env{Cluster: conn, Runner: runner, Group: testviews.Group(t)}
 	withFathom := func(file string) error {
@@ -122,7 +119,7 @@ func testManifestsLikeKubectl(t *testing.T, c *testcluster.Cluster) {
 			}
 		}
 		if i == 0 {
-			c.Kubectl(t, "wait", "--for=condition=established", "crd/forms."+ours+".example.io", "crd/forms."+theirs+".example.io")
+			c.Kubectl(t, "wait", "--for=condition=established", "--timeout=2m", "crd/forms."+ours+".example.io", "crd/forms."+theirs+".example.io")
 		}
 	}
 	stored := func(space string) map[string]string {

@@ -50,30 +50,26 @@ func write(t *testing.T, c *testcluster.Cluster) {
 
 // The members view on a real cluster with three members: what it says while all is well, why there was an election
 // after the leader was killed, and what to do about it.
-func TestIntegrationMembersPane(t *testing.T) {
-	c := testcluster.Start(t, "--etcd-only", "--fsync", "--members", "3")
+func TestMembers(t *testing.T) {
+	c := own(t, "--etcd-only", "--fsync", "--members", "3")
 	env := testcluster.Without(c.Env(t), "KUBECONFIG=")
-	open := func(w, h int, args string) *testcluster.Terminal {
-		term := testcluster.Open(t, w, h, env, args)
-		return term
-	}
 	write(t, c) // without writes there is no fsync to measure
-	small, wide := open(80, 24, "-c members"), open(200, 60, "-c members --ascii")
+	small, wide := testcluster.Open(t, 80, 24, env, "-c members"), testcluster.Open(t, 200, 60, env, "-c members --ascii")
 
 	s := small.WaitFor("quorum 3/3", "3 voting members, 2 needed: 1 can fail", "etcd-1", "etcd-2", "etcd-3", "leader", "database", "without it")
-	checkFrame(t, s, 80, 24)
+	checkFrame(t, s, 24)
 	// Quantiles need two readings of the metrics.
 	s = wide.WaitUntil("latencies, certificates and the advice on the version", func(s string) bool {
 		return regexp.MustCompile(`fsync p99 +[_.=#-].* [0-9.]+m?s max`).MatchString(s) && regexp.MustCompile(`certificates +client ends in .*peer ends in`).MatchString(s) &&
 			strings.Contains(s, "-- versions --") && strings.Contains(s, "GHSA-6vch-q96h-7gc3")
 	})
-	checkFrame(t, s, 200, 60)
+	checkFrame(t, s, 60)
 	if strings.Contains(s, "no metrics") {
 		t.Errorf("every member has metrics:\n%s", s)
 	}
 	small.Keys("Enter")
 	s = small.WaitFor("of", "PgDn", "peer RTT p99")
-	checkFrame(t, s, 80, 24)
+	checkFrame(t, s, 24)
 	for range 4 {
 		small.Keys("PageDown")
 	}
@@ -81,7 +77,7 @@ func TestIntegrationMembersPane(t *testing.T) {
 	small.Keys("Enter")
 	small.WaitFor("ROLE")
 
-	ms := members(t, c, env)
+	ms := members(t, env)
 	before, n := leaderOf(ms)
 	if n != 1 {
 		t.Fatalf("%d leaders: %+v", n, ms)
@@ -92,13 +88,13 @@ func TestIntegrationMembersPane(t *testing.T) {
 	c.Run(t, "kill", before.Name)
 	answer := regexp.MustCompile(`(?s)leads, after ` + before.Name + `.*before +[^\n]*` + before.Name)
 	s = small.WaitUntil("the answer to: why did we elect?", func(s string) bool { return answer.MatchString(s) && strings.Contains(s, "2/3") })
-	checkFrame(t, s, 80, 24)
+	checkFrame(t, s, 24)
 	s = wide.WaitUntil("the same beside the member", func(s string) bool { return answer.MatchString(s) && strings.Contains(s, "no other can fail") })
-	checkFrame(t, s, 200, 60)
+	checkFrame(t, s, 60)
 
 	small.Type("w")
 	s = small.WaitFor("findings", "SEVERITY", before.Name+" does not answer", "means", "do ")
-	checkFrame(t, s, 80, 24)
+	checkFrame(t, s, 24)
 	out, errs, code := testcluster.Fathom(t, env, "print", "findings", "-o", "json")
 	if code != 0 {
 		t.Fatalf("print findings: exit %d: %s", code, errs)
@@ -127,13 +123,13 @@ func TestIntegrationMembersPane(t *testing.T) {
 	}
 
 	c.Run(t, "restart", before.Name)
-	testcluster.Eventually(t, time.Minute, "all is well again, by itself", func() error {
+	eventually(t, "all is well again, by itself", func() error {
 		if s := wide.Screen(); !strings.Contains(s, "quorum 3/3") {
 			return fmt.Errorf("the screen:\n%s", s)
 		}
 		return nil
 	})
-	for _, m := range members(t, c, env) {
+	for _, m := range members(t, env) {
 		if m.ProposalsPending == nil || m.LeaderChanges == nil || m.ClientCertNotAfter == nil || m.PeerCertNotAfter == nil || m.Fragmentation == nil {
 			t.Errorf("print members does not wait for the metrics and the certificates of %s: %+v", m.Name, m)
 		}

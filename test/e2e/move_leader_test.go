@@ -4,14 +4,15 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"fathom/internal/testutil/testcluster"
 )
 
-func testMoveLeader(t *testing.T, c *testcluster.Cluster) {
+// A key moves the leadership of the etcd beneath a running API server.
+func TestMoveLeader(t *testing.T) {
+	c := sampleAlone(t)
 	env := c.Env(t)
-	before, _ := leaderOf(members(t, c, env))
+	before, _ := leaderOf(members(t, env))
 	target := "etcd-1"
 	if before.Name == target {
 		target = "etcd-2"
@@ -21,7 +22,7 @@ func testMoveLeader(t *testing.T, c *testcluster.Cluster) {
 	term.Type("m")
 	term.WaitFor("Move leader", target, testcluster.AsksYes)
 	term.Answer("y")
-	testcluster.Eventually(t, 15*time.Second, "the leader has moved", func() error {
+	eventually(t, "the leader has moved", func() error {
 		if got := c.Run(t, "leader"); got != target {
 			return fmt.Errorf("the leader is %s", got)
 		}

@@ -1,20 +1,23 @@
 package e2e
 
 import (
+	"strings"
 	"testing"
 
 	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
-// testNewResource installs a CRD while fathom runs, and asks for its objects at once.
-func testNewResource(t *testing.T, c *testcluster.Cluster) {
+// TestNewResource installs a CRD while fathom runs, and asks for its objects at once.
+func TestNewResource(t *testing.T) {
+	c := sample(t)
 	term := testcluster.Open(t, 100, 30, c.Env(t), "-c nodes")
 	term.WaitFor("nodes", "live")
 	c.Apply(t, scenario.SweepCRD)
-	c.Kubectl(t, "wait", "--for=condition=Established", "crd/sweeps.example.com")
-	c.Apply(t, scenario.Sweeps)
-	term.Command("sweeps default")
+	c.Kubectl(t, "wait", "--for=condition=Established", "--timeout=2m", "crd/sweeps.example.com")
+	ns := namespace(t, c)
+	c.Apply(t, strings.Replace(scenario.Sweeps, "default", ns, 1))
+	term.Command("sweeps " + ns)
 	term.WaitFor("LAST RUN", "nightly", "live")
 	term.Command("crd /sweeps")
 	term.WaitFor("customresourcedefinitions", "sweeps.example.com", "live")

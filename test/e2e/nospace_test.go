@@ -8,11 +8,10 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-
-	"fathom/internal/testutil/testcluster"
 )
 
-func testNospaceKeys(t *testing.T) {
+// One key recovers an etcd that is full.
+func TestNospace(t *testing.T) {
 	x := openMembers(t, 80, 24, "--members", "3", "--quota-bytes", fmt.Sprint(16<<20))
 	if err := x.fill(1000); !errors.Is(err, rpctypes.ErrNoSpace) {
 		t.Fatalf("filling it up: %v", err)
@@ -20,9 +19,9 @@ func testNospaceKeys(t *testing.T) {
 	x.term.WaitFor("NOSPACE")
 	x.term.Type("n")
 	x.term.WaitFor("Recover from NOSPACE", "lines, arrows scroll")
-	x.typed("etcd")
+	x.term.Answer("etcd")
 	x.term.WaitFor("steps are done")
-	testcluster.Eventually(t, time.Minute, "etcd to take writes", func() error {
+	eventually(t, "etcd to take writes", func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
 		if _, err := x.cli.Put(ctx, "/after", "1"); err != nil {
@@ -30,6 +29,6 @@ func testNospaceKeys(t *testing.T) {
 		}
 		return x.noAlarms()
 	})
-	x.closed("steps are done")
+	dismiss(x.term, "steps are done")
 	x.term.WaitGone("NOSPACE")
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -15,14 +14,9 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// TestIntegrationOperationKeys performs every operation on etcd by its key, on clusters of etcd alone, and reads its effect back with
-// another client.
-func TestIntegrationOperationKeys(t *testing.T) {
-	for _, n := range []int{3, 5} {
-		t.Run(fmt.Sprintf("%d members", n), func(t *testing.T) { testOperationKeys(t, n) })
-	}
-	t.Run("NOSPACE", testNospaceKeys)
-}
+// Every operation on etcd is done by its key, on a cluster of etcd alone, and another client reads its effect back.
+func TestOperations3Members(t *testing.T) { doEveryOperation(t, 3) }
+func TestOperations5Members(t *testing.T) { doEveryOperation(t, 5) }
 
 // hand is somebody at the members' view of an etcd cluster, and a client that is not fathom's.
 type hand struct {
@@ -35,7 +29,7 @@ type hand struct {
 
 func openMembers(t *testing.T, w, h int, args ...string) *hand {
 	t.Helper()
-	c := testcluster.Start(t, append([]string{"--etcd-only"}, args...)...)
+	c := own(t, append([]string{"--etcd-only"}, args...)...)
 	env := testcluster.Without(c.Env(t), "KUBECONFIG=")
 	term := testcluster.NewTerminal(t, w, h, env)
 	x := &hand{t: t, c: c, term: term, cli: c.Etcd(t), env: env}
@@ -67,35 +61,25 @@ func (x *hand) input(prompt, value string) {
 	x.term.WaitGone(prompt)
 }
 
-// typed types what a critical action asks for.
-func (x *hand) typed(phrase string) {
+// again opens a dialog and answers it until what it leads to has been seen: etcd refuses changes of the membership for five seconds after
+// a member has connected, and a learner is promoted when it has caught up. It returns the screen with the outcome.
+func (x *hand) again(what string, open func(), phrase string, seen func() bool) (outcome string) {
 	x.t.Helper()
-	x.term.Answer(phrase)
-}
-
-// closed puts the dialog of what was done away.
-func (x *hand) closed(see ...string) string {
-	x.t.Helper()
-	s := x.term.WaitFor(append(see, "Esc closes")...)
-	x.term.Keys("Escape") // is never too early
-	x.term.WaitGone("Esc closes")
-	return s
-}
-
-// again opens the dialog until what it leads to has been seen: etcd refuses changes of the membership for five seconds after a member has
-// connected, and a learner is promoted when it has caught up.
-func (x *hand) again(what string, act func(), seen func() bool) {
-	x.t.Helper()
-	testcluster.Eventually(x.t, 90*time.Second, what, func() error {
-		act()
-		for range 50 {
-			if seen() {
-				return nil
-			}
-			time.Sleep(20 * time.Millisecond)
+	eventually(x.t, what, func() error {
+		open()
+		asks := func(s string) bool { return strings.Contains(s, "Type "+phrase+" to continue") }
+		if s := x.term.WaitUntil("a question or a refusal", func(s string) bool { return asks(s) || strings.Contains(s, "Esc closes") }); asks(s) {
+			x.term.Answer(phrase)
 		}
-		return errors.New("not done; the screen:\n" + x.term.Screen())
+		if outcome = x.term.Screen(); strings.Contains(outcome, "Esc closes") {
+			dismiss(x.term)
+		}
+		if !seen() {
+			return errors.New("not done; the screen:\n" + outcome)
+		}
+		return nil
 	})
+	return outcome
 }
 
 func (x *hand) members() []*pb.Member {
@@ -156,7 +140,7 @@ func (x *hand) fill(rounds int) error {
 	return nil
 }
 
-func testOperationKeys(t *testing.T, n int) {
+func doEveryOperation(t *testing.T, n int) {
 	x := openMembers(t, 120, 40, "--members", fmt.Sprint(n))
 	term := x.term
 	if err := x.fill(40); err != nil {
@@ -173,20 +157,20 @@ func testOperationKeys(t *testing.T, n int) {
 	term.Type("m")
 	term.WaitFor("Move leader", to, testcluster.AsksYes)
 	term.Answer("y")
-	testcluster.Eventually(t, time.Minute, "the leadership to move", func() error {
+	eventually(t, "the leadership to move", func() error {
 		if got := x.c.Run(t, "leader"); got != to {
 			return errors.New(got + " leads")
 		}
 		return nil
 	})
 	term.Keys("Escape")
-	term.WaitGone("/" + to) // a key within 50 ms of Escape would be Alt with that key
+	term.WaitGone("/" + to)
 
 	// c: compaction, by the revision that is suggested.
 	term.Type("c")
 	x.input("before which revision", "35")
-	x.typed("etcd")
-	testcluster.Eventually(t, time.Minute, "the history to be compacted", func() error {
+	x.term.Answer("etcd")
+	eventually(t, "the history to be compacted", func() error {
 		if _, err := x.cli.Get(t.Context(), "/fill/000", clientv3.WithRev(30)); !errors.Is(err, rpctypes.ErrCompacted) {
 			return fmt.Errorf("reading revision 30: %v", err)
 		}
@@ -201,7 +185,7 @@ func testOperationKeys(t *testing.T, n int) {
 	term.Type("f")
 	term.WaitFor("Defragment member", follower.Name, testcluster.AsksYes)
 	term.Answer("y")
-	testcluster.Eventually(t, time.Minute, follower.Name+" to be smaller", func() error {
+	eventually(t, follower.Name+" to be smaller", func() error {
 		if after := x.status(follower).DbSize; after >= before {
 			return fmt.Errorf("from %d to %d bytes", before, after)
 		}
@@ -214,7 +198,7 @@ func testOperationKeys(t *testing.T, n int) {
 	term.Type("F")
 	term.WaitFor("Defragment all members", "one after the other", testcluster.AsksYes)
 	term.Answer("y")
-	x.closed(fmt.Sprintf("all %d steps are done", n+1), "leads now, and no longer")
+	dismiss(x.term, fmt.Sprintf("all %d steps are done", n+1), "leads now, and no longer")
 	if got := x.c.Run(t, "leader"); got == to {
 		t.Errorf("%s still leads, though it was defragmented", got)
 	}
@@ -230,7 +214,7 @@ func testOperationKeys(t *testing.T, n int) {
 	term.Type("D")
 	term.WaitFor("Disarm alarms", "about member 99", testcluster.AsksYes)
 	term.Answer("y")
-	x.closed("is disarmed")
+	dismiss(x.term, "is disarmed")
 	if err := x.noAlarms(); err != nil {
 		t.Error(err)
 	}
@@ -241,37 +225,27 @@ func testOperationKeys(t *testing.T, n int) {
 	isNew := func(m *pb.Member) bool {
 		return slices.Contains(m.PeerURLs, peer) || slices.Contains(m.PeerURLs, elsewhere)
 	}
-	x.again("the member to be added", func() {
+	s := x.again("the member to be added", func() {
 		term.Type("a")
 		x.input("Name and peer URL", name+"="+peer)
-		term.WaitFor("Its command line", testcluster.AsksYes)
-		term.Answer("y")
-	}, func() bool { return x.find(isNew) != nil })
-	s := x.closed("--initial-cluster-state=existing", "c copies")
+		term.WaitFor("Its command line")
+	}, "y", func() bool { return x.find(isNew) != nil })
+	if !strings.Contains(s, "--initial-cluster-state=existing") || !strings.Contains(s, "c copies") {
+		t.Errorf("no command line to copy:\n%s", s)
+	}
 	stop := x.c.JoinMember(t, commandOnScreen(t, s), "--listen-peer-urls="+peer+","+elsewhere)
 	term.WaitFor(name, "learner")
 	x.to(name)
-	x.again("the learner to be promoted", func() {
-		until(term, "the dialog to say what would be", func() { term.Type("p") }, func(s string) bool {
-			return strings.Contains(s, testcluster.AsksYes) || strings.Contains(s, "Esc closes")
-		})
-		if strings.Contains(term.Screen(), testcluster.AsksYes) {
-			term.Answer("y")
-			return
-		}
-		x.closed()
-	}, func() bool { m := x.find(isNew); return m != nil && !m.IsLearner })
+	x.again("the learner to be promoted", func() { term.Type("p") }, "y", func() bool { m := x.find(isNew); return m != nil && !m.IsLearner })
 	x.again("the peer URLs to be changed", func() {
-		// Etcd may have done what was asked before while its dialog still waits for the answer, and takes the key.
-		until(term, "the dialog of the peer URLs", func() { term.Type("e") }, func(s string) bool { return strings.Contains(s, "Peer URLs of the member") })
+		term.Type("e")
 		x.input("Peer URLs of the member", elsewhere)
-		term.WaitFor("Change peer URLs", testcluster.AsksYes)
-		term.Answer("y")
-	}, func() bool { m := x.find(isNew); return slices.Equal(m.PeerURLs, []string{elsewhere}) })
+		term.WaitFor("Change peer URLs")
+	}, "y", func() bool { return slices.Equal(x.find(isNew).PeerURLs, []string{elsewhere}) })
 	x.again("the member to be removed", func() {
-		until(term, "the dialog of the removal", func() { term.Keys("C-d") }, func(s string) bool { return strings.Contains(s, "Remove member") })
-		x.typed(name)
-	}, func() bool { return x.find(isNew) == nil })
+		term.Keys("C-d")
+		term.WaitFor("Remove member")
+	}, name, func() bool { return x.find(isNew) == nil })
 	stop()
 	if got := len(x.members()); got != n {
 		t.Errorf("%d members", got)

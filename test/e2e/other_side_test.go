@@ -10,15 +10,15 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"fathom/internal/testutil/testcluster"
 )
 
-// testOtherSide goes from an object to its key in etcd and back, with one key each, and compares both sides: an object that nobody has
+// TestOtherSide goes from an object to its key in etcd and back, with one key each, and compares both sides: an object that nobody has
 // touched, and one that was written beneath the API server.
-func testOtherSide(t *testing.T, c *testcluster.Cluster) {
-	const namespace, name = "shop", "seen-from-both-sides"
-	const key = "/registry/configmaps/" + namespace + "/" + name
+func TestOtherSide(t *testing.T) {
+	c := sample(t)
+	const name = "seen-from-both-sides"
+	namespace := namespace(t, c)
+	key := "/registry/configmaps/" + namespace + "/" + name
 	configMaps := c.Kube(t).CoreV1().ConfigMaps(namespace)
 	made, err := configMaps.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}, Data: map[string]string{"colour": "green"}}, metav1.CreateOptions{})
 	if err != nil {
@@ -95,9 +95,7 @@ func testOtherSide(t *testing.T, c *testcluster.Cluster) {
 
 	// From the keys to the object, and the comparison there.
 	term.Command("keys /registry/configmaps/" + namespace)
-	until(term, "the cursor on the key", func() { term.Type("j") }, func(s string) bool {
-		return regexp.MustCompile(`▸ +` + name).MatchString(s)
-	})
+	moveTo(term, name)
 	term.Type("V")
 	term.WaitFor("crosscheck", "One field differs.")
 	term.Keys("Escape")
@@ -121,8 +119,5 @@ func testOtherSide(t *testing.T, c *testcluster.Cluster) {
 		term.WaitFor("crosscheck", x.key, "Verdict:    The same object, field by field")
 		term.Type("K")
 		term.WaitFor("value " + x.key)
-	}
-	if err := configMaps.Delete(t.Context(), name, metav1.DeleteOptions{}); err != nil {
-		t.Error(err)
 	}
 }

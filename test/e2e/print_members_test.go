@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -48,7 +49,7 @@ type member struct {
 	Metrics            string   `json:"metrics"`
 }
 
-func members(t *testing.T, c *testcluster.Cluster, env []string) []member {
+func members(t *testing.T, env []string) []member {
 	t.Helper()
 	out, errs, code := testcluster.Fathom(t, env, "print", "members", "-o", "json")
 	if code != 0 {
@@ -73,21 +74,19 @@ func leaderOf(ms []member) (leader member, n int) {
 	return leader, n
 }
 
-func testPrintMembers(t *testing.T, c *testcluster.Cluster) {
-	ms := members(t, c, c.Env(t))
-	if len(ms) != 3 {
-		t.Fatalf("%d members, want 3: %+v", len(ms), ms)
-	}
-	leader, n := leaderOf(ms)
-	if n != 1 {
-		t.Errorf("%d leaders: %+v", n, ms)
-	}
-	for _, m := range ms {
-		if m.Term != leader.Term || m.Term == 0 || m.Lag < 0 || !m.Reachable || m.Revision == 0 || m.DBSize == 0 || m.Version == "" || len(m.ID) == 0 {
-			t.Errorf("implausible member: %+v", m)
+func TestPrintMembers(t *testing.T) {
+	c := sample(t)
+	eventually(t, "the members are printed as the sandbox knows them", func() error { // on a busy machine there are elections
+		ms := members(t, c.Env(t))
+		leader, n := leaderOf(ms)
+		if want := c.Run(t, "leader"); len(ms) != 3 || n != 1 || leader.Name != want {
+			return fmt.Errorf("want 3 members, of which only %s leads: %+v", want, ms)
 		}
-	}
-	if want := c.Run(t, "leader"); leader.Name != want {
-		t.Errorf("leader is %q, the sandbox says %q", leader.Name, want)
-	}
+		for _, m := range ms {
+			if m.Term != leader.Term || m.Term == 0 || m.Lag < 0 || !m.Reachable || m.Revision == 0 || m.DBSize == 0 || m.Version == "" || len(m.ID) == 0 {
+				return fmt.Errorf("implausible member: %+v", m)
+			}
+		}
+		return nil
+	})
 }

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"fathom/internal/testutil/testcluster"
 )
 
-func testPrintViews(t *testing.T, c *testcluster.Cluster) {
+func TestPrintViews(t *testing.T) {
+	c := sample(t)
 	env := c.Env(t)
 	for view, want := range map[string]string{"namespaces /^kube-s": "kube-system", "search /registry/namespaces/ kube-s": "kube-system"} {
 		out, errs, code := testcluster.Fathom(t, env, "print", view)
@@ -39,7 +39,7 @@ func testPrintViews(t *testing.T, c *testcluster.Cluster) {
 		t.Errorf("print gc: exit %d, %q\n%s", code, errs, out)
 	}
 	// The crash-looping pod runs for some seconds now and then; it is found then, too, and its health says why.
-	testcluster.Eventually(t, 90*time.Second, "a crash-looping pod is printed", func() error {
+	eventually(t, "a crash-looping pod is printed", func() error {
 		out, _, _ := testcluster.Fathom(t, env, "print", "pods", "-A", "--filter", "CrashLoop", "-o", "json")
 		if !strings.Contains(out, `"health": "failing"`) || strings.Contains(out, `"health": "running"`) {
 			return fmt.Errorf("printed %s", out)

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -26,7 +25,6 @@ import (
 	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/client-go/transport/spdy"
 
-	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
@@ -40,15 +38,16 @@ type call struct {
 	flat bool // client-go keeps only the text of the error, not its identity
 }
 
-// testReadOnlyCalls makes every call in read-only mode, where the guard refuses it and nothing arrives, and then
+// TestReadOnlyCalls makes every call in read-only mode, where the guard refuses it and nothing arrives, and then
 // without it, where the request arrives and is stopped at the proxy. The second part shows that the first one can fail.
-func testReadOnlyCalls(t *testing.T, c *testcluster.Cluster, pod actions.Target) {
+func TestReadOnlyCalls(t *testing.T) {
+	c, pod := sample(t), types.NamespacedName{Namespace: "data", Name: "redis-0"}
 	rec := testcluster.NewRecorder(t, c)
 	rec.Stop(func(testcluster.Request) bool { return true })
 	auditor, admin := scenario.OpenRecorded(t, rec, true), scenario.OpenRecorded(t, rec, false)
 	for _, x := range append(kubeCalls(pod), etcdCalls()...) {
 		t.Run(x.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), testcluster.Patience)
 			defer cancel()
 			mark, before := rec.Count(), auditor.Guard().Counts()
 			err := x.do(ctx, auditor)
@@ -81,7 +80,7 @@ func testReadOnlyCalls(t *testing.T, c *testcluster.Cluster, pod actions.Target)
 	}
 }
 
-func kubeCalls(pod actions.Target) []call {
+func kubeCalls(pod types.NamespacedName) []call {
 	ns, name := pod.Namespace, pod.Name
 	podPath := "/api/v1/namespaces/" + ns + "/pods/" + name
 	core := func(cl *cluster.Cluster) kubernetes.Interface { return cl.Kube().Typed() }

@@ -11,9 +11,10 @@ import (
 	"fathom/keymap"
 )
 
-// testReadOnlyContainers visits all views for working with containers in read-only mode. They show what they always do.
+// TestReadOnlyContainers visits all views for working with containers in read-only mode. They show what they always do.
 // Each key that would connect to a container is refused in one line, and nothing leaves but reads.
-func testReadOnlyContainers(t *testing.T, c *testcluster.Cluster) {
+func TestReadOnlyContainers(t *testing.T) {
+	c := sample(t)
 	rec := testcluster.NewRecorder(t, c)
 	term := testcluster.Open(t, 80, 24, rec.Env(t, c), "--read-only")
 	term.WaitFor("READ-ONLY", "overview")

@@ -8,8 +8,9 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// testReadOnlyScreen presses the keys of every action: nothing may change, and the badge says why.
-func testReadOnlyScreen(t *testing.T, c *testcluster.Cluster) {
+// TestReadOnlyDialog presses the keys of every action: nothing may change, and the badge says why.
+func TestReadOnlyDialog(t *testing.T) {
+	c := sample(t)
 	term := c.Open(t, 120, 40, "--read-only -c 'pods shop /frontend'")
 	s := term.WaitUntil("a frontend pod", func(s string) bool { return strings.Contains(s, "READ-ONLY") && strings.Contains(s, "frontend-") })
 	name := regexp.MustCompile(`frontend-[a-z0-9]+-[a-z0-9]+`).FindString(s)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -12,10 +11,10 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// testIdleEtcd looks at an etcd to which nobody writes. fathom must not move its Raft index, whether in read-only mode
+// TestIdleEtcd looks at an etcd to which nobody writes. fathom must not move its Raft index, whether in read-only mode
 // or not.
-func testIdleEtcd(t *testing.T) {
-	c := testcluster.Start(t, "--seed", "none", "--nodes", "1")
+func TestIdleEtcd(t *testing.T) {
+	c := own(t, "--seed", "none", "--nodes", "1")
 	for _, name := range []string{"kwok", "scheduler", "controller-manager", "apiserver"} {
 		c.Run(t, "kill", name)
 	}
@@ -29,9 +28,7 @@ func testIdleEtcd(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, args := range []string{"--read-only -c members", "-c members"} {
-		t.Run(args, func(t *testing.T) { lookAtIdleEtcd(t, c, cli, args) })
-	}
+	lookAtIdleEtcd(t, c, cli)
 	// Check that the index would show it: requesting the alarms is a proposal, although it only reads.
 	before := scenario.SteadyMembers(t, cli)
 	if _, err := cli.AlarmList(t.Context()); err != nil {
@@ -44,11 +41,18 @@ func testIdleEtcd(t *testing.T) {
 
 // lookAtIdleEtcd compares the Raft index before and after fathom was open. An election also adds an entry, so if there
 // was one because the machine was busy, it tries again.
-func lookAtIdleEtcd(t *testing.T, c *testcluster.Cluster, cli *clientv3.Client, args string) {
+func lookAtIdleEtcd(t *testing.T, c *testcluster.Cluster, cli *clientv3.Client) {
 	const attempts = 3
 	for attempt := 1; ; attempt++ {
 		before := scenario.SteadyMembers(t, cli)
-		watchIdleEtcd(t, c, args)
+		t.Run("modes", func(t *testing.T) {
+			for _, args := range []string{"--read-only -c members", "-c members"} {
+				t.Run(args, func(t *testing.T) {
+					t.Parallel()
+					watchIdleEtcd(t, c, args)
+				})
+			}
+		})
 		after := scenario.SteadyMembers(t, cli)
 		if slices.Equal(before, after) {
 			t.Logf("raft index %d, term %d, before and after", after[0].Index, after[0].Term)
@@ -77,7 +81,7 @@ func watchIdleEtcd(t *testing.T, c *testcluster.Cluster, args string) {
 		}
 		return n
 	}
-	testcluster.Eventually(t, time.Minute, "the members were read again and again", func() error {
+	eventually(t, "the members were read again and again", func() error {
 		for _, path := range []string{"/etcdserverpb.Maintenance/Status", "/etcdserverpb.KV/Range"} {
 			n := calls(path)
 			if len(n) != 3 {

@@ -5,24 +5,24 @@ import (
 	"errors"
 	"fmt"
 	"testing"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
-	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
 
-// testReadOnlyReads makes all kinds of reads that read-only mode allows, through the guard and the proxies.
-func testReadOnlyReads(t *testing.T, c *testcluster.Cluster, pod actions.Target) {
+// TestReadOnlyReads makes all kinds of reads that read-only mode allows, through the guard and the proxies.
+func TestReadOnlyReads(t *testing.T) {
+	c, pod := sample(t), types.NamespacedName{Namespace: "data", Name: "redis-0"}
 	rec := testcluster.NewRecorder(t, c)
 	cl := scenario.OpenRecorded(t, rec, true)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), testcluster.Patience)
 	defer cancel()
 	m := cl.Etcd().Members()[0]
 	pods := cl.Kube().Typed().CoreV1().Pods(pod.Namespace)

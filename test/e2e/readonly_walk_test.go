@@ -3,10 +3,10 @@ package e2e
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"fathom/actions"
 	"fathom/actions/registry"
@@ -14,9 +14,11 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// testReadOnlyWalk uses the program itself: it opens every view and presses the key of every action. All requests that
+// TestReadOnlyWalk uses the program itself: it opens every view and presses the key of every action. All requests that
 // reach the proxies have to be on the allow-list.
-func testReadOnlyWalk(t *testing.T, c *testcluster.Cluster) {
+func TestReadOnlyWalk(t *testing.T) {
+	c := sample(t)
+	c.Apply(t, signingRequest(t))
 	rec := testcluster.NewRecorder(t, c)
 	term := rec.Open(t, c, "--read-only")
 	term.WaitFor("READ-ONLY", "API up", "overview")
@@ -61,7 +63,7 @@ func testReadOnlyWalk(t *testing.T, c *testcluster.Cluster) {
 		term.Type(doc.key)
 		term.WaitFor(doc.see)
 		// The title is drawn before the request has left. Whoever goes on at once ends the pane, and its request with it.
-		testcluster.Eventually(t, time.Minute, "a request to "+doc.path, func() error {
+		eventually(t, "a request to "+doc.path, func() error {
 			if !slices.ContainsFunc(rec.Since(mark), func(r testcluster.Request) bool { return r.Path == doc.path }) {
 				return fmt.Errorf("%s was not asked", doc.path)
 			}
@@ -96,6 +98,17 @@ func testReadOnlyWalk(t *testing.T, c *testcluster.Cluster) {
 			t.Errorf("no request for %s: does fathom bypass the recorder? %v", path, seen)
 		}
 	}
+}
+
+// signingRequest returns one for the keys that need it; the sample has none.
+func signingRequest(t *testing.T) string {
+	t.Helper()
+	each, err := os.ReadFile("testdata/one-of-each.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, request, _ := strings.Cut(string(each), "apiVersion: certificates.k8s.io")
+	return "apiVersion: certificates.k8s.io" + strings.Replace(request, "zz-any", "walk", 1)
 }
 
 // pressEveryAction presses the key of every action in a view that offers it, and confirms. The dialog has to say that

@@ -1,14 +1,10 @@
 package e2e
 
-import (
-	"strings"
-	"testing"
+import "testing"
 
-	"fathom/internal/testutil/testcluster"
-)
-
-// testResizeStorm resizes 200 times, down to 1x1.
-func testResizeStorm(t *testing.T, c *testcluster.Cluster) {
+// TestResizeStorm resizes 200 times, down to 1x1.
+func TestResizeStorm(t *testing.T) {
+	c := sample(t)
 	term := c.Open(t, 120, 40, "-c 'pods shop'")
 	term.WaitFor("frontend-")
 	for i := range 200 {
@@ -19,10 +15,7 @@ func testResizeStorm(t *testing.T, c *testcluster.Cluster) {
 		term.Resize(w, h)
 	}
 	term.Resize(100, 30)
-	s := term.WaitUntil("a whole frame", func(s string) bool {
-		return strings.Contains(s, "frontend-") && strings.Contains(s, "live") && len(strings.Split(s, "\n")) >= 29
-	})
-	checkFrame(t, s, 100, 30)
+	waitForFrame(term, 30, "frontend-", "live")
 	term.Type("?")
 	term.WaitFor("Esc closes")
 }

@@ -4,17 +4,18 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"fathom/internal/testutil/testcluster"
 )
 
-// testScreens looks at every pane, at one size.
-func testScreens(t *testing.T, c *testcluster.Cluster, w, h int, flags string) {
+func TestScreens80x24(t *testing.T)       { lookAtEveryPane(t, 80, 24, "") }
+func TestScreens200x60ASCII(t *testing.T) { lookAtEveryPane(t, 200, 60, "--ascii") }
+
+func lookAtEveryPane(t *testing.T, w, h int, flags string) {
+	c := sample(t)
 	term := c.Open(t, w, h, flags)
 	see := func(texts ...string) string {
 		t.Helper()
 		s := term.WaitFor(texts...)
-		checkFrame(t, s, w, h)
+		checkFrame(t, s, h)
 		return s
 	}
 	see("overview", "etcd", "3/3", "sandbox")
@@ -103,30 +104,5 @@ func testScreens(t *testing.T, c *testcluster.Cluster, w, h int, flags string) {
 	s := term.WaitFor("exit=0")
 	if alt, cursor, mouse := term.Flags(); alt || !cursor || mouse {
 		t.Errorf("the terminal was not restored:\n%s", s)
-	}
-}
-
-// checkFrame checks that the frame is whole: every row of the body begins and ends with a border, none is wider than the screen.
-func checkFrame(t *testing.T, s string, w, h int) {
-	t.Helper()
-	lines := strings.Split(s, "\n")
-	if len(lines) > h {
-		t.Errorf("%d lines on a screen of %d", len(lines), h)
-	}
-	if !strings.HasPrefix(lines[0], "fathom ") {
-		t.Errorf("the first line is not the header: %q", lines[0])
-	}
-	for i, l := range lines[1 : len(lines)-1] {
-		r := []rune(l)
-		if len(r) == 0 {
-			continue
-		}
-		if strings.ContainsRune("✗x", r[0]) { // from here on it is said what is wrong with what was typed
-			return
-		}
-		if !strings.ContainsRune("╭│╰+|", r[0]) || !strings.ContainsRune("╮│╯+|", r[len(r)-1]) {
-			t.Errorf("row %d of the frame is damaged: %q\n%s", i+1, l, s)
-			return
-		}
 	}
 }

@@ -11,8 +11,9 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// testShell works in a shell, looks elsewhere meanwhile, and leaves it.
-func testShell(t *testing.T, c *testcluster.Cluster) {
+// TestShell works in a shell, looks elsewhere meanwhile, and leaves it.
+func TestShell(t *testing.T) {
+	c := sample(t)
 	home := t.TempDir()
 	term := testcluster.Open(t, 120, 40, append(c.Env(t), "XDG_STATE_HOME="+home), "-c 'pods shop /frontend'")
 	term.WaitFor("frontend-", "s shell")

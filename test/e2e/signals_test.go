@@ -7,7 +7,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"fathom/internal/testutil/testcluster"
 )
@@ -15,13 +14,9 @@ import (
 // launch starts fathom in a terminal and records the terminal's modes before and after.
 func launch(t *testing.T, term *testcluster.Terminal, args string) {
 	t.Helper()
-	launchCommand(term, testcluster.Binary(t, "fathom")+" "+args)
-}
-
-func launchCommand(term *testcluster.Terminal, command string) {
 	term.Line("clear; stty -a >before; echo ready")
 	term.WaitFor("ready")
-	term.Line("clear; sh -c 'echo $$ >pid; exec " + command + "'; echo exit=$?; stty -a >after")
+	term.Line("clear; sh -c 'echo $$ >pid; exec " + testcluster.Binary(t, "fathom") + " " + args + "'; echo exit=$?; stty -a >after")
 }
 
 // here opens a terminal with a shell in its own folder.
@@ -36,7 +31,7 @@ func here(t *testing.T, c *testcluster.Cluster, w, h int) (*testcluster.Terminal
 func pidOf(t *testing.T, dir string) int {
 	t.Helper()
 	var pid int
-	testcluster.Eventually(t, time.Minute, "the process ID is written", func() error {
+	eventually(t, "the process ID is written", func() error {
 		data, err := os.ReadFile(filepath.Join(dir, "pid"))
 		if err != nil {
 			return err
@@ -50,7 +45,7 @@ func pidOf(t *testing.T, dir string) int {
 // checkGivenBack checks that the terminal has been restored.
 func checkGivenBack(t *testing.T, term *testcluster.Terminal, dir string) {
 	t.Helper()
-	testcluster.Eventually(t, time.Minute, "stty has run", func() error {
+	eventually(t, "stty has run", func() error {
 		_, err := os.Stat(filepath.Join(dir, "after"))
 		return err
 	})
@@ -66,10 +61,12 @@ func checkGivenBack(t *testing.T, term *testcluster.Terminal, dir string) {
 	}
 }
 
-// testEnds ends fathom with every signal that should end it.
-func testEnds(t *testing.T, c *testcluster.Cluster) {
+// TestSignals ends fathom with every signal that should end it.
+func TestSignals(t *testing.T) {
+	c := sample(t)
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGABRT} {
 		t.Run(sig.String(), func(t *testing.T) {
+			t.Parallel()
 			term, dir := here(t, c, 100, 30)
 			launch(t, term, "--mouse -c \"pods shop\"")
 			term.WaitFor("frontend-")

@@ -9,9 +9,10 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// TestIntegrationSlowLine types a filter into fathom on a real control plane, over 300 ms there and back and 50 KB/s, while pods change.
-func TestIntegrationSlowLine(t *testing.T) {
-	c := testcluster.Start(t, "--members", "1")
+// TestSlowLine types a filter into fathom on a real control plane, over 300 ms there and back and 50 KB/s, while pods change.
+func TestSlowLine(t *testing.T) {
+	hasLimits(t)
+	c := own(t, "--members", "1", "--nodes", "3", "--seed", "none")
 	c.Run(t, "load", "--nodes", "30", "--pods", "600")
 	for _, l := range []struct {
 		name string
@@ -30,14 +31,14 @@ func TestIntegrationSlowLine(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer x.Close()
-			if _, err := x.WaitText(60*time.Second, "live", "Running"); err != nil {
+			if _, err := x.WaitText(testcluster.Patience, "live", "Running"); err != nil {
 				t.Fatal(err)
 			}
 			_ = x.Send("/")
-			if _, err := x.WaitText(time.Minute, "label=value"); err != nil {
+			if _, err := x.WaitText(testcluster.Patience, "label=value"); err != nil {
 				t.Fatal(err)
 			}
-			const limit = 600 * time.Millisecond // the round trip and 300 ms
+			const most = 600 * time.Millisecond // the round trip and 300 ms
 			best, queued := time.Hour, 0
 			for try := range 4 { // what it takes when the machine has time for it
 				worst := time.Duration(0)
@@ -45,7 +46,7 @@ func TestIntegrationSlowLine(t *testing.T) {
 					want := "/" + "runn"[:i+1]
 					sent := time.Now()
 					_ = x.Send(typed)
-					at, err := x.Wait(time.Minute, want, func(s *pty.Screen) bool { _, h := s.Size(); return s.Row(h-1) == want })
+					at, err := x.Wait(testcluster.Patience, want, func(s *pty.Screen) bool { _, h := s.Size(); return s.Row(h-1) == want })
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -53,17 +54,15 @@ func TestIntegrationSlowLine(t *testing.T) {
 					queued = max(queued, x.Queued())
 				}
 				t.Logf("try %d: a character typed into the filter was seen after at most %v; %d bytes in the line", try, worst.Round(time.Millisecond), queued)
-				if best = min(best, worst); best <= limit {
+				if best = min(best, worst); best <= most || !*timed {
 					break
 				}
 				_ = x.Send("\x7f\x7f\x7f\x7f")
-				if _, err := x.WaitText(time.Minute, "label=value"); err != nil {
+				if _, err := x.WaitText(testcluster.Patience, "label=value"); err != nil {
 					t.Fatal(err)
 				}
 			}
-			if best > limit {
-				t.Errorf("typed text appeared after %v", best)
-			}
+			limit(t, "typed text appears", best, most)
 			if queued > 64<<10 {
 				t.Errorf("%d bytes were queued in the line", queued)
 			}
@@ -71,12 +70,10 @@ func TestIntegrationSlowLine(t *testing.T) {
 			_ = x.Send("\x03")
 			select {
 			case <-x.Exited():
-			case <-time.After(time.Minute):
+			case <-time.After(testcluster.Patience):
 				t.Fatal("Ctrl-C did not end it")
 			}
-			if took := time.Since(sent); took > 2*time.Second {
-				t.Errorf("it ended %v after Ctrl-C", took)
-			}
+			limit(t, "Ctrl-C ends it", time.Since(sent), 2*time.Second)
 		})
 	}
 }

@@ -27,7 +27,7 @@ import (
 // fill writes n objects, changes and deletes some, gives one a short lease, and compacts.
 func fill(t *testing.T, c *clientv3.Client, n int) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), testcluster.Patience)
 	defer cancel()
 	check := func(err error) {
 		t.Helper()
@@ -56,8 +56,8 @@ func fill(t *testing.T, c *clientv3.Client, n int) {
 
 // On three members with mTLS: a snapshot is taken from a follower, etcd's own library says that it is what etcd holds, and a drill of it passes;
 // of one that was cut off or changed it is refused. A save that is ended leaves nothing.
-func TestIntegrationSnapshots(t *testing.T) {
-	c := testcluster.Start(t, "--etcd-only", "--members", "3")
+func TestSnapshots(t *testing.T) {
+	c := own(t, "--etcd-only", "--members", "3")
 	env := append(c.Env(t), "KUBECONFIG=")
 	client := c.Etcd(t)
 	fill(t, client, 400)
@@ -184,7 +184,7 @@ func testKilledSave(t *testing.T, env []string) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		testcluster.Eventually(t, time.Minute, "the beginning of the save", func() error {
+		eventually(t, "the beginning of the save", func() error {
 			st, err := os.Stat(file + ".part")
 			if err == nil && st.Size() < 64<<10 {
 				err = fmt.Errorf("%d bytes", st.Size())
@@ -260,7 +260,7 @@ func testBackupsScreen(t *testing.T, env []string, dir string) {
 	})
 	term.Keys("g")
 	term.Keys("d")
-	checkFrame(t, term.WaitFor("PASSED in"), 80, 24)
+	checkFrame(t, term.WaitFor("PASSED in"), 24)
 	term.Keys("G")
 	term.WaitFor("live hash", "live sample")
 	term.Keys("Escape")

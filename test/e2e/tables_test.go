@@ -8,8 +8,9 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// testTablesLikeKubectl compares lists with those of kubectl, in the columns that both have. Every kind is compared by TestProofTables.
-func testTablesLikeKubectl(t *testing.T, c *testcluster.Cluster) {
+// TestTablesLikeKubectl compares lists with those of kubectl, in the columns that both have. Every kind is compared by TestProofTables.
+func TestTablesLikeKubectl(t *testing.T) {
+	c := sample(t)
 	scenario.CompareTables(t, c, "pods", "nodes", "deployments.apps", "storageclasses.storage.k8s.io", "persistentvolumeclaims", "virtualmachines.kubevirt.example.io")
 	for args, want := range map[string]string{"pods -n nosuch": "no namespace", "pods --columns nosuch": "no column", "pods -A -l app=web,tier": ""} {
 		_, errs, code := testcluster.Fathom(t, c.Env(t), append([]string{"print"}, strings.Fields(args)...)...)

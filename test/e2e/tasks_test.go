@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"fathom/internal/testutil/pty"
 	"fathom/internal/testutil/testcluster"
@@ -120,9 +119,10 @@ func TestKeysLikeK9s(t *testing.T) {
 	}
 }
 
-// testTasks does what people do every day, each time from the view on which fathom starts, with the keys that
+// TestTasks does what people do every day, each time from the view on which fathom starts, with the keys that
 // docs/k9s.md compares with those of k9s.
-func testTasks(t *testing.T, c *testcluster.Cluster) {
+func TestTasks(t *testing.T) {
+	c := sample(t)
 	dir := t.TempDir()
 	manifest := `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"applied","namespace":"default"}}`
 	if err := os.WriteFile(filepath.Join(dir, "applied.json"), []byte(manifest), 0o600); err != nil {
@@ -133,7 +133,7 @@ func testTasks(t *testing.T, c *testcluster.Cluster) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := term.WaitText(time.Minute, "─ overview", "✓ API up", "✓ live"); err != nil {
+		if _, err := term.WaitText(testcluster.Patience, "─ overview", "✓ API up", "✓ live"); err != nil {
 			t.Fatal(err)
 		}
 		for _, p := range x.fathom {
@@ -142,7 +142,7 @@ func testTasks(t *testing.T, c *testcluster.Cluster) {
 					t.Fatal(err)
 				}
 			}
-			if _, err := term.WaitText(time.Minute, p.see...); err != nil {
+			if _, err := term.WaitText(testcluster.Patience, p.see...); err != nil {
 				t.Errorf("%s: %s: %v", x.what, p.keys, err)
 				break
 			}

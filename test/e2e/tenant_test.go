@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -18,12 +17,12 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// tenant creates a user who can only read the given namespaces, through a Role in each. It returns the admin's client,
+// tenant creates a user in home who can only read the given namespaces, through a Role in each. It returns the admin's client,
 // and an environment with the user's kubeconfig, whose context contains the first namespace.
-func tenant(t *testing.T, c *testcluster.Cluster, namespaces ...string) (admin kubernetes.Interface, env []string) {
+func tenant(t *testing.T, c *testcluster.Cluster, home string, namespaces ...string) (admin kubernetes.Interface, env []string) {
 	t.Helper()
 	admin = c.Kube(t)
-	ctx, name, home := t.Context(), "tenant", namespaces[0]
+	ctx, name := t.Context(), "tenant"
 	if _, err := admin.CoreV1().ServiceAccounts(home).Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +52,7 @@ func tenant(t *testing.T, c *testcluster.Cluster, namespaces ...string) (admin k
 	}
 	of := raw.Contexts[raw.CurrentContext]
 	raw.AuthInfos = map[string]*clientcmdapi.AuthInfo{name: {Token: token.Status.Token}}
-	raw.Contexts = map[string]*clientcmdapi.Context{name: {Cluster: of.Cluster, AuthInfo: name, Namespace: home}}
+	raw.Contexts = map[string]*clientcmdapi.Context{name: {Cluster: of.Cluster, AuthInfo: name, Namespace: namespaces[0]}}
 	raw.CurrentContext = name
 	file := filepath.Join(t.TempDir(), "tenant.kubeconfig")
 	if err := clientcmd.WriteToFile(*raw, file); err != nil {
@@ -63,14 +62,14 @@ func tenant(t *testing.T, c *testcluster.Cluster, namespaces ...string) (admin k
 	return admin, append(env, "KUBECONFIG="+file)
 }
 
-func grantAll(ctx context.Context, admin kubernetes.Interface, name string, rule rbacv1.PolicyRule) error {
+func grantAll(ctx context.Context, admin kubernetes.Interface, home, name string, rule rbacv1.PolicyRule) error {
 	_, err := admin.RbacV1().ClusterRoles().Create(ctx, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: name}, Rules: []rbacv1.PolicyRule{rule}}, metav1.CreateOptions{})
 	if err != nil {
 		return err
 	}
 	_, err = admin.RbacV1().ClusterRoleBindings().Create(ctx, &rbacv1.ClusterRoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Name: "tenant", Namespace: "shop"}},
+		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Name: "tenant", Namespace: home}},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: name},
 	}, metav1.CreateOptions{})
 	return err
@@ -79,23 +78,12 @@ func grantAll(ctx context.Context, admin kubernetes.Interface, name string, rule
 // A tenant whose permissions are limited to namespaces opens the pods of all namespaces. Those that may be read are
 // shown, and the screen says what is missing. When more permissions are granted, more pods appear without pressing a
 // key.
-func testTenant(t *testing.T, c *testcluster.Cluster) {
-	admin, env := tenant(t, c, "shop", "data")
+func TestTenant(t *testing.T) {
+	c := sample(t)
+	home := namespace(t, c)
+	admin, env := tenant(t, c, home, "shop", "data")
 	term := testcluster.Open(t, 160, 45, env, "-c 'pods -A'")
-	see := func(what string, limit time.Duration, ok func(screen string) bool) string {
-		t.Helper()
-		begun := time.Now()
-		var screen string
-		testcluster.Eventually(t, limit, what, func() error {
-			if screen = term.Screen(); !ok(screen) {
-				return errScreen(screen)
-			}
-			return nil
-		})
-		t.Logf("%s after %v:\n%s", what, time.Since(begun).Round(10*time.Millisecond), head(screen, 6))
-		return screen
-	}
-	s := see("the pods of shop and the note", 15*time.Second, func(s string) bool {
+	s := term.WaitUntil("the pods of shop and the note", func(s string) bool {
 		return strings.Contains(s, "live: only shop: may not list pods in all namespaces") && strings.Contains(s, "Running")
 	})
 	_, below, _ := strings.Cut(s, "\n") // the first line names the namespaces of the keys 1 to 9
@@ -104,7 +92,7 @@ func testTenant(t *testing.T, c *testcluster.Cluster) {
 	}
 	term.Command("ingresses -A", "only shop: may not list ingresses in all namespaces") // a server-side Table
 	term.Command("overview -A", "overview")
-	see("the overview counts shop's pods", 15*time.Second, func(s string) bool {
+	term.WaitUntil("the overview counts shop's pods", func(s string) bool {
 		return strings.Contains(s, "denied: may not list nodes") && strings.Contains(s, "running")
 	})
 	term.Command("nodes", "denied: may not list nodes")
@@ -116,27 +104,18 @@ func testTenant(t *testing.T, c *testcluster.Cluster) {
 		t.Errorf("print: exit %d, %s\n%s", code, errs, out)
 	}
 
-	if err := grantAll(t.Context(), admin, "tenant-namespaces", rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"list"}}); err != nil {
+	if err := grantAll(t.Context(), admin, home, "tenant-namespaces", rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"list"}}); err != nil {
 		t.Fatal(err)
 	}
-	see("the namespaces that may be listed are tried", 90*time.Second, func(s string) bool {
+	term.WaitUntil("the namespaces that may be listed are tried", func(s string) bool {
 		return strings.Contains(s, "only shop, data: may not list pods in all namespaces") && strings.Contains(s, "postgres-0")
 	})
-	if err := grantAll(t.Context(), admin, "tenant-pods", rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"pods"}, Verbs: []string{"get", "list", "watch"}}); err != nil {
+	if err := grantAll(t.Context(), admin, home, "tenant-pods", rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"pods"}, Verbs: []string{"get", "list", "watch"}}); err != nil {
 		t.Fatal(err)
 	}
-	see("all pods", 90*time.Second, func(s string) bool {
+	term.WaitUntil("all pods", func(s string) bool {
 		return strings.Contains(s, "live") && !strings.Contains(s, "may not list") && strings.Contains(s, "monitoring")
 	})
 	term.Keys("C-c")
 	term.WaitFor("exit=0")
-}
-
-type errScreen string
-
-func (e errScreen) Error() string { return "the screen is\n" + string(e) }
-
-func head(s string, n int) string {
-	lines := strings.SplitN(s, "\n", n+1)
-	return strings.Join(lines[:min(n, len(lines))], "\n")
 }

@@ -6,8 +6,9 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// testViewer opens fathom as somebody who may only view: what is denied says so, and the rest works.
-func testViewer(t *testing.T, c *testcluster.Cluster) {
+// TestViewer opens fathom as somebody who may only view: what is denied says so, and the rest works.
+func TestViewer(t *testing.T) {
+	c := sample(t)
 	term := testcluster.Open(t, 100, 30, c.Env(t), "--no-etcd --kubeconfig "+c.ViewerKubeconfig()+" -c nodes")
 	term.WaitFor("denied", "nodes")
 	term.Command("secrets -A")

@@ -8,25 +8,23 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testcluster"
 )
 
-// testWhichCluster opens one etcd through the contexts of different clusters: fathom says whose it is, asks before it changes another
+// TestWhichCluster opens one etcd through the contexts of different clusters: fathom says whose it is, asks before it changes another
 // cluster's, and helps when no API server is there to tell.
-func testWhichCluster(t *testing.T, c *testcluster.Cluster) {
+func TestWhichCluster(t *testing.T) {
+	c := sample(t)
 	cli := c.Etcd(t)
-	const kubeSystem = "/registry/namespaces/kube-system"
-	uid := "0a8b6c1e-5d7f-4a3b-9c2d-1e0f5a6b7c8d"
-	if r, err := cli.Get(t.Context(), kubeSystem); err != nil {
-		t.Fatal(err)
-	} else if len(r.Kvs) > 0 {
-		uid = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`).FindString(string(r.Kvs[0].Value))
-	} else if _, err := cli.Put(t.Context(), kubeSystem, testapi.KubeSystem(uid)); err != nil {
+	kubeSystem, err := c.Kube(t).CoreV1().Namespaces().Get(t.Context(), "kube-system", metav1.GetOptions{})
+	if err != nil {
 		t.Fatal(err)
 	}
+	uid := string(kubeSystem.UID)
 	for i := range 4 {
 		if _, err := cli.Put(t.Context(), fmt.Sprintf("/app/k%d", i), "v"); err != nil {
 			t.Fatal(err)
@@ -53,7 +51,7 @@ func testWhichCluster(t *testing.T, c *testcluster.Cluster) {
 	firstLine := func(term *testcluster.Terminal, what, want string) {
 		t.Helper()
 		s := term.WaitUntil(what, func(s string) bool { return regexp.MustCompile(want).MatchString(first(s)) })
-		checkFrame(t, s, 80, 24)
+		checkFrame(t, s, 24)
 		t.Log(first(s))
 	}
 	quit := func(term *testcluster.Terminal) {
@@ -74,7 +72,7 @@ func testWhichCluster(t *testing.T, c *testcluster.Cluster) {
 	firstLine(term, "the cluster recognized", `^fathom production, user admin .*\S API up`)
 	quit(term)
 
-	// The etcd of production, under the name of staging (adversary's no. 3).
+	// The etcd of production, under the name of staging.
 	term = open("staging", staging.URL, "")
 	firstLine(term, "the first line to say whose etcd it is", `staging.*etcd( [0-9a-f]+)? is production's`)
 	term.Keys("C-d")
@@ -89,8 +87,12 @@ func testWhichCluster(t *testing.T, c *testcluster.Cluster) {
 	if !has("/app/k0") {
 		t.Fatalf("the key is gone without the phrase")
 	}
-	until(term, "the key gone", func() { term.Keys("Enter") }, func(string) bool { return !has("/app/k0") })
-	testcluster.Eventually(t, time.Minute, "the outcome is journalled", func() error {
+	term.Keys("Enter")
+	term.WaitGone("Delete key")
+	if has("/app/k0") {
+		t.Fatalf("the key is there after the phrase:\n%s", term.Screen())
+	}
+	eventually(t, "the outcome is journalled", func() error {
 		if n := strings.Count(journal(), `"fathom/same-cluster":"different"`); n != 2 {
 			return fmt.Errorf("%d records: %s", n, journal())
 		}
@@ -123,6 +125,7 @@ func testWhichCluster(t *testing.T, c *testcluster.Cluster) {
 	if strings.Contains(s, "another cluster") {
 		t.Errorf("recovery is held up:\n%s", s)
 	}
-	until(term, "the dialog to close", func() { term.Keys("Escape") }, func(s string) bool { return !strings.Contains(s, "Delete key") })
+	term.Keys("Escape")
+	term.WaitGone("Delete key")
 	quit(term)
 }

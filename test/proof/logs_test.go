@@ -110,6 +110,7 @@ func testFastLog(t *testing.T, c *testcluster.Cluster) {
 	c.Kubectl(t, "config", "current-context")
 	starting := time.Since(began) // what kubectl needs before it asks for anything does not count
 	shell := testcluster.NewTerminal(t, 160, 40, c.Env(t))
+	term.Poll, shell.Poll = 20*time.Millisecond, 20*time.Millisecond
 	best := map[string]time.Duration{}
 	for range 3 {
 		for name, read := range map[string]func() time.Duration{

@@ -3,6 +3,8 @@
 package proof
 
 import (
+	"flag"
+	"math/rand/v2"
 	"os"
 	"testing"
 	"time"
@@ -10,6 +12,8 @@ import (
 	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
+
+var mashSeed = flag.Uint64("mash.seed", 0, "type the random keys of this seed; 0 takes another one each time")
 
 // TestProofRandomKeys types random keys for an hour, or as long as FATHOM_SOAK says: a quarter of the time in read-only
 // mode on an etcd to which nobody else writes, a quarter in read-only mode on a cluster with containers, a quarter
@@ -22,8 +26,14 @@ func TestProofRandomKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	t.Run("ReadOnlyEtcd", func(t *testing.T) { scenario.IdlePanes(t, 0, long/4) })
+	mash := scenario.Mash{Seed: *mashSeed, For: long / 4}
+	for mash.Seed == 0 {
+		mash.Seed = rand.Uint64() >> 32
+	}
+	t.Logf("random keys of seed %[1]d; again with -mash.seed %[1]d", mash.Seed)
+	t.Run("ReadOnlyEtcd", func(t *testing.T) { scenario.IdlePanes(t, testcluster.Start(t, "--etcd-only"), mash) })
 	c := testcluster.Start(t)
-	t.Run("ReadOnly", func(t *testing.T) { scenario.ReadOnlyKeys(t, c, long/4) })
-	t.Run("Normal", func(t *testing.T) { scenario.RandomKeys(t, c, long/4) })
+	t.Run("ReadOnly", func(t *testing.T) { scenario.ReadOnlyKeys(t, c, mash) })
+	t.Run("Unanswered", func(t *testing.T) { scenario.UnansweredKeys(t, c, mash) })
+	t.Run("Answered", func(t *testing.T) { scenario.AnsweredKeys(t, c, mash) })
 }

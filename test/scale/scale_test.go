@@ -1,5 +1,6 @@
 //go:build scale
 
+// Package scale measures the built program on large clusters, for `make bench`.
 package scale
 
 import (

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"k8s.io/apimachinery/pkg/util/yaml"
 
@@ -58,7 +57,7 @@ func (s *Set) Plant(t *testing.T, c *testcluster.Cluster) (keys []string) {
 		if f == "status" {
 			args = []string{"apply", "--server-side", "--force-conflicts", "--subresource=status", "-f", path}
 		}
-		testcluster.Eventually(t, time.Minute, "plant "+f, func() error { // a custom resource is known some time after its definition
+		testcluster.Eventually(t, testcluster.Patience, "plant "+f, func() error { // a custom resource is known some time after its definition
 			out, err := kubectl(c, args...)
 			if strings.Count(out, "Error") == strings.Count(out, "(AlreadyExists)") {
 				return nil
@@ -66,7 +65,7 @@ func (s *Set) Plant(t *testing.T, c *testcluster.Cluster) (keys []string) {
 			return err
 		})
 	}
-	testcluster.Eventually(t, time.Minute, "the token of a service account", func() error {
+	testcluster.Eventually(t, testcluster.Patience, "the token of a service account", func() error {
 		token, err := kubectl(c, "get", "secret", "-n", "canary", "robot", "-o", "go-template={{.data.token | base64decode}}")
 		parts := strings.Split(token, ".")
 		if err == nil && len(parts) != 3 {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"testing"
-	"time"
 
 	"fathom/internal/testutil/testcluster"
 )
@@ -21,9 +20,9 @@ func IsHealthy(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	c.Apply(t, healthy)
 	for _, state := range [][]string{{"condition=Available", "deployment/shop"}, {"jsonpath={.status.readyReplicas}=1", "statefulset/db"}, {"condition=Complete", "job/migrate"}} {
-		c.Kubectl(t, "wait", "-n", "healthy", "--timeout=60s", "--for="+state[0], state[1])
+		c.Kubectl(t, "wait", "-n", "healthy", "--timeout="+testcluster.Patience.String(), "--for="+state[0], state[1])
 	}
-	testcluster.Eventually(t, time.Minute, "no faults in a healthy cluster", func() error { return NoFaults(t, c) })
+	testcluster.Eventually(t, testcluster.Patience, "no faults in a healthy cluster", func() error { return NoFaults(t, c) })
 }
 
 func NoFaults(t *testing.T, c *testcluster.Cluster) error {

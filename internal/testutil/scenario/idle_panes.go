@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -17,7 +18,7 @@ func SteadyMembers(t *testing.T, cli *clientv3.Client) []memberState {
 	t.Helper()
 	var last []memberState
 	var since time.Time
-	testcluster.Eventually(t, time.Minute, "the raft index stands still", func() error {
+	testcluster.Eventually(t, testcluster.Patience, "the raft index stands still", func() error {
 		now := MembersOf(t, cli)
 		for _, m := range now {
 			if m.Index != now[0].Index || m.Term != now[0].Term {
@@ -44,7 +45,7 @@ type memberState struct {
 
 func MembersOf(t *testing.T, cli *clientv3.Client) []memberState {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), testcluster.Patience)
 	defer cancel()
 	list, err := cli.MemberList(ctx)
 	if err != nil {
@@ -61,8 +62,9 @@ func MembersOf(t *testing.T, cli *clientv3.Client) []memberState {
 	return out
 }
 
-func IdlePanes(t *testing.T, walk, random time.Duration) {
-	c := testcluster.Start(t, "--etcd-only")
+// IdlePanes opens all panes of an idle etcd in read-only mode, while somebody else types randomly. All requests have to be on the
+// allow-list, and the Raft index of the members must not move.
+func IdlePanes(t *testing.T, c *testcluster.Cluster, mash Mash) {
 	cli := c.Etcd(t)
 	for _, k := range []string{"/config/a", "/config/b", "/config/a"} {
 		if _, err := cli.Put(t.Context(), k, "value"); err != nil {
@@ -74,8 +76,12 @@ func IdlePanes(t *testing.T, walk, random time.Duration) {
 	for attempt := 1; ; attempt++ { // an election, on a machine that is too busy, is an entry of its own
 		before := SteadyMembers(t, cli)
 		mark, began := rec.Count(), time.Now()
-		rounds := walkIdlePanes(t, rec, c, walk)
-		newMasher(t, append(rec.Env(t, c), "FATHOM_BACKUP_DIR="+t.TempDir()), "--read-only", "-c", "members").run(random)
+		var walk sync.WaitGroup
+		walk.Go(func() { t.Run("walk", func(t *testing.T) { walkIdlePanes(t, rec, c) }) })
+		t.Run("random keys", func(t *testing.T) {
+			newMasher(t, mash, append(rec.Env(t, c), "FATHOM_BACKUP_DIR="+t.TempDir()), "--read-only", "-c", "members").run()
+		})
+		walk.Wait()
 		after := SteadyMembers(t, cli)
 		RefuseOthers(t, "the panes", rec.Since(mark))
 		seen := map[string]int{}
@@ -83,8 +89,8 @@ func IdlePanes(t *testing.T, walk, random time.Duration) {
 			seen[r.Path]++
 		}
 		if slices.Equal(before, after) {
-			t.Logf("raft index %d, term %d, before and after %v on all panes, %d times; asked: %v", after[0].Index, after[0].Term,
-				time.Since(began).Round(time.Second), rounds, seen)
+			t.Logf("raft index %d, term %d, before and after %v on all panes; asked: %v", after[0].Index, after[0].Term,
+				time.Since(began).Round(time.Second), seen)
 			for _, path := range []string{"/etcdserverpb.Maintenance/Status", "/etcdserverpb.KV/Range", "/etcdserverpb.Watch/Watch", "/etcdserverpb.Maintenance/HashKV",
 				"/etcdserverpb.Cluster/MemberList", "/etcdserverpb.Lease/LeaseLeases"} {
 				if seen[path] == 0 {
@@ -103,12 +109,12 @@ func IdlePanes(t *testing.T, walk, random time.Duration) {
 	}
 }
 
-// walkIdlePanes repeatedly opens every pane for etcd, and returns how often.
-func walkIdlePanes(t *testing.T, rec *testcluster.Recorder, c *testcluster.Cluster, long time.Duration) (rounds int) {
+// walkIdlePanes repeatedly opens every pane for etcd.
+func walkIdlePanes(t *testing.T, rec *testcluster.Recorder, c *testcluster.Cluster) {
 	t.Helper()
 	term := rec.Open(t, c, "--read-only -c members")
 	term.WaitFor("READ-ONLY", "etcd-1", "etcd-2", "etcd-3", "leader", "follower")
-	for end := time.Now().Add(long); time.Now().Before(end); rounds++ {
+	for range 5 {
 		term.Command("members", "─ members", "quorum 3/3")
 		term.Command("findings", "─ findings", "etcd 3.6.8")
 		term.Command("consistency", "─ consistency", "Live checks")
@@ -129,5 +135,4 @@ func walkIdlePanes(t *testing.T, rec *testcluster.Recorder, c *testcluster.Clust
 	}
 	term.Command("q")
 	term.WaitFor("exit=0")
-	return rounds
 }

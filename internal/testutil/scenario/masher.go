@@ -1,7 +1,7 @@
 package scenario
 
 import (
-	"flag"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -17,15 +17,18 @@ import (
 	"fathom/keymap"
 )
 
-var mashSeed = flag.Uint64("mash.seed", 0, "type the random keys of this seed; 0 takes another one each time")
-
-// MashFor is how long random keys are typed in the test suite. TestProofRandomKeys takes longer.
-const MashFor = 30 * time.Second
+// Mash says which random keys are typed: so many inputs of a seed, or those that fit into a time.
+type Mash struct {
+	Seed   uint64
+	Inputs int
+	For    time.Duration
+}
 
 // masher types randomly into fathom: every key in the key table, commands, filters, mouse events and pastes. It also
 // resizes the terminal.
 type masher struct {
 	*testing.T
+	mash      Mash
 	rng       *rand.Rand
 	env, args []string
 	term      *pty.Terminal
@@ -38,22 +41,11 @@ type masher struct {
 	Answered int
 }
 
-// seed returns the seed of this run and prints it.
-func seed(t *testing.T) uint64 {
-	s := *mashSeed
-	for s == 0 {
-		s = rand.Uint64() >> 32
-	}
-	t.Logf("random keys of seed %d; again with -mash.seed %d", s, s)
-	return s
-}
-
 // newMasher opens fathom in its own terminal. It does not press keys that quit fathom, which has to be running at the
 // end.
-func newMasher(t *testing.T, env []string, args ...string) *masher {
+func newMasher(t *testing.T, mash Mash, env []string, args ...string) *masher {
 	t.Helper()
-	s := seed(t)
-	m := &masher{T: t, rng: rand.New(rand.NewPCG(s, 0)), env: env, args: append(args, "--mouse")}
+	m := &masher{T: t, mash: mash, rng: rand.New(rand.NewPCG(mash.Seed, 0)), env: env, args: append(args, "--mouse")}
 	keys, err := app.Keys()
 	if err != nil {
 		t.Fatal(err)
@@ -88,7 +80,7 @@ func (m *masher) open() {
 	}
 	m.Cleanup(func() { _ = term.Close() })
 	m.term, m.typed = term, nil
-	if _, err := term.WaitText(time.Minute, "etcd"); err != nil {
+	if _, err := term.WaitText(testcluster.Patience, "etcd"); err != nil {
 		m.Fatal(err)
 	}
 }
@@ -127,13 +119,13 @@ var mashViews = []string{"overview", "members", "findings", "consistency", "keys
 	"backups", "watch /registry/", "history /registry/namespaces/default", "pods -A", "pods shop", "nodes", "deploy -A", "sts -A", "secrets -A", "cm -A", "events -A",
 	"placement", "contexts", "namespaces", "crd", "vm -A", "containers data/postgres-0", "logs shop", "forwards", "sessions", "services -A", "nonsense", ""}
 
-// run types for a given time. At the end, fathom has to be running and accept a command.
-func (m *masher) run(long time.Duration) {
+// run types. At the end, fathom has to be running and accept a command.
+func (m *masher) run() {
 	m.Helper()
 	pause := time.NewTimer(0)
 	defer pause.Stop()
 	n := 0
-	for end := time.Now().Add(long); time.Now().Before(end); n++ {
+	for end := time.Now().Add(m.mash.For); n < m.mash.Inputs || time.Now().Before(end); n++ {
 		m.one()
 		pause.Reset(time.Duration(2+m.rng.IntN(20)) * time.Millisecond)
 		if m.rng.IntN(40) == 0 { // long enough for a dialog to take what comes next for an answer
@@ -145,10 +137,17 @@ func (m *masher) run(long time.Duration) {
 			m.ended(n)
 		}
 	}
+	testcluster.Eventually(m, testcluster.Patience, "a dialog is answered", func() error {
+		if m.answers && m.Answered == 0 { // on a busy machine, none may have opened in time
+			m.answer()
+			return errors.New("none was")
+		}
+		return nil
+	})
 	m.Logf("%d inputs, %d answers", n, m.Answered)
 	_ = m.term.Resize(120, 40)
 	m.send("\x1b")
-	testcluster.Eventually(m, time.Minute, "fathom takes a command after all of it", func() error {
+	testcluster.Eventually(m, testcluster.Patience, "fathom takes a command after all of it", func() error {
 		select {
 		case <-m.term.Exited():
 			m.ended(n)
@@ -186,7 +185,7 @@ func (m *masher) one() {
 		m.send("/" + m.text(m.rng.IntN(5)) + "\r")
 	case r < 91: // a click, or the wheel
 		button := []int{0, 0, 0, 2, 64, 65}[m.rng.IntN(6)]
-		x, y := 1+m.rng.IntN(w), 1+m.rng.IntN(h)
+		x, y := 1+m.rng.Int()%w, 1+m.rng.Int()%h // the same numbers are drawn whatever the size is
 		m.send(fmt.Sprintf("\x1b[<%d;%d;%dM\x1b[<%d;%d;%dm", button, x, y, button, x, y))
 	case r < 94:
 		m.send("\x1b[200~" + m.text(m.rng.IntN(200)) + "\x1b[201~")
@@ -195,7 +194,7 @@ func (m *masher) one() {
 	case r < 97:
 		_ = m.term.Resize(1+m.rng.IntN(220), 1+m.rng.IntN(70))
 	default:
-		if m.answers && m.term.Text() != "" {
+		if m.answers {
 			m.answer()
 		}
 	}
@@ -219,14 +218,14 @@ func (m *masher) answer() {
 	does := []struct{ view, key string }{
 		{"pods shop", "\x04"}, {"pods search", "\x04"}, {"deploy shop", "r"}, {"deploy monitoring", "r"}, {"nodes", "c"}, {"nodes", "u"}, {"members", "m"}, {"members", "f"},
 	}
-	d := does[m.rng.IntN(len(does))]
+	d, row := does[m.rng.IntN(len(does))], m.rng.IntN(4)
 	m.send("\x1b")
 	m.wait(func(s *pty.Screen) bool { return false }, 100*time.Millisecond)
 	m.send(":" + d.view + "\r")
 	if !m.wait(func(s *pty.Screen) bool { return s.Contains("─ "+strings.Fields(d.view)[0]) && s.Contains("▸") }, 3*time.Second) {
 		return
 	}
-	m.send(strings.Repeat("j", m.rng.IntN(4)))
+	m.send(strings.Repeat("j", row))
 	m.send(d.key)
 	if m.wait(func(s *pty.Screen) bool { return s.Contains("Type y to ") }, 3*time.Second) {
 		m.wait(func(*pty.Screen) bool { return false }, 400*time.Millisecond)

@@ -10,25 +10,28 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// RandomKeys types randomly into fathom outside of read-only mode, with a recorder in front of the servers. As long
-// as no dialog is answered, no change is sent. Otherwise, every change is in the journal.
-func RandomKeys(t *testing.T, c *testcluster.Cluster, long time.Duration) {
+// UnansweredKeys types randomly into fathom outside of read-only mode, and answers no dialog. No change is sent.
+func UnansweredKeys(t *testing.T, c *testcluster.Cluster, mash Mash) {
 	rec := testcluster.NewRecorder(t, c)
-	home := t.TempDir()
-	env := append(rec.Env(t, c), "HOME="+home, "XDG_STATE_HOME="+home, "TMPDIR="+home, "EDITOR=true", "FATHOM_BACKUP_DIR="+home)
-
-	mark := rec.Count()
-	m := newMasher(t, env)
-	m.run(long)
-	for _, r := range changes(rec.Since(mark)) {
+	newMasher(t, mash, mashEnv(t, c, rec, t.TempDir())).run()
+	for _, r := range changes(rec.Requests()) {
 		t.Errorf("nothing was confirmed, but fathom sent: %s", r)
 	}
+}
 
-	mark = rec.Count()
+func mashEnv(t *testing.T, c *testcluster.Cluster, rec *testcluster.Recorder, home string) []string {
+	return append(rec.Env(t, c), "HOME="+home, "XDG_STATE_HOME="+home, "TMPDIR="+home, "EDITOR=true", "FATHOM_BACKUP_DIR="+home)
+}
+
+// AnsweredKeys types randomly, and confirms an action now and then. Every change is in the journal.
+func AnsweredKeys(t *testing.T, c *testcluster.Cluster, mash Mash) {
+	rec, home := testcluster.NewRecorder(t, c), t.TempDir()
+	env := mashEnv(t, c, rec, home)
+	m := newMasher(t, mash, env)
 	m.answers = true
-	m.run(long)
-	did := changes(rec.Since(mark))
-	if m.Answered > 0 && len(did) == 0 {
+	m.run()
+	did := changes(rec.Requests())
+	if len(did) == 0 {
 		t.Errorf("%d answers were given, and nothing was changed", m.Answered)
 	}
 	records := Journal(t, home)
@@ -87,9 +90,9 @@ func recorded(records []journal.Event, r testcluster.Request) bool {
 
 // ReadOnlyKeys types randomly in read-only mode. Shells, copies and port-forwards do not start, and nothing leaves
 // but reads.
-func ReadOnlyKeys(t *testing.T, c *testcluster.Cluster, long time.Duration) {
+func ReadOnlyKeys(t *testing.T, c *testcluster.Cluster, mash Mash) {
 	rec := testcluster.NewRecorder(t, c)
-	newMasher(t, append(rec.Env(t, c), "FATHOM_BACKUP_DIR="+t.TempDir()), "--read-only", "-c", "pods shop").run(long)
+	newMasher(t, mash, append(rec.Env(t, c), "FATHOM_BACKUP_DIR="+t.TempDir()), "--read-only", "-c", "pods shop").run()
 	RefuseOthers(t, "random keys", rec.Requests())
 	if len(rec.Requests()) == 0 {
 		t.Error("the recorder has seen nothing")

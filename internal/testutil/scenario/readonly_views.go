@@ -13,10 +13,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	authv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/scheme"
 
@@ -144,7 +144,7 @@ func leavePast(t *testing.T, c *testcluster.Cluster, folder string) pane.Object 
 	if out := runner.Run(t.Context(), confirmed, nil); out[0].Status != actions.Done {
 		t.Fatalf("%+v", out)
 	}
-	testcluster.Eventually(t, time.Minute, "a second revision", func() error {
+	testcluster.Eventually(t, testcluster.Patience, "a second revision", func() error {
 		all, err := c.Kube(t).AppsV1().ReplicaSets("canary").List(t.Context(), metav1.ListOptions{LabelSelector: "app=web"})
 		if err == nil && len(all.Items) < 2 {
 			err = errors.New("there is none")
@@ -166,6 +166,13 @@ func leavePast(t *testing.T, c *testcluster.Cluster, folder string) pane.Object 
 	for _, name := range []string{"scheduler", "controller-manager"} {
 		c.Run(t, "kill", name)
 	}
+	testcluster.Eventually(t, testcluster.Patience, "the nodes have removed the pods of the first revision", func() error {
+		pods, err := c.Kube(t).CoreV1().Pods("canary").List(t.Context(), metav1.ListOptions{LabelSelector: "app=web"})
+		if err == nil && slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool { return p.DeletionTimestamp != nil }) {
+			err = errors.New("one is terminating")
+		}
+		return err
+	})
 	return pane.Object{GVR: kinds.Deployments(), Kind: "Deployment", Namespace: "canary", Name: "web", UID: string(web.UID)}
 }
 

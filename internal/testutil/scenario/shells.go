@@ -55,7 +55,7 @@ func NewShells(t *testing.T, c *testcluster.Cluster, pod *corev1.Pod, prompt str
 
 func (s *shells) Until(what string, done func() bool) {
 	s.Helper()
-	for end := time.Now().Add(time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(testcluster.Patience); !done(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
 			s.Fatalf("%s: %+v\n%s", what, Use(s.T), s.canvas.Plain())
 		}

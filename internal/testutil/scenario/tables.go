@@ -42,7 +42,7 @@ func CompareTables(t *testing.T, c *testcluster.Cluster, kinds ...string) {
 	cells := 0
 	for _, kind := range kinds {
 		var differ []string
-		for range 3 {
+		for end := time.Now().Add(testcluster.Patience); time.Now().Before(end); {
 			out, errs, code := testcluster.Fathom(t, c.Env(t), "print", kind, "-A", "-o", "wide")
 			if code != 0 {
 				differ = []string{errs}

@@ -6,9 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
-	"syscall"
 	"testing"
 )
 
@@ -46,20 +44,9 @@ func (c *Cluster) JoinMember(t testing.TB, commandLine string, more ...string) (
 	cmd := exec.Command(c.bin, append([]string{"child", name}, args[1:]...)...)
 	cmd.Env = append(os.Environ(), fmt.Sprintf("FATHOM_SANDBOX_PARENT=%d", os.Getpid()))
 	cmd.Stdout, cmd.Stderr = log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	started, done := make(chan error, 1), make(chan struct{})
-	go func() { // the process dies with the thread that has started it: one that stays
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread() // otherwise the thread ends, too, and with it the sandbox, if this thread has started it
-		defer close(done)
-		defer log.Close()
-		err := cmd.Start()
-		started <- err
-		if err == nil {
-			_ = cmd.Wait()
-		}
-	}()
-	if err := <-started; err != nil {
+	defer log.Close()
+	done, err := startChild(cmd)
+	if err != nil {
 		t.Fatalf("start %s: %v", strings.Join(args, " "), err)
 	}
 	stop = func() {

@@ -69,11 +69,11 @@ func (x *Terminal) Command(line string, see ...string) {
 // AsksYes is on the screen while a dialog waits for a yes.
 const AsksYes = "Type y to continue"
 
-// Answer types what a dialog asks for, once it says so.
+// Answer types what a dialog asks for, once it says so, and waits until the action has ended.
 func (x *Terminal) Answer(phrase string) {
 	x.t.Helper()
 	asks := "Type " + phrase + " to continue"
 	x.WaitFor(asks)
 	x.Line(phrase)
-	x.WaitGone(asks)
+	x.WaitUntil("the outcome", func(s string) bool { return !strings.Contains(s, asks) && !strings.Contains(s, "Esc hides this") })
 }

@@ -13,6 +13,9 @@ import (
 
 // Terminal is a real terminal that runs a shell. It uses tmux with its own server.
 type Terminal struct {
+	// Poll is the longest pause between two looks at the screen. A test that measures times shortens it.
+	Poll time.Duration
+
 	t      testing.TB
 	socket string
 }
@@ -29,7 +32,7 @@ func NewTerminal(t testing.TB, w, h int, env []string) *Terminal {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	term := &Terminal{t: t, socket: filepath.Join(dir, "s")}
+	term := &Terminal{Poll: longestPause, t: t, socket: filepath.Join(dir, "s")}
 	args := []string{"-S", term.socket, "-f", "/dev/null", "new-session", "-d", "-x", fmt.Sprint(w), "-y", fmt.Sprint(h),
 		"env", "-i"}
 	args = append(args, env...)
@@ -40,9 +43,7 @@ func NewTerminal(t testing.TB, w, h int, env []string) *Terminal {
 		t.Fatalf("tmux: %v\n%s", err, out)
 	}
 	t.Cleanup(term.end)
-	term.Tmux("set", "-g", "status", "off")
-	term.Tmux("set", "-s", "escape-time", "0")
-	term.Tmux("resize-window", "-x", fmt.Sprint(w), "-y", fmt.Sprint(h))
+	term.Tmux("set", "-g", "status", "off", ";", "set", "-s", "escape-time", "0", ";", "resize-window", "-x", fmt.Sprint(w), "-y", fmt.Sprint(h))
 	term.WaitFor("$") // the prompt; a capture has no trailing blanks
 	return term
 }
@@ -53,7 +54,7 @@ func (x *Terminal) end() {
 	pid := strings.TrimSpace(shell)
 	programs, _ := os.ReadFile(filepath.Join("/proc", pid, "task", pid, "children"))
 	_, _ = x.try("kill-server")
-	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); <-time.After(10 * time.Millisecond) {
+	for end := time.Now().Add(Patience); time.Now().Before(end); <-time.After(10 * time.Millisecond) {
 		if !slices.ContainsFunc(strings.Fields(string(programs)), func(pid string) bool {
 			_, err := os.Readlink(filepath.Join("/proc", pid, "exe"))
 			return err == nil
@@ -130,24 +131,17 @@ func (x *Terminal) WaitGone(text string) string {
 	return x.WaitUntil(fmt.Sprintf("%q gone from the screen", text), func(s string) bool { return !strings.Contains(s, text) })
 }
 
-// screenTimeout is how long WaitFor waits. It is long because the machine may be busy.
-const screenTimeout = 30 * time.Second
-
 // WaitUntil waits until ok returns true for a screen, and returns that screen.
 func (x *Terminal) WaitUntil(what string, ok func(screen string) bool) string {
 	x.t.Helper()
-	deadline := time.Now().Add(screenTimeout)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	for began := time.Now(); ; pause(began, x.Poll) {
 		s := x.Screen()
 		if ok(s) {
 			return s
 		}
-		if time.Now().After(deadline) {
-			x.t.Fatalf("not within %v: %s. The screen:\n%s", screenTimeout, what, s)
+		if time.Since(began) > Patience {
+			x.t.Fatalf("not within %v: %s. The screen:\n%s", Patience, what, s)
 		}
-		<-tick.C
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -23,6 +24,9 @@ import (
 // ReadyTimeout is how long a sandbox may take to start and settle. It usually takes seconds, but the machine may be
 // busy.
 const ReadyTimeout = 4 * time.Minute
+
+// Patience ends a wait for what will never come. It is no limit on how long anything may take.
+const Patience = 2 * time.Minute
 
 // machineCannot is the exit code of a sandbox that this machine cannot run.
 const machineCannot = 3
@@ -65,22 +69,32 @@ func root(t testing.TB) string {
 // test ends. If the machine cannot run it, the test is skipped with the reason.
 func Start(t testing.TB, args ...string) *Cluster {
 	t.Helper()
+	c, stop := Launch(t, args...)
+	t.Cleanup(func() {
+		if err := stop(); err != nil {
+			t.Error(err)
+		}
+	})
+	return c
+}
+
+// Launch is like Start for a sandbox that outlives the test. stop ends and removes it.
+func Launch(t testing.TB, args ...string) (c *Cluster, stop func() error) {
+	t.Helper()
+	bin := Binary(t, "fathom-sandbox")
 	dir, err := os.MkdirTemp("", "fathom-test-") // not t.TempDir: its names are too long for a Unix socket
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { removeAll(t, dir) })
-	c := &Cluster{Dir: dir, bin: Binary(t, "fathom-sandbox")}
+	c = &Cluster{Dir: dir, bin: bin}
 	var out bytes.Buffer
 	cmd := exec.Command(c.bin, append([]string{"up", "--dir", dir}, args...)...)
 	cmd.Stdout, cmd.Stderr = &out, &out
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
+	done, err := startChild(cmd)
+	if err != nil {
+		t.Fatal(errors.Join(err, os.Remove(dir)))
 	}
-	done := make(chan error, 1)
-	go func() { done <- cmd.Wait() }()
-	t.Cleanup(func() {
+	stop = func() error {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		select {
 		case <-done:
@@ -88,7 +102,14 @@ func Start(t testing.TB, args ...string) *Cluster {
 			_ = cmd.Process.Kill()
 			<-done
 		}
-	})
+		return removeAll(dir)
+	}
+	settled := false
+	defer func() {
+		if !settled {
+			_ = stop() // the test has failed or is skipped already
+		}
+	}()
 	deadline := time.After(ReadyTimeout)
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -97,39 +118,49 @@ func Start(t testing.TB, args ...string) *Cluster {
 			break
 		}
 		select {
-		case err := <-done:
-			done <- err
+		case <-done:
 			if cmd.ProcessState.ExitCode() == machineCannot {
 				t.Skip(strings.TrimSpace(out.String()))
 			}
-			t.Fatalf("the sandbox ended: %v\n%s", err, out.String())
+			t.Fatalf("the sandbox ended: %v\n%s", cmd.ProcessState, out.String())
 		case <-deadline:
 			t.Fatalf("the sandbox is not ready after %v:\n%s", ReadyTimeout, out.String())
 		case <-tick.C:
 		}
 	}
 	c.Run(t, "wait", "--timeout", ReadyTimeout.String())
-	return c
+	settled = true
+	return c, stop
+}
+
+// startChild starts a process that does not outlive this one. done is closed when it has ended.
+func startChild(cmd *exec.Cmd) (done chan struct{}, err error) {
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	started, done := make(chan error), make(chan struct{})
+	go func() { // the process dies with the thread that has started it: one that stays
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		defer close(done)
+		err := cmd.Start()
+		if started <- err; err == nil {
+			_ = cmd.Wait()
+		}
+	}()
+	return done, <-started
 }
 
 // At returns a sandbox that is already running in a folder. It keeps running after the test.
 func At(t testing.TB, dir string) *Cluster {
 	t.Helper()
-	c := &Cluster{Dir: dir, bin: Binary(t, "fathom-sandbox")}
-	c.Run(t, "wait")
-	return c
+	return &Cluster{Dir: dir, bin: Binary(t, "fathom-sandbox")}
 }
 
 // removeAll deletes a folder to which a dying process may still be writing.
-func removeAll(t testing.TB, dir string) {
+func removeAll(dir string) error {
 	for i := 0; ; i++ {
 		err := os.RemoveAll(dir)
-		if err == nil {
-			return
-		}
 		if i == 100 || !errors.Is(err, syscall.ENOTEMPTY) && !errors.Is(err, fs.ErrExist) {
-			t.Errorf("removing the sandbox: %v", err)
-			return
+			return err
 		}
 	}
 }
@@ -180,19 +211,22 @@ func (c *Cluster) Env(t testing.TB) []string {
 // Eventually polls until check returns nil. If that takes too long, the test fails with the last error.
 func Eventually(t testing.TB, within time.Duration, what string, check func() error) {
 	t.Helper()
-	deadline := time.Now().Add(within)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	for began := time.Now(); ; pause(began, longestPause) {
 		err := check()
 		if err == nil {
 			return
 		}
-		if time.Now().After(deadline) {
+		if time.Since(began) > within {
 			t.Fatalf("%s: not within %v: %v", what, within, err)
 		}
-		<-tick.C
 	}
+}
+
+const longestPause = 300 * time.Millisecond
+
+// pause sleeps between two looks: the longer something has taken, the longer. Most looks start a process.
+func pause(began time.Time, most time.Duration) {
+	time.Sleep(min(20*time.Millisecond+time.Since(began)/8, most))
 }
 
 // Etcd returns an etcd client that is independent of fathom.

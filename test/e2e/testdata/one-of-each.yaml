@@ -3,7 +3,6 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: zz-any
-  namespace: shop
   finalizers: [example.com/cleanup]
 spec:
   terminationGracePeriodSeconds: 0
@@ -15,7 +14,6 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: zz-any
-  namespace: shop
 spec:
   accessModes: [ReadWriteOnce]
   storageClassName: none
@@ -27,7 +25,6 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: zz-any
-  namespace: shop
 spec:
   selector:
     matchLabels: {app: any-deployment}
@@ -43,7 +40,6 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: zz-any
-  namespace: shop
 spec:
   serviceName: any
   selector:
@@ -60,7 +56,6 @@ apiVersion: apps/v1
 kind: DaemonSet
 metadata:
   name: zz-any
-  namespace: shop
 spec:
   selector:
     matchLabels: {app: any-daemonset}
@@ -76,7 +71,6 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: zz-any
-  namespace: shop
 spec:
   template:
     spec:
@@ -89,7 +83,6 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: zz-any
-  namespace: shop
 spec:
   schedule: 0 0 1 1 *
   jobTemplate:

@@ -15,10 +15,10 @@ import (
 )
 
 func unstartedLearner(f *faults) {
-	ctx, cancel := context.WithTimeout(context.Background(), faultTime)
+	ctx, cancel := context.WithTimeout(context.Background(), testcluster.Patience)
 	defer cancel()
 	var id uint64
-	testcluster.Eventually(f, faultTime, "the learner is added", func() error { // "unhealthy cluster" while peers are connected for less than 5 s
+	eventually(f, "the learner is added", func() error { // "unhealthy cluster" while peers are connected for less than 5 s
 		r, err := f.cli.MemberAddAsLearner(ctx, []string{"https://127.0.0.1:1"})
 		if err == nil {
 			id = r.Member.ID
@@ -35,12 +35,12 @@ func unstartedLearner(f *faults) {
 
 // laggingLearner cuts off a running learner that has caught up from its peers, while clients can still reach it.
 func laggingLearner(f *faults) {
-	ctx, cancel := context.WithTimeout(context.Background(), 3*faultTime)
+	ctx, cancel := context.WithTimeout(context.Background(), 3*testcluster.Patience)
 	defer cancel()
 	gate := testcluster.NewGate(f)
 	peer := fmt.Sprintf("https://127.0.0.1:%d", gate.Port)
 	var added *clientv3.MemberAddResponse
-	testcluster.Eventually(f, faultTime, "the learner is added", func() (err error) { // "unhealthy cluster" while peers are connected for less than 5 s
+	eventually(f, "the learner is added", func() (err error) { // "unhealthy cluster" while peers are connected for less than 5 s
 		added, err = f.cli.MemberAddAsLearner(ctx, []string{peer})
 		return err
 	})
@@ -88,7 +88,7 @@ func laggingLearner(f *faults) {
 	}
 	caughtUp := func() {
 		f.Helper()
-		testcluster.Eventually(f, faultTime, "the learner has what the leader has", func() error {
+		eventually(f, "the learner has what the leader has", func() error {
 			n, err := behind()
 			if err == nil && n > 0 {
 				err = fmt.Errorf("it is %d entries behind", n)
@@ -134,7 +134,7 @@ func laggingLearner(f *faults) {
 	gate.Open()
 	caughtUp()
 	f.wait("the finding is over", func(s *pty.Screen) bool { return lag(s) == 0 && !s.Contains("entries behind the leader") })
-	testcluster.Eventually(f, faultTime, "the learner is removed", func() error {
+	eventually(f, "the learner is removed", func() error {
 		_, err := f.cli.MemberRemove(ctx, added.Member.ID)
 		return err
 	})

@@ -26,22 +26,6 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// TestIntegrationReadOnly tests the guarantees of --read-only with a recorder in front of a real API server and real
-// etcd members: no request that can change anything leaves the process.
-func TestIntegrationReadOnly(t *testing.T) {
-	t.Run("Cluster", func(t *testing.T) {
-		c := testcluster.Start(t)
-		targets := targetsOf(t, c)
-		t.Run("Actions", func(t *testing.T) { testReadOnlyActions(t, c, targets) })
-		t.Run("BelowTheUI", func(t *testing.T) { testReadOnlyCalls(t, c, targets["pods"][0]) })
-		t.Run("Reads", func(t *testing.T) { testReadOnlyReads(t, c, targets["pods"][0]) })
-		t.Run("Screen", func(t *testing.T) { testReadOnlyWalk(t, c) })
-		t.Run("Containers", func(t *testing.T) { testReadOnlyContainers(t, c) })
-		t.Run("Views", func(t *testing.T) { scenario.ReadOnlyViews(t, c, false) }) // the last, because it ends the controllers
-	})
-	t.Run("IdleEtcd", testIdleEtcd)
-}
-
 // targetsOf returns a real target for every resource that has actions, using clients that are independent of fathom.
 func targetsOf(t *testing.T, c *testcluster.Cluster) map[string][]actions.Target {
 	t.Helper()
@@ -61,7 +45,7 @@ func targetsOf(t *testing.T, c *testcluster.Cluster) map[string][]actions.Target
 			t.Fatal(err)
 		}
 	}
-	applied, err := c.KubectlCommand("apply", "-f", "testdata/one-of-each.yaml", "-o", "json").Output()
+	applied, err := c.KubectlCommand("apply", "-n", namespace(t, c), "-f", "testdata/one-of-each.yaml", "-o", "json").Output()
 	check(err)
 	var each struct {
 		Items []metav1.PartialObjectMetadata
@@ -157,9 +141,11 @@ func inputFor(t *testing.T, a actions.Action, target actions.Target) string {
 	return cmp.Or(a.Input.Example, "5")
 }
 
-// testReadOnlyActions performs every action, both with the runner and without it. It then repeats each without
+// TestReadOnlyActions performs every action, both with the runner and without it. It then repeats each without
 // read-only mode, and stops the request at the proxy, to show that it would have been noticed.
-func testReadOnlyActions(t *testing.T, c *testcluster.Cluster, targets map[string][]actions.Target) {
+func TestReadOnlyActions(t *testing.T) {
+	c := sample(t)
+	targets := targetsOf(t, c)
 	rec := testcluster.NewRecorder(t, c)
 	auditor, admin := scenario.OpenRecorded(t, rec, true), scenario.OpenRecorded(t, rec, false)
 	rec.Stop(func(r testcluster.Request) bool { return !scenario.ReadsOnly(r) })
@@ -183,7 +169,7 @@ func testReadOnlyActions(t *testing.T, c *testcluster.Cluster, targets map[strin
 			}
 			t.Run(a.ID+"/"+resource, func(t *testing.T) {
 				input := inputFor(t, a, target)
-				ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+				ctx, cancel := context.WithTimeout(t.Context(), testcluster.Patience)
 				defer cancel()
 				mark := rec.Count()
 				if d, err := runner.Preflight(ctx, a, target); err != nil || d.Allowed {

@@ -1,7 +1,9 @@
-package e2e
+//go:build screenshots
+
+// Package screenshots draws the pictures of the README from a real run, for `make screenshots`.
+package screenshots
 
 import (
-	"flag"
 	"os"
 	"path/filepath"
 	"testing"
@@ -9,14 +11,7 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-var screenshots = flag.String("screenshots", "", "folder to draw the README's pictures into")
-
-// TestIntegrationScreenshots draws the pictures of the README from a real run. Without the flag it only looks whether the views they
-// show can be opened, which other tests do better, so it skips.
-func TestIntegrationScreenshots(t *testing.T) {
-	if *screenshots == "" {
-		t.Skip("no pictures are drawn without -screenshots DIR (make screenshots)")
-	}
+func TestScreenshots(t *testing.T) {
 	c := testcluster.Start(t)
 	const w, h = 132, 40
 	for _, shot := range []struct {
@@ -35,7 +30,7 @@ func TestIntegrationScreenshots(t *testing.T) {
 		term.WaitFor(shot.wait...)
 		term.WaitGone(shot.gone)
 		svg := testcluster.SVG(term.Coloured(), w, h)
-		if err := os.WriteFile(filepath.Join(*screenshots, shot.name+".svg"), []byte(svg), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join("../../docs/screenshots", shot.name+".svg"), []byte(svg), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		term.Keys("C-c")

@@ -1,0 +1,11 @@
+package e2e
+
+import (
+	"testing"
+
+	"fathom/internal/testutil/scenario"
+)
+
+func TestRandomKeysWithAnswers(t *testing.T) {
+	scenario.AnsweredKeys(t, sampleAlone(t), scenario.Mash{Seed: 2, Inputs: 600})
+}

@@ -1,0 +1,11 @@
+package e2e
+
+import (
+	"testing"
+
+	"fathom/internal/testutil/scenario"
+)
+
+func TestRandomKeys(t *testing.T) {
+	scenario.UnansweredKeys(t, sample(t), scenario.Mash{Seed: 1, Inputs: 1200})
+}
