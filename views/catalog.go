@@ -17,7 +17,6 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/watchers/etcd/codec"
-	"fathom/watchers/etcd/keys"
 )
 
 // Catalog finds views by name and opens them. It implements pane.Opener.
@@ -43,12 +42,6 @@ func NewCatalog(env *Env, views []View, namespace string) *Catalog {
 	_, _, c.keys = bind(views)
 	env.Memory.Favour(namespace)
 	env.Resources, env.Resource, env.ViewOf = c.resources.Load, c.named, c.viewOf
-	if env.Sessions == nil {
-		env.Sessions = &pane.Sessions{}
-	}
-	if env.Scans == nil {
-		env.Scans = &keys.SpaceScans{}
-	}
 	if env.Forwards == nil && env.Cluster != nil {
 		env.Forwards = forward.New(env.Group, env.Cluster.Kube())
 	}

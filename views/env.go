@@ -2,12 +2,14 @@ package views
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
 	"fathom/actions/forward"
+	"fathom/actions/journal"
 	"fathom/backup"
 	"fathom/cluster"
 	"fathom/internal/config/k9s"
@@ -23,28 +25,13 @@ import (
 	"fathom/watchers/etcd/keys"
 )
 
-// Env is what panes need. Hub is nil without an API server, and Etcd without etcd.
-type Env struct {
-	Cluster  *cluster.Cluster
-	Hub      *watchers.Hub
-	Etcd     *etcd.Watcher
-	Check    *check.Checker // nil without an etcd
-	Runner   *actions.Runner
-	Backups  *backup.Folder // nil: nobody watches one
+// Process is what belongs to a running fathom, and is the same for all clusters that it has open.
+type Process struct {
 	Theme    *theme.Theme
-	Group    *run.Group        // owns what panes start
-	Changes  *run.Group        // owns the actions that run: whoever ends the session waits for them, for [actions.EndsWithin]
-	Scans    *keys.SpaceScans  // of this session; the catalog makes it
-	Forwards *forward.Forwards // the port-forwards of this session; the catalog makes them
-	// Sessions are what goes on behind the panes. The screen has the same.
-	Sessions *pane.Sessions
 	Now      func() time.Time
-	// Resources returns the result of the last discovery without blocking. It is nil, or returns nil, if there is none yet.
-	Resources func() *cluster.Resources
-	// Resource finds a resource by any name that opens its list, and says whether it is namespaced. The catalog sets it.
-	Resource func(name string) (o pane.Object, namespaced, ok bool)
-	// ViewOf returns the name of the view that a word opens. The catalog sets it.
-	ViewOf func(word string) string
+	Journal  *journal.Journal // of the changes to all clusters
+	Version  string           // fathom's own, for the journal
+	Sessions pane.Sessions    // what goes on behind the panes
 	// Clipboard is nil over SSH, where it would be that of another machine.
 	Clipboard *Clipboard
 	// Patience limits reading and formatting. If zero, [ReadTimeout] does.
@@ -53,26 +40,59 @@ type Env struct {
 	// processes.
 	Edit func(ctx context.Context, file string) error
 
-	// Rollout says how far a workload's pods are as they should be. It is nil without an API server.
-	Rollout func(context.Context, actions.Target) (Rollout, error)
+	Commands   []Command         // what can be typed after ":" besides views
+	Filters    map[string]string // the user's names for filters of lists
+	Kubeconfig string            // the file, or several as in KUBECONFIG
+}
 
-	// Start runs a program of the user's, and returns the end of what it has printed if it did not get the terminal. It is nil in
-	// read-only mode, too.
+// Env is one open cluster, with everything that watches or changes it, and the process in which it is open. Each has its own [Catalog].
+// Views declare which parts they cannot do without; see [Needs].
+type Env struct {
+	*Process
+
+	Cluster  *cluster.Cluster
+	Hub      *watchers.Hub  // nil without an origin of objects
+	Etcd     *etcd.Watcher  // nil without etcd
+	Check    *check.Checker // nil without etcd
+	Runner   *actions.Runner
+	Backups  *backup.Folder // nil: nobody watches one
+	Group    *run.Group     // owns the watchers, and what panes start
+	Changes  *run.Group     // owns the actions that run
+	changed  sync.Once      // see EndChanges
+	Scans    keys.SpaceScans
+	Forwards *forward.Forwards // the catalog makes them
+	// Resources returns the result of the last discovery without blocking. It is nil, or returns nil, if there is none yet.
+	Resources func() *cluster.Resources
+	// Resource finds a resource by any name that opens its list, and says whether it is namespaced. The catalog sets it.
+	Resource func(name string) (o pane.Object, namespaced, ok bool)
+	// ViewOf returns the name of the view that a word opens. The catalog sets it.
+	ViewOf func(word string) string
+	// Rollout says how far a workload's pods are as they should be. It is nil without a hub.
+	Rollout func(context.Context, actions.Target) (Rollout, error)
+	// Start runs a program of the user's in this context, and returns the end of what it has printed if it did not get the terminal. It is
+	// nil in read-only mode.
 	Start func(ctx context.Context, p Program) (output string, err error)
 
-	Commands []Command // what can be typed after ":" besides views
-	// Aliases are the user's names for whole commands. HotKeys are keys for commands, and Plugins programs for objects.
-	Aliases    map[string]string
-	Filters    map[string]string // the user's names for filters of lists
-	HotKeys    []k9s.HotKey
-	Plugins    []k9s.Plugin
-	Kubeconfig string // the file, or several as in KUBECONFIG
-
+	// Aliases are the user's names for whole commands. HotKeys are keys for commands, and Plugins programs for objects. k9s has them for
+	// each context.
+	Aliases map[string]string
+	HotKeys []k9s.HotKey
+	Plugins []k9s.Plugin
 	Layouts *Layouts // see Lay
 
-	Memory *remember.Memory // what the user has set up; nil remembers nothing
+	Memory *remember.Memory // what the user has set up in this context; nil remembers nothing
 	Drafts drafts.Set       // texts that were typed for keys, but not written yet
 	Image  string           // the last one that was chosen for a debug container or a node shell; only for the UI goroutine
+}
+
+// EndChanges ends the actions that run, and waits for at most [actions.EndsWithin] until their outcomes are in the journal.
+func (e *Env) EndChanges() { e.changed.Do(func() { e.Changes.StopWithin(actions.EndsWithin) }) }
+
+// Close ends everything that belongs to the cluster, and its connections. It does not wait long for a watcher that hangs.
+func (e *Env) Close() {
+	e.EndChanges()
+	e.Group.StopWithin(350 * time.Millisecond)
+	e.Cluster.Close()
 }
 
 // ReadTimeout limits what a pane reads on request, such as YAML or a page of keys.

@@ -27,5 +27,5 @@ func envOf(t *testing.T, c *cluster.Cluster) *Env {
 
 // pictureEnv returns an environment without a cluster.
 func pictureEnv(ascii bool) *Env {
-	return &Env{Cluster: &cluster.Cluster{}, Theme: theme.New(theme.Options{ASCII: ascii, NoColor: ascii}), Now: func() time.Time { return testviews.Now }}
+	return &Env{Process: &Process{Theme: theme.New(theme.Options{ASCII: ascii, NoColor: ascii}), Now: func() time.Time { return testviews.Now }}, Cluster: &cluster.Cluster{}}
 }

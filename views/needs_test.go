@@ -34,7 +34,7 @@ func TestNeeds(t *testing.T) {
 		for _, needs := range []views.Needs{0, views.Objects, views.APIServer, views.Etcd, views.Etcd | views.Objects} {
 			ran := 0
 			run := func() tea.Cmd { ran++; return nil }
-			env := &views.Env{Cluster: c.cluster, Theme: theme.New(theme.Options{}), Group: testviews.Group(t)}
+			env := &views.Env{Process: &views.Process{Theme: theme.New(theme.Options{})}, Cluster: c.cluster, Group: testviews.Group(t)}
 			if c.objects {
 				env.Hub = testorigin.New().Hub(t)
 			}

@@ -26,7 +26,7 @@ func viewOf(name string) *views.View {
 
 // emptyCatalog returns a catalog of all views without a cluster.
 func emptyCatalog() *views.Catalog {
-	return views.NewCatalog(&views.Env{Cluster: &cluster.Cluster{}}, app.Views(), "")
+	return views.NewCatalog(&views.Env{Process: &views.Process{}, Cluster: &cluster.Cluster{}}, app.Views(), "")
 }
 
 func allKeys(t *testing.T) *keymap.Map {

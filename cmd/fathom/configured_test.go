@@ -35,7 +35,7 @@ func TestConfigurationIsReadAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := testviews.OpenAPI(t, testapi.Start(t), false)
-	env := &views.Env{Cluster: c, Group: testviews.Group(t), Theme: theme.New(theme.Options{}), Runner: actions.NewRunner(c, nil, "test", nil)}
+	env := &views.Env{Process: &views.Process{Theme: theme.New(theme.Options{})}, Cluster: c, Group: testviews.Group(t), Runner: actions.NewRunner(c, nil, "test", nil)}
 	f.config.apply(env)
 	next := f.watchConfig(env)
 	for _, step := range []struct {

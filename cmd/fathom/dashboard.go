@@ -13,8 +13,6 @@ import (
 	"github.com/charmbracelet/colorprofile"
 	xterm "github.com/charmbracelet/x/term"
 
-	"fathom/actions"
-	"fathom/actions/journal"
 	"fathom/cluster"
 	"fathom/cmd/fathom/app"
 	"fathom/internal/config/remember"
@@ -63,7 +61,6 @@ func dashboard(ctx context.Context, f *flags) error {
 	for c != nil {
 		h := newHandover(ctx, opts, start)
 		next, then, err := screen(ctx, f, c, h, prof, from)
-		c.Close()
 		c = h.end(next)
 		if err != nil {
 			return err
@@ -80,9 +77,8 @@ type opening struct {
 	switched bool          // there was a previous context
 }
 
-// screen runs a session on one cluster. next is the context to switch to, which h has already opened, and then is what
-// to show there.
-func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof *profiles, from opening) (next string, then opening, err error) {
+// process returns the terminal and what else does not belong to a cluster. c only decides on the theme and on read-only mode.
+func (f *flags) process(ctx context.Context, c *cluster.Cluster) (*views.Process, *term.Screen) {
 	opts := theme.Detect(os.Getenv)
 	chosen := f.config.chosenTheme(f.theme, c.Identity())
 	opts.Name = chosen
@@ -92,22 +88,40 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	if chosen != "" && !c.ReadOnly() { // more than sixteen colours are needed, so Lip Gloss may start a process to ask tmux
 		opts.Profile = max(opts.Profile, colorprofile.Tmux(os.Environ()))
 	}
-	th := theme.New(opts)
 	s := term.New(ctx, term.Options{In: os.Stdin, Out: os.Stdout, Far: app.OverSSH(os.Getenv),
 		NoSync: f.noSync, Keeper: !c.ReadOnly(), StateDir: f.stateDir, Log: f.log})
-	crash := func(p run.Panic) { s.Crash(p.Name, p.Value, p.Stack) }
-	env, stop, err := app.Wire(s.Context(), c, th, version, crash)
+	p := app.NewProcess(theme.New(opts), version)
+	p.Clipboard, p.Commands, p.Kubeconfig = clipboard(os.Getenv, c.ReadOnly()), app.Commands(), f.kubeconfig()
+	if !c.ReadOnly() { // read-only mode starts no helper processes
+		p.Edit = func(ctx context.Context, file string) error { return edit(ctx, s, os.Getenv, file) }
+	}
+	return p, s
+}
+
+// catalog applies the flags and the configuration to a cluster, and returns its views.
+func (f *flags) catalog(env *views.Env) *views.Catalog {
+	env.Backups = app.Backups(env.Group, env.Cluster, f.backupDir, f.workDir)
+	f.config.apply(env)
+	cat := views.NewCatalog(env, app.Views(), f.namespace(env.Cluster, nil))
+	if !f.allNS { // views of the whole cluster are restricted to the namespace given with -n
+		cat.Only(given(env.Cluster))
+	}
+	return cat
+}
+
+// screen runs a session on one cluster, and closes it. next is the context to switch to, which h has already opened, and then is what
+// to show there.
+func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof *profiles, from opening) (next string, then opening, err error) {
+	proc, s := f.process(ctx, c)
+	env, err := app.Wire(s.Context(), proc, c, func(p run.Panic) { s.Crash(p.Name, p.Value, p.Stack) })
 	if err != nil {
 		return "", then, err
 	}
-	defer stop()
-	// The outcome of a running change must be in the journal before its connections are closed or the process exits.
-	env.Changes = run.NewGroup(s.Context(), crash)
-	s.Finally(func() { env.Changes.StopWithin(actions.EndsWithin) })
-	env.Backups = app.Backups(env.Group, c, f.backupDir, f.workDir)
-	env.Clipboard = clipboard(os.Getenv, c.ReadOnly())
-	if !c.ReadOnly() { // read-only mode starts no helper processes
-		env.Edit = func(ctx context.Context, file string) error { return edit(ctx, s, os.Getenv, file) }
+	defer env.Close()
+	s.Finally(env.EndChanges) // also if the process exits without returning here
+	var typed []string
+	var texts *drafts.Texts
+	if !c.ReadOnly() {
 		way := wayOf(f.kubeconfig(), c.Identity().Context)
 		env.Start = func(ctx context.Context, p views.Program) (string, error) {
 			if flag := f.otherIdentity(); flag != "" {
@@ -115,10 +129,6 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 			}
 			return startProgram(ctx, s, c, f.kubeconfig(), way, p)
 		}
-	}
-	var typed []string
-	var texts *drafts.Texts
-	if !c.ReadOnly() {
 		texts = drafts.NewTexts(f.stateDir, c.Identity().Context+" "+c.Identity().Server)
 		defer texts.Close()
 		typed = env.Drafts.KeepIn(texts, env.Now())
@@ -128,11 +138,7 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 		env.Memory.Run(ctx, func(err error) { fmt.Fprintln(f.log, err) })
 	})
 	namespace := f.namespace(c, env.Memory)
-	env.Kubeconfig = f.kubeconfig()
-	f.config.apply(env)
-	env.Commands = app.Commands()
-	cat := views.NewCatalog(env, app.Views(), f.namespace(c, nil))
-	cat.Only(f.only(c))
+	cat := f.catalog(env)
 	keys, err := app.Keys(f.config.keys...)
 	if err != nil {
 		return "", then, err
@@ -141,7 +147,7 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	if err != nil && !from.switched {
 		return "", then, err
 	}
-	m := ui.New(ui.Options{Opener: opener(cat, env.Group), Keys: keys, Theme: th, Tick: app.Tick(os.Getenv), Start: start, Namespace: namespace, Sessions: env.Sessions,
+	m := ui.New(ui.Options{Opener: opener(cat, env.Group), Keys: keys, Theme: proc.Theme, Tick: app.Tick(os.Getenv), Start: start, Namespace: namespace, Sessions: &env.Sessions,
 		Now: time.Now, Mouse: f.mouse, Recover: s.CrashHere, Suspend: s.Suspend, Reach: h.reach, Memory: env.Memory, Home: home,
 		Begin: tea.Batch(cat.ForgetNamespaces(), f.watchConfig(env), f.config.checkRules(env))})
 	if err != nil {
@@ -156,7 +162,7 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	if len(typed) > 0 {
 		m.Say(pane.ToastMsg{Text: safe.Sprintf("what you typed for %s is kept: press e there to continue", strings.Join(typed, ", "))})
 	}
-	if newer := leftAlone(f.stateDir, journal.Default().Newer(ctx), env.Memory.Newer(), c.Options().Memory.Newer(), texts.Newer()); newer != "" && !from.switched {
+	if newer := leftAlone(f.stateDir, proc.Journal.Newer(ctx), env.Memory.Newer(), c.Options().Memory.Newer(), texts.Newer()); newer != "" && !from.switched {
 		m.Say(pane.ToastMsg{Text: safe.String(newer), Bad: true})
 	}
 	err = s.Run(m)
@@ -189,14 +195,6 @@ func nodeShellsLeft(r interface{ Leftovers() []string }) string {
 
 // opener returns where the screen gets its panes. Tests replace it with one that fails.
 var opener = func(cat *views.Catalog, _ *run.Group) pane.Opener { return cat }
-
-// only returns the namespace given with -n, to which views of the whole cluster are restricted.
-func (f *flags) only(c *cluster.Cluster) string {
-	if f.allNS {
-		return ""
-	}
-	return given(c)
-}
 
 // refs returns the views to open, and the one to go back to from the first. If the user has named views, no others are
 // opened. If there is an error, it returns the overview.

@@ -39,7 +39,7 @@ func TestNothingOutlivesTheSession(t *testing.T) {
 	if c.Kube() == nil || c.Etcd() == nil {
 		t.Fatalf("API server %v, etcd %v: both were given", c.Kube(), c.Etcd())
 	}
-	env, stop, err := app.Wire(context.Background(), c, theme.New(theme.Options{}), "test", func(p run.Panic) {
+	env, err := app.Wire(context.Background(), app.NewProcess(theme.New(theme.Options{}), "test"), c, func(p run.Panic) {
 		t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack)
 	})
 	if err != nil {
@@ -89,7 +89,7 @@ func TestNothingOutlivesTheSession(t *testing.T) {
 		p.Close()
 	}
 	start := time.Now()
-	stop()
+	env.Close()
 	if took := time.Since(start); took > time.Second {
 		t.Errorf("ending the session took %v", took)
 	}

@@ -51,7 +51,7 @@ func TestUsersOwnWinOverLaterAdditions(t *testing.T) {
 	if got := replaced(s, later, keys); !slices.Equal(got, want) {
 		t.Errorf("the notices are\n%s", strings.Join(got, "\n"))
 	}
-	cat := views.NewCatalog(&views.Env{Aliases: s.Aliases, Group: testviews.Group(t)}, later, "")
+	cat := views.NewCatalog(&views.Env{Process: &views.Process{}, Aliases: s.Aliases, Group: testviews.Group(t)}, later, "")
 	for line, view := range map[string]string{"costs": "pods", `\costs`: "costs"} {
 		if r, err := cat.Resolve(line, ""); err != nil || r.View != view {
 			t.Errorf(":%s opens %q, %v", line, r.View, err)

@@ -67,29 +67,24 @@ func printView(ctx context.Context, f *flags, line, filter string, format views.
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	th := theme.New(theme.Options{NoColor: true})
 	var crash error
-	env, stop, err := app.Wire(ctx, c, th, version, func(p run.Panic) {
+	env, err := app.Wire(ctx, app.NewProcess(theme.New(theme.Options{NoColor: true}), version), c, func(p run.Panic) {
 		crash = fmt.Errorf("a bug in %s: panic of type %T", p.Name, p.Value)
 		cancel()
 	})
 	if err != nil {
 		return err
 	}
-	defer stop()
+	defer env.Close()
 	if end, ok := ctx.Deadline(); ok { // --timeout is for the whole command
 		env.Patience = time.Until(end)
 	}
 	if env.Hub != nil {
 		env.Hub.WholeCells()
 	}
-	env.Backups = app.Backups(env.Group, c, f.backupDir, f.workDir)
-	f.config.apply(env)
-	cat := views.NewCatalog(env, app.Views(), f.namespace(c, nil))
-	cat.Only(f.only(c))
+	cat := f.catalog(env)
 	ref, err := resolve(ctx, cat, line, f.namespace(c, nil))
 	if err != nil {
 		return err

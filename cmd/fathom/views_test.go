@@ -142,18 +142,17 @@ func (w world) start(t *testing.T) *views.Catalog {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	env, stop, err := app.Wire(context.Background(), c, theme.New(theme.Options{ASCII: w.ascii}), "test", func(p run.Panic) {
+	env, err := app.Wire(context.Background(), app.NewProcess(theme.New(theme.Options{ASCII: w.ascii}), "test"), c, func(p run.Panic) {
 		t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack)
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(stop)
+	t.Cleanup(env.Close)
 	if !w.noAPI {
 		env.Hub = w.objects().Hub(t)
 	}
 	env.Backups = app.Backups(env.Group, c, f.backupDir, f.workDir)
-	env.Changes = env.Group
 	cat := views.NewCatalog(env, app.Views(), "")
 	if !w.noAPI {
 		if err := cat.WaitForResources(t.Context()); err != nil {

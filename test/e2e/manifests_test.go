@@ -75,7 +75,7 @@ func TestManifestsLikeKubectl(t *testing.T) {
 	}
 	t.Cleanup(conn.Close)
 	runner := actions.NewRunner(conn, journal.New(filepath.Join(home, "fathom", "journal.jsonl")), "test", nil)
-	env := &views.Env{Cluster: conn, Runner: runner, Group: testviews.Group(t)}
+	env := &views.Env{Process: &views.Process{}, Cluster: conn, Runner: runner, Group: testviews.Group(t)}
 	withFathom := func(file string) error {
 		var msg any
 		for _, command := range app.Commands() {

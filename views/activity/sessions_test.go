@@ -16,7 +16,6 @@ import (
 
 func TestSessionsAreListedShownAndEnded(t *testing.T) {
 	env := testenv.Picture(false)
-	env.Sessions = &pane.Sessions{}
 	status, ends := pane.SessionStatus{Text: "restoring", Lost: pane.Stops}, 0
 	env.Sessions.Begin(pane.Session{What: "drill of a.db", Began: env.Now().Add(-time.Minute), Status: func() pane.SessionStatus { return status },
 		Show: func() tea.Msg { return pane.OpenMsg{Ref: pane.Ref{View: "backup"}} }, End: func() { ends++ }})

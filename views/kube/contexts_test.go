@@ -27,7 +27,7 @@ func TestCursorWhenItsRowIsGone(t *testing.T) {
 		return rows
 	}
 	board.Set(feed.State{Phase: feed.Live}, names("a", "b", "c", "d", "e")...)
-	p, err := list.New(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{}, list.Spec{Columns: []list.Column{list.NameColumn()}, Rows: board.Open})
+	p, err := list.New(&views.Env{Process: &views.Process{Theme: theme.New(theme.Options{}), Now: time.Now}}, pane.Ref{}, list.Spec{Columns: []list.Column{list.NameColumn()}, Rows: board.Open})
 	if err != nil {
 		t.Fatal(err)
 	}

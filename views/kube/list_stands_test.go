@@ -161,7 +161,7 @@ func TestEventLeadsToItsObject(t *testing.T) {
 // Only what is broken, in events, is warnings.
 func TestOnlyWarnings(t *testing.T) {
 	board := feed.NewStaticSource(nil)
-	p, err := list.New(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "events"}, list.Spec{Columns: eventKind().Columns, Rows: board.Open})
+	p, err := list.New(&views.Env{Process: &views.Process{Theme: theme.New(theme.Options{}), Now: time.Now}}, pane.Ref{View: "events"}, list.Spec{Columns: eventKind().Columns, Rows: board.Open})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -69,7 +69,7 @@ func paneOfJobs(t *testing.T, now func() time.Time, description string, ago map[
 		t.Fatal(err)
 	}
 	kind := listedKind(cluster.Resource{Name: "sweeps", Group: "example.com", Version: "v1", Kind: "Sweep", Namespaced: true})
-	p, err := NewResource(&views.Env{Hub: hub, Theme: theme.New(theme.Options{NoColor: true}), Now: now}, pane.Ref{View: "sweeps", Namespace: "shop"}, kind, true)
+	p, err := NewResource(&views.Env{Process: &views.Process{Theme: theme.New(theme.Options{NoColor: true}), Now: now}, Hub: hub}, pane.Ref{View: "sweeps", Namespace: "shop"}, kind, true)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -58,7 +58,7 @@ func manyPods(n int) []feed.Row {
 
 func podPane(t testing.TB) *Resource {
 	t.Helper()
-	p, err := NewResource(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "pods", Namespace: pane.AllNamespaces}, podKind(), false)
+	p, err := NewResource(&views.Env{Process: &views.Process{Theme: theme.New(theme.Options{}), Now: time.Now}}, pane.Ref{View: "pods", Namespace: pane.AllNamespaces}, podKind(), false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -208,7 +208,6 @@ func TestFromPodToContainerToLog(t *testing.T) {
 	if ref = testviews.Opened(t, c.Do("table.enter")); ref.View != "logs" || ref.Object.Container != "app" || ref.Object.Containers != "app,migrate,proxy" {
 		t.Errorf("Enter opens %+v", ref)
 	}
-	p.Env.Sessions = new(pane.Sessions)
 	for _, key := range exec.ShellKeys() {
 		if key.Writes { // it asks first
 			continue

@@ -29,7 +29,7 @@ func (r nameRow) GetName() string    { return string(r) }
 func namesPane(t *testing.T) (*Pane, func(names ...string)) {
 	t.Helper()
 	board := feed.NewStaticSource(nil)
-	p, err := New(&views.Env{Theme: theme.New(theme.Options{}), Now: time.Now}, pane.Ref{View: "names"}, Spec{
+	p, err := New(&views.Env{Process: &views.Process{Theme: theme.New(theme.Options{}), Now: time.Now}}, pane.Ref{View: "names"}, Spec{
 		Columns: []Column{NameColumn()}, Rows: board.Open,
 		Order:  func(a, b feed.Row) int { return cmp.Compare(len(b.GetName()), len(a.GetName())) },
 		Target: func(r feed.Row) (actions.Target, string) { return actions.Target{Name: r.GetName()}, "" },
@@ -130,7 +130,7 @@ type agedRow struct {
 func TestOrderThatDependsOnTheTime(t *testing.T) {
 	now := time.Date(2026, 12, 20, 6, 0, 0, 0, time.UTC)
 	board := feed.NewStaticSource(nil)
-	p, err := New(&views.Env{Theme: theme.New(theme.Options{}), Now: func() time.Time { return now }}, pane.Ref{View: "jobs"}, Spec{
+	p, err := New(&views.Env{Process: &views.Process{Theme: theme.New(theme.Options{}), Now: func() time.Time { return now }}}, pane.Ref{View: "jobs"}, Spec{
 		Columns: []Column{NameColumn(), {Title: "FOR", Key: "for", Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			return now.Sub(r.(*agedRow).from).String(), theme.Default
 		}}},

@@ -31,17 +31,22 @@ func OverSSH(env func(string) string) bool {
 	return env("SSH_TTY") != "" || env("SSH_CONNECTION") != ""
 }
 
-// Wire starts the watchers of a cluster. stop ends them and waits, but not long for one that hangs.
-func Wire(ctx context.Context, c *cluster.Cluster, th *theme.Theme, version string, onPanic func(run.Panic)) (*views.Env, func(), error) {
+// NewProcess returns what all clusters share.
+func NewProcess(th *theme.Theme, version string) *views.Process {
+	return &views.Process{Theme: th, Now: time.Now, Journal: journal.Default(), Version: version}
+}
+
+// Wire starts the watchers of a cluster in a process. The connections then belong to the result, and are closed if there is none.
+func Wire(ctx context.Context, p *views.Process, c *cluster.Cluster, onPanic func(run.Panic)) (*views.Env, error) {
 	g := run.NewGroup(ctx, onPanic)
-	env := &views.Env{Cluster: c, Theme: th, Group: g, Now: time.Now}
+	env := &views.Env{Process: p, Cluster: c, Group: g, Changes: run.NewGroup(ctx, onPanic)}
 	if k := c.Kube(); k != nil {
 		hub, err := watchers.NewHub(g, k.Config(), watchers.Options{
 			MinPublish: Tick(os.Getenv), FallbackNamespaces: watchers.Named(c.Identity().Namespace), Client: k.ClientFor,
 		})
 		if err != nil {
-			g.Stop()
-			return nil, nil, err
+			env.Close()
+			return nil, err
 		}
 		env.Hub, env.Rollout = hub, kubeviews.RolloutOf(hub)
 	}
@@ -63,6 +68,6 @@ func Wire(ctx context.Context, c *cluster.Cluster, th *theme.Theme, version stri
 			}
 		})
 	})
-	env.Runner = actions.NewRunner(c, journal.Default(), version, registry.Known())
-	return env, func() { g.StopWithin(350 * time.Millisecond) }, nil
+	env.Runner = actions.NewRunner(c, p.Journal, p.Version, registry.Known())
+	return env, nil
 }

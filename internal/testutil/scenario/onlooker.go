@@ -94,12 +94,12 @@ func newOnlooker(t *testing.T, c *testcluster.Cluster, set *canary.Set, press bo
 	})
 	memory := remember.Open(filepath.Join(state, "remembered.jsonl"), remember.Context{Name: cl.Identity().Context}, true)
 	th := theme.New(theme.Options{})
-	env, stop, err := app.Wire(context.Background(), cl, th, "test", func(p run.Panic) { t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
+	env, err := app.Wire(context.Background(), app.NewProcess(th, "test"), cl, func(p run.Panic) { t.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(stop)
-	env.Changes, env.Backups, env.Clipboard, env.Memory, env.Commands = env.Group, app.Backups(env.Group, cl, backups, ""), &views.Clipboard{}, memory, app.Commands()
+	t.Cleanup(env.Close)
+	env.Backups, env.Clipboard, env.Memory, env.Commands = app.Backups(env.Group, cl, backups, ""), &views.Clipboard{}, memory, app.Commands()
 	x = &onlooker{
 		T: t, cat: &watched{Catalog: views.NewCatalog(env, app.Views(), "")}, guard: cl.Guard(), rec: rec, set: set, home: home, press: press, messages: make(chan tea.Msg),
 		told: map[string]bool{}, markers: map[string]bool{}, visited: map[string]bool{}, met: map[string]bool{}, found: map[string]pane.Ref{}, done: map[string]bool{},
@@ -115,7 +115,7 @@ func newOnlooker(t *testing.T, c *testcluster.Cluster, set *canary.Set, press bo
 		t.Fatal(err)
 	}
 	x.model = ui.New(ui.Options{Opener: x.cat, Keys: x.keys, Theme: th, Tick: 10 * time.Millisecond, Start: []pane.Ref{start}, Namespace: "canary",
-		Sessions: env.Sessions, Memory: env.Memory, Recover: func(where string, v any) { t.Errorf("%s: panic in %s: %v", x.where, where, v) }})
+		Sessions: &env.Sessions, Memory: env.Memory, Recover: func(where string, v any) { t.Errorf("%s: panic in %s: %v", x.where, where, v) }})
 	t.Cleanup(x.model.Close)
 	x.run(x.model.Init())
 	x.send(tea.WindowSizeMsg{Width: 200, Height: 100})

@@ -43,12 +43,11 @@ func NewShells(t *testing.T, c *testcluster.Cluster, pod *corev1.Pod, prompt str
 		t.Fatal(err)
 	}
 	t.Cleanup(cl.Close)
-	env, stop, err := app.Wire(t.Context(), cl, theme.New(theme.Options{}), "test", func(p run.Panic) { t.Errorf("%s: %v\n%s", p.Name, p.Value, p.Stack) })
+	env, err := app.Wire(t.Context(), app.NewProcess(theme.New(theme.Options{}), "test"), cl, func(p run.Panic) { t.Errorf("%s: %v\n%s", p.Name, p.Value, p.Stack) })
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(stop)
-	env.Changes = env.Group
+	t.Cleanup(env.Close)
 	return &shells{T: t, env: env, cat: views.NewCatalog(env, app.Views(), ""), prompt: prompt, canvas: draw.NewCanvas(100, 30),
 		ref: pane.Ref{View: "shell", Object: pane.Object{Kind: "Pod", Namespace: pod.Namespace, Name: pod.Name, UID: string(pod.UID)}}}
 }

@@ -7,7 +7,6 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/watchers/etcd/keys"
 )
 
 // OfEtcd returns an environment with an etcd for this test.
@@ -21,7 +20,6 @@ func OfMembers(t *testing.T, ascii, readOnly bool, urls ...string) *views.Env {
 	t.Helper()
 	env := Of(t, testviews.OpenEtcd(t, readOnly, urls...))
 	env.Theme = Picture(ascii).Theme
-	env.Scans = &keys.SpaceScans{}
 	return env
 }
 

@@ -41,7 +41,7 @@ func Of(t *testing.T, c *cluster.Cluster) *views.Env {
 
 // Picture returns an environment without a cluster.
 func Picture(ascii bool) *views.Env {
-	return &views.Env{Cluster: &cluster.Cluster{}, Theme: theme.New(theme.Options{ASCII: ascii, NoColor: ascii}), Now: func() time.Time { return testviews.Now }}
+	return &views.Env{Process: &views.Process{Theme: theme.New(theme.Options{ASCII: ascii, NoColor: ascii}), Now: func() time.Time { return testviews.Now }}, Cluster: &cluster.Cluster{}}
 }
 
 // OfObjects returns an environment with an API server that has these objects, by path.

@@ -18,7 +18,7 @@ import (
 // The ages in a report are updated, and the report says if the snapshot was deleted.
 func TestBackupReport(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	env := &views.Env{Theme: theme.New(theme.Options{}), Now: func() time.Time { return now }}
+	env := &views.Env{Process: &views.Process{Theme: theme.New(theme.Options{}), Now: func() time.Time { return now }}}
 	p := &backupReport{env: env, ref: pane.Ref{View: "backup", Object: pane.Object{Key: "/b/one.db"}}, view: text.NewView(env.Theme)}
 	row := &backup.Row{File: snapfile.File{Path: "/b/one.db", Name: "one.db", Sum: true, Modified: now},
 		Job: &backup.Job{Kind: backup.Drilling, Ended: now.Add(-time.Second), Report: &backup.Report{Verdict: backup.Passed}}}

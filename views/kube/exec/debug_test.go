@@ -10,14 +10,13 @@ import (
 	"fathom/actions"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testenv"
-	"fathom/ui/pane"
 )
 
 // The privileged pod of a node shell is removed as soon as the API server answers again, and is a session until then.
 func TestPodOfANodeShellIsRemovedLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := testenv.Picture(false)
-		env.Sessions, env.Changes = &pane.Sessions{}, run.NewGroup(t.Context(), nil)
+		env.Changes = run.NewGroup(t.Context(), nil)
 		defer env.Changes.Stop()
 		tries := 0
 		removeNodePod(env, "node-1", func(context.Context) actions.Outcome {

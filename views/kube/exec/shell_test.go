@@ -63,7 +63,7 @@ func (f *program) connect(ctx context.Context, t execactions.Terminal) (actions.
 func openProgram(t *testing.T) (*shellPane, *program) {
 	t.Helper()
 	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), false))
-	env.Sessions, env.Runner = &pane.Sessions{}, actions.NewRunner(env.Cluster, nil, "test", nil)
+	env.Runner = actions.NewRunner(env.Cluster, nil, "test", nil)
 	f := &program{in: make(chan string, 100), sizes: make(chan execactions.Size, 100), out: make(chan string), end: make(chan actions.Outcome)}
 	s := newShell(env, pane.Object{Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "1"}, false)
 	s.connect = f.connect
@@ -254,7 +254,7 @@ func TestReturningToAShell(t *testing.T) {
 // What is typed before a shell is open is not kept for it.
 func TestShellThatHasNotStarted(t *testing.T) {
 	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), false))
-	env.Sessions, env.Runner = &pane.Sessions{}, actions.NewRunner(env.Cluster, nil, "test", nil)
+	env.Runner = actions.NewRunner(env.Cluster, nil, "test", nil)
 	s := newShell(env, pane.Object{Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "1"}, false)
 	s.connect = func(ctx context.Context, t execactions.Terminal) (actions.Outcome, bool) {
 		t.Waits("web-0 is Pending: no node yet")
@@ -283,7 +283,7 @@ func TestShellThatHasNotStarted(t *testing.T) {
 // A main process may neither write nor read anything.
 func TestAttachToASilentProgram(t *testing.T) {
 	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), false))
-	env.Sessions, env.Runner = &pane.Sessions{}, actions.NewRunner(env.Cluster, nil, "test", nil)
+	env.Runner = actions.NewRunner(env.Cluster, nil, "test", nil)
 	answers := make(chan struct{})
 	s := newShell(env, pane.Object{Kind: "Pod", Namespace: "shop", Name: "web-0", UID: "1"}, true)
 	s.connect = func(ctx context.Context, t execactions.Terminal) (actions.Outcome, bool) {
@@ -309,7 +309,7 @@ func TestAttachToASilentProgram(t *testing.T) {
 func TestNoShellInReadOnlyMode(t *testing.T) {
 	srv := testapi.Start(t)
 	env := testenv.Of(t, testviews.OpenAPI(t, srv, true))
-	env.Sessions, env.Runner = &pane.Sessions{}, actions.NewRunner(env.Cluster, nil, "test", nil)
+	env.Runner = actions.NewRunner(env.Cluster, nil, "test", nil)
 	for _, view := range []string{"shell", "attach"} {
 		if _, err := openShell(env, pane.Ref{View: view}); err == nil || !strings.Contains(err.Error(), "read-only") {
 			t.Errorf("%s: %v", view, err)
