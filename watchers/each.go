@@ -29,7 +29,12 @@ const (
 
 // Each reads whole objects.
 func (h *Hub) Each(ctx context.Context, gvr schema.GroupVersionResource, selection string, do func(*unstructured.Unstructured)) error {
-	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Limit: pageSize}, 0, unstructuredOf, do)
+	return h.EachLabelled(ctx, gvr, selection, "", do)
+}
+
+// EachLabelled reads the whole objects that a label selector matches.
+func (h *Hub) EachLabelled(ctx context.Context, gvr schema.GroupVersionResource, selection, labels string, do func(*unstructured.Unstructured)) error {
+	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Labels: labels, Limit: pageSize}, 0, unstructuredOf, do)
 }
 
 // EachMeta reads only the metadata of the objects, so that secrets stay where they are.

@@ -33,6 +33,7 @@ var may = map[string][]string{
 	"fathom/cluster":           {"fathom/cluster"},
 	"fathom/watchers":          {"fathom/watchers", "fathom/cluster"},
 	"fathom/analysis":          {"fathom/analysis", "fathom/watchers", "fathom/cluster"},
+	"fathom/analysis/history":  {"fathom/analysis", "fathom/watchers", "fathom/cluster", "fathom/actions/journal"},
 	"fathom/analysis/finding":  {},
 	"fathom/backup":            {"fathom/backup", "fathom/watchers", "fathom/cluster"},
 	"fathom/actions":           {"fathom/actions/journal", "fathom/cluster", "fathom/keymap"}, // the runner knows no action

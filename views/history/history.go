@@ -10,6 +10,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/analysis/history"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/keymap"
@@ -24,16 +25,16 @@ import (
 	"fathom/watchers/feed"
 )
 
-// history lists who changed what in an object or a key, newest first.
-type history struct {
+// historyPane lists who changed what in an object or a key, newest first.
+type historyPane struct {
 	*list.Pane
-	board *feed.StaticSource // of *pastChange
+	board *feed.StaticSource // of *history.Change
 	reads views.Reads
-	past  *past // only the running read may access it
+	past  *history.Reader // only the running read may access it
 
-	far      reach     // how far it was read
-	at       time.Time // time of the last read
-	err      error     // of the last read
+	far      history.Reach // how far it was read
+	at       time.Time     // time of the last read
+	err      error         // of the last read
 	reading  bool
 	unfolded bool
 
@@ -42,8 +43,8 @@ type history struct {
 
 // historyRead is the message with the result of a read.
 type historyRead struct {
-	past *past // identifies the read; results for an earlier past are dropped
-	far  reach
+	past *history.Reader // identifies the read; results for an earlier past are dropped
+	far  history.Reach
 	err  error
 }
 
@@ -51,33 +52,33 @@ func View() views.View {
 	return views.View{
 		Name: "history", Aliases: []string{"hist"}, Help: "who changed what: H on an object", Title: "History", Arg: keys.Arg,
 		Keys: []views.Key{
-			views.NewKey("history.diff", "d", "diff with the previous one, or between two marked ones", (*history).compare).Hinted(),
-			views.NewKey("history.unfold", "u", "fold or unfold status updates", (*history).unfold).Hinted(),
-			views.NewKey("history.watch", "w", "watch the key in etcd", (*history).watch).Hinted(),
-			views.NewKey("history.further", "m", "look further back for earlier lives of the key", (*history).further),
+			views.NewKey("history.diff", "d", "diff with the previous one, or between two marked ones", (*historyPane).compare).Hinted(),
+			views.NewKey("history.unfold", "u", "fold or unfold status updates", (*historyPane).unfold).Hinted(),
+			views.NewKey("history.watch", "w", "watch the key in etcd", (*historyPane).watch).Hinted(),
+			views.NewKey("history.further", "m", "look further back for earlier lives of the key", (*historyPane).further),
 		},
 		Over: []keymap.Scope{keymap.Table}, Open: newHistory,
 	}
 }
 
 func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	first, err := newPast(env, r.Object)
+	first, err := readerOf(env, r.Object)
 	if err != nil {
 		return nil, err
 	}
-	p := &history{past: first, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, document.DiffSpans)}
+	p := &historyPane{past: first, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, document.DiffSpans)}
 	p.beside.From = 160 // the description of a change needs the width
 	scope := r.Object.Key
 	if r.Object.Name != "" {
 		scope = cmp.Or(r.Object.Kind, r.Object.GVR.Resource) + " " + document.NameOf(r.Object)
 	}
 	p.Pane, err = list.New(env, r, list.Spec{
-		Scope: scope, One: "change", Columns: historyColumns(first.object.Name != ""),
-		Order: func(a, b feed.Row) int { return cmp.Compare(a.(*pastChange).order, b.(*pastChange).order) },
+		Scope: scope, One: "change", Columns: historyColumns(first.Object.Name != ""),
+		Order: func(a, b feed.Row) int { return cmp.Compare(a.(*history.Change).Order, b.(*history.Change).Order) },
 		Rows:  p.board.Open, Enter: p.enter,
 		Empty: func(st feed.State) string {
-			if st.Phase == feed.Live && p.far.all {
-				return p.far.note
+			if st.Phase == feed.Live && p.far.All {
+				return p.far.Note
 			}
 			return cmp.Or(st.Why, "reading…")
 		},
@@ -87,23 +88,23 @@ func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 // newest is the row of the newest change. Before it there may be one for all newer updates of the status.
-func (p *history) newest() int {
-	if p.Shown.Len() > 1 && p.Shown.Row(0).(*pastChange).updates > 0 && p.Shown.Row(1).(*pastChange).updates == 0 {
+func (p *historyPane) newest() int {
+	if p.Shown.Len() > 1 && p.Shown.Row(0).(*history.Change).Updates > 0 && p.Shown.Row(1).(*history.Change).Updates == 0 {
 		return 1
 	}
 	return 0
 }
 
 // Start implements Starter. It keeps what was read before.
-func (p *history) Start() tea.Cmd {
+func (p *historyPane) Start() tea.Cmd {
 	if !p.at.IsZero() {
 		return p.more()
 	}
-	return p.read((*past).next)
+	return p.read((*history.Reader).Next)
 }
 
 // Close implements Pane.
-func (p *history) Close() {
+func (p *historyPane) Close() {
 	p.reads.Stop()
 	p.reading = false
 	p.beside.Stop()
@@ -111,34 +112,34 @@ func (p *history) Close() {
 }
 
 // Refresh implements Refresher. It reads everything again.
-func (p *history) Refresh() tea.Cmd {
-	again, err := newPast(p.Env, p.Opened.Object)
+func (p *historyPane) Refresh() tea.Cmd {
+	again, err := readerOf(p.Env, p.Opened.Object)
 	if err != nil {
 		return views.Toast(err.Error(), true)
 	}
-	p.past, p.far, p.beside.ID = again, reach{}, ""
-	return p.read((*past).next)
+	p.past, p.far, p.beside.ID = again, history.Reach{}, ""
+	return p.read((*history.Reader).Next)
 }
 
 // read calls do in the background and shows the result.
-func (p *history) read(do func(*past, context.Context) error) tea.Cmd {
+func (p *historyPane) read(do func(*history.Reader, context.Context) error) tea.Cmd {
 	p.reading = true
 	past, unfolded := p.past, p.unfolded
 	late := func(err error) tea.Msg { return historyRead{past: past, err: err} }
 	return p.Env.Go(views.Job{What: "reading a history", For: p, Reads: &p.reads, Late: late}, func(ctx context.Context) tea.Msg {
 		err := do(past, ctx)
-		if rows := past.rows(unfolded); ctx.Err() == nil && err == nil {
+		if rows := past.Rows(unfolded); ctx.Err() == nil && err == nil {
 			p.board.Set(views.ReadState(p.Env.Now(), nil), rows...)
 		}
-		return historyRead{past, past.far, err}
+		return historyRead{past, past.Reach, err}
 	})
 }
 
 // ReadAll implements views.allReader.
-func (p *history) ReadAll() tea.Cmd {
-	return p.read(func(all *past, ctx context.Context) error {
-		for !all.far.all && len(all.revisions) < historyMost {
-			if err := cmp.Or(all.next(ctx), ctx.Err()); err != nil {
+func (p *historyPane) ReadAll() tea.Cmd {
+	return p.read(func(all *history.Reader, ctx context.Context) error {
+		for !all.Reach.All && all.Reach.Revisions < history.MaxRevisions {
+			if err := cmp.Or(all.Next(ctx), ctx.Err()); err != nil {
 				return err
 			}
 		}
@@ -147,7 +148,7 @@ func (p *history) ReadAll() tea.Cmd {
 }
 
 // Update implements Updater.
-func (p *history) Update(msg any) tea.Cmd {
+func (p *historyPane) Update(msg any) tea.Cmd {
 	switch m := msg.(type) {
 	case detail.Read:
 		id, _ := p.Table.Cursor()
@@ -169,32 +170,32 @@ func (p *history) Update(msg any) tea.Cmd {
 }
 
 // more reads the next page if the cursor is near the end, and the details of the selected change.
-func (p *history) more() tea.Cmd {
+func (p *historyPane) more() tea.Cmd {
 	at, n := p.Table.Position()
-	if p.err == nil && !p.reading && !p.far.all && p.far.revisions < historyMost && p.Expr.IsEmpty() && at+historyPage/2 > n {
-		return tea.Batch(p.read((*past).next), p.look())
+	if p.err == nil && !p.reading && !p.far.All && p.far.Revisions < history.MaxRevisions && p.Expr.IsEmpty() && at+history.PageSize/2 > n {
+		return tea.Batch(p.read((*history.Reader).Next), p.look())
 	}
 	return p.look()
 }
 
 // look reads the details of the selected change, if there is space for them.
-func (p *history) look() tea.Cmd {
-	c := list.Selected[*pastChange](p.Pane)
+func (p *historyPane) look() tea.Cmd {
+	c := list.Selected[*history.Change](p.Pane)
 	if c == nil {
 		return nil
 	}
 	return p.beside.Look(p.Env, p, c.UID, func(ctx context.Context) ([]string, error) {
-		lines, err := c.detail(ctx)
-		return append(c.words(), lines...), err
+		lines, err := detailOf(ctx, c)
+		return append(wordsOf(c), lines...), err
 	})
 }
 
 // Title implements Pane.
-func (p *history) Title() pane.Title {
+func (p *historyPane) Title() pane.Title {
 	t := p.Pane.Title()
 	if at, n := p.Table.Position(); n > 0 {
 		t.Count = fmt.Sprintf("%d of %d", at, n)
-		if !p.far.all {
+		if !p.far.All {
 			t.Count += "+"
 		}
 	}
@@ -202,10 +203,10 @@ func (p *history) Title() pane.Title {
 }
 
 // ReadAt implements Aged.
-func (p *history) ReadAt() time.Time { return p.at }
+func (p *historyPane) ReadAt() time.Time { return p.at }
 
 // Do implements Pane.
-func (p *history) Do(in keymap.Intent) tea.Cmd {
+func (p *historyPane) Do(in keymap.Intent) tea.Cmd {
 	if in == keymap.Enter {
 		return p.Pane.Do(in)
 	}
@@ -213,46 +214,47 @@ func (p *history) Do(in keymap.Intent) tea.Cmd {
 }
 
 // enter opens the object as it was after a change, or unfolds minor updates.
-func (p *history) enter(row feed.Row) tea.Cmd {
-	switch c := row.(*pastChange); {
-	case c.updates > 1:
+func (p *historyPane) enter(row feed.Row) tea.Cmd {
+	switch c := row.(*history.Change); {
+	case c.Updates > 1:
 		return p.unfold()
 	case c.Deleted:
 		return views.Toast("this is a deletion; d shows what was deleted", false)
-	case c.open.View == "":
-		return views.Toast("the content at that time is not known", false)
+	case c.Reader != nil:
+		return views.Open(pane.Ref{View: "value", Object: pane.Object{Key: c.Key, Revision: c.Seen}})
 	default:
-		return views.Open(c.open)
+		o := pane.Object{GVR: c.In.GVR, Kind: c.In.Kind, Namespace: c.In.Namespace, Name: c.In.Name, UID: c.In.UID}
+		return views.Open(pane.Ref{View: "yaml", Namespace: o.Namespace, Object: o})
 	}
 }
 
 // unfold folds or unfolds minor updates.
-func (p *history) unfold() tea.Cmd {
+func (p *historyPane) unfold() tea.Cmd {
 	if p.reading {
 		return views.Toast("the history is still being read", false)
 	}
 	p.unfolded = !p.unfolded
 	p.beside.ID = ""
-	return p.read(func(*past, context.Context) error { return nil })
+	return p.read(func(*history.Reader, context.Context) error { return nil })
 }
 
 // watch shows live changes of the key.
-func (p *history) watch() tea.Cmd {
-	if p.far.key == "" { // the history comes from other sources
+func (p *historyPane) watch() tea.Cmd {
+	if p.far.Key == "" { // the history comes from other sources
 		return views.Toast("no etcd to watch", true)
 	}
-	return keys.Open("watch", p.far.key)
+	return keys.Open("watch", p.far.Key)
 }
 
 // compare compares the two marked revisions, or the selected one with the previous one.
-func (p *history) compare() tea.Cmd {
-	var of []*pastChange
+func (p *historyPane) compare() tea.Cmd {
+	var of []*history.Change
 	for _, id := range p.Table.Marked() {
 		if i, ok := p.Shown.Find(id); ok {
-			of = append(of, p.Shown.Row(i).(*pastChange))
+			of = append(of, p.Shown.Row(i).(*history.Change))
 		}
 	}
-	if c := list.Selected[*pastChange](p.Pane); c != nil && len(of) == 0 {
+	if c := list.Selected[*history.Change](p.Pane); c != nil && len(of) == 0 {
 		of = append(of, c)
 	} else if len(of) != 2 {
 		return views.Toast(fmt.Sprintf("%s: mark two to compare them, or none to compare with the one before; Esc clears the marks",
@@ -263,7 +265,7 @@ func (p *history) compare() tea.Cmd {
 			return views.Toast("etcd no longer has this revision, so it cannot be compared; Enter opens what is known", false)
 		}
 	}
-	o := pane.Object{Key: p.far.key, Revision: of[0].Seen, Base: of[0].base}
+	o := pane.Object{Key: p.far.Key, Revision: of[0].Seen, Base: of[0].Base}
 	if len(of) == 2 {
 		o.Revision, o.Base = max(of[0].Seen, of[1].Seen), min(of[0].Seen, of[1].Seen)
 	}
@@ -271,48 +273,45 @@ func (p *history) compare() tea.Cmd {
 }
 
 // further looks for earlier lives of the key in all revisions that etcd has.
-func (p *history) further() tea.Cmd {
+func (p *historyPane) further() tea.Cmd {
 	switch {
 	case p.reading:
 		return views.Toast("the history is still being read", false)
-	case !p.far.all:
+	case !p.far.All:
 		return views.Toast("there is more history: move down to read it", false)
-	case p.far.unseen == 0:
-		return views.Toast(p.far.note, false)
+	case p.far.Unseen == 0:
+		return views.Toast(p.far.Note, false)
 	}
-	return p.read(func(all *past, ctx context.Context) error {
-		all.walk.LookThrough(all.revision)
-		return all.next(ctx)
-	})
+	return p.read((*history.Reader).Further)
 }
 
 // Click implements Clicker.
-func (p *history) Click(x, y int) tea.Cmd { return tea.Batch(p.Pane.Click(x, y), p.more()) }
+func (p *historyPane) Click(x, y int) tea.Cmd { return tea.Batch(p.Pane.Click(x, y), p.more()) }
 
 // Wheel implements pane.Wheeler.
-func (p *history) Wheel(lines int) tea.Cmd {
+func (p *historyPane) Wheel(lines int) tea.Cmd {
 	p.Table.Move(lines)
 	return p.more()
 }
 
 // historyColumns returns the columns for an object or for another key. For the latter, the time and the writer are not known.
 func historyColumns(object bool) []list.Column {
-	type R = *pastChange
+	type R = *history.Change
 	only := func(here bool, c list.Column) list.Column { c.Wide = !here; return c }
 	return []list.Column{
-		only(object, list.When("AGE", "time", func(r R) time.Time { return r.when() }).WithPriority(0)),
-		list.Styled("CHANGE", "change", func(r R) (string, theme.Style) { return r.text(), r.style() }).WithPriority(0).Flex().WithMin(24).Rules(),
+		only(object, list.When("AGE", "time", func(r R) time.Time { return r.When() }).WithPriority(0)),
+		list.Styled("CHANGE", "change", func(r R) (string, theme.Style) { return r.Text(), styleOf(r) }).WithPriority(0).Flex().WithMin(24).Rules(),
 		only(object, list.Styled("BY", "manager", func(r R) (string, theme.Style) {
 			switch {
 			case r.Deleted: // nothing records who deleted an object
 				return "-", theme.Dim
-			case r.by == "":
+			case r.Manager == "":
 				return "unknown", theme.Dim
 			}
-			return r.writer(), theme.Default
-		}).WithPriority(1).WithWidth(18).WithMax(24).JSON(func(r feed.Row) any { return r.(R).by })),
-		list.Word("KNOWN FROM", "source", func(r R) string { return r.source }).WithPriority(2).WithWidth(14).WithMax(18),
-		list.Data("updates", func(r R) any { return r.updates }),
+			return r.Author(), theme.Default
+		}).WithPriority(1).WithWidth(18).WithMax(24).JSON(func(r feed.Row) any { return r.(R).Manager })),
+		list.Word("KNOWN FROM", "source", func(r R) string { return r.Source }).WithPriority(2).WithWidth(14).WithMax(18),
+		list.Data("updates", func(r R) any { return r.Updates }),
 		list.Data("revision", func(r R) any { return r.Revision.Revision }),
 		only(!object, list.Decimal("VERSION", "version", func(r R) int64 { return r.Version })),
 		list.Data("createRevision", func(r R) any { return r.CreateRevision }),
@@ -334,7 +333,7 @@ func historyColumns(object bool) []list.Column {
 }
 
 // Draw implements Pane.
-func (p *history) Draw(a draw.Area, focused bool) {
+func (p *historyPane) Draw(a draw.Area, focused bool) {
 	note, style := p.note()
 	body := a
 	if !note.IsEmpty() { // its end says what to do
@@ -345,24 +344,24 @@ func (p *history) Draw(a draw.Area, focused bool) {
 	}
 	t, v, ok := p.beside.Place(body, p.Shown.Len(), p.Shown.Len()+1, 55)
 	p.DrawTable(body, t, focused)
-	if c := list.Selected[*pastChange](p.Pane); ok && c != nil {
-		p.beside.Draw(body, p.Env.Theme, t, v, safe.String(cmp.Or(c.known(), "what changed")), c.UID)
+	if c := list.Selected[*history.Change](p.Pane); ok && c != nil {
+		p.beside.Draw(body, p.Env.Theme, t, v, safe.String(cmp.Or(knownOf(c), "what changed")), c.UID)
 	}
 }
 
 // note says where the history ends, or how to read on.
-func (p *history) note() (safe.Text, theme.Style) {
+func (p *historyPane) note() (safe.Text, theme.Style) {
 	switch {
 	case p.err != nil && p.Shown.Total > 0:
 		return safe.String(p.err.Error()), theme.Bad
 	case p.Shown.Total == 0:
 		return safe.Text{}, theme.Dim
-	case !p.far.all && p.far.revisions >= historyMost:
-		return safe.Sprintf("the newest %d revisions; older ones are not shown", p.far.revisions), theme.Warn
-	case !p.far.all:
-		return safe.Sprintf("the newest %d revisions; moving down reads on", p.far.revisions), theme.Dim
-	case p.far.unseen > 0:
-		return safe.Sprintf("%s; m does it", p.far.note), theme.Warn
+	case !p.far.All && p.far.Revisions >= history.MaxRevisions:
+		return safe.Sprintf("the newest %d revisions; older ones are not shown", p.far.Revisions), theme.Warn
+	case !p.far.All:
+		return safe.Sprintf("the newest %d revisions; moving down reads on", p.far.Revisions), theme.Dim
+	case p.far.Unseen > 0:
+		return safe.Sprintf("%s; m does it", p.far.Note), theme.Warn
 	}
-	return safe.String(p.far.note), theme.Dim
+	return safe.String(p.far.Note), theme.Dim
 }

@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/x/exp/golden"
 
+	"fathom/analysis/history"
 	"fathom/cluster"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testetcd"
@@ -22,13 +23,13 @@ import (
 	"fathom/watchers/feed"
 )
 
-func openHistory(t *testing.T, env *views.Env, key string, w, h int) *history {
+func openHistory(t *testing.T, env *views.Env, key string, w, h int) *historyPane {
 	t.Helper()
 	made, err := newHistory(env, pane.Ref{View: "history", Object: pane.Object{Key: key}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := made.(*history)
+	p := made.(*historyPane)
 	p.Open()
 	t.Cleanup(p.Close)
 	testviews.Frame(p, w, h)
@@ -135,7 +136,7 @@ func TestHistoryReadsOn(t *testing.T) {
 	}
 	p := openHistory(t, testenv.OfEtcd(t, false, true, s), "/k", 78, 20)
 	// A page requests the next one only while the cursor is near its end, so at the top there is only one.
-	if n := p.Shown.Total; n != historyPage || p.Title().Count != "1 of 100+" {
+	if n := p.Shown.Total; n != history.PageSize || p.Title().Count != "1 of 100+" {
 		t.Errorf("%d revisions at first, %s", n, p.Title().Count)
 	}
 	for range 10 {
@@ -147,7 +148,7 @@ func TestHistoryReadsOn(t *testing.T) {
 	rs, _ := s.Ranges()
 	s.Set("/k", "newest")
 	testviews.CarryOut(p.Refresh())
-	if again, _ := s.Ranges(); p.Shown.Row(0).(*pastChange).Version != 351 || p.Shown.Total != historyPage || len(again)-len(rs) > historyPage+3 {
+	if again, _ := s.Ranges(); p.Shown.Row(0).(*history.Change).Version != 351 || p.Shown.Total != history.PageSize || len(again)-len(rs) > history.PageSize+3 {
 		t.Errorf("read again: %d revisions, the newest %+v, by %d reads", p.Shown.Total, p.Row(), len(again)-len(rs))
 	}
 }
@@ -206,13 +207,13 @@ func TestHistoryFailsAndPrints(t *testing.T) {
 	}
 }
 
-func openHistoryNow(t *testing.T, env *views.Env, key string) *history {
+func openHistoryNow(t *testing.T, env *views.Env, key string) *historyPane {
 	t.Helper()
 	made, err := newHistory(env, pane.Ref{View: "history", Object: pane.Object{Key: key}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return made.(*history)
+	return made.(*historyPane)
 }
 
 // A history begins on the newest real change, not on the updates of the status that came after it.
@@ -222,11 +223,11 @@ func TestHistoryBeginsOnAChange(t *testing.T) {
 		s.Set(webKey, deployment(replicas, "web:1", i))
 	}
 	p := openHistory(t, testenv.OfEtcd(t, false, true, s), webKey, 120, 40)
-	if c := list.Selected[*pastChange](p.Pane); c == nil || c.text() != "replicas 2 → 3" {
+	if c := list.Selected[*history.Change](p.Pane); c == nil || c.Text() != "replicas 2 → 3" {
 		t.Errorf("it begins on %+v of %q", c, toldBy(p))
 	}
 	do(p, keymap.Up)
-	if c := list.Selected[*pastChange](p.Pane); c == nil || c.updates != 2 {
+	if c := list.Selected[*history.Change](p.Pane); c == nil || c.Updates != 2 {
 		t.Errorf("above it is %+v", c)
 	}
 }
@@ -235,7 +236,7 @@ func TestHistoryBeginsOnAChange(t *testing.T) {
 func TestKineInHistory(t *testing.T) {
 	want := map[string]string{"VERSION": "-"}
 	for _, c := range historyColumns(false) {
-		if text, _ := c.Cell(&pastChange{Revision: keys.Revision{Revision: 5, CreateRevision: 5}}, testviews.Now); want[c.Title] != "" && text != want[c.Title] {
+		if text, _ := c.Cell(&history.Change{Revision: keys.Revision{Revision: 5, CreateRevision: 5}}, testviews.Now); want[c.Title] != "" && text != want[c.Title] {
 			t.Errorf("%s is %q, want %q", c.Title, text, want[c.Title])
 		}
 	}

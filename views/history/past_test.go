@@ -13,6 +13,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/actions/registry"
+	"fathom/analysis/history"
 	"fathom/cluster"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
@@ -67,13 +68,13 @@ func serveWeb(t *testing.T, object string, replicaSets ...string) *testapi.Serve
 }
 
 // historyOf opens the history of an object or a key, and returns its rows as text.
-func historyOf(t *testing.T, env *views.Env, o pane.Object) (*history, []string) {
+func historyOf(t *testing.T, env *views.Env, o pane.Object) (*historyPane, []string) {
 	t.Helper()
 	made, err := newHistory(env, pane.Ref{View: "history", Namespace: "shop", Object: o})
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := made.(*history)
+	p := made.(*historyPane)
 	p.Open()
 	t.Cleanup(p.Close)
 	testviews.Frame(p, 198, 56)
@@ -81,15 +82,15 @@ func historyOf(t *testing.T, env *views.Env, o pane.Object) (*history, []string)
 	return p, toldBy(p)
 }
 
-func toldBy(p *history) (out []string) {
+func toldBy(p *historyPane) (out []string) {
 	p.Sync()
 	for _, r := range p.Shown.All() {
-		c := r.(*pastChange)
+		c := r.(*history.Change)
 		at := "-"
-		if !c.when().IsZero() {
-			at = c.when().UTC().Format("15:04:05")
+		if !c.When().IsZero() {
+			at = c.When().UTC().Format("15:04:05")
 		}
-		out = append(out, strings.Join([]string{at, c.text(), c.writer(), c.source}, "; "))
+		out = append(out, strings.Join([]string{at, c.Text(), c.Author(), c.Source}, "; "))
 	}
 	return out
 }

@@ -13,14 +13,13 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 	batchv1 "k8s.io/api/batch/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/rand"
 
 	"fathom/actions"
 	kubeactions "fathom/actions/kube"
 	"fathom/actions/registry"
+	"fathom/analysis/history"
 	"fathom/internal/diff/changes"
 	"fathom/internal/diff/edits"
 	"fathom/internal/mask"
@@ -31,21 +30,8 @@ import (
 	"fathom/views/activity"
 	"fathom/views/document"
 	"fathom/views/list"
-	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
-)
-
-// Where the API server keeps the revisions of a Deployment, and those of StatefulSets and DaemonSets.
-var (
-	replicaSets         = watchers.GVR("apps", "v1", "replicasets")
-	controllerRevisions = watchers.GVR("apps", "v1", "controllerrevisions")
-)
-
-// revisionOf is the annotation with the number of a ReplicaSet's revision, and changeCause the one with the reason for it.
-const (
-	revisionOf  = "deployment.kubernetes.io/revision"
-	changeCause = "kubernetes.io/change-cause"
 )
 
 func RevisionsView() views.View {
@@ -68,23 +54,18 @@ func workloadKeys(of kinds.Resource) []views.Key {
 	return append(logKeys(), revisionsKey())
 }
 
-// RevisionRow is an earlier revision of a workload.
-type RevisionRow struct {
-	Number   int64
-	Created  time.Time
-	cause    string
-	ready    int64 // its pods that are ready; only known for Deployments
-	Template map[string]any
-	notes    map[string]string // the annotations of its ReplicaSet
-	what     []string          // how it differs from the present template
+// revisionRow is an earlier revision of a workload.
+type revisionRow struct {
+	history.Revision
+	what []string // how it differs from the present template
 }
 
-func (r *RevisionRow) ID() string           { return r.GetName() }
-func (r *RevisionRow) GetNamespace() string { return "" }
-func (r *RevisionRow) GetName() string      { return strconv.FormatInt(r.Number, 10) }
+func (r *revisionRow) ID() string           { return r.GetName() }
+func (r *revisionRow) GetNamespace() string { return "" }
+func (r *revisionRow) GetName() string      { return strconv.FormatInt(r.Number, 10) }
 
 func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	type R = *RevisionRow
+	type R = *revisionRow
 	of := r.Object
 	return list.New(env, r, list.Spec{
 		One: "revision", Scope: of.Kind + " " + of.Name, Sort: "revision", Desc: true, Ages: true,
@@ -92,20 +73,20 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Number("REVISION", "revision", func(r R) int64 { return r.Number }).WithPriority(0).WithMin(8),
 			list.When("AGE", "createdAt", func(r R) time.Time { return r.Created }).WithPriority(0),
 			list.Styled("PODS", "pods", func(r R) (string, theme.Style) {
-				if r.ready > 0 {
-					return fmt.Sprintf("%d ready", r.ready), theme.Good
+				if r.Ready > 0 {
+					return fmt.Sprintf("%d ready", r.Ready), theme.Good
 				}
 				return "-", theme.Default
 			}).WithWidth(8),
 			list.Word("ROLLING BACK WOULD CHANGE", "changes", func(r R) string { return strings.Join(r.what, ", ") }).WithPriority(0).Flex().WithMin(30).Long(),
-			list.Word("CAUSE", "cause", func(r R) string { return cmp.Or(r.cause, "-") }).WithPriority(2).WithMax(40),
+			list.Word("CAUSE", "cause", func(r R) string { return cmp.Or(r.Cause(), "-") }).WithPriority(2).WithMax(40),
 		},
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
 			rows, err := revisions(ctx, env, of)
 			return rows, nil, err
 		},
 		None:  "there is no earlier revision",
-		First: func(r feed.Row) bool { return r.(R).ready > 0 }, // those after it may be broken too
+		First: func(r feed.Row) bool { return r.(R).Ready > 0 }, // those after it may be broken too
 		Enter: func(row feed.Row) tea.Cmd {
 			return views.Open(pane.Ref{View: "revision", Namespace: of.Namespace, Object: pane.Object{
 				GVR: of.GVR, Kind: of.Kind, Namespace: of.Namespace, Name: of.Name, UID: of.UID, Revision: row.(R).Number,
@@ -114,11 +95,14 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		Target: func(row feed.Row) (actions.Target, string) {
 			t, rev := views.TargetOf(of), row.(R)
 			template, err := json.Marshal(rev.Template)
-			notes, errNotes := json.Marshal(rev.notes)
+			notes, errNotes := json.Marshal(rev.Annotations)
 			if err = errors.Join(err, errNotes); err != nil {
 				return t, err.Error()
 			}
 			t.Detail = map[string]string{kubeactions.DetailRevision: rev.GetName(), kubeactions.DetailTemplate: string(template), kubeactions.DetailAnnotations: string(notes)}
+			if of.Kind != "Deployment" { // only its annotations go back with it
+				delete(t.Detail, kubeactions.DetailAnnotations)
+			}
 			return t, ""
 		},
 	})
@@ -130,60 +114,15 @@ func revisions(ctx context.Context, env *views.Env, of pane.Object) ([]feed.Row,
 	if err != nil {
 		return nil, err
 	}
-	all, err := RevisionsOf(ctx, env, of, now)
-	present := WithTemplate(of.Kind, podTemplate(now.Object))
+	all, err := history.Revisions(ctx, env.Hub, now)
+	present := history.WithTemplate(of.Kind, history.PodTemplate(now.Object))
 	var rows []feed.Row
 	for _, r := range all {
-		if len(edits.Between(present, WithTemplate(of.Kind, r.Template))) > 0 {
-			r.what = changes.Between(present, WithTemplate(of.Kind, r.Template), ctx.Err).What
-			rows = append(rows, r)
+		if len(edits.Between(present, history.WithTemplate(of.Kind, r.Template))) > 0 {
+			rows = append(rows, &revisionRow{r, changes.Between(present, history.WithTemplate(of.Kind, r.Template), ctx.Err).What})
 		}
 	}
 	return rows, err
-}
-
-// RevisionsOf reads all revisions of a workload, with the present one.
-func RevisionsOf(ctx context.Context, env *views.Env, of pane.Object, now *unstructured.Unstructured) (all []*RevisionRow, err error) {
-	in := controllerRevisions
-	if of.Kind == "Deployment" {
-		in = replicaSets
-	}
-	own, _, _ := unstructured.NestedStringMap(now.Object, "spec", "selector", "matchLabels") // there may be none; the owner decides
-	items, _, err := env.Hub.Objects(ctx, watchers.Selection{GVR: in, Namespace: of.Namespace, Labels: labels.Set(own).String()})
-	if err != nil {
-		return nil, err
-	}
-	for _, o := range items {
-		if owner := metav1.GetControllerOf(o); owner == nil || string(owner.UID) != of.UID {
-			continue
-		}
-		r := &RevisionRow{Created: o.GetCreationTimestamp().Time, cause: o.GetAnnotations()[changeCause]}
-		if of.Kind == "Deployment" {
-			r.Number, _ = strconv.ParseInt(o.GetAnnotations()[revisionOf], 10, 64)
-			r.ready, _, _ = unstructured.NestedInt64(o.Object, "status", "readyReplicas")
-			r.Template, r.notes = podTemplate(o.Object), o.GetAnnotations()
-			unstructured.RemoveNestedField(r.Template, "metadata", "labels", "pod-template-hash")
-		} else {
-			r.Number, _, _ = unstructured.NestedInt64(o.Object, "revision")
-			data, _, _ := unstructured.NestedMap(o.Object, "data")
-			r.Template = podTemplate(data)
-			delete(r.Template, "$patch")
-		}
-		if r.Template != nil {
-			all = append(all, r)
-		}
-	}
-	return all, nil
-}
-
-func podTemplate(o map[string]any) map[string]any {
-	t, _, _ := unstructured.NestedMap(o, "spec", "template")
-	return t
-}
-
-// WithTemplate returns an object with nothing but a pod template.
-func WithTemplate(kind string, template map[string]any) map[string]any {
-	return map[string]any{"kind": kind, "spec": map[string]any{"template": template}}
 }
 
 func RevisionView() views.View {
@@ -201,15 +140,15 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		if err != nil {
 			return document.Page{}, err
 		}
-		i := slices.IndexFunc(rows, func(x feed.Row) bool { return x.(*RevisionRow).Number == r.Object.Revision })
+		i := slices.IndexFunc(rows, func(x feed.Row) bool { return x.(*revisionRow).Number == r.Object.Revision })
 		if i < 0 {
 			return document.Page{Text: fmt.Sprintf("Revision %d is the present one, or is gone.", r.Object.Revision)}, nil
 		}
 		masked := func(template map[string]any) map[string]any {
-			o, _ := mask.Object(WithTemplate(r.Object.Kind, template), mask.Options{Err: ctx.Err})
+			o, _ := mask.Object(history.WithTemplate(r.Object.Kind, template), mask.Options{Err: ctx.Err})
 			return o.(map[string]any)
 		}
-		diff := edits.Between(masked(podTemplate(now.Object)), masked(rows[i].(*RevisionRow).Template))
+		diff := edits.Between(masked(history.PodTemplate(now.Object)), masked(rows[i].(*revisionRow).Template))
 		return document.Page{Text: fmt.Sprintf("Going back to revision %d changes:\n", r.Object.Revision) + activity.EditLines(diff)}, nil
 	}), nil
 }

@@ -39,8 +39,8 @@ func TestRevisions(t *testing.T) {
 	if err != nil || len(rows) != 1 {
 		t.Fatalf("rows %+v, %v", rows, err)
 	}
-	r := rows[0].(*RevisionRow)
-	if r.Number != 2 || r.cause != "try 2" || strings.Join(r.what, ", ") != "image web:3 → 2" {
+	r := rows[0].(*revisionRow)
+	if r.Number != 2 || r.Cause() != "try 2" || strings.Join(r.what, ", ") != "image web:3 → 2" {
 		t.Errorf("revision %+v", r)
 	}
 	template, err := json.Marshal(r.Template)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testviews"
@@ -69,16 +68,5 @@ func TestPreviewOfWhatWasChangedBefore(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestLatestChange(t *testing.T) {
-	at := func(minute int) time.Time { return testviews.Now.Add(time.Duration(minute) * time.Minute) }
-	all := []change{{at(-90), "a"}, {at(-30), "b"}, {at(-20), "c"}, {at(5), "d"}}
-	if got := latest(all, testviews.Now); got != "The problem began 20m after c." {
-		t.Errorf("%q", got)
-	}
-	if got := latest(all[:1], testviews.Now); got != "" {
-		t.Errorf("an hour and a half before: %q", got)
 	}
 }

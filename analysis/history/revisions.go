@@ -1,0 +1,136 @@
+// Package history finds out how an object has changed: from its revisions in etcd, from the pod templates that a controller
+// keeps, from fathom's journal and from managedFields. It also finds what was changed shortly before a fault.
+package history
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/internal/diff/changes"
+	"fathom/watchers"
+)
+
+// Object identifies an object.
+type Object struct {
+	GVR                        schema.GroupVersionResource
+	Kind, Namespace, Name, UID string
+}
+
+// Revision is a pod template that a workload has had.
+type Revision struct {
+	Number      int64
+	Created     time.Time
+	Template    map[string]any
+	Annotations map[string]string
+	Ready       int64  // its pods that are ready; only known for Deployments
+	In          Object // the ReplicaSet or ControllerRevision that keeps it
+}
+
+// Cause returns why the revision was made, if somebody has said so.
+func (r Revision) Cause() string { return r.Annotations[changes.Cause] }
+
+// hasRevisions reports whether the controller of a built-in resource keeps earlier pod templates.
+func hasRevisions(of schema.GroupVersionResource) bool {
+	return of.Group == appsv1.GroupName && slices.Contains([]string{"deployments", "statefulsets", "daemonsets"}, of.Resource)
+}
+
+// keptIn returns the kind of object in which a controller keeps earlier pod templates.
+func keptIn(workload *unstructured.Unstructured) string {
+	if workload.GetKind() == "Deployment" {
+		return "ReplicaSet"
+	}
+	return "ControllerRevision"
+}
+
+// Revisions reads the revisions of a workload, with the present one, the oldest first.
+func Revisions(ctx context.Context, h *watchers.Hub, workload *unstructured.Unstructured) (all []Revision, err error) {
+	in := Object{Kind: keptIn(workload), Namespace: workload.GetNamespace()}
+	in.GVR = appsv1.SchemeGroupVersion.WithResource(strings.ToLower(in.Kind) + "s")
+	own, _, _ := unstructured.NestedStringMap(workload.Object, "spec", "selector", "matchLabels") // there may be none; the owner decides
+	err = h.EachLabelled(ctx, in.GVR, in.Namespace, labels.Set(own).String(), func(o *unstructured.Unstructured) {
+		in.Name, in.UID = o.GetName(), string(o.GetUID())
+		r := Revision{Created: o.GetCreationTimestamp().Time, Annotations: o.GetAnnotations(), In: in}
+		if in.Kind == "ReplicaSet" {
+			r.Number, _ = strconv.ParseInt(r.Annotations["deployment.kubernetes.io/revision"], 10, 64)
+			r.Ready, _, _ = unstructured.NestedInt64(o.Object, "status", "readyReplicas")
+			r.Template = PodTemplate(o.Object)
+			unstructured.RemoveNestedField(r.Template, "metadata", "labels", appsv1.DefaultDeploymentUniqueLabelKey)
+		} else {
+			r.Number, _, _ = unstructured.NestedInt64(o.Object, "revision")
+			data, _ := o.Object["data"].(map[string]any)
+			r.Template = PodTemplate(data)
+			delete(r.Template, "$patch")
+		}
+		if r.Template != nil && metav1.IsControlledBy(o, workload) {
+			all = append(all, r)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(all, byNumber)
+	return all, nil
+}
+
+func byNumber(a, b Revision) int { return cmp.Compare(a.Number, b.Number) }
+
+// everyUse returns a revision for each number that a ReplicaSet has had. After a rollback there are several.
+func everyUse(revisions []Revision) (all []Revision) {
+	for _, r := range revisions {
+		if r.Number > 0 {
+			all = append(all, r)
+		}
+		for s := range strings.SplitSeq(r.Annotations["deployment.kubernetes.io/revision-history"], ",") {
+			if r.Number, _ = strconv.ParseInt(s, 10, 64); r.Number > 0 {
+				all = append(all, r)
+			}
+		}
+	}
+	slices.SortFunc(all, byNumber)
+	return all
+}
+
+// Rollout is the step of a workload to a revision.
+type Rollout struct {
+	Revision
+	From *Revision // nil if the one before is no longer kept
+	At   time.Time
+	Back bool // to an older template. Its time is not recorded, so At is only a lower bound
+}
+
+// rollouts returns the steps to revisions, which are in order.
+func rollouts(all []Revision) (out []Rollout) {
+	var at time.Time
+	for i, to := range all {
+		r := Rollout{Revision: to, Back: to.Created.Before(at)}
+		if at = at.Add(1); !r.Back {
+			at = to.Created.UTC()
+		}
+		if r.At = at; i > 0 {
+			r.From = &all[i-1]
+		}
+		out = append(out, r)
+	}
+	return out
+}
+
+// PodTemplate returns a copy of the pod template of a workload.
+func PodTemplate(workload map[string]any) map[string]any {
+	t, _, _ := unstructured.NestedMap(workload, "spec", "template")
+	return t
+}
+
+// WithTemplate returns an object with nothing but a pod template.
+func WithTemplate(kind string, template map[string]any) map[string]any {
+	return map[string]any{"kind": kind, "spec": map[string]any{"template": template}}
+}

@@ -1,0 +1,113 @@
+package history
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"fathom/actions/journal"
+	"fathom/analysis/history"
+	"fathom/internal/figure"
+	"fathom/theme"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/document"
+	"fathom/views/etcd/keys"
+	"fathom/watchers/etcd/codec"
+)
+
+// readerOf returns a reader of the history of an object or a key, or an error if there is nothing to read from.
+func readerOf(env *views.Env, o pane.Object) (*history.Reader, error) {
+	switch {
+	case o.Key == "" && o.Name == "":
+		return nil, errors.New("which object? Press H on it, or type :history deploy shop/web")
+	case o.Key == "":
+		o = env.WithKey(o)
+	}
+	from := history.Sources{Etcd: env.Cluster.Etcd(), Hub: env.Hub}
+	if env.Runner != nil {
+		from.Journal = env.Runner.Done
+	}
+	p := history.NewReader(from, history.Object{GVR: o.GVR, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name, UID: o.UID}, o.Key, o.OtherKey)
+	if from.Etcd == nil && !p.HasOtherSources() {
+		return nil, fmt.Errorf("reading a history: %w", env.Lacks(views.Etcd))
+	}
+	return p, nil
+}
+
+// detailOf returns what a change changed, as far as its source knows.
+func detailOf(ctx context.Context, c *history.Change) ([]string, error) {
+	switch r := c.Rollout; {
+	case c.Reader != nil:
+		s, err := keys.ReadStates(ctx, c.Reader, c.Key, c.Seen, c.Base)
+		return s.Lines(), err
+	case c.Event != nil:
+		return journalled(*c.Event), nil
+	case c.Fields != nil:
+		out := []string{"# managedFields says when a manager last wrote, and which fields it has owned since:"}
+		for _, f := range c.Fields[:min(len(c.Fields), keys.PreviewLines)] {
+			out = append(out, "  "+f)
+		}
+		if more := len(c.Fields) - keys.PreviewLines; more > 0 {
+			out = append(out, "  and "+figure.Count(more)+" more")
+		}
+		return out, nil
+	case r == nil:
+		return []string{"# The old content is gone. Enter shows the current one."}, nil
+	case r.From == nil:
+		return []string{"# The pod template before this one is no longer kept."}, nil
+	}
+	a, _ := json.Marshal(map[string]any{"template": c.Rollout.From.Template})
+	b, _ := json.Marshal(map[string]any{"template": c.Rollout.Template})
+	return document.DiffLines(codec.Diff("", a, b, codec.Options{Err: ctx.Err}), keys.PreviewLines), nil
+}
+
+func styleOf(c *history.Change) theme.Style {
+	switch {
+	case c.Updates > 0:
+		return theme.Dim
+	case c.Deleted:
+		return theme.Warn
+	case c.Text() == "created":
+		return theme.Good
+	}
+	return theme.Default
+}
+
+// knownOf returns the time and the writer, as far as they are known.
+func knownOf(c *history.Change) string {
+	var s string
+	if at := c.When(); !at.IsZero() {
+		s = at.Local().Format("2006-01-02 15:04:05")
+	}
+	if c.Manager != "" {
+		s += " by " + c.Author()
+	}
+	return strings.TrimSpace(s)
+}
+
+// longText is the length, in bytes, from which a row may cut its text.
+const longText = 40
+
+// wordsOf returns everything that changed, one per line, if the row may have cut it.
+func wordsOf(c *history.Change) (out []string) {
+	if len(c.Text()) > longText {
+		for _, w := range c.What {
+			out = append(out, "# "+w)
+		}
+	}
+	return out
+}
+
+// journalled formats an event of the journal.
+func journalled(e journal.Event) []string {
+	out := []string{e.Verb + " " + e.ObjectRef.Resource + " " + e.ObjectRef.Subresource, ""}
+	for _, k := range slices.Sorted(maps.Keys(e.Annotations)) {
+		out = append(out, strings.TrimPrefix(k, "fathom/")+": "+e.Annotations[k])
+	}
+	return out
+}
