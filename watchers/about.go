@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"slices"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/internal/mask"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -25,8 +22,6 @@ import (
 const (
 	maxEventsAbout = 500
 	maxAbout       = 200
-	maxTail        = 16 << 20 // bytes of the end of a log
-	maxTailLine    = 4 << 10  // bytes of one of its lines
 )
 
 // errOnlyAPI is returned for reads that other origins do not support.
@@ -111,69 +106,4 @@ func (h *Hub) Objects(ctx context.Context, s Selection) (items []*unstructured.U
 
 func (s Selection) first(form Form) ListOptions {
 	return ListOptions{GVR: s.GVR, Namespace: s.Namespace, Labels: s.Labels, Fields: s.Fields, Form: form, Limit: maxAbout}
-}
-
-// TellingContainer returns the container whose log is most likely to explain what is wrong with a pod, or the first
-// container if nothing is wrong. The name is empty if no container has started yet. crashed is when the container last
-// crashed, or zero. previous is true if that was in the previous run, because the container has been restarted since.
-func TellingContainer(pod *corev1.Pod, now time.Time) (name string, previous bool, crashed time.Time) {
-	best := 0
-	for _, list := range [][]corev1.ContainerStatus{pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses} {
-		for i := range list {
-			cs := &list[i]
-			last, bad := cs.LastTerminationState.Terminated, false
-			if t := cs.State.Terminated; t != nil {
-				last, bad = t, t.ExitCode != 0
-			} else if last != nil && last.ExitCode != 0 {
-				bad = cs.State.Running == nil || !cs.Ready || cs.RestartCount > 1 && now.Sub(last.FinishedAt.Time) < kinds.CrashLoop
-			}
-			n := 0
-			switch {
-			case bad:
-				n = 4
-			case cs.State.Running != nil && !cs.Ready:
-				n = 3
-			case cs.State.Running != nil:
-				n = 2
-			case last != nil:
-				n = 1
-			}
-			if n <= best {
-				continue
-			}
-			best, name, previous, crashed = n, cs.Name, bad && cs.State.Running != nil, time.Time{}
-			if bad {
-				crashed = last.FinishedAt.Time
-			}
-		}
-	}
-	return name, previous, crashed
-}
-
-// Tail returns the last n lines of a container's log. The user has not asked to see this log, so passwords are masked
-// in it too, and not only tokens and keys in a known format.
-func (h *Hub) Tail(ctx context.Context, namespace, pod, container string, previous bool, n int64) ([]LogLine, error) {
-	if h.api == nil {
-		return nil, errOnlyAPI
-	}
-	body, err := h.api.typed.CoreV1().Pods(namespace).GetLogs(pod, &corev1.PodLogOptions{
-		Container: container, Previous: previous, TailLines: &n, Timestamps: true}).MaxRetries(0).Stream(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer body.Close()
-	var lines []LogLine
-	var secrets mask.Stream
-	for r := newLineReader(io.LimitReader(body, maxTail)); ; {
-		line, cut, err := r.next()
-		if errors.Is(err, io.EOF) {
-			return lines, nil
-		}
-		if err != nil {
-			return lines, err
-		}
-		at, text := splitTimestamp(line)
-		masked := mask.Message(string(secrets.Line(text)), maxTailLine)
-		lines = append(lines, LogLine{Container: container, Time: at, Text: masked, Cut: cut})
-	}
 }

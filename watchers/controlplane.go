@@ -86,10 +86,10 @@ type ControlPlaneSnapshot struct {
 
 // ControlPlane polls the API server's health endpoints and the leader election leases.
 type ControlPlane struct {
-	hub   *Hub
-	cur   atomic.Pointer[ControlPlaneSnapshot]
-	mu    sync.Mutex
-	stops []context.CancelFunc
+	hub *Hub
+	cur atomic.Pointer[ControlPlaneSnapshot]
+	mu  sync.Mutex
+	g   *run.Group
 }
 
 // pollControlPlane is the polling interval, and controlPlaneTimeout the timeout of every request.
@@ -101,7 +101,7 @@ const (
 // OpenControlPlane starts the pollers. They stop with Close, or with the hub. If the origin is not an API server, only
 // leases are read.
 func OpenControlPlane(h *Hub) *ControlPlane {
-	c := &ControlPlane{hub: h}
+	c := &ControlPlane{hub: h, g: h.Group()}
 	now := time.Now()
 	first := &ControlPlaneSnapshot{
 		At: now, State: feed.State{Phase: feed.Connecting, Since: now},
@@ -109,10 +109,10 @@ func OpenControlPlane(h *Hub) *ControlPlane {
 	}
 	c.cur.Store(first)
 	switch {
-	case h.origin == nil:
+	case h.Origin() == nil:
 		first.State = feed.State{Phase: feed.Unsupported, Since: now, Why: ErrNoKube.Error()}
 		return c
-	case h.api == nil:
+	case h.Client() == nil:
 		first.Livez = Probe{At: now, Err: "it is not asked: what is shown comes from elsewhere"}
 		first.Readyz = first.Livez
 	default:
@@ -136,19 +136,15 @@ func OpenControlPlane(h *Hub) *ControlPlane {
 func (c *ControlPlane) Snapshot() *ControlPlaneSnapshot { return c.cur.Load() }
 
 // Close stops the pollers.
-func (c *ControlPlane) Close() {
-	for _, stop := range c.stops {
-		stop()
-	}
-}
+func (c *ControlPlane) Close() { c.g.Cancel() }
 
 func (c *ControlPlane) poll(name string, ask func(context.Context)) {
-	c.stops = append(c.stops, c.hub.start(name, func(ctx context.Context) {
+	c.g.Go(name, func(ctx context.Context) {
 		for ctx.Err() == nil {
 			ask(ctx)
 			run.Sleep(ctx, pollControlPlane, nil)
 		}
-	}))
+	})
 }
 
 func (c *ControlPlane) publish(change func(*ControlPlaneSnapshot)) {
@@ -164,7 +160,7 @@ func (c *ControlPlane) publish(change func(*ControlPlaneSnapshot)) {
 		if h.LastOK.IsZero() {
 			st = feed.State{Phase: feed.Connecting, Since: next.State.Since, Why: h.Why}
 		}
-	} else if c.hub.api != nil && next.Livez.Code == 0 && next.Readyz.Code == 0 {
+	} else if c.hub.Client() != nil && next.Livez.Code == 0 && next.Readyz.Code == 0 {
 		st = feed.State{Phase: feed.Connecting, Since: next.State.Since, Why: next.Livez.Err}
 	} else if next.State.Phase != feed.Live {
 		st.Since = next.At
@@ -185,7 +181,7 @@ func (c *ControlPlane) probe(ctx context.Context, path string) Probe {
 	ctx, cancel := context.WithTimeout(ctx, controlPlaneTimeout)
 	defer cancel()
 	p := Probe{At: time.Now()}
-	res := c.hub.api.raw.Get().AbsPath(path).Param("verbose", "").MaxRetries(0).Do(ctx)
+	res := c.hub.Client().Discovery().RESTClient().Get().AbsPath(path).Param("verbose", "").MaxRetries(0).Do(ctx)
 	body, err := res.Raw()
 	res.StatusCode(&p.Code)
 	p.RTT = time.Since(p.At)
@@ -218,7 +214,7 @@ func (c *ControlPlane) lease(ctx context.Context, i int) {
 	prev := c.cur.Load().Leases[i] // only this poller changes it
 	l := prev
 	got := &coordv1.Lease{}
-	data, err := c.hub.origin.Get(ctx, coordv1.SchemeGroupVersion.WithResource("leases"), "kube-system", l.Name)
+	data, err := c.hub.Origin().Get(ctx, coordv1.SchemeGroupVersion.WithResource("leases"), "kube-system", l.Name)
 	if err == nil {
 		err = runtime.DecodeInto(scheme.Codecs.UniversalDeserializer(), data, got)
 	}
@@ -245,7 +241,7 @@ func (c *ControlPlane) lease(ctx context.Context, i int) {
 func (c *ControlPlane) version(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, controlPlaneTimeout)
 	defer cancel()
-	body, err := c.hub.api.raw.Get().AbsPath("/version").Do(ctx).Raw()
+	body, err := c.hub.Client().Discovery().RESTClient().Get().AbsPath("/version").Do(ctx).Raw()
 	if err != nil {
 		return // the health probes report what is wrong
 	}

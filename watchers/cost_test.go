@@ -14,17 +14,11 @@ import (
 // times they do not depend on the machine.
 func TestCostOfAChange(t *testing.T) {
 	const n, changed = 20_000, 30 // 300 changes per second, ten snapshots per second
-	f, store := still(t, feed.Within{})
+	stores := storesOf(nil)
+	store := stores[Key{GVR: kinds.Pods()}]
+	f := stillOf(t, store, feed.Within{})
 	over, placed := newOverviewBuilder(""), newPlacementBuilder("")
-	in := inputs(t, time.Now(), map[Key][]feed.Row{})
-	for _, k := range over.keys.all() {
-		in.srcs[k] = &source{store: feed.NewStore()}
-	}
-	in.srcs[over.keys.pods] = &source{store: store}
-	d := Derived[Overview]{in: in, keys: over.keys.all(), subs: map[*source]*feed.Subscription{}}
-	for _, s := range in.srcs {
-		d.subs[s] = s.store.Subscribe(make(chan struct{}, 1), feed.Within{})
-	}
+	tracker := Track(stores, nil, feed.Within{})
 	pod := func(i, restarts int) *kinds.PodRow {
 		p := somePod(fmt.Sprintf("pod-%05d", i), fmt.Sprintf("node-%03d", i%1000), "Running", "Running", kinds.PodRunning)
 		p.Restarts = int32(restarts)
@@ -34,7 +28,7 @@ func TestCostOfAChange(t *testing.T) {
 		store.Put(pod(i, 0))
 	}
 	f.Build()
-	in.deltas = d.take(true)
+	in := tracker.Take(time.Now())
 	over.build(in)
 	placed.build(in)
 
@@ -59,9 +53,9 @@ func TestCostOfAChange(t *testing.T) {
 	}{
 		// A chunk of 256 rows is 4 KB; 30 changes touch about 30 of 79 chunks.
 		{"snapshot", f.Build, 60, 192 << 10},
-		{"overview", func() { in.deltas = d.take(false); over.build(in) }, 60, 16 << 10},
+		{"overview", func() { over.build(tracker.Take(in.Now)) }, 60, 16 << 10},
 		// A node's list of 50 pods, and of its zone's nodes.
-		{"placement", func() { in.deltas = d.take(false); placed.build(in) }, 160, 96 << 10},
+		{"placement", func() { placed.build(tracker.Take(in.Now)) }, 160, 96 << 10},
 	} {
 		const rounds = 40
 		var allocs, bytes uint64

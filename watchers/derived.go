@@ -12,7 +12,8 @@ import (
 
 // Inputs is what the build function of a [Derived] may read. It is valid only during the call.
 type Inputs struct {
-	srcs   map[Key]*source
+	stores map[Key]*feed.Store
+	worst  feed.State
 	deltas map[Key]feed.Delta
 	states map[Key]feed.State // as of before the rows, so that a source is never live without them
 	Now    time.Time
@@ -22,16 +23,7 @@ type Inputs struct {
 // either is nil if there was none. If full is true, the build has to start over: the changes then contain every current
 // row as "after". full is the same for all sources.
 func (in Inputs) Changes(k Key) (full bool, each iter.Seq2[feed.Row, feed.Row]) {
-	d, ok := in.deltas[k]
-	if !ok {
-		return true, func(yield func(before, after feed.Row) bool) {
-			for _, r := range in.Rows(k) {
-				if !yield(nil, r) {
-					return
-				}
-			}
-		}
-	}
+	d := in.deltas[k]
 	return d.Full, func(yield func(before, after feed.Row) bool) {
 		for _, r := range d.Rows {
 			if !yield(nil, r) {
@@ -48,14 +40,14 @@ func (in Inputs) Changes(k Key) (full bool, each iter.Seq2[feed.Row, feed.Row]) 
 
 // Changed reports whether a source has changed since the last build.
 func (in Inputs) Changed(k Key) bool {
-	d, ok := in.deltas[k]
-	return !ok || !d.Empty()
+	d := in.deltas[k]
+	return !d.Empty()
 }
 
 // Rows returns all rows of a source, in no particular order.
 func (in Inputs) Rows(k Key) []feed.Row {
-	if s := in.srcs[k]; s != nil {
-		return s.store.All()
+	if s := in.stores[k]; s != nil {
+		return s.All()
 	}
 	return nil
 }
@@ -64,16 +56,7 @@ func (in Inputs) Rows(k Key) []feed.Row {
 func (in Inputs) State(k Key) feed.State { return in.states[k] }
 
 // Worst returns the worst state of all sources.
-func (in Inputs) Worst() feed.State {
-	worst := feed.State{Phase: feed.Live}
-	first := true
-	for k := range in.srcs {
-		if st := in.State(k); first || feed.Badness(st.Phase) > feed.Badness(worst.Phase) {
-			worst, first = st, false
-		}
-	}
-	return worst
-}
+func (in Inputs) Worst() feed.State { return in.worst }
 
 // AsOf returns until when the rows are known to be true: now, unless a source no longer answers. What depends on the time, such as a pod
 // that has been starting for long, must be judged as of then.
@@ -96,16 +79,15 @@ type DerivedSnapshot[T any] struct {
 // Derived computes a value from several sources in its own goroutine, as often as a feed does. The build function is
 // never called concurrently, and may keep state between calls (see [Inputs.Changes]).
 type Derived[T any] struct {
-	hub   *Hub
-	in    Inputs
-	keys  []Key
-	subs  map[*source]*feed.Subscription
-	wake  chan struct{}
-	fn    func(Inputs) *T
-	cur   atomic.Pointer[DerivedSnapshot[T]]
-	every time.Duration
-	stop  context.CancelFunc
-	once  sync.Once
+	hub     *Hub
+	srcs    []*source
+	tracker *Tracker
+	wake    chan struct{}
+	fn      func(Inputs) *T
+	cur     atomic.Pointer[DerivedSnapshot[T]]
+	every   time.Duration
+	stop    context.CancelFunc
+	once    sync.Once
 }
 
 // Derive opens the sources and starts the builder, which calls build in its own goroutine. If every is positive, build
@@ -117,20 +99,16 @@ func Derive[T any](h *Hub, keys []Key, every time.Duration, build func(Inputs) *
 
 // DeriveWithin is like Derive, but [Inputs.Changes] only has the rows that an index selects.
 func DeriveWithin[T any](h *Hub, keys []Key, within feed.Within, every time.Duration, build func(Inputs) *T) *Derived[T] {
-	d := &Derived[T]{
-		hub: h, fn: build, every: every, wake: make(chan struct{}, 1),
-		in: Inputs{srcs: map[Key]*source{}}, subs: map[*source]*feed.Subscription{},
-	}
+	d := &Derived[T]{hub: h, fn: build, every: every, wake: make(chan struct{}, 1)}
 	d.cur.Store(&DerivedSnapshot[T]{Value: new(T), At: time.Now()})
+	stores := map[Key]*feed.Store{}
 	for _, k := range keys {
-		if d.in.srcs[k] != nil { // its objects are related to each other
-			continue
+		if stores[k] == nil { // a key is there twice if its objects are related to each other
+			src := h.acquire(k)
+			d.srcs, stores[k] = append(d.srcs, src), src.store
 		}
-		src := h.acquire(k)
-		d.keys = append(d.keys, k)
-		d.in.srcs[k] = src
-		d.subs[src] = src.store.Subscribe(d.wake, within)
 	}
+	d.tracker = Track(stores, d.wake, within)
 	d.stop = h.start("derived", d.run)
 	return d
 }
@@ -150,8 +128,8 @@ func (d *Derived[T]) Snapshot() *DerivedSnapshot[T] { return d.cur.Load() }
 func (d *Derived[T]) Close() {
 	d.once.Do(func() {
 		d.stop()
-		for src, sub := range d.subs {
-			src.store.Unsubscribe(sub)
+		d.tracker.Close()
+		for _, src := range d.srcs {
 			d.hub.release(src)
 		}
 	})
@@ -168,36 +146,51 @@ func (d *Derived[T]) run(ctx context.Context) {
 }
 
 func (d *Derived[T]) build() {
-	prev := d.cur.Load()
-	in := d.in
-	in.Now = time.Now()
-	in.states = make(map[Key]feed.State, len(d.keys))
-	worst := feed.State{Phase: feed.Live}
-	for i, k := range d.keys {
-		st := d.in.srcs[k].status.State()
-		in.states[k] = st
-		if i == 0 || feed.Badness(st.Phase) > feed.Badness(worst.Phase) {
+	now, states, worst := time.Now(), make(map[Key]feed.State, len(d.srcs)), feed.State{Phase: feed.Live}
+	for i, src := range d.srcs {
+		st := src.status.State()
+		if states[src.key] = st; i == 0 || feed.Badness(st.Phase) > feed.Badness(worst.Phase) {
 			worst = st
 		}
 	}
-	in.deltas = d.take(prev.Gen == 0)
-	d.cur.Store(&DerivedSnapshot[T]{Gen: prev.Gen + 1, Value: d.fn(in), State: worst, States: in.states, At: in.Now})
+	in := d.tracker.Take(now)
+	in.states, in.worst = states, worst
+	d.cur.Store(&DerivedSnapshot[T]{Gen: d.cur.Load().Gen + 1, Value: d.fn(in), State: worst, States: states, At: now})
 }
 
-// take returns what has changed in each source, or all rows of all sources if full is true or any source needs it.
-func (d *Derived[T]) take(full bool) map[Key]feed.Delta {
-	deltas := make(map[Key]feed.Delta, len(d.keys))
-	anew := full
-	for _, k := range d.keys {
-		src := d.in.srcs[k]
-		deltas[k] = src.store.Take(d.subs[src], full)
+// Tracker follows the changes of several stores in step.
+type Tracker struct {
+	stores map[Key]*feed.Store
+	subs   map[Key]*feed.Subscription
+}
+
+// Track subscribes to the stores. wake is signalled when there is something to take.
+func Track(stores map[Key]*feed.Store, wake chan struct{}, within feed.Within) *Tracker {
+	t := &Tracker{stores, map[Key]*feed.Subscription{}}
+	for k, s := range stores {
+		t.subs[k] = s.Subscribe(wake, within)
+	}
+	return t
+}
+
+// Take returns what has changed in each store, or all rows of all stores if any needs that, as they do the first time.
+func (t *Tracker) Take(now time.Time) Inputs {
+	deltas, anew := make(map[Key]feed.Delta, len(t.stores)), false
+	for k, s := range t.stores {
+		deltas[k] = s.Take(t.subs[k], false)
 		anew = anew || deltas[k].Full
 	}
 	for k, part := range deltas {
 		if anew && !part.Full {
-			src := d.in.srcs[k]
-			deltas[k] = src.store.Take(d.subs[src], true)
+			deltas[k] = t.stores[k].Take(t.subs[k], true)
 		}
 	}
-	return deltas
+	return Inputs{stores: t.stores, deltas: deltas, Now: now}
+}
+
+// Close ends the subscriptions.
+func (t *Tracker) Close() {
+	for k, s := range t.stores {
+		s.Unsubscribe(t.subs[k])
+	}
 }

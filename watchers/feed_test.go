@@ -38,12 +38,6 @@ func still(t testing.TB, within feed.Within) (*feed.Feed, *feed.Store) {
 	return stillOf(t, store, within), store
 }
 
-func stillOf(t testing.TB, store *feed.Store, within feed.Within) *feed.Feed {
-	f := feed.New(store, feed.Query{Within: within}, time.Hour, func() feed.State { return feed.State{} }, func() {}, func(func(context.Context)) context.CancelFunc { return func() {} })
-	t.Cleanup(f.Close)
-	return f
-}
-
 func TestNoServerConfigured(t *testing.T) {
 	f, _ := loose(t, Options{})
 	if s := f.Snapshot().State; s.Phase != feed.Unsupported || s.Why != ErrNoKube.Error() {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
 	"fathom/internal/run"
@@ -95,6 +96,18 @@ func (h *Hub) Health() Health {
 	}
 	return h.api.beat.health()
 }
+
+// Client returns a client that uses the hub's connections, so that the heartbeat covers its requests. It is nil if the
+// origin is not an API server.
+func (h *Hub) Client() kubernetes.Interface {
+	if h.api == nil {
+		return nil
+	}
+	return h.api.typed
+}
+
+// Group returns a new owner for goroutines that end with the hub at the latest.
+func (h *Hub) Group() *run.Group { return h.g.Child() }
 
 // Kick makes all sources that are waiting to retry do so now.
 func (h *Hub) Kick() {

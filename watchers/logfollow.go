@@ -80,7 +80,7 @@ func (s *LogStream) follow(ctx context.Context, p *logPart) {
 			continue
 		}
 		if n, ok := apierrors.SuggestsClientDelay(err); ok { // otherwise client-go would wait without telling anybody
-			wait = max(wait, min(time.Duration(n)*time.Second, throttleCap))
+			wait = max(wait, min(time.Duration(n)*time.Second, time.Minute))
 		}
 		if !run.Sleep(ctx, wait, nil) {
 			return
@@ -211,7 +211,7 @@ func (f *follower) failed(err error) bool {
 		return false
 	}
 	final := f.s.fail(f.p, "get", err, f.lost)
-	return final && !(f.pos.opened && isDenied(err)) // an API server that has just started denies everything for a moment
+	return final && !(f.pos.opened && apierrors.IsForbidden(err)) // an API server that has just started denies everything for a moment
 }
 
 // stream opens the log once and reads it to its end.

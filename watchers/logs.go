@@ -69,18 +69,15 @@ type LogStream struct {
 
 // OpenLogs starts reading the logs of a pod, and does not block. It uses the hub's connections, so the hub's heartbeat
 // covers them. The stream ends with the hub or when Close is called. Without an API server it is unsupported.
-func (h *Hub) OpenLogs(opt LogOptions) *LogStream {
+func OpenLogs(h *Hub, opt LogOptions) *LogStream {
 	if opt.Health == nil {
 		opt.Health = h.Health
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	s := &LogStream{g: h.g.Child(), opt: opt, state: feed.State{Phase: feed.Connecting, Since: time.Now()}}
-	if h.closed || h.api == nil {
+	s := &LogStream{g: h.Group(), kube: h.Client(), opt: opt, state: feed.State{Phase: feed.Connecting, Since: time.Now()}}
+	if s.kube == nil {
 		s.state = feed.State{Phase: feed.Unsupported, Since: time.Now(), Why: ErrNoKube.Error()}
 		return s
 	}
-	s.kube = h.api.typed
 	if n := len(opt.Containers); n > 0 { // the lines of other pods wait for those of this one from now on
 		s.begin(opt.Containers, min(n, maxLogStreams))
 	}
@@ -290,7 +287,7 @@ func (s *LogStream) fail(p *logPart, verb string, err error, since time.Time) bo
 	}
 	final := true
 	switch {
-	case isDenied(err):
+	case apierrors.IsForbidden(err):
 		st.Phase, st.Verb = feed.Denied, verb
 	case apierrors.IsNotFound(err):
 		st.Phase = feed.Unsupported

@@ -29,13 +29,6 @@ func logServer(t *testing.T, state corev1.ContainerState, serve func(a *testwatc
 	return a, opens
 }
 
-func waitFor(r *http.Request, release <-chan struct{}) {
-	select {
-	case <-release:
-	case <-r.Context().Done():
-	}
-}
-
 func texts(lines []LogLine) string {
 	var out []string
 	for _, l := range lines {
@@ -64,7 +57,7 @@ func TestLogsOfACrashLoopAreQuiet(t *testing.T) {
 		}
 		fmt.Fprint(w, "failed to create fsnotify watcher: too many open files")
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	lines, notes := collect(t, s, 0)
 	if got := texts(lines); got != "one|two|failed to create fsnotify watcher: too many open files|three" {
@@ -85,7 +78,7 @@ func TestLogsAreReadToTheEndAfterABreak(t *testing.T) {
 		}
 		fmt.Fprint(w, "2026-01-02T03:04:06Z two\n")
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	if lines, notes := collect(t, s, 0); texts(lines) != "one|two" {
 		t.Errorf("lines %q, notes %q", texts(lines), notes)
@@ -104,7 +97,7 @@ func TestLogLineThatWasCutComesWhole(t *testing.T) {
 			logPod(a, logEnds)
 		}
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	if lines, _ := collect(t, s, 0); texts(lines) != "one|tw|two|three" {
 		t.Errorf("lines %q", texts(lines))
@@ -127,7 +120,7 @@ func TestLogsEndWhenPodIsDeleted(t *testing.T) {
 	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "web", Controller: new(true)}}
 	p.Spec.Containers = []corev1.Container{{Name: "app"}}
 	a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) { testwatch.Reply(w, p) })
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	if lines, notes := collect(t, s, 0); texts(lines) != "one" || strings.Join(notes, "|") != "web was gone by #" {
 		t.Errorf("lines %q, notes %q", texts(lines), notes)
@@ -146,7 +139,7 @@ func TestLogsAreStaleSinceTheStreamEnded(t *testing.T) {
 		w.(http.Flusher).Flush()
 		waitFor(r, release)
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	testwatch.Within(t, func() string { return fmt.Sprintf("the second stream; %+v", s.State()) }, func() bool {
 		return opens.Load() == 2 && s.State().Phase == feed.Live
@@ -172,7 +165,7 @@ func TestStaleLogsDoNotGetYounger(t *testing.T) {
 	})
 	var health atomic.Pointer[Health]
 	health.Store(&Health{})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Health: func() Health { return *health.Load() }})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web", Health: func() Health { return *health.Load() }})
 	defer s.Close()
 	collect(t, s, 1)
 	health.Store(&Health{Down: true, Why: "no answer", LastOK: time.Now()})
@@ -207,7 +200,7 @@ func TestLogsContinueAfterTemporaryDenial(t *testing.T) {
 			fmt.Fprint(w, "2026-01-02T03:04:06Z two\n")
 		}
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	testwatch.Within(t, func() string { return fmt.Sprintf("denied; %+v", s.State()) }, func() bool { return s.State().Phase == feed.Denied })
 	close(seen)
@@ -220,6 +213,7 @@ func TestLogsContinueAfterTemporaryDenial(t *testing.T) {
 func TestThrottledLogsAreSaid(t *testing.T) {
 	a, opens := testwatch.NewAPI(t), &atomic.Int32{}
 	logPod(a, logEnds)
+	epoch := time.Now()
 	var refused atomic.Int64 // when, since epoch
 	a.Handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
 		if opens.Add(1) == 1 {
@@ -233,7 +227,7 @@ func TestThrottledLogsAreSaid(t *testing.T) {
 		}
 		fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
 	defer s.Close()
 	testwatch.Within(t, func() string { return fmt.Sprintf("said; %+v", s.State()) }, func() bool { return strings.HasPrefix(s.State().Why, "429") })
 	if lines, _ := collect(t, s, 0); texts(lines) != "one" {

@@ -77,7 +77,7 @@ func TestLogOfAReplacedPodBeginsWithItsFirstLine(t *testing.T) {
 		serveLog(w, r, "2026-01-02T03:04:03Z one", "2026-01-02T03:04:04Z two", "2026-01-02T03:04:05Z three")
 		waitFor(r, nil)
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Tail: 1})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web", Tail: 1})
 	defer s.Close()
 	follow(t, s, "old (web was replaced at #)one two three ")
 }
@@ -96,7 +96,7 @@ func TestRestartsAreNamed(t *testing.T) {
 		serveLog(w, r, "2026-01-02T03:05:00Z two")
 		waitFor(r, nil)
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	testwatch.Within(t, func() string { return fmt.Sprintf("waiting for the next start; %+v", s.State()) }, func() bool {
 		st := s.State()
@@ -118,7 +118,7 @@ func TestLogGapsAreReported(t *testing.T) {
 		serveLog(w, r, "2026-01-02T03:04:15Z two")
 		waitFor(r, nil)
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	follow(t, s, "one (reconnected at #; 10 seconds may be missing)two ")
 }
@@ -147,7 +147,7 @@ func TestLogOfAPodThatComesBackIsFollowed(t *testing.T) {
 		serveLog(w, r, "2026-01-02T03:05:00Z two")
 		waitFor(r, nil)
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	follow(t, s, "one (web was gone by #)")
 	servePod(a, "new", 0, runsSince("2026-01-02T03:05:00Z"), nil)
@@ -172,7 +172,7 @@ func TestContainersAreReadInTheOrderOfTime(t *testing.T) {
 		}
 		waitFor(r, nil)
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	// Nothing is taken before everything has come: how long the containers wait for each other does not matter then.
 	testwatch.Within(t, func() string { return fmt.Sprintf("all lines are there; %+v", s.State()) }, func() bool {
@@ -227,7 +227,7 @@ func TestStreamsOfOnePodAreBounded(t *testing.T) {
 			waitFor(r, nil)
 		}
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	lines, notes := collect(t, s, 32)
 	if n := most.Load(); n > 40 || len(lines) > 40 {
@@ -242,7 +242,7 @@ func TestStreamsOfOnePodAreBounded(t *testing.T) {
 func TestNoPreviousLogWithoutARestart(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	servePod(a, "one", 0, runsSince("2026-01-02T03:04:00Z"), nil)
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Previous: true})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web", Previous: true})
 	defer s.Close()
 	testwatch.Within(t, func() string { return fmt.Sprintf("the end; %+v", s.State()) }, s.Ended)
 	if n := len(a.Requests(podPath + "/log")); n > 0 || len(s.Drain(1)) > 0 {
@@ -262,7 +262,7 @@ func TestUnfinishedLine(t *testing.T) {
 		w.(http.Flusher).Flush()
 		waitFor(r, nil)
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	testwatch.Within(t, func() string { return fmt.Sprint("a long line; has ", s.Unfinished()) }, func() bool { return s.Unfinished() > 1<<19 })
 	close(end)
@@ -284,7 +284,7 @@ func TestOneNoteForEachPod(t *testing.T) {
 		serveLog(w, r, "2026-01-02T03:04:05Z "+r.URL.Query().Get("container"))
 		waitFor(r, end)
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	collect(t, s, 2)
 	a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) {

@@ -77,7 +77,7 @@ func TestLogsResumeWithoutGapOrDouble(t *testing.T) {
 		logPod(a, corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "Completed"}})
 		fmt.Fprint(w, strings.Join(all[1:], "\n")) // the last line has no end
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	lines, notes := collect(t, s, 0)
 	var got []string
@@ -97,27 +97,27 @@ func TestLogsResumeWithoutGapOrDouble(t *testing.T) {
 
 func TestLogStates(t *testing.T) {
 	a := testwatch.NewAPI(t)
-	h := hubOf(a, Options{})
+	h := hubOf(a, Options{BeatTimeout: 100 * time.Millisecond})
 	until := func(s *LogStream, p feed.Phase) {
 		t.Helper()
 		defer s.Close()
 		testwatch.Within(t, func() string { return fmt.Sprintf("phase %v; is %+v", p, s.State()) }, func() bool { return s.State().Phase == p })
 	}
-	until(h.OpenLogs(LogOptions{Namespace: "shop", Pod: "nobody"}), feed.Unsupported)
+	until(OpenLogs(h, LogOptions{Namespace: "shop", Pod: "nobody"}), feed.Unsupported)
 	logPod(a, corev1.ContainerState{})
 	a.Handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
 		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, "no")
 	})
-	until(h.OpenLogs(LogOptions{Namespace: "shop", Pod: "web"}), feed.Denied)
+	until(OpenLogs(h, LogOptions{Namespace: "shop", Pod: "web"}), feed.Denied)
 	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) { testwatch.Stream(w, r, nil) })
-	s := h.OpenLogs(LogOptions{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
+	s := OpenLogs(h, LogOptions{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
 	defer s.Close()
 	testwatch.Within(t, func() string { return "live" }, func() bool { return s.State().Phase == feed.Live })
 	a.Stop() // the stream stays open
 	testwatch.Within(t, func() string { return "stale" }, func() bool { return s.State().Phase == feed.Stale })
 	a.Continue()
 	testwatch.Within(t, func() string { return "live again" }, func() bool { return s.State().Phase == feed.Live })
-	if st := NewHubOf(h.g, nil, Options{}).OpenLogs(LogOptions{}).State(); st.Phase != feed.Unsupported {
+	if st := OpenLogs(NewHubOf(h.Group(), nil, Options{}), LogOptions{}).State(); st.Phase != feed.Unsupported {
 		t.Errorf("without a client: %+v", st)
 	}
 }
@@ -174,5 +174,28 @@ func TestQueueDropsTheOldestOnlyWhenNobodyReads(t *testing.T) {
 	<-done
 	if q.droppedLines() != 150 {
 		t.Errorf("dropped %d", q.droppedLines())
+	}
+}
+
+// In a log, only tokens and private keys are masked, which are recognised by their format.
+func TestLogsWithoutTokens(t *testing.T) {
+	const token = "eyJhbGciOiJSUzI1NiIsImtpZCI6IlhYIn0.eyJpc3MiOiJrdWJlcm5ldGVzL3NlcnZpY2VhY2NvdW50In0.Y2FuYXJ5LWhvcnNlLWJhdHRlcnk"
+	a := testwatch.NewAPI(t)
+	logPod(a, corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "Completed"}})
+	a.Handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
+		for i, l := range []string{"login with " + token, "-----BEGIN PRIVATE KEY-----", "Y2FuYXJ5", "-----END PRIVATE KEY-----", "password=seen"} {
+			fmt.Fprintf(w, "2026-01-02T03:04:0%dZ %s\n", i, l)
+		}
+	})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	defer s.Close()
+	lines, _ := collect(t, s, 0)
+	var got []string
+	for _, l := range lines {
+		got = append(got, l.Text)
+	}
+	want := []string{fmt.Sprintf("login with <masked, %d bytes>", len(token)), "-----BEGIN PRIVATE KEY-----", "<masked, 8 bytes>", "-----END PRIVATE KEY-----", "password=seen"}
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }

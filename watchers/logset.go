@@ -59,11 +59,11 @@ type logMember struct {
 	left time.Time // when it was found to be missing from the set; zero if it is there
 }
 
-// OpenLogSet starts reading the logs of a set of pods, and does not block. See [Hub.OpenLogs].
-func (h *Hub) OpenLogSet(opt LogSetOptions) *LogSet {
-	s := &LogSet{hub: h, g: h.g.Child(), opt: opt, notes: &logPart{q: newLineQueue(1000, 1<<20)},
+// OpenLogSet starts reading the logs of a set of pods, and does not block. See [Open].
+func OpenLogSet(h *Hub, opt LogSetOptions) *LogSet {
+	s := &LogSet{hub: h, g: h.Group(), opt: opt, notes: &logPart{q: newLineQueue(1000, 1<<20)},
 		pods: map[string]*logMember{}, read: map[string]string{}, waiting: map[string]bool{}}
-	if h.api == nil {
+	if h.Client() == nil {
 		return s
 	}
 	s.feed = h.Open(Key{GVR: kinds.Pods(), Namespace: opt.Namespace}, feed.Query{Match: opt.Match, Within: opt.Within})
@@ -180,7 +180,7 @@ func (s *LogSet) add(room int) {
 			o.Tail, o.Since = -1, 0
 			s.note(pod, fmt.Sprintf("%s started%s", pod.Name, onClock(pod.Created)))
 		}
-		s.pods[name] = &logMember{LogStream: s.hub.OpenLogs(o), uid: pod.UID}
+		s.pods[name] = &logMember{LogStream: OpenLogs(s.hub, o), uid: pod.UID}
 	}
 }
 

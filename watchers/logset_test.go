@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/internal/run"
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/kinds"
@@ -65,7 +66,7 @@ func TestPodsJoinAndLeaveALogSet(t *testing.T) {
 	end0, never := make(chan struct{}), make(chan struct{})
 	zero := logged(a, "web-0", "1", end0, "2026-01-02T03:04:01Z one", "2026-01-02T03:04:03Z three")
 	servePodList(a, events, zero, logged(a, "web-1", "2", never, "2026-01-02T03:04:02Z two", "2026-01-02T03:04:04Z four"))
-	s := hubOf(a, Options{}).OpenLogSet(LogSetOptions{Namespace: "shop", Tail: 100})
+	s := OpenLogSet(hubOf(a, Options{}), LogSetOptions{Namespace: "shop", Tail: 100})
 	defer s.Close()
 	var lines, notes []string
 	has := func(what string, ok func() bool) {
@@ -106,7 +107,7 @@ func TestReplacedPodIsReadOnce(t *testing.T) {
 	end0, end1, never := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	old := logged(a, "job", "1", end0, "2026-01-02T03:04:01Z old")
 	servePodList(a, events, old)
-	s := hubOf(a, Options{}).OpenLogSet(LogSetOptions{Namespace: "shop", Tail: 100})
+	s := OpenLogSet(hubOf(a, Options{}), LogSetOptions{Namespace: "shop", Tail: 100})
 	defer s.Close()
 	read := map[string]int{}
 	has := func(what string, ok func() bool) {
@@ -149,7 +150,7 @@ func TestInitContainersEndQuietly(t *testing.T) {
 			waitFor(r, never)
 		}
 	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web-0", Containers: []string{"init", "app"}})
+	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web-0", Containers: []string{"init", "app"}})
 	defer s.Close()
 	var got []string
 	testwatch.Within(t, func() string { return fmt.Sprintf("%q, %+v", got, s.State()) }, func() bool {
@@ -178,7 +179,7 @@ func TestLogSetIsBounded(t *testing.T) {
 		pods = append(pods, p)
 	}
 	servePodList(a, events, pods...)
-	s := hubOf(a, Options{}).OpenLogSet(LogSetOptions{Namespace: "shop", Tail: 100})
+	s := OpenLogSet(hubOf(a, Options{}), LogSetOptions{Namespace: "shop", Tail: 100})
 	defer s.Close()
 	from := map[string]bool{}
 	until := func(followed, waiting, heard int) {
@@ -209,8 +210,9 @@ func TestLogSetIsBounded(t *testing.T) {
 
 // Of the pods that are there, running ones come first, then the newest. What is read of each log depends on how the pod came to be in the set.
 func TestLogSetAddsPods(t *testing.T) {
-	h := hubOf(testwatch.NewAPI(t), Options{})
-	h.api = nil // nothing is requested
+	g := run.NewGroup(t.Context(), nil)
+	defer g.Stop()
+	h := NewHubOf(g, nil, Options{}) // nothing is requested
 	s := &LogSet{hub: h, notes: &logPart{q: newLineQueue(100, 1<<20)}, pods: map[string]*logMember{}, read: map[string]string{}, waiting: map[string]bool{},
 		there: map[string]*kinds.PodRow{}, opt: LogSetOptions{Tail: 300}}
 	is := func(name string, age int, phase string, containers kinds.Names) {

@@ -86,6 +86,9 @@ func (s *Sink) replace() {
 	s.listing, s.rows = false, nil
 }
 
+// Origin returns where the objects come from, or nil.
+func (h *Hub) Origin() Origin { return h.origin }
+
 // Resources returns the resources that currently exist.
 func (h *Hub) Resources(ctx context.Context) (*cluster.Resources, error) {
 	if h.origin == nil {

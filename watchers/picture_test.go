@@ -2,50 +2,41 @@ package watchers
 
 import (
 	"fmt"
-	"net/http"
 	"testing"
 	"time"
 
-	coordv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	"fathom/internal/testutil/testobject"
-	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
-func somePod(name, node, phase, status string, class kinds.PodClass) *kinds.PodRow {
-	return &kinds.PodRow{Meta: kinds.Meta{UID: name, Namespace: "shop", Name: name}, Node: node, PodState: &kinds.PodState{Phase: phase, Status: status, Class: class},
-		PodTemplate: &kinds.PodTemplate{Requests: kinds.Amount{MilliCPU: 100, Memory: 10}, Workload: kinds.ObjectName{Group: "apps", Kind: "Deployment", Namespace: "shop", Name: name[:1]}}}
-}
-
-func someNode(name, zone string) *kinds.NodeRow {
-	return &kinds.NodeRow{Meta: kinds.Meta{Name: name}, Zone: zone, Ready: true, Allocatable: kinds.Amount{MilliCPU: 1000, Memory: 100, Pods: 10}}
+// storesOf returns a store for each source of the overview, with these rows.
+func storesOf(rows map[Key][]feed.Row) map[Key]*feed.Store {
+	stores := map[Key]*feed.Store{}
+	for _, k := range overviewKeys("").all() {
+		stores[k] = feed.NewStore()
+		stores[k].ReplaceRows(rows[k])
+	}
+	return stores
 }
 
 // inputs returns the inputs of a first build.
-func inputs(t *testing.T, now time.Time, rows map[Key][]feed.Row) Inputs {
-	in := Inputs{srcs: map[Key]*source{}, Now: now}
-	for key, rs := range rows {
-		s := &source{store: feed.NewStore()}
-		for _, r := range rs {
-			s.store.Put(r)
-		}
-		in.srcs[key] = s
-	}
-	return in
+func inputs(now time.Time, stores map[Key]*feed.Store) Inputs {
+	t := Track(stores, nil, feed.Within{})
+	defer t.Close()
+	return t.Take(now)
 }
 
 func TestPlacement(t *testing.T) {
-	p := newPlacementBuilder("").build(inputs(t, time.Now(), map[Key][]feed.Row{{GVR: kinds.Nodes()}: {someNode("n2", "z2"), someNode("n1", "z1"), someNode("n0", ""), someNode("n3", "z1")},
-		podsKey(): {
+	p := newPlacementBuilder("").build(inputs(time.Now(), storesOf(map[Key][]feed.Row{{GVR: kinds.Nodes()}: {someNode("n2", "z2"), someNode("n1", "z1"), someNode("n0", ""), someNode("n3", "z1")},
+		{GVR: kinds.Pods()}: {
 			somePod("b1", "n1", "Running", "Running", kinds.PodRunning), somePod("a1", "n1", "Running", "Running", kinds.PodRunning),
 			somePod("a2", "n1", "Succeeded", "Completed", kinds.PodCompleted), somePod("c1", "lost", "Running", "Unknown", kinds.PodUnknown),
 			somePod("w1", "", "Pending", "Pending", kinds.PodPending), somePod("x1", "", "Failed", "Evicted", kinds.PodFailing),
-		}}))
+		}})))
 	got := ""
 	for _, z := range p.Zones {
 		got += z.Name + ":"
@@ -86,7 +77,7 @@ func TestOverview(t *testing.T) {
 		return &kinds.EventRow{Meta: kinds.Meta{UID: id, Namespace: "shop"}, Type: "Warning", Reason: "BackOff", About: kinds.ObjectName{Name: "b"}, Last: now.Add(-ago), Count: n, Message: id}
 	}
 	put(k.events, warn("e1", time.Minute, 3), warn("e2", time.Second, 2), warn("old", time.Hour, 9), &kinds.EventRow{Meta: kinds.Meta{UID: "n"}, Type: "Normal", Last: now})
-	o := newOverviewBuilder("").build(inputs(t, now, rows))
+	o := newOverviewBuilder("").build(inputs(now, storesOf(rows)))
 	if o.Nodes != (NodeCounts{Total: 2, Ready: 1, Cordoned: 1}) || o.Allocable != (kinds.Amount{MilliCPU: 1000, Memory: 100, Pods: 10}) || o.Requested != (kinds.Amount{MilliCPU: 300, Memory: 30, Pods: 3}) {
 		t.Errorf("nodes %+v, allocable %+v, requested %+v", o.Nodes, o.Allocable, o.Requested)
 	}
@@ -116,34 +107,28 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 		o.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "web", Controller: ptr.To(true)}}
 		o.Status.Phase = corev1.PodRunning
 		o.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "c", RestartCount: restarts, State: state, LastTerminationState: crashed, Ready: state.Running != nil}}
-		return kinds.NewProjector().Pod(o)
+		return kinds.Of(kinds.Pods()).Row(kinds.NewProjector(), o).(*kinds.PodRow)
 	}
 	keys, b := overviewKeys(""), newOverviewBuilder("")
 	rows := map[Key][]feed.Row{}
-	for _, k := range keys.all() {
-		rows[k] = nil
-	}
 	rows[keys.pods] = []feed.Row{pod(2, phases[0])}
 	rows[keys.statefulsets] = []feed.Row{&kinds.WorkloadRow{Meta: kinds.Meta{Name: "web", UID: "w"}, Kind: "StatefulSet", Desired: 1, Ready: 1, Updated: 1, Available: 1}}
-	d := Derived[Overview]{in: inputs(t, now, rows), keys: keys.all(), subs: map[*source]*feed.Subscription{}}
-	for _, s := range d.in.srcs {
-		d.subs[s] = s.store.Subscribe(make(chan struct{}, 1), feed.Within{})
-	}
+	stores, at := storesOf(rows), now
+	tracker := Track(stores, nil, feed.Within{})
 	var short []*kinds.WorkloadRow
-	build := func(first bool) PodCounts {
-		d.in.deltas = d.take(first)
-		o := b.build(d.in)
+	build := func() PodCounts {
+		o := b.build(tracker.Take(at))
 		short = o.Short
 		return o.Pods
 	}
 	for i := range 60 { // a phase every five seconds, for five minutes
-		if d.in.Now = now.Add(time.Duration(i) * 5 * time.Second); phases[i%3].Terminated != nil {
-			ended.FinishedAt = metav1.NewTime(d.in.Now)
+		if at = now.Add(time.Duration(i) * 5 * time.Second); phases[i%3].Terminated != nil {
+			ended.FinishedAt = metav1.NewTime(at)
 		}
 		if i > 0 {
-			d.in.srcs[keys.pods].store.Put(pod(int32(2+i/3), phases[i%3]))
+			stores[keys.pods].Put(pod(int32(2+i/3), phases[i%3]))
 		}
-		c := build(i == 0)
+		c := build()
 		if len(c.Problems) != 1 || c.Problems[0].Status != "CrashLoopBackOff" || c.Problems[0].Count != 1 || c.ByClass[kinds.PodFailing] != 1 || c.ByClass[kinds.PodRunning] != 0 {
 			t.Fatalf("phase %d: %+v", i, c)
 		}
@@ -154,90 +139,13 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 			t.Fatalf("phase %d: the workload is not among those that miss pods, with the reason: %+v", i, short)
 		}
 	}
-	d.in.srcs[keys.pods].store.Put(pod(30, phases[0]))
-	d.in.Now = d.in.Now.Add(kinds.CrashLoop)
-	if c := build(false); len(c.Problems) != 0 || c.ByClass[kinds.PodRunning] != 1 || c.ByClass[kinds.PodFailing] != 0 {
+	stores[keys.pods].Put(pod(30, phases[0]))
+	at = at.Add(kinds.CrashLoop)
+	if c := build(); len(c.Problems) != 0 || c.ByClass[kinds.PodRunning] != 1 || c.ByClass[kinds.PodFailing] != 0 {
 		t.Errorf("ten minutes after the last crash: %+v", c)
 	}
-	d.in.srcs[keys.pods].store.Remove(pod(30, phases[0]))
-	if c := build(false); c.Total != 0 || c.ByClass != (PodCounts{}).ByClass {
+	stores[keys.pods].Remove(pod(30, phases[0]))
+	if c := build(); c.Total != 0 || c.ByClass != (PodCounts{}).ByClass {
 		t.Errorf("after its deletion: %+v", c)
-	}
-}
-
-func TestDerivedFollowsItsSources(t *testing.T) {
-	a, events := testwatch.NewAPI(t), make(chan string, 1)
-	servePods(a, 2, events)
-	h := hubOf(a, Options{})
-	p := DerivePlacement(h, "", func(p *Placement) *Placement { return p })
-	testwatch.Within(t, func() string { return fmt.Sprintf("two pending; %+v", p.Snapshot()) }, func() bool {
-		s := p.Snapshot()
-		return len(s.Value.Pending) == 2 && s.States[podsKey()].Phase == feed.Live && s.States[Key{GVR: kinds.Nodes()}].Phase == feed.Unsupported
-	})
-	if p.Snapshot().State.Phase != feed.Unsupported { // nodes are missing: the picture says so
-		t.Errorf("state %+v", p.Snapshot().State)
-	}
-	events <- testwatch.Event("ADDED", testobject.Pod("third", "9"))
-	testwatch.Within(t, func() string { return "three pending" }, func() bool { return len(p.Snapshot().Value.Pending) == 3 })
-	p.Close()
-	p.Close()
-}
-
-func TestControlPlane(t *testing.T) {
-	a := testwatch.NewAPI(t)
-	a.Handle("/readyz", func(w http.ResponseWriter, _ *http.Request) {
-		w.WriteHeader(500)
-		fmt.Fprint(w, "[+]ping ok\n[-]etcd failed: reason withheld\nreadyz check failed\n")
-	})
-	a.Handle("/version", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"gitVersion":"v1.36.3"}`) })
-	renewed := time.Now().Add(-time.Minute)
-	a.Handle("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler", func(w http.ResponseWriter, _ *http.Request) {
-		testwatch.Reply(w, coordv1.Lease{TypeMeta: metav1.TypeMeta{Kind: "Lease", APIVersion: "coordination.k8s.io/v1"}, Spec: coordv1.LeaseSpec{
-			HolderIdentity: ptr.To("cp-1_abc"), LeaseDurationSeconds: ptr.To(int32(15)), RenewTime: ptr.To(metav1.NewMicroTime(renewed))}})
-	})
-	c := OpenControlPlane(hubOf(a, Options{}))
-	defer c.Close()
-	testwatch.Within(t, func() string { return fmt.Sprintf("%+v", c.Snapshot()) }, func() bool {
-		s := c.Snapshot()
-		return s.Livez.OK && s.Readyz.Code == 500 && s.Leases[1].Found && s.Leases[0].Err != "" && s.Version == "v1.36.3"
-	})
-	s := c.Snapshot()
-	if s.Readyz.OK || len(s.Readyz.Checks) != 2 || s.Readyz.Checks[1] != (Check{Name: "etcd", Why: "reason withheld"}) {
-		t.Errorf("readyz %+v", s.Readyz)
-	}
-	if l := s.Leases[1]; l.Holder != "cp-1_abc" || !l.Expired() {
-		t.Errorf("lease %+v", l)
-	}
-	if s.State.Phase != feed.Live {
-		t.Errorf("state %+v", s.State)
-	}
-}
-
-// Once a lease has been renewed, only our own clock decides whether it has expired. The holder's clock may be far ahead
-// or behind.
-func TestLeaseOfAnotherClock(t *testing.T) {
-	start := time.Now()
-	for _, c := range []struct {
-		name    string
-		skew    time.Duration // of the holder's clock
-		dies    int           // the second after which it is not renewed any more
-		expired int           // the second from which on it is told; -1: never
-	}{
-		{"as ours", 0, 20, 36}, {"ahead", 5 * time.Minute, 20, 36}, {"a little behind", -20 * time.Second, 20, 36}, {"renewed", -20 * time.Second, 100, -1},
-		{"long dead", -time.Hour, 0, 0},
-	} {
-		var l Lease
-		first := -1
-		for sec := range 60 {
-			at := start.Add(time.Duration(sec) * time.Second)
-			renewed := start.Add(time.Duration(min(sec, c.dies))*time.Second + c.skew)
-			l = Lease{Found: true, Duration: 15 * time.Second, Renewed: renewed, CheckedAt: at}.after(l)
-			if l.Expired() && first < 0 {
-				first = sec
-			}
-		}
-		if first != c.expired {
-			t.Errorf("%s: expired from second %d on, want %d", c.name, first, c.expired)
-		}
 	}
 }

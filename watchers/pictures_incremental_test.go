@@ -17,14 +17,10 @@ func TestPicturesUnderChange(t *testing.T) {
 		rnd := rand.New(rand.NewPCG(seed, 2))
 		now := time.Now().Truncate(time.Second)
 		over, placed := newOverviewBuilder(""), newPlacementBuilder("")
-		in := inputs(t, now, map[Key][]feed.Row{})
-		subs := map[Key]*feed.Subscription{}
-		for _, k := range over.keys.all() {
-			in.srcs[k] = &source{store: feed.NewStore()}
-			subs[k] = in.srcs[k].store.Subscribe(make(chan struct{}, 1), feed.Within{})
-		}
+		stores := storesOf(nil)
+		tracker := Track(stores, nil, feed.Within{})
 		put := func(k Key, r feed.Row, gone bool) {
-			store := in.srcs[k].store
+			store := stores[k]
 			if store.Put(r); gone {
 				store.Remove(r)
 			}
@@ -57,15 +53,11 @@ func TestPicturesUnderChange(t *testing.T) {
 				}
 			}
 			if rnd.IntN(20) == 0 {
-				in.srcs[over.keys.pods].store.SetColumns([]feed.TableColumn{{Name: fmt.Sprint(rnd.Int())}}) // all rows count as changed
+				stores[over.keys.pods].SetColumns([]feed.TableColumn{{Name: fmt.Sprint(rnd.Int())}}) // all rows count as changed
 			}
-			d := Derived[Overview]{in: in, keys: over.keys.all(), subs: map[*source]*feed.Subscription{}}
-			for k, s := range in.srcs {
-				d.subs[s] = subs[k]
-			}
-			in.deltas = d.take(step == 0)
+			in := tracker.Take(now)
 			gotO, gotP := over.build(in), placed.build(in)
-			anew := Inputs{srcs: in.srcs, Now: now}
+			anew := inputs(now, stores)
 			if want := newOverviewBuilder("").build(anew); !reflect.DeepEqual(normal(gotO), normal(want)) {
 				t.Fatalf("seed %d, step %d: overview\n%+v, anew\n%+v", seed, step, gotO, want)
 			}

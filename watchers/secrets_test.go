@@ -83,28 +83,6 @@ func TestLongTextsWithoutSecrets(t *testing.T) {
 	}
 }
 
-// In a log, only tokens and private keys are masked, which are recognised by their format.
-func TestLogsWithoutTokens(t *testing.T) {
-	a := testwatch.NewAPI(t)
-	logPod(a, corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "Completed"}})
-	a.Handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
-		for i, l := range []string{"login with " + canaryJWT, "-----BEGIN PRIVATE KEY-----", "Y2FuYXJ5", "-----END PRIVATE KEY-----", "password=seen"} {
-			fmt.Fprintf(w, "2026-01-02T03:04:0%dZ %s\n", i, l)
-		}
-	})
-	s := hubOf(a, Options{}).OpenLogs(LogOptions{Namespace: "shop", Pod: "web"})
-	defer s.Close()
-	lines, _ := collect(t, s, 0)
-	var got []string
-	for _, l := range lines {
-		got = append(got, l.Text)
-	}
-	want := []string{fmt.Sprintf("login with <masked, %d bytes>", len(canaryJWT)), "-----BEGIN PRIVATE KEY-----", "<masked, 8 bytes>", "-----END PRIVATE KEY-----", "password=seen"}
-	if fmt.Sprint(got) != fmt.Sprint(want) {
-		t.Errorf("got  %q\nwant %q", got, want)
-	}
-}
-
 // Whether a column is masked depends on the field that it shows, not on its title: cert-manager's "Secret" is a name,
 // and Strimzi's "Authorization" a type.
 func TestColumnsAreMaskedByTheirField(t *testing.T) {

@@ -117,7 +117,7 @@ func testLogs(t *testing.T, c *sandbox) {
 	}})
 	s := fed(t, f, "a running pod", func(s *feed.Snapshot) bool { return s.Len() > 0 })
 	r := s.Row(0).(*kinds.PodRow)
-	l := h.OpenLogs(watchers.LogOptions{Namespace: r.Namespace, Pod: r.Name, Tail: 20})
+	l := watchers.OpenLogs(h, watchers.LogOptions{Namespace: r.Namespace, Pod: r.Name, Tail: 20})
 	defer l.Close()
 	var lines []watchers.LogLine
 	within(t, func() string { return fmt.Sprintf("lines of %s: %d, %+v", r.Name, len(lines), l.State()) }, func() bool {
@@ -152,7 +152,7 @@ func testLogsOfARollout(t *testing.T, c *sandbox) {
 		t.Fatal(err)
 	}
 	defer func() { _ = deployments.Delete(context.Background(), name, metav1.DeleteOptions{}) }()
-	s := h.OpenLogSet(watchers.LogSetOptions{Namespace: namespace, Tail: -1, Match: func(r feed.Row) bool { return r.(*kinds.PodRow).Workload.Name == name }})
+	s := watchers.OpenLogSet(h, watchers.LogSetOptions{Namespace: namespace, Tail: -1, Match: func(r feed.Row) bool { return r.(*kinds.PodRow).Workload.Name == name }})
 	defer s.Close()
 	next := map[string]int{} // by pod: how many lines have come
 	until := func(pods int) {

@@ -209,7 +209,7 @@ func readLog(t *testing.T, c *testcluster.Cluster, opt watchers.LogOptions) *pod
 		t.Fatal(err)
 	}
 	opt.Namespace = corev1.NamespaceDefault
-	return &podLog{stream: hub.OpenLogs(opt)}
+	return &podLog{stream: watchers.OpenLogs(hub, opt)}
 }
 
 var clock = regexp.MustCompile(`\d\d:\d\d:\d\d`)

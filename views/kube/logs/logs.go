@@ -130,7 +130,7 @@ func (p *logsPane) Open() {
 	p.empty()
 	p.state = feed.State{Phase: feed.Connecting}
 	if p.single() {
-		p.stream = p.env.Hub.OpenLogs(p.opts)
+		p.stream = watchers.OpenLogs(p.env.Hub, p.opts)
 		return
 	}
 	o := watchers.LogSetOptions{Namespace: p.opts.Namespace, Previous: p.opts.Previous, Since: p.opts.Since, Tail: p.opts.Tail, Container: strings.Join(p.opts.Containers, "")}
@@ -138,7 +138,7 @@ func (p *logsPane) Open() {
 		o.Within, o.Match = w.Within, w.Match
 	}
 	p.names.of = p.Opened.Object.Name
-	p.stream = p.env.Hub.OpenLogSet(o)
+	p.stream = watchers.OpenLogSet(p.env.Hub, o)
 }
 
 // follow follows the log or stays where it is, also once the filter is cleared.

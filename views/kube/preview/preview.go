@@ -136,7 +136,7 @@ func (p *preview) readLog() tea.Cmd {
 	}
 	late := func(err error) tea.Msg { return previewLog{err: err} }
 	return p.env.Go(views.Job{What: "reading a log for a preview", For: p, Reads: &p.reads, Late: late}, func(ctx context.Context) tea.Msg {
-		lines, err := p.env.Hub.Tail(ctx, l.namespace, l.pod, l.container, l.previous, logTail)
+		lines, err := watchers.Tail(ctx, p.env.Hub, l.namespace, l.pod, l.container, l.previous, logTail)
 		return previewLog{lines, err}
 	})
 }
