@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -16,11 +17,11 @@ func TestCostOfAChange(t *testing.T) {
 	const n, changed = 20_000, 30 // 300 changes per second, ten snapshots per second
 	stores := storesOf(nil)
 	store := stores[Key{GVR: kinds.Pods()}]
-	f := stillOf(t, store, feed.Within{})
+	f := testwatch.Still(t, store, feed.Within{})
 	over, placed := newOverviewBuilder(""), newPlacementBuilder("")
 	tracker := Track(stores, nil, feed.Within{})
 	pod := func(i, restarts int) *kinds.PodRow {
-		p := somePod(fmt.Sprintf("pod-%05d", i), fmt.Sprintf("node-%03d", i%1000), "Running", "Running", kinds.PodRunning)
+		p := testwatch.PodRow(fmt.Sprintf("pod-%05d", i), fmt.Sprintf("node-%03d", i%1000), "Running", "Running", kinds.PodRunning)
 		p.Restarts = int32(restarts)
 		return p
 	}

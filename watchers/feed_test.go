@@ -35,7 +35,7 @@ func loose(t testing.TB, opt Options) (*feed.Feed, *feed.Store) {
 func still(t testing.TB, within feed.Within) (*feed.Feed, *feed.Store) {
 	store := feed.NewStore()
 	store.Same = sameVersion
-	return stillOf(t, store, within), store
+	return testwatch.Still(t, store, within), store
 }
 
 func TestNoServerConfigured(t *testing.T) {

@@ -137,7 +137,7 @@ func TestLogsAreStaleSinceTheStreamEnded(t *testing.T) {
 			return
 		}
 		w.(http.Flusher).Flush()
-		waitFor(r, release)
+		testwatch.WaitFor(r, release)
 	})
 	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
@@ -161,7 +161,7 @@ func TestStaleLogsDoNotGetYounger(t *testing.T) {
 	a, _ := logServer(t, logRuns, func(_ *testwatch.API, _ int32, w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
 		w.(http.Flusher).Flush()
-		waitFor(r, release)
+		testwatch.WaitFor(r, release)
 	})
 	var health atomic.Pointer[Health]
 	health.Store(&Health{})
@@ -195,7 +195,7 @@ func TestLogsContinueAfterTemporaryDenial(t *testing.T) {
 		case 2:
 			testwatch.Fail(w, 403, metav1.StatusReasonForbidden, "no role is known yet")
 		default:
-			waitFor(r, seen)
+			testwatch.WaitFor(r, seen)
 			logPod(a, logEnds)
 			fmt.Fprint(w, "2026-01-02T03:04:06Z two\n")
 		}

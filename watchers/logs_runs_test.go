@@ -75,7 +75,7 @@ func TestLogOfAReplacedPodBeginsWithItsFirstLine(t *testing.T) {
 			return
 		}
 		serveLog(w, r, "2026-01-02T03:04:03Z one", "2026-01-02T03:04:04Z two", "2026-01-02T03:04:05Z three")
-		waitFor(r, nil)
+		testwatch.WaitFor(r, nil)
 	})
 	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web", Tail: 1})
 	defer s.Close()
@@ -94,7 +94,7 @@ func TestRestartsAreNamed(t *testing.T) {
 			return
 		}
 		serveLog(w, r, "2026-01-02T03:05:00Z two")
-		waitFor(r, nil)
+		testwatch.WaitFor(r, nil)
 	})
 	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
@@ -116,7 +116,7 @@ func TestLogGapsAreReported(t *testing.T) {
 			panic(http.ErrAbortHandler)
 		}
 		serveLog(w, r, "2026-01-02T03:04:15Z two")
-		waitFor(r, nil)
+		testwatch.WaitFor(r, nil)
 	})
 	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
@@ -145,7 +145,7 @@ func TestLogOfAPodThatComesBackIsFollowed(t *testing.T) {
 			return
 		}
 		serveLog(w, r, "2026-01-02T03:05:00Z two")
-		waitFor(r, nil)
+		testwatch.WaitFor(r, nil)
 	})
 	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
@@ -170,7 +170,7 @@ func TestContainersAreReadInTheOrderOfTime(t *testing.T) {
 		case "debug":
 			serveLog(w, r, "2026-01-02T03:04:03Z d3")
 		}
-		waitFor(r, nil)
+		testwatch.WaitFor(r, nil)
 	})
 	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
@@ -224,7 +224,7 @@ func TestStreamsOfOnePodAreBounded(t *testing.T) {
 		}
 		serveLog(w, r, "2026-01-02T03:04:01Z "+r.URL.Query().Get("container"))
 		if r.URL.Query().Get("container") != "c0000" {
-			waitFor(r, nil)
+			testwatch.WaitFor(r, nil)
 		}
 	})
 	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
@@ -257,10 +257,10 @@ func TestUnfinishedLine(t *testing.T) {
 	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, "2026-01-02T03:04:01Z ", strings.Repeat("x", 1<<20))
 		w.(http.Flusher).Flush()
-		waitFor(r, end)
+		testwatch.WaitFor(r, end)
 		fmt.Fprintln(w)
 		w.(http.Flusher).Flush()
-		waitFor(r, nil)
+		testwatch.WaitFor(r, nil)
 	})
 	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()
@@ -282,7 +282,7 @@ func TestOneNoteForEachPod(t *testing.T) {
 	a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) { testwatch.Reply(w, p) })
 	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
 		serveLog(w, r, "2026-01-02T03:04:05Z "+r.URL.Query().Get("container"))
-		waitFor(r, end)
+		testwatch.WaitFor(r, end)
 	})
 	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
 	defer s.Close()

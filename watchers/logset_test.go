@@ -39,7 +39,7 @@ func logged(a *testwatch.API, name, rv string, end <-chan struct{}, lines ...str
 	a.Handle(path+"/log", func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, strings.Join(append(lines, ""), "\n"))
 		w.(http.Flusher).Flush()
-		waitFor(r, end)
+		testwatch.WaitFor(r, end)
 	})
 	return p
 }
@@ -147,7 +147,7 @@ func TestInitContainersEndQuietly(t *testing.T) {
 		fmt.Fprintln(w, "2026-01-02T03:04:01Z of "+r.URL.Query().Get("container"))
 		if r.URL.Query().Get("container") == "app" {
 			w.(http.Flusher).Flush()
-			waitFor(r, never)
+			testwatch.WaitFor(r, never)
 		}
 	})
 	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web-0", Containers: []string{"init", "app"}})

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -31,11 +32,11 @@ func inputs(now time.Time, stores map[Key]*feed.Store) Inputs {
 }
 
 func TestPlacement(t *testing.T) {
-	p := newPlacementBuilder("").build(inputs(time.Now(), storesOf(map[Key][]feed.Row{{GVR: kinds.Nodes()}: {someNode("n2", "z2"), someNode("n1", "z1"), someNode("n0", ""), someNode("n3", "z1")},
+	p := newPlacementBuilder("").build(inputs(time.Now(), storesOf(map[Key][]feed.Row{{GVR: kinds.Nodes()}: {testwatch.NodeRow("n2", "z2"), testwatch.NodeRow("n1", "z1"), testwatch.NodeRow("n0", ""), testwatch.NodeRow("n3", "z1")},
 		{GVR: kinds.Pods()}: {
-			somePod("b1", "n1", "Running", "Running", kinds.PodRunning), somePod("a1", "n1", "Running", "Running", kinds.PodRunning),
-			somePod("a2", "n1", "Succeeded", "Completed", kinds.PodCompleted), somePod("c1", "lost", "Running", "Unknown", kinds.PodUnknown),
-			somePod("w1", "", "Pending", "Pending", kinds.PodPending), somePod("x1", "", "Failed", "Evicted", kinds.PodFailing),
+			testwatch.PodRow("b1", "n1", "Running", "Running", kinds.PodRunning), testwatch.PodRow("a1", "n1", "Running", "Running", kinds.PodRunning),
+			testwatch.PodRow("a2", "n1", "Succeeded", "Completed", kinds.PodCompleted), testwatch.PodRow("c1", "lost", "Running", "Unknown", kinds.PodUnknown),
+			testwatch.PodRow("w1", "", "Pending", "Pending", kinds.PodPending), testwatch.PodRow("x1", "", "Failed", "Evicted", kinds.PodFailing),
 		}})))
 	got := ""
 	for _, z := range p.Zones {
@@ -65,11 +66,11 @@ func TestOverview(t *testing.T) {
 	now := time.Now()
 	rows := map[Key][]feed.Row{}
 	put := func(key Key, rs ...feed.Row) { rows[key] = rs }
-	down := someNode("down", "z")
+	down := testwatch.NodeRow("down", "z")
 	down.Ready, down.Cordoned = false, true
-	put(k.nodes, someNode("up", "z"), down)
-	put(k.pods, somePod("a", "up", "Running", "Running", kinds.PodRunning), somePod("b", "up", "Running", "CrashLoopBackOff", kinds.PodFailing),
-		somePod("c", "up", "Running", "CrashLoopBackOff", kinds.PodFailing), somePod("d", "", "Pending", "Pending", kinds.PodPending))
+	put(k.nodes, testwatch.NodeRow("up", "z"), down)
+	put(k.pods, testwatch.PodRow("a", "up", "Running", "Running", kinds.PodRunning), testwatch.PodRow("b", "up", "Running", "CrashLoopBackOff", kinds.PodFailing),
+		testwatch.PodRow("c", "up", "Running", "CrashLoopBackOff", kinds.PodFailing), testwatch.PodRow("d", "", "Pending", "Pending", kinds.PodPending))
 	put(k.namespaces, &kinds.NamespaceRow{Meta: kinds.Meta{Name: "old"}, Phase: "Terminating"}, &kinds.NamespaceRow{Meta: kinds.Meta{Name: "new"}, Phase: "Active"})
 	put(k.deployments, &kinds.WorkloadRow{Meta: kinds.Meta{Name: "half"}, Desired: 4, Ready: 2, Updated: 4, Available: 2}, &kinds.WorkloadRow{Meta: kinds.Meta{Name: "ok"}})
 	put(k.statefulsets, &kinds.WorkloadRow{Meta: kinds.Meta{Name: "none"}, Desired: 9})

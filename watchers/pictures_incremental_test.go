@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -30,7 +31,7 @@ func TestPicturesUnderChange(t *testing.T) {
 				gone := rnd.IntN(4) == 0
 				switch rnd.IntN(6) {
 				case 0:
-					n := someNode(fmt.Sprint("n", rnd.IntN(12)), fmt.Sprint("z", rnd.IntN(3)))
+					n := testwatch.NodeRow(fmt.Sprint("n", rnd.IntN(12)), fmt.Sprint("z", rnd.IntN(3)))
 					n.UID, n.Ready = n.Name, rnd.IntN(2) == 0
 					put(over.keys.nodes, n, gone)
 				case 1:
@@ -41,7 +42,7 @@ func TestPicturesUnderChange(t *testing.T) {
 						Count: int32(rnd.IntN(9)), Last: now.Add(-time.Duration(rnd.IntN(30)) * time.Minute)}
 					put(over.keys.events, e, gone)
 				default:
-					p := somePod(fmt.Sprint("p", rnd.IntN(60)), fmt.Sprint("n", rnd.IntN(15)), "Running", "Running", kinds.PodClass(rnd.IntN(int(kinds.PodUnknown)+1)))
+					p := testwatch.PodRow(fmt.Sprint("p", rnd.IntN(60)), fmt.Sprint("n", rnd.IntN(15)), "Running", "Running", kinds.PodClass(rnd.IntN(int(kinds.PodUnknown)+1)))
 					if p.Class == kinds.PodFailing {
 						p.Status = fmt.Sprint("Reason", rnd.IntN(3))
 					}

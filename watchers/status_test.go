@@ -20,7 +20,7 @@ func TestListedButNoWatchOpens(t *testing.T) {
 			a, release := testwatch.NewAPI(t), make(chan struct{})
 			begun := time.Now()
 			watch := func(w http.ResponseWriter, r *http.Request) {
-				waitFor(r, release)
+				testwatch.WaitFor(r, release)
 				testwatch.Stream(w, r, nil)
 			}
 			a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {

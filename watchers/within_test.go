@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -30,10 +31,10 @@ func TestWithinEqualsMatching(t *testing.T) {
 		}
 		feeds := map[string]*feed.Feed{}
 		for name, w := range queries {
-			feeds[name] = stillOf(t, store, w)
+			feeds[name] = testwatch.Still(t, store, w)
 		}
 		row := func() *kinds.PodRow {
-			p := somePod(fmt.Sprint("p", rnd.IntN(80)), fmt.Sprint("n", rnd.IntN(3)), "Running", "Running", kinds.PodRunning)
+			p := testwatch.PodRow(fmt.Sprint("p", rnd.IntN(80)), fmt.Sprint("n", rnd.IntN(3)), "Running", "Running", kinds.PodRunning)
 			p.Namespace = fmt.Sprint("ns", rnd.IntN(3)) // an object does not move between namespaces; a new one may have the name
 			p.UID = p.Namespace + p.Name
 			p.Labels = kinds.Labels(fmt.Sprint("app=a", rnd.IntN(2)))
@@ -82,11 +83,11 @@ func TestChangesOutsideIndexDoNotWake(t *testing.T) {
 	sub := store.Subscribe(wake, kinds.OnNode("n1"))
 	<-wake
 	store.Take(sub, true)
-	store.Put(somePod("a", "n2", "Running", "Running", kinds.PodRunning))
+	store.Put(testwatch.PodRow("a", "n2", "Running", "Running", kinds.PodRunning))
 	if len(wake) != 0 {
 		t.Error("woken for a pod of another node")
 	}
-	store.Put(somePod("b", "n1", "Running", "Running", kinds.PodRunning))
+	store.Put(testwatch.PodRow("b", "n1", "Running", "Running", kinds.PodRunning))
 	if len(wake) != 1 {
 		t.Error("not woken for a pod of the node")
 	}
