@@ -24,8 +24,8 @@ const (
 	maxAbout       = 200
 )
 
-// errOnlyAPI is returned for reads that other origins do not support.
-var errOnlyAPI = errors.New("only an API server can tell")
+// ErrOnlyAPI is returned for reads that other origins do not support.
+var ErrOnlyAPI = errors.New("only an API server can tell")
 
 // EventsAbout returns the events of an object, newest first. For a namespace, these are the warnings in it.
 func (h *Hub) EventsAbout(ctx context.Context, kind, namespace, name, uid string) ([]*kinds.EventRow, error) {

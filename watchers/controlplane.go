@@ -203,7 +203,7 @@ func (c *ControlPlane) probe(ctx context.Context, path string) Probe {
 	case len(p.Checks) > 0:
 		p.Err = "a check does not pass"
 	default:
-		p.Err = explain(err)
+		p.Err = Explain(err)
 	}
 	return p
 }
@@ -219,7 +219,7 @@ func (c *ControlPlane) lease(ctx context.Context, i int) {
 		err = runtime.DecodeInto(scheme.Codecs.UniversalDeserializer(), data, got)
 	}
 	if err != nil {
-		l.Err = explain(err)
+		l.Err = Explain(err)
 		if apierrors.IsNotFound(err) {
 			l = Lease{Name: l.Name, Err: "there is no such lease", CheckedAt: time.Now()}
 		}

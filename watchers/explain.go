@@ -17,9 +17,9 @@ import (
 	"fathom/internal/mask"
 )
 
-// explain describes a failed request in one line, for the corner of a pane, with secrets masked. The result is
+// Explain describes a failed request in one line, for the corner of a pane, with secrets masked. The result is
 // untrusted text.
-func explain(err error) string { return mask.Message(inWords(err), 2*maxWhy) }
+func Explain(err error) string { return mask.Message(inWords(err), 2*maxWhy) }
 
 func inWords(err error) string {
 	switch {

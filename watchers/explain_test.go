@@ -60,12 +60,12 @@ func TestErrorsInOneLine(t *testing.T) {
 		{errTorn, "the connection broke while the list was read"},
 		{ErrNoKube, "no Kubernetes API server is configured"},
 	} {
-		got := explain(c.err)
+		got := Explain(c.err)
 		if !strings.HasPrefix(got, c.want) || strings.ContainsAny(got, "\n\r") || strings.Contains(got, "https://") {
 			t.Errorf("%T %v:\n got  %s\n want %s", c.err, c.err, got, c.want)
 		}
 	}
-	if got := explain(generic(http.StatusBadGateway, strings.Repeat("é", 9999))); len(got) > maxWhy+80 {
+	if got := Explain(generic(http.StatusBadGateway, strings.Repeat("é", 9999))); len(got) > maxWhy+80 {
 		t.Errorf("%d bytes", len(got))
 	}
 	if got := statusCode(fmt.Errorf("wrapped: %w", &apierrors.StatusError{ErrStatus: metav1.Status{Code: 418}})); got != 418 {

@@ -120,7 +120,7 @@ func (b *heartbeat) ask(ctx context.Context, path string, timeout time.Duration)
 // why distinguishes an API server that hangs from one that answers, but whose etcd fails. silent is for how long it has not answered.
 func (b *heartbeat) why(ctx context.Context, err error, silent time.Duration) (why string, answers bool) {
 	if utilnet.IsConnectionRefused(err) {
-		return explain(err), false
+		return Explain(err), false
 	}
 	if b.ask(ctx, "/livez/ping", b.api.hub.opt.BeatTimeout/3) == nil {
 		if cluster.Classify(err) == cluster.FaultStorage || errors.Is(err, context.DeadlineExceeded) { // which is what it waits for
@@ -131,5 +131,5 @@ func (b *heartbeat) why(ctx context.Context, err error, silent time.Duration) (w
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Sprintf("%v: silent for %s", errHung, figure.Age(silent)), false
 	}
-	return explain(err), false
+	return Explain(err), false
 }

@@ -35,7 +35,7 @@ func TestRowsWithoutSecrets(t *testing.T) {
 	if e := row.(*kinds.PodRow); tells(e.Message) || !strings.HasPrefix(e.Message, "seen: ") {
 		t.Errorf("a pod: %q", e.Message)
 	}
-	if s := explain(errors.New(`Get "https://h/api?access_token=` + canary + `": seen`)); tells(s) || !strings.Contains(s, "seen") {
+	if s := Explain(errors.New(`Get "https://h/api?access_token=` + canary + `": seen`)); tells(s) || !strings.Contains(s, "seen") {
 		t.Errorf("an error: %q", s)
 	}
 
@@ -72,8 +72,8 @@ func TestLongTextsWithoutSecrets(t *testing.T) {
 		maskCells(cells, &wireObject{}, &dates{}, false)
 		for where, got := range map[string]string{
 			"an event": event.(*kinds.EventRow).Message, "a pod": pod.(*kinds.PodRow).Message, "a cell": cells[0].(string),
-			"a refusal":      explain(apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, "", errors.New(text))),
-			"a fault":        explain(apierrors.NewInternalError(errors.New(text))),
+			"a refusal":      Explain(apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, "", errors.New(text))),
+			"a fault":        Explain(apierrors.NewInternalError(errors.New(text))),
 			"a health check": shorten(errors.New(text)),
 		} {
 			if tells(got) || !strings.Contains(got, "seen:") || len(got) > kinds.MaxMessage+100 {

@@ -93,9 +93,9 @@ func (s *status) set(f func()) {
 func (s *status) compute(now time.Time) feed.State {
 	switch {
 	case s.err != nil && isDenied(s.err):
-		return feed.State{Phase: feed.Denied, Since: now, Why: explain(s.err), Verb: "list", Resource: s.resource}
+		return feed.State{Phase: feed.Denied, Since: now, Why: Explain(s.err), Verb: "list", Resource: s.resource}
 	case s.err != nil && isUnsupported(s.err):
-		return feed.State{Phase: feed.Unsupported, Since: now, Why: explain(s.err), Verb: "list", Resource: s.resource}
+		return feed.State{Phase: feed.Unsupported, Since: now, Why: Explain(s.err), Verb: "list", Resource: s.resource}
 	case !s.synced:
 		return feed.State{Phase: feed.Connecting, Since: now, Why: s.trouble(), Loaded: s.loaded}
 	case s.health.Down:
@@ -131,7 +131,7 @@ func (s *status) trouble() string {
 	case !s.throttled.IsZero():
 		return "throttled by the API server (429) until " + s.throttled.Format(time.TimeOnly)
 	case s.err != nil:
-		return explain(s.err)
+		return Explain(s.err)
 	case s.health.Down:
 		return s.health.Why
 	case s.waiting:

@@ -186,11 +186,11 @@ func (m *meter) ask(ctx context.Context) {
 		return // the API server is away, and the list that shows the usage says so
 	}
 	if err != nil {
-		next.of, next.State = before.of, feed.State{Phase: feed.Stale, Since: before.State.Since, Why: explain(err)}
+		next.of, next.State = before.of, feed.State{Phase: feed.Stale, Since: before.State.Since, Why: Explain(err)}
 		switch {
 		case isDenied(err):
-			next.State = feed.State{Phase: feed.Denied, Why: explain(err), Verb: "list", Resource: m.of.gvr("").GroupResource().String()}
-		case isUnsupported(err), errors.Is(err, errOnlyAPI):
+			next.State = feed.State{Phase: feed.Denied, Why: Explain(err), Verb: "list", Resource: m.of.gvr("").GroupResource().String()}
+		case isUnsupported(err), errors.Is(err, ErrOnlyAPI):
 			next.State = feed.State{Phase: feed.Unsupported, Why: "this cluster has no metrics API, which a metrics server provides"}
 		case statusCode(err) == http.StatusServiceUnavailable: // said by the API server, which passes these requests on
 			next.State.Why = "the metrics server does not answer"
@@ -240,7 +240,7 @@ func (a *apiServer) Usage(ctx context.Context, of UsageOf) (body io.ReadCloser, 
 func (m *meter) read(ctx context.Context, into *Usages) error {
 	o, ok := m.hub.origin.(UsageOrigin)
 	if !ok {
-		return errOnlyAPI
+		return ErrOnlyAPI
 	}
 	return m.hub.inEach(ctx, m.of.Namespace, func(namespace string) error {
 		of := m.of

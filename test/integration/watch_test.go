@@ -20,6 +20,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/podlogs"
 )
 
 func (s *sandbox) hub(t *testing.T) *watchers.Hub {
@@ -117,9 +118,9 @@ func testLogs(t *testing.T, c *sandbox) {
 	}})
 	s := fed(t, f, "a running pod", func(s *feed.Snapshot) bool { return s.Len() > 0 })
 	r := s.Row(0).(*kinds.PodRow)
-	l := watchers.OpenLogs(h, watchers.LogOptions{Namespace: r.Namespace, Pod: r.Name, Tail: 20})
+	l := podlogs.Open(h, podlogs.Options{Namespace: r.Namespace, Pod: r.Name, Tail: 20})
 	defer l.Close()
-	var lines []watchers.LogLine
+	var lines []podlogs.Line
 	within(t, func() string { return fmt.Sprintf("lines of %s: %d, %+v", r.Name, len(lines), l.State()) }, func() bool {
 		for _, line := range l.Drain(100) {
 			if !line.Note {
@@ -152,7 +153,7 @@ func testLogsOfARollout(t *testing.T, c *sandbox) {
 		t.Fatal(err)
 	}
 	defer func() { _ = deployments.Delete(context.Background(), name, metav1.DeleteOptions{}) }()
-	s := watchers.OpenLogSet(h, watchers.LogSetOptions{Namespace: namespace, Tail: -1, Match: func(r feed.Row) bool { return r.(*kinds.PodRow).Workload.Name == name }})
+	s := podlogs.OpenSet(h, podlogs.SetOptions{Namespace: namespace, Tail: -1, Match: func(r feed.Row) bool { return r.(*kinds.PodRow).Workload.Name == name }})
 	defer s.Close()
 	next := map[string]int{} // by pod: how many lines have come
 	until := func(pods int) {

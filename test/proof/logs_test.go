@@ -16,7 +16,7 @@ import (
 
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testnode"
-	"fathom/watchers"
+	"fathom/watchers/podlogs"
 )
 
 // testRestartedKubelet follows a log while the kubelet is killed and starts again. In a short log, nothing is missing afterwards. A long one is rotated
@@ -27,7 +27,7 @@ func testRestartedKubelet(t *testing.T, c *testcluster.Cluster) {
 			for i in $(seq 700); do echo "$i $pad"; sleep 0.01; done`, padding)))
 		pod.Spec.RestartPolicy = corev1.RestartPolicyNever
 		applyPod(t, c, pod)
-		log := readLog(t, c, watchers.LogOptions{Pod: name, Tail: -1})
+		log := readLog(t, c, podlogs.Options{Pod: name, Tail: -1})
 		restarted, ended := false, false
 		testcluster.Eventually(t, 2*time.Minute, "the end of the log of "+name, func() error {
 			ended = log.stream.Ended()

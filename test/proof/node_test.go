@@ -23,6 +23,7 @@ import (
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testnode"
 	"fathom/watchers"
+	"fathom/watchers/podlogs"
 )
 
 // TestProofNode runs real containers under a real kubelet, and compares what fathom says of them with what kubectl says.
@@ -88,11 +89,11 @@ func testRealLogs(t *testing.T, c *testcluster.Cluster) {
 		testnode.Container("app", `echo to stderr >&2; sleep 1; seq 500; echo; echo '  indented'; printf '10%%\r20%%\n'
 			head -c 40000 /dev/zero | tr '\0' x; echo; echo ends`+stays),
 		testnode.Container("proxy", `for i in $(seq 100); do echo "proxy $i"; sleep 0.02; done; echo ends`+stays)))
-	log := readLog(t, c, watchers.LogOptions{Pod: "logs", Tail: -1})
+	log := readLog(t, c, podlogs.Options{Pod: "logs", Tail: -1})
 	for _, container := range []string{"app", "proxy"} {
 		log.is(t, container, kubectlLogs(t, c, "ends", "logs", "-c", container))
 	}
-	tail := readLog(t, c, watchers.LogOptions{Pod: "logs", Containers: []string{"app"}, Tail: 20})
+	tail := readLog(t, c, podlogs.Options{Pod: "logs", Containers: []string{"app"}, Tail: 20})
 	tail.is(t, "app", c.Kubectl(t, "logs", "--timestamps", "logs", "-c", "app", "--tail=20"))
 }
 
@@ -101,7 +102,7 @@ func testRealRestart(t *testing.T, c *testcluster.Cluster) {
 	pod := testnode.Pod("web", testnode.Container("app", `echo "begins $(cat /proc/uptime)"; until [ -e /tmp/end ]; do sleep 0.1; done; echo ends; exit 3`))
 	applyPod(t, c, pod)
 	kubectlLogs(t, c, "begins", "web")
-	log := readLog(t, c, watchers.LogOptions{Pod: "web", Tail: -1})
+	log := readLog(t, c, podlogs.Options{Pod: "web", Tail: -1})
 	term := c.Open(t, 160, 40, "-c 'pods default /web'")
 	term.WaitFor("1/1", "Running")
 	term.Type("l")
@@ -113,7 +114,7 @@ func testRealRestart(t *testing.T, c *testcluster.Cluster) {
 	want := before + restarted + kubectlLogs(t, c, "begins", "web")
 	log.is(t, "app", want)
 	term.WaitFor("ends", "─ app restarted at ", " after exit code 3 (Error) ─")
-	previous := readLog(t, c, watchers.LogOptions{Pod: "web", Previous: true, Tail: -1})
+	previous := readLog(t, c, podlogs.Options{Pod: "web", Previous: true, Tail: -1})
 	previous.is(t, "app", before+"─ end of the previous log\n")
 
 	c.Kubectl(t, "delete", "pod", "web")
@@ -131,7 +132,7 @@ func testRotatedLog(t *testing.T, c *testcluster.Cluster) {
 	pod.Spec.RestartPolicy = corev1.RestartPolicyNever
 	applyPod(t, c, pod)
 	begins := kubectlLogs(t, c, "begins", "busy")
-	log := readLog(t, c, watchers.LogOptions{Pod: "busy", Tail: -1})
+	log := readLog(t, c, podlogs.Options{Pod: "busy", Tail: -1})
 	log.is(t, "app", begins)
 	theirs, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	if err != nil {
@@ -163,7 +164,7 @@ func testRotatedLog(t *testing.T, c *testcluster.Cluster) {
 	if n := strings.Count(left, "\n"); n > 400 {
 		t.Errorf("the log was not rotated: %d lines are left", n)
 	}
-	again := readLog(t, c, watchers.LogOptions{Pod: "busy", Tail: -1})
+	again := readLog(t, c, podlogs.Options{Pod: "busy", Tail: -1})
 	again.is(t, "app", left+"─ app terminated at #, exit code 0 (Completed)\n")
 }
 
@@ -192,11 +193,11 @@ func kubectlLogs(t *testing.T, c *testcluster.Cluster, line string, args ...stri
 
 // podLog is what fathom has read of a log.
 type podLog struct {
-	stream *watchers.LogStream
-	lines  []watchers.LogLine
+	stream *podlogs.Stream
+	lines  []podlogs.Line
 }
 
-func readLog(t *testing.T, c *testcluster.Cluster, opt watchers.LogOptions) *podLog {
+func readLog(t *testing.T, c *testcluster.Cluster, opt podlogs.Options) *podLog {
 	t.Helper()
 	cfg, err := clientcmd.BuildConfigFromFlags("", c.Kubeconfig())
 	if err != nil {
@@ -209,7 +210,7 @@ func readLog(t *testing.T, c *testcluster.Cluster, opt watchers.LogOptions) *pod
 		t.Fatal(err)
 	}
 	opt.Namespace = corev1.NamespaceDefault
-	return &podLog{stream: watchers.OpenLogs(hub, opt)}
+	return &podLog{stream: podlogs.Open(hub, opt)}
 }
 
 var clock = regexp.MustCompile(`\d\d:\d\d:\d\d`)

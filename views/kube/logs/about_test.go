@@ -8,9 +8,9 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views/kube"
-	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/podlogs"
 )
 
 // source is a log that says what it is told to.
@@ -20,12 +20,12 @@ type source struct {
 	unfinished int64
 }
 
-func (s *source) Drain(int) []watchers.LogLine { return nil }
-func (s *source) Dropped() uint64              { return 0 }
-func (s *source) Unfinished() int64            { return s.unfinished }
-func (s *source) Ended() bool                  { return s.ended }
-func (s *source) State() feed.State            { return s.state }
-func (s *source) Close()                       {}
+func (s *source) Drain(int) []podlogs.Line { return nil }
+func (s *source) Dropped() uint64          { return 0 }
+func (s *source) Unfinished() int64        { return s.unfinished }
+func (s *source) Ended() bool              { return s.ended }
+func (s *source) State() feed.State        { return s.state }
+func (s *source) Close()                   {}
 
 // A log without lines says why.
 func TestEmptyLogsSayWhy(t *testing.T) {
@@ -34,13 +34,13 @@ func TestEmptyLogsSayWhy(t *testing.T) {
 	if !ok {
 		t.Fatal("a selector is refused")
 	}
-	in := watchers.LogOptions{Namespace: "shop"}
-	one := watchers.LogOptions{Namespace: "shop", Pod: "web-0"}
+	in := podlogs.Options{Namespace: "shop"}
+	one := podlogs.Options{Namespace: "shop", Pod: "web-0"}
 	previous, last := one, one
 	previous.Previous, last.Since = true, 5*time.Minute
 	for _, tt := range []struct {
 		ref      pane.Ref
-		opts     watchers.LogOptions
+		opts     podlogs.Options
 		matching int // pods
 		source
 		want string
@@ -49,8 +49,8 @@ func TestEmptyLogsSayWhy(t *testing.T) {
 		{ofWorkload, in, 0, source{}, "deployment/web has no pods."},
 		{pane.Ref{}, in, 0, source{}, "No pods in shop."},
 		{pane.Ref{}, in, 3, source{}, "None of the 3 pods has started yet."},
-		{pane.Ref{}, watchers.LogOptions{Previous: true}, 3, source{}, "None of the 3 pods has been restarted: there are no previous logs."},
-		{pane.Ref{}, watchers.LogOptions{Previous: true}, 1, source{}, "The pod has not been restarted: there is no previous log."},
+		{pane.Ref{}, podlogs.Options{Previous: true}, 3, source{}, "None of the 3 pods has been restarted: there are no previous logs."},
+		{pane.Ref{}, podlogs.Options{Previous: true}, 1, source{}, "The pod has not been restarted: there is no previous log."},
 		{pane.Ref{}, previous, 0, source{ended: true}, "web-0 has not been restarted: there is no previous log."},
 		{pane.Ref{}, one, 0, source{}, "Nothing has been logged yet."},
 		{pane.Ref{}, last, 0, source{}, "Nothing was logged in the last 5m."},

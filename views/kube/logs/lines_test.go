@@ -11,7 +11,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/ui/text"
-	"fathom/watchers"
+	"fathom/watchers/podlogs"
 )
 
 // linesOfShop are lines as containers write them: JSON, logfmt, plain.
@@ -135,11 +135,11 @@ func TestSaveLogLines(t *testing.T) {
 // Pods have short names, and those of their workload only where there are several. Only containers that are not alone are named. A file has the full names.
 func TestNamesOfPodsInLogs(t *testing.T) {
 	n := logNames{of: "web"}
-	prefix := n.prefix(&watchers.LogLine{Namespace: "shop", Pod: "web-7d4f9c5b68-x2k4p", Container: "app", Only: true})
+	prefix := n.prefix(&podlogs.Line{Namespace: "shop", Pod: "web-7d4f9c5b68-x2k4p", Container: "app", Only: true})
 	if short, full := prefix[0].Text.String(), n.full(prefix).String(); short != "x2k4p" || full != "shop/web-7d4f9c5b68-x2k4p" {
 		t.Errorf("a pod with one container is %q, in full %q", short, full)
 	}
-	if prefix := n.prefix(&watchers.LogLine{Container: "app", Only: true}); prefix != nil {
+	if prefix := n.prefix(&podlogs.Line{Container: "app", Only: true}); prefix != nil {
 		t.Errorf("the only container of a single pod is named %v", prefix)
 	}
 	for _, tt := range []struct{ of, pod, container, want string }{
@@ -148,7 +148,7 @@ func TestNamesOfPodsInLogs(t *testing.T) {
 		{"db", "db-0", "db", "db-0"}, {"", "alone", "a", "alone a"},
 	} {
 		n := logNames{of: tt.of}
-		if got := n.prefix(&watchers.LogLine{Namespace: "shop", Pod: tt.pod, Container: tt.container})[0].Text.String(); got != tt.want {
+		if got := n.prefix(&podlogs.Line{Namespace: "shop", Pod: tt.pod, Container: tt.container})[0].Text.String(); got != tt.want {
 			t.Errorf("%s %s of %q is %q, want %q", tt.pod, tt.container, tt.of, got, tt.want)
 		}
 	}

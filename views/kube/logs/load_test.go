@@ -10,8 +10,8 @@ import (
 
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/podlogs"
 )
 
 // firehose is a log that brings perFrame lines with each frame.
@@ -19,12 +19,12 @@ type firehose struct{ sent int }
 
 const perFrame = 10_000
 
-func (f *firehose) Drain(int) []watchers.LogLine {
-	out := make([]watchers.LogLine, perFrame)
+func (f *firehose) Drain(int) []podlogs.Line {
+	out := make([]podlogs.Line, perFrame)
 	for i := range out {
 		f.sent++
 		line := fmt.Sprintf(`{"level":"info","msg":"order accepted","trace_id":"0123456789abcdef","order":%d,"customer":{"tier":"gold"}}`, f.sent)
-		out[i] = watchers.LogLine{Pod: "web-0", Container: "app", Time: time.Now(), Text: line}
+		out[i] = podlogs.Line{Pod: "web-0", Container: "app", Time: time.Now(), Text: line}
 	}
 	return out
 }

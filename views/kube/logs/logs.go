@@ -21,8 +21,8 @@ import (
 	"fathom/views/filter"
 	"fathom/views/kube"
 	"fathom/views/list"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/podlogs"
 )
 
 // Bounds of the log that is kept for one pane.
@@ -36,7 +36,7 @@ type logsPane struct {
 	views.Filtered
 	env        *views.Env
 	stream     logSource // nil while it is closed
-	opts       watchers.LogOptions
+	opts       podlogs.Options
 	containers []string // that one can choose from
 	matching   int      // pods, if these are several, with or without a log
 	pods       int      // those that are followed
@@ -58,7 +58,7 @@ type logsPane struct {
 
 // logSource is the log of one pod, or those of several.
 type logSource interface {
-	Drain(max int) []watchers.LogLine
+	Drain(max int) []podlogs.Line
 	Dropped() uint64
 	Unfinished() int64
 	Ended() bool
@@ -110,7 +110,7 @@ func newLogs(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &logsPane{env: env, Filtered: views.Filtered{Opened: r}, ring: text.NewRing(logLines, logBytes)}
 	p.view = text.NewLogView(env.Theme, p.ring)
 	p.view.SetPaint(p.paint)
-	p.opts = watchers.LogOptions{Namespace: r.Namespace, Tail: tailLines, Previous: r.View == "logs-previous"}
+	p.opts = podlogs.Options{Namespace: r.Namespace, Tail: tailLines, Previous: r.View == "logs-previous"}
 	if r.Where == nil {
 		p.opts.Namespace, p.opts.Pod = cmp.Or(r.Object.Namespace, r.Namespace), r.Object.Name
 	}
@@ -130,15 +130,15 @@ func (p *logsPane) Open() {
 	p.empty()
 	p.state = feed.State{Phase: feed.Connecting}
 	if p.single() {
-		p.stream = watchers.OpenLogs(p.env.Hub, p.opts)
+		p.stream = podlogs.Open(p.env.Hub, p.opts)
 		return
 	}
-	o := watchers.LogSetOptions{Namespace: p.opts.Namespace, Previous: p.opts.Previous, Since: p.opts.Since, Tail: p.opts.Tail, Container: strings.Join(p.opts.Containers, "")}
+	o := podlogs.SetOptions{Namespace: p.opts.Namespace, Previous: p.opts.Previous, Since: p.opts.Since, Tail: p.opts.Tail, Container: strings.Join(p.opts.Containers, "")}
 	if w := p.Opened.Where; w != nil {
 		o.Within, o.Match = w.Within, w.Match
 	}
 	p.names.of = p.Opened.Object.Name
-	p.stream = watchers.OpenLogSet(p.env.Hub, o)
+	p.stream = podlogs.OpenSet(p.env.Hub, o)
 }
 
 // follow follows the log or stays where it is, also once the filter is cleared.
@@ -195,11 +195,11 @@ func (p *logsPane) Sync() bool {
 func (p *logsPane) count() bool {
 	matching, pods, waiting, names := p.matching, p.pods, p.waiting, p.containers
 	switch s := p.stream.(type) {
-	case *watchers.LogSet:
+	case *podlogs.Set:
 		p.matching = s.Matching()
 		p.pods, p.waiting = s.Pods()
 		p.containers = s.Containers()
-	case *watchers.LogStream:
+	case *podlogs.Stream:
 		if all, more := s.Containers(); len(p.opts.Containers) == 0 && len(all) > 0 {
 			p.containers, p.waiting = all, more // with those of kubectl debug, which a list does not know
 		}
@@ -208,7 +208,7 @@ func (p *logsPane) count() bool {
 }
 
 // take adds a line. A note is drawn across the pane, so that nobody takes it for a line of the log.
-func (p *logsPane) take(l watchers.LogLine) {
+func (p *logsPane) take(l podlogs.Line) {
 	if !l.Note {
 		p.ring.Append(p.line(l))
 		return
@@ -221,7 +221,7 @@ func (p *logsPane) take(l watchers.LogLine) {
 }
 
 // line is a line of a log with the pod and the container that wrote it.
-func (p *logsPane) line(l watchers.LogLine) text.Line {
+func (p *logsPane) line(l podlogs.Line) text.Line {
 	out := Line(l)
 	if p.single() {
 		l.Namespace, l.Pod = "", ""
@@ -231,7 +231,7 @@ func (p *logsPane) line(l watchers.LogLine) text.Line {
 }
 
 // Line is a line of a log without its container.
-func Line(l watchers.LogLine) text.Line {
+func Line(l podlogs.Line) text.Line {
 	out := text.Line{Time: l.Time.Local(), Text: l.Text}
 	if l.Cut > 0 {
 		out.Text += fmt.Sprintf(" (%s more in this line)", figure.Bytes(int64(l.Cut)))

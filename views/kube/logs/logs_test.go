@@ -15,13 +15,13 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
-	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/podlogs"
 )
 
 func logPane(lines int) *logsPane {
 	env := &views.Env{Process: &views.Process{Theme: theme.New(theme.Options{}), Now: time.Now}}
-	p := &logsPane{env: env, Filtered: views.Filtered{Opened: pane.Ref{View: "logs", Object: pane.Object{Namespace: "shop", Name: "web-0"}}}, ring: text.NewRing(lines, logBytes), opts: watchers.LogOptions{Pod: "web-0"}}
+	p := &logsPane{env: env, Filtered: views.Filtered{Opened: pane.Ref{View: "logs", Object: pane.Object{Namespace: "shop", Name: "web-0"}}}, ring: text.NewRing(lines, logBytes), opts: podlogs.Options{Pod: "web-0"}}
 	p.view = text.NewLogView(env.Theme, p.ring)
 	return p
 }
@@ -99,8 +99,8 @@ func TestNotesAreNoLogLines(t *testing.T) {
 		p := logPane(10)
 		p.env.Theme = theme.New(theme.Options{ASCII: ascii})
 		p.view = text.NewLogView(p.env.Theme, p.ring)
-		p.take(watchers.LogLine{Container: "app", Text: "one"})
-		p.take(watchers.LogLine{Container: "app", Text: "web-0 was replaced at 13:02:41", Note: true})
+		p.take(podlogs.Line{Container: "app", Text: "one"})
+		p.take(podlogs.Line{Container: "app", Text: "web-0 was replaced at 13:02:41", Note: true})
 		rule := "─"
 		if ascii {
 			rule = "-"

@@ -8,7 +8,7 @@ import (
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/draw"
-	"fathom/watchers"
+	"fathom/watchers/podlogs"
 )
 
 // logNames tells the lines of several containers apart: by colour, and by a name as short as they allow. They share a column.
@@ -39,7 +39,7 @@ func (n *logNames) full(prefix []draw.Span) logName {
 const mostName = 24
 
 // prefix is what stands before a line.
-func (n *logNames) prefix(l *watchers.LogLine) []draw.Span {
+func (n *logNames) prefix(l *podlogs.Line) []draw.Span {
 	key := logName{l.Namespace, l.Pod, l.Container}
 	if l.Only {
 		key.container = ""

@@ -25,6 +25,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/podlogs"
 )
 
 // about is what a preview says about an object.
@@ -343,7 +344,7 @@ func (s *subject) logOf(p *kinds.PodRow) {
 
 // logOfPod returns the most relevant log of a pod.
 func logOfPod(pod *corev1.Pod, now time.Time) logOf {
-	name, previous, crashed := watchers.TellingContainer(pod, now)
+	name, previous, crashed := podlogs.TellingContainer(pod, now)
 	return logOf{namespace: pod.Namespace, pod: pod.Name, container: name, previous: previous, crashed: crashed}
 }
 

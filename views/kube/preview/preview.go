@@ -24,9 +24,9 @@ import (
 	"fathom/views/document"
 	"fathom/views/kube"
 	"fathom/views/kube/logs"
-	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/podlogs"
 )
 
 // View is the preview next to a list.
@@ -108,7 +108,7 @@ func (p *preview) Refresh() tea.Cmd {
 
 // previewLog is the end of a log.
 type previewLog struct {
-	lines []watchers.LogLine
+	lines []podlogs.Line
 	err   error
 }
 
@@ -136,7 +136,7 @@ func (p *preview) readLog() tea.Cmd {
 	}
 	late := func(err error) tea.Msg { return previewLog{err: err} }
 	return p.env.Go(views.Job{What: "reading a log for a preview", For: p, Reads: &p.reads, Late: late}, func(ctx context.Context) tea.Msg {
-		lines, err := watchers.Tail(ctx, p.env.Hub, l.namespace, l.pod, l.container, l.previous, logTail)
+		lines, err := podlogs.Tail(ctx, p.env.Hub, l.namespace, l.pod, l.container, l.previous, logTail)
 		return previewLog{lines, err}
 	})
 }
@@ -373,7 +373,7 @@ var (
 )
 
 // causeOf returns the index of the log line that explains why the program ended, or -1.
-func causeOf(lines []watchers.LogLine) int {
+func causeOf(lines []podlogs.Line) int {
 	for _, says := range []*regexp.Regexp{fatalLine, errorLine} {
 		for i, l := range slices.Backward(lines) {
 			if says.MatchString(l.Text) {

@@ -18,6 +18,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/podlogs"
 )
 
 const shopPath = "/api/v1/namespaces/shop/"
@@ -119,9 +120,9 @@ func TestCauseOf(t *testing.T) {
 		`{"level":"info"}` + "\n" + `{"level":"fatal","msg":"x"}`:                     `{"level":"fatal","msg":"x"}`,
 		"all\nis well": "",
 	} {
-		var lines []watchers.LogLine
+		var lines []podlogs.Line
 		for l := range strings.SplitSeq(log, "\n") {
-			lines = append(lines, watchers.LogLine{Text: l})
+			lines = append(lines, podlogs.Line{Text: l})
 		}
 		got := ""
 		if i := causeOf(lines); i >= 0 {

@@ -1,4 +1,6 @@
-package watchers
+// Package podlogs follows the logs of a pod, or of a set of pods, across restarts and lost connections, and merges their lines
+// in the order of time. Only an API server has logs.
+package podlogs
 
 import (
 	"context"
@@ -13,21 +15,22 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/internal/run"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 // Limits of a log stream.
 const (
-	MaxLogLine = 64 << 10 // bytes kept of each line
-	logLines   = 50000    // lines queued for the UI, which looks four times a second over SSH
-	logBytes   = 16 << 20 // bytes of lines queued for the UI
+	MaxLine  = 64 << 10 // bytes kept of each line
+	logLines = 50000    // lines queued for the UI, which looks four times a second over SSH
+	logBytes = 16 << 20 // bytes of lines queued for the UI
 	// maxLogStreams limits how many containers are followed at once. Each needs a stream from the API server and one
 	// from the kubelet.
 	maxLogStreams = 32
 )
 
-// LogOptions selects the log to read.
-type LogOptions struct {
+// Options selects the log to read.
+type Options struct {
 	Namespace, Pod string
 	Containers     []string      // if empty, all containers of the pod, init containers first
 	Previous       bool          // read the container's previous run; the stream ends after it
@@ -35,27 +38,27 @@ type LogOptions struct {
 	Tail           int64         // lines per container to begin with; all if negative, and all within Since if 0
 	// Health returns whether the server responds, because a server that hangs does not end its log streams. If nil, the
 	// hub's heartbeat is used.
-	Health func() Health
+	Health func() watchers.Health
 }
 
-// LogLine is one line of a log. Text is untrusted. The line end and the server's timestamp have been removed.
-type LogLine struct {
+// Line is one line of a log. Text is untrusted. The line end and the server's timestamp have been removed.
+type Line struct {
 	Namespace, Pod, Container string
 
 	Time time.Time // zero if the server sent none
 	Text string
-	Cut  int  // bytes that were cut because the line was longer than MaxLogLine
+	Cut  int  // bytes that were cut because the line was longer than MaxLine
 	Note bool // Text is not from the log but a message from fathom, such as a reconnect or the end of a container
 	Only bool // no other container of the pod is read
 
 	order time.Time // sort time among the lines of other containers
 }
 
-// LogStream reads the logs of one pod. Its methods are safe for concurrent use.
-type LogStream struct {
+// Stream reads the logs of one pod. Its methods are safe for concurrent use.
+type Stream struct {
 	g    *run.Group
 	kube kubernetes.Interface
-	opt  LogOptions
+	opt  Options
 
 	reader podReader
 	latest atomic.Value // string: the UID of the pod that was read last; another one may have taken the name
@@ -67,15 +70,15 @@ type LogStream struct {
 	told  map[podNews]bool // what was said about the pod
 }
 
-// OpenLogs starts reading the logs of a pod, and does not block. It uses the hub's connections, so the hub's heartbeat
+// Open starts reading the logs of a pod, and does not block. It uses the hub's connections, so the hub's heartbeat
 // covers them. The stream ends with the hub or when Close is called. Without an API server it is unsupported.
-func OpenLogs(h *Hub, opt LogOptions) *LogStream {
+func Open(h *watchers.Hub, opt Options) *Stream {
 	if opt.Health == nil {
 		opt.Health = h.Health
 	}
-	s := &LogStream{g: h.Group(), kube: h.Client(), opt: opt, state: feed.State{Phase: feed.Connecting, Since: time.Now()}}
+	s := &Stream{g: h.Group(), kube: h.Client(), opt: opt, state: feed.State{Phase: feed.Connecting, Since: time.Now()}}
 	if s.kube == nil {
-		s.state = feed.State{Phase: feed.Unsupported, Since: time.Now(), Why: ErrNoKube.Error()}
+		s.state = feed.State{Phase: feed.Unsupported, Since: time.Now(), Why: watchers.ErrNoKube.Error()}
 		return s
 	}
 	if n := len(opt.Containers); n > 0 { // the lines of other pods wait for those of this one from now on
@@ -86,10 +89,10 @@ func OpenLogs(h *Hub, opt LogOptions) *LogStream {
 }
 
 // Drain returns up to max lines that have arrived, oldest first across all containers. It never blocks.
-func (s *LogStream) Drain(max int) []LogLine { return merge(s.followed(), max) }
+func (s *Stream) Drain(max int) []Line { return merge(s.followed(), max) }
 
 // open returns how many containers are followed or will be.
-func (s *LogStream) open() int {
+func (s *Stream) open() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := len(s.names)
@@ -102,7 +105,7 @@ func (s *LogStream) open() int {
 }
 
 // drained reports whether all lines that have arrived were taken.
-func (s *LogStream) drained() bool {
+func (s *Stream) drained() bool {
 	for _, p := range s.followed() {
 		if _, more := p.q.oldest(); more {
 			return false
@@ -111,21 +114,21 @@ func (s *LogStream) drained() bool {
 	return true
 }
 
-func (s *LogStream) followed() []*logPart {
+func (s *Stream) followed() []*logPart {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.parts[:len(s.parts):len(s.parts)]
 }
 
 // only reports whether a single container of the pod is read.
-func (s *LogStream) only() bool {
+func (s *Stream) only() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.names) == 1
 }
 
 // Dropped returns how many lines were lost because nobody read them in time.
-func (s *LogStream) Dropped() (n uint64) {
+func (s *Stream) Dropped() (n uint64) {
 	for _, p := range s.followed() {
 		n += p.q.droppedLines()
 	}
@@ -133,7 +136,7 @@ func (s *LogStream) Dropped() (n uint64) {
 }
 
 // Unfinished returns how much has arrived of a very long line whose end has not, in bytes. It returns 0 if there is none.
-func (s *LogStream) Unfinished() (n int64) {
+func (s *Stream) Unfinished() (n int64) {
 	for _, p := range s.followed() {
 		n = max(n, p.unfinished.Load())
 	}
@@ -142,14 +145,14 @@ func (s *LogStream) Unfinished() (n int64) {
 
 // Containers returns the containers whose logs are read, as far as they are known. waiting is how many have to wait
 // until others end.
-func (s *LogStream) Containers() (names []string, waiting int) {
+func (s *Stream) Containers() (names []string, waiting int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.names, len(s.names) - len(s.parts)
 }
 
 // Ended reports whether every container has terminated for good and its log has been read to the end.
-func (s *LogStream) Ended() bool {
+func (s *Stream) Ended() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range s.parts {
@@ -163,7 +166,7 @@ func (s *LogStream) Ended() bool {
 // State is Live while every container's stream is open or has ended. It is Stale while one reconnects or the server
 // does not respond, Denied if access is refused, and Unsupported if the pod does not exist. Doing is set if no
 // container is running.
-func (s *LogStream) State() feed.State {
+func (s *Stream) State() feed.State {
 	h := s.opt.Health()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -206,7 +209,7 @@ func outweighs(a, b feed.State) bool {
 }
 
 // good returns when a container's stream was last known to work. A server that hangs leaves streams open.
-func (p *logPart) good(h Health) time.Time {
+func (p *logPart) good(h watchers.Health) time.Time {
 	if !h.Down {
 		return time.Now()
 	}
@@ -217,10 +220,10 @@ func (p *logPart) good(h Health) time.Time {
 }
 
 // Close ends the stream and waits for its goroutines.
-func (s *LogStream) Close() { s.g.Stop() }
+func (s *Stream) Close() { s.g.Stop() }
 
 // setState sets the state of a container, or of the stream while its containers are not known.
-func (s *LogStream) setState(p *logPart, st feed.State) {
+func (s *Stream) setState(p *logPart, st feed.State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p == nil {
@@ -230,7 +233,7 @@ func (s *LogStream) setState(p *logPart, st feed.State) {
 	p.state = st
 }
 
-func (s *LogStream) run(ctx context.Context) {
+func (s *Stream) run(ctx context.Context) {
 	names := s.opt.Containers
 	for wait := logBackoffMin; len(names) == 0; wait = min(2*wait, logBackoffMax) {
 		pod, err := s.pod(ctx)
@@ -246,7 +249,7 @@ func (s *LogStream) run(ctx context.Context) {
 	first := min(len(names), maxLogStreams)
 	s.begin(names, first)
 	if first < len(names) {
-		s.parts[0].q.put(LogLine{Time: time.Now(), Note: true, Text: fmt.Sprintf(
+		s.parts[0].q.put(Line{Time: time.Now(), Note: true, Text: fmt.Sprintf(
 			"%d of %d containers are followed, %s to %s; the next ones when one of these has ended", first, len(names), names[0], names[first-1])})
 	}
 	for i := range names {
@@ -267,7 +270,7 @@ func (s *LogStream) run(ctx context.Context) {
 }
 
 // begin selects the first n containers to be followed, and divides the memory for queued lines among them.
-func (s *LogStream) begin(names []string, n int) {
+func (s *Stream) begin(names []string, n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.names = names
@@ -280,8 +283,8 @@ func (s *LogStream) begin(names []string, n int) {
 }
 
 // fail records an error, and returns whether retrying is pointless.
-func (s *LogStream) fail(p *logPart, verb string, err error, since time.Time) bool {
-	st := feed.State{Phase: feed.Connecting, Since: time.Now(), Why: explain(err), Resource: "pods/log"}
+func (s *Stream) fail(p *logPart, verb string, err error, since time.Time) bool {
+	st := feed.State{Phase: feed.Connecting, Since: time.Now(), Why: watchers.Explain(err), Resource: "pods/log"}
 	if !since.IsZero() {
 		st.Phase, st.Since = feed.Stale, since
 	}
@@ -298,12 +301,12 @@ func (s *LogStream) fail(p *logPart, verb string, err error, since time.Time) bo
 	return final
 }
 
-func (s *LogStream) end(p *logPart, why string) {
+func (s *Stream) end(p *logPart, why string) {
 	s.note(p, why)
 	s.finish(p, why)
 }
 
-func (s *LogStream) finish(p *logPart, why string) {
+func (s *Stream) finish(p *logPart, why string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p.ended = true
@@ -311,7 +314,7 @@ func (s *LogStream) finish(p *logPart, why string) {
 }
 
 // reconnected returns the first part of the note that a stream was reopened.
-func (s *LogStream) reconnected(p *logPart) string {
+func (s *Stream) reconnected(p *logPart) string {
 	text := "reconnected at " + figure.Clock(time.Now())
 	if len(s.followed()) > 1 {
 		return p.name + ": " + text
@@ -326,7 +329,7 @@ type podNews struct {
 }
 
 // tell is like note, for what has happened to the pod and not only to a container. The first container to find out says it.
-func (s *LogStream) tell(p *logPart, news podNews, text string) {
+func (s *Stream) tell(p *logPart, news podNews, text string) {
 	s.mu.Lock()
 	told := s.told[news]
 	if s.told == nil {
@@ -339,8 +342,8 @@ func (s *LogStream) tell(p *logPart, news podNews, text string) {
 	}
 }
 
-func (s *LogStream) note(p *logPart, text string) {
-	l := LogLine{Namespace: s.opt.Namespace, Pod: s.opt.Pod, Container: p.name, Time: time.Now(), Text: text, Note: true}
+func (s *Stream) note(p *logPart, text string) {
+	l := Line{Namespace: s.opt.Namespace, Pod: s.opt.Pod, Container: p.name, Time: time.Now(), Text: text, Note: true}
 	p.stamp(&l)
 	p.q.put(l)
 }

@@ -1,4 +1,4 @@
-package watchers
+package podlogs
 
 import (
 	"context"
@@ -26,14 +26,14 @@ func (p *logPart) hold(d time.Duration) { p.until.Store(time.Now().Add(d).UnixNa
 
 // stamp sets the line's position among the lines of other containers. Notes and lines without a time go behind the line
 // before them.
-func (p *logPart) stamp(l *LogLine) {
+func (p *logPart) stamp(l *Line) {
 	if !l.Note && l.Time.After(p.last) {
 		p.last = l.Time
 	}
 	l.order = p.last
 }
 
-func (p *logPart) put(ctx context.Context, lines ...LogLine) bool {
+func (p *logPart) put(ctx context.Context, lines ...Line) bool {
 	for i := range lines {
 		p.stamp(&lines[i])
 	}
@@ -44,12 +44,12 @@ var endOfTime = time.Unix(1<<40, 0)
 
 // merge takes up to max lines from the queues, ordered by time. If a container has no line queued but may still deliver
 // an older one, the others wait for it, for a fraction of a second at most.
-func merge(parts []*logPart, max int) []LogLine {
+func merge(parts []*logPart, max int) []Line {
 	queued := 0
 	for _, p := range parts {
 		queued += p.q.attend()
 	}
-	out := make([]LogLine, 0, min(max, queued))
+	out := make([]Line, 0, min(max, queued))
 	now := time.Now().UnixNano()
 	for len(out) < max {
 		var first *logPart

@@ -1,4 +1,4 @@
-package watchers
+package podlogs
 
 import (
 	"fmt"
@@ -14,7 +14,9 @@ import (
 
 	"fathom/internal/run"
 	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testwatch"
+	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
@@ -66,7 +68,7 @@ func TestPodsJoinAndLeaveALogSet(t *testing.T) {
 	end0, never := make(chan struct{}), make(chan struct{})
 	zero := logged(a, "web-0", "1", end0, "2026-01-02T03:04:01Z one", "2026-01-02T03:04:03Z three")
 	servePodList(a, events, zero, logged(a, "web-1", "2", never, "2026-01-02T03:04:02Z two", "2026-01-02T03:04:04Z four"))
-	s := OpenLogSet(hubOf(a, Options{}), LogSetOptions{Namespace: "shop", Tail: 100})
+	s := OpenSet(testorigin.HubOf(a, watchers.Options{}), SetOptions{Namespace: "shop", Tail: 100})
 	defer s.Close()
 	var lines, notes []string
 	has := func(what string, ok func() bool) {
@@ -107,7 +109,7 @@ func TestReplacedPodIsReadOnce(t *testing.T) {
 	end0, end1, never := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	old := logged(a, "job", "1", end0, "2026-01-02T03:04:01Z old")
 	servePodList(a, events, old)
-	s := OpenLogSet(hubOf(a, Options{}), LogSetOptions{Namespace: "shop", Tail: 100})
+	s := OpenSet(testorigin.HubOf(a, watchers.Options{}), SetOptions{Namespace: "shop", Tail: 100})
 	defer s.Close()
 	read := map[string]int{}
 	has := func(what string, ok func() bool) {
@@ -150,7 +152,7 @@ func TestInitContainersEndQuietly(t *testing.T) {
 			testwatch.WaitFor(r, never)
 		}
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web-0", Containers: []string{"init", "app"}})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web-0", Containers: []string{"init", "app"}})
 	defer s.Close()
 	var got []string
 	testwatch.Within(t, func() string { return fmt.Sprintf("%q, %+v", got, s.State()) }, func() bool {
@@ -179,7 +181,7 @@ func TestLogSetIsBounded(t *testing.T) {
 		pods = append(pods, p)
 	}
 	servePodList(a, events, pods...)
-	s := OpenLogSet(hubOf(a, Options{}), LogSetOptions{Namespace: "shop", Tail: 100})
+	s := OpenSet(testorigin.HubOf(a, watchers.Options{}), SetOptions{Namespace: "shop", Tail: 100})
 	defer s.Close()
 	from := map[string]bool{}
 	until := func(followed, waiting, heard int) {
@@ -212,9 +214,9 @@ func TestLogSetIsBounded(t *testing.T) {
 func TestLogSetAddsPods(t *testing.T) {
 	g := run.NewGroup(t.Context(), nil)
 	defer g.Stop()
-	h := NewHubOf(g, nil, Options{}) // nothing is requested
-	s := &LogSet{hub: h, notes: &logPart{q: newLineQueue(100, 1<<20)}, pods: map[string]*logMember{}, read: map[string]string{}, waiting: map[string]bool{},
-		there: map[string]*kinds.PodRow{}, opt: LogSetOptions{Tail: 300}}
+	h := watchers.NewHubOf(g, nil, watchers.Options{}) // nothing is requested
+	s := &Set{hub: h, notes: &logPart{q: newLineQueue(100, 1<<20)}, pods: map[string]*logMember{}, read: map[string]string{}, waiting: map[string]bool{},
+		there: map[string]*kinds.PodRow{}, opt: SetOptions{Tail: 300}}
 	is := func(name string, age int, phase string, containers kinds.Names) {
 		s.there["shop/"+name] = &kinds.PodRow{Meta: kinds.Meta{Namespace: "shop", Name: name, UID: "uid-" + name, Created: time.Unix(int64(1e9-age), 0)}, Node: "n1",
 			PodTemplate: &kinds.PodTemplate{Containers: containers}, PodState: &kinds.PodState{Phase: phase, Status: phase}}

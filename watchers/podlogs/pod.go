@@ -1,4 +1,4 @@
-package watchers
+package podlogs
 
 import (
 	"context"
@@ -24,7 +24,7 @@ type podReader struct {
 }
 
 // pod returns the current pod.
-func (s *LogStream) pod(ctx context.Context) (*corev1.Pod, error) {
+func (s *Stream) pod(ctx context.Context) (*corev1.Pod, error) {
 	r, since := &s.reader, time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()

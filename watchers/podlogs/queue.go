@@ -1,4 +1,4 @@
-package watchers
+package podlogs
 
 import (
 	"bufio"
@@ -24,7 +24,7 @@ type lineQueue struct {
 	maxLines, maxBytes int
 
 	mu      sync.Mutex
-	lines   []LogLine // starting at head
+	lines   []Line // starting at head
 	head    int
 	bytes   int
 	dropped uint64
@@ -41,16 +41,16 @@ func (q *lineQueue) full() bool {
 }
 
 // put appends a line, dropping the oldest ones if the queue is full.
-func (q *lineQueue) put(l LogLine) {
+func (q *lineQueue) put(l Line) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.add(l)
 }
 
-func (q *lineQueue) add(l LogLine) {
+func (q *lineQueue) add(l Line) {
 	for q.full() {
 		q.bytes -= len(q.lines[q.head].Text)
-		q.lines[q.head] = LogLine{}
+		q.lines[q.head] = Line{}
 		q.head++
 		q.dropped++
 	}
@@ -64,7 +64,7 @@ func (q *lineQueue) add(l LogLine) {
 }
 
 // putWait is like put for several lines, but first waits for room, unless the queue is unattended. It returns false if ctx has ended.
-func (q *lineQueue) putWait(ctx context.Context, lines ...LogLine) bool {
+func (q *lineQueue) putWait(ctx context.Context, lines ...Line) bool {
 	for {
 		q.mu.Lock()
 		wait := unattended - time.Since(q.drained)
@@ -101,7 +101,7 @@ func (q *lineQueue) oldest() (at time.Time, ok bool) {
 }
 
 // drainUntil moves lines that are not newer than end to out, until that has max lines.
-func (q *lineQueue) drainUntil(out []LogLine, end time.Time, max int) []LogLine {
+func (q *lineQueue) drainUntil(out []Line, end time.Time, max int) []Line {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	from := q.head
@@ -143,7 +143,7 @@ func newLineReader(r io.Reader) *lineReader {
 // call. A last line without a line end counts as a line.
 func (l *lineReader) next() (line []byte, cut int, err error) {
 	// Leave room for the timestamp in front of the text.
-	const keep = MaxLogLine + 64
+	const keep = MaxLine + 64
 	l.buf = l.buf[:0]
 	l.unfinished.Store(0)
 	for {
@@ -178,18 +178,18 @@ func (l *lineReader) more() bool {
 
 // lineBatch has the lines that have arrived together. Their texts share one piece of memory.
 type lineBatch struct {
-	lines []LogLine
+	lines []Line
 	text  []byte
 	ends  []int // of the lines in text
 }
 
-func (b *lineBatch) add(l LogLine, text []byte) {
+func (b *lineBatch) add(l Line, text []byte) {
 	b.text = append(b.text, text...)
 	b.lines, b.ends = append(b.lines, l), append(b.ends, len(b.text))
 }
 
 // take returns the lines and empties the batch. They are valid until the next call of add.
-func (b *lineBatch) take() []LogLine {
+func (b *lineBatch) take() []Line {
 	lines, text, from := b.lines, string(b.text), 0
 	for i, end := range b.ends {
 		lines[i].Text, from = text[from:end], end

@@ -1,4 +1,4 @@
-package watchers
+package podlogs
 
 import (
 	"context"
@@ -16,7 +16,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testwatch"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
@@ -33,10 +35,10 @@ func logPod(a *testwatch.API, state corev1.ContainerState) {
 var clockTimes = regexp.MustCompile(`(\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d`)
 
 // said is a note, with # for every time in it.
-func said(l LogLine) string { return clockTimes.ReplaceAllString(l.Text, "#") }
+func said(l Line) string { return clockTimes.ReplaceAllString(l.Text, "#") }
 
 // collect drains a stream until it has n lines that are of the log, or has ended.
-func collect(t *testing.T, s *LogStream, n int) (lines []LogLine, notes []string) {
+func collect(t *testing.T, s *Stream, n int) (lines []Line, notes []string) {
 	t.Helper()
 	testwatch.Within(t, func() string { return fmt.Sprintf("%d lines; have %d, notes %q, %+v", n, len(lines), notes, s.State()) }, func() bool {
 		ended := s.Ended() // before the drain: nothing comes after
@@ -77,7 +79,7 @@ func TestLogsResumeWithoutGapOrDouble(t *testing.T) {
 		logPod(a, corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "Completed"}})
 		fmt.Fprint(w, strings.Join(all[1:], "\n")) // the last line has no end
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	lines, notes := collect(t, s, 0)
 	var got []string
@@ -97,36 +99,36 @@ func TestLogsResumeWithoutGapOrDouble(t *testing.T) {
 
 func TestLogStates(t *testing.T) {
 	a := testwatch.NewAPI(t)
-	h := hubOf(a, Options{BeatTimeout: 100 * time.Millisecond})
-	until := func(s *LogStream, p feed.Phase) {
+	h := testorigin.HubOf(a, watchers.Options{BeatTimeout: 100 * time.Millisecond})
+	until := func(s *Stream, p feed.Phase) {
 		t.Helper()
 		defer s.Close()
 		testwatch.Within(t, func() string { return fmt.Sprintf("phase %v; is %+v", p, s.State()) }, func() bool { return s.State().Phase == p })
 	}
-	until(OpenLogs(h, LogOptions{Namespace: "shop", Pod: "nobody"}), feed.Unsupported)
+	until(Open(h, Options{Namespace: "shop", Pod: "nobody"}), feed.Unsupported)
 	logPod(a, corev1.ContainerState{})
 	a.Handle(podPath+"/log", func(w http.ResponseWriter, _ *http.Request) {
 		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, "no")
 	})
-	until(OpenLogs(h, LogOptions{Namespace: "shop", Pod: "web"}), feed.Denied)
+	until(Open(h, Options{Namespace: "shop", Pod: "web"}), feed.Denied)
 	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) { testwatch.Stream(w, r, nil) })
-	s := OpenLogs(h, LogOptions{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
+	s := Open(h, Options{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
 	defer s.Close()
 	testwatch.Within(t, func() string { return "live" }, func() bool { return s.State().Phase == feed.Live })
 	a.Stop() // the stream stays open
 	testwatch.Within(t, func() string { return "stale" }, func() bool { return s.State().Phase == feed.Stale })
 	a.Continue()
 	testwatch.Within(t, func() string { return "live again" }, func() bool { return s.State().Phase == feed.Live })
-	if st := OpenLogs(NewHubOf(h.Group(), nil, Options{}), LogOptions{}).State(); st.Phase != feed.Unsupported {
+	if st := Open(watchers.NewHubOf(h.Group(), nil, watchers.Options{}), Options{}).State(); st.Phase != feed.Unsupported {
 		t.Errorf("without a client: %+v", st)
 	}
 }
 
 func TestLongLinesAreCut(t *testing.T) {
-	long := strings.Repeat("x", 3*MaxLogLine)
+	long := strings.Repeat("x", 3*MaxLine)
 	r := newLineReader(strings.NewReader("2026-01-02T03:04:05Z " + long + "\r\nshort\r\n\nlast"))
 	line, cut, err := r.next()
-	if err != nil || len(line)+cut != len(long)+21 || len(line) > MaxLogLine+64 {
+	if err != nil || len(line)+cut != len(long)+21 || len(line) > MaxLine+64 {
 		t.Errorf("kept %d, cut %d, %v", len(line), cut, err)
 	}
 	for _, want := range []string{"short", "", "last"} {
@@ -143,7 +145,7 @@ func TestQueueDropsTheOldestOnlyWhenNobodyReads(t *testing.T) {
 	q := newLineQueue(100, 1<<20)
 	q.drained = time.Now().Add(-2 * unattended)
 	for i := range 250 {
-		if !q.putWait(t.Context(), LogLine{Text: fmt.Sprint(i)}) {
+		if !q.putWait(t.Context(), Line{Text: fmt.Sprint(i)}) {
 			t.Fatal("put")
 		}
 	}
@@ -158,7 +160,7 @@ func TestQueueDropsTheOldestOnlyWhenNobodyReads(t *testing.T) {
 	go func() {
 		defer close(done)
 		for i := range 1000 {
-			q.putWait(context.Background(), LogLine{Text: fmt.Sprint(i)})
+			q.putWait(context.Background(), Line{Text: fmt.Sprint(i)})
 		}
 	}()
 	next := 0
@@ -187,7 +189,7 @@ func TestLogsWithoutTokens(t *testing.T) {
 			fmt.Fprintf(w, "2026-01-02T03:04:0%dZ %s\n", i, l)
 		}
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	lines, _ := collect(t, s, 0)
 	var got []string

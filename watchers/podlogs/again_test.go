@@ -1,4 +1,4 @@
-package watchers
+package podlogs
 
 import (
 	"fmt"
@@ -12,7 +12,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testwatch"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
@@ -29,7 +31,7 @@ func logServer(t *testing.T, state corev1.ContainerState, serve func(a *testwatc
 	return a, opens
 }
 
-func texts(lines []LogLine) string {
+func texts(lines []Line) string {
 	var out []string
 	for _, l := range lines {
 		out = append(out, l.Text)
@@ -57,7 +59,7 @@ func TestLogsOfACrashLoopAreQuiet(t *testing.T) {
 		}
 		fmt.Fprint(w, "failed to create fsnotify watcher: too many open files")
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	lines, notes := collect(t, s, 0)
 	if got := texts(lines); got != "one|two|failed to create fsnotify watcher: too many open files|three" {
@@ -78,7 +80,7 @@ func TestLogsAreReadToTheEndAfterABreak(t *testing.T) {
 		}
 		fmt.Fprint(w, "2026-01-02T03:04:06Z two\n")
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	if lines, notes := collect(t, s, 0); texts(lines) != "one|two" {
 		t.Errorf("lines %q, notes %q", texts(lines), notes)
@@ -97,7 +99,7 @@ func TestLogLineThatWasCutComesWhole(t *testing.T) {
 			logPod(a, logEnds)
 		}
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	if lines, _ := collect(t, s, 0); texts(lines) != "one|tw|two|three" {
 		t.Errorf("lines %q", texts(lines))
@@ -120,7 +122,7 @@ func TestLogsEndWhenPodIsDeleted(t *testing.T) {
 	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "web", Controller: new(true)}}
 	p.Spec.Containers = []corev1.Container{{Name: "app"}}
 	a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) { testwatch.Reply(w, p) })
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	if lines, notes := collect(t, s, 0); texts(lines) != "one" || strings.Join(notes, "|") != "web was gone by #" {
 		t.Errorf("lines %q, notes %q", texts(lines), notes)
@@ -139,7 +141,7 @@ func TestLogsAreStaleSinceTheStreamEnded(t *testing.T) {
 		w.(http.Flusher).Flush()
 		testwatch.WaitFor(r, release)
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	testwatch.Within(t, func() string { return fmt.Sprintf("the second stream; %+v", s.State()) }, func() bool {
 		return opens.Load() == 2 && s.State().Phase == feed.Live
@@ -163,12 +165,12 @@ func TestStaleLogsDoNotGetYounger(t *testing.T) {
 		w.(http.Flusher).Flush()
 		testwatch.WaitFor(r, release)
 	})
-	var health atomic.Pointer[Health]
-	health.Store(&Health{})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web", Health: func() Health { return *health.Load() }})
+	var health atomic.Pointer[watchers.Health]
+	health.Store(&watchers.Health{})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web", Health: func() watchers.Health { return *health.Load() }})
 	defer s.Close()
 	collect(t, s, 1)
-	health.Store(&Health{Down: true, Why: "no answer", LastOK: time.Now()})
+	health.Store(&watchers.Health{Down: true, Why: "no answer", LastOK: time.Now()})
 	hung := s.State()
 	if hung.Phase != feed.Stale || hung.Why != "no answer" {
 		t.Fatalf("while the server hangs: %+v", hung)
@@ -200,7 +202,7 @@ func TestLogsContinueAfterTemporaryDenial(t *testing.T) {
 			fmt.Fprint(w, "2026-01-02T03:04:06Z two\n")
 		}
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	testwatch.Within(t, func() string { return fmt.Sprintf("denied; %+v", s.State()) }, func() bool { return s.State().Phase == feed.Denied })
 	close(seen)
@@ -227,7 +229,7 @@ func TestThrottledLogsAreSaid(t *testing.T) {
 		}
 		fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web", Containers: []string{"app"}})
 	defer s.Close()
 	testwatch.Within(t, func() string { return fmt.Sprintf("said; %+v", s.State()) }, func() bool { return strings.HasPrefix(s.State().Why, "429") })
 	if lines, _ := collect(t, s, 0); texts(lines) != "one" {

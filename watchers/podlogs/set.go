@@ -1,4 +1,4 @@
-package watchers
+package podlogs
 
 import (
 	"cmp"
@@ -10,33 +10,34 @@ import (
 	"time"
 
 	"fathom/internal/run"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
-// maxSetStreams limits how many containers of a [LogSet] are followed at once.
+// maxSetStreams limits how many containers of a [Set] are followed at once.
 const maxSetStreams = 64
 
 // leaving is how long a pod may be missing from the set before its log is closed. Until then, its last lines are read.
 const leaving = 10 * time.Second
 
-// LogSetOptions selects the pods whose logs are read together.
-type LogSetOptions struct {
+// SetOptions selects the pods whose logs are read together.
+type SetOptions struct {
 	Namespace string              // if empty, all namespaces
 	Within    feed.Within         // the part of the selection that an index can answer
 	Match     func(feed.Row) bool // the rest; nil matches every pod
 	Container string              // read only the containers with this name; if empty, all
 	Previous  bool                // read the previous runs of containers that were restarted
-	Since     time.Duration       // as in LogOptions
-	Tail      int64               // as in LogOptions, but the lines are shared by the pods that are there at first
+	Since     time.Duration       // as in Options
+	Tail      int64               // as in Options, but the lines are shared by the pods that are there at first
 }
 
-// LogSet reads the logs of many pods in the order of time. All of its maps have pods by namespace/name. Pods join the set when they start, and leave it when they
+// Set reads the logs of many pods in the order of time. All of its maps have pods by namespace/name. Pods join the set when they start, and leave it when they
 // are gone. The number of streams is limited; Pods says how many pods have one. Its methods are safe for concurrent use.
-type LogSet struct {
-	hub   *Hub
+type Set struct {
+	hub   *watchers.Hub
 	g     *run.Group
-	opt   LogSetOptions
+	opt   SetOptions
 	feed  *feed.Feed
 	notes *logPart // what has happened to the set
 
@@ -54,24 +55,24 @@ type LogSet struct {
 
 // logMember is a pod of a set whose log is read.
 type logMember struct {
-	*LogStream
+	*Stream
 	uid  string
 	left time.Time // when it was found to be missing from the set; zero if it is there
 }
 
-// OpenLogSet starts reading the logs of a set of pods, and does not block. See [Open].
-func OpenLogSet(h *Hub, opt LogSetOptions) *LogSet {
-	s := &LogSet{hub: h, g: h.Group(), opt: opt, notes: &logPart{q: newLineQueue(1000, 1<<20)},
+// OpenSet starts reading the logs of a set of pods, and does not block. See [Open].
+func OpenSet(h *watchers.Hub, opt SetOptions) *Set {
+	s := &Set{hub: h, g: h.Group(), opt: opt, notes: &logPart{q: newLineQueue(1000, 1<<20)},
 		pods: map[string]*logMember{}, read: map[string]string{}, waiting: map[string]bool{}}
 	if h.Client() == nil {
 		return s
 	}
-	s.feed = h.Open(Key{GVR: kinds.Pods(), Namespace: opt.Namespace}, feed.Query{Match: opt.Match, Within: opt.Within})
+	s.feed = h.Open(watchers.Key{GVR: kinds.Pods(), Namespace: opt.Namespace}, feed.Query{Match: opt.Match, Within: opt.Within})
 	s.g.Go("logs of a set of pods", s.run)
 	return s
 }
 
-func (s *LogSet) run(ctx context.Context) {
+func (s *Set) run(ctx context.Context) {
 	for {
 		for _, gone := range s.update(s.feed.Snapshot()) {
 			gone.Close()
@@ -83,7 +84,7 @@ func (s *LogSet) run(ctx context.Context) {
 }
 
 // update adds and removes pods, and returns the streams to close.
-func (s *LogSet) update(snap *feed.Snapshot) (done []*LogStream) {
+func (s *Set) update(snap *feed.Snapshot) (done []*Stream) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.begun && snap.State.Phase != feed.Live && snap.State.Phase != feed.Stale {
@@ -94,7 +95,7 @@ func (s *LogSet) update(snap *feed.Snapshot) (done []*LogStream) {
 		s.shown, s.there = snap, map[string]*kinds.PodRow{}
 		for _, r := range snap.All() {
 			if pod, ok := r.(*kinds.PodRow); ok {
-				s.there[NameOf(pod)] = pod
+				s.there[watchers.NameOf(pod)] = pod
 			}
 		}
 	}
@@ -112,7 +113,7 @@ func (s *LogSet) update(snap *feed.Snapshot) (done []*LogStream) {
 				s.read[name] = m.latest.Load().(string)
 			}
 			delete(s.pods, name)
-			done = append(done, m.LogStream)
+			done = append(done, m.Stream)
 			continue
 		}
 		room -= m.open()
@@ -125,7 +126,7 @@ func (s *LogSet) update(snap *feed.Snapshot) (done []*LogStream) {
 }
 
 // add opens the logs of pods that have none yet, as far as there is room: of running pods first, then the newest.
-func (s *LogSet) add(room int) {
+func (s *Set) add(room int) {
 	for name := range s.read {
 		if s.there[name] == nil {
 			delete(s.read, name)
@@ -160,7 +161,7 @@ func (s *LogSet) add(room int) {
 		if s.opt.Container != "" {
 			containers = slices.DeleteFunc(containers, func(c string) bool { return c != s.opt.Container })
 		}
-		name := NameOf(pod)
+		name := watchers.NameOf(pod)
 		if len(containers) == 0 {
 			continue
 		}
@@ -170,7 +171,7 @@ func (s *LogSet) add(room int) {
 			continue
 		}
 		room -= len(containers)
-		o := LogOptions{Namespace: pod.Namespace, Pod: pod.Name, Containers: containers, Previous: s.opt.Previous, Since: s.opt.Since, Tail: tail}
+		o := Options{Namespace: pod.Namespace, Pod: pod.Name, Containers: containers, Previous: s.opt.Previous, Since: s.opt.Since, Tail: tail}
 		switch {
 		case first:
 		case waited[name]:
@@ -180,12 +181,12 @@ func (s *LogSet) add(room int) {
 			o.Tail, o.Since = -1, 0
 			s.note(pod, fmt.Sprintf("%s started%s", pod.Name, onClock(pod.Created)))
 		}
-		s.pods[name] = &logMember{LogStream: OpenLogs(s.hub, o), uid: pod.UID}
+		s.pods[name] = &logMember{Stream: Open(s.hub, o), uid: pod.UID}
 	}
 }
 
-func (s *LogSet) note(pod *kinds.PodRow, text string) {
-	s.notes.q.put(LogLine{Namespace: pod.Namespace, Pod: pod.Name, Time: time.Now(), Text: text, Note: true})
+func (s *Set) note(pod *kinds.PodRow, text string) {
+	s.notes.q.put(Line{Namespace: pod.Namespace, Pod: pod.Name, Time: time.Now(), Text: text, Note: true})
 }
 
 // podContainers returns the names of a pod's containers, init containers first.
@@ -207,7 +208,7 @@ func finished(r *kinds.PodRow) int {
 }
 
 // parts returns the containers of all pods.
-func (s *LogSet) parts() []*logPart {
+func (s *Set) parts() []*logPart {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	parts := []*logPart{s.notes}
@@ -217,11 +218,11 @@ func (s *LogSet) parts() []*logPart {
 	return parts
 }
 
-// Drain is like [LogStream.Drain].
-func (s *LogSet) Drain(max int) []LogLine { return merge(s.parts(), max) }
+// Drain is like [Stream.Drain].
+func (s *Set) Drain(max int) []Line { return merge(s.parts(), max) }
 
-// Dropped is like [LogStream.Dropped].
-func (s *LogSet) Dropped() uint64 {
+// Dropped is like [Stream.Dropped].
+func (s *Set) Dropped() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := s.dropped
@@ -232,7 +233,7 @@ func (s *LogSet) Dropped() uint64 {
 }
 
 // Matching returns how many pods are in the set, with or without a log.
-func (s *LogSet) Matching() int {
+func (s *Set) Matching() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.there)
@@ -240,14 +241,14 @@ func (s *LogSet) Matching() int {
 
 // Pods returns how many pods are followed, and how many are waiting because there are too many for the number of
 // streams.
-func (s *LogSet) Pods() (followed, waiting int) {
+func (s *Set) Pods() (followed, waiting int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.pods), len(s.waiting)
 }
 
-// Unfinished is like [LogStream.Unfinished].
-func (s *LogSet) Unfinished() (n int64) {
+// Unfinished is like [Stream.Unfinished].
+func (s *Set) Unfinished() (n int64) {
 	for _, p := range s.parts() {
 		n = max(n, p.unfinished.Load())
 	}
@@ -255,20 +256,20 @@ func (s *LogSet) Unfinished() (n int64) {
 }
 
 // Containers returns the names of all containers of the pods, sorted.
-func (s *LogSet) Containers() []string {
+func (s *Set) Containers() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.names
 }
 
 // Ended is always false, because another pod may join the set.
-func (s *LogSet) Ended() bool { return false }
+func (s *Set) Ended() bool { return false }
 
 // State is that of the list of pods while it is not live. Otherwise it is Live as long as one of the logs is, and Why
 // names a pod whose log cannot be read.
-func (s *LogSet) State() feed.State {
+func (s *Set) State() feed.State {
 	if s.feed == nil {
-		return feed.State{Phase: feed.Unsupported, Why: ErrNoKube.Error()}
+		return feed.State{Phase: feed.Unsupported, Why: watchers.ErrNoKube.Error()}
 	}
 	list := s.feed.Snapshot().State
 	if list.Phase != feed.Live {
@@ -313,7 +314,7 @@ func (s *LogSet) State() feed.State {
 }
 
 // Close ends the set and waits for its goroutines.
-func (s *LogSet) Close() {
+func (s *Set) Close() {
 	s.g.Stop()
 	if s.feed != nil {
 		s.feed.Close()

@@ -1,4 +1,4 @@
-package watchers
+package podlogs
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/internal/run"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -33,7 +34,7 @@ var errOtherRun = errors.New("another run")
 
 // follower reads the log of one container across restarts.
 type follower struct {
-	s    *LogStream
+	s    *Stream
 	p    *logPart
 	pos  *logPosition // position in the log of the current run
 	run  logRun
@@ -43,7 +44,7 @@ type follower struct {
 }
 
 // follow reads a container's log until the container is gone for good.
-func (s *LogStream) follow(ctx context.Context, p *logPart) {
+func (s *Stream) follow(ctx context.Context, p *logPart) {
 	f := &follower{s: s, p: p, pos: &logPosition{}}
 	if pod, err := s.pod(ctx); err == nil {
 		c := containerIn(pod, p.name)
@@ -114,7 +115,7 @@ func (f *follower) next(ctx context.Context, err error) (now, over bool) {
 			s.setState(p, feed.State{Phase: feed.Live, Since: since, Doing: "the pod is gone", Why: "the next one of its name will be followed"})
 		case perr != nil:
 			if err == nil {
-				s.setState(p, feed.State{Phase: feed.Stale, Since: f.lost, Why: explain(perr)})
+				s.setState(p, feed.State{Phase: feed.Stale, Since: f.lost, Why: watchers.Explain(perr)})
 				return false, false
 			}
 			return false, f.failed(err)
@@ -277,7 +278,7 @@ func (f *follower) read(ctx context.Context, body io.Reader, again bool) error {
 			fresh = false
 		}
 		pos.say(at, text)
-		batch.add(LogLine{Namespace: s.opt.Namespace, Pod: s.opt.Pod, Container: p.name, Time: at, Cut: cut, Only: only}, pos.secrets.Line(text))
+		batch.add(Line{Namespace: s.opt.Namespace, Pod: s.opt.Pod, Container: p.name, Time: at, Cut: cut, Only: only}, pos.secrets.Line(text))
 	}
 }
 

@@ -1,4 +1,4 @@
-package watchers
+package podlogs
 
 import (
 	"context"
@@ -32,7 +32,7 @@ func BenchmarkFollowLine(b *testing.B) {
 		text = at.Add(time.Duration(i)*time.Microsecond).AppendFormat(text, "2006-01-02T15:04:05.000000000Z07:00")
 		text = fmt.Appendf(text, ` {"level":"info","msg":"order accepted","trace_id":"0123456789abcdef","order":%d,"customer":{"tier":"gold"}}`+"\n", i)
 	}
-	s := &LogStream{}
+	s := &Stream{}
 	s.begin([]string{"app"}, 1)
 	f := &follower{s: s, p: s.parts[0], pos: &logPosition{}}
 	done := make(chan error, 1)

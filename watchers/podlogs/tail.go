@@ -1,4 +1,4 @@
-package watchers
+package podlogs
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/internal/mask"
+	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
@@ -56,10 +57,10 @@ func TellingContainer(pod *corev1.Pod, now time.Time) (name string, previous boo
 
 // Tail returns the last n lines of a container's log. The user has not asked to see this log, so passwords are masked
 // in it too, and not only tokens and keys in a known format.
-func Tail(ctx context.Context, h *Hub, namespace, pod, container string, previous bool, n int64) ([]LogLine, error) {
+func Tail(ctx context.Context, h *watchers.Hub, namespace, pod, container string, previous bool, n int64) ([]Line, error) {
 	kube := h.Client()
 	if kube == nil {
-		return nil, errOnlyAPI
+		return nil, watchers.ErrOnlyAPI
 	}
 	body, err := kube.CoreV1().Pods(namespace).GetLogs(pod, &corev1.PodLogOptions{
 		Container: container, Previous: previous, TailLines: &n, Timestamps: true}).MaxRetries(0).Stream(ctx)
@@ -67,7 +68,7 @@ func Tail(ctx context.Context, h *Hub, namespace, pod, container string, previou
 		return nil, err
 	}
 	defer body.Close()
-	var lines []LogLine
+	var lines []Line
 	var secrets mask.Stream
 	for r := newLineReader(io.LimitReader(body, maxTail)); ; {
 		line, cut, err := r.next()
@@ -79,6 +80,6 @@ func Tail(ctx context.Context, h *Hub, namespace, pod, container string, previou
 		}
 		at, text := splitTimestamp(line)
 		masked := mask.Message(string(secrets.Line(text)), maxTailLine)
-		lines = append(lines, LogLine{Container: container, Time: at, Text: masked, Cut: cut})
+		lines = append(lines, Line{Container: container, Time: at, Text: masked, Cut: cut})
 	}
 }

@@ -1,4 +1,4 @@
-package watchers
+package podlogs
 
 import (
 	"fmt"
@@ -13,7 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/internal/testutil/testobject"
+	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testwatch"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
@@ -48,7 +50,7 @@ func serveLog(w http.ResponseWriter, r *http.Request, lines ...string) {
 }
 
 // follow returns the lines and notes of a log in order, until the last line of want has appeared.
-func follow(t *testing.T, s *LogStream, want string) {
+func follow(t *testing.T, s *Stream, want string) {
 	t.Helper()
 	got := ""
 	testwatch.Within(t, func() string { return fmt.Sprintf("%q; got %q, %+v", want, got, s.State()) }, func() bool {
@@ -77,7 +79,7 @@ func TestLogOfAReplacedPodBeginsWithItsFirstLine(t *testing.T) {
 		serveLog(w, r, "2026-01-02T03:04:03Z one", "2026-01-02T03:04:04Z two", "2026-01-02T03:04:05Z three")
 		testwatch.WaitFor(r, nil)
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web", Tail: 1})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web", Tail: 1})
 	defer s.Close()
 	follow(t, s, "old (web was replaced at #)one two three ")
 }
@@ -96,7 +98,7 @@ func TestRestartsAreNamed(t *testing.T) {
 		serveLog(w, r, "2026-01-02T03:05:00Z two")
 		testwatch.WaitFor(r, nil)
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	testwatch.Within(t, func() string { return fmt.Sprintf("waiting for the next start; %+v", s.State()) }, func() bool {
 		st := s.State()
@@ -118,7 +120,7 @@ func TestLogGapsAreReported(t *testing.T) {
 		serveLog(w, r, "2026-01-02T03:04:15Z two")
 		testwatch.WaitFor(r, nil)
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	follow(t, s, "one (reconnected at #; 10 seconds may be missing)two ")
 }
@@ -147,7 +149,7 @@ func TestLogOfAPodThatComesBackIsFollowed(t *testing.T) {
 		serveLog(w, r, "2026-01-02T03:05:00Z two")
 		testwatch.WaitFor(r, nil)
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	follow(t, s, "one (web was gone by #)")
 	servePod(a, "new", 0, runsSince("2026-01-02T03:05:00Z"), nil)
@@ -172,7 +174,7 @@ func TestContainersAreReadInTheOrderOfTime(t *testing.T) {
 		}
 		testwatch.WaitFor(r, nil)
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	// Nothing is taken before everything has come: how long the containers wait for each other does not matter then.
 	testwatch.Within(t, func() string { return fmt.Sprintf("all lines are there; %+v", s.State()) }, func() bool {
@@ -189,8 +191,8 @@ func TestContainersAreReadInTheOrderOfTime(t *testing.T) {
 
 // Lines wait only as long as another container may still deliver an older one.
 func TestLinesWaitForASlowerContainer(t *testing.T) {
-	line := func(second int64, text string) LogLine {
-		return LogLine{Time: time.Unix(second, 0), Text: text}
+	line := func(second int64, text string) Line {
+		return Line{Time: time.Unix(second, 0), Text: text}
 	}
 	fast, slow := &logPart{q: newLineQueue(10, 1000)}, &logPart{q: newLineQueue(10, 1000)}
 	slow.hold(time.Hour)
@@ -227,7 +229,7 @@ func TestStreamsOfOnePodAreBounded(t *testing.T) {
 			testwatch.WaitFor(r, nil)
 		}
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	lines, notes := collect(t, s, 32)
 	if n := most.Load(); n > 40 || len(lines) > 40 {
@@ -242,7 +244,7 @@ func TestStreamsOfOnePodAreBounded(t *testing.T) {
 func TestNoPreviousLogWithoutARestart(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	servePod(a, "one", 0, runsSince("2026-01-02T03:04:00Z"), nil)
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web", Previous: true})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web", Previous: true})
 	defer s.Close()
 	testwatch.Within(t, func() string { return fmt.Sprintf("the end; %+v", s.State()) }, s.Ended)
 	if n := len(a.Requests(podPath + "/log")); n > 0 || len(s.Drain(1)) > 0 {
@@ -262,7 +264,7 @@ func TestUnfinishedLine(t *testing.T) {
 		w.(http.Flusher).Flush()
 		testwatch.WaitFor(r, nil)
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	testwatch.Within(t, func() string { return fmt.Sprint("a long line; has ", s.Unfinished()) }, func() bool { return s.Unfinished() > 1<<19 })
 	close(end)
@@ -284,7 +286,7 @@ func TestOneNoteForEachPod(t *testing.T) {
 		serveLog(w, r, "2026-01-02T03:04:05Z "+r.URL.Query().Get("container"))
 		testwatch.WaitFor(r, end)
 	})
-	s := OpenLogs(hubOf(a, Options{}), LogOptions{Namespace: "shop", Pod: "web"})
+	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web"})
 	defer s.Close()
 	collect(t, s, 2)
 	a.Handle(podPath, func(w http.ResponseWriter, _ *http.Request) {
