@@ -21,6 +21,7 @@ import (
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 	"fathom/watchers/podlogs"
+	"fathom/watchers/summary"
 )
 
 func (s *sandbox) hub(t *testing.T) *watchers.Hub {
@@ -84,7 +85,7 @@ func testTables(t *testing.T, c *sandbox) {
 
 func testPictures(t *testing.T, c *sandbox) {
 	h := c.hub(t)
-	o, p, cp := watchers.OpenOverview(h, ""), watchers.DerivePlacement(h, "", func(p *watchers.Placement) *watchers.Placement { return p }), watchers.OpenControlPlane(h)
+	o, p, cp := summary.OpenOverview(h, ""), summary.DerivePlacement(h, "", func(p *summary.Placement) *summary.Placement { return p }), summary.OpenControlPlane(h)
 	within(t, func() string { return fmt.Sprintf("overview: %+v", o.Snapshot()) }, func() bool {
 		s := o.Snapshot()
 		return s.State.Phase == feed.Live && s.Value.Nodes.Total > 0 && s.Value.Pods.Total > 0 && s.Value.Workloads > 0

@@ -14,14 +14,15 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
+	"fathom/watchers/summary"
 )
 
 // overviewData is the data of the overview: immutable snapshots, each of which may be missing.
 type overviewData struct {
 	namespace string
 	api       bool // an API server is configured
-	pic       *watchers.DerivedSnapshot[watchers.Overview]
-	plane     *watchers.ControlPlaneSnapshot
+	pic       *watchers.DerivedSnapshot[summary.Overview]
+	plane     *summary.ControlPlaneSnapshot
 	usage     *watchers.Usages // of the nodes, or of the pods in the namespace
 	health    watchers.Health
 	etcd      *etcd.Snapshot   // nil without etcd

@@ -17,6 +17,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/summary"
 )
 
 // overview is the first view that users see. It says whether the cluster is healthy and, if not, where to look.
@@ -25,8 +26,8 @@ type overview struct {
 	ref  pane.Ref
 	data overviewData
 
-	pic   *watchers.Derived[watchers.Overview]
-	plane *watchers.ControlPlane
+	pic   *watchers.Derived[summary.Overview]
+	plane *summary.ControlPlane
 	uses  *kube.Meter
 
 	lay      overviewLayout
@@ -66,8 +67,8 @@ func (p *overview) Open() {
 	if p.env.Hub == nil || p.pic != nil {
 		return
 	}
-	p.pic = watchers.OpenOverview(p.env.Hub, p.ref.Namespace)
-	p.plane = watchers.OpenControlPlane(p.env.Hub)
+	p.pic = summary.OpenOverview(p.env.Hub, p.ref.Namespace)
+	p.plane = summary.OpenControlPlane(p.env.Hub)
 	p.uses.Open(p.env.Hub, p.ref.Namespace)
 }
 

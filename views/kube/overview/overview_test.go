@@ -21,6 +21,7 @@ import (
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/summary"
 )
 
 // overviewFixture is a cluster with every common problem.
@@ -30,8 +31,8 @@ func overviewFixture() overviewData {
 		return &kinds.PodRow{Meta: kinds.Meta{UID: name, Namespace: "shop", Name: name},
 			PodState: &kinds.PodState{Status: status, Class: class, Message: why}, PodTemplate: &kinds.PodTemplate{}}
 	}
-	o := &watchers.Overview{
-		Nodes:     watchers.NodeCounts{Total: 12, Ready: 11, Cordoned: 1, Pressure: 1},
+	o := &summary.Overview{
+		Nodes:     summary.NodeCounts{Total: 12, Ready: 11, Cordoned: 1, Pressure: 1},
 		Workloads: 14, ShortTotal: 3, WarnTotal: 17, Window: 15 * time.Minute, Namespaces: 9, Ending: []string{"old-tenant"},
 		Requested: kinds.Amount{MilliCPU: 41500, Memory: 61 << 30, Pods: 71}, Allocable: kinds.Amount{MilliCPU: 80000, Memory: 320 << 30, Pods: 1100},
 	}
@@ -40,7 +41,7 @@ func overviewFixture() overviewData {
 		kinds.PodCompleted: 5, kinds.PodTerminating: 1, kinds.PodNotReady: 1} {
 		o.Pods.ByClass[class] = n
 	}
-	o.Pods.Problems = []watchers.Problem{
+	o.Pods.Problems = []summary.Problem{
 		{Status: "Pending", Class: kinds.PodPending, Count: 4, First: pod("batch-gpu-0", "Pending", kinds.PodPending, "0/12 nodes are available: 1 node(s) had untolerated taint {gpu: true}")},
 		{Status: "CrashLoopBackOff", Class: kinds.PodFailing, Count: 2, First: pod("cart-5f6d7c9b8-x2x4z", "CrashLoopBackOff", kinds.PodFailing, "back-off 5m0s restarting failed container")},
 		{Status: "ImagePullBackOff", Class: kinds.PodFailing, Count: 1, First: pod("search-0", "ImagePullBackOff", kinds.PodFailing, "Back-off pulling image \"registry.example/search:none\"")},
@@ -56,13 +57,13 @@ func overviewFixture() overviewData {
 		o.Short = append(o.Short, &w)
 	}
 	for i := range 9 {
-		w := watchers.WarningGroup{Reason: []string{"BackOff", "FailedScheduling", "Unhealthy"}[i%3], Kind: "Pod", Namespace: "shop",
+		w := summary.WarningGroup{Reason: []string{"BackOff", "FailedScheduling", "Unhealthy"}[i%3], Kind: "Pod", Namespace: "shop",
 			Object: fmt.Sprintf("cart-5f6d7c9b8-%d", i), Message: "Readiness probe failed: HTTP probe failed with statuscode: 503", Count: i + 1, Last: ago(time.Duration(i*i*7) * time.Second)}
 		o.Warnings = append(o.Warnings, w)
 	}
-	plane := &watchers.ControlPlaneSnapshot{Gen: 3, Version: "v1.36.3", State: testviews.Live(), Livez: watchers.Probe{OK: true, Code: 200, RTT: 3 * time.Millisecond, At: testviews.Now},
-		Readyz: watchers.Probe{Code: 500, RTT: 4 * time.Millisecond, At: testviews.Now, Checks: []watchers.Check{{Name: "ping", OK: true}, {Name: "etcd"}, {Name: "informer-sync"}}},
-		Leases: []watchers.Lease{
+	plane := &summary.ControlPlaneSnapshot{Gen: 3, Version: "v1.36.3", State: testviews.Live(), Livez: summary.Probe{OK: true, Code: 200, RTT: 3 * time.Millisecond, At: testviews.Now},
+		Readyz: summary.Probe{Code: 500, RTT: 4 * time.Millisecond, At: testviews.Now, Checks: []summary.Check{{Name: "ping", OK: true}, {Name: "etcd"}, {Name: "informer-sync"}}},
+		Leases: []summary.Lease{
 			{Name: "kube-controller-manager", Found: true, Holder: "cp-1_5a0b7a2e", Renewed: ago(time.Second), Seen: ago(time.Second), Duration: 15 * time.Second, CheckedAt: testviews.Now},
 			{Name: "kube-scheduler", Found: true, Holder: "cp-2_0c44d1f0", Renewed: ago(40 * time.Second), Seen: ago(40 * time.Second), Duration: 15 * time.Second, CheckedAt: testviews.Now},
 		}}
@@ -78,7 +79,7 @@ func overviewFixture() overviewData {
 			Why: "the round trip from etcd-" + m + " to a peer takes 770ms (p99 of the last minutes)"}})
 	}
 	return overviewData{api: true, plane: plane,
-		pic: &watchers.DerivedSnapshot[watchers.Overview]{Gen: 5, Value: o, State: testviews.Live(), At: testviews.Now},
+		pic: &watchers.DerivedSnapshot[summary.Overview]{Gen: 5, Value: o, State: testviews.Live(), At: testviews.Now},
 		etcd: &etcd.Snapshot{Gen: 9, Polled: true, State: testviews.Live(), Findings: findings, Members: []*etcd.MemberRow{member("etcd-1", 1, etcd.Follower), member("etcd-2", 2, etcd.Leader), dead},
 			Quorum: etcd.Quorum{Has: true, Voters: 3, Reachable: 2, Leader: 2, LeaderName: "etcd-2", Term: 4}}}
 }
@@ -87,14 +88,14 @@ func overviewFixture() overviewData {
 func healthyFixture() overviewData {
 	d := overviewFixture()
 	o := *d.pic.Value
-	o.Nodes = watchers.NodeCounts{Total: 12, Ready: 12}
-	o.Pods = watchers.PodCounts{Total: 62}
+	o.Nodes = summary.NodeCounts{Total: 12, Ready: 12}
+	o.Pods = summary.PodCounts{Total: 62}
 	o.Pods.ByClass[kinds.PodRunning] = 62
 	o.Short, o.ShortTotal, o.Warnings, o.WarnTotal, o.Ending = nil, 0, nil, 0, nil
-	d.pic = &watchers.DerivedSnapshot[watchers.Overview]{Gen: 6, Value: &o, State: testviews.Live()}
+	d.pic = &watchers.DerivedSnapshot[summary.Overview]{Gen: 6, Value: &o, State: testviews.Live()}
 	plane := *d.plane
 	plane.Readyz = plane.Livez
-	plane.Leases = []watchers.Lease{plane.Leases[0], plane.Leases[0]}
+	plane.Leases = []summary.Lease{plane.Leases[0], plane.Leases[0]}
 	plane.Leases[1].Name = "kube-scheduler"
 	d.plane = &plane
 	e := *d.etcd
@@ -128,7 +129,7 @@ func TestGoldenOverview(t *testing.T) {
 		down.pic.States[k] = stale
 	}
 	down.plane.State, down.pic.State = stale, stale
-	down.plane.Livez = watchers.Probe{At: testviews.Now, Err: "connection refused"}
+	down.plane.Livez = summary.Probe{At: testviews.Now, Err: "connection refused"}
 	down.health.LastOK = stale.Since
 	down.etcd.Quorum = etcd.Quorum{Lost: true, Voters: 3, Reachable: 1, Term: 9, Why: "1 of 3 voters answers"}
 	onlyEtcd := overviewFixture()
@@ -263,7 +264,7 @@ func TestOverviewCursorIsIdentity(t *testing.T) {
 	p.moved = true
 	next := *p.data.pic.Value
 	next.Short = next.Short[1:]
-	p.data.pic = &watchers.DerivedSnapshot[watchers.Overview]{Gen: 6, Value: &next, State: testviews.Live()}
+	p.data.pic = &watchers.DerivedSnapshot[summary.Overview]{Gen: 6, Value: &next, State: testviews.Live()}
 	testviews.Rendered(p, p.env.Theme, 198, 56)
 	if _, now, _ := p.lay.find("workload/w1"); p.cursor != "workload/w1" || p.row != now || now >= r {
 		t.Errorf("the cursor is on %s, row %d", p.cursor, p.row)
@@ -338,7 +339,7 @@ func TestOverviewCursorIsOnTheWorstProblem(t *testing.T) {
 	p.moved = false
 	bad := *d.pic.Value
 	bad.Pods, bad.Short = overviewFixture().pic.Value.Pods, overviewFixture().pic.Value.Short
-	p.data.pic = &watchers.DerivedSnapshot[watchers.Overview]{Gen: 7, Value: &bad, State: testviews.Live()}
+	p.data.pic = &watchers.DerivedSnapshot[summary.Overview]{Gen: 7, Value: &bad, State: testviews.Live()}
 	testviews.Rendered(p, p.env.Theme, 118, 36)
 	got := []string{p.cursor}
 	for len(got) < 4 {

@@ -17,6 +17,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/summary"
 )
 
 // sections returns the sections in the order of importance. The cost is limited by watchers.TopN, not by the size of the cluster.
@@ -50,7 +51,7 @@ func (d *overviewData) planeSection(now time.Time) overviewSection {
 		return s
 	}
 	for _, name := range []string{"kube-scheduler", "kube-controller-manager"} {
-		i := slices.IndexFunc(d.plane.Leases, func(l watchers.Lease) bool { return l.Name == name })
+		i := slices.IndexFunc(d.plane.Leases, func(l summary.Lease) bool { return l.Name == name })
 		if i < 0 {
 			continue
 		}
@@ -107,7 +108,7 @@ func (d *overviewData) apiLine(now time.Time) overviewLine {
 }
 
 // failing returns the names of the failed checks.
-func failing(p watchers.Probe) string {
+func failing(p summary.Probe) string {
 	var names []string
 	for _, c := range p.Checks {
 		if !c.OK {
@@ -127,7 +128,7 @@ func millis(d time.Duration) string {
 	return fmt.Sprintf("%dms", d.Milliseconds())
 }
 
-func leaseLine(l watchers.Lease, now time.Time) overviewLine {
+func leaseLine(l summary.Lease, now time.Time) overviewLine {
 	out := overviewLine{id: "lease/" + l.Name, name: strings.TrimPrefix(l.Name, "kube-"), kind: "Lease", namespace: "kube-system", at: l.Renewed,
 		ref: &pane.Ref{View: "yaml", Namespace: "kube-system", Object: pane.Object{GVR: watchers.GVR("coordination.k8s.io", "v1", "leases"), Kind: "Lease",
 			Namespace: "kube-system", Name: l.Name}}}
@@ -359,7 +360,7 @@ func (d *overviewData) capacitySection(now time.Time) overviewSection {
 }
 
 // inUse says how much CPU and memory the cluster or the namespace uses at the moment.
-func (d *overviewData) inUse(o *watchers.Overview) overviewLine {
+func (d *overviewData) inUse(o *summary.Overview) overviewLine {
 	l := overviewLine{id: "capacity/in-use", level: theme.Default, name: "in use", status: "not measured", detail: "there is no metrics API", ref: &pane.Ref{View: "nodes"}}
 	if d.namespace != pane.AllNamespaces {
 		l.ref = &pane.Ref{View: "pods", Namespace: d.namespace}
@@ -414,7 +415,7 @@ func (d *overviewData) warningsSection(now time.Time) overviewSection {
 }
 
 // eventsOf opens the events about the object of a warning.
-func eventsOf(w *watchers.WarningGroup) *pane.Ref {
+func eventsOf(w *summary.WarningGroup) *pane.Ref {
 	kind, ns, name, uid := w.Kind, w.Namespace, w.Object, ""
 	if w.Event != nil {
 		uid = w.Event.ObjectUID

@@ -16,6 +16,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/summary"
 )
 
 func (p *placement) draw(a draw.Area, focused bool) {
@@ -201,7 +202,7 @@ func (p *placement) drawZone(a draw.Area, y int, z *placedZone) {
 }
 
 // words describes the problems of a node. It includes taints where these are not listed.
-func (p *placement) words(n *watchers.NodePods, withTaints bool) string {
+func (p *placement) words(n *summary.NodePods, withTaints bool) string {
 	if n.Missing && p.part(watchers.Key{GVR: kinds.Nodes()}).Phase != feed.Live {
 		return "not seen"
 	}
@@ -212,7 +213,7 @@ func (p *placement) words(n *watchers.NodePods, withTaints bool) string {
 	return w
 }
 
-func (p *placement) nodeSign(n *watchers.NodePods) (rune, theme.Style) {
+func (p *placement) nodeSign(n *summary.NodePods) (rune, theme.Style) {
 	if n.Missing {
 		return p.env.Theme.Glyphs().Unknown, theme.Dim
 	}
@@ -221,7 +222,7 @@ func (p *placement) nodeSign(n *watchers.NodePods) (rune, theme.Style) {
 }
 
 // drawLine draws a node on a single line.
-func (p *placement) drawLine(a draw.Area, n *watchers.NodePods) {
+func (p *placement) drawLine(a draw.Area, n *summary.NodePods) {
 	glyph, style := p.nodeSign(n)
 	a.Glyph(1, 0, style, glyph)
 	at, widths := p.lineColumns(a.W())
@@ -250,7 +251,7 @@ func (p *placement) drawLine(a draw.Area, n *watchers.NodePods) {
 }
 
 // drawCard draws a node on several lines: its name and state, its pods, and its quantities.
-func (p *placement) drawCard(a draw.Area, n *watchers.NodePods) {
+func (p *placement) drawCard(a draw.Area, n *summary.NodePods) {
 	glyph, style := p.nodeSign(n)
 	a.Glyph(1, 0, style, glyph)
 	x := a.Text(cardGutter, 0, theme.Strong, safe.Bounded(n.Node.Name, max(8, a.W()/2))) + 1
@@ -404,7 +405,7 @@ func (p *placement) drawDetail(a draw.Area) {
 // topWorkloads limits how many workloads of a node are named.
 const topWorkloads = 4
 
-func (p *placement) nodeDetail(n *watchers.NodePods) string {
+func (p *placement) nodeDetail(n *summary.NodePods) string {
 	parts := []string{n.Node.Name}
 	if !n.Missing {
 		parts = append(parts, cmp.Or(n.Node.Zone, "no zone"), n.Node.Status)

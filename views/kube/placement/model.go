@@ -8,15 +8,15 @@ import (
 
 	"fathom/views/filter"
 	"fathom/views/kube"
-	"fathom/watchers"
 	"fathom/watchers/kinds"
+	"fathom/watchers/summary"
 )
 
 // placed is an immutable picture of where pods run, prepared for drawing: filtered, flat, and indexed by identity. The goroutine of the
 // watcher creates it.
 type placed struct {
 	zones   []placedZone
-	nodes   []*watchers.NodePods // of all zones
+	nodes   []*summary.NodePods // of all zones
 	pending []*kinds.PodRow
 	index   map[string]int // from identity to position: nodes first, then pending pods
 
@@ -40,8 +40,8 @@ const placedName = 24
 
 // place creates the picture of the nodes and pending pods that pass the filter, in a single pass. It reuses what has not changed since
 // before, the previous picture, which may be nil.
-func place(pic *watchers.Placement, f filter.Filter, before *placed) *placed {
-	p := &placed{allNodes: pic.Nodes, names: 8, nodes: make([]*watchers.NodePods, 0, pic.Nodes)}
+func place(pic *summary.Placement, f filter.Filter, before *placed) *placed {
+	p := &placed{allNodes: pic.Nodes, names: 8, nodes: make([]*summary.NodePods, 0, pic.Nodes)}
 	for i := range pic.Zones {
 		z := &pic.Zones[i]
 		zone := placedZone{name: z.Name, from: len(p.nodes)}
@@ -85,12 +85,12 @@ func place(pic *watchers.Placement, f filter.Filter, before *placed) *placed {
 // samePlaces reports whether two pictures have the same items at the same positions. That is so unless nodes or pending pods were added
 // or removed.
 func samePlaces(a, b *placed) bool {
-	return slices.EqualFunc(a.nodes, b.nodes, func(m, n *watchers.NodePods) bool { return m == n || m.Node.ID() == n.Node.ID() }) &&
+	return slices.EqualFunc(a.nodes, b.nodes, func(m, n *summary.NodePods) bool { return m == n || m.Node.ID() == n.Node.ID() }) &&
 		slices.EqualFunc(a.pending, b.pending, func(m, n *kinds.PodRow) bool { return m == n || m.ID() == n.ID() })
 }
 
 // nodeText and pendingText return the text that filters search.
-func nodeText(n *watchers.NodePods) string {
+func nodeText(n *summary.NodePods) string {
 	return strings.Join([]string{n.Node.Name, n.Node.Zone, n.Node.Status, n.Node.Roles, strings.Join(kube.TaintList(n.Node.Taints), " "),
 		strings.Join(n.Node.Conditions, " ")}, " ")
 }
@@ -108,7 +108,7 @@ func pendingReason(p *kinds.PodRow) string {
 func (p *placed) len() int { return len(p.nodes) + len(p.pending) }
 
 // at returns the node or the pending pod at a position.
-func (p *placed) at(i int) (*watchers.NodePods, *kinds.PodRow) {
+func (p *placed) at(i int) (*summary.NodePods, *kinds.PodRow) {
 	switch {
 	case i < 0 || i >= p.len():
 		return nil, nil

@@ -20,6 +20,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/summary"
 )
 
 // placement shows which pods are on which nodes, the free capacity of the nodes, and why pending pods have no node.
@@ -60,7 +61,7 @@ func (p *placement) Open() {
 		return
 	}
 	f, before := p.Expr, (*placed)(nil)
-	p.source = watchers.DerivePlacement(p.env.Hub, p.Opened.Namespace, func(pic *watchers.Placement) *placed {
+	p.source = summary.DerivePlacement(p.env.Hub, p.Opened.Namespace, func(pic *summary.Placement) *placed {
 		before = place(pic, f, before)
 		return before
 	})
@@ -318,7 +319,7 @@ func workloadName(p *kinds.PodRow) string {
 }
 
 // nodeWords describes the problems of a node. It is empty if there are none.
-func nodeWords(n *watchers.NodePods) string {
+func nodeWords(n *summary.NodePods) string {
 	if n.Missing {
 		return "no such node"
 	}

@@ -18,21 +18,22 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/summary"
 )
 
 // placementFixture is a small cluster with every common problem.
-func placementFixture(zones, perZone, pods int) *watchers.Placement {
-	pic := &watchers.Placement{}
+func placementFixture(zones, perZone, pods int) *summary.Placement {
+	pic := &summary.Placement{}
 	classes := []kinds.PodClass{kinds.PodRunning, kinds.PodRunning, kinds.PodRunning, kinds.PodFailing, kinds.PodRunning, kinds.PodStarting,
 		kinds.PodNotReady, kinds.PodCompleted, kinds.PodTerminating, kinds.PodUnknown}
 	k := 0
 	for z := range zones {
-		zone := watchers.Zone{Name: fmt.Sprintf("zone-%c", 'a'+z%26)}
+		zone := summary.Zone{Name: fmt.Sprintf("zone-%c", 'a'+z%26)}
 		for i := range perZone {
 			name := fmt.Sprintf("worker-%02d", z*perZone+i+1)
 			n := &kinds.NodeRow{Meta: kinds.Meta{UID: "uid-" + name, Name: name, Labels: kinds.Labels("disk=ssd,zone=" + zone.Name), ResourceVersion: "7"},
 				Status: "Ready", Ready: true, Zone: zone.Name, Allocatable: kinds.Amount{MilliCPU: 8000, Memory: 32 << 30, Pods: 110}}
-			np := &watchers.NodePods{Node: n}
+			np := &summary.NodePods{Node: n}
 			switch k {
 			case 1:
 				n.Cordoned, n.Status = true, "Ready,SchedulingDisabled"
@@ -68,7 +69,7 @@ func placementFixture(zones, perZone, pods int) *watchers.Placement {
 	return pic
 }
 
-func placementPane(t testing.TB, ascii bool, pic *watchers.Placement, filter string) *placement {
+func placementPane(t testing.TB, ascii bool, pic *summary.Placement, filter string) *placement {
 	t.Helper()
 	p, err := newPlacement(testenv.Picture(ascii), pane.Ref{View: "placement", Filter: filter})
 	if err != nil {
@@ -80,13 +81,13 @@ func placementPane(t testing.TB, ascii bool, pic *watchers.Placement, filter str
 }
 
 // show does what Sync does when the watcher has a new picture.
-func (p *placement) show(pic *watchers.Placement) {
+func (p *placement) show(pic *summary.Placement) {
 	p.take(&watchers.DerivedSnapshot[placed]{Gen: p.snap.Gen + 1, Value: place(pic, p.Expr, p.pic), State: testviews.Live(),
 		States: map[watchers.Key]feed.State{{GVR: kinds.Nodes()}: testviews.Live(), {GVR: kinds.Pods()}: testviews.Live()}})
 }
 
 func TestGoldenPlacement(t *testing.T) {
-	for name, pic := range map[string]*watchers.Placement{"small": placementFixture(3, 4, 9), "large": placementFixture(3, 1000, 30), "dense": placementFixture(2, 3, 120)} {
+	for name, pic := range map[string]*summary.Placement{"small": placementFixture(3, 4, 9), "large": placementFixture(3, 1000, 30), "dense": placementFixture(2, 3, 120)} {
 		for _, ascii := range []bool{false, true} {
 			for _, size := range append([][2]int{{248, 66}}, testviews.Sizes...) {
 				if (ascii || size[0] == 248) && name != "small" {
@@ -136,11 +137,11 @@ func TestPlacementFilter(t *testing.T) {
 }
 
 // without returns the picture without one of the nodes.
-func without(pic *watchers.Placement, name string) *watchers.Placement {
+func without(pic *summary.Placement, name string) *summary.Placement {
 	out := *pic
 	out.Zones = nil
 	for _, z := range pic.Zones {
-		var keep []*watchers.NodePods
+		var keep []*summary.NodePods
 		for _, n := range z.Nodes {
 			if n.Node.Name != name {
 				keep = append(keep, n)
@@ -295,7 +296,7 @@ func TestPlacementPrint(t *testing.T) {
 }
 
 func TestPlacementEverySize(t *testing.T) {
-	none := placementPane(t, false, &watchers.Placement{}, "")
+	none := placementPane(t, false, &summary.Placement{}, "")
 	pendingOnly := placementFixture(0, 0, 0)
 	for _, p := range []*placement{placementPane(t, true, placementFixture(3, 4, 60), ""), none, placementPane(t, false, pendingOnly, "")} {
 		for w := 0; w < 260; w += 17 {

@@ -1,4 +1,4 @@
-package watchers
+package summary
 
 import (
 	"context"
@@ -19,6 +19,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
@@ -86,7 +87,7 @@ type ControlPlaneSnapshot struct {
 
 // ControlPlane polls the API server's health endpoints and the leader election leases.
 type ControlPlane struct {
-	hub *Hub
+	hub *watchers.Hub
 	cur atomic.Pointer[ControlPlaneSnapshot]
 	mu  sync.Mutex
 	g   *run.Group
@@ -100,7 +101,7 @@ const (
 
 // OpenControlPlane starts the pollers. They stop with Close, or with the hub. If the origin is not an API server, only
 // leases are read.
-func OpenControlPlane(h *Hub) *ControlPlane {
+func OpenControlPlane(h *watchers.Hub) *ControlPlane {
 	c := &ControlPlane{hub: h, g: h.Group()}
 	now := time.Now()
 	first := &ControlPlaneSnapshot{
@@ -110,7 +111,7 @@ func OpenControlPlane(h *Hub) *ControlPlane {
 	c.cur.Store(first)
 	switch {
 	case h.Origin() == nil:
-		first.State = feed.State{Phase: feed.Unsupported, Since: now, Why: ErrNoKube.Error()}
+		first.State = feed.State{Phase: feed.Unsupported, Since: now, Why: watchers.ErrNoKube.Error()}
 		return c
 	case h.Client() == nil:
 		first.Livez = Probe{At: now, Err: "it is not asked: what is shown comes from elsewhere"}
@@ -203,7 +204,7 @@ func (c *ControlPlane) probe(ctx context.Context, path string) Probe {
 	case len(p.Checks) > 0:
 		p.Err = "a check does not pass"
 	default:
-		p.Err = Explain(err)
+		p.Err = watchers.Explain(err)
 	}
 	return p
 }
@@ -219,7 +220,7 @@ func (c *ControlPlane) lease(ctx context.Context, i int) {
 		err = runtime.DecodeInto(scheme.Codecs.UniversalDeserializer(), data, got)
 	}
 	if err != nil {
-		l.Err = Explain(err)
+		l.Err = watchers.Explain(err)
 		if apierrors.IsNotFound(err) {
 			l = Lease{Name: l.Name, Err: "there is no such lease", CheckedAt: time.Now()}
 		}

@@ -1,10 +1,11 @@
-package watchers
+package summary
 
 import (
 	"cmp"
 	"maps"
 	"slices"
 
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -12,7 +13,7 @@ import (
 // placementBuilder keeps the pods of every node, updated row by row. A change costs as much as its node and the node
 // list of its zone.
 type placementBuilder struct {
-	nodesKey, podsKey Key
+	nodesKey, podsKey watchers.Key
 
 	nodes   map[string]*NodePods // by name; shared with published placements
 	zones   map[string][]*NodePods
@@ -30,10 +31,10 @@ type placementBuilder struct {
 }
 
 func newPlacementBuilder(namespace string) *placementBuilder {
-	return &placementBuilder{nodesKey: Key{GVR: kinds.Nodes()}, podsKey: Key{GVR: kinds.Pods(), Namespace: namespace}}
+	return &placementBuilder{nodesKey: watchers.Key{GVR: kinds.Nodes()}, podsKey: watchers.Key{GVR: kinds.Pods(), Namespace: namespace}}
 }
 
-func (b *placementBuilder) build(in Inputs) *Placement {
+func (b *placementBuilder) build(in watchers.Inputs) *Placement {
 	anew, nodes := in.Changes(b.nodesKey)
 	_, pods := in.Changes(b.podsKey)
 	b.bulk = anew || b.picture == nil

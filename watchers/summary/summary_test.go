@@ -1,4 +1,4 @@
-package watchers
+package summary
 
 import (
 	"fmt"
@@ -10,13 +10,14 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/testutil/testwatch"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
 // storesOf returns a store for each source of the overview, with these rows.
-func storesOf(rows map[Key][]feed.Row) map[Key]*feed.Store {
-	stores := map[Key]*feed.Store{}
+func storesOf(rows map[watchers.Key][]feed.Row) map[watchers.Key]*feed.Store {
+	stores := map[watchers.Key]*feed.Store{}
 	for _, k := range overviewKeys("").all() {
 		stores[k] = feed.NewStore()
 		stores[k].ReplaceRows(rows[k])
@@ -25,14 +26,14 @@ func storesOf(rows map[Key][]feed.Row) map[Key]*feed.Store {
 }
 
 // inputs returns the inputs of a first build.
-func inputs(now time.Time, stores map[Key]*feed.Store) Inputs {
-	t := Track(stores, nil, feed.Within{})
+func inputs(now time.Time, stores map[watchers.Key]*feed.Store) watchers.Inputs {
+	t := watchers.Track(stores, nil, feed.Within{})
 	defer t.Close()
 	return t.Take(now)
 }
 
 func TestPlacement(t *testing.T) {
-	p := newPlacementBuilder("").build(inputs(time.Now(), storesOf(map[Key][]feed.Row{{GVR: kinds.Nodes()}: {testwatch.NodeRow("n2", "z2"), testwatch.NodeRow("n1", "z1"), testwatch.NodeRow("n0", ""), testwatch.NodeRow("n3", "z1")},
+	p := newPlacementBuilder("").build(inputs(time.Now(), storesOf(map[watchers.Key][]feed.Row{{GVR: kinds.Nodes()}: {testwatch.NodeRow("n2", "z2"), testwatch.NodeRow("n1", "z1"), testwatch.NodeRow("n0", ""), testwatch.NodeRow("n3", "z1")},
 		{GVR: kinds.Pods()}: {
 			testwatch.PodRow("b1", "n1", "Running", "Running", kinds.PodRunning), testwatch.PodRow("a1", "n1", "Running", "Running", kinds.PodRunning),
 			testwatch.PodRow("a2", "n1", "Succeeded", "Completed", kinds.PodCompleted), testwatch.PodRow("c1", "lost", "Running", "Unknown", kinds.PodUnknown),
@@ -64,8 +65,8 @@ func TestPlacement(t *testing.T) {
 func TestOverview(t *testing.T) {
 	k := overviewKeys("")
 	now := time.Now()
-	rows := map[Key][]feed.Row{}
-	put := func(key Key, rs ...feed.Row) { rows[key] = rs }
+	rows := map[watchers.Key][]feed.Row{}
+	put := func(key watchers.Key, rs ...feed.Row) { rows[key] = rs }
 	down := testwatch.NodeRow("down", "z")
 	down.Ready, down.Cordoned = false, true
 	put(k.nodes, testwatch.NodeRow("up", "z"), down)
@@ -111,11 +112,11 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 		return kinds.Of(kinds.Pods()).Row(kinds.NewProjector(), o).(*kinds.PodRow)
 	}
 	keys, b := overviewKeys(""), newOverviewBuilder("")
-	rows := map[Key][]feed.Row{}
+	rows := map[watchers.Key][]feed.Row{}
 	rows[keys.pods] = []feed.Row{pod(2, phases[0])}
 	rows[keys.statefulsets] = []feed.Row{&kinds.WorkloadRow{Meta: kinds.Meta{Name: "web", UID: "w"}, Kind: "StatefulSet", Desired: 1, Ready: 1, Updated: 1, Available: 1}}
 	stores, at := storesOf(rows), now
-	tracker := Track(stores, nil, feed.Within{})
+	tracker := watchers.Track(stores, nil, feed.Within{})
 	var short []*kinds.WorkloadRow
 	build := func() PodCounts {
 		o := b.build(tracker.Take(at))

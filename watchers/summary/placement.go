@@ -1,6 +1,9 @@
-package watchers
+package summary
 
-import "fathom/watchers/kinds"
+import (
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+)
 
 // Placement shows which pods are on which nodes.
 type Placement struct {
@@ -31,7 +34,7 @@ type NodePods struct {
 // DerivePlacement calls build with every new placement, in the builder goroutine, for example to build an index or a
 // selection. The placement is immutable. It contains all nodes of the cluster, and the pods of one namespace or, if it
 // is empty, of all.
-func DerivePlacement[T any](h *Hub, namespace string, build func(*Placement) *T) *Derived[T] {
+func DerivePlacement[T any](h *watchers.Hub, namespace string, build func(*Placement) *T) *watchers.Derived[T] {
 	b := newPlacementBuilder(namespace)
-	return Derive(h, []Key{b.nodesKey, b.podsKey}, 0, func(in Inputs) *T { return build(b.build(in)) })
+	return watchers.Derive(h, []watchers.Key{b.nodesKey, b.podsKey}, 0, func(in watchers.Inputs) *T { return build(b.build(in)) })
 }

@@ -1,4 +1,4 @@
-package watchers
+package summary
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"fathom/internal/testutil/testwatch"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -19,8 +20,8 @@ func TestPicturesUnderChange(t *testing.T) {
 		now := time.Now().Truncate(time.Second)
 		over, placed := newOverviewBuilder(""), newPlacementBuilder("")
 		stores := storesOf(nil)
-		tracker := Track(stores, nil, feed.Within{})
-		put := func(k Key, r feed.Row, gone bool) {
+		tracker := watchers.Track(stores, nil, feed.Within{})
+		put := func(k watchers.Key, r feed.Row, gone bool) {
 			store := stores[k]
 			if store.Put(r); gone {
 				store.Remove(r)

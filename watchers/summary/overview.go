@@ -1,8 +1,11 @@
-package watchers
+// Package summary keeps pictures of the whole cluster up to date: the counts of the overview, which pods are on which node, and
+// the health of the control plane. A change costs the same however many pods there are.
+package summary
 
 import (
 	"time"
 
+	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
@@ -55,7 +58,7 @@ type WarningGroup struct {
 const TopN = 50
 
 // OpenOverview starts building the overview. namespace restricts pods, workloads and events, but not nodes.
-func OpenOverview(h *Hub, namespace string) *Derived[Overview] {
+func OpenOverview(h *watchers.Hub, namespace string) *watchers.Derived[Overview] {
 	b := newOverviewBuilder(namespace)
-	return Derive(h, b.keys.all(), 5*time.Second, b.build)
+	return watchers.Derive(h, b.keys.all(), 5*time.Second, b.build)
 }

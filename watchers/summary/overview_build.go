@@ -1,4 +1,4 @@
-package watchers
+package summary
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -14,23 +15,25 @@ import (
 const warnWindow = 15 * time.Minute
 
 type overviewSources struct {
-	nodes, pods, namespaces, events, deployments, statefulsets, daemonsets Key
+	nodes, pods, namespaces, events, deployments, statefulsets, daemonsets watchers.Key
 }
 
 func overviewKeys(ns string) overviewSources {
 	return overviewSources{
-		nodes: Key{GVR: kinds.Nodes()}, namespaces: Key{GVR: kinds.Namespaces()},
-		pods: Key{GVR: kinds.Pods(), Namespace: ns}, events: Key{GVR: kinds.Events(), Namespace: ns},
-		deployments: Key{GVR: kinds.Deployments(), Namespace: ns}, statefulsets: Key{GVR: kinds.StatefulSets(), Namespace: ns},
-		daemonsets: Key{GVR: kinds.DaemonSets(), Namespace: ns},
+		nodes: watchers.Key{GVR: kinds.Nodes()}, namespaces: watchers.Key{GVR: kinds.Namespaces()},
+		pods: watchers.Key{GVR: kinds.Pods(), Namespace: ns}, events: watchers.Key{GVR: kinds.Events(), Namespace: ns},
+		deployments: watchers.Key{GVR: kinds.Deployments(), Namespace: ns}, statefulsets: watchers.Key{GVR: kinds.StatefulSets(), Namespace: ns},
+		daemonsets: watchers.Key{GVR: kinds.DaemonSets(), Namespace: ns},
 	}
 }
 
-func (k overviewSources) all() []Key {
-	return []Key{k.nodes, k.pods, k.namespaces, k.events, k.deployments, k.statefulsets, k.daemonsets}
+func (k overviewSources) all() []watchers.Key {
+	return []watchers.Key{k.nodes, k.pods, k.namespaces, k.events, k.deployments, k.statefulsets, k.daemonsets}
 }
 
-func (k overviewSources) workloads() []Key { return []Key{k.deployments, k.statefulsets, k.daemonsets} }
+func (k overviewSources) workloads() []watchers.Key {
+	return []watchers.Key{k.deployments, k.statefulsets, k.daemonsets}
+}
 
 // overviewBuilder updates the overview row by row, so a change costs the same however large the cluster is.
 type overviewBuilder struct {
@@ -39,15 +42,15 @@ type overviewBuilder struct {
 	nodes      Overview // only what addNodes fills in
 	namespaces int
 	ending     []string
-	workloads  map[Key]*workloadTally
+	workloads  map[watchers.Key]*workloadTally
 	warnings   map[*kinds.EventRow]struct{}
 }
 
 func newOverviewBuilder(ns string) *overviewBuilder {
-	return &overviewBuilder{keys: overviewKeys(ns), workloads: map[Key]*workloadTally{}}
+	return &overviewBuilder{keys: overviewKeys(ns), workloads: map[watchers.Key]*workloadTally{}}
 }
 
-func (b *overviewBuilder) build(in Inputs) *Overview {
+func (b *overviewBuilder) build(in watchers.Inputs) *Overview {
 	if in.Changed(b.keys.nodes) { // there are at most a few thousand, and they change rarely
 		b.nodes = Overview{}
 		b.nodes.addNodes(in.Rows(b.keys.nodes))

@@ -1,4 +1,4 @@
-package watchers
+package summary
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fathom/internal/testutil/testwatch"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -16,10 +17,10 @@ import (
 func TestCostOfAChange(t *testing.T) {
 	const n, changed = 20_000, 30 // 300 changes per second, ten snapshots per second
 	stores := storesOf(nil)
-	store := stores[Key{GVR: kinds.Pods()}]
+	store := stores[watchers.Key{GVR: kinds.Pods()}]
 	f := testwatch.Still(t, store, feed.Within{})
 	over, placed := newOverviewBuilder(""), newPlacementBuilder("")
-	tracker := Track(stores, nil, feed.Within{})
+	tracker := watchers.Track(stores, nil, feed.Within{})
 	pod := func(i, restarts int) *kinds.PodRow {
 		p := testwatch.PodRow(fmt.Sprintf("pod-%05d", i), fmt.Sprintf("node-%03d", i%1000), "Running", "Running", kinds.PodRunning)
 		p.Restarts = int32(restarts)

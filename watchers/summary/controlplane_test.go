@@ -1,4 +1,4 @@
-package watchers
+package summary
 
 import (
 	"fmt"
@@ -10,7 +10,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testwatch"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
@@ -26,7 +28,7 @@ func TestControlPlane(t *testing.T) {
 		testwatch.Reply(w, coordv1.Lease{TypeMeta: metav1.TypeMeta{Kind: "Lease", APIVersion: "coordination.k8s.io/v1"}, Spec: coordv1.LeaseSpec{
 			HolderIdentity: ptr.To("cp-1_abc"), LeaseDurationSeconds: ptr.To(int32(15)), RenewTime: ptr.To(metav1.NewMicroTime(renewed))}})
 	})
-	c := OpenControlPlane(hubOf(a, Options{}))
+	c := OpenControlPlane(testorigin.HubOf(a, watchers.Options{}))
 	defer c.Close()
 	testwatch.Within(t, func() string { return fmt.Sprintf("%+v", c.Snapshot()) }, func() bool {
 		s := c.Snapshot()

@@ -1,4 +1,4 @@
-package watchers
+package summary
 
 import (
 	"cmp"
