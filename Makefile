@@ -5,9 +5,11 @@ export GOFLAGS += -trimpath
 GO ?= go
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 LDFLAGS = -s -w -X main.version=$(VERSION)
-# Timeouts for tests that hang. The test targets pass -vet=off because `make check` runs vet.
-FAST_TIMEOUT = 5m
-HEAVY_TIMEOUT = 40m
+# The timeout is for tests that hang. The test targets pass -vet=off because `make check` runs vet.
+TIMEOUT = 40m
+TEST = $(GO) test -vet=off -count 1
+# The build tags of the tests that `make test` does not run.
+TAGS = proof,scale,screenshots
 
 .PHONY: help
 help:
@@ -15,11 +17,14 @@ help:
 	@echo 'make install      fathom, its man page and completions, in PREFIX (/usr/local) below DESTDIR'
 	@echo 'make dist         tarballs, .deb and .rpm in dist/, with checksums'
 	@echo 'make demo         open fathom on a sandbox cluster with sample workloads'
-	@echo 'make test         all tests: unit tests, golden frames, the sandbox suite, the terminal suite'
+	@echo 'make test         all tests: make unit, and beside it make sandbox-suite'
+	@echo 'make unit         the tests outside of test/, with the race detector'
+	@echo 'make sandbox-suite  test/e2e, test/integration and the tests of the sandbox itself, on real control planes'
 	@echo 'make check        gofmt, vet, staticcheck'
 	@echo 'make real-node    get kubelet, containerd, runc and busybox for `fathom-sandbox up --real-node`'
 	@echo 'make proof        tests that take hours: random keys, third-party software, large clusters; run them before closing an issue'
-	@echo 'make bench        Go benchmarks, then fathom with 50,000 and 150,000 pods and with 1,000,000 etcd keys'
+	@echo 'make bench        Go benchmarks, then fathom with 50,000 and 150,000 pods and with 1,000,000 etcd keys, and make latency'
+	@echo 'make latency      the scenarios of test/e2e that have limits on time, held to them'
 	@echo 'make screenshots  regenerate docs/screenshots from a real run'
 
 .PHONY: build
@@ -66,47 +71,49 @@ real-node:
 demo: build
 	@.ci/demo
 
+# Checks and unit tests need the processor, while the sandbox suite mostly waits, so they run side by side. The output of each command
+# appears in one piece when it has ended.
+ifneq ($(filter test,$(MAKECMDGOALS)),)
+MAKEFLAGS += --jobs=2 --keep-going --output-sync=line
+endif
+
 .PHONY: test
-test: tools build unit sandbox-test integration
+test: sandbox-suite unit
 
 .PHONY: tools
 tools:
 	@.ci/tools
 
+# Under nice, because the servers of a sandbox elect a new leader when they wait too long for the processor.
 .PHONY: unit
-unit:
-	CGO_ENABLED=1 $(GO) test -vet=off -race -timeout $(FAST_TIMEOUT) $$($(GO) list ./... | grep -v ^fathom/test/)
+unit: tools | $(filter check,$(MAKECMDGOALS))
+	CGO_ENABLED=1 nice -n 5 $(TEST) -race -timeout $(TIMEOUT) $$($(GO) list ./... | grep -v ^fathom/test/)
 
-.PHONY: sandbox-test
-sandbox-test:
-	cd cmd/sandbox && FATHOM_SANDBOX_TEST=1 $(GO) test -vet=off -timeout $(HEAVY_TIMEOUT) ./...
+# One package after the other, each with two sandboxes at once.
+.PHONY: sandbox-suite
+sandbox-suite: tools build
+	$(TEST) -p 1 -parallel 2 -timeout $(TIMEOUT) ./test/e2e/... ./test/integration/...
+	cd cmd/sandbox && FATHOM_SANDBOX_TEST=1 $(TEST) -timeout $(TIMEOUT) ./...
 
-# One package at a time: each starts its own control planes, and running several at once distorts their timings.
-.PHONY: integration
-integration: build
-	$(GO) test -vet=off -p 1 -count 1 -timeout $(HEAVY_TIMEOUT) ./test/...
-
-# Tests that take too long for `make test`: those named TestProof*, with the build tag proof, and then `make bench`. SOAK is how long the test
+# Tests that take too long for `make test`: the packages with the build tag proof, and then `make bench`. SOAK is how long the test
 # with random keys runs. A test that needs something this machine does not have is skipped, and says what is missing and how to get it.
 SOAK ?= 1h
 
 .PHONY: proof
 proof: tools build bin/etcdctl
 	-$(MAKE) real-node
-	FATHOM_SOAK=$(SOAK) $(GO) test -tags integration,proof -run '^TestProof' -p 1 -count 1 -v -timeout 6h ./...
+	FATHOM_SOAK=$(SOAK) $(TEST) -tags proof -p 1 -parallel 2 -v -timeout 6h \
+		$$(git grep -l '^//go:build proof' | sed 's|\(.*\)/.*|./\1|' | sort -u)
 	$(MAKE) bench
 
 .PHONY: check
 check:
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "not gofmt-clean:"; echo "$$out"; exit 1; }
-	$(GO) vet ./...
-	$(GO) vet -tags integration,proof ./...
-	$(GO) vet -tags scale ./test/scale
-	cd cmd/sandbox && $(GO) vet ./...
-	$(GO) build -o bin/staticcheck honnef.co/go/tools/cmd/staticcheck
-	bin/staticcheck -tags integration,proof ./...
-	bin/staticcheck -tags scale ./test/scale
-	cd cmd/sandbox && ../../bin/staticcheck ./...
+	nice $(GO) vet -tags $(TAGS) ./...
+	cd cmd/sandbox && nice $(GO) vet ./...
+	nice $(GO) build -o bin/staticcheck honnef.co/go/tools/cmd/staticcheck
+	nice bin/staticcheck -tags $(TAGS) ./...
+	cd cmd/sandbox && nice ../../bin/staticcheck ./...
 
 # Runs the Go benchmarks, then measures fathom on large clusters (NODES/PODS) and compares it with a bare informer and kubectl; see
 # docs/performance.md. SCALE= skips the clusters, KEYS= skips the etcd with many keys. On a busy machine the times mean little.
@@ -123,7 +130,14 @@ bench: build bin/etcdctl
 	$(GO) test -tags scale -run '^TestScaleKinds$$' -count 1 -v -timeout 30m ./test/scale || failed="$$failed kinds"; \
 	for n in $(KEYS); do \
 		$(GO) test -tags scale -run '^TestScaleKeys$$' -count 1 -v -timeout 30m ./test/scale -scale.keys $$n || failed="$$failed $$n-keys"; \
-	done; [ -z "$$failed" ] || { echo "make bench: missed at$$failed"; exit 1; }
+	done; \
+	$(MAKE) latency || failed="$$failed latency"; \
+	[ -z "$$failed" ] || { echo "make bench: missed at$$failed"; exit 1; }
+
+# How soon the first frame, a key, a new leader or a lost server shows. `make test` runs the same scenarios, and only logs the times.
+.PHONY: latency
+latency: tools build
+	$(TEST) -v -timeout $(TIMEOUT) ./test/e2e -timed
 
 # Regenerates the table in docs/keys.md from the key map, and the schema of the configuration file.
 .PHONY: keys
@@ -133,4 +147,4 @@ keys: bin/fathom
 
 .PHONY: screenshots
 screenshots: build
-	$(GO) test -tags integration -run IntegrationScreenshots -count 1 -timeout $(HEAVY_TIMEOUT) ./test/e2e -screenshots ../../docs/screenshots
+	$(TEST) -tags screenshots ./test/screenshots
