@@ -110,21 +110,18 @@ func goWord(kind string) string {
 // Rejected returns the refusal of something that the API server did not accept in a dry run. If it did not answer, it
 // returns err.
 func Rejected(err error) error {
-	api, ok := errors.AsType[interface {
-		error
-		apierrors.APIStatus
-	}](err)
+	api, ok := AnswerOf(err)
 	if !ok {
 		return err
 	}
 	r := &Refusal{Reason: "The API server would refuse this: " + cluster.Explain(err)}
-	if d := api.Status().Details; d != nil {
+	if d := api.Details; d != nil {
 		for _, c := range d.Causes {
 			r.Causes = append(r.Causes, strings.TrimPrefix(c.Field+": "+c.Message, ": "))
 		}
 	}
 	if r.Causes == nil {
-		r.Causes = strings.Split(api.Status().Message, "\n")
+		r.Causes = strings.Split(api.Message, "\n")
 	}
 	return r
 }

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
@@ -29,10 +30,7 @@ func ObjectClient(c *cluster.Cluster) (rest.Interface, error) {
 
 // Path returns the path of the object, of one of its subresources, or, without a name, of all objects of its kind.
 func (t Target) Path(subresource string) []string {
-	p := []string{"/api", t.Version}
-	if t.Group != "" {
-		p = []string{"/apis", t.Group, t.Version}
-	}
+	p := []string{cluster.APIPath(schema.GroupVersion{Group: t.Group, Version: t.Version})}
 	if t.Namespace != "" {
 		p = append(p, "namespaces", t.Namespace)
 	}

@@ -82,11 +82,8 @@ func OutcomeOf(err error) Outcome {
 }
 
 func judgeAnswer(err error) Verdict {
-	if api, ok := errors.AsType[interface {
-		error
-		apierrors.APIStatus
-	}](err); ok {
-		return judgeAPI(err, api.Status())
+	if api, ok := AnswerOf(err); ok {
+		return judgeAPI(err, api)
 	}
 	if code, ok := grpcCode(err); ok {
 		return judgeEtcd(err, code)
@@ -95,6 +92,14 @@ func judgeAnswer(err error) Verdict {
 		return Verdict{Status: Failed, Message: a.Error(), Ambiguous: !a.Redirect}
 	}
 	return Verdict{Status: Failed, Message: err.Error(), Ambiguous: !neverLeft(err)}
+}
+
+// AnswerOf returns what the API server has said, if an error is its answer.
+func AnswerOf(err error) (s metav1.Status, ok bool) {
+	if api := apierrors.APIStatus(nil); errors.As(err, &api) {
+		return api.Status(), true
+	}
+	return s, false
 }
 
 func judgeAPI(err error, s metav1.Status) Verdict {

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/uuid"
 
 	"fathom/actions/journal"
@@ -475,11 +474,8 @@ func silence(a Action, err error) string {
 		who = "etcd"
 	}
 	said := ""
-	if api, ok := errors.AsType[interface {
-		error
-		apierrors.APIStatus
-	}](err); ok {
-		said = api.Status().Message
+	if api, ok := AnswerOf(err); ok {
+		said = api.Message
 	} else if e, ok := errors.AsType[rpctypes.EtcdError](err); ok {
 		said = e.Error()
 	} else if e, ok := errors.AsType[*cluster.AnswerError](err); ok {

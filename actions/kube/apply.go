@@ -272,14 +272,11 @@ func served(definition actions.Target, first Applied) actions.Step {
 
 // managers returns who manages the fields that an apply would change: `spec.replicas ("kubectl")`.
 func managers(err error) (all []string) {
-	api, ok := errors.AsType[interface {
-		error
-		apierrors.APIStatus
-	}](err)
-	if !ok || api.Status().Details == nil {
+	api, ok := actions.AnswerOf(err)
+	if !ok || api.Details == nil {
 		return nil
 	}
-	for _, c := range api.Status().Details.Causes {
+	for _, c := range api.Details.Causes {
 		if c.Type == metav1.CauseTypeFieldManagerConflict {
 			who, _, _ := strings.Cut(strings.TrimPrefix(c.Message, "conflict with "), " using ") // an API version, and since when
 			all = append(all, strings.TrimPrefix(c.Field, ".")+" ("+who+")")

@@ -50,6 +50,17 @@ func With(a actions.Action, change Change) actions.Action {
 	return a
 }
 
+// current returns the Current of an input whose present value follows from the object alone.
+func current(of func(actions.Target, *unstructured.Unstructured) (value, note string, err error)) func(context.Context, *cluster.Cluster, actions.Target) (string, string, error) {
+	return func(ctx context.Context, c *cluster.Cluster, t actions.Target) (string, string, error) {
+		o, err := actions.GetObject(ctx, c, t, "")
+		if err != nil {
+			return "", "", err
+		}
+		return of(t, o)
+	}
+}
+
 // changing is a change of an object, or of one of its subresources.
 type changing struct {
 	Change

@@ -40,11 +40,7 @@ func setImage() actions.Action {
 				}
 				return nil
 			},
-			Current: func(ctx context.Context, c *cluster.Cluster, t actions.Target) (string, string, error) {
-				o, err := actions.GetObject(ctx, c, t, "")
-				if err != nil {
-					return "", "", err
-				}
+			Current: current(func(_ actions.Target, o *unstructured.Unstructured) (string, string, error) {
 				all, main := containers(o)
 				var line []string
 				for _, c := range all {
@@ -57,7 +53,7 @@ func setImage() actions.Action {
 					return image(all[0]), "Others: " + strings.Join(line[1:], " ") + "; write CONTAINER=IMAGE to change them.", nil
 				}
 				return strings.Join(line, " "), "CONTAINER=IMAGE for each. What you leave out stays as it is.", nil
-			},
+			}),
 		},
 	}, Change{
 		Edit: func(o *unstructured.Unstructured, r actions.Request) error { return setImages(o, r.Input) },

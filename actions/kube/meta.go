@@ -44,11 +44,7 @@ func metadata(a actions.Action, field string, split func(string) []string) actio
 			}
 			return nil
 		},
-		Current: func(ctx context.Context, c *cluster.Cluster, t actions.Target) (string, string, error) {
-			o, err := actions.GetObject(ctx, c, t, "")
-			if err != nil {
-				return "", "", err
-			}
+		Current: current(func(_ actions.Target, o *unstructured.Unstructured) (string, string, error) {
 			now, _, _ := unstructured.NestedStringMap(masked(o.Object), "metadata", field)
 			var all []string
 			for _, k := range slices.Sorted(maps.Keys(now)) {
@@ -62,7 +58,7 @@ func metadata(a actions.Action, field string, split func(string) []string) actio
 				return "", "It has no " + field + ".", nil
 			}
 			return "", strings.Join(all, "\n"), nil
-		},
+		}),
 	}
 	return With(a, Change{
 		Edit: func(o *unstructured.Unstructured, r actions.Request) error {
@@ -112,11 +108,7 @@ func removeFinalizer() actions.Action {
 				}
 				return nil
 			},
-			Current: func(ctx context.Context, c *cluster.Cluster, t actions.Target) (string, string, error) {
-				o, err := actions.GetObject(ctx, c, t, "")
-				if err != nil {
-					return "", "", err
-				}
+			Current: current(func(t actions.Target, o *unstructured.Unstructured) (string, string, error) {
 				all := o.GetFinalizers()
 				switch len(all) {
 				case 0:
@@ -125,7 +117,7 @@ func removeFinalizer() actions.Action {
 					return all[0], "", nil
 				}
 				return all[0], "It has these, of which one is removed at a time:\n" + strings.Join(all, "\n"), nil
-			},
+			}),
 		},
 	}, Change{
 		Edit: func(o *unstructured.Unstructured, r actions.Request) error {

@@ -26,14 +26,10 @@ func expandClaim() actions.Action {
 		Input: &actions.Input{
 			Prompt: "Size", Example: "20Gi", Whole: true,
 			Check: func(_ actions.Target, s string) error { return checkQuantity(s) },
-			Current: func(ctx context.Context, c *cluster.Cluster, t actions.Target) (string, string, error) {
-				o, err := actions.GetObject(ctx, c, t, "")
-				if err != nil {
-					return "", "", err
-				}
+			Current: current(func(_ actions.Target, o *unstructured.Unstructured) (string, string, error) {
 				size, _, _ := unstructured.NestedString(o.Object, storage...)
 				return size, "A volume can grow, but not shrink.", nil
-			},
+			}),
 		},
 	}, Change{
 		Edit: requestStorage,
@@ -117,18 +113,14 @@ func resizePod() actions.Action {
 		Input: &actions.Input{
 			Prompt: "REQUEST/LIMIT", Example: "app cpu=100m/500m memory=1Gi",
 			Check: func(_ actions.Target, s string) error { _, err := parseSizes(s); return err },
-			Current: func(ctx context.Context, c *cluster.Cluster, t actions.Target) (string, string, error) {
-				o, err := actions.GetObject(ctx, c, t, "")
-				if err != nil {
-					return "", "", err
-				}
+			Current: current(func(_ actions.Target, o *unstructured.Unstructured) (string, string, error) {
 				var all []string
 				each, _ := containers(o)
 				for _, c := range each {
 					all = append(all, sizesOf(c))
 				}
 				return strings.Join(all, ", "), "CONTAINER cpu=REQUEST/LIMIT memory=REQUEST/LIMIT; what you leave out stays as it is.", nil
-			},
+			}),
 		},
 	}, Change{
 		Edit: func(o *unstructured.Unstructured, r actions.Request) error {
