@@ -8,7 +8,7 @@ import (
 )
 
 // sharedViews are the building blocks of all views. They import no feature.
-var sharedViews = []string{"views", "views/filter", "views/list", "views/document"}
+var sharedViews = []string{"views", "views/filter", "views/list", "views/document", "views/detail"}
 
 // otherFeatures lists what a feature may import besides the building blocks and the package above it. To show another view, a
 // feature opens it by name, and needs no import.
@@ -16,7 +16,7 @@ var otherFeatures = map[string][]string{
 	"views/kube":         {"views/activity", "views/kube/exec"}, // its lists have the keys of shells and port-forwards
 	"views/kube/exec":    {"views/activity"},
 	"views/kube/preview": {"views/kube/logs"}, // it draws the end of a log as the view of logs does
-	"views/etcd":         {"views/detail"},
+	"views/history":      {"views/etcd"},      // it compares the revisions of a key
 }
 
 func TestFeaturesStayApart(t *testing.T) {

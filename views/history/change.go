@@ -16,7 +16,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
-	"fathom/views/etcd/keys"
+	etcdviews "fathom/views/etcd"
 	"fathom/watchers/etcd/codec"
 )
 
@@ -43,16 +43,16 @@ func readerOf(env *views.Env, o pane.Object) (*history.Reader, error) {
 func detailOf(ctx context.Context, c *history.Change) ([]string, error) {
 	switch r := c.Rollout; {
 	case c.Reader != nil:
-		s, err := keys.ReadStates(ctx, c.Reader, c.Key, c.Seen, c.Base)
+		s, err := etcdviews.ReadStates(ctx, c.Reader, c.Key, c.Seen, c.Base)
 		return s.Lines(), err
 	case c.Event != nil:
 		return journalled(*c.Event), nil
 	case c.Fields != nil:
 		out := []string{"# managedFields says when a manager last wrote, and which fields it has owned since:"}
-		for _, f := range c.Fields[:min(len(c.Fields), keys.PreviewLines)] {
+		for _, f := range c.Fields[:min(len(c.Fields), etcdviews.PreviewLines)] {
 			out = append(out, "  "+f)
 		}
-		if more := len(c.Fields) - keys.PreviewLines; more > 0 {
+		if more := len(c.Fields) - etcdviews.PreviewLines; more > 0 {
 			out = append(out, "  and "+figure.Count(more)+" more")
 		}
 		return out, nil
@@ -63,7 +63,7 @@ func detailOf(ctx context.Context, c *history.Change) ([]string, error) {
 	}
 	a, _ := json.Marshal(map[string]any{"template": c.Rollout.From.Template})
 	b, _ := json.Marshal(map[string]any{"template": c.Rollout.Template})
-	return document.DiffLines(codec.Diff("", a, b, codec.Options{Err: ctx.Err}), keys.PreviewLines), nil
+	return document.DiffLines(codec.Diff("", a, b, codec.Options{Err: ctx.Err}), etcdviews.PreviewLines), nil
 }
 
 func styleOf(c *history.Change) theme.Style {

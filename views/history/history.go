@@ -20,7 +20,7 @@ import (
 	"fathom/views"
 	"fathom/views/detail"
 	"fathom/views/document"
-	"fathom/views/etcd/keys"
+	etcdviews "fathom/views/etcd"
 	"fathom/views/list"
 	"fathom/watchers/feed"
 )
@@ -50,7 +50,7 @@ type historyRead struct {
 
 func View() views.View {
 	return views.View{
-		Name: "history", Aliases: []string{"hist"}, Help: "who changed what: H on an object", Title: "History", Arg: keys.Arg,
+		Name: "history", Aliases: []string{"hist"}, Help: "who changed what: H on an object", Title: "History", Arg: etcdviews.KeyArg,
 		Keys: []views.Key{
 			views.NewKey("history.diff", "d", "diff with the previous one, or between two marked ones", (*historyPane).compare).Hinted(),
 			views.NewKey("history.unfold", "u", "fold or unfold status updates", (*historyPane).unfold).Hinted(),
@@ -243,7 +243,7 @@ func (p *historyPane) watch() tea.Cmd {
 	if p.far.Key == "" { // the history comes from other sources
 		return views.Toast("no etcd to watch", true)
 	}
-	return keys.Open("watch", p.far.Key)
+	return etcdviews.OpenKey("watch", p.far.Key)
 }
 
 // compare compares the two marked revisions, or the selected one with the previous one.
@@ -318,7 +318,7 @@ func historyColumns(object bool) []list.Column {
 		only(!object, list.Amount("SIZE", "size", func(r R) int64 { return int64(r.Size) }, figure.AppendBytes)),
 		list.Data("operation", func(r R) any { return r.By.Operation }),
 		list.Data("subresource", func(r R) any { return r.By.Subresource }),
-		list.Styled("STORED AS", "format", func(r R) (string, theme.Style) { return keys.StoredAs(r.Summary), theme.Dim }).WithWidth(20).WithPriority(4).
+		list.Styled("STORED AS", "format", func(r R) (string, theme.Style) { return etcdviews.StoredAs(r.Summary), theme.Dim }).WithWidth(20).WithPriority(4).
 			WithMax(40).OnlyWide().
 			JSON(func(r feed.Row) any { return string(r.(R).Format) }),
 		list.Data("apiVersion", func(r R) any { return r.APIVersion }),

@@ -17,6 +17,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	etcdviews "fathom/views/etcd"
 	keyviews "fathom/views/etcd/keys"
 	"fathom/views/list"
 	"fathom/watchers/etcd/keys"
@@ -71,7 +72,7 @@ func TestHistoryComparesAndStaysMasked(t *testing.T) {
 		if !ok || m.Ref.View != "diff" {
 			t.Fatalf("%#v", msg)
 		}
-		made, err := keyviews.DiffView().Open(env, m.Ref)
+		made, err := etcdviews.DiffView().Open(env, m.Ref)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -197,7 +198,7 @@ func TestHistoryFailsAndPrints(t *testing.T) {
 	env = testenv.Picture(false)
 	env.Cluster = c
 	for _, view := range []string{"history", "watch", "diff"} {
-		p, err := views.NewCatalog(env, []views.View{View(), keyviews.WatchView(), keyviews.DiffView()}, "").Pane(pane.Ref{View: view, Object: pane.Object{Key: "/k", Revision: 2}})
+		p, err := views.NewCatalog(env, []views.View{View(), keyviews.WatchView(), etcdviews.DiffView()}, "").Pane(pane.Ref{View: view, Object: pane.Object{Key: "/k", Revision: 2}})
 		if err == nil {
 			err = views.Print(t.Context(), p, views.TableFormat, &b)
 		}

@@ -10,6 +10,10 @@ import (
 	"fathom/views"
 	"fathom/views/activity"
 	etcdviews "fathom/views/etcd"
+	"fathom/views/etcd/backup"
+	"fathom/views/etcd/keys"
+	"fathom/views/etcd/members"
+	"fathom/views/history"
 	"fathom/views/kube"
 	"fathom/views/kube/diagnose"
 	"fathom/views/kube/exec"
@@ -33,8 +37,21 @@ func Views() []views.View {
 			helm.View(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
 			rbac.CanIView(), rbac.WhoCanView(), rbac.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),
 		},
-		etcdviews.Views(), activity.Views(),
+		etcdViews(), activity.Views(),
 	)
+}
+
+// etcdViews returns the views that ":etcd NAME" opens too.
+func etcdViews() []views.View {
+	all := []views.View{
+		members.View(), members.FindingsView(), keys.View(), keys.ValueView(), history.View(), keys.WatchView(),
+		keys.SearchView(), keys.SpaceView(), keys.LeasesView(), keys.UsersView(), members.ConsistencyView(),
+		backup.View(), backup.ReportView(), etcdviews.DiffView(), keys.LeaseView(), keys.CrossCheckView(),
+	}
+	for i := range all {
+		all[i].Etcd = true
+	}
+	return all
 }
 
 // Keys returns the table of all keys, including those from the configuration file.

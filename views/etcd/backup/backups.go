@@ -24,7 +24,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/detail"
-	"fathom/views/etcd/members"
+	etcdviews "fathom/views/etcd"
 	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
@@ -189,7 +189,7 @@ func (p *backups) Targets(actions.Action) ([]actions.Target, string) {
 	if m == nil {
 		return nil, "no voting member of etcd answers, so there is nobody to take a snapshot from"
 	}
-	t := members.Target(m)
+	t := etcdviews.MemberTarget(m)
 	name := snapfile.Name(p.Env.Cluster.Recognition().EtcdName(), p.Env.Now())
 	t.Detail[etcdactions.DetailFile] = filepath.Join(p.Env.Backups.Dir(), name)
 	return []actions.Target{t}, ""

@@ -23,9 +23,9 @@ import (
 	"fathom/views"
 	"fathom/views/detail"
 	"fathom/views/document"
+	etcdviews "fathom/views/etcd"
 	"fathom/views/filter"
 	"fathom/views/list"
-	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
@@ -68,14 +68,14 @@ type levelRead struct {
 
 func View() views.View {
 	return views.View{
-		Name: "keys", Aliases: []string{"key"}, Help: "etcd keys as a tree", Title: "etcd keys", Arg: Arg,
+		Name: "keys", Aliases: []string{"key"}, Help: "etcd keys as a tree", Title: "etcd keys", Arg: etcdviews.KeyArg,
 		Keys: []views.Key{
 			views.NewKey("keys.expand", "right l", "expand", func(p *keyTree) tea.Cmd { return p.enterHere(false) }).Hinted().Overriding(),
 			views.NewKey("keys.collapse", "left h", "collapse", (*keyTree).collapseHere).Hinted().Overriding(),
 			views.HistoryKey().Hinted(),
 			views.NewKey("keys.watch", "w", "watch the key, or all below the prefix", (*keyTree).watch).Hinted(),
 			views.NewKey("keys.search", "s", "search below here", func(p *keyTree) tea.Cmd { return prompt("search " + quoteKey(p.here()) + " ") }).Hinted(),
-			views.NewKey("keys.space", "u", "what fills the space below here", func(p *keyTree) tea.Cmd { return Open("space", p.here()) }),
+			views.NewKey("keys.space", "u", "what fills the space below here", func(p *keyTree) tea.Cmd { return etcdviews.OpenKey("space", p.here()) }),
 			views.OtherSideKey().Hinted(), views.CrossCheckKey(),
 		},
 		On: []string{"keys"}, Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newKeys,
@@ -409,31 +409,4 @@ func (p *keyTree) SetFilter(expr string) error {
 			p.rebuild()
 		}
 	})
-}
-
-// Arg parses a key or a prefix, which may contain spaces, or an object, such as "deployments shop/web".
-func Arg(env *views.Env, r *pane.Ref, typed string) error {
-	r.Object.Key = typed
-	words := strings.Fields(typed)
-	if len(words) != 2 && len(words) != 3 || typed[0] == '/' {
-		return nil
-	}
-	o, namespaced, ok := env.Resource(words[0])
-	ns, name, whole := strings.Cut(strings.Join(words[1:], "/"), "/")
-	switch {
-	case env.Hub != nil && env.Resources() == nil && !(ok && whole):
-		return fmt.Errorf("%s: the API server has not told its resources yet: try again in a moment, or write the key", words[0])
-	case !ok:
-		return nil
-	case whole:
-		o.Namespace, o.Name = ns, name
-	case namespaced && watchers.Several(r.Namespace):
-		return fmt.Errorf("%s are in namespaces: write %s NAMESPACE/%s", o.GVR.Resource, words[0], ns)
-	case namespaced:
-		o.Namespace, o.Name = r.Namespace, ns
-	default:
-		o.Name = ns
-	}
-	r.Object = env.WithKey(o)
-	return nil
 }

@@ -20,6 +20,7 @@ import (
 	"fathom/ui/tree"
 	"fathom/views"
 	"fathom/views/detail"
+	etcdviews "fathom/views/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/etcd/keys"
 )
@@ -111,7 +112,7 @@ func (p *keyTree) enter(id string, kind tree.Kind, through bool) tea.Cmd {
 	}
 	switch {
 	case c.Leaf && through:
-		return Open("value", c.Key)
+		return etcdviews.OpenKey("value", c.Key)
 	case c.Leaf || !isNode:
 		return nil
 	case p.tree.Open(id) && through:
@@ -137,7 +138,7 @@ func (p *keyTree) node() (keys.Child, bool) {
 
 func (p *keyTree) watch() tea.Cmd {
 	if c, ok := p.node(); ok {
-		return Open("watch", c.Key)
+		return etcdviews.OpenKey("watch", c.Key)
 	}
 	return nil
 }
@@ -148,7 +149,7 @@ func (p *keyTree) History() tea.Cmd {
 	case !ok:
 		return nil
 	case c.Leaf:
-		return Open("history", c.Key)
+		return etcdviews.OpenKey("history", c.Key)
 	}
 	return views.Toast("a prefix has no history of its own: move to a key, or press w to watch all below it", true)
 }

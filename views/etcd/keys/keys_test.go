@@ -20,12 +20,13 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	etcdviews "fathom/views/etcd"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
 // all are the views of this package.
-var all = []views.View{View(), ValueView(), WatchView(), SearchView(), SpaceView(), LeasesView(), UsersView(), DiffView(), LeaseView(), CrossCheckView()}
+var all = []views.View{View(), ValueView(), WatchView(), SearchView(), SpaceView(), LeasesView(), UsersView(), etcdviews.DiffView(), LeaseView(), CrossCheckView()}
 
 func keyFixture(t *testing.T) *testetcd.Server {
 	s := testetcd.Start(t)

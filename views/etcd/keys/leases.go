@@ -18,6 +18,7 @@ import (
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	etcdviews "fathom/views/etcd"
 	"fathom/views/list"
 	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
@@ -244,7 +245,7 @@ func newLease(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			}
 			return "no key is attached to it"
 		},
-		Enter: func(r feed.Row) tea.Cmd { return Open("value", r.ID()) },
+		Enter: func(r feed.Row) tea.Cmd { return etcdviews.OpenKey("value", r.ID()) },
 		Above: func(a draw.Area) int {
 			d, ok := p.Beside.(keys.LeaseDetail)
 			switch {

@@ -183,10 +183,5 @@ func scanError(err error) string {
 	return err.Error() + "; Ctrl-R tries again"
 }
 
-// Open opens a view of a key or a prefix.
-func Open(view, key string) tea.Cmd {
-	return views.Open(pane.Ref{View: view, Object: pane.Object{Key: key}})
-}
-
 // answered is the result of a read, as a change to its pane.
 type answered func()

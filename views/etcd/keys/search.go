@@ -16,6 +16,7 @@ import (
 	"fathom/views"
 	"fathom/views/detail"
 	"fathom/views/document"
+	etcdviews "fathom/views/etcd"
 	"fathom/views/list"
 	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
@@ -75,7 +76,7 @@ func newSearch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Data("keyBase64", func(h H) any { return []byte(h.Key) }),
 		},
 		Rows: func(q feed.Query) *feed.Feed { return p.scan.Open(q) }, Empty: p.none, Above: p.drawSummary,
-		Enter: func(r feed.Row) tea.Cmd { return Open("value", r.ID()) },
+		Enter: func(r feed.Row) tea.Cmd { return etcdviews.OpenKey("value", r.ID()) },
 	})
 	p.about, p.begin = p.drawSyntax, p.ask
 	return p, err

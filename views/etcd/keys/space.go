@@ -13,6 +13,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	etcdviews "fathom/views/etcd"
 	"fathom/views/list"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/etcd/keys"
@@ -61,7 +62,7 @@ type spacePlan struct {
 
 func SpaceView() views.View {
 	return views.View{
-		Name: "space", Aliases: []string{"usage"}, Help: "what fills etcd's database", Title: "Space of etcd's database", Arg: Arg,
+		Name: "space", Aliases: []string{"usage"}, Help: "what fills etcd's database", Title: "Space of etcd's database", Arg: etcdviews.KeyArg,
 		Keys: []views.Key{
 			views.NewKey("space.scan", "r", "scan", (*space).scanKeys).Hinted(),
 			views.NewKey("space.picture", "v", "by prefix, resource, value, writes", (*space).nextPicture).Hinted(),
@@ -221,9 +222,9 @@ func (p *space) enter(through bool) tea.Cmd {
 		p.show(byPrefix, r.Prefix)
 	case !through:
 	case p.picture == byPrefix:
-		return Open("keys", r.Prefix)
+		return etcdviews.OpenKey("keys", r.Prefix)
 	case r.Largest.Key != "":
-		return Open("value", r.Largest.Key)
+		return etcdviews.OpenKey("value", r.Largest.Key)
 	}
 	return nil
 }

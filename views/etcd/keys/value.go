@@ -18,6 +18,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
+	etcdviews "fathom/views/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
@@ -36,10 +37,10 @@ type value struct {
 
 func ValueView() views.View {
 	return views.View{
-		Name: "value", Help: "the value of an etcd key: value KEY", Title: "Value of a key", Arg: Arg,
+		Name: "value", Help: "the value of an etcd key: value KEY", Title: "Value of a key", Arg: etcdviews.KeyArg,
 		Keys: []views.Key{
 			document.RevealKey(),
-			views.NewKey("value.watch", "W", "watch the key", func(p *value) tea.Cmd { return Open("watch", p.key()) }),
+			views.NewKey("value.watch", "W", "watch the key", func(p *value) tea.Cmd { return etcdviews.OpenKey("watch", p.key()) }),
 		},
 		On: []string{"keys"}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Etcd, Open: newValue,
 	}
@@ -204,7 +205,7 @@ func (p *value) Write(a actions.Action) tea.Cmd {
 }
 
 // History opens the history of the key that was read.
-func (p *value) History() tea.Cmd { return Open("history", p.key()) }
+func (p *value) History() tea.Cmd { return etcdviews.OpenKey("history", p.key()) }
 
 // OtherSide implements sided.
 func (p *value) OtherSide() tea.Cmd { return objectUnder(p.Env, p.keys, p.key()) }

@@ -21,6 +21,7 @@ import (
 	"fathom/views"
 	"fathom/views/detail"
 	"fathom/views/document"
+	etcdviews "fathom/views/etcd"
 	"fathom/views/list"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/etcd/keys"
@@ -71,7 +72,7 @@ func (r *changeRow) GetName() string { return r.Key }
 
 func WatchView() views.View {
 	return views.View{
-		Name: "watch", Help: "etcd keys as they change: watch KEY", Title: "Watch of keys", Arg: Arg,
+		Name: "watch", Help: "etcd keys as they change: watch KEY", Title: "Watch of keys", Arg: etcdviews.KeyArg,
 		Keys: []views.Key{
 			views.NewKey("watch.pause", "space", "pause, and go on", (*keyWatch).pause).Hinted().Overriding(),
 			views.NewKey("watch.save", "s", "save to a file", (*keyWatch).save).Hinted(),
@@ -221,7 +222,7 @@ func (p *keyWatch) History() tea.Cmd {
 	case e.Gap != "":
 		return views.Toast(e.Gap, true)
 	default:
-		return Open("history", e.Key)
+		return etcdviews.OpenKey("history", e.Key)
 	}
 }
 
@@ -297,7 +298,7 @@ func kindOfChange(e *keys.Event) (string, theme.Style) {
 	if e.Gap != "" {
 		return "gap", theme.Warn
 	}
-	return Changed(e.Deleted, e.Created)
+	return changed(e.Deleted, e.Created)
 }
 
 // sizeChange returns the size of a value, and by how much it has grown.
@@ -363,4 +364,27 @@ func (p *keyWatch) drawSummary(a draw.Area) {
 		line.Say(theme.Dim, "from %s", s.Member)
 	}
 	a.Spans(1, 0, a.W()-2, line.Spans)
+}
+
+// changed returns the word for a change, and its style.
+func changed(deleted, created bool) (string, theme.Style) {
+	switch {
+	case deleted:
+		return "deleted", theme.Gone
+	case created:
+		return "created", theme.Good
+	}
+	return "changed", theme.Default
+}
+
+// writerOf returns the name of the writer of an object.
+func writerOf(w codec.Writer) string {
+	s := w.Manager
+	if w.Subresource != "" {
+		s += " /" + w.Subresource
+	}
+	if w.Operation == "Apply" {
+		s += " (apply)"
+	}
+	return s
 }

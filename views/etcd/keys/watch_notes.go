@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"fathom/views"
+	etcdviews "fathom/views/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
@@ -82,14 +83,14 @@ func (s *onScreen) next() (r *changeRow, compare bool) {
 // make creates a note. It reads values that are no longer kept again, but only for the selected change.
 func (n *changeNotes) make(ctx context.Context, e *keys.Event, compare bool) *changeNote {
 	note := &changeNote{removed: -1, added: -1}
-	var s states
+	var s etcdviews.States
 	switch {
 	case e.Kept:
 		before := e.Prev
 		if !e.Created && len(e.Prev) == 0 && e.Before < 0 {
-			before, s.note = e.Value, "What it was before was compacted away."
+			before, s.Note = e.Value, "What it was before was compacted away."
 		}
-		s.diff = codec.Diff(e.Key, before, e.Value, codec.Options{Prefix: n.keys.Prefix(), Err: ctx.Err})
+		s.Diff = codec.Diff(e.Key, before, e.Value, codec.Options{Prefix: n.keys.Prefix(), Err: ctx.Err})
 		if !e.Deleted { // nothing records who deleted a key
 			note.by = codec.Summarize(e.Value).By
 		}
@@ -97,15 +98,15 @@ func (n *changeNotes) make(ctx context.Context, e *keys.Event, compare bool) *ch
 		ctx, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
 		var err error
-		if s, err = ReadStates(ctx, n.keys, e.Key, e.Revision, 0); err != nil {
+		if s, err = etcdviews.ReadStates(ctx, n.keys, e.Key, e.Revision, 0); err != nil {
 			note.lines = []string{"# " + err.Error()}
 			return note
 		}
 	default:
 		return note
 	}
-	if s.note == "" {
-		note.removed, note.added = s.diff.Removed, s.diff.Added
+	if s.Note == "" {
+		note.removed, note.added = s.Diff.Removed, s.Diff.Added
 	}
 	if compare {
 		if note.lines = s.Lines(); len(note.lines) == 0 {

@@ -14,6 +14,7 @@ import (
 	"fathom/internal/safe"
 	"fathom/views"
 	"fathom/views/document"
+	etcdviews "fathom/views/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/etcd/keys"
 )
@@ -62,7 +63,7 @@ func putChanges(ctx context.Context, w io.Writer, title string, rows []keys.Even
 			continue
 		}
 		if s := codec.Summarize(e.Value); s.Kind != "" {
-			put(fmt.Sprintf("# %s, newest managedFields entry: %s", StoredAs(s), cmp.Or(writerOf(s.By), "none")))
+			put(fmt.Sprintf("# %s, newest managedFields entry: %s", etcdviews.StoredAs(s), cmp.Or(writerOf(s.By), "none")))
 		}
 		if !e.Created && !e.Deleted && e.Before < 0 {
 			put("# what it was before was compacted away; all of it stands here as added")

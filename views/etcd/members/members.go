@@ -18,6 +18,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	etcdviews "fathom/views/etcd"
 	"fathom/views/list"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
@@ -52,7 +53,7 @@ func newMembers(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			if m.MemberID == 0 {
 				return actions.Target{}, fmt.Sprintf("it is not known which member %s is: it has never answered", m.Endpoint)
 			}
-			return Target(m), ""
+			return etcdviews.MemberTarget(m), ""
 		},
 	}, func() []feed.Row { return feed.AsRows(p.etcd.Members) })
 	if err == nil && r.Object.UID != "" {
@@ -195,17 +196,6 @@ var single = map[string]string{
 	"members.promote":      "learners are promoted one at a time",
 	"members.remove":       "members are removed one at a time",
 	"members.update-peers": "each member has peer URLs of its own",
-}
-
-// Target returns a member as the target of an action.
-func Target(m *etcd.MemberRow) actions.Target {
-	return actions.Target{
-		Kind: "Member", Resource: "members", Name: m.GetName(), Member: m.MemberID, UID: m.ID(), Endpoint: m.Endpoint,
-		Detail: map[string]string{
-			"leader": fmt.Sprint(m.Role == etcd.Leader), "dbSize": fmt.Sprint(m.DBSize), "dbSizeInUse": fmt.Sprint(m.DBSizeInUse),
-			"peerURLs": strings.Join(m.PeerURLs, ","),
-		},
-	}
 }
 
 // clusterTarget returns the etcd cluster as the target of an action. Its name must be typed to confirm critical actions. It is the

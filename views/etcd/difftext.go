@@ -1,4 +1,4 @@
-package keys
+package etcd
 
 import (
 	"cmp"
@@ -11,7 +11,6 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/keymap"
-	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
@@ -19,18 +18,18 @@ import (
 	"fathom/watchers/etcd/keys"
 )
 
-// states compares a key at two revisions.
-type states struct {
+// States compares a key at two revisions.
+type States struct {
 	old, new keys.KV // without their values
-	diff     codec.Difference
+	Diff     codec.Difference
 	base     int64  // the revision of old
-	note     string // why one of them is not known
+	Note     string // why one of them is not known
 }
 
 // ReadStates reads a key at two revisions and compares them. If base is 0, it is the revision before the last change. It is not an error
 // if the key did not exist at one of them, or if base was compacted; then the note says so.
-func ReadStates(ctx context.Context, reader *keys.Reader, key string, revision, base int64) (states, error) {
-	var s states
+func ReadStates(ctx context.Context, reader *keys.Reader, key string, revision, base int64) (States, error) {
+	var s States
 	var err error
 	if s.new, err = reader.GetAt(ctx, key, revision); err != nil && !errors.Is(err, keys.ErrNoKey) {
 		return s, err
@@ -45,14 +44,14 @@ func ReadStates(ctx context.Context, reader *keys.Reader, key string, revision, 
 	case base == 0 || errors.Is(err, keys.ErrNoKey):
 		before = nil
 	case errors.Is(err, rpctypes.ErrCompacted):
-		s.note = fmt.Sprintf("The version before revision %d is gone, because etcd was compacted.", base+1)
+		s.Note = fmt.Sprintf("The version before revision %d is gone, because etcd was compacted.", base+1)
 	case err != nil:
 		return s, err
 	default:
 		before = s.old.Value
 	}
 	views.Formatting(ctx)
-	s.diff = codec.Diff(key, before, after, codec.Options{Prefix: reader.Prefix(), Err: ctx.Err})
+	s.Diff = codec.Diff(key, before, after, codec.Options{Prefix: reader.Prefix(), Err: ctx.Err})
 	s.old.Value, s.new.Value = nil, nil
 	return s, nil
 }
@@ -61,10 +60,10 @@ func ReadStates(ctx context.Context, reader *keys.Reader, key string, revision, 
 const PreviewLines = 400
 
 // Lines returns the diff for the space next to a table.
-func (s *states) Lines() []string {
-	lines := document.DiffLines(s.diff, PreviewLines)
-	if s.note != "" {
-		lines = append([]string{"# " + s.note}, lines...)
+func (s *States) Lines() []string {
+	lines := document.DiffLines(s.Diff, PreviewLines)
+	if s.Note != "" {
+		lines = append([]string{"# " + s.Note}, lines...)
 	}
 	return lines
 }
@@ -85,12 +84,12 @@ func stateLine(sign string, kv keys.KV, d codec.Decoded, at int64) string {
 }
 
 // between says which revisions are compared. at is the one that the newer state was read at.
-func (s *states) between(at int64) string {
+func (s *States) between(at int64) string {
 	was, is := s.old.ModRevision, s.new.ModRevision
 	switch {
 	case is == 0:
 		return fmt.Sprintf("deleted at %d", at)
-	case was == 0 && s.note == "":
+	case was == 0 && s.Note == "":
 		return fmt.Sprintf("created at %d", is)
 	case was == 0:
 		return fmt.Sprintf("at %d", is)
@@ -111,50 +110,19 @@ func newDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return document.Page{}, err
 		}
 		var out []string
-		if s.note != "" {
-			out = append(out, "# "+s.note)
+		if s.Note != "" {
+			out = append(out, "# "+s.Note)
 		} else {
-			out = append(out, stateLine("---", s.old, s.diff.Old, s.base))
+			out = append(out, stateLine("---", s.old, s.Diff.Old, s.base))
 		}
-		out = append(out, stateLine("+++", s.new, s.diff.New, r.Object.Revision))
+		out = append(out, stateLine("+++", s.new, s.Diff.New, r.Object.Revision))
 		switch {
-		case s.note != "": // there is nothing to compare with
-		case s.diff.Equal:
+		case s.Note != "": // there is nothing to compare with
+		case s.Diff.Equal:
 			out = append(out, "# The two are equal, byte for byte.")
 		default:
-			out = append(out, fmt.Sprintf("# %s removed, %s added", figure.Plural(s.diff.Removed, "line"), figure.Plural(s.diff.Added, "line")))
+			out = append(out, fmt.Sprintf("# %s removed, %s added", figure.Plural(s.Diff.Removed, "line"), figure.Plural(s.Diff.Added, "line")))
 		}
-		return document.Page{Text: strings.Join(append(out, document.DiffLines(s.diff, 0)...), "\n"), At: s.between(r.Object.Revision)}, nil
+		return document.Page{Text: strings.Join(append(out, document.DiffLines(s.Diff, 0)...), "\n"), At: s.between(r.Object.Revision)}, nil
 	}), nil
-}
-
-// Changed returns the word for a change, and its style.
-func Changed(deleted, created bool) (string, theme.Style) {
-	switch {
-	case deleted:
-		return "deleted", theme.Gone
-	case created:
-		return "created", theme.Good
-	}
-	return "changed", theme.Default
-}
-
-// writerOf returns the name of the writer of an object.
-func writerOf(w codec.Writer) string {
-	s := w.Manager
-	if w.Subresource != "" {
-		s += " /" + w.Subresource
-	}
-	if w.Operation == "Apply" {
-		s += " (apply)"
-	}
-	return s
-}
-
-// StoredAs describes the version and the format in which an object is stored.
-func StoredAs(s codec.Summary) string {
-	if s.Kind == "" {
-		return string(s.Format)
-	}
-	return fmt.Sprintf("%s %s, %s", s.APIVersion, s.Kind, s.Format)
 }
