@@ -14,12 +14,13 @@ import (
 // Access is a question to the API server's authorizer (SelfSubjectAccessReview).
 type Access struct {
 	Verb, Group, Resource, Subresource, Namespace, Name string
+	Path                                                string // instead of a resource, such as "/healthz"
 }
 
 // String returns "delete pods in namespace shop" or "patch deployments.apps/scale". It is untrusted text.
 func (a Access) String() string {
 	var b strings.Builder
-	b.WriteString(a.Verb + " " + a.Resource)
+	b.WriteString(a.Verb + " " + a.Resource + a.Path)
 	if a.Group != "" {
 		b.WriteString("." + a.Group)
 	}
@@ -63,6 +64,9 @@ func (k *Kube) CanNow(ctx context.Context, a Access) (Decision, error) {
 			Verb: a.Verb, Group: a.Group, Resource: a.Resource, Subresource: a.Subresource, Namespace: a.Namespace, Name: a.Name,
 		},
 	}}
+	if a.Path != "" {
+		review.Spec = authv1.SelfSubjectAccessReviewSpec{NonResourceAttributes: &authv1.NonResourceAttributes{Verb: a.Verb, Path: a.Path}}
+	}
 	res, err := k.typed.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
 	if err != nil {
 		return Decision{}, fmt.Errorf("ask whether we may %s: %w", a, err)
@@ -70,4 +74,14 @@ func (k *Kube) CanNow(ctx context.Context, a Access) (Decision, error) {
 	out := Decision{Allowed: res.Status.Allowed && !res.Status.Denied, Reason: cmp.Or(res.Status.Reason, res.Status.EvaluationError)}
 	k.access.Add(a, out, accessTTL)
 	return out, nil
+}
+
+// Rules asks what the user may do in a namespace (SelfSubjectRulesReview).
+func (k *Kube) Rules(ctx context.Context, namespace string) (authv1.SubjectRulesReviewStatus, error) {
+	review := &authv1.SelfSubjectRulesReview{Spec: authv1.SelfSubjectRulesReviewSpec{Namespace: namespace}}
+	res, err := k.typed.AuthorizationV1().SelfSubjectRulesReviews().Create(ctx, review, metav1.CreateOptions{})
+	if err != nil {
+		return authv1.SubjectRulesReviewStatus{}, err
+	}
+	return res.Status, nil
 }

@@ -103,11 +103,11 @@ func (k *Kube) Typed() kubernetes.Interface { return k.typed }
 // Dynamic returns the client for unstructured objects of any kind.
 func (k *Kube) Dynamic() dynamic.Interface { return k.dyn }
 
-// Renew makes the next request read the kubeconfig again, to use renewed tokens and certificates, and lets a credential
-// plugin that has failed run again without waiting. It does not block.
-func (k *Kube) Renew() {
-	if k.login != nil {
-		k.login.renew()
+// Renew makes the next request to the API server read the kubeconfig again, to use renewed tokens and certificates, and lets a
+// credential plugin that has failed run again without waiting. It does not block.
+func (c *Cluster) Renew() {
+	if c.kube != nil && c.kube.login != nil {
+		c.kube.login.renew()
 	}
 }
 

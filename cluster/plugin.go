@@ -27,7 +27,7 @@ import (
 )
 
 // plugin provides the credentials for all requests to a cluster: the token or certificate in the kubeconfig, or the
-// output of its credential plugin (users[].user.exec). They can be renewed while fathom is running; see [Kube.Renew].
+// output of its credential plugin (users[].user.exec). They can be renewed while fathom is running; see [Cluster.Renew].
 //
 // client-go can run credential plugins too, but that does not work for a program that polls. It runs a failing plugin
 // again for each request, which locks accounts and opens browser tabs. Requests wait for a plugin that hangs, whatever

@@ -100,25 +100,25 @@ func TestRenewedKubeconfig(t *testing.T) {
 	user := &clientcmdapi.AuthInfo{Token: "t1"}
 	cfg.AuthInfos["admin"] = user
 	o := options(t, cfg)
-	k := open(t, o).Kube()
-	want := func(status int) { t.Helper(); wantStatus(t, k, status) }
+	c := open(t, o)
+	want := func(status int) { t.Helper(); wantStatus(t, c.Kube(), status) }
 	write := func() { t.Helper(); rewrite(t, o, cfg) }
 	want(http.StatusOK)
 	user.Token = "t2"
 	write()
 	token.Store("t2")
-	k.Renew()
+	c.Renew()
 	want(http.StatusOK)
 
 	user.Token = "t3"
 	cfg.Clusters["cluster"].Server = "https://127.0.0.1:1"
 	write()
-	k.Renew()
+	c.Renew()
 	want(http.StatusOK) // still t2
 	if err := os.WriteFile(*o.Flags.KubeConfig, []byte("{"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	k.Renew()
+	c.Renew()
 	want(http.StatusOK)
 }
 

@@ -43,7 +43,7 @@ func NewCatalog(env *Env, views []View, namespace string) *Catalog {
 	env.Memory.Favour(namespace)
 	env.Resources, env.Resource, env.ViewOf = c.resources.Load, c.named, c.viewOf
 	if env.Forwards == nil && env.Cluster != nil {
-		env.Forwards = forward.New(env.Group, env.Cluster.Kube())
+		env.Forwards = forward.New(env.Group, env.Cluster)
 	}
 	if env.Hub != nil {
 		env.Group.Go("discovery", c.discover)
@@ -227,9 +227,7 @@ func (c *Catalog) Kept() int { return c.env.Drafts.Volatile() }
 
 // Refresh implements pane.Opener.
 func (c *Catalog) Refresh() {
-	if k := c.env.Cluster.Kube(); k != nil {
-		k.Renew()
-	}
+	c.env.Cluster.Renew()
 	c.env.Cluster.RecognizeAgain()
 	if c.env.Hub != nil {
 		c.env.Hub.Kick()

@@ -44,8 +44,9 @@ type Forwards struct {
 	all []*Forward
 }
 
-// New returns an empty set. k may be nil, and then nothing can be forwarded.
-func New(g *run.Group, k *cluster.Kube) *Forwards {
+// New returns an empty set. Without an API server, nothing can be forwarded.
+func New(g *run.Group, c *cluster.Cluster) *Forwards {
+	k := c.Kube()
 	return &Forwards{group: g,
 		look: func(ctx context.Context, t Target) (*backend, error) {
 			if k == nil {

@@ -28,7 +28,7 @@ func Asked(namespace string) string {
 }
 
 // CanI asks the API server what the user may do. If a question was typed, it returns the answer and the rules that explain it.
-func CanI(ctx context.Context, h *watchers.Hub, k *cluster.Kube, typed, namespace string) (rows []feed.Row, a Answer, err error) {
+func CanI(ctx context.Context, h *watchers.Hub, k cluster.APIServer, typed, namespace string) (rows []feed.Row, a Answer, err error) {
 	ns := Asked(namespace)
 	var q Question
 	if typed != "" {
@@ -36,16 +36,15 @@ func CanI(ctx context.Context, h *watchers.Hub, k *cluster.Kube, typed, namespac
 			return nil, a, err
 		}
 	}
-	res, err := k.Typed().AuthorizationV1().SelfSubjectRulesReviews().Create(ctx,
-		&authv1.SelfSubjectRulesReview{Spec: authv1.SelfSubjectRulesReviewSpec{Namespace: ns}}, metav1.CreateOptions{})
+	res, err := k.Rules(ctx, ns)
 	if err != nil {
 		return nil, a, err
 	}
 	var rules []rbacv1.PolicyRule
-	for _, r := range res.Status.ResourceRules {
+	for _, r := range res.ResourceRules {
 		rules = append(rules, policyRule(r))
 	}
-	for _, r := range res.Status.NonResourceRules {
+	for _, r := range res.NonResourceRules {
 		if slices.Contains(r.NonResourceURLs, "*") && len(r.Verbs) > 0 && !mayAnyURL(ctx, k, r.Verbs) {
 			continue
 		}
@@ -60,7 +59,7 @@ func CanI(ctx context.Context, h *watchers.Hub, k *cluster.Kube, typed, namespac
 		rules = inEffect(ctx, h, rules, grantedEverywhere(ctx, k))
 	}
 	switch {
-	case res.Status.Incomplete || res.Status.EvaluationError != "": // webhooks and some other authorizers cannot list what they allow
+	case res.Incomplete || res.EvaluationError != "": // webhooks and some other authorizers cannot list what they allow
 		a.Partial = "you may be allowed more than this: the API server cannot list all rules"
 	case typed == "" && namespace != metav1.NamespaceAll && namespace != ns:
 		a.Partial = "this is only namespace " + ns + " of " + namespace + ": ask about one at a time"
@@ -73,11 +72,10 @@ const noNamespace = "-"
 
 // grantedEverywhere returns a function that reports whether a ClusterRoleBinding allows something. The API server lists the rules of both
 // kinds of bindings together, but for a namespace that does not exist, only these remain. If it does not answer, everything counts.
-func grantedEverywhere(ctx context.Context, k *cluster.Kube) func(cluster.Access) bool {
-	res, err := k.Typed().AuthorizationV1().SelfSubjectRulesReviews().Create(ctx,
-		&authv1.SelfSubjectRulesReview{Spec: authv1.SelfSubjectRulesReviewSpec{Namespace: noNamespace}}, metav1.CreateOptions{})
+func grantedEverywhere(ctx context.Context, k cluster.APIServer) func(cluster.Access) bool {
+	res, err := k.Rules(ctx, noNamespace)
 	return func(a cluster.Access) bool {
-		return err != nil || slices.ContainsFunc(res.Status.ResourceRules, func(r authv1.ResourceRule) bool {
+		return err != nil || slices.ContainsFunc(res.ResourceRules, func(r authv1.ResourceRule) bool {
 			rule := policyRule(r)
 			return Question{Access: a}.allowedBy(&rule) && (len(r.ResourceNames) == 0 || slices.Contains(r.ResourceNames, a.Name))
 		})
@@ -90,11 +88,9 @@ func policyRule(r authv1.ResourceRule) rbacv1.PolicyRule {
 
 // mayAnyURL reports whether a rule for all URLs is in effect. The API server also lists that of a RoleBinding to cluster-admin, which
 // allows none. If it does not answer, the rule counts.
-func mayAnyURL(ctx context.Context, k *cluster.Kube, verbs []string) bool {
-	res, err := k.Typed().AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, &authv1.SelfSubjectAccessReview{Spec: authv1.SelfSubjectAccessReviewSpec{
-		NonResourceAttributes: &authv1.NonResourceAttributes{Path: "/*", Verb: verbs[0]},
-	}}, metav1.CreateOptions{})
-	return err != nil || res.Status.Allowed
+func mayAnyURL(ctx context.Context, k cluster.APIServer, verbs []string) bool {
+	res, err := k.CanNow(ctx, cluster.Access{Verb: verbs[0], Path: "/*"})
+	return err != nil || res.Allowed
 }
 
 // maxNames is how many objects that a rule names are asked about.

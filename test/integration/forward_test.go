@@ -27,7 +27,7 @@ func testForward(t *testing.T, s *sandbox) {
 	target, g := s.deployment(t), group(t)
 	var f *forward.Forward
 	a := execactions.ForwardPorts(func(ctx context.Context, req actions.Request, ports []forward.Port) (string, error) {
-		all, err := forward.New(g, r.Cluster().Kube()).Start(ctx, forward.Target{GroupVersionResource: schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"},
+		all, err := forward.New(g, r.Cluster()).Start(ctx, forward.Target{GroupVersionResource: schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"},
 			Kind: target.Kind, Namespace: target.Namespace, Name: target.Name}, ports, req.AuditID)
 		if err == nil {
 			f = all[0]

@@ -42,7 +42,7 @@ func applyFiles(env *views.Env, namespace string, args []string) tea.Cmd {
 		}
 		reading, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
-		known, err := env.Cluster.Kube().ResourcesNow(reading)
+		known, err := env.Cluster.APIServer().ResourcesNow(reading)
 		if err != nil {
 			return views.Failed(err)
 		}

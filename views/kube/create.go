@@ -61,7 +61,7 @@ func newObject(env *views.Env, namespace string, args []string) tea.Cmd {
 	t := makes{env: env, o: o, as: "objects.create", revision: 1, back: fmt.Sprintf("Your text is kept. :new %s %s continues with it.", args[0], o.Name)}
 	t.again = func() tea.Cmd { return newObject(env, namespace, args) }
 	return t.inEditor(func(ctx context.Context) (string, map[string]any, error) {
-		schemas, err := env.Cluster.Kube().Schemas(ctx, o.GVR.GroupVersion())
+		schemas, err := env.Cluster.APIServer().Schemas(ctx, o.GVR.GroupVersion())
 		if err != nil {
 			return "", nil, err
 		}

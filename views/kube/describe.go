@@ -52,9 +52,8 @@ func fetchDescription(ctx context.Context, e *views.Env, o pane.Object) (string,
 		}
 		return describeSecret(u.Object), nil
 	}
-	k := e.Cluster.Kube()
 	gvk := o.GVR.GroupVersion().WithKind(o.Kind)
-	cfg := k.MaskedConfig(ctx) // describe does not accept a context
+	cfg := e.Cluster.APIServer().MaskedConfig(ctx) // describe does not accept a context
 	d, ok := describe.DescriberFor(gvk.GroupKind(), cfg)
 	if !ok {
 		scope := meta.RESTScopeRoot

@@ -112,7 +112,7 @@ func openExplain(what string) tea.Cmd {
 
 // explain reads what the API server says about a field, such as deployments.apps.spec.replicas.
 func explain(ctx context.Context, env *views.Env, typed string) (f skeleton.Field, err error) {
-	known, err := env.Cluster.Kube().Resources(ctx)
+	known, err := env.Hub.Resources(ctx)
 	if err != nil {
 		return f, err
 	}
@@ -122,7 +122,7 @@ func explain(ctx context.Context, env *views.Env, typed string) (f skeleton.Fiel
 		if !ok {
 			continue
 		}
-		schemas, err := env.Cluster.Kube().Schemas(ctx, r.GVR().GroupVersion())
+		schemas, err := env.Cluster.APIServer().Schemas(ctx, r.GVR().GroupVersion())
 		if err != nil {
 			return f, err
 		}

@@ -29,7 +29,7 @@ func CrossCheckView() views.View {
 }
 
 func newCrossCheck(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	reader, k := keys.NewReader(env.Cluster.Etcd()), env.Cluster.Kube()
+	reader, k := keys.NewReader(env.Cluster.Etcd()), env.Cluster.APIServer()
 	if r.Object.Key == "" {
 		return nil, errors.New("comparing: no object was chosen; choose one in its list or under :keys and press V")
 	}

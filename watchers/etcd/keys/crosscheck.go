@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/cluster"
@@ -52,7 +51,7 @@ const crossTries = 5
 // CrossCheck reads the value of a key and the corresponding object from the API server, in the version in which it is
 // stored, and compares them field by field. If their revisions differ, it reads both again, a few times. The error says
 // why there is nothing to compare.
-func (k *Reader) CrossCheck(ctx context.Context, kube *cluster.Kube, key string) (CrossCheck, error) {
+func (k *Reader) CrossCheck(ctx context.Context, kube cluster.APIServer, key string) (CrossCheck, error) {
 	var c CrossCheck
 	for try := range crossTries {
 		var err error
@@ -72,7 +71,7 @@ func (k *Reader) CrossCheck(ctx context.Context, kube *cluster.Kube, key string)
 	return c, nil
 }
 
-func (k *Reader) crossCheck(ctx context.Context, kube *cluster.Kube, key string) (CrossCheck, error) {
+func (k *Reader) crossCheck(ctx context.Context, kube cluster.APIServer, key string) (CrossCheck, error) {
 	id, err := codec.ObjectOf(k.Prefix(), key)
 	if err != nil {
 		return CrossCheck{}, err
@@ -92,11 +91,11 @@ func (k *Reader) crossCheck(ctx context.Context, kube *cluster.Kube, key string)
 	if c.GVR, err = id.Stored(c.Format.APIVersion); err != nil {
 		return c, fmt.Errorf("comparing %q: %w", key, err)
 	}
-	served, err := kube.Dynamic().Resource(c.GVR).Namespace(id.Namespace).Get(ctx, id.Name, metav1.GetOptions{})
+	served, err := kube.Served(ctx, c.GVR, id.Namespace, id.Name)
 	if apierrors.IsNotFound(err) {
 		if other, ok := preferred(ctx, kube, c.GVR); ok {
 			c.Served = other.Version
-			served, err = kube.Dynamic().Resource(other).Namespace(id.Namespace).Get(ctx, id.Name, metav1.GetOptions{})
+			served, err = kube.Served(ctx, other, id.Namespace, id.Name)
 		}
 	}
 	if err != nil {
@@ -143,8 +142,8 @@ func (k *Reader) crossCheck(ctx context.Context, kube *cluster.Kube, key string)
 }
 
 // preferred returns a resource in the API server's preferred version, if that is a different one.
-func preferred(ctx context.Context, kube *cluster.Kube, r schema.GroupVersionResource) (schema.GroupVersionResource, bool) {
-	rs, err := kube.Resources(ctx)
+func preferred(ctx context.Context, kube cluster.APIServer, r schema.GroupVersionResource) (schema.GroupVersionResource, bool) {
+	rs, err := kube.ResourcesNow(ctx)
 	if err != nil {
 		return r, false
 	}

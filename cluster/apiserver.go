@@ -1,0 +1,55 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	authv1 "k8s.io/api/authorization/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/rest"
+)
+
+// APIServer is what views ask that only an API server can answer. They read objects through a watchers.Origin instead, whose hub also
+// has the streams of logs and metrics, and they change things, or try to in a dry run, through actions.
+type APIServer interface {
+	CanNow(ctx context.Context, a Access) (Decision, error)
+	Rules(ctx context.Context, namespace string) (authv1.SubjectRulesReviewStatus, error)
+	Schemas(ctx context.Context, gv schema.GroupVersion) (map[string]any, error)
+	MaskedConfig(ctx context.Context) *rest.Config // for kubectl's describers
+	// ResourcesNow and Served say what the server itself has, whichever origin the views read.
+	ResourcesNow(ctx context.Context) (*Resources, error)
+	Served(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) (*unstructured.Unstructured, error)
+}
+
+// APIServer returns the API server as views know it, or nil if there is none.
+func (c *Cluster) APIServer() APIServer {
+	if c.kube == nil {
+		return nil
+	}
+	return c.kube
+}
+
+// Served returns an object as the API server serves it.
+func (k *Kube) Served(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) (*unstructured.Unstructured, error) {
+	return k.dyn.Resource(gvr).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
+}
+
+// Schemas returns the OpenAPI schemas of an API group, by name.
+func (k *Kube) Schemas(ctx context.Context, gv schema.GroupVersion) (map[string]any, error) {
+	raw, err := k.typed.CoreV1().RESTClient().Get().AbsPath("/openapi/v3", APIPath(gv)).SetHeader("Accept", "application/json").Do(ctx).Raw()
+	if err != nil {
+		return nil, fmt.Errorf("read the schemas of %s: %w", gv, err)
+	}
+	var doc struct {
+		Components struct {
+			Schemas map[string]any `json:"schemas"`
+		} `json:"components"`
+	}
+	if err := json.Unmarshal(raw, &doc); err != nil {
+		return nil, fmt.Errorf("decode the schemas of %s: %w", gv, err)
+	}
+	return doc.Components.Schemas, nil
+}

@@ -1,0 +1,50 @@
+package house
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// Views and rules read objects through an origin, so that they work without an API server. They neither get the cluster's
+// clients nor make their own.
+func TestViewsHaveNoClients(t *testing.T) {
+	clients := []string{"k8s.io/client-go/kubernetes", "k8s.io/client-go/dynamic", "k8s.io/client-go/metadata", "k8s.io/client-go/rest"}
+	for _, dir := range []string{"../../views", "../../analysis"} {
+		files := 0
+		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+				return err
+			}
+			fset := token.NewFileSet()
+			f, err := parser.ParseFile(fset, path, nil, parser.SkipObjectResolution)
+			if err != nil {
+				return err
+			}
+			files++
+			ast.Inspect(f, func(n ast.Node) bool {
+				switch n := n.(type) {
+				case *ast.SelectorExpr:
+					if n.Sel.Name == "Kube" {
+						t.Errorf("%s: read objects through the hub, and ask everything else of Cluster.APIServer", fset.Position(n.Pos()))
+					}
+				case *ast.ImportSpec:
+					if imported, _ := strconv.Unquote(n.Path.Value); slices.Contains(clients, imported) {
+						t.Errorf("%s: imports %s", fset.Position(n.Pos()), imported)
+					}
+				}
+				return true
+			})
+			return nil
+		})
+		if err != nil || files == 0 {
+			t.Fatalf("%s: %d files, %v", dir, files, err)
+		}
+	}
+}
