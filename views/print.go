@@ -65,11 +65,12 @@ func Print(ctx context.Context, p pane.Pane, f Format, w io.Writer, columns ...s
 	case pane.Starter:
 		settle(s.Start())
 	}
+	wide := f == WideFormat || len(columns) > 0
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		p.Sync()
-		out, ready, err := pr.Print(f == WideFormat || len(columns) > 0)
+		out, ready, err := pr.Print(wide)
 		if err != nil {
 			return fmt.Errorf("printing %s: %w", p.Ref().View, err)
 		}
@@ -90,6 +91,9 @@ func Print(ctx context.Context, p pane.Pane, f Format, w io.Writer, columns ...s
 			st := p.State()
 			why := cmp.Or(st.Why, "no answer in time")
 			if st.Phase == feed.Live && st.Doing != "" {
+				if l, ok := p.(interface{ Printed(wide bool) Printed }); ok {
+					out = l.Printed(wide)
+				}
 				return incomplete(out, f, w, columns, fmt.Errorf("printing %s: this is incomplete (%s); a longer --timeout reads more", p.Ref().View, st.Doing))
 			}
 			return fmt.Errorf("printing %s: %s; fathom doctor says what can be reached", p.Ref().View, why)

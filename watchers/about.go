@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/internal/run"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -68,6 +70,21 @@ func (h *Hub) Some(ctx context.Context, s Selection) (rows []feed.Row, more int,
 	return slices.DeleteFunc(rows, func(r feed.Row) bool {
 		return !Selects(s.Namespace, r.GetNamespace()) || s.Match != nil && !s.Match(r)
 	}), more, err
+}
+
+// Rows returns all rows of a key, and waits for them. It is meant for a list that is open anyway.
+func (h *Hub) Rows(ctx context.Context, k Key) ([]feed.Row, error) {
+	src := h.acquire(k)
+	defer h.release(src)
+	for src.status.State().Phase == feed.Connecting {
+		if !run.Sleep(ctx, 20*time.Millisecond, nil) {
+			return nil, ctx.Err()
+		}
+	}
+	if st := src.status.State(); st.Phase != feed.Live || st.Partial {
+		return nil, errors.New("not all " + k.resource() + " are known")
+	}
+	return src.store.All(), nil
 }
 
 // Listed returns the row of an object in a list that is open or was closed a moment ago, or nil.

@@ -66,21 +66,20 @@ func typed[O any, P Typed[O]](c encoded.Cut) decoder[P] {
 	}
 }
 
-// object is an object of any built-in kind.
-type object interface {
+// Object is an object of any kind, typed or unstructured.
+type Object interface {
+	metav1.Object
 	runtime.Object
-	encoded.Message
-	namespaced
 }
 
 // ofKind is like typed, for a kind that is named.
-func ofKind(kind schema.GroupVersionKind) decoder[object] {
-	return func(obj []byte, _ schema.GroupVersionKind) (object, error) {
+func ofKind(kind schema.GroupVersionKind, c encoded.Cut) decoder[Object] {
+	return func(obj []byte, _ schema.GroupVersionKind) (Object, error) {
 		o, err := scheme.Scheme.New(kind)
 		if err != nil {
 			return nil, err
 		}
-		return o.(object), encoded.Cut(nil).DecodeObject(obj, o.(object))
+		return o.(Object), c.DecodeObject(obj, o.(encoded.Message))
 	}
 }
 

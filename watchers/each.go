@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -57,12 +56,14 @@ func EachOf[O any, P Typed[O]](ctx context.Context, h *Hub, gvr schema.GroupVers
 // EachOfKind is like [EachOf], for callers that name the kind. It is a [cluster.Lister].
 func (h *Hub) EachOfKind(ctx context.Context, kind schema.GroupVersionKind, selection string, do func(runtime.Object)) error {
 	gvr, _ := meta.UnsafeGuessKindToResource(kind)
-	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Form: Compact, Limit: h.opt.PageSize}, 0, ofKind(kind), func(o object) { do(o) })
+	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Form: Compact, Limit: h.opt.PageSize}, 0, ofKind(kind, nil), func(o Object) { do(o) })
 }
 
-// EachPod reads pods, without the fields that do not tell what they use. There may be 150,000 of them.
-func (h *Hub) EachPod(ctx context.Context, selection string, do func(*corev1.Pod)) error {
-	return each(ctx, h, ListOptions{GVR: kinds.Pods(), Namespace: selection, Form: Compact, Limit: pageSize}, 0, typed[corev1.Pod](kinds.CutToUses), do)
+// EachTyped reads objects of a built-in kind, without their managed fields. There may be 150,000 pods, so these only
+// have the fields that tell what they use.
+func (h *Hub) EachTyped(ctx context.Context, of kinds.Resource, selection string, do func(Object)) error {
+	kind := of.GVR.GroupVersion().WithKind(of.Kind)
+	return each(ctx, h, ListOptions{GVR: of.GVR, Namespace: selection, Form: Compact, Limit: h.opt.PageSize}, 0, ofKind(kind, kinds.CutFor(of)), do)
 }
 
 // Metas calls do with the metadata that rows keep. It comes from an open list if there is one. labels may be empty. Who

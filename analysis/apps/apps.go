@@ -6,9 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/client-go/kubernetes/scheme"
-
 	"fathom/analysis/faults"
+	"fathom/analysis/refs"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -62,13 +61,8 @@ var marks = []struct{ label, by string }{
 	{"app", ""}, {"k8s-app", ""},
 }
 
-// builtin are the owners that Kubernetes itself makes; any other owner is an application.
-var builtin = map[string]bool{"": true, "Deployment": true, "ReplicaSet": true, "StatefulSet": true, "DaemonSet": true, "Job": true, "CronJob": true, "Node": true}
-
-// isBuiltin reports whether an object is one of these, and not one of a custom resource with the same name.
-func isBuiltin(x kinds.ObjectName) bool {
-	return builtin[x.Kind] && scheme.Scheme.IsGroupRegistered(x.Group)
-}
+// isBuiltin reports whether there is no owner, or one that Kubernetes itself has. Any other owner is an application.
+func isBuiltin(x kinds.ObjectName) bool { return x.Kind == "" || refs.MakesPods(x) }
 
 // nameOf returns the application to which an object belongs, and what says so.
 func nameOf(m *kinds.Meta, kind string, owner kinds.ObjectName) (name, by string) {

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
+	"fathom/analysis/refs"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers/feed"
@@ -133,9 +134,11 @@ func TestTalliesOfChanges(t *testing.T) {
 		return row
 	}
 	var fixed []feed.Row
+	g, services := refs.NewGraph(), kinds.ResourceOf(kinds.Services())
 	for _, name := range []string{"a", "b"} {
-		fixed = append(fixed, row(deployment(name, nil), kinds.ResourceOf(kinds.Deployments())), row(&corev1.Service{ObjectMeta: meta(name, nil),
-			Spec: corev1.ServiceSpec{ClusterIP: "None", Selector: map[string]string{"run": name}}}, kinds.ResourceOf(kinds.Services())))
+		fixed = append(fixed, row(deployment(name, nil), kinds.ResourceOf(kinds.Deployments())))
+		g.AddRows(services, row(&corev1.Service{ObjectMeta: meta(name, nil),
+			Spec: corev1.ServiceSpec{ClusterIP: "None", Selector: map[string]string{"run": name}}}, services))
 	}
 	for _, name := range []string{"n1", "n2"} {
 		fixed = append(fixed, &kinds.NodeRow{Meta: kinds.Meta{Name: name}, Zone: "zone of " + name})
@@ -166,7 +169,7 @@ func TestTalliesOfChanges(t *testing.T) {
 		for _, p := range pods {
 			anew.take(p, 1)
 		}
-		got, want := kept.apps(nil), anew.apps(nil)
+		got, want := kept.apps(g, nil), anew.apps(g, nil)
 		if !maps.EqualFunc(got, want, (*App).Same) {
 			t.Fatalf("step %d: a is %+v, not %+v; b is %+v, not %+v", step, got["shop/a"], want["shop/a"], got["shop/b"], want["shop/b"])
 		}
@@ -190,7 +193,7 @@ func TestPreviousVersion(t *testing.T) {
 	for images, ready := range map[kinds.Names]int32{"web:1,proxy:1": 0, "web:2,proxy:1": 2, "web:3,proxy:1": 0} {
 		f.take(&kinds.WorkloadRow{Kind: "ReplicaSet", Owner: web.ObjectName(), Images: images, Ready: ready}, 1)
 	}
-	if a := f.apps(nil)["/web"]; !slices.Equal(a.Versions, []string{"3", "1"}) || !slices.Equal(a.Previous, []string{"2"}) {
+	if a := f.apps(refs.NewGraph(), nil)["/web"]; !slices.Equal(a.Versions, []string{"3", "1"}) || !slices.Equal(a.Previous, []string{"2"}) {
 		t.Errorf("%+v", a)
 	}
 }

@@ -6,29 +6,28 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/types"
-
 	"fathom/analysis/faults"
+	"fathom/analysis/refs"
 	"fathom/watchers/kinds"
 )
 
 // apps puts the parts together.
-func (f *finder) apps(broken map[kinds.ObjectName]*faults.Fault) map[string]*App {
-	all, outside := map[string]*App{}, f.outside()
+func (f *finder) apps(g *refs.Graph, broken map[kinds.ObjectName]*faults.Fault) map[string]*App {
+	all := map[string]*App{}
 	for id, r := range f.parts {
-		m, owner := kinds.MetaOf(r), kinds.ObjectName{}
+		m, owner := kinds.MetaOf(r), kinds.OwnerOf(r)
 		desired, changed := 0, m.Created
 		switch r := r.(type) {
 		case *kinds.WorkloadRow:
-			owner, desired = r.Owner, int(r.Desired)
+			desired = int(r.Desired)
 			changed = later(changed, later(f.rolled[id], r.Progressed)) // a rollback creates no ReplicaSet
 		case *kinds.JobRow:
-			if owner = r.Owner; !r.Finished.IsZero() && broken[id] == nil {
+			if !r.Finished.IsZero() && broken[id] == nil {
 				continue // it has nothing more to do
 			}
 			desired = int(r.Active)
 		case *kinds.PodRow:
-			if owner, desired = r.Owner, 1; r.Phase == "Succeeded" {
+			if desired = 1; r.Phase == "Succeeded" {
 				continue
 			}
 		}
@@ -43,12 +42,12 @@ func (f *finder) apps(broken map[kinds.ObjectName]*faults.Fault) map[string]*App
 		}
 		a.By = max(a.By, by) // parts may name it for different reasons: always show the same one
 		a.Parts, a.Desired, a.Changed = append(a.Parts, id), a.Desired+desired, later(a.Changed, changed)
-		f.count(a, f.tallies[id], outside)
+		f.count(a, f.tallies[id], g)
 		fault := broken[id]
 		for job := range f.runs[id] {
 			a.Desired += int(job.Active)
 			run := jobResource.NameOf(job)
-			f.count(a, f.tallies[run], outside)
+			f.count(a, f.tallies[run], g)
 			if f.isLatest(id, job) {
 				fault = worse(fault, broken[run])
 			}
@@ -132,19 +131,19 @@ func inside(host string) int {
 
 // hosts returns the names that lead to a pod: those of its services in the cluster, of their load balancers, and of the ingresses and other
 // routes before them.
-func (f *finder) hosts(t *tally, outside map[types.NamespacedName][]string) (names []string) {
-	p := t.sample
-	for s, sel := range f.services[p.Namespace] {
-		if !sel.Matches(p.Labels) {
-			continue
-		}
+func hosts(t *tally, g *refs.Graph) (names []string) {
+	for _, s := range g.Selecting(t.sample.Namespace, t.sample.Labels) {
 		if s.ClusterIP != "None" || t.ready > 0 { // the name of a headless service leads to its ready pods, if there are any
 			names = append(names, s.Name+"."+s.Namespace+".svc")
 		}
 		if s.Type == "LoadBalancer" && s.External != "<pending>" {
 			names = append(names, strings.Split(s.External, ",")...)
 		}
-		names = append(names, outside[types.NamespacedName{Namespace: s.Namespace, Name: s.Name}]...)
+		for _, r := range g.Inbound[refs.Service(s.Namespace, s.Name)] {
+			if r.Host != "" && !strings.HasPrefix(r.Host, "*") {
+				names = append(names, strings.TrimSuffix(r.Host+r.Path, "/"))
+			}
+		}
 	}
 	return names
 }
@@ -162,7 +161,7 @@ func tag(image string) string {
 	return "latest"
 }
 
-// Same implements [watchers.Finding].
+// Same implements [scan.Finding].
 func (a *App) Same(b *App) bool {
 	return a.By == b.By && slices.Equal(a.Parts, b.Parts) && a.Ready == b.Ready && a.Desired == b.Desired && slices.Equal(a.Nodes, b.Nodes) && slices.Equal(a.Zones, b.Zones) &&
 		slices.Equal(a.Versions, b.Versions) && a.Restarts == b.Restarts && a.Changed.Equal(b.Changed) && slices.Equal(a.Hosts, b.Hosts) && a.Broken == b.Broken &&

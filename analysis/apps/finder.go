@@ -1,16 +1,10 @@
 package apps
 
 import (
-	"context"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/analysis/faults"
 	"fathom/analysis/refs"
@@ -25,49 +19,15 @@ import (
 // Open starts looking for applications in a namespace, or in all if it is empty.
 func Open(g *run.Group, h *watchers.Hub, namespace string) *scan.Analysis[*App] {
 	f := newFinder(h, namespace)
-	return scan.Analyze(g, h, f, f.turns())
+	f.faults.First = around
+	f.faults.Only = func(r cluster.Resource) bool {
+		return refs.LeadsToServices(r.Group, r.Kind) || slices.Contains(around, r.FullName())
+	}
+	return scan.Analyze(g, f, &f.faults.Scanner)
 }
 
 // around are the kinds whose faults can keep an application from working although its pods are ready, or explain why they are not.
 var around = []string{"services", "horizontalpodautoscalers.autoscaling", "persistentvolumeclaims"}
-
-// turns reads these kinds in turn, and the routes that lead to services besides ingresses.
-func (f *finder) turns() *scan.Scanner {
-	t := &f.faults.Scanner
-	keep := func(kind string, routes map[types.NamespacedName][]string) {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		f.reached[kind] = routes
-	}
-	judge, forget := t.Scan, t.Forget
-	t.First = around
-	t.Only = func(r cluster.Resource) bool {
-		return refs.LeadsToServices(r.Group, r.Kind) || slices.Contains(around, r.FullName())
-	}
-	t.Forget = func(kind string) { keep(kind, nil); forget(kind) }
-	t.Scan = func(ctx context.Context, r cluster.Resource) (bool, error) {
-		if slices.Contains(around, r.FullName()) {
-			return judge(ctx, r)
-		}
-		found := map[types.NamespacedName][]string{}
-		err := t.Hub.Each(ctx, r.GVR(), t.Namespace, func(o *unstructured.Unstructured) { leadTo(found, refs.RoutesOf(o)) })
-		if err == nil {
-			keep(r.FullName(), found)
-		}
-		return false, err
-	}
-	return t
-}
-
-// leadTo adds the names by which services are reached.
-func leadTo(names map[types.NamespacedName][]string, routes []kinds.Route) {
-	for _, r := range routes {
-		if r.Host != "" && !strings.HasPrefix(r.Host, "*") {
-			to := types.NamespacedName{Namespace: r.Namespace, Name: r.Service}
-			names[to] = append(names[to], strings.TrimSuffix(r.Host+r.Path, "/"))
-		}
-	}
-}
 
 // tally sums up the pods of a part, so that a change of a pod costs the same however many there are.
 type tally struct {
@@ -128,20 +88,15 @@ type finder struct {
 
 	tallies     map[kinds.ObjectName]*tally
 	parts       map[kinds.ObjectName]feed.Row
-	services    map[string]map[*kinds.ServiceRow]labels.Selector // by namespace
-	routes      map[*kinds.IngressRow]struct{}
 	runs        map[kinds.ObjectName]map[*kinds.JobRow]struct{}      // of each cron job
 	rolled      map[kinds.ObjectName]time.Time                       // when the newest ReplicaSet of a Deployment was created
 	serving     map[kinds.ObjectName]map[*kinds.WorkloadRow]struct{} // the ReplicaSets of a Deployment that have ready pods
 	zones       map[string]string                                    // of the nodes
 	zoneChanges int                                                  // counts from 1
-
-	mu      sync.Mutex
-	reached map[string]map[types.NamespacedName][]string // what the objects of other kinds lead to
 }
 
 func newFinder(h *watchers.Hub, namespace string) *finder {
-	f := &finder{faults: faults.NewFinder(h, namespace, false), reached: map[string]map[types.NamespacedName][]string{}}
+	f := &finder{faults: faults.NewFinder(h, namespace, false)}
 	f.keys = f.faults.Keys() // which include the nodes
 	for _, gvr := range []schema.GroupVersionResource{kinds.Services(), kinds.Ingresses(), kinds.CronJobs()} {
 		f.keys = append(f.keys, watchers.Key{GVR: gvr, Namespace: namespace})
@@ -149,7 +104,7 @@ func newFinder(h *watchers.Hub, namespace string) *finder {
 	return f
 }
 
-// Keys implements [watchers.Finder].
+// Keys implements [scan.Analyzer].
 func (f *finder) Keys() []watchers.Key { return f.keys }
 
 func (f *finder) reset() {
@@ -157,10 +112,9 @@ func (f *finder) reset() {
 	f.serving = map[kinds.ObjectName]map[*kinds.WorkloadRow]struct{}{}
 	f.runs = map[kinds.ObjectName]map[*kinds.JobRow]struct{}{}
 	f.tallies, f.parts, f.rolled, f.zones = map[kinds.ObjectName]*tally{}, map[kinds.ObjectName]feed.Row{}, map[kinds.ObjectName]time.Time{}, map[string]string{}
-	f.services, f.routes = map[string]map[*kinds.ServiceRow]labels.Selector{}, map[*kinds.IngressRow]struct{}{}
 }
 
-// Take implements [watchers.Finder].
+// Take implements [scan.Analyzer].
 func (f *finder) Take(in watchers.Inputs) {
 	f.faults.Take(in)
 	for i, k := range f.keys {
@@ -180,17 +134,25 @@ func (f *finder) Take(in watchers.Inputs) {
 	}
 }
 
-// Each implements [watchers.Finder].
+// Each implements [scan.Analyzer].
 func (f *finder) Each(in watchers.Inputs, put func(*App)) {
-	unchecked := !f.faults.Read("services") // before the faults, so that it never runs ahead of them
+	_, checked := f.faults.Results()["services"] // before the faults, so that it never runs ahead of them
+	checked = checked || f.faults.Progress().Done
+	g := refs.NewGraph()
+	f.faults.AddRouters(g)
+	for _, k := range f.keys {
+		if k.GVR == kinds.Services() || k.GVR == kinds.Ingresses() {
+			g.AddRows(kinds.ResourceOf(k.GVR), in.Rows(k)...)
+		}
+	}
 	broken := map[kinds.ObjectName]*faults.Fault{}
 	for _, x := range f.faults.All(in) {
 		for _, id := range append([]kinds.ObjectName{x.Of.NameOf(x)}, x.Affects...) {
 			broken[id] = worse(broken[id], x)
 		}
 	}
-	for _, a := range f.apps(broken) {
-		a.Unchecked = unchecked
+	for _, a := range f.apps(g, broken) {
+		a.Unchecked = !checked
 		put(a)
 	}
 }
@@ -220,21 +182,6 @@ func (f *finder) take(r feed.Row, n int) {
 		}
 	case *kinds.CronJobRow:
 		f.part(cronJobResource.NameOf(r), r, n)
-	case *kinds.ServiceRow:
-		if f.services[r.Namespace] == nil {
-			f.services[r.Namespace] = map[*kinds.ServiceRow]labels.Selector{}
-		}
-		if n < 0 {
-			delete(f.services[r.Namespace], r)
-		} else if sel, err := labels.Parse(r.Selector); err == nil && r.Selector != "" {
-			f.services[r.Namespace][r] = sel
-		}
-	case *kinds.IngressRow:
-		if n < 0 {
-			delete(f.routes, r)
-		} else {
-			f.routes[r] = struct{}{}
-		}
 	case *kinds.NodeRow:
 		if f.zoneChanges++; n > 0 {
 			f.zones[r.Name] = r.Zone
@@ -304,7 +251,7 @@ func (f *finder) pod(p *kinds.PodRow, n int) {
 }
 
 // count adds the pods of a part, if it has any.
-func (f *finder) count(a *App, t *tally, outside map[types.NamespacedName][]string) {
+func (f *finder) count(a *App, t *tally, g *refs.Graph) {
 	if t == nil {
 		return
 	}
@@ -314,7 +261,7 @@ func (f *finder) count(a *App, t *tally, outside map[types.NamespacedName][]stri
 	} else if len(t.nodes) > 0 {
 		a.Nodes, a.Zones = union(a.Nodes, t.nodeNames()), union(a.Zones, f.zonesOf(t))
 	}
-	a.Hosts = append(a.Hosts, f.hosts(t, outside)...)
+	a.Hosts = append(a.Hosts, hosts(t, g)...)
 }
 
 // isLatest reports whether no later run of a cron job has succeeded.
@@ -333,20 +280,4 @@ func worse(a, b *faults.Fault) *faults.Fault {
 		return b
 	}
 	return a
-}
-
-// outside returns the names by which services are reached from outside the cluster.
-func (f *finder) outside() map[types.NamespacedName][]string {
-	names := map[types.NamespacedName][]string{}
-	for in := range f.routes {
-		leadTo(names, in.ToServices)
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, kind := range f.reached {
-		for to, more := range kind {
-			names[to] = append(names[to], more...)
-		}
-	}
-	return names
 }

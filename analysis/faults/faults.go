@@ -31,7 +31,7 @@ type Fault struct {
 	before, node, noVolume string // see Reason
 }
 
-// Same implements [watchers.Finding].
+// Same implements [scan.Finding].
 func (f *Fault) Same(g *Fault) bool {
 	return f.Row == g.Row && f.Finding.Equal(g.Finding) && f.Pod == g.Pod && f.ReadAt.Equal(g.ReadAt)
 }
@@ -43,7 +43,7 @@ type Finder struct {
 }
 
 // NewFinder returns a finder for some namespaces, or for the whole cluster if the selection is empty. Only then are nodes judged. secrets is
-// whether the certificates of ingresses may be read, which are in Secrets. Its Turns must be run.
+// whether the certificates of ingresses may be read, which are in Secrets. Its Scanner must be run.
 func NewFinder(h *watchers.Hub, namespace string, secrets bool) Finder {
 	return Finder{NewJudge(namespace), newSweep(h, namespace, secrets)}
 }
@@ -54,10 +54,10 @@ func Open(g *run.Group, h *watchers.Hub, namespace string, secrets bool, only sc
 	if !only.Empty() { // ingresses and their Secrets are judged with the services
 		f.Only = func(r cluster.Resource) bool { return r.FullName() == only.String() || r.FullName() == "services" }
 	}
-	return scan.Analyze(g, h, f, &f.Scanner)
+	return scan.Analyze(g, f, &f.Scanner)
 }
 
-// Each implements [watchers.Finder]. A lost node stands for the workloads that it has only weakened.
+// Each implements [scan.Analyzer]. A lost node stands for the workloads that it has only weakened.
 func (f Finder) Each(in watchers.Inputs, put func(*Fault)) {
 	for _, x := range withLostNodes(f.All(in)) {
 		put(x)
@@ -69,10 +69,14 @@ func (f Finder) All(in watchers.Inputs) (all []*Fault) {
 	now := in.AsOf()
 	var read []*part
 	of := map[kinds.ObjectName][]*part{}
-	f.sweep.each(func(s *suspect) {
+	var suspects []*suspect
+	for _, r := range f.Results() {
+		suspects = append(suspects, r.Found.suspects...)
+	}
+	for _, s := range suspects {
 		why := s.reason(f.events[s.of.NameOf(s)], now)
 		if why == nil {
-			return
+			continue
 		}
 		p := &part{Fault: why.fault(s.Meta, s.of, s.level)}
 		p.Row, p.ReadAt, p.Affects = s.row, s.readAt, s.affects
@@ -80,7 +84,7 @@ func (f Finder) All(in watchers.Inputs) (all []*Fault) {
 		for _, id := range s.partOf {
 			of[id] = append(of[id], p)
 		}
-	})
+	}
 	f.Judge.Each(now, func(x *Fault) { all = append(all, x.with(of[x.Of.NameOf(x)])) })
 	for _, p := range read {
 		if !p.told {

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 
 	"fathom/analysis/finding"
+	"fathom/analysis/refs"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
 	"fathom/watchers"
@@ -101,8 +102,8 @@ func suspicion(o *unstructured.Unstructured, of kinds.Resource) *suspect {
 	}
 	s.saw, s.level = *f, level
 	s.saw.Since = cmp.Or(f.Since, s.Created)
-	if to, ok, _ := unstructured.NestedStringMap(o.Object, "spec", "scaleTargetRef"); ok { // an autoscaler
-		s.affects = []kinds.ObjectName{kinds.NameIn(s.Namespace, to["apiVersion"], to["kind"], to["name"])}
+	if to, ok := refs.ScaleTarget(o); ok {
+		s.affects = []kinds.ObjectName{to}
 	}
 	return s
 }

@@ -69,13 +69,9 @@ func (s *sweep) waiting(ctx context.Context, found []*suspect) {
 		}
 		for _, pod := range pods {
 			row, _ := kinds.RowOf(pod, podResource)
-			spec := refs.PodSpecOf(kinds.Pods().GroupResource(), pod)
-			if row == nil || spec == nil {
-				continue
-			}
-			uses := refs.UsesOf(spec)
+			uses := refs.Of(pod)
 			for _, x := range found {
-				if slices.ContainsFunc(uses, func(u refs.Reference) bool { return u.Kind == "PersistentVolumeClaim" && u.Name == x.Name }) {
+				if row != nil && slices.ContainsFunc(uses, func(u refs.Reference) bool { return u.Means(x.of.NameOf(x)) && !u.Made }) {
 					x.partOf = append(x.partOf, row.(*kinds.PodRow).BelongsTo())
 				}
 			}

@@ -11,11 +11,10 @@ import (
 
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"fathom/analysis/finding"
+	"fathom/analysis/refs"
 	"fathom/internal/figure"
-	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -32,28 +31,12 @@ const settling = 10 * time.Second
 // backend is a service with the pods that it selects.
 type backend struct {
 	*kinds.ServiceRow
-	selects    labels.Selector
 	by         string // the ingress that leads to it
 	all, ready int
 	partOf     []kinds.ObjectName // the workloads of the pods that are not ready
 	workloads  []kinds.ObjectName // and of all
-	namesake   *kinds.PodRow      // the latest pod of a workload with the same name as the service, which does not select it
+	namesake   *kinds.PodRow      // the latest pod of a workload with the same name as the service
 	since      time.Time          // when the last of its pods stopped being ready
-}
-
-// allPods returns the pods from the list that is watched anyway. It waits until that is complete.
-func (s *sweep) allPods(ctx context.Context) ([]feed.Row, error) {
-	const pause, tries = time.Second, 60
-	for range tries {
-		pods, more, err := s.Hub.Some(ctx, watchers.Selection{GVR: kinds.Pods(), Namespace: s.Namespace})
-		if err != nil || more == 0 {
-			return pods, err
-		}
-		if !run.Sleep(ctx, pause, nil) {
-			return nil, ctx.Err()
-		}
-	}
-	return nil, errors.New("not all pods are known")
 }
 
 // port is a port of a service that leads to a port of its pods by name.
@@ -119,7 +102,7 @@ func (s *sweep) services(ctx context.Context) ([]*suspect, error) {
 	if len(services)+len(ingresses) == 0 {
 		return nil, nil
 	}
-	pods, err := s.allPods(ctx)
+	pods, err := s.Hub.Rows(ctx, watchers.Key{GVR: kinds.Pods(), Namespace: s.Namespace})
 	if err != nil {
 		return nil, err
 	}
@@ -157,18 +140,14 @@ func add(found []*suspect, x *suspect) []*suspect {
 // unanswered judges services by their pods. A service without pods is only a fault if it can be reached from outside, or if a workload with the same
 // name has pods: many are scaled to zero, not in use yet, or for replicas that an operator does not always run.
 func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pods []feed.Row, lost map[string]port) (found []*suspect) {
-	byName, byNamespace := map[string]*backend{}, map[string][]*backend{}
+	g, backends := refs.NewGraph(), map[kinds.ObjectName]*backend{}
 	for _, r := range services {
-		b := &backend{ServiceRow: r}
-		byName[r.Namespace+"/"+r.Name] = b
-		if sel, err := labels.Parse(r.Selector); err == nil && r.Selector != "" && r.Type != "ExternalName" {
-			b.selects = sel
-			byNamespace[r.Namespace] = append(byNamespace[r.Namespace], b)
-		}
+		backends[serviceResource.NameOf(r)] = &backend{ServiceRow: r}
+		g.AddRows(serviceResource, r)
 	}
 	for _, in := range ingresses {
 		for _, name := range in.Services.Split() {
-			if b := byName[in.Namespace+"/"+name]; b != nil {
+			if b := backends[refs.Service(in.Namespace, name)]; b != nil {
 				b.by = in.Name
 				continue
 			}
@@ -182,13 +161,11 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 			continue
 		}
 		workload := p.BelongsTo()
-		for _, b := range byNamespace[p.Namespace] {
-			if !b.selects.Matches(p.Labels) {
-				if workload.Name == b.Name && (b.namesake == nil || p.Created.After(b.namesake.Created)) {
-					b.namesake = p
-				}
-				continue
-			}
+		if b := backends[refs.Service(p.Namespace, workload.Name)]; b != nil && (b.namesake == nil || p.Created.After(b.namesake.Created)) {
+			b.namesake = p
+		}
+		for _, s := range g.Selecting(p.Namespace, p.Labels) {
+			b := backends[serviceResource.NameOf(s)]
 			if !slices.Contains(b.workloads, workload) {
 				b.workloads = append(b.workloads, workload)
 			}
@@ -204,33 +181,34 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 			}
 		}
 	}
-	for _, all := range byNamespace {
-		for _, b := range all {
-			f, level := Reason{Cause: "no ready pod", Since: b.since}, finding.Critical
-			if b.all == 0 && b.namesake != nil {
-				f.Cause, b.workloads = "wrong selector", []kinds.ObjectName{b.namesake.BelongsTo()}
-			}
-			switch p, isLost := lost[b.Namespace+"/"+b.Name]; {
-			case b.ready > 0 && isLost:
-				f, b.partOf = Reason{Cause: "wrong port", Why: fmt.Sprintf("It sends requests to port %q, but its pods have no port with that name.", p.target)}, nil
-				level = partialIf(strings.Contains(b.Ports, ","))
-			case b.ready > 0:
-				continue
-			case b.all > 0:
-				f.Why = fmt.Sprintf("Nobody answers its clients: of %s, none is ready.", figure.Plural(b.all, "pod"))
-			case b.by != "":
-				f.Why = fmt.Sprintf("Ingress %s leads to it, but no pod has the labels that it selects (%s).", b.by, b.Selector)
-			case b.Type == "LoadBalancer":
-				f.Why = fmt.Sprintf("It has a load balancer, but no pod has the labels that it selects (%s).", b.Selector)
-			case b.namesake != nil:
-				f.Since = b.namesake.Created
-				f.Why = fmt.Sprintf("Nobody answers its clients: no pod has the labels that it selects (%s), not even those of %s %s.",
-					b.Selector, b.namesake.BelongsTo().Kind, b.Name)
-			default:
-				continue
-			}
-			found = append(found, &suspect{Meta: b.Meta, of: serviceResource, row: b.ServiceRow, level: level, grace: patience, saw: f, partOf: b.partOf, affects: b.workloads})
+	for _, b := range backends {
+		if b.Selector == "" || b.Type == "ExternalName" {
+			continue
 		}
+		f, level := Reason{Cause: "no ready pod", Since: b.since}, finding.Critical
+		if b.all == 0 && b.namesake != nil {
+			f.Cause, b.workloads = "wrong selector", []kinds.ObjectName{b.namesake.BelongsTo()}
+		}
+		switch p, isLost := lost[b.Namespace+"/"+b.Name]; {
+		case b.ready > 0 && isLost:
+			f, b.partOf = Reason{Cause: "wrong port", Why: fmt.Sprintf("It sends requests to port %q, but its pods have no port with that name.", p.target)}, nil
+			level = partialIf(strings.Contains(b.Ports, ","))
+		case b.ready > 0:
+			continue
+		case b.all > 0:
+			f.Why = fmt.Sprintf("Nobody answers its clients: of %s, none is ready.", figure.Plural(b.all, "pod"))
+		case b.by != "":
+			f.Why = fmt.Sprintf("Ingress %s leads to it, but no pod has the labels that it selects (%s).", b.by, b.Selector)
+		case b.Type == "LoadBalancer":
+			f.Why = fmt.Sprintf("It has a load balancer, but no pod has the labels that it selects (%s).", b.Selector)
+		case b.namesake != nil:
+			f.Since = b.namesake.Created
+			f.Why = fmt.Sprintf("Nobody answers its clients: no pod has the labels that it selects (%s), not even those of %s %s.",
+				b.Selector, b.namesake.BelongsTo().Kind, b.Name)
+		default:
+			continue
+		}
+		found = append(found, &suspect{Meta: b.Meta, of: serviceResource, row: b.ServiceRow, level: level, grace: patience, saw: f, partOf: b.partOf, affects: b.workloads})
 	}
 	return found
 }

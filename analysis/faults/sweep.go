@@ -2,11 +2,11 @@ package faults
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -15,32 +15,29 @@ import (
 
 // sweep reads all kinds in turn that are not watched, and keeps what may be a fault.
 type sweep struct {
-	scan.Scanner
+	scan.Scanner[scanned]
 	certificates certificates
+}
 
-	mu       sync.Mutex
-	suspects map[string][]*suspect // by the full name of the resource
+// scanned is what is kept of a kind.
+type scanned struct {
+	suspects []*suspect
+	routers  []*refs.Object // what leads to services
+	mute     bool           // none of its objects has a status, so nothing can be said about them
 }
 
 func newSweep(h *watchers.Hub, namespace string, secrets bool) *sweep {
-	s := &sweep{certificates: certificates{never: !secrets}, Scanner: scan.Scanner{Hub: h, Namespace: namespace, Order: scan.Order{First: first, Never: never}}, suspects: map[string][]*suspect{}}
-	s.Scan, s.Forget = s.look, func(name string) { s.keep(name, nil) }
+	s := &sweep{certificates: certificates{never: !secrets}}
+	s.Hub, s.Namespace, s.Scan = h, namespace, s.look
+	s.Order = scan.Order{First: first, Last: []string{"services"}, Never: never} // services wait for the pods
+	s.Seldom = func(k scanned) bool { return k.mute && k.routers == nil }
 	return s
 }
 
-func (s *sweep) keep(kind string, found []*suspect) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.suspects[kind] = found
-}
-
-func (s *sweep) each(do func(*suspect)) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, kind := range s.suspects {
-		for _, x := range kind {
-			do(x)
-		}
+// AddRouters adds the objects of custom resources that lead to services, as far as they have been read.
+func (s *sweep) AddRouters(g *refs.Graph) {
+	for _, r := range s.Results() {
+		g.Add(r.Found.routers...)
 	}
 }
 
@@ -52,36 +49,30 @@ var never = []string{"pods", "nodes", "namespaces", "events", "events.events.k8s
 	"jobs.batch", "configmaps", "endpoints", "endpointslices.discovery.k8s.io", "leases.coordination.k8s.io",
 	"controllerrevisions.apps", "componentstatuses", "podtemplates", "replicationcontrollers"}
 
-// look reads all objects of a kind. Nothing can be said about those without a status.
-func (s *sweep) look(ctx context.Context, r cluster.Resource) (seldom bool, err error) {
-	of := kinds.Discovered(r)
+// look reads all objects of a kind.
+func (s *sweep) look(ctx context.Context, r cluster.Resource) (k scanned, err error) {
 	if own := map[string]func(context.Context) ([]*suspect, error){"services": s.services, "secrets": s.releases}[r.FullName()]; own != nil {
-		found, err := own(ctx)
-		if err == nil {
-			s.keep(r.FullName(), found)
-		}
-		return false, err
+		k.suspects, err = own(ctx)
+		return k, err
 	}
-	n, status, now := 0, false, time.Now()
-	var found []*suspect
+	of, status, now := kinds.Discovered(r), false, time.Now()
 	classes := map[string]string{} // the storage classes of claims, by ID
 	err = s.Hub.Each(ctx, of.GVR, s.Namespace, func(o *unstructured.Unstructured) {
-		n++
-		if _, has := o.Object["status"]; has {
-			status = true
-		}
+		_, has := o.Object["status"]
+		status = status || has
+		k.mute = !status
 		if x := suspicion(o, of); x != nil {
 			classes[x.ID()] = watchers.TextAt(o.Object, "spec", "storageClassName")
 			x.readAt = now
-			found = append(found, x)
+			k.suspects = append(k.suspects, x)
+		}
+		if refs.LeadsToServices(r.Group, r.Kind) {
+			k.routers = append(k.routers, refs.ObjectOf(of, o, s.Namespace))
 		}
 	})
 	if of.GVR.GroupResource() == claims {
-		s.waiting(ctx, found)
-		found = s.wanted(ctx, found, classes)
+		s.waiting(ctx, k.suspects)
+		k.suspects = s.wanted(ctx, k.suspects, classes)
 	}
-	if err == nil && ctx.Err() == nil {
-		s.keep(r.FullName(), found)
-	}
-	return !status && n > 0, err
+	return k, err
 }

@@ -4,11 +4,12 @@ package find
 
 import (
 	"context"
-	"slices"
-	"sync"
+	"fmt"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/ptr"
 
 	"fathom/cluster"
 	"fathom/internal/run"
@@ -33,141 +34,100 @@ type Wanted struct {
 	Match     func(*kinds.Meta) bool // if it is nil, nothing is read
 }
 
-// Progress says how far a search is.
-type Progress struct {
-	Read, All int      // kinds
-	Unread    []string // kinds that could not be read, or only in part, and API groups that do not answer
-	Cut       bool     // there are more than maxHits objects
-	Done      bool
-	At        time.Time // when it was done
-}
-
-const (
-	maxHits = 5000
-	pause   = 25 * time.Millisecond // between two kinds
-)
+const maxHits = 5000
 
 // Search is a search that can be interrupted. Its rows are [Hit]s.
 type Search struct {
-	hub    *watchers.Hub
-	group  *run.Group
-	wanted Wanted
-	board  *feed.StaticSource
+	scanner scan.Scanner[struct{}]
+	group   *run.Group
+	wanted  Wanted
+	board   *feed.StaticSource
+	end     context.CancelFunc // interrupts it
+	done    atomic.Pointer[time.Time]
 
-	end context.CancelFunc // interrupts it
-
-	running sync.Mutex // held while it runs; guards kinds and found
-	kinds   []cluster.Resource
-	found   map[string]bool // IDs
-
-	mu sync.Mutex
-	at Progress
+	// Only the scanner uses these.
+	found map[string]bool // IDs
+	cut   bool            // there are more than maxHits objects
 }
 
 // New returns a search. It does not begin before Continue.
 func New(g *run.Group, h *watchers.Hub, w Wanted) *Search {
-	return &Search{hub: h, group: g, wanted: w, board: feed.NewStaticSource(g), found: map[string]bool{}, end: func() {}}
+	s := &Search{group: g, wanted: w, board: feed.NewStaticSource(g), found: map[string]bool{}, end: func() {}}
+	s.scanner.Hub, s.scanner.Namespace, s.scanner.Order, s.scanner.Scan = h, w.Namespace, order, s.look
+	s.scanner.Seldom = func(struct{}) bool { return true } // it continues where it was
+	if !w.Only.Empty() {
+		s.scanner.Only = func(r cluster.Resource) bool { return r.FullName() == w.Only.String() }
+	}
+	return s
 }
 
 // Continue begins the search, or continues it after Close.
 func (s *Search) Continue() {
 	s.Close()
-	if s.Progress().Done || s.wanted.Match == nil {
+	if s.done.Load() != nil || s.wanted.Match == nil {
 		return
+	}
+	if s.scanner.Progress().All == 0 { // until the server has said which kinds it has
+		s.board.Mark(feed.State{Phase: feed.Connecting, Since: time.Now()})
 	}
 	ctx, cancel := context.WithCancel(s.group.Context())
 	s.end = cancel
-	s.group.Go("looking for objects", func(context.Context) { defer cancel(); s.run(ctx) })
+	s.group.Go("looking for objects", func(context.Context) {
+		s.scanner.Run(ctx, func() {
+			st := s.state()
+			if st.Phase == feed.Live && st.Doing == "" {
+				s.done.Store(new(time.Now()))
+				cancel()
+			}
+			s.board.Mark(st)
+		})
+	})
 }
 
 // Close interrupts the search. What was found stays.
 func (s *Search) Close() { s.end() }
 
-// Feed opens a list of what was found.
+// Feed opens a list of what was found. Its state says how far the search is, and what could not be read.
 func (s *Search) Feed(q feed.Query) *feed.Feed { return s.board.Open(q) }
 
-// Progress returns how far the search is.
-func (s *Search) Progress() Progress {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.at
+// DoneAt returns when the search ended, or zero.
+func (s *Search) DoneAt() time.Time { return ptr.Deref(s.done.Load(), time.Time{}) }
+
+func (s *Search) state() feed.State {
+	p := s.scanner.Progress()
+	st := p.State(feed.State{Phase: feed.Live})
+	switch {
+	case p.Err != nil:
+		return feed.State{Phase: feed.Connecting, Why: cluster.Explain(p.Err)}
+	case s.cut:
+		return feed.State{Phase: feed.Live, Partial: true, Why: fmt.Sprintf("there are more than %d: write more of the name, or -n NAMESPACE", maxHits-1)}
+	case st.Partial && s.wanted.Namespace == "":
+		st.Why += "; -n NAMESPACE looks in one namespace"
+	}
+	return st
 }
 
-func (s *Search) run(ctx context.Context) {
-	s.running.Lock() // the goroutine that Close interrupted may not have ended yet
-	defer s.running.Unlock()
-	if s.Progress().All == 0 { // until the server has said which kinds it has
-		s.board.Mark(feed.State{Phase: feed.Connecting, Since: time.Now()})
-	}
-	for !s.Progress().Done && run.Sleep(ctx, pause, nil) {
-		if s.Progress().All == 0 {
-			all, err := s.hub.Resources(ctx)
-			if err != nil {
-				s.board.Mark(feed.State{Phase: feed.Connecting, Why: cluster.Explain(err)})
-				run.Sleep(ctx, time.Second, nil)
-				continue
-			}
-			order := order
-			if !s.wanted.Only.Empty() {
-				order.Only = func(r cluster.Resource) bool { return r.FullName() == s.wanted.Only.String() }
-			}
-			kinds, hidden := order.Kinds(all, s.wanted.Namespace)
-			s.kinds = kinds
-			s.tell(func(p *Progress) { p.All, p.Done, p.Unread = len(kinds), len(kinds) == 0, hidden })
-			continue
-		}
-		s.look(ctx, s.Progress().Read)
-	}
-}
-
-// look reads the kind with this place.
-func (s *Search) look(ctx context.Context, place int) {
-	r := s.kinds[place]
-	of := kinds.Discovered(r)
-	in := s.wanted.Namespace
-	if !r.Namespaced {
-		in = ""
-	}
+// look reads a kind, and shows what it finds at once.
+func (s *Search) look(ctx context.Context, r cluster.Resource) (struct{}, error) {
+	of, place, st := kinds.Discovered(r), s.scanner.Progress().Read, s.state()
 	var hits []feed.Row
-	put := func() {
-		if len(hits) > 0 {
-			s.board.Put(feed.State{Phase: feed.Live}, hits...)
-			hits = nil
-		}
-	}
-	reading, enough := context.WithCancel(ctx)
+	ctx, enough := context.WithCancel(ctx)
 	defer enough()
-	err := s.hub.Metas(reading, r.GVR(), in, s.wanted.Labels, func(m *kinds.Meta) {
+	err := s.scanner.Hub.Metas(ctx, r.GVR(), s.wanted.Namespace, s.wanted.Labels, func(m *kinds.Meta) {
 		switch {
 		case len(s.found) == maxHits:
+			s.cut = true
 			enough()
 		case !s.found[m.ID()] && s.wanted.Match(m):
 			s.found[m.ID()] = true
 			if hits = append(hits, &Hit{Meta: *m, Of: of, Place: place}); len(hits) == 100 {
-				put()
+				s.board.Put(st, hits...)
+				hits = nil
 			}
 		}
 	})
-	put()
-	if ctx.Err() != nil {
-		return // it is read again when the search continues
-	}
-	s.tell(func(p *Progress) {
-		p.Read++
-		if p.Cut = reading.Err() != nil; err != nil && !p.Cut {
-			p.Unread = append(slices.Clip(p.Unread), r.FullName())
-		}
-		if p.Done = p.Read == p.All || p.Cut; p.Done {
-			p.At = time.Now()
-		}
-	})
-}
-
-func (s *Search) tell(change func(*Progress)) {
-	s.mu.Lock()
-	change(&s.at)
-	s.mu.Unlock()
-	s.board.Mark(feed.State{Phase: feed.Live})
+	s.board.Put(st, hits...)
+	return struct{}{}, err
 }
 
 // order begins with the kinds that people look for most, and ends with those whose objects belong to others with the same name.

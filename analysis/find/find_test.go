@@ -81,16 +81,16 @@ func TestSearch(t *testing.T) {
 	s.Continue()
 	until(t, "the second page", func() bool { return len(asked) == 2 })
 	s.Close()
-	if p := s.Progress(); p.Done {
-		t.Errorf("it is done: %+v", p)
+	if !s.DoneAt().IsZero() {
+		t.Error("it is done")
 	}
 	close(held)
 	s.Continue()
-	until(t, "the end", func() bool { return s.Progress().Done })
+	until(t, "the end", func() bool { return s.board.State().Doing == "" })
 	if got := found(s); !slices.Equal(got, []string{"Pod data/web-1", "Pod shop/web-0"}) {
 		t.Errorf("found %q", got)
 	}
-	if p := s.Progress(); p.Read != 2 || p.All != 2 || !slices.Equal(p.Unread, []string{"configmaps"}) || p.Cut {
+	if p := s.scanner.Progress(); p.Read != 2 || p.All != 2 || !slices.Equal(p.Unread, []string{"configmaps"}) || s.cut || s.DoneAt().IsZero() {
 		t.Errorf("%+v", p)
 	}
 }

@@ -9,18 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/figure"
-	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
-
-// ended keeps what has finished among the objects that are watched: pods, jobs, and ReplicaSets of earlier revisions.
-type ended struct {
-	namespace string
-	pods      map[string]*kinds.PodRow // by ID
-	jobs      map[string]*kinds.JobRow
-	sets      map[kinds.ObjectName]map[string]*kinds.WorkloadRow // the ReplicaSets of each Deployment
-}
 
 // facts are what only the configuration of other objects says.
 type facts struct {
@@ -35,91 +26,34 @@ const (
 	rollout = 10 * time.Minute
 )
 
-func newEnded(namespace string) *ended {
-	e := &ended{namespace: namespace}
-	e.reset()
-	return e
-}
+// watched are the resources in which [ended] finds something.
+var watched = []schema.GroupVersionResource{kinds.Pods(), kinds.Jobs(), kinds.ReplicaSets()}
 
-func (e *ended) reset() {
-	e.pods, e.jobs, e.sets = map[string]*kinds.PodRow{}, map[string]*kinds.JobRow{}, map[kinds.ObjectName]map[string]*kinds.WorkloadRow{}
-}
-
-func (e *ended) key(gvr schema.GroupVersionResource) watchers.Key {
-	return watchers.Key{GVR: gvr, Namespace: e.namespace}
-}
-
-// Keys implements [watchers.Finder].
-func (e *ended) Keys() []watchers.Key {
-	return []watchers.Key{e.key(kinds.Pods()), e.key(kinds.Jobs()), e.key(kinds.ReplicaSets())}
-}
-
-// watches reports whether a resource is one of these.
-func (e *ended) watches(gvr schema.GroupVersionResource) bool {
-	return slices.Contains(e.Keys(), e.key(gvr))
-}
-
-// Take implements [watchers.Finder].
-func (e *ended) Take(in watchers.Inputs) {
-	if full, _ := in.Changes(e.key(kinds.Pods())); full {
-		e.reset()
-	}
-	for _, k := range e.Keys() {
-		_, changes := in.Changes(k)
-		for before, after := range changes {
-			e.remove(before)
-			e.add(after)
-		}
-	}
-}
-
-func (e *ended) remove(r feed.Row) {
-	switch r := r.(type) {
-	case *kinds.PodRow:
-		delete(e.pods, r.ID())
-	case *kinds.JobRow:
-		delete(e.jobs, r.ID())
-	case *kinds.WorkloadRow:
-		if delete(e.sets[r.Owner], r.ID()); len(e.sets[r.Owner]) == 0 {
-			delete(e.sets, r.Owner)
-		}
-	}
-}
-
-func (e *ended) add(r feed.Row) {
-	switch r := r.(type) {
-	case *kinds.PodRow:
-		if r.Class != kinds.PodTerminating && (r.Phase == "Succeeded" || r.Phase == "Failed") {
-			e.pods[r.ID()] = r
-		}
-	case *kinds.JobRow:
-		if !r.Finished.IsZero() {
-			e.jobs[r.ID()] = r
-		}
-	case *kinds.WorkloadRow:
-		if r.Owner.Kind == "Deployment" {
-			if e.sets[r.Owner] == nil {
-				e.sets[r.Owner] = map[string]*kinds.WorkloadRow{}
+// ended finds what has finished among pods, jobs, and ReplicaSets of earlier revisions. all is whether these are of all namespaces.
+func ended(rows []feed.Row, all bool, now time.Time, f facts, put func(*Finding)) {
+	var pods []*kinds.PodRow
+	sets := map[kinds.ObjectName][]*kinds.WorkloadRow{} // of each Deployment
+	for _, r := range rows {
+		switch r := r.(type) {
+		case *kinds.PodRow:
+			if r.Class != kinds.PodTerminating && (r.Phase == "Succeeded" || r.Phase == "Failed") {
+				pods = append(pods, r)
 			}
-			e.sets[r.Owner][r.ID()] = r
+		case *kinds.JobRow:
+			if x := finishedJob(r, now); x != nil {
+				put(x)
+			}
+		case *kinds.WorkloadRow:
+			sets[r.Owner] = append(sets[r.Owner], r)
 		}
 	}
-}
-
-// each calls put with the findings as of now.
-func (e *ended) each(now time.Time, f facts, put func(*Finding)) {
-	for _, j := range e.jobs {
-		if x := finishedJob(j, now); x != nil {
-			put(x)
-		}
-	}
-	why := keptPods(len(e.pods), f.threshold, e.namespace == "")
-	for _, p := range e.pods {
+	why := keptPods(len(pods), f.threshold, all)
+	for _, p := range pods {
 		if x := finishedPod(p, now, why); x != nil {
 			put(x)
 		}
 	}
-	for of, sets := range e.sets {
+	for of, sets := range sets {
 		if limit, ok := f.limits[of]; ok && len(sets) > limit {
 			oldRevisions(of, sets, limit, now, put)
 		}
@@ -130,8 +64,11 @@ func newFinding(r feed.Row, gvr schema.GroupVersionResource, s Category, since t
 	return &Finding{Meta: *kinds.MetaOf(r), Of: kinds.ResourceOf(gvr), Row: r, Category: s, Finding: s.finding(since, why)}
 }
 
-// finishedJob judges a job that has ended. A cron job, or whatever else has made the job, deletes it.
+// finishedJob judges a job if it has ended. A cron job, or whatever else has made the job, deletes it.
 func finishedJob(j *kinds.JobRow, now time.Time) *Finding {
+	if j.Finished.IsZero() {
+		return nil
+	}
 	x := newFinding(j, kinds.Jobs(), Finished, j.Finished, "It has no TTL, so it stays, with its pods, until somebody deletes it.")
 	if j.TTL >= 0 {
 		x.Expires = j.Finished.Add(j.TTL)
@@ -175,7 +112,7 @@ func finishedPod(p *kinds.PodRow, now time.Time, kept string) *Finding {
 }
 
 // oldRevisions finds the ReplicaSets that a Deployment no longer wants to keep, the oldest first.
-func oldRevisions(of kinds.ObjectName, sets map[string]*kinds.WorkloadRow, limit int, now time.Time, put func(*Finding)) {
+func oldRevisions(of kinds.ObjectName, sets []*kinds.WorkloadRow, limit int, now time.Time, put func(*Finding)) {
 	var old []*kinds.WorkloadRow
 	var newest time.Time
 	for _, s := range sets {

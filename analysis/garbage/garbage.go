@@ -3,7 +3,10 @@
 package garbage
 
 import (
+	"slices"
 	"time"
+
+	"k8s.io/utils/ptr"
 
 	"fathom/analysis/finding"
 	"fathom/internal/run"
@@ -50,7 +53,7 @@ type Finding struct {
 	ReadAt   time.Time // when it was read; zero if it is watched
 }
 
-// Same implements [watchers.Finding].
+// Same implements [scan.Finding].
 func (f *Finding) Same(g *Finding) bool {
 	return f.Row == g.Row && f.ResourceVersion == g.ResourceVersion && f.Finding.Equal(g.Finding) && f.Expires.Equal(g.Expires) && f.ReadAt.Equal(g.ReadAt)
 }
@@ -58,31 +61,39 @@ func (f *Finding) Same(g *Finding) bool {
 // patience is how long something may be left before it counts. Kubernetes itself cleans up within seconds.
 const patience = time.Minute
 
-// finder finds what has ended among the watched objects, and everything else in what is read in turn.
-type finder struct {
-	*ended
-	*sweep
-}
-
 // Open starts looking in a namespace, or in the whole cluster if it is empty.
 func Open(g *run.Group, h *watchers.Hub, namespace string) *scan.Analysis[*Finding] {
-	f := finder{newEnded(namespace), newSweep(h, namespace)}
-	return scan.Analyze(g, h, f, &f.Scanner)
+	s := newSweep(h, namespace)
+	return scan.Analyze(g, s, &s.Scanner)
 }
 
-// Each implements [watchers.Finder].
-func (f finder) Each(in watchers.Inputs, put func(*Finding)) {
+// Keys implements [scan.Analyzer].
+func (s *sweep) Keys() (keys []watchers.Key) {
+	for _, gvr := range watched {
+		keys = append(keys, watchers.Key{GVR: gvr, Namespace: s.within})
+	}
+	return keys
+}
+
+// Take implements [scan.Analyzer]. Each looks at all rows instead.
+func (s *sweep) Take(watchers.Inputs) {}
+
+// Each implements [scan.Analyzer].
+func (s *sweep) Each(in watchers.Inputs, put func(*Finding)) {
 	found := map[string]*Finding{}
 	add := func(x *Finding) {
 		if other := found[x.ID()]; other == nil || other.Category > x.Category {
 			found[x.ID()] = x
 		}
 	}
-	now := in.AsOf()
-	f.ended.each(now, f.facts(), add)
-	f.sweep.each(now, func(x Finding) {
-		if f.watches(x.Of.GVR) {
-			if x.Row = f.Hub.Listed(x.Of.GVR, f.namespace, x.ID()); x.Row == nil {
+	owners := ptr.Deref(s.owners.Load(), nil) // before the results, so that it never runs ahead of them
+	now, read := in.AsOf(), s.Results()
+	for _, k := range s.Keys() {
+		ended(in.Rows(k), s.within == "", now, factsOf(read), add)
+	}
+	leftOver(read, owners, s.within, now, func(x Finding) {
+		if slices.Contains(watched, x.Of.GVR) {
+			if x.Row = s.Hub.Listed(x.Of.GVR, s.within, x.ID()); x.Row == nil {
 				return // it is gone since it was read
 			}
 		}

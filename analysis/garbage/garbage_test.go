@@ -1,20 +1,22 @@
 package garbage
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
+	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/internal/testutil/testorigin"
+	"fathom/watchers"
+	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
 )
 
 var now = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
@@ -36,25 +38,25 @@ var served = map[string]cluster.Resource{
 }
 
 // swept reads objects as the sweep does: first the configuration, then what may refer to it. Those without a namespace are in shop.
-func swept(t *testing.T, objects ...string) *sweep {
+func swept(t *testing.T, objects ...string) readings {
 	t.Helper()
-	s := newSweep(nil, "")
+	s := readings{}
 	byKind := map[string][]*unstructured.Unstructured{}
 	for _, text := range objects {
 		o := object(t, text)
 		byKind[o.GetKind()] = append(byKind[o.GetKind()], o)
 	}
 	read := func(kind string) {
-		r := s.reader(served[kind])
+		r := newReader(served[kind], s)
 		for _, o := range byKind[kind] {
-			if kind != "Pod" {
+			o.SetAPIVersion(r.of.GVR.GroupVersion().String())
+			if _, typed := kinds.RowOf(o, r.of); refs.PodSpec(o) != nil {
+				r.object(typed.(watchers.Object))
+			} else {
 				r.object(o)
-				continue
 			}
-			_, typed := kinds.RowOf(o, kinds.ResourceOf(kinds.Pods()))
-			r.pod(typed.(*corev1.Pod))
 		}
-		s.readings[r.kind] = r.reading
+		s[r.kind] = scan.Result[reading]{Resource: served[kind], Found: r.reading, At: r.at}
 		delete(byKind, kind)
 	}
 	for _, kind := range []string{"ConfigMap", "Secret", "PersistentVolumeClaim", "Pod"} {
@@ -63,7 +65,6 @@ func swept(t *testing.T, objects ...string) *sweep {
 	for kind := range byKind {
 		read(kind)
 	}
-	s.complete = true
 	return s
 }
 
@@ -79,9 +80,20 @@ func object(t *testing.T, text string) *unstructured.Unstructured {
 	return o
 }
 
-func (s *sweep) says(now time.Time) (all []string) {
-	s.judge()
-	s.each(now, func(f Finding) { all = append(all, f.Category.String()+": "+f.Of.Kind+" "+f.Name+": "+f.Why) })
+// readAt changes when a kind was read. Zero means that it could not be.
+func readAt(s readings, kind string, at time.Time) {
+	r := s[kind]
+	r.At = at
+	s[kind] = r
+}
+
+// says returns the findings. owners are the fates of those with the UIDs g and h.
+func says(s readings, owners ...fate) (all []string) {
+	known := map[string]fate{}
+	for i, f := range owners {
+		known["gh"[i:i+1]] = f
+	}
+	leftOver(s, known, "", now, func(f Finding) { all = append(all, f.Category.String()+": "+f.Of.Kind+" "+f.Name+": "+f.Why) })
 	return all
 }
 
@@ -122,7 +134,7 @@ func TestReferences(t *testing.T) {
 		"its own last version": {settings, `{kind: Deployment, metadata: {name: web, annotations: {kubectl.kubernetes.io/last-applied-configuration: '{"name":"settings"}'}}}`, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if said := swept(t, c.config, c.other).says(now); (len(said) == 0) != c.used {
+			if said := says(swept(t, c.config, c.other)); (len(said) == 0) != c.used {
 				t.Errorf("%q", said)
 			}
 		})
@@ -132,20 +144,19 @@ func TestReferences(t *testing.T) {
 // Nothing is called unused while something that may refer to it has not been read since it exists.
 func TestUnusedNeedsEveryKind(t *testing.T) {
 	s := swept(t, settings, "{kind: Widget, metadata: {name: w}}")
-	if said := s.says(now); len(said) != 1 {
+	if said := says(s); len(said) != 1 {
 		t.Fatalf("%q", said)
 	}
-	widgets := s.readings["widgets.example.io"]
-	widgets.at = widgets.at.Add(-time.Hour)
-	if said := s.says(now); len(said) != 0 {
+	readAt(s, "widgets.example.io", time.Now().Add(-time.Hour))
+	if said := says(s); len(said) != 0 {
 		t.Errorf("before widgets were read again: %q", said)
 	}
-	widgets.err = errors.New("forbidden")
-	if said := s.says(now); len(said) != 1 || !strings.Contains(said[0], "could not read 1") {
+	readAt(s, "widgets.example.io", time.Time{})
+	if said := says(s); len(said) != 1 || !strings.Contains(said[0], "could not read 1") {
 		t.Errorf("without permission for widgets: %q", said)
 	}
-	s.readings["pods"].err = errors.New("forbidden")
-	if said := s.says(now); len(said) != 0 {
+	readAt(s, "pods", time.Time{})
+	if said := says(s); len(said) != 0 {
 		t.Errorf("without permission for pods: %q", said)
 	}
 }
@@ -160,7 +171,7 @@ func TestLeftOver(t *testing.T) {
 		"bound": {"{kind: PersistentVolume, metadata: {name: v}, status: {phase: Bound}}", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			said := strings.Join(swept(t, c.object).says(now), "\n")
+			said := strings.Join(says(swept(t, c.object)), "\n")
 			if (said == "") != (c.says == "") || !strings.HasPrefix(said, c.says) {
 				t.Errorf("%q", said)
 			}
@@ -171,7 +182,7 @@ func TestLeftOver(t *testing.T) {
 // An object has lost its owner if nobody can find that, and if Kubernetes had time to delete the object.
 func TestOrphans(t *testing.T) {
 	s := swept(t, "{kind: Widget, metadata: {name: w, uid: w, ownerReferences: [{kind: Gadget, name: g, uid: g}, {kind: Gadget, name: h, uid: h}]}}")
-	read := s.readings["widgets.example.io"].at
+	read := s["widgets.example.io"].At
 	for _, c := range []struct {
 		g, h fate
 		want int
@@ -181,8 +192,7 @@ func TestOrphans(t *testing.T) {
 		{g: fate{read.Add(-time.Hour), "gone"}, h: fate{read, "gone"}, want: 0},
 		{g: fate{read.Add(-time.Hour), "gone"}, h: fate{read.Add(-time.Hour), "gone"}, want: 1},
 	} {
-		s.owners = map[string]fate{"g": c.g, "h": c.h}
-		if said := s.says(now); len(said) != c.want {
+		if said := says(s, c.g, c.h); len(said) != c.want {
 			t.Errorf("%+v: %q", c, said)
 		}
 	}
@@ -206,18 +216,13 @@ func TestFinished(t *testing.T) {
 		"running pod":  {"{kind: Pod, metadata: {name: p}, status: {phase: Running}}", 0, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o, e := object(t, c.object), newEnded("")
+			o := object(t, c.object)
 			res := served[o.GetKind()]
 			row, _ := kinds.RowOf(o, kinds.Resource{GVR: res.GVR()})
-			e.add(row)
 			var said []*Finding
-			e.each(now, facts{threshold: defaultThreshold}, func(f *Finding) { said = append(said, f) })
+			ended([]feed.Row{row}, true, now, facts{threshold: defaultThreshold}, func(f *Finding) { said = append(said, f) })
 			if (len(said) == 0) != (c.says == "") || len(said) > 0 && (said[0].Category != c.sort || !strings.Contains(said[0].Why, c.says)) {
 				t.Errorf("%+v", said)
-			}
-			e.remove(row)
-			if len(e.pods)+len(e.jobs) != 0 {
-				t.Error("it is still there after it was deleted")
 			}
 		})
 	}
@@ -242,12 +247,9 @@ func TestOldRevisions(t *testing.T) {
 		"without pods":        {0, time.Hour, 1, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e := newEnded("")
-			for _, s := range []*kinds.WorkloadRow{set("c", c.age, c.pods), set("a", 3*time.Hour, 0), set("b", 2*time.Hour, 0)} {
-				e.add(s)
-			}
+			sets := []feed.Row{set("c", c.age, c.pods), set("a", 3*time.Hour, 0), set("b", 2*time.Hour, 0)}
 			var said []string
-			e.each(now, facts{limits: map[kinds.ObjectName]int{deployment: c.limit}}, func(f *Finding) { said = append(said, f.Name) })
+			ended(sets, true, now, facts{limits: map[kinds.ObjectName]int{deployment: c.limit}}, func(f *Finding) { said = append(said, f.Name) })
 			if strings.Join(said, " ") != c.want {
 				t.Errorf("%q", said)
 			}
@@ -270,16 +272,16 @@ func TestOwnersAreLookedUp(t *testing.T) {
 		t.Run(owner, func(t *testing.T) {
 			t.Parallel() // it waits for Kubernetes to delete what has lost its owner
 			s := swept(t, "{kind: Widget, metadata: {name: w, uid: w, ownerReferences: ["+owner+"]}}")
-			s.Hub, s.owners["of something deleted"] = o.Hub(t), fate{why: "gone"}
-			if again := s.findOwners(t.Context()); (len(again) == 1) != (want != "") || len(s.owners) != 1 {
-				t.Errorf("%v are read again, and these owners are known: %v", again, s.owners)
+			owners := map[string]fate{"of something deleted": {why: "gone"}}
+			if again := findOwners(t.Context(), o.Hub(t), s, owners); (len(again) == 1) != (want != "") || len(owners) != 1 {
+				t.Errorf("%v are read again, and these owners are known: %v", again, owners)
 			}
-			if early := s.orphans(); len(early) > 0 {
+			if early := orphans(s, owners); len(early) > 0 {
 				t.Errorf("before it was read again: %+v", early[0])
 			}
-			s.readings["widgets.example.io"].at = time.Now()
+			readAt(s, "widgets.example.io", time.Now())
 			got := ""
-			for _, x := range s.orphans() {
+			for _, x := range orphans(s, owners) {
 				got += x.Why
 			}
 			if got != want {

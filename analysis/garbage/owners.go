@@ -13,6 +13,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/watchers"
 )
 
 // hashes is a set of UIDs. Two with the same hash would only hide a finding.
@@ -46,48 +47,47 @@ const (
 	collection = 3 * time.Second        // what Kubernetes needs to delete what a deleted object owned
 )
 
-// findOwners looks up the owners that were in no list. It returns the kinds of the objects that have lost theirs since it was last called.
-func (s *sweep) findOwners(ctx context.Context) (kinds []cluster.Resource) {
-	known, err := s.Hub.Resources(ctx)
-	if err != nil {
-		return nil
-	}
-	s.mu.Lock()
+// findOwners looks up the owners that were in no list, and updates owners. It returns the kinds of the objects that have lost theirs since it was last called.
+func findOwners(ctx context.Context, h *watchers.Hub, read readings, owners map[string]fate) (kinds []cluster.Resource) {
 	var uids []hashes
 	ask := map[string]owned{} // by the UID of the owner
-	for _, r := range s.readings {
-		uids = append(uids, r.uids)
+	for _, r := range read {
+		uids = append(uids, r.Found.uids)
 	}
 	named := map[string]bool{}
-	for _, r := range s.readings {
-		for _, o := range r.owned {
+	for _, r := range read {
+		for _, o := range r.Found.owned {
 			for _, by := range o.by {
 				uid := string(by.UID)
 				named[uid] = true
-				if f, asked := s.owners[uid]; asked && (f.why != "" || time.Since(f.at) < stillThere) {
+				if f, asked := owners[uid]; asked && (f.why != "" || time.Since(f.at) < stillThere) {
 					continue
 				}
 				if has(uids, uid) {
-					s.owners[uid] = fate{at: time.Now()}
+					owners[uid] = fate{at: time.Now()}
 				} else if len(ask) < maxAsked {
 					ask[uid] = owned{o.Finding, []metav1.OwnerReference{by}}
 				}
 			}
 		}
 	}
-	maps.DeleteFunc(s.owners, func(uid string, _ fate) bool { return !named[uid] })
-	s.mu.Unlock()
+	maps.DeleteFunc(owners, func(uid string, _ fate) bool { return !named[uid] })
+	if len(ask) == 0 {
+		return nil
+	}
+	known, err := h.Resources(ctx)
+	if err != nil {
+		return nil
+	}
 	for uid, o := range ask {
-		why := s.lookUp(ctx, known, o)
+		why := lookUp(ctx, h, known, o)
 		if ctx.Err() != nil {
 			return nil
 		}
-		s.mu.Lock()
-		s.owners[uid] = fate{time.Now(), why}
-		if r := s.readings[o.Of.GVR.GroupResource().String()]; r != nil && why != "" && !slices.ContainsFunc(kinds, func(k cluster.Resource) bool { return k.GVR() == r.res.GVR() }) {
-			kinds = append(kinds, r.res)
+		owners[uid] = fate{time.Now(), why}
+		if r := read[o.Of.GVR.GroupResource().String()]; why != "" && !slices.ContainsFunc(kinds, func(k cluster.Resource) bool { return k.GVR() == r.Resource.GVR() }) {
+			kinds = append(kinds, r.Resource)
 		}
-		s.mu.Unlock()
 		if !run.Sleep(ctx, askPause, nil) {
 			return nil
 		}
@@ -99,7 +99,7 @@ func (s *sweep) findOwners(ctx context.Context) (kinds []cluster.Resource) {
 }
 
 // lookUp says why an owner cannot own anything, or returns "" if it can, or if nobody can tell.
-func (s *sweep) lookUp(ctx context.Context, known *cluster.Resources, o owned) string {
+func lookUp(ctx context.Context, h *watchers.Hub, known *cluster.Resources, o owned) string {
 	by := o.by[0]
 	gv, err := schema.ParseGroupVersion(by.APIVersion)
 	if err != nil {
@@ -118,7 +118,7 @@ func (s *sweep) lookUp(ctx context.Context, known *cluster.Resources, o owned) s
 	} else if namespace == "" {
 		return ""
 	}
-	owner, err := s.Hub.Object(ctx, known.List[i].GVR(), namespace, by.Name)
+	owner, err := h.Object(ctx, known.List[i].GVR(), namespace, by.Name)
 	switch {
 	case apierrors.IsNotFound(err):
 		return "It belonged to " + by.Kind + " " + by.Name + ", which no longer exists."
@@ -129,15 +129,15 @@ func (s *sweep) lookUp(ctx context.Context, known *cluster.Resources, o owned) s
 }
 
 // orphans returns the objects whose owners are all gone, and which Kubernetes has not deleted since.
-func (s *sweep) orphans() (all []*Finding) {
-	for _, r := range s.readings {
-		for _, o := range r.owned {
+func orphans(read readings, owners map[string]fate) (all []*Finding) {
+	for _, r := range read {
+		for _, o := range r.Found.owned {
 			if !slices.ContainsFunc(o.by, func(by metav1.OwnerReference) bool {
-				f := s.owners[string(by.UID)]
-				return f.why == "" || r.at.Before(f.at.Add(collection))
+				f := owners[string(by.UID)]
+				return f.why == "" || r.At.Before(f.at.Add(collection))
 			}) {
 				x := *o.Finding
-				x.Why = s.owners[string(o.by[0].UID)].why
+				x.Why = owners[string(o.by[0].UID)].why
 				all = append(all, &x)
 			}
 		}

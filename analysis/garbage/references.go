@@ -2,6 +2,7 @@ package garbage
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/analysis/refs"
@@ -67,95 +69,61 @@ var ofWorkloads = []string{"services", "networkpolicies.networking.k8s.io", "pod
 var inventories = []string{"resources", "inventory", "operationState", "history", "conditions"}
 
 // refersTo keeps to which configuration an object refers.
-func (r *reader) refersTo(o *unstructured.Unstructured) {
-	spec := refs.PodSpecOf(r.of.GVR.GroupResource(), o)
-	if spec != nil {
-		r.uses(o, spec)
-	}
-	said := annotations(o)
-	if spec == nil && !slices.Contains(ofWorkloads, r.kind) {
-		for field, value := range o.Object {
-			if !slices.Contains([]string{"metadata", "kind", "apiVersion", "status"}, field) {
-				said = append(said, value)
-			}
-		}
-	}
-	if status, ok := o.Object["status"].(map[string]any); ok && !scheme.Scheme.IsGroupRegistered(r.of.GVR.Group) {
-		for field, value := range status { // where controllers name what they have made for others
-			if !slices.Contains(inventories, field) {
-				said = append(said, value)
-			}
-		}
-	}
-	r.mentions(o, said)
-	if r.kind == "statefulsets.apps" {
-		claims, _, _ := unstructured.NestedSlice(o.Object, "spec", "volumeClaimTemplates")
-		for _, c := range claims {
-			m, _ := c.(map[string]any)
-			claim := watchers.TextAt(m, "metadata", "name")
-			r.refs[kinds.ObjectName{Kind: "StatefulSet", Namespace: o.GetNamespace(), Name: claim + "-" + o.GetName()}] = struct{}{}
-		}
-	}
-}
-
-// annotations returns those that may refer to configuration, as some of ingresses do. Others contain the object itself, or the name of its release.
-func annotations(o metav1.Object) (said []any) {
-	for key, text := range o.GetAnnotations() {
-		if !strings.HasPrefix(key, "kubectl.kubernetes.io/") && !strings.HasPrefix(key, "meta.helm.sh/") {
-			said = append(said, text)
-		}
-	}
-	return said
-}
-
-// pod takes a pod.
-func (r *reader) pod(p *corev1.Pod) {
-	r.meta(p)
-	r.uses(p, &p.Spec)
-	r.mentions(p, annotations(p))
-	if p.Namespace == metav1.NamespaceSystem && strings.HasPrefix(p.Name, "kube-controller-manager") {
-		for _, c := range p.Spec.Containers {
-			for _, arg := range slices.Concat(c.Command, c.Args) {
-				if n, ok := strings.CutPrefix(arg, "--terminated-pod-gc-threshold="); ok {
-					r.threshold = n
-				}
-			}
-		}
-	}
-}
-
-// uses keeps to what a pod refers, and what its commands mention.
-func (r *reader) uses(o metav1.Object, spec *corev1.PodSpec) {
-	for _, u := range refs.UsesOf(spec) {
-		if r.names.has(u.Name) {
+func (r *reader) refersTo(o watchers.Object) {
+	for _, u := range refs.Of(o) {
+		if u.Numbered {
+			r.refs[kinds.ObjectName{Kind: "StatefulSet", Namespace: o.GetNamespace(), Name: u.Name}] = struct{}{}
+		} else if r.names.has(u.Name) {
 			r.refs[kinds.ObjectName{Kind: u.Kind, Namespace: o.GetNamespace(), Name: u.Name}] = struct{}{}
 		}
 	}
-	var said []any
-	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
-		for _, arg := range slices.Concat(c.Command, c.Args) {
-			said = append(said, arg)
-		}
-		for _, e := range c.Env {
-			said = append(said, e.Value)
+	found := words{}
+	for key, text := range o.GetAnnotations() { // some of ingresses refer to configuration; these contain the object itself, or the name of its release
+		if !strings.HasPrefix(key, "kubectl.kubernetes.io/") && !strings.HasPrefix(key, "meta.helm.sh/") {
+			r.names.in(text, found)
 		}
 	}
-	r.mentions(o, said)
+	if spec := refs.PodSpec(o); spec != nil {
+		r.mentions(o, r.names.inCommands(spec))
+	} else if u, ok := o.(*unstructured.Unstructured); ok {
+		for field, value := range u.Object {
+			if !slices.Contains(ofWorkloads, r.kind) && !slices.Contains([]string{"metadata", "kind", "apiVersion", "status"}, field) {
+				r.names.in(value, found)
+			}
+		}
+		status, _ := u.Object["status"].(map[string]any)
+		for field, value := range status { // where controllers name what they have made for others
+			if !slices.Contains(inventories, field) && !scheme.Scheme.IsGroupRegistered(r.of.GVR.Group) {
+				r.names.in(value, found)
+			}
+		}
+	}
+	r.mentions(o, found)
 }
 
 // mentions keeps the names of configuration that occur in texts. They may also mean something else, which then hides a finding. An object in
 // another namespace is only meant if that is named, too.
-func (r *reader) mentions(o metav1.Object, said []any) {
-	found := words{}
-	for _, v := range said {
-		r.names.in(v, found)
-	}
+func (r *reader) mentions(o metav1.Object, found words) {
 	for n := range found {
 		r.refs[kinds.ObjectName{Namespace: o.GetNamespace(), Name: n}] = struct{}{}
 		for space := range found {
 			r.refs[kinds.ObjectName{Namespace: space, Name: n}] = struct{}{}
 		}
 	}
+}
+
+// inCommands returns those of the words that occur in the commands and variables of a pod.
+func (w words) inCommands(spec *corev1.PodSpec) words {
+	found := words{}
+	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
+		for _, arg := range slices.Concat(c.Command, c.Args) {
+			w.in(arg, found)
+		}
+		for _, e := range c.Env {
+			w.in(e.Value, found)
+		}
+	}
+	return found
 }
 
 // in adds those of the words that occur in a value to found.
@@ -193,29 +161,27 @@ func (refs references) include(c *config) bool {
 }
 
 // unused returns the configuration to which nothing refers.
-func (s *sweep) unused() (all []*Finding) {
+func unused(read readings, within string) (all []*Finding) {
 	named, oldest, looked, missed, narrow := references{}, time.Now(), 0, 0, false
-	for kind, r := range s.readings {
+	for kind, r := range read {
 		switch {
 		case slices.Contains(configKinds, kind):
 			continue
-		case r.err != nil && (refs.HavePods(r.res.GVR().GroupResource()) || kind == "ingresses.networking.k8s.io" || kind == "serviceaccounts"):
+		case r.At.IsZero() && refs.Refers(schema.GroupKind{Group: r.Resource.Group, Kind: r.Resource.Kind}):
 			return nil // most references are there
-		case r.err != nil:
+		case r.At.IsZero():
 			missed++
 			continue
 		}
-		looked, narrow = looked+1, narrow || r.narrow
-		if r.at.Before(oldest) {
-			oldest = r.at
+		looked, narrow = looked+1, narrow || r.Found.narrow
+		if r.At.Before(oldest) {
+			oldest = r.At
 		}
-		for ref := range r.refs {
-			named[ref] = struct{}{}
-		}
+		maps.Copy(named, r.Found.refs)
 	}
 	where := ""
 	if narrow {
-		where = " in " + s.within
+		where = " in " + within
 	}
 	where = fmt.Sprintf("fathom looked at %s%s, custom resources included", figure.Plural(looked, "kind"), where)
 	nothing := "Nothing"
@@ -224,11 +190,7 @@ func (s *sweep) unused() (all []*Finding) {
 		where += fmt.Sprintf(", but could not read %d", missed)
 	}
 	for _, kind := range configKinds {
-		r := s.readings[kind]
-		if r == nil {
-			continue
-		}
-		for _, c := range r.config {
+		for _, c := range read[kind].Found.config {
 			if !c.known.After(oldest) && !named.include(c) {
 				x := *c.Finding
 				x.Why = nothing + " refers to it. A program may still read it by its name: " + where + "."

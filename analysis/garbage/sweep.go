@@ -2,18 +2,22 @@ package garbage
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/utils/ptr"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -22,22 +26,19 @@ import (
 
 // sweep reads all kinds in turn, and keeps what may be a finding.
 type sweep struct {
-	scan.Scanner        // through the whole cluster: what is used in one namespace may be named in another
-	within       string // the namespace in which findings count; empty: all
+	scan.Scanner[reading]        // through the whole cluster: what is used in one namespace may be named in another
+	within                string // the namespace in which findings count; empty: all
 
-	mu       sync.Mutex
-	readings map[string]*reading // by the full name of the resource
-	owners   map[string]fate     // those that were looked up, by UID
-	complete bool                // all kinds were read
-	found    []*Finding
+	// owners are those that were looked up, by UID. It is nil until all kinds were read.
+	owners atomic.Pointer[map[string]fate]
 }
+
+// readings are the results of a sweep.
+type readings = map[string]scan.Result[reading]
 
 // reading is what was found in the objects of a kind.
 type reading struct {
-	res    cluster.Resource
-	at     time.Time // when it began
-	err    error     // why it could not be read
-	narrow bool      // only one namespace may be read
+	narrow bool // only one namespace may be read
 	found  []*Finding
 	uids   hashes // of all objects
 	owned  []owned
@@ -58,125 +59,80 @@ var last = []string{"pods", "endpoints", "endpointslices.discovery.k8s.io", "lea
 // never are kinds whose objects expire by themselves, or are not stored.
 var never = []string{"events", "events.events.k8s.io", "componentstatuses"}
 
-// onlyMeta are kinds whose contents are secret, or say nothing here.
-var onlyMeta = []string{"secrets", "configmaps", "endpoints", "endpointslices.discovery.k8s.io", "leases.coordination.k8s.io"}
-
 func newSweep(h *watchers.Hub, namespace string) *sweep {
-	s := &sweep{within: namespace, Scanner: scan.Scanner{Hub: h, Order: scan.Order{First: first, Last: last, Never: never}}, readings: map[string]*reading{}, owners: map[string]fate{}}
-	s.Scan, s.After = s.look, s.finish
-	s.Forget = func(kind string) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		delete(s.readings, kind)
-	}
+	s := &sweep{within: namespace}
+	s.Hub, s.Order, s.Scan, s.After = h, scan.Order{First: first, Last: last, Never: never}, s.look, s.finish
 	return s
 }
 
-// each calls put with the findings as of now.
-func (s *sweep) each(now time.Time, put func(Finding)) {
-	s.mu.Lock()
-	found := s.found
-	s.mu.Unlock()
+// leftOver calls put with the findings as of now. owners is nil until all kinds were read: only then is it known whether something is
+// referred to or has an owner.
+func leftOver(read readings, owners map[string]fate, within string, now time.Time, put func(Finding)) {
+	var found []*Finding
+	for _, r := range read {
+		found = append(found, r.Found.found...)
+	}
+	if owners != nil {
+		found = slices.Concat(found, orphans(read, owners), unused(read, within))
+	}
 	for _, x := range found {
-		if (s.within == "" || watchers.Selects(s.within, x.Namespace)) && now.Sub(x.Since) >= patience && now.Sub(x.Created) >= patience { // what was just created may be for something that will be
+		if watchers.Selects(within, x.Namespace) && now.Sub(x.Since) >= patience && now.Sub(x.Created) >= patience { // what was just created may be for something that will be
 			put(*x)
 		}
 	}
 }
 
-// facts returns what the configuration of other objects says.
-func (s *sweep) facts() facts {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	f := facts{threshold: defaultThreshold}
-	if r := s.readings["deployments.apps"]; r != nil {
-		f.limits = r.limits
-	}
-	if r := s.readings["pods"]; r != nil {
-		if n, err := strconv.Atoi(r.threshold); err == nil {
-			f.threshold = n
-		}
+// factsOf returns what the configuration of other objects says.
+func factsOf(read readings) facts {
+	f := facts{limits: read["deployments.apps"].Found.limits, threshold: defaultThreshold}
+	if n, err := strconv.Atoi(read["pods"].Found.threshold); err == nil {
+		f.threshold = n
 	}
 	return f
 }
 
 // look reads all objects of a kind.
-func (s *sweep) look(ctx context.Context, res cluster.Resource) (seldom bool, err error) {
-	kind := res.FullName()
-	r := s.read(ctx, res, "")
-	if s.within != "" && res.Namespaced && apierrors.IsForbidden(r.err) {
-		r = s.read(ctx, res, s.within)
+func (s *sweep) look(ctx context.Context, res cluster.Resource) (reading, error) {
+	r := newReader(res, s.Results())
+	err := refs.Each(ctx, s.Hub, r.of, "", r.object)
+	if s.within != "" && res.Namespaced && apierrors.IsForbidden(err) {
 		r.narrow = true
+		err = refs.Each(ctx, s.Hub, r.of, s.within, r.object)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if r.err == nil || s.readings[kind] == nil && ctx.Err() == nil {
-		s.readings[kind] = r.reading
-		s.judge()
-	}
-	return false, r.err
-}
-
-// read reads all objects of a kind in a namespace.
-func (s *sweep) read(ctx context.Context, res cluster.Resource, namespace string) *reader {
-	r := s.reader(res)
-	switch {
-	case r.kind == "pods":
-		r.err = s.Hub.EachPod(ctx, namespace, r.pod)
-	case slices.Contains(onlyMeta, r.kind):
-		r.err = s.Hub.EachMeta(ctx, res.GVR(), namespace, r.object)
-	default:
-		r.err = s.Hub.Each(ctx, res.GVR(), namespace, r.object)
-	}
-	return r
-}
-
-// judge puts together what was found in all kinds. Whether something is referred to or has an owner is only known when all were read.
-func (s *sweep) judge() {
-	s.found = nil
-	for _, r := range s.readings {
-		s.found = append(s.found, r.found...)
-	}
-	if s.complete {
-		s.found = append(s.found, s.orphans()...)
-		s.found = append(s.found, s.unused()...)
-	}
+	return r.reading, err
 }
 
 // finish is called when all kinds have been read.
 func (s *sweep) finish(ctx context.Context) {
-	for _, kind := range s.findOwners(ctx) { // Kubernetes may have been about to delete what they own
-		_, _ = s.look(ctx, kind)
+	owners := map[string]fate{}
+	maps.Copy(owners, ptr.Deref(s.owners.Load(), nil))
+	for _, kind := range findOwners(ctx, s.Hub, s.Results(), owners) { // Kubernetes may have been about to delete what they own
+		s.Read(ctx, kind)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.complete = s.complete || ctx.Err() == nil
-	s.judge()
+	if ctx.Err() == nil {
+		s.owners.Store(&owners)
+	}
 }
 
 // reader takes the objects of a kind.
 type reader struct {
-	*reading
+	reading
 	kind  string
 	of    kinds.Resource
+	at    time.Time          // when it began
 	was   map[string]*config // by UID
 	names words              // of what others may refer to, and of namespaces
 	known []hashes           // the objects of all kinds
 }
 
-func (s *sweep) reader(res cluster.Resource) *reader {
+func newReader(res cluster.Resource, read readings) *reader {
 	r := &reader{
-		reading: &reading{res: res, at: time.Now(), uids: hashes{}, config: map[string]*config{}, refs: references{}, limits: map[kinds.ObjectName]int{}},
-		kind:    res.FullName(), of: kinds.Discovered(res), names: words{},
+		reading: reading{uids: hashes{}, config: map[string]*config{}, refs: references{}, limits: map[kinds.ObjectName]int{}},
+		kind:    res.FullName(), of: kinds.Discovered(res), at: time.Now(), was: read[res.FullName()].Found.config, names: words{},
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if was := s.readings[r.kind]; was != nil {
-		r.was = was.config
-	}
-	for _, o := range s.readings {
-		r.known = append(r.known, o.uids)
-		for _, c := range o.config {
+	for _, o := range read {
+		r.known = append(r.known, o.Found.uids)
+		for _, c := range o.Found.config {
 			r.names.add(c.Name)
 			r.names.add(c.Namespace)
 		}
@@ -185,27 +141,39 @@ func (s *sweep) reader(res cluster.Resource) *reader {
 	return r
 }
 
-// object takes an object as JSON.
-func (r *reader) object(o *unstructured.Unstructured) {
+// object takes an object.
+func (r *reader) object(o watchers.Object) {
 	r.meta(o)
-	switch r.kind {
-	case "deployments.apps":
-		limit, ok, _ := unstructured.NestedInt64(o.Object, "spec", "revisionHistoryLimit")
-		if !ok {
-			limit = defaultLimit
-		}
-		r.limits[r.of.NameOf(o)] = int(limit)
-	case "persistentvolumes":
-		r.volume(o)
-		unstructured.RemoveNestedField(o.Object, "spec", "claimRef") // does not use the claim, but is used by it
-	case "namespaces":
-		if row, _ := kinds.RowOf(o, r.of); o.GetDeletionTimestamp() != nil && row != nil {
-			if space := row.(*kinds.NamespaceRow); space.Blocked != "" {
-				r.found[len(r.found)-1].Why = faults.Blocked(space.Blocked, "objects in it have")
+	switch o := o.(type) {
+	case *appsv1.Deployment:
+		r.limits[r.of.NameOf(o)] = int(ptr.Deref(o.Spec.RevisionHistoryLimit, defaultLimit))
+	case *corev1.Pod:
+		r.controllerManager(o)
+	case *unstructured.Unstructured:
+		switch r.kind {
+		case "persistentvolumes":
+			r.volume(o)
+			unstructured.RemoveNestedField(o.Object, "spec", "claimRef") // does not use the claim, but is used by it
+		case "namespaces":
+			if row, _ := kinds.RowOf(o, r.of); o.GetDeletionTimestamp() != nil && row != nil && row.(*kinds.NamespaceRow).Blocked != "" {
+				r.found[len(r.found)-1].Why = faults.Blocked(row.(*kinds.NamespaceRow).Blocked, "objects in it have")
 			}
 		}
 	}
 	r.refersTo(o)
+}
+
+// controllerManager takes the threshold from a pod, if it is the controller manager.
+func (r *reader) controllerManager(p *corev1.Pod) {
+	if p.Namespace == metav1.NamespaceSystem && strings.HasPrefix(p.Name, "kube-controller-manager") {
+		for _, c := range p.Spec.Containers {
+			for _, arg := range slices.Concat(c.Command, c.Args) {
+				if n, ok := strings.CutPrefix(arg, "--terminated-pod-gc-threshold="); ok {
+					r.threshold = n
+				}
+			}
+		}
+	}
 }
 
 // meta takes the metadata of an object.

@@ -102,7 +102,7 @@ func Scaled(events []*kinds.EventRow, kind string) (all []Suspect) {
 // Configured returns when the ConfigMaps were changed that a pod uses.
 func Configured(ctx context.Context, h *watchers.Hub, namespace string, spec *corev1.PodSpec) (all []Suspect) {
 	var used []string
-	for _, u := range refs.UsesOf(spec) {
+	for _, u := range refs.OfPod(spec) {
 		if u.Kind == "ConfigMap" && !refs.IsPublished(u.Name) {
 			used = append(used, u.Name)
 		}

@@ -1,47 +1,74 @@
+// Package refs knows what refers to what: owners, what pods use, the pods that services select, and the routes that lead
+// to services. [Of] returns the references of one object, a [Graph] connects many in both directions, and [Referrers]
+// follows what uses one object.
 package refs
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/watchers/kinds"
 )
 
-// podSpecs are where the objects of some resources contain a pod.
-var podSpecs = map[schema.GroupResource][]string{
-	{Resource: "pods"}:                               {"spec"},
-	{Resource: "podtemplates"}:                       {"template", "spec"},
-	{Resource: "replicationcontrollers"}:             {"spec", "template", "spec"},
-	{Group: "apps", Resource: "deployments"}:         {"spec", "template", "spec"},
-	{Group: "apps", Resource: "replicasets"}:         {"spec", "template", "spec"},
-	{Group: "apps", Resource: "statefulsets"}:        {"spec", "template", "spec"},
-	{Group: "apps", Resource: "daemonsets"}:          {"spec", "template", "spec"},
-	{Group: "batch", Resource: "jobs"}:               {"spec", "template", "spec"},
-	{Group: "batch", Resource: "cronjobs"}:           {"spec", "jobTemplate", "spec", "template", "spec"},
-	{Group: "apps", Resource: "controllerrevisions"}: {"data", "spec", "template", "spec"},
+// Refers reports whether [Of] knows the references of a kind.
+func Refers(kind schema.GroupKind) bool {
+	return slices.Contains([]string{"Pod", "PodTemplate", "ReplicationController", "Deployment.apps", "ReplicaSet.apps", "StatefulSet.apps",
+		"DaemonSet.apps", "ControllerRevision.apps", "Job.batch", "CronJob.batch", "Ingress.networking.k8s.io", "ServiceAccount"}, kind.String())
 }
 
-// HavePods reports whether the objects of a resource are pods, or templates for them.
-func HavePods(r schema.GroupResource) bool { return podSpecs[r] != nil }
+// typed converts an unstructured object of such a kind to its type. It returns all others as they are.
+func typed(o runtime.Object) runtime.Object {
+	if u, ok := o.(*unstructured.Unstructured); ok && Refers(u.GroupVersionKind().GroupKind()) {
+		to, err := scheme.Scheme.New(u.GroupVersionKind().GroupKind().WithVersion("v1"))
+		if err == nil && runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, to) == nil {
+			return to
+		}
+	}
+	return o
+}
 
-// PodSpecOf returns the pod that an object is, or that it is a template for. It is nil if there is none.
-func PodSpecOf(r schema.GroupResource, o *unstructured.Unstructured) *corev1.PodSpec {
-	path := podSpecs[r]
-	if path == nil {
+// PodSpec returns the pod that an object is, or that it is a template for. It is nil if there is none.
+func PodSpec(o runtime.Object) *corev1.PodSpec {
+	var template *corev1.PodTemplateSpec
+	switch o := typed(o).(type) {
+	case *corev1.Pod:
+		return &o.Spec
+	case *corev1.PodTemplate:
+		template = &o.Template
+	case *corev1.ReplicationController:
+		template = o.Spec.Template
+	case *appsv1.Deployment:
+		template = &o.Spec.Template
+	case *appsv1.ReplicaSet:
+		template = &o.Spec.Template
+	case *appsv1.StatefulSet:
+		template = &o.Spec.Template
+	case *appsv1.DaemonSet:
+		template = &o.Spec.Template
+	case *batchv1.Job:
+		template = &o.Spec.Template
+	case *batchv1.CronJob:
+		template = &o.Spec.JobTemplate.Spec.Template
+	case *appsv1.ControllerRevision: // it has a patch for its workload
+		var patch corev1.ReplicationController
+		_ = json.Unmarshal(o.Data.Raw, &patch) // other controllers keep other things in it
+		template = patch.Spec.Template
+	}
+	if template == nil {
 		return nil
 	}
-	m, _, _ := unstructured.NestedMap(o.Object, path...)
-	var spec corev1.PodSpec
-	if m == nil || runtime.DefaultUnstructuredConverter.FromUnstructured(m, &spec) != nil {
-		return nil
-	}
-	return &spec
+	return &template.Spec
 }
 
 // IsPublished reports whether a ConfigMap has the name of one that a controller puts into each namespace.
@@ -49,11 +76,12 @@ func IsPublished(name string) bool {
 	return slices.Contains([]string{"kube-root-ca.crt", "openshift-service-ca.crt", "istio-ca-root-cert"}, name)
 }
 
-// Reference is a reference of a pod to an object, which is in the same namespace, if it is in any.
+// Reference leads to an object that is used, which is in the same namespace, if it is in any.
 type Reference struct {
 	Kind, Name string // "Secret", "token"
 	How        string // "volume certificates", "variable TOKEN"
 	Optional   bool   // the pod starts without it
+	Made       bool   // Kubernetes makes the object for its user, as the claim of an ephemeral volume
 	Numbered   bool   // it means all objects whose name is this one, a dash and a number, like the claims of a StatefulSet
 }
 
@@ -73,19 +101,44 @@ func unnumbered(name string) string {
 	return name
 }
 
-// UsesOfPod is like [UsesOf], and adds the claims of ephemeral volumes, which are named after the pod.
-func UsesOfPod(pod *corev1.Pod) []Reference {
-	all := UsesOf(&pod.Spec)
-	for _, v := range pod.Spec.Volumes {
-		if v.Ephemeral != nil {
-			all = append(all, Reference{Kind: "PersistentVolumeClaim", Name: pod.Name + "-" + v.Name, How: "volume " + v.Name})
+// Of returns what an object uses. It may be typed or unstructured.
+func Of(o runtime.Object) (all []Reference) {
+	o = typed(o)
+	if spec := PodSpec(o); spec != nil {
+		all = OfPod(spec)
+	}
+	switch o := o.(type) {
+	case *corev1.Pod:
+		for _, v := range o.Spec.Volumes {
+			if v.Ephemeral != nil {
+				all = append(all, Reference{Kind: "PersistentVolumeClaim", Name: o.Name + "-" + v.Name, How: "volume " + v.Name, Made: true})
+			}
+		}
+	case *appsv1.StatefulSet:
+		for _, c := range o.Spec.VolumeClaimTemplates { // it takes such a claim again when it grows
+			all = append(all, Reference{Kind: "PersistentVolumeClaim", Name: c.Name + "-" + o.Name, How: "volume claim template " + c.Name, Made: true, Numbered: true})
+		}
+	case *networkingv1.Ingress:
+		for _, t := range o.Spec.TLS {
+			all = append(all, certificate(t.SecretName))
+		}
+	case *corev1.ServiceAccount:
+		for _, s := range o.Secrets {
+			all = append(all, Reference{Kind: "Secret", Name: s.Name, How: "secrets", Made: true})
+		}
+		for _, s := range o.ImagePullSecrets {
+			all = append(all, Reference{Kind: "Secret", Name: s.Name, How: "image pull secret"})
 		}
 	}
 	return all
 }
 
-// UsesOf returns what a pod refers to: its service account, priority class, claims, and configuration.
-func UsesOf(spec *corev1.PodSpec) (all []Reference) {
+func certificate(secret string) Reference {
+	return Reference{Kind: "Secret", Name: secret, How: "TLS certificate"}
+}
+
+// OfPod returns what a pod refers to: its service account, priority class, claims, and configuration.
+func OfPod(spec *corev1.PodSpec) (all []Reference) {
 	add := func(kind, name, how string, optional ...*bool) {
 		if name != "" {
 			all = append(all, Reference{Kind: kind, Name: name, How: how, Optional: slices.ContainsFunc(optional, func(o *bool) bool { return o != nil && *o })})

@@ -10,7 +10,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/utils/ptr"
@@ -22,10 +21,10 @@ import (
 	"fathom/watchers/scan"
 )
 
-// ReferredTo are the resources whose objects other objects use; see [OpenUsers].
+// ReferredTo are the resources whose objects other objects use; see [OpenReferrers].
 var ReferredTo = []string{"secrets", "configmaps", "persistentvolumeclaims", "serviceaccounts", "priorityclasses.scheduling.k8s.io"}
 
-// Referrer is an object with the references that it has to others. It is the row of a [Key] with Uses.
+// Referrer is an object with the references that it has to others.
 type Referrer struct {
 	kinds.Meta
 	Of    kinds.Resource
@@ -64,23 +63,22 @@ func (byUse) Values(r feed.Row) (values []string) {
 	return slices.Compact(values)
 }
 
-// indexValue is the same for objects whose names only differ by a number at the end; see [Use.Means]. It has no namespace,
+// indexValue is the same for objects whose names only differ by a number at the end; see [Reference.Means]. It has no namespace,
 // because a priority class has none.
 func indexValue(kind, name string) string { return kind + "/" + unnumbered(name) }
 
-// userKinds are the resources whose objects can use others.
-var userKinds = []watchers.Key{
-	userKey(kinds.ResourceOf(kinds.Deployments())), userKey(kinds.ResourceOf(kinds.StatefulSets())),
-	userKey(kinds.ResourceOf(kinds.ReplicaSets())), userKey(kinds.ResourceOf(kinds.DaemonSets())),
-	userKey(kinds.ResourceOf(kinds.CronJobs())), userKey(kinds.ResourceOf(kinds.Jobs())),
-	userKey(kinds.ResourceOf(kinds.Pods())), userKey(kinds.ResourceOf(kinds.Ingresses())),
-	userKey(kinds.Resource{GVR: corev1.SchemeGroupVersion.WithResource("serviceaccounts"), Kind: "ServiceAccount", Namespaced: true}),
-}
+// userKeys are the keys of the objects that can use others.
+var userKeys = func() (keys []watchers.Key) {
+	for _, gvr := range append(slices.Clone(workloads), kinds.Ingresses()) {
+		keys = append(keys, userKey(kinds.ResourceOf(gvr)))
+	}
+	return append(keys, userKey(kinds.Resource{GVR: corev1.SchemeGroupVersion.WithResource("serviceaccounts"), Kind: "ServiceAccount", Namespaced: true}))
+}()
 
-// userKey returns the key whose rows are a [User] each.
+// userKey returns the key whose rows are a [Referrer] each.
 func userKey(of kinds.Resource) watchers.Key {
 	return watchers.Key{GVR: of.GVR, As: kinds.Project(of, byUse{}, func(o runtime.Object, m kinds.Meta, share func(string) string) feed.Row {
-		u := &Referrer{Meta: m, Of: of, Uses: usesOfObject(o), Idle: idle(o)}
+		u := &Referrer{Meta: m, Of: of, Uses: Of(o), Idle: idle(o)}
 		if by := metav1.GetControllerOfNoCopy(o.(metav1.Object)); by != nil {
 			u.Owner = kinds.NameIn(m.Namespace, share(by.APIVersion), share(by.Kind), share(by.Name))
 		}
@@ -89,40 +87,6 @@ func userKey(of kinds.Resource) watchers.Key {
 		}
 		return u
 	})}
-}
-
-func usesOfObject(o runtime.Object) (all []Reference) {
-	switch o := o.(type) {
-	case *corev1.Pod:
-		return UsesOfPod(o)
-	case *appsv1.Deployment:
-		return UsesOf(&o.Spec.Template.Spec)
-	case *appsv1.ReplicaSet:
-		return UsesOf(&o.Spec.Template.Spec)
-	case *appsv1.DaemonSet:
-		return UsesOf(&o.Spec.Template.Spec)
-	case *batchv1.Job:
-		return UsesOf(&o.Spec.Template.Spec)
-	case *batchv1.CronJob:
-		return UsesOf(&o.Spec.JobTemplate.Spec.Template.Spec)
-	case *appsv1.StatefulSet:
-		all = UsesOf(&o.Spec.Template.Spec)
-		for _, c := range o.Spec.VolumeClaimTemplates { // it takes such a claim again when it grows
-			all = append(all, Reference{Kind: "PersistentVolumeClaim", Name: c.Name + "-" + o.Name, How: "volume claim template " + c.Name, Numbered: true})
-		}
-	case *networkingv1.Ingress:
-		for _, t := range o.Spec.TLS {
-			all = append(all, Reference{Kind: "Secret", Name: t.SecretName, How: "TLS certificate"})
-		}
-	case *corev1.ServiceAccount:
-		for _, s := range o.Secrets {
-			all = append(all, Reference{Kind: "Secret", Name: s.Name, How: "secrets"})
-		}
-		for _, s := range o.ImagePullSecrets {
-			all = append(all, Reference{Kind: "Secret", Name: s.Name, How: "image pull secret"})
-		}
-	}
-	return all
 }
 
 // idle says why an object runs no pods. It is empty if it may.
@@ -148,7 +112,7 @@ func idle(o runtime.Object) string {
 	return ""
 }
 
-// Referrers is the live list of what uses an object. Its rows are a [User] each.
+// Referrers is the live list of what uses an object. Its rows are a [Referrer] each.
 type Referrers struct {
 	board    *feed.StaticSource
 	live     *watchers.Derived[struct{}]
@@ -163,8 +127,8 @@ type Referrers struct {
 // that namespace share it, and it is dropped some time after the last one.
 func OpenReferrers(g *run.Group, h *watchers.Hub, of kinds.ObjectName) *Referrers {
 	var keys []watchers.Key
-	for _, k := range userKinds {
-		if HavePods(k.GVR.GroupResource()) || of.Kind == "Secret" {
+	for _, k := range userKeys {
+		if slices.Contains(workloads, k.GVR) || of.Kind == "Secret" {
 			k.Namespace = of.Namespace
 			keys = append(keys, k)
 		}
@@ -219,7 +183,7 @@ func usersState(in watchers.Inputs, keys []watchers.Key) feed.State {
 	if len(unread) == 0 || st.Phase == feed.Connecting || st.Phase == feed.Stale || st.Phase != feed.Live && len(unread) == len(keys) {
 		return st
 	}
-	return feed.State{Phase: feed.Live, Partial: true, Why: "could not read all " + scan.KindNames(unread)}
+	return scan.Progress{Done: true, Unread: unread}.State(feed.State{Phase: feed.Live})
 }
 
 // Feed opens a list of the users that match a query.

@@ -33,8 +33,8 @@ func LeadsToServices(group, kind string) bool {
 	return routers[schema.GroupKind{Group: group, Kind: kind}] != nil
 }
 
-// RoutesOf returns the routes of an object of such a resource.
-func RoutesOf(o *unstructured.Unstructured) []kinds.Route {
+// routesOf returns the routes of an object of such a resource.
+func routesOf(o *unstructured.Unstructured) []kinds.Route {
 	routes := routers[o.GroupVersionKind().GroupKind()]
 	if routes == nil {
 		return nil
@@ -47,8 +47,8 @@ const gatewayAPI = "gateway.networking.k8s.io"
 // IsGateway reports whether routes can be attached to objects of a kind.
 func IsGateway(group, kind string) bool { return group == gatewayAPI && kind == "Gateway" }
 
-// GatewaysOf returns the gateways to which a route of the Gateway API is attached.
-func GatewaysOf(o *unstructured.Unstructured) (all []kinds.ObjectName) {
+// gatewaysOf returns the gateways to which a route of the Gateway API is attached.
+func gatewaysOf(o *unstructured.Unstructured) (all []kinds.ObjectName) {
 	if o.GroupVersionKind().Group != gatewayAPI {
 		return nil
 	}

@@ -34,7 +34,7 @@ func TestRoutesOf(t *testing.T) {
 		if err := yaml.Unmarshal([]byte(c.object), &o.Object); err != nil {
 			t.Fatal(err)
 		}
-		if got := RoutesOf(o); !slices.Equal(got, c.want) {
+		if got := routesOf(o); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, not %v", name, got, c.want)
 		}
 	}

@@ -2,12 +2,10 @@ package xray
 
 import (
 	"context"
-	"maps"
+	"errors"
 	"slices"
-	"sync"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -23,28 +21,22 @@ import (
 
 // others reads in turn what is not watched: objects of all other kinds, and what pods refer to.
 type others struct {
-	scan.Scanner
+	scan.Scanner[[]scanned]
 	asked schema.GroupResource // all objects of this resource are kept
-
-	mu    sync.Mutex
-	kinds map[string]*reading // by the full name of the resource
 }
 
-// reading is what was found in the objects of a kind.
-type reading struct {
-	kind    schema.GroupKind
-	global  bool   // the kind has no namespaces
-	within  string // the namespaces that were read
-	asked   bool
-	objects map[id]*object
-	uses    map[id][]refs.Reference
-	routes  map[id][]kinds.Route
-	faults  map[id]*faults.Fault
+// scanned is what is kept of an object.
+type scanned struct {
+	name   id
+	uses   []refs.Reference
+	object *refs.Object // nil if it is watched
+	state  string
+	fault  *faults.Fault
 }
 
 // first are the kinds that are in most trees.
 var first = []string{"configmaps", "secrets", "persistentvolumeclaims", "serviceaccounts", "deployments.apps", "statefulsets.apps", "daemonsets.apps", "cronjobs.batch",
-	"jobs.batch", "pods", "horizontalpodautoscalers.autoscaling"}
+	"jobs.batch", "horizontalpodautoscalers.autoscaling"}
 
 // never are kinds that say nothing more.
 var never = []string{"events", "events.events.k8s.io", "componentstatuses", "endpoints", "leases.coordination.k8s.io", "replicasets.apps", "services", "ingresses.networking.k8s.io",
@@ -53,114 +45,85 @@ var never = []string{"events", "events.events.k8s.io", "componentstatuses", "end
 // config are the kinds to which pods refer. Their objects are kept even if nothing owns them.
 var config = []string{"ConfigMap", "Secret", "PersistentVolumeClaim", "ServiceAccount"}
 
+func isConfig(x id) bool { return x.Group == "" && slices.Contains(config, x.Kind) }
+
 func newOthers(h *watchers.Hub, of Of) *others {
-	o := &others{Scanner: scan.Scanner{Hub: h, Namespace: of.Namespace, Order: scan.Order{First: first, Never: never}}, asked: of.GVR.GroupResource(), kinds: map[string]*reading{}}
-	o.Scan, o.Forget = o.look, func(kind string) {
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		delete(o.kinds, kind)
-	}
+	o := &others{asked: of.GVR.GroupResource()}
+	o.Hub, o.Namespace, o.Scan = h, of.Namespace, o.look
+	o.Order = scan.Order{First: first, Last: []string{"pods"}, Never: never} // pods wait for their list
 	return o
 }
 
 // look reads all objects of a kind.
-func (o *others) look(ctx context.Context, res cluster.Resource) (seldom bool, err error) {
-	of, kind := kinds.Discovered(res), res.FullName()
-	r := &reading{kind: schema.GroupKind{Group: res.Group, Kind: res.Kind}, global: !res.Namespaced, within: o.Namespace, asked: of.GVR.GroupResource() == o.asked, objects: map[id]*object{}, uses: map[id][]refs.Reference{}, routes: map[id][]kinds.Route{}, faults: map[id]*faults.Fault{}}
-	switch take := func(u *unstructured.Unstructured) { r.take(u, of) }; kind {
-	case "pods":
-		err = o.Hub.EachPod(ctx, o.Namespace, func(p *corev1.Pod) { r.refersTo(p, of, &p.Spec) })
-	case "secrets", "configmaps":
-		err = o.Hub.EachMeta(ctx, of.GVR, o.Namespace, take)
-	default:
-		err = o.Hub.Each(ctx, of.GVR, o.Namespace, take)
+func (o *others) look(ctx context.Context, res cluster.Resource) (all []scanned, err error) {
+	of, selections := kinds.Discovered(res), []string{o.Namespace}
+	if of.GVR == kinds.Pods() {
+		selections = o.withOwnUses(ctx)
 	}
-	if err == nil {
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		o.kinds[kind] = r
+	for _, selection := range selections {
+		err = errors.Join(err, refs.Each(ctx, o.Hub, of, selection, func(obj watchers.Object) {
+			if x := o.take(of, obj); x.object != nil || len(x.uses) > 0 {
+				all = append(all, x)
+			}
+		}))
 	}
-	return false, err
+	return all, err
 }
 
-func (r *reading) take(u *unstructured.Unstructured, of kinds.Resource) {
-	spec := refs.PodSpecOf(of.GVR.GroupResource(), u)
-	if spec != nil {
-		r.refersTo(u, of, spec)
-		if isMaker(of.NameOf(u)) {
-			return // it is watched
+// withOwnUses returns the namespaces with pods that use more than their template says. Most pods do not, and reading
+// them all a second time would take as long as everything else.
+func (o *others) withOwnUses(ctx context.Context) (namespaces []string) {
+	const most = 50 // that are read one by one
+	pods, err := o.Hub.Rows(ctx, watchers.Key{GVR: kinds.Pods(), Namespace: o.Namespace})
+	for _, p := range pods {
+		if by := kinds.OwnerOf(p); (!refs.MakesPods(by) || by.Kind == "StatefulSet") && len(namespaces) <= most && !slices.Contains(namespaces, p.GetNamespace()) {
+			namespaces = append(namespaces, p.GetNamespace())
 		}
 	}
-	x := &object{of: of, row: &watchers.TableRow{Meta: kinds.MetaFrom(u)}}
-	for _, by := range u.GetOwnerReferences() {
-		x.owners = append(x.owners, kinds.NameIn(u.GetNamespace(), by.APIVersion, by.Kind, by.Name))
+	if err != nil || len(namespaces) > most {
+		return []string{o.Namespace}
 	}
-	switch of.Kind {
-	case "HorizontalPodAutoscaler":
-		target, _, _ := unstructured.NestedStringMap(u.Object, "spec", "scaleTargetRef")
-		x.owners, x.how = []id{kinds.NameIn(u.GetNamespace(), target["apiVersion"], target["kind"], target["name"])}, "scales it"
-	case "ServiceAccount":
-		for _, s := range watchers.ObjectsAt(u.Object, "imagePullSecrets") {
-			r.uses[of.NameOf(u)] = append(r.uses[of.NameOf(u)], refs.Reference{Kind: "Secret", Name: watchers.TextAt(s, "name"), How: "image pull secret"})
-		}
-	case "PersistentVolumeClaim":
+	return namespaces
+}
+
+// take takes an object. What was made from a template uses the same as that, except for the claims of a StatefulSet's pods.
+func (o *others) take(of kinds.Resource, obj watchers.Object) scanned {
+	x, by, hasPod := scanned{name: of.NameOf(obj)}, metav1.GetControllerOfNoCopy(obj), refs.PodSpec(obj) != nil
+	made := hasPod && by != nil && refs.MakesPods(kinds.NameIn(obj.GetNamespace(), by.APIVersion, by.Kind, by.Name))
+	x.uses = slices.DeleteFunc(refs.Of(obj), func(u refs.Reference) bool {
+		return u.Made || made && (by.Kind != "StatefulSet" || u.Kind != "PersistentVolumeClaim")
+	})
+	u, ok := obj.(*unstructured.Unstructured)
+	if !ok || refs.MakesPods(x.name) {
+		return x
+	}
+	if of.Kind == "PersistentVolumeClaim" {
 		x.state = watchers.TextAt(u.Object, "status", "phase")
 	}
 	if u.GetDeletionTimestamp() != nil {
 		x.state = "Terminating"
 	}
-	if routes := refs.RoutesOf(u); routes != nil {
-		r.routes[of.NameOf(u)] = routes
+	object := refs.ObjectOf(of, u, o.Namespace)
+	if of.GVR.GroupResource() == o.asked || hasPod || len(object.Owners) > 0 || isConfig(x.name) || !scheme.Scheme.IsGroupRegistered(of.GVR.Group) {
+		x.object, x.fault = object, faults.Object(u, of, time.Now())
 	}
-	for _, to := range refs.GatewaysOf(u) {
-		if watchers.Selects(r.within, to.Namespace) { // others would seem to be missing
-			x.owners, x.how = append(x.owners, to), "is attached to it"
-		}
-	}
-	if f := faults.Object(u, of, time.Now()); f != nil {
-		r.faults[of.NameOf(u)] = f
-	}
-	if r.asked || spec != nil || len(x.owners) > 0 || isConfig(of.NameOf(u)) || !scheme.Scheme.IsGroupRegistered(of.GVR.Group) {
-		r.objects[of.NameOf(u)] = x
-	}
-}
-
-// makers are the kinds whose objects make pods from a template, or what makes these.
-var makers = []string{"Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "Job", "CronJob", "Node"}
-
-func isMaker(x id) bool {
-	return slices.Contains(makers, x.Kind) && scheme.Scheme.IsGroupRegistered(x.Group)
-}
-
-func isConfig(x id) bool { return x.Group == "" && slices.Contains(config, x.Kind) }
-
-// refersTo keeps what a pod refers to. What was made from a template refers to the same as that, except for the claims of a StatefulSet's pods.
-func (r *reading) refersTo(o metav1.Object, of kinds.Resource, spec *corev1.PodSpec) {
-	uses, by := refs.UsesOf(spec), metav1.GetControllerOf(o)
-	if by != nil && isMaker(kinds.NameIn(o.GetNamespace(), by.APIVersion, by.Kind, by.Name)) {
-		uses = slices.DeleteFunc(uses, func(u refs.Reference) bool { return by.Kind != "StatefulSet" || u.Kind != "PersistentVolumeClaim" })
-	}
-	if len(uses) > 0 {
-		r.uses[of.NameOf(o)] = uses
-	}
+	return x
 }
 
 // graph returns a graph with the objects that were read.
 func (o *others) graph() *graph {
-	g := newGraph()
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for _, r := range o.kinds {
-		g.read[r.kind], g.global[r.kind] = true, r.global
-	}
-	for _, r := range o.kinds {
-		maps.Copy(g.uses, r.uses)
-		maps.Copy(g.faults, r.faults)
-		for of, x := range r.objects {
-			g.put(of, x)
+	g, results := newGraph(), o.Results()
+	for _, r := range results {
+		if !r.At.IsZero() {
+			g.Read[schema.GroupKind{Group: r.Resource.Group, Kind: r.Resource.Kind}] = r.Resource.Namespaced
 		}
-		for of, routes := range r.routes {
-			g.route(of, routes)
+	}
+	for _, r := range results {
+		for _, x := range r.Found {
+			if g.AddUses(x.name, x.uses...); x.object != nil {
+				g.Add(x.object)
+				g.states[x.name], g.faults[x.name] = x.state, x.fault
+			}
 		}
 	}
 	return g

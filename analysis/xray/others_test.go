@@ -6,7 +6,6 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"fathom/analysis/faults"
 	"fathom/watchers/kinds"
 )
 
@@ -17,9 +16,12 @@ func TestObjectWithoutAnOwner(t *testing.T) {
 	u.SetNamespace("shop")
 	u.SetName("reader")
 	for _, asked := range []bool{true, false} {
-		r := &reading{asked: asked, objects: map[id]*object{}, faults: map[id]*faults.Fault{}}
-		if r.take(u, role); len(r.objects) == 1 != asked {
-			t.Errorf("asked %v: %d objects", asked, len(r.objects))
+		o := &others{}
+		if asked {
+			o.asked = role.GVR.GroupResource()
+		}
+		if x := o.take(role, u); x.object != nil != asked {
+			t.Errorf("asked %v: %+v", asked, x)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func (n *Node) ID() string { return n.path }
 // Less orders nodes as they are in the tree.
 func Less(a, b *Node) int { return a.place - b.place }
 
-// Same implements [watchers.Finding].
+// Same implements [scan.Finding].
 func (n *Node) Same(o *Node) bool {
 	return n.Row == o.Row && n.Prefix == o.Prefix && n.How == o.How && n.State == o.State && n.Level == o.Level && n.Why == o.Why && n.place == o.place &&
 		slices.EqualFunc(n.Below, o.Below, func(a, b feed.Row) bool { return a.ID() == b.ID() && a.(*Node).Same(b.(*Node)) })
@@ -68,10 +68,10 @@ type finder struct {
 // Open starts looking.
 func Open(g *run.Group, h *watchers.Hub, of Of) *scan.Analysis[*Node] {
 	f := finder{faults.NewJudge(of.Namespace), newOthers(h, of), of}
-	return scan.Analyze(g, h, f, &f.Scanner)
+	return scan.Analyze(g, f, &f.Scanner)
 }
 
-// Keys implements [watchers.Finder].
+// Keys implements [scan.Analyzer].
 func (f finder) Keys() []watchers.Key {
 	keys := f.Judge.Keys()
 	for _, gvr := range []schema.GroupVersionResource{kinds.CronJobs(), kinds.Services(), kinds.Ingresses()} {
@@ -80,18 +80,16 @@ func (f finder) Keys() []watchers.Key {
 	return keys
 }
 
-// Each implements [watchers.Finder].
+// Each implements [scan.Analyzer].
 func (f finder) Each(in watchers.Inputs, put func(*Node)) {
 	t := f.graph()
 	t.judge = f.Judge
 	if in.State(watchers.Key{GVR: kinds.Services(), Namespace: f.of.Namespace}).Phase == feed.Denied {
-		delete(t.read, schema.GroupKind{Kind: "Service"}) // none is known, which does not mean that there is none
+		delete(t.Read, schema.GroupKind{Kind: "Service"}) // none is known, which does not mean that there is none
 	}
 	for _, k := range f.Keys() {
 		if k.GVR != kinds.Events() {
-			for _, row := range in.Rows(k) {
-				t.add(kinds.ResourceOf(k.GVR), row)
-			}
+			t.AddRows(kinds.ResourceOf(k.GVR), in.Rows(k)...)
 		}
 	}
 	f.Judge.Each(in.AsOf(), func(x *faults.Fault) { t.faults[x.Of.NameOf(x)] = x })

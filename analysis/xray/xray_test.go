@@ -24,31 +24,31 @@ func owner(kind, name string) id { return id{Group: "apps", Kind: kind, Namespac
 // shop is a Deployment with all that can belong to it, and a StatefulSet.
 func shop() *graph {
 	g := newGraph()
-	g.read[schema.GroupKind{Kind: "Secret"}], g.read[schema.GroupKind{Kind: "ConfigMap"}] = true, true
+	g.Read[schema.GroupKind{Kind: "Secret"}], g.Read[schema.GroupKind{Kind: "ConfigMap"}] = true, true
 	meta := func(name string) kinds.Meta {
 		return kinds.Meta{UID: name, Namespace: "shop", Name: name, Labels: "app=web"}
 	}
 	pod := func(name, labels string, owner, workload kinds.ObjectName) {
 		m := meta(name)
 		m.Labels = kinds.Labels(labels)
-		g.add(kinds.ResourceOf(kinds.Pods()), &kinds.PodRow{Meta: m, PodTemplate: &kinds.PodTemplate{Owner: owner, Workload: workload},
+		g.AddRows(kinds.ResourceOf(kinds.Pods()), &kinds.PodRow{Meta: m, PodTemplate: &kinds.PodTemplate{Owner: owner, Workload: workload},
 			PodState: &kinds.PodState{Phase: "Running", Status: "Running"}})
 	}
-	g.add(kinds.ResourceOf(kinds.Deployments()), &kinds.WorkloadRow{Meta: meta("web"), Kind: "Deployment"})
-	g.add(kinds.ResourceOf(kinds.ReplicaSets()), &kinds.WorkloadRow{Meta: meta("web-1"), Kind: "ReplicaSet", Owner: owner("Deployment", "web")})
-	g.add(kinds.ResourceOf(kinds.StatefulSets()), &kinds.WorkloadRow{Meta: meta("db"), Kind: "StatefulSet"})
+	g.AddRows(kinds.ResourceOf(kinds.Deployments()), &kinds.WorkloadRow{Meta: meta("web"), Kind: "Deployment"})
+	g.AddRows(kinds.ResourceOf(kinds.ReplicaSets()), &kinds.WorkloadRow{Meta: meta("web-1"), Kind: "ReplicaSet", Owner: owner("Deployment", "web")})
+	g.AddRows(kinds.ResourceOf(kinds.StatefulSets()), &kinds.WorkloadRow{Meta: meta("db"), Kind: "StatefulSet"})
 	pod("web-1-a", "app=web", owner("ReplicaSet", "web-1"), owner("Deployment", "web"))
 	pod("db-0", "app=db", owner("StatefulSet", "db"), owner("StatefulSet", "db"))
-	g.add(kinds.ResourceOf(kinds.Services()), &kinds.ServiceRow{Meta: meta("front"), Selector: "app=web"})
-	g.add(kinds.ResourceOf(kinds.Services()), &kinds.ServiceRow{Meta: meta("idle"), Selector: "app=gone"})
-	g.add(kinds.ResourceOf(kinds.Ingresses()), &kinds.IngressRow{Meta: meta("door"), Secrets: "door-tls", Services: "front,lost", Hosts: "example.com",
+	g.AddRows(kinds.ResourceOf(kinds.Services()), &kinds.ServiceRow{Meta: meta("front"), Selector: "app=web"})
+	g.AddRows(kinds.ResourceOf(kinds.Services()), &kinds.ServiceRow{Meta: meta("idle"), Selector: "app=gone"})
+	g.AddRows(kinds.ResourceOf(kinds.Ingresses()), &kinds.IngressRow{Meta: meta("door"), Secrets: "door-tls", Services: "front,lost", Hosts: "example.com",
 		ToServices: []kinds.Route{{Host: "example.com", Path: "/", Namespace: "shop", Service: "front"}, {Host: "example.com", Path: "/old", Namespace: "shop", Service: "lost"}}})
-	g.put(id{Kind: "HTTPRoute", Namespace: "shop", Name: "gate"}, &object{of: kinds.Resource{Kind: "HTTPRoute"}, row: &watchers.TableRow{Meta: meta("gate")}})
-	g.route(id{Kind: "HTTPRoute", Namespace: "shop", Name: "gate"}, []kinds.Route{{Host: "example.com", Namespace: "shop", Service: "idle"}})
-	g.put(id{Kind: "Secret", Namespace: "shop", Name: "token"}, &object{of: kinds.Resource{Kind: "Secret"}, row: &watchers.TableRow{Meta: meta("token")}})
-	g.uses[owner("Deployment", "web")] = []refs.Reference{{Kind: "Secret", Name: "token", How: "variable A"}, {Kind: "Secret", Name: "token", How: "variable B"},
-		{Kind: "ConfigMap", Name: "gone", How: "volume c"}, {Kind: "ConfigMap", Name: "extra", How: "volume d", Optional: true}, {Kind: "ServiceAccount", Name: "default"}}
-	g.uses[id{Kind: "Pod", Namespace: "shop", Name: "db-0"}] = []refs.Reference{{Kind: "PersistentVolumeClaim", Name: "data-db-0", How: "volume data"}}
+	g.Add(&refs.Object{Of: kinds.Resource{Kind: "HTTPRoute"}, Row: &watchers.TableRow{Meta: meta("gate")},
+		Routes: []kinds.Route{{Host: "example.com", Namespace: "shop", Service: "idle"}}})
+	g.Add(&refs.Object{Of: kinds.Resource{Kind: "Secret"}, Row: &watchers.TableRow{Meta: meta("token")}})
+	g.AddUses(owner("Deployment", "web"), []refs.Reference{{Kind: "Secret", Name: "token", How: "variable A"}, {Kind: "Secret", Name: "token", How: "variable B"},
+		{Kind: "ConfigMap", Name: "gone", How: "volume c"}, {Kind: "ConfigMap", Name: "extra", How: "volume d", Optional: true}, {Kind: "ServiceAccount", Name: "default"}}...)
+	g.AddUses(id{Kind: "Pod", Namespace: "shop", Name: "db-0"}, refs.Reference{Kind: "PersistentVolumeClaim", Name: "data-db-0", How: "volume data"})
 	return g
 }
 
@@ -107,7 +107,7 @@ func TestNameInSeveralNamespaces(t *testing.T) {
 	for name, want := range map[string]string{"web": "data/web shop/web", "db": "shop/db", "gone": "/gone"} {
 		g := newGraph()
 		for _, at := range []kinds.Meta{{Namespace: "shop", Name: "web"}, {Namespace: "shop", Name: "db"}, {Namespace: "data", Name: "web"}} {
-			g.add(deployment, &kinds.WorkloadRow{Meta: at, Kind: "Deployment"})
+			g.AddRows(deployment, &kinds.WorkloadRow{Meta: at, Kind: "Deployment"})
 		}
 		var roots []string
 		for _, n := range g.tree(Of{Resource: deployment, Name: name}) {
@@ -125,7 +125,7 @@ func TestPodsWithTheSameFault(t *testing.T) {
 	g.judge = faults.NewJudge("shop")
 	of := kinds.ResourceOf(kinds.Pods())
 	for _, name := range []string{"web-a", "web-b"} {
-		g.add(of, &kinds.PodRow{Meta: kinds.Meta{Namespace: "shop", Name: name}, PodTemplate: &kinds.PodTemplate{Workload: owner("Deployment", "web")},
+		g.AddRows(of, &kinds.PodRow{Meta: kinds.Meta{Namespace: "shop", Name: name}, PodTemplate: &kinds.PodTemplate{Workload: owner("Deployment", "web")},
 			PodState: &kinds.PodState{Phase: "Pending", Status: "ImagePullBackOff", Class: kinds.PodFailing, Message: `Back-off pulling image "web:9": not found`}})
 	}
 	for _, n := range g.tree(Of{Resource: of, Namespace: "shop"}) {
@@ -140,7 +140,7 @@ func TestKindsOfTheSameName(t *testing.T) {
 	g := shop()
 	knative := kinds.Resource{GVR: schema.GroupVersionResource{Group: "serving.knative.dev", Resource: "services"}, Kind: "Service"}
 	front := &watchers.TableRow{Meta: kinds.Meta{UID: "knative", Namespace: "shop", Name: "front"}}
-	g.put(knative.NameOf(front), &object{of: knative, row: front})
+	g.Add(&refs.Object{Of: knative, Row: front})
 	for of, uid := range map[kinds.Resource]string{knative: "knative", kinds.ResourceOf(kinds.Services()): "front"} {
 		if n := g.tree(Of{Resource: of, Namespace: "shop", Name: "front"})[0]; n.UID != uid || n.Of != of {
 			t.Errorf("%v: %+v", of, n)
@@ -152,10 +152,10 @@ func TestKindsOfTheSameName(t *testing.T) {
 func TestOwnerWithoutANamespace(t *testing.T) {
 	g, tenants, deployments := newGraph(), kinds.Resource{GVR: schema.GroupVersionResource{Group: "example.io", Resource: "tenants"}, Kind: "Tenant"}, kinds.ResourceOf(kinds.Deployments())
 	tenant := id{Group: "example.io", Kind: "Tenant", Name: "acme"}
-	g.read[kindOf(tenant)], g.global[kindOf(tenant)] = true, true
-	g.put(tenant, &object{of: tenants, row: &watchers.TableRow{Meta: kinds.Meta{Name: "acme"}}})
+	g.Read[tenant.GroupKind()] = false
+	g.Add(&refs.Object{Of: tenants, Row: &watchers.TableRow{Meta: kinds.Meta{Name: "acme"}}})
 	for _, ns := range []string{"a", "b"} {
-		g.add(deployments, &kinds.WorkloadRow{Meta: kinds.Meta{Namespace: ns, Name: "web"}, Owner: kinds.NameIn(ns, "example.io/v1", "Tenant", "acme")})
+		g.AddRows(deployments, &kinds.WorkloadRow{Meta: kinds.Meta{Namespace: ns, Name: "web"}, Owner: kinds.NameIn(ns, "example.io/v1", "Tenant", "acme")})
 	}
 	ids := map[string]bool{}
 	for _, n := range g.tree(Of{Resource: deployments, Name: "web"}) {

@@ -85,6 +85,8 @@ func (p *Found) Acted(outs []actions.Outcome) tea.Cmd {
 
 // Print implements Printer. It waits until every kind has been read.
 func (p *Found) Print(wide bool) (views.Printed, bool, error) {
-	out, ok, err := p.Pane.Print(wide)
-	return out, ok && p.State().Doing == "", err
+	if st := p.State(); st.Phase == feed.Live && st.Doing != "" {
+		return views.Printed{}, false, nil // it is asked 50 times a second, and there may be very many rows
+	}
+	return p.Pane.Print(wide)
 }

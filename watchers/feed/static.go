@@ -38,14 +38,15 @@ func (b *StaticSource) Put(state State, rows ...Row) {
 }
 
 // Mark changes only the state. The rows keep their age.
-func (b *StaticSource) Mark(state State) { b.tell(state, b.store.PokeAll) }
+func (b *StaticSource) Mark(state State) { b.tell(state, func() {}) }
 
 func (b *StaticSource) tell(s State, change func()) {
+	change() // before the state, so that a feed never calls old rows complete
 	b.mu.Lock()
 	b.state = s
 	feeds := slices.Clone(b.feeds)
 	b.mu.Unlock()
-	change()
+	b.store.PokeAll()
 	for _, f := range feeds {
 		b.build(f)
 	}

@@ -72,17 +72,17 @@ type Projection struct {
 	Index feed.Index // by which its rows are asked for
 }
 
-// Project declares a projection. Of a pod, row gets what [Hub.EachPod] reads. share returns a string that rows can share.
+// Project declares a projection. Of a pod, row gets what [CutFor] leaves. share returns a string that rows can share.
 func Project(of Resource, index feed.Index, row func(o runtime.Object, m Meta, share func(string) string) feed.Row) *Projection {
-	return &Projection{&Kind{Resource: of, Cut: maps.Clone(cutFor(of)).Into(encoded.Metadata, encoded.CutMeta), Empty: of.empty, Row: func(p *Projector, o encoded.Message) feed.Row {
+	return &Projection{&Kind{Resource: of, Cut: maps.Clone(CutFor(of)).Into(encoded.Metadata, encoded.CutMeta), Empty: of.empty, Row: func(p *Projector, o encoded.Message) feed.Row {
 		return row(o.(runtime.Object), p.Meta(o.(metav1.ObjectMetaAccessor).GetObjectMeta().(*metav1.ObjectMeta)), p.share)
 	}}, index}
 }
 
-// cutFor returns the fields that need not be decoded to tell what the objects of a resource refer to.
-func cutFor(r Resource) encoded.Cut {
+// CutFor returns the fields that need not be decoded to tell what the objects of a resource refer to.
+func CutFor(r Resource) encoded.Cut {
 	if r.GVR == Pods() {
-		return CutToUses
+		return cutToUses
 	}
 	return encoded.Cut{encoded.Metadata: encoded.Drop(17)} // managedFields
 }
@@ -106,9 +106,9 @@ func Of(gvr schema.GroupVersionResource) *Kind {
 // ResourceOf returns the Resource for a GroupVersionResource that has typed rows.
 func ResourceOf(gvr schema.GroupVersionResource) Resource { return Of(gvr).Resource }
 
-// CutToUses leaves of a pod what [UsesOf] needs, its commands, its node, and its metadata.
+// cutToUses leaves of a pod what it uses, its commands, its node, and its metadata.
 var (
-	CutToUses = encoded.Cut{encoded.Metadata: encoded.Drop(4, 17), 3: nil, // status
+	cutToUses = encoded.Cut{encoded.Metadata: encoded.Drop(4, 17), 3: nil, // status
 		2: encoded.Drop(3, 4, 5, 6, 7, 14, 18, 19, 22, 23, 25, 26, 33).Into(2, cutContainerToUses).Into(20, cutContainerToUses)}
 	cutContainerToUses = encoded.Drop(2, 5, 6, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 20, 21, 22, 23, 25)
 )

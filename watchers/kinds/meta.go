@@ -6,6 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/watchers/feed"
 )
@@ -84,6 +85,11 @@ func (l Labels) Get(key string) string { v, _ := l.Lookup(key); return v }
 
 // ObjectName names an object of any kind, as owner references and events do.
 type ObjectName struct{ Group, Kind, Namespace, Name string }
+
+// GroupKind returns the kind of the object.
+func (n ObjectName) GroupKind() schema.GroupKind {
+	return schema.GroupKind{Group: n.Group, Kind: n.Kind}
+}
 
 // NameIn returns the name of an object to which one in a namespace refers, such as its owner.
 func NameIn(namespace, apiVersion, kind, name string) ObjectName {

@@ -36,16 +36,21 @@ func (byNode) Values(r feed.Row) []string {
 
 func (byNamespace) Values(r feed.Row) []string { return []string{r.GetNamespace()} }
 
-func (byOwner) Values(r feed.Row) []string {
-	var o ObjectName
+// OwnerOf returns the controller of a row's object. It is empty if there is none, or the row does not say.
+func OwnerOf(r feed.Row) ObjectName {
 	switch r := r.(type) {
 	case *PodRow:
-		o = r.Owner
+		return r.Owner
 	case *WorkloadRow:
-		o = r.Owner
+		return r.Owner
 	case *JobRow:
-		o = r.Owner
+		return r.Owner
 	}
+	return ObjectName{}
+}
+
+func (byOwner) Values(r feed.Row) []string {
+	o := OwnerOf(r)
 	if o.Kind == "" {
 		return nil
 	}

@@ -15,21 +15,21 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// The pace of [Findings]. There may be 150,000 pods to look at.
+// The pace of an [Analysis]. There may be 150,000 pods to look at.
 const (
 	findPause = time.Second     // between two searches at least
 	findShare = 60              // and this many times as long as the last one took
 	findAgain = 5 * time.Second // also without any change, because much depends on the time
 )
 
-// Finding is a row of [Findings].
+// Finding is a row of an [Analysis].
 type Finding[T any] interface {
 	feed.Row
 	// Same reports whether it looks the same as an earlier version of it.
 	Same(T) bool
 }
 
-// Analyzer finds the rows of [Findings]. All methods are called by the same goroutine.
+// Analyzer finds the rows of an [Analysis]. All methods are called by the same goroutine.
 type Analyzer[T Finding[T]] interface {
 	Keys() []watchers.Key          // the sources that are watched for it, with that of pods
 	Take(watchers.Inputs)          // takes over what has changed in them
@@ -39,28 +39,33 @@ type Analyzer[T Finding[T]] interface {
 // Analysis is a list of what is found in watched sources, and in other kinds of objects that are read in turn.
 // What has been found stays when it is closed, so that the user comes back to the same rows.
 type Analysis[T Finding[T]] struct {
-	hub    *watchers.Hub
-	owner  *run.Group
-	finder Analyzer[T]
-	turns  *Scanner
-	board  *feed.StaticSource
-	end    func() // ends the present search
-	closed atomic.Bool
-	news   atomic.Bool // there is something new in the kinds that are read in turn
+	hub      *watchers.Hub
+	owner    *run.Group
+	analyzer Analyzer[T]
+	scanner  scanner
+	board    *feed.StaticSource
+	end      func() // ends the present search
+	closed   atomic.Bool
+	news     atomic.Bool // there is something new in the kinds that are read in turn
 
-	searching sync.Mutex   // guards the fields below, and the finder: the search that Close has ended may still be at work
+	searching sync.Mutex   // guards the fields below, and the analyzer: the search that Close has ended may still be at work
 	found     map[string]T // by ID
 	due       bool         // something has changed since the last search
 	last      time.Time
 	until     time.Time // when the next search may begin
 }
 
-// Analyze starts a list of findings. turns may be nil if all of them are in watched sources.
-func Analyze[T Finding[T]](g *run.Group, h *watchers.Hub, finder Analyzer[T], turns *Scanner) *Analysis[T] {
-	if turns == nil {
-		turns = &Scanner{done: true}
-	}
-	f := &Analysis[T]{hub: h, owner: g, finder: finder, turns: turns, board: feed.NewStaticSource(g)}
+// scanner is a [Scanner], whatever it keeps.
+type scanner interface {
+	Run(ctx context.Context, changed func())
+	Soon(schema.GroupResource)
+	Progress() Progress
+	resume()
+}
+
+// Analyze starts a list of findings. It runs the scanner, whose results the analyzer reads.
+func Analyze[T Finding[T], S any](g *run.Group, analyzer Analyzer[T], s *Scanner[S]) *Analysis[T] {
+	f := &Analysis[T]{hub: s.Hub, owner: g, analyzer: analyzer, scanner: s, board: feed.NewStaticSource(g)}
 	f.Continue()
 	return f
 }
@@ -69,8 +74,8 @@ func Analyze[T Finding[T]](g *run.Group, h *watchers.Hub, finder Analyzer[T], tu
 func (f *Analysis[T]) Continue() {
 	f.closed.Store(false)
 	ctx, cancel := context.WithCancel(f.owner.Context())
-	f.turns.resume()
-	live := watchers.Derive(f.hub, f.finder.Keys(), findPause, func(in watchers.Inputs) *struct{} {
+	f.scanner.resume()
+	live := watchers.Derive(f.hub, f.analyzer.Keys(), findPause, func(in watchers.Inputs) *struct{} {
 		f.searching.Lock()
 		defer f.searching.Unlock()
 		if ctx.Err() == nil {
@@ -81,29 +86,28 @@ func (f *Analysis[T]) Continue() {
 		}
 		return nil
 	})
-	if f.turns.Scan != nil {
-		f.owner.Go("reading kinds in turn", func(context.Context) {
-			f.turns.Run(ctx, func() { f.news.Store(true); live.Again() })
-		})
-	}
+	f.owner.Go("reading kinds in turn", func(context.Context) {
+		f.scanner.Run(ctx, func() { f.news.Store(true); live.Again() })
+	})
 	f.end = func() { cancel(); live.Close() }
 }
 
 // build searches if it is time to. Until all sources are there it only waits, because the worst must come first, and not after the user has
 // begun to read.
 func (f *Analysis[T]) build(in watchers.Inputs) {
-	f.finder.Take(in)
+	f.analyzer.Take(in)
 	news := f.news.Swap(false) // before asking for the progress, so that it never runs ahead of the rows
 	state, was := f.state(in), f.board.State()
 	f.due = f.due || news || state != was || in.Now.Sub(f.last) >= findAgain
-	for _, k := range f.finder.Keys() {
+	for _, k := range f.analyzer.Keys() {
 		f.due = f.due || in.Changed(k)
 	}
 	switch {
 	case state.Phase == feed.Connecting:
 		f.board.Mark(state)
 		return
-	case !f.due, in.Now.Before(f.until) && state.Phase == was.Phase:
+	case state.Phase != was.Phase, state.Doing == "" && was.Doing != "": // somebody waits for that
+	case !f.due, in.Now.Before(f.until):
 		return
 	}
 	f.search(in, state)
@@ -114,24 +118,26 @@ func (f *Analysis[T]) build(in watchers.Inputs) {
 // state returns the worst state of the sources. If pods may not be read, the list is denied. Any other such kind only makes it
 // incomplete, except for nodes and namespaces if the list is limited to some namespaces anyway.
 func (f *Analysis[T]) state(in watchers.Inputs) feed.State {
-	st, keys := in.Worst(), f.finder.Keys()
-	var unread []string
+	st, keys := in.Worst(), f.analyzer.Keys()
+	p := f.scanner.Progress()
 	if feed.Badness(st.Phase) == feed.Badness(feed.Denied) {
 		st = in.State(keys[slices.IndexFunc(keys, func(k watchers.Key) bool { return k.GVR == kinds.Pods() })])
 		some := st.Partial || slices.ContainsFunc(keys, func(k watchers.Key) bool { return k.Namespace != "" })
 		for _, k := range keys {
 			if in.State(k).Phase == feed.Denied && !(some && (k.GVR == kinds.Nodes() || k.GVR == kinds.Namespaces())) {
-				unread = append(unread, k.GVR.GroupResource().String())
+				p.Unread = append(p.Unread, k.GVR.GroupResource().String())
 			}
 		}
 	}
-	return f.turns.Progress(st, unread...)
+	slices.Sort(p.Unread)
+	p.Unread = slices.Compact(p.Unread)
+	return p.State(st)
 }
 
 // search sets the rows. What looks the same as before stays the same row.
 func (f *Analysis[T]) search(in watchers.Inputs, state feed.State) {
 	found, rows := make(map[string]T, len(f.found)), make([]feed.Row, 0, len(f.found))
-	f.finder.Each(in, func(x T) {
+	f.analyzer.Each(in, func(x T) {
 		id := x.ID()
 		if was, ok := f.found[id]; ok && was.Same(x) {
 			x = was
@@ -148,7 +154,7 @@ func (f *Analysis[T]) Feed(q feed.Query) *feed.Feed { return f.board.Open(q) }
 
 // Reread reads a kind again soon, because one of its objects was changed.
 func (f *Analysis[T]) Reread(r schema.GroupResource) {
-	f.turns.Soon(r)
+	f.scanner.Soon(r)
 }
 
 // Close ends the search. It does not wait for the goroutines, because the screen calls it; their owner does.

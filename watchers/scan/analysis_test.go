@@ -29,6 +29,7 @@ func (n named) Same(o named) bool { return n.Name == o.Name }
 // podFinder finds all pods.
 type podFinder struct {
 	more     []watchers.Key // that it watches
+	takes    time.Duration  // how long a search does
 	searches atomic.Int32
 }
 
@@ -38,6 +39,7 @@ func (f *podFinder) Take(watchers.Inputs) {}
 
 func (f *podFinder) Each(in watchers.Inputs, put func(named)) {
 	f.searches.Add(1)
+	<-time.After(f.takes)
 	for _, p := range in.Rows(watchers.Key{GVR: kinds.Pods()}) {
 		put(named{p.(*kinds.PodRow)})
 	}
@@ -54,11 +56,16 @@ func putPods(o *testorigin.Origin, n int) *testorigin.Origin {
 	return o
 }
 
+// idle returns a scanner that reads nothing.
+func idle(h *watchers.Hub) *scan.Scanner[bool] {
+	return &scan.Scanner[bool]{Hub: h, Scan: func(context.Context, cluster.Resource) (bool, error) { return false, nil }}
+}
+
 // However fast pods change, a search takes place only now and then. The last one has everything, and what looks the same stays the same row.
 func TestAnalysis(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, rules := putPods(testorigin.New(), 1), &podFinder{}
-		list := scan.Analyze(owner(t), o.Hub(t), rules, nil).Feed(feed.Query{})
+		list := scan.Analyze(owner(t), rules, idle(o.Hub(t))).Feed(feed.Query{})
 		pass(2 * time.Second)
 		first, before := list.Snapshot().Row(0), rules.searches.Load()
 		for n := range 100 {
@@ -80,7 +87,7 @@ func TestAnalysisWithoutAKind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := putPods(testorigin.New(), 1)
 		o.Deny(kinds.ResourceOf(kinds.Jobs()))
-		list := scan.Analyze(owner(t), o.Hub(t), &podFinder{more: []watchers.Key{{GVR: kinds.Jobs()}}}, nil).Feed(feed.Query{})
+		list := scan.Analyze(owner(t), &podFinder{more: []watchers.Key{{GVR: kinds.Jobs()}}}, idle(o.Hub(t))).Feed(feed.Query{})
 		pass(10 * time.Second)
 		if s := list.Snapshot(); s.Total != 1 || s.State.Phase != feed.Live || !s.State.Partial || s.State.Why != "could not read all jobs.batch" {
 			t.Errorf("%d rows, %+v", s.Total, s.State)
@@ -92,10 +99,10 @@ func TestAnalysisWithoutAKind(t *testing.T) {
 func TestAnalysisContinues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var scans atomic.Int32
-		s := &scan.Scanner{Hub: kindsOnly{kinds: []string{"widgets"}}.hub(t), Forget: func(string) {}}
-		s.Scan = func(context.Context, cluster.Resource) (bool, error) { scans.Add(1); return false, nil }
 		o := putPods(testorigin.New(), 1)
-		a := scan.Analyze(owner(t), o.Hub(t), &podFinder{}, s)
+		s := idle(o.Hub(t))
+		s.Scan = func(context.Context, cluster.Resource) (bool, error) { scans.Add(1); return false, nil }
+		a := scan.Analyze(owner(t), &podFinder{}, s)
 		list := a.Feed(feed.Query{})
 		complete := func(n int) {
 			t.Helper()
@@ -114,6 +121,26 @@ func TestAnalysisContinues(t *testing.T) {
 		complete(2)
 		if scans.Load() != 1 {
 			t.Errorf("the kind was read %d times", scans.Load())
+		}
+	})
+}
+
+// After a long search there is a long pause, but not before the search that makes the list complete: print waits for that.
+func TestLastSearchDoesNotWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := idle(putPods(testorigin.New(), 1).Hub(t))
+		s.Scan = func(context.Context, cluster.Resource) (bool, error) {
+			<-time.After(3 * time.Second)
+			return false, nil
+		}
+		list := scan.Analyze(owner(t), &podFinder{takes: time.Second}, s).Feed(feed.Query{})
+		pass(2 * time.Second)
+		if st := list.Snapshot().State; st.Doing != "0/1 kinds" {
+			t.Errorf("while the kind is read: %+v", st)
+		}
+		pass(3 * time.Second)
+		if st := list.Snapshot().State; st.Phase != feed.Live || st.Doing != "" {
+			t.Errorf("after it was read: %+v", st)
 		}
 	})
 }

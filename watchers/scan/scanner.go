@@ -1,9 +1,12 @@
+// Package scan looks at all kinds of objects that a cluster has. A [Scanner] reads one kind after the other and keeps a
+// result for each; an [Analysis] makes a live list of these results and of watched sources.
 package scan
 
 import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -18,13 +21,13 @@ import (
 	"fathom/watchers/feed"
 )
 
-// The pace of [Turns]. It keeps the load on the API server low, however many kinds there are.
+// The pace of a [Scanner]. It keeps the load on the API server low, however many kinds there are.
 const (
-	turnFirst  = 50 * time.Millisecond  // between two kinds the first time, while somebody waits
-	turnPause  = 200 * time.Millisecond // and later
-	turnAgain  = time.Minute            // a kind is not read again sooner than that
-	turnShare  = 50                     // and not before this many times as long as reading it took
-	turnSeldom = 30 * time.Minute       // how often kinds are read that have nothing to tell, in case that changes
+	firstPause = 25 * time.Millisecond  // between two kinds the first time, while somebody waits
+	laterPause = 200 * time.Millisecond // and later
+	scanAgain  = time.Minute            // a kind is not read again sooner than that
+	scanShare  = 50                     // and not before this many times as long as reading it took
+	scanSeldom = 30 * time.Minute       // how often kinds are read that have nothing to tell, in case that changes
 )
 
 // Order says which kinds are read, and in which order. All names are full names of resources.
@@ -35,9 +38,9 @@ type Order struct {
 	Only  func(cluster.Resource) bool // if it is not nil, only these are read
 }
 
-// Kinds returns the kinds to read in some namespaces or, if the selection is empty, in the whole cluster. hidden are the API groups
+// kinds returns the kinds to read in some namespaces or, if the selection is empty, in the whole cluster. hidden are the API groups
 // whose kinds are not known, because their server does not answer. Metrics are no objects, so they are left out of both.
-func (o Order) Kinds(known *cluster.Resources, selection string) (kinds []cluster.Resource, hidden []string) {
+func (o Order) kinds(known *cluster.Resources, selection string) (kinds []cluster.Resource, hidden []string) {
 	isMetrics := func(group string) bool {
 		return group == "metrics.k8s.io" || strings.HasSuffix(group, ".metrics.k8s.io")
 	}
@@ -59,202 +62,205 @@ func (o Order) Kinds(known *cluster.Resources, selection string) (kinds []cluste
 	return kinds, hidden
 }
 
-// Scanner reads all kinds of objects that nobody watches, one after the other, again and again.
-type Scanner struct {
+// Scanner reads all kinds of objects, one after the other, again and again, and keeps a T of each.
+type Scanner[T any] struct {
 	Hub       *watchers.Hub
-	Namespace string // empty: all, and cluster-scoped objects too
+	Namespace string // a selection; empty: all, and cluster-scoped objects too
 	Order
-	// Scan reads the objects of a kind. seldom means that there is nothing to tell about them.
-	Scan func(context.Context, cluster.Resource) (seldom bool, err error)
-	// Forget drops what is known of a kind that no longer exists, by its full name.
-	Forget func(string)
+	// Scan reads the objects of a kind. What it returns is not changed afterwards, and is dropped if there is an error.
+	Scan func(context.Context, cluster.Resource) (T, error)
+	// Seldom reports whether there is nothing to tell about a kind. It may be nil.
+	Seldom func(T) bool
 	// After is called when all kinds have had their turn. It may be nil.
 	After func(context.Context)
 
-	running sync.Mutex // held by Run; guards the next two fields
-	known   *cluster.Resources
-	asked   time.Time
+	running sync.Mutex // held by Run
+	asked   time.Time  // when Run last asked which kinds there are
 
-	mu     sync.Mutex
-	due    map[string]time.Time // by the full name of the resource
-	soon   map[string]bool      // those that have changed since their last reading began
-	failed map[string]bool      // those that could not be read
-	hidden []string             // groups whose kinds are not known, because their server does not answer
-	began  time.Time            // when Run was last started
-	all    int
-	done   bool
+	mu      sync.Mutex
+	all     []cluster.Resource   // the kinds to read
+	hidden  []string             // groups whose kinds are not known, because their server does not answer
+	err     error                // why not even that is known
+	results map[string]Result[T] // by the full name of the resource
+	soon    map[string]bool      // those that have changed since their last scan began
+	began   time.Time            // when Run was last started
+	done    bool
+}
+
+// Result is what a [Scanner] keeps of a kind.
+type Result[T any] struct {
+	Resource cluster.Resource
+	Found    T         // by the last scan that succeeded
+	At       time.Time // when that began; zero if none has
+	err      error     // of the last scan
+	due      time.Time
+}
+
+// Results returns the results of the kinds that have been read or tried, by their full names.
+func (s *Scanner[T]) Results() map[string]Result[T] {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.results)
 }
 
 // resume notes that Run begins again. The list is incomplete until the kinds that are overdue have been read.
-func (t *Scanner) resume() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.began = time.Now()
-	t.done = t.done && t.fresh() == t.all
+func (s *Scanner[T]) resume() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.began = time.Now()
+	s.done = s.done && s.fresh() == len(s.all)
 }
 
 // fresh returns how many kinds have been read, and were not overdue when Run began. The caller holds the lock.
-func (t *Scanner) fresh() (n int) {
-	for _, due := range t.due {
-		if due.After(t.began) {
+func (s *Scanner[T]) fresh() (n int) {
+	for _, r := range s.results {
+		if r.due.After(s.began) {
 			n++
 		}
 	}
-	return min(n, t.all)
+	return min(n, len(s.all))
 }
 
 // Run reads kinds until ctx ends. It calls changed when there may be something new. It can be called again, and then goes on where it was.
-func (t *Scanner) Run(ctx context.Context, changed func()) {
-	t.running.Lock() // the call before may not have returned yet
-	defer t.running.Unlock()
-	for pause := turnFirst; ; pause = turnPause {
-		kinds, err := t.kinds(ctx)
-		if err != nil {
-			if !run.Sleep(ctx, time.Second, nil) {
-				return
-			}
+func (s *Scanner[T]) Run(ctx context.Context, changed func()) {
+	s.running.Lock() // the call before may not have returned yet
+	defer s.running.Unlock()
+	for pause := firstPause; ctx.Err() == nil; run.Sleep(ctx, time.Second, nil) {
+		if time.Since(s.asked) > scanAgain {
+			s.discover(ctx)
+			changed()
+		}
+		if s.asked.IsZero() {
 			continue
 		}
-		for _, r := range kinds {
-			if !t.isDue(r.FullName()) {
-				continue
+		for _, r := range s.all { // only this goroutine changes it
+			if s.isDue(r.FullName()) && ctx.Err() == nil {
+				s.Read(ctx, r)
+				changed()
+				run.Sleep(ctx, pause, nil)
 			}
-			t.begin(r.FullName())
-			began, wait := time.Now(), turnSeldom
-			seldom, err := t.Scan(ctx, r)
-			if ctx.Err() != nil {
-				return // it is still due
-			}
-			if !seldom {
-				wait = max(turnAgain, turnShare*time.Since(began))
-			}
-			t.end(r.FullName(), time.Now().Add(wait), err)
+		}
+		if s.After != nil && ctx.Err() == nil {
+			s.After(ctx)
+		}
+		if pause = laterPause; ctx.Err() == nil && s.finish() {
 			changed()
-			if !run.Sleep(ctx, pause, nil) {
-				return
-			}
-		}
-		if t.After != nil {
-			t.After(ctx)
-		}
-		if first := t.finish(ctx.Err() == nil); first {
-			changed()
-		}
-		if !run.Sleep(ctx, time.Second, nil) {
-			return
 		}
 	}
 }
 
 // finish notes that all kinds have been read, and reports whether that was the first time.
-func (t *Scanner) finish(all bool) (first bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	first = all && !t.done
-	t.done = t.done || all
+func (s *Scanner[T]) finish() (first bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	first, s.done = !s.done, true
 	return first
 }
 
-// kinds returns the kinds to read. It asks the API server for them now and then.
-func (t *Scanner) kinds(ctx context.Context) (kinds []cluster.Resource, err error) {
-	if t.known == nil || time.Since(t.asked) > turnAgain {
-		known, err := t.Hub.Resources(ctx)
-		if err == nil {
-			t.known = known
-		}
-		if t.known == nil {
-			return nil, err
-		}
-		t.asked = time.Now()
+// discover asks which kinds there are, and forgets those that are gone. Without an answer, the last one counts.
+func (s *Scanner[T]) discover(ctx context.Context) {
+	known, err := s.Hub.Resources(ctx)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err != nil && s.asked.IsZero() {
+		s.err = err
+		return
 	}
-	kinds, hidden := t.Kinds(t.known, t.Namespace)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.all, t.hidden = len(kinds), hidden
-	for name := range t.due {
-		if t.all > 0 && !slices.ContainsFunc(kinds, func(r cluster.Resource) bool { return r.FullName() == name }) {
-			delete(t.due, name)
-			delete(t.failed, name)
-			t.Forget(name)
-		}
+	if s.asked, s.err = time.Now(), nil; err == nil {
+		s.all, s.hidden = s.kinds(known, s.Namespace)
 	}
-	return kinds, nil
+	maps.DeleteFunc(s.results, func(name string, _ Result[T]) bool {
+		return len(s.all) > 0 && !slices.ContainsFunc(s.all, func(r cluster.Resource) bool { return r.FullName() == name })
+	})
 }
 
-func (t *Scanner) isDue(name string) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return !time.Now().Before(t.due[name])
+// isDue reports whether a kind has to be read, and expects that it is.
+func (s *Scanner[T]) isDue(name string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.soon, name)
+	return !time.Now().Before(s.results[name].due)
 }
 
-func (t *Scanner) begin(name string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	delete(t.soon, name)
-}
-
-// end notes when a kind has to be read again. That is at once if it has changed meanwhile.
-func (t *Scanner) end(name string, again time.Time, err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.due == nil {
-		t.due, t.failed = map[string]time.Time{}, map[string]bool{}
+// Read reads a kind out of turn. Only After may call it. If ctx ends meanwhile, the kind stays due.
+func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
+	name, began := res.FullName(), time.Now()
+	found, err := s.Scan(ctx, res)
+	if ctx.Err() != nil {
+		return
 	}
-	if t.due[name] = again; t.soon[name] {
-		t.due[name] = time.Time{}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := s.results[name]
+	if r.Resource, r.err = res, err; err == nil {
+		r.Found, r.At = found, began
 	}
-	t.failed[name] = err != nil && !apierrors.IsNotFound(err) && !apierrors.IsMethodNotSupported(err)
+	switch {
+	case s.soon[name]:
+		r.due = time.Time{}
+	case s.Seldom != nil && s.Seldom(found):
+		r.due = time.Now().Add(scanSeldom)
+	default:
+		r.due = time.Now().Add(max(scanAgain, scanShare*time.Since(began)))
+	}
+	if s.results == nil {
+		s.results = map[string]Result[T]{}
+	}
+	s.results[name] = r
 }
 
 // Soon makes a kind due at once, because it has changed.
-func (t *Scanner) Soon(r schema.GroupResource) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.soon == nil {
-		t.soon = map[string]bool{}
+func (s *Scanner[T]) Soon(res schema.GroupResource) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.soon == nil {
+		s.soon = map[string]bool{}
 	}
-	t.soon[r.String()] = true
-	if _, known := t.due[r.String()]; known {
-		t.due[r.String()] = time.Time{}
+	s.soon[res.String()] = true
+	if r, known := s.results[res.String()]; known {
+		r.due = time.Time{}
+		s.results[res.String()] = r
 	}
 }
 
-// Read reports whether a kind has been read, or tried, or does not have to be.
-func (t *Scanner) Read(name string) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	_, read := t.due[name]
-	return read || t.done
+// Progress says how far a [Scanner] is.
+type Progress struct {
+	Read, All int      // kinds
+	Unread    []string // API groups that do not answer, and kinds that could not be read, or only in part
+	Done      bool     // every kind has had its turn
+	Err       error    // why it is not known which kinds there are
 }
 
-// Progress adds to the state of a list that it is not complete until every kind was read once, and which could not be read. unread are others that
-// could not.
-func (t *Scanner) Progress(st feed.State, unread ...string) feed.State {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for name, failed := range t.failed {
-		if failed {
-			unread = append(unread, name)
+// Progress returns how far the scanner is.
+func (s *Scanner[T]) Progress() Progress {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := Progress{Read: s.fresh(), All: len(s.all), Unread: slices.Clone(s.hidden), Done: s.done, Err: s.err}
+	for _, r := range s.all {
+		if err := s.results[r.FullName()].err; err != nil && !apierrors.IsNotFound(err) && !apierrors.IsMethodNotSupported(err) {
+			p.Unread = append(p.Unread, r.FullName())
 		}
 	}
+	return p
+}
+
+// State adds to the state of a list that it is not complete until every kind was read once, and which could not be read.
+func (p Progress) State(st feed.State) feed.State {
 	switch {
 	case st.Phase != feed.Live:
-	case !t.done:
-		st.Doing = fmt.Sprintf("%d/%d kinds", t.fresh(), t.all)
-		if t.all == 0 {
-			st.Doing = "loading"
-		}
+	case !p.Done && p.All == 0:
+		st.Doing = "loading"
+	case !p.Done:
+		st.Doing = fmt.Sprintf("%d/%d kinds", p.Read, p.All)
 	case st.Partial: // only some namespaces may be read, which explains the rest
-	case len(unread)+len(t.hidden) > 0:
-		unread = append(unread, t.hidden...)
-		slices.Sort(unread)
-		st.Partial, st.Why = true, "could not read all "+KindNames(slices.Compact(unread))
+	case len(p.Unread) > 0:
+		st.Partial, st.Why = true, "could not read all "+kindNames(p.Unread)
 	}
 	return st
 }
 
-// KindNames returns the first names, and how many there are beyond them.
-func KindNames(names []string) string {
+// kindNames returns the first names, and how many there are beyond them.
+func kindNames(names []string) string {
 	const most = 4
 	if n := len(names) - most; n > 1 {
 		return fmt.Sprintf("%s and %d other kinds", strings.Join(names[:most], ", "), n)

@@ -59,16 +59,16 @@ func TestScannerWithoutKinds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		down := &atomic.Bool{}
 		down.Store(true)
-		s := &scan.Scanner{Hub: kindsOnly{kinds: []string{"widgets"}, down: down}.hub(t), Forget: func(string) {}}
+		s := &scan.Scanner[bool]{Hub: kindsOnly{kinds: []string{"widgets"}, down: down}.hub(t)}
 		s.Scan = func(context.Context, cluster.Resource) (bool, error) { return false, nil }
 		owner(t).Go("scanner", func(ctx context.Context) { s.Run(ctx, func() {}) })
 		pass(time.Minute)
-		if st := s.Progress(feed.State{Phase: feed.Live}); st.Doing == "" {
+		if st := s.Progress().State(feed.State{Phase: feed.Live}); st.Doing == "" {
 			t.Errorf("complete without kinds: %+v", st)
 		}
 		down.Store(false)
 		pass(2 * time.Second)
-		if st := s.Progress(feed.State{Phase: feed.Live}); st.Why != "could not read all custom.example.com/v1" {
+		if st := s.Progress().State(feed.State{Phase: feed.Live}); st.Why != "could not read all custom.example.com/v1" {
 			t.Errorf("%+v", st)
 		}
 	})
@@ -78,7 +78,7 @@ func TestScannerWithoutKinds(t *testing.T) {
 func TestScanner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var read []string
-		s := &scan.Scanner{Hub: kindsOnly{kinds: []string{"widgets", "secrets"}}.hub(t), Forget: func(string) {}}
+		s := &scan.Scanner[bool]{Hub: kindsOnly{kinds: []string{"widgets", "secrets"}}.hub(t)}
 		s.Scan = func(_ context.Context, r cluster.Resource) (bool, error) {
 			if read = append(read, r.Name); len(read) == 1 {
 				s.Soon(schema.GroupResource{Resource: r.Name})
@@ -93,8 +93,32 @@ func TestScanner(t *testing.T) {
 		if !slices.Equal(read, []string{"widgets", "secrets", "widgets"}) {
 			t.Errorf("it has read %q", read)
 		}
-		if st := s.Progress(feed.State{Phase: feed.Live}); !st.Partial || st.Why != "could not read all custom.example.com/v1, secrets" {
+		if st := s.Progress().State(feed.State{Phase: feed.Live}); !st.Partial || st.Why != "could not read all custom.example.com/v1, secrets" {
 			t.Errorf("%+v", st)
+		}
+	})
+}
+
+// A result stays while its kind cannot be read, and goes with its kind.
+func TestResults(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, scans := kindsOnly{kinds: []string{"widgets"}}, 0
+		s := &scan.Scanner[int]{Hub: o.hub(t), Scan: func(context.Context, cluster.Resource) (int, error) {
+			if scans++; scans > 1 {
+				return scans, errors.New("no answer")
+			}
+			return scans, nil
+		}}
+		began := time.Now()
+		owner(t).Go("scanner", func(ctx context.Context) { s.Run(ctx, func() {}) })
+		pass(90 * time.Second)
+		if r := s.Results()["widgets"]; scans != 2 || r.Found != 1 || !r.At.Equal(began) || !slices.Contains(s.Progress().Unread, "widgets") {
+			t.Errorf("after %d scans: %+v, %+v", scans, r, s.Progress())
+		}
+		o.kinds[0] = "gadgets"
+		pass(time.Minute)
+		if _, kept := s.Results()["widgets"]; kept {
+			t.Error("a kind that is gone still has a result")
 		}
 	})
 }

@@ -3,7 +3,6 @@ package diagnose
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -15,7 +14,6 @@ import (
 	"fathom/views/list"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
-	"fathom/watchers/scan"
 )
 
 // findList shows the objects of all kinds that have a name or a label.
@@ -79,27 +77,7 @@ func (p *findList) ReadAt() time.Time {
 	if p.find == nil {
 		return time.Time{}
 	}
-	return p.find.Progress().At
-}
-
-// State implements Pane. It says how far the search is, and what could not be read.
-func (p *findList) State() feed.State {
-	st := p.Pane.State()
-	if p.find == nil || st.Phase != feed.Live {
-		return st
-	}
-	switch at := p.find.Progress(); {
-	case !at.Done && at.All > 0:
-		st.Doing = fmt.Sprintf("%d/%d kinds", at.Read, at.All)
-	case at.Cut:
-		st.Partial, st.Why = true, fmt.Sprintf("there are more than %d: write more of the name, or -n NAMESPACE", p.Shown.Total-1)
-	case len(at.Unread) > 0:
-		st.Partial, st.Why = true, "could not read all "+scan.KindNames(at.Unread)
-		if p.Opened.Namespace == pane.AllNamespaces {
-			st.Why += "; -n NAMESPACE looks in one namespace"
-		}
-	}
-	return st
+	return p.find.DoneAt()
 }
 
 func (p *findList) none(feed.State) string {
@@ -121,6 +99,5 @@ func (p *findList) Print(wide bool) (views.Printed, bool, error) {
 	if p.wanted == "" {
 		return views.Printed{}, false, errors.New("say what to look for: fathom print 'find web'")
 	}
-	out, ok, err := p.Pane.Print(wide)
-	return out, ok && p.find != nil && p.find.Progress().Done, err
+	return p.mixed.Print(wide)
 }

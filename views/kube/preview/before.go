@@ -69,7 +69,7 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 			return out
 		}
 		all = append(all, history.Scaled(a.events, o.Kind)...)
-		all = append(all, history.Configured(ctx, env.Hub, o.Namespace, cmp.Or(refs.PodSpecOf(o.GVR.GroupResource(), u), &corev1.PodSpec{}))...)
+		all = append(all, history.Configured(ctx, env.Hub, o.Namespace, cmp.Or(refs.PodSpec(u), &corev1.PodSpec{}))...)
 	} else {
 		all = history.Configured(ctx, env.Hub, o.Namespace, &alone.Spec)
 	}
