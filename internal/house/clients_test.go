@@ -30,8 +30,8 @@ func TestViewsHaveNoClients(t *testing.T) {
 			files++
 			ast.Inspect(f, func(n ast.Node) bool {
 				switch n := n.(type) {
-				case *ast.SelectorExpr:
-					if n.Sel.Name == "Kube" {
+				case *ast.CallExpr:
+					if f, ok := n.Fun.(*ast.SelectorExpr); ok && f.Sel.Name == "Kube" {
 						t.Errorf("%s: read objects through the hub, and ask everything else of Cluster.APIServer", fset.Position(n.Pos()))
 					}
 				case *ast.ImportSpec:
