@@ -397,8 +397,8 @@ func TestOverviewLeadsToPods(t *testing.T) {
 	if p.Find().View != "" {
 		t.Errorf("without an API server: %+v", p.Find())
 	}
+	c := views.NewCatalog(p.env, []views.View{View()}, "")
 	p.env.Hub, p.env.Memory = &watchers.Hub{}, &remember.Memory{}
-	c := views.NewCatalog(testenv.Picture(false), []views.View{View()}, "")
 	for key, column := range map[keymap.Intent]string{"usage.top-cpu": "cpuUsedMilli", "usage.top-memory": "memoryUsedBytes", "pods.top-restarts": "restarts"} {
 		if r := testviews.Opened(t, c.Do(p, key)); r.View != "pods" || r.Namespace != "shop" {
 			t.Errorf("%s: %+v", key, r)
