@@ -186,15 +186,6 @@ func (c *ControlPlane) probe(ctx context.Context, path string) Probe {
 	body, err := res.Raw()
 	res.StatusCode(&p.Code)
 	p.RTT = time.Since(p.At)
-	var st apierrors.APIStatus
-	if errors.As(err, &st) { // a plain-text answer with an error status: client-go keeps the text as a cause of the error
-		p.Code = int(st.Status().Code)
-		if d := st.Status().Details; d != nil {
-			for _, c := range d.Causes {
-				body = append(body, c.Message...)
-			}
-		}
-	}
 	p.Checks = cluster.ParseChecks(string(body))
 	p.OK = err == nil
 	switch {
