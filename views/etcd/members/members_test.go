@@ -423,7 +423,7 @@ func TestMembersWithoutEtcd(t *testing.T) {
 	}
 	defer c.Close()
 	env.Cluster = c
-	p, err := newMembers(env, pane.Ref{View: "members"})
+	p, err := views.NewCatalog(env, []views.View{View()}, "").Pane(pane.Ref{View: "members"})
 	if err != nil {
 		t.Fatal(err)
 	}
