@@ -1,3 +1,6 @@
+// Package views contains what all views share: their declarations and keys, the environment in which they open, printing, and the
+// catalog of all views. Panes are plain structs that the model in package ui drives. They read immutable snapshots from the watchers
+// and never do I/O themselves.
 package views
 
 import (

@@ -50,7 +50,7 @@ func TestDocumentationIsAccurate(t *testing.T) {
 	}
 	root, others := newRoot(), []string{"lean", "token", "force-conflicts", "history-max", "bump-revision", "skip-hash-check", // of the sandbox, an example of a secret, Helm, etcdutl
 		"overwrite", "copy-to", "max-learners", "physical"} // kubectl, etcd, etcdctl
-	for _, page := range append(pages, "../../README.md", "../../SECURITY.md") {
+	for _, page := range append(pages, "../../README.md", "../../SECURITY.md", "../../CONTRIBUTING.md") {
 		data, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

@@ -16,6 +16,8 @@ import (
 type pkg struct {
 	ImportPath string
 	Imports    []string
+	Dir, Doc   string
+	GoFiles    []string
 }
 
 // isOpen tells whether every package may import this one: the small libraries and the type of findings, but not the kits for tests.
@@ -72,7 +74,7 @@ func ruleFor(path string) string {
 
 func packages(t *testing.T) []pkg {
 	t.Helper()
-	cmd := exec.Command("go", "list", "-json=ImportPath,Imports", "fathom/...")
+	cmd := exec.Command("go", "list", "-json=ImportPath,Imports,Dir,Doc,GoFiles", "fathom/...")
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()

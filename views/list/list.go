@@ -1,8 +1,5 @@
 // Package list is the pane that shows the rows of a feed. A view declares a [Spec] with its columns, and gets filtering, sorting,
 // marks, wide columns, the mouse and printing.
-// Package views contains what all views share: the declarations of views, lists, columns, texts and keys, printing, and the catalog of
-// all views. Panes are plain structs that the model in package ui drives. They read immutable snapshots from the watchers and never do
-// I/O themselves.
 package list
 
 import (

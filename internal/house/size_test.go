@@ -1,0 +1,60 @@
+package house
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// A package is small enough to be read, says what it is for, and has its line in CONTRIBUTING.md.
+func TestPackagesAreSmallAndDescribed(t *testing.T) {
+	const most = 5000
+	guide, err := os.ReadFile("../../CONTRIBUTING.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range packages(t) {
+		lines := 0
+		for _, name := range p.GoFiles {
+			source, err := os.ReadFile(filepath.Join(p.Dir, name))
+			if err != nil {
+				t.Fatal(err)
+			}
+			lines += bytes.Count(source, []byte("\n"))
+		}
+		name := strings.TrimPrefix(p.ImportPath, "fathom/")
+		if lines > most {
+			t.Errorf("%s has %d lines: split it, so that no package has more than %d", name, lines, most)
+		}
+		if lines > 0 && p.Doc == "" {
+			t.Errorf("%s has no package comment that says what it is for", name)
+		}
+		if !strings.HasPrefix(name, "internal/testutil/") && !strings.HasPrefix(name, "test/") && !bytes.Contains(guide, []byte("`"+name+"`")) {
+			t.Errorf("%s has no line in CONTRIBUTING.md", name)
+		}
+	}
+}
+
+// The files and packages that the documents name exist.
+func TestDocumentsNameWhatExists(t *testing.T) {
+	pages, _ := filepath.Glob("../../docs/*.md")
+	top, _ := filepath.Glob("../../*.md")
+	if len(pages) == 0 || len(top) == 0 {
+		t.Fatal("there are no documents")
+	}
+	path := regexp.MustCompile("`((?:actions|analysis|backup|cluster|cmd/fathom|internal|test|ui|views|watchers)/[a-z0-9_/]+(?:\\.go|\\.txt)?)`")
+	for _, page := range append(pages, top...) {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range path.FindAllSubmatch(text, -1) {
+			if _, err := os.Stat(filepath.Join("../..", string(m[1]))); err != nil {
+				t.Errorf("%s names %s, which does not exist", filepath.Base(page), m[1])
+			}
+		}
+	}
+}
