@@ -53,6 +53,7 @@ func (r *scaleRun) report() {
 		{what: fmt.Sprintf("the same with %d changes/s: CPU", churnRate), must: pct(must.answersCPU), fathom: pct(f.Answers.Churn.CPU), ok: f.Answers.Churn.CPU <= must.answersCPU},
 		timed("the same, key to paint, p99", must.keyP99, quantile(f.Answers.Keys, 0.99)),
 	}
+	lines = append(lines, r.printLines()...)
 	if !*scaleOnly {
 		was := f.Calm.RSS // of the same process
 		lines = append(lines, kept("memory after ten kinds and back", was, f.Back.RSS), kept(fmt.Sprintf("memory after %v of churn", *scaleHour), was, f.Churned.RSS),

@@ -62,6 +62,7 @@ type figures struct {
 	Calm                   memory                       // of the fathom that stays, at rest: what the next ones are compared with
 	Back                   memory                       // after ten kinds
 	Answers                answers                      // with :apps and :faults open
+	Print                  map[string][]time.Duration   // by the view
 	Churning, Churned      memory                       // at the end of the hour of churn, and when it was over for a while
 	Servers                map[string]map[string]memory // by moment and component
 	ServerCPU              map[string][]float64         // seconds of the API server's, by what it was for
@@ -87,6 +88,7 @@ func TestScale(t *testing.T) {
 	r.answers()
 	r.long()
 	r.d.close()
+	r.prints()
 	r.servers("end")
 	r.report()
 }

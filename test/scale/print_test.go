@@ -1,0 +1,66 @@
+//go:build scale
+
+package scale
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"fathom/internal/testutil/testcluster"
+)
+
+// analyses are the views that look at the whole cluster. Printing one may take printRatio times as long as printing all pods.
+var analyses = []string{"gc", "xray deploy", "faults", "apps"}
+
+const printRatio = 2.0
+
+// TestScalePrint measures only how long printing takes.
+func TestScalePrint(t *testing.T) {
+	r := &scaleRun{t: t, f: figures{Nodes: *scaleNodes, Pods: *scalePods}}
+	if !r.cluster() {
+		return
+	}
+	r.prints()
+	for _, l := range r.printLines() {
+		if r.note("%s: %s", l.what, l.fathom); !l.ok {
+			t.Errorf("%s: %s, must reach %s", l.what, l.fathom, l.must)
+		}
+	}
+}
+
+// prints prints the pods and the analyses in turns, so that all meet the same machine.
+func (r *scaleRun) prints() {
+	r.t.Helper()
+	r.f.Print = map[string][]time.Duration{}
+	for range min(*scaleRepeat, 3) {
+		for _, view := range append([]string{"pods"}, analyses...) {
+			r.even()
+			args := append(strings.Fields("print "+view), "-A", "--kubeconfig", r.c.Kubeconfig(), "--timeout", completeTimeout.String())
+			cmd := exec.Command(testcluster.Binary(r.t, "fathom"), args...)
+			cmd.Env, cmd.Stderr = []string{"HOME=" + r.t.TempDir()}, os.Stderr
+			began := time.Now()
+			if err := cmd.Run(); err != nil {
+				r.t.Fatalf("print %s: %v", view, err)
+			}
+			took := time.Since(began)
+			r.f.Print[view] = append(r.f.Print[view], took)
+			r.note("print %s -A: %s, %s of processor time", view, sec(took), sec(cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime()))
+		}
+	}
+}
+
+func (r *scaleRun) printLines() []line {
+	pods := median(r.f.Print["pods"])
+	lines := []line{{what: "print pods -A", fathom: sec(pods), ok: true}}
+	for _, view := range analyses {
+		took := median(r.f.Print[view])
+		ratio := took.Seconds() / pods.Seconds()
+		lines = append(lines, line{what: "print " + view + " -A", must: fmt.Sprintf("%.0f x print pods", printRatio),
+			fathom: fmt.Sprintf("%s = %.2f x", sec(took), ratio), ok: ratio <= printRatio, gate: true})
+	}
+	return lines
+}
