@@ -22,6 +22,7 @@ import (
 const (
 	pageSize   = 200                   // objects that are read at once
 	metasPage  = 500                   // the same, if only their metadata is
+	typedPage  = 2000                  // and of kinds with very many: for each page, the API server goes through all that follow
 	pageTime   = 30 * time.Second      // how long the origin may take for them
 	metasPause = 25 * time.Millisecond // between pages, so that searching many kinds does not burden the API server
 )
@@ -63,7 +64,7 @@ func (h *Hub) EachOfKind(ctx context.Context, kind schema.GroupVersionKind, sele
 // have the fields that tell what they use.
 func (h *Hub) EachTyped(ctx context.Context, of kinds.Resource, selection string, do func(Object)) error {
 	kind := of.GVR.GroupVersion().WithKind(of.Kind)
-	return each(ctx, h, ListOptions{GVR: of.GVR, Namespace: selection, Form: Compact, Limit: h.opt.PageSize}, 0, ofKind(kind, kinds.CutFor(of)), do)
+	return each(ctx, h, ListOptions{GVR: of.GVR, Namespace: selection, Form: Compact, Limit: typedPage}, 0, ofKind(kind, kinds.CutFor(of)), do)
 }
 
 // Metas calls do with the metadata that rows keep. It comes from an open list if there is one. labels may be empty. Who

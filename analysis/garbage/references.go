@@ -25,6 +25,9 @@ type config struct {
 	known time.Time // since when; only objects that were read later can be known to refer to it
 }
 
+// maxTexts is how many texts a reader remembers. The pods of a workload follow each other, so that few are enough.
+const maxTexts = 256
+
 var configKinds = []string{"configmaps", "secrets", "persistentvolumeclaims"}
 
 // words is a set of names.
@@ -80,21 +83,21 @@ func (r *reader) refersTo(o watchers.Object) {
 	found := words{}
 	for key, text := range o.GetAnnotations() { // some of ingresses refer to configuration; these contain the object itself, or the name of its release
 		if !strings.HasPrefix(key, "kubectl.kubernetes.io/") && !strings.HasPrefix(key, "meta.helm.sh/") {
-			r.names.in(text, found)
+			r.inText(text, found)
 		}
 	}
 	if spec := refs.PodSpec(o); spec != nil {
-		r.mentions(o, r.names.inCommands(spec))
+		r.mentions(o, r.inCommands(spec))
 	} else if u, ok := o.(*unstructured.Unstructured); ok {
 		for field, value := range u.Object {
 			if !slices.Contains(ofWorkloads, r.kind) && !slices.Contains([]string{"metadata", "kind", "apiVersion", "status"}, field) {
-				r.names.in(value, found)
+				r.in(value, found)
 			}
 		}
 		status, _ := u.Object["status"].(map[string]any)
 		for field, value := range status { // where controllers name what they have made for others
 			if !slices.Contains(inventories, field) && !scheme.Scheme.IsGroupRegistered(r.of.GVR.Group) {
-				r.names.in(value, found)
+				r.in(value, found)
 			}
 		}
 	}
@@ -112,36 +115,51 @@ func (r *reader) mentions(o metav1.Object, found words) {
 	}
 }
 
-// inCommands returns those of the words that occur in the commands and variables of a pod.
-func (w words) inCommands(spec *corev1.PodSpec) words {
+// inCommands returns the names that occur in the commands and variables of a pod.
+func (r *reader) inCommands(spec *corev1.PodSpec) words {
 	found := words{}
 	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
 		for _, arg := range slices.Concat(c.Command, c.Args) {
-			w.in(arg, found)
+			r.inText(arg, found)
 		}
 		for _, e := range c.Env {
-			w.in(e.Value, found)
+			r.inText(e.Value, found)
 		}
 	}
 	return found
 }
 
-// in adds those of the words that occur in a value to found.
-func (w words) in(v any, found words) {
-	switch v := v.(type) {
-	case string:
-		for word := range strings.FieldsFuncSeq(v, func(c rune) bool { return !(c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || c == '-' || c == '.') }) {
-			if w.has(word) {
-				found.add(strings.Clone(word))
+// inText adds the names that occur in a text to found. The pods of a workload have the same texts, so each is split only once.
+func (r *reader) inText(text string, found words) {
+	names, known := r.texts[text]
+	if !known {
+		for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return !(c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || c == '-' || c == '.') }) {
+			if r.names.has(word) {
+				names = append(names, strings.Clone(word))
 			}
 		}
+		if len(r.texts) == maxTexts {
+			clear(r.texts)
+		}
+		r.texts[text] = names
+	}
+	for _, name := range names {
+		found.add(name)
+	}
+}
+
+// in does the same for all texts in a value.
+func (r *reader) in(v any, found words) {
+	switch v := v.(type) {
+	case string:
+		r.inText(v, found)
 	case []any:
 		for _, item := range v {
-			w.in(item, found)
+			r.in(item, found)
 		}
 	case map[string]any:
 		for _, item := range v {
-			w.in(item, found)
+			r.in(item, found)
 		}
 	}
 }

@@ -119,16 +119,18 @@ type reader struct {
 	reading
 	kind  string
 	of    kinds.Resource
-	at    time.Time          // when it began
-	was   map[string]*config // by UID
-	names words              // of what others may refer to, and of namespaces
-	known []hashes           // the objects of all kinds
+	at    time.Time           // when it began
+	was   map[string]*config  // by UID
+	names words               // of what others may refer to, and of namespaces
+	texts map[string][]string // the names in recent texts
+	known []hashes            // the objects of all kinds
 }
 
 func newReader(res cluster.Resource, read readings) *reader {
 	r := &reader{
 		reading: reading{uids: hashes{}, config: map[string]*config{}, refs: references{}, limits: map[kinds.ObjectName]int{}},
 		kind:    res.FullName(), of: kinds.Discovered(res), at: time.Now(), was: read[res.FullName()].Found.config, names: words{},
+		texts: map[string][]string{},
 	}
 	for _, o := range read {
 		r.known = append(r.known, o.Found.uids)
