@@ -118,11 +118,11 @@ func (g *graph) links(at, from id) (all []link) {
 // tree returns the nodes of the tree in order.
 func (g *graph) tree(of Of) (nodes []*Node) {
 	var asked id // the object that was asked for
-	var walk func(l link, path string, above, down []id, lead, branch, next string)
-	walk = func(l link, path string, above, down []id, lead, branch, next string) {
+	var walk func(l link, above, down []id, lead, branch, next string)
+	walk = func(l link, above, down []id, lead, branch, next string) {
 		n := g.node(l)
 		n.Prefix, n.place = lead+branch, len(nodes)
-		n.path = path + " " + l.to.Group + "/" + l.to.Kind + "/" + l.to.Namespace + "/" + l.to.Name
+		n.path = fmt.Sprint(asked, above, l.to)
 		nodes = append(nodes, n)
 		from := id{} // for the object that was asked for, also if others own it
 		if len(above) > 0 && l.to != asked {
@@ -139,16 +139,16 @@ func (g *graph) tree(of Of) (nodes []*Node) {
 		for i, b := range below {
 			child := len(nodes)
 			if i < len(below)-1 {
-				walk(b, n.path, above, down, lead+next, "├─ ", "│  ")
+				walk(b, above, down, lead+next, "├─ ", "│  ")
 			} else {
-				walk(b, n.path, above, down, lead+next, "└─ ", "   ")
+				walk(b, above, down, lead+next, "└─ ", "   ")
 			}
 			n.Below = append(n.Below, nodes[child])
 		}
 	}
 	for _, root := range g.roots(of) {
 		if of.Name == "" {
-			walk(link{to: root}, "", nil, nil, "", "", "")
+			walk(link{to: root}, nil, nil, "", "", "")
 			continue
 		}
 		asked = root
@@ -160,7 +160,7 @@ func (g *graph) tree(of Of) (nodes []*Node) {
 			g.Uses[asked] = slices.Concat(g.Uses[above], g.Uses[asked])
 			g.PodLabels[asked] = cmp.Or(g.PodLabels[asked], g.PodLabels[above])
 		}
-		walk(link{to: path[0]}, asked.Namespace, nil, path[1:], "", "", "")
+		walk(link{to: path[0]}, nil, path[1:], "", "", "")
 	}
 	return nodes
 }
