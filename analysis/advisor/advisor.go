@@ -31,23 +31,7 @@ type Advisory struct {
 	Unknown []string
 }
 
-// Fact is a boolean that may be unknown.
-type Fact uint8
-
-// The values of a Fact.
-const (
-	FactUnknown Fact = iota
-	FactNo
-	FactYes
-)
-
-// Input is the information that [Advise] needs.
-type Input struct {
-	Members []Member
-	Auth    Fact // whether etcd's authentication is enabled
-}
-
-// Member is a member in an AdvisorInput.
+// Member is what [Advise] needs to know of a member.
 type Member struct {
 	ID, Name string // row ID; untrusted text
 	Version  string // of the server's binary; empty if unknown
@@ -58,17 +42,16 @@ type Member struct {
 	NoVote    bool // it is a learner, or not in the member list
 }
 
-// InputOf returns the input for the members of a snapshot, including those that do not respond now.
-func InputOf(s *etcd.Snapshot) Input {
-	var in Input
+// MembersOf returns the members of a snapshot, including those that do not respond now.
+func MembersOf(s *etcd.Snapshot) (members []Member) {
 	for _, r := range s.Members {
 		m := Member{ID: r.ID(), Name: r.GetName(), Version: r.Version, Storage: r.StorageVersion, NoVote: !r.Votes()}
 		if r.Reachable { // the last known state may be outdated
 			m.Downgrade = r.Downgrade
 		}
-		in.Members = append(in.Members, m)
+		members = append(members, m)
 	}
-	return in
+	return members
 }
 
 // release is the version of a member.
@@ -79,14 +62,14 @@ type release struct {
 
 // Advise compares the versions of the members with the table of known bugs. It takes time proportional to the length of
 // the table times the number of members.
-func Advise(in Input) Advisory {
+func Advise(members []Member) Advisory {
 	var out Advisory
 	unknown := func(format string, args ...any) { out.Unknown = append(out.Unknown, fmt.Sprintf(format, args...)) }
 	var known []release
 	voters := 0
 	lines := map[string]bool{}
-	for i := range in.Members {
-		m := &in.Members[i]
+	for i := range members {
+		m := &members[i]
 		if !m.NoVote {
 			voters++
 		}
@@ -126,13 +109,8 @@ func Advise(in Input) Advisory {
 		text := who(hit, known) + " " + d.text
 		switch d.needs {
 		case needsAuth:
-			if in.Auth == FactNo {
-				continue
-			}
-			if in.Auth == FactUnknown {
-				guessed = true
-				text += ", if authentication is on"
-			}
+			guessed = true
+			text += ", if authentication is on"
 		case needsSingle:
 			if voters != 1 {
 				continue
@@ -142,7 +120,7 @@ func Advise(in Input) Advisory {
 			Next: cmp.Or(d.next, upgradeTo(hit, d.in)), Source: d.source}})
 	}
 	out.Advice = append(out.Advice, paths(known)...)
-	out.Advice = append(out.Advice, downgrades(in)...)
+	out.Advice = append(out.Advice, downgrades(members)...)
 	slices.SortStableFunc(out.Advice, finding.WorstFirst)
 	if guessed {
 		unknown("whether authentication is on: asking would propose an entry to raft, so fathom does not")
@@ -240,9 +218,9 @@ func paths(known []release) (out []Advice) {
 // downgrades returns advice about an enabled downgrade. Within seconds, etcd lowers the cluster version and then the
 // version of each member's data. It then waits for the older binaries, and ends the downgrade within seconds once all
 // members run them (server/etcdserver/version/monitor.go). If it stays in between, it is stuck or waits for somebody.
-func downgrades(in Input) (out []Advice) {
+func downgrades(members []Member) (out []Advice) {
 	targets := map[string]bool{}
-	for _, m := range in.Members {
+	for _, m := range members {
 		if m.Downgrade != "" {
 			targets[m.Downgrade] = true
 		}
@@ -251,7 +229,7 @@ func downgrades(in Input) (out []Advice) {
 		var waiting, raised, newer, unready []string // as sentences, and by ID
 		old := 0                                     // number of members that run the target version
 		_, err := version.ParseGeneric(target)
-		for _, m := range in.Members {
+		for _, m := range members {
 			switch {
 			case err != nil || m.Version == "":
 			case !laterLine(m.Version, target):
@@ -274,7 +252,7 @@ func downgrades(in Input) (out []Advice) {
 			a.Why += " and not ended: it waits for the older binary on " + strings.Join(waiting, ", ")
 			a.Meaning = "until it ends the cluster speaks the older version: what is new in the newer one is off, and it cannot be upgraded"
 			a.Next = "replace the binaries of these members, one after the other, or give it up with `etcdctl downgrade cancel`"
-		case old == len(in.Members):
+		case old == len(members):
 			a.Cause = "downgrade-not-ended"
 			a.Why += ", though all members run it"
 			a.Meaning = "etcd ends a downgrade by itself within seconds; while it has not, the cluster cannot be upgraded"

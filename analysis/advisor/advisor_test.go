@@ -12,10 +12,10 @@ import (
 	"fathom/watchers/etcd"
 )
 
-func advise(auth Fact, versions ...string) Advisory {
-	in := Input{Auth: auth}
+func advise(versions ...string) Advisory {
+	var in []Member
 	for i, v := range versions {
-		in.Members = append(in.Members, Member{ID: fmt.Sprint(i + 1), Name: fmt.Sprintf("etcd-%d", i+1), Version: v})
+		in = append(in, Member{ID: fmt.Sprint(i + 1), Name: fmt.Sprintf("etcd-%d", i+1), Version: v})
 	}
 	return Advise(in)
 }
@@ -47,15 +47,15 @@ func TestAdvisorDefects(t *testing.T) {
 			if d.needs != needsSingle {
 				versions = append(versions, versions[0], versions[0])
 			}
-			if got := adviceIDs(advise(FactYes, versions...)); !slices.Contains(got, d.id) {
+			if got := adviceIDs(advise(versions...)); !slices.Contains(got, d.id) {
 				t.Errorf("%s: not said of %s; said: %v", d.id, versions[0], got)
 			}
-			if got := adviceIDs(advise(FactYes, a.fixed)); slices.Contains(got, d.id) {
+			if got := adviceIDs(advise(a.fixed)); slices.Contains(got, d.id) {
 				t.Errorf("%s: still said of %s", d.id, a.fixed)
 			}
 			if a.from != "" && version.MustParseSemantic(a.from).Patch() > 0 {
 				v := fmt.Sprintf("%s.%d", a.line, version.MustParseSemantic(a.from).Patch()-1)
-				if got := adviceIDs(advise(FactYes, v)); slices.Contains(got, d.id) {
+				if got := adviceIDs(advise(v)); slices.Contains(got, d.id) {
 					t.Errorf("%s: said of %s, which is before it began", d.id, v)
 				}
 			}
@@ -64,10 +64,10 @@ func TestAdvisorDefects(t *testing.T) {
 }
 
 func TestAdvisorConditions(t *testing.T) {
-	if got := adviceIDs(advise(FactNo, "3.5.3", "3.5.3", "3.5.3")); slices.Contains(got, "auth-panic") || slices.Contains(got, "single-durability") {
-		t.Errorf("three members without authentication: %v", got)
+	if got := adviceIDs(advise("3.5.3", "3.5.3", "3.5.3")); slices.Contains(got, "single-durability") {
+		t.Errorf("three members: %v", got)
 	}
-	a := advise(FactUnknown, "3.5.3")
+	a := advise("3.5.3")
 	i := slices.IndexFunc(a.Advice, func(x Advice) bool { return x.Cause == "auth-panic" })
 	if i < 0 || !strings.Contains(a.Advice[i].Why, "if authentication is on") {
 		t.Errorf("what depends on something unknown must say so: %+v", a.Advice)
@@ -79,7 +79,7 @@ func TestAdvisorConditions(t *testing.T) {
 		t.Errorf("a single member: %v", adviceIDs(a))
 	}
 	// A learner is no voter.
-	in := Input{Members: []Member{{ID: "1", Name: "a", Version: "3.5.4"}, {ID: "2", Name: "b", Version: "3.5.4", NoVote: true}}}
+	in := []Member{{ID: "1", Name: "a", Version: "3.5.4"}, {ID: "2", Name: "b", Version: "3.5.4", NoVote: true}}
 	if got := adviceIDs(Advise(in)); !slices.Contains(got, "single-durability") {
 		t.Errorf("one voter and a learner: %v", got)
 	}
@@ -104,7 +104,7 @@ func TestAdvisorReleases(t *testing.T) {
 		"not a version\a": {unknown: `"not a version\a" cannot be compared`},
 		"":                {unknown: "the version of etcd-1: unknown"},
 	} {
-		a := advise(FactUnknown, v)
+		a := advise(v)
 		got := adviceIDs(a)
 		for _, id := range c.ids {
 			if !slices.Contains(got, id) {
@@ -123,7 +123,7 @@ func TestAdvisorReleases(t *testing.T) {
 }
 
 func TestAdvisorTogether(t *testing.T) {
-	a := advise(FactNo, "3.5.4", "3.5.20", "3.6.8")
+	a := advise("3.5.4", "3.5.20", "3.6.8")
 	i := slices.IndexFunc(a.Advice, func(x Advice) bool { return x.Cause == "defrag-snapshot" })
 	if i < 0 {
 		t.Fatalf("%v", adviceIDs(a))
@@ -132,7 +132,7 @@ func TestAdvisorTogether(t *testing.T) {
 	if !strings.HasPrefix(x.Why, "etcd 3.5.4 (etcd-1), 3.5.20 (etcd-2) can") || !slices.Equal(x.Members, []string{"1", "2"}) {
 		t.Errorf("%+v: it names the members and their versions, and not etcd-3, which has the fix", x)
 	}
-	if same := advise(FactNo, "3.6.4", "3.6.4"); !strings.HasPrefix(same.Advice[0].Why, "etcd 3.6.4 can") {
+	if same := advise("3.6.4", "3.6.4"); !strings.HasPrefix(same.Advice[0].Why, "etcd 3.6.4 can") {
 		t.Errorf("all of the same version: %q", same.Advice[0].Why)
 	}
 	i = slices.IndexFunc(a.Advice, func(x Advice) bool { return x.Cause == "stale-reads" })
@@ -145,14 +145,14 @@ func TestAdvisorTogether(t *testing.T) {
 	if slices.Contains(adviceIDs(a), "minor-skew") {
 		t.Error("3.5 and 3.6 may run side by side while it is upgraded")
 	}
-	if got := advise(FactNo, "3.4.45", "3.6.14"); got.Advice[0].Cause != "minor-skew" {
+	if got := advise("3.4.45", "3.6.14"); got.Advice[0].Cause != "minor-skew" {
 		t.Errorf("3.4 beside 3.6: %v", adviceIDs(got))
 	}
 	i = slices.IndexFunc(a.Advice, func(x Advice) bool { return x.Cause == "upgrade-3.6" })
 	if i < 0 || !strings.Contains(a.Advice[i].Next, "3.5.32") || !strings.Contains(a.Advice[i].Next, "etcdutl check v2store") {
 		t.Errorf("the way from 3.5 to 3.6: %+v", a.Advice)
 	}
-	if got := Advise(Input{}); len(got.Advice) != 0 || len(got.Unknown) == 0 {
+	if got := Advise(nil); len(got.Advice) != 0 || len(got.Unknown) == 0 {
 		t.Errorf("of no members: %+v", got)
 	}
 }
@@ -174,9 +174,9 @@ func TestAdvisorDowngrade(t *testing.T) {
 		"one is not known": {[][3]string{{"3.6.14", "3.6.0", "3.6.0"}, {"", "", ""}}, "downgrade", nil, "a downgrade to 3.6.0 is enabled"},
 		"no version":       {[][3]string{{"3.6.14", "3.6.0", "\x1b[2J"}}, "downgrade", nil, "a downgrade to"},
 	} {
-		in := Input{Auth: FactNo}
+		var in []Member
 		for i, m := range c.members {
-			in.Members = append(in.Members, Member{ID: fmt.Sprint(i + 1), Name: fmt.Sprintf("etcd-%d", i+1), Version: m[0], Storage: m[1], Downgrade: m[2]})
+			in = append(in, Member{ID: fmt.Sprint(i + 1), Name: fmt.Sprintf("etcd-%d", i+1), Version: m[0], Storage: m[1], Downgrade: m[2]})
 		}
 		var got []Advice
 		for _, a := range Advise(in).Advice {
@@ -195,12 +195,12 @@ func TestAdvisorDowngrade(t *testing.T) {
 }
 
 // Only members with a vote make a cluster more than a single one, and only those that answer know of a downgrade.
-func TestInputOf(t *testing.T) {
-	in := InputOf(&etcd.Snapshot{Members: []*etcd.MemberRow{
+func TestMembersOf(t *testing.T) {
+	in := MembersOf(&etcd.Snapshot{Members: []*etcd.MemberRow{
 		{MemberID: 1, Reachable: true, Version: "3.5.4", StorageVersion: "3.5.0", Downgrade: "3.4.0"},
 		{MemberID: 2, IsLearner: true, Downgrade: "3.4.0"},
 	}})
-	if a, b := in.Members[0], in.Members[1]; a.Storage != "3.5.0" || a.Downgrade != "3.4.0" || b.Downgrade != "" {
+	if a, b := in[0], in[1]; a.Storage != "3.5.0" || a.Downgrade != "3.4.0" || b.Downgrade != "" {
 		t.Errorf("%+v", in)
 	}
 	if ids := adviceIDs(Advise(in)); !slices.Contains(ids, "single-durability") {

@@ -60,8 +60,8 @@ func (p *polled) Sync() bool {
 
 func (p *polled) take(s *etcd.Snapshot) {
 	p.etcd = s
-	in := advisor.InputOf(s)
-	if of := fmt.Sprint(in.Members); of != p.advised {
+	in := advisor.MembersOf(s)
+	if of := fmt.Sprint(in); of != p.advised {
 		p.advice, p.advised = advisor.Advise(in), of
 	}
 	p.board.Set(s.State, p.arrange()...)
