@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"fathom/analysis/finding"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/draw"
@@ -212,6 +213,22 @@ func When[R feed.Row](title, key string, f func(R) time.Time) Column {
 		Value:      func(r feed.Row) any { return TimeValue(get(r)) },
 		SortKey:    func(r feed.Row) feed.SortKey { return NewestFirst(get(r)) },
 	}
+}
+
+// Finding is a row that embeds a [finding.Finding].
+type Finding interface {
+	feed.Row
+	finding.Reporter
+}
+
+// SinceColumn has the age of a finding.
+func SinceColumn() Column {
+	return When("SINCE", "since", func(f Finding) time.Time { return f.Found().Since }).WithPriority(2)
+}
+
+// WhyColumn has the text of a finding.
+func WhyColumn() Column {
+	return Word("WHY", "why", func(f Finding) string { return f.Found().Why }).WithPriority(0).Flex().WithMin(32).Long()
 }
 
 // NameColumn returns the column of names.

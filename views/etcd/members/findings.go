@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -76,7 +75,7 @@ func findingColumns(th *theme.Theme) []list.Column {
 	return []list.Column{
 		kind,
 		severity,
-		list.When("SINCE", "since", func(r F) time.Time { return r.Since }).WithPriority(2).Styled(theme.Dim),
+		list.SinceColumn().Styled(theme.Dim),
 		list.Word("MEMBER", "members", func(r F) string { return cmp.Or(r.members, "cluster") }).WithPriority(1).
 			WithMax(20).JSON(func(r feed.Row) any { return r.(F).members }),
 		list.Styled("FINDING", "text", func(r F) (string, theme.Style) {

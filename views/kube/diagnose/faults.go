@@ -38,8 +38,7 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		Columns: []list.Column{
 			list.Styled("CAUSE", "cause", func(f F) (string, theme.Style) { return f.Cause, views.FindingLevel(f.Severity) }).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
 			kube.NamespaceColumn(), p.kindColumn().WithPriority(1), objectColumn(),
-			list.When("SINCE", "since", func(f F) time.Time { return f.Since }).WithPriority(2),
-			list.Word("WHY", "why", func(f F) string { return f.Why }).WithPriority(0).Flex().WithMin(32).Long(),
+			list.SinceColumn(), list.WhyColumn(),
 			list.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
 			list.Data("level", func(f F) any { return faultLevels[f.Severity] }),
 			list.Data("pod", func(f F) any { return f.Pod }),

@@ -32,9 +32,7 @@ func newGarbage(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		One: "finding", Sort: "finding",
 		Columns: []list.Column{
 			sort, kube.NamespaceColumn(), p.kindColumn(), objectColumn(),
-			list.When("SINCE", "since", func(f F) time.Time { return f.Since }).WithPriority(3),
-			expiresColumn(),
-			list.Word("WHY", "why", func(f F) string { return f.Why }).WithPriority(0).Flex().WithMin(32).Long(),
+			list.SinceColumn().WithPriority(3), expiresColumn(), list.WhyColumn(),
 			list.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
 			kube.AgeColumn().OnlyWide(),
 		},
