@@ -18,23 +18,23 @@ import (
 func testEveryStoredKind(t *testing.T, s *sandbox) {
 	c, ctx := testsandbox.Open(t, readOnly(s.options(t))), t.Context()
 	k := keys.NewReader(c.Etcd())
-	var reader []string
+	var names []string
 	for after := ""; ; {
 		p, err := k.Page(ctx, "/registry/", after, keys.MaxPage, true)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, kv := range p.KVs {
-			reader = append(reader, kv.Key)
+			names = append(names, kv.Key)
 		}
 		if !p.More {
 			break
 		}
-		after = reader[len(reader)-1]
+		after = names[len(names)-1]
 	}
 	converted := map[string]string{}
 	kinds, editable, none := map[string]int{}, map[string]error{}, map[string]string{}
-	for _, key := range reader {
+	for _, key := range names {
 		id, err := codec.ObjectOf("", key)
 		if err != nil {
 			none[key] = err.Error()

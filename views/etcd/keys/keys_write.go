@@ -111,7 +111,7 @@ func typing(e *views.Env, key string, d *drafts.Draft) *views.Typing {
 	return &views.Typing{Env: e, Key: key, Draft: d, Back: "Your text is kept. Press e on the key to continue; if the key is gone, press a and enter its name."}
 }
 
-// getKey reads a key within the time limit of a pane. Before a write, get must be [etcd.Keys.GetCurrent], which does not return an old
+// getKey reads a key within the time limit of a pane. Before a write, get must be [keys.Reader.GetCurrent], which does not return an old
 // value.
 func getKey(ctx context.Context, get func(context.Context, string) (keys.KV, error), key string) (keys.KV, error) {
 	ctx, cancel := context.WithTimeout(ctx, views.ReadTimeout)

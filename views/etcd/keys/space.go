@@ -103,9 +103,9 @@ func (p *space) Start() tea.Cmd {
 	if p.scan != nil || p.plan != nil {
 		return nil
 	}
-	keys := keys.NewReader(p.Env.Cluster.Etcd())
+	reader := keys.NewReader(p.Env.Cluster.Etcd())
 	return p.Env.Go(views.Job{What: "counting keys", For: p}, func(ctx context.Context) tea.Msg {
-		n, _, err := keys.Count(ctx, p.prefix)
+		n, _, err := reader.Count(ctx, p.prefix)
 		return answered(func() {
 			if p.err = err; err == nil {
 				p.plan = &spacePlan{n, p.Env.Now()}
@@ -155,18 +155,18 @@ func (p *space) Sync() bool {
 // arrange updates the rows. There are at most about 2,000, however many keys there are.
 func (p *space) arrange() {
 	var all []keys.SpaceRow
-	var reader []keys.SpaceKey
+	var top []keys.SpaceKey
 	switch p.picture {
 	case byPrefix:
 		all = p.scan.Level(p.at)
 	case byResource:
 		all = p.scan.Resources()
 	case byValue:
-		reader = p.scan.Largest()
+		top = p.scan.Largest()
 	case byWrites:
-		reader = p.scan.MostWritten()
+		top = p.scan.MostWritten()
 	}
-	for _, k := range reader {
+	for _, k := range top {
 		all = append(all, keys.SpaceRow{Name: k.Key, Leaf: true, SpaceUse: keys.SpaceUse{Keys: 1, ValueBytes: k.Bytes, Writes: k.Version, Largest: k}})
 	}
 	rows := make([]feed.Row, len(all))

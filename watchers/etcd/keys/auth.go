@@ -14,7 +14,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
-// Auth contains etcd's users and roles. Except for [Keys.AuthGuess], the requests for them are Raft proposals, although
+// Auth contains etcd's users and roles. Except for [Reader.AuthGuess], the requests for them are Raft proposals, although
 // they only read: each writes a log entry and needs a quorum (server/etcdserver/v3_server.go). They are therefore only
 // sent when the user asks for them, never repeated automatically, and refused in read-only mode.
 type Auth struct {

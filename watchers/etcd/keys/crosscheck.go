@@ -220,7 +220,7 @@ func Compare(stored, served map[string]any) ([]FieldDifference, error) {
 	return out, nil
 }
 
-// plainJSON returns a copy that contains only the types that [object] produces.
+// plainJSON returns a copy that contains only the types that [codec.ParseObject] produces.
 func plainJSON(m map[string]any) (map[string]any, error) {
 	data, err := json.Marshal(m)
 	if err != nil {

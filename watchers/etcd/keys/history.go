@@ -18,7 +18,7 @@ import (
 	"fathom/watchers/etcd/codec"
 )
 
-// Revision is one state of a key that etcd has kept, or its deletion. It does not contain the value; use [Keys.GetAt]
+// Revision is one state of a key that etcd has kept, or its deletion. It does not contain the value; use [Reader.GetAt]
 // to read it.
 type Revision struct {
 	Revision       int64 // mod_revision, or the revision that deleted the key

@@ -23,7 +23,7 @@ import (
 	"fathom/watchers/etcd"
 )
 
-// Reader reads the keys of an etcd cluster. Except for [Keys.GetCurrent], all reads are serializable: one member answers
+// Reader reads the keys of an etcd cluster. Except for [Reader.GetCurrent], all reads are serializable: one member answers
 // from its own store, even without a leader, and the result may be older than the leader's. Every answer says which
 // member gave it, and at what revision. A Reader is safe for concurrent use.
 type Reader struct {
@@ -121,7 +121,7 @@ func (k *Reader) Get(ctx context.Context, key string) (KV, error) {
 	return k.single(ctx, key, r, src)
 }
 
-// GetCurrent is like [Keys.Get], but linearizable. Use it before a write: a member that is cut off from its peers
+// GetCurrent is like [Reader.Get], but linearizable. Use it before a write: a member that is cut off from its peers
 // answers serializable reads with outdated data for ever, and a write based on that would always be refused. It asks
 // all members in parallel, and remembers the first that answers for later reads. If none answers in time, it falls back
 // to Get. Writing is not possible in that case anyway, and the write reports it.

@@ -76,7 +76,7 @@ func (k *Reader) Children(ctx context.Context, prefix, after string, limit int) 
 }
 
 // Beginning returns a part of a level whose keys begin with start, which may end inside a name. For "/app/we", it
-// returns the keys and prefixes under "/app/" whose names begin with "we". after and limit are as in [Keys.Children].
+// returns the keys and prefixes under "/app/" whose names begin with "we". after and limit are as in [Reader.Children].
 func (k *Reader) Beginning(ctx context.Context, start, after string, limit int) (Level, error) {
 	level, at := "", start
 	if i := strings.LastIndex(start, codec.Separator); i > 0 {

@@ -90,7 +90,7 @@ func (l *Leases) Refresh() {
 	}
 }
 
-// CatchUp is like [Keys.CatchUp], for the list.
+// CatchUp is like [Reader.CatchUp], for the list.
 func (l *Leases) CatchUp(ctx context.Context) { l.keys.CatchUp(ctx) }
 
 // Look sets which leases are on screen. The details of at most [MaxLeaseAsks] of them are requested, and again when
