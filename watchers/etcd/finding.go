@@ -2,10 +2,12 @@ package etcd
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"fathom/analysis/finding"
+	"fathom/cluster"
 )
 
 // Finding is a problem of the cluster, or something else that the user should know. Its Cause is one of the Found constants.
@@ -118,4 +120,31 @@ func part(size, quota int64) float64 {
 		return 0
 	}
 	return float64(size) / float64(quota)
+}
+
+// Elsewhere returns a finding if this etcd seems not to belong to the API server.
+func Elsewhere(r *cluster.Recognition) []Finding {
+	why := r.Elsewhere()
+	if why == "" {
+		return nil
+	}
+	f := Finding{Finding: finding.Finding{Cause: FoundElsewhere, Severity: finding.Critical, Since: time.Now(), Why: why}}
+	f.explain()
+	return []Finding{f}
+}
+
+// Report adds the findings of another check to future snapshots, and replaces the previous findings of that check.
+// Since is set by the check. Report is safe for concurrent use. fs must not be changed afterwards.
+func (w *Watcher) Report(check string, fs []Finding) {
+	w.model.with(func() { w.model.extra[check] = fs })
+	w.changed()
+}
+
+// reports returns the findings of the other checks in a stable order. The caller holds m.mu.
+func (m *model) reports() []Finding {
+	var out []Finding
+	for _, check := range slices.Sorted(maps.Keys(m.extra)) {
+		out = append(out, m.extra[check]...)
+	}
+	return out
 }
