@@ -11,7 +11,6 @@ import (
 	"fathom/ui/pane"
 	"fathom/views/document"
 	"fathom/views/kube"
-	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
@@ -161,11 +160,7 @@ func (p *logsPane) whyUnfollowed() string {
 
 // none says why there are no lines.
 func (p *logsPane) none() (text string, style theme.Style) {
-	var api watchers.Health
-	if p.env.Hub != nil {
-		api = p.env.Hub.Health()
-	}
-	switch st := p.state; {
+	switch st, api := p.state, p.env.Hub.Health(); {
 	case p.ring.End() > p.first:
 		return "Cleared. New lines will appear here.", theme.Dim
 	case p.ended() && p.opts.Previous:
