@@ -58,21 +58,13 @@ func metadataOf(obj []byte, _ schema.GroupVersionKind) (*unstructured.Unstructur
 	return &unstructured.Unstructured{Object: map[string]any{"metadata": o}}, err
 }
 
-// typed returns a decoder for a built-in kind, which removes some fields first.
-func typed[O any, P Typed[O]](c encoded.Cut) decoder[P] {
-	return func(obj []byte, _ schema.GroupVersionKind) (P, error) {
-		o := P(new(O))
-		return o, c.DecodeObject(obj, o)
-	}
-}
-
 // Object is an object of any kind, typed or unstructured.
 type Object interface {
 	metav1.Object
 	runtime.Object
 }
 
-// ofKind is like typed, for a kind that is named.
+// ofKind returns a decoder for a built-in kind, which removes some fields first.
 func ofKind(kind schema.GroupVersionKind, c encoded.Cut) decoder[Object] {
 	return func(obj []byte, _ schema.GroupVersionKind) (Object, error) {
 		o, err := scheme.Scheme.New(kind)

@@ -12,7 +12,6 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/run"
-	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -42,19 +41,7 @@ func (h *Hub) EachMeta(ctx context.Context, gvr schema.GroupVersionResource, sel
 	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Form: OnlyMeta, Limit: metasPage}, 0, metadataOf, do)
 }
 
-// Typed is a pointer to an object of a built-in kind, such as a *corev1.Pod.
-type Typed[O any] interface {
-	*O
-	encoded.Message
-	namespaced
-}
-
-// EachOf reads whole objects of a built-in kind, which is several times as fast as [Hub.Each]. labels may be empty.
-func EachOf[O any, P Typed[O]](ctx context.Context, h *Hub, gvr schema.GroupVersionResource, selection, labels string, do func(P)) error {
-	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Labels: labels, Form: Compact, Limit: pageSize}, 0, typed[O, P](nil), do)
-}
-
-// EachOfKind is like [EachOf], for callers that name the kind. It is a [cluster.Lister].
+// EachOfKind reads whole objects of a built-in kind, several times as fast as [Hub.Each]. It is a [cluster.Lister].
 func (h *Hub) EachOfKind(ctx context.Context, kind schema.GroupVersionKind, selection string, do func(runtime.Object)) error {
 	gvr, _ := meta.UnsafeGuessKindToResource(kind)
 	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Form: Compact, Limit: h.opt.PageSize}, 0, ofKind(kind, nil), func(o Object) { do(o) })

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 
 	"fathom/internal/run"
@@ -37,8 +38,10 @@ func TestListsInPages(t *testing.T) {
 			"metadata": func() error {
 				return h.EachMeta(ctx, pods, selection, func(o *unstructured.Unstructured) { add(o.GetName()) })
 			},
-			"typed": func() error { return watchers.EachOf(ctx, h, pods, selection, "", func(o *corev1.Pod) { add(o.Name) }) },
-			"rows":  func() error { return h.Metas(ctx, pods, selection, "text=a", func(m *kinds.Meta) { add(m.Name) }) },
+			"typed": func() error {
+				return h.EachOfKind(ctx, pods.GroupVersion().WithKind("Pod"), selection, func(o runtime.Object) { add(o.(*corev1.Pod).Name) })
+			},
+			"rows": func() error { return h.Metas(ctx, pods, selection, "text=a", func(m *kinds.Meta) { add(m.Name) }) },
 		} {
 			names = nil
 			err := read()

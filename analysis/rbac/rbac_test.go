@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/cluster"
-	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -70,23 +69,18 @@ func TestCanIAnswers(t *testing.T) {
 
 // A RoleBinding to cluster-admin does not allow anybody to delete nodes.
 func TestWhoCanOutsideOfNamespaces(t *testing.T) {
-	const rbac = "/apis/rbac.authorization.k8s.io/v1/"
-	list := func(kind, items string) string {
-		return `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"` + kind + `List","items":[` + items + `]}`
-	}
-	env := testenv.OfObjects(t, false, map[string]string{
-		rbac + "clusterroles":        list("ClusterRole", `{"metadata":{"name":"admin"},"rules":[{"apiGroups":["*"],"resources":["*"],"verbs":["*"]}]}`),
-		rbac + "clusterrolebindings": list("ClusterRoleBinding", ""), rbac + "roles": list("Role", ""),
-		rbac + "rolebindings": list("RoleBinding", `{"metadata":{"name":"b","namespace":"shop"},"roleRef":{"kind":"ClusterRole","name":"admin"},"subjects":[{"kind":"User","name":"ada"}]}`),
-	})
+	h := testorigin.RBAC(map[string][]string{
+		"ClusterRole": {`{"metadata":{"name":"admin"},"rules":[{"apiGroups":["*"],"resources":["*"],"verbs":["*"]}]}`},
+		"RoleBinding": {`{"metadata":{"name":"b","namespace":"shop"},"roleRef":{"kind":"ClusterRole","name":"admin"},"subjects":[{"kind":"User","name":"ada"}]}`},
+	}).Hub(t)
 	for what, want := range map[string]int{"delete nodes": 0, "list namespaces": 0, "delete namespaces": 1, "delete pods": 1} {
 		verb, resource, _ := strings.Cut(what, " ")
-		rows, err := WhoCan(t.Context(), env.Hub, Question{Access: cluster.Access{Verb: verb, Resource: resource}, namespaced: resource == "pods"}, "")
+		rows, err := WhoCan(t.Context(), h, Question{Access: cluster.Access{Verb: verb, Resource: resource}, namespaced: resource == "pods"}, "")
 		if err != nil || len(rows) != want {
 			t.Errorf("%s: %v, %v", what, rows, err)
 		}
 	}
-	if err := checkVerb(t.Context(), env.Hub, "fly"); err == nil || !strings.Contains(err.Error(), `"fly"`) {
+	if err := checkVerb(t.Context(), h, "fly"); err == nil || !strings.Contains(err.Error(), `"fly"`) {
 		t.Errorf("an invented verb: %v", err)
 	}
 }
@@ -151,19 +145,13 @@ func TestRules(t *testing.T) {
 
 // Several rules of a role that allow the same for different names add up.
 func TestWhoCan(t *testing.T) {
-	const rbac = "/apis/rbac.authorization.k8s.io/v1/"
-	const subjects = `"subjects":[{"kind":"User","name":"ada"}]`
-	list := func(kind, items string) string {
-		return `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"` + kind + `List","items":[` + items + `]}`
-	}
-	answers := map[string]string{
-		rbac + "clusterroles": list("ClusterRole", ""), rbac + "clusterrolebindings": list("ClusterRoleBinding", ""),
-		rbac + "namespaces/shop/roles": list("Role", `{"metadata":{"name":"two","namespace":"shop"},"rules":[
+	o := testorigin.RBAC(map[string][]string{
+		"Role": {`{"metadata":{"name":"two","namespace":"shop"},"rules":[
 			{"apiGroups":[""],"resources":["secrets"],"verbs":["get"],"resourceNames":["alpha"]},
-			{"apiGroups":[""],"resources":["secrets"],"verbs":["get"],"resourceNames":["omega"]}]}`),
-		rbac + "namespaces/shop/rolebindings": list("RoleBinding", `{"metadata":{"name":"b","namespace":"shop"},"roleRef":{"kind":"Role","name":"two"},`+subjects+`}`),
-	}
-	rows, err := WhoCan(t.Context(), testenv.OfObjects(t, false, answers).Hub, Question{Access: cluster.Access{Verb: "get", Resource: "secrets"}, namespaced: true}, "shop")
+			{"apiGroups":[""],"resources":["secrets"],"verbs":["get"],"resourceNames":["omega"]}]}`},
+		"RoleBinding": {`{"metadata":{"name":"b","namespace":"shop"},"roleRef":{"kind":"Role","name":"two"},"subjects":[{"kind":"User","name":"ada"}]}`},
+	})
+	rows, err := WhoCan(t.Context(), o.Hub(t), Question{Access: cluster.Access{Verb: "get", Resource: "secrets"}, namespaced: true}, "shop")
 	if err != nil || len(rows) != 1 || rows[0].(*Subject).Names != "alpha,omega" {
 		t.Errorf("%v, %+v", err, rows)
 	}

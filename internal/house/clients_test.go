@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// Views and rules read objects through an origin, so that they work without an API server. They neither get the cluster's
-// clients nor make their own.
+// Views and rules read objects through an origin, so that they work without an API server. They neither get the clients
+// of the cluster or the hub, nor make their own.
 func TestViewsHaveNoClients(t *testing.T) {
 	clients := []string{"k8s.io/client-go/kubernetes", "k8s.io/client-go/dynamic", "k8s.io/client-go/metadata", "k8s.io/client-go/rest"}
 	for _, dir := range []string{"../../views", "../../analysis"} {
@@ -31,7 +31,7 @@ func TestViewsHaveNoClients(t *testing.T) {
 			ast.Inspect(f, func(n ast.Node) bool {
 				switch n := n.(type) {
 				case *ast.CallExpr:
-					if f, ok := n.Fun.(*ast.SelectorExpr); ok && f.Sel.Name == "Kube" {
+					if f, ok := n.Fun.(*ast.SelectorExpr); ok && (f.Sel.Name == "Kube" || f.Sel.Name == "Client") {
 						t.Errorf("%s: read objects through the hub, and ask everything else of Cluster.APIServer", fset.Position(n.Pos()))
 					}
 				case *ast.ImportSpec:

@@ -20,7 +20,9 @@ import (
 	"testing"
 	"time"
 
+	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -76,6 +78,28 @@ func (o *Origin) Put(r kinds.Resource, objects ...runtime.Object) {
 		res.objects = append(res.objects, object{m.GetNamespace(), m.GetName(), encode(r, obj)})
 	}
 	o.set(res)
+}
+
+// PutJSON is like Put for a built-in kind, whose objects are given in JSON, without their kind.
+func (o *Origin) PutJSON(kind schema.GroupVersionKind, namespaced bool, objects ...string) {
+	typed := make([]runtime.Object, len(objects))
+	for i, text := range objects {
+		var err error
+		if typed[i], _, err = scheme.Codecs.UniversalDeserializer().Decode([]byte(text), &kind, nil); err != nil {
+			panic(err)
+		}
+	}
+	gvr, _ := meta.UnsafeGuessKindToResource(kind)
+	o.Put(kinds.Resource{GVR: gvr, Kind: kind.Kind, Namespaced: namespaced}, typed...)
+}
+
+// RBAC returns an origin with all four kinds of roles and bindings. Their objects are given in JSON, by kind.
+func RBAC(objects map[string][]string) *Origin {
+	o := New()
+	for _, kind := range []string{"Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"} {
+		o.PutJSON(rbacv1.SchemeGroupVersion.WithKind(kind), !strings.HasPrefix(kind, "Cluster"), objects[kind]...)
+	}
+	return o
 }
 
 // filled is how many objects of a resource have a value in every field. More would take too much time and memory.

@@ -11,6 +11,7 @@ import (
 	"fathom/analysis/rbac"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
+	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -45,7 +46,7 @@ func TestCanISaysWhatIsUnknown(t *testing.T) {
 
 // Without a question, the view says once how to ask one.
 func TestWhoCanSaysHowToAsk(t *testing.T) {
-	p, err := newWhoCan(testenv.OfObjects(t, false, nil), pane.Ref{View: "who-can"})
+	p, err := newWhoCan(testenv.OfOrigin(t, testorigin.New()), pane.Ref{View: "who-can"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,18 +61,17 @@ func TestWhoCanSaysHowToAsk(t *testing.T) {
 
 // Enter on a service account opens what it may do and where, and on a binding what it allows.
 func TestRulesOfAccountsAndBindings(t *testing.T) {
-	const api, list = "/apis/rbac.authorization.k8s.io/v1/", `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"%sList","metadata":{},"items":[%s]}`
-	role := func(kind, verb string) string {
-		return `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"` + kind + `","metadata":{"name":"r"},"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["` + verb + `"]}]}`
+	role := func(namespace, verb string) []string {
+		return []string{`{"metadata":{"name":"r","namespace":"` + namespace + `"},"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["` + verb + `"]}]}`}
 	}
-	binding := `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"RoleBinding","metadata":{"name":"b","namespace":"shop","uid":"u"},"roleRef":{"kind":"Role","name":"r"},
-		"subjects":[{"kind":"ServiceAccount","namespace":"data","name":"robot"}]}`
-	all := `{"metadata":{"name":"all"},"roleRef":{"kind":"ClusterRole","name":"r"},"subjects":[{"kind":"Group","name":"system:serviceaccounts"}]},
-		{"metadata":{"name":"others"},"roleRef":{"kind":"ClusterRole","name":"admin"},"subjects":[{"kind":"ServiceAccount","namespace":"shop","name":"robot"}]}`
-	env := testenv.OfObjects(t, true, map[string]string{
-		api + "clusterrolebindings": fmt.Sprintf(list, "ClusterRoleBinding", all), api + "rolebindings": fmt.Sprintf(list, "RoleBinding", binding),
-		api + "clusterroles/r": role("ClusterRole", "list"), api + "namespaces/shop/roles/r": role("Role", "get"), api + "namespaces/shop/rolebindings/b": binding,
-	})
+	env := testenv.OfOrigin(t, testorigin.RBAC(map[string][]string{
+		"ClusterRole": role("", "list"), "Role": role("shop", "get"),
+		"RoleBinding": {`{"metadata":{"name":"b","namespace":"shop","uid":"u"},"roleRef":{"kind":"Role","name":"r"},
+			"subjects":[{"kind":"ServiceAccount","namespace":"data","name":"robot"}]}`},
+		"ClusterRoleBinding": {
+			`{"metadata":{"name":"all"},"roleRef":{"kind":"ClusterRole","name":"r"},"subjects":[{"kind":"Group","name":"system:serviceaccounts"}]}`,
+			`{"metadata":{"name":"others"},"roleRef":{"kind":"ClusterRole","name":"admin"},"subjects":[{"kind":"ServiceAccount","namespace":"shop","name":"robot"}]}`},
+	}))
 	for _, c := range []struct {
 		of   kinds.Resource
 		row  feed.Row
@@ -100,7 +100,7 @@ func TestRulesOfAccountsAndBindings(t *testing.T) {
 }
 
 func TestWhoCanSaysNothingBeforeItHasRead(t *testing.T) {
-	p, err := newWhoCan(testenv.OfObjects(t, false, nil), pane.Ref{Namespace: "shop", Object: pane.Object{Name: "get secrets"}})
+	p, err := newWhoCan(testenv.OfOrigin(t, testorigin.New()), pane.Ref{Namespace: "shop", Object: pane.Object{Name: "get secrets"}})
 	if err != nil {
 		t.Fatal(err)
 	}
