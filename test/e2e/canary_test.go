@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -241,13 +240,11 @@ func (x *screen) everyKey(half int) {
 func printed(t *testing.T, c *testcluster.Cluster, found *findings) {
 	env := c.Env(t)
 	run := func(args ...string) {
-		cmd := exec.Command(testcluster.Binary(t, "fathom"), args...)
-		cmd.Env = env
-		out, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Errorf("fathom %s: %v\n%s", strings.Join(args, " "), err, out)
+		out, errs, code := testcluster.Fathom(t, env, append(args, "--timeout=2m")...)
+		if code != 0 {
+			t.Errorf("fathom %s: exit %d\n%s%s", strings.Join(args, " "), code, out, errs)
 		}
-		found.look("fathom "+strings.Join(args, " "), string(out))
+		found.look("fathom "+strings.Join(args, " "), out+errs)
 	}
 	for _, view := range []string{"secrets canary", "configmaps canary", "events canary", "pods canary", "databases canary", "storageclasses",
 		"history " + canary.Prefix + "files/.env", "search " + canary.Prefix, "keys " + canary.Prefix} {

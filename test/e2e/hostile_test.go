@@ -125,7 +125,7 @@ func TestHostile(t *testing.T) {
 	check("the events", "Hostile", "␛[2J")
 	term.Command("keys /hostile")
 	check("the keys", "value", "long", "␛[2J", `\x{ff}`)
-	if out, errs, code := testcluster.Fathom(t, c.Env(t), "print", "keys", "/hostile"); code != 0 || strings.ContainsRune(out, 0x1b) {
+	if out, errs, code := testcluster.Print(t, c.Env(t), "keys", "/hostile"); code != 0 || strings.ContainsRune(out, 0x1b) {
 		t.Errorf("print keys: exit %d, %s, %q", code, errs, out)
 	}
 	for range len(keys) { // every value in turn, because the order of the keys may vary
@@ -136,7 +136,7 @@ func TestHostile(t *testing.T) {
 		term.Keys("Down")
 	}
 	for _, format := range []string{"table", "json", "yaml"} {
-		out, _, code := testcluster.Fathom(t, c.Env(t), "print", "events", "-n", ns, "--filter", "Hostile", "-o", format)
+		out, _, code := testcluster.Print(t, c.Env(t), "events", "-n", ns, "--filter", "Hostile", "-o", format)
 		if code != 0 || !strings.Contains(out, "Hostile") {
 			t.Errorf("print -o %s: exit %d: %q", format, code, out)
 		}

@@ -95,7 +95,7 @@ func TestMembers(t *testing.T) {
 	small.Type("w")
 	s = small.WaitFor("findings", "SEVERITY", before.Name+" does not answer", "means", "do ")
 	checkFrame(t, s, 24)
-	out, errs, code := testcluster.Fathom(t, env, "print", "findings", "-o", "json")
+	out, errs, code := testcluster.Print(t, env, "findings", "-o", "json")
 	if code != 0 {
 		t.Fatalf("print findings: exit %d: %s", code, errs)
 	}

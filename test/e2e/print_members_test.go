@@ -51,7 +51,7 @@ type member struct {
 
 func members(t *testing.T, env []string) []member {
 	t.Helper()
-	out, errs, code := testcluster.Fathom(t, env, "print", "members", "-o", "json")
+	out, errs, code := testcluster.Print(t, env, "members", "-o", "json")
 	if code != 0 {
 		t.Fatalf("print members: exit %d: %s", code, errs)
 	}

@@ -13,7 +13,7 @@ func TestPrintViews(t *testing.T) {
 	c := sample(t)
 	env := c.Env(t)
 	for view, want := range map[string]string{"namespaces /^kube-s": "kube-system", "search /registry/namespaces/ kube-s": "kube-system"} {
-		out, errs, code := testcluster.Fathom(t, env, "print", view)
+		out, errs, code := testcluster.Print(t, env, view)
 		if code != 0 || !strings.Contains(out, want) || strings.Contains(out, "default") {
 			t.Errorf("print %q: exit %d, %q\n%s", view, code, errs, out)
 		}
@@ -21,7 +21,7 @@ func TestPrintViews(t *testing.T) {
 	for _, view := range []string{"overview", "members", "keys", "placement", "pods", "nodes", "namespaces", "deployments", "replicasets",
 		"statefulsets", "daemonsets", "jobs", "cronjobs", "services", "events", "ingresses", "netpol", "pdb", "hpa", "vm", "pvc", "secrets", "crd"} {
 		for _, format := range []string{"table", "json", "yaml"} {
-			out, errs, code := testcluster.Fathom(t, env, "print", view, "-A", "-o", format)
+			out, errs, code := testcluster.Print(t, env, view, "-A", "-o", format)
 			if code != 0 || strings.TrimSpace(out) == "" || errs != "" {
 				t.Errorf("print %s -o %s: exit %d, %q, %d bytes", view, format, code, errs, len(out))
 				continue
@@ -34,13 +34,13 @@ func TestPrintViews(t *testing.T) {
 			}
 		}
 	}
-	out, errs, code := testcluster.Fathom(t, env, "print", "gc")
+	out, errs, code := testcluster.Print(t, env, "gc")
 	if code != 0 || !strings.Contains(out, "db-migrate-42") || strings.Contains(out, "frontend-config") || strings.Contains(out, "owner is gone") {
 		t.Errorf("print gc: exit %d, %q\n%s", code, errs, out)
 	}
 	// The crash-looping pod runs for some seconds now and then; it is found then, too, and its health says why.
 	eventually(t, "a crash-looping pod is printed", func() error {
-		out, _, _ := testcluster.Fathom(t, env, "print", "pods", "-A", "--filter", "CrashLoop", "-o", "json")
+		out, _, _ := testcluster.Print(t, env, "pods", "-A", "--filter", "CrashLoop", "-o", "json")
 		if !strings.Contains(out, `"health": "failing"`) || strings.Contains(out, `"health": "running"`) {
 			return fmt.Errorf("printed %s", out)
 		}

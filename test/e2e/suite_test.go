@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 }
 
 var (
-	withSample = &sandbox{long: true}
+	withSample = &sandbox{rank: 2}
 	onlyEtcd   = &sandbox{args: []string{"--etcd-only"}}
 )
 
@@ -60,13 +60,13 @@ func own(t *testing.T, args ...string) *testcluster.Cluster {
 
 // ownLong is like own for a scenario that takes a minute or more. These begin first, so that none runs by itself at the end.
 func ownLong(t *testing.T, args ...string) *testcluster.Cluster {
-	return (&sandbox{args: args, long: true}).use(t, true)
+	return (&sandbox{args: args, rank: 1}).use(t, true)
 }
 
 // sandbox runs from the first of its scenarios to the last.
 type sandbox struct {
 	args []string
-	long bool
+	rank int // the higher, the sooner it starts
 
 	// Guarded by turns.
 	sharing, all int // scenarios that have not ended
@@ -116,11 +116,8 @@ func (s *sandbox) book(alone bool) {
 	if s.all++; s.all > 1 {
 		return
 	}
-	at := len(turns.waiting)
-	if s.long {
-		at = 0
-	}
-	turns.waiting = slices.Insert(turns.waiting, at, s)
+	turns.waiting = append(turns.waiting, s)
+	slices.SortStableFunc(turns.waiting, func(a, b *sandbox) int { return b.rank - a.rank })
 }
 
 func (s *sandbox) enter(alone bool) {

@@ -99,7 +99,7 @@ func TestTenant(t *testing.T) {
 	term.Command("pods data", "postgres-0", "live")
 	term.Command("pods -A", "only shop: may not list pods in all namespaces")
 
-	out, errs, code := testcluster.Fathom(t, env, "print", "pods", "-A")
+	out, errs, code := testcluster.Print(t, env, "pods", "-A")
 	if code != 0 || !strings.Contains(out, "shop") || strings.Contains(out, "postgres") || errs != "fathom: only shop: may not list pods in all namespaces\n" {
 		t.Errorf("print: exit %d, %s\n%s", code, errs, out)
 	}

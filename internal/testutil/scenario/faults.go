@@ -35,7 +35,7 @@ func NoFaults(t *testing.T, c *testcluster.Cluster) error {
 // Faults returns all faults, after all kinds of objects have been read.
 func Faults(t *testing.T, c *testcluster.Cluster) (found []Fault) {
 	t.Helper()
-	out, errs, code := testcluster.Fathom(t, c.Env(t), "print", "faults", "-A", "-o", "json", "--timeout", "1m")
+	out, errs, code := testcluster.Print(t, c.Env(t), "faults", "-A", "-o", "json")
 	if err := json.Unmarshal([]byte(out), &found); err != nil || code != 0 {
 		t.Fatalf("print faults: %v, exit code %d: %s", err, code, errs)
 	}

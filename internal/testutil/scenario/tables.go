@@ -43,7 +43,7 @@ func CompareTables(t *testing.T, c *testcluster.Cluster, kinds ...string) {
 	for _, kind := range kinds {
 		var differ []string
 		for end := time.Now().Add(testcluster.Patience); time.Now().Before(end); {
-			out, errs, code := testcluster.Fathom(t, c.Env(t), "print", kind, "-A", "-o", "wide")
+			out, errs, code := testcluster.Print(t, c.Env(t), kind, "-A", "-o", "wide")
 			if code != 0 {
 				differ = []string{errs}
 				break

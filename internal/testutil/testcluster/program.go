@@ -27,6 +27,12 @@ func Fathom(t testing.TB, env []string, args ...string) (stdout, stderr string, 
 	return out.String(), errs.String(), cmd.ProcessState.ExitCode()
 }
 
+// Print runs `fathom print`, which waits for the servers as long as a test does.
+func Print(t testing.TB, env []string, args ...string) (stdout, stderr string, code int) {
+	t.Helper()
+	return Fathom(t, env, append([]string{"print", "--timeout", Patience.String()}, args...)...)
+}
+
 // Open starts fathom in a new terminal. When it ends, the shell prints "exit=" and its code.
 func Open(t testing.TB, w, h int, env []string, args string) *Terminal {
 	t.Helper()

@@ -135,7 +135,8 @@ func Launch(t testing.TB, args ...string) (c *Cluster, stop func() error) {
 
 // startChild starts a process that does not outlive this one. done is closed when it has ended.
 func startChild(cmd *exec.Cmd) (done chan struct{}, err error) {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	// Linux shares the processor between sessions first, so in one of their own the servers do not starve beside compilers and tests.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setsid: true}
 	started, done := make(chan error), make(chan struct{})
 	go func() { // the process dies with the thread that has started it: one that stays
 		runtime.LockOSThread()
