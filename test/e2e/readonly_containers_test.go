@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -66,15 +67,18 @@ func TestReadOnlyContainers(t *testing.T) {
 		term.WaitFor("─ logs")
 	}
 	term.Command("logs shop", "─ logs")
+	for _, part := range []string{"/log", "metrics.k8s.io"} { // a title is drawn before the request has left
+		eventually(t, "a read of "+part, func() error {
+			if !slices.ContainsFunc(rec.Requests(), func(r testcluster.Request) bool { return strings.Contains(r.Path, part) }) {
+				return errors.New("there was none")
+			}
+			return nil
+		})
+	}
 	term.Command("forwards", "─ forwards", "read-only mode: no port is forwarded")
 	term.Command("sessions", "─ sessions", "nothing runs in the background")
 	term.Command("q")
 	term.WaitFor("exit=0")
 
 	scenario.RefuseOthers(t, "the views of containers", rec.Requests())
-	for _, part := range []string{"/log", "metrics.k8s.io"} {
-		if !slices.ContainsFunc(rec.Requests(), func(r testcluster.Request) bool { return strings.Contains(r.Path, part) }) {
-			t.Errorf("nothing was read from %s", part)
-		}
-	}
 }
