@@ -175,10 +175,7 @@ func (f *Folder) Refresh() {
 	f.mu.Lock()
 	f.asked = time.Time{}
 	f.mu.Unlock()
-	select {
-	case f.wake <- struct{}{}:
-	default: // there already is a token
-	}
+	run.Wake(f.wake)
 }
 
 func (f *Folder) watch(ctx context.Context) {

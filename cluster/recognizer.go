@@ -66,12 +66,7 @@ func (c *Cluster) Recognition() *Recognition { return c.recognizer.cur.Load() }
 func (c *Cluster) RecognizeAgain() { c.recognizer.again() }
 
 // again is called after every new connection, because there may be a different server at the address.
-func (z *recognizer) again() {
-	select {
-	case z.wake <- struct{}{}:
-	default: // a check is already pending
-	}
-}
+func (z *recognizer) again() { run.Wake(z.wake) }
 
 // How often the API server and etcd are asked. This also detects changes that happen without a new connection, such as
 // a proxy that leads to a different cluster.

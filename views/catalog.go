@@ -14,6 +14,7 @@ import (
 
 	"fathom/actions/forward"
 	"fathom/cluster"
+	"fathom/internal/run"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/watchers/etcd/codec"
@@ -232,10 +233,7 @@ func (c *Catalog) Refresh() {
 	if c.env.Hub != nil {
 		c.env.Hub.Kick()
 	}
-	select {
-	case c.again <- struct{}{}:
-	default:
-	}
+	run.Wake(c.again)
 	if e := c.env.Cluster.Etcd(); e != nil {
 		e.LogInAgain()
 	}

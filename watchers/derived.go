@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"fathom/internal/run"
 	"fathom/watchers/feed"
 )
 
@@ -114,12 +115,7 @@ func DeriveWithin[T any](h *Hub, keys []Key, within feed.Within, every time.Dura
 }
 
 // Again calls build soon, because something else that it uses has changed.
-func (d *Derived[T]) Again() {
-	select {
-	case d.wake <- struct{}{}:
-	default: // it will be called anyway
-	}
-}
+func (d *Derived[T]) Again() { run.Wake(d.wake) }
 
 // Snapshot returns the latest snapshot. Neither it nor its Value is ever nil. Gen is 0 until the first build.
 func (d *Derived[T]) Snapshot() *DerivedSnapshot[T] { return d.cur.Load() }

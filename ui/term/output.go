@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"fathom/internal/run"
 )
 
 // output writes to the terminal. Write never blocks: it passes the bytes to a goroutine that belongs to the screen. All
@@ -56,10 +58,7 @@ func (o *output) Write(p []byte) (int, error) {
 		o.buf = append(o.buf, p...)
 	}
 	o.mu.Unlock()
-	select {
-	case o.wake <- struct{}{}:
-	default:
-	}
+	run.Wake(o.wake)
 	return len(p), nil
 }
 
@@ -188,10 +187,7 @@ func (o *output) finish(last string, d time.Duration) bool {
 	o.mu.Lock()
 	o.stop = true
 	o.mu.Unlock()
-	select {
-	case o.wake <- struct{}{}:
-	default:
-	}
+	run.Wake(o.wake)
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {

@@ -109,12 +109,7 @@ func (w *Watcher) Etcd() *cluster.Etcd { return w.etcd }
 // Close ends the polling and waits for its goroutines.
 func (w *Watcher) Close() { w.group.Stop() }
 
-func (w *Watcher) changed() {
-	select {
-	case w.dirty <- struct{}{}:
-	default: // there already is a token
-	}
-}
+func (w *Watcher) changed() { run.Wake(w.dirty) }
 
 // adopt starts polling new endpoints: those that were given, those from the member list, and those that were added
 // elsewhere.

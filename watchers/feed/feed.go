@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"fathom/internal/run"
 )
 
 // Feed is a sorted and filtered list of rows: of one resource (watchers.Hub.Open), computed from several resources
@@ -75,10 +77,7 @@ func (f *Feed) SetQuery(q Query) {
 		return
 	}
 	f.Begin()
-	select {
-	case f.asked <- struct{}{}:
-	default:
-	}
+	run.Wake(f.asked)
 }
 
 // Wait blocks until a snapshot answers the query with this tag, the feed is closed, or ctx ends.

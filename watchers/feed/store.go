@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
+
+	"fathom/internal/run"
 )
 
 // maxDelta is how many changed rows a subscriber remembers before its next build starts over with all rows. The limit
@@ -45,12 +47,7 @@ type take struct {
 	before map[string]Row
 }
 
-func (s *Subscription) poke() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
-}
+func (s *Subscription) poke() { run.Wake(s.wake) }
 
 func NewStore() *Store {
 	return &Store{rows: map[string]Row{}, subs: map[*Subscription]struct{}{}}

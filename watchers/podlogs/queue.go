@@ -113,10 +113,7 @@ func (q *lineQueue) drainUntil(out []Line, end time.Time, max int) []Line {
 	if q.head == len(q.lines) {
 		q.lines, q.head = q.lines[:0], 0
 	}
-	select {
-	case q.room <- struct{}{}:
-	default:
-	}
+	run.Wake(q.room)
 	return out
 }
 

@@ -106,10 +106,7 @@ func (m *Memory) changed(c change, private bool) {
 		return
 	}
 	m.unsaved = append(m.unsaved, c)
-	select {
-	case m.news <- struct{}{}:
-	default:
-	}
+	run.Wake(m.news)
 }
 
 // unfit reports whether a text must not be written to the file, because it contains a secret or is too long.

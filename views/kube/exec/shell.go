@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	execactions "fathom/actions/exec"
+	"fathom/internal/run"
 	"fathom/internal/vt"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -239,7 +240,7 @@ func (s *shell) send(b []byte, most int) bool {
 		s.input = append(s.input, b...)
 	}
 	s.mu.Unlock()
-	notify(s.typed)
+	run.Wake(s.typed)
 	return fits
 }
 
@@ -269,14 +270,7 @@ func (s *shell) resize(w, h int) {
 	s.mu.Unlock()
 	if !same {
 		s.send(s.screen.Resize(w, h), shellReply)
-		notify(s.sized)
-	}
-}
-
-func notify(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
+		run.Wake(s.sized)
 	}
 }
 

@@ -84,12 +84,7 @@ func NewLeases(g *run.Group, e *cluster.Etcd) *Leases {
 func (l *Leases) Cancel() { l.group.Cancel() }
 
 // Refresh reads the list again, and the details of the leases on screen.
-func (l *Leases) Refresh() {
-	select {
-	case l.list <- struct{}{}:
-	default:
-	}
-}
+func (l *Leases) Refresh() { run.Wake(l.list) }
 
 // CatchUp is like [Reader.CatchUp], for the list.
 func (l *Leases) CatchUp(ctx context.Context) { l.keys.CatchUp(ctx) }
