@@ -105,6 +105,18 @@ func (e *Env) patience() time.Duration {
 	return ReadTimeout
 }
 
+// Discovered returns the result of the last discovery if it has a resource with the name. Otherwise it asks again, because that may just
+// have been defined.
+func (e *Env) Discovered(ctx context.Context, name string) (*cluster.Resources, error) {
+	if e.Resources != nil && e.Resources() != nil {
+		last := e.Resources()
+		if _, ok := last.Lookup(name); ok {
+			return last, nil
+		}
+	}
+	return e.Hub.Resources(ctx)
+}
+
 // Toast shows a message of one line.
 func Toast(text string, bad bool) tea.Cmd {
 	return func() tea.Msg { return pane.ToastMsg{Text: safe.String(text), Bad: bad} }

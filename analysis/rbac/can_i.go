@@ -28,11 +28,11 @@ func Asked(namespace string) string {
 }
 
 // CanI asks the API server what the user may do. If a question was typed, it returns the answer and the rules that explain it.
-func CanI(ctx context.Context, h *watchers.Hub, k cluster.APIServer, typed, namespace string) (rows []feed.Row, a Answer, err error) {
+func CanI(ctx context.Context, h *watchers.Hub, k cluster.APIServer, discovered Discovery, typed, namespace string) (rows []feed.Row, a Answer, err error) {
 	ns := Asked(namespace)
 	var q Question
 	if typed != "" {
-		if q, err = Understand(ctx, h, typed); err != nil {
+		if q, err = Understand(ctx, h, discovered, typed); err != nil {
 			return nil, a, err
 		}
 	}

@@ -40,8 +40,11 @@ func Meaning(typed string) string {
 	return typed
 }
 
+// Discovery returns the resources of a cluster, recent enough to look for one with the name.
+type Discovery func(ctx context.Context, name string) (*cluster.Resources, error)
+
 // Understand finds the resource that a question is about. The error is [Invalid] if there is no such resource or verb.
-func Understand(ctx context.Context, h *watchers.Hub, typed string) (q Question, err error) {
+func Understand(ctx context.Context, h *watchers.Hub, discovered Discovery, typed string) (q Question, err error) {
 	verb, resource, _ := strings.Cut(typed, " ")
 	plain, sub, _ := strings.Cut(resource, "/")
 	if plain == "*" {
@@ -51,7 +54,7 @@ func Understand(ctx context.Context, h *watchers.Hub, typed string) (q Question,
 		}
 		return q, checkVerb(ctx, h, verb)
 	}
-	known, err := h.Resources(ctx)
+	known, err := discovered(ctx, plain)
 	if err != nil {
 		return q, err
 	}

@@ -112,11 +112,11 @@ func openExplain(what string) tea.Cmd {
 
 // explain reads what the API server says about a field, such as deployments.apps.spec.replicas.
 func explain(ctx context.Context, env *views.Env, typed string) (f skeleton.Field, err error) {
-	known, err := env.Hub.Resources(ctx)
+	parts := strings.Split(typed, ".")
+	known, err := env.Discovered(ctx, parts[0])
 	if err != nil {
 		return f, err
 	}
-	parts := strings.Split(typed, ".")
 	for n := len(parts); n > 0; n-- { // the name of a resource can contain dots
 		r, ok := known.Lookup(strings.Join(parts[:n], "."))
 		if !ok {

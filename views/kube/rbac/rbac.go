@@ -127,7 +127,7 @@ func CanIView() views.View {
 func newCanI(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	scope := cmp.Or(rbac.Meaning(r.Object.Name), "namespace "+rbac.Asked(r.Namespace))
 	return newRules(env, r, scope, func(ctx context.Context) ([]feed.Row, rbac.Answer, error) {
-		rules, a, err := rbac.CanI(ctx, env.Hub, env.Cluster.APIServer(), r.Object.Name, r.Namespace)
+		rules, a, err := rbac.CanI(ctx, env.Hub, env.Cluster.APIServer(), env.Discovered, r.Object.Name, r.Namespace)
 		return rules, a, final(err)
 	})
 }

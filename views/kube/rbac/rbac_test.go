@@ -6,9 +6,11 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"fathom/analysis/rbac"
+	"fathom/cluster"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
@@ -106,5 +108,33 @@ func TestWhoCanSaysNothingBeforeItHasRead(t *testing.T) {
 	}
 	if s := testviews.Frame(p, 100, 8); strings.Contains(s, "no role allows it") {
 		t.Errorf("an answer before anything was read:\n%s", s)
+	}
+}
+
+// A question is understood by the last discovery. Only a name that it does not have is asked for again.
+func TestQuestionsUseTheLastDiscovery(t *testing.T) {
+	var asked atomic.Int32
+	srv := testapi.Start(t, func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.URL.Path == "/api" {
+			asked.Add(1)
+		}
+		return false
+	})
+	env := testenv.OfServer(t, srv, false)
+	env.Resources = func() *cluster.Resources {
+		return &cluster.Resources{List: []cluster.Resource{{Name: "pods", Kind: "Pod", Version: "v1", Namespaced: true}}}
+	}
+	for _, v := range []views.View{CanIView(), WhoCanView()} {
+		for question, again := range map[string]bool{"get pods": false, "get widgets": true} {
+			asked.Store(0)
+			p, err := v.Open(env, pane.Ref{View: v.Name, Object: pane.Object{Name: question}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			testviews.CarryOut(p.(pane.Starter).Start())
+			if n := asked.Load(); n > 0 != again {
+				t.Errorf(":%s %s: %d discoveries", v.Name, question, n)
+			}
+		}
 	}
 }

@@ -56,7 +56,7 @@ func newWhoCan(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		},
 		Usage: usage,
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
-			q, err := rbac.Understand(ctx, env.Hub, r.Object.Name)
+			q, err := rbac.Understand(ctx, env.Hub, env.Discovered, r.Object.Name)
 			if err != nil {
 				return nil, nil, final(err)
 			}
