@@ -138,6 +138,12 @@ func (k Key) Having() Key { k.Noun = true; return k }
 // Overriding makes the key replace one of all objects, tables, texts or the screen.
 func (k Key) Overriding() Key { k.Instead = true; return k }
 
+// Connecting says that the key opens a connection into a container.
+func (k Key) Connecting() Key { k.Connects = true; return k }
+
+// Unmasking says that the key shows what is masked.
+func (k Key) Unmasking() Key { k.Unmask = true; return k }
+
 // Needing says what the key needs, besides what its view needs.
 func (k Key) Needing(n Needs) Key { k.Needs |= n; return k }
 

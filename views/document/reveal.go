@@ -20,9 +20,7 @@ const revealIntent keymap.Intent = "text.reveal"
 
 // RevealKey reveals one masked value of a text at a time.
 func RevealKey() views.Key {
-	k := views.NewKey(revealIntent, "x", "reveal the next masked value for 30 s", func(p documented) tea.Cmd { return p.doc().revealNext() }).Hinted()
-	k.Unmask = true
-	return k
+	return views.NewKey(revealIntent, "x", "reveal the next masked value for 30 s", func(p documented) tea.Cmd { return p.doc().revealNext() }).Hinted().Unmasking()
 }
 
 // revealNext reveals the next masked value for a while, and masks the previous one again.

@@ -88,7 +88,8 @@ func ResourceViews() []views.View {
 	}
 	return append(out, views.View{
 		Name: "other resources", Rest: true, Title: "Objects", Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table},
-		Shared: []views.Key{editKey(), duplicateKey(), ownerKey(), belongsKey(), eventsKey()}, Other: otherKeys(), Needs: views.Objects, Open: newListed,
+		Shared: []views.Key{editKey(), duplicateKey(), ownerKey(), views.NewKey("object.xray", "B", "what belongs to it", views.Show("xray")), eventsKey()},
+		Other:  otherKeys(), Needs: views.Objects, Open: newListed,
 	})
 }
 

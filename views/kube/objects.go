@@ -17,7 +17,7 @@ func podKeys() []views.Key {
 		views.NewKey("pods.logs", "l", "logs", logsOfMarked("logs")).Having().Hinted(),
 		views.NewKey("pods.logs-previous", "p", "logs of the previous run", logsOfMarked("logs-previous")).Having(),
 		views.NewKey("pods.node", "o", "go to the pod's node", goToNode),
-		whereKey(),
+		views.NewKey("pods.where", "W", "where it could run, and why not elsewhere", views.Show("where")),
 	}...)
 }
 
@@ -52,17 +52,15 @@ func logKeys() []views.Key {
 // logsOfPods opens the logs of all pods of what the cursor is on.
 func logsOfPods(view string) func(views.OnObject) tea.Cmd {
 	return func(p views.OnObject) tea.Cmd {
-		return withTyped(p, func(_ pane.Object, r feed.Row) tea.Cmd { return logsBelow(view, r) })
+		return withTyped(p, func(_ pane.Object, r feed.Row) tea.Cmd {
+			ref, ok := podsBelow(r)
+			if !ok {
+				return views.Toast("it has no pods, because it has no selector", false)
+			}
+			ref.View, ref.Filter = view, ""
+			return views.Open(ref)
+		})
 	}
-}
-
-func logsBelow(view string, r feed.Row) tea.Cmd {
-	ref, ok := podsBelow(r)
-	if !ok {
-		return views.Toast("it has no pods, because it has no selector", false)
-	}
-	ref.View, ref.Filter = view, ""
-	return views.Open(ref)
 }
 
 // logsOfMarked opens the logs of the marked pods together, or else that of the selected one.

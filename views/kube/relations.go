@@ -100,24 +100,11 @@ func AboutOrBelow(o pane.Object) func(feed.Row) bool {
 
 // otherKeys are the keys of kinds without typed rows.
 func otherKeys() map[string][]views.Key {
-	out, usedBy := map[string][]views.Key{"secrets": {revealSecretKey()}}, usedByKey()
+	out := map[string][]views.Key{"secrets": {revealSecretKey()}}
 	for _, r := range refs.ReferredTo {
-		out[r] = append(out[r], usedBy)
+		out[r] = append(out[r], views.NewKey("object.used-by", "u", "used by", views.Show("usedby")).Hinted())
 	}
 	return out
-}
-
-// belongsKey opens the tree of an object.
-func belongsKey() views.Key {
-	return views.ObjectKey("object.xray", "B", "what belongs to it", func(_ *views.Env, o pane.Object) tea.Cmd {
-		return views.Open(pane.Ref{View: "xray", Namespace: o.Namespace, Object: o})
-	})
-}
-
-func usedByKey() views.Key {
-	return views.ObjectKey("object.used-by", "u", "used by", func(_ *views.Env, o pane.Object) tea.Cmd {
-		return views.Open(pane.Ref{View: "usedby", Namespace: o.Namespace, Object: o})
-	}).Hinted()
 }
 
 // RulesOf opens what a role or a binding allows, or what a service account may do.

@@ -40,18 +40,12 @@ func RevisionsView() views.View {
 	}
 }
 
-func revisionsKey() views.Key {
-	return views.ObjectKey("workloads.revisions", "R", "revisions", func(_ *views.Env, o pane.Object) tea.Cmd {
-		return views.Open(pane.Ref{View: "revisions", Namespace: o.Namespace, Object: o})
-	})
-}
-
 // workloadKeys are the keys of Deployments, StatefulSets, DaemonSets and ReplicaSets, of which only the last have no revisions.
 func workloadKeys(of kinds.Resource) []views.Key {
 	if of.Kind == "ReplicaSet" {
 		return logKeys()
 	}
-	return append(logKeys(), revisionsKey())
+	return append(logKeys(), views.NewKey("workloads.revisions", "R", "revisions", views.Show("revisions")))
 }
 
 // revisionRow is an earlier revision of a workload.

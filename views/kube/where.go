@@ -26,10 +26,6 @@ func WhereView() views.View {
 	return views.View{Name: "where", Object: true, Title: "Where a pod could run", On: []string{"where"}, Over: []keymap.Scope{keymap.Table}, Needs: views.Objects, Open: newWhere}
 }
 
-func whereKey() views.Key {
-	return views.NewKey("pods.where", "W", "where it could run, and why not elsewhere", views.Show("where"))
-}
-
 // verdictRow is what the scheduler's rules say about a node.
 type verdictRow struct {
 	schedule.Verdict

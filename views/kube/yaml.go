@@ -48,11 +48,9 @@ func newYAML(env *views.Env, r pane.Ref) (pane.Pane, error) {
 
 // revealSecretKey shows a Secret with its first value decoded, as the same key does in its YAML.
 func revealSecretKey() views.Key {
-	k := views.ObjectKey("secrets.reveal", "x", "decode the first value for 30 s", func(env *views.Env, o pane.Object) tea.Cmd {
+	return views.ObjectKey("secrets.reveal", "x", "decode the first value for 30 s", func(env *views.Env, o pane.Object) tea.Cmd {
 		return views.Open(pane.Ref{View: "yaml", Namespace: o.Namespace, Object: o, Reveal: true})
-	}).Hinted()
-	k.Unmask = true
-	return k
+	}).Hinted().Unmasking()
 }
 
 // Parts of the YAML that keys show and hide.

@@ -20,9 +20,7 @@ import (
 
 // CopyKey copies files from or to a pod or one of its containers.
 func CopyKey() views.Key {
-	k := views.ObjectKey("pods.copy", "t", "copy files", askCopy)
-	k.Connects = true
-	return k
+	return views.ObjectKey("pods.copy", "t", "copy files", askCopy).Connecting()
 }
 
 // askCopy asks which way to copy. The same path often exists here and in the pod, so the path cannot tell.

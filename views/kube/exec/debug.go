@@ -19,10 +19,6 @@ import (
 // defaultImage is suggested for debug containers and node shells until the user chooses another one.
 const defaultImage = "busybox"
 
-func debugKey() views.Key {
-	return views.ObjectKey("pods.debug", "D", "debug container", func(env *views.Env, o pane.Object) tea.Cmd { return debugPod(env, o, o.Container, "") }).Writing()
-}
-
 // NodeShellKey opens a root shell on the selected node.
 func NodeShellKey() views.Key {
 	return views.ObjectKey("nodes.shell", "s", "root shell", nodeShell).Hinted().Overriding().Writing()

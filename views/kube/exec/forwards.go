@@ -28,9 +28,7 @@ import (
 
 // ForwardKeys are those of everything that ports can be forwarded to.
 func ForwardKeys() []views.Key {
-	start := views.ObjectKey("ports.forward", "F", "forward ports", askPorts)
-	start.Connects = true
-	return []views.Key{start, views.NewKey("ports.list", "f", "port-forwards", views.To("forwards"))}
+	return []views.Key{views.ObjectKey("ports.forward", "F", "forward ports", askPorts).Connecting(), views.NewKey("ports.list", "f", "port-forwards", views.To("forwards"))}
 }
 
 // askPorts asks which ports to forward. What the object declares stands there already.

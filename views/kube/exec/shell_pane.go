@@ -38,14 +38,11 @@ func ShellView(name string) views.View {
 
 // ShellKeys open a terminal in the selected pod or container.
 func ShellKeys() []views.Key {
-	keys := []views.Key{
-		views.ObjectKey("pods.shell", "s", "shell", toShell).Hinted().Overriding(),
-		views.NewKey("pods.attach", "a", "attach to the main process", views.Show("attach")),
+	return []views.Key{
+		views.ObjectKey("pods.shell", "s", "shell", toShell).Hinted().Overriding().Connecting(),
+		views.NewKey("pods.attach", "a", "attach to the main process", views.Show("attach")).Connecting(),
+		views.ObjectKey("pods.debug", "D", "debug container", func(env *views.Env, o pane.Object) tea.Cmd { return debugPod(env, o, o.Container, "") }).Writing(),
 	}
-	for i := range keys {
-		keys[i].Connects = true
-	}
-	return append(keys, debugKey())
 }
 
 // toShell returns to the open shell in a pod or container, or opens one.
