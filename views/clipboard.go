@@ -47,9 +47,7 @@ func (e *Env) Copy(text, done string) tea.Cmd {
 func (e *Env) CopyName(name string) tea.Cmd {
 	text := safe.Bounded(name, 1024)
 	if e.Clipboard == nil {
-		return func() tea.Msg {
-			return pane.ToastMsg{Text: safe.Sprintf("over SSH the clipboard is off; the name is %s", text)}
-		}
+		return Send(pane.ToastMsg{Text: safe.Sprintf("over SSH the clipboard is off; the name is %s", text)})
 	}
 	return e.Copy(text.String(), "copied "+text.String())
 }

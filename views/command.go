@@ -84,7 +84,7 @@ func (c *Catalog) parse(line string) command {
 // of opening a view, such as ":ctx NAME".
 func (c *Catalog) Carry(line, namespace string) tea.Cmd {
 	if two := c.SideBySide(line); len(two) > 1 {
-		return func() tea.Msg { return pane.BesideMsg{First: two[0], Second: two[1]} }
+		return Send(pane.BesideMsg{First: two[0], Second: two[1]})
 	}
 	cmd := c.parse(line)
 	if own := c.does(cmd.name); own != nil {

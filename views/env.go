@@ -122,8 +122,11 @@ func Toast(text string, bad bool) tea.Cmd {
 	return func() tea.Msg { return pane.ToastMsg{Text: safe.String(text), Bad: bad} }
 }
 
+// Send returns a command that only delivers a message.
+func Send(msg tea.Msg) tea.Cmd { return func() tea.Msg { return msg } }
+
 // Open opens a view.
-func Open(r pane.Ref) tea.Cmd { return func() tea.Msg { return pane.OpenMsg{Ref: r} } }
+func Open(r pane.Ref) tea.Cmd { return Send(pane.OpenMsg{Ref: r}) }
 
 // Refused says why an action is not allowed, or returns "" if it is or if that cannot be found out now.
 func (e *Env) Refused(ctx context.Context, a actions.Action, t actions.Target) string {
@@ -139,7 +142,7 @@ func (e *Env) Act(a actions.Action, input string, t actions.Target) tea.Msg {
 	defer cancel()
 	conf, err := e.Runner.Confirm(a, input, t)
 	if err != nil {
-		return pane.ToastMsg{Text: safe.String(err.Error()), Bad: true}
+		return Failed(err)
 	}
 	if why := e.Refused(ctx, a, t); why != "" {
 		return pane.ToastMsg{Text: safe.String(why), Bad: true}

@@ -33,7 +33,7 @@ func (c *Catalog) Extras(p pane.Pane) (out []pane.Extra) {
 			if err != nil {
 				return Toast(err.Error(), true)
 			}
-			return func() tea.Msg { return pane.CommandMsg{Line: k9s.Command(line)} }
+			return Send(pane.CommandMsg{Line: k9s.Command(line)})
 		}})
 	}
 	on, ok := p.(OnObject)
@@ -131,15 +131,13 @@ func (c *Catalog) input(x k9s.Plugin, i int, v k9s.Vars, then func() tea.Cmd) te
 	if len(in.Options) > 0 {
 		label += " (" + strings.Join(in.Options, ", ") + ")"
 	}
-	return func() tea.Msg {
-		return pane.AskMsg{Label: safe.Sprintf("%s:", label), Value: in.Default, Whole: true, Hint: safe.String(hint), Answer: func(typed string) tea.Cmd {
-			if err := checkInput(in, typed); err != nil {
-				return Toast(err.Error(), true)
-			}
-			v.Own["INPUT_"+strings.ToUpper(in.Name)] = typed
-			return c.input(x, i+1, v, then)
-		}}
-	}
+	return Send(pane.AskMsg{Label: safe.Sprintf("%s:", label), Value: in.Default, Whole: true, Hint: safe.String(hint), Answer: func(typed string) tea.Cmd {
+		if err := checkInput(in, typed); err != nil {
+			return Toast(err.Error(), true)
+		}
+		v.Own["INPUT_"+strings.ToUpper(in.Name)] = typed
+		return c.input(x, i+1, v, then)
+	}})
 }
 
 func checkInput(in k9s.Input, typed string) error {
@@ -179,7 +177,7 @@ func (c *Catalog) startPlugin(x k9s.Plugin, o pane.Object, v k9s.Vars) tea.Cmd {
 		return strings.TrimSuffix(fmt.Sprintf("%s has ended: %s", x.Name, out), ": "), err
 	})
 	if x.Asks() || x.Dangerous || c.env.Runner.MustName(a, t) != "" {
-		return func() tea.Msg { return pane.ActMsg{Action: a, Targets: []actions.Target{t}} }
+		return Send(pane.ActMsg{Action: a, Targets: []actions.Target{t}})
 	}
 	return func() tea.Msg { return c.env.Act(a, "", t) }
 }

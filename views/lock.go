@@ -21,16 +21,14 @@ func unlock(env *Env) tea.Cmd {
 		return Toast("nothing is locked here", false)
 	}
 	name := env.Runner.LockName()
-	return func() tea.Msg {
-		return pane.AskMsg{Label: safe.Sprintf("Type %s to allow changes:", name), Answer: func(typed string) tea.Cmd {
-			return env.Go(Job{What: "unlocking"}, func(ctx context.Context) tea.Msg {
-				if err := env.Runner.Unlock(ctx, typed); err != nil {
-					return pane.ToastMsg{Text: safe.String(err.Error()), Bad: true}
-				}
-				return pane.ToastMsg{Text: safe.Sprintf("%s is unlocked; :lock locks it again", name)}
-			})
-		}}
-	}
+	return Send(pane.AskMsg{Label: safe.Sprintf("Type %s to allow changes:", name), Answer: func(typed string) tea.Cmd {
+		return env.Go(Job{What: "unlocking"}, func(ctx context.Context) tea.Msg {
+			if err := env.Runner.Unlock(ctx, typed); err != nil {
+				return Failed(err)
+			}
+			return pane.ToastMsg{Text: safe.Sprintf("%s is unlocked; :lock locks it again", name)}
+		})
+	}})
 }
 
 func lock(env *Env) tea.Cmd {

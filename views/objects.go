@@ -135,7 +135,7 @@ func objectKeys() []Key {
 		NewKey("object.yaml", "y", "YAML", Show("yaml")).Hinted(), NewKey("object.describe", "d", "describe", Show("describe")).Hinted(),
 		HistoryKey().Hinted(), OtherSideKey(), CrossCheckKey(), CopyNameKey("c"),
 		ObjectKey("object.namespace", "w", "only its namespace", inNamespace(func(_ *Env, ns string) tea.Cmd {
-			return func() tea.Msg { return pane.NamespaceMsg{Namespace: ns} }
+			return Send(pane.NamespaceMsg{Namespace: ns})
 		})),
 		ObjectKey("object.copy-namespace", "n", "copy the namespace", inNamespace((*Env).CopyName)),
 	}

@@ -32,12 +32,12 @@ func (e *Env) Save(name, format, what string, write func(ctx context.Context, w 
 			return e.Go(Job{What: "saving " + what}, func(ctx context.Context) tea.Msg {
 				full, err := writeNew(ctx, path, write)
 				if err != nil {
-					return pane.ToastMsg{Text: safe.String(err.Error()), Bad: true}
+					return Failed(err)
 				}
 				return pane.ToastMsg{Text: safe.Sprintf("saved %s to %s, readable by you only", what, full)}
 			})
 		}}
-	return func() tea.Msg { return ask }
+	return Send(ask)
 }
 
 // writeNew writes a new file. One that exists is not touched, and none is left half written.

@@ -67,7 +67,7 @@ func act(p pane.Pane, a actions.Action) tea.Cmd {
 	if len(ts) == 0 {
 		return Toast(why, true)
 	}
-	return func() tea.Msg { return pane.ActMsg{Action: a, Targets: ts} }
+	return Send(pane.ActMsg{Action: a, Targets: ts})
 }
 
 // ClickTable selects the row at a line, or opens it if it is already selected.

@@ -72,7 +72,7 @@ func newContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return "the kubeconfig has no contexts"
 		},
 		Enter: func(r feed.Row) tea.Cmd {
-			return func() tea.Msg { return pane.ContextMsg{Context: r.GetName()} }
+			return views.Send(pane.ContextMsg{Context: r.GetName()})
 		},
 	})
 }
@@ -102,7 +102,7 @@ func goToContext(env *views.Env, name string) tea.Cmd {
 	return env.Go(views.Job{What: "looking for context " + name}, func(context.Context) tea.Msg {
 		all, err := env.Cluster.Options().Contexts()
 		if err != nil {
-			return pane.ToastMsg{Text: safe.String(err.Error()), Bad: true}
+			return views.Failed(err)
 		}
 		switch found := named(all, name); len(found) {
 		case 0:

@@ -168,15 +168,14 @@ type makes struct {
 func (n *makes) inEditor(read func(context.Context) (text string, full map[string]any, err error)) tea.Cmd {
 	env, t := n.env, views.TargetOf(n.o)
 	a, _ := registry.Lookup(n.as)
-	refused := func(why string) tea.Msg { return pane.ToastMsg{Text: safe.String(why), Bad: true} }
 	if env.Cluster.ReadOnly() {
-		return func() tea.Msg { return refused("read-only mode: nothing can be changed") }
+		return views.Toast("read-only mode: nothing can be changed", true)
 	}
 	return env.Go(views.Job{What: "making an object", Awaited: document.NameOf(n.o)}, func(ctx context.Context) tea.Msg {
 		reading, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
 		if why := env.Refused(reading, a, t); why != "" {
-			return refused(why)
+			return views.Toast(why, true)()
 		}
 		text, full, err := read(reading)
 		if err != nil {

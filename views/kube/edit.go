@@ -53,7 +53,7 @@ func editObject(env *views.Env, o pane.Object) tea.Cmd {
 	none := "[]"
 	refused := pane.ActMsg{Action: a, Targets: []actions.Target{t}, Input: &none}
 	if env.Cluster.ReadOnly() {
-		return func() tea.Msg { return refused }
+		return views.Send(refused)
 	}
 	return env.Go(views.Job{What: "editing an object", Awaited: document.NameOf(o)}, func(ctx context.Context) tea.Msg {
 		reading, cancel := context.WithTimeout(ctx, views.ReadTimeout)

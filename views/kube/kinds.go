@@ -348,7 +348,7 @@ func goToNamespace(_ *views.Env, name string) tea.Cmd {
 	} else if err := views.CheckNamespaces(name); err != nil {
 		return views.Toast(":ns: "+err.Error(), true)
 	}
-	return func() tea.Msg { return pane.NamespaceMsg{Namespace: name} }
+	return views.Send(pane.NamespaceMsg{Namespace: name})
 }
 
 // favouriteColumn shows which key goes to a namespace.

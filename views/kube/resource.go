@@ -196,7 +196,7 @@ func (p *Resource) enter(r feed.Row) tea.Cmd {
 		}
 	}
 	if p.kind.Kind == "Namespace" {
-		return func() tea.Msg { return pane.NamespaceMsg{Namespace: r.GetName(), View: "pods"} }
+		return views.Send(pane.NamespaceMsg{Namespace: r.GetName(), View: "pods"})
 	}
 	return GoDown(p.Env, p.kind, ObjectOf(p.kind.Resource, r), r)
 }

@@ -44,13 +44,11 @@ func writeKey(e *views.Env, a actions.Action, reader *keys.Reader, key, base, re
 	case e.Cluster.ReadOnly():
 		none := ""
 		t := keyTarget(keys.KV{Key: cmp.Or(key, base)})
-		return func() tea.Msg { return pane.ActMsg{Action: a, Targets: []actions.Target{t}, Input: &none} }
+		return views.Send(pane.ActMsg{Action: a, Targets: []actions.Target{t}, Input: &none})
 	}
 	switch a.ID {
 	case etcdactions.IDPutKey:
-		return func() tea.Msg {
-			return pane.AskMsg{Label: safe.Lit("new key:"), Value: base, Answer: func(key string) tea.Cmd { return putKey(e, a, reader, key) }}
-		}
+		return views.Send(pane.AskMsg{Label: safe.Lit("new key:"), Value: base, Answer: func(key string) tea.Cmd { return putKey(e, a, reader, key) }})
 	case etcdactions.IDDeleteKey:
 		return e.Go(views.Job{What: "reading a key", Awaited: key}, func(ctx context.Context) tea.Msg {
 			kv, err := getKey(ctx, reader.GetCurrent, key)

@@ -84,7 +84,7 @@ func (p *scanned[S]) Draw(a draw.Area, focused bool) {
 	p.Pane.Draw(a, focused)
 }
 
-func prompt(line string) tea.Cmd { return func() tea.Msg { return pane.PromptMsg{Line: line} } }
+func prompt(line string) tea.Cmd { return views.Send(pane.PromptMsg{Line: line}) }
 
 // endOf says how a scan has ended. It is empty while the scan is running.
 func endOf(done, stopped, cut bool, err error) string {

@@ -108,7 +108,7 @@ func (p *consistency) compare() tea.Cmd {
 	if err := p.Env.Check.CompareHashes(); err != nil {
 		return views.Toast(err.Error(), true)
 	}
-	return func() tea.Msg { return pane.PullMsg{} }
+	return views.Send(pane.PullMsg{})
 }
 
 // Click implements Clicker.

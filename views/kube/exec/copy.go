@@ -28,17 +28,15 @@ func askCopy(env *views.Env, o pane.Object) tea.Cmd {
 	if env.Cluster.ReadOnly() {
 		return views.Toast("read-only mode: no file is copied, because that runs a program in the pod", true)
 	}
-	return func() tea.Msg {
-		return pane.AskMsg{Label: safe.Lit("download from the pod (d) or upload to it (u)?"), Value: "download", Whole: true, Answer: func(way string) tea.Cmd {
-			switch way = strings.ToLower(strings.TrimSpace(way)); {
-			case strings.HasPrefix("download", way):
-				return func() tea.Msg { return askDownload(env, o) }
-			case strings.HasPrefix("upload", way):
-				return func() tea.Msg { return askUpload(env, o) }
-			}
-			return views.Toast("type d to download or u to upload; the path comes next", true)
-		}}
-	}
+	return views.Send(pane.AskMsg{Label: safe.Lit("download from the pod (d) or upload to it (u)?"), Value: "download", Whole: true, Answer: func(way string) tea.Cmd {
+		switch way = strings.ToLower(strings.TrimSpace(way)); {
+		case strings.HasPrefix("download", way):
+			return func() tea.Msg { return askDownload(env, o) }
+		case strings.HasPrefix("upload", way):
+			return func() tea.Msg { return askUpload(env, o) }
+		}
+		return views.Toast("type d to download or u to upload; the path comes next", true)
+	}})
 }
 
 // askRemote asks for the path in the pod, and adds it to files.

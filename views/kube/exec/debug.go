@@ -27,33 +27,29 @@ func NodeShellKey() views.Key {
 // debugPod asks about a debug container for a container of a pod, and opens the shell in it. why says why the user needs one.
 func debugPod(env *views.Env, pod pane.Object, container, why string) tea.Cmd {
 	a := execactions.DebugPod(container, cmp.Or(env.Image, defaultImage))
-	return func() tea.Msg {
-		return pane.ActMsg{Action: a, Targets: []actions.Target{views.TargetOf(pod)}, Note: why, Then: func(input string, o actions.Outcome) tea.Cmd {
-			env.Image = strings.Fields(input)[0]
-			pod.Container = execactions.DebugContainer(o.AuditID)
-			return newShell(env, pod, true).enter()
-		}}
-	}
+	return views.Send(pane.ActMsg{Action: a, Targets: []actions.Target{views.TargetOf(pod)}, Note: why, Then: func(input string, o actions.Outcome) tea.Cmd {
+		env.Image = strings.Fields(input)[0]
+		pod.Container = execactions.DebugContainer(o.AuditID)
+		return newShell(env, pod, true).enter()
+	}})
 }
 
 // nodeShell asks about a shell on a node, and opens it.
 func nodeShell(env *views.Env, node pane.Object) tea.Cmd {
 	a := execactions.NodeShell(cmp.Or(env.Image, defaultImage))
-	return func() tea.Msg {
-		return pane.ActMsg{Action: a, Targets: []actions.Target{views.TargetOf(node)}, Then: func(input string, o actions.Outcome) tea.Cmd {
-			env.Image = input
-			s := newShell(env, node, true)
-			connect := execactions.NodeTerminal(env.Runner, o.AuditID)
-			s.connect = func(ctx context.Context, t execactions.Terminal) (actions.Outcome, bool) {
-				end, noShell := connect(ctx, t)
-				if end.Status == actions.Unknown {
-					removeNodePod(env, node.Name, func(ctx context.Context) actions.Outcome { return execactions.EndNodeShell(ctx, env.Runner, o.AuditID) })
-				}
-				return end, noShell
+	return views.Send(pane.ActMsg{Action: a, Targets: []actions.Target{views.TargetOf(node)}, Then: func(input string, o actions.Outcome) tea.Cmd {
+		env.Image = input
+		s := newShell(env, node, true)
+		connect := execactions.NodeTerminal(env.Runner, o.AuditID)
+		s.connect = func(ctx context.Context, t execactions.Terminal) (actions.Outcome, bool) {
+			end, noShell := connect(ctx, t)
+			if end.Status == actions.Unknown {
+				removeNodePod(env, node.Name, func(ctx context.Context) actions.Outcome { return execactions.EndNodeShell(ctx, env.Runner, o.AuditID) })
 			}
-			return s.enter()
-		}}
-	}
+			return end, noShell
+		}
+		return s.enter()
+	}})
 }
 
 // The time between two attempts to remove the pod of a node shell grows from the first to the second value.

@@ -71,7 +71,7 @@ func startForwards(env *views.Env, t actions.Target, typed string) tea.Cmd {
 		return begin(ctx, env, r, ports)
 	})
 	if slices.ContainsFunc(ports, forward.Port.Others) {
-		return func() tea.Msg { return pane.ActMsg{Action: a, Targets: []actions.Target{t}, Input: &typed} }
+		return views.Send(pane.ActMsg{Action: a, Targets: []actions.Target{t}, Input: &typed})
 	}
 	return func() tea.Msg { return env.Act(a, typed, t) }
 }
@@ -286,15 +286,13 @@ func (p *forwards) forget() tea.Cmd {
 	case f.as == "":
 		return views.Toast("it is not saved; x ends it", false)
 	}
-	return func() tea.Msg {
-		return pane.AskMsg{Label: safe.Sprintf("Type y to forget the saved port-forward %s:", f.as), Answer: func(typed string) tea.Cmd {
-			if !pane.Yes(typed) {
-				return views.Toast("it is still saved", false)
-			}
-			p.Env.Memory.ForgetForward(f.as)
-			return views.Toast("forgot the port-forward "+f.as, false)
-		}}
-	}
+	return views.Send(pane.AskMsg{Label: safe.Sprintf("Type y to forget the saved port-forward %s:", f.as), Answer: func(typed string) tea.Cmd {
+		if !pane.Yes(typed) {
+			return views.Toast("it is still saved", false)
+		}
+		p.Env.Memory.ForgetForward(f.as)
+		return views.Toast("forgot the port-forward "+f.as, false)
+	}})
 }
 
 // save saves the forward for this context. It starts again only when somebody asks for it.
@@ -303,16 +301,14 @@ func (p *forwards) save() tea.Cmd {
 	if !ok {
 		return nil
 	}
-	return func() tea.Msg {
-		return pane.AskMsg{Label: safe.Lit("save as"), Value: cmp.Or(f.as, f.Name+":"+f.port.Remote), Whole: true, Hint: safe.Lit("a name"), Answer: func(as string) tea.Cmd {
-			if as = strings.TrimSpace(as); as == "" {
-				return views.Toast("it was not saved: it needs a name", true)
-			}
-			if f.as != "" {
-				p.Env.Memory.ForgetForward(f.as)
-			}
-			p.Env.Memory.SaveForward(remember.Forward{As: as, Group: f.Group, Version: f.Version, Resource: f.Resource, Kind: f.Kind, Namespace: f.Namespace, Name: f.Name, Port: f.port.String()})
-			return views.Toast("saved; Enter here starts it again in later sessions", false)
-		}}
-	}
+	return views.Send(pane.AskMsg{Label: safe.Lit("save as"), Value: cmp.Or(f.as, f.Name+":"+f.port.Remote), Whole: true, Hint: safe.Lit("a name"), Answer: func(as string) tea.Cmd {
+		if as = strings.TrimSpace(as); as == "" {
+			return views.Toast("it was not saved: it needs a name", true)
+		}
+		if f.as != "" {
+			p.Env.Memory.ForgetForward(f.as)
+		}
+		p.Env.Memory.SaveForward(remember.Forward{As: as, Group: f.Group, Version: f.Version, Resource: f.Resource, Kind: f.Kind, Namespace: f.Namespace, Name: f.Name, Port: f.port.String()})
+		return views.Toast("saved; Enter here starts it again in later sessions", false)
+	}})
 }

@@ -137,7 +137,7 @@ func (p *shellPane) Update(msg any) tea.Cmd {
 	container, why := p.shell.container.Name, p.shell.outcome.Message
 	p.drawn = p.shell.version
 	p.shell.mu.Unlock()
-	back := func() tea.Msg { return pane.OverMsg{Pane: p} }
+	back := views.Send(pane.OverMsg{Pane: p})
 	switch {
 	case left:
 		return back
@@ -375,7 +375,7 @@ func (p *shellPane) again() tea.Cmd {
 	}
 	p.shell.dismiss()
 	if p.ref.Object.Kind == "Node" {
-		return tea.Batch(func() tea.Msg { return pane.OverMsg{Pane: p} }, nodeShell(p.env, p.ref.Object))
+		return tea.Batch(views.Send(pane.OverMsg{Pane: p}), nodeShell(p.env, p.ref.Object))
 	}
 	p.connect()
 	return p.Start()
