@@ -1,8 +1,6 @@
 package kube
 
 import (
-	"context"
-
 	tea "charm.land/bubbletea/v2"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -67,11 +65,7 @@ func GoDown(env *views.Env, k Kind, o pane.Object, row feed.Row) tea.Cmd {
 	if down == nil {
 		return views.Open(yaml)
 	}
-	return env.Go(views.Job{What: "reading an object", Awaited: o.Name}, func(ctx context.Context) tea.Msg {
-		u, err := FetchObject(ctx, env.Hub, o)
-		if err != nil {
-			return views.Failed(err)
-		}
+	return WithFetched(env, o, func(u *unstructured.Unstructured) tea.Msg {
 		if to, ok := down(env, u); ok {
 			return pane.OpenMsg{Ref: to}
 		}

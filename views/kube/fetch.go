@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 
+	tea "charm.land/bubbletea/v2"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/cluster"
 	"fathom/ui/pane"
+	"fathom/views"
 	"fathom/views/document"
 	"fathom/watchers"
 )
@@ -34,4 +36,15 @@ func FetchObject(ctx context.Context, h *watchers.Hub, o pane.Object) (*unstruct
 			o.Kind, document.NameOf(o), u.GetCreationTimestamp().UTC().Format("2006-01-02 15:04:05Z"))
 	}
 	return u, nil
+}
+
+// WithFetched reads an object while the user waits. then returns the next message for the screen.
+func WithFetched(env *views.Env, o pane.Object, then func(*unstructured.Unstructured) tea.Msg) tea.Cmd {
+	return env.Go(views.Job{What: "reading an object", Awaited: o.Name}, func(ctx context.Context) tea.Msg {
+		u, err := FetchObject(ctx, env.Hub, o)
+		if err != nil {
+			return views.Failed(err)
+		}
+		return then(u)
+	})
 }

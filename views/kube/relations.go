@@ -1,13 +1,13 @@
 package kube
 
 import (
-	"context"
 	"fmt"
 	"regexp"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/refs"
@@ -20,11 +20,7 @@ import (
 // ownerKey goes from an object to the one that owns it.
 func ownerKey() views.Key {
 	return views.ObjectKey("object.owner", "J", "its owner", func(env *views.Env, o pane.Object) tea.Cmd {
-		return env.Go(views.Job{What: "reading an owner", Awaited: o.Name}, func(ctx context.Context) tea.Msg {
-			u, err := FetchObject(ctx, env.Hub, o)
-			if err != nil {
-				return views.Failed(err)
-			}
+		return WithFetched(env, o, func(u *unstructured.Unstructured) tea.Msg {
 			owners := u.GetOwnerReferences()
 			if len(owners) == 0 {
 				return views.Toast(o.Kind+" "+o.Name+" has no owner", false)()

@@ -167,11 +167,7 @@ func runAgainKey() views.Key {
 
 // createFrom asks whether to create a job that is made from an object, under a name of its own. id is that of the action.
 func createFrom(env *views.Env, o pane.Object, id string, make func(*unstructured.Unstructured) *unstructured.Unstructured) tea.Cmd {
-	return env.Go(views.Job{What: "reading what to run", Awaited: o.Name}, func(ctx context.Context) tea.Msg {
-		from, err := FetchObject(ctx, env.Hub, o)
-		if err != nil {
-			return views.Failed(err)
-		}
+	return WithFetched(env, o, func(from *unstructured.Unstructured) tea.Msg {
 		job := make(from)
 		job.SetAPIVersion("batch/v1")
 		job.SetKind("Job")

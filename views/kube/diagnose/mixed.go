@@ -3,9 +3,8 @@
 package diagnose
 
 import (
-	"context"
-
 	tea "charm.land/bubbletea/v2"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
 	"fathom/keymap"
@@ -110,11 +109,7 @@ func (p *mixed) WithTyped(do func(pane.Object, feed.Row) tea.Cmd) tea.Cmd {
 		if kube.KindOf(o.GVR).Kind == "" {
 			return do(o, nil)
 		}
-		return p.Env.Go(views.Job{What: "reading an object", Awaited: o.Name}, func(ctx context.Context) tea.Msg {
-			u, err := kube.FetchObject(ctx, p.Env.Hub, o)
-			if err != nil {
-				return views.Failed(err)
-			}
+		return kube.WithFetched(p.Env, o, func(u *unstructured.Unstructured) tea.Msg {
 			row, _ := kinds.RowOf(u, kinds.Resource{GVR: o.GVR})
 			return do(o, row)()
 		})
