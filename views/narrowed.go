@@ -27,16 +27,6 @@ func (n *Filtered) Ref() pane.Ref {
 // Filter implements Filterer.
 func (n *Filtered) Filter() string { return n.Expr.String() }
 
-// Narrow sets a parsed filter and shows the rows that pass it.
-func (n *Filtered) Narrow(f filter.Filter, err error, show func()) error {
-	if err != nil {
-		return err
-	}
-	n.Expr = f
-	show()
-	return nil
-}
-
 // namedFilter is a word of a filter that stands for one of the user's own: "@broken".
 var namedFilter = regexp.MustCompile(`(^|\s)@\S*`)
 

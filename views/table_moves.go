@@ -69,16 +69,3 @@ func act(p pane.Pane, a actions.Action) tea.Cmd {
 	}
 	return Send(pane.ActMsg{Action: a, Targets: ts})
 }
-
-// ClickTable selects the row at a line, or opens it if it is already selected.
-func ClickTable(t *table.Table, y int, do func(keymap.Intent) tea.Cmd) tea.Cmd {
-	id, ok := t.RowAt(y)
-	if !ok {
-		return nil
-	}
-	if cur, _ := t.Cursor(); cur == id {
-		return do(keymap.Enter)
-	}
-	t.MoveTo(id)
-	return nil
-}

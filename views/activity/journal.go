@@ -50,11 +50,7 @@ func (r *pastRow) GetName() string      { return r.Object.Name }
 
 // object returns what was changed, as it was typed in a command: "deployments shop/web".
 func (r *pastRow) object() string {
-	name := r.Object.Name
-	if r.Object.Namespace != "" {
-		name = r.Object.Namespace + "/" + name
-	}
-	return strings.TrimSpace(r.Object.Resource + " " + name)
+	return strings.TrimSpace(r.Object.Resource + " " + document.NameOf(pane.Object{Namespace: r.Object.Namespace, Name: r.Object.Name}))
 }
 
 func newJournal(env *views.Env, r pane.Ref) (pane.Pane, error) {
@@ -120,14 +116,9 @@ func (p *past) State() feed.State {
 func (p *past) Acted([]actions.Outcome) tea.Cmd { return p.Refresh() }
 
 // undo asks whether to take the selected change back.
-func (p *past) undo() tea.Cmd {
-	if why := p.AtMarked(); why != "" {
-		return views.Toast(why, true)
-	}
-	r, ok := p.Row().(*pastRow)
-	if !ok {
-		return views.Toast(p.NoRow(), true)
-	}
+func (p *past) undo() tea.Cmd { return list.WithOne(p.Pane, p.takeBack) }
+
+func (p *past) takeBack(r *pastRow) tea.Cmd {
 	if p.Env.Cluster.ReadOnly() {
 		return views.Toast("read-only mode: nothing can be changed", true)
 	}

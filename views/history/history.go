@@ -248,12 +248,7 @@ func (p *historyPane) watch() tea.Cmd {
 
 // compare compares the two marked revisions, or the selected one with the previous one.
 func (p *historyPane) compare() tea.Cmd {
-	var of []*history.Change
-	for _, id := range p.Table.Marked() {
-		if i, ok := p.Shown.Find(id); ok {
-			of = append(of, p.Shown.Row(i).(*history.Change))
-		}
-	}
+	of := list.Marked[*history.Change](p.Pane)
 	if c := list.Selected[*history.Change](p.Pane); c != nil && len(of) == 0 {
 		of = append(of, c)
 	} else if len(of) != 2 {

@@ -119,16 +119,16 @@ func New(env *views.Env, r pane.Ref, l Spec) (*Pane, error) {
 		p.sort, p.desc, p.wide = was.Sort, was.Desc, was.Wide
 	}
 	p.resorted = p.sortAs(v.Sort)
-	p.arrange()
+	p.Arrange()
 	return p, p.SetFilter(r.Filter)
 }
 
 // lastShown is added to the priority of the columns of the wide layout, so that they take no other column's place.
 const lastShown = 100
 
-// arrange decides which columns are shown: the wide ones on request, the namespace when there is more than one, and the one by which the rows are
-// sorted also where there is little room.
-func (p *Pane) arrange() {
+// Arrange decides which columns are shown: the wide ones on request, the namespace when there is more than one, and the one by which the rows are
+// sorted also where there is little room. A view calls it when what [Column.Hidden] returns has changed.
+func (p *Pane) Arrange() {
 	p.cols = slices.DeleteFunc(slices.Clone(p.decl.Columns), func(c Column) bool {
 		return c.Data || (c.Wide || c.beside) && !p.wide || c.Key == "namespace" && !watchers.Several(p.Opened.Namespace) || c.isHidden()
 	})
@@ -144,9 +144,6 @@ func (p *Pane) arrange() {
 	SetColumns(p.Table, p.cols)
 	p.Table.SetSort(slices.IndexFunc(p.cols, func(c Column) bool { return c.Key == p.sort }), p.desc)
 }
-
-// Arrange shows and hides columns when what [Column.Hidden] returns has changed.
-func (p *Pane) Arrange() { p.arrange() }
 
 // Open implements Pane.
 func (p *Pane) Open() {
@@ -185,7 +182,7 @@ func (p *Pane) Sync() bool {
 	if p.seen = s; p.decl.Told != nil && len(s.Columns) > 0 && !slices.Equal(s.Columns, p.Shown.Columns) {
 		p.declared = p.decl.Told(s.Columns)
 		p.sortAs(p.lay().Sort)
-		p.arrange()
+		p.Arrange()
 		if !p.Expr.IsEmpty() || p.sort != "" {
 			p.feed.SetQuery(p.query())
 		}
@@ -390,7 +387,14 @@ func (p *Pane) Do(in keymap.Intent) tea.Cmd {
 }
 
 // Click implements Clicker. It selects a row, or opens it if it is already selected.
-func (p *Pane) Click(_, y int) tea.Cmd { return views.ClickTable(p.Table, y-p.top, p.Do) }
+func (p *Pane) Click(_, y int) tea.Cmd {
+	id, ok := p.Table.RowAt(y - p.top)
+	if cur, _ := p.Table.Cursor(); ok && cur == id {
+		return p.Do(keymap.Enter)
+	}
+	p.Point(y)
+	return nil
+}
 
 // Point selects the row on a line of the pane, for views in which a click opens nothing.
 func (p *Pane) Point(y int) {

@@ -39,7 +39,7 @@ func (p *Pane) sortAs(s settings.Sort) bool {
 }
 
 func (p *Pane) reorder() {
-	p.arrange()
+	p.Arrange()
 	p.resorted = true
 	p.requery(false)
 }
@@ -76,7 +76,7 @@ func (p *Pane) rearrange(in keymap.Intent) bool {
 		p.desc = false // the worst first, whatever the order was
 	case keymap.Wide:
 		p.wide = !p.wide
-		p.arrange()
+		p.Arrange()
 		return true
 	default:
 		return false

@@ -95,3 +95,24 @@ func Selected[R feed.Row](p *Pane) R {
 	r, _ := p.Row().(R)
 	return r
 }
+
+// Marked returns the marked rows that are shown.
+func Marked[R feed.Row](p *Pane) (rows []R) {
+	for _, id := range p.Table.Marked() {
+		if r, ok := p.rowOf(id).(R); ok {
+			rows = append(rows, r)
+		}
+	}
+	return rows
+}
+
+// WithOne calls do with the marked or selected row, or says why there is none.
+func WithOne[R feed.Row](p *Pane, do func(R) tea.Cmd) tea.Cmd {
+	if why := p.AtMarked(); why != "" {
+		return views.Toast(why, true)
+	}
+	if r, ok := p.Row().(R); ok {
+		return do(r)
+	}
+	return views.Toast(p.NoRow(), true)
+}

@@ -174,15 +174,10 @@ func (p *Pane) columnFor(t filter.Term) *Column {
 			return c
 		}
 	}
-	for _, is := range []func(c *Column) bool{
-		func(c *Column) bool { return strings.EqualFold(strings.ReplaceAll(c.Title, " ", "-"), t.Key) },
-		func(c *Column) bool { return strings.EqualFold(c.Key, t.Key) },
-	} {
-		if c := match(is); c != nil {
-			return c
-		}
+	if c := match(func(c *Column) bool { return strings.EqualFold(strings.ReplaceAll(c.Title, " ", "-"), t.Key) }); c != nil {
+		return c
 	}
-	return nil
+	return match(func(c *Column) bool { return strings.EqualFold(c.Key, t.Key) })
 }
 
 // DraftFilter implements Drafter. Rows do not come and go while a condition is typed whose value, or its unit, is not complete.

@@ -401,12 +401,15 @@ func (p *keyTree) ReadAt() time.Time { return p.at }
 // SetFilter implements Filterer. It searches whole keys, but only those that were read.
 func (p *keyTree) SetFilter(expr string) error {
 	f, err := filter.Parse(expr)
-	if err == nil && !f.IsEmpty() && !f.NeedsText() {
-		err = fmt.Errorf("/%s: keys have no labels; type a part of the key instead", expr)
+	if err != nil {
+		return err
 	}
-	return p.Narrow(f, err, func() {
-		if p.levels[p.base] != nil {
-			p.rebuild()
-		}
-	})
+	if !f.IsEmpty() && !f.NeedsText() {
+		return fmt.Errorf("/%s: keys have no labels; type a part of the key instead", expr)
+	}
+	p.Expr = f
+	if p.levels[p.base] != nil {
+		p.rebuild()
+	}
+	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"fathom/analysis/helm"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/list"
 	"fathom/watchers/kinds"
 )
 
@@ -52,7 +53,7 @@ func changeRelease(prepare func(*helmChange, context.Context) error) func(*relea
 		if why := p.Env.NoPrograms(); why != "" {
 			return views.Toast(why, true)
 		}
-		return p.withRelease(func(r *releaseRow) tea.Cmd {
+		return list.WithOne(p.Pane, func(r *releaseRow) tea.Cmd {
 			return p.Env.Go(views.Job{What: "reading a release", Awaited: r.release}, func(ctx context.Context) tea.Msg {
 				c := &helmChange{env: p.Env, row: r}
 				var err error

@@ -52,20 +52,9 @@ func View() views.View {
 // releaseList is a list of releases, or of the revisions of one.
 type releaseList struct{ kube.Found }
 
-// withRelease calls do with the marked or selected row, or says why there is none.
-func (p *releaseList) withRelease(do func(*releaseRow) tea.Cmd) tea.Cmd {
-	if why := p.AtMarked(); why != "" {
-		return views.Toast(why, true)
-	}
-	if r, ok := p.Row().(*releaseRow); ok {
-		return do(r)
-	}
-	return views.Toast(p.NoRow(), true)
-}
-
 // values shows the values that were given for a release.
 func (p *releaseList) values() tea.Cmd {
-	return p.withRelease(func(r *releaseRow) tea.Cmd {
+	return list.WithOne(p.Pane, func(r *releaseRow) tea.Cmd {
 		return views.Open(pane.Ref{View: "values", Namespace: r.Namespace, Object: r.object()})
 	})
 }
@@ -80,16 +69,9 @@ func (p *releaseList) diff() tea.Cmd {
 		o.Base = int64(base)
 		return views.Open(pane.Ref{View: "release-diff", Namespace: r.Namespace, Object: o})
 	}
-	var marked []*releaseRow
-	if p.Table.MarkCount() == 2 {
-		for _, id := range p.Table.Marked() {
-			if i, ok := p.Shown.Find(id); ok {
-				marked = append(marked, p.Shown.Row(i).(*releaseRow))
-			}
-		}
-	}
-	if len(marked) != 2 || marked[0].Namespace != marked[1].Namespace || marked[0].release != marked[1].release {
-		return p.withRelease(func(r *releaseRow) tea.Cmd { return compare(r, r.previous) })
+	marked := list.Marked[*releaseRow](p.Pane)
+	if p.Table.MarkCount() != 2 || len(marked) != 2 || marked[0].Namespace != marked[1].Namespace || marked[0].release != marked[1].release {
+		return list.WithOne(p.Pane, func(r *releaseRow) tea.Cmd { return compare(r, r.previous) })
 	}
 	if marked[0].revision < marked[1].revision {
 		return compare(marked[1], marked[0].revision)
