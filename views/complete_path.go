@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,10 +24,7 @@ func CompletePath(typed string) (found []string) {
 	if err != nil {
 		return nil
 	}
-	if dir == "" {
-		dir = "."
-	}
-	f, err := os.Open(dir)
+	f, err := os.Open(cmp.Or(dir, "."))
 	if err != nil {
 		return nil
 	}

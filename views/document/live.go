@@ -3,6 +3,7 @@ package document
 import (
 	"context"
 	"errors"
+	"maps"
 	"strings"
 	"time"
 
@@ -103,12 +104,9 @@ type showsKey struct{}
 
 // Toggle shows or hides a part of the text, and reads it again.
 func (d *Document) Toggle(part string) tea.Cmd {
-	shows := map[string]bool{part: !d.live.shows[part]}
-	for p, on := range d.live.shows {
-		if p != part {
-			shows[p] = on
-		}
-	}
+	shows := map[string]bool{} // a read may still use the old ones
+	maps.Copy(shows, d.live.shows)
+	shows[part] = !shows[part]
 	d.live.shows, d.live.toggled = shows, true
 	return d.Refresh()
 }

@@ -43,6 +43,13 @@ func (r *fieldRow) ID() string           { return r.Name }
 func (r *fieldRow) GetNamespace() string { return "" }
 func (r *fieldRow) GetName() string      { return r.Name }
 
+func (r *fieldRow) required() string {
+	if r.Required {
+		return "yes"
+	}
+	return ""
+}
+
 func newExplain(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *fieldRow
 	typed := strings.Trim(r.Object.Name, ".")
@@ -56,12 +63,7 @@ func newExplain(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		Columns: []list.Column{
 			list.Styled("FIELD", "field", func(f F) (string, theme.Style) { return f.Name, theme.Strong }).WithWidth(26).WithMax(40).WithPriority(0),
 			list.Word("TYPE", "type", func(f F) string { return f.Type }).WithWidth(20).WithMax(36).WithPriority(1),
-			list.Word("REQUIRED", "required", func(f F) string {
-				if f.Required {
-					return "yes"
-				}
-				return ""
-			}).WithWidth(8).WithPriority(2),
+			list.Word("REQUIRED", "required", F.required).WithWidth(8).WithPriority(2),
 			list.Word("MEANING", "meaning", func(f F) string { return f.About }).WithPriority(0).Flex().WithMin(30).Long(),
 		},
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
@@ -97,10 +99,7 @@ type explainPane struct{ *list.Pane }
 func (p *explainPane) Print(wide bool) (views.Printed, bool, error) {
 	out, ready, err := p.Pane.Print(wide)
 	if f, ok := p.Beside.(skeleton.Field); ok && ready && len(f.Fields) == 0 {
-		required := ""
-		if f.Required {
-			required = "yes"
-		}
+		required := (&fieldRow{f}).required()
 		out.Rows, out.Values = [][]string{{f.Name, f.Type, required, f.About}}, [][]any{{f.Name, f.Type, required, f.About}}
 	}
 	return out, ready, err

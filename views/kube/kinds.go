@@ -378,12 +378,8 @@ func eventKind() Kind {
 		Columns: []list.Column{
 			list.When("LAST", "lastSeen", func(e E) time.Time { return e.Last }).WithPriority(1),
 			list.Styled("TYPE", "type", func(e E) (string, theme.Style) { return e.Type, style(e) }).WithWidth(7).WithPriority(3).Rules(),
-			list.Styled("REASON", "reason", func(e E) (string, theme.Style) {
-				if e.Type == "Warning" {
-					return e.Reason, theme.Warn // narrow lists have no TYPE
-				}
-				return e.Reason, theme.Default
-			}).WithWidth(17).WithPriority(2).WithMin(10).WithMax(28),
+			list.Styled("REASON", "reason", func(e E) (string, theme.Style) { return e.Reason, style(e) }). // narrow lists have no TYPE
+															WithWidth(17).WithPriority(2).WithMin(10).WithMax(28),
 			list.Word("OBJECT", "object", func(e E) string { return e.About.Kind + "/" + e.About.Name }).WithWidth(40).WithPriority(0).WithMin(14).WithMax(64),
 			list.Number("COUNT", "count", func(e E) int64 { return int64(e.Count) }).WithPriority(5),
 			list.Word("MESSAGE", "message", func(e E) string { return e.Message }).WithWidth(40).WithPriority(0).Flex().WithMin(24).Long(),

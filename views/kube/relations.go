@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -61,10 +62,7 @@ func OnlyObject(env *views.Env, group, kind, namespace, name string) (pane.Ref, 
 // eventsKey opens the events of an object, and of what it owns.
 func eventsKey() views.Key {
 	return views.ObjectKey("object.events", "v", "its events", func(_ *views.Env, o pane.Object) tea.Cmd {
-		ns := o.Namespace
-		if ns == "" {
-			ns = metav1.NamespaceDefault // where events of cluster-scoped objects are
-		}
+		ns := cmp.Or(o.Namespace, metav1.NamespaceDefault) // where events of cluster-scoped objects are
 		where := &pane.Where{Label: strings.ToLower(o.Kind) + "/" + o.Name, Within: kinds.InNamespace(ns), Match: AboutOrBelow(o)}
 		if o.Kind == "Namespace" {
 			ns, where = o.Name, nil

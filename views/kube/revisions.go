@@ -50,13 +50,10 @@ func workloadKeys(of kinds.Resource) []views.Key {
 
 // revisionRow is an earlier revision of a workload.
 type revisionRow struct {
+	feed.NamedRow // by its number
 	history.Revision
 	what []string // how it differs from the present template
 }
-
-func (r *revisionRow) ID() string           { return r.GetName() }
-func (r *revisionRow) GetNamespace() string { return "" }
-func (r *revisionRow) GetName() string      { return strconv.FormatInt(r.Number, 10) }
 
 func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type R = *revisionRow
@@ -113,7 +110,8 @@ func revisions(ctx context.Context, env *views.Env, of pane.Object) ([]feed.Row,
 	var rows []feed.Row
 	for _, r := range all {
 		if len(edits.Between(present, history.WithTemplate(of.Kind, r.Template))) > 0 {
-			rows = append(rows, &revisionRow{r, changes.Between(present, history.WithTemplate(of.Kind, r.Template), ctx.Err).What})
+			number := strconv.FormatInt(r.Number, 10)
+			rows = append(rows, &revisionRow{feed.NamedRow{UID: number, Name: number}, r, changes.Between(present, history.WithTemplate(of.Kind, r.Template), ctx.Err).What})
 		}
 	}
 	return rows, err

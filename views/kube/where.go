@@ -28,13 +28,10 @@ func WhereView() views.View {
 
 // verdictRow is what the scheduler's rules say about a node.
 type verdictRow struct {
+	feed.NamedRow
 	schedule.Verdict
 	here bool // the pod runs there
 }
-
-func (v *verdictRow) ID() string           { return v.Node }
-func (v *verdictRow) GetNamespace() string { return "" }
-func (v *verdictRow) GetName() string      { return v.Node }
 
 func (v *verdictRow) word() (string, theme.Style) {
 	switch {
@@ -81,7 +78,7 @@ func newWhere(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			verdicts, unjudged, err := schedule.CouldRun(ctx, env.Hub.EachOfKind, &pod)
 			rows := make([]feed.Row, len(verdicts))
 			for i, v := range verdicts {
-				rows[i] = &verdictRow{Verdict: v, here: v.Node == pod.Spec.NodeName}
+				rows[i] = &verdictRow{NamedRow: feed.NamedRow{UID: v.Node, Name: v.Node}, Verdict: v, here: v.Node == pod.Spec.NodeName}
 			}
 			says := verdictSays(&pod, verdicts)
 			if len(unjudged) > 0 && len(schedule.Fitting(verdicts)) > 0 {

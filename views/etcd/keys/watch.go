@@ -295,10 +295,15 @@ func (p *keyWatch) columns(key string) []list.Column {
 
 // kindOfChange returns the word for a change.
 func kindOfChange(e *keys.Event) (string, theme.Style) {
-	if e.Gap != "" {
+	switch {
+	case e.Gap != "":
 		return "gap", theme.Warn
+	case e.Deleted:
+		return "deleted", theme.Gone
+	case e.Created:
+		return "created", theme.Good
 	}
-	return changed(e.Deleted, e.Created)
+	return "changed", theme.Default
 }
 
 // sizeChange returns the size of a value, and by how much it has grown.
@@ -364,17 +369,6 @@ func (p *keyWatch) drawSummary(a draw.Area) {
 		line.Say(theme.Dim, "from %s", s.Member)
 	}
 	a.Spans(1, 0, a.W()-2, line.Spans)
-}
-
-// changed returns the word for a change, and its style.
-func changed(deleted, created bool) (string, theme.Style) {
-	switch {
-	case deleted:
-		return "deleted", theme.Gone
-	case created:
-		return "created", theme.Good
-	}
-	return "changed", theme.Default
 }
 
 // writerOf returns the name of the writer of an object.

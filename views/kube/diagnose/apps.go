@@ -104,14 +104,11 @@ func whyBroken(a *apps.App) string {
 }
 
 func parts(a *apps.App) string {
-	var b strings.Builder
-	for i, p := range a.Parts {
-		if i > 0 {
-			b.WriteString(" ")
-		}
-		b.WriteString(p.Kind + "/" + p.Name)
+	var all []string
+	for _, p := range a.Parts {
+		all = append(all, p.Kind+"/"+p.Name)
 	}
-	return b.String()
+	return strings.Join(all, " ")
 }
 
 // versions says what runs, and what should.
@@ -158,10 +155,7 @@ func copyOf(words []string) []string { return append([]string{}, words...) }
 
 // appRef opens a view that is restricted to the pods of an application.
 func appRef(view string, a *apps.App) pane.Ref {
-	return pane.Ref{View: view, Namespace: a.Namespace, Where: &pane.Where{Label: "app/" + a.Name, Within: kinds.InNamespace(a.Namespace), Match: func(r feed.Row) bool {
-		p, ok := r.(*kinds.PodRow)
-		return ok && a.Has(p)
-	}}}
+	return pane.Ref{View: view, Namespace: a.Namespace, Where: &pane.Where{Label: "app/" + a.Name, Within: kinds.InNamespace(a.Namespace), Match: list.Of(a.Has)}}
 }
 
 // belowApp opens a view of what belongs to the selected application.

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -98,12 +99,7 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				JSON(func(r feed.Row) any { return r.GetName() }),
 			list.Word("KIND", "kind", func(n N) string { return n.Of.Kind }).WithWidth(11).WithMax(24).WithPriority(1),
 			list.Styled("STATE", "state", func(n N) (string, theme.Style) { return n.State, xrayStyle(n.Level) }).WithWidth(12).WithMax(20).WithPriority(0).Rules(),
-			list.Word("WHY", "why", func(n N) string {
-				if n.Why == "" {
-					return n.How
-				}
-				return n.Why
-			}).WithPriority(5).Flex().WithMin(24).Long(), // below the rows, there is room for it if the names need this
+			list.Word("WHY", "why", func(n N) string { return cmp.Or(n.Why, n.How) }).WithPriority(5).Flex().WithMin(24).Long(), // below the rows, there is room for it if the names need this
 			list.Data("depth", func(n N) any { return len([]rune(n.Prefix)) / 3 }),
 			kube.AgeColumn().OnlyWide(),
 		},

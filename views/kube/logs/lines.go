@@ -201,7 +201,7 @@ func (p *logsPane) sift() {
 	p.view.SetAround(max(0, p.around))
 	p.view.SetFilter(nil)
 	if f := p.lines; !p.Expr.IsEmpty() && p.around >= 0 {
-		p.view.SetFilter(func(l *text.Line) bool { return f.match(l) })
+		p.view.SetFilter(f.match)
 	}
 }
 

@@ -231,10 +231,8 @@ func stackUp(secs []*overviewSection, w, h int, compact bool, open map[string]bo
 		want[i] = len(s.list)
 		if compact && h < lowPane {
 			want[i] = min(s.compact, len(s.list))
-		}
-		give[i] = min(s.always, want[i])
-		if compact && h < lowPane {
-			give[i] = 0
+		} else {
+			give[i] = min(s.always, want[i])
 		}
 		room -= give[i]
 	}
@@ -374,20 +372,10 @@ func (lay *overviewLayout) near(col, row int) (int, bool) {
 
 // show scrolls a column until a row is visible. For the first row, that includes the headings above it.
 func (c *overviewColumn) show(row, h int) {
-	if row < c.top {
-		c.top = row
-	}
-	if row >= c.top+h {
-		c.top = row - h + 1
-	}
+	c.top = max(min(c.top, row), row-h+1)
 	c.top = max(0, min(c.top, len(c.rows)-h))
-	for first := 0; first < len(c.rows); first++ {
-		if c.rows[first].id() != "" {
-			if row == first && row < h {
-				c.top = 0
-			}
-			return
-		}
+	if row < h && row == slices.IndexFunc(c.rows, func(r overviewRow) bool { return r.id() != "" }) {
+		c.top = 0
 	}
 }
 

@@ -2,6 +2,7 @@
 package overview
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -116,20 +117,15 @@ func (p *overview) Sync() bool {
 // layout arranges the newest data and keeps the cursor on its line.
 func (p *overview) layout() {
 	secs := p.data.sections(p.env.Theme, p.env.Now())
-	tops := make([]int, 0, 2)
-	for i := range p.lay.cols {
-		tops = append(tops, p.lay.cols[i].top)
-	}
+	before := p.lay.cols
 	verdict := p.data.verdict(p.env.Theme, secs)
 	if blind(secs) { // the verdict says why, and what to do
 		secs = permitted(secs)
 	}
 	p.lay = arrange(secs, verdict, p.w, p.h, p.open)
-	for i := range p.lay.cols {
+	for i := range min(len(before), len(p.lay.cols)) {
 		c := &p.lay.cols[i]
-		if i < len(tops) {
-			c.top = max(0, min(tops[i], len(c.rows)-p.lay.h))
-		}
+		c.top = max(0, min(before[i].top, len(c.rows)-p.lay.h))
 	}
 	col, row, ok := p.lay.find(p.cursor)
 	if all := p.lay.problems(); !p.moved && len(all) > 0 && (!ok || p.lay.cols[col].rows[row].severity() < all[0].severity) {
@@ -153,12 +149,8 @@ func (p *overview) put(col, row int) {
 
 func (p *overview) Title() pane.Title {
 	t := pane.Title{Name: safe.Lit("overview")}
-	switch {
-	case !p.data.api:
-	case p.ref.Namespace == pane.AllNamespaces:
-		t.Scope = safe.Lit("all namespaces")
-	default:
-		t.Scope = safe.String(p.ref.Namespace)
+	if p.data.api {
+		t.Scope = safe.String(cmp.Or(p.ref.Namespace, "all namespaces"))
 	}
 	return t
 }

@@ -195,10 +195,8 @@ func (d *overviewData) nodesSection(now time.Time) overviewSection {
 		l.detail = kube.JoinDotted(l.detail, fmt.Sprintf("%d %s", n, word))
 	}
 	add(down, theme.Bad, "not ready", pane.Ref{View: "nodes", Filter: "NotReady"})
-	add(c.Pressure, theme.Warn, "under pressure", pane.Ref{View: "nodes", Where: &pane.Where{Label: "under pressure", Match: func(r feed.Row) bool {
-		n, ok := r.(*kinds.NodeRow)
-		return ok && n.Ready && len(n.Conditions) > 0
-	}}})
+	pressed := list.Of(func(n *kinds.NodeRow) bool { return n.Ready && len(n.Conditions) > 0 })
+	add(c.Pressure, theme.Warn, "under pressure", pane.Ref{View: "nodes", Where: &pane.Where{Label: "under pressure", Match: pressed}})
 	add(c.Cordoned, theme.Warn, "cordoned", pane.Ref{View: "nodes", Filter: "SchedulingDisabled"})
 	if c.Total == 0 {
 		l.level, l.detail = theme.Bad, "the cluster has no node"
@@ -250,17 +248,11 @@ func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSecti
 		ref := pane.Ref{View: "pods", Namespace: d.namespace, Filter: pr.Status}
 		if pr.First.CrashLooping(now) { // the status says Running between two crashes
 			ref.Filter = ""
-			ref.Where = &pane.Where{Label: "crash-looping", Match: func(r feed.Row) bool {
-				p, ok := r.(*kinds.PodRow)
-				return ok && p.CrashLooping(time.Now())
-			}}
+			ref.Where = &pane.Where{Label: "crash-looping", Match: list.Of(func(p *kinds.PodRow) bool { return p.CrashLooping(time.Now()) })}
 		}
 		if pr.Class == kinds.PodNotReady {
 			ref.Filter = ""
-			ref.Where = &pane.Where{Label: "not ready", Match: func(r feed.Row) bool {
-				p, ok := r.(*kinds.PodRow)
-				return ok && p.Class == kinds.PodNotReady
-			}}
+			ref.Where = &pane.Where{Label: "not ready", Match: list.Of(func(p *kinds.PodRow) bool { return p.Class == kinds.PodNotReady })}
 		}
 		s.list = append(s.list, overviewLine{id: "problem/" + pr.Status, level: kube.ClassStyle(pr.Class), lead: fmt.Sprint(pr.Count), name: name,
 			status: pr.Status, detail: cmp.Or(pr.First.Unscheduled, pr.First.Message), value: new(int64(pr.Count)), kind: "Pod", ref: &ref})
@@ -302,13 +294,10 @@ func (d *overviewData) workloadsSection(now time.Time) overviewSection {
 func (d *overviewData) namespacesSection(now time.Time) overviewSection {
 	s := overviewSection{key: "namespaces", title: "Namespaces"}
 	st := d.part(watchers.Key{GVR: kinds.Namespaces()})
-	if _, _, _, ok := missing(st); !ok {
+	if _, _, _, ok := missing(st); !ok || len(d.pic.Value.Ending) == 0 {
 		return s
 	}
 	o := d.pic.Value
-	if len(o.Ending) == 0 {
-		return s
-	}
 	s.head = []overviewLine{{id: "namespaces", level: theme.Gone, name: "namespaces", status: fmt.Sprintf("%d terminating", len(o.Ending)),
 		detail: strings.Join(o.Ending, ", "), value: new(int64(len(o.Ending))), total: new(int64(o.Namespaces)), stale: aged(st, now),
 		ref: &pane.Ref{View: "namespaces", Filter: "Terminating"}}}
@@ -316,10 +305,7 @@ func (d *overviewData) namespacesSection(now time.Time) overviewSection {
 }
 
 func (d *overviewData) capacitySection(now time.Time) overviewSection {
-	s := overviewSection{key: "capacity", title: "Capacity: requested of allocatable"}
-	if d.namespace != pane.AllNamespaces {
-		s.title = "Capacity: requested in " + d.namespace + " of allocatable"
-	}
+	s := overviewSection{key: "capacity", title: "Capacity: requested" + kube.InWords(d.namespace) + " of allocatable"}
 	st := d.part(watchers.Key{GVR: kinds.Nodes()}, watchers.Key{GVR: kinds.Pods(), Namespace: d.namespace})
 	if level, status, detail, ok := missing(st); !ok {
 		s.head = []overviewLine{{id: "capacity", level: level, name: "capacity", status: status, detail: kube.JoinWith("needs nodes and pods", ": ", detail)}}
@@ -420,11 +406,7 @@ func eventsOf(w *summary.WarningGroup) *pane.Ref {
 	if w.Event != nil {
 		uid = w.Event.ObjectUID
 	}
-	return &pane.Ref{View: "events", Namespace: ns, Where: &pane.Where{Label: "of " + strings.ToLower(kind) + "/" + name, Match: func(r feed.Row) bool {
-		e, ok := r.(*kinds.EventRow)
-		if !ok || e.About.Kind != kind || e.About.Name != name {
-			return false
-		}
-		return uid == "" || e.ObjectUID == "" || e.ObjectUID == uid
-	}}}
+	return &pane.Ref{View: "events", Namespace: ns, Where: &pane.Where{Label: "of " + strings.ToLower(kind) + "/" + name, Match: list.Of(func(e *kinds.EventRow) bool {
+		return e.About.Kind == kind && e.About.Name == name && (uid == "" || e.ObjectUID == "" || e.ObjectUID == uid)
+	})}}
 }

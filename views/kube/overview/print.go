@@ -3,12 +3,14 @@ package overview
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"fathom/theme"
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/views/list"
 	"fathom/watchers/feed"
+	"fathom/watchers/summary"
 )
 
 // Print implements Printer. It prints an object for each line, with complete lists. status is the state as text, and level is one of ok,
@@ -61,10 +63,8 @@ func (d *overviewData) answered() bool {
 	if d.pic == nil || d.pic.Gen == 0 || d.plane == nil || d.plane.Livez.At.IsZero() || d.plane.Readyz.At.IsZero() {
 		return false
 	}
-	for _, l := range d.plane.Leases {
-		if !l.Found && l.Err == "" {
-			return false
-		}
+	if slices.ContainsFunc(d.plane.Leases, func(l summary.Lease) bool { return !l.Found && l.Err == "" }) {
+		return false
 	}
 	if d.pic.State.Phase != feed.Connecting {
 		for _, st := range d.pic.States {

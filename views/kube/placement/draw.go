@@ -237,10 +237,10 @@ func (p *placement) drawLine(a draw.Area, n *summary.NodePods) {
 		x = a.Text(x, 0, style, t) + 1
 	}
 	p.drawPods(a, x, 0, at-x-1, 1, n.Pods)
+	if n.Missing {
+		return
+	}
 	for i, g := range gauges(n.Requested, n.Node.Allocatable) {
-		if n.Missing {
-			break
-		}
 		g.gauge.LabelW = min(g.gauge.Label.Width(), 9)
 		if widths[i] >= 14 {
 			g.gauge.LabelW = [3]int{7, 9, 7}[i]

@@ -2,6 +2,7 @@
 package placement
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -120,10 +121,7 @@ func (p *placement) goTo(i int) {
 }
 
 func (p *placement) Title() pane.Title {
-	t := pane.Title{Name: safe.Lit("placement"), Scope: safe.Lit("all namespaces"), Filter: safe.String(p.Expr.String())}
-	if p.Opened.Namespace != pane.AllNamespaces {
-		t.Scope = safe.String(p.Opened.Namespace)
-	}
+	t := pane.Title{Name: safe.Lit("placement"), Scope: safe.String(cmp.Or(p.Opened.Namespace, "all namespaces")), Filter: safe.String(p.Expr.String())}
 	if p.snap.Gen == 0 {
 		return t
 	}

@@ -351,10 +351,7 @@ func logOfPod(pod *corev1.Pod, now time.Time) logOf {
 // whyNot says why something could not be read.
 func whyNot(err error, what, namespace string) string {
 	if apierrors.IsForbidden(err) {
-		if namespace != "" {
-			what += " in " + namespace
-		}
-		return "You may not " + what + "."
+		return "You may not " + what + kube.InWords(namespace) + "."
 	}
 	return cluster.Explain(err)
 }

@@ -121,13 +121,14 @@ func aboutPod(s *subject) {
 		s.log = logOf{namespace: o.Namespace, pod: o.Name, container: name}
 	}
 	s.fact("Node", kube.JoinWith(p.Node, ", ", p.IP))
-	if p.Workload.Kind != "" {
-		s.fact("Owner", p.Workload.Kind+" "+p.Workload.Name)
-	}
+	s.owner(p.Workload)
 	s.images(o.Spec.Containers)
 	s.fact("Requests", amounts(p.Requests))
 	s.fact("Limits", amounts(p.Limits))
 }
+
+// owner says to what the object belongs, if to anything.
+func (s *subject) owner(o kinds.ObjectName) { s.fact("Owner", kube.JoinWith(o.Kind, " ", o.Name)) }
 
 // amounts formats CPU and memory, or returns "" if there are none.
 func amounts(a kinds.Amount) string {

@@ -386,15 +386,15 @@ func causeOf(lines []podlogs.Line) int {
 
 // trouble explains in one line why the data is old or missing.
 func (p *preview) trouble(t *sheet) {
-	read := ""
-	switch h := p.env.Hub.Health(); {
+	h, read := p.env.Hub.Health(), ""
+	switch {
 	case p.at.IsZero() && p.listed.row != nil && h.Down:
 		read = "; this is what the list knew then"
 	case !p.at.IsZero():
 		read = "; read " + figure.Age(t.now.Sub(p.at)) + " ago"
 	}
 	style, why := theme.Warn, ""
-	switch h := p.env.Hub.Health(); {
+	switch {
 	case h.Sick:
 		why = strings.ToUpper(h.Why[:1]) + h.Why[1:]
 	case h.Down && h.LastOK.IsZero():

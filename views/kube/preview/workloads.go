@@ -36,9 +36,7 @@ func aboutWorkload(s *subject) {
 		s.fact("Rollout", fmt.Sprintf("%d of %d pods are new", w.Updated, w.Desired))
 	}
 	s.images(containers)
-	if w.Owner.Kind != "" {
-		s.fact("Owner", w.Owner.Kind+" "+w.Owner.Name)
-	}
+	s.owner(w.Owner)
 	s.fact("Selector", w.Selector)
 }
 
@@ -84,9 +82,7 @@ func aboutJob(s *subject) {
 	s.podsOf(j.Namespace, j.Selector)
 	s.add(j.Problem)
 	fields("Backoff limit", "spec.backoffLimit", "Parallelism", "spec.parallelism")(s)
-	if j.Owner.Kind != "" {
-		s.fact("Owner", j.Owner.Kind+" "+j.Owner.Name)
-	}
+	s.owner(j.Owner)
 }
 
 func aboutCronJob(s *subject) {
