@@ -58,9 +58,6 @@ func newSessions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return p, err
 }
 
-// ShowSession opens the view of a session. The ID may be set later, as it is not known before the session begins.
-func ShowSession(r *pane.Ref) tea.Cmd { return func() tea.Msg { return pane.OpenMsg{Ref: *r} } }
-
 // Sync implements Pane. There are a handful of sessions at most.
 func (p *sessions) Sync() bool {
 	all, now := p.Env.Sessions.All()

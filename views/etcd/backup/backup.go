@@ -245,8 +245,5 @@ func (p *backupReport) job(begin func(path string) error) tea.Cmd {
 	return beginJob(p.env, p.ref.Object.Key, begin)
 }
 
-// Click implements Clicker.
-func (p *backupReport) Click(int, int) tea.Cmd { return nil }
-
 // Wheel implements pane.Wheeler.
 func (p *backupReport) Wheel(lines int) tea.Cmd { p.view.Move(lines); return nil }

@@ -129,9 +129,6 @@ func (p *search) drawSyntax(a draw.Area) {
 
 // drawSummary draws the progress, and returns the next line.
 func (p *search) drawSummary(a draw.Area) int {
-	if p.scan == nil {
-		return 0
-	}
 	s := p.status
 	what := detail.Span(theme.Strong, "%s found", figure.Plural(s.Found, "key"))
 	if s.Cut {

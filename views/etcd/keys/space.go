@@ -287,7 +287,7 @@ func (p *space) Print(wide bool) (views.Printed, bool, error) {
 		return views.Printed{}, false, nil
 	case p.snap.Err != nil:
 		return views.Printed{}, false, p.snap.Err
-	case p.scan != nil && p.snap.Done && p.picture != byResource:
+	case p.snap.Done && p.picture != byResource:
 		p.show(byResource, p.at)
 	}
 	out, ready, err := p.Pane.Print(wide)

@@ -122,9 +122,6 @@ func (p *space) drawPlan(a draw.Area) {
 
 // drawSummary draws the progress and the result of the scan, and returns the next line.
 func (p *space) drawSummary(a draw.Area) int {
-	if p.scan == nil {
-		return 0
-	}
 	s := &p.snap
 	y := drawProgress(a, p.Env, s.Progress, endOf(s.Done, s.Stopped, false, s.Err), s.Err, detail.Span(theme.Strong, "%s of keys and values", figure.Bytes(s.All.Bytes())))
 	return y + p.drawDatabase(a, y) + 1

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -236,9 +235,6 @@ func (p *value) Update(msg any) tea.Cmd {
 	}
 	return p.Document.Update(msg)
 }
-
-// ReadAt implements Aged.
-func (p *value) ReadAt() time.Time { return p.At }
 
 // drift says that an object is not stored in the version that the API server prefers for its group. It is empty if it is, or if that is
 // unknown. An object keeps its stored version until it is written again. If the API server stops serving that version, the object can no

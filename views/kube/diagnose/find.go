@@ -73,12 +73,7 @@ func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 // ReadAt implements Aged. What was found is not watched.
-func (p *findList) ReadAt() time.Time {
-	if p.find == nil {
-		return time.Time{}
-	}
-	return p.find.DoneAt()
-}
+func (p *findList) ReadAt() time.Time { return p.find.DoneAt() }
 
 func (p *findList) none(feed.State) string {
 	if p.wanted == "" {

@@ -10,13 +10,14 @@ import (
 	"sync"
 	"time"
 
+	tea "charm.land/bubbletea/v2"
+
 	"fathom/actions"
 	execactions "fathom/actions/exec"
 	"fathom/internal/run"
 	"fathom/internal/vt"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/views/activity"
 	"fathom/views/document"
 )
 
@@ -101,7 +102,7 @@ func (s *shell) begin() uint64 {
 	}
 	x := pane.Session{What: s.what(), Kind: map[string]string{"shell": "shells", "attach": "connections"}[s.view()], Began: s.env.Now(), Status: s.status, End: s.stop, Of: s}
 	at := pane.Ref{View: s.view(), Namespace: s.of.Namespace, Object: s.of}
-	x.Show = activity.ShowSession(&at)
+	x.Show = func() tea.Msg { return pane.OpenMsg{Ref: at} } // with the ID, which is not known before the session begins
 	at.Session = s.env.Sessions.Begin(x)
 	return at.Session
 }

@@ -19,7 +19,10 @@ import (
 	"fathom/watchers/summary"
 )
 
-func (p *placement) draw(a draw.Area, focused bool) {
+func (p *placement) Draw(a draw.Area, focused bool) {
+	if a.W() <= 0 || a.H() <= 0 {
+		return
+	}
 	legend, detail := p.fit(a.W(), a.H())
 	l, nodes := &p.lay, len(p.pic.nodes)
 	if p.pos < nodes {

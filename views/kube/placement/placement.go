@@ -12,7 +12,6 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/keymap"
-	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
@@ -145,12 +144,6 @@ func (p *placement) State() feed.State {
 
 // part returns the state of one of the two sources.
 func (p *placement) part(k watchers.Key) feed.State { return p.snap.States[k] }
-
-func (p *placement) Draw(a draw.Area, focused bool) {
-	if a.W() > 0 && a.H() > 0 {
-		p.draw(a, focused)
-	}
-}
 
 // On implements views.onOne, because nodes and pods have different actions.
 func (p *placement) On() string {
