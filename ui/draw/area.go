@@ -179,6 +179,13 @@ func (a Area) Fill(r Rect, style theme.Style) {
 // Clear fills the whole area with blanks in the default style.
 func (a Area) Clear() { a.Fill(Rect{W: a.r.W, H: a.r.H}, theme.Default) }
 
+// Line draws a horizontal line in row y, from one column up to another.
+func (a Area) Line(from, to, y int, t *theme.Theme) {
+	for x := from; x < to; x++ {
+		a.Glyph(x, y, theme.Border, t.Glyphs().Horizontal)
+	}
+}
+
 // Dim removes the colours of what is drawn, so that what is drawn over it stands out.
 func (a Area) Dim() {
 	for y := range a.r.H {

@@ -72,10 +72,7 @@ func Broken(text string, w, most int) []safe.Text {
 
 // Rule draws a line that contains a title and, at its right end, more text.
 func Rule(a draw.Area, th *theme.Theme, y int, title, right safe.Text) {
-	g := th.Glyphs()
-	for x := range a.W() {
-		a.Glyph(x, y, theme.Border, g.Horizontal)
-	}
+	a.Line(0, a.W(), y, th)
 	row := a.Sub(draw.Rect{X: 2, Y: y, W: a.W() - 4, H: 1})
 	row.Text(0, 0, theme.Title, safe.Sprintf(" %s ", title))
 	if w := right.Width() + 2; !right.IsEmpty() && title.Width()+4+w < row.W() {

@@ -126,8 +126,7 @@ func (p *logsPane) drawLine(a draw.Area, focused bool) int {
 		p.chosen.view.SetLines(allOf(l, p.names.full(l.Prefix)))
 		p.chosen.view.Top()
 	}
-	rule := strings.Repeat(string(p.env.Theme.Glyphs().Horizontal), a.W())
-	a.Text(0, 0, theme.Border, safe.Unmasked(rule))
+	a.Line(0, a.W(), 0, p.env.Theme)
 	hint := " Esc closes · Enter enlarges "
 	if p.chosen.large {
 		hint = " Esc closes · Enter makes it smaller "

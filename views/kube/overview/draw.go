@@ -49,9 +49,7 @@ func (p overviewPainter) column(whole draw.Area, c *overviewColumn) {
 		switch {
 		case r.heading:
 			x := a.Text(1, y, theme.Title, safe.String(r.sec.title)) + 1
-			for ; x < a.W(); x++ {
-				a.Glyph(x, y, theme.Border, g.Horizontal)
-			}
+			a.Line(x, a.W(), y, p.th)
 			continue
 		case r.more > 0:
 			a.Text(overviewGutter+2, y, theme.Dim, safe.Sprintf("and %d more", r.more))

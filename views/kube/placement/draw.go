@@ -167,11 +167,6 @@ func (p *placement) drawZone(a draw.Area, y int, z *placedZone) {
 	th := p.env.Theme
 	x := a.Text(1, y, theme.Title, safe.Bounded(name, 40))
 	x = a.Text(x+1, y, theme.Dim, safe.Sprintf("%s ", figure.Plural(z.to-z.from, "node")))
-	rule := func(to int) {
-		for x++; x < to-1; x++ {
-			a.Glyph(x, y, theme.Border, th.Glyphs().Horizontal)
-		}
-	}
 	gs := gauges(z.requested, z.allocatable)
 	if p.lay.card {
 		for _, g := range gs {
@@ -185,13 +180,13 @@ func (p *placement) drawZone(a draw.Area, y int, z *placedZone) {
 			x = a.Text(x+1, y, theme.Dim, safe.String(g.name+" "))
 			x = a.Text(x, y, level, g.gauge.Label) + 1
 		}
-		rule(a.W() + 1)
+		a.Line(x+1, a.W(), y, th)
 		return
 	}
 	for c := range p.lay.grid.across {
 		at, widths := p.lineColumns(p.lay.cardW - min(p.lay.grid.across-1, 1)*cardGap)
 		at += c * p.lay.cardW
-		rule(at)
+		a.Line(x+1, at-1, y, th)
 		for i, w := range widths {
 			if g := gs[i]; c == 0 && w >= 14 && p.lay.grid.across == 1 {
 				a.Spans(at, y, w, []draw.Span{{Text: safe.String(g.name + " "), Style: theme.Header}, {Text: g.gauge.Label, Style: theme.Dim}})
@@ -331,9 +326,7 @@ func (p *placement) drawPending(a draw.Area, focused bool) {
 	th, now := p.env.Theme, p.env.Now()
 	x := a.Text(1, 0, theme.Title, safe.Lit("Pending"))
 	x = a.Text(x+1, 0, theme.Dim, safe.Sprintf("%s without a node", figure.Plural(len(p.pic.pending), "pod")))
-	for x++; x < a.W(); x++ {
-		a.Glyph(x, 0, theme.Border, th.Glyphs().Horizontal)
-	}
+	a.Line(x+1, a.W(), 0, th)
 	shown := p.pic.pending[p.lay.ptop:min(len(p.pic.pending), p.lay.ptop+p.lay.pendH)]
 	names := 0
 	for _, pod := range shown {
