@@ -28,7 +28,7 @@ func sessionsView() views.View {
 type sessions struct {
 	*list.Pane
 	board *feed.StaticSource
-	seen  []sessionRow
+	seen  []*sessionRow
 }
 
 type sessionRow struct {
@@ -61,18 +61,14 @@ func newSessions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 // Sync implements Pane. There are a handful of sessions at most.
 func (p *sessions) Sync() bool {
 	all, now := p.Env.Sessions.All()
-	same := func(a sessionRow, b sessionRow) bool { return a.Session.ID == b.Session.ID && a.status == b.status }
-	fresh := make([]sessionRow, len(all))
+	same := func(a, b *sessionRow) bool { return a.Session.ID == b.Session.ID && a.status == b.status }
+	fresh := make([]*sessionRow, len(all))
 	for i := range all {
-		fresh[i] = sessionRow{all[i], now[i]}
+		fresh[i] = &sessionRow{all[i], now[i]}
 	}
 	if !slices.EqualFunc(fresh, p.seen, same) {
 		p.seen = fresh
-		rows := make([]feed.Row, len(fresh))
-		for i := range fresh {
-			rows[i] = &fresh[i]
-		}
-		p.board.Set(feed.State{Phase: feed.Live}, rows...)
+		p.board.Set(feed.State{Phase: feed.Live}, feed.AsRows(fresh)...)
 	}
 	return p.Pane.Sync()
 }

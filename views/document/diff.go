@@ -50,6 +50,15 @@ func DiffLines(d codec.Difference, most int) []string {
 	return out
 }
 
+// DialogDiff returns a comparison in colours, of limited length, for a dialog.
+func DialogDiff(d codec.Difference) (out [][]draw.Span) {
+	const most = 5000
+	for _, l := range DiffLines(d, most) {
+		out = append(out, DiffSpans(l))
+	}
+	return out
+}
+
 // DiffSpans colours a line of a diff.
 func DiffSpans(s string) []draw.Span {
 	style := theme.Default

@@ -216,9 +216,6 @@ func normal(m map[string]any) (map[string]any, error) {
 	return o, nil
 }
 
-// maxDiff limits the length of a diff in a dialog.
-const maxDiff = 5000
-
 // effectLines returns the diff of an object: what the user has changed, and what the API server adds to it.
 func effectLines(ctx context.Context, e actions.Effect, key string) [][]draw.Span {
 	out := difference(ctx, key, e.Before, e.Wanted)
@@ -229,16 +226,13 @@ func effectLines(ctx context.Context, e actions.Effect, key string) [][]draw.Spa
 }
 
 // difference compares two versions of an object.
-func difference(ctx context.Context, key string, before, after map[string]any) (out [][]draw.Span) {
+func difference(ctx context.Context, key string, before, after map[string]any) [][]draw.Span {
 	a, errA := encoded(before)
 	b, errB := encoded(after)
 	if errA != nil || errB != nil || bytes.Equal(a, b) {
 		return nil
 	}
-	for _, l := range document.DiffLines(codec.Diff(key, a, b, codec.Options{Err: ctx.Err}), maxDiff) {
-		out = append(out, document.DiffSpans(l))
-	}
-	return out
+	return document.DialogDiff(codec.Diff(key, a, b, codec.Options{Err: ctx.Err}))
 }
 
 func encoded(o map[string]any) ([]byte, error) {

@@ -71,13 +71,11 @@ func ResourceViews() []views.View {
 		if k.Uses != nil {
 			keys = TopKeys()
 		}
-		if k.GVR == kinds.Pods() {
-			keys = append(keys, RestartsKey(), addressKey())
-		}
 		if slices.Contains(execactions.ForwardPorts(nil).Resources, k.GVR.Resource) {
 			k.Keys = append(slices.Clone(k.Keys), exec.ForwardKeys()...)
 		}
 		if k.GVR == kinds.Pods() {
+			keys = append(keys, RestartsKey(), addressKey())
 			k.Keys = append(k.Keys, exec.CopyKey())
 		}
 		out = append(out, views.View{Keys: keys,
@@ -177,9 +175,7 @@ func podKind() Kind {
 			list.Word("MESSAGE", "message", func(p P) string { return cmp.Or(p.Unscheduled, p.Message) }).WithWidth(30).Flex().Long().OnlyWide(),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
-			p := r.(P)
-			return pane.Ref{View: "containers", Namespace: p.Namespace, Object: pane.Object{GVR: kinds.Pods(), Kind: "Pod",
-				Namespace: p.Namespace, Name: p.Name, UID: p.UID, Containers: containersOf(p)}}, true
+			return pane.Ref{View: "containers", Namespace: r.GetNamespace(), Object: ObjectOf(kinds.ResourceOf(kinds.Pods()), r)}, true
 		},
 	}
 }
@@ -301,10 +297,7 @@ func taintColumn() list.Column {
 
 // Taints writes taints in one cell.
 func Taints(ts []kinds.Taint) string {
-	if len(ts) == 0 {
-		return "-"
-	}
-	return strings.Join(TaintList(ts), ",")
+	return cmp.Or(strings.Join(TaintList(ts), ","), "-")
 }
 
 // TaintList writes each taint as kubectl does.

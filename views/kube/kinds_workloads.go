@@ -150,9 +150,7 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 			list.Word("STRATEGY", "strategy", func(w W) string { return w.Strategy }).OnlyWide(),
 			owner,
 		},
-		Down: func(r feed.Row) (pane.Ref, bool) {
-			return PodsOfWorkload(r.(W))
-		},
+		Down: podsBelow,
 	}
 }
 
@@ -237,10 +235,7 @@ func jobKind() Kind {
 			ownerColumn(func(j J) kinds.ObjectName { return j.Owner }).WithPriority(5),
 			list.Word("PROBLEM", "problem", func(j J) string { return j.Problem }).WithPriority(4).Flex().WithMin(16).Long(),
 		},
-		Down: func(r feed.Row) (pane.Ref, bool) {
-			j := r.(J)
-			return PodsOf(j.Namespace, "job/"+j.Name, j.Selector)
-		},
+		Down: podsBelow,
 	}
 }
 

@@ -179,13 +179,9 @@ func (p *Resource) CrossCheck() tea.Cmd { return views.WithObject(p, p.Env.Cross
 func ObjectOf(k kinds.Resource, r feed.Row) pane.Object {
 	o := pane.Object{GVR: k.GVR, Kind: k.Kind, Namespace: r.GetNamespace(), Name: r.GetName(), UID: r.ID()}
 	if pod, ok := r.(*kinds.PodRow); ok {
-		o.Containers = containersOf(pod)
+		o.Containers = strings.Trim(string(pod.InitContainers)+","+string(pod.Containers), ",")
 	}
 	return o
-}
-
-func containersOf(p *kinds.PodRow) string {
-	return strings.Trim(string(p.InitContainers)+","+string(p.Containers), ",")
 }
 
 // enter opens what is below a row, such as its pods, or its YAML.

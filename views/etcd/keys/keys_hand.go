@@ -274,11 +274,9 @@ func (p *keyTree) Print(bool) (views.Printed, bool, error) {
 		if !p.passes(c) {
 			continue
 		}
-		count, name := fmt.Sprint(c.Count), c.Name
+		count, name := "-", c.Name
 		if !c.Leaf {
-			name += codec.Separator
-		} else {
-			count = "-"
+			count, name = fmt.Sprint(c.Count), name+codec.Separator
 		}
 		out.Rows = append(out.Rows, []string{name, count, c.Key})
 		out.Values = append(out.Values, []any{c.Name, c.Key, c.Count, c.Leaf, []byte(c.Key)})

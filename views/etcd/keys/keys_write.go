@@ -185,9 +185,6 @@ func oneLine(value []byte) bool {
 	return len(value) <= maxLine && safe.Bytes(value).String() == string(value) && !bytes.ContainsFunc(value, unicode.IsControl)
 }
 
-// maxDetail limits the length of a diff in a dialog.
-const maxDetail = 5000
-
 // keyDetail returns the diff between the current and the new value of a key, decoded and masked. It does not ask a server. If the key has
 // changed since it was read, it returns nothing, because the preview says so.
 func keyDetail(ctx context.Context, e *views.Env, a actions.Action, t actions.Target, input string) [][]draw.Span {
@@ -208,10 +205,7 @@ func keyDetail(ctx context.Context, e *views.Env, a actions.Action, t actions.Ta
 	if before != nil && after != nil && d.Old.Format != d.New.Format {
 		out = append(out, document.DiffSpans(fmt.Sprintf("# it is %s now and will be %s", d.Old.Format, d.New.Format)))
 	}
-	for _, l := range document.DiffLines(d, maxDetail) {
-		out = append(out, document.DiffSpans(l))
-	}
-	return out
+	return append(out, document.DialogDiff(d)...)
 }
 
 // changedSince shows the current value of a key, masked, if the draft was made from an earlier one.

@@ -242,10 +242,8 @@ func (p *members) leadershipFacts(f *detail.Facts, l *etcd.Leadership, follows b
 		style = theme.Bad
 	}
 	f.Text(l.At.Format("15:04:05"), style, fmt.Sprintf("term %d: %s, %s ago", l.Term, leadershipText(l), figure.Age(max(0, now.Sub(l.At)))))
-	if l.First {
-		return
-	}
 	switch {
+	case l.First:
 	case len(l.Before) > 0:
 		f.Text("   before", theme.Warn, l.Before[0])
 		f.Text("", theme.Default, l.Before[1:]...)

@@ -135,7 +135,7 @@ func ForwardsView() views.View {
 type forwards struct {
 	*list.Pane
 	board *feed.StaticSource
-	seen  []forwardRow
+	seen  []*forwardRow
 	state feed.State
 }
 
@@ -211,17 +211,17 @@ func newForwards(env *views.Env, r pane.Ref) (pane.Pane, error) {
 
 // Sync implements Pane. There are a handful of forwards.
 func (p *forwards) Sync() bool {
-	var fresh []forwardRow
+	var fresh []*forwardRow
 	for _, f := range p.Env.Forwards.All() {
-		fresh = append(fresh, forwardRow{Target: f.Target, port: f.Port, live: f, now: f.Status()})
+		fresh = append(fresh, &forwardRow{Target: f.Target, port: f.Port, live: f, now: f.Status()})
 	}
 	for _, s := range p.Env.Memory.Forwards() {
 		ports, err := forward.ParsePorts(s.Port)
 		if err != nil || len(ports) != 1 { // the file is not ours alone
 			continue
 		}
-		row := forwardRow{Target: forward.Target{GroupVersionResource: watchers.GVR(s.Group, s.Version, s.Resource), Kind: s.Kind, Namespace: s.Namespace, Name: s.Name}, port: ports[0], as: s.As}
-		if i := slices.IndexFunc(fresh, func(f forwardRow) bool { return f.ID() == row.ID() }); i >= 0 {
+		row := &forwardRow{Target: forward.Target{GroupVersionResource: watchers.GVR(s.Group, s.Version, s.Resource), Kind: s.Kind, Namespace: s.Namespace, Name: s.Name}, port: ports[0], as: s.As}
+		if i := slices.IndexFunc(fresh, func(f *forwardRow) bool { return f.ID() == row.ID() }); i >= 0 {
 			fresh[i].as = s.As
 		} else {
 			fresh = append(fresh, row)
@@ -232,13 +232,9 @@ func (p *forwards) Sync() bool {
 		h := hub.Health()
 		state = feed.State{Phase: feed.Stale, Since: h.LastOK, Why: h.Why}
 	}
-	if !slices.Equal(fresh, p.seen) || state != p.state {
+	if !slices.EqualFunc(fresh, p.seen, func(a, b *forwardRow) bool { return *a == *b }) || state != p.state {
 		p.seen, p.state = fresh, state
-		rows := make([]feed.Row, len(fresh))
-		for i := range fresh {
-			rows[i] = &fresh[i]
-		}
-		p.board.Set(state, rows...)
+		p.board.Set(state, feed.AsRows(fresh)...)
 	}
 	return p.Pane.Sync()
 }
