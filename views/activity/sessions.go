@@ -1,3 +1,4 @@
+// Package activity has the views of what fathom itself has done and is doing: the journal of changes, and the sessions.
 package activity
 
 import (
@@ -91,3 +92,6 @@ func (p *sessions) end() tea.Cmd {
 	}
 	return nil
 }
+
+// Views returns the views that belong to neither Kubernetes nor etcd.
+func Views() []views.View { return []views.View{sessionsView(), journalView(), changeView()} }

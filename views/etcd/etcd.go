@@ -3,17 +3,25 @@
 package etcd
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/actions"
+	"fathom/internal/figure"
+	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
 )
 
 // StoredAs describes the version and the format in which an object is stored.
@@ -65,4 +73,113 @@ func MemberTarget(m *etcd.MemberRow) actions.Target {
 			"peerURLs": strings.Join(m.PeerURLs, ","),
 		},
 	}
+}
+
+// States compares a key at two revisions.
+type States struct {
+	old, new keys.KV // without their values
+	Diff     codec.Difference
+	base     int64  // the revision of old
+	Note     string // why one of them is not known
+}
+
+// ReadStates reads a key at two revisions and compares them. If base is 0, it is the revision before the last change. It is not an error
+// if the key did not exist at one of them, or if base was compacted; then the note says so.
+func ReadStates(ctx context.Context, reader *keys.Reader, key string, revision, base int64) (States, error) {
+	var s States
+	var err error
+	if s.new, err = reader.GetAt(ctx, key, revision); err != nil && !errors.Is(err, keys.ErrNoKey) {
+		return s, err
+	}
+	if base == 0 {
+		base = cmp.Or(s.new.ModRevision, revision) - 1
+	}
+	s.base = base
+	after := s.new.Value
+	before := after
+	switch s.old, err = reader.GetAt(ctx, key, base); {
+	case base == 0 || errors.Is(err, keys.ErrNoKey):
+		before = nil
+	case errors.Is(err, rpctypes.ErrCompacted):
+		s.Note = fmt.Sprintf("The version before revision %d is gone, because etcd was compacted.", base+1)
+	case err != nil:
+		return s, err
+	default:
+		before = s.old.Value
+	}
+	views.Formatting(ctx)
+	s.Diff = codec.Diff(key, before, after, codec.Options{Prefix: reader.Prefix(), Err: ctx.Err})
+	s.old.Value, s.new.Value = nil, nil
+	return s, nil
+}
+
+// PreviewLines limits the length of a diff next to a table.
+const PreviewLines = 400
+
+// Lines returns the diff for the space next to a table.
+func (s *States) Lines() []string {
+	lines := document.DiffLines(s.Diff, PreviewLines)
+	if s.Note != "" {
+		lines = append([]string{"# " + s.Note}, lines...)
+	}
+	return lines
+}
+
+// stateLine says which revision one side of a diff shows.
+func stateLine(sign string, kv keys.KV, d codec.Decoded, at int64) string {
+	if kv.ModRevision == 0 {
+		if sign == "---" {
+			return fmt.Sprintf("%s did not exist yet at revision %d", sign, at)
+		}
+		return fmt.Sprintf("%s deleted at revision %d", sign, at)
+	}
+	what := string(d.Format)
+	if d.Kind != "" {
+		what = d.APIVersion + " " + d.Kind
+	}
+	return fmt.Sprintf("%s revision %d, version %d, %s", sign, kv.ModRevision, kv.Version, what)
+}
+
+// between says which revisions are compared. at is the one that the newer state was read at.
+func (s *States) between(at int64) string {
+	was, is := s.old.ModRevision, s.new.ModRevision
+	switch {
+	case is == 0:
+		return fmt.Sprintf("deleted at %d", at)
+	case was == 0 && s.Note == "":
+		return fmt.Sprintf("created at %d", is)
+	case was == 0:
+		return fmt.Sprintf("at %d", is)
+	}
+	return fmt.Sprintf("from %d to %d", was, is)
+}
+
+func DiffView() views.View {
+	return views.View{Name: "diff", Object: true, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Etcd, Open: newDiff}
+}
+
+// newDiff returns the pane that compares a key at two revisions.
+func newDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
+	reader := keys.NewReader(env.Cluster.Etcd())
+	return document.New(env, r, document.DiffSpans, func(ctx context.Context, _ string) (document.Page, error) {
+		s, err := ReadStates(ctx, reader, r.Object.Key, r.Object.Revision, r.Object.Base)
+		if err != nil {
+			return document.Page{}, err
+		}
+		var out []string
+		if s.Note != "" {
+			out = append(out, "# "+s.Note)
+		} else {
+			out = append(out, stateLine("---", s.old, s.Diff.Old, s.base))
+		}
+		out = append(out, stateLine("+++", s.new, s.Diff.New, r.Object.Revision))
+		switch {
+		case s.Note != "": // there is nothing to compare with
+		case s.Diff.Equal:
+			out = append(out, "# The two are equal, byte for byte.")
+		default:
+			out = append(out, fmt.Sprintf("# %s removed, %s added", figure.Plural(s.Diff.Removed, "line"), figure.Plural(s.Diff.Added, "line")))
+		}
+		return document.Page{Text: strings.Join(append(out, document.DiffLines(s.Diff, 0)...), "\n"), At: s.between(r.Object.Revision)}, nil
+	}), nil
 }
