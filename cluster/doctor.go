@@ -97,7 +97,9 @@ type AccessReport struct {
 // second. It changes nothing, and works in read-only mode too. It checks permissions for one namespace or, if it is
 // empty, for all of them.
 func Doctor(ctx context.Context, c *Cluster, namespace string) Report {
-	d := &doctor{c: c, namespace: namespace}
+	d := &doctor{c: c, namespace: namespace, Report: Report{
+		ReadOnly: c.ReadOnly(), Identity: c.identity, Certificates: []CertificateReport{}, Access: []AccessReport{}, Missing: append([]Missing{}, c.missing...),
+	}}
 	var wg sync.WaitGroup
 	if c.kube != nil {
 		wg.Go(func() { d.kube(ctx) })
@@ -108,36 +110,29 @@ func Doctor(ctx context.Context, c *Cluster, namespace string) Report {
 	wg.Go(func() { c.Recognize(ctx) })
 	wg.Wait()
 	d.recognized(c.Recognition())
-	r := Report{
-		ReadOnly: c.ReadOnly(), Identity: c.identity, Kubernetes: d.kubeReport, Etcd: d.etcdReport,
-		Certificates: []CertificateReport{}, Access: []AccessReport{}, Missing: []Missing{},
+	slices.SortFunc(d.Certificates, func(a, b CertificateReport) int { return strings.Compare(a.Use+a.Source, b.Use+b.Source) })
+	if !d.reachable() {
+		d.Problem = d.problem()
 	}
-	r.Certificates = append(r.Certificates, d.certs...)
-	slices.SortFunc(r.Certificates, func(a, b CertificateReport) int { return strings.Compare(a.Use+a.Source, b.Use+b.Source) })
-	r.Access = append(r.Access, d.accessReport...)
-	r.Missing = append(r.Missing, c.missing...)
-	if !r.reachable() {
-		r.Problem = d.problem()
-	}
-	return r
+	return d.Report
 }
 
 // recognized adds the cluster's identity to the report. It only compares what the API server and etcd say now, not what
 // is remembered.
 func (d *doctor) recognized(r *Recognition) {
-	if d.kubeReport != nil {
-		d.kubeReport.ClusterUID, d.kubeReport.Changed = r.Kube.UID, r.Changed()
+	if d.Kubernetes != nil {
+		d.Kubernetes.ClusterUID, d.Kubernetes.Changed = r.Kube.UID, r.Changed()
 	}
-	if d.etcdReport == nil {
+	if d.Etcd == nil {
 		return
 	}
-	d.etcdReport.ClusterUID, d.etcdReport.Elsewhere, d.etcdReport.SameCluster = r.Etcd.UID, r.Elsewhere(), "unknown"
+	d.Etcd.ClusterUID, d.Etcd.Elsewhere, d.Etcd.SameCluster = r.Etcd.UID, r.Elsewhere(), "unknown"
 	switch {
 	case r.Kube.State == Silent:
 	case r.Verdict() == Same:
-		d.etcdReport.SameCluster = "yes"
+		d.Etcd.SameCluster = "yes"
 	case r.Verdict() == Different:
-		d.etcdReport.SameCluster = "no"
+		d.Etcd.SameCluster = "no"
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"fathom/internal/plain"
@@ -66,8 +67,8 @@ func (r Report) sections() []section {
 	}
 	if len(r.Access) > 0 {
 		s := section{rows: [][]string{{"MAY I", "", "IN NAMESPACE", "", "FOR"}}}
-		if why, all := r.unanswered(); all {
-			s.note("nobody answered: ", why)
+		if !slices.ContainsFunc(r.Access, func(a AccessReport) bool { return a.Error == "" }) {
+			s.note("nobody answered: ", r.Access[0].Error)
 		} else {
 			for _, a := range r.Access {
 				s.row(a.Verb, a.Resource, a.where(), a.answer(), a.For)
@@ -154,13 +155,3 @@ func (a AccessReport) answer() string {
 }
 
 func latency(ms float64) string { return fmt.Sprintf("%.1f ms", ms) }
-
-// unanswered reports whether none of the questions about permissions was answered, and why the first one was not.
-func (r *Report) unanswered() (why string, all bool) {
-	for _, a := range r.Access {
-		if a.Error == "" {
-			return "", false
-		}
-	}
-	return r.Access[0].Error, true
-}

@@ -22,12 +22,8 @@ type doctor struct {
 	c         *Cluster
 	namespace string // for the questions about permissions; empty for all
 
-	kubeReport   *KubeReport
-	etcdReport   *EtcdReport
-	accessReport []AccessReport
-
-	mu    sync.Mutex
-	certs []CertificateReport
+	Report
+	mu sync.Mutex // for the certificates; each of the other parts has one goroutine
 }
 
 // soon is how long before its expiry a certificate is reported as expiring soon.
@@ -52,13 +48,13 @@ func (d *doctor) cert(use, source string, leaf *x509.Certificate) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.certs = append(d.certs, r)
+	d.Certificates = append(d.Certificates, r)
 }
 
 func (d *doctor) kube(ctx context.Context) {
 	k := d.c.kube
 	r := &KubeReport{Server: d.c.identity.Server, Source: d.c.identity.Source}
-	d.kubeReport = r
+	d.Kubernetes = r
 	d.cert(k.cert.use, k.cert.source, k.cert.leaf)
 	began := time.Now()
 	err := d.greet(ctx, k)
@@ -125,7 +121,7 @@ func (d *doctor) etcd(ctx context.Context) {
 	}
 	members := e.Members()
 	r := &EtcdReport{Source: e.source, Prefix: e.FindPrefix(ctx), Endpoints: make([]EndpointReport, len(members))}
-	d.etcdReport = r
+	d.Etcd = r
 	for a := range Ask(ctx, members, func(ctx context.Context, m *Member) (EndpointReport, error) { return d.endpoint(ctx, m, known), nil }) {
 		r.Endpoints[slices.Index(members, a.From)] = a.Said
 	}
@@ -208,7 +204,7 @@ var needs = []struct {
 var clusterWide = []string{"nodes", "namespaces"}
 
 func (d *doctor) access(ctx context.Context) {
-	out := make([]AccessReport, len(needs))
+	d.Access = make([]AccessReport, len(needs))
 	var wg sync.WaitGroup
 	for i, n := range needs {
 		wg.Go(func() {
@@ -227,21 +223,20 @@ func (d *doctor) access(ctx context.Context) {
 				r.Error = Explain(err)
 			}
 			r.Allowed = dec.Allowed
-			out[i] = r
+			d.Access[i] = r
 		})
 	}
 	wg.Wait()
-	d.accessReport = out
 }
 
 // problem says in one line why nothing can be shown.
 func (d *doctor) problem() string {
 	var parts []string
-	if d.kubeReport != nil {
-		parts = append(parts, fmt.Sprintf("API server %s: %s", d.kubeReport.Server, d.kubeReport.Error))
+	if d.Kubernetes != nil {
+		parts = append(parts, fmt.Sprintf("API server %s: %s", d.Kubernetes.Server, d.Kubernetes.Error))
 	}
-	if d.etcdReport != nil {
-		for _, e := range d.etcdReport.Endpoints {
+	if d.Etcd != nil {
+		for _, e := range d.Etcd.Endpoints {
 			parts = append(parts, fmt.Sprintf("etcd %s: %s", e.Endpoint, e.Error))
 		}
 	}
