@@ -44,12 +44,9 @@ func (o Options) Contexts() ([]ContextInfo, error) {
 // was started, not on a result of WithContext, so that everything is there again when switching back.
 func (o Options) WithContext(name string) Options {
 	current := ""
-	if list, err := o.Contexts(); err == nil {
-		for _, c := range list {
-			if c.Current {
-				current = c.Name
-			}
-		}
+	list, _ := o.Contexts()
+	if i := slices.IndexFunc(list, func(c ContextInfo) bool { return c.Current }); i >= 0 {
+		current = list[i].Name
 	}
 	o.Flags = copyFlags(o.Flags)
 	o.Flags.Context = &name

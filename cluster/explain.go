@@ -183,8 +183,7 @@ func Explain(err error) string {
 		return "the server closed the connection without an answer"
 	case !ok:
 		return text
-	}
-	if f == FaultForbidden {
+	case f == FaultForbidden:
 		return a + ": " + text
 	}
 	return a + " (" + root(text) + ")"

@@ -21,12 +21,13 @@ const callTimeout = 5 * time.Second
 
 // Kube is an API server. All clients share one guarded HTTP client.
 type Kube struct {
-	cfg   *rest.Config
-	http  *http.Client
-	typed *kubernetes.Clientset
-	dyn   *dynamic.DynamicClient
-	cert  certificate // our client certificate, if the kubeconfig has one
-	login *plugin     // nil if client-go handles the credentials
+	cfg    *rest.Config
+	server *url.URL
+	http   *http.Client
+	typed  *kubernetes.Clientset
+	dyn    *dynamic.DynamicClient
+	cert   certificate // our client certificate, if the kubeconfig has one
+	login  *plugin     // nil if client-go handles the credentials
 
 	access    *utilcache.LRUExpireCache // caches Decisions by Access
 	resources resourceCache
@@ -49,7 +50,7 @@ func newKube(cfg *rest.Config, g *guard.Guard, log io.Writer) (*Kube, error) {
 		return nil, err
 	}
 	cfg.Wrap(func(rt http.RoundTripper) http.RoundTripper { return g.Transport(rt, base) })
-	k := &Kube{cfg: cfg, login: login, access: utilcache.NewLRUExpireCache(accessSize)}
+	k := &Kube{cfg: cfg, server: base, login: login, access: utilcache.NewLRUExpireCache(accessSize)}
 	if k.http, err = k.ClientFor(cfg); err != nil {
 		return nil, err
 	}
@@ -89,13 +90,7 @@ func (k *Kube) ClientFor(cfg *rest.Config) (*http.Client, error) {
 func (k *Kube) HTTP() *http.Client { return k.http }
 
 // Server returns the URL of the API server, including its path.
-func (k *Kube) Server() *url.URL {
-	u, _, err := rest.DefaultServerUrlFor(k.cfg)
-	if err != nil { // newKube has already parsed it
-		return &url.URL{Host: k.cfg.Host}
-	}
-	return u
-}
+func (k *Kube) Server() *url.URL { return new(*k.server) }
 
 // Typed returns the client for built-in kinds. It uses protobuf.
 func (k *Kube) Typed() kubernetes.Interface { return k.typed }

@@ -75,11 +75,9 @@ func loadKube(o Options) (*kubeSource, error) {
 		src.explicit = explicit
 		return src, nil
 	}
-	var p *kubeProblem
-	if !errors.As(err, &p) {
-		if !clientcmd.IsEmptyConfig(err) && !errors.Is(err, genericclioptions.ErrEmptyConfig) {
-			p = &kubeProblem{why: "the kubeconfig cannot be used: " + oneLine(err.Error()), fix: fixKube}
-		}
+	p, ok := errors.AsType[*kubeProblem](err)
+	if !ok && !clientcmd.IsEmptyConfig(err) && !errors.Is(err, genericclioptions.ErrEmptyConfig) {
+		p = &kubeProblem{why: "the kubeconfig cannot be used: " + oneLine(err.Error()), fix: fixKube}
 	}
 	if p != nil {
 		p.explicit = explicit
@@ -267,11 +265,7 @@ func clientCertificate(cfg *rest.Config) (certificate, error) {
 func readableFile(file string) error {
 	f, err := os.Open(file)
 	if err != nil {
-		var pe *fs.PathError
-		if errors.As(err, &pe) {
-			return fmt.Errorf("%s cannot be read: %w", file, pe.Err)
-		}
-		return err
+		return fmt.Errorf("%s cannot be read: %w", file, errors.Unwrap(err)) // without "open FILE"
 	}
 	defer f.Close()
 	if st, err := f.Stat(); err == nil && st.IsDir() {

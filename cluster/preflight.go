@@ -187,8 +187,6 @@ func handshake(ctx context.Context, u *url.URL, cfg *tls.Config) (*tls.Connectio
 	}
 	stop := context.AfterFunc(ctx, func() { _ = tc.SetReadDeadline(time.Now()) })
 	defer stop()
-	if _, err := tc.Read(make([]byte, 1)); err != nil {
-		return &state, err
-	}
-	return &state, nil
+	_, err = tc.Read(make([]byte, 1))
+	return &state, err
 }

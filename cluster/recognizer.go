@@ -295,13 +295,7 @@ func choose(signs []etcdSign, kube string) etcdSign {
 		}
 		return 0
 	}
-	best := signs[0]
-	for _, s := range signs[1:] {
-		if rank(s) > rank(best) {
-			best = s
-		}
-	}
-	return best
+	return slices.MaxFunc(signs, func(a, b etcdSign) int { return rank(a) - rank(b) })
 }
 
 // newer returns what is known after another attempt.

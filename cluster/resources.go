@@ -35,12 +35,7 @@ func (r Resource) GVK() schema.GroupVersionKind {
 }
 
 // FullName returns "deployments.apps" or, for the core group, "pods".
-func (r Resource) FullName() string {
-	if r.Group == "" {
-		return r.Name
-	}
-	return r.Name + "." + r.Group
-}
+func (r Resource) FullName() string { return r.GVR().GroupResource().String() }
 
 // GroupFailure is an API group that could not be discovered, usually because an aggregated API server is down.
 type GroupFailure struct {
