@@ -13,13 +13,12 @@ import (
 	"sync"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
-
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"fathom/cluster/discover"
 	"fathom/cluster/guard"
@@ -292,4 +291,25 @@ func (e *Etcd) close() {
 	for _, m := range e.members {
 		_ = m.client.Close()
 	}
+}
+
+// Move is a leadership transfer that fathom has requested.
+type Move struct {
+	To uint64 // member ID
+	At time.Time
+}
+
+// NoteMove records a leadership transfer. Call it before the request, so that the timeline of leaders can say why the
+// leader changed.
+func (e *Etcd) NoteMove(to uint64) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.move = Move{to, time.Now()}
+}
+
+// LastMove returns the last leadership transfer that fathom has requested, or the zero Move.
+func (e *Etcd) LastMove() Move {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.move
 }

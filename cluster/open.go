@@ -2,10 +2,13 @@ package cluster
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/client-go/rest"
 
@@ -150,3 +153,46 @@ func oneLine(s string) string { return strings.Join(strings.Fields(mask.Text(s))
 
 // request is what net/http writes before the cause of an error.
 var request = regexp.MustCompile(`\b(Get|Head|Post|Put|Patch|Delete) "[^"]*": `)
+
+// OpenEtcd is like [Open] for an etcd whose options are complete. It does not look at kubeconfigs, the environment or
+// the node's files, and is always read-only. It is used for the temporary member of a restore drill.
+func OpenEtcd(o EtcdOptions) (*Cluster, error) {
+	o.Env = func(string) string { return "" }
+	c := &Cluster{opt: Options{ReadOnly: true, Etcd: o}, guard: guard.New(true), recognizer: newRecognizer(nil)}
+	if err := c.openEtcd(); err != nil {
+		return nil, err
+	}
+	if c.etcd == nil {
+		c.Close()
+		return nil, errors.New("no endpoint of etcd was given")
+	}
+	return c, nil
+}
+
+// TakeEtcd gives a cluster that was opened without an etcd the one that o finds, if it belongs to this cluster. Use it
+// after switching contexts: the etcd that was given or found on this machine may belong to either context. free means
+// that the first context's API server has never answered, so there is no proof that the etcd belongs to it; in that
+// case, the etcd is used unless something suggests otherwise. The result is in [Cluster.Etcd] and [Cluster.Missing].
+// Call TakeEtcd before anything else uses the cluster.
+func (c *Cluster) TakeEtcd(ctx context.Context, o EtcdOptions, free bool) {
+	if c.etcd != nil || o.Disabled {
+		return
+	}
+	without := c.opt.Etcd
+	c.opt.Etcd = o
+	c.missing = slices.DeleteFunc(c.missing, func(m Missing) bool { return m.What == WhatEtcd })
+	if err := c.openEtcd(); err != nil {
+		c.withoutEtcd(err.Error(), "give --etcd-endpoints")
+	}
+	if c.etcd == nil {
+		return
+	}
+	r := c.Recognize(ctx)
+	if v := r.Verdict(); v == Same || free && v != Different {
+		return
+	}
+	c.etcd.close()
+	c.etcd, c.opt.Etcd = nil, without
+	c.withoutEtcd("what was given or found is "+r.OfEtcd(time.Now()), "start fathom with --context "+c.identity.Context+" and its --etcd-endpoints")
+	c.recognizer.learn(func(r *Recognition) { r.Etcd, r.EtcdID, r.endpoints = Sign{}, 0, "" })
+}
