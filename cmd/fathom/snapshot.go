@@ -51,10 +51,15 @@ func oneFile(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// snapshotFlags adds the flags that all snapshot commands have.
-func snapshotFlags(cmd *cobra.Command, out *string, timeout *time.Duration) {
-	outputFlag(cmd, out, "table", "json")
-	cmd.Flags().DurationVar(timeout, "timeout", 24*time.Hour, "how long it may take; a large etcd on a slow disk needs many minutes")
+// snapshotCommand completes a command with the flags that all snapshot commands have. run gets the value of -o.
+func snapshotCommand(cmd *cobra.Command, run func(ctx context.Context, args []string, out string) error) *cobra.Command {
+	var out string
+	outputFlag(cmd, &out, "table", "json")
+	timeout := cmd.Flags().Duration("timeout", 24*time.Hour, "how long it may take; a large etcd on a slow disk needs many minutes")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return within(cmd.Context(), *timeout, tidyUp, func(ctx context.Context) error { return run(ctx, args, out) })
+	}
+	return cmd
 }
 
 // tidyUp is how long a snapshot command may take to clean up: to delete incomplete files, and to write the outcome to
@@ -62,10 +67,9 @@ func snapshotFlags(cmd *cobra.Command, out *string, timeout *time.Duration) {
 const tidyUp = actions.EndsWithin
 
 func newSnapshotSave(f *flags) *cobra.Command {
-	var out, member string
-	var timeout time.Duration
+	var member string
 	var force bool
-	cmd := &cobra.Command{
+	cmd := snapshotCommand(&cobra.Command{
 		Use: "save FILE", Short: "Save a snapshot of etcd in a file, or in a folder under a name with the time",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 && f.backupDir != "" {
@@ -73,15 +77,13 @@ func newSnapshotSave(f *flags) *cobra.Command {
 			}
 			return oneFile(cmd, args)
 		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			file := f.backupDir
-			if len(args) > 0 {
-				file = args[0]
-			}
-			return within(cmd.Context(), timeout, tidyUp, func(ctx context.Context) error { return snapshotSave(ctx, f, file, member, force, out) })
-		},
-	}
-	snapshotFlags(cmd, &out, &timeout)
+	}, func(ctx context.Context, args []string, out string) error {
+		file := f.backupDir
+		if len(args) > 0 {
+			file = args[0]
+		}
+		return snapshotSave(ctx, f, file, member, force, out)
+	})
 	cmd.Flags().StringVar(&member, "member", "", "take it from this member (name, ID or client URL) and not from a follower that is chosen")
 	cmd.Flags().BoolVar(&force, "force", false, "replace a file that exists, once the new one is whole")
 	return cmd
@@ -137,21 +139,16 @@ func snapshotSave(ctx context.Context, f *flags, file, member string, force bool
 }
 
 func newSnapshotStatus() *cobra.Command {
-	var out, dir string
-	var timeout time.Duration
-	cmd := &cobra.Command{
+	var dir string
+	cmd := snapshotCommand(&cobra.Command{
 		Use: "status FILE", Short: "What is in a snapshot, and whether it is what etcd sent", Args: oneFile,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return within(cmd.Context(), timeout, tidyUp, func(ctx context.Context) error {
-				st, err := readSnapshot(ctx, args[0], dir, "checking the SHA-256")
-				if err != nil {
-					return err
-				}
-				return printStatus(savedStatus{Status: st}, out)
-			})
-		},
-	}
-	snapshotFlags(cmd, &out, &timeout)
+	}, func(ctx context.Context, args []string, out string) error {
+		st, err := readSnapshot(ctx, args[0], dir, "checking the SHA-256")
+		if err != nil {
+			return err
+		}
+		return printStatus(savedStatus{Status: st}, out)
+	})
 	cmd.Flags().StringVar(&dir, "work-dir", "", "where a compressed snapshot is unpacked, and removed again (default: the folder for temporary files)")
 	return cmd
 }
@@ -179,15 +176,12 @@ func readSnapshot(ctx context.Context, file, dir, step string) (backup.Status, e
 }
 
 func newSnapshotDrill(f *flags) *cobra.Command {
-	var out, dir string
-	var timeout time.Duration
-	cmd := &cobra.Command{
+	var dir string
+	cmd := snapshotCommand(&cobra.Command{
 		Use: "drill FILE", Short: "Restore a snapshot into a scratch folder, start a member on it, and compare it with the file and the live etcd", Args: oneFile,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return within(cmd.Context(), timeout, tidyUp, func(ctx context.Context) error { return snapshotDrill(ctx, f, args[0], dir, out) })
-		},
-	}
-	snapshotFlags(cmd, &out, &timeout)
+	}, func(ctx context.Context, args []string, out string) error {
+		return snapshotDrill(ctx, f, args[0], dir, out)
+	})
 	cmd.Flags().StringVar(&dir, "work-dir", "", "where the snapshot is restored, and removed again (default: the folder for temporary files)")
 	return cmd
 }

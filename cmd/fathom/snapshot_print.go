@@ -61,15 +61,8 @@ func (p *progress) follow(what string, look func() (done, total int64)) {
 	g := run.NewGroup(context.Background(), nil)
 	show := p.step(what)
 	g.Go("progress", func(ctx context.Context) {
-		t := time.NewTicker(200 * time.Millisecond)
-		defer t.Stop()
-		for {
+		for on := true; on; on = run.Sleep(ctx, 200*time.Millisecond, nil) {
 			show(look())
-			select {
-			case <-ctx.Done():
-				return
-			case <-t.C:
-			}
 		}
 	})
 	p.stop = g.Stop
