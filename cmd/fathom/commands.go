@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"time"
 
@@ -12,6 +13,8 @@ import (
 	"fathom/actions/journal"
 	"fathom/cluster"
 	"fathom/cmd/fathom/app"
+	"fathom/internal/private"
+	"fathom/internal/safe"
 	"fathom/watchers"
 )
 
@@ -47,13 +50,10 @@ func doctor(ctx context.Context, f *flags, out string) error {
 	} else {
 		err = r.WriteTable(stdout)
 	}
-	if err != nil {
-		return err
-	}
-	if code := r.Exit(); code != 0 {
+	if code := r.Exit(); err == nil && code != 0 {
 		return exitCode(code)
 	}
-	return nil
+	return err
 }
 
 func newVersion() *cobra.Command {
@@ -114,6 +114,44 @@ func newJournal() *cobra.Command {
 func noArgs(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return usageError{fmt.Errorf("%s takes no argument, and got %q", cmd.CommandPath(), args[0])}
+	}
+	return nil
+}
+
+// verifyJournal checks the hash chain of a journal and prints the result.
+func verifyJournal(file string) error {
+	file, err := private.Path(file)
+	if err != nil {
+		return err
+	}
+	p := newProgress(os.Stderr)
+	r, err := journal.VerifyWithProgress(context.Background(), file, p.step("verifying the journal"))
+	p.end()
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(stdout, "%s: %d records", safe.String(r.Path), r.Records)
+	if r.Records > 0 {
+		fmt.Fprintf(stdout, ", %s to %s", r.First.Format(time.RFC3339), r.Last.Format(time.RFC3339))
+	}
+	fmt.Fprintf(stdout, "\nhead: seq %d, hash %s\n", r.HeadSeq, safe.String(r.HeadHash))
+	for _, g := range r.Recovered {
+		fmt.Fprintf(stdout, "recovered: %d bytes at offset %d were left by a crash and are accounted for\n", g.Bytes, g.Offset)
+	}
+	if r.Torn != nil {
+		fmt.Fprintf(stdout, "torn: the last %d bytes, at offset %d, are not a complete record\n", r.Torn.Bytes, r.Torn.Offset)
+	}
+	for _, e := range r.Open {
+		fmt.Fprintf(stdout, "open: seq %d has an intent without an outcome: nobody knows whether it was done\n", e.Seq)
+	}
+	for _, f := range r.Faults {
+		fmt.Fprintf(stdout, "fault: line %d, offset %d: %s\n", f.Line, f.Offset, safe.String(f.Problem))
+	}
+	if r.MoreFaults+r.MoreRecovered+r.MoreOpen > 0 {
+		fmt.Fprintf(stdout, "not listed: %d more faults, %d recovered, %d open\n", r.MoreFaults, r.MoreRecovered, r.MoreOpen)
+	}
+	if !r.OK() {
+		return fmt.Errorf("the journal %s is not as it was written: %d faults", file, len(r.Faults)+r.MoreFaults)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -138,3 +139,31 @@ func (c *config) flag(cmd *cobra.Command, e *entry) error {
 
 // setting returns the value of a flag, wherever it was set, or "" if it was not.
 func (c *config) setting(flag string) string { return cmp.Or(c.given[flag], c.Flags.Get(flag).Value) }
+
+// oneOf is a flag with a fixed set of values.
+type oneOf struct {
+	word *string
+	of   []string
+}
+
+// String implements pflag.Value.
+func (o oneOf) String() string { return *o.word }
+
+// Type implements pflag.Value.
+func (o oneOf) Type() string { return "string" }
+
+// Set implements pflag.Value.
+func (o oneOf) Set(word string) error {
+	if !slices.Contains(o.of, word) {
+		return errors.New("it is one of " + strings.Join(o.of, ", "))
+	}
+	*o.word = word
+	return nil
+}
+
+// outputFlag adds the flag -o with a set of formats. The first one is the default.
+func outputFlag(cmd *cobra.Command, to *string, formats ...string) {
+	*to = formats[0]
+	cmd.Flags().VarP(oneOf{to, formats}, "output", "o", "format: "+strings.Join(formats, ", "))
+	_ = cmd.RegisterFlagCompletionFunc("output", offer(func(*cobra.Command) []string { return formats })) // the flag exists
+}

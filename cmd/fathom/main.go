@@ -2,9 +2,13 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"runtime/debug"
+	"sync"
 
 	"fathom/internal/notmux"
 	"fathom/internal/safe"
@@ -57,3 +61,50 @@ func execute(args []string) int {
 type exitCode int
 
 func (e exitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
+
+// version is set when building, with -ldflags "-X main.version=v0.1.0". Without that, Go has recorded the tag or the commit.
+var version string
+
+func init() {
+	info, _ := debug.ReadBuildInfo()
+	version = cmp.Or(version, recordedVersion(info))
+}
+
+func recordedVersion(info *debug.BuildInfo) string {
+	if info == nil || info.Main.Version == "" || info.Main.Version == "(devel)" { // built outside a checkout
+		return "dev"
+	}
+	return info.Main.Version
+}
+
+// stdout is the output of all commands. They do not have to check for errors when they print, because the command fails
+// at the end if anything could not be written.
+var stdout = &output{f: os.Stdout}
+
+// output is a file that remembers its first write error.
+type output struct {
+	f   *os.File
+	mu  sync.Mutex
+	err error
+}
+
+// Write implements io.Writer.
+func (o *output) Write(p []byte) (int, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	n, err := o.f.Write(p)
+	if o.err == nil {
+		o.err = err
+	}
+	return n, err
+}
+
+// failed returns the first error, or nil.
+func (o *output) failed() error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if path := (*fs.PathError)(nil); errors.As(o.err, &path) {
+		return path.Err
+	}
+	return o.err
+}

@@ -16,6 +16,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/config/remember"
 	"fathom/internal/private"
+	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -201,4 +202,26 @@ func (f *flags) memory(c *cluster.Cluster) *remember.Memory {
 		m.Forget()
 	}
 	return m
+}
+
+// warnOfNewer tells the user of a command about a state file that a newer fathom has written, unless err is nil.
+func warnOfNewer(err error) {
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(err.Error()))
+	}
+}
+
+// leftAlone says in one line which state files a newer fathom has written, or returns "" if there are none.
+func leftAlone(dir string, errs ...error) string {
+	var names []string
+	for _, err := range errs {
+		if newer, ok := errors.AsType[*private.NewerError](err); ok {
+			name, _, _ := strings.Cut(strings.TrimPrefix(newer.Path, dir+string(filepath.Separator)), string(filepath.Separator))
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Left alone, because a newer fathom wrote there: %s in %s. Upgrade fathom, or set XDG_STATE_HOME to another folder.", strings.Join(names, ", "), dir)
 }
