@@ -2,7 +2,6 @@ package kube
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -16,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
 
 	"fathom/actions"
 	"fathom/actions/loss"
@@ -389,10 +389,6 @@ func onlyOurs(o *unstructured.Unstructured) bool {
 // sendApply sends a server-side apply of an object as it is in its file, like kubectl. If there was an object before, the
 // API server refuses unless it is still the same version.
 func sendApply(ctx context.Context, c *cluster.Cluster, r actions.Request, before, o *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	client, err := actions.ObjectClient(c)
-	if err != nil {
-		return nil, err
-	}
 	body := o.DeepCopy()
 	stripMeta(body)
 	body.SetNamespace(r.Target.Namespace) // like kubectl, this removes it from an object that cannot have one
@@ -400,15 +396,13 @@ func sendApply(ctx context.Context, c *cluster.Cluster, r actions.Request, befor
 		body.SetUID(before.GetUID())
 		body.SetResourceVersion(before.GetResourceVersion())
 	}
-	raw, err := json.Marshal(body.Object)
-	if err != nil {
-		return nil, actions.Unsent(err)
-	}
-	q := client.Patch(types.ApplyPatchType).AbsPath(r.Target.Path("")...).Param("fieldManager", fieldManager)
-	if r.Override == takeOver {
-		q = q.Param("force", "true")
-	}
-	after, err := actions.Send(ctx, strict(actions.Write(q, r)).Body(raw))
+	after, err := send(ctx, c, r, body.Object, func(api rest.Interface) *rest.Request {
+		q := api.Patch(types.ApplyPatchType).AbsPath(r.Target.Path("")...).Param("fieldManager", fieldManager)
+		if r.Override == takeOver {
+			q = q.Param("force", "true")
+		}
+		return q
+	})
 	if r.Override != takeOver && apierrors.IsConflict(err) && onlyWithUs(err) {
 		r.Override = takeOver
 		return sendApply(ctx, c, r, before, o)

@@ -245,26 +245,31 @@ func (a changing) lostByEdit(ctx context.Context, s *loss.Survey, t actions.Targ
 // patchObject sends a JSON merge patch for an object or one of its subresources, and returns the result. The patch only
 // takes effect if the object still has this UID and resource version.
 func patchObject(ctx context.Context, c *cluster.Cluster, r actions.Request, subresource, resourceVersion string, patch map[string]any) (*unstructured.Unstructured, error) {
-	client, err := actions.ObjectClient(c)
-	if err != nil {
-		return nil, err
-	}
 	meta, _ := patch["metadata"].(map[string]any)
 	if meta == nil {
 		meta = map[string]any{}
 		patch["metadata"] = meta
 	}
 	meta["uid"], meta["resourceVersion"] = r.Target.UID, resourceVersion
-	raw, err := json.Marshal(patch)
-	if err != nil {
-		return nil, actions.Unsent(fmt.Errorf("encode the patch: %w", err))
-	}
-	o, err := actions.Send(ctx, strict(actions.Write(client.Patch(types.MergePatchType).AbsPath(r.Target.Path(subresource)...), r)).Body(raw))
+	o, err := send(ctx, c, r, patch, func(api rest.Interface) *rest.Request {
+		return api.Patch(types.MergePatchType).AbsPath(r.Target.Path(subresource)...)
+	})
 	if err == nil && subresource == "scale" {
 		return explicit(o), nil
 	}
 	return o, err
 }
 
-// strict makes the API server refuse fields that do not exist. Otherwise it would drop them.
-func strict(r *rest.Request) *rest.Request { return r.Param("fieldValidation", "Strict") }
+// send writes an object or a patch, and returns the result. The API server refuses fields that do not exist, which it
+// would otherwise drop.
+func send(ctx context.Context, c *cluster.Cluster, r actions.Request, body map[string]any, request func(rest.Interface) *rest.Request) (*unstructured.Unstructured, error) {
+	client, err := actions.ObjectClient(c)
+	if err != nil {
+		return nil, err
+	}
+	raw, err := json.Marshal(body)
+	if err != nil {
+		return nil, actions.Unsent(fmt.Errorf("encode the request: %w", err))
+	}
+	return actions.Send(ctx, actions.Write(request(client), r).Param("fieldValidation", "Strict").Body(raw))
+}

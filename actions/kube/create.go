@@ -2,13 +2,13 @@ package kube
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/client-go/rest"
 
 	"fathom/actions"
 	"fathom/cluster"
@@ -92,20 +92,14 @@ func manifest(text string) (*unstructured.Unstructured, error) {
 }
 
 func post(ctx context.Context, c *cluster.Cluster, r actions.Request) (*unstructured.Unstructured, error) {
-	client, err := actions.ObjectClient(c)
-	if err != nil {
-		return nil, err
-	}
 	o, err := manifest(r.Input)
 	if err != nil {
 		return nil, actions.Unsent(err)
 	}
 	o.SetResourceVersion("") // as kubectl does: a pasted object has one
-	raw, err := json.Marshal(o.Object)
-	if err != nil {
-		return nil, actions.Unsent(err)
-	}
 	all := r.Target
 	all.Name = ""
-	return actions.Send(ctx, strict(actions.Write(client.Post().AbsPath(all.Path("")...).SetHeader("Content-Type", "application/json"), r)).Body(raw))
+	return send(ctx, c, r, o.Object, func(api rest.Interface) *rest.Request {
+		return api.Post().AbsPath(all.Path("")...).SetHeader("Content-Type", "application/json")
+	})
 }
