@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -138,4 +139,24 @@ func ListAll[T, L runtime.Object](ctx context.Context, what string, list func(co
 		err = cluster.Each(ctx, list, func(o T) { all = append(all, o) })
 		return all, err
 	})
+}
+
+// AtOnce calls do for all items, and returns when they are done. Only some run at the same time, so that a question costs
+// the API server little.
+func AtOnce[T any](all []T, do func(i int, item T)) {
+	const most = 8
+	if len(all) == 1 {
+		do(0, all[0])
+		return
+	}
+	var wg sync.WaitGroup
+	turn := make(chan struct{}, most)
+	for i, item := range all {
+		turn <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-turn }()
+			do(i, item)
+		})
+	}
+	wg.Wait()
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -164,9 +163,6 @@ func onlyWithUs(err error) bool {
 	return all != nil && !slices.ContainsFunc(all, func(m string) bool { return !strings.Contains(m, `("`+fieldManager+`"`) })
 }
 
-// tryAtOnce is how many objects are tried at the same time.
-const tryAtOnce = 8
-
 type tryResult struct {
 	packed
 	err error
@@ -175,17 +171,10 @@ type tryResult struct {
 // try makes a dry run for each object.
 func (p *Apply) try(ctx context.Context, c *cluster.Cluster) []tryResult {
 	results := make([]tryResult, len(p.all))
-	var next atomic.Int64
-	var all sync.WaitGroup
-	for range min(tryAtOnce, len(p.all)) {
-		all.Go(func() {
-			for i := int(next.Add(1)) - 1; i < len(results); i = int(next.Add(1)) - 1 {
-				e, err := tryApply(ctx, c, p.all[i].Target, p.all[i].Object)
-				results[i] = tryResult{e.shrink(), err}
-			}
-		})
-	}
-	all.Wait()
+	actions.AtOnce(p.all, func(i int, o Applied) {
+		e, err := tryApply(ctx, c, o.Target, o.Object)
+		results[i] = tryResult{e.shrink(), err}
+	})
 	return results
 }
 

@@ -269,7 +269,7 @@ func (s *Survey) fates(ctx context.Context, claims []*corev1.PersistentVolumeCla
 		volumes[i] = volumeTarget(c.Spec.VolumeName)
 		s.willDelete(c.Namespace, c.Name)
 	}
-	eachKind(volumes, func(i int, t actions.Target) {
+	actions.AtOnce(volumes, func(i int, t actions.Target) {
 		if fate[i] = empty; t.Name == "" {
 			return
 		}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -18,9 +17,6 @@ import (
 	"fathom/cluster"
 	"fathom/internal/figure"
 )
-
-// countingAtOnce is how many kinds are counted at the same time, so that a question costs the API server little.
-const countingAtOnce = 8
 
 // Contents says what is deleted with a namespace or a custom resource definition, with the number of each kind.
 func Contents(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unstructured.Unstructured) []string {
@@ -45,7 +41,7 @@ func Contents(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unst
 		err error
 	}
 	counts := make([]count, len(kinds))
-	eachKind(kinds, func(i int, k actions.Target) {
+	actions.AtOnce(kinds, func(i int, k actions.Target) {
 		n, err := countObjects(ctx, c.Kube().Typed().CoreV1().RESTClient(), k)
 		counts[i] = count{k, n, err}
 	})
@@ -74,24 +70,6 @@ func Contents(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unst
 	return lines
 }
 
-// eachKind calls do for some kinds at the same time, and returns when all are done.
-func eachKind(kinds []actions.Target, do func(i int, k actions.Target)) {
-	if len(kinds) == 1 {
-		do(0, kinds[0])
-		return
-	}
-	var wg sync.WaitGroup
-	turn := make(chan struct{}, countingAtOnce)
-	for i, k := range kinds {
-		wg.Go(func() {
-			turn <- struct{}{}
-			defer func() { <-turn }()
-			do(i, k)
-		})
-	}
-	wg.Wait()
-}
-
 // Orphans says what stays when an object is deleted without what it owns. Only objects in its namespace can be found.
 func Orphans(ctx context.Context, c *cluster.Cluster, t actions.Target) []string {
 	const unread = "What it owns stays, without an owner."
@@ -110,7 +88,7 @@ func Orphans(ctx context.Context, c *cluster.Cluster, t actions.Target) []string
 	}
 	owned := make([][]string, len(kinds))
 	errs := make([]error, len(kinds))
-	eachKind(kinds, func(i int, k actions.Target) { owned[i], errs[i] = ownedBy(ctx, c, k, t.UID) })
+	actions.AtOnce(kinds, func(i int, k actions.Target) { owned[i], errs[i] = ownedBy(ctx, c, k, t.UID) })
 	names := slices.Concat(owned...)
 	lines := []string{"It owns nothing that would stay."}
 	if n := len(names); n > 0 {

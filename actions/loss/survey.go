@@ -26,7 +26,7 @@ func Of(lose func(ctx context.Context, s *Survey, t actions.Target, input string
 	return func(ctx context.Context, c *cluster.Cluster, input string, targets ...actions.Target) actions.Losses {
 		s := NewSurvey(c)
 		lines, errs := make([][]string, len(targets)), make([]error, len(targets))
-		eachKind(targets, func(i int, t actions.Target) { lines[i], errs[i] = lose(ctx, s, t, input) })
+		actions.AtOnce(targets, func(i int, t actions.Target) { lines[i], errs[i] = lose(ctx, s, t, input) })
 		return actions.Losses{Lines: lines, Unread: len(slices.DeleteFunc(errs, harmless)), Claims: s.deleted}
 	}
 }
