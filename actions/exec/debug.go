@@ -115,10 +115,6 @@ func addDebug(ctx context.Context, c *cluster.Cluster, r actions.Request, contai
 	if err != nil {
 		return e, actions.Unsent(err)
 	}
-	k, err := actions.KubeOf(c)
-	if err != nil {
-		return e, err
-	}
 	pod, err := kube.GetPod(ctx, c, r.Target)
 	if err != nil {
 		return e, err
@@ -137,7 +133,7 @@ func addDebug(ctx context.Context, c *cluster.Cluster, r actions.Request, contai
 		e.SecurityContext.RunAsUser = userOf(pod, e.TargetContainerName)
 	}
 	body := map[string]any{"metadata": actions.PatchMeta{UID: r.Target.UID}, "spec": map[string]any{"ephemeralContainers": []corev1.EphemeralContainer{e}}}
-	return e, actions.Patch(ctx, k.CoreV1().RESTClient(), types.StrategicMergePatchType, r, []string{"ephemeralcontainers"}, body)
+	return e, actions.Patch(ctx, c.Kube().Typed().CoreV1().RESTClient(), types.StrategicMergePatchType, r, []string{"ephemeralcontainers"}, body)
 }
 
 // userOf returns the user of a container, which can read its files. If only the image says who that is, it is nobody, because most images

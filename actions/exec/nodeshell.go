@@ -105,10 +105,6 @@ func doNodeShell(ctx context.Context, c *cluster.Cluster, r actions.Request) (st
 }
 
 func createNodeJob(ctx context.Context, c *cluster.Cluster, r actions.Request) error {
-	k, err := actions.KubeOf(c)
-	if err != nil {
-		return err
-	}
 	job := &batchv1.Job{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "batch/v1", Kind: "Job"},
 		ObjectMeta: metav1.ObjectMeta{Name: nodeJob(r.AuditID), Namespace: nodeShellNamespace, Labels: map[string]string{"app.kubernetes.io/managed-by": "fathom"}},
@@ -127,7 +123,7 @@ func createNodeJob(ctx context.Context, c *cluster.Cluster, r actions.Request) e
 			}},
 		},
 	}
-	return actions.Write(k.BatchV1().RESTClient().Post().Namespace(nodeShellNamespace).Resource("jobs").Body(job), r).Do(ctx).Error()
+	return actions.Write(c.Kube().Typed().BatchV1().RESTClient().Post().Namespace(nodeShellNamespace).Resource("jobs").Body(job), r).Do(ctx).Error()
 }
 
 func nodeJobOf(auditID string) actions.Target {

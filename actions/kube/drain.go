@@ -122,10 +122,7 @@ func (d *draining) steps() []actions.Step {
 
 // evict asks until no budget refuses any more, and then waits until the pod is gone and has been replaced.
 func (d *draining) evict(ctx context.Context, c *cluster.Cluster, r actions.Request, l *leaving) (string, error) {
-	k, err := actions.KubeOf(c)
-	if err != nil {
-		return "", err
-	}
+	k := c.Kube().Typed()
 	began := time.Now()
 	for {
 		err := sendEviction(ctx, k, r)
@@ -198,10 +195,7 @@ func refusedBy(err error) string {
 
 // check waits until all evicted pods are gone, and says what is left and where the others went.
 func (d *draining) check(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
-	k, err := actions.KubeOf(c)
-	if err != nil {
-		return "", err
-	}
+	k := c.Kube().Typed()
 	for _, l := range d.f.leaving {
 		if !d.gone(ctx, k, r, l) {
 			return "", &actions.StoppedError{Reason: loss.NameOf(l.pod) + " was evicted, but has not ended yet"}

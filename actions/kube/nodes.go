@@ -56,13 +56,9 @@ func GetNode(ctx context.Context, c *cluster.Cluster, t actions.Target) (*corev1
 
 func staying(ctx context.Context, c *cluster.Cluster, t actions.Target) string {
 	const most = 1000
-	k, err := actions.KubeOf(c)
-	if err != nil {
-		return "The pods that run on it stay."
-	}
 	ctx, cancel := context.WithTimeout(ctx, actions.ReadTimeout)
 	defer cancel()
-	pods, err := k.CoreV1().Pods("").List(ctx, metav1.ListOptions{
+	pods, err := c.Kube().Typed().CoreV1().Pods("").List(ctx, metav1.ListOptions{
 		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", t.Name).String(), Limit: most,
 	})
 	if err != nil {

@@ -77,11 +77,7 @@ func recreation(pod *corev1.Pod) string {
 
 // budgets returns the names of the PodDisruptionBudgets that cover the pod. Deleting ignores them; evicting does not.
 func budgets(ctx context.Context, c *cluster.Cluster, pod *corev1.Pod) []string {
-	k, err := actions.KubeOf(c)
-	if err != nil {
-		return nil
-	}
-	list, err := actions.ListAll[*policyv1.PodDisruptionBudget](ctx, "the PodDisruptionBudgets", k.PolicyV1().PodDisruptionBudgets(pod.Namespace).List)
+	list, err := actions.ListAll[*policyv1.PodDisruptionBudget](ctx, "the PodDisruptionBudgets", c.Kube().Typed().PolicyV1().PodDisruptionBudgets(pod.Namespace).List)
 	if err != nil {
 		return []string{"Whether a PodDisruptionBudget covers it could not be read. Deleting would ignore it."}
 	}

@@ -121,11 +121,7 @@ func previewScale(ctx context.Context, c *cluster.Cluster, t actions.Target, bef
 
 // autoscalers returns the HorizontalPodAutoscalers that will change the number of replicas again.
 func autoscalers(ctx context.Context, c *cluster.Cluster, t actions.Target) []string {
-	k, err := actions.KubeOf(c)
-	if err != nil {
-		return nil
-	}
-	list, err := actions.ListAll[*autoscalingv2.HorizontalPodAutoscaler](ctx, "the autoscalers", k.AutoscalingV2().HorizontalPodAutoscalers(t.Namespace).List)
+	list, err := actions.ListAll[*autoscalingv2.HorizontalPodAutoscaler](ctx, "the autoscalers", c.Kube().Typed().AutoscalingV2().HorizontalPodAutoscalers(t.Namespace).List)
 	if err != nil {
 		return []string{"Whether a HorizontalPodAutoscaler scales it could not be read."}
 	}
