@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -87,10 +88,7 @@ func quiet(s string) string {
 }
 
 func jsonWord(kind string) string {
-	if w := map[string]string{"string": "text", "number": "a number", "bool": "true or false", "array": "a list", "object": "fields"}[kind]; w != "" {
-		return w
-	}
-	return kind
+	return cmp.Or(map[string]string{"string": "text", "number": "a number", "bool": "true or false", "array": "a list", "object": "fields"}[kind], kind)
 }
 
 func goWord(kind string) string {

@@ -194,11 +194,7 @@ func (r *Runner) Undo(p Past) (*Undo, error) {
 	case p.of.UID == "" && here.Kube.UID != "":
 		return nil, Refuse("the journal does not say in which cluster of this name this was done: it cannot be undone")
 	}
-	kept, err := r.journal.Kept(p.did.id)
-	if err != nil {
-		return nil, err
-	}
-	u, err := decodeUndo(kept)
+	u, err := r.Changed(p)
 	if err == nil {
 		if u.AuditID = p.did.id; p.open {
 			u.Unended = p.Action

@@ -2,6 +2,7 @@ package actions
 
 import (
 	"fmt"
+	"maps"
 	"os/user"
 	"strconv"
 	"strings"
@@ -121,9 +122,7 @@ func (r *Runner) completed(intent journal.Event, o Outcome) journal.Event {
 		e.ResponseStatus.Status = "Unknown"
 	}
 	e.Annotations = map[string]string{annotationOutcome: o.Status.String()}
-	for k, v := range intent.Annotations {
-		e.Annotations[k] = v
-	}
+	maps.Copy(e.Annotations, intent.Annotations)
 	return e
 }
 

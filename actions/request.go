@@ -59,13 +59,6 @@ func Patch(ctx context.Context, client rest.Interface, kind types.PatchType, req
 	return Write(r, req).Body(raw).Do(ctx).Error()
 }
 
-// PatchMeta is the metadata of a patch. It identifies the object, and the API server answers 409 or 422 if it is a
-// different one.
-type PatchMeta struct {
-	UID             string `json:"uid"`
-	ResourceVersion string `json:"resourceVersion,omitempty"`
-}
-
 // Settle calls look until the result is Done or Failed, or ctx ends, and returns the last result. The effect of a
 // request may appear a little after its answer was lost.
 func Settle(ctx context.Context, look func(context.Context) (Status, string, error)) (Status, string, error) {

@@ -74,10 +74,8 @@ func (r *Runner) Unlock(ctx context.Context, typed string) error {
 
 // LockName returns what has to be typed to unlock.
 func (r *Runner) LockName() string {
-	if id := r.cluster.Identity(); id.Context != "" {
-		return id.Context
-	}
-	return r.cluster.Identity().Server
+	id := r.cluster.Identity()
+	return cmp.Or(id.Context, id.Server)
 }
 
 // Forbidden says why the configuration does not allow an action on these targets together, or returns "".

@@ -158,17 +158,10 @@ func previewDefragmentAll(ctx context.Context, c *cluster.Cluster, t actions.Tar
 // has been moved away".
 func (q *quorum) inWords() string {
 	ms := q.order()
-	s := ""
-	for i, m := range ms {
-		if i > 0 {
-			s += ", "
-		}
-		if m == q.leader() && len(ms) > 1 {
-			return s + fmt.Sprintf("and last %s, the leader, once another member leads", m)
-		}
-		s += m.String()
+	if last := len(ms) - 1; last > 0 && ms[last] == q.leader() {
+		return fmt.Sprintf("%s, and last %s, the leader, once another member leads", names(ms[:last]), ms[last])
 	}
-	return s
+	return names(ms)
 }
 
 // pauseLines explain the consequences if the cluster cannot do without a single member.

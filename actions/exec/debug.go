@@ -132,7 +132,8 @@ func addDebug(ctx context.Context, c *cluster.Cluster, r actions.Request, contai
 	if p.name == "restricted" {
 		e.SecurityContext.RunAsUser = userOf(pod, e.TargetContainerName)
 	}
-	body := map[string]any{"metadata": actions.PatchMeta{UID: r.Target.UID}, "spec": map[string]any{"ephemeralContainers": []corev1.EphemeralContainer{e}}}
+	// With the UID, the API server answers 409 or 422 if it is a different pod.
+	body := map[string]any{"metadata": map[string]string{"uid": r.Target.UID}, "spec": map[string]any{"ephemeralContainers": []corev1.EphemeralContainer{e}}}
 	return e, actions.Patch(ctx, c.Kube().Typed().CoreV1().RESTClient(), types.StrategicMergePatchType, r, []string{"ephemeralcontainers"}, body)
 }
 

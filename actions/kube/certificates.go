@@ -65,10 +65,8 @@ func asksFor(o *unstructured.Unstructured) []string {
 	if names := slices.Concat(req.DNSNames, addresses(req), req.EmailAddresses); len(names) > 0 {
 		lines = append(lines, "It is valid for "+strings.Join(names, ", ")+".")
 	}
-	for _, g := range req.Subject.Organization {
-		if g == "system:masters" {
-			lines = append(lines, "system:masters may do everything in this cluster, and this cannot be revoked.")
-		}
+	if slices.Contains(req.Subject.Organization, "system:masters") {
+		lines = append(lines, "system:masters may do everything in this cluster, and this cannot be revoked.")
 	}
 	return lines
 }

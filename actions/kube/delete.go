@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -103,12 +104,7 @@ func parseDeletion(t actions.Target, s string) (map[string]any, error) {
 // deletion completes an action that deletes objects. always is the way to do it, unless the user chooses one.
 func deletion(a actions.Action, always string) actions.Action {
 	a.Verb, a.Risk = "delete", actions.Reversible
-	a.Permission = func(t actions.Target) []actions.Permission {
-		p := actions.Permission{Verb: "delete", Group: t.Group, Resource: t.Resource, Namespace: t.Namespace, Name: t.Name}
-		read := p
-		read.Verb = "get"
-		return []actions.Permission{p, read}
-	}
+	a.Permission = func(t actions.Target) []actions.Permission { return withReading("delete", t, "") }
 	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
 		options, err := parseDeletion(t, cmp.Or(input, always))
 		if err != nil {
@@ -205,9 +201,7 @@ func doDelete(ctx context.Context, c *cluster.Cluster, r actions.Request, option
 		r.Keep(undoOfDelete(r.Target, o))
 	}
 	all := map[string]any{"kind": "DeleteOptions", "apiVersion": "v1", "preconditions": map[string]string{"uid": r.Target.UID}}
-	for k, v := range options {
-		all[k] = v
-	}
+	maps.Copy(all, options)
 	body, err := json.Marshal(all)
 	if err != nil {
 		return "", actions.Unsent(err)

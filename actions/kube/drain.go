@@ -181,14 +181,8 @@ func sendEviction(ctx context.Context, k kubernetes.Interface, r actions.Request
 // refusedBy says which budget has refused an eviction, in the API server's words: "The disruption budget cart needs 2 healthy pods and has 2
 // currently". The server also refuses for a while if it is overloaded.
 func refusedBy(err error) string {
-	s, ok := err.(apierrors.APIStatus)
-	if !ok || s.Status().Details == nil {
-		return err.Error()
-	}
-	for _, c := range s.Status().Details.Causes {
-		if c.Type == policyv1.DisruptionBudgetCause {
-			return c.Message
-		}
+	if c, ok := apierrors.StatusCause(err, policyv1.DisruptionBudgetCause); ok {
+		return c.Message
 	}
 	return err.Error()
 }

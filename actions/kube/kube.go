@@ -28,7 +28,11 @@ func Known() actions.Set {
 
 // Patching returns the permissions to patch an object or one of its subresources, and to read it for the preview.
 func Patching(t actions.Target, subresource string) []actions.Permission {
-	p := actions.Permission{Verb: "patch", Group: t.Group, Resource: t.Resource, Subresource: subresource, Namespace: t.Namespace, Name: t.Name}
+	return withReading("patch", t, subresource)
+}
+
+func withReading(verb string, t actions.Target, subresource string) []actions.Permission {
+	p := actions.Permission{Verb: verb, Group: t.Group, Resource: t.Resource, Subresource: subresource, Namespace: t.Namespace, Name: t.Name}
 	read := p
 	read.Verb = "get"
 	return []actions.Permission{p, read}

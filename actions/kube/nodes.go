@@ -7,9 +7,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/fields"
 
 	"fathom/actions"
+	"fathom/actions/loss"
 	"fathom/cluster"
 	"fathom/keymap"
 )
@@ -58,15 +58,13 @@ func staying(ctx context.Context, c *cluster.Cluster, t actions.Target) string {
 	const most = 1000
 	ctx, cancel := context.WithTimeout(ctx, actions.ReadTimeout)
 	defer cancel()
-	pods, err := c.Kube().Typed().CoreV1().Pods("").List(ctx, metav1.ListOptions{
-		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", t.Name).String(), Limit: most,
-	})
+	pods, err := c.Kube().Typed().CoreV1().Pods("").List(ctx, metav1.ListOptions{FieldSelector: loss.PodsOn(t.Name).FieldSelector, Limit: most})
 	if err != nil {
 		return "The pods that run on it stay; how many could not be read."
 	}
 	n, more := 0, ""
 	for i := range pods.Items {
-		if p := pods.Items[i].Status.Phase; p != corev1.PodSucceeded && p != corev1.PodFailed {
+		if !loss.Finished(&pods.Items[i]) {
 			n++
 		}
 	}

@@ -1,9 +1,6 @@
 package table
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // ToggleMark marks or unmarks the row under the cursor and moves down by one row.
 func (t *Table) ToggleMark() {
@@ -49,24 +46,16 @@ func (t *Table) ClearMarks() {
 func (t *Table) MarkCount() int { return len(t.marks) }
 
 // Marked returns the IDs of the marked rows in the order of the source, or nil if there are none.
-func (t *Table) Marked() []string {
-	if len(t.marks) == 0 {
-		return nil
-	}
-	type place struct {
-		i  int
-		id string
-	}
-	rows := make([]place, 0, len(t.marks))
+func (t *Table) Marked() (ids []string) {
+	var rows []int
 	for id := range t.marks {
 		if i, ok := t.src.Find(id); ok {
-			rows = append(rows, place{i, id})
+			rows = append(rows, i)
 		}
 	}
-	slices.SortFunc(rows, func(a, b place) int { return cmp.Compare(a.i, b.i) })
-	ids := make([]string, len(rows))
-	for k, r := range rows {
-		ids[k] = r.id
+	slices.Sort(rows)
+	for _, i := range rows {
+		ids = append(ids, t.src.ID(i))
 	}
 	return ids
 }
