@@ -1,14 +1,18 @@
 package kube
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/client-go/rest"
 
 	"fathom/actions"
@@ -272,4 +276,66 @@ func send(ctx context.Context, c *cluster.Cluster, r actions.Request, body map[s
 		return nil, actions.Unsent(fmt.Errorf("encode the request: %w", err))
 	}
 	return actions.Send(ctx, actions.Write(request(client), r).Param("fieldValidation", "Strict").Body(raw))
+}
+
+// whoUndoes says who will undo or overwrite a change to an object, because it is made from a source elsewhere.
+func whoUndoes(o metav1.Object) []string {
+	l, a := o.GetLabels(), o.GetAnnotations()
+	if owner := metav1.GetControllerOf(o); owner != nil {
+		return []string{fmt.Sprintf("%s %s controls it and may undo this: change that instead.", owner.Kind, owner.Name)}
+	}
+	flux := func(kind string) string { return l[kind+".toolkit.fluxcd.io/name"] }
+	argo, _, _ := strings.Cut(a["argocd.argoproj.io/tracking-id"], ":")
+	argo = cmp.Or(l["argocd.argoproj.io/instance"], argo)
+	switch {
+	case flux("kustomize") != "":
+		return []string{fmt.Sprintf("Flux manages it (Kustomization %s) and will undo this: change its source.", flux("kustomize"))}
+	case flux("helm") != "":
+		return []string{fmt.Sprintf("Flux manages it (HelmRelease %s) and may undo this: change its values.", flux("helm"))}
+	case argo != "":
+		return []string{fmt.Sprintf("Argo CD manages it (Application %s) and may undo this: change its source.", argo)}
+	case a["meta.helm.sh/release-name"] != "" && slices.ContainsFunc(o.GetManagedFields(), appliedByHelm):
+		return []string{fmt.Sprintf("It belongs to the Helm release %s: the next upgrade puts back what the chart sets, but fails on a changed field unless it is run with --force-conflicts.", a["meta.helm.sh/release-name"])}
+	case l["app.kubernetes.io/managed-by"] == "Helm":
+		return []string{fmt.Sprintf("It belongs to the Helm release %s: the next upgrade may overwrite this.", a["meta.helm.sh/release-name"])}
+	}
+	return nil
+}
+
+// appliedByHelm reports whether Helm 4 has applied fields on the server, where they conflict with the changes of others.
+func appliedByHelm(f metav1.ManagedFieldsEntry) bool {
+	return f.Manager == "helm" && f.Operation == metav1.ManagedFieldsOperationApply
+}
+
+// EditObject returns the action that makes the edits which its input contains; see [EditsInput].
+func EditObject() actions.Action {
+	return With(actions.Action{
+		ID: "objects.edit", Title: "Edit", Resources: []string{actions.AnyObject}, Risk: actions.Reversible,
+		Input: &actions.Input{
+			Prompt: "Edits", Example: `[{"path":["metadata","labels","tier"],"is":"web"}]`, Exact: true, Hidden: true,
+			Check: func(_ actions.Target, s string) error { _, err := editsOf(s); return err },
+		},
+	}, Change{
+		Edit: func(o *unstructured.Unstructured, r actions.Request) error {
+			all, err := editsOf(r.Input)
+			if err != nil {
+				return actions.Unsent(err)
+			}
+			if conflicts := edits.Apply(o.Object, all); conflicts != nil {
+				return overtaken(r.Target, o.Object, all, conflicts)
+			}
+			return nil
+		},
+		Done: func(actions.Request) string { return "is changed" },
+	})
+}
+
+// EditsInput returns edits as the input of [EditObject].
+func EditsInput(all []edits.Edit) ([]byte, error) { return json.Marshal(all) }
+
+func editsOf(input string) (all []edits.Edit, err error) {
+	if err := utiljson.Unmarshal([]byte(input), &all); err != nil {
+		return nil, fmt.Errorf("these are no edits: %w", err)
+	}
+	return all, nil
 }
