@@ -5,6 +5,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"fathom/internal/run"
 )
 
 // A server that reports 300 changes a second sends each in its own segment. Reading them one by one costs as much in
@@ -60,14 +62,8 @@ func (c *batchConn) pause() {
 		c.began, c.reads = now, 0
 	}
 	c.reads++
-	if !c.busy {
-		return
-	}
-	t := time.NewTimer(batchPause)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-c.closed:
+	if c.busy {
+		run.Sleep(context.Background(), batchPause, c.closed)
 	}
 }
 

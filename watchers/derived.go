@@ -110,7 +110,7 @@ func DeriveWithin[T any](h *Hub, keys []Key, within feed.Within, every time.Dura
 		}
 	}
 	d.tracker = Track(stores, d.wake, within)
-	d.stop = h.start("derived", d.run)
+	d.stop = h.g.Start("derived", d.run)
 	return d
 }
 

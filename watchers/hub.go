@@ -30,15 +30,13 @@ type Hub struct {
 	origin Origin     // nil if there is none
 	api    *apiServer // nil if the origin is not an API server
 	g      *run.Group
-	done   chan struct{} // closed when the hub is closed
-	slots  slots         // limits how many lists run at once
-	spaces spaces        // namespaces to read one by one if listing all of them is denied
+	slots  slots  // limits how many lists run at once
+	spaces spaces // namespaces to read one by one if listing all of them is denied
 	thrift thrift
 	whole  bool // see WholeCells
 
 	mu      sync.Mutex
 	keep    func(schema.GroupResource) []string // see KeepFields; nil: none
-	closed  bool
 	sources map[Key]*source
 	meters  map[UsageOf]*meter
 }
@@ -63,15 +61,12 @@ func NewHub(g *run.Group, cfg *rest.Config, opt Options) (*Hub, error) {
 
 // NewHubOf returns a hub for another origin.
 func NewHubOf(g *run.Group, origin Origin, opt Options) *Hub {
-	h := &Hub{opt: opt.withDefaults(), origin: origin, g: g.Child(), done: make(chan struct{}), sources: map[Key]*source{}, meters: map[UsageOf]*meter{}}
+	h := &Hub{opt: opt.withDefaults(), origin: origin, g: g.Child(), sources: map[Key]*source{}, meters: map[UsageOf]*meter{}}
 	h.slots.told = h.thrift.running
 	h.g.Go("source janitor", h.janitor)
-	g.Go("hub", func(ctx context.Context) {
-		select {
-		case <-ctx.Done():
-			h.Close()
-		case <-h.done:
-		}
+	g.Go("hub", func(context.Context) {
+		<-h.g.Context().Done()
+		h.Close()
 	})
 	return h
 }
@@ -80,8 +75,13 @@ func NewHubOf(g *run.Group, origin Origin, opt Options) *Hub {
 // Connecting until rows arrive. Close the feed when it is no longer shown.
 func (h *Hub) Open(key Key, q feed.Query) *feed.Feed {
 	src := h.acquire(key)
-	return feed.New(src.store, q, h.opt.MinPublish, src.status.State, func() { h.release(src) }, func(build func(context.Context)) context.CancelFunc {
-		return h.start("feed "+key.resource(), build)
+	return h.feed(key, src.store, q, src.status.State, func() { h.release(src) })
+}
+
+// feed opens a feed of a store, which is built in the hub's group.
+func (h *Hub) feed(of Key, store *feed.Store, q feed.Query, state func() feed.State, release func()) *feed.Feed {
+	return feed.New(store, q, h.opt.MinPublish, state, release, func(build func(context.Context)) context.CancelFunc {
+		return h.g.Start("feed "+of.resource(), build)
 	}).Begin()
 }
 
@@ -118,13 +118,6 @@ func (h *Hub) Kick() {
 
 // Close closes all sources and feeds, and waits for their goroutines.
 func (h *Hub) Close() {
-	h.mu.Lock()
-	first := !h.closed
-	h.closed = true
-	h.mu.Unlock()
-	if first {
-		close(h.done)
-	}
 	h.g.Stop()
 	if h.api != nil {
 		h.api.conns.CloseAll()
@@ -151,9 +144,7 @@ func (h *Hub) acquire(key Key) *source {
 		src = newSource(h, key)
 		src.fields.Store(h.fieldsLocked(key))
 		h.sources[key] = src
-		if !h.closed {
-			src.stop = h.startLocked("source "+key.resource(), src.run)
-		}
+		src.stop = h.g.Start("source "+key.resource(), src.run)
 	}
 	src.refs++
 	src.opened.Store(int64(time.Since(epoch).Truncate(together)) + 1)
@@ -171,33 +162,10 @@ func (h *Hub) release(src *source) {
 	h.slots.rebalance()
 }
 
-// start runs fn in the hub's group until the returned function is called or the hub is closed.
-func (h *Hub) start(name string, fn func(context.Context)) context.CancelFunc {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.startLocked(name, fn)
-}
-
-func (h *Hub) startLocked(name string, fn func(context.Context)) context.CancelFunc {
-	ctx, cancel := context.WithCancel(h.g.Context())
-	if h.closed {
-		return cancel
-	}
-	h.g.Go(name, func(context.Context) { defer cancel(); fn(ctx) })
-	return cancel
-}
-
 // janitor stops sources that have been unused for the grace period, and updates the state of sources whose watch does
 // not come back.
 func (h *Hub) janitor(ctx context.Context) {
-	t := time.NewTicker(min(500*time.Millisecond, max(h.opt.Grace/2, 10*time.Millisecond)))
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-t.C:
-		}
+	for run.Sleep(ctx, min(500*time.Millisecond, max(h.opt.Grace/2, 10*time.Millisecond)), nil) {
 		h.mu.Lock()
 		for key, src := range h.sources {
 			if src.refs == 0 && time.Since(src.idle) > h.opt.Grace {

@@ -1,7 +1,6 @@
 package watchers
 
 import (
-	"context"
 	"slices"
 	"sync/atomic"
 
@@ -41,26 +40,34 @@ func (h *Hub) Join(j Join, q feed.Query) *feed.Feed {
 		keys = append(keys, r.Key)
 	}
 	b := &joiner{Join: j, store: feed.NewStore()}
-	b.state.Store(&feed.State{})
-	d := Derive(h, keys, 0, b.build)
-	return feed.New(b.store, q, h.opt.MinPublish, func() feed.State { return *b.state.Load() }, d.Close, func(build func(context.Context)) context.CancelFunc {
-		return h.start("feed of a join", build)
-	}).Begin()
+	return h.computed(keys, b.store, q, b.build)
 }
 
-// joiner keeps the rows of a join up to date. Everything except the store and the state is used only by the building
-// goroutine.
+// computed returns a feed of a store that build fills from some sources. build returns the state of the list.
+func (h *Hub) computed(keys []Key, store *feed.Store, q feed.Query, build func(Inputs) feed.State) *feed.Feed {
+	var state atomic.Pointer[feed.State]
+	state.Store(&feed.State{})
+	d := Derive(h, keys, 0, func(in Inputs) *struct{} {
+		st := build(in)
+		if was := state.Swap(&st); *was != st { // only now, so that a live list never lacks its rows
+			store.PokeAll()
+		}
+		return nil
+	})
+	return h.feed(keys[0], store, q, func() feed.State { return *state.Load() }, d.Close)
+}
+
+// joiner keeps the rows of a join up to date. Everything except the store is used only by the building goroutine.
 type joiner struct {
 	Join
 	store *feed.Store
-	state atomic.Pointer[feed.State]
 	of    map[string]feed.Row     // by name
 	with  []map[string][]feed.Row // for each relation, by the name of the owner
 	known []bool                  // whether each relation has been read
 	ids   map[string]string       // IDs of the rows in the store, by the name of their object
 }
 
-func (b *joiner) build(in Inputs) *struct{} {
+func (b *joiner) build(in Inputs) feed.State {
 	full, rows := in.Changes(b.Of)
 	if full {
 		b.of, b.ids, b.with, b.known = map[string]feed.Row{}, map[string]string{}, make([]map[string][]feed.Row, len(b.With)), make([]bool, len(b.With))
@@ -101,10 +108,7 @@ func (b *joiner) build(in Inputs) *struct{} {
 		}
 	}
 	b.publish(full, changed)
-	if was := b.state.Swap(&worst); *was != worst { // only now, so that a live list never lacks its rows
-		b.store.PokeAll()
-	}
-	return nil
+	return worst
 }
 
 // relate removes the row before from its owners, and adds after to its own. Either may be nil.
@@ -162,19 +166,12 @@ func (b *joiner) publish(full bool, changed map[string]bool) {
 // Containers returns a feed of the containers of a pod. Its rows are of type *ContainerRow.
 func (h *Hub) Containers(namespace, pod string, q feed.Query) *feed.Feed {
 	key, store := Key{GVR: kinds.Pods(), Namespace: namespace, Name: pod}, feed.NewStore()
-	var state atomic.Pointer[feed.State]
-	state.Store(&feed.State{})
-	d := Derive(h, []Key{key}, 0, func(in Inputs) *struct{} {
-		st := in.State(key) // before the rows: if it is live, they are there
+	return h.computed([]Key{key}, store, q, func(in Inputs) feed.State {
 		var rows []feed.Row
 		for _, r := range in.Rows(key) {
 			rows = append(rows, r.(*kinds.PodContainers).Containers...)
 		}
-		state.Store(&st)
 		store.ReplaceRows(rows)
-		return nil
+		return in.State(key)
 	})
-	return feed.New(store, q, h.opt.MinPublish, func() feed.State { return *state.Load() }, d.Close, func(build func(context.Context)) context.CancelFunc {
-		return h.start("feed of containers", build)
-	}).Begin()
 }

@@ -43,7 +43,7 @@ type source struct {
 }
 
 func newSource(h *Hub, key Key) *source {
-	s := &source{hub: h, key: key, kind: key.kindOf(), proj: kinds.NewProjector(), store: feed.NewStore(), kicks: make(chan struct{}), stop: func() {}}
+	s := &source{hub: h, key: key, kind: key.kindOf(), proj: kinds.NewProjector(), store: feed.NewStore(), kicks: make(chan struct{})}
 	s.other, s.changed = context.WithCancel(context.Background())
 	s.status = newStatus(key.resource(), s.store.PokeAll)
 	s.main = &part{src: s, namespace: key.Namespace, status: s.status, rows: wholeRows{s.store, s}}

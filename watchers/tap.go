@@ -5,9 +5,10 @@ import (
 	"io"
 	"net/http"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"fathom/internal/run"
 )
 
 // epoch is the reference for times stored in atomics, so that they are monotonic.
@@ -106,25 +107,12 @@ func (b *tapBody) Read(p []byte) (int, error) {
 
 // guard calls stalled once if the request has received nothing for the limit. stop ends the guard.
 func (a *apiServer) guard(t *tap, limit time.Duration, stalled func()) (stop func()) {
-	done := make(chan struct{})
-	a.hub.g.Go("stall guard", func(ctx context.Context) {
-		timer := time.NewTimer(limit)
-		defer timer.Stop()
-		for {
-			select {
-			case <-done:
-				return
-			case <-ctx.Done():
-				return
-			case <-timer.C:
-			}
-			quiet := time.Since(t.last())
-			if quiet >= limit {
+	return a.hub.g.Start("stall guard", func(ctx context.Context) {
+		for quiet := time.Duration(0); run.Sleep(ctx, limit-quiet, nil); {
+			if quiet = time.Since(t.last()); quiet >= limit {
 				stalled()
 				return
 			}
-			timer.Reset(limit - quiet)
 		}
 	})
-	return sync.OnceFunc(func() { close(done) })
 }

@@ -145,7 +145,7 @@ func (h *Hub) Usage(of UsageOf) (latest func() *Usages, done func()) {
 		m = &meter{hub: h, of: of}
 		m.cur.Store(&Usages{})
 		h.meters[of] = m
-		h.startLocked("usage", m.run)
+		h.g.Go("usage", m.run)
 	}
 	m.users++
 	return m.cur.Load, sync.OnceFunc(func() {

@@ -64,6 +64,13 @@ func (g *Group) Go(name string, fn func(ctx context.Context)) bool {
 	return true
 }
 
+// Start is like Go, for a goroutine that may have to end before its group. stop ends its context, and does not wait.
+func (g *Group) Start(name string, fn func(ctx context.Context)) (stop context.CancelFunc) {
+	ctx, cancel := context.WithCancel(g.ctx)
+	g.Go(name, func(context.Context) { defer cancel(); fn(ctx) })
+	return cancel
+}
+
 // enter counts a goroutine in this group and all its ancestors, starting with the topmost, or in none of them if one
 // has been stopped.
 func (g *Group) enter() bool {

@@ -77,9 +77,7 @@ func (b *StaticSource) Rows() []Row { return b.store.All() }
 func (b *StaticSource) Open(q Query) *Feed {
 	var f *Feed
 	f = New(b.store, q, MinPublish, b.State, func() { b.leave(f) }, func(build func(context.Context)) context.CancelFunc {
-		ctx, cancel := context.WithCancel(b.group.Context())
-		b.group.Go("feed of a static source", func(context.Context) { defer cancel(); build(ctx) })
-		return cancel
+		return b.group.Start("feed of a static source", build)
 	})
 	f.few = b.few
 	b.mu.Lock()

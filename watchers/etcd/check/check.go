@@ -73,15 +73,8 @@ func (c *Checker) Close() { c.group.Stop() }
 
 // adopt makes sure that each member that can be watched has a canary, and reports the findings.
 func (c *Checker) adopt(ctx context.Context) {
-	tick := time.NewTicker(c.timing.adopt)
-	defer tick.Stop()
 	defer c.dismiss(nil)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for run.Sleep(ctx, c.timing.adopt, nil) {
 		s := c.watcher.Snapshot()
 		if !s.Polled || s.Kine {
 			continue
