@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/util/cert"
 	"k8s.io/utils/ptr"
 
+	"fathom/internal/figure"
 	"fathom/internal/mask"
 )
 
@@ -184,10 +185,7 @@ func contextNames(raw clientcmdapi.Config) string {
 	if len(names) == 0 {
 		return "there is none"
 	}
-	if len(names) > maxNames {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), len(names)-maxNames)
-	}
-	return strings.Join(names, ", ")
+	return figure.Some(names, maxNames)
 }
 
 // originOf returns the file that defines a context.

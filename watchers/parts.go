@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"fathom/internal/figure"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -155,9 +156,9 @@ func (u *union) state(own feed.State) feed.State {
 		case of == "" || total > len(parts):
 			out.Why = unionNote(resource, names, len(parts), total)
 		case len(refused) > 0:
-			out.Why = "only " + some(names) + ": may not list " + resource + " in " + some(refused)
+			out.Why = "only " + figure.Some(names, maxNamed) + ": may not list " + resource + " in " + figure.Some(refused, maxNamed)
 		case strings.Contains(of, "*") && !u.src.hub.spaces.known.Load():
-			out.Why = "only " + some(names) + ": may not list namespaces, so others may match, too"
+			out.Why = "only " + figure.Some(names, maxNamed) + ": may not list namespaces, so others may match, too"
 		default:
 			out.Partial = false
 		}
@@ -178,21 +179,15 @@ func worse(a, b feed.State) bool {
 
 // unionNote says how many of the namespaces are shown, and which.
 func unionNote(resource string, names []string, tried, total int) string {
-	list := some(names)
+	list := figure.Some(names, maxNamed)
 	if total > tried {
 		list += fmt.Sprintf(" (%d of %d namespaces tried)", tried, total)
 	}
 	return "only " + list + ": may not list " + resource + " in all namespaces"
 }
 
-// some returns the first names, and how many there are beyond them.
-func some(names []string) string {
-	const most = 3
-	if n := len(names) - most; n > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), n)
-	}
-	return strings.Join(names, ", ")
-}
+// maxNamed is how many namespaces a note names.
+const maxNamed = 3
 
 // wholeRows writes rows to the store for the part that reads all namespaces.
 type wholeRows struct {

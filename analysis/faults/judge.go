@@ -207,7 +207,7 @@ func (j *Judge) workload(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Tim
 	}
 	missing := int(w.Desired - w.Ready)
 	return j.fault(w, of, level, &Reason{Cause: "missing pods", Since: since,
-		Why: fmt.Sprintf("%d of %s missing. Its controller does not say why.", missing, isAre(int(w.Desired), "pod"))})
+		Why: fmt.Sprintf("%d of %s missing. Its controller does not say why.", missing, figure.IsAre(int(w.Desired), "pod"))})
 }
 
 // level says how much of a workload works. A pod in a crash loop never counts, although it is ready for a moment after each start, and the
@@ -235,13 +235,6 @@ func (j *Judge) moving(id kinds.ObjectName) bool {
 		}
 	}
 	return false
-}
-
-func isAre(n int, one string) string {
-	if n == 1 {
-		return "1 " + one + " is"
-	}
-	return figure.Plural(n, one) + " are"
 }
 
 func workloadGVR(kind string) schema.GroupVersionResource {

@@ -12,6 +12,7 @@ import (
 
 	"fathom/analysis/finding"
 	"fathom/analysis/refs"
+	"fathom/internal/figure"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -113,14 +114,9 @@ func withLostNodes(all []*Fault) []*Fault {
 	})
 	for i, f := range all {
 		if names := lost[f.Name]; f.Of == nodeResource && len(names) > 0 {
-			const most = 3
 			slices.Sort(names)
-			which := strings.Join(names[:min(len(names), most)], ", ")
-			if len(names) > most {
-				which += fmt.Sprintf(" and %d more", len(names)-most)
-			}
 			node := *f
-			node.Why += " These have lost pods with it, but still run on other nodes: " + which + "."
+			node.Why += " These have lost pods with it, but still run on other nodes: " + figure.Some(names, 3) + "."
 			all[i] = &node
 		}
 	}

@@ -321,7 +321,7 @@ func notReady(p *kinds.PodRow, events warnings) *Reason {
 	if p.Status == "Completed" || p.Status == "NotReady" {
 		return &Reason{Cause: "ended", Why: "One of its containers has ended, and the others still run."}
 	}
-	return &Reason{Cause: "not ready", Why: fmt.Sprintf("%d of %s not ready.", p.ContainerCount-p.ReadyCount, isAre(int(p.ContainerCount), "container"))}
+	return &Reason{Cause: "not ready", Why: fmt.Sprintf("%d of %s not ready.", p.ContainerCount-p.ReadyCount, figure.IsAre(int(p.ContainerCount), "container"))}
 }
 
 var unfit = regexp.MustCompile(`(\d+) ([^,.]+(?:\.[^ ][^,.]*)*)`)

@@ -70,11 +70,7 @@ func Revised(ctx context.Context, h *watchers.Hub, of schema.GroupVersionResourc
 				}
 			}
 		}
-		text := strings.Join(what[:min(len(what), 2)], ", ")
-		if more := len(what) - 2; more > 0 {
-			text += fmt.Sprintf(" and %d more", more)
-		}
-		out = append(out, Suspect{at, how + text})
+		out = append(out, Suspect{at, how + figure.Some(what, 2)})
 	}
 	return out
 }

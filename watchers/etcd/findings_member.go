@@ -182,10 +182,10 @@ func certFinding(ds *drafts, r *MemberRow, which string, c Certificate, now time
 // days formats the time until an expiry in days, or in hours if it is less than two days.
 func days(d time.Duration) string {
 	if d < 2*time.Hour {
-		return count(int(d/time.Minute), "minute", "minutes")
+		return figure.Plural(int(d/time.Minute), "minute")
 	}
 	if d < 48*time.Hour {
-		return count(int(d/time.Hour), "hour", "hours")
+		return figure.Plural(int(d/time.Hour), "hour")
 	}
 	return fmt.Sprintf("%d days", int(d/(24*time.Hour)))
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"fathom/cluster"
+	"fathom/internal/figure"
 )
 
 // Words describes the quorum in sentences: how many members vote, how many are needed, and how many can still fail.
@@ -33,7 +34,7 @@ func (q *Quorum) Words() []string {
 	case q.unseen():
 		out = append(out, fmt.Sprintf("only %d of %d can be reached from here: they report a quorum, but how many more can fail is unknown", q.Reachable, q.Voters))
 	case q.Voters > 1 && q.CanLose == 0 && spare > 0:
-		out = append(out, fmt.Sprintf("%s down: if another fails, etcd stops accepting writes", count(q.Voters-need, "member is", "members are")))
+		out = append(out, fmt.Sprintf("%s down: if another fails, etcd stops accepting writes", figure.IsAre(spare, "member")))
 	case down > 0 || q.CanLose < spare:
 		out = append(out, fmt.Sprintf("%d more can fail now", q.CanLose))
 	}
@@ -69,7 +70,7 @@ func (s *Snapshot) IfGone(id string) string {
 	case gone && q.CanLose == 0:
 		return fmt.Sprintf("it is down: if another fails, etcd stops accepting writes (%d of %d are needed)", need, q.Voters)
 	case gone:
-		return fmt.Sprintf("it is down: %s can still fail", count(q.CanLose, "other", "others"))
+		return fmt.Sprintf("it is down: %s can still fail", figure.Plural(q.CanLose, "other"))
 	case !q.Has:
 		return "there is no quorum now"
 	case m.Role == NoLeader:
@@ -93,12 +94,4 @@ func (s *Snapshot) IfGone(id string) string {
 		then += "; a new leader is elected within a second or two, and writes wait until then (move the leadership first)"
 	}
 	return then
-}
-
-// count formats a number with a noun in the singular or plural.
-func count(n int, one, several string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, several)
 }
