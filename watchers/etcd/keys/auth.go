@@ -22,7 +22,6 @@ type Auth struct {
 	Enabled      bool
 	Revision     uint64 // of the auth store
 	Users, Roles []string
-	Member       string
 	At           time.Time
 	Proposals    int // number of Raft log entries that the requests have caused
 }
@@ -90,8 +89,7 @@ const authTimeout = 5 * time.Second
 // member, once. If it fails, the error says how far it got.
 func (k *Reader) Auth(ctx context.Context) (Auth, error) {
 	var a Auth
-	err := k.propose(ctx, "asking for users and roles", func(ctx context.Context, c pb.AuthClient, member string) error {
-		a.Member = member
+	err := k.propose(ctx, "asking for users and roles", func(ctx context.Context, c pb.AuthClient) error {
 		a.Proposals++
 		st, err := c.AuthStatus(ctx, &pb.AuthStatusRequest{})
 		switch {
@@ -121,7 +119,7 @@ func (k *Reader) Auth(ctx context.Context) (Auth, error) {
 
 // AuthUser reads the roles of a user, with one proposal.
 func (k *Reader) AuthUser(ctx context.Context, name string) (roles []string, err error) {
-	err = k.propose(ctx, fmt.Sprintf("asking for the roles of user %q", name), func(ctx context.Context, c pb.AuthClient, _ string) error {
+	err = k.propose(ctx, fmt.Sprintf("asking for the roles of user %q", name), func(ctx context.Context, c pb.AuthClient) error {
 		r, err := c.UserGet(ctx, &pb.AuthUserGetRequest{Name: name})
 		roles = r.GetRoles()
 		return err
@@ -132,7 +130,7 @@ func (k *Reader) AuthUser(ctx context.Context, name string) (roles []string, err
 // AuthRole reads the permissions of a role, with one proposal.
 func (k *Reader) AuthRole(ctx context.Context, name string) (AuthRole, error) {
 	role := AuthRole{Name: name}
-	err := k.propose(ctx, fmt.Sprintf("asking for the permissions of role %q", name), func(ctx context.Context, c pb.AuthClient, _ string) error {
+	err := k.propose(ctx, fmt.Sprintf("asking for the permissions of role %q", name), func(ctx context.Context, c pb.AuthClient) error {
 		r, err := c.RoleGet(ctx, &pb.AuthRoleGetRequest{Role: name})
 		for _, p := range r.GetPerm() {
 			role.Permissions = append(role.Permissions, AuthPermission{Type: p.PermType.String(), Key: string(p.Key), End: string(p.RangeEnd)})
@@ -144,14 +142,14 @@ func (k *Reader) AuthRole(ctx context.Context, name string) (AuthRole, error) {
 
 // propose sends the request to the member that answered last. It does not try another member, so that no proposal is
 // repeated.
-func (k *Reader) propose(ctx context.Context, what string, do func(context.Context, pb.AuthClient, string) error) error {
+func (k *Reader) propose(ctx context.Context, what string, do func(context.Context, pb.AuthClient) error) error {
 	ms := k.order()
 	if len(ms) == 0 {
 		return errNoEndpoint
 	}
 	ctx, cancel := context.WithTimeout(ctx, authTimeout)
 	defer cancel()
-	if err := do(ctx, pb.NewAuthClient(ms[0].Client().ActiveConnection()), ms[0].Endpoint); err != nil {
+	if err := do(ctx, pb.NewAuthClient(ms[0].Client().ActiveConnection())); err != nil {
 		return fmt.Errorf("%s: etcd %s: %w", what, ms[0].Endpoint, plain(err, authTimeout))
 	}
 	return nil

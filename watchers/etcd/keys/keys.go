@@ -243,10 +243,5 @@ func from(prefix string) []byte {
 	return []byte(prefix)
 }
 
-// prefixEnd returns the end of the range of keys that begin with prefix.
-func prefixEnd(prefix string) []byte {
-	if prefix == "" {
-		return []byte{0} // all keys from the start of the range on
-	}
-	return []byte(clientv3.GetPrefixRangeEnd(prefix))
-}
+// prefixEnd returns the end of the range of keys that begin with prefix. For an empty one it is {0}, which is no end.
+func prefixEnd(prefix string) []byte { return []byte(clientv3.GetPrefixRangeEnd(prefix)) }

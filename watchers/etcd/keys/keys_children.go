@@ -2,13 +2,14 @@ package keys
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"golang.org/x/sync/errgroup"
 
 	"fathom/watchers/etcd/codec"
 )
@@ -50,22 +51,18 @@ func (k *Reader) Children(ctx context.Context, prefix, after string, limit int) 
 	if prefix == "" {
 		k.etcd.FindPrefix(ctx) // the level under it may be opened next
 	}
-	s := scan{keys: k, prefix: prefix, at: prefix, limit: min(max(limit, 1), MaxPage), slots: make(chan struct{}, countsAtOnce)}
+	s := scan{keys: k, prefix: prefix, at: prefix, limit: min(max(limit, 1), MaxPage)}
 	if after != "" {
 		s.at, s.memo = afterChild(prefix, after), k.memo(prefix)
 	} else if m := k.memo(prefix); m.first != "" && time.Since(m.at) < memoFresh {
 		s.seed, s.memo.ahead = &m, m.ahead
 	}
-	ctx, s.cancel = context.WithCancel(ctx)
-	defer s.cancel()
-	err := s.run(ctx)
+	var scanning context.Context
+	s.counts, scanning = errgroup.WithContext(ctx)
+	s.counts.SetLimit(countsAtOnce)
+	err := s.run(scanning)
 	k.memos.Add(prefix, s.memo)
-	s.wait.Wait()
-	if s.countErr != nil { // it ended the scan
-		err = s.countErr
-	} else if err == nil {
-		err = ctx.Err()
-	}
+	err = cmp.Or(s.counts.Wait(), err, ctx.Err()) // a count that failed has ended the scan
 	if err != nil {
 		return Level{Source: s.level.Source}, fmt.Errorf("reading the level under %q: %w", prefix, err)
 	}
@@ -122,7 +119,7 @@ type scan struct {
 	prefix string
 	at     string // where to continue
 	limit  int
-	cancel context.CancelFunc
+	counts *errgroup.Group // those that run while the scan continues
 	level  Level
 	found  []*Child
 	memo   levelMemo
@@ -133,11 +130,6 @@ type scan struct {
 	pending *Child // the last child, which has not been counted yet
 	before  rest   // before that child
 	first   string // its first key
-
-	slots    chan struct{} // limits parallel counts
-	wait     sync.WaitGroup
-	once     sync.Once
-	countErr error // of the first count that failed
 }
 
 // run looks for one more child than requested, to find out whether there are more.
@@ -286,15 +278,10 @@ func (s *scan) nextNames(ctx context.Context, limit int) ([]string, error) {
 		if whole {
 			s.memo.ahead = r.Count
 		}
-		found := names(r)
-		first, last := "", ""
-		if len(found) > 0 {
-			first, last = found[0], found[len(found)-1]
-		}
-		done := step.took(len(found), first, last, r.Count, r.More, limit)
-		if s.memo.cut = step.cut; len(found) > 0 || done {
+		done := step.took(r, limit)
+		if s.memo.cut = step.cut; len(r.Kvs) > 0 || done {
 			s.resolve(ctx, r, whole)
-			return found, nil
+			return names(r), nil
 		}
 		s.at = step.at
 	}
@@ -342,20 +329,9 @@ func (k *Reader) memo(prefix string) levelMemo {
 
 // count counts the keys of a child while the scan continues.
 func (s *scan) count(ctx context.Context, c *Child) {
-	select {
-	case s.slots <- struct{}{}:
-	case <-ctx.Done():
-		return
-	}
-	s.wait.Go(func() {
-		defer func() { <-s.slots }()
-		n, _, err := s.keys.Count(ctx, c.Key)
-		if err != nil {
-			s.once.Do(func() { s.countErr = err })
-			s.cancel()
-			return
-		}
-		c.Count = n
+	s.counts.Go(func() (err error) {
+		c.Count, _, err = s.keys.Count(ctx, c.Key)
+		return err
 	})
 }
 

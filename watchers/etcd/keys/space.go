@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -31,8 +32,6 @@ type SpaceSnapshot struct {
 	Database      Database
 	Done, Stopped bool
 	Err           error
-	// Before is when the scan ended with which this one is compared, or zero if there is none.
-	Before time.Time
 }
 
 // Space is a scan that finds out what fills the database. It reads every key under a prefix once with its value, and
@@ -89,9 +88,6 @@ func (h *SpaceScans) Start(g *run.Group, e *cluster.Etcd, prefix string) *Space 
 func newSpace(g *run.Group, e *cluster.Etcd, prefix string, before *Space, pace Pace) *Space {
 	s := &Space{Prefix: prefix, job: job{g.Child(), newGate()}, etcd: e, before: before, tree: newSpaceTree(e.Prefix(), prefix)}
 	s.s.Began = time.Now()
-	if before != nil {
-		s.s.Before = before.Snapshot().Ends
-	}
 	sw := &sweep{etcd: e, from: prefix, end: prefixEnd(prefix), floor: len(prefix), pace: newPacer(pace), probe: time.Second, gate: s.gate, page: s.page}
 	s.group.Go(fmt.Sprintf("etcd: scan of the space under %q", prefix), func(ctx context.Context) {
 		defer s.group.Cancel()
@@ -195,14 +191,14 @@ func (s *Space) Resources() []SpaceRow {
 func (s *Space) Largest() []SpaceKey {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return append([]SpaceKey(nil), s.tree.largest...)
+	return slices.Clone(s.tree.largest)
 }
 
 // MostWritten returns the keys that were written most often, most often first.
 func (s *Space) MostWritten() []SpaceKey {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return append([]SpaceKey(nil), s.tree.most...)
+	return slices.Clone(s.tree.most)
 }
 
 // forget drops the reference to the previous scan.

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"strings"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
 	"fathom/watchers/etcd/codec"
 )
 
@@ -44,16 +46,17 @@ func (s *stride) bound() (end []byte, whole bool) {
 // isOpen reports whether a range with this end includes the last key.
 func isOpen(end []byte) bool { return len(end) == 1 && end[0] == 0 }
 
-// took updates the position after a read of at most limit keys up to bound. n is the number of keys returned, first and
-// last are the outermost of them, and count is the number of keys in the range. It returns true when the whole range
-// has been read.
-func (s *stride) took(n int, first, last string, count int64, more bool, limit int) (done bool) {
+// took updates the position after a read of at most limit keys up to bound. It returns true when the whole range has
+// been read.
+func (s *stride) took(r *pb.RangeResponse, limit int) (done bool) {
+	n := len(r.Kvs)
 	end, whole := s.bound()
 	switch {
-	case more && n > 0:
+	case r.More && n > 0:
+		first, last := string(r.Kvs[0].Key), string(r.Kvs[n-1].Key)
 		s.at = last + "\x00"
 		s.empty = 0
-		if count > int64(wideRead*limit) {
+		if r.Count > int64(wideRead*limit) {
 			s.cut = max(min(common(first, last), len(last)-1), min(s.cut+1, len(last)))
 		}
 	case whole:

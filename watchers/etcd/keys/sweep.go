@@ -25,7 +25,6 @@ type Progress struct {
 	Role        etcd.Role // the member's role at the beginning
 	Looked      int64     // number of keys so far
 	Total       int64     // number of keys at the beginning
-	Bytes       int64     // bytes of keys and values received
 	Reads       int64     // number of requests
 	Began, Ends time.Time
 	First       int64  // revision of the first answer; later ones may be newer
@@ -65,8 +64,7 @@ type sweep struct {
 	// sweep.
 	page func(kvs []*mvccpb.KeyValue, p Progress) bool
 
-	members []*cluster.Member // members not tried yet, best first
-	p       Progress
+	p Progress
 }
 
 // errStopped ends a sweep that the user has stopped.
@@ -75,15 +73,14 @@ var errStopped = errors.New("stopped")
 func (s *sweep) run(ctx context.Context) error {
 	s.p.Began = time.Now()
 	defer func() { s.p.Ends = time.Now() }()
-	var roles []etcd.Role
-	s.members, roles = followersFirst(ctx, s.etcd)
-	if len(s.members) == 0 {
+	members, roles := followersFirst(ctx, s.etcd)
+	if len(members) == 0 {
 		return errNoEndpoint
 	}
 	step := newStride(s.from, s.end, s.floor)
 	var probed time.Time
 	for i := 0; ; {
-		m := s.members[i]
+		m := members[i]
 		s.p.Member, s.p.Role = m.Endpoint, roles[i]
 		err := s.gate.pass(ctx)
 		if err == nil && time.Since(probed) >= s.probe {
@@ -99,7 +96,7 @@ func (s *sweep) run(ctx context.Context) error {
 		case done:
 			return nil
 		case err == nil:
-		case errors.As(err, &f) && i+1 < len(s.members) && ctx.Err() == nil:
+		case errors.As(err, &f) && i+1 < len(members) && ctx.Err() == nil:
 			i++
 			s.p.Moved = fmt.Sprintf("%s failed: %s", m.Endpoint, f.text)
 			s.pace.rtt, s.pace.slow, probed = 0, time.Time{}, time.Time{}
@@ -140,20 +137,16 @@ func (s *sweep) read(ctx context.Context, m *cluster.Member, step *stride) (done
 	if s.p.First == 0 {
 		s.p.First, s.p.Total = r.Header.GetRevision(), r.Count // the first read covers the whole range
 	}
-	bytes, first, last := 0, "", ""
+	bytes := 0
 	for _, kv := range r.Kvs {
 		bytes += len(kv.Key) + len(kv.Value)
 	}
-	if n := len(r.Kvs); n > 0 {
-		first, last = string(r.Kvs[0].Key), string(r.Kvs[n-1].Key)
-		if !s.keysOnly && resourcePart(first) != resourcePart(last) {
-			s.pace.careful()
-		}
+	if n := len(r.Kvs); n > 0 && !s.keysOnly && resourcePart(string(r.Kvs[0].Key)) != resourcePart(string(r.Kvs[n-1].Key)) {
+		s.pace.careful()
 	}
-	done = step.took(len(r.Kvs), first, last, r.Count, r.More, limit)
+	done = step.took(r, limit)
 	s.p.Looked += int64(len(r.Kvs))
 	s.p.Total = max(s.p.Total, s.p.Looked)
-	s.p.Bytes += int64(bytes)
 	if len(r.Kvs) > 0 && !s.page(r.Kvs, s.p) {
 		return false, errStopped
 	}
@@ -195,20 +188,16 @@ func (s *sweep) watchOut(ctx context.Context, m *cluster.Member) error {
 		if err != nil {
 			return fmt.Errorf("etcd %s: %w", m.Endpoint, err)
 		}
-		s.waiting(wait)
+		if s.p.Waiting != wait {
+			s.p.Waiting = wait
+			s.page(nil, s.p)
+		}
 		if wait == "" {
 			return nil
 		}
 		if err := s.rest(ctx, s.probe); err != nil {
 			return err
 		}
-	}
-}
-
-func (s *sweep) waiting(why string) {
-	if s.p.Waiting != why {
-		s.p.Waiting = why
-		s.page(nil, s.p)
 	}
 }
 

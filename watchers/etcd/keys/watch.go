@@ -216,19 +216,13 @@ func (w *Watch) follow(ctx context.Context, m *cluster.Member) error {
 	ctx, watcher, end := m.Watcher(clientv3.WithRequireLeader(ctx))
 	defer end()
 	opts := []clientv3.OpOption{clientv3.WithPrevKV(), clientv3.WithProgressNotify(), clientv3.WithCreatedNotify(), clientv3.WithFragment()}
-	key := w.opt.Key
 	if w.opt.Prefix {
-		if key == "" {
-			key = "\x00"
-			opts = append(opts, clientv3.WithFromKey())
-		} else {
-			opts = append(opts, clientv3.WithPrefix())
-		}
+		opts = append(opts, clientv3.WithPrefix())
 	}
 	if rev := w.revision(); rev > 0 {
 		opts = append(opts, clientv3.WithRev(rev+1))
 	}
-	ch := watcher.Watch(ctx, key, opts...)
+	ch := watcher.Watch(ctx, w.opt.Key, opts...)
 	patience := time.NewTimer(w.timing.hung) // for the first answer
 	defer patience.Stop()
 	asked, newest := true, int64(0)
