@@ -23,7 +23,6 @@ type Certificate struct {
 	Use      CertUse
 	URL      string    // the URL that presented it; for our own, the file
 	NotAfter time.Time // zero if unknown; Why says why
-	At       time.Time // when it was checked
 	Why      string    // why the expiry is unknown, such as a URL without TLS
 }
 
@@ -67,7 +66,7 @@ func (c *conn) young(w *Watcher) bool { return time.Since(w.started) < w.timing.
 
 func (w *Watcher) lookAtCert(ctx context.Context, use CertUse, url string) Certificate {
 	leaf, err := w.etcd.ShowCertificate(ctx, url)
-	c := Certificate{Use: use, URL: url, At: time.Now()}
+	c := Certificate{Use: use, URL: url}
 	switch {
 	case err != nil:
 		c.Why = cluster.Explain(err)
@@ -85,7 +84,7 @@ func (w *Watcher) lookAtOurs() {
 	if file == "" {
 		return
 	}
-	c := Certificate{Use: CertOurs, URL: file, At: time.Now()}
+	c := Certificate{Use: CertOurs, URL: file}
 	if err != nil {
 		c.Why = err.Error()
 	} else {

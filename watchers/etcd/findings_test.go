@@ -205,7 +205,7 @@ func TestFindingsOfCertificates(t *testing.T) {
 	f.all(0, 1, 4)
 	day := 24 * time.Hour
 	cert := func(use CertUse, left time.Duration) Certificate {
-		return Certificate{Use: use, URL: "https://x", NotAfter: ms(100).Add(left), At: ms(50)}
+		return Certificate{Use: use, URL: "https://x", NotAfter: ms(100).Add(left)}
 	}
 	f.showed(f.conns[2], []Certificate{cert(CertServer, 40*day), cert(CertPeer, 20*day)})
 	f.want(f.at(ms(100)), FoundCertificate, finding.Warning, "the certificate that etcd-2 shows to its peers expires in 20 days")

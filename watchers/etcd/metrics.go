@@ -25,7 +25,6 @@ type Metrics struct {
 	SlowApplies       *Counter // entries that took longer than 100 ms to apply
 	HeartbeatFailures *Counter // heartbeats that the leader sent too late, mostly because its own disk or processor is slow
 	LeaderChanges     *Counter // seen by this member since its process started
-	PeerSendFailures  *Counter // of messages to all peers
 	SlowWatchers      *uint64  // current number of watchers that cannot keep up with their events
 
 	CompactRevision *uint64

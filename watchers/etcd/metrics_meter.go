@@ -3,6 +3,7 @@ package etcd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -37,12 +38,7 @@ func (t *meter) add(r *reading, url string) *Metrics {
 	t.readings = append(t.readings, r)
 	base, baseRTT := t.from(meterOver), t.from(meterOverRTT)
 	m := &Metrics{At: r.at, URL: url, Over: r.at.Sub(base.at)}
-	if d, ok := r.fsync.since(base.fsync); ok {
-		m.FsyncP99 = d.quantile(0.99)
-	}
-	if d, ok := r.commit.since(base.commit); ok {
-		m.CommitP99 = d.quantile(0.99)
-	}
+	m.FsyncP99, m.CommitP99 = r.fsync.p99(base.fsync), r.commit.p99(base.commit)
 	for id, h := range r.rtt {
 		p := PeerRTT{Member: id}
 		// A peer that did not exist at first has only been measured since it was added.
@@ -50,8 +46,8 @@ func (t *meter) add(r *reading, url string) *Metrics {
 		if !known {
 			before = histogram{bounds: h.bounds, counts: make([]uint64, len(h.counts))}
 		}
-		if d, ok := h.since(before); ok && r != baseRTT {
-			p.P99 = d.quantile(0.99)
+		if r != baseRTT {
+			p.P99 = h.p99(before)
 		}
 		if p.P99 != nil && (m.PeerRTTP99 == nil || *p.P99 > *m.PeerRTTP99) {
 			m.PeerRTTP99 = p.P99
@@ -64,8 +60,7 @@ func (t *meter) add(r *reading, url string) *Metrics {
 		if !ok || !(v >= 0) {
 			return nil
 		}
-		n := uint64(v)
-		return &n
+		return new(uint64(v))
 	}
 	counter := func(name string) *Counter {
 		total := gauge(name)
@@ -79,8 +74,7 @@ func (t *meter) add(r *reading, url string) *Metrics {
 		return c
 	}
 	m.ProposalsPending, m.ProposalsFailed, m.SlowApplies = gauge(namePending), counter(nameFailed), counter(nameSlowApply)
-	m.HeartbeatFailures, m.LeaderChanges, m.PeerSendFailures = counter(nameHeartbeatFailures), counter(nameLeaderChanges), counter(namePeerSendFailures)
-	m.SlowWatchers = gauge(nameSlowWatchers)
+	m.HeartbeatFailures, m.LeaderChanges, m.SlowWatchers = counter(nameHeartbeatFailures), counter(nameLeaderChanges), gauge(nameSlowWatchers)
 	m.CompactRevision, m.Keys, m.QuotaBytes, m.ResidentBytes = gauge(nameCompactRevision), gauge(nameKeys), gauge(nameQuota), gauge(nameResident)
 	if r.started > 0 {
 		m.Started = time.Unix(0, int64(r.started*float64(time.Second)))
@@ -153,14 +147,9 @@ func (w *Watcher) scrape(ctx context.Context, c *conn) (*reading, string, error)
 		if err == nil {
 			return r, url, nil
 		}
-		if first == nil {
-			first = err
-		}
+		first = cmp.Or(first, err)
 	}
-	if first == nil {
-		first = fmt.Errorf("no metrics URL is known: give --etcd-metrics-urls")
-	}
-	return nil, "", first
+	return nil, "", cmp.Or(first, errors.New("no metrics URL is known: give --etcd-metrics-urls"))
 }
 
 func (w *Watcher) scrapeURL(ctx context.Context, url string) (r *reading, err error) {

@@ -26,7 +26,6 @@ const (
 	nameSlowApply         = "etcd_server_slow_apply_total"
 	nameHeartbeatFailures = "etcd_server_heartbeat_send_failures_total"
 	nameLeaderChanges     = "etcd_server_leader_changes_seen_total"
-	namePeerSendFailures  = "etcd_network_peer_sent_failures_total"
 	nameSlowWatchers      = "etcd_debugging_mvcc_slow_watcher_total"
 	nameCompactRevision   = "etcd_debugging_mvcc_compact_revision"
 	nameKeys              = "etcd_debugging_mvcc_keys_total"
@@ -38,8 +37,7 @@ const (
 // wanted are the metrics that are parsed. The other nine tenths of the text are skipped.
 var wanted = map[string]bool{
 	nameID: true, nameFsync: true, nameCommit: true, nameRTT: true, namePending: true, nameFailed: true, nameSlowApply: true,
-	nameHeartbeatFailures: true, nameLeaderChanges: true, namePeerSendFailures: true,
-	nameSlowWatchers:    true,
+	nameHeartbeatFailures: true, nameLeaderChanges: true, nameSlowWatchers: true,
 	nameCompactRevision: true, nameKeys: true, nameQuota: true, nameResident: true, nameStarted: true,
 }
 
@@ -179,6 +177,14 @@ func (h histogram) since(before histogram) (d histogram, ok bool) {
 	return d, slices.IsSorted(d.counts)
 }
 
+// p99 returns the 99th percentile of what was observed after an earlier reading, or nil if there is none.
+func (h histogram) p99(before histogram) *time.Duration {
+	if d, ok := h.since(before); ok {
+		return d.quantile(0.99)
+	}
+	return nil
+}
+
 // quantile works like Prometheus' histogram_quantile: it interpolates linearly within a bucket, and returns the highest
 // finite bound for values beyond it. It returns nil if nothing was observed.
 func (h histogram) quantile(q float64) *time.Duration {
@@ -191,11 +197,8 @@ func (h histogram) quantile(q float64) *time.Duration {
 	for i < n-1 && float64(h.counts[i]) < rank {
 		i++
 	}
-	var seconds float64
-	switch {
-	case i == n-1:
-		seconds = h.bounds[n-2]
-	default:
+	seconds := h.bounds[n-2]
+	if i < n-1 {
 		low, below := 0.0, 0.0
 		if i > 0 {
 			low, below = h.bounds[i-1], float64(h.counts[i-1])
@@ -203,6 +206,5 @@ func (h histogram) quantile(q float64) *time.Duration {
 		in := float64(h.counts[i]) - below
 		seconds = low + (h.bounds[i]-low)*(rank-below)/max(in, 1)
 	}
-	d := time.Duration(seconds * float64(time.Second))
-	return &d
+	return new(time.Duration(seconds * float64(time.Second)))
 }

@@ -73,20 +73,14 @@ func (m *model) omensOf(c *conn, before, r *reading) {
 		add(weightRestart, " was restarted")
 		return
 	}
-	p99 := func(now, then histogram) *time.Duration {
-		if d, ok := now.since(then); ok {
-			return d.quantile(0.99)
-		}
-		return nil
-	}
-	if d := p99(r.fsync, before.fsync); d != nil && *d > FsyncWarning {
+	if d := r.fsync.p99(before.fsync); d != nil && *d > FsyncWarning {
 		add(weightFsync, ": the p99 of its WAL fsync was %s, above %s: a leader that cannot write sends no heartbeats", figure.Short(*d), figure.Short(FsyncWarning))
 	}
 	if n := r.values[nameHeartbeatFailures] - before.values[nameHeartbeatFailures]; n > 0 {
 		add(weightHeartbeat, " could not send %.0f heartbeats in time: slow disk, too little processor, or a slow network", n)
 	}
 	for id, h := range r.rtt {
-		if d := p99(h, before.rtt[id]); d != nil && *d > PeerRTTWarning {
+		if d := h.p99(before.rtt[id]); d != nil && *d > PeerRTTWarning {
 			add(weightRTT, ": the round trip to %s took %s, above %s", m.name(id), figure.Short(*d), figure.Short(PeerRTTWarning))
 		}
 	}

@@ -38,7 +38,7 @@ func consistencyPane(t *testing.T, ascii bool, h *check.HashRun, live *check.Liv
 // liveFixture has a member that lost an event, one on which no watch is allowed, and one without problems.
 func liveFixture() *check.Live {
 	s := membersFixture()
-	l := &check.Live{Gen: 3, Since: testviews.Now.Add(-time.Hour), What: "the leases of the control plane, /registry/leases/kube-system/", Kubernetes: true, Broken: 1}
+	l := &check.Live{Since: testviews.Now.Add(-time.Hour), What: "the leases of the control plane, /registry/leases/kube-system/", Kubernetes: true, Broken: 1}
 	for i, m := range s.Members {
 		l.Members = append(l.Members, check.LiveMember{ID: m.MemberID, Name: m.Name, Watching: i < 2, Since: testviews.Now.Add(-time.Hour), Events: uint64(4000 - i),
 			Delay: 7 * time.Millisecond, HasDelay: true, Late: time.Duration(i) * 900 * time.Microsecond, HasLate: true, Progress: 1300 * time.Microsecond})
@@ -57,7 +57,7 @@ func liveFixture() *check.Live {
 }
 
 func hashFixture(verdict check.Verdict, text string, each ...check.Verdict) *check.HashRun {
-	h := &check.HashRun{Gen: 1, Began: testviews.Now.Add(-14 * time.Second), Ended: testviews.Now.Add(-12 * time.Second), Revision: 4711042, Voters: 3, Verdict: verdict, Text: text}
+	h := &check.HashRun{Began: testviews.Now.Add(-14 * time.Second), Ended: testviews.Now.Add(-12 * time.Second), Revision: 4711042, Voters: 3, Verdict: verdict, Text: text}
 	for i, m := range membersFixture().Members {
 		mh := check.MemberHash{ID: m.MemberID, Name: m.Name, Phase: check.Answered, Began: h.Began, Took: 600 * time.Millisecond, Hash: 0xdeadbee0 + uint32(i), CompactRevision: 4700000, Verdict: each[i]}
 		if each[i] != check.Same {
@@ -95,7 +95,7 @@ func TestGoldenConsistency(t *testing.T) {
 	running.Members[0] = check.MemberHash{ID: running.Members[0].ID, Name: "etcd-1", Phase: check.Answered, Took: time.Second, Began: running.Began}
 	running.Members[1] = check.MemberHash{ID: running.Members[1].ID, Name: "etcd-2", Phase: check.Hashing, Began: testviews.Now.Add(-12 * time.Second)}
 	running.Members[2] = check.MemberHash{ID: running.Members[2].ID, Name: "etcd-3"}
-	quiet := &check.Live{Gen: 1, Since: testviews.Now}
+	quiet := &check.Live{Since: testviews.Now}
 	for _, r := range check.Rules() {
 		quiet.Rules = append(quiet.Rules, check.RuleCount{Rule: r})
 	}

@@ -52,7 +52,6 @@ type Checker struct {
 
 	hashMu   sync.Mutex
 	hash     *HashRun
-	hashGen  uint64
 	stopHash context.CancelFunc
 }
 

@@ -7,19 +7,18 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-)
 
-// protobufMagic is the prefix of objects that the API server stores as protobuf.
-var protobufMagic = []byte("k8s\x00")
+	"fathom/watchers/encoded"
+)
 
 // sinceWrite returns how long ago an event was written, according to the writer's clock. It uses the renewal time in a
 // Lease.
 func sinceWrite(e *mvccpb.Event, now time.Time) (time.Duration, bool) {
-	if e.Type != mvccpb.Event_PUT || !bytes.HasPrefix(e.Kv.Value, protobufMagic) {
+	if e.Type != mvccpb.Event_PUT || !bytes.HasPrefix(e.Kv.Value, encoded.ProtobufPrefix) {
 		return 0, false
 	}
 	var u runtime.Unknown
-	if u.Unmarshal(e.Kv.Value[len(protobufMagic):]) != nil || u.Kind != "Lease" {
+	if u.Unmarshal(e.Kv.Value[len(encoded.ProtobufPrefix):]) != nil || u.Kind != "Lease" {
 		return 0, false
 	}
 	var l coordinationv1.Lease

@@ -56,7 +56,6 @@ type MemberHash struct {
 
 // HashRun is a comparison of the hashes of all members, either finished or in progress. It is immutable.
 type HashRun struct {
-	Gen      uint64
 	Began    time.Time
 	Ended    time.Time // zero while it is running
 	Canceled bool

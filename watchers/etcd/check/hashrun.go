@@ -74,8 +74,6 @@ func (c *Checker) Hash() *HashRun {
 func (c *Checker) setHash(r *HashRun) {
 	out := *r
 	out.Members = slices.Clone(r.Members)
-	c.hashGen++
-	out.Gen = c.hashGen
 	c.hash = &out
 }
 

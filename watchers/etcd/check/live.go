@@ -8,7 +8,6 @@ import (
 
 // Live is the state of the live checks. It is immutable.
 type Live struct {
-	Gen   uint64
 	Since time.Time
 	What  string // description of what is watched; untrusted text
 	// Kubernetes is true if an API server stores its objects there.
@@ -56,7 +55,7 @@ func (c *Checker) Live() *Live {
 	if c.live != nil && c.liveGen == c.gen {
 		return c.live
 	}
-	l := &Live{Gen: c.gen + 1, Since: c.since, What: c.reach.words(c.etcd.Prefix()), Broken: c.broken,
+	l := &Live{Since: c.since, What: c.reach.words(c.etcd.Prefix()), Broken: c.broken,
 		Kubernetes: c.reach.kubernetes}
 	counts, now := c.counts, time.Now()
 	for _, a := range c.canaries {

@@ -5,14 +5,13 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"fathom/watchers/etcd"
 )
 
 // leases is where the leases of the control plane's components are, under the API server's prefix. They change a few
 // times a second, however large the cluster is.
 const leases = "/leases/kube-system/"
-
-// idleKey does not exist. etcdctl endpoint health reads it too. A watch on it still reports its progress.
-const idleKey = "health"
 
 // scope is how much is watched.
 type scope uint8
@@ -77,7 +76,7 @@ func (r *reach) rangeOf(prefix string) (key, end string) {
 	case byKey:
 		return r.key, ""
 	}
-	return idleKey, ""
+	return etcd.ProbeKey, "" // it does not exist, but a watch on it still reports its progress
 }
 
 // words describes what is watched.
