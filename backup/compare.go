@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -134,16 +135,9 @@ func ask[T any](ctx context.Context, timeout time.Duration, call func(context.Co
 	return v, err
 }
 
-// everything returns the request for the range of all keys.
-func everything(rev int64) *pb.RangeRequest {
-	return &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, Revision: rev, Serializable: true}
-}
-
 func countAt(ctx context.Context, m *cluster.Member, rev int64) (int64, error) {
-	req := everything(rev)
-	req.CountOnly = true
 	resp, err := ask(ctx, scanTimeout, func(ctx context.Context) (*pb.RangeResponse, error) {
-		return m.KV().Range(ctx, req)
+		return m.KV().Range(ctx, &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, Revision: rev, Serializable: true, CountOnly: true})
 	})
 	return resp.GetCount(), err
 }
@@ -244,10 +238,7 @@ func liveMember(ctx context.Context, live *cluster.Etcd, rev int64) (best *clust
 	if best != nil {
 		return best, status, nil
 	}
-	if err == nil {
-		err = errors.New("no voting member is known")
-	}
-	return nil, nil, fmt.Errorf("the live cluster does not answer: %w", err)
+	return nil, nil, fmt.Errorf("the live cluster does not answer: %w", cmp.Or(err, errors.New("no voting member is known")))
 }
 
 // whyNot says why a member cannot return data at a revision.

@@ -51,11 +51,10 @@ func Drill(ctx context.Context, o DrillOptions) (Report, error) {
 }
 
 func (r *Report) hold(ctx context.Context, o DrillOptions) error {
-	say := func(step string) {
-		if o.Progress != nil {
-			o.Progress(step, 0, 0)
-		}
+	if o.Progress == nil {
+		o.Progress = func(string, int64, int64) {}
 	}
+	say := func(step string) { o.Progress(step, 0, 0) }
 	if o.Worker.Refused != "" {
 		return errors.New(o.Worker.Refused)
 	}
@@ -68,11 +67,7 @@ func (r *Report) hold(ctx context.Context, o DrillOptions) error {
 		return err
 	}
 	defer s.Remove()
-	path, whole, err := verified(ctx, path, s, func(done, total int64) {
-		if o.Progress != nil {
-			o.Progress("checking the SHA-256", done, total)
-		}
-	})
+	path, whole, err := verified(ctx, path, s, func(done, total int64) { o.Progress("checking the SHA-256", done, total) })
 	switch {
 	case bad(err):
 		r.refuse(CheckSum, err.Error())

@@ -51,7 +51,6 @@ const (
 // Job is a verification or a drill of a file. It is immutable.
 type Job struct {
 	Kind        Kind
-	File        string
 	Began       time.Time
 	Ended       time.Time // zero while it is running
 	Step        string
@@ -70,8 +69,7 @@ type Snapshot struct {
 	Others int    // number of other files
 	Free   int64  // free space on the folder's disk, in bytes; 0 if unknown
 	Newest *Row   // the newest that seems to be complete, or nil
-	At     time.Time
-	Recent bool // snapshots that were saved in other folders long ago have not been looked for yet
+	Recent bool   // snapshots that were saved in other folders long ago have not been looked for yet
 }
 
 // Find returns the row of a file.
@@ -331,7 +329,7 @@ func (f *Folder) publish() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.gen++
-	s := &Snapshot{Gen: f.gen, Dir: f.o.Dir, State: f.state, Others: f.others, Free: f.room, At: time.Now(), Recent: f.recent}
+	s := &Snapshot{Gen: f.gen, Dir: f.o.Dir, State: f.state, Others: f.others, Free: f.room, Recent: f.recent}
 	if f.state.Phase == feed.Connecting && f.state.Why == "" {
 		s.Gen = 0
 	}
@@ -428,7 +426,7 @@ func (f *Folder) begin(kind Kind, path string, do func(context.Context, *Job, fu
 		return fmt.Errorf("%s is being looked at: one at a time", f.running)
 	}
 	ctx, cancel := context.WithCancel(f.group.Context())
-	j := &Job{Kind: kind, File: path, Began: time.Now()}
+	j := &Job{Kind: kind, Began: time.Now()}
 	f.running, f.give = path, cancel
 	f.mu.Unlock()
 	// Publish a copy, because the job itself changes.

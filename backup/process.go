@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -55,15 +56,7 @@ type process struct {
 	out    *bufio.Reader
 	errors *tail
 	cancel context.CancelFunc
-
-	once  sync.Once
-	ended error // result of wait
-}
-
-// wait waits for the process to end.
-func (p *process) wait() error {
-	p.once.Do(func() { p.ended = p.cmd.Wait() })
-	return p.ended
+	wait   func() error // waits for the process to end; it can be called more than once
 }
 
 // start starts a worker and sends it a request. The worker ends with ctx or [process.stop].
@@ -80,8 +73,9 @@ func (w Worker) start(ctx context.Context, req Request) (*process, error) {
 	// Remove variables that change what etcd's library does.
 	p.cmd.Env = slices.DeleteFunc(os.Environ(), func(e string) bool { return strings.HasPrefix(e, "ETCD") })
 	p.cmd.Stderr = p.errors // for the text of a panic; etcd's logs are discarded
-	ownGroup(p.cmd)
-	p.cmd.WaitDelay = grace
+	// Keep the terminal's signals from the worker. The parent handles Ctrl-C, and the worker ends with it.
+	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	p.cmd.WaitDelay, p.wait = grace, sync.OnceValue(p.cmd.Wait)
 	var out io.ReadCloser
 	if p.stdin, err = p.cmd.StdinPipe(); err == nil {
 		out, err = p.cmd.StdoutPipe()
@@ -100,8 +94,7 @@ func (w Worker) start(ctx context.Context, req Request) (*process, error) {
 		return nil, fmt.Errorf("starting a worker: %w", err)
 	}
 	if _, err := p.stdin.Write(append(line, '\n')); err != nil {
-		err = errors.Join(fmt.Errorf("asking the worker: %w", err), p.stop())
-		return nil, err
+		return nil, errors.Join(fmt.Errorf("asking the worker: %w", err), p.stop())
 	}
 	return p, nil
 }

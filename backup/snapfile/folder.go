@@ -1,6 +1,7 @@
 package snapfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -72,12 +73,7 @@ func lookAt(dir string, entries []fs.DirEntry) (files []File, others int, err er
 		}
 		files = append(files, f)
 	}
-	slices.SortFunc(files, func(a, b File) int {
-		if c := b.Modified.Compare(a.Modified); c != 0 {
-			return c
-		}
-		return strings.Compare(a.Name, b.Name)
-	})
+	slices.SortFunc(files, func(a, b File) int { return cmp.Or(b.Modified.Compare(a.Modified), strings.Compare(a.Name, b.Name)) })
 	return files, others, nil
 }
 
@@ -155,10 +151,7 @@ func Newest(files []File) (File, bool) {
 
 // Name returns a file name for a snapshot of a cluster: "prod-20260821T143005Z.db". Names sort by time.
 func Name(cluster string, at time.Time) string {
-	if cluster == "" {
-		cluster = "etcd"
-	}
-	return safe.FileName(cluster) + "-" + at.UTC().Format("20060102T150405Z") + ".db"
+	return safe.FileName(cmp.Or(cluster, "etcd")) + "-" + at.UTC().Format("20060102T150405Z") + ".db"
 }
 
 // Progress returns how many bytes of the snapshot that is being written to path exist, and how many there will be, or 0

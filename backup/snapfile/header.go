@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
-	"os"
 )
 
 // SumSize is the size of the SHA-256 checksum that etcd appends to a snapshot, in bytes.
@@ -79,14 +78,5 @@ func readMeta(r io.ReaderAt, at int64) (Header, error) {
 		return Header{}, fmt.Errorf("%w: its first page says what cannot be", ErrNotSnapshot)
 	}
 	h.Size = int64(pages) * h.PageSize
-	return h, nil
-}
-
-// readHeaderOf reads the header of a file.
-func readHeaderOf(f *os.File) (Header, error) {
-	h, err := ReadHeader(f)
-	if err != nil {
-		return Header{}, fmt.Errorf("reading %s: %w", f.Name(), err)
-	}
 	return h, nil
 }

@@ -74,8 +74,8 @@ func verify(ctx context.Context, f *os.File, name string, progress func(done, to
 		return Whole{}, fmt.Errorf("reading the snapshot: %w", err)
 	}
 	w := Whole{FileSize: st.Size()}
-	if w.Header, err = readHeaderOf(f); err != nil {
-		return w, err
+	if w.Header, err = ReadHeader(f); err != nil {
+		return w, fmt.Errorf("reading %s: %w", f.Name(), err)
 	}
 	if err := w.length(name); err != nil {
 		return w, err
