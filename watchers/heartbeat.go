@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	utilnet "k8s.io/apimachinery/pkg/util/net"
 
 	"fathom/cluster"
@@ -60,23 +59,16 @@ func (b *heartbeat) run(ctx context.Context) {
 		}
 		prev := b.health()
 		next := prev
-		next.RTT = time.Since(sent)
-		switch {
+		switch silent := min(time.Since(prev.LastOK), time.Since(started)); {
 		case err == nil:
-			next.Down, next.Sick, next.Why, next.LastOK = false, false, "", sent
-			rotated = time.Now()
+			next, rotated = Health{LastOK: sent, RTT: time.Since(sent)}, time.Now()
 		case errors.Is(err, context.DeadlineExceeded) && b.api.heard.since(sent, prev.Down):
 			// Something else has arrived on the same connection, so the server is not down: a long list is holding up a
 			// slow line, or the server is slow.
-			next.RTT = prev.RTT
-			next.Down, next.Sick, next.Why, next.LastOK = false, false, "", sent
-			rotated = time.Now()
-		case min(time.Since(prev.LastOK), time.Since(started)) > 2*opt.Beat+opt.BeatTimeout/3:
-			next.RTT = prev.RTT
+			next, rotated = Health{LastOK: sent, RTT: prev.RTT}, time.Now()
+		case silent > 2*opt.Beat+opt.BeatTimeout/3:
 			next.Down = true
-			next.Why, next.Sick = b.why(ctx, err, min(time.Since(prev.LastOK), time.Since(started)))
-		default:
-			next.RTT = prev.RTT
+			next.Why, next.Sick = b.why(ctx, err, silent)
 		}
 		b.mu.Lock()
 		b.cur = next
@@ -110,8 +102,7 @@ func (b *heartbeat) ask(ctx context.Context, path string, timeout time.Duration)
 		defer body.Close()
 		_, _ = io.CopyN(io.Discard, body, 4096)
 	}
-	var st apierrors.APIStatus
-	if errors.As(err, &st) && st.Status().Code != 0 && st.Status().Code < http.StatusInternalServerError {
+	if code := statusCode(err); code != 0 && code < http.StatusInternalServerError {
 		return nil
 	}
 	return err

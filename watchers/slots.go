@@ -83,7 +83,7 @@ func (t *ticket) give() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.waiting = remove(s.waiting, t)
-	if n := len(s.running); n == 0 || !slices.Contains(s.running, t) {
+	if !slices.Contains(s.running, t) {
 		return
 	}
 	defer s.tell()
@@ -161,8 +161,5 @@ func one(b bool) int {
 }
 
 func remove(ts []*ticket, t *ticket) []*ticket {
-	if i := slices.Index(ts, t); i >= 0 {
-		return slices.Delete(ts, i, i+1)
-	}
-	return ts
+	return slices.DeleteFunc(ts, func(o *ticket) bool { return o == t })
 }

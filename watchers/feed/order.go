@@ -27,10 +27,8 @@ type order struct {
 // all of it in memory.
 func newOrder(rows []Row) order {
 	chunks := make([][]Row, 0, (len(rows)+chunkSize-1)/chunkSize)
-	for len(rows) > 0 {
-		n := min(chunkSize, len(rows))
-		chunks = append(chunks, newChunk(rows[:n]))
-		rows = rows[n:]
+	for some := range slices.Chunk(rows, chunkSize) {
+		chunks = append(chunks, newChunk(some))
 	}
 	return orderOf(chunks)
 }

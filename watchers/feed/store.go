@@ -206,20 +206,11 @@ func (s *Store) pokeLocked() {
 	}
 }
 
-func (s *Store) touchAll() {
-	for sub := range s.subs {
-		sub.all = true
-		sub.poke()
-	}
-}
-
 // PokeAll wakes the builders because the source's state has changed.
 func (s *Store) PokeAll() {
 	s.mu.RLock()
-	for sub := range s.subs {
-		sub.poke()
-	}
-	s.mu.RUnlock()
+	defer s.mu.RUnlock()
+	s.pokeLocked()
 }
 
 // Preview adds a row from a list that is still arriving to a store that has never been complete, so that there is
@@ -246,7 +237,10 @@ func (s *Store) SetColumns(c []TableColumn) {
 func (s *Store) columnsLocked() {
 	if s.next != nil && !slices.Equal(s.next, s.columns) {
 		s.columns = s.next
-		s.touchAll()
+		for sub := range s.subs {
+			sub.all = true
+			sub.poke()
+		}
 	}
 	s.next = nil
 }
@@ -345,8 +339,7 @@ func (s *Store) Take(sub *Subscription, full bool) Delta {
 		}
 		sub.seq++
 		if len(sub.recent) == maxRecent {
-			copy(sub.recent, sub.recent[1:])
-			sub.recent = sub.recent[:maxRecent-1]
+			sub.recent = slices.Delete(sub.recent, 0, 1)
 		}
 		sub.recent = append(sub.recent, take{sub.seq, sub.changed})
 		sub.changed = map[string]Row{}

@@ -104,7 +104,7 @@ func (f *follower) next(ctx context.Context, err error) (now, over bool) {
 			return false, true
 		case apierrors.IsNotFound(perr):
 			if !f.pos.opened {
-				return false, s.fail(p, "get", perr, f.lost)
+				return false, s.fail(p, perr, f.lost)
 			}
 			gone := fmt.Sprintf("%s was gone by %s", s.opt.Pod, figure.Clock(time.Now()))
 			s.tell(p, podNews{f.run.uid, true}, gone)
@@ -211,7 +211,7 @@ func (f *follower) failed(err error) bool {
 	if errors.Is(err, errOtherRun) {
 		return false
 	}
-	final := f.s.fail(f.p, "get", err, f.lost)
+	final := f.s.fail(f.p, err, f.lost)
 	return final && !(f.pos.opened && apierrors.IsForbidden(err)) // an API server that has just started denies everything for a moment
 }
 
@@ -288,18 +288,15 @@ func (f *follower) request() *corev1.PodLogOptions {
 	switch {
 	case !f.pos.last.IsZero():
 		// The server only accepts whole seconds. Lines of that second that were already seen are skipped.
-		t := metav1.NewTime(f.pos.last.Truncate(time.Second))
-		o.SinceTime = &t
+		o.SinceTime = &metav1.Time{Time: f.pos.last.Truncate(time.Second)}
 		return o
 	case f.pos.whole: // in a new run, everything is new
 		return o
 	case opt.Since > 0:
-		sec := max(int64(opt.Since/time.Second), 1)
-		o.SinceSeconds = &sec
+		o.SinceSeconds = new(max(int64(opt.Since/time.Second), 1))
 	}
 	if opt.Tail > 0 {
-		tail := opt.Tail
-		o.TailLines = &tail
+		o.TailLines = new(opt.Tail)
 	}
 	return o
 }

@@ -197,10 +197,7 @@ func (b *lineBatch) take() []Line {
 
 // splitTimestamp splits a line into the server's timestamp and the text.
 func splitTimestamp(line []byte) (time.Time, []byte) {
-	stamp, text, ok := bytes.Cut(line, []byte(" "))
-	if !ok {
-		stamp, text = line, nil
-	}
+	stamp, text, _ := bytes.Cut(line, []byte(" "))
 	at, err := time.Parse(time.RFC3339Nano, string(stamp))
 	if err != nil {
 		return time.Time{}, line

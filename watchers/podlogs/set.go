@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -142,11 +143,7 @@ func (s *Set) add(room int) {
 			next = append(next, pod)
 		}
 	}
-	s.names = s.names[:0:0]
-	for c := range names {
-		s.names = append(s.names, c)
-	}
-	slices.Sort(s.names)
+	s.names = slices.Sorted(maps.Keys(names))
 	slices.SortFunc(next, func(a, b *kinds.PodRow) int {
 		return cmp.Or(cmp.Compare(finished(a), finished(b)), b.Created.Compare(a.Created), cmp.Compare(a.Name, b.Name))
 	})
@@ -248,12 +245,7 @@ func (s *Set) Pods() (followed, waiting int) {
 }
 
 // Unfinished is like [Stream.Unfinished].
-func (s *Set) Unfinished() (n int64) {
-	for _, p := range s.parts() {
-		n = max(n, p.unfinished.Load())
-	}
-	return n
-}
+func (s *Set) Unfinished() int64 { return unfinished(s.parts()) }
 
 // Containers returns the names of all containers of the pods, sorted.
 func (s *Set) Containers() []string {
@@ -303,9 +295,7 @@ func (s *Set) State() feed.State {
 		}
 	}
 	switch {
-	case of == "":
-		return feed.State{Phase: feed.Live, Since: list.Since}
-	case live && worst.Why == "":
+	case of == "", live && worst.Why == "":
 		return feed.State{Phase: feed.Live, Since: list.Since}
 	case live:
 		return feed.State{Phase: feed.Live, Since: list.Since, Why: of + ": " + worst.Why}

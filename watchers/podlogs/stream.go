@@ -76,7 +76,7 @@ func Open(h *watchers.Hub, opt Options) *Stream {
 	if opt.Health == nil {
 		opt.Health = h.Health
 	}
-	s := &Stream{g: h.Group(), kube: h.Client(), opt: opt, state: feed.State{Phase: feed.Connecting, Since: time.Now()}}
+	s := &Stream{g: h.Group(), kube: h.Client(), opt: opt, told: map[podNews]bool{}, state: feed.State{Phase: feed.Connecting, Since: time.Now()}}
 	if s.kube == nil {
 		s.state = feed.State{Phase: feed.Unsupported, Since: time.Now(), Why: watchers.ErrNoKube.Error()}
 		return s
@@ -136,8 +136,10 @@ func (s *Stream) Dropped() (n uint64) {
 }
 
 // Unfinished returns how much has arrived of a very long line whose end has not, in bytes. It returns 0 if there is none.
-func (s *Stream) Unfinished() (n int64) {
-	for _, p := range s.followed() {
+func (s *Stream) Unfinished() int64 { return unfinished(s.followed()) }
+
+func unfinished(parts []*logPart) (n int64) {
+	for _, p := range parts {
 		n = max(n, p.unfinished.Load())
 	}
 	return n
@@ -241,7 +243,7 @@ func (s *Stream) run(ctx context.Context) {
 			names = containerNames(pod)
 			break
 		}
-		if final := s.fail(nil, "get", err, time.Time{}); final || !run.Sleep(ctx, wait, nil) {
+		if final := s.fail(nil, err, time.Time{}); final || !run.Sleep(ctx, wait, nil) {
 			return
 		}
 	}
@@ -283,7 +285,7 @@ func (s *Stream) begin(names []string, n int) {
 }
 
 // fail records an error, and returns whether retrying is pointless.
-func (s *Stream) fail(p *logPart, verb string, err error, since time.Time) bool {
+func (s *Stream) fail(p *logPart, err error, since time.Time) bool {
 	st := feed.State{Phase: feed.Connecting, Since: time.Now(), Why: watchers.Explain(err), Resource: "pods/log"}
 	if !since.IsZero() {
 		st.Phase, st.Since = feed.Stale, since
@@ -291,7 +293,7 @@ func (s *Stream) fail(p *logPart, verb string, err error, since time.Time) bool 
 	final := true
 	switch {
 	case apierrors.IsForbidden(err):
-		st.Phase, st.Verb = feed.Denied, verb
+		st.Phase, st.Verb = feed.Denied, "get"
 	case apierrors.IsNotFound(err):
 		st.Phase = feed.Unsupported
 	default:
@@ -332,9 +334,6 @@ type podNews struct {
 func (s *Stream) tell(p *logPart, news podNews, text string) {
 	s.mu.Lock()
 	told := s.told[news]
-	if s.told == nil {
-		s.told = map[podNews]bool{}
-	}
 	s.told[news] = true
 	s.mu.Unlock()
 	if !told {
