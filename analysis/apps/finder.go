@@ -88,11 +88,11 @@ type finder struct {
 
 	tallies     map[kinds.ObjectName]*tally
 	parts       map[kinds.ObjectName]feed.Row
-	runs        map[kinds.ObjectName]map[*kinds.JobRow]struct{}      // of each cron job
-	rolled      map[kinds.ObjectName]time.Time                       // when the newest ReplicaSet of a Deployment was created
-	serving     map[kinds.ObjectName]map[*kinds.WorkloadRow]struct{} // the ReplicaSets of a Deployment that have ready pods
-	zones       map[string]string                                    // of the nodes
-	zoneChanges int                                                  // counts from 1
+	runs        kinds.Groups[*kinds.JobRow]      // of each cron job
+	rolled      map[kinds.ObjectName]time.Time   // when the newest ReplicaSet of a Deployment was created
+	serving     kinds.Groups[*kinds.WorkloadRow] // the ReplicaSets of a Deployment that have ready pods
+	zones       map[string]string                // of the nodes
+	zoneChanges int                              // counts from 1
 }
 
 func newFinder(h *watchers.Hub, namespace string) *finder {
@@ -109,8 +109,8 @@ func (f *finder) Keys() []watchers.Key { return f.keys }
 
 func (f *finder) reset() {
 	f.zoneChanges = 1
-	f.serving = map[kinds.ObjectName]map[*kinds.WorkloadRow]struct{}{}
-	f.runs = map[kinds.ObjectName]map[*kinds.JobRow]struct{}{}
+	f.serving = kinds.Groups[*kinds.WorkloadRow]{}
+	f.runs = kinds.Groups[*kinds.JobRow]{}
 	f.tallies, f.parts, f.rolled, f.zones = map[kinds.ObjectName]*tally{}, map[kinds.ObjectName]feed.Row{}, map[kinds.ObjectName]time.Time{}, map[string]string{}
 }
 
@@ -168,14 +168,14 @@ func (f *finder) take(r feed.Row, n int) {
 				f.rolled[r.Owner] = r.Created
 			}
 			if r.Ready > 0 {
-				member(f.serving, r.Owner, r, n)
+				f.serving.Change(r.Owner, r, n)
 			}
 			return
 		}
 		f.part(r.ObjectName(), r, n)
 	case *kinds.JobRow:
 		if of := r.Owner; of.Kind == "CronJob" {
-			member(f.runs, of, r, n)
+			f.runs.Change(of, r, n)
 		}
 		if r.Owner.Kind == "" || !isBuiltin(r.Owner) {
 			f.part(jobResource.NameOf(r), r, n)
@@ -188,18 +188,6 @@ func (f *finder) take(r feed.Row, n int) {
 		} else {
 			delete(f.zones, r.Name)
 		}
-	}
-}
-
-// member adds a row to the set of its owner, or removes it if n is -1.
-func member[R comparable](sets map[kinds.ObjectName]map[R]struct{}, owner kinds.ObjectName, r R, n int) {
-	if sets[owner] == nil {
-		sets[owner] = map[R]struct{}{}
-	}
-	if n > 0 {
-		sets[owner][r] = struct{}{}
-	} else if delete(sets[owner], r); len(sets[owner]) == 0 {
-		delete(sets, owner)
 	}
 }
 

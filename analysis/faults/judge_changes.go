@@ -1,6 +1,8 @@
 package faults
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"fathom/watchers"
@@ -15,7 +17,7 @@ const patience = time.Minute
 // of objects in trouble, not with that of all objects, except for the workloads. It is not safe for concurrent use.
 type Judge struct {
 	events map[kinds.ObjectName]map[string]*kinds.EventRow // the latest warning about an object, by its reason
-	pods   map[kinds.ObjectName]map[*kinds.PodRow]struct{} // pods in trouble, by what they belong to
+	pods   kinds.Groups[*kinds.PodRow]                     // pods in trouble, by what they belong to
 	owners map[kinds.ObjectName]feed.Row                   // workloads and jobs
 	nodes  map[kinds.ObjectName]*kinds.NodeRow             // in trouble
 	spaces map[kinds.ObjectName]*kinds.NamespaceRow        // that are being deleted
@@ -49,15 +51,10 @@ func NewJudge(namespace string) *Judge {
 }
 
 // Keys returns the sources that the judge needs.
-func (j *Judge) Keys() (keys []watchers.Key) {
-	for k := range j.parts {
-		keys = append(keys, k)
-	}
-	return keys
-}
+func (j *Judge) Keys() []watchers.Key { return slices.Collect(maps.Keys(j.parts)) }
 
 func (j *Judge) reset() {
-	j.events, j.pods = map[kinds.ObjectName]map[string]*kinds.EventRow{}, map[kinds.ObjectName]map[*kinds.PodRow]struct{}{}
+	j.events, j.pods = map[kinds.ObjectName]map[string]*kinds.EventRow{}, kinds.Groups[*kinds.PodRow]{}
 	j.owners, j.nodes, j.spaces = map[kinds.ObjectName]feed.Row{}, map[kinds.ObjectName]*kinds.NodeRow{}, map[kinds.ObjectName]*kinds.NamespaceRow{}
 	j.succeeded = map[kinds.ObjectName]time.Time{}
 	j.since, j.changed, j.judged = map[kinds.ObjectName]time.Time{}, map[kinds.ObjectName]struct{}{}, time.Time{}
@@ -105,19 +102,12 @@ func (j *Judge) event(before, after feed.Row) {
 
 func (j *Judge) pod(before, after feed.Row) {
 	if p, ok := before.(*kinds.PodRow); ok && suspicious(p) {
-		id := p.BelongsTo()
-		j.changed[id] = struct{}{}
-		if delete(j.pods[id], p); len(j.pods[id]) == 0 {
-			delete(j.pods, id)
-		}
+		j.changed[p.BelongsTo()] = struct{}{}
+		j.pods.Change(p.BelongsTo(), p, -1)
 	}
 	if p, ok := after.(*kinds.PodRow); ok && suspicious(p) {
-		id := p.BelongsTo()
-		j.changed[id] = struct{}{}
-		if j.pods[id] == nil {
-			j.pods[id] = map[*kinds.PodRow]struct{}{}
-		}
-		j.pods[id][p] = struct{}{}
+		j.changed[p.BelongsTo()] = struct{}{}
+		j.pods.Change(p.BelongsTo(), p, 1)
 	}
 }
 

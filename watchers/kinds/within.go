@@ -65,3 +65,18 @@ func (key byLabel) Values(r feed.Row) []string {
 	}
 	return nil
 }
+
+// Groups are sets of rows, by the object that they belong to. None is empty.
+type Groups[R comparable] map[ObjectName]map[R]struct{}
+
+// Change adds a row to the group of an object, or removes it if n is -1.
+func (g Groups[R]) Change(of ObjectName, r R, n int) {
+	if g[of] == nil {
+		g[of] = map[R]struct{}{}
+	}
+	if n > 0 {
+		g[of][r] = struct{}{}
+	} else if delete(g[of], r); len(g[of]) == 0 {
+		delete(g, of)
+	}
+}

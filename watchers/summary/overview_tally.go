@@ -17,7 +17,7 @@ type podTally struct {
 	requested, limited kinds.Amount
 	problems           map[string]*problemPods
 	loops              map[*kinds.PodRow]struct{} // crash-looping pods, whose class depends on the time
-	troubled           map[kinds.ObjectName]map[*kinds.PodRow]struct{}
+	troubled           kinds.Groups[*kinds.PodRow]
 }
 
 // problemPods are the pods with the same status.
@@ -29,7 +29,7 @@ type problemPods struct {
 
 func (t *podTally) apply(full bool, each iter.Seq2[feed.Row, feed.Row]) {
 	if full {
-		*t = podTally{problems: map[string]*problemPods{}, loops: map[*kinds.PodRow]struct{}{}, troubled: map[kinds.ObjectName]map[*kinds.PodRow]struct{}{}}
+		*t = podTally{problems: map[string]*problemPods{}, loops: map[*kinds.PodRow]struct{}{}, troubled: kinds.Groups[*kinds.PodRow]{}}
 	}
 	for before, after := range each {
 		if p, ok := before.(*kinds.PodRow); ok {
@@ -54,17 +54,7 @@ func (t *podTally) add(p *kinds.PodRow, n int) {
 		}
 	}
 	if p.InTrouble() {
-		of := p.Workload
-		if n < 0 {
-			if delete(t.troubled[of], p); len(t.troubled[of]) == 0 {
-				delete(t.troubled, of)
-			}
-		} else {
-			if t.troubled[of] == nil {
-				t.troubled[of] = map[*kinds.PodRow]struct{}{}
-			}
-			t.troubled[of][p] = struct{}{}
-		}
+		t.troubled.Change(p.Workload, p, n)
 	}
 	if _, loops := t.loops[p]; loops {
 		delete(t.loops, p)
