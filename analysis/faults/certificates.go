@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -153,8 +152,7 @@ func (c *certificates) expired(ctx context.Context, h *watchers.Hub, used map[ty
 			o, err := h.Object(ctx, secretResource.GVR, id.Namespace, id.Name)
 			switch {
 			case err == nil:
-				end, _ := certificateEnd(o)
-				k, ok = certificate{kinds.MetaFrom(o), s.version, end, now}, true
+				k, ok = certificate{kinds.MetaFrom(o), s.version, certificateEnd(o), now}, true
 			case apierrors.IsForbidden(err), apierrors.IsNotFound(err):
 				k, ok = certificate{version: s.version, read: now}, true
 			default: // try again with the next turn
@@ -173,20 +171,20 @@ func (c *certificates) expired(ctx context.Context, h *watchers.Hub, used map[ty
 	return found
 }
 
-// certificateEnd returns when the certificate in a Secret expires.
-func certificateEnd(o *unstructured.Unstructured) (time.Time, error) {
+// certificateEnd returns when the certificate in a Secret expires, or zero if it has none.
+func certificateEnd(o *unstructured.Unstructured) time.Time {
 	text := watchers.TextAt(o.Object, "data", corev1.TLSCertKey)
 	data, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return time.Time{}, err
+		return time.Time{}
 	}
 	block, _ := pem.Decode(data)
 	if block == nil {
-		return time.Time{}, errors.New("no certificate")
+		return time.Time{}
 	}
 	cert, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
-		return time.Time{}, err
+		return time.Time{}
 	}
-	return cert.NotAfter, nil
+	return cert.NotAfter
 }

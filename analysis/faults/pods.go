@@ -218,12 +218,7 @@ func imagePull(p *kinds.PodRow, events warnings) *Reason {
 	}
 	low := strings.ToLower(names.ReplaceAllString(said, ""))
 	has := func(parts ...string) bool {
-		for _, s := range parts {
-			if strings.Contains(low, s) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(parts, func(s string) bool { return strings.Contains(low, s) })
 	}
 	f := &Reason{Cause: "image pull"}
 	switch {

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/analysis/refs"
@@ -31,11 +32,7 @@ const maxTexts = 256
 var configKinds = []string{"configmaps", "secrets", "persistentvolumeclaims"}
 
 // words is a set of names.
-type words map[string]struct{}
-
-func (w words) add(s string) { w[s] = struct{}{} }
-
-func (w words) has(s string) bool { _, ok := w[s]; return ok }
+type words = sets.Set[string]
 
 // references are the names of objects to which something refers. Without a kind, it may be any; without a namespace, in any.
 type references map[kinds.ObjectName]struct{}
@@ -76,7 +73,7 @@ func (r *reader) refersTo(o watchers.Object) {
 	for _, u := range refs.Of(o) {
 		if u.Numbered {
 			r.refs[kinds.ObjectName{Kind: "StatefulSet", Namespace: o.GetNamespace(), Name: u.Name}] = struct{}{}
-		} else if r.names.has(u.Name) {
+		} else if r.names.Has(u.Name) {
 			r.refs[kinds.ObjectName{Kind: u.Kind, Namespace: o.GetNamespace(), Name: u.Name}] = struct{}{}
 		}
 	}
@@ -134,7 +131,7 @@ func (r *reader) inText(text string, found words) {
 	names, known := r.texts[text]
 	if !known {
 		for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return !(c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || c == '-' || c == '.') }) {
-			if r.names.has(word) {
+			if r.names.Has(word) {
 				names = append(names, strings.Clone(word))
 			}
 		}
@@ -143,9 +140,7 @@ func (r *reader) inText(text string, found words) {
 		}
 		r.texts[text] = names
 	}
-	for _, name := range names {
-		found.add(name)
-	}
+	found.Insert(names...)
 }
 
 // in does the same for all texts in a value.

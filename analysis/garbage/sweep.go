@@ -135,8 +135,7 @@ func newReader(res cluster.Resource, read readings) *reader {
 	for _, o := range read {
 		r.known = append(r.known, o.Found.uids)
 		for _, c := range o.Found.config {
-			r.names.add(c.Name)
-			r.names.add(c.Namespace)
+			r.names.Insert(c.Name, c.Namespace)
 		}
 	}
 	r.known = append(r.known, r.uids)

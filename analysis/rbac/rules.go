@@ -3,6 +3,7 @@
 package rbac
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -127,9 +128,5 @@ func matrix(rules []rbacv1.PolicyRule, where string) []feed.Row {
 			add(url, names, rule.Verbs)
 		}
 	}
-	out := make([]feed.Row, 0, len(rows))
-	for _, r := range rows {
-		out = append(out, r)
-	}
-	return out
+	return feed.AsRows(slices.Collect(maps.Values(rows)))
 }

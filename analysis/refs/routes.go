@@ -63,9 +63,7 @@ func gatewaysOf(o *unstructured.Unstructured) (all []kinds.ObjectName) {
 
 // to adds routes to a service for each host and path. Without any, there is one for all.
 func (r router) to(all []kinds.Route, hosts, paths []string, namespace, service string) []kinds.Route {
-	if namespace == "" {
-		namespace = r.GetNamespace()
-	}
+	namespace = cmp.Or(namespace, r.GetNamespace())
 	if len(hosts) == 0 {
 		hosts = []string{""}
 	}

@@ -1,12 +1,12 @@
 package schedule
 
 import (
+	"cmp"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/component-helpers/storage/volume"
 )
@@ -117,14 +117,8 @@ func (c *Cluster) hasSpace(class *storagev1.StorageClass, size resource.Quantity
 		return true
 	}
 	for _, s := range c.drivers.Capacities {
-		most := s.MaximumVolumeSize
-		if most == nil {
-			most = s.Capacity
-		}
-		if s.StorageClassName != class.Name || most == nil || most.Cmp(size) < 0 || s.NodeTopology == nil {
-			continue
-		}
-		if where, err := metav1.LabelSelectorAsSelector(s.NodeTopology); err == nil && where.Matches(labels.Set(n.Labels)) {
+		most := cmp.Or(s.MaximumVolumeSize, s.Capacity)
+		if s.StorageClassName == class.Name && most != nil && most.Cmp(size) >= 0 && selectorOf(s.NodeTopology).Matches(labels.Set(n.Labels)) {
 			return true
 		}
 	}

@@ -35,14 +35,7 @@ type term struct {
 func (c *Cluster) terms(of *corev1.Pod, list []corev1.PodAffinityTerm) []term {
 	out := make([]term, len(list))
 	for i, t := range list {
-		pods, err := metav1.LabelSelectorAsSelector(t.LabelSelector)
-		if err != nil {
-			pods = labels.Nothing()
-		}
-		spaces, err := metav1.LabelSelectorAsSelector(t.NamespaceSelector)
-		if err != nil {
-			spaces = labels.Nothing()
-		}
+		pods, spaces := selectorOf(t.LabelSelector), selectorOf(t.NamespaceSelector)
 		named := t.Namespaces
 		if len(named) == 0 && t.NamespaceSelector == nil {
 			named = []string{of.Namespace}
@@ -52,6 +45,15 @@ func (c *Cluster) terms(of *corev1.Pod, list []corev1.PodAffinityTerm) []term {
 		}}
 	}
 	return out
+}
+
+// selectorOf returns a selector. One that is missing or not valid selects nothing.
+func selectorOf(s *metav1.LabelSelector) labels.Selector {
+	selector, err := metav1.LabelSelectorAsSelector(s)
+	if err != nil {
+		return labels.Nothing()
+	}
+	return selector
 }
 
 func all(ts []term, pod *corev1.Pod) bool {
@@ -175,11 +177,7 @@ func domain(key string) string {
 
 // spread returns how many pods a constraint counts in each place, and how many the pod itself would add.
 func (c *Cluster) spread(pod *corev1.Pod, all []corev1.TopologySpreadConstraint, t corev1.TopologySpreadConstraint) (map[string]int, int) {
-	self := 0
-	selector, err := metav1.LabelSelectorAsSelector(t.LabelSelector)
-	if err != nil {
-		selector = labels.Nothing()
-	}
+	selector, self := selectorOf(t.LabelSelector), 0
 	for _, key := range t.MatchLabelKeys {
 		if value, ok := pod.Labels[key]; ok {
 			if also, err := labels.NewRequirement(key, "=", []string{value}); err == nil {

@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -108,9 +109,7 @@ func portsOf(pod *corev1.Pod) (ports []corev1.ContainerPort) {
 			if p.HostPort == 0 {
 				continue
 			}
-			if p.Protocol == "" {
-				p.Protocol = corev1.ProtocolTCP
-			}
+			p.Protocol = cmp.Or(p.Protocol, corev1.ProtocolTCP)
 			if p.HostIP == "0.0.0.0" {
 				p.HostIP = ""
 			}
