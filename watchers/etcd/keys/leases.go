@@ -63,17 +63,18 @@ type Leases struct {
 	keys               *Reader
 	group              *run.Group
 	list               chan struct{} // contains a token if the list should be read
-	want               chan []int64  // contains the leases that are on screen
+	want               chan struct{} // contains a token if other leases are on screen
 
-	mu   sync.Mutex
-	rows map[int64]*LeaseRow
-	told int       // number of leases with known details
-	at   time.Time // when the list was read
+	mu     sync.Mutex
+	rows   map[int64]*LeaseRow
+	looked []int64   // the leases that are on screen
+	told   int       // number of leases with known details
+	at     time.Time // when the list was read
 }
 
 // NewLeases starts reading the list. It ends with Close, or with the group.
 func NewLeases(g *run.Group, e *cluster.Etcd) *Leases {
-	l := &Leases{keys: NewReader(e), group: g.Child(), list: make(chan struct{}, 1), want: make(chan []int64, 1), rows: map[int64]*LeaseRow{}}
+	l := &Leases{keys: NewReader(e), group: g.Child(), list: make(chan struct{}, 1), want: make(chan struct{}, 1), rows: map[int64]*LeaseRow{}}
 	l.StaticSource = feed.NewStaticSource(l.group)
 	l.Refresh()
 	l.group.Go("etcd: leases", l.run)
@@ -92,18 +93,10 @@ func (l *Leases) CatchUp(ctx context.Context) { l.keys.CatchUp(ctx) }
 // Look sets which leases are on screen. The details of at most [MaxLeaseAsks] of them are requested, and again when
 // they are outdated. It does not block.
 func (l *Leases) Look(ids []int64) {
-	ids = slices.Clone(ids[:min(len(ids), MaxLeaseAsks)])
-	for {
-		select {
-		case l.want <- ids:
-			return
-		default:
-		}
-		select {
-		case <-l.want: // the previous ones
-		default:
-		}
-	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.looked = slices.Clone(ids[:min(len(ids), MaxLeaseAsks)])
+	run.Wake(l.want)
 }
 
 // Listed returns when the list was read, or zero if it has not been.
@@ -160,18 +153,17 @@ func (l *Leases) answered(r *LeaseRow) {
 func (l *Leases) run(ctx context.Context) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	var looked []int64
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-l.list:
 			l.readList(ctx)
-			l.askAll(ctx, looked, 0)
-		case looked = <-l.want:
-			l.askAll(ctx, looked, leaseFresh)
+			l.askAll(ctx, 0)
+		case <-l.want:
+			l.askAll(ctx, leaseFresh)
 		case <-tick.C:
-			l.askAll(ctx, looked, leaseFresh)
+			l.askAll(ctx, leaseFresh)
 		}
 	}
 }
@@ -208,11 +200,11 @@ func (l *Leases) readList(ctx context.Context) {
 }
 
 // askAll requests the details of the leases on screen, if they are older than fresh.
-func (l *Leases) askAll(ctx context.Context, ids []int64, fresh time.Duration) {
+func (l *Leases) askAll(ctx context.Context, fresh time.Duration) {
 	var wait sync.WaitGroup
 	defer wait.Wait()
 	slots := make(chan struct{}, leasesAtOnce)
-	for _, id := range l.due(ids, fresh) {
+	for _, id := range l.due(fresh) {
 		if !run.Sleep(ctx, leaseGap, nil) {
 			return
 		}
@@ -227,12 +219,12 @@ func (l *Leases) askAll(ctx context.Context, ids []int64, fresh time.Duration) {
 	}
 }
 
-// due returns the leases whose details should be requested.
-func (l *Leases) due(ids []int64, fresh time.Duration) []int64 {
+// due returns the leases on screen whose details should be requested.
+func (l *Leases) due(fresh time.Duration) []int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
-	return slices.DeleteFunc(slices.Clone(ids), func(id int64) bool {
+	return slices.DeleteFunc(slices.Clone(l.looked), func(id int64) bool {
 		r := l.rows[id]
 		return r == nil || now.Sub(r.Asked) < fresh
 	})

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -265,42 +265,30 @@ func ending(err error, doing string) (stopped bool, why error) {
 
 // gate blocks a sweep while it is paused.
 type gate struct {
-	mu      sync.Mutex
-	changed chan struct{} // closed and replaced when shut changes
-	shut    bool
-	idle    time.Duration // how long the gate can be shut before the sweep ends
+	shut   atomic.Bool
+	opened chan struct{} // contains a token if it has been opened
 }
 
 // abandoned is how long a paused scan is kept.
 const abandoned = 2 * time.Minute
 
-func newGate() *gate { return &gate{changed: make(chan struct{}), idle: abandoned} }
+func newGate() *gate { return &gate{opened: make(chan struct{}, 1)} }
 
 func (g *gate) set(shut bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.shut != shut {
-		g.shut = shut
-		close(g.changed)
-		g.changed = make(chan struct{})
+	if g.shut.Swap(shut) && !shut {
+		run.Wake(g.opened)
 	}
 }
 
 func (g *gate) pass(ctx context.Context) error {
-	g.mu.Lock()
-	shut, changed := g.shut, g.changed
-	g.mu.Unlock()
-	if !shut {
-		return ctx.Err()
+	for g.shut.Load() {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-g.opened:
+		case <-time.After(abandoned):
+			return fmt.Errorf("nobody has looked at it for %s: %w", abandoned, errStopped)
+		}
 	}
-	t := time.NewTimer(g.idle)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-changed:
-		return g.pass(ctx)
-	case <-t.C:
-		return fmt.Errorf("nobody has looked at it for %s: %w", g.idle, errStopped)
-	}
+	return ctx.Err()
 }
