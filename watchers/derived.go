@@ -74,7 +74,6 @@ type DerivedSnapshot[T any] struct {
 	Value  *T
 	State  feed.State         // the worst state of all sources
 	States map[Key]feed.State // the state of each source
-	At     time.Time
 }
 
 // Derived computes a value from several sources in its own goroutine, as often as a feed does. The build function is
@@ -101,7 +100,7 @@ func Derive[T any](h *Hub, keys []Key, every time.Duration, build func(Inputs) *
 // DeriveWithin is like Derive, but [Inputs.Changes] only has the rows that an index selects.
 func DeriveWithin[T any](h *Hub, keys []Key, within feed.Within, every time.Duration, build func(Inputs) *T) *Derived[T] {
 	d := &Derived[T]{hub: h, fn: build, every: every, wake: make(chan struct{}, 1)}
-	d.cur.Store(&DerivedSnapshot[T]{Value: new(T), At: time.Now()})
+	d.cur.Store(&DerivedSnapshot[T]{Value: new(T)})
 	stores := map[Key]*feed.Store{}
 	for _, k := range keys {
 		if stores[k] == nil { // a key is there twice if its objects are related to each other
@@ -151,7 +150,7 @@ func (d *Derived[T]) build() {
 	}
 	in := d.tracker.Take(now)
 	in.states, in.worst = states, worst
-	d.cur.Store(&DerivedSnapshot[T]{Gen: d.cur.Load().Gen + 1, Value: d.fn(in), State: worst, States: states, At: now})
+	d.cur.Store(&DerivedSnapshot[T]{Gen: d.cur.Load().Gen + 1, Value: d.fn(in), State: worst, States: states})
 }
 
 // Tracker follows the changes of several stores in step.

@@ -9,7 +9,6 @@ type Growth struct {
 	Known          bool
 	BytesPerSecond float64       // never negative
 	UntilQuota     time.Duration // at this rate; 0 if it does not grow, the quota is unknown, or it takes more than a year
-	Over           time.Duration // length of the measurement
 }
 
 const (
@@ -51,7 +50,7 @@ func (g *growth) rate(size, quota int64) Growth {
 	for i, t := range g.at {
 		line.add(t.Sub(g.at[0]).Seconds(), float64(g.sizes[i]-g.sizes[0]))
 	}
-	out := Growth{Known: true, BytesPerSecond: max(0, line.slope()), Over: g.at[n-1].Sub(g.at[0])}
+	out := Growth{Known: true, BytesPerSecond: max(0, line.slope())}
 	if left := quota - size; quota > 0 && left > 0 && out.BytesPerSecond > 0 {
 		const year = 365 * 24 * time.Hour
 		if seconds := float64(left) / out.BytesPerSecond; seconds < year.Seconds() {

@@ -23,17 +23,14 @@ import (
 	"fathom/watchers/feed"
 )
 
-// Check is one line of a verbose health endpoint.
-type Check = cluster.Check
-
 // Probe is the result of querying one verbose health endpoint.
 type Probe struct {
 	OK     bool
-	Code   int           // HTTP status; 0 if there was no answer, or none yet (At is zero)
-	Err    string        // why it is not OK; untrusted text
-	RTT    time.Duration // how long the answer took
-	At     time.Time     // when the request was sent
-	Checks []Check       // from the last answer that contained any
+	Code   int             // HTTP status; 0 if there was no answer, or none yet (At is zero)
+	Err    string          // why it is not OK; untrusted text
+	RTT    time.Duration   // how long the answer took
+	At     time.Time       // when the request was sent
+	Checks []cluster.Check // from the last answer that contained any
 }
 
 // Lease is the leader election lease of a control-plane component, in kube-system.

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	"fathom/cluster"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers"
@@ -35,7 +36,7 @@ func TestControlPlane(t *testing.T) {
 		return s.Livez.OK && s.Readyz.Code == 500 && s.Leases[1].Found && s.Leases[0].Err != "" && s.Version == "v1.36.3"
 	})
 	s := c.Snapshot()
-	if s.Readyz.OK || len(s.Readyz.Checks) != 2 || s.Readyz.Checks[1] != (Check{Name: "etcd", Why: "reason withheld"}) {
+	if s.Readyz.OK || len(s.Readyz.Checks) != 2 || s.Readyz.Checks[1] != (cluster.Check{Name: "etcd", Why: "reason withheld"}) {
 		t.Errorf("readyz %+v", s.Readyz)
 	}
 	if l := s.Leases[1]; l.Holder != "cp-1_abc" || !l.Expired() {

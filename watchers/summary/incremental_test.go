@@ -72,7 +72,7 @@ func TestPicturesUnderChange(t *testing.T) {
 
 // normal makes empty and nil lists the same.
 func normal(o *Overview) string {
-	s := fmt.Sprintf("%+v %+v %v %v %+v %+v %+v %+v", o.Nodes, o.Pods.ByClass, o.Workloads, o.ShortTotal, o.Requested, o.Limited, o.Allocable, o.WarnTotal)
+	s := fmt.Sprintf("%+v %+v %v %v %+v %+v %+v", o.Nodes, o.Pods.ByClass, o.Workloads, o.ShortTotal, o.Requested, o.Allocable, o.WarnTotal)
 	for _, p := range o.Pods.Problems {
 		s += fmt.Sprint(" ", p.Status, p.Count, p.First.Name)
 	}

@@ -20,9 +20,8 @@ type Overview struct {
 	WarnTotal  int            // number of warning events in the window
 	Window     time.Duration  // how far back warnings are counted
 	Requested  kinds.Amount   // by pods that are on a node and have not finished
-	Limited    kinds.Amount
-	Allocable  kinds.Amount // allocatable on all nodes that are ready and not cordoned
-	Capacity   kinds.Amount // allocatable on all nodes
+	Allocable  kinds.Amount   // allocatable on all nodes that are ready and not cordoned
+	Capacity   kinds.Amount   // allocatable on all nodes
 	Namespaces int
 	Ending     []string // namespaces that are terminating
 }

@@ -31,10 +31,6 @@ func (k overviewSources) all() []watchers.Key {
 	return []watchers.Key{k.nodes, k.pods, k.namespaces, k.events, k.deployments, k.statefulsets, k.daemonsets}
 }
 
-func (k overviewSources) workloads() []watchers.Key {
-	return []watchers.Key{k.deployments, k.statefulsets, k.daemonsets}
-}
-
 // overviewBuilder updates the overview row by row, so a change costs the same however large the cluster is.
 type overviewBuilder struct {
 	keys       overviewSources
@@ -42,13 +38,11 @@ type overviewBuilder struct {
 	nodes      Overview // only what addNodes fills in
 	namespaces int
 	ending     []string
-	workloads  map[watchers.Key]*workloadTally
+	workloads  [3]workloadTally // Deployments, StatefulSets, DaemonSets
 	warnings   map[*kinds.EventRow]struct{}
 }
 
-func newOverviewBuilder(ns string) *overviewBuilder {
-	return &overviewBuilder{keys: overviewKeys(ns), workloads: map[watchers.Key]*workloadTally{}}
-}
+func newOverviewBuilder(ns string) *overviewBuilder { return &overviewBuilder{keys: overviewKeys(ns)} }
 
 func (b *overviewBuilder) build(in watchers.Inputs) *Overview {
 	if in.Changed(b.keys.nodes) { // there are at most a few thousand, and they change rarely
@@ -62,15 +56,11 @@ func (b *overviewBuilder) build(in watchers.Inputs) *Overview {
 	o := &Overview{
 		Window: warnWindow, Nodes: b.nodes.Nodes, Capacity: b.nodes.Capacity, Allocable: b.nodes.Allocable,
 		Namespaces: b.namespaces, Ending: b.ending,
-		Pods: b.pods.counts(in.Now), Requested: b.pods.requested, Limited: b.pods.limited,
+		Pods: b.pods.counts(in.Now), Requested: b.pods.requested,
 	}
 	crashing := b.pods.crashing(in.Now)
-	for _, key := range b.keys.workloads() {
-		w := b.workloads[key]
-		if w == nil {
-			w = &workloadTally{}
-			b.workloads[key] = w
-		}
+	for i, key := range [...]watchers.Key{b.keys.deployments, b.keys.statefulsets, b.keys.daemonsets} {
+		w := &b.workloads[i]
 		w.apply(in.Changes(key))
 		o.Workloads += w.total
 		o.Short = slices.AppendSeq(o.Short, maps.Keys(w.short))

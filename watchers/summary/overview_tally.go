@@ -12,12 +12,12 @@ import (
 
 // podTally counts pods, updated one change at a time.
 type podTally struct {
-	total              int
-	byClass            [kinds.PodUnknown + 1]int
-	requested, limited kinds.Amount
-	problems           map[string]*problemPods
-	loops              map[*kinds.PodRow]struct{} // crash-looping pods, whose class depends on the time
-	troubled           kinds.Groups[*kinds.PodRow]
+	total     int
+	byClass   [kinds.PodUnknown + 1]int
+	requested kinds.Amount
+	problems  map[string]*problemPods
+	loops     map[*kinds.PodRow]struct{} // crash-looping pods, whose class depends on the time
+	troubled  kinds.Groups[*kinds.PodRow]
 }
 
 // problemPods are the pods with the same status.
@@ -48,9 +48,9 @@ func (t *podTally) add(p *kinds.PodRow, n int) {
 		held := p.Requests
 		held.Pods++
 		if n > 0 {
-			t.requested, t.limited = t.requested.Add(held), t.limited.Add(p.Limits)
+			t.requested = t.requested.Add(held)
 		} else {
-			t.requested, t.limited = t.requested.Sub(held), t.limited.Sub(p.Limits)
+			t.requested = t.requested.Sub(held)
 		}
 	}
 	if p.InTrouble() {

@@ -45,7 +45,7 @@ func membersFixture() *etcd.Snapshot {
 			Revision: 4711042, DBSize: 160 << 20, DBSizeInUse: 91 << 20, Quota: 2 << 30, Version: "3.6.8", StorageVersion: "3.6.0",
 			StatusRTT: 900 * time.Microsecond, Serializable: probe(700 * time.Microsecond), Linearizable: probe(2300 * time.Microsecond),
 			History: memberHistory(120, func(int) bool { return true }), Metrics: memberMetrics(n),
-			Growth: etcd.Growth{Known: true, BytesPerSecond: 41000, UntilQuota: 13*time.Hour + 20*time.Minute, Over: 10 * time.Minute},
+			Growth: etcd.Growth{Known: true, BytesPerSecond: 41000, UntilQuota: 13*time.Hour + 20*time.Minute},
 			Certs: []etcd.Certificate{{Use: etcd.CertServer, NotAfter: testviews.Now.Add(364 * 24 * time.Hour)},
 				{Use: etcd.CertPeer, NotAfter: testviews.Now.Add(time.Duration(n) * 10 * 24 * time.Hour)}},
 		}

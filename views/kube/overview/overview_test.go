@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/finding"
+	"fathom/cluster"
 	"fathom/internal/config/remember"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
@@ -62,7 +63,7 @@ func overviewFixture() overviewData {
 		o.Warnings = append(o.Warnings, w)
 	}
 	plane := &summary.ControlPlaneSnapshot{Gen: 3, Version: "v1.36.3", State: testviews.Live(), Livez: summary.Probe{OK: true, Code: 200, RTT: 3 * time.Millisecond, At: testviews.Now},
-		Readyz: summary.Probe{Code: 500, RTT: 4 * time.Millisecond, At: testviews.Now, Checks: []summary.Check{{Name: "ping", OK: true}, {Name: "etcd"}, {Name: "informer-sync"}}},
+		Readyz: summary.Probe{Code: 500, RTT: 4 * time.Millisecond, At: testviews.Now, Checks: []cluster.Check{{Name: "ping", OK: true}, {Name: "etcd"}, {Name: "informer-sync"}}},
 		Leases: []summary.Lease{
 			{Name: "kube-controller-manager", Found: true, Holder: "cp-1_5a0b7a2e", Renewed: ago(time.Second), Seen: ago(time.Second), Duration: 15 * time.Second, CheckedAt: testviews.Now},
 			{Name: "kube-scheduler", Found: true, Holder: "cp-2_0c44d1f0", Renewed: ago(40 * time.Second), Seen: ago(40 * time.Second), Duration: 15 * time.Second, CheckedAt: testviews.Now},
@@ -79,7 +80,7 @@ func overviewFixture() overviewData {
 			Why: "the round trip from etcd-" + m + " to a peer takes 770ms (p99 of the last minutes)"}})
 	}
 	return overviewData{api: true, plane: plane,
-		pic: &watchers.DerivedSnapshot[summary.Overview]{Gen: 5, Value: o, State: testviews.Live(), At: testviews.Now},
+		pic: &watchers.DerivedSnapshot[summary.Overview]{Gen: 5, Value: o, State: testviews.Live()},
 		etcd: &etcd.Snapshot{Gen: 9, Polled: true, State: testviews.Live(), Findings: findings, Members: []*etcd.MemberRow{member("etcd-1", 1, etcd.Follower), member("etcd-2", 2, etcd.Leader), dead},
 			Quorum: etcd.Quorum{Has: true, Voters: 3, Reachable: 2, Leader: 2, LeaderName: "etcd-2", Term: 4}}}
 }
