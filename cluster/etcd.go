@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -30,6 +31,7 @@ type Etcd struct {
 	source  string // how it was found: "flags", "environment", or a file; untrusted text
 	prefix  prefix
 	guard   *guard.Guard
+	opt     Options
 	tls     *tls.Config // nil for plain text
 	account *account    // nil without a user
 	cert    certificate // our client certificate, if there is one
@@ -109,6 +111,9 @@ func (e *Etcd) add(endpoint string, learned bool) error {
 	opts := append(e.guard.DialOptions(), dialOptions...)
 	opts = append(opts, grpc.WithStatsHandler(onConnection(e.connected)))
 	opts = append(opts, grpc.WithChainUnaryInterceptor((&kine{}).unary), grpc.WithChainStreamInterceptor(streamOfKine))
+	if dial := e.opt.Dial; dial != nil {
+		opts = append(opts, grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) { return dial(ctx, "tcp", address) }))
+	}
 	var l *login
 	if e.account != nil {
 		l = newLogin(e.account)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -96,7 +95,7 @@ func (e *Etcd) ReadMetrics(ctx context.Context, address string, read func(io.Rea
 func (e *Etcd) newPlain() *http.Transport {
 	return &http.Transport{
 		TLSClientConfig:        e.tls.Clone(), // nil stays nil
-		DialContext:            (&net.Dialer{Timeout: 2 * time.Second}).DialContext,
+		DialContext:            e.opt.dialer(2 * time.Second),
 		TLSHandshakeTimeout:    2 * time.Second,
 		MaxIdleConnsPerHost:    1,
 		IdleConnTimeout:        30 * time.Second,

@@ -40,7 +40,7 @@ func Open(o Options) (*Cluster, error) {
 func (c *Cluster) openKube() error {
 	k, err := loadKube(c.opt)
 	if err == nil {
-		k.config.Dial = c.recognizer.dial
+		k.config.Dial = c.dial
 		c.kube, err = newKube(k.config, c.guard, c.opt.Log)
 		if err != nil {
 			err = &kubeProblem{why: fmt.Sprintf("%s: %s", k.where(), oneLine(err.Error())), fix: fixKube, explicit: k.explicit}
@@ -105,7 +105,7 @@ func (c *Cluster) openEtcd() error {
 	if err != nil {
 		return err
 	}
-	e := &Etcd{source: f.Source, guard: c.guard, connected: c.recognizer.again, metrics: given, localMetrics: f.Metrics}
+	e := &Etcd{source: f.Source, guard: c.guard, opt: c.opt, connected: c.recognizer.again, metrics: given, localMetrics: f.Metrics}
 	if f.Prefix != "" {
 		e.prefix.known.Store(&f.Prefix)
 	}

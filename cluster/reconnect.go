@@ -8,11 +8,21 @@ import (
 	"google.golang.org/grpc/stats"
 )
 
+type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// dialer returns Dial, or else a dialer with a timeout.
+func (o Options) dialer(timeout time.Duration) dialFunc {
+	if o.Dial != nil {
+		return o.Dial
+	}
+	return (&net.Dialer{Timeout: timeout, KeepAlive: 15 * time.Second}).DialContext
+}
+
 // dial connects to the API server with the timeouts that watches need, and reports the new connection.
-func (z *recognizer) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := (&net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}).DialContext(ctx, network, address)
+func (c *Cluster) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := c.opt.dialer(5*time.Second)(ctx, network, address)
 	if err == nil {
-		z.again()
+		c.recognizer.again()
 	}
 	return conn, err
 }

@@ -9,6 +9,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"fathom/internal/run"
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testwatch"
 )
 
@@ -28,7 +29,7 @@ func hubOf(a *testwatch.API, opt Options) *Hub {
 		opt.BackoffMin, opt.BackoffMax = 10*time.Millisecond, 50*time.Millisecond
 	}
 	g := run.NewGroup(context.Background(), func(p run.Panic) { a.T.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
-	h, err := NewHub(g, &rest.Config{Host: a.Server.URL}, opt)
+	h, err := NewHub(g, &rest.Config{Host: a.Server.URL, Dial: testclock.Dial}, opt)
 	if err != nil {
 		a.T.Fatal(err)
 	}

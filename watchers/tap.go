@@ -11,8 +11,8 @@ import (
 	"fathom/internal/run"
 )
 
-// epoch is the reference for times stored in atomics, so that they are monotonic.
-var epoch = time.Now()
+// epoch is the reference for times stored in atomics, so that they are monotonic. Zero is long ago, also on the clock of a test.
+var epoch = time.Now().Add(-100 * 365 * 24 * time.Hour)
 
 // tap observes a running request in the transport, like net/http/httptrace: when data last arrived, and how long a
 // throttling server wants us to wait. client-go reports neither.

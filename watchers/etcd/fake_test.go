@@ -12,15 +12,15 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.uber.org/goleak"
 	"google.golang.org/grpc"
 	grpcmeta "google.golang.org/grpc/metadata"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/internal/testutil/testclock"
 )
 
 func TestMain(m *testing.M) {
@@ -52,6 +52,7 @@ type fakeServer struct {
 	id       uint64
 	name     string
 	addr     string
+	port     int
 	grpc     *grpc.Server
 	done     chan struct{}
 	hung     chan struct{} // closed when it goes on; nil: it runs
@@ -66,7 +67,7 @@ func newFake(t *testing.T, n int) *fakeCluster {
 	t.Helper()
 	f := &fakeCluster{t: t, leader: 1, term: 4, timing: quick}
 	for i := range n {
-		s := &fakeServer{cluster: f, id: uint64(i + 1), name: fmt.Sprintf("etcd-%d", i+1), addr: "127.0.0.1:0", commit: 100, revision: 50,
+		s := &fakeServer{cluster: f, id: uint64(i + 1), name: fmt.Sprintf("etcd-%d", i+1), commit: 100, revision: 50,
 			calls: map[string]int{}}
 		f.members = append(f.members, s)
 		s.start()
@@ -77,10 +78,8 @@ func newFake(t *testing.T, n int) *fakeCluster {
 
 func (s *fakeServer) start() {
 	s.cluster.t.Helper()
-	l, err := net.Listen("tcp", s.addr)
-	if err != nil {
-		s.cluster.t.Fatal(err)
-	}
+	l := testclock.Listen(s.cluster.t, s.port)
+	s.port = l.Addr().(*net.TCPAddr).Port
 	s.cluster.change(func() { s.addr = l.Addr().String() }) // it comes back on the same port
 	s.grpc = grpc.NewServer(grpc.UnaryInterceptor(s.record))
 	pb.RegisterMaintenanceServer(s.grpc, s)
@@ -164,6 +163,7 @@ func (s *fakeServer) header() *pb.ResponseHeader {
 }
 
 func (s *fakeServer) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
+	time.Sleep(time.Millisecond) // a round trip takes time on a fake clock, too
 	f := s.cluster
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -213,7 +213,7 @@ func (f *fakeCluster) watch(t *testing.T, endpoints ...string) *Watcher {
 			endpoints = append(endpoints, "http://"+m.addr)
 		}
 	}
-	c, err := cluster.Open(cluster.Options{ReadOnly: true, Etcd: cluster.EtcdOptions{Endpoints: endpoints, Env: func(string) string { return "" }}})
+	c, err := cluster.Open(cluster.Options{Dial: testclock.Dial, ReadOnly: true, Etcd: cluster.EtcdOptions{Endpoints: endpoints, Env: func(string) string { return "" }}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/run"
+	"fathom/internal/testutil/testclock"
 	"fathom/watchers/feed"
 )
 
@@ -21,7 +22,7 @@ func (f *fakeCluster) loggedIn(t *testing.T, password string) *Watcher {
 		endpoints = append(endpoints, "http://"+m.addr)
 	}
 	env := map[string]string{"ETCDCTL_USER": "jane", "ETCDCTL_PASSWORD": password}
-	c, err := cluster.Open(cluster.Options{Etcd: cluster.EtcdOptions{Endpoints: endpoints, Env: func(k string) string { return env[k] }}})
+	c, err := cluster.Open(cluster.Options{Dial: testclock.Dial, Etcd: cluster.EtcdOptions{Endpoints: endpoints, Env: func(k string) string { return env[k] }}})
 	if err != nil {
 		t.Fatal(err)
 	}

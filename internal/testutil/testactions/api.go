@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/actions"
+	"fathom/internal/testutil/testclock"
 )
 
 // Request is a request as it arrived.
@@ -48,7 +49,8 @@ type API struct {
 func NewAPI(t *testing.T) *API {
 	t.Helper()
 	f := &API{Objects: map[string]string{}}
-	f.Server = httptest.NewServer(f)
+	f.Server = testclock.NewServer(t, f)
+	f.Server.Start()
 	t.Cleanup(func() {
 		f.Server.CloseClientConnections()
 		f.Server.Close()

@@ -3,7 +3,6 @@ package testactions
 import (
 	"context"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fathom/actions"
+	"fathom/internal/testutil/testclock"
 )
 
 // Etcd is a cluster of gRPC servers that answer Status and MemberList and record all calls.
@@ -68,10 +68,7 @@ func NewEtcd(t *testing.T, n int) *Etcd {
 	t.Helper()
 	f := &Etcd{Leader: 1, Term: 4, revision: 5000, Compacted: 3000, Keys: map[string]string{}, Quota: 2 << 30}
 	for i := range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		l := testclock.Listen(t, 0)
 		m := &Member{
 			cluster: f, id: uint64(i + 1), name: fmt.Sprintf("etcd-%d", i+1), Endpoint: "http://" + l.Addr().String(),
 			Commit: 100, Applied: 100, Size: 200 << 20, Use: 50 << 20, Version: "3.6.8",

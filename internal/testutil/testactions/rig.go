@@ -17,6 +17,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/cluster"
 	"fathom/internal/config/settings"
+	"fathom/internal/testutil/testclock"
 )
 
 // Rig is a runner with real clients. It runs actions as the dialog does.
@@ -52,9 +53,8 @@ func NewRig(t *testing.T, s Servers, known actions.Set) *Rig {
 	if s.Etcd != nil {
 		o.Etcd.Endpoints = s.Etcd.endpoints()
 	}
-	r := Connect(t, o, known)
-	r.VerifyFor = 300 * time.Millisecond // a busy machine takes 50 for one look
-	return r
+	o.Dial = testclock.Dial
+	return Connect(t, o, known)
 }
 
 // Connect returns a rig for any cluster, with a journal of its own.

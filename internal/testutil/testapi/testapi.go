@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"fathom/internal/testutil/testclock"
 )
 
 const kubeSystem = "/api/v1/namespaces/kube-system"
@@ -38,7 +40,7 @@ func Start(t testing.TB, first ...func(w http.ResponseWriter, r *http.Request) b
 			"resources":[{"name":"pods","singularName":"pod","namespaced":true,"kind":"Pod","verbs":["get","list","watch"]},
 				{"name":"configmaps","singularName":"configmap","namespaced":true,"kind":"ConfigMap","verbs":["get","list","watch"]}]}`,
 	}}
-	s.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s.Server = testclock.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		for _, answered := range first {
 			if answered(w, r) {
@@ -47,6 +49,7 @@ func Start(t testing.TB, first ...func(w http.ResponseWriter, r *http.Request) b
 		}
 		s.answer(w, r)
 	}))
+	s.StartTLS()
 	t.Cleanup(func() {
 		s.CloseClientConnections()
 		s.Close()

@@ -5,18 +5,18 @@ package testetcd
 import (
 	"bytes"
 	"context"
-	"net"
 	"slices"
 	"sync"
 	"testing"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/mvccpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"fathom/internal/testutil/testclock"
 )
 
 // Server is the fake member. Its revision increases by one with every change.
@@ -47,10 +47,7 @@ type Server struct {
 // Start starts a server that ends with the test.
 func Start(t testing.TB) *Server {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := testclock.Listen(t, 0)
 	s := &Server{URL: "http://" + l.Addr().String(), revision: 1, changed: make(chan struct{}), ttl: map[int64]int64{}}
 	g := grpc.NewServer()
 	pb.RegisterKVServer(g, s)

@@ -8,6 +8,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"fathom/internal/run"
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers"
 )
@@ -18,7 +19,7 @@ func HubOf(a *testwatch.API, opt watchers.Options) *watchers.Hub {
 	g := run.NewGroup(context.Background(), func(p run.Panic) { a.T.Errorf("panic in %s: %v\n%s", p.Name, p.Value, p.Stack) })
 	a.T.Cleanup(g.Stop)
 	opt.MinPublish, opt.Beat, opt.BeatTimeout = 5*time.Millisecond, 50*time.Millisecond, cmp.Or(opt.BeatTimeout, time.Minute)
-	h, err := watchers.NewHub(g, &rest.Config{Host: a.Server.URL}, opt)
+	h, err := watchers.NewHub(g, &rest.Config{Host: a.Server.URL, Dial: testclock.Dial}, opt)
 	if err != nil {
 		a.T.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testclock"
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
@@ -115,6 +116,7 @@ func OpenEtcd(t *testing.T, readOnly bool, urls ...string) *cluster.Cluster {
 
 func open(t *testing.T, o cluster.Options) *cluster.Cluster {
 	t.Helper()
+	o.Dial = testclock.Dial
 	c, err := cluster.Open(o)
 	if err != nil {
 		t.Fatal(err)

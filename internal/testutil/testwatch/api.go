@@ -16,6 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/internal/testutil/testclock"
 	"fathom/watchers/feed"
 )
 
@@ -31,7 +32,7 @@ type API struct {
 
 func NewAPI(t *testing.T) *API {
 	a := &API{T: t, On: map[string]http.HandlerFunc{}}
-	a.Server = httptest.NewUnstartedServer(http.HandlerFunc(a.serve))
+	a.Server = testclock.NewServer(t, http.HandlerFunc(a.serve))
 	a.Server.Start()
 	t.Cleanup(func() {
 		a.Continue()
@@ -57,6 +58,7 @@ func (a *API) serve(w http.ResponseWriter, r *http.Request) {
 	case h != nil:
 		h(w, r)
 	case strings.HasPrefix(r.URL.Path, "/livez"):
+		time.Sleep(time.Millisecond) // a round trip takes time on a fake clock, too
 		fmt.Fprint(w, "ok")
 	default:
 		Fail(w, http.StatusNotFound, metav1.StatusReasonNotFound, "the server could not find the requested resource")
@@ -148,6 +150,9 @@ type eventLog struct {
 var eventLogs sync.Map // *eventLog by <-chan string
 
 func logOf(events <-chan string) *eventLog {
+	if events == nil {
+		return &eventLog{}
+	}
 	l, _ := eventLogs.LoadOrStore(events, &eventLog{changed: make(chan struct{})})
 	return l.(*eventLog)
 }

@@ -3,22 +3,21 @@ package keys
 import (
 	"context"
 	"errors"
-	"net"
 	"testing"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	grpcstatus "google.golang.org/grpc/status"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-
 	"fathom/cluster"
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testetcd"
 )
 
 func keysOf(t *testing.T, url string) *Reader {
 	t.Helper()
-	c, err := cluster.Open(cluster.Options{ReadOnly: true, Etcd: cluster.EtcdOptions{Endpoints: []string{url}, Env: func(string) string { return "" }}})
+	c, err := cluster.Open(cluster.Options{Dial: testclock.Dial, ReadOnly: true, Etcd: cluster.EtcdOptions{Endpoints: []string{url}, Env: func(string) string { return "" }}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,10 +81,7 @@ func (kineRest) Snapshot(*pb.SnapshotRequest, pb.Maintenance_SnapshotServer) err
 }
 
 func TestKineIsRead(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := testclock.Listen(t, 0)
 	g := grpc.NewServer()
 	pb.RegisterKVServer(g, &kineServer{keys: []string{"/registry/a", "/registry/b", "/zoo"}})
 	pb.RegisterLeaseServer(g, kineRest{})
@@ -107,7 +103,7 @@ func TestKineIsRead(t *testing.T) {
 		t.Errorf("%d keys from the second on, want 2: %v", r.GetCount(), err)
 	}
 
-	c, err := cluster.Open(cluster.Options{Etcd: cluster.EtcdOptions{Endpoints: []string{"http://" + l.Addr().String()}, Env: func(string) string { return "" }}})
+	c, err := cluster.Open(cluster.Options{Dial: testclock.Dial, Etcd: cluster.EtcdOptions{Endpoints: []string{"http://" + l.Addr().String()}, Env: func(string) string { return "" }}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,19 +4,18 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"slices"
 	"sort"
 	"strings"
 	"sync"
 	"testing"
 
-	"google.golang.org/grpc"
-
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/grpc"
 
 	"fathom/cluster"
+	"fathom/internal/testutil/testclock"
 )
 
 // keySpace is an etcd that only contains keys. Like the real one, it goes through every key of a range whatever the
@@ -65,10 +64,7 @@ func (s *keySpace) serve(t testing.TB) *Reader {
 // serve returns a reader of a server with some services. env has etcdctl's variables.
 func serve(t testing.TB, env map[string]string, register func(*grpc.Server)) *Reader {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := testclock.Listen(t, 0)
 	srv, done := grpc.NewServer(), make(chan struct{})
 	register(srv)
 	go func() {
@@ -79,7 +75,7 @@ func serve(t testing.TB, env map[string]string, register func(*grpc.Server)) *Re
 		srv.Stop()
 		<-done
 	})
-	c, err := cluster.Open(cluster.Options{Etcd: cluster.EtcdOptions{Endpoints: []string{"http://" + l.Addr().String()}, Env: func(k string) string { return env[k] }}})
+	c, err := cluster.Open(cluster.Options{Dial: testclock.Dial, Etcd: cluster.EtcdOptions{Endpoints: []string{"http://" + l.Addr().String()}, Env: func(k string) string { return env[k] }}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/cluster"
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testetcd"
 )
 
@@ -22,7 +23,7 @@ func openEtcd(t testing.TB, servers ...*testetcd.Server) *cluster.Etcd {
 	for _, s := range servers {
 		urls = append(urls, s.URL)
 	}
-	c, err := cluster.Open(cluster.Options{ReadOnly: true, Etcd: cluster.EtcdOptions{Endpoints: urls, Env: func(string) string { return "" }}})
+	c, err := cluster.Open(cluster.Options{Dial: testclock.Dial, ReadOnly: true, Etcd: cluster.EtcdOptions{Endpoints: urls, Env: func(string) string { return "" }}})
 	if err != nil {
 		t.Fatal(err)
 	}

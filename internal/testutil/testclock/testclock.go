@@ -1,0 +1,89 @@
+// Package testclock keeps the real clock out of tests. In a bubble of testing/synctest, time passes only while everything waits, so
+// waiting costs nothing and a busy machine changes nothing. Servers in a bubble listen in memory, because a wait for a socket keeps its
+// clock from moving.
+package testclock
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/grpc/test/bufconn"
+)
+
+// Run runs a subtest in a bubble.
+func Run(t *testing.T, name string, f func(*testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) { synctest.Test(t, f) })
+}
+
+// Limit fails if something took too long by the real clock, but only in `make bench`, which is run on a quiet machine.
+func Limit(t testing.TB, what string, took, most time.Duration) {
+	t.Helper()
+	if took > most && os.Getenv("FATHOM_TEST_CLOCK") != "" {
+		t.Errorf("%s took %v, more than %v", what, took, most)
+	}
+}
+
+// lastPort is the highest port of TCP. The ports above it are in memory, so that they are never taken for a socket.
+const lastPort = 1<<16 - 1
+
+var (
+	ports     atomic.Int32
+	listeners sync.Map // *bufconn.Listener by port
+)
+
+type listener struct {
+	*bufconn.Listener
+	addr net.Addr
+}
+
+func (l listener) Addr() net.Addr { return l.addr }
+
+// Listen listens on a port of the loopback address, or on a free one if it is 0. In a bubble, only [Dial] reaches it.
+func Listen(t testing.TB, port int) net.Listener {
+	t.Helper()
+	addr := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port}
+	if inBubble := time.Now().Year() == 2000; !inBubble {
+		l, err := net.ListenTCP("tcp", addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return l
+	}
+	if port == 0 {
+		addr.Port = lastPort + int(ports.Add(1))
+	}
+	l := bufconn.Listen(64 << 10)
+	listeners.Store(strconv.Itoa(addr.Port), l)
+	return listener{l, addr}
+}
+
+// Dial connects to an address of [Listen].
+func Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	_, port, _ := net.SplitHostPort(address)
+	l, inMemory := listeners.Load(port)
+	if !inMemory {
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	c, err := l.(*bufconn.Listener).DialContext(ctx)
+	if err != nil && ctx.Err() == nil {
+		err = &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
+	}
+	return c, err
+}
+
+// NewServer returns an HTTP server on [Listen] that has not been started.
+func NewServer(t testing.TB, h http.Handler) *httptest.Server {
+	t.Helper()
+	return &httptest.Server{Listener: Listen(t, 0), Config: &http.Server{Handler: h}}
+}
