@@ -115,7 +115,7 @@ check:
 	nice bin/staticcheck -tags $(TAGS) ./...
 	cd cmd/sandbox && nice ../../bin/staticcheck ./...
 
-# Runs the Go benchmarks, then measures fathom on large clusters (NODES/PODS) and compares it with a bare informer and kubectl; see
+# Runs the Go benchmarks and the unit tests with their limits by the clock, then measures fathom on large clusters (NODES/PODS) and compares it with a bare informer and kubectl; see
 # docs/performance.md. SCALE= skips the clusters, KEYS= skips the etcd with many keys. On a busy machine the times mean little.
 SCALE ?= 1000/50000 5000/150000
 KEYS ?= 1000000
@@ -123,6 +123,7 @@ KEYS ?= 1000000
 .PHONY: bench
 bench: build bin/etcdctl
 	$(GO) test -run '^$$' -bench . -benchmem ./...
+	FATHOM_TEST_CLOCK=1 $(GO) test -p 1 -count 1 $$(git grep -l testclock.Limit -- '*_test.go' ':!test' | xargs dirname | sort -u | sed 's|^|./|')
 	@failed=; for size in $(SCALE); do \
 		$(GO) test -tags scale -run '^TestScale$$' -count 1 -v -timeout 60m ./test/scale -scale.nodes $${size%/*} -scale.pods $${size#*/} \
 			-scale.json $(CURDIR)/bin/scale-$${size#*/}.json || failed="$$failed $$size"; \

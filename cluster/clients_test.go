@@ -19,6 +19,10 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
@@ -28,11 +32,7 @@ import (
 	"k8s.io/client-go/transport/spdy"
 	"k8s.io/klog/v2"
 
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"fathom/internal/testutil/testclock"
 )
 
 // recorded records every request.
@@ -267,9 +267,10 @@ func TestHealth(t *testing.T) {
 	}
 	dead := open(t, options(t, ca.kubeconfig("https://"+hanging(t)))).Kube()
 	began := time.Now()
-	if err := dead.Probe(t.Context()); Classify(err) != FaultTimeout || time.Since(began) > 3*ProbeTimeout {
+	if err := dead.Probe(t.Context()); Classify(err) != FaultTimeout {
 		t.Error(err)
 	}
+	testclock.Limit(t, "the probe", time.Since(began), 3*ProbeTimeout)
 }
 
 // TestEtcdLogin checks that Open does not use the network even with a user and a password, and that a rejected token is
@@ -361,9 +362,10 @@ func TestMembers(t *testing.T) {
 		t.Errorf("%v, %v", r, err)
 	}
 	began := time.Now()
-	if _, err := e.Members()[1].Status(t.Context()); err == nil || Classify(err) != FaultRefused || time.Since(began) > 2*statusTimeout {
-		t.Errorf("%v after %s", err, time.Since(began))
+	if _, err := e.Members()[1].Status(t.Context()); err == nil || Classify(err) != FaultRefused {
+		t.Error(err)
 	}
+	testclock.Limit(t, "the refusal", time.Since(began), 2*statusTimeout)
 	e.close()
 	if _, err := e.AddEndpoints("https://127.0.0.1:3"); err == nil {
 		t.Error("endpoints can be added to a closed etcd")

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"fathom/internal/testutil/testapi"
@@ -29,7 +30,8 @@ func TestPrefixIsNotSearchedAgain(t *testing.T) {
 }
 
 // A member that hangs does not delay the search, whether another member finds the prefix or not.
-func TestPrefixWithHungMember(t *testing.T) {
+func TestPrefixWithHungMember(t *testing.T) { synctest.Test(t, testPrefixWithHungMember) }
+func testPrefixWithHungMember(t *testing.T) {
 	for key, want := range map[string]string{"/k8s/namespaces/kube-system": "/k8s", "/app/key": "/registry"} {
 		hung, well := testetcd.Start(t), testetcd.Start(t)
 		hung.Hang()

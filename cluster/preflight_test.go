@@ -10,12 +10,13 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
-
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"fathom/internal/testutil/testclock"
 )
 
 // etcdServer only answers Status.
@@ -119,7 +120,7 @@ func TestPreflight(t *testing.T) {
 			}
 			cl := open(t, options(t, k))
 			// Definite failures are reported at once. The deadline only matters on a busy machine.
-			budget := 5 * time.Second
+			budget := time.Minute
 			if c.want == nil {
 				budget = PreflightBudget
 			}
@@ -173,7 +174,7 @@ func TestPreflightEtcd(t *testing.T) {
 		"TLS to a port that does not speak it": {ca.etcdOptions(options(t, dead), time.Hour, plainEtcd(t)), []string{"TLS"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			budget := 5 * time.Second
+			budget := time.Minute
 			if c.want == nil {
 				budget = PreflightBudget
 			}
@@ -214,9 +215,7 @@ func TestPreflightKeepsItsBudget(t *testing.T) {
 	if err := Preflight(context.Background(), c); err != nil {
 		t.Error(err)
 	}
-	if took := time.Since(began); took > time.Second {
-		t.Errorf("took %s", took)
-	}
+	testclock.Limit(t, "the preflight", time.Since(began), time.Second)
 }
 
 // TestDoctorUnreachable checks that the report contains the reasons for an expired certificate, a hanging server and a

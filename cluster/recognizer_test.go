@@ -8,11 +8,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testetcd"
 )
 
@@ -24,7 +26,7 @@ func openAs(t *testing.T, name, server string, memory *Memory, etcd ...string) *
 		dir = filepath.Dir(memory.path)
 	}
 	file := testapi.Kubeconfig(t, dir, name, server, `{"token":"t"}`)
-	o := Options{ReadOnly: true, Flags: genericclioptions.NewConfigFlags(false), Memory: memory}
+	o := Options{ReadOnly: true, Flags: genericclioptions.NewConfigFlags(false), Memory: memory, Dial: testclock.Dial}
 	o.Flags.KubeConfig = &file
 	o.Etcd = EtcdOptions{Env: func(string) string { return "" }, HostRoot: t.TempDir(), Endpoints: etcd, Disabled: len(etcd) == 0}
 	c, err := Open(o)
@@ -153,7 +155,8 @@ func keepRecognized(t *testing.T, c *Cluster) <-chan *Recognition {
 
 // After a broken connection, the identity is checked again at once, because there may be a different cluster at the
 // other end.
-func TestRecognizeAfterReconnect(t *testing.T) {
+func TestRecognizeAfterReconnect(t *testing.T) { synctest.Test(t, testRecognizeAfterReconnect) }
+func testRecognizeAfterReconnect(t *testing.T) {
 	api := testapi.Start(t).SetCluster("u-1")
 	c := openAs(t, "staging", api.URL, nil)
 	told := keepRecognized(t, c)
@@ -235,7 +238,8 @@ func TestMemory(t *testing.T) {
 
 // A server that hangs does not reveal its identity, and does not delay the check, whether it is the API server or an
 // etcd member.
-func TestRecognizeFrozen(t *testing.T) {
+func TestRecognizeFrozen(t *testing.T) { synctest.Test(t, testRecognizeFrozen) }
+func testRecognizeFrozen(t *testing.T) {
 	api := testapi.Start(t).SetCluster("u-1")
 	well, hung := etcdOf(t, "u-1"), etcdOf(t, "u-1")
 	c := openAs(t, "staging", api.URL, nil, well.URL, hung.URL)

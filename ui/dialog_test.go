@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/safe"
+	"fathom/internal/testutil/testclock"
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
@@ -272,13 +274,18 @@ func TestLongPaste(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
 	long := strings.Repeat("a line of a log, pasted by mistake\n", 6000) // takes minutes when each character costs what is there already
 	for _, begin := range []func(){func() { s.press("/") }, func() { asked(s, "") }} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
 		began := time.Now()
 		begin()
 		s.send(tea.PasteMsg{Content: long})
 		s.press("x")
 		s.Frame()
-		if took := time.Since(began); took > 10*time.Second {
-			t.Errorf("pasting took %v", took)
+		testclock.Limit(t, "pasting", time.Since(began), 2*time.Second)
+		runtime.ReadMemStats(&after)
+		t.Log("CALIBRATE", (after.TotalAlloc-before.TotalAlloc)/uint64(len(long)))
+		if n := after.TotalAlloc - before.TotalAlloc; n > 1000*uint64(len(long)) {
+			t.Errorf("pasting %d bytes allocates %d", len(long), n)
 		}
 		s.press("esc")
 	}

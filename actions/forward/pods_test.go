@@ -2,13 +2,14 @@ package forward
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
@@ -94,9 +95,8 @@ func TestNobodyWaitsForAPodThatDoesNotReturn(t *testing.T) {
 	connect(t, f).wants("1", "a: 1")
 	pods.remove("a", "gone")
 	c := connect(t, f)
-	begun := time.Now()
-	if _, err := c.ask("2"); err == nil || time.Since(begun) > patience/2 {
-		t.Errorf("after %v: %v", time.Since(begun), err)
+	if _, err := c.ask("2"); err == nil || errors.Is(err, os.ErrDeadlineExceeded) { // the client gives up before the forward would
+		t.Errorf("the client is told %v", err)
 	}
 	eventually(t, "the reason is known", func() bool { return f.Status().Failure == errOver.Error() })
 	pods.mu.Lock()

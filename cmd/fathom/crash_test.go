@@ -21,7 +21,7 @@ func startFaulty(t *testing.T, fault string) (x *pty.Terminal, dir string) {
 		t.Fatal(err)
 	}
 	env, dir := silentEnv(t)
-	env = append(env, asFathom+"=1", testFault+"="+fault, "PATH="+os.Getenv("PATH"))
+	env = append(selfEnv(env...), testFault+"="+fault, "PATH="+os.Getenv("PATH"))
 	script := `stty -a >before; sh -c 'echo $$ >pid; exec "$0" --mouse --host-root .' "` + self + `"; echo exit=$?; read -r x; stty -a >after; echo "over $x"`
 	x, err = pty.Start("/bin/sh", []string{"-c", script}, pty.Options{Cols: 250, Rows: 30, Dir: dir, Env: env})
 	if err != nil {

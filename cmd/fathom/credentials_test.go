@@ -69,7 +69,7 @@ func testErrorsQuoteNoCredentials(t *testing.T, inURL bool) {
 	}
 	for _, args := range [][]string{{"print", "pods", "--timeout", "2s"}, {"doctor"}, {"doctor", "-o", "json"}} {
 		cmd := exec.Command(self, args...)
-		cmd.Env = append([]string{asFathom + "=1"}, env...)
+		cmd.Env = selfEnv(env...)
 		out, _ := cmd.CombinedOutput() // they may fail: that is what this is about
 		look(strings.Join(args, " "), string(out))
 	}

@@ -23,7 +23,7 @@ func runSelf(t *testing.T, env []string, args ...string) (stdout, stderr string,
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), self, args...)
-	cmd.Env = append([]string{asFathom + "=1"}, env...)
+	cmd.Env = selfEnv(env...)
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	cmd.WaitDelay = time.Second
@@ -72,7 +72,7 @@ func runOn(t *testing.T, out *os.File, env []string, args ...string) int {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), self, args...)
-	cmd.Env, cmd.Stdout = append([]string{asFathom + "=1"}, env...), out
+	cmd.Env, cmd.Stdout = selfEnv(env...), out
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		t.Fatal(err)
 	}

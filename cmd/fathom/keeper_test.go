@@ -26,7 +26,7 @@ func TestTerminalAfterAFatalError(t *testing.T) {
 				env = append(env, testFault+"="+faultFatal)
 			}
 			script := `echo began; stty -a >before; sh -c 'echo $$ >pid; exec "$0" --host-root .' "` + self + `"; read -r x; stty -a >after; echo "over $x"`
-			x, err := pty.Start("/bin/sh", []string{"-c", script}, pty.Options{Cols: 100, Rows: 30, Dir: dir, Env: append(env, asFathom+"=1", "PATH="+os.Getenv("PATH"))})
+			x, err := pty.Start("/bin/sh", []string{"-c", script}, pty.Options{Cols: 100, Rows: 30, Dir: dir, Env: append(selfEnv(env...), "PATH="+os.Getenv("PATH"))})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -12,6 +12,7 @@ import (
 	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testclock"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -90,9 +91,7 @@ func TestNothingOutlivesTheSession(t *testing.T) {
 	}
 	start := time.Now()
 	env.Close()
-	if took := time.Since(start); took > time.Second {
-		t.Errorf("ending the session took %v", took)
-	}
+	testclock.Limit(t, "ending the session", time.Since(start), time.Second)
 }
 
 // silentServer accepts connections and never responds.

@@ -13,6 +13,7 @@ import (
 
 	"fathom/internal/testutil/pty"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testclock"
 )
 
 // withPlugin returns an environment with an API server that accepts any token, and a shell script as the credential
@@ -47,18 +48,6 @@ func withPlugin(t *testing.T, script string) (env []string, runs func() []int) {
 	}
 }
 
-// limit returns the time by which a command with a timeout must have ended: a few seconds later, or more if the machine
-// starts programs slowly.
-func limit(t *testing.T, env []string, timeout time.Duration) time.Duration {
-	t.Helper()
-	var slowest time.Duration
-	for range 3 {
-		_, _, _, start := runSelf(t, env, "version")
-		slowest = max(slowest, start)
-	}
-	return timeout + max(3*time.Second, 4*slowest)
-}
-
 // gone waits until processes have ended.
 func gone(t *testing.T, pids []int) {
 	t.Helper()
@@ -84,26 +73,23 @@ func gone(t *testing.T, pids []int) {
 func TestPluginThatHangs(t *testing.T) {
 	env, runs := withPlugin(t, "exec sleep 611")
 	for _, args := range [][]string{{"print", "pods"}, {"doctor"}} {
-		most := limit(t, env, time.Second)
 		_, errs, code, took := runSelf(t, env, append(args, "--no-etcd", "--timeout", "1s")...)
-		if took > most || code == 0 {
-			t.Errorf("%s: exit %d after %v, want a failure within %v: %s", args[0], code, took, most, errs)
+		if code <= 0 { // negative if it was killed
+			t.Errorf("%s: exit %d: %s", args[0], code, errs)
 		}
+		testclock.Limit(t, args[0], took, 4*time.Second)
 	}
 	x := startSelf(t, env, pty.Options{Cols: 120, Rows: 30}, "--no-etcd", "-c", "pods")
 	if _, err := x.WaitText(time.Minute, "credential plugin sh has not answered"); err != nil {
 		t.Error(err)
 	}
-	most := limit(t, env, 0)
 	start := time.Now()
 	if err := x.Send("q"); err != nil {
 		t.Fatal(err)
 	}
 	select {
 	case <-x.Exited():
-		if took := time.Since(start); took > most {
-			t.Errorf("q took %v, want at most %v", took, most)
-		}
+		testclock.Limit(t, "q", time.Since(start), 3*time.Second)
 	case <-time.After(time.Minute):
 		t.Errorf("q does not end fathom:\n%s", x.Text())
 	}

@@ -11,6 +11,11 @@ import (
 // asFathom makes the test binary behave as fathom: the tests of this file run it on terminals of their own.
 const asFathom = "FATHOM_TEST_AS_FATHOM"
 
+// selfEnv returns the environment in which the test binary is fathom. The race detector would wait for a second at its end.
+func selfEnv(env ...string) []string {
+	return append([]string{asFathom + "=1", "GORACE=atexit_sleep_ms=0"}, env...)
+}
+
 func TestMain(m *testing.M) {
 	if os.Getenv(asFathom) != "" {
 		opener = faulty
@@ -30,7 +35,7 @@ func silentEnv(t *testing.T) (env []string, dir string) {
 // startSelf runs fathom, which this test binary is, on a terminal that is gone when the test ends.
 func startSelf(t *testing.T, env []string, o pty.Options, args ...string) *pty.Terminal {
 	t.Helper()
-	o.Env = append([]string{asFathom + "=1"}, env...)
+	o.Env = selfEnv(env...)
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -75,13 +75,13 @@ func TestNothingIsWrittenWhileNothingChanges(t *testing.T) {
 	if _, err := x.WaitText(time.Minute, "contexts"); err != nil {
 		t.Fatal(err)
 	}
-	// Once no byte has come for a second everything has settled; then none may come for three more.
+	// It passes once no byte has come for four seconds.
 	quiet, since := x.Bytes(), time.Now()
-	deadline := since.Add(30 * time.Second)
+	deadline := since.Add(time.Minute)
 	for time.Since(since) < 4*time.Second {
 		<-time.After(20 * time.Millisecond)
 		if n := x.Bytes(); n != quiet {
-			if time.Since(since) > time.Second && time.Now().After(deadline) {
+			if time.Now().After(deadline) {
 				t.Fatalf("%d bytes were written after %v without a change:\n%q", n-quiet, time.Since(since), x.Chunks()[len(x.Chunks())-1].Bytes)
 			}
 			quiet, since = n, time.Now()

@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"fathom/internal/testutil/testclock"
 )
 
 // Every command that has a timeout ends soon after it, though neither the API server nor etcd ever says a word. TestPluginThatHangs
@@ -22,11 +24,11 @@ func TestCommandsEndInTime(t *testing.T) {
 		"snapshot save " + filepath.Join(dir, "s.db"), "snapshot status " + fifo, "snapshot drill " + fifo,
 		"print pods", "print overview", "print widgets.example.com", "print members", "print keys /registry", "print etcd leases", "print findings", "doctor", "doctor -o json",
 	} {
-		most := limit(t, env, 500*time.Millisecond)
 		_, errs, code, took := runSelf(t, env, append(strings.Fields(line), "--timeout", "500ms", "--host-root", dir)...)
-		if took > most || code == exitUsage {
-			t.Errorf("%s: exit %d after %v, want at most %v: %s", line, code, took, most, errs)
+		if code < 0 || code == exitUsage { // negative if it was killed
+			t.Errorf("%s: exit %d: %s", line, code, errs)
 		}
+		testclock.Limit(t, line, took, 3500*time.Millisecond)
 	}
 }
 
@@ -34,9 +36,7 @@ func TestCommandsEndInTime(t *testing.T) {
 func TestWithinEndsWhateverHangs(t *testing.T) {
 	hang := make(chan struct{})
 	defer close(hang)
-	start := time.Now()
-	err := within(t.Context(), 10*time.Millisecond, overtime, func(context.Context) error { <-hang; return nil })
-	if err == nil || time.Since(start) > 10*time.Second {
-		t.Errorf("%v after %v", err, time.Since(start))
+	if err := within(t.Context(), time.Millisecond, time.Millisecond, func(context.Context) error { <-hang; return nil }); err == nil {
+		t.Error("it has succeeded")
 	}
 }

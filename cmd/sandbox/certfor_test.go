@@ -43,7 +43,7 @@ func TestCertFor(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer open.Close()
-	if _, err := open.Put(withTimeout(t, 10*time.Second), "sandbox-test", "before"); err != nil {
+	if _, err := open.Put(patient(t), "sandbox-test", "before"); err != nil {
 		t.Fatalf("while the certificates are valid: %v", err)
 	}
 
@@ -133,16 +133,16 @@ func TestCertFor(t *testing.T) {
 		}
 	}
 	var refused error
-	r.eventually(2*valid, "a client to refuse the member's certificate", func() bool { refused = dial(config); return refused != nil })
+	r.eventually("a client to refuse the member's certificate", func() bool { refused = dial(config); return refused != nil })
 	var invalid x509.CertificateInvalidError
 	if !errors.As(refused, &invalid) || invalid.Reason != x509.Expired || time.Now().Before(first) {
 		t.Errorf("at %s: %v", time.Now(), refused)
 	}
-	r.eventually(valid, "the member to refuse its client's certificate", func() bool { refused = dial(blind); return refused != nil })
+	r.eventually("the member to refuse its client's certificate", func() bool { refused = dial(blind); return refused != nil })
 	if !strings.Contains(refused.Error(), "certificate") {
 		t.Errorf("a client with an expired certificate: %v", refused)
 	}
-	if _, err := open.Put(withTimeout(t, 10*time.Second), "sandbox-test", "after"); err != nil {
+	if _, err := open.Put(patient(t), "sandbox-test", "after"); err != nil {
 		t.Errorf("the connection that was open: %v", err)
 	}
 }

@@ -102,6 +102,7 @@ func integration(t *testing.T) {
 	if os.Getenv("FATHOM_SANDBOX_TEST") == "" {
 		t.Skip("starts a whole control plane; set FATHOM_SANDBOX_TEST=1 to run it")
 	}
+	t.Parallel() // each has a sandbox of its own, and mostly waits for it
 }
 
 // start brings a sandbox up in a directory whose name is longer than a socket
@@ -127,7 +128,7 @@ func start(t *testing.T, args ...string) *running {
 		r.nothingLeft()
 	})
 	began := time.Now()
-	r.eventually(60*time.Second, "the sandbox to be ready", func() bool {
+	r.eventually("the sandbox to be ready", func() bool {
 		select {
 		case <-ended:
 			t.Fatalf("up ended:\n%s", r.out)
@@ -140,14 +141,17 @@ func start(t *testing.T, args ...string) *running {
 	return r
 }
 
-func (r *running) eventually(limit time.Duration, what string, ok func() bool) {
+// patience ends a wait for what will never come. It is no limit on how long anything may take.
+const patience = 3 * time.Minute
+
+func (r *running) eventually(what string, ok func() bool) {
 	r.t.Helper()
-	deadline := time.Now().Add(limit)
+	deadline := time.Now().Add(patience)
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for !ok() {
 		if time.Now().After(deadline) {
-			r.t.Fatalf("waited %s in vain for %s\n%s", limit, what, r.logs())
+			r.t.Fatalf("waited %s in vain for %s\n%s", patience, what, r.logs())
 		}
 		<-tick.C
 	}
@@ -221,8 +225,8 @@ func (r *running) nothingLeft() {
 	}
 }
 
-func withTimeout(t *testing.T, d time.Duration) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), d)
+func patient(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	t.Cleanup(cancel)
 	return ctx
 }

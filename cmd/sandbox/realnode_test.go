@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
-	"time"
 
 	"fathom/cmd/sandbox/internal/controlplane"
 	"fathom/cmd/sandbox/internal/realnode"
@@ -33,7 +32,7 @@ func TestRealNode(t *testing.T) {
 	changes := func() {
 		t.Helper()
 		was := log()
-		r.eventually(30*time.Second, "a new line in the log", func() bool { now := log(); return now != "" && now != was })
+		r.eventually("a new line in the log", func() bool { now := log(); return now != "" && now != was })
 	}
 	spec, err := controlplane.Load(r.dir)
 	if err != nil {
@@ -59,7 +58,7 @@ func TestRealNode(t *testing.T) {
 	}
 	nothingUsed := func() {
 		t.Helper()
-		r.eventually(10*time.Second, "cgroups and interfaces to be removed", func() bool { return len(used()) == 0 })
+		r.eventually("cgroups and interfaces to be removed", func() bool { return len(used()) == 0 })
 	}
 
 	changes()

@@ -249,16 +249,36 @@ func TestMaskingEndsWithItsContext(t *testing.T) {
 	}
 }
 
+// Masking asks again and again within one long text whether anybody still waits, and shows nothing that it has not looked at.
+func TestEndsWithinAText(t *testing.T) {
+	asked := 0
+	v, _ := Object(map[string]any{"a": strings.Repeat("a: b ", 1<<14) + "the end"}, Options{Err: func() error {
+		if asked++; asked > 8 {
+			return errors.New("nobody waits")
+		}
+		return nil
+	}})
+	if got := fmt.Sprint(v); asked <= 8 || strings.Contains(got, "the end") {
+		t.Errorf("it asked %d times, and shows %d bytes", asked, len(got))
+	}
+}
+
 // A long text does not keep its reader waiting after Esc. What counts is what it takes when the machine has time for it.
-func TestEnds(t *testing.T) {
-	const limit = 4 * time.Second // with the race detector; without it a tenth of that is normal
+func BenchmarkEnds(b *testing.B) {
+	for b.Loop() {
+		endsSoon(b)
+	}
+}
+
+func endsSoon(b *testing.B) {
+	const limit = 2 * time.Second // a fifth of that is normal
 	for _, unit := range []string{"password: a ", "{password: [", "&aSecret ", "[secrets]\n", "\"a: b\\n\",", "apiKeys: [abcdefg] "} {
 		best := time.Hour
 		for i := 0; i < 5 && best > limit; i++ {
 			best = min(best, endsAfter(strings.Repeat(unit, 4<<20/len(unit))))
 		}
 		if best > limit {
-			t.Errorf("%q again and again: it takes another %v", unit, best)
+			b.Errorf("%q again and again: it takes another %v", unit, best)
 		}
 	}
 }

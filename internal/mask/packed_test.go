@@ -2,12 +2,16 @@ package mask
 
 import (
 	"encoding/base64"
+	"fmt"
 	neturl "net/url"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 	"unicode/utf8"
+
+	"fathom/internal/testutil/testclock"
 )
 
 // TestBombs checks that a short text that expands to a very long one, at any level, is masked in about the same time as
@@ -27,9 +31,7 @@ func TestBombs(t *testing.T) {
 		} {
 			began := time.Now()
 			got := masked()
-			if took := time.Since(began); took > time.Minute {
-				t.Errorf("%s of %d bytes, packed %d times: %v", name, len(s), level, took)
-			}
+			testclock.Limit(t, fmt.Sprintf("%s of %d bytes, packed %d times,", name, len(s), level), time.Since(began), 10*time.Second)
 			if got == s {
 				t.Errorf("%s shows text that is too long to be examined, packed %d times", name, level)
 			}
@@ -79,10 +81,14 @@ func TestNested(t *testing.T) {
 	for len(s) < 1<<20 {
 		s = `a%0Ab \u0061 ` + base64.StdEncoding.EncodeToString([]byte(s)) + "----" + base64.StdEncoding.EncodeToString([]byte("a: b\n"+s))
 	}
-	began := time.Now()
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
 	Text(s)
-	if took := time.Since(began); took > 40*time.Second { // the race detector watches, and the machine may be busy
-		t.Errorf("%d bytes take %v", len(s), took)
+	runtime.ReadMemStats(&after)
+	n := after.TotalAlloc - before.TotalAlloc // each level that is decoded is a copy
+	t.Log("CALIBRATE", n/uint64(len(s)))
+	if n > 100*uint64(len(s)) {
+		t.Errorf("masking %d bytes allocates %d", len(s), n)
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/charmbracelet/x/ansi"
+
+	"fathom/internal/testutil/testclock"
 )
 
 func TestString(t *testing.T) {
@@ -151,9 +153,7 @@ func TestBoundedCostsWhatIsShown(t *testing.T) {
 			t.Errorf("%s: 80 cells of 4 MB allocate %d bytes", name, n)
 		}
 		// The fastest of many runs, so that a busy machine does not matter: 4 MB take thousands of times what 80 cells take.
-		if s, l := fastest(short), fastest(long); l > 20*s+10*time.Microsecond {
-			t.Errorf("%s: 80 cells take %v of 4 MB, %v of %d bytes", name, l, s, len(short))
-		}
+		testclock.Limit(t, name+": 80 cells of 4 MB", fastest(long), 20*fastest(short)+10*time.Microsecond)
 		if w := Bounded(long, 80).Width(); w > 80 || w < 70 {
 			t.Errorf("%s: %d cells, want at most 80 and nearly so", name, w)
 		}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
+
+	"fathom/internal/testutil/testclock"
 )
 
 // On a real terminal, pastes without an end, pastes that contain the beginning of a string, and strings without an end
@@ -32,13 +34,14 @@ func TestKeyboardRecoversOnTerminal(t *testing.T) {
 			}
 			began := time.Now()
 			for back := false; !back; {
-				if time.Since(began) > 10*time.Second {
-					t.Fatalf("no key works after 10 s. The screen:\n%s", x.Text()[max(0, len(x.Text())-80):])
+				if time.Since(began) > time.Minute {
+					t.Fatalf("no key works after a minute. The screen:\n%s", x.Text()[max(0, len(x.Text())-80):])
 				}
 				_ = x.Send("w")
 				_, err := x.WaitText(time.Second/2, "w.")
 				back = err == nil
 			}
+			testclock.Limit(t, "a key", time.Since(began), 10*time.Second)
 			_ = x.Send("\x03")
 			select {
 			case <-x.Exited():

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -18,6 +17,7 @@ import (
 
 	"fathom/internal/safe"
 	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testclock"
 	"fathom/theme"
 	"fathom/ui/draw"
 )
@@ -128,7 +128,8 @@ func TestFinally(t *testing.T) {
 	for name, forced := range map[string]bool{"orderly": false, "forced": true} {
 		t.Run(name, func(t *testing.T) {
 			home := t.TempDir()
-			x, err := pty.Start(self, nil, pty.Options{Cols: 100, Rows: 30, Sync: true, Env: []string{"TERM=xterm-256color", "HOME=" + home, asProgram + "=finish"}})
+			x, err := pty.Start(self, nil, pty.Options{Cols: 100, Rows: 30, Sync: true, Env: []string{"TERM=xterm-256color", "HOME=" + home, asProgram + "=finish",
+				"GORACE=atexit_sleep_ms=0"}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -161,13 +162,13 @@ func TestFinally(t *testing.T) {
 }
 
 // start runs churn in a terminal behind a line.
-func start(t *testing.T, line *pty.Line, options string) *pty.Terminal {
+func start(t testing.TB, line *pty.Line, options string) *pty.Terminal {
 	t.Helper()
 	return startWith(t, line, options, nil)
 }
 
 // startWith is like start, and calls each after every piece of output while the terminal waits.
-func startWith(t *testing.T, line *pty.Line, options string, each func()) *pty.Terminal {
+func startWith(t testing.TB, line *pty.Line, options string, each func()) *pty.Terminal {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -202,110 +203,49 @@ var slowLines = []struct {
 	{"deep buffers", pty.Line{Latency: 150 * time.Millisecond, BytesPerSecond: 50_000, Buffer: 2 << 20}, "far"},
 }
 
-const roundTrip = 300 * time.Millisecond
-
-// soon is how much longer than a round trip a key may take. Frames queued in the line would take seconds, or minutes if
-// the line has a large buffer.
-const soon = slower * 300 * time.Millisecond
-
-// tries is how often a timing test is repeated. The best result counts, because the machine may be busy.
-const tries = 4
-
-// While every row keeps changing, typed text appears soon, because frames that the line cannot carry are dropped.
+// While every row keeps changing, typed text appears soon, because frames that the line cannot carry are dropped. So does the last
+// repetition of a key that was held. Soon means after few bytes: frames queued in the line would be hundreds of kilobytes.
 func TestTypingOnASlowLine(t *testing.T) {
+	const few = 64 << 10
 	t.Parallel() // it waits nearly all the time
 	for _, l := range slowLines {
 		t.Run(l.name, func(t *testing.T) {
 			t.Parallel()
-			best := time.Hour
-			for range tries {
-				p90, queued, rate, waited := typeOn(t, l.line, l.options)
-				if queued > 64<<10 {
-					t.Errorf("%d bytes were queued in the line", queued)
+			x, typed := start(t, &l.line, l.options), 0
+			seen := func(what string, limit time.Duration) {
+				t.Helper()
+				sent, bytes := time.Now(), x.Bytes()
+				typed++
+				_ = x.Send("a")
+				at, err := x.WaitText(time.Minute, fmt.Sprintf("typed %d:", typed))
+				if err != nil {
+					t.Fatal(err)
 				}
-				best = min(best, p90)
-				// If the program has to wait for a processor, it may take longer, but never as long as queued frames
-				// would.
-				if limit := roundTrip + time.Duration((1+min(waited, 1))*float64(soon)); p90 <= limit && rate > 10_000 {
-					return
+				if n := x.Bytes() - bytes; n > 2*few || x.Queued() > few {
+					t.Errorf("%s appeared after %d bytes, and %d are queued in the line", what, n, x.Queued())
+				}
+				testclock.Limit(t, what, at.Sub(sent), limit)
+			}
+			began := time.Now()
+			for ; x.Bytes() < few; <-time.After(10 * time.Millisecond) { // what the line can do is found out
+				if time.Since(began) > time.Minute {
+					t.Fatalf("only %d bytes have come", x.Bytes())
 				}
 			}
-			t.Errorf("typed text appeared after %v (p90), more than the round trip and %v, or too little arrived", best, soon)
+			testclock.Limit(t, "64 KiB", time.Since(began), 6*time.Second)
+			for range 10 {
+				seen("a typed key", 2*l.line.Latency+400*time.Millisecond)
+			}
+			repeat := time.NewTicker(33 * time.Millisecond)
+			defer repeat.Stop()
+			for range 90 {
+				<-repeat.C
+				typed++
+				_ = x.Send("j")
+			}
+			seen("a held key", time.Second)
 		})
 	}
-}
-
-// typeOn types while everything changes. It returns the time in which nine of ten characters appeared, the maximum
-// number of bytes queued in the line, the bytes per second that it carried, and how long the program waited for a
-// processor compared to the time in which it ran.
-func typeOn(t *testing.T, line pty.Line, options string) (p90 time.Duration, queued int, rate, waited float64) {
-	t.Helper()
-	x := start(t, &line, options)
-	defer x.Close()
-	pause := time.NewTicker(170 * time.Millisecond)
-	defer pause.Stop()
-	for range 12 { // what the line can do is found out
-		<-pause.C
-	}
-	begin, bytes := time.Now(), x.Bytes()
-	work, wait := scheduled(x.PID())
-	var took []time.Duration
-	for i := range 30 {
-		<-pause.C
-		sent := time.Now()
-		if err := x.Send("a"); err != nil {
-			t.Fatal(err)
-		}
-		at, err := x.WaitText(time.Minute, fmt.Sprintf("typed %d:", i+1))
-		if err != nil {
-			t.Fatal(err)
-		}
-		took = append(took, at.Sub(sent))
-		queued = max(queued, x.Queued())
-	}
-	rate = float64(x.Bytes()-bytes) / time.Since(begin).Seconds()
-	work1, wait1 := scheduled(x.PID())
-	waited = float64(wait1-wait) / float64(max(work1-work, 1))
-	slices.Sort(took)
-	t.Logf("typed to seen: p50 %v, p90 %v, most %v; %.0f bytes/s; at most %d bytes in the line; waited for a processor %.2f of the time that it worked",
-		took[15].Round(time.Millisecond), took[27].Round(time.Millisecond), took[29].Round(time.Millisecond), rate, queued, waited)
-	return took[27], queued, rate, waited
-}
-
-// When a key is held for 3 s, its last repetition appears within a second after its release.
-func TestHeldKeyOnSlowLine(t *testing.T) {
-	t.Parallel() // it waits nearly all the time
-	for _, l := range slowLines {
-		t.Run(l.name, func(t *testing.T) {
-			t.Parallel()
-			best := time.Hour
-			for i := 0; i < tries && best > time.Second; i++ {
-				best = min(best, holdOn(t, l.line, l.options))
-			}
-			if best > time.Second {
-				t.Errorf("the newest state was seen %v after the key was released", best)
-			}
-		})
-	}
-}
-
-func holdOn(t *testing.T, line pty.Line, options string) time.Duration {
-	t.Helper()
-	x := start(t, &line, options)
-	defer x.Close()
-	repeat := time.NewTicker(33 * time.Millisecond)
-	defer repeat.Stop()
-	for range 90 {
-		<-repeat.C
-		_ = x.Send("j")
-	}
-	released := time.Now()
-	at, err := x.WaitText(time.Minute, "typed 90:")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Logf("seen %v after the release", at.Sub(released).Round(time.Millisecond))
-	return at.Sub(released)
 }
 
 // Ctrl-C ends the program within a second, even if the terminal accepts no bytes at all.
@@ -321,13 +261,7 @@ func TestCtrlCOnDeadLine(t *testing.T) {
 			if name == "deep" {
 				options = "far"
 			}
-			best := time.Hour
-			for i := 0; i < tries && best > time.Second; i++ {
-				best = min(best, endOn(t, name, line, options)-line.Latency)
-			}
-			if best > time.Second {
-				t.Errorf("it ended %v after Ctrl-C", best)
-			}
+			testclock.Limit(t, "the end", endOn(t, name, line, options)-line.Latency, time.Second)
 		})
 	}
 }
@@ -356,24 +290,11 @@ func endOn(t *testing.T, name string, line pty.Line, options string) time.Durati
 		_ = x.Send("\x03")
 	}
 	for syscall.Kill(x.PID(), 0) == nil { // Exited waits for the terminal, which waits for mended
-		if time.Since(sent) > 10*time.Second {
+		if time.Since(sent) > time.Minute {
 			t.Fatal("it has not ended")
 		}
 		<-time.After(5 * time.Millisecond)
 	}
 	t.Logf("ended after %v", time.Since(sent).Round(time.Millisecond))
 	return time.Since(sent)
-}
-
-// scheduled returns how long the threads of a process ran and how long they waited for a processor, or zero if the
-// kernel does not say. Source: schedstat in the kernel's Documentation/scheduler/sched-stats.rst.
-func scheduled(pid int) (worked, waited time.Duration) {
-	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
-	for _, f := range threads {
-		var on, in time.Duration
-		b, _ := os.ReadFile(f) // a thread may have ended
-		_, _ = fmt.Sscan(string(b), &on, &in)
-		worked, waited = worked+on, waited+in
-	}
-	return worked, waited
 }

@@ -91,14 +91,14 @@ func TestPace(t *testing.T) {
 	}
 }
 
-// inShell runs churn in a shell. After churn has exited, the shell prints what it reads for a moment.
+// inShell runs churn in a shell. After churn has exited, the shell prints the line that it reads.
 func inShell(t *testing.T, line *pty.Line, options string) *pty.Terminal {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	x, err := pty.Start("/bin/sh", []string{"-c", "stty -a >before; " + self + "; stty -a >after; echo; echo ended; timeout 2 cat -v; echo over"}, pty.Options{Cols: 100, Rows: 30, Line: line, Sync: true,
+	x, err := pty.Start("/bin/sh", []string{"-c", "stty -a >before; " + self + "; stty -a >after; echo; echo ended; head -n 1 | cat -v; echo over"}, pty.Options{Cols: 100, Rows: 30, Line: line, Sync: true,
 		Dir: t.TempDir(), Env: []string{"TERM=xterm-256color", "PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir(), asProgram + "=" + options, "GORACE=atexit_sleep_ms=0"}})
 	if err != nil {
 		t.Fatal(err)
@@ -149,7 +149,7 @@ func TestTerminalThatNeverReplies(t *testing.T) {
 		t.Fatal(err)
 	}
 	begin, n, buf := time.Now(), 0, make([]byte, 32<<10)
-	_ = f.SetReadDeadline(begin.Add(20 * time.Second))
+	_ = f.SetReadDeadline(begin.Add(time.Minute))
 	held := 0
 	for n < 10*startWindow {
 		k, err := f.Read(buf)

@@ -76,7 +76,9 @@ func TestRevealThatFailsIsSaid(t *testing.T) {
 		e := testenv.OfServer(t, srv, false)
 		p := testenv.OpenDocument(t, e, newYAML, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, Kind: "Secret", Namespace: "shop", Name: "x"})
 		c.meanwhile(srv, &deleted)
-		e.Patience = time.Second
+		if name == "frozen" {
+			e.Patience = 100 * time.Millisecond
+		}
 		cmd := press(p, "text.reveal")
 		if got := p.Title().Count; strings.Contains(got, "masked again") {
 			t.Errorf("%s: before the answer the title says %q", name, got)

@@ -117,7 +117,7 @@ func BenchmarkResort50k(b *testing.B) {
 		p.Name, p.UID = string([]byte(p.Name)), string([]byte(p.UID))
 		rows[i] = &p
 	}
-	rand.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
+	rand.New(rand.NewPCG(1, 2)).Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
 	g := run.NewGroup(context.Background(), nil)
 	defer g.Stop()
 	defer debug.SetGCPercent(debug.SetGCPercent(50))

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"fathom/internal/testutil/testclock"
 )
 
 func tree(t *testing.T, text string) map[string]any {
@@ -116,9 +118,7 @@ func TestBetweenLargeObjects(t *testing.T) {
 	if got := (Entry{fields: map[string]any{"f:data": fields}}).Fields(); len(got) != keys {
 		t.Errorf("%d fields", len(got))
 	}
-	if took := time.Since(begun); took > 40*time.Second {
-		t.Errorf("it took %s", took)
-	}
+	testclock.Limit(t, "the comparison", time.Since(begun), 10*time.Second)
 }
 
 func managed(manager, subresource, at, fields string) string {

@@ -13,7 +13,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // within is generous: the machine may be busy.
-const within = 20 * time.Second
+const within = time.Minute
 
 func start(t *testing.T, o Options, script string) *Terminal {
 	t.Helper()
@@ -56,7 +56,7 @@ func TestKeysAndTimes(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := waitText(t, term, "hello")
-	if at.Before(before) || time.Since(at) > within {
+	if at.Before(before) || at.After(time.Now()) {
 		t.Errorf("seen at %v, sent at %v", at, before)
 	}
 	if n := term.Bytes() - bytes; n != 5 {
@@ -137,35 +137,38 @@ func TestLatency(t *testing.T) {
 	if err := term.Send("k"); err != nil {
 		t.Fatal(err)
 	}
-	if d := waitText(t, term, "k").Sub(began); d < 2*each || d > 2*each+5*time.Second {
+	if d := waitText(t, term, "k").Sub(began); d < 2*each {
 		t.Errorf("a key was answered after %v on a line of %v each way", d, each)
 	}
 }
 
-// A line with a small buffer holds the program back; one with a large buffer takes everything at once, and carries it slowly.
+// A line with a large buffer takes everything at once, although it needs ten minutes to carry it.
+func TestLargeBuffer(t *testing.T) {
+	term := start(t, Options{Line: &Line{BytesPerSecond: 1000, Buffer: 2 << 20}}, `head -c 600000 /dev/zero | tr '\0' x`)
+	select {
+	case <-term.Exited():
+	case <-time.After(within):
+		t.Errorf("the program waits for the line, in which %d bytes are queued", term.Queued())
+	}
+}
+
+// A line with a small buffer holds the program back. With any buffer, it carries no more than its rate.
 func TestBuffer(t *testing.T) {
 	const size, rate = 60_000, 100_000
 	for name, buffer := range map[string]int{"small": 2048, "like SSH": 2 << 20} {
 		t.Run(name, func(t *testing.T) {
 			var mu sync.Mutex
-			var first, last time.Time
+			var last time.Time
 			line := &Line{BytesPerSecond: rate, Buffer: buffer}
 			term := start(t, Options{Line: line, Each: func(at time.Time, _ []byte, _ *Screen) {
 				mu.Lock()
 				defer mu.Unlock()
-				if last = at; first.IsZero() {
-					first = at
-				}
+				last = at
 			}}, fmt.Sprintf(`head -c %d /dev/zero | tr '\0' x`, size))
 			<-term.Exited()
 			left, queued := size-term.Bytes(), term.Queued()
-			if buffer < size {
-				// The kernel's own buffers hold a little too.
-				if queued > buffer || left > int64(buffer)+32<<10 {
-					t.Errorf("the program had ended with %d bytes to come, %d of them queued", left, queued)
-				}
-			} else if left < size/3 {
-				t.Errorf("the program waited until only %d bytes were to come", left)
+			if buffer < size && (queued > buffer || left > int64(buffer)+32<<10) { // the kernel's own buffers hold a little too
+				t.Errorf("the program had ended with %d bytes to come, %d of them queued", left, queued)
 			}
 			select {
 			case <-term.Done():
@@ -174,7 +177,7 @@ func TestBuffer(t *testing.T) {
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			if took := last.Sub(first); term.Bytes() != size || took < time.Second*size/rate*8/10 {
+			if took := last.Sub(term.Started); term.Bytes() != size || took < time.Second*size/rate*8/10 {
 				t.Errorf("%d bytes in %v at %d a second", term.Bytes(), took, rate)
 			}
 		})

@@ -25,7 +25,7 @@ import (
 )
 
 // Of returns an environment with a cluster, until the test ends.
-func Of(t *testing.T, c *cluster.Cluster) *views.Env {
+func Of(t testing.TB, c *cluster.Cluster) *views.Env {
 	env := Picture(false)
 	env.Cluster, env.Group = c, testviews.Group(t)
 	env.Changes = env.Group.Child()
@@ -51,7 +51,7 @@ func OfObjects(t *testing.T, readOnly bool, objects map[string]string, more ...f
 }
 
 // OfServer returns an environment with the cluster of that API server.
-func OfServer(t *testing.T, srv *testapi.Server, readOnly bool, more ...func(*cluster.Options)) *views.Env {
+func OfServer(t testing.TB, srv *testapi.Server, readOnly bool, more ...func(*cluster.Options)) *views.Env {
 	t.Helper()
 	return Of(t, testviews.OpenAPI(t, srv, readOnly, more...))
 }

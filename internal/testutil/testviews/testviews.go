@@ -78,14 +78,14 @@ func Within[T any](t *testing.T, what string, c <-chan T) T {
 }
 
 // Group returns a group that owns everything a test starts. A panic in it fails the test.
-func Group(t *testing.T) *run.Group {
+func Group(t testing.TB) *run.Group {
 	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("%s: %v", p.Name, p.Value) })
 	t.Cleanup(g.Stop)
 	return g
 }
 
 // OpenAPI connects to an API server. The cluster has no etcd.
-func OpenAPI(t *testing.T, srv *testapi.Server, readOnly bool, more ...func(*cluster.Options)) *cluster.Cluster {
+func OpenAPI(t testing.TB, srv *testapi.Server, readOnly bool, more ...func(*cluster.Options)) *cluster.Cluster {
 	t.Helper()
 	config := testapi.Kubeconfig(t, t.TempDir(), "c", srv.URL, `{"token":"t"}`)
 	flags := genericclioptions.NewConfigFlags(false)
@@ -114,7 +114,7 @@ func OpenEtcd(t *testing.T, readOnly bool, urls ...string) *cluster.Cluster {
 	return open(t, cluster.Options{ReadOnly: readOnly, Etcd: cluster.EtcdOptions{Endpoints: urls, Env: func(string) string { return "" }}})
 }
 
-func open(t *testing.T, o cluster.Options) *cluster.Cluster {
+func open(t testing.TB, o cluster.Options) *cluster.Cluster {
 	t.Helper()
 	o.Dial = testclock.Dial
 	c, err := cluster.Open(o)

@@ -8,6 +8,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/watchers/feed"
@@ -56,8 +57,7 @@ func keysOfLogs(p *logsPane) []logKey {
 // At 100,000 lines a second, of which each of ten frames takes a tenth, every key is answered within 50 ms, and memory is bounded.
 func TestLogsUnderLoad(t *testing.T) { logsUnderLoad(t, 6) }
 
-// logsUnderLoad presses each key several times. Other programs can only make an answer slower, so the fastest one counts. Where everything is slow, as
-// with the race detector, an answer may take as long as a few frames without a key.
+// logsUnderLoad presses each key several times. Other programs can only make an answer slower, so the fastest one counts.
 func logsUnderLoad(t *testing.T, times int) {
 	p := logPane(logLines)
 	hose := &firehose{}
@@ -77,12 +77,8 @@ func logsUnderLoad(t *testing.T, times int) {
 			best[n%len(keys)] = took
 		}
 	}
-	limit := max(50*time.Millisecond, 8*best[len(best)-1])
 	for i, k := range keys {
-		t.Logf("%s: %v", k.name, best[i])
-		if best[i] > limit {
-			t.Errorf("%s is never answered within %v", k.name, limit)
-		}
+		testclock.Limit(t, k.name, best[i], 50*time.Millisecond)
 	}
 	var m runtime.MemStats
 	runtime.GC()

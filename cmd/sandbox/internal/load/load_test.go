@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -97,13 +98,15 @@ func TestReplicaSetSelectsItsPods(t *testing.T) {
 }
 
 func TestPaceHoldsTheRate(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	work := make(chan int64, 10000)
-	pace(ctx, 500, work)
-	if n := len(work); n < 400 || n > 510 {
-		t.Errorf("%d in a second, want about 500", n)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		work := make(chan int64, 10000)
+		pace(ctx, 500, work)
+		if n := len(work); n < 400 || n > 510 {
+			t.Errorf("%d in a second, want about 500", n)
+		}
+	})
 }
 
 // Whatever happens to a pod, its conditions say the same as its containers, and a container in trouble recovers next.

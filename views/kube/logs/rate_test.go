@@ -1,5 +1,3 @@
-//go:build proof
-
 package logs
 
 import (
@@ -22,20 +20,24 @@ import (
 )
 
 var (
-	logTime = flag.Duration("logs.time", 30*time.Second, "how long TestProofLogRate sends lines")
+	logTime = flag.Duration("logs.time", 30*time.Second, "how long BenchmarkLogRate sends lines")
 	logRate = flag.Int("logs.rate", 100_000, "how many lines it sends a second")
 )
 
 // A server sends 100,000 lines a second for half a minute. The pane takes all of them, answers keys within 50 ms, and needs no more memory at the end
 // than after the first seconds. That holds locally and over SSH, where the screen looks for news less often. What counts is the processor time until a
 // key is answered, because other programs keep this one waiting.
-func TestProofLogRate(t *testing.T) {
+func BenchmarkLogRate(b *testing.B) {
 	for name, tick := range map[string]time.Duration{"Local": 100 * time.Millisecond, "SSH": 250 * time.Millisecond} {
-		t.Run(name, func(t *testing.T) { logsAtRate(t, tick) })
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				logsAtRate(b, tick)
+			}
+		})
 	}
 }
 
-func logsAtRate(t *testing.T, tick time.Duration) {
+func logsAtRate(t testing.TB, tick time.Duration) {
 	srv := testapi.Start(t, func(w http.ResponseWriter, r *http.Request) bool {
 		if strings.HasSuffix(r.URL.Path, "/log") {
 			sendLines(w, r)
@@ -125,7 +127,7 @@ func logsAtRate(t *testing.T, tick time.Duration) {
 }
 
 // threadTime returns the processor time of the current thread.
-func threadTime(t *testing.T) time.Duration {
+func threadTime(t testing.TB) time.Duration {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &ts); err != nil {
 		t.Fatal(err)
