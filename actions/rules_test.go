@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -17,7 +18,8 @@ import (
 )
 
 // The rules apply to whoever uses the runner. What they refuse sends nothing.
-func TestRules(t *testing.T) {
+func TestRules(t *testing.T) { synctest.Test(t, testRules) }
+func testRules(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -69,7 +71,8 @@ func TestRules(t *testing.T) {
 }
 
 // Whatever the configuration accepts as the name of an action refuses it: its full name, and the last part of it.
-func TestRulesNameEveryAction(t *testing.T) {
+func TestRulesNameEveryAction(t *testing.T) { synctest.Test(t, testRulesNameEveryAction) }
+func testRulesNameEveryAction(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	etcd := testactions.NewEtcd(t, 3)
@@ -112,7 +115,8 @@ func TestRulesNameEveryAction(t *testing.T) {
 }
 
 // A rule for a namespace holds for everything that changes something in it, and for the namespace itself.
-func TestRulesForANamespace(t *testing.T) {
+func TestRulesForANamespace(t *testing.T) { synctest.Test(t, testRulesForANamespace) }
+func testRulesForANamespace(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	etcd := testactions.NewEtcd(t, 3)
@@ -197,7 +201,8 @@ func TestRulesForANamespace(t *testing.T) {
 }
 
 // A locked context accepts no change until its name is typed. The journal says who unlocked it.
-func TestLock(t *testing.T) {
+func TestLock(t *testing.T) { synctest.Test(t, testLock) }
+func testLock(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -230,7 +235,8 @@ func TestLock(t *testing.T) {
 }
 
 // A rule holds or is refused, however it is spelled.
-func TestRuleSpellings(t *testing.T) {
+func TestRuleSpellings(t *testing.T) { synctest.Test(t, testRuleSpellings) }
+func testRuleSpellings(t *testing.T) {
 	r := newRig(t, testactions.Servers{API: testactions.NewAPI(t)})
 	type change struct {
 		actions.Action

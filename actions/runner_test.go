@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -90,7 +91,8 @@ func targetFor(a actions.Action, resource string, api *testactions.API, etcd *te
 }
 
 // In read-only mode, no action sends a request that changes anything, whether through the runner or directly.
-func TestReadOnly(t *testing.T) {
+func TestReadOnly(t *testing.T) { synctest.Test(t, testReadOnly) }
+func testReadOnly(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	etcd := testactions.NewEtcd(t, 3)
@@ -132,7 +134,8 @@ func TestReadOnly(t *testing.T) {
 	}
 }
 
-func TestPreflight(t *testing.T) {
+func TestPreflight(t *testing.T) { synctest.Test(t, testPreflight) }
+func testPreflight(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Allowed = func(resource, subresource, verb string) bool { return subresource != "scale" || verb != "patch" }
 	r := newRig(t, testactions.Servers{API: api})
@@ -154,7 +157,8 @@ func TestPreflight(t *testing.T) {
 	}
 }
 
-func TestPreflightThatCannotAsk(t *testing.T) {
+func TestPreflightThatCannotAsk(t *testing.T) { synctest.Test(t, testPreflightThatCannotAsk) }
+func testPreflightThatCannotAsk(t *testing.T) {
 	api := testactions.NewAPI(t)
 	r := newRig(t, testactions.Servers{API: api})
 	api.Server.CloseClientConnections()
@@ -165,6 +169,9 @@ func TestPreflightThatCannotAsk(t *testing.T) {
 }
 
 func TestConfirmRefusesWhatHasNoIdentity(t *testing.T) {
+	synctest.Test(t, testConfirmRefusesWhatHasNoIdentity)
+}
+func testConfirmRefusesWhatHasNoIdentity(t *testing.T) {
 	api := testactions.NewAPI(t)
 	r := newRig(t, testactions.Servers{API: api})
 	nameless := testactions.PodTarget()
@@ -191,7 +198,8 @@ func TestConfirmRefusesWhatHasNoIdentity(t *testing.T) {
 }
 
 // A confirmation can be used for only one run, even if two goroutines try at the same time.
-func TestConfirmationIsUsedOnce(t *testing.T) {
+func TestConfirmationIsUsedOnce(t *testing.T) { synctest.Test(t, testConfirmationIsUsedOnce) }
+func testConfirmationIsUsedOnce(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -214,7 +222,8 @@ func TestConfirmationIsUsedOnce(t *testing.T) {
 }
 
 // Marked pods are deleted one at a time, each with its own outcome.
-func TestBulk(t *testing.T) {
+func TestBulk(t *testing.T) { synctest.Test(t, testBulk) }
+func testBulk(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	for _, name := range []string{"a", "c"} {
@@ -236,7 +245,8 @@ func TestBulk(t *testing.T) {
 	}
 }
 
-func TestWithoutJournalNothingIsSent(t *testing.T) {
+func TestWithoutJournalNothingIsSent(t *testing.T) { synctest.Test(t, testWithoutJournalNothingIsSent) }
+func testWithoutJournalNothingIsSent(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -254,6 +264,9 @@ func TestWithoutJournalNothingIsSent(t *testing.T) {
 }
 
 func TestOutcomeThatCannotBeJournalled(t *testing.T) {
+	synctest.Test(t, testOutcomeThatCannotBeJournalled)
+}
+func testOutcomeThatCannotBeJournalled(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -271,7 +284,8 @@ func TestOutcomeThatCannotBeJournalled(t *testing.T) {
 	testactions.WantContains(t, o.Message, "NOT in the journal", o.AuditID)
 }
 
-func TestRegistry(t *testing.T) {
+func TestRegistry(t *testing.T) { synctest.Test(t, testRegistry) }
+func testRegistry(t *testing.T) {
 	seen := map[string]bool{}
 	for _, a := range every(t) {
 		if seen[a.ID] {

@@ -3,6 +3,7 @@ package actions_test
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"fathom/actions"
@@ -13,7 +14,8 @@ import (
 
 // An etcd that belongs to a different cluster than the context's API server is not changed under that context's name,
 // not even if the caller of the runner asks for it.
-func TestOtherClustersEtcd(t *testing.T) {
+func TestOtherClustersEtcd(t *testing.T) { synctest.Test(t, testOtherClustersEtcd) }
+func testOtherClustersEtcd(t *testing.T) {
 	api, etcd := testactions.NewAPI(t), testactions.NewKeys(t, 1)
 	api.Set(testactions.KubeSystem, testactions.Namespace("u-staging"))
 	etcd.KV.Set("/registry/namespaces/kube-system", testactions.Namespace("u-production"), 0)
@@ -47,6 +49,9 @@ func TestOtherClustersEtcd(t *testing.T) {
 // A confirmed action is not sent to a different cluster that has taken the place of the first, neither to its API
 // server nor to its etcd.
 func TestClusterChangedSinceTheQuestion(t *testing.T) {
+	synctest.Test(t, testClusterChangedSinceTheQuestion)
+}
+func testClusterChangedSinceTheQuestion(t *testing.T) {
 	api, etcd := testactions.NewAPI(t), testactions.NewKeys(t, 1)
 	api.Seed()
 	api.Set(testactions.KubeSystem, testactions.Namespace("u-1"))
@@ -85,7 +90,8 @@ func TestClusterChangedSinceTheQuestion(t *testing.T) {
 }
 
 // A user who may not read kube-system can still make changes, and so can one who repairs etcd without an API server.
-func TestNotRecognized(t *testing.T) {
+func TestNotRecognized(t *testing.T) { synctest.Test(t, testNotRecognized) }
+func testNotRecognized(t *testing.T) {
 	api, etcd := testactions.NewAPI(t), testactions.NewKeys(t, 1)
 	api.Seed()
 	api.Remove(testactions.KubeSystem)
@@ -111,6 +117,9 @@ func TestNotRecognized(t *testing.T) {
 // If the API server does not say which cluster it is, the answer from before the question does not count: the address may
 // lead to another cluster by now.
 func TestNothingIsSentWithoutAnAnswer(t *testing.T) {
+	synctest.Test(t, testNothingIsSentWithoutAnAnswer)
+}
+func testNothingIsSentWithoutAnAnswer(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -131,6 +140,9 @@ func TestNothingIsSentWithoutAnAnswer(t *testing.T) {
 // A user who may not read kube-system is protected by a namespace that they may read: what was confirmed for one cluster is
 // not created in another, and neither is what was deleted in the first.
 func TestAnotherNamespaceTellsTheCluster(t *testing.T) {
+	synctest.Test(t, testAnotherNamespaceTellsTheCluster)
+}
+func testAnotherNamespaceTellsTheCluster(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	api.Remove(testactions.KubeSystem)

@@ -3,6 +3,7 @@ package watchers
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
@@ -10,7 +11,8 @@ import (
 	"fathom/watchers/kinds"
 )
 
-func TestDerivedFollowsItsSources(t *testing.T) {
+func TestDerivedFollowsItsSources(t *testing.T) { synctest.Test(t, testDerivedFollowsItsSources) }
+func testDerivedFollowsItsSources(t *testing.T) {
 	a, events := testwatch.NewAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
 	h := hubOf(a, Options{})

@@ -127,7 +127,8 @@ func TestJoinWithinAResource(t *testing.T) {
 }
 
 // The containers of one pod take the watch of one pod, and follow it.
-func TestContainersAreWatched(t *testing.T) {
+func TestContainersAreWatched(t *testing.T) { synctest.Test(t, testContainersAreWatched) }
+func testContainersAreWatched(t *testing.T) {
 	a, events := testwatch.NewAPI(t), make(chan string, 10)
 	a.Handle("/api/v1/namespaces/shop/pods", func(w http.ResponseWriter, r *http.Request) {
 		if got := r.URL.Query().Get("fieldSelector"); got != "metadata.name=web" {

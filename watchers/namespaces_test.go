@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
@@ -37,7 +38,7 @@ func TestSelects(t *testing.T) {
 // them one by one, and is told what is missing.
 func TestSeveralNamespaces(t *testing.T) {
 	for name, key := range allKeys() {
-		t.Run(name, func(t *testing.T) {
+		testclock.Run(t, name, func(t *testing.T) {
 			key.Namespace = "shop,team-*"
 			r := newRBAC(t, "shop", "team-a", "team-b", "other")
 			r.pods = map[string][]string{"shop": {"a"}, "team-a": {"a"}, "other": {"x"}}

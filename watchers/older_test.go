@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -17,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/serializer/protobuf"
 	"k8s.io/client-go/kubernetes/scheme"
 
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
@@ -117,8 +119,7 @@ func TestServersThatDoNotStreamLists(t *testing.T) {
 			panic(http.ErrAbortHandler)
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		testclock.Run(t, name, func(t *testing.T) {
 			a := testwatch.NewAPI(t)
 			srv := &pagedPods{n: 1234, refuse: refuse, pod: func(i int) *corev1.Pod { return testobject.Pod(fmt.Sprint("p", i), "5") }}
 			a.Handle(podsPath, srv.ServeHTTP)
@@ -134,7 +135,8 @@ func TestServersThatDoNotStreamLists(t *testing.T) {
 }
 
 // If the continue token expires twice, the list starts over with larger pages, and no row is lost or duplicated.
-func TestContinueTokenExpires(t *testing.T) {
+func TestContinueTokenExpires(t *testing.T) { synctest.Test(t, testContinueTokenExpires) }
+func testContinueTokenExpires(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	var expired atomic.Int32
 	srv := &pagedPods{n: 1000, refuse: func(w http.ResponseWriter, _ *http.Request) { testwatch.Fail(w, 422, metav1.StatusReasonInvalid, "no") }}
@@ -158,7 +160,8 @@ func TestContinueTokenExpires(t *testing.T) {
 
 // If the server is so slow that every token expires, the list continues at a newer revision, and says that it mixes
 // several points in time.
-func TestContinueTokenAlwaysExpires(t *testing.T) {
+func TestContinueTokenAlwaysExpires(t *testing.T) { synctest.Test(t, testContinueTokenAlwaysExpires) }
+func testContinueTokenAlwaysExpires(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	srv := &pagedPods{n: 900, refuse: func(w http.ResponseWriter, _ *http.Request) { testwatch.Fail(w, 422, metav1.StatusReasonInvalid, "no") }}
 	srv.pod = func(i int) *corev1.Pod { return testobject.Pod(fmt.Sprint("p", i), "5") }
@@ -191,7 +194,8 @@ func TestContinueTokenAlwaysExpires(t *testing.T) {
 }
 
 // If a page fails, only that page is requested again.
-func TestFailedPageIsRetried(t *testing.T) {
+func TestFailedPageIsRetried(t *testing.T) { synctest.Test(t, testFailedPageIsRetried) }
+func testFailedPageIsRetried(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	var failed atomic.Int32
 	srv := &pagedPods{n: 30, refuse: func(w http.ResponseWriter, _ *http.Request) { testwatch.Fail(w, 422, metav1.StatusReasonInvalid, "no") }}
@@ -219,8 +223,7 @@ func TestFailedPageIsRetried(t *testing.T) {
 // counts as stale or as not responding.
 func TestSlowPages(t *testing.T) {
 	for _, streamed := range []bool{false, true} {
-		t.Run(fmt.Sprintf("streamed=%v", streamed), func(t *testing.T) {
-			t.Parallel()
+		testclock.Run(t, fmt.Sprintf("streamed=%v", streamed), func(t *testing.T) {
 			a := testwatch.NewAPI(t)
 			const pages, pause = 8, 200 * time.Millisecond
 			slow := func(w http.ResponseWriter, r *http.Request) { // /livez
@@ -269,6 +272,9 @@ func TestSlowPages(t *testing.T) {
 // An API server whose health check hangs counts as down, even if an event arrives now and then. It counts as up when
 // the health check responds.
 func TestEventDoesNotReplaceHeartbeat(t *testing.T) {
+	synctest.Test(t, testEventDoesNotReplaceHeartbeat)
+}
+func testEventDoesNotReplaceHeartbeat(t *testing.T) {
 	a, events := testwatch.NewAPI(t), make(chan string)
 	servePods(a, 1, events)
 	h := hubOf(a, Options{})
@@ -289,7 +295,8 @@ func TestEventDoesNotReplaceHeartbeat(t *testing.T) {
 }
 
 // While 20,000 pods of 5 KB are listed, only the rows and about one page are in memory.
-func TestMemoryOfAPagedList(t *testing.T) {
+func TestMemoryOfAPagedList(t *testing.T) { synctest.Test(t, testMemoryOfAPagedList) }
+func testMemoryOfAPagedList(t *testing.T) {
 	if testing.Short() {
 		t.Skip("a list of 100 MB")
 	}

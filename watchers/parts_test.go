@@ -6,12 +6,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
@@ -159,7 +161,7 @@ func where(s *feed.Snapshot) string {
 // is live with a note. Once all namespaces are allowed, all rows appear.
 func TestFallBackToSingleNamespaces(t *testing.T) {
 	for name, key := range allKeys() {
-		t.Run(name, func(t *testing.T) {
+		testclock.Run(t, name, func(t *testing.T) {
 			r := newRBAC(t, "shop", "data", "other", "secret")
 			r.pods = map[string][]string{"shop": {"a", "b"}, "data": {"a"}, "other": {"x"}}
 			r.grant("shop", true)
@@ -256,7 +258,7 @@ func TestFallBackToSingleNamespaces(t *testing.T) {
 // If no namespace may be read, the state is denied, and access is retried.
 func TestNoNamespaceMayBeRead(t *testing.T) {
 	for name, key := range allKeys() {
-		t.Run(name, func(t *testing.T) {
+		testclock.Run(t, name, func(t *testing.T) {
 			r := newRBAC(t, "shop")
 			h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"shop"}, DeniedRetry: 50 * time.Millisecond}))
 			f := h.Open(key, feed.Query{})
@@ -273,7 +275,8 @@ func TestNoNamespaceMayBeRead(t *testing.T) {
 
 // If namespaces can be listed, up to twenty are tried, first those that the options name, with three lists at a time.
 // The note says how many there are.
-func TestManyNamespaces(t *testing.T) {
+func TestManyNamespaces(t *testing.T) { synctest.Test(t, testManyNamespaces) }
+func testManyNamespaces(t *testing.T) {
 	var names []string
 	for i := range 30 {
 		names = append(names, fmt.Sprintf("ns%02d", i))
@@ -311,7 +314,8 @@ func TestManyNamespaces(t *testing.T) {
 }
 
 // Cluster-scoped kinds stay denied, and are not requested in single namespaces.
-func TestNoFallbackWithoutNamespaces(t *testing.T) {
+func TestNoFallbackWithoutNamespaces(t *testing.T) { synctest.Test(t, testNoFallbackWithoutNamespaces) }
+func testNoFallbackWithoutNamespaces(t *testing.T) {
 	r := newRBAC(t, "shop")
 	r.a.Handle("/api/v1/nodes", func(w http.ResponseWriter, _ *http.Request) {
 		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, "no nodes")
@@ -331,7 +335,8 @@ func TestNoFallbackWithoutNamespaces(t *testing.T) {
 }
 
 // If one of several namespaces fails, the whole list is stale, with the age of that namespace.
-func TestUnionHasWorstState(t *testing.T) {
+func TestUnionHasWorstState(t *testing.T) { synctest.Test(t, testUnionHasWorstState) }
+func testUnionHasWorstState(t *testing.T) {
 	r := newRBAC(t, "shop", "data")
 	r.pods = map[string][]string{"shop": {"a"}, "data": {"b"}}
 	r.grant("shop", true)
@@ -357,7 +362,7 @@ func TestUnionHasWorstState(t *testing.T) {
 // If all namespaces could be read before and now only one can, the rows of the others disappear.
 func TestNamespacesDeniedLaterLoseTheirRows(t *testing.T) {
 	for name, key := range allKeys() {
-		t.Run(name, func(t *testing.T) {
+		testclock.Run(t, name, func(t *testing.T) {
 			r := newRBAC(t, "shop", "data")
 			r.pods = map[string][]string{"shop": {"a", "b"}, "data": {"x"}, "other": {"y"}}
 			r.grant("", true)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -37,7 +38,8 @@ func servePods(a *testwatch.API, n int, events <-chan string) {
 	})
 }
 
-func TestWatchListThenEvents(t *testing.T) {
+func TestWatchListThenEvents(t *testing.T) { synctest.Test(t, testWatchListThenEvents) }
+func testWatchListThenEvents(t *testing.T) {
 	a, events := testwatch.NewAPI(t), make(chan string, 9)
 	servePods(a, 3, events)
 	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
@@ -67,7 +69,8 @@ func TestWatchListThenEvents(t *testing.T) {
 	}
 }
 
-func TestRowsShowWhileTheyLoad(t *testing.T) {
+func TestRowsShowWhileTheyLoad(t *testing.T) { synctest.Test(t, testRowsShowWhileTheyLoad) }
+func testRowsShowWhileTheyLoad(t *testing.T) {
 	a, gate := testwatch.NewAPI(t), make(chan string, 2)
 	a.Handle(podsPath, func(w http.ResponseWriter, r *http.Request) { testwatch.Stream(w, r, gate) })
 	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
@@ -81,7 +84,8 @@ func TestRowsShowWhileTheyLoad(t *testing.T) {
 	testwatch.Eventually(t, f, "live", testwatch.Live(1))
 }
 
-func TestDenied(t *testing.T) {
+func TestDenied(t *testing.T) { synctest.Test(t, testDenied) }
+func testDenied(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	a.Handle(podsPath, func(w http.ResponseWriter, _ *http.Request) {
 		testwatch.Fail(w, 403, metav1.StatusReasonForbidden, `pods is forbidden: User "eve" cannot list resource "pods"`)
@@ -93,7 +97,8 @@ func TestDenied(t *testing.T) {
 	}
 }
 
-func TestUnauthorizedIsNotDenied(t *testing.T) {
+func TestUnauthorizedIsNotDenied(t *testing.T) { synctest.Test(t, testUnauthorizedIsNotDenied) }
+func testUnauthorizedIsNotDenied(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	servePods(a, 1, nil)
 	h := hubOf(a, Options{})
@@ -111,7 +116,8 @@ func TestUnauthorizedIsNotDenied(t *testing.T) {
 	}
 }
 
-func TestUnsupported(t *testing.T) {
+func TestUnsupported(t *testing.T) { synctest.Test(t, testUnsupported) }
+func testUnsupported(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	f := hubOf(a, Options{}).Open(Key{GVR: kinds.CronJobs()}, feed.Query{})
 	s := testwatch.Eventually(t, f, "unsupported", testwatch.Phase(feed.Unsupported))
@@ -121,6 +127,9 @@ func TestUnsupported(t *testing.T) {
 }
 
 func TestPagedListWhereListsAreNotStreamed(t *testing.T) {
+	synctest.Test(t, testPagedListWhereListsAreNotStreamed)
+}
+func testPagedListWhereListsAreNotStreamed(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	var lists atomic.Int32
 	a.Handle(podsPath, func(w http.ResponseWriter, r *http.Request) {
@@ -156,7 +165,8 @@ func TestPagedListWhereListsAreNotStreamed(t *testing.T) {
 	}
 }
 
-func TestListedButNotWatched(t *testing.T) {
+func TestListedButNotWatched(t *testing.T) { synctest.Test(t, testListedButNotWatched) }
+func testListedButNotWatched(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	var lists atomic.Int32
 	a.Handle(podsPath, func(w http.ResponseWriter, r *http.Request) {
@@ -177,7 +187,8 @@ func TestListedButNotWatched(t *testing.T) {
 	testwatch.Within(t, func() string { return "three lists" }, func() bool { return lists.Load() >= 3 })
 }
 
-func TestExpiredWatchReadsAgain(t *testing.T) {
+func TestExpiredWatchReadsAgain(t *testing.T) { synctest.Test(t, testExpiredWatchReadsAgain) }
+func testExpiredWatchReadsAgain(t *testing.T) {
 	a, events := testwatch.NewAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
 	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
@@ -189,7 +200,8 @@ func TestExpiredWatchReadsAgain(t *testing.T) {
 	testwatch.Eventually(t, f, "five pods", testwatch.Live(5))
 }
 
-func TestTornStreamResumesWhereItWas(t *testing.T) {
+func TestTornStreamResumesWhereItWas(t *testing.T) { synctest.Test(t, testTornStreamResumesWhereItWas) }
+func testTornStreamResumesWhereItWas(t *testing.T) {
 	a, events := testwatch.NewAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
 	f := hubOf(a, Options{}).Open(podsKey(), feed.Query{})
@@ -205,7 +217,8 @@ func TestTornStreamResumesWhereItWas(t *testing.T) {
 	}
 }
 
-func TestHangMakesStaleAndLiveAgain(t *testing.T) {
+func TestHangMakesStaleAndLiveAgain(t *testing.T) { synctest.Test(t, testHangMakesStaleAndLiveAgain) }
+func testHangMakesStaleAndLiveAgain(t *testing.T) {
 	a, events := testwatch.NewAPI(t), make(chan string, 1)
 	servePods(a, 2, events)
 	h := hubOf(a, Options{})
@@ -237,7 +250,8 @@ func TestHangMakesStaleAndLiveAgain(t *testing.T) {
 	}
 }
 
-func TestASickEtcdIsNotAHang(t *testing.T) {
+func TestASickEtcdIsNotAHang(t *testing.T) { synctest.Test(t, testASickEtcdIsNotAHang) }
+func testASickEtcdIsNotAHang(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	servePods(a, 1, nil)
 	h := hubOf(a, Options{})
@@ -253,7 +267,8 @@ func TestASickEtcdIsNotAHang(t *testing.T) {
 	}
 }
 
-func TestNoServer(t *testing.T) {
+func TestNoServer(t *testing.T) { synctest.Test(t, testNoServer) }
+func testNoServer(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	servePods(a, 1, nil)
 	h := hubOf(a, Options{})
@@ -268,6 +283,9 @@ func TestNoServer(t *testing.T) {
 }
 
 func TestSourcesAreSharedAndEndAfterGrace(t *testing.T) {
+	synctest.Test(t, testSourcesAreSharedAndEndAfterGrace)
+}
+func testSourcesAreSharedAndEndAfterGrace(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	servePods(a, 1, nil)
 	h := hubOf(a, Options{Grace: 30 * time.Millisecond})
@@ -291,7 +309,8 @@ func TestSourcesAreSharedAndEndAfterGrace(t *testing.T) {
 	}
 }
 
-func TestHubWithoutServer(t *testing.T) {
+func TestHubWithoutServer(t *testing.T) { synctest.Test(t, testHubWithoutServer) }
+func testHubWithoutServer(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	h := hubOf(a, Options{})
 	h.Close()

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -25,7 +26,8 @@ const (
 func tells(s string) bool { return strings.Contains(s, canary) || strings.Contains(s, canaryJWT[80:]) }
 
 // Rows are shown on screen, printed, and copied to the clipboard, so they must not contain secrets.
-func TestRowsWithoutSecrets(t *testing.T) {
+func TestRowsWithoutSecrets(t *testing.T) { synctest.Test(t, testRowsWithoutSecrets) }
+func testRowsWithoutSecrets(t *testing.T) {
 	p := kinds.NewProjector()
 	row := kinds.Of(kinds.Events()).Row(p, &corev1.Event{ObjectMeta: metav1.ObjectMeta{Name: "e"}, Message: "seen: login with password=" + canary + " and Bearer " + canaryJWT + " failed"})
 	if e := row.(*kinds.EventRow); tells(e.Message) || !strings.HasPrefix(e.Message, "seen: ") || !strings.HasSuffix(e.Message, "failed") {
@@ -86,6 +88,9 @@ func TestLongTextsWithoutSecrets(t *testing.T) {
 // Whether a column is masked depends on the field that it shows, not on its title: cert-manager's "Secret" is a name,
 // and Strimzi's "Authorization" a type.
 func TestColumnsAreMaskedByTheirField(t *testing.T) {
+	synctest.Test(t, testColumnsAreMaskedByTheirField)
+}
+func testColumnsAreMaskedByTheirField(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("watch") != "" {
@@ -115,7 +120,8 @@ func TestColumnsAreMaskedByTheirField(t *testing.T) {
 
 // A list shows no more of an object than its YAML does. The names above a field and the fields next to it matter, and
 // numbers can be secret too.
-func TestColumnsAreMaskedAsInTheYAML(t *testing.T) {
+func TestColumnsAreMaskedAsInTheYAML(t *testing.T) { synctest.Test(t, testColumnsAreMaskedAsInTheYAML) }
+func testColumnsAreMaskedAsInTheYAML(t *testing.T) {
 	const masked = "<masked, 20 bytes>"
 	env := func(name string) any { return map[string]any{"name": name, "value": canary} }
 	spec := map[string]any{"env": []any{env("DB_PASSWORD"), env("GREETING")}}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
@@ -97,8 +98,7 @@ func (m *mute) open(a *testwatch.API) *feed.Feed {
 func TestSilentWatch(t *testing.T) {
 	for name, make := range map[string]func() *mute{"pods": mutePods, "table": muteMachines} {
 		for _, bookmarks := range []bool{false, true} {
-			t.Run(fmt.Sprint(name, " bookmarks ", bookmarks), func(t *testing.T) {
-				t.Parallel()
+			testclock.Run(t, fmt.Sprint(name, " bookmarks ", bookmarks), func(t *testing.T) {
 				a, m := testwatch.NewAPI(t), make()
 				m.bookmarks.Store(bookmarks)
 				f := m.open(a)
@@ -126,8 +126,7 @@ func TestSilentWatch(t *testing.T) {
 // If nothing happens and the server sends no bookmarks, a silent watch is not a fault.
 func TestSilenceWithoutAFault(t *testing.T) {
 	for name, make := range map[string]func() *mute{"pods": mutePods, "table": muteMachines} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		testclock.Run(t, name, func(t *testing.T) {
 			a, m := testwatch.NewAPI(t), make()
 			m.still = true
 			f := m.open(a)

@@ -6,10 +6,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
@@ -114,7 +116,8 @@ func crdKey(name string) Key {
 
 // Twelve kinds are opened at once, and listed again at once after all their watches have expired. No more than three
 // lists run at the same time.
-func TestThreeListsAtOnce(t *testing.T) {
+func TestThreeListsAtOnce(t *testing.T) { synctest.Test(t, testThreeListsAtOnce) }
+func testThreeListsAtOnce(t *testing.T) {
 	a, l := testwatch.NewAPI(t), newLister()
 	var events []chan string
 	watch := func() chan string { events = append(events, make(chan string, 1)); return events[len(events)-1] }
@@ -181,7 +184,8 @@ func TestThreeListsAtOnce(t *testing.T) {
 
 // A pane that is opened while three lists are running says that it is waiting, and comes before those that have waited
 // longer.
-func TestNewestPaneComesFirst(t *testing.T) {
+func TestNewestPaneComesFirst(t *testing.T) { synctest.Test(t, testNewestPaneComesFirst) }
+func testNewestPaneComesFirst(t *testing.T) {
 	a, l := testwatch.NewAPI(t), newLister()
 	h := hubOf(a, Options{})
 	release := map[string]func(){}
@@ -224,7 +228,7 @@ func TestNewestPaneComesFirst(t *testing.T) {
 // Lists of closed panes make room for lists that are shown.
 func TestHiddenListsGiveWay(t *testing.T) {
 	for _, typed := range []bool{true, false} {
-		t.Run(fmt.Sprintf("streamed=%v", typed), func(t *testing.T) {
+		testclock.Run(t, fmt.Sprintf("streamed=%v", typed), func(t *testing.T) {
 			a, l := testwatch.NewAPI(t), newLister()
 			h := hubOf(a, Options{})
 			keys := []Key{crdKey("a"), crdKey("b"), crdKey("c")}
@@ -259,7 +263,8 @@ func TestHiddenListsGiveWay(t *testing.T) {
 }
 
 // Lists that receive nothing do not keep their slots for ever, whether they are streamed or not.
-func TestHungListsReleaseSlots(t *testing.T) {
+func TestHungListsReleaseSlots(t *testing.T) { synctest.Test(t, testHungListsReleaseSlots) }
+func testHungListsReleaseSlots(t *testing.T) {
 	a, l := testwatch.NewAPI(t), newLister()
 	h := hubOf(a, Options{Stall: 100 * time.Millisecond})
 	for _, name := range []string{"a", "b"} {
@@ -283,7 +288,8 @@ func TestHungListsReleaseSlots(t *testing.T) {
 }
 
 // A hub that is closed while lists are running and others are waiting ends at once, and so does a waiting source.
-func TestCloseWhileListsWait(t *testing.T) {
+func TestCloseWhileListsWait(t *testing.T) { synctest.Test(t, testCloseWhileListsWait) }
+func testCloseWhileListsWait(t *testing.T) {
 	a, l := testwatch.NewAPI(t), newLister()
 	h := hubOf(a, Options{Grace: 10 * time.Millisecond})
 	var feeds []*feed.Feed

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -25,7 +26,8 @@ func (e *endless) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // An endless answer costs hundreds of megabytes each time, so the pauses between attempts become longer than usual.
-func TestEndlessListsBackOff(t *testing.T) {
+func TestEndlessListsBackOff(t *testing.T) { synctest.Test(t, testEndlessListsBackOff) }
+func testEndlessListsBackOff(t *testing.T) {
 	for name, key := range map[string]Key{"pods": podsKey(), "table": vmKey()} {
 		e := &endless{}
 		h := hubOf(testwatch.NewAPI(t), Options{

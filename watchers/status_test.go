@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
@@ -16,7 +17,7 @@ import (
 // so the rows are not live.
 func TestListedButNoWatchOpens(t *testing.T) {
 	for _, key := range []Key{podsKey(), vmKey()} {
-		t.Run(key.GVR.Resource, func(t *testing.T) {
+		testclock.Run(t, key.GVR.Resource, func(t *testing.T) {
 			a, release := testwatch.NewAPI(t), make(chan struct{})
 			begun := time.Now()
 			watch := func(w http.ResponseWriter, r *http.Request) {

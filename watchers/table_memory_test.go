@@ -7,13 +7,15 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
 
 // A CRD's columns may contain long texts. A row keeps only as much as it can show.
-func TestLongCellsAreNotKept(t *testing.T) {
+func TestLongCellsAreNotKept(t *testing.T) { synctest.Test(t, testLongCellsAreNotKept) }
+func testLongCellsAreNotKept(t *testing.T) {
 	const objects, pieces = 25, 500
 	piece := strings.Repeat(`\u00e4 long\n`, 80) // 1,040 bytes
 	a := testwatch.NewAPI(t)

@@ -8,11 +8,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
 )
@@ -43,7 +45,8 @@ func vmTable(rv, next string, names ...string) map[string]any {
 	}
 }
 
-func TestTableListAndWatch(t *testing.T) {
+func TestTableListAndWatch(t *testing.T) { synctest.Test(t, testTableListAndWatch) }
+func testTableListAndWatch(t *testing.T) {
 	a, events := testwatch.NewAPI(t), make(chan string, 9)
 	var lists atomic.Int32
 	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
@@ -96,7 +99,8 @@ func TestTableListAndWatch(t *testing.T) {
 	}
 }
 
-func TestTableWithoutWatchIsPolled(t *testing.T) {
+func TestTableWithoutWatchIsPolled(t *testing.T) { synctest.Test(t, testTableWithoutWatchIsPolled) }
+func testTableWithoutWatchIsPolled(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	var lists atomic.Int32
 	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
@@ -113,7 +117,8 @@ func TestTableWithoutWatchIsPolled(t *testing.T) {
 	}
 }
 
-func TestTableStates(t *testing.T) {
+func TestTableStates(t *testing.T) { synctest.Test(t, testTableStates) }
+func testTableStates(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	h := hubOf(a, Options{})
 	f := h.Open(vmKey(), feed.Query{})
@@ -130,6 +135,9 @@ func TestTableStates(t *testing.T) {
 }
 
 func TestPlainListFromAServerWithoutTables(t *testing.T) {
+	synctest.Test(t, testPlainListFromAServerWithoutTables)
+}
+func testPlainListFromAServerWithoutTables(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("watch") != "" {
@@ -155,7 +163,7 @@ func TestTableIsListedAgainWhenNoWatchLives(t *testing.T) {
 		}),
 		"unreadable": `{"type":"MODIFIED","object":[]}`,
 	} {
-		t.Run(name, func(t *testing.T) {
+		testclock.Run(t, name, func(t *testing.T) {
 			a := testwatch.NewAPI(t)
 			var lists atomic.Int32
 			a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
@@ -180,6 +188,9 @@ func TestTableIsListedAgainWhenNoWatchLives(t *testing.T) {
 // The columns of a kind have changed, and its many rows are read again. Until they are complete, the old rows stay with
 // their own titles.
 func TestColumnsChangeTogetherWithRows(t *testing.T) {
+	synctest.Test(t, testColumnsChangeTogetherWithRows)
+}
+func testColumnsChangeTogetherWithRows(t *testing.T) {
 	a, events := testwatch.NewAPI(t), make(chan string, 9)
 	held, release := make(chan struct{}), make(chan struct{})
 	t.Cleanup(sync.OnceFunc(func() { close(release) }))

@@ -7,10 +7,12 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testobject"
 	"fathom/internal/testutil/testwatch"
 	"fathom/watchers/feed"
@@ -63,7 +65,9 @@ func (x *throttler) total() (n int) {
 // If a server always answers 429 with Retry-After: 1, the intervals between requests are one, two and four seconds, for
 // streams, lists and Tables. The pane says so and until when, and no slot is used meanwhile.
 func TestThrottlingIsReportedAndRespected(t *testing.T) {
-	t.Parallel()
+	synctest.Test(t, testThrottlingIsReportedAndRespected)
+}
+func testThrottlingIsReportedAndRespected(t *testing.T) {
 	a, x := testwatch.NewAPI(t), &throttler{retryAfter: "1"}
 	x.on.Store(true)
 	paths := map[string]Key{podsPath: podsKey(), "/api/v1/services": {GVR: kinds.Services()}}
@@ -118,8 +122,8 @@ func TestThrottlingIsReportedAndRespected(t *testing.T) {
 }
 
 // A longer Retry-After is respected, both in the header and in the Status of the API machinery. An hour is shortened.
-func TestRetryAfterIsRespected(t *testing.T) {
-	t.Parallel()
+func TestRetryAfterIsRespected(t *testing.T) { synctest.Test(t, testRetryAfterIsRespected) }
+func testRetryAfterIsRespected(t *testing.T) {
 	a, x := testwatch.NewAPI(t), &throttler{retryAfter: "3"}
 	x.on.Store(true)
 	events := make(chan string)
@@ -147,8 +151,8 @@ func TestRetryAfterHeader(t *testing.T) {
 	}
 }
 
-func TestAnHourIsCapped(t *testing.T) {
-	t.Parallel()
+func TestAnHourIsCapped(t *testing.T) { synctest.Test(t, testAnHourIsCapped) }
+func testAnHourIsCapped(t *testing.T) {
 	a, x := testwatch.NewAPI(t), &throttler{retryAfter: "3600"}
 	x.on.Store(true)
 	a.Handle(podsPath, x.wrap(http.NotFound))
@@ -170,10 +174,8 @@ func TestAnHourIsCapped(t *testing.T) {
 
 // A watch that is throttled when it tries to resume makes its rows stale, and then resumes without a new list.
 func TestThrottledWatchResumes(t *testing.T) {
-	t.Parallel()
 	for name, k := range map[string]Key{"streamed": podsKey(), "table": vmKey()} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		testclock.Run(t, name, func(t *testing.T) {
 			a, x, events := testwatch.NewAPI(t), &throttler{retryAfter: "1"}, make(chan string, 1)
 			path, lists := podsPath, atomic.Int32{}
 			if name == "table" {
@@ -238,8 +240,8 @@ func TestThrottledWatchResumes(t *testing.T) {
 }
 
 // A list that is throttled between two pages continues with the next page.
-func TestThrottledBetweenPages(t *testing.T) {
-	t.Parallel()
+func TestThrottledBetweenPages(t *testing.T) { synctest.Test(t, testThrottledBetweenPages) }
+func testThrottledBetweenPages(t *testing.T) {
 	a, x := testwatch.NewAPI(t), &throttler{}
 	var firsts atomic.Int32
 	a.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
@@ -269,8 +271,8 @@ func TestThrottledBetweenPages(t *testing.T) {
 
 // If a server ends every watch at once, requests become less and less frequent, and the list is not read again each
 // time.
-func TestWatchesThatEndAtOnce(t *testing.T) {
-	t.Parallel()
+func TestWatchesThatEndAtOnce(t *testing.T) { synctest.Test(t, testWatchesThatEndAtOnce) }
+func testWatchesThatEndAtOnce(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	var lists, watches atomic.Int32
 	closed := make(chan string)

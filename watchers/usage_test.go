@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"fathom/internal/testutil/testwatch"
@@ -39,7 +40,8 @@ func settled(t *testing.T, latest func() *Usages, after uint64) *Usages {
 }
 
 // Usage is known by pod, workload, namespace, and in total. An older version of the API is used where there is no newer one.
-func TestUsage(t *testing.T) {
+func TestUsage(t *testing.T) { synctest.Test(t, testUsage) }
+func testUsage(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	a.Handle("/apis/metrics.k8s.io/v1/pods", http.NotFound)
 	a.Handle("/apis/metrics.k8s.io/v1beta1/pods", func(w http.ResponseWriter, _ *http.Request) {
@@ -73,7 +75,8 @@ func TestUsage(t *testing.T) {
 }
 
 // Whoever may not read usage, or has a cluster without metrics, is told so. An answer that fails leaves what was measured.
-func TestUsageThatCannotBeRead(t *testing.T) {
+func TestUsageThatCannotBeRead(t *testing.T) { synctest.Test(t, testUsageThatCannotBeRead) }
+func testUsageThatCannotBeRead(t *testing.T) {
 	var answer atomic.Pointer[http.HandlerFunc]
 	set := func(h http.HandlerFunc) { answer.Store(&h) }
 	a := testwatch.NewAPI(t)
@@ -105,7 +108,8 @@ func TestUsageThatCannotBeRead(t *testing.T) {
 }
 
 // The metrics API is asked only while somebody wants to know, and once for all who ask for the same.
-func TestUsageIsReadOnlyWhileNeeded(t *testing.T) {
+func TestUsageIsReadOnlyWhileNeeded(t *testing.T) { synctest.Test(t, testUsageIsReadOnlyWhileNeeded) }
+func testUsageIsReadOnlyWhileNeeded(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	a.Handle("/apis/metrics.k8s.io/v1/namespaces/shop/pods", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, measuredList(measured("shop", "web", "", "app 1m")))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -15,9 +16,11 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/testutil/testactions"
+	"fathom/internal/testutil/testclock"
 )
 
-func TestMoveLeader(t *testing.T) {
+func TestMoveLeader(t *testing.T) { synctest.Test(t, testMoveLeader) }
+func testMoveLeader(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	testactions.WantContains(t, r.Previewed("members.move-leader", "", etcd.Target(3)), "term 4", "from Member etcd-1 (1) to Member etcd-3 (3)", "0 entries behind")
@@ -48,7 +51,8 @@ func TestMoveLeader(t *testing.T) {
 }
 
 // One endpoint is given, and the others are learned from the member list.
-func TestMembersAreLearned(t *testing.T) {
+func TestMembersAreLearned(t *testing.T) { synctest.Test(t, testMembersAreLearned) }
+func testMembersAreLearned(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	first := etcd.Members[0].Endpoint
 	all := etcd.Members
@@ -89,7 +93,7 @@ func TestEtcdRefusals(t *testing.T) {
 		{"with corruption", "members.defragment", 3, func(f *testactions.Etcd) { f.Alarms = testactions.Corruption(2) }, "CORRUPT is raised about Member etcd-2 (2)"},
 		{"no leader", "members.defragment", 3, func(f *testactions.Etcd) { f.Leader = 0 }, "etcd has no leader"},
 	} {
-		t.Run(tc.name, func(t *testing.T) {
+		testclock.Run(t, tc.name, func(t *testing.T) {
 			etcd := testactions.NewEtcd(t, 3)
 			etcd.Change(func() { tc.prepare(etcd) })
 			r := newRig(t, testactions.Servers{Etcd: etcd})
@@ -113,7 +117,8 @@ func TestEtcdRefusals(t *testing.T) {
 	}
 }
 
-func TestMemberThatLeft(t *testing.T) {
+func TestMemberThatLeft(t *testing.T) { synctest.Test(t, testMemberThatLeft) }
+func testMemberThatLeft(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	gone := etcd.Target(3)
@@ -163,7 +168,7 @@ func TestMoveLeaderAnswers(t *testing.T) {
 			return func(context.Context, uint64) error { return rpctypes.ErrGRPCPermissionDenied }
 		}, actions.Denied, "does not allow"},
 	} {
-		t.Run(tc.name, func(t *testing.T) {
+		testclock.Run(t, tc.name, func(t *testing.T) {
 			etcd := testactions.NewEtcd(t, 3)
 			etcd.OnMove = tc.on(etcd)
 			r := newRig(t, testactions.Servers{Etcd: etcd})
@@ -179,7 +184,8 @@ func TestMoveLeaderAnswers(t *testing.T) {
 	}
 }
 
-func TestDefragment(t *testing.T) {
+func TestDefragment(t *testing.T) { synctest.Test(t, testDefragment) }
+func testDefragment(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	testactions.WantContains(t, r.Previewed("members.defragment", "", etcd.Target(2)),
@@ -194,7 +200,8 @@ func TestDefragment(t *testing.T) {
 	}
 }
 
-func TestDefragmentLosesItsAnswer(t *testing.T) {
+func TestDefragmentLosesItsAnswer(t *testing.T) { synctest.Test(t, testDefragmentLosesItsAnswer) }
+func testDefragmentLosesItsAnswer(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	etcd.OnDefragment = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
 	r := newRig(t, testactions.Servers{Etcd: etcd})
@@ -202,7 +209,7 @@ func TestDefragmentLosesItsAnswer(t *testing.T) {
 	if a.Timeout < time.Minute {
 		t.Errorf("timeout %s: a large database takes minutes", a.Timeout)
 	}
-	a.Timeout = 2 * time.Second // time enough to ask the members before, on a busy machine
+	a.Timeout = 2 * time.Second
 	if o := r.RunAll(a, "", etcd.Target(2))[0]; o.Status != actions.Done || !strings.Contains(o.Message, "went from 200 MiB to 50 MiB") {
 		t.Fatalf("outcome %+v", o)
 	}
@@ -217,7 +224,8 @@ func TestDefragmentLosesItsAnswer(t *testing.T) {
 }
 
 // Two maintenance operations cannot run at once, because two members might then be unavailable.
-func TestMaintenanceIsExclusive(t *testing.T) {
+func TestMaintenanceIsExclusive(t *testing.T) { synctest.Test(t, testMaintenanceIsExclusive) }
+func testMaintenanceIsExclusive(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	entered, release := make(chan struct{}), make(chan struct{})
 	etcd.OnDefragment = func(context.Context) error { close(entered); <-release; return nil }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -15,9 +16,11 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/testutil/testactions"
+	"fathom/internal/testutil/testclock"
 )
 
-func TestPutEditDeleteKey(t *testing.T) {
+func TestPutEditDeleteKey(t *testing.T) { synctest.Test(t, testPutEditDeleteKey) }
+func testPutEditDeleteKey(t *testing.T) {
 	etcd := testactions.NewKeys(t, 3)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	target := testactions.KeyTarget("/config/ui", nil)
@@ -60,7 +63,8 @@ func TestPutEditDeleteKey(t *testing.T) {
 }
 
 // If a key is not valid text, the journal still shows which one was written.
-func TestJournalOfABinaryKey(t *testing.T) {
+func TestJournalOfABinaryKey(t *testing.T) { synctest.Test(t, testJournalOfABinaryKey) }
+func testJournalOfABinaryKey(t *testing.T) {
 	etcd := testactions.NewKeys(t, 1)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	for _, key := range []string{"/a\xfe", "/a\xff"} {
@@ -73,7 +77,8 @@ func TestJournalOfABinaryKey(t *testing.T) {
 }
 
 // If --max-request-bytes was raised on the server, a value can be larger than gRPC's default limit for answers.
-func TestLargeValue(t *testing.T) {
+func TestLargeValue(t *testing.T) { synctest.Test(t, testLargeValue) }
+func testLargeValue(t *testing.T) {
 	etcd := testactions.NewKeys(t, 1)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	target := etcd.KV.Set("/large", strings.Repeat("x", 5<<20), 0)
@@ -84,7 +89,8 @@ func TestLargeValue(t *testing.T) {
 }
 
 // If the key changes between reading and confirming, nothing is overwritten.
-func TestKeyChangedMeanwhile(t *testing.T) {
+func TestKeyChangedMeanwhile(t *testing.T) { synctest.Test(t, testKeyChangedMeanwhile) }
+func testKeyChangedMeanwhile(t *testing.T) {
 	for _, id := range []string{"keys.edit", "keys.delete"} {
 		for name, change := range map[string]func(*testactions.KV){
 			"changed":   func(f *testactions.KV) { f.Set("/a", "theirs", 0) },
@@ -148,7 +154,7 @@ func TestKeyAnswerLost(t *testing.T) {
 		{name: "no space", id: "keys.edit", before: func(*testactions.KV) error { return rpctypes.ErrGRPCNoSpace }, want: actions.Failed, text: "space"},
 		{name: "not permitted", id: "keys.edit", before: func(*testactions.KV) error { return rpctypes.ErrGRPCPermissionDenied }, want: actions.Denied, text: "does not allow"},
 	} {
-		t.Run(tc.name, func(t *testing.T) {
+		testclock.Run(t, tc.name, func(t *testing.T) {
 			etcd := testactions.NewKeys(t, 1)
 			r := newRig(t, testactions.Servers{Etcd: etcd})
 			target := testactions.KeyTarget("/a", nil)
@@ -171,7 +177,8 @@ func TestKeyAnswerLost(t *testing.T) {
 	}
 }
 
-func TestKeysOfKubernetes(t *testing.T) {
+func TestKeysOfKubernetes(t *testing.T) { synctest.Test(t, testKeysOfKubernetes) }
+func testKeysOfKubernetes(t *testing.T) {
 	etcd := testactions.NewKeys(t, 1)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	pod := etcd.KV.Set("/registry/pods/shop/web", "was", 0)
@@ -204,7 +211,8 @@ func TestKeysOfKubernetes(t *testing.T) {
 }
 
 // Without a quorum, nothing is sent, and the dialog says why.
-func TestKeysWithoutAQuorum(t *testing.T) {
+func TestKeysWithoutAQuorum(t *testing.T) { synctest.Test(t, testKeysWithoutAQuorum) }
+func testKeysWithoutAQuorum(t *testing.T) {
 	etcd := testactions.NewKeys(t, 3)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	target := etcd.KV.Set("/a", "was", 5)
@@ -230,7 +238,8 @@ func TestKeysWithoutAQuorum(t *testing.T) {
 	}
 }
 
-func TestRevokeLease(t *testing.T) {
+func TestRevokeLease(t *testing.T) { synctest.Test(t, testRevokeLease) }
+func testRevokeLease(t *testing.T) {
 	etcd := testactions.NewKeys(t, 3)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	for i := range 12 {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -19,6 +20,7 @@ import (
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/testutil/testactions"
+	"fathom/internal/testutil/testclock"
 )
 
 // hurried returns an action that does not wait long for members to be healthy again.
@@ -40,7 +42,8 @@ func wantSent(t *testing.T, etcd *testactions.Etcd, want ...string) {
 	}
 }
 
-func TestDefragmentAll(t *testing.T) {
+func TestDefragmentAll(t *testing.T) { synctest.Test(t, testDefragmentAll) }
+func testDefragmentAll(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	etcd.Leader = 2
 	r := newRig(t, testactions.Servers{Etcd: etcd})
@@ -62,6 +65,9 @@ func TestDefragmentAll(t *testing.T) {
 
 // The first unhealthy member ends the run, and the remaining ones are not touched.
 func TestDefragmentAllStopsAtUnhealthyMember(t *testing.T) {
+	synctest.Test(t, testDefragmentAllStopsAtUnhealthyMember)
+}
+func testDefragmentAllStopsAtUnhealthyMember(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 5)
 	etcd.OnDefragment = func(context.Context) error {
 		etcd.Change(func() { etcd.Members[4].Applied = 0; etcd.Members[0].Commit = 9000 }) // as by a snapshot that is applied
@@ -76,7 +82,8 @@ func TestDefragmentAllStopsAtUnhealthyMember(t *testing.T) {
 }
 
 // If the answer of a step is lost, the run ends as unknown. Nothing is repeated, and no further step starts.
-func TestStepWithLostAnswer(t *testing.T) {
+func TestStepWithLostAnswer(t *testing.T) { synctest.Test(t, testStepWithLostAnswer) }
+func testStepWithLostAnswer(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	etcd.OnDefragment = func(context.Context) error {
 		etcd.Change(func() { etcd.Members[1].Size = 200 << 20 }) // not done, as far as can be seen
@@ -91,7 +98,8 @@ func TestStepWithLostAnswer(t *testing.T) {
 }
 
 // Stop lets the current request finish and starts no further one.
-func TestStopBetweenSteps(t *testing.T) {
+func TestStopBetweenSteps(t *testing.T) { synctest.Test(t, testStopBetweenSteps) }
+func testStopBetweenSteps(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	entered, release := make(chan struct{}), make(chan struct{})
 	etcd.OnDefragment = func(context.Context) error { close(entered); <-release; return nil }
@@ -117,7 +125,8 @@ func TestStopBetweenSteps(t *testing.T) {
 	wantSent(t, etcd, "etcd-2 /etcdserverpb.Maintenance/Defragment")
 }
 
-func TestCompact(t *testing.T) {
+func TestCompact(t *testing.T) { synctest.Test(t, testCompact) }
+func testCompact(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	target := etcd.ClusterTarget()
@@ -141,7 +150,8 @@ func TestCompact(t *testing.T) {
 	wantSent(t, etcd, "etcd-1 /etcdserverpb.KV/Compact")
 }
 
-func TestRecoverNospace(t *testing.T) {
+func TestRecoverNospace(t *testing.T) { synctest.Test(t, testRecoverNospace) }
+func testRecoverNospace(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	etcd.Nospace(2, 0x99) // 99 was removed since
 	etcd.OnDefragment = func(context.Context) error {
@@ -170,7 +180,8 @@ func TestRecoverNospace(t *testing.T) {
 }
 
 // If compacting and defragmenting free no space, the recovery ends before the alarm is disarmed.
-func TestRecoveryThatFreesNothing(t *testing.T) {
+func TestRecoveryThatFreesNothing(t *testing.T) { synctest.Test(t, testRecoveryThatFreesNothing) }
+func testRecoveryThatFreesNothing(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 1)
 	etcd.Nospace(1)
 	etcd.Members[0].Use = 199 << 20
@@ -182,7 +193,8 @@ func TestRecoveryThatFreesNothing(t *testing.T) {
 	}
 }
 
-func TestDisarm(t *testing.T) {
+func TestDisarm(t *testing.T) { synctest.Test(t, testDisarm) }
+func testDisarm(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	etcd.Alarms = []*pb.AlarmMember{{MemberID: 0x99, Alarm: pb.AlarmType_NOSPACE}, {MemberID: 0, Alarm: pb.AlarmType_CORRUPT}}
 	r := newRig(t, testactions.Servers{Etcd: etcd})
@@ -229,7 +241,8 @@ func TestLeaseID(t *testing.T) {
 	}
 }
 
-func TestMembership(t *testing.T) {
+func TestMembership(t *testing.T) { synctest.Test(t, testMembership) }
+func testMembership(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	target := etcd.ClusterTarget()
@@ -262,7 +275,8 @@ func TestMembership(t *testing.T) {
 	}
 }
 
-func TestPromote(t *testing.T) {
+func TestPromote(t *testing.T) { synctest.Test(t, testPromote) }
+func testPromote(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 4)
 	etcd.Members[3].Learner = true
 	r := newRig(t, testactions.Servers{Etcd: etcd})
@@ -287,7 +301,8 @@ func TestPromote(t *testing.T) {
 	wantSent(t, etcd, "etcd-1 /etcdserverpb.Cluster/MemberPromote")
 }
 
-func TestRemove(t *testing.T) {
+func TestRemove(t *testing.T) { synctest.Test(t, testRemove) }
+func testRemove(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	testactions.WantContains(t, r.Previewed("members.remove", "", etcd.Target(1)), "Of the remaining 2 voters, 2 are a quorum", "It leads", "none of them can fail")
@@ -320,7 +335,8 @@ func TestRemove(t *testing.T) {
 	}
 }
 
-func TestUpdatePeers(t *testing.T) {
+func TestUpdatePeers(t *testing.T) { synctest.Test(t, testUpdatePeers) }
+func testUpdatePeers(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 4)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	const to = "https://10.0.1.2:2380"
@@ -366,13 +382,11 @@ func TestCutConnections(t *testing.T) {
 			return f.ClusterTarget()
 		}, ": done; "},
 	} {
-		t.Run(tc.method, func(t *testing.T) {
-			t.Parallel()
+		testclock.Run(t, tc.method, func(t *testing.T) {
 			etcd := testactions.NewEtcd(t, 4)
 			etcd.Cut = tc.method
 			target := tc.prepare(etcd)
 			r := newRig(t, testactions.Servers{Etcd: etcd})
-			r.VerifyFor = 20 * time.Second
 			o := r.Act(tc.id, tc.input, target)
 			said := o.Message
 			for _, s := range o.Steps {
@@ -414,7 +428,8 @@ func TestRejectedAnswers(t *testing.T) {
 }
 
 // Requests that etcd cannot decide without a quorum are not sent.
-func TestWithoutQuorum(t *testing.T) {
+func TestWithoutQuorum(t *testing.T) { synctest.Test(t, testWithoutQuorum) }
+func testWithoutQuorum(t *testing.T) {
 	for _, a := range slices.DeleteFunc(All(), func(a actions.Action) bool { return !a.Applies("etcd") }) {
 		etcd := testactions.NewEtcd(t, 3)
 		etcd.Nospace(1)
@@ -431,7 +446,8 @@ func TestWithoutQuorum(t *testing.T) {
 	}
 }
 
-func TestStepsNeedAJournal(t *testing.T) {
+func TestStepsNeedAJournal(t *testing.T) { synctest.Test(t, testStepsNeedAJournal) }
+func testStepsNeedAJournal(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	n := 0

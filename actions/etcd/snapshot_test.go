@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -21,6 +22,7 @@ import (
 	"fathom/actions"
 	"fathom/backup/snapfile"
 	"fathom/internal/testutil/testactions"
+	"fathom/internal/testutil/testclock"
 )
 
 // someSnapshot returns a database with its checksum.
@@ -47,7 +49,8 @@ func left(t *testing.T, dir string) string {
 	return strings.Join(names, " ")
 }
 
-func TestSnapshotSave(t *testing.T) {
+func TestSnapshotSave(t *testing.T) { synctest.Test(t, testSnapshotSave) }
+func testSnapshotSave(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	etcd.Snapshot = someSnapshot(t)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
@@ -98,7 +101,7 @@ func TestSnapshotSaveThatFails(t *testing.T) {
 			}
 		}, actions.Failed, "nothing was kept"},
 		"it stalls": {func(f *testactions.Etcd) {
-			snapshotStall = 200 * time.Millisecond // the others have all the time that a busy machine needs
+			snapshotStall = 200 * time.Millisecond
 			f.OnChunk = func(ctx context.Context, sent int) error {
 				if sent > 8000 {
 					<-ctx.Done()
@@ -112,7 +115,7 @@ func TestSnapshotSaveThatFails(t *testing.T) {
 		"a corrupt member":             {func(f *testactions.Etcd) { f.Members[1].Errors = []string{"memberID:2 alarm:CORRUPT "} }, actions.Refused, "CORRUPT"},
 		"a disk that is too small":     {func(*testactions.Etcd) { free = func(string) (int64, error) { return 1 << 20, nil } }, actions.Refused, "has 1 MiB free"},
 	} {
-		t.Run(name, func(t *testing.T) {
+		testclock.Run(t, name, func(t *testing.T) {
 			free, snapshotStall = snapfile.Free, old
 			etcd := testactions.NewEtcd(t, 3)
 			etcd.Snapshot = someSnapshot(t)
@@ -131,7 +134,8 @@ func TestSnapshotSaveThatFails(t *testing.T) {
 }
 
 // The progress is visible while a member sends, and then while the file is verified.
-func TestSnapshotSaveTellsHowFar(t *testing.T) {
+func TestSnapshotSaveTellsHowFar(t *testing.T) { synctest.Test(t, testSnapshotSaveTellsHowFar) }
+func testSnapshotSaveTellsHowFar(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 1)
 	etcd.Snapshot = someSnapshot(t)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
@@ -162,7 +166,8 @@ func TestSnapshotSaveTellsHowFar(t *testing.T) {
 }
 
 // A save that is cancelled ends at once.
-func TestSnapshotSaveGivenUp(t *testing.T) {
+func TestSnapshotSaveGivenUp(t *testing.T) { synctest.Test(t, testSnapshotSaveGivenUp) }
+func testSnapshotSaveGivenUp(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 1)
 	etcd.Snapshot = someSnapshot(t)
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -205,7 +210,7 @@ func TestSnapshotMember(t *testing.T) {
 			f.Members[0].Learner, f.Members[1].Learner, f.Members[2].Learner = true, true, true
 		}, "", ""},
 	} {
-		t.Run(name, func(t *testing.T) {
+		testclock.Run(t, name, func(t *testing.T) {
 			etcd := testactions.NewEtcd(t, 3)
 			etcd.Change(func() { tc.prepare(etcd) })
 			r := newRig(t, testactions.Servers{Etcd: etcd})

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"fathom/actions"
@@ -14,6 +15,9 @@ import (
 // A member that responds to clients but is cut off from its peers does not count as available. In an idle cluster, it
 // does not show a lag.
 func TestPartitionedMemberIsNotAvailable(t *testing.T) {
+	synctest.Test(t, testPartitionedMemberIsNotAvailable)
+}
+func testPartitionedMemberIsNotAvailable(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	etcd.Nospace(1)
 	etcd.Change(func() { etcd.Members[2].Apart = true })
@@ -32,6 +36,9 @@ func TestPartitionedMemberIsNotAvailable(t *testing.T) {
 
 // A rolling defragmentation stops if a member loses its peers.
 func TestDefragmentAllStopsAtPartition(t *testing.T) {
+	synctest.Test(t, testDefragmentAllStopsAtPartition)
+}
+func testDefragmentAllStopsAtPartition(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 5)
 	etcd.OnDefragment = func(context.Context) error {
 		etcd.Change(func() { etcd.Members[1].Apart = true })
@@ -47,6 +54,9 @@ func TestDefragmentAllStopsAtPartition(t *testing.T) {
 
 // Every member reports the alarms of all members. An alarm only affects the member that it concerns.
 func TestCorruptMemberDoesNotBlockOthers(t *testing.T) {
+	synctest.Test(t, testCorruptMemberDoesNotBlockOthers)
+}
+func testCorruptMemberDoesNotBlockOthers(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	etcd.Change(func() { etcd.Alarms, etcd.Snapshot = testactions.Corruption(1), someSnapshot(t) })
 	r := newRig(t, testactions.Servers{Etcd: etcd})
@@ -82,7 +92,8 @@ func TestSteadyIgnoresIncompleteResults(t *testing.T) {
 }
 
 // Quitting during a request does not mean that etcd has no quorum.
-func TestCancelledWhileAsking(t *testing.T) {
+func TestCancelledWhileAsking(t *testing.T) { synctest.Test(t, testCancelledWhileAsking) }
+func testCancelledWhileAsking(t *testing.T) {
 	for id, target := range map[string]actions.Target{
 		"members.move-leader": {Kind: "Member", Resource: "members", Name: "etcd-2", Member: 2},
 		"etcd.compact":        {Kind: "Etcd", Resource: "etcd", Name: "prod", UID: "c1"},
@@ -104,6 +115,9 @@ func TestCancelledWhileAsking(t *testing.T) {
 }
 
 func TestPeerURLsTakeTheNameIfTheQuorumDependsOnThem(t *testing.T) {
+	synctest.Test(t, testPeerURLsTakeTheNameIfTheQuorumDependsOnThem)
+}
+func testPeerURLsTakeTheNameIfTheQuorumDependsOnThem(t *testing.T) {
 	for _, tt := range []struct {
 		members     int
 		apart, want bool

@@ -38,7 +38,7 @@ func overSocket(t *testing.T, program func(c *gorilla.Conn, say func(channel byt
 		})
 	}))
 	t.Cleanup(srv.Close)
-	return &socket{config: &rest.Config{Host: srv.URL, TLSClientConfig: rest.TLSClientConfig{Insecure: true}}, url: srv.URL, every: 10 * time.Millisecond}
+	return &socket{config: &rest.Config{Host: srv.URL, TLSClientConfig: rest.TLSClientConfig{Insecure: true}}, url: srv.URL, every: time.Minute}
 }
 
 func TestAProgramOverAWebSocket(t *testing.T) {
@@ -68,7 +68,7 @@ func TestNothingIsLeftOfAConnection(t *testing.T) {
 		want    func(error) bool
 	}{
 		"left by the user": {func(_ *gorilla.Conn, _ func(byte, string), next func() string) { next() },
-			func(err error) bool { return errors.Is(err, context.DeadlineExceeded) }},
+			func(err error) bool { return errors.Is(err, context.Canceled) }},
 		"broken": {func(c *gorilla.Conn, _ func(byte, string), _ func() string) { _ = c.NetConn().Close() }, lost},
 		"silent": {func(c *gorilla.Conn, _ func(byte, string), next func() string) {
 			c.SetPingHandler(func(string) error { return nil })
@@ -76,10 +76,16 @@ func TestNothingIsLeftOfAConnection(t *testing.T) {
 		}, lost},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := overSocket(t, x.program)
-			before := goleak.IgnoreCurrent()
-			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
+			s := overSocket(t, func(c *gorilla.Conn, say func(byte, string), next func() string) {
+				if name == "left by the user" {
+					c.SetPingHandler(func(string) error { cancel(); return nil }) // the client has the connection
+				}
+				x.program(c, say, next)
+			})
+			s.every = 50 * time.Millisecond
+			before := goleak.IgnoreCurrent()
 			typed, end := context.WithCancel(context.Background())
 			err := s.StreamWithContext(ctx, remotecommand.StreamOptions{Stdout: &strings.Builder{}, Tty: true,
 				Stdin: &input{ctx: typed, next: func(ctx context.Context) []byte { <-ctx.Done(); return nil }}})

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -63,7 +64,8 @@ func applies(r *testactions.Rig, target actions.Target, object string, meanwhile
 }
 
 // All fields of a file are applied, also those that the API server would otherwise choose.
-func TestApplySendsWhatTheFileSays(t *testing.T) {
+func TestApplySendsWhatTheFileSays(t *testing.T) { synctest.Test(t, testApplySendsWhatTheFileSays) }
+func testApplySendsWhatTheFileSays(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	acceptApply(t, api, nobody)
@@ -82,7 +84,8 @@ func TestApplySendsWhatTheFileSays(t *testing.T) {
 }
 
 // What others have changed since the question was asked is not overwritten, and they are not taken over unasked.
-func TestApplyOverwritesNobody(t *testing.T) {
+func TestApplyOverwritesNobody(t *testing.T) { synctest.Test(t, testApplyOverwritesNobody) }
+func testApplyOverwritesNobody(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	others := ""
@@ -119,7 +122,8 @@ func TestApplyOverwritesNobody(t *testing.T) {
 }
 
 // Fields that others manage are only changed if the user says so, and each object can be taken back.
-func TestApply(t *testing.T) {
+func TestApply(t *testing.T) { synctest.Test(t, testApply) }
+func testApply(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	api.Set(webPath, web("web:1", "proxy:1", ""))
@@ -180,7 +184,8 @@ func TestApply(t *testing.T) {
 }
 
 // A namespace and the definition of a kind come first, and the objects that need them after the API server knows them.
-func TestApplyNewKind(t *testing.T) {
+func TestApplyNewKind(t *testing.T) { synctest.Test(t, testApplyNewKind) }
+func testApplyNewKind(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	kind, tries := "/apis/example.com/v1/namespaces/new/caches/c", 0

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -28,7 +29,8 @@ func webTarget() actions.Target {
 
 // What the question names is what is sent. Changes that others have made meanwhile stay, and if they are to the same
 // field, nothing is sent.
-func TestChangeIsWhatWasConfirmed(t *testing.T) {
+func TestChangeIsWhatWasConfirmed(t *testing.T) { synctest.Test(t, testChangeIsWhatWasConfirmed) }
+func testChangeIsWhatWasConfirmed(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -54,7 +56,8 @@ func TestChangeIsWhatWasConfirmed(t *testing.T) {
 
 // If something else of the object changes between reading and writing, the API server refuses, and the change is made
 // to the newer version. That applies to the dry run for the question, too.
-func TestChangeOfBusyObject(t *testing.T) {
+func TestChangeOfBusyObject(t *testing.T) { synctest.Test(t, testChangeOfBusyObject) }
+func testChangeOfBusyObject(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -91,7 +94,8 @@ func undo(r *testactions.Rig, o actions.Outcome) (actions.Outcome, error) {
 }
 
 // Undoing what was created says whose changes go with it, and rules about undoing and about deleting apply.
-func TestUndoOfCreation(t *testing.T) {
+func TestUndoOfCreation(t *testing.T) { synctest.Test(t, testUndoOfCreation) }
+func testUndoOfCreation(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -111,7 +115,8 @@ func TestUndoOfCreation(t *testing.T) {
 	}
 }
 
-func TestUndo(t *testing.T) {
+func TestUndo(t *testing.T) { synctest.Test(t, testUndo) }
+func testUndo(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -141,7 +146,8 @@ func TestUndo(t *testing.T) {
 }
 
 // What was deleted can be created again, unless it held secrets, which are not kept.
-func TestUndelete(t *testing.T) {
+func TestUndelete(t *testing.T) { synctest.Test(t, testUndelete) }
+func testUndelete(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -176,7 +182,8 @@ func TestUndelete(t *testing.T) {
 }
 
 // A row of a revision knows a whole pod template. Only the fields that change are kept, and no secrets.
-func TestUndoKeepsNoSecrets(t *testing.T) {
+func TestUndoKeepsNoSecrets(t *testing.T) { synctest.Test(t, testUndoKeepsNoSecrets) }
+func testUndoKeepsNoSecrets(t *testing.T) {
 	const old, secret = "h7Gq2LpX9vTz4Wkd", "Qz8mB3nR6yKc1Jfs"
 	api := testactions.NewAPI(t)
 	api.Seed()
@@ -216,7 +223,8 @@ func TestUndoKeepsNoSecrets(t *testing.T) {
 }
 
 // The data of a Secret is written in clear text, and stored in base64.
-func TestUndeleteSecret(t *testing.T) {
+func TestUndeleteSecret(t *testing.T) { synctest.Test(t, testUndeleteSecret) }
+func testUndeleteSecret(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -235,7 +243,8 @@ func TestUndeleteSecret(t *testing.T) {
 }
 
 // The journal shows what is under way, and which later change of the same field has to be undone first.
-func TestPastIsComplete(t *testing.T) {
+func TestPastIsComplete(t *testing.T) { synctest.Test(t, testPastIsComplete) }
+func testPastIsComplete(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -269,7 +278,8 @@ func TestPastIsComplete(t *testing.T) {
 }
 
 // The journal is one for all clusters. A change is only taken back where it was made.
-func TestUndoInAnotherCluster(t *testing.T) {
+func TestUndoInAnotherCluster(t *testing.T) { synctest.Test(t, testUndoInAnotherCluster) }
+func testUndoInAnotherCluster(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})

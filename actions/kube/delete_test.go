@@ -2,13 +2,15 @@ package kube
 
 import (
 	"testing"
+	"testing/synctest"
 
 	"fathom/actions"
 	"fathom/internal/testutil/testactions"
 )
 
 // The question says what a deletion leaves behind, and how long containers get to stop.
-func TestDeletionChoices(t *testing.T) {
+func TestDeletionChoices(t *testing.T) { synctest.Test(t, testDeletionChoices) }
+func testDeletionChoices(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	api.Set("/api", `{"kind":"APIVersions","versions":["v1"]}`)
@@ -47,7 +49,8 @@ func TestDeletionChoices(t *testing.T) {
 }
 
 // Whatever has a scale can be scaled. For the rest, the user learns it before typing a number.
-func TestScaleCustomResource(t *testing.T) {
+func TestScaleCustomResource(t *testing.T) { synctest.Test(t, testScaleCustomResource) }
+func testScaleCustomResource(t *testing.T) {
 	api := testactions.NewAPI(t)
 	cache := api.AnyTarget("Cache", "caches")
 	config := api.AnyTarget("ConfigMap", "configmaps")

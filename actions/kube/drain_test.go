@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -132,7 +133,8 @@ func drainedAPI(t *testing.T, open <-chan struct{}) *testactions.API {
 	return api
 }
 
-func TestDrain(t *testing.T) {
+func TestDrain(t *testing.T) { synctest.Test(t, testDrain) }
+func testDrain(t *testing.T) {
 	open := make(chan struct{})
 	api := drainedAPI(t, open)
 	r := newRig(t, testactions.Servers{API: api})
@@ -168,7 +170,8 @@ func TestDrain(t *testing.T) {
 }
 
 // Whoever stops a drain that a budget holds up gets what has been done so far, and nothing more is sent.
-func TestDrainStopped(t *testing.T) {
+func TestDrainStopped(t *testing.T) { synctest.Test(t, testDrainStopped) }
+func testDrainStopped(t *testing.T) {
 	api := drainedAPI(t, nil)
 	r := newRig(t, testactions.Servers{API: api})
 	c, err := r.Confirm(drain(10*time.Millisecond), "", testactions.NodeTarget())
@@ -188,7 +191,8 @@ func TestDrainStopped(t *testing.T) {
 }
 
 // Pods that nothing replaces only go after the user has typed so.
-func TestDrainLosesNothingUnasked(t *testing.T) {
+func TestDrainLosesNothingUnasked(t *testing.T) { synctest.Test(t, testDrainLosesNothingUnasked) }
+func testDrainLosesNothingUnasked(t *testing.T) {
 	api := drainedAPI(t, nil)
 	list, err := json.Marshal(corev1.PodList{TypeMeta: metav1.TypeMeta{Kind: "PodList", APIVersion: "v1"}, Items: []corev1.Pod{placedPod("node-1", "debug", "", "1")}})
 	testactions.Must(t, err)

@@ -3,6 +3,7 @@ package kube
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
@@ -21,6 +22,9 @@ func manifestOf(t *testing.T, text string) *unstructured.Unstructured {
 
 // Helm changes only the fields that one of the two revisions has. The cluster has 3 replicas and whenScaled: Delete.
 func TestHelmScalesOnlyByItsManifests(t *testing.T) {
+	synctest.Test(t, testHelmScalesOnlyByItsManifests)
+}
+func testHelmScalesOnlyByItsManifests(t *testing.T) {
 	const policy = `"whenScaled":"Delete"`
 	for _, tc := range []struct {
 		from, to string
@@ -42,6 +46,9 @@ func TestHelmScalesOnlyByItsManifests(t *testing.T) {
 }
 
 func TestHelmNamesTheClaimsOfAnOperator(t *testing.T) {
+	synctest.Test(t, testHelmNamesTheClaimsOfAnOperator)
+}
+func testHelmNamesTheClaimsOfAnOperator(t *testing.T) {
 	r := newRig(t, testactions.Servers{API: claimedAPI(t, "", `,"ownerReferences":[{"apiVersion":"example.com/v1","kind":"Cache","name":"db","uid":"u-db"}]`)})
 	var loss loss.Helm
 	db := actions.Target{Kind: "Cache", Group: "example.com", Version: "v1", Resource: "caches", Namespace: "shop", Name: "db"}

@@ -7,10 +7,12 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"fathom/actions"
 	"fathom/internal/testutil/testactions"
+	"fathom/internal/testutil/testclock"
 )
 
 // The API server receives exactly these requests: method, path, and body with its preconditions.
@@ -49,7 +51,7 @@ func TestRequests(t *testing.T) {
 		{"cordon", "nodes.cordon", "", testactions.NodeTarget(), testactions.Request{Method: "PATCH", Path: testactions.NodePath,
 			ContentType: "application/merge-patch+json", Body: `{"metadata":{"resourceVersion":"9","uid":"u-node"},"spec":{"unschedulable":true}}`}},
 	} {
-		t.Run(tc.name, func(t *testing.T) {
+		testclock.Run(t, tc.name, func(t *testing.T) {
 			api := testactions.NewAPI(t)
 			api.Seed()
 			r := newRig(t, testactions.Servers{API: api})
@@ -86,7 +88,8 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-func TestUncordonSendsNull(t *testing.T) {
+func TestUncordonSendsNull(t *testing.T) { synctest.Test(t, testUncordonSendsNull) }
+func testUncordonSendsNull(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Set(testactions.NodePath, `{"kind":"Node","apiVersion":"v1","metadata":{"name":"node-1","uid":"u-node","resourceVersion":"9"},"spec":{"unschedulable":true}}`)
 	r := newRig(t, testactions.Servers{API: api})
@@ -105,7 +108,8 @@ func TestUncordonSendsNull(t *testing.T) {
 	}
 }
 
-func TestPreviews(t *testing.T) {
+func TestPreviews(t *testing.T) { synctest.Test(t, testPreviews) }
+func testPreviews(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -141,7 +145,8 @@ func TestPreviews(t *testing.T) {
 }
 
 // An object that was replaced under the same name, or changed since the dialog opened, is not changed.
-func TestReplacedObjects(t *testing.T) {
+func TestReplacedObjects(t *testing.T) { synctest.Test(t, testReplacedObjects) }
+func testReplacedObjects(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -172,7 +177,8 @@ func TestReplacedObjects(t *testing.T) {
 	}
 }
 
-func TestPausedDeploymentIsRefused(t *testing.T) {
+func TestPausedDeploymentIsRefused(t *testing.T) { synctest.Test(t, testPausedDeploymentIsRefused) }
+func testPausedDeploymentIsRefused(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Set(testactions.DeploymentPath, `{"kind":"Deployment","apiVersion":"apps/v1","metadata":{"name":"cart","uid":"u-Deployment"},"spec":{"paused":true}}`)
 	r := newRig(t, testactions.Servers{API: api})
@@ -205,7 +211,7 @@ func TestAnswers(t *testing.T) {
 		{"a webhook that is away", 500, "InternalError", "", "failed calling webhook", actions.Failed, "webhook"},
 		{"gateway timeout", 504, "Timeout", "", "the server was slow", actions.Unknown, "not marked for deletion"},
 	} {
-		t.Run(tc.name, func(t *testing.T) {
+		testclock.Run(t, tc.name, func(t *testing.T) {
 			api := testactions.NewAPI(t)
 			api.Seed()
 			api.Mutate = func(w http.ResponseWriter, _ *http.Request, _ string) {
@@ -213,9 +219,6 @@ func TestAnswers(t *testing.T) {
 				testactions.Failure(w, tc.code, tc.reason, tc.message, tc.field)
 			}
 			r := newRig(t, testactions.Servers{API: api})
-			if tc.want == actions.Unknown { // it takes all of the time, and must have read once in it
-				r.VerifyFor = time.Second
-			}
 			o := r.Act("objects.delete", "", testactions.PodTarget())
 			if o.Status != tc.want {
 				t.Fatalf("outcome %s (%s), want %s", o.Status, o.Message, tc.want)
@@ -244,9 +247,7 @@ func lose(t *testing.T, effect func()) func(http.ResponseWriter, *http.Request, 
 
 // After a lost answer, the object is read again, and nothing is sent twice.
 func TestLostAnswers(t *testing.T) {
-	api := testactions.NewAPI(t)
-	api.Seed()
-	r := newRig(t, testactions.Servers{API: api})
+	var api *testactions.API
 	for _, tc := range []struct {
 		name, id, input string
 		target          actions.Target
@@ -269,16 +270,14 @@ func TestLostAnswers(t *testing.T) {
 		}, actions.Done, "is cordoned"},
 		{"node gone", "nodes.cordon", "", testactions.NodeTarget(), func() { api.Remove(testactions.NodePath) }, actions.Failed, "is gone"},
 	} {
-		t.Run(tc.name, func(t *testing.T) {
+		testclock.Run(t, tc.name, func(t *testing.T) {
+			api = testactions.NewAPI(t)
+			r := newRig(t, testactions.Servers{API: api})
 			api.Seed()
 			before := len(api.Mutations())
 			api.Mu.Lock()
 			api.Mutate = lose(t, tc.effect)
 			api.Mu.Unlock()
-			r.VerifyFor = 20 * time.Second // it ends with the first clear finding
-			if tc.want == actions.Unknown {
-				r.VerifyFor = time.Second // and without one it takes all of it
-			}
 			o := r.Act(tc.id, tc.input, tc.target)
 			if o.Status != tc.want {
 				t.Fatalf("outcome %s: %s; want %s", o.Status, o.Message, tc.want)
@@ -292,7 +291,8 @@ func TestLostAnswers(t *testing.T) {
 }
 
 // If the deadline passes while the server is busy, Verify reads with its own deadline.
-func TestDeadline(t *testing.T) {
+func TestDeadline(t *testing.T) { synctest.Test(t, testDeadline) }
+func testDeadline(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	api.Mutate = func(_ http.ResponseWriter, r *http.Request, _ string) {
@@ -301,7 +301,7 @@ func TestDeadline(t *testing.T) {
 	}
 	r := newRig(t, testactions.Servers{API: api})
 	a := r.Action("objects.delete")
-	a.Timeout = 500 * time.Millisecond // in which a busy machine brings the request to the server
+	a.Timeout = 500 * time.Millisecond
 	o := r.RunAll(a, "", testactions.PodTarget())[0]
 	if o.Status != actions.Done || strings.Contains(o.Message, "deadline exceeded") || !strings.Contains(r.JournalText(), "deadline exceeded") || !strings.Contains(o.Message, "is gone") {
 		t.Fatalf("outcome %+v", o)
@@ -309,7 +309,8 @@ func TestDeadline(t *testing.T) {
 }
 
 // If the server stops responding completely, the outcome is unknown.
-func TestNothingToReadAgain(t *testing.T) {
+func TestNothingToReadAgain(t *testing.T) { synctest.Test(t, testNothingToReadAgain) }
+func testNothingToReadAgain(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	api.Mutate = func(_ http.ResponseWriter, r *http.Request, _ string) {
@@ -320,7 +321,7 @@ func TestNothingToReadAgain(t *testing.T) {
 	}
 	r := newRig(t, testactions.Servers{API: api})
 	a := r.Action("objects.delete")
-	a.Timeout = 500 * time.Millisecond // in which a busy machine brings the request to the server
+	a.Timeout = 500 * time.Millisecond
 	outs := r.RunAll(a, "", testactions.PodTarget(), testactions.PodTarget())
 	if outs[0].Status != actions.Unknown || !strings.Contains(outs[0].Message, "The API server stopped answering. The pod may or may not be deleted; fathom did not retry.") {
 		t.Fatalf("outcome %+v", outs[0])
@@ -331,7 +332,8 @@ func TestNothingToReadAgain(t *testing.T) {
 }
 
 // If a request was never sent, the outcome is failed rather than unknown.
-func TestNeverSent(t *testing.T) {
+func TestNeverSent(t *testing.T) { synctest.Test(t, testNeverSent) }
+func testNeverSent(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
@@ -346,7 +348,8 @@ func TestNeverSent(t *testing.T) {
 
 // If the user quits during a request, its outcome is still determined and journalled, and the remaining targets are not
 // touched.
-func TestQuitDuringRequest(t *testing.T) {
+func TestQuitDuringRequest(t *testing.T) { synctest.Test(t, testQuitDuringRequest) }
+func testQuitDuringRequest(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	ctx, cancel := context.WithCancel(t.Context())

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -44,6 +45,9 @@ func claimedAPI(t *testing.T, policy, meta string) *testactions.API {
 }
 
 func TestQuestionNamesTheClaimsThatGo(t *testing.T) {
+	synctest.Test(t, testQuestionNamesTheClaimsThatGo)
+}
+func testQuestionNamesTheClaimsThatGo(t *testing.T) {
 	const scaled, deleted = `"whenScaled":"Delete"`, `"whenDeleted":"Delete"`
 	const last = "1 claim will be deleted with all data, for good: data-cart-2."
 	for _, tc := range []struct{ policy, id, input, want string }{
@@ -68,12 +72,18 @@ func TestQuestionNamesTheClaimsThatGo(t *testing.T) {
 }
 
 func TestClaimsThatCannotBeReadCountAsLost(t *testing.T) {
+	synctest.Test(t, testClaimsThatCannotBeReadCountAsLost)
+}
+func testClaimsThatCannotBeReadCountAsLost(t *testing.T) {
 	api := claimedAPI(t, `"whenScaled":"Delete"`, "")
 	api.Remove(claimsPath)
 	testactions.WantContains(t, newRig(t, testactions.Servers{API: api}).Previewed("workloads.scale", "2", testactions.WorkloadTarget("StatefulSet")), "their data may be lost")
 }
 
 func TestUndoAndApplyNameTheClaimsThatGo(t *testing.T) {
+	synctest.Test(t, testUndoAndApplyNameTheClaimsThatGo)
+}
+func testUndoAndApplyNameTheClaimsThatGo(t *testing.T) {
 	const policy = `"whenScaled":"Delete"`
 	api := claimedAPI(t, policy, "")
 	r, set := newRig(t, testactions.Servers{API: api}), testactions.WorkloadTarget("StatefulSet")
@@ -90,6 +100,9 @@ func TestUndoAndApplyNameTheClaimsThatGo(t *testing.T) {
 }
 
 func TestPolicyThatChangesAfterTheQuestion(t *testing.T) {
+	synctest.Test(t, testPolicyThatChangesAfterTheQuestion)
+}
+func testPolicyThatChangesAfterTheQuestion(t *testing.T) {
 	api := claimedAPI(t, "", "")
 	r, set := newRig(t, testactions.Servers{API: api}), testactions.WorkloadTarget("StatefulSet")
 	r.Previewed("workloads.scale", "2", set)
@@ -100,7 +113,8 @@ func TestPolicyThatChangesAfterTheQuestion(t *testing.T) {
 }
 
 // The garbage collector follows owners through any number of objects, and keeps what has another owner.
-func TestDeletingAnOwnerOfClaims(t *testing.T) {
+func TestDeletingAnOwnerOfClaims(t *testing.T) { synctest.Test(t, testDeletingAnOwnerOfClaims) }
+func testDeletingAnOwnerOfClaims(t *testing.T) {
 	const set = `{"apiVersion":"apps/v1","kind":"StatefulSet","name":"cart","uid":"u-StatefulSet"}`
 	for owners, lost := range map[string]bool{set: true, set + `,{"apiVersion":"apps/v1","kind":"Deployment","name":"cart","uid":"u-Deployment"}`: false} {
 		api := claimedAPI(t, "", `,"ownerReferences":[`+owners+`]`)
@@ -110,7 +124,8 @@ func TestDeletingAnOwnerOfClaims(t *testing.T) {
 	}
 }
 
-func TestTaintThatEndsAPodForGood(t *testing.T) {
+func TestTaintThatEndsAPodForGood(t *testing.T) { synctest.Test(t, testTaintThatEndsAPodForGood) }
+func testTaintThatEndsAPodForGood(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed() // its pods have no controller
 	r := newRig(t, testactions.Servers{API: api})
@@ -122,7 +137,8 @@ func TestTaintThatEndsAPodForGood(t *testing.T) {
 }
 
 // A rule against deleting claims holds for whatever makes a controller delete them, also if nobody was asked.
-func TestRulesForClaimsThatGo(t *testing.T) {
+func TestRulesForClaimsThatGo(t *testing.T) { synctest.Test(t, testRulesForClaimsThatGo) }
+func testRulesForClaimsThatGo(t *testing.T) {
 	const scaled, deleted, deny = `"whenScaled":"Delete"`, `"whenDeleted":"Delete"`, "for: pvc.delete, deny: true"
 	for _, tc := range []struct {
 		policy, id, input, rule string
@@ -155,7 +171,8 @@ func TestRulesForClaimsThatGo(t *testing.T) {
 }
 
 // Usually somebody else manages the replicas. Taking them over does not spare the name.
-func TestApplyThatDeletesClaims(t *testing.T) {
+func TestApplyThatDeletesClaims(t *testing.T) { synctest.Test(t, testApplyThatDeletesClaims) }
+func testApplyThatDeletesClaims(t *testing.T) {
 	const policy = `"whenScaled":"Delete"`
 	for _, manager := range []string{"", `conflict with "kubectl"`} {
 		api := claimedAPI(t, policy, "")
@@ -206,6 +223,9 @@ func TestReplacedValuesOfASecretAreLost(t *testing.T) {
 }
 
 func TestChangesThatMakeAControllerDeleteData(t *testing.T) {
+	synctest.Test(t, testChangesThatMakeAControllerDeleteData)
+}
+func testChangesThatMakeAControllerDeleteData(t *testing.T) {
 	const (
 		bound = "{status: {phase: Bound}, spec: {persistentVolumeReclaimPolicy: %s, claimRef: {uid: %q}}}"
 		claim = "{metadata: {name: data-cart-0, namespace: shop, ownerReferences: [%s]}, spec: {volumeName: pv-0}}"
@@ -233,6 +253,9 @@ func TestChangesThatMakeAControllerDeleteData(t *testing.T) {
 }
 
 func TestApplyNamesClaimsWithoutADryRun(t *testing.T) {
+	synctest.Test(t, testApplyNamesClaimsWithoutADryRun)
+}
+func testApplyNamesClaimsWithoutADryRun(t *testing.T) {
 	const policy = `"whenScaled":"Delete"`
 	r, file := newRig(t, testactions.Servers{API: claimedAPI(t, policy, "")}), manifestOf(t, "spec: {replicas: 2}")
 	p := NewApply([]Applied{{Target: testactions.WorkloadTarget("StatefulSet"), Object: file}})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -18,7 +19,8 @@ func taintedNode(taints string) string {
 	return `{"kind":"Node","apiVersion":"v1","metadata":{"name":"node-1","uid":"u-node","resourceVersion":"9"},"spec":{"taints":[` + taints + `]}}`
 }
 
-func TestTaint(t *testing.T) {
+func TestTaint(t *testing.T) { synctest.Test(t, testTaint) }
+func testTaint(t *testing.T) {
 	const gpu, old = `{"key":"gpu","value":"yes","effect":"NoSchedule"}`, `{"key":"old","effect":"PreferNoSchedule","timeAdded":"2026-01-01T00:00:00Z"}`
 	api := testactions.NewAPI(t)
 	api.Seed()
@@ -72,7 +74,8 @@ func sameJSON(t *testing.T, a, b string) bool {
 	return string(a2) == string(b2)
 }
 
-func TestTaintSaysWhoHasToGo(t *testing.T) {
+func TestTaintSaysWhoHasToGo(t *testing.T) { synctest.Test(t, testTaintSaysWhoHasToGo) }
+func testTaintSaysWhoHasToGo(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	pods := corev1.PodList{TypeMeta: metav1.TypeMeta{Kind: "PodList", APIVersion: "v1"}}
@@ -104,7 +107,8 @@ func TestTaintSaysWhoHasToGo(t *testing.T) {
 }
 
 // Completion offers to remove the node's own taints, and then to set those of other nodes.
-func TestTaintCompletion(t *testing.T) {
+func TestTaintCompletion(t *testing.T) { synctest.Test(t, testTaintCompletion) }
+func testTaintCompletion(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	api.Set("/api/v1/nodes", `{"kind":"NodeList","apiVersion":"v1","items":[

@@ -4,13 +4,15 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"fathom/actions"
 	"fathom/internal/testutil/testactions"
 )
 
 // A deleted claim gets the volume back that has its data. If that is not possible, the question says so.
-func TestUndeleteClaim(t *testing.T) {
+func TestUndeleteClaim(t *testing.T) { synctest.Test(t, testUndeleteClaim) }
+func testUndeleteClaim(t *testing.T) {
 	const claims, volume = "/api/v1/namespaces/shop/persistentvolumeclaims", "/api/v1/persistentvolumes/disk-b"
 	target := actions.Target{Kind: "PersistentVolumeClaim", Version: "v1", Resource: "persistentvolumeclaims", Namespace: "shop", Name: "data", UID: "u-data"}
 	for _, x := range []struct{ policy, of, why string }{

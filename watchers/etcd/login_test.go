@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -40,7 +41,8 @@ func readKey(t *testing.T, w *Watcher) error {
 
 // A wrong password counts as an answer, not as a lost quorum. It is only sent once, because checking it takes etcd a
 // tenth of a second of processor time.
-func TestRefusedPassword(t *testing.T) {
+func TestRefusedPassword(t *testing.T) { synctest.Test(t, testRefusedPassword) }
+func testRefusedPassword(t *testing.T) {
 	f := newFake(t, 3)
 	f.accounts = map[string]string{"jane": "right"}
 	w := f.loggedIn(t, "wrong")
@@ -72,7 +74,8 @@ func TestRefusedPassword(t *testing.T) {
 	})
 }
 
-func TestAcceptedPassword(t *testing.T) {
+func TestAcceptedPassword(t *testing.T) { synctest.Test(t, testAcceptedPassword) }
+func testAcceptedPassword(t *testing.T) {
 	f := newFake(t, 3)
 	f.accounts = map[string]string{"jane": "right"}
 	w := f.loggedIn(t, "right")

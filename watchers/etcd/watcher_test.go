@@ -3,13 +3,15 @@ package etcd
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"fathom/internal/run"
 	"fathom/watchers/feed"
 )
 
-func TestWatcherHealthy(t *testing.T) {
+func TestWatcherHealthy(t *testing.T) { synctest.Test(t, testWatcherHealthy) }
+func testWatcherHealthy(t *testing.T) {
 	f := newFake(t, 3)
 	s := eventually(t, f.watch(t), "three members", allUp(3))
 	for i, m := range s.Members {
@@ -34,6 +36,9 @@ func TestWatcherHealthy(t *testing.T) {
 
 // A member that keeps its connections and does not answer is what SIGSTOP and a firewall look like.
 func TestWatcherHangingMemberDelaysNobody(t *testing.T) {
+	synctest.Test(t, testWatcherHangingMemberDelaysNobody)
+}
+func testWatcherHangingMemberDelaysNobody(t *testing.T) {
 	f := newFake(t, 3)
 	w := f.watch(t)
 	eventually(t, w, "three members", allUp(3))
@@ -75,6 +80,9 @@ func TestWatcherHangingMemberDelaysNobody(t *testing.T) {
 }
 
 func TestWatcherMemberGoesAndComesBack(t *testing.T) {
+	synctest.Test(t, testWatcherMemberGoesAndComesBack)
+}
+func testWatcherMemberGoesAndComesBack(t *testing.T) {
 	f := newFake(t, 3)
 	w := f.watch(t)
 	eventually(t, w, "three members", allUp(3))
@@ -106,7 +114,8 @@ func TestWatcherMemberGoesAndComesBack(t *testing.T) {
 	}
 }
 
-func TestWatcherLeaderChange(t *testing.T) {
+func TestWatcherLeaderChange(t *testing.T) { synctest.Test(t, testWatcherLeaderChange) }
+func testWatcherLeaderChange(t *testing.T) {
 	f := newFake(t, 3)
 	w := f.watch(t)
 	first := eventually(t, w, "three members", allUp(3))
@@ -137,7 +146,8 @@ func TestWatcherLeaderChange(t *testing.T) {
 	}
 }
 
-func TestWatcherLearnsMembers(t *testing.T) {
+func TestWatcherLearnsMembers(t *testing.T) { synctest.Test(t, testWatcherLearnsMembers) }
+func testWatcherLearnsMembers(t *testing.T) {
 	f := newFake(t, 3)
 	f.members[2].stop()
 	w := f.watch(t, "http://"+f.members[0].addr)
@@ -164,7 +174,8 @@ func TestWatcherLearnsMembers(t *testing.T) {
 	}
 }
 
-func TestWatcherNothingAnswers(t *testing.T) {
+func TestWatcherNothingAnswers(t *testing.T) { synctest.Test(t, testWatcherNothingAnswers) }
+func testWatcherNothingAnswers(t *testing.T) {
 	f := newFake(t, 1)
 	f.members[0].stop()
 	w := f.watch(t)
@@ -195,7 +206,8 @@ func TestWatcherNothingAnswers(t *testing.T) {
 }
 
 // etcd issue 22214: the leader is known, and linearizable reads hang or fail.
-func TestWatcherReadsFail(t *testing.T) {
+func TestWatcherReadsFail(t *testing.T) { synctest.Test(t, testWatcherReadsFail) }
+func testWatcherReadsFail(t *testing.T) {
 	f := newFake(t, 3)
 	f.members[1].noReads = true
 	s := eventually(t, f.watch(t), "one member without linearizable reads", func(s *Snapshot) string {
@@ -213,7 +225,8 @@ func TestWatcherReadsFail(t *testing.T) {
 }
 
 // What is sent: nothing that proposes a raft entry, nothing that a learner refuses, and not more than is due.
-func TestWatcherAsksOnlyWhatIsLocal(t *testing.T) {
+func TestWatcherAsksOnlyWhatIsLocal(t *testing.T) { synctest.Test(t, testWatcherAsksOnlyWhatIsLocal) }
+func testWatcherAsksOnlyWhatIsLocal(t *testing.T) {
 	f := newFake(t, 3)
 	f.learner = 3
 	w := f.watch(t)
@@ -260,7 +273,8 @@ func TestWatcherAsksOnlyWhatIsLocal(t *testing.T) {
 }
 
 // While nobody looks and all is well only the status is asked for; a look, or a member that goes, ends that at once.
-func TestWatcherIsCalm(t *testing.T) {
+func TestWatcherIsCalm(t *testing.T) { synctest.Test(t, testWatcherIsCalm) }
+func testWatcherIsCalm(t *testing.T) {
 	f := newFake(t, 3)
 	f.timing.calmProbe, f.timing.calmMetrics, f.timing.attention = time.Hour, time.Hour, 0
 	w := f.watch(t)
@@ -300,7 +314,8 @@ func TestWatcherIsCalm(t *testing.T) {
 	more(read, 5)
 }
 
-func TestWatcherPublishesNotTooOften(t *testing.T) {
+func TestWatcherPublishesNotTooOften(t *testing.T) { synctest.Test(t, testWatcherPublishesNotTooOften) }
+func testWatcherPublishesNotTooOften(t *testing.T) {
 	f := newFake(t, 3)
 	slow := quick
 	slow.poll, slow.probe, slow.publish = 5*time.Millisecond, 5*time.Millisecond, 60*time.Millisecond
@@ -332,7 +347,8 @@ func TestWatcherPublishesNotTooOften(t *testing.T) {
 	}
 }
 
-func TestWatcherEndsWithItsGroup(t *testing.T) {
+func TestWatcherEndsWithItsGroup(t *testing.T) { synctest.Test(t, testWatcherEndsWithItsGroup) }
+func testWatcherEndsWithItsGroup(t *testing.T) {
 	f := newFake(t, 2)
 	f.members[1].hang()
 	w := f.watch(t)

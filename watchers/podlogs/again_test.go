@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -46,7 +47,8 @@ var (
 
 // The log of a crash-looping container ends as soon as it has been read, and is reopened every few seconds. That causes
 // no messages until there is something new, and the kubelet's message at the end of each stream appears only once.
-func TestLogsOfACrashLoopAreQuiet(t *testing.T) {
+func TestLogsOfACrashLoopAreQuiet(t *testing.T) { synctest.Test(t, testLogsOfACrashLoopAreQuiet) }
+func testLogsOfACrashLoopAreQuiet(t *testing.T) {
 	a, _ := logServer(t, logRuns, func(a *testwatch.API, n int32, w http.ResponseWriter, _ *http.Request) {
 		if n == 1 {
 			fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
@@ -72,6 +74,9 @@ func TestLogsOfACrashLoopAreQuiet(t *testing.T) {
 
 // If a stream breaks while the container terminates, the rest of the log is read before it counts as complete.
 func TestLogsAreReadToTheEndAfterABreak(t *testing.T) {
+	synctest.Test(t, testLogsAreReadToTheEndAfterABreak)
+}
+func testLogsAreReadToTheEndAfterABreak(t *testing.T) {
 	a, _ := logServer(t, logEnds, func(a *testwatch.API, n int32, w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
 		if n == 1 {
@@ -89,7 +94,8 @@ func TestLogsAreReadToTheEndAfterABreak(t *testing.T) {
 
 // If a stream ends in the middle of a line without an error, as when the kubelet restarts, the line is sent again in
 // full.
-func TestLogLineThatWasCutComesWhole(t *testing.T) {
+func TestLogLineThatWasCutComesWhole(t *testing.T) { synctest.Test(t, testLogLineThatWasCutComesWhole) }
+func testLogLineThatWasCutComesWhole(t *testing.T) {
 	a, _ := logServer(t, logRuns, func(a *testwatch.API, n int32, w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, "2026-01-02T03:04:05.5Z one\n2026-01-02T03:04:05.5Z tw")
 		if n > 1 {
@@ -107,7 +113,8 @@ func TestLogLineThatWasCutComesWhole(t *testing.T) {
 }
 
 // When a pod of a Deployment is deleted, its log ends, because no other pod will have the same name.
-func TestLogsEndWhenPodIsDeleted(t *testing.T) {
+func TestLogsEndWhenPodIsDeleted(t *testing.T) { synctest.Test(t, testLogsEndWhenPodIsDeleted) }
+func testLogsEndWhenPodIsDeleted(t *testing.T) {
 	a, _ := logServer(t, logRuns, func(a *testwatch.API, _ int32, w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
 		w.(http.Flusher).Flush()
@@ -132,6 +139,9 @@ func TestLogsEndWhenPodIsDeleted(t *testing.T) {
 // If a stream that was quiet for a long time ends, the log is stale from that time on, not from the previous
 // interruption.
 func TestLogsAreStaleSinceTheStreamEnded(t *testing.T) {
+	synctest.Test(t, testLogsAreStaleSinceTheStreamEnded)
+}
+func testLogsAreStaleSinceTheStreamEnded(t *testing.T) {
 	release := make(chan struct{})
 	a, opens := logServer(t, logRuns, func(a *testwatch.API, n int32, w http.ResponseWriter, r *http.Request) {
 		if n == 1 {
@@ -158,7 +168,8 @@ func TestLogsAreStaleSinceTheStreamEnded(t *testing.T) {
 }
 
 // When a server hangs and its streams break later, the age of the log keeps increasing.
-func TestStaleLogsDoNotGetYounger(t *testing.T) {
+func TestStaleLogsDoNotGetYounger(t *testing.T) { synctest.Test(t, testStaleLogsDoNotGetYounger) }
+func testStaleLogsDoNotGetYounger(t *testing.T) {
 	release := make(chan struct{})
 	a, _ := logServer(t, logRuns, func(_ *testwatch.API, _ int32, w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, "2026-01-02T03:04:05Z one\n")
@@ -187,6 +198,9 @@ func TestStaleLogsDoNotGetYounger(t *testing.T) {
 
 // An API server that has just started denies everything for a moment. A log that was read before continues.
 func TestLogsContinueAfterTemporaryDenial(t *testing.T) {
+	synctest.Test(t, testLogsContinueAfterTemporaryDenial)
+}
+func testLogsContinueAfterTemporaryDenial(t *testing.T) {
 	seen := make(chan struct{})
 	a, opens := testwatch.NewAPI(t), &atomic.Int32{}
 	logPod(a, logRuns)
@@ -212,7 +226,8 @@ func TestLogsContinueAfterTemporaryDenial(t *testing.T) {
 }
 
 // When the server throttles a log, the user is told, and the request is repeated after the requested time.
-func TestThrottledLogsAreSaid(t *testing.T) {
+func TestThrottledLogsAreSaid(t *testing.T) { synctest.Test(t, testThrottledLogsAreSaid) }
+func testThrottledLogsAreSaid(t *testing.T) {
 	a, opens := testwatch.NewAPI(t), &atomic.Int32{}
 	logPod(a, logEnds)
 	epoch := time.Now()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -68,6 +69,9 @@ func follow(t *testing.T, s *Stream, want string) {
 // If another pod replaces the one whose log is read, and the old one keeps logging for a moment, the new log is shown
 // from its first line.
 func TestLogOfAReplacedPodBeginsWithItsFirstLine(t *testing.T) {
+	synctest.Test(t, testLogOfAReplacedPodBeginsWithItsFirstLine)
+}
+func testLogOfAReplacedPodBeginsWithItsFirstLine(t *testing.T) {
 	a, opens := testwatch.NewAPI(t), &atomic.Int32{}
 	servePod(a, "old", 0, runsSince("2026-01-02T03:04:00Z"), nil)
 	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
@@ -85,7 +89,8 @@ func TestLogOfAReplacedPodBeginsWithItsFirstLine(t *testing.T) {
 }
 
 // When a container is killed, waits, and is restarted, each of these is reported.
-func TestRestartsAreNamed(t *testing.T) {
+func TestRestartsAreNamed(t *testing.T) { synctest.Test(t, testRestartsAreNamed) }
+func testRestartsAreNamed(t *testing.T) {
 	a, opens := testwatch.NewAPI(t), &atomic.Int32{}
 	killed := &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled"}
 	servePod(a, "u", 0, runsSince("2026-01-02T03:04:00Z"), nil)
@@ -109,7 +114,8 @@ func TestRestartsAreNamed(t *testing.T) {
 }
 
 // The connection breaks, and the log is rotated before it is restored.
-func TestLogGapsAreReported(t *testing.T) {
+func TestLogGapsAreReported(t *testing.T) { synctest.Test(t, testLogGapsAreReported) }
+func testLogGapsAreReported(t *testing.T) {
 	a, opens := testwatch.NewAPI(t), &atomic.Int32{}
 	servePod(a, "u", 0, runsSince("2026-01-02T03:04:00Z"), nil)
 	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
@@ -128,6 +134,9 @@ func TestLogGapsAreReported(t *testing.T) {
 // A pod of a StatefulSet is deleted and recreated some time later. Before it disappears, its kubelet reports it as
 // failed.
 func TestLogOfAPodThatComesBackIsFollowed(t *testing.T) {
+	synctest.Test(t, testLogOfAPodThatComesBackIsFollowed)
+}
+func testLogOfAPodThatComesBackIsFollowed(t *testing.T) {
 	a, opens, asked := testwatch.NewAPI(t), &atomic.Int32{}, &atomic.Int32{}
 	servePod(a, "old", 0, runsSince("2026-01-02T03:04:00Z"), nil)
 	dying := testobject.Pod("web", "1")
@@ -158,6 +167,9 @@ func TestLogOfAPodThatComesBackIsFollowed(t *testing.T) {
 
 // The lines of all containers, including those of kubectl debug, are merged in the order of their times.
 func TestContainersAreReadInTheOrderOfTime(t *testing.T) {
+	synctest.Test(t, testContainersAreReadInTheOrderOfTime)
+}
+func testContainersAreReadInTheOrderOfTime(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	p := testobject.Pod("web", "1")
 	p.Spec.Containers = []corev1.Container{{Name: "app"}, {Name: "proxy"}}
@@ -211,7 +223,8 @@ func TestLinesWaitForASlowerContainer(t *testing.T) {
 }
 
 // A pod with 3,000 containers does not cause 3,000 streams, and the user is told what is missing.
-func TestStreamsOfOnePodAreBounded(t *testing.T) {
+func TestStreamsOfOnePodAreBounded(t *testing.T) { synctest.Test(t, testStreamsOfOnePodAreBounded) }
+func testStreamsOfOnePodAreBounded(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	p := testobject.Pod("web", "1")
 	for i := range 3000 {
@@ -242,6 +255,9 @@ func TestStreamsOfOnePodAreBounded(t *testing.T) {
 
 // Without a restart there is no previous log. The kubelet is not asked for one again and again.
 func TestNoPreviousLogWithoutARestart(t *testing.T) {
+	synctest.Test(t, testNoPreviousLogWithoutARestart)
+}
+func testNoPreviousLogWithoutARestart(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	servePod(a, "one", 0, runsSince("2026-01-02T03:04:00Z"), nil)
 	s := Open(testorigin.HubOf(a, watchers.Options{}), Options{Namespace: "shop", Pod: "web", Previous: true})
@@ -253,7 +269,8 @@ func TestNoPreviousLogWithoutARestart(t *testing.T) {
 }
 
 // Of a line that is too long to keep, fathom knows how much has arrived, until its end does.
-func TestUnfinishedLine(t *testing.T) {
+func TestUnfinishedLine(t *testing.T) { synctest.Test(t, testUnfinishedLine) }
+func testUnfinishedLine(t *testing.T) {
 	a, end := testwatch.NewAPI(t), make(chan struct{})
 	servePod(a, "one", 0, runsSince("2026-01-02T03:04:00Z"), nil)
 	a.Handle(podPath+"/log", func(w http.ResponseWriter, r *http.Request) {
@@ -272,7 +289,8 @@ func TestUnfinishedLine(t *testing.T) {
 }
 
 // What happens to a pod is said once, however many containers it has.
-func TestOneNoteForEachPod(t *testing.T) {
+func TestOneNoteForEachPod(t *testing.T) { synctest.Test(t, testOneNoteForEachPod) }
+func testOneNoteForEachPod(t *testing.T) {
 	a, end := testwatch.NewAPI(t), make(chan struct{})
 	p := testobject.Pod("web", "1")
 	yes := true

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -63,7 +64,8 @@ func servePodList(a *testwatch.API, events <-chan string, pods ...*corev1.Pod) {
 }
 
 // The logs of several pods come in the order of time. A pod that starts joins them with its first line, and one that is deleted leaves.
-func TestPodsJoinAndLeaveALogSet(t *testing.T) {
+func TestPodsJoinAndLeaveALogSet(t *testing.T) { synctest.Test(t, testPodsJoinAndLeaveALogSet) }
+func testPodsJoinAndLeaveALogSet(t *testing.T) {
 	a, events := testwatch.NewAPI(t), make(chan string, 9)
 	end0, never := make(chan struct{}), make(chan struct{})
 	zero := logged(a, "web-0", "1", end0, "2026-01-02T03:04:01Z one", "2026-01-02T03:04:03Z three")
@@ -104,7 +106,8 @@ func TestPodsJoinAndLeaveALogSet(t *testing.T) {
 }
 
 // A pod that takes the name of a deleted one is read by the same stream, and not once more when it has ended.
-func TestReplacedPodIsReadOnce(t *testing.T) {
+func TestReplacedPodIsReadOnce(t *testing.T) { synctest.Test(t, testReplacedPodIsReadOnce) }
+func testReplacedPodIsReadOnce(t *testing.T) {
 	a, events := testwatch.NewAPI(t), make(chan string, 9)
 	end0, end1, never := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	old := logged(a, "job", "1", end0, "2026-01-02T03:04:01Z old")
@@ -140,7 +143,8 @@ func TestReplacedPodIsReadOnce(t *testing.T) {
 }
 
 // That an init container has succeeded is no news: every running pod has those.
-func TestInitContainersEndQuietly(t *testing.T) {
+func TestInitContainersEndQuietly(t *testing.T) { synctest.Test(t, testInitContainersEndQuietly) }
+func testInitContainersEndQuietly(t *testing.T) {
 	a, never := testwatch.NewAPI(t), make(chan struct{})
 	p := logged(a, "web-0", "1", never, "2026-01-02T03:04:01Z one")
 	p.Spec.InitContainers = []corev1.Container{{Name: "init"}}
@@ -167,7 +171,8 @@ func TestInitContainersEndQuietly(t *testing.T) {
 }
 
 // When there are more pods than streams, the others wait until one of them ends.
-func TestLogSetIsBounded(t *testing.T) {
+func TestLogSetIsBounded(t *testing.T) { synctest.Test(t, testLogSetIsBounded) }
+func testLogSetIsBounded(t *testing.T) {
 	a, events := testwatch.NewAPI(t), make(chan string)
 	end, never := make(chan struct{}), make(chan struct{})
 	var pods []*corev1.Pod

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -56,6 +57,9 @@ func collect(t *testing.T, s *Stream, n int) (lines []Line, notes []string) {
 
 // If a stream breaks in the middle of a second and of a line, no line is repeated or lost.
 func TestLogsResumeWithoutGapOrDouble(t *testing.T) {
+	synctest.Test(t, testLogsResumeWithoutGapOrDouble)
+}
+func testLogsResumeWithoutGapOrDouble(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	logPod(a, corev1.ContainerState{Running: &corev1.ContainerStateRunning{}})
 	all := []string{
@@ -97,7 +101,8 @@ func TestLogsResumeWithoutGapOrDouble(t *testing.T) {
 	}
 }
 
-func TestLogStates(t *testing.T) {
+func TestLogStates(t *testing.T) { synctest.Test(t, testLogStates) }
+func testLogStates(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	h := testorigin.HubOf(a, watchers.Options{BeatTimeout: 100 * time.Millisecond})
 	until := func(s *Stream, p feed.Phase) {
@@ -180,7 +185,8 @@ func TestQueueDropsTheOldestOnlyWhenNobodyReads(t *testing.T) {
 }
 
 // In a log, only tokens and private keys are masked, which are recognised by their format.
-func TestLogsWithoutTokens(t *testing.T) {
+func TestLogsWithoutTokens(t *testing.T) { synctest.Test(t, testLogsWithoutTokens) }
+func testLogsWithoutTokens(t *testing.T) {
 	const token = "eyJhbGciOiJSUzI1NiIsImtpZCI6IlhYIn0.eyJpc3MiOiJrdWJlcm5ldGVzL3NlcnZpY2VhY2NvdW50In0.Y2FuYXJ5LWhvcnNlLWJhdHRlcnk"
 	a := testwatch.NewAPI(t)
 	logPod(a, corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "Completed"}})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	coordv1 "k8s.io/api/coordination/v1"
@@ -17,7 +18,8 @@ import (
 	"fathom/watchers/feed"
 )
 
-func TestControlPlane(t *testing.T) {
+func TestControlPlane(t *testing.T) { synctest.Test(t, testControlPlane) }
+func testControlPlane(t *testing.T) {
 	a := testwatch.NewAPI(t)
 	a.Handle("/readyz", func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(500)

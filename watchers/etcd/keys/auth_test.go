@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -52,7 +53,8 @@ func loggedIn(t *testing.T, password string) *Reader {
 	})
 }
 
-func TestReadingWithAPassword(t *testing.T) {
+func TestReadingWithAPassword(t *testing.T) { synctest.Test(t, testReadingWithAPassword) }
+func testReadingWithAPassword(t *testing.T) {
 	if _, _, err := loggedIn(t, "right").Count(t.Context(), ""); err != nil {
 		t.Error(err)
 	}
@@ -62,7 +64,8 @@ func TestReadingWithAPassword(t *testing.T) {
 	}
 }
 
-func TestUsersOfEtcd34(t *testing.T) {
+func TestUsersOfEtcd34(t *testing.T) { synctest.Test(t, testUsersOfEtcd34) }
+func testUsersOfEtcd34(t *testing.T) {
 	keys := loggedIn(t, "right")
 	a, err := keys.Auth(t.Context())
 	if err != nil || !slices.Equal(a.Users, []string{"jane", "root"}) || !slices.Equal(a.Roles, []string{"root"}) {

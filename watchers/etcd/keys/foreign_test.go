@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
@@ -26,7 +27,8 @@ func keysOf(t *testing.T, url string) *Reader {
 }
 
 // The API server's prefix is found by the namespace kube-system, which every cluster has.
-func TestPrefixIsFound(t *testing.T) {
+func TestPrefixIsFound(t *testing.T) { synctest.Test(t, testPrefixIsFound) }
+func testPrefixIsFound(t *testing.T) {
 	for want, others := range map[string][]string{
 		"/registry":      {"/kubernetes.io/other/x"},
 		"/kubernetes.io": {"/registry/other/x", "/openshift.io/x/y"}, // OpenShift
@@ -80,7 +82,8 @@ func (kineRest) Snapshot(*pb.SnapshotRequest, pb.Maintenance_SnapshotServer) err
 	return errors.New("snapshot is not supported")
 }
 
-func TestKineIsRead(t *testing.T) {
+func TestKineIsRead(t *testing.T) { synctest.Test(t, testKineIsRead) }
+func testKineIsRead(t *testing.T) {
 	l := testclock.Listen(t, 0)
 	g := grpc.NewServer()
 	pb.RegisterKVServer(g, &kineServer{keys: []string{"/registry/a", "/registry/b", "/zoo"}})

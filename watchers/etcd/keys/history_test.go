@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
@@ -167,7 +168,8 @@ func TestHistoryTellsWhat(t *testing.T) {
 	}
 }
 
-func TestTimeOf(t *testing.T) {
+func TestTimeOf(t *testing.T) { synctest.Test(t, testTimeOf) }
+func testTimeOf(t *testing.T) {
 	s := testetcd.Start(t)
 	lease := func(at string) {
 		s.Set("/registry/leases/kube-system/kube-scheduler", `{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{},"spec":{"renewTime":"2026-01-01T`+at+`.123456Z"}}`)
@@ -211,7 +213,8 @@ func TestHistoryIsBounded(t *testing.T) {
 	}
 }
 
-func TestGetAt(t *testing.T) {
+func TestGetAt(t *testing.T) { synctest.Test(t, testGetAt) }
+func testGetAt(t *testing.T) {
 	s := testetcd.Start(t)
 	lives(s)
 	k := NewReader(openEtcd(t, s))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -31,7 +32,8 @@ func openEtcd(t testing.TB, servers ...*testetcd.Server) *cluster.Etcd {
 	return c.Etcd()
 }
 
-func TestChildren(t *testing.T) {
+func TestChildren(t *testing.T) { synctest.Test(t, testChildren) }
+func testChildren(t *testing.T) {
 	s := testetcd.Start(t)
 	var keys []string
 	put := func(k string) {
@@ -80,7 +82,8 @@ func TestChildren(t *testing.T) {
 	}
 }
 
-func TestPageCountGet(t *testing.T) {
+func TestPageCountGet(t *testing.T) { synctest.Test(t, testPageCountGet) }
+func testPageCountGet(t *testing.T) {
 	s := testetcd.Start(t)
 	for i := range 25 {
 		s.Set(fmt.Sprintf("/a/%02d", i), "v")
@@ -129,6 +132,9 @@ func TestPageCountGet(t *testing.T) {
 
 // A member without its peers goes on answering with what it had: what is to be written is not read from it.
 func TestGetCurrentIgnoresPartitionedMember(t *testing.T) {
+	synctest.Test(t, testGetCurrentIgnoresPartitionedMember)
+}
+func testGetCurrentIgnoresPartitionedMember(t *testing.T) {
 	apart, well := testetcd.Start(t), testetcd.Start(t)
 	apart.Set("/k", "old")
 	well.Set("/k", "old")
@@ -156,7 +162,8 @@ func TestGetCurrentIgnoresPartitionedMember(t *testing.T) {
 	}
 }
 
-func TestAnotherMemberAnswers(t *testing.T) {
+func TestAnotherMemberAnswers(t *testing.T) { synctest.Test(t, testAnotherMemberAnswers) }
+func testAnotherMemberAnswers(t *testing.T) {
 	a, b := testetcd.Start(t), testetcd.Start(t)
 	a.Set("/k", "a")
 	b.Set("/k", "b")
