@@ -8,6 +8,9 @@ LDFLAGS = -s -w -X main.version=$(VERSION)
 # The timeout is for tests that hang. The test targets pass -vet=off because `make check` runs vet.
 TIMEOUT = 40m
 TEST = $(GO) test -vet=off -count 1
+# Packages in which neither code nor tests start a goroutine. The race detector would only make them ten times slower.
+SEQUENTIAL = ./internal/diff/... ./internal/manifests ./internal/mask ./internal/safe ./ui/chart ./ui/draw ./ui/table ./ui/text ./ui/tree \
+	./watchers/etcd/codec ./watchers/kinds
 # The build tags of the tests that `make test` does not run.
 TAGS = proof,scale,screenshots
 
@@ -87,7 +90,9 @@ tools:
 # Under nice, because the servers of a sandbox elect a new leader when they wait too long for the processor.
 .PHONY: unit
 unit: tools | $(filter check,$(MAKECMDGOALS))
-	CGO_ENABLED=1 nice -n 5 $(TEST) -race -timeout $(TIMEOUT) $$($(GO) list ./... | grep -v ^fathom/test/)
+	nice -n 5 $(TEST) -timeout $(TIMEOUT) $(SEQUENTIAL)
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 nice -n 5 $(TEST) -race -timeout $(TIMEOUT) \
+		$$($(GO) list ./... | grep -v ^fathom/test/ | grep -vxF "$$($(GO) list $(SEQUENTIAL))")
 
 # One package after the other, each with two sandboxes at once.
 .PHONY: sandbox-suite
