@@ -1,0 +1,234 @@
+// Package origins tests that views show the same, whichever origin their objects come from.
+package origins
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+	"github.com/charmbracelet/x/ansi"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"fathom/cluster"
+	"fathom/cmd/fathom/app"
+	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/testenv"
+	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testsandbox"
+	"fathom/internal/testutil/testviews"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// patience ends a wait for what will never come.
+const patience = 2 * time.Minute
+
+// lists are the views that are compared, each with words that it must show.
+var lists = map[string][]string{
+	"apps -A":                     {"checkout"},
+	"apps shop":                   {"checkout"},
+	"faults -A":                   {"shop"},
+	"faults shop":                 {"shop"},
+	"gc -A":                       {"forgotten", "orphan"},
+	"gc shop":                     {"forgotten", "orphan"},
+	"xray deploy -A":              {"ConfigMap"},
+	"xray sts -n data":            {"PersistentVolumeClaim"},
+	"xray svc -n shop":            {"Pod"},
+	"xray virtualmachines -A":     {"VirtualMachine"},
+	"who-can get secrets -n shop": {"alice", "editors", "system:masters"},
+	"who-can delete nodes":        {"node-controller"},
+}
+
+// The sample workloads are copied from a real API server to the origin in memory, which has them as etcd does, and no server at all.
+func TestSameOnEveryOrigin(t *testing.T) {
+	c := testcluster.Start(t, "--lean", "--members", "1", "--nodes", "8")
+	c.Kubectl(t, "delete", "apiservice", "v1beta1.metrics.k8s.io") // usage is not an object
+	for _, writer := range []string{"controller-manager", "scheduler", "kwok"} {
+		c.Run(t, "kill", writer)
+	}
+	c.Kubectl(t, "apply", "-f", "testdata/more.yaml")
+	age(t, c.Etcd(t))
+
+	conn := testsandbox.Open(t, testsandbox.Options(t, c.Kubeconfig()))
+	copied, objects := copyOf(t, conn.Kube())
+	now := time.Now().Add(-time.Hour) // so that it does not show when something was read
+	both := func(t *testing.T) (served, held *views.Catalog) {
+		return catalog(t, testenv.Of(t, conn), now), catalog(t, testenv.OfOrigin(t, copied), now)
+	}
+
+	var wg sync.WaitGroup // lists mostly wait
+	defer wg.Wait()
+	for line, words := range lists {
+		wg.Go(func() {
+			t.Run(line, func(t *testing.T) {
+				served, held := both(t)
+				same(t, printed(t, served, line), printed(t, held, line), words...)
+			})
+		})
+	}
+	t.Run("where", func(t *testing.T) {
+		served, held := both(t)
+		i := slices.IndexFunc(objects, func(o pane.Object) bool { return o.Name == "postgres-0" }) // it has a volume
+		ref := pane.Ref{View: "where", Namespace: objects[i].Namespace, Object: objects[i]}
+		same(t, printedRef(t, served, ref), printedRef(t, held, ref), "its node", "fits", "cordoned")
+	})
+	t.Run("previews", func(t *testing.T) {
+		served, held := both(t) // no list is open that could spare a preview its reading
+		var all strings.Builder
+		for _, o := range objects {
+			text := preview(t, served, o)
+			same(t, text, preview(t, held, o))
+			all.WriteString(text)
+		}
+		shows(t, all.String(), "Events", "FailedScheduling", "Pods  ", "Used by", "Pod slots", "Rollout", "Target port")
+	})
+}
+
+func same(t *testing.T, served, held string, words ...string) {
+	t.Helper()
+	if served != held {
+		t.Errorf("from the API server:\n%s\nfrom memory:\n%s", served, held)
+	}
+	shows(t, served, words...)
+}
+
+func shows(t *testing.T, text string, words ...string) {
+	t.Helper()
+	for _, w := range words {
+		if !strings.Contains(text, w) {
+			t.Errorf("%q is missing:\n%s", w, text)
+		}
+	}
+}
+
+var timestamp = regexp.MustCompile(`20\d\d-\d\d-\d\dT`)
+
+// age moves all times in the objects ten days back, which only etcd allows. Rules that wait before they report something have then
+// all decided, and none does so between two readings.
+func age(t *testing.T, etcd *clientv3.Client) {
+	all, err := etcd.Get(t.Context(), "/registry/", clientv3.WithPrefix())
+	must(t, err)
+	for _, kv := range all.Kvs {
+		data := kv.Value
+		if o, _, err := scheme.Codecs.UniversalDeserializer().Decode(data, nil, nil); err == nil {
+			data, err = json.Marshal(o) // the API server reads both
+			must(t, err)
+		} else if !json.Valid(data) {
+			continue // its own bookkeeping
+		}
+		data = timestamp.ReplaceAllFunc(data, func(day []byte) []byte {
+			const layout = time.DateOnly + "T"
+			at, err := time.Parse(layout, string(day))
+			must(t, err)
+			return at.AddDate(0, 0, -10).AppendFormat(nil, layout)
+		})
+		_, err := etcd.Put(t.Context(), string(kv.Key), string(data), clientv3.WithIgnoreLease())
+		must(t, err)
+	}
+}
+
+// previewed are the kinds of which all objects are previewed.
+var previewed = []string{"Pod", "Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "Job", "CronJob", "Service", "Ingress", "Node", "Namespace",
+	"PersistentVolumeClaim", "PersistentVolume", "ConfigMap", "HorizontalPodAutoscaler", "PodDisruptionBudget", "VirtualMachine"}
+
+// copyOf reads all objects with client-go. It returns an origin with them, and those that are to be previewed.
+func copyOf(t *testing.T, k *cluster.Kube) (to *testorigin.Origin, some []pane.Object) {
+	var known *cluster.Resources
+	testcluster.Eventually(t, patience, "discovery without the metrics API", func() (err error) {
+		known, err = k.ResourcesNow(t.Context())
+		if err == nil && (len(known.Partial) > 0 || slices.ContainsFunc(known.List, func(r cluster.Resource) bool { return r.Group == "metrics.k8s.io" })) {
+			err = errors.New("it is still there")
+		}
+		return err
+	})
+	to = testorigin.New()
+	for _, r := range known.List {
+		list, err := k.Dynamic().Resource(r.GVR()).List(t.Context(), metav1.ListOptions{})
+		must(t, err)
+		var objects []runtime.Object
+		for _, u := range list.Items {
+			o, err := scheme.Scheme.New(r.GVK())
+			if err != nil {
+				o = &u
+			} else {
+				must(t, runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, o))
+			}
+			if objects = append(objects, o); slices.Contains(previewed, r.Kind) {
+				some = append(some, pane.Object{GVR: r.GVR(), Kind: r.Kind, Namespace: u.GetNamespace(), Name: u.GetName(), UID: string(u.GetUID())})
+			}
+		}
+		to.Put(kinds.Discovered(r), objects...)
+	}
+	for _, kind := range previewed {
+		if !slices.ContainsFunc(some, func(o pane.Object) bool { return o.Kind == kind }) {
+			t.Errorf("there is no %s", kind)
+		}
+	}
+	return to, some
+}
+
+// catalog returns the views of an environment whose clock stands still.
+func catalog(t *testing.T, env *views.Env, now time.Time) *views.Catalog {
+	env.Now, env.Patience = func() time.Time { return now }, patience
+	cat := views.NewCatalog(env, app.Views(), "")
+	must(t, cat.WaitForResources(t.Context()))
+	return cat
+}
+
+func printed(t *testing.T, cat *views.Catalog, line string) string {
+	ref, err := cat.Resolve(line, "")
+	must(t, err)
+	return printedRef(t, cat, ref)
+}
+
+func printedRef(t *testing.T, cat *views.Catalog, ref pane.Ref) string {
+	p, err := cat.Pane(ref)
+	must(t, err)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	var out strings.Builder
+	must(t, views.Print(ctx, p, views.WideFormat, &out))
+	return out.String()
+}
+
+// preview returns what a preview shows left of the log, which only an API server has.
+func preview(t *testing.T, cat *views.Catalog, o pane.Object) string {
+	const width = 400
+	p, err := cat.Pane(pane.Ref{View: "preview", Namespace: o.Namespace, Object: o})
+	must(t, err)
+	p.Open()
+	defer p.Close()
+	further, _ := testviews.CarryOut(p.(pane.Starter).Start()).(tea.BatchMsg)
+	for _, cmd := range further {
+		testviews.CarryOut(cmd)
+	}
+	if st := p.State(); st.Phase != feed.Live {
+		t.Errorf("%s %s was not read: %+v", o.Kind, o.Name, st)
+	}
+	lines := strings.Split(testviews.Frame(p, width, 80), "\n")
+	if left, _, ok := strings.Cut(lines[0], "Log of "); ok {
+		for i, l := range lines {
+			lines[i] = strings.TrimRight(ansi.Truncate(l, ansi.StringWidth(left), ""), " ")
+		}
+	}
+	return strings.TrimSpace(strings.Join(lines, "\n"))
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
