@@ -61,10 +61,18 @@ func TestBadInput(t *testing.T) {
 		{"--etcd-endpoints https://127.0.0.1:1 --etcd-cacert " + dir + "/no-ca", 1, []string{"no-ca"}},
 		{"print", 2, []string{"view"}},
 	} {
-		term.Line("clear")
-		term.WaitUntil("a clear screen", func(s string) bool { return strings.TrimSpace(s) == "$" })
-		term.Line(bin + " " + x.args + "; echo exit=$?")
-		screen := term.WaitUntil("an exit code", regexp.MustCompile(`exit=\d`).MatchString)
+		var screen string
+		eventually(t, "fathom "+x.args+" ends by itself", func() error {
+			term.Line("clear")
+			term.WaitUntil("a clear screen", func(s string) bool { return strings.TrimSpace(s) == "$" })
+			term.Line(bin + " " + x.args + "; echo exit=$?")
+			if screen = term.WaitUntil("an exit code", regexp.MustCompile(`exit=\d|─ overview`).MatchString); !strings.Contains(screen, "─ overview") {
+				return nil
+			}
+			term.Keys("C-c") // the first frame waits only so long for a server's refusal, which is late on a busy machine
+			term.WaitUntil("an exit code", regexp.MustCompile(`exit=\d`).MatchString)
+			return fmt.Errorf("it took the screen:\n%s", screen)
+		})
 		lines := strings.Split(strings.TrimSpace(screen), "\n")
 		text := strings.Join(lines, "")
 		if !strings.Contains(screen, fmt.Sprintf("exit=%d", x.code)) {

@@ -249,29 +249,21 @@ func prompt(s *pty.Screen) bool { _, h := s.Size(); return strings.HasPrefix(s.R
 // title is that of the pane: it is the only one.
 func title(s *pty.Screen) string { return s.Row(1) }
 
-// command opens a view.
-func (x *screen) command(line string, see ...string) bool {
+// command opens a view. It asks again if a dialog has opened late and taken the keys, or if a server did not answer in time.
+func (x *screen) command(line string, see ...string) {
 	x.Helper()
 	x.at(":" + line)
-	eventually(x, "the command line", func() error {
+	eventually(x, "the view "+line, func() error {
 		x.send(":")
-		_, err := x.term.Wait(5*time.Second, "a prompt", prompt)
-		if err != nil { // a dialog has opened late, and has taken the key
+		if _, err := x.term.Wait(5*time.Second, "the command line", prompt); err != nil {
 			x.send(pty.Key("esc"))
+			return err
 		}
+		x.send(line + "\r")
+		_, err := x.term.Wait(20*time.Second, fmt.Sprintf("%q", see), func(s *pty.Screen) bool {
+			return !s.Synchronized && !prompt(s) && !slices.ContainsFunc(see, func(text string) bool { return !s.Contains(text) })
+		})
 		return err
-	})
-	x.send(line + "\r")
-	return x.wait("the view "+line, func(s *pty.Screen) bool {
-		if prompt(s) {
-			return false
-		}
-		for _, text := range see {
-			if !s.Contains(text) {
-				return false
-			}
-		}
-		return true
 	})
 }
 

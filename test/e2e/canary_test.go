@@ -124,9 +124,7 @@ func (f *findings) judge(t *testing.T) {
 func (x *screen) objects() {
 	for _, o := range planted {
 		what := o.resource + " " + o.name
-		if !x.list(o.resource, o.scope, o.name) {
-			continue
-		}
+		x.list(o.resource, o.scope, o.name)
 		for _, d := range documents {
 			if x.read(d.key+" on "+what, d.key, d.kind) {
 				x.back(d.kind)
@@ -136,20 +134,18 @@ func (x *screen) objects() {
 }
 
 // list opens a list whose first row is the object.
-func (x *screen) list(resource, scope, name string) bool {
+func (x *screen) list(resource, scope, name string) {
 	row := "▸ " + name
 	if resource == "events" { // a row begins with a time there
 		row = "▸ "
 	}
-	return x.command(fmt.Sprintf("%s %s /%s", resource, scope, name), "─ "+resource, row)
+	x.command(fmt.Sprintf("%s %s /%s", resource, scope, name), "─ "+resource, row)
 }
 
 // logs looks at a log that has tokens in it, and at one that there is not.
 func (x *screen) logs() {
 	for _, key := range []string{"l", "p"} {
-		if !x.list("pods", "canary", "talker") {
-			return
-		}
+		x.list("pods", "canary", "talker")
 		x.at("logs of talker with " + key)
 		x.send(key)
 		x.wait("logs", func(s *pty.Screen) bool { return strings.Contains(title(s), "─ logs") })
@@ -163,9 +159,7 @@ func (x *screen) logs() {
 
 // values looks at the keys of etcd that are not Kubernetes': as values, in their history, and as they are written.
 func (x *screen) values(c *testcluster.Cluster, keys []string) {
-	if !x.command("search "+canary.Prefix, "─ search", "▸", fmt.Sprintf("%d keys in", len(keys))) {
-		return
-	}
+	x.command("search "+canary.Prefix, "─ search", "▸", fmt.Sprintf("%d keys in", len(keys)))
 	for i, k := range keys {
 		if i > 0 {
 			x.send("j")
@@ -196,7 +190,7 @@ func (x *screen) values(c *testcluster.Cluster, keys []string) {
 	}
 	x.at("watch, saved")
 	x.send("s")
-	x.wait("where to save", func(s *pty.Screen) bool { return s.Contains("save to ") })
+	x.wait("where to save", func(s *pty.Screen) bool { return s.Contains("save to fathom-watch-") })
 	x.send("\r") // under the name that is suggested
 	x.wait("the saved file", func(s *pty.Screen) bool { return s.Contains("saved ") })
 }
@@ -221,9 +215,7 @@ func (x *screen) everyKey(half int) {
 			continue
 		}
 		for _, key := range b.Keys {
-			if !x.command(place, "─ ") {
-				return
-			}
+			x.command(place, "─ ")
 			x.settle()
 			x.at(fmt.Sprintf("key %s in %s", key, place))
 			x.send(pty.Key(key))

@@ -45,7 +45,7 @@ func targetsOf(t *testing.T, c *testcluster.Cluster) map[string][]actions.Target
 			t.Fatal(err)
 		}
 	}
-	applied, err := c.KubectlCommand("apply", "-n", namespace(t, c), "-f", "testdata/one-of-each.yaml", "-o", "json").Output()
+	applied, err := c.KubectlCommand("apply", "--validate=false", "-n", namespace(t, c), "-f", "testdata/one-of-each.yaml", "-o", "json").Output()
 	check(err)
 	var each struct {
 		Items []metav1.PartialObjectMetadata

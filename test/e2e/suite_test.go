@@ -22,7 +22,7 @@ import (
 
 var (
 	sandboxes = flag.Int("sandboxes", 2, "how many sandboxes may run at once")
-	seats     = flag.Int("seats", 6, "how many scenarios may use a shared sandbox at once")
+	seats     = flag.Int("seats", 4, "how many scenarios may use a shared sandbox at once")
 	timed     = flag.Bool("timed", false, "run only the scenarios with limits on time, one after the other, and hold them to these; needs an idle machine")
 )
 

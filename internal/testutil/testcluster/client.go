@@ -44,7 +44,7 @@ func (c *Cluster) Kubectl(t testing.TB, args ...string) string {
 // Apply applies a manifest with kubectl.
 func (c *Cluster) Apply(t testing.TB, manifest string) {
 	t.Helper()
-	cmd := c.KubectlCommand("apply", "-f", "-")
+	cmd := c.KubectlCommand("apply", "--validate=false", "-f", "-") // the API server takes seconds to write the schemas for it
 	cmd.Stdin = strings.NewReader(manifest)
 	output(t, cmd)
 }

@@ -2,6 +2,7 @@ package testcluster
 
 import (
 	"bytes"
+	"fmt"
 	"os/exec"
 	"strings"
 	"testing"
@@ -61,14 +62,20 @@ func LastLine(screen string) string { return screen[strings.LastIndexByte(screen
 func prompts(screen string) bool { return strings.HasPrefix(LastLine(screen), ":") }
 
 // Command types a command of fathom after ":", and waits until the texts are on the screen.
+// If fathom gives up on a server that a busy machine holds up, it asks again, as a user would.
 func (x *Terminal) Command(line string, see ...string) {
 	x.t.Helper()
-	x.Type(":")
-	x.WaitUntil("a prompt", prompts)
-	x.Line(line)
-	x.WaitUntil("no prompt after :"+line, func(s string) bool { return !prompts(s) }) // what is typed may contain the texts
-	if len(see) > 0 {
-		x.WaitFor(see...)
+	for tries := 3; ; tries-- {
+		x.Type(":")
+		x.WaitUntil("a prompt", prompts)
+		x.Line(line)
+		s := x.WaitUntil(fmt.Sprintf("%q after :%s", see, line), func(s string) bool {
+			// The command line may contain the texts.
+			return !prompts(s) && (containsAll(s, see) || tries > 0 && strings.Contains(s, "✗") && strings.Contains(s, "no answer within"))
+		})
+		if containsAll(s, see) {
+			return
+		}
 	}
 }
 

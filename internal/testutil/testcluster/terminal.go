@@ -115,14 +115,11 @@ func (x *Terminal) Resize(w, h int) {
 // WaitFor waits until all texts are on the screen, and returns the screen.
 func (x *Terminal) WaitFor(texts ...string) string {
 	x.t.Helper()
-	return x.WaitUntil(fmt.Sprintf("%q on the screen", texts), func(s string) bool {
-		for _, t := range texts {
-			if !strings.Contains(s, t) {
-				return false
-			}
-		}
-		return true
-	})
+	return x.WaitUntil(fmt.Sprintf("%q on the screen", texts), func(s string) bool { return containsAll(s, texts) })
+}
+
+func containsAll(s string, texts []string) bool {
+	return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(s, text) })
 }
 
 // WaitGone waits until a text is no longer on the screen.
