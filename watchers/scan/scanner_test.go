@@ -24,6 +24,7 @@ type kindsOnly struct {
 	watchers.Origin
 	kinds []string
 	down  *atomic.Bool // nil: it always answers
+	gone  *atomic.Bool // the first kind no longer exists; may be nil
 }
 
 func (o kindsOnly) Resources(context.Context) (*cluster.Resources, error) {
@@ -33,6 +34,9 @@ func (o kindsOnly) Resources(context.Context) (*cluster.Resources, error) {
 	all := &cluster.Resources{Partial: []cluster.GroupFailure{{GroupVersion: "custom.example.com/v1"}}}
 	for _, name := range o.kinds {
 		all.List = append(all.List, cluster.Resource{Name: name})
+	}
+	if o.gone != nil && o.gone.Load() {
+		all.List = all.List[1:]
 	}
 	return all, nil
 }
@@ -102,20 +106,20 @@ func TestScanner(t *testing.T) {
 // A result stays while its kind cannot be read, and goes with its kind.
 func TestResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o, scans := kindsOnly{kinds: []string{"widgets"}}, 0
-		s := &scan.Scanner[int]{Hub: o.hub(t), Scan: func(context.Context, cluster.Resource) (int, error) {
-			if scans++; scans > 1 {
-				return scans, errors.New("no answer")
+		o, scans := kindsOnly{kinds: []string{"widgets", "gadgets"}, gone: &atomic.Bool{}}, &atomic.Int32{}
+		s := &scan.Scanner[int32]{Hub: o.hub(t), Scan: func(context.Context, cluster.Resource) (int32, error) {
+			if n := scans.Add(1); n > 1 {
+				return n, errors.New("no answer")
 			}
-			return scans, nil
+			return 1, nil
 		}}
 		began := time.Now()
 		owner(t).Go("scanner", func(ctx context.Context) { s.Run(ctx, func() {}) })
 		pass(90 * time.Second)
-		if r := s.Results()["widgets"]; scans != 2 || r.Found != 1 || !r.At.Equal(began) || !slices.Contains(s.Progress().Unread, "widgets") {
-			t.Errorf("after %d scans: %+v, %+v", scans, r, s.Progress())
+		if r := s.Results()["widgets"]; scans.Load() != 4 || r.Found != 1 || !r.At.Equal(began) || !slices.Contains(s.Progress().Unread, "widgets") {
+			t.Errorf("after %d scans: %+v, %+v", scans.Load(), r, s.Progress())
 		}
-		o.kinds[0] = "gadgets"
+		o.gone.Store(true)
 		pass(time.Minute)
 		if _, kept := s.Results()["widgets"]; kept {
 			t.Error("a kind that is gone still has a result")
