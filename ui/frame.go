@@ -19,8 +19,7 @@ import (
 
 // drawFrame draws the whole screen to the canvas.
 func (m *Model) drawFrame() {
-	m.canvas.Resize(m.w, m.h)
-	m.canvas.Clear()
+	m.canvas.Resize(m.w, m.h) // this also clears it
 	a := m.canvas.Area()
 	if m.small() {
 		m.tooSmall(a)

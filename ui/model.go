@@ -132,10 +132,7 @@ func New(o Options) *Model {
 
 // Init implements tea.Model.
 func (m *Model) Init() tea.Cmd {
-	cmds := []tea.Cmd{m.tick()}
-	if m.o.Begin != nil {
-		cmds = append(cmds, m.o.Begin)
-	}
+	cmds := []tea.Cmd{m.tick(), m.o.Begin}
 	for i, r := range m.o.Start[:min(len(m.o.Start), 2)] {
 		m.slots = append(m.slots, &slot{})
 		cmds = append(cmds, m.openIn(i, r, true))
@@ -187,13 +184,7 @@ func (m *Model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	if chain, ok := msg.(tickMsg); ok {
 		return m, m.ticked(uint64(chain))
 	}
-	cmd = m.update(msg)
-	for _, more := range []tea.Cmd{m.stirred(), m.follow()} {
-		if more != nil {
-			cmd = tea.Batch(cmd, more)
-		}
-	}
-	return m, cmd
+	return m, tea.Batch(m.update(msg), m.stirred(), m.follow())
 }
 
 func (m *Model) ticked(chain uint64) tea.Cmd {
@@ -205,18 +196,13 @@ func (m *Model) ticked(chain uint64) tea.Cmd {
 		m.quiet = 0
 	}
 	m.trim()
-	cmd := m.tick()
-	if more := m.follow(); more != nil {
-		cmd = tea.Batch(cmd, more)
-	}
+	cmds := []tea.Cmd{m.tick(), m.follow()}
 	for _, p := range m.visible() {
 		if f, ok := p.(pane.Follower); ok {
-			if more := f.Follow(); more != nil {
-				cmd = tea.Batch(cmd, more)
-			}
+			cmds = append(cmds, f.Follow())
 		}
 	}
-	return cmd
+	return tea.Batch(cmds...)
 }
 
 func (m *Model) update(msg tea.Msg) tea.Cmd {
@@ -367,13 +353,8 @@ func (m *Model) await(cmd tea.Cmd) tea.Cmd {
 	cmds := []tea.Cmd{cmd}
 	for _, p := range m.visible() {
 		if a, ok := p.(pane.Awaiter); ok {
-			if c := a.Await(); c != nil {
-				cmds = append(cmds, c)
-			}
+			cmds = append(cmds, a.Await())
 		}
-	}
-	if len(cmds) == 1 {
-		return cmd
 	}
 	return tea.Batch(cmds...)
 }

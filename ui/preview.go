@@ -70,9 +70,7 @@ func (m *Model) follow() tea.Cmd {
 			s.preview.close()
 			continue
 		}
-		if more := m.followIn(&s.preview, p); more != nil {
-			cmd = tea.Batch(cmd, more)
-		}
+		cmd = tea.Batch(cmd, m.followIn(&s.preview, p))
 	}
 	return cmd
 }
