@@ -235,10 +235,7 @@ var ownCommands = map[string]func(*Model) tea.Cmd{
 	"help": (*Model).help, "?": (*Model).help,
 	"split":  func(m *Model) tea.Cmd { return m.split(true) },
 	"vsplit": func(m *Model) tea.Cmd { return m.split(false) },
-}
-
-func init() { // these refer to ownCommands themselves
-	ownCommands["theme"] = func(m *Model) tea.Cmd { return m.askCommand("theme ") }
+	"theme":  func(m *Model) tea.Cmd { return m.askCommand("theme ") },
 }
 
 // completeOwn returns the commands of the screen that begin with a line and take an argument.
@@ -306,42 +303,4 @@ func (m *Model) command(line string, failed func(error)) tea.Cmd {
 		m.choose(r.Namespace)
 		return tea.Batch(m.open(r), missing), nil
 	}, failed)
-}
-
-func (m *Model) click(e tea.Mouse) tea.Cmd {
-	if m.overlay != nil || m.prompt != nil || m.small() || e.Button != tea.MouseLeft {
-		return nil
-	}
-	for i, s := range m.slots {
-		if !s.inner.Contains(e.X, e.Y) {
-			continue
-		}
-		m.focus, m.left = i, false
-		if c, ok := s.top().(pane.Clicker); ok {
-			return c.Click(e.X-s.inner.X, e.Y-s.inner.Y)
-		}
-	}
-	return nil
-}
-
-// wheel scrolls the pane under the mouse pointer by three rows.
-func (m *Model) wheel(e tea.Mouse) tea.Cmd {
-	if m.overlay != nil || m.prompt != nil || m.small() {
-		return nil
-	}
-	lines, in := 3, keymap.Down
-	if e.Button == tea.MouseWheelUp {
-		lines, in = -3, keymap.Up
-	}
-	for _, s := range m.slots {
-		p := s.top()
-		if p == nil || !s.inner.Contains(e.X, e.Y) {
-			continue
-		}
-		if w, ok := p.(pane.Wheeler); ok {
-			return w.Wheel(lines)
-		}
-		return tea.Batch(p.Do(in), p.Do(in), p.Do(in))
-	}
-	return nil
 }

@@ -235,6 +235,8 @@ func (m *Model) update(msg tea.Msg) tea.Cmd {
 		} else if t := m.terminal(); t != nil {
 			t.Paste(msg.Content)
 		}
+	case tea.MouseClickMsg:
+		return m.await(m.mouse(msg))
 	case tea.MouseMsg:
 		return m.mouse(msg)
 	case pane.PaneMsg:

@@ -62,44 +62,56 @@ func (m *Model) passOn(k tea.KeyPressMsg) bool {
 	return true
 }
 
-// mouse handles an event of the mouse. If the program in a terminal handles the mouse, it receives the event.
+// mouse passes an event of the mouse to the pane under the pointer. A program in a terminal comes first, if it handles the mouse.
 func (m *Model) mouse(msg tea.MouseMsg) tea.Cmd {
-	e := msg.Mouse()
-	if _, ok := msg.(tea.MouseClickMsg); ok {
+	e := uv.Mouse(msg.Mouse())
+	_, click := msg.(tea.MouseClickMsg)
+	if click {
 		m.typed = time.Time{}
 	}
-	if m.overlay == nil && m.prompt == nil && !m.small() {
-		for i, s := range m.slots {
-			t, ok := s.top().(pane.Terminal)
-			if !ok || !t.Typing() || !s.inner.Contains(e.X, e.Y) {
-				continue
-			}
-			at := uv.Mouse(e)
-			at.X, at.Y = e.X-s.inner.X, e.Y-s.inner.Y
-			var event uv.MouseEvent
-			switch msg.(type) {
-			case tea.MouseClickMsg:
-				m.focus, m.left = i, false
-				event = uv.MouseClickEvent(at)
-			case tea.MouseReleaseMsg:
-				event = uv.MouseReleaseEvent(at)
-			case tea.MouseMotionMsg:
-				event = uv.MouseMotionEvent(at)
-			default:
-				event = uv.MouseWheelEvent(at)
-			}
-			if t.Mouse(event) {
-				return nil
-			}
+	i := slices.IndexFunc(m.slots, func(s *slot) bool { return s.inner.Contains(e.X, e.Y) })
+	if i < 0 || m.slots[i].top() == nil || m.overlay != nil || m.prompt != nil || m.small() {
+		return nil
+	}
+	p, inner := m.slots[i].top(), m.slots[i].inner
+	e.X, e.Y = e.X-inner.X, e.Y-inner.Y
+	if t, ok := p.(pane.Terminal); ok && t.Typing() {
+		var event uv.MouseEvent = uv.MouseWheelEvent(e)
+		switch msg.(type) {
+		case tea.MouseClickMsg:
+			m.focus, m.left = i, false
+			event = uv.MouseClickEvent(e)
+		case tea.MouseReleaseMsg:
+			event = uv.MouseReleaseEvent(e)
+		case tea.MouseMotionMsg:
+			event = uv.MouseMotionEvent(e)
+		}
+		if t.Mouse(event) {
+			return nil
 		}
 	}
-	switch msg.(type) {
-	case tea.MouseClickMsg:
-		return m.await(m.click(e))
-	case tea.MouseWheelMsg:
-		return m.wheel(e)
+	if _, ok := msg.(tea.MouseWheelMsg); ok {
+		return wheel(p, e.Button)
+	}
+	if click && e.Button == tea.MouseLeft {
+		m.focus, m.left = i, false
+		if c, ok := p.(pane.Clicker); ok {
+			return c.Click(e.X, e.Y)
+		}
 	}
 	return nil
+}
+
+// wheel scrolls a pane by three rows.
+func wheel(p pane.Pane, button tea.MouseButton) tea.Cmd {
+	lines, in := 3, keymap.Down
+	if button == tea.MouseWheelUp {
+		lines, in = -3, keymap.Up
+	}
+	if w, ok := p.(pane.Wheeler); ok {
+		return w.Wheel(lines)
+	}
+	return tea.Batch(p.Do(in), p.Do(in), p.Do(in))
 }
 
 // over goes back from a pane that has nothing more to show, wherever it is visible.
