@@ -5,34 +5,9 @@ import (
 	"bytes"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 )
-
-// Age formats a duration like kubectl, with up to two units: 45s, 12m, 3h12m, 5d2h, 200d.
-func Age(d time.Duration) string {
-	switch s := int64(d / time.Second); {
-	case s < -1:
-		return "<future>"
-	case s < 0:
-		return "0s"
-	case s < 120:
-		return fmt.Sprintf("%ds", s)
-	case s < 600:
-		return two(s/60, "m", s%60, "s")
-	case s < 3*3600:
-		return fmt.Sprintf("%dm", s/60)
-	case s < 8*3600:
-		return two(s/3600, "h", s%3600/60, "m")
-	case s < 2*86400:
-		return fmt.Sprintf("%dh", s/3600)
-	case s < 8*86400:
-		return two(s/86400, "d", s%86400/3600, "h")
-	case s < 2*365*86400:
-		return fmt.Sprintf("%dd", s/86400)
-	default:
-		return two(s/(365*86400), "y", s%(365*86400)/86400, "d")
-	}
-}
 
 // Clock formats a time in the local time zone, with the date unless it is today.
 func Clock(t time.Time) string {
@@ -41,13 +16,6 @@ func Clock(t time.Time) string {
 		return t.Format("2006-01-02 15:04:05")
 	}
 	return t.Format("15:04:05")
-}
-
-func two(a int64, ua string, b int64, ub string) string {
-	if b == 0 {
-		return fmt.Sprintf("%d%s", a, ua)
-	}
-	return fmt.Sprintf("%d%s%d%s", a, ua, b, ub)
 }
 
 // Count formats a number with separators between thousands: 50,001.
@@ -103,4 +71,27 @@ func AppendCPU(b []byte, milli int64) []byte {
 	default:
 		return bytes.TrimSuffix(strconv.AppendFloat(b, float64(milli)/1000, 'f', 1, 64), []byte(".0"))
 	}
+}
+
+func Plural(n int, what string) string {
+	if n == 1 {
+		return "1 " + what
+	}
+	return Count(n) + " " + what + "s"
+}
+
+// IsAre is like Plural, followed by the verb: "1 pod is", "3 pods are".
+func IsAre(n int, what string) string {
+	if n == 1 {
+		return "1 " + what + " is"
+	}
+	return Plural(n, what) + " are"
+}
+
+// Some lists the first names, and says how many there are beyond them: "a, b and 3 more".
+func Some(names []string, most int) string {
+	if n := len(names) - most; n > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), n)
+	}
+	return strings.Join(names, ", ")
 }
