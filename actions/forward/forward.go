@@ -54,9 +54,7 @@ func New(g *run.Group, c *cluster.Cluster) *Forwards {
 			}
 			return look(ctx, k, t)
 		},
-		dial: func(ctx context.Context, namespace, pod, auditID string) (httpstream.Connection, error) {
-			return k.Forward(ctx, namespace, pod, auditID)
-		},
+		dial: k.Forward,
 		uid: func(ctx context.Context, namespace string) (string, error) {
 			ns, err := k.Typed().CoreV1().Namespaces().Get(ctx, namespace, metav1.GetOptions{})
 			if err != nil {

@@ -21,6 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
+	"k8s.io/utils/ptr"
 
 	"fathom/cluster"
 )
@@ -395,19 +396,14 @@ func ofSlice(o *discoveryv1.EndpointSlice) []candidate {
 	ports := map[string]int32{}
 	for _, p := range o.Ports {
 		if p.Port != nil {
-			name := ""
-			if p.Name != nil {
-				name = *p.Name
-			}
-			ports[name] = *p.Port
+			ports[ptr.Deref(p.Name, "")] = *p.Port
 		}
 	}
-	is := func(b *bool, unknown bool) bool { return b == nil && unknown || b != nil && *b }
 	var all []candidate
 	for _, e := range o.Endpoints {
 		if e.TargetRef != nil && e.TargetRef.Kind == "Pod" {
-			serving := is(e.Conditions.Serving, is(e.Conditions.Ready, true))
-			all = append(all, candidate{pod: e.TargetRef.Name, fitness: fit(serving, is(e.Conditions.Terminating, false)), ports: ports})
+			serving := ptr.Deref(e.Conditions.Serving, ptr.Deref(e.Conditions.Ready, true))
+			all = append(all, candidate{pod: e.TargetRef.Name, fitness: fit(serving, ptr.Deref(e.Conditions.Terminating, false)), ports: ports})
 		}
 	}
 	return all

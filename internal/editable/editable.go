@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"strings"
 
+	"fathom/internal/diff/edits"
 	"fathom/internal/mask"
 )
 
@@ -80,19 +81,10 @@ func Template(text string, full map[string]any, write func(map[string]any) ([]by
 // path.
 func sameIdentity(edited, was map[string]any) error {
 	for _, path := range [][]string{{"apiVersion"}, {"kind"}, {"metadata", "name"}, {"metadata", "namespace"}, {"metadata", "uid"}} {
-		a, b := at(edited, path), at(was, path)
+		a, b := edits.At(edited, path), edits.At(was, path)
 		if !reflect.DeepEqual(a, b) {
 			return fmt.Errorf("%s is %v and must stay %v: it names the object, or is what others refer to", strings.Join(path, "."), a, b)
 		}
 	}
 	return nil
-}
-
-func at(m map[string]any, path []string) any {
-	var v any = m
-	for _, p := range path {
-		m, _ := v.(map[string]any)
-		v = m[p]
-	}
-	return v
 }
