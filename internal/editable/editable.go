@@ -4,6 +4,8 @@
 package editable
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -11,6 +13,7 @@ import (
 
 	"fathom/internal/diff/edits"
 	"fathom/internal/mask"
+	"fathom/internal/yamltext"
 )
 
 // Value is a value in the form of an editable text.
@@ -87,4 +90,25 @@ func sameIdentity(edited, was map[string]any) error {
 		}
 	}
 	return nil
+}
+
+// ParseYAML parses one document as kubectl does, into maps, lists and scalars. Numbers are json.Number.
+func ParseYAML(text string) (v any, err error) {
+	for doc, err := range yamltext.Documents([]byte(text)) {
+		if err != nil {
+			return nil, err
+		}
+		if v != nil {
+			return nil, &yamltext.Error{Line: doc.Line, Reason: "a second document begins here, and there can be only one"}
+		}
+		dec := json.NewDecoder(bytes.NewReader(doc.JSON))
+		dec.UseNumber()
+		if err := dec.Decode(&v); err != nil {
+			return nil, err
+		}
+	}
+	if v == nil {
+		return nil, errors.New("there is nothing in it")
+	}
+	return v, nil
 }
