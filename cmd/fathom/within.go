@@ -30,12 +30,10 @@ func within(ctx context.Context, timeout, overtime time.Duration, command func(c
 			return err
 		case <-ctx.Done():
 		}
-		t := time.NewTimer(overtime)
-		defer t.Stop()
 		select {
 		case err := <-done:
 			return err
-		case <-t.C:
+		case <-time.After(overtime):
 			return fmt.Errorf("no answer within %v, and a request could not be cancelled", timeout)
 		}
 	})

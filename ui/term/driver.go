@@ -70,15 +70,10 @@ func (d driver) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	case tea.WindowSizeMsg:
 		// Messages can overtake each other, so ask the terminal for its size.
 		w, h := d.s.size()
-		if w != msg.Width || h != msg.Height {
-			msg = tea.WindowSizeMsg{Width: w, Height: h}
-		}
 		d.s.anew(func() { d.s.paint.resize(w, h) })
-		_, cmd := d.m.Update(msg)
-		return d, cmd
+		return d.tell(tea.WindowSizeMsg{Width: w, Height: h})
 	}
-	_, cmd := d.m.Update(msg)
-	return d, cmd
+	return d.tell(msg)
 }
 
 // tell passes a message to the model, unless it is nil.

@@ -74,11 +74,9 @@ func (k *keeper) end() {
 	}
 	_ = debug.SetCrashOutput(nil, debug.CrashOptions{})
 	_ = k.pipe.Close()
-	t := time.NewTimer(patience / 4)
-	defer t.Stop()
 	select {
 	case <-k.done:
-	case <-t.C: // it will exit without us
+	case <-time.After(patience / 4): // it will exit without us
 	}
 }
 

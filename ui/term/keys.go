@@ -80,10 +80,8 @@ func (s *Screen) listen() (err error) {
 // d.
 func (k *keys) stop(d time.Duration) {
 	_ = k.end.Close()
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
 	case <-k.done:
-	case <-t.C:
+	case <-time.After(d):
 	}
 }

@@ -188,11 +188,9 @@ func (o *output) finish(last string, d time.Duration) bool {
 	o.stop = true
 	o.mu.Unlock()
 	run.Wake(o.wake)
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
 	case <-o.done:
-	case <-t.C: // blocked in a write
+	case <-time.After(d): // blocked in a write
 		discardOutput(o.fd)
 	}
 	o.mu.Lock()

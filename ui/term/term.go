@@ -196,12 +196,10 @@ func (s *Screen) End(e *Ended) {
 
 // force restores the terminal and exits if the orderly shutdown takes too long.
 func (s *Screen) force(e *Ended) {
-	t := time.NewTimer(patience)
-	defer t.Stop()
 	select {
 	case <-s.done:
 		return
-	case <-t.C:
+	case <-time.After(patience):
 	}
 	if !s.gone.Load() {
 		s.restore("fathom: " + e.Why + "\r\n")
