@@ -8,21 +8,16 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"fathom/internal/config/settings"
+	"fathom/internal/diff/edits"
 )
 
 // skinColors says which colours of a skin fathom uses for what. The first one that the skin has counts.
-func skinColors(t *settings.Theme) []struct {
-	to   *settings.Text
-	from string
-} {
-	return []struct {
-		to   *settings.Text
-		from string
-	}{
-		{&t.Background, "body.bgColor"}, {&t.Text, "body.fgColor"}, {&t.Faint, "frame.status.completedColor"}, {&t.Border, "frame.border.fgColor"},
-		{&t.Accent, "frame.menu.keyColor frame.title.fgColor"}, {&t.Good, "frame.status.newColor"}, {&t.Info, "frame.status.addColor"},
-		{&t.Warn, "frame.status.pendingColor frame.status.highlightColor"}, {&t.Bad, "frame.status.errorColor"}, {&t.Pending, "frame.status.modifyColor"},
-		{&t.Cursor, "views.table.cursorBgColor"},
+func skinColors(t *settings.Theme) map[*settings.Text]string {
+	return map[*settings.Text]string{
+		&t.Background: "body.bgColor", &t.Text: "body.fgColor", &t.Faint: "frame.status.completedColor", &t.Border: "frame.border.fgColor",
+		&t.Accent: "frame.menu.keyColor frame.title.fgColor", &t.Good: "frame.status.newColor", &t.Info: "frame.status.addColor",
+		&t.Warn: "frame.status.pendingColor frame.status.highlightColor", &t.Bad: "frame.status.errorColor", &t.Pending: "frame.status.modifyColor",
+		&t.Cursor: "views.table.cursorBgColor",
 	}
 }
 
@@ -36,9 +31,10 @@ func (f *Files) skins(file string, n *yaml.Node) (string, error) {
 	}
 	name := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 	to := settings.Entry[settings.Theme]{Name: name}
-	for _, c := range skinColors(&to.Value) {
-		for path := range strings.FieldsSeq(c.from) {
-			c.to.Value = cmp.Or(c.to.Value, colorAt(all.Skin, path))
+	for into, from := range skinColors(&to.Value) {
+		for path := range strings.FieldsSeq(from) {
+			color, _ := edits.At(all.Skin, strings.Split(path, ".")).(string)
+			into.Value = cmp.Or(into.Value, color)
 		}
 	}
 	if to.Value.Cursor.Value == to.Value.Background.Value { // such a cursor shows by its text only
@@ -46,13 +42,4 @@ func (f *Files) skins(file string, n *yaml.Node) (string, error) {
 	}
 	f.Skins = append(f.Skins, to)
 	return "theme " + name, nil
-}
-
-func colorAt(in any, path string) string {
-	for step := range strings.SplitSeq(path, ".") {
-		m, _ := in.(map[string]any)
-		in = m[step]
-	}
-	s, _ := in.(string)
-	return s
 }
