@@ -133,6 +133,8 @@ func TestLastSearchDoesNotWait(t *testing.T) {
 			<-time.After(3 * time.Second)
 			return false, nil
 		}
+		ctx, discovered := context.WithCancel(t.Context())
+		s.Run(ctx, discovered) // otherwise the first search may begin before the kinds are known
 		list := scan.Analyze(owner(t), &podFinder{takes: time.Second}, s).Feed(feed.Query{})
 		pass(2 * time.Second)
 		if st := list.Snapshot().State; st.Doing != "0/1 kinds" {
