@@ -149,6 +149,9 @@ func (e *Env) Overdue(ctx context.Context) error {
 	return fmt.Errorf("%s takes longer than %v, so it was given up", what, e.patience().Round(time.Second))
 }
 
+// Then is the result of a job as what the pane does with it. Lists and documents call it in Update.
+type Then func() tea.Cmd
+
 // Reads are jobs of a pane of which only the newest counts, and only one runs at a time. The pane must call Stop when it is closed. The zero
 // value is ready to use.
 type Reads struct {

@@ -92,9 +92,6 @@ type lines struct {
 	each []string
 }
 
-// searchOn is the message that continues a search.
-type searchOn struct{}
-
 func New(env *views.Env, r pane.Ref, paint func(string) []draw.Span, read func(context.Context, string) (Page, error)) *Document {
 	return &Document{Env: env, Opened: r, view: text.NewView(env.Theme), read: read, paint: paint}
 }
@@ -209,10 +206,8 @@ func (d *Document) late(err error) error {
 
 // Update implements Updater.
 func (d *Document) Update(msg any) tea.Cmd {
-	if _, ok := msg.(searchOn); ok {
-		d.looking = false
-		d.view.SearchOn()
-		return d.Await()
+	if then, ok := msg.(views.Then); ok {
+		return then()
 	}
 	r, ok := msg.(docRead)
 	if !ok || r.seq != d.seq {
@@ -259,7 +254,13 @@ func (d *Document) Await() tea.Cmd {
 		return nil
 	}
 	d.looking = true
-	return func() tea.Msg { return pane.PaneMsg{To: d, Msg: searchOn{}} }
+	return views.Send(pane.PaneMsg{To: d, Msg: views.Then(d.searchOn)})
+}
+
+func (d *Document) searchOn() tea.Cmd {
+	d.looking = false
+	d.view.SearchOn()
+	return d.Await()
 }
 
 func (d *Document) show(l lines) {

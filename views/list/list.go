@@ -261,6 +261,9 @@ type listRead struct {
 
 // Update implements Updater.
 func (p *Pane) Update(msg any) tea.Cmd {
+	if then, ok := msg.(views.Then); ok {
+		return then()
+	}
 	m, ok := msg.(listRead)
 	if !ok {
 		return nil

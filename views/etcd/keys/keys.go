@@ -177,8 +177,8 @@ func (p *keyTree) ReadAll() tea.Cmd {
 // Update implements Updater.
 func (p *keyTree) Update(msg any) tea.Cmd {
 	switch m := msg.(type) {
-	case caughtUp:
-		return p.Refresh()
+	case views.Then:
+		return m()
 	case detail.Read:
 		p.preview.Take(m, p.leaf().Key)
 		return p.look()

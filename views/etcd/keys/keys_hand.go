@@ -94,7 +94,7 @@ func (p *keyTree) Acted(outs []actions.Outcome) tea.Cmd {
 	if !touched(outs, "") {
 		return nil
 	}
-	return catchUp(p.env, p, p.keys.CatchUp)
+	return catchUp(p.env, p, p.keys.CatchUp, p.Refresh)
 }
 
 // touched reports whether a key has or may have been changed. The empty key means any.

@@ -117,14 +117,11 @@ func getKey(ctx context.Context, get func(context.Context, string) (keys.KV, err
 	return get(ctx, key)
 }
 
-// caughtUp is the message that the member has received the last write.
-type caughtUp struct{}
-
 // catchUp lets a pane read a recent write. A follower may receive it later.
-func catchUp(e *views.Env, p pane.Pane, wait func(context.Context)) tea.Cmd {
+func catchUp(e *views.Env, p pane.Pane, wait func(context.Context), read views.Then) tea.Cmd {
 	return e.Go(views.Job{What: "reading what was written", For: p}, func(ctx context.Context) tea.Msg {
 		wait(ctx)
-		return caughtUp{}
+		return read
 	})
 }
 

@@ -156,15 +156,7 @@ func (p *leases) Acted(outs []actions.Outcome) tea.Cmd {
 	if p.source == nil || !touched(outs, "") {
 		return nil
 	}
-	return catchUp(p.Env, p, p.source.CatchUp)
-}
-
-// Update implements Updater.
-func (p *leases) Update(msg any) tea.Cmd {
-	if _, ok := msg.(caughtUp); ok {
-		return p.Refresh()
-	}
-	return nil
+	return catchUp(p.Env, p, p.source.CatchUp, p.Refresh)
 }
 
 // look tells the source which leases are on screen.

@@ -182,6 +182,3 @@ func scanError(err error) string {
 	}
 	return err.Error() + "; Ctrl-R tries again"
 }
-
-// answered is the result of a read, as a change to its pane.
-type answered func()

@@ -106,20 +106,13 @@ func (p *space) Start() tea.Cmd {
 	reader := keys.NewReader(p.Env.Cluster.Etcd())
 	return p.Env.Go(views.Job{What: "counting keys", For: p}, func(ctx context.Context) tea.Msg {
 		n, _, err := reader.Count(ctx, p.prefix)
-		return answered(func() {
+		return views.Then(func() tea.Cmd {
 			if p.err = err; err == nil {
 				p.plan = &spacePlan{n, p.Env.Now()}
 			}
+			return nil
 		})
 	})
-}
-
-// Update implements Updater.
-func (p *space) Update(msg any) tea.Cmd {
-	if change, ok := msg.(answered); ok {
-		change()
-	}
-	return nil
 }
 
 // Refresh implements Refresher. It does not start a scan, which has its own key.

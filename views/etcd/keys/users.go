@@ -89,21 +89,13 @@ func (p *users) Start() tea.Cmd { return p.Refresh() }
 func (p *users) Refresh() tea.Cmd {
 	return p.Env.Go(views.Job{What: "looking whether authentication is on", For: p}, func(ctx context.Context) tea.Msg {
 		g, err := p.keys.AuthGuess(ctx)
-		return answered(func() {
+		return views.Then(func() tea.Cmd {
 			if p.err = err; err == nil {
 				p.guess, p.at = g, p.Env.Now()
 			}
+			return nil
 		})
 	})
-}
-
-// Update implements Updater.
-func (p *users) Update(msg any) tea.Cmd {
-	if change, ok := msg.(answered); ok {
-		change()
-	}
-	p.Sync()
-	return nil
 }
 
 // refused says why users cannot be read. It is empty if they can.
@@ -125,11 +117,13 @@ func (p *users) propose(what string, read func(context.Context) (proposals int, 
 	p.asking = what
 	return p.Env.Go(views.Job{What: what, For: p}, func(ctx context.Context) tea.Msg {
 		proposals, show, err := read(ctx)
-		return answered(func() {
+		return views.Then(func() tea.Cmd {
 			p.asking, p.failed = "", err
 			if p.spent += proposals; err == nil {
 				show()
+				p.Sync()
 			}
+			return nil
 		})
 	})
 }

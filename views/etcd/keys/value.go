@@ -225,15 +225,7 @@ func (p *value) Acted(outs []actions.Outcome) tea.Cmd {
 	if !touched(outs, p.key()) {
 		return nil
 	}
-	return catchUp(p.Env, p, p.keys.CatchUp)
-}
-
-// Update implements Updater.
-func (p *value) Update(msg any) tea.Cmd {
-	if _, ok := msg.(caughtUp); ok {
-		return p.Refresh()
-	}
-	return p.Document.Update(msg)
+	return catchUp(p.Env, p, p.keys.CatchUp, p.Refresh)
 }
 
 // drift says that an object is not stored in the version that the API server prefers for its group. It is empty if it is, or if that is
