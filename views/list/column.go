@@ -8,11 +8,13 @@ import (
 
 	"fathom/analysis/finding"
 	"fathom/internal/figure"
+	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/table"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Column is a column of a list: how it is drawn, printed, sorted and named in JSON.
@@ -366,3 +368,35 @@ func Blank[R feed.Row](c Column, in func(R) bool) Column {
 func Decimal[R feed.Row](title, key string, f func(R) int64) Column {
 	return Amount(title, key, f, func(b []byte, n int64) []byte { return strconv.AppendInt(b, n, 10) })
 }
+
+// listSource gives the table the visible cells of a snapshot.
+type listSource struct {
+	p *Pane
+	s *feed.Snapshot
+}
+
+func (s listSource) Len() int                   { return s.s.Len() }
+func (s listSource) ID(i int) string            { return s.s.Row(i).ID() }
+func (s listSource) Find(id string) (int, bool) { return s.s.Find(id) }
+func (s listSource) Leaving(i int) bool {
+	p, ok := s.s.Row(i).(*kinds.PodRow) // other objects are deleted at once, as a rule
+	return ok && p.Class == kinds.PodTerminating
+}
+func (s listSource) Cell(i, col int) table.Cell {
+	row, now := s.s.Row(i), s.p.Env.Now()
+	text, style := s.p.cols[col].Cell(row, now)
+	if s.p.rules >= 0 && s.p.rules != col {
+		switch _, of := s.p.cols[s.p.rules].Cell(row, now); of {
+		case theme.Dim, theme.Gone:
+			style = of
+		case theme.Bad:
+			if style == theme.Default || style == theme.Strong {
+				style = of
+			}
+		}
+	}
+	return table.Cell{Text: safe.Bounded(text, MaxCell), Style: style}
+}
+
+// MaxCell limits the text of a cell before its width is computed.
+const MaxCell = 512
