@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -216,5 +217,13 @@ func TestPluginPolicyOfKuberc(t *testing.T) {
 		if want == "" && (err != nil || runs() != 1) || want != "" && (err == nil || !strings.Contains(err.Error(), want) || runs() > 0) {
 			t.Errorf("%q: %v after %d runs, want %q", policy, err, runs(), want)
 		}
+	}
+}
+
+// os/exec copies a program's output with io.Copy, which prefers ReadFrom to Write.
+func TestPluginAnswerIsLimited(t *testing.T) {
+	answer := &pluginAnswer{max: 10}
+	if _, err := io.Copy(answer, io.LimitReader(strings.NewReader(strings.Repeat("x", 11)), 11)); err == nil {
+		t.Errorf("%d bytes were accepted, with a limit of 10", answer.buf.Len())
 	}
 }

@@ -124,7 +124,7 @@ func (r *pluginRun) exec(owner context.Context, log io.Writer) (*pluginCreds, er
 	case err != nil && !errors.Is(err, exec.ErrWaitDelay):
 		return nil, fail("could not be run: %v", err)
 	}
-	c, err := parseCredentials(answer.Bytes(), r.conf.APIVersion)
+	c, err := parseCredentials(answer.buf.Bytes(), r.conf.APIVersion)
 	if err != nil {
 		return nil, fail("gave an answer that cannot be used: %v%s", err, r.said.quote())
 	}
@@ -227,16 +227,16 @@ func (s *said) quote() string {
 
 // pluginAnswer is a buffer that accepts no more than max bytes.
 type pluginAnswer struct {
-	bytes.Buffer
+	buf bytes.Buffer // not embedded: io.Copy would use its ReadFrom, which has no limit
 	max int
 }
 
 // Write implements io.Writer.
 func (b *pluginAnswer) Write(p []byte) (int, error) {
-	if b.Len()+len(p) > b.max {
+	if b.buf.Len()+len(p) > b.max {
 		return 0, errors.New("too long")
 	}
-	return b.Buffer.Write(p)
+	return b.buf.Write(p)
 }
 
 // allowedPlugin returns an error if kubectl's preferences (kuberc) do not allow a credential plugin. client-go checks

@@ -168,12 +168,12 @@ func absent(err error) bool {
 }
 
 // said keeps the beginning of what a program writes.
-type said struct{ bytes.Buffer }
+type said struct{ strings.Builder } // a bytes.Buffer would let io.Copy get past Write
 
 // Write implements io.Writer.
 func (s *said) Write(p []byte) (int, error) {
 	if room := 4096 - s.Len(); room > 0 {
-		s.Buffer.Write(p[:min(room, len(p))])
+		s.Builder.Write(p[:min(room, len(p))])
 	}
 	return len(p), nil
 }
