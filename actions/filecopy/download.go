@@ -287,7 +287,7 @@ func compare(ctx context.Context, program Exec, from string, got *result) string
 	if list.Len() == 0 {
 		return "there was nothing to compare"
 	}
-	var out said
+	out := said{more: list.Len()} // it prints a line for each file
 	switch err := program(ctx, []string{"sha256sum", "-c"}, strings.NewReader(list.String()), &out, io.Discard); {
 	case err == nil && got.unnamed == 0:
 		return "the checksums match"

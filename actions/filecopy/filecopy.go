@@ -168,11 +168,14 @@ func absent(err error) bool {
 }
 
 // said keeps the beginning of what a program writes.
-type said struct{ strings.Builder } // a bytes.Buffer would let io.Copy get past Write
+type said struct {
+	strings.Builder     // a bytes.Buffer would let io.Copy get past Write
+	more            int // bytes to keep beyond the usual
+}
 
 // Write implements io.Writer.
 func (s *said) Write(p []byte) (int, error) {
-	if room := 4096 - s.Len(); room > 0 {
+	if room := 4096 + s.more - s.Len(); room > 0 {
 		s.Builder.Write(p[:min(room, len(p))])
 	}
 	return len(p), nil
