@@ -3,6 +3,10 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -12,13 +16,19 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"go.uber.org/goleak"
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/actions/registry"
+	"fathom/analysis/helm"
 	"fathom/cluster"
 	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testorigin"
 	"fathom/keymap"
@@ -35,18 +45,25 @@ import (
 // runs backwards, broken UTF-8. Broken UTF-8 cannot pass the API server, so it comes through etcd only.
 const hostile = "A\x1b[2J\x1b[HB\x1b]52;c;ZXZpbA==\x07C\x1b]8;;http://evil\x1b\\D\x07E\u009b2JF\u202eG\x1b]0;owned"
 
-// TestEveryView holds that each declared view does what all views do, whatever is behind it. A new view is in it without a line of test code.
+// TestEveryView holds that each declared view does what all views do, whatever is behind it. A new view is in it with one line in
+// expectedFile, which says what it shows in each world.
 func TestEveryView(t *testing.T) {
-	for _, w := range []world{
+	many := 1200 // more than a page of objects or of keys
+	if testclock.Measuring() {
+		many = 10_000
+	}
+	expected := readExpected(t)
+	for i, w := range []world{
 		{name: "no API server", noAPI: true, rows: 1, text: "web-"},
 		{name: "no etcd", noEtcd: true, rows: 1, text: "web-"},
 		{name: "denied", denied: true},
 		{name: "empty"},
 		{name: "one row", rows: 1, text: "web-"},
-		{name: "many rows", rows: 10_000, text: "web-"},
+		{name: "many rows", rows: many, text: "web-"},
 		{name: "hostile text", rows: 1, text: hostile},
 		{name: "hostile text in ASCII", rows: 1, text: hostile, ascii: true},
 	} {
+		w.expected = func(name string) outcome { return expected[name][i] }
 		t.Run(w.name, w.test)
 	}
 	keys, err := app.Keys()
@@ -63,6 +80,7 @@ type world struct {
 	ascii                 bool
 	rows                  int    // objects of each kind, and keys
 	text                  string // in all their fields
+	expected              func(viewOrCommand string) outcome
 }
 
 // objects are those of the world: of each kind with typed rows, and of two without.
@@ -78,6 +96,19 @@ func (w world) objects() *testorigin.Origin {
 			o.Fill(k.Resource, w.rows, w.text)
 		}
 	}
+	// Some views ask for these, too.
+	o.Put(untyped("persistentvolumeclaims", "PersistentVolumeClaim").Resource)
+	o.Put(kinds.Resource{GVR: corev1.SchemeGroupVersion.WithResource("persistentvolumes"), Kind: "PersistentVolume"})
+	o.Put(kinds.Resource{GVR: storagev1.SchemeGroupVersion.WithResource("storageclasses"), Kind: "StorageClass"})
+	for _, kind := range []string{"Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"} {
+		o.Put(kinds.Resource{GVR: rbacv1.SchemeGroupVersion.WithResource(strings.ToLower(kind) + "s"), Kind: kind, Namespaced: strings.HasPrefix(kind, "Role")})
+	}
+	for revision := range min(w.rows*2, 2) {
+		record, _ := json.Marshal(map[string]any{"config": map[string]any{"text": w.text, "revision": revision}})
+		name := helm.SecretName("web", revision+1)
+		o.Add(helm.Secrets, &corev1.Secret{Type: "helm.sh/release.v1", Data: map[string][]byte{"release": []byte(base64.StdEncoding.EncodeToString(record))},
+			ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "shop", UID: types.UID(name), ResourceVersion: "1", Labels: map[string]string{"owner": "helm", "status": "deployed"}}})
+	}
 	return o
 }
 
@@ -90,9 +121,10 @@ func (w world) test(t *testing.T) {
 	for _, v := range app.Views() {
 		t.Run(v.Name, func(t *testing.T) {
 			p, err := cat.Pane(w.ref(v))
-			if err != nil { // it says what is missing, and how to give it
-				if w.name == "one row" {
-					t.Errorf("it does not open: %v", err)
+			want := w.expected(v.Name)
+			if err != nil {
+				if got := failure(err.Error()); got != lacks || want != lacks {
+					t.Errorf("it does not open (%v), want: %s", err, want)
 				}
 				return
 			}
@@ -103,15 +135,44 @@ func (w world) test(t *testing.T) {
 				h.settle(s.Start())
 			}
 			h.until("the source to answer, or to say why it does not", func() bool { st := p.State(); return st.Phase != feed.Connecting || st.Why != "" })
+			h.shows(want)
 			w.looks(h)
 			w.previews(h)
 			w.keepsStatus(h)
 			w.filters(h)
 			w.presses(h, keys)
-			w.prints(h, v)
+			w.prints(h, v, want)
+		})
+	}
+	for _, c := range app.Commands() {
+		t.Run(":"+c.Name, func(t *testing.T) {
+			got, msg := carry(t, cat, c.Name)
+			if want := w.expected(":" + c.Name); got != want {
+				t.Errorf("%s (%+v), want: %s", got, msg, want)
+			}
 		})
 	}
 }
+
+// api answers what the origin does not: describing, schemas and what one may do.
+func (w world) api(t *testing.T) *testapi.Server {
+	api := testapi.Start(t, func(rw http.ResponseWriter, r *http.Request) bool {
+		asked := strings.HasSuffix(r.URL.Path, "/selfsubjectrulesreviews")
+		if asked {
+			fmt.Fprint(rw, `{"kind":"SelfSubjectRulesReview","apiVersion":"authorization.k8s.io/v1","status":{"resourceRules":[{"verbs":["get"],"apiGroups":[""],"resources":["pods"]}]}}`)
+		}
+		return asked
+	}).SetCluster("u")
+	api.Set("/openapi/v3/api/v1", `{"components":{"schemas":{"Pod":{"type":"object","properties":{"spec":{"type":"object"}},
+		"x-kubernetes-group-version-kind":[{"group":"","version":"v1","kind":"Pod"}]}}}}`)
+	api.Set("/api/v1/namespaces/shop/events", `{"kind":"EventList","apiVersion":"v1"}`)
+	if w.rows > 0 {
+		api.Set("/api/v1/namespaces/shop/pods/"+testorigin.Name(w.text, 0), storedPod)
+	}
+	return api
+}
+
+const storedPod = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"x"}}`
 
 // start starts the servers of the world and a session on them. Nothing of them outlives the test.
 func (w world) start(t *testing.T) *views.Catalog {
@@ -127,13 +188,13 @@ func (w world) start(t *testing.T) *views.Catalog {
 	f.etcd.HostRoot, f.etcd.Disabled = dir, w.noEtcd
 	o := f.options()
 	if !w.noAPI {
-		api := testapi.Start(t).SetCluster("u")
+		api := w.api(t)
 		t.Setenv("KUBECONFIG", testapi.Kubeconfig(t, dir, "c", api.URL, "{}"))
 	}
 	if !w.noEtcd {
 		s := testetcd.Start(t)
 		for i := range w.rows {
-			s.Set("/registry/pods/shop/"+testorigin.Name(w.text, i), `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"x"}}`)
+			s.Set("/registry/pods/shop/"+testorigin.Name(w.text, i), storedPod)
 		}
 		t.Setenv("ETCDCTL_ENDPOINTS", s.URL)
 	}
@@ -149,6 +210,7 @@ func (w world) start(t *testing.T) *views.Catalog {
 		t.Fatal(err)
 	}
 	t.Cleanup(env.Close)
+	env.Commands = app.Commands()
 	if !w.noAPI {
 		env.Hub = w.objects().Hub(t)
 	}
@@ -168,6 +230,16 @@ func (w world) ref(v views.View) pane.Ref {
 	name := testorigin.Name(w.text, 0)
 	r.Object = pane.Object{GVR: kinds.Pods(), Kind: "Pod", Namespace: "shop", Name: name, UID: "uid-pods-000000", Key: "/registry/pods/shop/" + name, Revision: 2}
 	switch v.Name {
+	case "revisions", "revision":
+		r.Object = pane.Object{GVR: kinds.Deployments(), Kind: "Deployment", Namespace: "shop", Name: name, UID: "uid-deployments-000000", Revision: 2}
+	case "release", "release-diff", "values":
+		r.Object = pane.Object{GVR: helm.Secrets.GVR, Kind: "Secret", Namespace: "shop", Name: helm.SecretName("web", 2), Base: 1}
+	case "can-i":
+		r.Object = pane.Object{}
+	case "who-can":
+		r.Object = pane.Object{Name: "get pods"}
+	case "explain":
+		r.Object = pane.Object{Name: "pods"}
 	case "other resources":
 		r.View = "configmaps"
 	case "lease-keys":
@@ -268,8 +340,8 @@ func (w world) presses(h *visitor, keys *keymap.Map) {
 	}
 }
 
-// prints prints what is shown, as a table and as JSON.
-func (w world) prints(h *visitor, v views.View) {
+// prints prints what is shown after all the keys, as a table and as JSON.
+func (w world) prints(h *visitor, v views.View, first outcome) {
 	pr, ok := h.pane.(views.Printer)
 	if !ok {
 		return
@@ -277,10 +349,18 @@ func (w world) prints(h *visitor, v views.View) {
 	if f, ok := h.pane.(pane.Filterer); ok && ofTypedKind(v) { // one of the keys leaves only rows with a problem
 		h.filter(f, "")
 	}
-	p, ready, err := pr.Print(true)
-	if err != nil || !ready {
+	if first != rows && first != none && first != text {
 		return
 	}
+	var p views.Printed
+	h.until("what it prints", func() bool {
+		var ready bool
+		var err error
+		if p, ready, err = pr.Print(true); err != nil {
+			h.Fatalf("it cannot be printed any more: %v", err)
+		}
+		return ready
+	})
 	if w.rows > 0 && !w.noAPI && len(p.Rows) == 0 && p.Text == "" && ofTypedKind(v) {
 		h.Errorf("it shows no row, and there are some:\n%s", h.frame(118, 20))
 	}

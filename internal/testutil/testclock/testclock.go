@@ -26,10 +26,13 @@ func Run(t *testing.T, name string, f func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { synctest.Test(t, f) })
 }
 
-// Limit fails if something took too long by the real clock, but only in `make bench`, which is run on a quiet machine.
+// Measuring reports whether `make bench` runs the test: on a quiet machine, and without the race detector.
+func Measuring() bool { return os.Getenv("FATHOM_TEST_CLOCK") != "" }
+
+// Limit fails if something took too long by the real clock, but only while [Measuring].
 func Limit(t testing.TB, what string, took, most time.Duration) {
 	t.Helper()
-	if took > most && os.Getenv("FATHOM_TEST_CLOCK") != "" {
+	if took > most && Measuring() {
 		t.Errorf("%s took %v, more than %v", what, took, most)
 	}
 }

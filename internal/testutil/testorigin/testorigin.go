@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -104,6 +105,13 @@ func RBAC(objects map[string][]string) *Origin {
 
 // filled is how many objects of a resource have a value in every field. More would take too much time and memory.
 const filled = 20
+
+// Add adds an object to a resource that was put or filled.
+func (o *Origin) Add(r kinds.Resource, obj runtime.Object) {
+	was, _, _ := o.of(r.GVR, "")
+	m := obj.(metav1.Object)
+	o.set(&resource{Resource: r, objects: append(slices.Clone(was.objects), object{m.GetNamespace(), m.GetName(), encode(r, obj)})})
+}
 
 // Name returns the name of the i-th object that Fill creates.
 func Name(text string, i int) string { return fmt.Sprintf("%s%06d", text, i) }

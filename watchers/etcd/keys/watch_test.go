@@ -18,7 +18,7 @@ func startWatch(t *testing.T, o WatchOptions, servers ...*testetcd.Server) *Watc
 	e := openEtcd(t, servers...)
 	g := run.NewGroup(t.Context(), func(p run.Panic) { t.Errorf("%s: %v", p.Name, p.Value) })
 	t.Cleanup(g.Stop)
-	w := newWatch(g, e, o, watchTiming{quiet: 100 * time.Millisecond, hung: 2 * time.Second, retry: 10 * time.Millisecond})
+	w := newWatch(g, e, o, watchTiming{quiet: 100 * time.Millisecond, hung: time.Second, retry: 10 * time.Millisecond})
 	t.Cleanup(w.Close)
 	return w
 }
