@@ -283,7 +283,6 @@ func TestLongPaste(t *testing.T) {
 		s.Frame()
 		testclock.Limit(t, "pasting", time.Since(began), 2*time.Second)
 		runtime.ReadMemStats(&after)
-		t.Log("CALIBRATE", (after.TotalAlloc-before.TotalAlloc)/uint64(len(long)))
 		if n := after.TotalAlloc - before.TotalAlloc; n > 1000*uint64(len(long)) {
 			t.Errorf("pasting %d bytes allocates %d", len(long), n)
 		}

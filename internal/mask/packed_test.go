@@ -86,7 +86,6 @@ func TestNested(t *testing.T) {
 	Text(s)
 	runtime.ReadMemStats(&after)
 	n := after.TotalAlloc - before.TotalAlloc // each level that is decoded is a copy
-	t.Log("CALIBRATE", n/uint64(len(s)))
 	if n > 100*uint64(len(s)) {
 		t.Errorf("masking %d bytes allocates %d", len(s), n)
 	}
