@@ -20,8 +20,8 @@ type Job struct {
 	What string // the name of its goroutine
 	// For is the pane that reads. The result goes to its Update, and the context ends after [Env.Patience].
 	For pane.Pane
-	// Reads, if not nil, are the pane's earlier reads, which this one cancels and then waits for. Late then returns the result for the pane if
-	// the job has not ended in time.
+	// Reads, if not nil, are the pane's earlier reads, which this one cancels and then waits for. They need For, and Late, which returns
+	// the result for the pane if the job has not ended in time.
 	Reads *Reads
 	Late  func(error) tea.Msg
 	// Awaited names what is read, if the user waits for it, as for a question. If that takes a while, the screen says so, and Esc cancels.
@@ -36,6 +36,9 @@ const (
 // Go returns a command that runs fn in [Env.Group] and delivers its result. fn must return soon after its context has ended. A job that was
 // cancelled has no result.
 func (e *Env) Go(j Job, fn func(ctx context.Context) tea.Msg) tea.Cmd {
+	if j.Reads != nil && (j.For == nil || j.Late == nil) { // at once, and not only when a read takes too long
+		panic("a job with Reads needs For and Late")
+	}
 	t := &task{cancel: func() {}, ready: make(chan struct{})}
 	ctx := context.WithValue(e.Group.Context(), taskKey{}, t)
 	if j.For != nil {
@@ -55,10 +58,10 @@ func (e *Env) Go(j Job, fn func(ctx context.Context) tea.Msg) tea.Cmd {
 		}
 		var msg tea.Msg
 		defer func() { answer <- msg }() // also after a panic
-		if msg = fn(ctx); j.For != nil {
-			msg = pane.PaneMsg{To: j.For, Msg: msg}
-		} else if !Ready(ctx) {
+		if msg = fn(ctx); !Ready(ctx) {
 			msg = nil
+		} else if j.For != nil {
+			msg = pane.PaneMsg{To: j.For, Msg: msg}
 		}
 	}
 	wait := func() tea.Msg {

@@ -47,16 +47,16 @@ func (h *Hub) EachOfKind(ctx context.Context, kind schema.GroupVersionKind, sele
 	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Form: Compact, Limit: h.opt.PageSize}, 0, ofKind(kind, nil), func(o Object) { do(o) })
 }
 
-// EachTyped reads objects of a built-in kind, without their managed fields. There may be 150,000 pods, so these only
+// EachForReferences reads objects of a built-in kind, without their managed fields. There may be 150,000 pods, so these only
 // have the fields that tell what they use.
-func (h *Hub) EachTyped(ctx context.Context, of kinds.Resource, selection string, do func(Object)) error {
+func (h *Hub) EachForReferences(ctx context.Context, of kinds.Resource, selection string, do func(Object)) error {
 	kind := of.GVR.GroupVersion().WithKind(of.Kind)
 	return each(ctx, h, ListOptions{GVR: of.GVR, Namespace: selection, Form: Compact, Limit: typedPage}, 0, ofKind(kind, kinds.CutFor(of)), do)
 }
 
-// Metas calls do with the metadata that rows keep. It comes from an open list if there is one. labels may be empty. Who
+// CachedMetas calls do with the metadata that rows keep. It comes from an open list if there is one. labels may be empty. Who
 // may not list all namespaces gets those that can be read, and the error.
-func (h *Hub) Metas(ctx context.Context, gvr schema.GroupVersionResource, selection, labels string, do func(*kinds.Meta)) error {
+func (h *Hub) CachedMetas(ctx context.Context, gvr schema.GroupVersionResource, selection, labels string, do func(*kinds.Meta)) error {
 	if rows, ok := h.watched(gvr, selection); ok && labels == "" {
 		for _, r := range rows {
 			if m := kinds.MetaOf(r); m != nil && Selects(selection, m.Namespace) {

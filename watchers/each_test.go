@@ -41,7 +41,9 @@ func TestListsInPages(t *testing.T) {
 			"typed": func() error {
 				return h.EachOfKind(ctx, pods.GroupVersion().WithKind("Pod"), selection, func(o runtime.Object) { add(o.(*corev1.Pod).Name) })
 			},
-			"rows": func() error { return h.Metas(ctx, pods, selection, "text=a", func(m *kinds.Meta) { add(m.Name) }) },
+			"rows": func() error {
+				return h.CachedMetas(ctx, pods, selection, "text=a", func(m *kinds.Meta) { add(m.Name) })
+			},
 		} {
 			names = nil
 			err := read()
@@ -115,7 +117,7 @@ func TestPagesOfAnAPIServer(t *testing.T) {
 	}
 	var got []string
 	whole := h.Each(t.Context(), secrets.GVR, "", func(o *unstructured.Unstructured) { got = append(got, o.GetAPIVersion()+" "+o.GetKind()) })
-	metas := h.Metas(t.Context(), secrets.GVR, "", "a=b", func(m *kinds.Meta) { got = append(got, m.Name) })
+	metas := h.CachedMetas(t.Context(), secrets.GVR, "", "a=b", func(m *kinds.Meta) { got = append(got, m.Name) })
 	if !apierrors.IsResourceExpired(whole) || !apierrors.IsResourceExpired(metas) {
 		t.Errorf("%v, %v", whole, metas)
 	}

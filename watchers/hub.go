@@ -20,7 +20,7 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// ErrNoKube is why all sources are unsupported if the hub has no API server.
+// ErrNoKube is why all sources are unsupported if the hub has no origin.
 var ErrNoKube = errors.New("no Kubernetes API server is configured: give --kubeconfig, or --context")
 
 // Hub owns the sources of one cluster. It starts a source when the first feed opens it, shares it between feeds, and

@@ -12,7 +12,7 @@ import (
 	"fathom/watchers/feed"
 )
 
-// Origin is a source of objects: an API server or, without one, etcd itself or a file. It returns encoded objects, in
+// Origin is a source of objects, such as an API server. It returns encoded objects, in
 // protobuf with the prefix k8s\0 or as JSON, so that the fields that no row needs can be removed before decoding.
 //
 // If the API machinery has an error for a problem, such as forbidden or not found, an Origin returns that error, so

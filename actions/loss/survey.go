@@ -73,7 +73,7 @@ var byChange = map[string]func(s *Survey, ctx context.Context, t actions.Target,
 // PossibleByChange reports whether a change of a field can destroy data for objects of this kind. It does no I/O.
 func PossibleByChange(t actions.Target) bool { return byChange[groupResource(t)] != nil }
 
-// ByChange says what data is destroyed when an object changes, for which [mayLose] is true.
+// ByChange says what data is destroyed when an object changes, for which [PossibleByChange] is true.
 func (s *Survey) ByChange(ctx context.Context, t actions.Target, before, after *unstructured.Unstructured) ([]string, error) {
 	return byChange[groupResource(t)](s, ctx, t, before, after)
 }

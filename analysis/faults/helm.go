@@ -22,7 +22,7 @@ const helmPatience = 15 * time.Minute
 // releases finds the Helm releases whose newest revision has failed or hangs. The labels of their Secrets tell.
 func (s *sweep) releases(ctx context.Context) ([]*suspect, error) {
 	var secrets []*kinds.Meta
-	err := s.Hub.Metas(ctx, secretResource.GVR, s.Namespace, "owner=helm", func(m *kinds.Meta) { secrets = append(secrets, m) })
+	err := s.Hub.CachedMetas(ctx, secretResource.GVR, s.Namespace, "owner=helm", func(m *kinds.Meta) { secrets = append(secrets, m) })
 	return failedReleases(secrets), ignoreForbidden(err)
 }
 

@@ -113,7 +113,7 @@ func (s *Search) look(ctx context.Context, r cluster.Resource) (struct{}, error)
 	var hits []feed.Row
 	ctx, enough := context.WithCancel(ctx)
 	defer enough()
-	err := s.scanner.Hub.Metas(ctx, r.GVR(), s.wanted.Namespace, s.wanted.Labels, func(m *kinds.Meta) {
+	err := s.scanner.Hub.CachedMetas(ctx, r.GVR(), s.wanted.Namespace, s.wanted.Labels, func(m *kinds.Meta) {
 		switch {
 		case len(s.found) == maxHits:
 			s.cut = true

@@ -43,7 +43,7 @@ func Worked(m *kinds.Meta, r *Release) bool {
 
 // History returns the Secrets of all revisions of a release, the newest first.
 func History(ctx context.Context, h *watchers.Hub, namespace, name string) (all []*kinds.Meta, err error) {
-	err = h.Metas(ctx, Secrets.GVR, namespace, "", func(m *kinds.Meta) {
+	err = h.CachedMetas(ctx, Secrets.GVR, namespace, "", func(m *kinds.Meta) {
 		if of, _, ok := ParseSecretName(m.Name); ok && of == name {
 			all = append(all, m)
 		}

@@ -45,7 +45,7 @@ type record struct {
 	ApplyMethod string `json:"apply_method"` // "ssa" if Helm 4 has applied it on the server
 }
 
-// Release is a revision with its values and manifests parsed. Its secrets are in clear text until maskReleases is called.
+// Release is a revision with its values and manifests parsed. Its secrets are in clear text until [Mask] is called.
 type Release struct {
 	record
 	values    any

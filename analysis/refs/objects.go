@@ -26,7 +26,7 @@ func Each(ctx context.Context, h *watchers.Hub, of kinds.Resource, selection str
 	read := h.Each
 	switch {
 	case slices.Contains(workloads, of.GVR):
-		return h.EachTyped(ctx, of, selection, do)
+		return h.EachForReferences(ctx, of, selection, do)
 	case slices.Contains(onlyMeta, of.GVR.GroupResource().String()):
 		read = h.EachMeta
 	}

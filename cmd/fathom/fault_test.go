@@ -56,7 +56,7 @@ type faultyOpener struct {
 	kind string
 }
 
-// Pane implements views.Opener.
+// Pane implements pane.Opener.
 func (o faultyOpener) Pane(r pane.Ref) (pane.Pane, error) {
 	p, err := o.Catalog.Pane(r)
 	return &faultyPane{Pane: p, kind: o.kind, at: time.Now().Add(faultAfter)}, err

@@ -362,7 +362,7 @@ func (d *dash) keyToPaint(keys int, beside *echo) []time.Duration {
 	return took
 }
 
-// frames types keys one by one and measures the time to the frame that is final for each: the frame is known from a first pass,
+// timeFrames types keys one by one and measures the time to the frame that is final for each: the frame is known from a first pass,
 // which waited until nothing changed any more. back brings the screen back to what it was.
 func (d *dash) timeFrames(keys []string, back func()) []time.Duration {
 	d.t.Helper()

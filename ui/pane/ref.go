@@ -34,7 +34,7 @@ type Object struct {
 	Key             string // an etcd key or, for watches, a prefix
 	Revision        int64  // revision of the key to show, if not the latest; for value and diff
 	Base            int64  // for diff: the revision to compare with; 0 for the previous one
-	OtherKey        string // where the object is stored if not under Key; see etcd.KeyOf
+	OtherKey        string // where the object is stored if not under Key; see codec.KeyOf
 }
 
 // Where restricts a list, for example to the pods of a node or a deployment.

@@ -24,7 +24,7 @@ type Text struct {
 	Wanted  bool   // there is space for it
 	Reading bool
 	Reads   views.Reads
-	From    int // width from which on it is next to the rows; 0 means previewWidth
+	From    int // width from which on it is next to the rows; 0 means [Wide]
 }
 
 // Read is the message with the text about a row.

@@ -5,10 +5,12 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/actions"
+	"fathom/analysis/faults"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/list"
 	"fathom/watchers/feed"
+	"fathom/watchers/scan"
 )
 
 // Found is a list whose rows are looked for while it is open.
@@ -50,6 +52,14 @@ func NothingFound(none string) func(feed.State) string {
 // resumable is a search that keeps what it has found when it is closed.
 type resumable interface{ Continue() }
 
+// rereader is a search that can read a kind again.
+type rereader interface{ Reread(schema.GroupResource) }
+
+var _ interface {
+	resumable
+	rereader
+} = (*scan.Analysis[*faults.Fault])(nil)
+
 // Open implements Pane.
 func (p *Found) Open() {
 	switch s, ok := p.Search.(resumable); {
@@ -76,7 +86,7 @@ func (p *Found) Close() {
 // Acted implements Acted. Kinds that nobody watches are read again soon when something has changed.
 func (p *Found) Acted(outs []actions.Outcome) tea.Cmd {
 	for _, o := range outs {
-		if s, ok := p.Search.(interface{ Reread(schema.GroupResource) }); ok {
+		if s, ok := p.Search.(rereader); ok {
 			s.Reread(schema.GroupResource{Group: o.Target.Group, Resource: o.Target.Resource})
 		}
 	}

@@ -430,7 +430,7 @@ func serviceKind() Kind {
 var ClassOrder = [...]kinds.PodClass{kinds.PodFailing, kinds.PodUnknown, kinds.PodPending, kinds.PodNotReady,
 	kinds.PodRunning, kinds.PodStarting, kinds.PodTerminating, kinds.PodCompleted}
 
-// ClassRank contains the position of each class in classOrder.
+// ClassRank contains the position of each class in ClassOrder.
 var ClassRank = func() (rank [len(ClassOrder)]int) {
 	for i, class := range ClassOrder {
 		rank[class] = i

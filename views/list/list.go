@@ -23,7 +23,7 @@ import (
 )
 
 // Spec declares a view of rows. Every list also has a filter, sorting, marks, wide columns, mouse support, and can be printed as a table
-// and as JSON. A view that shows more than rows embeds its [ListPane].
+// and as JSON. A view that shows more than rows embeds its [Pane].
 type Spec struct {
 	Name    string // in the title; the name of the view if empty
 	Scope   string // in the title, next to the name: "etcd"
@@ -36,7 +36,7 @@ type Spec struct {
 	// Told returns the columns that the server declares, once they are known. It is nil if the server declares none.
 	Told func([]feed.TableColumn) []Column
 
-	// Rows opens the source of the rows each time the pane becomes visible: a resource, a join or a board.
+	// Rows opens the source of the rows each time the pane becomes visible: a resource, a join or a static source.
 	Rows func(feed.Query) *feed.Feed
 	// Read reads the rows of a list that is read on request. It replaces Rows. beside is data that the pane shows next to the rows.
 	Read func(context.Context) (rows []feed.Row, beside any, err error)

@@ -105,7 +105,7 @@ func (r *NamedRow) GetNamespace() string { return "" }
 // GetName implements Row.
 func (r *NamedRow) GetName() string { return r.Name }
 
-// AsRows converts rows for a board.
+// AsRows converts rows for a static source.
 func AsRows[R Row](all []R) []Row {
 	rows := make([]Row, len(all))
 	for i, r := range all {

@@ -200,7 +200,7 @@ func textAt(p *jsonpath.JSONPath, object any) string {
 	return mask.Message(strings.Join(out, ","), maxFieldText)
 }
 
-// FieldOf returns the text of a field that rows keep because of [Hub.KeepFields]. It is empty if the object has no such
+// FieldOf returns the text of a field that rows keep because of watchers.Hub.KeepFields. It is empty if the object has no such
 // field, or the row does not keep it yet.
 func FieldOf(r feed.Row, path string) string {
 	m := MetaOf(r)

@@ -22,23 +22,23 @@ const (
 	findAgain = 5 * time.Second // also without any change, because much depends on the time
 )
 
-// Finding is a row of an [Analysis].
-type Finding[T any] interface {
+// Row is a row of an [Analysis].
+type Row[T any] interface {
 	feed.Row
 	// Same reports whether it looks the same as an earlier version of it.
 	Same(T) bool
 }
 
-// Analyzer finds the rows of an [Analysis]. All methods are called by the same goroutine.
-type Analyzer[T Finding[T]] interface {
-	Keys() []watchers.Key          // the sources that are watched for it, with that of pods
+// Analyzer finds the rows of an [Analysis]. Take and Each are never called at the same time; Keys may be called at any.
+type Analyzer[T Row[T]] interface {
+	Keys() []watchers.Key          // the sources that are watched for it
 	Take(watchers.Inputs)          // takes over what has changed in them
 	Each(watchers.Inputs, func(T)) // calls the function with everything that is found
 }
 
 // Analysis is a list of what is found in watched sources, and in other kinds of objects that are read in turn.
 // What has been found stays when it is closed, so that the user comes back to the same rows.
-type Analysis[T Finding[T]] struct {
+type Analysis[T Row[T]] struct {
 	hub      *watchers.Hub
 	owner    *run.Group
 	analyzer Analyzer[T]
@@ -64,7 +64,7 @@ type scanner interface {
 }
 
 // Analyze starts a list of findings. It runs the scanner, whose results the analyzer reads.
-func Analyze[T Finding[T], S any](g *run.Group, analyzer Analyzer[T], s *Scanner[S]) *Analysis[T] {
+func Analyze[T Row[T], S any](g *run.Group, analyzer Analyzer[T], s *Scanner[S]) *Analysis[T] {
 	f := &Analysis[T]{hub: s.Hub, owner: g, analyzer: analyzer, scanner: s, board: feed.NewStaticSource(g)}
 	f.Continue()
 	return f
@@ -115,13 +115,13 @@ func (f *Analysis[T]) build(in watchers.Inputs) {
 	f.until = time.Now().Add(max(findPause, findShare*time.Since(in.Now)))
 }
 
-// state returns the worst state of the sources. If pods may not be read, the list is denied. Any other such kind only makes it
+// state returns the worst state of the sources. If pods may not be read (without them: the first key), the list is denied. Any other such kind only makes it
 // incomplete, except for nodes and namespaces if the list is limited to some namespaces anyway.
 func (f *Analysis[T]) state(in watchers.Inputs) feed.State {
 	st, keys := in.Worst(), f.analyzer.Keys()
 	p := f.scanner.Progress()
 	if feed.Badness(st.Phase) == feed.Badness(feed.Denied) {
-		st = in.State(keys[slices.IndexFunc(keys, func(k watchers.Key) bool { return k.GVR == kinds.Pods() })])
+		st = in.State(keys[max(0, slices.IndexFunc(keys, func(k watchers.Key) bool { return k.GVR == kinds.Pods() }))])
 		some := st.Partial || slices.ContainsFunc(keys, func(k watchers.Key) bool { return k.Namespace != "" })
 		for _, k := range keys {
 			if in.State(k).Phase == feed.Denied && !(some && (k.GVR == kinds.Nodes() || k.GVR == kinds.Namespaces())) {

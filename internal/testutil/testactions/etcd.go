@@ -25,7 +25,7 @@ type Etcd struct {
 	calls   []string // "etcd-1 /etcdserverpb.Maintenance/MoveLeader"
 	// OnMove replaces the default behaviour of MoveLeader, which moves the leadership.
 	OnMove func(ctx context.Context, target uint64) error
-	// Snapshot is the data that a member sends. onChunk is called before each piece.
+	// Snapshot is the data that a member sends. OnChunk is called before each piece.
 	Snapshot []byte
 	OnChunk  func(ctx context.Context, sent int) error
 	// OnDefragment is called after the size has changed.

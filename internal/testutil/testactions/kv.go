@@ -15,7 +15,7 @@ import (
 	"fathom/actions"
 )
 
-// KV contains the keys and leases of a [fakeEtcd]. It supports single keys, and transactions that compare mod
+// KV contains the keys and leases of a [Etcd]. It supports single keys, and transactions that compare mod
 // revisions.
 type KV struct {
 	pb.UnimplementedLeaseServer
@@ -30,7 +30,7 @@ type KV struct {
 	AfterTxn func() error
 	Refuse   error // of every read
 
-	Serves bool // the members use these keys instead of a few of their own; guarded by fakeEtcd.mu
+	Serves bool // the members use these keys instead of a few of their own; guarded by Etcd.mu
 }
 
 // NewKeys returns a cluster of n members that use the keys in its kv.

@@ -160,7 +160,7 @@ func Eventually(t *testing.T, what string, ok func(ctx context.Context) bool) {
 }
 
 // InputOf returns a valid input for an action.
-// inputOf returns a valid input for an action.
+// InputOf returns a valid input for an action.
 func InputOf(a actions.Action) string {
 	if a.Input == nil {
 		return ""

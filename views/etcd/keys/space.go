@@ -35,7 +35,7 @@ var pictureNames = [spacePictures]string{"by prefix", "by resource", "largest va
 
 // space shows what uses the space in etcd's database. The scan reads all values, so it only begins when the user asks for it.
 type space struct {
-	scanned[*keys.Space] // each level and each list has a ListPane of its own
+	scanned[*keys.Space] // each level and each list has a list.Pane of its own
 	board                *feed.StaticSource
 	prefix               string
 	snap                 keys.SpaceSnapshot

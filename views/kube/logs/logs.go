@@ -47,7 +47,7 @@ type logsPane struct {
 	dropped    uint64 // lines that the stream had no room for
 	before     uint64 // lines that the ring had dropped when the stream began
 	first      uint64 // number of the stream's first line in the ring
-	unfinished int64  // see watchers.LogStream.Unfinished
+	unfinished int64  // see podlogs.Stream.Unfinished
 	names      logNames
 	lines      lineFilter
 	unfiltered text.Place // where the user was before the filter

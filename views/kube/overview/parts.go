@@ -20,7 +20,7 @@ import (
 	"fathom/watchers/summary"
 )
 
-// sections returns the sections in the order of importance. The cost is limited by watchers.TopN, not by the size of the cluster.
+// sections returns the sections in the order of importance. The cost is limited by summary.TopN, not by the size of the cluster.
 func (d *overviewData) sections(th *theme.Theme, now time.Time) []overviewSection {
 	etcd := d.etcdSection(now)
 	etcd.backups(d.backups, now)

@@ -149,7 +149,7 @@ func shortBytes(have, total int64) string {
 	return short(have, total, 1<<20, "Mi")
 }
 
-// columns returns where the quantities of a node on a single line begin, and how wide they are.
+// lineColumns returns where the quantities of a node on a single line begin, and how wide they are.
 func (p *placement) lineColumns(w int) (x int, widths [3]int) {
 	switch {
 	case w >= 100:

@@ -17,7 +17,7 @@ import (
 	"fathom/internal/testutil/testetcd"
 )
 
-// open opens the cluster of fake members.
+// openEtcd opens the cluster of fake members.
 func openEtcd(t testing.TB, servers ...*testetcd.Server) *cluster.Etcd {
 	t.Helper()
 	var urls []string

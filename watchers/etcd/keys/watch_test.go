@@ -23,7 +23,7 @@ func startWatch(t *testing.T, o WatchOptions, servers ...*testetcd.Server) *Watc
 	return w
 }
 
-// until waits until a snapshot is as wanted.
+// wait waits until a snapshot is as wanted.
 func (w *Watch) wait(t *testing.T, what string, ok func(*WatchSnapshot) bool) *WatchSnapshot {
 	t.Helper()
 	deadline := time.NewTimer(time.Minute)
