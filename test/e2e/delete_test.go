@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -35,7 +37,9 @@ func podTerminating(t *testing.T, c *testcluster.Cluster, namespace, name string
 	if err != nil {
 		t.Fatal(err)
 	}
-	return p.DeletionTimestamp != nil
+	// The controllers evict the pods of the sample's lost node five minutes after the start, and say so.
+	evicted := slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.DisruptionTarget })
+	return p.DeletionTimestamp != nil && !evicted
 }
 
 // TestDelete deletes a pod with the keys, and asks an independent client whether it is gone.
