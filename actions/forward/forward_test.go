@@ -42,7 +42,7 @@ func newForwards(t *testing.T) (*Forwards, *fakeCluster) {
 	g := run.NewGroup(context.Background(), func(p run.Panic) { t.Errorf("%s: %v\n%s", p.Name, p.Value, p.Stack) })
 	t.Cleanup(g.Stop)
 	f := &fakeCluster{t: t, down: map[string]string{}, conns: map[string][]*fakeConn{}}
-	s := New(g, nil)
+	s := New(g, &cluster.Cluster{})
 	s.dial, s.uid = f.dial, func(context.Context, string) (string, error) { f.mu.Lock(); defer f.mu.Unlock(); return f.uid, nil }
 	s.look = func(context.Context, Target) (*backend, error) {
 		return &backend{follow: func(ctx context.Context, p *pods) { f.mu.Lock(); f.pods = p; f.mu.Unlock(); <-ctx.Done() }}, nil
