@@ -11,6 +11,8 @@ TEST = $(GO) test -vet=off -count 1
 # Packages in which neither code nor tests start a goroutine. The race detector would only make them ten times slower.
 SEQUENTIAL = ./internal/diff/... ./internal/manifests ./internal/mask ./internal/safe ./ui/chart ./ui/draw ./ui/table ./ui/text ./ui/tree \
 	./watchers/etcd/codec ./watchers/kinds
+# With CGO, kustomize's support for Go plugins makes every test binary keep all code and go through the system's linker.
+NO_PLUGINS = kustomize_disable_go_plugin_support
 # The build tags of the tests that `make test` does not run.
 TAGS = proof,scale,screenshots
 
@@ -91,7 +93,7 @@ tools:
 .PHONY: unit
 unit: tools | $(filter check,$(MAKECMDGOALS))
 	nice -n 5 $(TEST) -timeout $(TIMEOUT) $(SEQUENTIAL)
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 nice -n 5 $(TEST) -race -timeout $(TIMEOUT) \
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 nice -n 5 $(TEST) -race -tags $(NO_PLUGINS) -timeout $(TIMEOUT) \
 		$$($(GO) list ./... | grep -v ^fathom/test/ | grep -vxF "$$($(GO) list $(SEQUENTIAL))")
 
 # One package after the other, each with two sandboxes at once.
