@@ -119,6 +119,8 @@ func (r *pluginRun) exec(owner context.Context, log io.Writer) (*pluginCreds, er
 			hint = ": " + oneLine(r.conf.InstallHint)
 		}
 		return nil, fail("is not installed, or not on the PATH%s", hint)
+	case answer.over:
+		return nil, fail("gave an answer that cannot be used: it has more than %d bytes%s", maxAnswer, r.said.quote())
 	case errors.As(err, &exit):
 		return nil, fail("failed (%s)%s", exit.ProcessState, r.said.quote())
 	case err != nil && !errors.Is(err, exec.ErrWaitDelay):
@@ -227,13 +229,15 @@ func (s *said) quote() string {
 
 // pluginAnswer is a buffer that accepts no more than max bytes.
 type pluginAnswer struct {
-	buf bytes.Buffer // not embedded: io.Copy would use its ReadFrom, which has no limit
-	max int
+	buf  bytes.Buffer // not embedded: io.Copy would use its ReadFrom, which has no limit
+	max  int
+	over bool // more was offered
 }
 
 // Write implements io.Writer.
 func (b *pluginAnswer) Write(p []byte) (int, error) {
 	if b.buf.Len()+len(p) > b.max {
+		b.over = true
 		return 0, errors.New("too long")
 	}
 	return b.buf.Write(p)

@@ -92,10 +92,11 @@ func TestSandbox(t *testing.T) {
 		}
 	})
 	t.Run("secrets are encrypted at rest", func(t *testing.T) { r.t = t; r.checkEncryption() })
+	// Before the faults below, in which the scheduler loses its lease and ends by itself.
+	t.Run("a killed component stays dead until restart", func(t *testing.T) { r.t = t; r.killScheduler() })
 	t.Run("kill of the leader gives a new leader", func(t *testing.T) { r.t = t; r.killLeader() })
 	t.Run("partition isolates and heal recovers", func(t *testing.T) { r.t = t; r.partitionLeader() })
 	t.Run("stop and cont of the API server", func(t *testing.T) { r.t = t; r.freezeAPIServer() })
-	t.Run("a killed component stays dead until restart", func(t *testing.T) { r.t = t; r.killScheduler() })
 	t.Run("down ends it", func(t *testing.T) {
 		r.t = t
 		r.must("down")
@@ -189,7 +190,8 @@ func (r *running) freezeAPIServer() {
 }
 
 func (r *running) killScheduler() {
-	pid := r.component("scheduler").PID
+	var pid int
+	r.eventually("the scheduler to run", func() bool { pid = r.component("scheduler").PID; return pid != 0 })
 	r.must("kill", "scheduler")
 	if err := syscall.Kill(pid, 0); err == nil {
 		r.t.Errorf("process %d is still there", pid)
