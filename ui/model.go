@@ -196,13 +196,18 @@ func (m *Model) ticked(chain uint64) tea.Cmd {
 		m.quiet = 0
 	}
 	m.trim()
-	cmds := []tea.Cmd{m.tick(), m.follow()}
+	cmd := m.tick()
+	if more := m.follow(); more != nil { // a batch allocates, and most ticks have no news
+		cmd = tea.Batch(cmd, more)
+	}
 	for _, p := range m.visible() {
 		if f, ok := p.(pane.Follower); ok {
-			cmds = append(cmds, f.Follow())
+			if more := f.Follow(); more != nil {
+				cmd = tea.Batch(cmd, more)
+			}
 		}
 	}
-	return tea.Batch(cmds...)
+	return cmd
 }
 
 func (m *Model) update(msg tea.Msg) tea.Cmd {

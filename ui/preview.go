@@ -70,7 +70,9 @@ func (m *Model) follow() tea.Cmd {
 			s.preview.close()
 			continue
 		}
-		cmd = tea.Batch(cmd, m.followIn(&s.preview, p))
+		if more := m.followIn(&s.preview, p); more != nil {
+			cmd = tea.Batch(cmd, more)
+		}
 	}
 	return cmd
 }

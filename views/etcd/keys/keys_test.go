@@ -369,7 +369,7 @@ func TestPreviewEndsWithItsPane(t *testing.T) {
 	p := &keyTree{env: testenv.Of(t, &cluster.Cluster{})}
 	p.preview.Reading = true
 	began := make(chan struct{}, 1)
-	answer := testviews.InBackground(p.env.Go(views.Job{What: "reading a value", For: p, Reads: &p.preview.Reads}, func(ctx context.Context) tea.Msg {
+	answer := testviews.InBackground(p.env.Go(views.Job{What: "reading a value", For: p, Reads: &p.preview.Reads, Late: func(err error) tea.Msg { return err }}, func(ctx context.Context) tea.Msg {
 		began <- struct{}{}
 		<-ctx.Done()
 		return ctx.Err()
