@@ -7,8 +7,10 @@ package peerproxy
 
 import (
 	"io"
+	"maps"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 )
 
@@ -34,8 +36,9 @@ type member struct {
 
 // link is one proxied connection.
 type link struct {
-	from, to string
-	in, out  *net.TCPConn
+	from    func() string
+	to      string
+	in, out *net.TCPConn
 }
 
 // Unknown stands for whoever is not a member of this network, in Partition, Heal
@@ -75,11 +78,12 @@ func (n *Network) serve(m *member) {
 // reset, new ones refused.
 func (n *Network) Partition(name string) {
 	n.mu.Lock()
-	defer n.mu.Unlock()
 	n.cut[name] = true
-	for l := range n.links {
+	links := slices.Collect(maps.Keys(n.links))
+	n.mu.Unlock()
+	for _, l := range links {
 		// A connection of unknown origin could be the member's.
-		if l.from == name || l.to == name || l.from == Unknown {
+		if l.to == name || l.from() == name || l.from() == Unknown {
 			l.reset()
 		}
 	}
@@ -125,7 +129,15 @@ func (n *Network) allowed(from, to string) bool {
 }
 
 func (n *Network) carry(m *member, in *net.TCPConn) {
-	from := n.source(in)
+	// Finding out who calls means reading /proc. If every connection waited for that, seven members on a busy machine
+	// would time out and dial again without end. So it is done only when somebody is cut off.
+	source, from := sync.OnceValue(func() string { return n.source(in) }), Unknown
+	n.mu.Lock()
+	divided := len(n.cut) > 0
+	n.mu.Unlock()
+	if divided {
+		from = source()
+	}
 	n.mu.Lock()
 	ok := n.allowed(from, m.name)
 	n.mu.Unlock()
@@ -138,7 +150,7 @@ func (n *Network) carry(m *member, in *net.TCPConn) {
 		reset(in)
 		return
 	}
-	l := &link{from: from, to: m.name, in: in, out: c.(*net.TCPConn)}
+	l := &link{from: source, to: m.name, in: in, out: c.(*net.TCPConn)}
 	// Asked again: the partition may have come while dialing.
 	n.mu.Lock()
 	if !n.allowed(from, m.name) {

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -42,14 +43,30 @@ func echo(t *testing.T) string {
 	return l.Addr().String()
 }
 
+// noting is a listener that tells of each connection.
+type noting struct {
+	net.Listener
+	note func(net.Conn)
+}
+
+func (l noting) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err == nil {
+		l.note(c)
+	}
+	return c, err
+}
+
 // network has two members, a and b; the origin of a connection is what the
 // test says it is.
 func network(t *testing.T) (n *Network, a, b string, from *atomic.Value) {
 	n = New()
 	from = new(atomic.Value)
 	from.Store("a")
-	n.source = func(net.Conn) string { return from.Load().(string) }
-	la, lb := listen(t), listen(t)
+	var origins sync.Map // by connection
+	n.source = func(c net.Conn) string { name, _ := origins.Load(c); return name.(string) }
+	note := func(c net.Conn) { origins.Store(c, from.Load()) }
+	la, lb := noting{listen(t), note}, noting{listen(t), note}
 	n.Add("a", la, echo(t), func() int { return 0 })
 	n.Add("b", lb, echo(t), func() int { return 0 })
 	t.Cleanup(n.Close)
