@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -173,7 +174,10 @@ type client struct {
 func connect(t *testing.T, f *Forward) *client {
 	t.Helper()
 	c, err := net.Dial("tcp", f.Local())
-	if err != nil {
+	if errors.Is(err, syscall.ECONNRESET) { // a refusal can arrive before Dial returns; the first question then fails, as it would have
+		c, _ = net.Pipe()
+		c.Close()
+	} else if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })

@@ -55,7 +55,7 @@ func lookAtEveryPane(t *testing.T, w, h int, flags string) {
 	term.Keys("Escape")
 	term.WaitFor("pods data")
 	term.Type("y")
-	see("yaml", "apiVersion", "kind: Pod", "read ")
+	see("yaml", "apiVersion", "kind: Pod", " live ") // it says "read" only until its watch is open
 	term.Type("/")
 	term.Type("uid")
 	term.Keys("Enter")

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -63,6 +64,8 @@ func Listen(t testing.TB, port int) net.Listener {
 		}
 		return l
 	}
+	// With the race detector, Go 1.26 can crash when two threads fire timers of a bubble at once, as new connections in memory do.
+	runtime.GOMAXPROCS(1)
 	if port == 0 {
 		addr.Port = lastPort + int(ports.Add(1))
 	}
