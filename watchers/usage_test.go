@@ -146,7 +146,7 @@ func TestTrend(t *testing.T) {
 
 // The memory that usage takes for each pod of a large cluster.
 func TestBytesPerUsage(t *testing.T) {
-	const n, most = 50_000 / 8, 64 // a map of an eighth is as full
+	const n, most = 50_000, 64
 	var list bytes.Buffer
 	list.WriteString(`{"items":[`)
 	for i := range n {

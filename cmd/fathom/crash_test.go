@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testclock"
 )
 
 // startFaulty runs a fathom with a fault from a shell, which notes the terminal's modes before and after it.
@@ -89,8 +90,10 @@ func TestTerminalAfterAHang(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	began := time.Now()
 	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
 	checkRestored(t, x, dir, 128+int(syscall.SIGTERM))
+	testclock.Limit(t, "the forced end", time.Since(began), 3*time.Second)
 }

@@ -28,7 +28,6 @@ import (
 	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testapi"
-	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testorigin"
 	"fathom/keymap"
@@ -48,10 +47,6 @@ const hostile = "A\x1b[2J\x1b[HB\x1b]52;c;ZXZpbA==\x07C\x1b]8;;http://evil\x1b\\
 // TestEveryView holds that each declared view does what all views do, whatever is behind it. A new view is in it with one line in
 // expectedFile, which says what it shows in each world.
 func TestEveryView(t *testing.T) {
-	many := 1200 // more than a page of objects or of keys
-	if testclock.Measuring() {
-		many = 10_000
-	}
 	expected := readExpected(t)
 	for i, w := range []world{
 		{name: "no API server", noAPI: true, rows: 1, text: "web-"},
@@ -59,7 +54,7 @@ func TestEveryView(t *testing.T) {
 		{name: "denied", denied: true},
 		{name: "empty"},
 		{name: "one row", rows: 1, text: "web-"},
-		{name: "many rows", rows: many, text: "web-"},
+		{name: "many rows", rows: 10_000, text: "web-"},
 		{name: "hostile text", rows: 1, text: hostile},
 		{name: "hostile text in ASCII", rows: 1, text: hostile, ascii: true},
 	} {

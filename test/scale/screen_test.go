@@ -4,6 +4,8 @@ package scale
 
 import (
 	"fmt"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -37,7 +39,12 @@ func openBuild(t *testing.T, file, kubeconfig string, args ...string) *dash {
 	t.Helper()
 	home := t.TempDir()
 	d := &dash{t: t}
-	term, err := pty.Start(file, append([]string{"--kubeconfig", kubeconfig}, args...), pty.Options{
+	// An installed copy, as users have. Of a file that the linker has just written, the kernel maps 10 MB more.
+	installed := filepath.Join(home, "fathom")
+	if out, err := exec.Command("install", file, installed).CombinedOutput(); err != nil {
+		t.Fatalf("install: %v: %s", err, out)
+	}
+	term, err := pty.Start(installed, append([]string{"--kubeconfig", kubeconfig}, args...), pty.Options{
 		Cols: 200, Rows: 60, Sync: true,
 		Env: []string{"HOME=" + home, "XDG_STATE_HOME=" + home, "PATH=/usr/bin:/bin", "LANG=C.UTF-8", "TERM=xterm-256color"},
 		Each: func(at time.Time, piece []byte, s *pty.Screen) {

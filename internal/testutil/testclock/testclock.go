@@ -27,13 +27,11 @@ func Run(t *testing.T, name string, f func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { synctest.Test(t, f) })
 }
 
-// Measuring reports whether `make bench` runs the test: on a quiet machine, and without the race detector.
-func Measuring() bool { return os.Getenv("FATHOM_TEST_CLOCK") != "" }
-
-// Limit fails if something took too long by the real clock, but only while [Measuring].
+// Limit fails if something took too long by the real clock, but only when `make bench` runs the test: on a quiet machine, and without
+// the race detector.
 func Limit(t testing.TB, what string, took, most time.Duration) {
 	t.Helper()
-	if took > most && Measuring() {
+	if took > most && os.Getenv("FATHOM_TEST_CLOCK") != "" {
 		t.Errorf("%s took %v, more than %v", what, took, most)
 	}
 }
