@@ -20,7 +20,7 @@ import (
 // for the workload and none for the pods. All texts are untrusted.
 type Fault struct {
 	kinds.Meta
-	finding.Finding
+	finding.Verdict
 	Of     kinds.Resource // the resource of the object
 	Row    feed.Row       // of the object; nil if it has no typed row
 	Pod    string         // the pod that explains it; empty if it is none, or the object itself
@@ -33,7 +33,7 @@ type Fault struct {
 
 // Same implements [scan.Finding].
 func (f *Fault) Same(g *Fault) bool {
-	return f.Row == g.Row && f.Finding.Equal(g.Finding) && f.Pod == g.Pod && f.ReadAt.Equal(g.ReadAt)
+	return f.Row == g.Row && f.Verdict.Equal(g.Verdict) && f.Pod == g.Pod && f.ReadAt.Equal(g.ReadAt)
 }
 
 // Finder finds the faults of what is watched, and of everything else.

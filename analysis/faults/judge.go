@@ -50,8 +50,8 @@ func (j *Judge) Each(now time.Time, put func(*Fault)) {
 			put(f)
 		}
 	}
-	for id, n := range j.nodes {
-		if f, level := j.nodeReason(id, n); f != nil && j.cluster {
+	for _, n := range j.nodes {
+		if f, level := nodeReason(n); f != nil && j.cluster {
 			put(j.fault(n, nodeResource, level, f))
 		}
 	}

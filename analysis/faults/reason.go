@@ -35,9 +35,14 @@ func (r Reason) of(part string) Reason {
 	return r
 }
 
+// verdict returns the verdict on an object that has this reason.
+func (r Reason) verdict(s finding.Severity) finding.Verdict {
+	return finding.Faulty(finding.Finding{Severity: s, Cause: r.Cause, Why: r.Why, Since: r.Since})
+}
+
 // fault returns the fault of an object that has this reason.
 func (r Reason) fault(m kinds.Meta, of kinds.Resource, s finding.Severity) *Fault {
-	return &Fault{Meta: m, Of: of, Finding: finding.Finding{Severity: s, Cause: r.Cause, Why: r.Why, Since: r.Since},
+	return &Fault{Meta: m, Of: of, Verdict: r.verdict(s),
 		before: r.before, node: r.node, noVolume: r.noVolume}
 }
 
