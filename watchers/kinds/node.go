@@ -25,6 +25,7 @@ type NodeRow struct {
 	Meta
 	Status       string // as kubectl prints it: "Ready", "NotReady,SchedulingDisabled", ...
 	Ready        bool
+	Lost         bool // its kubelet does not answer. One that says that it is not ready does.
 	Cordoned     bool
 	Roles        string // "control-plane,worker"; empty if there are none
 	Zone         string // topology.kubernetes.io/zone
@@ -108,6 +109,7 @@ func (p *Projector) node(o *corev1.Node) *NodeRow {
 		switch {
 		case c.Type == corev1.NodeReady:
 			r.Ready = c.Status == corev1.ConditionTrue
+			r.Lost = c.Status == corev1.ConditionUnknown
 			r.Since = c.LastTransitionTime.Time
 			status = "Ready"
 			if !r.Ready {

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/cluster"
+	"fathom/internal/conditions"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
 	"fathom/internal/safe"
@@ -232,14 +233,6 @@ func leaving(u *unstructured.Unstructured, now time.Time) string {
 	return "It is being deleted, and should have been gone " + figure.Age(now.Sub(at.Time)) + " ago."
 }
 
-// troubles are parts of the names of conditions that should be false.
-var troubles = []string{"Pressure", "Unavailable", "Fail", "Degraded", "Stalled", "Remaining", "Target", "NonStructural", "Limited", "Terminating", "Issuing",
-	"Resiz", "Paused", "Suspended", "Denied", "Invalid", "Conflict", "Error"}
-
-// expected are parts of the names of conditions that should be true. What other names mean is not known.
-var expected = []string{"Ready", "Available", "Approved", "Accepted", "Established", "Healthy", "Complete", "Synced", "Initialized", "Programmed", "Resolved", "Valid",
-	"Active", "Able", "Progressing", "Scheduled", "Issued", "Succeeded"}
-
 // addConditions adds the conditions that report a problem that has not been mentioned yet.
 func (a *about) addConditions(u *unstructured.Unstructured) {
 	all, _, _ := unstructured.NestedSlice(u.Object, "status", "conditions")
@@ -249,11 +242,9 @@ func (a *about) addConditions(u *unstructured.Unstructured) {
 		get := func(key string) string { s, _ := c[key].(string); return s }
 		name, status, reason := get("type"), get("status"), get("reason")
 		message := mask.Message(strings.TrimSpace(cmp.Or(get("message"), reason)), kinds.MaxMessage)
-		in := func(s string) bool { return strings.Contains(name, s) }
-		bad := slices.ContainsFunc(troubles, in)
-		known = known && (bad || slices.ContainsFunc(expected, in))
+		known = known && conditions.Of(name) != conditions.Unknown
 		switch {
-		case name == "" || bad == (status != "True"):
+		case name == "" || !conditions.Remarkable(name, status, reason):
 		case reason == "PodCompleted" || reason == "PodFailed" || reason == "MinimumReplicasUnavailable",
 			reason == "ContainersNotReady" && len(a.says) > 0, reason == "Unschedulable": // why is known
 		case message == "":

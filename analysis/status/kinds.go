@@ -1,0 +1,148 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/robfig/cron/v3"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/analysis/finding"
+	"fathom/internal/figure"
+	"fathom/internal/mask"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+)
+
+// noMetrics is what the API server tells an autoscaler if nobody serves the metrics.
+var noMetrics = regexp.MustCompile(`the server (could not find|is currently unable to handle) the .*\((?:get|list) [^ )]*?\.((?:[a-z]+\.)?metrics\.k8s\.io)[ )]`)
+
+// rules are the kinds whose status needs to be known.
+var rules = map[string]func(*unstructured.Unstructured, []condition) Reading{
+	"persistentvolumeclaims": func(o *unstructured.Unstructured, cs []condition) Reading {
+		for _, c := range cs {
+			if strings.HasSuffix(c.kind, "ResizeError") && c.status == "True" {
+				return c.says(finding.Warning, "volume", "It cannot be resized")
+			}
+		}
+		return usual(o, cs)
+	},
+	"persistentvolumes": func(o *unstructured.Unstructured, _ []condition) Reading {
+		phase := watchers.TextAt(o.Object, "status", "phase")
+		said := watchers.TextAt(o.Object, "status", "message")
+		if phase != "Failed" {
+			return is(finding.Fine, "")
+		}
+		return fault(finding.Finding{Severity: finding.Info, Cause: "volume", Why: "It was released, but could not be reclaimed: " + withPeriod(mask.Message(said, kinds.MaxMessage))})
+	},
+	"horizontalpodautoscalers.autoscaling": func(o *unstructured.Unstructured, cs []condition) Reading {
+		for _, c := range cs {
+			switch {
+			case c.status == "False" && c.kind == "ScalingActive" && c.reason == "ScalingDisabled": // scaled to zero by hand
+			case c.status == "False" && (c.kind == "ScalingActive" || c.kind == "AbleToScale"):
+				f := c.says(finding.Warning, "autoscaler", "It does not scale")
+				if m := noMetrics.FindStringSubmatch(c.message); m != nil {
+					f.Why = "It does not scale, because it gets no metrics: the API " + m[2] + map[bool]string{true: " does not exist", false: " does not answer"}[m[1] == "could not find"] + "."
+					if m[2] == "metrics.k8s.io" {
+						f.Why += " Usually metrics-server provides it."
+					}
+				}
+				if c.reason == "FailedGetScale" && strings.HasSuffix(c.message, "not found") {
+					f.Why = fmt.Sprintf("Its target, %s %s, does not exist.", watchers.TextAt(o.Object, "spec", "scaleTargetRef", "kind"), watchers.TextAt(o.Object, "spec", "scaleTargetRef", "name"))
+				}
+				return f
+			case c.status == "True" && c.kind == "ScalingLimited" && c.reason == "TooManyReplicas":
+				most, _, _ := unstructured.NestedInt64(o.Object, "spec", "maxReplicas")
+				return fault(finding.Finding{Severity: finding.Info, Cause: "autoscaler", Why: fmt.Sprintf("It needs more than the %s that it may have.", figure.Plural(int(most), "replica")), Since: c.since})
+			}
+		}
+		return is(finding.Fine, "")
+	},
+	"cronjobs.batch": func(o *unstructured.Unstructured, _ []condition) Reading {
+		running, _, _ := unstructured.NestedSlice(o.Object, "status", "active")
+		suspended, _, _ := unstructured.NestedBool(o.Object, "spec", "suspend")
+		if len(running) == 0 || suspended || watchers.TextAt(o.Object, "spec", "concurrencyPolicy") != "Forbid" {
+			return is(finding.Fine, "")
+		}
+		last, _ := time.Parse(time.RFC3339, watchers.TextAt(o.Object, "status", "lastScheduleTime"))
+		schedule, err := cron.ParseStandard("TZ=" + cmp.Or(watchers.TextAt(o.Object, "spec", "timeZone"), "UTC") + " " + watchers.TextAt(o.Object, "spec", "schedule"))
+		if err != nil || last.IsZero() || schedule.Next(last).IsZero() {
+			return is(finding.Fine, "")
+		}
+		job, _ := running[0].(map[string]any)
+		name, _ := job["name"].(string)
+		// Since is when the next run is due. As long as that is in the future, no run has been skipped, and it does not count as a fault.
+		return fineUntil(finding.Finding{Severity: finding.Warning, Cause: "job hangs", Since: schedule.Next(last),
+			Why: "It starts no new jobs, because " + name + " has not ended, and only one may run at a time (concurrencyPolicy Forbid)."})
+	},
+	"poddisruptionbudgets.policy": func(o *unstructured.Unstructured, cs []condition) Reading {
+		status := func(field string) int64 { n, _, _ := unstructured.NestedInt64(o.Object, "status", field); return n }
+		for _, c := range cs {
+			switch {
+			case c.kind != "DisruptionAllowed" || c.status != "False":
+			case c.reason == "SyncFailed":
+				return c.says(finding.Info, "drain blocked", "No pod can be evicted, because it cannot be evaluated")
+			case status("expectedPods") > 0 && status("desiredHealthy") >= status("expectedPods"):
+				return fault(finding.Finding{Severity: finding.Info, Cause: "drain blocked", Since: c.since, Why: fmt.Sprintf(
+					"It never lets a pod be evicted, because %s must stay healthy. A drain will hang.", allOf(status("expectedPods")))})
+			}
+		}
+		return is(finding.Fine, "")
+	},
+	// A rollout that waits for somebody is not healthy by its conditions.
+	"rollouts.argoproj.io": func(o *unstructured.Unstructured, cs []condition) Reading {
+		if phase := watchers.TextAt(o.Object, "status", "phase"); phase != "" && phase != "Degraded" {
+			return is(finding.Fine, "")
+		}
+		return usual(o, cs)
+	},
+	// The conditions of an Argo CD application have no status: they are there while they are true.
+	"applications.argoproj.io": func(o *unstructured.Unstructured, cs []condition) Reading {
+		if r := usual(o, cs); r.Health.IsFault() {
+			return r
+		}
+		for _, c := range cs {
+			if strings.HasSuffix(c.kind, "Error") {
+				return c.says(finding.Warning, "application", "It cannot be synced")
+			}
+		}
+		return is(finding.Fine, "")
+	},
+	"certificates.cert-manager.io": func(o *unstructured.Unstructured, cs []condition) Reading {
+		if r := usual(o, cs); r.Health.IsFault() {
+			return r
+		}
+		at := func(field string) time.Time {
+			s := watchers.TextAt(o.Object, "status", field)
+			t, _ := time.Parse(time.RFC3339, s)
+			return t
+		}
+		due, end := at("renewalTime"), at("notAfter")
+		if due.IsZero() || end.IsZero() {
+			return is(finding.Fine, "")
+		}
+		// Renewing takes a while. It only counts as a fault once Since has passed.
+		return fineUntil(finding.Finding{Severity: finding.Warning, Cause: "certificate", Since: due.Add(time.Hour), Why: "It should have been renewed, and expires on " + end.UTC().Format("2006-01-02 15:04") + " UTC."})
+	},
+	"certificatesigningrequests.certificates.k8s.io": func(_ *unstructured.Unstructured, cs []condition) Reading {
+		for _, c := range cs {
+			if c.kind == "Failed" || c.kind == "Denied" {
+				return c.says(finding.Info, "certificate", "It was "+strings.ToLower(c.kind))
+			}
+		}
+		if len(cs) == 0 {
+			return fault(finding.Finding{Severity: finding.Info, Cause: "certificate", Why: "Nobody has approved it yet."})
+		}
+		return is(finding.Fine, "")
+	},
+}
+
+func allOf(pods int64) string {
+	if pods == 1 {
+		return "its only pod"
+	}
+	return fmt.Sprintf("all %d", pods)
+}
