@@ -72,15 +72,9 @@ func TestPicturesUnderChange(t *testing.T) {
 
 // normal makes empty and nil lists the same.
 func normal(o *Overview) string {
-	s := fmt.Sprintf("%+v %+v %v %v %+v %+v %+v", o.Nodes, o.Pods.ByClass, o.Workloads, o.ShortTotal, o.Requested, o.Allocable, o.WarnTotal)
-	for _, p := range o.Pods.Problems {
-		s += fmt.Sprint(" ", p.Status, p.Count, p.First.Name)
-	}
+	s := fmt.Sprintf("%+v %+v %v %+v %+v %+v", o.Nodes, o.Pods.ByClass, o.Workloads, o.Requested, o.Allocable, o.WarnTotal)
 	for _, w := range o.Warnings {
 		s += fmt.Sprint(" ", w.Reason, w.Count, w.Event.UID)
-	}
-	for _, w := range o.Short {
-		s += fmt.Sprint(" ", w.Desired-w.Ready)
 	}
 	return s
 }

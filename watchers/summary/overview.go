@@ -13,8 +13,6 @@ import (
 type Overview struct {
 	Nodes      NodeCounts
 	Pods       PodCounts
-	Short      []*kinds.WorkloadRow // workloads that lack pods, failing ones first, then those that lack most; at most TopN
-	ShortTotal int
 	Workloads  int
 	Warnings   []WarningGroup // most recent first; at most TopN
 	WarnTotal  int            // number of warning events in the window
@@ -29,19 +27,10 @@ type Overview struct {
 // NodeCounts counts nodes.
 type NodeCounts struct{ Total, Ready, Cordoned, Pressure int }
 
-// PodCounts counts pods by class, and failing or waiting pods by their status.
+// PodCounts counts pods by class.
 type PodCounts struct {
-	Total    int
-	ByClass  [kinds.PodUnknown + 1]int
-	Problems []Problem // most frequent first
-}
-
-// Problem is a status and how many pods have it.
-type Problem struct {
-	Status string
-	Class  kinds.PodClass
-	Count  int
-	First  *kinds.PodRow // one of them, for opening it
+	Total   int
+	ByClass [kinds.PodUnknown + 1]int
 }
 
 // WarningGroup combines the warning events with the same reason and object.

@@ -2,7 +2,6 @@ package summary
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -38,7 +37,7 @@ type overviewBuilder struct {
 	nodes      Overview // only what addNodes fills in
 	namespaces int
 	ending     []string
-	workloads  [3]workloadTally // Deployments, StatefulSets, DaemonSets
+	workloads  int
 	warnings   map[*kinds.EventRow]struct{}
 }
 
@@ -58,33 +57,21 @@ func (b *overviewBuilder) build(in watchers.Inputs) *Overview {
 		Namespaces: b.namespaces, Ending: b.ending,
 		Pods: b.pods.counts(in.Now), Requested: b.pods.requested,
 	}
-	crashing := b.pods.crashing(in.Now)
 	for i, key := range [...]watchers.Key{b.keys.deployments, b.keys.statefulsets, b.keys.daemonsets} {
-		w := &b.workloads[i]
-		w.apply(in.Changes(key))
-		o.Workloads += w.total
-		o.Short = slices.AppendSeq(o.Short, maps.Keys(w.short))
-		for name := range crashing {
-			if r := w.all[name]; r != nil && r.AtStrength() { // for as long as its pods run
-				o.Short = append(o.Short, r)
+		full, each := in.Changes(key)
+		if full && i == 0 { // all are, if one is
+			b.workloads = 0
+		}
+		for before, after := range each {
+			if before != nil {
+				b.workloads--
+			}
+			if after != nil {
+				b.workloads++
 			}
 		}
 	}
-	o.ShortTotal = len(o.Short)
-	failing := func(w *kinds.WorkloadRow) int { // a workload that only lacks pods may soon have them
-		if crashing[w.ObjectName()] > 0 || w.Problem != "" {
-			return 0
-		}
-		return 1
-	}
-	missing := func(w *kinds.WorkloadRow) int32 { return max(w.Desired-w.Ready, crashing[w.ObjectName()]) }
-	slices.SortFunc(o.Short, func(a, b *kinds.WorkloadRow) int {
-		return cmp.Or(cmp.Compare(failing(a), failing(b)), cmp.Compare(missing(b), missing(a)), feed.CompareDefault(a, b), cmp.Compare(a.Kind, b.Kind))
-	})
-	o.Short = slices.Clone(o.Short[:min(TopN, len(o.Short))])
-	for i, w := range o.Short {
-		o.Short[i] = w.Explained(slices.Collect(maps.Keys(b.pods.troubled[w.ObjectName()])), in.Now)
-	}
+	o.Workloads = b.workloads
 	b.addEvents(in.Changes(b.keys.events))
 	o.addWarnings(b.warnings, in.Now)
 	return o

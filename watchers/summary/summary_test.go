@@ -83,20 +83,18 @@ func TestOverview(t *testing.T) {
 	if o.Nodes != (NodeCounts{Total: 2, Ready: 1, Cordoned: 1}) || o.Allocable != (kinds.Amount{MilliCPU: 1000, Memory: 100, Pods: 10}) || o.Requested != (kinds.Amount{MilliCPU: 300, Memory: 30, Pods: 3}) {
 		t.Errorf("nodes %+v, allocable %+v, requested %+v", o.Nodes, o.Allocable, o.Requested)
 	}
-	if o.Pods.Total != 4 || o.Pods.ByClass[kinds.PodFailing] != 2 || o.Pods.Problems[0].Status != "CrashLoopBackOff" ||
-		o.Pods.Problems[0].Count != 2 || o.Pods.Problems[0].First.Name != "b" {
+	if o.Pods.Total != 4 || o.Pods.ByClass[kinds.PodFailing] != 2 {
 		t.Errorf("pods %+v", o.Pods)
 	}
-	if o.ShortTotal != 2 || o.Short[0].Name != "none" || o.Workloads != 3 || fmt.Sprint(o.Ending) != "[old]" || o.Namespaces != 2 {
-		t.Errorf("short %v of %d, ending %v", o.Short, o.Workloads, o.Ending)
+	if o.Workloads != 3 || fmt.Sprint(o.Ending) != "[old]" || o.Namespaces != 2 {
+		t.Errorf("%d workloads, ending %v", o.Workloads, o.Ending)
 	}
 	if len(o.Warnings) != 1 || o.Warnings[0].Count != 5 || o.Warnings[0].Message != "e2" || o.WarnTotal != 2 {
 		t.Errorf("warnings %+v", o.Warnings)
 	}
 }
 
-// Between crashes, a crash-looping container runs for a while. The overview shows it as failing all the time, and for
-// ten minutes afterwards.
+// Between crashes, a crash-looping container runs for a while. The overview counts it as failing all the time.
 func TestCrashLoopDoesNotFlap(t *testing.T) {
 	now := time.Now().Truncate(time.Second)
 	ended := &corev1.ContainerStateTerminated{ExitCode: 3, Reason: "Error", StartedAt: metav1.NewTime(now.Add(-5 * time.Second)), FinishedAt: metav1.NewTime(now)}
@@ -114,15 +112,9 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 	keys, b := overviewKeys(""), newOverviewBuilder("")
 	rows := map[watchers.Key][]feed.Row{}
 	rows[keys.pods] = []feed.Row{pod(2, phases[0])}
-	rows[keys.statefulsets] = []feed.Row{&kinds.WorkloadRow{Meta: kinds.Meta{Name: "web", UID: "w"}, Kind: "StatefulSet", Desired: 1, Ready: 1, Updated: 1, Available: 1}}
 	stores, at := storesOf(rows), now
 	tracker := watchers.Track(stores, nil, feed.Within{})
-	var short []*kinds.WorkloadRow
-	build := func() PodCounts {
-		o := b.build(tracker.Take(at))
-		short = o.Short
-		return o.Pods
-	}
+	build := func() PodCounts { return b.build(tracker.Take(at)).Pods }
 	for i := range 60 { // a phase every five seconds, for five minutes
 		if at = now.Add(time.Duration(i) * 5 * time.Second); phases[i%3].Terminated != nil {
 			ended.FinishedAt = metav1.NewTime(at)
@@ -131,19 +123,13 @@ func TestCrashLoopDoesNotFlap(t *testing.T) {
 			stores[keys.pods].Put(pod(int32(2+i/3), phases[i%3]))
 		}
 		c := build()
-		if len(c.Problems) != 1 || c.Problems[0].Status != "CrashLoopBackOff" || c.Problems[0].Count != 1 || c.ByClass[kinds.PodFailing] != 1 || c.ByClass[kinds.PodRunning] != 0 {
+		if c.ByClass[kinds.PodFailing] != 1 || c.ByClass[kinds.PodRunning] != 0 {
 			t.Fatalf("phase %d: %+v", i, c)
-		}
-		if got := c.Problems[0].First.Message; got != "exit code 3" {
-			t.Fatalf("phase %d: the reason is %q", i, got)
-		}
-		if len(short) != 1 || short[0].Problem != "1 of 1: CrashLoopBackOff: exit code 3" {
-			t.Fatalf("phase %d: the workload is not among those that miss pods, with the reason: %+v", i, short)
 		}
 	}
 	stores[keys.pods].Put(pod(30, phases[0]))
 	at = at.Add(kinds.CrashLoop)
-	if c := build(); len(c.Problems) != 0 || c.ByClass[kinds.PodRunning] != 1 || c.ByClass[kinds.PodFailing] != 0 {
+	if c := build(); c.ByClass[kinds.PodRunning] != 1 || c.ByClass[kinds.PodFailing] != 0 {
 		t.Errorf("ten minutes after the last crash: %+v", c)
 	}
 	stores[keys.pods].Remove(pod(30, phases[0]))

@@ -24,6 +24,7 @@ type overviewData struct {
 	pic       *watchers.DerivedSnapshot[summary.Overview]
 	plane     *summary.ControlPlaneSnapshot
 	usage     *watchers.Usages // of the nodes, or of the pods in the namespace
+	faults    *feed.Snapshot
 	health    watchers.Health
 	etcd      *etcd.Snapshot   // nil without etcd
 	noEtcd    string           // why there is none, and what to do about it

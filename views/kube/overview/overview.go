@@ -8,7 +8,9 @@ import (
 	"slices"
 
 	tea "charm.land/bubbletea/v2"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/faults"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
@@ -20,6 +22,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/scan"
 	"fathom/watchers/summary"
 )
 
@@ -32,6 +35,8 @@ type overview struct {
 	pic   *watchers.Derived[summary.Overview]
 	plane *summary.ControlPlane
 	uses  *kube.Meter
+	found *scan.Analysis[*faults.Fault]
+	worst *feed.Feed
 
 	lay      overviewLayout
 	w, h     int // of the last frame
@@ -72,6 +77,8 @@ func (p *overview) Open() {
 	}
 	p.pic = summary.OpenOverview(p.env.Hub, p.ref.Namespace)
 	p.plane = summary.OpenControlPlane(p.env.Hub)
+	p.found = faults.Open(p.env.Group, p.env.Hub, p.ref.Namespace, false, schema.GroupResource{})
+	p.worst = p.found.Feed(feed.Query{})
 	p.uses.Open(p.env.Hub, p.ref.Namespace)
 }
 
@@ -80,6 +87,8 @@ func (p *overview) Close() {
 	if p.pic != nil {
 		p.pic.Close()
 		p.plane.Close()
+		p.worst.Close()
+		p.found.Close()
 		p.pic, p.plane = nil, nil
 		p.uses.Close()
 	}
@@ -96,6 +105,9 @@ func (p *overview) Sync() bool {
 		}
 		if fresh, _ := p.uses.Sync(); fresh {
 			p.data.usage, changed = p.uses.Now, true
+		}
+		if s := p.worst.Snapshot(); s != p.data.faults {
+			p.data.faults, changed = s, true
 		}
 		p.data.health = p.env.Hub.Health()
 	}

@@ -2,7 +2,6 @@ package overview
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -28,34 +27,15 @@ import (
 // overviewFixture is a cluster with every common problem.
 func overviewFixture() overviewData {
 	ago := func(d time.Duration) time.Time { return testviews.Now.Add(-d) }
-	pod := func(name, status string, class kinds.PodClass, why string) *kinds.PodRow {
-		return &kinds.PodRow{Meta: kinds.Meta{UID: name, Namespace: "shop", Name: name},
-			PodState: &kinds.PodState{Status: status, Class: class, Message: why}, PodTemplate: &kinds.PodTemplate{}}
-	}
 	o := &summary.Overview{
 		Nodes:     summary.NodeCounts{Total: 12, Ready: 11, Cordoned: 1, Pressure: 1},
-		Workloads: 14, ShortTotal: 3, WarnTotal: 17, Window: 15 * time.Minute, Namespaces: 9, Ending: []string{"old-tenant"},
+		Workloads: 14, WarnTotal: 17, Window: 15 * time.Minute, Namespaces: 9, Ending: []string{"old-tenant"},
 		Requested: kinds.Amount{MilliCPU: 41500, Memory: 61 << 30, Pods: 71}, Allocable: kinds.Amount{MilliCPU: 80000, Memory: 320 << 30, Pods: 1100},
 	}
 	o.Pods.Total = 78
 	for class, n := range map[kinds.PodClass]int{kinds.PodRunning: 62, kinds.PodFailing: 3, kinds.PodPending: 4, kinds.PodStarting: 2,
 		kinds.PodCompleted: 5, kinds.PodTerminating: 1, kinds.PodNotReady: 1} {
 		o.Pods.ByClass[class] = n
-	}
-	o.Pods.Problems = []summary.Problem{
-		{Status: "Pending", Class: kinds.PodPending, Count: 4, First: pod("batch-gpu-0", "Pending", kinds.PodPending, "0/12 nodes are available: 1 node(s) had untolerated taint {gpu: true}")},
-		{Status: "CrashLoopBackOff", Class: kinds.PodFailing, Count: 2, First: pod("cart-5f6d7c9b8-x2x4z", "CrashLoopBackOff", kinds.PodFailing, "back-off 5m0s restarting failed container")},
-		{Status: "ImagePullBackOff", Class: kinds.PodFailing, Count: 1, First: pod("search-0", "ImagePullBackOff", kinds.PodFailing, "Back-off pulling image \"registry.example/search:none\"")},
-		{Status: "NotReady", Class: kinds.PodNotReady, Count: 1, First: pod("slow-1", "Running", kinds.PodNotReady, "")},
-	}
-	for i, w := range []kinds.WorkloadRow{
-		{Kind: "Deployment", Desired: 3, Problem: "Deployment does not have minimum availability."},
-		{Kind: "StatefulSet", Desired: 3, Ready: 2, Updated: 3, Available: 2},
-		{Kind: "DaemonSet", Desired: 12, Ready: 12, Updated: 7, Available: 12},
-	} {
-		w.Meta = kinds.Meta{UID: fmt.Sprint("w", i), Namespace: "shop", Name: []string{"cart", "orders-db", "agent"}[i]}
-		w.Selector = "app=" + w.Name
-		o.Short = append(o.Short, &w)
 	}
 	for i := range 9 {
 		w := summary.WarningGroup{Reason: []string{"BackOff", "FailedScheduling", "Unhealthy"}[i%3], Kind: "Pod", Namespace: "shop",
@@ -92,7 +72,7 @@ func healthyFixture() overviewData {
 	o.Nodes = summary.NodeCounts{Total: 12, Ready: 12}
 	o.Pods = summary.PodCounts{Total: 62}
 	o.Pods.ByClass[kinds.PodRunning] = 62
-	o.Short, o.ShortTotal, o.Warnings, o.WarnTotal, o.Ending = nil, 0, nil, 0, nil
+	o.Warnings, o.WarnTotal, o.Ending = nil, 0, nil
 	d.pic = &watchers.DerivedSnapshot[summary.Overview]{Gen: 6, Value: &o, State: testviews.Live()}
 	plane := *d.plane
 	plane.Readyz = plane.Livez
@@ -256,27 +236,6 @@ func TestOverviewMore(t *testing.T) {
 	}
 }
 
-// The cursor stays on its item, even if the line moves.
-func TestOverviewCursorIsIdentity(t *testing.T) {
-	p := overviewPane(t, false, overviewFixture())
-	testviews.Rendered(p, p.env.Theme, 198, 56)
-	c, r, _ := p.lay.find("workload/w1")
-	p.put(c, r)
-	p.moved = true
-	next := *p.data.pic.Value
-	next.Short = next.Short[1:]
-	p.data.pic = &watchers.DerivedSnapshot[summary.Overview]{Gen: 6, Value: &next, State: testviews.Live()}
-	testviews.Rendered(p, p.env.Theme, 198, 56)
-	if _, now, _ := p.lay.find("workload/w1"); p.cursor != "workload/w1" || p.row != now || now >= r {
-		t.Errorf("the cursor is on %s, row %d", p.cursor, p.row)
-	}
-	next.Short = next.Short[1:]
-	testviews.Rendered(p, p.env.Theme, 198, 56)
-	if p.cursor == "workload/w1" || p.cursor == "" {
-		t.Errorf("its line is gone, and the cursor is on %q", p.cursor)
-	}
-}
-
 func TestOverviewState(t *testing.T) {
 	d := overviewFixture()
 	if st := d.state(); st.Phase != feed.Live {
@@ -324,69 +283,6 @@ func TestOverviewEverySize(t *testing.T) {
 				}
 				p.Click(3, 4)
 			}
-		}
-	}
-}
-
-// The cursor is on the worst problem until the user moves it, and n goes on to the next one.
-func TestOverviewCursorIsOnTheWorstProblem(t *testing.T) {
-	d := healthyFixture()
-	p := overviewPane(t, false, d)
-	testviews.Rendered(p, p.env.Theme, 118, 36)
-	if p.cursor != "api" {
-		t.Errorf("all is well, and the cursor is on %s", p.cursor)
-	}
-	p.nextProblem()
-	p.moved = false
-	bad := *d.pic.Value
-	bad.Pods, bad.Short = overviewFixture().pic.Value.Pods, overviewFixture().pic.Value.Short
-	p.data.pic = &watchers.DerivedSnapshot[summary.Overview]{Gen: 7, Value: &bad, State: testviews.Live()}
-	testviews.Rendered(p, p.env.Theme, 118, 36)
-	got := []string{p.cursor}
-	for len(got) < 4 {
-		p.nextProblem()
-		got = append(got, p.cursor)
-	}
-	if want := []string{"problem/CrashLoopBackOff", "problem/ImagePullBackOff", "workload/w0", "problem/NotReady"}; !slices.Equal(got, want) {
-		t.Errorf("the problems are %v, want %v", got, want)
-	}
-	p.Do(keymap.Top)
-	testviews.Rendered(p, p.env.Theme, 118, 36)
-	if p.cursor != "api" {
-		t.Errorf("the user went to the top, and the cursor is on %s", p.cursor)
-	}
-}
-
-// A shortened list hides the least important lines, and never a member of etcd.
-func TestOverviewShowsTheWorstFirst(t *testing.T) {
-	d := overviewFixture()
-	missing := *d.pic.Value.Short[1]
-	for i := range 9 {
-		w := missing
-		w.UID, w.Name = fmt.Sprint("more", i), fmt.Sprint("more-", i)
-		d.pic.Value.Short = slices.Insert(d.pic.Value.Short, 0, &w)
-	}
-	p := overviewPane(t, false, d)
-	got := testviews.Rendered(p, p.env.Theme, 118, 36)
-	for _, want := range []string{"0/3 shop/cart", "✓ etcd-1 ", "✓ etcd-2 ", "✗ etcd-3 "} {
-		if !strings.Contains(got, want) {
-			t.Errorf("%q is not on the screen:\n%s", want, got)
-		}
-	}
-	if n := strings.Count(got, "! slow network"); n != 1 {
-		t.Errorf("the slow network is listed %d times:\n%s", n, got)
-	}
-}
-
-// As long as there is room, each pod has a sign. Otherwise each state has at least one cell.
-func TestOverviewStripOfPods(t *testing.T) {
-	for running, want := range map[int]string{13: "✗✗" + strings.Repeat("▮", 13), 4000: strings.Repeat("█", 40)} {
-		d := healthyFixture()
-		d.pic.Value.Pods.Total = running + 2
-		d.pic.Value.Pods.ByClass[kinds.PodRunning], d.pic.Value.Pods.ByClass[kinds.PodFailing] = running, 2
-		p := overviewPane(t, false, d)
-		if got := testviews.Rendered(p, p.env.Theme, 118, 36); !strings.Contains(got, " "+want) || strings.Contains(got, want+"▮") {
-			t.Errorf("2 of %d pods fail, and %q is not on the screen:\n%s", running+2, want, got)
 		}
 	}
 }

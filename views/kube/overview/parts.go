@@ -7,11 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"fathom/analysis/faults"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/chart"
 	"fathom/ui/pane"
+	"fathom/views"
 	"fathom/views/kube"
 	"fathom/views/list"
 	"fathom/watchers"
@@ -226,39 +228,8 @@ func (d *overviewData) podsSection(th *theme.Theme, now time.Time) overviewSecti
 		if n == 0 {
 			continue
 		}
-		l.stack = append(l.stack, chart.Part{Value: float64(n), Label: safe.Sprintf("%s %s", figure.Count(n), class), Style: kube.ClassStyle(class), Glyph: kube.ClassGlyph(th, class)})
 		l.detail = kube.JoinDotted(l.detail, figure.Count(n)+" "+class.String())
-		level := theme.Good
-		switch class {
-		case kinds.PodFailing, kinds.PodUnknown:
-			level = theme.Bad
-		case kinds.PodPending, kinds.PodNotReady:
-			level = theme.Warn
-		}
-		l.level = worst(l.level, level) // the worst are first
-		if level == l.level && level != theme.Good {
-			s.issue = kube.JoinWith(s.issue, ", ", fmt.Sprintf("%s %s", figure.Plural(n, "pod"), class))
-		}
 	}
-	for _, pr := range c.Problems {
-		name := d.named(pr.First.Namespace, pr.First.Name)
-		if pr.Count > 1 {
-			name += fmt.Sprintf(" and %d more", pr.Count-1)
-		}
-		ref := pane.Ref{View: "pods", Namespace: d.namespace, Filter: pr.Status}
-		if pr.First.CrashLooping(now) { // the status says Running between two crashes
-			ref.Filter = ""
-			ref.Where = &pane.Where{Label: "crash-looping", Match: list.Of(func(p *kinds.PodRow) bool { return p.CrashLooping(time.Now()) })}
-		}
-		if pr.Class == kinds.PodNotReady {
-			ref.Filter = ""
-			ref.Where = &pane.Where{Label: "not ready", Match: list.Of(func(p *kinds.PodRow) bool { return p.Class == kinds.PodNotReady })}
-		}
-		s.list = append(s.list, overviewLine{id: "problem/" + pr.Status, level: kube.ClassStyle(pr.Class), lead: fmt.Sprint(pr.Count), name: name,
-			status: pr.Status, detail: cmp.Or(pr.First.Unscheduled, pr.First.Message), value: new(int64(pr.Count)), kind: "Pod", ref: &ref})
-	}
-	s.worstFirst()
-	s.compact = len(s.list)
 	return s
 }
 
@@ -270,21 +241,14 @@ func (d *overviewData) workloadsSection(now time.Time) overviewSection {
 	}
 	s.texts = true
 	o := d.pic.Value
-	l.value, l.total = new(int64(o.Workloads-o.ShortTotal)), new(int64(o.Workloads))
-	l.status = figure.Count(o.Workloads-o.ShortTotal) + "/" + figure.Count(o.Workloads) + " fully running"
-	for _, w := range o.Short {
-		level := kube.WorkloadStyle(w)
+	l.status, l.total = figure.Count(o.Workloads), new(int64(o.Workloads))
+	for i := 0; d.faults != nil && i < min(d.faults.Len(), summary.TopN); i++ {
+		f := d.faults.Row(i).(*faults.Fault)
+		level := views.VerdictStyle(f.Verdict)
 		l.level = worst(l.level, level)
-		ref, ok := kube.PodsOfWorkload(w)
-		if !ok {
-			ref = pane.Ref{View: kube.WorkloadResources[w.Kind], Namespace: w.Namespace, Filter: w.Name}
-		}
-		s.list = append(s.list, overviewLine{id: "workload/" + w.ID(), level: level, lead: fmt.Sprintf("%d/%d", w.Ready, w.Desired), name: d.named(w.Namespace, w.Name),
-			status: kube.WorkloadWord(w), detail: w.Problem, namespace: w.Namespace, kind: w.Kind,
-			value: new(int64(w.Ready)), total: new(int64(w.Desired)), ref: &ref})
-	}
-	if o.ShortTotal > 0 {
-		s.issue = figure.Plural(o.ShortTotal, "workload") + " missing pods"
+		s.list = append(s.list, overviewLine{id: "fault/" + f.ID(), level: level, name: d.named(f.Namespace, f.Name), status: f.Cause, detail: f.Why,
+			namespace: f.Namespace, kind: f.Of.Kind, ref: &pane.Ref{View: "faults", Namespace: d.namespace}})
+		s.issue = figure.Plural(d.faults.Len(), "fault")
 	}
 	s.worstFirst()
 	s.compact = len(s.list)
