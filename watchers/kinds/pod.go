@@ -255,17 +255,37 @@ func troubleSince(o *corev1.Pod) time.Time {
 	return time.Time{}
 }
 
-// podAmounts returns the effective requests and limits, as the scheduler counts them. For nearly all pods only the
-// containers matter, and these are added up here: the library builds maps for them, which took nine tenths of the time
-// to make a row.
+// podAmounts returns the effective requests, as the scheduler counts them, and the most that the running pod may use. If
+// one of its containers has no limit for a resource, the pod has none, unless it has one of its own. For nearly all pods
+// only the containers matter for the requests, and these are added up here: the library builds maps for them, which took
+// nine tenths of the time to make a row.
 func podAmounts(o *corev1.Pod) (requests, limits Amount) {
-	if len(o.Spec.InitContainers) > 0 || len(o.Spec.Overhead) > 0 || o.Spec.Resources != nil {
-		opt := resourcehelper.PodResourcesOptions{}
-		return amountOf(resourcehelper.PodRequests(o, opt)), amountOf(resourcehelper.PodLimits(o, opt))
+	var anyCPU, anyMemory bool // a container may use any amount
+	add := func(r *corev1.ResourceRequirements) {
+		l := amountOf(r.Limits)
+		requests, limits = requests.Add(amountOf(r.Requests)), limits.Add(l)
+		anyCPU, anyMemory = anyCPU || l.MilliCPU == 0, anyMemory || l.Memory == 0
 	}
 	for i := range o.Spec.Containers {
-		r := &o.Spec.Containers[i].Resources
-		requests, limits = requests.Add(amountOf(r.Requests)), limits.Add(amountOf(r.Limits))
+		add(&o.Spec.Containers[i].Resources)
+	}
+	for i := range o.Spec.InitContainers {
+		if c := &o.Spec.InitContainers[i]; IsSidecar(c) { // the others have ended
+			add(&c.Resources)
+		}
+	}
+	var own Amount
+	if o.Spec.Resources != nil {
+		own = amountOf(o.Spec.Resources.Limits)
+	}
+	if anyCPU || own.MilliCPU > 0 && own.MilliCPU < limits.MilliCPU {
+		limits.MilliCPU = own.MilliCPU
+	}
+	if anyMemory || own.Memory > 0 && own.Memory < limits.Memory {
+		limits.Memory = own.Memory
+	}
+	if len(o.Spec.InitContainers) > 0 || len(o.Spec.Overhead) > 0 || o.Spec.Resources != nil {
+		requests = amountOf(resourcehelper.PodRequests(o, resourcehelper.PodResourcesOptions{}))
 	}
 	return requests, limits
 }

@@ -236,7 +236,7 @@ func TestWorkloadStrength(t *testing.T) {
 	}
 }
 
-// Our own addition of requests and limits gives the same result as the library.
+// Our own addition of requests gives the same result as the library.
 func TestPodAmounts(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(4, 4))
 	list := func() corev1.ResourceList {
@@ -267,12 +267,45 @@ func TestPodAmounts(t *testing.T) {
 			p.Spec.Overhead = list()
 		}
 		opt := resourcehelper.PodResourcesOptions{}
-		requests, limits := podAmounts(p)
+		requests, _ := podAmounts(p)
 		if want := amountOf(resourcehelper.PodRequests(p, opt)); requests != want {
 			t.Fatalf("requests %+v, the library says %+v, of %+v", requests, want, p.Spec)
 		}
-		if want := amountOf(resourcehelper.PodLimits(p, opt)); limits != want {
-			t.Fatalf("limits %+v, the library says %+v, of %+v", limits, want, p.Spec)
+	}
+}
+
+// A pod has a limit only if everything that runs in it has one.
+func TestPodLimits(t *testing.T) {
+	limit := func(cpu, memory string) corev1.Container {
+		l := corev1.ResourceList{}
+		for name, amount := range map[corev1.ResourceName]string{corev1.ResourceCPU: cpu, corev1.ResourceMemory: memory} {
+			if amount != "" {
+				l[name] = resource.MustParse(amount)
+			}
+		}
+		return corev1.Container{Resources: corev1.ResourceRequirements{Limits: l}}
+	}
+	sidecar := func(c corev1.Container) corev1.Container {
+		c.RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
+		return c
+	}
+	type all = []corev1.Container
+	app, own := limit("500m", "100"), limit("2", "150").Resources
+	for name, c := range map[string]struct {
+		spec        corev1.PodSpec
+		cpu, memory int64
+	}{
+		"all have one":          {corev1.PodSpec{Containers: all{app, app}}, 1000, 200},
+		"one has none":          {corev1.PodSpec{Containers: all{limit("", ""), app}}, 0, 0},
+		"one has none for CPU":  {corev1.PodSpec{Containers: all{app, limit("", "20")}}, 0, 120},
+		"a sidecar has one":     {corev1.PodSpec{Containers: all{app}, InitContainers: all{sidecar(app)}}, 1000, 200},
+		"a sidecar has none":    {corev1.PodSpec{Containers: all{app}, InitContainers: all{sidecar(limit("", ""))}}, 0, 0},
+		"init containers end":   {corev1.PodSpec{Containers: all{app}, InitContainers: all{limit("", ""), limit("4", "900")}}, 500, 100},
+		"the pod has one":       {corev1.PodSpec{Containers: all{app, limit("", "")}, Resources: &own}, 2000, 150},
+		"the lower one applies": {corev1.PodSpec{Containers: all{app, app}, Resources: &own}, 1000, 150},
+	} {
+		if _, got := podAmounts(&corev1.Pod{Spec: c.spec}); got.MilliCPU != c.cpu || got.Memory != c.memory {
+			t.Errorf("%s: %+v, want %dm and %d bytes", name, got, c.cpu, c.memory)
 		}
 	}
 }
