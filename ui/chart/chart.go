@@ -1,4 +1,4 @@
-// Package chart draws small charts: bars, stacked bars, sparklines and grids of cells. Its functions depend only on
+// Package chart draws small charts: bars, stacked bars, sparklines, graphs and grids of cells. Its functions depend only on
 // their arguments. Charts always have the numbers next to them as text, because a bar cannot be read aloud or copied,
 // and cannot be distinguished without colours.
 package chart

@@ -1,0 +1,217 @@
+package chart
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"fathom/internal/safe"
+	"fathom/theme"
+	"fathom/ui/draw"
+)
+
+// Graph is a measure over time, drawn several lines high, with the newest value on the right:
+//
+//	CPU 310m
+//	500m│╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌ limit
+//	250m│╌╌╌╌▂▂▄▄╌╌╌╌╌╌▅▅▇▇████ request
+//	   0│  ▆▆██████    ████████
+//	     5m ago             now
+//
+// The scale begins at 0 and includes all values and marks. A column shows the highest value of its time. It is empty only
+// if nothing was measured then: 0 is drawn as the lowest step.
+type Graph struct {
+	Title  []draw.Span          // the first line: what is measured, and its newest value. Without it, there is no such line
+	Values []float64            // oldest first; the last one ends now. NaN: nothing was measured
+	Step   time.Duration        // how long each value lasts
+	Span   time.Duration        // how far the graph looks back; 0: a round time that holds all values
+	Marks  []Mark               // of those that fall on the same line, the first is drawn
+	Format func(float64) string // writes a value for the scale
+	Style  theme.Style          // of the values; the zero value means that of bars
+
+	// The least widths of the scale and of the marks' names, so that graphs below each other are aligned; see [Align].
+	scaleW, namesW int
+}
+
+// Mark is a horizontal line in a graph, such as a limit. A mark whose value is not positive is left out.
+type Mark struct {
+	Name  string // fathom's own word: "request", "limit", "allocatable"
+	Value float64
+}
+
+// Align gives graphs the same span and the same margins, so that a column is the same time in all that are equally wide.
+func Align(graphs []Graph) {
+	var span time.Duration
+	scaleW, namesW := 0, 0
+	for i := range graphs {
+		s, n := graphs[i].margins()
+		span, scaleW, namesW = max(span, graphs[i].span()), max(scaleW, s), max(namesW, n)
+	}
+	for i := range graphs {
+		graphs[i].Span, graphs[i].scaleW, graphs[i].namesW = span, scaleW, namesW
+	}
+}
+
+// Draw draws the graph into all of a. Five lines are enough for everything. With fewer than four, the times are left out,
+// and in fewer than about 40 columns the names of the marks. It takes time in proportion to the cells and the values.
+func (g Graph) Draw(a draw.Area, th *theme.Theme) {
+	top, h := 0, a.H()
+	if len(g.Title) > 0 {
+		a.Spans(0, 0, a.W(), g.Title)
+		top, h = 1, h-1
+	}
+	times := h >= 3
+	if times {
+		h--
+	}
+	scaleW, namesW := g.margins()
+	if a.W()-scaleW-namesW < leastPlot {
+		namesW = 0
+	}
+	x, w := scaleW+1, a.W()-scaleW-1-namesW
+	if h <= 0 || w < least {
+		return
+	}
+	high, marks := g.high(), g.marks()
+	scale := make([]string, h) // from the bottom
+	scale[0] = "0"
+	if high > 0 {
+		scale[h-1] = g.Format(high)
+	}
+	marked := make([]bool, h)
+	for _, m := range marks {
+		row := min(h-1, max(0, int(math.Ceil(m.Value/high*float64(h)))-1))
+		if marked[row] || row == h-1 && m.Value < high*nearTop {
+			row-- // the scale keeps its top; the value beside the line says where it really is
+		}
+		if row < 0 || marked[row] {
+			continue
+		}
+		marked[row], scale[row] = true, g.Format(m.Value)
+		y := top + h - 1 - row
+		for i := range w {
+			a.Glyph(x+i, y, theme.Dim, th.Fold('╌'))
+		}
+		if namesW > 0 {
+			a.Text(x+w+1, y, theme.Dim, safe.String(m.Name))
+		}
+	}
+	for row, s := range scale {
+		a.TextAligned(0, top+h-1-row, scaleW, draw.Right, theme.Dim, safe.String(s))
+		a.Glyph(scaleW, top+h-1-row, theme.Border, th.Glyphs().Vertical)
+	}
+	style, steps := g.Style, th.Glyphs().Spark
+	if style == theme.Default {
+		style = theme.BarFill
+	}
+	for i, v := range g.columns(w) {
+		if math.IsNaN(v) {
+			continue
+		}
+		n := 1
+		if high > 0 {
+			n = max(1, int(math.Round(v/high*float64(h*len(steps)))))
+		}
+		for y := top + h - 1; n > 0; y, n = y-1, n-len(steps) {
+			a.Glyph(x+i, y, style, steps[min(n, len(steps))-1])
+		}
+	}
+	if ago := safe.String(spanText(g.span()) + " ago"); times && w > ago.Width()+3 {
+		a.Text(x, top+h, theme.Dim, ago)
+		a.TextAligned(x+w-3, top+h, 3, draw.Right, theme.Dim, safe.Lit("now"))
+	}
+}
+
+const (
+	leastPlot = 24   // columns for the values, below which the names of the marks give way
+	nearTop   = 0.98 // part of the highest value from which on a mark may stand for the top of the scale
+)
+
+// known reports whether v can be drawn.
+func known(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
+
+// high returns the top of the scale.
+func (g Graph) high() float64 {
+	high := 0.0
+	for _, v := range g.visible() {
+		if known(v) {
+			high = max(high, v)
+		}
+	}
+	for _, m := range g.marks() {
+		high = max(high, m.Value)
+	}
+	return high
+}
+
+// marks returns those that are drawn. Equal ones become one, with both names.
+func (g Graph) marks() []Mark {
+	var out []Mark
+	for _, m := range g.Marks {
+		if i := slices.IndexFunc(out, func(o Mark) bool { return o.Value == m.Value }); i >= 0 {
+			out[i].Name += "=" + m.Name
+		} else if known(m.Value) && m.Value > 0 {
+			out = append(out, m)
+		}
+	}
+	return out
+}
+
+// margins returns the widths of the scale, and of the marks' names with the blank before them.
+func (g Graph) margins() (scaleW, namesW int) {
+	const usual = 5 // so that the graph does not move whenever the scale gains a digit
+	scaleW, namesW = max(g.scaleW, usual, safe.String(g.Format(g.high())).Width()), g.namesW
+	for _, m := range g.marks() {
+		scaleW, namesW = max(scaleW, safe.String(g.Format(m.Value)).Width()), max(namesW, 1+len(m.Name))
+	}
+	return scaleW, namesW
+}
+
+// visible returns the values within the span.
+func (g Graph) visible() []float64 {
+	if g.Step <= 0 {
+		return nil
+	}
+	return g.Values[max(0, len(g.Values)-int((g.span()+g.Step-1)/g.Step)):]
+}
+
+// columns returns the highest value in the time of each of w columns, or NaN.
+func (g Graph) columns(w int) []float64 {
+	out := slices.Repeat([]float64{math.NaN()}, w)
+	values, each := g.visible(), float64(w)*float64(g.Step)/float64(g.span())
+	for back := range values {
+		v := values[len(values)-1-back]
+		if !known(v) {
+			continue
+		}
+		from := int(math.Round(float64(back) * each))
+		for c := from; c < min(w, max(from+1, int(math.Round(float64(back+1)*each)))); c++ {
+			if at := &out[w-1-c]; !(*at >= v) {
+				*at = max(0, v)
+			}
+		}
+	}
+	return out
+}
+
+const day = 24 * time.Hour
+
+var roundSpans = []time.Duration{2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 20 * time.Minute, 30 * time.Minute,
+	time.Hour, 2 * time.Hour, 4 * time.Hour, 8 * time.Hour, 12 * time.Hour}
+
+func (g Graph) span() time.Duration {
+	if g.Span > 0 {
+		return g.Span
+	}
+	all := time.Duration(len(g.Values)) * g.Step
+	if i, _ := slices.BinarySearch(roundSpans, all); i < len(roundSpans) {
+		return roundSpans[i]
+	}
+	return (all + day - 1).Truncate(day)
+}
+
+// spanText writes a duration without its empty units: 2m, 1h, 1m30s.
+func spanText(d time.Duration) string {
+	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.Round(time.Second).String())
+}
