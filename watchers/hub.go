@@ -33,7 +33,8 @@ type Hub struct {
 	slots  slots  // limits how many lists run at once
 	spaces spaces // namespaces to read one by one if listing all of them is denied
 	thrift thrift
-	whole  bool // see WholeCells
+	past   histories // of usage
+	whole  bool      // see WholeCells
 
 	mu      sync.Mutex
 	keep    func(schema.GroupResource) []string // see KeepFields; nil: none

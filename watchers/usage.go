@@ -3,15 +3,10 @@ package watchers
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"hash/maphash"
 	"io"
 	"math"
-	"net/http"
-	"net/url"
-	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/internal/run"
 	"fathom/watchers/feed"
 )
 
@@ -40,6 +34,7 @@ type Usage struct {
 	Memory   int64
 	MilliCPU int32
 	trend    [TrendLength]uint8 // of the CPU, oldest first, in eighths of a power of two; 0 for no measurement
+	rank     rank
 }
 
 // Trend returns the CPU of the last measurements, oldest first, to within a tenth. NaN means that there was none.
@@ -53,9 +48,13 @@ func (u Usage) Trend() []float64 {
 	return out
 }
 
-// follow appends a measurement to the trend of the previous one.
-func (u Usage) follow(before Usage) Usage {
-	copy(u.trend[:], before.trend[1:])
+// follow appends a measurement to the trend of the previous one. A gap between them takes one place, however long it was.
+func (u Usage) follow(before Usage, gap bool) Usage {
+	if gap {
+		copy(u.trend[:], before.trend[2:])
+	} else {
+		copy(u.trend[:], before.trend[1:])
+	}
 	u.trend[TrendLength-1] = uint8(min(255, 1+math.Round(8*math.Log2(1+float64(max(0, u.MilliCPU))))))
 	return u
 }
@@ -65,6 +64,12 @@ type Usages struct {
 	Gen   uint64     // different for every answer and every failure; 0 until the first
 	State feed.State // if Stale, the usage is old, or there has been none so far
 	of    map[uint64]Usage
+}
+
+// Old reports whether the usage was measured too long ago to be shown as the present. It goes by the wall clock, which
+// goes on while a laptop sleeps.
+func (u *Usages) Old() bool {
+	return !u.State.Since.IsZero() && time.Since(u.State.Since.Round(0)) > usageCurrent
 }
 
 // answers counts the answers of the metrics API, and the failures.
@@ -84,125 +89,28 @@ func (u *Usages) Len() int { return len(u.of) }
 
 // Of returns the usage of a pod, a node (without a namespace), or a container (by its name alone). With an empty name,
 // it is the sum of the namespace, or of everything if that is empty too. A name such as Deployment/web stands for the
-// sum of that workload's pods.
+// sum of that workload's pods; so do ReplicaSet, StatefulSet, DaemonSet, Job and CronJob. A sum has only what was
+// measured, so compare it only with the requests or the capacity of the same pods or nodes.
 func (u *Usages) Of(namespace, name string) (Usage, bool) {
 	x, ok := u.of[usageKey(namespace, name)]
 	return x, ok
 }
 
-// add adds to the usage of each of the names in a namespace, to the namespace's sum, and to the sum of everything.
-func (u *Usages) add(a wireAmount, namespace string, names ...string) {
-	keys := [...]uint64{usageKey("", ""), 0, 0, 0}
-	n := 1
-	if namespace != "" {
-		keys[n] = usageKey(namespace, "")
-		n++
-	}
-	for _, name := range names {
-		if name != "" {
-			keys[n] = usageKey(namespace, name)
-			n++
-		}
-	}
-	milli, memory := a.CPU.MilliValue(), a.Memory.Value()
-	for _, k := range keys[:n] {
-		x := u.of[k]
-		x.MilliCPU = int32(min(int64(x.MilliCPU)+milli, math.MaxInt32))
-		x.Memory += memory
-		u.of[k] = x
-	}
+// add adds an amount to the usage of something.
+func (u *Usages) add(a wireAmount, namespace, name string, r rank) {
+	k := usageKey(namespace, name)
+	x := u.of[k]
+	x.MilliCPU = int32(min(int64(x.MilliCPU)+a.CPU.MilliValue(), math.MaxInt32))
+	x.Memory += a.Memory.Value()
+	x.rank = r
+	u.of[k] = x
 }
 
-const (
-	// usageShare keeps the time between two requests from being shorter than so many times what the last answer took, up
-	// to usageRest.
-	usageShare = 20
-	usageRest  = time.Minute
-	// usageTimeout is how long an answer may take.
-	usageTimeout = 15 * time.Second
-	// maxUsages limits how many objects of an answer are read.
-	maxUsages = 500_000
-)
+// maxUsages limits how many objects of an answer are read.
+const maxUsages = 500_000
 
 // usageVersions are the versions of the metrics API, newest first.
 var usageVersions = []string{"v1", "v1beta1"}
-
-// meter asks the metrics API for as long as somebody wants to know.
-type meter struct {
-	hub   *Hub
-	of    UsageOf
-	users int // guarded by the hub's lock
-	cur   atomic.Pointer[Usages]
-}
-
-// Usage reads the usage of something, now and every 15 s, until done is called. Those who ask for the same share the
-// requests. latest never returns nil, and is an atomic load.
-func (h *Hub) Usage(of UsageOf) (latest func() *Usages, done func()) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	m := h.meters[of]
-	if m == nil {
-		m = &meter{hub: h, of: of}
-		m.cur.Store(&Usages{})
-		h.meters[of] = m
-		h.g.Go("usage", m.run)
-	}
-	m.users++
-	return m.cur.Load, sync.OnceFunc(func() {
-		h.mu.Lock()
-		m.users--
-		h.mu.Unlock()
-	})
-}
-
-// run ends when the next request is due and nobody is left who wants its answer. Who asks before gets the last one.
-func (m *meter) run(ctx context.Context) {
-	for {
-		began := time.Now()
-		m.ask(ctx)
-		if !run.Sleep(ctx, max(m.hub.opt.UsageEvery, min(usageShare*time.Since(began), usageRest)), nil) || m.unused() {
-			return
-		}
-	}
-}
-
-func (m *meter) unused() bool {
-	m.hub.mu.Lock()
-	defer m.hub.mu.Unlock()
-	if m.users == 0 {
-		delete(m.hub.meters, m.of)
-	}
-	return m.users == 0
-}
-
-// ask publishes the next answer, or why there is none. What was measured before stays.
-func (m *meter) ask(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, usageTimeout)
-	defer cancel()
-	before := m.cur.Load()
-	next := &Usages{Gen: answers.Add(1), State: feed.State{Phase: feed.Live, Since: time.Now()}, of: make(map[uint64]Usage, len(before.of))}
-	err := m.read(ctx, next)
-	if _, lost := errors.AsType[*url.Error](err); lost && !errors.Is(err, context.DeadlineExceeded) {
-		return // the API server is away, and the list that shows the usage says so
-	}
-	if err != nil {
-		next.of, next.State = before.of, feed.State{Phase: feed.Stale, Since: before.State.Since, Why: Explain(err)}
-		switch {
-		case isDenied(err):
-			next.State = feed.State{Phase: feed.Denied, Why: Explain(err), Verb: "list", Resource: m.of.gvr("").GroupResource().String()}
-		case isUnsupported(err), errors.Is(err, ErrOnlyAPI):
-			next.State = feed.State{Phase: feed.Unsupported, Why: "this cluster has no metrics API, which a metrics server provides"}
-		case statusCode(err) == http.StatusServiceUnavailable: // said by the API server, which passes these requests on
-			next.State.Why = "the metrics server does not answer"
-		}
-	}
-	if next.State.Phase == feed.Live {
-		for k, u := range next.of {
-			next.of[k] = u.follow(before.of[k])
-		}
-	}
-	m.cur.Store(next)
-}
 
 // UsageOrigin is an [Origin] that also knows usage.
 type UsageOrigin interface {
@@ -242,6 +150,7 @@ func (m *meter) read(ctx context.Context, into *Usages) error {
 	if !ok {
 		return ErrOnlyAPI
 	}
+	m.owners.next()
 	return m.hub.inEach(ctx, m.of.Namespace, func(namespace string) error {
 		of := m.of
 		of.Namespace = namespace
@@ -250,20 +159,16 @@ func (m *meter) read(ctx context.Context, into *Usages) error {
 			return err
 		}
 		defer body.Close()
-		return m.decode(body, into)
+		return m.decode(ctx, body, into)
 	})
 }
 
-// wireUsage is a NodeMetrics or a PodMetrics. The labels of a pod, which a metrics server copies, say whose it is.
+// wireUsage is a NodeMetrics or a PodMetrics.
 type wireUsage struct {
 	Metadata struct {
-		Name      string `json:"name"`
-		Namespace string `json:"namespace"`
-		Labels    struct {
-			Template string `json:"pod-template-hash"`
-			Revision string `json:"controller-revision-hash"`
-			Index    string `json:"apps.kubernetes.io/pod-index"`
-		} `json:"labels"`
+		Name      string     `json:"name"`
+		Namespace string     `json:"namespace"`
+		Labels    wireLabels `json:"labels"`
 	} `json:"metadata"`
 	Usage      wireAmount `json:"usage"`
 	Containers []struct {
@@ -277,30 +182,8 @@ type wireAmount struct {
 	Memory resource.Quantity `json:"memory"`
 }
 
-// workload returns the workload of a pod as Kind/name, or "" if that cannot be told. Controllers make the names of pods
-// from their own.
-func (w *wireUsage) workload() string {
-	name, l := w.Metadata.Name, &w.Metadata.Labels
-	cut := strings.LastIndexByte(name, '-')
-	if cut < 0 {
-		return ""
-	}
-	owner := name[:cut]
-	switch {
-	case l.Template != "":
-		if d, ok := strings.CutSuffix(owner, "-"+l.Template); ok {
-			return "Deployment/" + d
-		}
-	case l.Index != "" && l.Index == name[cut+1:]:
-		return "StatefulSet/" + owner
-	case l.Revision != "":
-		return "DaemonSet/" + owner
-	}
-	return ""
-}
-
 // decode reads an answer object by object, so that no more than one of them is in memory.
-func (m *meter) decode(body io.Reader, into *Usages) error {
+func (m *meter) decode(ctx context.Context, body io.Reader, into *Usages) error {
 	d := json.NewDecoder(body)
 	if m.of.Pod != "" {
 		var pod wireUsage
@@ -308,7 +191,7 @@ func (m *meter) decode(body io.Reader, into *Usages) error {
 			return fmt.Errorf("read the metrics of a pod: %w", err)
 		}
 		for _, c := range pod.Containers {
-			into.add(c.Usage, "", c.Name)
+			into.add(c.Usage, "", c.Name, rankPod)
 		}
 		return nil
 	}
@@ -321,7 +204,8 @@ func (m *meter) decode(body io.Reader, into *Usages) error {
 			return fmt.Errorf("read the metrics API's answer: %w", err)
 		}
 		if m.of.Nodes {
-			into.add(item.Usage, "", item.Metadata.Name)
+			into.add(item.Usage, "", item.Metadata.Name, rankWorkload)
+			into.add(item.Usage, "", "", rankSum)
 			continue
 		}
 		if !Selects(m.of.Namespace, item.Metadata.Namespace) {
@@ -332,9 +216,24 @@ func (m *meter) decode(body io.Reader, into *Usages) error {
 			sum.CPU.Add(c.Usage.CPU)
 			sum.Memory.Add(c.Usage.Memory)
 		}
-		into.add(sum, item.Metadata.Namespace, item.Metadata.Name, item.workload())
+		m.addPod(ctx, into, &item, sum)
 	}
 	return nil
+}
+
+// addPod adds what a pod uses to its own usage, and to the sums that it is a part of.
+func (m *meter) addPod(ctx context.Context, into *Usages, pod *wireUsage, used wireAmount) {
+	namespace, name := pod.Metadata.Namespace, pod.Metadata.Name
+	into.add(used, namespace, name, rankPod)
+	into.add(used, namespace, "", rankSum)
+	into.add(used, "", "", rankSum)
+	controller, above := m.workloads(ctx, namespace, name, pod.Metadata.Labels)
+	if above != "" {
+		into.add(used, namespace, controller, rankPod)
+		into.add(used, namespace, above, rankWorkload)
+	} else if controller != "" {
+		into.add(used, namespace, controller, rankWorkload)
+	}
 }
 
 // toItems skips everything before the items of a list.

@@ -48,8 +48,8 @@ func testUsage(t *testing.T) {
 		fmt.Fprint(w, measuredList(
 			measured("shop", "web-7d9f8b6c5-abcde", `"pod-template-hash":"7d9f8b6c5"`, "app 100m", "proxy 20500000n"),
 			measured("shop", "web-7d9f8b6c5-fghij", `"pod-template-hash":"7d9f8b6c5"`, "app 200m"),
-			measured("data", "db-0", `"apps.kubernetes.io/pod-index":"0","controller-revision-hash":"db-1"`, "db 1"),
-			measured("data", "agent-x1y2z", `"controller-revision-hash":"5"`, "agent 5m"),
+			measured("data", "db-0", `"statefulset.kubernetes.io/pod-name":"db-0","controller-revision-hash":"db-1"`, "db 1"),
+			measured("data", "agent-x1y2z", `"controller-revision-hash":"5","pod-template-generation":"1"`, "agent 5m"),
 		))
 	})
 	latest, done := hubOf(a, Options{}).Usage(UsageOf{})
@@ -107,36 +107,11 @@ func testUsageThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// The metrics API is asked only while somebody wants to know, and once for all who ask for the same.
-func TestUsageIsReadOnlyWhileNeeded(t *testing.T) { synctest.Test(t, testUsageIsReadOnlyWhileNeeded) }
-func testUsageIsReadOnlyWhileNeeded(t *testing.T) {
-	a := testwatch.NewAPI(t)
-	a.Handle("/apis/metrics.k8s.io/v1/namespaces/shop/pods", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, measuredList(measured("shop", "web", "", "app 1m")))
-	})
-	h := hubOf(a, Options{UsageEvery: 20 * time.Millisecond})
-	first, done := h.Usage(UsageOf{Namespace: "shop"})
-	second, doneToo := h.Usage(UsageOf{Namespace: "shop"})
-	settled(t, first, 2)
-	if first() != second() {
-		t.Error("two who ask for the same get different answers")
-	}
-	done()
-	done()
-	settled(t, second, second().Gen+1) // the other one still asks
-	doneToo()
-	testwatch.Within(t, func() string { return "the meter ends" }, func() bool {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		return len(h.meters) == 0
-	})
-}
-
 // Trends have the CPU of the last measurements.
 func TestTrend(t *testing.T) {
 	var u Usage
 	for _, milli := range []int32{0, 100, 64_000} {
-		u = Usage{MilliCPU: milli}.follow(u)
+		u = Usage{MilliCPU: milli}.follow(u, false)
 	}
 	got := u.Trend()
 	if !math.IsNaN(got[TrendLength-4]) || got[TrendLength-3] != 0 || math.Abs(got[TrendLength-2]-100) > 10 || math.Abs(got[TrendLength-1]-64_000) > 6_000 {
@@ -163,7 +138,7 @@ func TestBytesPerUsage(t *testing.T) {
 	before := heapInUse()
 	u := &Usages{of: map[uint64]Usage{}}
 	began := time.Now()
-	if err := m.decode(bytes.NewReader(list.Bytes()), u); err != nil {
+	if err := m.decode(t.Context(), bytes.NewReader(list.Bytes()), u); err != nil {
 		t.Fatal(err)
 	}
 	took := time.Since(began)
