@@ -7,9 +7,9 @@ import (
 	"github.com/charmbracelet/colorprofile"
 )
 
-// A palette contains the colours of a theme; nil means the terminal's default. States are shown in blue and cyan as
-// opposed to yellow and orange, because people with the common colour vision deficiencies can distinguish these. Red is
-// only used together with bold or reverse.
+// A palette contains the colours of a theme; nil means the terminal's default. Healthy is green, which no frame is.
+// For people who cannot tell it from red, red is only used together with bold or reverse, and every state has its own
+// glyph and word.
 type palette struct {
 	text, strong, faint, line              color.Color // if faint and line are nil, text is dimmed
 	accent, good, warn, bad, info, pending color.Color
@@ -29,7 +29,7 @@ func (o Options) colours() palette {
 	}
 	// Yellow and cyan are too pale for text on white.
 	c := o.pick
-	return palette{accent: c("6", "4"), good: c("12", "4"), warn: c("3", "5"), bad: c("9", "1"), info: c("6", "4"), pending: c("5", "5"),
+	return palette{accent: c("6", "4"), good: c("2", "2"), warn: c("3", "5"), bad: c("9", "1"), info: c("6", "4"), pending: c("5", "5"),
 		quote: c("3", "2"), bar: c("6", "4"), alarm: c("9", "1")}
 }
 
@@ -43,7 +43,7 @@ func (o Options) deep() palette {
 	c := o.pick
 	return palette{
 		text: c("#c8d3dc", "#1c2b3a"), strong: c("#f0f5fa", "#050f19"), faint: c("#7a8b99", "#627280"), line: c("#3e5061", "#a8b6c2"),
-		accent: c("#7dc4e4", "#005c8a"), good: c("#66b2ff", "#0054b4"), warn: c("#f0ad4e", "#9c5800"), bad: c("#ff7562", "#b42318"),
+		accent: c("#7dc4e4", "#005c8a"), good: c("#7fd67f", "#1a7a1f"), warn: c("#f0ad4e", "#9c5800"), bad: c("#ff7562", "#b42318"),
 		info: c("#78d2cd", "#006e6e"), pending: c("#bea5eb", "#6e46aa"), quote: c("#e2c38c", "#784b0a"), bar: c("#58a6d6", "#005c8a"),
 		alarm: c("#b03020", "#b42318"), onInfo: c("#0c1824", "#ffffff"), onAlarm: c("#ffffff", "#ffffff"),
 	}
@@ -51,7 +51,7 @@ func (o Options) deep() palette {
 
 // cursorStyles returns the styles of the roles on the cursor row, which share one background. The terminal's own
 // colours may be anything, so every theme uses those of deep there, which are readable on that background. With sixteen
-// colours, dark ones on white are readable. Without colours, the row is reversed except for its bars, because an
+// colours, dark ones on white are readable, but not green. Without colours, the row is reversed except for its bars, because an
 // inverted bar would show the opposite.
 func (o Options) cursorStyles() [NumRoles]lipgloss.Style {
 	p, background := o.deep(), o.pick("#24384a", "#d5e3ef")
@@ -64,7 +64,7 @@ func (o Options) cursorStyles() [NumRoles]lipgloss.Style {
 		return looks
 	case o.Profile <= colorprofile.ANSI:
 		c := func(n string) color.Color { return o.Profile.Convert(lipgloss.Color(n)) }
-		p = palette{text: c("0"), strong: c("0"), faint: c("8"), line: c("8"), accent: c("4"), good: c("4"), warn: c("5"), bad: c("1"), info: c("4"), pending: c("5"),
+		p = palette{text: c("0"), strong: c("0"), faint: c("8"), line: c("8"), accent: c("4"), good: c("0"), warn: c("5"), bad: c("1"), info: c("4"), pending: c("5"),
 			quote: c("2"), bar: c("4"), alarm: c("1")}
 		background = c("7")
 	case o.own != nil:

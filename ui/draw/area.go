@@ -250,11 +250,15 @@ func (a Area) Fade() {
 // Cursor makes row y the cursor row. In a pane without the focus, it is only bold.
 func (a Area) Cursor(y int, focused bool, t *theme.Theme) {
 	a.Glyph(0, y, theme.Strong, t.Glyphs().Cursor)
-	flags := theme.Cursor
-	if !focused {
-		flags = theme.Bold
+	a.Mark(Rect{Y: y, W: a.r.W, H: 1}, CursorFlags(focused))
+}
+
+// CursorFlags returns the flags of the cursor row, for its further lines.
+func CursorFlags(focused bool) theme.Style {
+	if focused {
+		return theme.Cursor
 	}
-	a.Mark(Rect{Y: y, W: a.r.W, H: 1}, flags)
+	return theme.Bold
 }
 
 // Box draws a border around the area, with title at the top left and right at the top right, and returns the area

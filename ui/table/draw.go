@@ -16,6 +16,7 @@ func (t *Table) Draw(a draw.Area, focused bool) {
 		t.header = 1
 	}
 	t.visible = max(0, h-t.header)
+	t.wrapped.lines = t.wrapped.lines[:0]
 	t.clampTop()
 	if w <= 0 || h <= 0 {
 		return
@@ -36,8 +37,9 @@ func (t *Table) Draw(a draw.Area, focused bool) {
 		}
 		return
 	}
-	for r := range n {
-		t.drawRow(a, r, focused)
+	t.wrap(n, w-margin)
+	for r, y := 0, t.header; r < n; r, y = r+1, y+t.wrapped.height(r) {
+		t.drawRow(a, r, y, focused)
 	}
 	if t.src.Len() > t.visible && t.hscroll == 0 {
 		t.drawBar(a)
@@ -91,9 +93,9 @@ func (t *Table) drawHeader(a draw.Area) {
 	}
 }
 
-// drawRow draws row r of the screen.
-func (t *Table) drawRow(a draw.Area, r int, focused bool) {
-	i, y := t.top+r, t.header+r
+// drawRow draws row r of the screen, from line y on.
+func (t *Table) drawRow(a draw.Area, r, y int, focused bool) {
+	i, lines := t.top+r, t.wrapped.height(r)
 	g := t.th.Glyphs()
 	_, marked := t.marks[t.src.ID(i)]
 	if marked {
@@ -106,14 +108,24 @@ func (t *Table) drawRow(a draw.Area, r int, focused bool) {
 		if marked && k == 0 && style == theme.Default {
 			style = theme.Marked
 		}
-		text := cell.Text
-		if t.cols[p.col].Names && text.Width() > p.w {
+		c, text := &t.cols[p.col], cell.Text
+		switch {
+		case lines > 1 && p.col == t.wrapped.col:
+			t.wrapped.draw(a, y, lines, Cell{text, style})
+			continue
+		case c.Names && text.Width() > p.w:
 			text = draw.Apart(text, t.others(r, p.col), p.w)
+		case c.Ends && text.Width() > p.w:
+			text = t.ending(text, p.w)
 		}
-		a.TextAligned(p.x, y, p.w, t.cols[p.col].Align, style, text)
+		a.TextAligned(p.x, y, p.w, c.Align, style, text)
+		for line := 1; c.Tree && line < lines && r+1 < len(t.wrapped.lines); line++ {
+			drawBranches(a, p, y+line, t.cells[(r+1)*len(t.cols)+p.col])
+		}
 	}
 	if i == t.idx {
 		a.Cursor(y, focused, t.th)
+		a.Mark(draw.Rect{Y: y + 1, W: a.W(), H: lines - 1}, draw.CursorFlags(focused))
 	}
 }
 

@@ -51,6 +51,9 @@ type Column struct {
 	// Judged means that rows sorted by the column are in the order of how bad they are, the worst first. Its arrow then points down.
 	Judged bool
 	Names  bool // contains names that begin alike; names that are too long are shortened so that they stay distinguishable
+	Ends   bool // contains zones, nodes or images; those that are too long keep the part that differs
+	Wraps  bool // its texts continue in the lines that the rows leave free, before they are cut
+	Tree   bool // its texts begin with the lines of a tree
 	// Priority determines which columns are dropped if the area is too narrow: those with the largest number first,
 	// from the right. Columns with priority 0 are never dropped, and stay visible when the table is scrolled sideways.
 	Priority int
@@ -76,7 +79,7 @@ type Table struct {
 	marks   map[string]struct{}
 	anchor  string // the row that was marked last, where a range begins
 	top     int    // index of the first visible row
-	visible int    // number of rows in the last area; 0 before the first Draw
+	visible int    // number of lines for rows in the last area; 0 before the first Draw
 	header  int    // lines of the last area used by the header: 0 or 1
 	hscroll int    // number of columns scrolled out at the left
 
@@ -85,6 +88,8 @@ type Table struct {
 	places  []place
 	dropped []place // columns that did not fit, in the order in which they were dropped
 	more    bool    // there are more columns at the right
+	wrapped wrapping
+	endings map[shortened]safe.Text
 
 	measured bool // the columns know how much room their cells need
 }
@@ -141,6 +146,9 @@ func (t *Table) Cursor() (id string, ok bool) {
 // Whole reports whether the last Draw showed the full text of a column in the row under the cursor.
 func (t *Table) Whole(col int) bool {
 	i := slices.IndexFunc(t.places, func(p place) bool { return p.col == col })
+	if w := &t.wrapped; t.idx < len(w.lines) && col == w.col {
+		return w.lines[t.idx] == w.need[t.idx]
+	}
 	return i >= 0 && t.idx < t.src.Len() && t.src.Cell(t.idx, col).Text.Width() <= t.places[i].w
 }
 
@@ -165,9 +173,22 @@ func (t *Table) Position() (index, total int) {
 
 // RowAt returns the row at line y of the last drawn area.
 func (t *Table) RowAt(y int) (id string, ok bool) {
-	i := t.top + y - t.header
-	if y < t.header || y >= t.header+t.visible || i >= t.src.Len() {
+	if y < t.header || y >= t.header+t.visible {
 		return "", false
 	}
-	return t.src.ID(i), true
+	for r, end := 0, t.header; t.top+r < t.src.Len(); r++ {
+		if end += t.wrapped.height(r); y < end {
+			return t.src.ID(t.top + r), true
+		}
+	}
+	return "", false
+}
+
+// Lines returns how many lines the header and the rows took in the last drawn area.
+func (t *Table) Lines() int {
+	lines := t.header
+	for r := range min(t.visible, t.src.Len()-t.top) {
+		lines += t.wrapped.height(r)
+	}
+	return lines
 }

@@ -165,7 +165,7 @@ func containerColumns() []list.Column {
 		state,
 		restarts.WithPriority(1), exit.WithPriority(3),
 		list.When("STARTED", "startedAt", func(c C) time.Time { return c.Started }).WithWidth(7).WithPriority(5),
-		list.Word("IMAGE", "image", func(c C) string { return c.Image }).WithWidth(28).WithMin(20).WithMax(70).WithPriority(2),
+		list.Word("IMAGE", "image", func(c C) string { return c.Image }).Ends().WithWidth(28).WithMin(20).WithMax(70).WithPriority(2),
 		list.Word("PROBES", "probes", func(c C) string { return cmp.Or(c.Probes, "-") }).WithWidth(19).WithMax(28).WithPriority(6),
 		list.Word("PORTS", "ports", func(c C) string { return cmp.Or(c.Ports, "-") }).WithWidth(12).WithMax(36).WithPriority(5),
 		list.Amount("CPU/R", "cpuRequestMilli", func(c C) int64 { return c.Requests.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(4),

@@ -161,7 +161,7 @@ func podKind() Kind {
 			status, health,
 			restarts.WithPriority(2),
 			list.Word("IP", "ip", func(p P) string { return p.IP }).WithWidth(15).WithMax(26).MadeOf("0123456789abcdef.:").WithPriority(5),
-			list.Word("NODE", "node", func(p P) string { return p.Node }).WithWidth(16).WithPriority(3).WithMax(32),
+			list.Word("NODE", "node", func(p P) string { return p.Node }).Ends().WithWidth(16).WithPriority(3).WithMax(32),
 			ownerColumn(func(p P) kinds.ObjectName { return p.Workload }).WithPriority(6).WithMax(40).OfTemplate(),
 			list.Amount("CPU/R", "cpuRequestMilli", func(p P) int64 { return p.Requests.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(7).OfTemplate(),
 			list.Amount("MEM/R", "memoryRequestBytes", func(p P) int64 { return p.Requests.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(7).OfTemplate(),
@@ -170,7 +170,7 @@ func podKind() Kind {
 			list.Word("QOS", "qosClass", func(p P) string { return p.QoS }).OnlyWide().OfTemplate(),
 			list.Word("PRIORITY CLASS", "priorityClass", func(p P) string { return p.PriorityClass }).WithMax(24).OnlyWide().OfTemplate(),
 			list.Word("SERVICE ACCOUNT", "serviceAccount", func(p P) string { return p.ServiceAccount }).WithMax(32).OnlyWide().OfTemplate(),
-			list.Word("NOMINATED NODE", "nominatedNode", func(p P) string { return cmp.Or(p.NominatedNode, "-") }).OnlyWide(),
+			list.Word("NOMINATED NODE", "nominatedNode", func(p P) string { return cmp.Or(p.NominatedNode, "-") }).Ends().OnlyWide(),
 			list.Word("READINESS GATES", "readinessGates", gates).MadeOf("0123456789-/").OnlyWide(),
 			list.Word("MESSAGE", "message", func(p P) string { return cmp.Or(p.Unscheduled, p.Message) }).WithWidth(30).Flex().Long().OnlyWide(),
 		},
@@ -256,7 +256,7 @@ func NodeKind() Kind {
 		Columns: []list.Column{
 			list.Styled("STATUS", "status", func(n N) (string, theme.Style) { return n.Status, NodeStyle(n) }).WithWidth(24).WithPriority(0).Rules(),
 			list.Word("ROLES", "roles", func(n N) string { return cmp.Or(n.Roles, "-") }).WithWidth(13).WithMax(24).WithPriority(4),
-			list.Word("ZONE", "zone", func(n N) string { return n.Zone }).WithWidth(14).WithMax(20).WithPriority(4),
+			list.Word("ZONE", "zone", func(n N) string { return n.Zone }).Ends().WithWidth(14).WithMax(20).WithPriority(4),
 			taintColumn(),
 			list.Word("CONDITIONS", "conditions", func(n N) string { return strings.Join(n.Conditions, ",") }).WithMax(30).WithPriority(4).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(N).Conditions...) }),

@@ -146,7 +146,7 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 			list.Number("UP-TO-DATE", "updated", func(w W) int64 { return int64(w.Updated) }).WithPriority(4),
 			list.Number("AVAILABLE", "available", func(w W) int64 { return int64(w.Available) }).WithPriority(4),
 			list.Styled("STATE", "state", func(w W) (string, theme.Style) { return WorkloadWord(w), WorkloadStyle(w) }).WithWidth(15).WithPriority(0).Rules(),
-			list.Word("IMAGES", "images", func(w W) string { return string(w.Images) }).WithWidth(24).WithPriority(5).WithMax(60).
+			list.Word("IMAGES", "images", func(w W) string { return string(w.Images) }).Ends().WithWidth(24).WithPriority(5).WithMax(60).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(W).Images.Split()...) }),
 			list.Word("PROBLEM", "problem", func(w W) string { return w.Problem }).WithPriority(3).Flex().WithMin(16).Long(),
 			list.Word("SELECTOR", "selector", func(w W) string { return w.Selector }).WithWidth(20).WithMax(48).OnlyWide(),
@@ -258,7 +258,7 @@ func cronJobKind() Kind {
 			list.Number("ACTIVE", "active", func(c C) int64 { return int64(c.Active) }).WithPriority(2),
 			list.When("LAST RUN", "lastScheduleTime", func(c C) time.Time { return c.LastRun }).WithPriority(1),
 			list.When("LAST SUCCESS", "lastSuccessfulTime", func(c C) time.Time { return c.LastSuccess }).WithPriority(3),
-			list.Word("IMAGES", "images", func(c C) string { return string(c.Images) }).WithPriority(5).WithMax(60),
+			list.Word("IMAGES", "images", func(c C) string { return string(c.Images) }).Ends().WithPriority(5).WithMax(60),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			c := r.(C)

@@ -25,12 +25,13 @@ type Column struct {
 	Width, Min, Max int
 	flex            bool // takes the remaining width
 	Align           draw.Align
-	names           bool // as in [table.Column]
+	names, ends     bool // as in [table.Column]
+	wraps, tree     bool // as in [table.Column]
 	Priority        int  // columns with a higher number are dropped first in a narrow pane; 0 is never dropped
 	Wide            bool // only in the wide layout and in print -o wide
 	beside          bool // the pane shows it next to the rows, so on screen only the wide layout has this column
 	Data            bool // only in JSON and YAML
-	rules           bool // its style applies to the whole row if something is broken or finished
+	rules           bool // it says how the row is doing; see Rules
 	judged          bool // see Judged
 	twice           bool // not in JSON and YAML, because another column has the same value
 	long            bool // see Long
@@ -67,7 +68,8 @@ type Column struct {
 func SetColumns(t *table.Table, cols []Column) {
 	tc := make([]table.Column, len(cols))
 	for i, c := range cols {
-		tc[i] = table.Column{Title: c.Title, Width: c.Width, Min: c.Min, Max: c.Max, Flex: c.flex, Align: c.Align, Names: c.names, Judged: c.judged, Priority: c.Priority}
+		tc[i] = table.Column{Title: c.Title, Width: c.Width, Min: c.Min, Max: c.Max, Flex: c.flex, Align: c.Align, Names: c.names, Judged: c.judged, Priority: c.Priority,
+			Ends: c.ends, Wraps: c.wraps || c.long && c.flex, Tree: c.tree}
 	}
 	t.SetColumns(tc)
 }
@@ -290,13 +292,21 @@ func (c Column) Right() Column { c.Align = draw.Right; return c }
 // Flex gives the column the remaining width.
 func (c Column) Flex() Column { c.flex = true; return c }
 
-// Long marks a column whose text may be long. The pane reserves a few lines below the rows for what the selected row had to cut.
+// Long marks a column whose text may be long. If it is flexible, it wraps. The pane reserves a few lines below the rows for what the
+// selected row had to cut.
 func (c Column) Long() Column { c.long = true; return c }
 
 // Names marks a column of long names with common beginnings.
 func (c Column) Names() Column { c.names = true; return c }
 
-// Rules applies the column's style to the whole row if something is broken or finished.
+// Wraps lets the texts of a column continue in free lines, in a view that shows the selected row in full by itself.
+func (c Column) Wraps() Column { c.wraps = true; return c }
+
+// Ends marks a column of zones, nodes or images: what is cut keeps the part that differs.
+func (c Column) Ends() Column { c.ends = true; return c }
+
+// Rules marks the column that says how a row is doing. If that is finished, the whole row is dim. Other colours stay in their cell,
+// where they mark the cause.
 func (c Column) Rules() Column { c.rules = true; return c.Judged() }
 
 // Judged marks a column that sorts the worst rows first, which the title of the list then says.
@@ -386,13 +396,8 @@ func (s listSource) Cell(i, col int) table.Cell {
 	row, now := s.s.Row(i), s.p.Env.Now()
 	text, style := s.p.cols[col].Cell(row, now)
 	if s.p.rules >= 0 && s.p.rules != col {
-		switch _, of := s.p.cols[s.p.rules].Cell(row, now); of {
-		case theme.Dim, theme.Gone:
+		if _, of := s.p.cols[s.p.rules].Cell(row, now); of == theme.Dim || of == theme.Gone {
 			style = of
-		case theme.Bad:
-			if style == theme.Default || style == theme.Strong {
-				style = of
-			}
 		}
 	}
 	return table.Cell{Text: safe.Bounded(text, MaxCell), Style: style}

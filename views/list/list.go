@@ -83,7 +83,7 @@ type Pane struct {
 	fitted   time.Time // when its columns were fitted to the rows
 	top      int       // the line on which the table begins
 	cols     []Column  // the visible columns
-	rules    int       // index of the column whose style applies to the whole row, or -1
+	rules    int       // index of the column that says how a row is doing, or -1
 	wide     bool
 	reversed bool // the user has reversed the order before
 	// previewed means that a preview is open, which shows the text that the selected row had to cut.
@@ -133,6 +133,7 @@ func (p *Pane) Arrange() {
 		return c.Data || (c.Wide || c.beside) && !p.wide || c.Key == "namespace" && !watchers.Several(p.Opened.Namespace) || c.isHidden()
 	})
 	for i := range p.cols {
+		p.cols[i].tree = p.decl.Below != nil && p.cols[i].names
 		switch c := &p.cols[i]; {
 		case c.Key == p.sort:
 			c.Priority = 0
@@ -319,6 +320,9 @@ const longText = 40
 // Previewed implements Besides.
 func (p *Pane) Previewed(shown bool) { p.previewed = shown }
 
+// narrow is the width below which the text under the rows gets one of the free lines.
+const narrow = 100
+
 // DrawTable draws the rows in a part of the pane's area, for views that show more than rows.
 func (p *Pane) DrawTable(a draw.Area, in draw.Rect, focused bool) {
 	p.top = in.Y
@@ -327,10 +331,15 @@ func (p *Pane) DrawTable(a draw.Area, in draw.Rect, focused bool) {
 	if !p.previewed && slices.ContainsFunc(p.decl.Columns, func(c Column) bool { return c.long }) {
 		whole = WholeLines(in.H)
 	}
+	if whole > 0 && in.W < narrow && 1+p.Shown.Len()+whole < in.H {
+		whole++ // two short lines hold less than a sentence
+	}
 	in.H -= whole
 	p.Table.Draw(a.Sub(in), focused)
 	if r := p.Row(); r != nil && whole > 0 {
-		DrawWhole(a.Sub(draw.Rect{X: in.X, Y: in.Y + in.H, W: in.W, H: whole}), p.Env.Theme, p.whole(r))
+		if w := p.whole(r); w.Text != "" || len(w.More) > 0 {
+			DrawWhole(a.Sub(draw.Rect{X: in.X, Y: in.Y + in.H, W: in.W, H: whole}), p.Env.Theme, w)
+		}
 	}
 }
 
@@ -356,7 +365,7 @@ func (p *Pane) Visible() []feed.Row {
 		if !ok && y > 0 { // the first line is the header
 			return rows
 		}
-		if r := p.rowOf(id); r != nil {
+		if r := p.rowOf(id); r != nil && (len(rows) == 0 || rows[len(rows)-1].ID() != id) { // a row may have several lines
 			rows = append(rows, r)
 		}
 	}

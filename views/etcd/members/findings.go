@@ -83,7 +83,7 @@ func findingColumns(th *theme.Theme) []list.Column {
 				return r.Why, theme.Default
 			}
 			return r.Why, views.FindingLevel(r.Severity)
-		}).WithPriority(0).Flex().WithMin(20),
+		}).WithPriority(0).Flex().WithMin(20).Wraps(),
 		list.Word("DO", "next", func(r F) string { return r.Next }).Beside(),
 		list.Word("MEANS", "meaning", func(r F) string { return cmp.Or(r.Meaning, strings.Join(r.more, "; ")) }).OnlyWide().JSON(func(r feed.Row) any { return r.(F).Meaning }),
 		list.Word("SOURCE", "source", func(r F) string { return r.Source }).OnlyWide(),
@@ -157,12 +157,13 @@ func (p *findings) Draw(a draw.Area, focused bool) {
 		return
 	}
 	const least = 5 // lines for the selected finding
-	rows := min(max(p.Shown.Len(), 1)+1, max(a.H()/2, a.H()-14, 4))
-	if r == nil || a.H()-rows-1 < least {
+	most := max(a.H()/2, a.H()-14, 4)
+	if r == nil || a.H()-min(p.Shown.Len()+1, most)-1 < least {
 		p.DrawTable(a, draw.Rect{W: a.W(), H: a.H()}, focused)
 		return
 	}
-	p.DrawTable(a, draw.Rect{W: a.W(), H: rows}, focused)
+	p.DrawTable(a, draw.Rect{W: a.W(), H: min(most, a.H()-1-least)}, focused)
+	rows := p.Table.Lines()
 	p.drawDetail(a.Sub(draw.Rect{Y: rows + 1, W: a.W(), H: a.H() - rows - 1}), r)
 }
 
