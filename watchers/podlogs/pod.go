@@ -86,18 +86,35 @@ func containerIn(pod *corev1.Pod, name string) container {
 	if t == nil {
 		return c
 	}
-	always := pod.Spec.RestartPolicy == corev1.RestartPolicyAlways
-	init := false
+	again := false // an ephemeral container runs once
 	for i := range pod.Spec.InitContainers {
 		if x := &pod.Spec.InitContainers[i]; x.Name == name {
-			init, always = !kinds.IsSidecar(x), kinds.IsSidecar(x)
+			c.ready = !kinds.IsSidecar(x) && t.ExitCode == 0
+			again = !c.ready && restarts(pod, x, t.ExitCode)
 		}
 	}
-	debug := slices.ContainsFunc(pod.Spec.EphemeralContainers, func(x corev1.EphemeralContainer) bool { return x.Name == name })
-	again := always || pod.Spec.RestartPolicy == corev1.RestartPolicyOnFailure && t.ExitCode != 0
-	c.ready = init && t.ExitCode == 0
-	c.over = st.Phase == corev1.PodSucceeded || st.Phase == corev1.PodFailed || debug || !again || c.ready
+	for i := range pod.Spec.Containers {
+		if x := &pod.Spec.Containers[i]; x.Name == name {
+			again = restarts(pod, x, t.ExitCode)
+		}
+	}
+	c.over = st.Phase == corev1.PodSucceeded || st.Phase == corev1.PodFailed || !again
 	return c
+}
+
+// restarts reports whether the kubelet starts a container again that has ended with an exit code. Its rules come first, then
+// its own policy, then the pod's (ContainerShouldRestart in Kubernetes' pkg/api/v1/pod).
+func restarts(pod *corev1.Pod, c *corev1.Container, exitCode int32) bool {
+	for _, rule := range c.RestartPolicyRules { // every action of a rule restarts it
+		if on := rule.ExitCodes; on != nil && slices.Contains(on.Values, exitCode) == (on.Operator == corev1.ContainerRestartRuleOnExitCodesOpIn) {
+			return true
+		}
+	}
+	policy := pod.Spec.RestartPolicy
+	if c.RestartPolicy != nil {
+		policy = corev1.RestartPolicy(*c.RestartPolicy)
+	}
+	return policy == corev1.RestartPolicyAlways || policy == corev1.RestartPolicyOnFailure && exitCode != 0
 }
 
 // started returns when this run began, to the second, or zero if it has not.
