@@ -7,25 +7,6 @@ import (
 	"strings"
 )
 
-// Level is how severe a line is.
-type Level uint8
-
-// The levels. Unknown is that of a line that names none.
-const (
-	Unknown Level = iota
-	Trace
-	Debug
-	Info
-	Warn
-	Error
-	Fatal
-)
-
-// String returns the level in at most five letters.
-func (l Level) String() string {
-	return [...]string{"", "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"}[l]
-}
-
 // Field is a field of a line. The key of a nested field has dots: "customer.tier".
 type Field struct{ Key, Value string }
 
@@ -41,12 +22,11 @@ type Record struct {
 const maxFields = 500
 
 var (
-	messageKeys = []string{"msg", "message", "event", "log"}
-	levelKeys   = []string{"level", "lvl", "severity", "levelname", "loglevel", "log.level"}
-	timeKeys    = []string{"ts", "time", "timestamp", "@timestamp", "t", "datetime", "date"}
+	messageKeys = []string{"msg", "message", "event", "log", "@message", "@m"}
+	timeKeys    = []string{"ts", "time", "timestamp", "@timestamp", "@t", "t", "datetime", "date"}
 )
 
-// Parse reads a line. ok is false if it has no structure, or no message.
+// Parse reads a line. ok is false if it has no structure. It may have neither a message nor a level.
 func Parse(line string) (r Record, ok bool) {
 	ok = r.Parse(line)
 	return r, ok
@@ -73,20 +53,17 @@ func (r *Record) Parse(line string) (ok bool) {
 			return false
 		}
 	}
-	message, level, at := one(r.All, messageKeys), one(r.All, levelKeys), one(r.All, timeKeys)
-	if message < 0 {
+	var level int
+	r.Level, level = levelIn(r.All)
+	message, at := one(r.All, messageKeys), one(r.All, timeKeys)
+	if message >= 0 {
+		r.Message = r.All[message].Value
+	} else if level < 0 && (line[0] != '{' || len(r.All) == 0) { // any text may begin with "a=1 b=2"
 		return false
 	}
-	r.Message = r.All[message].Value
 	r.Fields = slices.Grow(r.Fields, len(r.All))
 	for i, f := range r.All {
-		switch i {
-		case message, at:
-		case level:
-			if r.Level = ParseLevel(f.Value); r.Level == Unknown {
-				r.Fields = append(r.Fields, f)
-			}
-		default:
+		if i != message && i != level && i != at {
 			r.Fields = append(r.Fields, f)
 		}
 	}
@@ -103,38 +80,6 @@ func one(fields []Field, keys []string) int {
 		}
 	}
 	return -1
-}
-
-// IsLevel reports whether a field with this key holds the level.
-func IsLevel(key string) bool { return one([]Field{{Key: key}}, levelKeys) == 0 }
-
-// levels are the words and numbers that loggers write. The numbers are those of pino and bunyan.
-var levels = map[string]Level{
-	"trace": Trace, "trc": Trace, "10": Trace,
-	"debug": Debug, "dbg": Debug, "20": Debug,
-	"info": Info, "inf": Info, "information": Info, "notice": Info, "30": Info,
-	"warn": Warn, "warning": Warn, "wrn": Warn, "40": Warn,
-	"error": Error, "err": Error, "50": Error,
-	"fatal": Fatal, "ftl": Fatal, "panic": Fatal, "dpanic": Fatal, "critical": Fatal, "crit": Fatal, "alert": Fatal, "emergency": Fatal, "emerg": Fatal, "60": Fatal,
-}
-
-// ParseLevel reads a level, in small or capital letters.
-func ParseLevel(s string) Level {
-	if len(s) > len("information") {
-		return Unknown
-	}
-	return levels[strings.ToLower(s)]
-}
-
-// LevelOf returns the level that a line without structure names near its beginning, such as "[WARN]" or "ERROR:".
-func LevelOf(line string) Level {
-	const near = 80
-	for i, word := range strings.FieldsFunc(line[:min(len(line), near)], func(r rune) bool { return (r < 'A' || r > 'Z') && (r < 'a' || r > 'z') }) {
-		if l := ParseLevel(word); l != Unknown && (i == 0 || word == strings.ToUpper(word)) {
-			return l
-		}
-	}
-	return Unknown
 }
 
 // parser reads a JSON object. Values are parts of the line, unless they contain escapes.

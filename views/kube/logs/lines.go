@@ -42,7 +42,7 @@ func asWritten(dst []draw.Span, l *text.Line) []draw.Span {
 // the colour, unless it has colours of its own.
 func Readable(dst []draw.Span, l *text.Line, clock bool) []draw.Span {
 	r, ok := logline.Parse(l.Text)
-	if !ok {
+	if !ok || r.Message == "" && r.Level == logline.Unknown {
 		n := len(dst)
 		dst = asWritten(dst, l)
 		if level := logline.LevelOf(l.Text); len(dst) == n+1 && dst[n].Style == theme.Default && level != logline.Info {
@@ -56,13 +56,18 @@ func Readable(dst []draw.Span, l *text.Line, clock bool) []draw.Span {
 	if r.Level != logline.Unknown {
 		dst = append(dst, draw.Span{Text: safe.Unmasked(fmt.Sprintf("%-5s ", r.Level)), Style: levelStyles[r.Level]})
 	}
-	dst = append(dst, draw.Span{Text: safe.String(r.Message)})
+	gap, style := "", theme.Default // without a message, the fields say it all
+	if r.Message != "" {
+		dst = append(dst, draw.Span{Text: safe.String(r.Message)})
+		gap, style = "  ", theme.Dim
+	}
 	for _, f := range r.Fields {
 		value := f.Value
 		if strings.ContainsAny(value, " \t\n") || value == "" {
 			value = strconv.Quote(value)
 		}
-		dst = append(dst, draw.Span{Text: safe.String("  " + f.Key + "=" + value), Style: theme.Dim})
+		dst = append(dst, draw.Span{Text: safe.String(gap + f.Key + "=" + value), Style: style})
+		gap = "  "
 	}
 	return dst
 }

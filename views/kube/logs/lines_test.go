@@ -153,3 +153,29 @@ func TestNamesOfPodsInLogs(t *testing.T) {
 		}
 	}
 }
+
+// A line has its level and its fields also without a message, and the words of a message give it no level.
+func TestFiltersOfLinesWithoutAMessage(t *testing.T) {
+	lines := []string{`level=error err="no route"`, `{"level":50,"error":"no route"}`, "2026-01-01T10:00:00.000Z\terror\tno route", `{"error":"","status":503}`, "Error budget is fine"}
+	for expr, want := range map[string]string{"level>=warn": "012", "status>=500": "3"} {
+		f, err := parseLineFilter(expr)
+		got := ""
+		for i, l := range lines {
+			if f.match(&text.Line{Text: l}) {
+				got += fmt.Sprint(i)
+			}
+		}
+		if err != nil || got != want {
+			t.Errorf("/%s passes lines %q, want %q: %v", expr, got, want, err)
+		}
+	}
+	for i, want := range map[int]string{0: `ERROR err="no route"`, 3: lines[3]} {
+		got := ""
+		for _, s := range Readable(nil, &text.Line{Text: lines[i]}, false) {
+			got += s.Text.String()
+		}
+		if got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
