@@ -132,7 +132,7 @@ func testColumnsAreMaskedAsInTheYAML(t *testing.T) {
 		{".spec.passwords.jane", canary, masked},
 		{".spec.tokens", []any{canary}, "<masked, 24 bytes>"},
 		{".spec.pinPassword", 83748293, "<masked, 8 bytes>"},
-		{".spec.replicas", 83748293, 83748293.0},
+		{".spec.replicas", 83748293, int64(83748293)},
 		{".spec.env[0].value", canary, masked},
 		{".spec.env[1].value", canary, canary},
 		{`.spec.env[?(@.name=="DB_PASSWORD")].value`, canary, masked},

@@ -14,11 +14,11 @@ import (
 // [Snapshot].Columns.
 //
 // The server computed the cells when the object last changed, and long texts are cut. Date columns contain times
-// instead of the server's ages. A column named Age is as outdated as the last change, so show the age of Created
-// instead.
+// instead of the server's ages. One for which [IsCreation] holds is as outdated as the last change, so show the age of
+// Created instead.
 type TableRow struct {
 	kinds.Meta
-	Cells []any // string, float64, bool, time.Time, Ago or nil
+	Cells []any // string, int64, float64, bool, time.Time, Ago or nil
 }
 
 // row turns a row of a server-side Table into a TableRow. Only the objects' metadata is requested, and only the parts
@@ -39,11 +39,11 @@ func (r *reflector) row(w *wireRow) (*TableRow, error) {
 
 // learn processes the columns of a list that is about to arrive.
 func (r *reflector) learn(ctx context.Context, columns []feed.TableColumn) error {
-	r.part.rows.SetColumns(columns)
 	before := r.dates.objects
-	if !slices.Equal(columns, r.dates.columns) {
+	if !slices.Equal(columns, r.dates.sent) {
 		r.dates = r.datesOf(ctx, columns)
 	}
+	r.part.rows.SetColumns(r.dates.columns)
 	if r.dates.objects && !before {
 		return errObjects
 	}

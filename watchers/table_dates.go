@@ -26,10 +26,11 @@ type Ago struct {
 // object last changed, which neither grows nor can be sorted. The time itself is in the object, at the path that the
 // CRD defines.
 type dates struct {
-	columns []feed.TableColumn
-	paths   []*objectPath // by column; nil if it is not a date or its path is not known
-	fields  []columnField // by column
-	objects bool          // the paths point outside the metadata, so whole objects are needed
+	sent    []feed.TableColumn // as the server has sent them
+	columns []feed.TableColumn // the same, each described by its path if that is known
+	paths   []*objectPath      // by column; nil if it is not a date or its path is not known
+	fields  []columnField      // by column
+	objects bool               // the paths point outside the metadata, so whole objects are needed
 }
 
 // objectPath is the path of a field in an object.
@@ -38,13 +39,32 @@ type objectPath struct {
 	path *jsonpath.JSONPath
 }
 
-// isDate reports whether the cells of a column are times. The Age column is not, because rows have their creation time.
-func isDate(c feed.TableColumn) bool { return c.Type == "date" && c.Name != "Age" }
+// describesPath comes before the path of a column in the description that the server makes up for it.
+const describesPath = "column (in JSONPath format): "
+
+// IsCreation reports whether a column is the usual age of an object, or the time of its creation. A CRD may give the same
+// title to any other field.
+func IsCreation(c feed.TableColumn) bool {
+	if !strings.EqualFold(c.Name, "Age") && c.Name != "Created At" {
+		return false
+	}
+	if _, path, ok := strings.Cut(c.Description, describesPath); ok {
+		return path == ".metadata.creationTimestamp" && c.Type == "date"
+	}
+	return c.Description == "" || strings.HasPrefix(c.Description, "CreationTimestamp is") // the documentation of the field
+}
+
+// isDate reports whether the cells of a column are times. Rows have their creation time anyway.
+func isDate(c feed.TableColumn) bool { return c.Type == "date" && !IsCreation(c) }
 
 // datesOf finds out which fields of the objects the columns of a Table show.
-func (r *reflector) datesOf(ctx context.Context, columns []feed.TableColumn) dates {
-	d := dates{columns: columns, paths: make([]*objectPath, len(columns)), fields: make([]columnField, len(columns))}
-	for i, path := range r.columnPaths(ctx, columns) {
+func (r *reflector) datesOf(ctx context.Context, sent []feed.TableColumn) dates {
+	columns := slices.Clone(sent)
+	d := dates{sent: sent, columns: columns, paths: make([]*objectPath, len(columns)), fields: make([]columnField, len(columns))}
+	for i, path := range r.columnPaths(ctx, sent) {
+		if path != "" {
+			columns[i].Description = describesPath + path
+		}
 		d.fields[i] = newColumnField(path, columns[i].Name)
 		d.objects = d.objects || d.fields[i].beside != nil
 		if path != "" && isDate(columns[i]) {
@@ -61,7 +81,7 @@ func (r *reflector) columnPaths(ctx context.Context, columns []feed.TableColumn)
 	paths := make([]string, len(columns))
 	read, custom := false, !scheme.Scheme.IsGroupRegistered(r.key.GVR.Group)
 	for i, c := range columns {
-		_, path, ok := strings.Cut(c.Description, "column (in JSONPath format): ")
+		_, path, ok := strings.Cut(c.Description, describesPath)
 		paths[i] = path
 		read = read || custom && !ok && c.Format != "name"
 	}
@@ -173,5 +193,5 @@ func (p *objectPath) time(o *wireObject) (time.Time, bool) {
 	v, _ := p.find(o, false)
 	s, _ := v.(string)
 	at, err := time.Parse(time.RFC3339, s)
-	return at, err == nil
+	return at, err == nil && !at.IsZero()
 }

@@ -98,7 +98,7 @@ func (f *columnField) masks(v any, suspect bool) bool {
 // texts.
 func (f *columnField) mask(c any, o *wireObject) any {
 	switch c.(type) {
-	case string, float64:
+	case string, int64, float64:
 	default:
 		return c
 	}

@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 )
 
 // The wire format of a Table, reduced to the fields in use.
@@ -148,15 +149,16 @@ const (
 	maxRowText  = 8 << 10
 )
 
-// cellsOf decodes the cells of a row: string, float64, bool or nil.
+// cellsOf decodes the cells of a row: string, int64, float64, bool or nil. A float64 would lose the last digits of a large
+// integer.
 func cellsOf(raw []json.RawMessage) ([]any, error) {
 	out := make([]any, len(raw))
 	for i, b := range raw {
-		if err := json.Unmarshal(b, &out[i]); err != nil {
+		if err := utiljson.Unmarshal(b, &out[i]); err != nil {
 			return nil, fmt.Errorf("cell %d: %w", i, err)
 		}
 		switch out[i].(type) {
-		case nil, string, float64, bool:
+		case nil, string, int64, float64, bool:
 		default: // not something that a server should send; show it as it is
 			out[i] = string(b)
 		}

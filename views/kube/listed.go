@@ -3,6 +3,7 @@ package kube
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,9 +49,9 @@ func listedKind(r cluster.Resource) Kind {
 // tableColumns converts the columns of a server-side Table, without name and age, which fathom adds itself.
 func tableColumns(defs []feed.TableColumn) []list.Column {
 	var cols []list.Column
-	taken := []string{"namespace", "name", "createdAt"} // fields that every row has
+	taken := []string{"namespace", "name", "createdAt", "uid"} // fields that every row has
 	for i, d := range defs {
-		if d.Name == "Name" && d.Format == "name" || d.Name == "Age" {
+		if d.Name == "Name" && (d.Format == "name" || i == 0) || d.Name == "Age" && watchers.IsCreation(d) {
 			continue
 		}
 		get := func(r feed.Row) any {
@@ -64,7 +65,7 @@ func tableColumns(defs []feed.TableColumn) []list.Column {
 			key = views.LowerCamel(d.Name) + strconv.Itoa(n)
 		}
 		taken = append(taken, key)
-		if d.Name == "Created At" && d.Type == "date" { // the age says the same, but scripts read the field
+		if watchers.IsCreation(d) { // the age says the same, but scripts read the field
 			cols = append(cols, list.Data(key, AgeColumn().Value))
 			continue
 		}
@@ -86,12 +87,8 @@ func tableColumns(defs []feed.TableColumn) []list.Column {
 			c = dateColumn(c, get)
 		}
 		if d.Type == "integer" || d.Type == "number" {
-			c.Align, c.Width, c.Max = draw.Right, 5, 0
-			c.Compare = func(a, b feed.Row) int {
-				fa, _ := get(a).(float64)
-				fb, _ := get(b).(float64)
-				return cmp.Compare(fa, fb)
-			}
+			c.Align, c.Width, c.Max = draw.Right, 5, 24
+			c.Compare = func(a, b feed.Row) int { return compareNumbers(get(a), get(b)) }
 		}
 		cols = append(cols, c)
 	}
@@ -148,7 +145,7 @@ func dateColumn(c list.Column, get func(feed.Row) any) list.Column {
 		}
 		return figure.Age(now.Sub(t)), theme.Default
 	}
-	c.Align, c.Unsearched, c.Width, c.Max = draw.Right, true, 5, 0
+	c.Align, c.Unsearched, c.Width, c.Max = draw.Right, true, 5, 10
 	c.Value = func(r feed.Row) any {
 		switch v := get(r).(type) {
 		case time.Time:
@@ -160,6 +157,31 @@ func dateColumn(c list.Column, get func(feed.Row) any) list.Column {
 		}
 	}
 	c.SortKey, c.Compare = func(r feed.Row) feed.SortKey { return list.NewestFirst(at(r)) }, nil
+	return c
+}
+
+// compareNumbers compares the cells of a column of numbers. Those without one are first.
+func compareNumbers(a, b any) int {
+	split := func(v any) (about float64, exactly int64) {
+		switch v := v.(type) {
+		case int64:
+			return float64(v), v
+		case float64:
+			return v, 0
+		}
+		return math.Inf(-1), 0
+	}
+	fa, ia := split(a)
+	fb, ib := split(b)
+	return cmp.Or(cmp.Compare(fa, fb), cmp.Compare(ia, ib))
+}
+
+// ageBeside returns the age that every list has. If the kind has a column of its own with that title, it is only a field.
+func ageBeside(own []list.Column) list.Column {
+	c := AgeColumn()
+	if slices.ContainsFunc(own, func(o list.Column) bool { return o.Title == c.Title }) {
+		return list.Data(c.Key, c.Value)
+	}
 	return c
 }
 

@@ -29,14 +29,8 @@ import (
 // objects times.
 func paneOfJobs(t *testing.T, now func() time.Time, description string, ago map[string]time.Duration) *Resource {
 	t.Helper()
-	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		q := r.URL.Query()
-		w.Header().Set("Content-Type", "application/json")
-		switch {
-		case q.Get("watch") != "":
-			w.WriteHeader(http.StatusOK)
-			w.(http.Flusher).Flush()
-			<-r.Context().Done()
+	return paneOfServer(t, now, len(ago), func(w http.ResponseWriter, r *http.Request) {
+		switch q := r.URL.Query(); {
 		case strings.HasSuffix(r.URL.Path, "/customresourcedefinitions/sweeps.example.com"):
 			fmt.Fprint(w, `{"spec":{"versions":[{"name":"v1","additionalPrinterColumns":[{"name":"Last Run","type":"date","jsonPath":".status.lastRun"}]}]}}`)
 		case strings.HasSuffix(r.URL.Path, "/sweeps"):
@@ -54,6 +48,22 @@ func paneOfJobs(t *testing.T, now func() time.Time, description string, ago map[
 					map[string]any{"name": "Last Run", "type": "date", "description": description},
 				},
 			})
+		}
+	})
+}
+
+// paneOfServer returns a pane of the custom resource sweeps, with some rows. serve answers for their list and their CRD.
+func paneOfServer(t *testing.T, now func() time.Time, rows int, serve http.HandlerFunc) *Resource {
+	t.Helper()
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		switch {
+		case r.URL.Query().Get("watch") != "":
+			w.WriteHeader(http.StatusOK)
+			w.(http.Flusher).Flush()
+			<-r.Context().Done()
+		case strings.Contains(r.URL.Path, "/sweeps"):
+			serve(w, r)
 		default:
 			fmt.Fprint(w, "ok")
 		}
@@ -75,7 +85,7 @@ func paneOfJobs(t *testing.T, now func() time.Time, description string, ago map[
 	}
 	p.Open()
 	t.Cleanup(p.Close)
-	synced(t, p, len(ago))
+	synced(t, p, rows)
 	return p
 }
 
@@ -193,6 +203,73 @@ func TestPrintOfColumnsThatAServerNames(t *testing.T) {
 		got := rows[0]
 		if len(got) != len(p.Keys) || got["namespace"] != "shop" || got["namespace2"] != "c" || got["gr\u00f6\u00dfe\u00c4nderung"] != "b" || got["phase"] != "d" || got["phase2"] != "e" {
 			t.Errorf("fields %q", got)
+		}
+	}
+}
+
+// printedTable returns what is printed of one object with some columns. paths are those of its CRD, which cannot be read without any.
+func printedTable(t *testing.T, columns, paths, cells, object string) views.Printed {
+	t.Helper()
+	p := paneOfServer(t, time.Now, 1, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case strings.HasSuffix(r.URL.Path, "/sweeps"):
+			fmt.Fprintf(w, `{"kind":"Table","metadata":{"resourceVersion":"1"},"columnDefinitions":[{"name":"Name","type":"string","format":"name"},%s],
+				"rows":[{"cells":["a",%s],"object":%s}]}`, columns, cells, object)
+		case paths == "":
+			w.WriteHeader(http.StatusForbidden)
+		default:
+			fmt.Fprintf(w, `{"spec":{"versions":[{"name":"v1","additionalPrinterColumns":[%s]}]}}`, paths)
+		}
+	})
+	out, ready, err := p.Print(false)
+	if !ready || err != nil {
+		t.Fatal(ready, err)
+	}
+	return out
+}
+
+// The cells of printer columns say what kubectl's say, whatever their titles are.
+func TestCellsAreTheServers(t *testing.T) {
+	ago := func(days time.Duration) string {
+		return time.Now().Add(-(days*24 + 1) * time.Hour).UTC().Format(time.RFC3339)
+	}
+	started := ago(20)
+	object := fmt.Sprintf(`{"metadata":{"name":"a","namespace":"shop","uid":"u","creationTimestamp":%q},"status":{"at":%q,"never":"0001-01-01T00:00:00Z"}}`, ago(30), started)
+	column := func(name, kind, path string) string {
+		return fmt.Sprintf(`{"name":%q,"type":%q,"description":"Custom resource definition column (in JSONPath format): %s"}`, name, kind, path)
+	}
+	const usual = `{"name":"Age","type":"date","description":"CreationTimestamp is a timestamp representing the server time when this object was created."}`
+	for name, c := range map[string]struct{ columns, paths, cells, want, field string }{
+		"large integer":    {column("Id", "integer", ".status.id"), "", "1234567890123456789", "[NAME ID AGE] [a 1234567890123456789 30d]", `"id": 1234567890123456789,`},
+		"fraction":         {column("Cost", "number", ".status.cost"), "", "1234567.5", "[NAME COST AGE] [a 1.2345675e+06 30d]", `"cost": 1234567.5,`},
+		"no value":         {column("Id", "integer", ".status.id"), "", "null", "[NAME ID AGE] [a - 30d]", `"id": null,`},
+		"no time":          {column("Ran", "date", ".status.never"), "", `"<unknown>"`, "[NAME RAN AGE] [a <unknown> 30d]", `"createdAt"`},
+		"usual age":        {usual, "", `"1d"`, "[NAME AGE] [a 30d]", `"createdAt"`},
+		"age in capitals":  {column("AGE", "date", ".metadata.creationTimestamp"), "", `"1d"`, "[NAME AGE] [a 30d]", `"age": "`},
+		"age of a field":   {column("Age", "date", ".status.at"), "", `"1d"`, "[NAME AGE] [a 20d]", `"age": "` + started},
+		"misdescribed age": {usual, `{"name":"Age","jsonPath":".status.at"}`, `"1d"`, "[NAME AGE] [a 20d]", `"createdAt"`},
+		"age in years":     {column("Age", "integer", ".spec.age"), "", "42", "[NAME AGE] [a 42]", `"age": 42,`},
+		"another creation": {column("Created At", "date", ".status.at"), "", `"1d"`, "[NAME CREATED AT AGE] [a 20d 30d]", `"createdAt2": "` + started},
+		"another name":     {column("Name", "string", ".spec.name"), "", `"b"`, "[NAME NAME AGE] [a b 30d]", `"name2": "b"`},
+		"another UID":      {column("UID", "string", ".spec.uid"), "", `"b"`, "[NAME UID AGE] [a b 30d]", `"uid2": "b"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			out := printedTable(t, c.columns, c.paths, c.cells, object)
+			if got := fmt.Sprint(out.Titles, out.Rows[0]); got != c.want {
+				t.Errorf("%s, want %s", got, c.want)
+			}
+			if data, err := out.JSON(); err != nil || !strings.Contains(string(data), c.field) {
+				t.Errorf("no %s in %s: %v", c.field, data, err)
+			}
+		})
+	}
+}
+
+func TestNumbersSortExactly(t *testing.T) {
+	sorted := []any{nil, int64(-1), 0.5, int64(1), int64(1234567890123456788), int64(1234567890123456789), 1e20}
+	for i := range sorted[1:] {
+		if compareNumbers(sorted[i], sorted[i+1]) >= 0 {
+			t.Errorf("%v is not before %v", sorted[i], sorted[i+1])
 		}
 	}
 }

@@ -86,7 +86,7 @@ func (k *Kind) columns() []list.Column {
 	if k.Kind == "Event" { // the name of an event is meaningless
 		return append(append(cols, k.Columns...), UIDColumn())
 	}
-	return append(append(append(cols, list.NameColumn()), k.Columns...), AgeColumn(), UIDColumn())
+	return append(append(append(cols, list.NameColumn()), k.Columns...), ageBeside(k.Columns), UIDColumn())
 }
 
 // Open implements Pane.

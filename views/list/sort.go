@@ -70,7 +70,7 @@ func (p *Pane) rearrange(in keymap.Intent) bool {
 	case keymap.SortName:
 		pick("name")
 	case keymap.SortAge:
-		pick("createdAt", "lastSeen")
+		pick("createdAt", "lastSeen", "age")
 	case keymap.SortStatus:
 		pick("status", "state", "phase", "type")
 		p.desc = false // the worst first, whatever the order was
