@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 // Helm is a change of a release that the user's own helm carries out. Rules for plugins apply to it too.
 type Helm struct {
+	Storage  string   // the resource that has the revisions; empty: secrets
 	Says     []string // what will happen
 	Destroys bool     // data are lost that no revision has
 	Argv     []string
@@ -28,7 +30,7 @@ func (h Helm) Uninstall() actions.Action {
 	return a
 }
 
-// action runs a command of helm. verb is what that does with the Secrets of the release; only the chart knows what else it needs.
+// action runs a command of helm. verb is what that does with the revisions of the release; only the chart knows what else it needs.
 func (h Helm) action(command, title, verb string) actions.Action {
 	a := Program(command, title, strings.Join(h.Argv, " "), "releases", verb == "delete" || h.Destroys, func(ctx context.Context) (string, error) {
 		return "helm " + command + " has succeeded", h.Run(ctx)
@@ -36,7 +38,7 @@ func (h Helm) action(command, title, verb string) actions.Action {
 	runs := a.Preview
 	a.ID = "helm." + command
 	a.Permission = func(t actions.Target) []actions.Permission {
-		return []actions.Permission{{Verb: verb, Resource: "secrets", Namespace: t.Namespace}}
+		return []actions.Permission{{Verb: verb, Resource: cmp.Or(h.Storage, "secrets"), Namespace: t.Namespace}}
 	}
 	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
 		lines, err := runs(ctx, c, t, input)

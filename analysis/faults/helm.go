@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/finding"
+	"fathom/analysis/helm"
 	"fathom/watchers/kinds"
 )
 
@@ -19,11 +20,19 @@ var Release = kinds.Resource{GVR: schema.GroupVersionResource{Group: "helm.sh", 
 // helmPatience is how long an installation or an upgrade may take. Helm itself waits for 5 minutes by default.
 const helmPatience = 15 * time.Minute
 
-// releases finds the Helm releases whose newest revision has failed or hangs. The labels of their Secrets tell.
-func (s *sweep) releases(ctx context.Context) ([]*suspect, error) {
-	var secrets []*kinds.Meta
-	err := s.Hub.CachedMetas(ctx, secretResource.GVR, s.Namespace, "owner=helm", func(m *kinds.Meta) { secrets = append(secrets, m) })
-	return failedReleases(secrets), ignoreForbidden(err)
+// releases returns how to find the Helm releases in a resource whose newest revision has failed or hangs. Their labels tell.
+func (s *sweep) releases(in kinds.Resource) func(context.Context) ([]*suspect, error) {
+	return func(ctx context.Context) ([]*suspect, error) {
+		if used, _ := helm.Storage(); used != in { // :helm says why there may be none
+			return nil, nil
+		}
+		var revisions []*kinds.Meta
+		err := s.Hub.CachedMetas(ctx, in.GVR, s.Namespace, "owner=helm", func(m *kinds.Meta) { revisions = append(revisions, m) })
+		if len(revisions) > 0 { // of the namespaces that may be read
+			err = ignoreForbidden(err)
+		}
+		return failedReleases(revisions), err
+	}
 }
 
 func failedReleases(secrets []*kinds.Meta) (found []*suspect) {

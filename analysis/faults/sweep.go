@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"fathom/analysis/helm"
 	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/watchers"
@@ -46,12 +47,13 @@ var first = []string{"persistentvolumeclaims", "horizontalpodautoscalers.autosca
 
 // never are kinds that have no faults of their own. Those that are watched need not be read.
 var never = []string{"pods", "nodes", "namespaces", "events", "events.events.k8s.io", "deployments.apps", "statefulsets.apps", "daemonsets.apps", "replicasets.apps",
-	"jobs.batch", "configmaps", "endpoints", "endpointslices.discovery.k8s.io", "leases.coordination.k8s.io",
+	"jobs.batch", "endpoints", "endpointslices.discovery.k8s.io", "leases.coordination.k8s.io",
 	"controllerrevisions.apps", "componentstatuses", "podtemplates", "replicationcontrollers"}
 
 // look reads all objects of a kind.
 func (s *sweep) look(ctx context.Context, r cluster.Resource) (k scanned, err error) {
-	if own := map[string]func(context.Context) ([]*suspect, error){"services": s.services, "secrets": s.releases}[r.FullName()]; own != nil {
+	if own := map[string]func(context.Context) ([]*suspect, error){"services": s.services, "secrets": s.releases(helm.Secrets),
+		"configmaps": s.releases(helm.ConfigMaps)}[r.FullName()]; own != nil {
 		k.suspects, err = own(ctx)
 		return k, err
 	}

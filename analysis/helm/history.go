@@ -11,10 +11,8 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// Helm keeps each revision of a release in a Secret. Its labels say everything except the chart.
-
-// Secrets is where the revisions are.
-var Secrets = kinds.Resource{GVR: watchers.GVR("", "v1", "secrets"), Kind: "Secret", Namespaced: true}
+// Helm keeps each revision of a release in a Secret, or in a ConfigMap that is treated alike; see [Storage]. Its labels say
+// everything except the chart.
 
 // ParseSecretName splits the name of such a Secret: sh.helm.release.v1.NAME.v12.
 func ParseSecretName(secret string) (release string, revision int, ok bool) {
@@ -42,8 +40,8 @@ func Worked(m *kinds.Meta, r *Release) bool {
 }
 
 // History returns the Secrets of all revisions of a release, the newest first.
-func History(ctx context.Context, h *watchers.Hub, namespace, name string) (all []*kinds.Meta, err error) {
-	err = h.CachedMetas(ctx, Secrets.GVR, namespace, "", func(m *kinds.Meta) {
+func History(ctx context.Context, h *watchers.Hub, in kinds.Resource, namespace, name string) (all []*kinds.Meta, err error) {
+	err = h.CachedMetas(ctx, in.GVR, namespace, "", func(m *kinds.Meta) {
 		if of, _, ok := ParseSecretName(m.Name); ok && of == name {
 			all = append(all, m)
 		}

@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
 	"fathom/internal/mask"
@@ -64,13 +65,12 @@ var errTooLarge = errors.New("it is too large to be shown here; helm get shows i
 // items estimates how many values a text in YAML or JSON has.
 func items(text string) int { return strings.Count(text, "\n") + strings.Count(text, ",") + 1 }
 
-// Decode decodes what Helm stores: JSON, compressed, and in base64 twice, once by Helm and once by Kubernetes.
-func Decode(data string) (*Release, error) {
-	outer, err := base64.StdEncoding.DecodeString(data)
-	if err != nil {
-		return nil, fmt.Errorf("decode it: %w", err)
+// Decode decodes what Helm stores in an object: JSON, compressed, in base64. In a Secret, Kubernetes adds base64 again.
+func Decode(o *unstructured.Unstructured) (*Release, error) {
+	raw, err := base64.StdEncoding.DecodeString(watchers.TextAt(o.Object, "data", "release"))
+	if err == nil && o.GetKind() != ConfigMaps.Kind {
+		raw, err = base64.StdEncoding.DecodeString(string(raw))
 	}
-	raw, err := base64.StdEncoding.DecodeString(string(outer))
 	if err != nil {
 		return nil, fmt.Errorf("decode it: %w", err)
 	}
@@ -191,8 +191,8 @@ type Summary struct{ Chart, App, Description string }
 var usualDescription = regexp.MustCompile(`^(|(Install|Upgrade|Uninstallation) complete|Rollback to \d+|Preparing upgrade|Initial install underway)$`)
 
 // Summarize returns what the list shows of a revision. It is empty if that cannot be decoded; the revision's own view says why.
-func Summarize(ctx context.Context, data string) (by Summary) {
-	rel, err := Decode(data)
+func Summarize(ctx context.Context, o *unstructured.Unstructured) (by Summary) {
+	rel, err := Decode(o)
 	if err != nil {
 		return by
 	}

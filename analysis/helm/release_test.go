@@ -11,6 +11,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"fathom/internal/mask"
 )
 
@@ -18,7 +20,7 @@ import (
 func TestReleaseThatIsTooLarge(t *testing.T) {
 	for _, record := range []string{`{"config":{"a":[` + strings.Repeat("{},", maxPartItems) + `{}]}}`, `{"hooks":[` + strings.Repeat("{},", maxReleaseItems+1) + `{}]}`} {
 		b64 := base64.StdEncoding.EncodeToString
-		r, err := Decode(b64([]byte(b64([]byte(record)))))
+		r, err := Decode(stored(b64([]byte(b64([]byte(record))))))
 		if err == nil {
 			err = r.Parse(t.Context())
 		}
@@ -53,7 +55,7 @@ func TestReleaseIsMasked(t *testing.T) {
 		"manifest": "---\nkind: Secret\napiVersion: v1\nstringData:\n  key: s3cr3ts3cr3t\n---\nkind: Service\napiVersion: v1\nmetadata:\n  name: pg\n---\n# Source: pg/templates/job.yaml\nkind: Job\n  a: s3cr3ts3cr3t\n"}`))
 	z.Close()
 	b64 := base64.StdEncoding.EncodeToString
-	rel, err := Decode(b64([]byte(b64(zipped.Bytes()))))
+	rel, err := Decode(stored(b64([]byte(b64(zipped.Bytes())))))
 	if err == nil {
 		err = rel.Parse(context.Background())
 	}
@@ -74,4 +76,9 @@ func TestReleaseIsMasked(t *testing.T) {
 	if name, revision, ok := ParseSecretName("sh.helm.release.v1.my.db.v12"); !ok || name != "my.db" || revision != 12 {
 		t.Errorf("%s %d %v", name, revision, ok)
 	}
+}
+
+// stored returns a Secret with a release.
+func stored(data string) *unstructured.Unstructured {
+	return &unstructured.Unstructured{Object: map[string]any{"kind": "Secret", "data": map[string]any{"release": data}}}
 }

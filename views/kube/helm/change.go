@@ -71,7 +71,7 @@ func changeRelease(prepare func(*helmChange, context.Context) error) func(*relea
 
 // unchanged returns the Secrets of all revisions, the newest first, if the release is still what the user saw.
 func (c *helmChange) unchanged(ctx context.Context) (all []*kinds.Meta, err error) {
-	all, err = helm.History(ctx, c.env.Hub, c.row.Namespace, c.row.release)
+	all, err = helm.History(ctx, c.env.Hub, c.row.in, c.row.Namespace, c.row.release)
 	if err == nil && (!slices.ContainsFunc(all, func(m *kinds.Meta) bool { return m.UID == c.row.UID }) || helm.Revision(all[0]) != c.row.newest) {
 		err = fmt.Errorf("helm was not started, because somebody has changed release %s meanwhile", c.row.release)
 	}
@@ -79,7 +79,7 @@ func (c *helmChange) unchanged(ctx context.Context) (all []*kinds.Meta, err erro
 }
 
 func (c *helmChange) revision(ctx context.Context, m *kinds.Meta) (*helm.Release, error) {
-	r, err := readRelease(ctx, c.env.Hub, (&releaseRow{Meta: *m}).object())
+	r, err := readRelease(ctx, c.env.Hub, (&releaseRow{Meta: *m, in: c.row.in}).object())
 	if err == nil {
 		c.read = append(c.read, r)
 	}
@@ -143,14 +143,14 @@ func (c *helmChange) uninstall(ctx context.Context) error {
 // forceConflicts makes Helm 4 overwrite fields that somebody else has changed, as Helm 3 always does. Without it, it fails.
 const forceConflicts = "--force-conflicts"
 
-// helmRedirects are variables with which helm would use another cluster, user or storage than the context says.
+// helmRedirects are variables with which helm would use another cluster or user than the context says.
 var helmRedirects = []string{"HELM_KUBEAPISERVER=", "HELM_KUBEASUSER=", "HELM_KUBEASGROUPS=", "HELM_KUBETOKEN=", "HELM_KUBECAFILE=", "HELM_KUBETLS_SERVER_NAME=",
-	"HELM_KUBEINSECURE_SKIP_TLS_VERIFY=", "HELM_DRIVER=secret"}
+	"HELM_KUBEINSECURE_SKIP_TLS_VERIFY="}
 
 // ask returns the question, or why the user's rules do not allow the change. They apply to each object of the release.
 func (c *helmChange) ask() tea.Msg {
 	env, r := c.env, c.row
-	program := views.Program{Env: slices.Clone(helmRedirects), Context: env.Cluster.Identity().Context, Background: true}
+	program := views.Program{Env: append(slices.Clone(helmRedirects), "HELM_DRIVER="+strings.ToLower(r.in.Kind)), Context: env.Cluster.Identity().Context, Background: true}
 	program.Argv = slices.Concat([]string{"helm", c.command}, c.flags, []string{"--kube-context", program.Context, "--namespace", r.Namespace, "--", r.release}, c.args)
 	c.deleted = append(c.deleted, c.loss.Claims()...)
 	says := slices.Concat(c.says[:1], c.loss.Lines, c.says[1:], []string{"If you quit before helm has ended, the release is left half changed, and Helm refuses to upgrade it."})
@@ -159,7 +159,7 @@ func (c *helmChange) ask() tea.Msg {
 	forbidden := func() string {
 		return cmp.Or(env.Runner.Forbidden(remove, c.deleted...), env.Runner.Forbidden(a, slices.Concat(c.deleted, c.applied)...))
 	}
-	a = c.action(execactions.Helm{Says: says, Destroys: len(c.loss.Lines) > 0, Argv: program.Argv, Run: func(ctx context.Context) error {
+	a = c.action(execactions.Helm{Storage: r.in.GVR.Resource, Says: says, Destroys: len(c.loss.Lines) > 0, Argv: program.Argv, Run: func(ctx context.Context) error {
 		if why := forbidden(); why != "" {
 			return errors.New(why)
 		}

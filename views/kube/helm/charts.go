@@ -26,6 +26,7 @@ import (
 type releases struct {
 	hub       *watchers.Hub
 	group     *run.Group
+	in        kinds.Resource // where Helm keeps them
 	namespace string
 	of        string // the release whose revisions are listed; empty for the newest revision of each release
 	board     *feed.StaticSource
@@ -36,6 +37,7 @@ type releases struct {
 	rows    map[string]*releaseRow
 	unread  []*releaseRow
 	state   feed.State
+	refused string // why charts could not be read
 }
 
 // chartKey changes when the Secret has to be read again.
@@ -47,8 +49,8 @@ const (
 	chartCheck = 100 * time.Millisecond // how often to look whether there are new releases
 )
 
-func newReleases(h *watchers.Hub, g *run.Group, namespace, of string) *releases {
-	return &releases{hub: h, group: g, namespace: namespace, of: of, board: feed.NewStaticSource(g), end: func() {}, charts: map[string]helm.Summary{}}
+func newReleases(h *watchers.Hub, g *run.Group, in kinds.Resource, namespace, of string) *releases {
+	return &releases{hub: h, group: g, in: in, namespace: namespace, of: of, board: feed.NewStaticSource(g), end: func() {}, charts: map[string]helm.Summary{}}
 }
 
 // begin reads until Close is called. What was read before is kept.
@@ -68,7 +70,7 @@ func (r *releases) Close() { r.end() }
 func (r *releases) run(ctx context.Context) {
 	r.running.Lock() // the goroutine that Close interrupted may not have ended yet
 	defer r.running.Unlock()
-	f := r.hub.Open(watchers.Key{GVR: helm.Secrets.GVR, Namespace: r.namespace}, feed.Query{Match: func(s feed.Row) bool {
+	f := r.hub.Open(watchers.Key{GVR: r.in.GVR, Namespace: r.namespace}, feed.Query{Match: func(s feed.Row) bool {
 		name, _, ok := helm.ParseSecretName(s.GetName())
 		return ok && (r.of == "" || r.of == name)
 	}})
@@ -116,7 +118,7 @@ func (r *releases) listed(secrets []feed.Row) (rows []releaseRow) {
 	for _, s := range secrets {
 		name, revision, _ := helm.ParseSecretName(s.GetName())
 		id := s.GetNamespace() + "/" + name
-		history[id] = append(history[id], releaseRow{Meta: *kinds.MetaOf(s), release: name, revision: revision})
+		history[id] = append(history[id], releaseRow{Meta: *kinds.MetaOf(s), in: r.in, release: name, revision: revision})
 	}
 	for _, id := range slices.Sorted(maps.Keys(history)) {
 		all := history[id]
@@ -135,6 +137,7 @@ func (r *releases) listed(secrets []feed.Row) (rows []releaseRow) {
 // progress is the state of the list. As long as charts are read, it says how many are missing.
 func (r *releases) progress() feed.State {
 	st := r.state
+	st.Why = cmp.Or(st.Why, r.refused)
 	if n := len(r.rows); st.Phase == feed.Live && len(r.unread) > 0 {
 		st.Doing = fmt.Sprintf("%d/%d charts", n-len(r.unread), n)
 	}
@@ -144,13 +147,13 @@ func (r *releases) progress() feed.State {
 // read reads the chart of the next release. If it cannot be read, it stays empty. There is only an error if the API server has not answered.
 func (r *releases) read(ctx context.Context, row *releaseRow) error {
 	var by helm.Summary
-	secret, err := r.hub.Object(ctx, helm.Secrets.GVR, row.Namespace, row.Name)
+	secret, err := r.hub.Object(ctx, r.in.GVR, row.Namespace, row.Name)
 	if err == nil {
-		by = helm.Summarize(ctx, watchers.TextAt(secret.Object, "data", "release"))
+		by = helm.Summarize(ctx, secret)
 	} else if status := apierrors.APIStatus(nil); !errors.As(err, &status) {
 		return err
 	} else if !apierrors.IsNotFound(err) {
-		r.state.Why = "no charts: " + cluster.Explain(err)
+		r.refused = "no charts: " + cluster.Explain(err)
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()

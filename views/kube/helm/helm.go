@@ -21,7 +21,8 @@ import (
 
 // releaseRow is a revision of a release.
 type releaseRow struct {
-	kinds.Meta // of the Secret
+	kinds.Meta                // of the Secret
+	in         kinds.Resource // Secrets, or ConfigMaps
 	release    string
 	revision   int
 	previous   int // the revision before it that still exists; 0 if there is none
@@ -81,15 +82,19 @@ func (p *releaseList) diff() tea.Cmd {
 
 // object returns the Secret of a revision.
 func (r *releaseRow) object() pane.Object {
-	return pane.Object{GVR: helm.Secrets.GVR, Kind: helm.Secrets.Kind, Namespace: r.Namespace, Name: r.Name, UID: r.UID}
+	return pane.Object{GVR: r.in.GVR, Kind: r.in.Kind, Namespace: r.Namespace, Name: r.Name, UID: r.UID}
 }
 
 // newHelm lists the newest revision of each release or, if it is opened from one, all of its revisions.
 func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type R = *releaseRow
+	in, err := helm.Storage()
+	if err != nil {
+		return nil, err
+	}
 	of, _, _ := helm.ParseSecretName(r.Object.Name)
 	p := &releaseList{}
-	p.Begin = newReleases(env.Hub, env.Group, r.Namespace, of).begin
+	p.Begin = newReleases(env.Hub, env.Group, in, r.Namespace, of).begin
 	l := list.Spec{
 		One: "release", Sort: "name", Labels: true,
 		Columns: []list.Column{
@@ -102,7 +107,7 @@ func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.When("UPDATED", "updatedAt", R.updated).WithPriority(2),
 			list.Word("DESCRIPTION", "description", func(h R) string { return h.Description }).WithPriority(3).Flex().WithMin(20).Long(),
 		},
-		None: "no Helm releases here",
+		None: "no Helm releases in the " + in.Kind + "s here",
 	}
 	if of != "" {
 		l.Scope, l.Sort, l.Desc = of, "revision", true

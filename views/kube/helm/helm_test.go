@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -221,6 +222,42 @@ func TestHelmNamesWhatIsLost(t *testing.T) {
 			if got := strings.Join(lines, "\n"); err != nil || a.Risk != actions.Critical || !strings.Contains(got, want) {
 				t.Errorf("%s: risk %d, %v, want %q in\n%s", key, a.Risk, err, want, got)
 			}
+		}
+	}
+}
+
+// HELM_DRIVER says where the releases are, for the list and for the helm that changes them.
+func TestHelmDriver(t *testing.T) {
+	inConfigMap := func(o runtime.Object) runtime.Object {
+		s := o.(*corev1.Secret)
+		return &corev1.ConfigMap{ObjectMeta: s.ObjectMeta, Data: map[string]string{"release": string(s.Data["release"])}}
+	}
+	o := testorigin.New()
+	o.Put(helm.Secrets, helmSecret("db", 1, "pg", "16.0", "1"))
+	o.Put(helm.ConfigMaps, inConfigMap(helmSecret("web", 1, "nginx", "1.0", "1")), inConfigMap(helmSecret("web", 2, "nginx", "1.1", "1")))
+	t.Setenv("HELM_DRIVER", "configmaps")
+	w, started := openReleases(t, o)
+	w.Command("helm", "nginx-1.1", "!pg-16.0")
+	diff, err := w.Catalog.Pane(w.Press("helm.diff"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	testviews.CarryOut(diff.(pane.Starter).Start())
+	if out, _, err := diff.(views.Printer).Print(false); err != nil || !strings.Contains(out.Text, "+size: 2") || strings.Contains(out.Text, "hunter") {
+		t.Errorf("%v\n%s", err, out.Text)
+	}
+	w.Command("helm", "nginx-1.1")
+	question := testviews.CarryOut(w.Catalog.Do(w.Pane, "helm.rollback")).(pane.ActMsg)
+	if needs := question.Action.Permission(question.Targets[0]); needs[0].Resource != "configmaps" {
+		t.Errorf("it needs %+v", needs)
+	}
+	if out := w.Catalog.Confirm(question).Run("", "")[0]; out.Status != actions.Done || !slices.Contains((<-started).Env, "HELM_DRIVER=configmap") {
+		t.Errorf("%+v", out)
+	}
+	for driver, want := range map[string]string{"sql": "does not look", "memory": "does not look", "Secret": "Helm does not know"} {
+		t.Setenv("HELM_DRIVER", driver)
+		if _, err := newHelm(testenv.OfOrigin(t, o), pane.Ref{View: "helm"}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", driver, err)
 		}
 	}
 }

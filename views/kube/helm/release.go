@@ -48,7 +48,7 @@ func newRelease(text func(*helm.Release) string) func(*views.Env, pane.Ref) (pan
 // newReleaseDiff shows what has changed in the chart, the values and the manifests since the revision in the object's Base.
 func newReleaseDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	name, revision, _ := helm.ParseSecretName(r.Object.Name)
-	base := pane.Object{GVR: helm.Secrets.GVR, Kind: helm.Secrets.Kind, Namespace: r.Object.Namespace, Name: helm.SecretName(name, int(r.Object.Base))}
+	base := pane.Object{GVR: r.Object.GVR, Kind: r.Object.Kind, Namespace: r.Object.Namespace, Name: helm.SecretName(name, int(r.Object.Base))}
 	d := document.New(env, r, document.DiffSpans, func(ctx context.Context, _ string) (document.Page, error) {
 		after, err := readRelease(ctx, env.Hub, r.Object)
 		if err != nil {
@@ -93,7 +93,7 @@ func readRelease(ctx context.Context, h *watchers.Hub, secret pane.Object) (*hel
 	if err != nil {
 		return nil, err
 	}
-	r, err := helm.Decode(watchers.TextAt(u.Object, "data", "release"))
+	r, err := helm.Decode(u)
 	if err == nil {
 		err = r.Parse(ctx)
 	}

@@ -1,0 +1,30 @@
+package helm
+
+import (
+	"fmt"
+	"os"
+
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+)
+
+// The resources in which Helm can keep revisions. Both have the same names and labels.
+var (
+	Secrets    = kinds.Resource{GVR: watchers.GVR("", "v1", "secrets"), Kind: "Secret", Namespaced: true}
+	ConfigMaps = kinds.Resource{GVR: watchers.GVR("", "v1", "configmaps"), Kind: "ConfigMap", Namespaced: true}
+)
+
+// Storage returns where the user's helm keeps revisions, by HELM_DRIVER (Helm's pkg/action/action.go). It fails if that is not
+// in the cluster.
+func Storage() (kinds.Resource, error) {
+	switch driver := os.Getenv("HELM_DRIVER"); driver {
+	case "", "secret", "secrets":
+		return Secrets, nil
+	case "configmap", "configmaps":
+		return ConfigMaps, nil
+	case "sql", "memory":
+		return kinds.Resource{}, fmt.Errorf("HELM_DRIVER is %s, and fathom does not look for releases there: use helm list, or unset it to see those in Secrets", driver)
+	default:
+		return kinds.Resource{}, fmt.Errorf("HELM_DRIVER is %q, which Helm does not know: set it to secret or configmap", driver)
+	}
+}
