@@ -40,9 +40,12 @@ import (
 // Everything is the value of Options.Reveal that reveals everything.
 const Everything = "*"
 
+// AllData is the value of Options.Reveal that reveals all values of the Secret itself, but no copy of them. No key has such a name.
+const AllData = "all values"
+
 // Options control how to mask.
 type Options struct {
-	Reveal string // the element of Result.Names whose value is shown; Everything shows all
+	Reveal string // the element of Result.Names whose value is shown, AllData or Everything
 	// Tag adds a fingerprint to every mask, so that two texts can be compared. It may be nil.
 	Tag func(content string) string
 	// Typed keeps the tree in a form that can be decoded into API types: base64 values stay valid base64, and nothing

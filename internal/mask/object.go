@@ -16,6 +16,7 @@ type Result struct {
 	// Names are the possible values of Options.Reveal, in the order of the YAML: the keys of a Secret's data, and paths
 	// for everything else ("spec.containers[0].env[2].value"). Copies of the object in annotations come last.
 	Names []string
+	All   bool // AllData is another possible value
 	Cut   bool // levels deeper than MaxDepth were left out
 
 	decoded map[string]string // the revealed data of a Secret, by its base64
@@ -47,6 +48,7 @@ type walker struct {
 
 	named   map[string]bool // the elements of Result.Names
 	secrets map[string]bool // the secrets found so far
+	values  int             // in the data of the object itself, so far
 	copies  []func()        // functions that mask the copies of the object in its annotations; called last
 
 	// known are the secrets of the object itself. It is set while copies are examined. These secrets can be revealed in
@@ -301,7 +303,7 @@ func (w *walker) data(v any, p *place, top, encoded bool) any {
 			}
 		}
 		w.secrets[s], w.secrets[plain] = true, true
-		if !w.shown(name) {
+		if !w.shownData(name, top) {
 			m[k] = w.mark(plain, encoded)
 		} else if encoded && plain != "" && readable(plain) {
 			w.decoded[s] = plain

@@ -21,6 +21,20 @@ func (w *walker) shown(name string) bool {
 	return shown
 }
 
+// shownData is like shown for a value in the data of a Secret. own means that the Secret is the object itself.
+func (w *walker) shownData(name string, own bool) bool {
+	masked, all := w.Masked, own && w.o.Reveal == AllData
+	shown := w.shown(name)
+	if own {
+		w.values++
+		w.All = all || w.values > 1 // whatever is shown has to be reported, also if only one value is left
+	}
+	if all {
+		w.Masked = masked
+	}
+	return shown || all
+}
+
 // copies are annotations in which tools store the whole previous version of an object.
 var copies = []string{"kubectl.kubernetes.io/last-applied-configuration", "kapp.k14s.io/original", "objectset.rio.cattle.io/applied", "banzaicloud.com/last-applied"}
 

@@ -2,6 +2,7 @@ package mask
 
 import (
 	"encoding/base64"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -66,5 +67,27 @@ func TestRevealedDataIsDecoded(t *testing.T) {
 		if got := r.Decoded(yaml(t, v)); !strings.Contains(got, want) {
 			t.Errorf("%s: %q is not in\n%s", name, want, got)
 		}
+	}
+}
+
+// AllData shows the values of the Secret itself, and neither their copies nor anything else that is masked.
+func TestRevealAllData(t *testing.T) {
+	secret := func(data map[string]any) map[string]any {
+		return map[string]any{"kind": "Secret", "data": data, "metadata": map[string]any{"annotations": map[string]any{
+			"password": "another-hush-1", copies[0]: `{"kind":"Secret","data":{"a":"b2xkLWh1c2g="}}`}}}
+	}
+	v, r := Object(secret(map[string]any{"a": "b25l", "b": "dHdv"}), Options{Reveal: AllData})
+	if got := fmt.Sprint(v); !r.All || !r.Masked || !strings.Contains(got, "a:b25l b:dHdv") || strings.Contains(got, "another-hush") || strings.Contains(got, "b2xk") {
+		t.Errorf("%+v: %s", r, got)
+	}
+	if _, r = Object(secret(map[string]any{"a": "b25l"}), Options{}); r.All {
+		t.Error("all values are offered of a Secret that has one")
+	}
+	if _, r = Object(secret(map[string]any{"a": "b25l"}), Options{Reveal: AllData}); !r.All {
+		t.Error("the last value of a Secret is shown, but not reported")
+	}
+	list := map[string]any{"kind": "SecretList", "items": []any{secret(map[string]any{"a": "b25l", "b": "dHdv"})}}
+	if v, r = Object(list, Options{Reveal: AllData}); r.All || strings.Contains(fmt.Sprint(v), "b25l") {
+		t.Errorf("a Secret in another object: %+v: %v", r, v)
 	}
 }

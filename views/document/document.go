@@ -44,7 +44,7 @@ type Document struct {
 	Revealed  string   // the name of the revealed value, until hideAt; empty if there is none
 	value     string   // that value, for copying
 	hideAt    time.Time
-	atOnce    bool  // reveal the first value as soon as it is known
+	atOnce    bool  // reveal as soon as the names are known
 	fresh     bool  // Revealed was requested, but is not visible yet
 	plain     lines // the last text without a revealed value
 	plainAt   time.Time
@@ -63,6 +63,7 @@ type Document struct {
 type Page struct {
 	Text  string
 	Names []string // of the masked values that can be revealed, in the order of the text
+	All   bool     // they are those of a Secret, and mask.AllData reveals them together
 	At    string   // the revisions of a key that it shows, for the title: "from 12 to 15"
 	// Version is that of the object, for a document that follows it.
 	Version string
@@ -120,7 +121,7 @@ func (d *Document) Idle(in keymap.Intent) bool {
 // copy copies the text, or only the value that is revealed, if there is one.
 func (d *Document) copy() tea.Cmd {
 	switch {
-	case d.value != "" && d.Env.Clipboard != nil:
+	case d.value != "" && d.Revealed != mask.AllData && d.Env.Clipboard != nil:
 		return d.Env.Copy(d.value, "copied "+d.Revealed+", decoded")
 	case d.plain.text == "":
 		return views.Toast("there is nothing to copy yet", true)
@@ -168,6 +169,9 @@ func (d *Document) Refresh() tea.Cmd {
 			return docRead{seq: seq, err: err}
 		}
 		r := docRead{names: p.Names, value: p.Value, at: p.At, lines: lines{p.Text, d.split(p.Text)}, seq: seq, reveal: reveal, version: p.Version, beside: p.Beside}
+		if p.All {
+			r.names = append([]string{mask.AllData}, r.names...)
+		}
 		if len(r.beside) > 0 && strings.HasPrefix(r.lines.each[0], cutNote) {
 			r.beside = append([]string{""}, r.beside...)
 		}
@@ -359,7 +363,7 @@ func (d *Document) Draw(a draw.Area, focused bool) {
 	case d.err != nil:
 		d.view.SetEmpty(safe.String(d.err.Error()))
 	case d.reads.Doing() == "formatting":
-		d.view.SetEmpty(safe.Lit("it was read, and is being made readable; Esc gives up"))
+		d.view.SetEmpty(safe.Lit("formatting it; Esc cancels"))
 	default:
 		d.view.SetEmpty(safe.Lit("reading…"))
 	}

@@ -18,9 +18,9 @@ const revealFor = 30 * time.Second
 
 const revealIntent keymap.Intent = "text.reveal"
 
-// RevealKey reveals one masked value of a text at a time.
+// RevealKey reveals all values of a Secret and, if it is pressed again, or in any other text, one masked value at a time.
 func RevealKey() views.Key {
-	return views.NewKey(revealIntent, "x", "reveal the next masked value for 30 s", func(p documented) tea.Cmd { return p.doc().revealNext() }).Hinted().Unmasking()
+	return views.NewKey(revealIntent, "x", "reveal for 30 s", func(p documented) tea.Cmd { return p.doc().revealNext() }).Hinted().Unmasking()
 }
 
 // revealNext reveals the next masked value for a while, and masks the previous one again.
@@ -37,7 +37,7 @@ func (d *Document) revealNext() tea.Cmd {
 	return d.Refresh()
 }
 
-// Reveal makes the document reveal the first masked value as soon as it is read, if at is true.
+// Reveal makes the document reveal what [RevealKey] would, as soon as it is read, if at is true.
 func (d *Document) Reveal(at bool) {
 	d.atOnce = at
 	d.Opened.Reveal = false // whoever comes back asks again

@@ -85,8 +85,8 @@ func TestSecretsOfTheAPIServer(t *testing.T) {
 	}
 }
 
-// TestYAMLRevealsOneAtATime checks that x reveals one value at a time, for the same time as in etcd, and never in read-only mode.
-func TestYAMLRevealsOneAtATime(t *testing.T) {
+// TestYAMLReveals checks that x reveals all values and then one at a time, for the same time as in etcd, and never in read-only mode.
+func TestYAMLReveals(t *testing.T) {
 	const object = `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"x","namespace":"shop"},"data":{"a":"aHVzaC1odXNo","b":"bWluZQ=="}}`
 	id := pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, Kind: "Secret", Namespace: "shop", Name: "x"}
 	objects := map[string]string{"/api/v1/namespaces/shop/secrets/x": object}
@@ -98,14 +98,17 @@ func TestYAMLRevealsOneAtATime(t *testing.T) {
 	if shows("hush") || !shows("<masked, 9 bytes>") || !shows("2 values; x reveals") {
 		t.Fatalf("masked:\n%s", testviews.Frame(p, 100, 40))
 	}
-	do(p, "text.reveal")
-	if !shows("hush-hush") || shows("mine") {
-		t.Errorf("the first:\n%s", testviews.Frame(p, 100, 40))
+	for what, end := range map[string]func(){"after their time": func() { now = now.Add(2 * time.Second); p.Sync() }, "after leaving": func() { p.Close() }} {
+		p = testenv.OpenDocument(t, env, newYAML, id)
+		do(p, "text.reveal")
+		if now = now.Add(29 * time.Second); p.Sync() || !shows("hush-hush") || !shows("mine") || !shows("Revealed: all values") {
+			t.Errorf("all values:\n%s", testviews.Frame(p, 100, 40))
+		}
+		if end(); shows("hush") || shows("mine") || shows("aHVzaC1") {
+			t.Errorf("%s:\n%s", what, testviews.Frame(p, 100, 40))
+		}
 	}
-	do(p, "text.reveal")
-	if shows("hush-hush") || !shows("mine") {
-		t.Errorf("the second:\n%s", testviews.Frame(p, 100, 40))
-	}
+	p = testenv.OpenDocument(t, env, newYAML, id)
 	env.Clipboard = &views.Clipboard{}
 	copied := func() (out string) {
 		for _, cmd := range press(p, "text.copy")().(tea.BatchMsg) {
@@ -114,6 +117,18 @@ func TestYAMLRevealsOneAtATime(t *testing.T) {
 			}
 		}
 		return out
+	}
+	do(p, "text.reveal")
+	if got := copied(); strings.Contains(got, "mine") || !strings.Contains(got, "<masked, 4 bytes>") {
+		t.Errorf("copied %q while all values are shown", got)
+	}
+	do(p, "text.reveal")
+	if !shows("hush-hush") || shows("mine") {
+		t.Errorf("the first:\n%s", testviews.Frame(p, 100, 40))
+	}
+	do(p, "text.reveal")
+	if shows("hush-hush") || !shows("mine") {
+		t.Errorf("the second:\n%s", testviews.Frame(p, 100, 40))
 	}
 	if got := copied(); got != "mine" {
 		t.Errorf("copied %q instead of the value", got)

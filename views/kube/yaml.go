@@ -25,7 +25,7 @@ func YAMLView() views.View {
 	return views.View{Name: "yaml", Object: true, Title: "YAML of an object", Keys: []views.Key{
 		document.RevealKey(), editKey(), explainKey(),
 		views.NewKey("yaml.owners", "o", "who owns which field", func(d *document.Document) tea.Cmd { return d.Toggle(owners) }).Hinted(),
-		views.NewKey("yaml.managed", "m", "with what the server adds for itself", func(d *document.Document) tea.Cmd { return d.Toggle(managed) }),
+		views.NewKey("yaml.managed", "m", "show managedFields and last-applied", func(d *document.Document) tea.Cmd { return d.Toggle(managed) }),
 	}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Objects, Open: newYAML}
 }
 
@@ -46,9 +46,9 @@ func newYAML(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return d, nil
 }
 
-// revealSecretKey shows a Secret with its first value decoded, as the same key does in its YAML.
+// revealSecretKey shows a Secret with its values decoded, as the same key does in its YAML.
 func revealSecretKey() views.Key {
-	return views.ObjectKey("secrets.reveal", "x", "decode the first value for 30 s", func(env *views.Env, o pane.Object) tea.Cmd {
+	return views.ObjectKey("secrets.reveal", "x", "show its values for 30 s", func(env *views.Env, o pane.Object) tea.Cmd {
 		return views.Open(pane.Ref{View: "yaml", Namespace: o.Namespace, Object: o, Reveal: true})
 	}).Hinted().Unmasking()
 }
@@ -84,7 +84,7 @@ func fetchYAML(ctx context.Context, env *views.Env, o pane.Object, reveal string
 		return document.Page{}, fmt.Errorf("writing %s %s as YAML: %w", o.Kind, document.NameOf(o), err)
 	}
 	note := maskedNote(r, reveal, env.Cluster.ReadOnly())
-	page := document.Page{Text: note + r.Decoded(string(data)), Names: r.Names, Version: u.GetResourceVersion(), Value: r.Value()}
+	page := document.Page{Text: note + r.Decoded(string(data)), Names: r.Names, All: r.All, Version: u.GetResourceVersion(), Value: r.Value()}
 	if document.Shows(ctx, owners) && reveal == "" {
 		page.Beside, err = ownersBeside(note+string(data), entries, env.Now())
 	}
@@ -117,12 +117,16 @@ func ownersBeside(text string, entries []changes.Entry, now time.Time) ([]string
 func maskedNote(r mask.Result, reveal string, readOnly bool) string {
 	n := len(r.Names)
 	switch {
+	case reveal == mask.AllData && r.All:
+		return "# Revealed: all values. x again shows one at a time, which c then copies.\n"
 	case reveal != "" && slices.Contains(r.Names, reveal):
 		return fmt.Sprintf("# Revealed: %s\n", reveal)
 	case !r.Masked:
 		return ""
 	case readOnly:
 		return fmt.Sprintf("# Masked: %s.\n", figure.Plural(n, "value"))
+	case r.All:
+		return fmt.Sprintf("# Masked: %d values; x reveals them.\n", n)
 	case n == 1:
 		return "# Masked: 1 value; x reveals it.\n"
 	}

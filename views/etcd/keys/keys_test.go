@@ -256,7 +256,7 @@ func TestKeysPrint(t *testing.T) {
 	}
 }
 
-func TestValueRevealsOneAtATime(t *testing.T) {
+func TestValueReveals(t *testing.T) {
 	s := keyFixture(t)
 	env := testenv.OfEtcd(t, false, false, s)
 	now := testviews.Now
@@ -268,6 +268,10 @@ func TestValueRevealsOneAtATime(t *testing.T) {
 	}
 	if want := "with more time: fathom print value /registry/secrets/shop/db --timeout 5m"; p.Instead != want {
 		t.Errorf("if it takes too long: %q, want %q", p.Instead, want)
+	}
+	do(p, "text.reveal")
+	if !shows("hush-hush") || !shows("bWU=") {
+		t.Errorf("all values:\n%s", testviews.Frame(p, 100, 40))
 	}
 	do(p, "text.reveal")
 	if !shows("hush-hush") || shows("bWU=") {

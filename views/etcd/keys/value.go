@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/mask"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/ui/pane"
@@ -128,10 +129,12 @@ func readValue(ctx context.Context, env *views.Env, reader *keys.Reader, key str
 		line("Note", "%s", d.Note)
 	}
 	switch {
-	case reveal != "" && slices.Contains(d.Keys, reveal):
+	case reveal != "" && slices.Contains(d.Keys, reveal), reveal == mask.AllData && d.All:
 		line("Revealed", "%s", reveal)
 	case d.Masked && env.Cluster.ReadOnly():
 		line("Masked", "%s", figure.Plural(max(len(d.Keys), 1), "value"))
+	case d.Masked && d.All:
+		line("Masked", "%d values; %s them", len(d.Keys), how)
 	case d.Masked && len(d.Keys) > 1:
 		line("Masked", "%d values; %s one after the other", len(d.Keys), how)
 	case d.Masked:
@@ -140,7 +143,7 @@ func readValue(ctx context.Context, env *views.Env, reader *keys.Reader, key str
 	b.WriteByte('\n')
 	b.WriteString(d.Text)
 	kv.Value = nil
-	return document.Page{Text: b.String(), Names: d.Keys}, kv, nil
+	return document.Page{Text: b.String(), Names: d.Keys, All: d.All}, kv, nil
 }
 
 // Close implements Pane. It masks revealed values again.

@@ -61,6 +61,7 @@ type Decoded struct {
 	// Keys are the possible values of Reveal, in the order of Text: the data keys of a Secret, the paths of other
 	// values, or "*" if only the whole can be revealed. It is empty if there is nothing to mask.
 	Keys []string
+	All  bool   // it is a Secret with several values, which mask.AllData reveals together
 	Note string // sentences about what was left out or is not known
 
 }
@@ -204,7 +205,7 @@ func (in *input) yaml(d Decoded, v any) Decoded {
 	if r.Cut {
 		d.Note = join(d.Note, fmt.Sprintf("What is nested more than %d levels deep is left out.", mask.MaxDepth))
 	}
-	d.Text, d.Masked, d.Keys = r.Decoded(string(out)), r.Masked, r.Names
+	d.Text, d.Masked, d.Keys, d.All = r.Decoded(string(out)), r.Masked, r.Names, r.All
 	return d
 }
 
