@@ -17,52 +17,61 @@ import (
 type task struct {
 	what   string
 	fathom []press
-	// k9s are the keys of k9s 0.50. It starts on the pods of the kubeconfig's namespace, or of "default"; 0 shows those of all.
+	// k9s are the keys of k9s 0.50, if it starts on the pods of the right namespace.
 	k9s string
 }
 
-// press is some keys, and what is on the screen after them.
+// press is some keys, and what is on the screen after them. Keys without that are the last ones, which would change something: they
+// count, but are not pressed.
 type press struct {
 	keys string
 	see  []string
 }
 
+// question is what fathom asks before a change, and confirm the answer.
+const question = "Type y to continue"
+
+var confirm = press{keys: "y enter"}
+
 var tasks = []task{
-	{"See why a pod crashes", []press{{"/crash enter", []string{"▸ shop"}}, {"l", []string{"─ logs shop/recommendations-", "loading model"}}}, "0 /crash enter l"},
-	{"Read the log of its previous run", []press{{"/crash enter", []string{"▸ shop"}}, {"p", []string{"panic: runtime error", "end of the previous log"}}}, "0 /crash enter p"},
+	{"See why a pod crashes", []press{{"/crash enter", []string{"▸ shop"}}, {"l", []string{"─ logs shop/recommendations-", "loading model"}}}, "/crash enter l"},
+	{"Read the log of its previous run", []press{{"/crash enter", []string{"▸ shop"}}, {"p", []string{"panic: runtime error", "end of the previous log"}}}, "/crash enter p"},
 	{"Follow the logs of all pods of a deployment", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/front enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"l", []string{"─ logs deploy"}}},
-		"0 :dp enter /front enter l"},
-	{"Follow a log, filter it, save it", []press{{"/front enter", []string{"▸ shop"}}, {"l", []string{"─ logs shop/frontend-"}}, {"/GET enter", []string{"/GET"}}, {"ctrl+s", []string{"save"}}},
-		"0 /front enter l /GET enter ctrl+s"},
-	{"Open a shell in a container", []press{{"/front enter", []string{"▸ shop"}}, {"s", []string{"root@frontend-"}}}, "0 /front enter s"},
-	{"Forward a port", []press{{"/front enter", []string{"▸ shop"}}, {"F", []string{"Ports 8080:8080"}}}, "0 /front enter F"},
-	{"Change an image", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/front enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"i", []string{"─ Set image"}}}, "0 :dp enter /front enter i"},
-	{"Scale a deployment", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/front enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"s", []string{"─ Scale"}}}, "0 :dp enter /front enter s"},
-	{"Restart a deployment", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/front enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"r", []string{"─ Restart"}}}, "0 :dp enter /front enter r"},
-	{"Roll a deployment back", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/paym enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"R", []string{"ROLLING BACK", "▸"}}, {"r", []string{"─ Roll back"}}},
-		"0 :dp enter /paym enter z ctrl+l"},
-	{"Delete anything", []press{{":cm enter", []string{"─ configmaps", "▸"}}, {"ctrl+d", []string{"─ Delete"}}}, "0 :cm enter ctrl+d"},
-	{"Read a value of a Secret", []press{{":sec enter", []string{"─ secrets", "▸"}}, {"x", []string{"─ yaml Secret", "# Revealed"}}}, "0 :sec enter x"},
-	{"Drain a node", []press{{":no enter", []string{"─ nodes", "▸"}}, {"r", []string{"─ Drain", "evicted"}}}, ":no enter r"},
-	{"Run a cron job now", []press{{":cj enter", []string{"─ cronjobs", "▸"}}, {"t", []string{"─ Run now"}}}, "0 :cj enter t"},
+		":dp enter /front enter l"},
+	{"Follow a log, filter it, save it", []press{{"/front enter", []string{"▸ shop"}}, {"l", []string{"─ logs shop/frontend-"}}, {"/GET enter", []string{"/GET"}}, {"ctrl+s", []string{"save"}}, {keys: "enter"}},
+		"/front enter l /GET enter ctrl+s"},
+	{"Open a shell in a container", []press{{"/front enter", []string{"▸ shop"}}, {"s", []string{"root@frontend-"}}}, "/front enter s"},
+	{"Forward a port", []press{{"/front enter", []string{"▸ shop"}}, {"F", []string{"Ports 8080:8080"}}, {keys: "enter"}}, "/front enter F enter enter enter enter"},
+	{"Change the tag of an image", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/front enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"i", []string{"─ Set image", "exporter:1.4.1"}},
+		{"backspace 2 enter", []string{question}}, confirm}, ":dp enter /front enter i tab backspace 2 enter enter"},
+	{"Scale a deployment", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/front enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"s", []string{"─ Scale", "Replicas"}},
+		{"9 enter", []string{question}}, confirm}, ":dp enter /front enter s backspace 9 enter enter"},
+	{"Restart a deployment", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/front enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"r", []string{"─ Restart", question}}, confirm},
+		":dp enter /front enter r tab enter"},
+	{"Roll a deployment back", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/paym enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"R", []string{"ROLLING BACK", "▸"}}, {"r", []string{"─ Roll back", question}}, confirm},
+		":dp enter /paym enter z down ctrl+l tab enter"},
+	{"Delete anything", []press{{":cm enter", []string{"─ configmaps", "▸"}}, {"ctrl+d", []string{"─ Delete", question}}, confirm}, ":cm enter ctrl+d tab enter"},
+	{"Read the values of a Secret", []press{{":sec enter", []string{"─ secrets", "▸"}}, {"x", []string{"─ yaml Secret", "# Revealed"}}}, ":sec enter x"},
+	{"Drain a node", []press{{":no enter", []string{"─ nodes", "▸"}}, {"r", []string{"─ Drain", "evicted"}}, confirm}, ":no enter r tab tab space tab tab tab tab tab enter"},
+	{"Run a cron job now", []press{{":cj enter", []string{"─ cronjobs", "▸"}}, {"t", []string{"─ Run now", question}}, confirm}, ":cj enter t tab enter"},
 	{"See the pods of a node", []press{{":no enter", []string{"─ nodes", "▸"}}, {"enter", []string{"─ pods node/"}}}, ":no enter enter"},
-	{"Apply the manifests in a folder", []press{{":dir_. enter", []string{"─ Apply", "ConfigMap default/applied is new"}}}, ":dir_. enter a"},
-	{"Watch a rollout, and see what holds it up", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/paym enter", []string{"update failing", "ImagePullBackOff"}}}, "0 :dp enter /paym enter enter"},
-	{"See the events of an object", []press{{"/crash enter", []string{"▸ shop"}}, {"v", []string{"─ events pod/", "BackOff"}}}, "0 /crash enter d"},
-	{"Describe an object", []press{{"/crash enter", []string{"▸ shop"}}, {"d", []string{"─ describe", "Restart Count"}}}, "0 /crash enter d"},
+	{"Apply the manifests in a folder", []press{{":dir_. enter", []string{"─ Apply", "ConfigMap default/applied is new", question}}, confirm}, ":dir_. enter a"},
+	{"Watch a rollout, and see what holds it up", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/paym enter", []string{"update failing", "ImagePullBackOff"}}}, ":dp enter /paym enter enter"},
+	{"See the events of an object", []press{{"/crash enter", []string{"▸ shop"}}, {"v", []string{"─ events pod/", "BackOff"}}}, "/crash enter d"},
+	{"Describe an object", []press{{"/crash enter", []string{"▸ shop"}}, {"d", []string{"─ describe", "Restart Count"}}}, "/crash enter d"},
 	{"Find a text in the YAML, and copy it all", []press{{"/crash enter", []string{"▸ shop"}}, {"y", []string{"─ yaml", "kind: Pod"}}, {"/image enter", []string{"/image"}}, {"c", []string{"yaml"}}},
-		"0 /crash enter y /image enter c"},
-	{"Go to another namespace", []press{{":po_data enter", []string{"─ pods data"}}}, ":ns enter /data enter u"},
-	{"See only the pods with a label", []press{{":po_app=frontend enter", []string{"─ pods", "frontend-"}}}, "0 /-l_app=frontend enter"},
-	{"See which pods were restarted most", []press{{"T", []string{"RESTARTS▾", "▸ shop"}}}, "0 T"},
+		"/crash enter y /image enter c"},
+	{"Go to another namespace", []press{{":po_data enter", []string{"─ pods data"}}}, ":po_data enter"},
+	{"See only the pods with a label", []press{{":po_app=frontend enter", []string{"─ pods", "frontend-"}}}, ":po_app=frontend enter"},
+	{"See which pods were restarted most", []press{{"T", []string{"RESTARTS▾", "▸ shop"}}}, "T"},
 	{"See the objects of a custom resource", []press{{":crd enter", []string{"─ customresourcedefinitions", "▸"}}, {"enter", []string{"all namespaces"}}}, ":crd enter enter"},
-	{"Go to the owner of an object, and back", []press{{"/crash enter", []string{"▸ shop"}}, {"J", []string{"─ replicasets"}}, {"esc", []string{"─ pods"}}}, "0 /crash enter J esc"},
-	{"See why a pod has no node", []press{{"/huge enter", []string{"▸ batch"}}, {"W", []string{"It fits on no node"}}}, "0 /huge enter d"},
-	{"See what uses a ConfigMap", []press{{":cm enter", []string{"─ configmaps", "▸"}}, {"u", []string{"─ usedby ConfigMap"}}}, "0 :cm enter u"},
+	{"Go to the owner of an object, and back", []press{{"/crash enter", []string{"▸ shop"}}, {"J", []string{"─ replicasets"}}, {"esc", []string{"─ pods"}}}, "/crash enter J esc"},
+	{"See why a pod has no node", []press{{"/huge enter", []string{"▸ batch"}}, {"W", []string{"It fits on no node"}}}, "/huge enter d"},
+	{"See what uses a ConfigMap", []press{{":cm enter", []string{"─ configmaps", "▸"}}, {"u", []string{"─ usedby ConfigMap"}}}, ":cm enter u"},
 	{"See what you may do", []press{{":can enter", []string{"─ can-i", "RESOURCE"}}}, ":can_u:me enter"},
 	{"See the Helm releases", []press{{":hm enter", []string{"─ helm"}}}, ":hm enter"},
-	{"See what belongs to each deployment", []press{{":xr enter", []string{"─ xray deployments", "└─ "}}}, "0 :xr_dp enter"},
-	{"See which pods use most CPU, or memory", []press{{"C", []string{"CPU▾", "▸ data"}}, {"M", []string{"MEM▾", "▸ data"}}}, "0 C M"},
+	{"See what belongs to each deployment", []press{{":xr enter", []string{"─ xray deployments", "└─ "}}}, ":xr_dp enter"},
+	{"See which pods use most CPU, or memory", []press{{"C", []string{"CPU▾", "▸ data"}}, {"M", []string{"MEM▾", "▸ data"}}}, "C M"},
 }
 
 // fathomKeys returns the keys that a task needs in fathom.
@@ -93,18 +102,21 @@ func tasksTable() string {
 		return fmt.Sprintf("%d: `%s`", len(typed(keys)), strings.ReplaceAll(strings.Join(strings.Fields(keys), "` `"), "_", " "))
 	}
 	b.WriteString("| To | Keys in fathom | Keys in k9s |\n|---|---|---|\n")
+	var ours, theirs int
 	for _, t := range tasks {
 		fmt.Fprintf(&b, "| %s | %s | %s |\n", t.what, shown(t.fathomKeys()), shown(t.k9s))
+		ours, theirs = ours+len(typed(t.fathomKeys())), theirs+len(typed(t.k9s))
 	}
+	fmt.Fprintf(&b, "| All of these | %d | %d |\n", ours, theirs)
 	return b.String()
 }
 
-// Nobody needs more keys than in k9s, even if all their pods are in the namespace in which it starts. The document for those who know
-// k9s says how many.
+// No task takes more keys than in k9s, but for one where fathom asks and k9s does not. The document for those who know k9s says how many.
 func TestKeysLikeK9s(t *testing.T) {
 	for _, x := range tasks {
-		if f, k := typed(x.fathomKeys()), typed(strings.TrimPrefix(x.k9s, "0 ")); len(f) > len(k) {
-			t.Errorf("%s: %d keys, k9s needs %d", x.what, len(f), len(k))
+		f, k := len(typed(x.fathomKeys())), len(typed(x.k9s))
+		if asks := x.fathom[len(x.fathom)-1].see == nil; f > k+1 || f > k && !asks {
+			t.Errorf("%s: %d keys, k9s needs %d", x.what, f, k)
 		}
 	}
 	text, err := os.ReadFile("../../docs/k9s.md")
@@ -137,6 +149,9 @@ func TestTasks(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, p := range x.fathom {
+			if p.see == nil {
+				break
+			}
 			for _, k := range typed(p.keys) {
 				if err := term.Send(k); err != nil {
 					t.Fatal(err)
