@@ -161,6 +161,28 @@ func TestCursorRow(t *testing.T) {
 	}
 }
 
+// What is healthy is green, so that it does not look like a frame or a title.
+func TestHealthyIsGreen(t *testing.T) {
+	for _, name := range Names() {
+		for _, light := range []bool{false, true} {
+			for _, profile := range []colorprofile.Profile{colorprofile.TrueColor, colorprofile.ANSI256, colorprofile.ANSI} {
+				th := New(Options{Name: name, Light: light, Profile: profile})
+				green := func(s Style) bool {
+					c := style(th.SGR(s)).Fg
+					if c == nil {
+						return false
+					}
+					r, g, b, _ := c.RGBA()
+					return g > r*5/4 && g > b*5/4
+				}
+				if !green(Good) || profile != colorprofile.ANSI && !green(Good|Cursor) || green(Border) || green(BorderFocus) || green(Title) {
+					t.Errorf("%s, light %t, %v: healthy is %q, a frame %q", name, light, profile, th.SGR(Good), th.SGR(BorderFocus))
+				}
+			}
+		}
+	}
+}
+
 // style is what a terminal makes of a control sequence.
 func style(sgr string) uv.Style {
 	b := uv.NewScreenBuffer(1, 1)

@@ -484,7 +484,7 @@ func TestOutcomeAfterHiding(t *testing.T) {
 func TestDialogChoice(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
 	s.w.complete = []string{"orphan", "foreground"}
-	a := actions.Action{ID: "objects.delete", Title: "Delete", Risk: actions.Reversible, Input: &actions.Input{Prompt: "Or first choose", Optional: true,
+	a := actions.Action{ID: "objects.delete", Title: "Delete", Risk: actions.Reversible, Input: &actions.Input{Prompt: "Options", Optional: true,
 		Check: func(_ actions.Target, s string) error {
 			if s != "" && s != "orphan" {
 				return errors.New("no such way")
@@ -494,7 +494,7 @@ func TestDialogChoice(t *testing.T) {
 	open := func() {
 		s.send(pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Deployment", Name: "web", UID: "web"}}})
 		s.wait(time.Second)
-		s.mustShow(t, "Or first choose: orphan, foreground", "Type y to continue")
+		s.mustShow(t, "Options: orphan, foreground", "Type y to continue")
 	}
 	open()
 	s.answer("yes")

@@ -195,7 +195,8 @@ func (w *fakeWorld) Pane(r pane.Ref) (pane.Pane, error) {
 	return p, nil
 }
 func (w *fakeWorld) Views() []pane.Named {
-	return []pane.Named{{Name: "overview", Help: "the condition of the cluster"}, {Name: "members", Help: "etcd members and Raft"}}
+	return []pane.Named{{Name: "overview", Help: "the condition of the cluster"}, {Name: "members", Help: "etcd members and Raft"},
+		{Name: "gc", Brief: true}, {Name: "helm", Brief: true}}
 }
 func (w *fakeWorld) Refresh()  {}
 func (w *fakeWorld) Kept() int { return w.typed }

@@ -38,7 +38,7 @@ func globalKeys() []globalKey {
 		{"global.split-right", "|", "split side by side", func(m *Model) tea.Cmd { return m.split(false) }},
 		{"global.split-down", "_", "split one above the other", func(m *Model) tea.Cmd { return m.split(true) }},
 		{"global.close-split", "X", "close the pane", (*Model).closeSlot},
-		{"global.zoom", "z", "the pane alone, and back", only(func(m *Model) { m.zoomed = !m.zoomed && len(m.slots) > 1 })},
+		{"global.zoom", "z", "maximise the pane, or restore it", only(func(m *Model) { m.zoomed = !m.zoomed && len(m.slots) > 1 })},
 		{"global.refresh", "ctrl+r", "reconnect and read again", (*Model).refresh},
 		{"global.plugins", ";", "your plugins and hotkeys", (*Model).openMenu},
 		{"global.under-way", "!", "show the operation that is under way", only((*Model).showAside)},
@@ -133,7 +133,7 @@ func (m *Model) refresh() tea.Cmd {
 			return cmd
 		}
 	}
-	m.Say(pane.ToastMsg{Text: safe.Lit("asked every source to try again")})
+	m.Say(pane.ToastMsg{Text: safe.Lit("reconnecting")})
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/draw"
+	"fathom/ui/pane"
 )
 
 // helpOverlay lists the keys that work here. It is generated from the key map.
@@ -18,51 +20,103 @@ type helpOverlay struct {
 	scroller
 }
 
+// helpColumn is the least width of a column of the help.
+const helpColumn = 58
+
+// newHelp lists the views, the keys of the pane, those that work in many places, and the user's own.
 func newHelp(m *Model) *helpOverlay {
 	h := &helpOverlay{}
-	ro := m.o.Opener.Identity().ReadOnly
-	row := func(key, help string) []draw.Span {
-		return []draw.Span{{Text: safe.Sprintf("%-16s ", key), Style: theme.Key}, {Text: safe.String(help)}}
-	}
+	h.addViews(m.o.Opener.Views())
 	for _, g := range m.o.Keys.Help(m.scopes()) {
-		if len(h.rows) > 0 {
-			h.rows = append(h.rows, nil)
-		}
-		h.rows = append(h.rows, []draw.Span{{Text: safe.String(g.Title), Style: theme.Title}})
-		for _, b := range without(m.extras(), g.Bindings) {
+		h.begin(g.Title)
+		for _, b := range joined(without(m.extras(), g.Bindings)) {
 			keys, help := strings.Join(b.Keys, " "), b.Help
 			if ns := m.favourite(b.Intent); ns != "" {
 				help = "namespace " + ns
 			} else if strings.HasPrefix(string(b.Intent), favourite) { // those after it have none either
-				h.rows = append(h.rows, row(keys+" to 9", "the namespaces that you use next"))
+				h.add(keys+" to 9", "the namespaces that you use next")
 				break
 			}
-			r := row(keys, help)
-			if b.Refused() && ro {
-				r = append(r, draw.Span{Text: safe.Lit("  (refused: read-only)"), Style: theme.Dim})
+			if b.Refused() && m.o.Opener.Identity().ReadOnly {
+				h.add(keys, help, draw.Span{Text: safe.Lit("  (refused: read-only)"), Style: theme.Dim})
+			} else {
+				h.add(keys, help)
 			}
-			h.rows = append(h.rows, r)
 		}
 	}
 	group := ""
 	for _, e := range m.extras() {
 		if e.Group != group {
 			group = e.Group
-			h.rows = append(h.rows, nil, []draw.Span{{Text: safe.String(group), Style: theme.Title}})
+			h.begin(group)
 		}
-		key := e.Key
-		if key == "" {
-			key = "; " + e.Name
-		}
-		h.rows = append(h.rows, row(key, e.Help))
-	}
-	if views := m.o.Opener.Views(); len(views) > 0 {
-		h.rows = append(h.rows, nil, []draw.Span{{Text: safe.Lit("Views"), Style: theme.Title}})
-		for _, v := range views {
-			h.rows = append(h.rows, row(":"+v.Name, v.Help))
-		}
+		h.add(cmp.Or(e.Key, "; "+e.Name), e.Help)
 	}
 	return h
+}
+
+// begin begins a group of rows.
+func (h *helpOverlay) begin(title string) {
+	if len(h.rows) > 0 {
+		h.rows = append(h.rows, nil)
+	}
+	h.rows = append(h.rows, []draw.Span{{Text: safe.String(title), Style: theme.Title}})
+}
+
+func (h *helpOverlay) add(key, help string, more ...draw.Span) {
+	h.rows = append(h.rows, append([]draw.Span{{Text: safe.Sprintf("%-16s ", key), Style: theme.Key}, {Text: safe.String(help)}}, more...))
+}
+
+func (h *helpOverlay) addViews(views []pane.Named) {
+	if len(views) > 0 {
+		h.begin("Views")
+	}
+	var brief []string
+	for _, v := range views {
+		if v.Brief {
+			brief = append(brief, ":"+v.Name)
+		} else {
+			h.add(":"+v.Name, v.Help)
+		}
+	}
+	if len(brief) > 0 {
+		for _, l := range draw.Wrap(strings.Join(brief, " "), helpColumn-helpGap) {
+			h.rows = append(h.rows, []draw.Span{{Text: l, Style: theme.Key}})
+		}
+	}
+}
+
+// together are the keys that share a line of the help.
+var together = [][]keymap.Intent{
+	{keymap.Down, keymap.Up}, {keymap.Top, keymap.Bottom}, {keymap.ScrollLeft, keymap.ScrollRight},
+	{keymap.Mark, keymap.MarkClear}, {keymap.SortName, keymap.SortAge, keymap.SortStatus},
+	{"usage.top-cpu", "usage.top-memory"}, {"object.yaml", "object.describe", "object.history"}, {"object.copy-name", "object.copy-namespace"},
+	{"objects.edit", "objects.duplicate"}, {"objects.label", "objects.annotate"}, {"object.owner", "object.xray"}, {"text.search-next", "text.search-prev"},
+	{"global.command", "global.filter", "global.help", previewIntent}, {"global.history-back", "global.history-forward"},
+	{"global.focus-next", "global.focus-prev"}, {"global.split-right", "global.split-down"}, {"global.redraw", "global.suspend"},
+}
+
+// joined makes one binding of those that share a line: "N A S", "sort by name, age, status". Slashes part the keys of one meaning.
+func joined(all []keymap.Binding) (out []keymap.Binding) {
+	first := map[int]int{} // of each line, its place in out
+	for _, b := range all {
+		line := slices.IndexFunc(together, func(l []keymap.Intent) bool { return slices.Contains(l, b.Intent) })
+		if line >= 0 {
+			b.Keys = []string{strings.Join(b.Keys, "/")}
+		}
+		i, begun := first[line]
+		if line < 0 || !begun {
+			first[line], out = len(out), append(out, b)
+			continue
+		}
+		said, words := strings.Fields(out[i].Help), strings.Fields(b.Help)
+		for len(words) > 1 && len(said) > 0 && words[0] == said[0] {
+			said, words = said[1:], words[1:]
+		}
+		out[i].Keys = append(out[i].Keys, b.Keys...)
+		out[i].Help += ", " + strings.Join(words, " ")
+	}
+	return out
 }
 
 func (h *helpOverlay) key(m *Model, k tea.KeyPressMsg) tea.Cmd {
@@ -83,8 +137,7 @@ func (h *helpOverlay) key(m *Model, k tea.KeyPressMsg) tea.Cmd {
 func (h *helpOverlay) draw(m *Model, a draw.Area) {
 	a.Clear()
 	// Use as many columns as fit. The list is read down, then across.
-	const least = 58
-	cols := max(1, (a.W()-2)/least)
+	cols := max(1, (a.W()-2)/helpColumn)
 	h.page, h.lines = max(0, a.H()-2)*cols, len(h.rows)
 	h.clamp() // the screen may have become larger
 	right := []draw.Span{{Text: safe.Lit(" Esc closes "), Style: theme.Dim}}

@@ -142,12 +142,12 @@ func TestStatesAreDrawnInTheCorner(t *testing.T) {
 func TestHelpIsWhole(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
 	s.press("?")
-	s.mustShow(t, "lines, arrows scroll", "logs of the previous run")
+	s.mustShow(t, "lines, arrows scroll", ":overview", ":gc :helm", "logs of the previous run")
 	s.press("G")
 	s.mustShow(t, "suspend fathom")
 	s.mustNotShow(t, "logs of the previous run")
 	s.send(tea.WindowSizeMsg{Width: 80, Height: 200})
-	s.mustShow(t, "suspend fathom", "logs of the previous run")
+	s.mustShow(t, "suspend fathom", "logs of the previous run", "N A S            sort by name, age, status", "j/down k/up      down, up")
 	s.mustNotShow(t, "arrows scroll")
 	s.press(":") // what was read is typed
 	s.typed("nodes")

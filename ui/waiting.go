@@ -49,5 +49,5 @@ func (m *Model) whileWaiting(name string) {
 	}
 	m.waiting.GiveUp()
 	m.waiting = nil
-	m.Say(pane.ToastMsg{Text: safe.Lit("given up: nothing is changed")})
+	m.Say(pane.ToastMsg{Text: safe.Lit("cancelled: nothing was changed")})
 }

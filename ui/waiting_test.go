@@ -19,7 +19,7 @@ func TestSlowAnswerCanBeCancelled(t *testing.T) {
 	s.wait(15e9)
 	s.mustShow(t, "reading /app/large…; Esc gives up")
 	s.press("esc")
-	s.mustShow(t, "given up: nothing is changed")
+	s.mustShow(t, "cancelled: nothing was changed")
 	if ended != 1 {
 		t.Errorf("it was ended %d times", ended)
 	}

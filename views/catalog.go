@@ -203,21 +203,24 @@ func (c *Catalog) Pane(r pane.Ref) (pane.Pane, error) {
 	return v.open(c.env, r)
 }
 
+// mainViews are those that the help describes. It only names the others.
+var mainViews = []string{"overview", "apps", "faults", "xray", "find", "members", "keys"}
+
 // Views implements pane.Opener.
 func (c *Catalog) Views() []pane.Named {
-	out := []pane.Named{{Name: "pods, deploy, …", Help: "any resource, by name, short name or group"}}
+	out := []pane.Named{{Name: "pods, deploy, …", Help: "any resource, by its name or short name"}}
 	for _, word := range slices.Sorted(maps.Keys(c.env.Aliases)) {
 		out = append(out, pane.Named{Name: word, Help: c.env.Aliases[word]})
 	}
 	for _, own := range c.env.Commands {
-		out = append(out, pane.Named{Name: c.literal(c.spelled(own.Name)), Help: own.Help})
+		out = append(out, pane.Named{Name: c.literal(c.spelled(own.Name)), Help: own.Help, Brief: true})
 	}
 	if c.env.Runner != nil && c.env.Runner.Locked() {
 		out = append(out, pane.Named{Name: "unlock", Help: "allow changes here"})
 	}
 	for i := range c.views {
 		if v := &c.views[i]; !v.Object && !v.Rest && v.Help != "" {
-			out = append(out, pane.Named{Name: c.literal(c.spelled(v.Name)), Help: v.Help})
+			out = append(out, pane.Named{Name: c.literal(c.spelled(v.Name)), Help: v.Help, Brief: !slices.Contains(mainViews, v.Name)})
 		}
 	}
 	return out

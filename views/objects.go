@@ -60,7 +60,7 @@ type sided interface {
 
 // OtherSideKey goes from an object to its key, and back.
 func OtherSideKey() Key {
-	return NewKey("object.key", "K", "between object and etcd key", sided.OtherSide)
+	return NewKey("object.key", "K", "go to its etcd key, or back", sided.OtherSide)
 }
 
 // CrossCheckKey compares etcd with the API server.

@@ -130,7 +130,11 @@ func (p *Printed) only(names []string) error {
 		if slices.Contains(p.Keys, name) {
 			c = column{slices.Index(p.Keys, name), -1}
 		}
-		switch {
+		switch renamed := slices.IndexFunc(p.Titles, func(title string) bool { return same(FormerTitles[title]) }); {
+		case c.key < 0 && c.title < 0 && renamed >= 0 && name != "":
+			was := FormerTitles[p.Titles[renamed]]
+			cols[i], keys[i], titles[i] = column{-1, renamed}, LowerCamel(was), was
+			continue
 		case c.key < 0 && c.title < 0:
 			return fmt.Errorf("no column %s. Columns: %s. In JSON: %s", name, strings.Join(p.Titles, ", "), strings.Join(p.Keys, ", "))
 		case c.key < 0:
@@ -329,3 +333,6 @@ func LowerCamel(s string) string {
 	}
 	return strings.Join(words, "")
 }
+
+// FormerTitles are what columns were called in earlier releases, by their titles. Configurations, filters and --columns take both.
+var FormerTitles = map[string]string{"SOURCE": "KNOWN FROM"}

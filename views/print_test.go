@@ -45,13 +45,14 @@ func TestPrintedDataReadsBack(t *testing.T) {
 // Columns can be selected by their titles or JSON names, in any case.
 func TestPrintOnlySomeColumns(t *testing.T) {
 	pods := func() Printed {
-		return Printed{Titles: []string{"NAME", "RESTARTS", "FIRST KEY"}, Keys: []string{"name", "restarts", "createdAt"},
-			Rows: [][]string{{"web", "3 (5m ago)", "k"}}, Values: [][]any{{"web", 3, "2026-12-01"}}}
+		return Printed{Titles: []string{"NAME", "RESTARTS", "FIRST KEY", "SOURCE"}, Keys: []string{"name", "restarts", "createdAt"},
+			Rows: [][]string{{"web", "3 (5m ago)", "k", "etcd"}}, Values: [][]any{{"web", 3, "2026-12-01"}}}
 	}
 	for _, x := range []struct{ columns, table, json string }{
 		{"NAME,RESTARTS", "NAME  RESTARTS\nweb   3 (5m ago)\n", `[{"name":"web","restarts":3}]`},
 		{"createdat,restarts", "createdAt   restarts\n2026-12-01  3\n", `[{"createdAt":"2026-12-01","restarts":3}]`},
 		{"First Key", "FIRST KEY\nk\n", `[{"firstKey":"k"}]`},
+		{"known from", "KNOWN FROM\netcd\n", `[{"knownFrom":"etcd"}]`},
 	} {
 		for f, want := range map[Format]string{TableFormat: x.table, JSONFormat: x.json} {
 			p := pods()
@@ -69,7 +70,7 @@ func TestPrintOnlySomeColumns(t *testing.T) {
 		}
 	}
 	p := pods()
-	if err := p.only([]string{"nope"}); err == nil || !strings.Contains(err.Error(), "no column nope. Columns: NAME, RESTARTS, FIRST KEY. In JSON: name, restarts, createdAt") {
+	if err := p.only([]string{"nope"}); err == nil || !strings.Contains(err.Error(), "no column nope. Columns: NAME, RESTARTS, FIRST KEY, SOURCE. In JSON: name, restarts, createdAt") {
 		t.Errorf("%v", err)
 	}
 }

@@ -38,6 +38,16 @@ func allKeys(t *testing.T) *keymap.Map {
 	return m
 }
 
+// The footer names what people do most with a kind, early enough for 80 columns.
+func TestFooterOfKinds(t *testing.T) {
+	for kind, key := range map[string]string{"pods": "F", "services": "F", "deployments": "R"} {
+		hints := allKeys(t).Hints(viewOf(kind).Scopes(kind))
+		if !slices.ContainsFunc(hints[:3], func(b keymap.Binding) bool { return b.Keys[0] == key }) {
+			t.Errorf("the footer of %s lacks %s: %v", kind, key, hints)
+		}
+	}
+}
+
 // The keys that k9s users know by heart.
 func TestK9sHand(t *testing.T) {
 	m := allKeys(t)

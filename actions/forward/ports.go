@@ -52,7 +52,7 @@ func ParsePorts(s string) ([]Port, error) {
 		ports = append(ports, p)
 	}
 	if len(ports) == 0 {
-		return nil, errors.New("name a port, such as 8080:80: local port 8080 then leads to port 80 of the pod")
+		return nil, errors.New("name a port, such as 8080:80, which forwards local port 8080 to port 80 of the pod")
 	}
 	return ports, nil
 }

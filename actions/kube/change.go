@@ -326,7 +326,7 @@ func EditObject() actions.Action {
 			}
 			return nil
 		},
-		Done: func(actions.Request) string { return "is changed" },
+		Done: func(actions.Request) string { return "has been updated" },
 	})
 }
 

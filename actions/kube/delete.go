@@ -32,7 +32,7 @@ func deleteObject() actions.Action {
 			return nil
 		},
 		Input: &actions.Input{
-			Prompt: "Or first choose", Example: "foreground", Optional: true,
+			Prompt: "Options, to type before you confirm", Example: "foreground", Optional: true,
 			Means: map[string]string{orphan: "keep what it owns", foreground: "delete what it owns first", force: "do not wait for it to stop", grace + "60": "seconds to stop"},
 			Check: func(t actions.Target, s string) error { _, err := parseDeletion(t, s); return err },
 			Complete: func(_ context.Context, _ *cluster.Cluster, t actions.Target) func(string) []string {

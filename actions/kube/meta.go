@@ -81,7 +81,7 @@ func metadata(a actions.Action, field string, split func(string) []string) actio
 			}
 			return nil
 		},
-		Done: func(actions.Request) string { return "has these " + field },
+		Done: func(actions.Request) string { return "has the new " + field },
 	})
 }
 

@@ -85,7 +85,7 @@ func scaling(a actions.Action) actions.Action {
 		},
 		Preview: previewScale,
 		Rollout: true,
-		Done:    func(r actions.Request) string { return "is at " + r.Input + " replicas" },
+		Done:    func(r actions.Request) string { return "is scaled to " + r.Input },
 	})
 }
 

@@ -118,9 +118,8 @@ func testRealForward(t *testing.T, c *testcluster.Cluster) {
 	term.WaitFor("Ports ")
 	term.Type(":http")
 	term.Keys("Enter")
-	said := term.WaitFor(" now leads to ")
-	url := "http://" + regexp.MustCompile(`127\.0\.0\.1:\d+ now leads`).FindString(said)
-	url = strings.TrimSuffix(url, " now leads") + "/"
+	said := term.WaitFor("forwarding 127.0.0.1:", "(:forwards)")
+	url := "http://" + regexp.MustCompile(`forwarding (127\.0\.0\.1:\d+)`).FindStringSubmatch(said)[1] + "/"
 
 	ctx, cancel := context.WithCancel(t.Context())
 	var mu sync.Mutex // for answers

@@ -46,7 +46,10 @@ type Opener interface {
 }
 
 // Named is a view as the help lists it: its command, and what it shows.
-type Named struct{ Name, Help string }
+type Named struct {
+	Name, Help string
+	Brief      bool // the help only has room for its name
+}
 
 // Extra is a command or a program that the user has configured.
 type Extra struct {

@@ -55,7 +55,7 @@ func View() views.View {
 			views.NewKey("history.diff", "d", "diff with the previous one, or between two marked ones", (*historyPane).compare).Hinted(),
 			views.NewKey("history.unfold", "u", "fold or unfold status updates", (*historyPane).unfold).Hinted(),
 			views.NewKey("history.watch", "w", "watch the key in etcd", (*historyPane).watch).Hinted(),
-			views.NewKey("history.further", "m", "look further back for earlier lives of the key", (*historyPane).further),
+			views.NewKey("history.further", "m", "find versions from before it was deleted", (*historyPane).further),
 		},
 		Over: []keymap.Scope{keymap.Table}, Open: newHistory,
 	}
@@ -305,7 +305,7 @@ func historyColumns(object bool) []list.Column {
 			}
 			return r.Author(), theme.Default
 		}).WithPriority(1).WithWidth(18).WithMax(24).JSON(func(r feed.Row) any { return r.(R).Manager })),
-		list.Word("KNOWN FROM", "source", func(r R) string { return r.Source }).WithPriority(2).WithWidth(14).WithMax(18),
+		list.Word("SOURCE", "source", func(r R) string { return r.Source }).WithPriority(2).WithWidth(14).WithMax(18),
 		list.Data("updates", func(r R) any { return r.Updates }),
 		list.Data("revision", func(r R) any { return r.Revision.Revision }),
 		only(!object, list.Decimal("VERSION", "version", func(r R) int64 { return r.Version })),

@@ -34,7 +34,7 @@ func ContainersView() views.View {
 		RowKeys: slices.Concat([]views.Key{
 			views.NewKey("containers.logs", "l", "logs", views.Show("logs")).Having().Hinted(),
 			views.NewKey("containers.logs-previous", "p", "logs of the previous run", views.Show("logs-previous")).Having().Hinted(),
-		}, exec.ShellKeys(), exec.ForwardKeys(), []views.Key{exec.CopyKey()}),
+		}, exec.ShellKeys(), exec.ForwardKeys(true), []views.Key{exec.CopyKey()}),
 	}
 }
 

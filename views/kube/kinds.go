@@ -72,7 +72,7 @@ func ResourceViews() []views.View {
 			keys = TopKeys()
 		}
 		if slices.Contains(execactions.ForwardPorts(nil).Resources, k.GVR.Resource) {
-			k.Keys = append(slices.Clone(k.Keys), exec.ForwardKeys()...)
+			k.Keys = append(slices.Clone(k.Keys), exec.ForwardKeys(k.GVR == kinds.Pods() || k.GVR.Resource == "services")...)
 		}
 		if k.GVR == kinds.Pods() {
 			keys = append(keys, RestartsKey(), addressKey())

@@ -45,7 +45,7 @@ func workloadKeys(of kinds.Resource) []views.Key {
 	if of.Kind == "ReplicaSet" {
 		return logKeys()
 	}
-	return append(logKeys(), views.NewKey("workloads.revisions", "R", "revisions", views.Show("revisions")))
+	return append(logKeys(), views.NewKey("workloads.revisions", "R", "revisions", views.Show("revisions")).Hinted())
 }
 
 // revisionRow is an earlier revision of a workload.

@@ -395,6 +395,9 @@ func (s listSource) Leaving(i int) bool {
 func (s listSource) Cell(i, col int) table.Cell {
 	row, now := s.s.Row(i), s.p.Env.Now()
 	text, style := s.p.cols[col].Cell(row, now)
+	if s.p.cols[col].long {
+		text = strings.ReplaceAll(text, "\n", " ") // as below the rows
+	}
 	if s.p.rules >= 0 && s.p.rules != col {
 		if _, of := s.p.cols[s.p.rules].Cell(row, now); of == theme.Dim || of == theme.Gone {
 			style = of

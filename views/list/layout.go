@@ -105,7 +105,13 @@ var others = map[string][]string{
 // isCalled reports whether a title means the column.
 func (c *Column) isCalled(title string) bool {
 	is := bare(c.Title)
-	return !c.Data && title != "" && (is == bare(title) || slices.Contains(others[bare(title)], is))
+	return !c.Data && title != "" && (is == bare(title) || c.wasCalled(title) || slices.Contains(others[bare(title)], is))
+}
+
+// wasCalled reports whether the column had a title in an earlier release.
+func (c *Column) wasCalled(title string) bool {
+	was, renamed := views.FormerTitles[c.Title]
+	return renamed && bare(was) == bare(title)
 }
 
 // called divides columns into those that a title means, and the rest. If it means none, the first ones are a column for all

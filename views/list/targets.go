@@ -38,7 +38,7 @@ func (p *Pane) CopyName() tea.Cmd {
 // Gone says that the row under the cursor went away, so that the next key is not for the row that took its place. It is empty otherwise.
 func (p *Pane) Gone() string {
 	if _, gone := p.Table.Gone(); gone {
-		return "the " + cmp.Or(p.decl.One, "row") + " you were on is gone; move to the one you mean first"
+		return "that " + cmp.Or(p.decl.One, "row") + " is gone; select another one"
 	}
 	return ""
 }

@@ -177,7 +177,7 @@ func (p *Pane) columnFor(t filter.Term) *Column {
 	if c := match(func(c *Column) bool { return strings.EqualFold(strings.ReplaceAll(c.Title, " ", "-"), t.Key) }); c != nil {
 		return c
 	}
-	return match(func(c *Column) bool { return strings.EqualFold(c.Key, t.Key) })
+	return match(func(c *Column) bool { return strings.EqualFold(c.Key, t.Key) || c.wasCalled(t.Key) })
 }
 
 // DraftFilter implements Drafter. Rows do not come and go while a condition is typed whose value, or its unit, is not complete.

@@ -137,7 +137,7 @@ func (p *backups) folder() *backup.Folder { return p.Env.Backups }
 func (p *backups) job(begin func(path string) error) tea.Cmd {
 	path, ok := p.Table.Cursor()
 	if _, gone := p.Table.Gone(); gone || !ok {
-		return views.Toast("no snapshot is selected; move to the one you mean first", true)
+		return views.Toast("select a snapshot first", true)
 	}
 	if begin != nil {
 		if row := p.seen.Find(path); row != nil && row.Part {

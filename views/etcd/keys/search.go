@@ -34,7 +34,7 @@ func SearchView() views.View {
 	return views.View{
 		Name: "search", Help: "look for etcd keys by name", Title: "Search for keys", Arg: searchArg,
 		Keys: []views.Key{
-			views.NewKey("search.query", "e", "change what is looked for", (*search).ask).Hinted(),
+			views.NewKey("search.query", "e", "change the search", (*search).ask).Hinted(),
 			views.NewKey("search.copy", "c", "copy the key", (*search).CopyName),
 		},
 		Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newSearch,
@@ -149,11 +149,11 @@ func (p *search) none(feed.State) string {
 	case !s.Done:
 		return "nothing found yet"
 	case s.Stopped:
-		return fmt.Sprintf("nothing found among the %s looked at before it was stopped; Ctrl-R searches again, e changes what is looked for", figure.Plural(int(s.Looked), "key"))
+		return fmt.Sprintf("nothing found among the %s looked at before it was stopped; Ctrl-R searches again, e changes the search", figure.Plural(int(s.Looked), "key"))
 	case s.Looked == 0:
-		return fmt.Sprintf("looked for %s: there are none; e changes what is looked for", p.query.Where())
+		return fmt.Sprintf("looked for %s: there are none; e changes the search", p.query.Where())
 	}
-	return fmt.Sprintf("looked at %s: none matches; e changes what is looked for", p.query.Where())
+	return fmt.Sprintf("looked at %s: none matches; e changes the search", p.query.Where())
 }
 
 // Title implements Pane.

@@ -50,7 +50,7 @@ const authCost = "Asking etcd for its users and roles is a raft proposal, though
 func UsersView() views.View {
 	return views.View{
 		Name: "users", Aliases: []string{"user", "roles", "auth"}, Taken: []string{"roles"}, Help: "etcd's users and roles", Title: "etcd users and roles",
-		Keys: []views.Key{views.NewKey("users.ask", "a", "ask for them: raft proposals", (*users).ask).Hinted()},
+		Keys: []views.Key{views.NewKey("users.ask", "a", "read them (through the Raft log)", (*users).ask).Hinted()},
 		Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newUsers,
 	}
 }

@@ -74,7 +74,7 @@ func WatchView() views.View {
 	return views.View{
 		Name: "watch", Help: "etcd keys as they change: watch KEY", Title: "Watch of keys", Arg: etcdviews.KeyArg,
 		Keys: []views.Key{
-			views.NewKey("watch.pause", "space", "pause, and go on", (*keyWatch).pause).Hinted().Overriding(),
+			views.NewKey("watch.pause", "space", "pause or resume", (*keyWatch).pause).Hinted().Overriding(),
 			views.NewKey("watch.save", "s", "save to a file", (*keyWatch).save).Hinted(),
 			views.HistoryKey().Hinted(),
 			views.NewKey("watch.clear", "C", "clear", (*keyWatch).clear),

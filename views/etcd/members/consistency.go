@@ -43,7 +43,7 @@ type consistencyRow struct {
 func ConsistencyView() views.View {
 	return views.View{
 		Name: "consistency", Aliases: []string{"hash", "checks"}, Help: "whether all members hold the same data", Whole: true,
-		Keys: []views.Key{views.NewKey("consistency.hash", "H", "compare what the members hold, or end that", (*consistency).compare).Hinted()},
+		Keys: []views.Key{views.NewKey("consistency.hash", "H", "compare the members' data, or stop", (*consistency).compare).Hinted()},
 		Over: []keymap.Scope{keymap.Scroll}, Needs: views.Etcd, Open: newConsistency,
 	}
 }

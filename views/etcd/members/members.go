@@ -37,7 +37,7 @@ func View() views.View {
 		Keys: []views.Key{
 			views.NewKey("members.findings", "w", "findings", views.To("findings")).Hinted(),
 			views.NewKey("members.timeline", "t", "terms and leaders", (*members).turnTimeline).Hinted(),
-			views.NewKey("members.consistency", "H", "whether they hold the same data", views.To("consistency")),
+			views.NewKey("members.consistency", "H", "check that their data is the same", views.To("consistency")),
 		},
 		On: []string{"members"}, Over: []keymap.Scope{keymap.On("etcd"), keymap.Table}, Needs: views.Etcd, Open: newMembers,
 	}

@@ -26,7 +26,7 @@ type appList struct{ *mixed }
 
 func AppsView() views.View {
 	return mixedView(views.View{
-		Name: "apps", Aliases: []string{"app", "applications", "workloads", "wk"}, Help: "applications: what runs, where, whether it works, how it is reached", Whole: true,
+		Name: "apps", Aliases: []string{"app", "applications", "workloads", "wk"}, Help: "applications, and whether they work", Whole: true,
 		Keys: []views.Key{
 			views.NewKey("apps.logs", "l", "logs", belowApp("logs")).Hinted().OnRow().Overriding(),
 			views.NewKey("apps.faults", "f", "its faults", belowApp("faults")).Hinted().OnRow().Overriding(),

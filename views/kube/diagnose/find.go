@@ -25,7 +25,7 @@ type findList struct {
 }
 
 func FindView() views.View {
-	return mixedView(views.View{Name: "find", Help: "objects of all kinds by name or label: find NAME", Whole: true, Asks: true, Arg: findArg, Open: newFind})
+	return mixedView(views.View{Name: "find", Help: "any object by name or label: find NAME", Whole: true, Asks: true, Arg: findArg, Open: newFind})
 }
 
 // findArg looks in all namespaces unless -n names some. "pod/web-1", as kubectl prints it, looks at one kind only.

@@ -21,7 +21,7 @@ import (
 // XrayView shows what belongs to an object as a tree.
 func XrayView() views.View {
 	return mixedView(views.View{
-		Name: "xray", Aliases: []string{"xr", "tree"}, Help: "what belongs together: xray deploy, xray sts NAME, or B on an object",
+		Name: "xray", Aliases: []string{"xr", "tree"}, Help: "what belongs together: xray deploy NAME",
 		Arg: xrayArg, Expects: []views.Argument{views.AResource, views.AnObject}, Needs: views.Objects, Open: newXray,
 	})
 }

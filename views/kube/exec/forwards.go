@@ -26,9 +26,11 @@ import (
 	"fathom/watchers/feed"
 )
 
-// ForwardKeys are those of everything that ports can be forwarded to.
-func ForwardKeys() []views.Key {
-	return []views.Key{views.ObjectKey("ports.forward", "F", "forward ports", askPorts).Connecting(), views.NewKey("ports.list", "f", "port-forwards", views.To("forwards"))}
+// ForwardKeys are those of everything that ports can be forwarded to. hinted says whether the footer has room for them.
+func ForwardKeys(hinted bool) []views.Key {
+	forward := views.ObjectKey("ports.forward", "F", "forward ports", askPorts).Connecting()
+	forward.Hint = hinted
+	return []views.Key{forward, views.NewKey("ports.list", "f", "port-forwards", views.To("forwards"))}
 }
 
 // askPorts asks which ports to forward. What the object declares stands there already.
@@ -93,14 +95,11 @@ func begin(ctx context.Context, env *views.Env, r actions.Request, ports []forwa
 			},
 		})
 	}
-	leads, to := "leads", all[0].Target.String()
-	if len(all) > 1 {
-		leads = "lead"
-	}
+	to := all[0].Target.String()
 	if to != r.Target.String() {
-		to += ", this pod first"
+		to = "this pod and, if it stops, to another of " + to
 	}
-	return fmt.Sprintf("%s now %s to %s (:forwards)", strings.Join(local, " and "), leads, to), nil
+	return fmt.Sprintf("forwarding %s to %s (:forwards)", strings.Join(local, " and "), to), nil
 }
 
 // forwardState says where the connections of a forward go.

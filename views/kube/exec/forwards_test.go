@@ -72,7 +72,7 @@ func TestForwardingAPort(t *testing.T) {
 		}
 	}
 	done, _ := testviews.CarryOut(ask.Answer(":80")).(pane.ToastMsg)
-	if done.Bad || !strings.HasSuffix(done.Text.String(), "now leads to Deployment shop/checkout (:forwards)") {
+	if done.Bad || !strings.HasPrefix(done.Text.String(), "forwarding 127.0.0.1:") || !strings.HasSuffix(done.Text.String(), " to Deployment shop/checkout (:forwards)") {
 		t.Errorf("%+v", done)
 	}
 

@@ -378,7 +378,7 @@ func (p *placement) drawDetail(a draw.Area) {
 	var text string
 	switch n, pod := p.pic.at(p.pos); {
 	case p.gone:
-		text = "what the cursor was on is gone"
+		text = "the selected pod or node is gone"
 	case n != nil:
 		text = p.nodeDetail(n)
 	case pod != nil:

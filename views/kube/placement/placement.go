@@ -191,7 +191,7 @@ func (p *placement) Do(in keymap.Intent) tea.Cmd {
 var nodeResource, podResource = kinds.ResourceOf(kinds.Nodes()), kinds.ResourceOf(kinds.Pods())
 
 // whyGone says why an action is not possible after the selected item has disappeared.
-const whyGone = "what the cursor was on is gone; move to what you mean first"
+const whyGone = "that pod or node is gone; select another one"
 
 func (p *placement) Object() (pane.Object, feed.Row, string) {
 	switch n, pod := p.pic.at(p.pos); {
