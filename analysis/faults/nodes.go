@@ -1,45 +1,90 @@
 package faults
 
 import (
+	"cmp"
+	"regexp"
+	"slices"
 	"strings"
+	"time"
 
 	"fathom/analysis/finding"
+	"fathom/internal/conditions"
 	"fathom/watchers/kinds"
 )
 
+// nodePatience is how long a node may be not ready while it joins the cluster, or leaves it.
+const nodePatience = 5 * time.Minute
+
 // OfNode returns the verdict on a node.
 func OfNode(n *kinds.NodeRow) finding.Verdict {
-	switch {
-	case len(n.Conditions) > 0:
-		why, level := nodeReason(n)
+	if why, level := nodeReason(n); why != nil {
 		return why.verdict(level)
+	}
+	switch {
+	case n.Leaving:
+		return finding.Is(finding.Progressing, "being removed")
+	case joins(n):
+		return finding.Is(finding.Progressing, "joining")
+	case !n.Ready:
+		return finding.Is(finding.Unknown, "no status")
 	case n.Cordoned:
 		return finding.Is(finding.Resting, "cordoned")
 	}
 	return finding.Is(finding.Fine, "")
 }
 
-// nodeReason says what is wrong with a node.
+// startsUp is what a kubelet says until its runtime, network and storage are set up.
+var startsUp = regexp.MustCompile(`^$|\byet\b|NetworkPluginNotReady|(?i)\bcni\b`)
+
+// joins reports whether a new node lacks only what every new node lacks.
+func joins(n *kinds.NodeRow) bool {
+	return time.Since(n.Created) < nodePatience && !n.Lost &&
+		(!n.Ready && startsUp.MatchString(n.ReadyMessage) || n.Ready && slices.Equal(n.Conditions, []string{"NetworkUnavailable"}))
+}
+
+// pressures are the conditions that Kubernetes itself acts on.
+var pressures = map[string]Reason{
+	"DiskPressure":       {Cause: "disk full", Why: "Its disk is nearly full. It evicts pods and takes no new ones."},
+	"MemoryPressure":     {Cause: "out of memory", Why: "It is short of memory, and evicts pods."},
+	"PIDPressure":        {Cause: "too many processes", Why: "It runs too many processes, and evicts pods."},
+	"NetworkUnavailable": {Cause: "network", Why: "Its network is not set up."},
+}
+
+// nodeReason says what is wrong with a node. It returns nil if nothing is.
 func nodeReason(n *kinds.NodeRow) (*Reason, finding.Severity) {
-	if !n.Ready {
-		f := &Reason{Cause: NodeLost, Why: "It does not answer: " + withPeriod(n.ReadyMessage)}
-		if strings.Contains(n.ReadyMessage, "stopped posting") {
-			f.Why = "Its kubelet has stopped reporting. Either the machine is down, or it cannot reach the API server."
-		} else if n.ReadyMessage != "" && strings.Contains(n.ReadyMessage, "not ready") {
-			f.Cause, f.Why = "node not ready", "It does not take pods: "+withPeriod(n.ReadyMessage)
-		}
-		f.Since = n.Since
-		return f, finding.Critical
+	switch {
+	case len(n.Conditions) == 0, joins(n), n.Leaving && !n.Ready && time.Since(n.Since) < nodePatience:
+		return nil, 0
+	case n.Lost && strings.Contains(n.ReadyMessage, "never posted"):
+		return &Reason{Cause: NodeLost, Why: "Its kubelet has never reported.", Since: n.Since}, finding.Critical
+	case n.Lost:
+		return &Reason{Cause: NodeLost, Why: "Its kubelet has stopped reporting. Either the machine is down, or it cannot reach the API server.", Since: n.Since}, finding.Critical
+	case !n.Ready:
+		return &Reason{Cause: "node not ready", Why: "Not ready: " + withPeriod(cmp.Or(n.ReadyMessage, "its kubelet does not say why")), Since: n.Since}, finding.Critical
 	}
 	for _, c := range n.Conditions {
-		why := map[string]string{
-			"DiskPressure": "Its disk is nearly full. It evicts pods and takes no new ones.", "MemoryPressure": "It is short of memory, and evicts pods.",
-			"PIDPressure": "It runs too many processes, and evicts pods.", "NetworkUnavailable": "Its network is not set up.",
-		}[c]
-		if why != "" {
-			return &Reason{Cause: map[string]string{"DiskPressure": "disk full", "MemoryPressure": "out of memory", "PIDPressure": "too many processes",
-				"NetworkUnavailable": "network"}[c], Why: why, Since: n.Pressed}, finding.Warning
+		if f, ok := pressures[c]; ok {
+			f.Since = n.Pressed
+			return &f, finding.Warning
 		}
 	}
-	return &Reason{Cause: strings.ToLower(n.Conditions[0]), Why: "It reports the condition " + strings.Join(n.Conditions, ", ") + ".", Since: n.Pressed}, finding.Info
+	level, said := finding.Info, make([]string, len(n.Conditions))
+	for i, c := range n.Conditions {
+		kind, status, _ := strings.Cut(c, "=")
+		said[i] = kind + " is " + cmp.Or(status, "True")
+		if conditions.Of(kind) != conditions.Notice {
+			level = finding.Warning
+		}
+	}
+	why := strings.Join(said, ", ")
+	if n.Trouble != "" {
+		why += ": " + n.Trouble
+	}
+	kind, _, _ := strings.Cut(n.Conditions[0], "=")
+	cause := strings.ToLower(kind)
+	if kind != n.Conditions[0] { // KernelReady=False
+		words := conditions.Words(kind)
+		cause = strings.Join(slices.Insert(words, max(len(words)-1, 0), "not"), " ")
+	}
+	return &Reason{Cause: cause, Why: withPeriod(why), Since: n.Pressed}, level
 }

@@ -1,6 +1,7 @@
 package kinds
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -8,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/internal/conditions"
 	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 )
@@ -27,6 +29,7 @@ type NodeRow struct {
 	Ready        bool
 	Lost         bool // its kubelet does not answer. One that says that it is not ready does.
 	Cordoned     bool
+	Leaving      bool   // it is being deleted, or an autoscaler is removing it
 	Roles        string // "control-plane,worker"; empty if there are none
 	Zone         string // topology.kubernetes.io/zone
 	InstanceType string
@@ -39,11 +42,12 @@ type NodeRow struct {
 	Arch         string
 	Allocatable  Amount
 	Taints       []Taint
-	Conditions   []string  // unhealthy conditions, such as "MemoryPressure" or "Ready=Unknown"; empty if all is well
+	Conditions   []string  // unhealthy conditions, such as "MemoryPressure", "KernelReady=False" or "Ready=Unknown"; empty if all is well
 	Pods         int32     // pods that take up room on the node; negative if unknown, as in every list except that of nodes
 	Since        time.Time // when the node became ready, or stopped being ready
 	Pressed      time.Time // since when it has the first of its other conditions
 	ReadyMessage string    // the message of the Ready condition if it is not True
+	Trouble      string    // the first message of its other unhealthy conditions
 }
 
 // Taint is a node's taint. String formats it as kubectl does.
@@ -103,6 +107,7 @@ func (p *Projector) node(o *corev1.Node) *NodeRow {
 		t := &o.Spec.Taints[i]
 		r.Taints = append(r.Taints, Taint{p.share(t.Key), p.share(t.Value), p.share(string(t.Effect))})
 	}
+	r.Leaving = o.DeletionTimestamp != nil || slices.ContainsFunc(r.Taints, leaving)
 	status := "Unknown"
 	for i := range o.Status.Conditions {
 		c := &o.Status.Conditions[i]
@@ -116,13 +121,16 @@ func (p *Projector) node(o *corev1.Node) *NodeRow {
 				status, r.ReadyMessage = "NotReady", bounded(c.Message)
 				r.Conditions = append(r.Conditions, p.share("Ready="+string(c.Status)))
 			}
-		case c.Status == corev1.ConditionTrue:
+		case unhealthy(c):
 			if r.Pressed.IsZero() || c.LastTransitionTime.Time.Before(r.Pressed) {
 				r.Pressed = c.LastTransitionTime.Time
 			}
-			r.Conditions = append(r.Conditions, p.share(string(c.Type)))
-		case c.Status == corev1.ConditionUnknown:
-			r.Conditions = append(r.Conditions, p.share(string(c.Type)+"=Unknown"))
+			name := string(c.Type)
+			if c.Status != corev1.ConditionTrue {
+				name += "=" + string(c.Status)
+			}
+			r.Conditions = append(r.Conditions, p.share(name))
+			r.Trouble = cmp.Or(r.Trouble, bounded(c.Message))
 		}
 	}
 	if r.Cordoned {
@@ -130,6 +138,17 @@ func (p *Projector) node(o *corev1.Node) *NodeRow {
 	}
 	r.Status = p.share(status)
 	return r
+}
+
+// unhealthy reports whether a condition says that something does not work, or announces that the machine will go down, as VMEventScheduled does on AKS.
+func unhealthy(c *corev1.NodeCondition) bool {
+	kind := string(c.Type)
+	return conditions.Unhealthy(kind, string(c.Status), c.Reason) || c.Status == corev1.ConditionTrue && strings.HasSuffix(kind, "Scheduled")
+}
+
+// leaving reports whether a taint is an autoscaler's mark on a node that it removes.
+func leaving(t Taint) bool {
+	return t.Key == "ToBeDeletedByClusterAutoscaler" || t.Key == "karpenter.sh/disrupted" || t.Key == "karpenter.sh/disruption"
 }
 
 func nodeRoles(set map[string]string) []string {
