@@ -33,15 +33,18 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) Reading{
 	"persistentvolumes": func(o *unstructured.Unstructured, _ []condition) Reading {
 		phase := watchers.TextAt(o.Object, "status", "phase")
 		said := watchers.TextAt(o.Object, "status", "message")
-		if phase != "Failed" {
-			return is(finding.Fine, "")
+		if phase == "Released" {
+			return is(finding.Resting, "released")
+		} else if phase != "Failed" {
+			return usual(o, nil)
 		}
 		return fault(finding.Finding{Severity: finding.Info, Cause: "volume", Why: "It was released, but could not be reclaimed: " + withPeriod(mask.Message(said, kinds.MaxMessage))})
 	},
 	"horizontalpodautoscalers.autoscaling": func(o *unstructured.Unstructured, cs []condition) Reading {
 		for _, c := range cs {
 			switch {
-			case c.status == "False" && c.kind == "ScalingActive" && c.reason == "ScalingDisabled": // scaled to zero by hand
+			case c.status == "False" && c.kind == "ScalingActive" && c.reason == "ScalingDisabled": // by hand
+				return is(finding.Resting, "scaled to zero")
 			case c.status == "False" && (c.kind == "ScalingActive" || c.kind == "AbleToScale"):
 				f := c.says(finding.Warning, "autoscaler", "It does not scale")
 				if m := noMetrics.FindStringSubmatch(c.message); m != nil {
@@ -59,12 +62,18 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) Reading{
 				return fault(finding.Finding{Severity: finding.Info, Cause: "autoscaler", Why: fmt.Sprintf("It needs more than the %s that it may have.", figure.Plural(int(most), "replica")), Since: c.since})
 			}
 		}
+		if len(cs) == 0 {
+			return Reading{}
+		}
 		return is(finding.Fine, "")
 	},
 	"cronjobs.batch": func(o *unstructured.Unstructured, _ []condition) Reading {
 		running, _, _ := unstructured.NestedSlice(o.Object, "status", "active")
 		suspended, _, _ := unstructured.NestedBool(o.Object, "spec", "suspend")
-		if len(running) == 0 || suspended || watchers.TextAt(o.Object, "spec", "concurrencyPolicy") != "Forbid" {
+		if suspended {
+			return is(finding.Resting, "suspended")
+		}
+		if len(running) == 0 || watchers.TextAt(o.Object, "spec", "concurrencyPolicy") != "Forbid" {
 			return is(finding.Fine, "")
 		}
 		last, _ := time.Parse(time.RFC3339, watchers.TextAt(o.Object, "status", "lastScheduleTime"))
@@ -92,40 +101,27 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) Reading{
 		}
 		return is(finding.Fine, "")
 	},
-	// A rollout that waits for somebody is not healthy by its conditions.
+	// A rollout is not healthy by its conditions while it takes its steps, which may last for days.
 	"rollouts.argoproj.io": func(o *unstructured.Unstructured, cs []condition) Reading {
 		if phase := watchers.TextAt(o.Object, "status", "phase"); phase != "" && phase != "Degraded" {
-			return is(finding.Fine, "")
+			cs = nil
 		}
 		return usual(o, cs)
 	},
-	// The conditions of an Argo CD application have no status: they are there while they are true.
-	"applications.argoproj.io": func(o *unstructured.Unstructured, cs []condition) Reading {
-		if r := usual(o, cs); r.Health.IsFault() {
-			return r
-		}
-		for _, c := range cs {
-			if strings.HasSuffix(c.kind, "Error") {
-				return c.says(finding.Warning, "application", "It cannot be synced")
-			}
-		}
-		return is(finding.Fine, "")
-	},
 	"certificates.cert-manager.io": func(o *unstructured.Unstructured, cs []condition) Reading {
-		if r := usual(o, cs); r.Health.IsFault() {
-			return r
-		}
+		r := usual(o, cs)
 		at := func(field string) time.Time {
 			s := watchers.TextAt(o.Object, "status", field)
 			t, _ := time.Parse(time.RFC3339, s)
 			return t
 		}
 		due, end := at("renewalTime"), at("notAfter")
-		if due.IsZero() || end.IsZero() {
-			return is(finding.Fine, "")
+		if r.Health.IsFault() || r.Then.Why != "" || due.IsZero() || end.IsZero() {
+			return r
 		}
 		// Renewing takes a while. It only counts as a fault once Since has passed.
-		return fineUntil(finding.Finding{Severity: finding.Warning, Cause: "certificate", Since: due.Add(time.Hour), Why: "It should have been renewed, and expires on " + end.UTC().Format("2006-01-02 15:04") + " UTC."})
+		r.Then = finding.Finding{Severity: finding.Warning, Cause: "certificate", Since: due.Add(time.Hour), Why: "It should have been renewed, and expires on " + end.UTC().Format("2006-01-02 15:04") + " UTC."}
+		return r
 	},
 	"certificatesigningrequests.certificates.k8s.io": func(_ *unstructured.Unstructured, cs []condition) Reading {
 		for _, c := range cs {

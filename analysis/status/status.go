@@ -12,7 +12,6 @@ import (
 
 	"fathom/analysis/finding"
 	"fathom/internal/mask"
-	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
@@ -48,34 +47,10 @@ func fineUntil(f finding.Finding) Reading {
 	return Reading{Verdict: finding.Is(finding.Fine, ""), Then: f}
 }
 
-// condition is an entry of status.conditions.
-type condition struct {
-	kind, status, reason, message string
-	since                         time.Time
-}
-
-func conditionsOf(o *unstructured.Unstructured) (all []condition) {
-	list := watchers.ObjectsAt(o.Object, "status", "conditions")
-	for _, parts := range []string{"parents", "listeners", "ancestors"} { // in the Gateway API: of a route, a gateway and a policy
-		for _, part := range watchers.ObjectsAt(o.Object, "status", parts) {
-			list = append(list, watchers.ObjectsAt(part, "conditions")...)
-		}
-	}
-	for _, m := range list {
-		text := func(key string) string { s, _ := m[key].(string); return s }
-		at, _ := time.Parse(time.RFC3339, text("lastTransitionTime"))
-		if at.After(time.Now()) { // a controller's wrong clock must not hide a fault
-			at = time.Time{}
-		}
-		all = append(all, condition{text("type"), text("status"), text("reason"), mask.Message(text("message"), kinds.MaxMessage), at})
-	}
-	return all
-}
-
 // says returns a fault with what the condition says about it.
 func (c condition) says(level finding.Severity, cause, what string) Reading {
 	r := fault(finding.Finding{Severity: level, Cause: cause, Why: what + ".", Since: c.since})
-	said := cmp.Or(c.message, c.reason)
+	said := mask.Message(cmp.Or(c.message, c.reason), kinds.MaxMessage)
 	if r.Silent = said == ""; !r.Silent {
 		r.Why = what + ": " + withPeriod(said)
 	}

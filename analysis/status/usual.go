@@ -2,82 +2,280 @@ package status
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	kstatus "sigs.k8s.io/cli-utils/pkg/kstatus/status"
 
 	"fathom/analysis/finding"
-	"fathom/internal/mask"
+	"fathom/internal/conditions"
+	"fathom/internal/figure"
 	"fathom/watchers"
-	"fathom/watchers/kinds"
 )
 
-// healthy are conditions that are true if all is well, and ill those that are true if it is not.
-var (
-	healthy = []string{"Ready", "Available", "Healthy", "Synced", "Established", "Accepted", "Programmed", "ResolvedRefs", "Succeeded", "Reconciled", "Valid"}
-	ill     = []string{"Stalled", "Degraded", "Failed", "Failure", "Error"}
-	phases  = []string{"Failed", "PartiallyFailed", "Error", "Degraded", "Unhealthy", "Missing", "FailedValidation", "red",
-		"CreateFailed", "UpdateFailed", "SyncFailed", "SUBMISSION_FAILED", "CrashLoopBackOff", "ImagePullBackOff", "ErrImagePull", "ErrorUnschedulable", "ErrorPvcNotFound", "DataVolumeError"}
-	// states are where controllers keep such a word in the status, and the text that explains it. The last four are those of Spark, Flink,
-	// Zalando's PostgreSQL and KubeVirt.
-	states = []struct{ name, word, message string }{
-		{"phase", "phase", "message"}, {"state", "state", "message"}, {"health", "health", "message"},
-		{"phase", "phase.status", "phase.message"}, {"state", "state.status", "state.message"}, {"health", "health.status", "health.message"},
-		{"state", "applicationState.state", "applicationState.errorMessage"}, {"state", "lifecycleState", "error"}, {"status", "PostgresClusterStatus", "message"},
-		{"status", "printableStatus", "message"},
-	}
-	// unlike are conditions whose names do not fit into "It is not …".
-	unlike = map[string]string{"ResolvedRefs": "It refers to something that cannot be used", "Programmed": "It has not taken effect", "Synced": "It is not in sync"}
-)
+// late is how long an object may say that it is on its way. A Deployment gets ten minutes, and a cloud's database needs more.
+const late = 15 * time.Minute
 
-// isOff reports whether an object is not meant to run, such as a virtual machine that somebody has stopped.
-func isOff(o *unstructured.Unstructured) bool {
-	spec, _ := o.Object["spec"].(map[string]any)
-	return spec["suspend"] == true || spec["paused"] == true || spec["running"] == false || spec["runStrategy"] == "Halted" || spec["replicas"] == int64(0)
+// summaries are the conditions that speak for the whole object, with the most telling first. If one of the first three is True, it works.
+var summaries = []string{"Ready", "Available", "Healthy", "Synced", "Established", "Accepted", "Admitted", "Programmed", "ResolvedRefs", "Succeeded", "Reconciled", "Valid"}
+
+// unlike are those whose names do not fit into "Not …".
+var unlike = map[string]string{"ResolvedRefs": "Bad reference", "Programmed": "Not in effect", "Synced": "Not in sync", "Succeeded": "Failed"}
+
+// report is the status of an object, taken apart.
+type report struct {
+	o            *unstructured.Unstructured
+	spec, status map[string]any
+	conditions   []condition
+	states       []state
+	state        state // the most telling one that has a sense
+	works        bool  // a condition says so of the whole object
 }
 
-// usual judges an object by the conventions for conditions. An object without conditions, or whose conditions are unknown, is not a fault: nobody
-// has said anything about it.
+// usual judges an object by the conventions that controllers share. The first rule that has something to say decides.
 func usual(o *unstructured.Unstructured, cs []condition) Reading {
-	cause := strings.ToLower(o.GetKind())
-	for _, c := range cs {
-		switch {
-		case c.status == "True" && slices.Contains(ill, c.kind):
-			return c.says(finding.Critical, cause, "It reports "+strings.ToLower(c.kind))
-		case c.status == "True" && c.kind == "NotReady":
-			return c.says(finding.Critical, cause, "It is not ready")
+	r := report{o: o, conditions: current(cs)}
+	r.spec, _ = o.Object["spec"].(map[string]any)
+	r.status, _ = o.Object["status"].(map[string]any)
+	r.states = statesOf(r.status)
+	if i := slices.IndexFunc(r.states, func(s state) bool { return s.sense != conditions.Unknown }); i >= 0 {
+		r.state = r.states[i]
+	}
+	r.works = slices.ContainsFunc(cs, condition.saysItWorks)
+	for _, rule := range []func() Reading{r.broken, r.resting, r.unready, r.brokenPart, r.busy, r.fine} {
+		if said := rule(); said.Health != finding.Unknown {
+			return said
 		}
 	}
-	if isOff(o) {
-		return is(finding.Resting, "suspended")
+	return Reading{}
+}
+
+func (c condition) saysItWorks() bool {
+	return c.status == "True" && !c.ofPart && slices.Contains(summaries[:3], c.kind)
+}
+
+// current leaves out the conditions that a controller has left behind: those about an earlier spec, and failures before it began to work.
+func current(cs []condition) []condition {
+	return slices.DeleteFunc(slices.Clone(cs), func(c condition) bool {
+		name := strings.ToLower(c.kind)
+		failure := !c.since.IsZero() && (strings.Contains(name, "fail") || strings.Contains(name, "error"))
+		return !slices.Contains(summaries, c.kind) && slices.ContainsFunc(cs, func(d condition) bool {
+			return d.saysItWorks() && (0 < c.generation && c.generation < d.generation || failure && c.since.Before(d.since))
+		})
+	})
+}
+
+// fault returns a fault. Nothing is down that also says that it works.
+func (r *report) fault(c condition, level finding.Severity, what string) Reading {
+	if r.works || c.severity == "Warning" {
+		level = min(level, finding.Warning)
 	}
-	for _, kind := range healthy {
-		for _, c := range cs {
-			if c.kind == kind && c.status == "False" {
-				return c.says(finding.Critical, cause, cmp.Or(unlike[kind], "It is not "+strings.ToLower(kind)))
+	c.message = cmp.Or(c.message, messageIn(r.status))
+	return c.says(level, strings.ToLower(r.o.GetKind()), what)
+}
+
+func (r *report) stateFault(s state, level finding.Severity) Reading {
+	c := condition{message: s.message}
+	if i := slices.IndexFunc(r.conditions, func(c condition) bool { return conditions.Unhealthy(c.kind, c.status, c.reason) }); i >= 0 {
+		c = r.conditions[i]
+		c.message = cmp.Or(s.message, c.message)
+	}
+	return r.fault(c, level, "Its "+s.name+" is "+strings.TrimRight(s.word, "."))
+}
+
+// broken finds what calls itself a failure.
+func (r *report) broken() Reading {
+	for _, c := range r.conditions {
+		if c.status == "True" && conditions.Of(c.kind) == conditions.Bad && c.severity != "Info" {
+			name := []rune(strings.Join(conditions.Words(c.kind), " "))
+			return r.fault(c, finding.Critical, strings.ToUpper(string(name[:1]))+string(name[1:]))
+		}
+	}
+	if r.state.sense == conditions.Bad && r.switchedOff() == "" {
+		return r.stateFault(r.state, finding.Critical)
+	}
+	return Reading{}
+}
+
+func (c condition) onPurpose() bool { return conditions.Of(c.reason) == conditions.Idle }
+
+// waits reports whether the reason is that something takes its time.
+func (c condition) waits() bool {
+	return conditions.Of(c.reason) == conditions.Busy || c.reason == "DependencyNotReady"
+}
+
+// switchedOff returns why the spec does not want the object to run, if it does not.
+func (r *report) switchedOff() string {
+	switch s := r.spec; {
+	case s["suspend"] == true, s["suspended"] == true, s["paused"] == true, s["pause"] == true:
+		return "suspended"
+	case s["stopped"] == true, s["running"] == false, s["runStrategy"] == "Halted":
+		return "stopped"
+	case s["replicas"] == int64(0):
+		return "scaled to zero"
+	}
+	return ""
+}
+
+// resting finds what does nothing on purpose.
+func (r *report) resting() Reading {
+	if why := r.switchedOff(); why != "" {
+		return is(finding.Resting, why)
+	}
+	if r.state.sense == conditions.Idle && (!r.works || slices.Contains(stateNames, r.state.name)) {
+		return rests(r.state.word)
+	}
+	for _, c := range r.conditions {
+		switch {
+		case c.ofPart:
+		case c.status == "True" && conditions.Of(c.kind) == conditions.Idle && (len(conditions.Words(c.kind)) == 1 || strings.HasSuffix(c.kind, "Paused")):
+			return rests(c.kind)
+		case c.onPurpose() && (c.status != "True" && slices.Contains(summaries, c.kind) || c.kind == "Progressing"):
+			return rests(c.reason)
+		}
+	}
+	return Reading{}
+}
+
+// rests returns the verdict on an object that says in its own words that it rests.
+func rests(name string) Reading {
+	said := strings.Join(conditions.Words(name), " ")
+	for _, c := range [][2]string{{"pause", "suspended"}, {"suspend", "suspended"}, {"traffic", "no traffic"}, {"zero", "scaled to zero"},
+		{"active", "idle"}, {"idle", "idle"}, {"standby", "idle"}, {"cancel", "cancelled"}, {"disabled", "disabled"}, {"skip", "skipped"}, {"ignor", "skipped"}} {
+		if strings.Contains(said, c[0]) {
+			return is(finding.Resting, c[1])
+		}
+	}
+	return is(finding.Resting, "stopped")
+}
+
+// unready finds a summary that is False. That is a fault at once, unless the object says that it is on its way.
+func (r *report) unready() (waiting Reading) {
+	for _, kind := range summaries {
+		for _, c := range r.conditions {
+			if c.kind != kind || c.status != "False" {
+				continue
+			}
+			f := r.fault(c, finding.Critical, cmp.Or(unlike[kind], "Not "+strings.ToLower(kind)))
+			if !c.waits() && c.severity != "Info" && (conditions.Of(c.reason) == conditions.Bad || r.doing() == "") {
+				return f
+			}
+			if waiting.Health == finding.Unknown {
+				waiting = Reading{Verdict: finding.Verdict{Health: finding.Progressing, Finding: finding.Finding{Cause: "not ready yet", Why: f.Why, Since: c.since}}}
+				if !c.since.IsZero() {
+					waiting.Then, waiting.Silent = f.Finding, f.Silent
+					waiting.Then.Since = c.since.Add(late)
+				}
 			}
 		}
 	}
-	says := func(said, what string) Reading {
-		return (condition{message: mask.Message(said, kinds.MaxMessage)}).says(finding.Critical, cause, what)
+	if part := r.brokenPart(); waiting.Health != finding.Unknown && part.Health.IsFault() {
+		return part // it says why it will wait in vain
 	}
-	inStatus := func(path string) string { return watchers.TextAt(o.Object, strings.Split("status."+path, ".")...) }
-	for _, s := range states {
-		word := inStatus(s.word)
-		if slices.ContainsFunc(phases, func(bad string) bool { return strings.EqualFold(bad, word) }) {
-			return says(cmp.Or(inStatus(s.message), inStatus("message")), "Its "+s.name+" is "+word)
+	return waiting
+}
+
+// brokenPart finds a failure that is not said of the whole object.
+func (r *report) brokenPart() Reading {
+	busy := r.doing() != "" || slices.ContainsFunc(r.conditions, func(c condition) bool { return c.status != "True" && c.kind == "Ready" })
+	for _, c := range r.conditions {
+		if slices.Contains(summaries, c.kind) || c.severity == "Info" || conditions.Of(c.kind) == conditions.Bad || !conditions.Unhealthy(c.kind, c.status, c.reason) {
+			continue
+		}
+		// If the whole has a word of its own, a part only counts if it names a failure: many are False because they are not needed, or not yet.
+		if names := conditions.Of(c.reason) == conditions.Bad; names && !(busy && strings.HasSuffix(c.reason, "NotReady")) ||
+			!names && !r.works && !busy && !c.waits() && !c.onPurpose() && r.state.sense == conditions.Unknown {
+			return r.fault(c, finding.Warning, c.kind+" is "+c.status)
 		}
 	}
-	if said := watchers.TextAt(o.Object, "status", "error", "message"); said != "" {
-		return says(said, "It reports an error")
+	for _, s := range r.states {
+		switch {
+		case s.sense == conditions.Bad:
+			return r.stateFault(s, finding.Warning)
+		case s.sense == conditions.Notice && (strings.Contains(strings.ToLower(s.word), "warn") || strings.EqualFold(s.word, "yellow")):
+			return r.stateFault(s, finding.Info)
+		}
 	}
-	if r, err := kstatus.Compute(o); err == nil && r.Status == kstatus.FailedStatus {
-		return fault(finding.Finding{Severity: finding.Critical, Cause: cause, Why: withPeriod(mask.Message(r.Message, kinds.MaxMessage))})
-	}
-	if slices.ContainsFunc(cs, func(c condition) bool { return c.status == "True" && slices.Contains(healthy, c.kind) }) {
-		return is(finding.Fine, "")
+	if said := errorIn(r.status); said != "" && !r.works {
+		return r.fault(condition{message: said}, finding.Critical, "Error")
 	}
 	return Reading{}
+}
+
+// doing returns what the controller says it is busy with, if anything.
+func (r *report) doing() string {
+	if r.state.sense == conditions.Busy && (!r.works || slices.Contains(stateNames, r.state.name)) {
+		return r.state.word
+	}
+	for _, c := range r.conditions {
+		why := conditions.Of(c.reason)
+		if c.status == "True" && conditions.Of(c.kind) == conditions.Busy && why != conditions.Good && why != conditions.Step && (!r.works || len(conditions.Words(c.kind)) == 1) {
+			return c.kind
+		}
+	}
+	return ""
+}
+
+// busy finds what is on its way.
+func (r *report) busy() Reading {
+	if words := conditions.Words(r.doing()); len(words) > 2 {
+		return is(finding.Progressing, "in progress")
+	} else if len(words) > 0 {
+		return is(finding.Progressing, strings.Join(words, " "))
+	}
+	if seen, ok := r.status["observedGeneration"].(int64); ok && seen < r.o.GetGeneration() {
+		return is(finding.Progressing, "change not seen yet")
+	}
+	for _, c := range r.conditions {
+		switch {
+		case c.saysItWorks() && 0 < c.generation && c.generation < r.o.GetGeneration():
+			return is(finding.Progressing, "change not seen yet")
+		case c.status == "Unknown" && (c.kind == "Ready" || c.kind == "Succeeded") && c.reason != "" && conditions.Of(c.reason) != conditions.Bad:
+			return is(finding.Progressing, "in progress")
+		}
+	}
+	if ready, wanted, ok := r.replicas(); ok && ready < wanted {
+		return is(finding.Progressing, fmt.Sprintf("%d of %s ready", ready, figure.Plural(int(wanted), "replica")))
+	}
+	if !r.works && (r.status["ready"] == false || r.status["readyToUse"] == false) {
+		return is(finding.Progressing, "not ready yet")
+	}
+	return Reading{}
+}
+
+func (r *report) replicas() (ready, wanted int64, ok bool) {
+	if wanted, ok = r.spec["replicas"].(int64); !ok {
+		return 0, 0, false
+	}
+	if ready, ok = r.status["readyReplicas"].(int64); !ok {
+		ready, ok = r.status["availableReplicas"].(int64)
+	}
+	return ready, wanted, ok
+}
+
+// fine finds what says that it works, or has done its work.
+func (r *report) fine() Reading {
+	// Succeeded is also said of what has been installed, and still runs.
+	ended := slices.ContainsFunc([]string{"completionTime", "completionTimestamp", "finishedAt"}, func(key string) bool { return watchers.TextAt(r.status, key) != "" })
+	_, _, counted := r.replicas()
+	good := counted || r.state.sense == conditions.Good || r.state.sense == conditions.Step || r.status["ready"] == true || r.status["readyToUse"] == true || r.status["attached"] == true
+	for _, c := range r.conditions {
+		switch sense := conditions.Of(c.kind); {
+		case c.kind == "Active" && c.status == "False" && c.onPurpose(): // it is ready, and wakes up when it is needed
+			return rests(c.reason)
+		case c.kind == "Ready" && c.status == "Unknown":
+			return Reading{}
+		case c.status == "True" && (sense == conditions.Good || sense == conditions.Step), c.status == "False" && sense == conditions.Bad:
+			good = true
+		}
+	}
+	switch {
+	case !good:
+		return Reading{}
+	case !r.works && (ended || strings.EqualFold(r.state.word, "Completed")):
+		return is(finding.Resting, "completed")
+	}
+	return is(finding.Fine, "")
 }

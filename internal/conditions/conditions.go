@@ -3,7 +3,6 @@
 package conditions
 
 import (
-	"slices"
 	"strings"
 	"unicode"
 )
@@ -16,27 +15,32 @@ const (
 	Unknown Sense = iota
 	Good          // it works, and does not if the name does not apply: KernelReady
 	Step          // it has got somewhere, but need not have: Initialized, Active
-	Bad           // it does not work: DiskPressure, NotReady
 	Busy          // it is on its way: Reconciling
 	Idle          // it rests on purpose: Paused
 	Notice        // it works, but there is something to know: Deprecated
+	Bad           // it does not work: DiskPressure, NotReady
 )
 
+// senses has the words that mean something. Two words that belong together are written as one. Other words in -ing are Busy.
 var senses = func() map[string]Sense {
 	all := map[string]Sense{}
 	for sense, words := range map[Sense]string{
-		Good: `ready readiness healthy health available availability ok green valid synced synchronized reconciled established accepted admitted programmed
-			resolved succeeded success successful successfully reachable connected operational functional online up able voter`,
-		Step: `active running started complete completed finished done initialized created provisioned installed deployed applied configured updated upgraded
-			scheduled approved issued bound attached registered launched released validated verified found exists satisfied met stable enabled serving
-			working supported allowed authorized authenticated compatible consistent sufficient responsive schedulable recoverable sync published promoted structural`,
-		Bad: `fail fails failed failing failure failures error errors errored err fault faulted faulty fatal degraded stalled stuck broken crash crashed backoff
-			problem problems issue issues pressure deadlock hung corrupt corrupted corruption readonly frequent missing lost down offline red denied
-			rejected refused forbidden conflict conflicts conflicted exceeded exhausted expired timeout timedout aborted mismatch misconfigured bad
-			violation violated outage unable cannot oom critical`,
-		Busy:   `pending progress waiting wait awaiting queued new init`,
-		Idle:   `paused pause suspended suspend stopped halted hibernated hibernation hibernating sleeping idle disabled inactive standby cancelled canceled skipped`,
-		Notice: `warning warnings deprecated yellow limited remaining target`,
+		Good: `ready healthy available ok green valid synced insync synchronized reconciled established accepted admitted programmed resolved succeeded
+			success successful reachable connected operational functional online able voter responsive recoverable authorized authenticated
+			compatible consistent sufficient schedulable`,
+		Step: `active running started complete completed finished done initialized created provisioned installed deployed applied configured updated
+			approved issued bound attached registered launched validated verified found exists satisfied stable enabled scheduled current
+			serving working passing succeeding streaming listening watching monitoring`,
+		Busy: `progress wait queued requested init`,
+		Idle: `paused suspended stopped halted hibernated hibernation sleeping idle disabled inactive notactive standby cancelled canceled skipped ignored
+			notraffic tozero scaleddown shutdown poweredoff`,
+		Notice: `warn warning warnings yellow deprecated limited remaining disruptiontarget`,
+		Bad: `fail failed failing failure failures error errors errored err fault faulted faulty fatal degraded stalled stuck broken crash crashed crashing
+			backoff problem problems issues pressure deadlock hung corrupt corrupted corruption readonly frequent missing notfound dangling lost down
+			offline red denied rejected refused forbidden conflict conflicts conflicted conflicting exceeded exhausted limitreached expired timeout
+			timedout aborted mismatch misconfigured bad violation violations violated unable cannot oom outofsync outofdisk outofmemory
+			needsrestart xfsshutdown`,
+		Unknown: `networking logging routing binding setting mapping string cooldown`,
 	} {
 		for w := range strings.FieldsSeq(words) {
 			all[w] = sense
@@ -45,32 +49,55 @@ var senses = func() map[string]Sense {
 	return all
 }()
 
-// Of returns the sense of a name, such as NetworkingReady, OUT_OF_SYNC or example.io/not-ready.
-func Of(name string) Sense {
-	ws := Words(name)
-	var found Sense
-	for i, w := range slices.Backward(ws) {
-		sense := ofWord(w)
-		if slices.ContainsFunc(ws[:i], negates) {
-			sense = sense.negated()
-		}
+// Of returns the sense of a name, such as NetworkingReady, OUT_OF_SYNC or example.io/not-ready, or of a short sentence.
+func Of(name string) (found Sense) {
+	words, negated := Words(name), false
+	for i := 0; i < len(words); {
+		sense, n := first(words[i:])
+		word := words[i]
+		i += n
 		switch {
-		case sense == Bad, sense == Good && i == len(ws)-1: // ErrorPagesReady is about being ready, FailedToSync about failing
-			return sense
-		case found == Unknown, found == Step && (sense == Idle || sense == Notice):
-			found = sense
+		case sense == Unknown && (word == "not" || word == "no" || word == "non" || word == "without"):
+			negated = true
+		case sense == Unknown && found != Unknown && (word == "to" || word == "for"): // FailedToBecomeReady, WaitingForReady
+			return found
+		case sense == Unknown, word == "down" && found == Busy: // ScalingDown
+		case word == "scheduled" && i > 1 && !strings.HasPrefix(words[i-2], "pod"): // RebootScheduled announces something
+			found = max(found, Notice)
+		default:
+			if negated {
+				sense, negated = sense.negated(), false
+			}
+			if sense == Good && i == len(words) { // the last word says what it is about: ErrorPagesReady
+				return Good
+			}
+			found = max(found, sense)
 		}
 	}
 	return found
 }
 
-func negates(word string) bool {
-	return word == "not" || word == "no" || word == "non" || word == "out" || word == "never" || word == "without"
+// first returns the sense of the first word or phrase, and how many words that is.
+func first(words []string) (Sense, int) {
+	for n := min(3, len(words)); n > 0; n-- {
+		if sense, ok := senses[strings.Join(words[:n], "")]; ok {
+			return sense, n
+		}
+	}
+	for _, prefix := range []string{"un", "in", "dis", "not"} {
+		if rest, ok := strings.CutPrefix(words[0], prefix); ok && senses[rest] == Good {
+			return Bad, 1
+		}
+	}
+	if len(words[0]) > 5 && strings.HasSuffix(words[0], "ing") {
+		return Busy, 1
+	}
+	return Unknown, 1
 }
 
 func (s Sense) negated() Sense {
 	switch s {
-	case Good, Step:
+	case Good:
 		return Bad
 	case Bad:
 		return Good
@@ -78,25 +105,12 @@ func (s Sense) negated() Sense {
 	return Unknown
 }
 
-func ofWord(w string) Sense {
-	if sense, ok := senses[w]; ok {
-		return sense
-	}
-	for _, prefix := range []string{"un", "in", "dis", "non", "not"} {
-		if rest, ok := strings.CutPrefix(w, prefix); ok && senses[rest].negated() == Bad {
-			return Bad
-		}
-	}
-	if len(w) > 5 && strings.HasSuffix(w, "ing") {
-		return Busy
-	}
-	return Unknown
-}
-
 // Words splits a name into its words, in lower case and without the domain before a slash.
 func Words(name string) (words []string) {
-	rs := []rune(name[strings.LastIndexByte(name, '/')+1:])
-	start := 0
+	if !strings.Contains(name, " ") {
+		name = name[strings.LastIndexByte(name, '/')+1:]
+	}
+	rs, start := []rune(name), 0
 	for i := 0; i <= len(rs); i++ {
 		gap := i == len(rs) || !unicode.IsLetter(rs[i]) && !unicode.IsDigit(rs[i])
 		if !gap && (i == 0 || !unicode.IsUpper(rs[i]) || unicode.IsUpper(rs[i-1]) && (i+1 == len(rs) || !unicode.IsLower(rs[i+1]))) {
@@ -121,6 +135,8 @@ func Unhealthy(kind, status, reason string) bool {
 		return status == "True"
 	case Idle, Notice:
 		return false
+	case Busy: // while it is True, the reason says why it has begun
+		return status == "False" && Of(reason) == Bad
 	}
 	return status != "Unknown" && Of(reason) == Bad
 }
@@ -130,10 +146,12 @@ func Remarkable(kind, status, reason string) bool {
 	switch Of(kind) {
 	case Good, Step:
 		return status != "True"
+	case Idle, Notice, Bad:
+		return status == "True"
 	case Busy: // a Deployment stays Progressing after a rollout, with the reason NewReplicaSetAvailable
-		return status == "True" && kind != "Progressing" || Unhealthy(kind, status, reason)
-	case Unknown:
-		return Unhealthy(kind, status, reason)
+		if why := Of(reason); status == "True" {
+			return why != Good && why != Step && kind != "Progressing"
+		}
 	}
-	return status == "True"
+	return Unhealthy(kind, status, reason)
 }

@@ -1,0 +1,155 @@
+package status
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/yaml"
+
+	"fathom/analysis/finding"
+)
+
+func widget(t *testing.T, text string) *unstructured.Unstructured {
+	t.Helper()
+	text = strings.NewReplacer("OLD", "lastTransitionTime: '2020-01-01T00:00:00Z'", "NEWER", "lastTransitionTime: '2020-02-01T00:00:00Z'",
+		"=T", ", status: 'True'", "=F", ", status: 'False'", "=U", ", status: Unknown").Replace(text)
+	o := &unstructured.Unstructured{}
+	if err := yaml.Unmarshal([]byte("kind: Widget\nmetadata: {generation: 2}\n"+text), &o.Object); err != nil {
+		t.Fatal(err)
+	}
+	return o
+}
+
+// says returns the health, and why if it is a fault, or else the cause.
+func says(v finding.Verdict) string {
+	if v.Health.IsFault() {
+		return v.Health.String() + " " + v.Why
+	}
+	return strings.TrimSpace(v.Health.String() + " " + v.Cause)
+}
+
+var widgets = schema.GroupResource{Group: "example.io", Resource: "widgets"}
+
+func TestConditionsOfAnyKind(t *testing.T) {
+	for conditions, want := range map[string]string{
+		"":                                     "unknown",
+		"{type: Sparkly=F}":                    "unknown",
+		"{type: Ready=U}":                      "unknown",
+		"{type: Ready=T}":                      "fine",
+		"{type: Ready, status: true}":          "fine",
+		"{type: SpecError=F}":                  "fine",
+		"{type: Ready=F, message: no backend}": "down Not ready: no backend.",
+		"{type: InvalidSpec=T, reason: Port}":  "down Invalid spec: Port.",
+		"{type: SyncError, message: no repo}":  "down Sync error: no repo.",
+		"{type: DatabaseReady=F}":              "degraded DatabaseReady is False.",
+		"{type: Deployed=F, reason: Failed}":   "degraded Deployed is False: Failed.",
+
+		// What works is not down, and has parts that are not needed.
+		"{type: Ready=T}, {type: Synced=F, reason: ReconcileError}":                    "degraded Not in sync: ReconcileError.",
+		"{type: Available=T}, {type: Progressing=F, reason: ProgressDeadlineExceeded}": "degraded Progressing is False: ProgressDeadlineExceeded.",
+		"{type: Available=T}, {type: Progressing=T, reason: NewReplicaSetAvailable}":   "fine",
+		"{type: Ready=T}, {type: BackupReady=F, reason: NotConfigured}":                "fine",
+		"{type: Ready=T}, {type: LiveMigratable=F, reason: DisksNotLiveMigratable}":    "fine",
+		"{type: Ready=T}, {type: CacheReady=F, reason: CacheMissing, severity: Info}":  "fine",
+		"{type: Ready=T}, {type: Warning=T, reason: DeprecatedFields}":                 "fine",
+
+		// History is not the present.
+		"{type: Ready=F}, {type: Ready=T}":                                                 "fine",
+		"{type: Error=T, OLD}, {type: Ready=T, NEWER}":                                     "fine",
+		"{type: Error=T, NEWER}, {type: Ready=T, OLD}":                                     "degraded Error.",
+		"{type: Stalled=T, observedGeneration: 1}, {type: Ready=T, observedGeneration: 2}": "fine",
+		"{type: Ready=T, observedGeneration: 1}":                                           "progressing change not seen yet",
+
+		// On purpose.
+		"{type: Ready=F, reason: NoTraffic}":                         "resting no traffic",
+		"{type: Ready=T}, {type: Active=F, reason: ScalerNotActive}": "resting idle",
+		"{type: Ready=T}, {type: Synced=F, reason: ReconcilePaused}": "resting suspended",
+		"{type: Ready=F}, {type: Hibernated=T}":                      "resting stopped",
+		"{type: Succeeded=F, reason: RunCancelled}":                  "resting cancelled",
+
+		// On its way, until it is late or says what has failed.
+		"{type: Ready=F, reason: Creating}":                                     "progressing not ready yet",
+		"{type: NotReady=T, reason: Creating}":                                  "progressing not ready yet",
+		"{type: Ready=F, reason: DoesNotExist}, {type: Issuing=T}":              "progressing not ready yet",
+		"{type: Succeeded=U, reason: Running, OLD}":                             "progressing in progress",
+		"{type: Ready=F, reason: Creating, OLD}":                                "down Not ready: Creating.",
+		"{type: Ready=F, reason: BuildFailed}, {type: Reconciling=T}":           "down Not ready: BuildFailed.",
+		"{type: Ready=F, reason: Creating}, {type: Synced=F, reason: APIError}": "down Not in sync: APIError.",
+	} {
+		if got := says(Of(widget(t, "status: {conditions: ["+conditions+"]}"), widgets)); got != want {
+			t.Errorf("%s: %q, want %q", conditions, got, want)
+		}
+	}
+}
+
+func TestFieldsOfAnyKind(t *testing.T) {
+	for object, want := range map[string]string{
+		"":                                       "unknown",
+		"status: text":                           "unknown",
+		"status: {phase: 3, conditions: [1, a]}": "unknown",
+		"status: {phase: Purple}":                "unknown",
+		"status: {phase: Running}":               "fine",
+		"status: {phase: Succeeded}":             "fine",
+		"status: {phase: Cluster in healthy state}":                      "fine",
+		"status: {phase: Running, lastState: Failed}":                    "fine",
+		"status: {phase: Succeeded, finishedAt: '2020-01-01T00:00:00Z'}": "resting completed",
+		"status: {phase: Provisioning}":                                  "progressing provisioning",
+		"status: {phase: Running, observedGeneration: 1}":                "progressing change not seen yet",
+		"status: {state: ConfigError, message: [no licence]}":            "down Its state is ConfigError: no licence.",
+		"status: {updateStatus: failed, reason: no secret}":              "down Its update status is failed: no secret.",
+		"status: {phase: Running, backupState: Failed}":                  "degraded Its backup state is Failed.",
+		"status: {phase: Ready, store: {health: HEALTH_WARN}}":           "degraded Its health is HEALTH_WARN.",
+		"status: {statuses: {east: {state: Rejected, reason: no host}}}": "down Its state is Rejected: no host.",
+		"status: {attached: false, attachError: {message: no disk}}":     "down Error: no disk.",
+		"spec: {replicas: 3}\nstatus: {readyReplicas: 1}":                "progressing 1 of 3 replicas ready",
+		"spec: {replicas: 3}\nstatus: {readyReplicas: 3}":                "fine",
+
+		"spec: {replicas: 0}\nstatus: {conditions: [{type: Available=F}]}":                        "resting scaled to zero",
+		"spec: {suspend: true}\nstatus: {conditions: [{type: Ready=F}]}":                          "resting suspended",
+		"status: {printableStatus: Stopped, conditions: [{type: Ready=F, reason: VMINotExists}]}": "resting stopped",
+	} {
+		if got := says(Of(widget(t, object), widgets)); got != want {
+			t.Errorf("%s: %q, want %q", object, got, want)
+		}
+	}
+}
+
+// The statuses that Kubernetes itself writes when all is well.
+func TestBuiltInKindsRaiseNoAlarm(t *testing.T) {
+	for _, c := range [][3]string{
+		{"flowschemas.flowcontrol.apiserver.k8s.io", "status: {conditions: [{type: Dangling=F, reason: Found}]}", "fine"},
+		{"customresourcedefinitions.apiextensions.k8s.io", "status: {conditions: [{type: NamesAccepted=T, reason: NoConflicts}, {type: Established=T, reason: InitialNamesAccepted}, " +
+			"{type: KubernetesAPIApprovalPolicyConformant=F, reason: UnapprovedAnnotation}]}", "fine"},
+		{"servicecidrs.networking.k8s.io", "status: {conditions: [{type: Ready=T}]}", "fine"},
+		{"apiservices.apiregistration.k8s.io", "status: {conditions: [{type: Available=T, reason: Local}]}", "fine"},
+		{"resourceclaims.resource.k8s.io", "status: {allocation: {}, reservedFor: [{name: a}]}", "unknown"},
+		{"volumeattachments.storage.k8s.io", "status: {attached: true}", "fine"},
+		{"resourcequotas", "status: {hard: {pods: '2'}, used: {pods: '2'}}", "unknown"},
+		{"persistentvolumes", "status: {phase: Available, lastPhaseTransitionTime: '2020-01-01T00:00:00Z'}", "fine"},
+		{"persistentvolumes", "status: {phase: Released}", "resting released"},
+		{"persistentvolumeclaims", "status: {phase: Bound, conditions: [{type: FileSystemResizePending=T}]}", "progressing in progress"},
+		{"cronjobs.batch", "spec: {suspend: true}", "resting suspended"},
+		{"horizontalpodautoscalers.autoscaling", "status: {conditions: [{type: ScalingActive=F, reason: ScalingDisabled}]}", "resting scaled to zero"},
+	} {
+		if got := says(Of(widget(t, c[1]), schema.ParseGroupResource(c[0]))); got != c[2] {
+			t.Errorf("%s: %q, want %q", c[0], got, c[2])
+		}
+	}
+}
+
+func TestProgressBecomesLate(t *testing.T) {
+	r := Read(widget(t, "status: {conditions: [{type: Ready=F, reason: Creating, OLD}]}"), widgets)
+	if r.Health != finding.Progressing || !r.Then.Since.Equal(time.Date(2020, 1, 1, 0, 15, 0, 0, time.UTC)) || r.Silent {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestMessagesAreMasked(t *testing.T) {
+	v := Of(widget(t, "status: {phase: Failed, message: 'cannot reach postgres://shop:hunter2xyz@db/shop'}"), widgets)
+	if v.Health != finding.Down || strings.Contains(v.Why, "hunter2") {
+		t.Errorf("%+v", v)
+	}
+}
