@@ -15,6 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/client-go/discovery/cached/memory"
 	"k8s.io/client-go/dynamic"
@@ -29,10 +30,11 @@ var sampleFiles embed.FS
 type applier struct {
 	dynamic dynamic.Interface
 	mapper  *restmapper.DeferredDiscoveryRESTMapper
+	uids    map[string]types.UID // of what it has created, by kind and name
 }
 
 func newApplier(c kubernetes.Interface, d dynamic.Interface) *applier {
-	return &applier{dynamic: d, mapper: restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(c.Discovery()))}
+	return &applier{dynamic: d, uids: map[string]types.UID{}, mapper: restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(c.Discovery()))}
 }
 
 // sampleObjects reads the sample files in order.
@@ -72,6 +74,11 @@ func sampleObjects(realNode bool) ([]*unstructured.Unstructured, error) {
 // yet: the kind of a new CRD, the default service account of a new namespace.
 func (a *applier) create(ctx context.Context, obj *unstructured.Unstructured) error {
 	what := fmt.Sprintf("create %s %s/%s", obj.GetKind(), obj.GetNamespace(), obj.GetName())
+	owners := obj.GetOwnerReferences()
+	for i, o := range owners { // a file cannot know them
+		owners[i].UID = a.uids[o.Kind+"/"+o.Name]
+	}
+	obj.SetOwnerReferences(owners)
 	return keepTrying(ctx, what, func(ctx context.Context) error {
 		gvk := obj.GroupVersionKind()
 		mapping, err := a.mapper.RESTMapping(gvk.GroupKind(), gvk.Version)
@@ -83,9 +90,12 @@ func (a *applier) create(ctx context.Context, obj *unstructured.Unstructured) er
 		if ns := obj.GetNamespace(); ns != "" {
 			target = a.dynamic.Resource(mapping.Resource).Namespace(ns)
 		}
-		_, err = target.Create(ctx, obj, metav1.CreateOptions{})
+		made, err := target.Create(ctx, obj, metav1.CreateOptions{})
 		if apierrors.IsAlreadyExists(err) {
-			return nil
+			made, err = target.Get(ctx, obj.GetName(), metav1.GetOptions{})
+		}
+		if err == nil {
+			a.uids[obj.GetKind()+"/"+obj.GetName()] = made.GetUID()
 		}
 		return err
 	})

@@ -36,6 +36,26 @@ func (s *Sample) troubleNodes(ctx context.Context) error {
 	return nil
 }
 
+// goodConditions gives the nodes conditions that are True while all is well:
+// that of k3s to the control plane, and one of EKS to the workers.
+func (s *Sample) goodConditions(ctx context.Context) error {
+	for _, n := range s.Nodes {
+		c := corev1.NodeCondition{Type: "KernelReady", Reason: "KernelIsReady", Message: "Monitoring for the Kernel system is active"}
+		if n.ControlPlane() {
+			c = corev1.NodeCondition{Type: "EtcdIsVoter", Reason: "MemberNotLearner", Message: "Node is a voting member of the etcd cluster"}
+		}
+		c.Status, c.LastHeartbeatTime, c.LastTransitionTime = corev1.ConditionTrue, ago(0), ago(24*time.Hour)
+		patch, err := json.Marshal(map[string]any{"status": map[string]any{"conditions": []corev1.NodeCondition{c}}})
+		if err != nil {
+			return err
+		}
+		if _, err := s.client.CoreV1().Nodes().PatchStatus(ctx, n.Name, patch); err != nil {
+			return fmt.Errorf("node %s: %w", n.Name, err)
+		}
+	}
+	return nil
+}
+
 func (s *Sample) cordon(ctx context.Context, name string) error {
 	_, err := s.client.CoreV1().Nodes().Patch(ctx, name, types.StrategicMergePatchType,
 		[]byte(`{"spec":{"unschedulable":true}}`), metav1.PatchOptions{})
