@@ -72,6 +72,9 @@ func (u *Usages) Old() bool {
 	return !u.State.Since.IsZero() && time.Since(u.State.Since.Round(0)) > usageCurrent
 }
 
+// Current reports whether the last request was answered, and not long ago.
+func (u *Usages) Current() bool { return u.State.Phase == feed.Live && !u.Old() }
+
 // answers counts the answers of the metrics API, and the failures.
 var answers atomic.Uint64
 

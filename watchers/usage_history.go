@@ -80,8 +80,8 @@ func (s *series) reach(at int64, most int) {
 	}
 }
 
-// add adds a measurement. Unless the one before is too old, it also stands for the steps since that.
-func (s *series) add(at int64, p peak, most int) {
+// add adds a measurement. It also stands for the steps since the one before, unless that is too old or a request has failed.
+func (s *series) add(at int64, p peak, most int, gap bool) {
 	if len(s.peaks) == 0 {
 		s.first, s.step, s.last = at, firstStep, at
 	}
@@ -89,7 +89,7 @@ func (s *series) add(at int64, p peak, most int) {
 	s.reach(at, most)
 	end := (at - s.first) / s.step
 	from := end
-	if s.current(at) {
+	if !gap && s.current(at) {
 		from = min(end, (s.last-s.first)/s.step+1)
 	}
 	for i := from; i <= end; i++ {
@@ -118,7 +118,7 @@ func (hs *histories) of(key uint64, now time.Time) History {
 	s := *kept
 	s.peaks = slices.Clone(s.peaks)
 	if s.current(now.Unix()) {
-		s.add(now.Unix(), s.newest, 2*mostSteps)
+		s.add(now.Unix(), s.newest, 2*mostSteps, false)
 	} else {
 		s.reach(now.Unix(), 2*mostSteps)
 		s.peaks[len(s.peaks)-1] = unmeasured // however long the step, an old value does not reach the present
@@ -138,8 +138,8 @@ func (hs *histories) want(key uint64, known *Usages) {
 	defer hs.mu.Unlock()
 	s := hs.seriesOf(key)
 	s.rank = rankSum
-	if u, ok := known.of[key]; ok && len(s.peaks) == 0 && !known.Old() {
-		s.add(known.State.Since.Unix(), u.peak(), mostSteps)
+	if u, ok := known.of[key]; ok && len(s.peaks) == 0 && known.Current() {
+		s.add(known.State.Since.Unix(), u.peak(), mostSteps, false)
 	}
 }
 
@@ -158,7 +158,7 @@ func (hs *histories) seriesOf(key uint64) *series {
 }
 
 // record adds an answer about nodes or pods.
-func (hs *histories) record(of UsageOf, answer *Usages) {
+func (hs *histories) record(of UsageOf, answer *Usages, gap bool) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	at, small, total := answer.State.Since.Unix(), answer.Len() <= smallAnswer, usageKey("", "")
@@ -170,7 +170,7 @@ func (hs *histories) record(of UsageOf, answer *Usages) {
 		if s.rank = max(s.rank, u.rank); !small && s.rank < rankSum {
 			most = fewSteps
 		}
-		s.add(at, u.peak(), most)
+		s.add(at, u.peak(), most, gap)
 	}
 	hs.trim(at)
 }

@@ -27,12 +27,15 @@ const (
 // meter asks the metrics API. While nobody uses it, it keeps its last answer for the trends, and goes on slowly if that
 // is cheap; see [meter.due].
 type meter struct {
-	hub    *Hub
-	of     UsageOf
-	cur    atomic.Pointer[Usages]
-	wake   chan struct{}
-	stop   context.CancelFunc
-	owners owners // used only by run
+	hub  *Hub
+	of   UsageOf
+	cur  atomic.Pointer[Usages]
+	wake chan struct{}
+	stop context.CancelFunc
+
+	// Used only by run.
+	owners owners
+	missed bool // the last request brought nothing
 
 	// Guarded by the hub's lock.
 	users int
@@ -94,7 +97,7 @@ func (m *meter) leave() {
 	for _, o := range h.meters {
 		switch {
 		case o.users > 0 || o.of.Nodes:
-		case o != m && o.large() && m.large():
+		case o != m && o.large() && m.large() && !m.of.Nodes:
 			o.end()
 		default:
 			if resting++; o != m && (oldest == nil || o.left.Before(oldest.left)) {
@@ -153,6 +156,8 @@ func (m *meter) ask(ctx context.Context) {
 	before := m.cur.Load()
 	next := &Usages{Gen: answers.Add(1), State: feed.State{Phase: feed.Live, Since: time.Now()}, of: make(map[uint64]Usage, len(before.of))}
 	err := m.read(ctx, next)
+	gap := m.missed || before.Old()
+	m.missed = err != nil
 	if _, lost := errors.AsType[*url.Error](err); lost && !errors.Is(err, context.DeadlineExceeded) {
 		return // the API server is away, and the list that shows the usage says so
 	}
@@ -169,12 +174,11 @@ func (m *meter) ask(ctx context.Context) {
 		m.cur.Store(next)
 		return
 	}
-	gap := before.Old()
 	for k, u := range next.of {
 		next.of[k] = u.follow(before.of[k], gap)
 	}
 	if m.of.Pod == "" {
-		m.hub.past.record(m.of, next)
+		m.hub.past.record(m.of, next, gap)
 	}
 	m.cur.Store(next)
 }

@@ -60,7 +60,7 @@ func TestMembers(t *testing.T) {
 	checkFrame(t, s, 24)
 	// Quantiles need two readings of the metrics.
 	s = wide.WaitUntil("latencies, certificates and the advice on the version", func(s string) bool {
-		return regexp.MustCompile(`fsync p99 +[_.=#-].* [0-9.]+m?s max`).MatchString(s) && regexp.MustCompile(`certificates +client ends in .*peer ends in`).MatchString(s) &&
+		return regexp.MustCompile(`fsync p99 +[0-9.]+m?s .*\n.*[0-9]m?s\|`).MatchString(s) && regexp.MustCompile(`certificates +client ends in .*peer ends in`).MatchString(s) &&
 			strings.Contains(s, "-- versions --") && strings.Contains(s, "GHSA-6vch-q96h-7gc3")
 	})
 	checkFrame(t, s, 60)

@@ -126,6 +126,17 @@ func fill(a draw.Area, th *theme.Theme, x, y, w int, p float64, style theme.Styl
 		a.Glyph(x+w-1, y, theme.Border, ']')
 		x, w = x+1, w-2
 	}
+	for i, r := range []rune(Filled(th, p, w)) {
+		if r == g.BarEmpty {
+			style = theme.BarEmpty
+		}
+		a.Glyph(x+i, y, style, r)
+	}
+}
+
+// Filled returns a bar that fills the fraction p of w cells as text, for the cell of a table.
+func Filled(th *theme.Theme, p float64, w int) string {
+	g := th.Glyphs()
 	steps := len(g.Bar)
 	n := int(math.Round(min(p, 1) * float64(w*steps)))
 	switch {
@@ -134,16 +145,13 @@ func fill(a draw.Area, th *theme.Theme, x, y, w int, p float64, style theme.Styl
 	case n == w*steps && p < 1:
 		n--
 	}
-	for i := range w {
-		switch k := n - i*steps; {
-		case k >= steps:
-			a.Glyph(x+i, y, style, g.Bar[steps-1])
-		case k > 0:
-			a.Glyph(x+i, y, style, g.Bar[k-1])
-		default:
-			a.Glyph(x+i, y, theme.BarEmpty, g.BarEmpty)
+	out := make([]rune, w)
+	for i := range out {
+		if out[i] = g.BarEmpty; n > i*steps {
+			out[i] = g.Bar[min(n-i*steps, steps)-1]
 		}
 	}
+	return string(out)
 }
 
 // Part is a part of a stacked bar; see [StackBar].

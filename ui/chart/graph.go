@@ -53,6 +53,22 @@ func Align(graphs []Graph) {
 	}
 }
 
+// Grid draws graphs of equal size into all of a, row by row. Where they are high enough, a blank line is between the rows.
+func Grid(a draw.Area, th *theme.Theme, graphs []Graph, columns int) {
+	const gap, airy = 3, 8
+	if len(graphs) == 0 {
+		return
+	}
+	rows, blank := (len(graphs)+columns-1)/columns, 0
+	if a.H()/rows >= airy {
+		blank = 1
+	}
+	w, h := (a.W()+gap)/columns, (a.H()+blank)/rows
+	for i, g := range graphs {
+		g.Draw(a.Sub(draw.Rect{X: i % columns * w, Y: i / columns * h, W: w - gap, H: h - blank}), th)
+	}
+}
+
 // Draw draws the graph into all of a. Five lines are enough for everything. With fewer than four, the times are left out,
 // and in fewer than about 40 columns the names of the marks. It takes time in proportion to the cells and the values.
 func (g Graph) Draw(a draw.Area, th *theme.Theme) {

@@ -238,7 +238,7 @@ func NodeKind() Kind {
 	pods.Text, pods.Compare = nil, func(a, b feed.Row) int { return cmp.Compare(a.(N).Pods, b.(N).Pods) }
 	return Kind{
 		Resource: kinds.ResourceOf(kinds.Nodes()), Short: []string{"no", "node"}, Keys: []views.Key{exec.NodeShellKey(), views.CopyNameKey("Y")},
-		Uses: &Uses{after: "conditions", against: [2]string{"", "/A"}, Of: func(string) watchers.UsageOf { return watchers.UsageOf{Nodes: true} },
+		Uses: &Uses{after: "conditions", against: [2]string{"", "/A"}, bars: true, Of: func(string) watchers.UsageOf { return watchers.UsageOf{Nodes: true} },
 			row: func(r feed.Row) (string, string, allowance) {
 				var may allowance
 				if n, ok := r.(N); ok {

@@ -136,7 +136,7 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 	sum := &Uses{after: "state", Of: podUsage, row: func(r feed.Row) (string, string, allowance) {
 		return r.GetNamespace(), of.Kind + "/" + r.GetName(), allowance{}
 	}}
-	if gvr == kinds.ReplicaSets() { // the names of their pods tell only the deployment
+	if gvr == kinds.ReplicaSets() { // most of them have no pods; the preview shows what one uses
 		sum = nil
 	}
 	return Kind{

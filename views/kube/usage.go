@@ -27,18 +27,20 @@ type Uses struct {
 	row func(r feed.Row) (namespace, name string, may allowance)
 	// against names what is requested and what may be used, in the titles of the columns: "/R" and "/L". Empty: there is no such amount.
 	against [2]string
+	bars    bool // the percentages of what may be used have bars
 }
 
 // allowance is how much something requests, and how much it may use at most.
 type allowance struct{ request, limit kinds.Amount }
 
-// Meter is the usage that a list shows. It is read only while the list is on screen.
+// Meter is the usage that a list shows. It follows the metrics API while the list is on screen.
 type Meter struct {
 	Uses
 	Now    *watchers.Usages // never nil
 	latest func() *watchers.Usages
 	done   func()
 	opened time.Time
+	bar    int // the width of the bars; 0 until the list is drawn
 }
 
 // NewMeter returns a meter that reads nothing until it is opened.
@@ -65,7 +67,7 @@ func (m *Meter) Sync() (changed, columns bool) {
 		return false, false
 	}
 	now, hidden := m.latest(), m.hidden()
-	if now.Gen == 0 || now == m.Now { // what was seen before stays until there is something new
+	if now == m.Now || now.Gen == 0 && !m.Now.Old() { // what was seen a moment ago stays until there is something new
 		return false, false
 	}
 	m.Now = now
@@ -92,6 +94,10 @@ func (m *Meter) note(st feed.State) feed.State {
 		return st
 	}
 	switch m.Now.State.Phase {
+	case feed.Live:
+		if m.Now.Old() {
+			st.Why = "usage from " + m.Now.State.Since.Local().Format("15:04:05")
+		}
 	case feed.Unsupported:
 		st.Why = "no metrics API"
 	case feed.Denied:
@@ -123,10 +129,6 @@ var resources = []struct {
 func (m *Meter) columns(th *theme.Theme) []list.Column {
 	latest := func() *watchers.Usages { return m.Now }
 	percent := func(b []byte, n int64) []byte { return append(strconv.AppendInt(b, n, 10), '%') }
-	part := 5 // priority of the percentages: where nothing is requested, as of nodes, they say the most
-	if m.against[0] == "" {
-		part = 3
-	}
 	var out []list.Column
 	for _, r := range resources {
 		share := func(of func(allowance) kinds.Amount) reading {
@@ -138,12 +140,20 @@ func (m *Meter) columns(th *theme.Theme) []list.Column {
 		ofRequest := share(func(may allowance) kinds.Amount { return may.request })
 		ofLimit := share(func(may allowance) kinds.Amount { return may.limit })
 		amount := func(u watchers.Usage, _ allowance) (int64, bool) { return r.used(u), true }
-		out = append(out, m.column(r.title, r.key+"Used"+r.unit, latest, shown{amount, r.show, ofLimit, nearLimit}).WithWidth(5).WithPriority(3))
+		used := m.column(r.title, r.key+"Used"+r.unit, latest, shown{amount, r.show, ofLimit, nearLimit}).WithWidth(5).WithPriority(3)
+		if m.bars {
+			used.Priority = 4 // the bars say more
+		}
+		out = append(out, used)
 		if name := m.against[0]; name != "" {
 			out = append(out, m.column("%"+r.title+name, r.key+"OfRequestPercent", latest, shown{ofRequest, percent, ofRequest, overRequest}).WithWidth(6).WithPriority(6))
 		}
 		if name := m.against[1]; name != "" {
-			out = append(out, m.column("%"+r.title+name, r.key+"OfLimitPercent", latest, shown{ofLimit, percent, ofLimit, nearLimit}).WithWidth(6).WithPriority(part))
+			c := m.column("%"+r.title+name, r.key+"OfLimitPercent", latest, shown{ofLimit, percent, ofLimit, nearLimit}).WithWidth(6).WithPriority(5)
+			if m.bars {
+				c = m.withBar(c, th)
+			}
+			out = append(out, c)
 		}
 	}
 	trend := list.Column{Title: "CPU TREND", Key: "cpuTrend", Width: watchers.TrendLength + 1, Priority: 8, Unsearched: true, Hidden: m.hidden,

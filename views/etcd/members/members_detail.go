@@ -19,14 +19,15 @@ import (
 // noMetrics is shown instead of a number if there are no metrics. An unknown number is never shown as 0.
 const noMetrics = "no metrics"
 
-// drawDetail draws the details of a member, its last two minutes, and what would happen without it. It returns how many lines it used.
-func (p *members) drawDetail(a draw.Area, m *etcd.MemberRow, now time.Time) int {
-	return p.drawFacts(a, safe.Sprintf("%s %s", m.GetName(), string(m.Role)), p.memberFacts(m, a.W(), a.H(), now))
+// drawDetail draws the details of a member, and what would happen without it. graphs means that its last two minutes are
+// drawn elsewhere. It returns how many lines it used.
+func (p *members) drawDetail(a draw.Area, m *etcd.MemberRow, graphs bool, now time.Time) int {
+	return p.drawFacts(a, safe.Sprintf("%s %s", m.GetName(), string(m.Role)), p.memberFacts(m, a.W(), a.H(), graphs, now))
 }
 
 // memberFacts returns the lines about a member, for an area of w by h cells. Those that are always present come first, so that they do
 // not move.
-func (p *members) memberFacts(m *etcd.MemberRow, w, h int, now time.Time) *detail.Facts {
+func (p *members) memberFacts(m *etcd.MemberRow, w, h int, graphs bool, now time.Time) *detail.Facts {
 	f := &detail.Facts{Width: w, Label: 13}
 	seen := !m.LastSeen.IsZero()
 	if errs := memberErrors(m); len(errs) == 0 {
@@ -39,7 +40,7 @@ func (p *members) memberFacts(m *etcd.MemberRow, w, h int, now time.Time) *detai
 		if p.etcd.Quorum.CanLose == 0 && m.Reachable && !m.IsLearner {
 			style = theme.Warn
 		}
-		if h < 16 && !p.zoomed { // only one line, to leave space for the sparklines
+		if h < 16 && !p.zoomed && !graphs { // only one line, to leave space for the sparklines
 			f.Spans("quorum", detail.Span(style, "%s", text))
 		} else {
 			f.Text("quorum", style, text)
@@ -48,7 +49,7 @@ func (p *members) memberFacts(m *etcd.MemberRow, w, h int, now time.Time) *detai
 	if seen {
 		databaseFacts(f, m)
 	}
-	p.sparkFacts(f, m)
+	p.measureFacts(f, m, graphs, now)
 	f.Spans("proposals", countSpans(m, counters[:3])...)
 	f.Spans("leadership", countSpans(m, counters[3:])...)
 	f.Spans("certificates", certSpans(m, now)...)
@@ -187,89 +188,6 @@ func percentText(p float64) string {
 		return "99%"
 	}
 	return fmt.Sprintf("%.0f%%", 100*p)
-}
-
-// spark is a sparkline of one measure.
-type spark struct {
-	name string
-	get  func(*etcd.Sample) float64 // NaN if unknown
-	text func(float64) string
-	warn float64 // values from here on are a warning; 0 means none are
-	lack string  // shown if the newest value is unknown
-	more draw.Span
-}
-
-// sparkFacts adds a sparkline of the last two minutes for each measure.
-func (p *members) sparkFacts(f *detail.Facts, m *etcd.MemberRow) {
-	duration := func(get func(*etcd.Sample) time.Duration) func(*etcd.Sample) float64 {
-		return func(s *etcd.Sample) float64 {
-			if v := get(s); v > 0 {
-				return float64(v)
-			}
-			return math.NaN()
-		}
-	}
-	ms := func(v float64) string { return figure.RTT(time.Duration(v)) }
-	sparks := []spark{
-		{name: "lag", get: func(s *etcd.Sample) float64 { return float64(s.Lag) }, text: func(v float64) string { return fmt.Sprintf("%.0f", v) },
-			warn: lagWarning, lack: "not known", more: trend(m)},
-		{name: "read", get: duration(func(s *etcd.Sample) time.Duration { return s.RTT }), text: ms, lack: "failed",
-			more: detail.Span(theme.Default, "serializable %s", readText(m.Serializable))},
-	}
-	for i := range quantiles {
-		q := &quantiles[i]
-		sparks = append(sparks, spark{name: q.name, get: duration(q.then), text: ms, warn: float64(q.warn), lack: q.lack(m)})
-	}
-	sparks = append(sparks, spark{name: "db size", get: func(s *etcd.Sample) float64 { return float64(s.DBSize) }, lack: "not known",
-		text: func(v float64) string { return figure.Bytes(int64(v)) }})
-	for i := range sparks {
-		f.Spans(sparks[i].name, p.sparkSpans(f, m, &sparks[i])...)
-	}
-}
-
-// sparkSpans returns a sparkline, the newest value, and the highest one that is visible. It only reads the visible part of the history.
-func (p *members) sparkSpans(f *detail.Facts, m *etcd.MemberRow, s *spark) []draw.Span {
-	const numbers = 36 // width of the numbers after the sparkline
-	w := min(f.Room()-numbers, etcd.HistoryLen)
-	if w < 8 {
-		w = 0
-	}
-	h := m.History[max(0, len(m.History)-max(w, 1)):]
-	values := make([]float64, len(h))
-	last, high := math.NaN(), math.NaN()
-	for i := range h {
-		last = math.NaN()
-		if h[i].OK {
-			last = s.get(&h[i])
-		}
-		if values[i] = last; last > high || math.IsNaN(high) {
-			high = last
-		}
-	}
-	known := !math.IsNaN(high)
-	out := detail.Clauses{Between: " "}
-	if w > 0 && known {
-		line := chart.Spark(p.Env.Theme, values, w)
-		// The newest value is on the right, so that the numbers are aligned.
-		out.Spans = []draw.Span{{Text: safe.Concat(safe.String(strings.Repeat(" ", max(0, w-line.Width()))), line), Style: theme.BarFill}}
-	}
-	switch {
-	case math.IsNaN(last) && !m.Reachable:
-		out.Say(theme.Dim, "-")
-	case math.IsNaN(last):
-		out.Say(theme.Dim, "%s", s.lack)
-	case s.warn > 0 && last >= s.warn:
-		out.Say(theme.Warn, "%s", s.text(last))
-	default:
-		out.Say(theme.Default, "%s", s.text(last))
-	}
-	if known {
-		out.Say(theme.Dim, "max %s", s.text(high))
-	}
-	if m.Reachable && !s.more.Text.IsEmpty() {
-		out.Say(s.more.Style, "%s", s.more.Text)
-	}
-	return out.Spans
 }
 
 // trend says whether a lag is growing or shrinking. It is empty if the lag does not change.

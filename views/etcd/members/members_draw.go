@@ -161,25 +161,27 @@ func (p *members) drawFindings(a draw.Area, now time.Time) int {
 	return y
 }
 
-// drawPart draws the selected member, the timeline, or both if there is space.
+// drawPart draws the selected member with its graphs, the timeline, or both if there is space.
 func (p *members) drawPart(a draw.Area, m *etcd.MemberRow, now time.Time) {
-	switch {
-	case p.timeline || m == nil:
+	if p.timeline || m == nil {
 		p.drawTimeline(a, now, p.scroll)
 		return
-	case a.W() >= twoColumns:
+	}
+	graphs := p.drawGraphs(a, m, now)
+	a = a.Sub(draw.Rect{W: a.W(), H: a.H() - graphs})
+	if a.W() >= twoColumns {
 		w := min(a.W()*11/20, 112)
-		p.drawDetail(a.Sub(draw.Rect{W: w - 2, H: a.H()}), m, now)
+		p.drawDetail(a.Sub(draw.Rect{W: w - 2, H: a.H()}), m, graphs > 0, now)
 		right := a.Sub(draw.Rect{X: w, W: a.W() - w, H: a.H()})
 		advice := 0
 		if n := len(p.advice.Advice); n > 0 && a.H() >= 16 {
-			advice = min(n+2, a.H()/3)
+			advice = min(n+2, a.H()/2)
 		}
 		p.drawAdvice(right.Sub(draw.Rect{W: right.W(), H: advice}))
 		p.drawTimeline(right.Sub(draw.Rect{Y: advice, W: right.W(), H: a.H() - advice}), now, 0)
 		return
 	}
-	h := p.drawDetail(a, m, now)
+	h := p.drawDetail(a, m, graphs > 0, now)
 	if rest := a.H() - h - 1; rest >= 4 {
 		p.drawTimeline(a.Sub(draw.Rect{Y: h + 1, W: a.W(), H: rest}), now, 0)
 	}

@@ -2,6 +2,7 @@ package members
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 	"time"
@@ -159,6 +160,21 @@ func TestMembersTimeline(t *testing.T) {
 	}
 	if msg, ok := press(p, "members.findings")().(pane.OpenMsg); !ok || msg.Ref.View != "findings" {
 		t.Errorf("the key to the findings opens %+v", msg)
+	}
+}
+
+// Where there is room, each measure has a graph. It is empty for the time in which the member did not answer.
+func TestMemberGraphs(t *testing.T) {
+	s := membersFixture()
+	testviews.MustSay(t, testviews.Frame(membersPane(t, false, s), 118, 36), "etcd-1 over time", "lag", "read", "fsync p99", "2m ago", "commit p99", "db size")
+	graphs := memberGraphs(s.Members[2], testviews.Now)
+	if len(graphs) != 3 {
+		t.Fatalf("%d graphs of a member without metrics", len(graphs))
+	}
+	for i, v := range graphs[2].Values {
+		if math.IsNaN(v) != (i >= 59) {
+			t.Errorf("the size of its database was %v %d s ago", v, len(graphs[2].Values)-1-i)
+		}
 	}
 }
 

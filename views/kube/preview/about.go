@@ -43,6 +43,8 @@ type about struct {
 	events []*kinds.EventRow
 	silent string // why there are no events
 	log    logOf
+
+	requested kinds.Amount // by the pods of a node, if all are known
 	explanation
 }
 

@@ -170,6 +170,7 @@ func aboutNode(s *subject) {
 				asked.Pods++
 			}
 		}
+		s.requested = asked
 		s.gauge("CPU", float64(asked.MilliCPU), float64(n.Allocatable.MilliCPU), figure.CPU(asked.MilliCPU)+" of "+figure.CPU(n.Allocatable.MilliCPU)+" requested")
 		s.gauge("Memory", float64(asked.Memory), float64(n.Allocatable.Memory), figure.Bytes(asked.Memory)+" of "+figure.Bytes(n.Allocatable.Memory)+" requested")
 		s.gauge("Pod slots", float64(asked.Pods), float64(n.Allocatable.Pods), fmt.Sprintf("%d of %d taken", asked.Pods, n.Allocatable.Pods))

@@ -1,5 +1,5 @@
 // Package preview shows the selected object beside a list: its status and the reason for it, what was changed before, its
-// events and the end of its log. Lists open it by name.
+// usage, its events and the end of its log. Lists open it by name.
 package preview
 
 import (
@@ -17,6 +17,7 @@ import (
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
+	"fathom/ui/chart"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/ui/text"
@@ -50,7 +51,8 @@ type preview struct {
 	cause   string // the text of the log line that says why it crashed, if one does
 	causeAt uint64 // the number of that line in log
 
-	laid laid
+	usage usage
+	laid  laid
 }
 
 // laid is the layout of everything but the log. It is computed at most once a second, because of the ages in it.
@@ -60,12 +62,15 @@ type laid struct {
 	above, below []previewLine
 	log          int // lines for the log
 
-	x     int // where the log begins if it is at the right of everything else; 0: it is not
+	x     int // where the log and the graphs begin if they are at the right of everything else; 0: they are not
 	right []previewLine
 }
 
 // besideLog is from what width on the log is at the right of everything else.
 const besideLog = 140
+
+// graphH is the height of a graph that shares its room with other things, and eventsH what it leaves to the events.
+const graphH, eventsH = 7, 4
 
 // logTail is how many lines of a log are read, and kept.
 const logTail = 60
@@ -80,12 +85,13 @@ func newPreview(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 // Open implements Pane.
-func (p *preview) Open() {}
+func (p *preview) Open() { p.usage.open(p.env.Hub, p.opened.Object) }
 
 // Close implements Pane.
 func (p *preview) Close() {
 	p.reads.Stop()
 	p.further.Stop()
+	p.usage.close()
 }
 
 // Start implements Starter.
@@ -180,8 +186,14 @@ func (p *preview) Update(msg any) tea.Cmd {
 	return nil
 }
 
-// Sync implements Pane: everything new comes through Update.
-func (p *preview) Sync() bool { return false }
+// Sync implements Pane: everything new but the usage comes through Update.
+func (p *preview) Sync() bool {
+	measured := p.usage.sync()
+	if measured {
+		p.laid = laid{}
+	}
+	return measured
+}
 
 // Title implements Pane.
 func (p *preview) Title() pane.Title {
@@ -252,7 +264,7 @@ func (p *preview) Draw(a draw.Area, focused bool) {
 }
 
 // lay lays out everything but the log. The status comes first. After a crash, the end of the log is next, because it shows the
-// reason; otherwise the log is last.
+// reason; otherwise the log is last. Graphs get the room that these leave.
 func (p *preview) lay(w, h int) laid {
 	t := sheet{w: max(w, 1), now: p.env.Now(), airy: h > 20 || w >= besideLog && h > 12}
 	p.trouble(&t)
@@ -265,8 +277,9 @@ func (p *preview) lay(w, h int) laid {
 		return laid{above: t.lines}
 	}
 	title, rows := p.logTitle(t.now), 0
-	if title != "" && w >= besideLog {
-		return p.layInTwo(t, title, w, h)
+	graphs := p.graphs()
+	if (title != "" || graphs != nil) && w >= besideLog {
+		return p.layInTwo(t, title, graphs, w, h)
 	}
 	p.about.head(&t)
 	for i := p.log.First(); i < p.log.End(); i++ {
@@ -281,6 +294,7 @@ func (p *preview) lay(w, h int) laid {
 		if rest > 12 { // the rest has its part
 			below.lines = append(below.lines, previewLine{})
 			below.list(p.about.facts[p.about.first:], 0)
+			below.draw(graphs, rest-min(log, rest/2)-len(below.lines)-eventsH, graphH)
 			below.gap()
 			log = min(log, max(rest/2, rest-len(below.lines)-6))
 			p.about.listEvents(&below, p.opened.Object, rest-log-len(below.lines))
@@ -290,6 +304,11 @@ func (p *preview) lay(w, h int) laid {
 	}
 	t.gap()
 	t.list(p.about.facts, h-len(t.lines))
+	others := eventsH
+	if title != "" {
+		others += 1 + min(rows, h/5)
+	}
+	t.draw(graphs, h-len(t.lines)-others, graphH)
 	t.gap()
 	rest, log := h-len(t.lines), 0
 	if title != "" {
@@ -302,8 +321,9 @@ func (p *preview) lay(w, h int) laid {
 	return laid{above: t.lines, log: p.wholeLines(max(0, h-len(t.lines)), t.w)}
 }
 
-// layInTwo lays out a wide preview: the log at the right, everything else at the left.
-func (p *preview) layInTwo(t sheet, title string, w, h int) laid {
+// layInTwo lays out a wide preview: the graphs and the log at the right, everything else at the left. The log of a crash
+// has the right to itself.
+func (p *preview) layInTwo(t sheet, title string, graphs []chart.Graph, w, h int) laid {
 	const gap = 3
 	x := w * 2 / 5
 	t.w = x - gap
@@ -313,6 +333,16 @@ func (p *preview) layInTwo(t sheet, title string, w, h int) laid {
 	t.gap()
 	p.about.listEvents(&t, p.opened.Object, h-len(t.lines)-1)
 	right := sheet{w: w - x, now: t.now}
+	switch {
+	case title == "":
+		right.draw(graphs, h, h)
+		return laid{above: t.lines[:min(len(t.lines), h)], x: x, right: right.lines}
+	case p.about.log.crashed.IsZero():
+		right.draw(graphs, h/2, graphH+2)
+		right.airy = t.airy
+	default:
+		t.draw(graphs, h-len(t.lines), graphH)
+	}
 	p.headLog(&right, title)
 	p.pin(&right, h-len(right.lines))
 	return laid{above: t.lines[:min(len(t.lines), h)], x: x, right: right.lines, log: p.wholeLines(max(0, h-len(right.lines)), right.w)}

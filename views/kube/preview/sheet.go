@@ -1,6 +1,7 @@
 package preview
 
 import (
+	"slices"
 	"time"
 
 	"fathom/internal/safe"
@@ -27,6 +28,13 @@ type previewLine struct {
 	over      safe.Text
 	overStyle theme.Style
 	gauge     *chart.Gauge
+	graphs    *graphs // they begin in this line
+}
+
+// graphs take several lines of a sheet.
+type graphs struct {
+	all           []chart.Graph
+	w, h, columns int
 }
 
 func (l *previewLine) draw(a draw.Area, th *theme.Theme, y int) {
@@ -35,6 +43,9 @@ func (l *previewLine) draw(a draw.Area, th *theme.Theme, y int) {
 	a.Text(l.x, y, l.overStyle, l.over)
 	if l.gauge != nil {
 		chart.Bar(a, th, l.x, y, min(a.W()-l.x, mostGauge), *l.gauge)
+	}
+	if g := l.graphs; g != nil {
+		chart.Grid(a.Sub(draw.Rect{Y: y, W: g.w, H: g.h}), th, g.all, g.columns)
 	}
 }
 
@@ -73,6 +84,27 @@ func (t *sheet) say(x int, leadStyle theme.Style, lead string, style theme.Style
 		}
 		t.lines = append(t.lines, l)
 	}
+}
+
+// draw adds graphs in at most room lines, each at most most lines high: side by side in a sheet that is wide or low,
+// otherwise below each other. Without room for them, it adds nothing.
+func (t *sheet) draw(all []chart.Graph, room, most int) {
+	const leastH, leastW, goodW = 5, 26, 45
+	if t.airy {
+		room -= 2 // for the gaps
+	}
+	n := len(all)
+	g := &graphs{all: all, w: t.w, h: min(room, n*most), columns: 1}
+	if t.w >= n*goodW || room < n*leastH {
+		g.h, g.columns = min(room, most), n
+	}
+	if n == 0 || room < leastH || t.w < g.columns*leastW {
+		return
+	}
+	t.gap()
+	t.lines = append(t.lines, previewLine{graphs: g})
+	t.lines = append(t.lines, slices.Repeat([]previewLine{{x: 1}}, g.h-1)...) // not empty, which would count as a gap
+	t.gap()
 }
 
 // list lists facts with their names on the left. The space for further lines is shared equally between them.

@@ -1,0 +1,83 @@
+package chart
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"fathom/internal/safe"
+	"fathom/ui/draw"
+)
+
+func whole(v float64) string { return fmt.Sprintf("%.0f", v) }
+
+// A graph has its scale, its marks and its times. A gap is empty, and 0 is not.
+func TestGraph(t *testing.T) {
+	g := Graph{Title: []draw.Span{{Text: safe.Lit("CPU 20")}}, Values: []float64{0, 10, math.NaN(), 15, 20}, Step: 20 * time.Second,
+		Marks: []Mark{{"limit", 40}, {"request", 20}, {"none", 0}}, Format: whole}
+	for name, want := range map[string]string{"unicode": `CPU 20
+   40│╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌ limit
+     │
+   20│╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌▄▄▄▄████ request
+    0│    ▁▁▁▁████    ████████
+      2m ago               now`, "ascii": `CPU 20
+   40|------------------------ limit
+     |
+   20|----------------====#### request
+    0|    ____####    ########
+      2m ago               now`} {
+		lines := strings.Split(frame(themes[name], 38, 6, func(a draw.Area) { g.Draw(a, themes[name]) }), "\n")
+		for i := range lines {
+			lines[i] = strings.TrimRight(lines[i], " ")
+		}
+		if got := strings.Join(lines, "\n"); got != want {
+			t.Errorf("got\n%s\nwant\n%s", got, want)
+		}
+	}
+}
+
+// Where values share a column, a spike stays visible, and so does a long gap.
+func TestGraphOfManyValues(t *testing.T) {
+	g := Graph{Values: make([]float64, 240), Step: 15 * time.Second}
+	g.Values[7] = 9
+	for i := 120; i < 180; i++ {
+		g.Values[i] = math.NaN()
+	}
+	if got := fmt.Sprint(g.columns(8)); !strings.HasPrefix(got, "[9 0 0 0 ") || !strings.HasSuffix(got, " NaN 0 0]") {
+		t.Errorf("the columns are %s", got)
+	}
+	for d, want := range map[time.Duration]string{g.span(): "1h", 10 * time.Minute: "10m", 90 * time.Second: "1m30s", 2 * day: "48h"} {
+		if got := spanText(d); got != want {
+			t.Errorf("%v is written as %s", d, got)
+		}
+	}
+}
+
+// A usage above its limit is drawn above the line, and equal marks share one.
+func TestGraphAboveItsMarks(t *testing.T) {
+	g := Graph{Values: []float64{100}, Step: time.Second, Marks: []Mark{{"limit", 90}, {"request", 90}}, Format: whole}
+	lines := strings.Split(frame(themes["ascii"], 60, 5, func(a draw.Area) { g.Draw(a, themes["ascii"]) }), "\n")
+	if !strings.HasPrefix(lines[0], "  100|  ") || !strings.HasPrefix(lines[1], "   90|--") || !strings.Contains(lines[1], "# limit=request") {
+		t.Errorf("\n%s", strings.Join(lines, "\n"))
+	}
+}
+
+// Whatever its size and its values, a graph stays within its area, and an ASCII theme draws nothing unknown.
+func TestGraphOfAnySize(t *testing.T) {
+	th := themes["ascii"]
+	for _, values := range [][]float64{nil, {0}, {math.NaN()}, {-1, math.Inf(1), 1e12, 3}} {
+		g := Graph{Values: values, Step: time.Duration(len(values)) * time.Minute, Marks: []Mark{{"a", 1}, {"b", 2}, {"c", math.NaN()}}, Format: whole}
+		for w := range 50 {
+			for h := range 7 {
+				out := frame(th, 52, 8, func(a draw.Area) { Grid(a.Sub(draw.Rect{W: w, H: h}), th, []Graph{g, g, g}, 2) })
+				for y, line := range strings.Split(out, "\n") {
+					if n := len(strings.TrimRight(line, " ")); n > w || n > 0 && y >= h || strings.Contains(line, "?") {
+						t.Fatalf("%v in %dx%d:\n%s", values, w, h, out)
+					}
+				}
+			}
+		}
+	}
+}

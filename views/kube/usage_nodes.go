@@ -1,0 +1,86 @@
+package kube
+
+import (
+	"fmt"
+	"time"
+
+	"fathom/internal/safe"
+	"fathom/theme"
+	"fathom/ui/chart"
+	"fathom/ui/draw"
+	"fathom/views/list"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// mostBar is the width of a bar in the rows of a wide pane.
+const mostBar = 16
+
+// barWidth returns the width of a bar in the rows of a pane that is w cells wide.
+func barWidth(w int) int {
+	switch {
+	case w < 100:
+		return mostBar / 4
+	case w < 160:
+		return mostBar / 2
+	}
+	return mostBar
+}
+
+// withBar puts a bar before the percentages of a column, on screen only.
+func (m *Meter) withBar(c list.Column, th *theme.Theme) list.Column {
+	number, value := c.Cell, c.Value
+	c.Printed = func(r feed.Row) string {
+		text, _ := number(r, time.Time{})
+		return text
+	}
+	c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
+		text, style := number(r, now)
+		percent, ok := value(r).(int64)
+		if !ok || m.bar == 0 {
+			return text, style
+		}
+		if style == theme.Default {
+			style = theme.BarFill
+		}
+		return fmt.Sprintf("%s%5s", chart.Filled(th, float64(percent)/100, m.bar), text), style
+	}
+	return c.WithWidth(mostBar + 5).WithPriority(2)
+}
+
+// Draw implements Pane. The room below a few nodes has the graphs of their sum.
+func (p *metered) Draw(a draw.Area, focused bool) {
+	m := p.uses
+	if m == nil || !m.bars {
+		p.Pane.Draw(a, focused)
+		return
+	}
+	if w := barWidth(a.W()); w != m.bar {
+		m.bar = w
+		p.Arrange()
+	}
+	p.Pane.Draw(a, focused)
+
+	const leastH, mostH = 8, 20
+	y := p.Shown.Len() + 2
+	h := min(a.H()-y-list.WholeLines(a.H())-1, mostH)
+	total, ok := m.Now.Of("", "")
+	if h < leastH || !ok || m.hidden() || !m.Now.Current() {
+		return
+	}
+	var allocatable kinds.Amount
+	rest := total.Memory
+	for _, r := range p.Shown.All() { // fewer than the pane has lines
+		ns, name, may := m.row(r)
+		if u, ok := m.Now.Of(ns, name); ok {
+			allocatable, rest = allocatable.Add(may.limit), rest-u.Memory
+		}
+	}
+	if rest != 0 { // the rows are only some of the nodes
+		return
+	}
+	a = a.Sub(draw.Rect{X: 2, Y: y, W: a.W() - 4, H: h})
+	list.Rule(a, p.Env.Theme, 0, safe.Lit("all nodes"), safe.Text{})
+	graphs := UsageGraphs(p.Env.Hub.UsageHistory("", ""), &total, Bound{Name: "allocatable", Amount: allocatable, Hard: true})
+	chart.Grid(a.Sub(draw.Rect{Y: 1, W: a.W(), H: h - 1}), p.Env.Theme, graphs, len(graphs))
+}
