@@ -28,9 +28,7 @@ type press struct {
 	see  []string
 }
 
-// question is what fathom asks before a change, and confirm the answer.
-const question = "Type y to continue"
-
+// confirm answers the question before a change.
 var confirm = press{keys: "y enter"}
 
 var tasks = []task{
@@ -43,19 +41,19 @@ var tasks = []task{
 	{"Open a shell in a container", []press{{"/front enter", []string{"▸ shop"}}, {"s", []string{"root@frontend-"}}}, "/front enter s"},
 	{"Forward a port", []press{{"/front enter", []string{"▸ shop"}}, {"F", []string{"Ports 8080:8080"}}, {keys: "enter"}}, "/front enter F enter enter enter enter"},
 	{"Change the tag of an image", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/front enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"i", []string{"─ Set image", "exporter:1.4.1"}},
-		{"backspace 2 enter", []string{question}}, confirm}, ":dp enter /front enter i tab backspace 2 enter enter"},
+		{"backspace 2 enter", []string{testcluster.AsksYes}}, confirm}, ":dp enter /front enter i tab backspace 2 enter enter"},
 	{"Scale a deployment", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/front enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"s", []string{"─ Scale", "Replicas"}},
-		{"9 enter", []string{question}}, confirm}, ":dp enter /front enter s backspace 9 enter enter"},
-	{"Restart a deployment", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/front enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"r", []string{"─ Restart", question}}, confirm},
+		{"9 enter", []string{testcluster.AsksYes}}, confirm}, ":dp enter /front enter s backspace 9 enter enter"},
+	{"Restart a deployment", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/front enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"r", []string{"─ Restart", testcluster.AsksYes}}, confirm},
 		":dp enter /front enter r tab enter"},
-	{"Roll a deployment back", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/paym enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"R", []string{"ROLLING BACK", "▸"}}, {"r", []string{"─ Roll back", question}}, confirm},
+	{"Roll a deployment back", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/paym enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"R", []string{"ROLLING BACK", "▸"}}, {"r", []string{"─ Roll back", testcluster.AsksYes}}, confirm},
 		":dp enter /paym enter z down ctrl+l tab enter"},
-	{"Delete anything", []press{{":cm enter", []string{"─ configmaps", "▸"}}, {"ctrl+d", []string{"─ Delete", question}}, confirm}, ":cm enter ctrl+d tab enter"},
+	{"Delete anything", []press{{":cm enter", []string{"─ configmaps", "▸"}}, {"ctrl+d", []string{"─ Delete", testcluster.AsksYes}}, confirm}, ":cm enter ctrl+d tab enter"},
 	{"Read the values of a Secret", []press{{":sec enter", []string{"─ secrets", "▸"}}, {"x", []string{"─ yaml Secret", "# Revealed"}}}, ":sec enter x"},
 	{"Drain a node", []press{{":no enter", []string{"─ nodes", "▸"}}, {"r", []string{"─ Drain", "evicted"}}, confirm}, ":no enter r tab tab space tab tab tab tab tab enter"},
-	{"Run a cron job now", []press{{":cj enter", []string{"─ cronjobs", "▸"}}, {"t", []string{"─ Run now", question}}, confirm}, ":cj enter t tab enter"},
+	{"Run a cron job now", []press{{":cj enter", []string{"─ cronjobs", "▸"}}, {"t", []string{"─ Run now", testcluster.AsksYes}}, confirm}, ":cj enter t tab enter"},
 	{"See the pods of a node", []press{{":no enter", []string{"─ nodes", "▸"}}, {"enter", []string{"─ pods node/"}}}, ":no enter enter"},
-	{"Apply the manifests in a folder", []press{{":dir_. enter", []string{"─ Apply", "ConfigMap default/applied is new", question}}, confirm}, ":dir_. enter a"},
+	{"Apply the manifests in a folder", []press{{":dir_. enter", []string{"─ Apply", "ConfigMap default/applied is new", testcluster.AsksYes}}, confirm}, ":dir_. enter a"},
 	{"Watch a rollout, and see what holds it up", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/paym enter", []string{"update failing", "ImagePullBackOff"}}}, ":dp enter /paym enter enter"},
 	{"See the events of an object", []press{{"/crash enter", []string{"▸ shop"}}, {"v", []string{"─ events pod/", "BackOff"}}}, "/crash enter d"},
 	{"Describe an object", []press{{"/crash enter", []string{"▸ shop"}}, {"d", []string{"─ describe", "Restart Count"}}}, "/crash enter d"},

@@ -60,12 +60,23 @@ func (t *Table) wrap(n, right int) {
 
 // count returns how many lines a text needs.
 func (w *wrapping) count(text safe.Text) (lines int) {
-	s := text.String()
-	for width := w.w; s != "" || lines == 0; width = w.rest {
-		_, next := breakAt(s, width)
-		s, lines = s[next:], lines+1
+	for s := text.String(); s != "" || lines == 0; lines++ {
+		_, next := w.breakLine(s, lines)
+		s = s[next:]
 	}
 	return lines
+}
+
+// breakLine is [breakAt] for a line of a text, counted from 0. The first one stays empty rather than split a word that fits into the next.
+func (w *wrapping) breakLine(s string, line int) (end, next int) {
+	splits := func(end, next int) bool { return end == next && next < len(s) }
+	if line > 0 {
+		return breakAt(s, w.rest)
+	}
+	if end, next = breakAt(s, w.w); splits(end, next) && !splits(breakAt(s, w.rest)) {
+		return 0, 0
+	}
+	return end, next
 }
 
 // height returns how many lines row r of the screen has.
@@ -80,7 +91,7 @@ func (w *wrapping) height(r int) int {
 func (w *wrapping) draw(a draw.Area, y, lines int, cell Cell) {
 	s, at := cell.Text.String(), 0
 	for line, x, width := 0, w.x, w.w; line < lines; line, x, width = line+1, w.from, w.rest {
-		end, next := breakAt(s[at:], width)
+		end, next := w.breakLine(s[at:], line)
 		if line == lines-1 && at+next < len(s) {
 			end = len(s) - at
 		}

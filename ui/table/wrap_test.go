@@ -75,6 +75,13 @@ func TestWrap(t *testing.T) {
 	}
 }
 
+func TestWrapSplitsNoWordThatFits(t *testing.T) {
+	tb, _ := wrappingTable([]string{"a"}, "CreateContainerConfigError: no such secret in this namespace")
+	if got := show(tb, 40, 5); !strings.Contains(got, "CreateContainerConfigError:") {
+		t.Errorf("\n%s", got)
+	}
+}
+
 func TestWrapKeepsTheLinesOfATree(t *testing.T) {
 	const text = "one two three four five"
 	tb, _ := wrappingTable([]string{"a", "├─ b", "│  └─ c", "└─ d"}, text, text, text, text)
