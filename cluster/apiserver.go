@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/version"
 	"k8s.io/client-go/rest"
 )
 
@@ -17,6 +18,7 @@ import (
 type APIServer interface {
 	CanNow(ctx context.Context, a Access) (Decision, error)
 	Rules(ctx context.Context, namespace string) (authv1.SubjectRulesReviewStatus, error)
+	ServerVersion(ctx context.Context) (*version.Info, error)
 	Schemas(ctx context.Context, gv schema.GroupVersion) (map[string]any, error)
 	MaskedConfig(ctx context.Context) *rest.Config // for kubectl's describers
 	// ResourcesNow and Served say what the server itself has, whichever origin the views read.

@@ -13,7 +13,7 @@ import (
 	"k8s.io/client-go/discovery"
 )
 
-// Resource is an API resource that can be listed, in the server's preferred version.
+// Resource is an API resource, in the server's preferred version.
 type Resource struct {
 	Name       string // plural: "deployments"
 	Singular   string // "deployment"
@@ -45,9 +45,10 @@ type GroupFailure struct {
 
 // Resources are the resources of an API server. It is immutable.
 type Resources struct {
-	List    []Resource // in the order in which the server lists the groups
-	Partial []GroupFailure
-	At      time.Time
+	List     []Resource // in the order in which the server lists the groups
+	Unlisted []Resource // those that cannot be listed, such as tokenreviews
+	Partial  []GroupFailure
+	At       time.Time
 }
 
 // habits are short names that people know from k9s, and that the API server does not have.
@@ -136,10 +137,14 @@ func Discover(ctx context.Context, d discovery.DiscoveryInterface) (*Resources, 
 			continue
 		}
 		for _, x := range l.APIResources {
-			if strings.Contains(x.Name, "/") || !slices.Contains(x.Verbs, "list") {
+			if strings.Contains(x.Name, "/") {
 				continue
 			}
-			out.List = append(out.List, Resource{
+			to := &out.List
+			if !slices.Contains(x.Verbs, "list") {
+				to = &out.Unlisted
+			}
+			*to = append(*to, Resource{
 				Name: x.Name, Singular: cmp.Or(x.SingularName, strings.ToLower(x.Kind)), ShortNames: x.ShortNames, Kind: x.Kind,
 				Group: cmp.Or(x.Group, gv.Group), Version: cmp.Or(x.Version, gv.Version),
 				Namespaced: x.Namespaced,

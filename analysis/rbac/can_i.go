@@ -3,6 +3,8 @@ package rbac
 import (
 	"cmp"
 	"context"
+	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,100 +17,129 @@ import (
 	"fathom/watchers/feed"
 )
 
-// Answer is what is known besides the rules.
+// Answer is what is known besides the rows.
 type Answer struct {
-	Says    string // in words, if there was a Question
+	Says    string // in words, if the API server has answered a Question
 	Allowed bool
-	Partial string // why these may not be all rules
+	Notes   []string // sentences
+	Denied  string   // which rights are missing to read all roles and bindings
+	Partial string   // why else these may not be all rows
 }
 
-// Asked returns the namespace whose rules [CanI] lists, if these are selected.
+// Asked returns the namespace whose rules [Cluster.CanI] lists, if these are selected.
 func Asked(namespace string) string {
 	return cmp.Or(watchers.OneOf(namespace), metav1.NamespaceDefault)
 }
 
+// noNamespace is the name of a namespace that cannot exist. The API server lists the rules of both kinds of bindings together, but there,
+// only those of ClusterRoleBindings remain.
+const noNamespace = "-"
+
 // CanI asks the API server what the user may do. If a question was typed, it returns the answer and the rules that explain it.
-func CanI(ctx context.Context, h *watchers.Hub, k cluster.APIServer, discovered Discovery, typed, namespace string) (rows []feed.Row, a Answer, err error) {
-	ns := Asked(namespace)
-	var q Question
-	if typed != "" {
-		if q, err = Understand(ctx, h, discovered, typed); err != nil {
-			return nil, a, err
-		}
+func (c Cluster) CanI(ctx context.Context, typed, namespace string) (rows []feed.Row, a Answer, err error) {
+	if typed == "" {
+		return c.ownRules(ctx, namespace)
 	}
-	res, err := k.Rules(ctx, ns)
+	q, err := c.Understand(ctx, typed, namespace)
 	if err != nil {
 		return nil, a, err
 	}
-	var rules []rbacv1.PolicyRule
-	for _, r := range res.ResourceRules {
-		rules = append(rules, policyRule(r))
+	one := watchers.OneOf(namespace)
+	in, bound := q.boundIn(one)
+	if !bound || in == "" {
+		in = noNamespace
 	}
-	for _, r := range res.NonResourceRules {
-		if slices.Contains(r.NonResourceURLs, "*") && len(r.Verbs) > 0 && !mayAnyURL(ctx, k, r.Verbs) {
-			continue
-		}
-		rules = append(rules, rbacv1.PolicyRule{Verbs: r.Verbs, NonResourceURLs: r.NonResourceURLs})
+	res, unlisted := c.API.Rules(ctx, in)
+	a, rules, err := q.ask(ctx, c.API.CanNow, one, policyRules(res))
+	if one != "" && one != namespace && strings.Contains(a.Says, " in namespace ") {
+		a.Says += " Of " + namespace + ", only " + one + " was asked about."
 	}
-	if typed != "" {
-		a, rules, err = q.ask(ctx, k.CanNow, watchers.OneOf(namespace), rules)
-		if one := watchers.OneOf(namespace); one != "" && one != namespace && strings.Contains(a.Says, " in namespace ") {
-			a.Says += " Of " + namespace + ", only " + one + " was asked about."
-		}
-	} else {
-		rules = inEffect(ctx, h, rules, grantedEverywhere(ctx, k))
-	}
-	switch {
-	case res.Incomplete || res.EvaluationError != "": // webhooks and some other authorizers cannot list what they allow
-		a.Partial = "you may be allowed more than this: the API server cannot list all rules"
-	case typed == "" && namespace != metav1.NamespaceAll && namespace != ns:
-		a.Partial = "this is only namespace " + ns + " of " + namespace + ": ask about one at a time"
+	if a.Notes = q.notes; unlisted != nil {
+		a.Partial = "the rules are unknown: " + cluster.Explain(unlisted)
 	}
 	return matrix(rules, ""), a, err
 }
 
-// noNamespace is the name of a namespace that cannot exist, and therefore has no RoleBindings.
-const noNamespace = "-"
+// missingRole matches what the API server says about a binding to a role that does not exist.
+var missingRole = regexp.MustCompile(`\b(cluster)?role\.rbac\.authorization\.k8s\.io "([^"]*)" not found`)
 
-// grantedEverywhere returns a function that reports whether a ClusterRoleBinding allows something. The API server lists the rules of both
-// kinds of bindings together, but for a namespace that does not exist, only these remain. If it does not answer, everything counts.
-func grantedEverywhere(ctx context.Context, k cluster.APIServer) func(cluster.Access) bool {
-	res, err := k.Rules(ctx, noNamespace)
-	return func(a cluster.Access) bool {
-		return err != nil || slices.ContainsFunc(res.ResourceRules, func(r authv1.ResourceRule) bool {
-			rule := policyRule(r)
-			return Question{Access: a}.allowedBy(&rule) && (len(r.ResourceNames) == 0 || slices.Contains(r.ResourceNames, a.Name))
-		})
+// ownRules returns the rules of the user in a namespace.
+func (c Cluster) ownRules(ctx context.Context, namespace string) (rows []feed.Row, a Answer, err error) {
+	ns := Asked(namespace)
+	res, err := c.API.Rules(ctx, ns)
+	if err != nil {
+		return nil, a, err
 	}
+	rules := policyRules(res)
+	if res, err := c.API.Rules(ctx, noNamespace); err == nil { // if not, everything counts
+		wide := policyRules(res)
+		rules = slices.DeleteFunc(rules, func(r rbacv1.PolicyRule) bool {
+			return slices.ContainsFunc(wide, func(w rbacv1.PolicyRule) bool { return reflect.DeepEqual(r, w) })
+		})
+		rules = append(wide, boundInNamespace(rules, ns, c.clusterScoped(ctx))...)
+	}
+	var gone []role
+	for _, m := range missingRole.FindAllStringSubmatch(res.EvaluationError, -1) {
+		r := role{kind: "Role", name: m[2]}
+		if m[1] != "" {
+			r.kind = "ClusterRole"
+		}
+		gone = append(gone, r)
+	}
+	if len(gone) > 0 {
+		a.Notes = []string{noSuch(gone)}
+	}
+	switch {
+	case res.Incomplete || res.EvaluationError != "" && len(gone) == 0: // webhooks and the Node authorizer cannot list what they allow
+		a.Partial = "you may be allowed more than this: the API server cannot list all rules"
+	case namespace != metav1.NamespaceAll && namespace != ns:
+		a.Partial = "this is only namespace " + ns + " of " + namespace + ": ask about one at a time"
+	}
+	return matrix(rules, ""), a, nil
 }
 
-func policyRule(r authv1.ResourceRule) rbacv1.PolicyRule {
-	return rbacv1.PolicyRule{Verbs: r.Verbs, APIGroups: r.APIGroups, Resources: r.Resources, ResourceNames: r.ResourceNames}
+func policyRules(res authv1.SubjectRulesReviewStatus) (rules []rbacv1.PolicyRule) {
+	for _, r := range res.ResourceRules {
+		rules = append(rules, rbacv1.PolicyRule{Verbs: r.Verbs, APIGroups: r.APIGroups, Resources: r.Resources, ResourceNames: r.ResourceNames})
+	}
+	for _, r := range res.NonResourceRules {
+		rules = append(rules, rbacv1.PolicyRule{Verbs: r.Verbs, NonResourceURLs: r.NonResourceURLs})
+	}
+	return rules
 }
 
-// mayAnyURL reports whether a rule for all URLs is in effect. The API server also lists that of a RoleBinding to cluster-admin, which
-// allows none. If it does not answer, the rule counts.
-func mayAnyURL(ctx context.Context, k cluster.APIServer, verbs []string) bool {
-	res, err := k.CanNow(ctx, cluster.Access{Verb: verbs[0], Path: "/*"})
-	return err != nil || res.Allowed
+// reviewer asks the API server whether the user may do something.
+type reviewer func(context.Context, cluster.Access) (cluster.Decision, error)
+
+// decide returns the API server's decision in a namespace, or in all.
+func (q Question) decide(ctx context.Context, can reviewer, namespace string) (d cluster.Decision, err error) {
+	for _, a := range q.checks(namespace) {
+		if d, err = can(ctx, a); err != nil || d.Allowed {
+			break
+		}
+	}
+	return d, err
 }
 
-// maxNames is how many objects that a rule names are asked about.
+// maxNames is how many objects that a rule names are asked about. For the others, the rule is believed.
 const maxNames = 10
 
 // ask asks the API server, and returns its answer in words and those of the rules that explain it. Without a namespace, the Question
 // is about all of them.
-func (q Question) ask(ctx context.Context, can func(context.Context, cluster.Access) (cluster.Decision, error), ns string, rules []rbacv1.PolicyRule) (a Answer, why []rbacv1.PolicyRule, err error) {
+func (q Question) ask(ctx context.Context, can reviewer, ns string, rules []rbacv1.PolicyRule) (a Answer, why []rbacv1.PolicyRule, err error) {
+	d, err := q.decide(ctx, can, ns)
 	where := ""
-	d, err := can(ctx, q.Access)
 	switch {
-	case !q.namespaced:
-	case err != nil || d.Allowed || ns == "":
+	case err != nil || !q.namespaced:
+	case ns == "":
 		where = " in all namespaces"
+	case !d.Allowed:
+		where = " in namespace " + ns
 	default:
-		q.Namespace, where = ns, " in namespace "+ns
-		if d, err = can(ctx, q.Access); d.Allowed {
-			where += ", but not in all namespaces"
+		var all cluster.Decision
+		where = " in namespace " + ns + ", but not in all namespaces"
+		if all, err = q.decide(ctx, can, ""); all.Allowed {
+			d, where = all, " in all namespaces"
 		}
 	}
 	if err != nil {
@@ -116,35 +147,30 @@ func (q Question) ask(ctx context.Context, can func(context.Context, cluster.Acc
 	}
 	var names []string // of the only objects with which it is allowed
 	for _, rule := range rules {
-		if !q.allowedBy(&rule) {
-			continue
+		only, ok := q.allowedBy(&rule)
+		if ok && only == nil && q.onNamespace() && q.Name == "" && ns != "" {
+			only = []string{ns}
 		}
-		if d.Allowed {
-			why = append(why, rule)
-			continue
-		}
-		some := rule.ResourceNames
-		if len(some) == 0 && !q.namespaced && q.inNamespaces() {
-			some = []string{ns}
-		}
-		some = slices.DeleteFunc(slices.Clone(some[:min(len(some), maxNames)]), func(name string) bool {
-			one := q.Access
-			if one.Name = name; !q.namespaced && q.inNamespaces() {
-				one.Namespace = name
+		explains := ok && d.Allowed
+		for i := 0; i < len(only) && !d.Allowed; i++ {
+			one, may := q, cluster.Decision{Allowed: true}
+			if one.Name = only[i]; i < maxNames {
+				if may, err = one.decide(ctx, can, ns); err != nil {
+					return a, nil, err
+				}
 			}
-			may, err := can(ctx, one)
-			return err != nil || !may.Allowed
-		})
-		if len(some) > 0 {
-			names, why = append(names, some...), append(why, rule)
+			if may.Allowed {
+				names, explains = append(names, one.Name), true
+			}
+		}
+		if explains {
+			why = append(why, rule)
 		}
 	}
-	slices.Sort(names)
-	names = slices.Compact(names)
 	if a.Allowed = d.Allowed; a.Allowed {
 		a.Says = "Yes, you may " + q.words + where + "."
 	} else {
-		a.Says = "No, you may not " + q.words + where + onlyNamed(strings.Join(names, ",")) + "."
+		a.Says = "No, you may not " + q.words + where + onlyNamed(joined(names)) + "."
 	}
 	if !a.Allowed && q.namespaced && ns == "" {
 		a.Says += " Add -n to ask about one of them."
@@ -153,4 +179,9 @@ func (q Question) ask(ctx context.Context, can func(context.Context, cluster.Acc
 		a.Says += " " + d.Reason
 	}
 	return a, why, nil
+}
+
+// joined returns names in their order, each once.
+func joined(names []string) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ",")
 }

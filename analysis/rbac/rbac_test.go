@@ -2,17 +2,17 @@ package rbac
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
 
+	authv1 "k8s.io/api/authorization/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/cluster"
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers/feed"
-	"fathom/watchers/kinds"
 )
 
 // Rules for everything, for the core group and for URLs are told apart, as are those for some objects only. URLs come last.
@@ -41,7 +41,7 @@ func TestCanIAnswers(t *testing.T) {
 	named := rbacv1.PolicyRule{Verbs: []string{"get"}, APIGroups: []string{""}, Resources: []string{"secrets"}, ResourceNames: []string{"alpha"}}
 	other := rbacv1.PolicyRule{Verbs: []string{"get"}, APIGroups: []string{""}, Resources: []string{"services"}}
 	ask := func(verb, resource string, namespaced bool) Question {
-		return Question{cluster.Access{Verb: verb, Resource: resource}, namespaced, verb + " " + resource}
+		return Question{Access: cluster.Access{Verb: verb, Resource: resource}, namespaced: namespaced, words: verb + " " + resource}
 	}
 	for _, c := range []struct {
 		q       Question
@@ -67,52 +67,78 @@ func TestCanIAnswers(t *testing.T) {
 	}
 }
 
-// A RoleBinding to cluster-admin does not allow anybody to delete nodes.
-func TestWhoCanOutsideOfNamespaces(t *testing.T) {
-	h := testorigin.RBAC(map[string][]string{
-		"ClusterRole": {`{"metadata":{"name":"admin"},"rules":[{"apiGroups":["*"],"resources":["*"],"verbs":["*"]}]}`},
-		"RoleBinding": {`{"metadata":{"name":"b","namespace":"shop"},"roleRef":{"kind":"ClusterRole","name":"admin"},"subjects":[{"kind":"User","name":"ada"}]}`},
-	}).Hub(t)
-	for what, want := range map[string]int{"delete nodes": 0, "list namespaces": 0, "delete namespaces": 1, "delete pods": 1} {
-		verb, resource, _ := strings.Cut(what, " ")
-		rows, err := WhoCan(t.Context(), h, Question{Access: cluster.Access{Verb: verb, Resource: resource}, namespaced: resource == "pods"}, "")
-		if err != nil || len(rows) != want {
-			t.Errorf("%s: %v, %v", what, rows, err)
-		}
+// A RoleBinding allows nothing outside of namespaces, except what the API server checks in one.
+func TestRulesWithoutEffect(t *testing.T) {
+	rules := []rbacv1.PolicyRule{
+		{Verbs: []string{"get", "list"}, APIGroups: []string{""}, Resources: []string{"pods", "nodes", "nodes/status", "namespaces"}},
+		{Verbs: []string{"*"}, APIGroups: []string{"*"}, Resources: []string{"clusterroles", "tokenreviews", "users"}},
+		{Verbs: []string{"delete"}, APIGroups: []string{""}, Resources: []string{"namespaces"}, ResourceNames: []string{"data"}},
+		{Verbs: []string{"get"}, NonResourceURLs: []string{"/metrics"}},
 	}
-	if err := checkVerb(t.Context(), h, "fly"); err == nil || !strings.Contains(err.Error(), `"fly"`) {
-		t.Errorf("an invented verb: %v", err)
+	got := allowed(matrix(boundInNamespace(rules, "shop", clusterOf(t, testorigin.RBAC(nil), nil).clusterScoped(t.Context())), ""))
+	if want := "clusterroles.* bind; namespaces, only shop get; pods get,list"; got != want {
+		t.Errorf("%s, want %s", got, want)
 	}
 }
 
-// A RoleBinding allows nothing outside of namespaces, and a rule with names does not allow creating.
-func TestRulesWithoutEffect(t *testing.T) {
-	o := testorigin.New()
-	for _, gvr := range []schema.GroupVersionResource{kinds.Pods(), kinds.Nodes(), kinds.Namespaces()} {
-		o.Put(kinds.ResourceOf(gvr))
+// The API server lists the rules of RoleBindings that have no effect, and calls a missing role an error. That hides no rule.
+func TestOwnRules(t *testing.T) {
+	nodes := func(verb string) authv1.ResourceRule {
+		return authv1.ResourceRule{Verbs: []string{verb}, APIGroups: []string{""}, Resources: []string{"nodes", "pods"}}
 	}
-	rules := []rbacv1.PolicyRule{{Verbs: []string{"get", "list"}, APIGroups: []string{""}, Resources: []string{"pods", "nodes", "nodes/status", "namespaces"}}}
-	left := func(rules []rbacv1.PolicyRule) string {
-		var all []string
-		for _, r := range rules {
-			all = append(all, r.Resources[0]+" "+strings.Join(r.Verbs, ","))
-		}
-		return strings.Join(all, "; ")
+	api := &server{rules: map[string]authv1.SubjectRulesReviewStatus{
+		noNamespace: {ResourceRules: []authv1.ResourceRule{nodes("list")}},
+		"shop": {ResourceRules: []authv1.ResourceRule{nodes("list"), nodes("delete")},
+			NonResourceRules: []authv1.NonResourceRule{{Verbs: []string{"get"}, NonResourceURLs: []string{"/metrics"}}},
+			EvaluationError:  `[clusterrole.rbac.authorization.k8s.io "old" not found, role.rbac.authorization.k8s.io "typo" not found]`},
+	}}
+	rows, a, err := clusterOf(t, testorigin.RBAC(nil), api).CanI(t.Context(), "", "shop")
+	if got := allowed(rows); err != nil || got != "nodes list; pods delete,list" || a.Partial != "" || !says(a, "no ClusterRole old or Role typo") {
+		t.Errorf("%s, %+v, %v", got, a, err)
 	}
-	h := o.Hub(t)
-	if got := left(boundInNamespace(t.Context(), h, rules)); got != "pods get,list; namespaces get" {
-		t.Errorf("in a namespace: %s", got)
+}
+
+// A service account without a namespace is in that of its RoleBinding. What may not be read is named.
+func TestRulesOfAccount(t *testing.T) {
+	o := testorigin.RBAC(map[string][]string{
+		"Role": {roleJSON("shop", "r", `{"apiGroups":[""],"resources":["secrets"],"verbs":["get"]}`)},
+		"RoleBinding": {
+			bindingJSON("shop", "Role", "r", `{"kind":"ServiceAccount","name":"app"}`),
+			bindingJSON("shop", "Role", "typo", `{"kind":"User","name":"system:serviceaccount:shop:app"}`),
+			bindingJSON("data", "ClusterRole", "view", `{"kind":"Group","name":"system:serviceaccounts:shop"}`),
+			bindingJSON("data", "ClusterRole", "admin", `{"kind":"ServiceAccount","name":"app"}`),
+		},
+	})
+	deny(o, "ClusterRole", "ClusterRoleBinding")
+	rows, a, err := clusterOf(t, o, nil).RulesOfAccount(t.Context(), "shop", "app")
+	if got := allowed(rows); err != nil || got != "secrets get" || a.Denied != "you may not list clusterrolebindings or get clusterroles" ||
+		!says(a, "bindings to ClusterRole view allow") || !says(a, "no Role shop/typo") {
+		t.Errorf("%s, %+v, %v", got, a, err)
 	}
-	listNodes := func(a cluster.Access) bool { return a == cluster.Access{Verb: "list", Resource: "nodes"} }
-	if got := left(inEffect(t.Context(), h, rules, listNodes)); got != "pods get,list; nodes list; namespaces get" {
-		t.Errorf("with a ClusterRoleBinding: %s", got)
+}
+
+func TestAggregatedRole(t *testing.T) {
+	o := testorigin.RBAC(map[string][]string{"ClusterRole": {`{"metadata":{"name":"r"},"aggregationRule":{"clusterRoleSelectors":[{"matchLabels":{"to":"r"}}]},
+		"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["get"]}]}`}})
+	c := clusterOf(t, o, nil)
+	u, err := c.Hub.Object(t.Context(), rbacv1.SchemeGroupVersion.WithResource("clusterroles"), "", "r")
+	if err != nil {
+		t.Fatal(err)
 	}
-	named := rbacv1.PolicyRule{Verbs: []string{"*"}, APIGroups: []string{""}, Resources: []string{"pods", "pods/exec"}, ResourceNames: []string{"web"}}
-	for sub, want := range map[string]bool{"": false, "exec": true} {
-		if got := (Question{Access: cluster.Access{Verb: "create", Resource: "pods", Subresource: sub}}).allowedBy(&named); got != want {
-			t.Errorf("create pods/%s: %v", sub, got)
-		}
+	if rows, a, err := c.RulesOf(t.Context(), u); err != nil || allowed(rows) != "pods get" || !says(a, "from the ClusterRoles with to=r") {
+		t.Errorf("%s, %+v, %v", allowed(rows), a, err)
 	}
+}
+
+// allowed describes rows of rules.
+func allowed(rows []feed.Row) string {
+	var all []string
+	for _, row := range rows {
+		r := row.(*Rule)
+		all = append(all, r.What()+" "+strings.Join(slices.Sorted(maps.Keys(r.Verbs)), ","))
+	}
+	slices.Sort(all)
+	return strings.Join(all, "; ")
 }
 
 func TestRules(t *testing.T) {
@@ -137,22 +163,8 @@ func TestRules(t *testing.T) {
 		{cluster.Access{Verb: "get", Group: "apps", Resource: "deployments", Subresource: "scale"}, true},
 		{cluster.Access{Verb: "get", Group: "apps", Resource: "deployments"}, false},
 	} {
-		if got := slices.ContainsFunc(rules, func(r rbacv1.PolicyRule) bool { return Question{Access: c.ask}.allowedBy(&r) }); got != c.want {
+		if got := slices.ContainsFunc(rules, func(r rbacv1.PolicyRule) bool { return covers(&r, c.ask) }); got != c.want {
 			t.Errorf("%s: %v", c.ask, got)
 		}
-	}
-}
-
-// Several rules of a role that allow the same for different names add up.
-func TestWhoCan(t *testing.T) {
-	o := testorigin.RBAC(map[string][]string{
-		"Role": {`{"metadata":{"name":"two","namespace":"shop"},"rules":[
-			{"apiGroups":[""],"resources":["secrets"],"verbs":["get"],"resourceNames":["alpha"]},
-			{"apiGroups":[""],"resources":["secrets"],"verbs":["get"],"resourceNames":["omega"]}]}`},
-		"RoleBinding": {`{"metadata":{"name":"b","namespace":"shop"},"roleRef":{"kind":"Role","name":"two"},"subjects":[{"kind":"User","name":"ada"}]}`},
-	})
-	rows, err := WhoCan(t.Context(), o.Hub(t), Question{Access: cluster.Access{Verb: "get", Resource: "secrets"}, namespaced: true}, "shop")
-	if err != nil || len(rows) != 1 || rows[0].(*Subject).Names != "alpha,omega" {
-		t.Errorf("%v, %+v", err, rows)
 	}
 }

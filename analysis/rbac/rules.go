@@ -1,5 +1,5 @@
 // Package rbac tells what roles and bindings allow: the rules of a role or of a service account, who may do something, and
-// What the user may do. It leaves out what a rule names but cannot allow, as the API server's authorizer does.
+// what the user may do. It leaves out what a rule names but cannot allow, as the API server's authorizer does.
 package rbac
 
 import (
@@ -31,8 +31,8 @@ func (r *Rule) GetName() string { return r.What() }
 
 // May reports whether the rule allows a verb.
 func (r *Rule) May(verb string) bool {
-	if verb == "create" && r.Names != "" && !strings.Contains(r.Resource, "/") {
-		return false // the request names no object
+	if r.Names != "" && !strings.Contains(r.Resource, "/") && !namesObject(verb, r.Verbs["patch"] || r.Verbs["*"]) {
+		return false
 	}
 	return r.Verbs[verb] || r.Verbs["*"]
 }
@@ -86,7 +86,7 @@ func onlyNamed(names string) string {
 func (r *Rule) Others() string {
 	var out []string
 	for v := range r.Verbs {
-		if !slices.Contains(Verbs, v) {
+		if !slices.Contains(Verbs, v) && r.May(v) {
 			out = append(out, v)
 		}
 	}

@@ -3,16 +3,17 @@ package rbac
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"slices"
 	"strings"
 
 	rbacv1 "k8s.io/api/rbac/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
+
+// everywhere is where a ClusterRoleBinding allows something.
+const everywhere = "everywhere"
 
 // Subject is somebody who may do it, and the binding that allows it.
 type Subject struct {
@@ -44,60 +45,97 @@ func (r *Subject) May() string {
 	if r.Names == "" {
 		return r.Where
 	}
-	return "only " + strings.ReplaceAll(r.Names, ",", ", ") + ", " + r.Where
+	only := "only " + strings.ReplaceAll(r.Names, ",", ", ")
+	if r.Where == everywhere {
+		return only + ", everywhere"
+	}
+	return only + ", in " + r.Where
 }
 
-// WhoCan evaluates all roles and bindings.
-func WhoCan(ctx context.Context, h *watchers.Hub, q Question, namespace string) (rows []feed.Row, err error) {
-	roles := map[string]string{} // that allow it, by kind/namespace/name; the value has the only names
-	each := func(plural, ns string, do func(o *unstructured.Unstructured) error) {
-		if err != nil {
-			return
-		}
-		var unclear error
-		err = h.Each(ctx, watchers.GVR("rbac.authorization.k8s.io", "v1", plural), ns, func(o *unstructured.Unstructured) { unclear = cmp.Or(unclear, do(o)) })
-		if err = cmp.Or(err, unclear); err != nil {
-			err = fmt.Errorf("reading %s: %w", plural, err)
+// WhoCan answers a question from the roles and bindings, and says who else may be allowed.
+func (c Cluster) WhoCan(ctx context.Context, typed, namespace string) (rows []feed.Row, a Answer, err error) {
+	q, err := c.Understand(ctx, typed, namespace)
+	if err != nil {
+		return nil, a, err
+	}
+	in, bound := q.boundIn(namespace)
+	p, err := ReadPolicy(ctx, c.Hub, in, bound)
+	if err != nil {
+		return nil, a, err
+	}
+	subjects := p.Subjects(q, namespace)
+	a = p.answer()
+	a.Notes = slices.Concat(q.notes, a.Notes, crowd(subjects), []string{"Without a binding, system:masters may do everything, and nodes what they need."})
+	a.Partial = c.otherAuthorizer(ctx)
+	return feed.AsRows(subjects), a, nil
+}
+
+// crowds are the groups that the API server puts users into by itself, the largest first.
+var crowds = [][2]string{
+	{"system:unauthenticated", "anybody without credentials, if the API server lets them in"},
+	{"system:authenticated", "everybody who can log in, and every service account"},
+	{"system:serviceaccounts", "every service account"},
+}
+
+// crowd explains the largest such group among the subjects.
+func crowd(subjects []*Subject) []string {
+	for _, group := range crowds {
+		if slices.ContainsFunc(subjects, func(s *Subject) bool { return s.Kind == rbacv1.GroupKind && s.Name == group[0] }) {
+			return []string{"The group " + group[0] + " is " + group[1] + "."}
 		}
 	}
-	role := func(o *unstructured.Unstructured) error {
-		rules, err := rulesIn(o)
-		for _, rule := range rules {
-			if q.allowedBy(&rule) {
-				key, names := o.GetKind()+"/"+o.GetNamespace()+"/"+o.GetName(), strings.Join(rule.ResourceNames, ",")
-				if was, ok := roles[key]; !ok || names == "" {
-					roles[key] = names
-				} else if was != "" {
-					roles[key] = was + "," + names
-				}
+	return nil
+}
+
+// otherAuthorizer says so if the API server has an authorizer whose rules nobody can list. It admits that when asked for the user's rules.
+func (c Cluster) otherAuthorizer(ctx context.Context) string {
+	if c.API == nil {
+		return ""
+	}
+	if res, err := c.API.Rules(ctx, noNamespace); err != nil || !res.Incomplete {
+		return ""
+	}
+	if v, err := c.API.ServerVersion(ctx); err == nil && strings.Contains(v.GitVersion, "-eks-") {
+		return "EKS access entries may allow others: aws eks list-access-entries"
+	}
+	return "another authorizer, such as a webhook, may allow others"
+}
+
+// Subjects returns whom the bindings allow something, everywhere or in the selected namespaces.
+func (p *Policy) Subjects(q Question, selected string) (subjects []*Subject) {
+	in, bound := q.boundIn(selected)
+	for _, b := range p.bindings {
+		kind := "ClusterRoleBinding"
+		if b.namespace != "" {
+			if kind = "RoleBinding"; !bound || !watchers.Selects(in, b.namespace) {
+				continue
 			}
 		}
-		return err
-	}
-	binding := func(o *unstructured.Unstructured) error {
-		var b rbacv1.ClusterRoleBinding
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &b); err != nil {
-			return err
+		names, ok := q.allowedByAny(p.rules[b.role])
+		if b.namespace != "" && q.onNamespace() && q.Name == "" { // it reaches no other namespace than its own
+			own := q
+			own.Name, names = b.namespace, []string{b.namespace}
+			_, ok = own.allowedByAny(p.rules[b.role])
 		}
-		ns, where := "", "everywhere"
-		if o.GetKind() == "RoleBinding" {
-			where = o.GetNamespace()
-			if b.RoleRef.Kind == "Role" {
-				ns = o.GetNamespace()
-			}
+		if !ok {
+			continue
 		}
-		if names, ok := roles[b.RoleRef.Kind+"/"+ns+"/"+b.RoleRef.Name]; ok {
-			for _, s := range b.Subjects {
-				rows = append(rows, &Subject{Subject: s, Where: where, Binding: o.GetKind() + " " + o.GetName(), Role: b.RoleRef.Kind + " " + b.RoleRef.Name, Names: names})
-			}
+		for _, s := range b.subjects {
+			subjects = append(subjects, &Subject{Subject: s, Where: cmp.Or(b.namespace, everywhere), Binding: kind + " " + b.name,
+				Role: b.role.kind + " " + b.role.name, Names: joined(names)})
 		}
-		return nil
 	}
-	each("clusterroles", "", role)
-	each("clusterrolebindings", "", binding)
-	if q.inNamespaces() {
-		each("roles", namespace, role)
-		each("rolebindings", namespace, binding)
+	return subjects
+}
+
+// allowedByAny is like allowedBy for several rules, whose names add up.
+func (q Question) allowedByAny(rules []rbacv1.PolicyRule) (names []string, ok bool) {
+	for i := range rules {
+		only, ok := q.allowedBy(&rules[i])
+		if ok && only == nil {
+			return nil, true
+		}
+		names = append(names, only...)
 	}
-	return rows, err
+	return names, names != nil
 }

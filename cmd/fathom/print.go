@@ -24,7 +24,7 @@ import (
 )
 
 func newPrint(f *flags) *cobra.Command {
-	var out, expr, selector string
+	var out, expr, selector, subresource string
 	var columns []string
 	var timeout time.Duration
 	cmd := &cobra.Command{
@@ -49,6 +49,9 @@ func newPrint(f *flags) *cobra.Command {
 			if _, err := filter.ParseRows(expr); err != nil {
 				return usageError{err}
 			}
+			if subresource != "" {
+				args = append(args, "--subresource", subresource)
+			}
 			return within(cmd.Context(), timeout, overtime, func(ctx context.Context) error {
 				return printView(ctx, f, strings.Join(args, " "), expr, views.Format(out), columns)
 			})
@@ -57,6 +60,7 @@ func newPrint(f *flags) *cobra.Command {
 	outputFlag(cmd, &out, string(views.TableFormat), string(views.WideFormat), string(views.JSONFormat), string(views.YAMLFormat))
 	cmd.Flags().StringVar(&expr, "filter", "", "show only rows that match, as after '/'")
 	cmd.Flags().StringVarP(&selector, "selector", "l", "", "show only objects with these labels: app=web,tier!=db")
+	cmd.Flags().StringVar(&subresource, "subresource", "", "ask can-i or who-can about this subresource, such as log")
 	cmd.Flags().StringSliceVar(&columns, "columns", nil, "show only these columns, named by their headers or as in -o json: name,status,createdAt")
 	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for the servers")
 	return cmd

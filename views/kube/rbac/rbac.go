@@ -6,15 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"fathom/analysis/rbac"
 	"fathom/keymap"
 	"fathom/theme"
-	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/views/document"
 	"fathom/views/kube"
 	"fathom/views/list"
 	"fathom/watchers/feed"
@@ -23,42 +22,24 @@ import (
 // RulesView shows what a role or a binding allows, or what a service account may do.
 func RulesView() views.View {
 	return views.View{Name: "rules", Object: true, Needs: views.Objects, Title: "Rules of a role", On: []string{"rules"}, Over: []keymap.Scope{keymap.Table}, Open: func(env *views.Env, r pane.Ref) (pane.Pane, error) {
-		return newRules(env, r, r.Object.Kind+" "+r.Object.Name, func(ctx context.Context) (rules []feed.Row, none rbac.Answer, err error) {
+		return newRules(env, r, r.Object.Kind+" "+r.Object.Name, func(ctx context.Context) ([]feed.Row, rbac.Answer, error) {
 			if r.Object.Kind == "ServiceAccount" {
-				rules, err = rbac.RulesOfAccount(ctx, env.Hub, r.Object.Namespace, r.Object.Name)
-				return rules, none, err
+				return clusterOf(env).RulesOfAccount(ctx, r.Object.Namespace, r.Object.Name)
 			}
 			u, err := kube.FetchObject(ctx, env.Hub, r.Object)
-			if err == nil {
-				rules, err = rbac.RulesOf(ctx, env.Hub, u)
+			if err != nil {
+				return nil, rbac.Answer{}, err
 			}
-			return rules, none, err
+			return clusterOf(env).RulesOf(ctx, u)
 		})
 	}}
 }
 
-// rulesList shows what is allowed.
-type rulesList struct{ *list.Pane }
-
-// State implements Pane.
-func (p rulesList) State() feed.State {
-	st := p.Pane.State()
-	if a, _ := p.Beside.(rbac.Answer); a.Partial != "" && st.Phase == feed.Live {
-		st.Partial, st.Why = true, a.Partial
-	}
-	return st
+func clusterOf(env *views.Env) rbac.Cluster {
+	return rbac.Cluster{Hub: env.Hub, API: env.Cluster.APIServer(), Discovered: env.Discovered}
 }
 
-// Print implements Printer. Whoever asks a question wants only the answer.
-func (p rulesList) Print(wide bool) (views.Printed, bool, error) {
-	out, ready, err := p.Pane.Print(wide)
-	if a, _ := p.Beside.(rbac.Answer); ready && a.Says != "" {
-		out = views.Printed{Titles: []string{"ANSWER"}, Rows: [][]string{{a.Says}}, Keys: []string{"allowed", "answer"}, Values: [][]any{{a.Allowed, a.Says}}}
-	}
-	return out, ready, err
-}
-
-func newRules(env *views.Env, r pane.Ref, scope string, read func(context.Context) ([]feed.Row, rbac.Answer, error)) (pane.Pane, error) {
+func newRules(env *views.Env, r pane.Ref, scope string, read reader) (pane.Pane, error) {
 	type R = *rbac.Rule
 	what := list.Word("RESOURCE", "resource", R.What).WithPriority(0).WithWidth(34).WithMin(24).WithMax(60).Long().
 		JSON(func(row feed.Row) any { return row.(R).Resource })
@@ -80,29 +61,31 @@ func newRules(env *views.Env, r pane.Ref, scope string, read func(context.Contex
 		}).WithWidth(len(v)).WithPriority(1).JSON(func(row feed.Row) any { return row.(R).May(v) }))
 	}
 	cols = append(cols, list.Word("OTHER", "other", R.Others).WithPriority(2).WithMax(40), list.Data("names", func(r R) any { return r.Names }))
-	var p *list.Pane
-	p, err := list.New(env, r, list.Spec{
-		One: "rule", Scope: scope, Columns: cols, Sort: "resource", Ages: true,
-		Read:   func(ctx context.Context) ([]feed.Row, any, error) { return read(ctx) },
+	return newAnswered(env, r, read, list.Spec{
+		One: "rule", Scope: scope, Columns: cols, Sort: "resource", None: "No rule allows this.",
 		Always: func(row feed.Row) bool { return row.(R).IsWide() }, // it may be for what the filter names
-		Above: func(a draw.Area) int {
-			answer, _ := p.Beside.(rbac.Answer)
-			if answer.Says == "" {
-				return 0
-			}
-			return 1 + list.Sentence(document.Padded(a), 0, 4, theme.Default, answer.Says)
-		},
-		None: "No rule allows this.",
 	})
-	return rulesList{p}, err
 }
 
-// final makes an invalid question the answer, so that it is not asked again.
-func final(err error) error {
-	if invalid, ok := errors.AsType[rbac.Invalid](err); ok {
-		return views.Final(invalid)
+// parseQuestion takes a verb, what it is about and kubectl's flag for a subresource from the words. The rest is the scope.
+func parseQuestion(env *views.Env, r *pane.Ref, words []string) error {
+	r.Object.Name, words = words[0]+" "+words[1], words[2:]
+	for i, w := range words {
+		flag, sub, joined := strings.Cut(w, "=")
+		if flag != rbac.SubresourceFlag {
+			continue
+		}
+		end := i + 1
+		if !joined && end < len(words) {
+			sub, end = words[end], end+1
+		}
+		if sub == "" || sub[0] == '-' {
+			return errors.New(flag + ": write a subresource after it, such as log")
+		}
+		r.Object.Name, words = r.Object.Name+" "+flag+"="+sub, slices.Delete(words, i, end)
+		break
 	}
-	return err
+	return views.ParseScope(env, r, strings.Join(words, " "))
 }
 
 // CanIView is the view for ":can-i", and for ":can-i delete pods".
@@ -112,9 +95,9 @@ func CanIView() views.View {
 		Arg: func(env *views.Env, r *pane.Ref, typed string) error {
 			words := strings.Fields(typed)
 			switch {
-			case len(words) > 1 && !strings.ContainsAny(words[0][:1]+words[1][:1], "-/") && !strings.Contains(words[1], "="):
-				r.Object.Name = words[0] + " " + words[1]
-				return views.ParseScope(env, r, strings.Join(words[2:], " "))
+			case len(words) > 1 && words[1][0] == '/' && (rbac.IsMethod(words[0]) || rbac.IsVerb(words[0])), // after a namespace, it is a filter
+				len(words) > 1 && !strings.ContainsAny(words[0][:1]+words[1][:1], "-/") && !strings.Contains(words[1], "="):
+				return parseQuestion(env, r, words)
 			case len(words) > 0 && rbac.IsVerb(words[0]):
 				return fmt.Errorf("type a resource after the verb: :can-i %s pods", words[0])
 			}
@@ -127,8 +110,7 @@ func CanIView() views.View {
 func newCanI(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	scope := cmp.Or(rbac.Meaning(r.Object.Name), "namespace "+rbac.Asked(r.Namespace))
 	return newRules(env, r, scope, func(ctx context.Context) ([]feed.Row, rbac.Answer, error) {
-		rules, a, err := rbac.CanI(ctx, env.Hub, env.Cluster.APIServer(), env.Discovered, r.Object.Name, r.Namespace)
-		return rules, a, final(err)
+		return clusterOf(env).CanI(ctx, r.Object.Name, r.Namespace)
 	})
 }
 
@@ -146,8 +128,7 @@ func WhoCanView() views.View {
 			if len(words) < 2 || words[0][0] == '-' || words[1][0] == '-' {
 				return errors.New(needsBoth)
 			}
-			r.Object.Name = words[0] + " " + words[1]
-			return views.ParseScope(env, r, strings.Join(words[2:], " "))
+			return parseQuestion(env, r, words)
 		},
 		Expects: []views.Argument{views.AVerb, views.AResource},
 	}
@@ -161,8 +142,11 @@ func newWhoCan(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	} else if r.Namespace != pane.AllNamespaces {
 		scope += " in " + r.Namespace
 	}
-	return list.New(env, r, list.Spec{
-		One: "subject", Scope: scope, Sort: "name", Ages: true,
+	read := func(ctx context.Context) ([]feed.Row, rbac.Answer, error) {
+		return clusterOf(env).WhoCan(ctx, r.Object.Name, r.Namespace)
+	}
+	return newAnswered(env, r, read, list.Spec{
+		One: "subject", Scope: scope, Sort: "name", Usage: usage, None: "No role allows it.",
 		Columns: []list.Column{
 			list.Word("KIND", "kind", func(s S) string { return s.Kind }).WithWidth(14).WithPriority(2),
 			list.Word("NAME", "name", S.Who).WithWidth(36).WithMax(64).WithPriority(0).Names(),
@@ -173,15 +157,5 @@ func newWhoCan(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Word("ROLE", "role", func(s S) string { return s.Role }).WithWidth(24).WithMax(64).WithPriority(5),
 			list.Data("names", func(s S) any { return s.Names }),
 		},
-		Usage: usage,
-		Read: func(ctx context.Context) ([]feed.Row, any, error) {
-			q, err := rbac.Understand(ctx, env.Hub, env.Discovered, r.Object.Name)
-			if err != nil {
-				return nil, nil, final(err)
-			}
-			rows, err := rbac.WhoCan(ctx, env.Hub, q, r.Namespace)
-			return rows, nil, err
-		},
-		None: "no role allows it. Members of system:masters may do everything.",
 	})
 }

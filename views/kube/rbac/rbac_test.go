@@ -2,6 +2,7 @@ package rbac
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"slices"
@@ -90,7 +91,7 @@ func TestRulesOfAccountsAndBindings(t *testing.T) {
 		p.Open()
 		testviews.CarryOut(p.(pane.Starter).Start())
 		var got []string
-		for _, r := range p.(rulesList).Shown.All() {
+		for _, r := range p.(answered).Shown.All() {
 			got = append(got, r.(*rbac.Rule).Where+" "+strings.Join(slices.Sorted(maps.Keys(r.(*rbac.Rule).Verbs)), ","))
 		}
 		slices.Sort(got)
@@ -106,7 +107,7 @@ func TestWhoCanSaysNothingBeforeItHasRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s := testviews.Frame(p, 100, 8); strings.Contains(s, "no role allows it") {
+	if s := testviews.Frame(p, 100, 8); strings.Contains(s, "No role allows it") {
 		t.Errorf("an answer before anything was read:\n%s", s)
 	}
 }
@@ -135,6 +136,50 @@ func TestQuestionsUseTheLastDiscovery(t *testing.T) {
 			if n := asked.Load(); n > 0 != again {
 				t.Errorf(":%s %s: %d discoveries", v.Name, question, n)
 			}
+		}
+	}
+}
+
+// What is typed after the name of a view is a question, a namespace or a filter.
+func TestTypedQuestions(t *testing.T) {
+	for typed, want := range map[string]string{
+		"get /healthz":                           "get /healthz||",
+		"shop /secrets":                          "|shop|secrets",
+		"get pods/web --subresource log -n shop": "get pods/web --subresource=log|shop|",
+		"get pods -n shop --subresource=log":     "get pods --subresource=log|shop|",
+		"get pods --subresource -n shop":         "--subresource: write a subresource after it, such as log",
+	} {
+		var r pane.Ref
+		err := CanIView().Arg(nil, &r, typed)
+		got := r.Object.Name + "|" + r.Namespace + "|" + r.Filter
+		if err != nil {
+			got = err.Error()
+		}
+		if got != want {
+			t.Errorf("%s: %s, want %s", typed, got, want)
+		}
+	}
+}
+
+// Who may not read all bindings gets what can be known, and is never told that nobody may.
+func TestWhoCanNamesTheMissingRight(t *testing.T) {
+	o := testorigin.RBAC(map[string][]string{
+		"Role":        {`{"metadata":{"name":"r","namespace":"shop"},"rules":[{"apiGroups":["*"],"resources":["roles"],"verbs":["get"]}]}`},
+		"RoleBinding": {`{"metadata":{"name":"b","namespace":"shop"},"roleRef":{"kind":"Role","name":"r"},"subjects":[{"kind":"User","name":"ada"}]}`},
+	})
+	o.Deny(kinds.Resource{GVR: watchers.GVR("rbac.authorization.k8s.io", "v1", "clusterrolebindings")})
+	const right = "you may not list clusterrolebindings"
+	for question, want := range map[string]string{"get roles": "ada", "delete roles": "Unknown"} {
+		p, err := newWhoCan(testenv.OfOrigin(t, o), pane.Ref{Namespace: "shop", Object: pane.Object{Name: question}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = views.Print(t.Context(), p, views.TableFormat, io.Discard)
+		if (err != nil) != (want == "Unknown") || err != nil && !strings.Contains(err.Error(), right) {
+			t.Errorf("printing %s: %v", question, err)
+		}
+		if s := testviews.Frame(p, 78, 20); !strings.Contains(s, want) || !strings.Contains(s, right) || strings.Contains(s, "No role") || !p.State().Partial {
+			t.Errorf("%s: %+v\n%s", question, p.State(), s)
 		}
 	}
 }
