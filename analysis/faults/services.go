@@ -146,6 +146,10 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 		g.AddRows(serviceResource, r)
 	}
 	for _, in := range ingresses {
+		for _, name := range in.Undefined.Split() {
+			found = add(found, &suspect{Meta: in.Meta, of: ingressResource, row: in, level: finding.Warning, saw: Reason{Cause: "no service",
+				Why: fmt.Sprintf("It leads to the load balancer's action %s, which no annotation defines.", name)}})
+		}
 		for _, name := range in.Services.Split() {
 			if b := backends[refs.Service(in.Namespace, name)]; b != nil {
 				b.by = in.Name

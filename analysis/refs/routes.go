@@ -80,6 +80,11 @@ func (r router) to(all []kinds.Route, hosts, paths []string, namespace, service 
 	return all
 }
 
+// isService reports whether a backend is a service of Kubernetes. Knative, for example, has a kind with the same name.
+func isService(backend map[string]any) bool {
+	return cmp.Or(watchers.TextAt(backend, "kind"), "Service") == "Service" && cmp.Or(watchers.TextAt(backend, "group"), "core") == "core"
+}
+
 func (r router) gateway() (all []kinds.Route) {
 	hosts, _, _ := unstructured.NestedStringSlice(r.Object, "spec", "hostnames")
 	for _, rule := range watchers.ObjectsAt(r.Object, "spec", "rules") {
@@ -88,7 +93,7 @@ func (r router) gateway() (all []kinds.Route) {
 			paths = append(paths, watchers.TextAt(match, "path", "value"))
 		}
 		for _, to := range watchers.ObjectsAt(rule, "backendRefs") {
-			if kind := watchers.TextAt(to, "kind"); kind == "" || kind == "Service" {
+			if isService(to) {
 				all = r.to(all, hosts, paths, watchers.TextAt(to, "namespace"), watchers.TextAt(to, "name"))
 			}
 		}
@@ -104,9 +109,11 @@ func (r router) istio() (all []kinds.Route) {
 			for _, match := range watchers.ObjectsAt(rule, "match") {
 				paths = append(paths, watchers.TextAt(match, "uri", "prefix")+watchers.TextAt(match, "uri", "exact"))
 			}
-			for _, to := range watchers.ObjectsAt(rule, "route") { // "web", or "web.shop.svc.cluster.local"
-				name := strings.Split(watchers.TextAt(to, "destination", "host"), ".")
-				all = r.to(all, hosts, paths, append(name, "")[1], name[0])
+			for _, to := range watchers.ObjectsAt(rule, "route") {
+				// "web" and "web.shop.svc.cluster.local" are services. Any other host is outside the cluster.
+				if name := strings.Split(watchers.TextAt(to, "destination", "host"), "."); len(name) == 1 || len(name) > 2 && name[2] == "svc" {
+					all = r.to(all, hosts, paths, append(name, "")[1], name[0])
+				}
 			}
 		}
 	}
@@ -139,7 +146,7 @@ func (r router) traefik() (all []kinds.Route) {
 			return names
 		}
 		for _, to := range watchers.ObjectsAt(route, "services") {
-			if kind := watchers.TextAt(to, "kind"); kind == "" || kind == "Service" {
+			if isService(to) && !strings.Contains(watchers.TextAt(to, "name"), "@") { // api@internal is one of Traefik's providers
 				all = r.to(all, arguments(traefikHost), arguments(traefikPath), watchers.TextAt(to, "namespace"), watchers.TextAt(to, "name"))
 			}
 		}

@@ -2,16 +2,20 @@ package kinds
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"strings"
 
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
+
+	"fathom/watchers/encoded"
 )
 
 var ingressKind = declare(Kind{
 	Resource: Resource{GVR: networkingv1.SchemeGroupVersion.WithResource("ingresses"), Kind: "Ingress", Namespaced: true},
+	Cut:      encoded.Cut{encoded.Metadata: encoded.Drop(2, 4, 17)}, // its annotations say where it leads
 }, (*Projector).ingress)
 
 // Ingresses returns the resource of IngressRow.
@@ -25,8 +29,9 @@ type IngressRow struct {
 	Address    string
 	HTTPS      bool   // it has TLS, even if it names no hosts for it
 	TLS        Names  // the hosts with TLS
-	Secrets    Names  // that have its certificates
+	Secrets    Names  // in its namespace, that have its certificates
 	Services   Names  // to which it leads
+	Undefined  Names  // the actions of a load balancer to which it leads, but which no annotation defines
 	Routes     string // host/path=service, separated by commas, for people only: a path can contain these signs too
 	ToServices []Route
 }
@@ -41,7 +46,7 @@ type Route struct {
 
 func (p *Projector) ingress(o *networkingv1.Ingress) *IngressRow {
 	r := &IngressRow{Meta: p.Meta(&o.ObjectMeta), Class: p.share(cmp.Or(ptr.Deref(o.Spec.IngressClassName, ""), "<default>")), HTTPS: len(o.Spec.TLS) > 0}
-	var hosts, services, routes, tls, secrets, at []string
+	var hosts, services, routes, tls, secrets, undefined, at []string
 	leads := func(host, path string, to *networkingv1.IngressBackend) {
 		name := ""
 		switch {
@@ -49,8 +54,18 @@ func (p *Projector) ingress(o *networkingv1.Ingress) *IngressRow {
 			return
 		case to.Service != nil:
 			name = to.Service.Name
-			services = append(services, name)
-			r.ToServices = append(r.ToServices, Route{p.share(host), p.share(path), r.Namespace, p.share(name)})
+			targets := []string{name}
+			if to.Service.Port.Name == "use-annotation" { // the name is that of an action
+				action, defined := o.Annotations["alb.ingress.kubernetes.io/actions."+name]
+				if !defined {
+					undefined = append(undefined, name)
+				}
+				targets, name = forwardedTo(action), "action/"+name
+			}
+			for _, service := range targets {
+				services = append(services, service)
+				r.ToServices = append(r.ToServices, Route{p.share(host), p.share(path), r.Namespace, p.share(service)})
+			}
 		case to.Resource != nil:
 			name = to.Resource.Kind + "/" + to.Resource.Name
 		}
@@ -72,7 +87,7 @@ func (p *Projector) ingress(o *networkingv1.Ingress) *IngressRow {
 	}
 	for i := range o.Spec.TLS {
 		tls = append(tls, o.Spec.TLS[i].Hosts...)
-		if name := o.Spec.TLS[i].SecretName; name != "" {
+		if name := o.Spec.TLS[i].SecretName; name != "" && hasOwnSecret(o, name) {
 			secrets = append(secrets, name)
 		}
 	}
@@ -84,6 +99,30 @@ func (p *Projector) ingress(o *networkingv1.Ingress) *IngressRow {
 		return p.share(strings.Join(slices.Compact(list), ","))
 	}
 	r.Hosts, r.Services, r.TLS, r.Secrets = Names(joined(hosts)), Names(joined(services)), Names(joined(tls)), Names(joined(secrets))
-	r.Routes, r.Address = joined(routes), joined(at)
+	r.Routes, r.Address, r.Undefined = joined(routes), joined(at), Names(joined(undefined))
 	return r
+}
+
+// forwardedTo returns the services in an action of the AWS Load Balancer Controller. A redirect or a fixed response has none.
+func forwardedTo(action string) (services []string) {
+	var a struct {
+		ForwardConfig struct {
+			TargetGroups []struct{ ServiceName string }
+		}
+	}
+	_ = json.Unmarshal([]byte(action), &a) // the controller reports one that is not valid
+	for _, g := range a.ForwardConfig.TargetGroups {
+		if g.ServiceName != "" && !slices.Contains(services, g.ServiceName) {
+			services = append(services, g.ServiceName)
+		}
+	}
+	return services
+}
+
+// hasOwnSecret reports whether a name under tls means a Secret in the namespace of the ingress. AWS has its certificates
+// elsewhere, Istio reads them where its gateway runs, and Contour where it is told to.
+func hasOwnSecret(o *networkingv1.Ingress, name string) bool {
+	class := cmp.Or(ptr.Deref(o.Spec.IngressClassName, ""), o.Annotations["kubernetes.io/ingress.class"])
+	return class != "alb" && class != "istio" && !strings.Contains(name, "/") &&
+		cmp.Or(o.Annotations["projectcontour.io/tls-cert-namespace"], o.Namespace) == o.Namespace
 }

@@ -53,7 +53,9 @@ func declare[O any, P interface {
 	if k.Cut == nil {
 		k.Cut = encoded.Cut{}
 	}
-	k.Cut[encoded.Metadata] = encoded.CutMeta
+	if k.Cut[encoded.Metadata] == nil {
+		k.Cut[encoded.Metadata] = encoded.CutMeta
+	}
 	return &k
 }
 
