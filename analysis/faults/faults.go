@@ -27,6 +27,8 @@ type Fault struct {
 	ReadAt time.Time      // when it was read; zero if it is watched
 	// Affects are the workloads that cannot do their work because of it, such as those behind a service with a wrong port.
 	Affects []kinds.ObjectName
+	// Protected means that its deletion waits for something else, so that its finalizers should stay.
+	Protected bool
 
 	before, node, noVolume string // see Reason
 }

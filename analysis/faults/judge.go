@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/finding"
+	"fathom/analysis/refs"
 	"fathom/internal/figure"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -57,7 +58,7 @@ func (j *Judge) Each(now time.Time, put func(*Fault)) {
 	}
 	for _, n := range j.spaces {
 		if n.Blocked != "" && now.Sub(n.Deleted) > patience {
-			put(j.fault(n, spaceResource, finding.Info, &Reason{Cause: StuckDeletion, Why: Blocked(n.Blocked, "objects in it have"), Since: n.Deleted}))
+			put(j.fault(n, spaceResource, finding.Info, &Reason{Cause: StuckDeletion, protected: true, Why: Blocked(n.Blocked, "objects in it have"), Since: n.Deleted}))
 		}
 	}
 }
@@ -376,6 +377,9 @@ var finalizers = regexp.MustCompile(`finalizers remaining: (\S+) in \d+ resource
 // Blocked explains why a namespace is not gone yet. have is who keeps it, as in "objects in it have".
 func Blocked(said, have string) string {
 	if m := finalizers.FindStringSubmatch(said); m != nil {
+		if until := refs.StaysUntil(m[1]); until != "" {
+			return "It cannot be deleted, because " + have + " the finalizer " + m[1] + ", which is meant to stay until " + until + "."
+		}
 		return "It cannot be deleted, because " + have + " the finalizer " + m[1] + ", and its controller has not removed it."
 	}
 	return "It cannot be deleted yet: " + withPeriod(said)

@@ -47,9 +47,9 @@ func (s *suspect) reason(events warnings, now time.Time) *Reason {
 // suspicion judges an object of a kind that is not watched.
 func suspicion(o *unstructured.Unstructured, of kinds.Resource) *suspect {
 	s := &suspect{Meta: kinds.MetaFrom(o), of: of, level: finding.Critical, grace: patience}
-	if gone := o.GetDeletionTimestamp(); gone != nil {
+	if o.GetDeletionTimestamp() != nil {
 		s.level, s.grace = finding.Info, 2*patience
-		s.saw = Reason{Cause: StuckDeletion, Since: gone.Time, Why: "It is being deleted, but a finalizer keeps it: " + strings.Join(o.GetFinalizers(), ", ") + "."}
+		s.saw = deleting(o, refs.Protection(o))
 		s.partOf = []kinds.ObjectName{{Kind: "Namespace", Name: s.Namespace}}
 		return s
 	}
@@ -63,6 +63,12 @@ func suspicion(o *unstructured.Unstructured, of kinds.Resource) *suspect {
 		s.affects = []kinds.ObjectName{to}
 	}
 	return s
+}
+
+// deleting says why an object that is being deleted is still there. protection is that of [refs.Holders].
+func deleting(o *unstructured.Unstructured, protection string) Reason {
+	why := cmp.Or(protection, "It is being deleted, but a finalizer keeps it: "+strings.Join(o.GetFinalizers(), ", ")+".")
+	return Reason{Cause: StuckDeletion, Since: o.GetDeletionTimestamp().Time, Why: why, protected: protection != ""}
 }
 
 // Object judges an object of a kind that is not watched. It returns nil if nothing is known to be wrong.

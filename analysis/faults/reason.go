@@ -14,10 +14,11 @@ type Reason struct {
 	Why   string    // in a sentence or two
 	Since time.Time // zero if it is not known
 
-	before   string // the part of Why that says who has it: "2 of 3 pods: "
-	silent   string // who does not say why. An event may, see addEvent.
-	node     string // the node that is lost, if that is the cause
-	noVolume string // for a volume claim, and for who needs it: how Why goes on after "… has no volume"
+	before    string // the part of Why that says who has it: "2 of 3 pods: "
+	protected bool   // see [Fault]
+	silent    string // who does not say why. An event may, see addEvent.
+	node      string // the node that is lost, if that is the cause
+	noVolume  string // for a volume claim, and for who needs it: how Why goes on after "… has no volume"
 }
 
 // Causes that the code compares with, to merge faults or to suggest a key.
@@ -43,7 +44,7 @@ func (r Reason) verdict(s finding.Severity) finding.Verdict {
 // fault returns the fault of an object that has this reason.
 func (r Reason) fault(m kinds.Meta, of kinds.Resource, s finding.Severity) *Fault {
 	return &Fault{Meta: m, Of: of, Verdict: r.verdict(s),
-		before: r.before, node: r.node, noVolume: r.noVolume}
+		Protected: r.protected, before: r.before, node: r.node, noVolume: r.noVolume}
 }
 
 // lacksVolume returns the reason for a claim without a volume, or for a pod that needs one. rest ends the sentence.

@@ -58,6 +58,7 @@ func (s *sweep) look(ctx context.Context, r cluster.Resource) (k scanned, err er
 		return k, err
 	}
 	of, status, now := kinds.Discovered(r), false, time.Now()
+	holders := refs.Holders{Hub: s.Hub}
 	classes := map[string]string{} // the storage classes of claims, by ID
 	err = s.Hub.Each(ctx, of.GVR, s.Namespace, func(o *unstructured.Unstructured) {
 		_, has := o.Object["status"]
@@ -66,6 +67,9 @@ func (s *sweep) look(ctx context.Context, r cluster.Resource) (k scanned, err er
 		if x := suspicion(o, of); x != nil {
 			classes[x.ID()] = watchers.TextAt(o.Object, "spec", "storageClassName")
 			x.readAt = now
+			if x.saw.protected {
+				x.saw = deleting(o, holders.Protection(ctx, of, o))
+			}
 			k.suspects = append(k.suspects, x)
 		}
 		if refs.LeadsToServices(r.Group, r.Kind) {

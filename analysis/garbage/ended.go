@@ -17,6 +17,7 @@ import (
 type facts struct {
 	limits    map[kinds.ObjectName]int // revisionHistoryLimit of the Deployments
 	threshold int                      // how many finished pods are kept
+	set       bool                     // the threshold was read; otherwise it is the default, which a managed cluster need not use
 }
 
 const (
@@ -47,7 +48,7 @@ func ended(rows []feed.Row, all bool, now time.Time, f facts, put func(*Finding)
 			sets[r.Owner] = append(sets[r.Owner], r)
 		}
 	}
-	why := keptPods(len(pods), f.threshold, all)
+	why := keptPods(len(pods), f, all)
 	for _, p := range pods {
 		if x := finishedPod(p, now, why); x != nil {
 			put(x)
@@ -84,16 +85,20 @@ func finishedJob(j *kinds.JobRow, now time.Time) *Finding {
 }
 
 // keptPods says why finished pods are still there.
-func keptPods(n, threshold int, all bool) string {
+func keptPods(n int, f facts, all bool) string {
+	threshold, deletes := f.threshold, "Kubernetes deletes finished pods only when"
+	if !f.set {
+		deletes = "By default, " + deletes
+	}
 	switch {
 	case threshold <= 0:
 		return "Kubernetes never deletes finished pods here, because terminated-pod-gc-threshold is 0."
-	case n > threshold:
+	case n > threshold && f.set:
 		return fmt.Sprintf("There are %s finished pods, but Kubernetes should keep only %s. Does the controller manager work?", figure.Count(n), figure.Count(threshold))
 	case !all:
-		return fmt.Sprintf("Kubernetes deletes finished pods only when the cluster has more than %s.", figure.Count(threshold))
+		return fmt.Sprintf("%s the cluster has more than %s.", deletes, figure.Count(threshold))
 	}
-	return fmt.Sprintf("Kubernetes deletes finished pods only when there are more than %s, and there are %s.", figure.Count(threshold), figure.Count(n))
+	return fmt.Sprintf("%s there are more than %s, and there are %s.", deletes, figure.Count(threshold), figure.Count(n))
 }
 
 // finishedPod judges a pod that has ended. Those of jobs and of custom resources are deleted with these.

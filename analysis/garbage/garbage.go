@@ -46,11 +46,12 @@ func (s Category) finding(since time.Time, why string) finding.Finding {
 type Finding struct {
 	kinds.Meta
 	finding.Finding
-	Of       kinds.Resource // the resource of the object
-	Row      feed.Row       // of the object; nil if it has no typed row
-	Category Category
-	Expires  time.Time // when Kubernetes will delete it; zero if it will not
-	ReadAt   time.Time // when it was read; zero if it is watched
+	Of        kinds.Resource // the resource of the object
+	Row       feed.Row       // of the object; nil if it has no typed row
+	Category  Category
+	Protected bool      // it is stuck because something else still needs it or has to go first, so its finalizers should stay
+	Expires   time.Time // when Kubernetes will delete it; zero if it will not
+	ReadAt    time.Time // when it was read; zero if it is watched
 }
 
 // Same implements [scan.Finding].

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
@@ -34,6 +35,7 @@ var served = map[string]cluster.Resource{
 	"StatefulSet":           {Name: "statefulsets", Group: "apps", Version: "v1", Kind: "StatefulSet", Namespaced: true},
 	"ReplicaSet":            {Name: "replicasets", Group: "apps", Version: "v1", Kind: "ReplicaSet", Namespaced: true},
 	"Job":                   {Name: "jobs", Group: "batch", Version: "v1", Kind: "Job", Namespaced: true},
+	"ClusterIssuer":         {Name: "clusterissuers", Group: "cert-manager.io", Version: "v1", Kind: "ClusterIssuer"},
 	"Widget":                {Name: "widgets", Group: "example.io", Version: "v1", Kind: "Widget", Namespaced: true},
 }
 
@@ -51,9 +53,9 @@ func swept(t *testing.T, objects ...string) readings {
 		for _, o := range byKind[kind] {
 			o.SetAPIVersion(r.of.GVR.GroupVersion().String())
 			if _, typed := kinds.RowOf(o, r.of); refs.PodSpec(o) != nil {
-				r.object(typed.(watchers.Object))
+				r.object(t.Context(), typed.(watchers.Object))
 			} else {
-				r.object(o)
+				r.object(t.Context(), o)
 			}
 		}
 		s[r.kind] = scan.Result[reading]{Resource: served[kind], Found: r.reading, At: r.at}
@@ -74,7 +76,7 @@ func object(t *testing.T, text string) *unstructured.Unstructured {
 	if err := yaml.Unmarshal([]byte(text), &o.Object); err != nil {
 		t.Fatal(err)
 	}
-	if o.GetNamespace() == "" && o.GetKind() != "PersistentVolume" {
+	if o.GetNamespace() == "" && o.GetKind() != "PersistentVolume" && o.GetKind() != "ClusterIssuer" {
 		o.SetNamespace("shop")
 	}
 	return o
@@ -141,6 +143,55 @@ func TestReferences(t *testing.T) {
 	}
 }
 
+// A reference without a namespace may mean that of its controller, unless it leads to something in its own.
+func TestImpliedNamespaces(t *testing.T) {
+	const far, near = "{kind: Secret, metadata: {name: token, namespace: gateways}}", "{kind: Secret, metadata: {name: token, labels: {owner: helm}}}"
+	widget := func(spec string) string { return "{kind: Widget, metadata: {name: w}, spec: " + spec + "}" }
+	for name, c := range map[string]struct {
+		objects []string
+		used    bool
+	}{
+		"Istio":              {[]string{widget("{servers: [{tls: {credentialName: token}}]}")}, true},
+		"Istio, with a copy": {[]string{near, widget("{servers: [{tls: {credentialName: token}}]}")}, true},
+		"leads nowhere":      {[]string{widget("{auth: {secretRef: {name: token}}}")}, true},
+		"leads to its own":   {[]string{near, widget("{auth: {secretRef: {name: token}}}")}, false},
+		"names another":      {[]string{widget("{secretRef: {name: token, namespace: data}}")}, false},
+		"names this one":     {[]string{widget("{secretRef: {name: token, namespace: gateways}}")}, true},
+		"no reference":       {[]string{widget("{auth: {type: token, name: token}}")}, false},
+		"in no namespace":    {[]string{"{kind: ClusterIssuer, metadata: {name: i}, spec: {acme: {privateKeySecretRef: {name: token}}}}"}, true},
+		"TLS of an ingress":  {[]string{"{kind: Ingress, metadata: {name: i}, spec: {ingressClassName: istio, tls: [{secretName: token}]}}"}, true},
+		"annotation":         {[]string{"{kind: Ingress, metadata: {name: i, annotations: {nginx.ingress.kubernetes.io/auth-tls-secret: gateways/token}}}"}, true},
+		"flag":               {[]string{"{kind: Pod, metadata: {name: p}, spec: {containers: [{name: c, args: [--default-ssl-certificate=gateways/token]}]}}"}, true},
+		"volume of a pod":    {[]string{"{kind: Pod, metadata: {name: p}, spec: {volumes: [{name: v, secret: {secretName: token}}]}}"}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if said := says(swept(t, append(c.objects, far)...)); (len(said) == 0) != c.used {
+				t.Errorf("%q", said)
+			}
+		})
+	}
+}
+
+// A claim that is being deleted waits for its pod. Only without one is its controller to blame.
+func TestClaimInUse(t *testing.T) {
+	o := testorigin.New()
+	claims := served["PersistentVolumeClaim"]
+	o.Put(kinds.Discovered(claims), &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "data",
+		DeletionTimestamp: &metav1.Time{Time: now}, Finalizers: []string{"kubernetes.io/pvc-protection"}}})
+	s := newSweep(o.Hub(t), "shop")
+	for claim, want := range map[string]string{"data": "It waits for Pod db: ", "other": "Finalizer kubernetes.io/pvc-protection holds it: "} {
+		o.Put(kinds.ResourceOf(kinds.Pods()), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db"}, Spec: corev1.PodSpec{NodeName: "n1",
+			Volumes: []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim}}}}}})
+		r, err := s.look(t.Context(), claims)
+		if err != nil || len(r.found) != 1 {
+			t.Fatal(r.found, err)
+		}
+		if x := r.found[0]; !strings.HasPrefix(x.Why, want) || x.Protected != (claim == "data") {
+			t.Errorf("with a pod that uses %s: %+v", claim, x)
+		}
+	}
+}
+
 // Nothing is called unused while something that may refer to it has not been read since it exists.
 func TestUnusedNeedsEveryKind(t *testing.T) {
 	s := swept(t, settings, "{kind: Widget, metadata: {name: w}}")
@@ -152,7 +203,7 @@ func TestUnusedNeedsEveryKind(t *testing.T) {
 		t.Errorf("before widgets were read again: %q", said)
 	}
 	readAt(s, "widgets.example.io", time.Time{})
-	if said := says(s); len(said) != 1 || !strings.Contains(said[0], "could not read 1") {
+	if said := says(s); len(said) != 1 || !strings.Contains(said[0], "could not list widgets.example.io") {
 		t.Errorf("without permission for widgets: %q", said)
 	}
 	readAt(s, "pods", time.Time{})
@@ -211,7 +262,7 @@ func TestFinished(t *testing.T) {
 		"of a cron job": {"{kind: Job, metadata: {name: j, ownerReferences: [{kind: CronJob, name: c, controller: true}]}, " + finished + "}", 0, ""},
 		"running job":   {"{kind: Job, metadata: {name: j}, status: {active: 1}}", 0, ""},
 		"evicted": {"{kind: Pod, metadata: {name: p, ownerReferences: [{kind: ReplicaSet, name: r, controller: true}]}, status: {phase: Failed, reason: Evicted, message: 'The node was low on resource: memory. '}}",
-			Finished, "low on resource: memory. Kubernetes deletes finished pods only when there are more than 12,500, and there are 1."},
+			Finished, "low on resource: memory. By default, Kubernetes deletes finished pods only when there are more than 12,500, and there are 1."},
 		"pod of a job": {"{kind: Pod, metadata: {name: p, ownerReferences: [{kind: Job, name: j, controller: true}]}, status: {phase: Succeeded}}", 0, ""},
 		"running pod":  {"{kind: Pod, metadata: {name: p}, status: {phase: Running}}", 0, ""},
 	} {

@@ -16,7 +16,7 @@ import (
 	"fathom/watchers"
 )
 
-// hashes is a set of UIDs. Two with the same hash would only hide a finding.
+// hashes is a set of UIDs, or of names. Two with the same hash would only hide a finding.
 type hashes map[uint64]struct{}
 
 var seed = maphash.MakeSeed()

@@ -49,6 +49,9 @@ func hasReader(kind string, o metav1.Object) bool {
 		"kubernetes.io/service-account.name", "control-plane.alpha.kubernetes.io/leader", // tokens and locks
 		"sealedsecrets.bitnami.com/sealed-secrets-key",                                               // without it, no sealed Secret can be read
 		"argocd.argoproj.io/secret-type", "grafana_dashboard", "grafana_datasource", "grafana_alert", // programs find them by these labels
+		"istio.io/rev", "istio.io/config", "istio/multiCluster",
+		"reflector.v1.k8s.emberstack.com/reflection-allowed", "replicator.v1.mittwald.de/replication-allowed", // they are copied to other namespaces
+		"replicator.v1.mittwald.de/replicate-to", "replicator.v1.mittwald.de/replicate-to-matching", "kubed.appscode.com/sync",
 	} {
 		if _, is := o.GetLabels()[key]; is {
 			return true
@@ -81,6 +84,7 @@ func (r *reader) refersTo(o watchers.Object) {
 	for key, text := range o.GetAnnotations() { // some of ingresses refer to configuration; these contain the object itself, or the name of its release
 		if !strings.HasPrefix(key, "kubectl.kubernetes.io/") && !strings.HasPrefix(key, "meta.helm.sh/") {
 			r.inText(text, found)
+			r.implied(o.GetNamespace(), key, text, false)
 		}
 	}
 	if spec := refs.PodSpec(o); spec != nil {
@@ -89,6 +93,7 @@ func (r *reader) refersTo(o watchers.Object) {
 		for field, value := range u.Object {
 			if !slices.Contains(ofWorkloads, r.kind) && !slices.Contains([]string{"metadata", "kind", "apiVersion", "status"}, field) {
 				r.in(value, found)
+				r.implied(o.GetNamespace(), field, value, false)
 			}
 		}
 		status, _ := u.Object["status"].(map[string]any)
@@ -175,7 +180,8 @@ func (refs references) include(c *config) bool {
 
 // unused returns the configuration to which nothing refers.
 func unused(read readings, within string) (all []*Finding) {
-	named, oldest, looked, missed, narrow := references{}, time.Now(), 0, 0, false
+	named, oldest, looked, narrow := references{}, time.Now(), 0, false
+	var missed []string
 	for kind, r := range read {
 		switch {
 		case slices.Contains(configKinds, kind):
@@ -183,7 +189,7 @@ func unused(read readings, within string) (all []*Finding) {
 		case r.At.IsZero() && refs.Refers(schema.GroupKind{Group: r.Resource.Group, Kind: r.Resource.Kind}):
 			return nil // most references are there
 		case r.At.IsZero():
-			missed++
+			missed = append(missed, kind)
 			continue
 		}
 		looked, narrow = looked+1, narrow || r.Found.narrow
@@ -198,9 +204,11 @@ func unused(read readings, within string) (all []*Finding) {
 	}
 	where = fmt.Sprintf("fathom looked at %s%s, custom resources included", figure.Plural(looked, "kind"), where)
 	nothing := "Nothing"
-	if missed > 0 {
+	if len(missed) > 0 || narrow {
 		nothing = "Nothing that fathom could read"
-		where += fmt.Sprintf(", but could not read %d", missed)
+	}
+	if slices.Sort(missed); len(missed) > 0 {
+		where += ", but could not list " + figure.Some(missed, 3)
 	}
 	for _, kind := range configKinds {
 		for _, c := range read[kind].Found.config {
@@ -208,7 +216,7 @@ func unused(read readings, within string) (all []*Finding) {
 				x := *c.Finding
 				x.Why = nothing + " refers to it. A program may still read it by its name: " + where + "."
 				if kind == "persistentvolumeclaims" {
-					x.Why = "No pod uses it, nor does anything else refer to it, but its data may still be needed: " + where + "."
+					x.Why = nothing + " refers to it, and no pod uses it, but its data may still be needed: " + where + "."
 				}
 				all = append(all, &x)
 			}

@@ -1,6 +1,7 @@
 package garbage
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -41,6 +42,7 @@ type reading struct {
 	narrow bool // only one namespace may be read
 	found  []*Finding
 	uids   hashes // of all objects
+	places hashes // "namespace/name" of all ConfigMaps and Secrets
 	owned  []owned
 	config map[string]*config // by UID
 	refs   references
@@ -86,7 +88,7 @@ func leftOver(read readings, owners map[string]fate, within string, now time.Tim
 func factsOf(read readings) facts {
 	f := facts{limits: read["deployments.apps"].Found.limits, threshold: defaultThreshold}
 	if n, err := strconv.Atoi(read["pods"].Found.threshold); err == nil {
-		f.threshold = n
+		f.threshold, f.set = n, true
 	}
 	return f
 }
@@ -94,10 +96,12 @@ func factsOf(read readings) facts {
 // look reads all objects of a kind.
 func (s *sweep) look(ctx context.Context, res cluster.Resource) (reading, error) {
 	r := newReader(res, s.Results())
-	err := refs.Each(ctx, s.Hub, r.of, "", r.object)
+	r.holders.Hub = s.Hub
+	take := func(o watchers.Object) { r.object(ctx, o) }
+	err := refs.Each(ctx, s.Hub, r.of, "", take)
 	if s.within != "" && res.Namespaced && apierrors.IsForbidden(err) {
 		r.narrow = true
-		err = refs.Each(ctx, s.Hub, r.of, s.within, r.object)
+		err = refs.Each(ctx, s.Hub, r.of, s.within, take)
 	}
 	return r.reading, err
 }
@@ -117,23 +121,29 @@ func (s *sweep) finish(ctx context.Context) {
 // reader takes the objects of a kind.
 type reader struct {
 	reading
-	kind  string
-	of    kinds.Resource
-	at    time.Time           // when it began
-	was   map[string]*config  // by UID
-	names words               // of what others may refer to, and of namespaces
-	texts map[string][]string // the names in recent texts
-	known []hashes            // the objects of all kinds
+	kind   string
+	of     kinds.Resource
+	at     time.Time           // when it began
+	was    map[string]*config  // by UID
+	names  words               // of what others may refer to, and of namespaces
+	texts  map[string][]string // the names in recent texts
+	known  []hashes            // the objects of all kinds
+	stored []hashes            // see places
+
+	holders refs.Holders
 }
 
 func newReader(res cluster.Resource, read readings) *reader {
 	r := &reader{
-		reading: reading{uids: hashes{}, config: map[string]*config{}, refs: references{}, limits: map[kinds.ObjectName]int{}},
+		reading: reading{uids: hashes{}, places: hashes{}, config: map[string]*config{}, refs: references{}, limits: map[kinds.ObjectName]int{}},
 		kind:    res.FullName(), of: kinds.Discovered(res), at: time.Now(), was: read[res.FullName()].Found.config, names: words{},
 		texts: map[string][]string{},
 	}
 	for _, o := range read {
 		r.known = append(r.known, o.Found.uids)
+		if len(o.Found.places) > 0 {
+			r.stored = append(r.stored, o.Found.places)
+		}
 		for _, c := range o.Found.config {
 			r.names.Insert(c.Name, c.Namespace)
 		}
@@ -143,8 +153,8 @@ func newReader(res cluster.Resource, read readings) *reader {
 }
 
 // object takes an object.
-func (r *reader) object(o watchers.Object) {
-	r.meta(o)
+func (r *reader) object(ctx context.Context, o watchers.Object) {
+	r.meta(ctx, o)
 	switch o := o.(type) {
 	case *appsv1.Deployment:
 		r.limits[r.of.NameOf(o)] = int(ptr.Deref(o.Spec.RevisionHistoryLimit, defaultLimit))
@@ -157,7 +167,8 @@ func (r *reader) object(o watchers.Object) {
 			unstructured.RemoveNestedField(o.Object, "spec", "claimRef") // does not use the claim, but is used by it
 		case "namespaces":
 			if row, _ := kinds.RowOf(o, r.of); o.GetDeletionTimestamp() != nil && row != nil && row.(*kinds.NamespaceRow).Blocked != "" {
-				r.found[len(r.found)-1].Why = faults.Blocked(row.(*kinds.NamespaceRow).Blocked, "objects in it have")
+				x := r.found[len(r.found)-1]
+				x.Why, x.Protected = faults.Blocked(row.(*kinds.NamespaceRow).Blocked, "objects in it have"), true
 			}
 		}
 	}
@@ -178,11 +189,17 @@ func (r *reader) controllerManager(p *corev1.Pod) {
 }
 
 // meta takes the metadata of an object.
-func (r *reader) meta(o metav1.Object) {
+func (r *reader) meta(ctx context.Context, o watchers.Object) {
 	r.uids.add(string(o.GetUID()))
+	if r.kind == "configmaps" || r.kind == "secrets" {
+		r.places.add(o.GetNamespace() + "/" + o.GetName())
+	}
 	switch {
 	case o.GetDeletionTimestamp() != nil:
-		r.found = append(r.found, r.finding(o, Stuck, o.GetDeletionTimestamp().Time, held(o)))
+		protection := r.holders.Protection(ctx, r.of, o)
+		x := r.finding(o, Stuck, o.GetDeletionTimestamp().Time, cmp.Or(protection, held(o)))
+		x.Protected = protection != ""
+		r.found = append(r.found, x)
 	case len(o.GetOwnerReferences()) > 0:
 		if !slices.ContainsFunc(o.GetOwnerReferences(), func(of metav1.OwnerReference) bool { return has(r.known, string(of.UID)) }) {
 			r.owned = append(r.owned, owned{r.finding(o, Orphan, time.Time{}, ""), o.GetOwnerReferences()})

@@ -85,7 +85,7 @@ func (p *faultList) Suggests() keymap.Intent {
 	switch f, _ := p.Row().(*faults.Fault); {
 	case f == nil:
 		return ""
-	case f.Cause == faults.StuckDeletion && f.Pod == "":
+	case f.Cause == faults.StuckDeletion && f.Pod == "" && !f.Protected:
 		return "objects.finalizer"
 	case f.Cause == faults.NoNodeFits && f.Pod == "":
 		return "pods.where"

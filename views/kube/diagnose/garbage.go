@@ -86,6 +86,10 @@ func (p *garbageList) Suggests() keymap.Intent {
 	switch f, _ := p.Row().(*garbage.Finding); {
 	case f == nil:
 		return ""
+	case f.Protected && f.Of.Kind == "PersistentVolumeClaim":
+		return "object.used-by"
+	case f.Protected:
+		return ""
 	case f.Category == garbage.Stuck:
 		return "objects.finalizer"
 	case f.Category == garbage.Finished && f.Of.GVR == kinds.Jobs():

@@ -85,3 +85,27 @@ func TestCursorWhileFindingsArrive(t *testing.T) {
 	p.Open()
 	arrives(garbage.Stuck, garbage.Orphan)
 }
+
+// Nobody is told to remove a finalizer that still protects something.
+func TestProtectedFinalizersAreNotSuggested(t *testing.T) {
+	env := testenv.Picture(false)
+	env.Hub = &watchers.Hub{}
+	made, err := newGarbage(env, pane.Ref{View: "gc"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, rows := made.(*garbageList), foundRows{feed.NewStaticSource(testviews.Group(t))}
+	p.Search = rows
+	p.Open()
+	t.Cleanup(p.Close)
+	for _, c := range []struct {
+		kind      string
+		protected bool
+		want      keymap.Intent
+	}{{"PersistentVolumeClaim", true, "object.used-by"}, {"Service", true, ""}, {"Service", false, "objects.finalizer"}} {
+		rows.Set(testviews.Live(), &garbage.Finding{Meta: kinds.Meta{UID: "a", Name: "a"}, Of: kinds.Resource{Kind: c.kind}, Category: garbage.Stuck, Protected: c.protected})
+		if p.Sync(); p.Suggests() != c.want {
+			t.Errorf("%+v: %s", c, p.Suggests())
+		}
+	}
+}
