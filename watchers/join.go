@@ -1,9 +1,12 @@
 package watchers
 
 import (
+	"context"
 	"slices"
 	"sync/atomic"
+	"time"
 
+	"fathom/analysis/finding"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -17,9 +20,25 @@ type Join struct {
 	// Row returns the row of an object, or nil if it has none. related contains the related rows for each relation, in
 	// no particular order. An element is nil, rather than empty, if the relation's resource has not been read yet or
 	// may not be read. Row is called whenever any of these rows changes, never concurrently, and must not keep the
-	// slices.
+	// slices. If it is nil, the row is that of the object.
 	Row func(r feed.Row, related [][]feed.Row) feed.Row
+	// Judge gives each row its verdict. It may be nil.
+	Judge Judge
 }
+
+// Judge has the verdicts on the rows of a [Join]. Take and Verdict are never called concurrently.
+type Judge interface {
+	Keys() []Key // the sources that it needs; the list ignores their states
+	// Run does whatever else it needs until ctx ends, and calls changed when there is something new.
+	Run(ctx context.Context, changed func())
+	// Take takes over what has changed, and calls again with the objects that this may affect, named as by [NameOf]. all means that
+	// it may affect any; complete that everything that it needs has been read, or tried.
+	Take(in Inputs, again func(name string)) (all, complete bool)
+	Verdict(feed.Row) finding.Verdict
+}
+
+// Checking is what a list is doing while it has its rows, but not yet all that their verdicts depend on.
+const Checking = "checking"
 
 // Relation is a resource whose objects belong to the objects of another resource.
 type Relation struct {
@@ -40,37 +59,50 @@ func (h *Hub) Join(j Join, q feed.Query) *feed.Feed {
 		keys = append(keys, r.Key)
 	}
 	b := &joiner{Join: j, store: feed.NewStore()}
-	return h.computed(keys, b.store, q, b.build)
+	if j.Judge == nil {
+		return h.computed(keys, b.store, q, b.build, nil)
+	}
+	return h.computed(append(keys, j.Judge.Keys()...), b.store, q, b.build, j.Judge.Run)
 }
 
-// computed returns a feed of a store that build fills from some sources. build returns the state of the list.
-func (h *Hub) computed(keys []Key, store *feed.Store, q feed.Query, build func(Inputs) feed.State) *feed.Feed {
+// computed returns a feed of a store that build fills from some sources. build returns the state of the list. If beside
+// is not nil, build depends on more than the sources: it is also called every second, and when beside says so.
+func (h *Hub) computed(keys []Key, store *feed.Store, q feed.Query, build func(Inputs) feed.State, beside func(context.Context, func())) *feed.Feed {
+	var every time.Duration
+	if beside != nil {
+		every = time.Second
+	}
 	var state atomic.Pointer[feed.State]
 	state.Store(&feed.State{})
-	d := Derive(h, keys, 0, func(in Inputs) *struct{} {
+	d := Derive(h, keys, every, func(in Inputs) *struct{} {
 		st := build(in)
 		if was := state.Swap(&st); *was != st { // only now, so that a live list never lacks its rows
 			store.PokeAll()
 		}
 		return nil
 	})
-	return h.feed(keys[0], store, q, func() feed.State { return *state.Load() }, d.Close)
+	stop := func() {}
+	if beside != nil {
+		stop = h.g.Start("judging "+keys[0].resource(), func(ctx context.Context) { beside(ctx, d.Again) })
+	}
+	return h.feed(keys[0], store, q, func() feed.State { return *state.Load() }, func() { stop(); d.Close() })
 }
 
 // joiner keeps the rows of a join up to date. Everything except the store is used only by the building goroutine.
 type joiner struct {
 	Join
-	store *feed.Store
-	of    map[string]feed.Row     // by name
-	with  []map[string][]feed.Row // for each relation, by the name of the owner
-	known []bool                  // whether each relation has been read
-	ids   map[string]string       // IDs of the rows in the store, by the name of their object
+	store   *feed.Store
+	columns []feed.TableColumn
+	of      map[string]feed.Row     // by name
+	with    []map[string][]feed.Row // for each relation, by the name of the owner
+	known   []bool                  // whether each relation has been read
+	rows    map[string]feed.Row     // those in the store, by the name of their object
 }
 
 func (b *joiner) build(in Inputs) feed.State {
 	full, rows := in.Changes(b.Of)
 	if full {
-		b.of, b.ids, b.with, b.known = map[string]feed.Row{}, map[string]string{}, make([]map[string][]feed.Row, len(b.With)), make([]bool, len(b.With))
+		b.of, b.rows, b.with, b.known = map[string]feed.Row{}, map[string]feed.Row{}, make([]map[string][]feed.Row, len(b.With)), make([]bool, len(b.With))
 	}
 	changed := map[string]bool{} // names whose rows have to be computed again
 	for before, after := range rows {
@@ -106,6 +138,23 @@ func (b *joiner) build(in Inputs) feed.State {
 		if st := in.State(rel.Key); !rel.Optional && feed.Badness(st.Phase) > feed.Badness(worst.Phase) {
 			worst = st
 		}
+	}
+	if b.Judge != nil {
+		all, complete := b.Judge.Take(in, func(name string) { changed[name] = true })
+		if all {
+			for name, row := range b.rows {
+				if !changed[name] && !b.Judge.Verdict(b.of[name]).Equal(kinds.VerdictOf(row)) {
+					changed[name] = true
+				}
+			}
+		}
+		if !complete && worst.Phase == feed.Live {
+			worst.Doing = Checking
+		}
+	}
+	if columns := in.deltas[b.Of].Columns; !slices.Equal(columns, b.columns) {
+		b.columns = columns
+		b.store.SetColumns(columns) // the source has started over with them
 	}
 	b.publish(full, changed)
 	return worst
@@ -145,14 +194,19 @@ func (b *joiner) publish(full bool, changed map[string]bool) {
 					related[i] = []feed.Row{}
 				}
 			}
-			row = b.Row(r, related)
+			if row = r; b.Row != nil {
+				row = b.Row(r, related)
+			}
+			if b.Judge != nil {
+				row = kinds.WithVerdict(row, b.Judge.Verdict(r))
+			}
 		}
-		if id, ok := b.ids[name]; ok && (row == nil || row.ID() != id) {
-			gone = append(gone, id)
-			delete(b.ids, name)
+		if was, ok := b.rows[name]; ok && (row == nil || row.ID() != was.ID()) {
+			gone = append(gone, was.ID())
+			delete(b.rows, name)
 		}
 		if row != nil {
-			b.ids[name] = row.ID()
+			b.rows[name] = row
 			fresh = append(fresh, row)
 		}
 	}
@@ -160,7 +214,9 @@ func (b *joiner) publish(full bool, changed map[string]bool) {
 		b.store.ReplaceRows(fresh)
 		return
 	}
-	b.store.Change(gone, fresh)
+	if len(changed) > 0 {
+		b.store.Change(gone, fresh)
+	}
 }
 
 // Containers returns a feed of the containers of a pod. Its rows are of type *ContainerRow.
@@ -173,5 +229,5 @@ func (h *Hub) Containers(namespace, pod string, q feed.Query) *feed.Feed {
 		}
 		store.ReplaceRows(rows)
 		return in.State(key)
-	})
+	}, nil)
 }

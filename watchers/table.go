@@ -18,6 +18,7 @@ import (
 // Created instead.
 type TableRow struct {
 	kinds.Meta
+	kinds.Judged
 	Cells []any // string, int64, float64, bool, time.Time, Ago or nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/finding"
 	"fathom/analysis/refs"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -26,14 +27,13 @@ type App struct {
 	Nodes     []string
 	Zones     []string
 	Versions  []string // tags of the images that should run, that of the main container first
-	Previous  []string // other tags that Deployments still run
-	Updating  bool     // pods of other workloads may still run other tags
+	Previous  []string // other tags that ready pods still run
 	Restarts  int64
-	Changed   time.Time     // when the newest version of one of its parts was rolled out
-	Hosts     []string      // names by which it can be reached, those from outside first
-	Fault     *faults.Fault // the worst of its parts; nil if all work
-	Unchecked bool          // its services have not been judged yet
-	Broken    int           // how many parts have a fault
+	Changed   time.Time       // when the newest version of one of its parts was rolled out
+	Hosts     []string        // names by which it can be reached, those from outside first
+	Fault     *faults.Fault   // the worst of its parts; nil if all work
+	Verdict   finding.Verdict // that of Fault, or else the one of its parts that says most
+	Broken    int             // how many parts have a fault
 }
 
 // ID implements [watchers.Row].

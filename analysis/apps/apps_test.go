@@ -184,14 +184,14 @@ func TestTalliesOfChanges(t *testing.T) {
 	}
 }
 
-// While a rollout is stuck, the version that still serves is shown too.
+// While a rollout is stuck, or waits for somebody to delete pods, the version that still serves is shown too. An injected sidecar is none.
 func TestPreviousVersion(t *testing.T) {
 	f := newFinder(nil, "")
 	f.reset()
-	web := &kinds.WorkloadRow{Meta: kinds.Meta{Name: "web"}, Kind: "Deployment", Images: "web:3,proxy:1"}
+	web := &kinds.WorkloadRow{Meta: kinds.Meta{Name: "web"}, Kind: "StatefulSet", Images: "web:3,proxy:1", Desired: 2, Kept: 2}
 	f.take(web, 1)
-	for images, ready := range map[kinds.Names]int32{"web:1,proxy:1": 0, "web:2,proxy:1": 2, "web:3,proxy:1": 0} {
-		f.take(&kinds.WorkloadRow{Kind: "ReplicaSet", Owner: web.ObjectName(), Images: images, Ready: ready}, 1)
+	for images, class := range map[kinds.Names]kinds.PodClass{"web:1,proxy:1": kinds.PodFailing, "mesh:7,mirror.example/web:2,proxy:1": kinds.PodRunning} {
+		f.take(&kinds.PodRow{PodTemplate: &kinds.PodTemplate{Workload: web.ObjectName(), Images: images}, PodState: &kinds.PodState{Class: class}}, 1)
 	}
 	if a := f.apps(refs.NewGraph(), nil)["/web"]; !slices.Equal(a.Versions, []string{"3", "1"}) || !slices.Equal(a.Previous, []string{"2"}) {
 		t.Errorf("%+v", a)

@@ -27,7 +27,7 @@ func (f *finder) apps(g *refs.Graph, broken map[kinds.ObjectName]*faults.Fault) 
 			}
 			desired = int(r.Active)
 		case *kinds.PodRow:
-			if desired = 1; r.Phase == "Succeeded" {
+			if desired = 1; r.Ended() && broken[id] == nil {
 				continue
 			}
 		}
@@ -48,9 +48,7 @@ func (f *finder) apps(g *refs.Graph, broken map[kinds.ObjectName]*faults.Fault) 
 			a.Desired += int(job.Active)
 			run := jobResource.NameOf(job)
 			f.count(a, f.tallies[run], g)
-			if f.isLatest(id, job) {
-				fault = worse(fault, broken[run])
-			}
+			fault = worse(fault, broken[run])
 		}
 		if fault != nil {
 			a.Broken++
@@ -86,27 +84,35 @@ func (f *finder) complete(a *App) {
 		main = a.Fault.Of.NameOf(a.Fault)
 	}
 	a.Main, a.MainKind = f.parts[main], main.Kind
-	add := func(to *[]string, images kinds.Names) {
-		for _, image := range images.Split() {
-			if v := tag(image); !slices.Contains(a.Versions, v) && !slices.Contains(*to, v) {
-				*to = append(*to, v)
-			}
+	add := func(to *[]string, image string) {
+		if v := tag(image); !slices.Contains(a.Versions, v) && !slices.Contains(*to, v) {
+			*to = append(*to, v)
 		}
 	}
-	for _, id := range a.Parts {
+	for i, id := range a.Parts {
+		var images kinds.Names
 		switch r := f.parts[id].(type) {
 		case *kinds.WorkloadRow:
-			add(&a.Versions, r.Images)
-			a.Updating = a.Updating || r.Kind != "Deployment" && (r.Updating || r.Observed < r.Generation)
+			if r.Kind != "ReplicaSet" || r.Desired > 0 || i == 0 { // other controllers keep old revisions, too
+				images = r.Images
+			}
 		case *kinds.CronJobRow:
-			add(&a.Versions, r.Images)
+			images = r.Images
+		}
+		for _, image := range images.Split() {
+			add(&a.Versions, image)
 		}
 	}
 	for _, id := range a.Parts {
-		w, _ := f.parts[id].(*kinds.WorkloadRow)
-		for set := range f.serving[id] {
-			if w != nil && set.Images != w.Images {
-				add(&a.Previous, set.Images)
+		// Webhooks add images to pods and rewrite them, so these only count while some pods are old.
+		w, ok := f.parts[id].(*kinds.WorkloadRow)
+		if t := f.tallies[id]; ok && t != nil && (w.Updated < w.Desired || w.Old > 0 || w.Observed < w.Generation) {
+			for running := range t.images {
+				for _, image := range running.Split() {
+					if slices.ContainsFunc(w.Images.Split(), func(wanted string) bool { return repository(wanted) == repository(image) }) {
+						add(&a.Previous, image)
+					}
+				}
 			}
 		}
 	}
@@ -148,6 +154,13 @@ func hosts(t *tally, g *refs.Graph) (names []string) {
 	return names
 }
 
+// repository returns the name of an image, without its registry and version.
+func repository(image string) string {
+	name, _, _ := strings.Cut(image[strings.LastIndex(image, "/")+1:], "@")
+	name, _, _ = strings.Cut(name, ":")
+	return name
+}
+
 // tag returns the version of an image: its tag, or the beginning of its digest.
 func tag(image string) string {
 	name := image[strings.LastIndex(image, "/")+1:]
@@ -165,6 +178,6 @@ func tag(image string) string {
 func (a *App) Same(b *App) bool {
 	return a.By == b.By && slices.Equal(a.Parts, b.Parts) && a.Ready == b.Ready && a.Desired == b.Desired && slices.Equal(a.Nodes, b.Nodes) && slices.Equal(a.Zones, b.Zones) &&
 		slices.Equal(a.Versions, b.Versions) && a.Restarts == b.Restarts && a.Changed.Equal(b.Changed) && slices.Equal(a.Hosts, b.Hosts) && a.Broken == b.Broken &&
-		a.Main == b.Main && slices.Equal(a.Previous, b.Previous) && a.Updating == b.Updating && a.Unplaced == b.Unplaced && a.Unchecked == b.Unchecked &&
+		a.Main == b.Main && slices.Equal(a.Previous, b.Previous) && a.Unplaced == b.Unplaced && a.Verdict.Equal(b.Verdict) &&
 		(a.Fault == nil) == (b.Fault == nil) && (a.Fault == nil || a.Fault.Same(b.Fault))
 }

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/finding"
 	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/internal/run"
@@ -34,12 +35,13 @@ type tally struct {
 	pods, ready int
 	unplaced    int // pods without a node
 	restarts    int64
-	nodes       []string      // on which they run, sorted
-	counts      []int32       // how many are on each of them
-	lent        bool          // an App has nodes, so it must be copied before it is changed
-	zones       []string      // of these nodes, sorted; see zonesOf
-	zonesAsOf   int           // the finder's zoneChanges when zones was made; 0 after a change
-	sample      *kinds.PodRow // one of them, for what all have in common
+	nodes       []string            // on which they run, sorted
+	counts      []int32             // how many are on each of them
+	lent        bool                // an App has nodes, so it must be copied before it is changed
+	zones       []string            // of these nodes, sorted; see zonesOf
+	zonesAsOf   int                 // the finder's zoneChanges when zones was made; 0 after a change
+	images      map[kinds.Names]int // how many ready pods run them
+	sample      *kinds.PodRow       // one of them, for what all have in common
 }
 
 // on counts a pod on a node, or one less if n is -1.
@@ -88,11 +90,10 @@ type finder struct {
 
 	tallies     map[kinds.ObjectName]*tally
 	parts       map[kinds.ObjectName]feed.Row
-	runs        kinds.Groups[*kinds.JobRow]      // of each cron job
-	rolled      map[kinds.ObjectName]time.Time   // when the newest ReplicaSet of a Deployment was created
-	serving     kinds.Groups[*kinds.WorkloadRow] // the ReplicaSets of a Deployment that have ready pods
-	zones       map[string]string                // of the nodes
-	zoneChanges int                              // counts from 1
+	runs        kinds.Groups[*kinds.JobRow]    // of each cron job
+	rolled      map[kinds.ObjectName]time.Time // when the newest ReplicaSet of a Deployment was created
+	zones       map[string]string              // of the nodes
+	zoneChanges int                            // counts from 1
 }
 
 func newFinder(h *watchers.Hub, namespace string) *finder {
@@ -109,7 +110,6 @@ func (f *finder) Keys() []watchers.Key { return f.keys }
 
 func (f *finder) reset() {
 	f.zoneChanges = 1
-	f.serving = kinds.Groups[*kinds.WorkloadRow]{}
 	f.runs = kinds.Groups[*kinds.JobRow]{}
 	f.tallies, f.parts, f.rolled, f.zones = map[kinds.ObjectName]*tally{}, map[kinds.ObjectName]feed.Row{}, map[kinds.ObjectName]time.Time{}, map[string]string{}
 }
@@ -146,15 +146,32 @@ func (f *finder) Each(in watchers.Inputs, put func(*App)) {
 		}
 	}
 	broken := map[kinds.ObjectName]*faults.Fault{}
-	for _, x := range f.faults.All(in) {
+	verdicts := f.faults.Verdicts(in.AsOf(), f.faults.Results())
+	for _, x := range verdicts.All() {
 		for _, id := range append([]kinds.ObjectName{x.Of.NameOf(x)}, x.Affects...) {
 			broken[id] = worse(broken[id], x)
 		}
 	}
 	for _, a := range f.apps(g, broken) {
-		a.Unchecked = !checked
+		if a.Verdict = f.verdict(a, verdicts); a.Verdict.Health == finding.Fine && !checked {
+			a.Verdict = finding.Is(finding.Unknown, watchers.Checking)
+		}
 		put(a)
 	}
+}
+
+// verdict returns the verdict on an application. It rests only if all of its parts do.
+func (f *finder) verdict(a *App, all *faults.Verdicts) (v finding.Verdict) {
+	if a.Fault != nil {
+		return a.Fault.Verdict
+	}
+	order := []finding.Health{finding.Unknown, finding.Resting, finding.Fine, finding.Progressing}
+	for _, id := range a.Parts {
+		if own := all.Of(kinds.Resource{GVR: schema.GroupVersionResource{Group: id.Group}, Kind: id.Kind}, f.parts[id]); slices.Index(order, own.Health) > slices.Index(order, v.Health) {
+			v = own
+		}
+	}
+	return v
 }
 
 // take adds a row, or removes it if n is -1.
@@ -163,12 +180,9 @@ func (f *finder) take(r feed.Row, n int) {
 	case *kinds.PodRow:
 		f.pod(r, n)
 	case *kinds.WorkloadRow:
-		if r.Kind == "ReplicaSet" && r.Owner.Kind == "Deployment" {
+		if r.Kind == "ReplicaSet" && r.Owner.Kind == "Deployment" && isBuiltin(r.Owner) {
 			if n > 0 && r.Created.After(f.rolled[r.Owner]) {
 				f.rolled[r.Owner] = r.Created
-			}
-			if r.Ready > 0 {
-				f.serving.Change(r.Owner, r, n)
 			}
 			return
 		}
@@ -212,17 +226,20 @@ func (f *finder) pod(p *kinds.PodRow, n int) {
 	if id == podResource.NameOf(p) {
 		f.part(id, p, n)
 	}
-	if p.Phase == "Succeeded" || p.Phase == "Failed" || p.Class == kinds.PodTerminating {
+	if p.Ended() || p.Class == kinds.PodTerminating {
 		return
 	}
 	t := f.tallies[id]
 	if t == nil {
-		t = &tally{}
+		t = &tally{images: map[kinds.Names]int{}}
 		f.tallies[id] = t
 	}
 	t.pods += n
 	if p.Class == kinds.PodRunning {
 		t.ready += n
+		if t.images[p.Images] += n; t.images[p.Images] <= 0 {
+			delete(t.images, p.Images)
+		}
 	}
 	t.restarts += int64(n) * int64(p.Restarts)
 	if p.Node != "" {
@@ -250,16 +267,6 @@ func (f *finder) count(a *App, t *tally, g *refs.Graph) {
 		a.Nodes, a.Zones = union(a.Nodes, t.nodeNames()), union(a.Zones, f.zonesOf(t))
 	}
 	a.Hosts = append(a.Hosts, hosts(t, g)...)
-}
-
-// isLatest reports whether no later run of a cron job has succeeded.
-func (f *finder) isLatest(of kinds.ObjectName, job *kinds.JobRow) bool {
-	for j := range f.runs[of] {
-		if j.Status == "Complete" && j.Created.After(job.Created) {
-			return false
-		}
-	}
-	return true
 }
 
 // worse returns the worse of two faults, either of which may be nil, and the first by name if they are equally bad.

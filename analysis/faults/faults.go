@@ -1,4 +1,4 @@
-// Package faults finds what does not work in a cluster, and says why. Pods, workloads, nodes and namespaces are watched.
+// Package faults is the one evaluator: it says how an object is doing, and why. Every view shows its verdicts. Pods, workloads, nodes and namespaces are watched.
 // All other kinds with a status are read in turn, at a bounded rate.
 package faults
 
@@ -30,7 +30,7 @@ type Fault struct {
 	// Protected means that its deletion waits for something else, so that its finalizers should stay.
 	Protected bool
 
-	before, node, noVolume string // see Reason
+	share, node, noVolume string // see Reason
 }
 
 // Same implements [scan.Finding].
@@ -59,64 +59,9 @@ func Open(g *run.Group, h *watchers.Hub, namespace string, secrets bool, only sc
 	return scan.Analyze(g, f, &f.Scanner)
 }
 
-// Each implements [scan.Analyzer]. A lost node stands for the workloads that it has only weakened.
+// Each implements [scan.Analyzer]. A lost node stands for what it has taken along.
 func (f Finder) Each(in watchers.Inputs, put func(*Fault)) {
-	for _, x := range withLostNodes(f.All(in)) {
+	for _, x := range withLostNodes(f.Verdicts(in.AsOf(), f.Results()).All()) {
 		put(x)
 	}
-}
-
-// All returns all faults.
-func (f Finder) All(in watchers.Inputs) (all []*Fault) {
-	now := in.AsOf()
-	var read []*part
-	of := map[kinds.ObjectName][]*part{}
-	var suspects []*suspect
-	for _, r := range f.Results() {
-		suspects = append(suspects, r.Found.suspects...)
-	}
-	for _, s := range suspects {
-		why := s.reason(f.events[s.of.NameOf(s)], now)
-		if why == nil {
-			continue
-		}
-		p := &part{Fault: why.fault(s.Meta, s.of, s.level)}
-		p.Row, p.ReadAt, p.Affects = s.row, s.readAt, s.affects
-		read = append(read, p)
-		for _, id := range s.partOf {
-			of[id] = append(of[id], p)
-		}
-	}
-	f.Judge.Each(now, func(x *Fault) { all = append(all, x.with(of[x.Of.NameOf(x)])) })
-	for _, p := range read {
-		if !p.told {
-			all = append(all, p.Fault)
-		}
-	}
-	return all
-}
-
-// Explain judges one object by rows that were read once: those of its pods, and the events about it and them. It returns nil if the object
-// works.
-func Explain(now time.Time, object feed.Row, related ...feed.Row) (f *Fault) {
-	j := NewJudge("")
-	j.reset()
-	for _, r := range append(related, object) {
-		switch r.(type) {
-		case *kinds.PodRow:
-			j.pod(nil, r)
-		case *kinds.EventRow:
-			j.event(nil, r)
-		case *kinds.WorkloadRow, *kinds.JobRow:
-			j.owner(nil, r)
-		case *kinds.NodeRow:
-			j.node(nil, r)
-		}
-	}
-	j.Each(now, func(found *Fault) {
-		if found.Row == object {
-			f = found
-		}
-	})
-	return f
 }

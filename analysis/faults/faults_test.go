@@ -45,6 +45,20 @@ func podRow(t *testing.T, text string) *kinds.PodRow {
 	return p
 }
 
+// explain returns the fault of an object among some others, or nil.
+func explain(now time.Time, object feed.Row, others ...feed.Row) (found *Fault) {
+	j := NewJudge("")
+	for _, r := range append(others, object) {
+		j.add(r)
+	}
+	j.Each(now, func(f *Fault) {
+		if f.Row == object {
+			found = f
+		}
+	})
+	return found
+}
+
 const (
 	head    = "metadata: {creationTimestamp: '2026-11-21T09:00:00Z'}\nspec: {nodeName: n1, containers: [{name: app, resources: {limits: {memory: 64Mi}}}]}\n"
 	waiting = head + "status: {phase: Running, containerStatuses: [{name: app, restartCount: 5, state: {waiting: {reason: %REASON, message: '%MESSAGE'}}, lastState: {terminated: {%LAST}}}]}"
@@ -115,7 +129,12 @@ func TestPodFaults(t *testing.T) {
 			cause: "stuck deletion", why: "nobody has removed its finalizer example.io/keep."},
 		"killed now and then": {pod: head + "status: {phase: Running, conditions: [{type: Ready, status: 'True'}], containerStatuses: [{name: app, ready: true, restartCount: 11, state: {running: {}}, " +
 			"lastState: {terminated: {reason: OOMKilled, exitCode: 137, startedAt: '2026-11-21T09:40:00Z', finishedAt: '2026-11-21T09:50:00Z'}}}]}",
-			cause: "out of memory", why: "is killed again and again: it was restarted 11 times."},
+			cause: "out of memory", why: "Container app used more memory than its limit of 64Mi, and was killed. It runs again, after 11 restarts in all."},
+		"containerd cannot start it": {pod: pod("CrashLoopBackOff", "back-off", "startedAt: '1970-01-01T00:00:00Z', finishedAt: '2026-11-21T09:59:10Z', exitCode: 128, reason: StartError, "+
+			`message: 'failed to create containerd task: runc create failed: unable to start container process: exec: "serve": executable file not found in $PATH: unknown'`),
+			cause: "does not start", why: `Container app cannot be started: exec: "serve": executable file not found in $PATH.`},
+		"no scheduler":                    {pod: "metadata: {creationTimestamp: '2026-11-21T09:00:00Z'}\nspec: {containers: [{name: app}]}\nstatus: {phase: Pending}", cause: "no scheduler"},
+		"its startup probe gives it time": {pod: head + "status: {phase: Running, containerStatuses: [{name: app, started: false, state: {running: {}}}]}"},
 		"killed long ago": {pod: head + "status: {phase: Running, conditions: [{type: Ready, status: 'True'}], containerStatuses: [{name: app, ready: true, restartCount: 11, state: {running: {}}, " +
 			"lastState: {terminated: {reason: OOMKilled, exitCode: 137, startedAt: '2026-11-20T09:40:00Z', finishedAt: '2026-11-21T07:50:00Z'}}}]}"},
 		"healthy": {pod: head + "status: {phase: Running, conditions: [{type: Ready, status: 'True'}], containerStatuses: [{name: app, ready: true, state: {running: {}}}]}"},
@@ -123,11 +142,11 @@ func TestPodFaults(t *testing.T) {
 			"status: {phase: Pending, containerStatuses: [{name: app, state: {waiting: {reason: ContainerCreating}}}]}"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			events := warnings{}
+			p, events := podRow(t, c.pod), []feed.Row{}
 			for reason, said := range c.events {
-				events[reason] = &kinds.EventRow{Reason: reason, Message: said, First: now.Add(-time.Minute), Last: now}
+				events = append(events, &kinds.EventRow{Type: "Warning", About: podResource.NameOf(p), Reason: reason, Message: said, First: now.Add(-time.Minute), Last: now})
 			}
-			f := podFault(podRow(t, c.pod), events, now)
+			f := explain(now, p, events...)
 			switch {
 			case f == nil && c.cause != "":
 				t.Fatal("no fault was found")
@@ -213,8 +232,8 @@ func TestOtherFaults(t *testing.T) {
 			of := kinds.Resource{}
 			of.GVR.Group, of.GVR.Resource = group, resource
 			var f *Reason
-			if s := suspicion(object(t, c.object), of); s != nil {
-				f = s.reason(nil, now)
+			if s, _ := suspicion(object(t, c.object), of); s != nil {
+				f = s.reason(nil, false, now)
 			}
 			switch {
 			case f == nil && c.cause != "":
@@ -256,7 +275,11 @@ func TestServicesWithoutPods(t *testing.T) {
 		"metadata: {name: typo}\nspec: {type: ClusterIP, selector: {app: wroks}}", "metadata: {name: public}\nspec: {type: LoadBalancer, selector: {app: none}}",
 		"metadata: {name: unused}\nspec: {type: ClusterIP, selector: {app: none}}", "metadata: {name: by-hand}\nspec: {type: ClusterIP}",
 		"metadata: {name: starting}\nspec: {type: ClusterIP, selector: {app: starting}}", "metadata: {name: elsewhere}\nspec: {type: ExternalName, externalName: example.com}",
-		"metadata: {name: misnamed}\nspec: {type: ClusterIP, selector: {app: works}}", "metadata: {name: works-1}\nspec: {type: ClusterIP, selector: {app: works-1}}",
+		"metadata: {name: misnamed}\nspec: {type: ClusterIP, selector: {app: works}, ports: [{targetPort: htp}]}",
+		"metadata: {name: named}\nspec: {type: ClusterIP, selector: {app: works}, ports: [{targetPort: http}, {targetPort: 9090}]}",
+		"metadata: {name: misnumbered}\nspec: {type: ClusterIP, selector: {app: works}, ports: [{targetPort: 8081}]}",
+		"metadata: {name: slip}\nspec: {type: ClusterIP, selector: {app: lonley}}",
+		"metadata: {name: works-1}\nspec: {type: ClusterIP, selector: {app: works-1}}",
 	} {
 		services = append(services, rows(serviceResource, text)[0].(*kinds.ServiceRow))
 	}
@@ -266,13 +289,14 @@ func TestServicesWithoutPods(t *testing.T) {
 		ingresses = append(ingresses, rows(ingressResource, fmt.Sprintf(rule, "to-"+to, to))[0].(*kinds.IngressRow))
 	}
 	pod := func(app, ready, since string) string {
-		return fmt.Sprintf("metadata: {name: %[1]s-1, labels: {app: %[1]s}, creationTimestamp: '%[3]s'}\nspec: {nodeName: n1, containers: [{name: app}]}\n"+
+		return fmt.Sprintf("metadata: {name: %[1]s-1, labels: {app: %[1]s}, creationTimestamp: '%[3]s'}\nspec: {nodeName: n1, containers: [{name: app, ports: [{name: http, containerPort: 8080}]}]}\n"+
 			"status: {phase: Running, conditions: [{type: Ready, status: '%[2]s', lastTransitionTime: '%[3]s'}], containerStatuses: [{name: app, ready: %[2]s, state: {running: {}}}]}", app, ready, since)
 	}
-	pods := rows(podResource, pod("works", "true", "2026-11-21T09:00:00Z"), pod("down", "false", "2026-11-21T09:30:00Z"), pod("starting", "false", "2026-11-21T09:59:50Z"))
+	pods := rows(podResource, pod("works", "true", "2026-11-21T09:00:00Z"), pod("down", "false", "2026-11-21T09:30:00Z"), pod("starting", "false", "2026-11-21T09:59:50Z"),
+		pod("lonely", "true", "2026-11-21T09:00:00Z"))
 	got := map[string]string{}
-	for _, s := range unanswered(services, ingresses, pods, map[string]port{"/misnamed": {target: "htp"}}) {
-		if f := s.reason(nil, now); f != nil {
+	for _, s := range unanswered(services, ingresses, pods).suspects {
+		if f := s.reason(nil, false, now); f != nil {
 			got[s.Name] = f.Why
 		}
 		if (s.Name == "misnamed" || s.Name == "works-1") && !slices.Equal(s.affects, []kinds.ObjectName{{Kind: "Pod", Name: "works-1"}}) {
@@ -280,12 +304,14 @@ func TestServicesWithoutPods(t *testing.T) {
 		}
 	}
 	want := map[string]string{
-		"down":     "Nobody answers its clients: of 1 pod, none is ready.",
-		"typo":     "Ingress to-typo leads to it, but no pod has the labels that it selects (app=wroks).",
-		"public":   "It has a load balancer, but no pod has the labels that it selects (app=none).",
-		"works-1":  "Nobody answers its clients: no pod has the labels that it selects (app=works-1), not even those of Pod works-1.",
-		"misnamed": `It sends requests to port "htp", but its pods have no port with that name.`,
-		"to-lost":  "It leads to service lost, which does not exist.",
+		"down":        "Nobody answers its clients: of 1 pod, none is ready.",
+		"typo":        "Ingress to-typo leads to it, but no pod has the labels that it selects (app=wroks).",
+		"public":      "It has a load balancer, but no pod has the labels that it selects (app=none).",
+		"works-1":     "No pod has the labels that it selects (app=works-1), not even those of Pod works-1.",
+		"slip":        "No pod has the labels that it selects (app=lonley), not even those of Pod lonely-1.",
+		"misnumbered": "It sends requests to port 8081, but its pods only declare 8080. Unless they listen there anyway, requests fail.",
+		"misnamed":    `It sends requests to port "htp", but its pods have no port with that name.`,
+		"to-lost":     "It leads to service lost, which does not exist.",
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %q", got)
@@ -300,18 +326,18 @@ func TestExplain(t *testing.T) {
 	}
 	refused := &kinds.EventRow{Type: "Warning", About: kinds.ObjectName{Group: "apps", Kind: "StatefulSet", Name: "db"}, Reason: "FailedCreate", First: now.Add(-time.Hour), Last: now,
 		Message: `create Pod db-0 in StatefulSet db failed error: pods "db-0" is forbidden: exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2`}
-	f := Explain(now, workload(kinds.ResourceOf(kinds.StatefulSets()), "metadata: {name: db}\nspec: {replicas: 1}"), refused)
+	f := explain(now, workload(kinds.ResourceOf(kinds.StatefulSets()), "metadata: {name: db}\nspec: {replicas: 1}"), refused)
 	if f == nil || f.Cause != "quota" || !f.Since.Equal(refused.First) || f.Severity != finding.Critical {
 		t.Errorf("a StatefulSet over its quota: %+v", f)
 	}
 	since := "2026-11-21T09:30:00Z"
 	for condition, cause := range map[string]string{"DiskPressure": "disk full", "MemoryPressure": "out of memory", "PIDPressure": "too many processes"} {
 		n := workload(nodeResource, "metadata: {name: n1}\nstatus: {conditions: [{type: "+condition+", status: 'True', lastTransitionTime: '"+since+"'}, {type: Ready, status: 'True'}]}")
-		if f := Explain(now, n); f == nil || f.Cause != cause || f.Since.UTC().Format(time.RFC3339) != since {
+		if f := explain(now, n); f == nil || f.Cause != cause || f.Since.UTC().Format(time.RFC3339) != since {
 			t.Errorf("%s: %+v", condition, f)
 		}
 	}
-	if f := Explain(now, workload(nodeResource, "metadata: {name: n1}\nstatus: {conditions: [{type: DiskPressure, status: 'False'}, {type: Ready, status: 'True'}]}")); f != nil {
+	if f := explain(now, workload(nodeResource, "metadata: {name: n1}\nstatus: {conditions: [{type: DiskPressure, status: 'False'}, {type: Ready, status: 'True'}]}")); f != nil {
 		t.Errorf("a node that works: %+v", f)
 	}
 }
@@ -321,12 +347,22 @@ func TestUpdatesAreNoFault(t *testing.T) {
 	now := time.Now()
 	for updating, want := range map[bool]int{true: 0, false: 1} {
 		b, found := NewJudge(""), 0
-		b.reset()
 		b.owner(nil, &kinds.WorkloadRow{Meta: kinds.Meta{Namespace: "shop", Name: "web"}, Kind: "Deployment", Desired: 5, Ready: 4, Updated: 3, Updating: updating})
 		b.Each(now, func(*Fault) {})
 		b.Each(now.Add(time.Hour), func(*Fault) { found++ })
 		if found != want {
 			t.Errorf("updating %v: %d faults, want %d", updating, found, want)
+		}
+	}
+}
+
+func TestTypoInASelector(t *testing.T) {
+	for pair, want := range map[[2]string]bool{
+		{"app=frontned", "app=frontend"}: true, {"app=fronted", "app=frontend"}: true, {"ap=web", "app=web"}: true, {"app=Web", "app=web"}: true,
+		{"app=web-2", "app=web-1"}: false, {"zone=a", "zone=b"}: false, {"app=shard-a", "app=shard-b"}: false, {"role=replica", "role=primary"}: false,
+	} {
+		if isTypo(pair[0], pair[1]) != want {
+			t.Errorf("%q: want %v", pair, want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package faults
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -57,10 +58,17 @@ func (j *Judge) Each(now time.Time, put func(*Fault)) {
 		}
 	}
 	for _, n := range j.spaces {
-		if n.Blocked != "" && now.Sub(n.Deleted) > patience {
-			put(j.fault(n, spaceResource, finding.Info, &Reason{Cause: StuckDeletion, protected: true, Why: Blocked(n.Blocked, "objects in it have"), Since: n.Deleted}))
+		if f := j.namespace(n, now); f != nil {
+			put(f)
 		}
 	}
+}
+
+func (j *Judge) namespace(n *kinds.NamespaceRow, now time.Time) *Fault {
+	if n.Phase != "Terminating" || n.Blocked == "" || now.Sub(n.Deleted) <= patience {
+		return nil
+	}
+	return j.fault(n, spaceResource, finding.Info, &Reason{Cause: StuckDeletion, protected: true, Why: Blocked(n.Blocked, "objects in it have"), Since: n.Deleted})
 }
 
 // continues keeps since when an object has had a fault, although its pods were replaced meanwhile.
@@ -77,13 +85,18 @@ func (j *Judge) judge(id kinds.ObjectName, now time.Time) (found []*Fault) {
 	var f *Fault
 	switch r := j.owners[id].(type) {
 	case *kinds.WorkloadRow:
-		f = j.workload(id, r, now)
+		if _, judged := j.owners[r.Owner].(*kinds.WorkloadRow); !judged { // a Deployment stands for its ReplicaSets
+			f = j.workload(id, r, now)
+		}
 	case *kinds.JobRow:
 		f = j.job(id, r, now)
 	default:
 		for p := range j.pods[id] {
-			if f := j.podReason(p, now); f != nil {
-				found = append(found, j.fault(p, podResource, partialIf(p.ReadyCount > 0), f))
+			if j.owners[p.Owner] != nil { // a ReplicaSet that only has a name like those of a Deployment
+				continue
+			}
+			if f := j.podFault(p, now); f != nil {
+				found = append(found, f)
 			}
 		}
 	}
@@ -113,20 +126,44 @@ func partialIf(some bool) finding.Severity {
 	return finding.Critical
 }
 
+// podsOf returns the pods of a workload or job that are in trouble.
+func (j *Judge) podsOf(id kinds.ObjectName) []*kinds.PodRow {
+	pods := slices.Collect(maps.Keys(j.pods[id]))
+	if i := strings.LastIndexByte(id.Name, '-'); id.Kind == "ReplicaSet" && i > 0 { // see [kinds.PodTemplate.Workload]
+		for p := range j.pods[kinds.ObjectName{Group: id.Group, Kind: "Deployment", Namespace: id.Namespace, Name: id.Name[:i]}] {
+			if p.Owner == id {
+				pods = append(pods, p)
+			}
+		}
+	}
+	return pods
+}
+
 // group is the pods of a workload that have the same fault.
 type group struct {
 	*Reason
 	pods []*kinds.PodRow
+	down bool // they do not work at all
 }
 
-// groups returns the faults of some pods, the most frequent first.
-func (j *Judge) groups(pods map[*kinds.PodRow]struct{}, now time.Time) []group {
+// faulty returns the faults of the pods that have not ended.
+func (j *Judge) faulty(pods []*kinds.PodRow, now time.Time) []group {
+	return j.groups(pods, now, func(p *kinds.PodRow) bool { return !p.Ended() && PodHealth(p, now).Health.IsFault() })
+}
+
+// failed returns what was wrong with the pods that have failed since some time.
+func (j *Judge) failed(pods []*kinds.PodRow, since, now time.Time) []group {
+	return j.groups(pods, now, func(p *kinds.PodRow) bool { return p.Phase == "Failed" && !cmp.Or(p.Since, p.Created).Before(since) })
+}
+
+// groups returns the reasons of some pods, the worst and most frequent first.
+func (j *Judge) groups(pods []*kinds.PodRow, now time.Time, counts func(*kinds.PodRow) bool) []group {
 	var out []group
-	for p := range pods {
-		f := j.podReason(p, now)
-		if f == nil {
+	for _, p := range pods {
+		if !counts(p) {
 			continue
 		}
+		f := j.podReason(p, now)
 		i := slices.IndexFunc(out, func(g group) bool { return g.Cause == f.Cause })
 		if i < 0 {
 			i = len(out)
@@ -140,8 +177,11 @@ func (j *Judge) groups(pods map[*kinds.PodRow]struct{}, now time.Time) []group {
 			g.Reason = f
 		}
 		g.Since = earlier(g.Since, f.Since)
+		g.down = g.down || PodHealth(p, now).Health == finding.Down
 	}
-	slices.SortFunc(out, func(x, y group) int { return cmp.Or(len(y.pods)-len(x.pods), cmp.Compare(x.Cause, y.Cause)) })
+	slices.SortFunc(out, func(x, y group) int {
+		return cmp.Or(cmp.Compare(partialIf(!y.down), partialIf(!x.down)), len(y.pods)-len(x.pods), cmp.Compare(x.Cause, y.Cause))
+	})
 	return out
 }
 
@@ -155,17 +195,17 @@ func earlier(a, b time.Time) time.Time {
 // workload judges a workload by its pods or, if they do not explain it, by what its controller says.
 func (j *Judge) workload(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Time) *Fault {
 	of := kinds.ResourceOf(workloadGVR(w.Kind))
-	groups := j.groups(j.pods[id], now)
+	pods := j.podsOf(id)
+	groups := j.faulty(pods, now)
 	if w.AtStrength() {
 		delete(j.since, id)
 		if len(groups) == 0 {
 			return nil
 		}
+	} else if len(groups) == 0 && w.Ready < w.Desired && !slices.ContainsFunc(pods, moving) { // its pods may fail as fast as they are made
+		groups = slices.DeleteFunc(j.failed(pods, now.Add(-kinds.CrashLoop), now), func(g group) bool { return len(g.pods) < 2 })
 	}
-	if w.Kind == "ReplicaSet" && w.Owner.Kind != "" { // its Deployment is judged
-		return nil
-	}
-	level := j.level(id, w, now)
+	level := levelOf(w, pods, now)
 	if refused := j.refused(id, w); refused != nil && !w.AtStrength() {
 		refused.Since = earlier(refused.Since, w.Down)
 		return j.fault(w, of, level, refused)
@@ -178,7 +218,7 @@ func (j *Judge) workload(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Tim
 		}
 		why.Since = earlier(why.Since, w.Down) // its pods may have been replaced since
 		if w.AtStrength() && why.Cause == NodeLost && g.pods[0].Class == kinds.PodTerminating {
-			why.Why = "All of its pods are ready. An old one is stuck on node " + g.pods[0].Node + ", which does not answer."
+			why.Why = "Node " + g.pods[0].Node + " is down, and an old pod is stuck on it. All current pods are ready."
 		} else if all := max(int(w.Desired), len(g.pods)); all > 1 {
 			why = why.of(fmt.Sprintf("%d of %s", len(g.pods), figure.Plural(all, "pod")))
 		}
@@ -196,7 +236,8 @@ func (j *Judge) workload(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Tim
 	if w.Problem != "" {
 		return j.fault(w, of, level, &Reason{Cause: "rollout", Why: sentence(w.Problem), Since: since})
 	}
-	if j.moving(id) { // it is too early to call that a fault
+	_, blind := j.unread[kinds.Pods()]
+	if slices.ContainsFunc(pods, moving) || blind && w.Updating { // it is too early to call that a fault
 		j.since[id] = now
 		return nil
 	}
@@ -206,16 +247,20 @@ func (j *Judge) workload(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Tim
 	if now.Sub(since) < patience || w.Ready >= w.Desired || w.Kind == "Deployment" && w.Updating && w.Observed >= w.Generation { // it says when an update stands still
 		return nil
 	}
-	missing := int(w.Desired - w.Ready)
-	return j.fault(w, of, level, &Reason{Cause: "missing pods", Since: since,
-		Why: fmt.Sprintf("%d of %s missing. Its controller does not say why.", missing, figure.IsAre(int(w.Desired), "pod"))})
+	why := &Reason{Cause: MissingPods, Since: since, Why: fmt.Sprintf("%d of %s missing.", w.Desired-w.Ready, figure.IsAre(int(w.Desired), "pod")), silent: "Its controller"}
+	if blind {
+		why.Why = fmt.Sprintf("%d of %s not ready. You may not list pods, which would say why.", w.Desired-w.Ready, figure.IsAre(int(w.Desired), "pod"))
+	} else {
+		why.addEvent(nil, j.unread[kinds.Events()] == feed.Denied)
+	}
+	return j.fault(w, of, level, why)
 }
 
-// level says how much of a workload works. A pod in a crash loop never counts, although it is ready for a moment after each start, and the
+// levelOf says how much of a workload works. A pod in a crash loop never counts, although it is ready for a moment after each start, and the
 // workload learns of its crash a moment later.
-func (j *Judge) level(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Time) finding.Severity {
+func levelOf(w *kinds.WorkloadRow, pods []*kinds.PodRow, now time.Time) finding.Severity {
 	var looping, running int32
-	for p := range j.pods[id] {
+	for _, p := range pods {
 		if p.CrashLooping(now) {
 			if looping++; p.Class == kinds.PodRunning {
 				running++
@@ -228,15 +273,8 @@ func (j *Judge) level(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Time) 
 	return partialIf(w.Ready > running && (looping < w.Desired || w.Ready > looping))
 }
 
-// moving reports whether pods of a workload are stopping or starting.
-func (j *Judge) moving(id kinds.ObjectName) bool {
-	for p := range j.pods[id] {
-		if p.Class != kinds.PodRunning { // these have had trouble before
-			return true
-		}
-	}
-	return false
-}
+// moving reports whether a pod is stopping or starting.
+func moving(p *kinds.PodRow) bool { return p.Class != kinds.PodRunning && !p.Ended() }
 
 func workloadGVR(kind string) schema.GroupVersionResource {
 	for _, gvr := range workloads {
@@ -245,131 +283,6 @@ func workloadGVR(kind string) schema.GroupVersionResource {
 		}
 	}
 	return schema.GroupVersionResource{}
-}
-
-// refused is why the API server does not accept new pods of a workload, such as an exceeded quota. A Deployment repeats what its ReplicaSet
-// was told; the other workloads only say it in events.
-func (j *Judge) refused(id kinds.ObjectName, w *kinds.WorkloadRow) *Reason {
-	said := w.Problem
-	var since time.Time
-	told := j.notCreated(id, w)
-	if told != nil {
-		said, since = told.Message, told.First
-	} else if w.Kind == "Deployment" && w.Problem != "" {
-		since = j.refusedSince(w)
-	}
-	i := strings.Index(said, "forbidden: ")
-	if i < 0 && !strings.Contains(said, "denied the request") && !strings.Contains(said, "failed calling webhook") {
-		if told == nil {
-			return nil
-		}
-		return &Reason{Cause: "pods refused", Why: "New pods cannot be created: " + withPeriod(said), Since: since}
-	}
-	f := refusal(said)
-	f.Since = since
-	return f
-}
-
-// notCreated returns the event that new pods of a workload are not accepted, unless one was created since, or it is about an earlier workload
-// of the same name.
-func (j *Judge) notCreated(id kinds.ObjectName, owner feed.Row) *kinds.EventRow {
-	e := j.events[id]["FailedCreate"]
-	if e == nil || !about(e, owner) {
-		return nil
-	}
-	for p := range j.pods[id] {
-		if p.Created.After(e.Last) {
-			return nil
-		}
-	}
-	return e
-}
-
-// about reports whether an event is about an object, and not about an earlier one of the same name.
-func about(e *kinds.EventRow, r feed.Row) bool {
-	if p, ok := r.(*kinds.PodRow); ok && p.Owner.Kind == "Node" {
-		return true // see [watchers.PodRow.EventUID]
-	}
-	return e.ObjectUID == "" || e.ObjectUID == r.ID()
-}
-
-// refusedSince returns since when a ReplicaSet of a Deployment cannot create pods, or zero.
-func (j *Judge) refusedSince(w *kinds.WorkloadRow) (since time.Time) {
-	for id, r := range j.owners {
-		if set, ok := r.(*kinds.WorkloadRow); ok && set.Owner == w.ObjectName() {
-			if e := j.notCreated(id, set); e != nil {
-				since = earlier(since, e.First)
-			}
-		}
-	}
-	return since
-}
-
-var quotaUse = regexp.MustCompile(`used: ([^=, ]+)=([^, ]+), limited: [^=, ]+=([^, ]+)$`) // if only one resource is short
-
-var deadWebhook = regexp.MustCompile(`failed calling webhook "([^"]+)": (?:failed to call webhook: )?(?:Post "[^"]*": )?(.+)`)
-
-// refusal explains why the API server refused to create a pod.
-func refusal(said string) *Reason {
-	_, reason, _ := strings.Cut(said, "forbidden: ")
-	switch {
-	case strings.Contains(said, "exceeded quota"):
-		quota, numbers, _ := strings.Cut(strings.TrimPrefix(reason, "exceeded quota: "), ", ")
-		if m := quotaUse.FindStringSubmatch(numbers); m != nil {
-			numbers = fmt.Sprintf("%s of %s %s are used", m[2], m[3], m[1])
-		}
-		return &Reason{Cause: "quota", Why: fmt.Sprintf("Quota %q allows no more pods: %s.", quota, numbers)}
-	case strings.Contains(said, "violates PodSecurity"):
-		return &Reason{Cause: "pod security", Why: "The namespace does not allow such pods: " + withPeriod(reason)}
-	case strings.Contains(said, "denied the request"):
-		return &Reason{Cause: "admission", Why: "An admission webhook refuses its pods: " + withPeriod(said)}
-	case strings.Contains(said, "failed calling webhook"):
-		why := "No pods can be created, because an admission webhook does not answer: " + withPeriod(said)
-		if m := deadWebhook.FindStringSubmatch(said); m != nil {
-			why = "No pods can be created, because admission webhook " + m[1] + " does not answer: " + withPeriod(m[2])
-		}
-		return &Reason{Cause: "admission", Why: why}
-	case strings.Contains(said, "error looking up service account"):
-		return &Reason{Cause: "configuration", Why: "Its service account does not exist: " + withPeriod(reason)}
-	}
-	return &Reason{Cause: "pods refused", Why: "New pods are not allowed: " + withPeriod(cmp.Or(reason, said))}
-}
-
-// job judges a job. One that has succeeded is no fault, even if some of its pods failed.
-func (j *Judge) job(id kinds.ObjectName, job *kinds.JobRow, now time.Time) *Fault {
-	groups := j.groups(j.pods[id], now)
-	of := kinds.ResourceOf(kinds.Jobs())
-	switch {
-	case job.Status == "Complete" || job.Status == "SuccessCriteriaMet" || job.Status == "Suspended" || job.Status == "Terminating":
-		return nil
-	case job.Owner.Kind == "CronJob" && j.succeeded[job.Owner].After(job.Created): // a later run has made up for it
-		return nil
-	case job.Status == "Failed":
-		if len(groups) > 0 {
-			g := groups[0]
-			why := g.of("It gave up after " + figure.Plural(int(max(job.Failed, 1)), "failed pod"))
-			why.Since = job.Finished
-			out := j.fault(job, of, finding.Critical, &why)
-			out.Pod = g.pods[0].Name
-			return out
-		}
-		f := &Reason{Cause: "job failed", Why: "It failed: " + withPeriod(job.Problem), Since: job.Finished}
-		if strings.Contains(job.Problem, "deadline") {
-			f.Why = "It took longer than its deadline allows."
-		}
-		return j.fault(job, of, finding.Critical, f)
-	case len(groups) > 0:
-		g := groups[0]
-		out := j.fault(job, of, partialIf(job.Active > int32(len(g.pods))), g.Reason)
-		out.Pod = g.pods[0].Name
-		return out
-	}
-	if e := j.notCreated(id, job); e != nil && job.Active == 0 {
-		f := refusal(e.Message)
-		f.Since = e.First
-		return j.fault(job, of, finding.Critical, f)
-	}
-	return nil
 }
 
 var finalizers = regexp.MustCompile(`finalizers remaining: (\S+) in \d+ resource instances`)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -21,10 +23,10 @@ type Judge struct {
 	owners map[kinds.ObjectName]feed.Row                   // workloads and jobs
 	nodes  map[kinds.ObjectName]*kinds.NodeRow             // in trouble
 	spaces map[kinds.ObjectName]*kinds.NamespaceRow        // that are being deleted
-	// succeeded is when the latest successful job of a cron job was created.
-	succeeded map[kinds.ObjectName]time.Time
-	since     map[kinds.ObjectName]time.Time                // when a workload without an explanation was first seen without all of its pods
-	parts     map[watchers.Key]func(before, after feed.Row) // what to do with the changes of each source
+	runs   kinds.Groups[*kinds.JobRow]                     // of each cron job
+	unread map[schema.GroupVersionResource]feed.Phase      // the sources that have no rows, although there may be objects
+	since  map[kinds.ObjectName]time.Time                  // when a workload without an explanation was first seen without all of its pods
+	parts  map[watchers.Key]func(before, after feed.Row)   // what to do with the changes of each source
 
 	cluster bool                          // nodes are judged, too
 	changed map[kinds.ObjectName]struct{} // workloads and pods that have to be judged again
@@ -34,7 +36,7 @@ type Judge struct {
 
 // NewJudge returns a judge of a namespace, or of the whole cluster if it is empty.
 func NewJudge(namespace string) *Judge {
-	j := &Judge{cluster: namespace == ""}
+	j := &Judge{cluster: namespace == "", unread: map[schema.GroupVersionResource]feed.Phase{}}
 	in := func(k watchers.Key) watchers.Key { k.Namespace = namespace; return k }
 	j.parts = map[watchers.Key]func(before, after feed.Row){
 		in(watchers.Key{GVR: kinds.Pods()}):   j.pod,
@@ -47,6 +49,7 @@ func NewJudge(namespace string) *Judge {
 	if j.cluster {
 		j.parts[watchers.Key{GVR: kinds.Namespaces()}] = j.space
 	}
+	j.reset()
 	return j
 }
 
@@ -56,7 +59,7 @@ func (j *Judge) Keys() []watchers.Key { return slices.Collect(maps.Keys(j.parts)
 func (j *Judge) reset() {
 	j.events, j.pods = map[kinds.ObjectName]map[string]*kinds.EventRow{}, kinds.Groups[*kinds.PodRow]{}
 	j.owners, j.nodes, j.spaces = map[kinds.ObjectName]feed.Row{}, map[kinds.ObjectName]*kinds.NodeRow{}, map[kinds.ObjectName]*kinds.NamespaceRow{}
-	j.succeeded = map[kinds.ObjectName]time.Time{}
+	j.runs = kinds.Groups[*kinds.JobRow]{}
 	j.since, j.changed, j.judged = map[kinds.ObjectName]time.Time{}, map[kinds.ObjectName]struct{}{}, time.Time{}
 }
 
@@ -69,6 +72,9 @@ func (j *Judge) Take(in watchers.Inputs) {
 			j.reset()
 		}
 		first = false
+		if delete(j.unread, key.GVR); in.State(key).Phase != feed.Live && in.State(key).Phase != feed.Stale {
+			j.unread[key.GVR] = in.State(key).Phase
+		}
 		for before, after := range changes {
 			take(before, after)
 		}
@@ -102,18 +108,18 @@ func (j *Judge) event(before, after feed.Row) {
 
 func (j *Judge) pod(before, after feed.Row) {
 	if p, ok := before.(*kinds.PodRow); ok && suspicious(p) {
-		j.changed[p.BelongsTo()] = struct{}{}
+		j.changed[p.BelongsTo()], j.changed[p.Owner] = struct{}{}, struct{}{}
 		j.pods.Change(p.BelongsTo(), p, -1)
 	}
 	if p, ok := after.(*kinds.PodRow); ok && suspicious(p) {
-		j.changed[p.BelongsTo()] = struct{}{}
+		j.changed[p.BelongsTo()], j.changed[p.Owner] = struct{}{}, struct{}{}
 		j.pods.Change(p.BelongsTo(), p, 1)
 	}
 }
 
 // suspicious reports whether a pod can have a fault, now or later.
 func suspicious(p *kinds.PodRow) bool {
-	return p.InTrouble() || p.Class == kinds.PodStarting || p.Killed > 0
+	return p.Class != kinds.PodRunning && p.Class != kinds.PodCompleted || p.Loops || p.Killed > 0
 }
 
 func (j *Judge) owner(before, after feed.Row) {
@@ -126,13 +132,19 @@ func (j *Judge) owner(before, after feed.Row) {
 		if after == nil {
 			delete(j.since, id)
 		}
+		j.run(before, -1)
 	}
 	if after != nil {
 		id := ownerID(after)
 		j.changed[id], j.owners[id] = struct{}{}, after
-		if job, ok := after.(*kinds.JobRow); ok && job.Status == "Complete" && job.Owner.Kind == "CronJob" && job.Created.After(j.succeeded[job.Owner]) {
-			j.succeeded[job.Owner] = job.Created
-		}
+		j.run(after, 1)
+	}
+}
+
+// run counts a job among those of its cron job, or no longer if n is -1.
+func (j *Judge) run(r feed.Row, n int) {
+	if job, ok := r.(*kinds.JobRow); ok && job.Owner.Kind == "CronJob" {
+		j.runs.Change(job.Owner, job, n)
 	}
 }
 

@@ -46,7 +46,6 @@ func TestJudgeOfChanges(t *testing.T) {
 		return out
 	}
 	kept, some := NewJudge(""), 0
-	kept.reset()
 	for step := range steps {
 		id := one("deployment", "pod", "pod", "event") + "/" + one("a", "b", "c", "d")
 		before, after := all[id], feed.Row(nil)
@@ -73,7 +72,6 @@ func TestJudgeOfChanges(t *testing.T) {
 			continue // several changes at once
 		}
 		anew := NewJudge("")
-		anew.reset()
 		for id, row := range all {
 			map[string]func(before, after feed.Row){"dep": anew.owner, "pod": anew.pod, "eve": anew.event}[id[:3]](nil, row)
 		}
@@ -91,7 +89,6 @@ func TestJudgeOfChanges(t *testing.T) {
 // A good rollout of a StatefulSet may take long. Its pods are missing only if nothing stops or starts.
 func TestLongRollout(t *testing.T) {
 	b := NewJudge("")
-	b.reset()
 	row, _ := kinds.RowOf(object(t, "metadata: {name: db}\nspec: {replicas: 3}\nstatus: {readyReplicas: 2, updatedReplicas: 1, availableReplicas: 2}"), kinds.ResourceOf(kinds.StatefulSets()))
 	b.owner(nil, row)
 	causes := func(at time.Time) (all []string) {
@@ -128,7 +125,6 @@ func TestLongRollout(t *testing.T) {
 // A restart replaces the pods of a workload that does not work. That is no new fault.
 func TestFaultGoesOnAfterARestart(t *testing.T) {
 	b := NewJudge("")
-	b.reset()
 	down := now.Add(-time.Hour)
 	since := func(deployment string, p *kinds.PodRow) time.Time {
 		row, _ := kinds.RowOf(object(t, deployment), kinds.ResourceOf(kinds.Deployments()))
@@ -160,7 +156,6 @@ func TestFaultGoesOnAfterARestart(t *testing.T) {
 // A failed run of a cron job is no fault any more when a later one has succeeded.
 func TestLaterRunSucceeds(t *testing.T) {
 	b := NewJudge("")
-	b.reset()
 	run := func(name, created, condition string) {
 		row, _ := kinds.RowOf(object(t, fmt.Sprintf("metadata: {name: %s, creationTimestamp: '%s', ownerReferences: [{apiVersion: batch/v1, kind: CronJob, name: backup, controller: true}]}\n"+
 			"status: {conditions: [{type: %s, status: 'True'}]}", name, created, condition)), kinds.ResourceOf(kinds.Jobs()))
@@ -185,7 +180,7 @@ func TestCrashLoopKeepsItsLevel(t *testing.T) {
 			kinds.ResourceOf(kinds.Deployments()))
 		p := podRow(t, pod("CrashLoopBackOff", "back-off", "exitCode: 1"))
 		p.PodTemplate = &kinds.PodTemplate{Workload: w.(*kinds.WorkloadRow).ObjectName()}
-		if f := Explain(now, w, p); f == nil || f.Severity != want {
+		if f := explain(now, w, p); f == nil || f.Severity != want {
 			t.Errorf("%d replicas: %+v", replicas, f)
 		}
 	}
@@ -195,7 +190,7 @@ func TestCrashLoopKeepsItsLevel(t *testing.T) {
 func TestNoController(t *testing.T) {
 	for created, want := range map[string]bool{"09:00:00": true, "09:59:50": false} {
 		w, _ := kinds.RowOf(object(t, "metadata: {name: web, generation: 1, creationTimestamp: '2026-11-21T"+created+"Z'}"), kinds.ResourceOf(kinds.Deployments()))
-		if f := Explain(now, w); (f != nil && f.Cause == "no controller") != want {
+		if f := explain(now, w); (f != nil && f.Cause == "no controller") != want {
 			t.Errorf("created at %s: %+v", created, f)
 		}
 	}
@@ -207,14 +202,14 @@ func TestEventsOfEarlierObjects(t *testing.T) {
 		p := podRow(t, pod("CrashLoopBackOff", "back-off", "exitCode: 137"))
 		p.UID, p.PodTemplate = "new", &kinds.PodTemplate{Owner: kinds.ObjectName{Kind: c.owner}}
 		e := &kinds.EventRow{Type: "Warning", About: podResource.NameOf(p), ObjectUID: c.uid, Reason: "Unhealthy", Message: "Liveness probe failed: timeout"}
-		if f := Explain(now, p, e); f == nil || f.Cause != c.want {
+		if f := explain(now, p, e); f == nil || f.Cause != c.want {
 			t.Errorf("%+v: %+v", c, f)
 		}
 	}
 	for uid, want := range map[string]bool{"new": true, "old": false} {
 		w, _ := kinds.RowOf(object(t, "metadata: {name: db, uid: new, creationTimestamp: '2026-11-21T09:59:50Z'}"), kinds.ResourceOf(kinds.StatefulSets()))
 		e := &kinds.EventRow{Type: "Warning", About: w.(*kinds.WorkloadRow).ObjectName(), ObjectUID: uid, Reason: "FailedCreate", Message: "no"}
-		if f := Explain(now, w, e); (f != nil) != want {
+		if f := explain(now, w, e); (f != nil) != want {
 			t.Errorf("%s: %+v", uid, f)
 		}
 	}

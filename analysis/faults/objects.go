@@ -2,6 +2,7 @@ package faults
 
 import (
 	"cmp"
+	"math"
 	"strings"
 	"time"
 
@@ -26,12 +27,18 @@ type suspect struct {
 	grace   time.Duration      // how long it may stay like this
 	partOf  []kinds.ObjectName // watched objects: if one of them has a fault, it is the same one
 	affects []kinds.ObjectName // see [Fault]
+
+	meanwhile    finding.Verdict // while it is no fault
+	onlyIfWarned bool            // it is a fault only if an event says so
 }
 
-// reason returns why it is a fault, or nil if it is too early to tell. events are the warnings about the object.
-func (s *suspect) reason(events warnings, now time.Time) *Reason {
+const forever = time.Duration(math.MaxInt64)
+
+// reason returns why it is a fault, or nil if it is too early to tell. events are the warnings about the object, unless
+// they are denied.
+func (s *suspect) reason(events warnings, denied bool, now time.Time) *Reason {
 	f := s.saw
-	if now.Sub(f.Since) < s.grace {
+	if s.grace == forever || now.Sub(f.Since) < s.grace {
 		return nil
 	}
 	var latest *kinds.EventRow
@@ -40,29 +47,42 @@ func (s *suspect) reason(events warnings, now time.Time) *Reason {
 			latest = e
 		}
 	}
-	f.addEvent(latest)
+	if latest == nil && s.onlyIfWarned {
+		return nil
+	}
+	f.addEvent(latest, denied)
 	return &f
 }
 
-// suspicion judges an object of a kind that is not watched.
-func suspicion(o *unstructured.Unstructured, of kinds.Resource) *suspect {
-	s := &suspect{Meta: kinds.MetaFrom(o), of: of, level: finding.Critical, grace: patience}
+// suspicion judges an object of a kind that is not watched. It returns a suspect, or else the verdict.
+func suspicion(o *unstructured.Unstructured, of kinds.Resource) (*suspect, finding.Verdict) {
+	s := &suspect{Meta: kinds.MetaFrom(o), of: of, level: finding.Critical, grace: patience, meanwhile: finding.Is(finding.Progressing, "")}
 	if o.GetDeletionTimestamp() != nil {
-		s.level, s.grace = finding.Info, 2*patience
+		s.level, s.grace, s.meanwhile.Cause = finding.Info, 2*patience, "terminating"
 		s.saw = deleting(o, refs.Protection(o))
 		s.partOf = []kinds.ObjectName{{Kind: "Namespace", Name: s.Namespace}}
-		return s
+		return s, finding.Verdict{}
 	}
-	f, level := ownReason(o, of)
-	if f == nil {
-		return nil
+	r := status.Read(o, of.GVR.GroupResource())
+	switch why := unbound(o, of); {
+	case why != nil:
+		s.saw = *why
+	case r.Health.IsFault():
+		s.saw, s.level = Reason{Cause: r.Cause, Why: r.Why, Since: r.Since}, r.Severity
+		s.partOf = []kinds.ObjectName{of.NameOf(s)} // see [Verdicts.All]
+	case r.Then.Why != "":
+		s.saw, s.level, s.meanwhile = Reason{Cause: r.Then.Cause, Why: r.Then.Why, Since: r.Then.Since}, r.Then.Severity, r.Verdict
+	default:
+		return nil, r.Verdict
 	}
-	s.saw, s.level = *f, level
-	s.saw.Since = cmp.Or(f.Since, s.Created)
+	if r.Silent && s.saw.silent == "" {
+		s.saw.silent = "Its controller"
+	}
+	s.saw.Since = cmp.Or(s.saw.Since, s.Created)
 	if to, ok := refs.ScaleTarget(o); ok {
 		s.affects = []kinds.ObjectName{to}
 	}
-	return s
+	return s, finding.Verdict{}
 }
 
 // deleting says why an object that is being deleted is still there. protection is that of [refs.Holders].
@@ -71,47 +91,12 @@ func deleting(o *unstructured.Unstructured, protection string) Reason {
 	return Reason{Cause: StuckDeletion, Since: o.GetDeletionTimestamp().Time, Why: why, protected: protection != ""}
 }
 
-// Object judges an object of a kind that is not watched. It returns nil if nothing is known to be wrong.
-func Object(o *unstructured.Unstructured, of kinds.Resource, now time.Time) *Fault {
-	s := suspicion(o, of)
-	if s == nil {
-		return nil
-	}
-	f := s.reason(nil, now)
-	if f == nil {
-		return nil
-	}
-	out := f.fault(s.Meta, of, s.level)
-	out.ReadAt = now
-	return out
-}
-
-// ownReason returns the fault that an object has by its own status, or will have from Since on.
-func ownReason(o *unstructured.Unstructured, of kinds.Resource) (*Reason, finding.Severity) {
-	if of.GVR.GroupResource() == claims {
-		if f := unbound(o); f != nil {
-			return f, finding.Critical
-		}
-	}
-	r := status.Read(o, of.GVR.GroupResource())
-	f := r.Finding
-	if !r.Health.IsFault() {
-		if f = r.Then; f.Why == "" {
-			return nil, 0
-		}
-	}
-	why := &Reason{Cause: f.Cause, Why: f.Why, Since: f.Since}
-	if r.Silent {
-		why.silent = "Its controller"
-	}
-	return why, f.Severity
-}
-
 // unbound says why a claim has no volume. It returns nil if it has one.
-func unbound(o *unstructured.Unstructured) *Reason {
+func unbound(o *unstructured.Unstructured, of kinds.Resource) *Reason {
 	phase := watchers.TextAt(o.Object, "status", "phase")
 	class := watchers.TextAt(o.Object, "spec", "storageClassName")
 	switch {
+	case of.GVR.GroupResource() != claims:
 	case phase == "Lost":
 		return &Reason{Cause: volume, Why: "Its volume no longer exists. The data is lost, unless there is a backup."}
 	case phase == "Pending" && class == "":
@@ -119,10 +104,24 @@ func unbound(o *unstructured.Unstructured) *Reason {
 	case phase == "Pending":
 		r := lacksVolume("It", " yet.")
 		r.silent = "The provisioner of storage class " + class
-		if by := o.GetAnnotations()["volume.kubernetes.io/storage-provisioner"]; by != "" {
+		if by := o.GetAnnotations()[provisioner]; by != "" {
 			r.silent = "Its provisioner, " + by + ","
 		}
 		return r
 	}
 	return nil
+}
+
+// Annotations of a claim: who was asked to make its volume, and for which node.
+const (
+	provisioner  = "volume.kubernetes.io/storage-provisioner"
+	selectedNode = "volume.kubernetes.io/selected-node"
+)
+
+// unasked returns the storage class of a claim that has no volume, and for which nobody was asked to make one.
+func unasked(o *unstructured.Unstructured) string {
+	if notes := o.GetAnnotations(); watchers.TextAt(o.Object, "status", "phase") != "Pending" || notes[provisioner] != "" || notes[selectedNode] != "" || o.GetDeletionTimestamp() != nil {
+		return ""
+	}
+	return watchers.TextAt(o.Object, "spec", "storageClassName")
 }

@@ -43,7 +43,7 @@ func (f *Fault) with(parts []*part) *Fault {
 	}
 	out := *f
 	if f.noVolume != "" && first.noVolume != "" {
-		out.Why = f.before + lacksVolume("Volume claim "+first.Name, first.noVolume).Why
+		out.Why = lacksVolume("Volume claim "+first.Name, first.noVolume).Why + f.share
 	}
 	if space, ok := f.Row.(*kinds.NamespaceRow); ok {
 		have := first.Of.Kind + " " + first.Name + " has"
@@ -80,45 +80,61 @@ func (s *sweep) waiting(ctx context.Context, found []*suspect) {
 	}
 }
 
-// wanted leaves out claims that get a volume only with their first pod, if they have none yet.
-func (s *sweep) wanted(ctx context.Context, found []*suspect, classes map[string]string) []*suspect {
-	if !slices.ContainsFunc(found, func(x *suspect) bool { return len(x.partOf) == 0 }) {
-		return found
+// patient finds the claims that get a volume only with their first pod, and have none yet that has a node. unasked are the storage
+// classes of the claims for which no provisioner was asked, by their IDs.
+func (s *sweep) patient(ctx context.Context, found []*suspect, unasked map[string]string) {
+	if len(unasked) == 0 {
+		return
 	}
 	later := map[string]bool{}
 	gvr := schema.GroupVersionResource{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses"}
-	if s.Hub.Each(ctx, gvr, "", func(o *unstructured.Unstructured) {
+	err := s.Hub.Each(ctx, gvr, "", func(o *unstructured.Unstructured) {
 		later[o.GetName()] = o.Object["volumeBindingMode"] == "WaitForFirstConsumer"
-	}) != nil {
-		return found
+	})
+	for _, x := range found {
+		switch class, ok := unasked[x.ID()]; {
+		case !ok:
+		case later[class]:
+			x.grace, x.meanwhile = forever, finding.Is(finding.Resting, "no pod yet")
+			x.meanwhile.Why = "It gets its volume when the first pod that uses it has a node."
+		case err != nil: // if the class does not exist, the controller says so in an event
+			x.onlyIfWarned, x.meanwhile = true, finding.Is(finding.Unknown, "")
+			x.meanwhile.Why = "It may be waiting for its first pod. Its storage class would tell, but " + cannotList("storageclasses", err)
+		}
 	}
-	return slices.DeleteFunc(found, func(x *suspect) bool { return len(x.partOf) == 0 && later[classes[x.ID()]] })
 }
 
-// withLostNodes makes one fault of a lost node and the workloads that have lost some pods with it. A workload that is completely down
-// keeps its own fault.
+// withLostNodes makes one fault of a node that is down or not ready, and of what it has taken along.
 func withLostNodes(all []*Fault) []*Fault {
-	lost := map[string][]string{} // the names of the workloads, by node
+	lost := map[string][]*Fault{}
 	for _, f := range all {
 		if f.Of == nodeResource && f.Severity == finding.Critical {
 			lost[f.Name] = nil
 		}
 	}
 	all = slices.DeleteFunc(all, func(f *Fault) bool {
-		names, isLost := lost[f.node]
-		if !isLost || f.Severity == finding.Critical || f.Of == podResource {
-			return false
+		_, isLost := lost[f.node]
+		if isLost {
+			lost[f.node] = append(lost[f.node], f)
 		}
-		lost[f.node] = append(names, f.Namespace+"/"+f.Name)
-		return true
+		return isLost
 	})
 	for i, f := range all {
-		if names := lost[f.Name]; f.Of == nodeResource && len(names) > 0 {
-			slices.Sort(names)
-			node := *f
-			node.Why += " These have lost pods with it, but still run on other nodes: " + figure.Some(names, 3) + "."
-			all[i] = &node
+		if f.Of != nodeResource || len(lost[f.Name]) == 0 {
+			continue
 		}
+		node, names := *f, map[finding.Health][]string{}
+		for _, x := range lost[f.Name] {
+			names[x.Health] = append(names[x.Health], x.Namespace+"/"+x.Name)
+			node.Affects = append(node.Affects, x.Of.NameOf(x))
+		}
+		if down := names[finding.Down]; len(down) > 0 {
+			node.Why += " Down with it: " + figure.Some(slices.Sorted(slices.Values(down)), 5) + "."
+		}
+		if weak := names[finding.Degraded]; len(weak) > 0 {
+			node.Why += " Still running on other nodes: " + figure.Some(slices.Sorted(slices.Values(weak)), 3) + "."
+		}
+		all[i] = &node
 	}
 	return all
 }

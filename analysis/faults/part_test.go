@@ -34,7 +34,7 @@ func TestOneFaultOfSeveralObjects(t *testing.T) {
 		told    bool
 	}{
 		"claims": {because("StatefulSet", "db", lacksVolume("Its volume claim", ".").of("2 of 2 pods")), []*part{claim("data-db-1"), claim("data-db-0")},
-			"2 of 2 pods: Volume claim data-db-0 has no volume, because storage class gp2 does not exist.", true},
+			"Volume claim data-db-0 has no volume, because storage class gp2 does not exist. (2 of 2 pods)", true},
 		"another fault": {of("StatefulSet", "db", "quota", "The quota is used up."), []*part{claim("data-db-0")}, "The quota is used up.", false},
 		"one object": {space(), []*part{widget("w1")},
 			"It cannot be deleted, because Widget w1 has the finalizer example.com/keep, and its controller has not removed it.", true},
@@ -56,7 +56,7 @@ func TestOneFaultOfSeveralObjects(t *testing.T) {
 	}
 }
 
-// A lost node is one fault. Only what no longer works at all has a row of its own.
+// A lost node is one fault, which names what it has taken along.
 func TestLostNodeIsOneFault(t *testing.T) {
 	deployments := kinds.ResourceOf(kinds.Deployments())
 	workload := func(name, node string, l finding.Severity) *Fault {
@@ -67,7 +67,7 @@ func TestLostNodeIsOneFault(t *testing.T) {
 	for _, f := range withLostNodes([]*Fault{workload("web", "n1", finding.Warning), workload("db", "n1", finding.Critical), node, workload("api", "n1", finding.Warning), workload("far", "n2", finding.Warning)}) {
 		got += f.Name + ": " + f.Why + "\n"
 	}
-	if want := "db: \nn1: It is gone. These have lost pods with it, but still run on other nodes: shop/api, shop/web.\nfar: \n"; got != want || node.Why != "It is gone." {
+	if want := "n1: It is gone. Down with it: shop/db. Still running on other nodes: shop/api, shop/web.\nfar: \n"; got != want || node.Why != "It is gone." {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
@@ -75,10 +75,8 @@ func TestLostNodeIsOneFault(t *testing.T) {
 // The fault of a pod on a lost node names the node, so that it can become a part of the node's fault.
 func TestPodsOfALostNode(t *testing.T) {
 	j, healthy := NewJudge(""), NewJudge("")
-	j.reset()
-	healthy.reset()
 	healthy.node(nil, &kinds.NodeRow{Meta: kinds.Meta{Name: "n1"}, Ready: true, Conditions: []string{"DiskPressure"}})
-	j.node(nil, &kinds.NodeRow{Meta: kinds.Meta{Name: "n1"}, Conditions: []string{"NotReady"}})
+	j.node(nil, &kinds.NodeRow{Meta: kinds.Meta{Name: "n1"}, Lost: true, Conditions: []string{"Ready=Unknown"}})
 	for _, text := range []string{
 		head + "status: {phase: Running, conditions: [{type: Ready, status: 'False', lastTransitionTime: '2026-11-21T09:30:00Z'}], containerStatuses: [{name: app, ready: true, state: {running: {}}}]}",
 		"metadata: {deletionTimestamp: '2026-11-21T09:30:00Z'}\nspec: {nodeName: n1, containers: [{name: app}]}\nstatus: {phase: Running}",
@@ -95,9 +93,9 @@ func TestPodsOfALostNode(t *testing.T) {
 // An event about an earlier object with the same name explains nothing.
 func TestEventOfAnEarlierClaim(t *testing.T) {
 	of := kinds.Resource{GVR: claims.WithVersion("v1"), Kind: "PersistentVolumeClaim"}
-	s := suspicion(object(t, "metadata: {name: data, uid: new}\nspec: {storageClassName: fast}\nstatus: {phase: Pending}"), of)
+	s, _ := suspicion(object(t, "metadata: {name: data, uid: new}\nspec: {storageClassName: fast}\nstatus: {phase: Pending}"), of)
 	for uid, want := range map[string]string{"old": "It has no volume yet. The provisioner of storage class fast does not say why.", "new": "It has no volume, because storage class typo does not exist."} {
-		if r := s.reason(warnings{"ProvisioningFailed": {ObjectUID: uid, Message: `storageclass.storage.k8s.io "typo" not found`}}, now); r == nil || r.Why != want {
+		if r := s.reason(warnings{"ProvisioningFailed": {ObjectUID: uid, Message: `storageclass.storage.k8s.io "typo" not found`}}, false, now); r == nil || r.Why != want {
 			t.Errorf("%s: %+v", uid, r)
 		}
 	}
@@ -114,7 +112,7 @@ func TestFailedReleases(t *testing.T) {
 	}
 	var got []string
 	for _, s := range failedReleases(secrets) {
-		if r := s.reason(nil, now); r != nil {
+		if r := s.reason(nil, false, now); r != nil {
 			first, _, _ := strings.Cut(r.Why, ". ")
 			got = append(got, s.Name+": "+first)
 		}

@@ -9,11 +9,61 @@ import (
 	"strings"
 	"time"
 
+	"fathom/analysis/finding"
+	"fathom/analysis/refs"
 	"fathom/internal/figure"
+	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
-// podReason says what is wrong with a pod, or returns nil.
+// stillKilled is how long after the last time a container counts as killed again and again, although it runs for a while each time.
+const stillKilled = time.Hour
+
+// lately is how long the failure of a pod that has a controller counts. After that, only the controller can tell whether it matters.
+const lately = time.Hour
+
+// PodHealth returns the verdict on a pod, but for a fault not its cause, which takes events. It is fast enough to sort 150,000 pods by.
+func PodHealth(p *kinds.PodRow, now time.Time) finding.Verdict {
+	class := p.ClassAt(now)
+	if class == kinds.PodRunning && p.Killed == 0 {
+		return finding.Is(finding.Fine, "")
+	}
+	since := now.Sub(cmp.Or(p.Since, p.Created))
+	switch {
+	case class == kinds.PodCompleted:
+		return finding.Is(finding.Resting, "completed")
+	case replaced(p), p.Ended() && p.BelongsTo().Kind != "Pod" && since > lately:
+		return finding.Is(finding.Resting, "ended")
+	case class == kinds.PodRunning && now.Sub(p.LastRestart) >= stillKilled:
+		return finding.Is(finding.Fine, "")
+	case class == kinds.PodTerminating && (p.Since.IsZero() || since < patience): // Since is the end of its grace period
+		return finding.Is(finding.Progressing, "terminating")
+	case class == kinds.PodRunning, class == kinds.PodTerminating:
+		return finding.Faulty(finding.Finding{Severity: finding.Info})
+	case p.Status == "SchedulingGated":
+		return finding.Is(finding.Resting, "gated")
+	case class != kinds.PodFailing && class != kinds.PodUnknown && (since <= patience || p.Probing):
+		return finding.Is(finding.Progressing, "starting")
+	}
+	return finding.Faulty(finding.Finding{Severity: finding.Critical})
+}
+
+// replaced reports whether a pod has failed, and its controller makes another instead, as if it had been deleted.
+func replaced(p *kinds.PodRow) bool {
+	of := p.BelongsTo()
+	return p.Phase == "Failed" && of.Kind != "Pod" && (p.Evicted || refs.MakesPods(of) && of.Kind != "Job")
+}
+
+// podFault returns the fault of a pod, or nil.
+func (j *Judge) podFault(p *kinds.PodRow, now time.Time) *Fault {
+	v := PodHealth(p, now)
+	if !v.Health.IsFault() {
+		return nil
+	}
+	return j.fault(p, podResource, v.Severity, j.podReason(p, now))
+}
+
+// podReason says what is wrong with a pod that has a fault, or what was wrong with one that has failed.
 func (j *Judge) podReason(p *kinds.PodRow, now time.Time) *Reason {
 	events := j.events[podResource.NameOf(p)]
 	for reason, e := range events {
@@ -22,42 +72,31 @@ func (j *Judge) podReason(p *kinds.PodRow, now time.Time) *Reason {
 			delete(events, reason)
 		}
 	}
-	f := podFault(p, events, now)
-	if n := j.nodes[kinds.ObjectName{Kind: "Node", Name: p.Node}]; f != nil && n != nil && !n.Ready {
-		switch {
-		case f.Cause == StuckDeletion:
-			f.Cause, f.Why = NodeLost, "It cannot be deleted, because node "+p.Node+" does not answer."
-		case p.Message == kinds.NotConfirmed:
-			f.Cause, f.Why = NodeLost, "Its node "+p.Node+" does not answer."
-		}
+	f := explainPod(p, events, now)
+	f.addEvent(nil, j.unread[kinds.Events()] == feed.Denied)
+	n := j.nodes[kinds.ObjectName{Kind: "Node", Name: p.Node}]
+	switch waits := f.Cause == StuckDeletion || p.Message == kinds.NotConfirmed || p.Class == kinds.PodStarting; {
+	case p.Class == kinds.PodUnknown, waits && n != nil && n.Lost:
+		f = &Reason{Cause: NodeLost, Why: "Node " + p.Node + " is down.", node: p.Node}
+	case waits && n != nil && !n.Ready:
+		f = &Reason{Cause: "node not ready", Why: "Node " + p.Node + " is not ready.", node: p.Node}
 	}
-	if f != nil && f.Cause == NodeLost {
-		f.node = p.Node
+	if f.node != "" && p.Class == kinds.PodTerminating {
+		f.Why = strings.TrimSuffix(f.Why, ".") + ", so a pod on it cannot be deleted."
 	}
-	if f != nil && f.Since.IsZero() {
-		f.Since = cmp.Or(p.Since, p.Created)
-	}
+	f.Since = cmp.Or(f.Since, p.Since, p.Created)
 	return f
-}
-
-// Pod says what is wrong with a pod, also if its workload has the fault. It returns an empty text if nothing is.
-func (j *Judge) Pod(p *kinds.PodRow, now time.Time) string {
-	if f := j.podReason(p, now); f != nil {
-		return f.Why
-	}
-	return ""
 }
 
 type warnings = map[string]*kinds.EventRow
 
-// podFault knows the statuses of pods.
-func podFault(p *kinds.PodRow, events warnings, now time.Time) *Reason {
-	late := now.Sub(cmp.Or(p.Since, p.Created)) > patience
+// explainPod knows the statuses of pods.
+func explainPod(p *kinds.PodRow, events warnings, now time.Time) *Reason {
 	switch status := strings.TrimPrefix(p.StatusAt(now), "Init:"); {
+	case p.Class == kinds.PodTerminating && p.Message != "":
+		return &Reason{Cause: StuckDeletion, Why: "It cannot be deleted, because nobody has removed its " + withPeriod(p.Message)}
 	case p.Class == kinds.PodTerminating:
-		return terminating(p, now)
-	case p.Class == kinds.PodUnknown:
-		return &Reason{Cause: NodeLost, Why: "Its node " + p.Node + " does not answer."}
+		return &Reason{Cause: StuckDeletion, Why: "It is being deleted, but its containers do not end, or its node does not say that they have."}
 	case status == "CrashLoopBackOff":
 		return crash(p, events)
 	case status == "ImagePullBackOff", status == "ErrImagePull", status == "InvalidImageName", status == "ErrImageNeverPull", status == "ImageInspectError",
@@ -67,56 +106,39 @@ func podFault(p *kinds.PodRow, events warnings, now time.Time) *Reason {
 		return configuration(p.Message)
 	case status == "CreateContainerError", status == "RunContainerError", status == "StartError", status == "ContainerCannotRun", status == "PostStartHookError",
 		status == "PreCreateHookError", status == "PreStartHookError":
-		return &Reason{Cause: "does not start", Why: "Its container cannot be started: " + withPeriod(p.Message)}
-	case p.Class == kinds.PodPending && status == "SchedulingGated":
-		return nil // on purpose
+		return notStarted(p, p.Message)
+	case p.Class == kinds.PodPending && p.Unscheduled == "":
+		return &Reason{Cause: "no scheduler", Why: "No scheduler has looked for a node. Is the one that the pod names running?"}
 	case p.Class == kinds.PodPending:
-		if p.Unscheduled == "" || !late {
-			return nil
-		}
 		return unscheduled(p)
 	case p.Class == kinds.PodStarting:
-		if !late {
-			return nil
-		}
 		return starting(p, events)
 	case p.Class == kinds.PodNotReady:
-		if !late {
-			return nil
-		}
 		return notReady(p, events)
-	case status == "Evicted":
-		return &Reason{Cause: "evicted", Why: "Its node has evicted it: " + withPeriod(p.Message)}
-	case p.Class == kinds.PodFailing:
-		return ended(p)
-	case p.Killed > 0 && now.Sub(p.LastRestart) < stillKilled:
-		why := outOfMemory(p, "uses", "is")
-		why.Why = strings.TrimSuffix(why.Why, ".") + fmt.Sprintf(" again and again: it was restarted %d times.", p.Killed)
+	case p.Evicted && p.Message != "":
+		return &Reason{Cause: "evicted", Why: "Evicted from node " + p.Node + ": " + withPeriod(p.Message)}
+	case p.Class == kinds.PodRunning:
+		why := outOfMemory(p, "used", "was")
+		why.Why += fmt.Sprintf(" It runs again, after %d restarts in all.", p.Killed)
 		return why
 	}
-	return nil
+	return ended(p)
 }
 
-// stillKilled is how long after the last time a container counts as killed again and again, although it runs for a while each time.
-const stillKilled = time.Hour
-
-// terminating is a fault if the pod should have been gone for a while. Since is then the end of its grace period.
-func terminating(p *kinds.PodRow, now time.Time) *Reason {
-	if p.Since.IsZero() || now.Sub(p.Since) < patience {
-		return nil
-	}
-	if p.Message != "" {
-		return &Reason{Cause: StuckDeletion, Why: "It cannot be deleted, because nobody has removed its " + withPeriod(p.Message)}
-	}
-	return &Reason{Cause: StuckDeletion, Why: "It is being deleted, but its containers do not end, or its node does not say that they have."}
-}
-
-// container names the only container of a pod, or returns "a container".
+// container names the container of a pod that is in trouble, or returns "A container".
 func container(p *kinds.PodRow) string {
-	if p.Containers.Len() == 1 && p.InitContainers == "" {
+	switch {
+	case p.Containers.Len() == 1 && p.InitContainers == "":
 		return "Container " + string(p.Containers)
+	case p.Container != "" && (p.Loops || p.Killed > 0 || strings.HasSuffix(p.Status, kinds.StatusCrashLoop)):
+		return "Container " + p.Container
 	}
 	return "A container"
+}
+
+// notStarted explains why the runtime cannot start a container, without the layers through which its error has passed.
+func notStarted(p *kinds.PodRow, said string) *Reason {
+	return &Reason{Cause: "does not start", Why: container(p) + " cannot be started: " + withPeriod(strings.TrimSuffix(after(said, "container process: "), ": unknown"))}
 }
 
 // crash explains why a container is restarted again and again.
@@ -129,16 +151,18 @@ func crash(p *kinds.PodRow, events warnings) *Reason {
 }
 
 func crashCause(p *kinds.PodRow, events warnings) *Reason {
-	how, said, _ := strings.Cut(p.Message, ": ") // "exit code 1", or "StartError, exit code 128"
+	how, said, _ := strings.Cut(cmp.Or(p.Exit, p.Message), ": ") // "exit code 1", or "StartError, exit code 128"
 	word, code, exits := strings.Cut(how, "exit code ")
 	probe := events["Unhealthy"]
 	switch {
 	case strings.HasPrefix(how, "OOMKilled"):
 		return outOfMemory(p, "uses", "is")
+	case strings.HasPrefix(how, "StartError"), strings.HasPrefix(how, "ContainerCannotRun"):
+		return notStarted(p, said)
 	case probe != nil && slices.Contains([]string{"", "0", "137", "143"}, code): // exit codes of a program that the kubelet has stopped
 		for _, kind := range []string{"Liveness", "Startup"} {
 			if name := strings.ToLower(kind) + " probe"; strings.HasPrefix(probe.Message, kind) {
-				return &Reason{Cause: name, Why: "It is restarted again and again, because its " + name + " fails: " + withPeriod(after(probe.Message, "failed: "))}
+				return &Reason{Cause: name, Why: "The " + name + " fails, so it is restarted again and again: " + withPeriod(after(probe.Message, "failed: "))}
 			}
 		}
 	}
@@ -149,12 +173,14 @@ func crashCause(p *kinds.PodRow, events warnings) *Reason {
 }
 
 func outOfMemory(p *kinds.PodRow, uses, is string) *Reason {
-	limit := "the node has left"
-	if p.Limits.Memory > 0 {
+	limit := "it may" // a pod has no limit if one of its containers has none
+	switch alone := p.Containers.Len() == 1 && p.InitContainers == ""; {
+	case alone && p.Limits.Memory > 0:
+		limit = "its limit of " + string(figure.AppendMemory(nil, p.Limits.Memory))
+	case alone:
+		limit = "the node has left"
+	case p.Limits.Memory > 0:
 		limit = "its limit"
-		if p.Containers.Len() == 1 {
-			limit += " of " + string(figure.AppendMemory(nil, p.Limits.Memory))
-		}
 	}
 	return &Reason{Cause: "out of memory", Why: fmt.Sprintf("%s %s more memory than %s, and %s killed.", container(p), uses, limit, is)}
 }
@@ -294,13 +320,13 @@ func starting(p *kinds.PodRow, events warnings) *Reason {
 		}
 		return &Reason{Cause: "init container", Why: "An init container has been running since the start (" + p.Status + "). The pod waits for it."}
 	}
-	return &Reason{Cause: "does not start", Why: "Node " + p.Node + " has not started its containers, and does not say why."}
+	return &Reason{Cause: "does not start", Why: "The containers have not started, perhaps because an image is still being pulled.", silent: "Node " + p.Node}
 }
 
 // notReady explains why a running pod gets no requests.
 func notReady(p *kinds.PodRow, events warnings) *Reason {
 	if p.Message == kinds.NotConfirmed {
-		return &Reason{Cause: "not ready", Why: sentence(p.Message)}
+		return &Reason{Cause: "not ready", Why: "Node " + p.Node + " may be down: it no longer confirms that the pod is ready."}
 	}
 	if p.GatesReady < p.Gates {
 		return &Reason{Cause: "readiness gate", Why: "Its containers are ready, but somebody else has not confirmed a readiness gate."}
@@ -308,71 +334,14 @@ func notReady(p *kinds.PodRow, events warnings) *Reason {
 	if e := events["Unhealthy"]; e != nil {
 		probe, said, _ := strings.Cut(e.Message, " failed: ")
 		if strings.HasPrefix(probe, "Startup") {
-			return &Reason{Cause: "startup probe", Why: "It has not finished starting: its startup probe fails: " + withPeriod(said)}
+			return &Reason{Cause: "startup probe", Why: "The startup probe fails: " + withPeriod(said)}
 		}
-		return &Reason{Cause: "readiness probe", Why: "It gets no requests, because its " + strings.ToLower(cmp.Or(probe, "readiness probe")) + " fails: " + withPeriod(said)}
+		return &Reason{Cause: "readiness probe", Why: "The " + strings.ToLower(cmp.Or(probe, "readiness probe")) + " fails: " + withPeriod(said)}
 	}
 	if p.Status == "Completed" || p.Status == "NotReady" {
 		return &Reason{Cause: "ended", Why: "One of its containers has ended, and the others still run."}
 	}
 	return &Reason{Cause: "not ready", Why: fmt.Sprintf("%d of %s not ready.", p.ContainerCount-p.ReadyCount, figure.IsAre(int(p.ContainerCount), "container"))}
-}
-
-var unfit = regexp.MustCompile(`(\d+) ([^,.]+(?:\.[^ ][^,.]*)*)`)
-
-var claim = regexp.MustCompile(`unbound immediate PersistentVolumeClaims|persistentvolumeclaim "([^"]+)" not found`)
-
-// unscheduled puts the scheduler's message into words: how many nodes do not fit, and why.
-func unscheduled(p *kinds.PodRow) *Reason {
-	f := &Reason{Cause: NoNodeFits}
-	head, reasons, ok := strings.Cut(p.Unscheduled, " nodes are available: ")
-	if !ok || !strings.HasPrefix(head, "0/") {
-		f.Why = "No node was chosen: " + withPeriod(p.Unscheduled)
-		return f
-	}
-	if m := claim.FindStringSubmatch(reasons); m != nil {
-		if m[1] != "" {
-			return &Reason{Cause: volume, Why: "It needs volume claim " + m[1] + ", which does not exist."}
-		}
-		return lacksVolume("Its volume claim", ".") // the claim says more, see [Fault.with]
-	}
-	reasons, _, _ = strings.Cut(reasons, ". no new claims")
-	reasons, _, _ = strings.Cut(reasons, " preemption:")
-	var parts []string
-	for _, m := range unfit.FindAllStringSubmatch(reasons, -1) {
-		parts = append(parts, m[1]+" "+schedulerWords(m[2]))
-	}
-	if len(parts) == 0 {
-		f.Why = "No node fits: " + withPeriod(schedulerWords(strings.TrimSuffix(strings.TrimSpace(reasons), ".")))
-		return f
-	}
-	f.Why = fmt.Sprintf("None of the %s nodes fits: %s.", strings.TrimPrefix(head, "0/"), strings.Join(parts, ", "))
-	return f
-}
-
-// schedulerWords rewrites the scheduler's reasons that people meet most.
-func schedulerWords(s string) string {
-	s = strings.TrimSpace(strings.TrimPrefix(s, "node(s) "))
-	if what, ok := strings.CutPrefix(s, "Insufficient "); ok {
-		return "without enough free " + what
-	}
-	for said, better := range map[string]string{
-		"were unschedulable":                                 "cordoned",
-		"had untolerated taint(s)":                           "with a taint that it does not tolerate",
-		"didn't match Pod's node affinity/selector":          "excluded by its node selector or affinity",
-		"didn't match pod anti-affinity rules":               "with pods that it must avoid",
-		"didn't match pod affinity rules":                    "without the pods that it must be near",
-		"didn't match pod topology spread constraints":       "excluded because its pods have to be spread",
-		"didn't have free ports for the requested pod ports": "where its port is taken",
-		"had volume node affinity conflict":                  "from which its volume cannot be reached",
-		"cannot allocate all claims":                         "without the devices that it claims",
-		"Too many pods":                                      "full (too many pods)",
-	} {
-		if strings.HasPrefix(s, said) {
-			return better + strings.TrimPrefix(s, said)
-		}
-	}
-	return s
 }
 
 // after returns what follows a part of a text, or the whole text.

@@ -14,11 +14,11 @@ type Reason struct {
 	Why   string    // in a sentence or two
 	Since time.Time // zero if it is not known
 
-	before    string // the part of Why that says who has it: "2 of 3 pods: "
-	protected bool   // see [Fault]
+	share     string // the end of Why, which says who has it: " (2 of 3 pods)"
 	silent    string // who does not say why. An event may, see addEvent.
 	node      string // the node that is lost, if that is the cause
 	noVolume  string // for a volume claim, and for who needs it: how Why goes on after "… has no volume"
+	protected bool   // see [Fault]
 }
 
 // Causes that the code compares with, to merge faults or to suggest a key.
@@ -26,13 +26,14 @@ const (
 	NodeLost      = "node lost"
 	StuckDeletion = "stuck deletion"
 	NoNodeFits    = "no node fits"
+	MissingPods   = "missing pods"
 	volume        = "volume"
 )
 
 // of returns the reason as that of a part of something: "2 of 3 pods".
 func (r Reason) of(part string) Reason {
-	r.before = part + ": "
-	r.Why = r.before + r.Why
+	r.share = " (" + part + ")"
+	r.Why += r.share
 	return r
 }
 
@@ -44,7 +45,7 @@ func (r Reason) verdict(s finding.Severity) finding.Verdict {
 // fault returns the fault of an object that has this reason.
 func (r Reason) fault(m kinds.Meta, of kinds.Resource, s finding.Severity) *Fault {
 	return &Fault{Meta: m, Of: of, Verdict: r.verdict(s),
-		Protected: r.protected, before: r.before, node: r.node, noVolume: r.noVolume}
+		Protected: r.protected, share: r.share, node: r.node, noVolume: r.noVolume}
 }
 
 // lacksVolume returns the reason for a claim without a volume, or for a pod that needs one. rest ends the sentence.
@@ -54,12 +55,15 @@ func lacksVolume(who, rest string) *Reason {
 
 var noClass = regexp.MustCompile(`storageclass\.storage\.k8s\.io "([^"]+)" not found`)
 
-// addEvent completes the reason with the latest warning about the object, if there is one.
-func (r *Reason) addEvent(e *kinds.EventRow) {
+// addEvent completes the reason with the latest warning about the object, if there is one. denied means that events may not be read.
+func (r *Reason) addEvent(e *kinds.EventRow, denied bool) {
 	if r.silent == "" {
 		return
 	}
 	said := " " + r.silent + " does not say why."
+	if denied {
+		said = " Its events may say why, but you may not list them."
+	}
 	if e != nil {
 		if m := noClass.FindStringSubmatch(e.Message); m != nil {
 			since := r.Since

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
-	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/analysis/finding"
@@ -25,9 +25,6 @@ var (
 	ingressResource = kinds.ResourceOf(kinds.Ingresses())
 )
 
-// settling is how long EndpointSlices may take to follow a change of their service.
-const settling = 10 * time.Second
-
 // backend is a service with the pods that it selects.
 type backend struct {
 	*kinds.ServiceRow
@@ -36,96 +33,61 @@ type backend struct {
 	partOf     []kinds.ObjectName // the workloads of the pods that are not ready
 	workloads  []kinds.ObjectName // and of all
 	namesake   *kinds.PodRow      // the latest pod of a workload with the same name as the service
+	ports      []string           // that its ready pods declare; see [kinds.PodTemplate]
 	since      time.Time          // when the last of its pods stopped being ready
 }
 
-// port is a port of a service that leads to a port of its pods by name.
-type port struct{ service, name, target string }
-
-// lostPorts returns the ports for which the pods have none with that name, by the namespace and name of the service. Such a port is missing
-// from its EndpointSlices.
-func (s *sweep) lostPorts(ctx context.Context, named []port) (map[string]port, error) {
-	if len(named) == 0 {
-		return nil, nil
-	}
-	served := map[string][]string{} // the names of the ports of each service that has endpoints
-	err := s.Hub.Each(ctx, kinds.EndpointSlices(), s.Namespace, func(o *unstructured.Unstructured) {
-		if len(watchers.ObjectsAt(o.Object, "endpoints")) == 0 {
-			return
-		}
-		service := o.GetNamespace() + "/" + o.GetLabels()[discoveryv1.LabelServiceName]
-		names := served[service]
-		for _, p := range watchers.ObjectsAt(o.Object, "ports") {
-			names = append(names, watchers.TextAt(p, "name"))
-		}
-		served[service] = names
-	})
-	if err != nil {
-		return nil, ignoreForbidden(err)
-	}
-	lost := map[string]port{}
-	for _, p := range slices.Backward(named) { // the first one counts
-		if names, ok := served[p.service]; ok && !slices.Contains(names, p.name) {
-			lost[p.service] = p
-		}
-	}
-	return lost, nil
-}
-
-// services finds services that nobody answers, and ingresses that lead to none.
-func (s *sweep) services(ctx context.Context) ([]*suspect, error) {
+// Services finds services that nobody answers, and ingresses that lead to none.
+func (s *sweep) Services(ctx context.Context) (Scanned, error) {
 	var services []*kinds.ServiceRow
-	var ingresses []*kinds.IngressRow
-	var named []port
-	young := map[string]bool{} // IDs of ingresses whose certificates may not have been issued yet
+	var ingresses []*unstructured.Unstructured
 	err := errors.Join(
 		s.Hub.Each(ctx, kinds.Services(), s.Namespace, func(o *unstructured.Unstructured) {
 			if r, _ := kinds.RowOf(o, serviceResource); r != nil {
 				services = append(services, r.(*kinds.ServiceRow))
 			}
-			for _, p := range watchers.ObjectsAt(o.Object, "spec", "ports") {
-				if target := watchers.TextAt(p, "targetPort"); target != "" && time.Since(lastChange(o)) > settling {
-					named = append(named, port{o.GetNamespace() + "/" + o.GetName(), watchers.TextAt(p, "name"), target})
-				}
-			}
 		}),
-		s.Hub.Each(ctx, kinds.Ingresses(), s.Namespace, func(o *unstructured.Unstructured) {
-			if r, _ := kinds.RowOf(o, ingressResource); r != nil {
-				ingresses = append(ingresses, r.(*kinds.IngressRow))
-				young[r.ID()] = time.Since(lastChange(o)) < issuing
-			}
-		}),
+		ignoreForbidden(s.Hub.Each(ctx, kinds.Ingresses(), s.Namespace, func(o *unstructured.Unstructured) { ingresses = append(ingresses, o) })),
 	)
-	if err != nil {
-		return nil, err
-	}
-	if len(services)+len(ingresses) == 0 {
-		return nil, nil
+	if err != nil || len(services)+len(ingresses) == 0 {
+		return Scanned{}, err
 	}
 	pods, err := s.Hub.Rows(ctx, watchers.Key{GVR: kinds.Pods(), Namespace: s.Namespace})
 	if err != nil {
-		return nil, err
+		return Scanned{}, err
 	}
-	lost, err := s.lostPorts(ctx, named)
-	if err != nil {
-		return nil, err
+	return s.routes(ctx, services, ingresses, pods)
+}
+
+// routes judges services and ingresses.
+func (s *sweep) routes(ctx context.Context, services []*kinds.ServiceRow, objects []*unstructured.Unstructured, pods []feed.Row) (k Scanned, err error) {
+	var ingresses []*kinds.IngressRow
+	young := map[string]bool{} // IDs of ingresses whose certificates may not have been issued yet
+	for _, o := range objects {
+		if r, _ := kinds.RowOf(o, ingressResource); r != nil {
+			ingresses = append(ingresses, r.(*kinds.IngressRow))
+			young[r.ID()] = time.Since(lastChange(o)) < issuing
+		}
 	}
 	secrets := secretsOf(ingresses)
 	absent, err := s.absent(ctx, secrets)
 	if err != nil {
-		return nil, err
+		return k, err
 	}
-	found, now := unanswered(services, ingresses, pods, lost), time.Now()
+	k, now := unanswered(services, ingresses, pods), time.Now()
 	for _, in := range ingresses {
 		if x := uncertified(in, absent); x != nil && !young[in.ID()] {
-			found = add(found, x)
+			k.suspects = add(k.suspects, x)
 		}
 	}
-	found = append(found, s.certificates.expired(ctx, s.Hub, secrets)...)
-	for _, x := range found {
+	k.suspects = append(k.suspects, s.certificates.expired(ctx, s.Hub, secrets)...)
+	for _, x := range k.suspects {
 		x.readAt = now
 	}
-	return found, nil
+	if !s.KeepAll {
+		k.others = nil
+	}
+	return k, nil
 }
 
 // add adds what was found. An object has only one row, so that the reasons are joined.
@@ -137,15 +99,19 @@ func add(found []*suspect, x *suspect) []*suspect {
 	return append(found, x)
 }
 
-// unanswered judges services by their pods. A service without pods is only a fault if it can be reached from outside, or if a workload with the same
-// name has pods: many are scaled to zero, not in use yet, or for replicas that an operator does not always run.
-func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pods []feed.Row, lost map[string]port) (found []*suspect) {
+// unanswered judges services by their pods. Many without pods are scaled to zero, not in use yet, or for replicas that an operator does not
+// always run. Such a service is only a fault if it can be reached from outside, or if it seems to be meant for pods that it does not select.
+func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pods []feed.Row) Scanned {
+	var found []*suspect
+	others := map[string]finding.Verdict{}
+	unselected := map[string]map[kinds.ObjectName]*kinds.PodRow{} // one of each workload, by namespace
 	g, backends := refs.NewGraph(), map[kinds.ObjectName]*backend{}
 	for _, r := range services {
 		backends[serviceResource.NameOf(r)] = &backend{ServiceRow: r}
 		g.AddRows(serviceResource, r)
 	}
 	for _, in := range ingresses {
+		others[in.ID()] = finding.Is(finding.Fine, "")
 		for _, name := range in.Undefined.Split() {
 			found = add(found, &suspect{Meta: in.Meta, of: ingressResource, row: in, level: finding.Warning, saw: Reason{Cause: "no service",
 				Why: fmt.Sprintf("It leads to the load balancer's action %s, which no annotation defines.", name)}})
@@ -161,20 +127,29 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 	}
 	for _, r := range pods {
 		p, ok := r.(*kinds.PodRow)
-		if !ok || p.Class == kinds.PodCompleted {
+		if !ok || p.Ended() {
 			continue
 		}
 		workload := p.BelongsTo()
 		if b := backends[refs.Service(p.Namespace, workload.Name)]; b != nil && (b.namesake == nil || p.Created.After(b.namesake.Created)) {
 			b.namesake = p
 		}
-		for _, s := range g.Selecting(p.Namespace, p.Labels) {
+		selecting := g.Selecting(p.Namespace, p.Labels)
+		if len(selecting) == 0 {
+			if unselected[p.Namespace] == nil {
+				unselected[p.Namespace] = map[kinds.ObjectName]*kinds.PodRow{}
+			}
+			unselected[p.Namespace][workload] = p
+		}
+		for _, s := range selecting {
 			b := backends[serviceResource.NameOf(s)]
 			if !slices.Contains(b.workloads, workload) {
 				b.workloads = append(b.workloads, workload)
 			}
 			if b.all++; p.Class == kinds.PodRunning {
-				b.ready++
+				if b.ready++; p.Ports != "" && !slices.Contains(b.ports, string(p.Ports)) {
+					b.ports = append(b.ports, string(p.Ports))
+				}
 				continue
 			}
 			if at := cmp.Or(p.Since, p.Created); at.After(b.since) {
@@ -186,33 +161,99 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 		}
 	}
 	for _, b := range backends {
-		if b.Selector == "" || b.Type == "ExternalName" {
-			continue
+		if b.all == 0 && b.namesake == nil {
+			b.namesake = nearly(b.Selector, unselected[b.Namespace])
 		}
-		f, level := Reason{Cause: "no ready pod", Since: b.since}, finding.Critical
-		if b.all == 0 && b.namesake != nil {
-			f.Cause, b.workloads = "wrong selector", []kinds.ObjectName{b.namesake.BelongsTo()}
+		if x, v := b.judge(); x != nil {
+			found = append(found, x)
+		} else {
+			others[b.ID()] = v
 		}
-		switch p, isLost := lost[b.Namespace+"/"+b.Name]; {
-		case b.ready > 0 && isLost:
-			f, b.partOf = Reason{Cause: "wrong port", Why: fmt.Sprintf("It sends requests to port %q, but its pods have no port with that name.", p.target)}, nil
-			level = partialIf(strings.Contains(b.Ports, ","))
-		case b.ready > 0:
-			continue
-		case b.all > 0:
-			f.Why = fmt.Sprintf("Nobody answers its clients: of %s, none is ready.", figure.Plural(b.all, "pod"))
-		case b.by != "":
-			f.Why = fmt.Sprintf("Ingress %s leads to it, but no pod has the labels that it selects (%s).", b.by, b.Selector)
-		case b.Type == "LoadBalancer":
-			f.Why = fmt.Sprintf("It has a load balancer, but no pod has the labels that it selects (%s).", b.Selector)
-		case b.namesake != nil:
-			f.Since = b.namesake.Created
-			f.Why = fmt.Sprintf("Nobody answers its clients: no pod has the labels that it selects (%s), not even those of %s %s.",
-				b.Selector, b.namesake.BelongsTo().Kind, b.Name)
-		default:
-			continue
+	}
+	return Scanned{suspects: found, others: others}
+}
+
+// judge returns a suspect, or else the verdict.
+func (b *backend) judge() (*suspect, finding.Verdict) {
+	if b.Selector == "" || b.Type == "ExternalName" { // somebody else says where it leads
+		return nil, finding.Verdict{}
+	}
+	x := &suspect{Meta: b.Meta, of: serviceResource, row: b.ServiceRow, level: finding.Critical, grace: patience, partOf: b.partOf, affects: b.workloads,
+		saw: Reason{Cause: "no ready pod", Since: b.since}, meanwhile: finding.Is(finding.Progressing, "starting")}
+	f := &x.saw
+	if b.all == 0 && b.namesake != nil {
+		f.Cause, x.affects = "wrong selector", []kinds.ObjectName{b.namesake.BelongsTo()}
+	}
+	switch {
+	case b.ready > 0:
+		why, level := b.wrongPort()
+		if why == "" {
+			return nil, finding.Is(finding.Fine, "")
 		}
-		found = append(found, &suspect{Meta: b.Meta, of: serviceResource, row: b.ServiceRow, level: level, grace: patience, saw: f, partOf: b.partOf, affects: b.workloads})
+		x.saw, x.level, x.partOf = Reason{Cause: "wrong port", Why: why}, level, nil
+	case b.all > 0:
+		f.Why = fmt.Sprintf("Nobody answers its clients: of %s, none is ready.", figure.Plural(b.all, "pod"))
+	case b.by != "":
+		f.Why = fmt.Sprintf("Ingress %s leads to it, but no pod has the labels that it selects (%s).", b.by, b.Selector)
+	case b.Type == "LoadBalancer":
+		f.Why = fmt.Sprintf("It has a load balancer, but no pod has the labels that it selects (%s).", b.Selector)
+	case b.namesake != nil:
+		f.Since = b.namesake.Created
+		f.Why = fmt.Sprintf("No pod has the labels that it selects (%s), not even those of %s %s.", b.Selector, b.namesake.BelongsTo().Kind, b.namesake.BelongsTo().Name)
+	default:
+		v := finding.Is(finding.Unknown, "no pods")
+		v.Why = "No pod has the labels that it selects (" + b.Selector + "). That may be on purpose."
+		return nil, v
+	}
+	return x, finding.Verdict{}
+}
+
+// wrongPort says why the ports of a service miss its pods, if they do. A name must be declared. A number need not be, so that is only
+// suspicious if the pods declare ports, and the service leads to none of them.
+func (b *backend) wrongPort() (why string, level finding.Severity) {
+	var names, numbers []string
+	for _, port := range kinds.Names(strings.Join(b.ports, ",")).Split() {
+		name, number, _ := strings.Cut(port, ":")
+		names, numbers = append(names, name), append(numbers, number)
+	}
+	targets := b.Targets.Split()
+	for _, target := range targets {
+		if _, err := strconv.Atoi(target); err != nil && !slices.Contains(names, target) {
+			return fmt.Sprintf("It sends requests to port %q, but its pods have no port with that name.", target), partialIf(len(targets) > 1)
+		}
+	}
+	hits := func(target string) bool { return slices.Contains(numbers, target) || slices.Contains(names, target) }
+	if len(numbers) == 0 || len(targets) == 0 || b.ClusterIP == "None" || slices.ContainsFunc(targets, hits) {
+		return "", 0
+	}
+	slices.Sort(numbers)
+	return fmt.Sprintf("It sends requests to port %s, but its pods only declare %s. Unless they listen there anyway, requests fail.",
+		strings.Join(targets, ", "), strings.Join(slices.Compact(numbers), ", ")), finding.Info
+}
+
+// nearly returns a pod that a selector only misses by a typo, or nil.
+func nearly(selector string, pods map[kinds.ObjectName]*kinds.PodRow) (found *kinds.PodRow) {
+	for _, p := range pods {
+		has := strings.Split(string(p.Labels), ",")
+		missed := slices.DeleteFunc(strings.Split(selector, ","), func(label string) bool { return slices.Contains(has, label) })
+		if len(missed) == 1 && slices.ContainsFunc(has, func(label string) bool { return isTypo(missed[0], label) }) && (found == nil || p.Name < found.Name) {
+			found = p
+		}
 	}
 	return found
+}
+
+// isTypo reports whether two labels differ in one letter, or in the order of two. A digit, or a last letter behind a dash as in "zone-a",
+// tells siblings apart.
+func isTypo(a, b string) bool {
+	same := 0
+	for same < min(len(a), len(b)) && a[same] == b[same] {
+		same++
+	}
+	sibling := same > 0 && strings.Contains("-=", a[same-1:same]) && len(a) == same+1
+	for a, b = a[same:], b[same:]; a != "" && b != "" && a[len(a)-1] == b[len(b)-1]; {
+		a, b = a[:len(a)-1], b[:len(b)-1]
+	}
+	swapped := len(a) == 2 && len(b) == 2 && a[0] == b[1] && a[1] == b[0]
+	return (swapped || len(a) <= 1 && len(b) <= 1) && !sibling && !strings.ContainsAny(a+b, "0123456789")
 }

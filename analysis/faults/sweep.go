@@ -4,8 +4,10 @@ import (
 	"context"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"fathom/analysis/finding"
 	"fathom/analysis/helm"
 	"fathom/analysis/refs"
 	"fathom/cluster"
@@ -16,22 +18,24 @@ import (
 
 // sweep reads all kinds in turn that are not watched, and keeps what may be a fault.
 type sweep struct {
-	scan.Scanner[scanned]
+	scan.Scanner[Scanned]
 	certificates certificates
+	KeepAll      bool // the verdicts on objects without a fault are kept, too
 }
 
-// scanned is what is kept of a kind.
-type scanned struct {
+// Scanned is what is kept of a kind.
+type Scanned struct {
 	suspects []*suspect
-	routers  []*refs.Object // what leads to services
-	mute     bool           // none of its objects has a status, so nothing can be said about them
+	others   map[string]finding.Verdict // by ID
+	routers  []*refs.Object             // what leads to services
+	mute     bool                       // none of its objects has a status, so nothing can be said about them
 }
 
 func newSweep(h *watchers.Hub, namespace string, secrets bool) *sweep {
 	s := &sweep{certificates: certificates{never: !secrets}}
 	s.Hub, s.Namespace, s.Scan = h, namespace, s.look
 	s.Order = scan.Order{First: first, Last: []string{"services"}, Never: never} // services wait for the pods
-	s.Seldom = func(k scanned) bool { return k.mute && k.routers == nil }
+	s.Seldom = func(k Scanned) bool { return k.mute && k.routers == nil }
 	return s
 }
 
@@ -51,34 +55,61 @@ var never = []string{"pods", "nodes", "namespaces", "events", "events.events.k8s
 	"controllerrevisions.apps", "componentstatuses", "podtemplates", "replicationcontrollers"}
 
 // look reads all objects of a kind.
-func (s *sweep) look(ctx context.Context, r cluster.Resource) (k scanned, err error) {
-	if own := map[string]func(context.Context) ([]*suspect, error){"services": s.services, "secrets": s.releases(helm.Secrets),
-		"configmaps": s.releases(helm.ConfigMaps)}[r.FullName()]; own != nil {
-		k.suspects, err = own(ctx)
+func (s *sweep) look(ctx context.Context, r cluster.Resource) (k Scanned, err error) {
+	switch r.FullName() {
+	case "services":
+		return s.Services(ctx)
+	case "secrets":
+		k.suspects, err = s.releases(helm.Secrets)(ctx)
+		return k, err
+	case "configmaps":
+		k.suspects, err = s.releases(helm.ConfigMaps)(ctx)
 		return k, err
 	}
-	of, status, now := kinds.Discovered(r), false, time.Now()
+	of := kinds.Discovered(r)
+	return s.Objects(ctx, of, func(take func(*unstructured.Unstructured)) error { return s.Hub.Each(ctx, of.GVR, s.Namespace, take) })
+}
+
+// Objects judges the objects that each hands over.
+func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*unstructured.Unstructured)) error) (k Scanned, err error) {
+	status, now, isClaim := false, time.Now(), of.GVR.GroupResource() == claims
 	holders := refs.Holders{Hub: s.Hub}
-	classes := map[string]string{} // the storage classes of claims, by ID
-	err = s.Hub.Each(ctx, of.GVR, s.Namespace, func(o *unstructured.Unstructured) {
+	classes := map[string]string{}
+	k.others = map[string]finding.Verdict{}
+	err = each(func(o *unstructured.Unstructured) {
 		_, has := o.Object["status"]
 		status = status || has
 		k.mute = !status
-		if x := suspicion(o, of); x != nil {
-			classes[x.ID()] = watchers.TextAt(o.Object, "spec", "storageClassName")
+		x, v := suspicion(o, of)
+		switch {
+		case x != nil:
+			if class := unasked(o); isClaim && class != "" {
+				classes[x.ID()] = class
+			}
 			x.readAt = now
 			if x.saw.protected {
 				x.saw = deleting(o, holders.Protection(ctx, of, o))
 			}
 			k.suspects = append(k.suspects, x)
+		case s.KeepAll:
+			m := kinds.Meta{UID: string(o.GetUID()), Namespace: o.GetNamespace(), Name: o.GetName()}
+			k.others[m.ID()] = v
 		}
-		if refs.LeadsToServices(r.Group, r.Kind) {
+		if refs.LeadsToServices(of.GVR.Group, of.Kind) {
 			k.routers = append(k.routers, refs.ObjectOf(of, o, s.Namespace))
 		}
 	})
-	if of.GVR.GroupResource() == claims {
+	if isClaim {
 		s.waiting(ctx, k.suspects)
-		k.suspects = s.wanted(ctx, k.suspects, classes)
+		s.patient(ctx, k.suspects, classes)
 	}
 	return k, err
+}
+
+// cannotList ends a sentence with why a resource could not be read.
+func cannotList(resource string, err error) string {
+	if apierrors.IsForbidden(err) {
+		return "you may not list " + resource + "."
+	}
+	return resource + " could not be read: " + withPeriod(cluster.Explain(err))
 }

@@ -21,8 +21,15 @@ import (
 
 // others reads in turn what is not watched: objects of all other kinds, and what pods refer to.
 type others struct {
-	scan.Scanner[[]scanned]
-	asked schema.GroupResource // all objects of this resource are kept
+	scan.Scanner[kind]
+	faults faults.Finder
+	asked  schema.GroupResource // all objects of this resource are kept
+}
+
+// kind is what is kept of a kind.
+type kind struct {
+	objects []scanned
+	judged  faults.Scanned
 }
 
 // scanned is what is kept of an object.
@@ -31,7 +38,6 @@ type scanned struct {
 	uses   []refs.Reference
 	object *refs.Object // nil if it is watched
 	state  string
-	fault  *faults.Fault
 }
 
 // first are the kinds that are in most trees.
@@ -39,7 +45,7 @@ var first = []string{"configmaps", "secrets", "persistentvolumeclaims", "service
 	"jobs.batch", "horizontalpodautoscalers.autoscaling"}
 
 // never are kinds that say nothing more.
-var never = []string{"events", "events.events.k8s.io", "componentstatuses", "endpoints", "leases.coordination.k8s.io", "replicasets.apps", "services", "ingresses.networking.k8s.io",
+var never = []string{"events", "events.events.k8s.io", "componentstatuses", "endpoints", "leases.coordination.k8s.io", "replicasets.apps", "ingresses.networking.k8s.io",
 	"nodes", "namespaces", "controllerrevisions.apps", "endpointslices.discovery.k8s.io"}
 
 // config are the kinds to which pods refer. Their objects are kept even if nothing owns them.
@@ -48,26 +54,38 @@ var config = []string{"ConfigMap", "Secret", "PersistentVolumeClaim", "ServiceAc
 func isConfig(x id) bool { return x.Group == "" && slices.Contains(config, x.Kind) }
 
 func newOthers(h *watchers.Hub, of Of) *others {
-	o := &others{asked: of.GVR.GroupResource()}
+	o := &others{asked: of.GVR.GroupResource(), faults: faults.NewFinder(h, of.Namespace, false)}
+	o.faults.KeepAll = true
 	o.Hub, o.Namespace, o.Scan = h, of.Namespace, o.look
-	o.Order = scan.Order{First: first, Last: []string{"pods"}, Never: never} // pods wait for their list
+	o.Order = scan.Order{First: first, Last: []string{"services", "pods"}, Never: never} // these wait for the list of pods
 	return o
 }
 
 // look reads all objects of a kind.
-func (o *others) look(ctx context.Context, res cluster.Resource) (all []scanned, err error) {
+func (o *others) look(ctx context.Context, res cluster.Resource) (k kind, err error) {
 	of, selections := kinds.Discovered(res), []string{o.Namespace}
-	if of.GVR == kinds.Pods() {
+	switch of.GVR {
+	case kinds.Services():
+		k.judged, err = o.faults.Services(ctx)
+		return k, err
+	case kinds.Pods():
 		selections = o.withOwnUses(ctx)
 	}
-	for _, selection := range selections {
-		err = errors.Join(err, refs.Each(ctx, o.Hub, of, selection, func(obj watchers.Object) {
-			if x := o.take(of, obj); x.object != nil || len(x.uses) > 0 {
-				all = append(all, x)
-			}
-		}))
-	}
-	return all, err
+	k.judged, err = o.faults.Objects(ctx, of, func(judge func(*unstructured.Unstructured)) (err error) {
+		for _, selection := range selections {
+			err = errors.Join(err, refs.Each(ctx, o.Hub, of, selection, func(obj watchers.Object) {
+				x := o.take(of, obj)
+				if x.object != nil || len(x.uses) > 0 {
+					k.objects = append(k.objects, x)
+				}
+				if u, ok := obj.(*unstructured.Unstructured); ok && (x.object != nil || of.GVR == kinds.CronJobs()) {
+					judge(u)
+				}
+			}))
+		}
+		return err
+	})
+	return k, err
 }
 
 // withOwnUses returns the namespaces with pods that use more than their template says. Most pods do not, and reading
@@ -105,26 +123,28 @@ func (o *others) take(of kinds.Resource, obj watchers.Object) scanned {
 	}
 	object := refs.ObjectOf(of, u, o.Namespace)
 	if of.GVR.GroupResource() == o.asked || hasPod || len(object.Owners) > 0 || isConfig(x.name) || !scheme.Scheme.IsGroupRegistered(of.GVR.Group) {
-		x.object, x.fault = object, faults.Object(u, of, time.Now())
+		x.object = object
 	}
 	return x
 }
 
 // graph returns a graph with the objects that were read.
-func (o *others) graph() *graph {
-	g, results := newGraph(), o.Results()
-	for _, r := range results {
+func (o *others) graph(now time.Time) *graph {
+	g, results, judged := newGraph(), o.Results(), map[string]scan.Result[faults.Scanned]{}
+	for name, r := range results {
+		judged[name] = scan.Result[faults.Scanned]{Found: r.Found.judged, Err: r.Err}
 		if !r.At.IsZero() {
 			g.Read[schema.GroupKind{Group: r.Resource.Group, Kind: r.Resource.Kind}] = r.Resource.Namespaced
 		}
 	}
 	for _, r := range results {
-		for _, x := range r.Found {
+		for _, x := range r.Found.objects {
 			if g.AddUses(x.name, x.uses...); x.object != nil {
 				g.Add(x.object)
-				g.states[x.name], g.faults[x.name] = x.state, x.fault
+				g.states[x.name] = x.state
 			}
 		}
 	}
+	g.verdicts, g.now = o.faults.Verdicts(now, judged), now
 	return g
 }

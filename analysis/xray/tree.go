@@ -11,9 +11,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/finding"
 	"fathom/analysis/refs"
 	"fathom/watchers"
-	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
@@ -30,13 +30,13 @@ type link struct {
 // graph contains the objects, and what is known of their states.
 type graph struct {
 	*refs.Graph
-	states map[id]string // of objects without a typed row
-	faults map[id]*faults.Fault
-	judge  *faults.Judge // of pods
+	states   map[id]string // of objects without a typed row
+	verdicts *faults.Verdicts
+	now      time.Time
 }
 
 func newGraph() *graph {
-	g := &graph{Graph: refs.NewGraph(), states: map[id]string{}, faults: map[id]*faults.Fault{}}
+	g := &graph{Graph: refs.NewGraph(), states: map[id]string{}}
 	g.Read[schema.GroupKind{Kind: "Service"}] = true
 	return g
 }
@@ -193,55 +193,34 @@ func (g *graph) node(l link) *Node {
 	if x == nil {
 		n := &Node{Meta: kinds.Meta{Namespace: l.to.Namespace, Name: l.to.Name}, Of: kinds.Resource{GVR: schema.GroupVersionResource{Group: l.to.Group}, Kind: l.to.Kind}, How: l.how}
 		if _, read := g.Read[l.to.GroupKind()]; read && !l.optional {
-			n.State, n.Level, n.Why = "missing", Bad, "It does not exist."
+			n.State, n.Verdict = "missing", finding.Faulty(finding.Finding{Severity: finding.Critical, Why: "It does not exist."})
 		} else if read {
-			n.State, n.Level = "not there", Over
+			n.State, n.Health = "not there", finding.Resting
 		}
 		return n
 	}
 	n := &Node{Meta: *kinds.MetaOf(x.Row), Of: x.Of, Row: x.Row, How: l.how}
-	n.State, n.Level = stateOf(x.Row, g.states[l.to])
-	if s, ok := x.Row.(*kinds.ServiceRow); ok && s.Selector != "" && len(g.Selected(l.to)) == 0 {
-		n.State, n.Level, n.Why = "no pods", Partial, "No pod has the labels that it selects: "+s.Selector+"."
-	}
-	if f := g.faults[l.to]; f != nil {
-		n.State, n.Level, n.Why = f.Cause, Minor+int(f.Severity), f.Why
-	}
-	if p, ok := x.Row.(*kinds.PodRow); ok && n.Why == "" && n.Level >= Minor {
-		n.Why = cmp.Or(g.judge.Pod(p, time.Now()), p.Message, p.Unscheduled)
-	}
+	n.Verdict = g.verdicts.Of(x.Of, x.Row)
+	n.State = g.stateOf(l.to, n)
 	return n
 }
 
 // isMade reports whether an object was made from the template of another.
 func (g *graph) isMade(at id) bool { return slices.ContainsFunc(g.object(at).Owners, refs.MakesPods) }
 
-var podLevels = map[kinds.PodClass]int{kinds.PodRunning: Good, kinds.PodCompleted: Over, kinds.PodStarting: Minor, kinds.PodPending: Partial,
-	kinds.PodTerminating: Minor, kinds.PodNotReady: Partial}
-
-// stateOf returns the state of an object, and its level. state is that of an object without a typed row.
-func stateOf(row feed.Row, state string) (string, int) {
-	switch r := row.(type) {
-	case *kinds.PodRow:
-		if l, ok := podLevels[r.ClassAt(time.Now())]; ok {
-			return r.StatusAt(time.Now()), l
-		}
-		return r.StatusAt(time.Now()), Bad
-	case *kinds.WorkloadRow:
-		switch text := fmt.Sprintf("%d/%d", r.Ready, r.Desired); {
-		case r.Desired == 0:
-			return text, Over
-		case r.AtStrength():
-			return text, Good
-		default:
-			return text, Partial
-		}
-	case *kinds.JobRow:
-		return r.Status, map[string]int{"Complete": Over, "Failed": Bad, "Running": Good}[r.Status]
-	case *kinds.CronJobRow:
-		if r.Suspended {
-			return "suspended", Over
-		}
+// stateOf returns the word for the state of an object: the cause of its fault, or else what its own list says.
+func (g *graph) stateOf(at id, n *Node) string {
+	if p, ok := n.Row.(*kinds.PodRow); ok && n.Why == "" || ok && p.BelongsTo() != at { // the cause is told above it
+		return p.StatusAt(g.now)
 	}
-	return state, map[string]int{"Bound": Good, "Pending": Partial, "Lost": Bad, "Terminating": Minor}[state]
+	if n.Health.IsFault() {
+		return n.Cause
+	}
+	switch r := n.Row.(type) {
+	case *kinds.WorkloadRow:
+		return fmt.Sprintf("%d/%d", r.Ready, r.Desired)
+	case *kinds.JobRow:
+		return r.Status
+	}
+	return cmp.Or(g.states[at], n.Cause)
 }

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/finding"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -29,22 +30,11 @@ type Node struct {
 	Prefix string   // the lines that lead to it: "│  └─ "
 	How    string   // how it belongs to the object above it, if that does not own it: "volume config"
 	State  string
-	Level  int        // how good that is; see the constants
-	Why    string     // the reason, if it is broken
-	Below  []feed.Row // the nodes directly below it
-	place  int        // in the tree
-	path   string
+	finding.Verdict
+	Below []feed.Row // the nodes directly below it
+	place int        // in the tree
+	path  string
 }
-
-// The levels of states.
-const (
-	Unknown = iota
-	Good
-	Over // it has finished
-	Minor
-	Partial
-	Bad
-)
 
 // ID implements Row. An object can be in several places.
 func (n *Node) ID() string { return n.path }
@@ -54,7 +44,7 @@ func Less(a, b *Node) int { return a.place - b.place }
 
 // Same implements [scan.Finding].
 func (n *Node) Same(o *Node) bool {
-	return n.Row == o.Row && n.Prefix == o.Prefix && n.How == o.How && n.State == o.State && n.Level == o.Level && n.Why == o.Why && n.place == o.place &&
+	return n.Row == o.Row && n.Prefix == o.Prefix && n.How == o.How && n.State == o.State && n.Verdict.Equal(o.Verdict) && n.place == o.place &&
 		slices.EqualFunc(n.Below, o.Below, func(a, b feed.Row) bool { return a.ID() == b.ID() && a.(*Node).Same(b.(*Node)) })
 }
 
@@ -67,7 +57,8 @@ type finder struct {
 
 // Open starts looking.
 func Open(g *run.Group, h *watchers.Hub, of Of) *scan.Analysis[*Node] {
-	f := finder{faults.NewJudge(of.Namespace), newOthers(h, of), of}
+	o := newOthers(h, of)
+	f := finder{o.faults.Judge, o, of}
 	return scan.Analyze(g, f, &f.Scanner)
 }
 
@@ -82,8 +73,7 @@ func (f finder) Keys() []watchers.Key {
 
 // Each implements [scan.Analyzer].
 func (f finder) Each(in watchers.Inputs, put func(*Node)) {
-	t := f.graph()
-	t.judge = f.Judge
+	t := f.graph(in.AsOf())
 	if in.State(watchers.Key{GVR: kinds.Services(), Namespace: f.of.Namespace}).Phase == feed.Denied {
 		delete(t.Read, schema.GroupKind{Kind: "Service"}) // none is known, which does not mean that there is none
 	}
@@ -92,7 +82,6 @@ func (f finder) Each(in watchers.Inputs, put func(*Node)) {
 			t.AddRows(kinds.ResourceOf(k.GVR), in.Rows(k)...)
 		}
 	}
-	f.Judge.Each(in.AsOf(), func(x *faults.Fault) { t.faults[x.Of.NameOf(x)] = x })
 	for _, n := range t.tree(f.of) {
 		put(n)
 	}

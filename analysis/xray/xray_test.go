@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/finding"
 	"fathom/analysis/refs"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -21,9 +22,16 @@ func resource(kind string) kinds.Resource {
 
 func owner(kind, name string) id { return id{Group: "apps", Kind: kind, Namespace: "shop", Name: name} }
 
+// judged returns an empty graph, in which objects are judged by their own rows.
+func judged() *graph {
+	g := newGraph()
+	g.verdicts = faults.NewJudge("").Verdicts(g.now, nil)
+	return g
+}
+
 // shop is a Deployment with all that can belong to it, and a StatefulSet.
 func shop() *graph {
-	g := newGraph()
+	g := judged()
 	g.Read[schema.GroupKind{Kind: "Secret"}], g.Read[schema.GroupKind{Kind: "ConfigMap"}] = true, true
 	meta := func(name string) kinds.Meta {
 		return kinds.Meta{UID: name, Namespace: "shop", Name: name, Labels: "app=web"}
@@ -73,7 +81,7 @@ func TestTree(t *testing.T) {
 			seen := map[string]bool{}
 			for _, n := range shop().tree(Of{Resource: resource(kind), Namespace: "shop", Name: name}) {
 				line := n.Prefix + n.Name
-				if n.State != "" && n.State != "0/0" && n.Level != Good {
+				if n.State != "" && n.State != "0/0" && n.Health != finding.Fine && n.State != watchers.Checking {
 					line += ": " + n.State
 				}
 				if got = append(got, line); seen[n.ID()] {
@@ -105,7 +113,7 @@ func TestTreesOfAKind(t *testing.T) {
 func TestNameInSeveralNamespaces(t *testing.T) {
 	deployment := kinds.ResourceOf(kinds.Deployments())
 	for name, want := range map[string]string{"web": "data/web shop/web", "db": "shop/db", "gone": "/gone"} {
-		g := newGraph()
+		g := judged()
 		for _, at := range []kinds.Meta{{Namespace: "shop", Name: "web"}, {Namespace: "shop", Name: "db"}, {Namespace: "data", Name: "web"}} {
 			g.AddRows(deployment, &kinds.WorkloadRow{Meta: at, Kind: "Deployment"})
 		}
@@ -121,8 +129,7 @@ func TestNameInSeveralNamespaces(t *testing.T) {
 
 // Each pod with a fault says what is wrong with it, not only the one that explains its workload.
 func TestPodsWithTheSameFault(t *testing.T) {
-	g := newGraph()
-	g.judge = faults.NewJudge("shop")
+	g := judged()
 	of := kinds.ResourceOf(kinds.Pods())
 	for _, name := range []string{"web-a", "web-b"} {
 		g.AddRows(of, &kinds.PodRow{Meta: kinds.Meta{Namespace: "shop", Name: name}, PodTemplate: &kinds.PodTemplate{Workload: owner("Deployment", "web")},
@@ -150,7 +157,7 @@ func TestKindsOfTheSameName(t *testing.T) {
 
 // An owner that is in no namespace is found from all namespaces, and each row has an ID of its own.
 func TestOwnerWithoutANamespace(t *testing.T) {
-	g, tenants, deployments := newGraph(), kinds.Resource{GVR: schema.GroupVersionResource{Group: "example.io", Resource: "tenants"}, Kind: "Tenant"}, kinds.ResourceOf(kinds.Deployments())
+	g, tenants, deployments := judged(), kinds.Resource{GVR: schema.GroupVersionResource{Group: "example.io", Resource: "tenants"}, Kind: "Tenant"}, kinds.ResourceOf(kinds.Deployments())
 	tenant := id{Group: "example.io", Kind: "Tenant", Name: "acme"}
 	g.Read[tenant.GroupKind()] = false
 	g.Add(&refs.Object{Of: tenants, Row: &watchers.TableRow{Meta: kinds.Meta{Name: "acme"}}})

@@ -8,14 +8,47 @@ import (
 	"strings"
 
 	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/utils/ptr"
 
 	"fathom/internal/figure"
-	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views/list"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
+
+func serviceKind() Kind {
+	type S = *kinds.ServiceRow
+	endpoints := list.Ratio("ENDPOINTS", "endpoints", func(s S) (ready, all int32) {
+		n := ptr.Deref(s.Endpoints, kinds.Readiness{})
+		return n.Ready, n.All
+	}).WithWidth(9)
+	return Kind{
+		Resource: kinds.ResourceOf(kinds.Services()), Short: []string{"svc", "service"}, Keys: logKeys(),
+		With: []watchers.Relation{{Key: watchers.Key{GVR: kinds.EndpointSlices()}, Optional: true, Owners: func(r feed.Row) []string {
+			return []string{r.GetNamespace() + "/" + r.(*kinds.EndpointSliceRow).Service}
+		}}},
+		Row: func(r feed.Row, related [][]feed.Row) feed.Row {
+			s := *r.(S)
+			if related[0] != nil && s.Type != "ExternalName" {
+				e := EndpointsIn(related[0])
+				s.Endpoints = &kinds.Readiness{Ready: int32(len(e.Ready)), All: int32(len(e.Ready) + len(e.Not))}
+			}
+			return &s
+		},
+		Columns: []list.Column{
+			list.Blank(endpoints, func(s S) bool { return s.Endpoints == nil }).OnScreen(), verdictColumn(),
+			list.Word("TYPE", "type", func(s S) string { return s.Type }).WithPriority(2),
+			list.Word("CLUSTER-IP", "clusterIP", func(s S) string { return s.ClusterIP }).WithWidth(13).WithMax(26).WithPriority(2),
+			list.Word("EXTERNAL", "external", func(s S) string { return s.External }).WithPriority(3).WithMax(32),
+			list.Word("PORTS", "ports", func(s S) string { return s.Ports }).WithWidth(16).WithPriority(1).WithMax(48),
+			list.Word("SELECTOR", "selector", func(s S) string { return s.Selector }).WithWidth(20).WithPriority(4).WithMax(48),
+			problemColumn().WithPriority(5).OnScreen(),
+		},
+		Down: func(r feed.Row) (pane.Ref, bool) { return belowService(r.(S)) },
+	}
+}
 
 func endpointSliceKind() Kind {
 	type S = *kinds.EndpointSliceRow
@@ -109,22 +142,14 @@ func EndpointsIn(rows []feed.Row) (all endpoints) {
 	return all
 }
 
-// endpointsSay sums up the EndpointSlices of a service.
-func endpointsSay(rows []feed.Row) (string, theme.Style) {
-	e := EndpointsIn(rows)
-	n := len(e.Ready) + len(e.Not)
-	text := fmt.Sprintf("%d of %s ready", len(e.Ready), figure.Plural(n, "endpoint"))
-	switch {
-	case n == 0:
-		return "no endpoints, so requests to the service fail", theme.Bad
-	case len(e.Ready) == 0:
-		return text + ", so requests to the service fail", theme.Bad
-	case len(e.Ports) == 0:
-		return text + " · no target port", theme.Warn
+// endpointsSay sums up the endpoints of a service.
+func endpointsSay(s *kinds.ServiceRow) string {
+	switch n := s.Endpoints; {
+	case n == nil:
+		return ""
+	case n.All == 0:
+		return "no endpoints"
+	default:
+		return fmt.Sprintf("%d of %s ready · target port %s", n.Ready, figure.Plural(int(n.All), "endpoint"), strings.Join(s.Targets.Split(), ", "))
 	}
-	text += " · target port " + strings.Join(e.Ports, ", ")
-	if len(e.Not) > 0 {
-		return text, theme.Warn
-	}
-	return text, theme.Good
 }

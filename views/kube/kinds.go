@@ -120,24 +120,29 @@ func podKind() Kind {
 		if !p.LastRestart.IsZero() {
 			s += " (" + figure.Age(now.Sub(p.LastRestart)) + ")"
 		}
+		if now.Sub(p.LastRestart) > time.Hour {
+			return s, theme.Default
+		}
 		return s, theme.Warn
 	}
+	message := list.Column{Title: "MESSAGE", Key: "message", Width: 30, Priority: 3, Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
+		if p, ok := r.(P); ok {
+			return p.MessageAt(now), theme.Default
+		}
+		return "", theme.Default
+	}}
 	status := list.Column{Title: "STATUS", Key: "status", Width: 17, Max: 26,
 		Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			if p, ok := r.(P); ok {
-				class := p.ClassAt(now)
-				if class == kinds.PodRunning && now.Sub(p.LastRestart) < kinds.CrashLoop {
-					return p.StatusAt(now), theme.Warn
-				}
-				return p.StatusAt(now), ClassStyle(class)
+				return p.StatusAt(now), PodStyle(p, now)
 			}
 			return "", theme.Default
 		},
 		Rank: func(r feed.Row, now time.Time) int {
 			if p, ok := r.(P); ok {
-				return ClassRank[p.ClassAt(now)]
+				return PodRank(p, now)
 			}
-			return len(ClassOrder)
+			return 0
 		},
 		Printed: list.Of(func(p P) string { return p.Status }),
 	}.Rules()
@@ -172,7 +177,10 @@ func podKind() Kind {
 			list.Word("SERVICE ACCOUNT", "serviceAccount", func(p P) string { return p.ServiceAccount }).WithMax(32).OnlyWide().OfTemplate(),
 			list.Word("NOMINATED NODE", "nominatedNode", func(p P) string { return cmp.Or(p.NominatedNode, "-") }).Ends().OnlyWide(),
 			list.Word("READINESS GATES", "readinessGates", gates).MadeOf("0123456789-/").OnlyWide(),
-			list.Word("MESSAGE", "message", func(p P) string { return cmp.Or(p.Unscheduled, p.Message) }).WithWidth(30).Flex().Long().OnlyWide(),
+			list.Word("IMAGES", "images", func(p P) string { return string(p.Images) }).Ends().WithWidth(24).WithMax(60).OnlyWide().OfTemplate().OnScreen().
+				JSON(func(r feed.Row) any { return append([]string{}, r.(P).Images.Split()...) }),
+			list.Word("LAST EXIT", "lastExit", func(p P) string { how, _, _ := strings.Cut(p.Exit, ": "); return how }).WithMax(28).OnlyWide().OnScreen(),
+			message.Flex().Long().OnlyWide(),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			return pane.Ref{View: "containers", Namespace: r.GetNamespace(), Object: ObjectOf(kinds.ResourceOf(kinds.Pods()), r)}, true
@@ -213,17 +221,6 @@ func ownerColumn[R feed.Row](f func(R) kinds.ObjectName) list.Column {
 	return c
 }
 
-// NodeStyle is the colour of a node's state.
-func NodeStyle(n *kinds.NodeRow) theme.Style {
-	switch {
-	case !n.Ready:
-		return theme.Bad
-	case n.Cordoned || len(n.Conditions) > 0:
-		return theme.Warn
-	}
-	return theme.Good
-}
-
 // NodeKind declares the list of nodes.
 func NodeKind() Kind {
 	type N = *kinds.NodeRow
@@ -254,7 +251,7 @@ func NodeKind() Kind {
 		}}},
 		Row: func(r feed.Row, related [][]feed.Row) feed.Row { return r.(N).WithPods(related[0]) },
 		Columns: []list.Column{
-			list.Styled("STATUS", "status", func(n N) (string, theme.Style) { return n.Status, NodeStyle(n) }).WithWidth(24).WithPriority(0).Rules(),
+			statusColumn("STATUS", "status", func(n N) string { return n.Status }).WithWidth(24),
 			list.Word("ROLES", "roles", func(n N) string { return cmp.Or(n.Roles, "-") }).WithWidth(13).WithMax(24).WithPriority(4),
 			list.Word("ZONE", "zone", func(n N) string { return n.Zone }).Ends().WithWidth(14).WithMax(20).WithPriority(4),
 			taintColumn(),
@@ -311,22 +308,13 @@ func TaintList(ts []kinds.Taint) []string {
 
 func namespaceKind() Kind {
 	type N = *kinds.NamespaceRow
-	style := func(n N) theme.Style {
-		switch {
-		case n.Phase == "Active":
-			return theme.Good
-		case n.Blocked != "":
-			return theme.Warn
-		}
-		return theme.Pending
-	}
 	return Kind{
 		Resource: kinds.ResourceOf(kinds.Namespaces()), Short: []string{"ns", "namespace"}, Keys: logKeys(), Go: goToNamespace,
 		Uses: &Uses{after: "phase", Of: func(string) watchers.UsageOf { return watchers.UsageOf{} }, row: func(r feed.Row) (string, string, allowance) {
 			return r.GetName(), "", allowance{}
 		}},
 		Columns: []list.Column{
-			list.Styled("STATUS", "phase", func(n N) (string, theme.Style) { return n.Phase, style(n) }).WithPriority(0).Rules(),
+			statusColumn("STATUS", "phase", func(n N) string { return n.Phase }),
 			list.Word("FINALIZERS", "finalizers", func(n N) string { return string(n.Finalizers) }).WithMax(40).WithPriority(4).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(N).Finalizers.Split()...) }),
 			list.Word("BLOCKED BY", "blocked", func(n N) string { return n.Blocked }).WithPriority(2).Flex().WithMin(20).Long(),
@@ -388,6 +376,7 @@ func ingressKind() Kind {
 	return Kind{
 		Resource: kinds.ResourceOf(kinds.Ingresses()), Short: []string{"ing", "ingress"},
 		Columns: []list.Column{
+			verdictColumn(),
 			list.Word("CLASS", "class", func(i I) string { return i.Class }).WithPriority(4).WithMax(24),
 			list.Word("HOSTS", "hosts", func(i I) string { return string(i.Hosts) }).WithWidth(24).WithMax(48).WithPriority(1),
 			list.Word("SERVICES", "services", func(i I) string { return string(i.Services) }).WithWidth(16).WithMax(40).WithPriority(2),
@@ -408,21 +397,6 @@ func ingressKind() Kind {
 			return pane.Ref{View: "services", Namespace: i.Namespace, Where: &pane.Where{Label: "ingress/" + i.Name, Within: kinds.InNamespace(i.Namespace),
 				Match: func(s feed.Row) bool { return slices.Contains(to, s.GetName()) }}}, len(to) > 0
 		},
-	}
-}
-
-func serviceKind() Kind {
-	type S = *kinds.ServiceRow
-	return Kind{
-		Resource: kinds.ResourceOf(kinds.Services()), Short: []string{"svc", "service"}, Keys: logKeys(),
-		Columns: []list.Column{
-			list.Word("TYPE", "type", func(s S) string { return s.Type }).WithPriority(1),
-			list.Word("CLUSTER-IP", "clusterIP", func(s S) string { return s.ClusterIP }).WithWidth(13).WithMax(26).WithPriority(2),
-			list.Word("EXTERNAL", "external", func(s S) string { return s.External }).WithPriority(3).WithMax(32),
-			list.Word("PORTS", "ports", func(s S) string { return s.Ports }).WithWidth(16).WithPriority(1).WithMax(48),
-			list.Word("SELECTOR", "selector", func(s S) string { return s.Selector }).WithWidth(20).WithPriority(4).WithMax(48),
-		},
-		Down: func(r feed.Row) (pane.Ref, bool) { return belowService(r.(S)) },
 	}
 }
 

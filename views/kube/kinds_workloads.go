@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/selection"
 
 	"fathom/actions"
+	"fathom/analysis/faults"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -50,44 +51,6 @@ func PodsOf(namespace, label, selector string) (pane.Ref, bool) {
 	}}}, true
 }
 
-// WorkloadStyle is the colour of a workload's state.
-func WorkloadStyle(w *kinds.WorkloadRow) theme.Style {
-	switch {
-	case w.Crashing > 0:
-		return theme.Bad
-	case w.AtStrength():
-		return theme.Good
-	case w.Problem != "" && !w.Passing && w.Ready < w.Desired:
-		return theme.Bad
-	case w.Ready < w.Desired && !w.Updating && w.Starting == 0 || w.Problem != "" && !w.Passing:
-		return theme.Warn
-	}
-	return theme.Info
-}
-
-// WorkloadWord returns the state as a word, because colour is not enough.
-func WorkloadWord(w *kinds.WorkloadRow) string {
-	switch {
-	case w.Paused:
-		return "paused"
-	case w.Desired == 0 && w.Ready == 0:
-		return "scaled to 0"
-	case w.Crashing > 0:
-		return "failing"
-	case w.AtStrength():
-		return "ok"
-	case w.Ready < w.Desired && w.Problem != "" && !w.Passing:
-		return "failing"
-	case w.Ready < w.Desired && !w.Updating && w.Starting > 0:
-		return "starting"
-	case w.Ready < w.Desired && !w.Updating:
-		return "missing pods"
-	case w.Problem != "" && !w.Passing:
-		return "update failing"
-	}
-	return "updating"
-}
-
 // PodsOfWorkload opens the pods of a workload.
 func PodsOfWorkload(w *kinds.WorkloadRow) (pane.Ref, bool) {
 	gvr := watchers.GVR("apps", "v1", WorkloadResources[w.Kind])
@@ -98,35 +61,6 @@ func PodsOfWorkload(w *kinds.WorkloadRow) (pane.Ref, bool) {
 
 // WorkloadResources are the resources that keep pods running.
 var WorkloadResources = map[string]string{"Deployment": "deployments", "StatefulSet": "statefulsets", "DaemonSet": "daemonsets", "ReplicaSet": "replicasets"}
-
-// troubledPods returns the pods that can explain why a workload is missing some: they are in trouble, or are only just starting.
-func troubledPods(kind string) watchers.Relation {
-	return watchers.Relation{Key: watchers.Key{GVR: kinds.Pods()}, Optional: true, Owners: func(r feed.Row) []string {
-		p, ok := r.(*kinds.PodRow)
-		if !ok || !p.InTrouble() && p.Class != kinds.PodStarting {
-			return nil
-		}
-		for _, o := range []kinds.ObjectName{p.Owner, p.Workload} {
-			if o.Kind == kind {
-				return []string{p.Namespace + "/" + o.Name}
-			}
-		}
-		return nil
-	}}
-}
-
-// explained is a workload and the reason why it is missing pods.
-func explained(r feed.Row, related [][]feed.Row) feed.Row {
-	w, ok := r.(*kinds.WorkloadRow)
-	if !ok {
-		return r
-	}
-	pods := make([]*kinds.PodRow, 0, len(related[0]))
-	for _, p := range related[0] {
-		pods = append(pods, p.(*kinds.PodRow))
-	}
-	return w.Explained(pods, time.Now())
-}
 
 func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 	type W = *kinds.WorkloadRow
@@ -140,15 +74,15 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 		sum = nil
 	}
 	return Kind{
-		Resource: of, Short: short, Keys: workloadKeys(of), Uses: sum, With: []watchers.Relation{troubledPods(of.Kind)}, Row: explained,
+		Resource: of, Short: short, Keys: workloadKeys(of), Uses: sum,
 		Columns: []list.Column{
 			list.Ratio("READY", "ready", func(w W) (int32, int32) { return w.Ready, w.Desired }),
 			list.Number("UP-TO-DATE", "updated", func(w W) int64 { return int64(w.Updated) }).WithPriority(4),
 			list.Number("AVAILABLE", "available", func(w W) int64 { return int64(w.Available) }).WithPriority(4),
-			list.Styled("STATE", "state", func(w W) (string, theme.Style) { return WorkloadWord(w), WorkloadStyle(w) }).WithWidth(15).WithPriority(0).Rules(),
+			statusColumn("STATE", "state", workloadWord).WithWidth(15),
 			list.Word("IMAGES", "images", func(w W) string { return string(w.Images) }).Ends().WithWidth(24).WithPriority(5).WithMax(60).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(W).Images.Split()...) }),
-			list.Word("PROBLEM", "problem", func(w W) string { return w.Problem }).WithPriority(3).Flex().WithMin(16).Long(),
+			problemColumn(),
 			list.Word("SELECTOR", "selector", func(w W) string { return w.Selector }).WithWidth(20).WithMax(48).OnlyWide(),
 			list.Word("STRATEGY", "strategy", func(w W) string { return w.Strategy }).OnlyWide(),
 			owner,
@@ -159,15 +93,6 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 
 func jobKind() Kind {
 	type J = *kinds.JobRow
-	style := func(j J) theme.Style {
-		switch {
-		case j.Status == "Complete" || j.Status == "SuccessCriteriaMet":
-			return theme.Good
-		case j.Status == "Failed" || j.Status == "FailureTarget":
-			return theme.Bad
-		}
-		return theme.Info
-	}
 	duration := list.Word("DURATION", "durationSeconds", func(j J) string { return "" }).WithPriority(3)
 	ran := func(r feed.Row, now time.Time) (time.Duration, bool) {
 		j, ok := r.(J)
@@ -225,7 +150,7 @@ func jobKind() Kind {
 	return Kind{
 		Resource: kinds.ResourceOf(kinds.Jobs()), Short: []string{"job", "jo"}, Keys: append(logKeys(), runAgainKey()),
 		Columns: []list.Column{
-			list.Styled("STATUS", "status", func(j J) (string, theme.Style) { return j.Status, style(j) }).WithPriority(0).Rules(),
+			statusColumn("STATUS", "status", func(j J) string { return j.Status }),
 			list.Word("COMPLETIONS", "completions", func(j J) string {
 				if j.Completions < 0 {
 					return fmt.Sprintf("%d/1 of %d", j.Succeeded, j.Parallelism)
@@ -236,7 +161,7 @@ func jobKind() Kind {
 			list.Number("FAILED", "failed", func(j J) int64 { return int64(j.Failed) }).WithPriority(3),
 			duration, ttl,
 			ownerColumn(func(j J) kinds.ObjectName { return j.Owner }).WithPriority(5),
-			list.Word("PROBLEM", "problem", func(j J) string { return j.Problem }).WithPriority(4).Flex().WithMin(16).Long(),
+			list.Word("PROBLEM", "problem", func(j J) string { return cmp.Or(kinds.VerdictOf(j).Why, j.Problem) }).WithPriority(4).Flex().WithMin(16).Long(),
 		},
 		Down: podsBelow,
 	}
@@ -249,16 +174,20 @@ func cronJobKind() Kind {
 		Columns: []list.Column{
 			list.Word("SCHEDULE", "schedule", func(c C) string { return c.Schedule }).WithPriority(1),
 			list.Word("TIME ZONE", "timeZone", func(c C) string { return cmp.Or(c.TimeZone, "-") }).WithMax(20).WithPriority(5),
-			list.Styled("STATE", "suspended", func(c C) (string, theme.Style) {
-				if c.Suspended {
-					return "suspended", theme.Warn
+			statusColumn("STATE", "suspended", func(c C) string {
+				switch {
+				case kinds.VerdictOf(c).Health.IsFault():
+					return "failing"
+				case c.Suspended:
+					return "suspended"
 				}
-				return "on", theme.Good
-			}).WithWidth(9).WithPriority(0).JSON(func(r feed.Row) any { return r.(C).Suspended }),
+				return "on"
+			}).WithWidth(9).JSON(func(r feed.Row) any { return r.(C).Suspended }),
 			list.Number("ACTIVE", "active", func(c C) int64 { return int64(c.Active) }).WithPriority(2),
 			list.When("LAST RUN", "lastScheduleTime", func(c C) time.Time { return c.LastRun }).WithPriority(1),
 			list.When("LAST SUCCESS", "lastSuccessfulTime", func(c C) time.Time { return c.LastSuccess }).WithPriority(3),
 			list.Word("IMAGES", "images", func(c C) string { return string(c.Images) }).Ends().WithPriority(5).WithMax(60),
+			problemColumn().WithPriority(4).OnScreen(),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			c := r.(C)
@@ -273,7 +202,8 @@ func RolloutOf(h *watchers.Hub) func(context.Context, actions.Target) (views.Rol
 	return func(ctx context.Context, t actions.Target) (views.Rollout, error) {
 		ctx, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
-		rows, _, err := h.Some(ctx, watchers.Selection{GVR: watchers.GVR(t.Group, t.Version, t.Resource), Namespace: t.Namespace, Fields: "metadata.name=" + t.Name,
+		of := kinds.ResourceOf(watchers.GVR(t.Group, t.Version, t.Resource))
+		rows, _, err := h.Some(ctx, watchers.Selection{GVR: of.GVR, Namespace: t.Namespace, Fields: "metadata.name=" + t.Name,
 			Match: func(r feed.Row) bool { return r.ID() == t.UID }})
 		if err != nil {
 			return views.Rollout{}, err
@@ -282,16 +212,14 @@ func RolloutOf(h *watchers.Hub) func(context.Context, actions.Target) (views.Rol
 			return views.Rollout{Text: "it was deleted", Done: true}, nil
 		}
 		w := rows[0].(*kinds.WorkloadRow)
-		if of, ok := PodsOf(w.Namespace, "", w.Selector); ok && !w.AtStrength() {
-			pods, _, err := h.Some(ctx, watchers.Selection{GVR: kinds.Pods(), Namespace: w.Namespace, Labels: w.Selector, Match: of.Where.Match})
+		r := views.Rollout{Text: fmt.Sprintf("%d of %d pods are new, %d are ready", w.Updated, w.Desired, w.Ready), Done: w.AtStrength() || w.Paused}
+		if below, ok := PodsOf(w.Namespace, "", w.Selector); ok && !r.Done {
+			pods, _, err := h.Some(ctx, watchers.Selection{GVR: kinds.Pods(), Namespace: w.Namespace, Labels: w.Selector, Match: below.Where.Match})
 			if err != nil {
 				return views.Rollout{}, err
 			}
-			w = explained(w, [][]feed.Row{pods}).(*kinds.WorkloadRow)
-		}
-		r := views.Rollout{Text: fmt.Sprintf("%d of %d pods are new, %d are ready", w.Updated, w.Desired, w.Ready), Done: w.AtStrength() || w.Paused}
-		if !w.Passing && !r.Done {
-			r.Problem = w.Problem
+			v, _ := faults.Once(ctx, h, of, w, nil, time.Now(), pods...)
+			r.Problem = v.Why
 		}
 		return r, nil
 	}

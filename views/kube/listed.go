@@ -81,7 +81,7 @@ func tableColumns(defs []feed.TableColumn) []list.Column {
 			Compare: func(a, b feed.Row) int { return compareCells(get(a), get(b)) },
 		}
 		if slices.Contains([]string{"status", "phase", "state"}, strings.ToLower(d.Name)) {
-			c = stateColumn(c, get)
+			c.Priority = 0
 		}
 		if d.Type == "date" {
 			c = dateColumn(c, get)
@@ -93,34 +93,6 @@ func tableColumns(defs []feed.TableColumn) []list.Column {
 		cols = append(cols, c)
 	}
 	return cols
-}
-
-// stateColumn colours and sorts a column of states by whether they suggest a problem.
-func stateColumn(c list.Column, get func(feed.Row) any) list.Column {
-	s := list.Styled(c.Title, c.Key, func(r feed.Row) (string, theme.Style) {
-		word := views.CellText(get(r))
-		return cmp.Or(word, "-"), wordStyle(word)
-	}).WithWidth(c.Width).WithMax(c.Max).WithPriority(0).Rules()
-	s.Wide, s.Value = c.Wide, c.Value
-	return s
-}
-
-// Parts of words that suggest a state, in lower case.
-var (
-	badWords     = []string{"fail", "error", "lost", "crash", "backoff", "degraded", "invalid", "expired"}
-	pendingWords = []string{"pending", "terminating", "deleting", "progress", "creating", "provisioning", "waiting", "unknown", "notready", "not ready"}
-)
-
-func wordStyle(word string) theme.Style {
-	word = strings.ToLower(word)
-	in := func(part string) bool { return strings.Contains(word, part) }
-	switch {
-	case slices.ContainsFunc(badWords, in):
-		return theme.Bad
-	case slices.ContainsFunc(pendingWords, in):
-		return theme.Pending
-	}
-	return theme.Default
 }
 
 // dateColumn returns a column of times, shown as ages.

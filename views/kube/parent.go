@@ -6,6 +6,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
+	"fathom/views"
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -16,7 +17,6 @@ import (
 // them get requests. It may be nil.
 type parent struct {
 	begin func(*watchers.Hub) *feed.Feed
-	says  func([]feed.Row) (string, theme.Style) // empty if there is nothing to say
 	feed  *feed.Feed
 	shown *feed.Snapshot
 	text  string
@@ -25,26 +25,24 @@ type parent struct {
 
 // parentOf returns the line for the object whose pods are shown, or nil.
 func parentOf(o pane.Object) *parent {
-	switch k := KindOf(o.GVR); {
-	case o.Name == "":
-	case WorkloadResources[k.Kind] != "":
-		return &parent{says: workloadSays, begin: func(h *watchers.Hub) *feed.Feed {
-			return k.open(h, watchers.Key{GVR: k.GVR, Namespace: o.Namespace}, feed.Query{Match: func(r feed.Row) bool { return r.GetName() == o.Name }})
-		}}
-	case k.GVR == kinds.Services():
-		return &parent{says: endpointsSay, begin: func(h *watchers.Hub) *feed.Feed {
-			return h.Open(watchers.Key{GVR: kinds.EndpointSlices(), Namespace: o.Namespace}, feed.Query{Within: slicesOf(o.Namespace, o.Name)})
-		}}
+	k := KindOf(o.GVR)
+	if o.Name == "" || WorkloadResources[k.Kind] == "" && k.GVR != kinds.Services() {
+		return nil
 	}
-	return nil
+	return &parent{begin: func(h *watchers.Hub) *feed.Feed {
+		return k.open(h, watchers.Key{GVR: k.GVR, Namespace: o.Namespace}, feed.Query{Match: func(r feed.Row) bool { return r.GetName() == o.Name }})
+	}}
 }
 
-func workloadSays(rows []feed.Row) (string, theme.Style) {
-	r, ok := rows[0].(*kinds.WorkloadRow)
-	if !ok {
-		return "", theme.Default
+func parentSays(r feed.Row) (text string, style theme.Style) {
+	switch r := r.(type) {
+	case *kinds.WorkloadRow:
+		text = fmt.Sprintf("%s · %d of %d ready", workloadWord(r), r.Ready, r.Desired)
+	case *kinds.ServiceRow:
+		text = endpointsSay(r)
 	}
-	return JoinWith(fmt.Sprintf("%s · %d of %d ready", WorkloadWord(r), r.Ready, r.Desired), " · ", r.Problem), WorkloadStyle(r)
+	v := kinds.VerdictOf(r)
+	return JoinDotted(text, v.Why), views.VerdictStyle(v)
 }
 
 func (p *parent) open(h *watchers.Hub) {
@@ -65,7 +63,7 @@ func (p *parent) sync() bool {
 		return false
 	}
 	if p.shown, p.text = p.feed.Snapshot(), ""; p.shown.Len() > 0 {
-		p.text, p.style = p.says(p.shown.All())
+		p.text, p.style = parentSays(p.shown.Row(0))
 	}
 	return true
 }

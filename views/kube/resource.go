@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/faults"
+	"fathom/analysis/finding"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/draw"
@@ -26,8 +27,9 @@ import (
 // Resource is the pane of a resource, with typed rows or those of a server-side Table.
 type Resource struct {
 	metered
-	kind Kind
-	of   *parent // whose pods these are, or nil
+	kind   Kind
+	opened time.Time
+	of     *parent // whose pods these are, or nil
 }
 
 // NewResource returns the pane of a kind. listed means that it has no typed rows, so that its columns come with the first snapshot.
@@ -67,14 +69,17 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 
 // open opens the rows of the kind.
 func (k *Kind) open(h *watchers.Hub, key watchers.Key, q feed.Query) *feed.Feed {
-	if k.Row == nil {
+	j := watchers.Join{Of: key, With: slices.Clone(k.With), Row: k.Row}
+	for i := range j.With {
+		j.With[i].Key.Namespace = key.Namespace
+	}
+	if faults.Judged(k.Resource) && k.GVR != kinds.Pods() && k.GVR != kinds.Nodes() {
+		j.Judge = faults.ForList(h, k.Resource, key.Namespace)
+	}
+	if j.Row == nil && j.Judge == nil {
 		return h.Open(key, q)
 	}
-	with := slices.Clone(k.With)
-	for i := range with {
-		with[i].Key.Namespace = key.Namespace
-	}
-	return h.Join(watchers.Join{Of: key, With: with, Row: k.Row}, q)
+	return h.Join(j, q)
 }
 
 // columns returns the columns of the kind, and those of all kinds.
@@ -86,11 +91,20 @@ func (k *Kind) columns() []list.Column {
 	if k.Kind == "Event" { // the name of an event is meaningless
 		return append(append(cols, k.Columns...), UIDColumn())
 	}
-	return append(append(append(cols, list.NameColumn()), k.Columns...), ageBeside(k.Columns), UIDColumn())
+	cols = append(append(cols, list.NameColumn()), k.Columns...)
+	switch taken := slices.ContainsFunc(cols, func(c list.Column) bool { return c.Key == "verdict" }); {
+	case taken || !faults.Judged(k.Resource):
+	case kinds.Of(k.GVR) == nil:
+		cols = slices.Insert(cols, len(cols)-len(k.Columns), verdictColumn())
+	default:
+		cols = append(cols, VerdictField(func(r feed.Row) finding.Verdict { return verdictOf(r, time.Now()) }))
+	}
+	return append(cols, ageBeside(k.Columns), UIDColumn())
 }
 
 // Open implements Pane.
 func (p *Resource) Open() {
+	p.opened = time.Now()
 	p.metered.Open()
 	p.of.open(p.Env.Hub)
 }
@@ -105,6 +119,17 @@ func (p *Resource) Close() {
 func (p *Resource) Sync() bool {
 	changed := p.of.sync()
 	return p.metered.Sync() || changed
+}
+
+// checkingPatience is how long print waits for what the verdicts depend on. After that, it prints the rows, and says so in their state.
+const checkingPatience = 10 * time.Second
+
+// Print implements views.Printer.
+func (p *Resource) Print(wide bool) (views.Printed, bool, error) {
+	if p.State().Doing == watchers.Checking && time.Since(p.opened) < checkingPatience {
+		return views.Printed{}, false, nil
+	}
+	return p.metered.Print(wide)
 }
 
 // WhyEmpty implements views.emptyPrinter. It checks whether the namespace exists.

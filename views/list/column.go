@@ -33,6 +33,7 @@ type Column struct {
 	Data            bool // only in JSON and YAML
 	rules           bool // it says how the row is doing; see Rules
 	judged          bool // see Judged
+	onScreen        bool // not in printed tables
 	twice           bool // not in JSON and YAML, because another column has the same value
 	long            bool // see Long
 	// Cell returns the untrusted text on screen, and its style. now is for ages.
@@ -314,6 +315,9 @@ func (c Column) Judged() Column { c.judged = true; return c }
 
 // Beside marks a column that the pane also shows next to the rows.
 func (c Column) Beside() Column { c.beside = true; return c }
+
+// OnScreen leaves the column out of printed tables.
+func (c Column) OnScreen() Column { c.onScreen = true; return c }
 
 // Twice leaves the column out of JSON and YAML.
 func (c Column) Twice() Column { c.twice = true; return c }

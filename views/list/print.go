@@ -32,7 +32,7 @@ func printRows(cols []Column, rows []feed.Row, now time.Time, wide, namespaces b
 		if !c.twice {
 			out.Keys = append(out.Keys, c.Key)
 		}
-		if shown[i] = !c.Data && !c.isHidden() && (wide || !c.Wide) && (c.Key != "namespace" || namespaces); shown[i] {
+		if shown[i] = !c.Data && !c.onScreen && !c.isHidden() && (wide || !c.Wide) && (c.Key != "namespace" || namespaces); shown[i] {
 			out.Titles = append(out.Titles, c.Title)
 		}
 	}

@@ -72,7 +72,7 @@ func (p *Pane) rearrange(in keymap.Intent) bool {
 	case keymap.SortAge:
 		pick("createdAt", "lastSeen", "age")
 	case keymap.SortStatus:
-		pick("status", "state", "phase", "type")
+		pick("verdict", "status", "state", "phase", "type")
 		p.desc = false // the worst first, whatever the order was
 	case keymap.Wide:
 		p.wide = !p.wide

@@ -169,7 +169,7 @@ func (f *Feed) Build() {
 		return
 	}
 	next := &Snapshot{
-		Gen: prev.Gen + 1, Tag: q.Tag, Total: d.total, State: state, At: time.Now(), Columns: d.columns,
+		Gen: prev.Gen + 1, Tag: q.Tag, Total: d.total, State: state, At: time.Now(), Columns: d.Columns,
 		rows: prev.rows, total: prev.total, store: f.store, sub: f.sub, seq: d.seq,
 	}
 	if next.total == nil || requery {

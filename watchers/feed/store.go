@@ -303,7 +303,7 @@ type Delta struct {
 	Changes []change // if not full: what has changed
 	seq     uint64
 	total   int
-	columns []TableColumn
+	Columns []TableColumn
 }
 
 func (d *Delta) Empty() bool { return !d.Full && len(d.Changes) == 0 }
@@ -313,7 +313,7 @@ func (d *Delta) Empty() bool { return !d.Full && len(d.Changes) == 0 }
 func (s *Store) Take(sub *Subscription, full bool) Delta {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d := Delta{Full: full || sub.all, total: len(s.rows), columns: s.columns}
+	d := Delta{Full: full || sub.all, total: len(s.rows), Columns: s.columns}
 	x := s.indexes[sub.within.Index]
 	if x != nil {
 		d.total = len(x.rows[sub.within.Value])

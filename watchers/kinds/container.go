@@ -56,6 +56,8 @@ type ContainerRow struct {
 	Requests Amount
 	Limits   Amount
 	Resize   *Resize // nil: it has what it is to have
+
+	steady time.Time // see PodState.Steady
 }
 
 // ID returns the pod's UID and the container's name.
@@ -73,7 +75,8 @@ func (r *ContainerRow) Base() *Meta { return &r.Pod.Meta }
 // StateAt returns the state to show at a given time. As with a pod, it stays the same while the container runs, crashes
 // and waits in turn.
 func (r *ContainerRow) StateAt(now time.Time) (string, PodClass) {
-	if e := r.LastExit; r.State == "Running" && r.Restarts > 1 && e != nil && crashedSoon(e) && now.Sub(e.FinishedAt.Time) < CrashLoop {
+	recovered := !r.steady.IsZero() && now.Sub(r.steady) >= Recovered
+	if e := r.LastExit; r.State == "Running" && r.Restarts > 1 && e != nil && crashedSoon(e) && now.Sub(e.FinishedAt.Time) < CrashLoop && !recovered {
 		return StatusCrashLoop, PodFailing
 	}
 	return r.State, r.Class
@@ -125,6 +128,9 @@ func (r *ContainerRow) setStatus(pod *corev1.Pod, st *corev1.ContainerStatus) {
 	switch w, t := st.State.Waiting, st.State.Terminated; {
 	case st.State.Running != nil:
 		r.State, r.Class, r.Started = "Running", PodRunning, st.State.Running.StartedAt.Time
+		if r.LastExit != nil {
+			r.steady = readySince(pod, st)
+		}
 		if !st.Ready && (r.Group == MainContainer || r.Group == SidecarContainer) {
 			r.Class = PodNotReady
 		}

@@ -24,6 +24,7 @@ func Ingresses() schema.GroupVersionResource { return ingressKind.GVR }
 // IngressRow is an ingress.
 type IngressRow struct {
 	Meta
+	Judged
 	Class      string
 	Hosts      Names // "*" if a rule has none
 	Address    string

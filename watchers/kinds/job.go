@@ -35,6 +35,7 @@ func OfCronJob(job, cronJob string) bool {
 // JobRow is a job.
 type JobRow struct {
 	Meta
+	Judged
 	Status      string // Running, Complete, Failed, Suspended, ... as kubectl prints it
 	Completions int32  // how many should complete; -1 if any one is enough (a work queue)
 	Parallelism int32
@@ -94,6 +95,7 @@ func (p *Projector) job(o *batchv1.Job) *JobRow {
 // CronJobRow is a cron job.
 type CronJobRow struct {
 	Meta
+	Judged
 	Schedule    string
 	TimeZone    string
 	Suspended   bool

@@ -20,6 +20,7 @@ func Namespaces() schema.GroupVersionResource { return namespaceKind.GVR }
 // NamespaceRow is a namespace.
 type NamespaceRow struct {
 	Meta
+	Judged
 	Phase      string    // Active, Terminating
 	Finalizers Names     // spec.finalizers and metadata.finalizers
 	Blocked    string    // while terminating: what prevents the deletion, according to the namespace controller

@@ -2,8 +2,8 @@ package kinds
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -24,8 +24,9 @@ var podKind = declare(Kind{
 }, (*Projector).Pod)
 
 var (
-	cutContainer       = encoded.Drop(2, 3, 4, 5, 6, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 25) // keep only name, resources and restartPolicy
-	cutContainerStatus = encoded.Drop(6, 7, 8, 10, 11, 12, 13, 14, 15)                                                 // image, ids, resources, mounts
+	// Of a container, keep only name, image, resources, restartPolicy, and the names and numbers of its ports.
+	cutContainer       = encoded.Drop(3, 4, 5, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 25).Into(6, encoded.Drop(2, 4, 5))
+	cutContainerStatus = encoded.Drop(6, 7, 8, 10, 11, 12, 13, 14, 15) // image, ids, resources, mounts
 )
 
 // Pods returns the resource of PodRow.
@@ -66,13 +67,17 @@ type PodRow struct {
 // loop: the kubelet resets its back-off then.
 const CrashLoop = 10 * time.Minute
 
-// crashedSoon reports whether a container has failed soon after its start.
+// Recovered is how long a container has to be ready until its crashes are history.
+const Recovered = 2 * time.Minute
+
+// crashedSoon reports whether a container has failed soon after its start. For one that it could not start, containerd says that
+// it started in 1970.
 func crashedSoon(t *corev1.ContainerStateTerminated) bool {
-	return t.ExitCode != 0 && t.FinishedAt.Sub(t.StartedAt.Time) < CrashLoop
+	return t.ExitCode != 0 && (t.StartedAt.Unix() == 0 || t.FinishedAt.Sub(t.StartedAt.Time) < CrashLoop)
 }
 
 // NotConfirmed is the message of a pod that the control plane has marked as not ready. The pod alone does not tell whether its node is back.
-const NotConfirmed = "its containers are ready, but the pod was marked as not ready, as happens when a node stops answering"
+const NotConfirmed = "its node no longer confirms that it is ready"
 
 // StatusCrashLoop is a pod's status while the kubelet waits before it restarts a container.
 const StatusCrashLoop = "CrashLoopBackOff"
@@ -80,11 +85,22 @@ const StatusCrashLoop = "CrashLoopBackOff"
 // CrashLooping reports whether a container keeps crashing. Between crashes it runs for a while, and the pod's status is
 // Running.
 func (r *PodRow) CrashLooping(now time.Time) bool {
-	if !r.Loops { // nearly all pods; a list of 150,000 is sorted by this
+	if !r.Loops || r.Status == StatusCrashLoop { // nearly all pods; a list of 150,000 is sorted by this
 		return r.Status == StatusCrashLoop
 	}
-	over := r.Class == PodTerminating || r.Phase == "Succeeded" || r.Phase == "Failed"
-	return r.Status == StatusCrashLoop || !over && now.Sub(r.LastRestart) < CrashLoop
+	over := r.Class == PodTerminating || r.Ended() || !r.Steady.IsZero() && now.Sub(r.Steady) >= Recovered
+	return !over && now.Sub(r.LastRestart) < CrashLoop
+}
+
+// Ended reports whether the pod has run to its end, well or not.
+func (r *PodRow) Ended() bool { return r.Phase == "Succeeded" || r.Phase == "Failed" }
+
+// MessageAt returns what the status of the pod says about its present state.
+func (r *PodRow) MessageAt(now time.Time) string {
+	if r.CrashLooping(now) {
+		return cmp.Or(r.Exit, r.Message)
+	}
+	return cmp.Or(r.Unscheduled, r.Message)
 }
 
 // StatusAt returns the status to show at a given time. For a crash-looping pod it stays the same while the container
@@ -119,6 +135,8 @@ type PodTemplate struct {
 	Limits         Amount // zero if there is no limit
 	InitContainers Names
 	Containers     Names
+	Images         Names // of Containers
+	Ports          Names // that its containers declare, as name:number
 }
 
 // BelongsTo returns the workload of a pod, or the pod itself if it has none.
@@ -143,6 +161,8 @@ type PodState struct {
 	Status         string // the STATUS column as kubectl prints it (CrashLoopBackOff, Init:0/1, Terminating, ...), but with ImagePullBackOff for ErrImagePull
 	Class          PodClass
 	Loops          bool  // a container was restarted more than once, and has failed soon after its start; see CrashLooping
+	Probing        bool  // a container runs for the first time, and its startup probe still gives it time
+	Evicted        bool  // it has failed because its node or the control plane ended it, not because of its program
 	Killed         int32 // restarts of a container that was last killed because it used too much memory, if there were several
 	Gates          uint8 // number of readiness gates
 	GatesReady     uint8 // number of gates whose condition is true
@@ -151,6 +171,9 @@ type PodState struct {
 	NominatedNode  string
 	Unscheduled    string    // the scheduler's message while PodScheduled is False
 	Since          time.Time // if the pod is in trouble: since when, as far as its status says; if it is being deleted: when it should be gone
+	Container      string    // the container that keeps crashing, or else the one that was restarted last
+	Exit           string    // how its run before ended: "OOMKilled, exit code 137"
+	Steady         time.Time // if Loops: since when that container is ready; zero if it is not
 	Message        string    // status.message, such as why it was evicted, the message of a failing container, or the finalizers that keep it
 }
 
@@ -165,6 +188,8 @@ func (p *Projector) Pod(o *corev1.Pod) *PodRow {
 		ServiceAccount: p.share(o.Spec.ServiceAccountName),
 		InitContainers: p.containers(o.Spec.InitContainers),
 		Containers:     p.containers(o.Spec.Containers),
+		Images:         p.images(o.Spec.Containers),
+		Ports:          p.ports(&o.Spec),
 	}
 	tpl.Requests, tpl.Limits = podAmounts(o)
 	tpl.Workload = tpl.Owner
@@ -187,6 +212,22 @@ func (p *Projector) Pod(o *corev1.Pod) *PodRow {
 	}
 }
 
+func (p *Projector) ports(spec *corev1.PodSpec) Names {
+	var buf [256]byte
+	b := buf[:0]
+	for _, cs := range [...][]corev1.Container{spec.Containers, spec.InitContainers} {
+		for i := range cs {
+			for _, port := range cs[i].Ports {
+				b = strconv.AppendInt(append(append(append(b, ','), port.Name...), ':'), int64(port.ContainerPort), 10)
+			}
+		}
+	}
+	if len(b) == 0 {
+		return ""
+	}
+	return Names(p.shareBytes(b[1:]))
+}
+
 func (p *Projector) podState(o *corev1.Pod, st *podColumns) *PodState {
 	r := PodState{
 		Phase: p.share(string(o.Status.Phase)),
@@ -195,6 +236,8 @@ func (p *Projector) podState(o *corev1.Pod, st *podColumns) *PodState {
 		Class:          classify(o, st),
 		Loops:          st.loops(),
 		Killed:         st.killed,
+		Probing:        slices.ContainsFunc(o.Status.ContainerStatuses, probing),
+		Evicted:        o.Status.Phase == corev1.PodFailed && (o.Status.Reason != "" || hasCondition(o, corev1.DisruptionTarget)),
 		ReadyCount:     st.ready,
 		ContainerCount: st.total,
 		NominatedNode:  p.share(o.Status.NominatedNodeName),
@@ -216,13 +259,16 @@ func (p *Projector) podState(o *corev1.Pod, st *podColumns) *PodState {
 			r.GatesReady++
 		}
 	}
-	if r.Message == "" && r.Loops {
-		r.Message = bounded(st.crash)
+	if cs := st.worst; cs != nil {
+		r.Container, r.Exit = p.share(cs.Name), p.share(bounded(crashText(cs.LastTerminationState.Terminated)))
+		if r.Loops {
+			r.Steady = readySince(o, cs)
+		}
 	}
 	if r.Message == "" && r.Class == PodNotReady && st.ready == st.total && r.GatesReady == r.Gates {
 		r.Message = NotConfirmed
 	}
-	if r.Message == "" && r.Class == PodFailing {
+	if r.Message == "" && r.Class == PodFailing && (r.Exit == "" || !strings.HasSuffix(r.Status, StatusCrashLoop)) {
 		r.Message = bounded(waitingMessage(o))
 		if _, why, ok := strings.Cut(r.Message, ": ErrImagePull: "); ok {
 			r.Message = why
@@ -240,6 +286,24 @@ func (p *Projector) podState(o *corev1.Pod, st *podColumns) *PodState {
 	}
 	r.Message = p.share(r.Message)
 	return shareIn(p, p.states, r)
+}
+
+func probing(cs corev1.ContainerStatus) bool {
+	return cs.State.Running != nil && cs.Started != nil && !*cs.Started && cs.RestartCount == 0
+}
+
+// readySince returns since when a container is ready, as far as its pod tells, or zero if it is not.
+func readySince(o *corev1.Pod, cs *corev1.ContainerStatus) time.Time {
+	if !cs.Ready || cs.State.Running == nil {
+		return time.Time{}
+	}
+	times := []time.Time{cs.LastTerminationState.Terminated.FinishedAt.Time, cs.State.Running.StartedAt.Time}
+	for i := range o.Status.Conditions {
+		if c := &o.Status.Conditions[i]; c.Type == corev1.ContainersReady && c.Status == corev1.ConditionTrue {
+			times = append(times, c.LastTransitionTime.Time)
+		}
+	}
+	return slices.MaxFunc(times, time.Time.Compare)
 }
 
 // troubleSince returns when a pod stopped being ready, or should have been deleted.
@@ -290,223 +354,8 @@ func podAmounts(o *corev1.Pod) (requests, limits Amount) {
 	return requests, limits
 }
 
-// podColumns is what kubectl's columns say about a pod.
-type podColumns struct {
-	reason      string
-	ready       int32
-	total       int32
-	restarts    int32
-	lastRestart time.Time
-	crashed     time.Time // when a container last failed soon after its start, having been restarted more than once
-	crash       string    // how
-	killed      int32     // see PodState
-}
-
-// loops reports whether that may have been the pod's last restart. Other containers may be restarted for other reasons.
-func (st *podColumns) loops() bool {
-	return !st.crashed.IsZero() && st.lastRestart.Sub(st.crashed) < CrashLoop
-}
-
-// podStatus computes READY, STATUS and RESTARTS as the server prints them for kubectl get pods. The algorithm is that
-// of printPod in k8s.io/kubernetes/pkg/printers/internalversion/printers.go (v1.36).
-func podStatus(o *corev1.Pod) podColumns {
-	st := podColumns{reason: cmp.Or(o.Status.Reason, string(o.Status.Phase)), total: int32(len(o.Spec.Containers))}
-	for i := range o.Status.Conditions {
-		c := &o.Status.Conditions[i]
-		if c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonSchedulingGated {
-			st.reason = corev1.PodReasonSchedulingGated
-		}
-	}
-	for i := range o.Spec.InitContainers {
-		if IsSidecar(&o.Spec.InitContainers[i]) {
-			st.total++
-		}
-	}
-	initializing, sidecars := initStatus(o, &st)
-	if !initializing || hasCondition(o, corev1.PodInitialized) {
-		// Completed init containers no longer count, but sidecars do.
-		st.restarts, st.lastRestart = sidecars.restarts, sidecars.lastRestart
-		mainStatus(o, &st)
-	}
-	switch {
-	case o.DeletionTimestamp != nil && o.Status.Reason == nodeLost:
-		st.reason = "Unknown"
-	case o.DeletionTimestamp != nil && o.Status.Phase != corev1.PodSucceeded && o.Status.Phase != corev1.PodFailed:
-		st.reason = "Terminating"
-	}
-	return st
-}
-
-func (st *podColumns) count(cs *corev1.ContainerStatus) {
-	st.restarts += cs.RestartCount
-	t := cs.LastTerminationState.Terminated
-	if t == nil {
-		return
-	}
-	if st.lastRestart.Before(t.FinishedAt.Time) {
-		st.lastRestart = t.FinishedAt.Time
-	}
-	if cs.RestartCount > 2 && t.Reason == "OOMKilled" {
-		st.killed = max(st.killed, cs.RestartCount)
-	}
-	if cs.RestartCount > 1 && crashedSoon(t) && st.crashed.Before(t.FinishedAt.Time) {
-		st.crashed, st.crash = t.FinishedAt.Time, crashText(t)
-	}
-}
-
-// crashText says how a container terminated, in the words of its status.
-func crashText(t *corev1.ContainerStateTerminated) string {
-	s := fmt.Sprintf("exit code %d", t.ExitCode)
-	if t.Reason != "" && t.Reason != "Error" {
-		s = t.Reason + ", " + s
-	}
-	if t.Message != "" {
-		s += ": " + t.Message
-	}
-	return s
-}
-
-// initStatus examines the init containers up to the first that is still running or has failed.
-func initStatus(o *corev1.Pod, st *podColumns) (initializing bool, sidecars podColumns) {
-	for i := range o.Status.InitContainerStatuses {
-		cs := &o.Status.InitContainerStatuses[i]
-		st.count(cs)
-		sidecar := false
-		for j := range o.Spec.InitContainers {
-			if c := &o.Spec.InitContainers[j]; c.Name == cs.Name {
-				sidecar = IsSidecar(c)
-			}
-		}
-		if sidecar {
-			sidecars.count(cs)
-		}
-		switch t, w := cs.State.Terminated, cs.State.Waiting; {
-		case t != nil && t.ExitCode == 0:
-			continue
-		case sidecar && cs.Started != nil && *cs.Started:
-			if cs.Ready {
-				st.ready++
-			}
-			continue
-		case t != nil:
-			st.reason = "Init:" + terminatedReason(t)
-		case w != nil && w.Reason != "" && w.Reason != "PodInitializing":
-			st.reason = "Init:" + w.Reason
-		default:
-			st.reason = fmt.Sprintf("Init:%d/%d", i, len(o.Spec.InitContainers))
-		}
-		return true, sidecars
-	}
-	return false, sidecars
-}
-
-func mainStatus(o *corev1.Pod, st *podColumns) {
-	running, failure := false, ""
-	for i := len(o.Status.ContainerStatuses) - 1; i >= 0; i-- {
-		cs := &o.Status.ContainerStatuses[i]
-		st.count(cs)
-		switch {
-		case cs.State.Waiting != nil && cs.State.Waiting.Reason != "":
-			st.reason = cs.State.Waiting.Reason
-		case cs.State.Terminated != nil:
-			st.reason = terminatedReason(cs.State.Terminated)
-			if cs.State.Terminated.ExitCode != 0 {
-				failure = st.reason
-			}
-		case cs.Ready && cs.State.Running != nil:
-			running = true
-			st.ready++
-		}
-	}
-	if st.reason != "Completed" {
-		return
-	}
-	switch {
-	case running && hasCondition(o, corev1.PodReady):
-		st.reason = "Running"
-	case failure != "":
-		st.reason = failure
-	case running:
-		st.reason = "NotReady"
-	}
-}
-
-func terminatedReason(t *corev1.ContainerStateTerminated) string {
-	switch {
-	case t.Reason != "":
-		return t.Reason
-	case t.Signal != 0:
-		return fmt.Sprintf("Signal:%d", t.Signal)
-	}
-	return fmt.Sprintf("ExitCode:%d", t.ExitCode)
-}
-
-func IsSidecar(c *corev1.Container) bool {
-	return c.RestartPolicy != nil && *c.RestartPolicy == corev1.ContainerRestartPolicyAlways
-}
-
-func hasCondition(o *corev1.Pod, t corev1.PodConditionType) bool {
-	for i := range o.Status.Conditions {
-		if o.Status.Conditions[i].Type == t {
-			return o.Status.Conditions[i].Status == corev1.ConditionTrue
-		}
-	}
-	return false
-}
-
-// unready reports whether a condition means that the pod gets no requests. On a lost node, containers keep their ready
-// status for ever.
-func unready(c corev1.PodCondition) bool {
-	return c.Type == corev1.PodReady && c.Status == corev1.ConditionFalse
-}
-
-// classify maps kubectl's status to a class.
-func classify(o *corev1.Pod, st *podColumns) PodClass {
-	switch st.reason {
-	case "Terminating":
-		return PodTerminating
-	case "Unknown", nodeLost:
-		return PodUnknown
-	case "Completed", "Succeeded":
-		return PodCompleted
-	case "ContainerCreating", "PodInitializing":
-		return PodStarting
-	case "Running":
-		if st.ready < st.total || slices.ContainsFunc(o.Status.Conditions, unready) {
-			return PodNotReady
-		}
-		return PodRunning
-	case "NotReady":
-		return PodNotReady
-	case "Pending", corev1.PodReasonSchedulingGated:
-		if o.Spec.NodeName == "" {
-			return PodPending
-		}
-		return PodStarting
-	}
-	if strings.HasPrefix(st.reason, "Init:") && strings.Contains(st.reason, "/") {
-		return PodStarting
-	}
-	return PodFailing
-}
-
-// waitingMessage returns the message of the first container that is waiting or has terminated for a bad reason.
-func waitingMessage(o *corev1.Pod) string {
-	for _, list := range [][]corev1.ContainerStatus{o.Status.InitContainerStatuses, o.Status.ContainerStatuses} {
-		for i := range list {
-			if w := list[i].State.Waiting; w != nil && w.Message != "" {
-				return w.Message
-			}
-			if t := list[i].State.Terminated; t != nil && t.ExitCode != 0 && (t.Message != "" || t.Reason == "Error") {
-				return cmp.Or(t.Message, crashText(t))
-			}
-		}
-	}
-	return ""
-}
-
 // HoldsNode reports whether the pod takes up room on a node, as the scheduler counts: it is on one and has not
 // finished.
 func (r *PodRow) HoldsNode() bool {
-	return r.Node != "" && r.Phase != "Succeeded" && r.Phase != "Failed"
+	return r.Node != "" && !r.Ended()
 }

@@ -20,18 +20,25 @@ func Services() schema.GroupVersionResource { return serviceKind.GVR }
 // ServiceRow is a service.
 type ServiceRow struct {
 	Meta
+	Judged
 	Type      string
 	ClusterIP string // "None" for a headless service
 	External  string // as kubectl prints it: addresses, a host name, "<pending>" or "<none>"
 	Ports     string // as kubectl prints them: "80/TCP,443:30443/TCP"
+	Targets   Names  // the ports of its pods to which these lead, by name or number
 	Selector  string
+	Endpoints *Readiness // nil if they are not known, as in every list except that of services
 }
+
+// Readiness counts the endpoints of a service.
+type Readiness struct{ Ready, All int32 }
 
 func (p *Projector) service(o *corev1.Service) *ServiceRow {
 	meta, ip := p.metaAnd(&o.ObjectMeta, o.Spec.ClusterIP)
 	r := &ServiceRow{
 		Meta: meta, Type: p.share(string(o.Spec.Type)), ClusterIP: ip,
 		External: p.share(externalIP(o)), Ports: p.share(servicePorts(o.Spec.Ports)),
+		Targets: p.names(len(o.Spec.Ports), func(i int) string { return o.Spec.Ports[i].TargetPort.String() }),
 	}
 	if len(o.Spec.Selector) > 0 {
 		r.Selector = p.share(labels.FormatLabels(o.Spec.Selector))

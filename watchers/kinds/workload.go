@@ -37,11 +37,14 @@ func DaemonSets() schema.GroupVersionResource { return daemonSetKind.GVR }
 // WorkloadRow is a Deployment, ReplicaSet, StatefulSet or DaemonSet.
 type WorkloadRow struct {
 	Meta
+	Judged
 	Kind       string // "Deployment", ...
 	Desired    int32
 	Ready      int32
 	Updated    int32
 	Available  int32
+	Kept       int32 // pods that are meant to keep an old version: below a partition, or until somebody deletes them
+	Old        int32 // pods of a Deployment's earlier versions
 	Generation int64
 	Observed   int64 // status.observedGeneration; less than Generation if the controller has not acted on the latest change
 	Paused     bool
@@ -52,10 +55,7 @@ type WorkloadRow struct {
 	Images     Names
 	Selector   string // in the syntax of a label selector
 	Strategy   string
-	Problem    string // why pods are missing: the message of a condition (ReplicaFailure, Progressing), or see Explained
-	Passing    bool   // the problem may resolve itself; set by Explained
-	Crashing   int32  // number of crash-looping pods; set by Explained
-	Starting   int32  // number of pods that are on their way; set by Explained
+	Problem    string // why pods are missing: the message of a condition (ReplicaFailure, Progressing)
 }
 
 // ObjectName returns the name of the workload.
@@ -65,7 +65,7 @@ func (w *WorkloadRow) ObjectName() ObjectName {
 
 // AtStrength reports whether all desired pods are ready and updated, and the controller has seen the latest change.
 func (w *WorkloadRow) AtStrength() bool {
-	return w.Ready >= w.Desired && w.Updated >= w.Desired && w.Available >= w.Desired && w.Observed >= w.Generation
+	return w.Ready >= w.Desired && w.Updated+w.Kept >= w.Desired && w.Old == 0 && w.Available >= w.Desired && w.Observed >= w.Generation
 }
 
 func (p *Projector) workload(kind string, m *metav1.ObjectMeta, sel *metav1.LabelSelector, spec *corev1.PodSpec) *WorkloadRow {
@@ -80,6 +80,7 @@ func (p *Projector) deployment(o *appsv1.Deployment) *WorkloadRow {
 	s := &o.Status
 	r.Desired, r.Ready = ptr.Deref(o.Spec.Replicas, 1), s.ReadyReplicas
 	r.Updated, r.Available, r.Observed = s.UpdatedReplicas, s.AvailableReplicas, s.ObservedGeneration
+	r.Old = max(0, s.Replicas-s.UpdatedReplicas)
 	r.Paused, r.Strategy = o.Spec.Paused, p.share(string(o.Spec.Strategy.Type))
 	for _, c := range s.Conditions {
 		switch {
@@ -117,11 +118,11 @@ func (p *Projector) statefulSet(o *appsv1.StatefulSet) *WorkloadRow {
 	r.Updated, r.Available, r.Observed = s.UpdatedReplicas, s.AvailableReplicas, s.ObservedGeneration
 	r.Strategy = p.share(string(o.Spec.UpdateStrategy.Type))
 	if o.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType {
-		r.Updated = r.Desired // pods are only updated when somebody deletes them, so old pods are not a problem
+		r.Kept = r.Desired
 	} else if u := o.Spec.UpdateStrategy.RollingUpdate; u != nil && u.Partition != nil {
-		r.Updated += min(*u.Partition, r.Desired) // pods below the partition are meant to keep the old version
+		r.Kept = min(*u.Partition, r.Desired)
 	}
-	r.Updating = r.Updated < r.Desired
+	r.Updating = r.Updated+r.Kept < r.Desired
 	return r
 }
 
@@ -132,8 +133,8 @@ func (p *Projector) daemonSet(o *appsv1.DaemonSet) *WorkloadRow {
 	r.Updated, r.Available, r.Observed = s.UpdatedNumberScheduled, s.NumberAvailable, s.ObservedGeneration
 	r.Strategy = p.share(string(o.Spec.UpdateStrategy.Type))
 	if o.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType {
-		r.Updated = r.Desired
+		r.Kept = r.Desired
 	}
-	r.Updating = r.Updated < r.Desired
+	r.Updating = r.Updated+r.Kept < r.Desired
 	return r
 }

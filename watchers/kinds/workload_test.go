@@ -57,45 +57,33 @@ func TestImageThatCannotBePulled(t *testing.T) {
 	}
 }
 
-// A workload says why pods are missing: the most frequent reason of its worst pods or, without one, its own condition.
-func TestWorkloadSaysWhy(t *testing.T) {
-	now := time.Now()
-	pod := func(name, status string, class PodClass, why string) *PodRow {
-		return &PodRow{Meta: Meta{Name: name, Created: now.Add(-time.Hour)}, PodState: &PodState{Status: status, Class: class, Message: why}}
-	}
-	pull, young := pod("a", "ImagePullBackOff", PodFailing, "not found"), pod("c", "Running", PodNotReady, "")
-	young.Created = now
-	for _, tt := range []struct {
-		ready int32
-		pods  []*PodRow
-		want  string
-	}{
-		{2, []*PodRow{pull, pod("b", "Running", PodNotReady, "")}, "1 of 3: ImagePullBackOff: not found"},
-		{1, []*PodRow{pod("b", "Running", PodNotReady, ""), pod("c", "Running", PodNotReady, "")}, "2 of 3: NotReady"},
-		{2, []*PodRow{young}, "exceeded quota"}, // it has just begun
-		{2, []*PodRow{pod("d", "Terminating", PodTerminating, "")}, "exceeded quota"},
-		{2, nil, "exceeded quota"},
-		{3, []*PodRow{pull}, "exceeded quota"}, // one too many, such as of an old template
+// Pods that are meant to keep an old version are not counted as updated, and are no reason to wait.
+func TestPodsThatKeepTheirVersion(t *testing.T) {
+	for _, strategy := range []appsv1.StatefulSetUpdateStrategy{
+		{Type: appsv1.OnDeleteStatefulSetStrategyType}, {RollingUpdate: &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(int32(2))}},
 	} {
-		w := &WorkloadRow{Desired: 3, Ready: tt.ready, Updated: tt.ready, Available: tt.ready, Problem: "exceeded quota"}
-		if got := w.Explained(tt.pods, now).Problem; got != tt.want {
-			t.Errorf("%d ready, %d in trouble: %q, want %q", tt.ready, len(tt.pods), got, tt.want)
+		o := &appsv1.StatefulSet{Spec: appsv1.StatefulSetSpec{Replicas: new(int32(3)), UpdateStrategy: strategy},
+			Status: appsv1.StatefulSetStatus{ReadyReplicas: 3, AvailableReplicas: 3, UpdatedReplicas: 1}}
+		if w := NewProjector().statefulSet(o); w.Updated != 1 || w.Updating || !w.AtStrength() {
+			t.Errorf("%+v: %+v", strategy, w)
 		}
 	}
 }
 
-// Pods that go away during an update of a Deployment are no problem, unless its controller says that it stands still.
-func TestUpdatesAreNoProblem(t *testing.T) {
-	gone := []*PodRow{{PodState: &PodState{Status: "Terminating", Class: PodTerminating}}}
-	for reason, want := range map[string]string{"ReplicaSetUpdated": "", "NewReplicaSetAvailable": "1 of 3: Terminating", "ProgressDeadlineExceeded": "it timed out"} {
-		o := &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Replicas: new(int32(3)), Selector: &metav1.LabelSelector{}}}
-		c := appsv1.DeploymentCondition{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Reason: reason, Message: want}
-		if reason == "ProgressDeadlineExceeded" {
-			c.Status = corev1.ConditionFalse
-		}
-		o.Status.ReadyReplicas, o.Status.Conditions = 2, []appsv1.DeploymentCondition{c}
-		if got := NewProjector().deployment(o).Explained(gone, time.Now()); got.Problem != want || got.Updating != (want == "") {
-			t.Errorf("%s: %q, updating %v, want %q", reason, got.Problem, got.Updating, want)
+// Once a container has been ready for two minutes, its status and that of its pod are kubectl's again.
+func TestRecoveredContainer(t *testing.T) {
+	ready := time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
+	at := func(d time.Duration) metav1.Time { return metav1.NewTime(ready.Add(d)) }
+	o := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "up", Containers: []corev1.Container{{Name: "app"}}}, Status: corev1.PodStatus{Phase: corev1.PodRunning,
+		Conditions: []corev1.PodCondition{{Type: corev1.ContainersReady, Status: corev1.ConditionTrue, LastTransitionTime: at(0)}},
+		ContainerStatuses: []corev1.ContainerStatus{{Name: "app", RestartCount: 5, Ready: true,
+			State:                corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: at(-30 * time.Second)}},
+			LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled", StartedAt: at(-2 * time.Minute), FinishedAt: at(-time.Minute)}}}}}}
+	pod, container := NewProjector().Pod(o), NewProjector().podContainers(o).Containers[0].(*ContainerRow)
+	for after, want := range map[time.Duration][2]string{Recovered - time.Second: {StatusCrashLoop, "OOMKilled, exit code 137"}, Recovered: {"Running", ""}} {
+		now := ready.Add(after)
+		if state, _ := container.StateAt(now); state != want[0] || pod.StatusAt(now) != want[0] || pod.MessageAt(now) != want[1] {
+			t.Errorf("after %v: the container is %s, the pod %s: %q", after, state, pod.StatusAt(now), pod.MessageAt(now))
 		}
 	}
 }

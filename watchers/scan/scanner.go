@@ -92,8 +92,9 @@ type Result[T any] struct {
 	Resource cluster.Resource
 	Found    T         // by the last scan that succeeded
 	At       time.Time // when that began; zero if none has
-	err      error     // of the last scan
+	Err      error     // of the last scan
 	due      time.Time
+	rested   time.Time // the earliest time for the next scan, however often its objects change
 }
 
 // Results returns the results of the kinds that have been read or tried, by their full names.
@@ -192,12 +193,13 @@ func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.results[name]
-	if r.Resource, r.err = res, err; err == nil {
+	r.rested = time.Now().Add(scanShare * time.Since(began))
+	if r.Resource, r.Err = res, err; err == nil {
 		r.Found, r.At = found, began
 	}
 	switch {
 	case s.soon[name]:
-		r.due = time.Time{}
+		r.due = r.rested
 	case s.Seldom != nil && s.Seldom(found):
 		r.due = time.Now().Add(scanSeldom)
 	default:
@@ -209,7 +211,7 @@ func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
 	s.results[name] = r
 }
 
-// Soon makes a kind due at once, because it has changed.
+// Soon makes a kind due, because it has changed. Reading it never takes more than a small share of the time.
 func (s *Scanner[T]) Soon(res schema.GroupResource) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -218,7 +220,7 @@ func (s *Scanner[T]) Soon(res schema.GroupResource) {
 	}
 	s.soon[res.String()] = true
 	if r, known := s.results[res.String()]; known {
-		r.due = time.Time{}
+		r.due = r.rested
 		s.results[res.String()] = r
 	}
 }
@@ -237,7 +239,7 @@ func (s *Scanner[T]) Progress() Progress {
 	defer s.mu.Unlock()
 	p := Progress{Read: s.fresh(), All: len(s.all), Unread: slices.Clone(s.hidden), Done: s.done, Err: s.err}
 	for _, r := range s.all {
-		if err := s.results[r.FullName()].err; err != nil && !apierrors.IsNotFound(err) && !apierrors.IsMethodNotSupported(err) {
+		if err := s.results[r.FullName()].Err; err != nil && !apierrors.IsNotFound(err) && !apierrors.IsMethodNotSupported(err) {
 			p.Unread = append(p.Unread, r.FullName())
 		}
 	}

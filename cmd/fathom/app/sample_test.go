@@ -3,6 +3,7 @@ package app
 import (
 	"time"
 
+	"fathom/analysis/faults"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -35,7 +36,7 @@ func newRestarts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	k.With, k.Row = []watchers.Relation{podsByNode}, restartsOf
 	k.Sort, k.Desc = "restarts", true
 	k.Columns = []list.Column{
-		list.Styled("STATUS", "status", func(n R) (string, theme.Style) { return n.Status, kube.NodeStyle(n.NodeRow) }).Rules(),
+		list.Styled("STATUS", "status", func(n R) (string, theme.Style) { return n.Status, views.VerdictStyle(faults.OfNode(n.NodeRow)) }).Rules(),
 		list.Number("RESTARTS", "restarts", func(n R) int64 { return n.restarts }),
 		list.When("LATEST", "latestRestart", func(n R) time.Time { return n.latest }),
 	}

@@ -11,6 +11,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/apps"
+	"fathom/analysis/finding"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -58,6 +59,7 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				JSON(func(r feed.Row) any { return copyOf(r.(A).Hosts) }),
 			list.Word("PARTS", "parts", parts).WithMax(60).OnlyWide(),
 			list.Word("GROUPED BY", "by", func(a A) string { return a.By }).WithMax(40).OnlyWide(),
+			kube.VerdictField(func(a A) finding.Verdict { return a.Verdict }),
 			list.Data("previousVersions", func(a A) any { return copyOf(a.Previous) }),
 		},
 		Target: func(r feed.Row) (actions.Target, string) {
@@ -74,19 +76,15 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 func (p *appList) Previewed(bool) {}
 
 func health(a *apps.App) (string, theme.Style) {
-	switch {
-	case a.Fault != nil:
-		return a.Fault.Cause, views.FindingLevel(a.Fault.Severity)
-	case a.Unplaced > 0:
-		return "pending", theme.Info
-	case a.Ready < a.Desired:
-		return "starting", theme.Info
-	case a.Desired == 0:
-		return "idle", theme.Dim
-	case a.Unchecked:
-		return "checking", theme.Good // sorted like those that will be ok
+	word := cmp.Or(a.Verdict.Cause, "ok")
+	switch h := a.Verdict.Health; {
+	case h.IsFault():
+	case h == finding.Progressing && a.Unplaced > 0:
+		word = "pending"
+	case h != finding.Progressing && a.Desired == 0:
+		word = "idle"
 	}
-	return "ok", theme.Good
+	return word, views.VerdictStyle(a.Verdict)
 }
 
 func whyBroken(a *apps.App) string {
@@ -114,11 +112,8 @@ func parts(a *apps.App) string {
 // versions says what runs, and what should.
 func versions(a *apps.App) string {
 	now := cmp.Or(strings.Join(a.Versions, " "), "-")
-	switch {
-	case len(a.Previous) > 0:
+	if len(a.Previous) > 0 {
 		return strings.Join(a.Previous, " ") + " → " + now
-	case a.Updating:
-		return "→ " + now
 	}
 	return now
 }

@@ -36,11 +36,12 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return p, p.list(env, r, list.Spec{
 		One: "fault", Sort: "cause",
 		Columns: []list.Column{
-			list.Styled("CAUSE", "cause", func(f F) (string, theme.Style) { return f.Cause, views.FindingLevel(f.Severity) }).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
+			list.Styled("CAUSE", "cause", func(f F) (string, theme.Style) { return f.Cause, views.VerdictStyle(f.Verdict) }).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
 			kube.NamespaceColumn(), p.kindColumn().WithPriority(1), objectColumn(),
 			list.SinceColumn(), list.WhyColumn(),
 			list.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
 			list.Data("level", func(f F) any { return faultLevels[f.Severity] }),
+			kube.VerdictField(func(f F) finding.Verdict { return f.Verdict }),
 			list.Data("pod", func(f F) any { return f.Pod }),
 		},
 		Empty: kube.NothingFound("No faults found."), Enter: p.explain,

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"fathom/analysis/finding"
 	"fathom/analysis/xray"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -98,14 +99,11 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Styled("NAME", "name", func(n N) (string, theme.Style) { return n.Prefix + n.Name, theme.Strong }).WithWidth(40).WithMin(24).WithMax(64).WithPriority(0).Names().
 				JSON(func(r feed.Row) any { return r.GetName() }),
 			list.Word("KIND", "kind", func(n N) string { return n.Of.Kind }).WithWidth(11).WithMax(24).WithPriority(1),
-			list.Styled("STATE", "state", func(n N) (string, theme.Style) { return n.State, xrayStyle(n.Level) }).WithWidth(12).WithMax(20).WithPriority(0).Rules(),
+			list.Styled("STATE", "state", func(n N) (string, theme.Style) { return n.State, views.VerdictStyle(n.Verdict) }).WithWidth(12).WithMax(20).WithPriority(0).Rules(),
 			list.Word("WHY", "why", func(n N) string { return cmp.Or(n.Why, n.How) }).WithPriority(5).Flex().WithMin(24).Long(), // below the rows, there is room for it if the names need this
+			kube.VerdictField(func(n N) finding.Verdict { return n.Verdict }),
 			list.Data("depth", func(n N) any { return len([]rune(n.Prefix)) / 3 }),
 			kube.AgeColumn().OnlyWide(),
 		},
 	})
-}
-
-func xrayStyle(level int) theme.Style {
-	return [...]theme.Style{xray.Unknown: theme.Default, xray.Good: theme.Good, xray.Over: theme.Dim, xray.Minor: theme.Info, xray.Partial: theme.Warn, xray.Bad: theme.Bad}[level]
 }

@@ -7,11 +7,13 @@ import (
 	"strconv"
 	"strings"
 
+	"fathom/analysis/faults"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/chart"
 	"fathom/ui/draw"
+	"fathom/views"
 	"fathom/views/kube"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -215,7 +217,7 @@ func (p *placement) nodeSign(n *summary.NodePods) (rune, theme.Style) {
 	if n.Missing {
 		return p.env.Theme.Glyphs().Unknown, theme.Dim
 	}
-	s := kube.NodeStyle(n.Node)
+	s := views.VerdictStyle(faults.OfNode(n.Node))
 	return p.env.Theme.StateGlyph(s), s
 }
 

@@ -14,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/faults"
+	"fathom/analysis/finding"
 	"fathom/cluster"
 	"fathom/internal/conditions"
 	"fathom/internal/figure"
@@ -31,28 +33,29 @@ import (
 
 // about is what a preview says about an object.
 type about struct {
-	kind   kube.Kind // zero: it has no typed rows
-	row    feed.Row  // nil then
-	own    feed.Row  // the same, as it is without what its pods say
-	typed  any       // the object, such as a *corev1.Pod; nil, too
-	pods   []*kinds.PodRow
-	phase  string   // of an object without a row
-	says   []string // why it is so, what it waits for, conditions that are not as they should be
-	facts  []fact   // see abouts
-	first  int      // how many of them are above the log of a crash
-	events []*kinds.EventRow
-	silent string // why there are no events
-	log    logOf
+	kind    kube.Kind // zero: it has no typed rows
+	row     feed.Row  // nil then
+	verdict finding.Verdict
+	culprit *kinds.PodRow // the pod that explains a fault, or nil
+	typed   any           // the object, such as a *corev1.Pod; nil, too
+	pods    []*kinds.PodRow
+	phase   string   // of an object without a row
+	says    []string // why it is so, what it waits for, conditions that are not as they should be
+	facts   []fact   // see abouts
+	first   int      // how many of them are above the log of a crash
+	events  []*kinds.EventRow
+	silent  string // why there are no events
+	log     logOf
+	before  string // what was changed just before its fault began
 
 	requested kinds.Amount // by the pods of a node, if all are known
-	explanation
 }
 
 // listed is what an open list knows of an object.
-func listed(h *watchers.Hub, o pane.Object) about {
+func listed(h *watchers.Hub, o pane.Object, now time.Time) about {
 	a := about{kind: kube.KindOf(o.GVR), row: h.Listed(o.GVR, o.Namespace, o.UID)}
 	if p, ok := a.row.(*kinds.PodRow); ok {
-		a.add(podSays(p))
+		a.add(podSays(p, now))
 	}
 	return a
 }
@@ -112,15 +115,17 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 		close(read)
 	}
 	var err error
+	var object *unstructured.Unstructured
 	if o.GVR.Group == "" && o.GVR.Resource == "secrets" { // moving past a Secret must not read it, which the audit log would show
 		a.add("Its values are read when you open it.")
 	} else if u, e := kube.FetchObject(ctx, env.Hub, o); e != nil {
 		err = e
 	} else {
+		object = u.DeepCopy()
 		(&subject{about: &a, ctx: ctx, env: env, of: o, now: env.Now()}).take(u)
 	}
 	<-read
-	if p, ok := a.own.(*kinds.PodRow); ok && p.EventUID() != p.UID {
+	if p, ok := a.row.(*kinds.PodRow); ok && p.EventUID() != p.UID {
 		events(o.Kind, o.Name, p.EventUID())
 	}
 	if e, ok := a.row.(*kinds.EventRow); ok { // other events of the same object
@@ -132,8 +137,13 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 	if failed != nil {
 		a.silent = whyNot(failed, "list events", o.Namespace)
 	}
-	if f := a.fault(env.Now()); f != nil {
-		a.why = f.Why
+	if of := (kinds.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: o.Namespace != ""}); object != nil && faults.Judged(of) {
+		a.verdict, a.culprit = faults.Once(ctx, env.Hub, of, a.row, object, env.Now(), slices.Concat(feed.AsRows(a.events), feed.AsRows(a.pods))...)
+		a.row = kinds.WithVerdict(a.row, a.verdict)
+		a.says = slices.DeleteFunc(a.says, func(s string) bool {
+			_, rest, _ := strings.Cut(s, ": ")
+			return strings.Contains(a.verdict.Why, strings.TrimSuffix(cmp.Or(rest, s), "."))
+		})
 	}
 	return a, err
 }
@@ -163,13 +173,13 @@ func gist(message string) string {
 // take fills in what the object itself says, and then what matters for its kind.
 func (s *subject) take(u *unstructured.Unstructured) {
 	s.row, s.typed = kinds.RowOf(u, kinds.Resource{GVR: s.of.GVR})
-	s.own, s.kind = s.row, kube.KindOf(s.of.GVR)
+	s.kind = kube.KindOf(s.of.GVR)
 	if s.row == nil {
 		phase, _, _ := unstructured.NestedString(u.Object, "status", "phase")
 		s.phase = mask.Message(phase, kinds.MaxMessage)
 	}
 	if p, ok := s.row.(*kinds.PodRow); ok {
-		s.add(podSays(p))
+		s.add(podSays(p, s.now))
 	}
 	s.add(leaving(u, s.now))
 	u.SetManagedFields(nil)
@@ -210,14 +220,14 @@ func (a *about) said(s string) bool {
 }
 
 // podSays is why a pod is as it is.
-func podSays(p *kinds.PodRow) string {
+func podSays(p *kinds.PodRow, now time.Time) string {
 	switch {
 	case p.Class == kinds.PodTerminating:
 		return "" // see leaving
 	case p.Unscheduled != "":
 		return "It waits for a node: " + p.Unscheduled
 	}
-	return p.Message
+	return p.MessageAt(now)
 }
 
 // leaving says what an object that is being deleted is waiting for.
@@ -278,12 +288,17 @@ func (s *subject) pods(of watchers.Selection, log bool) (pods []*kinds.PodRow, k
 		s.fact("Pods", whyNot(err, "list pods", of.Namespace))
 		return nil, false
 	}
-	count := map[kinds.PodClass]int{}
-	rank := func(p *kinds.PodRow) int { return kube.ClassRank[p.ClassAt(s.now)] }
+	count, ended := map[kinds.PodClass]int{}, 0
+	rank := func(p *kinds.PodRow) int { return kube.PodRank(p, s.now) }
 	for _, r := range rows {
 		if p, ok := r.(*kinds.PodRow); ok {
 			pods = append(pods, p)
-			count[p.ClassAt(s.now)]++
+			class := p.ClassAt(s.now)
+			if class == kinds.PodFailing && faults.PodHealth(p, s.now).Health == finding.Resting {
+				ended++
+			} else {
+				count[class]++
+			}
 		}
 	}
 	slices.SortFunc(pods, func(a, b *kinds.PodRow) int {
@@ -298,6 +313,9 @@ func (s *subject) pods(of watchers.Selection, log bool) (pods []*kinds.PodRow, k
 			text = kube.JoinWith(text, ", ", figure.Count(n)+" "+class.String())
 		}
 	}
+	if ended > 0 {
+		text = kube.JoinWith(text, ", ", figure.Count(ended)+" failed earlier")
+	}
 	if more > 0 {
 		text += fmt.Sprintf(" of the first %d", len(pods))
 	}
@@ -306,15 +324,15 @@ func (s *subject) pods(of watchers.Selection, log bool) (pods []*kinds.PodRow, k
 	why, told := "", 0
 	for _, p := range pods {
 		class := p.ClassAt(s.now)
-		if class == kinds.PodRunning || class == kinds.PodCompleted || told == most {
+		if h := faults.PodHealth(p, s.now).Health; h == finding.Fine || h == finding.Resting || told == most {
 			continue
 		}
 		text := p.Name + " " + p.StatusAt(s.now)
-		if says := podSays(p); says != why { // the same is said once
+		if says := podSays(p, s.now); says != why { // the same is said once
 			why = says
 			text = kube.JoinWith(text, ": ", says)
 		}
-		s.facts = append(s.facts, fact{text: text, style: kube.ClassStyle(class)})
+		s.facts = append(s.facts, fact{text: text, style: kube.PodStyle(p, s.now)})
 		if told++; told == 1 && log && (class == kinds.PodFailing || class == kinds.PodNotReady) {
 			s.logOf(p)
 		}
@@ -357,10 +375,10 @@ func (a *about) head(t *sheet) {
 		rest = " · " + rest
 	}
 	t.say(0, style|theme.Bold, lead, theme.Default, rest)
-	t.say(0, theme.Default, "", theme.Default, a.why)
+	t.say(0, theme.Default, "", theme.Default, a.verdict.Why)
 	raw := "" // what the explanation puts into words
-	if p, ok := a.own.(*kinds.PodRow); ok && a.why != "" {
-		raw = mask.Message(strings.TrimSpace(podSays(p)), kinds.MaxMessage)
+	if p, ok := a.row.(*kinds.PodRow); ok && a.verdict.Why != "" {
+		raw = mask.Message(strings.TrimSpace(podSays(p, t.now)), kinds.MaxMessage)
 	}
 	for _, s := range a.says {
 		if s != raw {
@@ -376,7 +394,10 @@ func (a *about) status(now time.Time) (string, theme.Style) {
 		return e.Reason + " · " + e.About.Kind + " " + e.About.Name, eventStyle(e)
 	}
 	if a.kind.Kind == "" || a.row == nil {
-		return a.phase, theme.Strong
+		if a.verdict.Health == finding.Unknown {
+			return a.phase, theme.Strong
+		}
+		return kube.JoinDotted(kube.VerdictWord(a.verdict), a.phase), views.VerdictStyle(a.verdict)
 	}
 	word, of := "", theme.Strong
 	var parts []string
@@ -387,8 +408,10 @@ func (a *about) status(now time.Time) (string, theme.Style) {
 		s, style := c.Cell(a.row, now)
 		switch {
 		case s == "" || s == "-" || s == "0" || len(s) > 40: // the reason is told below
-		case c.Title == "STATUS" || c.Title == "STATE" || c.Title == "TYPE":
+		case c.Title == "STATUS" || c.Title == "STATE" || c.Title == "VERDICT":
 			word, of = s, style
+		case c.Title == "TYPE":
+			parts = append(parts, s)
 		default:
 			parts = append(parts, strings.ToLower(c.Title)+" "+s)
 		}

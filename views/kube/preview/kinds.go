@@ -120,6 +120,9 @@ func aboutPod(s *subject) {
 	if name := s.of.Container; name != "" && name != s.log.container {
 		s.log = logOf{namespace: o.Namespace, pod: o.Name, container: name}
 	}
+	if p.Exit != "" && !p.CrashLooping(s.now) {
+		s.fact("Last exit", p.Container+", "+figure.Age(s.now.Sub(p.LastRestart))+" ago: "+p.Exit)
+	}
 	s.fact("Node", kube.JoinWith(p.Node, ", ", p.IP))
 	s.owner(p.Workload)
 	s.images(o.Spec.Containers)
@@ -254,14 +257,8 @@ func aboutService(s *subject) {
 	found := kube.EndpointsIn(rows)
 	ready, not := found.Ready, found.Not
 	where := func(e kinds.Endpoint) string { return kube.JoinWith(cmp.Or(e.Pod, e.Address), " on ", e.Node) }
-	switch all := len(ready) + len(not); {
-	case err != nil:
-	case all == 0 && r.Selector == "":
+	if err == nil && len(ready)+len(not) == 0 && r.Selector == "" {
 		s.add("It has no endpoints, and no selector to find pods with.")
-	case all == 0:
-		s.add("It has no endpoints: no pod with the labels " + r.Selector + " has an address.")
-	case len(ready) == 0:
-		s.add("None of its endpoints is ready, so requests to it fail.")
 	}
 	const most = 8
 	name := "Ready"

@@ -79,7 +79,7 @@ func newPreview(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &preview{env: env, opened: r, log: text.NewRing(logTail, 256<<10)}
 	p.view = text.NewLogView(env.Theme, p.log)
 	p.view.SetWrap(true)
-	p.listed = listed(env.Hub, r.Object)
+	p.listed = listed(env.Hub, r.Object, env.Now())
 	p.view.SetPaint(func(dst []draw.Span, l *text.Line) []draw.Span { return logs.Readable(dst, l, true) })
 	return p, nil
 }
@@ -118,16 +118,17 @@ type previewLog struct {
 	err   error
 }
 
-// explanation is why the object does not work, and what was changed just before. Both are empty if it works, or if nothing is known.
-type explanation struct{ why, before string }
+// before is what was changed just before a fault began. It is empty if nothing is known.
+type before string
 
 // readBefore finds out what was changed. That takes several requests, so everything else is shown first.
 func (p *preview) readBefore() tea.Cmd {
-	if p.about.why == "" {
+	a := p.about
+	_, isWorkload := a.row.(*kinds.WorkloadRow)
+	if _, isPod := a.row.(*kinds.PodRow); !isWorkload && !isPod || !a.verdict.Health.IsFault() || a.verdict.Since.IsZero() {
 		return nil
 	}
-	a := p.about
-	late := func(error) tea.Msg { return a.explanation }
+	late := func(error) tea.Msg { return before(a.before) }
 	return p.env.Go(views.Job{What: "reading what was changed for a preview", For: p, Reads: &p.further, Late: late}, func(ctx context.Context) tea.Msg {
 		return whatHappened(ctx, p.env, &a, p.opened.Object)
 	})
@@ -157,13 +158,13 @@ func (p *preview) Update(msg any) tea.Cmd {
 		if m.log != p.about.log {
 			p.log.Clear()
 		}
-		if m.why != "" {
-			m.explanation = cmp.Or(p.about.explanation, m.explanation) // until it is read again
+		if m.verdict.Health.IsFault() {
+			m.before = p.about.before // until it is read again
 		}
 		p.about, p.at, p.err, p.logWhy = m, p.env.Now(), nil, ""
 		return tea.Batch(p.readLog(), p.readBefore())
-	case explanation:
-		p.about.explanation = m
+	case before:
+		p.about.before = string(m)
 	case previewLog:
 		p.log.Clear()
 		p.cause = ""

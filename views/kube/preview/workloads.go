@@ -18,8 +18,7 @@ import (
 
 func aboutWorkload(s *subject) {
 	w := s.row.(*kinds.WorkloadRow)
-	s.row = w.Explained(s.podsOf(w.Namespace, w.Selector), s.now) // the state, as in the list
-	s.add(w.Problem)
+	s.podsOf(w.Namespace, w.Selector)
 	var containers []corev1.Container
 	switch o := s.typed.(type) {
 	case *appsv1.Deployment:
@@ -80,7 +79,6 @@ func rollout(d *appsv1.Deployment, now time.Time) string {
 func aboutJob(s *subject) {
 	j := s.row.(*kinds.JobRow)
 	s.podsOf(j.Namespace, j.Selector)
-	s.add(j.Problem)
 	fields("Backoff limit", "spec.backoffLimit", "Parallelism", "spec.parallelism")(s)
 	s.owner(j.Owner)
 }

@@ -1,0 +1,99 @@
+package faults
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/analysis/finding"
+	"fathom/cluster"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// listJudge has the verdicts for the list of one resource, and reads only what these depend on.
+type listJudge struct {
+	finder   Finder
+	of       kinds.Resource
+	scans    []string       // the full names of the resources that it reads in turn
+	triggers []watchers.Key // after a change of these, it reads its own resource again
+
+	news     atomic.Bool
+	verdicts *Verdicts
+	judged   time.Time
+	unread   map[schema.GroupVersionResource]feed.Phase // when verdicts was made
+}
+
+// ForList returns the judge for the list of a resource in some namespaces. Pods and nodes need none: see [PodHealth] and [OfNode].
+func ForList(h *watchers.Hub, of kinds.Resource, namespace string) watchers.Judge {
+	l := &listJudge{finder: NewFinder(h, namespace, false), of: of}
+	in := func(gvr schema.GroupVersionResource) watchers.Key {
+		return watchers.Key{GVR: gvr, Namespace: namespace}
+	}
+	var watched []schema.GroupVersionResource
+	ofPods := []schema.GroupVersionResource{kinds.Pods(), kinds.Events(), kinds.Nodes(), of.GVR}
+	switch of.GVR {
+	case kinds.Namespaces():
+	case kinds.Deployments():
+		watched, l.scans = append(ofPods, kinds.ReplicaSets()), []string{claims.String()}
+	case kinds.StatefulSets(), kinds.DaemonSets(), kinds.ReplicaSets(), kinds.Jobs():
+		watched, l.scans = ofPods, []string{claims.String()}
+	case kinds.CronJobs():
+		watched, l.scans, l.triggers = append(ofPods, kinds.Jobs()), []string{claims.String(), scannedWith(of)}, []watchers.Key{in(of.GVR)}
+	case kinds.Services(), kinds.Ingresses():
+		watched, l.scans = []schema.GroupVersionResource{kinds.Pods()}, []string{scannedWith(of)}
+		l.triggers = []watchers.Key{in(of.GVR), in(kinds.Services()), in(kinds.EndpointSlices())}
+	default:
+		if of.GVR.GroupResource() == claims {
+			watched = append(watched, kinds.Events())
+		}
+		l.scans, l.triggers = []string{scannedWith(of)}, []watchers.Key{in(of.GVR)}
+	}
+	maps.DeleteFunc(l.finder.parts, func(k watchers.Key, _ func(before, after feed.Row)) bool { return !slices.Contains(watched, k.GVR) })
+	l.finder.KeepAll, l.finder.Seldom = true, nil
+	l.finder.Only = func(r cluster.Resource) bool { return slices.Contains(l.scans, r.FullName()) }
+	return l
+}
+
+// Keys implements [watchers.Judge].
+func (l *listJudge) Keys() []watchers.Key { return append(l.finder.Keys(), l.triggers...) }
+
+// Run implements [watchers.Judge].
+func (l *listJudge) Run(ctx context.Context, changed func()) {
+	if len(l.scans) > 0 {
+		l.finder.Run(ctx, func() { l.news.Store(true); changed() })
+	}
+}
+
+// Take implements [watchers.Judge].
+func (l *listJudge) Take(in watchers.Inputs, affected func(name string)) (all, complete bool) {
+	j := l.finder.Judge
+	j.Take(in)
+	for id := range j.changed {
+		for _, id := range []kinds.ObjectName{id, kinds.OwnerOf(j.owners[id])} {
+			if id.Kind == l.of.Kind {
+				affected(id.Namespace + "/" + id.Name)
+			}
+		}
+	}
+	j.changed = map[kinds.ObjectName]struct{}{}
+	if slices.ContainsFunc(l.triggers, in.Changed) {
+		l.finder.Soon(schema.ParseGroupResource(scannedWith(l.of)))
+	}
+	read := l.finder.Progress() // before the results, so that it never runs ahead of them
+	complete = (len(l.scans) == 0 || read.Done || read.Err != nil) && !slices.Contains(slices.Collect(maps.Values(j.unread)), feed.Connecting)
+	now := in.AsOf()
+	if all = l.news.Swap(false) || l.verdicts == nil || !maps.Equal(l.unread, j.unread) || now.Sub(l.judged) >= again; all {
+		l.verdicts, l.unread, l.judged = j.Verdicts(now, l.finder.Results()), maps.Clone(j.unread), now
+	}
+	l.verdicts.now = now
+	return all, complete
+}
+
+// Verdict implements [watchers.Judge].
+func (l *listJudge) Verdict(r feed.Row) finding.Verdict { return l.verdicts.Of(l.of, r) }

@@ -1,0 +1,120 @@
+package faults
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/analysis/finding"
+	"fathom/cluster"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// Once judges one object without watching anything. row is nil if its kind has no typed rows, and o is only needed then, and for a
+// cron job. known are the rows that the caller has read: the events about it, and its pods.
+// It reads what else the verdict depends on, but no Secret. If a pod explains a fault, that is returned too.
+func Once(ctx context.Context, h *watchers.Hub, of kinds.Resource, row feed.Row, o *unstructured.Unstructured, now time.Time, known ...feed.Row) (finding.Verdict, *kinds.PodRow) {
+	typed := row != nil
+	if !typed {
+		row = &watchers.TableRow{Meta: kinds.MetaFrom(o)}
+	}
+	f := NewFinder(h, row.GetNamespace(), false)
+	f.KeepAll = true
+	var pods []*kinds.PodRow
+	take := func(rows ...feed.Row) {
+		for _, r := range rows {
+			if p, ok := r.(*kinds.PodRow); ok {
+				pods = append(pods, p)
+			}
+			f.add(r)
+		}
+	}
+	read := func(s watchers.Selection) (rows []feed.Row, whole bool) {
+		rows, more, err := h.Some(ctx, s)
+		if apierrors.IsForbidden(err) {
+			f.unread[s.GVR] = feed.Denied
+		}
+		return rows, err == nil && more == 0
+	}
+	ownedBy := func(by kinds.ObjectName) func(feed.Row) bool {
+		return func(r feed.Row) bool { return kinds.OwnerOf(r) == by }
+	}
+	take(append(known, row)...)
+	scanned := map[string]scan.Result[Scanned]{}
+	var own scan.Result[Scanned]
+	switch r := row.(type) {
+	case *kinds.ServiceRow, *kinds.IngressRow:
+		services, allServices := read(watchers.Selection{GVR: kinds.Services(), Namespace: f.Namespace})
+		pods, allPods := read(watchers.Selection{GVR: kinds.Pods(), Namespace: f.Namespace})
+		ingresses, _, _ := h.Objects(ctx, watchers.Selection{GVR: kinds.Ingresses(), Namespace: f.Namespace}) // without them, it knows less
+		if !allServices || !allPods {
+			return finding.Verdict{}, nil
+		}
+		var all []*kinds.ServiceRow
+		for _, s := range services {
+			all = append(all, s.(*kinds.ServiceRow))
+		}
+		own.Found, own.Err = f.routes(ctx, all, ingresses, pods)
+	case *kinds.JobRow:
+		if r.Owner.Kind == "CronJob" && r.Status == "Failed" {
+			runs, _ := read(watchers.Selection{GVR: kinds.Jobs(), Namespace: f.Namespace, Match: ownedBy(r.Owner)})
+			take(runs...)
+		}
+	case *kinds.WorkloadRow:
+		if len(pods) == 0 && !r.AtStrength() { // to learn whether there are none, or they may not be read
+			read(watchers.Selection{GVR: kinds.Pods(), Namespace: f.Namespace, Labels: r.Selector})
+		}
+	case *kinds.CronJobRow:
+		runs, _ := read(watchers.Selection{GVR: kinds.Jobs(), Namespace: f.Namespace, Match: ownedBy(of.NameOf(r))})
+		take(runs...)
+		if slices.ContainsFunc(runs, func(run feed.Row) bool { return f.jobHealth(run.(*kinds.JobRow)).Health != finding.Resting }) {
+			all, _ := read(watchers.Selection{GVR: kinds.Pods(), Namespace: f.Namespace, Labels: batchv1.JobNameLabel})
+			take(all...)
+		}
+	}
+	if !typed || of.GVR == kinds.CronJobs() {
+		own.Found, own.Err = f.Objects(ctx, of, func(take func(*unstructured.Unstructured)) error { take(o); return nil })
+	}
+	scanned[scannedWith(of)] = own
+	var pod *kinds.PodRow
+	if x := f.Verdicts(now, scanned).fault(of, row); x != nil {
+		if i := slices.IndexFunc(pods, func(p *kinds.PodRow) bool { return p.Name == x.Pod || x.Row == p }); i >= 0 {
+			pod = pods[i]
+			events, _ := h.EventsAbout(ctx, "Pod", pod.Namespace, pod.Name, pod.EventUID()) // without them, it says less
+			take(feed.AsRows(events)...)
+		}
+		if pod != nil && pod.Node != "" {
+			nodes, _ := read(watchers.Selection{GVR: kinds.Nodes(), Fields: "metadata.name=" + pod.Node, Match: func(n feed.Row) bool { return n.GetName() == pod.Node }})
+			take(nodes...)
+		}
+		if x.noVolume != "" {
+			var r scan.Result[Scanned]
+			r.Found, r.Err = f.look(ctx, cluster.Resource{Version: "v1", Name: claims.Resource, Kind: "PersistentVolumeClaim", Namespaced: true})
+			scanned[claims.String()] = r
+			events, _ := read(watchers.Selection{GVR: kinds.Events(), Namespace: f.Namespace, Fields: "type=Warning,involvedObject.kind=PersistentVolumeClaim"})
+			take(events...)
+		}
+	}
+	return f.Verdicts(now, scanned).Of(of, row), pod
+}
+
+// add takes a row that was read once.
+func (j *Judge) add(r feed.Row) {
+	switch r.(type) {
+	case *kinds.PodRow:
+		j.pod(nil, r)
+	case *kinds.EventRow:
+		j.event(nil, r)
+	case *kinds.WorkloadRow, *kinds.JobRow:
+		j.owner(nil, r)
+	case *kinds.NodeRow:
+		j.node(nil, r)
+	}
+}

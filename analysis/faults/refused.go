@@ -1,0 +1,100 @@
+package faults
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// refused is why the API server does not accept new pods of a workload, such as an exceeded quota. A Deployment repeats what its ReplicaSet
+// was told; the other workloads only say it in events.
+func (j *Judge) refused(id kinds.ObjectName, w *kinds.WorkloadRow) *Reason {
+	said := w.Problem
+	var since time.Time
+	told := j.notCreated(id, w)
+	if told != nil {
+		said, since = told.Message, told.First
+	} else if w.Kind == "Deployment" && w.Problem != "" {
+		since = j.refusedSince(w)
+	}
+	i := strings.Index(said, "forbidden: ")
+	if i < 0 && !strings.Contains(said, "denied the request") && !strings.Contains(said, "failed calling webhook") {
+		if told == nil {
+			return nil
+		}
+		return &Reason{Cause: "pods refused", Why: "New pods cannot be created: " + withPeriod(said), Since: since}
+	}
+	f := refusal(said)
+	f.Since = since
+	return f
+}
+
+// notCreated returns the event that new pods of a workload are not accepted, unless one was created since, or it is about an earlier workload
+// of the same name.
+func (j *Judge) notCreated(id kinds.ObjectName, owner feed.Row) *kinds.EventRow {
+	e := j.events[id]["FailedCreate"]
+	if e == nil || !about(e, owner) {
+		return nil
+	}
+	for _, p := range j.podsOf(id) {
+		if p.Created.After(e.Last) {
+			return nil
+		}
+	}
+	return e
+}
+
+// about reports whether an event is about an object, and not about an earlier one of the same name.
+func about(e *kinds.EventRow, r feed.Row) bool {
+	if p, ok := r.(*kinds.PodRow); ok && p.Owner.Kind == "Node" {
+		return true // see [watchers.PodRow.EventUID]
+	}
+	return e.ObjectUID == "" || e.ObjectUID == r.ID()
+}
+
+// refusedSince returns since when a ReplicaSet of a Deployment cannot create pods, or zero.
+func (j *Judge) refusedSince(w *kinds.WorkloadRow) (since time.Time) {
+	for id, r := range j.owners {
+		if set, ok := r.(*kinds.WorkloadRow); ok && set.Owner == w.ObjectName() {
+			if e := j.notCreated(id, set); e != nil {
+				since = earlier(since, e.First)
+			}
+		}
+	}
+	return since
+}
+
+var quotaUse = regexp.MustCompile(`used: ([^=, ]+)=([^, ]+), limited: [^=, ]+=([^, ]+)$`) // if only one resource is short
+
+var deadWebhook = regexp.MustCompile(`failed calling webhook "([^"]+)": (?:failed to call webhook: )?(?:Post "[^"]*": )?(.+)`)
+
+// refusal explains why the API server refused to create a pod.
+func refusal(said string) *Reason {
+	_, reason, _ := strings.Cut(said, "forbidden: ")
+	switch {
+	case strings.Contains(said, "exceeded quota"):
+		quota, numbers, _ := strings.Cut(strings.TrimPrefix(reason, "exceeded quota: "), ", ")
+		if m := quotaUse.FindStringSubmatch(numbers); m != nil {
+			numbers = fmt.Sprintf("%s of %s %s are used", m[2], m[3], m[1])
+		}
+		return &Reason{Cause: "quota", Why: fmt.Sprintf("Quota %q allows no more pods: %s.", quota, numbers)}
+	case strings.Contains(said, "violates PodSecurity"):
+		return &Reason{Cause: "pod security", Why: "The namespace does not allow such pods: " + withPeriod(reason)}
+	case strings.Contains(said, "denied the request"):
+		return &Reason{Cause: "admission", Why: "An admission webhook refuses its pods: " + withPeriod(said)}
+	case strings.Contains(said, "failed calling webhook"):
+		why := "No pods can be created, because an admission webhook does not answer: " + withPeriod(said)
+		if m := deadWebhook.FindStringSubmatch(said); m != nil {
+			why = "No pods can be created, because admission webhook " + m[1] + " does not answer: " + withPeriod(m[2])
+		}
+		return &Reason{Cause: "admission", Why: why}
+	case strings.Contains(said, "error looking up service account"):
+		return &Reason{Cause: "configuration", Why: "Its service account does not exist: " + withPeriod(reason)}
+	}
+	return &Reason{Cause: "pods refused", Why: "New pods are not allowed: " + withPeriod(cmp.Or(reason, said))}
+}

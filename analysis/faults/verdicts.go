@@ -1,0 +1,171 @@
+package faults
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"fathom/analysis/finding"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// Verdicts has the verdict on every object, as of a moment. It reads its judge, so it is not safe for concurrent use either.
+type Verdicts struct {
+	judge   *Judge
+	now     time.Time
+	scanned map[string]scan.Result[Scanned]
+	parts   []*part                      // the faults of what was scanned
+	byID    map[string]finding.Verdict   // the verdicts on all suspects
+	partsOf map[kinds.ObjectName][]*part // see [suspect].partOf
+}
+
+// Verdicts puts together what the judge has watched and what was scanned, by the full names of the resources.
+func (j *Judge) Verdicts(now time.Time, scanned map[string]scan.Result[Scanned]) *Verdicts {
+	v := &Verdicts{judge: j, now: now, scanned: scanned, byID: map[string]finding.Verdict{}, partsOf: map[kinds.ObjectName][]*part{}}
+	for _, r := range scanned {
+		for _, s := range r.Found.suspects {
+			why := s.reason(j.events[s.of.NameOf(s)], j.unread[kinds.Events()] == feed.Denied, now)
+			if why == nil {
+				v.byID[s.ID()] = s.meanwhile
+				continue
+			}
+			p := &part{Fault: why.fault(s.Meta, s.of, s.level)}
+			p.Row, p.ReadAt, p.Affects = s.row, s.readAt, s.affects
+			v.parts, v.byID[s.ID()] = append(v.parts, p), p.Verdict
+			for _, id := range s.partOf {
+				v.partsOf[id] = append(v.partsOf[id], p)
+			}
+		}
+	}
+	return v
+}
+
+// All returns the faults, one for each cause. That of a custom resource is left out if a workload or pod that it owns has one, which says
+// more.
+func (v *Verdicts) All() (all []*Fault) {
+	v.judge.Each(v.now, func(x *Fault) {
+		all = append(all, x.with(v.partsOf[x.Of.NameOf(x)]))
+		for _, p := range v.partsOf[kinds.OwnerOf(x.Row)] {
+			p.told = p.told || x.Severity >= p.Severity
+		}
+	})
+	for _, p := range v.parts {
+		if !p.told {
+			all = append(all, p.Fault)
+		}
+	}
+	return all
+}
+
+// checking is the verdict while something that it depends on is being read.
+var checking = finding.Is(finding.Unknown, watchers.Checking)
+
+// Of returns the verdict on an object. Its row must be a typed one, if its kind has them.
+func (v *Verdicts) Of(of kinds.Resource, row feed.Row) finding.Verdict {
+	if w, ok := row.(*kinds.WorkloadRow); ok && !w.AtStrength() {
+		if phase, unread := v.judge.unread[kinds.Pods()]; unread && phase == feed.Connecting {
+			return checking
+		}
+	}
+	if f := v.fault(of, row); f != nil {
+		return f.Verdict
+	}
+	switch r := row.(type) {
+	case *kinds.PodRow:
+		return PodHealth(r, v.now)
+	case *kinds.NodeRow:
+		return OfNode(r)
+	case *kinds.WorkloadRow:
+		return workloadHealth(r)
+	case *kinds.JobRow:
+		return v.judge.jobHealth(r)
+	case *kinds.NamespaceRow:
+		if r.Phase == "Terminating" {
+			return finding.Is(finding.Progressing, "terminating")
+		}
+		return finding.Is(finding.Fine, "")
+	case *kinds.CronJobRow:
+		if own := v.byID[r.ID()]; own.Health.IsFault() {
+			return own
+		} else if r.Suspended {
+			return finding.Is(finding.Resting, "suspended")
+		}
+		return finding.Is(finding.Fine, "")
+	}
+	return v.ofScanned(of, row.ID())
+}
+
+// fault returns the fault of a watched object, or nil. That of a cron job is the fault of one of its jobs.
+func (v *Verdicts) fault(of kinds.Resource, row feed.Row) (f *Fault) {
+	switch id := of.NameOf(row); r := row.(type) {
+	case *kinds.PodRow:
+		f = v.judge.podFault(r, v.now)
+	case *kinds.WorkloadRow:
+		f = v.judge.workload(id, r, v.now)
+	case *kinds.JobRow:
+		f = v.judge.job(id, r, v.now)
+	case *kinds.CronJobRow:
+		f = v.judge.cronJob(id, v.now)
+	case *kinds.NamespaceRow:
+		f = v.judge.namespace(r, v.now)
+	}
+	if f == nil {
+		return nil
+	}
+	return f.with(v.partsOf[f.Of.NameOf(f)])
+}
+
+// ofScanned returns the verdict on an object of a kind that is read in turn.
+func (v *Verdicts) ofScanned(of kinds.Resource, id string) finding.Verdict {
+	if verdict, ok := v.byID[id]; ok {
+		return verdict
+	}
+	name := scannedWith(of)
+	r := v.scanned[name]
+	if verdict, ok := r.Found.others[id]; ok {
+		return verdict
+	}
+	if r.Err == nil {
+		return checking
+	}
+	unknown := finding.Is(finding.Unknown, "")
+	unknown.Why = "It cannot be judged, because " + cannotList(name, r.Err)
+	return unknown
+}
+
+// scannedWith returns the full name of the resource whose scan judges the objects of a resource.
+func scannedWith(of kinds.Resource) string {
+	if of == ingressResource {
+		return "services"
+	}
+	return of.GVR.GroupResource().String()
+}
+
+// workloadHealth returns the verdict on a workload that has no fault.
+func workloadHealth(w *kinds.WorkloadRow) finding.Verdict {
+	switch {
+	case w.Paused:
+		return finding.Is(finding.Resting, "paused")
+	case w.Desired == 0 && w.Ready == 0:
+		return finding.Is(finding.Resting, "scaled to 0")
+	case w.AtStrength():
+		return finding.Is(finding.Fine, "")
+	case w.Ready < w.Desired && !w.Updating:
+		return finding.Is(finding.Progressing, "starting")
+	}
+	return finding.Is(finding.Progressing, "updating")
+}
+
+// Judged reports whether the objects of a resource can have a verdict other than that their deletion hangs.
+func Judged(of kinds.Resource) bool {
+	if slices.Contains(never, of.GVR.GroupResource().String()) {
+		return kinds.Of(of.GVR) != nil && of.GVR != kinds.Events() && of.GVR != kinds.EndpointSlices()
+	}
+	builtin, err := scheme.Scheme.New(of.GVR.GroupVersion().WithKind(of.Kind))
+	return err != nil || reflect.ValueOf(builtin).Elem().FieldByName("Status").IsValid()
+}

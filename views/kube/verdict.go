@@ -1,0 +1,88 @@
+package kube
+
+import (
+	"cmp"
+	"time"
+
+	"fathom/analysis/faults"
+	"fathom/analysis/finding"
+	"fathom/theme"
+	"fathom/views"
+	"fathom/views/list"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// VerdictField is the verdict in JSON, where every list calls it the same.
+func VerdictField[R feed.Row](of func(R) finding.Verdict) list.Column {
+	return list.Data("verdict", func(r R) any { return of(r).Health.String() })
+}
+
+// verdictOf returns the verdict on a row of a kind's own list.
+func verdictOf(r feed.Row, now time.Time) finding.Verdict {
+	switch r := r.(type) {
+	case *kinds.PodRow:
+		return faults.PodHealth(r, now)
+	case *kinds.NodeRow:
+		return faults.OfNode(r)
+	}
+	return kinds.VerdictOf(r)
+}
+
+// PodStyle is the colour of a pod's status.
+func PodStyle(p *kinds.PodRow, now time.Time) theme.Style {
+	v := faults.PodHealth(p, now)
+	if v.Health == finding.Progressing && p.Class == kinds.PodTerminating {
+		return theme.Gone
+	}
+	return views.VerdictStyle(v)
+}
+
+// statusColumn shows a word in the colour of the row's verdict.
+func statusColumn[R feed.Row](title, key string, word func(R) string) list.Column {
+	return list.Styled(title, key, func(r R) (string, theme.Style) {
+		return word(r), views.VerdictStyle(verdictOf(r, time.Now()))
+	}).WithPriority(0).Rules()
+}
+
+// verdictColumn is for kinds that have no status in a word. Printed tables do not have it, so that they stay those of kubectl.
+func verdictColumn() list.Column {
+	c := statusColumn("VERDICT", "verdict", func(r feed.Row) string { return VerdictWord(kinds.VerdictOf(r)) }).WithWidth(11).WithMax(16)
+	return c.JSON(func(r feed.Row) any { return kinds.VerdictOf(r).Health.String() }).OnScreen()
+}
+
+// VerdictWord returns a verdict in a word or two.
+func VerdictWord(v finding.Verdict) string {
+	switch {
+	case v.Health.IsFault():
+		return v.Health.String()
+	case v.Health == finding.Fine:
+		return "ok"
+	case v.Health == finding.Unknown && v.Why == "":
+		return cmp.Or(v.Cause, "-")
+	}
+	return cmp.Or(v.Cause, v.Health.String())
+}
+
+// problemColumn has the evidence for a verdict.
+func problemColumn() list.Column {
+	return list.Word("PROBLEM", "problem", func(r feed.Row) string { return kinds.VerdictOf(r).Why }).Flex().WithMin(16).Long()
+}
+
+// workloadWord returns the verdict on a workload in the words that scripts know.
+func workloadWord(w *kinds.WorkloadRow) string {
+	switch v := kinds.VerdictOf(w); {
+	case !v.Health.IsFault(), v.Severity == finding.Info:
+		return VerdictWord(v)
+	case v.Cause == faults.MissingPods:
+		return v.Cause
+	case w.Ready >= w.Desired && !w.AtStrength():
+		return "update failing"
+	}
+	return "failing"
+}
+
+// PodRank orders pods by their verdict and then by their class, the worst first.
+func PodRank(p *kinds.PodRow, now time.Time) int {
+	return ClassRank[p.ClassAt(now)] - len(ClassRank)*list.Severity(PodStyle(p, now))
+}

@@ -1,0 +1,250 @@
+package kinds
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// podColumns is what kubectl's columns say about a pod.
+type podColumns struct {
+	reason      string
+	ready       int32
+	total       int32
+	restarts    int32
+	lastRestart time.Time
+	crashed     time.Time               // when a container last failed soon after its start, having been restarted more than once
+	worst       *corev1.ContainerStatus // of those that were restarted; see PodState.Container
+	killed      int32                   // see PodState
+}
+
+// loops reports whether that may have been the pod's last restart. Other containers may be restarted for other reasons.
+func (st *podColumns) loops() bool {
+	return !st.crashed.IsZero() && st.lastRestart.Sub(st.crashed) < CrashLoop
+}
+
+// podStatus computes READY, STATUS and RESTARTS as the server prints them for kubectl get pods. The algorithm is that
+// of printPod in k8s.io/kubernetes/pkg/printers/internalversion/printers.go (v1.36).
+func podStatus(o *corev1.Pod) podColumns {
+	st := podColumns{reason: cmp.Or(o.Status.Reason, string(o.Status.Phase)), total: int32(len(o.Spec.Containers))}
+	for i := range o.Status.Conditions {
+		c := &o.Status.Conditions[i]
+		if c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonSchedulingGated {
+			st.reason = corev1.PodReasonSchedulingGated
+		}
+	}
+	for i := range o.Spec.InitContainers {
+		if IsSidecar(&o.Spec.InitContainers[i]) {
+			st.total++
+		}
+	}
+	initializing, sidecars := initStatus(o, &st)
+	if !initializing || hasCondition(o, corev1.PodInitialized) {
+		// Completed init containers no longer count, but sidecars do.
+		st.restarts, st.lastRestart = sidecars.restarts, sidecars.lastRestart
+		mainStatus(o, &st)
+	}
+	switch {
+	case o.DeletionTimestamp != nil && o.Status.Reason == nodeLost:
+		st.reason = "Unknown"
+	case o.DeletionTimestamp != nil && o.Status.Phase != corev1.PodSucceeded && o.Status.Phase != corev1.PodFailed:
+		st.reason = "Terminating"
+	}
+	return st
+}
+
+func (st *podColumns) count(cs *corev1.ContainerStatus) {
+	st.restarts += cs.RestartCount
+	t := cs.LastTerminationState.Terminated
+	if t == nil {
+		return
+	}
+	if st.lastRestart.Before(t.FinishedAt.Time) {
+		st.lastRestart = t.FinishedAt.Time
+	}
+	if cs.RestartCount > 2 && t.Reason == "OOMKilled" {
+		st.killed = max(st.killed, cs.RestartCount)
+	}
+	if done := cs.State.Terminated; done != nil && done.ExitCode == 0 { // such as an init container that has succeeded after all
+		return
+	}
+	if loops(cs) && st.crashed.Before(t.FinishedAt.Time) {
+		st.crashed = t.FinishedAt.Time
+	}
+	if st.worst == nil || cmp.Or(cmp.Compare(unrest(cs), unrest(st.worst)), t.FinishedAt.Compare(st.worst.LastTerminationState.Terminated.FinishedAt.Time)) > 0 {
+		st.worst = cs
+	}
+}
+
+// loops reports whether a container was restarted more than once, and its last run was short and failed.
+func loops(cs *corev1.ContainerStatus) bool {
+	return cs.RestartCount > 1 && crashedSoon(cs.LastTerminationState.Terminated)
+}
+
+// unrest orders containers that were restarted by how much they say about their pod.
+func unrest(cs *corev1.ContainerStatus) int {
+	switch {
+	case cs.State.Waiting != nil && cs.State.Waiting.Reason == StatusCrashLoop:
+		return 3
+	case loops(cs) && !cs.Ready:
+		return 2
+	case loops(cs):
+		return 1
+	}
+	return 0
+}
+
+// crashText says how a container terminated, in the words of its status.
+func crashText(t *corev1.ContainerStateTerminated) string {
+	s := fmt.Sprintf("exit code %d", t.ExitCode)
+	if t.Reason != "" && t.Reason != "Error" {
+		s = t.Reason + ", " + s
+	}
+	if t.Message != "" {
+		s += ": " + t.Message
+	}
+	return s
+}
+
+// initStatus examines the init containers up to the first that is still running or has failed.
+func initStatus(o *corev1.Pod, st *podColumns) (initializing bool, sidecars podColumns) {
+	for i := range o.Status.InitContainerStatuses {
+		cs := &o.Status.InitContainerStatuses[i]
+		st.count(cs)
+		sidecar := false
+		for j := range o.Spec.InitContainers {
+			if c := &o.Spec.InitContainers[j]; c.Name == cs.Name {
+				sidecar = IsSidecar(c)
+			}
+		}
+		if sidecar {
+			sidecars.count(cs)
+		}
+		switch t, w := cs.State.Terminated, cs.State.Waiting; {
+		case t != nil && t.ExitCode == 0:
+			continue
+		case sidecar && cs.Started != nil && *cs.Started:
+			if cs.Ready {
+				st.ready++
+			}
+			continue
+		case t != nil:
+			st.reason = "Init:" + terminatedReason(t)
+		case w != nil && w.Reason != "" && w.Reason != "PodInitializing":
+			st.reason = "Init:" + w.Reason
+		default:
+			st.reason = fmt.Sprintf("Init:%d/%d", i, len(o.Spec.InitContainers))
+		}
+		return true, sidecars
+	}
+	return false, sidecars
+}
+
+func mainStatus(o *corev1.Pod, st *podColumns) {
+	running, failure := false, ""
+	for i := len(o.Status.ContainerStatuses) - 1; i >= 0; i-- {
+		cs := &o.Status.ContainerStatuses[i]
+		st.count(cs)
+		switch {
+		case cs.State.Waiting != nil && cs.State.Waiting.Reason != "":
+			st.reason = cs.State.Waiting.Reason
+		case cs.State.Terminated != nil:
+			st.reason = terminatedReason(cs.State.Terminated)
+			if cs.State.Terminated.ExitCode != 0 {
+				failure = st.reason
+			}
+		case cs.Ready && cs.State.Running != nil:
+			running = true
+			st.ready++
+		}
+	}
+	if st.reason != "Completed" {
+		return
+	}
+	switch {
+	case running && hasCondition(o, corev1.PodReady):
+		st.reason = "Running"
+	case failure != "":
+		st.reason = failure
+	case running:
+		st.reason = "NotReady"
+	}
+}
+
+func terminatedReason(t *corev1.ContainerStateTerminated) string {
+	switch {
+	case t.Reason != "":
+		return t.Reason
+	case t.Signal != 0:
+		return fmt.Sprintf("Signal:%d", t.Signal)
+	}
+	return fmt.Sprintf("ExitCode:%d", t.ExitCode)
+}
+
+func IsSidecar(c *corev1.Container) bool {
+	return c.RestartPolicy != nil && *c.RestartPolicy == corev1.ContainerRestartPolicyAlways
+}
+
+func hasCondition(o *corev1.Pod, t corev1.PodConditionType) bool {
+	for i := range o.Status.Conditions {
+		if o.Status.Conditions[i].Type == t {
+			return o.Status.Conditions[i].Status == corev1.ConditionTrue
+		}
+	}
+	return false
+}
+
+// unready reports whether a condition means that the pod gets no requests. On a lost node, containers keep their ready
+// status for ever.
+func unready(c corev1.PodCondition) bool {
+	return c.Type == corev1.PodReady && c.Status == corev1.ConditionFalse
+}
+
+// classify maps kubectl's status to a class.
+func classify(o *corev1.Pod, st *podColumns) PodClass {
+	switch st.reason {
+	case "Terminating":
+		return PodTerminating
+	case "Unknown", nodeLost:
+		return PodUnknown
+	case "Completed", "Succeeded":
+		return PodCompleted
+	case "ContainerCreating", "PodInitializing":
+		return PodStarting
+	case "Running":
+		if st.ready < st.total || slices.ContainsFunc(o.Status.Conditions, unready) {
+			return PodNotReady
+		}
+		return PodRunning
+	case "NotReady":
+		return PodNotReady
+	case "Pending", corev1.PodReasonSchedulingGated:
+		if o.Spec.NodeName == "" {
+			return PodPending
+		}
+		return PodStarting
+	}
+	if strings.HasPrefix(st.reason, "Init:") && strings.Contains(st.reason, "/") {
+		return PodStarting
+	}
+	return PodFailing
+}
+
+// waitingMessage returns the message of the first container that is waiting or has terminated for a bad reason.
+func waitingMessage(o *corev1.Pod) string {
+	for _, list := range [][]corev1.ContainerStatus{o.Status.InitContainerStatuses, o.Status.ContainerStatuses} {
+		for i := range list {
+			if w := list[i].State.Waiting; w != nil && w.Message != "" {
+				return w.Message
+			}
+			if t := list[i].State.Terminated; t != nil && t.ExitCode != 0 && (t.Message != "" || t.Reason == "Error") {
+				return cmp.Or(t.Message, crashText(t))
+			}
+		}
+	}
+	return ""
+}
