@@ -85,10 +85,11 @@ func testTables(t *testing.T, c *sandbox) {
 
 func testPictures(t *testing.T, c *sandbox) {
 	h := c.hub(t)
-	o, p, cp := summary.OpenOverview(h, ""), summary.DerivePlacement(h, "", func(p *summary.Placement) *summary.Placement { return p }), summary.OpenControlPlane(h)
+	o := summary.DeriveOverview(h, "", func(o *summary.Overview, _ map[string]kinds.Amount) *summary.Overview { return o })
+	p, cp := summary.DerivePlacement(h, "", func(p *summary.Placement) *summary.Placement { return p }), summary.OpenControlPlane(h)
 	within(t, func() string { return fmt.Sprintf("overview: %+v", o.Snapshot()) }, func() bool {
 		s := o.Snapshot()
-		return s.State.Phase == feed.Live && s.Value.Nodes.Total > 0 && s.Value.Pods.Total > 0 && s.Value.Workloads > 0
+		return s.State.Phase == feed.Live && len(s.Value.Nodes) > 0 && s.Value.Pods.Total > 0 && s.Value.Workloads > 0
 	})
 	t.Logf("overview %+v", *o.Snapshot().Value)
 	within(t, func() string { return fmt.Sprintf("placement: %+v", p.Snapshot()) }, func() bool {

@@ -79,7 +79,7 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 			list.Ratio("READY", "ready", func(w W) (int32, int32) { return w.Ready, w.Desired }),
 			list.Number("UP-TO-DATE", "updated", func(w W) int64 { return int64(w.Updated) }).WithPriority(4),
 			list.Number("AVAILABLE", "available", func(w W) int64 { return int64(w.Available) }).WithPriority(4),
-			statusColumn("STATE", "state", workloadWord).WithWidth(15),
+			statusColumn("STATE", "state", WorkloadState).WithWidth(15),
 			list.Word("IMAGES", "images", func(w W) string { return string(w.Images) }).Ends().WithWidth(24).WithPriority(5).WithMax(60).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(W).Images.Split()...) }),
 			problemColumn(),

@@ -69,8 +69,8 @@ func problemColumn() list.Column {
 	return list.Word("PROBLEM", "problem", func(r feed.Row) string { return kinds.VerdictOf(r).Why }).Flex().WithMin(16).Long()
 }
 
-// workloadWord returns the verdict on a workload in the words that scripts know.
-func workloadWord(w *kinds.WorkloadRow) string {
+// WorkloadState returns the verdict on a workload in the words that scripts know.
+func WorkloadState(w *kinds.WorkloadRow) string {
 	switch v := kinds.VerdictOf(w); {
 	case !v.Health.IsFault(), v.Severity == finding.Info:
 		return VerdictWord(v)

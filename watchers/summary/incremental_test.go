@@ -2,6 +2,7 @@ package summary
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"reflect"
 	"testing"
@@ -60,7 +61,8 @@ func TestPicturesUnderChange(t *testing.T) {
 			in := tracker.Take(now)
 			gotO, gotP := over.build(in), placed.build(in)
 			anew := inputs(now, stores)
-			if want := newOverviewBuilder("").build(anew); !reflect.DeepEqual(normal(gotO), normal(want)) {
+			fresh := newOverviewBuilder("")
+			if want := fresh.build(anew); normal(gotO) != normal(want) || !maps.Equal(over.pods.onNodes, fresh.pods.onNodes) {
 				t.Fatalf("seed %d, step %d: overview\n%+v, anew\n%+v", seed, step, gotO, want)
 			}
 			if want := newPlacementBuilder("").build(anew); !reflect.DeepEqual(flat(gotP), flat(want)) {
@@ -72,7 +74,10 @@ func TestPicturesUnderChange(t *testing.T) {
 
 // normal makes empty and nil lists the same.
 func normal(o *Overview) string {
-	s := fmt.Sprintf("%+v %+v %v %+v %+v %+v", o.Nodes, o.Pods.ByClass, o.Workloads, o.Requested, o.Allocable, o.WarnTotal)
+	s := fmt.Sprintf("%+v %v %+v %+v %+v %v %v", o.Pods, o.Workloads, o.Requested, o.ByCPU, o.ByMemory, o.Shares, o.WarnTotal)
+	for _, n := range o.Nodes {
+		s += fmt.Sprint(" ", n.Zone, n.Name, n.Ready)
+	}
 	for _, w := range o.Warnings {
 		s += fmt.Sprint(" ", w.Reason, w.Count, w.Event.UID)
 	}

@@ -6,26 +6,32 @@ import (
 	"time"
 
 	"fathom/watchers"
+	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
-// Overview summarises the state of the cluster.
+// Overview has the facts about a cluster that its first screen needs. It judges nothing.
 type Overview struct {
-	Nodes      NodeCounts
-	Pods       PodCounts
-	Workloads  int
-	Warnings   []WarningGroup // most recent first; at most TopN
-	WarnTotal  int            // number of warning events in the window
-	Window     time.Duration  // how far back warnings are counted
-	Requested  kinds.Amount   // by pods that are on a node and have not finished
-	Allocable  kinds.Amount   // allocatable on all nodes that are ready and not cordoned
-	Capacity   kinds.Amount   // allocatable on all nodes
-	Namespaces int
-	Ending     []string // namespaces that are terminating
+	Nodes     []*kinds.NodeRow // by zone, then by name; those without a zone are last
+	Pods      PodCounts
+	AllPods   bool         // those of all namespaces are known
+	Requested kinds.Amount // by pods that are on a node and have not finished
+	// ByCPU and ByMemory are who requests most: the namespaces or, within one, the workloads. Each has at most TopN.
+	ByCPU, ByMemory []Share
+	Shares          int // how many there are in all
+	Workloads       int
+	Warnings        []WarningGroup // most recent first; at most TopN
+	WarnTotal       int            // number of warning events in the window
+	Window          time.Duration  // how far back warnings are counted
+	Namespaces      int
+	Ending          []string // namespaces that are terminating
 }
 
-// NodeCounts counts nodes.
-type NodeCounts struct{ Total, Ready, Cordoned, Pressure int }
+// Share is what the pods of a namespace or a workload request.
+type Share struct {
+	Of        kinds.ObjectName // of a namespace, only the Name is set
+	Requested kinds.Amount
+}
 
 // PodCounts counts pods by class.
 type PodCounts struct {
@@ -45,8 +51,13 @@ type WarningGroup struct {
 // TopN is the maximum length of the lists in an Overview.
 const TopN = 50
 
-// OpenOverview starts building the overview. namespace restricts pods, workloads and events, but not nodes.
-func OpenOverview(h *watchers.Hub, namespace string) *watchers.Derived[Overview] {
+// DeriveOverview calls build with every new overview, in the builder goroutine. namespace restricts pods, workloads and events,
+// but not nodes. onNodes has what these pods request on each node, and is valid only during the call.
+func DeriveOverview[T any](h *watchers.Hub, namespace string, build func(o *Overview, onNodes map[string]kinds.Amount) *T) *watchers.Derived[T] {
 	b := newOverviewBuilder(namespace)
-	return watchers.Derive(h, b.keys.all(), 5*time.Second, b.build)
+	return watchers.Derive(h, b.keys.all(), 5*time.Second, func(in watchers.Inputs) *T {
+		o, pods := b.build(in), in.State(b.keys.pods)
+		o.AllPods = namespace == "" && !pods.Partial && (pods.Phase == feed.Live || pods.Phase == feed.Stale)
+		return build(o, b.pods.onNodes)
+	})
 }

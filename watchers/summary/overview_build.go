@@ -34,28 +34,30 @@ func (k overviewSources) all() []watchers.Key {
 type overviewBuilder struct {
 	keys       overviewSources
 	pods       podTally
-	nodes      Overview // only what addNodes fills in
+	nodes      []*kinds.NodeRow
 	namespaces int
 	ending     []string
 	workloads  int
 	warnings   map[*kinds.EventRow]struct{}
 }
 
-func newOverviewBuilder(ns string) *overviewBuilder { return &overviewBuilder{keys: overviewKeys(ns)} }
+func newOverviewBuilder(ns string) *overviewBuilder {
+	return &overviewBuilder{keys: overviewKeys(ns), pods: podTally{byNamespace: watchers.Several(ns)}}
+}
 
 func (b *overviewBuilder) build(in watchers.Inputs) *Overview {
 	if in.Changed(b.keys.nodes) { // there are at most a few thousand, and they change rarely
-		b.nodes = Overview{}
-		b.nodes.addNodes(in.Rows(b.keys.nodes))
+		b.nodes = byZone(in.Rows(b.keys.nodes))
 	}
 	if in.Changed(b.keys.namespaces) {
 		b.addNamespaces(in.Rows(b.keys.namespaces))
 	}
 	b.pods.apply(in.Changes(b.keys.pods))
 	o := &Overview{
-		Window: warnWindow, Nodes: b.nodes.Nodes, Capacity: b.nodes.Capacity, Allocable: b.nodes.Allocable,
-		Namespaces: b.namespaces, Ending: b.ending,
-		Pods: b.pods.counts(in.Now), Requested: b.pods.requested,
+		Window: warnWindow, Nodes: b.nodes, Namespaces: b.namespaces, Ending: b.ending,
+		Pods: b.pods.counts(in.Now), Requested: b.pods.requested, Shares: len(b.pods.shares),
+		ByCPU:    b.pods.most(func(a kinds.Amount) int64 { return a.MilliCPU }),
+		ByMemory: b.pods.most(func(a kinds.Amount) int64 { return a.Memory }),
 	}
 	for i, key := range [...]watchers.Key{b.keys.deployments, b.keys.statefulsets, b.keys.daemonsets} {
 		full, each := in.Changes(key)
@@ -92,27 +94,28 @@ func (b *overviewBuilder) addNamespaces(rows []feed.Row) {
 	slices.Sort(b.ending)
 }
 
-func (o *Overview) addNodes(rows []feed.Row) {
+func byZone(rows []feed.Row) []*kinds.NodeRow {
+	nodes := make([]*kinds.NodeRow, 0, len(rows))
 	for _, r := range rows {
-		n, ok := r.(*kinds.NodeRow)
-		if !ok {
-			continue
-		}
-		o.Nodes.Total++
-		o.Capacity = o.Capacity.Add(n.Allocatable)
-		if n.Ready {
-			o.Nodes.Ready++
-			if len(n.Conditions) > 0 {
-				o.Nodes.Pressure++
-			}
-		}
-		if n.Cordoned {
-			o.Nodes.Cordoned++
-		}
-		if n.Ready && !n.Cordoned {
-			o.Allocable = o.Allocable.Add(n.Allocatable)
+		if n, ok := r.(*kinds.NodeRow); ok {
+			nodes = append(nodes, n)
 		}
 	}
+	slices.SortFunc(nodes, func(a, b *kinds.NodeRow) int {
+		if a.Zone != b.Zone {
+			return compareZones(a.Zone, b.Zone)
+		}
+		return cmp.Compare(a.Name, b.Name)
+	})
+	return nodes
+}
+
+// compareZones sorts zones by name, and the one without a name last.
+func compareZones(a, b string) int {
+	if a == "" || b == "" {
+		return cmp.Compare(b, a)
+	}
+	return cmp.Compare(a, b)
 }
 
 func (o *Overview) addWarnings(events map[*kinds.EventRow]struct{}, now time.Time) {

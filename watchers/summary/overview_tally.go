@@ -1,7 +1,9 @@
 package summary
 
 import (
+	"cmp"
 	"iter"
+	"slices"
 	"time"
 
 	"fathom/watchers/feed"
@@ -10,15 +12,20 @@ import (
 
 // podTally counts pods, updated one change at a time.
 type podTally struct {
+	byNamespace bool // shares are those of namespaces, not of workloads
+
 	total     int
 	byClass   [kinds.PodUnknown + 1]int
 	requested kinds.Amount
+	onNodes   map[string]kinds.Amount
+	shares    map[kinds.ObjectName]kinds.Amount
 	loops     map[*kinds.PodRow]struct{} // crash-looping pods, whose class depends on the time
 }
 
 func (t *podTally) apply(full bool, each iter.Seq2[feed.Row, feed.Row]) {
 	if full {
-		*t = podTally{loops: map[*kinds.PodRow]struct{}{}}
+		*t = podTally{byNamespace: t.byNamespace, onNodes: map[string]kinds.Amount{}, shares: map[kinds.ObjectName]kinds.Amount{},
+			loops: map[*kinds.PodRow]struct{}{}}
 	}
 	for before, after := range each {
 		if p, ok := before.(*kinds.PodRow); ok {
@@ -36,11 +43,16 @@ func (t *podTally) add(p *kinds.PodRow, n int) {
 	if p.HoldsNode() {
 		held := p.Requests
 		held.Pods++
-		if n > 0 {
-			t.requested = t.requested.Add(held)
-		} else {
-			t.requested = t.requested.Sub(held)
+		if n < 0 {
+			held = kinds.Amount{}.Sub(held)
 		}
+		of := kinds.ObjectName{Name: p.Namespace}
+		if !t.byNamespace {
+			of = p.BelongsTo()
+		}
+		t.requested = t.requested.Add(held)
+		addTo(t.onNodes, p.Node, held)
+		addTo(t.shares, of, held)
 	}
 	if _, loops := t.loops[p]; loops {
 		delete(t.loops, p)
@@ -51,6 +63,32 @@ func (t *podTally) add(p *kinds.PodRow, n int) {
 		return
 	}
 	t.byClass[p.Class] += n
+}
+
+// addTo adds to a sum, which goes with its last pod.
+func addTo[K comparable](sums map[K]kinds.Amount, k K, a kinds.Amount) {
+	if sum := sums[k].Add(a); sum.Pods != 0 {
+		sums[k] = sum
+	} else {
+		delete(sums, k)
+	}
+}
+
+// most returns the shares that request most of something.
+func (t *podTally) most(of func(kinds.Amount) int64) []Share {
+	top := make([]Share, 0, min(len(t.shares), TopN)+1)
+	for name, requested := range t.shares {
+		s := Share{name, requested}
+		i, _ := slices.BinarySearchFunc(top, s, func(a, b Share) int {
+			if c := cmp.Compare(of(b.Requested), of(a.Requested)); c != 0 {
+				return c
+			}
+			return cmp.Or(cmp.Compare(b.Requested.Pods, a.Requested.Pods), cmp.Compare(a.Of.Name, b.Of.Name), cmp.Compare(a.Of.Kind, b.Of.Kind))
+		})
+		top = slices.Insert(top, i, s)
+		top = top[:min(len(top), TopN)]
+	}
+	return top
 }
 
 func (t *podTally) counts(now time.Time) PodCounts {

@@ -79,9 +79,13 @@ func TestOverview(t *testing.T) {
 		return &kinds.EventRow{Meta: kinds.Meta{UID: id, Namespace: "shop"}, Type: "Warning", Reason: "BackOff", About: kinds.ObjectName{Name: "b"}, Last: now.Add(-ago), Count: n, Message: id}
 	}
 	put(k.events, warn("e1", time.Minute, 3), warn("e2", time.Second, 2), warn("old", time.Hour, 9), &kinds.EventRow{Meta: kinds.Meta{UID: "n"}, Type: "Normal", Last: now})
-	o := newOverviewBuilder("").build(inputs(now, storesOf(rows)))
-	if o.Nodes != (NodeCounts{Total: 2, Ready: 1, Cordoned: 1}) || o.Allocable != (kinds.Amount{MilliCPU: 1000, Memory: 100, Pods: 10}) || o.Requested != (kinds.Amount{MilliCPU: 300, Memory: 30, Pods: 3}) {
-		t.Errorf("nodes %+v, allocable %+v, requested %+v", o.Nodes, o.Allocable, o.Requested)
+	b := newOverviewBuilder("")
+	o := b.build(inputs(now, storesOf(rows)))
+	if len(o.Nodes) != 2 || o.Nodes[0] != down || o.Requested != (kinds.Amount{MilliCPU: 300, Memory: 30, Pods: 3}) || b.pods.onNodes["up"] != o.Requested {
+		t.Errorf("nodes %+v, requested %+v, on nodes %+v", o.Nodes, o.Requested, b.pods.onNodes)
+	}
+	if len(o.ByCPU) != 1 || o.ByCPU[0].Requested != o.Requested {
+		t.Errorf("the share of the one namespace: %+v", o.ByCPU)
 	}
 	if o.Pods.Total != 4 || o.Pods.ByClass[kinds.PodFailing] != 2 {
 		t.Errorf("pods %+v", o.Pods)

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"fathom/backup"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -18,25 +17,41 @@ import (
 	"fathom/watchers/feed"
 )
 
-// etcdSection says whether etcd can commit, how many more members can fail, and how its members are.
-func (d *overviewData) etcdSection(now time.Time) overviewSection {
-	s := overviewSection{key: "etcd", title: "etcd", head: []overviewLine{{id: "etcd", name: "etcd", ref: &pane.Ref{View: "members"}}}}
-	e, l := d.etcd, &s.head[0]
+// etcdLines says whether etcd can commit and how many more members can fail, how old its backup is, and how its members are.
+func (d *data) etcdLines(now time.Time) []line {
+	l, details := d.quorumLine(now)
+	out := []line{l}
+	switch b := d.backups; {
+	case b == nil:
+	case b.Dir == "": // which is not a problem of the cluster
+		details = append(details, line{id: "backups", name: "backups", status: "no backup folder", detail: "--backup-dir sets it", ref: &pane.Ref{View: "backups"}})
+	default:
+		l := line{id: "backups", name: "backups", ref: &pane.Ref{View: "backups"}}
+		if l.level, l.status = views.NewestBackup(b, now); b.Newest != nil {
+			l.at, l.detail = b.Newest.Modified, b.Newest.Name
+		}
+		out = append(out, l)
+	}
+	return append(out, details...)
+}
+
+// quorumLine returns the line about all of etcd, and those about its findings and members.
+func (d *data) quorumLine(now time.Time) (l line, details []line) {
+	e, l := d.etcd, line{id: "etcd", name: "etcd", vital: true, ref: &pane.Ref{View: "members"}}
 	switch {
 	case e == nil:
 		l.ref = nil
 		l.level, l.status, l.detail = theme.Default, "not available", d.noEtcd
-		return s
+		return l, nil
 	case e.State.Phase == feed.Unsupported || e.State.Phase == feed.Denied:
 		l.level, l.status, l.detail, _ = missing(e.State)
 		if e.State.Phase == feed.Denied {
 			l.detail = cmp.Or(e.State.Why, l.detail)
 		}
-		s.unseen = l.status
-		return s
+		return l, nil
 	case e.Gen == 0 || !e.Quorum.Has && !(e.Polled && e.Quorum.Lost):
 		l.level, l.status, l.detail = theme.Pending, "waiting", cmp.Or(e.State.Why, e.Quorum.Why)
-		return s
+		return l, nil
 	}
 	q := e.Quorum
 	l.value, l.total, l.stale = new(int64(q.Reachable)), new(int64(q.Voters)), aged(e.State, now)
@@ -60,42 +75,37 @@ func (d *overviewData) etcdSection(now time.Time) overviewSection {
 	if q.Has && q.Reachable < q.Voters {
 		l.level = theme.Warn
 	}
-	if l.level != theme.Good {
-		s.issue = "etcd " + l.status
-	}
+	l.brief = l.status + " · " + facts[0]
 	if q.Leader != 0 {
 		facts = append(facts, "leader "+cmp.Or(q.LeaderName, fmt.Sprintf("%x", q.Leader)))
 	}
 	if q.Term > 0 {
 		facts = append(facts, fmt.Sprintf("term %d", q.Term))
 	}
-	var rest []overviewLine // findings that are no problems
+	var rest []line // findings that are no problems
 	for _, f := range e.Findings {
-		all, level := &s.list, views.FindingLevel(f.Severity)
+		all, level := &details, views.FindingLevel(f.Severity)
 		if list.Severity(level) < list.Severity(theme.Warn) {
 			all = &rest
-		} else if l.level = worst(l.level, level); s.issue == "" {
-			s.issue = "etcd " + strings.ReplaceAll(f.Cause, "-", " ")
+		} else {
+			l.level = worst(l.level, level)
 		}
 		id := strings.Join([]string{"finding", f.Cause, f.Meaning}, "/")
-		if i := slices.IndexFunc(*all, func(l overviewLine) bool { return l.id == id }); i >= 0 { // the same about another member
+		if i := slices.IndexFunc(*all, func(l line) bool { return l.id == id }); i >= 0 { // the same about another member
 			(*all)[i].detail += "; " + f.Why
 			continue
 		}
-		*all = append(*all, overviewLine{id: id, level: level, name: strings.ReplaceAll(f.Cause, "-", " "), detail: f.Why, at: f.Since, ref: &pane.Ref{View: "findings"}})
+		*all = append(*all, line{id: id, level: level, name: strings.ReplaceAll(f.Cause, "-", " "), detail: f.Why, at: f.Since, ref: &pane.Ref{View: "findings"}})
 	}
-	s.compact = len(s.list)
 	l.detail = strings.Join(facts, " · ")
 	for _, m := range e.Members {
-		s.list = append(s.list, memberLine(m, now))
+		details = append(details, memberLine(m, now))
 	}
-	s.always = len(s.list)
-	s.list = append(s.list, rest...)
-	return s
+	return l, append(details, rest...)
 }
 
-func memberLine(m *etcd.MemberRow, now time.Time) overviewLine {
-	l := overviewLine{id: "member/" + m.ID(), level: theme.Good, name: m.GetName(), status: string(m.Role), kind: "Member", at: m.LastSeen,
+func memberLine(m *etcd.MemberRow, now time.Time) line {
+	l := line{id: "member/" + m.ID(), level: theme.Good, name: m.GetName(), status: string(m.Role), kind: "Member", at: m.LastSeen,
 		ref: &pane.Ref{View: "members"}}
 	switch {
 	case m.Role == etcd.Unreachable && !m.Polled:
@@ -115,30 +125,9 @@ func memberLine(m *etcd.MemberRow, now time.Time) overviewLine {
 	if m.Quota > 0 {
 		l.detail += " of " + figure.Bytes(m.Quota)
 	}
+	l.brief = l.status + " · " + figure.Bytes(m.DBSize)
 	if m.Linearizable.OK() {
 		l.detail += " · read " + millis(m.Linearizable.RTT)
 	}
 	return l
-}
-
-// backups adds the age of the newest snapshot to the section of etcd. If no folder is configured, only the list says so, because that is
-// not a problem of the cluster.
-func (s *overviewSection) backups(b *backup.Snapshot, now time.Time) {
-	if b == nil {
-		return
-	}
-	l := overviewLine{id: "backups", name: "backups", ref: &pane.Ref{View: "backups"}}
-	if b.Dir == "" {
-		l.status, l.detail = "no backup folder", "--backup-dir sets it"
-		s.list = append(s.list, l)
-		return
-	}
-	l.level, l.status = views.NewestBackup(b, now)
-	if n := b.Newest; n != nil {
-		l.at, l.detail = n.Modified, n.Name
-	}
-	if list.Severity(l.level) >= list.Severity(theme.Warn) && s.issue == "" {
-		s.issue = "backups: " + l.status
-	}
-	s.head = append(s.head, l)
 }

@@ -1,84 +1,42 @@
 package overview
 
 import (
-	"cmp"
-	"slices"
 	"time"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/backup"
 	"fathom/internal/figure"
 	"fathom/theme"
-	"fathom/ui/chart"
-	"fathom/ui/pane"
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 	"fathom/watchers/summary"
 )
 
-// overviewData is the data of the overview: immutable snapshots, each of which may be missing.
-type overviewData struct {
+// data is what the overview shows: immutable snapshots.
+type data struct {
 	namespace string
 	api       bool // an API server is configured
-	pic       *watchers.DerivedSnapshot[summary.Overview]
-	plane     *summary.ControlPlaneSnapshot
-	usage     *watchers.Usages // of the nodes, or of the pods in the namespace
+	pic       *watchers.DerivedSnapshot[picture]
 	faults    *feed.Snapshot
+	workloads [len(workloadResources)]*feed.Snapshot // nil unless they are listed
+	usage     *watchers.Usages                       // of the nodes if the whole cluster is shown, otherwise of the pods
+	history   watchers.History                       // of the same
+	quotas    *summary.Quotas                        // nil if they are not known
+	plane     *summary.ControlPlaneSnapshot          // nil at first
 	health    watchers.Health
 	etcd      *etcd.Snapshot   // nil without etcd
 	noEtcd    string           // why there is none, and what to do about it
 	backups   *backup.Snapshot // nil if no folder is configured
 }
 
-// overviewSection is a subject with some fixed lines, and a list that is shortened to the available height.
-type overviewSection struct {
-	key, title string
-	head       []overviewLine
-	brief      []overviewLine // replaces head in a low pane, unless nil
-	list       []overviewLine
-	compact    int    // number of list lines that are worth showing in a low pane
-	always     int    // number of list lines that are shown in any other, however little room there is
-	texts      bool   // show details on lines of their own, even if that shortens the list
-	swap       bool   // list lines show their status before their name: what is wrong with pods, then which
-	issue      string // the problem in a few words, for the verdict; empty if there is none
-	unseen     string // why the data is missing; empty if it is not
-}
-
-// level returns the worst level of the fixed lines.
-func (s *overviewSection) level() theme.Style {
-	level := theme.Good
-	for _, l := range s.head {
-		level = worst(level, l.level)
-	}
-	return level
-}
-
-// worstFirst sorts the list by level, so that the worst lines are not hidden when it is shortened.
-func (s *overviewSection) worstFirst() {
-	slices.SortStableFunc(s.list, func(a, b overviewLine) int { return cmp.Compare(list.Severity(b.level), list.Severity(a.level)) })
-}
-
-// overviewLine is a line about one thing. Print outputs its fields, and the screen shows them in columns.
-type overviewLine struct {
-	id     string      // unique in the overview; identifies the line for the cursor
-	level  theme.Style // the state as a style; determines the glyph
-	name   string
-	status string // the state as text
-	detail string
-	lead   string // for list lines: what precedes the name, such as an age or a count
-	ref    *pane.Ref
-	// For print.
-	namespace, kind string
-	value, total    *int64
-	unit            string
-	at              time.Time
-	// Bars, drawn after the name instead of status and detail.
-	gauge   *chart.Gauge
-	gauges  []chart.Gauge // next to each other
-	stack   []chart.Part
-	stale   string // the age of the data, if it is stale
-	repeats bool   // the detail repeats the list, and is not needed next to it
+// picture is what is computed from the rows of the cluster, away from the screen's goroutine.
+type picture struct {
+	summary.Overview
+	nodeMap
 }
 
 // worst returns the worse of two levels.
@@ -92,47 +50,83 @@ func worst(a, b theme.Style) theme.Style {
 // worse returns the worse of two states, in the order of watchers.Derived. Missing data is visible as such, but stale data may be
 // misleading.
 func worse(a, b feed.State) feed.State {
-	rank := [...]int{feed.Live: 0, feed.Denied: 1, feed.Unsupported: 1, feed.Connecting: 2, feed.Stale: 3}
-	if rank[b.Phase] > rank[a.Phase] {
+	if feed.Badness(b.Phase) > feed.Badness(a.Phase) {
 		return b
 	}
 	return a
 }
 
-// state returns the worst state of the existing parts.
-func (d *overviewData) state() feed.State {
-	var st feed.State
+// state returns the worst state of the parts on screen. What cannot be read is not among them, unless it is the pods.
+func (d *data) state() feed.State {
 	switch {
 	case !d.api && d.etcd == nil:
 		return feed.State{Phase: feed.Unsupported, Why: "neither an API server nor etcd was found; fathom doctor says where it looked"}
 	case !d.api:
 		return d.etcd.State
-	case d.pic == nil || d.pic.Gen == 0:
-		st = feed.State{Phase: feed.Connecting, Why: d.health.Why}
-	default:
-		st = d.pic.State
 	}
+	st := d.of(kinds.Pods())
+	add := func(s feed.State) {
+		if !unavailable(s) {
+			st = worse(st, s)
+		}
+	}
+	add(d.pic.State)
 	if d.plane != nil {
-		st = worse(st, d.plane.State)
+		add(d.plane.State)
 	}
 	if d.etcd != nil {
-		st = worse(st, d.etcd.State)
+		add(d.etcd.State)
 	}
 	return st
 }
 
-// part returns the state of some of the sources.
-func (d *overviewData) part(keys ...watchers.Key) feed.State {
-	if d.pic == nil || d.pic.Gen == 0 {
+func unavailable(s feed.State) bool { return s.Phase == feed.Denied || s.Phase == feed.Unsupported }
+
+// of returns the state of a source.
+func (d *data) of(gvr schema.GroupVersionResource) feed.State {
+	if d.pic.Gen == 0 {
 		return feed.State{Phase: feed.Connecting, Why: d.health.Why}
 	}
-	st := feed.State{Phase: feed.Live}
-	for _, k := range keys {
-		if s, ok := d.pic.States[k]; ok {
-			st = worse(st, s)
-		}
+	k := watchers.Key{GVR: gvr}
+	if kinds.ResourceOf(gvr).Namespaced {
+		k.Namespace = d.namespace
 	}
-	return st
+	return d.pic.States[k]
+}
+
+// has reports whether the rows of a source are there.
+func (d *data) has(gvr schema.GroupVersionResource) bool {
+	phase := d.of(gvr).Phase
+	return d.api && (phase == feed.Live || phase == feed.Stale)
+}
+
+// stale returns the age of a source that is stale.
+func (d *data) stale(gvr schema.GroupVersionResource, now time.Time) string {
+	return aged(d.of(gvr), now)
+}
+
+// whole reports whether the screen is about the whole cluster. Otherwise it is about the pods that are selected, or that may be read.
+func (d *data) whole() bool {
+	return d.namespace == "" && !unavailable(d.of(kinds.Nodes())) && !d.of(kinds.Pods()).Partial
+}
+
+// scope returns the namespace that the screen is about, if it is only one.
+func (d *data) scope() string {
+	switch {
+	case !watchers.Several(d.namespace):
+		return d.namespace
+	case d.of(kinds.Pods()).Partial && d.pic.Value.Shares == 1:
+		return d.pic.Value.ByCPU[0].Of.Name
+	}
+	return ""
+}
+
+// named returns the name of an object, with its namespace if several are shown.
+func (d *data) named(namespace, name string) string {
+	if watchers.Several(d.namespace) && namespace != "" {
+		return namespace + "/" + name
+	}
+	return name
 }
 
 // missing says why a part cannot be shown. ok is true if it can.

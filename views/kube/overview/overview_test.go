@@ -2,21 +2,25 @@ package overview
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/charmbracelet/x/exp/golden"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/finding"
-	"fathom/cluster"
+	"fathom/analysis/faults"
 	"fathom/internal/config/remember"
 	"fathom/internal/testutil/testenv"
+	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
+	"fathom/theme"
+	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube/diagnose"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
@@ -24,272 +28,372 @@ import (
 	"fathom/watchers/summary"
 )
 
-// overviewFixture is a cluster with every common problem.
-func overviewFixture() overviewData {
-	ago := func(d time.Duration) time.Time { return testviews.Now.Add(-d) }
-	o := &summary.Overview{
-		Nodes:     summary.NodeCounts{Total: 12, Ready: 11, Cordoned: 1, Pressure: 1},
-		Workloads: 14, WarnTotal: 17, Window: 15 * time.Minute, Namespaces: 9, Ending: []string{"old-tenant"},
-		Requested: kinds.Amount{MilliCPU: 41500, Memory: 61 << 30, Pods: 71}, Allocable: kinds.Amount{MilliCPU: 80000, Memory: 320 << 30, Pods: 1100},
-	}
-	o.Pods.Total = 78
-	for class, n := range map[kinds.PodClass]int{kinds.PodRunning: 62, kinds.PodFailing: 3, kinds.PodPending: 4, kinds.PodStarting: 2,
-		kinds.PodCompleted: 5, kinds.PodTerminating: 1, kinds.PodNotReady: 1} {
-		o.Pods.ByClass[class] = n
-	}
-	for i := range 9 {
-		w := summary.WarningGroup{Reason: []string{"BackOff", "FailedScheduling", "Unhealthy"}[i%3], Kind: "Pod", Namespace: "shop",
-			Object: fmt.Sprintf("cart-5f6d7c9b8-%d", i), Message: "Readiness probe failed: HTTP probe failed with statuscode: 503", Count: i + 1, Last: ago(time.Duration(i*i*7) * time.Second)}
-		o.Warnings = append(o.Warnings, w)
-	}
-	plane := &summary.ControlPlaneSnapshot{Gen: 3, Version: "v1.36.3", State: testviews.Live(), Livez: summary.Probe{OK: true, Code: 200, RTT: 3 * time.Millisecond, At: testviews.Now},
-		Readyz: summary.Probe{Code: 500, RTT: 4 * time.Millisecond, At: testviews.Now, Checks: []cluster.Check{{Name: "ping", OK: true}, {Name: "etcd"}, {Name: "informer-sync"}}},
-		Leases: []summary.Lease{
-			{Name: "kube-controller-manager", Found: true, Holder: "cp-1_5a0b7a2e", Renewed: ago(time.Second), Seen: ago(time.Second), Duration: 15 * time.Second, CheckedAt: testviews.Now},
-			{Name: "kube-scheduler", Found: true, Holder: "cp-2_0c44d1f0", Renewed: ago(40 * time.Second), Seen: ago(40 * time.Second), Duration: 15 * time.Second, CheckedAt: testviews.Now},
-		}}
-	member := func(name string, id uint64, role etcd.Role) *etcd.MemberRow {
-		return &etcd.MemberRow{MemberID: id, Name: name, Role: role, Reachable: role != etcd.Unreachable, Polled: true, DBSize: 5 << 20, Quota: 2 << 30, LastSeen: testviews.Now,
-			Linearizable: etcd.ReadProbe{At: testviews.Now, RTT: 2 * time.Millisecond}}
-	}
-	dead := member("etcd-3", 3, etcd.Unreachable)
-	dead.LastSeen, dead.Errors = ago(50*time.Second), []string{"connection refused"}
-	findings := []etcd.Finding{{Member: "3", Finding: finding.Finding{Cause: etcd.FoundUnreachable, Severity: finding.Warning, Why: "etcd-3 does not answer: connection refused"}}}
-	for _, m := range []string{"1", "2"} {
-		findings = append(findings, etcd.Finding{Member: m, Finding: finding.Finding{Cause: etcd.FoundRTT, Severity: finding.Warning,
-			Why: "the round trip from etcd-" + m + " to a peer takes 770ms (p99 of the last minutes)"}})
-	}
-	return overviewData{api: true, plane: plane,
-		pic: &watchers.DerivedSnapshot[summary.Overview]{Gen: 5, Value: o, State: testviews.Live()},
-		etcd: &etcd.Snapshot{Gen: 9, Polled: true, State: testviews.Live(), Findings: findings, Members: []*etcd.MemberRow{member("etcd-1", 1, etcd.Follower), member("etcd-2", 2, etcd.Leader), dead},
-			Quorum: etcd.Quorum{Has: true, Voters: 3, Reachable: 2, Leader: 2, LeaderName: "etcd-2", Term: 4}}}
+var troubled = world{nodes: 12, broken: true}
+
+// situations are what the overview is designed for.
+var situations = map[string]func(*testing.T) *overview{
+	"trouble":    troubled.shown,
+	"healthy":    world{nodes: 3}.shown,
+	"large":      world{nodes: 5000, broken: true}.shown,
+	"no metrics": world{nodes: 12, unmetered: true}.shown,
+	"tenant":     world{nodes: 12, broken: true, namespace: "shop", tenant: true}.shown,
+	"namespace":  world{nodes: 12, namespace: "shop"}.shown,
+	"lost member": func(t *testing.T) *overview {
+		p := troubled.shown(t)
+		loseMember(&p.data)
+		return p
+	},
+	"down": func(t *testing.T) *overview {
+		p := troubled.shown(t)
+		d, stale := &p.data, feed.State{Phase: feed.Stale, Since: time.Now().Add(-34 * time.Second), Why: "connection refused"}
+		pic, found := *d.pic, *d.faults
+		pic.States = map[watchers.Key]feed.State{}
+		for k := range d.pic.States {
+			pic.States[k] = stale
+		}
+		pic.State, found.State, d.plane.State, d.health.LastOK = stale, stale, stale, stale.Since
+		d.pic, d.faults, d.plane.Livez = &pic, &found, summary.Probe{At: time.Now(), Err: "connection refused"}
+		loseMember(d)
+		d.etcd.Findings, d.etcd.Quorum = d.etcd.Findings[:1], etcd.Quorum{Lost: true, Voters: 3, Reachable: 1, Term: 9, Why: "1 of 3 voters answers"}
+		return p
+	},
+	"only etcd": func(t *testing.T) *overview {
+		env := testenv.Picture(false)
+		env.Now = time.Now
+		p := paneOf(t, env, "")
+		p.data.etcd = world{nodes: 3}.shown(t).data.etcd
+		loseMember(&p.data)
+		return p
+	},
+	"start": func(t *testing.T) *overview {
+		p := paneOf(t, envOf(t, testorigin.New()), "")
+		p.data.etcd = &etcd.Snapshot{}
+		return p
+	},
 }
 
-// healthyFixture is a cluster without problems.
-func healthyFixture() overviewData {
-	d := overviewFixture()
-	o := *d.pic.Value
-	o.Nodes = summary.NodeCounts{Total: 12, Ready: 12}
-	o.Pods = summary.PodCounts{Total: 62}
-	o.Pods.ByClass[kinds.PodRunning] = 62
-	o.Warnings, o.WarnTotal, o.Ending = nil, 0, nil
-	d.pic = &watchers.DerivedSnapshot[summary.Overview]{Gen: 6, Value: &o, State: testviews.Live()}
-	plane := *d.plane
-	plane.Readyz = plane.Livez
-	plane.Leases = []summary.Lease{plane.Leases[0], plane.Leases[0]}
-	plane.Leases[1].Name = "kube-scheduler"
-	d.plane = &plane
-	e := *d.etcd
-	e.Members, e.Findings = e.Members[:2], nil
-	e.Quorum.Reachable, e.Quorum.CanLose = 3, 1
-	d.etcd = &e
-	return d
+func screen(p *overview, size [2]int) string {
+	return testviews.Rendered(p, p.env.Theme, size[0], size[1])
 }
 
-func overviewPane(t testing.TB, ascii bool, d overviewData) *overview {
-	t.Helper()
-	p, err := newOverview(testenv.Picture(ascii), pane.Ref{View: "overview"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	o := p.(*overview)
-	d.noEtcd = o.data.noEtcd
-	o.data = d
-	return o
-}
+var small, medium, large = testviews.Sizes[0], testviews.Sizes[1], testviews.Sizes[2]
 
 func TestGoldenOverview(t *testing.T) {
-	denied := overviewFixture()
-	denied.pic.States = map[watchers.Key]feed.State{{GVR: kinds.Nodes()}: {Phase: feed.Denied, Verb: "list", Resource: "nodes"}}
-	denied.pic.State = denied.pic.States[watchers.Key{GVR: kinds.Nodes()}]
-	denied.etcd = nil
-	down := overviewFixture()
-	stale := feed.State{Phase: feed.Stale, Since: testviews.Now.Add(-34 * time.Second), Why: "connection refused"}
-	down.pic.States = map[watchers.Key]feed.State{}
-	for _, k := range []watchers.Key{{GVR: kinds.Nodes()}, {GVR: kinds.Pods()}, {GVR: kinds.Events()}, {GVR: kinds.Deployments()}} {
-		down.pic.States[k] = stale
-	}
-	down.plane.State, down.pic.State = stale, stale
-	down.plane.Livez = summary.Probe{At: testviews.Now, Err: "connection refused"}
-	down.health.LastOK = stale.Since
-	down.etcd.Quorum = etcd.Quorum{Lost: true, Voters: 3, Reachable: 1, Term: 9, Why: "1 of 3 voters answers"}
-	onlyEtcd := overviewFixture()
-	onlyEtcd.api, onlyEtcd.pic, onlyEtcd.plane = false, nil, nil
-	for name, d := range map[string]overviewData{"trouble": overviewFixture(), "healthy": healthyFixture(), "viewer": denied, "down": down,
-		"only etcd": onlyEtcd, "start": {api: true, etcd: &etcd.Snapshot{}}} {
-		for _, ascii := range []bool{false, true} {
+	for name, situation := range situations {
+		frames := map[string]string{}
+		synctest.Test(t, func(t *testing.T) {
+			p := situation(t)
 			for _, size := range testviews.Sizes {
-				if (ascii || size[0] == 118) && name != "trouble" {
-					continue
+				if size != large || name == "trouble" || name == "large" || name == "healthy" {
+					frames[fmt.Sprintf("%dx%d", size[0], size[1])] = screen(p, size)
 				}
-				t.Run(fmt.Sprintf("%s/%dx%d/ascii=%v", name, size[0], size[1], ascii), func(t *testing.T) {
-					p := overviewPane(t, ascii, d)
-					golden.RequireEqual(t, testviews.Rendered(p, p.env.Theme, size[0], size[1]))
-				})
+			}
+			if p.env.Theme = theme.New(theme.Options{ASCII: true, NoColor: true}); name == "trouble" || name == "large" {
+				frames["ascii"] = screen(p, medium)
+			}
+		})
+		for which, frame := range frames {
+			t.Run(name+"/"+which, func(t *testing.T) {
+				if strings.Contains(frame, "…") {
+					t.Errorf("something is cut:\n%s", frame)
+				}
+				golden.RequireEqual(t, frame)
+			})
+		}
+	}
+}
+
+// The faults on screen are the first ones of :faults, each with its whole sentence, and the rest is counted.
+func TestFaultsAreThoseOfTheList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := troubled.shown(t)
+		all, err := diagnose.FaultsView().Open(p.env, pane.Ref{View: "faults"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		all.Open()
+		defer all.Close()
+		watch(all, 10*time.Second)
+		var want []*faults.Fault
+		for testviews.Frame(all, 200, 50); ; all.Do(keymap.Down) {
+			f := all.(interface{ Row() feed.Row }).Row().(*faults.Fault)
+			if slices.Contains(want, f) {
+				break
+			}
+			want = append(want, f)
+		}
+		if len(want) < 7 {
+			t.Fatalf(":faults has %d", len(want))
+		}
+		for _, size := range testviews.Sizes {
+			got := screen(p, size)
+			n := slices.IndexFunc(p.spots, func(s spot) bool { return !strings.HasPrefix(s.id, "fault/") })
+			if n < 3 || size == large && n < len(want) {
+				t.Errorf("%v: %d faults of %d:\n%s", size, n, len(want), got)
+			}
+			var texts []string
+			for i, f := range want[:n] {
+				texts = append(texts, f.Cause, f.Name, f.Why)
+				if p.spots[i].level != views.VerdictStyle(f.Verdict) {
+					t.Errorf("%s has level %v", f.Name, p.spots[i].level)
+				}
+			}
+			testviews.MustSay(t, strings.ReplaceAll(got, "│", ""), texts...)
+			if more := fmt.Sprintf("and %d more: :faults", len(want)-n); n < len(want) && !strings.Contains(got, more) {
+				t.Errorf("%q is missing:\n%s", more, got)
 			}
 		}
-	}
+	})
 }
 
-// The most important facts are visible at 80x24 without scrolling.
-func TestOverviewNothingNeededIsBelowTheFold(t *testing.T) {
-	p := overviewPane(t, false, overviewFixture())
-	got := testviews.Rendered(p, p.env.Theme, 78, 20)
-	for _, want := range []string{"not ready", "etcd, informer-sync", "lease expired", "quorum 2/3", "11/12 ready", "3 failing", "11/14 fully running", "cpu", "memory",
-		"1 terminating", "CrashLoopBackOff", "shop/cart", "BackOff"} {
-		if !strings.Contains(got, want) {
-			t.Errorf("%q is not on the screen:\n%s", want, got)
-		}
-	}
-}
-
-func TestOverviewEveryLineLeadsSomewhere(t *testing.T) {
-	for _, size := range testviews.Sizes {
-		p := overviewPane(t, false, overviewFixture())
-		testviews.Rendered(p, p.env.Theme, size[0], size[1])
-		p.Do(keymap.Top)
-		shown := map[string]bool{}
-		seen := map[string]bool{}
-		for !seen[p.cursor] {
-			seen[p.cursor] = true
-			if !strings.HasPrefix(p.cursor, "more/") {
-				shown[testviews.Opened(t, p.Do(keymap.Enter)).View] = true
+// That nothing is wrong is only said of what was read, and the faults of watched kinds do not wait for the others.
+func TestWhatWasNotReadIsNotCalledWell(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		manyKinds := func(w world) *testorigin.Origin {
+			o := w.origin()
+			for i := range 400 {
+				o.Put(kinds.Resource{GVR: watchers.GVR("example.com", "v1", fmt.Sprint("things", i)), Kind: "Thing", Namespaced: true})
 			}
-			p.Do(keymap.Down)
+			return o
 		}
-		for _, want := range []string{"leases.coordination.k8s.io", "yaml", "members", "nodes", "pods", "deployments", "placement", "namespaces", "events"} {
-			if !shown[want] {
-				t.Errorf("%v: no line leads to %s: %v", size, want, shown)
+		testviews.MustSay(t, screen(open(t, manyKinds(troubled), "", 2*time.Second), medium), "still reading", "shop/cart")
+		p := open(t, manyKinds(world{nodes: 3}), "", 2*time.Second)
+		testviews.MustSay(t, screen(p, medium), "Nothing so far.")
+		watch(p, 20*time.Second)
+		testviews.MustSay(t, screen(p, medium), "No faults found.", "31 pods, 10 workloads, 3 nodes and the other kinds")
+
+		o := world{nodes: 3}.origin()
+		o.Deny(kinds.ResourceOf(kinds.Jobs()))
+		testviews.MustSay(t, screen(open(t, o, "", 5*time.Second), medium), "Nothing was found in what could be read.")
+		for _, gvr := range append(workloadResources[:], kinds.Nodes(), kinds.Pods(), kinds.Events()) {
+			o.Deny(kinds.ResourceOf(gvr))
+		}
+		got := screen(open(t, o, "", 5*time.Second), medium)
+		if testviews.MustSay(t, got, "You may not list pods in all namespaces.", "Try :overview -n NAME"); strings.Contains(got, "No faults") {
+			t.Error(got)
+		}
+	})
+}
+
+// Somebody with rights in one namespace sees that, and nothing of what is denied.
+func TestTenant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := situations["tenant"](t)
+		if st := p.State(); st.Phase != feed.Live || st.Partial {
+			t.Errorf("the corner says %+v", st)
+		}
+		for _, size := range testviews.Sizes {
+			got := screen(p, size)
+			testviews.MustSay(t, got, "Faults", "cart", "CPU", "in use", "85% of quota", "Workloads", "Quota", "4250m/5")
+			for _, not := range []string{"denied", "may not", "not available", "Control plane", "Nodes", "postgres"} {
+				if strings.Contains(got, not) {
+					t.Errorf("%q is on screen:\n%s", not, got)
+				}
 			}
 		}
-		p.Do(keymap.Bottom)
-		if last := p.cursor; !seen[last] {
-			t.Errorf("%v: G goes to %q, which j does not reach", size, last)
+	})
+}
+
+// Whatever is compared with the allocatable amounts is summed over the same nodes as these.
+func TestSumsAreOverTheSameNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := world{nodes: 3}
+		o := w.origin()
+		o.Measured = func(watchers.UsageOf) string {
+			return `{"items":[{"metadata":{"name":"worker-a1"},"usage":{"cpu":"1","memory":"4Gi"}},{"metadata":{"name":"gone"},"usage":{"cpu":"9","memory":"9Gi"}}]}`
+		}
+		got, measured := open(t, o, "", 5*time.Second).data.amounts()
+		if !measured || got.nodes != 1 || got.used.MilliCPU != 1000 || got.requested.MilliCPU != 11*250 || got.allocatable.MilliCPU != 4000 {
+			t.Errorf("one node is measured, with 11 pods: %+v", got)
+		}
+
+		w.unmetered = true
+		o, lost, cordoned := w.origin(), troubled.node(lostNode), w.node(2)
+		lost.ObjectMeta, cordoned.Spec.Unschedulable = w.node(0).ObjectMeta, true
+		o.Put(kinds.ResourceOf(kinds.Nodes()), lost, w.node(1), cordoned)
+		got, measured = open(t, o, "", 5*time.Second).data.amounts()
+		if measured || got.nodes != 2 || got.requested.MilliCPU != 20*250 || got.allocatable.MilliCPU != 8000 {
+			t.Errorf("two nodes are ready, with 20 pods: %+v", got)
+		}
+	})
+}
+
+// However many nodes a cell stands for, the one that is lost shows, and drawing them costs no more than drawing a few hundred.
+func TestMapOfManyNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := situations["large"](t)
+		for _, size := range testviews.Sizes {
+			_, got, _ := strings.Cut(screen(p, size), "Nodes 4,999/5,000 ready")
+			cells, legend, _ := strings.Cut(got, "cell: worst of")
+			if strings.Count(cells, "✗") != 1 || !strings.Contains(legend, "✗ down") {
+				t.Errorf("%v:\n%s", size, got)
+			}
+		}
+		cost := func(p *overview) float64 {
+			c := draw.NewCanvas(medium[0], medium[1])
+			return testing.AllocsPerRun(3, func() { p.Draw(c.Area(), true) })
+		}
+		if many, few := cost(p), cost(world{nodes: 400, broken: true}.shown(t)); many > 1.2*few {
+			t.Errorf("a frame takes %v allocations with 5,000 nodes, and %v with 400", many, few)
+		}
+	})
+}
+
+func TestNamesOfNodesKeepWhatDiffers(t *testing.T) {
+	for names, want := range map[string]string{"ip-10-0-1-5.ec2.internal ip-10-0-2-7.ec2.internal": ".ec2.internal", "10.0.1.5 10.0.1.6": "", "a b": "", "a.example.com": ""} {
+		var nodes []*kinds.NodeRow
+		for name := range strings.FieldsSeq(names) {
+			nodes = append(nodes, &kinds.NodeRow{Meta: kinds.Meta{Name: name}})
+		}
+		if got := sharedDomain(nodes); got != want {
+			t.Errorf("%s share %q", names, got)
 		}
 	}
 }
 
-func TestOverviewDrillDown(t *testing.T) {
-	p := overviewPane(t, false, overviewFixture())
-	testviews.Rendered(p, p.env.Theme, 198, 56)
-	goTo := func(id string) pane.Ref {
-		t.Helper()
-		c, r, ok := p.lay.find(id)
-		if !ok {
-			t.Fatalf("no line %s", id)
+// What is wrong with the control plane comes first, in full, also on the smallest screen.
+func TestControlPlane(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := troubled.shown(t)
+		for _, size := range testviews.Sizes {
+			if got := screen(p, size); strings.Contains(got, "5a0b7a2e") || !strings.Contains(got, "quorum 3/3") || !strings.Contains(got, "v1.36.3") {
+				t.Errorf("all is well:\n%s", got)
+			}
 		}
-		p.put(c, r)
-		return testviews.Opened(t, p.Do(keymap.Enter))
-	}
-	if r := goTo("problem/CrashLoopBackOff"); r.View != "pods" || r.Where == nil || r.Where.Label != "crash-looping" {
-		t.Errorf("failing pods: %+v", r)
-	}
-	pod := func(name, app string) feed.Row {
-		return &kinds.PodRow{Meta: kinds.Meta{Namespace: "shop", Name: name, Labels: kinds.Labels("app=" + app)}, PodState: &kinds.PodState{}}
-	}
-	if r := goTo("workload/w0"); r.View != "pods" || r.Namespace != "shop" || !r.Where.Match(pod("a", "cart")) || r.Where.Match(pod("b", "other")) {
-		t.Errorf("a workload: %+v", r)
-	}
-	event := func(object string) feed.Row {
-		return &kinds.EventRow{About: kinds.ObjectName{Kind: "Pod", Name: object}}
-	}
-	if r := goTo("warning/Pod/shop/cart-5f6d7c9b8-0/BackOff"); r.View != "events" || !r.Where.Match(event("cart-5f6d7c9b8-0")) || r.Where.Match(event("other")) {
-		t.Errorf("a warning: %+v", r)
-	}
-	if r := goTo("lease/kube-scheduler"); r.View != "yaml" || r.Object.Name != "kube-scheduler" || r.Object.Namespace != "kube-system" {
-		t.Errorf("a lease: %+v", r)
-	}
+		weakenPlane(&p.data)
+		testviews.MustSay(t, screen(p, small), "API server not ready", "etcd, informer-sync", "scheduler lease expired", "Faults")
+		p = situations["down"](t)
+		testviews.MustSay(t, screen(p, small), "API server unreachable", "last answer 34s ago", "no quorum 1/3", "etcd-3", "Faults", "stale 34s", "batch/solver")
+		if st := p.State(); st.Phase != feed.Stale {
+			t.Errorf("the API server is down: %+v", st)
+		}
+		p = world{nodes: 3}.shown(t)
+		if p.data.etcd.State.Phase = feed.Stale; p.State().Phase != feed.Stale {
+			t.Errorf("etcd is stale: %+v", p.State())
+		}
+		if st := paneOf(t, testenv.Picture(false), "").State(); st.Phase != feed.Unsupported {
+			t.Errorf("there is nothing: %+v", st)
+		}
+	})
 }
 
-// Without permission to see anything, the overview does not claim that the cluster is healthy.
-func TestOverviewOfWhoMaySeeNothing(t *testing.T) {
-	d := healthyFixture()
-	d.etcd = nil
-	d.pic.States = map[watchers.Key]feed.State{}
-	for _, k := range []schema.GroupVersionResource{kinds.Nodes(), kinds.Pods(), kinds.Deployments(), kinds.StatefulSets(), kinds.DaemonSets(), kinds.Events()} {
-		d.pic.States[watchers.Key{GVR: k}] = feed.State{Phase: feed.Denied, Verb: "list", Resource: k.Resource}
-	}
-	p := overviewPane(t, false, d)
-	got := testviews.Rendered(p, p.env.Theme, 118, 36)
-	if strings.Contains(got, "no problems") || strings.Contains(got, "denied") || !strings.Contains(got, "Try :overview -n NAME") || !strings.Contains(got, "no etcd was found") {
-		t.Errorf("%s", got)
-	}
+func TestEverythingLeadsSomewhere(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := troubled.shown(t)
+		leads := map[string]pane.Ref{}
+		for _, size := range testviews.Sizes {
+			screen(p, size)
+			p.Do(keymap.Top)
+			for range p.spots {
+				leads[p.cursor.id] = testviews.Opened(t, p.Do(keymap.Enter))
+				p.Do(keymap.Down)
+			}
+			if last := p.spots[len(p.spots)-1]; p.cursor.id != last.id {
+				t.Errorf("%v: j ends on %s, not on %s", size, p.cursor.id, last.id)
+			}
+		}
+		const warning = "warning/Pod/shop/cart-5f6d7c9b8-x0k4z/BackOff"
+		for id, want := range map[string]string{"fault/shop/cart": "pods", "fault/batch/solver": "where", "more/Faults": "faults", "cpu/used": "nodes", "memory/requested": "placement",
+			"pods/pending": "pods", "node/worker-a1": "nodes", "api": "leases.coordination.k8s.io", "lease/kube-scheduler": "yaml", "etcd": "members", "namespace/shop": "pods", warning: "events"} {
+			if leads[id].View != want {
+				t.Errorf("%s leads to %+v, want %s", id, leads[id], want)
+			}
+		}
+		pod := func(app string) feed.Row {
+			return &kinds.PodRow{Meta: kinds.Meta{Namespace: "shop", Labels: kinds.Labels("app=" + app)}, PodState: &kinds.PodState{}, PodTemplate: &kinds.PodTemplate{}}
+		}
+		if w := leads["fault/shop/cart"].Where; w == nil || !w.Match(pod("cart")) || w.Match(pod("other")) {
+			t.Errorf("the pods of a workload: %+v", w)
+		}
+		event := func(pod string) feed.Row { return &kinds.EventRow{About: kinds.ObjectName{Kind: "Pod", Name: pod}} }
+		if w := leads[warning].Where; w == nil || !w.Match(event("cart-5f6d7c9b8-x0k4z")) || w.Match(event("other")) {
+			t.Errorf("the events of a warning: %+v", w)
+		}
+	})
 }
 
-// A shortened list says so, and Enter shows all of it.
-func TestOverviewMore(t *testing.T) {
-	p := overviewPane(t, false, overviewFixture())
-	p.data.pic.Value.Warnings = append(p.data.pic.Value.Warnings, p.data.pic.Value.Warnings...)
-	testviews.Rendered(p, p.env.Theme, 78, 25)
-	c, r, ok := p.lay.find("more/warnings")
-	if !ok {
-		t.Fatal("18 warnings fit into 25 lines?")
-	}
-	p.put(c, r)
-	p.Do(keymap.Enter)
-	if _, _, ok := p.lay.find("more/warnings"); ok || len(p.lay.cols[0].rows) < 25 {
-		t.Errorf("%d rows, still cut: %v", len(p.lay.cols[0].rows), ok)
-	}
-	p.Do(keymap.Bottom)
-	if got := testviews.Rendered(p, p.env.Theme, 78, 20); p.lay.cols[0].top == 0 {
-		t.Errorf("the end is not shown:\n%s", got)
-	}
+// The cursor is on the worst problem until the user moves it. Then it stays on its item, wherever that goes.
+func TestCursor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := troubled.shown(t)
+		screen(p, large)
+		first := p.cursor
+		if first.id != "fault/"+p.data.faults.Row(0).ID() {
+			t.Errorf("it begins on %s", first.id)
+		}
+		var levels []theme.Style
+		for p.nextProblem(); p.cursor.id != first.id; p.nextProblem() {
+			levels = append(levels, p.cursor.level)
+		}
+		if levels = slices.Compact(levels); !slices.Equal(levels, []theme.Style{theme.Bad, theme.Warn}) {
+			t.Errorf("n goes through the levels %v", levels)
+		}
+		to := p.spots[slices.IndexFunc(p.spots, func(s spot) bool { return s.id == "node/worker-a1" })]
+		if p.Click(to.X+2, to.Y) != nil || testviews.Opened(t, p.Click(to.X+2, to.Y)).View != "nodes" {
+			t.Error("the first click selects, and the second opens")
+		}
+		if screen(p, medium); p.cursor.id != to.id {
+			t.Errorf("on another screen, it is on %s", p.cursor.id)
+		}
+		if p.Do(keymap.ScrollRight); p.cursor.id != "node/worker-b1" {
+			t.Errorf("to the right is %s", p.cursor.id)
+		}
+	})
 }
 
-func TestOverviewState(t *testing.T) {
-	d := overviewFixture()
-	if st := d.state(); st.Phase != feed.Live {
-		t.Errorf("all parts are live: %+v", st)
-	}
-	d.etcd.State.Phase = feed.Stale
-	if st := d.state(); st.Phase != feed.Stale {
-		t.Errorf("etcd is stale: %+v", st)
-	}
-	if st := (&overviewData{}).state(); st.Phase != feed.Unsupported {
-		t.Errorf("there is nothing: %+v", st)
-	}
-}
-
-func TestOverviewPrint(t *testing.T) {
-	p := overviewPane(t, false, overviewFixture())
-	out, ready, err := p.Print(false)
-	if err != nil || !ready {
-		t.Fatal(ready, err)
-	}
-	data, err := out.JSON()
-	if err != nil {
-		t.Fatal(err)
-	}
+func TestPrint(t *testing.T) {
+	var data []byte
+	synctest.Test(t, func(t *testing.T) {
+		p := troubled.shown(t)
+		plane := p.data.plane
+		if _, ready, err := p.Print(false); ready || err != nil {
+			t.Error("the workloads have no verdicts yet:", ready, err)
+		}
+		watch(p, 2*time.Second)
+		p.data.plane = plane
+		weakenPlane(&p.data)
+		loseMember(&p.data)
+		out, ready, err := p.Print(false)
+		if err != nil || !ready {
+			t.Fatal(ready, err)
+		}
+		if data, err = out.JSON(); err != nil {
+			t.Fatal(err)
+		}
+		if _, ready, err := situations["start"](t).Print(false); ready || err != nil {
+			t.Error("nothing has answered:", ready, err)
+		}
+	})
 	golden.RequireEqual(t, data)
-	start := overviewPane(t, false, overviewData{api: true, etcd: &etcd.Snapshot{}})
-	if _, ready, err := start.Print(false); ready || err != nil {
-		t.Error("nothing has answered:", ready, err)
-	}
-	none := overviewPane(t, false, overviewData{})
-	if _, _, err := none.Print(false); err == nil {
+	if _, _, err := paneOf(t, testenv.Picture(false), "").Print(false); err == nil {
 		t.Error("there is nothing to print, and no error")
 	}
 }
 
-func TestOverviewEverySize(t *testing.T) {
-	for _, d := range []overviewData{overviewFixture(), {}, {api: true}} {
-		for w := 0; w < 130; w += 11 {
-			for h := 0; h < 30; h += 4 {
-				p := overviewPane(t, w%2 == 0, d)
-				testviews.Rendered(p, p.env.Theme, w, h)
-				for _, in := range []keymap.Intent{keymap.Down, keymap.Bottom, keymap.PageUp, keymap.PageDown, keymap.ScrollRight, keymap.ScrollLeft, keymap.Top, keymap.Enter} {
-					p.Do(in)
-					testviews.Rendered(p, p.env.Theme, w, h)
+func TestEverySize(t *testing.T) {
+	for name, situation := range situations {
+		synctest.Test(t, func(t *testing.T) {
+			p := situation(t)
+			for w := 0; w < 210; w += 7 {
+				for h := 0; h < 60; h += 1 + h/4 {
+					screen(p, [2]int{w, h})
+					for _, s := range p.spots {
+						if w > 0 && h > 0 && (s.X < 0 || s.Y < 0 || s.X+s.W > w || s.Y+s.H > h) {
+							t.Fatalf("%s at %dx%d: %s is at %+v", name, w, h, s.id, s.Rect)
+						}
+					}
+					for _, in := range []keymap.Intent{keymap.Down, keymap.Bottom, keymap.PageUp, keymap.PageDown, keymap.ScrollRight, keymap.ScrollLeft, keymap.Top} {
+						p.Do(in)
+					}
 				}
-				p.Click(3, 4)
 			}
-		}
+		})
 	}
 }
 
 // Keys that find or sort rows lead from the overview to the pods.
 func TestOverviewLeadsToPods(t *testing.T) {
-	p := overviewPane(t, false, overviewFixture())
+	p := paneOf(t, testenv.Picture(false), "")
 	p.ref.Namespace = "shop"
 	if p.Find().View != "" {
 		t.Errorf("without an API server: %+v", p.Find())

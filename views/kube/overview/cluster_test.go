@@ -1,0 +1,254 @@
+package overview
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	"fathom/analysis/finding"
+	"fathom/cluster"
+	"fathom/internal/testutil/testenv"
+	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testviews"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/watchers"
+	"fathom/watchers/etcd"
+	"fathom/watchers/kinds"
+	"fathom/watchers/summary"
+)
+
+// world describes a cluster in memory. It needs the clock of a synctest bubble.
+type world struct {
+	nodes     int
+	broken    bool   // it has common faults, and a lost node
+	unmetered bool   // it has no metrics API
+	namespace string // the one that is selected
+	tenant    bool   // nodes and namespaces may not be read
+}
+
+var quotaResource = kinds.Resource{GVR: watchers.GVR("", "v1", "resourcequotas"), Kind: "ResourceQuota", Namespaced: true}
+
+func amounts(pairs ...string) corev1.ResourceList {
+	l := corev1.ResourceList{}
+	for i := 0; i < len(pairs); i += 2 {
+		l[corev1.ResourceName(pairs[i])] = resource.MustParse(pairs[i+1])
+	}
+	return l
+}
+
+func ago(d time.Duration) metav1.Time { return metav1.NewTime(time.Now().Add(-d)) }
+
+func meta(namespace, name string) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Namespace: namespace, Name: name, UID: types.UID(namespace + "/" + name), CreationTimestamp: ago(48 * time.Hour)}
+}
+
+func (w world) nodeName(i int) string { return fmt.Sprintf("worker-%c%d", 'a'+i%3, i/3+1) }
+
+// In a broken world, these nodes are special.
+const lostNode, fullNode, cordonedNode = 7, 9, 11
+
+func (w world) node(i int) *corev1.Node {
+	n := &corev1.Node{ObjectMeta: meta("", w.nodeName(i))}
+	n.Labels = map[string]string{corev1.LabelTopologyZone: fmt.Sprintf("eu-central-1%c", 'a'+i%3)}
+	n.Status.Allocatable = amounts("cpu", "4", "memory", "16Gi", "pods", "110")
+	n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue, LastTransitionTime: ago(time.Hour)}}
+	switch {
+	case !w.broken:
+	case i == lostNode:
+		n.Status.Conditions[0].Status, n.Status.Conditions[0].Message = corev1.ConditionUnknown, "Kubelet stopped posting node status."
+	case i == fullNode:
+		n.Status.Conditions = append(n.Status.Conditions, corev1.NodeCondition{Type: corev1.NodeDiskPressure, Status: corev1.ConditionTrue, LastTransitionTime: ago(time.Minute)})
+	case i == cordonedNode:
+		n.Spec.Unschedulable = true
+	}
+	return n
+}
+
+// app is a Deployment. In a broken world, its first sick pods wait for this reason.
+type app struct {
+	namespace, name string
+	pods, sick      int
+	reason, message string
+}
+
+var apps = []app{
+	{"shop", "cart", 3, 3, "CrashLoopBackOff", "back-off 5m0s restarting failed container"},
+	{"shop", "search", 2, 2, "ImagePullBackOff", `Back-off pulling image "registry.example/search:none"`},
+	{"shop", "checkout", 4, 1, "CreateContainerConfigError", `secret "payment-keys" not found`},
+	{"shop", "frontend", 6, 0, "", ""},
+	{"shop", "sessions", 2, 0, "", ""},
+	{"data", "postgres-exporter", 3, 1, "CrashLoopBackOff", "back-off 5m0s restarting failed container"},
+	{"data", "indexer", 5, 0, "", ""},
+	{"batch", "solver", 2, 2, "Unschedulable", "0/12 nodes are available: 12 Insufficient memory."},
+	{"monitoring", "prometheus", 2, 0, "", ""},
+	{"kube-system", "coredns", 2, 0, "", ""},
+}
+
+func (w world) origin() *testorigin.Origin {
+	objects := map[schema.GroupVersionResource][]runtime.Object{}
+	add := func(gvr schema.GroupVersionResource, o runtime.Object) { objects[gvr] = append(objects[gvr], o) }
+	for i := range w.nodes {
+		add(kinds.Nodes(), w.node(i))
+	}
+	var running []*corev1.Pod
+	for _, a := range apps {
+		if !w.broken {
+			a.sick = 0
+		}
+		labels, n, ready := map[string]string{"app": a.name, "pod-template-hash": "5f6d7c9b8"}, int32(a.pods), int32(a.pods-a.sick)
+		spec := corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "registry.example/" + a.name + ":1.4",
+			Resources: corev1.ResourceRequirements{Requests: amounts("cpu", "250m", "memory", "1Gi")}}}}
+		add(kinds.Deployments(), &appsv1.Deployment{ObjectMeta: meta(a.namespace, a.name),
+			Spec:   appsv1.DeploymentSpec{Replicas: &n, Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": a.name}}, Template: corev1.PodTemplateSpec{Spec: spec}},
+			Status: appsv1.DeploymentStatus{Replicas: n, UpdatedReplicas: n, ReadyReplicas: ready, AvailableReplicas: ready}})
+		for i := range a.pods {
+			p := &corev1.Pod{ObjectMeta: meta(a.namespace, fmt.Sprintf("%s-5f6d7c9b8-x%dk4z", a.name, i)), Spec: spec}
+			p.Labels, p.Spec.NodeName = labels, w.nodeName(len(objects[kinds.Pods()])%min(w.nodes, lostNode))
+			p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: a.name + "-5f6d7c9b8", Controller: new(true)}}
+			p.Status = corev1.PodStatus{Phase: corev1.PodRunning, Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue, LastTransitionTime: ago(time.Hour)}},
+				ContainerStatuses: []corev1.ContainerStatus{{Name: "app", Ready: true, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: ago(time.Hour)}}}}}
+			if add(kinds.Pods(), p); i >= a.sick {
+				running = append(running, p)
+				continue
+			}
+			p.Status.Conditions[0].Status = corev1.ConditionFalse
+			c := &p.Status.ContainerStatuses[0]
+			c.Ready, c.State = false, corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: a.reason, Message: a.message}}
+			switch a.reason {
+			case "CrashLoopBackOff":
+				c.RestartCount, c.LastTerminationState.Terminated = 14, &corev1.ContainerStateTerminated{ExitCode: 3, Reason: "Error", StartedAt: ago(time.Second), FinishedAt: ago(0)}
+			case "Unschedulable":
+				p.Spec.NodeName, p.Status = "", corev1.PodStatus{Phase: corev1.PodPending,
+					Conditions: []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: a.reason, Message: a.message}}}
+			}
+			add(kinds.Events(), &corev1.Event{ObjectMeta: meta(a.namespace, p.Name+".1"), Type: "Warning", Reason: "BackOff", Message: a.message, Count: int32(i + 1),
+				LastTimestamp: ago(time.Duration(len(objects[kinds.Events()])) * 20 * time.Second), InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: a.namespace, Name: p.Name}})
+		}
+	}
+	if w.broken {
+		add(kinds.Namespaces(), &corev1.Namespace{ObjectMeta: meta("", "old-tenant"), Status: corev1.NamespaceStatus{Phase: corev1.NamespaceTerminating}})
+	}
+	o := testorigin.New()
+	for _, gvr := range append(workloadResources[:], kinds.Nodes(), kinds.Namespaces(), kinds.Pods(), kinds.Events(), kinds.ReplicaSets(), kinds.Jobs()) {
+		if of := kinds.ResourceOf(gvr); w.tenant && !of.Namespaced {
+			o.Deny(of)
+		} else {
+			o.Put(of, objects[gvr]...)
+		}
+	}
+	o.Put(quotaResource, &corev1.ResourceQuota{ObjectMeta: meta("shop", "team"), Status: corev1.ResourceQuotaStatus{
+		Hard: amounts("requests.cpu", "5", "requests.memory", "32Gi", "pods", "40"), Used: amounts("requests.cpu", "4250m", "requests.memory", "17Gi", "pods", "17")}})
+	if !w.unmetered {
+		o.Measured = func(of watchers.UsageOf) string { return w.measured(of, running) }
+	}
+	return o
+}
+
+// measured is the answer of the metrics API. The load comes in waves, and a lost node is not in it.
+func (w world) measured(of watchers.UsageOf, pods []*corev1.Pod) string {
+	var items []string
+	wave := 1 + 0.4*math.Sin(float64(time.Now().Unix())/40)
+	usage := func(milli, mebi int) string {
+		return fmt.Sprintf(`"usage":{"cpu":"%dm","memory":"%dMi"}`, int(wave*float64(milli)), mebi)
+	}
+	for i := range w.nodes {
+		if of.Nodes && !(w.broken && i == lostNode) {
+			items = append(items, fmt.Sprintf(`{"metadata":{"name":%q},%s}`, w.nodeName(i), usage(400+i*577%1700, 2000+i*3571%9000+i%601/600*4000)))
+		}
+	}
+	for i, p := range pods {
+		if !of.Nodes && watchers.Selects(of.Namespace, p.Namespace) {
+			items = append(items, fmt.Sprintf(`{"metadata":{"name":%q,"namespace":%q,"labels":{"pod-template-hash":"5f6d7c9b8"}},"containers":[{%s}]}`,
+				p.Name, p.Namespace, usage(90+i*37%150, 600+i*91%400)))
+		}
+	}
+	return `{"items":[` + strings.Join(items, ",") + `]}`
+}
+
+func envOf(t *testing.T, o *testorigin.Origin) *views.Env {
+	env := testenv.Picture(false)
+	env.Now, env.Group, env.Hub = time.Now, testviews.Group(t), o.Hub(t)
+	return env
+}
+
+func paneOf(t *testing.T, env *views.Env, namespace string) *overview {
+	t.Helper()
+	p, err := newOverview(env, pane.Ref{View: "overview", Namespace: namespace})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p.(*overview)
+}
+
+// watch keeps a pane on screen for a while.
+func watch(p pane.Pane, d time.Duration) {
+	for end := time.Now().Add(d); time.Now().Before(end); p.Sync() {
+		<-time.After(time.Second / 2)
+		synctest.Wait()
+	}
+}
+
+// open returns an overview of an origin that has been on screen for a while.
+func open(t *testing.T, o *testorigin.Origin, namespace string, d time.Duration) *overview {
+	p := paneOf(t, envOf(t, o), namespace)
+	p.Open()
+	t.Cleanup(p.Close)
+	watch(p, d)
+	return p
+}
+
+// shown returns the overview of a world after some minutes, with a control plane and an etcd that are well.
+func (w world) shown(t *testing.T) *overview {
+	p := open(t, w.origin(), w.namespace, 4*time.Minute+40*time.Second)
+	now := time.Now()
+	ok := summary.Probe{OK: true, Code: 200, RTT: 3 * time.Millisecond, At: now}
+	p.data.plane = &summary.ControlPlaneSnapshot{Gen: 3, Version: "v1.36.3", State: testviews.Live(), Livez: ok, Readyz: ok}
+	for _, name := range []string{"kube-controller-manager", "kube-scheduler"} {
+		l := summary.Lease{Name: name, Found: true, Holder: "cp-1_5a0b7a2e", Renewed: now.Add(-time.Second), Seen: now, Duration: 15 * time.Second, CheckedAt: now}
+		if w.tenant {
+			l = summary.Lease{Name: name, Err: "leases is forbidden"}
+		}
+		p.data.plane.Leases = append(p.data.plane.Leases, l)
+	}
+	if w.tenant {
+		return p
+	}
+	p.data.etcd = &etcd.Snapshot{Gen: 9, Polled: true, State: testviews.Live(), Quorum: etcd.Quorum{Has: true, Voters: 3, Reachable: 3, CanLose: 1, Leader: 2, LeaderName: "etcd-2", Term: 4}}
+	for i, role := range []etcd.Role{etcd.Follower, etcd.Leader, etcd.Follower} {
+		p.data.etcd.Members = append(p.data.etcd.Members, &etcd.MemberRow{MemberID: uint64(i + 1), Name: fmt.Sprint("etcd-", i+1), Role: role, Reachable: true, Polled: true,
+			DBSize: 5 << 20, Quota: 2 << 30, LastSeen: now, Linearizable: etcd.ReadProbe{At: now, RTT: 2 * time.Millisecond}})
+	}
+	return p
+}
+
+// loseMember makes a member of etcd unreachable, and the network between the others slow.
+func loseMember(d *data) {
+	m, e := d.etcd.Members[2], d.etcd
+	m.Role, m.Reachable, m.LastSeen, m.Errors = etcd.Unreachable, false, time.Now().Add(-50*time.Second), []string{"connection refused"}
+	e.Quorum.Reachable, e.Quorum.CanLose = 2, 0
+	e.Findings = []etcd.Finding{{Member: "3", Finding: finding.Finding{Cause: etcd.FoundUnreachable, Severity: finding.Warning, Why: "etcd-3 does not answer: connection refused"}}}
+	for _, m := range []string{"1", "2"} {
+		e.Findings = append(e.Findings, etcd.Finding{Member: m, Finding: finding.Finding{Cause: etcd.FoundRTT, Severity: finding.Warning,
+			Why: "the round trip from etcd-" + m + " to a peer takes 770ms (p99 of the last minutes)"}})
+	}
+}
+
+// weakenPlane fails the API server's readiness, and lets the scheduler's lease expire.
+func weakenPlane(d *data) {
+	d.plane.Readyz = summary.Probe{Code: 500, At: time.Now(), Checks: []cluster.Check{{Name: "ping", OK: true}, {Name: "etcd"}, {Name: "informer-sync"}}}
+	l := &d.plane.Leases[1]
+	l.Renewed = time.Now().Add(-40 * time.Second)
+	l.Seen = l.Renewed
+}

@@ -1,0 +1,161 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/analysis/faults"
+	"fathom/internal/figure"
+	"fathom/theme"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/kube"
+	"fathom/views/kube/diagnose"
+	"fathom/views/list"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/summary"
+)
+
+// faultsPanel has the beginning of :faults.
+func (f *frame) faultsPanel() *panel {
+	if !f.api {
+		return nil
+	}
+	all, st := f.faults, f.faults.State
+	p := &panel{title: "Faults"}
+	switch {
+	case st.Phase == feed.Connecting && all.Len() > 0: // they were found before the user left
+		p.note = f.noted("", "looking again")
+	case st.Phase == feed.Live && st.Doing != "":
+		p.note = f.noted("", "still reading: "+st.Doing)
+	case st.Partial && all.Len() > 0:
+		p.note = f.noted("", "in what could be read")
+	default:
+		p.note = f.noted(aged(st, f.now), "")
+	}
+	if all.Len() == 0 {
+		l := entries{f, 1, func(int) entry { return f.noFaults() }, []int{0}}
+		p.rows, p.paint = l.rows, func(s surface) *link { l.paint(s); return nil }
+		return p
+	}
+	l := entries{f, all.Len(), func(i int) entry {
+		x := all.Row(i).(*faults.Fault)
+		level := views.VerdictStyle(x.Verdict)
+		return entry{"fault/" + x.ID(), level, [][]draw.Span{{span(x.Cause, level)}, f.since(x.Since), f.object(x.Of.Kind, x.Namespace, x.Name)}, x.Why,
+			func() tea.Cmd { return diagnose.Explain(f.env, x) }}
+	}, f.columns()}
+	p.count, p.rows = figure.Count(all.Len()), l.rows
+	p.paint = func(s surface) *link {
+		n, _ := l.paint(s)
+		if n == l.n {
+			return nil
+		}
+		return &link{"and " + figure.Count(l.n-n) + " more: :faults", l.at(n).level, opens(pane.Ref{View: "faults", Namespace: f.namespace})}
+	}
+	return p
+}
+
+// noFaults says that there are none, or why that is not known.
+func (f *frame) noFaults() entry {
+	st := f.faults.State
+	e := entry{id: "faults", level: theme.Info, open: opens(pane.Ref{View: "faults", Namespace: f.namespace})}
+	said := kube.NothingFound("No faults found.")(st)
+	switch {
+	case st.Phase == feed.Denied:
+		e.level, said = theme.Default, "You may not list pods in "+cmp.Or(f.namespace, "all namespaces")+"."
+		e.text = "Try :overview -n NAME"
+	case st.Phase == feed.Stale:
+		e.level, said = theme.Default, "No faults were known when the API server last answered."
+	case st.Phase == feed.Unsupported:
+		e.level, said, e.text = theme.Default, "Faults are not known.", st.Why
+	case st.Phase == feed.Live && st.Doing == "":
+		e.level = theme.Good
+	}
+	if st.Phase == feed.Live && f.has(kinds.Pods()) {
+		e.text = "Checked: " + figure.Plural(f.pic.Value.Pods.Total, "pod")
+		if f.has(kinds.Deployments()) {
+			e.text += ", " + figure.Plural(f.pic.Value.Workloads, "workload")
+		}
+		if f.whole() && f.has(kinds.Nodes()) {
+			e.text += ", " + figure.Plural(len(f.pic.Value.Nodes), "node")
+		}
+		if st.Doing == "" && !st.Partial {
+			e.text += " and the other kinds"
+		}
+		e.text += "."
+	}
+	e.cells = [][]draw.Span{{span(said, e.level|theme.Bold)}}
+	return e
+}
+
+// columns returns the widths of a cause, an age and an object.
+func (f *frame) columns() []int {
+	switch {
+	case f.w >= veryWide:
+		return []int{18, 5, 44}
+	case f.scope() != "" && f.w >= wide: // names have no namespace
+		return []int{14, 4, 24}
+	}
+	return []int{14, 4, 30}
+}
+
+func (f *frame) since(t time.Time) []draw.Span {
+	if t.IsZero() {
+		return nil
+	}
+	return []draw.Span{span(figure.Age(max(0, f.now.Sub(t))), theme.Dim)}
+}
+
+func (f *frame) object(kind, namespace, name string) []draw.Span {
+	return []draw.Span{span(kind+" ", theme.Dim), span(f.named(namespace, name), theme.Strong)}
+}
+
+// warningsPanel has the latest warning events. They are what controllers said, and no verdicts.
+func (f *frame) warningsPanel() *panel {
+	if !f.has(kinds.Events()) || len(f.pic.Value.Warnings) == 0 {
+		return nil
+	}
+	o := f.pic.Value
+	l := entries{f, len(o.Warnings), func(i int) entry {
+		w := &o.Warnings[i]
+		return entry{strings.Join([]string{"warning", w.Kind, w.Namespace, w.Object, w.Reason}, "/"), theme.Info,
+			[][]draw.Span{f.since(w.Last), {span(reasonOf(w), theme.Warn)}, f.object(w.Kind, w.Namespace, w.Object)}, w.Message, opens(eventsOf(w))}
+	}, []int{4, 20, 40}}
+	return &panel{title: "Warnings", count: figure.Count(o.WarnTotal), note: f.noted(f.stale(kinds.Events(), f.now), "in the last "+figure.Age(o.Window)),
+		rows: func(w, most int) int {
+			if l.lay(0, w).rows() > most {
+				return 0
+			}
+			return l.rows(w, most)
+		},
+		paint: func(s surface) *link {
+			if n, _ := l.paint(s); n == l.n {
+				return nil
+			}
+			return &link{"more: :events", theme.Info, opens(pane.Ref{View: "events", Namespace: f.namespace, Filter: "Warning"})}
+		}}
+}
+
+func reasonOf(w *summary.WarningGroup) string {
+	if w.Count > 1 {
+		return fmt.Sprintf("%s x%d", w.Reason, w.Count)
+	}
+	return w.Reason
+}
+
+// eventsOf opens the events about the object of a warning.
+func eventsOf(w *summary.WarningGroup) pane.Ref {
+	kind, ns, name, uid := w.Kind, w.Namespace, w.Object, ""
+	if w.Event != nil {
+		uid = w.Event.ObjectUID
+	}
+	return pane.Ref{View: "events", Namespace: ns, Where: &pane.Where{Label: "of " + strings.ToLower(kind) + "/" + name, Match: list.Of(func(e *kinds.EventRow) bool {
+		return e.About.Kind == kind && e.About.Name == name && (uid == "" || e.ObjectUID == "" || e.ObjectUID == uid)
+	})}}
+}

@@ -1,0 +1,305 @@
+package overview
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/analysis/faults"
+	"fathom/analysis/finding"
+	"fathom/internal/figure"
+	"fathom/theme"
+	"fathom/ui/chart"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/kube"
+	"fathom/views/list"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/summary"
+)
+
+// line is a row of print. Those of the control plane and of etcd are on the screen, too.
+type line struct {
+	level           theme.Style
+	name            string
+	status          string // the state as text
+	detail          string
+	namespace, kind string
+	value, total    *int64
+	unit            string
+	at              time.Time
+	stale           string // the age of the data, if it is stale
+
+	// For the screen.
+	id           string
+	ref          *pane.Ref
+	short, brief string // the name and the text while all is well
+	vital        bool   // the cluster does not work without it
+}
+
+// usagePatience is how long print waits for the metrics API.
+const usagePatience = 3 * time.Second
+
+// Print implements Printer. It prints an object for each line. status is the state as text, and level is one of ok,
+// info, pending, warning, bad and unknown. value and total are numbers in unit, if there are any.
+func (p *overview) Print(bool) (views.Printed, bool, error) {
+	d, s := &p.data, p.open
+	if !d.api && d.etcd == nil {
+		return views.Printed{}, false, errors.New(d.state().Why)
+	}
+	if s != nil && s.troubled == nil {
+		s.openWorkloads(p.env.Hub, d.namespace)
+		s.troubled = p.env.Hub.Open(watchers.Key{GVR: kinds.Pods(), Namespace: d.namespace},
+			feed.Query{Match: list.Of(func(p *kinds.PodRow) bool { return p.Loops || p.Class != kinds.PodRunning })})
+	}
+	if !p.answered() {
+		return views.Printed{}, false, nil
+	}
+	now := p.env.Now()
+	out := views.Printed{
+		Titles: []string{"SECTION", "NAME", "LEVEL", "STATUS", "DETAIL"},
+		Keys:   []string{"section", "name", "level", "status", "detail", "namespace", "kind", "value", "total", "unit", "at", "stale"},
+	}
+	add := func(section string, lines []line) {
+		for _, l := range lines {
+			out.Rows = append(out.Rows, []string{section, l.name, levelWord(l.level), l.status, kube.JoinDotted(l.detail, l.stale)})
+			out.Values = append(out.Values, []any{section, l.name, levelWord(l.level), l.status, l.detail, l.namespace, l.kind, number64(l.value),
+				number64(l.total), l.unit, list.TimeValue(l.at), l.stale != ""})
+		}
+	}
+	add("controlPlane", d.planeLines(now))
+	add("etcd", d.etcdLines(now))
+	if d.api {
+		add("nodes", d.nodeLines(now))
+		add("pods", d.podLines(s.troubled.Snapshot(), now))
+		add("workloads", d.workloadLines(now))
+		add("namespaces", d.namespaceLines(now))
+		add("capacity", d.capacityLines(now))
+		add("warnings", d.warningLines(now))
+	}
+	return out, true, nil
+}
+
+func number64(n *int64) any {
+	if n == nil {
+		return nil
+	}
+	return *n
+}
+
+func levelWord(s theme.Style) string {
+	words := [theme.NumRoles]string{theme.Good: "ok", theme.Info: "info", theme.Gone: "info", theme.Dim: "info", theme.Pending: "pending", theme.Warn: "warning", theme.Bad: "bad"}
+	return cmp.Or(words[s.Role()], "unknown")
+}
+
+// answered reports whether every part has its data, or a reason why there is none.
+func (p *overview) answered() bool {
+	d := &p.data
+	if d.etcd != nil && !d.etcd.Polled && d.etcd.State.Phase == feed.Connecting {
+		return false
+	}
+	if !d.api {
+		return true
+	}
+	if p.open == nil || d.pic.Gen == 0 || d.plane == nil || d.plane.Livez.At.IsZero() || d.plane.Readyz.At.IsZero() {
+		return false
+	}
+	if slices.ContainsFunc(d.plane.Leases, func(l summary.Lease) bool { return !l.Found && l.Err == "" }) {
+		return false
+	}
+	if d.pic.State.Phase == feed.Connecting {
+		return d.health.Down && d.plane.Livez.Code == 0 // no API server answers
+	}
+	for _, st := range d.pic.States {
+		if st.Phase == feed.Connecting {
+			return false
+		}
+	}
+	if d.usage.Gen == 0 && d.has(kinds.Nodes()) && d.has(kinds.Pods()) && time.Since(p.open.since) < usagePatience {
+		return false
+	}
+	return !slices.ContainsFunc(append(d.workloads[:], p.open.troubled.Snapshot()), func(s *feed.Snapshot) bool {
+		return s == nil || s.State.Phase == feed.Connecting || s.State.Doing != ""
+	})
+}
+
+// head returns the first line of a section, which has no problems so far. ok is false if its data cannot be seen.
+func (d *data) head(name string, now time.Time, of ...schema.GroupVersionResource) (l line, ok bool) {
+	st := feed.State{Phase: feed.Live}
+	for _, gvr := range of {
+		st = worse(st, d.of(gvr))
+	}
+	l = line{name: name, stale: aged(st, now)}
+	if l.level, l.status, l.detail, ok = missing(st); ok {
+		l.level = theme.Good
+	}
+	return l, ok
+}
+
+// headed returns the lines of a section, the worst first, after its first one, which is as bad as they are.
+func headed(head line, rest []line) []line {
+	slices.SortStableFunc(rest, func(a, b line) int { return cmp.Compare(list.Severity(b.level), list.Severity(a.level)) })
+	if len(rest) > 0 {
+		head.level = worst(head.level, rest[0].level)
+	}
+	return append([]line{head}, rest...)
+}
+
+func (d *data) nodeLines(now time.Time) []line {
+	l, ok := d.head("nodes", now, kinds.Nodes())
+	if !ok {
+		return []line{l}
+	}
+	m := &d.pic.Value.nodeMap
+	l.value, l.total, l.status = new(int64(m.all.ready)), new(int64(m.all.nodes)), readyOf(m.all.ready, m.all.nodes)+" ready"
+	var rest []line
+	add := func(word string, is func(*kinds.NodeRow, finding.Verdict) bool) {
+		n, level := 0, theme.Dim
+		for _, node := range d.pic.Value.Nodes {
+			if v := faults.OfNode(node); is(node, v) {
+				n, level = n+1, worst(level, views.VerdictStyle(v))
+			}
+		}
+		if n > 0 {
+			rest = append(rest, line{level: level, name: word, status: figure.Count(n) + " of " + figure.Count(m.all.nodes), kind: "Node", value: new(int64(n)), total: l.total})
+			l.detail = kube.JoinDotted(l.detail, fmt.Sprintf("%d %s", n, word))
+		}
+	}
+	add("not ready", func(n *kinds.NodeRow, _ finding.Verdict) bool { return !n.Ready })
+	add("under pressure", func(n *kinds.NodeRow, v finding.Verdict) bool { return n.Ready && v.Health.IsFault() })
+	add("cordoned", func(n *kinds.NodeRow, _ finding.Verdict) bool { return n.Cordoned })
+	if m.all.nodes == 0 {
+		l.level, l.detail = theme.Bad, "the cluster has no node"
+	}
+	return headed(l, rest)
+}
+
+// podLines counts the pods, and those that do not run by their status. troubled has these, in the order of their names.
+func (d *data) podLines(troubled *feed.Snapshot, now time.Time) []line {
+	l, ok := d.head("pods", now, kinds.Pods())
+	if !ok {
+		return []line{l}
+	}
+	c := d.pic.Value.Pods
+	l.status, l.value = figure.Count(c.Total), new(int64(c.Total))
+	for _, class := range kube.ClassOrder {
+		if n := c.ByClass[class]; n > 0 {
+			l.detail = kube.JoinDotted(l.detail, figure.Count(n)+" "+class.String())
+		}
+	}
+	var rest []line
+	for _, r := range troubled.All() {
+		p := r.(*kinds.PodRow)
+		if class := p.ClassAt(now); class == kinds.PodRunning || class == kinds.PodTerminating || class == kinds.PodCompleted || class == kinds.PodStarting {
+			continue
+		}
+		status, level := p.StatusAt(now), views.VerdictStyle(faults.PodHealth(p, now))
+		i := slices.IndexFunc(rest, func(l line) bool { return l.status == status })
+		if i < 0 {
+			i, rest = len(rest), append(rest, line{level: level, name: d.named(p.Namespace, p.Name), status: status, detail: cmp.Or(p.Unscheduled, p.Message), kind: "Pod", value: new(int64)})
+		}
+		*rest[i].value++
+		rest[i].level = worst(rest[i].level, level)
+	}
+	for i := range rest {
+		if n := *rest[i].value; n > 1 {
+			rest[i].name += fmt.Sprintf(" and %d more", n-1)
+		}
+	}
+	slices.SortFunc(rest, func(a, b line) int { return cmp.Or(cmp.Compare(*b.value, *a.value), cmp.Compare(a.status, b.status)) })
+	return headed(l, rest)
+}
+
+func (d *data) workloadLines(now time.Time) []line {
+	l, ok := d.head("workloads", now, workloadResources[:]...)
+	if !ok {
+		return []line{l}
+	}
+	all, n := d.firstWorkloads(math.MaxInt)
+	all = slices.DeleteFunc(all, func(w *kinds.WorkloadRow) bool { return w.AtStrength() && !kinds.VerdictOf(w).Health.IsFault() })
+	l.value, l.total, l.status = new(int64(n-len(all))), new(int64(n)), readyOf(n-len(all), n)+" fully running"
+	var rest []line
+	for _, w := range all[:min(len(all), summary.TopN)] {
+		word, level := stateOf(w)
+		rest = append(rest, line{level: level, name: d.named(w.Namespace, w.Name), status: word, detail: kinds.VerdictOf(w).Why, namespace: w.Namespace, kind: w.Kind,
+			value: new(int64(w.Ready)), total: new(int64(w.Desired))})
+	}
+	return headed(l, rest)
+}
+
+func (d *data) namespaceLines(now time.Time) []line {
+	o := d.pic.Value
+	if !d.has(kinds.Namespaces()) || len(o.Ending) == 0 {
+		return nil
+	}
+	return []line{{level: theme.Gone, name: "namespaces", status: fmt.Sprintf("%d terminating", len(o.Ending)), detail: strings.Join(o.Ending, ", "),
+		value: new(int64(len(o.Ending))), total: new(int64(o.Namespaces)), stale: d.stale(kinds.Namespaces(), now)}}
+}
+
+// capacityLines compares what is requested on the ready nodes with what these have, and says how much is used.
+func (d *data) capacityLines(now time.Time) (out []line) {
+	head, ok := d.head("capacity", now, kinds.Nodes(), kinds.Pods())
+	if !ok {
+		head.detail = kube.JoinWith("needs nodes and pods", ": ", head.detail)
+		return []line{head}
+	}
+	ready := d.pic.Value.ready
+	add := func(m measure, unit string, show func(int64) string) {
+		have, total := m.of(ready.requested), m.of(ready.allocatable)
+		l := line{level: theme.Good, name: m.name, value: new(have), total: new(total), unit: unit, stale: head.stale, status: show(have) + "/" + show(total)}
+		switch level := gauge(have, total).Level(); {
+		case total == 0:
+			l.level, l.detail = theme.Default, "nothing is allocatable"
+		case level == chart.Bad:
+			l.level, l.detail = theme.Bad, "nearly used up"
+		case level == chart.Warn:
+			l.level, l.detail = theme.Warn, "getting full"
+		}
+		out = append(out, l)
+	}
+	add(cpu, "millicores", figure.CPU)
+	add(memory, "bytes", figure.Bytes)
+	add(podSlots, "pods", podSlots.show)
+	l := line{name: "in use", status: "not measured", detail: d.unmeasured()}
+	switch all, measured := d.amounts(); {
+	case d.usage.Gen == 0:
+		l.status, l.detail = "not measured yet", ""
+	case d.usage.State.Phase == feed.Unsupported:
+		l.detail = "there is no metrics API"
+	case measured:
+		of := cmp.Or(all.allocatable, ready.allocatable)
+		l.level, l.status = theme.Good, fmt.Sprintf("cpu %s (%s)", figure.CPU(all.used.MilliCPU), percentOf(all.used.MilliCPU, of.MilliCPU))
+		l.detail = fmt.Sprintf("memory %s (%s)", figure.Bytes(all.used.Memory), percentOf(all.used.Memory, of.Memory))
+	}
+	return append(out, l)
+}
+
+func (d *data) warningLines(now time.Time) []line {
+	l, ok := d.head("warnings", now, kinds.Events())
+	if !ok {
+		return []line{l}
+	}
+	o := d.pic.Value
+	l.status, l.value, l.detail = "none", new(int64(o.WarnTotal)), "in the last "+figure.Age(o.Window)
+	if o.WarnTotal > 0 {
+		l.status = fmt.Sprint(o.WarnTotal)
+	}
+	var rest []line
+	for i := range o.Warnings {
+		w := &o.Warnings[i]
+		object := w.Kind + "/" + w.Object
+		if watchers.Several(d.namespace) && w.Namespace != "" {
+			object = w.Namespace + "/" + w.Object
+		}
+		rest = append(rest, line{level: theme.Warn, name: object, status: reasonOf(w), detail: w.Message, namespace: w.Namespace, kind: w.Kind, value: new(int64(w.Count)), at: w.Last})
+	}
+	return headed(l, rest)
+}

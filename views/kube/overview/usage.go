@@ -1,0 +1,241 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"fathom/internal/figure"
+	"fathom/internal/safe"
+	"fathom/theme"
+	"fathom/ui/chart"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/views/kube"
+	"fathom/views/list"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/summary"
+)
+
+// measure is something that pods take of a node.
+type measure struct {
+	name, title, short string
+	of                 func(kinds.Amount) int64
+	show               func(int64) string
+	quantity           func(*resource.Quantity) int64
+	past               func(watchers.History) []float64
+	shares             func(*summary.Overview) []summary.Share
+}
+
+var (
+	cpu = measure{"cpu", "CPU", "cpu", func(a kinds.Amount) int64 { return a.MilliCPU }, figure.CPU, (*resource.Quantity).MilliValue,
+		func(h watchers.History) []float64 { return h.MilliCPU }, func(o *summary.Overview) []summary.Share { return o.ByCPU }}
+	memory = measure{"memory", "Memory", "mem", func(a kinds.Amount) int64 { return a.Memory }, func(n int64) string { return string(figure.AppendMemory(nil, n)) },
+		(*resource.Quantity).Value, func(h watchers.History) []float64 { return h.Memory }, func(o *summary.Overview) []summary.Share { return o.ByMemory }}
+	podSlots = measure{name: "pods", short: "pods", of: func(a kinds.Amount) int64 { return a.Pods }, show: func(n int64) string { return figure.Count(int(n)) }}
+)
+
+func gauge(have, total int64) chart.Gauge {
+	return chart.Gauge{Value: float64(have), Total: float64(total), WarnAt: 0.8, BadAt: 0.95}
+}
+
+// percentGauge has the percentage beside it.
+func percentGauge(have, total int64) chart.Gauge {
+	g := gauge(have, total)
+	g.Label = safe.Sprintf("%3s", percentOf(have, total))
+	return g
+}
+
+// gauge has the amounts beside it, too.
+func (m measure) gauge(have, total int64) chart.Gauge {
+	g := gauge(have, total)
+	g.Label, g.LabelW = safe.Sprintf("%3s %s/%s", percentOf(have, total), m.show(have), m.show(total)), 15
+	return g
+}
+
+func percentOf(have, total int64) string {
+	if total <= 0 {
+		return "?"
+	}
+	return fmt.Sprintf("%d%%", int64(float64(have)*100/float64(total)))
+}
+
+// unmeasured says in a few words why there is no current usage.
+func (d *data) unmeasured() string {
+	switch st := d.usage.State; {
+	case st.Phase == feed.Unsupported:
+		return "no metrics API"
+	case st.Phase == feed.Denied:
+		return "you may not read usage"
+	case st.Phase == feed.Stale || d.usage.Old():
+		return "no answer about usage"
+	}
+	return "not measured yet"
+}
+
+// graphed reports whether there is a history to draw, or will be in a moment.
+func (d *data) graphed() bool {
+	return (d.whole() || d.scope() != "") && (len(d.history.MilliCPU) > 0 || d.usage.Gen == 0 || current(d.usage))
+}
+
+// amounts returns the sums that the screen is about. Those of the cluster are over the nodes that were measured or else, over the ready
+// ones. measured is whether the usage is known.
+func (d *data) amounts() (s sums, measured bool) {
+	o := d.pic.Value
+	switch {
+	case d.whole() && o.measured.nodes > 0:
+		return o.measured, true
+	case d.whole():
+		return o.ready, false
+	}
+	u, measured := d.usage.Of("", "")
+	return sums{used: kinds.Amount{MilliCPU: int64(u.MilliCPU), Memory: u.Memory}, requested: o.Requested}, measured && current(d.usage)
+}
+
+// quota returns the most that all pods of the namespace may request, or 0.
+func (d *data) quota(m measure) (most int64) {
+	if d.quotas == nil {
+		return 0
+	}
+	for _, q := range d.quotas.All {
+		if hard := m.quantity(&q.Hard); !q.Scoped && strings.TrimPrefix(string(q.Resource), "requests.") == m.name && (most == 0 || hard < most) {
+			most = hard
+		}
+	}
+	return most
+}
+
+// usagePanel compares what is used and requested with what there is. Without a history, it shows who requests most.
+func (f *frame) usagePanel(m measure) *panel {
+	if !f.has(kinds.Pods()) || f.whole() && !f.has(kinds.Nodes()) {
+		return nil
+	}
+	all, measured := f.amounts()
+	used, requested, limit := m.of(all.used), m.of(all.requested), chart.Mark{Name: "allocatable", Value: float64(m.of(all.allocatable))}
+	p := &panel{title: m.title}
+	note, usedOf, users, requesters := "", m.of(all.allocatable), "nodes", "placement"
+	if !f.whole() {
+		limit, usedOf, users, requesters = chart.Mark{Name: "quota", Value: float64(f.quota(m))}, requested, "pods", "pods"
+	} else if n := len(f.pic.Value.Nodes); all.nodes < n {
+		note = "on " + figure.Count(all.nodes) + " of " + figure.Plural(n, "node")
+	}
+	switch {
+	case !measured && m.name == cpu.name:
+		note = f.unmeasured()
+	case measured:
+		p.count = m.show(used) + " in use"
+	}
+	if f.w < wide && measured { // there is no room for more
+		note = ""
+	}
+	p.note = f.noted(f.stale(kinds.Pods(), f.now), note)
+	p.rows = upTo(2, 1+max(4, len(m.shares(&f.pic.Value.Overview))))
+	if f.graphed() {
+		p.rows = upTo(2, f.h)
+	}
+	p.paint = func(s surface) *link {
+		bars := 1
+		if measured && (s.H() >= 7 || !f.graphed()) {
+			bars = 2
+		}
+		y, rest := 0, draw.Rect{X: 1, Y: bars, W: s.W() - 1, H: s.H() - bars}
+		if bars == 2 {
+			f.paintAmount(s, y, m, "used", used, usedOf, "requested", users)
+			y++
+		}
+		f.paintAmount(s, y, m, "requested", requested, int64(limit.Value), "quota", requesters)
+		if !f.graphed() {
+			f.paintShares(s.Sub(rest), m)
+			return nil
+		}
+		marks := []chart.Mark{limit, {Name: "requested", Value: float64(requested)}}
+		chart.Graph{Values: m.past(f.history), Step: cmp.Or(f.history.Step, time.Minute), Marks: marks,
+			Format: func(v float64) string { return m.show(int64(v)) }}.Draw(s.Sub(rest), f.th)
+		return nil
+	}
+	return p
+}
+
+// paintAmount draws a line with an amount as a part of a total, if there is one. In a namespace, the total is called by its name.
+func (f *frame) paintAmount(s surface, y int, m measure, name string, have, total int64, of, view string) {
+	const x = len(" requested ")
+	s.Text(1, y, theme.Dim, safe.String(name))
+	s.spot(m.name+"/"+name, draw.Rect{Y: y, W: s.W(), H: 1}, theme.Default, opens(pane.Ref{View: view, Namespace: f.namespace}))
+	g := percentGauge(have, total)
+	switch {
+	case total <= 0:
+		s.Text(x, y, theme.Default, safe.String(m.show(have)))
+		return
+	case !f.whole():
+		g.Label, g.LabelW = safe.Sprintf("%s of %s", g.Label, of), min(len("100% of requested"), s.W()-x-8)
+		if of == "requested" { // pods may use more than that
+			g = chart.Gauge{Value: min(g.Value, g.Total), Total: g.Total, Label: g.Label, LabelW: g.LabelW}
+		}
+	case s.W() >= 40:
+		g = m.gauge(have, total)
+	}
+	chart.Bar(s.Area, f.th, x, y, s.W()-x, g)
+}
+
+// paintShares lists who requests most, each with its part of all requests.
+func (f *frame) paintShares(a draw.Area, m measure) {
+	shares, nameW := m.shares(&f.pic.Value.Overview), 0
+	shares = shares[:min(len(shares), max(0, a.H()))]
+	for _, x := range shares {
+		nameW = max(nameW, min(len(x.Of.Name), a.W()-8))
+	}
+	for y, x := range shares {
+		a.Text(1, y, theme.Default, draw.Apart(safe.Bounded(x.Of.Name, 253), nil, nameW))
+		m.paintShare(a.Sub(draw.Rect{X: nameW + 2, Y: y, W: a.W() - nameW - 2, H: 1}), f.th, x, f.pic.Value.Requested)
+	}
+}
+
+func (m measure) paintShare(a draw.Area, th *theme.Theme, x summary.Share, all kinds.Amount) {
+	const number = 5
+	a.TextAligned(0, 0, number, draw.Right, theme.Default, safe.String(m.show(m.of(x.Requested))))
+	if w := a.W() - number - 1; w >= 4 {
+		chart.StackBar(a, th, number+1, 0, w, w, []chart.Part{{Value: float64(m.of(x.Requested)), Style: theme.BarFill}}, float64(m.of(all)))
+	}
+}
+
+// podsPanel counts the pods. Whether those that do not run are a fault is for the list of faults to say, so they have no colour.
+func (f *frame) podsPanel() *panel {
+	if !f.has(kinds.Pods()) || f.w < 70 {
+		return nil
+	}
+	c := f.pic.Value.Pods
+	classes := slices.DeleteFunc(slices.Clone(kube.ClassOrder[:]), func(class kinds.PodClass) bool { return c.ByClass[class] == 0 || class == kinds.PodRunning })
+	classes = slices.Insert(classes, 0, kinds.PodRunning)
+	total := figure.Count(c.Total)
+	return &panel{title: "Pods", count: total, width: max(len(total)+15, f.w/5), rows: upTo(1, len(classes)), paint: func(s surface) *link {
+		others, y := c.Total, 0
+		line := func(id string, n int, word string, where *pane.Where) {
+			s.TextAligned(1, y, len(total), draw.Right, theme.Strong, safe.String(figure.Count(n)))
+			s.Text(len(total)+2, y, theme.Default, safe.String(word))
+			if x := len(total) + 14; s.W()-x >= 4 {
+				chart.StackBar(s.Area, f.th, x, y, s.W()-x, s.W()-x, []chart.Part{{Value: float64(n), Style: theme.BarFill}}, float64(c.Total))
+			}
+			s.spot("pods/"+id, draw.Rect{Y: y, W: s.W(), H: 1}, theme.Default, opens(pane.Ref{View: "pods", Namespace: f.namespace, Where: where}))
+			others, y = others-n, y+1
+		}
+		for i, class := range classes {
+			if y == s.H()-1 && i < len(classes)-1 && i > 0 {
+				line("others", others, "others", nil)
+				break
+			}
+			line(class.String(), c.ByClass[class], class.String(),
+				&pane.Where{Label: class.String(), Match: list.Of(func(p *kinds.PodRow) bool { return p.ClassAt(time.Now()) == class })})
+		}
+		if room := f.pic.Value.ready; f.whole() && room.allocatable.Pods > 0 && s.H()-y >= 3 {
+			s.Text(1, s.H()-2, theme.Dim, safe.Sprintf("room for %s", podSlots.show(room.allocatable.Pods)))
+			chart.Bar(s.Area, f.th, 1, s.H()-1, s.W()-1, percentGauge(room.requested.Pods, room.allocatable.Pods))
+		}
+		return nil
+	}}
+}
