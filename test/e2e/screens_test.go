@@ -19,9 +19,7 @@ func lookAtEveryPane(t *testing.T, w, h int, flags string) {
 		return s
 	}
 	see("overview", "etcd", "3/3", "sandbox")
-	if h >= 40 { // lower screens only have a summary of the capacity
-		see("in use cpu")
-	}
+	see("Faults", "CPU", "in use", "Nodes")
 
 	term.Command("members")
 	see("members", "etcd-1", "etcd-2", "etcd-3", "leader", "follower")

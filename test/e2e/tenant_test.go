@@ -92,9 +92,9 @@ func TestTenant(t *testing.T) {
 	}
 	term.Command("ingresses -A", "only shop: may not list ingresses in all namespaces") // a server-side Table
 	term.Command("overview -A", "overview")
-	term.WaitUntil("the overview counts shop's pods", func(s string) bool {
-		return strings.Contains(s, "denied: may not list nodes") && strings.Contains(s, "running")
-	})
+	if s := term.WaitFor("only shop: may not list pods in all namespaces", "running", "Workloads", "shop/frontend"); strings.Contains(s, "denied") {
+		t.Errorf("the overview of a tenant lists what is denied:\n%s", s)
+	}
 	term.Command("nodes", "denied: may not list nodes")
 	term.Command("pods data", "postgres-0", "live")
 	term.Command("pods -A", "only shop: may not list pods in all namespaces")

@@ -21,10 +21,7 @@ type line struct {
 func (r *scaleRun) report() {
 	r.t.Helper()
 	f := &r.f
-	must := targets
-	if r.big() {
-		must = bigTargets
-	}
+	must := r.targets()
 	floor := other{Complete: median(pick(f.Floor, func(o other) time.Duration { return o.Complete })), Memory: memory{RSS: median(pick(f.Floor, func(o other) int64 { return o.Memory.RSS }))}}
 	rss := median(pick(f.Memory, func(m memory) int64 { return m.RSS }))
 	first, done := median(f.First), median(f.Complete)
@@ -53,6 +50,7 @@ func (r *scaleRun) report() {
 		{what: fmt.Sprintf("the same with %d changes/s: CPU", churnRate), must: pct(must.answersCPU), fathom: pct(f.Answers.Churn.CPU), ok: f.Answers.Churn.CPU <= must.answersCPU},
 		timed("the same, key to paint, p99", must.keyP99, quantile(f.Answers.Keys, 0.99)),
 	}
+	lines = append(lines, r.overviewLines()...)
 	lines = append(lines, r.printLines()...)
 	if !*scaleOnly {
 		was := f.Calm.RSS // of the same process
@@ -96,20 +94,29 @@ type target struct {
 	view           time.Duration
 	answers        int64   // memory with :apps and :faults open
 	answersCPU     float64 // the same, while pods change
+	overview       int64   // memory with the overview open
+	overviewCPU    float64 // the same, idle
 }
 
 var (
 	targets = target{
 		first: 1500 * time.Millisecond, ratio: 1.2, memory: 150e6, idleCPU: 1.5, churnCPU: 10, churnBytes: 4096,
 		keyP50: 8 * time.Millisecond, keyP99: 30 * time.Millisecond, filter: 30 * time.Millisecond, sort: 100 * time.Millisecond, view: time.Second,
-		answers: 160e6, answersCPU: 12,
+		answers: 160e6, answersCPU: 12, overview: 160e6, overviewCPU: 3,
 	}
 	bigTargets = target{
 		first: 1500 * time.Millisecond, ratio: 1.2, memory: 400e6, idleCPU: 1.5, churnCPU: 10, churnBytes: 4096,
 		keyP50: 8 * time.Millisecond, keyP99: 50 * time.Millisecond, filter: 30 * time.Millisecond, sort: 100 * time.Millisecond, view: time.Second,
-		answers: 450e6, answersCPU: 20,
+		answers: 450e6, answersCPU: 20, overview: 450e6, overviewCPU: 9,
 	}
 )
+
+func (r *scaleRun) targets() target {
+	if r.big() {
+		return bigTargets
+	}
+	return targets
+}
 
 func timed(what string, must, got time.Duration) line {
 	return line{what: what, must: ms(must), fathom: ms(got), ok: got <= must}

@@ -62,6 +62,7 @@ type figures struct {
 	Calm                   memory                       // of the fathom that stays, at rest: what the next ones are compared with
 	Back                   memory                       // after ten kinds
 	Answers                answers                      // with :apps and :faults open
+	Overview               resting                      // of a fathom that shows only its first screen
 	Print                  map[string][]time.Duration   // by the view
 	Churning, Churned      memory                       // at the end of the hour of churn, and when it was over for a while
 	Servers                map[string]map[string]memory // by moment and component
@@ -86,6 +87,7 @@ func TestScale(t *testing.T) {
 	r.keys()
 	r.panes()
 	r.answers()
+	r.overview()
 	r.long()
 	r.d.close()
 	r.prints()
@@ -101,6 +103,21 @@ func TestScaleAnswers(t *testing.T) {
 	r := &scaleRun{t: t, c: testcluster.At(t, *scaleDir)}
 	r.f.Pods = r.count()
 	r.answers()
+}
+
+// TestScaleOverview measures only what the overview costs, on the cluster of -scale.dir.
+func TestScaleOverview(t *testing.T) {
+	if *scaleDir == "" {
+		t.Skip("-scale.dir names no sandbox that carries its load")
+	}
+	r := &scaleRun{t: t, c: testcluster.At(t, *scaleDir)}
+	r.f.Pods = r.count()
+	r.overview()
+	for _, l := range r.overviewLines() {
+		if !l.ok {
+			t.Errorf("%s: %s, must reach %s", l.what, l.fathom, l.must)
+		}
+	}
 }
 
 type scaleRun struct {

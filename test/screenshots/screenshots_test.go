@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"fathom/internal/testutil/testcluster"
 )
@@ -19,7 +20,7 @@ func TestScreenshots(t *testing.T) {
 		wait       []string
 		gone       string // while it is there, something has not come yet
 	}{
-		{"overview", "-A", []string{"etcd-3", "Workloads", "Warnings", "leader", "live", "✓ etcd 3/3"}, "waiting"},
+		{"overview", "-A", []string{"crash loop", "in use", "eu-central-1a", "quorum 3/3", "live", "✓ etcd 3/3"}, "still reading"},
 		{"apps", "-c apps -A", []string{"postgres.data.svc", "crash loop", "live"}, "waiting"},
 		{"members", "-c members", []string{"leader", "follower", "p99 of the last"}, "measuring…"},
 		{"keys", "-c 'keys /registry'", []string{"deployments", "API up", "etcd 3/3"}, "…"},
@@ -29,6 +30,9 @@ func TestScreenshots(t *testing.T) {
 		term := c.Open(t, w, h, shot.args)
 		term.WaitFor(shot.wait...)
 		term.WaitGone(shot.gone)
+		if shot.name == "overview" {
+			<-time.After(110 * time.Second) // its graphs look back two minutes
+		}
 		svg := testcluster.SVG(term.Coloured(), w, h)
 		if err := os.WriteFile(filepath.Join("../../docs/screenshots", shot.name+".svg"), []byte(svg), 0o644); err != nil {
 			t.Fatal(err)
