@@ -1,4 +1,4 @@
-// Package origins tests that views show the same, whichever origin their objects come from.
+// Package origins tests that views show the same, whichever origin their objects come from, and that they agree with each other.
 package origins
 
 import (
@@ -78,6 +78,9 @@ func TestSameOnEveryOrigin(t *testing.T) {
 			})
 		})
 	}
+	wg.Go(func() {
+		t.Run("one verdict", func(t *testing.T) { testOneVerdict(t, conn) })
+	})
 	t.Run("where", func(t *testing.T) {
 		served, held := both(t)
 		i := slices.IndexFunc(objects, func(o pane.Object) bool { return o.Name == "postgres-0" }) // it has a volume
@@ -194,12 +197,16 @@ func printed(t *testing.T, cat *views.Catalog, line string) string {
 }
 
 func printedRef(t *testing.T, cat *views.Catalog, ref pane.Ref) string {
+	return printedAs(t, cat, ref, views.WideFormat)
+}
+
+func printedAs(t *testing.T, cat *views.Catalog, ref pane.Ref, format views.Format) string {
 	p, err := cat.Pane(ref)
 	must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	var out strings.Builder
-	must(t, views.Print(ctx, p, views.WideFormat, &out))
+	must(t, views.Print(ctx, p, format, &out))
 	return out.String()
 }
 

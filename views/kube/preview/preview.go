@@ -13,6 +13,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/analysis/finding"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/keymap"
@@ -223,6 +224,9 @@ func (p *preview) State() feed.State {
 	}
 	return feed.State{Phase: feed.Live}
 }
+
+// Verdict returns the verdict that it shows.
+func (p *preview) Verdict() finding.Verdict { return p.about.verdict }
 
 // ReadAt implements Aged.
 func (p *preview) ReadAt() time.Time { return p.at }

@@ -1,0 +1,123 @@
+package origins
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"fathom/analysis/faults"
+	"fathom/analysis/finding"
+	"fathom/cluster"
+	"fathom/cmd/fathom/app"
+	"fathom/internal/testutil/testenv"
+	"fathom/internal/testutil/testviews"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/watchers/kinds"
+)
+
+// said is what a view says of an object in JSON.
+type said struct {
+	UID, Kind, Namespace, Name, Verdict string
+	Why, Problem, Parts                 string
+	Section, Detail                     string // of the overview
+}
+
+func (s said) isFault() bool { return s.Verdict == "down" || s.Verdict == "degraded" }
+
+// testOneVerdict compares what its own list says of each object with what all other views say.
+func testOneVerdict(t *testing.T, conn *cluster.Cluster) {
+	env := testenv.Of(t, conn)
+	cat := catalog(t, env, time.Now())
+	var mu sync.Mutex
+	rows, wg := map[string][]said{}, sync.WaitGroup{}
+	read := func(line string) {
+		wg.Go(func() { // lists mostly wait
+			t.Run(line, func(t *testing.T) {
+				own := views.NewCatalog(env, app.Views(), "")
+				ref, err := own.Resolve(line, "")
+				must(t, err)
+				var all []said
+				must(t, json.Unmarshal([]byte(printedAs(t, own, ref, views.JSONFormat)), &all))
+				mu.Lock()
+				defer mu.Unlock()
+				rows[line] = all
+			})
+		})
+	}
+	judged := slices.DeleteFunc(slices.Clone(env.Resources().List), func(r cluster.Resource) bool { return !faults.Judged(kinds.Discovered(r)) })
+	for _, r := range judged {
+		read(r.FullName() + " -A")
+		read(r.FullName() + " -A /!ok")
+	}
+	trees := []string{"xray deploy -A", "xray sts -A", "xray ds -A", "xray rs -A", "xray cronjobs -A", "xray jobs -A", "xray svc -A", "xray ing -A", "xray pods -A", "xray pvc -A"}
+	for _, line := range append(trees, "faults -A", "apps -A", "overview -A") {
+		read(line)
+	}
+	wg.Wait()
+
+	own, byName, count := map[string]said{}, map[string]said{}, map[string]int{}
+	for _, r := range judged {
+		problems := rows[r.FullName()+" -A /!ok"]
+		for _, o := range rows[r.FullName()+" -A"] {
+			o.Kind = r.Kind
+			own[o.UID], byName[o.Namespace+" "+o.Kind+"/"+o.Name] = o, o
+			count[o.Verdict]++
+			if listed := slices.ContainsFunc(problems, func(p said) bool { return p.UID == o.UID }); listed != o.isFault() {
+				t.Errorf("%s %s is %s, and among the rows with a problem: %v", o.Kind, o.Name, o.Verdict, listed)
+			}
+			checkPreview(t, cat, pane.Object{GVR: r.GVR(), Kind: r.Kind, Namespace: o.Namespace, Name: o.Name, UID: o.UID}, o)
+		}
+	}
+	t.Logf("%d objects of %d kinds: %v", len(own), len(judged), count)
+	for _, verdict := range []string{"fine", "resting", "degraded", "down", "unknown"} {
+		if count[verdict] == 0 {
+			t.Errorf("no object is %s", verdict)
+		}
+	}
+
+	for _, line := range append(trees, "faults -A") {
+		for _, s := range rows[line] {
+			o, ok := own[s.UID]
+			if ok && (s.Verdict != o.Verdict || o.isFault() && !strings.Contains(s.Why, o.Problem)) {
+				t.Errorf("%s %s is %s (%s) in its list, and %s (%s) in %s", o.Kind, o.Name, o.Verdict, o.Problem, s.Verdict, s.Why, line)
+			}
+		}
+	}
+	all := rows["faults -A"]
+	for _, o := range own {
+		told := slices.ContainsFunc(all, func(f said) bool { return f.UID == o.UID || f.Kind == "Node" && strings.Contains(o.Problem, f.Name) })
+		// The faults of the other kinds may be a part of that of a workload or a namespace.
+		if o.isFault() && !told && slices.Contains([]string{"Deployment", "StatefulSet", "DaemonSet", "Job", "Node", "Namespace", "Ingress"}, o.Kind) {
+			t.Errorf("%s %s is %s (%s), but not among the faults", o.Kind, o.Name, o.Verdict, o.Problem)
+		}
+	}
+	for _, a := range rows["apps -A"] {
+		for part := range strings.FieldsSeq(a.Parts) { // it may be worse than all of them, by its services and autoscalers
+			if o := byName[a.Namespace+" "+part]; o.isFault() && !a.isFault() || o.Verdict == "down" && a.Verdict != "down" || a.Verdict == "resting" && o.Verdict != "resting" {
+				t.Errorf("application %s is %s, its %s is %s", a.Name, a.Verdict, part, o.Verdict)
+			}
+		}
+	}
+	for _, f := range all {
+		if !slices.ContainsFunc(rows["overview -A"], func(line said) bool {
+			return strings.Contains(line.Name, f.Name) && strings.Contains(line.Detail, f.Why)
+		}) {
+			t.Errorf("the overview does not say of %s %s: %s", f.Kind, f.Name, f.Why)
+		}
+	}
+}
+
+func checkPreview(t *testing.T, cat *views.Catalog, o pane.Object, listed said) {
+	p, err := cat.Pane(pane.Ref{View: "preview", Namespace: o.Namespace, Object: o})
+	must(t, err)
+	p.Open()
+	defer p.Close()
+	testviews.CarryOut(p.(pane.Starter).Start())
+	if v := p.(interface{ Verdict() finding.Verdict }).Verdict(); v.Health.String() != listed.Verdict || listed.isFault() && !strings.Contains(v.Why, listed.Problem) {
+		t.Errorf("%s %s is %s (%s) in its list, and %s (%s) in its preview", o.Kind, o.Name, listed.Verdict, listed.Problem, v.Health, v.Why)
+	}
+}
