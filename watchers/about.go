@@ -110,7 +110,7 @@ func (h *Hub) watched(gvr schema.GroupVersionResource, namespace string) ([]feed
 // sourcesOf returns the sources that have the rows of a resource in a namespace, those with the fewest others first.
 func (h *Hub) sourcesOf(gvr schema.GroupVersionResource, namespace string) []*source {
 	all := slices.DeleteFunc(h.list(), func(s *source) bool {
-		return s.key.GVR != gvr || s.key.Name != "" || s.key.As != nil || !covers(s.key.Namespace, namespace)
+		return s.key.GVR != gvr || s.key.Name != "" || s.key.Fields != "" || s.key.As != nil || !covers(s.key.Namespace, namespace)
 	})
 	slices.SortFunc(all, func(a, b *source) int { return cmp.Compare(a.store.Count(), b.store.Count()) })
 	return all

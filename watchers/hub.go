@@ -217,6 +217,7 @@ type Key struct {
 	GVR       schema.GroupVersionResource
 	Namespace string
 	Name      string
+	Fields    string            // a field selector that spares work. An origin may ignore it, so rows need not match it
 	As        *kinds.Projection // nil: its rows are the usual ones
 }
 

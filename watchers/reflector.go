@@ -243,12 +243,11 @@ const (
 // request starts a list or watch request. Without MaxRetries(0), client-go would retry up to ten times after a 429
 // without telling anybody.
 func (r *reflector) request(opt *metav1.ListOptions) *rest.Request {
-	if r.key.Name != "" {
-		one := *opt
-		one.FieldSelector = fields.OneTermEqualSelector(metav1.ObjectNameField, r.key.Name).String()
-		opt = &one
+	some := *opt
+	if some.FieldSelector = r.key.Fields; r.key.Name != "" {
+		some.FieldSelector = fields.OneTermEqualSelector(metav1.ObjectNameField, r.key.Name).String()
 	}
-	req := r.api.at(r.key.GVR, r.key.Namespace).MaxRetries(0).SpecificallyVersionedParams(opt, scheme.ParameterCodec, schema.GroupVersion{Version: "v1"})
+	req := r.api.at(r.key.GVR, r.key.Namespace).MaxRetries(0).SpecificallyVersionedParams(&some, scheme.ParameterCodec, schema.GroupVersion{Version: "v1"})
 	switch {
 	case r.objects():
 		return req.SetHeader("Accept", acceptObjects)

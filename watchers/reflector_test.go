@@ -69,6 +69,22 @@ func testWatchListThenEvents(t *testing.T) {
 	}
 }
 
+// A source with a field selector asks for it, and is not taken for one that has all objects.
+func TestFieldSelector(t *testing.T) { synctest.Test(t, testFieldSelector) }
+func testFieldSelector(t *testing.T) {
+	a, key := testwatch.NewAPI(t), podsKey()
+	servePods(a, 3, nil)
+	key.Fields = "status.phase!=Running"
+	h := hubOf(a, Options{})
+	testwatch.Eventually(t, h.Open(key, feed.Query{}), "three pods", testwatch.Live(3))
+	if got := a.Requests(podsPath)[0].URL.Query().Get("fieldSelector"); got != key.Fields {
+		t.Errorf("it asked for %q", got)
+	}
+	if rows, ok := h.watched(key.GVR, key.Namespace); ok {
+		t.Errorf("%d rows count as all", len(rows))
+	}
+}
+
 func TestRowsShowWhileTheyLoad(t *testing.T) { synctest.Test(t, testRowsShowWhileTheyLoad) }
 func testRowsShowWhileTheyLoad(t *testing.T) {
 	a, gate := testwatch.NewAPI(t), make(chan string, 2)

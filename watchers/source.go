@@ -118,7 +118,7 @@ func (p *part) run(ctx context.Context) {
 	for {
 		begun, kicked := time.Now(), p.src.kicked()
 		follow, again, end := p.src.sameFields(ctx)
-		err := hub.origin.Follow(follow, Key{GVR: p.src.key.GVR, Namespace: p.namespace, Name: p.src.key.Name}, to)
+		err := hub.origin.Follow(follow, Key{GVR: p.src.key.GVR, Namespace: p.namespace, Name: p.src.key.Name, Fields: p.src.key.Fields}, to)
 		end()
 		p.slot.give()
 		if ctx.Err() != nil {

@@ -70,7 +70,11 @@ func Open(g *run.Group, h *watchers.Hub, namespace string) *scan.Analysis[*Findi
 // Keys implements [scan.Analyzer].
 func (s *sweep) Keys() (keys []watchers.Key) {
 	for _, gvr := range watched {
-		keys = append(keys, watchers.Key{GVR: gvr, Namespace: s.within})
+		key := watchers.Key{GVR: gvr, Namespace: s.within}
+		if gvr == kinds.Pods() { // the sweep reads all of them, and reading them twice would take twice as long
+			key.Fields = "status.phase!=Running,status.phase!=Pending"
+		}
+		keys = append(keys, key)
 	}
 	return keys
 }
@@ -93,7 +97,7 @@ func (s *sweep) Each(in watchers.Inputs, put func(*Finding)) {
 	}
 	leftOver(read, owners, s.within, now, func(x Finding) {
 		if slices.Contains(watched, x.Of.GVR) {
-			if x.Row = s.Hub.Listed(x.Of.GVR, s.within, x.ID()); x.Row == nil {
+			if x.Row = s.Hub.Listed(x.Of.GVR, s.within, x.ID()); x.Row == nil && x.Of.GVR != kinds.Pods() {
 				return // it is gone since it was read
 			}
 		}
