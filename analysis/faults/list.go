@@ -83,7 +83,7 @@ func (l *listJudge) Take(in watchers.Inputs, affected func(name string)) (all, c
 	}
 	j.changed = map[kinds.ObjectName]struct{}{}
 	if slices.ContainsFunc(l.triggers, in.Changed) {
-		l.finder.Soon(schema.ParseGroupResource(scannedWith(l.of)))
+		l.finder.Changed(schema.ParseGroupResource(scannedWith(l.of)))
 	}
 	read := l.finder.Progress() // before the results, so that it never runs ahead of them
 	complete = (len(l.scans) == 0 || read.Done || read.Err != nil) && !slices.Contains(slices.Collect(maps.Values(j.unread)), feed.Connecting)

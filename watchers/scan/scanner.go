@@ -82,7 +82,7 @@ type Scanner[T any] struct {
 	hidden  []string             // groups whose kinds are not known, because their server does not answer
 	err     error                // why not even that is known
 	results map[string]Result[T] // by the full name of the resource
-	soon    map[string]bool      // those that have changed since their last scan began
+	soon    map[string]bool      // those that have changed since their last scan began; true: somebody waits
 	began   time.Time            // when Run was last started
 	done    bool
 }
@@ -197,8 +197,10 @@ func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
 	if r.Resource, r.Err = res, err; err == nil {
 		r.Found, r.At = found, began
 	}
-	switch {
-	case s.soon[name]:
+	switch awaited, changed := s.soon[name]; {
+	case awaited:
+		r.due = time.Time{}
+	case changed:
 		r.due = r.rested
 	case s.Seldom != nil && s.Seldom(found):
 		r.due = time.Now().Add(scanSeldom)
@@ -211,17 +213,24 @@ func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
 	s.results[name] = r
 }
 
-// Soon makes a kind due, because it has changed. Reading it never takes more than a small share of the time.
-func (s *Scanner[T]) Soon(res schema.GroupResource) {
+// Soon makes a kind due at once, because the user has changed it.
+func (s *Scanner[T]) Soon(res schema.GroupResource) { s.changed(res.String(), true) }
+
+// Changed makes a kind due, but reading it never takes more than a small share of the time.
+func (s *Scanner[T]) Changed(res schema.GroupResource) { s.changed(res.String(), false) }
+
+func (s *Scanner[T]) changed(name string, awaited bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.soon == nil {
 		s.soon = map[string]bool{}
 	}
-	s.soon[res.String()] = true
-	if r, known := s.results[res.String()]; known {
-		r.due = r.rested
-		s.results[res.String()] = r
+	s.soon[name] = s.soon[name] || awaited
+	if r, known := s.results[name]; known {
+		if r.due = r.rested; s.soon[name] {
+			r.due = time.Time{}
+		}
+		s.results[name] = r
 	}
 }
 
