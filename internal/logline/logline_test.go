@@ -33,7 +33,7 @@ func TestParse(t *testing.T) {
 		`msg=x`:                                                                                  "-",
 		``:                                                                                       "-",
 		`GET /?a=b HTTP/1.1`:                                                                     "-",
-		strings.Repeat(`{"a":`, 100) + "1" + strings.Repeat("}", 100):                            "-",
+		strings.Repeat(`{"a":`, 100) + "1" + strings.Repeat("}", 100):                            "||a.a.a.a.a.a=" + strings.Repeat(`{"a":`, 94) + "1" + strings.Repeat("}", 94),
 		`{"msg":"deep","a":` + strings.Repeat(`{"a":`, 9) + "1" + strings.Repeat("}", 9) + `}`: `|deep|a.a.a.a.a.a={"a":{"a":{"a":{"a":1}}}}`,
 	} {
 		got := "-"
