@@ -295,7 +295,13 @@ func TestServicesWithoutPods(t *testing.T) {
 	pods := rows(podResource, pod("works", "true", "2026-11-21T09:00:00Z"), pod("down", "false", "2026-11-21T09:30:00Z"), pod("starting", "false", "2026-11-21T09:59:50Z"),
 		pod("lonely", "true", "2026-11-21T09:00:00Z"))
 	got := map[string]string{}
-	for _, s := range unanswered(services, ingresses, pods).suspects {
+	found := unanswered(services, ingresses, pods)
+	for name, want := range map[string]string{"works": "fine ", "unused": "unknown no pods", "by-hand": "unknown "} {
+		if v, ok := found.others["/"+name]; !ok || v.Health.String()+" "+v.Cause != want {
+			t.Errorf("%s: %+v, want %s", name, v, want)
+		}
+	}
+	for _, s := range found.suspects {
 		if f := s.reason(nil, false, now); f != nil {
 			got[s.Name] = f.Why
 		}

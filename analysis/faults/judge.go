@@ -270,7 +270,7 @@ func levelOf(w *kinds.WorkloadRow, pods []*kinds.PodRow, now time.Time) finding.
 	if w.AtStrength() && looping == 0 {
 		return finding.Info
 	}
-	return partialIf(w.Ready > running && (looping < w.Desired || w.Ready > looping))
+	return partialIf(w.Ready > running && (looping < w.Desired+w.Old || w.Ready > looping))
 }
 
 // moving reports whether a pod is stopping or starting.

@@ -52,11 +52,14 @@ func Once(ctx context.Context, h *watchers.Hub, of kinds.Resource, row feed.Row,
 	switch r := row.(type) {
 	case *kinds.ServiceRow, *kinds.IngressRow:
 		services, allServices := read(watchers.Selection{GVR: kinds.Services(), Namespace: f.Namespace})
-		pods, allPods := read(watchers.Selection{GVR: kinds.Pods(), Namespace: f.Namespace})
-		ingresses, _, _ := h.Objects(ctx, watchers.Selection{GVR: kinds.Ingresses(), Namespace: f.Namespace}) // without them, it knows less
-		if !allServices || !allPods {
-			return finding.Verdict{}, nil
+		if _, isService := r.(*kinds.ServiceRow); isService && !allServices { // the others only help to find a typo
+			services, allServices = []feed.Row{r}, true
 		}
+		pods, allPods := read(watchers.Selection{GVR: kinds.Pods(), Namespace: f.Namespace})
+		if !allServices || !allPods {
+			return finding.Verdict{Finding: finding.Finding{Why: "It cannot be judged, because not all services and pods of its namespace could be read."}}, nil
+		}
+		ingresses, _, _ := h.Objects(ctx, watchers.Selection{GVR: kinds.Ingresses(), Namespace: f.Namespace}) // without them, it knows less
 		var all []*kinds.ServiceRow
 		for _, s := range services {
 			all = append(all, s.(*kinds.ServiceRow))

@@ -202,7 +202,7 @@ func (b *backend) judge() (*suspect, finding.Verdict) {
 		f.Why = fmt.Sprintf("No pod has the labels that it selects (%s), not even those of %s %s.", b.Selector, b.namesake.BelongsTo().Kind, b.namesake.BelongsTo().Name)
 	default:
 		v := finding.Is(finding.Unknown, "no pods")
-		v.Why = "No pod has the labels that it selects (" + b.Selector + "). That may be on purpose."
+		v.Why = "No running pod has the labels that it selects (" + b.Selector + "). That may be on purpose."
 		return nil, v
 	}
 	return x, finding.Verdict{}

@@ -110,7 +110,9 @@ func (v *Verdicts) fault(of kinds.Resource, row feed.Row) (f *Fault) {
 	case *kinds.JobRow:
 		f = v.judge.job(id, r, v.now)
 	case *kinds.CronJobRow:
-		f = v.judge.cronJob(id, v.now)
+		if !r.Suspended {
+			f = v.judge.cronJob(id, v.now)
+		}
 	case *kinds.NamespaceRow:
 		f = v.judge.namespace(r, v.now)
 	}

@@ -72,8 +72,8 @@ func TestTree(t *testing.T) {
 		"Secret/door-tls": {"door-tls: missing", "└─ door"},
 		"Ingress/door": {"door", "├─ door-tls: missing", "├─ front", "│  └─ web", "│     ├─ web-1", "│     │  └─ web-1-a", "│     ├─ extra: not there", "│     ├─ gone: missing", "│     └─ token",
 			"└─ lost: missing"},
-		"Service/idle":   {"idle: no pods", "└─ gate"},
-		"HTTPRoute/gate": {"gate", "└─ idle: no pods"},
+		"Service/idle":   {"idle", "└─ gate"},
+		"HTTPRoute/gate": {"gate", "└─ idle"},
 	} {
 		t.Run(of, func(t *testing.T) {
 			kind, name, _ := strings.Cut(of, "/")
@@ -162,7 +162,7 @@ func TestOwnerWithoutANamespace(t *testing.T) {
 	g.Read[tenant.GroupKind()] = false
 	g.Add(&refs.Object{Of: tenants, Row: &watchers.TableRow{Meta: kinds.Meta{Name: "acme"}}})
 	for _, ns := range []string{"a", "b"} {
-		g.AddRows(deployments, &kinds.WorkloadRow{Meta: kinds.Meta{Namespace: ns, Name: "web"}, Owner: kinds.NameIn(ns, "example.io/v1", "Tenant", "acme")})
+		g.AddRows(deployments, &kinds.WorkloadRow{Meta: kinds.Meta{Namespace: ns, Name: "web"}, Kind: "Deployment", Owner: kinds.NameIn(ns, "example.io/v1", "Tenant", "acme")})
 	}
 	ids := map[string]bool{}
 	for _, n := range g.tree(Of{Resource: deployments, Name: "web"}) {

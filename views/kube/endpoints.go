@@ -33,7 +33,7 @@ func serviceKind() Kind {
 			s := *r.(S)
 			if related[0] != nil && s.Type != "ExternalName" {
 				e := EndpointsIn(related[0])
-				s.Endpoints = &kinds.Readiness{Ready: int32(len(e.Ready)), All: int32(len(e.Ready) + len(e.Not))}
+				s.Endpoints = &kinds.Readiness{Ready: int32(len(e.Ready)), All: int32(len(e.Ready) + len(e.Not)), Ports: e.Ports}
 			}
 			return &s
 		},
@@ -150,6 +150,6 @@ func endpointsSay(s *kinds.ServiceRow) string {
 	case n.All == 0:
 		return "no endpoints"
 	default:
-		return fmt.Sprintf("%d of %s ready · target port %s", n.Ready, figure.Plural(int(n.All), "endpoint"), strings.Join(s.Targets.Split(), ", "))
+		return fmt.Sprintf("%d of %s ready · target port %s", n.Ready, figure.Plural(int(n.All), "endpoint"), cmp.Or(strings.Join(n.Ports, ", "), "not found"))
 	}
 }

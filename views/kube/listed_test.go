@@ -101,6 +101,7 @@ func TestDateColumnsAreTimes(t *testing.T) {
 			p := paneOfJobs(t, func() time.Time { return now }, description,
 				map[string]time.Duration{"a": 7*24*time.Hour + time.Hour, "b": 76 * time.Minute, "c": 7*time.Hour + 16*time.Minute})
 			p.Do(keymap.SortNext) // by name
+			p.Do(keymap.SortNext) // by verdict
 			p.Do(keymap.SortNext)
 			var got string
 			for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline) && got != "b c a "; time.Sleep(time.Millisecond) {

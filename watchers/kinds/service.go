@@ -31,7 +31,10 @@ type ServiceRow struct {
 }
 
 // Readiness counts the endpoints of a service.
-type Readiness struct{ Ready, All int32 }
+type Readiness struct {
+	Ready, All int32
+	Ports      []string // of the endpoints, by number
+}
 
 func (p *Projector) service(o *corev1.Service) *ServiceRow {
 	meta, ip := p.metaAnd(&o.ObjectMeta, o.Spec.ClusterIP)

@@ -20,7 +20,7 @@ func TestOneCrashAfterLongWorkIsNoLoop(t *testing.T) {
 			LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
 				ExitCode: 137, Reason: "OOMKilled", StartedAt: metav1.NewTime(end.Add(-after)), FinishedAt: metav1.NewTime(end)}}}
 	}
-	worked, loops := restarted("a", 10*time.Minute, time.Minute), restarted("b", time.Second, 3*time.Minute)
+	worked, loops := restarted("a", 10*time.Minute, time.Minute), restarted("b", time.Second, 90*time.Second)
 	for _, tc := range []struct {
 		of    []corev1.ContainerStatus
 		want  string

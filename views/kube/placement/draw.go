@@ -218,6 +218,9 @@ func (p *placement) nodeSign(n *summary.NodePods) (rune, theme.Style) {
 		return p.env.Theme.Glyphs().Unknown, theme.Dim
 	}
 	s := views.VerdictStyle(faults.OfNode(n.Node))
+	if s == theme.Dim { // cordoned
+		return p.env.Theme.Glyphs().Gone, s
+	}
 	return p.env.Theme.StateGlyph(s), s
 }
 

@@ -71,7 +71,7 @@ func TestPreviewOfACrashingPod(t *testing.T) {
 	long := strings.Repeat("the whole text of an event is there ", 4)
 	srv.Set(shopPath+"events", listJSON("Event", event("a", "Pulled", "an old one", 1, 50), event("b", "BackOff", long+"to its end", 17, 2)))
 	p := previewOf(t, srv, kinds.Pods(), "Pod", "web-0", "u0")
-	testviews.MustSay(t, testviews.Frame(p, 62, 40), "CrashLoopBackOff · ready 1/2 · restarts 3 (12s)", "A container ends with exit code 1 soon after each start: no database.",
+	testviews.MustSay(t, testviews.Frame(p, 62, 40), "CrashLoopBackOff · ready 1/2 · restarts 3 (12s)", "Container app ends with exit code 1 soon after each start: no database.",
 		"Ready is False: containers with unready status: [app]", "Log of app, which crashed 12s ago", "starting", "panic: cannot reach db.shop:5432",
 		"DB_PASSWORD=<masked, 10 bytes>", "Node n1", "Events", "2m BackOff 17x: the whole text", "to its end", "50m Pulled: an old one")
 	if n := strings.Count(testviews.Frame(p, 62, 40), "unready status"); n != 1 {
@@ -142,8 +142,10 @@ func TestPreviewOfAWorkload(t *testing.T) {
 		"status":{"replicas":2,"readyReplicas":1,"updatedReplicas":2,"availableReplicas":1}}`)
 	well := `{"metadata":{"name":"web-1","namespace":"shop","labels":{"app":"web"}},"spec":{"containers":[{"name":"app"}]},
 		"status":{"phase":"Running","containerStatuses":[{"name":"app","ready":true,"state":{"running":{}}}]}}`
-	srv.Set(shopPath+"pods", listJSON("Pod", well, crashingPod))
-	srv.Set(shopPath+"pods/web-0", crashingPod)
+	owned := strings.Replace(crashingPod, `"labels":{`, `"ownerReferences":[{"apiVersion":"apps/v1","kind":"ReplicaSet","name":"web-h1","controller":true}],
+		"labels":{"pod-template-hash":"h1",`, 1)
+	srv.Set(shopPath+"pods", listJSON("Pod", well, owned))
+	srv.Set(shopPath+"pods/web-0", owned)
 	srv.Set(shopPath+"pods/web-0/log", "2026-11-21T09:59:48Z panic: cannot reach db.shop:5432\n")
 	srv.Set(shopPath+"events", listJSON("Event"))
 	p := previewOf(t, srv, kinds.Deployments(), "Deployment", "web", "d")
@@ -182,7 +184,7 @@ func TestPreviewOfConditions(t *testing.T) {
 	for conditions, want := range map[string]string{
 		`{"type":"Ready","status":"True"},{"type":"DiskPressure","status":"False"}`:                               "Its conditions report no problems.",
 		`{"type":"Ready","status":"Unknown","message":"no news"},{"type":"Degraded","status":"True"}`:             "Ready is Unknown: no news Degraded is True.",
-		`{"type":"Ready","status":"False","reason":"Late"},{"type":"Available","status":"False","reason":"Late"}`: "Ready is False: Late No events.",
+		`{"type":"Ready","status":"False","reason":"Late"},{"type":"Available","status":"False","reason":"Late"}`: "down Not ready: Late. No events.",
 	} {
 		srv.Set("/apis/example.io/v1/namespaces/shop/things/x", `{"apiVersion":"example.io/v1","kind":"Thing","metadata":{"name":"x","namespace":"shop"},
 			"status":{"conditions":[`+conditions+`]}}`)
@@ -294,7 +296,7 @@ func TestPreviewOfKinds(t *testing.T) {
 		name string
 		says []string
 	}{
-		{"Node", kinds.Nodes(), "x", []string{"NotReady,SchedulingDisabled", "It is cordoned", "no network", "disk is full",
+		{"Node", kinds.Nodes(), "x", []string{"NotReady,SchedulingDisabled", "no network", "It is cordoned", "disk is full",
 			"Pods 1 failing, 1 running", "web-0 CrashLoopBackOff", "CPU", "500m of 2 requested", "Memory", "1.0 GiB of 4.0 GiB", "2 of 110",
 			"Taints gpu:NoSchedule", "No events."}},
 		{"Namespace", kinds.Namespaces(), "shop", []string{"Active", "Pods 1 failing, 1 running", "web-0 CrashLoopBackOff: exit code 1", "pods", "2 of 2 used"}},
