@@ -90,6 +90,8 @@ func Once(ctx context.Context, h *watchers.Hub, of kinds.Resource, row feed.Row,
 	if x := f.Verdicts(now, scanned).fault(of, row); x != nil {
 		if i := slices.IndexFunc(pods, func(p *kinds.PodRow) bool { return p.Name == x.Pod || x.Row == p }); i >= 0 {
 			pod = pods[i]
+		}
+		if pod != nil && pod != row {
 			events, _ := h.EventsAbout(ctx, "Pod", pod.Namespace, pod.Name, pod.EventUID()) // without them, it says less
 			take(feed.AsRows(events)...)
 		}

@@ -257,8 +257,10 @@ func aboutService(s *subject) {
 	found := kube.EndpointsIn(rows)
 	ready, not := found.Ready, found.Not
 	where := func(e kinds.Endpoint) string { return kube.JoinWith(cmp.Or(e.Pod, e.Address), " on ", e.Node) }
-	if err == nil && len(ready)+len(not) == 0 && r.Selector == "" {
+	if none := err == nil && len(ready)+len(not) == 0; none && r.Selector == "" {
 		s.add("It has no endpoints, and no selector to find pods with.")
+	} else if none {
+		s.fact("Endpoints", "none")
 	}
 	const most = 8
 	name := "Ready"

@@ -300,7 +300,7 @@ func TestPreviewOfKinds(t *testing.T) {
 			"Pods 1 failing, 1 running", "web-0 CrashLoopBackOff", "CPU", "500m of 2 requested", "Memory", "1.0 GiB of 4.0 GiB", "2 of 110",
 			"Taints gpu:NoSchedule", "No events."}},
 		{"Namespace", kinds.Namespaces(), "shop", []string{"Active", "Pods 1 failing, 1 running", "web-0 CrashLoopBackOff: exit code 1", "pods", "2 of 2 used"}},
-		{"Service", kinds.Services(), "x", []string{"ClusterIP", "80/TCP", "Nobody answers its clients", "Selector app=web"}},
+		{"Service", kinds.Services(), "x", []string{"ClusterIP", "80/TCP", "Endpoints none", "Selector app=web"}},
 		{"ConfigMap", watchers.GVR("", "v1", "configmaps"), "x", []string{"app.conf 36 B", "listen 80", "password=<masked", "level debug"}},
 		{"PersistentVolumeClaim", watchers.GVR("", "v1", "persistentvolumeclaims"), "disk", []string{"Pending", "Asks for 1Gi", "Class ssd", "Used by web-1"}},
 		{"CronJob", kinds.CronJobs(), "x", []string{"suspended", "* * * * *", "It is suspended: it starts no jobs.", "Runs Failed 2m ago: too slow"}},
