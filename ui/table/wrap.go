@@ -39,7 +39,8 @@ func (t *Table) wrap(n, right int) {
 			lines := w.count(t.cells[r*len(t.cols)+w.col].Text)
 			w.need, more = append(w.need, lines), more+lines-1
 		}
-		if more <= free && slices.Max(w.need) <= tall || k <= 1 || t.cols[t.places[k-1].col].Tree {
+		askew := w.from < w.x && w.x-w.from < 16 // a small step looks like a mistake
+		if more <= free && slices.Max(w.need) <= tall && !askew || k <= 1 || t.cols[t.places[k-1].col].Tree {
 			break
 		}
 	}

@@ -24,7 +24,7 @@ func (r reasons) Cell(i, col int) Cell {
 
 func wrappingTable(names []string, texts ...string) (*Table, reasons) {
 	t, src := New(unicodeTheme), reasons{newPods(names...), texts}
-	t.SetColumns([]Column{{Title: "NAME", Width: 8, Tree: strings.Contains(names[len(names)-1], "└")}, {Title: "KIND", Width: 10}, {Title: "WHY", Flex: true, Min: 8, Wraps: true}})
+	t.SetColumns([]Column{{Title: "NAME", Width: 10, Tree: strings.Contains(names[len(names)-1], "└")}, {Title: "KIND", Width: 10}, {Title: "WHY", Flex: true, Min: 8, Wraps: true}})
 	t.SetSource(src)
 	return t, src
 }
