@@ -262,7 +262,7 @@ func TestLostAnswers(t *testing.T) {
 		{"not deleted", "objects.delete", "", testactions.PodTarget(), func() {}, actions.Unknown, "may still take effect"},
 		{"scaled", "workloads.scale", "5", testactions.WorkloadTarget("Deployment"), func() {
 			api.Set(testactions.ScalePath, `{"kind":"Scale","apiVersion":"autoscaling/v1","metadata":{"name":"cart","uid":"u-Deployment"},"spec":{"replicas":5}}`)
-		}, actions.Done, "at 5 replicas"},
+		}, actions.Done, "is scaled to 5"},
 		{"not scaled", "workloads.scale", "5", testactions.WorkloadTarget("Deployment"), func() {}, actions.Unknown, "was not changed by this"},
 		{"not restarted", "workloads.restart", "", testactions.WorkloadTarget("Deployment"), func() {}, actions.Unknown, "was not changed by this"},
 		{"cordoned", "nodes.cordon", "", testactions.NodeTarget(), func() {

@@ -337,9 +337,7 @@ func (p *Pane) DrawTable(a draw.Area, in draw.Rect, focused bool) {
 	in.H -= whole
 	p.Table.Draw(a.Sub(in), focused)
 	if r := p.Row(); r != nil && whole > 0 {
-		if w := p.whole(r); w.Text != "" || len(w.More) > 0 {
-			DrawWhole(a.Sub(draw.Rect{X: in.X, Y: in.Y + in.H, W: in.W, H: whole}), p.Env.Theme, w)
-		}
+		DrawWhole(a.Sub(draw.Rect{X: in.X, Y: in.Y + in.H, W: in.W, H: whole}), p.Env.Theme, p.whole(r))
 	}
 }
 

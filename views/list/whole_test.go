@@ -44,7 +44,7 @@ func TestReasonIsShownOnce(t *testing.T) {
 	for _, x := range []struct{ rows, w, h, whole, below int }{{9, 118, 36, 9, 0}, {3, 78, 20, 3, 0}, {14, 78, 20, 1, 1}, {26, 118, 20, 1, 1}} {
 		p := reasonsPane(t, x.rows, reason)
 		s := testviews.Frame(p, x.w, x.h)
-		if strings.Count(s, "Finis") != x.whole || strings.Count(s, "── ") != x.below {
+		if strings.Count(s, "Finis") != x.whole || strings.Count(s, "── WHY") != x.below {
 			t.Errorf("%+v:\n%s", x, s)
 		}
 		if x.below == 0 && len(p.Visible()) != x.rows {
