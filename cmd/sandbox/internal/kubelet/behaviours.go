@@ -37,6 +37,12 @@ var behaviours = map[string][]step{
 		{lasts: 6 * time.Second, status: running(true, 1), report: started},
 		{lasts: 40 * time.Second, status: crashed, report: backOff, then: 2},
 	},
+	// The same with the kubelet's longest back-off, so that it seldom changes.
+	"slow-crash-loop": {
+		{lasts: time.Second, status: running(true, 4), report: started},
+		{lasts: 5 * time.Minute, status: crashed, report: backOff},
+		{lasts: time.Second, status: running(true, 1), report: started, then: 1},
+	},
 	// The image is not there: ErrImagePull, then ImagePullBackOff, and again.
 	"image-pull": {
 		{lasts: 2 * time.Second, status: waiting("ContainerCreating", ""), report: pulling},

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -90,7 +91,7 @@ func podStream(pod *corev1.Pod, name string, previous bool) (*stream, error) {
 	if previous {
 		state = status.LastTerminationState
 	}
-	crashes := pod.Labels[controlplane.BehaviourLabel] == "crash-loop"
+	crashes := strings.HasSuffix(pod.Labels[controlplane.BehaviourLabel], "crash-loop")
 	if crashes && state.Running == nil && state.Terminated == nil {
 		// Waiting for the next try: the kubelet still has the last one's log.
 		state = status.LastTerminationState

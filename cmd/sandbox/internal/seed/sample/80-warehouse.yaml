@@ -37,7 +37,7 @@ spec:
   replicas: 2
   selector: {matchLabels: {app: routing}}
   template:
-    metadata: {labels: {app: routing, sandbox.example.io/behaviour: crash-loop}}
+    metadata: {labels: {app: routing, sandbox.example.io/behaviour: slow-crash-loop}}
     spec:
       nodeSelector: {node.example.io/pool: general}
       containers:
