@@ -68,8 +68,8 @@ func Of(name string) (found Sense) {
 			if negated {
 				sense, negated = sense.negated(), false
 			}
-			if sense == Good && i == len(words) { // the last word says what it is about: ErrorPagesReady
-				return Good
+			if i == len(words) && (sense == Good || sense == Step && found == Busy) { // the last word says what it is about: ErrorPagesReady, ScalingActive
+				return sense
 			}
 			found = max(found, sense)
 		}
