@@ -201,7 +201,7 @@ func (g Graph) columns(w int) []float64 {
 		if !known(v) {
 			continue
 		}
-		from := int(math.Round(float64(back) * each))
+		from := min(w-1, int(math.Round(float64(back)*each)))
 		for c := from; c < min(w, max(from+1, int(math.Round(float64(back+1)*each)))); c++ {
 			if at := &out[w-1-c]; !(*at >= v) {
 				*at = max(0, v)

@@ -15,12 +15,12 @@ func whole(v float64) string { return fmt.Sprintf("%.0f", v) }
 
 // A graph has its scale, its marks and its times. A gap is empty, and 0 is not.
 func TestGraph(t *testing.T) {
-	g := Graph{Title: []draw.Span{{Text: safe.Lit("CPU 20")}}, Values: []float64{0, 10, math.NaN(), 15, 20}, Step: 20 * time.Second,
+	g := Graph{Title: []draw.Span{{Text: safe.Lit("CPU 20")}}, Values: []float64{0, 10, math.NaN(), 17, 20}, Step: 20 * time.Second,
 		Marks: []Mark{{"limit", 40}, {"request", 20}, {"none", 0}}, Format: whole}
 	for name, want := range map[string]string{"unicode": `CPU 20
    40│╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌ limit
      │
-   20│╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌▄▄▄▄████ request
+   20│╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌▆▆▆▆████ request
     0│    ▁▁▁▁████    ████████
       2m ago               now`, "ascii": `CPU 20
    40|------------------------ limit

@@ -21,10 +21,11 @@ import (
 // Nodes have bars on screen, but not in print. Their sum is compared with what the measured ones can allocate.
 func TestNodesWithBars(t *testing.T) {
 	o := testorigin.New()
-	for _, name := range []string{"busy", "calm", "lost"} {
-		o.Put(NodeKind().Resource, &corev1.Node{ObjectMeta: metav1.ObjectMeta{UID: types.UID(name), Name: name, ResourceVersion: "1"},
-			Status: corev1.NodeStatus{Allocatable: corev1.ResourceList{corev1.ResourceCPU: quantity.MustParse("4"), corev1.ResourceMemory: quantity.MustParse("8Gi")}}})
+	node := func(name string) *corev1.Node {
+		return &corev1.Node{ObjectMeta: metav1.ObjectMeta{UID: types.UID(name), Name: name, ResourceVersion: "1"},
+			Status: corev1.NodeStatus{Allocatable: corev1.ResourceList{corev1.ResourceCPU: quantity.MustParse("4"), corev1.ResourceMemory: quantity.MustParse("8Gi")}}}
 	}
+	o.Put(NodeKind().Resource, node("busy"), node("calm"), node("lost"))
 	o.Put(podKind().Resource, usedPod("web"))
 	o.Measured = func(watchers.UsageOf) string {
 		return `{"items":[{"metadata":{"name":"busy"},"usage":{"cpu":"3","memory":"4Gi"}},{"metadata":{"name":"calm"},"usage":{"cpu":"1","memory":"2Gi"}}]}`
