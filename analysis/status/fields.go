@@ -68,11 +68,23 @@ type state struct {
 }
 
 // stateNames are the last words of the names of such fields, with the most telling first.
-var stateNames = []string{"health", "phase", "state", "status"}
+var stateNames = []string{"health", "phase", "state", "status", "result"}
+
+// isPresent reports whether the name of a field is about what is, rather than what was or should be.
+func isPresent(words []string) bool {
+	return len(words) > 0 && !slices.Contains([]string{"last", "previous", "desired", "target"}, words[0])
+}
+
+func isState(words []string) bool {
+	return isPresent(words) && slices.Contains(stateNames, words[len(words)-1])
+}
 
 // statesOf returns the states of a status. Those of the whole object come before those of a part, such as backupState.
 func statesOf(status map[string]any) (all []state) {
 	add := func(name string, word any, in map[string]any) {
+		if n, ok := word.(int64); ok && in["reportedBy"] != nil && 0 <= n && n < 4 { // Gloo writes its states as numbers
+			word = []string{"Pending", "Accepted", "Rejected", "Warning"}[n]
+		}
 		if word, _ := word.(string); word != "" {
 			word = mask.Message(word, kinds.MaxMessage)
 			all = append(all, state{name, word, cmp.Or(messageIn(in), messageIn(status)), conditions.Of(word)})
@@ -80,18 +92,22 @@ func statesOf(status map[string]any) (all []state) {
 	}
 	addInner := func(name string, in any) {
 		m, _ := in.(map[string]any)
-		for _, key := range stateNames {
-			add(name, m[key], m)
+		for _, key := range slices.Sorted(maps.Keys(m)) {
+			if words := conditions.Words(key); isState(words) && len(words) == 1 {
+				add(name, m[key], m)
+			} else if isState(words) {
+				add(strings.Join(words, " "), m[key], m)
+			}
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(status)) {
 		words := conditions.Words(key)
-		if len(words) == 0 || slices.Contains([]string{"last", "previous", "desired", "target"}, words[0]) {
+		if !isPresent(words) {
 			continue
 		}
 		inner, _ := status[key].(map[string]any)
 		switch name := strings.TrimPrefix(strings.Join(words, " "), "printable "); {
-		case slices.Contains(stateNames, words[len(words)-1]):
+		case isState(words):
 			add(name, status[key], status)
 			addInner(name, inner)
 		case key == "statuses": // one for each controller that has seen it
@@ -110,23 +126,27 @@ func statesOf(status map[string]any) (all []state) {
 // messageIn returns the text that explains a state next to it.
 func messageIn(m map[string]any) string {
 	for _, key := range []string{"message", "errorMessage", "failureMessage", "errorDescription", "error", "phaseReason", "failureReason", "reason"} {
-		v := m[key]
-		if list, _ := v.([]any); len(list) > 0 {
-			v = list[0]
-		}
-		if s, _ := v.(string); s != "" {
+		if s := textOf(m[key]); s != "" {
 			return s
 		}
 	}
 	return ""
 }
 
+// textOf returns a text, or the first of a list.
+func textOf(v any) string {
+	if list, _ := v.([]any); len(list) > 0 {
+		v = list[0]
+	}
+	s, _ := v.(string)
+	return s
+}
+
 // errorIn returns the error that a status has a field for.
 func errorIn(status map[string]any) string {
-	for _, key := range []string{"error", "attachError", "detachError", "errorMessage", "failureMessage"} {
-		text, _ := status[key].(string)
+	for _, key := range []string{"error", "attachError", "detachError", "errorMessage", "errMsg", "errors", "failureMessage"} {
 		inner, _ := status[key].(map[string]any)
-		if said := cmp.Or(text, messageIn(inner)); said != "" {
+		if said := cmp.Or(textOf(status[key]), messageIn(inner)); said != "" {
 			return said
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -105,6 +106,13 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) Reading{
 	"rollouts.argoproj.io": func(o *unstructured.Unstructured, cs []condition) Reading {
 		if phase := watchers.TextAt(o.Object, "status", "phase"); phase != "" && phase != "Degraded" {
 			cs = nil
+		}
+		return usual(o, cs)
+	},
+	// OLM deletes old install plans, and then misses them.
+	"subscriptions.operators.coreos.com": func(o *unstructured.Unstructured, cs []condition) Reading {
+		if watchers.TextAt(o.Object, "status", "state") == "AtLatestKnown" {
+			cs = slices.DeleteFunc(cs, func(c condition) bool { return c.kind == "InstallPlanMissing" })
 		}
 		return usual(o, cs)
 	},

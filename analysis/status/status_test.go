@@ -90,9 +90,13 @@ func TestFieldsOfAnyKind(t *testing.T) {
 		"":                                       "unknown",
 		"status: text":                           "unknown",
 		"status: {phase: 3, conditions: [1, a]}": "unknown",
-		"status: {phase: Purple}":                "unknown",
-		"status: {phase: Running}":               "fine",
-		"status: {phase: Succeeded}":             "fine",
+		"status: {healthy: true}":                "fine",
+		"status: {healthy: false, errors: [no key]}":                     "down Not healthy: no key.",
+		"status: {jobResult: {status: failed}}":                          "down Its job result is failed.",
+		"status: {state: 2, reportedBy: gateway, reason: no host}":       "down Its state is Rejected: no host.",
+		"status: {phase: Purple}":                                        "unknown",
+		"status: {phase: Running}":                                       "fine",
+		"status: {phase: Succeeded}":                                     "fine",
 		"status: {phase: Cluster in healthy state}":                      "fine",
 		"status: {phase: Running, lastState: Failed}":                    "fine",
 		"status: {phase: Succeeded, finishedAt: '2020-01-01T00:00:00Z'}": "resting completed",
@@ -136,6 +140,15 @@ func TestBuiltInKindsRaiseNoAlarm(t *testing.T) {
 	} {
 		if got := says(Of(widget(t, c[1]), schema.ParseGroupResource(c[0]))); got != c[2] {
 			t.Errorf("%s: %q, want %q", c[0], got, c[2])
+		}
+	}
+}
+
+func TestOldInstallPlanIsNotMissed(t *testing.T) {
+	for state, want := range map[string]finding.Health{"AtLatestKnown": finding.Unknown, "UpgradePending": finding.Down} {
+		o := widget(t, "status: {state: "+state+", conditions: [{type: InstallPlanMissing=T}]}")
+		if v := Of(o, schema.ParseGroupResource("subscriptions.operators.coreos.com")); v.Health != want {
+			t.Errorf("%s: %+v", state, v)
 		}
 	}
 }

@@ -198,6 +198,9 @@ func (r *report) brokenPart() Reading {
 			return r.stateFault(s, finding.Info)
 		}
 	}
+	if r.status["healthy"] == false && !busy {
+		return r.fault(condition{message: errorIn(r.status)}, finding.Critical, "Not healthy")
+	}
 	if said := errorIn(r.status); said != "" && !r.works {
 		return r.fault(condition{message: said}, finding.Critical, "Error")
 	}
@@ -220,7 +223,7 @@ func (r *report) doing() string {
 
 // busy finds what is on its way.
 func (r *report) busy() Reading {
-	if words := conditions.Words(r.doing()); len(words) > 2 {
+	if words := conditions.Words(r.doing()); len(words) > 2 || slices.Contains(words, "progressing") {
 		return is(finding.Progressing, "in progress")
 	} else if len(words) > 0 {
 		return is(finding.Progressing, strings.Join(words, " "))
@@ -260,7 +263,8 @@ func (r *report) fine() Reading {
 	// Succeeded is also said of what has been installed, and still runs.
 	ended := slices.ContainsFunc([]string{"completionTime", "completionTimestamp", "finishedAt"}, func(key string) bool { return watchers.TextAt(r.status, key) != "" })
 	_, _, counted := r.replicas()
-	good := counted || r.state.sense == conditions.Good || r.state.sense == conditions.Step || r.status["ready"] == true || r.status["readyToUse"] == true || r.status["attached"] == true
+	good := counted || r.state.sense == conditions.Good || r.state.sense == conditions.Step ||
+		slices.ContainsFunc([]string{"ready", "readyToUse", "healthy", "attached"}, func(key string) bool { return r.status[key] == true })
 	for _, c := range r.conditions {
 		switch sense := conditions.Of(c.kind); {
 		case c.kind == "Active" && c.status == "False" && c.onPurpose(): // it is ready, and wakes up when it is needed
