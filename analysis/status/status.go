@@ -5,7 +5,6 @@ package status
 import (
 	"cmp"
 	"strings"
-	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -22,16 +21,7 @@ type Reading struct {
 	Silent bool            // the status gives no reason for the fault
 }
 
-// Of returns what the status of an object says now. A fault counts from its first second, and a deletion not at all.
-func Of(o *unstructured.Unstructured, of schema.GroupResource) finding.Verdict {
-	r := Read(o, of)
-	if r.Then.Why != "" && r.Then.Since.Before(time.Now()) {
-		return finding.Faulty(r.Then)
-	}
-	return r.Verdict
-}
-
-// Read is [Of] for those who keep the answer for a while.
+// Read returns what the status of an object says. A fault counts from its first second, and a deletion not at all.
 func Read(o *unstructured.Unstructured, of schema.GroupResource) Reading {
 	if rule, ok := rules[of.String()]; ok {
 		return rule(o, conditionsOf(o))

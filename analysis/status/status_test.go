@@ -31,6 +31,15 @@ func says(v finding.Verdict) string {
 	return strings.TrimSpace(v.Health.String() + " " + v.Cause)
 }
 
+// verdictOn returns what the status of an object says now.
+func verdictOn(o *unstructured.Unstructured, of schema.GroupResource) finding.Verdict {
+	r := Read(o, of)
+	if r.Then.Why != "" && r.Then.Since.Before(time.Now()) {
+		return finding.Faulty(r.Then)
+	}
+	return r.Verdict
+}
+
 var widgets = schema.GroupResource{Group: "example.io", Resource: "widgets"}
 
 func TestConditionsOfAnyKind(t *testing.T) {
@@ -79,7 +88,7 @@ func TestConditionsOfAnyKind(t *testing.T) {
 		"{type: Ready=F, reason: BuildFailed}, {type: Reconciling=T}":           "down Not ready: BuildFailed.",
 		"{type: Ready=F, reason: Creating}, {type: Synced=F, reason: APIError}": "down Not in sync: APIError.",
 	} {
-		if got := says(Of(widget(t, "status: {conditions: ["+conditions+"]}"), widgets)); got != want {
+		if got := says(verdictOn(widget(t, "status: {conditions: ["+conditions+"]}"), widgets)); got != want {
 			t.Errorf("%s: %q, want %q", conditions, got, want)
 		}
 	}
@@ -115,7 +124,7 @@ func TestFieldsOfAnyKind(t *testing.T) {
 		"spec: {suspend: true}\nstatus: {conditions: [{type: Ready=F}]}":                          "resting suspended",
 		"status: {printableStatus: Stopped, conditions: [{type: Ready=F, reason: VMINotExists}]}": "resting stopped",
 	} {
-		if got := says(Of(widget(t, object), widgets)); got != want {
+		if got := says(verdictOn(widget(t, object), widgets)); got != want {
 			t.Errorf("%s: %q, want %q", object, got, want)
 		}
 	}
@@ -138,7 +147,7 @@ func TestBuiltInKindsRaiseNoAlarm(t *testing.T) {
 		{"cronjobs.batch", "spec: {suspend: true}", "resting suspended"},
 		{"horizontalpodautoscalers.autoscaling", "status: {conditions: [{type: ScalingActive=F, reason: ScalingDisabled}]}", "resting scaled to zero"},
 	} {
-		if got := says(Of(widget(t, c[1]), schema.ParseGroupResource(c[0]))); got != c[2] {
+		if got := says(verdictOn(widget(t, c[1]), schema.ParseGroupResource(c[0]))); got != c[2] {
 			t.Errorf("%s: %q, want %q", c[0], got, c[2])
 		}
 	}
@@ -147,7 +156,7 @@ func TestBuiltInKindsRaiseNoAlarm(t *testing.T) {
 func TestOldInstallPlanIsNotMissed(t *testing.T) {
 	for state, want := range map[string]finding.Health{"AtLatestKnown": finding.Unknown, "UpgradePending": finding.Down} {
 		o := widget(t, "status: {state: "+state+", conditions: [{type: InstallPlanMissing=T}]}")
-		if v := Of(o, schema.ParseGroupResource("subscriptions.operators.coreos.com")); v.Health != want {
+		if v := verdictOn(o, schema.ParseGroupResource("subscriptions.operators.coreos.com")); v.Health != want {
 			t.Errorf("%s: %+v", state, v)
 		}
 	}
@@ -161,7 +170,7 @@ func TestProgressBecomesLate(t *testing.T) {
 }
 
 func TestMessagesAreMasked(t *testing.T) {
-	v := Of(widget(t, "status: {phase: Failed, message: 'cannot reach postgres://shop:hunter2xyz@db/shop'}"), widgets)
+	v := verdictOn(widget(t, "status: {phase: Failed, message: 'cannot reach postgres://shop:hunter2xyz@db/shop'}"), widgets)
 	if v.Health != finding.Down || strings.Contains(v.Why, "hunter2") {
 		t.Errorf("%+v", v)
 	}
