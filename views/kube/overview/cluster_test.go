@@ -178,8 +178,8 @@ func (w world) measured(of watchers.UsageOf, pods []*corev1.Pod) string {
 }
 
 func envOf(t *testing.T, o *testorigin.Origin) *views.Env {
-	env := testenv.Picture(false)
-	env.Now, env.Group, env.Hub = time.Now, testviews.Group(t), o.Hub(t)
+	env := testenv.OfOrigin(t, o)
+	env.Now = time.Now
 	return env
 }
 

@@ -100,9 +100,9 @@ func (f *frame) columns() []int {
 	case f.w >= veryWide:
 		return []int{18, 5, 44}
 	case f.scope() != "" && f.w >= wide: // names have no namespace
-		return []int{14, 4, 24}
+		return []int{14, 5, 24}
 	}
-	return []int{14, 4, 30}
+	return []int{13, 5, 30}
 }
 
 func (f *frame) since(t time.Time) []draw.Span {
@@ -124,9 +124,9 @@ func (f *frame) warningsPanel() *panel {
 	o := f.pic.Value
 	l := entries{f, len(o.Warnings), func(i int) entry {
 		w := &o.Warnings[i]
-		return entry{strings.Join([]string{"warning", w.Kind, w.Namespace, w.Object, w.Reason}, "/"), theme.Info,
+		return entry{strings.Join([]string{"warning", w.Kind, w.Namespace, w.Object, w.Reason}, "/"), theme.Warn,
 			[][]draw.Span{f.since(w.Last), {span(reasonOf(w), theme.Warn)}, f.object(w.Kind, w.Namespace, w.Object)}, w.Message, opens(eventsOf(w))}
-	}, []int{4, 20, 40}}
+	}, []int{5, 16, min(48, f.w*3/10)}}
 	return &panel{title: "Warnings", count: figure.Count(o.WarnTotal), note: f.noted(f.stale(kinds.Events(), f.now), "in the last "+figure.Age(o.Window)),
 		rows: func(w, most int) int {
 			if l.lay(0, w).rows() > most {

@@ -82,7 +82,7 @@ func (f *frame) arrange() []*band {
 	plane, alarm := f.planePanel()
 	faults, nodes, workloads := bandOf(f.faultsPanel()), bandOf(f.nodesPanel()), bandOf(f.workloadsPanel(), f.quotaPanel())
 	usage, rest := bandOf(f.usagePanel(cpu), f.usagePanel(memory), f.podsPanel()), bandOf(f.warningsPanel())
-	side, control := min(66, f.w*2/5), bandOf(plane)
+	side, control := min(66, f.w/3+4), bandOf(plane)
 	if len(nodes.panels) > 0 && f.w >= wide && !alarm {
 		plane.width = side
 		nodes.panels, control = append(nodes.panels, plane), nodes
@@ -205,8 +205,7 @@ func (f *frame) drawPanel(s surface, p *panel) {
 			end = x
 		}
 	}
-	if w := draw.SpansWidth(p.note) + 2; w > 2 && end-begin > 8 {
-		w = min(w, end-begin)
+	if w := draw.SpansWidth(p.note) + 2; w > 2 && w <= end-begin {
 		s.Fill(draw.Rect{X: end - w, W: w, H: 1}, theme.Default)
 		s.Spans(end-w+1, 0, w-2, p.note)
 	}

@@ -65,9 +65,11 @@ func (m *nodeMap) grid(w, most int) grid {
 		return g, g.rows <= most
 	}
 	name := min(m.longest, 20)
-	for _, t := range [...][2]int{{cardTile, max(23, name+9)}, {barsTile, max(20, name+5)}, {lineTile, name + 16}, {lineTile, name + 11}} {
-		if g, ok := try(grid{zones: m.zones, tile: t[0]}, t[1], t[1]); ok && m.all.nodes <= mostTiles {
-			return g
+	for _, across := range []int{len(m.zones), 1} { // zones that are all side by side are easier to compare
+		for _, t := range [...][2]int{{cardTile, max(23, name+9)}, {barsTile, max(20, name+5)}, {lineTile, name + 15}, {lineTile, name + 11}} {
+			if g, ok := try(grid{zones: m.zones, tile: t[0]}, t[1], t[1]); ok && g.across >= across && m.all.nodes <= mostTiles {
+				return g
+			}
 		}
 	}
 	for _, zones := range [][]zone{m.zones, {m.all}} {
@@ -217,7 +219,7 @@ func (f *frame) paintTile(s surface, t *tile, r draw.Rect) {
 		switch w := a.W() - x; {
 		case t.cause != "" && (len(t.cause) <= w || t.use < 0 || !t.node.Ready):
 			a.Text(min(x, max(len(t.name)+3, a.W()-len(t.cause))), 0, t.level, safe.String(t.cause))
-		case t.use >= 0 && w >= 12:
+		case t.use >= 0 && w >= 11:
 			chart.Bar(a, f.th, x, 0, w, percentGauge(int64(t.use), 100))
 		case t.use >= 0:
 			glyph, style := f.cellGlyph(cell{theme.Good, t.use})
@@ -234,10 +236,10 @@ func (f *frame) paintTile(s surface, t *tile, r draw.Rect) {
 		a = a.Sub(draw.Rect{X: 2, Y: 1, W: a.W() - 3, H: 2})
 	}
 	y := 0
-	if t.cause != "" && (t.use < 0 || r.H == cardTile) {
+	if t.cause != "" && (t.use < 0 || r.H == cardTile || len(t.name)+len(t.cause)+4 > r.W) {
 		y = list.Sentence(a, 0, a.H(), t.level, t.cause)
 	} else if t.cause != "" {
-		s.Text(r.X+4+len(t.name), r.Y, t.level, safe.String(t.cause).Truncate(max(0, r.W-4-len(t.name))))
+		s.Text(r.X+4+len(t.name), r.Y, t.level, safe.String(t.cause))
 	}
 	for _, m := range []measure{cpu, memory, podSlots} {
 		if have := m.of(t.has); t.use >= 0 && (m.name != podSlots.name || f.whole()) {

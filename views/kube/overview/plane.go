@@ -180,7 +180,7 @@ func (d *data) apiLine(now time.Time) line {
 		l.level, l.status = theme.Bad, "not ready"
 		facts = append([]string{"readyz: " + failing(readyz)}, facts...)
 	default:
-		l.level, l.status, l.brief = theme.Good, "ok", kube.JoinDotted(d.plane.Version, "answers in "+millis(livez.RTT))
+		l.level, l.status, l.brief = theme.Good, "ok", kube.JoinDotted(d.plane.Version, millis(livez.RTT))
 		facts = append(facts, "livez "+millis(livez.RTT))
 		if !readyz.At.IsZero() {
 			facts = append(facts, "readyz "+millis(readyz.RTT))

@@ -79,7 +79,7 @@ func (f *frame) workloadsPanel() *panel {
 		if s.H() > min(all, 4) { // there is room for the titles
 			top = 1
 		}
-		shown, nameW, stateW := first[:min(len(first), s.H()-top)], 16, 8
+		shown, nameW, stateW := first[:min(len(first), s.H()-top)], 8, 7
 		for _, w := range shown {
 			word, _ := stateOf(w)
 			nameW, stateW = max(nameW, len(f.named(w.Namespace, w.Name))), max(stateW, len(word))

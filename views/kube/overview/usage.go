@@ -128,7 +128,7 @@ func (f *frame) usagePanel(m measure) *panel {
 	switch {
 	case !measured && m.name == cpu.name:
 		note = f.unmeasured()
-	case measured:
+	case measured && f.stale(kinds.Pods(), f.now) == "":
 		p.count = m.show(used) + " in use"
 	}
 	if f.w < wide && measured { // there is no room for more
@@ -213,7 +213,7 @@ func (f *frame) podsPanel() *panel {
 	classes := slices.DeleteFunc(slices.Clone(kube.ClassOrder[:]), func(class kinds.PodClass) bool { return c.ByClass[class] == 0 || class == kinds.PodRunning })
 	classes = slices.Insert(classes, 0, kinds.PodRunning)
 	total := figure.Count(c.Total)
-	return &panel{title: "Pods", count: total, width: max(len(total)+15, f.w/5), rows: upTo(1, len(classes)), paint: func(s surface) *link {
+	return &panel{title: "Pods", count: total, width: max(len(total)+14, f.w/5), rows: upTo(1, len(classes)), paint: func(s surface) *link {
 		others, y := c.Total, 0
 		line := func(id string, n int, word string, where *pane.Where) {
 			s.TextAligned(1, y, len(total), draw.Right, theme.Strong, safe.String(figure.Count(n)))
