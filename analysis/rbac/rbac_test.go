@@ -71,12 +71,12 @@ func TestCanIAnswers(t *testing.T) {
 func TestRulesWithoutEffect(t *testing.T) {
 	rules := []rbacv1.PolicyRule{
 		{Verbs: []string{"get", "list"}, APIGroups: []string{""}, Resources: []string{"pods", "nodes", "nodes/status", "namespaces"}},
-		{Verbs: []string{"*"}, APIGroups: []string{"*"}, Resources: []string{"clusterroles", "tokenreviews", "users"}},
+		{Verbs: []string{"*"}, APIGroups: []string{"*"}, Resources: []string{"clusterroles", "tokenreviews", "groups", "users"}},
 		{Verbs: []string{"delete"}, APIGroups: []string{""}, Resources: []string{"namespaces"}, ResourceNames: []string{"data"}},
 		{Verbs: []string{"get"}, NonResourceURLs: []string{"/metrics"}},
 	}
 	got := allowed(matrix(boundInNamespace(rules, "shop", clusterOf(t, testorigin.RBAC(nil), nil).clusterScoped(t.Context())), ""))
-	if want := "clusterroles.* bind; namespaces, only shop get; pods get,list"; got != want {
+	if want := "clusterroles.* bind; namespaces, only shop get; pods get,list; users.* *"; got != want { // an operator has users in namespaces
 		t.Errorf("%s, want %s", got, want)
 	}
 }
