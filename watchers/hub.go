@@ -18,6 +18,7 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/peaks"
 )
 
 // ErrNoKube is why all sources are unsupported if the hub has no origin.
@@ -33,8 +34,8 @@ type Hub struct {
 	slots  slots  // limits how many lists run at once
 	spaces spaces // namespaces to read one by one if listing all of them is denied
 	thrift thrift
-	past   histories // of usage
-	whole  bool      // see WholeCells
+	past   peaks.Store // of usage
+	whole  bool        // see WholeCells
 
 	mu      sync.Mutex
 	keep    func(schema.GroupResource) []string // see KeepFields; nil: none

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/watchers/feed"
+	"fathom/watchers/peaks"
 )
 
 // UsageOf says whose usage is read from the metrics API: that of all nodes, of the pods in a namespace or, if it is
@@ -34,7 +35,7 @@ type Usage struct {
 	Memory   int64
 	MilliCPU int32
 	trend    [TrendLength]uint8 // of the CPU, oldest first, in eighths of a power of two; 0 for no measurement
-	rank     rank
+	rank     peaks.Rank
 }
 
 // Trend returns the CPU of the last measurements, oldest first, to within a tenth. NaN means that there was none.
@@ -69,7 +70,7 @@ type Usages struct {
 // Old reports whether the usage was measured too long ago to be shown as the present. It goes by the wall clock, which
 // goes on while a laptop sleeps.
 func (u *Usages) Old() bool {
-	return !u.State.Since.IsZero() && time.Since(u.State.Since.Round(0)) > usageCurrent
+	return !u.State.Since.IsZero() && time.Since(u.State.Since.Round(0)) > peaks.Current
 }
 
 // Current reports whether the last request was answered, and not long ago.
@@ -100,7 +101,7 @@ func (u *Usages) Of(namespace, name string) (Usage, bool) {
 }
 
 // add adds an amount to the usage of something.
-func (u *Usages) add(a wireAmount, namespace, name string, r rank) {
+func (u *Usages) add(a wireAmount, namespace, name string, r peaks.Rank) {
 	k := usageKey(namespace, name)
 	x := u.of[k]
 	x.MilliCPU = int32(min(int64(x.MilliCPU)+a.CPU.MilliValue(), math.MaxInt32))
@@ -194,7 +195,7 @@ func (m *meter) decode(ctx context.Context, body io.Reader, into *Usages) error 
 			return fmt.Errorf("read the metrics of a pod: %w", err)
 		}
 		for _, c := range pod.Containers {
-			into.add(c.Usage, "", c.Name, rankPod)
+			into.add(c.Usage, "", c.Name, peaks.Pod)
 		}
 		return nil
 	}
@@ -207,8 +208,8 @@ func (m *meter) decode(ctx context.Context, body io.Reader, into *Usages) error 
 			return fmt.Errorf("read the metrics API's answer: %w", err)
 		}
 		if m.of.Nodes {
-			into.add(item.Usage, "", item.Metadata.Name, rankWorkload)
-			into.add(item.Usage, "", "", rankSum)
+			into.add(item.Usage, "", item.Metadata.Name, peaks.Workload)
+			into.add(item.Usage, "", "", peaks.Sum)
 			continue
 		}
 		if !Selects(m.of.Namespace, item.Metadata.Namespace) {
@@ -227,15 +228,15 @@ func (m *meter) decode(ctx context.Context, body io.Reader, into *Usages) error 
 // addPod adds what a pod uses to its own usage, and to the sums that it is a part of.
 func (m *meter) addPod(ctx context.Context, into *Usages, pod *wireUsage, used wireAmount) {
 	namespace, name := pod.Metadata.Namespace, pod.Metadata.Name
-	into.add(used, namespace, name, rankPod)
-	into.add(used, namespace, "", rankSum)
-	into.add(used, "", "", rankSum)
+	into.add(used, namespace, name, peaks.Pod)
+	into.add(used, namespace, "", peaks.Sum)
+	into.add(used, "", "", peaks.Sum)
 	controller, above := m.workloads(ctx, namespace, name, pod.Metadata.Labels)
 	if above != "" {
-		into.add(used, namespace, controller, rankPod)
-		into.add(used, namespace, above, rankWorkload)
+		into.add(used, namespace, controller, peaks.Pod)
+		into.add(used, namespace, above, peaks.Workload)
 	} else if controller != "" {
-		into.add(used, namespace, controller, rankWorkload)
+		into.add(used, namespace, controller, peaks.Workload)
 	}
 }
 

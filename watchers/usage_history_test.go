@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"net/http"
-	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,7 +12,6 @@ import (
 	"time"
 
 	"fathom/internal/testutil/testwatch"
-	"fathom/watchers/feed"
 )
 
 const metricsPath = "/apis/metrics.k8s.io/v1/"
@@ -131,53 +129,6 @@ func testUsageInTheBackground(t *testing.T) {
 	if history, trend := shape(h.UsageHistory("large", "pod7").Memory), shape(u.Trend()); history != "#" || trend != " # #" {
 		t.Errorf("the history is %q, and the trend %q", history, trend)
 	}
-}
-
-// A week fits into the same steps as an hour, with its spike and its gap.
-func TestHistoryIsMerged(t *testing.T) {
-	const week = 7 * 24 * 3600
-	s := &series{}
-	for at := int64(0); at <= week; at += 15 {
-		switch {
-		case at == 15_000:
-			s.add(at, peak{900, 1}, mostSteps, false)
-		case at < week/2 || at > week/2+8*3600:
-			s.add(at, peak{100, 1}, mostSteps, false)
-		}
-	}
-	hs := histories{all: map[uint64]*series{1: s}}
-	got := hs.of(1, time.Unix(week, 0))
-	if n := len(got.MilliCPU); n > mostSteps || time.Duration(n)*got.Step < week*time.Second || shape(got.MilliCPU) != "# #" || !slices.Contains(got.MilliCPU, 900) {
-		t.Errorf("%+v", got)
-	}
-	if got := shape(hs.of(1, time.Unix(week+300, 0)).Memory); got != "# # " {
-		t.Errorf("five minutes after the last measurement, the history is %q", got)
-	}
-	s.add(5, peak{1, 1}, mostSteps, false)
-	if got := shape(hs.of(1, time.Unix(5, 0)).Memory); got != "# #" {
-		t.Errorf("after the clock was set back, the history is %q", got)
-	}
-}
-
-// However many pods come and go, the histories stay within their budget, and those of what is still there stay whole.
-func TestHistoriesAreBounded(t *testing.T) {
-	var hs histories
-	before := heapInUse()
-	const minutes = 600
-	for minute := range minutes {
-		answer := &Usages{State: feed.State{Since: time.Unix(int64(minute)*60, 0)}, of: map[uint64]Usage{0: {rank: rankWorkload}}}
-		for pod := range 2000 {
-			answer.of[uint64(1+minute*100+pod)] = Usage{}
-		}
-		hs.record(UsageOf{}, answer, false)
-	}
-	size := int64(heapInUse()) - int64(before)
-	t.Logf("%d histories in %d KiB", len(hs.all), size>>10)
-	got := hs.of(0, time.Unix(minutes*60, 0))
-	if size > historyBudget*5/4 || time.Duration(len(got.Memory))*got.Step < minutes*time.Minute {
-		t.Errorf("%d bytes; the workload has %d steps of %v", size, len(got.Memory), got.Step)
-	}
-	runtime.KeepAlive(&hs)
 }
 
 // Pods count for their own workload, however the API server has cut their names.

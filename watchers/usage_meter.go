@@ -11,11 +11,13 @@ import (
 
 	"fathom/internal/run"
 	"fathom/watchers/feed"
+	"fathom/watchers/peaks"
 )
 
 const (
 	// usageShare keeps the time between two requests from being shorter than so many times what the last answer took, up
-	// to usageRest. That is also the time between two requests while no view shows the answers.
+	// to usageRest. That is also the time between two requests while no view shows the answers. With
+	// two timeouts, it must not exceed [peaks.Current].
 	usageShare = 20
 	usageRest  = time.Minute
 	// usageTimeout is how long an answer may take.
@@ -81,7 +83,12 @@ func (h *Hub) FollowUsage(namespace, name string) (latest func() *Usages, done f
 	}
 	h.mu.Unlock()
 	latest, done = h.Usage(of)
-	h.past.want(usageKey(namespace, name), latest())
+	var known *peaks.Sample
+	now := latest()
+	if u, ok := now.Of(namespace, name); ok && now.Current() {
+		known = new(u.sample())
+	}
+	h.past.Want(usageKey(namespace, name), known, now.State.Since)
 	return latest, done
 }
 
@@ -178,7 +185,7 @@ func (m *meter) ask(ctx context.Context) {
 		next.of[k] = u.follow(before.of[k], gap)
 	}
 	if m.of.Pod == "" {
-		m.hub.past.record(m.of, next, gap)
+		m.record(next, gap)
 	}
 	m.cur.Store(next)
 }

@@ -42,10 +42,10 @@ func TestGraph(t *testing.T) {
 func TestGraphOfManyValues(t *testing.T) {
 	g := Graph{Values: make([]float64, 240), Step: 15 * time.Second}
 	g.Values[7] = 9
-	for i := 120; i < 180; i++ {
+	for i := 90; i < 180; i++ {
 		g.Values[i] = math.NaN()
 	}
-	if got := fmt.Sprint(g.columns(8)); !strings.HasPrefix(got, "[9 0 0 0 ") || !strings.HasSuffix(got, " NaN 0 0]") {
+	if got := fmt.Sprint(g.columns(8)); got != "[9 0 0 NaN NaN 0 0 0]" { // a column with any value is no gap
 		t.Errorf("the columns are %s", got)
 	}
 	for d, want := range map[time.Duration]string{g.span(): "1h", 10 * time.Minute: "10m", 90 * time.Second: "1m30s", 2 * day: "48h"} {

@@ -121,7 +121,7 @@ func memberGraphs(m *etcd.MemberRow, now time.Time) (out []chart.Graph) {
 		title.Say(theme.Key, "%s", s.name)
 		s.say(&title, m, math.NaN()) // the scale has the highest value
 		g := chart.Graph{Title: title.Spans, Values: values, Step: time.Second, Format: s.text, Style: measureStyles[len(out)%2]}
-		if high >= s.warn/2 { // far above the values, the line would flatten them
+		if high >= s.warn/2 && high <= 2*s.warn { // far above the values it would flatten them, far below they would hide it
 			g.Marks = []chart.Mark{{Name: "warning", Value: s.warn}}
 		}
 		out = append(out, g)
