@@ -1,7 +1,6 @@
 package diagnose
 
 import (
-	"cmp"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -9,9 +8,7 @@ import (
 	"fathom/actions"
 	"fathom/analysis/faults"
 	"fathom/analysis/finding"
-	"fathom/analysis/helm"
 	"fathom/keymap"
-	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
@@ -36,7 +33,7 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return p, p.list(env, r, list.Spec{
 		One: "fault", Sort: "cause",
 		Columns: []list.Column{
-			causeColumn(),
+			kube.CauseColumn(),
 			kube.NamespaceColumn(), p.kindColumn().WithPriority(1), objectColumn(),
 			list.SinceColumn(), list.WhyColumn(),
 			list.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
@@ -44,7 +41,7 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			kube.VerdictField(func(f F) finding.Verdict { return f.Verdict }),
 			list.Data("pod", func(f F) any { return f.Pod }),
 		},
-		Empty: kube.NothingFound("No faults found."), Enter: func(r feed.Row) tea.Cmd { return Explain(env, r.(F)) },
+		Empty: kube.NothingFound("No faults found."), Enter: func(r feed.Row) tea.Cmd { return kube.ExplainFault(env, r.(F)) },
 		Target: func(r feed.Row) (actions.Target, string) {
 			if r.(F).Of == faults.Release {
 				return actions.Target{}, ofRelease
@@ -52,26 +49,6 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return kube.TargetOf(p.object(r)), ""
 		},
 	})
-}
-
-func causeColumn() list.Column {
-	return list.Styled("CAUSE", "cause", func(f *faults.Fault) (string, theme.Style) { return f.Cause, views.VerdictStyle(f.Verdict) }).
-		WithWidth(15).WithMax(24).WithPriority(0).Rules()
-}
-
-// WorstFirst is the order in which :faults opens.
-func WorstFirst() feed.Query { return feed.Query{Key: causeColumn().SortKey, Sort: "cause"} }
-
-// Explain opens what says most about a fault.
-func Explain(env *views.Env, f *faults.Fault) tea.Cmd {
-	switch {
-	case f.Cause == faults.NoNodeFits:
-		pod := pane.Object{GVR: kinds.Pods(), Kind: "Pod", Namespace: f.Namespace, Name: cmp.Or(f.Pod, f.Name)}
-		return views.Open(pane.Ref{View: "where", Namespace: f.Namespace, Object: pod})
-	case f.Of == faults.Release:
-		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: helm.SecretName(f.Name, 1)}})
-	}
-	return withTyped(env, kube.ObjectOf(f.Of, cmp.Or[feed.Row](f.Row, f)), f.Row, goDown(env))
 }
 
 // ofRelease is shown if the user presses a key for objects on a Helm release, which is not an object of the API server.

@@ -4,7 +4,6 @@ package diagnose
 
 import (
 	tea "charm.land/bubbletea/v2"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
 	"fathom/keymap"
@@ -13,7 +12,6 @@ import (
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/views/list"
-	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -103,28 +101,13 @@ func (p *mixed) CrossCheck() tea.Cmd         { return views.WithObject(p, p.Env.
 func (p *mixed) WithTyped(do func(pane.Object, feed.Row) tea.Cmd) tea.Cmd {
 	return views.WithObject(p, func(o pane.Object) tea.Cmd {
 		_, row := p.of(p.Row())
-		return withTyped(p.Env, o, row, do)
-	})
-}
-
-func withTyped(env *views.Env, o pane.Object, row feed.Row, do func(pane.Object, feed.Row) tea.Cmd) tea.Cmd {
-	if _, unread := row.(*watchers.TableRow); row != nil && !unread {
-		return do(o, row)
-	}
-	if kube.KindOf(o.GVR).Kind == "" {
-		return do(o, nil)
-	}
-	return kube.WithFetched(env, o, func(u *unstructured.Unstructured) tea.Msg {
-		row, _ := kinds.RowOf(u, kinds.Resource{GVR: o.GVR})
-		return do(o, row)()
+		return kube.WithTypedRow(p.Env, o, row, do)
 	})
 }
 
 // enter opens what is below the selected object, such as its pods, or its YAML.
-func (p *mixed) enter(feed.Row) tea.Cmd { return p.WithTyped(goDown(p.Env)) }
-
-func goDown(env *views.Env) func(pane.Object, feed.Row) tea.Cmd {
-	return func(o pane.Object, row feed.Row) tea.Cmd { return kube.GoDown(env, kube.KindOf(o.GVR), o, row) }
+func (p *mixed) enter(feed.Row) tea.Cmd {
+	return p.WithTyped(func(o pane.Object, row feed.Row) tea.Cmd { return kube.GoDown(p.Env, kube.KindOf(o.GVR), o, row) })
 }
 
 // inItsList opens the selected object in the list of its kind.

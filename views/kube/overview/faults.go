@@ -15,7 +15,6 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
-	"fathom/views/kube/diagnose"
 	"fathom/views/list"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -48,7 +47,7 @@ func (f *frame) faultsPanel() *panel {
 		x := all.Row(i).(*faults.Fault)
 		level := views.VerdictStyle(x.Verdict)
 		return entry{"fault/" + x.ID(), level, [][]draw.Span{{span(x.Cause, level)}, f.since(x.Since), f.object(x.Of.Kind, x.Namespace, x.Name)}, x.Why,
-			func() tea.Cmd { return diagnose.Explain(f.env, x) }}
+			func() tea.Cmd { return kube.ExplainFault(f.env, x) }}
 	}, f.columns()}
 	p.count, p.rows = figure.Count(all.Len()), l.rows
 	p.paint = func(s surface) *link {

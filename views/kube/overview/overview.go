@@ -17,7 +17,6 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
-	"fathom/views/kube/diagnose"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -114,7 +113,7 @@ func (p *overview) Open() {
 	} else {
 		p.search.Continue()
 	}
-	s := &sources{since: time.Now(), plane: summary.OpenControlPlane(h), faults: p.search.Feed(diagnose.WorstFirst())}
+	s := &sources{since: time.Now(), plane: summary.OpenControlPlane(h), faults: p.search.Feed(kube.WorstFaultFirst())}
 	s.mapped.Store(p.data.pic.Value.usage)
 	s.pic = summary.DeriveOverview(h, p.ref.Namespace, func(o *summary.Overview, onNodes map[string]kinds.Amount) *picture {
 		return &picture{*o, mapOf(o.Nodes, onNodes, o.AllPods, s.mapped.Load())}

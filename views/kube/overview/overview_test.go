@@ -218,7 +218,7 @@ func TestSumsAreOverTheSameNodes(t *testing.T) {
 	})
 }
 
-// However many nodes a cell stands for, the one that is lost shows, and drawing them costs no more than drawing a fifth of them.
+// However many nodes a cell stands for, the one that is lost shows, and a frame allocates nothing for each node.
 func TestMapOfManyNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := situations["large"](t)
@@ -234,7 +234,7 @@ func TestMapOfManyNodes(t *testing.T) {
 			synctest.Wait() // until the builders rest
 			return testing.AllocsPerRun(3, func() { p.Draw(c.Area(), true) })
 		}
-		if many, few := cost(p), cost(world{nodes: 1000, broken: true}.shown(t)); many > 1.2*few {
+		if many, few := cost(p), cost(world{nodes: 1000, broken: true}.shown(t)); many-few > 4000/10 { // longer numbers cost a little
 			t.Errorf("a frame takes %v allocations with 5,000 nodes, and %v with 1,000", many, few)
 		}
 	})

@@ -233,7 +233,7 @@ func (f *frame) podsPanel() *panel {
 				&pane.Where{Label: class.String(), Match: list.Of(func(p *kinds.PodRow) bool { return p.ClassAt(time.Now()) == class })})
 		}
 		if room := f.pic.Value.ready; f.whole() && room.allocatable.Pods > 0 && s.H()-y >= 3 {
-			s.Text(1, s.H()-2, theme.Dim, safe.Sprintf("room for %s", podSlots.show(room.allocatable.Pods)))
+			s.Text(1, s.H()-2, theme.Dim, safe.Sprintf("at most %s", podSlots.show(room.allocatable.Pods)))
 			chart.Bar(s.Area, f.th, 1, s.H()-1, s.W()-1, percentGauge(room.requested.Pods, room.allocatable.Pods))
 		}
 		return nil

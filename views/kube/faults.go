@@ -1,0 +1,55 @@
+package kube
+
+import (
+	"cmp"
+
+	tea "charm.land/bubbletea/v2"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/analysis/faults"
+	"fathom/analysis/helm"
+	"fathom/theme"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/list"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// CauseColumn has the cause of a fault, in the colour of its verdict.
+func CauseColumn() list.Column {
+	return list.Styled("CAUSE", "cause", func(f *faults.Fault) (string, theme.Style) { return f.Cause, views.VerdictStyle(f.Verdict) }).
+		WithWidth(15).WithMax(24).WithPriority(0).Rules()
+}
+
+// WorstFaultFirst is the order in which :faults opens.
+func WorstFaultFirst() feed.Query { return feed.Query{Key: CauseColumn().SortKey, Sort: "cause"} }
+
+// ExplainFault opens what says most about a fault.
+func ExplainFault(env *views.Env, f *faults.Fault) tea.Cmd {
+	switch {
+	case f.Cause == faults.NoNodeFits:
+		pod := pane.Object{GVR: kinds.Pods(), Kind: "Pod", Namespace: f.Namespace, Name: cmp.Or(f.Pod, f.Name)}
+		return views.Open(pane.Ref{View: "where", Namespace: f.Namespace, Object: pod})
+	case f.Of == faults.Release:
+		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: helm.SecretName(f.Name, 1)}})
+	}
+	return WithTypedRow(env, ObjectOf(f.Of, cmp.Or[feed.Row](f.Row, f)), f.Row, func(o pane.Object, row feed.Row) tea.Cmd {
+		return GoDown(env, KindOf(o.GVR), o, row)
+	})
+}
+
+// WithTypedRow calls do with the typed row of an object, which it reads first unless row is that. It is nil if the kind has none.
+func WithTypedRow(env *views.Env, o pane.Object, row feed.Row, do func(pane.Object, feed.Row) tea.Cmd) tea.Cmd {
+	if _, unread := row.(*watchers.TableRow); row != nil && !unread {
+		return do(o, row)
+	}
+	if KindOf(o.GVR).Kind == "" {
+		return do(o, nil)
+	}
+	return WithFetched(env, o, func(u *unstructured.Unstructured) tea.Msg {
+		row, _ := kinds.RowOf(u, kinds.Resource{GVR: o.GVR})
+		return do(o, row)()
+	})
+}
