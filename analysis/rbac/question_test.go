@@ -70,7 +70,7 @@ func says(a Answer, words string) bool { return strings.Contains(strings.Join(a.
 func TestUnderstand(t *testing.T) {
 	c := clusterOf(t, testorigin.RBAC(map[string][]string{"ClusterRole": {roleJSON("", "r", `
 		{"apiGroups":[""],"resources":["secrets/db"],"verbs":["get"]},
-		{"apiGroups":["iam.example.com"],"resources":["users/lock","vaults"],"verbs":["open"]}`)}}), nil)
+		{"apiGroups":["iam.example.com"],"resources":["users/lock","*/token","vaults"],"verbs":["open"]}`)}}), nil)
 	for typed, want := range map[string]string{ // what is checked in namespace shop, and its words
 		"get secrets/db":                 "get secrets db in namespace shop: get secret db",
 		"get secrets/status":             "get secrets status in namespace shop: get secret status",
@@ -85,6 +85,7 @@ func TestUnderstand(t *testing.T) {
 		"create tokenreviews":            "create tokenreviews.authentication.k8s.io: create tokenreviews",
 		"impersonate users/arn:aws:x/y":  "impersonate users arn:aws:x/y: impersonate user arn:aws:x/y",
 		"impersonate:user-info users":    "impersonate:user-info users.authentication.k8s.io: impersonate:user-info users",
+		"get users/token":                "get users.iam.example.com token in namespace shop: get users token",
 		"get users/lock":                 "get users.iam.example.com/lock in namespace shop: get users/lock",
 		"bind clusterroles":              "bind clusterroles.rbac.authorization.k8s.io in namespace shop: bind clusterroles",
 		"escalate clusterroles":          "escalate clusterroles.rbac.authorization.k8s.io: escalate clusterroles",

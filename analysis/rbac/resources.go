@@ -120,7 +120,7 @@ func hasSubresource(r cluster.Resource, word string, rules someRules) bool {
 	}
 	some, _ := rules()
 	return slices.ContainsFunc(some, func(rule rbacv1.PolicyRule) bool {
-		return has(rule.APIGroups, r.Group) && (slices.Contains(rule.Resources, r.Name+"/"+word) || slices.Contains(rule.Resources, "*/"+word))
+		return has(rule.APIGroups, r.Group) && slices.Contains(rule.Resources, r.Name+"/"+word)
 	})
 }
 
