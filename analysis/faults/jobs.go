@@ -26,8 +26,8 @@ func (j *Judge) job(id kinds.ObjectName, job *kinds.JobRow, now time.Time) *Faul
 			return j.fault(job, jobResource, finding.Critical, &Reason{Cause: "job failed", Why: "It took longer than its deadline allows.", Since: job.Finished})
 		}
 		if groups := append(j.failed(pods, time.Time{}, now), j.faulty(pods, now)...); len(groups) > 0 {
-			why := groups[0].of("it gave up after " + failures)
-			why.Since = job.Finished
+			why := *groups[0].Reason
+			why.Why, why.Since = why.Why+" The job gave up after "+failures+".", job.Finished
 			return because(groups[0], why, finding.Critical)
 		}
 		return j.fault(job, jobResource, finding.Critical, &Reason{Cause: "job failed", Why: "It failed: " + withPeriod(job.Problem), Since: job.Finished})
@@ -36,7 +36,9 @@ func (j *Judge) job(id kinds.ObjectName, job *kinds.JobRow, now time.Time) *Faul
 		return because(groups[0], *groups[0].Reason, partialIf(job.Active > int32(len(groups[0].pods))))
 	}
 	if groups := j.failed(pods, now.Add(-kinds.CrashLoop), now); len(groups) > 0 && job.Failed > 0 { // it waits six minutes at most
-		return because(groups[0], groups[0].of("it tries again after "+failures), finding.Warning)
+		why := *groups[0].Reason
+		why.Why += " The job tries again after " + failures + "."
+		return because(groups[0], why, finding.Warning)
 	}
 	if e := j.notCreated(id, job); e != nil && job.Active == 0 {
 		f := refusal(e.Message)

@@ -17,10 +17,23 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// CauseColumn has the cause of a fault, in the colour of its verdict.
+// CauseColumn has the cause of a fault, in the colour of its verdict. Of equally bad faults, those sort first that affect most: nodes, then
+// what serves, then single pods and jobs.
 func CauseColumn() list.Column {
-	return list.Styled("CAUSE", "cause", func(f *faults.Fault) (string, theme.Style) { return f.Cause, views.VerdictStyle(f.Verdict) }).
-		WithWidth(15).WithMax(24).WithPriority(0).Rules()
+	c := list.Styled("CAUSE", "cause", func(f *faults.Fault) (string, theme.Style) { return f.Cause, views.VerdictStyle(f.Verdict) })
+	byLevel := c.SortKey
+	c.SortKey = func(r feed.Row) feed.SortKey {
+		key := byLevel(r)
+		key.Number *= 3
+		switch r.(*faults.Fault).Row.(type) {
+		case *kinds.NodeRow:
+			key.Number--
+		case *kinds.PodRow, *kinds.JobRow:
+			key.Number++
+		}
+		return key
+	}
+	return c.WithWidth(15).WithMax(24).WithPriority(0).Rules()
 }
 
 // WorstFaultFirst is the order in which :faults opens.

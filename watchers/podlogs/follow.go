@@ -157,7 +157,7 @@ func (f *follower) idle(pod *corev1.Pod, c *container, since time.Time) (again, 
 		s.setState(p, feed.State{Phase: feed.Connecting, Why: "the pod is not on a node yet"})
 		return true, false
 	case f.end != nil:
-		s.setState(p, feed.State{Phase: feed.Live, Since: since, Doing: "not running", Why: kinds.ExitOf(f.end) + "; waiting for the next start"})
+		s.setState(p, feed.State{Phase: feed.Live, Since: since, Doing: notRunning, Why: kinds.ExitOf(f.end) + "; waiting for the next start"})
 		return false, false
 	}
 	s.setState(p, feed.State{Phase: feed.Stale, Since: f.lost, Why: "the log stream ended; opening it again"})

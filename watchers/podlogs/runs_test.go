@@ -315,3 +315,11 @@ func testOneNoteForEachPod(t *testing.T) {
 		t.Errorf("%q", notes)
 	}
 }
+
+// While an init container fails, that is what the log says, and not that the others wait for it.
+func TestFailedInitContainerIsTheState(t *testing.T) {
+	failed, waits := feed.State{Phase: feed.Live, Doing: notRunning, Why: "exit code 1"}, feed.State{Phase: feed.Connecting, Why: "PodInitializing"}
+	if !outweighs(failed, waits) || outweighs(waits, failed) || outweighs(failed, feed.State{Phase: feed.Denied}) {
+		t.Error("the wrong one counts")
+	}
+}

@@ -199,9 +199,14 @@ func (s *Stream) State() feed.State {
 	return worst
 }
 
+// notRunning is what a container does between two runs.
+const notRunning = "not running"
+
 // outweighs reports whether a is worse than b. Of two stale states, the older one is worse.
 func outweighs(a, b feed.State) bool {
 	switch d := feed.Badness(a.Phase) - feed.Badness(b.Phase); {
+	case a.Doing == notRunning && b.Phase == feed.Connecting, b.Doing == notRunning && a.Phase == feed.Connecting:
+		return a.Doing == notRunning // an init container that has failed is why the others wait
 	case d != 0:
 		return d > 0
 	case a.Phase == feed.Stale:

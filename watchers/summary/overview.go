@@ -36,6 +36,7 @@ type Share struct {
 // PodCounts counts pods by class.
 type PodCounts struct {
 	Total   int
+	Failed  int // they have ended, so they are in no class
 	ByClass [kinds.PodUnknown + 1]int
 }
 

@@ -14,12 +14,12 @@ import (
 type podTally struct {
 	byNamespace bool // shares are those of namespaces, not of workloads
 
-	total     int
-	byClass   [kinds.PodUnknown + 1]int
-	requested kinds.Amount
-	onNodes   map[string]kinds.Amount
-	shares    map[kinds.ObjectName]kinds.Amount
-	loops     map[*kinds.PodRow]struct{} // crash-looping pods, whose class depends on the time
+	total, failed int
+	byClass       [kinds.PodUnknown + 1]int
+	requested     kinds.Amount
+	onNodes       map[string]kinds.Amount
+	shares        map[kinds.ObjectName]kinds.Amount
+	loops         map[*kinds.PodRow]struct{} // crash-looping pods, whose class depends on the time
 }
 
 func (t *podTally) apply(full bool, each iter.Seq2[feed.Row, feed.Row]) {
@@ -53,6 +53,10 @@ func (t *podTally) add(p *kinds.PodRow, n int) {
 		t.requested = t.requested.Add(held)
 		addTo(t.onNodes, p.Node, held)
 		addTo(t.shares, of, held)
+	}
+	if p.Phase == "Failed" {
+		t.failed += n
+		return
 	}
 	if _, loops := t.loops[p]; loops {
 		delete(t.loops, p)
@@ -98,7 +102,7 @@ func (t *podTally) counts(now time.Time) PodCounts {
 			t.byClass[p.Class]++
 		}
 	}
-	c := PodCounts{Total: t.total, ByClass: t.byClass}
+	c := PodCounts{Total: t.total, Failed: t.failed, ByClass: t.byClass}
 	c.ByClass[kinds.PodFailing] += len(t.loops)
 	return c
 }

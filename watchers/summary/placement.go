@@ -27,7 +27,6 @@ type NodePods struct {
 	Pods      []*kinds.PodRow             // by workload, then by name, so that related pods are next to each other
 	Classes   [kinds.PodUnknown + 1]int32 // number of pods in each class
 	Requested kinds.Amount                // by pods that have not finished; compare with Node.Allocatable
-	Limited   kinds.Amount
 	Missing   bool // pods refer to this node but it does not exist; Node then has only a name
 }
 

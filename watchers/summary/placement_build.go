@@ -104,19 +104,19 @@ func (b *placementBuilder) pod(row feed.Row, n int) {
 	b.pods += n
 	on := b.touch(p.Node)
 	on.Classes[p.Class] += int32(n)
-	var held, limited kinds.Amount
+	var held kinds.Amount
 	if p.HoldsNode() {
-		held, limited = p.Requests, p.Limits
+		held = p.Requests
 		held.Pods = 1
 	}
 	if n < 0 {
 		if i, ok := slices.BinarySearchFunc(on.Pods, p, comparePlaced); ok {
 			on.Pods = slices.Delete(on.Pods, i, i+1)
 		}
-		on.Requested, on.Limited = on.Requested.Sub(held), on.Limited.Sub(limited)
+		on.Requested = on.Requested.Sub(held)
 		return
 	}
-	on.Requested, on.Limited = on.Requested.Add(held), on.Limited.Add(limited)
+	on.Requested = on.Requested.Add(held)
 	if b.bulk {
 		on.Pods = append(on.Pods, p)
 		return

@@ -64,7 +64,6 @@ func (d *data) quorumLine(now time.Time) (l line, details []line) {
 		facts = append(facts, cmp.Or(q.Why, "nothing can be written"))
 	case q.Voters == 1:
 		l.level = theme.Good
-		facts = append(facts, "a single member")
 	case q.CanLose == 0:
 		l.level = theme.Warn
 		facts = append(facts, "no other can fail")

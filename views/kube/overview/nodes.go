@@ -100,7 +100,7 @@ func mapOf(nodes []*kinds.NodeRow, requested map[string]kinds.Amount, allPods bo
 				m.measured.add(t.has, requested[n.Name], n.Allocatable)
 			}
 		}
-		if a := n.Allocatable; known && a.MilliCPU > 0 && a.Memory > 0 {
+		if a := n.Allocatable; known && !n.Lost && a.MilliCPU > 0 && a.Memory > 0 {
 			t.use = int16(min(999, max(t.has.MilliCPU*100/a.MilliCPU, t.has.Memory*100/a.Memory)))
 		}
 		if i == 0 || n.Zone != nodes[i-1].Zone {

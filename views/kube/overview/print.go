@@ -195,6 +195,9 @@ func (d *data) podLines(troubled *feed.Snapshot, now time.Time) []line {
 			l.detail = kube.JoinDotted(l.detail, figure.Count(n)+" "+class.String())
 		}
 	}
+	if c.Failed > 0 {
+		l.detail = kube.JoinDotted(l.detail, figure.Count(c.Failed)+" failed")
+	}
 	var rest []line
 	for _, r := range troubled.All() {
 		p := r.(*kinds.PodRow)
@@ -204,7 +207,7 @@ func (d *data) podLines(troubled *feed.Snapshot, now time.Time) []line {
 		status, level := p.StatusAt(now), views.VerdictStyle(faults.PodHealth(p, now))
 		i := slices.IndexFunc(rest, func(l line) bool { return l.status == status })
 		if i < 0 {
-			i, rest = len(rest), append(rest, line{level: level, name: d.named(p.Namespace, p.Name), status: status, detail: cmp.Or(p.Unscheduled, p.Message), kind: "Pod", value: new(int64)})
+			i, rest = len(rest), append(rest, line{level: level, name: d.named(p.Namespace, p.Name), status: status, detail: p.MessageAt(now), kind: "Pod", value: new(int64)})
 		}
 		*rest[i].value++
 		rest[i].level = worst(rest[i].level, level)

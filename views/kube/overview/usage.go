@@ -213,7 +213,7 @@ func (f *frame) podsPanel() *panel {
 	classes := slices.DeleteFunc(slices.Clone(kube.ClassOrder[:]), func(class kinds.PodClass) bool { return c.ByClass[class] == 0 || class == kinds.PodRunning })
 	classes = slices.Insert(classes, 0, kinds.PodRunning)
 	total := figure.Count(c.Total)
-	return &panel{title: "Pods", count: total, width: max(len(total)+14, f.w/5), rows: upTo(1, len(classes)), paint: func(s surface) *link {
+	return &panel{title: "Pods", count: total, width: max(len(total)+14, f.w/5), rows: upTo(1, len(classes)+min(1, c.Failed)), paint: func(s surface) *link {
 		others, y := c.Total, 0
 		line := func(id string, n int, word string, where *pane.Where) {
 			s.TextAligned(1, y, len(total), draw.Right, theme.Strong, safe.String(figure.Count(n)))
@@ -225,12 +225,15 @@ func (f *frame) podsPanel() *panel {
 			others, y = others-n, y+1
 		}
 		for i, class := range classes {
-			if y == s.H()-1 && i < len(classes)-1 && i > 0 {
+			if y == s.H()-1 && (i < len(classes)-1 || c.Failed > 0) && i > 0 {
 				line("others", others, "others", nil)
 				break
 			}
 			line(class.String(), c.ByClass[class], class.String(),
-				&pane.Where{Label: class.String(), Match: list.Of(func(p *kinds.PodRow) bool { return p.ClassAt(time.Now()) == class })})
+				&pane.Where{Label: class.String(), Match: list.Of(func(p *kinds.PodRow) bool { return p.ClassAt(time.Now()) == class && p.Phase != "Failed" })})
+		}
+		if others > 0 && y < s.H() {
+			line("failed", c.Failed, "failed", &pane.Where{Label: "failed", Match: list.Of(func(p *kinds.PodRow) bool { return p.Phase == "Failed" })})
 		}
 		if room := f.pic.Value.ready; f.whole() && room.allocatable.Pods > 0 && s.H()-y >= 3 {
 			s.Text(1, s.H()-2, theme.Dim, safe.Sprintf("at most %s", podSlots.show(room.allocatable.Pods)))
