@@ -27,7 +27,7 @@ type NodePods struct {
 	Pods      []*kinds.PodRow             // by workload, then by name, so that related pods are next to each other
 	Classes   [kinds.PodUnknown + 1]int32 // number of pods in each class
 	Requested kinds.Amount                // by pods that have not finished; compare with Node.Allocatable
-	Missing   bool // pods refer to this node but it does not exist; Node then has only a name
+	Missing   bool                        // pods refer to this node but it does not exist; Node then has only a name
 }
 
 // DerivePlacement calls build with every new placement, in the builder goroutine, for example to build an index or a
