@@ -94,6 +94,7 @@ func TestNobodyWaitsForAPodThatDoesNotReturn(t *testing.T) {
 	pods.put("a", ready)
 	connect(t, f).wants("1", "a: 1")
 	pods.remove("a", "gone")
+	eventually(t, "the first client has ended, with a failure of its own", func() bool { return f.Status().Clients == 0 })
 	c := connect(t, f)
 	if _, err := c.ask("2"); err == nil || errors.Is(err, os.ErrDeadlineExceeded) { // the client gives up before the forward would
 		t.Errorf("the client is told %v", err)
