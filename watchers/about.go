@@ -8,6 +8,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
@@ -81,7 +82,9 @@ func (h *Hub) Rows(ctx context.Context, k Key) ([]feed.Row, error) {
 			return nil, ctx.Err()
 		}
 	}
-	if st := src.status.State(); st.Phase != feed.Live || st.Partial {
+	if st := src.status.State(); st.Phase == feed.Denied || st.Partial {
+		return nil, apierrors.NewForbidden(k.GVR.GroupResource(), "", errors.New("not all "+k.resource()+" may be listed"))
+	} else if st.Phase != feed.Live {
 		return nil, errors.New("not all " + k.resource() + " are known")
 	}
 	return src.store.All(), nil

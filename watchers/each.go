@@ -72,14 +72,19 @@ func (h *Hub) CachedMetas(ctx context.Context, gvr schema.GroupVersionResource, 
 	}
 	err := read(selection)
 	if selection == "" && apierrors.IsForbidden(err) {
-		names, _ := h.spaces.names(ctx, h, "")
-		for _, name := range names {
+		for _, name := range h.Namespaces(ctx) {
 			if err := read(name); err != nil && !apierrors.IsForbidden(err) {
 				return err
 			}
 		}
 	}
 	return err
+}
+
+// Namespaces returns the namespaces that are worth a try for somebody who may not list something in all at once.
+func (h *Hub) Namespaces(ctx context.Context) []string {
+	names, _ := h.spaces.names(ctx, h, "")
+	return names
 }
 
 type namespaced interface{ GetNamespace() string }

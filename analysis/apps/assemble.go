@@ -16,10 +16,10 @@ func (f *finder) apps(g *refs.Graph, broken map[kinds.ObjectName]*faults.Fault) 
 	all := map[string]*App{}
 	for id, r := range f.parts {
 		m, owner := kinds.MetaOf(r), kinds.OwnerOf(r)
-		desired, changed := 0, m.Created
+		desired, ready, changed := 0, 0, m.Created
 		switch r := r.(type) {
 		case *kinds.WorkloadRow:
-			desired = int(r.Desired)
+			desired, ready = int(r.Desired), int(r.Ready)
 			changed = later(changed, later(f.rolled[id], r.Progressed)) // a rollback creates no ReplicaSet
 		case *kinds.JobRow:
 			if !r.Finished.IsZero() && broken[id] == nil {
@@ -43,6 +43,9 @@ func (f *finder) apps(g *refs.Graph, broken map[kinds.ObjectName]*faults.Fault) 
 		a.By = max(a.By, by) // parts may name it for different reasons: always show the same one
 		a.Parts, a.Desired, a.Changed = append(a.Parts, id), a.Desired+desired, later(a.Changed, changed)
 		f.count(a, f.tallies[id], g)
+		if f.tallies[id] == nil { // its pods may not be read
+			a.Ready += ready
+		}
 		fault := broken[id]
 		for job := range f.runs[id] {
 			a.Desired += int(job.Active)

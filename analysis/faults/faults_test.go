@@ -133,6 +133,16 @@ func TestPodFaults(t *testing.T) {
 		"containerd cannot start it": {pod: pod("CrashLoopBackOff", "back-off", "startedAt: '1970-01-01T00:00:00Z', finishedAt: '2026-11-21T09:59:10Z', exitCode: 128, reason: StartError, "+
 			`message: 'failed to create containerd task: runc create failed: unable to start container process: exec: "serve": executable file not found in $PATH: unknown'`),
 			cause: "does not start", why: `Container app cannot be started: exec: "serve": executable file not found in $PATH.`},
+		"after a reboot": {pod: head + "status: {phase: Running, containerStatuses: [{name: app, state: {terminated: {reason: Unknown, exitCode: 255}}}]}",
+			cause: "unknown", why: "Its status is Unknown."},
+		"a step of a pipeline has ended": {pod: "metadata: {creationTimestamp: '2026-11-21T09:00:00Z'}\nspec: {nodeName: n1, restartPolicy: Never, containers: [{name: a}, {name: b}]}\n" +
+			"status: {phase: Running, containerStatuses: [{name: a, state: {terminated: {reason: Completed, exitCode: 0}}}, {name: b, ready: true, state: {running: {}}}]}"},
+		"it must not end": {pod: "metadata: {creationTimestamp: '2026-11-21T09:00:00Z'}\nspec: {nodeName: n1, restartPolicy: Always, containers: [{name: app}]}\n" +
+			"status: {phase: Running, containerStatuses: [{name: app, restartCount: 9, state: {terminated: {reason: Completed, exitCode: 0}}}]}",
+			cause: "crash loop", why: "should keep running"},
+		"a gate waits for the probe": {pod: "metadata: {creationTimestamp: '2026-11-21T09:00:00Z'}\nspec: {nodeName: n1, readinessGates: [{conditionType: lb}], containers: [{name: app}]}\n" +
+			"status: {phase: Running, containerStatuses: [{name: app, state: {running: {}}}]}",
+			events: map[string]string{"Unhealthy": "Readiness probe failed: 503"}, cause: "readiness probe"},
 		"no scheduler":                    {pod: "metadata: {creationTimestamp: '2026-11-21T09:00:00Z'}\nspec: {containers: [{name: app}]}\nstatus: {phase: Pending}", cause: "no scheduler"},
 		"its startup probe gives it time": {pod: head + "status: {phase: Running, containerStatuses: [{name: app, started: false, state: {running: {}}}]}"},
 		"killed long ago": {pod: head + "status: {phase: Running, conditions: [{type: Ready, status: 'True'}], containerStatuses: [{name: app, ready: true, restartCount: 11, state: {running: {}}, " +
@@ -278,6 +288,7 @@ func TestServicesWithoutPods(t *testing.T) {
 		"metadata: {name: misnamed}\nspec: {type: ClusterIP, selector: {app: works}, ports: [{targetPort: htp}]}",
 		"metadata: {name: named}\nspec: {type: ClusterIP, selector: {app: works}, ports: [{targetPort: http}, {targetPort: 9090}]}",
 		"metadata: {name: misnumbered}\nspec: {type: ClusterIP, selector: {app: works}, ports: [{targetPort: 8081}]}",
+		"metadata: {name: asleep}\nspec: {type: LoadBalancer, selector: {app: night}}",
 		"metadata: {name: slip}\nspec: {type: ClusterIP, selector: {app: lonley}}",
 		"metadata: {name: works-1}\nspec: {type: ClusterIP, selector: {app: works-1}}",
 	} {
@@ -295,8 +306,8 @@ func TestServicesWithoutPods(t *testing.T) {
 	pods := rows(podResource, pod("works", "true", "2026-11-21T09:00:00Z"), pod("down", "false", "2026-11-21T09:30:00Z"), pod("starting", "false", "2026-11-21T09:59:50Z"),
 		pod("lonely", "true", "2026-11-21T09:00:00Z"))
 	got := map[string]string{}
-	found := unanswered(services, ingresses, pods)
-	for name, want := range map[string]string{"works": "fine ", "unused": "unknown no pods", "by-hand": "unknown "} {
+	found := unanswered(services, ingresses, pods, []*kinds.WorkloadRow{{Kind: "Deployment", Selector: "app=night"}})
+	for name, want := range map[string]string{"works": "fine ", "unused": "unknown no pods", "by-hand": "unknown ", "asleep": "resting scaled to 0"} {
 		if v, ok := found.others["/"+name]; !ok || v.Health.String()+" "+v.Cause != want {
 			t.Errorf("%s: %+v, want %s", name, v, want)
 		}
@@ -310,7 +321,7 @@ func TestServicesWithoutPods(t *testing.T) {
 		}
 	}
 	want := map[string]string{
-		"down":        "Nobody answers its clients: of 1 pod, none is ready.",
+		"down":        "Its only pod is not ready.",
 		"typo":        "Ingress to-typo leads to it, but no pod has the labels that it selects (app=wroks).",
 		"public":      "It has a load balancer, but no pod has the labels that it selects (app=none).",
 		"works-1":     "No pod has the labels that it selects (app=works-1), not even those of Pod works-1.",

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -164,7 +165,7 @@ func (j *Judge) groups(pods []*kinds.PodRow, now time.Time, counts func(*kinds.P
 			continue
 		}
 		f := j.podReason(p, now)
-		i := slices.IndexFunc(out, func(g group) bool { return g.Cause == f.Cause })
+		i := slices.IndexFunc(out, func(g group) bool { return g.Cause == f.Cause && g.node == f.node })
 		if i < 0 {
 			i = len(out)
 			out = append(out, group{Reason: f})
@@ -180,7 +181,7 @@ func (j *Judge) groups(pods []*kinds.PodRow, now time.Time, counts func(*kinds.P
 		g.down = g.down || PodHealth(p, now).Health == finding.Down
 	}
 	slices.SortFunc(out, func(x, y group) int {
-		return cmp.Or(cmp.Compare(partialIf(!y.down), partialIf(!x.down)), len(y.pods)-len(x.pods), cmp.Compare(x.Cause, y.Cause))
+		return cmp.Or(cmp.Compare(partialIf(!y.down), partialIf(!x.down)), len(y.pods)-len(x.pods), cmp.Compare(x.Cause, y.Cause), cmp.Compare(x.node, y.node))
 	})
 	return out
 }
@@ -194,66 +195,67 @@ func earlier(a, b time.Time) time.Time {
 
 // workload judges a workload by its pods or, if they do not explain it, by what its controller says.
 func (j *Judge) workload(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Time) *Fault {
-	of := kinds.ResourceOf(workloadGVR(w.Kind))
 	pods := j.podsOf(id)
-	groups := j.faulty(pods, now)
-	if w.AtStrength() {
-		delete(j.since, id)
-		if len(groups) == 0 {
-			return nil
+	why, pod := j.byPods(w, pods, now)
+	if !w.AtStrength() {
+		if refused := j.refused(id, w); refused != nil {
+			why, pod = refused, ""
+		} else if why == nil {
+			why = j.byController(w, pods, now)
 		}
-	} else if len(groups) == 0 && w.Ready < w.Desired && !slices.ContainsFunc(pods, moving) { // its pods may fail as fast as they are made
+	}
+	if why == nil {
+		return nil
+	}
+	why.Since = earlier(why.Since, w.Down) // its pods may have been replaced since
+	f := j.fault(w, kinds.ResourceOf(workloadGVR(w.Kind)), levelOf(w, pods, now), why)
+	f.Pod = pod
+	return f
+}
+
+// byPods returns the worst fault of the pods of a workload, and a pod that has it.
+func (j *Judge) byPods(w *kinds.WorkloadRow, pods []*kinds.PodRow, now time.Time) (*Reason, string) {
+	groups := j.faulty(pods, now)
+	if len(groups) == 0 && w.Ready < w.Desired && !slices.ContainsFunc(pods, moving) { // its pods may fail as fast as they are made
 		groups = slices.DeleteFunc(j.failed(pods, now.Add(-kinds.CrashLoop), now), func(g group) bool { return len(g.pods) < 2 })
 	}
-	level := levelOf(w, pods, now)
-	if refused := j.refused(id, w); refused != nil && !w.AtStrength() {
-		refused.Since = earlier(refused.Since, w.Down)
-		return j.fault(w, of, level, refused)
+	if len(groups) == 0 {
+		return nil, ""
 	}
-	if len(groups) > 0 {
-		g := groups[0]
-		why := *g.Reason
-		if len(groups) > 1 {
-			why.node = "" // the node does not explain everything
-		}
-		why.Since = earlier(why.Since, w.Down) // its pods may have been replaced since
-		if w.AtStrength() && why.Cause == NodeLost && g.pods[0].Class == kinds.PodTerminating {
-			why.Why = "Node " + g.pods[0].Node + " is down, and an old pod is stuck on it. All current pods are ready."
-		} else if all := max(int(w.Desired), len(g.pods)); all > 1 {
-			why = why.of(fmt.Sprintf("%d of %s", len(g.pods), figure.Plural(all, "pod")))
-		}
-		f := j.fault(w, of, level, &why)
-		f.Pod = g.pods[0].Name
-		return f
+	g := groups[0]
+	why := *g.Reason
+	if len(groups) > 1 {
+		why.node = "" // the node does not explain everything
 	}
-	since, known := j.since[id]
-	if !known {
-		if since = earlier(now, w.Down); w.Observed == 0 { // its controller has never seen it
-			since = earlier(since, w.Created)
-		}
-		j.since[id] = since
+	if w.AtStrength() && why.Cause == NodeLost && g.pods[0].Class == kinds.PodTerminating {
+		why.Why = "Node " + g.pods[0].Node + " is down, and an old pod is stuck on it. All current pods are ready."
+	} else if all := max(int(w.Desired), len(g.pods)); all > 1 {
+		why = why.of(fmt.Sprintf("%d of %s", len(g.pods), figure.Plural(all, "pod")))
 	}
-	if w.Problem != "" {
-		return j.fault(w, of, level, &Reason{Cause: "rollout", Why: sentence(w.Problem), Since: since})
-	}
-	_, blind := j.unread[kinds.Pods()]
-	if slices.ContainsFunc(pods, moving) || blind && w.Updating { // it is too early to call that a fault
-		j.since[id] = now
+	return &why, g.pods[0].Name
+}
+
+// byController judges a workload that is not at strength, although its pods have no fault.
+func (j *Judge) byController(w *kinds.WorkloadRow, pods []*kinds.PodRow, now time.Time) *Reason {
+	since := earlier(w.Changed, w.Down)
+	missing := fmt.Sprintf("%d of %s", w.Desired-w.Ready, figure.IsAre(int(w.Desired), "pod"))
+	switch _, blind := j.unread[kinds.Pods()]; {
+	case w.Problem != "":
+		return &Reason{Cause: "rollout", Why: sentence(w.Problem), Since: since}
+	case slices.ContainsFunc(pods, moving), now.Sub(w.Changed) < patience: // it is too early to call that a fault
+		return nil
+	case w.Observed < w.Generation:
+		return &Reason{Cause: "no controller", Since: since, Why: "Its controller has not acted on its latest change. Is the controller manager running?"}
+	case w.Ready >= w.Desired:
+		return nil
+	case blind:
+		return &Reason{Cause: MissingPods, Since: since, Why: missing + " not ready. You may not list pods, which would say why."}
+	case w.Kind == "Deployment" && w.Updating: // it says when an update stands still
 		return nil
 	}
-	if now.Sub(since) >= patience && w.Observed < w.Generation {
-		return j.fault(w, of, level, &Reason{Cause: "no controller", Since: since, Why: "Its controller has not acted on its latest change. Is the controller manager running?"})
-	}
-	if now.Sub(since) < patience || w.Ready >= w.Desired || w.Kind == "Deployment" && w.Updating && w.Observed >= w.Generation { // it says when an update stands still
-		return nil
-	}
-	why := &Reason{Cause: MissingPods, Since: since, Why: fmt.Sprintf("%d of %s missing.", w.Desired-w.Ready, figure.IsAre(int(w.Desired), "pod")), silent: "Its controller"}
-	if blind {
-		why.Why = fmt.Sprintf("%d of %s not ready. You may not list pods, which would say why.", w.Desired-w.Ready, figure.IsAre(int(w.Desired), "pod"))
-	} else {
-		why.addEvent(nil, j.unread[kinds.Events()] == feed.Denied)
-	}
-	return j.fault(w, of, level, why)
+	why := &Reason{Cause: MissingPods, Since: since, Why: missing + " missing.", silent: "Its controller"}
+	why.addEvent(nil, j.unread[kinds.Events()] == feed.Denied)
+	return why
 }
 
 // levelOf says how much of a workload works. A pod in a crash loop never counts, although it is ready for a moment after each start, and the
@@ -303,7 +305,8 @@ func sentence(s string) string {
 	if s = strings.TrimSpace(s); s == "" {
 		return ""
 	}
-	return strings.ToUpper(s[:1]) + withPeriod(s[1:])
+	_, n := utf8.DecodeRuneInString(s)
+	return strings.ToUpper(s[:n]) + withPeriod(s[n:])
 }
 
 // withPeriod returns a text that ends with exactly one period.

@@ -25,7 +25,6 @@ type Judge struct {
 	spaces map[kinds.ObjectName]*kinds.NamespaceRow        // that are being deleted
 	runs   kinds.Groups[*kinds.JobRow]                     // of each cron job
 	unread map[schema.GroupVersionResource]feed.Phase      // the sources that have no rows, although there may be objects
-	since  map[kinds.ObjectName]time.Time                  // when a workload without an explanation was first seen without all of its pods
 	parts  map[watchers.Key]func(before, after feed.Row)   // what to do with the changes of each source
 
 	cluster bool                          // nodes are judged, too
@@ -60,7 +59,7 @@ func (j *Judge) reset() {
 	j.events, j.pods = map[kinds.ObjectName]map[string]*kinds.EventRow{}, kinds.Groups[*kinds.PodRow]{}
 	j.owners, j.nodes, j.spaces = map[kinds.ObjectName]feed.Row{}, map[kinds.ObjectName]*kinds.NodeRow{}, map[kinds.ObjectName]*kinds.NamespaceRow{}
 	j.runs = kinds.Groups[*kinds.JobRow]{}
-	j.since, j.changed, j.judged = map[kinds.ObjectName]time.Time{}, map[kinds.ObjectName]struct{}{}, time.Time{}
+	j.changed, j.judged = map[kinds.ObjectName]struct{}{}, time.Time{}
 }
 
 // Take takes over what has changed in the sources.
@@ -128,9 +127,6 @@ func (j *Judge) owner(before, after feed.Row) {
 		j.changed[id] = struct{}{}
 		if j.owners[id] == before {
 			delete(j.owners, id)
-		}
-		if after == nil {
-			delete(j.since, id)
 		}
 		j.run(before, -1)
 	}

@@ -114,6 +114,9 @@ func TestLongRollout(t *testing.T) {
 	killed := *before.(*kinds.PodRow) // it runs, and was killed long ago: nothing is on its way
 	killed.PodState = &kinds.PodState{Phase: "Running", Status: "Running", Class: kinds.PodRunning, Killed: 3}
 	b.pod(nil, &killed)
+	counted := *row.(*kinds.WorkloadRow) // its controller notes that the pod is gone
+	counted.Changed = at
+	b.owner(row, &counted)
 	if got := causes(at); got != nil {
 		t.Errorf("at once: %q", got)
 	}

@@ -132,7 +132,7 @@ func withLostNodes(all []*Fault) []*Fault {
 			node.Why += " Down with it: " + figure.Some(slices.Sorted(slices.Values(down)), 5) + "."
 		}
 		if weak := names[finding.Degraded]; len(weak) > 0 {
-			node.Why += " Still running on other nodes: " + figure.Some(slices.Sorted(slices.Values(weak)), 3) + "."
+			node.Why += " Also affected: " + figure.Some(slices.Sorted(slices.Values(weak)), 3) + "."
 		}
 		all[i] = &node
 	}

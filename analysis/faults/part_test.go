@@ -67,7 +67,7 @@ func TestLostNodeIsOneFault(t *testing.T) {
 	for _, f := range withLostNodes([]*Fault{workload("web", "n1", finding.Warning), workload("db", "n1", finding.Critical), node, workload("api", "n1", finding.Warning), workload("far", "n2", finding.Warning)}) {
 		got += f.Name + ": " + f.Why + "\n"
 	}
-	if want := "n1: It is gone. Down with it: shop/db. Still running on other nodes: shop/api, shop/web.\nfar: \n"; got != want || node.Why != "It is gone." {
+	if want := "n1: It is gone. Down with it: shop/db. Also affected: shop/api, shop/web.\nfar: \n"; got != want || node.Why != "It is gone." {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -40,6 +40,8 @@ func PodHealth(p *kinds.PodRow, now time.Time) finding.Verdict {
 		return finding.Is(finding.Progressing, "terminating")
 	case class == kinds.PodRunning, class == kinds.PodTerminating:
 		return finding.Faulty(finding.Finding{Severity: finding.Info})
+	case p.Stepping && p.BelongsTo().Kind != "Job": // in a job, that is a sidecar which keeps it from ending
+		return finding.Is(finding.Fine, "")
 	case p.Status == "SchedulingGated":
 		return finding.Is(finding.Resting, "gated")
 	case class != kinds.PodFailing && class != kinds.PodUnknown && (since <= patience || p.Probing):
@@ -82,7 +84,7 @@ func (j *Judge) podReason(p *kinds.PodRow, now time.Time) *Reason {
 		f = &Reason{Cause: "node not ready", Why: "Node " + p.Node + " is not ready.", node: p.Node}
 	}
 	if f.node != "" && p.Class == kinds.PodTerminating {
-		f.Why = strings.TrimSuffix(f.Why, ".") + ", so a pod on it cannot be deleted."
+		f.Why = strings.TrimSuffix(f.Why, ".") + ", and pod " + p.Name + " is stuck on it."
 	}
 	f.Since = cmp.Or(f.Since, p.Since, p.Created)
 	return f
@@ -210,6 +212,8 @@ func ended(p *kinds.PodRow) *Reason {
 		f := exited(p, "ended", code, "", "")
 		f.Cause = "failed"
 		return f
+	case status == "Completed" && !p.Ended():
+		return &Reason{Cause: "crash loop", Why: container(p) + " ends with exit code 0, but should keep running."}
 	case status == "OOMKilled":
 		return outOfMemory(p, "used", "was")
 	case strings.HasPrefix(status, "ExitCode:"):
@@ -328,7 +332,7 @@ func notReady(p *kinds.PodRow, events warnings) *Reason {
 	if p.Message == kinds.NotConfirmed {
 		return &Reason{Cause: "not ready", Why: "Node " + p.Node + " may be down: it no longer confirms that the pod is ready."}
 	}
-	if p.GatesReady < p.Gates {
+	if p.GatesReady < p.Gates && p.ReadyCount == p.ContainerCount {
 		return &Reason{Cause: "readiness gate", Why: "Its containers are ready, but somebody else has not confirmed a readiness gate."}
 	}
 	if e := events["Unhealthy"]; e != nil {

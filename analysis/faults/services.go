@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/finding"
 	"fathom/analysis/refs"
@@ -33,6 +34,7 @@ type backend struct {
 	partOf     []kinds.ObjectName // the workloads of the pods that are not ready
 	workloads  []kinds.ObjectName // and of all
 	namesake   *kinds.PodRow      // the latest pod of a workload with the same name as the service
+	idle       *kinds.WorkloadRow // whose pods it would select
 	ports      []string           // that its ready pods declare; see [kinds.PodTemplate]
 	since      time.Time          // when the last of its pods stopped being ready
 }
@@ -74,7 +76,7 @@ func (s *sweep) routes(ctx context.Context, services []*kinds.ServiceRow, object
 	if err != nil {
 		return k, err
 	}
-	k, now := unanswered(services, ingresses, pods), time.Now()
+	k, now := unanswered(services, ingresses, pods, s.idle(ctx)), time.Now()
 	for _, in := range ingresses {
 		if x := uncertified(in, absent); x != nil && !young[in.ID()] {
 			k.suspects = add(k.suspects, x)
@@ -90,6 +92,18 @@ func (s *sweep) routes(ctx context.Context, services []*kinds.ServiceRow, object
 	return k, nil
 }
 
+// idle returns the workloads that are scaled to 0, as far as they can be read at once.
+func (s *sweep) idle(ctx context.Context) (all []*kinds.WorkloadRow) {
+	for _, gvr := range []schema.GroupVersionResource{kinds.Deployments(), kinds.StatefulSets()} {
+		rows, _, _ := s.Hub.Some(ctx, watchers.Selection{GVR: gvr, Namespace: s.Namespace, Match: func(r feed.Row) bool { return r.(*kinds.WorkloadRow).Desired == 0 }})
+		for _, r := range rows {
+			all = append(all, r.(*kinds.WorkloadRow))
+		}
+	}
+	slices.SortFunc(all, func(a, b *kinds.WorkloadRow) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}
+
 // add adds what was found. An object has only one row, so that the reasons are joined.
 func add(found []*suspect, x *suspect) []*suspect {
 	if i := slices.IndexFunc(found, func(was *suspect) bool { return was.ID() == x.ID() }); i >= 0 {
@@ -101,9 +115,9 @@ func add(found []*suspect, x *suspect) []*suspect {
 
 // unanswered judges services by their pods. Many without pods are scaled to zero, not in use yet, or for replicas that an operator does not
 // always run. Such a service is only a fault if it can be reached from outside, or if it seems to be meant for pods that it does not select.
-func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pods []feed.Row) Scanned {
+func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pods []feed.Row, idle []*kinds.WorkloadRow) Scanned {
 	var found []*suspect
-	others := map[string]finding.Verdict{}
+	others := map[string]calm{}
 	unselected := map[string]map[kinds.ObjectName]*kinds.PodRow{} // one of each workload, by namespace
 	g, backends := refs.NewGraph(), map[kinds.ObjectName]*backend{}
 	for _, r := range services {
@@ -111,7 +125,7 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 		g.AddRows(serviceResource, r)
 	}
 	for _, in := range ingresses {
-		others[in.ID()] = finding.Is(finding.Fine, "")
+		others[in.ID()] = calm{finding.Is(finding.Fine, ""), in.ResourceVersion}
 		for _, name := range in.Undefined.Split() {
 			found = add(found, &suspect{Meta: in.Meta, of: ingressResource, row: in, level: finding.Warning, saw: Reason{Cause: "no service",
 				Why: fmt.Sprintf("It leads to the load balancer's action %s, which no annotation defines.", name)}})
@@ -160,6 +174,11 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 			}
 		}
 	}
+	for _, w := range idle {
+		for _, s := range g.Selecting(w.Namespace, kinds.Labels(w.Selector+","+string(w.Labels))) { // its pods would have these labels
+			backends[serviceResource.NameOf(s)].idle = w
+		}
+	}
 	for _, b := range backends {
 		if b.all == 0 && b.namesake == nil {
 			b.namesake = nearly(b.Selector, unselected[b.Namespace])
@@ -167,7 +186,7 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 		if x, v := b.judge(); x != nil {
 			found = append(found, x)
 		} else {
-			others[b.ID()] = v
+			others[b.ID()] = calm{v, b.ResourceVersion}
 		}
 	}
 	return Scanned{suspects: found, others: others}
@@ -191,8 +210,14 @@ func (b *backend) judge() (*suspect, finding.Verdict) {
 			return nil, finding.Is(finding.Fine, "")
 		}
 		x.saw, x.level, x.partOf = Reason{Cause: "wrong port", Why: why}, level, nil
+	case b.all == 1:
+		f.Why = "Its only pod is not ready."
 	case b.all > 0:
-		f.Why = fmt.Sprintf("Nobody answers its clients: of %s, none is ready.", figure.Plural(b.all, "pod"))
+		f.Why = fmt.Sprintf("None of its %s is ready.", figure.Plural(b.all, "pod"))
+	case b.idle != nil:
+		v := finding.Is(finding.Resting, "scaled to 0")
+		v.Why = b.idle.Kind + " " + b.idle.Name + " is scaled to 0."
+		return nil, v
 	case b.by != "":
 		f.Why = fmt.Sprintf("Ingress %s leads to it, but no pod has the labels that it selects (%s).", b.by, b.Selector)
 	case b.Type == "LoadBalancer":

@@ -1,7 +1,10 @@
 package faults
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"maps"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -26,14 +29,20 @@ type sweep struct {
 // Scanned is what is kept of a kind.
 type Scanned struct {
 	suspects []*suspect
-	others   map[string]finding.Verdict // by ID
-	routers  []*refs.Object             // what leads to services
-	mute     bool                       // none of its objects has a status, so nothing can be said about them
+	others   map[string]calm // by ID
+	routers  []*refs.Object  // what leads to services
+	mute     bool            // none of its objects has a status, so nothing can be said about them
+}
+
+// calm is the verdict on a version of an object that is no suspect.
+type calm struct {
+	finding.Verdict
+	version string
 }
 
 func newSweep(h *watchers.Hub, namespace string, secrets bool) *sweep {
 	s := &sweep{certificates: certificates{never: !secrets}}
-	s.Hub, s.Namespace, s.Scan = h, namespace, s.look
+	s.Hub, s.Namespace, s.Scan = h, namespace, s.lookWherever
 	s.Order = scan.Order{First: first, Last: []string{"services"}, Never: never} // services wait for the pods
 	s.Seldom = func(k Scanned) bool { return k.mute && k.routers == nil }
 	return s
@@ -53,6 +62,31 @@ var first = []string{"persistentvolumeclaims", "horizontalpodautoscalers.autosca
 var never = []string{"pods", "nodes", "namespaces", "events", "events.events.k8s.io", "deployments.apps", "statefulsets.apps", "daemonsets.apps", "replicasets.apps",
 	"jobs.batch", "endpoints", "endpointslices.discovery.k8s.io", "leases.coordination.k8s.io",
 	"controllerrevisions.apps", "componentstatuses", "podtemplates", "replicationcontrollers"}
+
+// fewNamespaces is in how many namespaces each kind is read for somebody who may not read all at once.
+const fewNamespaces = 5
+
+// lookWherever reads a kind, if need be in each of the few namespaces in which the user may read it.
+func (s *sweep) lookWherever(ctx context.Context, r cluster.Resource) (Scanned, error) {
+	k, err := s.look(ctx, r)
+	if s.Namespace != "" || !r.Namespaced || !apierrors.IsForbidden(err) {
+		return k, err
+	}
+	names := s.Hub.Namespaces(ctx)
+	if len(names) > fewNamespaces {
+		return k, err
+	}
+	k = Scanned{others: map[string]calm{}}
+	for _, name := range names {
+		one := newSweep(s.Hub, name, false)
+		one.KeepAll = s.KeepAll
+		if part, failed := one.look(ctx, r); failed == nil {
+			k.suspects, k.routers, err = append(k.suspects, part.suspects...), append(k.routers, part.routers...), nil
+			maps.Copy(k.others, part.others)
+		}
+	}
+	return k, err
+}
 
 // look reads all objects of a kind.
 func (s *sweep) look(ctx context.Context, r cluster.Resource) (k Scanned, err error) {
@@ -75,12 +109,16 @@ func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*
 	status, now, isClaim := false, time.Now(), of.GVR.GroupResource() == claims
 	holders := refs.Holders{Hub: s.Hub}
 	classes := map[string]string{}
-	k.others = map[string]finding.Verdict{}
+	k.others = map[string]calm{}
+	var controllers []*suspect
 	err = each(func(o *unstructured.Unstructured) {
 		_, has := o.Object["status"]
 		status = status || has
 		k.mute = !status
 		x, v := suspicion(o, of)
+		if (v.Health == finding.Progressing || x != nil && x.saw.Since.After(now)) && hasReplicas(o) {
+			controllers = append(controllers, &suspect{Meta: kinds.MetaFrom(o), of: of, readAt: now})
+		}
 		switch {
 		case x != nil:
 			if class := unasked(o); isClaim && class != "" {
@@ -93,12 +131,13 @@ func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*
 			k.suspects = append(k.suspects, x)
 		case s.KeepAll:
 			m := kinds.Meta{UID: string(o.GetUID()), Namespace: o.GetNamespace(), Name: o.GetName()}
-			k.others[m.ID()] = v
+			k.others[m.ID()] = calm{v, o.GetResourceVersion()}
 		}
 		if refs.LeadsToServices(of.GVR.Group, of.Kind) {
 			k.routers = append(k.routers, refs.ObjectOf(of, o, s.Namespace))
 		}
 	})
+	k.suspects = append(k.suspects, s.failing(ctx, controllers, now)...)
 	if isClaim {
 		s.waiting(ctx, k.suspects)
 		s.patient(ctx, k.suspects, classes)
@@ -108,7 +147,10 @@ func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*
 
 // cannotList ends a sentence with why a resource could not be read.
 func cannotList(resource string, err error) string {
-	if apierrors.IsForbidden(err) {
+	if status, ok := errors.AsType[*apierrors.StatusError](err); ok && apierrors.IsForbidden(err) {
+		if details := status.ErrStatus.Details; details != nil { // services also need pods
+			resource = cmp.Or(details.Kind, resource)
+		}
 		return "you may not list " + resource + "."
 	}
 	return resource + " could not be read: " + withPeriod(cluster.Explain(err))

@@ -36,6 +36,9 @@ func unscheduled(p *kinds.PodRow) *Reason {
 		f.Why = "No node fits: " + withPeriod(schedulerWords(strings.TrimSuffix(strings.TrimSpace(reasons), ".")))
 		return f
 	}
+	if count, why, _ := strings.Cut(parts[0], " "); len(parts) == 1 && "0/"+count == head {
+		parts[0] = "all are " + why
+	}
 	f.Why = fmt.Sprintf("None of the %s nodes fits: %s.", strings.TrimPrefix(head, "0/"), strings.Join(parts, ", "))
 	return f
 }

@@ -97,7 +97,7 @@ func (v *Verdicts) Of(of kinds.Resource, row feed.Row) finding.Verdict {
 		}
 		return finding.Is(finding.Fine, "")
 	}
-	return v.ofScanned(of, row.ID())
+	return v.ofScanned(of, kinds.MetaOf(row))
 }
 
 // fault returns the fault of a watched object, or nil. That of a cron job is the fault of one of its jobs.
@@ -122,22 +122,26 @@ func (v *Verdicts) fault(of kinds.Resource, row feed.Row) (f *Fault) {
 	return f.with(v.partsOf[f.Of.NameOf(f)])
 }
 
+// lag is how old a scan may be to count for an object that has changed since. A fault stays until it is read again.
+const lag = 10 * time.Second
+
 // ofScanned returns the verdict on an object of a kind that is read in turn.
-func (v *Verdicts) ofScanned(of kinds.Resource, id string) finding.Verdict {
-	if verdict, ok := v.byID[id]; ok {
-		return verdict
-	}
+func (v *Verdicts) ofScanned(of kinds.Resource, m *kinds.Meta) finding.Verdict {
 	name := scannedWith(of)
 	r := v.scanned[name]
-	if verdict, ok := r.Found.others[id]; ok {
+	if r.Err != nil {
+		unknown := finding.Is(finding.Unknown, "")
+		unknown.Why = "It cannot be judged, because " + cannotList(name, r.Err)
+		return unknown
+	}
+	if verdict, ok := v.byID[m.ID()]; ok {
 		return verdict
 	}
-	if r.Err == nil {
+	was, ok := r.Found.others[m.ID()]
+	if !ok || was.version != m.ResourceVersion && !r.At.IsZero() && v.now.Sub(r.At) > lag {
 		return checking
 	}
-	unknown := finding.Is(finding.Unknown, "")
-	unknown.Why = "It cannot be judged, because " + cannotList(name, r.Err)
-	return unknown
+	return was.Verdict
 }
 
 // scannedWith returns the full name of the resource whose scan judges the objects of a resource.

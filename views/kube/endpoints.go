@@ -34,6 +34,9 @@ func serviceKind() Kind {
 			if related[0] != nil && s.Type != "ExternalName" {
 				e := EndpointsIn(related[0])
 				s.Endpoints = &kinds.Readiness{Ready: int32(len(e.Ready)), All: int32(len(e.Ready) + len(e.Not)), Ports: e.Ports}
+				if len(e.Ports) == 0 && s.Targets != "" { // the pods do not have the port
+					s.Endpoints.Ready = 0
+				}
 			}
 			return &s
 		},

@@ -121,12 +121,13 @@ func (p *Resource) Sync() bool {
 	return p.metered.Sync() || changed
 }
 
-// checkingPatience is how long print waits for what the verdicts depend on. After that, it prints the rows, and says so in their state.
+// checkingPatience is how long print waits for what the verdicts depend on, unless a condition needs them. After that, it prints the rows,
+// with "unknown" where a verdict is missing.
 const checkingPatience = 10 * time.Second
 
 // Print implements views.Printer.
 func (p *Resource) Print(wide bool) (views.Printed, bool, error) {
-	if p.State().Doing == watchers.Checking && time.Since(p.opened) < checkingPatience {
+	if p.State().Doing == watchers.Checking && (p.Expr.Timed() || time.Since(p.opened) < max(checkingPatience, p.Env.Patience)) {
 		return views.Printed{}, false, nil
 	}
 	return p.metered.Print(wide)

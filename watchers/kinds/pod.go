@@ -162,6 +162,7 @@ type PodState struct {
 	Class          PodClass
 	Loops          bool  // a container was restarted more than once, and has failed soon after its start; see CrashLooping
 	Probing        bool  // a container runs for the first time, and its startup probe still gives it time
+	Stepping       bool  // its containers run once, as the steps of a pipeline do: some have ended well, and the others are ready
 	Evicted        bool  // it has failed because its node or the control plane ended it, not because of its program
 	Killed         int32 // restarts of a container that was last killed because it used too much memory, if there were several
 	Gates          uint8 // number of readiness gates
@@ -236,6 +237,7 @@ func (p *Projector) podState(o *corev1.Pod, st *podColumns) *PodState {
 		Class:          classify(o, st),
 		Loops:          st.loops(),
 		Killed:         st.killed,
+		Stepping:       st.reason == "NotReady" && o.Spec.RestartPolicy == corev1.RestartPolicyNever && !slices.ContainsFunc(o.Status.ContainerStatuses, unwell),
 		Probing:        slices.ContainsFunc(o.Status.ContainerStatuses, probing),
 		Evicted:        o.Status.Phase == corev1.PodFailed && (o.Status.Reason != "" || hasCondition(o, corev1.DisruptionTarget)),
 		ReadyCount:     st.ready,
@@ -286,6 +288,10 @@ func (p *Projector) podState(o *corev1.Pod, st *podColumns) *PodState {
 	}
 	r.Message = p.share(r.Message)
 	return shareIn(p, p.states, r)
+}
+
+func unwell(cs corev1.ContainerStatus) bool {
+	return !cs.Ready && (cs.State.Terminated == nil || cs.State.Terminated.ExitCode != 0)
 }
 
 func probing(cs corev1.ContainerStatus) bool {

@@ -210,9 +210,13 @@ func classify(o *corev1.Pod, st *podColumns) PodClass {
 	case "Terminating":
 		return PodTerminating
 	case "Unknown", nodeLost:
-		return PodUnknown
+		if o.Status.Reason == nodeLost || o.Status.Phase == corev1.PodUnknown { // otherwise it is the runtime's word for a container, as after a reboot
+			return PodUnknown
+		}
 	case "Completed", "Succeeded":
-		return PodCompleted
+		if o.Status.Phase != corev1.PodFailed && (o.Status.Phase != corev1.PodRunning || o.Spec.RestartPolicy != corev1.RestartPolicyAlways) {
+			return PodCompleted
+		}
 	case "ContainerCreating", "PodInitializing":
 		return PodStarting
 	case "Running":

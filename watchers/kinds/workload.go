@@ -8,6 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
+
+	"fathom/watchers/encoded"
 )
 
 // All kinds that keep a number of pods running share one row type.
@@ -19,7 +21,8 @@ var (
 )
 
 func workloadOf(resource, name string) Kind {
-	return Kind{Resource: Resource{GVR: appsv1.SchemeGroupVersion.WithResource(resource), Kind: name, Namespaced: true}}
+	return Kind{Resource: Resource{GVR: appsv1.SchemeGroupVersion.WithResource(resource), Kind: name, Namespaced: true},
+		Cut: encoded.Cut{encoded.Metadata: encoded.Drop(2, 4, 12).Into(17, encoded.Drop(1, 2, 3, 6, 7, 8))}} // as [encoded.CutMeta], but with the times of managedFields
 }
 
 // Deployments returns a resource of WorkloadRow.
@@ -48,6 +51,7 @@ type WorkloadRow struct {
 	Generation int64
 	Observed   int64 // status.observedGeneration; less than Generation if the controller has not acted on the latest change
 	Paused     bool
+	Changed    time.Time // when its spec or status last did
 	Down       time.Time // since when a Deployment has had too few available pods; zero if it has enough
 	Progressed time.Time // when a Deployment last made progress with an update or a rollback; zero if it is stuck
 	Updating   bool      // its pods are being replaced; a Deployment also says whether it makes progress
@@ -69,8 +73,14 @@ func (w *WorkloadRow) AtStrength() bool {
 }
 
 func (p *Projector) workload(kind string, m *metav1.ObjectMeta, sel *metav1.LabelSelector, spec *corev1.PodSpec) *WorkloadRow {
+	changed := m.CreationTimestamp.Time
+	for _, by := range m.ManagedFields {
+		if by.Time != nil && by.Time.After(changed) {
+			changed = by.Time.Time
+		}
+	}
 	return &WorkloadRow{
-		Meta: p.Meta(m), Kind: kind, Generation: m.Generation, Owner: p.controller(m),
+		Meta: p.Meta(m), Kind: kind, Changed: changed, Generation: m.Generation, Owner: p.controller(m),
 		Images: p.images(spec.Containers), Selector: p.selector(sel),
 	}
 }

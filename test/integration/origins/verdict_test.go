@@ -80,12 +80,18 @@ func testOneVerdict(t *testing.T, conn *cluster.Cluster) {
 	}
 
 	for _, line := range append(trees, "faults -A") {
+		if !slices.ContainsFunc(rows[line], func(s said) bool { return own[s.UID].UID != "" }) {
+			t.Errorf("%s has nothing to compare", line)
+		}
 		for _, s := range rows[line] {
 			o, ok := own[s.UID]
 			if ok && (s.Verdict != o.Verdict || o.isFault() && !strings.Contains(s.Why, o.Problem)) {
 				t.Errorf("%s %s is %s (%s) in its list, and %s (%s) in %s", o.Kind, o.Name, o.Verdict, o.Problem, s.Verdict, s.Why, line)
 			}
 		}
+	}
+	if v := byName["warehouse Rollout/routing"].Verdict; v != "down" {
+		t.Errorf("a Rollout whose pods all crash is %s", v)
 	}
 	all := rows["faults -A"]
 	for _, o := range own {
