@@ -19,7 +19,7 @@ import (
 // protection is a finalizer that is meant to stay as long as something else exists. Who removes it earlier loses data, or
 // leaves that behind.
 type protection struct {
-	finalizer string // its name or, if that ends in a slash, its domain
+	finalizer string // its name, or the part of it before the slash
 	until     string
 
 	// by are the objects that can hold it, in the same namespace, and holds returns the names of what one of them holds.
@@ -39,24 +39,32 @@ var protections = []protection{
 	{"kubernetes.io/pvc-protection", "no pod uses the claim", kinds.ResourceOf(kinds.Pods()), claimsOfPod},
 	{"snapshot.storage.kubernetes.io/pvc-as-source-protection", "the snapshots of the claim are ready", snapshots, claimOfSnapshot},
 	{"provisioner.storage.kubernetes.io/cloning-protection", "the clones of the claim have their volumes", claims, sourceOfClaim("PersistentVolumeClaim")},
-	{"snapshot.storage.kubernetes.io/volumesnapshot-as-source-protection", "the claims that are restored from the snapshot have their volumes", claims, sourceOfClaim("VolumeSnapshot")},
+	{"snapshot.storage.kubernetes.io/volumesnapshot-as-source-protection", restored, claims, sourceOfClaim("VolumeSnapshot")},
+	{"provisioner.storage.kubernetes.io/volumesnapshot-as-source-protection", restored, claims, sourceOfClaim("VolumeSnapshot")},
 	{finalizer: "snapshot.storage.kubernetes.io/volumesnapshot-bound-protection", until: "the content of the snapshot is deleted"},
 	{finalizer: "snapshot.storage.kubernetes.io/volumesnapshotcontent-bound-protection", until: "the snapshot is deleted, also in the storage system"},
 	{finalizer: volumeProtection, until: "no claim is bound to the volume"},
-	{finalizer: "external-attacher/", until: "the volume is detached from its node"},
+	{finalizer: "external-attacher", until: "the volume is detached from its node"},
 	{finalizer: "external-provisioner.volume.kubernetes.io/finalizer", until: diskDeleted},
 	{finalizer: "kubernetes.io/pv-controller", until: diskDeleted},
 	{finalizer: metav1.FinalizerDeleteDependents, until: "what the object owns is deleted", holds: blockedOwners}, // by depends on the owner
 	{finalizer: "customresourcecleanup.apiextensions.k8s.io", until: "all objects of the kind are deleted"},
 	{finalizer: "resources-finalizer.argocd.argoproj.io", until: "the objects of the application are deleted"},
 	{finalizer: "karpenter.sh/termination", until: "the node is drained and its machine is deleted"},
+	{finalizer: "karpenter.k8s.aws/termination", until: "no node uses the node class, and what was made for it in AWS is deleted"},
+	{finalizer: "finalizer.managedresource.crossplane.io", until: "the external resource is deleted, which would otherwise be left behind"},
 	{finalizer: "service.kubernetes.io/load-balancer-cleanup", until: balancerDeleted},
 	{finalizer: "service.k8s.aws/resources", until: balancerDeleted},
 	{finalizer: "ingress.k8s.aws/resources", until: balancerDeleted},
-	{finalizer: "group.ingress.k8s.aws/", until: "the load balancer no longer has the rules of the ingress"},
+	{finalizer: "service.eks.amazonaws.com/resources", until: balancerDeleted},
+	{finalizer: "networking.gke.io/ingress-finalizer", until: balancerDeleted},
+	{finalizer: "networking.gke.io/ingress-finalizer-V2", until: balancerDeleted},
+	{finalizer: "elbv2.k8s.aws/resources", until: "the targets are taken out of the target group"},
+	{finalizer: "group.ingress.k8s.aws", until: "the load balancer no longer has the rules of the ingress"},
 }
 
 const (
+	restored        = "the claims that are restored from the snapshot have their volumes"
 	diskDeleted     = "the disk is deleted in the storage system"
 	balancerDeleted = "the load balancer is deleted, which would otherwise keep running"
 )
@@ -68,7 +76,7 @@ var dependents = map[string]kinds.Resource{
 }
 
 func (p protection) is(finalizer string) bool {
-	return finalizer == p.finalizer || strings.HasSuffix(p.finalizer, "/") && strings.HasPrefix(finalizer, p.finalizer)
+	return finalizer == p.finalizer || strings.HasPrefix(finalizer, p.finalizer+"/")
 }
 
 // claimsOfPod follows Kubernetes' pkg/controller/volume/pvcprotection: a pod holds its claims from when it has a node until it

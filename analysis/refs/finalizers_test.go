@@ -1,6 +1,7 @@
 package refs
 
 import (
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -63,5 +64,29 @@ func TestProtection(t *testing.T) {
 		if got := h.Protection(t.Context(), kinds.ResourceOf(kinds.StatefulSets()), inShop(t, object)); got != want {
 			t.Errorf("%s\nis  %q\nnot %q", object, got, want)
 		}
+	}
+}
+
+func TestFinalizersOfControllersProtect(t *testing.T) {
+	for finalizer, until := range map[string]string{
+		"resources-finalizer.argocd.argoproj.io":            "the objects of the application",
+		"resources-finalizer.argocd.argoproj.io/foreground": "the objects of the application",
+		"resources-finalizer.argocd.argoproj.io/background": "the objects of the application",
+		"service.eks.amazonaws.com/resources":               "the load balancer is deleted",
+		"networking.gke.io/ingress-finalizer":               "the load balancer is deleted",
+		"networking.gke.io/ingress-finalizer-V2":            "the load balancer is deleted",
+		"group.ingress.k8s.aws/shop":                        "the load balancer no longer",
+		"elbv2.k8s.aws/resources":                           "the targets",
+		"karpenter.k8s.aws/termination":                     "no node uses",
+		"finalizer.managedresource.crossplane.io":           "the external resource",
+
+		"provisioner.storage.kubernetes.io/volumesnapshot-as-source-protection": "the claims that are restored",
+	} {
+		if got := Protection(inShop(t, "metadata: {finalizers: ["+finalizer+"]}")); !strings.Contains(got, finalizer+" is meant to stay until "+until) {
+			t.Errorf("%s: %q", finalizer, got)
+		}
+	}
+	if got := StaysUntil("resources-finalizer.argocd.argoproj.io.example/keep"); got != "" {
+		t.Errorf("a name that only begins alike stays until %q", got)
 	}
 }
