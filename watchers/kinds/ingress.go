@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 
+	"fathom/internal/conditions"
 	"fathom/watchers/encoded"
 )
 
@@ -124,6 +125,17 @@ func forwardedTo(action string) (services []string) {
 // elsewhere, Istio reads them where its gateway runs, and Contour where it is told to.
 func hasOwnSecret(o *networkingv1.Ingress, name string) bool {
 	class := cmp.Or(ptr.Deref(o.Spec.IngressClassName, ""), o.Annotations["kubernetes.io/ingress.class"])
-	return class != "alb" && class != "istio" && !strings.Contains(name, "/") &&
+	return !isALB(o, class) && class != "istio" && !strings.Contains(name, "/") &&
 		cmp.Or(o.Annotations["projectcontour.io/tls-cert-namespace"], o.Namespace) == o.Namespace
+}
+
+// isALB reports whether an ingress is meant for a load balancer of AWS. Whoever installs the controller names its classes.
+func isALB(o *networkingv1.Ingress, class string) bool {
+	for name := range o.Annotations {
+		if strings.HasPrefix(name, "alb.ingress.kubernetes.io/") {
+			return true
+		}
+	}
+	words := conditions.Words(class)
+	return slices.Contains(words, "alb") && !slices.Contains(words, "azure") // azure-alb-external reads Secrets
 }

@@ -37,6 +37,10 @@ func TestConventionsOfIngresses(t *testing.T) {
 		{"", action, "services= routes=*=action/x secrets= undefined=x"},
 		{"", "ingressClassName: nginx, " + tls, "services= routes= secrets=cert undefined="},
 		{"", "ingressClassName: alb, " + tls, "services= routes= secrets= undefined="},
+		{"", "ingressClassName: alb-internal, " + tls, "services= routes= secrets= undefined="},
+		{"alb.ingress.kubernetes.io/scheme: internal", "ingressClassName: private, " + tls, "services= routes= secrets= undefined="},
+		{"", "ingressClassName: metalbox, " + tls, "services= routes= secrets=cert undefined="},
+		{"", "ingressClassName: azure-alb-external, " + tls, "services= routes= secrets=cert undefined="},
 		{"kubernetes.io/ingress.class: istio", tls, "services= routes= secrets= undefined="},
 		{"projectcontour.io/tls-cert-namespace: certs", tls, "services= routes= secrets= undefined="},
 	} {
