@@ -25,6 +25,7 @@ type suspect struct {
 	saw     Reason
 	readAt  time.Time
 	grace   time.Duration      // how long it may stay like this
+	until   time.Time          // from when on it is history, if ever
 	partOf  []kinds.ObjectName // watched objects: if one of them has a fault, it is the same one
 	affects []kinds.ObjectName // see [Fault]
 
@@ -38,7 +39,7 @@ const forever = time.Duration(math.MaxInt64)
 // they are denied.
 func (s *suspect) reason(events warnings, denied bool, now time.Time) *Reason {
 	f := s.saw
-	if s.grace == forever || now.Sub(f.Since) < s.grace {
+	if s.grace == forever || now.Sub(f.Since) < s.grace || !s.until.IsZero() && !now.Before(s.until) {
 		return nil
 	}
 	var latest *kinds.EventRow
@@ -70,6 +71,9 @@ func suspicion(o *unstructured.Unstructured, of kinds.Resource) (*suspect, findi
 	case r.Health.IsFault():
 		s.saw, s.level = Reason{Cause: r.Cause, Why: r.Why, Since: r.Since}, r.Severity
 		s.partOf = []kinds.ObjectName{of.NameOf(s)} // see [Verdicts.All]
+		if !r.Until.IsZero() {
+			s.grace, s.until, s.meanwhile = 0, r.Until, r.After // what has ended will not get better
+		}
 	case r.Then.Why != "":
 		s.saw, s.level, s.meanwhile = Reason{Cause: r.Then.Cause, Why: r.Then.Why, Since: r.Then.Since}, r.Then.Severity, r.Verdict
 	default:

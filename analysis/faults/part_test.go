@@ -121,3 +121,17 @@ func TestFailedReleases(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+// A run is read once, and has to become history without being read again.
+func TestFailedRunRestsAfterADay(t *testing.T) {
+	s, _ := suspicion(object(t, "kind: Workflow\nstatus: {phase: Failed, finishedAt: '2020-01-01T00:00:00Z'}"), kinds.Resource{})
+	end := time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
+	for age, fault := range map[time.Duration]bool{time.Second: true, 23 * time.Hour: true, 24 * time.Hour: false} {
+		if r := s.reason(nil, false, end.Add(age)); (r != nil) != fault || fault && !r.Since.Equal(end) {
+			t.Errorf("after %v: %+v", age, r)
+		}
+	}
+	if s.meanwhile.Health != finding.Resting || s.meanwhile.Cause != "ended" {
+		t.Errorf("%+v", s.meanwhile)
+	}
+}

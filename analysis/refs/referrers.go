@@ -107,7 +107,7 @@ func idle(o runtime.Object) string {
 		}
 	}
 	if ptr.Equal(replicas, new(int32)) {
-		return "scaled to zero"
+		return "scaled to 0"
 	}
 	return ""
 }

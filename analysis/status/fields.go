@@ -51,14 +51,22 @@ func conditionFrom(m map[string]any) condition {
 		c.status = "True"
 	case said == "false", m["status"] == false:
 		c.status = "False"
+	case said == "degraded": // Prometheus is Available, but not with all its pods
+		c.kind, c.status, c.severity = "Degraded", "True", "Warning"
 	}
 	if c.kind == "NotReady" && c.status == "True" {
 		c.kind, c.status = "Ready", "False"
 	}
-	if at, _ := time.Parse(time.RFC3339, text("lastTransitionTime")); at.Before(time.Now()) { // a controller's wrong clock must not hide a fault
-		c.since = at
-	}
+	c.since = pastTime(m, "lastTransitionTime")
 	return c
+}
+
+// pastTime returns the time in a field, unless it is yet to come: a controller's wrong clock must not hide a fault.
+func pastTime(m map[string]any, path ...string) time.Time {
+	if at, _ := time.Parse(time.RFC3339, watchers.TextAt(m, path...)); at.Before(time.Now()) {
+		return at
+	}
+	return time.Time{}
 }
 
 // state is a field of the status that holds a word such as Running.
@@ -68,7 +76,7 @@ type state struct {
 }
 
 // stateNames are the last words of the names of such fields, with the most telling first.
-var stateNames = []string{"health", "phase", "state", "status", "result"}
+var stateNames = []string{"health", "phase", "state", "status", "result", "robustness"}
 
 // isPresent reports whether the name of a field is about what is, rather than what was or should be.
 func isPresent(words []string) bool {

@@ -45,7 +45,7 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) Reading{
 		for _, c := range cs {
 			switch {
 			case c.status == "False" && c.kind == "ScalingActive" && c.reason == "ScalingDisabled": // by hand
-				return is(finding.Resting, "scaled to zero")
+				return is(finding.Resting, "scaled to 0")
 			case c.status == "False" && (c.kind == "ScalingActive" || c.kind == "AbleToScale"):
 				f := c.says(finding.Warning, "autoscaler", "It does not scale")
 				if m := noMetrics.FindStringSubmatch(c.message); m != nil {

@@ -5,6 +5,7 @@ package status
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -19,6 +20,10 @@ type Reading struct {
 	finding.Verdict
 	Then   finding.Finding // the fault that it has from Then.Since on, unless its status changes; empty if there is none to come
 	Silent bool            // the status gives no reason for the fault
+
+	// Some faults are about a run that has ended. From Until on, that is history, and the verdict is After.
+	Until time.Time
+	After finding.Verdict
 }
 
 // Read returns what the status of an object says. A fault counts from its first second, and a deletion not at all.

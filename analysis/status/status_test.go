@@ -37,6 +37,9 @@ func verdictOn(o *unstructured.Unstructured, of schema.GroupResource) finding.Ve
 	if r.Then.Why != "" && r.Then.Since.Before(time.Now()) {
 		return finding.Faulty(r.Then)
 	}
+	if !r.Until.IsZero() && r.Until.Before(time.Now()) {
+		return r.After
+	}
 	return r.Verdict
 }
 
@@ -65,12 +68,22 @@ func TestConditionsOfAnyKind(t *testing.T) {
 		"{type: Ready=T}, {type: CacheReady=F, reason: CacheMissing, severity: Info}":  "fine",
 		"{type: Ready=T}, {type: Warning=T, reason: DeprecatedFields}":                 "fine",
 
+		// Names and values of their own.
+		"{type: ACK.Recoverable=T, message: denied}, {type: ACK.ResourceSynced=U}":                                 "degraded Not in sync with AWS: denied.",
+		"{type: ACK.ResourceSynced=F}, {type: ACK.Terminal=T, message: bad size}":                                  "down Not in sync with AWS until its spec changes: bad size.",
+		"{type: ACK.Recoverable=F}, {type: ACK.ResourceSynced=T}":                                                  "fine",
+		"{type: Available, status: Degraded, message: a pod is not ready}, {type: Reconciled=T}":                   "degraded Degraded: a pod is not ready.",
+		"{type: Ready=T}, {type: Active=F, reason: ScalerNotActive}, {type: Fallback=T, message: a trigger fails}": "degraded It uses its fallback: a trigger fails.",
+		"{type: Ready=T}, {type: Fallback=F, reason: NoFallbackFound}":                                             "fine",
+
 		// History is not the present.
-		"{type: Ready=F}, {type: Ready=T}":                                                 "fine",
-		"{type: Error=T, OLD}, {type: Ready=T, NEWER}":                                     "fine",
-		"{type: Error=T, NEWER}, {type: Ready=T, OLD}":                                     "degraded Error.",
-		"{type: Stalled=T, observedGeneration: 1}, {type: Ready=T, observedGeneration: 2}": "fine",
-		"{type: Ready=T, observedGeneration: 1}":                                           "progressing change not seen yet",
+		"{type: ReconcileError=T, OLD}, {type: WidgetFailed=T, OLD}, {type: Ready=T, NEWER}": "fine",
+		"{type: BackupFailed=T, OLD}, {type: Ready=T, NEWER}":                                "degraded Backup failed.",
+		"{type: Ready=F}, {type: Ready=T}":                                                   "fine",
+		"{type: Error=T, OLD}, {type: Ready=T, NEWER}":                                       "fine",
+		"{type: Error=T, NEWER}, {type: Ready=T, OLD}":                                       "degraded Error.",
+		"{type: Stalled=T, observedGeneration: 1}, {type: Ready=T, observedGeneration: 2}":   "fine",
+		"{type: Ready=T, observedGeneration: 1}":                                             "progressing change not seen yet",
 
 		// On purpose.
 		"{type: Ready=F, reason: NoTraffic}":                         "resting no traffic",
@@ -80,13 +93,20 @@ func TestConditionsOfAnyKind(t *testing.T) {
 		"{type: Succeeded=F, reason: RunCancelled}":                  "resting cancelled",
 
 		// On its way, until it is late or says what has failed.
-		"{type: Ready=F, reason: Creating}":                                     "progressing not ready yet",
-		"{type: NotReady=T, reason: Creating}":                                  "progressing not ready yet",
-		"{type: Ready=F, reason: DoesNotExist}, {type: Issuing=T}":              "progressing not ready yet",
-		"{type: Succeeded=U, reason: Running, OLD}":                             "progressing in progress",
-		"{type: Ready=F, reason: Creating, OLD}":                                "down Not ready: Creating.",
-		"{type: Ready=F, reason: BuildFailed}, {type: Reconciling=T}":           "down Not ready: BuildFailed.",
-		"{type: Ready=F, reason: Creating}, {type: Synced=F, reason: APIError}": "down Not in sync: APIError.",
+		"{type: Ready=F, reason: Creating}":                                                "progressing not ready yet",
+		"{type: NotReady=T, reason: Creating}":                                             "progressing not ready yet",
+		"{type: Ready=F, reason: DoesNotExist}, {type: Issuing=T}":                         "progressing not ready yet",
+		"{type: Ready=U, reason: IngressNotConfigured}":                                    "progressing in progress",
+		"{type: Ready=U, reason: IngressNotConfigured, OLD}":                               "degraded Not ready yet: IngressNotConfigured.",
+		"{type: Ready=U, reason: RevisionMissing, OLD}":                                    "degraded Not ready yet: RevisionMissing.",
+		"{type: Ready=U, reason: Progressing, OLD}, {type: Reconciling=T}":                 "degraded Not ready yet: Progressing.",
+		"{type: Reconciling=T, OLD}":                                                       "degraded Still reconciling.",
+		"{type: Replicating=T, OLD}":                                                       "progressing replicating",
+		"{type: Ready=U, reason: Running, OLD}, {type: Succeeded=U, reason: Running, OLD}": "progressing in progress",
+		"{type: Succeeded=U, reason: Running, OLD}":                                        "progressing in progress",
+		"{type: Ready=F, reason: Creating, OLD}":                                           "down Not ready: Creating.",
+		"{type: Ready=F, reason: BuildFailed}, {type: Reconciling=T}":                      "down Not ready: BuildFailed.",
+		"{type: Ready=F, reason: Creating}, {type: Synced=F, reason: APIError}":            "down Not in sync: APIError.",
 	} {
 		if got := says(verdictOn(widget(t, "status: {conditions: ["+conditions+"]}"), widgets)); got != want {
 			t.Errorf("%s: %q, want %q", conditions, got, want)
@@ -120,9 +140,15 @@ func TestFieldsOfAnyKind(t *testing.T) {
 		"spec: {replicas: 3}\nstatus: {readyReplicas: 1}":                "progressing 1 of 3 replicas ready",
 		"spec: {replicas: 3}\nstatus: {readyReplicas: 3}":                "fine",
 
-		"spec: {replicas: 0}\nstatus: {conditions: [{type: Available=F}]}":                        "resting scaled to zero",
-		"spec: {suspend: true}\nstatus: {conditions: [{type: Ready=F}]}":                          "resting suspended",
-		"status: {printableStatus: Stopped, conditions: [{type: Ready=F, reason: VMINotExists}]}": "resting stopped",
+		"status: {state: detached, robustness: faulted}":                                    "down Its robustness is faulted.",
+		"status: {state: attached, robustness: degraded}":                                   "degraded Its robustness is degraded.",
+		"status: {state: detached, robustness: unknown, conditions: [{type: Scheduled=T}]}": "fine",
+
+		"status: {phase: WaitForFirstConsumer, conditions: [{type: Bound=F, reason: Pending}, {type: Ready=F}]}": "resting no pod yet",
+		"status: {phase: PendingPopulation, conditions: [{type: Ready=F, OLD}]}":                                 "resting no pod yet",
+		"spec: {replicas: 0}\nstatus: {conditions: [{type: Available=F}]}":                                       "resting scaled to 0",
+		"spec: {suspend: true}\nstatus: {conditions: [{type: Ready=F}]}":                                         "resting suspended",
+		"status: {printableStatus: Stopped, conditions: [{type: Ready=F, reason: VMINotExists}]}":                "resting stopped",
 	} {
 		if got := says(verdictOn(widget(t, object), widgets)); got != want {
 			t.Errorf("%s: %q, want %q", object, got, want)
@@ -145,7 +171,7 @@ func TestBuiltInKindsRaiseNoAlarm(t *testing.T) {
 		{"persistentvolumes", "status: {phase: Released}", "resting released"},
 		{"persistentvolumeclaims", "status: {phase: Bound, conditions: [{type: FileSystemResizePending=T}]}", "progressing in progress"},
 		{"cronjobs.batch", "spec: {suspend: true}", "resting suspended"},
-		{"horizontalpodautoscalers.autoscaling", "status: {conditions: [{type: ScalingActive=F, reason: ScalingDisabled}]}", "resting scaled to zero"},
+		{"horizontalpodautoscalers.autoscaling", "status: {conditions: [{type: ScalingActive=F, reason: ScalingDisabled}]}", "resting scaled to 0"},
 	} {
 		if got := says(verdictOn(widget(t, c[1]), schema.ParseGroupResource(c[0]))); got != c[2] {
 			t.Errorf("%s: %q, want %q", c[0], got, c[2])
@@ -166,6 +192,27 @@ func TestProgressBecomesLate(t *testing.T) {
 	r := Read(widget(t, "status: {conditions: [{type: Ready=F, reason: Creating, OLD}]}"), widgets)
 	if r.Health != finding.Progressing || !r.Then.Since.Equal(time.Date(2020, 1, 1, 0, 15, 0, 0, time.UTC)) || r.Silent {
 		t.Errorf("%+v", r)
+	}
+}
+
+func TestFailedRunsBecomeHistory(t *testing.T) {
+	const sync = "operationState: {phase: Failed, finishedAt: END}"
+	end := time.Date(2020, 3, 1, 0, 0, 0, 0, time.UTC)
+	for status, after := range map[string]string{ // empty: it stays a fault
+		"completionTime: END, conditions: [{type: Succeeded=F, reason: Failed, OLD}]": "resting ended",
+		"phase: Failed, finishedAt: END, conditions: [{type: Completed=T}]":           "resting ended",
+		"phase: PartiallyFailed, completionTimestamp: END":                            "resting ended",
+		"phase: Failed, finishedAt: '2999-01-01T00:00:00Z'":                           "",
+		"completionTime: END, conditions: [{type: Ready=F}]":                          "",
+		"health: {status: Healthy}, sync: {status: Synced}, " + sync:                  "fine",
+		"health: {status: Healthy}, sync: {status: OutOfSync}, " + sync:               "",
+		"health: {status: Degraded}, sync: {status: Synced}, " + sync:                 "",
+	} {
+		r := Read(widget(t, "status: {"+strings.ReplaceAll(status, "END", "'2020-03-01T00:00:00Z'")+"}"), widgets)
+		if !r.Health.IsFault() || r.Until.IsZero() != (after == "") ||
+			after != "" && (says(r.After) != after || !r.Since.Equal(end) || !r.Until.Equal(end.AddDate(0, 0, 1))) {
+			t.Errorf("%s: %+v", status, r)
+		}
 	}
 }
 

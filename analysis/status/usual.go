@@ -12,7 +12,6 @@ import (
 	"fathom/analysis/finding"
 	"fathom/internal/conditions"
 	"fathom/internal/figure"
-	"fathom/watchers"
 )
 
 // late is how long an object may say that it is on its way. A Deployment gets ten minutes, and a cloud's database needs more.
@@ -24,6 +23,16 @@ var summaries = []string{"Ready", "Available", "Healthy", "Synced", "Established
 // unlike are those whose names do not fit into "Not …".
 var unlike = map[string]string{"ResolvedRefs": "Bad reference", "Programmed": "Not in effect", "Synced": "Not in sync", "Succeeded": "Failed"}
 
+// obscure are the failures whose names do not say what has happened.
+var obscure = map[string]struct {
+	level finding.Severity
+	what  string
+}{
+	"ACK.Terminal":    {finding.Critical, "Not in sync with AWS until its spec changes"},
+	"ACK.Recoverable": {finding.Warning, "Not in sync with AWS"},
+	"Fallback":        {finding.Warning, "It uses its fallback"},
+}
+
 // report is the status of an object, taken apart.
 type report struct {
 	o            *unstructured.Unstructured
@@ -34,17 +43,27 @@ type report struct {
 	works        bool  // a condition says so of the whole object
 }
 
-// usual judges an object by the conventions that controllers share. The first rule that has something to say decides.
+// usual judges an object by the conventions that controllers share.
 func usual(o *unstructured.Unstructured, cs []condition) Reading {
-	r := report{o: o, conditions: current(cs)}
+	r := report{o: o, conditions: current(o.GetKind(), cs)}
 	r.spec, _ = o.Object["spec"].(map[string]any)
 	r.status, _ = o.Object["status"].(map[string]any)
 	r.states = statesOf(r.status)
+	r.works = slices.ContainsFunc(cs, condition.saysItWorks)
+	said := r.judge()
+	if said.Health.IsFault() {
+		return r.passing(said)
+	}
+	return said
+}
+
+// judge returns the word of the first rule that has something to say.
+func (r *report) judge() Reading {
+	r.state = state{}
 	if i := slices.IndexFunc(r.states, func(s state) bool { return s.sense != conditions.Unknown }); i >= 0 {
 		r.state = r.states[i]
 	}
-	r.works = slices.ContainsFunc(cs, condition.saysItWorks)
-	for _, rule := range []func() Reading{r.broken, r.resting, r.unready, r.brokenPart, r.busy, r.fine} {
+	for _, rule := range []func() Reading{r.broken, r.resting, r.unready, r.brokenPart, r.undecided, r.busy, r.fine} {
 		if said := rule(); said.Health != finding.Unknown {
 			return said
 		}
@@ -54,17 +73,6 @@ func usual(o *unstructured.Unstructured, cs []condition) Reading {
 
 func (c condition) saysItWorks() bool {
 	return c.status == "True" && !c.ofPart && slices.Contains(summaries[:3], c.kind)
-}
-
-// current leaves out the conditions that a controller has left behind: those about an earlier spec, and failures before it began to work.
-func current(cs []condition) []condition {
-	return slices.DeleteFunc(slices.Clone(cs), func(c condition) bool {
-		name := strings.ToLower(c.kind)
-		failure := !c.since.IsZero() && (strings.Contains(name, "fail") || strings.Contains(name, "error"))
-		return !slices.Contains(summaries, c.kind) && slices.ContainsFunc(cs, func(d condition) bool {
-			return d.saysItWorks() && (0 < c.generation && c.generation < d.generation || failure && c.since.Before(d.since))
-		})
-	})
 }
 
 // fault returns a fault. Nothing is down that also says that it works.
@@ -89,6 +97,9 @@ func (r *report) stateFault(s state, level finding.Severity) Reading {
 func (r *report) broken() Reading {
 	for _, c := range r.conditions {
 		if c.status == "True" && conditions.Of(c.kind) == conditions.Bad && c.severity != "Info" {
+			if said, ok := obscure[c.kind]; ok {
+				return r.fault(c, said.level, said.what)
+			}
 			name := []rune(strings.Join(conditions.Words(c.kind), " "))
 			return r.fault(c, finding.Critical, strings.ToUpper(string(name[:1]))+string(name[1:]))
 		}
@@ -114,7 +125,7 @@ func (r *report) switchedOff() string {
 	case s["stopped"] == true, s["running"] == false, s["runStrategy"] == "Halted":
 		return "stopped"
 	case s["replicas"] == int64(0):
-		return "scaled to zero"
+		return "scaled to 0"
 	}
 	return ""
 }
@@ -142,7 +153,8 @@ func (r *report) resting() Reading {
 // rests returns the verdict on an object that says in its own words that it rests.
 func rests(name string) Reading {
 	said := strings.Join(conditions.Words(name), " ")
-	for _, c := range [][2]string{{"pause", "suspended"}, {"suspend", "suspended"}, {"traffic", "no traffic"}, {"zero", "scaled to zero"},
+	for _, c := range [][2]string{{"pause", "suspended"}, {"suspend", "suspended"}, {"traffic", "no traffic"}, {"zero", "scaled to 0"},
+		{"consumer", "no pod yet"}, {"population", "no pod yet"},
 		{"active", "idle"}, {"idle", "idle"}, {"standby", "idle"}, {"cancel", "cancelled"}, {"disabled", "disabled"}, {"skip", "skipped"}, {"ignor", "skipped"}} {
 		if strings.Contains(said, c[0]) {
 			return is(finding.Resting, c[1])
@@ -163,11 +175,7 @@ func (r *report) unready() (waiting Reading) {
 				return f
 			}
 			if waiting.Health == finding.Unknown {
-				waiting = Reading{Verdict: finding.Verdict{Health: finding.Progressing, Finding: finding.Finding{Cause: "not ready yet", Why: f.Why, Since: c.since}}}
-				if !c.since.IsZero() {
-					waiting.Then, waiting.Silent = f.Finding, f.Silent
-					waiting.Then.Since = c.since.Add(late)
-				}
+				waiting = onceLate(f, "not ready yet")
 			}
 		}
 	}
@@ -175,6 +183,33 @@ func (r *report) unready() (waiting Reading) {
 		return part // it says why it will wait in vain
 	}
 	return waiting
+}
+
+// onceLate returns progress that becomes the fault f when it is late. Without a time, it never is.
+func onceLate(f Reading, meanwhile string) Reading {
+	r := Reading{Verdict: finding.Verdict{Health: finding.Progressing, Finding: finding.Finding{Cause: meanwhile, Why: f.Why, Since: f.Since}}}
+	if !f.Since.IsZero() {
+		r.Then, r.Silent = f.Finding, f.Silent
+		r.Then.Since = f.Since.Add(late)
+	}
+	return r
+}
+
+// undecided finds a controller that says since when it has been at work. Other names in -ing may be meant to last, as is a run.
+func (r *report) undecided() Reading {
+	if slices.ContainsFunc(r.conditions, func(c condition) bool { return c.kind == "Succeeded" && c.status == "Unknown" }) {
+		return Reading{}
+	}
+	for _, c := range r.conditions {
+		switch {
+		case c.since.IsZero():
+		case c.kind == "Ready" && c.status == "Unknown" && (c.reason != "" || r.doing() != ""):
+			return onceLate(r.fault(c, finding.Warning, "Not ready yet"), cmp.Or(r.busy().Cause, "in progress"))
+		case c.kind == "Reconciling" && c.status == "True" && r.doing() != "":
+			return onceLate(r.fault(c, finding.Warning, "Still reconciling"), r.busy().Cause)
+		}
+	}
+	return Reading{}
 }
 
 // brokenPart finds a failure that is not said of the whole object.
@@ -260,8 +295,6 @@ func (r *report) replicas() (ready, wanted int64, ok bool) {
 
 // fine finds what says that it works, or has done its work.
 func (r *report) fine() Reading {
-	// Succeeded is also said of what has been installed, and still runs.
-	ended := slices.ContainsFunc([]string{"completionTime", "completionTimestamp", "finishedAt"}, func(key string) bool { return watchers.TextAt(r.status, key) != "" })
 	_, _, counted := r.replicas()
 	good := counted || r.state.sense == conditions.Good || r.state.sense == conditions.Step ||
 		slices.ContainsFunc([]string{"ready", "readyToUse", "healthy", "attached"}, func(key string) bool { return r.status[key] == true })
@@ -278,7 +311,7 @@ func (r *report) fine() Reading {
 	switch {
 	case !good:
 		return Reading{}
-	case !r.works && (ended || strings.EqualFold(r.state.word, "Completed")):
+	case !r.works && (!r.ended().IsZero() || strings.EqualFold(r.state.word, "Completed")): // Succeeded is also said of what is installed, and still runs
 		return is(finding.Resting, "completed")
 	}
 	return is(finding.Fine, "")

@@ -49,8 +49,18 @@ var senses = func() map[string]Sense {
 	return all
 }()
 
+// idioms are the names that do not mean what their words say.
+var idioms = map[string]Sense{
+	"ACK.Recoverable": Bad, "ACK.Terminal": Bad, // errors of AWS's controllers
+	"Fallback":             Bad,                             // KEDA gets no metrics
+	"WaitForFirstConsumer": Idle, "PendingPopulation": Idle, // a volume that nobody needs yet
+}
+
 // Of returns the sense of a name, such as NetworkingReady, OUT_OF_SYNC or example.io/not-ready, or of a short sentence.
 func Of(name string) (found Sense) {
+	if sense, ok := idioms[name]; ok {
+		return sense
+	}
 	words, negated := Words(name), false
 	for i := 0; i < len(words); {
 		sense, n := first(words[i:])

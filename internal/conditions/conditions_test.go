@@ -53,6 +53,9 @@ func TestConditions(t *testing.T) {
 		{"Progressing", "True", "NewReplicaSetAvailable", false, false},
 		{"Progressing", "False", "ProgressDeadlineExceeded", true, true},
 		{"Progressing", "False", "AsExpected", false, false},
+		{"ACK.Recoverable", "True", "", true, true},
+		{"ACK.Recoverable", "False", "", false, false},
+		{"FallbackEnabled", "True", "", false, false},
 		{"Issuing", "True", "Expired", false, true},
 		{"ContinuousArchiving", "True", "ContinuousArchivingSuccess", false, false},
 	} {
