@@ -74,7 +74,7 @@ func (d *data) quorumLine(now time.Time) (l line, details []line) {
 	if q.Has && q.Reachable < q.Voters {
 		l.level = theme.Warn
 	}
-	l.brief = l.status + " · " + strings.Replace(facts[0], " more", "", 1)
+	l.brief = kube.JoinDotted(l.status, strings.Replace(strings.Join(facts, ""), " more", "", 1))
 	if q.Leader != 0 {
 		facts = append(facts, "leader "+cmp.Or(q.LeaderName, fmt.Sprintf("%x", q.Leader)))
 	}

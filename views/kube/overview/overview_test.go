@@ -11,6 +11,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/finding"
 	"fathom/internal/config/remember"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
@@ -274,6 +275,19 @@ func TestControlPlane(t *testing.T) {
 		}
 		if st := paneOf(t, testenv.Picture(false), "").State(); st.Phase != feed.Unsupported {
 			t.Errorf("there is nothing: %+v", st)
+		}
+	})
+}
+
+func TestSingleMemberIsSaidOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := world{nodes: 3}.shown(t)
+		e := p.data.etcd
+		e.Members, e.Quorum.Voters, e.Quorum.Reachable, e.Quorum.CanLose = e.Members[1:2], 1, 1, 0
+		e.Findings = []etcd.Finding{{Finding: finding.Finding{Cause: etcd.FoundSingle, Severity: finding.Info, Why: "a single member: if it fails, etcd stops"}}}
+		got := screen(p, medium)
+		if testviews.MustSay(t, got, "quorum 1/1", "if it fails, etcd stops"); strings.Count(got, "single member") != 1 {
+			t.Error(got)
 		}
 	})
 }

@@ -235,8 +235,9 @@ func (f *frame) podsPanel() *panel {
 		if others > 0 && y < s.H() {
 			line("failed", c.Failed, "failed", &pane.Where{Label: "failed", Match: list.Of(func(p *kinds.PodRow) bool { return p.Phase == "Failed" })})
 		}
-		if room := f.pic.Value.ready; f.whole() && room.allocatable.Pods > 0 && s.H()-y >= 3 {
-			s.Text(1, s.H()-2, theme.Dim, safe.Sprintf("at most %s", podSlots.show(room.allocatable.Pods)))
+		room := f.pic.Value.ready
+		if most := safe.Sprintf("at most %s", podSlots.show(room.allocatable.Pods)); f.whole() && room.allocatable.Pods > 0 && s.H()-y >= 3 && most.Width() < s.W() {
+			s.Text(1, s.H()-2, theme.Dim, most)
 			chart.Bar(s.Area, f.th, 1, s.H()-1, s.W()-1, percentGauge(room.requested.Pods, room.allocatable.Pods))
 		}
 		return nil
