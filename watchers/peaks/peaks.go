@@ -188,9 +188,9 @@ func (hs *Store) trim(at int64) {
 		x, y := hs.all[a], hs.all[b]
 		return cmp.Or(cmp.Compare(worth(x), worth(y)), cmp.Compare(x.last, y.last), cmp.Compare(y.first, x.first))
 	}) {
-		if size -= hs.all[key].bytes(); size <= budget*9/10 {
+		size -= hs.all[key].bytes()
+		if delete(hs.all, key); size <= budget*9/10 {
 			break
 		}
-		delete(hs.all, key)
 	}
 }

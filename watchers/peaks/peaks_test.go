@@ -73,3 +73,10 @@ func TestHistoriesAreBounded(t *testing.T) {
 	}
 	runtime.KeepAlive(&hs)
 }
+
+func TestOneHistoryOverTheBudgetIsDropped(t *testing.T) {
+	hs := Store{all: map[uint64]*series{1: {peaks: make([]peak, budget/8)}}}
+	if hs.trim(0); len(hs.all) > 0 {
+		t.Error("it was counted as dropped, and is still there")
+	}
+}
