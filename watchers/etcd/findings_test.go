@@ -341,7 +341,7 @@ func TestQuorumInWords(t *testing.T) {
 		"3 voting members, 2 needed: 1 can fail; 1 of 3 answer: 1 more must come back before et":                  {Lost: true, Voters: 3, Reachable: 1},
 		"3 voting members, 2 needed: 1 can fail; only 1 of 3 can be reached from here: they report a quorum":      {Has: true, Voters: 3, Reachable: 1},
 		"5 voting members, 3 needed: 2 can fail; only 2 of 5 can be reached from here: they report a quorum":      {Has: true, Voters: 5, Reachable: 2},
-		"1 member: if it fails": {Has: true, Voters: 1, Reachable: 1},
+		"0 of 1 answer": {Lost: true, Voters: 1},
 		"4 voting members, 3 needed: 1 can fail, no more than with 3 members": {Has: true, Voters: 4, Reachable: 4, CanLose: 1},
 	} {
 		if got := words(q); !strings.HasPrefix(got, want) {

@@ -16,8 +16,7 @@ func (q *Quorum) Words() []string {
 	spare := q.Voters - need
 	var out []string
 	switch {
-	case q.Voters == 1:
-		out = append(out, "1 member: if it fails, etcd stops, and without a backup everything is lost with its disk")
+	case q.Voters == 1: // a finding says it
 	case q.Voters%2 == 0:
 		out = append(out, fmt.Sprintf("%d voting members, %d needed: %d can fail, no more than with %d members; have %d or %d",
 			q.Voters, need, spare, q.Voters-1, q.Voters-1, q.Voters+1))
@@ -76,7 +75,7 @@ func (s *Snapshot) IfGone(id string) string {
 	case m.Role == NoLeader:
 		return fmt.Sprintf("it is cut off and does not count towards the quorum: %d more can fail", q.CanLose)
 	case q.Voters == 1:
-		return "without it, nothing can be read or written: it is the only member"
+		return "" // a finding says it
 	case q.unseen():
 		return "without it, the quorum cannot be judged from here: too few members can be reached"
 	case q.CanLose == 0:

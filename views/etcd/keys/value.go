@@ -101,7 +101,7 @@ func readValue(ctx context.Context, env *views.Env, reader *keys.Reader, key str
 		line("Drift", "%s", drift)
 	}
 	if n := len(kv.Value); n < 1024 {
-		line("Size", "%d bytes", n)
+		line("Size", "%s", figure.Plural(n, "byte"))
 	} else {
 		line("Size", "%s (%d bytes)", figure.Bytes(int64(n)), n)
 	}

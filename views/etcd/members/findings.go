@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/analysis/finding"
+	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
@@ -133,7 +134,7 @@ func (p *findings) rows() []feed.Row {
 	}
 	slices.SortStableFunc(out, finding.WorstFirst)
 	if n := len(p.advice.Unknown); n > 0 && s.Polled {
-		add(etcd.Finding{Finding: finding.Finding{Cause: unknownKind, Why: fmt.Sprintf("%d things that fathom could not check", n)}}, "").more = p.advice.Unknown
+		add(etcd.Finding{Finding: finding.Finding{Cause: unknownKind, Why: figure.Plural(n, "thing") + " that fathom could not check"}}, "").more = p.advice.Unknown
 	}
 	for i, r := range out {
 		r.place = i

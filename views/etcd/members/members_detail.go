@@ -116,13 +116,13 @@ func metricsFacts(f *detail.Facts, s *etcd.Snapshot, m *etcd.MemberRow, now time
 		parts = append(parts, figure.Bytes(int64(*x.ResidentBytes))+" of memory")
 	}
 	if x.Keys != nil {
-		parts = append(parts, figure.Count(int(*x.Keys))+" keys")
+		parts = append(parts, figure.Plural(int(*x.Keys), "key"))
 	}
 	if x.CompactRevision != nil {
 		parts = append(parts, fmt.Sprintf("compacted at %d", *x.CompactRevision))
 	}
 	if x.SlowWatchers != nil && *x.SlowWatchers > 0 {
-		parts = append(parts, fmt.Sprintf("%d slow watchers", *x.SlowWatchers))
+		parts = append(parts, figure.Plural(int(*x.SlowWatchers), "slow watcher"))
 	}
 	f.Text("process", theme.Default, strings.Join(parts, ", "))
 }

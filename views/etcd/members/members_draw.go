@@ -62,7 +62,7 @@ func (p *members) drawHead(a draw.Area, now time.Time) int {
 	}
 	if w := p.etcd.Quorum.Words(); len(w) > 0 && !p.etcd.Kine {
 		style := theme.Dim
-		if len(w) > 1 {
+		if len(w) > 1 || p.etcd.Quorum.Voters == 1 {
 			style = theme.Default // something is wrong
 		}
 		a.Text(2, 1, style, safe.String(strings.Join(w, "; ")))
@@ -93,9 +93,7 @@ func (p *members) summary(now time.Time, alone bool) []draw.Span {
 		line.Say(theme.Good, "%c quorum %d/%d", g.Good, q.Reachable, q.Voters)
 	}
 	switch {
-	case !q.Has:
-	case q.Voters == 1:
-		line.Say(theme.Default, "a single member")
+	case !q.Has || q.Voters == 1:
 	case q.CanLose == 0:
 		line.Say(theme.Warn, "no other can fail")
 	case alone:
@@ -174,10 +172,9 @@ func (p *members) drawPart(a draw.Area, m *etcd.MemberRow, now time.Time) {
 		p.drawDetail(a.Sub(draw.Rect{W: w - 2, H: a.H()}), m, graphs > 0, now)
 		right := a.Sub(draw.Rect{X: w, W: a.W() - w, H: a.H()})
 		advice := 0
-		if n := len(p.advice.Advice); n > 0 && a.H() >= 16 {
-			advice = min(n+2, a.H()/2)
+		if len(p.advice.Advice) > 0 && a.H() >= 16 {
+			advice = p.drawAdvice(right.Sub(draw.Rect{W: right.W(), H: max(a.H()/2, a.H()-leastDetail-1)})) + 1
 		}
-		p.drawAdvice(right.Sub(draw.Rect{W: right.W(), H: advice}))
 		p.drawTimeline(right.Sub(draw.Rect{Y: advice, W: right.W(), H: a.H() - advice}), now, 0)
 		return
 	}
@@ -187,21 +184,21 @@ func (p *members) drawPart(a draw.Area, m *etcd.MemberRow, now time.Time) {
 	}
 }
 
-// drawAdvice draws the advice for the members' versions, one line each.
-func (p *members) drawAdvice(a draw.Area) {
-	if a.H() < 2 {
-		return
-	}
+// drawAdvice draws the advice for the members' versions, in whole sentences as far as there is space. It returns how many lines it used.
+func (p *members) drawAdvice(a draw.Area) int {
 	list.Rule(a, p.Env.Theme, 0, safe.Lit("versions"), safe.Lit("w shows what they mean"))
+	y := 1
 	for i, x := range p.advice.Advice {
-		if i+2 == a.H() && i+1 < len(p.advice.Advice) {
-			a.Text(2, a.H()-1, theme.Dim, safe.Sprintf("and %d more", len(p.advice.Advice)-i))
-			return
+		rest := len(p.advice.Advice) - i
+		if y+1 == a.H() && rest > 1 {
+			a.Text(2, y, theme.Dim, safe.Sprintf("and %d more", rest))
+			return a.H()
 		}
 		style := views.FindingLevel(x.Severity)
-		a.Glyph(0, i+1, style, p.Env.Theme.StateGlyph(style))
-		a.Text(2, i+1, style, safe.String(x.Why))
+		a.Glyph(0, y, style, p.Env.Theme.StateGlyph(style))
+		y = list.Sentence(a.Sub(draw.Rect{X: 2, W: a.W() - 2, H: a.H()}), y, max(1, a.H()-y-rest+1), style, x.Why)
 	}
+	return y
 }
 
 // drawTimeline draws every term and leader since fathom started, newest first, each with what happened before the election. It only

@@ -69,21 +69,21 @@ func (q *quantile) lack(m *etcd.MemberRow) string {
 // counter is a number in the metrics that should not grow.
 type counter struct {
 	title, key string // of the column in the wide layout
-	name       string // in the details of a member
+	one, name  string // in the details of a member
 	get        func(*etcd.Metrics) *etcd.Counter
 }
 
 var counters = [...]counter{
-	{"PENDING", "proposalsPending", "pending", func(x *etcd.Metrics) *etcd.Counter {
+	{"PENDING", "proposalsPending", "pending", "pending", func(x *etcd.Metrics) *etcd.Counter {
 		if x.ProposalsPending == nil {
 			return nil
 		}
 		return &etcd.Counter{Total: *x.ProposalsPending}
 	}},
-	{"FAILED", "proposalsFailed", "failed", func(x *etcd.Metrics) *etcd.Counter { return x.ProposalsFailed }},
-	{"SLOW APPLIES", "slowApplies", "slow applies", func(x *etcd.Metrics) *etcd.Counter { return x.SlowApplies }},
-	{"HB FAILED", "heartbeatFailures", "heartbeats failed", func(x *etcd.Metrics) *etcd.Counter { return x.HeartbeatFailures }},
-	{"LEADERS", "leaderChanges", "leader changes", func(x *etcd.Metrics) *etcd.Counter { return x.LeaderChanges }},
+	{"FAILED", "proposalsFailed", "failed", "failed", func(x *etcd.Metrics) *etcd.Counter { return x.ProposalsFailed }},
+	{"SLOW APPLIES", "slowApplies", "slow apply", "slow applies", func(x *etcd.Metrics) *etcd.Counter { return x.SlowApplies }},
+	{"HB FAILED", "heartbeatFailures", "heartbeat failed", "heartbeats failed", func(x *etcd.Metrics) *etcd.Counter { return x.HeartbeatFailures }},
+	{"LEADERS", "leaderChanges", "leader change", "leader changes", func(x *etcd.Metrics) *etcd.Counter { return x.LeaderChanges }},
 }
 
 // of returns the value from a member's metrics, or nil if unknown.
@@ -113,6 +113,13 @@ func (c *counter) cell(m *etcd.MemberRow) (string, theme.Style) {
 	}
 }
 
+func (c *counter) counted(n *etcd.Counter) string {
+	if n.Total == 1 {
+		return "1 " + c.one
+	}
+	return fmt.Sprint(n.Total, " ", c.name)
+}
+
 // untold is shown instead of a number that only the metrics contain.
 func untold(m *etcd.MemberRow) string {
 	if m.Metrics == nil && m.MetricsWhy != "" {
@@ -133,9 +140,9 @@ func countSpans(m *etcd.MemberRow, counters []counter) []draw.Span {
 		case n == nil:
 			out.Say(theme.Dim, "%s unknown", c.name)
 		case n.Recent > 0:
-			out.Say(theme.Warn, "%d %s (%d lately)", n.Total, c.name, n.Recent)
+			out.Say(theme.Warn, "%s (%d lately)", c.counted(n), n.Recent)
 		default:
-			out.Say(theme.Default, "%d %s", n.Total, c.name)
+			out.Say(theme.Default, "%s", c.counted(n))
 		}
 	}
 	return out.Spans

@@ -468,3 +468,17 @@ func rowsOf[R feed.Row](p *list.Pane) (rows []R) {
 func press(p pane.Pane, in keymap.Intent) tea.Cmd {
 	return views.NewCatalog(testenv.Picture(false), []views.View{View(), FindingsView()}, "").Do(p, in)
 }
+
+// That there is one member is said once, one of something is in the singular, and advice is whole where there is room.
+func TestSingleMember(t *testing.T) {
+	s := healthyMembers(1)
+	m := s.Members[0]
+	m.Version, m.Metrics = "3.6.8", &etcd.Metrics{At: testviews.Now, SlowApplies: &etcd.Counter{Total: 1}, LeaderChanges: &etcd.Counter{Total: 1}}
+	s.Findings = []etcd.Finding{{Finding: finding.Finding{Cause: etcd.FoundSingle, Since: testviews.Now, Why: "a single member: if it fails, etcd stops"}}}
+	p := membersPane(t, false, s)
+	got := testviews.Frame(p, 198, 56)
+	testviews.MustSay(t, got, "1 slow apply", "1 leader change")
+	if n := strings.Count(got, "single member") + strings.Count(got, "only member") + strings.Count(got, "1 member"); n != 1 || len(p.advice.Advice) == 0 || strings.Contains(got, "…") {
+		t.Errorf("said %d times, or something is cut:\n%s", n, got)
+	}
+}
