@@ -64,6 +64,7 @@ func (u Usage) follow(before Usage, gap bool) Usage {
 type Usages struct {
 	Gen   uint64     // different for every answer and every failure; 0 until the first
 	State feed.State // if Stale, the usage is old, or there has been none so far
+	Pods  int        // how many were measured
 	of    map[uint64]Usage
 }
 
@@ -228,6 +229,7 @@ func (m *meter) decode(ctx context.Context, body io.Reader, into *Usages) error 
 // addPod adds what a pod uses to its own usage, and to the sums that it is a part of.
 func (m *meter) addPod(ctx context.Context, into *Usages, pod *wireUsage, used wireAmount) {
 	namespace, name := pod.Metadata.Namespace, pod.Metadata.Name
+	into.Pods++
 	into.add(used, namespace, name, peaks.Pod)
 	into.add(used, namespace, "", peaks.Sum)
 	into.add(used, "", "", peaks.Sum)

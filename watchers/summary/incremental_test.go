@@ -74,7 +74,7 @@ func TestPicturesUnderChange(t *testing.T) {
 
 // normal makes empty and nil lists the same.
 func normal(o *Overview) string {
-	s := fmt.Sprintf("%+v %v %+v %+v %+v %v %v", o.Pods, o.Workloads, o.Requested, o.ByCPU, o.ByMemory, o.Shares, o.WarnTotal)
+	s := fmt.Sprintf("%+v %v %+v %+v %+v %+v %v %v", o.Pods, o.Workloads, o.Requested, o.Unrequested, o.ByCPU, o.ByMemory, o.Shares, o.WarnTotal)
 	for _, n := range o.Nodes {
 		s += fmt.Sprint(" ", n.Zone, n.Name, n.Ready)
 	}

@@ -12,10 +12,11 @@ import (
 
 // Overview has the facts about a cluster that its first screen needs. It judges nothing.
 type Overview struct {
-	Nodes     []*kinds.NodeRow // by zone, then by name; those without a zone are last
-	Pods      PodCounts
-	AllPods   bool         // those of all namespaces are known
-	Requested kinds.Amount // by pods that are on a node and have not finished
+	Nodes       []*kinds.NodeRow // by zone, then by name; those without a zone are last
+	Pods        PodCounts
+	AllPods     bool         // those of all namespaces are known
+	Requested   kinds.Amount // by pods that are on a node and have not finished
+	Unrequested kinds.Amount // how many of these pods request no CPU, and how many no memory
 	// ByCPU and ByMemory are who requests most: the namespaces or, within one, the workloads. Each has at most TopN.
 	ByCPU, ByMemory []Share
 	Shares          int // how many there are in all

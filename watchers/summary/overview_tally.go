@@ -17,6 +17,7 @@ type podTally struct {
 	total, failed int
 	byClass       [kinds.PodUnknown + 1]int
 	requested     kinds.Amount
+	unrequested   kinds.Amount
 	onNodes       map[string]kinds.Amount
 	shares        map[kinds.ObjectName]kinds.Amount
 	loops         map[*kinds.PodRow]struct{} // crash-looping pods, whose class depends on the time
@@ -43,6 +44,12 @@ func (t *podTally) add(p *kinds.PodRow, n int) {
 	if p.HoldsNode() {
 		held := p.Requests
 		held.Pods++
+		if held.MilliCPU == 0 {
+			t.unrequested.MilliCPU += int64(n)
+		}
+		if held.Memory == 0 {
+			t.unrequested.Memory += int64(n)
+		}
 		if n < 0 {
 			held = kinds.Amount{}.Sub(held)
 		}

@@ -21,6 +21,7 @@ type spot struct {
 	draw.Rect
 	level theme.Style
 	open  opener
+	aside bool // it is about the cluster, and the screen about a namespace
 }
 
 // opener is what Enter does.
@@ -32,7 +33,7 @@ func opens(r pane.Ref) opener { return func() tea.Cmd { return views.Open(r) } }
 func (p *overview) settle() {
 	at := slices.IndexFunc(p.spots, func(s spot) bool { return s.id == p.cursor.id })
 	switch all := p.problems(); {
-	case !p.moved && len(all) > 0:
+	case !p.moved && len(all) > 0 && !p.spots[all[0]].aside:
 		at = all[0]
 	case !p.moved:
 		at = 0
@@ -62,7 +63,7 @@ func (p *overview) nearest(among func(spot) bool) int {
 	return best
 }
 
-// problems returns the spots where something is wrong: the worst first, then in the order on screen.
+// problems returns the spots where something is wrong: the worst first, then in the order on screen. Those aside are last.
 func (p *overview) problems() (all []int) {
 	for i, s := range p.spots {
 		if list.Severity(s.level) >= list.Severity(theme.Pending) {
@@ -70,7 +71,14 @@ func (p *overview) problems() (all []int) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b int) int {
-		return cmp.Compare(list.Severity(p.spots[b].level), list.Severity(p.spots[a].level))
+		x, y := p.spots[a], p.spots[b]
+		switch {
+		case x.aside == y.aside:
+			return cmp.Compare(list.Severity(y.level), list.Severity(x.level))
+		case x.aside:
+			return 1
+		}
+		return -1
 	})
 	return all
 }

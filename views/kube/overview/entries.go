@@ -1,6 +1,8 @@
 package overview
 
 import (
+	"slices"
+
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/draw"
@@ -16,17 +18,19 @@ type entry struct {
 	open  opener
 }
 
-// entries is a list that shows fewer entries rather than cut ones.
+// entries is a list that shows fewer entries rather than cut ones. Its columns are as wide as what is shown needs. The texts are all
+// beside them or all below them, whichever takes fewer rows.
 type entries struct {
 	f      *frame
 	n      int
 	at     func(i int) entry
-	widths []int // of the columns; a longer cell pushes the next one
+	widths []int // the least of each column
 }
 
 const (
 	indent    = 3  // the cursor, the sign and a blank
-	leastText = 44 // cells from which on a text is wrapped beside the columns, not below them
+	leastText = 20 // cells from which on a text may be wrapped beside the columns
+	easyText  = 44 // and from which on it reads as well there as below them
 )
 
 // wraps remembers wrapped texts, which seldom change between two frames.
@@ -40,7 +44,7 @@ type wrapped struct {
 func (c wraps) of(text string, w int) []safe.Text {
 	k := wrapped{text, max(1, w)}
 	if c[k] == nil {
-		if len(c) > 500 {
+		if len(c) > 2000 {
 			clear(c)
 		}
 		c[k] = draw.Wrap(text, k.w)
@@ -51,64 +55,74 @@ func (c wraps) of(text string, w int) []safe.Text {
 // laid is an entry at one width.
 type laid struct {
 	entry
-	starts []int // of the cells
-	x, y   int   // of the text
-	lines  []safe.Text
+	x, y  int // of the text
+	lines []safe.Text
 }
 
 func (e laid) rows() int { return max(1, e.y+len(e.lines)) }
 
-func (l entries) lay(i, w int) laid {
-	e := laid{entry: l.at(i)}
-	column, end := indent, indent
-	for j, c := range e.cells {
-		e.starts = append(e.starts, max(column, end))
-		end = e.starts[j] + draw.SpansWidth(c) + 2
-		column += l.widths[j] + 2
-	}
-	if e.text == "" {
-		return e
-	}
-	e.x = max(column, end)
-	if w-e.x < leastText {
-		one := l.f.wraps.of(e.text, w-indent)
-		if len(one) > 1 || one[0].Width() > w-end {
-			e.x, e.y, e.lines = indent, 1, one
-			return e
-		}
-		e.x = min(e.x, w-one[0].Width())
-	}
-	e.lines = l.f.wraps.of(e.text, w-e.x)
-	return e
+// page is some entries at one width.
+type page struct {
+	shown  []laid
+	widths []int
+	rows   int
 }
 
-// fit returns the first entries that fit into most rows, and how many rows they take. Only the very first one is cut if it must be.
-func (l entries) fit(w, most int) (shown []laid, rows int) {
-	for i := 0; i < l.n && rows < most; i++ {
-		e := l.lay(i, w)
-		if rows+e.rows() > most {
+// with returns the page with one more entry, whose text is at x, y.
+func (l entries) with(p page, e entry, x, y, w int) page {
+	next := laid{entry: e}
+	if e.text != "" {
+		next.x, next.y, next.lines = x, y, l.f.wraps.of(e.text, w-x)
+	}
+	return page{append(p.shown, next), p.widths, p.rows + next.rows()}
+}
+
+// fit returns the first entries that fit into most rows. Only the very first one is cut if it must be.
+func (l entries) fit(w, most int) (best page) {
+	below, beside := page{widths: l.widths}, page{}
+	for i := 0; i < l.n && best.rows < most; i++ {
+		e, widths, x := l.at(i), slices.Clone(below.widths), indent
+		for j, c := range e.cells {
+			widths[j] = max(widths[j], draw.SpansWidth(c))
+			x += widths[j] + 2
+		}
+		below.widths = widths
+		below = l.with(below, e, indent, 1, w)
+		next := below
+		if w-x >= leastText {
+			if !slices.Equal(beside.widths, widths) { // the texts so far move to the right
+				beside = page{widths: widths}
+			}
+			for _, e := range below.shown[len(beside.shown):] {
+				beside = l.with(beside, e.entry, x, 0, w)
+			}
+			if beside.rows < below.rows || beside.rows == below.rows && w-x >= easyText {
+				next = beside
+			}
+		}
+		if next.rows > most {
 			if i > 0 {
 				break
 			}
-			e.lines = list.Broken(e.text, w-e.x, most-e.y)
+			first := &next.shown[0]
+			first.lines, next.rows = list.Broken(e.text, w-first.x, most-first.y), most
 		}
-		shown, rows = append(shown, e), rows+e.rows()
+		best = next
 	}
-	return shown, rows
+	return best
 }
 
-func (l entries) rows(w, most int) int {
-	_, rows := l.fit(w, most)
-	return rows
-}
+func (l entries) rows(w, most int) int { return l.fit(w, most).rows }
 
 // paint draws the entries that fit, and returns how many these are and how many rows they take.
 func (l entries) paint(s surface) (n, rows int) {
-	shown, _ := l.fit(s.W(), s.H())
-	for _, e := range shown {
+	p := l.fit(s.W(), s.H())
+	for _, e := range p.shown {
 		s.Spans(1, rows, 1, []draw.Span{l.f.sign(e.level)})
+		x := indent
 		for j, c := range e.cells {
-			s.Spans(e.starts[j], rows, s.W()-e.starts[j], c)
+			s.Spans(x, rows, s.W()-x, c)
+			x += p.widths[j] + 2
 		}
 		for j, line := range e.lines {
 			s.Text(e.x, rows+e.y+j, theme.Default, line)
@@ -116,5 +130,5 @@ func (l entries) paint(s surface) (n, rows int) {
 		s.spot(e.id, draw.Rect{Y: rows, W: s.W(), H: e.rows()}, e.level, e.open)
 		rows += e.rows()
 	}
-	return len(shown), rows
+	return len(p.shown), rows
 }

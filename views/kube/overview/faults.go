@@ -48,7 +48,7 @@ func (f *frame) faultsPanel() *panel {
 		level := views.VerdictStyle(x.Verdict)
 		return entry{"fault/" + x.ID(), level, [][]draw.Span{{span(x.Cause, level)}, f.since(x.Since), f.object(x.Of.Kind, x.Namespace, x.Name)}, x.Why,
 			func() tea.Cmd { return kube.ExplainFault(f.env, x) }}
-	}, f.columns()}
+	}, []int{0, ageWidth, 0}}
 	p.count, p.rows = figure.Count(all.Len()), l.rows
 	p.paint = func(s surface) *link {
 		n, _ := l.paint(s)
@@ -68,7 +68,9 @@ func (f *frame) noFaults() entry {
 	switch {
 	case st.Phase == feed.Denied:
 		e.level, said = theme.Default, "You may not list pods in "+cmp.Or(f.namespace, "all namespaces")+"."
-		e.text = "Try :overview -n NAME"
+		if !f.listsWorkloads() {
+			e.text = "Try :overview -n NAME"
+		}
 	case st.Phase == feed.Stale:
 		e.level, said = theme.Default, "No faults were known when the API server last answered."
 	case st.Phase == feed.Unsupported:
@@ -93,16 +95,8 @@ func (f *frame) noFaults() entry {
 	return e
 }
 
-// columns returns the widths of a cause, an age and an object.
-func (f *frame) columns() []int {
-	switch {
-	case f.w >= veryWide:
-		return []int{18, 5, 44}
-	case f.scope() != "" && f.w >= wide: // names have no namespace
-		return []int{14, 5, 24}
-	}
-	return []int{13, 5, 30}
-}
+// ageWidth is room for any age, so that the columns do not move as time passes.
+const ageWidth = 5
 
 func (f *frame) since(t time.Time) []draw.Span {
 	if t.IsZero() {
@@ -125,10 +119,10 @@ func (f *frame) warningsPanel() *panel {
 		w := &o.Warnings[i]
 		return entry{strings.Join([]string{"warning", w.Kind, w.Namespace, w.Object, w.Reason}, "/"), theme.Warn,
 			[][]draw.Span{f.since(w.Last), {span(reasonOf(w), theme.Warn)}, f.object(w.Kind, w.Namespace, w.Object)}, w.Message, opens(eventsOf(w))}
-	}, []int{5, 16, min(48, f.w*3/10)}}
+	}, []int{ageWidth, 0, 0}}
 	return &panel{title: "Warnings", count: figure.Count(o.WarnTotal), note: f.noted(f.stale(kinds.Events(), f.now), "in the last "+figure.Age(o.Window)),
 		rows: func(w, most int) int {
-			if l.lay(0, w).rows() > most {
+			if first := (entries{f, 1, l.at, l.widths}); first.rows(w, most+1) > most {
 				return 0
 			}
 			return l.rows(w, most)

@@ -14,7 +14,6 @@ import (
 const (
 	boxedHeight = 30  // panels have a box, not just a rule
 	wide        = 100 // a narrow panel fits beside a broad one
-	veryWide    = 160
 )
 
 // panel is a part of the screen with a title.
@@ -22,6 +21,7 @@ type panel struct {
 	title, count string
 	note         []draw.Span // at the right end of the title's line
 	width        int         // 0: it shares what the others leave
+	aside        bool        // see spot
 	// rows returns how many rows of w cells the panel can make good use of, if it may have most. It is 0 if they are too few.
 	rows func(w, most int) int
 	// paint draws the content, and returns what is to be said about the part that does not fit.
@@ -72,7 +72,7 @@ func (s surface) spot(id string, r draw.Rect, level theme.Style, open opener) {
 	if r.H = min(r.H, s.H()-r.Y); r.H > 0 && r.X < s.W() {
 		r.W = min(r.W, s.W()-r.X)
 		r.X, r.Y = r.X+s.x, r.Y+s.y
-		s.f.spots = append(s.f.spots, spot{id, r, level, open})
+		s.f.spots = append(s.f.spots, spot{id: id, Rect: r, level: level, open: open})
 	}
 }
 
@@ -82,6 +82,12 @@ func (f *frame) arrange() []*band {
 	plane, alarm := f.planePanel()
 	faults, nodes, workloads := bandOf(f.faultsPanel()), bandOf(f.nodesPanel()), bandOf(f.workloadsPanel(), f.quotaPanel())
 	usage, rest := bandOf(f.usagePanel(cpu), f.usagePanel(memory), f.podsPanel()), bandOf(f.warningsPanel())
+	if f.namespace != "" && len(nodes.panels) > 0 {
+		nodes.panels[0].aside = true
+	}
+	if f.namespace != "" && plane != nil {
+		plane.aside = !alarm
+	}
 	side, control := min(66, f.w/3+4), bandOf(plane)
 	if len(nodes.panels) > 0 && f.w >= wide && !alarm {
 		plane.width = side
@@ -173,7 +179,11 @@ func (f *frame) draw(a draw.Area) {
 		x := 0
 		for _, p := range b.panels {
 			r := draw.Rect{X: x, Y: y, W: b.width(p, f.w), H: b.h + rows}
+			first := len(f.spots)
 			f.drawPanel(surface{a.Sub(r), f, x, y}, p)
+			for i := first; i < len(f.spots); i++ {
+				f.spots[i].aside = p.aside
+			}
 			x += r.W
 		}
 		y += b.h + rows

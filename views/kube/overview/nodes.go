@@ -10,7 +10,6 @@ import (
 	"fathom/views"
 	"fathom/views/list"
 	"fathom/watchers"
-	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
@@ -73,15 +72,10 @@ func (c cell) with(o cell) cell {
 	return cell{c.level, max(c.use, o.use)}
 }
 
-// current reports whether a usage can be shown as that of the present.
-func current(u *watchers.Usages) bool {
-	return u != nil && u.State.Phase == feed.Live && !u.Old()
-}
-
 // mapOf arranges nodes that are sorted by zone. allPods is whether requested has the pods of all namespaces.
 func mapOf(nodes []*kinds.NodeRow, requested map[string]kinds.Amount, allPods bool, usage *watchers.Usages) nodeMap {
 	m := nodeMap{usage: usage}
-	measures := current(usage) && usage.Len() > 0
+	measures := usage != nil && usage.Current() && usage.Len() > 0
 	if measures {
 		m.shows = "used"
 	} else if allPods {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/charmbracelet/x/exp/golden"
+	corev1 "k8s.io/api/core/v1"
 
 	"fathom/analysis/faults"
 	"fathom/analysis/finding"
@@ -219,6 +220,67 @@ func TestSumsAreOverTheSameNodes(t *testing.T) {
 	})
 }
 
+// The usage of a namespace is a part of its requests only if both are those of the same pods.
+func TestSumsAreOverTheSamePods(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		testviews.MustSay(t, screen(situations["namespace"](t), medium), "cores in use", "% of requested")
+		got := screen(situations["tenant"](t), medium)
+		if testviews.MustSay(t, got, "6 pods not measured"); strings.Contains(got, "of requested") {
+			t.Error(got)
+		}
+		o, pods := world{nodes: 3}.origin(), []*corev1.Pod{{ObjectMeta: meta("shop", "a")}, {ObjectMeta: meta("shop", "b")}}
+		for i, requests := range []corev1.ResourceList{amounts("cpu", "100m", "memory", "1Gi"), amounts("memory", "1Gi")} {
+			pods[i].Spec = corev1.PodSpec{NodeName: "worker-a1", Containers: []corev1.Container{{Name: "app", Resources: corev1.ResourceRequirements{Requests: requests}}}}
+		}
+		o.Put(kinds.ResourceOf(kinds.Pods()), pods[0], pods[1])
+		o.Measured = func(of watchers.UsageOf) string { return world{nodes: 3}.measured(of, pods) }
+		got = screen(open(t, o, "shop", 5*time.Second), medium)
+		if testviews.MustSay(t, got, "1 pod requests none", "63% of requested"); strings.Count(got, "of requested") != 1 {
+			t.Error(got)
+		}
+	})
+}
+
+func TestWorkloadsWithoutPods(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := troubled.origin()
+		o.Deny(kinds.ResourceOf(kinds.Pods()))
+		got := screen(open(t, o, "shop", 10*time.Second), medium)
+		testviews.MustSay(t, got, "Workloads 5", "cart", "0/3", "frontend", "6/6")
+	})
+}
+
+func TestProblemsOfTheNamespaceComeFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := world{nodes: 12, broken: true, namespace: "shop"}.shown(t)
+		screen(p, large)
+		var got []string
+		for range 4 {
+			got = append(got, p.cursor.id)
+			p.nextProblem()
+		}
+		if want := []string{"fault/shop/cart", "fault/shop/search", "fault/shop/checkout"}; !slices.Equal(got[:3], want) {
+			t.Errorf("n goes to %q", got)
+		}
+		if all := p.problems(); !strings.HasPrefix(p.spots[all[len(all)-1]].id, "node/") {
+			t.Errorf("the last problem is %s", p.spots[all[len(all)-1]].id)
+		}
+	})
+}
+
+func TestSentencesBeginInOneColumn(t *testing.T) {
+	names := []string{"a", "a-name-that-is-rather-long", "medium-name"}
+	l := entries{&frame{wraps: wraps{}}, len(names), func(i int) entry {
+		return entry{cells: [][]draw.Span{{span(names[i], 0)}}, text: "Container app ends with exit code 3 soon after each start."}
+	}, []int{0}}
+	for w, want := range map[int]int{120: indent + len(names[1]) + 2, 80: indent + len(names[1]) + 2, 45: indent} {
+		p := l.fit(w, 20)
+		if len(p.shown) != len(names) || slices.ContainsFunc(p.shown, func(e laid) bool { return e.x != want }) {
+			t.Errorf("in %d cells: %+v", w, p.shown)
+		}
+	}
+}
+
 // However many nodes a cell stands for, the one that is lost shows, and a frame allocates nothing for each node.
 func TestMapOfManyNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -285,7 +347,7 @@ func TestSingleMemberIsSaidOnce(t *testing.T) {
 		e := p.data.etcd
 		e.Members, e.Quorum.Voters, e.Quorum.Reachable, e.Quorum.CanLose = e.Members[1:2], 1, 1, 0
 		e.Findings = []etcd.Finding{{Finding: finding.Finding{Cause: etcd.FoundSingle, Severity: finding.Info, Why: "a single member: if it fails, etcd stops"}}}
-		got := screen(p, medium)
+		got := screen(p, large)
 		if testviews.MustSay(t, got, "quorum 1/1", "if it fails, etcd stops"); strings.Count(got, "single member") != 1 {
 			t.Error(got)
 		}

@@ -47,8 +47,8 @@ func (f *frame) planePanel() (p *panel, alarm bool) {
 	troubles := listOf(line.troubled)
 	complete := func(w, most int) (entries, int) {
 		for _, l := range forms {
-			if shown, rows := l.fit(w, most+1); l.n > 0 && len(shown) == l.n && rows <= most {
-				return l, rows
+			if p := l.fit(w, most+1); l.n > 0 && len(p.shown) == l.n && p.rows <= most {
+				return l, p.rows
 			}
 		}
 		return entries{}, 0

@@ -25,8 +25,11 @@ import (
 
 var workloadResources = [...]schema.GroupVersionResource{kinds.Deployments(), kinds.StatefulSets(), kinds.DaemonSets()}
 
-// listsWorkloads reports whether the screen has a line for each workload.
+// listsWorkloads reports whether the screen has a line for each workload. Without the pods, it has little else.
 func (d *data) listsWorkloads() bool {
+	if unavailable(d.of(kinds.Pods())) {
+		return slices.ContainsFunc(workloadResources[:], d.has)
+	}
 	return d.has(kinds.Pods()) && (d.namespace != "" || d.of(kinds.Pods()).Partial)
 }
 
@@ -74,7 +77,7 @@ func (f *frame) workloadsPanel() *panel {
 	if !f.listsWorkloads() || all == 0 {
 		return nil
 	}
-	return &panel{title: "Workloads", count: figure.Count(all), note: f.noted(f.stale(kinds.Pods(), f.now), ""), rows: upTo(2, all+1), paint: func(s surface) *link {
+	return &panel{title: "Workloads", count: figure.Count(all), note: f.noted(cmp.Or(f.stale(kinds.Pods(), f.now), f.stale(kinds.Deployments(), f.now)), ""), rows: upTo(2, all+1), paint: func(s surface) *link {
 		top := 0
 		if s.H() > min(all, 4) { // there is room for the titles
 			top = 1
@@ -85,7 +88,7 @@ func (f *frame) workloadsPanel() *panel {
 			nameW, stateW = max(nameW, len(f.named(w.Namespace, w.Name))), max(stateW, len(word))
 		}
 		nameW = min(nameW, max(12, s.W()-indent-stateW-10))
-		measured := current(f.usage)
+		measured := f.usage.Current()
 		columns := []struct {
 			title string
 			w     int

@@ -41,6 +41,19 @@ var (
 	podSlots = measure{name: "pods", short: "pods", of: func(a kinds.Amount) int64 { return a.Pods }, show: func(n int64) string { return figure.Count(int(n)) }}
 )
 
+// spelled returns an amount with its unit, for where it stands alone.
+func (m measure) spelled(n int64) string {
+	switch {
+	case m.name != cpu.name:
+		return m.show(n)
+	case n < 1000:
+		return fmt.Sprint(float64(n)/1000, " cores")
+	case m.show(n) == "1":
+		return "1 core"
+	}
+	return m.show(n) + " cores"
+}
+
 func gauge(have, total int64) chart.Gauge {
 	return chart.Gauge{Value: float64(have), Total: float64(total), WarnAt: 0.8, BadAt: 0.95}
 }
@@ -81,7 +94,7 @@ func (d *data) unmeasured() string {
 
 // graphed reports whether there is a history to draw, or will be in a moment.
 func (d *data) graphed() bool {
-	return (d.whole() || d.scope() != "") && (len(d.history.MilliCPU) > 0 || d.usage.Gen == 0 || current(d.usage))
+	return (d.whole() || d.scope() != "") && (len(d.history.MilliCPU) > 0 || d.usage.Gen == 0 || d.usage.Current())
 }
 
 // amounts returns the sums that the screen is about. Those of the cluster are over the nodes that were measured or else, over the ready
@@ -95,7 +108,24 @@ func (d *data) amounts() (s sums, measured bool) {
 		return o.ready, false
 	}
 	u, measured := d.usage.Of("", "")
-	return sums{used: kinds.Amount{MilliCPU: int64(u.MilliCPU), Memory: u.Memory}, requested: o.Requested}, measured && current(d.usage)
+	return sums{used: kinds.Amount{MilliCPU: int64(u.MilliCPU), Memory: u.Memory}, requested: o.Requested}, measured && d.usage.Current()
+}
+
+// unlike says why the usage of some namespaces is no part of their requests: the two sums are not over the same pods.
+func (d *data) unlike(m measure) string {
+	o := d.pic.Value
+	switch without, unmeasured := int(m.of(o.Unrequested)), int(o.Requested.Pods)-d.usage.Pods; {
+	case d.whole():
+	case without == 1:
+		return "1 pod requests none"
+	case without > 1:
+		return figure.Plural(without, "pod") + " request none"
+	case unmeasured > 0:
+		return figure.Plural(unmeasured, "pod") + " not measured"
+	case unmeasured < 0:
+		return "with " + figure.Plural(-unmeasured, "ended pod")
+	}
+	return ""
 }
 
 // quota returns the most that all pods of the namespace may request, or 0.
@@ -129,7 +159,7 @@ func (f *frame) usagePanel(m measure) *panel {
 	case !measured && m.name == cpu.name:
 		note = f.unmeasured()
 	case measured && f.stale(kinds.Pods(), f.now) == "":
-		p.count = m.show(used) + " in use"
+		p.count = m.spelled(used) + " in use"
 	}
 	if f.w < wide && measured { // there is no room for more
 		note = ""
@@ -168,9 +198,16 @@ func (f *frame) paintAmount(s surface, y int, m measure, name string, have, tota
 	s.Text(1, y, theme.Dim, safe.String(name))
 	s.spot(m.name+"/"+name, draw.Rect{Y: y, W: s.W(), H: 1}, theme.Default, opens(pane.Ref{View: view, Namespace: f.namespace}))
 	g := percentGauge(have, total)
-	switch {
+	switch why := f.unlike(m); {
+	case of == "requested" && why != "":
+		spans := []draw.Span{span(m.spelled(have)+"  ", theme.Default), span(why, theme.Dim)}
+		if draw.SpansWidth(spans) > s.W()-x { // the title has the amount
+			spans = spans[1:]
+		}
+		s.Spans(x, y, s.W()-x, spans)
+		return
 	case total <= 0:
-		s.Text(x, y, theme.Default, safe.String(m.show(have)))
+		s.Text(x, y, theme.Default, safe.String(m.spelled(have)))
 		return
 	case !f.whole():
 		g.Label, g.LabelW = safe.Sprintf("%s of %s", g.Label, of), min(len("100% of requested"), s.W()-x-8)
