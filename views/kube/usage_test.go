@@ -41,9 +41,10 @@ func usedPod(name string, init ...corev1.Container) *corev1.Pod {
 // usageHub has four pods, of which three were measured.
 func usageHub(t *testing.T) *watchers.Hub {
 	o := testorigin.New()
-	o.Put(podKind().Resource, usedPod("calm", corev1.Container{Name: "migrate", Image: "shop/migrate:1"},
+	// By name, as a server lists them: the cursor stays on the first row that it has seen.
+	o.Put(podKind().Resource, usedPod("busy"), usedPod("calm", corev1.Container{Name: "migrate", Image: "shop/migrate:1"},
 		corev1.Container{Name: "proxy", Image: "mesh/proxy:2", RestartPolicy: ptr.To(corev1.ContainerRestartPolicyAlways)}),
-		usedPod("busy"), usedPod("large"), usedPod("new"))
+		usedPod("large"), usedPod("new"))
 	o.Measured = func(of watchers.UsageOf) string {
 		one := func(name, cpu, memory string) string {
 			return fmt.Sprintf(`{"metadata":{"name":%q,"namespace":"shop"},"containers":[{"name":"app","usage":{"cpu":%q,"memory":%q}}]}`, name, cpu, memory)

@@ -5,6 +5,7 @@ package testclock
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -50,6 +51,49 @@ type listener struct {
 }
 
 func (l listener) Addr() net.Addr { return l.addr }
+
+func (l listener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return &conn{Conn: c}, nil
+}
+
+// conn mends a race in bufconn: the timer of a deadline can strike after the deadline was removed. An HTTP server sets and removes one
+// after each answer, and would then cancel every further request on the connection.
+type conn struct {
+	net.Conn
+	mu       sync.Mutex
+	deadline time.Time // of reads
+}
+
+func (c *conn) SetDeadline(t time.Time) error {
+	return errors.Join(c.SetReadDeadline(t), c.SetWriteDeadline(t))
+}
+
+func (c *conn) SetReadDeadline(t time.Time) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.deadline = t
+	return c.Conn.SetReadDeadline(t)
+}
+
+func (c *conn) Read(p []byte) (int, error) {
+	for {
+		n, err := c.Conn.Read(p)
+		if !os.IsTimeout(err) || !c.rearmed() {
+			return n, err
+		}
+	}
+}
+
+// rearmed sets the deadline again, unless it has passed.
+func (c *conn) rearmed() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return (c.deadline.IsZero() || time.Now().Before(c.deadline)) && c.Conn.SetReadDeadline(c.deadline) == nil
+}
 
 // Listen listens on a port of the loopback address, or on a free one if it is 0. In a bubble, only [Dial] reaches it.
 func Listen(t testing.TB, port int) net.Listener {
