@@ -43,7 +43,7 @@ func (f *finder) apps(g *refs.Graph, broken map[kinds.ObjectName]*faults.Fault) 
 		a.By = max(a.By, by) // parts may name it for different reasons: always show the same one
 		a.Parts, a.Desired, a.Changed = append(a.Parts, id), a.Desired+desired, later(a.Changed, changed)
 		f.count(a, f.tallies[id], g)
-		if f.tallies[id] == nil { // its pods may not be read
+		if f.podsDenied {
 			a.Ready += ready
 		}
 		fault := broken[id]

@@ -88,6 +88,8 @@ type finder struct {
 	faults faults.Finder
 	keys   []watchers.Key
 
+	podsDenied bool // then only the workloads tell how many are ready
+
 	tallies     map[kinds.ObjectName]*tally
 	parts       map[kinds.ObjectName]feed.Row
 	runs        kinds.Groups[*kinds.JobRow]    // of each cron job
@@ -138,6 +140,7 @@ func (f *finder) Take(in watchers.Inputs) {
 func (f *finder) Each(in watchers.Inputs, put func(*App)) {
 	_, checked := f.faults.Results()["services"] // before the faults, so that it never runs ahead of them
 	checked = checked || f.faults.Progress().Done
+	f.podsDenied = in.State(watchers.Key{GVR: kinds.Pods(), Namespace: f.faults.Namespace}).Phase == feed.Denied
 	g := refs.NewGraph()
 	f.faults.AddRouters(g)
 	for _, k := range f.keys {
