@@ -64,7 +64,7 @@ func glyphs(ascii bool) Glyphs {
 }
 
 // folds contains pairs of a character and its replacement in an ASCII theme. ␛ becomes ^[ if there is room for it.
-const folds = "…~─-━-╌-—-–-│|┃|╭+╮+╰+╯+┌+┐+└+┘+├+┤+┬+┴+┼+✓+✗x▸>→>◂<←<«<»>▴^↑^▾v↓v✚*█#▮#▉#▊#▋#▌#░.▯.·.▏.▎.▍."
+const folds = "…~─-━-╌-—-–-│|┃|╭+╮+╰+╯+┌+┐+└+┘+├+┤+┬+┴+┼+✓+✗x▸>→>↳>◂<←<«<»>▴^↑^▾v↓v✚*█#▮#▉#▊#▋#▌#░.▯.·.▏.▎.▍."
 
 // Fold returns what an ASCII theme draws instead of r: fathom's own glyphs have replacements, and everything else
 // becomes '?'. A Unicode theme returns r.

@@ -51,15 +51,24 @@ func (m *Model) namespaceKeys(room int) (out []draw.Span) {
 	return out
 }
 
-// names adds the context, whether it has been verified, the cluster and the user, the most important first.
+// names adds the context, whom --as acts as, whether the context has been verified, the cluster and the user, the most important first.
 func names(left []draw.Span, id pane.Identity, room int) []draw.Span {
 	var known safe.Text
 	if !id.Known.IsEmpty() {
 		known = safe.Sprintf(" (%s)", id.Known)
 	}
 	const least = 12 // in cells; less of a name is useless
-	context := draw.Apart(id.Context, id.Others, max(least, room-draw.SpansWidth(left)-known.Width()))
-	left = append(left, draw.Span{Text: context, Style: theme.Place}, draw.Span{Text: known, Style: theme.Warn})
+	free := room - draw.SpansWidth(left)
+	var as safe.Text
+	if user, other, ok := strings.Cut(id.User.String(), " as "); ok {
+		forContext := min(least, id.Context.Width())
+		id.User, as = safe.String(user), safe.Sprintf(" as %s", draw.Apart(safe.String(other), nil, max(least, free-forContext-len(" as "))))
+		if free -= as.Width(); free < forContext+known.Width() {
+			known = safe.Text{}
+		}
+	}
+	context := draw.Apart(id.Context, id.Others, max(least, free-known.Width()))
+	left = append(left, draw.Span{Text: context, Style: theme.Place}, draw.Span{Text: as, Style: theme.Strong}, draw.Span{Text: known, Style: theme.Warn})
 	// Contexts are often named user@cluster. Do not repeat what the context's name already contains.
 	said := append(strings.FieldsFunc(id.Context.String(), func(r rune) bool { return r == '@' || r == '/' }), id.Context.String())
 	for _, n := range []struct{ what, name safe.Text }{{safe.Lit(", cluster "), id.Cluster}, {safe.Lit(", user "), id.User}} {

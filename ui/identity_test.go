@@ -21,6 +21,9 @@ type named struct {
 func (n *named) Identity() pane.Identity {
 	id := n.fakeWorld.Identity()
 	id.Context, id.Others, id.Known, id.Alert, id.News, id.Gen = n.id.Context, n.id.Others, n.id.Known, n.id.Alert, safe.String(n.which.Changed()), n.id.Gen
+	if !n.id.User.IsEmpty() {
+		id.User = n.id.User
+	}
 	return id
 }
 
@@ -43,6 +46,19 @@ func TestFirstLineWarnsAboutOtherEtcd(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// Whom one acts as matters more than whether the cluster was recognized.
+func TestFirstLineSaysWhomOneActsAs(t *testing.T) {
+	for user, want := range map[string]string{
+		"jane":                                "fathom staging as jane (cluster ID unknown)",
+		"system:serviceaccount:shop:deployer": "fathom staging as system:serviceaccount:shop:deployer ",
+	} {
+		s := newScreen(t, 80, 24, theme.Options{}, pane.Ref{View: "pods"})
+		s.o.Opener = &named{fakeWorld: s.w, id: pane.Identity{Context: safe.Lit("staging"), User: safe.String("admin as " + user), Known: safe.Lit("cluster ID unknown"), Gen: 7}}
+		s.wait(s.o.Tick)
+		s.mustShow(t, want)
 	}
 }
 

@@ -93,7 +93,7 @@ func (r *Result) Decoded(yaml string) string {
 		}
 		indent := strings.Repeat(" ", len(line)-len(body))
 		if plain = strings.TrimRight(plain, "\n"); strings.Contains(plain, "\n") {
-			plain = strings.ReplaceAll("\n"+plain, "\n", "\n"+indent+"#   ")
+			plain = strings.ReplaceAll("\n"+plain, "\n", "\n"+indent+DecodedLine)
 		} else {
 			plain = " " + plain
 		}
@@ -115,6 +115,9 @@ func (r *Result) Value() string {
 
 // DecodedNote is the prefix of the comments that [Result.Decoded] adds.
 const DecodedNote = "# decoded:"
+
+// DecodedLine is the prefix of the lines of a decoded value that has several.
+const DecodedLine = "#   "
 
 // readable reports whether a value can be shown as text.
 func readable(s string) bool {

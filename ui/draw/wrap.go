@@ -6,36 +6,35 @@ import (
 	"fathom/internal/safe"
 )
 
-// Wrap breaks untrusted text at spaces and line breaks into rows of at most width cells. It keeps everything else,
+// Wrap breaks untrusted text at spaces and line breaks into rows of at most width cells. Within a row it keeps everything,
 // including double spaces and tabs, which may be part of a name.
-func Wrap(s string, width int) []safe.Text {
-	var rows []safe.Text
-	cur, begun := "", false
-	s = safe.String(strings.ReplaceAll(strings.TrimSpace(s), "\n", " ")).String()
-	for w := range strings.SplitSeq(s, " ") {
-		for width > 0 { // a word that is longer than a row continues in the next one
-			n := Cells(w, width)
-			if n == len(w) {
-				break
-			}
-			if begun {
-				rows = append(rows, safe.String(cur))
-				begun = false
-			}
-			rows = append(rows, safe.String(w[:n]))
-			w = w[n:]
-		}
-		switch {
-		case !begun:
-			cur, begun = w, true
-		case safe.String(cur+" "+w).Width() > width:
-			rows = append(rows, safe.String(cur))
-			cur = w
-		default:
-			cur += " " + w
-		}
+func Wrap(s string, width int) (rows []safe.Text) {
+	text := safe.String(strings.ReplaceAll(strings.TrimSpace(s), "\n", " "))
+	s = text.String()
+	for at := 0; at < len(s) || rows == nil; {
+		end, next := Break(s[at:], width)
+		rows, at = append(rows, text.Part(at, at+end)), at+next
 	}
-	return append(rows, safe.String(cur))
+	return rows
+}
+
+// Break returns where the first row of s ends and where the next begins, in bytes. It breaks at the last blank that fits, and
+// within a word only if that is longer than the row.
+func Break(s string, width int) (end, next int) {
+	for i := 0; i < len(s); {
+		n, cells, _, _ := First(s[i:])
+		if s[i] == ' ' && i > 0 {
+			end = i
+		}
+		if width -= cells; width < 0 && i > 0 {
+			if end == 0 {
+				end = i
+			}
+			return end, len(s) - len(strings.TrimLeft(s[end:], " "))
+		}
+		i += n
+	}
+	return len(s), len(s)
 }
 
 // Cells returns how many bytes of s fit into width cells, but at least those of one character.

@@ -16,7 +16,7 @@ func (t *Table) Draw(a draw.Area, focused bool) {
 		t.header = 1
 	}
 	t.visible = max(0, h-t.header)
-	t.wrapped.lines = t.wrapped.lines[:0]
+	t.wrapped.lines, t.wrapped.missing = t.wrapped.lines[:0], 0
 	t.clampTop()
 	if w <= 0 || h <= 0 {
 		return

@@ -53,6 +53,7 @@ type Column struct {
 	Names  bool // contains names that begin alike; names that are too long are shortened so that they stay distinguishable
 	Ends   bool // contains zones, nodes or images; those that are too long keep the part that differs
 	Wraps  bool // its texts continue in the lines that the rows leave free, before they are cut
+	Items  bool // its texts are lists of names, which wrap only within the column: below it, they would look like rows
 	Tree   bool // its texts begin with the lines of a tree
 	// Priority determines which columns are dropped if the area is too narrow: those with the largest number first,
 	// from the right. Columns with priority 0 are never dropped, and stay visible when the table is scrolled sideways.
@@ -150,6 +151,15 @@ func (t *Table) Whole(col int) bool {
 		return w.lines[t.idx] == w.need[t.idx]
 	}
 	return i >= 0 && t.idx < t.src.Len() && t.src.Cell(t.idx, col).Text.Width() <= t.places[i].w
+}
+
+// Missing returns how many more lines the last Draw would have needed to show its long texts in full. It is 0 if rows or
+// columns were left out as well.
+func (t *Table) Missing() int {
+	if t.more || t.hscroll > 0 {
+		return 0
+	}
+	return t.wrapped.missing
 }
 
 // Gone reports whether the row under the cursor, or the last marked row, went away, and which it was. It returns true

@@ -46,31 +46,53 @@ func TestWrap(t *testing.T) {
   b     Deployment  short
   c     Deployment  one two three fou…`,
 		5: `
-▸ a     Deployment  one two three four
-        five six seven eight nine ten
+▸ a     Deployment
+  ↳ one two three four five six seven…
   b     Deployment  short
   c     Deployment  one two three fou…`,
-		6: `
-▸ a     Deployment  one two three four
-        five six seven eight nine ten
-  b     Deployment  short
-  c     Deployment  one two three four
-        five six seven eight nine ten`,
 		20: `
-▸ a     Deployment  one two three four
-                    five six seven
-                    eight nine ten
+▸ a     Deployment
+  ↳ one two three four five six seven
+    eight nine ten
   b     Deployment  short
-  c     Deployment  one two three four
-                    five six seven
-                    eight nine ten`,
+  c     Deployment
+  ↳ one two three four five six seven
+    eight nine ten`,
 	} {
 		tb, _ := wrappingTable([]string{"a", "b", "c"}, count, "short", count)
 		if got := trimmed(show(tb, 40, h)); got != want[1:] {
 			t.Errorf("in %d lines:\n%s\nwant%s", h, got, want)
 		}
-		if whole := tb.Whole(2); whole != (h > 4) {
+		if whole := tb.Whole(2); whole != (h > 5) {
 			t.Errorf("in %d lines, Whole is %t", h, whole)
+		}
+	}
+}
+
+// A text stays in a column that is wide enough, unless it is whole only below its row. A list of names always stays.
+func TestWrapInTheColumn(t *testing.T) {
+	const count = "one two three four five six seven eight nine ten"
+	for _, x := range []struct {
+		text  string
+		w, h  int
+		items bool
+		want  string
+	}{
+		{count, 52, 9, false, `
+▸ a     Deployment  one two three four five six
+                    seven eight nine ten`},
+		{count + " and then the rest of it follows here too", 52, 4, false, `
+▸ a     Deployment
+  ↳ one two three four five six seven eight nine
+    ten and then the rest of it follows here too`},
+		{"a.example.com b.example.com", 40, 9, true, `
+▸ a     Deployment  a.example.com
+                    b.example.com`},
+	} {
+		tb, _ := wrappingTable([]string{"a"}, x.text)
+		tb.cols[2].Items = x.items
+		if got := trimmed(show(tb, x.w, x.h)); got != x.want[1:] {
+			t.Errorf("\n%s\nwant%s", got, x.want)
 		}
 	}
 }
@@ -85,14 +107,14 @@ func TestWrapSplitsNoWordThatFits(t *testing.T) {
 func TestWrapKeepsTheLinesOfATree(t *testing.T) {
 	const text = "one two three four five"
 	tb, _ := wrappingTable([]string{"a", "├─ b", "│  └─ c", "└─ d"}, text, text, text, text)
-	const want = `▸ a        Deployment  one two three
-  │                    four five
-  ├─ b     Deployment  one two three
-  │  │                 four five
-  │  └─ c  Deployment  one two three
-  │                    four five
-  └─ d     Deployment  one two three
-                       four five`
+	const want = `▸ a        Deployment
+  │        ↳ one two three four five
+  ├─ b     Deployment
+  │  │     ↳ one two three four five
+  │  └─ c  Deployment
+  │        ↳ one two three four five
+  └─ d     Deployment
+           ↳ one two three four five`
 	if got := trimmed(show(tb, 40, 12)); got != want {
 		t.Errorf("\n%s\nwant\n%s", got, want)
 	}
@@ -129,7 +151,7 @@ func TestWrapAnywhere(t *testing.T) {
 				t.Fatalf("line %d is of row %q, the cursor on %q:\n%s", y, id, tb.cur, show(tb, w, h))
 			}
 			if ok {
-				shown[id] += strings.NewReplacer(" ", "", "▸", "", "\r", "").Replace(plain[y])
+				shown[id] += strings.NewReplacer(" ", "", "▸", "", "↳", "", "\r", "").Replace(plain[y])
 				lines[id]++
 			}
 		}

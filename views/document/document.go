@@ -45,6 +45,7 @@ type Document struct {
 	value     string   // that value, for copying
 	hideAt    time.Time
 	atOnce    bool  // reveal as soon as the names are known
+	unwrap    bool  // lines are wrapped only because a value is revealed
 	fresh     bool  // Revealed was requested, but is not visible yet
 	plain     lines // the last text without a revealed value
 	plainAt   time.Time
@@ -104,7 +105,7 @@ func (d *Document) doc() *Document { return d }
 
 // AsText implements Textual.
 func (d *Document) AsText() views.Text {
-	return views.Text{Find: d.find, Wrap: func() { d.view.SetWrap(!d.view.Wrapped()) }, Copy: d.copy, Save: d.save}
+	return views.Text{Find: d.find, Wrap: func() { d.view.SetWrap(!d.view.Wrapped()); d.unwrap = false }, Copy: d.copy, Save: d.save}
 }
 
 // Idle implements pane.Idler.
@@ -113,7 +114,7 @@ func (d *Document) Idle(in keymap.Intent) bool {
 	case "text.search-next", "text.search-prev":
 		return d.search == ""
 	case revealIntent:
-		return len(d.names) == 0
+		return len(d.names) == 0 || d.Revealed != ""
 	}
 	return false
 }
@@ -240,6 +241,8 @@ func (d *Document) Update(msg any) tea.Cmd {
 	}
 	if d.fresh && r.reveal != "" {
 		d.fresh, d.hideAt = false, d.Env.Now().Add(revealFor)
+		d.unwrap = !d.view.Wrapped()
+		d.view.SetWrap(true)
 		d.view.Show(r.from[0], r.from[1])
 		if next := r.from[0] + 1; next < len(r.lines.each) && strings.HasPrefix(strings.TrimSpace(r.lines.each[next]), mask.DecodedNote) {
 			d.view.Show(next, 0)
@@ -271,7 +274,10 @@ func (d *Document) show(l lines) {
 	d.lines = l
 	paint := d.paint
 	if d.Revealed != "" {
-		paint = func(s string) []draw.Span { return yamlSpans(s, safe.BoundedUnmasked) }
+		paint = revealedLine
+	} else if d.unwrap {
+		d.unwrap = false
+		d.view.SetWrap(false)
 	}
 	d.view.SetText(l.each, paint)
 }

@@ -8,6 +8,7 @@ import (
 	"fathom/internal/run"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
+	"fathom/theme"
 	"fathom/ui/pane"
 )
 
@@ -29,5 +30,17 @@ func TestCutLinesAreSaid(t *testing.T) {
 	}
 	if p, _, _ := d.Print(false); !strings.HasPrefix(p.Text, "a: x") || !strings.Contains(p.Text, "needle") {
 		t.Errorf("%d bytes are printed", len(p.Text))
+	}
+}
+
+func TestDecodedValuesStandOut(t *testing.T) {
+	for line, strong := range map[string]bool{"  # decoded: hunter2": true, "  #   one": true, "# Revealed: a": false, "  a: aHVudGVyMg==": false} {
+		spans, text := revealedLine(line), ""
+		for _, s := range spans {
+			text += s.Text.String()
+		}
+		if text != line || (spans[len(spans)-1].Style == theme.Strong) != strong {
+			t.Errorf("%q is painted as %v", line, spans)
+		}
 	}
 }

@@ -8,7 +8,11 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/internal/mask"
+	"fathom/internal/safe"
 	"fathom/keymap"
+	"fathom/theme"
+	"fathom/ui/draw"
 	"fathom/views"
 	"fathom/watchers/etcd/keys"
 )
@@ -55,6 +59,16 @@ func (d *Document) hide() {
 	if !d.plainAt.IsZero() {
 		d.show(d.plain)
 	}
+}
+
+// revealedLine paints a line of a text with revealed values. The decoded ones stand out, although they are comments.
+func revealedLine(s string) []draw.Span {
+	for _, note := range []string{mask.DecodedNote, mask.DecodedLine} {
+		if value, ok := strings.CutPrefix(strings.TrimLeft(s, " "), note); ok {
+			return append(YAMLLine(s[:len(s)-len(value)]), draw.Span{Text: safe.BoundedUnmasked(value, MaxLineCells), Style: theme.Strong})
+		}
+	}
+	return yamlSpans(s, safe.BoundedUnmasked)
 }
 
 // errNoValue is the error if a masked value no longer exists when it is to be revealed.

@@ -52,6 +52,28 @@ func TestRevealedValueIsOnScreen(t *testing.T) {
 	}
 }
 
+// While values are revealed, long ones are wrapped, and the footer does not offer to reveal them.
+func TestRevealedValueIsWhole(t *testing.T) {
+	long := strings.Repeat("YWJj", 40) + "IEZpbmlz" // abcabc… Finis
+	e := testenv.OfObjects(t, false, map[string]string{
+		"/api/v1/namespaces/shop/secrets/x": `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"x","namespace":"shop","labels":{"a":"` +
+			strings.Repeat("b", 60) + `-end"}},"data":{"a":"` + long + `"}}`,
+	})
+	now := testviews.Now
+	e.Now = func() time.Time { return now }
+	p := testenv.OpenDocument(t, e, newYAML, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, Kind: "Secret", Namespace: "shop", Name: "x"})
+	testviews.Frame(p, 50, 30)
+	do(p, "text.reveal")
+	if s := testviews.Frame(p, 50, 30); !strings.Contains(s, "Finis") || !strings.Contains(s, "-end") || !p.(pane.Idler).Idle("text.reveal") {
+		t.Errorf("revealed:\n%s", s)
+	}
+	now = now.Add(time.Minute)
+	p.Sync()
+	if s := testviews.Frame(p, 50, 30); strings.Contains(s, "-end") || p.(pane.Idler).Idle("text.reveal") {
+		t.Errorf("masked again:\n%s", s)
+	}
+}
+
 // If a value cannot be revealed, the pane says why: the object was deleted, the API server does not answer, or the value no longer
 // exists.
 func TestRevealThatFailsIsSaid(t *testing.T) {

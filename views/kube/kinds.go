@@ -170,6 +170,8 @@ func podKind() Kind {
 			ownerColumn(func(p P) kinds.ObjectName { return p.Workload }).WithPriority(6).WithMax(40).OfTemplate(),
 			list.Amount("CPU/R", "cpuRequestMilli", func(p P) int64 { return p.Requests.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(7).OfTemplate(),
 			list.Amount("MEM/R", "memoryRequestBytes", func(p P) int64 { return p.Requests.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(7).OfTemplate(),
+			list.Word("IMAGES", "images", func(p P) string { return string(p.Images) }).Ends().WithWidth(24).WithMax(60).OnlyWide().OfTemplate().OnScreen().
+				JSON(func(r feed.Row) any { return append([]string{}, r.(P).Images.Split()...) }),
 			list.Amount("CPU/L", "cpuLimitMilli", func(p P) int64 { return p.Limits.MilliCPU }, figure.AppendCPU).WithWidth(5).OnlyWide().OfTemplate(),
 			list.Amount("MEM/L", "memoryLimitBytes", func(p P) int64 { return p.Limits.Memory }, figure.AppendMemory).WithWidth(5).OnlyWide().OfTemplate(),
 			list.Word("QOS", "qosClass", func(p P) string { return p.QoS }).OnlyWide().OfTemplate(),
@@ -177,8 +179,6 @@ func podKind() Kind {
 			list.Word("SERVICE ACCOUNT", "serviceAccount", func(p P) string { return p.ServiceAccount }).WithMax(32).OnlyWide().OfTemplate(),
 			list.Word("NOMINATED NODE", "nominatedNode", func(p P) string { return cmp.Or(p.NominatedNode, "-") }).Ends().OnlyWide(),
 			list.Word("READINESS GATES", "readinessGates", gates).MadeOf("0123456789-/").OnlyWide(),
-			list.Word("IMAGES", "images", func(p P) string { return string(p.Images) }).Ends().WithWidth(24).WithMax(60).OnlyWide().OfTemplate().OnScreen().
-				JSON(func(r feed.Row) any { return append([]string{}, r.(P).Images.Split()...) }),
 			list.Word("LAST EXIT", "lastExit", func(p P) string { how, _, _ := strings.Cut(p.Exit, ": "); return how }).WithMax(28).OnlyWide().OnScreen(),
 			message.Flex().Long().OnlyWide(),
 		},
@@ -255,7 +255,7 @@ func NodeKind() Kind {
 			list.Word("ROLES", "roles", func(n N) string { return cmp.Or(n.Roles, "-") }).WithWidth(13).WithMax(24).WithPriority(4),
 			list.Word("ZONE", "zone", func(n N) string { return n.Zone }).Ends().WithWidth(14).WithMax(20).WithPriority(4),
 			taintColumn(),
-			list.Word("CONDITIONS", "conditions", func(n N) string { return strings.Join(n.Conditions, ",") }).WithMax(30).WithPriority(4).
+			list.Word("CONDITIONS", "conditions", func(n N) string { return strings.Join(n.Conditions, ",") }).WithWidth(18).WithMin(14).WithMax(30).WithPriority(4).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(N).Conditions...) }),
 			list.Amount("CPU/A", "cpuAllocatableMilli", func(n N) int64 { return n.Allocatable.MilliCPU }, figure.AppendCPU).WithWidth(5).WithPriority(5),
 			list.Amount("MEM/A", "memoryAllocatableBytes", func(n N) int64 { return n.Allocatable.Memory }, figure.AppendMemory).WithWidth(5).WithPriority(5),

@@ -26,6 +26,7 @@ type Column struct {
 	flex            bool // takes the remaining width
 	Align           draw.Align
 	names, ends     bool // as in [table.Column]
+	items           bool // as in [table.Column]
 	wraps, tree     bool // as in [table.Column]
 	Priority        int  // columns with a higher number are dropped first in a narrow pane; 0 is never dropped
 	Wide            bool // only in the wide layout and in print -o wide
@@ -70,7 +71,7 @@ func SetColumns(t *table.Table, cols []Column) {
 	tc := make([]table.Column, len(cols))
 	for i, c := range cols {
 		tc[i] = table.Column{Title: c.Title, Width: c.Width, Min: c.Min, Max: c.Max, Flex: c.flex, Align: c.Align, Names: c.names, Judged: c.judged, Priority: c.Priority,
-			Ends: c.ends, Wraps: c.wraps || c.long && c.flex, Tree: c.tree}
+			Ends: c.ends, Wraps: c.wraps || c.long && c.flex, Items: c.items, Tree: c.tree}
 	}
 	t.SetColumns(tc)
 }
@@ -296,6 +297,9 @@ func (c Column) Flex() Column { c.flex = true; return c }
 // Long marks a column whose text may be long. If it is flexible, it wraps. The pane reserves a few lines below the rows for what the
 // selected row had to cut.
 func (c Column) Long() Column { c.long = true; return c }
+
+// Items marks a long column of lists of names, which wrap only within it.
+func (c Column) Items() Column { c.items = true; return c }
 
 // Names marks a column of long names with common beginnings.
 func (c Column) Names() Column { c.names = true; return c }

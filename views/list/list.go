@@ -334,10 +334,10 @@ func (p *Pane) DrawTable(a draw.Area, in draw.Rect, focused bool) {
 	if whole > 0 && in.W < narrow && 1+p.Shown.Len()+whole < in.H {
 		whole++ // two short lines hold less than a sentence
 	}
-	in.H -= whole
-	p.Table.Draw(a.Sub(in), focused)
-	if r := p.Row(); r != nil && whole > 0 {
-		DrawWhole(a.Sub(draw.Rect{X: in.X, Y: in.Y + in.H, W: in.W, H: whole}), p.Env.Theme, p.whole(r))
+	a = a.Sub(in)
+	p.Table.Draw(a.Sub(draw.Rect{W: in.W, H: in.H - whole}), focused)
+	if whole > 0 {
+		p.drawBelow(a, whole, focused)
 	}
 }
 

@@ -80,6 +80,56 @@ func Rule(a draw.Area, th *theme.Theme, y int, title, right safe.Text) {
 	}
 }
 
+// drawBelow uses the last h lines of a, which the table has left free, for what the selected row had to cut. If the rows would
+// be whole, or nearly, with these lines, they get them. That does not depend on the cursor, so no row moves with it.
+func (p *Pane) drawBelow(a draw.Area, h int, focused bool) {
+	const nearly = 2 // lines
+	r, missing := p.Row(), p.Table.Missing()
+	if r == nil {
+		return
+	}
+	strip := draw.Rect{Y: a.H() - h, W: a.W(), H: h}
+	if missing == 0 || missing > h+nearly || p.oftenMore() {
+		DrawWhole(a.Sub(strip), p.Env.Theme, p.whole(r))
+		return
+	}
+	a.Clear()
+	p.Table.Draw(a, focused)
+	w := p.whole(r)
+	if w.Text == "" {
+		if !p.hasMore(r) {
+			return
+		}
+		strip.Y, strip.H = a.H()-2, 2
+	}
+	// One of the few rows with more to say. That covers other rows while it is selected.
+	for y := strip.Y; y < a.H(); y++ {
+		if id, _ := p.Table.RowAt(y); id == r.ID() {
+			strip.Y = 1
+		}
+	}
+	a.Sub(strip).Clear()
+	DrawWhole(a.Sub(strip), p.Env.Theme, w)
+}
+
+// hasMore reports whether a column that the table does not have says something about a row.
+func (p *Pane) hasMore(r feed.Row) bool {
+	return slices.ContainsFunc(p.decl.Columns, func(c Column) bool {
+		if c.Data || c.beside || slices.ContainsFunc(p.cols, func(o Column) bool { return o.Key == c.Key }) {
+			return false
+		}
+		text, _ := c.Cell(r, p.Env.Now())
+		return text != "" && text != "-"
+	})
+}
+
+// oftenMore reports whether more than a third of the visible rows have more to say than the table has columns for.
+func (p *Pane) oftenMore() bool {
+	rows := p.Visible()
+	all := len(rows)
+	return 3*len(slices.DeleteFunc(rows, p.hasMore)) < 2*all
+}
+
 // whole returns what the table does not show of a row: the first long text that was cut, and the columns that were cut or dropped.
 func (p *Pane) whole(r feed.Row) Whole {
 	w, now := Whole{Title: cmp.Or(r.GetName(), p.name())}, p.Env.Now()

@@ -53,6 +53,21 @@ func TestReasonIsShownOnce(t *testing.T) {
 	}
 }
 
+// The lines below the rows go to the rows if they make the reasons whole, or nearly. No row moves with the cursor.
+func TestRowsTakeTheLinesBelowThem(t *testing.T) {
+	p := reasonsPane(t, 12, strings.Repeat("It crashes right after its start. ", 5)+"Finis") // three lines each
+	if s := testviews.Frame(p, 118, 37); strings.Count(s, "Finis") != 12 || strings.Contains(s, "──") {
+		t.Errorf("with room for all:\n%s", s)
+	}
+	for row := range 12 {
+		s := testviews.Frame(p, 118, 36)
+		if cut := row == 11; strings.Contains(s, "── WHY") != cut || p.Table.Lines() != 36 || !strings.Contains(strings.Split(s, "\n")[1+3*row], "▸") {
+			t.Errorf("one line short, on row %d:\n%s", row, s)
+		}
+		p.Table.Move(1)
+	}
+}
+
 func TestRedMarksOnlyTheCause(t *testing.T) {
 	p := reasonsPane(t, 1, "It crashes.")
 	for col, want := range []theme.Style{theme.Bad, theme.Strong, theme.Default, theme.Default} {

@@ -55,7 +55,7 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Number("RESTARTS", "restarts", func(a A) int64 { return a.Restarts }).WithPriority(4),
 			list.When("CHANGED", "changedAt", func(a A) time.Time { return a.Changed }).WithPriority(3),
 			list.Word("WHY", "why", whyBroken).OnlyWide().Long(),
-			list.Word("REACHED BY", "hosts", func(a A) string { return strings.Join(a.Hosts, " ") }).WithPriority(1).Flex().WithMin(18).Long().
+			list.Word("REACHED BY", "hosts", func(a A) string { return strings.Join(a.Hosts, " ") }).WithPriority(1).Flex().WithMin(18).Long().Items().
 				JSON(func(r feed.Row) any { return copyOf(r.(A).Hosts) }),
 			list.Word("PARTS", "parts", parts).WithMax(60).OnlyWide(),
 			list.Word("GROUPED BY", "by", func(a A) string { return a.By }).WithMax(40).OnlyWide(),

@@ -286,6 +286,7 @@ func (p *preview) lay(w, h int) laid {
 	if (title != "" || graphs != nil) && w >= besideLog {
 		return p.layInTwo(t, title, graphs, w, h)
 	}
+	top := len(t.lines)
 	p.about.head(&t)
 	for i := p.log.First(); i < p.log.End(); i++ {
 		rows += p.rowsOf(i, t.w)
@@ -313,7 +314,17 @@ func (p *preview) lay(w, h int) laid {
 	if title != "" {
 		others += 1 + min(rows, h/5)
 	}
+	facts := len(t.lines)
 	t.draw(graphs, h-len(t.lines)-others, graphH)
+	if len(t.lines) == facts && graphs != nil && w/2 >= len(graphs)*leastGraphW && h-top >= leastGraphH && !p.about.verdict.Health.IsFault() {
+		// No room below the facts, so the graphs go beside them. The explanation of a fault keeps the whole width.
+		t.lines, t.w = t.lines[:top], w/2-2
+		p.about.head(&t)
+		t.gap()
+		t.list(p.about.facts, h-len(t.lines))
+		t.w = w
+		t.beside(graphs, top, h)
+	}
 	t.gap()
 	rest, log := h-len(t.lines), 0
 	if title != "" {

@@ -33,8 +33,8 @@ type previewLine struct {
 
 // graphs take several lines of a sheet.
 type graphs struct {
-	all           []chart.Graph
-	w, h, columns int
+	all              []chart.Graph
+	x, w, h, columns int
 }
 
 func (l *previewLine) draw(a draw.Area, th *theme.Theme, y int) {
@@ -45,7 +45,7 @@ func (l *previewLine) draw(a draw.Area, th *theme.Theme, y int) {
 		chart.Bar(a, th, l.x, y, min(a.W()-l.x, mostGauge), *l.gauge)
 	}
 	if g := l.graphs; g != nil {
-		chart.Grid(a.Sub(draw.Rect{Y: y, W: g.w, H: g.h}), th, g.all, g.columns)
+		chart.Grid(a.Sub(draw.Rect{X: g.x, Y: y, W: g.w, H: g.h}), th, g.all, g.columns)
 	}
 }
 
@@ -86,25 +86,36 @@ func (t *sheet) say(x int, leadStyle theme.Style, lead string, style theme.Style
 	}
 }
 
+// The size of the smallest graph that can be read.
+const leastGraphW, leastGraphH = 26, 5
+
 // draw adds graphs in at most room lines, each at most most lines high: side by side in a sheet that is wide or low,
 // otherwise below each other. Without room for them, it adds nothing.
 func (t *sheet) draw(all []chart.Graph, room, most int) {
-	const leastH, leastW, goodW = 5, 26, 45
+	const goodW = 45
 	if t.airy {
 		room -= 2 // for the gaps
 	}
 	n := len(all)
 	g := &graphs{all: all, w: t.w, h: min(room, n*most), columns: 1}
-	if t.w >= n*goodW || room < n*leastH {
+	if t.w >= n*goodW || room < n*leastGraphH {
 		g.h, g.columns = min(room, most), n
 	}
-	if n == 0 || room < leastH || t.w < g.columns*leastW {
+	if n == 0 || room < leastGraphH || t.w < g.columns*leastGraphW {
 		return
 	}
 	t.gap()
 	t.lines = append(t.lines, previewLine{graphs: g})
 	t.lines = append(t.lines, slices.Repeat([]previewLine{{x: 1}}, g.h-1)...) // not empty, which would count as a gap
 	t.gap()
+}
+
+// beside puts graphs into the right half of the lines from top on, in a sheet of which h lines are visible.
+func (t *sheet) beside(all []chart.Graph, top, h int) {
+	for len(t.lines) < top+leastGraphH {
+		t.lines = append(t.lines, previewLine{x: 1})
+	}
+	t.lines[top].graphs = &graphs{all: all, x: t.w / 2, w: t.w - t.w/2, h: min(len(t.lines), h) - top, columns: len(all)}
 }
 
 // list lists facts with their names on the left. The space for further lines is shared equally between them.

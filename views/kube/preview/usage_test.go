@@ -87,3 +87,9 @@ func TestPreviewOfACrashWithUsage(t *testing.T) {
 		t.Errorf("there are graphs:\n%s", frame)
 	}
 }
+
+// A preview that is too low for graphs below its facts has them at their right, and keeps its log.
+func TestLowPreviewHasGraphs(t *testing.T) {
+	frame := testviews.Frame(measuredPreview(t, measuredShop(t), shopPod("web-1")), 118, 10)
+	testviews.MustSay(t, frame, "CPU 100m, 20% of limit", "Memory 150Mi, 75% of limit", "Requests", "listening")
+}
