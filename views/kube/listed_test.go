@@ -222,10 +222,15 @@ func printedTable(t *testing.T, columns, paths, cells, object string) views.Prin
 			fmt.Fprintf(w, `{"spec":{"versions":[{"name":"v1","additionalPrinterColumns":[%s]}]}}`, paths)
 		}
 	})
-	out, ready, err := p.Print(false)
-	if !ready || err != nil {
-		t.Fatal(ready, err)
-	}
+	var out views.Printed
+	until(t, "the verdicts are checked", func() (ready bool) {
+		var err error
+		p.Sync()
+		if out, ready, err = p.Print(false); err != nil {
+			t.Fatal(err)
+		}
+		return ready
+	})
 	return out
 }
 
