@@ -65,6 +65,12 @@ func testEveryStoredKind(t *testing.T, s *sandbox) {
 			}
 			continue
 		}
+		if strings.HasSuffix(key, "claims/warehouse/scans") { // no controller has written its status, so the server adds the default when it reads it
+			if d := check.Differences; len(d) != 1 || d[0].Path != "status.phase" || d[0].Stored != nil || d[0].Served != "Pending" {
+				t.Errorf("%s: %s %+v", key, check.Verdict, d)
+			}
+			continue
+		}
 		if !check.Same {
 			t.Errorf("%s: %s %+v", key, check.Verdict, check.Differences)
 		}
