@@ -86,6 +86,10 @@ func Once(ctx context.Context, h *watchers.Hub, of kinds.Resource, row feed.Row,
 		own.Found, own.Err = f.Objects(ctx, of, func(take func(*unstructured.Unstructured)) error { take(o); return nil })
 	}
 	scanned[scannedWith(of)] = own
+	if len(pods) > 1 && f.Verdicts(now, scanned).fault(of, row) != nil { // they tell which pods have the same fault
+		events, _ := read(watchers.Selection{GVR: kinds.Events(), Namespace: f.Namespace, Fields: "type=Warning,involvedObject.kind=Pod"})
+		take(events...)
+	}
 	var pod *kinds.PodRow
 	if x := f.Verdicts(now, scanned).fault(of, row); x != nil {
 		if i := slices.IndexFunc(pods, func(p *kinds.PodRow) bool { return p.Name == x.Pod || x.Row == p }); i >= 0 {

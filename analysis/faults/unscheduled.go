@@ -38,6 +38,9 @@ func unscheduled(p *kinds.PodRow) *Reason {
 	}
 	if count, why, _ := strings.Cut(parts[0], " "); len(parts) == 1 && "0/"+count == head {
 		parts[0] = "all are " + why
+		if lacks, ok := strings.CutPrefix(why, "without "); ok {
+			parts[0] = "none has " + lacks
+		}
 	}
 	f.Why = fmt.Sprintf("None of the %s nodes fits: %s.", strings.TrimPrefix(head, "0/"), strings.Join(parts, ", "))
 	return f

@@ -2,6 +2,7 @@ package origins
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -11,7 +12,7 @@ import (
 	"fathom/analysis/faults"
 	"fathom/analysis/finding"
 	"fathom/cluster"
-	"fathom/cmd/fathom/app"
+	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -23,8 +24,9 @@ import (
 type said struct {
 	UID, Kind, Namespace, Name, Verdict string
 	Why, Problem, Parts                 string
-	Section, Detail                     string // of the overview
 }
+
+func (s said) id() string { return s.Namespace + " " + s.Kind + "/" + s.Name }
 
 func (s said) isFault() bool { return s.Verdict == "down" || s.Verdict == "degraded" }
 
@@ -37,11 +39,10 @@ func testOneVerdict(t *testing.T, conn *cluster.Cluster) {
 	read := func(line string) {
 		wg.Go(func() { // lists mostly wait
 			t.Run(line, func(t *testing.T) {
-				own := views.NewCatalog(env, app.Views(), "")
-				ref, err := own.Resolve(line, "")
+				ref, err := cat.Resolve(line, "")
 				must(t, err)
 				var all []said
-				must(t, json.Unmarshal([]byte(printedAs(t, own, ref, views.JSONFormat)), &all))
+				must(t, json.Unmarshal([]byte(printedAs(t, cat, ref, views.JSONFormat)), &all))
 				mu.Lock()
 				defer mu.Unlock()
 				rows[line] = all
@@ -54,17 +55,17 @@ func testOneVerdict(t *testing.T, conn *cluster.Cluster) {
 		read(r.FullName() + " -A /!ok")
 	}
 	trees := []string{"xray deploy -A", "xray sts -A", "xray ds -A", "xray rs -A", "xray cronjobs -A", "xray jobs -A", "xray svc -A", "xray ing -A", "xray pods -A", "xray pvc -A"}
-	for _, line := range append(trees, "faults -A", "apps -A", "overview -A") {
+	for _, line := range append(trees, "faults -A", "apps -A") {
 		read(line)
 	}
 	wg.Wait()
 
-	own, byName, count := map[string]said{}, map[string]said{}, map[string]int{}
+	own, count := map[string]said{}, map[string]int{}
 	for _, r := range judged {
 		problems := rows[r.FullName()+" -A /!ok"]
 		for _, o := range rows[r.FullName()+" -A"] {
 			o.Kind = r.Kind
-			own[o.UID], byName[o.Namespace+" "+o.Kind+"/"+o.Name] = o, o
+			own[o.id()] = o
 			count[o.Verdict]++
 			if listed := slices.ContainsFunc(problems, func(p said) bool { return p.UID == o.UID }); listed != o.isFault() {
 				t.Errorf("%s %s is %s, and among the rows with a problem: %v", o.Kind, o.Name, o.Verdict, listed)
@@ -80,17 +81,17 @@ func testOneVerdict(t *testing.T, conn *cluster.Cluster) {
 	}
 
 	for _, line := range append(trees, "faults -A") {
-		if !slices.ContainsFunc(rows[line], func(s said) bool { return own[s.UID].UID != "" }) {
+		if !slices.ContainsFunc(rows[line], func(s said) bool { return own[s.id()].UID != "" }) {
 			t.Errorf("%s has nothing to compare", line)
 		}
 		for _, s := range rows[line] {
-			o, ok := own[s.UID]
+			o, ok := own[s.id()]
 			if ok && (s.Verdict != o.Verdict || o.isFault() && !strings.Contains(s.Why, o.Problem)) {
 				t.Errorf("%s %s is %s (%s) in its list, and %s (%s) in %s", o.Kind, o.Name, o.Verdict, o.Problem, s.Verdict, s.Why, line)
 			}
 		}
 	}
-	if v := byName["warehouse Rollout/routing"].Verdict; v != "down" {
+	if v := own["warehouse Rollout/routing"].Verdict; v != "down" {
 		t.Errorf("a Rollout whose pods all crash is %s", v)
 	}
 	all := rows["faults -A"]
@@ -103,18 +104,25 @@ func testOneVerdict(t *testing.T, conn *cluster.Cluster) {
 	}
 	for _, a := range rows["apps -A"] {
 		for part := range strings.FieldsSeq(a.Parts) { // it may be worse than all of them, by its services and autoscalers
-			if o := byName[a.Namespace+" "+part]; o.isFault() && !a.isFault() || o.Verdict == "down" && a.Verdict != "down" || a.Verdict == "resting" && o.Verdict != "resting" {
+			if o := own[a.Namespace+" "+part]; o.isFault() && !a.isFault() || o.Verdict == "down" && a.Verdict != "down" || a.Verdict == "resting" && o.Verdict != "resting" {
 				t.Errorf("application %s is %s, its %s is %s", a.Name, a.Verdict, part, o.Verdict)
 			}
 		}
 	}
-	for _, f := range all {
-		if !slices.ContainsFunc(rows["overview -A"], func(line said) bool {
-			return strings.Contains(line.Name, f.Name) && strings.Contains(line.Detail, f.Why)
-		}) {
-			t.Errorf("the overview does not say of %s %s: %s", f.Kind, f.Name, f.Why)
+	overview, err := cat.Pane(pane.Ref{View: "overview"})
+	must(t, err)
+	overview.Open()
+	defer overview.Close()
+	testcluster.Eventually(t, patience, "every fault in the overview", func() error {
+		overview.Sync()
+		frame := testviews.Frame(overview, 500, 150)
+		for _, f := range all {
+			if !slices.ContainsFunc(strings.Split(frame, "\n"), func(l string) bool { return strings.Contains(l, f.Name) && strings.Contains(l, f.Why) }) {
+				return fmt.Errorf("it does not say of %s: %s\n%s", f.Name, f.Why, frame)
+			}
 		}
-	}
+		return nil
+	})
 }
 
 func checkPreview(t *testing.T, cat *views.Catalog, o pane.Object, listed said) {
