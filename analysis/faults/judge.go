@@ -25,10 +25,13 @@ var workloads = []schema.GroupVersionResource{kinds.Deployments(), kinds.Statefu
 // again is how often everything is judged again, because much depends on the time and on other objects.
 const again = 5 * time.Second
 
+// manyTroubled is for how many workloads in trouble that pause grows by 5 s, so that a broken cluster does not keep fathom busy.
+const manyTroubled = 500
+
 // Each calls put with each fault.
 func (j *Judge) Each(now time.Time, put func(*Fault)) {
 	before := j.found
-	if now.Sub(j.judged) >= again {
+	if now.Sub(j.judged) >= again*time.Duration(1+len(j.pods)/manyTroubled) {
 		j.found, j.judged = map[kinds.ObjectName][]*Fault{}, now
 		for id := range j.pods {
 			j.changed[id] = struct{}{}
