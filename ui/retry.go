@@ -29,7 +29,7 @@ func (m *Model) retrying(do func() (tea.Cmd, error), failed func(error)) tea.Cmd
 		}
 		return cmd
 	}
-	m.Say(pane.ToastMsg{Text: safe.Lit("unknown resource; asking the API server again…")})
+	m.Say(pane.ToastMsg{Text: safe.Lit("asking the API server for its resources…")})
 	from := m.pane()
 	return func() tea.Msg {
 		unknown.Ask(context.Background()) // it has its own deadline

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,6 +28,7 @@ type Catalog struct {
 	keys        handlers
 	resources   atomic.Pointer[cluster.Resources] // nil until discovery has answered
 	unreachable atomic.Bool                       // discovery has failed
+	discovered  chan struct{}                     // closed when discovery has answered or failed for the first time
 	again       chan struct{}                     // wakes up discover
 	namespace   string                            // see NewCatalog
 	only        string                            // see Only
@@ -39,10 +41,10 @@ func (c *Catalog) Only(namespace string) { c.only = namespace }
 
 // NewCatalog returns a catalog of views and starts discovery in the background. namespace is the default one.
 func NewCatalog(env *Env, views []View, namespace string) *Catalog {
-	c := &Catalog{env: env, views: views, namespace: namespace, again: make(chan struct{}, 1)}
+	c := &Catalog{env: env, views: views, namespace: namespace, discovered: make(chan struct{}), again: make(chan struct{}, 1)}
 	_, _, c.keys = bind(views)
 	env.Memory.Favour(namespace)
-	env.Resources, env.Resource, env.ViewOf = c.resources.Load, c.named, c.viewOf
+	env.Resources, env.Resource, env.ViewOf, env.Undiscovered = c.resources.Load, c.named, c.viewOf, c.undiscovered
 	if env.Forwards == nil && env.Cluster != nil {
 		env.Forwards = forward.New(env.Group, env.Cluster)
 	}
@@ -56,6 +58,8 @@ func NewCatalog(env *Env, views []View, namespace string) *Catalog {
 func (c *Catalog) discover(ctx context.Context) {
 	wait := time.NewTimer(0)
 	defer wait.Stop()
+	discovered := sync.OnceFunc(func() { close(c.discovered) })
+	defer discovered()
 	for {
 		select {
 		case <-ctx.Done():
@@ -70,6 +74,7 @@ func (c *Catalog) discover(ctx context.Context) {
 		} else {
 			c.unreachable.Store(true)
 		}
+		discovered()
 		wait.Reset(next)
 	}
 }
@@ -160,9 +165,9 @@ func (c *Catalog) resourceView(name string) (string, error) {
 			return "", fmt.Errorf("%q is no view, and without an API server there are no resources; try :overview, :members or :keys", name)
 		}
 		if v := c.find(name); v != nil && !v.Object && !slices.Contains(v.Taken, name) {
-			return "", fmt.Errorf("%q may be a resource, and the API server has not told its resources yet: try again in a moment, or type %s for fathom's view", name, c.spelled(name))
+			return "", c.undiscovered(fmt.Sprintf("%q may be a resource, and the API server has not told its resources yet: try again in a moment, or type %s for fathom's view", name, c.spelled(name)))
 		}
-		return "", fmt.Errorf("%q is no view, and the API server has not told its resources yet: try again in a moment", name)
+		return "", c.undiscovered(fmt.Sprintf("%q is no view, and the API server has not told its resources yet: try again in a moment", name))
 	}
 	res, ok := rs.Lookup(name)
 	if !ok {
@@ -177,6 +182,14 @@ func (c *Catalog) resourceView(name string) (string, error) {
 		return "", &pane.UnknownError{Msg: msg, Ask: c.askAgain}
 	}
 	return res.FullName(), nil
+}
+
+// undiscovered implements [Env.Undiscovered].
+func (c *Catalog) undiscovered(msg string) error {
+	if c.env.Hub == nil || c.unreachable.Load() {
+		return errors.New(msg)
+	}
+	return &pane.UnknownError{Msg: msg, Ask: func(ctx context.Context) { run.Sleep(ctx, ReadTimeout, c.discovered) }}
 }
 
 // askTimeout is how long to wait for discovery after an unknown name was typed.

@@ -67,6 +67,9 @@ type Env struct {
 	Resource func(name string) (o pane.Object, namespaced, ok bool)
 	// ViewOf returns the name of the view that a word opens. The catalog sets it.
 	ViewOf func(word string) string
+	// Undiscovered returns the error for a command that needs discovery before that has answered. The screen then waits for it, and runs
+	// the command again. The catalog sets it.
+	Undiscovered func(msg string) error
 	// Rollout says how far a workload's pods are as they should be. It is nil without a hub.
 	Rollout func(context.Context, actions.Target) (Rollout, error)
 	// Start runs a program of the user's in this context, and returns the end of what it has printed if it did not get the terminal. It is

@@ -1,6 +1,7 @@
 package watchers
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -20,6 +21,12 @@ import (
 // Explain describes a failed request in one line, for the corner of a pane, with secrets masked. The result is
 // untrusted text.
 func Explain(err error) string { return mask.Message(inWords(err), 2*maxWhy) }
+
+// Away reports whether a request has not reached the server. Every list then says so, and how old it is.
+func Away(err error) bool {
+	_, lost := errors.AsType[*url.Error](err)
+	return lost && !errors.Is(err, context.DeadlineExceeded)
+}
 
 func inWords(err error) string {
 	switch {

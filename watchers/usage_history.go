@@ -1,6 +1,7 @@
 package watchers
 
 import (
+	"iter"
 	"time"
 
 	"fathom/watchers/peaks"
@@ -30,14 +31,14 @@ func (u Usage) sample() peaks.Sample {
 	return peaks.Sample{MilliCPU: u.MilliCPU, Memory: u.Memory, Rank: u.rank}
 }
 
-// record adds an answer about nodes or pods to the histories. The sum of the pods is not that of the cluster.
-func (m *meter) record(answer *Usages, gap bool) {
+// samples returns what an answer about nodes or pods adds to the histories. The sum of the pods is not that of the cluster.
+func (m *meter) samples(answer *Usages) iter.Seq2[uint64, peaks.Sample] {
 	total := usageKey("", "")
-	m.hub.past.Record(answer.State.Since, func(yield func(uint64, peaks.Sample) bool) {
+	return func(yield func(uint64, peaks.Sample) bool) {
 		for key, u := range answer.of {
-			if (key != total || m.of.Nodes) && !yield(key, u.sample()) {
+			if m.of.Pod == "" && (key != total || m.of.Nodes) && !yield(key, u.sample()) {
 				return
 			}
 		}
-	}, answer.Len() > smallAnswer, gap)
+	}
 }

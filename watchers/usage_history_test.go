@@ -87,6 +87,29 @@ func testHistoryOutlastsItsView(t *testing.T) {
 	}
 }
 
+// The gap begins with the first request that fails, not when the last answer has become old.
+func TestGapBeginsAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var away atomic.Bool
+		a := testwatch.NewAPI(t)
+		a.Handle(metricsPath+"nodes", func(w http.ResponseWriter, _ *http.Request) {
+			if away.Load() {
+				panic(http.ErrAbortHandler)
+			}
+			fmt.Fprint(w, measuredList(`{"metadata":{"name":"a"},"usage":{"cpu":"1","memory":"1Gi"}}`))
+		})
+		h := slowHub(a)
+		_, done := h.Usage(UsageOf{Nodes: true})
+		defer done()
+		pass(time.Minute + time.Second)
+		away.Store(true)
+		pass(30 * time.Second)
+		if got := shape(h.UsageHistory("", "").Memory); got != "# " {
+			t.Errorf("30 s after the last answer, the history is %q", got)
+		}
+	})
+}
+
 // Without a view, only the last few small sets of pods are read, and nothing that was refused.
 func TestUsageInTheBackground(t *testing.T) { synctest.Test(t, testUsageInTheBackground) }
 func testUsageInTheBackground(t *testing.T) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"net/url"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -164,8 +163,10 @@ func (m *meter) ask(ctx context.Context) {
 	next := &Usages{Gen: answers.Add(1), State: feed.State{Phase: feed.Live, Since: time.Now()}, of: make(map[uint64]Usage, len(before.of))}
 	err := m.read(ctx, next)
 	gap := m.missed || before.Old()
-	m.missed = err != nil
-	if _, lost := errors.AsType[*url.Error](err); lost && !errors.Is(err, context.DeadlineExceeded) {
+	if m.missed = err != nil; m.missed && !errors.Is(err, context.Canceled) {
+		m.hub.past.Miss(m.samples(before))
+	}
+	if Away(err) {
 		return // the API server is away, and the list that shows the usage says so
 	}
 	if err != nil {
@@ -184,8 +185,6 @@ func (m *meter) ask(ctx context.Context) {
 	for k, u := range next.of {
 		next.of[k] = u.follow(before.of[k], gap)
 	}
-	if m.of.Pod == "" {
-		m.record(next, gap)
-	}
+	m.hub.past.Record(next.State.Since, m.samples(next), next.Len() > smallAnswer)
 	m.cur.Store(next)
 }

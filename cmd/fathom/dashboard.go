@@ -239,7 +239,7 @@ func resolve(ctx context.Context, cat *views.Catalog, line, namespace string) (p
 	defer cancel()
 	werr := cat.WaitForResources(wait)
 	if r, err = cat.Resolve(line, namespace); err != nil && werr != nil { // a view that waited for the answer opens without it
-		err = fmt.Errorf("%w (%v)", err, werr)
+		err = fmt.Errorf("%v (%v)", err, werr) // not the user's mistake, whatever err is
 	}
 	return r, err
 }

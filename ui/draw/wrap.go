@@ -19,7 +19,7 @@ func Wrap(s string, width int) (rows []safe.Text) {
 }
 
 // Break returns where the first row of s ends and where the next begins, in bytes. It breaks at the last blank that fits, and
-// within a word only if that is longer than the row.
+// within a word only if that is longer than the row: then after a dot, as in a host name, unless that leaves most of the row empty.
 func Break(s string, width int) (end, next int) {
 	for i := 0; i < len(s); {
 		n, cells, _, _ := First(s[i:])
@@ -27,7 +27,9 @@ func Break(s string, width int) (end, next int) {
 			end = i
 		}
 		if width -= cells; width < 0 && i > 0 {
-			if end == 0 {
+			if dot := strings.LastIndexByte(s[:i], '.') + 1; end == 0 && 2*dot > i {
+				end = dot
+			} else if end == 0 {
 				end = i
 			}
 			return end, len(s) - len(strings.TrimLeft(s[end:], " "))

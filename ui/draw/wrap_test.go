@@ -15,6 +15,7 @@ func TestWrap(t *testing.T) {
 	}{
 		{"", 5, []string{""}}, {"one two", 7, []string{"one two"}}, {"one two", 6, []string{"one", "two"}}, {" one\ntwo ", 20, []string{"one two"}},
 		{"etcd-10 leads", 8, []string{"etcd-10", "leads"}}, {"a  b", 20, []string{"a  b"}}, {"abcdefgh ij", 3, []string{"abc", "def", "gh", "ij"}},
+		{"web.shop.example.com", 18, []string{"web.shop.example.", "com"}}, {"a.bcdefgh", 6, []string{"a.bcde", "fgh"}},
 		{"größer", 3, []string{"grö", "ßer"}}, {"漢字漢字", 5, []string{"漢字", "漢字"}}, {"x\x1b[2J", 20, []string{"x␛[2J"}},
 	} {
 		var got []string

@@ -247,7 +247,7 @@ type Stopper interface {
 type PromptMsg struct{ Line string }
 
 // UnknownError reports that a name is not a resource of the cluster, according to the last discovery. Its CRD may have
-// been installed since.
+// been installed since, or the first discovery is still under way.
 type UnknownError struct {
 	Msg string
 	// Ask asks the API server for its resources again, which takes some seconds at most. The name may be known

@@ -43,7 +43,7 @@ func KeyArg(env *views.Env, r *pane.Ref, typed string) error {
 	ns, name, whole := strings.Cut(strings.Join(words[1:], "/"), "/")
 	switch {
 	case env.Hub != nil && env.Resources() == nil && !(ok && whole):
-		return fmt.Errorf("%s: the API server has not told its resources yet: try again in a moment, or write the key", words[0])
+		return env.Undiscovered(words[0] + ": the API server has not told its resources yet: try again in a moment, or write the key")
 	case !ok:
 		return nil
 	case whole:

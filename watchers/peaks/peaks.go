@@ -51,6 +51,7 @@ type series struct {
 	first, step, last int64 // last: when it was last measured
 	newest            peak
 	rank              Rank
+	missed            bool // a request has failed since
 }
 
 // reach makes the series end with the step that contains the time at. To stay within most steps, it merges them in pairs.
@@ -67,7 +68,7 @@ func (s *series) reach(at int64, most int) {
 }
 
 // add adds a measurement. It also stands for the steps since the one before, unless that is too old or a request has failed.
-func (s *series) add(at int64, p peak, most int, gap bool) {
+func (s *series) add(at int64, p peak, most int) {
 	if len(s.peaks) == 0 {
 		s.first, s.step, s.last = at, firstStep, at
 	}
@@ -75,16 +76,16 @@ func (s *series) add(at int64, p peak, most int, gap bool) {
 	s.reach(at, most)
 	end := (at - s.first) / s.step
 	from := end
-	if !gap && s.current(at) {
+	if s.current(at) {
 		from = min(end, (s.last-s.first)/s.step+1)
 	}
 	for i := from; i <= end; i++ {
 		s.peaks[i] = s.peaks[i].with(p)
 	}
-	s.last, s.newest = at, p
+	s.last, s.newest, s.missed = at, p, false
 }
 
-func (s *series) current(at int64) bool { return at-s.last <= int64(Current/time.Second) }
+func (s *series) current(at int64) bool { return !s.missed && at-s.last <= int64(Current/time.Second) }
 
 func (s *series) bytes() int { return 96 + 8*cap(s.peaks) }
 
@@ -105,7 +106,7 @@ func (hs *Store) Of(key uint64, now time.Time) History {
 	s := *kept
 	s.peaks = slices.Clone(s.peaks)
 	if s.current(now.Unix()) {
-		s.add(now.Unix(), s.newest, 2*mostSteps, false)
+		s.add(now.Unix(), s.newest, 2*mostSteps)
 	} else {
 		s.reach(now.Unix(), 2*mostSteps)
 		s.peaks[len(s.peaks)-1] = unmeasured // however long the step, an old value does not reach the present
@@ -135,7 +136,7 @@ func (hs *Store) Want(key uint64, known *Sample, at time.Time) {
 	s := hs.seriesOf(key)
 	s.rank = Sum
 	if known != nil && len(s.peaks) == 0 {
-		s.add(at.Unix(), known.peak(), mostSteps, false)
+		s.add(at.Unix(), known.peak(), mostSteps)
 	}
 }
 
@@ -152,8 +153,7 @@ func (hs *Store) seriesOf(key uint64) *series {
 }
 
 // Record adds the samples of an answer. Of a large one, it keeps fewer steps, and only the pods that have a history.
-// gap means that the request before it has failed.
-func (hs *Store) Record(at time.Time, answer iter.Seq2[uint64, Sample], large, gap bool) {
+func (hs *Store) Record(at time.Time, answer iter.Seq2[uint64, Sample], large bool) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	for key, m := range answer {
@@ -164,9 +164,20 @@ func (hs *Store) Record(at time.Time, answer iter.Seq2[uint64, Sample], large, g
 		if s.rank = max(s.rank, m.Rank); large && s.rank < Sum {
 			most = fewSteps
 		}
-		s.add(at.Unix(), m.peak(), most, gap)
+		s.add(at.Unix(), m.peak(), most)
 	}
 	hs.trim(at.Unix())
+}
+
+// Miss begins a gap in the histories of an answer, because the request after it has failed.
+func (hs *Store) Miss(answer iter.Seq2[uint64, Sample]) {
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	for key := range answer {
+		if s := hs.all[key]; s != nil {
+			s.missed = true
+		}
+	}
 }
 
 // trim keeps the histories within their budget. It drops first what is no longer measured, then what is worth least.

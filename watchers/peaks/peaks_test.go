@@ -34,9 +34,9 @@ func TestHistoryIsMerged(t *testing.T) {
 	for at := int64(0); at <= week; at += 15 {
 		switch {
 		case at == 15_000:
-			s.add(at, peak{900, 1}, mostSteps, false)
+			s.add(at, peak{900, 1}, mostSteps)
 		case at < week/2 || at > week/2+8*3600:
-			s.add(at, peak{100, 1}, mostSteps, false)
+			s.add(at, peak{100, 1}, mostSteps)
 		}
 	}
 	hs := Store{all: map[uint64]*series{1: s}}
@@ -47,7 +47,7 @@ func TestHistoryIsMerged(t *testing.T) {
 	if got := shape(hs.Of(1, time.Unix(week+300, 0)).Memory); got != "# # " {
 		t.Errorf("five minutes after the last measurement, the history is %q", got)
 	}
-	s.add(5, peak{1, 1}, mostSteps, false)
+	s.add(5, peak{1, 1}, mostSteps)
 	if got := shape(hs.Of(1, time.Unix(5, 0)).Memory); got != "# #" {
 		t.Errorf("after the clock was set back, the history is %q", got)
 	}
@@ -63,7 +63,7 @@ func TestHistoriesAreBounded(t *testing.T) {
 		for pod := range 2000 {
 			answer[uint64(1+minute*100+pod)] = Sample{}
 		}
-		hs.Record(time.Unix(int64(minute)*60, 0), maps.All(answer), false, false)
+		hs.Record(time.Unix(int64(minute)*60, 0), maps.All(answer), false)
 	}
 	size := int64(heapInUse()) - int64(before)
 	t.Logf("%d histories in %d KiB", len(hs.all), size>>10)

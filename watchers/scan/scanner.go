@@ -26,7 +26,8 @@ const (
 	firstPause = 25 * time.Millisecond  // between two kinds the first time, while somebody waits
 	laterPause = 200 * time.Millisecond // and later
 	scanAgain  = time.Minute            // a kind is not read again sooner than that
-	scanShare  = 50                     // and not before this many times as long as reading it took
+	scanRetry  = 5 * time.Second        // unless the server could not be reached
+	scanShare  = 50                     // nor before this many times as long as reading it took
 	scanSeldom = 30 * time.Minute       // how often kinds are read that have nothing to tell, in case that changes
 )
 
@@ -194,10 +195,15 @@ func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
 	defer s.mu.Unlock()
 	r := s.results[name]
 	r.rested = time.Now().Add(scanShare * time.Since(began))
-	if r.Resource, r.Err = res, err; err == nil {
-		r.Found, r.At = found, began
+	away := watchers.Away(err)
+	if r.Resource = res; err == nil {
+		r.Found, r.At, r.Err = found, began, nil
+	} else if !away || r.At.IsZero() { // while the server is away, every list says how old it is
+		r.Err = err
 	}
 	switch awaited, changed := s.soon[name]; {
+	case away:
+		r.due = time.Now().Add(scanRetry)
 	case awaited:
 		r.due = time.Time{}
 	case changed:

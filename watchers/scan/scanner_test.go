@@ -3,6 +3,7 @@ package scan_test
 import (
 	"context"
 	"errors"
+	"net/url"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -123,6 +124,32 @@ func TestResults(t *testing.T) {
 		pass(time.Minute)
 		if _, kept := s.Results()["widgets"]; kept {
 			t.Error("a kind that is gone still has a result")
+		}
+	})
+}
+
+// While the server is away, the last result stands, and it is renewed soon after the server is back.
+func TestScannerOutlastsAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var away atomic.Bool
+		s := &scan.Scanner[bool]{Hub: kindsOnly{kinds: []string{"widgets"}}.hub(t), Scan: func(context.Context, cluster.Resource) (bool, error) {
+			if away.Load() {
+				return false, &url.Error{Op: "Get", Err: errors.New("connection refused")}
+			}
+			return true, nil
+		}}
+		owner(t).Go("scanner", func(ctx context.Context) { s.Run(ctx, func() {}) })
+		pass(time.Second)
+		away.Store(true)
+		pass(70 * time.Second)
+		if r := s.Results()["widgets"]; !r.Found || r.Err != nil {
+			t.Errorf("while the server is away: %+v", r)
+		}
+		away.Store(false)
+		back := time.Now()
+		pass(10 * time.Second)
+		if r := s.Results()["widgets"]; r.At.Before(back) {
+			t.Errorf("10 s after the server is back, the result is of %v before", back.Sub(r.At))
 		}
 	})
 }

@@ -130,6 +130,27 @@ func TestNamesWaitForDiscovery(t *testing.T) {
 	opens(t, c, map[string]string{"cert": "certificates", "users": "users"})
 }
 
+// A resource that is typed before discovery has answered opens when it has.
+func TestEarlyCommandIsRunAgain(t *testing.T) {
+	answer := make(chan struct{})
+	c := laterCatalog(t, func(ctx context.Context) (*cluster.Resources, error) {
+		select {
+		case <-answer:
+		case <-ctx.Done():
+		}
+		return &cluster.Resources{List: []cluster.Resource{{Name: "secrets", Version: "v1", Kind: "Secret", Namespaced: true}}}, nil
+	})
+	var early *pane.UnknownError
+	for _, line := range []string{"secrets -A", "xray secrets"} {
+		if _, err := c.Resolve(line, ""); !errors.As(err, &early) {
+			t.Fatalf(":%s is refused for good: %v", line, err)
+		}
+	}
+	close(answer)
+	early.Ask(t.Context())
+	opens(t, c, map[string]string{"secrets -A": "secrets", "xray secrets": "xray"})
+}
+
 // A resource of the core group has no longer name to be opened by.
 func TestNoViewHidesACoreResource(t *testing.T) {
 	for kind := range scheme.Scheme.KnownTypes(corev1.SchemeGroupVersion) {

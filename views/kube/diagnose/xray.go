@@ -47,7 +47,7 @@ func xrayArg(env *views.Env, r *pane.Ref, typed string) error {
 	}
 	switch {
 	case len(words) > 0 && env.Resources() == nil:
-		return errors.New(":xray: the API server has not told its resources yet: try again in a moment")
+		return env.Undiscovered(":xray: the API server has not told its resources yet: try again in a moment")
 	case !ok:
 		return fmt.Errorf(":xray %s: the cluster has no such kind", words[0])
 	case !namespaced:

@@ -233,7 +233,7 @@ func leaseLine(l summary.Lease, now time.Time) line {
 		out.level, out.status = theme.Good, "ok"
 		out.detail = "renewed " + figure.Age(max(0, now.Sub(l.Renewed))) + " ago · " + l.Holder
 		if l.Err != "" {
-			out.level, out.status = theme.Warn, "unknown"
+			out.level, out.status, out.detail = theme.Warn, "unknown", "its lease cannot be read"
 			out.stale = aged(feed.State{Phase: feed.Stale, Since: l.CheckedAt}, now)
 		}
 	}
