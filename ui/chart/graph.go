@@ -38,7 +38,11 @@ type Graph struct {
 type Mark struct {
 	Name  string // fathom's own word: "request", "limit", "allocatable"
 	Value float64
+	Loose bool // it is left out while it is so far above the values that it would flatten them
 }
+
+// farAbove is how many times the highest value a loose mark may be.
+const farAbove = 4
 
 // Align gives graphs the same span and the same margins, so that a column is the same time in all that are equally wide.
 func Align(graphs []Graph) {
@@ -99,7 +103,9 @@ func (g Graph) Draw(a draw.Area, th *theme.Theme) {
 	for _, m := range marks {
 		row := min(h-1, max(0, int(math.Ceil(m.Value/high*float64(h)))-1))
 		if marked[row] || row == h-1 && m.Value < high*nearTop {
-			row-- // the scale keeps its top; the value beside the line says where it really is
+			if row--; row == 0 { // the scale keeps its top and its 0; the value beside the line says where it really is
+				continue
+			}
 		}
 		if row < 0 || marked[row] {
 			continue
@@ -165,6 +171,9 @@ func (g Graph) high() float64 {
 func (g Graph) marks() []Mark {
 	var out []Mark
 	for _, m := range g.Marks {
+		if m.Loose && !slices.ContainsFunc(g.visible(), func(v float64) bool { return v*farAbove >= m.Value }) {
+			continue
+		}
 		if i := slices.IndexFunc(out, func(o Mark) bool { return o.Value == m.Value }); i >= 0 {
 			out[i].Name += "=" + m.Name
 		} else if known(m.Value) && m.Value > 0 {

@@ -16,7 +16,7 @@ func whole(v float64) string { return fmt.Sprintf("%.0f", v) }
 // A graph has its scale, its marks and its times. A gap is empty, and 0 is not.
 func TestGraph(t *testing.T) {
 	g := Graph{Title: []draw.Span{{Text: safe.Lit("CPU 20")}}, Values: []float64{0, 10, math.NaN(), 17, 20}, Step: 20 * time.Second,
-		Marks: []Mark{{"limit", 40}, {"request", 20}, {"none", 0}}, Format: whole}
+		Marks: []Mark{{Name: "limit", Value: 40}, {Name: "request", Value: 20}, {Name: "none", Value: 0}}, Format: whole}
 	for name, want := range map[string]string{"unicode": `CPU 20
    40│╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌ limit
      │
@@ -57,10 +57,22 @@ func TestGraphOfManyValues(t *testing.T) {
 
 // A usage above its limit is drawn above the line, and equal marks share one.
 func TestGraphAboveItsMarks(t *testing.T) {
-	g := Graph{Values: []float64{100}, Step: time.Second, Marks: []Mark{{"limit", 90}, {"request", 90}}, Format: whole}
+	g := Graph{Values: []float64{100}, Step: time.Second, Marks: []Mark{{Name: "limit", Value: 90}, {Name: "request", Value: 90}}, Format: whole}
 	lines := strings.Split(frame(themes["ascii"], 60, 5, func(a draw.Area) { g.Draw(a, themes["ascii"]) }), "\n")
 	if !strings.HasPrefix(lines[0], "  100|  ") || !strings.HasPrefix(lines[1], "   90|--") || !strings.Contains(lines[1], "# limit=request") {
 		t.Errorf("\n%s", strings.Join(lines, "\n"))
+	}
+}
+
+// A loose mark does not flatten the values, and no mark takes the place of the 0 unless it is that low.
+func TestMarksGiveWay(t *testing.T) {
+	g := Graph{Values: []float64{10}, Step: time.Second, Marks: []Mark{{Name: "all", Value: 400, Loose: true}, {Name: "some", Value: 8, Loose: true}}, Format: whole}
+	lines := strings.Split(frame(themes["ascii"], 60, 3, func(a draw.Area) { g.Draw(a, themes["ascii"]) }), "\n")
+	if !strings.HasPrefix(lines[0], "   10|") || !strings.HasPrefix(lines[1], "    0|") {
+		t.Errorf("\n%s", strings.Join(lines, "\n"))
+	}
+	if g.Values[0] = 100; g.high() != 400 {
+		t.Errorf("near the mark, the scale ends at %v", g.high())
 	}
 }
 
@@ -68,7 +80,7 @@ func TestGraphAboveItsMarks(t *testing.T) {
 func TestGraphOfAnySize(t *testing.T) {
 	th := themes["ascii"]
 	for _, values := range [][]float64{nil, {0}, {math.NaN()}, {-1, math.Inf(1), 1e12, 3}} {
-		g := Graph{Values: values, Step: time.Duration(len(values)) * time.Minute, Marks: []Mark{{"a", 1}, {"b", 2}, {"c", math.NaN()}}, Format: whole}
+		g := Graph{Values: values, Step: time.Duration(len(values)) * time.Minute, Marks: []Mark{{Name: "a", Value: 1}, {Name: "b", Value: 2}, {Name: "c", Value: math.NaN()}}, Format: whole}
 		for w := range 50 {
 			for h := range 7 {
 				out := frame(th, 52, 8, func(a draw.Area) { Grid(a.Sub(draw.Rect{W: w, H: h}), th, []Graph{g, g, g}, 2) })

@@ -17,7 +17,8 @@ import (
 type Bound struct {
 	Name string
 	kinds.Amount
-	Hard bool // nothing can be used beyond it, so the graph warns near it
+	Loose bool // see [chart.Mark]
+	Hard  bool // nothing can be used beyond it, so the graph warns near it
 }
 
 // UsageGraphs returns the graphs of CPU and of memory, in this order, for a history from [watchers.Hub.UsageHistory]. Each
@@ -40,7 +41,7 @@ func UsageGraphs(h watchers.History, now *watchers.Usage, bounds ...Bound) []cha
 			if whole <= 0 {
 				continue
 			}
-			if g.Marks = append(g.Marks, chart.Mark{Name: b.Name, Value: float64(whole)}); now == nil || len(g.Marks) > 1 {
+			if g.Marks = append(g.Marks, chart.Mark{Name: b.Name, Value: float64(whole), Loose: b.Loose}); now == nil || len(g.Marks) > 1 {
 				continue
 			}
 			percent, style := r.used(*now)*100/whole, theme.Default

@@ -351,7 +351,7 @@ func TestQuorumInWords(t *testing.T) {
 	f := newFacts(t, 3)
 	s := f.all(0, 1, 4)
 	for id, want := range map[string]string{
-		"1": "but neither may fail; a new leader", "2": "the other 2 still have a quorum", "9": "",
+		"1": "but neither may fail; a new leader", "2": "the other 2 keep a quorum", "9": "",
 	} {
 		if got := s.IfGone(id); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("if %s goes: %q, want %q", id, got, want)
@@ -385,7 +385,7 @@ func TestDeniedWords(t *testing.T) {
 	if got := strings.Join(s.Quorum.Words(), "; "); got != "3 voting members, 2 needed: 1 can fail" {
 		t.Errorf("in words: %q", got)
 	}
-	if got := s.IfGone("1"); !strings.HasPrefix(got, "without it, the other 2 still") {
+	if got := s.IfGone("1"); !strings.HasPrefix(got, "without it, the other 2 keep") {
 		t.Errorf("without it: %q", got)
 	}
 }

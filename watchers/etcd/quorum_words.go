@@ -82,12 +82,12 @@ func (s *Snapshot) IfGone(id string) string {
 		return fmt.Sprintf("without it, there is no quorum (%d of %d are needed): etcd accepts no writes until it is back", need, q.Voters)
 	}
 	others := q.CanLose + need - 1
-	then := fmt.Sprintf("without it, the other %d still have a quorum, and %d more can fail", others, q.CanLose-1)
+	then := fmt.Sprintf("without it, the other %d keep a quorum, and %d more can fail", others, q.CanLose-1)
 	switch {
 	case q.CanLose == 1 && others == 2:
-		then = "without it, the other 2 still have a quorum, but neither may fail"
+		then = "without it, the other 2 keep a quorum, but neither may fail"
 	case q.CanLose == 1:
-		then = fmt.Sprintf("without it, the other %d still have a quorum, but none of them can fail", others)
+		then = fmt.Sprintf("without it, the other %d keep a quorum, but none of them can fail", others)
 	}
 	if m.Role == Leader {
 		then += "; a new leader is elected within a second or two, and writes wait until then (move the leadership first)"

@@ -87,6 +87,9 @@ func (d *data) quorumLine(now time.Time) (l line, details []line) {
 		if list.Severity(level) < list.Severity(theme.Warn) {
 			all = &rest
 		} else {
+			if l.level == theme.Good { // its own line may have no room
+				facts = slices.Insert(facts, 0, strings.ReplaceAll(f.Cause, "-", " "))
+			}
 			l.level = worst(l.level, level)
 		}
 		id := strings.Join([]string{"finding", f.Cause, f.Meaning}, "/")

@@ -141,9 +141,6 @@ func (d *data) quota(m measure) (most int64) {
 	return most
 }
 
-// farAbove is how many times the highest usage a line in its graph may be. A higher one would flatten the graph, and the bars have it, too.
-const farAbove = 4
-
 // usagePanel compares what is used and requested with what there is. Without a history, it shows who requests most.
 func (f *frame) usagePanel(m measure) *panel {
 	if !f.has(kinds.Pods()) || f.whole() && !f.has(kinds.Nodes()) {
@@ -187,11 +184,9 @@ func (f *frame) usagePanel(m measure) *panel {
 			f.paintShares(s.Sub(rest), m)
 			return nil
 		}
-		past := m.past(f.history)
-		marks := slices.DeleteFunc([]chart.Mark{limit, {Name: "requested", Value: float64(requested)}}, func(mark chart.Mark) bool {
-			return !slices.ContainsFunc(past, func(v float64) bool { return v*farAbove >= mark.Value })
-		})
-		chart.Graph{Values: past, Step: cmp.Or(f.history.Step, time.Minute), Marks: marks,
+		limit.Loose = true // the bars have both
+		marks := []chart.Mark{limit, {Name: "requested", Value: float64(requested), Loose: true}}
+		chart.Graph{Values: m.past(f.history), Step: cmp.Or(f.history.Step, time.Minute), Marks: marks,
 			Format: func(v float64) string { return m.show(int64(v)) }}.Draw(s.Sub(rest), f.th)
 		return nil
 	}
