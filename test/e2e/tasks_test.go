@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
+
+	"k8s.io/apimachinery/pkg/api/resource"
 
 	"fathom/internal/testutil/pty"
 	"fathom/internal/testutil/testcluster"
@@ -69,7 +72,7 @@ var tasks = []task{
 	{"See what you may do", []press{{":can enter", []string{"─ can-i", "RESOURCE"}}}, ":can_u:me enter"},
 	{"See the Helm releases", []press{{":hm enter", []string{"─ helm"}}}, ":hm enter"},
 	{"See what belongs to each deployment", []press{{":xr enter", []string{"─ xray deployments", "└─ "}}}, ":xr_dp enter"},
-	{"See which pods use most CPU, or memory", []press{{"C", []string{"CPU▾", "▸ data"}}, {"M", []string{"MEM▾", "▸ data"}}}, "C M"},
+	{"See which pods use most CPU, or memory", []press{{"C", []string{"CPU▾"}}, {"M", []string{"MEM▾"}}}, "C M"},
 }
 
 // fathomKeys returns the keys that a task needs in fathom.
@@ -129,6 +132,23 @@ func TestKeysLikeK9s(t *testing.T) {
 	}
 }
 
+// onHighest is whether the cursor is on the first row, and none of the next uses more. Which pod that is changes with the time.
+func onHighest(title string) func(*pty.Screen) bool {
+	const header, rows = 2, 10
+	return func(s *pty.Screen) bool {
+		before, _, ok := strings.Cut(s.Row(header), title)
+		end := utf8.RuneCountInString(before+title) - 1 // numbers end before the arrow
+		var used []resource.Quantity
+		for y := header + 1; ok && y <= header+rows; y++ {
+			row := []rune(s.Row(y))
+			cell := string(row[:min(end, len(row))])
+			q, err := resource.ParseQuantity(cell[strings.LastIndexByte(cell, ' ')+1:])
+			used, ok = append(used, q), err == nil
+		}
+		return ok && s.CursorRow() == header+1 && !slices.ContainsFunc(used, func(q resource.Quantity) bool { return q.Cmp(used[0]) > 0 })
+	}
+}
+
 // TestTasks does what people do every day, each time from the view on which fathom starts, with the keys that
 // docs/k9s.md compares with those of k9s.
 func TestTasks(t *testing.T) {
@@ -158,6 +178,11 @@ func TestTasks(t *testing.T) {
 			if _, err := term.WaitText(testcluster.Patience, p.see...); err != nil {
 				t.Errorf("%s: %s: %v", x.what, p.keys, err)
 				break
+			}
+			if title := p.see[0]; title == "CPU▾" || title == "MEM▾" {
+				if _, err := term.Wait(testcluster.Patience, "the cursor on the highest "+title, onHighest(title)); err != nil {
+					t.Errorf("%s: %s: %v", x.what, p.keys, err)
+				}
 			}
 		}
 		t.Logf("%s: %d keys (%s), in k9s %d (%s)", x.what, len(typed(x.fathomKeys())), x.fathomKeys(), len(typed(x.k9s)), x.k9s)
