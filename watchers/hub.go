@@ -19,6 +19,7 @@ import (
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 	"fathom/watchers/peaks"
+	"fathom/watchers/thrift"
 )
 
 // ErrNoKube is why all sources are unsupported if the hub has no origin.
@@ -33,7 +34,7 @@ type Hub struct {
 	g      *run.Group
 	slots  slots  // limits how many lists run at once
 	spaces spaces // namespaces to read one by one if listing all of them is denied
-	thrift thrift
+	thrift thrift.Keeper
 	past   peaks.Store // of usage
 	whole  bool        // see WholeCells
 
@@ -64,7 +65,7 @@ func NewHub(g *run.Group, cfg *rest.Config, opt Options) (*Hub, error) {
 // NewHubOf returns a hub for another origin.
 func NewHubOf(g *run.Group, origin Origin, opt Options) *Hub {
 	h := &Hub{opt: opt.withDefaults(), origin: origin, g: g.Child(), sources: map[Key]*source{}, meters: map[UsageOf]*meter{}}
-	h.slots.told = h.thrift.running
+	h.slots.told = h.thrift.Running
 	h.g.Go("source janitor", h.janitor)
 	g.Go("hub", func(context.Context) {
 		<-h.g.Context().Done()
@@ -173,11 +174,11 @@ func (h *Hub) janitor(ctx context.Context) {
 			if src.refs == 0 && time.Since(src.idle) > h.opt.Grace {
 				src.stop()
 				delete(h.sources, key)
-				h.thrift.dropped(src.store.Count())
+				h.thrift.Dropped(src.store.Count())
 			}
 		}
 		h.mu.Unlock()
-		h.thrift.tidy()
+		h.thrift.Tidy()
 		for _, src := range h.list() {
 			src.each(func(s *status) { s.set(nil) })
 		}

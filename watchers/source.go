@@ -55,9 +55,9 @@ func newSource(h *Hub, key Key) *source {
 		s.store.KeepIndex(key.As.Index)
 	}
 	s.main.slot = &ticket{slots: &h.slots, part: s.main}
-	s.store.OnSync = func(rows int) { s.status.whole(); h.thrift.listed(rows) }
+	s.store.OnSync = func(rows int) { s.status.whole(); h.thrift.Listed(rows) }
 	s.store.Same = sameVersion
-	s.store.OnChange = h.thrift.changed
+	s.store.OnChange = h.thrift.Changed
 	s.status.beat(h.Health())
 	if h.origin == nil {
 		s.status.failed(ErrNoKube)

@@ -1,4 +1,5 @@
-package watchers
+// Package thrift tunes the garbage collector to what the watchers do, and gives memory back to the operating system.
+package thrift
 
 import (
 	"os"
@@ -23,10 +24,10 @@ const (
 	thriftFew  = 20
 )
 
-// thrift returns memory to the operating system after a source was stopped, after a long list was turned into rows, and
+// Keeper returns memory to the operating system after a source was stopped, after a long list was turned into rows, and
 // after a period of many changes. The runtime alone does this late: garbage stays until the heap has doubled, or for
 // two minutes, and an idle fathom on a large cluster allocates next to nothing.
-type thrift struct {
+type Keeper struct {
 	rows atomic.Int64 // removed since memory was last returned
 	came atomic.Int64 // arrived in lists since then
 	news atomic.Int64 // total number of rows added, replaced or removed
@@ -39,7 +40,7 @@ type thrift struct {
 	looked time.Time // when the heap was looked at
 	held   uint64    // the heap after the last time
 
-	relaxed bool          // see running
+	relaxed bool          // see Running
 	free    func()        // nil: debug.FreeOSMemory; replaced in tests
 	heap    func() uint64 // nil: held; replaced in tests
 }
@@ -53,8 +54,8 @@ const (
 	changeGC = 50
 )
 
-// running is called with the number of running lists, with a lock held that orders the calls.
-func (t *thrift) running(n int) {
+// Running is called with the number of running lists, with a lock held that orders the calls.
+func (t *Keeper) Running(n int) {
 	if relaxed := n > 0; relaxed != t.relaxed && os.Getenv("GOGC") == "" {
 		t.relaxed = relaxed
 		if relaxed {
@@ -65,14 +66,14 @@ func (t *thrift) running(n int) {
 	}
 }
 
-func (t *thrift) dropped(rows int) { t.rows.Add(int64(rows)) }
+func (t *Keeper) Dropped(rows int) { t.rows.Add(int64(rows)) }
 
-func (t *thrift) listed(rows int) { t.came.Add(int64(rows)) }
+func (t *Keeper) Listed(rows int) { t.came.Add(int64(rows)) }
 
-func (t *thrift) changed() { t.news.Add(1) }
+func (t *Keeper) Changed() { t.news.Add(1) }
 
 // calmed reports whether many rows have changed since memory was last returned, and few are changing now.
-func (t *thrift) calmed() bool {
+func (t *Keeper) calmed() bool {
 	news := t.news.Load()
 	if news-t.seen > thriftFew {
 		t.busy = time.Now()
@@ -81,8 +82,8 @@ func (t *thrift) calmed() bool {
 	return news-t.since >= thriftRows && time.Since(t.busy) >= thriftCalm
 }
 
-// tidy returns memory if there is enough to return. It is called by the janitor.
-func (t *thrift) tidy() {
+// Tidy returns memory if there is enough to return. It is called by the janitor.
+func (t *Keeper) Tidy() {
 	gone, calmed := t.rows.Load() >= thriftRows, t.calmed()
 	switch {
 	case time.Since(t.last) < thriftPause:
@@ -106,7 +107,7 @@ func (t *thrift) tidy() {
 
 // grown reports whether the heap holds noticeably more than after memory was last returned. While few rows change,
 // polling etcd and drawing ages add some MB a minute. While many change, returned memory would soon be needed again.
-func (t *thrift) grown() bool {
+func (t *Keeper) grown() bool {
 	every, share, least := thriftEvery, uint64(64), uint64(1<<20)
 	if time.Since(t.busy) < thriftCalm {
 		every, share, least = 6*thriftEvery, 8, 4<<20
