@@ -37,8 +37,13 @@ const (
 	Critical               // it destroys data: confirmed by typing the name
 )
 
-// KindFiles is the kind of a target that stands for the objects in some files.
-const KindFiles = "Files"
+// The kinds of targets that stand for several objects: those in some files, and those that are put back.
+const (
+	KindFiles   = "Files"
+	KindObjects = "Objects"
+)
+
+func (t Target) several() bool { return t.Resource == "files" }
 
 // Target identifies the object of an action. Its UID (or member ID) is a precondition, so an object that was replaced
 // under the same name is not changed. A Target without one is refused.
@@ -73,6 +78,8 @@ func (t Target) String() string {
 	switch t.Kind {
 	case "Member":
 		return MemberName(t.Name, t.Member)
+	case KindObjects:
+		return t.Detail["what"]
 	case "Etcd":
 		if t.Name == "etcd" { // it has no name of its own
 			return "etcd cluster " + t.UID

@@ -40,6 +40,12 @@ func every(t *testing.T) []actions.Action {
 	_, err := newRig(t, testactions.Servers{API: api}).Preview(t.Context(), apply.Action(), apply.Target("folder"), "") // finds that it is new
 	testactions.Must(t, err)
 	replace(apply.Action())
+	saved := &unstructured.Unstructured{}
+	testactions.Must(t, saved.UnmarshalJSON([]byte(`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"ui"}}`)))
+	restore := kube.NewRestore("backup.db", []kube.Saved{{Target: cm, Object: saved}})
+	_, err = newRig(t, testactions.Servers{API: api}).Preview(t.Context(), restore.Action(), restore.Target("ui", "ui"), "")
+	testactions.Must(t, err)
+	replace(restore.Action())
 	undo, _, _, err := kube.Back(&actions.Undo{Edits: []edits.Edit{{Path: []string{"metadata", "labels", "tier"}, Was: "web"}}}, nil)
 	testactions.Must(t, err)
 	replace(undo)

@@ -29,6 +29,7 @@ import (
 // Etcd is an etcd cluster, with a client for each known member.
 type Etcd struct {
 	source  string // how it was found: "flags", "environment", or a file; untrusted text
+	given   bool   // by flags or the environment, and not found on this node
 	prefix  prefix
 	guard   *guard.Guard
 	opt     Options

@@ -105,7 +105,7 @@ func (c *Cluster) openEtcd() error {
 	if err != nil {
 		return err
 	}
-	e := &Etcd{source: f.Source, guard: c.guard, opt: c.opt, connected: c.recognizer.again, metrics: given, localMetrics: f.Metrics}
+	e := &Etcd{source: f.Source, given: f.Explicit, guard: c.guard, opt: c.opt, connected: c.recognizer.again, metrics: given, localMetrics: f.Metrics}
 	if f.Prefix != "" {
 		e.prefix.known.Store(&f.Prefix)
 	}

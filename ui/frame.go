@@ -106,10 +106,14 @@ func (m *Model) drawPane(a draw.Area, r draw.Rect, p pane.Pane, focused bool) dr
 	// state, gets the remaining room.
 	const least = 18 // minimum width of a state, in cells
 	room := a.W() - 5 - draw.SpansWidth(name) - draw.SpansWidth(title)
-	state, why := stateSpans(p.State(), m.o.Theme, m.o.Now(), max(least, room-t.Scope.Width()-1))
-	if aged, ok := p.(pane.Aged); ok && p.State().Phase == feed.Live && !aged.ReadAt().IsZero() {
+	st := p.State()
+	if d, ok := m.o.Opener.(pane.Dater); ok && st.Phase == feed.Live && d.Saved(p) {
+		st.Doing = cmp.Or(st.Doing, "saved state")
+	}
+	state, why := stateSpans(st, m.o.Theme, m.o.Now(), max(least, room-t.Scope.Width()-1))
+	if aged, ok := p.(pane.Aged); ok && st.Phase == feed.Live && !aged.ReadAt().IsZero() {
 		state, why = readSpans(m.o.Now().Sub(aged.ReadAt())), safe.Text{}
-		if st := p.State(); st.Partial {
+		if st.Partial {
 			state[0].Style, why = theme.Warn, safe.String(st.Why)
 		}
 	}
@@ -239,6 +243,11 @@ func (m *Model) drawHints(a draw.Area, x int) {
 	if s, ok := m.pane().(pane.Suggester); ok {
 		suggested = s.Suggests()
 	}
+	dater, _ := m.o.Opener.(pane.Dater)
+	saved := dater != nil && m.pane() != nil && dater.Saved(m.pane())
+	if saved {
+		suggested = "objects.restore" // the only change that can be made from a saved state
+	}
 	hints, kept, full := without(m.extras(), m.o.Keys.Hints(scopes, suggested)), 0, false
 	for _, b := range hints {
 		if needed(b) {
@@ -248,6 +257,8 @@ func (m *Model) drawHints(a draw.Area, x int) {
 	for _, b := range hints {
 		switch {
 		case b.Refused() && m.o.Opener.Identity().ReadOnly || b.Intent == previewIntent && !previews || idle != nil && idle.Idle(b.Intent):
+			continue
+		case saved && b.Refused() && b.Intent != suggested:
 			continue
 		case needed(b):
 			kept -= gap + width(b)

@@ -40,6 +40,9 @@ func globalKeys() []globalKey {
 		{"global.close-split", "X", "close the pane", (*Model).closeSlot},
 		{"global.zoom", "z", "maximise the pane, or restore it", only(func(m *Model) { m.zoomed = !m.zoomed && len(m.slots) > 1 })},
 		{"global.refresh", "ctrl+r", "reconnect and read again", (*Model).refresh},
+		{"global.source", "ctrl+o", "objects from etcd, or from the API server again", func(*Model) tea.Cmd {
+			return func() tea.Msg { return pane.CommandMsg{Line: "source.fathom other"} }
+		}},
 		{"global.plugins", ";", "your plugins and hotkeys", (*Model).openMenu},
 		{"global.under-way", "!", "show the operation that is under way", only((*Model).showAside)},
 		{"global.redraw", "ctrl+l", "redraw the screen", func(*Model) tea.Cmd { return term.Redraw }},

@@ -21,6 +21,14 @@ func (m *Model) drawHeader(a draw.Area) {
 	if id.Locked {
 		left = append(left, draw.Span{Text: safe.Lit("LOCKED"), Style: theme.Safe}, draw.Span{Text: safe.Lit(" ")})
 	}
+	if n := len(id.Source); n > 0 {
+		const forNames = 30 // cells
+		text := id.Source[0]
+		if free := a.W() - draw.SpansWidth(left) - draw.SpansWidth(id.Health); text.Width() > free || !id.Context.IsEmpty() && text.Width() > free-forNames {
+			text = id.Source[n-1]
+		}
+		left = append(left, draw.Span{Text: text, Style: theme.Warn}, draw.Span{Text: safe.Lit("  ")})
+	}
 	if len(id.Alert) > 0 {
 		m.drawAlert(a, left, id)
 		return
@@ -29,7 +37,7 @@ func (m *Model) drawHeader(a draw.Area) {
 	if !id.Context.IsEmpty() {
 		left = names(left, id, room)
 	}
-	if m.w >= 110 && !id.Server.IsEmpty() {
+	if m.w >= 110 && !id.Server.IsEmpty() && id.Source == nil {
 		left = append(left, draw.Span{Text: safe.Lit("  ")}, draw.Span{Text: id.Server, Style: theme.Dim})
 	}
 	left = append(left, m.namespaceKeys(room-draw.SpansWidth(left))...)

@@ -381,8 +381,9 @@ func (m *Model) pull() (news bool) {
 	if id := m.o.Opener.Identity(); id.Gen != m.idGen {
 		m.idGen, news = id.Gen, true
 		if told := id.News.String(); told != m.told {
-			m.told = told
-			m.Say(pane.ToastMsg{Text: id.News, Bad: true})
+			if m.told = told; told != "" {
+				m.Say(pane.ToastMsg{Text: id.News, Bad: true})
+			}
 		}
 	}
 	if o, ok := m.overlay.(*dialog); ok {

@@ -45,6 +45,7 @@ func NewCatalog(env *Env, views []View, namespace string) *Catalog {
 	_, _, c.keys = bind(views)
 	env.Memory.Favour(namespace)
 	env.Resources, env.Resource, env.ViewOf, env.Undiscovered = c.resources.Load, c.named, c.viewOf, c.undiscovered
+	env.ofObjects = c.ofObjects
 	if env.Forwards == nil && env.Cluster != nil {
 		env.Forwards = forward.New(env.Group, env.Cluster)
 	}
@@ -60,13 +61,15 @@ func (c *Catalog) discover(ctx context.Context) {
 	defer wait.Stop()
 	discovered := sync.OnceFunc(func() { close(c.discovered) })
 	defer discovered()
-	for {
+	for turn := c.env.Hub.Turn(); ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-c.again:
+		case <-turn:
 		case <-wait.C:
 		}
+		turn = c.env.Hub.Turn()
 		next := 2 * time.Second
 		if r, err := c.env.Hub.Resources(ctx); err == nil {
 			c.resources.Store(r)

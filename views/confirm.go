@@ -195,6 +195,9 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 	if why := c.env.Runner.Forbidden(a.Action, a.Targets...); why != "" {
 		return pane.Prepared{Denied: why}, nil
 	}
+	if err := c.env.WithoutAPI(); err != nil && !a.Across && !a.Action.Etcd { // the object in the cluster may not be the one on screen
+		return pane.Prepared{Denied: err.Error()}, nil
+	}
 	if a.Action.Steps != nil && len(a.Targets) > 1 {
 		if _, err := c.env.Runner.Confirm(a.Action, input, a.Targets...); err != nil {
 			return pane.Prepared{Denied: err.Error()}, nil

@@ -23,6 +23,7 @@ import (
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/check"
 	"fathom/watchers/etcd/keys"
+	"fathom/watchers/stored"
 )
 
 // Process is what belongs to a running fathom, and is the same for all clusters that it has open.
@@ -51,9 +52,10 @@ type Env struct {
 	*Process
 
 	Cluster  *cluster.Cluster
-	Hub      *watchers.Hub  // nil without an origin of objects
-	Etcd     *etcd.Watcher  // nil without etcd
-	Check    *check.Checker // nil without etcd
+	Hub      *watchers.Hub   // nil without an origin of objects
+	Source   *stored.Chooser // decides where the hub's objects come from; may be nil
+	Etcd     *etcd.Watcher   // nil without etcd
+	Check    *check.Checker  // nil without etcd
 	Runner   *actions.Runner
 	Backups  *backup.Folder // nil: nobody watches one
 	Group    *run.Group     // owns the watchers, and what panes start
@@ -70,6 +72,7 @@ type Env struct {
 	// Undiscovered returns the error for a command that needs discovery before that has answered. The screen then waits for it, and runs
 	// the command again. The catalog sets it.
 	Undiscovered func(msg string) error
+	ofObjects    func(view string) bool // the catalog sets it
 	// Rollout says how far a workload's pods are as they should be. It is nil without a hub.
 	Rollout func(context.Context, actions.Target) (Rollout, error)
 	// Start runs a program of the user's in this context, and returns the end of what it has printed if it did not get the terminal. It is

@@ -46,6 +46,9 @@ func (c *Catalog) Extras(p pane.Pane) (out []pane.Extra) {
 			continue
 		}
 		out = append(out, pane.Extra{Name: x.Name, Help: firstLine(x.Description), Group: "Plugins", Key: k9s.Key(x.ShortCut), Instead: x.Override, Do: func() tea.Cmd {
+			if err := c.env.WithoutAPI(); err != nil {
+				return Toast(err.Error(), true)
+			}
 			return WithObject(on, func(o pane.Object) tea.Cmd { return c.plugin(x, o, c.vars(p)) })
 		}})
 	}

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -43,7 +44,11 @@ func (c *Catalog) Identity() pane.Identity {
 	} else {
 		next.Known = standing(which, now)
 	}
-	next.Alert, next.News = alert(which), safe.String(which.Changed())
+	source, news := c.source(now)
+	next.Alert, next.Source, next.News = alert(which), source, safe.String(cmp.Or(which.Changed(), news))
+	if c.env.Hub != nil && !c.env.Hub.Saved().IsZero() { // the cluster that fathom is connected to may be another
+		next.Context, next.Server, next.Known, next.Alert, next.Health = safe.Text{}, safe.Text{}, safe.Text{}, nil, nil
+	}
 	key := fmt.Sprint(next)
 	if key != c.identity.key {
 		c.identity.key = key
@@ -89,8 +94,8 @@ func (c *Catalog) health(now time.Time) []draw.Span {
 	add := func(st theme.Style, text string) {
 		out = append(out, draw.Span{Text: safe.Sprintf("%c %s ", c.env.Theme.StateGlyph(st), safe.String(text)), Style: st})
 	}
-	if c.env.Hub != nil {
-		switch h := c.env.Hub.Health(); {
+	if c.env.Hub != nil && (c.env.Source == nil || c.env.Hub.API() != nil) {
+		switch h := c.env.Hub.APIHealth(); {
 		case h.Down && h.LastOK.IsZero():
 			add(theme.Bad, "API down")
 		case h.Sick:

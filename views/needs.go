@@ -38,6 +38,8 @@ func (e *Env) Lacks(n Needs) error {
 		return errors.New("no etcd was found; give --etcd-endpoints, --etcd-cacert, --etcd-cert and --etcd-key")
 	case n&Objects != 0 && e.Hub == nil, n&APIServer != 0 && e.Cluster.APIServer() == nil:
 		return errors.New("no API server: give --kubeconfig or --context")
+	case n&APIServer != 0:
+		return e.WithoutAPI()
 	}
 	return nil
 }

@@ -33,7 +33,9 @@ type View struct {
 	Bare bool
 	// Asks means that it answers a question, so that a namespace typed after its name does not become the current one.
 	Asks bool
-	Rest bool // shows all resources for which no view is declared, each under its own name
+	// Across means that it reads other origins than the hub's, so that its rows are never those of a saved state.
+	Across bool
+	Rest   bool // shows all resources for which no view is declared, each under its own name
 	// Arg parses what is typed after the name. If nil, that is a namespace and a filter.
 	Arg func(env *Env, r *pane.Ref, typed string) error
 	// Expects are the words that Arg takes, for completion.
@@ -48,6 +50,8 @@ type View struct {
 	On []string
 	// RowKeys are keys for its rows, in every view that has such rows.
 	RowKeys []Key
+	// ObjectKeys are keys for objects of any kind, in every view that has some.
+	ObjectKeys []Key
 	// Other are keys for rows of resources that have no view of their own, by resource.
 	Other map[string][]Key
 	// Over are scopes whose keys also work in this view, innermost first, such as those of every table.
@@ -126,7 +130,12 @@ func ObjectKey(id keymap.Intent, keys, help string, do func(*Env, pane.Object) t
 
 // ActionKey returns the key of an action on the marked or selected rows. Those of [registry.All] need not be declared.
 func ActionKey(a actions.Action) Key {
-	return Key{Key: a.Key, ID: keymap.Intent(a.ID), Writes: true, Do: func(_ *Env, p pane.Pane) tea.Cmd { return act(p, a) }}
+	return Key{Key: a.Key, ID: keymap.Intent(a.ID), Writes: true, Do: func(env *Env, p pane.Pane) tea.Cmd {
+		if err := env.WithoutAPI(); err != nil && a.Permission != nil {
+			return Toast(err.Error(), true)
+		}
+		return act(p, a)
+	}}
 }
 
 // Hinted shows the key in the footer.
@@ -234,6 +243,9 @@ func bind(views []View) (all []keymap.Binding, stacks [][]keymap.Scope, do handl
 		}
 	}
 	put(keymap.Objects, "Objects", objectKeys()...)
+	for i := range views {
+		put(keymap.Objects, "Objects", views[i].ObjectKeys...)
+	}
 	put(keymap.Text, "Text", textKeys()...)
 	return append(all, keymap.Default()...), append(stacks, []keymap.Scope{keymap.Dialog}, []keymap.Scope{keymap.Prompt}), do
 }

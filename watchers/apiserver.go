@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/util/connrotation"
 
 	"fathom/cluster"
+	"fathom/watchers/batched"
 	"fathom/watchers/encoded"
 )
 
@@ -44,7 +45,7 @@ func newAPIServer(h *Hub, cfg *rest.Config) (*apiServer, error) {
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}).DialContext
 	}
-	a.conns = connrotation.NewDialer(connrotation.DialFunc(dialCalm(dial)))
+	a.conns = connrotation.NewDialer(connrotation.DialFunc(batched.Dial(dial)))
 	c.Dial = a.conns.DialContext
 	c.QPS, c.Timeout, c.RateLimiter = -1, 0, nil
 	c.Wrap(func(rt http.RoundTripper) http.RoundTripper { return &tapped{next: rt} })
@@ -67,9 +68,19 @@ func (a *apiServer) at(gvr schema.GroupVersionResource, namespace string) *rest.
 	return a.raw.Get().AbsPath(cluster.APIPath(gvr.GroupVersion())).NamespaceIfScoped(namespace, namespace != "").Resource(gvr.Resource)
 }
 
+// fromCache is the resource version with which the API server answers from its watch cache, without asking etcd.
+const fromCache = "0"
+
+// cached reports whether only the cache of the API server can answer, because its etcd fails.
+func (a *apiServer) cached() bool { return a.beat.health().Sick }
+
 // Get implements Origin.
 func (a *apiServer) Get(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) ([]byte, error) {
-	res := a.at(gvr, namespace).Name(name).Do(ctx)
+	req := a.at(gvr, namespace).Name(name)
+	if a.cached() {
+		req.Param("resourceVersion", fromCache)
+	}
+	res := req.Do(ctx)
 	if err := res.Error(); err != nil { // in the server's words
 		return nil, err
 	}
@@ -80,12 +91,18 @@ func (a *apiServer) Get(ctx context.Context, gvr schema.GroupVersionResource, na
 var accepts = map[Form]string{
 	Whole:    runtime.ContentTypeJSON,
 	Compact:  acceptObjects,
-	OnlyMeta: "application/vnd.kubernetes.protobuf;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1",
+	OnlyMeta: acceptMetas,
+	OnlyName: acceptMetas,
 }
+
+const acceptMetas = "application/vnd.kubernetes.protobuf;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
 
 // List implements Origin.
 func (a *apiServer) List(ctx context.Context, opt ListOptions) (page Page, err error) {
 	params := &metav1.ListOptions{LabelSelector: opt.Labels, FieldSelector: opt.Fields, Limit: opt.Limit, Continue: opt.Continue}
+	if opt.Continue == "" && a.cached() {
+		params.ResourceVersion = fromCache
+	}
 	body, err := a.at(opt.GVR, opt.Namespace).SetHeader("Accept", accepts[opt.Form]).
 		SpecificallyVersionedParams(params, scheme.ParameterCodec, schema.GroupVersion{Version: "v1"}).Stream(ctx)
 	if err != nil {

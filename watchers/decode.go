@@ -31,6 +31,11 @@ func (decode decoder[T]) page(page Page, of ListOptions, do func(T)) error {
 	return nil
 }
 
+// Unstructured decodes an object as an origin returns it.
+func Unstructured(obj []byte) (*unstructured.Unstructured, error) {
+	return unstructuredOf(obj, schema.GroupVersionKind{})
+}
+
 // unstructuredOf decodes a whole object.
 func unstructuredOf(obj []byte, kind schema.GroupVersionKind) (*unstructured.Unstructured, error) {
 	o := &unstructured.Unstructured{}

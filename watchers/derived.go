@@ -18,6 +18,15 @@ type Inputs struct {
 	deltas map[Key]feed.Delta
 	states map[Key]feed.State // as of before the rows, so that a source is never live without them
 	Now    time.Time
+	saved  time.Time // see [Hub.Saved]
+}
+
+// Present is [Hub.Now] at the time of the build.
+func (in Inputs) Present() time.Time {
+	if !in.saved.IsZero() {
+		return in.saved
+	}
+	return in.Now
 }
 
 // Changes returns what has changed in a source since the last build. Each change has the row before and after it;
@@ -62,10 +71,10 @@ func (in Inputs) Worst() feed.State { return in.worst }
 // AsOf returns until when the rows are known to be true: now, unless a source no longer answers. What depends on the time, such as a pod
 // that has been starting for long, must be judged as of then.
 func (in Inputs) AsOf() time.Time {
-	if st := in.Worst(); st.Phase == feed.Stale && !st.Since.IsZero() {
+	if st := in.Worst(); st.Phase == feed.Stale && !st.Since.IsZero() && in.saved.IsZero() {
 		return st.Since
 	}
-	return in.Now
+	return in.Present()
 }
 
 // DerivedSnapshot is an immutable value computed from several sources.
@@ -149,7 +158,7 @@ func (d *Derived[T]) build() {
 		}
 	}
 	in := d.tracker.Take(now)
-	in.states, in.worst = states, worst
+	in.states, in.worst, in.saved = states, worst, d.hub.Saved()
 	d.cur.Store(&DerivedSnapshot[T]{Gen: d.cur.Load().Gen + 1, Value: d.fn(in), State: worst, States: states})
 }
 

@@ -67,7 +67,7 @@ func (h *Hub) CachedMetas(ctx context.Context, gvr schema.GroupVersionResource, 
 	}
 	p := kinds.NewProjector()
 	read := func(selection string) error {
-		return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Labels: labels, Form: OnlyMeta, Limit: metasPage}, metasPause,
+		return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Labels: labels, Form: OnlyName, Limit: metasPage}, metasPause,
 			func(obj []byte, _ schema.GroupVersionKind) (feed.Row, error) { return plainRow(p, obj) }, func(r feed.Row) { do(kinds.MetaOf(r)) })
 	}
 	err := read(selection)
@@ -86,6 +86,14 @@ func (h *Hub) Namespaces(ctx context.Context) []string {
 	names, _ := h.spaces.names(ctx, h, "")
 	return names
 }
+
+type unaskedKey struct{}
+
+// Unasked marks reads that fathom begins by itself, for an analysis.
+func Unasked(ctx context.Context) context.Context { return context.WithValue(ctx, unaskedKey{}, true) }
+
+// IsUnasked reports whether a context was marked by [Unasked].
+func IsUnasked(ctx context.Context) bool { return ctx.Value(unaskedKey{}) != nil }
 
 type namespaced interface{ GetNamespace() string }
 
@@ -138,12 +146,9 @@ func (h *Hub) pages(ctx context.Context, opt ListOptions, namespace string, paus
 
 // page reads one page. An aggregated API server that never answers must not keep other kinds waiting.
 func (h *Hub) page(ctx context.Context, opt ListOptions) (Page, error) {
-	if h.origin == nil {
-		return Page{}, ErrNoKube
-	}
 	ctx, cancel := context.WithTimeout(ctx, pageTime)
 	defer cancel()
-	return h.origin.List(ctx, opt)
+	return read(ctx, h, func(ctx context.Context, o Origin) (Page, error) { return o.List(ctx, opt) })
 }
 
 // firstPage reads and decodes one page. more is how many objects follow, as far as the origin says.

@@ -74,7 +74,10 @@ func (b *heartbeat) run(ctx context.Context) {
 		b.cur = next
 		b.mu.Unlock()
 		for _, src := range b.api.hub.list() {
-			src.each(func(s *status) { s.beat(next) })
+			h := b.api.hub.Health()
+			if src.each(func(s *status) { s.beat(h) }); h.Sick && !prev.Sick && !src.status.isSynced() {
+				src.again() // its list waits for etcd, and the cache can answer
+			}
 		}
 		if prev.Down && !next.Down {
 			b.api.hub.Kick()

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -29,8 +30,8 @@ var ErrNoKube = errors.New("no Kubernetes API server is configured: give --kubec
 // stops it some time after the last feed was closed.
 type Hub struct {
 	opt    Options
-	origin Origin     // nil if there is none
-	api    *apiServer // nil if the origin is not an API server
+	using  atomic.Pointer[using]
+	api    *apiServer // nil if the hub was made for another origin
 	g      *run.Group
 	slots  slots  // limits how many lists run at once
 	spaces spaces // namespaces to read one by one if listing all of them is denied
@@ -57,14 +58,16 @@ func NewHub(g *run.Group, cfg *rest.Config, opt Options) (*Hub, error) {
 		h.Close()
 		return nil, fmt.Errorf("set up watching %s: %w", cfg.Host, err)
 	}
-	h.api, h.origin = a, a
+	h.api = a
+	h.using.Store(newUsing(a, time.Time{}))
 	h.g.Go("heartbeat", a.beat.run)
 	return h, nil
 }
 
 // NewHubOf returns a hub for another origin.
 func NewHubOf(g *run.Group, origin Origin, opt Options) *Hub {
-	h := &Hub{opt: opt.withDefaults(), origin: origin, g: g.Child(), sources: map[Key]*source{}, meters: map[UsageOf]*meter{}}
+	h := &Hub{opt: opt.withDefaults(), g: g.Child(), sources: map[Key]*source{}, meters: map[UsageOf]*meter{}}
+	h.using.Store(newUsing(origin, time.Time{}))
 	h.slots.told = h.thrift.Running
 	h.g.Go("source janitor", h.janitor)
 	g.Go("hub", func(context.Context) {
@@ -92,16 +95,24 @@ func (h *Hub) feed(of Key, store *feed.Store, q feed.Query, state func() feed.St
 // first Open.
 func (h *Hub) WholeCells() { h.whole = true }
 
-// Health returns the heartbeat's view of the API server.
+// Health returns the heartbeat's view of the API server if the objects come from there, and otherwise nothing.
 func (h *Hub) Health() Health {
+	if a, _ := h.Origin().(*apiServer); a == nil {
+		return Health{}
+	}
+	return h.APIHealth()
+}
+
+// APIHealth returns the heartbeat's view of the API server, wherever the objects come from.
+func (h *Hub) APIHealth() Health {
 	if h.api == nil {
 		return Health{}
 	}
 	return h.api.beat.health()
 }
 
-// Client returns a client that uses the hub's connections, so that the heartbeat covers its requests. It is nil if the
-// origin is not an API server.
+// Client returns a client that uses the hub's connections, so that the heartbeat covers its requests. It is nil without
+// an API server.
 func (h *Hub) Client() kubernetes.Interface {
 	if h.api == nil {
 		return nil

@@ -26,6 +26,7 @@ const (
 	Whole    Form = iota // every field, also those that fathom's types do not have
 	Compact              // they are decoded into their Go type, so protobuf is best, and needs no envelope
 	OnlyMeta             // like Compact, but only their metadata is looked at
+	OnlyName             // like OnlyMeta, but their names will do if more would mean reading Secrets
 )
 
 // Page is a part of a list.

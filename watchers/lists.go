@@ -45,6 +45,9 @@ func (r *reflector) list(ctx context.Context) error {
 	p, o := r.part, r.api.hub.opt
 	defer p.slot.give()
 	opt := metav1.ListOptions{Limit: o.PageSize}
+	if r.api.cached() {
+		opt.ResourceVersion = fromCache
+	}
 	r.to.List()
 	restarts, tries, note := 0, 0, ""
 	for {
@@ -58,7 +61,7 @@ func (r *reflector) list(ctx context.Context) error {
 			for _, row := range pg.rows {
 				r.to.change(watch.Added, row)
 			}
-			if opt.Continue = pg.Continue; opt.Continue != "" {
+			if opt.Continue, opt.ResourceVersion = pg.Continue, ""; opt.Continue != "" {
 				break
 			}
 			p.status.remark(note)

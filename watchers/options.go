@@ -44,6 +44,8 @@ type Options struct {
 	// Client creates the HTTP client for a configuration, such as cluster.Kube.ClientFor. Default: rest.HTTPClientFor,
 	// which does not support credential plugins.
 	Client func(*rest.Config) (*http.Client, error)
+	// Deleted is called with each deletion in an open list, from any goroutine. It may be nil.
+	Deleted func(Deletion)
 }
 
 func (o Options) withDefaults() Options {

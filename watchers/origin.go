@@ -2,13 +2,16 @@ package watchers
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
 
 	"fathom/cluster"
+	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 )
 
@@ -36,6 +39,9 @@ type Sink struct {
 	listing   bool
 	rows      []feed.Row // from the list that is arriving
 	reflector *reflector // used by the API server to keep its state between calls of Follow
+	dates     dates      // of the columns that an origin has declared
+	// Revision is for an origin to note where the next call of Follow goes on.
+	Revision int64
 }
 
 // List starts a new list. Put adds the objects to it until Listed.
@@ -50,6 +56,38 @@ func (s *Sink) Listed() {
 	s.part.status.opened()
 }
 
+// Resumed says that changes arrive, from where the rows are. doubt says why these may be behind all the same; it may be empty.
+func (s *Sink) Resumed(doubt string) {
+	s.part.status.doubted(doubt)
+	s.part.status.opened()
+}
+
+// Typed reports whether the objects get typed rows. If not, an origin can give them columns.
+func (s *Sink) Typed() bool { return s.part.src.kind != nil }
+
+// Columns declares the columns of the list that begins.
+func (s *Sink) Columns(columns []feed.TableColumn) {
+	s.dates = datesAt(columns, describedPaths(columns))
+	s.part.rows.SetColumns(s.dates.columns)
+}
+
+// PutCells is like Put, for an object with a cell for each of the columns. Dates are in RFC 3339.
+func (s *Sink) PutCells(obj []byte, cells []Cell) error {
+	row, err := s.part.src.decode(obj)
+	var o wireObject
+	if err == nil && encoded.IsJSON(obj) {
+		err = json.Unmarshal(obj, &o)
+	}
+	if err != nil {
+		return err
+	}
+	s.dates.apply(cells, &o, time.Now())
+	maskCells(cells, &o, &s.dates, s.part.src.hub.whole)
+	row.(*TableRow).Cells = cells
+	s.change(watch.Modified, row)
+	return nil
+}
+
 // Put adds an object to the list or, after Listed, adds or updates it.
 func (s *Sink) Put(obj []byte) error { return s.take(watch.Modified, obj) }
 
@@ -60,8 +98,16 @@ func (s *Sink) take(kind watch.EventType, obj []byte) error {
 	row, err := s.part.src.decode(obj)
 	if err == nil {
 		s.change(kind, row)
+		s.report(kind, row, obj)
 	}
 	return err
+}
+
+// report tells of a deletion. With a field selector, objects also leave a list that are not deleted.
+func (s *Sink) report(kind watch.EventType, row feed.Row, obj []byte) {
+	if src := s.part.src; kind == watch.Deleted && src.hub.opt.Deleted != nil && src.key.Fields == "" && src.key.Name == "" && src.key.As == nil {
+		src.hub.opt.Deleted(Deletion{src.key, row, obj})
+	}
 }
 
 func (s *Sink) change(kind watch.EventType, row feed.Row) {
@@ -86,27 +132,18 @@ func (s *Sink) replace() {
 	s.listing, s.rows = false, nil
 }
 
-// Origin returns where the objects come from, or nil.
-func (h *Hub) Origin() Origin { return h.origin }
-
 // Resources returns the resources that currently exist.
 func (h *Hub) Resources(ctx context.Context) (*cluster.Resources, error) {
-	if h.origin == nil {
-		return nil, ErrNoKube
-	}
-	return h.origin.Resources(ctx)
+	return read(ctx, h, func(ctx context.Context, o Origin) (*cluster.Resources, error) { return o.Resources(ctx) })
 }
 
 // Object reads one object.
 func (h *Hub) Object(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) (*unstructured.Unstructured, error) {
-	if h.origin == nil {
-		return nil, ErrNoKube
-	}
-	data, err := h.origin.Get(ctx, gvr, namespace, name)
+	data, err := read(ctx, h, func(ctx context.Context, o Origin) ([]byte, error) { return o.Get(ctx, gvr, namespace, name) })
 	if err != nil {
 		return nil, err
 	}
-	return unstructuredOf(data, schema.GroupVersionKind{})
+	return Unstructured(data)
 }
 
 // GVR names a resource.

@@ -58,7 +58,7 @@ func (r *reflector) objects() bool { return r.part.src.kind != nil }
 func (r *reflector) follow(ctx context.Context) error {
 	for {
 		if r.version == "" {
-			if r.unstream || r.paged || !r.objects() {
+			if r.unstream || r.paged || !r.objects() || r.api.cached() {
 				if err := r.list(ctx); err != nil || r.version == "" {
 					return err
 				}
@@ -221,6 +221,7 @@ func (r *reflector) event(kind watch.EventType, obj []byte) (version string, err
 					return "", fmt.Errorf("read an event: %w", err)
 				}
 				r.to.change(kind, row)
+				r.to.report(kind, row, nil)
 				version = row.ResourceVersion
 			}
 			return cmp.Or(w.Metadata.ResourceVersion, version), nil
@@ -231,6 +232,7 @@ func (r *reflector) event(kind watch.EventType, obj []byte) (version string, err
 		return "", err
 	}
 	r.to.change(kind, row)
+	r.to.report(kind, row, obj)
 	return kinds.MetaOf(row).ResourceVersion, nil
 }
 

@@ -59,7 +59,7 @@ func newSource(h *Hub, key Key) *source {
 	s.store.Same = sameVersion
 	s.store.OnChange = h.thrift.Changed
 	s.status.beat(h.Health())
-	if h.origin == nil {
+	if h.Origin() == nil {
 		s.status.failed(ErrNoKube)
 	}
 	return s
@@ -84,7 +84,7 @@ func (s *source) kicked() <-chan struct{} {
 }
 
 func (s *source) run(ctx context.Context) {
-	if s.hub.origin != nil {
+	if s.hub.Origin() != nil {
 		s.main.run(ctx)
 	}
 }
@@ -118,7 +118,7 @@ func (p *part) run(ctx context.Context) {
 	for {
 		begun, kicked := time.Now(), p.src.kicked()
 		follow, again, end := p.src.sameFields(ctx)
-		err := hub.origin.Follow(follow, Key{GVR: p.src.key.GVR, Namespace: p.namespace, Name: p.src.key.Name, Fields: p.src.key.Fields}, to)
+		err := hub.Origin().Follow(follow, Key{GVR: p.src.key.GVR, Namespace: p.namespace, Name: p.src.key.Name, Fields: p.src.key.Fields}, to)
 		end()
 		p.slot.give()
 		if ctx.Err() != nil {

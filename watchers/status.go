@@ -27,6 +27,7 @@ type status struct {
 	throttled time.Time // the server has asked not to be contacted before this time
 	loaded    int
 	note      string        // what a live source has to say
+	doubt     string        // why it may be behind, although it is live
 	watched   bool          // a watch has been open at least once
 	refusals  int           // of watches, since then
 	polling   time.Duration // if the source has no watch verb: how often it is listed
@@ -103,6 +104,9 @@ func (s *status) compute(now time.Time) feed.State {
 		if s.lost.Before(since) && !s.lost.IsZero() && !s.open {
 			since = s.lost
 		}
+		if s.health.Why == errStorage.Error() {
+			return feed.State{Phase: feed.Stale, Since: since, Why: s.health.Why + "; this is from its cache"}
+		}
 		return feed.State{Phase: feed.Stale, Since: since, Why: s.health.Why}
 	case s.err != nil, !s.throttled.IsZero() && !s.open, !s.open && now.Sub(s.lost) > reopenGrace:
 		st := feed.State{Phase: feed.Stale, Since: s.lost, Why: s.trouble()}
@@ -119,6 +123,8 @@ func (s *status) compute(now time.Time) feed.State {
 		return feed.State{Phase: feed.Stale, Since: s.silence.opened, Why: s.silence.why()}
 	case s.polling == 0 && !s.listed.IsZero() && now.Sub(s.listed) > reopenGrace:
 		return feed.State{Phase: feed.Stale, Since: s.listed, Why: "the API server has not opened the watch yet: what is shown was listed"}
+	case s.doubt != "":
+		return feed.State{Phase: feed.Live, Since: now, Why: s.doubt, Partial: true}
 	case s.polling > 0:
 		return feed.State{Phase: feed.Live, Since: now, Why: fmt.Sprintf("no watch: listed every %v", s.polling)}
 	}
@@ -192,6 +198,21 @@ func (s *status) event() {
 
 // remark sets what a live source says about itself until it is listed again.
 func (s *status) remark(note string) { s.set(func() { s.note = note }) }
+
+// doubted sets why a live source may be behind, or "".
+func (s *status) doubted(why string) { s.set(func() { s.doubt = why }) }
+
+// turned records that the objects come from another origin from now on. untrue means that it is about another time.
+func (s *status) turned(h Health, untrue bool) {
+	s.set(func() {
+		if s.open {
+			s.open, s.lost = false, s.lastTrue()
+		}
+		if s.health, s.doubt, s.silence = h, "", (silence{}); untrue {
+			s.lost = time.Time{}
+		}
+	})
+}
 
 // whole records that a complete list has arrived.
 func (s *status) whole() {

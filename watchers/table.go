@@ -19,8 +19,11 @@ import (
 type TableRow struct {
 	kinds.Meta
 	kinds.Judged
-	Cells []any // string, int64, float64, bool, time.Time, Ago or nil
+	Cells []Cell
 }
+
+// Cell is a string, an int64, a float64, a bool, a time.Time, an [Ago] or nil.
+type Cell = any
 
 // row turns a row of a server-side Table into a TableRow. Only the objects' metadata is requested, and only the parts
 // that rows keep are decoded. The data of a Secret therefore never arrives here, and its last-applied-configuration is

@@ -39,8 +39,8 @@ type objectPath struct {
 	path *jsonpath.JSONPath
 }
 
-// describesPath comes before the path of a column in the description that the server makes up for it.
-const describesPath = "column (in JSONPath format): "
+// DescribesPath comes before the path of a column in the description that the server makes up for it.
+const DescribesPath = "column (in JSONPath format): "
 
 // IsCreation reports whether a column is the usual age of an object, or the time of its creation. A CRD may give the same
 // title to any other field.
@@ -48,7 +48,7 @@ func IsCreation(c feed.TableColumn) bool {
 	if !strings.EqualFold(c.Name, "Age") && c.Name != "Created At" {
 		return false
 	}
-	if _, path, ok := strings.Cut(c.Description, describesPath); ok {
+	if _, path, ok := strings.Cut(c.Description, DescribesPath); ok {
 		return path == ".metadata.creationTimestamp" && c.Type == "date"
 	}
 	return c.Description == "" || strings.HasPrefix(c.Description, "CreationTimestamp is") // the documentation of the field
@@ -59,11 +59,16 @@ func isDate(c feed.TableColumn) bool { return c.Type == "date" && !IsCreation(c)
 
 // datesOf finds out which fields of the objects the columns of a Table show.
 func (r *reflector) datesOf(ctx context.Context, sent []feed.TableColumn) dates {
+	return datesAt(sent, r.columnPaths(ctx, sent))
+}
+
+// datesAt is for columns whose paths are known, as far as they can be.
+func datesAt(sent []feed.TableColumn, paths []string) dates {
 	columns := slices.Clone(sent)
 	d := dates{sent: sent, columns: columns, paths: make([]*objectPath, len(columns)), fields: make([]columnField, len(columns))}
-	for i, path := range r.columnPaths(ctx, sent) {
+	for i, path := range paths {
 		if path != "" {
-			columns[i].Description = describesPath + path
+			columns[i].Description = DescribesPath + path
 		}
 		d.fields[i] = newColumnField(path, columns[i].Name)
 		d.objects = d.objects || d.fields[i].beside != nil
@@ -78,12 +83,10 @@ func (r *reflector) datesOf(ctx context.Context, sent []feed.TableColumn) dates 
 // columnPaths returns the JSONPath of each column, or "" if it is not known. The server puts it into the column's
 // description, unless the CRD's author has written one. In that case the CRD is read, if that is allowed.
 func (r *reflector) columnPaths(ctx context.Context, columns []feed.TableColumn) []string {
-	paths := make([]string, len(columns))
+	paths := describedPaths(columns)
 	read, custom := false, !scheme.Scheme.IsGroupRegistered(r.key.GVR.Group)
 	for i, c := range columns {
-		_, path, ok := strings.Cut(c.Description, describesPath)
-		paths[i] = path
-		read = read || custom && !ok && c.Format != "name"
+		read = read || custom && paths[i] == "" && c.Format != "name"
 	}
 	if read {
 		for i, c := range r.printerColumns(ctx) {
@@ -91,6 +94,14 @@ func (r *reflector) columnPaths(ctx context.Context, columns []feed.TableColumn)
 				paths[i] = c.JSONPath
 			}
 		}
+	}
+	return paths
+}
+
+func describedPaths(columns []feed.TableColumn) []string {
+	paths := make([]string, len(columns))
+	for i, c := range columns {
+		_, paths[i], _ = strings.Cut(c.Description, DescribesPath)
 	}
 	return paths
 }

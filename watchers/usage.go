@@ -64,8 +64,10 @@ func (u Usage) follow(before Usage, gap bool) Usage {
 type Usages struct {
 	Gen   uint64     // different for every answer and every failure; 0 until the first
 	State feed.State // if Stale, the usage is old, or there has been none so far
-	Pods  int        // how many were measured
-	of    map[uint64]Usage
+	// Elsewhere means that there is none because the objects do not come from the API server.
+	Elsewhere bool
+	Pods      int // how many were measured
+	of        map[uint64]Usage
 }
 
 // Old reports whether the usage was measured too long ago to be shown as the present. It goes by the wall clock, which
@@ -151,7 +153,7 @@ func (a *apiServer) Usage(ctx context.Context, of UsageOf) (body io.ReadCloser, 
 }
 
 func (m *meter) read(ctx context.Context, into *Usages) error {
-	o, ok := m.hub.origin.(UsageOrigin)
+	o, ok := m.hub.Origin().(UsageOrigin)
 	if !ok {
 		return ErrOnlyAPI
 	}

@@ -126,12 +126,12 @@ func (m *meter) large() bool { return m.cur.Load().Len() > smallAnswer }
 
 func (m *meter) run(ctx context.Context) {
 	for {
-		began := time.Now()
+		began, turn := time.Now(), m.hub.Turn()
 		m.ask(ctx)
 		ended := time.Now()
 		for {
 			wait := m.due(ended.Sub(began)) - time.Since(ended)
-			if wait <= 0 {
+			if wait <= 0 || turn != m.hub.Turn() {
 				break
 			}
 			if !run.Sleep(ctx, wait, m.wake) {
@@ -174,7 +174,9 @@ func (m *meter) ask(ctx context.Context) {
 		switch {
 		case isDenied(err):
 			next.State = feed.State{Phase: feed.Denied, Why: Explain(err), Verb: "list", Resource: m.of.gvr("").GroupResource().String()}
-		case isUnsupported(err), errors.Is(err, ErrOnlyAPI):
+		case errors.Is(err, ErrOnlyAPI):
+			next.of, next.Elsewhere, next.State = nil, true, feed.State{Phase: feed.Unsupported, Why: "only the API server knows the usage"}
+		case isUnsupported(err):
 			next.State = feed.State{Phase: feed.Unsupported, Why: "this cluster has no metrics API, which a metrics server provides"}
 		case statusCode(err) == http.StatusServiceUnavailable: // said by the API server, which passes these requests on
 			next.State.Why = "the metrics server does not answer"

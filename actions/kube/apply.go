@@ -21,6 +21,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/diff/changes"
 	"fathom/internal/diff/edits"
+	"fathom/internal/manifests"
 )
 
 // Applied is an object to apply.
@@ -306,8 +307,8 @@ func tryApply(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unst
 func (e trial) edits() []edits.Edit {
 	before, after := &unstructured.Unstructured{Object: e.Before}, &unstructured.Unstructured{Object: e.Stored}
 	before, after = before.DeepCopy(), after.DeepCopy()
-	stripMeta(before)
-	stripMeta(after)
+	manifests.StripMeta(before)
+	manifests.StripMeta(after)
 	return edits.Between(before.Object, after.Object)
 }
 
@@ -379,7 +380,7 @@ func onlyOurs(o *unstructured.Unstructured) bool {
 // API server refuses unless it is still the same version.
 func sendApply(ctx context.Context, c *cluster.Cluster, r actions.Request, before, o *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	body := o.DeepCopy()
-	stripMeta(body)
+	manifests.StripMeta(body)
 	body.SetNamespace(r.Target.Namespace) // like kubectl, this removes it from an object that cannot have one
 	if before != nil {
 		body.SetUID(before.GetUID())

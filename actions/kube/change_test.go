@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/config/settings"
+	"fathom/internal/manifests"
 	"fathom/internal/testutil/testactions"
 )
 
@@ -321,7 +322,7 @@ func TestStrip(t *testing.T) {
 	} {
 		u := &unstructured.Unstructured{}
 		testactions.Must(t, u.UnmarshalJSON([]byte(o)))
-		Strip(u)
+		manifests.Strip(u)
 		raw, err := u.MarshalJSON()
 		testactions.Must(t, err)
 		if strings.Contains(string(raw), "generated") || !strings.Contains(string(raw), `"type":"ClusterIP"`) {

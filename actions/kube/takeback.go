@@ -13,6 +13,7 @@ import (
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/diff/edits"
+	"fathom/internal/manifests"
 )
 
 // undoOf returns how to take back edits that turn before into after.
@@ -39,7 +40,7 @@ func undoOfDelete(t actions.Target, o *unstructured.Unstructured) *actions.Undo 
 	o = o.DeepCopy()
 	volume := volumeOf(o.Object)
 	claim, reserved, _ := unstructured.NestedFieldCopy(o.Object, "spec", "claimRef")
-	Strip(o)
+	manifests.Strip(o)
 	if reserved { // otherwise the volume, with its data, would go to any claim
 		_ = unstructured.SetNestedField(o.Object, claim, "spec", "claimRef") // spec is a map
 	}
@@ -107,46 +108,6 @@ func uncreate(u *actions.Undo) actions.Action {
 		return lines, nil
 	}
 	return a
-}
-
-// Strip removes what the API server generates from an object, so that it can be created again or under another name. It
-// also removes what the object got from others, such as its address or its volume.
-func Strip(o *unstructured.Unstructured) {
-	stripMeta(o)
-	delete(o.Object, "status")
-	remove := func(path ...string) { unstructured.RemoveNestedField(o.Object, path...) }
-	switch o.GroupVersionKind().GroupKind().String() {
-	case "Service":
-		if ip, _, _ := unstructured.NestedString(o.Object, "spec", "clusterIP"); ip != "None" {
-			remove("spec", "clusterIP")
-			remove("spec", "clusterIPs")
-		}
-	case "Pod":
-		remove("spec", "nodeName")
-		remove("spec", "ephemeralContainers")
-	case "PersistentVolume":
-		remove("spec", "claimRef")
-	case "PersistentVolumeClaim": // it gets a new volume
-		remove("spec", "volumeName")
-		for _, a := range []string{"pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller"} {
-			remove("metadata", "annotations", a)
-		}
-	case "Job.batch":
-		if own, _, _ := unstructured.NestedBool(o.Object, "spec", "manualSelector"); !own {
-			remove("spec", "selector")
-			for _, l := range []string{"controller-uid", "job-name", "batch.kubernetes.io/controller-uid", "batch.kubernetes.io/job-name"} {
-				remove("metadata", "labels", l)
-				remove("spec", "template", "metadata", "labels", l)
-			}
-		}
-	}
-}
-
-// stripMeta removes the metadata that only the API server sets.
-func stripMeta(o *unstructured.Unstructured) {
-	for _, f := range []string{"uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds", "managedFields", "selfLink"} {
-		unstructured.RemoveNestedField(o.Object, "metadata", f)
-	}
 }
 
 // takeBack returns the action that makes the reverse of edits. secret are those whose present value is known only masked.

@@ -27,13 +27,12 @@ func volumeOf(o map[string]any) string {
 func createClaim(volume string) actions.Action {
 	a := creation("undo.create", "Undo", actions.AnyObject)
 	preview, create := a.Preview, a.Do
-	v := actions.Target{Kind: "PersistentVolume", Version: "v1", Resource: "persistentvolumes", Name: volume}
 	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
 		lines, err := preview(ctx, c, t, input)
 		if err != nil || c.ReadOnly() {
 			return lines, err
 		}
-		if err := release(ctx, c, actions.DryRun(v, ""), t); err != nil {
+		if err := release(ctx, c, actions.DryRun(volumeTarget(volume), ""), t); err != nil {
 			return lines, &actions.Refusal{Override: anotherVolume, Reason: fmt.Sprintf("It was on volume %s, and cannot get it back: %s. On another volume, it is without its data.", volume, actions.Judge(err).Message)}
 		}
 		return append(lines, fmt.Sprintf("It gets volume %s back, with its data.", volume)), nil
@@ -56,27 +55,36 @@ func createClaim(volume string) actions.Action {
 			}
 			return []actions.Step{again}, nil
 		}
-		claim := r.Target
-		return []actions.Step{{
-			Title: "Release " + v.String(), Verb: "patch", Target: v,
-			Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
-				return v.String() + " is released for " + claim.String(), release(ctx, c, r, claim)
-			},
-			Verify: func(ctx context.Context, c *cluster.Cluster, _ actions.Request) (actions.Status, string, error) {
-				return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
-					o, err := actions.GetObject(ctx, c, v, "")
-					if err != nil {
-						return actions.Unknown, "", err
-					}
-					if uid, _, _ := unstructured.NestedString(o.Object, "spec", "claimRef", "uid"); uid != "" {
-						return actions.Unknown, v.String() + " still refers to the deleted claim", nil
-					}
-					return actions.Done, v.String() + " is released for " + claim.String(), nil
-				})
-			},
-		}, again}, nil
+		return []actions.Step{releasing(volume, r.Target), again}, nil
 	}
 	return a
+}
+
+func volumeTarget(name string) actions.Target {
+	return actions.Target{Kind: "PersistentVolume", Version: "v1", Resource: "persistentvolumes", Name: name}
+}
+
+// releasing returns the step that releases a volume for a claim.
+func releasing(volume string, claim actions.Target) actions.Step {
+	v := volumeTarget(volume)
+	return actions.Step{
+		Title: "Release " + v.String(), Verb: "patch", Target: v,
+		Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+			return v.String() + " is released for " + claim.String(), release(ctx, c, r, claim)
+		},
+		Verify: func(ctx context.Context, c *cluster.Cluster, _ actions.Request) (actions.Status, string, error) {
+			return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
+				o, err := actions.GetObject(ctx, c, v, "")
+				if err != nil {
+					return actions.Unknown, "", err
+				}
+				if uid, _, _ := unstructured.NestedString(o.Object, "spec", "claimRef", "uid"); uid != "" {
+					return actions.Unknown, v.String() + " still refers to the deleted claim", nil
+				}
+				return actions.Done, v.String() + " is released for " + claim.String(), nil
+			})
+		},
+	}
 }
 
 // release lets the volume that the request names be bound to a new claim of the same name.

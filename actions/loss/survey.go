@@ -100,7 +100,7 @@ func (s *Survey) lostByOverwriting(_ context.Context, _ actions.Target, before, 
 	if keys == nil {
 		return nil, nil
 	}
-	return []string{"fathom keeps no secrets, so it cannot bring back what is now in " + strings.Join(keys, ", ") + "."}, nil
+	return []string{"What is now in " + strings.Join(keys, ", ") + " is lost: fathom keeps no secrets, so it cannot undo this."}, nil
 }
 
 // lostByExpiry names the claims that a Job takes with it when its time to live is over.

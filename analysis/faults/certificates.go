@@ -17,6 +17,7 @@ import (
 	"fathom/analysis/finding"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
+	"fathom/watchers/stored"
 )
 
 var secretResource = kinds.Resource{GVR: corev1.SchemeGroupVersion.WithResource("secrets"), Kind: "Secret", Namespaced: true}
@@ -56,6 +57,11 @@ func (s *sweep) absent(ctx context.Context, used map[types.NamespacedName]*tlsSe
 		err := s.Hub.EachMeta(ctx, secretResource.GVR, selection, func(o *unstructured.Unstructured) {
 			exists[types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()}] = o.GetResourceVersion()
 		})
+		if stored.Withheld(err) {
+			err = s.Hub.CachedMetas(ctx, secretResource.GVR, selection, "", func(m *kinds.Meta) {
+				exists[types.NamespacedName{Namespace: m.Namespace, Name: m.Name}] = m.ResourceVersion
+			})
+		}
 		for id, s := range used {
 			if err != nil || !watchers.Selects(selection, id.Namespace) {
 				continue
@@ -144,7 +150,7 @@ func (c *certificates) expired(ctx context.Context, h *watchers.Hub, used map[ty
 	if c.never {
 		return nil
 	}
-	read, now, known := 0, time.Now(), make(map[types.NamespacedName]certificate, len(used))
+	read, now, known := 0, h.Now(), make(map[types.NamespacedName]certificate, len(used))
 	for id, s := range used {
 		k, ok := c.known[id]
 		if changed := !ok || k.version != s.version || s.version == "" && now.Sub(k.read) > secretAgain; changed && read < mostSecrets {
@@ -153,7 +159,7 @@ func (c *certificates) expired(ctx context.Context, h *watchers.Hub, used map[ty
 			switch {
 			case err == nil:
 				k, ok = certificate{kinds.MetaFrom(o), s.version, certificateEnd(o), now}, true
-			case apierrors.IsForbidden(err), apierrors.IsNotFound(err):
+			case apierrors.IsForbidden(err), apierrors.IsNotFound(err), stored.Withheld(err):
 				k, ok = certificate{version: s.version, read: now}, true
 			default: // try again with the next turn
 				read = mostSecrets

@@ -31,7 +31,7 @@ const manyTroubled = 500
 // Each calls put with each fault.
 func (j *Judge) Each(now time.Time, put func(*Fault)) {
 	before := j.found
-	if now.Sub(j.judged) >= again*time.Duration(1+len(j.pods)/manyTroubled) {
+	if now.Sub(j.judged).Abs() >= again*time.Duration(1+len(j.pods)/manyTroubled) {
 		j.found, j.judged = map[kinds.ObjectName][]*Fault{}, now
 		for id := range j.pods {
 			j.changed[id] = struct{}{}
@@ -57,7 +57,7 @@ func (j *Judge) Each(now time.Time, put func(*Fault)) {
 		}
 	}
 	for _, n := range j.nodes {
-		if f, level := nodeReason(n); f != nil && j.cluster {
+		if f, level := nodeReason(n, now); f != nil && j.cluster {
 			put(j.fault(n, nodeResource, level, f))
 		}
 	}

@@ -87,13 +87,13 @@ func (l *listJudge) Take(in watchers.Inputs, affected func(name string)) (all, c
 	}
 	read := l.finder.Progress() // before the results, so that it never runs ahead of them
 	complete = (len(l.scans) == 0 || read.Done || read.Err != nil) && !slices.Contains(slices.Collect(maps.Values(j.unread)), feed.Connecting)
-	now := in.Now
+	now := in.Present()
 	for _, k := range l.Keys() { // stale events or nodes must not stop the clock
 		if st := in.State(k); st.Phase == feed.Stale && (k.GVR == l.of.GVR || k.GVR == kinds.Pods()) {
 			now = earlier(now, st.Since)
 		}
 	}
-	if all = l.news.Swap(false) || l.verdicts == nil || !maps.Equal(l.unread, j.unread) || now.Sub(l.judged) >= again; all {
+	if all = l.news.Swap(false) || l.verdicts == nil || !maps.Equal(l.unread, j.unread) || now.Sub(l.judged).Abs() >= again; all {
 		l.verdicts, l.unread, l.judged = j.Verdicts(now, l.finder.Results()), maps.Clone(j.unread), now
 	}
 	l.verdicts.now = now

@@ -16,14 +16,14 @@ import (
 const nodePatience = 5 * time.Minute
 
 // OfNode returns the verdict on a node.
-func OfNode(n *kinds.NodeRow) finding.Verdict {
-	if why, level := nodeReason(n); why != nil {
+func OfNode(n *kinds.NodeRow, now time.Time) finding.Verdict {
+	if why, level := nodeReason(n, now); why != nil {
 		return why.verdict(level)
 	}
 	switch {
 	case n.Leaving:
 		return finding.Is(finding.Progressing, "being removed")
-	case joins(n):
+	case joins(n, now):
 		return finding.Is(finding.Progressing, "joining")
 	case !n.Ready:
 		return finding.Is(finding.Unknown, "no status")
@@ -37,8 +37,8 @@ func OfNode(n *kinds.NodeRow) finding.Verdict {
 var startsUp = regexp.MustCompile(`^$|\byet\b|NetworkPluginNotReady|(?i)\bcni\b`)
 
 // joins reports whether a new node lacks only what every new node lacks.
-func joins(n *kinds.NodeRow) bool {
-	return time.Since(n.Created) < nodePatience && !n.Lost &&
+func joins(n *kinds.NodeRow, now time.Time) bool {
+	return now.Sub(n.Created) < nodePatience && !n.Lost &&
 		(!n.Ready && startsUp.MatchString(n.ReadyMessage) || n.Ready && slices.Equal(n.Conditions, []string{"NetworkUnavailable"}))
 }
 
@@ -51,9 +51,9 @@ var pressures = map[string]Reason{
 }
 
 // nodeReason says what is wrong with a node. It returns nil if nothing is.
-func nodeReason(n *kinds.NodeRow) (*Reason, finding.Severity) {
+func nodeReason(n *kinds.NodeRow, now time.Time) (*Reason, finding.Severity) {
 	switch {
-	case len(n.Conditions) == 0, joins(n), n.Leaving && !n.Ready && time.Since(n.Since) < nodePatience:
+	case len(n.Conditions) == 0, joins(n, now), n.Leaving && !n.Ready && now.Sub(n.Since) < nodePatience:
 		return nil, 0
 	case n.Lost && strings.Contains(n.ReadyMessage, "never posted"):
 		return &Reason{Cause: NodeLost, Why: "Its kubelet has never reported.", Since: n.Since}, finding.Critical

@@ -55,7 +55,7 @@ func TestVerdictOnNodes(t *testing.T) {
 					Type: corev1.NodeConditionType(part[0]), Status: corev1.ConditionStatus(part[1]), Message: part[2], LastTransitionTime: since})
 			}
 			row := kinds.Of(kinds.Nodes()).Row(kinds.NewProjector(), n)
-			v := OfNode(row.(*kinds.NodeRow))
+			v := OfNode(row.(*kinds.NodeRow), time.Now())
 			if got := strings.TrimSpace(v.Health.String() + " " + v.Cause + " " + v.Why); got != c.want {
 				t.Errorf("%s: %q, want %q", name, got, c.want)
 			}

@@ -68,7 +68,7 @@ func (s *sweep) routes(ctx context.Context, services []*kinds.ServiceRow, object
 	for _, o := range objects {
 		if r, _ := kinds.RowOf(o, ingressResource); r != nil {
 			ingresses = append(ingresses, r.(*kinds.IngressRow))
-			young[r.ID()] = time.Since(lastChange(o)) < issuing
+			young[r.ID()] = s.Hub.Now().Sub(lastChange(o)) < issuing
 		}
 	}
 	secrets := secretsOf(ingresses)
@@ -76,7 +76,7 @@ func (s *sweep) routes(ctx context.Context, services []*kinds.ServiceRow, object
 	if err != nil {
 		return k, err
 	}
-	k, now := unanswered(services, ingresses, pods, s.idle(ctx)), time.Now()
+	k, now := unanswered(services, ingresses, pods, s.idle(ctx)), s.Hub.Now()
 	for _, in := range ingresses {
 		if x := uncertified(in, absent); x != nil && !young[in.ID()] {
 			k.suspects = add(k.suspects, x)

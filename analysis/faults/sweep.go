@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -106,7 +105,7 @@ func (s *sweep) look(ctx context.Context, r cluster.Resource) (k Scanned, err er
 
 // Objects judges the objects that each hands over.
 func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*unstructured.Unstructured)) error) (k Scanned, err error) {
-	status, now, isClaim := false, time.Now(), of.GVR.GroupResource() == claims
+	status, now, isClaim := false, s.Hub.Now(), of.GVR.GroupResource() == claims
 	holders := refs.Holders{Hub: s.Hub}
 	classes := map[string]string{}
 	k.others = map[string]calm{}

@@ -79,7 +79,7 @@ func (v *Verdicts) Of(of kinds.Resource, row feed.Row) finding.Verdict {
 	case *kinds.PodRow:
 		return PodHealth(r, v.now)
 	case *kinds.NodeRow:
-		return OfNode(r)
+		return OfNode(r, v.now)
 	case *kinds.WorkloadRow:
 		return workloadHealth(r)
 	case *kinds.JobRow:

@@ -17,6 +17,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
+	"fathom/watchers/stored"
 )
 
 // others reads in turn what is not watched: objects of all other kinds, and what pods refer to.
@@ -61,6 +62,20 @@ func newOthers(h *watchers.Hub, of Of) *others {
 	return o
 }
 
+// each makes do with the names of objects whose contents are withheld, which still shows those that are missing.
+func (o *others) each(ctx context.Context, of kinds.Resource, selection string, do func(watchers.Object)) error {
+	err := refs.Each(ctx, o.Hub, of, selection, do)
+	if !stored.Withheld(err) {
+		return err
+	}
+	return o.Hub.CachedMetas(ctx, of.GVR, selection, "", func(m *kinds.Meta) {
+		u := &unstructured.Unstructured{}
+		u.SetNamespace(m.Namespace)
+		u.SetName(m.Name)
+		do(u)
+	})
+}
+
 // look reads all objects of a kind.
 func (o *others) look(ctx context.Context, res cluster.Resource) (k kind, err error) {
 	of, selections := kinds.Discovered(res), []string{o.Namespace}
@@ -73,7 +88,7 @@ func (o *others) look(ctx context.Context, res cluster.Resource) (k kind, err er
 	}
 	k.judged, err = o.faults.Objects(ctx, of, func(judge func(*unstructured.Unstructured)) (err error) {
 		for _, selection := range selections {
-			err = errors.Join(err, refs.Each(ctx, o.Hub, of, selection, func(obj watchers.Object) {
+			err = errors.Join(err, o.each(ctx, of, selection, func(obj watchers.Object) {
 				x := o.take(of, obj)
 				if x.object != nil || len(x.uses) > 0 {
 					k.objects = append(k.objects, x)

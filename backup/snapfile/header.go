@@ -1,6 +1,6 @@
 // Package snapfile handles etcd snapshots as files. It recognises them, checks whether they are complete, and writes
-// them so that they exist either completely or not at all. It does not open the database inside, because a damaged one
-// can crash the process; package backup/worker does that.
+// them so that they exist either completely or not at all. It does not give the database inside to etcd's library, which a damaged
+// one can crash; package backup/worker does that. [Bucket] reads it without trusting anything in it.
 package snapfile
 
 import (
@@ -24,6 +24,7 @@ type Header struct {
 	PageSize int64 // in bytes
 	Size     int64 // size of the pages in use, in bytes, without the checksum
 	Txid     uint64
+	root     uint64 // the page at which the buckets are listed
 }
 
 // ErrNotSnapshot is returned for files that are not an etcd database.
@@ -72,7 +73,7 @@ func readMeta(r io.ReaderAt, at int64) (Header, error) {
 	if sum.Sum64() != u64(m[metaSize-8:]) {
 		return Header{}, fmt.Errorf("%w: its first page is damaged", ErrNotSnapshot)
 	}
-	h := Header{PageSize: int64(u32(m[8:])), Txid: u64(m[48:])}
+	h := Header{PageSize: int64(u32(m[8:])), Txid: u64(m[48:]), root: u64(m[16:])}
 	pages := u64(m[40:])
 	if h.PageSize < minPage || h.PageSize > maxPage || pages > 1<<40 {
 		return Header{}, fmt.Errorf("%w: its first page says what cannot be", ErrNotSnapshot)

@@ -24,6 +24,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/term"
 	"fathom/views"
+	"fathom/watchers/stored"
 )
 
 // dashboard opens the screen, and reopens it after every change of context.
@@ -49,7 +50,7 @@ func dashboard(ctx context.Context, f *flags) error {
 	if err != nil {
 		return err
 	}
-	if err := cluster.Preflight(ctx, c); err != nil {
+	if err := cluster.Preflight(ctx, c); err != nil && !f.source.fromFile() {
 		c.Close()
 		return err
 	}
@@ -65,7 +66,7 @@ func dashboard(ctx context.Context, f *flags) error {
 		if err != nil {
 			return err
 		}
-		from, f.allNS, f.fresh = then, false, false // these flags were for the first context
+		from, f.allNS, f.fresh, f.source.name, f.source.revision = then, false, false, "", 0 // these flags were for the first context
 	}
 	return nil
 }
@@ -112,9 +113,14 @@ func (f *flags) catalog(env *views.Env) *views.Catalog {
 // screen runs a session on one cluster, and closes it. next is the context to switch to, which h has already opened, and then is what
 // to show there.
 func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof *profiles, from opening) (next string, then opening, err error) {
-	proc, s := f.process(ctx, c)
-	env, err := app.Wire(s.Context(), proc, c, func(p run.Panic) { s.Crash(p.Name, p.Value, p.Stack) })
+	source, opened, err := f.objects(stored.Auto)
 	if err != nil {
+		c.Close()
+		return "", then, err
+	}
+	proc, s := f.process(ctx, c)
+	env, err := app.WireFrom(s.Context(), proc, c, source, func(p run.Panic) { s.Crash(p.Name, p.Value, p.Stack) })
+	if opened(); err != nil {
 		return "", then, err
 	}
 	defer env.Close()
@@ -235,7 +241,7 @@ func resolve(ctx context.Context, cat *views.Catalog, line, namespace string) (p
 	if err == nil {
 		return r, nil
 	}
-	wait, cancel := context.WithTimeout(ctx, 5*time.Second)
+	wait, cancel := context.WithTimeout(ctx, stored.Patience+2*time.Second) // etcd may answer instead
 	defer cancel()
 	werr := cat.WaitForResources(wait)
 	if r, err = cat.Resolve(line, namespace); err != nil && werr != nil { // a view that waited for the answer opens without it

@@ -23,7 +23,7 @@ var configured = []string{"all-namespaces", "ascii", "backup-dir", "mouse", "no-
 
 // pathFlags are the flags whose value is a path.
 var pathFlags = []string{"backup-dir", "cache-dir", "certificate-authority", "client-certificate", "client-key", "config",
-	"etcd-cacert", "etcd-cert", "etcd-key", "host-root", "kubeconfig", "work-dir"}
+	"encryption-config", "etcd-cacert", "etcd-cert", "etcd-key", "host-root", "kubeconfig", "work-dir"}
 
 // pathVariables are the variables of other programs that fathom reads and that contain paths.
 var pathVariables = []string{"ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY", "K9S_CONFIG_DIR", "KUBECONFIG"}

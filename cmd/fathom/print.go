@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 	"time"
@@ -21,6 +22,7 @@ import (
 	"fathom/views/filter"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
+	"fathom/watchers/stored"
 )
 
 func newPrint(f *flags) *cobra.Command {
@@ -53,7 +55,7 @@ func newPrint(f *flags) *cobra.Command {
 				args = append(args, "--subresource", subresource)
 			}
 			return within(cmd.Context(), timeout, overtime, func(ctx context.Context) error {
-				return printView(ctx, f, strings.Join(args, " "), expr, views.Format(out), columns)
+				return printView(ctx, f, printing{line: strings.Join(args, " "), filter: expr, format: views.Format(out), columns: columns})
 			})
 		},
 	}
@@ -63,10 +65,28 @@ func newPrint(f *flags) *cobra.Command {
 	cmd.Flags().StringVar(&subresource, "subresource", "", "ask can-i or who-can about this subresource, such as log")
 	cmd.Flags().StringSliceVar(&columns, "columns", nil, "show only these columns, named by their headers or as in -o json: name,status,createdAt")
 	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for the servers")
+	cmd.Flags().StringVar(&f.workDir, "work-dir", "", workDirUsage)
+	f.addSource(cmd.Flags(), stored.API)
 	return cmd
 }
 
-func printView(ctx context.Context, f *flags, line, filter string, format views.Format, columns []string) error {
+// printing is what to print.
+type printing struct {
+	line, filter string
+	format       views.Format
+	columns      []string
+	alone        bool // it needs no server, because it may only read files
+	// then is called when the view has been printed, to write more, or to fail. It may be nil.
+	then func(pane.Pane, io.Writer) error
+}
+
+func printView(ctx context.Context, f *flags, what printing) error {
+	line, filter := what.line, what.filter
+	from, opened, err := f.objects("")
+	if err != nil {
+		return err
+	}
+	from.Always = what.alone
 	c, err := f.open()
 	if err != nil {
 		return err
@@ -74,11 +94,11 @@ func printView(ctx context.Context, f *flags, line, filter string, format views.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var crash error
-	env, err := app.Wire(ctx, app.NewProcess(theme.New(theme.Options{NoColor: true}), version), c, func(p run.Panic) {
+	env, err := app.WireFrom(ctx, app.NewProcess(theme.New(theme.Options{NoColor: true}), version), c, from, func(p run.Panic) {
 		crash = fmt.Errorf("a bug in %s: panic of type %T", p.Name, p.Value)
 		cancel()
 	})
-	if err != nil {
+	if opened(); err != nil {
 		return err
 	}
 	defer env.Close()
@@ -110,7 +130,7 @@ func printView(ctx context.Context, f *flags, line, filter string, format views.
 		fmt.Fprintf(os.Stderr, "fathom: %s has nothing to filter, so all of it is printed\n", ref.View)
 	}
 	w := bufio.NewWriter(stdout)
-	err = views.Print(ctx, p, format, w, columns...) // it may fail after it has written a part
+	err = views.Print(ctx, p, what.format, w, what.columns...) // it may fail after it has written a part
 	if err = cmp.Or(err, w.Flush()); err != nil {
 		return cmp.Or(crash, err)
 	}
@@ -119,6 +139,12 @@ func printView(ctx context.Context, f *flags, line, filter string, format views.
 	}
 	if st := p.State(); st.Partial || st.Phase == feed.Denied {
 		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(st.Why))
+	}
+	if choice := env.Source.Choice(); choice.Auto && choice.From != nil {
+		fmt.Fprintln(os.Stderr, "fathom: no API server answers, so this was read from etcd")
+	}
+	if what.then != nil {
+		return what.then(p, stdout)
 	}
 	return nil
 }

@@ -20,6 +20,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/watchers/stored"
 )
 
 // flags contains the flags of all commands.
@@ -40,6 +41,7 @@ type flags struct {
 	noSync    bool
 	backupDir string
 	workDir   string
+	source    sourceFlags
 	stateDir  string       // folder for fathom's own files, or "" if there is none; set by options
 	log       *private.Log // nil if there is none; set by options
 }
@@ -59,6 +61,7 @@ What it shows is true; if it is old, it says how old. It never changes anything 
   fathom                       where you were last, at first the overview
   fathom pods -n shop          a view, as after ':'; -c opens those that have the name of a command, such as -c keys
   fathom members --read-only   look, change nothing
+  fathom --source backup.db    the cluster as a snapshot of etcd has it
   fathom print members -o json once, for scripts and screen readers
   fathom doctor                what was found, what is missing, how to give it
 
@@ -121,9 +124,10 @@ fathom --fresh forgets it.`,
 	fl.BoolVar(&f.noColor, "no-color", false, "draw without colour (also NO_COLOR)")
 	fl.BoolVar(&f.mouse, "mouse", false, "take mouse clicks and the wheel (the terminal's own selection then needs Shift)")
 	fl.BoolVar(&f.noSync, "no-sync-output", false, "do not use synchronized output, for terminals that handle it badly (also FATHOM_NO_SYNC_OUTPUT=1)")
-	fl.StringVar(&f.workDir, "work-dir", "", "where restore drills of snapshots work (default: the folder for temporary files)")
+	fl.StringVar(&f.workDir, "work-dir", "", "where restore drills work, and snapshots are unpacked (default: the folder for temporary files)")
 	fl.StringVar(&f.pprof, "pprof", "", "serve profiles of fathom itself on a loopback address, 127.0.0.1:PORT (also with --read-only: they read nothing else)")
-	root.AddCommand(newPrint(f), newDoctor(f), newVersion(), newKeys(f), newConfig(f), newJournal(), newSnapshot(f), newSnapshotWorker(), newMan())
+	f.addSource(fl, stored.Auto)
+	root.AddCommand(newPrint(f), newDiff(f), newDoctor(f), newVersion(), newKeys(f), newConfig(f), newJournal(), newSnapshot(f), newSnapshotWorker(), newMan())
 	addCompletions(root, f)
 	readSpellings(root)
 	root.SetContext(context.Background())
@@ -178,6 +182,8 @@ func (f *flags) namespace(c *cluster.Cluster, m *remember.Memory) string {
 		return was
 	case id.Named:
 		return id.Namespace
+	default: // without a kubeconfig
+		return given(c)
 	}
 	return ""
 }

@@ -149,7 +149,7 @@ func newSnapshotStatus() *cobra.Command {
 		}
 		return printStatus(savedStatus{Status: st}, out)
 	})
-	cmd.Flags().StringVar(&dir, "work-dir", "", "where a compressed snapshot is unpacked, and removed again (default: the folder for temporary files)")
+	cmd.Flags().StringVar(&dir, "work-dir", "", workDirUsage)
 	return cmd
 }
 

@@ -19,6 +19,7 @@ var writers = map[string]string{
 	"backup/scratch.go":            "the scratch folder of a restore drill",
 	"backup/snapfile/write.go":     "snapshots",
 	"backup/snapfile/archive.go":   "an unpacked snapshot, in a scratch folder",
+	"watchers/stored/file.go":      "a private copy of a database, which is removed afterwards",
 	"ui/term/crash.go":             "/dev/null",
 	"actions/journal/read.go":      "nothing: it reads a journal",
 	"cmd/fathom/programs.go":       "a kubeconfig that only chooses a context, for a plugin",

@@ -34,6 +34,7 @@ var forViews = []string{"fathom/actions", "fathom/analysis", "fathom/backup", "f
 var may = map[string][]string{
 	"fathom/cluster":           {"fathom/cluster"},
 	"fathom/watchers":          {"fathom/watchers", "fathom/cluster"},
+	"fathom/watchers/stored":   {"fathom/watchers", "fathom/cluster", "fathom/backup/snapfile"},
 	"fathom/analysis":          {"fathom/analysis", "fathom/watchers", "fathom/cluster"},
 	"fathom/analysis/history":  {"fathom/analysis", "fathom/watchers", "fathom/cluster", "fathom/actions/journal"},
 	"fathom/analysis/finding":  {},

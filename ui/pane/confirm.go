@@ -22,6 +22,8 @@ type Identity struct {
 	// Alert says that etcd belongs to another cluster, in a longer and a shorter version. It is empty if that is not
 	// the case as far as is known.
 	Alert []safe.Text
+	// Source says where the objects come from, in a longer and perhaps a shorter version. It is empty for the API server.
+	Source []safe.Text
 	// News is a message to show once, when it changes.
 	News     safe.Text
 	ReadOnly bool

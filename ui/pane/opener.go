@@ -67,5 +67,8 @@ type Extended interface {
 	Extras(Pane) []Extra
 }
 
+// Dater is an [Opener] whose panes may show a saved state instead of the present.
+type Dater interface{ Saved(Pane) bool }
+
 // CommandMsg runs a command, as typed after ":".
 type CommandMsg struct{ Line string }

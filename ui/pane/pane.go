@@ -206,6 +206,7 @@ type ActMsg struct {
 	Targets []actions.Target
 	Input   *string // the action's input, if it was already given; if nil, the dialog asks for it
 	Note    string  // a note to show when asking for the input; untrusted text
+	Across  bool    // it takes objects from wherever they are shown, and writes them to the API server
 	// Detail returns what the action changes, as lines to show unchanged. It may be nil.
 	Detail func(ctx context.Context, input string) [][]draw.Span
 	// Dialog lets the view that sends the message change the dialog's question. It may be nil.

@@ -55,6 +55,8 @@ type Document struct {
 	Scope     string // what the title calls the object, if not by its kind and name
 	Whole     string // the command that prints the whole text, if there is one
 	Instead   string // what to do if reading takes too long, if anything
+	// Headed means that the lines before the first empty one are about the text, and not part of it.
+	Headed    bool
 	live      live
 	beside    []string // a remark for each line, or nil
 	wasMarked bool     // changed lines had a mark when it was last looked at
@@ -142,7 +144,11 @@ func (d *Document) save() tea.Cmd {
 	if o := d.Opened.Object; d.Opened.View == "yaml" {
 		name = strings.ToLower(o.Kind) + "-" + o.Name
 	}
-	return d.Env.Save(name, d.Opened.View, figure.Plural(n, "line"), func(_ context.Context, w io.Writer) error { return views.WriteLines(w, whole) })
+	format := d.Opened.View
+	if head, object, ok := strings.Cut(whole, "\n\n"); ok && d.Headed && strings.Contains("\n"+object, "\nkind: ") { // so that :apply takes it
+		whole, format = "# "+strings.ReplaceAll(head, "\n", "\n# ")+"\n\n"+object, "yaml"
+	}
+	return d.Env.Save(name, format, figure.Plural(n, "line"), func(_ context.Context, w io.Writer) error { return views.WriteLines(w, whole) })
 }
 
 // Close implements Pane. It masks a revealed value again and cancels reads.

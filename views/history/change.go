@@ -29,6 +29,9 @@ func readerOf(env *views.Env, o pane.Object) (*history.Reader, error) {
 		o = env.WithKey(o)
 	}
 	from := history.Sources{Etcd: env.Cluster.Etcd(), Hub: env.Hub}
+	if env.Hub != nil && !env.Hub.Saved().IsZero() && o.Name != "" { // the running etcd may be that of another cluster
+		from.Etcd = nil
+	}
 	if env.Runner != nil {
 		from.Journal = env.Runner.Done
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/history"
 	"fathom/internal/figure"
@@ -21,7 +22,9 @@ import (
 	"fathom/views/detail"
 	"fathom/views/document"
 	etcdviews "fathom/views/etcd"
+	"fathom/views/kube"
 	"fathom/views/list"
+	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
 )
 
@@ -55,6 +58,7 @@ func View() views.View {
 			views.NewKey("history.diff", "d", "diff with the previous one, or between two marked ones", (*historyPane).compare).Hinted(),
 			views.NewKey("history.unfold", "u", "fold or unfold status updates", (*historyPane).unfold).Hinted(),
 			views.NewKey("history.watch", "w", "watch the key in etcd", (*historyPane).watch).Hinted(),
+			kube.RestoreKey("put this version back").Hinted(),
 			views.NewKey("history.further", "m", "find versions from before it was deleted", (*historyPane).further),
 		},
 		Over: []keymap.Scope{keymap.Table}, Open: newHistory,
@@ -264,7 +268,29 @@ func (p *historyPane) compare() tea.Cmd {
 	if len(of) == 2 {
 		o.Revision, o.Base = max(of[0].Seen, of[1].Seen), min(of[0].Seen, of[1].Seen)
 	}
-	return views.Open(pane.Ref{View: "diff", Object: o})
+	return views.Open(pane.Ref{View: "key-diff", Object: o})
+}
+
+// PutBack puts the object back as it was after the selected change, or before its deletion.
+func (p *historyPane) PutBack() tea.Cmd {
+	env := p.Env
+	c := list.Selected[*history.Change](p.Pane)
+	if c == nil {
+		return views.Toast(p.NoRow(), true)
+	}
+	if c.Reader == nil {
+		return views.Toast("etcd no longer has this version; a snapshot may, and R on a workload rolls it back", true)
+	}
+	id, err := codec.ObjectOf(c.Reader.Prefix(), c.Key)
+	if err != nil || env.Source == nil {
+		return views.Toast("only objects of Kubernetes can be put back, through the API server", true)
+	}
+	until := c.Seen + 1
+	if c.Deleted {
+		until = c.Revision.Revision
+	}
+	of := schema.GroupVersionResource{Group: id.Group, Resource: id.Resource}
+	return kube.Restore(env, fmt.Sprintf("etcd at revision %d", until-1), kube.PickDeleted(env.Source.Until(of, id.Namespace, id.Name, until)))
 }
 
 // further looks for earlier lives of the key in all revisions that etcd has.

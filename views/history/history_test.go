@@ -69,7 +69,7 @@ func TestHistoryComparesAndStaysMasked(t *testing.T) {
 	diffOf := func(msg tea.Msg) string {
 		t.Helper()
 		m, ok := msg.(pane.OpenMsg)
-		if !ok || m.Ref.View != "diff" {
+		if !ok || m.Ref.View != "key-diff" {
 			t.Fatalf("%#v", msg)
 		}
 		made, err := etcdviews.DiffView().Open(env, m.Ref)
@@ -119,7 +119,7 @@ func TestHistoryComparesAndStaysMasked(t *testing.T) {
 		t.Errorf("what is past has changed: %+v", made.State())
 	}
 	s.CompactTo(5)
-	if out := diffOf(pane.OpenMsg{Ref: pane.Ref{View: "diff", Object: pane.Object{Key: testetcd.SecretKey, Revision: 5}}}); !strings.Contains(out, "before revision 5 is gone") {
+	if out := diffOf(pane.OpenMsg{Ref: pane.Ref{View: "key-diff", Object: pane.Object{Key: testetcd.SecretKey, Revision: 5}}}); !strings.Contains(out, "before revision 5 is gone") {
 		t.Errorf("with what was compacted away:\n%s", out)
 	}
 	for _, out := range []string{out, testviews.Frame(made, 100, 30)} {
@@ -197,7 +197,7 @@ func TestHistoryFailsAndPrints(t *testing.T) {
 	defer c.Close()
 	env = testenv.Picture(false)
 	env.Cluster = c
-	for _, view := range []string{"history", "watch", "diff"} {
+	for _, view := range []string{"history", "watch", "key-diff"} {
 		p, err := views.NewCatalog(env, []views.View{View(), keyviews.WatchView(), etcdviews.DiffView()}, "").Pane(pane.Ref{View: view, Object: pane.Object{Key: "/k", Revision: 2}})
 		if err == nil {
 			err = views.Print(t.Context(), p, views.TableFormat, &b)

@@ -18,6 +18,7 @@ import (
 	"fathom/actions/registry"
 	"fathom/internal/drafts"
 	"fathom/internal/editable"
+	"fathom/internal/manifests"
 	"fathom/internal/mask"
 	"fathom/internal/safe"
 	"fathom/internal/skeleton"
@@ -123,7 +124,7 @@ func duplicate(env *views.Env, of pane.Object, name string) tea.Cmd {
 
 // forCopy removes what belongs to one object only, and not to a copy of it.
 func forCopy(u *unstructured.Unstructured) {
-	kubeactions.Strip(u)
+	manifests.Strip(u)
 	if u.GetKind() == "Pod" && metav1.GetControllerOf(u) != nil { // which would adopt the copy, and then delete one pod too many
 		u.SetLabels(nil)
 	}

@@ -58,7 +58,7 @@ func Columns(name string) []list.Column {
 		if k.Uses != nil {
 			k.Columns = NewMeter(*k.Uses).beside(k.Columns, nil)
 		}
-		return k.columns()
+		return k.columns(time.Now)
 	}
 	return nil
 }

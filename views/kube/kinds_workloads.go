@@ -218,7 +218,7 @@ func RolloutOf(h *watchers.Hub) func(context.Context, actions.Target) (views.Rol
 			if err != nil {
 				return views.Rollout{}, err
 			}
-			v, _ := faults.Once(ctx, h, of, w, nil, time.Now(), pods...)
+			v, _ := faults.Once(ctx, h, of, w, nil, h.Now(), pods...)
 			r.Problem = v.Why
 		}
 		return r, nil

@@ -30,7 +30,7 @@ func listOf(t *testing.T, k Kind, rows ...feed.Row) *Resource {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.Pane, err = list.New(env, p.Opened, list.Spec{One: strings.ToLower(k.Kind), Columns: k.columns(), Rows: board.Open, Sort: k.Sort, Enter: p.enter})
+	p.Pane, err = list.New(env, p.Opened, list.Spec{One: strings.ToLower(k.Kind), Columns: k.columns(time.Now), Rows: board.Open, Sort: k.Sort, Enter: p.enter})
 	if err != nil {
 		t.Fatal(err)
 	}

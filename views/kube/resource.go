@@ -50,7 +50,7 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 	if listed {
 		told = func(defs []feed.TableColumn) []list.Column {
 			k.Columns = tableColumns(defs)
-			return k.columns()
+			return k.columns(env.AsOf)
 		}
 	}
 	if k.GVR == kinds.Pods() {
@@ -60,7 +60,7 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 	p.Pane, err = list.New(env, r, list.Spec{
 		Above: func(a draw.Area) int { return p.of.draw(a, env.Theme) },
 		One:   strings.ToLower(k.Kind),
-		Told:  told, Columns: k.columns(), Sort: k.Sort, Desc: k.Desc,
+		Told:  told, Columns: k.columns(env.AsOf), Sort: k.Sort, Desc: k.Desc,
 		Rows:  func(q feed.Query) *feed.Feed { return k.open(p.Env.Hub, key, q) },
 		Empty: p.none, Enter: p.enter, Labels: true, Target: func(r feed.Row) (actions.Target, string) { return TargetOf(k.Resource, r), "" },
 	})
@@ -83,7 +83,7 @@ func (k *Kind) open(h *watchers.Hub, key watchers.Key, q feed.Query) *feed.Feed 
 }
 
 // columns returns the columns of the kind, and those of all kinds.
-func (k *Kind) columns() []list.Column {
+func (k *Kind) columns(now func() time.Time) []list.Column {
 	cols := make([]list.Column, 0, len(k.Columns)+4)
 	if k.Namespaced {
 		cols = append(cols, NamespaceColumn())
@@ -97,7 +97,7 @@ func (k *Kind) columns() []list.Column {
 	case kinds.Of(k.GVR) == nil:
 		cols = slices.Insert(cols, len(cols)-len(k.Columns), verdictColumn())
 	default:
-		cols = append(cols, VerdictField(func(r feed.Row) finding.Verdict { return verdictOf(r, time.Now()) }))
+		cols = append(cols, VerdictField(func(r feed.Row) finding.Verdict { return verdictOf(r, now()) }))
 	}
 	return append(cols, ageBeside(k.Columns), UIDColumn())
 }
@@ -152,7 +152,7 @@ func (p *Resource) none(st feed.State) string {
 	case st.Phase == feed.Connecting && p.Env.Hub.Health().Sick:
 		return p.Env.Hub.Health().Why
 	case st.Phase == feed.Connecting && p.Env.Hub.Health().Down && p.Env.Etcd != nil:
-		return "the API server does not answer, so there are no rows yet; :keys shows what etcd stores"
+		return "the API server does not answer, so there are no rows yet; ctrl+o reads them from etcd"
 	case st.Phase == feed.Connecting && p.Env.Hub.Health().Down:
 		return "the API server does not answer, so there are no rows yet"
 	case st.Phase == feed.Connecting:

@@ -71,7 +71,7 @@ func queryOf(t testing.TB, filter string, keys ...keymap.Intent) feed.Query {
 	var got feed.Query
 	k := podKind()
 	p, err := list.New(testenv.Picture(false), pane.Ref{View: "pods", Namespace: pane.AllNamespaces, Filter: filter}, list.Spec{
-		Columns: k.columns(), Labels: true,
+		Columns: k.columns(time.Now), Labels: true,
 		Rows: func(q feed.Query) *feed.Feed {
 			got = q
 			return feed.NewStaticSource(nil).Open(q)
@@ -170,7 +170,7 @@ func textOf(cols []list.Column, r feed.Row) string {
 // Skipping columns and reusing the result of the previous row do not change what a filter finds.
 func TestFilterTakesNoWrongShortCut(t *testing.T) {
 	k := podKind()
-	all := k.columns()
+	all := k.columns(time.Now)
 	rows := manyPods(2000)
 	back := slices.Clone(rows)
 	slices.Reverse(back)

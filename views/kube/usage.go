@@ -90,7 +90,7 @@ func (m *Meter) settled(needed bool) bool {
 
 // note says once, beside the state of the rows, why there is no usage, or that it is old.
 func (m *Meter) note(st feed.State) feed.State {
-	if m == nil || st.Phase != feed.Live || st.Why != "" {
+	if m == nil || st.Phase != feed.Live || st.Why != "" || m.Now.Elsewhere {
 		return st
 	}
 	switch m.Now.State.Phase {

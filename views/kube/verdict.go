@@ -24,7 +24,7 @@ func verdictOf(r feed.Row, now time.Time) finding.Verdict {
 	case *kinds.PodRow:
 		return faults.PodHealth(r, now)
 	case *kinds.NodeRow:
-		return faults.OfNode(r)
+		return faults.OfNode(r, now)
 	}
 	return kinds.VerdictOf(r)
 }
@@ -40,9 +40,11 @@ func PodStyle(p *kinds.PodRow, now time.Time) theme.Style {
 
 // statusColumn shows a word in the colour of the row's verdict.
 func statusColumn[R feed.Row](title, key string, word func(R) string) list.Column {
-	return list.Styled(title, key, func(r R) (string, theme.Style) {
-		return word(r), views.VerdictStyle(verdictOf(r, time.Now()))
-	}).WithPriority(0).Rules()
+	c := list.Styled(title, key, func(r R) (string, theme.Style) { return word(r), views.VerdictStyle(verdictOf(r, time.Now())) })
+	c.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
+		return list.Of(word)(r), views.VerdictStyle(verdictOf(r, now))
+	}
+	return c.WithPriority(0).Rules()
 }
 
 // verdictColumn is for kinds that have no status in a word. Printed tables do not have it, so that they stay those of kubectl.

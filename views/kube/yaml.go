@@ -86,7 +86,7 @@ func fetchYAML(ctx context.Context, env *views.Env, o pane.Object, reveal string
 	note := maskedNote(r, reveal, env.Cluster.ReadOnly())
 	page := document.Page{Text: note + r.Decoded(string(data)), Names: r.Names, All: r.All, Version: u.GetResourceVersion(), Value: r.Value()}
 	if document.Shows(ctx, owners) && reveal == "" {
-		page.Beside, err = ownersBeside(note+string(data), entries, env.Now())
+		page.Beside, err = ownersBeside(note+string(data), entries, env.AsOf())
 	}
 	return page, err
 }

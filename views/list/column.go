@@ -401,7 +401,7 @@ func (s listSource) Leaving(i int) bool {
 	return ok && p.Class == kinds.PodTerminating
 }
 func (s listSource) Cell(i, col int) table.Cell {
-	row, now := s.s.Row(i), s.p.Env.Now()
+	row, now := s.s.Row(i), s.p.now()
 	text, style := s.p.cols[col].Cell(row, now)
 	if s.p.cols[col].long {
 		text = strings.ReplaceAll(text, "\n", " ") // as below the rows

@@ -104,6 +104,8 @@ type Pane struct {
 	chosen      bool      // the cursor stays on its row while the list fills: it was put there, or the user has been somewhere else
 	resorted    bool      // the user has asked for another order, and does not see it yet
 	parted      bool      // Shown is only a window of what was seen: the rest was given back
+
+	savedAt time.Time // of the state that Read has read; zero for the present
 }
 
 // New returns the pane of a list.
@@ -121,6 +123,14 @@ func New(env *views.Env, r pane.Ref, l Spec) (*Pane, error) {
 	p.resorted = p.sortAs(v.Sort)
 	p.Arrange()
 	return p, p.SetFilter(r.Filter)
+}
+
+// now returns the time as of which the ages in the rows are.
+func (p *Pane) now() time.Time {
+	if at := p.Env.SavedAt(p.Opened.View); !at.IsZero() {
+		return at
+	}
+	return p.Env.Now()
 }
 
 // lastShown is added to the priority of the columns of the wide layout, so that they take no other column's place.
@@ -246,11 +256,20 @@ func (p *Pane) Refresh() tea.Cmd {
 	if p.decl.Read == nil || p.decl.Usage != "" {
 		return nil
 	}
+	p.savedAt = p.Env.SavedAt(p.Opened.View)
 	late := func(err error) tea.Msg { return listRead{err: err} }
 	return p.Env.Go(views.Job{What: "reading " + p.name(), For: p, Reads: &p.reads, Late: late}, func(ctx context.Context) tea.Msg {
 		rows, beside, err := p.decl.Read(ctx)
 		return listRead{rows, beside, err}
 	})
+}
+
+// Follow implements Follower. What was read once is read again when the objects become those of another time.
+func (p *Pane) Follow() tea.Cmd {
+	if p.decl.Read == nil || p.savedAt.Equal(p.Env.SavedAt(p.Opened.View)) {
+		return nil
+	}
+	return p.Refresh()
 }
 
 // listRead is the message with the result of a read.
@@ -437,5 +456,5 @@ func (p *Pane) Print(wide bool) (views.Printed, bool, error) {
 
 // Printed returns the current rows, however old, for lists that are useful even if nothing answers.
 func (p *Pane) Printed(wide bool) views.Printed {
-	return printRows(p.decl.Columns, p.Shown.All(), p.Env.Now(), wide, watchers.Several(p.Opened.Namespace))
+	return printRows(p.decl.Columns, p.Shown.All(), p.now(), wide, watchers.Several(p.Opened.Namespace))
 }

@@ -18,7 +18,7 @@ func (p *Pane) Cells() map[string]string {
 	out, r := map[string]string{}, p.Row()
 	for _, c := range p.decl.Columns {
 		if r != nil && c.Cell != nil && c.Title != "" {
-			out[c.Title], _ = c.Cell(r, p.Env.Now())
+			out[c.Title], _ = c.Cell(r, p.now())
 		}
 	}
 	return out
@@ -62,7 +62,7 @@ func printRows(cols []Column, rows []feed.Row, now time.Time, wide, namespaces b
 
 // save writes the rows into a file, as `fathom print -o wide` does.
 func (p *Pane) save() tea.Cmd {
-	shown, columns, now, namespaces := p.Shown, p.decl.Columns, p.Env.Now(), watchers.Several(p.Opened.Namespace)
+	shown, columns, now, namespaces := p.Shown, p.decl.Columns, p.now(), watchers.Several(p.Opened.Namespace)
 	if shown.Len() == 0 {
 		return views.Toast("there is no row to save", true)
 	}

@@ -20,7 +20,7 @@ import (
 func (p *Pane) query() feed.Query {
 	p.tag++
 	p.asOf = p.Env.Now()
-	q, now := feed.Query{Tag: fmt.Sprint(p.tag)}, p.asOf
+	q, now := feed.Query{Tag: fmt.Sprint(p.tag)}, p.now()
 	filter := p.Expr
 	lookers := newLookers(filter, p.decl.Columns, now)
 	conditions, err := p.conditions(filter, now)
@@ -200,7 +200,7 @@ func (p *Pane) setFilter(expr string, typing bool) error {
 	if err != nil || f.String() == p.Expr.String() && f.Begun == p.Expr.Begun {
 		return err
 	}
-	if _, err := p.conditions(f, p.Env.Now()); err != nil && (p.decl.Told == nil || len(p.Shown.Columns) > 0) { // or they are not known yet
+	if _, err := p.conditions(f, p.now()); err != nil && (p.decl.Told == nil || len(p.Shown.Columns) > 0) { // or they are not known yet
 		return err
 	}
 	if !f.IsEmpty() && !f.NeedsText() && !p.decl.Labels {

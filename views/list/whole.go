@@ -118,7 +118,7 @@ func (p *Pane) hasMore(r feed.Row) bool {
 		if c.Data || c.beside || slices.ContainsFunc(p.cols, func(o Column) bool { return o.Key == c.Key }) {
 			return false
 		}
-		text, _ := c.Cell(r, p.Env.Now())
+		text, _ := c.Cell(r, p.now())
 		return text != "" && text != "-"
 	})
 }
@@ -132,7 +132,7 @@ func (p *Pane) oftenMore() bool {
 
 // whole returns what the table does not show of a row: the first long text that was cut, and the columns that were cut or dropped.
 func (p *Pane) whole(r feed.Row) Whole {
-	w, now := Whole{Title: cmp.Or(r.GetName(), p.name())}, p.Env.Now()
+	w, now := Whole{Title: cmp.Or(r.GetName(), p.name())}, p.now()
 	for i := range p.decl.Columns {
 		c := &p.decl.Columns[i]
 		if c.Data || c.beside || p.Table.Whole(slices.IndexFunc(p.cols, func(o Column) bool { return o.Key == c.Key })) {

@@ -74,7 +74,7 @@ type Stream struct {
 // covers them. The stream ends with the hub or when Close is called. Without an API server it is unsupported.
 func Open(h *watchers.Hub, opt Options) *Stream {
 	if opt.Health == nil {
-		opt.Health = h.Health
+		opt.Health = h.APIHealth
 	}
 	s := &Stream{g: h.Group(), kube: h.Client(), opt: opt, told: map[podNews]bool{}, state: feed.State{Phase: feed.Connecting, Since: time.Now()}}
 	if s.kube == nil {

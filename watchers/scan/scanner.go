@@ -75,8 +75,9 @@ type Scanner[T any] struct {
 	// After is called when all kinds have had their turn. It may be nil.
 	After func(context.Context)
 
-	running sync.Mutex // held by Run
-	asked   time.Time  // when Run last asked which kinds there are
+	running sync.Mutex    // held by Run
+	asked   time.Time     // when Run last asked which kinds there are
+	turn    watchers.Turn // of the hub, in which the results were read
 
 	mu      sync.Mutex
 	all     []cluster.Resource   // the kinds to read
@@ -127,8 +128,9 @@ func (s *Scanner[T]) fresh() (n int) {
 func (s *Scanner[T]) Run(ctx context.Context, changed func()) {
 	s.running.Lock() // the call before may not have returned yet
 	defer s.running.Unlock()
+	ctx = watchers.Unasked(ctx)
 	for pause := firstPause; ctx.Err() == nil; run.Sleep(ctx, time.Second, nil) {
-		if time.Since(s.asked) > scanAgain {
+		if s.turned(); time.Since(s.asked) > scanAgain {
 			s.discover(ctx)
 			changed()
 		}
@@ -136,7 +138,7 @@ func (s *Scanner[T]) Run(ctx context.Context, changed func()) {
 			continue
 		}
 		for _, r := range s.all { // only this goroutine changes it
-			if s.isDue(r.FullName()) && ctx.Err() == nil {
+			if s.turn == s.Hub.Turn() && s.isDue(r.FullName()) && ctx.Err() == nil {
 				s.Read(ctx, r)
 				changed()
 				run.Sleep(ctx, pause, nil)
@@ -145,9 +147,18 @@ func (s *Scanner[T]) Run(ctx context.Context, changed func()) {
 		if s.After != nil && ctx.Err() == nil {
 			s.After(ctx)
 		}
-		if pause = laterPause; ctx.Err() == nil && s.finish() {
+		if pause = laterPause; ctx.Err() == nil && s.turn == s.Hub.Turn() && s.finish() {
 			changed()
 		}
+	}
+}
+
+// turned forgets what was read from another origin.
+func (s *Scanner[T]) turned() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if now := s.Hub.Turn(); s.turn != now {
+		s.turn, s.asked, s.results, s.done = now, time.Time{}, nil, false
 	}
 }
 

@@ -153,7 +153,7 @@ func (c *ControlPlane) publish(change func(*ControlPlaneSnapshot)) {
 	next.Gen++
 	next.At = time.Now()
 	st := feed.State{Phase: feed.Live, Since: next.State.Since}
-	if h := c.hub.Health(); h.Down {
+	if h := c.hub.APIHealth(); h.Down {
 		st = feed.State{Phase: feed.Stale, Since: h.LastOK, Why: h.Why}
 		if h.LastOK.IsZero() {
 			st = feed.State{Phase: feed.Connecting, Since: next.State.Since, Why: h.Why}

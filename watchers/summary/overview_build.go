@@ -55,7 +55,7 @@ func (b *overviewBuilder) build(in watchers.Inputs) *Overview {
 	b.pods.apply(in.Changes(b.keys.pods))
 	o := &Overview{
 		Window: warnWindow, Nodes: b.nodes, Namespaces: b.namespaces, Ending: b.ending,
-		Pods: b.pods.counts(in.Now), Requested: b.pods.requested, Unrequested: b.pods.unrequested, Shares: len(b.pods.shares),
+		Pods: b.pods.counts(in.Present()), Requested: b.pods.requested, Unrequested: b.pods.unrequested, Shares: len(b.pods.shares),
 		ByCPU:    b.pods.most(func(a kinds.Amount) int64 { return a.MilliCPU }),
 		ByMemory: b.pods.most(func(a kinds.Amount) int64 { return a.Memory }),
 	}
@@ -75,7 +75,7 @@ func (b *overviewBuilder) build(in watchers.Inputs) *Overview {
 	}
 	o.Workloads = b.workloads
 	b.addEvents(in.Changes(b.keys.events))
-	o.addWarnings(b.warnings, in.Now)
+	o.addWarnings(b.warnings, in.Present())
 	return o
 }
 

@@ -36,7 +36,9 @@ func newRestarts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	k.With, k.Row = []watchers.Relation{podsByNode}, restartsOf
 	k.Sort, k.Desc = "restarts", true
 	k.Columns = []list.Column{
-		list.Styled("STATUS", "status", func(n R) (string, theme.Style) { return n.Status, views.VerdictStyle(faults.OfNode(n.NodeRow)) }).Rules(),
+		list.Styled("STATUS", "status", func(n R) (string, theme.Style) {
+			return n.Status, views.VerdictStyle(faults.OfNode(n.NodeRow, time.Now()))
+		}).Rules(),
 		list.Number("RESTARTS", "restarts", func(n R) int64 { return n.restarts }),
 		list.When("LATEST", "latestRestart", func(n R) time.Time { return n.latest }),
 	}

@@ -23,6 +23,7 @@ import (
 	"fathom/views/kube/placement"
 	"fathom/views/kube/preview"
 	"fathom/views/kube/rbac"
+	"fathom/views/kube/states"
 )
 
 // Views returns all views, in the order in which they are listed.
@@ -31,7 +32,7 @@ func Views() []views.View {
 		[]views.View{overview.View(), diagnose.AppsView(), diagnose.FaultsView(), diagnose.GarbageView()},
 		kube.ResourceViews(),
 		[]views.View{
-			placement.View(), diagnose.FindView(), diagnose.XrayView(), kube.ContextsView(), exec.ForwardsView(),
+			placement.View(), diagnose.FindView(), diagnose.XrayView(), states.DiffView(), states.DeletedView(), kube.ContextsView(), exec.ForwardsView(),
 			logs.View("logs"), logs.View("logs-previous"), exec.ShellView("shell"), exec.ShellView("attach"),
 			kube.YAMLView(), kube.DescribeView(), preview.View(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
 			helm.View(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
@@ -60,4 +61,4 @@ func Keys(own ...keymap.Own) (*keymap.Map, error) {
 }
 
 // Commands returns the commands that open no view.
-func Commands() []views.Command { return kube.Commands() }
+func Commands() []views.Command { return append(kube.Commands(), states.SourceCommand()) }

@@ -5,6 +5,8 @@ import (
 	"os"
 	"time"
 
+	"k8s.io/client-go/rest"
+
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/actions/registry"
@@ -16,6 +18,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/check"
+	"fathom/watchers/stored"
 )
 
 // Tick returns the interval between frames, which is longer over SSH.
@@ -37,18 +40,26 @@ func NewProcess(th *theme.Theme, version string) *views.Process {
 }
 
 // Wire starts the watchers of a cluster in a process. The connections then belong to the result, and are closed if there is none.
+// Its objects come from the API server.
 func Wire(ctx context.Context, p *views.Process, c *cluster.Cluster, onPanic func(run.Panic)) (*views.Env, error) {
+	return WireFrom(ctx, p, c, Source{}, onPanic)
+}
+
+// Source says where the objects come from at first.
+type Source struct {
+	Name     string // see [stored.Chooser.Choose]; empty for the API server, or for none without one
+	Revision int64
+	Files    stored.FileOptions
+	Always   bool // there is a hub also if it has no origin, because files will be opened
+}
+
+// WireFrom is like [Wire], with a source of objects.
+func WireFrom(ctx context.Context, p *views.Process, c *cluster.Cluster, from Source, onPanic func(run.Panic)) (*views.Env, error) {
 	g := run.NewGroup(ctx, onPanic)
 	env := &views.Env{Process: p, Cluster: c, Group: g, Changes: run.NewGroup(ctx, onPanic)}
-	if k := c.Kube(); k != nil {
-		hub, err := watchers.NewHub(g, k.Config(), watchers.Options{
-			MinPublish: Tick(os.Getenv), FallbackNamespaces: watchers.Named(c.Identity().Namespace), Client: k.ClientFor,
-		})
-		if err != nil {
-			env.Close()
-			return nil, err
-		}
-		env.Hub, env.Rollout = hub, kubeviews.RolloutOf(hub)
+	if err := wireObjects(ctx, env, from); err != nil {
+		env.Close()
+		return nil, err
 	}
 	if e := c.Etcd(); e != nil {
 		env.Etcd = etcd.NewWatcher(g, e)
@@ -70,4 +81,24 @@ func Wire(ctx context.Context, p *views.Process, c *cluster.Cluster, onPanic fun
 	})
 	env.Runner = actions.NewRunner(c, p.Journal, p.Version, registry.Known())
 	return env, nil
+}
+
+// wireObjects gives an environment its hub, unless there is nothing to take objects from.
+func wireObjects(ctx context.Context, env *views.Env, from Source) (err error) {
+	c, witness := env.Cluster, stored.NewWitness()
+	opt := watchers.Options{MinPublish: Tick(os.Getenv), FallbackNamespaces: watchers.Named(c.Identity().Namespace), Deleted: witness.Saw}
+	var config *rest.Config
+	if k := c.Kube(); k != nil {
+		config, opt.Client = k.Config(), k.ClientFor
+	} else if !from.Always && (from.Name == "" || from.Name == stored.API) {
+		return nil
+	}
+	if env.Hub, err = watchers.NewHub(env.Group, config, opt); err != nil {
+		return err
+	}
+	env.Rollout, env.Source = kubeviews.RolloutOf(env.Hub), stored.NewChooser(env.Group, c, env.Hub, witness, from.Files)
+	if from.Name == "" {
+		return nil
+	}
+	return env.Source.Choose(ctx, from.Name, from.Revision)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -41,6 +42,10 @@ type backups struct {
 func View() views.View {
 	return views.View{
 		Name: "backups", Aliases: []string{"snapshots", "snapshot", "drill"}, Help: "snapshots, and whether they restore", Title: "Snapshots of etcd",
+		Keys: []views.Key{
+			views.NewKey("backups.open", "o", "show its objects", (*backups).open).Hinted().Needing(views.Objects),
+			views.NewKey("backups.diff", "D", "compare with now", (*backups).diff).Hinted().Needing(views.Objects),
+		},
 		On: []string{"snapshots"}, Over: []keymap.Scope{drills, keymap.Table}, Shared: drillKeys(), Open: newBackups,
 	}
 }
@@ -129,6 +134,28 @@ func (p *backups) Refresh() tea.Cmd {
 
 // Acted implements Acted, because a snapshot may have been saved.
 func (p *backups) Acted([]actions.Outcome) tea.Cmd { return p.Refresh() }
+
+// open takes the objects of all views from the selected snapshot.
+func (p *backups) open() tea.Cmd {
+	return p.command(func(path string) []string { return []string{"source.fathom " + path, `\overview`} })
+}
+
+func (p *backups) diff() tea.Cmd {
+	return p.command(func(path string) []string { return []string{`\diff ` + strconv.Quote(path)} })
+}
+
+// command runs commands about the selected snapshot.
+func (p *backups) command(about func(path string) []string) tea.Cmd {
+	path, ok := p.Table.Cursor()
+	if _, gone := p.Table.Gone(); gone || !ok {
+		return views.Toast("select a snapshot first", true)
+	}
+	var all []tea.Cmd
+	for _, line := range about(path) {
+		all = append(all, views.Send(pane.CommandMsg{Line: line}))
+	}
+	return tea.Sequence(all...)
+}
 
 // folder implements driller.
 func (p *backups) folder() *backup.Folder { return p.Env.Backups }

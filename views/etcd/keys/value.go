@@ -52,6 +52,7 @@ func newValue(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	p := &value{keys: keys.NewReader(env.Cluster.Etcd())}
 	p.Document = document.New(env, r, document.YAMLLine, p.fetch)
+	p.Headed = true
 	if r.Object.Revision == 0 {
 		p.Whole = "fathom print value " + quoteKey(r.Object.Key)
 		p.Instead = "with more time: " + p.Whole + " --timeout 5m"

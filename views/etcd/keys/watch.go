@@ -211,7 +211,7 @@ func (p *keyWatch) enter(row feed.Row) tea.Cmd {
 	if e.Gap != "" {
 		return views.Toast(e.Gap, true)
 	}
-	return views.Open(pane.Ref{View: "diff", Object: pane.Object{Key: e.Key, Revision: e.Revision}})
+	return views.Open(pane.Ref{View: "key-diff", Object: pane.Object{Key: e.Key, Revision: e.Revision}})
 }
 
 // History opens the history of the key that was changed.

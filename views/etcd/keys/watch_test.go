@@ -86,7 +86,7 @@ func TestKeyWatch(t *testing.T) {
 		t.Error("a label selector is taken for a filter of keys")
 	}
 	m, ok := do(p, keymap.Enter).(pane.OpenMsg)
-	if !ok || m.Ref.View != "diff" || m.Ref.Object.Key != testetcd.SecretKey || m.Ref.Object.Revision == 0 {
+	if !ok || m.Ref.View != "key-diff" || m.Ref.Object.Key != testetcd.SecretKey || m.Ref.Object.Revision == 0 {
 		t.Errorf("Enter: %#v", m)
 	}
 	if m, ok = do(p, "object.history").(pane.OpenMsg); !ok || m.Ref.View != "history" || m.Ref.Object.Key != testetcd.SecretKey {

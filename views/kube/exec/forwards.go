@@ -227,8 +227,8 @@ func (p *forwards) Sync() bool {
 		}
 	}
 	state := feed.State{Phase: feed.Live}
-	if hub := p.Env.Hub; hub != nil && hub.Health().Down { // all of them go through the API server
-		h := hub.Health()
+	if hub := p.Env.Hub; hub != nil && hub.APIHealth().Down { // all of them go through the API server
+		h := hub.APIHealth()
 		state = feed.State{Phase: feed.Stale, Since: h.LastOK, Why: h.Why}
 	}
 	if !slices.EqualFunc(fresh, p.seen, func(a, b *forwardRow) bool { return *a == *b }) || state != p.state {

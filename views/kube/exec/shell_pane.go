@@ -185,7 +185,7 @@ func (p *shellPane) State() feed.State {
 		return feed.State{Phase: feed.Live, Doing: "reads no input"}
 	}
 	if p.shell.typedAt.After(p.shell.wroteAt) {
-		if h := p.env.Hub.Health(); h.Down && !h.LastOK.IsZero() {
+		if h := p.env.Hub.APIHealth(); h.Down && !h.LastOK.IsZero() {
 			return feed.State{Phase: feed.Live, Partial: true, Doing: "no answer for " + figure.Age(p.env.Now().Sub(h.LastOK)) + "; your keys are waiting"}
 		}
 	}

@@ -160,7 +160,7 @@ func (p *logsPane) whyUnfollowed() string {
 
 // none says why there are no lines.
 func (p *logsPane) none() (text string, style theme.Style) {
-	switch st, api := p.state, p.env.Hub.Health(); {
+	switch st, api := p.state, p.env.Hub.APIHealth(); {
 	case p.ring.End() > p.first:
 		return "Cleared. New lines will appear here.", theme.Dim
 	case p.ended() && p.opts.Previous:

@@ -19,6 +19,9 @@ import (
 
 // etcdLines says whether etcd can commit and how many more members can fail, how old its backup is, and how its members are.
 func (d *data) etcdLines(now time.Time) []line {
+	if d.saved {
+		return nil
+	}
 	l, details := d.quorumLine(now)
 	out := []line{l}
 	switch b := d.backups; {

@@ -18,19 +18,21 @@ import (
 
 // data is what the overview shows: immutable snapshots.
 type data struct {
-	namespace string
-	api       bool // an API server is configured
-	pic       *watchers.DerivedSnapshot[picture]
-	faults    *feed.Snapshot
-	workloads [len(workloadResources)]*feed.Snapshot // nil unless they are listed
-	usage     *watchers.Usages                       // of the nodes if the whole cluster is shown, otherwise of the pods
-	history   watchers.History                       // of the same
-	quotas    *summary.Quotas                        // nil if they are not known
-	plane     *summary.ControlPlaneSnapshot          // nil at first
-	health    watchers.Health
-	etcd      *etcd.Snapshot   // nil without etcd
-	noEtcd    string           // why there is none, and what to do about it
-	backups   *backup.Snapshot // nil if no folder is configured
+	namespace  string
+	api        bool // there are objects
+	serverless bool // the objects come from etcd or a file, and no API server is configured
+	saved      bool // the objects are a state of the past
+	pic        *watchers.DerivedSnapshot[picture]
+	faults     *feed.Snapshot
+	workloads  [len(workloadResources)]*feed.Snapshot // nil unless they are listed
+	usage      *watchers.Usages                       // of the nodes if the whole cluster is shown, otherwise of the pods
+	history    watchers.History                       // of the same
+	quotas     *summary.Quotas                        // nil if they are not known
+	plane      *summary.ControlPlaneSnapshot          // nil at first
+	health     watchers.Health
+	etcd       *etcd.Snapshot   // nil without etcd
+	noEtcd     string           // why there is none, and what to do about it
+	backups    *backup.Snapshot // nil if no folder is configured
 }
 
 // picture is what is computed from the rows of the cluster, away from the screen's goroutine.

@@ -3,6 +3,7 @@ package overview
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"fathom/analysis/faults"
 	"fathom/analysis/finding"
@@ -73,7 +74,7 @@ func (c cell) with(o cell) cell {
 }
 
 // mapOf arranges nodes that are sorted by zone. allPods is whether requested has the pods of all namespaces.
-func mapOf(nodes []*kinds.NodeRow, requested map[string]kinds.Amount, allPods bool, usage *watchers.Usages) nodeMap {
+func mapOf(nodes []*kinds.NodeRow, requested map[string]kinds.Amount, allPods bool, usage *watchers.Usages, now time.Time) nodeMap {
 	m := nodeMap{usage: usage}
 	measures := usage != nil && usage.Current() && usage.Len() > 0
 	if measures {
@@ -84,7 +85,7 @@ func mapOf(nodes []*kinds.NodeRow, requested map[string]kinds.Amount, allPods bo
 	domain := sharedDomain(nodes)
 	cells := make([]cell, len(nodes))
 	for i, n := range nodes {
-		v := faults.OfNode(n)
+		v := faults.OfNode(n, now)
 		t := tile{cell: cell{views.VerdictStyle(v), -1}, node: n, name: strings.TrimSuffix(n.Name, domain), cause: v.Cause, has: requested[n.Name]}
 		known := allPods
 		if measures {

@@ -116,7 +116,7 @@ func (p *overview) Open() {
 	s := &sources{since: time.Now(), plane: summary.OpenControlPlane(h), faults: p.search.Feed(kube.WorstFaultFirst())}
 	s.mapped.Store(p.data.pic.Value.usage)
 	s.pic = summary.DeriveOverview(h, p.ref.Namespace, func(o *summary.Overview, onNodes map[string]kinds.Amount) *picture {
-		return &picture{*o, mapOf(o.Nodes, onNodes, o.AllPods, s.mapped.Load())}
+		return &picture{*o, mapOf(o.Nodes, onNodes, o.AllPods, s.mapped.Load(), h.Now())}
 	})
 	p.open = s
 }
@@ -160,7 +160,8 @@ func (p *overview) Sync() bool {
 			}
 		}
 		p.syncUsage(&changed)
-		d.health = h.Health()
+		d.health, d.saved, d.serverless = h.APIHealth(), !h.Saved().IsZero(), p.env.Source != nil && h.API() == nil
+		d.api = !d.serverless || d.of(kinds.Pods()).Phase != feed.Unsupported // an etcd need not be that of Kubernetes
 	}
 	if p.env.Etcd != nil {
 		p.env.Etcd.Look()
@@ -217,7 +218,7 @@ func (p *overview) Draw(a draw.Area, focused bool) {
 	if a.W() <= 0 || a.H() <= 0 {
 		return
 	}
-	f := &frame{data: &p.data, env: p.env, th: p.env.Theme, now: p.env.Now(), wraps: p.wraps, w: a.W(), h: a.H()}
+	f := &frame{data: &p.data, env: p.env, th: p.env.Theme, now: p.env.AsOf(), wraps: p.wraps, w: a.W(), h: a.H()}
 	f.draw(a)
 	p.spots = f.spots
 	if p.settle(); len(p.spots) > 0 {

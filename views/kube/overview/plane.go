@@ -137,7 +137,10 @@ func (f *frame) paintWell(s surface, y int, all []line) {
 
 // planeLines says how the API server, the scheduler and the controller manager are.
 func (d *data) planeLines(now time.Time) []line {
-	if !d.api {
+	if d.saved {
+		return []line{{id: "api", name: "API server", status: "not shown", detail: "this is a saved state"}}
+	}
+	if !d.api || d.serverless {
 		return []line{{id: "api", name: "API server", status: "not found", detail: "give --kubeconfig or --context"}}
 	}
 	out := []line{d.apiLine(now)}

@@ -63,7 +63,7 @@ func (p *overview) Print(bool) (views.Printed, bool, error) {
 	if !p.answered() {
 		return views.Printed{}, false, nil
 	}
-	now := p.env.Now()
+	now := p.env.AsOf()
 	out := views.Printed{
 		Titles: []string{"SECTION", "NAME", "LEVEL", "STATUS", "DETAIL"},
 		Keys:   []string{"section", "name", "level", "status", "detail", "namespace", "kind", "value", "total", "unit", "at", "stale"},
@@ -164,7 +164,7 @@ func (d *data) nodeLines(now time.Time) []line {
 	add := func(word string, is func(*kinds.NodeRow, finding.Verdict) bool) {
 		n, level := 0, theme.Dim
 		for _, node := range d.pic.Value.Nodes {
-			if v := faults.OfNode(node); is(node, v) {
+			if v := faults.OfNode(node, now); is(node, v) {
 				n, level = n+1, worst(level, views.VerdictStyle(v))
 			}
 		}

@@ -82,6 +82,8 @@ func percentOf(have, total int64) string {
 // unmeasured says in a few words why there is no current usage.
 func (d *data) unmeasured() string {
 	switch st := d.usage.State; {
+	case d.usage.Elsewhere:
+		return "no usage without the API"
 	case st.Phase == feed.Unsupported:
 		return "no metrics API"
 	case st.Phase == feed.Denied:
@@ -268,7 +270,7 @@ func (f *frame) podsPanel() *panel {
 				break
 			}
 			line(class.String(), c.ByClass[class], class.String(),
-				&pane.Where{Label: class.String(), Match: list.Of(func(p *kinds.PodRow) bool { return p.ClassAt(time.Now()) == class && p.Phase != "Failed" })})
+				&pane.Where{Label: class.String(), Match: list.Of(func(p *kinds.PodRow) bool { return p.ClassAt(f.env.AsOf()) == class && p.Phase != "Failed" })})
 		}
 		if others > 0 && y < s.H() {
 			line("failed", c.Failed, "failed", &pane.Where{Label: "failed", Match: list.Of(func(p *kinds.PodRow) bool { return p.Phase == "Failed" })})

@@ -217,7 +217,7 @@ func (p *placement) nodeSign(n *summary.NodePods) (rune, theme.Style) {
 	if n.Missing {
 		return p.env.Theme.Glyphs().Unknown, theme.Dim
 	}
-	s := views.VerdictStyle(faults.OfNode(n.Node))
+	s := views.VerdictStyle(faults.OfNode(n.Node, p.env.AsOf()))
 	if s == theme.Dim { // cordoned
 		return p.env.Theme.Glyphs().Gone, s
 	}
@@ -328,7 +328,7 @@ func sameWorkload(a, b *kinds.PodRow) bool {
 
 // drawPending draws the pods without a node, and the scheduler's reasons.
 func (p *placement) drawPending(a draw.Area, focused bool) {
-	th, now := p.env.Theme, p.env.Now()
+	th, now := p.env.Theme, p.env.AsOf()
 	x := a.Text(1, 0, theme.Title, safe.Lit("Pending"))
 	x = a.Text(x+1, 0, theme.Dim, safe.Sprintf("%s without a node", figure.Plural(len(p.pic.pending), "pod")))
 	a.Line(x+1, a.W(), 0, th)

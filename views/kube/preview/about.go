@@ -122,7 +122,7 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 		err = e
 	} else {
 		object = u.DeepCopy()
-		(&subject{about: &a, ctx: ctx, env: env, of: o, now: env.Now()}).take(u)
+		(&subject{about: &a, ctx: ctx, env: env, of: o, now: env.AsOf()}).take(u)
 	}
 	<-read
 	if p, ok := a.row.(*kinds.PodRow); ok && p.EventUID() != p.UID {
@@ -138,7 +138,7 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 		a.silent = whyNot(failed, "list events", o.Namespace)
 	}
 	if of := (kinds.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: o.Namespace != ""}); object != nil && faults.Judged(of) {
-		a.verdict, a.culprit = faults.Once(ctx, env.Hub, of, a.row, object, env.Now(), slices.Concat(feed.AsRows(a.events), feed.AsRows(a.pods))...)
+		a.verdict, a.culprit = faults.Once(ctx, env.Hub, of, a.row, object, env.AsOf(), slices.Concat(feed.AsRows(a.events), feed.AsRows(a.pods))...)
 		a.row = kinds.WithVerdict(a.row, a.verdict)
 		a.says = slices.DeleteFunc(a.says, func(s string) bool {
 			_, rest, _ := strings.Cut(s, ": ")

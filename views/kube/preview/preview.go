@@ -80,7 +80,7 @@ func newPreview(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &preview{env: env, opened: r, log: text.NewRing(logTail, 256<<10)}
 	p.view = text.NewLogView(env.Theme, p.log)
 	p.view.SetWrap(true)
-	p.listed = listed(env.Hub, r.Object, env.Now())
+	p.listed = listed(env.Hub, r.Object, env.AsOf())
 	p.view.SetPaint(func(dst []draw.Span, l *text.Line) []draw.Span { return logs.Readable(dst, l, true) })
 	return p, nil
 }
@@ -138,7 +138,7 @@ func (p *preview) readBefore() tea.Cmd {
 // readLog reads the most relevant log. It comes from a kubelet, which may be slow, so everything else is shown first.
 func (p *preview) readLog() tea.Cmd {
 	l := p.about.log
-	if l.container == "" {
+	if l.container == "" || p.env.WithoutAPI() != nil {
 		p.log.Clear()
 		return nil
 	}
@@ -271,7 +271,7 @@ func (p *preview) Draw(a draw.Area, focused bool) {
 // lay lays out everything but the log. The status comes first. After a crash, the end of the log is next, because it shows the
 // reason; otherwise the log is last. Graphs get the room that these leave.
 func (p *preview) lay(w, h int) laid {
-	t := sheet{w: max(w, 1), now: p.env.Now(), airy: h > 20 || w >= besideLog && h > 12}
+	t := sheet{w: max(w, 1), now: p.env.AsOf(), airy: h > 20 || w >= besideLog && h > 12}
 	p.trouble(&t)
 	if p.at.IsZero() {
 		if p.listed.row != nil {
@@ -437,7 +437,7 @@ func (p *preview) trouble(t *sheet) {
 	case p.at.IsZero() && p.listed.row != nil && h.Down:
 		read = "; this is what the list knew then"
 	case !p.at.IsZero():
-		read = "; read " + figure.Age(t.now.Sub(p.at)) + " ago"
+		read = "; read " + figure.Age(p.env.Now().Sub(p.at)) + " ago"
 	}
 	style, why := theme.Warn, ""
 	switch {

@@ -106,3 +106,18 @@ func common(a, b string) int {
 	}
 	return n
 }
+
+// Pages reads a range of keys page by page, in ranges so narrow that a member does not walk its whole index for each.
+type Pages struct{ s *stride }
+
+// NewPages begins with the first key at or after from.
+func NewPages(from, end string) Pages { return Pages{newStride(from, []byte(end), common(from, end))} }
+
+// Next returns the range of the next request.
+func (p Pages) Next() (from, end []byte) {
+	end, _ = p.s.bound()
+	return []byte(p.s.at), end
+}
+
+// Took goes on after the answer to a request for at most limit keys, and reports whether all have been read.
+func (p Pages) Took(r *pb.RangeResponse, limit int) (done bool) { return p.s.took(r, limit) }

@@ -1,4 +1,5 @@
-package watchers
+// Package batched reads busy connections in batches, which saves CPU.
+package batched
 
 import (
 	"context"
@@ -19,8 +20,8 @@ const (
 	batchReads  = 8                      // in one window, that make a connection busy
 )
 
-// dialCalm wraps dial so that its connections are read in batches while they are busy.
-func dialCalm(dial func(context.Context, string, string) (net.Conn, error)) func(context.Context, string, string) (net.Conn, error) {
+// Dial wraps dial so that its connections are read in batches while they are busy.
+func Dial(dial func(context.Context, string, string) (net.Conn, error)) func(context.Context, string, string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := dial(ctx, network, address)
 		if err != nil {

@@ -1,0 +1,279 @@
+// Package compare finds what differs between two states of a cluster, or between two clusters. It looks at what people have asked for: not at
+// statuses, at what the server generates, or at objects that controllers make again.
+package compare
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"fathom/cluster"
+	"fathom/internal/diff/changes"
+	"fathom/internal/diff/edits"
+	"fathom/internal/figure"
+	"fathom/internal/manifests"
+	"fathom/internal/run"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+	"fathom/watchers/stored"
+)
+
+// How an object differs, from the first state to the second.
+const (
+	Added   = "added"
+	Removed = "removed"
+	Changed = "changed"
+)
+
+// Difference is an object that is not the same in two states.
+type Difference struct {
+	Of              cluster.Resource
+	Namespace, Name string
+	Change          string
+	What            []string                       // if it has changed: what, with secrets masked
+	In              [2]schema.GroupVersionResource // as which it is read in each state
+
+	oneCluster bool
+}
+
+// ID implements feed.Row.
+func (d *Difference) ID() string { return d.Of.FullName() + " " + d.Namespace + "/" + d.Name }
+
+// GetNamespace implements feed.Row.
+func (d *Difference) GetNamespace() string { return d.Namespace }
+
+// GetName implements feed.Row.
+func (d *Difference) GetName() string { return d.Name }
+
+// Essences returns what is compared of the object in each state, in JSON, or nil where there is none. They are not masked.
+func (d *Difference) Essences(ctx context.Context, states [2]watchers.Origin) (both [2][]byte, err error) {
+	for i, origin := range states {
+		if d.Change == [2]string{Added, Removed}[i] {
+			continue
+		}
+		obj, err := origin.Get(ctx, d.In[i], d.Namespace, d.Name)
+		if err != nil {
+			return both, err
+		}
+		o, err := watchers.Unstructured(obj)
+		if err != nil {
+			return both, err
+		}
+		both[i] = essence(o, d.oneCluster)
+	}
+	return both, nil
+}
+
+// essence keeps the volume of a claim within one cluster, where another volume means other data.
+func essence(o *unstructured.Unstructured, oneCluster bool) []byte {
+	asked := manifests.Essence(o)
+	if volume := watchers.TextAt(o.Object, "spec", "volumeName"); oneCluster && volume != "" && o.GetKind() == "PersistentVolumeClaim" {
+		_ = unstructured.SetNestedField(asked, volume, "spec", "volumeName") // spec is a map
+	}
+	text, _ := json.Marshal(asked) // it was decoded from an origin
+	return text
+}
+
+// Progress says how far a comparison is.
+type Progress struct {
+	Read, All int      // kinds
+	Same      int      // objects
+	Unread    []string // which kinds were not compared, and why; untrusted text
+}
+
+// States compares some namespaces or, if the selection is empty, everything. It calls found after each kind.
+func States(ctx context.Context, g *run.Group, states [2]watchers.Origin, selection string, found func([]*Difference, Progress)) error {
+	var sides [2]side
+	all := map[string]cluster.Resource{}
+	var p Progress
+	unknown := map[string]bool{} // groups of which a state does not say what it has
+	for i, origin := range states {
+		s := &sides[i]
+		s.hub = watchers.NewHubOf(g, origin, watchers.Options{})
+		defer s.hub.Close()
+		_, s.stored = origin.(*stored.Origin)
+		known, err := s.hub.Resources(ctx)
+		if err != nil {
+			return err
+		}
+		if system, err := s.hub.Object(ctx, kinds.Namespaces(), "", metav1.NamespaceSystem); err == nil {
+			s.cluster = system.GetUID()
+		}
+		s.has = map[string]cluster.Resource{}
+		for _, r := range known.List {
+			if name := r.FullName(); !manifests.Fleeting(name) && (selection == "" || r.Namespaced || name == "namespaces") {
+				// An API server has every version, and etcd only one.
+				if s.has[name] = r; all[name].Name == "" || s.stored {
+					all[name] = r
+				}
+			}
+		}
+		for _, f := range known.Partial {
+			if gv, _ := schema.ParseGroupVersion(f.GroupVersion); !manifests.Fleeting(gv.Group) {
+				p.Unread = append(p.Unread, f.GroupVersion+": "+f.Err)
+				unknown[gv.Group] = true
+			}
+		}
+	}
+	maps.DeleteFunc(all, func(name string, r cluster.Resource) bool {
+		return unknown[r.Group] && (sides[0].has[name].Name == "" || sides[1].has[name].Name == "")
+	})
+	if !sides[0].mayHave(ctx, selection) && !sides[1].mayHave(ctx, selection) {
+		return fmt.Errorf("neither has a namespace %s", selection)
+	}
+	var forbidden []string
+	p.All = len(all)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		var differences []*Difference
+		a, errA := sides[0].read(ctx, all[name], selection, &sides[1])
+		b, errB := sides[1].read(ctx, all[name], selection, &sides[0])
+		switch err := cmp.Or(errA, errB); {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case apierrors.IsForbidden(err):
+			forbidden = append(forbidden, all[name].Name)
+		case err != nil:
+			p.Unread = append(p.Unread, name+": "+cluster.Explain(err))
+		default:
+			var same int
+			differences, same = between(ctx, all[name], a, b)
+			if sealed := cmp.Or(a.sealed, b.sealed); sealed != nil {
+				p.Unread = append(p.Unread, "the contents, because "+sealed.Error())
+			}
+			p.Same += same
+		}
+		if p.Read++; p.Read == p.All && forbidden != nil {
+			p.Unread = append(p.Unread, "what you may not list ("+figure.Some(forbidden, 4)+")")
+		}
+		found(differences, p)
+	}
+	return nil
+}
+
+// side is one of the states.
+type side struct {
+	hub     *watchers.Hub
+	has     map[string]cluster.Resource
+	stored  bool
+	cluster types.UID // of kube-system; may be empty
+}
+
+// mayHave is false if the selection is one namespace, which does not exist.
+func (s *side) mayHave(ctx context.Context, selection string) bool {
+	if watchers.Several(selection) {
+		return true
+	}
+	_, err := s.hub.Object(ctx, kinds.Namespaces(), "", selection)
+	return !apierrors.IsNotFound(err)
+}
+
+type name struct{ namespace, name string }
+
+// objects are those of one resource in one state.
+type objects struct {
+	as         schema.GroupVersionResource
+	essences   map[name][]byte
+	oneCluster bool
+	sealed     error // they are encrypted, so the essences are nil
+}
+
+func (s *side) read(ctx context.Context, r cluster.Resource, selection string, other *side) (all objects, err error) {
+	full := r.FullName()
+	own, has := s.has[full]
+	all = objects{as: r.GVR(), essences: map[name][]byte{}, oneCluster: s.cluster != "" && s.cluster == other.cluster}
+	if _, both := other.has[full]; has && !both && other.stored && !s.stored && !scheme.Scheme.IsGroupRegistered(r.Group) {
+		_, err := s.hub.Object(ctx, stored.Definitions, "", full)
+		has = !apierrors.IsNotFound(err) // an aggregated API server keeps its objects elsewhere
+	}
+	if !has {
+		return all, nil
+	}
+	take := func(o *unstructured.Unstructured) {
+		if !manifests.Remade(full, o) && (r.Namespaced || watchers.Selects(selection, o.GetName())) {
+			all.essences[name{o.GetNamespace(), o.GetName()}] = essence(o, all.oneCluster)
+		}
+	}
+	within := selection
+	if !r.Namespaced {
+		within = ""
+	}
+	if full == "pods" || full == "replicasets.apps" { // there are very many, and nearly all have a controller
+		err = s.eachOwnerless(ctx, r, within, take)
+	} else if err = s.hub.Each(ctx, all.as, within, take); apierrors.IsNotFound(err) && own.Version != r.Version {
+		all.as = own.GVR()
+		err = s.hub.Each(ctx, all.as, within, take)
+	}
+	if _, sealed := errors.AsType[*stored.EncryptedError](err); sealed {
+		all.sealed = err
+		err = s.hub.CachedMetas(ctx, all.as, within, "", func(m *kinds.Meta) { all.essences[name{m.Namespace, m.Name}] = nil })
+	}
+	return all, err
+}
+
+func (s *side) eachOwnerless(ctx context.Context, r cluster.Resource, selection string, take func(*unstructured.Unstructured)) error {
+	var names []name
+	err := s.hub.EachMeta(ctx, r.GVR(), selection, func(o *unstructured.Unstructured) {
+		if !manifests.Remade(r.FullName(), o) {
+			names = append(names, name{o.GetNamespace(), o.GetName()})
+		}
+	})
+	const few = 100 // with more, one list is faster
+	if err == nil && len(names) > few {
+		return s.hub.Each(ctx, r.GVR(), selection, take)
+	}
+	for _, n := range names {
+		if o, failed := s.hub.Object(ctx, r.GVR(), n.namespace, n.name); failed == nil {
+			take(o)
+		} else if !apierrors.IsNotFound(failed) {
+			return fmt.Errorf("%s/%s: %w", n.namespace, n.name, failed)
+		}
+	}
+	return err
+}
+
+func between(ctx context.Context, of cluster.Resource, a, b objects) (found []*Difference, same int) {
+	add := func(n name, change string, what ...string) {
+		found = append(found, &Difference{of, n.namespace, n.name, change, what, [2]schema.GroupVersionResource{a.as, b.as}, a.oneCluster})
+	}
+	for n, was := range a.essences {
+		switch is, ok := b.essences[n]; {
+		case !ok:
+			add(n, Removed)
+		case was == nil || is == nil:
+		case string(was) == string(is):
+			same++
+		default:
+			add(n, Changed, what(ctx, was, is)...)
+		}
+	}
+	for n := range b.essences {
+		if _, ok := a.essences[n]; !ok {
+			add(n, Added)
+		}
+	}
+	return found, same
+}
+
+// what says what has changed, in the words of a history if it has some, and otherwise by the names of the fields.
+func what(ctx context.Context, was, is []byte) []string {
+	var a, b unstructured.Unstructured
+	_, _ = json.Unmarshal(was, &a.Object), json.Unmarshal(is, &b.Object) // essence has encoded them
+	words := changes.Between(a.Object, b.Object, ctx.Err).What
+	if len(words) == 0 {
+		for _, e := range edits.Between(a.Object, b.Object) {
+			words = append(words, e.Field())
+		}
+	}
+	return words
+}

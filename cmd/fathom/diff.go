@@ -1,0 +1,88 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"fathom/internal/safe"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/kube/states"
+)
+
+// The exit codes of diff(1).
+const (
+	exitDifferent exitCode = 1
+	exitTrouble   exitCode = 2
+)
+
+func newDiff(f *flags) *cobra.Command {
+	var out string
+	var unified bool
+	var timeout time.Duration
+	cmd := &cobra.Command{
+		Use:   "diff A [B]",
+		Short: "Compare two states of a cluster, or two clusters",
+		Long: `A and B are each a snapshot of etcd, a member's data folder, a revision of etcd, FILE@REVISION, a context, or "now". B is now if it is left out.
+Statuses, what the server generates, and objects that controllers make again are left out. Secrets are masked.
+The exit code is 0 if the two are the same, 1 if they differ, and 2 if something could not be compared.`,
+		Example: `  fathom diff backup.db              what a restore of this backup would undo
+  fathom diff staging production -n shop -u`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) == 0 || len(args) > 2 {
+				return usageError{errors.New("diff needs one or two states, for example fathom diff backup.db now")}
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if unified && out != string(views.TableFormat) && out != string(views.WideFormat) {
+				return usageError{errors.New("--unified is text, so it does not go with -o " + out)}
+			}
+			line := `\diff`
+			for _, a := range args {
+				line += " " + strconv.Quote(a)
+			}
+			err := within(cmd.Context(), timeout, overtime, func(ctx context.Context) error {
+				return printView(ctx, f, printing{line: line, format: views.Format(out), alone: true, then: func(p pane.Pane, w io.Writer) error {
+					return endDiff(ctx, p.(*states.Diff), w, unified)
+				}})
+			})
+			if _, coded := errors.AsType[exitCode](err); err != nil && !coded {
+				fmt.Fprintln(os.Stderr, "fathom: "+safe.String(err.Error()).String())
+				return exitTrouble
+			}
+			return err
+		},
+	}
+	outputFlag(cmd, &out, string(views.TableFormat), string(views.WideFormat), string(views.JSONFormat), string(views.YAMLFormat))
+	cmd.Flags().BoolVarP(&unified, "unified", "u", false, "after the list, show the difference of each object")
+	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Minute, "how long it may take")
+	cmd.Flags().StringVar(&f.workDir, "work-dir", "", workDirUsage)
+	f.addEncryption(cmd.Flags())
+	return cmd
+}
+
+const workDirUsage = "where a compressed snapshot is unpacked, and removed again (default: the folder for temporary files)"
+
+// endDiff returns the exit code for what was printed.
+func endDiff(ctx context.Context, p *states.Diff, w io.Writer, unified bool) error {
+	if unified {
+		if err := p.WriteAll(ctx, w); err != nil {
+			return err
+		}
+	}
+	switch differ, complete := p.Outcome(); {
+	case !complete:
+		return exitTrouble
+	case differ:
+		return exitDifferent
+	}
+	return nil
+}

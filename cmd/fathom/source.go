@@ -1,0 +1,74 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	xterm "github.com/charmbracelet/x/term"
+	"github.com/spf13/pflag"
+
+	"fathom/cmd/fathom/app"
+	"fathom/internal/safe"
+	"fathom/watchers/stored"
+)
+
+// sourceFlags say where objects come from.
+type sourceFlags struct {
+	name       string
+	revision   int64
+	encryption string
+}
+
+// addSource adds the flags that choose a source to a command. usual is what it takes without them.
+func (f *flags) addSource(to *pflag.FlagSet, usual string) {
+	to.StringVar(&f.source.name, "source", "", "where objects come from: api, etcd, auto, a snapshot, or the data folder of a member (default "+usual+")")
+	to.Int64Var(&f.source.revision, "revision", 0, "show an earlier state that etcd or the file of --source still has")
+	f.addEncryption(to)
+}
+
+func (f *flags) addEncryption(to *pflag.FlagSet) {
+	to.StringVar(&f.source.encryption, "encryption-config", "", "the API server's EncryptionConfiguration, to open encrypted objects in etcd and in files")
+}
+
+// fromFile reports whether the objects come from a file, so that no server has to answer.
+func (s sourceFlags) fromFile() bool {
+	return s.name != "" && s.name != stored.API && s.name != stored.Etcd && s.name != stored.Auto
+}
+
+// patience is how long a file may take to open before fathom says how far it is.
+const patience = 500 * time.Millisecond
+
+// objects returns the source of objects. Call opened when it is in use.
+func (f *flags) objects(usual string) (_ app.Source, opened func(), err error) {
+	s := app.Source{Name: cmp.Or(f.source.name, usual), Revision: f.source.revision, Files: stored.FileOptions{WorkDir: f.workDir, Prefix: cmp.Or(f.etcd.Prefix, os.Getenv("FATHOM_ETCD_PREFIX"))}}
+	switch {
+	case s.Revision < 0, s.Revision != 0 && s.Name != stored.Etcd && !f.source.fromFile():
+		return s, nil, usageError{errors.New("--revision needs a number above 0, and --source etcd or a file")}
+	case f.source.encryption == "":
+	case f.readOnly:
+		return s, nil, usageError{errors.New("--encryption-config: read-only mode does not open encrypted objects; they are listed by name")}
+	default:
+		if s.Files.Keys, err = stored.ReadKeys(f.source.encryption); err != nil {
+			return s, nil, fmt.Errorf("--encryption-config: %w", err)
+		}
+	}
+	var over, told atomic.Bool
+	if began := time.Now(); xterm.IsTerminal(os.Stderr.Fd()) && f.source.fromFile() {
+		s.Files.Progress = func(done, total int64) {
+			if !over.Load() && time.Since(began) > patience {
+				told.Store(true)
+				fmt.Fprintf(os.Stderr, "\rreading %s: %d%%", safe.String(s.Name), done*100/max(total, 1))
+			}
+		}
+	}
+	return s, func() {
+		if over.Store(true); told.Load() {
+			fmt.Fprint(os.Stderr, "\r"+strings.Repeat(" ", len(s.Name)+len("reading : 100%"))+"\r")
+		}
+	}, nil
+}

@@ -1,0 +1,138 @@
+package states
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/internal/figure"
+	"fathom/keymap"
+	"fathom/theme"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/document"
+	"fathom/views/kube"
+	"fathom/views/list"
+	"fathom/watchers/etcd/codec"
+	"fathom/watchers/feed"
+	"fathom/watchers/stored"
+)
+
+// DeletedView lists what anybody has deleted.
+func DeletedView() views.View {
+	return views.View{
+		Name: "deleted", Help: "what was deleted, to put it back", Title: "Deleted objects", Whole: true, Needs: views.Objects,
+		Keys:       []views.Key{kube.RestoreKey("put back").Hinted()},
+		ObjectKeys: []views.Key{kube.RestoreKey("put back")},
+		Over:       []keymap.Scope{keymap.Table}, Open: newDeleted,
+	}
+}
+
+type deleted struct {
+	*beside[*stored.Deleted]
+	reach atomic.Pointer[stored.Reach]
+}
+
+func newDeleted(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
+	type R = *stored.Deleted
+	p := &deleted{beside: newBeside[R](env, "as it was", document.YAMLLine)}
+	p.read, p.note = lastVersion, func() (string, theme.Style) { return p.since(), theme.Dim }
+	p.Pane, err = list.New(env, r, list.Spec{
+		One: "deletion", Sort: "deletedAt", Ages: true,
+		Columns: []list.Column{
+			list.When("DELETED", "deletedAt", func(d R) time.Time { return d.At }).WithPriority(0),
+			list.Word("KIND", "kind", func(d R) string { return d.Kind }).WithMax(24).WithPriority(0),
+			kube.NamespaceColumn(), list.NameColumn(),
+			list.Word("RESOURCE", "resource", func(d R) string { return d.Of.GroupResource().String() }).OnlyWide(),
+			list.Decimal("REVISION", "revision", func(d R) int64 { return d.Revision }).OnlyWide(),
+		},
+		Read: func(ctx context.Context) ([]feed.Row, any, error) {
+			if env.Source == nil {
+				return nil, nil, views.Final("these objects have no history")
+			}
+			all, reach, err := env.Source.Deleted(ctx, r.Namespace)
+			p.reach.Store(&reach)
+			named(ctx, env, all)
+			return feed.AsRows(all), nil, err
+		},
+		Empty: func(st feed.State) string {
+			if st.Phase != feed.Live || p.reach.Load() == nil {
+				return st.Why
+			}
+			return "No deletion is known" + kube.InWords(r.Namespace) + ". " + p.since()
+		},
+	})
+	return p, err
+}
+
+// named gives deletions their kinds, or their resources if these are no longer known.
+func named(ctx context.Context, env *views.Env, all []*stored.Deleted) {
+	kinds := map[string]string{}
+	if known, err := env.Hub.Resources(ctx); err == nil {
+		for _, r := range known.List {
+			kinds[r.FullName()] = r.Kind
+		}
+	}
+	for _, d := range all {
+		d.Kind = cmp.Or(kinds[d.Of.GroupResource().String()], d.Of.Resource)
+	}
+}
+
+// since says how far back the list knows.
+func (p *deleted) since() string {
+	r := p.reach.Load()
+	if r == nil {
+		return ""
+	}
+	when := func(t time.Time) string {
+		return fmt.Sprintf("%s (%s ago)", t.Local().Format(time.TimeOnly), figure.Age(max(0, p.Env.AsOf().Sub(t))))
+	}
+	switch {
+	case r.History == "":
+		return fmt.Sprintf("%s only deletions that fathom has seen in open lists since %s are here.", r.Why, when(r.Watching))
+	case r.Compacted == 0:
+		return "The history of " + r.History + " goes back to the first day of the cluster."
+	case r.Since.IsZero():
+		return fmt.Sprintf("The history of %s goes back to revision %d.", r.History, r.Compacted)
+	case !r.Watching.IsZero() && r.Watching.Before(r.Since):
+		return fmt.Sprintf("The history of %s goes back to %s. Older ones are those that fathom has seen since %s.", r.History, when(r.Since), when(r.Watching))
+	}
+	return fmt.Sprintf("The history of %s goes back to %s.", r.History, when(r.Since))
+}
+
+// Doubt is for print.
+func (p *deleted) Doubt() string { return p.since() }
+
+// lastVersion returns a deleted object as YAML. Moving past a Secret does not read it.
+func lastVersion(ctx context.Context, d *stored.Deleted) ([]string, error) {
+	if d.Of.GroupResource().String() == "secrets" {
+		return []string{"# A Secret is only read to put it back."}, nil
+	}
+	o, _, err := d.Before(ctx)
+	if err != nil {
+		return nil, err
+	}
+	value, err := json.Marshal(o.Object)
+	return strings.Split(codec.Decode("", value, codec.Options{Err: ctx.Err}).Text, "\n"), err
+}
+
+// PutBack implements kube.Restorer.
+func (p *deleted) PutBack() tea.Cmd {
+	var picks []kube.Pick
+	rows := p.picked()
+	slices.SortFunc(rows, func(a, b *stored.Deleted) int { return cmp.Compare(b.Revision, a.Revision) }) // of one name, the last life counts
+	for _, d := range rows {
+		picks = append(picks, kube.PickDeleted(d))
+	}
+	if picks == nil {
+		return views.Toast(p.NoRow(), true)
+	}
+	return kube.Restore(p.Env, "just before the deletion", picks...)
+}

@@ -1,0 +1,185 @@
+package stored
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"fathom/cluster"
+	"fathom/internal/run"
+	"fathom/watchers"
+)
+
+// The words for a source. Any other names a file.
+const (
+	API  = "api"
+	Etcd = "etcd"
+	Auto = "auto" // the API server while it answers, and otherwise etcd
+)
+
+const (
+	// Patience is for how long the API server may not answer before objects are read from etcd.
+	Patience   = 5 * time.Second
+	lookEvery  = 200 * time.Millisecond
+	datedEvery = 5 * time.Second
+	askWithin  = 2 * time.Second // an etcd that hangs must not delay the return to the API server for long
+)
+
+// Chooser decides from where the hub of a cluster takes its objects, and opens other states to compare with.
+type Chooser struct {
+	cluster *cluster.Cluster
+	hub     *watchers.Hub
+	group   *run.Group
+	files   FileOptions
+	witness *Witness
+	etcd    *Origin // nil without one
+	began   time.Time
+	cur     atomic.Pointer[Choice]
+	opening atomic.Pointer[string]
+
+	mu   sync.Mutex // held while the choice changes, and guards open
+	open []opened
+}
+
+// Choice is where the objects come from. It is immutable.
+type Choice struct {
+	From    *Origin   // nil: the API server
+	Auto    bool      // fathom has chosen
+	Written time.Time // for a running etcd: about when the control plane last wrote to it; may be zero
+	Offer   bool      // the API server does not answer and etcd does, but the user has to decide
+}
+
+// NewChooser returns a chooser that leaves the hub with its API server. It closes what it opens when the group ends.
+func NewChooser(g *run.Group, c *cluster.Cluster, h *watchers.Hub, w *Witness, o FileOptions) *Chooser {
+	ch := &Chooser{cluster: c, hub: h, group: g, files: o, witness: w, began: time.Now()}
+	if e := c.Etcd(); e != nil {
+		ch.etcd = OfEtcd(e, o.Keys)
+	}
+	ch.cur.Store(&Choice{})
+	g.Go("choosing the source", func(ctx context.Context) {
+		for dated := (time.Time{}); run.Sleep(ctx, lookEvery, nil); {
+			ch.look(ctx, &dated)
+		}
+		ch.mu.Lock()
+		defer ch.mu.Unlock()
+		for _, o := range ch.open {
+			o.close()
+		}
+	})
+	return ch
+}
+
+// Choice returns where the objects come from now. A nil chooser has the API server.
+func (ch *Chooser) Choice() *Choice {
+	if ch == nil {
+		return &Choice{}
+	}
+	return ch.cur.Load()
+}
+
+// Opening says how far a file has been read that is being opened, or returns "".
+func (ch *Chooser) Opening() string {
+	if ch == nil || ch.opening.Load() == nil {
+		return ""
+	}
+	return *ch.opening.Load()
+}
+
+// Choose takes the objects from a source: [API], [Etcd], [Auto] or a file. A revision that is not 0 is an earlier state of etcd or the file.
+func (ch *Chooser) Choose(ctx context.Context, source string, revision int64) (err error) {
+	next := &Choice{Auto: source == Auto}
+	switch {
+	case (source == API || source == Auto) && revision != 0:
+		return errors.New("only etcd and its files have revisions: name one of them as the source")
+	case source == API && ch.hub.API() == nil:
+		return watchers.ErrNoKube
+	case source == API, source == Auto && ch.hub.API() != nil:
+	case source == Etcd || source == Auto:
+		if ch.etcd == nil {
+			return errNoEtcd
+		}
+		next.From = ch.etcd
+	default:
+		next.From, err = ch.file(ctx, source)
+	}
+	if err == nil && revision != 0 {
+		next.From, err = next.From.At(ctx, revision)
+	}
+	if err = cmp.Or(err, ctx.Err()); err == nil {
+		ch.set(nil, next)
+	}
+	return err
+}
+
+// Bridge takes the objects from etcd, whosever it is, until the API server answers again.
+func (ch *Chooser) Bridge() error {
+	if ch.etcd == nil {
+		return errNoEtcd
+	}
+	ch.set(nil, &Choice{From: ch.etcd, Auto: true})
+	return nil
+}
+
+var errNoEtcd = errors.New("no etcd was found; give --etcd-endpoints, --etcd-cacert, --etcd-cert and --etcd-key")
+
+// set changes the choice, unless was is not nil and no longer the present one.
+func (ch *Chooser) set(was, next *Choice) {
+	ch.mu.Lock()
+	defer ch.mu.Unlock()
+	before := ch.cur.Load()
+	if was != nil && was != before {
+		return
+	}
+	switch {
+	case next.From == before.From:
+	case next.From == nil:
+		ch.hub.Use(ch.hub.API(), time.Time{})
+	default:
+		ch.hub.Use(next.From, next.From.Saved)
+	}
+	ch.cur.Store(next)
+}
+
+// look turns to etcd while the API server does not answer, and back. dated is when it last asked for the time of etcd's last write.
+func (ch *Chooser) look(ctx context.Context, dated *time.Time) {
+	was, h := ch.cur.Load(), ch.hub.APIHealth()
+	next := *was
+	asking, cancel := context.WithTimeout(ctx, askWithin)
+	defer cancel()
+	switch {
+	case !was.Auto || ch.hub.API() == nil || ch.etcd == nil:
+	case !h.Down:
+		next = Choice{Auto: true}
+	case was.From == nil && time.Since(later(h.LastOK, ch.began)) >= Patience-lookEvery:
+		answers := ch.etcd.store.(*etcdStore).answers(asking)
+		next.Offer = answers && !ch.standsIn()
+		if answers && !next.Offer {
+			next.From = ch.etcd
+		} else {
+			defer run.Sleep(ctx, time.Second, nil)
+		}
+	}
+	if next.From != nil && next.From == ch.etcd && time.Since(*dated) >= datedEvery {
+		*dated = time.Now()
+		next.Written = cmp.Or(ch.etcd.Written(asking, 0), next.Written)
+	}
+	if next != *was {
+		ch.set(was, &next)
+	}
+}
+
+// impersonates reports whether the user wants to see what another user sees, by a flag or in a kubeconfig.
+func (ch *Chooser) impersonates() bool {
+	f := ch.cluster.Options().Flags
+	return f != nil && f.Impersonate != nil && *f.Impersonate != "" || strings.Contains(ch.cluster.Identity().User, " as ")
+}
+
+// standsIn reports whether etcd may be read in place of the API server without being asked for. It shows everything to everybody.
+func (ch *Chooser) standsIn() bool {
+	v := ch.cluster.Recognition().Verdict()
+	return !ch.impersonates() && (v == cluster.Same || v != cluster.Different && ch.cluster.OnOneNode())
+}

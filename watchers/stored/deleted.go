@@ -1,0 +1,233 @@
+package stored
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/internal/manifests"
+	"fathom/watchers"
+	"fathom/watchers/etcd/codec"
+	"fathom/watchers/kinds"
+)
+
+// Deleted is the deletion of an object.
+type Deleted struct {
+	Of              schema.GroupVersionResource
+	Kind            string // for whoever knows it
+	Namespace, Name string
+	Revision        int64
+	At              time.Time // zero if it is not known
+
+	in   *Origin // whose history has it; may be nil
+	last []byte  // the object as a watch reported it; may be nil
+}
+
+// ID identifies it, whoever has reported it.
+func (d *Deleted) ID() string {
+	return d.Of.GroupResource().String() + " " + d.Namespace + "/" + d.Name + " " + strconv.FormatInt(d.Revision, 10)
+}
+
+// GetNamespace implements feed.Row.
+func (d *Deleted) GetNamespace() string { return d.Namespace }
+
+// GetName implements feed.Row.
+func (d *Deleted) GetName() string { return d.Name }
+
+// Before returns the object as it was before its deletion began and, if a history has it, the whole cluster at that revision.
+func (d *Deleted) Before(ctx context.Context) (o *unstructured.Unstructured, then *Origin, err error) {
+	err = errors.New("only its name is known, because the list in which fathom saw it had no more; a snapshot may have it")
+	for revision := d.Revision - 1; d.in != nil; {
+		at, failed := d.in.At(ctx, revision)
+		var earlier *unstructured.Unstructured
+		if failed == nil {
+			var obj []byte
+			if obj, failed = at.Get(ctx, d.Of, d.Namespace, d.Name); failed == nil {
+				earlier, failed = watchers.Unstructured(obj)
+			}
+		}
+		if err = failed; failed != nil {
+			break
+		}
+		if o = earlier; o.GetDeletionTimestamp() == nil {
+			return o, at, nil
+		}
+		revision, _ = strconv.ParseInt(o.GetResourceVersion(), 10, 64)
+		revision--
+	}
+	switch {
+	case o != nil:
+		return o, nil, nil
+	case d.last != nil:
+		o, err = watchers.Unstructured(d.last)
+	}
+	return o, nil, err
+}
+
+// Deleted returns the deletions in some namespaces that a history still has, and those that fathom has seen.
+func (ch *Chooser) Deleted(ctx context.Context, selection string) (all []*Deleted, reach Reach, err error) {
+	from := ch.Choice().From
+	if from == nil && ch.etcd != nil && !ch.standsIn() {
+		ch.cluster.Recognize(ctx)
+	}
+	switch {
+	case from != nil && !from.Saved.IsZero():
+		return from.deleted(ctx, selection)
+	case ch.etcd == nil:
+		reach.Why = "There is no etcd, so"
+	case from == nil && ch.impersonates():
+		reach.Why = "etcd would show what this user may not see, so"
+	case from == nil && !ch.standsIn():
+		reach.Why = "This etcd is not known to be this cluster's, so"
+	default:
+		if all, reach, err = ch.etcd.deleted(ctx, selection); err != nil {
+			all, reach = nil, Reach{Why: "etcd cannot be read (" + err.Error() + "), so"}
+		}
+	}
+	all, reach.Watching = ch.witness.add(all, selection)
+	return all, reach, nil
+}
+
+// Until returns the version of an object that etcd had before a revision, as if that had deleted it.
+func (ch *Chooser) Until(of schema.GroupVersionResource, namespace, name string, revision int64) *Deleted {
+	return &Deleted{Of: of, Namespace: namespace, Name: name, Revision: revision, in: ch.etcd}
+}
+
+// fleeting reports whether the objects of a resource come and go by themselves. Endpoints go with their service.
+func fleeting(r schema.GroupResource) bool {
+	name := r.String()
+	return manifests.Fleeting(name) || name == "endpoints" || name == "endpointslices.discovery.k8s.io"
+}
+
+// deleted returns the deletions in the history of an origin, and since when it knows them. That is zero if it does not say.
+func (o *Origin) deleted(ctx context.Context, selection string) (all []*Deleted, reach Reach, err error) {
+	prefix, err := o.store.prefix(ctx)
+	if err != nil {
+		return nil, reach, err
+	}
+	found, since, err := o.store.deletions(ctx, prefix+codec.Separator)
+	if err != nil {
+		return nil, reach, err
+	}
+	of := map[schema.GroupResource]*resource{}
+	for _, kv := range found {
+		id, err := codec.ObjectOf(prefix, kv.key)
+		place := id.Namespace
+		if id.Resource == "namespaces" {
+			place = id.Name
+		}
+		gr := schema.GroupResource{Group: id.Group, Resource: id.Resource}
+		if err != nil || fleeting(gr) || !watchers.Selects(selection, place) || o.Revision != 0 && kv.revision > o.Revision {
+			continue
+		}
+		if of[gr] == nil { // its definition may be gone by now
+			then := *o
+			then.Revision = kv.revision - 1
+			of[gr], _ = then.resource(ctx, prefix, gr) // without it, the version stays unknown
+		}
+		d := &Deleted{Of: gr.WithVersion(""), Namespace: id.Namespace, Name: id.Name, Revision: kv.revision, in: o}
+		if r := of[gr]; r != nil {
+			d.Of = r.GVR()
+		}
+		all = append(all, d)
+	}
+	if reach = (Reach{History: o.Name, Compacted: since}); since > 0 {
+		reach.Since = o.Written(ctx, since)
+	}
+	if n := len(all); n > 0 {
+		o.date(ctx, all, o.Written(ctx, all[0].Revision), o.Written(ctx, all[n-1].Revision))
+	}
+	return all, reach, ctx.Err()
+}
+
+// date gives deletions their times, from those of the first and the last. Many have the same, which saves most requests.
+func (o *Origin) date(ctx context.Context, all []*Deleted, first, last time.Time) {
+	if n := len(all); n <= 2 || first.Equal(last) {
+		for _, d := range all {
+			d.At = first
+		}
+		all[n-1].At = last
+		return
+	}
+	half := len(all) / 2
+	middle := o.Written(ctx, all[half].Revision)
+	o.date(ctx, all[:half+1], first, middle)
+	o.date(ctx, all[half:], middle, last)
+}
+
+// Reach says how far back deletions are known.
+type Reach struct {
+	History   string    // the origin whose history was read; empty if none was
+	Why       string    // why none was; untrusted text
+	Compacted int64     // the revision after which it has everything; 0 if it was never compacted
+	Since     time.Time // when that was; may be zero
+	Watching  time.Time // since when deletions in open lists are known; zero if they do not count
+}
+
+// Limits of a [Witness].
+const (
+	mostSeen      = 5000
+	mostSeenBytes = 8 << 20
+)
+
+// Witness remembers the deletions that a hub reports. It keeps them in memory only.
+type Witness struct {
+	mu    sync.Mutex
+	since time.Time
+	// What a controller makes again is apart, so that a rollout does not push out what matters.
+	own, controlled []*Deleted
+	bytes           int
+}
+
+// NewWitness returns a witness that has seen nothing yet.
+func NewWitness() *Witness { return &Witness{since: time.Now()} }
+
+// Saw is for [watchers.Options.Deleted].
+func (w *Witness) Saw(x watchers.Deletion) {
+	m := kinds.MetaOf(x.Row)
+	if m == nil || fleeting(x.Key.GVR.GroupResource()) {
+		return
+	}
+	d := &Deleted{Of: x.Key.GVR, Namespace: m.Namespace, Name: m.Name, At: time.Now()}
+	d.Revision, _ = strconv.ParseInt(m.ResourceVersion, 10, 64) // an API server reports the revision of the deletion
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if kinds.OwnerOf(x.Row).Name != "" {
+		w.controlled = append(w.controlled[max(0, len(w.controlled)-mostSeen/5):], d)
+		return
+	}
+	if x.Key.GVR.Resource != "secrets" {
+		d.last = bytes.Clone(x.Object)
+	}
+	for w.own, w.bytes = append(w.own, d), w.bytes+len(d.last); len(w.own) > mostSeen || w.bytes > mostSeenBytes; w.own = w.own[1:] {
+		w.since, w.bytes, w.own[0] = w.own[0].At, w.bytes-len(w.own[0].last), nil
+	}
+}
+
+// add adds what was seen in some namespaces to the deletions from a history.
+func (w *Witness) add(all []*Deleted, selection string) ([]*Deleted, time.Time) {
+	known := map[string]*Deleted{}
+	for _, d := range all {
+		known[d.ID()] = d
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, seen := range slices.Concat(w.own, w.controlled) {
+		switch d := known[seen.ID()]; {
+		case d != nil:
+			d.At, d.last = seen.At, seen.last
+		case watchers.Selects(selection, cmp.Or(seen.Namespace, map[string]string{"namespaces": seen.Name}[seen.Of.Resource])):
+			d = new(*seen)
+			all, known[d.ID()] = append(all, d), d
+		}
+	}
+	return all, w.since
+}

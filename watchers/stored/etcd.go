@@ -1,0 +1,343 @@
+package stored
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"fathom/cluster"
+	"fathom/internal/run"
+	"fathom/watchers/etcd/keys"
+)
+
+const (
+	firstPage   = 16        // keys, while the size of their values is not known
+	mostKeys    = 2000      // in a page
+	pageBytes   = 512 << 10 // what a page should weigh
+	pageTimeout = 5 * time.Second
+	slowPage    = 100 * time.Millisecond // after that, a member gets three times as long a rest, and smaller pages
+	checkEvery  = 2 * time.Second        // that the member still answers, and still has a leader
+	chooseEvery = 30 * time.Second       // while it is not a follower
+	laggards    = 300 * time.Millisecond // how long the others may take after one member has answered
+)
+
+// etcdStore reads a running etcd. All reads are serializable, so they need no quorum and never reach Raft.
+type etcdStore struct {
+	etcd  *cluster.Etcd
+	holds atomic.Bool // it has been seen to hold a cluster
+
+	reading  chan struct{} // a semaphore: one page at a time, however many lists are open
+	restTill time.Time
+
+	choosing chan struct{} // a semaphore for chosen
+	chosen   chosenMember
+}
+
+// chosenMember is the member that is read from.
+type chosenMember struct {
+	member         *cluster.Member
+	status         *pb.StatusResponse
+	since, checked time.Time
+}
+
+// OfEtcd returns the objects in a running etcd. It sends nothing yet.
+func OfEtcd(e *cluster.Etcd, k *Keys) *Origin {
+	return &Origin{Name: "etcd", keys: k, definitions: &sync.Map{}, store: &etcdStore{etcd: e, reading: make(chan struct{}, 1), choosing: make(chan struct{}, 1)}}
+}
+
+// errNoCluster is for an etcd or a file that is not that of an API server.
+var errNoCluster = errors.New("it holds no objects of Kubernetes; if it should, give --etcd-prefix")
+
+func (s *etcdStore) prefix(ctx context.Context) (string, error) {
+	prefix := s.etcd.FindPrefix(ctx)
+	if !s.holds.Load() {
+		r, _, err := s.page(ctx, &pb.RangeRequest{Key: []byte(strings.TrimSuffix(prefix, "/") + systemKey), KeysOnly: true})
+		if err != nil {
+			return "", err
+		}
+		if len(r.Kvs) == 0 {
+			return "", unsupported("etcd: " + errNoCluster.Error())
+		}
+		s.holds.Store(true)
+	}
+	return prefix, nil
+}
+
+// answers reports whether a member answers now, and has a cluster.
+func (s *etcdStore) answers(ctx context.Context) bool {
+	_, err := s.prefix(ctx)
+	if err == nil {
+		_, err = s.member(ctx, nil)
+	}
+	return err == nil
+}
+
+// systemKey follows the prefix in a key that every cluster has.
+const systemKey = "/namespaces/kube-system"
+
+func acquire(ctx context.Context, semaphore chan struct{}) (release func(), err error) {
+	select {
+	case semaphore <- struct{}{}:
+		return func() { <-semaphore }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// rank orders members by how well they suit: a follower spares the leader, and one without a leader may be behind.
+func (c chosenMember) rank() int {
+	switch st := c.status; {
+	case st == nil:
+		return 0
+	case st.Leader == 0:
+		return 1
+	case st.IsLearner: // it cannot be watched
+		return 2
+	case st.Leader == st.Header.GetMemberId():
+		return 3
+	}
+	return follows
+}
+
+const follows = 4
+
+// doubt says why what the member has may be behind, or "".
+func (c chosenMember) doubt() string {
+	if c.status.Leader != 0 {
+		return ""
+	}
+	return "no quorum: this is what the member " + c.member.Endpoint + " has"
+}
+
+// member returns the member to read from. failed is one that has just not answered, or nil.
+func (s *etcdStore) member(ctx context.Context, failed *cluster.Member) (chosenMember, error) {
+	release, err := acquire(ctx, s.choosing)
+	if err != nil {
+		return chosenMember{}, err
+	}
+	defer release()
+	was := s.chosen
+	if was.member != nil && was.member != failed {
+		if time.Since(was.checked) < checkEvery {
+			return was, nil
+		}
+		now, _ := best(ctx, []*cluster.Member{was.member})
+		if now.since = was.since; now.rank() == follows || now.rank() == was.rank() && now.rank() > 1 && time.Since(was.since) < chooseEvery {
+			s.chosen = now
+			return now, nil
+		}
+	}
+	s.chosen, err = best(ctx, s.etcd.Members())
+	if s.chosen.member != nil && s.chosen.rank() < follows && s.learn(ctx) {
+		s.chosen, err = best(ctx, s.etcd.Members())
+	}
+	return s.chosen, err
+}
+
+// learn reports whether the list of members has endpoints that were not known.
+func (s *etcdStore) learn(ctx context.Context) (more bool) {
+	list, err := s.etcd.MemberList(ctx)
+	for i := 0; err == nil && len(list.Members) > 1 && i < len(list.Members); i++ {
+		n, _ := s.etcd.AddEndpoints(list.Members[i].ClientURLs...) // what is wrong with one, :members says
+		more = more || n > 0
+	}
+	return more
+}
+
+// best asks members for their status.
+func best(ctx context.Context, among []*cluster.Member) (c chosenMember, err error) {
+	ctx, cancel := context.WithTimeout(ctx, checkEvery)
+	defer cancel()
+	for a := range cluster.Statuses(ctx, among) {
+		if a.Err != nil {
+			err = cmp.Or(err, a.Err)
+			continue
+		}
+		next := chosenMember{a.From, a.Said, time.Now(), time.Now()}
+		if next.rank() == follows {
+			return next, nil
+		}
+		if cmp.Or(cmp.Compare(next.rank(), c.rank()), cmp.Compare(next.status.Header.GetRevision(), c.status.GetHeader().GetRevision())) > 0 {
+			c = next
+		}
+		defer time.AfterFunc(laggards, cancel).Stop()
+	}
+	if c.member == nil {
+		return c, fmt.Errorf("no member of etcd answers: %s", cluster.Explain(err))
+	}
+	return c, nil
+}
+
+// page sends one request, to another member if the first does not answer. Afterwards etcd rests for as long as it has worked.
+func (s *etcdStore) page(ctx context.Context, req *pb.RangeRequest) (r *pb.RangeResponse, took time.Duration, err error) {
+	release, err := acquire(ctx, s.reading)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer release()
+	req.Serializable = true
+	var failed *cluster.Member
+	for range 2 {
+		var c chosenMember
+		if c, err = s.member(ctx, failed); err != nil {
+			return nil, 0, cmp.Or(ctx.Err(), err)
+		}
+		if rest := time.Until(s.restTill); rest > 0 {
+			run.Sleep(ctx, rest, nil)
+		}
+		began := time.Now()
+		one, cancel := context.WithTimeout(ctx, pageTimeout)
+		r, err = c.member.KV().Range(one, req)
+		cancel()
+		took, failed = time.Since(began), c.member
+		if s.restTill = time.Now().Add(took); took > slowPage {
+			s.restTill = time.Now().Add(min(3*took, pageTimeout))
+		}
+		switch said := rpctypes.Error(err); {
+		case err == nil || ctx.Err() != nil:
+			return r, took, ctx.Err()
+		case errors.Is(said, rpctypes.ErrCompacted):
+			return nil, 0, compacted("etcd", req.Revision)
+		case errors.Is(said, rpctypes.ErrFutureRev):
+			return nil, 0, fmt.Errorf("etcd has no revision %d yet", req.Revision)
+		}
+	}
+	return nil, 0, fmt.Errorf("reading etcd: %s", cluster.Explain(err))
+}
+
+func (s *etcdStore) each(ctx context.Context, sp span, do func(keyValue) error) (read, error) {
+	got, pages := read{revision: sp.revision}, keys.NewPages(sp.from, sp.end)
+	for n, limit := int64(0), int64(firstPage); ; {
+		if sp.limit > 0 {
+			limit = min(limit, sp.limit-n)
+		}
+		from, end := pages.Next()
+		r, took, err := s.page(ctx, &pb.RangeRequest{Key: from, RangeEnd: end, Revision: got.revision, Limit: limit, KeysOnly: sp.keysOnly})
+		if err != nil {
+			return got, err
+		}
+		if n == 0 { // the first request is for the whole span
+			got = read{cmp.Or(sp.revision, r.Header.GetRevision()), r.Count}
+		}
+		size := int64(1)
+		for _, kv := range r.Kvs {
+			if err := do(keyValue{string(kv.Key), kv.Value, kv.ModRevision}); err != nil {
+				return got, err
+			}
+			n, got.remaining, size = n+1, got.remaining-1, size+int64(len(kv.Key)+len(kv.Value))
+		}
+		if pages.Took(r, int(limit)) || got.remaining <= 0 || n == sp.limit {
+			return got, nil
+		}
+		if took > slowPage {
+			limit = max(1, limit/2)
+		} else if len(r.Kvs) > 0 {
+			limit = max(1, min(4*limit, mostKeys, int64(len(r.Kvs))*pageBytes/size))
+		}
+	}
+}
+
+// open begins a watch. A member that has just answered may hang all the same.
+func open(ctx context.Context, m *cluster.Member, s span, more ...clientv3.OpOption) (_ context.Context, w clientv3.Watcher, changes clientv3.WatchChan, end func()) {
+	ctx, w, end = m.Watcher(ctx)
+	defer time.AfterFunc(pageTimeout, end).Stop()
+	return ctx, w, w.Watch(ctx, s.from, append(more, clientv3.WithRange(s.end), clientv3.WithRev(s.revision+1), clientv3.WithCreatedNotify())...), end
+}
+
+// watch passes on the changes after the revision of a span, until another member suits better, or everything has to be read again.
+func (s *etcdStore) watch(ctx context.Context, sp span, f *follower) error {
+	from, err := s.member(ctx, nil)
+	if err != nil {
+		return err
+	}
+	_, _, changes, end := open(ctx, from.member, sp, clientv3.WithPrevKV(), clientv3.WithProgressNotify())
+	defer end()
+	check, began := time.NewTicker(checkEvery), time.Now()
+	defer check.Stop()
+	for {
+		select {
+		case <-check.C:
+			now, err := s.member(ctx, nil)
+			if err != nil || now.member != from.member {
+				return err
+			}
+			if now.checked.After(began) && now.status.Header.GetRevision() < sp.revision { // it was restored
+				return f.listAgain()
+			}
+			f.resumed(now.doubt())
+		case r, ok := <-changes:
+			switch {
+			case r.CompactRevision != 0:
+				return f.listAgain()
+			case !ok || r.Err() != nil:
+				return cmp.Or(ctx.Err(), fmt.Errorf("watching etcd: %s", cluster.Explain(cmp.Or(r.Err(), errWatchEnded))))
+			case r.Created:
+				f.resumed(from.doubt())
+			case r.IsProgressNotify() && f.to.Revision != 0:
+				f.to.Revision = max(f.to.Revision, r.Header.Revision)
+			}
+			for _, e := range r.Events {
+				kv, deleted := keyValue{string(e.Kv.Key), e.Kv.Value, e.Kv.ModRevision}, e.Type == clientv3.EventTypeDelete
+				if deleted && e.PrevKv == nil { // compacted meanwhile
+					return f.listAgain()
+				} else if deleted {
+					kv.value = e.PrevKv.Value
+				}
+				if err := f.take(kv, deleted); err != nil {
+					return err
+				}
+				if f.to.Revision != 0 {
+					f.to.Revision = kv.revision
+				}
+			}
+		}
+	}
+}
+
+var errWatchEnded = errors.New("the member ended the watch")
+
+// deletions asks only for the keys. A member reports its progress when it has sent all of its history.
+func (s *etcdStore) deletions(ctx context.Context, prefix string) (all []keyValue, since int64, err error) {
+	newest, _, err := s.page(ctx, &pb.RangeRequest{Key: []byte(prefix), CountOnly: true})
+	if err != nil {
+		return nil, 0, err
+	}
+	from, err := s.member(ctx, nil)
+	if err == nil {
+		since, err = from.member.Compacted(ctx)
+	}
+	if err != nil || since >= newest.Header.GetRevision() {
+		return nil, since, err
+	}
+	sp := below(prefix)
+	sp.revision = since
+	ctx, w, changes, end := open(ctx, from.member, sp, clientv3.WithFilterPut())
+	defer end()
+	ask := time.NewTicker(50 * time.Millisecond)
+	defer ask.Stop()
+	for {
+		select {
+		case <-ask.C:
+			_ = w.RequestProgress(ctx) // the watch fails, too
+		case r, ok := <-changes:
+			if !ok || r.Err() != nil {
+				return nil, 0, fmt.Errorf("reading the history of etcd: %s", cluster.Explain(cmp.Or(r.Err(), ctx.Err(), errWatchEnded)))
+			}
+			for _, e := range r.Events {
+				all = append(all, keyValue{key: string(e.Kv.Key), revision: e.Kv.ModRevision})
+			}
+			if r.IsProgressNotify() && r.Header.Revision >= newest.Header.GetRevision() {
+				return all, since, nil
+			}
+		}
+	}
+}

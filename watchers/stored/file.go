@@ -1,0 +1,289 @@
+package stored
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"fathom/backup/snapfile"
+	"fathom/internal/figure"
+	"fathom/internal/private"
+	"fathom/watchers/encoded"
+)
+
+// FileOptions say how a file is opened.
+type FileOptions struct {
+	Prefix   string // the API server's --etcd-prefix; found if empty
+	WorkDir  string // for a copy; the folder for temporary files if empty
+	Keys     *Keys
+	Progress func(done, total int64) // may be nil
+}
+
+// fileStore reads a database file through an index of its keys. It neither maps nor locks the file.
+type fileStore struct {
+	name              string
+	file              *os.File
+	keys              []history // sorted
+	root              string    // see [store.prefix]
+	newest, compacted int64
+}
+
+// history is the revisions of a key, the newest first.
+type history struct {
+	key      string
+	versions []record
+}
+
+// record is where a value is in the file.
+type record struct {
+	revision, at int64
+	size, sum    uint32
+	deleted      bool
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+const (
+	scratchPrefix = "fathom-source-"
+	copyAttempts  = 5
+	newestRecords = 200 // by which the time of a file goes
+)
+
+// OfFile returns the objects in a snapshot, compressed or not, in a member's database, or in its data folder. Close it afterwards.
+func OfFile(ctx context.Context, path string, o FileOptions) (*Origin, error) {
+	s := &fileStore{name: filepath.Base(path)}
+	saved, err := s.open(ctx, databaseAt(path), o)
+	if err == nil {
+		s.root, err = s.findPrefix(o.Prefix)
+	}
+	if err != nil {
+		s.close()
+		if !strings.Contains(err.Error(), path) {
+			err = fmt.Errorf("%s: %w", path, err)
+		}
+		return nil, err
+	}
+	if info, err := os.Stat(path); err == nil && saved.IsZero() {
+		saved = info.ModTime()
+	}
+	return &Origin{Name: s.name, Saved: saved, store: s, keys: o.Keys, definitions: &sync.Map{}}, nil
+}
+
+// Close closes the file of an origin. That frees the space of its copy, if it has one.
+func (o *Origin) Close() {
+	if s, ok := o.store.(*fileStore); ok {
+		s.close()
+	}
+}
+
+func (s *fileStore) close() {
+	if s.file != nil {
+		_ = s.file.Close() // it was only read
+	}
+}
+
+// databaseAt returns the database in a member's data folder, or else the path itself.
+func databaseAt(path string) string {
+	for _, within := range []string{"member/snap/db", "snap/db", "db"} {
+		if info, err := os.Stat(filepath.Join(path, within)); err == nil && !info.IsDir() {
+			return filepath.Join(path, within)
+		}
+	}
+	return path
+}
+
+func (s *fileStore) open(ctx context.Context, path string, o FileOptions) (saved time.Time, err error) {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return saved, errors.New("this folder has no member/snap/db, so it is not the data folder of a member; name a snapshot in it")
+	}
+	if s.file, err = snapfile.Open(path); err != nil {
+		return saved, err
+	}
+	linked, _ := filepath.EvalSymlinks(path)
+	packed, running := snapfile.Compression(path) != "", snapfile.InProgress(linked)
+	if !packed && !running {
+		var g errgroup.Group
+		g.Go(func() error { return unlessNoSum(snapfile.Verify(ctx, path, o.Progress)) })
+		saved, err = s.index(ctx, s.file)
+		return saved, cmp.Or(g.Wait(), err)
+	}
+	dir := cmp.Or(o.WorkDir, os.TempDir())
+	private.Sweep(dir, scratchPrefix)
+	scratch, err := private.NewScratch(dir, scratchPrefix)
+	if err != nil {
+		return saved, fmt.Errorf("making a folder for its copy: %w; name another with --work-dir", err)
+	}
+	original, to := s.file, filepath.Join(scratch.Dir, "db")
+	defer original.Close()
+	defer scratch.Remove() // an open file needs no name, and then nothing is left if fathom is killed
+	if running {
+		return s.copy(ctx, original, to)
+	}
+	if err = unlessNoSum(snapfile.Unpack(ctx, path, to, o.Progress)); err == nil {
+		s.file, err = os.Open(to)
+	}
+	if err != nil {
+		return saved, err
+	}
+	return s.index(ctx, s.file)
+}
+
+// unlessNoSum accepts a member's own database, which has no checksum. Indexing it checks its pages.
+func unlessNoSum(_ snapfile.Whole, err error) error {
+	if errors.Is(err, snapfile.ErrNoSum) {
+		return nil
+	}
+	return err
+}
+
+// copy indexes the database of a running member, and keeps the pages as they were read. The member reuses a page two commits after it has
+// replaced it. It mostly replaces those with the newest revisions, which are read first. If it was faster, the pages do not fit together.
+func (s *fileStore) copy(ctx context.Context, original *os.File, to string) (saved time.Time, err error) {
+	h, err := snapfile.ReadHeader(original)
+	if err != nil {
+		return saved, err
+	}
+	if room, err := snapfile.Free(filepath.Dir(to)); err == nil && room < h.Size {
+		return saved, fmt.Errorf("its member is running, so it has to be copied. That takes %s, and %s are free: name a folder on another disk with --work-dir", figure.Bytes(h.Size), figure.Bytes(room))
+	}
+	if s.file, err = os.OpenFile(to, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
+		return saved, err
+	}
+	for range copyAttempts {
+		if saved, err = s.index(ctx, copier{original, s.file}); !errors.Is(err, snapfile.ErrDamaged) {
+			return saved, err
+		}
+	}
+	return saved, fmt.Errorf("its member changes it faster than it can be copied, or %w: save a snapshot instead", err)
+}
+
+// copier writes what is read from one file to the same place in another.
+type copier struct{ from, to *os.File }
+
+func (c copier) ReadAt(p []byte, at int64) (int, error) {
+	n, err := c.from.ReadAt(p, at)
+	if _, failed := c.to.WriteAt(p[:n], at); failed != nil {
+		return 0, failed
+	}
+	return n, err
+}
+
+// index finds all revisions of all keys, and the time of the newest (etcd, server/storage/mvcc: the bucket "key" has a KeyValue for each
+// revision, under 8 bytes of it, "_", 8 bytes of its place in the transaction, and "t" for a deletion).
+func (s *fileStore) index(ctx context.Context, r io.ReaderAt) (saved time.Time, err error) {
+	const revisionSize, keyField, valueField = 17, 1, 5
+	h, err := snapfile.ReadHeader(r)
+	if err != nil {
+		return saved, err
+	}
+	s.keys, s.newest, s.compacted = nil, 0, 0
+	err = snapfile.Bucket(ctx, r, h, "meta", func(x snapfile.Record) error {
+		if strings.HasSuffix(string(x.Key), "CompactRev") && len(x.Value) >= revisionSize { // finished, or scheduled
+			s.compacted = max(s.compacted, int64(binary.BigEndian.Uint64(x.Value)))
+		}
+		return nil
+	})
+	if err != nil {
+		return saved, err
+	}
+	places, n := map[string]int{}, 0
+	err = snapfile.Bucket(ctx, r, h, "key", func(x snapfile.Record) error {
+		if len(x.Key) < revisionSize || x.Key[8] != '_' {
+			return fmt.Errorf("%w: %x is not a revision", snapfile.ErrDamaged, x.Key[:min(len(x.Key), revisionSize)])
+		}
+		key, value := encoded.BytesField(x.Value, keyField), encoded.BytesField(x.Value, valueField)
+		rec := record{revision: int64(binary.BigEndian.Uint64(x.Key)), deleted: len(x.Key) > revisionSize, size: uint32(len(value)), sum: crc32.Checksum(value, castagnoli)}
+		rec.at = x.At + int64(cap(x.Value)-cap(value)) // value is a part of x.Value
+		if s.newest, n = max(s.newest, rec.revision), n+1; n <= newestRecords && !rec.deleted {
+			saved = later(saved, timeOf(value))
+		}
+		i, ok := places[string(key)]
+		if !ok {
+			i, s.keys = len(s.keys), append(s.keys, history{key: string(key)})
+			places[s.keys[i].key] = i
+		}
+		s.keys[i].versions = append(s.keys[i].versions, rec)
+		return nil
+	})
+	slices.SortFunc(s.keys, func(a, b history) int { return strings.Compare(a.key, b.key) })
+	s.newest = max(s.newest, s.compacted)
+	return saved, err
+}
+
+func (s *fileStore) findPrefix(given string) (prefix string, err error) {
+	err = errNoCluster
+	for _, h := range s.keys {
+		p, ok := strings.CutSuffix(h.key, systemKey)
+		if ok && given != "" && p == strings.TrimSuffix(given, "/") {
+			return p, nil
+		} else if ok && (err != nil || len(p) < len(prefix)) {
+			prefix, err = p, nil
+		}
+	}
+	return prefix, err
+}
+
+func (s *fileStore) prefix(context.Context) (string, error) { return s.root, nil }
+
+func (s *fileStore) within(sp span) []history {
+	find := func(key string) int {
+		i, _ := slices.BinarySearchFunc(s.keys, key, func(h history, key string) int { return strings.Compare(h.key, key) })
+		return i
+	}
+	from := find(sp.from)
+	return s.keys[from:max(from, find(sp.end))]
+}
+
+func (s *fileStore) each(ctx context.Context, sp span, do func(keyValue) error) (read, error) {
+	got := read{revision: cmp.Or(sp.revision, s.newest)}
+	if got.revision < s.compacted || got.revision > s.newest {
+		return got, fmt.Errorf("%s does not have revision %d: it has those from %d to %d", s.name, got.revision, max(s.compacted, 1), s.newest)
+	}
+	var value []byte
+	n := int64(0)
+	for _, h := range s.within(sp) {
+		i := slices.IndexFunc(h.versions, func(r record) bool { return r.revision <= got.revision })
+		if i < 0 || h.versions[i].deleted {
+			continue
+		}
+		if n++; sp.limit > 0 && n > sp.limit {
+			got.remaining++
+			continue
+		}
+		rec := h.versions[i]
+		if !sp.keysOnly {
+			value = slices.Grow(value[:0], int(rec.size))[:rec.size]
+			if _, err := s.file.ReadAt(value, rec.at); err != nil || crc32.Checksum(value, castagnoli) != rec.sum {
+				return got, fmt.Errorf("%s has changed since it was opened, or cannot be read any more: open it again", s.name)
+			}
+		}
+		if err := cmp.Or(ctx.Err(), do(keyValue{h.key, value, rec.revision})); err != nil {
+			return got, err
+		}
+	}
+	return got, nil
+}
+
+func (s *fileStore) deletions(_ context.Context, prefix string) (all []keyValue, since int64, _ error) {
+	for _, h := range s.within(below(prefix)) {
+		for _, r := range h.versions {
+			if r.deleted && r.revision > s.compacted {
+				all = append(all, keyValue{key: h.key, revision: r.revision})
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b keyValue) int { return cmp.Compare(a.revision, b.revision) })
+	return all, s.compacted, nil
+}

@@ -1,0 +1,127 @@
+package stored
+
+import (
+	"bytes"
+	"context"
+	"crypto/aes"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"k8s.io/apiserver/pkg/storage/value"
+	aestransformer "k8s.io/apiserver/pkg/storage/value/encrypt/aes"
+	"k8s.io/apiserver/pkg/storage/value/encrypt/secretbox"
+	"sigs.k8s.io/yaml"
+)
+
+// EncryptedError says that an object is encrypted, and that fathom has no key for it.
+type EncryptedError struct {
+	Resource string
+	Why      string // what would open it
+}
+
+func (e *EncryptedError) Error() string { return e.Resource + " are stored encrypted: " + e.Why }
+
+// Keys are the static keys of an API server's --encryption-provider-config. A nil *Keys has none.
+type Keys struct{ all []value.PrefixTransformer }
+
+const (
+	encryptedPrefix = "k8s:enc:"
+	maxConfig       = 1 << 20
+)
+
+// ReadKeys reads an EncryptionConfiguration. Providers that need a KMS are left out: fathom connects to none.
+func ReadKeys(path string) (*Keys, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, maxConfig))
+	if err != nil {
+		return nil, err
+	}
+	var config struct {
+		Resources []struct {
+			Providers []map[string]struct {
+				Keys []struct{ Name, Secret string }
+			}
+		}
+	}
+	if yaml.Unmarshal(text, &config) != nil || config.Resources == nil { // the error may quote a key
+		return nil, fmt.Errorf("%s is not an EncryptionConfiguration: give the file that the API server has as --encryption-provider-config", path)
+	}
+	k := &Keys{}
+	for _, r := range config.Resources {
+		for _, providers := range r.Providers {
+			for provider, p := range providers {
+				for _, key := range p.Keys {
+					t, err := transformer(provider, key.Secret)
+					if err != nil {
+						return nil, fmt.Errorf("%s: key %q of %s: %w", path, key.Name, provider, err)
+					}
+					k.all = append(k.all, value.PrefixTransformer{Prefix: []byte(encryptedPrefix + provider + ":v1:" + key.Name + ":"), Transformer: t})
+				}
+			}
+		}
+	}
+	if k.all == nil {
+		return nil, fmt.Errorf("%s has no key of aescbc, aesgcm or secretbox; only the API server can ask a KMS", path)
+	}
+	return k, nil
+}
+
+func transformer(provider, secret string) (value.Transformer, error) {
+	key, err := base64.StdEncoding.DecodeString(secret)
+	if err != nil {
+		return nil, errors.New("its secret is not in base64")
+	}
+	block, err := aes.NewCipher(key)
+	switch {
+	case provider == "secretbox" && len(key) == 32:
+		return secretbox.NewSecretboxTransformer([32]byte(key)), nil
+	case provider == "secretbox" || err != nil:
+		return nil, fmt.Errorf("its secret cannot have %d bytes", len(key))
+	case provider == "aescbc":
+		return aestransformer.NewCBCTransformer(block), nil
+	case provider == "aesgcm":
+		return aestransformer.NewGCMTransformer(block)
+	}
+	return nil, errors.New("the API server has no such provider")
+}
+
+// open returns a value in clear text.
+func (k *Keys) open(r *resource, kv keyValue) ([]byte, error) {
+	if !bytes.HasPrefix(kv.value, []byte(encryptedPrefix)) {
+		return kv.value, nil
+	}
+	provider, name := sealedWith(kv.value)
+	switch {
+	case provider == "kms":
+		return nil, &EncryptedError{r.FullName(), "only the API server can ask its KMS"}
+	case k == nil:
+		return nil, &EncryptedError{r.FullName(), "--encryption-config FILE opens them"}
+	}
+	for _, t := range k.all { // several may have one name, for different resources
+		// aescbc does not notice a wrong key for certain, and needs a block after its IV. The key in etcd is what aesgcm authenticates.
+		if data, ok := bytes.CutPrefix(kv.value, t.Prefix); ok && len(data) > aes.BlockSize {
+			clear, _, err := t.Transformer.TransformFromStorage(context.Background(), data, value.DefaultContext(kv.key))
+			if s := string(clear[:min(len(clear), 4)]); err == nil && (s == "k8s\x00" || strings.HasPrefix(s, `{"`) || strings.HasPrefix(s, "\xd9\xd9\xf7")) {
+				return clear, nil
+			}
+		}
+	}
+	return nil, &EncryptedError{r.FullName(), fmt.Sprintf("the file of --encryption-config does not have their %s key %q", provider, name)}
+}
+
+// sealedWith returns what the envelope k8s:enc:PROVIDER:VERSION:NAME: says.
+func sealedWith(v []byte) (provider, name string) {
+	parts := strings.SplitN(string(v[:min(len(v), 512)]), ":", 6)
+	if len(parts) < 6 {
+		return "unknown", ""
+	}
+	return parts[2], parts[4]
+}

@@ -1,0 +1,175 @@
+package stored
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"fathom/cluster"
+	"fathom/internal/private"
+	"fathom/watchers"
+)
+
+const (
+	mostOpen    = 6 // files and other contexts
+	reachWithin = 10 * time.Second
+)
+
+// opened is a file or another context.
+type opened struct {
+	id     string
+	origin watchers.Origin
+	close  func()
+}
+
+// keep returns what was opened under an ID, or opens it. The oldest that is not in use is closed if there are too many.
+func (ch *Chooser) keep(id string, open func() (opened, error)) (watchers.Origin, error) {
+	ch.mu.Lock()
+	for i, o := range ch.open {
+		if o.id == id {
+			ch.open = append(append(ch.open[:i], ch.open[i+1:]...), o)
+			ch.mu.Unlock()
+			return o.origin, nil
+		}
+	}
+	ch.mu.Unlock()
+	o, err := open()
+	if err != nil {
+		return nil, err
+	}
+	ch.mu.Lock()
+	defer ch.mu.Unlock()
+	o.id = id
+	if ch.open = append(ch.open, o); len(ch.open) > mostOpen {
+		i := 0
+		if file, ok := ch.open[0].origin.(*Origin); ok && ch.Choice().From != nil && file.store == ch.Choice().From.store {
+			i = 1
+		}
+		ch.open[i].close()
+		ch.open = append(ch.open[:i], ch.open[i+1:]...)
+	}
+	return o.origin, nil
+}
+
+func (ch *Chooser) file(ctx context.Context, typed string) (*Origin, error) {
+	path, err := private.Path(typed)
+	if err != nil {
+		return nil, err
+	}
+	info, err := os.Stat(databaseAt(path))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("there is no file %s; a source is api, etcd, auto, a snapshot, or the data folder of a member", typed)
+	} else if err != nil {
+		return nil, err
+	}
+	o, err := ch.keep(fmt.Sprint(path, " ", info.Size(), " ", info.ModTime()), func() (opened, error) {
+		defer ch.opening.Store(nil)
+		with := ch.files
+		with.Progress = func(done, total int64) {
+			if ch.files.Progress != nil {
+				ch.files.Progress(done, total)
+			}
+			ch.opening.Store(new(fmt.Sprintf("reading %s: %d%%", info.Name(), done*100/max(total, 1))))
+		}
+		o, err := OfFile(ctx, path, with)
+		if err != nil {
+			return opened{}, err
+		}
+		return opened{origin: o, close: o.Close}, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return o.(*Origin), nil
+}
+
+// State is a state of a cluster to compare.
+type State struct {
+	Name    string // untrusted text
+	Origin  watchers.Origin
+	Present bool // it is this cluster as it is now
+}
+
+// Now is the word for this cluster as it is now.
+const Now = "now"
+
+// State returns what a word names: [Now], [API], [Etcd], a file, a context, a revision of etcd, or FILE@REVISION.
+func (ch *Chooser) State(ctx context.Context, word string) (State, error) {
+	here := ch.cluster.Identity().Context
+	if word == Now || word == API || word == here {
+		switch api := ch.hub.API(); {
+		case word == Now && ch.etcd != nil && (api == nil || ch.hub.APIHealth().Down && ch.standsIn()):
+			return State{"etcd now", ch.etcd, true}, nil
+		case api == nil:
+			return State{}, watchers.ErrNoKube
+		default:
+			return State{cmp.Or(here, "this cluster") + " now", api, true}, nil
+		}
+	}
+	exists := func(word string) bool {
+		path, _ := private.Path(word)
+		_, err := os.Stat(databaseAt(path))
+		return err == nil
+	}
+	for _, name := range ch.cluster.OtherContexts() {
+		if name == word {
+			o, err := ch.keep("context "+word, func() (opened, error) { return ch.context(ctx, word) })
+			return State{Name: word, Origin: o}, err
+		}
+	}
+	source, revision := SplitRevision(word)
+	if exists(word) {
+		source, revision = word, 0
+	}
+	o, err := ch.etcd, error(nil)
+	switch {
+	case source != Etcd && !exists(source):
+		return State{}, fmt.Errorf("there is no file or context called %s", word)
+	case source != Etcd:
+		o, err = ch.file(ctx, source)
+	case o == nil:
+		return State{}, errNoEtcd
+	}
+	if err == nil && revision != 0 {
+		o, err = o.At(ctx, revision)
+	}
+	if err != nil {
+		return State{}, err
+	}
+	return State{o.String(), o, o == ch.etcd}, nil
+}
+
+// SplitRevision parses SOURCE@REVISION. A number alone is a revision of etcd. Anything else is a source without a revision.
+func SplitRevision(word string) (source string, revision int64) {
+	i := strings.LastIndexByte(word, '@')
+	if revision, err := strconv.ParseInt(word[i+1:], 10, 64); err == nil && revision > 0 {
+		return cmp.Or(word[:max(i, 0)], Etcd), revision
+	}
+	return word, 0
+}
+
+// context connects to the API server of another context, in read-only mode.
+func (ch *Chooser) context(ctx context.Context, name string) (opened, error) {
+	o := ch.cluster.Options().WithContext(name)
+	o.ReadOnly, o.Etcd.Disabled, o.Memory = true, true, nil
+	c, err := cluster.Open(o)
+	if err != nil {
+		return opened{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, reachWithin)
+	defer cancel()
+	var h *watchers.Hub
+	if err = cluster.Reach(ctx, c); err == nil {
+		h, err = watchers.NewHub(ch.group, c.Kube().Config(), watchers.Options{Client: c.Kube().ClientFor, Beat: time.Minute})
+	}
+	if err != nil {
+		c.Close()
+		return opened{}, err
+	}
+	return opened{origin: h.API(), close: func() { h.Close(); c.Close() }}, nil
+}
