@@ -59,10 +59,11 @@ type figures struct {
 	Echo                   []time.Duration // the same keys in a program that only writes them back
 	Filter, Sort           []time.Duration
 	Nodes1, Placement      time.Duration
-	Calm                   memory                       // of the fathom that stays, at rest: what the next ones are compared with
-	Back                   memory                       // after ten kinds
-	Answers                answers                      // with :apps and :faults open
-	Overview               resting                      // of a fathom that shows only its first screen
+	Calm                   memory  // of the fathom that stays, at rest: what the next ones are compared with
+	Back                   memory  // after ten kinds
+	Answers                answers // with :apps and :faults open
+	Overview               resting // of a fathom that shows only its first screen
+	Sources                sources
 	Print                  map[string][]time.Duration   // by the view
 	Churning, Churned      memory                       // at the end of the hour of churn, and when it was over for a while
 	Servers                map[string]map[string]memory // by moment and component
@@ -91,6 +92,7 @@ func TestScale(t *testing.T) {
 	r.long()
 	r.d.close()
 	r.prints()
+	r.sources()
 	r.servers("end")
 	r.report()
 }

@@ -59,9 +59,11 @@ func TestSameOnEveryOrigin(t *testing.T) {
 		c.Run(t, "kill", writer)
 	}
 	c.Kubectl(t, "apply", "-f", "testdata/more.yaml")
+	conn := testsandbox.Open(t, testsandbox.Options(t, c.Kubeconfig()))
+	withEtcd := testsandbox.Open(t, testsandbox.Options(t, c.Kubeconfig(), c.EtcdEnv(t)...))
+	t.Run("stored objects", func(t *testing.T) { testStoredObjects(t, c, withEtcd) })
 	age(t, c.Etcd(t))
 
-	conn := testsandbox.Open(t, testsandbox.Options(t, c.Kubeconfig()))
 	copied, objects := copyOf(t, conn.Kube())
 	now := time.Now().Add(-time.Hour) // so that it does not show when something was read
 	both := func(t *testing.T) (served, held *views.Catalog) {
@@ -80,6 +82,9 @@ func TestSameOnEveryOrigin(t *testing.T) {
 	}
 	wg.Go(func() {
 		t.Run("one verdict", func(t *testing.T) { testOneVerdict(t, conn) })
+	})
+	wg.Go(func() {
+		t.Run("stored views", func(t *testing.T) { testStoredViews(t, c, withEtcd) })
 	})
 	t.Run("where", func(t *testing.T) {
 		served, held := both(t)
@@ -102,7 +107,7 @@ func TestSameOnEveryOrigin(t *testing.T) {
 func same(t *testing.T, served, held string, words ...string) {
 	t.Helper()
 	if served != held {
-		t.Errorf("from the API server:\n%s\nfrom memory:\n%s", served, held)
+		t.Errorf("from the API server:\n%s\nfrom the other origin:\n%s", served, held)
 	}
 	shows(t, served, words...)
 }

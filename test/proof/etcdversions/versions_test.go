@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -38,9 +39,9 @@ func TestProofForeignEtcds(t *testing.T) {
 }
 
 func proveEtcd(t *testing.T, server, ctl string) {
-	client, peer := freeURL(t), freeURL(t)
+	client, peer, dataDir := freeURL(t), freeURL(t), t.TempDir()
 	var log bytes.Buffer
-	cmd := exec.Command(server, "--name", "one", "--data-dir", t.TempDir(), "--listen-client-urls", client, "--advertise-client-urls", client,
+	cmd := exec.Command(server, "--name", "one", "--data-dir", dataDir, "--listen-client-urls", client, "--advertise-client-urls", client,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "one="+peer)
 	cmd.Stdout, cmd.Stderr = &log, &log
 	if err := cmd.Start(); err != nil {
@@ -76,6 +77,7 @@ func proveEtcd(t *testing.T, server, ctl string) {
 		must("put", fmt.Sprintf("/app/%d", i), "v")
 	}
 	must("put", "/kubernetes.io/namespaces/kube-system", "v")
+	proveObjects(t, client, dataDir, must)
 	must("user", "add", "root:right")
 	_, _ = call("role", "add", "root") // from 3.5 on it is there
 	must("user", "grant-role", "root", "root")
@@ -130,6 +132,24 @@ func proveEtcd(t *testing.T, server, ctl string) {
 	for _, f := range s.Findings {
 		if f.Cause == etcd.FoundNoQuorum {
 			t.Errorf("a refused password is found to be a lost quorum: %+v", f)
+		}
+	}
+}
+
+// proveObjects reads objects from the running etcd, from its data folder, and from a snapshot that its own etcdctl has saved.
+func proveObjects(t *testing.T, url, dataDir string, ctl func(...string) string) {
+	for _, name := range []string{"gone", "kept"} {
+		ctl("put", "/kubernetes.io/configmaps/shop/"+name, `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"namespace":"shop","name":"`+name+`"},"data":{"a":"b"}}`)
+	}
+	ctl("del", "/kubernetes.io/configmaps/shop/gone")
+	file, env := filepath.Join(t.TempDir(), "backup.db"), []string{"HOME=" + t.TempDir(), "ETCDCTL_ENDPOINTS=" + url}
+	ctl("snapshot", "save", file)
+	for _, source := range []string{"etcd", file, dataDir} {
+		for view, want := range map[string]string{"configmaps": "kept", "deleted": "gone"} {
+			stdout, stderr, code := testcluster.Print(t, env, view, "-A", "--source", source, "--columns", "NAME")
+			if code != 0 || !slices.Equal(strings.Fields(stdout), []string{"NAME", want}) {
+				t.Errorf("%s from %s: %s%s", view, source, stdout, stderr)
+			}
 		}
 	}
 }

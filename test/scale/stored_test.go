@@ -1,0 +1,133 @@
+//go:build scale
+
+package scale
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testcluster"
+)
+
+// The targets for objects from etcd and from a snapshot, at 50,000 pods.
+const (
+	etcdMemory = 130e6
+	etcdSlower = 2.0 // another client's small reads at p99, against an idle etcd
+	fileMemory = 150e6
+	fileFirst  = time.Second
+	fileRatio  = 0.5 // against the API server
+)
+
+// loading is what it takes to show all pods from one source.
+type loading struct {
+	First, Complete []time.Duration
+	Memory          []int64
+	Reads           []time.Duration // of another client of etcd, meanwhile
+}
+
+// sources are the figures of each source of objects.
+type sources struct {
+	API, Etcd, File loading
+	IdleReads       []time.Duration
+	FileSize        int64
+}
+
+// TestScaleSources measures only the sources of objects.
+func TestScaleSources(t *testing.T) {
+	r := &scaleRun{t: t, f: figures{Nodes: *scaleNodes, Pods: *scalePods}}
+	if !r.cluster() {
+		return
+	}
+	r.sources()
+	for _, l := range r.sourceLines() {
+		if r.note("%s: %s", l.what, l.fathom); !l.ok && l.gate {
+			t.Errorf("%s: %s, must reach %s", l.what, l.fathom, l.must)
+		}
+	}
+}
+
+// sources opens all pods from the API server, from etcd and from a snapshot, in turns.
+func (r *scaleRun) sources() {
+	r.t.Helper()
+	s, file := &r.f.Sources, filepath.Join(r.t.TempDir(), "backup.db")
+	if _, stderr, code := testcluster.Fathom(r.t, r.c.Env(r.t), "snapshot", "save", file); code != 0 {
+		r.t.Fatal(stderr)
+	}
+	if info, err := os.Stat(file); err == nil {
+		s.FileSize = info.Size()
+	}
+	for range min(*scaleRepeat, 3) {
+		r.even()
+		s.IdleReads = append(s.IdleReads, r.smallReads(func() { <-time.After(3 * time.Second) })...)
+		r.load(&s.Etcd, "--source", "etcd", "--host-root", r.c.HostRoot())
+		r.load(&s.File, "--source", file)
+		r.load(&s.API, "--source", "api")
+	}
+}
+
+func (r *scaleRun) load(into *loading, args ...string) {
+	r.t.Helper()
+	r.even()
+	d := openDash(r.t, r.c.Kubeconfig(), append(args, "-c", "pods -A")...)
+	defer d.close()
+	var first, done time.Duration
+	into.Reads = append(into.Reads, r.smallReads(func() {
+		first = d.wait(completeTimeout, "the first rows", func(s *pty.Screen) bool { return s.Contains("load-0") }).Sub(d.term.Started)
+		done = d.wait(completeTimeout, "all rows", func(s *pty.Screen) bool {
+			return complete("pods", r.f.Pods)(s) || paneOf(s).name == "pods" && s.Contains("saved state")
+		}).Sub(d.term.Started)
+	})...)
+	<-time.After(settle)
+	into.First, into.Complete, into.Memory = append(into.First, first), append(into.Complete, done), append(into.Memory, d.memory().RSS)
+	r.note("%s %s: first rows %.2fs, complete %.1fs, %s", args[0], filepath.Base(args[1]), first.Seconds(), done.Seconds(), mb(d.memory().RSS))
+}
+
+// smallReads reads one key every 5 ms while something is done, as an API server would.
+func (r *scaleRun) smallReads(while func()) (took []time.Duration) {
+	etcd := r.c.Etcd(r.t)
+	ctx, stop := context.WithCancel(r.t.Context())
+	read := func() error { _, err := etcd.Get(ctx, "/registry/namespaces/kube-system"); return err }
+	if err := read(); err != nil { // it connects
+		r.t.Error(err)
+	}
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for tick := time.Tick(5 * time.Millisecond); ctx.Err() == nil; <-tick {
+			if began := time.Now(); read() == nil {
+				took = append(took, time.Since(began))
+			}
+		}
+	})
+	while()
+	stop()
+	wg.Wait()
+	return took
+}
+
+func (r *scaleRun) sourceLines() []line {
+	s, gate := &r.f.Sources, !r.big()
+	api, idle := median(s.API.Complete), quantile(s.IdleReads, 0.99)
+	against := func(what string, took, base time.Duration, name string, most float64, gate bool) line {
+		ratio := took.Seconds() / base.Seconds()
+		return line{what: what, must: fmt.Sprintf("%.1f x %s", most, name), fathom: fmt.Sprintf("%v = %.2f x", took.Round(10*time.Microsecond), ratio), ok: ratio <= most, gate: gate}
+	}
+	resident := func(what string, l loading, most int64) line {
+		return line{what: what, must: mb(most), fathom: mb(median(l.Memory)), ok: median(l.Memory) <= most, gate: gate}
+	}
+	return []line{
+		{what: "from the API server: complete", fathom: sec(api), ok: true},
+		against("from etcd: complete", median(s.Etcd.Complete), api, "API server", 1, gate),
+		resident("the same: resident memory", s.Etcd, etcdMemory),
+		against("the same: another client's small reads, p99", quantile(s.Etcd.Reads, 0.99), idle, "idle", etcdSlower, false), // they share the processor with fathom
+		{what: "those reads on an idle etcd, and while the API server lists", fathom: ms(idle) + ", " + ms(quantile(s.API.Reads, 0.99)), ok: true},
+		timed("from a snapshot of "+mb(s.FileSize)+": first rows", fileFirst, median(s.File.First)),
+		against("the same: complete", median(s.File.Complete), api, "API server", fileRatio, gate),
+		resident("the same: resident memory", s.File, fileMemory),
+	}
+}
