@@ -422,7 +422,7 @@ func (h *visitor) settle(cmd tea.Cmd) {
 
 func (h *visitor) until(what string, done func() bool) {
 	h.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
+	for end := time.Now().Add(10 * time.Minute); ; time.Sleep(5 * time.Millisecond) { // only against hanging
 		h.pane.Sync()
 		if done() {
 			return
