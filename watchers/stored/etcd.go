@@ -13,6 +13,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"k8s.io/apimachinery/pkg/util/version"
 
 	"fathom/cluster"
 	"fathom/internal/run"
@@ -305,6 +306,16 @@ func (s *etcdStore) watch(ctx context.Context, sp span, f *follower) error {
 
 var errWatchEnded = errors.New("the member ended the watch")
 
+// catchUp is how long a watch must be silent before its progress counts. Older versions report it before they have sent their history;
+// the API server knows the same limits (k8s.io/apiserver, pkg/storage/feature).
+func (c chosenMember) catchUp() time.Duration {
+	v, err := version.ParseGeneric(c.status.Version)
+	if err == nil && (v.AtLeast(version.MajorMinor(3, 5).WithPatch(13)) || v.Minor() == 4 && v.Patch() >= 31) {
+		return 0
+	}
+	return 2 * time.Second
+}
+
 // deletions asks only for the keys. A member reports its progress when it has sent all of its history.
 func (s *etcdStore) deletions(ctx context.Context, prefix string) (all []keyValue, since int64, err error) {
 	newest, _, err := s.page(ctx, &pb.RangeRequest{Key: []byte(prefix), CountOnly: true})
@@ -322,7 +333,7 @@ func (s *etcdStore) deletions(ctx context.Context, prefix string) (all []keyValu
 	sp.revision = since
 	ctx, w, changes, end := open(ctx, from.member, sp, clientv3.WithFilterPut())
 	defer end()
-	ask := time.NewTicker(50 * time.Millisecond)
+	ask, heard := time.NewTicker(50*time.Millisecond), time.Now()
 	defer ask.Stop()
 	for {
 		select {
@@ -334,8 +345,9 @@ func (s *etcdStore) deletions(ctx context.Context, prefix string) (all []keyValu
 			}
 			for _, e := range r.Events {
 				all = append(all, keyValue{key: string(e.Kv.Key), revision: e.Kv.ModRevision})
+				heard = time.Now()
 			}
-			if r.IsProgressNotify() && r.Header.Revision >= newest.Header.GetRevision() {
+			if r.IsProgressNotify() && r.Header.Revision >= newest.Header.GetRevision() && time.Since(heard) >= from.catchUp() {
 				return all, since, nil
 			}
 		}
