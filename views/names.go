@@ -26,7 +26,7 @@ func (c *Catalog) own(word string) string {
 	}
 	v, rs := c.find(word), c.resources.Load()
 	switch {
-	case c.env.Hub == nil:
+	case c.env.Hub == nil, v != nil && c.env.OnlyEtcd():
 		return word
 	case v != nil && slices.Contains(v.Taken, word):
 		return ""

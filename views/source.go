@@ -35,6 +35,9 @@ func (c *Catalog) ofObjects(view string) bool {
 // Saved implements pane.Dater.
 func (c *Catalog) Saved(p pane.Pane) bool { return !c.env.SavedAt(p.Ref().View).IsZero() }
 
+// OnlyEtcd reports whether there is a running etcd and no API server. That etcd may hold no cluster, so nothing waits for its resources.
+func (e *Env) OnlyEtcd() bool { return e.Source != nil && e.Hub.API() == nil && e.Hub.Saved().IsZero() }
+
 // WithoutAPI says why nothing can be asked of the API server about the objects on screen, because they come from elsewhere. It is nil otherwise.
 func (e *Env) WithoutAPI() error {
 	switch from := e.Source.Choice().From; {

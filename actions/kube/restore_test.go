@@ -1,7 +1,6 @@
 package kube
 
 import (
-	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -36,7 +35,7 @@ func acceptCreate(t *testing.T, f *testactions.API) {
 		if r.URL.Query().Get("dryRun") == "" {
 			f.Set(path, string(text))
 		}
-		io.WriteString(w, string(text))
+		w.Write(text)
 	}
 }
 

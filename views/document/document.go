@@ -52,6 +52,7 @@ type Document struct {
 	seq       int    // number of the last read, so that late answers to earlier ones are dropped
 	looking   bool   // a search is in progress
 	doing     string // what the reads are doing, shown while there is no text
+	Name      string // what the title calls the view, if not by its name
 	Scope     string // what the title calls the object, if not by its kind and name
 	Whole     string // the command that prints the whole text, if there is one
 	Instead   string // what to do if reading takes too long, if anything
@@ -308,7 +309,7 @@ func (d *Document) Sync() bool {
 // Title implements Pane.
 func (d *Document) Title() pane.Title {
 	o := d.Opened.Object
-	t := pane.Title{Name: safe.String(d.Opened.View), Scope: safe.String(strings.TrimSpace(cmp.Or(d.Scope, scopeOf(o)) + " " + d.revisions)), Filter: safe.String(d.search)}
+	t := pane.Title{Name: safe.String(cmp.Or(d.Name, d.Opened.View)), Scope: safe.String(strings.TrimSpace(cmp.Or(d.Scope, scopeOf(o)) + " " + d.revisions)), Filter: safe.String(d.search)}
 	first, last, total := d.view.Position()
 	if total > 0 {
 		t.Count = fmt.Sprintf("%d-%d of %d", first, last, total)

@@ -42,7 +42,7 @@ func KeyArg(env *views.Env, r *pane.Ref, typed string) error {
 	o, namespaced, ok := env.Resource(words[0])
 	ns, name, whole := strings.Cut(strings.Join(words[1:], "/"), "/")
 	switch {
-	case env.Hub != nil && env.Resources() == nil && !(ok && whole):
+	case env.Hub != nil && !env.OnlyEtcd() && env.Resources() == nil && !(ok && whole):
 		return env.Undiscovered(words[0] + ": the API server has not told its resources yet: try again in a moment, or write the key")
 	case !ok:
 		return nil
@@ -161,7 +161,7 @@ func DiffView() views.View {
 // newDiff returns the pane that compares a key at two revisions.
 func newDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	reader := keys.NewReader(env.Cluster.Etcd())
-	return document.New(env, r, document.DiffSpans, func(ctx context.Context, _ string) (document.Page, error) {
+	d := document.New(env, r, document.DiffSpans, func(ctx context.Context, _ string) (document.Page, error) {
 		s, err := ReadStates(ctx, reader, r.Object.Key, r.Object.Revision, r.Object.Base)
 		if err != nil {
 			return document.Page{}, err
@@ -181,5 +181,7 @@ func newDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			out = append(out, fmt.Sprintf("# %s removed, %s added", figure.Plural(s.Diff.Removed, "line"), figure.Plural(s.Diff.Added, "line")))
 		}
 		return document.Page{Text: strings.Join(append(out, document.DiffLines(s.Diff, 0)...), "\n"), At: s.between(r.Object.Revision)}, nil
-	}), nil
+	})
+	d.Name = "diff" // the key needs the room
+	return d, nil
 }
