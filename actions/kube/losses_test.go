@@ -212,11 +212,11 @@ func TestReplacedValuesOfASecretAreLost(t *testing.T) {
 	for after, want := range map[string]string{
 		"data: {a: YQ==, b: Yg==, c: Yw==}":              "",
 		"{data: {a: YQ==}, stringData: {b: b}}":          "",
-		"data: {a: YQ==}":                                "in b.",
-		"{data: {a: eA==, b: Yg==}, stringData: {b: x}}": "in a, b.",
+		"data: {a: YQ==}":                                "in b is lost:",
+		"{data: {a: eA==, b: Yg==}, stringData: {b: x}}": "in a, b is lost:",
 	} {
 		lines, err := loss.NewSurvey(nil).ByChange(t.Context(), actions.Target{Resource: "secrets"}, before, manifestOf(t, after))
-		if got := strings.Join(lines, " "); err != nil || (got == "") != (want == "") || !strings.HasSuffix(got, want) {
+		if got := strings.Join(lines, " "); err != nil || (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%s: %q, %v", after, got, err)
 		}
 	}

@@ -107,6 +107,9 @@ func TestDateColumnsAreTimes(t *testing.T) {
 			for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline) && got != "b c a "; time.Sleep(time.Millisecond) {
 				p.Sync()
 				got = ""
+				if _, ready, _ := p.Print(false); !ready { // the rows may still be those of an earlier order
+					continue
+				}
 				for _, r := range p.Shown.All() {
 					got += r.GetName() + " "
 				}
