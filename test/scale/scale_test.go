@@ -82,6 +82,7 @@ func TestScale(t *testing.T) {
 	r.t.Cleanup(r.save) // what was measured, also when the rest fails
 	r.note("%d nodes and %d pods on %s", r.f.Nodes, r.f.Pods, r.f.Machine)
 	r.servers("loaded")
+	r.sources() // before churn makes the snapshot grow
 	r.compare()
 	r.steady()
 	r.kubectl()
@@ -92,7 +93,6 @@ func TestScale(t *testing.T) {
 	r.long()
 	r.d.close()
 	r.prints()
-	r.sources()
 	r.servers("end")
 	r.report()
 }

@@ -13,6 +13,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"fathom/cluster"
@@ -25,7 +26,7 @@ const (
 	mostKeys    = 2000      // in a page
 	pageBytes   = 512 << 10 // what a page should weigh
 	pageTimeout = 5 * time.Second
-	slowPage    = 100 * time.Millisecond // after that, a member gets three times as long a rest, and smaller pages
+	slowPage    = 100 * time.Millisecond // after that, a member rests three times as long as it has worked, and gets smaller pages
 	checkEvery  = 2 * time.Second        // that the member still answers, and still has a leader
 	chooseEvery = 30 * time.Second       // while it is not a follower
 	laggards    = 300 * time.Millisecond // how long the others may take after one member has answered
@@ -178,7 +179,7 @@ func best(ctx context.Context, among []*cluster.Member) (c chosenMember, err err
 	return c, nil
 }
 
-// page sends one request, to another member if the first does not answer. Afterwards etcd rests for as long as it has worked.
+// page sends one request, to another member if the first does not answer. Afterwards etcd rests for a quarter of the time that it took.
 func (s *etcdStore) page(ctx context.Context, req *pb.RangeRequest) (r *pb.RangeResponse, took time.Duration, err error) {
 	release, err := acquire(ctx, s.reading)
 	if err != nil {
@@ -200,7 +201,7 @@ func (s *etcdStore) page(ctx context.Context, req *pb.RangeRequest) (r *pb.Range
 		r, err = c.member.KV().Range(one, req)
 		cancel()
 		took, failed = time.Since(began), c.member
-		if s.restTill = time.Now().Add(took); took > slowPage {
+		if s.restTill = time.Now().Add(took / 4); took > slowPage {
 			s.restTill = time.Now().Add(min(3*took, pageTimeout))
 		}
 		switch said := rpctypes.Error(err); {
@@ -215,7 +216,30 @@ func (s *etcdStore) page(ctx context.Context, req *pb.RangeRequest) (r *pb.Range
 	return nil, 0, fmt.Errorf("reading etcd: %s", cluster.Explain(err))
 }
 
-func (s *etcdStore) each(ctx context.Context, sp span, do func(keyValue) error) (read, error) {
+// each reads the next page while do is busy with the last.
+func (s *etcdStore) each(ctx context.Context, sp span, do func(keyValue) error) (got read, err error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	var reader errgroup.Group
+	answers := make(chan *pb.RangeResponse, 1)
+	reader.Go(func() (err error) {
+		defer close(answers)
+		got, err = s.pages(ctx, sp, answers)
+		return err
+	})
+	for r := range answers {
+		for i := 0; i < len(r.Kvs) && err == nil; i++ {
+			if err = do(keyValue{string(r.Kvs[i].Key), r.Kvs[i].Value, r.Kvs[i].ModRevision}); err != nil {
+				stop()
+			}
+		}
+	}
+	err = cmp.Or(err, reader.Wait())
+	return got, err
+}
+
+// pages reads a span at one revision, in pages whose size follows how fast the member answers.
+func (s *etcdStore) pages(ctx context.Context, sp span, answers chan<- *pb.RangeResponse) (read, error) {
 	got, pages := read{revision: sp.revision}, keys.NewPages(sp.from, sp.end)
 	for n, limit := int64(0), int64(firstPage); ; {
 		if sp.limit > 0 {
@@ -229,11 +253,9 @@ func (s *etcdStore) each(ctx context.Context, sp span, do func(keyValue) error) 
 		if n == 0 { // the first request is for the whole span
 			got = read{cmp.Or(sp.revision, r.Header.GetRevision()), r.Count}
 		}
+		answers <- r
 		size := int64(1)
 		for _, kv := range r.Kvs {
-			if err := do(keyValue{string(kv.Key), kv.Value, kv.ModRevision}); err != nil {
-				return got, err
-			}
 			n, got.remaining, size = n+1, got.remaining-1, size+int64(len(kv.Key)+len(kv.Value))
 		}
 		if pages.Took(r, int(limit)) || got.remaining <= 0 || n == sp.limit {
