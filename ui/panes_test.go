@@ -112,6 +112,12 @@ func TestCoveredPanesAreTrimmedOnce(t *testing.T) {
 	if first.trims != 2 {
 		t.Errorf("covered again, it was trimmed %d times in all, want 2", first.trims)
 	}
+	wasNext := first.next
+	s.send(pane.OpenMsg{Ref: pane.Ref{View: "nodes"}})
+	s.wait(trimAfter)
+	if first.trims != 3 || !wasNext || first.next {
+		t.Errorf("covered twice, it was trimmed %d times in all, as the next one: %v, then %v", first.trims, wasNext, first.next)
+	}
 }
 
 // Esc first dismisses a message about something that went wrong, and goes back after that.

@@ -28,8 +28,12 @@ const trimAfter = 30 * time.Second
 
 // push puts a pane on top of the stack.
 func (s *slot) push(p pane.Pane, now time.Time) {
-	if n := len(s.hidden); n > 0 {
+	n := len(s.hidden)
+	if n > 0 {
 		s.hidden[n-1] = now
+	}
+	if n > 1 && s.hidden[n-2].IsZero() { // it was trimmed while Esc led to it
+		s.hidden[n-2] = now
 	}
 	s.stack, s.hidden = append(s.stack, p), append(s.hidden, time.Time{})
 	if n := len(s.stack) - maxStack; n > 0 {
@@ -46,7 +50,7 @@ func (s *slot) pop() {
 	}
 }
 
-// trim trims the panes that have been covered for long enough, once each.
+// trim trims the panes that have been covered for long enough.
 func (s *slot) trim(now time.Time) {
 	for i, at := range s.hidden {
 		if at.IsZero() || now.Sub(at) < trimAfter {
@@ -54,7 +58,7 @@ func (s *slot) trim(now time.Time) {
 		}
 		s.hidden[i] = time.Time{}
 		if t, ok := s.stack[i].(pane.Trimmer); ok {
-			t.Trim()
+			t.Trim(i == len(s.stack)-2)
 		}
 	}
 }

@@ -123,9 +123,9 @@ type Besides interface {
 // as soon as it is ready instead of at the next tick. Await returns nil if there is nothing to wait for.
 type Awaiter interface{ Await() tea.Cmd }
 
-// Trimmer is a pane that can release memory. The screen calls Trim once, 30 s after the pane was covered by another
-// one. Its cost must not depend on what the pane holds. The pane may be opened again afterwards.
-type Trimmer interface{ Trim() }
+// Trimmer is a pane that can release memory. The screen calls Trim 30 s after the pane was covered by another
+// one; next means that Esc leads to it. Its cost must not depend on what the pane holds. The pane may be opened again afterwards.
+type Trimmer interface{ Trim(next bool) }
 
 // PullMsg makes the screen fetch the latest snapshots at once.
 type PullMsg struct{}

@@ -25,12 +25,12 @@ func TestTrim(t *testing.T) {
 	synced(t, p, 5_000)
 	p.Table.Move(3_000)
 	id, _ := p.Table.Cursor()
-	p.Trim()
+	p.Trim(true)
 	if p.Shown.Len() != 5_000 {
 		t.Error("an open pane gave rows away")
 	}
 	p.Close()
-	p.Trim()
+	p.Trim(true)
 	if n := p.Shown.Len(); n > 128 {
 		t.Errorf("%d rows are kept", n)
 	}
@@ -40,7 +40,9 @@ func TestTrim(t *testing.T) {
 	if r := p.Row(); r == nil || r.ID() != id {
 		t.Errorf("the row under the cursor is %v", r)
 	}
-	p.Trim() // a second call changes nothing
+	if p.Trim(false); p.Shown.Len() != 1 || p.Row().ID() != id {
+		t.Errorf("further back, it keeps %d rows, and the cursor is on %v", p.Shown.Len(), p.Row())
+	}
 	p.Open()
 	synced(t, p, 5_000)
 	if now, _ := p.Table.Cursor(); now != id {
@@ -59,7 +61,7 @@ func TestTrimKeepsMarks(t *testing.T) {
 	p.Table.Move(3_000)
 	p.Table.ToggleMark()
 	p.Close()
-	p.Trim()
+	p.Trim(true)
 	p.Open()
 	synced(t, p, 5_000)
 	if n := p.Title().Marks; n != 2 {

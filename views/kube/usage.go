@@ -284,8 +284,8 @@ func (p *metered) Sync() bool {
 }
 
 // Trim implements Trimmer.
-func (p *metered) Trim() {
-	p.Pane.Trim()
+func (p *metered) Trim(next bool) {
+	p.Pane.Trim(next)
 	if p.uses != nil && p.uses.latest == nil {
 		p.uses.Now = &watchers.Usages{State: p.uses.Now.State}
 	}

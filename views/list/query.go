@@ -290,17 +290,22 @@ func (p *Pane) Await() tea.Cmd {
 const parting = 128
 
 // Trim implements Trimmer. It keeps what will be on screen when the pane is opened again, until the source has everything. If rows are
-// marked it keeps all of them, because an action on them may follow.
-func (p *Pane) Trim() {
-	if p.feed != nil || p.parted {
+// marked it keeps all of them, because an action on them may follow. A pane that is further back keeps only the row under the
+// cursor, because each row holds on to pages of memory that would otherwise be returned.
+func (p *Pane) Trim(next bool) {
+	if p.feed != nil {
 		return
 	}
 	p.seen, p.parted = nil, true
 	if p.Table.MarkCount() > 0 {
 		return
 	}
+	keep := parting
+	if !next {
+		keep = 1
+	}
 	at, _ := p.Table.Position()
-	p.Shown, _ = p.Shown.Window(at-1, parting)
+	p.Shown, _ = p.Shown.Window(at-1, keep)
 	p.Table.SetSource(listSource{p, p.Shown})
 }
 

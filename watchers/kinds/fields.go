@@ -96,7 +96,7 @@ func (p *Projector) KeepFields(row feed.Row, obj []byte, f *Fields) {
 		b.WriteString(strings.ReplaceAll(textAt(path, object), "\x00", " "))
 		b.WriteByte(0)
 	}
-	m.own = shareIn(p, p.own, fieldTexts{f, p.share(b.String())})
+	m.own = shareIn(p, p.own, maxPool, fieldTexts{f, p.share(b.String())})
 }
 
 // tree decodes an object as far as the fields need it. It is empty if that is not possible.

@@ -204,7 +204,7 @@ func (p *Projector) Pod(o *corev1.Pod) *PodRow {
 	st := podStatus(o)
 	return &PodRow{
 		Meta:        meta,
-		PodTemplate: shareIn(p, p.templates, tpl),
+		PodTemplate: shareIn(p, p.templates, maxPool, tpl),
 		PodState:    p.podState(o, &st),
 		Restarts:    st.restarts,
 		LastRestart: st.lastRestart,
@@ -287,7 +287,7 @@ func (p *Projector) podState(o *corev1.Pod, st *podColumns) *PodState {
 		return &own
 	}
 	r.Message = p.share(r.Message)
-	return shareIn(p, p.states, r)
+	return shareIn(p, p.states, maxStates, r)
 }
 
 func unwell(cs corev1.ContainerStatus) bool {

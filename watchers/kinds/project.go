@@ -36,6 +36,9 @@ const blockSize = 1 << 10
 // fewer are shared.
 const maxPool = 1 << 16
 
+// maxStates limits the number of shared states of pods. Those of pods in trouble have a time, so they seldom come again.
+const maxStates = 1 << 11
+
 // NewProjector returns an empty projector.
 func NewProjector() *Projector {
 	return &Projector{pool: map[string]string{}, templates: map[PodTemplate]*PodTemplate{}, states: map[PodState]*PodState{}, own: map[fieldTexts]*fieldTexts{}}
@@ -89,13 +92,13 @@ func (p *Projector) copyLocked(s string) string {
 }
 
 // shareIn returns a value equal to v that rows can share.
-func shareIn[T comparable](p *Projector, pool map[T]*T, v T) *T {
+func shareIn[T comparable](p *Projector, pool map[T]*T, most int, v T) *T {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if c, ok := pool[v]; ok {
 		return c
 	}
-	if len(pool) >= maxPool {
+	if len(pool) >= most {
 		clear(pool)
 	}
 	c := v // allocate only if it is new

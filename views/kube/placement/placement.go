@@ -76,7 +76,7 @@ func (p *placement) Close() {
 }
 
 // Trim implements Trimmer. It releases the picture, but keeps the position of the cursor.
-func (p *placement) Trim() {
+func (p *placement) Trim(bool) {
 	if p.source == nil {
 		p.snap, p.pic, p.chosen = &watchers.DerivedSnapshot[placed]{}, &placed{}, true
 		p.lay.grid = newPlacedGrid(p.pic, p.lay.grid.across)
