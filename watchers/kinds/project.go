@@ -1,6 +1,7 @@
 package kinds
 
 import (
+	"hash/maphash"
 	"slices"
 	"strings"
 	"sync"
@@ -21,9 +22,10 @@ type Projector struct {
 	mu        sync.Mutex
 	pool      map[string]string
 	block     strings.Builder // the current block of shared strings, one after the other
-	templates map[PodTemplate]*PodTemplate
-	states    map[PodState]*PodState
-	own       map[fieldTexts]*fieldTexts
+	seed      maphash.Seed
+	templates map[uint64]*PodTemplate // by their hash: as keys, they would take more memory than as values
+	states    map[uint64]*PodState
+	own       map[uint64]*fieldTexts
 }
 
 // blockSize is the size of the blocks of memory that hold shared strings, in bytes. Strings are added while lists
@@ -41,7 +43,7 @@ const maxStates = 1 << 11
 
 // NewProjector returns an empty projector.
 func NewProjector() *Projector {
-	return &Projector{pool: map[string]string{}, templates: map[PodTemplate]*PodTemplate{}, states: map[PodState]*PodState{}, own: map[fieldTexts]*fieldTexts{}}
+	return &Projector{pool: map[string]string{}, seed: maphash.MakeSeed(), templates: map[uint64]*PodTemplate{}, states: map[uint64]*PodState{}, own: map[uint64]*fieldTexts{}}
 }
 
 // share returns a string equal to s that rows can share.
@@ -92,17 +94,18 @@ func (p *Projector) copyLocked(s string) string {
 }
 
 // shareIn returns a value equal to v that rows can share.
-func shareIn[T comparable](p *Projector, pool map[T]*T, most int, v T) *T {
+func shareIn[T comparable](p *Projector, pool map[uint64]*T, most int, v T) *T {
+	hash := maphash.Comparable(p.seed, v)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if c, ok := pool[v]; ok {
+	if c := pool[hash]; c != nil && *c == v {
 		return c
 	}
 	if len(pool) >= most {
 		clear(pool)
 	}
 	c := v // allocate only if it is new
-	pool[v] = &c
+	pool[hash] = &c
 	return &c
 }
 
