@@ -50,6 +50,7 @@ const (
 	OpBrief   = "brief"   // returns the Brief of each file in Files
 	OpInspect = "inspect" // returns the Inside of File
 	OpDrill   = "drill"   // returns the Inside, restores File into Dir, and serves it until the input ends
+	OpRestore = "restore" // restores File into the data folder of Member
 )
 
 // Request is a request to a worker.
@@ -60,7 +61,8 @@ type Request struct {
 	// Dir is the scratch folder of a drill. The worker deletes it when it ends, even if its parent is gone.
 	Dir string `json:"dir,omitempty"`
 	// Cert, Key and CA are files in Dir for the temporary member.
-	Cert, Key, CA string `json:",omitempty"`
+	Cert, Key, CA string     `json:",omitempty"`
+	Member        *NewMember `json:"member,omitempty"`
 }
 
 // Reply is one line of a worker's answer.

@@ -10,10 +10,16 @@ import (
 // nodeCA is the CA of the cluster on a control-plane node of kubeadm.
 const nodeCA = "/etc/kubernetes/pki/ca.crt"
 
-// OnOneNode reports whether etcd was found on this control-plane node, and the API server is that of the same node: its
-// kubeconfig is the node's own, or trusts only the node's CA, as a copy in ~/.kube/config does. It reads a file.
-func (c *Cluster) OnOneNode() bool {
-	if c.kube == nil || c.etcd == nil || c.etcd.given {
+// OnOneNode reports whether etcd was found on this control-plane node, and the API server is that of the same node.
+func (c *Cluster) OnOneNode() bool { return c.etcd != nil && !c.etcd.given && c.APIOfThisNode() }
+
+// Given reports whether a flag or a variable has named etcd. Otherwise it was found on this machine.
+func (e *Etcd) Given() bool { return e.given }
+
+// APIOfThisNode reports whether the kubeconfig is this control-plane node's own, or trusts only the node's CA, as a copy in
+// ~/.kube/config does. It reads a file.
+func (c *Cluster) APIOfThisNode() bool {
+	if c.kube == nil {
 		return false
 	}
 	root := c.opt.Etcd.HostRoot

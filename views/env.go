@@ -10,6 +10,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/forward"
 	"fathom/actions/journal"
+	"fathom/analysis/outage"
 	"fathom/backup"
 	"fathom/cluster"
 	"fathom/internal/config/k9s"
@@ -56,6 +57,8 @@ type Env struct {
 	Source   *stored.Chooser // decides where the hub's objects come from; may be nil
 	Etcd     *etcd.Watcher   // nil without etcd
 	Check    *check.Checker  // nil without etcd
+	Host     *outage.Watcher // nil unless fathom runs on a control-plane node
+	OfHost   bool            // the cluster is that node's
 	Runner   *actions.Runner
 	Backups  *backup.Folder // nil: nobody watches one
 	Group    *run.Group     // owns the watchers, and what panes start

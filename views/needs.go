@@ -24,11 +24,14 @@ const (
 	Objects   Needs = 1 << iota // Kubernetes objects, from any origin
 	APIServer                   // what only an API server does, such as logs, access reviews and changes of objects
 	Etcd                        // a connection to etcd
+	Host                        // a control-plane node that fathom runs on
 )
 
 // Lacks says which of the needs is not met, and what to do about it. It returns nil if all are.
 func (e *Env) Lacks(n Needs) error {
 	switch {
+	case n&Host != 0 && e.Host == nil:
+		return ErrNoHost
 	case n&Etcd != 0 && e.Cluster.Etcd() == nil:
 		for _, m := range e.Cluster.Missing() {
 			if m.What == cluster.WhatEtcd {
@@ -48,7 +51,7 @@ func (e *Env) Lacks(n Needs) error {
 // Any other opens and says why it is empty.
 func (v *View) open(env *Env, r pane.Ref) (pane.Pane, error) {
 	switch err := env.Lacks(v.Needs); {
-	case err == nil:
+	case err == nil, v.FromHost && env.LogsOnHost(r.Object) != "":
 		return v.Open(env, r)
 	case v.Object || r.Object.GVR.Resource != "":
 		return nil, err

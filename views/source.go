@@ -47,7 +47,7 @@ func (e *Env) WithoutAPI() error {
 	case e.Hub.API() == nil:
 		return errors.New("this needs an API server, and there is only etcd: give --kubeconfig or --context")
 	case e.Hub.APIHealth().Down:
-		return errors.New("this needs the API server, which does not answer; the objects are read from etcd")
+		return errors.New("this needs the API server, which does not answer; the objects are read from " + from.Name)
 	}
 	return nil
 }
@@ -62,6 +62,8 @@ func (c *Catalog) source(now time.Time) (versions []safe.Text, news string) {
 		return nil, "the API server does not answer, but an etcd does: ctrl+o reads the objects from there"
 	case from == nil:
 		return nil, ""
+	case from.IsRuntime():
+		return []safe.Text{safe.Lit("only this node's pods, from its container runtime"), safe.Lit("only this node's pods")}, ""
 	case !from.Saved.IsZero():
 		at := from.Saved.Local()
 		return []safe.Text{safe.Sprintf("from %s, as of %s (%s ago)", from.String(), at.Format(time.DateTime), figure.Age(max(0, now.Sub(at)))),

@@ -35,7 +35,9 @@ type View struct {
 	Asks bool
 	// Across means that it reads other origins than the hub's, so that its rows are never those of a saved state.
 	Across bool
-	Rest   bool // shows all resources for which no view is declared, each under its own name
+	// FromHost means that it needs nothing for a pod whose logs are on this node.
+	FromHost bool
+	Rest     bool // shows all resources for which no view is declared, each under its own name
 	// Arg parses what is typed after the name. If nil, that is a namespace and a filter.
 	Arg func(env *Env, r *pane.Ref, typed string) error
 	// Expects are the words that Arg takes, for completion.

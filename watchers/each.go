@@ -36,6 +36,11 @@ func (h *Hub) EachLabelled(ctx context.Context, gvr schema.GroupVersionResource,
 	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Labels: labels, Limit: pageSize}, 0, unstructuredOf, do)
 }
 
+// EachWithFields reads the whole objects of all namespaces that a field selector matches.
+func (h *Hub) EachWithFields(ctx context.Context, gvr schema.GroupVersionResource, fields string, do func(*unstructured.Unstructured)) error {
+	return each(ctx, h, ListOptions{GVR: gvr, Fields: fields, Limit: pageSize}, 0, unstructuredOf, do)
+}
+
 // EachMeta reads only the metadata of the objects, so that secrets stay where they are.
 func (h *Hub) EachMeta(ctx context.Context, gvr schema.GroupVersionResource, selection string, do func(*unstructured.Unstructured)) error {
 	return each(ctx, h, ListOptions{GVR: gvr, Namespace: selection, Form: OnlyMeta, Limit: metasPage}, 0, metadataOf, do)

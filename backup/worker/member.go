@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -45,6 +46,14 @@ func restore(req backup.Request) (time.Duration, error) {
 		return 0, fmt.Errorf("etcd's restore: %w", err)
 	}
 	return max(time.Since(began), 1), nil
+}
+
+// restoreMember makes the data folder of a real member.
+func restoreMember(file string, m *backup.NewMember) error {
+	return snapshot.NewV3(zap.NewNop()).Restore(snapshot.RestoreConfig{
+		SnapshotPath: file, Name: m.Name, OutputDataDir: m.DataDir, PeerURLs: m.PeerURLs, InitialClusterToken: m.Token,
+		InitialCluster: m.Name + "=" + strings.Join(m.PeerURLs, ","+m.Name+"="), RevisionBump: backup.RevisionBump, MarkCompacted: true,
+	})
 }
 
 // serve starts the temporary member on a free port of 127.0.0.1. Because the member can return everything in the

@@ -51,6 +51,12 @@ func Main(in io.Reader, out io.Writer) error {
 		return enc.Encode(reply(backup.Reply{Inside: &inside}, err))
 	case backup.OpDrill:
 		return drill(req, r, enc)
+	case backup.OpRestore:
+		go func() { // if the parent is killed, the next one makes the folder again
+			_, _ = io.Copy(io.Discard, r)
+			os.Exit(0)
+		}()
+		return enc.Encode(reply(backup.Reply{Version: version.Version}, restoreMember(req.File, req.Member)))
 	}
 	return fmt.Errorf("%q is no request", req.Op)
 }

@@ -12,6 +12,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
+
+	"k8s.io/client-go/util/cert"
 )
 
 // Options say where to look. Files that are named here are paths of this process. Paths that are found in manifests are
@@ -182,12 +185,16 @@ func (s *search) problem(why, fix string) {
 // pair is a client certificate with its CA, as paths on this machine.
 type pair struct{ ca, cert, key string }
 
-// firstUsable returns the first pair whose three files can be read.
-func (s *search) firstUsable(pairs []pair) (pair, bool) {
+// firstUsable returns the first pair whose three files can be read. One that has expired is only taken if all have.
+func (s *search) firstUsable(pairs []pair) (first pair, found bool) {
 	for _, p := range pairs {
-		if p.ca != "" && p.cert != "" && p.key != "" && s.readable(p.ca) && s.readable(p.cert) && s.readable(p.key) {
+		if p.ca == "" || p.cert == "" || p.key == "" || !s.readable(p.ca) || !s.readable(p.cert) || !s.readable(p.key) {
+			continue
+		}
+		if certs, err := cert.CertsFromFile(p.cert); err != nil || time.Now().Before(certs[0].NotAfter) {
 			return p, true
 		}
+		first, found = cmp.Or(first, p), true
 	}
-	return pair{}, false
+	return first, found
 }

@@ -273,7 +273,7 @@ func TestExplicitWrong(t *testing.T) {
 }
 
 func TestManifestForms(t *testing.T) {
-	got := parseFlags([]string{"etcd", "--a=1", "--b", "2", "--c", "--d=x=y", "-e=3", `--f="q"`, "--a=9"})
+	got := ParseFlags([]string{"etcd", "--a=1", "--b", "2", "--c", "--d=x=y", "-e=3", `--f="q"`, "--a=9"})
 	for k, want := range map[string]string{"a": "9", "b": "2", "c": "", "d": "x=y", "e": "3", "f": "q"} {
 		if v, ok := got[k]; !ok || v != want {
 			t.Errorf("%s is %q, want %q", k, v, want)

@@ -128,7 +128,7 @@ func (s *search) manifest(dir, component string) *staticPod {
 		if c.Name != component && !slices.ContainsFunc(words, func(w string) bool { return path.Base(w) == component }) {
 			continue
 		}
-		return &staticPod{file: file, flags: parseFlags(words), volumes: volumes(pod, c)}
+		return &staticPod{file: file, flags: ParseFlags(words), volumes: volumes(pod, c)}
 	}
 	s.problem(fmt.Sprintf("%s has no container %s", file, component), fixFlags)
 	return nil
@@ -198,8 +198,8 @@ func words(c corev1.Container) []string {
 	return out
 }
 
-// parseFlags parses --k=v and --k v. The last value of a flag wins.
-func parseFlags(words []string) map[string]string {
+// ParseFlags parses --k=v and --k v. The last value of a flag wins.
+func ParseFlags(words []string) map[string]string {
 	out := map[string]string{}
 	for i, w := range words {
 		name, ok := strings.CutPrefix(w, "--")
@@ -215,6 +215,15 @@ func parseFlags(words []string) map[string]string {
 		out[name] = strings.Trim(value, `"'`)
 	}
 	return out
+}
+
+// Flags returns the flags of a container's command.
+func Flags(c corev1.Container) map[string]string { return ParseFlags(words(c)) }
+
+// HostPath returns where a file of a container is on the node. If no volume has it, that is the same path.
+func HostPath(pod *corev1.Pod, c corev1.Container, file string) (onNode string, mounted bool) {
+	p := &staticPod{volumes: volumes(pod, c)}
+	return p.hostPath(file), p.mountOf(path.Clean(file)) != ""
 }
 
 func volumes(pod *corev1.Pod, c corev1.Container) map[string]string {
@@ -242,16 +251,20 @@ func (p *staticPod) list(name string) []string {
 // hostPath maps a path in the container to one on the host, using the innermost hostPath mount that contains it.
 func (p *staticPod) hostPath(file string) string {
 	file = path.Clean(file)
-	best := ""
+	mount := p.mountOf(file)
+	if mount == "" {
+		return file
+	}
+	return path.Join(p.volumes[mount], strings.TrimPrefix(file, mount))
+}
+
+func (p *staticPod) mountOf(file string) (best string) {
 	for mount := range p.volumes {
 		if (file == mount || strings.HasPrefix(file, strings.TrimSuffix(mount, "/")+"/")) && len(mount) > len(best) {
 			best = mount
 		}
 	}
-	if best == "" {
-		return file
-	}
-	return path.Join(p.volumes[best], strings.TrimPrefix(file, best))
+	return best
 }
 
 // localURLs returns the member's own URLs: those that it advertises, if it also listens on them, and otherwise those on

@@ -24,6 +24,14 @@ var reads = map[string]bool{
 	pb.Lease_LeaseLeases_FullMethodName:     true,
 }
 
+// runtimeReads are the methods of a container runtime (CRI) that fathom calls. They change nothing.
+var runtimeReads = map[string]bool{
+	"/runtime.v1.RuntimeService/Version":         true,
+	"/runtime.v1.RuntimeService/ListPodSandbox":  true,
+	"/runtime.v1.RuntimeService/ListContainers":  true,
+	"/runtime.v1.RuntimeService/ContainerStatus": true,
+}
+
 var methodWhy = map[string]string{
 	pb.Maintenance_Alarm_FullMethodName:    "every alarm request, also a GET, is a raft proposal",
 	pb.Auth_AuthStatus_FullMethodName:      "it is a raft proposal",
@@ -39,7 +47,7 @@ var methodWhy = map[string]string{
 // WhyGRPC says why read-only mode refuses a call, or returns "" if the call is allowed. method is the full name
 // ("/etcdserverpb.KV/Txn"), and req the request message, or nil for a stream.
 func WhyGRPC(method string, req any) string {
-	if reads[method] {
+	if reads[method] || runtimeReads[method] {
 		return ""
 	}
 	if method == pb.KV_Txn_FullMethodName {

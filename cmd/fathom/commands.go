@@ -11,50 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"fathom/actions/journal"
-	"fathom/cluster"
 	"fathom/cmd/fathom/app"
 	"fathom/internal/private"
 	"fathom/internal/safe"
-	"fathom/watchers"
 )
-
-func newDoctor(f *flags) *cobra.Command {
-	var out string
-	var timeout time.Duration
-	cmd := &cobra.Command{
-		Use:   "doctor",
-		Short: "What was found and where, what you may do, what is missing",
-		Args:  noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return within(cmd.Context(), timeout, overtime, func(ctx context.Context) error { return doctor(ctx, f, out) })
-		},
-	}
-	cmd.Flags().DurationVar(&timeout, "timeout", 15*time.Second, "how long to wait for the servers")
-	outputFlag(cmd, &out, "table", "json")
-	return cmd
-}
-
-func doctor(ctx context.Context, f *flags, out string) error {
-	c, err := f.open()
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	namespace := watchers.OneOf(c.Identity().Namespace)
-	if f.allNS {
-		namespace = ""
-	}
-	r := cluster.Doctor(ctx, c, namespace)
-	if out == "json" {
-		err = printJSON(r)
-	} else {
-		err = r.WriteTable(stdout)
-	}
-	if code := r.Exit(); err == nil && code != 0 {
-		return exitCode(code)
-	}
-	return err
-}
 
 func newVersion() *cobra.Command {
 	return &cobra.Command{

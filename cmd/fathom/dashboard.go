@@ -24,6 +24,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/term"
 	"fathom/views"
+	"fathom/watchers/host"
 	"fathom/watchers/stored"
 )
 
@@ -50,15 +51,18 @@ func dashboard(ctx context.Context, f *flags) error {
 	if err != nil {
 		return err
 	}
+	from := opening{commands: f.commands}
 	if err := cluster.Preflight(ctx, c); err != nil && !f.source.fromFile() {
-		c.Close()
-		return err
+		if h := host.Find(c); h == nil || !h.Serves() {
+			c.Close()
+			return err
+		}
+		from.outage = true
 	}
 	if name := c.Identity().Context; name != "" {
 		opts = opts.WithContext(name) // stay in this context, even if the file's current context changes meanwhile
 	}
 	start := c.Recognition // works even after c has been closed
-	from := opening{commands: f.commands}
 	for c != nil {
 		h := newHandover(ctx, opts, start)
 		next, then, err := screen(ctx, f, c, h, prof, from)
@@ -76,6 +80,7 @@ type opening struct {
 	commands []string      // if empty, view is used
 	view     remember.View // the view that was visible in the previous context or, if zero, the last one in this context
 	switched bool          // there was a previous context
+	outage   bool          // no server answers, and this is a control-plane node
 }
 
 // process returns the terminal and what else does not belong to a cluster. c only decides on the theme and on read-only mode.
@@ -226,7 +231,9 @@ func (o opening) refs(ctx context.Context, cat *views.Catalog, namespace string)
 	}
 	if len(refs) == 0 {
 		r, ok := cat.Again(ctx, o.view, namespace)
-		if !ok {
+		if o.outage {
+			r = pane.Ref{View: "host"}
+		} else if !ok {
 			r = home
 		}
 		refs = append(refs, r)

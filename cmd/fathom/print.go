@@ -141,7 +141,7 @@ func printView(ctx context.Context, f *flags, what printing) error {
 		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(st.Why))
 	}
 	if choice := env.Source.Choice(); choice.Auto && choice.From != nil {
-		fmt.Fprintln(os.Stderr, "fathom: no API server answers, so this was read from etcd")
+		fmt.Fprintln(os.Stderr, "fathom: no API server answers, so this was read from", choice.From.Name)
 	}
 	if what.then != nil {
 		return what.then(p, stdout)

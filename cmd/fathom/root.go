@@ -64,6 +64,7 @@ What it shows is true; if it is old, it says how old. It never changes anything 
   fathom --source backup.db    the cluster as a snapshot of etcd has it
   fathom print members -o json once, for scripts and screen readers
   fathom doctor                what was found, what is missing, how to give it
+  fathom host                  on a control-plane node: why it is down; fathom recover brings etcd back
 
 What you set up comes back the next time: the namespace, the order and columns of lists, the last view, what you typed. Each context has its own.
 fathom --fresh forgets it.`,
@@ -110,7 +111,7 @@ fathom --fresh forgets it.`,
 	p.StringVar(&f.etcd.Key, "etcd-key", "", "key of the client certificate for etcd")
 	p.StringVar(&f.etcd.Prefix, "etcd-prefix", "", "what the API server's keys in etcd begin with (also FATHOM_ETCD_PREFIX; default: found by itself)")
 	p.StringSliceVar(&f.etcd.MetricsURLs, "etcd-metrics-urls", nil, "URLs of the metrics of etcd's members, separated by commas (default: what the manifests say, then the client URLs)")
-	p.StringVar(&f.etcd.HostRoot, "host-root", "/", "where the control-plane node's root is mounted; etcd is looked for beneath it")
+	p.StringVar(&f.etcd.HostRoot, "host-root", "/", "where the control-plane node's root is mounted; etcd and all that :host reads are looked for beneath it")
 	p.BoolVar(&f.noEtcd, "no-etcd", false, "do not look for etcd")
 	p.StringVar(&f.backupDir, "backup-dir", "", "the folder that snapshots of etcd are kept in (also FATHOM_BACKUP_DIR)")
 	p.BoolVar(&f.readOnly, "read-only", false, "refuse every request that could change anything, in the transport")
@@ -127,7 +128,7 @@ fathom --fresh forgets it.`,
 	fl.StringVar(&f.workDir, "work-dir", "", "where restore drills work, and snapshots are unpacked (default: the folder for temporary files)")
 	fl.StringVar(&f.pprof, "pprof", "", "serve profiles of fathom itself on a loopback address, 127.0.0.1:PORT (also with --read-only: they read nothing else)")
 	f.addSource(fl, stored.Auto)
-	root.AddCommand(newPrint(f), newDiff(f), newDoctor(f), newVersion(), newKeys(f), newConfig(f), newJournal(), newSnapshot(f), newSnapshotWorker(), newMan())
+	root.AddCommand(newPrint(f), newDiff(f), newDoctor(f), newVersion(), newKeys(f), newConfig(f), newJournal(), newSnapshot(f), newRecover(f), newSnapshotWorker(), newMan())
 	addCompletions(root, f)
 	readSpellings(root)
 	root.SetContext(context.Background())

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -37,6 +39,7 @@ type Chooser struct {
 	files   FileOptions
 	witness *Witness
 	etcd    *Origin // nil without one
+	runtime atomic.Pointer[Origin]
 	began   time.Time
 	cur     atomic.Pointer[Choice]
 	opening atomic.Pointer[string]
@@ -72,6 +75,9 @@ func NewChooser(g *run.Group, c *cluster.Cluster, h *watchers.Hub, w *Witness, o
 	})
 	return ch
 }
+
+// LastResort names the pods that are shown if neither the API server nor etcd has ever answered.
+func (ch *Chooser) LastResort(pods func() []*corev1.Pod) { ch.runtime.Store(ofRuntime(pods)) }
 
 // Choice returns where the objects come from now. A nil chooser has the API server.
 func (ch *Chooser) Choice() *Choice {
@@ -154,12 +160,15 @@ func (ch *Chooser) look(ctx context.Context, dated *time.Time) {
 	case !was.Auto || ch.hub.API() == nil || ch.etcd == nil:
 	case !h.Down:
 		next = Choice{Auto: true}
-	case was.From == nil && time.Since(later(h.LastOK, ch.began)) >= Patience-lookEvery:
+	case was.From != ch.etcd && time.Since(later(h.LastOK, ch.began)) >= Patience-lookEvery:
 		answers := ch.etcd.store.(*etcdStore).answers(asking)
 		next.Offer = answers && !ch.standsIn()
 		if answers && !next.Offer {
 			next.From = ch.etcd
 		} else {
+			if last := ch.runtime.Load(); last != nil && h.LastOK.IsZero() && !ch.impersonates() && len(last.store.(runtimeStore).pods()) > 0 {
+				next.From = last
+			}
 			defer run.Sleep(ctx, time.Second, nil)
 		}
 	}

@@ -88,6 +88,14 @@ func (o *Origin) Close() {
 	}
 }
 
+// Database returns the file of an origin, unpacked, or nil if it is none.
+func (o *Origin) Database() io.ReaderAt {
+	if s, ok := o.store.(*fileStore); ok {
+		return s.file
+	}
+	return nil
+}
+
 func (s *fileStore) close() {
 	if s.file != nil {
 		_ = s.file.Close() // it was only read

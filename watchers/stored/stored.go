@@ -112,6 +112,9 @@ func (o *Origin) locate(ctx context.Context, gvr schema.GroupVersionResource, na
 	if err != nil {
 		return nil, span{}, err
 	}
+	if o.IsRuntime() && gvr != kinds.Pods() {
+		return nil, span{}, errOnlyPods
+	}
 	r, err := o.resource(ctx, prefix, gvr.GroupResource())
 	if err != nil {
 		return nil, span{}, err
@@ -204,6 +207,9 @@ func (o *Origin) Follow(ctx context.Context, key watchers.Key, to *watchers.Sink
 		return err
 	}
 	f := &follower{Origin: o, of: r, version: key.GVR.Version, to: to}
+	if runtime, ok := o.store.(runtimeStore); ok {
+		return runtime.follow(ctx, s, f)
+	}
 	if !to.Typed() {
 		f.table = newTable(r, key.GVR.Version)
 	}

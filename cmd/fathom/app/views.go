@@ -14,6 +14,7 @@ import (
 	"fathom/views/etcd/keys"
 	"fathom/views/etcd/members"
 	"fathom/views/history"
+	"fathom/views/host"
 	"fathom/views/kube"
 	"fathom/views/kube/diagnose"
 	"fathom/views/kube/exec"
@@ -38,6 +39,7 @@ func Views() []views.View {
 			helm.View(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
 			rbac.CanIView(), rbac.WhoCanView(), rbac.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),
 		},
+		[]views.View{host.View(), host.CertsView(), host.RecoverView(), logs.HostView()},
 		etcdViews(), activity.Views(),
 	)
 }

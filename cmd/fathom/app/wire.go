@@ -10,6 +10,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/actions/registry"
+	"fathom/analysis/outage"
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/theme"
@@ -18,6 +19,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/check"
+	"fathom/watchers/host"
 	"fathom/watchers/stored"
 )
 
@@ -64,6 +66,12 @@ func WireFrom(ctx context.Context, p *views.Process, c *cluster.Cluster, from So
 	if e := c.Etcd(); e != nil {
 		env.Etcd = etcd.NewWatcher(g, e)
 		env.Check = check.New(g, env.Etcd)
+	}
+	if h := host.Find(c); h != nil {
+		env.Host, env.OfHost = outage.Watch(g, h), h.Serves()
+		if env.OfHost && env.Source != nil {
+			env.Source.LastResort(env.Host.Pods)
+		}
 	}
 	hub, watcher := env.Hub, env.Etcd
 	g.Go("which cluster this is", func(ctx context.Context) {

@@ -8,9 +8,12 @@ import (
 	"fathom/actions"
 	"fathom/analysis/faults"
 	"fathom/analysis/finding"
+	"fathom/analysis/outage"
 	"fathom/keymap"
+	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/views/kube"
 	"fathom/views/list"
 	"fathom/watchers/feed"
@@ -18,7 +21,10 @@ import (
 )
 
 // faultList shows everything that does not work, and why.
-type faultList struct{ *mixed }
+type faultList struct {
+	*mixed
+	node *outage.Report // the last one that was drawn
+}
 
 func FaultsView() views.View {
 	return mixedView(views.View{Name: "faults", Aliases: []string{"fault", "problems", "unhealthy"}, Help: "what does not work, and why", Whole: true, Open: newFaults})
@@ -26,12 +32,12 @@ func FaultsView() views.View {
 
 func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *faults.Fault
-	p := &faultList{newMixed(func() kube.Search {
+	p := &faultList{mixed: newMixed(func() kube.Search {
 		return faults.Open(env.Group, env.Hub, r.Namespace, !env.Cluster.ReadOnly(), r.Object.GVR.GroupResource())
 	},
 		func(f F) (kinds.Resource, feed.Row) { return f.Of, f.Row })}
 	return p, p.list(env, r, list.Spec{
-		One: "fault", Sort: "cause",
+		One: "fault", Sort: "cause", Above: func(a draw.Area) int { return detail.DrawCause(a, env) },
 		Columns: []list.Column{
 			kube.CauseColumn(),
 			kube.NamespaceColumn(), p.kindColumn().WithPriority(1), objectColumn(),
@@ -49,6 +55,21 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return kube.TargetOf(p.object(r)), ""
 		},
 	})
+}
+
+// Sync implements Pane.
+func (p *faultList) Sync() bool {
+	was := p.node
+	p.node = p.Env.Host.Report()
+	return p.mixed.Sync() || p.node != was
+}
+
+// Doubt returns the first cause on this node, for print.
+func (p *faultList) Doubt() string {
+	if causes := p.Env.Causes(); len(causes) > 0 {
+		return causes[0].Why + " " + causes[0].Next
+	}
+	return ""
 }
 
 // ofRelease is shown if the user presses a key for objects on a Helm release, which is not an object of the API server.

@@ -11,6 +11,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views/document"
 	"fathom/views/kube"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
@@ -160,7 +161,11 @@ func (p *logsPane) whyUnfollowed() string {
 
 // none says why there are no lines.
 func (p *logsPane) none() (text string, style theme.Style) {
-	switch st, api := p.state, p.env.Hub.APIHealth(); {
+	var api watchers.Health
+	if !p.onDisk {
+		api = p.env.Hub.APIHealth()
+	}
+	switch st := p.state; {
 	case p.ring.End() > p.first:
 		return "Cleared. New lines will appear here.", theme.Dim
 	case p.ended() && p.opts.Previous:

@@ -52,6 +52,7 @@ type logsPane struct {
 	lines      lineFilter
 	unfiltered text.Place // where the user was before the filter
 	around     int        // see turnAround; -1: all lines
+	onDisk     bool       // the log is read from the files on this node
 	raw        bool       // lines are shown as they were written
 	chosen     unfolded
 }
@@ -74,7 +75,7 @@ const tailLines = 500
 
 // View is the view of the logs of pods, or of those of their previous runs.
 func View(name string) views.View {
-	v := views.View{Name: name, Object: true, Over: []keymap.Scope{"logs", keymap.Scroll}, Needs: views.Objects | views.APIServer, Open: newLogs}
+	v := views.View{Name: name, Object: true, Over: []keymap.Scope{"logs", keymap.Scroll}, Needs: views.Objects | views.APIServer, FromHost: true, Open: newLogs}
 	if name != "logs" {
 		return v
 	}
@@ -105,6 +106,24 @@ func View(name string) views.View {
 	return v
 }
 
+// HostView is the log of a pod on this node, from the files of its kubelet.
+func HostView() views.View {
+	return views.View{Name: hostLogs, Object: true, Over: []keymap.Scope{"logs", keymap.Scroll}, Needs: views.Host, Open: newLogs}
+}
+
+const hostLogs = "host-logs"
+
+// files returns the folder from which the log of a single pod is read, or "" if the API server has it.
+func (p *logsPane) files() string {
+	if r := p.env.Host.Report(); p.Opened.View == hostLogs && r != nil {
+		return r.PodLogs[p.opts.Namespace+"/"+p.opts.Pod]
+	}
+	if p.env.Lacks(views.APIServer) != nil || p.env.Hub.APIHealth().Down {
+		return p.env.LogsOnHost(p.Opened.Object)
+	}
+	return ""
+}
+
 func newLogs(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	logScope(&r)
 	p := &logsPane{env: env, Filtered: views.Filtered{Opened: r}, ring: text.NewRing(logLines, logBytes)}
@@ -129,6 +148,11 @@ func (p *logsPane) Open() {
 	}
 	p.empty()
 	p.state = feed.State{Phase: feed.Connecting}
+	dir := p.files()
+	if p.onDisk = dir != "" || p.Opened.View == hostLogs; p.onDisk {
+		p.stream = podlogs.OpenFiles(p.env.Group, dir, p.opts)
+		return
+	}
 	if p.single() {
 		p.stream = podlogs.Open(p.env.Hub, p.opts)
 		return
@@ -311,9 +335,11 @@ func (p *logsPane) mark() {
 // turnPrevious shows the logs of the previous runs, or those of the current ones again.
 func (p *logsPane) turnPrevious() tea.Cmd {
 	p.opts.Previous = !p.opts.Previous
-	p.Opened.View = "logs"
-	if p.opts.Previous {
+	switch p.Opened.View {
+	case "logs":
 		p.Opened.View = "logs-previous"
+	case "logs-previous":
+		p.Opened.View = "logs"
 	}
 	p.reopen()
 	return nil

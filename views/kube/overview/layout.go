@@ -99,10 +99,12 @@ func (f *frame) arrange() []*band {
 		spaces.width, rest.panels = side, append(rest.panels, spaces)
 	}
 	bands := slices.Compact([]*band{faults, usage, workloads, nodes, control, rest})
-	if alarm {
+	node := bandOf(f.hostPanel())
+	if f.grow(node, f.h/3); alarm {
 		bands = []*band{control, faults, usage, workloads, nodes, rest}
 		f.grow(control, f.h/2)
 	}
+	bands = slices.Insert(bands, 0, node)
 	f.grow(faults, 4)
 	if plane != nil && f.troubled() {
 		f.grow(control, f.h/4)

@@ -5,6 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/outage"
 	"fathom/backup"
 	"fathom/internal/figure"
 	"fathom/theme"
@@ -31,6 +32,7 @@ type data struct {
 	plane      *summary.ControlPlaneSnapshot          // nil at first
 	health     watchers.Health
 	etcd       *etcd.Snapshot   // nil without etcd
+	host       *outage.Report   // nil unless this is a control-plane node
 	noEtcd     string           // why there is none, and what to do about it
 	backups    *backup.Snapshot // nil if no folder is configured
 }

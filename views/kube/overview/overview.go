@@ -167,6 +167,9 @@ func (p *overview) Sync() bool {
 		p.env.Etcd.Look()
 		take(&d.etcd, p.env.Etcd.Snapshot(), &changed)
 	}
+	if take(&d.host, p.env.Host.Report(), &changed); len(p.env.Causes()) > 0 {
+		p.env.Host.Attend()
+	}
 	if p.env.Backups != nil {
 		take(&d.backups, p.env.Backups.Snapshot(), &changed)
 	}

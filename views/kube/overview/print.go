@@ -75,6 +75,7 @@ func (p *overview) Print(bool) (views.Printed, bool, error) {
 				number64(l.total), l.unit, list.TimeValue(l.at), l.stale != ""})
 		}
 	}
+	add("host", p.hostLines())
 	add("controlPlane", d.planeLines(now))
 	add("etcd", d.etcdLines(now))
 	if d.api {
@@ -103,7 +104,7 @@ func levelWord(s theme.Style) string {
 // answered reports whether every part has its data, or a reason why there is none.
 func (p *overview) answered() bool {
 	d := &p.data
-	if d.etcd != nil && !d.etcd.Polled && d.etcd.State.Phase == feed.Connecting {
+	if p.env.OfHost && d.host == nil || d.etcd != nil && !d.etcd.Polled && d.etcd.State.Phase == feed.Connecting {
 		return false
 	}
 	if !d.api {

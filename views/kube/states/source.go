@@ -60,7 +60,7 @@ func whereFrom(c *stored.Choice) string {
 	case c.From == nil:
 		return "objects come from the API server"
 	case c.From.Saved.IsZero():
-		return "objects come from etcd"
+		return "objects come from " + c.From.Name
 	}
 	return "objects come from " + c.From.String() + "; ctrl+o goes back to the cluster"
 }

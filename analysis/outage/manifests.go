@@ -1,0 +1,154 @@
+package outage
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"fathom/analysis/finding"
+	"fathom/cluster/discover"
+	"fathom/watchers/host"
+)
+
+// settles is how long the kubelet may take to act on a changed manifest. It gives the old container 30 s to end.
+const settles = time.Minute
+
+func (r *Report) manifests() {
+	if r.Manifests == "" || r.Unknown[host.OfManifests] != "" {
+		return
+	}
+	for i := range r.Files {
+		m, name := &r.Files[i], path.Base(r.Files[i].File)
+		switch needed := m.Component != "" && r.Manifest(m.Component) == nil; {
+		case m.Invalid == "":
+			r.copies(m)
+		case needed:
+			r.add(finding.Critical, BadManifest, m.Component, fmt.Sprintf("The kubelet cannot read %s, so it does not run %s: %s", name, m.Component, sentence(m.Invalid)),
+				"Correct the file. The kubelet then starts the pod by itself.", m.File+" was changed "+r.ago(m.Changed)).Since = m.Changed
+		default:
+			r.add(finding.Info, BadManifest, Manifests, fmt.Sprintf("The kubelet ignores %s: %s", name, sentence(m.Invalid)), "Correct it, or move it out of "+r.Manifests+".")
+		}
+	}
+	for _, c := range host.Components {
+		if m := r.Manifest(c); m != nil {
+			r.differences(m)
+		} else if r.Recovery == nil {
+			r.missing(c)
+		}
+	}
+	r.etcdServers()
+}
+
+// copies finds a file that takes the place of another. It is called with each file, and speaks up for the last that names a pod.
+func (r *Report) copies(m *host.Manifest) {
+	same := slices.DeleteFunc(slices.Clone(r.Files), func(o host.Manifest) bool { return o.Pod != m.Pod })
+	if len(same) < 2 || same[len(same)-1].File != m.File {
+		return
+	}
+	first, part := same[0], Manifests
+	var evidence []string
+	if m.Component != "" {
+		part = m.Component
+		evidence = append(evidence, prefixed("the two differ in ", differing(first.Flags, m.Flags)))
+		if exit := r.exit(m.Component); exit != nil {
+			evidence = append(evidence, exit.Why)
+		}
+	}
+	remove := m.File
+	if ext := path.Ext(m.File); ext == ".yaml" && len(m.File) < len(first.File) { // kube-apiserver-old.yaml sorts first
+		remove = first.File
+	}
+	r.add(level(m.Component != "" && !r.works(m.Component)), Shadowed, part,
+		fmt.Sprintf("%s takes the place of %s: both name the pod %s, and the kubelet reads every file in the folder.", path.Base(m.File), path.Base(first.File), m.Pod),
+		fmt.Sprintf("Move the copy out of the folder: mv %s %s/", remove, path.Dir(r.Manifests)), evidence...).Since = m.Changed
+}
+
+// differing names the flags that are not the same in two sets.
+func differing(a, b map[string]string) string {
+	all := maps.Clone(a)
+	if all == nil {
+		return ""
+	}
+	maps.Copy(all, b)
+	var names []string
+	for _, flag := range slices.Sorted(maps.Keys(all)) {
+		x, inA := a[flag]
+		if y, inB := b[flag]; x != y || inA != inB {
+			names = append(names, "--"+flag)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// differences compares a manifest with the process that runs.
+func (r *Report) differences(m *host.Manifest) {
+	p := r.Process(m.Component)
+	if p == nil || r.At.Sub(m.Changed) < settles || r.Has(Shadowed) != nil || strings.Contains(fmt.Sprint(m.Flags), "$") { // a shell has expanded them
+		return
+	}
+	if flags := differing(m.Flags, p.Flags); flags != "" {
+		r.add(finding.Warning, FlagsDiffer, m.Component, fmt.Sprintf("%s runs with other flags than %s has: %s.", m.Component, path.Base(m.File), flags),
+			"Check the file, then let the kubelet read it: systemctl restart "+r.Kubelet, fmt.Sprintf("process %d; the file was changed %s", p.PID, r.ago(m.Changed)))
+	}
+}
+
+// missing reports a component without a manifest. etcd may run elsewhere, and a node may have nothing but etcd.
+func (r *Report) missing(component string) {
+	api, invalid := r.Manifest(host.APIServer), slices.ContainsFunc(r.Files, func(m host.Manifest) bool { return m.Component == component })
+	i := slices.IndexFunc(r.Aside, func(file string) bool { return path.Base(file) == component+".yaml" })
+	expected := i >= 0 || r.PodOf(component) != "" || component != host.Etcd && r.HasKubelet && r.hasFile(r.PKI+"/apiserver.crt") ||
+		component == host.Etcd && r.hasFile(r.PKI+"/etcd/server.crt") && slices.ContainsFunc(api.URLs("etcd-servers"), onLoopback)
+	if invalid || !expected || r.Distribution != host.Kubeadm || r.Process(component) != nil && i < 0 && r.PodOf(component) == "" { // it may be a service
+		return
+	}
+	next := "Put the file back, or make it again: kubeadm init phase control-plane " + strings.TrimPrefix(component, "kube-") + " --config YOUR-CONFIG"
+	if component == host.Etcd {
+		next = "Put the file back, or make it again: kubeadm init phase etcd local --config YOUR-CONFIG"
+	}
+	if i >= 0 {
+		next = fmt.Sprintf("If nobody is working on it, move it back: mv %s %s/", r.Aside[i], r.Manifests)
+	}
+	r.add(finding.Critical, NoManifest, component, fmt.Sprintf("%s has no manifest in %s, so the kubelet does not run it.", component, r.Manifests), next)
+}
+
+func (r *Report) hasFile(file string) bool {
+	return slices.ContainsFunc(r.Certificates, func(c host.Certificate) bool { return c.Where == file })
+}
+
+func onLoopback(address string) bool {
+	u, err := url.Parse(address)
+	return err == nil && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
+}
+
+// etcdServers finds an API server that looks for etcd on this node, where that does not listen.
+func (r *Report) etcdServers() {
+	api, etcd := r.Manifest(host.APIServer), r.Manifest(host.Etcd)
+	listens := etcd.URLs("listen-client-urls")
+	if api == nil || len(listens) == 0 || r.works(host.APIServer) {
+		return
+	}
+	for _, server := range api.URLs("etcd-servers") {
+		anywhere := strings.NewReplacer("127.0.0.1", "0.0.0.0", "localhost", "0.0.0.0").Replace(server)
+		if slices.ContainsFunc(listens, func(l string) bool { return discover.Same(l, server) || discover.Same(l, anywhere) }) {
+			return
+		}
+	}
+	if said := r.Logs[host.APIServer].Last("addrConn.createTransport failed"); said != nil || slices.ContainsFunc(api.URLs("etcd-servers"), onLoopback) {
+		r.add(finding.Critical, BadFlag, host.APIServer,
+			fmt.Sprintf("%s looks for etcd at %s (%s), but etcd listens at %s.", host.APIServer, api.Flags["etcd-servers"], place(api, "etcd-servers"), strings.Join(listens, " and ")),
+			"Correct --etcd-servers. The kubelet then starts the pod again.", quote(host.APIServer, said)).Since = api.Changed
+	}
+}
+
+// place says where a flag is: "kube-apiserver.yaml, line 17".
+func place(m *host.Manifest, flag string) string {
+	if n := m.Lines[flag]; n > 0 {
+		return fmt.Sprintf("%s, line %d", path.Base(m.File), n)
+	}
+	return path.Base(m.File)
+}

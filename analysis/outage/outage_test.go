@@ -1,0 +1,124 @@
+package outage
+
+import (
+	"compress/gzip"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"fathom/analysis/finding"
+	"fathom/watchers/host"
+)
+
+// recorded returns what was seen on a real node during an outage; go test -tags proof ./test/proof/kubeadm -record writes it again.
+func recorded(t *testing.T, name string) *host.Evidence {
+	t.Helper()
+	f, err := os.Open("testdata/" + name + ".json.gz")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	e := &host.Evidence{}
+	zip, err := gzip.NewReader(f)
+	if err == nil {
+		err = json.NewDecoder(zip).Decode(e)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return e
+}
+
+// said returns all causes, one to a line.
+func said(r *Report) (all string) {
+	for _, c := range r.Causes {
+		all += fmt.Sprintf("%s %s: %s %q %s\n", c.Severity, c.Cause, c.Why, c.Evidence, c.Next)
+	}
+	return all
+}
+
+// Each outage has one cause, and none of its consequences is named beside it.
+func TestRecordedOutages(t *testing.T) {
+	want := map[string][]string{
+		"healthy":          nil,
+		"flag-typo":        {"critical flag: kube-apiserver exits at once: unknown flag --authorisation-mode (kube-apiserver.yaml, line 17)."},
+		"bad-yaml":         {"critical manifest-invalid", "line 16: found a tab character"},
+		"backup-copy":      {"warning manifest-copy", "differ in --event-ttl", "mv /etc/kubernetes/manifests/kube-apiserver.yaml.bak /etc/kubernetes/"},
+		"backup-wins":      {"critical manifest-copy", "unknown flag --authorisation-mode (kube-apiserver.yaml.bak, line 17)"},
+		"cert-apiserver":   {"critical certificate", "kubeadm certs renew apiserver. Nothing has to be restarted"},
+		"cert-etcd-client": {"critical certificate", "used by kube-apiserver --etcd-certfile", "kubeadm certs renew apiserver-etcd-client"},
+		"cert-all":         {"critical certificate", "kubeadm certs renew all"},
+		"etcd-servers":     {"critical flag", "https://127.0.0.1:2479", "but etcd listens at https://127.0.0.1:2379"},
+		"nospace":          {"critical etcd-full", "needs no restore"},
+		"disk-full":        {"critical disk-full", "needs no restore"},
+		"db-corrupt":       {"critical data-damaged", "fathom recover"},
+		"db-missing":       {"critical data-damaged", "its database is missing"},
+		"data-gone":        {"critical data-lost", "pods from before", "fathom recover"},
+		"kubelet":          {"critical kubelet-down", "systemctl start kubelet"},
+		"containerd":       {"critical runtime-down", "systemctl start containerd"},
+		"port":             {"critical port-taken", "taken by busybox"},
+		"webhook":          {"critical webhook", "kubectl delete validatingwebhookconfiguration policy"},
+	}
+	if files, _ := filepath.Glob("testdata/*.json.gz"); len(files) != len(want) {
+		t.Errorf("%d recordings for %d cases", len(files), len(want))
+	}
+	for name, texts := range want {
+		r := Explain(recorded(t, name))
+		if len(r.Causes) != min(1, len(texts)) {
+			t.Errorf("%s has %d causes:\n%s", name, len(r.Causes), said(r))
+		}
+		for _, text := range texts {
+			if !strings.Contains(said(r), text) {
+				t.Errorf("%s does not say %q:\n%s", name, text, said(r))
+			}
+		}
+	}
+}
+
+func TestWhatCannotBeReadIsUnknown(t *testing.T) {
+	e := recorded(t, "healthy")
+	r := Explain(&host.Evidence{Layout: e.Layout, At: e.At, HasKubelet: true, Unknown: map[string]string{
+		host.OfManifests: "denied", host.OfProcesses: "denied", host.OfContainers: "denied", host.OfCertificates: "denied"}})
+	if len(r.Causes) > 0 {
+		t.Error(said(r))
+	}
+	for _, p := range r.Parts {
+		if p.Health != finding.Unknown {
+			t.Errorf("%s is %s: %s", p.Name, p.Health, p.Facts)
+		}
+	}
+}
+
+func TestOtherEvidence(t *testing.T) {
+	for name, x := range map[string]struct {
+		from   string
+		change func(*host.Evidence)
+		want   string // the beginning of all causes; empty for none
+	}{
+		"a new cluster is empty too": {"data-gone", func(e *host.Evidence) { e.Pods, e.Credentials.Refused = nil, true }, "warning credentials"},
+		"an old CA tells of a loss": {"data-gone", func(e *host.Evidence) {
+			e.Pods, e.Store.Created = nil, e.At.Add(48*time.Hour)
+		}, "critical data-lost"},
+		"a year later":           {"healthy", func(e *host.Evidence) { e.At = e.At.Add(360 * 24 * time.Hour) }, "warning certificate"},
+		"a clock that went back": {"healthy", func(e *host.Evidence) { e.At = e.At.Add(-time.Hour) }, "critical certificate"},
+		"a frozen etcd": {"healthy", func(e *host.Evidence) {
+			e.Process(host.Etcd).Frozen, e.Store, e.Health[host.Etcd] = true, host.Store{}, host.Answer{URL: "u", Err: "timeout"}
+		}, "critical frozen: etcd is frozen"},
+		"an edit that the kubelet has missed": {"healthy", func(e *host.Evidence) {
+			m := e.Manifest(host.Scheduler)
+			m.Flags["v"], m.Changed = "4", e.At.Add(-time.Hour)
+		}, "warning flags-differ: kube-scheduler runs with other flags than kube-scheduler.yaml has: --v."},
+		"a flag that was corrected":  {"flag-typo", func(e *host.Evidence) { e.Manifest(host.APIServer).Changed = e.At }, "critical not-started"},
+		"a recovery that was killed": {"db-corrupt", func(e *host.Evidence) { e.Recovery = &host.Recovery{Doing: "Copy"} }, "critical unfinished-recovery"},
+	} {
+		e := recorded(t, x.from)
+		x.change(e)
+		if got := said(Explain(e)); !strings.HasPrefix(got, x.want) {
+			t.Errorf("%s: want %q, got\n%s", name, x.want, got)
+		}
+	}
+}

@@ -1,0 +1,80 @@
+package recovery
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"fathom/internal/private"
+	"fathom/watchers/host"
+)
+
+const (
+	format    = 1 // of the record
+	maxRecord = 1 << 20
+)
+
+// Unfinished returns the recovery that has begun on this node and not ended, or nil.
+func (n Node) Unfinished() (*Plan, error) {
+	if !n.Exists(host.RecoveryFile) {
+		return nil, nil
+	}
+	file := n.Path(host.RecoveryFile)
+	text, err := private.ReadFormat(file, maxRecord, format)
+	if err != nil {
+		return nil, err
+	}
+	p := &Plan{}
+	nameless := func(m host.Member) bool { return len(m.PeerURLs) == 0 }
+	if json.Unmarshal(text, p) != nil || len(p.Manifests) == 0 || p.DataDir == "" || nameless(p.Self) || slices.ContainsFunc(p.Lost, nameless) {
+		return nil, fmt.Errorf("%s is not the record of a recovery: move the manifests beside it back by hand, and remove the folder", file)
+	}
+	if e := n.Cluster.Etcd(); e != nil {
+		n.reach(append(p.Stay, p.Self))
+	}
+	return p, nil
+}
+
+// lock keeps a second recovery out, and tells every fathom on the node that this one is at work.
+func (n Node) lock() (unlock func() error, err error) {
+	dir := n.Path(host.RecoveryDir)
+	if err := private.Folder(dir); err != nil {
+		return nil, fmt.Errorf("making a folder for the record of the recovery: %w", err)
+	}
+	f, err := os.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	for range 20 { // who looks takes the lock for a moment
+		if err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err == nil {
+			return f.Close, nil
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
+	_ = f.Close()
+	return nil, errors.New("another fathom recover is at work on this node")
+}
+
+func (n Node) save(p *Plan) error {
+	text, err := json.MarshalIndent(p, "", "  ")
+	if err == nil {
+		err = private.Write(n.Path(host.RecoveryFile), text)
+	}
+	return err
+}
+
+// forget removes the record. Its folder stays if a manifest is still in it.
+func (n Node) forget() error {
+	for _, file := range []string{host.RecoveryDir + "/forced", host.RecoveryFile, host.RecoveryDir} {
+		if err := os.Remove(n.Path(file)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}

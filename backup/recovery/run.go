@@ -1,0 +1,243 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"fathom/analysis/outage"
+	"fathom/internal/run"
+	"fathom/watchers/host"
+)
+
+const (
+	stepTime  = 5 * time.Minute  // how long the effect of a step on this node may take
+	endAfter  = 10 * time.Second // then a process gets SIGTERM from fathom, and after twice that SIGKILL
+	stoppedIn = 3                // looks in a row that have to show a server stopped
+)
+
+// User is the person at the terminal.
+type User struct {
+	Say   func(line string) // the line is untrusted
+	Typed <-chan string     // lines; it is closed at the end of the input
+	// Journal records a step before and after it is done.
+	Journal func(step string, do func() (string, error)) error
+}
+
+// Ask waits for one of some answers.
+func (u User) Ask(ctx context.Context, question string, answers ...string) (string, error) {
+	for u.Say(question); ; u.Say("Type " + strings.Join(answers, " or ") + ", or press Ctrl-C.") {
+		select {
+		case <-ctx.Done():
+			return "", context.Cause(ctx)
+		case typed, open := <-u.Typed:
+			if !open {
+				return "", errors.New("the input has ended without an answer")
+			}
+			if slices.Contains(answers, typed) {
+				return typed, nil
+			}
+		}
+	}
+}
+
+// Run takes the steps of a plan that are not done.
+func (n Node) Run(ctx context.Context, p *Plan, u User) error {
+	unlock, err := n.lock()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if was, err := n.Unfinished(); err != nil || was != nil && !was.Began.Equal(p.Began) || was == nil && len(p.Done) > 0 {
+		return cmp.Or(err, errors.New("another fathom recover has been at work meanwhile: run it again"))
+	}
+	if p.Way != Replace && !p.Serving { // they may have been started since
+		p.Done = slices.DeleteFunc(p.Done, func(id string) bool { return strings.HasPrefix(id, "stop/") })
+	}
+	for {
+		steps := p.Steps()
+		i := slices.IndexFunc(steps, func(s Step) bool { return !slices.Contains(p.Done, s.ID) })
+		if i < 0 {
+			return n.forget()
+		}
+		s := steps[i]
+		p.Doing, p.Serving = s.Title, p.Serving || p.Way == Replace
+		if err := n.save(p); err != nil {
+			return err
+		}
+		if left, err := n.leftOut(ctx, s, u); err != nil {
+			return err
+		} else if left {
+			p.LeftOut = append(p.LeftOut, s.joins.Name)
+			continue
+		}
+		title := fmt.Sprintf("%d/%d %s", i+1, len(steps), s.Title)
+		u.Say("")
+		u.Say(title)
+		if err := u.Journal(title, func() (string, error) { return n.take(ctx, p, s, u) }); err != nil {
+			return fmt.Errorf("%s: %w. Run fathom recover again to go on or to go back", s.Title, err)
+		}
+		p.Done, p.Serving = append(p.Done, s.ID), p.Serving || s.serving
+	}
+}
+
+// leftOut asks whether a member is to join again, before it is added.
+func (n Node) leftOut(ctx context.Context, s Step, u User) (bool, error) {
+	if s.joins == nil || listed(n.Look(ctx), *s.joins) != nil {
+		return false, nil
+	}
+	u.Say("")
+	answer, err := u.Ask(ctx, "Is "+s.joins.Name+" to join again? Type yes, or no if its machine is gone; a new one joins with kubeadm join --control-plane.", "yes", "no")
+	return answer == "no", err
+}
+
+// applies reports whether a command of this node has still to be run.
+func (n Node) applies(c Command) bool {
+	return !slices.ContainsFunc(c.If, func(f string) bool { return !n.Exists(f) }) && !slices.ContainsFunc(c.Unless, n.Exists)
+}
+
+// take carries out a step, or prints it and waits. It says how it ended.
+func (n Node) take(ctx context.Context, p *Plan, s Step, u User) (string, error) {
+	if s.On == p.Node && n.Own() {
+		return s.Title + ": done", n.carryOut(ctx, s, u)
+	}
+	u.Say("  Run as root on " + s.On + ":")
+	for _, c := range s.Commands {
+		if s.On != p.Node || n.applies(c) {
+			u.Say("    " + c.Line)
+		}
+	}
+	switch {
+	case s.stops != nil:
+		return n.awaitStop(ctx, p, s, u)
+	case s.seen == nil:
+		return s.Title + ": the commands were printed", nil
+	}
+	u.Say("  Waiting until " + cmp.Or(s.Until, "that is done") + ".")
+	for !s.seen(n, n.Look(ctx)) {
+		if !run.Sleep(ctx, time.Second, nil) {
+			return "", context.Cause(ctx)
+		}
+	}
+	return s.Title + ": seen to be done", nil
+}
+
+// awaitStop waits until the servers of another node are seen to be stopped, or the user says that they are. Members that are only cut off
+// would go on as a second cluster.
+func (n Node) awaitStop(ctx context.Context, p *Plan, s Step, u User) (string, error) {
+	name, typed := s.stops.Name, u.Typed
+	u.Say(fmt.Sprintf("  Waiting until %s. If the machine is off or gone, and will not start as it was, type %s.", s.Until, name))
+	for looks := 0; looks < stoppedIn; {
+		if looks++; n.sight(ctx, p, *s.stops) != stopped {
+			looks = 0
+		}
+		select {
+		case <-ctx.Done():
+			return "", context.Cause(ctx)
+		case <-time.After(time.Second):
+		case answer, open := <-typed:
+			switch {
+			case !open:
+				typed = nil
+			case answer != name:
+				u.Say("  That is not " + name + ".")
+			case n.sight(ctx, p, *s.stops) == running:
+				u.Say("  " + name + " still answers, so it has not been stopped.")
+			default:
+				return name + " was confirmed to be stopped", nil
+			}
+		}
+	}
+	return name + " was seen to be stopped", nil
+}
+
+func (n Node) carryOut(ctx context.Context, s Step, u User) error {
+	for i := 0; s.do == nil && i < len(s.Commands); i++ {
+		if c := s.Commands[i]; n.applies(c) {
+			u.Say("    " + c.Line)
+			if err := shell(c.Line); err != nil {
+				return err
+			}
+		}
+	}
+	began := time.Now()
+	for s.do != nil {
+		err := n.attempt(ctx, s)
+		if err == nil {
+			break
+		} else if !s.repeat || time.Since(began) > stepTime || !run.Sleep(ctx, 2*time.Second, nil) {
+			return err
+		}
+	}
+	if s.Until != "" {
+		u.Say("  Waiting until " + s.Until + ".")
+	}
+	for began = time.Now(); ; {
+		e := n.Look(ctx)
+		switch waited := time.Since(began); {
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case s.seen(n, e):
+			return nil
+		case waited > stepTime:
+			e.Recovery = nil
+			return fmt.Errorf("it has had no effect in %v. %s", stepTime, strings.TrimSuffix(first(outage.Explain(e)), "."))
+		case waited > 2*endAfter:
+			end(e, s.ends, syscall.SIGKILL)
+		case waited > endAfter:
+			end(e, s.ends, syscall.SIGTERM)
+		}
+		run.Sleep(ctx, 500*time.Millisecond, nil)
+	}
+}
+
+func (n Node) attempt(ctx context.Context, s Step) error {
+	if s.repeat {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, 10*time.Second)
+		defer cancel()
+	}
+	return s.do(ctx, n)
+}
+
+// end ends components whose manifests are gone. A kubelet that has not reached an API server since its start leaves them running.
+func end(e *host.Evidence, programs []string, signal syscall.Signal) {
+	for _, p := range e.Processes {
+		if slices.Contains(programs, p.Name) && e.Manifest(p.Name) == nil {
+			_ = syscall.Kill(p.PID, signal) // the next look shows whether it has ended
+		}
+	}
+}
+
+// shell runs a line to its end, whatever happens to fathom.
+func shell(line string) error {
+	cmd := exec.Command("/bin/sh", "-c", line)
+	cmd.Env = append(os.Environ(), "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:"+os.Getenv("PATH"))
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return errors.New(cmp.Or(strings.TrimSpace(string(out)), err.Error()))
+	}
+	return nil
+}
+
+// Afterwards says what is left to do when all steps are done.
+func (p *Plan) Afterwards() []string {
+	if p.Back {
+		return []string{"The recovery was taken back."}
+	}
+	lines := []string{"etcd has been recovered."}
+	if p.Way != Replace {
+		lines = append(lines, "Restart the kubelet on all other nodes (systemctl restart kubelet), so that each forgets what it knew of the old cluster.")
+	}
+	if p.HadData && slices.Contains(p.Done, "aside") {
+		lines = append(lines, "The old data is in "+p.before()+". Delete it when you no longer need it.")
+	}
+	return append(lines, "Save a new snapshot: fathom snapshot save FILE")
+}

@@ -1,0 +1,130 @@
+package main
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"fathom/analysis/outage"
+	"fathom/cluster"
+	"fathom/internal/plain"
+	"fathom/watchers"
+	"fathom/watchers/host"
+)
+
+func newDoctor(f *flags) *cobra.Command {
+	var out string
+	var check bool
+	var timeout time.Duration
+	cmd := &cobra.Command{
+		Use:   "doctor",
+		Short: "What is down and why, what was found and where, what you may do, what is missing",
+		Args:  noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return within(cmd.Context(), timeout, overtime, func(ctx context.Context) error { return doctor(ctx, f, out, check) })
+		},
+	}
+	cmd.Flags().DurationVar(&timeout, "timeout", 15*time.Second, "how long to wait for the servers")
+	cmd.Flags().BoolVar(&check, "check", false, "exit with 1 if something is down: the API server, a member of etcd, or a part of this control-plane node")
+	outputFlag(cmd, &out, "table", "json")
+	return cmd
+}
+
+// diagnosis is what doctor prints. The JSON names are stable.
+type diagnosis struct {
+	Host *hostReport `json:"host,omitempty"`
+	cluster.Report
+}
+
+type hostReport struct {
+	Name         string      `json:"name"`
+	Distribution string      `json:"distribution"`
+	Causes       []hostCause `json:"causes"`
+	Parts        []hostPart  `json:"parts"`
+}
+
+type hostCause struct {
+	Cause    string   `json:"cause"`
+	Severity string   `json:"severity"`
+	Part     string   `json:"part"`
+	Why      string   `json:"why"`
+	Evidence []string `json:"evidence"`
+	Next     string   `json:"next"`
+}
+
+type hostPart struct {
+	Name   string `json:"name"`
+	Health string `json:"health"`
+	Facts  string `json:"facts"`
+}
+
+func doctor(ctx context.Context, f *flags, out string, check bool) error {
+	c, err := f.open()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	namespace := watchers.OneOf(c.Identity().Namespace)
+	if f.allNS {
+		namespace = ""
+	}
+	var d diagnosis
+	var wg sync.WaitGroup
+	down := false
+	if h := host.Find(c); h != nil && h.Serves() {
+		wg.Go(func() {
+			r := outage.Explain(h.Look(ctx))
+			d.Host, down = reportOf(r), r.Down()
+		})
+	}
+	d.Report = cluster.Doctor(ctx, c, namespace)
+	if wg.Wait(); out == "json" {
+		err = printJSON(d)
+	} else {
+		d.Host.print()
+		err = d.WriteTable(stdout)
+	}
+	if err == nil && (d.Exit() != 0 || check && (down || serverDown(d.Report))) {
+		return exitCode(exitFailed)
+	}
+	return err
+}
+
+// serverDown reports whether the API server or a member of etcd does not do its work.
+func serverDown(r cluster.Report) bool {
+	if k := r.Kubernetes; k != nil && (!k.Reachable || slices.ContainsFunc(k.Readyz, func(c cluster.Check) bool { return !c.OK })) {
+		return true
+	}
+	return r.Etcd != nil && slices.ContainsFunc(r.Etcd.Endpoints, func(e cluster.EndpointReport) bool { return !e.Reachable && !e.Denied || len(e.Errors) > 0 })
+}
+
+func reportOf(r *outage.Report) *hostReport {
+	h := &hostReport{Name: r.Name, Distribution: r.Distribution, Causes: []hostCause{}}
+	for _, c := range r.Causes {
+		h.Causes = append(h.Causes, hostCause{c.Cause, c.Severity.String(), c.Part, c.Why, append([]string{}, c.Evidence...), c.Next})
+	}
+	for _, p := range r.Parts {
+		h.Parts = append(h.Parts, hostPart{p.Name, p.Health.String(), p.Facts})
+	}
+	return h
+}
+
+func (h *hostReport) print() {
+	if h == nil {
+		return
+	}
+	for _, c := range h.Causes {
+		sayWrapped(map[string]string{"critical": "DOWN", "warning": "WARNING", "info": "NOTE"}[c.Severity], c.Why)
+		sayWrapped("  seen", c.Evidence...)
+		sayWrapped("  do", c.Next)
+		say("")
+	}
+	rows := [][]string{{"NODE " + h.Name, "STATE", h.Distribution}}
+	for _, p := range h.Parts {
+		rows = append(rows, []string{p.Name, p.Health, p.Facts})
+	}
+	_, _ = stdout.Write([]byte(plain.Table(rows...) + "\n")) // the command fails at its end
+}

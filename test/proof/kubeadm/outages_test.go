@@ -1,0 +1,112 @@
+//go:build proof
+
+package kubeadm
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"fathom/internal/testutil/pty"
+	"fathom/internal/testutil/testcluster"
+)
+
+// outage is one of node/stage.sh.
+type outage struct {
+	name   string
+	begun  string // a line that succeeds once it has taken effect
+	cause  string
+	says   string
+	serves bool // the cluster still works
+}
+
+func logged(pod, text string) string {
+	return fmt.Sprintf("grep -rqs %q /var/log/pods/kube-system_%s-cp1_*", text, pod)
+}
+
+const apiGone = "! curl -ksfm2 https://127.0.0.1:6443/livez"
+
+var outages = []outage{
+	{name: "flag-typo", begun: logged("kube-apiserver", "unknown flag"), cause: "flag", says: "kube-apiserver exits at once: unknown flag --authorisation-mode (kube-apiserver.yaml, line 17)"},
+	{name: "bad-yaml", cause: "manifest-invalid", says: "The kubelet cannot read kube-apiserver.yaml"},
+	{name: "backup-copy", begun: "curl -ksfm2 https://127.0.0.1:6443/readyz", cause: "manifest-copy", says: "kube-apiserver.yaml.bak takes the place of kube-apiserver.yaml", serves: true},
+	{name: "backup-wins", begun: logged("kube-apiserver", "unknown flag"), cause: "manifest-copy", says: "kube-apiserver.yaml.bak takes the place of kube-apiserver.yaml"},
+	{name: "cert-apiserver", cause: "certificate", says: "The certificate apiserver.crt has expired"},
+	{name: "cert-etcd-client", cause: "certificate", says: "The certificate apiserver-etcd-client.crt has expired"},
+	{name: "cert-all", cause: "certificate", says: "certificates of this node have expired"},
+	{name: "etcd-servers", begun: apiGone, cause: "flag", says: "kube-apiserver looks for etcd at https://127.0.0.1:2479"},
+	{name: "nospace", cause: "etcd-full", says: "etcd has reached its quota"},
+	{name: "disk-full", cause: "disk-full", says: "etcd's disk (/var/lib/etcd) is full"},
+	{name: "db-corrupt", begun: logged("etcd", "panic"), cause: "data-damaged", says: "its data in /var/lib/etcd is damaged"},
+	{name: "db-missing", begun: logged("etcd", "panic"), cause: "data-damaged", says: "its database is missing"},
+	{name: "data-gone", begun: "curl -sfm2 http://127.0.0.1:2381/readyz", cause: "data-lost", says: "The cluster's data is lost"},
+	{name: "kubelet", cause: "kubelet-down", says: "The kubelet is not running"},
+	{name: "containerd", cause: "runtime-down", says: "containerd is not running"},
+	{name: "port", begun: logged("kube-apiserver", "already in use"), cause: "port-taken", says: "port 6443 is taken by busybox"},
+	{name: "webhook", begun: logged("kube-scheduler", "check.policy"), cause: "webhook", says: "The webhook check.policy.example.com cannot be called"},
+}
+
+func (n node) stage(t *testing.T, name string) (o outage) {
+	t.Helper()
+	for _, o = range outages {
+		if o.name == name {
+			break
+		}
+	}
+	if n.script(t, "stage.sh", name); o.begun != "" {
+		n.await(t, o.begun)
+	}
+	return o
+}
+
+// healthy waits until the node has got over the last outage, by fathom's account too.
+func (n node) healthy(t *testing.T) {
+	t.Helper()
+	testcluster.Eventually(t, 3*time.Minute, "no cause", func() error {
+		if causes, code := n.doctor(t); len(causes) > 0 || code != 0 {
+			return fmt.Errorf("exit code %d, %+v", code, causes)
+		}
+		return nil
+	})
+}
+
+// A fathom that starts during an outage, with no flag and no variable but TERM, leads with the cause within 15 s.
+func TestProofOutages(t *testing.T) {
+	n := start(t, "3.6.8")
+	t.Run("healthy", func(t *testing.T) {
+		if causes, code := n.doctor(t); len(causes) > 0 || code != 0 {
+			t.Errorf("exit code %d, %+v", code, causes)
+		}
+		n.record(t, "healthy")
+	})
+	for _, o := range outages {
+		t.Run(o.name, func(t *testing.T) {
+			defer n.healthy(t)
+			defer n.script(t, "stage.sh", "fix")
+			n.stage(t, o.name)
+			term, err := pty.Start("node/enter.sh", []string{"env", "-i", "TERM=xterm-256color", "/usr/local/bin/fathom"}, pty.Options{Cols: 80, Rows: 24, Env: n.env})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer term.Close()
+			at, err := term.Wait(15*time.Second, o.says, func(s *pty.Screen) bool {
+				return strings.Contains(flat(strings.ReplaceAll(s.Row(2)+" "+s.Row(3)+" "+s.Row(4)+" "+s.Row(5), "|", " ")), o.says)
+			})
+			if err != nil {
+				t.Error(err)
+			}
+			t.Logf("after %v:\n%s", at.Sub(term.Started).Round(100*time.Millisecond), term.Text())
+			n.record(t, o.name)
+			if causes, code := n.doctor(t); len(causes) == 0 || causes[0].Cause != o.cause || (code == 0) != o.serves {
+				t.Errorf("doctor --check: exit code %d, %+v", code, causes)
+			}
+			if o.cause != "data-damaged" && o.cause != "data-lost" {
+				if out := n.sh(t, "fathom recover --plan /root/good.db 2>&1 || true"); strings.Contains(out, "Way back") {
+					t.Errorf("a recovery is offered:\n%s", out)
+				}
+			}
+			_ = term.Send(":quit\r") // closing the terminal ends it, too
+		})
+	}
+}

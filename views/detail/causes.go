@@ -1,0 +1,35 @@
+package detail
+
+import (
+	"fathom/analysis/outage"
+	"fathom/internal/safe"
+	"fathom/theme"
+	"fathom/ui/draw"
+	"fathom/views"
+	"fathom/views/list"
+)
+
+// OfCause returns a cause on this node with its evidence and the next step. If that takes more than most lines, evidence gives way.
+func OfCause(c outage.Cause, width, most int) *Facts {
+	for seen := len(c.Evidence); ; seen-- {
+		f := &Facts{Width: min(width-1, 140), Label: 7}
+		f.Text("cause", views.FindingLevel(c.Severity)|theme.Bold, c.Why)
+		f.Text("seen", theme.Default, c.Evidence[:seen]...)
+		if f.Text("do", theme.Strong, c.Next); len(f.Lines) <= most || seen == 0 {
+			return f
+		}
+	}
+}
+
+// DrawCause draws the first cause on this node above a list, and returns how many lines that takes.
+func DrawCause(a draw.Area, env *views.Env) int {
+	causes := env.Causes()
+	if len(causes) == 0 || a.H() < 6 {
+		return 0
+	}
+	f := OfCause(causes[0], a.W(), a.H()/3)
+	h := min(len(f.Lines), a.H()/2)
+	f.Draw(a.Sub(draw.Rect{W: a.W(), H: h}), env.Theme, 0)
+	list.Rule(a, env.Theme, h, safe.Text{}, safe.Lit(":host has more about this node"))
+	return h + 1
+}

@@ -1,0 +1,140 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/analysis/certs"
+	"fathom/internal/figure"
+	"fathom/internal/safe"
+	"fathom/keymap"
+	"fathom/theme"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/detail"
+	"fathom/views/list"
+	"fathom/watchers/feed"
+)
+
+// certificates lists the certificates of this node, of the servers and in objects, the first to end first.
+type certificates struct {
+	*list.Pane
+	secrets atomic.Bool // those of TLS Secrets too
+}
+
+// withSecrets is the word after :certs that asks for them.
+const withSecrets = "secrets"
+
+func CertsView() views.View {
+	return views.View{
+		Name: "certs", Help: "certificates by their end; certs secrets: with TLS Secrets", Title: "Certificates", Bare: true,
+		Keys: []views.Key{views.NewKey("certs.secrets", "s", "with TLS Secrets", (*certificates).turnSecrets).Hinted().Needing(views.Objects)},
+		Arg: func(env *views.Env, r *pane.Ref, typed string) error {
+			if typed != withSecrets {
+				r.Filter = strings.TrimPrefix(typed, "/")
+			} else if r.Object.Key = withSecrets; env.Cluster.ReadOnly() {
+				return errNoSecrets
+			}
+			return nil
+		},
+		Over: []keymap.Scope{keymap.Table}, Open: newCertificates,
+	}
+}
+
+var errNoSecrets = errors.New("read-only mode does not read TLS Secrets, because they hold the keys too")
+
+func newCertificates(env *views.Env, r pane.Ref) (pane.Pane, error) {
+	type R = *certs.Row
+	p := &certificates{}
+	p.secrets.Store(r.Object.Key == withSecrets && !env.Cluster.ReadOnly())
+	style := func(r R) theme.Style {
+		return map[certs.Standing]theme.Style{certs.Valid: theme.Good, certs.Ending: theme.Warn, certs.Expired: theme.Bad, certs.Early: theme.Bad}[certs.StandingOf(r.Certificate, env.Now())]
+	}
+	ends := list.Word("ENDS", "notAfter", func(r R) string { return r.NotAfter.UTC().Format(time.DateOnly) }).WithWidth(10).WithPriority(1).
+		JSON(func(r feed.Row) any { return list.TimeValue(r.(R).NotAfter) })
+	var err error
+	p.Pane, err = list.New(env, r, list.Spec{
+		One: "certificate", Read: p.read, Ages: true, None: "No certificate was found.",
+		Order: func(a, b feed.Row) int {
+			return cmp.Or(a.(R).NotAfter.Compare(b.(R).NotAfter), cmp.Compare(a.GetName(), b.GetName()))
+		},
+		Columns: []list.Column{
+			list.Styled("LEFT", "state", func(r R) (string, theme.Style) {
+				if s := certs.StandingOf(r.Certificate, env.Now()); s == certs.Expired || s == certs.Early {
+					return string(s), style(r)
+				}
+				return figure.Age(r.NotAfter.Sub(env.Now())), style(r)
+			}).WithWidth(8).WithMax(13).WithPriority(0).JSON(func(r feed.Row) any { return string(certs.StandingOf(r.(R).Certificate, env.Now())) }),
+			ends,
+			list.Word("KIND", "kind", func(r R) string { return r.Kind }).WithWidth(9).WithPriority(2),
+			list.Styled("WHERE", "where", func(r R) (string, theme.Style) { return r.Where, theme.Strong }).WithPriority(0).WithMin(30).WithMax(64).Ends(),
+			list.Word("SUBJECT", "subject", func(r R) string { return r.Subject }).WithPriority(3).Flex().WithMin(20),
+			list.Word("USED BY", "usedBy", func(r R) string { return strings.Join(r.UsedBy, ", ") }).Beside(),
+			list.Word("ISSUER", "issuer", func(r R) string { return r.Issuer }).OnlyWide(),
+			list.Word("NAMES", "names", func(r R) string { return strings.Join(r.Names, ", ") }).OnlyWide(),
+			list.Word("RENEW", "renew", func(r R) string { return r.Renew }).OnlyWide(),
+		},
+	})
+	return p, err
+}
+
+func (p *certificates) read(ctx context.Context) ([]feed.Row, any, error) {
+	var l certs.List
+	env := p.Env
+	if env.Host != nil && env.OfHost {
+		l.OfNode(env.Host.ReadCertificates())
+	}
+	l.OfServers(ctx, env.Cluster)
+	if env.Hub != nil {
+		within, cancel := context.WithTimeout(ctx, views.ReadTimeout/2) // the files are wanted most when no server answers
+		defer cancel()
+		if env.Source.Choice().From == nil && env.Hub.APIHealth().Down {
+			l.Unread = append(l.Unread, "webhooks and API services: the API server does not answer")
+		} else if l.OfBundles(within, env.Hub); p.secrets.Load() {
+			l.OfSecrets(ctx, env.Hub)
+		}
+	}
+	return l.Rows, l.Unread, nil
+}
+
+func (p *certificates) turnSecrets() tea.Cmd {
+	if p.Env.Cluster.ReadOnly() {
+		return views.Toast(errNoSecrets.Error(), true)
+	}
+	p.secrets.Store(!p.secrets.Load())
+	return p.Start()
+}
+
+// Doubt says what could not be read.
+func (p *certificates) Doubt() string {
+	if unread, _ := p.Beside.([]string); len(unread) > 0 {
+		return "not read: " + strings.Join(unread, "; ")
+	}
+	return ""
+}
+
+// Draw implements Pane. Below the rows, it shows the selected certificate in full.
+func (p *certificates) Draw(a draw.Area, focused bool) {
+	r, below := list.Selected[*certs.Row](p.Pane), min(a.H()/2, 10)
+	if r == nil || below < 4 {
+		p.Pane.Draw(a, focused)
+		return
+	}
+	rows := min(a.H()-below, p.Shown.Len()+2)
+	p.DrawTable(a, draw.Rect{W: a.W(), H: rows}, focused)
+	list.Rule(a, p.Env.Theme, rows, safe.String(r.Where), safe.Text{})
+	f := &detail.Facts{Width: min(a.W()-1, 140), Label: 9}
+	f.Text("subject", theme.Default, r.Subject+", signed by "+r.Issuer)
+	f.Text("used by", theme.Default, strings.Join(r.UsedBy, ", "))
+	f.Text("renew", theme.Strong, r.Renew)
+	f.Text("names", theme.Default, strings.Join(r.Names, ", "))
+	f.Text("", theme.Warn, p.Doubt())
+	f.Draw(a.Sub(draw.Rect{Y: rows + 1, W: a.W(), H: a.H() - rows - 1}), p.Env.Theme, 0)
+}

@@ -1,0 +1,159 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/backup/recovery"
+	"fathom/internal/private"
+	"fathom/internal/safe"
+	"fathom/keymap"
+	"fathom/theme"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/detail"
+	"fathom/views/list"
+	"fathom/watchers/feed"
+)
+
+// wayBack shows the plan of a recovery. To carry it out, it gives the terminal to fathom recover.
+type wayBack struct{ *list.Pane }
+
+type stepRow struct {
+	feed.NamedRow
+	recovery.Step
+	number int64
+	done   bool
+}
+
+// ID implements feed.Row.
+func (r *stepRow) ID() string { return r.UID }
+
+func RecoverView() views.View {
+	begin := views.NewKey("recover.begin", "R", "carry it out", (*wayBack).begin).Hinted()
+	begin.Writes = true
+	return views.View{
+		Name: "recover", Help: "the way back for etcd on this node: recover [SNAPSHOT]", Title: "Recovery", Bare: true, Needs: views.Host,
+		Arg: func(_ *views.Env, r *pane.Ref, typed string) (err error) {
+			r.Object.Key, err = private.Path(typed)
+			return err
+		},
+		Keys: []views.Key{begin}, Over: []keymap.Scope{keymap.Table}, Open: newWayBack,
+	}
+}
+
+func newWayBack(env *views.Env, r pane.Ref) (pane.Pane, error) {
+	type R = *stepRow
+	p := &wayBack{}
+	var err error
+	p.Pane, err = list.New(env, r, list.Spec{
+		One: "step", Read: p.read, Ages: true, Order: func(a, b feed.Row) int { return cmp.Compare(a.(R).number, b.(R).number) },
+		Empty: func(feed.State) string { why, _ := p.Beside.(string); return cmp.Or(why, "looking…") },
+		Columns: []list.Column{
+			list.Number("STEP", "step", func(r R) int64 { return r.number }).WithWidth(4).WithPriority(0),
+			list.Word("ON", "node", func(r R) string { return r.On }).WithMax(24).WithPriority(1),
+			list.Styled("WHAT", "what", func(r R) (string, theme.Style) {
+				if r.done {
+					return r.Title + " (done)", theme.Dim
+				}
+				return r.Title, theme.Default
+			}).WithPriority(0).Flex().WithMin(20),
+			list.Word("COMMANDS", "commands", func(r R) string { return strings.Join(r.lines(), "; ") }).Beside(),
+			list.Word("UNTIL", "until", func(r R) string { return r.Until }).OnlyWide(),
+		},
+	})
+	return p, err
+}
+
+func (r *stepRow) lines() (lines []string) {
+	for _, c := range r.Commands {
+		lines = append(lines, c.Line)
+	}
+	return lines
+}
+
+// read returns the steps with their plan beside them, or none with the reason.
+func (p *wayBack) read(ctx context.Context) (rows []feed.Row, beside any, err error) {
+	n, newest := recovery.Node{Host: p.Env.Host.Host, Cluster: p.Env.Cluster}, ""
+	if p.Env.Backups != nil && p.Env.Backups.Snapshot().Newest != nil {
+		newest = p.Env.Backups.Snapshot().Newest.Path
+	}
+	plan, err := n.Unfinished()
+	if plan == nil && err == nil {
+		plan, err = n.Choose(ctx, p.Opened.Object.Key, newest)
+	}
+	if err != nil {
+		return nil, strings.ToUpper(err.Error()[:1]) + strings.Replace(err.Error()[1:], "fathom recover FILE", ":recover FILE", 1), nil
+	}
+	for i, s := range plan.Steps() {
+		rows = append(rows, &stepRow{feed.NamedRow{UID: s.ID, Name: s.Title}, s, int64(i + 1), slices.Contains(plan.Done, s.ID)})
+	}
+	return rows, plan, nil
+}
+
+// Doubt says why there are no steps, or what the plan loses.
+func (p *wayBack) Doubt() string {
+	if plan, ok := p.Beside.(*recovery.Plan); ok {
+		return strings.TrimSpace("this would be lost: " + plan.Loses + " " + plan.Foreign)
+	}
+	why, _ := p.Beside.(string)
+	return why
+}
+
+// Draw implements Pane. The plan is above the steps, and the commands of the selected one below.
+func (p *wayBack) Draw(a draw.Area, focused bool) {
+	plan, _ := p.Beside.(*recovery.Plan)
+	step, th := list.Selected[*stepRow](p.Pane), p.Env.Theme
+	if plan == nil || step == nil || a.H() < 12 {
+		p.Pane.Draw(a, focused)
+		return
+	}
+	above, below := &detail.Facts{Width: min(a.W()-1, 140), Label: 9}, &detail.Facts{Width: a.W() - 1}
+	above.Text("why", theme.Default, plan.Why)
+	above.Text("way back", theme.Strong, plan.Does)
+	above.Text("lost", theme.Warn, plan.Loses)
+	above.Text("careful", theme.Bad, plan.Foreign)
+	below.Text("", theme.Default, step.lines()...)
+	top := min(len(above.Lines), a.H()/2)
+	rows := min(p.Shown.Len()+1, max(4, a.H()-top-2-6))
+	above.Draw(a.Sub(draw.Rect{W: a.W(), H: top}), th, 0)
+	list.Rule(a, th, top, safe.Text{}, safe.Text{})
+	p.DrawTable(a, draw.Rect{Y: top + 1, W: a.W(), H: rows}, focused)
+	y := top + 1 + rows
+	list.Rule(a, th, y, safe.Sprintf("as root on %s", step.On), safe.Lit("fathom recover --plan prints all"))
+	below.Draw(a.Sub(draw.Rect{Y: y + 1, W: a.W(), H: a.H() - y - 1}), th, 0)
+}
+
+func (p *wayBack) begin() tea.Cmd {
+	env := p.Env
+	plan, _ := p.Beside.(*recovery.Plan)
+	switch {
+	case plan == nil:
+		return views.Toast("there is no plan to carry out", true)
+	case env.Start == nil:
+		return views.Toast("read-only mode only shows the plan", true)
+	case env.Runner.Locked():
+		return views.Toast("this context is locked; :unlock allows changes", true)
+	}
+	return func() tea.Msg {
+		self, err := os.Executable()
+		if err == nil { // it finds the node's own kubeconfig
+			argv := []string{"env", "-u", "KUBECONFIG", self, "recover", "--host-root", env.Host.Path("/")}
+			if plan.Snapshot != "" {
+				argv = append(argv, plan.Snapshot)
+			}
+			_, err = env.Start(env.Group.Context(), views.Program{Argv: argv})
+		}
+		if err != nil {
+			return views.Failed(errors.New("fathom recover has not come to its end; :host says how the node is"))
+		}
+		return tea.Batch(views.Open(pane.Ref{View: "host"}), views.Toast("fathom recover has ended; its steps are in :journal", false))()
+	}
+}

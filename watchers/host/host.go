@@ -1,0 +1,248 @@
+// Package host gathers evidence on a control-plane node: its static pod manifests, processes, containers, logs, health endpoints, disks,
+// certificates, and what etcd says. It only reads. What the evidence means, package outage says.
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"fathom/cluster"
+)
+
+// The distributions that are recognised.
+const (
+	Kubeadm = "kubeadm"
+	K3s     = "k3s"
+	RKE2    = "RKE2"
+)
+
+// The components of a control plane, by the names of their programs.
+const (
+	Etcd              = "etcd"
+	APIServer         = "kube-apiserver"
+	ControllerManager = "kube-controller-manager"
+	Scheduler         = "kube-scheduler"
+)
+
+// Components are the static pods of a control plane. Each needs those before it, except that the last two do not need each other.
+var Components = []string{Etcd, APIServer, ControllerManager, Scheduler}
+
+// Layout says where a distribution keeps things. Paths are those of the node.
+type Layout struct {
+	Distribution string
+	Manifests    string // empty if the control plane has no static pods
+	Kubelet      string // the program and the unit that the kubelet runs in
+	PKI          string
+	CA           string // the cluster's
+	Kubeconfigs  []string
+	Socket       string // of the container runtime, unless the kubelet names another
+	EtcdData     string // unless the manifest names another folder
+}
+
+var layouts = []Layout{
+	{K3s, "", "k3s", "/var/lib/rancher/k3s/server/tls", "/var/lib/rancher/k3s/server/tls/server-ca.crt",
+		[]string{"/etc/rancher/k3s/k3s.yaml"}, "/run/k3s/containerd/containerd.sock", "/var/lib/rancher/k3s/server/db"},
+	{RKE2, "/var/lib/rancher/rke2/agent/pod-manifests", "rke2-server", "/var/lib/rancher/rke2/server/tls", "/var/lib/rancher/rke2/server/tls/server-ca.crt",
+		[]string{"/etc/rancher/rke2/rke2.yaml"}, "/run/k3s/containerd/containerd.sock", "/var/lib/rancher/rke2/server/db/etcd"},
+	{Kubeadm, "/etc/kubernetes/manifests", "kubelet", "/etc/kubernetes/pki", "/etc/kubernetes/pki/ca.crt",
+		[]string{"/etc/kubernetes/*.conf"}, "/run/containerd/containerd.sock", "/var/lib/etcd"},
+}
+
+// Host is a control-plane node.
+type Host struct {
+	Layout
+	root    string
+	cluster *cluster.Cluster
+}
+
+// Find returns the control-plane node below --host-root, or nil if that is none. It only looks for some files.
+func Find(c *cluster.Cluster) *Host {
+	h := &Host{root: cmp.Or(c.Options().Etcd.HostRoot, "/"), cluster: c}
+	for _, h.Layout = range layouts {
+		signs := []string{h.PKI}
+		if h.Distribution == Kubeadm { // a worker has the folders too
+			signs = []string{h.PKI + "/apiserver.crt", h.Manifests + "/kube-apiserver.yaml", h.Manifests + "/etcd.yaml", RecoveryDir}
+		}
+		if slices.ContainsFunc(signs, func(f string) bool { return h.Exists(f) || h.Distribution != Kubeadm && h.closed(filepath.Dir(f)) }) {
+			return h
+		}
+	}
+	return nil
+}
+
+// Serves reports whether the cluster that fathom is connected to is this node's, or there is none. It reads files.
+func (h *Host) Serves() bool {
+	if h.cluster.Kube() != nil {
+		return h.cluster.APIOfThisNode()
+	}
+	return h.cluster.Etcd() == nil || h.HasEtcd()
+}
+
+// HasEtcd reports whether the etcd that fathom is connected to is this node's. It reads a file.
+func (h *Host) HasEtcd() bool {
+	e := h.cluster.Etcd()
+	if e == nil || !e.Given() {
+		return e != nil
+	}
+	text, _ := h.read(h.Manifests + "/etcd.yaml")
+	if aside, err := h.read(RecoveryDir + "/etcd.yaml"); err == nil {
+		text = aside
+	}
+	m := h.manifest("", text)
+	own := append(m.URLs("listen-client-urls"), m.URLs("advertise-client-urls")...)
+	return slices.ContainsFunc(e.Members(), func(m *cluster.Member) bool { return shares([]string{m.Endpoint}, own) })
+}
+
+// Path returns where a path of the node is for this process.
+func (h *Host) Path(ofNode string) string { return filepath.Join(h.root, ofNode) }
+
+// Own reports whether fathom runs on the node itself, so that its programs and its process IDs are the node's.
+func (h *Host) Own() bool { return filepath.Clean(h.root) == "/" }
+
+// Exists reports whether the node is known to have a file.
+func (h *Host) Exists(path string) bool {
+	_, err := os.Lstat(h.Path(path))
+	return err == nil
+}
+
+// closed reports whether a folder is there, but not for this user.
+func (h *Host) closed(dir string) bool {
+	_, err := os.ReadDir(h.Path(dir))
+	return h.Exists(dir) && errors.Is(err, fs.ErrPermission)
+}
+
+// Evidence is what was seen on a node at one time. It is immutable, and all its text is untrusted.
+type Evidence struct {
+	Layout
+	At           time.Time
+	Name         string // of the node
+	Credentials  Credentials
+	Files        []Manifest // in the order in which the kubelet reads them
+	Aside        []string   // manifests of components that lie in the folder above
+	Processes    []Process  // of the control plane, the kubelet and the runtime
+	HasKubelet   bool       // one is set up here
+	Runtime      Runtime
+	Pods         []Pod
+	PodLogs      map[string]string   // the folder of each pod, by namespace/name
+	Logs         map[string]Log      // of components
+	Journal      map[string][]string // the last lines of units; only read if something is down
+	Health       map[string]Answer   // of components and the kubelet
+	Ports        map[string]Process  // who listens on the port of a component that does not run
+	Disks        []Disk
+	Certificates []Certificate
+	Store        Store
+	Recovery     *Recovery
+	Unknown      map[string]string // why something could not be read, by one of the constants below
+}
+
+// What can be unknown.
+const (
+	OfManifests    = "manifests"
+	OfProcesses    = "processes"
+	OfContainers   = "containers"
+	OfLogs         = "logs"
+	OfJournal      = "journal"
+	OfCertificates = "certificates"
+)
+
+// Credentials are the files with which fathom has connected.
+type Credentials struct {
+	Kubeconfig, Etcd string
+	Refused          bool // the API server does not let the kubeconfig's user list nodes
+}
+
+// patience is how long a server on the same machine may take to answer.
+const patience = 2 * time.Second
+
+// looking is evidence that is being gathered.
+type looking struct {
+	*Host
+	*Evidence
+	mu sync.Mutex // guards the maps
+}
+
+func (h *Host) begin() *looking {
+	return &looking{Host: h, Evidence: &Evidence{Layout: h.Layout, At: time.Now(), Name: h.name(), Unknown: map[string]string{}, Health: map[string]Answer{}}}
+}
+
+// Look gathers the evidence. It takes a few seconds at most, also if servers hang.
+func (h *Host) Look(ctx context.Context) *Evidence {
+	l := h.begin()
+	l.manifests()
+	l.processes()
+	l.certificates()
+	l.disks()
+	l.Recovery = h.ReadRecovery()
+	asking, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	var wg sync.WaitGroup
+	for _, ask := range []func(context.Context){l.runtime, l.health, l.etcd, l.credentials} {
+		wg.Go(func() { ask(asking) })
+	}
+	wg.Wait()
+	l.logs()
+	l.ports()
+	l.webhooks(ctx)
+	l.journal(ctx)
+	return l.Evidence
+}
+
+func (h *Host) name() string {
+	if text, err := h.read("/etc/hostname"); err == nil && !h.Own() {
+		return strings.TrimSpace(string(text))
+	} else if !h.Own() {
+		return filepath.Base(h.root)
+	}
+	name, _ := os.Hostname()
+	return strings.ToLower(name)
+}
+
+// unknown notes the first reason for which something could not be read.
+func (l *looking) unknown(what string, err error) {
+	why := err.Error()
+	if path, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrPermission) {
+		why = "this user may not read " + path.Path + "; run fathom as root"
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.Unknown[what] = cmp.Or(l.Unknown[what], why)
+}
+
+// maxFile is the size of the largest manifest, certificate or kubeconfig that is read.
+const maxFile = 1 << 20
+
+// read reads a small file of the node. It opens no pipe or device, which could block.
+func (h *Host) read(path string) ([]byte, error) {
+	info, err := os.Stat(h.follow(path))
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() || info.Size() > maxFile {
+		return nil, &fs.PathError{Op: "read", Path: path, Err: errors.New("it is not a file of at most 1 MB")}
+	}
+	return os.ReadFile(h.follow(path))
+}
+
+// follow is like Path, and keeps a link to an absolute path on the node.
+func (h *Host) follow(path string) string {
+	if to, err := os.Readlink(h.Path(path)); err == nil && filepath.IsAbs(to) {
+		return h.Path(to)
+	}
+	return h.Path(path)
+}
+
+// ofNode is the reverse of Path.
+func (h *Host) ofNode(path string) string {
+	if within, err := filepath.Rel(h.root, path); err == nil && filepath.IsLocal(within) {
+		return "/" + within
+	}
+	return path
+}

@@ -1,0 +1,167 @@
+package host
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/apimachinery/pkg/util/yaml"
+
+	"fathom/cluster/discover"
+)
+
+// Manifest is a file in the folder of static pods.
+type Manifest struct {
+	File      string
+	Changed   time.Time // when it was last written or moved
+	Invalid   string    // why the kubelet cannot use it
+	Pod       string    // namespace/name, without the name of the node
+	Component string    // empty if it is no part of the control plane
+	Image     string
+	Flags     map[string]string
+	Lines     map[string]int    // of the flags
+	Paths     map[string]string // on the node, for the flags that name a file
+	Unmounted []string          // flags that name a file of the node which the container cannot see
+	Probe     string            // the URL at which the kubelet asks for its health
+}
+
+// Manifest returns the file that the kubelet uses for a component, or nil. Of several, that is the last.
+func (e *Evidence) Manifest(component string) *Manifest {
+	for i := range slices.Backward(e.Files) {
+		if m := &e.Files[i]; m.Component == component && m.Invalid == "" {
+			return m
+		}
+	}
+	return nil
+}
+
+// manifests reads the files that the kubelet does: all that are not hidden, whatever their names end with (pkg/kubelet/config/file.go).
+func (l *looking) manifests() {
+	dir := l.Host.Manifests
+	if dir == "" {
+		return
+	}
+	entries, err := os.ReadDir(l.Path(dir))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		l.unknown(OfManifests, err)
+	}
+	for _, entry := range entries {
+		file := path.Join(dir, entry.Name())
+		if strings.HasPrefix(entry.Name(), ".") || entry.IsDir() {
+			continue
+		}
+		if text, err := l.read(file); err == nil {
+			l.Files = append(l.Files, l.manifest(file, text))
+		} else if errors.Is(err, fs.ErrPermission) {
+			l.unknown(OfManifests, err)
+		}
+	}
+	for _, c := range Components {
+		if file := path.Join(path.Dir(dir), c+".yaml"); l.Exists(file) {
+			l.Aside = append(l.Aside, file)
+		}
+	}
+}
+
+var flagLine = regexp.MustCompile(`^[\s"'-]*?--([\w-]+)`)
+
+func (h *Host) manifest(file string, text []byte) Manifest {
+	m := Manifest{File: file, Lines: map[string]int{}, Paths: map[string]string{}}
+	if st := (unix.Stat_t{}); unix.Stat(h.follow(file), &st) == nil {
+		m.Changed = time.Unix(st.Ctim.Unix())
+	}
+	pod, err := parsePod(text)
+	if err != nil {
+		m.Invalid = err.Error()
+		if i := slices.IndexFunc(Components, func(c string) bool { return strings.HasPrefix(path.Base(file), c+".") }); i >= 0 {
+			m.Component = Components[i]
+		}
+		return m
+	}
+	m.Pod = pod.Namespace + "/" + pod.Name
+	i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return slices.Contains(Components, c.Name) })
+	if i < 0 {
+		return m
+	}
+	c := pod.Spec.Containers[i]
+	m.Component, m.Image, m.Flags, m.Probe = c.Name, c.Image, discover.Flags(c), probeURL(c)
+	for n, line := range strings.Split(string(text), "\n") {
+		if flag := flagLine.FindStringSubmatch(line); flag != nil {
+			m.Lines[flag[1]] = n + 1
+		}
+	}
+	for flag, value := range m.Flags {
+		if !path.IsAbs(value) {
+			continue
+		}
+		onNode, mounted := discover.HostPath(pod, c, value)
+		if m.Paths[flag] = onNode; !mounted && h.Exists(value) {
+			m.Unmounted = append(m.Unmounted, flag)
+		}
+	}
+	return m
+}
+
+// parsePod decodes a manifest as the kubelet does. It leaves the validation to that, whose journal has the result.
+func parsePod(text []byte) (*corev1.Pod, error) {
+	data, err := yaml.ToJSON(text)
+	pod := &corev1.Pod{}
+	if err == nil {
+		err = json.Unmarshal(data, pod)
+	}
+	switch {
+	case err != nil:
+		return nil, errors.New(strings.TrimPrefix(strings.TrimPrefix(err.Error(), "yaml: "), "json: "))
+	case pod.Kind != "Pod" || pod.APIVersion != "v1":
+		return nil, errors.New("it is not a Pod of apiVersion v1")
+	case pod.Name == "" || len(pod.Spec.Containers) == 0:
+		return nil, errors.New("the pod has no name, or no container")
+	}
+	return pod, nil
+}
+
+// probeURL returns the URL of the readiness probe or, if there is none, of the liveness probe.
+func probeURL(c corev1.Container) string {
+	for _, p := range []*corev1.Probe{c.ReadinessProbe, c.LivenessProbe} {
+		if p == nil || p.HTTPGet == nil || p.HTTPGet.Host == "" {
+			continue
+		}
+		get, port := p.HTTPGet, p.HTTPGet.Port.String()
+		if i := slices.IndexFunc(c.Ports, func(p corev1.ContainerPort) bool { return p.Name == port }); i >= 0 {
+			port = strconv.Itoa(int(c.Ports[i].ContainerPort))
+		}
+		scheme := "http"
+		if get.Scheme == corev1.URISchemeHTTPS {
+			scheme = "https"
+		}
+		return fmt.Sprintf("%s://%s%s", scheme, net.JoinHostPort(get.Host, port), get.Path)
+	}
+	return ""
+}
+
+// URLs returns the elements of a flag that has a list of them.
+func (m *Manifest) URLs(flag string) []string {
+	if m == nil {
+		return nil
+	}
+	return strings.FieldsFunc(m.Flags[flag], func(r rune) bool { return r == ',' || r == ' ' })
+}
+
+// DataDir returns the folder of the node in which etcd keeps its data.
+func (e *Evidence) DataDir() string {
+	if m := e.Manifest(Etcd); m != nil && m.Paths["data-dir"] != "" {
+		return m.Paths["data-dir"]
+	}
+	return e.EtcdData
+}

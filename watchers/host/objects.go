@@ -1,0 +1,60 @@
+package host
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// Objects returns the pods of the runtime as the API would, as far as the runtime knows them. Of several with one name, the newest counts.
+func (e *Evidence) Objects() []*corev1.Pod {
+	byName := map[string]*corev1.Pod{}
+	for _, p := range e.Pods {
+		if len(p.Containers) > 0 {
+			byName[p.Namespace+"/"+p.Name] = p.object(e.Name)
+		}
+	}
+	return slices.Collect(maps.Values(byName))
+}
+
+func (p Pod) object(node string) *corev1.Pod {
+	o := &corev1.Pod{
+		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Name, UID: types.UID(p.UID), CreationTimestamp: metav1.NewTime(p.Created), Labels: maps.Clone(p.Labels)},
+		Spec:       corev1.PodSpec{NodeName: node},
+		Status:     corev1.PodStatus{Phase: corev1.PodSucceeded},
+	}
+	maps.DeleteFunc(o.Labels, func(key, _ string) bool { return strings.HasPrefix(key, "io.kubernetes.") }) // the kubelet's own
+	ready, seen := corev1.ConditionTrue, map[string]bool{}
+	busy := slices.ContainsFunc(p.Containers, func(c Container) bool { return c.Running })
+	for _, c := range p.Containers {
+		older := seen[c.Name]
+		if seen[c.Name] = true; older || busy && !c.Running && c.ExitCode == 0 { // the runtime does not tell an init container from others
+			continue
+		}
+		s := corev1.ContainerStatus{Name: c.Name, Image: c.Image, RestartCount: int32(c.Attempt), Ready: c.Running}
+		switch {
+		case c.Running:
+			s.State.Running = &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(c.Created)}
+		case c.Finished.IsZero():
+			s.State.Waiting = &corev1.ContainerStateWaiting{Reason: "ContainerCreating"}
+		default:
+			s.State.Terminated = &corev1.ContainerStateTerminated{ExitCode: int32(c.ExitCode), Reason: c.Reason, Message: c.Message,
+				StartedAt: metav1.NewTime(c.Created), FinishedAt: metav1.NewTime(c.Finished)}
+		}
+		if s.State.Terminated == nil || c.ExitCode != 0 {
+			o.Status.Phase = corev1.PodRunning
+		}
+		if !c.Running {
+			ready = corev1.ConditionFalse
+		}
+		o.Spec.Containers = append(o.Spec.Containers, corev1.Container{Name: c.Name, Image: c.Image})
+		o.Status.ContainerStatuses = append(o.Status.ContainerStatuses, s)
+	}
+	o.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}
+	return o
+}

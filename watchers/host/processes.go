@@ -1,0 +1,150 @@
+package host
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/prometheus/procfs"
+
+	"fathom/cluster/discover"
+)
+
+// Process is a process of the node.
+type Process struct {
+	PID    int
+	Name   string
+	Flags  map[string]string
+	Frozen bool // by SIGSTOP, or a debugger
+}
+
+// Process returns the process of a program, or nil.
+func (e *Evidence) Process(name string) *Process {
+	if i := slices.IndexFunc(e.Processes, func(p Process) bool { return p.Name == name }); i >= 0 {
+		return &e.Processes[i]
+	}
+	return nil
+}
+
+// KubeletProgram is the name of the process that the kubelet runs in or, on RKE2, that starts it.
+func (l Layout) KubeletProgram() string { return strings.TrimSuffix(l.Kubelet, "-server") }
+
+func (l *looking) processes() {
+	l.HasKubelet = l.Host.Distribution != Kubeadm || l.Exists("/var/lib/kubelet/kubeadm-flags.env") || l.Exists("/var/lib/kubelet/config.yaml")
+	fs, err := procfs.NewFS(l.Path("/proc"))
+	if err == nil {
+		_, err = os.Stat(l.Path("/proc/1/cmdline")) // hidepid hides all processes of others
+	}
+	var all procfs.Procs
+	if err == nil {
+		all, err = fs.AllProcs()
+	}
+	if err != nil {
+		l.unknown(OfProcesses, errors.New(l.Path("/proc")+" does not show the node's processes"))
+	}
+	wanted := append([]string{l.Host.KubeletProgram(), "containerd", "crio"}, Components...)
+	for _, p := range all {
+		args, _ := p.CmdLine() // it may have ended
+		name := programOf(args)
+		if !slices.Contains(wanted, name) || slices.Contains(Components, name) && !sameNetwork(p, fs) {
+			continue
+		}
+		stat, _ := p.Stat()
+		l.Processes = append(l.Processes, Process{p.PID, name, discover.ParseFlags(args), strings.EqualFold(stat.State, "T")})
+	}
+}
+
+// programOf returns the name of a program. k3s writes its subcommand into it.
+func programOf(args []string) string {
+	if len(args) == 0 {
+		return ""
+	}
+	name, _, _ := strings.Cut(args[0], " ")
+	return path.Base(name)
+}
+
+// sameNetwork tells a component of the control plane from the same program in an ordinary pod, such as an etcd of an application.
+func sameNetwork(p procfs.Proc, fs procfs.FS) bool {
+	first, _ := fs.Proc(1)
+	own, err := p.Namespaces()
+	node, failed := first.Namespaces()
+	return err != nil || failed != nil || own["net"].Inode == node["net"].Inode
+}
+
+// Ports returns the ports on which a component listens.
+func (m *Manifest) Ports() (ports []string) {
+	if m.Component != Etcd {
+		return []string{cmp.Or(m.Flags["secure-port"], map[string]string{APIServer: "6443", ControllerManager: "10257", Scheduler: "10259"}[m.Component])}
+	}
+	for _, listen := range slices.Concat(m.URLs("listen-client-urls"), m.URLs("listen-peer-urls"), m.URLs("listen-metrics-urls")) {
+		if u, err := url.Parse(listen); err == nil && !slices.Contains(ports, u.Port()) {
+			ports = append(ports, u.Port())
+		}
+	}
+	return ports
+}
+
+// ports finds who holds a port that a component could not get.
+func (l *looking) ports() {
+	l.Ports = map[string]Process{}
+	for _, c := range Components {
+		m := l.Manifest(c)
+		if m == nil || l.Logs[c].Last("address already in use") == nil {
+			continue
+		}
+		for _, port := range m.Ports() {
+			if p, ok := l.listener(port); ok && p.Name != c {
+				l.Ports[port] = p
+			}
+		}
+	}
+}
+
+// listener returns the process that listens on a TCP port of the node.
+func (h *Host) listener(port string) (Process, bool) {
+	const listening = 0x0a
+	fs, err := procfs.NewFS(h.Path("/proc"))
+	network, failed := procfs.NewFS(h.Path("/proc/1"))
+	if err != nil || failed != nil {
+		return Process{}, false
+	}
+	v4, _ := network.NetTCP()
+	v6, _ := network.NetTCP6()
+	var sockets []string
+	for _, s := range append(v4, v6...) {
+		if s.St == listening && strconv.FormatUint(s.LocalPort, 10) == port {
+			sockets = append(sockets, fmt.Sprintf("socket:[%d]", s.Inode))
+		}
+	}
+	all, _ := fs.AllProcs()
+	for _, p := range slices.Backward(all) { // systemd may hold the socket of a service, too
+		if len(sockets) == 0 {
+			break
+		}
+		open, _ := p.FileDescriptorTargets()
+		if slices.ContainsFunc(open, func(target string) bool { return slices.Contains(sockets, target) }) {
+			args, _ := p.CmdLine()
+			return Process{PID: p.PID, Name: programOf(args)}, true
+		}
+	}
+	return Process{}, false
+}
+
+// socket returns the runtime's socket: the one in the kubelet's flags or its configuration, or the usual one.
+func (l *looking) socket() string {
+	for file, before := range map[string]string{"/var/lib/kubelet/kubeadm-flags.env": "--container-runtime-endpoint=", "/var/lib/kubelet/config.yaml": "containerRuntimeEndpoint: "} {
+		text, _ := l.read(file)
+		if _, rest, ok := bytes.Cut(text, []byte(before+"unix://")); ok && l.Host.Distribution == Kubeadm {
+			socket := string(rest[:bytes.IndexAny(append(rest, '\n'), "\" \n")])
+			return strings.Replace(socket, "/var/run/", "/run/", 1) // a link that leaves --host-root
+		}
+	}
+	return l.Host.Socket
+}

@@ -1,0 +1,154 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"net"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
+	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
+
+	"fathom/cluster/guard"
+)
+
+// Runtime is what the container runtime says of itself.
+type Runtime struct {
+	Socket  string
+	Version string // with its name; empty if it has not answered
+	Down    string // why it has not
+}
+
+// Unit returns the systemd unit that the runtime usually is.
+func (r Runtime) Unit() string {
+	if filepath.Base(r.Socket) == "crio.sock" {
+		return "crio"
+	}
+	return "containerd"
+}
+
+// Pod is a pod as the runtime knows it.
+type Pod struct {
+	Namespace, Name, UID string
+	Static               bool
+	Created              time.Time
+	Labels               map[string]string
+	Containers           []Container // the newest run first
+}
+
+// Container is one run of a container.
+type Container struct {
+	Name, Image       string
+	Attempt           int
+	Running           bool
+	Created, Finished time.Time
+	ExitCode          int
+	Reason, Message   string
+}
+
+// Runs returns the runs of a component, the newest first.
+func (e *Evidence) Runs(component string) (runs []Container) {
+	for _, p := range e.Pods {
+		for _, c := range p.Containers {
+			if p.Static && c.Name == component {
+				runs = append(runs, c)
+			}
+		}
+	}
+	slices.SortFunc(runs, newestFirst)
+	return runs
+}
+
+func newestFirst(a, b Container) int { return b.Created.Compare(a.Created) }
+
+// runtime asks the CRI. Its guard is read-only in every mode.
+func (l *looking) runtime(ctx context.Context) {
+	r := &l.Runtime
+	r.Socket = l.socket()
+	dial := func(ctx context.Context, _ string) (net.Conn, error) {
+		return (&net.Dialer{}).DialContext(ctx, "unix", l.Path(r.Socket))
+	}
+	probe, err := dial(ctx, "") // gRPC makes text of its errors
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		l.unknown(OfContainers, errors.New("this user may not ask "+r.Socket+"; run fathom as root"))
+		return
+	case err != nil && (!l.HasKubelet || !l.Own() && !l.Exists("/run/lock") && !l.Exists(filepath.Dir(r.Socket))):
+		l.unknown(OfContainers, errors.New("no container runtime was found at "+l.Path(r.Socket)))
+		return
+	case errors.Is(err, fs.ErrNotExist):
+		r.Down = "there is no socket " + r.Socket
+		return
+	case err != nil:
+		r.Down = "nothing listens on " + r.Socket
+		return
+	}
+	_ = probe.Close() // nothing was sent
+	conn, err := grpc.NewClient("passthrough:///localhost", append(guard.New(true).DialOptions(), grpc.WithContextDialer(dial),
+		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(16<<20)))...)
+	if err != nil {
+		l.unknown(OfContainers, err)
+		return
+	}
+	defer conn.Close()
+	client := cri.NewRuntimeServiceClient(conn)
+	v, err := client.Version(ctx, &cri.VersionRequest{})
+	if err != nil {
+		r.Down = r.Socket + " does not answer: " + status.Convert(err).Message()
+		return
+	}
+	r.Version = v.RuntimeName + " " + v.RuntimeVersion
+	if l.Pods, err = pods(ctx, client); err != nil {
+		l.unknown(OfContainers, errors.New(status.Convert(err).Message()))
+	}
+}
+
+func pods(ctx context.Context, client cri.RuntimeServiceClient) ([]Pod, error) {
+	sandboxes, err := client.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{})
+	if err != nil {
+		return nil, err
+	}
+	containers, err := client.ListContainers(ctx, &cri.ListContainersRequest{})
+	if err != nil {
+		return nil, err
+	}
+	var all []Pod
+	at, ofSandbox := map[string]int{}, map[string]int{} // a pod gets a new sandbox when the old one has died
+	slices.SortFunc(sandboxes.Items, func(a, b *cri.PodSandbox) int { return cmp.Compare(a.CreatedAt, b.CreatedAt) })
+	for _, s := range sandboxes.Items {
+		m := s.GetMetadata()
+		if _, ok := at[m.GetUid()]; !ok {
+			at[m.GetUid()] = len(all)
+			all = append(all, Pod{Namespace: m.GetNamespace(), Name: m.GetName(), UID: m.GetUid(), Labels: s.Labels,
+				Static: s.Annotations["kubernetes.io/config.source"] == "file", Created: time.Unix(0, s.CreatedAt)})
+		}
+		ofSandbox[s.Id] = at[m.GetUid()]
+	}
+	for _, c := range containers.Containers {
+		i, ok := ofSandbox[c.PodSandboxId]
+		if !ok {
+			continue
+		}
+		run := Container{Name: c.GetMetadata().GetName(), Image: cmp.Or(c.GetImage().GetUserSpecifiedImage(), c.GetImage().GetImage()), Attempt: int(c.GetMetadata().GetAttempt()),
+			Running: c.State == cri.ContainerState_CONTAINER_RUNNING, Created: time.Unix(0, c.CreatedAt)}
+		if c.State == cri.ContainerState_CONTAINER_EXITED {
+			r, err := client.ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: c.Id})
+			if err != nil { // it was removed meanwhile
+				continue
+			}
+			s := r.GetStatus()
+			run.Finished, run.ExitCode, run.Reason, run.Message = time.Unix(0, s.GetFinishedAt()), int(s.GetExitCode()), s.GetReason(), s.GetMessage()
+		}
+		all[i].Containers = append(all[i].Containers, run)
+	}
+	for i := range all {
+		slices.SortFunc(all[i].Containers, newestFirst)
+	}
+	return all, ctx.Err()
+}

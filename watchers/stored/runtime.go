@@ -1,0 +1,70 @@
+package stored
+
+import (
+	"context"
+	"encoding/json"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"fathom/cluster/discover"
+	"fathom/internal/run"
+)
+
+// runtimeStore has the pods that the container runtime of this node knows, as if etcd had them, and nothing else.
+type runtimeStore struct{ pods func() []*corev1.Pod }
+
+var errOnlyPods = unsupported("only this node's container runtime answers, and it knows nothing but its pods")
+
+func ofRuntime(pods func() []*corev1.Pod) *Origin {
+	return &Origin{Name: "this node's container runtime", store: runtimeStore{pods}, definitions: &sync.Map{}}
+}
+
+// IsRuntime reports whether the objects are the pods of this node's container runtime. The origin may be nil.
+func (o *Origin) IsRuntime() bool {
+	if o == nil {
+		return false
+	}
+	_, is := o.store.(runtimeStore)
+	return is
+}
+
+func (runtimeStore) prefix(context.Context) (string, error) { return discover.DefaultPrefix, nil }
+
+// each makes up revisions that change with the pod.
+func (s runtimeStore) each(_ context.Context, sp span, do func(keyValue) error) (read, error) {
+	var all []keyValue
+	for _, p := range s.pods() {
+		key := discover.DefaultPrefix + "/pods/" + p.Namespace + "/" + p.Name
+		if value, err := json.Marshal(p); err == nil && key >= sp.from && key < sp.end {
+			all = append(all, keyValue{key, value, int64(crc32.ChecksumIEEE(value))})
+		}
+	}
+	slices.SortFunc(all, func(a, b keyValue) int { return strings.Compare(a.key, b.key) })
+	for _, kv := range all {
+		if err := do(kv); err != nil {
+			return read{}, err
+		}
+	}
+	return read{revision: 1}, nil
+}
+
+func (runtimeStore) deletions(context.Context, string) ([]keyValue, int64, error) {
+	return nil, 0, errOnlyPods
+}
+
+// follow lists the pods every second. They are few.
+func (s runtimeStore) follow(ctx context.Context, sp span, f *follower) error {
+	for more := true; more; more = run.Sleep(ctx, time.Second, nil) {
+		f.to.List()
+		if _, err := s.each(ctx, sp, func(kv keyValue) error { return f.take(kv, false) }); err != nil {
+			return err
+		}
+		f.to.Listed()
+	}
+	return ctx.Err()
+}
