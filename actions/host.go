@@ -7,7 +7,7 @@ import (
 )
 
 // Recover is what fathom recover does, for the user's rules and the journal.
-var Recover = Action{ID: "host.recover", Title: "Recover etcd", Verb: "restore", Resources: []string{"etcd"}, Risk: Critical}
+var Recover = Action{ID: "etcd.recover", Title: "Recover etcd", Verb: "restore", Resources: []string{"etcd"}, Risk: Critical}
 
 // OnHost takes one step of a recovery on a node, and records it before and after. It asks no server which cluster this is: none may answer.
 func (r *Runner) OnHost(ctx context.Context, node, step string, do func() (said string, err error)) error {

@@ -14,7 +14,9 @@ import (
 func All() []actions.Action { return slices.Concat(kube.All(), etcd.All()) }
 
 // Known returns also the actions that are made where they begin, because they need more. Those cannot be run as they are here.
-func Known() actions.Set { return slices.Concat(kube.Known(), etcd.All(), exec.Known()) }
+func Known() actions.Set {
+	return slices.Concat(kube.Known(), etcd.All(), exec.Known(), actions.Set{actions.Recover})
+}
 
 // Lookup returns the action among [Known] that has an ID.
 func Lookup(id string) (actions.Action, bool) { return Known().Lookup(id) }

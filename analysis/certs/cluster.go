@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/cluster"
@@ -78,7 +79,7 @@ func (l *List) OfServers(ctx context.Context, c *cluster.Cluster) {
 }
 
 func (l *List) read(ctx context.Context, h *watchers.Hub, group, resource string, take func(*unstructured.Unstructured)) {
-	if err := h.Each(ctx, watchers.GVR(group, "v1", resource), "", take); err != nil {
+	if err := h.Each(ctx, watchers.GVR(group, "v1", resource), "", take); err != nil && !apierrors.IsNotFound(err) {
 		l.Unread = append(l.Unread, resource+": "+watchers.Explain(err))
 	}
 }

@@ -5,8 +5,10 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -181,6 +183,13 @@ func (w world) start(t *testing.T) *views.Catalog {
 	t.Setenv("ETCDCTL_ENDPOINTS", "")
 	f := &flags{kube: genericclioptions.NewConfigFlags(true), backupDir: dir}
 	f.etcd.HostRoot, f.etcd.Disabled = dir, w.noEtcd
+	if manifests := dir + "/etc/kubernetes/manifests/"; !w.noEtcd { // a control-plane node, of another cluster
+		err := errors.Join(os.MkdirAll(manifests, 0o700), os.WriteFile(manifests+"kube-apiserver.yaml", []byte("kind: ["+w.text), 0o600),
+			os.WriteFile(dir+"/etc/hostname", []byte(w.text), 0o600))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
 	o := f.options()
 	if !w.noAPI {
 		api := w.api(t)

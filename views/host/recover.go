@@ -10,6 +10,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/actions"
 	"fathom/backup/recovery"
 	"fathom/internal/private"
 	"fathom/internal/safe"
@@ -37,7 +38,7 @@ type stepRow struct {
 func (r *stepRow) ID() string { return r.UID }
 
 func RecoverView() views.View {
-	begin := views.NewKey("recover.begin", "R", "carry it out", (*wayBack).begin).Hinted()
+	begin := views.NewKey(keymap.Intent(actions.Recover.ID), "R", "carry it out", (*wayBack).begin).Hinted()
 	begin.Writes = true
 	return views.View{
 		Name: "recover", Help: "the way back for etcd on this node: recover [SNAPSHOT]", Title: "Recovery", Bare: true, Needs: views.Host,
