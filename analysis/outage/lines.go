@@ -21,9 +21,10 @@ func matching(log host.Log, pattern *regexp.Regexp) (*host.Line, []string) {
 }
 
 var (
-	deadly = regexp.MustCompile(`^(F\d{4} |Error: |panic: |fatal error: )|"command failed"|"level":"(fatal|panic)"`)
-	failed = regexp.MustCompile(`^[EW]\d{4} |"level":"(error|warn)"`)
-	klog   = regexp.MustCompile(`^[IWEF]\d{4} [^\]]*\] `)
+	deadly     = regexp.MustCompile(`^(F\d{4} |Error: |panic: |fatal error: )|"command failed"|"level":"(fatal|panic)"`)
+	failed     = regexp.MustCompile(`^[EW]\d{4} |"level":"(error|warn)"`)
+	structured = regexp.MustCompile(`^"([^"]*)" err="((?:[^"\\]|\\.)*)".*`)
+	klog       = regexp.MustCompile(`^[IWEF]\d{4} [^\]]*\] `)
 )
 
 // lastError returns the line with which a program gave up or, without one, its last complaint. It may be nil.
@@ -46,6 +47,7 @@ func gist(line string) string {
 			break
 		}
 	}
+	line = structured.ReplaceAllString(line, "$1: $2")
 	return shortened(unescape(strings.TrimPrefix(line, "Error: ")))
 }
 

@@ -85,23 +85,22 @@ func (r *Report) frozen(part string, p *host.Process) {
 }
 
 var (
-	fatal = regexp.MustCompile(`"command failed" err="(.*)"|level=fatal msg="(.*)"|^F\d{4} [^\]]*\] (.*)|^(?:Error|containerd): (.*)`)
-	ended = regexp.MustCompile(`^(Stopped|Started) `) // what systemd says
+	fatal     = regexp.MustCompile(`"command failed" err="(.*)"|level=fatal msg="(.*)"|^F\d{4} [^\]]*\] (.*)|^(?:Error|containerd): (.*)`)
+	complaint = regexp.MustCompile(`^E\d{4} `)
 )
 
-// failure returns the error with which a unit has last ended, or "" if it has been started or stopped since.
+// failure returns the error with which a unit has last ended, or "" if it was stopped or killed.
 func (r *Report) failure(unit string) string {
-	starts := 0
-	for _, line := range slices.Backward(r.Journal[unit]) {
+	lines := r.Journal[unit]
+	for i, line := range slices.Backward(lines) {
+		if strings.HasPrefix(line, "Stopping ") || strings.Contains(line, "Main process exited, code=killed") {
+			break
+		}
 		if m := fatal.FindStringSubmatch(line); m != nil {
 			return unescape(cmp.Or(m[1:]...))
 		}
-		if ended.MatchString(line) { // between two attempts, systemd says both
-			if starts++; starts > 2 {
-				break
-			}
-		} else if strings.HasPrefix(line, "Stopping ") {
-			break
+		if complaint.MatchString(line) && i+1 < len(lines) && strings.Contains(lines[i+1], "Main process exited, code=exited") {
+			return gist(line)
 		}
 	}
 	return ""
