@@ -15,7 +15,7 @@ func (r *Runner) OnHost(ctx context.Context, node, step string, do func() (said 
 		return errors.New(ReadOnlyReason)
 	}
 	t := Target{Kind: "Node", Resource: "etcd", Name: node}
-	intent := r.record(Recover, newRequest(&Confirmation{}, t))
+	intent := r.record(Recover, newRequest(&Confirmation{shown: r.cluster.Recognition()}, t))
 	intent.Annotations[annotationStep] = step
 	if _, err := r.journal.Append(ctx, intent); err != nil {
 		return fmt.Errorf("nothing was done, because the intent could not be journalled: %w", err)

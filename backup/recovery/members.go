@@ -10,8 +10,10 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"syscall"
+	"sync"
+	"sync/atomic"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -34,30 +36,28 @@ func membersIn(ctx context.Context, db io.ReaderAt) (all []host.Member) {
 	return all
 }
 
-// membersOnDisk returns the members that this node's own data knows.
-func (n Node) membersOnDisk(ctx context.Context, r *outage.Report) []host.Member {
-	db, err := os.Open(n.Path(r.DataDir() + "/member/snap/db"))
-	if err != nil {
+// formerMembers returns the other members that this node has heard of, unless etcd can tell them itself: those in its data or else in the
+// snapshot, and those that there were when it joined. The client URLs of the last are a guess.
+func (n Node) formerMembers(ctx context.Context, r *outage.Report, saved *snapshotFacts) (all []host.Member) {
+	lost := r.Has(outage.DataLost) != nil
+	if len(r.Store.Members) > 0 && !lost {
 		return nil
 	}
-	defer db.Close()
-	if r.Has(outage.DataLost) != nil { // it is that of the empty cluster
-		return nil
+	if db, err := os.Open(n.Path(r.DataDir() + "/member/snap/db")); err == nil {
+		defer db.Close()
+		all = membersIn(ctx, db)
 	}
-	return membersIn(ctx, db)
-}
-
-// initialMembers returns the members that there were when this one joined. Their client URLs are a guess.
-func initialMembers(r *outage.Report) (all []host.Member) {
-	if len(r.Store.Members) > 0 && r.Has(outage.DataLost) == nil {
-		return nil
+	if len(all) > 0 && !lost {
+		return slices.DeleteFunc(all, r.IsLocal)
 	}
-	m := r.Manifest(host.Etcd)
-	for _, member := range m.URLs("initial-cluster") {
+	if all = nil; saved != nil && !saved.another {
+		all = saved.members
+	}
+	for _, member := range r.Manifest(host.Etcd).URLs("initial-cluster") {
 		name, peer, _ := strings.Cut(member, "=")
 		all = append(all, host.Member{Name: name, PeerURLs: []string{peer}, ClientURLs: []string{withPort(peer, "2379")}})
 	}
-	return all
+	return merged(nil, slices.DeleteFunc(all, r.IsLocal))
 }
 
 func withPort(address, port string) string {
@@ -80,7 +80,7 @@ func merged(all, more []host.Member) []host.Member {
 
 // reach makes fathom ask some more members.
 func (n Node) reach(members []host.Member) {
-	for _, m := range merged(nil, members) {
+	for _, m := range members {
 		_, _ = n.Cluster.Etcd().AddEndpoints(m.ClientURLs...) // a member whose URL cannot be used does not answer
 	}
 }
@@ -94,42 +94,41 @@ func listed(e *host.Evidence, m host.Member) *host.Member {
 	return &e.Store.Members[i]
 }
 
-// sighting is whether the servers of another node run.
-type sighting uint8
-
-const (
-	stopped sighting = iota // the machine refuses connections to them
-	unseen                  // it does not say
-	running
-)
-
-// sight knocks at the ports of a member and, unless the quorum holds, at that of the API server on its machine.
-func (n Node) sight(ctx context.Context, p *Plan, m host.Member) (s sighting) {
+// runs reports whether a member still answers or, unless the quorum holds, the API server on its machine. Silence proves nothing: the
+// machine may be cut off, or about to start them again.
+func (n Node) runs(ctx context.Context, p *Plan, m host.Member) bool {
 	addresses := slices.Concat(m.PeerURLs, m.ClientURLs)
 	if api := withPort(m.PeerURLs[0], p.APIPort); p.Way != Replace && api != withPort(p.Self.PeerURLs[0], p.APIPort) {
 		addresses = append(addresses, strings.Replace(api, "http:", "https:", 1))
 	}
+	var answers atomic.Bool
+	var wg sync.WaitGroup
 	for _, address := range addresses {
-		switch leaf, err := n.Cluster.Etcd().ShowCertificate(ctx, address); {
-		case leaf != nil:
-			return running
-		case !errors.Is(err, syscall.ECONNREFUSED):
-			s = unseen
-		}
+		wg.Go(func() {
+			if leaf, _ := n.Cluster.Etcd().ShowCertificate(ctx, address); leaf != nil {
+				answers.Store(true)
+			}
+		})
 	}
-	return s
+	wg.Wait()
+	return answers.Load()
 }
 
 // change asks one member that keeps the quorum to change the membership. It looks first, so it can be repeated.
 func (n Node) change(ctx context.Context, p *Plan, m host.Member, do func(c *clientv3.Client, id uint64, learner bool) error) error {
 	for a := range cluster.Statuses(ctx, n.Cluster.Etcd().Members()) {
-		stays := slices.ContainsFunc(p.Stay, func(m host.Member) bool { return a.Err == nil && m.ID == a.Said.Header.GetMemberId() })
-		if a.Err != nil || a.Said.Leader == 0 || a.Said.IsLearner || p.Way == Replace && !stays {
+		if a.Err != nil || a.Said.Leader == 0 || a.Said.IsLearner {
 			continue
 		}
 		list, err := a.From.Client().MemberList(ctx)
 		if err != nil {
 			return err
+		}
+		stays := func(o *pb.Member) bool {
+			return o.ID == a.Said.Header.GetMemberId() && slices.ContainsFunc(p.staying(), func(s host.Member) bool { return s.Name == o.Name })
+		}
+		if !slices.ContainsFunc(list.Members, stays) {
+			continue
 		}
 		for _, o := range list.Members {
 			if slices.Contains(o.PeerURLs, m.PeerURLs[0]) {

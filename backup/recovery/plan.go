@@ -8,8 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -50,6 +52,7 @@ type Plan struct {
 	Loses string `json:"loses"` // by that
 	// Foreign says why the snapshot may not be this cluster's. It is empty if it is.
 	Foreign  string `json:"foreign,omitempty"`
+	Careful  string `json:"careful,omitempty"`
 	Snapshot string `json:"snapshot,omitempty"`
 
 	Node      string        `json:"node"`
@@ -63,9 +66,13 @@ type Plan struct {
 	CA        string        `json:"ca"` // and Cert: for etcdctl
 	Cert      string        `json:"cert"`
 
+	Begun   string   `json:"begun,omitempty"`   // the last step that was
+	Stuck   bool     `json:"stuck,omitempty"`   // that step has had no effect
 	Done    []string `json:"done,omitempty"`    // steps
 	LeftOut []string `json:"leftOut,omitempty"` // members that are not to join again
 	Back    bool     `json:"back,omitempty"`    // the steps take the recovery back
+
+	read []byte // the record as it was found; nil for a new plan
 }
 
 // ErrNothing is wrapped by the error that says why there is nothing to recover.
@@ -82,48 +89,54 @@ func (n Node) Choose(ctx context.Context, snapshot, newest string) (*Plan, error
 	if err := n.hindrance(r); err != nil {
 		return nil, err
 	}
-	p := n.newPlan(r)
-	members := n.membersOnDisk(ctx, r)
 	var saved *snapshotFacts
-	var unusable error
 	if file := cmp.Or(snapshot, newest); file != "" {
-		if saved, unusable = n.examine(ctx, file); unusable == nil && saved.foreign == "" && len(members) == 0 {
-			members = saved.members
-		}
+		saved = n.examine(ctx, file)
+		saved.named = snapshot != ""
 	}
-	if others := slices.DeleteFunc(append(members, initialMembers(r)...), r.IsLocal); len(others) > 0 && (!r.Store.Quorum() || r.Has(outage.DataLost) != nil) {
-		n.reach(others) // they may still have a quorum
-		r, members = outage.Explain(n.Look(ctx)), others
-	} else {
-		members = nil
+	former := n.formerMembers(ctx, r, saved)
+	if len(former) > 0 { // they may still have a quorum
+		n.reach(former)
+		r = outage.Explain(n.Look(ctx))
 	}
-	others := merged(slices.DeleteFunc(slices.Clone(r.Store.Members), r.IsLocal), members)
-	working := slices.DeleteFunc(slices.Clone(others), func(m host.Member) bool { return m.Leader == 0 })
+	p := n.newPlan(r)
+	if err := p.decide(r, former, saved); err != nil {
+		return nil, err
+	}
+	return p, n.room(p, saved)
+}
+
+// decide chooses the way. former are members that etcd may no longer list, and saved may be nil.
+func (p *Plan) decide(r *outage.Report, former []host.Member, saved *snapshotFacts) error {
+	listed := slices.DeleteFunc(slices.Clone(r.Store.Members), r.IsLocal)
+	othersLead := slices.ContainsFunc(listed, func(m host.Member) bool { return m.Leader != 0 })
 	own, broken := r.Local(), r.Has(outage.DataLost, outage.DataDamaged, outage.Removed)
-	if broken != nil && broken.Cause != outage.DataLost && own != nil && own.Answers { // an alarm, which does not say who is wrong
-		return nil, fmt.Errorf("%s %s", broken.Why, broken.Next)
-	}
-	if exits := r.Has(outage.Exits); broken == nil && exits != nil && exits.Part == host.Etcd && (snapshot != "" || len(working) > 0) {
+	if exits := r.Has(outage.Exits); broken == nil && exits != nil && exits.Part == host.Etcd && (saved != nil && saved.named || othersLead) {
 		broken = exits
 	}
 	switch {
-	case broken != nil && len(working) > 0:
-		p.replace(broken.Why, slices.DeleteFunc(slices.Clone(r.Store.Members), r.IsLocal), p.Self)
+	case broken != nil && broken.Cause != outage.DataLost && own != nil && own.Answers: // an alarm, which does not say who is wrong
+		return fmt.Errorf("%s %s", broken.Why, broken.Next)
+	case broken != nil && othersLead:
+		p.replace(broken.Why, listed, p.Self)
+		return nil
 	case broken == nil && r.Store.Quorum():
-		return p, p.replaceOthers(r)
+		return p.replaceOthers(r)
 	case broken == nil && r.Has(outage.NoQuorum) == nil:
-		return nil, errors.New("fathom does not know what is wrong with etcd, so it offers no recovery. " + first(r) + " If its data is damaged, name a snapshot: fathom recover FILE")
-	default:
-		if err := newer(others, own, broken != nil); err != nil {
-			return nil, err
-		}
-		if p.Lost = others; broken == nil {
-			p.newCluster(r.Has(outage.NoQuorum).Why)
-		} else if err := cmp.Or(unusable, p.restore(r, broken.Why, saved)); err != nil {
-			return nil, err
-		}
+		return errors.New("fathom does not know what is wrong with etcd, so it offers no recovery. " + first(r) + " If its data is damaged, name a snapshot: fathom recover FILE")
 	}
-	return p, n.room(p, saved)
+	if err := newer(listed, own, broken != nil); err != nil {
+		return err
+	}
+	p.Lost = slices.DeleteFunc(merged(listed, former), func(m host.Member) bool { return m.Name == "" }) // one that was never started has no name
+	if len(p.Lost) == 0 {
+		p.Careful = "fathom knows of no other member. If this cluster has more control-plane nodes, run fathom recover on one of those first."
+	}
+	if broken == nil {
+		p.newCluster(r.Has(outage.NoQuorum).Why)
+		return nil
+	}
+	return p.restore(r, broken.Why, saved)
 }
 
 func first(r *outage.Report) string {
@@ -146,12 +159,18 @@ func (n Node) hindrance(r *outage.Report) error {
 			"with --cluster-reset-restore-path=FILE for a snapshot", n.Distribution, n.KubeletProgram())
 	case r.Unknown[host.OfManifests] != "":
 		return errors.New(r.Unknown[host.OfManifests])
-	case m == nil || m.Flags["name"] == "" || m.Lines["data-dir"] == 0 || m.Lines["initial-cluster"] == 0 || m.Flags["wal-dir"] != "":
+	case m == nil || m.Flags["name"] == "" || !n.editable(m.File) || m.Flags["wal-dir"] != "":
 		return errors.New("etcd does not run here as kubeadm sets it up: as a static pod with --name, --initial-cluster and all its data in --data-dir")
 	case !n.HasEtcd():
 		return errors.New("fathom is not connected to this node's etcd: start it without --no-etcd, --etcd-endpoints and ETCDCTL_ENDPOINTS")
 	}
 	return nil
+}
+
+// editable reports whether a manifest has the two lines that the steps edit with sed.
+func (n Node) editable(manifest string) bool {
+	text, _ := os.ReadFile(n.Path(manifest))
+	return len(regexp.MustCompile(`(?m)^ *- .?--(data-dir|initial-cluster)=`).FindAll(text, -1)) == 2
 }
 
 func (n Node) newPlan(r *outage.Report) *Plan {
@@ -213,7 +232,7 @@ func (p *Plan) restore(r *outage.Report, why string, s *snapshotFacts) error {
 	if s == nil {
 		return errors.New(why + " No other member answers, so the way back is a snapshot. Name one: fathom recover FILE")
 	}
-	if err := readable(r.Manifest(host.Etcd).Image, s.storage); err != nil {
+	if err := cmp.Or(s.err, readable(r.Manifest(host.Etcd).Image, s.storage)); err != nil {
 		return err
 	}
 	p.Way, p.Why, p.Snapshot, p.Foreign = Restore, why, s.file, s.foreign

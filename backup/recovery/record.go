@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -30,7 +30,7 @@ func (n Node) Unfinished() (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Plan{}
+	p := &Plan{read: text}
 	nameless := func(m host.Member) bool { return len(m.PeerURLs) == 0 }
 	if json.Unmarshal(text, p) != nil || len(p.Manifests) == 0 || p.DataDir == "" || nameless(p.Self) || slices.ContainsFunc(p.Lost, nameless) {
 		return nil, fmt.Errorf("%s is not the record of a recovery: move the manifests beside it back by hand, and remove the folder", file)
@@ -69,12 +69,12 @@ func (n Node) save(p *Plan) error {
 	return err
 }
 
-// forget removes the record. Its folder stays if a manifest is still in it.
+// forget removes the record, and what a kill has left half written. The folder stays if a manifest is still in it.
 func (n Node) forget() error {
-	for _, file := range []string{host.RecoveryDir + "/forced", host.RecoveryFile, host.RecoveryDir} {
-		if err := os.Remove(n.Path(file)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
+	parts, _ := filepath.Glob(n.Path(host.RecoveryDir + "/*.part"))
+	err := os.Remove(n.Path(host.RecoveryFile))
+	for _, file := range append(parts, n.Path(host.RecoveryDir)) {
+		_ = os.Remove(file) // they do no harm
 	}
-	return nil
+	return err
 }

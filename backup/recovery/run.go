@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -18,9 +19,8 @@ import (
 )
 
 const (
-	stepTime  = 5 * time.Minute  // how long the effect of a step on this node may take
-	endAfter  = 10 * time.Second // then a process gets SIGTERM from fathom, and after twice that SIGKILL
-	stoppedIn = 3                // looks in a row that have to show a server stopped
+	stepTime = 5 * time.Minute  // how long the effect of a step on this node may take
+	endAfter = 10 * time.Second // then a process gets SIGTERM from fathom, and after twice that SIGKILL
 )
 
 // User is the person at the terminal.
@@ -55,11 +55,9 @@ func (n Node) Run(ctx context.Context, p *Plan, u User) error {
 		return err
 	}
 	defer unlock()
-	if was, err := n.Unfinished(); err != nil || was != nil && !was.Began.Equal(p.Began) || was == nil && len(p.Done) > 0 {
-		return cmp.Or(err, errors.New("another fathom recover has been at work meanwhile: run it again"))
-	}
-	if p.Way != Replace && !p.Serving { // they may have been started since
-		p.Done = slices.DeleteFunc(p.Done, func(id string) bool { return strings.HasPrefix(id, "stop/") })
+	if err := n.stillTrue(ctx, p); err != nil {
+		_ = os.Remove(n.Path(host.RecoveryDir)) // if it is empty
+		return err
 	}
 	for {
 		steps := p.Steps()
@@ -68,34 +66,74 @@ func (n Node) Run(ctx context.Context, p *Plan, u User) error {
 			return n.forget()
 		}
 		s := steps[i]
-		p.Doing, p.Serving = s.Title, p.Serving || p.Way == Replace
+		if p.Doing, p.Serving = s.Title, p.Serving || p.Way == Replace; !p.Back { // the steps back depend on how far it came
+			p.Begun, p.Stuck = s.ID, false
+		}
 		if err := n.save(p); err != nil {
 			return err
 		}
-		if left, err := n.leftOut(ctx, s, u); err != nil {
-			return err
-		} else if left {
-			p.LeftOut = append(p.LeftOut, s.joins.Name)
-			continue
+		err := n.alone(ctx, p)
+		if err == nil {
+			err = n.askToJoin(ctx, s, u)
 		}
-		title := fmt.Sprintf("%d/%d %s", i+1, len(steps), s.Title)
-		u.Say("")
-		u.Say(title)
-		if err := u.Journal(title, func() (string, error) { return n.take(ctx, p, s, u) }); err != nil {
-			return fmt.Errorf("%s: %w. Run fathom recover again to go on or to go back", s.Title, err)
+		if title := fmt.Sprintf("%d/%d %s", i+1, len(steps), s.Title); err == nil {
+			u.Say("")
+			u.Say(title)
+			err = u.Journal(title, func() (string, error) { return n.take(ctx, p, s, u) })
 		}
-		p.Done, p.Serving = append(p.Done, s.ID), p.Serving || s.serving
+		switch {
+		case err == nil:
+			p.Done, p.Serving = append(p.Done, s.ID), p.Serving || s.starts
+		case errors.Is(err, errLeftOut):
+			p.LeftOut = append(p.LeftOut, cmp.Or(s.adds, s.joins).Name)
+		default:
+			p.Stuck = errors.Is(err, errNoEffect)
+			return fmt.Errorf("%s: %w. Run fathom recover again: it asks how to go on", s.Title, errors.Join(err, n.save(p)))
+		}
 	}
 }
 
-// leftOut asks whether a member is to join again, before it is added.
-func (n Node) leftOut(ctx context.Context, s Step, u User) (bool, error) {
-	if s.joins == nil || listed(n.Look(ctx), *s.joins) != nil {
-		return false, nil
+var (
+	errLeftOut  = errors.New("the member was left out")
+	errNoEffect = fmt.Errorf("it has had no effect in %v", stepTime)
+)
+
+// stillTrue checks that nothing has changed while the user was asked.
+func (n Node) stillTrue(ctx context.Context, p *Plan) error {
+	was, err := n.Unfinished()
+	if err != nil || (was == nil) != (p.read == nil) || was != nil && !bytes.Equal(was.read, p.read) {
+		return cmp.Or(err, errors.New("another fathom recover has been at work meanwhile: run it again"))
+	}
+	if was == nil {
+		if now, err := n.Choose(ctx, p.Snapshot, ""); err != nil || now.Way != p.Way {
+			return errors.New("nothing was changed, because the node is no longer as it was: run fathom recover again")
+		}
+	}
+	return nil
+}
+
+// alone checks that no member that was confirmed to be stopped runs again, before it has been added.
+func (n Node) alone(ctx context.Context, p *Plan) error {
+	for _, m := range p.Lost {
+		expected := slices.Contains(p.Done, "stop/"+m.Name) && !slices.Contains(p.Done, "add/"+m.Name) && !slices.Contains(p.LeftOut, m.Name)
+		if p.Way != Replace && !p.Back && expected && n.runs(ctx, p, m) {
+			return errors.New(m.Name + " runs again, and would go on as a second cluster: stop its control plane")
+		}
+	}
+	return nil
+}
+
+// askToJoin asks whether a member is to join again, before it is added.
+func (n Node) askToJoin(ctx context.Context, s Step, u User) error {
+	if s.adds == nil || listed(n.Look(ctx), *s.adds) != nil {
+		return nil
 	}
 	u.Say("")
-	answer, err := u.Ask(ctx, "Is "+s.joins.Name+" to join again? Type yes, or no if its machine is gone; a new one joins with kubeadm join --control-plane.", "yes", "no")
-	return answer == "no", err
+	answer, err := u.Ask(ctx, "Is "+s.adds.Name+" to join again? Type yes, or no if its machine is gone; a new one joins with kubeadm join --control-plane.", "yes", "no")
+	if answer == "no" {
+		return errLeftOut
+	}
+	return err
 }
 
 // applies reports whether a command of this node has still to be run.
@@ -106,7 +144,7 @@ func (n Node) applies(c Command) bool {
 // take carries out a step, or prints it and waits. It says how it ended.
 func (n Node) take(ctx context.Context, p *Plan, s Step, u User) (string, error) {
 	if s.On == p.Node && n.Own() {
-		return s.Title + ": done", n.carryOut(ctx, s, u)
+		return s.Title + ": done", n.carryOut(ctx, p, s, u)
 	}
 	u.Say("  Run as root on " + s.On + ":")
 	for _, c := range s.Commands {
@@ -120,45 +158,40 @@ func (n Node) take(ctx context.Context, p *Plan, s Step, u User) (string, error)
 	case s.seen == nil:
 		return s.Title + ": the commands were printed", nil
 	}
-	u.Say("  Waiting until " + cmp.Or(s.Until, "that is done") + ".")
-	for !s.seen(n, n.Look(ctx)) {
-		if !run.Sleep(ctx, time.Second, nil) {
-			return "", context.Cause(ctx)
-		}
+	var typed <-chan string
+	waiting := "  Waiting until " + cmp.Or(s.Until, "that is done") + "."
+	if s.joins != nil {
+		typed, waiting = u.Typed, waiting+" To go on without it, type no."
 	}
-	return s.Title + ": seen to be done", nil
-}
-
-// awaitStop waits until the servers of another node are seen to be stopped, or the user says that they are. Members that are only cut off
-// would go on as a second cluster.
-func (n Node) awaitStop(ctx context.Context, p *Plan, s Step, u User) (string, error) {
-	name, typed := s.stops.Name, u.Typed
-	u.Say(fmt.Sprintf("  Waiting until %s. If the machine is off or gone, and will not start as it was, type %s.", s.Until, name))
-	for looks := 0; looks < stoppedIn; {
-		if looks++; n.sight(ctx, p, *s.stops) != stopped {
-			looks = 0
-		}
+	for u.Say(waiting); !s.seen(n, n.Look(ctx)); {
 		select {
 		case <-ctx.Done():
 			return "", context.Cause(ctx)
 		case <-time.After(time.Second):
 		case answer, open := <-typed:
-			switch {
-			case !open:
+			if answer == "no" {
+				return "", errLeftOut
+			} else if !open {
 				typed = nil
-			case answer != name:
-				u.Say("  That is not " + name + ".")
-			case n.sight(ctx, p, *s.stops) == running:
-				u.Say("  " + name + " still answers, so it has not been stopped.")
-			default:
-				return name + " was confirmed to be stopped", nil
 			}
 		}
 	}
-	return name + " was seen to be stopped", nil
+	return s.Title + ": seen to be done", nil
 }
 
-func (n Node) carryOut(ctx context.Context, s Step, u User) error {
+// awaitStop waits until the user says that the servers of another node are stopped, and they do not answer. Members that are only cut off,
+// or between two starts, would go on as a second cluster.
+func (n Node) awaitStop(ctx context.Context, p *Plan, s Step, u User) (string, error) {
+	name := s.stops.Name
+	for question := fmt.Sprintf("  When %s, or if the machine is gone for good, type %s.", s.Until, name); ; {
+		if _, err := u.Ask(ctx, question, name); err != nil || !n.runs(ctx, p, *s.stops) {
+			return name + " was confirmed to be stopped", err
+		}
+		question = fmt.Sprintf("  %s still answers. When %s, type %[1]s.", name, s.Until)
+	}
+}
+
+func (n Node) carryOut(ctx context.Context, p *Plan, s Step, u User) error {
 	for i := 0; s.do == nil && i < len(s.Commands); i++ {
 		if c := s.Commands[i]; n.applies(c) {
 			u.Say("    " + c.Line)
@@ -188,11 +221,11 @@ func (n Node) carryOut(ctx context.Context, s Step, u User) error {
 			return nil
 		case waited > stepTime:
 			e.Recovery = nil
-			return fmt.Errorf("it has had no effect in %v. %s", stepTime, strings.TrimSuffix(first(outage.Explain(e)), "."))
+			return fmt.Errorf("%w. %s", errNoEffect, strings.TrimSuffix(first(outage.Explain(e)), "."))
 		case waited > 2*endAfter:
-			end(e, s.ends, syscall.SIGKILL)
+			end(e, p.processes(e, s.ends), syscall.SIGKILL)
 		case waited > endAfter:
-			end(e, s.ends, syscall.SIGTERM)
+			end(e, p.processes(e, s.ends), syscall.SIGTERM)
 		}
 		run.Sleep(ctx, 500*time.Millisecond, nil)
 	}
@@ -208,9 +241,9 @@ func (n Node) attempt(ctx context.Context, s Step) error {
 }
 
 // end ends components whose manifests are gone. A kubelet that has not reached an API server since its start leaves them running.
-func end(e *host.Evidence, programs []string, signal syscall.Signal) {
-	for _, p := range e.Processes {
-		if slices.Contains(programs, p.Name) && e.Manifest(p.Name) == nil {
+func end(e *host.Evidence, processes []host.Process, signal syscall.Signal) {
+	for _, p := range processes {
+		if e.Manifest(p.Name) == nil {
 			_ = syscall.Kill(p.PID, signal) // the next look shows whether it has ended
 		}
 	}

@@ -29,37 +29,39 @@ type snapshotFacts struct {
 	storage string // its storage version; empty before etcd 3.6
 	members []host.Member
 	foreign string // see [Plan.Foreign]
+	another bool   // it is known to be another cluster's
+	named   bool   // by the user
+	err     error  // why it cannot be used; that only matters to a restore
 }
 
-func (n Node) examine(ctx context.Context, file string) (*snapshotFacts, error) {
-	file, err := filepath.Abs(file)
-	if err != nil {
-		return nil, err
+func (n Node) examine(ctx context.Context, file string) *snapshotFacts {
+	s := &snapshotFacts{}
+	if s.file, s.err = filepath.Abs(file); s.err != nil {
+		return s
 	}
-	o, err := stored.OfFile(ctx, file, stored.FileOptions{WorkDir: n.WorkDir})
-	if err != nil {
-		return nil, err
+	o, err := stored.OfFile(ctx, s.file, stored.FileOptions{WorkDir: n.WorkDir})
+	if s.err = err; err != nil {
+		return s
 	}
 	defer o.Close()
-	h, err := snapfile.ReadHeader(o.Database())
-	if err != nil {
-		return nil, err
-	}
-	s := &snapshotFacts{file: file, size: h.Size, saved: o.Saved, members: membersIn(ctx, o.Database()), foreign: n.whose(ctx, o)}
-	return s, snapfile.Bucket(ctx, o.Database(), h, "meta", func(r snapfile.Record) error {
+	h, _ := snapfile.ReadHeader(o.Database()) // it has just been read
+	s.size, s.saved, s.members = h.Size, o.Saved, membersIn(ctx, o.Database())
+	s.foreign, s.another = n.whose(ctx, o)
+	s.err = snapfile.Bucket(ctx, o.Database(), h, "meta", func(r snapfile.Record) error {
 		if string(r.Key) == "storageVersion" {
 			s.storage = string(r.Value)
 		}
 		return nil
 	})
+	return s
 }
 
 // whose compares the CA that a snapshot's cluster has published with this node's. The UID of kube-system would not do: after a total
 // loss, it is new.
-func (n Node) whose(ctx context.Context, o *stored.Origin) (foreign string) {
+func (n Node) whose(ctx context.Context, o *stored.Origin) (foreign string, another bool) {
 	own, err := cert.CertsFromFile(n.Path(n.CA))
 	if err != nil {
-		return "It is not known whose snapshot this is: " + n.CA + " cannot be read."
+		return "It is not known whose snapshot this is: " + n.CA + " cannot be read.", false
 	}
 	data, err := o.Get(ctx, watchers.GVR("", "v1", "configmaps"), "kube-system", "kube-root-ca.crt")
 	var theirs []*x509.Certificate
@@ -70,13 +72,13 @@ func (n Node) whose(ctx context.Context, o *stored.Origin) (foreign string) {
 		if slices.ContainsFunc(own, func(c *x509.Certificate) bool {
 			return bytes.Equal(c.RawSubjectPublicKeyInfo, ca.RawSubjectPublicKeyInfo)
 		}) {
-			return ""
+			return "", false
 		}
 	}
 	if len(theirs) == 0 {
-		return "It is not known whose snapshot this is: it has no ConfigMap kube-root-ca.crt that can be read."
+		return "It is not known whose snapshot this is: it has no ConfigMap kube-root-ca.crt that can be read.", false
 	}
-	return "This is another cluster's snapshot: its CA is not the one in " + n.CA + "."
+	return "This is another cluster's snapshot: its CA is not the one in " + n.CA + ".", true
 }
 
 var imageVersion = regexp.MustCompile(`:v?(\d+\.\d+)[^/]*$`)

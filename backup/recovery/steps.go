@@ -11,6 +11,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"fathom/analysis/outage"
 	"fathom/backup"
 	"fathom/backup/snapfile"
 	"fathom/watchers/host"
@@ -24,13 +25,15 @@ type Step struct {
 	Commands []Command
 	Until    string // how one knows that it is done; may be empty
 
-	do      func(context.Context, Node) error // in place of the commands
-	repeat  bool                              // do is tried until it succeeds
-	seen    func(Node, *host.Evidence) bool
-	ends    []string     // programs that are ended if the kubelet does not end them
-	stops   *host.Member // the step is done when that is seen to be stopped, or confirmed so
-	joins   *host.Member // the step is the first with which that joins, which the user may decline
-	serving bool         // the cluster works once it is done
+	do     func(context.Context, Node) error // in place of the commands
+	repeat bool                              // do is tried until it succeeds
+	seen   func(Node, *host.Evidence) bool
+	ends   []string     // programs that are ended if the kubelet does not end them
+	stops  *host.Member // the step is done when the user confirms that this is stopped
+	adds   *host.Member // the user is asked first whether this is to join
+	joins  *host.Member // the user may give up waiting for this
+	final  bool         // once the step has begun, there is no way back
+	starts bool         // the cluster works once it is done
 }
 
 // Command is a line for a shell. A step that was killed can be run again, because a line is left out unless all files in If exist, and
@@ -44,13 +47,14 @@ var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
 
 // line returns a command whose arguments are quoted for a shell.
 func line(format string, args ...string) Command {
+	var words []any
 	for _, a := range args {
 		if !plainWord.MatchString(a) {
 			a = "'" + strings.ReplaceAll(a, "'", `'\''`) + "'"
 		}
-		format = strings.Replace(format, "%s", strings.ReplaceAll(a, "%s", "%\x00s"), 1)
+		words = append(words, a)
 	}
-	return Command{Line: strings.ReplaceAll(format, "%\x00s", "%s")}
+	return Command{Line: fmt.Sprintf(format, words...)}
 }
 
 // move never replaces anything.
@@ -73,6 +77,24 @@ func (p *Plan) elsewhere() string {
 }
 func parked(manifest string) string { return host.RecoveryDir + "/" + path.Base(manifest) }
 
+// forced is the manifest with --force-new-cluster. Under a name of its own, it can never be taken for the original.
+func (p *Plan) forced() string { return path.Dir(p.Manifests[0]) + "/etcd-forced.yaml" }
+
+// staying returns the members with whose data the cluster goes on.
+func (p *Plan) staying() []host.Member {
+	if p.Way == Replace {
+		return p.Stay
+	}
+	return []host.Member{p.Self}
+}
+
+// processes returns those of some programs that belong to this control plane. A node can have a second etcd.
+func (p *Plan) processes(e *host.Evidence, programs []string) []host.Process {
+	return slices.DeleteFunc(slices.Clone(e.Processes), func(x host.Process) bool {
+		return !slices.Contains(programs, x.Name) || x.Name == host.Etcd && x.Flags["name"] != p.Self.Name
+	})
+}
+
 // Steps returns all steps, those that are done too.
 func (p *Plan) Steps() (steps []Step) {
 	if p.Back {
@@ -82,7 +104,7 @@ func (p *Plan) Steps() (steps []Step) {
 		for _, m := range p.Lost {
 			steps = append(steps, p.stopLost(m), p.remove(m))
 		}
-		return append(steps, p.joins(p.Stay)...)
+		return append(steps, p.joins()...)
 	}
 	for _, m := range p.Lost {
 		steps = append(steps, p.stopLost(m))
@@ -99,12 +121,12 @@ func (p *Plan) Steps() (steps []Step) {
 		steps = append(steps, p.aside())
 	}
 	steps = append(steps, Step{ID: "swap", Title: "Put the new data in its place", On: p.Node,
-		Commands: []Command{line("mv -T %s %s", p.staged()+"/member", p.member()).onlyIf(p.staged() + "/member"), line("rmdir %s", p.staged()).onlyIf(p.staged())},
-		seen:     func(n Node, _ *host.Evidence) bool { return n.Exists(p.member()) && !n.Exists(p.staged()) }})
+		Commands: []Command{line("mv -T %s %s", p.staged()+"/member", p.member()).onlyIf(p.staged() + "/member"), line("rmdir %s", p.staged()).onlyIf(p.staged()), line("sync -f %s", p.DataDir)},
+		seen:     func(n Node, _ *host.Evidence) bool { return n.Exists(p.member()+"/wal") && !n.Exists(p.staged()) }})
 	if p.Way == NewCluster {
 		steps = append(steps, p.force()...)
 	}
-	return append(append(steps, p.start()), p.joins([]host.Member{p.Self})...)
+	return append(append(steps, p.start()), p.joins()...)
 }
 
 func exists(file string) func(Node, *host.Evidence) bool {
@@ -132,33 +154,34 @@ func (p *Plan) stop(id, title string, manifests []string) Step {
 	if len(manifests) == 1 {
 		s.Until, s.ends = "its process has ended", host.Components[:1]
 	}
+	s.Commands = []Command{{Line: "mkdir -p " + host.RecoveryDir, Unless: []string{host.RecoveryDir}}}
 	for _, m := range manifests {
-		s.Commands = append(s.Commands, move(m, parked(m)))
+		s.Commands = append(s.Commands, line("mv %s %s/", m, host.RecoveryDir).onlyIf(m))
 	}
 	s.seen = func(n Node, e *host.Evidence) bool {
-		runs := slices.ContainsFunc(s.ends, func(program string) bool { return e.Process(program) != nil })
+		runs := len(p.processes(e, s.ends)) > 0 || n.Exists(p.forced())
 		return !slices.ContainsFunc(manifests, n.Exists) && !runs && !snapfile.InProgress(n.Path(p.member()+"/snap/db"))
 	}
 	return s
 }
 
 func (p *Plan) aside() Step {
-	return Step{ID: "aside", Title: "Move the old data aside", On: p.Node, Commands: []Command{move(p.member(), p.before())}, seen: exists(p.before())}
+	return Step{ID: "aside", Title: "Move the old data aside", On: p.Node, Commands: []Command{move(p.member(), p.before()), line("sync -f %s", p.DataDir)}, seen: exists(p.before())}
 }
 
 // force starts etcd once with --force-new-cluster. Left in the manifest, the flag would throw out all other members at each start.
 func (p *Plan) force() []Step {
-	manifest, forced := p.Manifests[0], host.RecoveryDir+"/forced"
+	draft := host.RecoveryDir + "/forced.part"
 	stop := p.stop("unforce", "Stop etcd again, to take that flag away", p.Manifests[:1])
-	stop.Commands = []Command{line("rm -f %s", manifest)}
+	stop.Commands = []Command{line("rm -f %s", p.forced())}
 	return []Step{{ID: "force", Title: "Start etcd with --force-new-cluster", On: p.Node, Until: "it leads, as the only member",
-		Commands: []Command{line(`sed 's/^\( *- \)--data-dir=.*/&\n\1--force-new-cluster/' %s >%s`, parked(manifest), forced), line("mv %s %s", forced, manifest), restartKubelet},
+		Commands: []Command{line(`sed 's/^\( *- \).\?--data-dir=.*/&\n\1--force-new-cluster/' %s >%s`, parked(p.Manifests[0]), draft), line("mv %s %s", draft, p.forced()), restartKubelet},
 		seen:     func(_ Node, e *host.Evidence) bool { return len(e.Store.Members) == 1 && e.Store.Quorum() }}, stop}
 }
 
 // start gives the manifests back. The kubelet is restarted, because it would keep its back-off, and its picture of the old cluster.
 func (p *Plan) start() Step {
-	s := Step{ID: "start", Title: "Start the control plane on " + p.Node, On: p.Node, Until: "etcd has a leader, and the API server is ready", serving: true}
+	s := Step{ID: "start", Title: "Start the control plane on " + p.Node, On: p.Node, Until: "etcd has a leader, and the API server is ready", final: true, starts: true}
 	for _, m := range p.Manifests {
 		s.Commands = append(s.Commands, move(parked(m), m))
 	}
@@ -175,10 +198,10 @@ func (p *Plan) stopLost(m host.Member) Step {
 	if m.Name == p.Self.Name {
 		return p.stop("stop", "Stop etcd on "+p.Node, p.Manifests[:1])
 	}
-	s := Step{ID: "stop/" + m.Name, Title: "Stop the control plane on " + m.Name, On: m.Name, stops: &m, Until: "its etcd and its API server refuse connections",
+	s := Step{ID: "stop/" + m.Name, Title: "Stop the control plane on " + m.Name, On: m.Name, stops: &m, Until: "its etcd and its API server have ended",
 		Commands: []Command{line("mkdir -p %s", p.elsewhere()), line("mv %s/*.yaml %s/", path.Dir(p.Manifests[0]), p.elsewhere())}}
 	if p.Way == Replace {
-		s.Title, s.Until, s.Commands[1] = "Stop etcd on "+m.Name, "it refuses connections", line("mv %s %s/", p.Manifests[0], p.elsewhere())
+		s.Title, s.Until, s.Commands[1] = "Stop etcd on "+m.Name, "it has ended", line("mv %s %s/", p.Manifests[0], p.elsewhere())
 	}
 	return s
 }
@@ -186,11 +209,8 @@ func (p *Plan) stopLost(m host.Member) Step {
 // etcdctl returns the commands of a change of the membership, which etcd refuses while it is not safe.
 func (p *Plan) etcdctl(command Command) []Command {
 	var endpoints []string
-	for _, m := range p.Stay {
+	for _, m := range p.staying() {
 		endpoints = append(endpoints, m.ClientURLs...)
-	}
-	if endpoints == nil {
-		endpoints = p.Self.ClientURLs
 	}
 	env := line("export ETCDCTL_ENDPOINTS=%s", strings.Join(endpoints, ","))
 	if p.Cert != "" {
@@ -205,7 +225,7 @@ func idOf(m host.Member) string {
 }
 
 func (p *Plan) remove(m host.Member) Step {
-	return Step{ID: "remove/" + m.Name, Title: "Remove the member " + m.Name, On: p.Node, repeat: true, Commands: p.etcdctl(Command{Line: "remove " + idOf(m)}),
+	return Step{ID: "remove/" + m.Name, Title: "Remove the member " + m.Name, On: p.Node, repeat: true, final: true, Commands: p.etcdctl(Command{Line: "remove " + idOf(m)}),
 		seen: func(_ Node, e *host.Evidence) bool { return e.Store.Quorum() && listed(e, m) == nil },
 		do: func(ctx context.Context, n Node) error {
 			return n.change(ctx, p, m, func(c *clientv3.Client, id uint64, _ bool) (err error) {
@@ -228,13 +248,18 @@ func initialCluster(members ...host.Member) string {
 }
 
 // joins lets the lost members join one after the other. Each begins as a learner, so that the quorum never depends on it.
-func (p *Plan) joins(members []host.Member) (steps []Step) {
+func (p *Plan) joins() (steps []Step) {
+	members := p.staying()
 	for _, m := range p.Lost {
 		if slices.Contains(p.LeftOut, m.Name) {
+			if drop := p.remove(m); slices.Contains(p.Done, "add/"+m.Name) {
+				drop.ID = "drop/" + m.Name
+				steps = append(steps, drop)
+			}
 			continue
 		}
 		members = append(slices.Clip(members), m)
-		add := Step{ID: "add/" + m.Name, Title: "Add " + m.Name + " as a learner", On: p.Node, repeat: true, joins: &m,
+		add := Step{ID: "add/" + m.Name, Title: "Add " + m.Name + " as a learner", On: p.Node, repeat: true, adds: &m,
 			Commands: p.etcdctl(line("add %s --learner --peer-urls %s", m.Name, strings.Join(m.PeerURLs, ","))),
 			seen:     func(_ Node, e *host.Evidence) bool { return listed(e, m) != nil },
 			do: func(ctx context.Context, n Node) error {
@@ -247,14 +272,16 @@ func (p *Plan) joins(members []host.Member) (steps []Step) {
 			}}
 		edit := func(manifest string) Command {
 			return line("sed -i -e /--initial-cluster-state=/d -e %s %s",
-				`s|^\( *- \)--initial-cluster=.*|\1--initial-cluster=`+initialCluster(members...)+`\n\1--initial-cluster-state=existing|`, manifest)
+				`s|^\( *- \).\?--initial-cluster=.*|\1--initial-cluster=`+initialCluster(members...)+`\n\1--initial-cluster-state=existing|`, manifest)
 		}
-		start := Step{ID: "join/" + m.Name, Title: "Start " + m.Name + " without its data", On: m.Name, Until: "it has joined",
+		theirs := p.elsewhere() + "/" + path.Base(p.Manifests[0])
+		start := Step{ID: "join/" + m.Name, Title: "Start " + m.Name + " without its data", On: m.Name, Until: "it has joined", joins: &m,
 			seen: func(_ Node, e *host.Evidence) bool { return listed(e, m) != nil && listed(e, m).Name != "" },
-			Commands: []Command{line("[ ! -e %s ] || mv -T %s %s", p.member(), p.member(), p.before()), edit(p.elsewhere() + "/" + path.Base(p.Manifests[0])),
-				line("mv %s/*.yaml %s/", p.elsewhere(), path.Dir(p.Manifests[0])), restartKubelet}}
+			Commands: []Command{line("[ ! -e %s ] || mv -T %s %s", p.member(), p.member(), p.before()), edit(theirs),
+				line("grep -q -e --initial-cluster-state=existing %s && mv %s/*.yaml %s/", theirs, p.elsewhere(), path.Dir(p.Manifests[0])), restartKubelet}}
 		if own := p.Manifests[0]; m.Name == p.Self.Name {
-			start.On, add.joins, start.Commands = p.Node, nil, []Command{edit(parked(own)).onlyIf(parked(own)), move(parked(own), own), restartKubelet}
+			start.On, add.adds, start.joins = p.Node, nil, nil
+			start.Commands = []Command{edit(parked(own)).onlyIf(parked(own)), move(parked(own), own), restartKubelet}
 			if p.HadData {
 				steps = append(steps, p.aside())
 			}
@@ -274,21 +301,34 @@ func (p *Plan) joins(members []host.Member) (steps []Step) {
 	return steps
 }
 
-// CanGoBack reports whether the recovery can still be taken back: no member has been removed, and no client has seen the new cluster.
-func (p *Plan) CanGoBack() bool {
-	steps := p.Steps()
-	next := slices.IndexFunc(steps, func(s Step) bool { return !slices.Contains(p.Done, s.ID) })
-	return !p.Back && next >= 0 && !slices.ContainsFunc(steps[:next+1], func(s Step) bool {
-		return strings.HasPrefix(s.ID, "remove/") || s.serving && slices.Contains(p.Done, s.ID)
+// committed reports whether a member has been removed, or clients may have used the new cluster. A start that has had no effect does not count.
+func (p *Plan) committed() bool {
+	return slices.ContainsFunc(p.Steps(), func(s Step) bool {
+		return s.final && (slices.Contains(p.Done, s.ID) || s.ID == p.Begun && !(s.starts && p.Stuck))
 	})
+}
+
+// Options looks at the node again, and says how an interrupted recovery can end. note says why it cannot end both ways.
+func (n Node) Options(ctx context.Context, p *Plan) (on, back bool, note string) {
+	r := outage.Explain(n.Look(ctx))
+	works := r.Local() != nil && r.Local().Leader != 0 && r.Has(outage.DataLost) == nil
+	switch {
+	case p.Back:
+		return true, false, "It was being taken back."
+	case p.committed(), works && p.Stuck && slices.Contains(p.Done, "swap"):
+		return true, false, "It is too late to go back."
+	case works && p.Way != Replace && !slices.Contains(p.Done, "swap"):
+		return false, true, "etcd works again meanwhile, and going on would replace its data."
+	}
+	return true, true, ""
 }
 
 // stepsBack put the old data and the manifests where they were. What the recovery had put in place is moved aside in turn.
 func (p *Plan) stepsBack() []Step {
 	var steps []Step
-	if p.Way != Replace && slices.Contains(p.Done, "stop") {
+	if p.Way != Replace && (p.Begun == "aside" || p.Begun == "swap" || slices.Contains(p.Done, "aside") || slices.Contains(p.Done, "swap")) {
 		stop := p.stop("back/stop", "Stop the control plane on "+p.Node, p.Manifests)
-		stop.Commands = append(stop.Commands, line("rm -f %s", p.Manifests[0]).onlyIf(parked(p.Manifests[0])))
+		stop.Commands = append(stop.Commands, line("rm -f %s", p.forced()).onlyIf(p.forced()))
 		away := move(p.member(), p.member()+".abandoned-"+p.stamp())
 		if p.HadData {
 			away = away.onlyIf(p.before())
@@ -298,10 +338,10 @@ func (p *Plan) stepsBack() []Step {
 			seen:     func(n Node, _ *host.Evidence) bool { return !n.Exists(p.before()) }})
 	}
 	start := p.start()
-	start.ID, start.Title, start.Until, start.serving = "back/start", "Put the manifests back", "", false
+	start.ID, start.Title, start.Until, start.starts = "back/start", "Put the manifests back", "", false
 	start.Commands = append(start.Commands, line("rm -rf %s", p.staged()).onlyIf(p.staged()))
 	start.seen = func(n Node, _ *host.Evidence) bool {
-		return !slices.ContainsFunc(p.Manifests, func(m string) bool { return n.Exists(parked(m)) })
+		return !slices.ContainsFunc(p.Manifests, func(m string) bool { return !n.Exists(m) })
 	}
 	steps = append(steps, start)
 	for _, m := range p.Lost {

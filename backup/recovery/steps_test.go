@@ -27,14 +27,14 @@ func ids(p *Plan) (all []string) {
 // Nothing begins on this node before the others are stopped, and the way back is open until somebody may have used the new cluster.
 func TestOrderOfSteps(t *testing.T) {
 	for want, p := range map[string]*Plan{
-		"stop/b restore stop aside swap start ! add/b join/b promote/b":                   plan(Restore, member("b")),
-		"stop/b stop copy aside swap force unforce start ! add/b join/b promote/b":        plan(NewCluster, member("b")),
+		"stop/b restore stop aside swap ! start add/b join/b promote/b":                   plan(Restore, member("b")),
+		"stop/b stop copy aside swap force unforce ! start add/b join/b promote/b":        plan(NewCluster, member("b")),
 		"stop ! remove/a aside add/a join/a promote/a":                                    plan(Replace, member("a")),
 		"stop/b ! remove/b stop/c remove/c add/b join/b promote/b add/c join/c promote/c": plan(Replace, member("b"), member("c")),
 	} {
 		got, open := "", true
 		for _, id := range ids(p) {
-			if open && !p.CanGoBack() {
+			if p.Begun = id; open && p.committed() {
 				got, open = got+" !", false
 			}
 			got, p.Done = got+" "+id, append(p.Done, id)
@@ -48,10 +48,10 @@ func TestOrderOfSteps(t *testing.T) {
 func TestOnlyOwnFilesAreRemoved(t *testing.T) {
 	for _, back := range []bool{false, true} {
 		p := plan(NewCluster, member("b"))
-		p.Back, p.Done = back, []string{"stop"}
+		p.Back, p.Done = back, []string{"stop", "swap"}
 		for _, s := range p.Steps() {
 			for _, c := range s.Commands {
-				if strings.HasPrefix(c.Line, "rm ") && c.Line != "rm -rf "+p.staged() && c.Line != "rm -f /k/manifests/etcd.yaml" {
+				if strings.HasPrefix(c.Line, "rm ") && c.Line != "rm -rf "+p.staged() && c.Line != "rm -f "+p.forced() {
 					t.Errorf("%s: %s", s.ID, c.Line)
 				}
 			}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -85,6 +86,9 @@ func recoverNode(ctx context.Context, f *flags, snapshot string, onlyPlan bool) 
 	}
 	p, err := n.Unfinished()
 	resumed := p != nil
+	if named, _ := filepath.Abs(snapshot); resumed && snapshot != "" && named != p.Snapshot {
+		return errors.New("a recovery without that file has begun: run fathom recover alone, and finish it or take it back first")
+	}
 	if err == nil && p == nil {
 		files, _, _ := snapfile.List(f.backupDir) // without a folder, the plan asks for a file
 		newest, _ := snapfile.Newest(files)
@@ -130,7 +134,7 @@ func printPlan(p *recovery.Plan, commands bool) {
 	sayWrapped("Why", p.Why)
 	sayWrapped("Way back", p.Does)
 	sayWrapped("Lost", p.Loses)
-	sayWrapped("Careful", p.Foreign)
+	sayWrapped("Careful", p.Foreign, p.Careful)
 	say("")
 	for i, s := range p.Steps() {
 		done := slices.Contains(p.Done, s.ID)
@@ -141,9 +145,6 @@ func printPlan(p *recovery.Plan, commands bool) {
 			continue
 		}
 		say("    As root on " + s.On + ":")
-		if s.ID == "stop" {
-			say("      mkdir -p " + host.RecoveryDir)
-		}
 		for _, c := range s.Commands {
 			say("      " + c.Line)
 		}
@@ -173,10 +174,16 @@ func confirmPlan(ctx context.Context, n recovery.Node, p *recovery.Plan, u recov
 	switch {
 	case resumed && n.ReadRecovery() != nil && n.ReadRecovery().Running:
 		return errors.New("another fathom recover is at work on this node")
-	case resumed && p.CanGoBack():
-		question, answers = fmt.Sprintf("This was interrupted at: %s. Type %s to go on, or back to put everything as it was.", p.Doing, p.Node), append(answers, "back")
 	case resumed:
-		question = fmt.Sprintf("This was interrupted at: %s. It can only go on from there: type %s.", p.Doing, p.Node)
+		on, back, note := n.Options(ctx, p)
+		switch u.Say(strings.TrimSpace("This was interrupted at: " + p.Doing + ". " + note)); {
+		case on && back:
+			question, answers = "Type "+p.Node+" to go on, or back to put everything as it was.", append(answers, "back")
+		case on:
+			question = "Type " + p.Node + " to go on."
+		default:
+			question, answers = "Type back to take back what was begun.", []string{"back"}
+		}
 	case p.Foreign != "":
 		if _, err := u.Ask(ctx, "To restore it all the same, type: another cluster", "another cluster"); err != nil {
 			return err

@@ -66,7 +66,7 @@ func TestProofRecoverMembers(t *testing.T) {
 
 var (
 	runOn   = regexp.MustCompile(`^  Run as root on (\S+):`)
-	confirm = regexp.MustCompile(`^Type (\S+) to begin|will not start as it was, type (\S+)\.|to join again\? Type (yes)`)
+	confirm = regexp.MustCompile(`^Type (\S+) to begin|When .* type (\S+)\.|to join again\? Type (yes)`)
 )
 
 // follow does what fathom recover says.
@@ -138,7 +138,10 @@ func standIn(t *testing.T, c *testcluster.Cluster, name, root, listen string) {
 		stop := func() { _ = exec.Command(sandbox, "kill", name, "--dir", c.Dir).Run() } // it may be dead
 		defer func() { stop() }()
 		for tick := time.Tick(100 * time.Millisecond); t.Context().Err() == nil; <-tick {
-			text, _ := os.ReadFile(file)
+			text, err := os.ReadFile(file)
+			if err != nil {
+				text, _ = os.ReadFile(filepath.Dir(file) + "/etcd-forced.yaml")
+			}
 			if string(text) == string(was) {
 				continue
 			}

@@ -120,7 +120,7 @@ func (p *wayBack) Draw(a draw.Area, focused bool) {
 	above.Text("why", theme.Default, plan.Why)
 	above.Text("way back", theme.Strong, plan.Does)
 	above.Text("lost", theme.Warn, plan.Loses)
-	above.Text("careful", theme.Bad, plan.Foreign)
+	above.Text("careful", theme.Warn, plan.Foreign, plan.Careful)
 	below.Text("", theme.Default, step.lines()...)
 	top := min(len(above.Lines), a.H()/2)
 	rows := min(p.Shown.Len()+1, max(4, a.H()-top-2-6))

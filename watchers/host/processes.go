@@ -56,8 +56,12 @@ func (l *looking) processes() {
 		if !slices.Contains(wanted, name) || slices.Contains(Components, name) && !sameNetwork(p, fs) {
 			continue
 		}
+		flags := discover.ParseFlags(args)
+		if m := l.Manifest(Etcd); name == Etcd && m != nil && flags["name"] != m.Flags["name"] && flags["data-dir"] != m.Flags["data-dir"] { // a second one
+			continue
+		}
 		stat, _ := p.Stat()
-		l.Processes = append(l.Processes, Process{p.PID, name, discover.ParseFlags(args), strings.EqualFold(stat.State, "T")})
+		l.Processes = append(l.Processes, Process{p.PID, name, flags, strings.EqualFold(stat.State, "T")})
 	}
 }
 
@@ -139,9 +143,9 @@ func (h *Host) listener(port string) (Process, bool) {
 
 // socket returns the runtime's socket: the one in the kubelet's flags or its configuration, or the usual one.
 func (l *looking) socket() string {
-	for file, before := range map[string]string{"/var/lib/kubelet/kubeadm-flags.env": "--container-runtime-endpoint=", "/var/lib/kubelet/config.yaml": "containerRuntimeEndpoint: "} {
-		text, _ := l.read(file)
-		if _, rest, ok := bytes.Cut(text, []byte(before+"unix://")); ok && l.Host.Distribution == Kubeadm {
+	for _, in := range [][2]string{{"kubeadm-flags.env", "--container-runtime-endpoint="}, {"config.yaml", "containerRuntimeEndpoint: "}} {
+		text, _ := l.read("/var/lib/kubelet/" + in[0])
+		if _, rest, ok := bytes.Cut(text, []byte(in[1]+"unix://")); ok && l.Host.Distribution == Kubeadm {
 			socket := string(rest[:bytes.IndexAny(append(rest, '\n'), "\" \n")])
 			return strings.Replace(socket, "/var/run/", "/run/", 1) // a link that leaves --host-root
 		}

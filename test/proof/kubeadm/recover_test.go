@@ -101,7 +101,7 @@ func (n node) goesBack(t *testing.T) {
 	t.Helper()
 	const state = "cd /etc/kubernetes; ls . manifests; sha256sum manifests/* /var/lib/etcd/member/snap/db"
 	before := n.sh(t, state)
-	n.recover(t, "cp1", func(line string) bool { return strings.Contains(line, "Start the control plane") })
+	n.recover(t, "cp1", func(line string) bool { return strings.Contains(line, "rmdir") })
 	out, _ := n.recover(t, "back", nil)
 	if after := n.sh(t, state+"; rm -r /var/lib/etcd/member.abandoned-*"); after != before {
 		t.Fatalf("before:\n%s\nafter:\n%s\n%s", before, after, out)
