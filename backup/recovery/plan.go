@@ -240,7 +240,7 @@ func (p *Plan) restore(r *outage.Report, why string, s *snapshotFacts) error {
 		p.Why += " If " + names(p.Lost) + " still has its data, fathom recover on that node loses less."
 	}
 	p.Does = "Restore " + s.file + ", after a drill of it."
-	p.Loses = fmt.Sprintf("Everything that was written after %s, %s ago. Pods that were made since then are stopped.",
+	p.Loses = fmt.Sprintf("Everything that was written after %s, which is %s before this plan. Pods that were made since then are stopped.",
 		s.saved.Local().Format("2006-01-02 15:04:05 MST"), figure.Age(max(0, r.At.Sub(s.saved))))
 	return nil
 }

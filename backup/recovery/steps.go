@@ -3,11 +3,13 @@ package recovery
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"os"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -187,7 +189,10 @@ func (p *Plan) start() Step {
 	}
 	s.Commands = append(s.Commands, restartKubelet)
 	s.seen = func(n Node, e *host.Evidence) bool {
-		api := e.Health[host.APIServer]
+		api, runs := e.Health[host.APIServer], e.Runs(host.APIServer)
+		if api.Code == http.StatusForbidden && len(runs) > 0 && e.At.Sub(runs[0].Created) < time.Minute { // it has not read its roles yet
+			return false
+		}
 		return !slices.ContainsFunc(p.Manifests, func(m string) bool { return !n.Exists(m) }) && e.Store.Quorum() && (api.OK() || api.URL == "")
 	}
 	return s

@@ -35,7 +35,7 @@ func TestProofRecoverMembers(t *testing.T) {
 			for _, name := range []string{"etcd-1", "etcd-2", "etcd-3"} {
 				flags := flagsOf(t, c, name)
 				roots[name] = strings.TrimSuffix(flags["data-dir"], "/var/lib/etcd")
-				standIn(t, c, name, roots[name], flags["listen-client-urls"])
+				standIn(t, c, name, roots[name])
 			}
 			for _, name := range lost {
 				c.Run(t, "kill", name)
@@ -128,8 +128,8 @@ func flagsOf(t *testing.T, c *testcluster.Cluster, name string) map[string]strin
 	return flags
 }
 
-// standIn ends a member when its manifest changes, and starts what that says. The sandbox's proxy has the client URL of the manifest.
-func standIn(t *testing.T, c *testcluster.Cluster, name, root, listen string) {
+// standIn ends a member when its manifest changes, and starts what that says.
+func standIn(t *testing.T, c *testcluster.Cluster, name, root string) {
 	file, sandbox := filepath.Join(root, "etc/kubernetes/manifests/etcd.yaml"), testcluster.Binary(t, "fathom-sandbox")
 	was, _ := os.ReadFile(file)
 	var wg sync.WaitGroup
@@ -155,7 +155,7 @@ func standIn(t *testing.T, c *testcluster.Cluster, name, root, listen string) {
 			for _, flag := range pod.Spec.Containers[0].Command[1:] {
 				args = append(args, strings.Replace(flag, "=/", "="+root+"/", 1))
 			}
-			member := exec.Command(sandbox, append(args, "--listen-client-urls="+listen, "--unsafe-no-fsync")...)
+			member := exec.Command(sandbox, append(args, "--unsafe-no-fsync")...)
 			member.Env = []string{fmt.Sprintf("FATHOM_SANDBOX_PARENT=%d", os.Getpid())}
 			if err := member.Start(); err != nil {
 				t.Error(err)
