@@ -77,7 +77,7 @@ func testWorkloads(t *testing.T, s *sandbox) {
 		}
 	})
 	t.Run("delete pod", func(t *testing.T) {
-		pod := s.pod(t, deploy)
+		pod := s.pod(t, s.deployment(t)) // the restart still replaces those of the other
 		t.Log(r.Previewed("objects.delete", "", pod))
 		o := r.Act("objects.delete", "", pod)
 		t.Log(o.Message)
