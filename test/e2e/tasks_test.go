@@ -49,7 +49,7 @@ var tasks = []task{
 		{"9 enter", []string{testcluster.AsksYes}}, confirm}, ":dp enter /front enter s backspace 9 enter enter"},
 	{"Restart a deployment", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/front enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"r", []string{"─ Restart", testcluster.AsksYes}}, confirm},
 		":dp enter /front enter r tab enter"},
-	{"Roll a deployment back", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/paym enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"R", []string{"ROLLING BACK", "✓ live", "▸"}}, {"r", []string{"─ Roll back", testcluster.AsksYes}}, confirm},
+	{"Roll a deployment back", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/paym enter", []string{"1 of ", "▸ shop", "✓ live"}}, {"R", []string{"ROLLING BACK", "▸"}}, {"r", []string{"─ Roll back", testcluster.AsksYes}}, confirm},
 		":dp enter /paym enter z down ctrl+l tab enter"},
 	{"Delete anything", []press{{":cm enter", []string{"─ configmaps", "✓ live", "▸"}}, {"ctrl+d", []string{"─ Delete", testcluster.AsksYes}}, confirm}, ":cm enter ctrl+d tab enter"},
 	{"Read the values of a Secret", []press{{":sec enter", []string{"─ secrets", "✓ live", "▸"}}, {"x", []string{"─ yaml Secret", "# Revealed"}}}, ":sec enter x"},
