@@ -115,6 +115,7 @@ var (
 	unknownFlag = regexp.MustCompile(`unknown flag: --([\w.-]+)|flag provided but not defined: -+([\w.-]+)`)
 	badValue    = regexp.MustCompile(`invalid (?:argument|value|boolean value) "(.*)" for (?:flag -|"--|-)([\w-]+)`)
 	noFile      = regexp.MustCompile(`(/[^\s:"\\]+)\\?"?: (no such file or directory|permission denied|is a directory)`)
+	otherHost   = regexp.MustCompile(`listen tcp (\S+):\d+: bind: cannot assign requested address`)
 	takenPort   = regexp.MustCompile(`:(\d+): bind: address already in use`)
 	// damage is what etcd and bbolt say of data that they cannot read.
 	damage = []string{"failed to find database snapshot file", "snapshot file doesn't exist", "assertion failed", "freepages: failed to get all reachable pages",
@@ -169,6 +170,10 @@ func (r *Report) exitOf(m *host.Manifest, run host.Container, log host.Log) *Cau
 			return add(PortTaken, fmt.Sprintf("%s cannot listen: port %s is taken by %s (process %d).", c, x[1], p.Name, p.PID), "End that process, or give it another port."+startsAgain, said)
 		}
 		return add(PortTaken, fmt.Sprintf("%s could not listen: port %s was taken.", c, x[1]), "See who has it with ss -ltnp. If nobody does, the next attempt will work.", said)
+	}
+	if said, x := matching(log, otherHost); said != nil {
+		return add(BadFlag, fmt.Sprintf("%s cannot listen: %s, which %s names, is not an address of this node.", c, x[1], path.Base(m.File)),
+			"Give the node that address back. A new one has to go into the manifests, the kubeconfigs and the certificates.", said)
 	}
 	last := lastError(log)
 	if c == host.Etcd {

@@ -24,7 +24,7 @@ func (r *Report) store() {
 			voters++
 		}
 		if !m.IsLearner && !m.Answers {
-			silent = append(silent, cmp.Or(m.Name, fmt.Sprintf("%x", m.ID)))
+			silent = append(silent, cmp.Or(m.Name, strings.Join(m.PeerURLs, ",")+", which was added and never started"))
 		}
 		for _, said := range m.Errors {
 			switch {

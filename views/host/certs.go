@@ -95,7 +95,7 @@ func (p *certificates) read(ctx context.Context) ([]feed.Row, any, error) {
 	if env.Hub != nil {
 		within, cancel := context.WithTimeout(ctx, views.ReadTimeout/2) // the files are wanted most when no server answers
 		defer cancel()
-		if env.Source.Choice().From == nil && env.Hub.APIHealth().Down {
+		if from := env.Source.Choice().From; from.IsRuntime() || from == nil && env.Hub.APIHealth().Down {
 			l.Unread = append(l.Unread, "webhooks and API services: the API server does not answer")
 		} else if l.OfBundles(within, env.Hub); p.secrets.Load() {
 			l.OfSecrets(ctx, env.Hub)

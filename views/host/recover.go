@@ -125,7 +125,7 @@ func (p *wayBack) Draw(a draw.Area, focused bool) {
 	top := min(len(above.Lines), a.H()/2)
 	rows := min(p.Shown.Len()+1, max(4, a.H()-top-2-6))
 	above.Draw(a.Sub(draw.Rect{W: a.W(), H: top}), th, 0)
-	list.Rule(a, th, top, safe.Text{}, safe.Text{})
+	list.Rule(a, th, top, safe.Lit("steps"), safe.Text{})
 	p.DrawTable(a, draw.Rect{Y: top + 1, W: a.W(), H: rows}, focused)
 	y := top + 1 + rows
 	list.Rule(a, th, y, safe.Sprintf("as root on %s", step.On), safe.Lit("fathom recover --plan prints all"))

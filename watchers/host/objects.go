@@ -15,17 +15,18 @@ func (e *Evidence) Objects() []*corev1.Pod {
 	byName := map[string]*corev1.Pod{}
 	for _, p := range e.Pods {
 		if len(p.Containers) > 0 {
-			byName[p.Namespace+"/"+p.Name] = p.object(e.Name)
+			byName[p.Namespace+"/"+p.Name] = e.object(p)
 		}
 	}
 	return slices.Collect(maps.Values(byName))
 }
 
-func (p Pod) object(node string) *corev1.Pod {
+// object takes a container that runs for ready, unless it is a component that has failed its probe.
+func (e *Evidence) object(p Pod) *corev1.Pod {
 	o := &corev1.Pod{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
 		ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Name, UID: types.UID(p.UID), CreationTimestamp: metav1.NewTime(p.Created), Labels: maps.Clone(p.Labels)},
-		Spec:       corev1.PodSpec{NodeName: node},
+		Spec:       corev1.PodSpec{NodeName: e.Name},
 		Status:     corev1.PodStatus{Phase: corev1.PodSucceeded},
 	}
 	maps.DeleteFunc(o.Labels, func(key, _ string) bool { return strings.HasPrefix(key, "io.kubernetes.") }) // the kubelet's own
@@ -36,7 +37,8 @@ func (p Pod) object(node string) *corev1.Pod {
 		if seen[c.Name] = true; older || busy && !c.Running && c.ExitCode == 0 { // the runtime does not tell an init container from others
 			continue
 		}
-		s := corev1.ContainerStatus{Name: c.Name, Image: c.Image, RestartCount: int32(c.Attempt), Ready: c.Running}
+		probe := e.Health[c.Name]
+		s := corev1.ContainerStatus{Name: c.Name, Image: c.Image, RestartCount: int32(c.Attempt), Ready: c.Running && (!p.Static || probe.URL == "" || probe.OK())}
 		switch {
 		case c.Running:
 			s.State.Running = &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(c.Created)}
@@ -49,7 +51,7 @@ func (p Pod) object(node string) *corev1.Pod {
 		if s.State.Terminated == nil || c.ExitCode != 0 {
 			o.Status.Phase = corev1.PodRunning
 		}
-		if !c.Running {
+		if !s.Ready {
 			ready = corev1.ConditionFalse
 		}
 		o.Spec.Containers = append(o.Spec.Containers, corev1.Container{Name: c.Name, Image: c.Image})

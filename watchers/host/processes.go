@@ -113,18 +113,19 @@ func (l *looking) ports() {
 
 // listener returns the process that listens on a TCP port of the node.
 func (h *Host) listener(port string) (Process, bool) {
-	const listening = 0x0a
+	const local, state, inode, listening = 1, 3, 9, "0A" // see proc_net(5); netlink cannot be asked below --host-root
 	fs, err := procfs.NewFS(h.Path("/proc"))
-	network, failed := procfs.NewFS(h.Path("/proc/1"))
+	number, failed := strconv.Atoi(port)
 	if err != nil || failed != nil {
 		return Process{}, false
 	}
-	v4, _ := network.NetTCP()
-	v6, _ := network.NetTCP6()
 	var sockets []string
-	for _, s := range append(v4, v6...) {
-		if s.St == listening && strconv.FormatUint(s.LocalPort, 10) == port {
-			sockets = append(sockets, fmt.Sprintf("socket:[%d]", s.Inode))
+	for _, table := range []string{"tcp", "tcp6"} {
+		text, _ := os.ReadFile(h.Path("/proc/1/net/" + table))
+		for line := range strings.Lines(string(text)) {
+			if f := strings.Fields(line); len(f) > inode && f[state] == listening && strings.HasSuffix(f[local], fmt.Sprintf(":%04X", number)) {
+				sockets = append(sockets, "socket:["+f[inode]+"]")
+			}
 		}
 	}
 	all, _ := fs.AllProcs()
