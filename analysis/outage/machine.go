@@ -65,7 +65,7 @@ func (r *Report) services() {
 	case p != nil && p.Frozen:
 		r.frozen(r.Kubelet, p)
 	case !r.kubeletStopped():
-	case r.Has(RuntimeDown) != nil && strings.Contains(words, "runtime"):
+	case r.Has(RuntimeDown) != nil && strings.Contains(words, "runtime"), r.Has(Expired) != nil && strings.Contains(words, "bootstrap kubeconfig"):
 	case r.failure(r.Kubelet) != "":
 		r.add(finding.Critical, KubeletDown, r.Kubelet, name+" exits: "+sentence(r.failure(r.Kubelet)),
 			fmt.Sprintf("Correct that; systemd starts it again. journalctl -u %s has more.", r.Kubelet), words)

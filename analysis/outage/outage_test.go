@@ -62,6 +62,12 @@ func TestRecordedOutages(t *testing.T) {
 		"containerd":       {"critical runtime-down", "systemctl start containerd"},
 		"port":             {"critical port-taken", "taken by busybox"},
 		"webhook":          {"critical webhook", "kubectl delete validatingwebhookconfiguration policy"},
+		// stage.sh does not have these.
+		"kubelet-cert":    {"critical certificate", "kubelet-client-current.pem has expired"},
+		"address-changed": {"critical flag", "192.0.2.10, which etcd.yaml names, is not an address of this node"},
+		"cri-disabled":    {"critical runtime-down", "CRI plugin"},
+		"audit-unmounted": {"critical file-missing", "audit-policy.yaml is on the node, but not mounted in its pod"},
+		"half-joined":     {"critical no-quorum", "https://192.0.2.11:2380, which was added and never started"},
 	}
 	if files, _ := filepath.Glob("testdata/*.json.gz"); len(files) != len(want) {
 		t.Errorf("%d recordings for %d cases", len(files), len(want))

@@ -22,7 +22,7 @@ const (
 	lineMost = 1000     // bytes of a line
 )
 
-// Log is the end of a component's log. While the component is not well and its newest run has not ended, the run before comes first.
+// Log is the end of a component's log. While the component is not well, the run before comes first.
 type Log []Line
 
 // Line is a line of a log.
@@ -72,7 +72,7 @@ func (l *looking) logs() {
 			continue
 		}
 		files, n := podlogs.Runs(path.Join(l.PodLogs[pod], c)), 1
-		if runs := l.Runs(c); !l.Health[c].OK() && (len(runs) == 0 || runs[0].Running) {
+		if !l.Health[c].OK() { // the newest run may have begun a moment ago
 			n = 2
 		}
 		for _, file := range files[max(0, len(files)-n):] {
