@@ -102,6 +102,8 @@ func testRulesNameEveryAction(t *testing.T) {
 			}
 		}
 	}
+	r.SetRules(false, "{for: recover, deny: true, because: it is the rule}") // fathom recover asks once, for all its steps
+	used["recover"] = strings.Contains(r.Forbidden(actions.Recover, actions.Target{Resource: "etcd", Name: "cp1"}), "it is the rule")
 	if len(api.Mutations()) > 0 || len(etcd.Mutations()) > 0 {
 		t.Errorf("sent: %+v, %v", api.Mutations(), etcd.Mutations())
 	}

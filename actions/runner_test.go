@@ -25,7 +25,7 @@ import (
 
 // every returns all actions, also those that are made where they begin, with something to do.
 func every(t *testing.T) []actions.Action {
-	all := slices.DeleteFunc(registry.Known(), func(a actions.Action) bool { return a.CleansUp }) // see TestNodeShell
+	all := slices.DeleteFunc(registry.Known(), func(a actions.Action) bool { return a.CleansUp || a.ID == actions.Recover.ID }) // see TestNodeShell, TestStepsOnAHost
 	replace := func(a actions.Action) {
 		i := slices.IndexFunc(all, func(was actions.Action) bool { return was.ID == a.ID })
 		if i < 0 {

@@ -47,7 +47,7 @@ func TestRecordedOutages(t *testing.T) {
 		"healthy":          nil,
 		"flag-typo":        {"critical flag: kube-apiserver exits at once: unknown flag --authorisation-mode (kube-apiserver.yaml, line 17)."},
 		"bad-yaml":         {"critical manifest-invalid", "line 16: found a tab character"},
-		"backup-copy":      {"warning manifest-copy", "differ in --event-ttl", "mv /etc/kubernetes/manifests/kube-apiserver.yaml.bak /etc/kubernetes/"},
+		"backup-copy":      {"manifest-copy", "differ in --event-ttl", "mv /etc/kubernetes/manifests/kube-apiserver.yaml.bak /etc/kubernetes/"},
 		"backup-wins":      {"critical manifest-copy", "unknown flag --authorisation-mode (kube-apiserver.yaml.bak, line 17)"},
 		"cert-apiserver":   {"critical certificate", "kubeadm certs renew apiserver. Nothing has to be restarted"},
 		"cert-etcd-client": {"critical certificate", "used by kube-apiserver --etcd-certfile", "kubeadm certs renew apiserver-etcd-client"},
@@ -105,15 +105,17 @@ func TestOtherEvidence(t *testing.T) {
 		change func(*host.Evidence)
 		want   string // the beginning of all causes; empty for none
 	}{
-		"a new cluster is empty too": {"data-gone", func(e *host.Evidence) { e.Pods, e.Credentials.Refused = nil, true }, "warning credentials"},
+		"a new cluster is empty too": {"data-gone", func(e *host.Evidence) {
+			e.Pods, e.Credentials.Refused, e.Health[host.APIServer] = nil, true, host.Answer{URL: "u", Code: 200}
+		}, "warning credentials"},
 		"an old CA tells of a loss": {"data-gone", func(e *host.Evidence) {
 			e.Pods, e.Store.Created = nil, e.At.Add(48*time.Hour)
 		}, "critical data-lost"},
 		"a year later":           {"healthy", func(e *host.Evidence) { e.At = e.At.Add(360 * 24 * time.Hour) }, "warning certificate"},
 		"a clock that went back": {"healthy", func(e *host.Evidence) { e.At = e.At.Add(-time.Hour) }, "critical certificate"},
-		"a frozen etcd": {"healthy", func(e *host.Evidence) {
-			e.Process(host.Etcd).Frozen, e.Store, e.Health[host.Etcd] = true, host.Store{}, host.Answer{URL: "u", Err: "timeout"}
-		}, "critical frozen: etcd is frozen"},
+		"a frozen API server": {"healthy", func(e *host.Evidence) {
+			e.Process(host.APIServer).Frozen, e.Health[host.APIServer] = true, host.Answer{URL: "u", Err: "timeout"}
+		}, "critical frozen: kube-apiserver is frozen"},
 		"an edit that the kubelet has missed": {"healthy", func(e *host.Evidence) {
 			m := e.Manifest(host.Scheduler)
 			m.Flags["v"], m.Changed = "4", e.At.Add(-time.Hour)

@@ -84,6 +84,9 @@ func recoverNode(ctx context.Context, f *flags, snapshot string, onlyPlan bool) 
 	if n.Host == nil {
 		return views.ErrNoHost
 	}
+	if err := (&views.Env{Cluster: c}).Lacks(views.Etcd); err != nil && n.Distribution == host.Kubeadm {
+		return err
+	}
 	p, err := n.Unfinished()
 	resumed := p != nil
 	if named, _ := filepath.Abs(snapshot); resumed && snapshot != "" && named != p.Snapshot {

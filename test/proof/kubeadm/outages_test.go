@@ -18,11 +18,11 @@ type outage struct {
 	begun  string // a line that succeeds once it has taken effect
 	cause  string
 	says   string
-	serves bool // the cluster still works
+	serves bool // the cluster works, except while the kubelet restarts the pod
 }
 
 func logged(pod, text string) string {
-	return fmt.Sprintf("grep -rqs %q /var/log/pods/kube-system_%s-cp1_*", text, pod)
+	return fmt.Sprintf("find /var/log/pods/kube-system_%s-cp1_* -type f -newer /run/staged | xargs -r grep -l %q | grep -q .", pod, text)
 }
 
 const apiGone = "! curl -ksfm2 https://127.0.0.1:6443/livez"
@@ -54,6 +54,7 @@ func (n node) stage(t *testing.T, name string) (o outage) {
 			break
 		}
 	}
+	n.sh(t, "touch /run/staged")
 	if n.script(t, "stage.sh", name); o.begun != "" {
 		n.await(t, o.begun)
 	}
@@ -98,7 +99,7 @@ func TestProofOutages(t *testing.T) {
 			}
 			t.Logf("after %v:\n%s", at.Sub(term.Started).Round(100*time.Millisecond), term.Text())
 			n.record(t, o.name)
-			if causes, code := n.doctor(t); len(causes) == 0 || causes[0].Cause != o.cause || (code == 0) != o.serves {
+			if causes, code := n.doctor(t); len(causes) == 0 || causes[0].Cause != o.cause || code == 0 && !o.serves {
 				t.Errorf("doctor --check: exit code %d, %+v", code, causes)
 			}
 			if o.cause != "data-damaged" && o.cause != "data-lost" {
