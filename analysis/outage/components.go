@@ -135,6 +135,8 @@ func (r *Report) exit(c string) *Cause {
 	case i >= 0 && runs[i].Created.After(m.Changed) && (i == 0 || runs[0].Created.Sub(runs[i].Finished) < 10*time.Minute && r.At.Sub(runs[0].Created) < settles):
 		run, log = runs[i], log.Since(runs[i].Created)
 		log = log[:len(log)-len(log.Since(run.Finished.Add(time.Second)))]
+	case len(runs) > 0 && runs[0].Running && r.Health[c].Refused && gaveUp(log.Since(runs[0].Created)): // the runtime has not noticed yet
+		run.ExitCode, log = -1, log.Since(runs[0].Created)
 	case r.Runtime.Version == "" && r.Health[c].Refused && len(log) > 0 && log[len(log)-1].At.After(m.Changed): // only the log is left
 		run.Finished, run.ExitCode = log[len(log)-1].At, -1
 	default:

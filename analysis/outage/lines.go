@@ -27,6 +27,11 @@ var (
 	klog       = regexp.MustCompile(`^[IWEF]\d{4} [^\]]*\] `)
 )
 
+func gaveUp(log host.Log) bool {
+	line, _ := matching(log, deadly)
+	return line != nil
+}
+
 // lastError returns the line with which a program gave up or, without one, its last complaint. It may be nil.
 func lastError(log host.Log) *host.Line {
 	fatal, _ := matching(log, deadly)

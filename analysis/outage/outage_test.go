@@ -120,7 +120,14 @@ func TestOtherEvidence(t *testing.T) {
 			m := e.Manifest(host.Scheduler)
 			m.Flags["v"], m.Changed = "4", e.At.Add(-time.Hour)
 		}, "warning flags-differ: kube-scheduler runs with other flags than kube-scheduler.yaml has: --v."},
-		"a flag that was corrected":  {"flag-typo", func(e *host.Evidence) { e.Manifest(host.APIServer).Changed = e.At }, "critical not-started"},
+		"a flag that was corrected": {"flag-typo", func(e *host.Evidence) { e.Manifest(host.APIServer).Changed = e.At }, "critical not-started"},
+		"an exit that the runtime has not noticed": {"db-missing", func(e *host.Evidence) {
+			for _, p := range e.Pods {
+				for i := range p.Containers {
+					p.Containers[i].Running, p.Containers[i].Finished = true, time.Time{}
+				}
+			}
+		}, "critical data-damaged"},
 		"a recovery that was killed": {"db-corrupt", func(e *host.Evidence) { e.Recovery = &host.Recovery{Doing: "Copy"} }, "critical unfinished-recovery"},
 	} {
 		e := recorded(t, x.from)

@@ -10,12 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 
-	"fathom/cluster/guard"
+	connect "fathom/cluster/cri"
 )
 
 // Runtime is what the container runtime says of itself.
@@ -67,14 +65,11 @@ func (e *Evidence) Runs(component string) (runs []Container) {
 
 func newestFirst(a, b Container) int { return b.Created.Compare(a.Created) }
 
-// runtime asks the CRI. Its guard is read-only in every mode.
+// runtime asks the CRI.
 func (l *looking) runtime(ctx context.Context) {
 	r := &l.Runtime
 	r.Socket = l.socket()
-	dial := func(ctx context.Context, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "unix", l.Path(r.Socket))
-	}
-	probe, err := dial(ctx, "") // gRPC makes text of its errors
+	probe, err := (&net.Dialer{}).DialContext(ctx, "unix", l.Path(r.Socket)) // gRPC makes text of its errors
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		l.unknown(OfContainers, errors.New("this user may not ask "+r.Socket+"; run fathom as root"))
@@ -90,8 +85,7 @@ func (l *looking) runtime(ctx context.Context) {
 		return
 	}
 	_ = probe.Close() // nothing was sent
-	conn, err := grpc.NewClient("passthrough:///localhost", append(guard.New(true).DialOptions(), grpc.WithContextDialer(dial),
-		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(16<<20)))...)
+	conn, err := connect.Dial(l.Path(r.Socket))
 	if err != nil {
 		l.unknown(OfContainers, err)
 		return
