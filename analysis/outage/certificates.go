@@ -26,7 +26,7 @@ func (r *Report) certificates() {
 			next = strings.TrimSpace(next + " " + r.otherKubeconfig())
 		}
 		used := slices.ContainsFunc(all, func(c host.Certificate) bool {
-			return len(c.UsedBy) > 0 || c.Where == r.Credentials.Kubeconfig || r.Distribution != host.Kubeadm
+			return len(c.UsedBy) > 0 || c.Where == r.Credentials.Kubeconfig || r.Distribution != host.Kubeadm && !r.Health[r.Kubelet].OK() // k3s leaves old ones behind
 		})
 		r.add(level(used), Expired, Certificates, r.named(all, "has", "have")+" expired.", next, r.ends(all)...).Since = all[0].NotAfter
 	}

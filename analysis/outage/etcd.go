@@ -33,7 +33,7 @@ func (r *Report) store() {
 					"Compact, defragment and disarm: :members does that, and :space shows what fills it. This needs no restore.", m.Name+" says: "+said)
 			case strings.Contains(said, "CORRUPT") && r.Has(DataDamaged) == nil:
 				r.add(finding.Critical, DataDamaged, host.Etcd, "The members of etcd do not have the same data (alarm CORRUPT).",
-					"Find the member that differs with :consistency, stop it, and run fathom recover.", m.Name+" says: "+said)
+					"Find the member that differs with :consistency. Replace it and disarm the alarm in :members.", m.Name+" says: "+said)
 			}
 		}
 	}
@@ -76,6 +76,11 @@ func (r *Report) loss() {
 		evidence = append(evidence, "the cluster's CA was made "+r.ago(r.Certificates[i].NotBefore))
 	}
 	if len(evidence) == 0 {
+		return
+	}
+	if m := r.Manifest(host.Etcd); m != nil && slices.Contains(m.Unmounted, "data-dir") {
+		r.add(finding.Critical, BadFlag, host.Etcd, "etcd has started empty, because no volume of its pod has --data-dir ("+place(m, "data-dir")+").",
+			"Make the flag and the volume agree. Look for the data where it was before you restore anything.", age)
 		return
 	}
 	next := "Do not restart the kubelets: they would remove the containers that still run. " + toRecover

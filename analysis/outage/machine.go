@@ -35,7 +35,7 @@ func (r *Report) disks() {
 			r.add(finding.Critical, DiskFull, Disks, whose+" is full: it has no inodes left.", "Delete files there that are not needed; du -x --inodes shows where many are.")
 		case d.Free < fullDisk, said != nil && d.Free < tightDisk:
 			r.add(finding.Critical, DiskFull, Disks, whose+" is full.", next, room, quote(host.Etcd, said))
-		case d.Free < tightDisk:
+		case d.Free < tightDisk && (d.Etcd || d.Free < d.Total/10):
 			r.add(finding.Warning, DiskFull, Disks, whose+" is nearly full.", "Free some space there.", room)
 		}
 	}

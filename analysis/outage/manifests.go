@@ -59,12 +59,12 @@ func (r *Report) copies(m *host.Manifest) {
 			evidence = append(evidence, exit.Why)
 		}
 	}
-	remove := m.File
-	if ext := path.Ext(m.File); ext == ".yaml" && len(m.File) < len(first.File) { // kube-apiserver-old.yaml sorts first
-		remove = first.File
+	remove, why := m.File, "%s takes the place of %s"
+	if path.Base(m.File) == m.Component+".yaml" { // kube-apiserver.bak sorts before it
+		remove, why = first.File, "%s has a copy, %s"
 	}
-	r.add(level(m.Component != "" && !r.works(m.Component)), Shadowed, part,
-		fmt.Sprintf("%s takes the place of %s: both name the pod %s, and the kubelet reads every file in the folder.", path.Base(m.File), path.Base(first.File), m.Pod),
+	r.add(level(m.Component != "" && !r.works(m.Component) && differing(first.Flags, m.Flags) != ""), Shadowed, part,
+		fmt.Sprintf(why+": both name the pod %s, and the kubelet reads every file in the folder.", path.Base(m.File), path.Base(first.File), m.Pod),
 		fmt.Sprintf("Move the copy out of the folder: mv %s %s/", remove, path.Dir(r.Manifests)), evidence...).Since = m.Changed
 }
 

@@ -128,7 +128,13 @@ func TestOtherEvidence(t *testing.T) {
 				}
 			}
 		}, "critical data-damaged"},
-		"a recovery that was killed": {"db-corrupt", func(e *host.Evidence) { e.Recovery = &host.Recovery{Doing: "Copy"} }, "critical unfinished-recovery"},
+		"an equal copy hides nothing": {"db-corrupt", func(e *host.Evidence) {
+			twin := *e.Manifest(host.Etcd)
+			twin.File = e.Manifests + "/etcd.bak"
+			e.Files = append([]host.Manifest{twin}, e.Files...)
+		}, "critical data-damaged"},
+		"a data folder without a volume": {"data-gone", func(e *host.Evidence) { e.Manifest(host.Etcd).Unmounted = []string{"data-dir"} }, "critical flag: etcd has started empty"},
+		"a recovery that was killed":     {"db-corrupt", func(e *host.Evidence) { e.Recovery = &host.Recovery{Doing: "Copy"} }, "critical unfinished-recovery"},
 	} {
 		e := recorded(t, x.from)
 		x.change(e)

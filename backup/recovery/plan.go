@@ -136,6 +136,9 @@ func (p *Plan) decide(r *outage.Report, former []host.Member, saved *snapshotFac
 		p.newCluster(r.Has(outage.NoQuorum).Why)
 		return nil
 	}
+	if broken.Cause == outage.Exits {
+		p.Careful = strings.TrimSpace("No damage of the data was seen, so a restore may lose writes without curing anything. " + p.Careful)
+	}
 	return p.restore(r, broken.Why, saved)
 }
 
@@ -230,7 +233,8 @@ func (p *Plan) newCluster(why string) {
 
 func (p *Plan) restore(r *outage.Report, why string, s *snapshotFacts) error {
 	if s == nil {
-		return errors.New(why + " No other member answers, so the way back is a snapshot. Name one: fathom recover FILE")
+		return errors.New(why + " No other member is known to answer. If there are more control-plane nodes, run fathom recover on one of those. " +
+			"Otherwise the way back is a snapshot. Name one: fathom recover FILE")
 	}
 	if err := cmp.Or(s.err, readable(r.Manifest(host.Etcd).Image, s.storage)); err != nil {
 		return err

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -61,10 +63,14 @@ func (l *looking) certificates() {
 	if l.closed(l.Host.PKI) || l.closed(path.Dir(l.Host.PKI)) {
 		l.unknown(OfCertificates, &fs.PathError{Path: l.Host.PKI, Err: fs.ErrPermission})
 	}
-	for _, pattern := range append([]string{l.Host.PKI + "/*.crt", l.Host.PKI + "/etcd/*.crt", KubeletCertificate}, l.Host.Kubeconfigs...) {
+	var seen []string
+	for _, pattern := range slices.Concat([]string{l.Host.PKI + "/*.crt", l.Host.PKI + "/etcd/*.crt", KubeletCertificate}, l.Host.Kubeconfigs, l.flagged()) {
 		files, _ := filepath.Glob(l.Path(pattern))
 		for _, file := range files {
-			file = l.ofNode(file)
+			if file = l.ofNode(file); slices.ContainsFunc(seen, func(other string) bool { return l.same(file, other) }) {
+				continue
+			}
+			seen = append(seen, file)
 			text, err := l.read(file)
 			if errors.Is(err, fs.ErrPermission) {
 				l.unknown(OfCertificates, err)
@@ -81,6 +87,31 @@ func (l *looking) certificates() {
 	}
 }
 
+var certificateFlag = regexp.MustCompile(`(cert-?file|ca-?file|certificate(-authority)?)$`)
+
+// flagged returns the certificates that the components are told to use. Kubespray keeps some outside of the PKI folder.
+func (e *Evidence) flagged() (files []string) {
+	for _, m := range e.Files {
+		for flag, file := range m.Paths {
+			if certificateFlag.MatchString(flag) {
+				files = append(files, file)
+			}
+		}
+	}
+	slices.Sort(files)
+	return slices.Compact(files)
+}
+
+// same reports whether two paths of the node lead to one file.
+func (h *Host) same(a, b string) bool {
+	if path.Base(a) != path.Base(b) { // spares nearly all lookups
+		return false
+	}
+	x, _ := os.Stat(h.follow(a))
+	y, _ := os.Stat(h.follow(b))
+	return os.SameFile(x, y)
+}
+
 // clientCertificate returns the certificate that a kubeconfig contains for its current user.
 func clientCertificate(kubeconfig []byte) []byte {
 	config, err := clientcmd.Load(kubeconfig)
@@ -94,13 +125,13 @@ func clientCertificate(kubeconfig []byte) []byte {
 }
 
 // users returns who uses a file.
-func (e *Evidence) users(file string) (by []string) {
+func (l *looking) users(file string) (by []string) {
 	for _, c := range Components {
-		m := e.Manifest(c)
+		m := l.Manifest(c)
 		if m == nil {
 			continue
 		}
-		flags := slices.DeleteFunc(slices.Sorted(maps.Keys(m.Paths)), func(flag string) bool { return m.Paths[flag] != file })
+		flags := slices.DeleteFunc(slices.Sorted(maps.Keys(m.Paths)), func(flag string) bool { return !l.same(m.Paths[flag], file) })
 		if len(flags) > 0 {
 			by = append(by, c+" --"+strings.Join(flags, " --"))
 		}

@@ -67,11 +67,11 @@ type Host struct {
 func Find(c *cluster.Cluster) *Host {
 	h := &Host{root: cmp.Or(c.Options().Etcd.HostRoot, "/"), cluster: c}
 	for _, h.Layout = range layouts {
-		signs := []string{h.PKI}
+		signs := []string{h.CA}
 		if h.Distribution == Kubeadm { // a worker has the folders too
 			signs = []string{h.PKI + "/apiserver.crt", h.Manifests + "/kube-apiserver.yaml", h.Manifests + "/etcd.yaml", RecoveryDir}
 		}
-		if slices.ContainsFunc(signs, func(f string) bool { return h.Exists(f) || h.Distribution != Kubeadm && h.closed(filepath.Dir(f)) }) {
+		if slices.ContainsFunc(signs, func(f string) bool { return h.Exists(f) || h.Distribution != Kubeadm && h.closed(filepath.Dir(h.PKI)) }) {
 			return h
 		}
 	}

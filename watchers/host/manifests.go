@@ -106,7 +106,7 @@ func (h *Host) manifest(file string, text []byte) Manifest {
 			continue
 		}
 		onNode, mounted := discover.HostPath(pod, c, value)
-		if m.Paths[flag] = onNode; !mounted && h.Exists(value) {
+		if m.Paths[flag] = onNode; !mounted && (h.Exists(value) || flag == "data-dir") {
 			m.Unmounted = append(m.Unmounted, flag)
 		}
 	}
