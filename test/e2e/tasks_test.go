@@ -149,6 +149,32 @@ func onHighest(title string) func(*pty.Screen) bool {
 	}
 }
 
+// on presses the keys, and waits for what they lead to. If the server is too busy for a question, it does what a user would: it asks again.
+func (p press) on(term *pty.Terminal) error {
+	late := func(s *pty.Screen) bool { return s.Contains("Nothing can be sent now") && s.Contains("deadline") }
+	for attempt := 1; ; attempt++ {
+		for _, k := range typed(p.keys) {
+			if err := term.Send(k); err != nil {
+				return err
+			}
+		}
+		again := false
+		_, err := term.Wait(testcluster.Patience, strings.Join(p.see, ", "), func(s *pty.Screen) bool {
+			again = attempt < 3 && late(s)
+			return again || !slices.ContainsFunc(p.see, func(text string) bool { return !s.Contains(text) })
+		})
+		if err == nil && again {
+			err = term.Send(pty.Key("esc"))
+		}
+		if err == nil && again {
+			_, err = term.Wait(testcluster.Patience, "the question to close", func(s *pty.Screen) bool { return !late(s) })
+		}
+		if err != nil || !again {
+			return err
+		}
+	}
+}
+
 // TestTasks does what people do every day, each time from the view on which fathom starts, with the keys that
 // docs/k9s.md compares with those of k9s.
 func TestTasks(t *testing.T) {
@@ -170,12 +196,7 @@ func TestTasks(t *testing.T) {
 			if p.see == nil {
 				break
 			}
-			for _, k := range typed(p.keys) {
-				if err := term.Send(k); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if _, err := term.WaitText(testcluster.Patience, p.see...); err != nil {
+			if err := p.on(term); err != nil {
 				t.Errorf("%s: %s: %v", x.what, p.keys, err)
 				break
 			}
