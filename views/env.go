@@ -42,6 +42,9 @@ type Process struct {
 	// processes.
 	Edit func(ctx context.Context, file string) error
 
+	// RecoverFlags make fathom recover follow the same rules as this fathom, and work in the same folder.
+	RecoverFlags []string
+
 	Commands   []Command         // what can be typed after ":" besides views
 	Filters    map[string]string // the user's names for filters of lists
 	Kubeconfig string            // the file, or several as in KUBECONFIG

@@ -100,7 +100,7 @@ func (r *Report) unanswered(c string) {
 	if runs := r.Runs(c); len(runs) > 0 {
 		why += "; it was started " + r.ago(runs[0].Created)
 	} else if unknown := r.Unknown[host.OfContainers]; unknown != "" {
-		why, next = why+". Why is not known: "+unknown, ""
+		why, next = why+", and fathom cannot see why: "+unknown, ""
 	}
 	said := lastError(r.Logs[c].Since(r.At.Add(-time.Minute)))
 	if c == host.Etcd && r.Logs[c].Since(r.At.Add(-time.Minute)).Last("failed to publish local member", "prober detected unhealthy status", "is starting a new election") != nil {

@@ -47,7 +47,7 @@ func TestRecordedOutages(t *testing.T) {
 		"healthy":          nil,
 		"flag-typo":        {"critical flag: kube-apiserver exits at once: unknown flag --authorisation-mode (kube-apiserver.yaml, line 17)."},
 		"bad-yaml":         {"critical manifest-invalid", "line 16: found a tab character"},
-		"backup-copy":      {"manifest-copy", "differ in --event-ttl", "mv /etc/kubernetes/manifests/kube-apiserver.yaml.bak /etc/kubernetes/"},
+		"backup-copy":      {"warning manifest-copy", "differ in --event-ttl", "mv /etc/kubernetes/manifests/kube-apiserver.yaml.bak /etc/kubernetes/"},
 		"backup-wins":      {"critical manifest-copy", "unknown flag --authorisation-mode (kube-apiserver.yaml.bak, line 17)"},
 		"cert-apiserver":   {"critical certificate", "kubeadm certs renew apiserver. Nothing has to be restarted"},
 		"cert-etcd-client": {"critical certificate", "used by kube-apiserver --etcd-certfile", "kubeadm certs renew apiserver-etcd-client"},
@@ -62,12 +62,11 @@ func TestRecordedOutages(t *testing.T) {
 		"containerd":       {"critical runtime-down", "systemctl start containerd"},
 		"port":             {"critical port-taken", "taken by busybox"},
 		"webhook":          {"critical webhook", "kubectl delete validatingwebhookconfiguration policy"},
-		// stage.sh does not have these.
-		"kubelet-cert":    {"critical certificate", "kubelet-client-current.pem has expired"},
-		"address-changed": {"critical flag", "192.0.2.10, which etcd.yaml names, is not an address of this node"},
-		"cri-disabled":    {"critical runtime-down", "CRI plugin"},
-		"audit-unmounted": {"critical file-missing", "audit-policy.yaml is on the node, but not mounted in its pod"},
-		"half-joined":     {"critical no-quorum", "https://192.0.2.11:2380, which was added and never started"},
+		"kubelet-cert":     {"critical certificate", "kubelet-client-current.pem has expired"},
+		"address-changed":  {"critical flag", "192.0.2.10, which etcd.yaml names, is not an address of this node"},
+		"cri-disabled":     {"critical runtime-down", "CRI plugin"},
+		"audit-unmounted":  {"critical file-missing", "audit-policy.yaml is on the node, but not mounted in its pod"},
+		"half-joined":      {"critical no-quorum", "https://192.0.2.11:2380, which was added and never started"},
 	}
 	if files, _ := filepath.Glob("testdata/*.json.gz"); len(files) != len(want) {
 		t.Errorf("%d recordings for %d cases", len(files), len(want))

@@ -124,6 +124,9 @@ func (r *Report) component(c string) (finding.Health, []string) {
 	}
 	switch {
 	case r.works(c):
+		if slices.ContainsFunc(r.Causes, func(x Cause) bool { return x.Part == c && x.Severity > finding.Info }) {
+			return finding.Fine, append([]string{"answers, but has a fault"}, facts...)
+		}
 		return finding.Fine, append([]string{"answers"}, facts...)
 	case answer.Code != 0:
 		facts = append([]string{"not ready" + prefixed(": ", figure.Some(answer.Failing, 3))}, facts...)

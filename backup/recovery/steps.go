@@ -74,9 +74,11 @@ func (p *Plan) stamp() string  { return p.Began.UTC().Format("20060102-150405") 
 func (p *Plan) member() string { return p.DataDir + "/member" }
 func (p *Plan) before() string { return p.member() + ".before-" + p.stamp() }
 func (p *Plan) staged() string { return p.DataDir + "/new-" + p.stamp() }
-func (p *Plan) elsewhere() string {
-	return path.Dir(path.Dir(p.Manifests[0])) + "/stopped-" + p.stamp()
-}
+
+// elsewhere is where the other nodes keep their manifests meanwhile. It has no time in its name, because the commands that move them there
+// and back may come from two plans.
+func (p *Plan) elsewhere() string { return path.Dir(path.Dir(p.Manifests[0])) + "/stopped-manifests" }
+
 func parked(manifest string) string { return host.RecoveryDir + "/" + path.Base(manifest) }
 
 // forced is the manifest with --force-new-cluster. Under a name of its own, it can never be taken for the original.

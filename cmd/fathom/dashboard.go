@@ -98,6 +98,7 @@ func (f *flags) process(ctx context.Context, c *cluster.Cluster) (*views.Process
 		NoSync: f.noSync, Keeper: !c.ReadOnly(), StateDir: f.stateDir, Log: f.log})
 	p := app.NewProcess(theme.New(opts), version)
 	p.Clipboard, p.Commands, p.Kubeconfig = clipboard(os.Getenv, c.ReadOnly()), app.Commands(), f.kubeconfig()
+	p.RecoverFlags = f.recoverFlags()
 	if !c.ReadOnly() { // read-only mode starts no helper processes
 		p.Edit = func(ctx context.Context, file string) error { return edit(ctx, s, os.Getenv, file) }
 	}

@@ -49,6 +49,17 @@ is interrupted, run it again. Without SNAPSHOT, a restore takes the newest in --
 	return cmd
 }
 
+// recoverFlags returns the flags of the dashboard that count for a recovery, too.
+func (f *flags) recoverFlags() (args []string) {
+	if _, given := f.config.given["config"]; given {
+		args = append(args, "--config="+f.config.file)
+	}
+	if f.workDir != "" {
+		args = append(args, "--work-dir="+f.workDir)
+	}
+	return args
+}
+
 // say prints untrusted text.
 func say(line string) { fmt.Fprintln(stdout, safe.String(line)) }
 

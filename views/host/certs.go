@@ -21,12 +21,14 @@ import (
 	"fathom/views/detail"
 	"fathom/views/list"
 	"fathom/watchers/feed"
+	"fathom/watchers/stored"
 )
 
 // certificates lists the certificates of this node, of the servers and in objects, the first to end first.
 type certificates struct {
 	*list.Pane
-	secrets atomic.Bool // those of TLS Secrets too
+	secrets atomic.Bool    // those of TLS Secrets too
+	from    *stored.Origin // the source of objects when it last followed
 }
 
 // withSecrets is the word after :certs that asks for them.
@@ -114,10 +116,24 @@ func (p *certificates) turnSecrets() tea.Cmd {
 
 // Doubt says what could not be read.
 func (p *certificates) Doubt() string {
-	if unread, _ := p.Beside.([]string); len(unread) > 0 {
-		return "not read: " + strings.Join(unread, "; ")
+	if unread := p.unread(); unread != "" {
+		return "not read: " + unread
 	}
 	return ""
+}
+
+func (p *certificates) unread() string {
+	all, _ := p.Beside.([]string)
+	return strings.Join(all, "; ")
+}
+
+// Follow implements Follower. Another source may have the objects that the last could not give.
+func (p *certificates) Follow() tea.Cmd {
+	if p.Env.Source == nil || p.Env.Source.Choice().From == p.from {
+		return p.Pane.Follow()
+	}
+	p.from = p.Env.Source.Choice().From
+	return p.Refresh()
 }
 
 // Draw implements Pane. Below the rows, it shows the selected certificate in full.
@@ -135,6 +151,6 @@ func (p *certificates) Draw(a draw.Area, focused bool) {
 	f.Text("used by", theme.Default, strings.Join(r.UsedBy, ", "))
 	f.Text("renew", theme.Strong, r.Renew)
 	f.Text("names", theme.Default, strings.Join(r.Names, ", "))
-	f.Text("", theme.Warn, p.Doubt())
+	f.Text("not read", theme.Warn, p.unread())
 	f.Draw(a.Sub(draw.Rect{Y: rows + 1, W: a.W(), H: a.H() - rows - 1}), p.Env.Theme, 0)
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -25,7 +26,10 @@ import (
 )
 
 // wayBack shows the plan of a recovery. To carry it out, it gives the terminal to fathom recover.
-type wayBack struct{ *list.Pane }
+type wayBack struct {
+	*list.Pane
+	opened time.Time // the commands name folders by it, so that they still fit each other when the plan is read again
+}
 
 type stepRow struct {
 	feed.NamedRow
@@ -52,7 +56,7 @@ func RecoverView() views.View {
 
 func newWayBack(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type R = *stepRow
-	p := &wayBack{}
+	p := &wayBack{opened: env.Now()}
 	var err error
 	p.Pane, err = list.New(env, r, list.Spec{
 		One: "step", Read: p.read, Ages: true, Order: func(a, b feed.Row) int { return cmp.Compare(a.(R).number, b.(R).number) },
@@ -88,7 +92,9 @@ func (p *wayBack) read(ctx context.Context) (rows []feed.Row, beside any, err er
 	}
 	plan, err := n.Unfinished()
 	if plan == nil && err == nil {
-		plan, err = n.Choose(ctx, p.Opened.Object.Key, newest)
+		if plan, err = n.Choose(ctx, p.Opened.Object.Key, newest); err == nil {
+			plan.Began = p.opened
+		}
 	}
 	if err != nil {
 		return nil, strings.ToUpper(err.Error()[:1]) + strings.Replace(err.Error()[1:], "fathom recover FILE", ":recover FILE", 1), nil
@@ -116,12 +122,14 @@ func (p *wayBack) Draw(a draw.Area, focused bool) {
 		p.Pane.Draw(a, focused)
 		return
 	}
-	above, below := &detail.Facts{Width: min(a.W()-1, 140), Label: 9}, &detail.Facts{Width: a.W() - 1}
+	above, below := &detail.Facts{Width: min(a.W()-1, 140), Label: 9}, &detail.Facts{Width: a.W() - 1, Label: 2}
 	above.Text("why", theme.Default, plan.Why)
 	above.Text("way back", theme.Strong, plan.Does)
 	above.Text("lost", theme.Warn, plan.Loses)
 	above.Text("careful", theme.Warn, plan.Foreign, plan.Careful)
-	below.Text("", theme.Default, step.lines()...)
+	for _, line := range step.lines() {
+		below.Text("$", theme.Default, line)
+	}
 	top := min(len(above.Lines), a.H()/2)
 	rows := min(p.Shown.Len()+1, max(4, a.H()-top-2-6))
 	above.Draw(a.Sub(draw.Rect{W: a.W(), H: top}), th, 0)
@@ -146,7 +154,7 @@ func (p *wayBack) begin() tea.Cmd {
 	return func() tea.Msg {
 		self, err := os.Executable()
 		if err == nil { // it finds the node's own kubeconfig
-			argv := []string{"env", "-u", "KUBECONFIG", self, "recover", "--host-root", env.Host.Path("/")}
+			argv := append([]string{"env", "-u", "KUBECONFIG", self, "recover", "--host-root", env.Host.Path("/")}, env.RecoverFlags...)
 			if plan.Snapshot != "" {
 				argv = append(argv, plan.Snapshot)
 			}

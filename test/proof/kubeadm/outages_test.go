@@ -4,6 +4,7 @@ package kubeadm
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,19 +19,23 @@ type outage struct {
 	begun  string // a line that succeeds once it has taken effect
 	cause  string
 	says   string
-	serves bool // the cluster works, except while the kubelet restarts the pod
+	serves bool // the cluster works
 }
 
 func logged(pod, text string) string {
 	return fmt.Sprintf("find /var/log/pods/kube-system_%s-cp1_* -type f -newer /run/staged | xargs -r grep -l %q | grep -q .", pod, text)
 }
 
-const apiGone = "! curl -ksfm2 https://127.0.0.1:6443/livez"
+const (
+	apiGone = "! curl -ksfm2 https://127.0.0.1:6443/livez"
+	// The kubelet looks at the manifests every 20 s, and may restart the pod then.
+	apiSettled = "for i in $(seq 25); do curl -ksfm2 https://127.0.0.1:6443/readyz && sleep 1 || exit; done"
+)
 
 var outages = []outage{
 	{name: "flag-typo", begun: logged("kube-apiserver", "unknown flag"), cause: "flag", says: "kube-apiserver exits at once: unknown flag --authorisation-mode (kube-apiserver.yaml, line 17)"},
 	{name: "bad-yaml", cause: "manifest-invalid", says: "The kubelet cannot read kube-apiserver.yaml"},
-	{name: "backup-copy", begun: "curl -ksfm2 https://127.0.0.1:6443/readyz", cause: "manifest-copy", says: "kube-apiserver.yaml.bak takes the place of kube-apiserver.yaml", serves: true},
+	{name: "backup-copy", begun: apiSettled, cause: "manifest-copy", says: "kube-apiserver.yaml.bak takes the place of kube-apiserver.yaml", serves: true},
 	{name: "backup-wins", begun: logged("kube-apiserver", "unknown flag"), cause: "manifest-copy", says: "kube-apiserver.yaml.bak takes the place of kube-apiserver.yaml"},
 	{name: "cert-apiserver", cause: "certificate", says: "The certificate apiserver.crt has expired"},
 	{name: "cert-etcd-client", cause: "certificate", says: "The certificate apiserver-etcd-client.crt has expired"},
@@ -45,6 +50,11 @@ var outages = []outage{
 	{name: "containerd", cause: "runtime-down", says: "containerd is not running"},
 	{name: "port", begun: logged("kube-apiserver", "already in use"), cause: "port-taken", says: "port 6443 is taken by busybox"},
 	{name: "webhook", begun: logged("kube-scheduler", "check.policy"), cause: "webhook", says: "The webhook check.policy.example.com cannot be called"},
+	{name: "kubelet-cert", begun: "journalctl -u kubelet -n 20 | grep -q 'bootstrap-kubelet.conf: no such file'", cause: "certificate", says: "kubelet-client-current.pem has expired"},
+	{name: "address-changed", begun: logged("etcd", "cannot assign requested address"), cause: "flag", says: "192.0.2.10, which etcd.yaml names, is not an address of this node"},
+	{name: "cri-disabled", begun: "journalctl -u kubelet -n 20 | grep -q 'unknown service runtime.v1'", cause: "runtime-down", says: "CRI plugin"},
+	{name: "audit-unmounted", begun: logged("kube-apiserver", "audit-policy.yaml: no such file"), cause: "file-missing", says: "audit-policy.yaml is on the node, but not mounted in its pod"},
+	{name: "half-joined", begun: "curl -sm8 http://127.0.0.1:2381/health | grep -q 'NO LEADER'", cause: "no-quorum", says: "which was added and never started"},
 }
 
 func (n node) stage(t *testing.T, name string) (o outage) {
@@ -81,6 +91,7 @@ func TestProofOutages(t *testing.T) {
 		}
 		n.record(t, "healthy")
 	})
+	n.script(t, "stage.sh", "snapshot") // a restore would be possible
 	for _, o := range outages {
 		t.Run(o.name, func(t *testing.T) {
 			defer n.healthy(t)
@@ -99,13 +110,12 @@ func TestProofOutages(t *testing.T) {
 			}
 			t.Logf("after %v:\n%s", at.Sub(term.Started).Round(100*time.Millisecond), term.Text())
 			n.record(t, o.name)
-			if causes, code := n.doctor(t); len(causes) == 0 || causes[0].Cause != o.cause || code == 0 && !o.serves {
+			if causes, code := n.doctor(t); len(causes) == 0 || causes[0].Cause != o.cause || (code == 0) != o.serves {
 				t.Errorf("doctor --check: exit code %d, %+v", code, causes)
 			}
-			if o.cause != "data-damaged" && o.cause != "data-lost" {
-				if out := n.sh(t, "fathom recover --plan /root/good.db 2>&1 || true"); strings.Contains(out, "Way back") {
-					t.Errorf("a recovery is offered:\n%s", out)
-				}
+			needed := slices.Contains([]string{"data-damaged", "data-lost", "no-quorum"}, o.cause)
+			if out := n.sh(t, "test -s /root/good.db; fathom recover --plan /root/good.db 2>&1 || true"); strings.Contains(out, "Way back") != needed {
+				t.Errorf("a recovery is needed: %t, but:\n%s", needed, out)
 			}
 			_ = term.Send(":quit\r") // closing the terminal ends it, too
 		})
