@@ -20,6 +20,8 @@ type DrillOptions struct {
 	Live   *cluster.Etcd // compare with this cluster, unless it is nil
 	Dir    string        // where to create the scratch folder; if empty, the system's temporary folder
 	Worker Worker
+	// StateDir is the folder of fathom's own files, where the drill is noted for audits. It may be empty.
+	StateDir string
 	// Progress is called from Drill's goroutine with the current step and its progress. total is 0 if unknown. It may
 	// be nil.
 	Progress func(step string, done, total int64)
@@ -46,6 +48,9 @@ func Drill(ctx context.Context, o DrillOptions) (Report, error) {
 		return r, fmt.Errorf("drill of %s: %w", o.File, err)
 	case r.Verdict == "":
 		r.Verdict = Passed
+	}
+	if o.StateDir != "" {
+		_ = noteDrill(o.StateDir, r) // an audit then calls it unknown
 	}
 	return r, nil
 }

@@ -87,10 +87,11 @@ type Options struct {
 	Dir string // empty if there is none
 	// Saved returns the snapshots that fathom has saved in any folder. It may be slow, and may be nil. Unless
 	// all is set, which it is while the user is looking, it may leave out those that were saved long ago.
-	Saved   func(ctx context.Context, all bool) ([]string, error)
-	WorkDir string        // for drills; if empty, the system's temporary folder
-	Live    *cluster.Etcd // what drills compare with; may be nil
-	Worker  Worker
+	Saved    func(ctx context.Context, all bool) ([]string, error)
+	WorkDir  string        // for drills; if empty, the system's temporary folder
+	StateDir string        // where drills are noted; may be empty
+	Live     *cluster.Etcd // what drills compare with; may be nil
+	Worker   Worker
 	// Every is the interval for reading the folder, by default a minute. Closely is the interval while the user is
 	// looking at the folder or a snapshot is being written, by default two seconds.
 	Every, Closely time.Duration
@@ -362,7 +363,7 @@ func (f *Folder) publish() {
 // Drill starts a drill of a file. The error says why that is not possible now.
 func (f *Folder) Drill(path string) error {
 	return f.begin(Drilling, path, func(ctx context.Context, j *Job, tell func()) {
-		r, err := Drill(ctx, DrillOptions{File: path, Live: f.o.Live, Dir: f.o.WorkDir, Worker: f.o.Worker, Progress: f.progress(j, tell)})
+		r, err := Drill(ctx, DrillOptions{File: path, Live: f.o.Live, Dir: f.o.WorkDir, StateDir: f.o.StateDir, Worker: f.o.Worker, Progress: f.progress(j, tell)})
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if j.Report = &r; err != nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	authnv1 "k8s.io/api/authentication/v1"
 	authv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -21,6 +22,10 @@ type APIServer interface {
 	ServerVersion(ctx context.Context) (*version.Info, error)
 	Schemas(ctx context.Context, gv schema.GroupVersion) (map[string]any, error)
 	MaskedConfig(ctx context.Context) *rest.Config // for kubectl's describers
+	User(ctx context.Context) (authnv1.UserInfo, error)
+	Flags(ctx context.Context) (map[string]string, error)
+	KubeletConfig(ctx context.Context, node string) ([]byte, error)
+	Metrics(ctx context.Context, prefixes ...string) (string, error)
 	// ResourcesNow and Served say what the server itself has, whichever origin the views read.
 	ResourcesNow(ctx context.Context) (*Resources, error)
 	Served(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) (*unstructured.Unstructured, error)

@@ -31,6 +31,8 @@ type Options struct {
 	Memory *Memory
 	// Log receives what failing credential plugins write to standard error. If nil, that is discarded.
 	Log io.Writer
+	// Requests is where every request is written down. It may be nil.
+	Requests guard.Log
 	// Dial replaces the network for requests. Only tests set it.
 	Dial dialFunc
 }

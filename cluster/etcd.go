@@ -126,7 +126,7 @@ func (e *Etcd) add(endpoint string, learned bool) error {
 		DialKeepAliveTime:    10 * time.Second,
 		DialKeepAliveTimeout: 3 * time.Second,
 		Logger:               zap.NewNop(),
-		DialOptions:          opts,
+		DialOptions:          append(opts, e.guard.LogOptions()...),
 	})
 	if err != nil {
 		return fmt.Errorf("etcd endpoint %s: %w", endpoint, err)

@@ -22,7 +22,7 @@ import (
 // [Cluster.Missing]. Open also succeeds if there is neither an API server nor an etcd; Preflight and Doctor report
 // that.
 func Open(o Options) (*Cluster, error) {
-	c := &Cluster{opt: o, guard: guard.New(o.ReadOnly), recognizer: newRecognizer(o.Memory)}
+	c := &Cluster{opt: o, guard: guard.New(o.ReadOnly).Logging(o.Requests), recognizer: newRecognizer(o.Memory)}
 	if err := c.openKube(); err != nil {
 		return nil, err
 	}

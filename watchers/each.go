@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/run"
+	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -55,8 +56,13 @@ func (h *Hub) EachOfKind(ctx context.Context, kind schema.GroupVersionKind, sele
 // EachForReferences reads objects of a built-in kind, without their managed fields. There may be 150,000 pods, so these only
 // have the fields that tell what they use.
 func (h *Hub) EachForReferences(ctx context.Context, of kinds.Resource, selection string, do func(Object)) error {
+	return h.EachCut(ctx, of, selection, kinds.CutFor(of), do)
+}
+
+// EachCut reads objects of a built-in kind of which there may be very many, without the fields that a cut removes.
+func (h *Hub) EachCut(ctx context.Context, of kinds.Resource, selection string, c encoded.Cut, do func(Object)) error {
 	kind := of.GVR.GroupVersion().WithKind(of.Kind)
-	return each(ctx, h, ListOptions{GVR: of.GVR, Namespace: selection, Form: Compact, Limit: typedPage}, 0, ofKind(kind, kinds.CutFor(of)), do)
+	return each(ctx, h, ListOptions{GVR: of.GVR, Namespace: selection, Form: Compact, Limit: typedPage}, 0, ofKind(kind, c), do)
 }
 
 // CachedMetas calls do with the metadata that rows keep. It comes from an open list if there is one. labels may be empty. Who

@@ -49,6 +49,7 @@ type Event struct {
 	Level                    string            `json:"level"`      // "Metadata"
 	AuditID                  string            `json:"auditID"`
 	Stage                    string            `json:"stage"`
+	RequestURI               string            `json:"requestURI,omitempty"` // only in a [RequestLog]
 	Verb                     string            `json:"verb"`
 	User                     User              `json:"user"`
 	ImpersonatedUser         *User             `json:"impersonatedUser,omitempty"`
@@ -220,7 +221,7 @@ func canonical(fields map[string]any) ([]byte, error) {
 
 // bound shortens texts that are too long. A server's error message can have any length.
 func (e *Event) bound() {
-	for _, s := range []*string{&e.AuditID, &e.Stage, &e.Verb, &e.UserAgent} {
+	for _, s := range []*string{&e.AuditID, &e.Stage, &e.RequestURI, &e.Verb, &e.UserAgent} {
 		*s = cut(*s)
 	}
 	e.User = e.User.bounded()

@@ -76,9 +76,20 @@ func (j *Journal) Append(ctx context.Context, e Event) (Event, error) {
 	}
 	defer f.Close() // this also releases the lock
 	last, damage, err := tail(f)
+	if err == nil {
+		e, err = write(f, e, last, damage)
+	}
 	if err != nil {
 		return Event{}, err
 	}
+	if err := f.Sync(); err != nil {
+		return Event{}, fmt.Errorf("sync the journal %s to disk: %w", j.path, err)
+	}
+	return e, nil
+}
+
+// write appends a record to a locked file that ends with last, and then with the damage.
+func write(f *os.File, e Event, last link, damage damage) (Event, error) {
 	var out []byte
 	if damage.newline {
 		out = append(out, '\n')
@@ -108,10 +119,7 @@ func (j *Journal) Append(ctx context.Context, e Event) (Event, error) {
 	}
 	out = append(append(out, line...), '\n')
 	if _, err := f.Write(out); err != nil {
-		return Event{}, fmt.Errorf("write the journal %s: %w", j.path, err)
-	}
-	if err := f.Sync(); err != nil {
-		return Event{}, fmt.Errorf("sync the journal %s to disk: %w", j.path, err)
+		return Event{}, fmt.Errorf("write the journal %s: %w", f.Name(), err)
 	}
 	return e, nil
 }

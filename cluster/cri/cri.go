@@ -12,11 +12,11 @@ import (
 )
 
 // Dial returns a connection to the socket of a container runtime. It is read-only in every mode.
-func Dial(socket string) (*grpc.ClientConn, error) {
+func Dial(g *guard.Guard, socket string) (*grpc.ClientConn, error) {
 	const maxList = 16 << 20 // bytes, as the kubelet allows
 	dial := func(ctx context.Context, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	}
-	return grpc.NewClient("passthrough:///localhost", append(guard.New(true).DialOptions(), grpc.WithContextDialer(dial),
+	return grpc.NewClient("passthrough:///localhost", append(append(g.Reading().DialOptions(), g.LogOptions()...), grpc.WithContextDialer(dial),
 		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxList)))...)
 }

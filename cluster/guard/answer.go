@@ -3,6 +3,7 @@ package guard
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -73,7 +74,7 @@ func maxAnswer(req *http.Request, path string, status int) (most int64, lines bo
 	case seg[0] == "version" || seg[0] == "healthz" || seg[0] == "livez" || seg[0] == "readyz":
 		return maxHealth, false
 	case seg[0] == "metrics":
-		return MaxMetrics, false
+		return MaxMetrics, req.Context().Value(byLineKey{}) != nil
 	case watch == "true" || watch == "1":
 		return maxObject, true
 	case len(parts) == 1:
@@ -81,6 +82,11 @@ func maxAnswer(req *http.Request, path string, status int) (most int64, lines bo
 	}
 	return maxObject, false
 }
+
+type byLineKey struct{}
+
+// ByLine marks a request for metrics whose reader keeps one line at a time. Those of an API server have tens of MB.
+func ByLine(ctx context.Context) context.Context { return context.WithValue(ctx, byLineKey{}, true) }
 
 // bounded is the body of an answer. It returns an error if the answer is too long, rather than a truncated answer.
 type bounded struct {

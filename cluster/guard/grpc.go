@@ -95,7 +95,7 @@ func (g *Guard) DialOptions() []grpc.DialOption {
 func (g *Guard) unary(
 	ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, next grpc.UnaryInvoker, opts ...grpc.CallOption,
 ) error {
-	if err := g.judge("gRPC", method, WhyGRPC(method, req)); err != nil {
+	if err := g.judge(callOn(cc, method), WhyGRPC(method, req)); err != nil {
 		return err
 	}
 	return next(ctx, method, req, reply, cc, opts...)
@@ -104,7 +104,7 @@ func (g *Guard) unary(
 func (g *Guard) stream(
 	ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn, method string, next grpc.Streamer, opts ...grpc.CallOption,
 ) (grpc.ClientStream, error) {
-	if err := g.judge("gRPC", method, WhyGRPC(method, nil)); err != nil {
+	if err := g.judge(callOn(cc, method), WhyGRPC(method, nil)); err != nil {
 		return nil, err
 	}
 	return next(ctx, desc, cc, method, opts...)

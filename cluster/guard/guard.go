@@ -42,10 +42,13 @@ type Counts struct{ Sent, Refused uint64 }
 type Guard struct {
 	readOnly      bool
 	sent, refused atomic.Uint64
+	ledger        *ledger
 }
 
 // New returns a guard. If it is not read-only, it allows every request to the cluster's own servers.
-func New(readOnly bool) *Guard { return &Guard{readOnly: readOnly} }
+func New(readOnly bool) *Guard {
+	return &Guard{readOnly: readOnly, ledger: &ledger{kinds: map[string]int{}}}
+}
 
 // ReadOnly reports whether the guard refuses changes. It never changes.
 func (g *Guard) ReadOnly() bool { return g.readOnly }
@@ -54,11 +57,17 @@ func (g *Guard) ReadOnly() bool { return g.readOnly }
 func (g *Guard) Counts() Counts { return Counts{Sent: g.sent.Load(), Refused: g.refused.Load()} }
 
 // judge counts a request. If why is not empty, it returns the error with which the request is refused.
-func (g *Guard) judge(method, path, why string) error {
+func (g *Guard) judge(r Request, why string) error {
 	if g.readOnly && why != "" {
-		g.refused.Add(1)
-		return &Refused{Method: method, Path: path, Why: why}
+		g.refuse(r, why)
+		return &Refused{Method: r.Method, Path: r.Path, Why: why}
 	}
 	g.sent.Add(1)
 	return nil
+}
+
+func (g *Guard) refuse(r Request, why string) {
+	if g.refused.Add(1); g.ledger.log != nil {
+		g.ledger.log.Refused(r, why)
+	}
 }

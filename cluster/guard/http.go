@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -24,17 +25,17 @@ type transport struct {
 
 // RoundTrip sends the request, or refuses it without reading its body.
 func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
-	err := t.guard.judge(req.Method, req.URL.Path, t.why(req))
+	r := Request{req.Method, req.URL.Host, req.URL.Path}
+	err := t.guard.judge(r, t.why(req))
 	if err == nil && !sameServer(req.URL, t.base) {
+		t.guard.refuse(r, t.why(req))
 		err = fmt.Errorf("not sent: fathom speaks to %s only, and not to %s", t.base.Host, req.URL.Host)
 	}
 	if err != nil {
-		if req.Body != nil {
-			_ = req.Body.Close() // required by http.RoundTripper, even after errors
-		}
+		closeBody(req)
 		return nil, err
 	}
-	res, err := t.next.RoundTrip(req)
+	res, err := t.guard.ledger.roundTrip(t.next, r, req)
 	if err != nil {
 		return res, err
 	}
@@ -44,6 +45,13 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	t.bound(req, res)
 	return res, nil
+}
+
+// closeBody does what a round tripper has to, even after an error.
+func closeBody(req *http.Request) {
+	if req.Body != nil {
+		_ = req.Body.Close()
+	}
 }
 
 // WrappedRoundTripper lets client-go find the dialer and the TLS settings (utilnet.RoundTripperWrapper).
@@ -76,6 +84,14 @@ var selfReviews = []string{
 	"/apis/authentication.k8s.io/v1/selfsubjectreviews",
 }
 
+func isSelfReview(path string) bool {
+	return slices.ContainsFunc(selfReviews, func(review string) bool { return strings.HasSuffix(path, review) })
+}
+
+// configuration matches the flags of the API server, and the configuration of a kubelet. With a port or a scheme in the name of the node,
+// the API server would ask another program.
+var configuration = regexp.MustCompile(`^/flagz$|^/api/v1/nodes/[a-z0-9][a-z0-9.-]*/proxy/configz$`)
+
 // nonResource are the first segments of paths that are not API resources and may be read, including everything below
 // them.
 var nonResource = []string{"version", "healthz", "livez", "readyz", "metrics", "openapi"}
@@ -102,6 +118,9 @@ func WhyHTTP(method, path, rawQuery string) string {
 	}
 	if query.Has("dryRun") {
 		return "a dry run needs the right to write and calls admission webhooks"
+	}
+	if method == http.MethodGet && rawQuery == "" && configuration.MatchString(path) {
+		return ""
 	}
 	switch method {
 	case http.MethodGet, http.MethodHead:

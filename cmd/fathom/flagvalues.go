@@ -19,11 +19,11 @@ import (
 
 // configured are the flags that a variable or the file can set: how fathom looks and what it refuses to do, but not which
 // cluster it connects to, or how it trusts it.
-var configured = []string{"all-namespaces", "ascii", "backup-dir", "mouse", "no-color", "no-etcd", "no-sync-output", "read-only", "theme", "work-dir"}
+var configured = []string{"all-namespaces", "ascii", "backup-dir", "mouse", "no-color", "no-etcd", "no-sync-output", "read-only", "request-log", "theme", "work-dir"}
 
 // pathFlags are the flags whose value is a path.
 var pathFlags = []string{"backup-dir", "cache-dir", "certificate-authority", "client-certificate", "client-key", "config",
-	"encryption-config", "etcd-cacert", "etcd-cert", "etcd-key", "host-root", "kubeconfig", "work-dir"}
+	"encryption-config", "etcd-cacert", "etcd-cert", "etcd-key", "exceptions", "host-root", "kubeconfig", "request-log", "since", "work-dir"}
 
 // pathVariables are the variables of other programs that fathom reads and that contain paths.
 var pathVariables = []string{"ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY", "K9S_CONFIG_DIR", "KUBECONFIG"}

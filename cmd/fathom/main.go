@@ -30,10 +30,11 @@ func main() {
 
 func execute(args []string) int {
 	notmux.Over()
-	cmd := newRoot()
+	f := newFlags()
+	cmd := rootOf(f)
 	cmd.SetArgs(args)
 	cmd.SetOut(stdout)
-	err := cmd.Execute()
+	err := cmp.Or(cmd.Execute(), f.endRequestLog())
 	if failed := stdout.failed(); err == nil && failed != nil {
 		err = fmt.Errorf("writing the output: %w", failed)
 	}

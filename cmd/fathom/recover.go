@@ -54,6 +54,9 @@ func (f *flags) recoverFlags() (args []string) {
 	if _, given := f.config.given["config"]; given {
 		args = append(args, "--config="+f.config.file)
 	}
+	if f.requestLog != "" {
+		args = append(args, "--request-log="+f.requestLog)
+	}
 	if f.workDir != "" {
 		args = append(args, "--work-dir="+f.workDir)
 	}

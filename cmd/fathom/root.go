@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
+	"fathom/actions/journal"
 	"fathom/cluster"
 	"fathom/internal/config/remember"
 	"fathom/internal/private"
@@ -25,25 +26,27 @@ import (
 
 // flags contains the flags of all commands.
 type flags struct {
-	kube      *genericclioptions.ConfigFlags
-	etcd      cluster.EtcdOptions
-	noEtcd    bool
-	readOnly  bool
-	allNS     bool
-	theme     string
-	ascii     bool
-	noColor   bool
-	mouse     bool
-	commands  []string
-	config    config
-	fresh     bool
-	pprof     string
-	noSync    bool
-	backupDir string
-	workDir   string
-	source    sourceFlags
-	stateDir  string       // folder for fathom's own files, or "" if there is none; set by options
-	log       *private.Log // nil if there is none; set by options
+	kube       *genericclioptions.ConfigFlags
+	etcd       cluster.EtcdOptions
+	noEtcd     bool
+	readOnly   bool
+	allNS      bool
+	theme      string
+	ascii      bool
+	noColor    bool
+	mouse      bool
+	commands   []string
+	config     config
+	fresh      bool
+	pprof      string
+	noSync     bool
+	backupDir  string
+	workDir    string
+	source     sourceFlags
+	requestLog string
+	requests   *journal.RequestLog // nil without a requestLog
+	stateDir   string              // folder for fathom's own files, or "" if there is none; set by options
+	log        *private.Log        // nil if there is none; set by options
 }
 
 func newRoot() *cobra.Command { return rootOf(newFlags()) }
@@ -63,6 +66,7 @@ What it shows is true; if it is old, it says how old. It never changes anything 
   fathom members --read-only   look, change nothing
   fathom --source backup.db    the cluster as a snapshot of etcd has it
   fathom print members -o json once, for scripts and screen readers
+  fathom audit -o html         a report on security, for an auditor
   fathom doctor                what was found, what is missing, how to give it
   fathom host                  on a control-plane node: why it is down; fathom recover brings etcd back
 
@@ -93,7 +97,7 @@ fathom --fresh forgets it.`,
 		if err := f.config.checkTheme(f.theme); err != nil {
 			return usageError{fmt.Errorf("--theme %s: %w", f.theme, err)}
 		}
-		return nil
+		return f.openRequestLog()
 	}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	root.CompletionOptions.HiddenDefaultCmd = true
@@ -115,6 +119,7 @@ fathom --fresh forgets it.`,
 	p.BoolVar(&f.noEtcd, "no-etcd", false, "do not look for etcd")
 	p.StringVar(&f.backupDir, "backup-dir", "", "the folder that snapshots of etcd are kept in (also FATHOM_BACKUP_DIR)")
 	p.BoolVar(&f.readOnly, "read-only", false, "refuse every request that could change anything, in the transport")
+	p.StringVar(&f.requestLog, "request-log", "", "write down every request in this file, in a chain of hashes that fathom journal verify checks (also FATHOM_REQUEST_LOG)")
 	p.StringVar(&f.config.file, "config", defaultConfig(os.Getenv), "your configuration file (also FATHOM_CONFIG; fathom config shows an example); empty: none")
 	p.BoolVarP(&f.allNS, "all-namespaces", "A", false, "start on all namespaces")
 	fl := root.Flags()
@@ -128,7 +133,7 @@ fathom --fresh forgets it.`,
 	fl.StringVar(&f.workDir, "work-dir", "", "where restore drills work, and snapshots are unpacked (default: the folder for temporary files)")
 	fl.StringVar(&f.pprof, "pprof", "", "serve profiles of fathom itself on a loopback address, 127.0.0.1:PORT (also with --read-only: they read nothing else)")
 	f.addSource(fl, stored.Auto)
-	root.AddCommand(newPrint(f), newDiff(f), newDoctor(f), newVersion(), newKeys(f), newConfig(f), newJournal(), newSnapshot(f), newRecover(f), newSnapshotWorker(), newMan())
+	root.AddCommand(newPrint(f), newDiff(f), newAudit(f), newDoctor(f), newVersion(), newKeys(f), newConfig(f), newJournal(), newSnapshot(f), newRecover(f), newSnapshotWorker(), newMan())
 	addCompletions(root, f)
 	readSpellings(root)
 	root.SetContext(context.Background())
@@ -144,6 +149,9 @@ func (f *flags) options() cluster.Options {
 	}
 	cluster.SilenceKlog(f.log)
 	o := cluster.Options{Flags: f.kube, ReadOnly: f.readOnly, Etcd: f.etcd, Log: f.log}
+	if f.requests != nil {
+		o.Requests = f.requests
+	}
 	if f.stateDir != "" {
 		o.Memory = cluster.NewMemory(filepath.Join(f.stateDir, "clusters.jsonl"))
 	}

@@ -200,7 +200,7 @@ func snapshotDrill(ctx context.Context, f *flags, file, dir, out string) error {
 	defer c.Close()
 	p := newProgress(os.Stderr)
 	r, err := backup.Drill(ctx, backup.DrillOptions{
-		File: file, Live: c.Etcd(), Dir: dir, Worker: backup.Self(app.WorkerCommand),
+		File: file, Live: c.Etcd(), Dir: dir, StateDir: f.stateDir, Worker: backup.Self(app.WorkerCommand),
 		Progress: func(step string, done, total int64) { p.step(step)(done, total) },
 	})
 	p.end()

@@ -51,7 +51,7 @@ func (l *looking) health(ctx context.Context) {
 	var wg sync.WaitGroup
 	for name, address := range urls {
 		wg.Go(func() {
-			a := ask(ctx, address)
+			a := ask(ctx, l.cluster.Guard(), address)
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			l.Health[name] = a
@@ -61,13 +61,13 @@ func (l *looking) health(ctx context.Context) {
 }
 
 // ask sends one GET through a guard that is read-only in every mode. Like the kubelet, it sends no credentials and accepts any certificate.
-func ask(ctx context.Context, address string) Answer {
+func ask(ctx context.Context, g *guard.Guard, address string) Answer {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return Answer{}
 	}
 	plain := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
-	res, err := guard.New(true).Transport(plain, &url.URL{Scheme: req.URL.Scheme, Host: req.URL.Host}).RoundTrip(req)
+	res, err := g.Reading().Transport(plain, &url.URL{Scheme: req.URL.Scheme, Host: req.URL.Host}).RoundTrip(req)
 	if errors.Is(err, guard.ErrReadOnly) { // such as /health, with which an old etcd writes to its Raft log
 		return Answer{}
 	} else if err != nil {

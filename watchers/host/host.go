@@ -246,3 +246,6 @@ func (h *Host) ofNode(path string) string {
 	}
 	return path
 }
+
+// ReadFile returns a file of the node of at most 1 MB.
+func (h *Host) ReadFile(path string) ([]byte, error) { return h.read(path) }

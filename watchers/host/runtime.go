@@ -85,7 +85,7 @@ func (l *looking) runtime(ctx context.Context) {
 		return
 	}
 	_ = probe.Close() // nothing was sent
-	conn, err := connect.Dial(l.Path(r.Socket))
+	conn, err := connect.Dial(l.cluster.Guard(), l.Path(r.Socket))
 	if err != nil {
 		l.unknown(OfContainers, err)
 		return

@@ -192,3 +192,11 @@ func (ch *Chooser) standsIn() bool {
 	v := ch.cluster.Recognition().Verdict()
 	return !ch.impersonates() && (v == cluster.Same || v != cluster.Different && ch.cluster.OnOneNode())
 }
+
+// Running returns the running etcd as an origin, or nil. It may be that of another cluster than the API server's.
+func (ch *Chooser) Running() *Origin { return ch.etcd }
+
+// Open opens a file for the caller alone, who closes it.
+func (ch *Chooser) Open(ctx context.Context, path string) (*Origin, error) {
+	return OfFile(ctx, path, FileOptions{Prefix: ch.files.Prefix, WorkDir: ch.files.WorkDir})
+}

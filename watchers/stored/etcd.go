@@ -338,22 +338,37 @@ func (c chosenMember) catchUp() time.Duration {
 	return 2 * time.Second
 }
 
-// deletions asks only for the keys. A member reports its progress when it has sent all of its history.
+// deletions asks only for the keys.
 func (s *etcdStore) deletions(ctx context.Context, prefix string) (all []keyValue, since int64, err error) {
+	since, err = s.history(ctx, prefix, clientv3.WithFilterPut(), func(kv keyValue) { all = append(all, kv) })
+	return all, since, err
+}
+
+func (s *etcdStore) versions(ctx context.Context, prefix string, do func(keyValue)) error {
+	since, err := s.history(ctx, prefix, clientv3.WithFilterDelete(), do)
+	if sp := below(prefix); err == nil && since > 0 { // what the compaction has left
+		sp.revision = since
+		_, err = s.each(ctx, sp, func(kv keyValue) error { do(kv); return nil })
+	}
+	return err
+}
+
+// history passes on the changes since the last compaction, and returns its revision. A member reports its progress when it has sent them all.
+func (s *etcdStore) history(ctx context.Context, prefix string, filter clientv3.OpOption, do func(keyValue)) (since int64, err error) {
 	newest, _, err := s.page(ctx, &pb.RangeRequest{Key: []byte(prefix), CountOnly: true})
 	if err != nil {
-		return nil, 0, err
+		return 0, err
 	}
 	from, err := s.member(ctx, nil)
 	if err == nil {
 		since, err = from.member.Compacted(ctx)
 	}
 	if err != nil || since >= newest.Header.GetRevision() {
-		return nil, since, err
+		return since, err
 	}
 	sp := below(prefix)
 	sp.revision = since
-	ctx, w, changes, end := open(ctx, from.member, sp, clientv3.WithFilterPut())
+	ctx, w, changes, end := open(ctx, from.member, sp, filter)
 	defer end()
 	ask, heard := time.NewTicker(50*time.Millisecond), time.Now()
 	defer ask.Stop()
@@ -363,14 +378,14 @@ func (s *etcdStore) deletions(ctx context.Context, prefix string) (all []keyValu
 			_ = w.RequestProgress(ctx) // the watch fails, too
 		case r, ok := <-changes:
 			if !ok || r.Err() != nil {
-				return nil, 0, fmt.Errorf("reading the history of etcd: %s", cluster.Explain(cmp.Or(r.Err(), ctx.Err(), errWatchEnded)))
+				return 0, fmt.Errorf("reading the history of etcd: %s", cluster.Explain(cmp.Or(r.Err(), ctx.Err(), errWatchEnded)))
 			}
 			for _, e := range r.Events {
-				all = append(all, keyValue{key: string(e.Kv.Key), revision: e.Kv.ModRevision})
+				do(keyValue{string(e.Kv.Key), e.Kv.Value, e.Kv.ModRevision})
 				heard = time.Now()
 			}
 			if r.IsProgressNotify() && r.Header.Revision >= newest.Header.GetRevision() && time.Since(heard) >= from.catchUp() {
-				return all, since, nil
+				return since, nil
 			}
 		}
 	}

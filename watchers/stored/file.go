@@ -272,9 +272,8 @@ func (s *fileStore) each(ctx context.Context, sp span, do func(keyValue) error) 
 		}
 		rec := h.versions[i]
 		if !sp.keysOnly {
-			value = slices.Grow(value[:0], int(rec.size))[:rec.size]
-			if _, err := s.file.ReadAt(value, rec.at); err != nil || crc32.Checksum(value, castagnoli) != rec.sum {
-				return got, fmt.Errorf("%s has changed since it was opened, or cannot be read any more: open it again", s.name)
+			if err := s.read(rec, &value); err != nil {
+				return got, err
 			}
 		}
 		if err := cmp.Or(ctx.Err(), do(keyValue{h.key, value, rec.revision})); err != nil {
@@ -282,6 +281,31 @@ func (s *fileStore) each(ctx context.Context, sp span, do func(keyValue) error) 
 		}
 	}
 	return got, nil
+}
+
+// read reads a value into a buffer.
+func (s *fileStore) read(rec record, value *[]byte) error {
+	*value = slices.Grow((*value)[:0], int(rec.size))[:rec.size]
+	if _, err := s.file.ReadAt(*value, rec.at); err != nil || crc32.Checksum(*value, castagnoli) != rec.sum {
+		return fmt.Errorf("%s has changed since it was opened, or cannot be read any more: open it again", s.name)
+	}
+	return nil
+}
+
+func (s *fileStore) versions(ctx context.Context, prefix string, do func(keyValue)) error {
+	var value []byte
+	for _, h := range s.within(below(prefix)) {
+		for _, rec := range h.versions {
+			if rec.deleted {
+				continue
+			}
+			if err := cmp.Or(ctx.Err(), s.read(rec, &value)); err != nil {
+				return err
+			}
+			do(keyValue{h.key, value, rec.revision})
+		}
+	}
+	return nil
 }
 
 func (s *fileStore) deletions(_ context.Context, prefix string) (all []keyValue, since int64, _ error) {

@@ -57,6 +57,8 @@ func (runtimeStore) deletions(context.Context, string) ([]keyValue, int64, error
 	return nil, 0, errOnlyPods
 }
 
+func (runtimeStore) versions(context.Context, string, func(keyValue)) error { return errOnlyPods }
+
 // follow lists the pods every second. They are few.
 func (s runtimeStore) follow(ctx context.Context, sp span, f *follower) error {
 	for more := true; more; more = run.Sleep(ctx, time.Second, nil) {

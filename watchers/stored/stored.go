@@ -28,6 +28,8 @@ type store interface {
 	prefix(context.Context) (string, error)
 	// each calls do with the keys of a span in order, all at one revision. A value is only valid during the call.
 	each(ctx context.Context, s span, do func(keyValue) error) (read, error)
+	// versions calls do with every value that the keys below a prefix have, or have had since the last compaction.
+	versions(ctx context.Context, prefix string, do func(keyValue)) error
 	// deletions returns the deletions below a prefix, oldest first, and the revision after which all are known.
 	deletions(ctx context.Context, prefix string) (all []keyValue, since int64, err error)
 }

@@ -2,11 +2,13 @@ package app
 
 import (
 	"context"
+	"os"
 
 	etcdactions "fathom/actions/etcd"
 	"fathom/actions/journal"
 	"fathom/backup"
 	"fathom/cluster"
+	"fathom/internal/private"
 	"fathom/internal/run"
 )
 
@@ -23,7 +25,8 @@ func Backups(g *run.Group, c *cluster.Cluster, dir, workDir string) *backup.Fold
 		w = backup.Worker{Refused: NoDrill}
 	}
 	saved := &etcdactions.SavedSnapshots{Journal: journal.Default()}
-	return backup.Watch(g, backup.Options{Dir: dir, WorkDir: workDir, Live: c.Etcd(), Worker: w,
+	state, _ := private.StateDir(os.Getenv) // without one, drills are not noted
+	return backup.Watch(g, backup.Options{Dir: dir, WorkDir: workDir, StateDir: state, Live: c.Etcd(), Worker: w,
 		Saved: func(ctx context.Context, all bool) ([]string, error) {
 			if dir == "" { // there is nothing else to show meanwhile
 				c.Recognize(ctx)

@@ -16,6 +16,7 @@ import (
 	"fathom/views/history"
 	"fathom/views/host"
 	"fathom/views/kube"
+	"fathom/views/kube/audit"
 	"fathom/views/kube/diagnose"
 	"fathom/views/kube/exec"
 	"fathom/views/kube/helm"
@@ -30,7 +31,7 @@ import (
 // Views returns all views, in the order in which they are listed.
 func Views() []views.View {
 	return slices.Concat(
-		[]views.View{overview.View(), diagnose.AppsView(), diagnose.FaultsView(), diagnose.GarbageView()},
+		[]views.View{overview.View(), diagnose.AppsView(), diagnose.FaultsView(), diagnose.GarbageView(), audit.View()},
 		kube.ResourceViews(),
 		[]views.View{
 			placement.View(), diagnose.FindView(), diagnose.XrayView(), states.DiffView(), states.DeletedView(), kube.ContextsView(), exec.ForwardsView(),

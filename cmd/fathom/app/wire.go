@@ -57,12 +57,11 @@ type Source struct {
 
 // WireFrom is like [Wire], with a source of objects.
 func WireFrom(ctx context.Context, p *views.Process, c *cluster.Cluster, from Source, onPanic func(run.Panic)) (*views.Env, error) {
-	g := run.NewGroup(ctx, onPanic)
-	env := &views.Env{Process: p, Cluster: c, Group: g, Changes: run.NewGroup(ctx, onPanic)}
-	if err := wireObjects(ctx, env, from); err != nil {
-		env.Close()
+	env, err := WireObjects(ctx, p, c, from, onPanic)
+	if err != nil {
 		return nil, err
 	}
+	g := env.Group
 	if e := c.Etcd(); e != nil {
 		env.Etcd = etcd.NewWatcher(g, e)
 		env.Check = check.New(g, env.Etcd)
@@ -88,6 +87,16 @@ func WireFrom(ctx context.Context, p *views.Process, c *cluster.Cluster, from So
 		})
 	})
 	env.Runner = actions.NewRunner(c, p.Journal, p.Version, registry.Known())
+	return env, nil
+}
+
+// WireObjects is like [WireFrom], without the watchers that ask servers by themselves. Only the hub's heartbeat does.
+func WireObjects(ctx context.Context, p *views.Process, c *cluster.Cluster, from Source, onPanic func(run.Panic)) (*views.Env, error) {
+	env := &views.Env{Process: p, Cluster: c, Group: run.NewGroup(ctx, onPanic), Changes: run.NewGroup(ctx, onPanic)}
+	if err := wireObjects(ctx, env, from); err != nil {
+		env.Close()
+		return nil, err
+	}
 	return env, nil
 }
 

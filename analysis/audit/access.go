@@ -1,0 +1,175 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	psa "k8s.io/pod-security-admission/api"
+
+	"fathom/analysis/finding"
+	"fathom/analysis/rbac"
+	"fathom/cluster"
+	"fathom/watchers/host"
+	"fathom/watchers/stored"
+)
+
+// accessChecks judge bindings, not roles that nobody has.
+var accessChecks = []*Check{
+	{ID: "cluster-admins", Title: "Nobody is cluster-admin without an exception", Severity: finding.Critical, CIS: "5.1.1", needs: []part{bindings},
+		Fix: "Bind a role with only what it needs. For people who need it all, write an exception.", run: func(j *judge) { j.ways(true) }},
+	{ID: "escalation", Title: "Nobody can make themselves cluster-admin", Severity: finding.Critical, CIS: "5.1.8", needs: []part{bindings, accounts, pods, namespaces, nodes},
+		Fix: "Take away the right of the first step, or the rights that it leads to. Against privileged pods, enforce the level baseline.", run: func(j *judge) { j.ways(false) }},
+	{ID: "open-bindings", Title: "No role of yours is bound to everybody", Severity: finding.Critical, needs: []part{bindings},
+		Fix: "Bind the role to those who need it.", run: byBinding(func(g *rbac.Grant, s rbacv1.Subject) remark {
+			return unless(rbac.Crowd(s) == "" || len(g.Rules) == 0, "subjects", "It gives "+g.Role+" to "+rbac.Crowd(s)+".")
+		})},
+	{ID: "secret-readers", Title: "Nobody can read the Secrets of all namespaces", Severity: finding.Warning, CIS: "5.1.2", needs: []part{bindings},
+		Fix: "Use a RoleBinding for each namespace in which it needs them. list and watch reveal the values, as get does.", run: byBinding(func(g *rbac.Grant, s rbacv1.Subject) remark {
+			reads := slices.ContainsFunc([]string{"get", "list", "watch"}, func(verb string) bool { return g.Allows(cluster.Access{Verb: verb, Resource: "secrets"}) })
+			return unless(!reads || isAdmin(g), "roleRef", rbac.Describe(s)+" can read all Secrets, through "+g.Role+".")
+		})},
+	{ID: "wildcards", Title: "Roles name their verbs and resources", Severity: finding.Info, CIS: "5.1.3", needs: []part{bindings},
+		Fix: "List what it needs. A wildcard also grants what is added later.", run: byBinding(func(g *rbac.Grant, s rbacv1.Subject) remark {
+			wild := slices.ContainsFunc(g.Rules, func(r rbacv1.PolicyRule) bool {
+				return slices.Contains(r.Verbs, "*") || slices.Contains(r.Resources, "*")
+			})
+			return unless(!wild || isAdmin(g), "roleRef", rbac.Describe(s)+" has "+g.Role+", which has a wildcard.")
+		})},
+	{ID: "token-secrets", Title: "No service account has a token that never expires", Severity: finding.Warning, scope: inNamespaces, needs: []part{secrets},
+		Fix: "Use kubectl create token, or the token that pods get, and delete the Secret.", run: noted("token-secrets", "Secret")},
+}
+
+func isAdmin(g *rbac.Grant) bool {
+	return g.Allows(cluster.Access{Verb: "*", Group: "*", Resource: "*"})
+}
+
+func (e *evidence) readAccess(ctx context.Context) {
+	e.doing("reading roles and bindings")
+	p, err := rbac.ReadPolicy(ctx, e.Hub, "", true)
+	if e.failed(bindings, "read roles and bindings", err); err == nil && p.Denied() != "" {
+		e.unread[bindings] = "Y" + p.Denied()[1:] + "."
+	} else if err == nil {
+		e.grants = p.Grants()
+	}
+	e.reach.Accounts = map[rbacv1.Subject]bool{}
+	e.metas(ctx, accounts, func(o *unstructured.Unstructured) {
+		e.reach.Accounts[rbac.Account(o.GetNamespace(), o.GetName())] = true
+	})
+}
+
+// readTokens finds the Secrets of service accounts by their metadata alone.
+func (e *evidence) readTokens(ctx context.Context) {
+	e.reach.Tokens = map[rbacv1.Subject]string{}
+	e.read(secrets, func(r cluster.Resource, selection string) error {
+		err := e.Hub.EachMeta(ctx, r.GVR(), selection, func(o *unstructured.Unstructured) {
+			account, why := o.GetAnnotations()[corev1.ServiceAccountNameKey], ""
+			if account != "" {
+				e.reach.Tokens[rbac.Account(o.GetNamespace(), account)] = o.GetName()
+				why = "It has a token of ServiceAccount " + account + " that never expires."
+				if used := o.GetLabels()["kubernetes.io/legacy-token-last-used"]; used != "" {
+					why += " It was last used on " + used + "."
+				}
+			}
+			e.note("token-secrets", objectOf(secrets, o), remark{field: "type", why: why})
+		})
+		if _, sealed := errors.AsType[*stored.EncryptedError](err); !sealed && stored.Withheld(err) {
+			e.unread[secrets] = notAsked
+		}
+		return err
+	})
+}
+
+func bindingOf(g *rbac.Grant) object {
+	if g.Namespace == "" {
+		return named(clusterBindings, "", g.Name)
+	}
+	return named(roleBindings, g.Namespace, g.Name)
+}
+
+// publicBindings are those that Kubernetes and kubeadm give to everybody, with their roles.
+var publicBindings = map[string]string{
+	"system:basic-user": "ClusterRole system:basic-user", "system:discovery": "ClusterRole system:discovery", "system:public-info-viewer": "ClusterRole system:public-info-viewer",
+	"system:service-account-issuer-discovery": "ClusterRole system:service-account-issuer-discovery",
+	"system:cluster-trust-bundle-discovery":   "ClusterRole system:cluster-trust-bundle-discovery",
+	"kubeadm:bootstrap-signer-clusterinfo":    "Role kubeadm:bootstrap-signer-clusterinfo",
+}
+
+// builtIn reports whether Kubernetes or its provider has given a subject a binding. It goes by both names, because subjects can be added to any binding.
+func builtIn(g *rbac.Grant, s rbacv1.Subject) bool {
+	theirs := func(name string) bool {
+		return slices.ContainsFunc([]string{"system:", "kubeadm:", "eks:", "gce:", "gke:", "aks-", "k3s", "rke2"}, func(p string) bool { return strings.HasPrefix(name, p) })
+	}
+	switch {
+	case rbac.Crowd(s) != "":
+		signedIn := s.Name == "system:authenticated" || s.Name == "system:serviceaccounts"
+		return publicBindings[g.Name] == g.Role && (signedIn || g.Name != "system:basic-user" && g.Name != "system:discovery")
+	case s.Kind == rbacv1.ServiceAccountKind:
+		return isSystem(s.Namespace) && s.Name != "default" && theirs(g.Name)
+	}
+	return theirs(s.Name) && !strings.HasPrefix(s.Name, "system:serviceaccount")
+}
+
+// byBinding judges each binding by its first subject that fails. Built-in ones come last.
+func byBinding(look func(*rbac.Grant, rbacv1.Subject) remark) func(*judge) {
+	return func(j *judge) {
+		each(j, "binding", j.grants, func(g *rbac.Grant) (o object, worst remark) {
+			o = bindingOf(g)
+			for _, s := range g.Subjects {
+				if m := look(g, s); m.why != "" {
+					if o.system, worst = builtIn(g, s), m; !o.system {
+						break
+					}
+				}
+			}
+			return o, worst
+		})
+	}
+}
+
+// escalations returns the ways to cluster-admin.
+func (e *evidence) escalations() []rbac.Way {
+	r := e.reach
+	for _, n := range e.allNamespaces() {
+		if enforced(n).Level == psa.LevelPrivileged {
+			r.Unconfined = append(r.Unconfined, n.Name)
+		}
+	}
+	for _, n := range slices.Backward(e.allNodes()) {
+		if n.controls || slices.ContainsFunc(e.serversOf(host.APIServer), func(s *server) bool { return s.name == n.name }) {
+			r.ControlPlane = n.name
+		}
+	}
+	return rbac.Escalations(e.grants, r)
+}
+
+// ways names those who are cluster-admin, or else those who can become it.
+func (j *judge) ways(admins bool) {
+	for _, w := range j.escalations() {
+		first := w[0]
+		if (first.Does == rbac.IsAdmin) != admins {
+			continue
+		}
+		o := object{kind: first.As.Kind, namespace: first.As.Namespace, name: first.As.Name, place: bindingOf(first.By).place, system: builtIn(first.By, first.As)}
+		why := "It " + first.Does
+		if crowd := rbac.Crowd(first.As); crowd != "" {
+			why = "This is " + crowd + ". " + why
+		}
+		for _, step := range w[1:] {
+			why += ". That " + step.Does
+		}
+		var rights []string
+		for _, a := range first.Needs {
+			rights = append(rights, a.String())
+		}
+		if why += "."; !admins {
+			why += " The first step needs: " + strings.Join(rights, ", ") + "."
+		}
+		j.say(o, remark{field: first.By.Kind() + " " + first.By.Name, why: why})
+	}
+	j.pass("", "Checked: %s. Users and groups that no binding names, such as the members of system:masters, are in no list.", counted(len(j.grants), "binding"))
+}

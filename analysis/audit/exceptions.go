@@ -1,0 +1,126 @@
+package audit
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"fathom/analysis/finding"
+	"fathom/internal/config/settings"
+)
+
+// Exception accepts that a check fails for some objects.
+type Exception struct {
+	Check, Object, Reason string
+	Until                 time.Time // its last day, in UTC
+	at                    string    // FILE:LINE
+	matches               *regexp.Regexp
+}
+
+const maxExceptions = 4 << 20 // bytes
+
+// ReadExceptions reads a file of exceptions.
+func ReadExceptions(path string) (all []Exception, err error) {
+	text, err := settings.ReadFile(path, maxExceptions)
+	if err != nil {
+		return nil, err
+	}
+	docs := yaml.NewDecoder(bytes.NewReader(text))
+	for {
+		var doc yaml.Node
+		if err := docs.Decode(&doc); errors.Is(err, io.EOF) {
+			return all, nil
+		} else if err != nil {
+			return nil, fmt.Errorf("%s: %s", path, strings.TrimPrefix(err.Error(), "yaml: "))
+		}
+		var file map[string]yaml.Node
+		list := doc.Content[0]
+		if list.Kind == yaml.MappingNode && list.Decode(&file) == nil && len(file) == 1 {
+			list = new(file["exceptions"])
+		}
+		if list.Kind != yaml.SequenceNode && list.Tag != "!!null" {
+			return nil, fmt.Errorf("%s: write exceptions: and below it a list, with check, object, reason and until in each", path)
+		}
+		for _, item := range list.Content {
+			x, err := parseException(item)
+			if err != nil {
+				return nil, fmt.Errorf("%s, line %d: %w", path, item.Line, err)
+			}
+			x.at = fmt.Sprintf("%s, line %d", filepath.Base(path), item.Line)
+			all = append(all, x)
+		}
+	}
+}
+
+func parseException(item *yaml.Node) (x Exception, err error) {
+	names := []string{"check", "object", "reason", "until"}
+	var fields map[string]string
+	if item.Decode(&fields) != nil {
+		return x, errors.New("an exception has check, object, reason and until, each once and with one value")
+	}
+	for name, value := range fields {
+		if fields[name] = strings.Join(strings.Fields(value), " "); !slices.Contains(names, name) {
+			return x, fmt.Errorf("an exception has no %q, only check, object, reason and until", name)
+		}
+	}
+	for _, name := range names {
+		if fields[name] == "" {
+			return x, fmt.Errorf("this exception needs its %s", name)
+		}
+	}
+	x = Exception{Check: strings.ToLower(fields["check"]), Object: fields["object"], Reason: fields["reason"]}
+	if x.Until, err = time.Parse(time.DateOnly, fields["until"]); err != nil {
+		return x, fmt.Errorf("until cannot be %q: write its last day as 2027-03-31", fields["until"])
+	}
+	kind, name, _ := strings.Cut(regexp.QuoteMeta(x.Object), "/") // people write kinds as they do for kubectl
+	x.matches, err = regexp.Compile(strings.ReplaceAll("^(?i:"+kind+")"+strings.TrimSuffix("/"+name, "/")+"$", `\*`, ".*"))
+	return x, err
+}
+
+var exceptionsCheck = &Check{ID: "exceptions", Title: "Each exception is still valid, and still needed", Severity: finding.Warning,
+	Fix: "Remove the exception, correct it, or give it a new end."}
+
+// except accepts what the exceptions match, and reports those that have expired or match nothing. partial means that not all objects were checked.
+func (r *Report) except(all []Exception, partial bool) {
+	if len(all) == 0 {
+		return
+	}
+	j := &judge{evidence: &evidence{}}
+	each(j, "exception", all, func(x Exception) (object, remark) {
+		o, until := object{kind: "exception", namespace: x.Check, name: x.Object, source: x.at}, x.Until.Format(time.DateOnly)
+		i := slices.IndexFunc(r.Checks, func(c Outcome) bool { return c.ID == x.Check })
+		switch {
+		case !r.At.Before(x.Until.AddDate(0, 0, 1)):
+			return o, failure("until", "It expired on %s.", until)
+		case !slices.ContainsFunc(groups, func(g group) bool {
+			return slices.ContainsFunc(g.checks, func(c *Check) bool { return c.ID == x.Check })
+		}):
+			return o, failure("check", "There is no such check.")
+		case i < 0:
+			return o, unless(partial, "check", "That check does not apply to this cluster.")
+		}
+		used, unknown := false, false
+		for k := range r.Checks[i].Results {
+			switch res := &r.Checks[i].Results[k]; {
+			case res.Object == "":
+				unknown = unknown || res.Status == Unknown
+			case res.Status != Pass && res.Status != NotApplicable && x.matches.MatchString(res.Object):
+				res.Status, res.Reason, res.Until, used = Accepted, cmp.Or(res.Reason, Clean(x.Reason)), cmp.Or(res.Until, until), true
+			}
+		}
+		if !used && unknown {
+			return o, doubt("object", "Its check could not be carried out.")
+		}
+		return o, unless(used || partial, "object", "It matches nothing that fails.")
+	})
+	r.add(Security, exceptionsCheck, j.results)
+}

@@ -1,0 +1,99 @@
+package audit
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/analysis/netpol"
+	"fathom/watchers/kinds"
+)
+
+// part is a part of the evidence. For objects, it is the name of their resource.
+type part string
+
+// The parts that are not objects.
+const (
+	theVersion   part = "version"
+	kubelets     part = "kubelets"
+	metrics      part = "metrics"
+	members      part = "members"
+	census       part = "census"
+	bindings     part = "bindings"
+	otherNetpols part = "other policies"
+	writers      part = "writers"
+	releases     part = "releases"
+)
+
+// resources are those that the checks name. The role of an auditor follows from them.
+var resources = map[part]kinds.Resource{}
+
+// declare takes a resource as RESOURCE.GROUP/VERSION.
+func declare(name, kind string, namespaced bool) part {
+	name, version, _ := strings.Cut(name, "/")
+	resources[part(name)] = kinds.Resource{GVR: schema.ParseGroupResource(name).WithVersion(version), Kind: kind, Namespaced: namespaced}
+	return part(name)
+}
+
+var (
+	namespaces     = declare("namespaces/v1", "Namespace", false)
+	nodes          = declare("nodes/v1", "Node", false)
+	pods           = declare("pods/v1", "Pod", true)
+	accounts       = declare("serviceaccounts/v1", "ServiceAccount", true)
+	configMaps     = declare("configmaps/v1", "ConfigMap", true)
+	secrets        = declare("secrets/v1", "Secret", true)
+	quotas         = declare("resourcequotas/v1", "ResourceQuota", true)
+	services       = declare("services/v1", "Service", true)
+	replicaSets    = declare("replicasets.apps/v1", "ReplicaSet", true)
+	jobs           = declare("jobs.batch/v1", "Job", true)
+	cronJobs       = declare("cronjobs.batch/v1", "CronJob", true)
+	budgets        = declare("poddisruptionbudgets.policy/v1", "PodDisruptionBudget", true)
+	leases         = declare("leases.coordination.k8s.io/v1", "Lease", true)
+	endpointSlices = declare("endpointslices.discovery.k8s.io/v1", "EndpointSlice", true)
+	ingresses      = declare("ingresses.networking.k8s.io/v1", "Ingress", true)
+	netpols        = declare("networkpolicies.networking.k8s.io/v1", "NetworkPolicy", true)
+	apiServices    = declare("apiservices.apiregistration.k8s.io/v1", "APIService", false)
+	definitions    = declare("customresourcedefinitions.apiextensions.k8s.io/v1", "CustomResourceDefinition", false)
+	validating     = declare("validatingwebhookconfigurations.admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", false)
+	mutating       = declare("mutatingwebhookconfigurations.admissionregistration.k8s.io/v1", "MutatingWebhookConfiguration", false)
+	peerAuths      = declare("peerauthentications.security.istio.io/v1beta1", "PeerAuthentication", true)
+	scans          = declare("vulnerabilityreports.aquasecurity.github.io/v1alpha1", "VulnerabilityReport", true)
+
+	_               = declare("roles.rbac.authorization.k8s.io/v1", "Role", true)
+	_               = declare("clusterroles.rbac.authorization.k8s.io/v1", "ClusterRole", false)
+	roleBindings    = declare("rolebindings.rbac.authorization.k8s.io/v1", "RoleBinding", true)
+	clusterBindings = declare("clusterrolebindings.rbac.authorization.k8s.io/v1", "ClusterRoleBinding", false)
+)
+
+// RoleWarning says what the full role allows besides an audit.
+const RoleWarning = "This role can read every Secret and, through nodes/proxy, run commands in every container. Whoever has it can become cluster-admin."
+
+// Role returns the smallest role for an audit. Unless it is full, the checks of kubelets and of Secrets are unknown with it.
+func Role(full bool) *rbacv1.ClusterRole {
+	byGroup := map[string][]string{}
+	listed := slices.Concat(netpol.Others, slices.Collect(maps.Keys(recentlyRemoved())))
+	for p, r := range resources {
+		if full || p != secrets {
+			listed = append(listed, r.GVR.GroupResource())
+		}
+	}
+	for _, r := range listed {
+		byGroup[r.Group] = append(byGroup[r.Group], r.Resource)
+	}
+	role := &rbacv1.ClusterRole{TypeMeta: metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: "ClusterRole"}, ObjectMeta: metav1.ObjectMeta{Name: "fathom-audit"}}
+	for _, group := range slices.Sorted(maps.Keys(byGroup)) {
+		slices.Sort(byGroup[group])
+		role.Rules = append(role.Rules, rbacv1.PolicyRule{Verbs: []string{"list"}, APIGroups: []string{group}, Resources: slices.Compact(byGroup[group])})
+	}
+	get := []string{"get"}
+	role.Rules = append(role.Rules, rbacv1.PolicyRule{Verbs: get, APIGroups: []string{""}, Resources: []string{"namespaces"}},
+		rbacv1.PolicyRule{Verbs: get, NonResourceURLs: []string{"/flagz", "/metrics"}})
+	if full {
+		role.Rules = append(role.Rules, rbacv1.PolicyRule{Verbs: get, APIGroups: []string{""}, Resources: []string{"nodes/proxy"}})
+	}
+	return role
+}

@@ -1,0 +1,278 @@
+package audit
+
+import (
+	"bytes"
+	"cmp"
+	"net"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/yaml"
+
+	"fathom/analysis/finding"
+	"fathom/analysis/kubelet"
+	"fathom/watchers"
+	"fathom/watchers/host"
+)
+
+// planeChecks go by the flags of the control plane. A flag that is not given has its default.
+var planeChecks = []*Check{
+	{ID: "authorization-modes", Title: "The API server authorizes with Node and RBAC", Severity: finding.Critical, CIS: "1.2.6-1.2.8", scope: ownPlane,
+		Fix: "Start kube-apiserver with --authorization-mode=Node,RBAC.", run: byFlags(authorization, host.APIServer)},
+	{ID: "node-restriction", Title: "A kubelet can only change its own node and pods", Severity: finding.Warning, CIS: "1.2.14", scope: ownPlane,
+		Fix: "Add NodeRestriction to --enable-admission-plugins.", run: byFlags(func(_ *judge, s *server) remark {
+			return unless(slices.Contains(s.list("enable-admission-plugins"), "NodeRestriction"), "--enable-admission-plugins", "NodeRestriction is not enabled.")
+		}, host.APIServer)},
+	{ID: "anonymous-requests", Title: "The API server turns away requests without credentials", Severity: finding.Info, CIS: "1.2.1", scope: ownPlane,
+		Fix: "Allow them only for the health endpoints, with anonymous.conditions in --authentication-config. kubeadm's probes and kubeadm join rely on them.",
+		run: byFlags(anonymous, host.APIServer)},
+	{ID: "token-file", Title: "Nobody signs in with a token from a file", Severity: finding.Critical, CIS: "1.2.2", scope: ownPlane,
+		Fix: "Give these users certificates or single sign-on, and remove --token-auth-file.", run: byFlags(func(_ *judge, s *server) remark {
+			return unless(s.flags["token-auth-file"] == "", "--token-auth-file", "The tokens in "+s.flags["token-auth-file"]+" lie in clear text and never expire.")
+		}, host.APIServer)},
+	{ID: "single-sign-on", Title: "People sign in through an identity provider", Severity: finding.Info, scope: ownPlane,
+		Fix: "Set up OIDC with --authentication-config.", run: byFlags(signOn, host.APIServer)},
+	{ID: "audit-log", Title: "The API server writes an audit log", Severity: finding.Warning, CIS: "1.2.16", scope: ownPlane,
+		Fix: "Start kube-apiserver with --audit-policy-file, and --audit-log-path or --audit-webhook-config-file.", run: auditLog},
+	{ID: "kubelet-verified", Title: "The API server checks the kubelets' certificates", Severity: finding.Warning, CIS: "1.2.5", scope: ownPlane,
+		Fix: "Let the cluster sign them (serverTLSBootstrap), then set --kubelet-certificate-authority.", run: byFlags(func(_ *judge, s *server) remark {
+			return unless(s.flags["kubelet-certificate-authority"] != "", "--kubelet-certificate-authority", "It is not set, so anybody on the way to a node can read logs and shells.")
+		}, host.APIServer)},
+	{ID: "profiling", Title: "The control plane serves no profiles", Severity: finding.Info, CIS: "1.2.15, 1.3.2, 1.4.1", scope: ownPlane,
+		Fix: "Start it with --profiling=false.", run: byFlags(func(_ *judge, s *server) remark {
+			return unless(s.flags["config"] == "" && !s.is("profiling", true), "--profiling", "Profiling is on.").inFile(s, "config")
+		}, host.APIServer, host.ControllerManager, host.Scheduler)},
+	{ID: "controllers-address", Title: "Scheduler and controller manager listen on loopback only", Severity: finding.Info, CIS: "1.3.7, 1.4.2", scope: ownPlane,
+		Fix: "Start it with --bind-address=127.0.0.1, unless its metrics are scraped from elsewhere.", run: byFlags(func(_ *judge, s *server) remark {
+			address := cmp.Or(s.flags["bind-address"], "0.0.0.0")
+			return unless(net.ParseIP(address).IsLoopback(), "--bind-address", "It listens on "+address+".")
+		}, host.ControllerManager, host.Scheduler)},
+	{ID: "controller-accounts", Title: "Each controller has an account of its own", Severity: finding.Warning, CIS: "1.3.3", scope: ownPlane,
+		Fix: "Start kube-controller-manager with --use-service-account-credentials=true.", run: byFlags(func(_ *judge, s *server) remark {
+			return unless(s.is("use-service-account-credentials", false), "--use-service-account-credentials", "All controllers share the rights of the controller manager.")
+		}, host.ControllerManager)},
+	{ID: "etcd-tls", Title: "All traffic of etcd uses TLS", Severity: finding.Critical, CIS: "2.1, 2.4", scope: ownPlane,
+		Fix: "Give etcd certificates, and change its URLs to https.", run: etcdTLS},
+	{ID: "etcd-client-certificates", Title: "etcd asks its clients for a certificate", Severity: finding.Critical, CIS: "2.2, 2.3", scope: ownPlane,
+		Fix: "Start etcd with --client-cert-auth=true and --trusted-ca-file, and without --auto-tls.", run: byFlags(etcdAsks("", "read and write every key"), host.Etcd)},
+	{ID: "etcd-peer-certificates", Title: "etcd asks other members for a certificate", Severity: finding.Critical, CIS: "2.5, 2.6", scope: ownPlane,
+		Fix: "Start etcd with --peer-client-cert-auth=true and --peer-trusted-ca-file, and without --peer-auto-tls.", run: byFlags(etcdAsks("peer-", "pose as a member"), host.Etcd)},
+	{ID: "etcd-own-ca", Title: "etcd has a CA of its own", Severity: finding.Critical, CIS: "2.7", scope: ownPlane,
+		Fix: "Make a new CA for etcd, and sign only its members and the API servers with it.", run: byFlags(ownCA, host.APIServer)},
+	{ID: "etcd-apart", Title: "No workload runs beside a member of etcd", Severity: finding.Warning, scope: ownPlane, needs: []part{members, pods},
+		Fix: "Taint these nodes with node-role.kubernetes.io/control-plane:NoSchedule, and move the pods.", run: func(j *judge) {
+			each(j, "member", j.members, func(m member) (object, remark) {
+				var beside []string
+				for _, w := range j.loads {
+					if w.nodes[m.host] > 0 && !w.system && w.kind != "DaemonSet" {
+						beside = append(beside, w.id())
+					}
+				}
+				return m.object, unless(len(beside) == 0, "", "Its node also runs "+some(beside)+". Who breaks out of one of those has all Secrets.")
+			})
+		}},
+}
+
+// unless returns a failure unless something holds.
+func unless(holds bool, field, why string) remark {
+	if holds {
+		return remark{}
+	}
+	return remark{field: field, why: why}
+}
+
+// inFile makes a failure unknown if a file of the server takes the place of its flags.
+func (m remark) inFile(s *server, flag string) remark {
+	if m.why == "" || s.flags[flag] == "" {
+		return m
+	}
+	return doubt("--"+flag, "The answer is in %s, which fathom does not read.", s.flags[flag])
+}
+
+// byFlags judges each running instance of some components.
+func byFlags(look func(*judge, *server) remark, components ...string) func(*judge) {
+	return func(j *judge) {
+		var all []*server
+		var unseen []string
+		for _, c := range components {
+			if all = append(all, j.serversOf(c)...); len(j.serversOf(c)) == 0 {
+				unseen = append(unseen, c)
+			}
+		}
+		if len(unseen) > 0 {
+			j.unknown(j.noFlags(unseen))
+		}
+		each(j, "server", all, func(s *server) (object, remark) { return s.object, look(j, s) })
+	}
+}
+
+func (e *evidence) noFlags(components []string) string {
+	why := "The flags of " + strings.Join(components, " and ") + " are not known. " + cmp.Or(e.unread[pods], "No static pod shows them.")
+	if slices.Contains(components, host.APIServer) && e.noFlagz != "" {
+		why += " " + e.noFlagz
+	}
+	return why
+}
+
+// parsed reads the file that a flag names. A remark says why that has failed, without quoting it.
+func parsed[T any](j *judge, s *server, flag string) (config T, m remark) {
+	text, m := j.file(s, flag)
+	if m.why == "" && yaml.Unmarshal(text, &config) != nil {
+		m = doubt("--"+flag, "fathom does not understand %s.", s.flags[flag])
+	}
+	return config, m
+}
+
+func authorization(j *judge, s *server) remark {
+	field, modes := "--authorization-mode", s.list("authorization-mode")
+	if s.flags["authorization-config"] != "" {
+		config, m := parsed[struct{ Authorizers []struct{ Type string } }](j, s, "authorization-config")
+		if m.why != "" {
+			return m
+		}
+		field, modes = "--authorization-config", nil
+		for _, a := range config.Authorizers {
+			modes = append(modes, a.Type)
+		}
+	}
+	if len(modes) == 0 || slices.Contains(modes, "AlwaysAllow") {
+		return failure(field, "AlwaysAllow lets everybody who can sign in do everything.")
+	}
+	return unless(slices.Contains(modes, "Node") && slices.Contains(modes, "RBAC"), field, "It only uses "+strings.Join(modes, ", ")+".")
+}
+
+type authentication struct {
+	JWT       []struct{}
+	Anonymous *struct {
+		Enabled    bool
+		Conditions []struct{ Path string }
+	}
+}
+
+func anonymous(j *judge, s *server) remark {
+	const why = "It takes them, as system:anonymous. The check open-bindings says what they may do."
+	if !s.is("anonymous-auth", true) {
+		return remark{}
+	}
+	if s.flags["authentication-config"] != "" {
+		if config, m := parsed[authentication](j, s, "authentication-config"); m.why != "" {
+			return m
+		} else if a := config.Anonymous; a != nil {
+			return unless(!a.Enabled || len(a.Conditions) > 0, "--authentication-config", why)
+		}
+	}
+	return failure("--anonymous-auth", why)
+}
+
+func signOn(j *judge, s *server) remark {
+	const why = "It knows no identity provider. People then use certificates, which cannot be revoked."
+	switch {
+	case s.flags["oidc-issuer-url"] != "", s.flags["authentication-token-webhook-config-file"] != "":
+		return remark{}
+	case s.flags["authentication-config"] != "":
+		config, m := parsed[authentication](j, s, "authentication-config")
+		return cmp.Or(m, unless(len(config.JWT) > 0, "--authentication-config", why))
+	}
+	return failure("--authentication-config", why)
+}
+
+// auditLog goes by the metric where the flags are not known, as on k3s.
+func auditLog(j *judge) {
+	if events, counted := j.samples[auditMetric]; counted && len(j.serversOf(host.APIServer)) == 0 {
+		j.say(object{kind: host.APIServer, source: "/metrics"}, unless(len(events) > 0, auditMetric, "It has not written one event since it was started."))
+		j.pass("/metrics", "The API server has written audit events.")
+		return
+	}
+	byFlags(func(_ *judge, s *server) remark {
+		if s.flags["audit-log-path"] == "" && s.flags["audit-webhook-config-file"] == "" {
+			return failure("--audit-log-path", "It keeps no record of who did what.")
+		}
+		return unless(s.flags["audit-policy-file"] != "", "--audit-policy-file", "Without a policy, it writes nothing to its audit log.")
+	}, host.APIServer)(j)
+}
+
+func etcdTLS(j *judge) {
+	type urls struct {
+		object
+		field string
+		all   []string
+	}
+	var seen []urls
+	for _, s := range j.servers {
+		for _, flag := range []string{"etcd-servers", "listen-client-urls", "listen-client-http-urls", "listen-peer-urls"} {
+			if s.flags[flag] != "" {
+				seen = append(seen, urls{s.object, "--" + flag, s.list(flag)})
+			}
+		}
+	}
+	for _, m := range j.members {
+		seen = append(seen, urls{m.object, "advertised URLs", m.urls})
+	}
+	if len(seen) == 0 {
+		j.unknown(j.noFlags([]string{host.APIServer, host.Etcd}))
+	}
+	each(j, "address", seen, func(u urls) (object, remark) {
+		plain := slices.DeleteFunc(slices.Clone(u.all), func(address string) bool { return !strings.HasPrefix(address, "http://") })
+		return u.object, unless(len(plain) == 0, u.field, "Secrets travel in clear text at "+some(plain)+".")
+	})
+}
+
+// etcdAsks follows etcd's ServerConfig in client/pkg/transport: a trusted CA alone makes it ask for a certificate.
+func etcdAsks(prefix, can string) func(*judge, *server) remark {
+	return func(_ *judge, s *server) remark {
+		asks := s.is(prefix+"client-cert-auth", false) || s.flags[prefix+"trusted-ca-file"] != ""
+		if s.is(prefix+"auto-tls", false) && s.flags[prefix+"cert-file"] == "" {
+			return failure("--"+prefix+"auto-tls", "It makes up its certificates and checks none, so whoever reaches it can %s.", can)
+		}
+		return unless(asks, "--"+prefix+"client-cert-auth", "Whoever reaches it can "+can+".").inFile(s, "config-file")
+	}
+}
+
+func ownCA(j *judge, s *server) remark {
+	const why = "etcd and the cluster share a CA, so the certificate of any kubelet or user opens etcd."
+	switch ca := s.flags["etcd-cafile"]; {
+	case ca == "":
+		return remark{status: NotApplicable, why: "The API server names no CA for etcd."}
+	case ca == s.flags["client-ca-file"]:
+		return failure("--etcd-cafile", why)
+	}
+	ofEtcd, _ := j.file(s, "etcd-cafile") // from another machine, the names have to do
+	ofCluster, _ := j.file(s, "client-ca-file")
+	a, b := host.Last(ofEtcd), host.Last(ofCluster)
+	if a != nil && b != nil && bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo) {
+		return failure("--etcd-cafile", why)
+	}
+	trusts := func(etcd *server) bool { return etcd.flags["trusted-ca-file"] == s.flags["client-ca-file"] }
+	return unless(s.flags["client-ca-file"] == "" || !slices.ContainsFunc(j.serversOf(host.Etcd), trusts), "--client-ca-file", why)
+}
+
+// kubeletChecks go by what the kubelets say at /configz, which has their defaults and their flags.
+var kubeletChecks = []*Check{
+	{ID: "kubelet-anonymous", Title: "Kubelets turn away requests without credentials", Severity: finding.Critical, CIS: "4.2.1", needs: []part{kubelets},
+		Fix: "Set authentication.anonymous.enabled to false in the kubelet's configuration.",
+		run: bySetting("authentication.anonymous.enabled", "It takes requests without credentials.", func(v string) bool { return v != "true" })},
+	{ID: "kubelet-authorization", Title: "Kubelets ask the API server who may do what", Severity: finding.Critical, CIS: "4.2.2", needs: []part{kubelets},
+		Fix: "Set authorization.mode to Webhook in the kubelet's configuration.",
+		run: bySetting("authorization.mode", "Whoever it lets in can run commands in all its containers.", func(v string) bool { return v == "Webhook" })},
+	{ID: "kubelet-read-only-port", Title: "Kubelets have no port without TLS", Severity: finding.Warning, CIS: "4.2.4", needs: []part{kubelets},
+		Fix: "Set readOnlyPort to 0 in the kubelet's configuration.",
+		run: bySetting("readOnlyPort", "It shows its pods, with their variables, to whoever asks there.", func(v string) bool { return v == "" || v == "0" })},
+	{ID: "kubelet-rotation", Title: "Kubelets renew their certificates", Severity: finding.Info, CIS: "4.2.10", scope: ownPlane, needs: []part{kubelets},
+		Fix: "Set rotateCertificates to true in the kubelet's configuration, unless something else renews them, as k3s and RKE2 do.",
+		run: bySetting("rotateCertificates", "It does not renew its client certificate.", func(v string) bool { return v == "true" })},
+}
+
+func bySetting(field, why string, good func(value string) bool) func(*judge) {
+	return func(j *judge) {
+		each(j, "kubelet", j.kubelets, func(a kubelet.Answer) (object, remark) {
+			o := named(nodes, "", a.Node)
+			if o.source = "the kubelet's /configz"; a.Err != nil {
+				return o, doubt("", "Its kubelet has not answered: %s.", watchers.Explain(a.Err))
+			}
+			return o, unless(good(a.Config[field]), field, why)
+		})
+		if last := len(j.results) - 1; last >= 0 && len(j.kubelets) < len(j.nodes) {
+			j.results[last].Why += " Of " + counted(len(j.nodes), "node") + ", one was asked for each pool."
+		}
+	}
+}

@@ -1,0 +1,206 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	psa "k8s.io/pod-security-admission/api"
+	"k8s.io/utils/ptr"
+
+	"fathom/analysis/finding"
+	"fathom/internal/mask"
+	"fathom/watchers"
+	"fathom/watchers/host"
+)
+
+// podChecks are about what runs. Their results are for workloads, not for each pod.
+var podChecks = []*Check{
+	{ID: "pod-security-enforced", Title: "Each namespace enforces a level of Pod Security", Severity: finding.Warning, CIS: "5.2.1", scope: inNamespaces, needs: []part{namespaces, pods},
+		Fix: "Label the namespace with " + psa.EnforceLevelLabel + ".", run: func(j *judge) { each(j, "namespace", j.allNamespaces(), j.enforcement) }},
+	{ID: "pod-security-baseline", Title: "No pod has a way onto its node", Severity: finding.Critical, CIS: "5.2", scope: inNamespaces, needs: []part{pods},
+		Fix: "Remove these settings. If it needs them, give it a namespace of its own, and write an exception.",
+		run: byLevel(func(*namespace) psa.Level { return psa.LevelBaseline }, "It breaks the level %s: %s.")},
+	{ID: "pod-security-drift", Title: "Running pods would be admitted again", Severity: finding.Warning, scope: inNamespaces, needs: []part{namespaces, pods},
+		Fix: "Change its template now: its pods will be refused when they are replaced.",
+		run: byLevel(func(n *namespace) psa.Level { return enforced(n).Level }, "Its namespace enforces %s, which it breaks: %s.")},
+	{ID: "non-root", Title: "No container runs as root", Severity: finding.Warning, CIS: "5.2.7", scope: inNamespaces, needs: []part{pods},
+		Fix: "Set runAsNonRoot: true and a runAsUser in its securityContext, or hostUsers: false.", pod: runsAsRoot},
+	{ID: "default-account-token", Title: "No pod has the token of the account default", Severity: finding.Info, CIS: "5.1.5, 5.1.6", scope: inNamespaces, needs: []part{pods},
+		Fix: "Set automountServiceAccountToken: false on that account. A pod that needs the API gets an account of its own.", pod: func(_ *evidence, p *corev1.Pod) remark {
+			return unless(cmp.Or(p.Spec.ServiceAccountName, "default") != "default" || !hasToken(p), "spec.serviceAccountName", "It has that token, and with it every right that the account ever gets.")
+		}},
+	{ID: "secret-in-variable", Title: "No secret is written into a pod", Severity: finding.Warning, CIS: "5.4.1", scope: inNamespaces, needs: []part{pods},
+		Fix: "Move it into a Secret, and change it: whoever may read pods has seen it.", pod: (*evidence).literalSecret},
+	{ID: "secret-in-configmap", Title: "No secret is in a ConfigMap", Severity: finding.Warning, scope: inNamespaces, needs: []part{configMaps},
+		Fix: "Move it into a Secret, and change it: whoever may read ConfigMaps has seen it.", run: noted("secret-in-configmap", "ConfigMap")},
+	{ID: "image-latest", Title: "No image goes by the tag latest", Severity: finding.Warning, scope: inNamespaces, needs: []part{pods},
+		Fix: "Name a version, or a digest.", pod: byImage("has no version, so each node may pull another", func(image string) bool {
+			_, tag, _ := strings.Cut(image[strings.LastIndexByte(image, '/')+1:], ":")
+			return tag == "" || tag == "latest"
+		})},
+	{ID: "image-digest", Title: "Images are pinned by their digests", Severity: finding.Info, scope: inNamespaces, needs: []part{pods},
+		Fix: "Add @sha256:… to the name.", pod: byImage("has only a tag, which whoever can push to its registry can move", func(string) bool { return true })},
+	{ID: "image-drift", Title: "Each tag is the same image on all nodes", Severity: finding.Warning, scope: inNamespaces, needs: []part{pods},
+		Fix: "Pin the digest, or give each build a new tag.", run: func(j *judge) {
+			each(j, "image", slices.Sorted(maps.Keys(j.digests)), func(image string) (object, remark) {
+				var short []string
+				for _, d := range j.digests[image] {
+					short = append(short, d[:min(len(d), len("sha256:")+12)])
+				}
+				slices.Sort(short)
+				return object{kind: "image", name: image}, unless(len(short) == 1, "imageID", fmt.Sprintf("Its pods run %d different images: %s.", len(short), some(short)))
+			})
+		}},
+	{ID: "image-scans", Title: "The scanner has found no critical vulnerability", Severity: finding.Warning, scope: inNamespaces, needs: []part{scans},
+		Fix: "Build the image again with the fixed packages; its report lists them.", run: func(j *judge) {
+			if noted("image-scans", "report")(j); len(j.results) == 0 {
+				j.skip("There are no reports of the Trivy operator. fathom does not scan images.")
+			}
+		}},
+}
+
+func (j *judge) enforcement(n *namespace) (object, remark) {
+	o, could := objectOf(namespaces, n), psa.LevelRestricted
+	if enforced(n).Level != psa.LevelPrivileged {
+		return o, remark{}
+	}
+	var holds []string
+	for _, w := range n.loads {
+		if psa.CompareLevels(w.level, could) < 0 {
+			could, holds = w.level, nil
+		}
+		if w.level == could {
+			holds = append(holds, w.kind+" "+w.name)
+		}
+	}
+	m := failure("metadata.labels", "It admits privileged pods.")
+	for _, s := range j.serversOf(host.APIServer) {
+		if file := s.flags["admission-control-config-file"]; file != "" && n.Labels[psa.EnforceLevelLabel] == "" {
+			m = doubt("metadata.labels", "It has no label, and %s may set a default.", file)
+		}
+	}
+	if could == psa.LevelPrivileged {
+		m.why += " It could not even enforce baseline, because of " + some(holds) + "."
+	} else {
+		m.why += " It could enforce " + string(could) + " today."
+		m.fix = fmt.Sprintf("kubectl label --overwrite namespace %s %s=%s", n.Name, psa.EnforceLevelLabel, could)
+	}
+	return o, m
+}
+
+func byLevel(levelOf func(*namespace) psa.Level, format string) func(*judge) {
+	return func(j *judge) {
+		each(j, "workload", j.loads, func(w *workload) (object, remark) {
+			o, level := w.object, levelOf(j.namespace(w.namespace))
+			v, broken := w.breaks[level]
+			o.place = v.pod
+			return o, unless(!broken, "spec", fmt.Sprintf(format, level, v.why))
+		})
+	}
+}
+
+// containers calls look with each container and its field, until that has a remark.
+func containers(p *corev1.Pod, look func(c *corev1.Container) remark) (found remark) {
+	for i, all := range [][]corev1.Container{p.Spec.Containers, p.Spec.InitContainers} {
+		for k := range all {
+			if m := look(&all[k]); m.why != "" && (found.why == "" || m.status != Unknown) {
+				m.field = "spec." + [...]string{"containers", "initContainers"}[i] + "[" + all[k].Name + "]." + m.field
+				if found = m; m.status != Unknown {
+					return m
+				}
+			}
+		}
+	}
+	return found
+}
+
+func runsAsRoot(_ *evidence, p *corev1.Pod) remark {
+	if !ptr.Deref(p.Spec.HostUsers, true) || p.Spec.OS != nil && p.Spec.OS.Name == corev1.Windows {
+		return remark{}
+	}
+	pod := ptr.Deref(p.Spec.SecurityContext, corev1.PodSecurityContext{})
+	return containers(p, func(c *corev1.Container) remark {
+		own := ptr.Deref(c.SecurityContext, corev1.SecurityContext{})
+		user := cmp.Or(own.RunAsUser, pod.RunAsUser)
+		if user == nil && !ptr.Deref(cmp.Or(own.RunAsNonRoot, pod.RunAsNonRoot), false) {
+			return remark{status: Unknown, field: "securityContext", why: "It names no user, so its image decides."}
+		}
+		return unless(user == nil || *user != 0, "securityContext.runAsUser", "It runs as user 0.")
+	})
+}
+
+// hasToken reports whether a pod has a token for the API server. Those with an audience are for others, such as a cloud.
+func hasToken(p *corev1.Pod) bool {
+	return slices.ContainsFunc(p.Spec.Volumes, func(v corev1.Volume) bool {
+		return v.Projected != nil && slices.ContainsFunc(v.Projected.Sources, func(s corev1.VolumeProjection) bool {
+			return s.ServiceAccountToken != nil && s.ServiceAccountToken.Audience == ""
+		})
+	})
+}
+
+// mostJudged limits the memory of holdsSecret.
+const mostJudged = 20000
+
+// holdsSecret reports whether fathom would mask a value. Replicas have the same ones, so it remembers them.
+func (e *evidence) holdsSecret(name, value string) bool {
+	v := corev1.EnvVar{Name: name, Value: value}
+	is, known := e.judged[v]
+	if !known && value != "" {
+		if len(e.judged) >= mostJudged {
+			clear(e.judged)
+		}
+		is = mask.SecretAt(name, []byte(value)) || mask.Holds(value)
+		e.judged[v] = is
+	}
+	return is
+}
+
+func (e *evidence) literalSecret(p *corev1.Pod) remark {
+	return containers(p, func(c *corev1.Container) remark {
+		for _, v := range c.Env {
+			if e.holdsSecret(v.Name, v.Value) {
+				return failure("env["+v.Name+"]", "The value of %s looks like a secret.", v.Name)
+			}
+		}
+		return unless(!e.holdsSecret("", strings.Join(slices.Concat(c.Command, c.Args), " ")), "args", "Its command line seems to have a secret.")
+	})
+}
+
+func byImage(what string, fails func(image string) bool) func(*evidence, *corev1.Pod) remark {
+	return func(_ *evidence, p *corev1.Pod) remark {
+		return containers(p, func(c *corev1.Container) remark {
+			if strings.Contains(c.Image, "@") || !fails(c.Image) {
+				return remark{}
+			}
+			return failure("image", "%s %s.", c.Image, what)
+		})
+	}
+}
+
+// readConfiguration reads ConfigMaps, the names of Secrets, and the reports of a scanner.
+func (e *evidence) readConfiguration(ctx context.Context) {
+	e.objects(ctx, configMaps, func(o *unstructured.Unstructured) { // in small pages, because each can have 1 MB
+		data, _, _ := unstructured.NestedStringMap(o.Object, "data")
+		var keys []string
+		for _, key := range slices.Sorted(maps.Keys(data)) {
+			if value := data[key]; !strings.ContainsRune(strings.TrimSpace(value), '\n') && mask.SecretAt(key, []byte(value)) || mask.Holds(value) {
+				keys = append(keys, key)
+			}
+		}
+		e.note("secret-in-configmap", objectOf(configMaps, o), unless(len(keys) == 0, "data", "There seems to be a secret in "+some(keys)+"."))
+		e.takeRoots(o, data)
+		e.takeProxyMode(o, data)
+	})
+	e.readTokens(ctx)
+	e.objects(ctx, scans, func(o *unstructured.Unstructured) {
+		n, _, _ := unstructured.NestedInt64(o.Object, "report", "summary", "criticalCount")
+		image := watchers.TextAt(o.Object, "report", "artifact", "repository") + ":" + watchers.TextAt(o.Object, "report", "artifact", "tag")
+		e.note("image-scans", objectOf(scans, o), unless(n == 0, "report.summary.criticalCount", fmt.Sprintf("Critical vulnerabilities in %s: %d.", image, n)))
+	})
+}

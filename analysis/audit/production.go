@@ -1,0 +1,271 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/utils/ptr"
+
+	"fathom/analysis/certs"
+	"fathom/analysis/finding"
+	"fathom/cluster"
+	"fathom/internal/figure"
+	"fathom/watchers/host"
+)
+
+// NotChecked is said once in a report.
+const NotChecked = "No program can check power, disks, runbooks or who can enter the room."
+
+const (
+	backupAge  = 24 * time.Hour
+	drillAge   = 90 * 24 * time.Hour
+	noticeTime = 30 * 24 * time.Hour // of a certificate's end: audits are rarer than looks at :faults
+	manyNodes  = 500                 // from then on, events are a burden for etcd
+)
+
+var productionChecks = []*Check{
+	{ID: "etcd-members", Title: "etcd has 3, 5 or 7 voting members", Severity: finding.Critical, scope: ownPlane, needs: []part{members},
+		Fix: "Add control-plane nodes until there are three or five.", run: func(j *judge) {
+			n := len(j.members)
+			why := fmt.Sprintf("It has %s, and survives the loss of %d.", counted(n, "voting member"), (n-1)/2)
+			j.say(j.wholeEtcd(), unless(n == 3 || n == 5 || n == 7, "", why))
+			j.pass(j.members[0].source, "%s", why)
+		}},
+	{ID: "etcd-spread", Title: "etcd survives the loss of any host or zone", Severity: finding.Critical, scope: ownPlane, needs: []part{members},
+		Fix: "Give each member a host of its own, in at least three zones.", run: func(j *judge) {
+			var hosts []string
+			for _, m := range j.members {
+				hosts = append(hosts, m.host)
+			}
+			j.spread(j.wholeEtcd(), "member", hosts, len(hosts)/2+1)
+		}},
+	{ID: "api-servers", Title: "An API server survives the loss of any host or zone", Severity: finding.Warning, scope: ownPlane, needs: []part{leases},
+		Fix: "Add control-plane nodes in other zones, behind one address.", run: apiServers},
+	{ID: "controllers-spread", Title: "Scheduler and controller manager have a standby", Severity: finding.Warning, scope: ownPlane, needs: []part{pods},
+		Fix: "Add control-plane nodes.", run: func(j *judge) {
+			each(j, "component", []string{host.ControllerManager, host.Scheduler}, func(c string) (object, remark) {
+				all := slices.DeleteFunc(j.serversOf(c), func(s *server) bool { return s.place.View != "" }) // a manifest only tells of one node
+				if len(all) == 0 {
+					return object{kind: c}, doubt("", "No static pod shows where it runs.")
+				}
+				return object{kind: c, place: all[0].place}, unless(len(all) > 1, "", "It only runs on "+all[0].name+".")
+			})
+		}},
+	{ID: "events-apart", Title: "In a large cluster, events have an etcd of their own", Severity: finding.Info, scope: ownPlane, needs: []part{nodes},
+		Fix: "Start kube-apiserver with --etcd-servers-overrides=/events#URL.", run: func(j *judge) {
+			if len(j.nodes) < manyNodes {
+				j.skip(fmt.Sprintf("The cluster has fewer than %d nodes.", manyNodes))
+				return
+			}
+			byFlags(func(_ *judge, s *server) remark {
+				return unless(strings.Contains(s.flags["etcd-servers-overrides"], "/events#"), "--etcd-servers-overrides", "A storm of events slows down all other writes.")
+			}, host.APIServer)(j)
+		}},
+	{ID: "replicas-node", Title: "The replicas of a workload do not all share a node", Severity: finding.Warning, scope: inNamespaces, needs: []part{pods},
+		Fix: "Add a topologySpreadConstraint for kubernetes.io/hostname, and restart it. Affinity only counts while pods are scheduled.", run: func(j *judge) {
+			each(j, "replicated workload", j.replicated(), func(w *workload) (object, remark) {
+				return w.vital(), unless(len(w.nodes) > 1, "spec.nodeName", fmt.Sprintf("All its %d pods run on %s.", w.replicas(), slices.Min(slices.Collect(maps.Keys(w.nodes)))))
+			})
+		}},
+	{ID: "replicas-zone", Title: "The replicas of a workload do not all share a zone", Severity: finding.Info, scope: inNamespaces, needs: []part{pods, nodes},
+		Fix: "Add a topologySpreadConstraint for topology.kubernetes.io/zone, and restart it.", run: func(j *judge) {
+			if len(j.zonesOf(slices.Collect(maps.Keys(j.nodes)))) < 2 {
+				j.skip("The nodes are not in several zones.")
+				return
+			}
+			each(j, "replicated workload", j.replicated(), func(w *workload) (object, remark) {
+				zones := slices.Collect(maps.Keys(j.zonesOf(slices.Collect(maps.Keys(w.nodes)))))
+				return w.vital(), unless(len(zones) != 1, "spec.nodeName", fmt.Sprintf("All its %d pods run in %s.", w.replicas(), some(zones)))
+			})
+		}},
+	{ID: "budgets", Title: "A drain cannot take all replicas of a workload at once", Severity: finding.Info, scope: inNamespaces, needs: []part{pods, budgets},
+		Fix: "Add a PodDisruptionBudget with maxUnavailable: 1.", run: func(j *judge) {
+			each(j, "replicated workload", j.replicated(), func(w *workload) (object, remark) {
+				return w.object, unless(slices.ContainsFunc(j.budgets, func(b *policyv1.PodDisruptionBudget) bool {
+					if b.Namespace != w.namespace {
+						return false
+					}
+					s, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
+					return err == nil && s.Matches(labels.Set(w.labels))
+				}), "", "No PodDisruptionBudget selects its pods.")
+			})
+		}},
+	{ID: "quotas", Title: "No namespace can use up the cluster", Severity: finding.Info, scope: inNamespaces, needs: []part{pods, quotas},
+		Fix: "Add a ResourceQuota for CPU and memory.", run: func(j *judge) {
+			each(j, "namespace", j.inUse(), func(n *namespace) (object, remark) {
+				return objectOf(namespaces, n), unless(n.hasQuota, "", "It has no ResourceQuota.")
+			})
+		}},
+	{ID: "reserved-memory", Title: "Nodes keep memory back for the kubelet and the system", Severity: finding.Warning, needs: []part{nodes},
+		Fix: "Set kubeReserved and systemReserved in the kubelet's configuration.", run: func(j *judge) {
+			each(j, "node", j.allNodes(), func(n *node) (object, remark) {
+				return n.object, unless(!n.unreserved, "status.allocatable", "Pods may take all its memory, and starve the kubelet.")
+			})
+		}},
+	{ID: "backup-age", Title: "The last backup is less than a day old", Severity: finding.Critical, scope: ownPlane,
+		Fix: "Run fathom snapshot save every day. Keep the certificates and the encryption keys too: a snapshot has neither.", run: func(j *judge) {
+			if len(j.backups) == 0 {
+				j.unknown(noBackup)
+				return
+			}
+			b := j.backups[0]
+			why := "The newest snapshot that fathom knows of was saved " + j.ago(b.Saved) + "."
+			j.say(b.whole(), unless(j.now.Sub(b.Saved) <= backupAge, "", why))
+			j.pass(b.Path, "%s", why)
+		}},
+	{ID: "backup-drill", Title: "A backup has been restored in the last 90 days", Severity: finding.Warning, scope: ownPlane,
+		Fix: "Run fathom snapshot drill FILE.", run: func(j *judge) {
+			b := slices.MaxFunc(append([]Backup{{}}, j.backups...), func(a, b Backup) int { return a.Drilled.Compare(b.Drilled) })
+			if b.Drilled.IsZero() {
+				j.unknown("fathom knows of no drill. It only sees those that this account has made with it, of snapshots that are still there.")
+				return
+			}
+			why := "The last drill was " + j.ago(b.Drilled) + "."
+			j.say(b.whole(), cmp.Or(unless(!b.Failed, "", why+" It failed."), unless(j.now.Sub(b.Drilled) <= drillAge, "", why)))
+			j.pass(b.Path, "%s", why)
+		}},
+	{ID: "certificates", Title: "No certificate is about to expire", Severity: finding.Critical,
+		Fix: "Renew it; :certs says how.", run: noted("certificates", "certificate")},
+}
+
+func (e *evidence) ago(t time.Time) string { return figure.Age(max(0, e.now.Sub(t))) + " ago" }
+
+func (e *evidence) wholeEtcd() object {
+	o := e.members[0].object
+	o.name = ""
+	return o
+}
+
+// whole stands for all backups, so that an exception outlasts the name of the newest.
+func (b Backup) whole() object {
+	return object{kind: "backups", source: b.Path, place: b.object().place}
+}
+
+func (e *evidence) zonesOf(hosts []string) map[string]int {
+	zones := map[string]int{}
+	for _, name := range hosts {
+		if n := e.nodes[name]; n != nil && n.zone != "" {
+			zones[n.zone]++
+		}
+	}
+	return zones
+}
+
+// spread fails if fewer than needed of some servers are left without one host, or without one zone.
+func (j *judge) spread(o object, sort string, hosts []string, needed int) {
+	onHost, zones := map[string]int{}, j.zonesOf(hosts)
+	for _, name := range hosts {
+		onHost[name]++
+	}
+	for i, places := range []map[string]int{onHost, zones} {
+		for _, name := range slices.Sorted(maps.Keys(places)) {
+			if len(hosts)-places[name] < needed {
+				what := [...]string{"host", "zone"}[i]
+				j.say(o, failure(what, "Without the %s %s, it would be down: that has %d of %s.", what, name, places[name], counted(len(hosts), sort)))
+				return
+			}
+		}
+	}
+	if len(zones) == 0 {
+		j.pass(o.source, "It has %s on %s. Their zones are not known.", counted(len(hosts), sort), counted(len(onHost), "host"))
+	} else {
+		j.pass(o.source, "It has %s on %s, in %s.", counted(len(hosts), sort), counted(len(onHost), "host"), counted(len(zones), "zone"))
+	}
+}
+
+// apiServers goes by the leases that they renew every ten seconds. That of one which is gone stays for an hour.
+func apiServers(j *judge) {
+	var hosts []string
+	var newest time.Time
+	renewed := func(l *coordinationv1.Lease) time.Time { return ptr.Deref(l.Spec.RenewTime, metav1.MicroTime{}).Time }
+	for _, l := range j.leases {
+		if renewed(l).After(newest) {
+			newest = renewed(l)
+		}
+	}
+	o := object{kind: host.APIServer}
+	for _, l := range j.leases {
+		if newest.Sub(renewed(l)) < time.Minute {
+			hosts, o.place = append(hosts, cmp.Or(l.Labels[corev1.LabelHostname], l.Name)), objectOf(leases, l).place
+		}
+	}
+	if len(hosts) == 0 {
+		j.unknown("No API server has a lease in kube-system, as they do since 1.26.")
+		return
+	}
+	j.spread(o, "API server", hosts, 1)
+}
+
+// replicated returns the workloads that have several pods in order to stay up.
+func (e *evidence) replicated() []*workload {
+	return slices.DeleteFunc(slices.Clone(e.loads), func(w *workload) bool {
+		return w.replicas() < 2 || slices.Contains([]string{"DaemonSet", "Job", "CronJob", "Workflow"}, w.kind)
+	})
+}
+
+// vital does not fold the cluster's DNS, which everything needs.
+func (w *workload) vital() object {
+	o := w.object
+	o.system = o.system && w.labels["k8s-app"] != "kube-dns"
+	return o
+}
+
+func (e *evidence) readAvailability(ctx context.Context) {
+	typed(ctx, e, budgets, func(b *policyv1.PodDisruptionBudget) { e.budgets = append(e.budgets, b) })
+	typed(ctx, e, quotas, func(q *corev1.ResourceQuota) { e.namespace(q.Namespace).hasQuota = true })
+	if e.Namespaces != "" {
+		return
+	}
+	e.read(leases, func(r cluster.Resource, _ string) error {
+		return e.Hub.EachOfKind(ctx, r.GVK(), metav1.NamespaceSystem, func(o runtime.Object) {
+			if l := o.(*coordinationv1.Lease); l.Labels["apiserver.kubernetes.io/identity"] == host.APIServer {
+				e.leases = append(e.leases, l)
+			}
+		})
+	})
+}
+
+func (e *evidence) expiry(c host.Certificate) remark {
+	left, end := c.NotAfter.Sub(e.now), c.NotAfter.UTC().Format(time.DateOnly)
+	switch {
+	case left < 0:
+		return failure("notAfter", "It expired on %s.", end)
+	case left < noticeTime && left < c.NotAfter.Sub(c.NotBefore)/5: // short ones are renewed by a program
+		return failure("notAfter", "It expires on %s, in %s.", end, figure.Age(left))
+	}
+	return remark{}
+}
+
+func (e *evidence) readCertificates(ctx context.Context) {
+	var l certs.List
+	e.doing("reading certificates")
+	if e.Host != nil {
+		l.OfNode(e.Host.ReadCertificates())
+	}
+	if e.api != nil {
+		l.OfServers(ctx, e.Cluster)
+	}
+	if l.OfBundles(ctx, e.Hub); e.Secrets {
+		l.OfSecrets(ctx, e.Hub)
+	}
+	for _, row := range l.Rows {
+		c := row.(*certs.Row)
+		m := e.expiry(c.Certificate)
+		m.fix = c.Renew
+		e.note("certificates", object{kind: "certificate", name: strings.TrimPrefix(c.Where, "/"), source: c.Where, place: Place{View: "certs"}}, m)
+	}
+	for _, what := range l.Unread {
+		e.note("certificates", object{}, doubt("", "Not read: %s.", what))
+	}
+}

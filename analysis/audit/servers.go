@@ -1,0 +1,316 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/version"
+
+	"fathom/analysis/kubelet"
+	"fathom/cluster"
+	"fathom/cluster/discover"
+	"fathom/watchers/host"
+)
+
+// server is a running component of the control plane.
+type server struct {
+	object // its kind is the component, and its name the node
+	flags  map[string]string
+	files  map[string]string // what its flags name on the node that fathom runs on; nil on another
+}
+
+func (s *server) list(flag string) []string {
+	return strings.FieldsFunc(s.flags[flag], func(r rune) bool { return r == ',' || r == ' ' })
+}
+
+// is returns a switch, or its default.
+func (s *server) is(flag string, usual bool) bool {
+	value, given := s.flags[flag]
+	if !given {
+		return usual
+	}
+	return !slices.Contains([]string{"false", "f", "0"}, strings.ToLower(value))
+}
+
+// file returns the file that a flag names, or why it cannot be had.
+func (e *evidence) file(s *server, flag string) ([]byte, remark) {
+	if s.files[flag] == "" {
+		return nil, doubt("--"+flag, "The answer is in %s, which fathom can only read on that node.", s.flags[flag])
+	}
+	text, err := e.Host.ReadFile(s.files[flag])
+	if err != nil {
+		return nil, doubt("--"+flag, "The answer is in a file that cannot be read: %v.", err)
+	}
+	return text, remark{}
+}
+
+func (e *evidence) serversOf(component string) []*server {
+	return slices.DeleteFunc(slices.Clone(e.servers), func(s *server) bool { return s.kind != component })
+}
+
+// mirrored notes a pod if it is a component of the control plane.
+func (e *evidence) mirrored(p *corev1.Pod) {
+	if _, static := p.Annotations[corev1.MirrorPodAnnotationKey]; !static || p.Namespace != "kube-system" {
+		return
+	}
+	for _, c := range p.Spec.Containers {
+		if !slices.Contains(host.Components, c.Name) {
+			continue
+		}
+		s := &server{object: object{kind: c.Name, name: p.Spec.NodeName, place: objectOf(pods, p).place, source: "pod " + p.Name}, flags: discover.Flags(c)}
+		for _, v := range c.Env {
+			if name, is := strings.CutPrefix(v.Name, "ETCD_"); is && c.Name == host.Etcd {
+				s.flags[strings.ReplaceAll(strings.ToLower(name), "_", "-")] = v.Value
+			}
+		}
+		if c.Name == host.APIServer && e.api == nil {
+			e.runs(c.Image[strings.LastIndexByte(strings.Split(c.Image, "@")[0], ':')+1:])
+		}
+		e.servers = append(e.servers, s)
+	}
+}
+
+// runs notes the version of an API server. Of several, the oldest counts.
+func (e *evidence) runs(release string) {
+	if v, err := version.ParseGeneric(release); err == nil && (e.version == nil || v.LessThan(e.version)) {
+		e.version = v
+		delete(e.unread, theVersion)
+	}
+}
+
+// sample is the labels of a metric that is not zero.
+type sample map[string]string
+
+const (
+	deprecatedMetric = "apiserver_requested_deprecated_apis"
+	auditMetric      = "apiserver_audit_event_total"
+)
+
+func (e *evidence) readServer(ctx context.Context) {
+	if e.api == nil {
+		e.unread[theVersion] = "The version of the API server is not known: only a running one, or its static pod, tells it."
+		e.unread[metrics] = "Only a running API server has metrics."
+		return
+	}
+	if user, err := e.api.User(ctx); err == nil { // before 1.28, the kubeconfig's name has to do
+		e.who.User = Clean(user.Username)
+		for _, g := range user.Groups {
+			e.who.Groups = append(e.who.Groups, Clean(g))
+		}
+	}
+	info, err := e.api.ServerVersion(ctx)
+	if e.failed(theVersion, "get /version", err); err == nil {
+		e.unread[theVersion] = "The API server calls its version " + info.GitVersion + "."
+		e.runs(info.GitVersion)
+		e.recognize(info.GitVersion)
+	}
+	if e.Namespaces == "" {
+		e.doing("reading the API server's metrics")
+		text, err := e.api.Metrics(ctx, deprecatedMetric, auditMetric)
+		e.failed(metrics, "get /metrics", cmp.Or(err, e.parseMetrics(text)))
+	}
+}
+
+func (e *evidence) parseMetrics(text string) error {
+	parser := expfmt.NewTextParser(model.LegacyValidation)
+	families, err := parser.TextToMetricFamilies(strings.NewReader(text))
+	e.samples = map[string][]sample{}
+	for name, f := range families {
+		e.samples[name] = nil
+		for _, m := range f.Metric {
+			labels := sample{}
+			for _, l := range m.Label {
+				labels[l.GetName()] = l.GetValue()
+			}
+			if m.GetUntyped().GetValue() > 0 {
+				e.samples[name] = append(e.samples[name], labels)
+			}
+		}
+	}
+	return err
+}
+
+// providers are known by a part of the API server's version, or by a label of the nodes.
+var providers = map[string]string{
+	"-eks-": "EKS", "-gke.": "GKE", "-aliyun.": "Alibaba Cloud", "+IKS": "IBM Cloud", "kubernetes.azure.com/cluster": "AKS", "doks.digitalocean.com/node-id": "DigitalOcean",
+	"lke.linode.com/pool-id": "Linode", "oke.oraclecloud.com/node.info.private_subnet": "Oracle Cloud", "k8s.scaleway.com/kapsule": "Scaleway",
+}
+
+func (e *evidence) recognize(gitVersion string) {
+	for sign, name := range providers {
+		if strings.Contains(gitVersion, sign) {
+			e.provider = name
+		}
+	}
+}
+
+// node is what the checks need of a node.
+type node struct {
+	object
+	zone, pool, version string
+	addresses           []string
+	controls            bool // it has the role control-plane
+	cloud               bool // it is a machine of a cloud with a metadata service
+	unreserved          bool // it keeps no memory back for the system
+}
+
+func (e *evidence) readNodes(ctx context.Context) {
+	typed(ctx, e, nodes, func(o *corev1.Node) {
+		l := o.Labels
+		n := &node{object: objectOf(nodes, o), zone: l[corev1.LabelTopologyZone], version: o.Status.NodeInfo.KubeletVersion}
+		_, n.controls = l["node-role.kubernetes.io/control-plane"]
+		n.pool = strings.Join([]string{n.version, l[corev1.LabelInstanceTypeStable], l["eks.amazonaws.com/nodegroup"], l["karpenter.sh/nodepool"],
+			l["cloud.google.com/gke-nodepool"], l["agentpool"]}, " ")
+		if n.controls {
+			n.pool = o.Name
+		}
+		cloud, _, _ := strings.Cut(o.Spec.ProviderID, ":")
+		n.cloud = slices.Contains([]string{"aws", "gce", "azure", "openstack", "digitalocean", "hcloud", "oci", "linode"}, cloud)
+		for _, a := range o.Status.Addresses {
+			n.addresses = append(n.addresses, a.Address)
+		}
+		const evictionThreshold = 100 << 20 // which the kubelet keeps back by default
+		has := o.Status.Capacity.Memory().Value()
+		for name, pages := range o.Status.Capacity {
+			if strings.HasPrefix(string(name), corev1.ResourceHugePagesPrefix) {
+				has -= pages.Value()
+			}
+		}
+		n.unreserved = has > 0 && has-o.Status.Allocatable.Memory().Value() <= evictionThreshold
+		for sign, name := range providers {
+			if _, has := l[sign]; has {
+				e.provider = name
+			}
+		}
+		e.nodes[o.Name] = n
+	})
+}
+
+func (e *evidence) allNodes() []*node {
+	return slices.SortedFunc(maps.Values(e.nodes), func(a, b *node) int { return cmp.Compare(a.name, b.name) })
+}
+
+// readPlane adds the flags that no static pod has shown, and the members of etcd.
+func (e *evidence) readPlane(ctx context.Context) {
+	if e.Host != nil {
+		e.readManifests()
+	}
+	if e.api != nil && e.provider == "" && len(e.serversOf(host.APIServer)) == 0 {
+		flags, err := e.api.Flags(ctx)
+		if e.failed("flagz", "get /flagz", err); err == nil {
+			e.servers = append(e.servers, &server{object: object{kind: host.APIServer, source: "/flagz"}, flags: flags})
+		}
+		e.noFlagz = e.unread["flagz"]
+	}
+	if len(e.servers) > 0 && e.servers[0].name != "" { // somebody has built it from the provider's parts
+		e.provider = ""
+	}
+	if c := e.Cluster; c != nil && c.Etcd() != nil && e.Hub.Saved().IsZero() {
+		e.doing("asking etcd")
+		if e.api == nil || c.Recognize(ctx).Verdict() == cluster.Same {
+			e.etcd = c.Etcd()
+		}
+	}
+	e.readMembers(ctx)
+	e.readCertificates(ctx)
+}
+
+func (e *evidence) readManifests() {
+	seen := e.Host.ReadCertificates()
+	for _, c := range host.Components {
+		m := seen.Manifest(c)
+		if m == nil {
+			continue
+		}
+		running := e.serversOf(c)
+		if i := slices.IndexFunc(running, func(s *server) bool { return s.name == seen.Name || maps.Equal(s.flags, m.Flags) }); i >= 0 {
+			running[i].files = m.Paths
+		} else {
+			e.servers = append(e.servers, &server{object{kind: c, name: seen.Name, place: Place{View: "host"}, source: m.File}, m.Flags, m.Paths})
+		}
+	}
+}
+
+// member is a voting member of etcd.
+type member struct {
+	object
+	urls []string
+	host string // its node, or else its address
+}
+
+func (e *evidence) readMembers(ctx context.Context) {
+	if e.etcd != nil {
+		if _, leaf, _ := e.etcd.ClientCertificate(); leaf != nil {
+			e.who.Etcd = Clean(leaf.Subject.String())
+		}
+		if list, err := e.etcd.MemberList(ctx); err == nil {
+			for _, m := range list.Members {
+				if !m.IsLearner && len(m.PeerURLs) > 0 {
+					o := object{kind: host.Etcd, name: m.Name, place: Place{View: "members"}, source: "etcd's list of members"}
+					e.members = append(e.members, member{o, slices.Concat(m.PeerURLs, m.ClientURLs), e.hostOf(m.PeerURLs[0])})
+				}
+			}
+		}
+	}
+	if len(e.members) == 0 {
+		for _, s := range e.serversOf(host.Etcd) {
+			if s.place.View == "" { // a manifest only tells of one node
+				e.members = append(e.members, member{s.object, slices.Concat(s.list("initial-advertise-peer-urls"), s.list("advertise-client-urls")), s.name})
+			}
+		}
+	}
+	if len(e.members) == 0 {
+		e.unread[members] = cmp.Or(e.unread[pods], "The members of etcd are not known: it has no static pods, and fathom is not connected to it (--etcd-endpoints).")
+	}
+}
+
+// hostOf returns the node that has the address of a URL, or else that address.
+func (e *evidence) hostOf(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return address
+	}
+	if ip := net.ParseIP(u.Hostname()); ip.IsLoopback() || u.Hostname() == "localhost" {
+		return "localhost"
+	}
+	for _, n := range e.allNodes() {
+		if n.name == u.Hostname() || slices.Contains(n.addresses, u.Hostname()) {
+			return n.name
+		}
+	}
+	return u.Hostname()
+}
+
+// mostKubelets is how many are asked. Of more, one stands for each pool of like nodes.
+const mostKubelets = 50
+
+func (e *evidence) readKubelets(ctx context.Context) {
+	if e.unread[kubelets] = e.unread[nodes]; e.api == nil {
+		e.unread[kubelets] = "Only a running API server can ask the kubelets."
+	}
+	if e.unread[kubelets] != "" {
+		return
+	}
+	var names []string
+	pools := map[string]bool{}
+	for _, n := range e.allNodes() {
+		if len(e.nodes) <= mostKubelets || !pools[n.pool] && len(names) < mostKubelets {
+			names, pools[n.pool] = append(names, n.name), true
+		}
+	}
+	e.doing("asking " + counted(len(names), "kubelet"))
+	var err error
+	e.kubelets, err = kubelet.Ask(ctx, e.api, names)
+	e.failed(kubelets, "get nodes/proxy", err)
+	if len(e.kubelets) > 0 && !slices.ContainsFunc(e.kubelets, func(a kubelet.Answer) bool { return a.Err == nil }) {
+		e.failed(kubelets, "ask any kubelet for its configuration", e.kubelets[0].Err)
+	}
+}

@@ -1,0 +1,216 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/analysis/finding"
+	"fathom/internal/figure"
+	"fathom/watchers/host"
+	"fathom/watchers/stored"
+)
+
+const notAsked = "fathom reads the values of Secrets only on request: --read-secrets."
+
+// storedChecks are about encryption at rest. All but the first are what only etcd shows.
+var storedChecks = []*Check{
+	{ID: "encryption", Title: "The API server encrypts Secrets before it stores them", Severity: finding.Critical, CIS: "1.2.27, 1.2.28", scope: ownPlane,
+		Fix: "Give kube-apiserver an --encryption-provider-config whose first provider for secrets is not identity. Then write all Secrets again.",
+		run: byFlags(func(j *judge, s *server) remark { _, m := j.writesWith(s); return m }, host.APIServer)},
+	{ID: "stored-in-clear", Title: "No Secret lies in etcd in clear text", Severity: finding.Critical, scope: ownPlane, needs: []part{census},
+		Fix: "Turn encryption on, and write them again: kubectl get secrets -A -o json | kubectl replace -f -",
+		run: byStock(func(_ *judge, _ schema.GroupResource, s *stored.Stock) remark {
+			return ofTally(s.Seals[stored.Clear], "in clear text", s)
+		})},
+	{ID: "stored-under-old-key", Title: "All values are encrypted with the current key", Severity: finding.Warning, scope: ownPlane, needs: []part{census},
+		Fix: "Write them again before you remove the old key: kubectl get RESOURCE -A -o json | kubectl replace -f -", run: byStock(oldKeys)},
+	{ID: "history-in-clear", Title: "etcd's history has no Secret in clear text", Severity: finding.Critical, scope: ownPlane, needs: []part{census},
+		Fix: "Compact etcd, and then defragment every member; :members does both.", run: history},
+	{ID: "backups-in-clear", Title: "No backup has a Secret in clear text", Severity: finding.Critical, scope: ownPlane, needs: []part{census},
+		Fix: "Save a new snapshot once etcd has none, and destroy the old ones. Change the Secrets if others could read those.", run: backupsInClear},
+}
+
+const encryptionFlag = "encryption-provider-config"
+
+// writesWith returns the seal with which a server writes Secrets, if it is that of a static key. The keys themselves are not decoded.
+func (j *judge) writesWith(s *server) (seal string, m remark) {
+	if s.flags[encryptionFlag] == "" {
+		return "", failure("--"+encryptionFlag, "It is not set, so Secrets lie in etcd and its backups in clear text.")
+	}
+	config, m := parsed[struct {
+		Resources []struct {
+			Resources []string
+			Providers []map[string]struct{ Keys []struct{ Name string } }
+		}
+	}](j, s, encryptionFlag)
+	if m.why != "" {
+		return "", m
+	}
+	for _, r := range config.Resources { // the first that matches counts
+		if len(r.Providers) == 0 || !slices.ContainsFunc(r.Resources, func(name string) bool { return slices.Contains([]string{"secrets", "secrets.", "*.", "*.*"}, name) }) {
+			continue
+		}
+		for provider, p := range r.Providers[0] {
+			if len(p.Keys) > 0 {
+				seal = stored.Seal(provider, p.Keys[0].Name)
+			}
+			return seal, unless(provider != "identity", "--"+encryptionFlag, "The first provider for secrets is identity, which does not encrypt.")
+		}
+	}
+	return "", failure("--"+encryptionFlag, "%s does not name secrets.", s.flags[encryptionFlag])
+}
+
+type backupCensus struct {
+	Backup
+	*stored.Census // nil after an error
+	err            error
+}
+
+// mostBackups is how many are opened: the oldest, and the newest ones.
+const mostBackups = 10
+
+func (e *evidence) readStored(ctx context.Context) {
+	if e.Backups != nil {
+		e.backups = e.Backups(ctx)
+	}
+	from := e.Source.Choice().From
+	if from == nil && e.etcd != nil && e.Source != nil {
+		from = e.Source.Running()
+	}
+	switch {
+	case from == nil:
+		e.unread[census] = "Only etcd shows this, and fathom is not connected to this cluster's: run it on a control-plane node, or on a snapshot with --source FILE."
+		return
+	case !e.Secrets:
+		e.unread[census] = notAsked
+		return
+	}
+	count := func(o *stored.Origin) (*stored.Census, error) {
+		return o.Census(ctx, func(n int) { e.doing("reading " + o.Name + ": " + counted(n, "value")) })
+	}
+	var err error
+	e.census, err = count(from)
+	e.failed(census, "read "+from.Name, err)
+	for i, b := range e.backups {
+		if i < mostBackups-1 || i == len(e.backups)-1 {
+			e.doing("opening " + b.Path)
+			c := backupCensus{Backup: b}
+			var file *stored.Origin
+			if file, c.err = e.Source.Open(ctx, b.Path); c.err == nil {
+				c.Census, c.err = count(file)
+				file.Close()
+			}
+			e.inBackup = append(e.inBackup, c)
+		}
+	}
+}
+
+// confidential returns the resources that are to be encrypted, and have or had values.
+func confidential(c *stored.Census) []schema.GroupResource {
+	all := slices.SortedFunc(maps.Keys(c.Resources), func(a, b schema.GroupResource) int { return cmp.Compare(a.String(), b.String()) })
+	return slices.DeleteFunc(all, func(r schema.GroupResource) bool { return !c.Resources[r].Confidential() })
+}
+
+func (e *evidence) inEtcd(r schema.GroupResource) object {
+	o := object{kind: "etcd", name: r.String(), source: e.origin}
+	if e.Hub.Saved().IsZero() {
+		o.source, o.place = "etcd", Place{View: "keys"}
+	}
+	return o
+}
+
+func byStock(look func(*judge, schema.GroupResource, *stored.Stock) remark) func(*judge) {
+	return func(j *judge) {
+		var seen []string
+		for _, r := range confidential(j.census) {
+			s := j.census.Resources[r]
+			j.say(j.inEtcd(r), look(j, r, s))
+			for _, seal := range slices.Sorted(maps.Keys(s.Seals)) {
+				seen = append(seen, fmt.Sprintf("%s %s (%s)", figure.Count(s.Seals[seal].Count), r, seal))
+			}
+		}
+		j.pass(j.inEtcd(schema.GroupResource{}).source, "Stored: %s.", cmp.Or(figure.Some(seen, 6), "no Secret"))
+	}
+}
+
+func ofTally(t *stored.Tally, how string, s *stored.Stock) remark {
+	if t == nil {
+		return remark{}
+	}
+	all := 0
+	for _, other := range s.Seals {
+		all += other.Count
+	}
+	return failure("", "%s of %s stored %s: %s.", figure.Count(t.Count), counted(all, "value"), how, examples(*t))
+}
+
+func examples(t stored.Tally) string {
+	if len(t.Names) < 3 || t.Count == len(t.Names) {
+		return strings.Join(t.Names, ", ")
+	}
+	return strings.Join(t.Names, ", ") + " and others"
+}
+
+// oldKeys takes for the current key that of the configuration or, where that cannot be read, that of the newest value.
+func oldKeys(j *judge, r schema.GroupResource, s *stored.Stock) remark {
+	current, whys := s.Newest, []string(nil)
+	for _, server := range j.serversOf(host.APIServer) {
+		if seal, _ := j.writesWith(server); seal != "" && r.String() == "secrets" {
+			current = seal
+		}
+	}
+	for _, seal := range slices.Sorted(maps.Keys(s.Seals)) {
+		if seal != current && seal != stored.Clear {
+			whys = append(whys, ofTally(s.Seals[seal], "with "+seal, s).why)
+		}
+	}
+	if len(s.Seals) == 0 || len(s.Seals) == 1 && s.Seals[stored.Clear] != nil {
+		return remark{status: NotApplicable, why: "None is encrypted."}
+	}
+	return unless(len(whys) == 0, "", strings.Join(whys, " ")+" New ones get "+current+".")
+}
+
+func history(j *judge) {
+	for _, r := range confidential(j.census) {
+		former := j.census.Resources[r].Former
+		j.say(j.inEtcd(r), unless(former.Count == 0, "old revisions", figure.IsAre(former.Count, "old revision")+" still there in clear text: "+examples(former)+"."))
+	}
+	o := j.inEtcd(resources[secrets].GVR.GroupResource())
+	j.say(o, unless(j.census.Remnants <= 0, "free pages", figure.IsAre(j.census.Remnants, "Secret")+" still in the file in clear text, in pages that a compaction has freed."))
+	also := "."
+	if j.census.Remnants < 0 {
+		also = ", and so may its free pages until it is defragmented."
+	}
+	j.pass(o.source, "No old revision is in clear text. A member's WAL and older backups may still have some%s", also)
+}
+
+func backupsInClear(j *judge) {
+	if len(j.inBackup) == 0 {
+		j.unknown(noBackup)
+	}
+	each(j, "backup", j.inBackup, func(b backupCensus) (object, remark) {
+		if b.err != nil {
+			return b.object(), doubt("", "It cannot be read: %v.", b.err)
+		}
+		present, old := 0, b.Remnants
+		for _, r := range confidential(b.Census) {
+			s := b.Resources[r]
+			if old += s.Former.Count; s.Seals[stored.Clear] != nil {
+				present += s.Seals[stored.Clear].Count
+			}
+		}
+		return b.object(), unless(present+old == 0, "", fmt.Sprintf("It has %s and %s in clear text.", counted(present, "value"), counted(old, "old revision")))
+	})
+}
+
+const noBackup = "fathom knows of no snapshot. It only sees those that it has saved, and those in --backup-dir."
+
+func (b Backup) object() object {
+	return object{kind: "snapshot", name: b.Path[strings.LastIndexByte(b.Path, '/')+1:], source: b.Path, place: Place{View: "backups"}}
+}

@@ -1,0 +1,173 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	psa "k8s.io/pod-security-admission/api"
+	"k8s.io/pod-security-admission/policy"
+
+	"fathom/analysis/mesh"
+	"fathom/analysis/netpol"
+	"fathom/analysis/rbac"
+)
+
+// workload is the pods of one owner. It keeps no pod.
+type workload struct {
+	object                          // its place is its first pod
+	labels  map[string]string       // of that
+	nodes   map[string]int          // how many of its pods run on each
+	remarks map[*Check]remarked     // about the first pod for which a check had one
+	level   psa.Level               // the strictest that all its pods pass
+	breaks  map[psa.Level]violation // the levels that they do not
+	open    map[string]string       // by direction or metadataService: the policy that allows it, or "" if none selects the pod
+	mesh    string
+	inbound string // the default policy of its Linkerd proxy
+	wished  string // the mesh that a pod should be in, and is not
+}
+
+type violation struct {
+	pod Place
+	why string
+}
+
+func (w *workload) replicas() (n int) {
+	for _, on := range w.nodes {
+		n += on
+	}
+	return n
+}
+
+func (e *evidence) readPods(ctx context.Context) {
+	for _, p := range []part{replicaSets, jobs} { // without them, a pod counts as its own controller's
+		e.metas(ctx, p, func(o *unstructured.Unstructured) {
+			if owner := metav1.GetControllerOf(o); owner != nil {
+				e.owners[string(o.GetUID())] = owner
+			}
+		})
+	}
+	var serves *psa.Version
+	if e.version != nil {
+		serves = new(psa.MajorMinorVersion(int(e.version.Major()), int(e.version.Minor())))
+	}
+	e.security, _ = policy.NewEvaluator(policy.DefaultChecks(), serves) // the library's own checks are valid
+	e.byOwner, e.judged, e.digests, e.reach.Running = map[string]*workload{}, map[corev1.EnvVar]bool{}, map[string][]string{}, map[rbacv1.Subject]string{}
+	var checks []*Check
+	for _, g := range groups {
+		checks = append(checks, slices.DeleteFunc(slices.Clone(g.checks), func(c *Check) bool { return c.pod == nil })...)
+	}
+	typed(ctx, e, pods, func(p *corev1.Pod) {
+		e.mirrored(p)
+		e.takePod(p, objectOf(pods, p).place, checks)
+	})
+	typed(ctx, e, cronJobs, func(c *batchv1.CronJob) { // its next pod has to pass, too
+		o, template := objectOf(cronJobs, c), c.Spec.JobTemplate.Spec.Template
+		p := &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
+		p.Namespace, p.OwnerReferences = c.Namespace, []metav1.OwnerReference{{Kind: o.kind, Name: c.Name, Controller: new(true)}}
+		e.takePod(p, o.place, checks)
+	})
+}
+
+// workloadOf returns the workload of a pod.
+func (e *evidence) workloadOf(p *corev1.Pod, at Place) *workload {
+	o := objectOf(pods, p)
+	if owner := metav1.GetControllerOfNoCopy(p); owner != nil && owner.Kind != "Node" {
+		owner = cmp.Or(e.owners[string(owner.UID)], owner)
+		o.kind, o.name, o.place = owner.Kind, owner.Name, at
+	}
+	w := e.byOwner[o.id()]
+	if w == nil {
+		w = &workload{object: o, labels: p.Labels, nodes: map[string]int{}, remarks: map[*Check]remarked{}, level: psa.LevelRestricted,
+			breaks: map[psa.Level]violation{}, open: map[string]string{}}
+		n := e.namespace(p.Namespace)
+		e.byOwner[o.id()], e.loads, n.loads = w, append(e.loads, w), append(n.loads, w)
+	}
+	return w
+}
+
+// takePod lets all checks of pods judge one. at is where it can be seen.
+func (e *evidence) takePod(p *corev1.Pod, at Place, checks []*Check) {
+	w, n := e.workloadOf(p, at), e.namespace(p.Namespace)
+	for w.level != psa.LevelPrivileged {
+		r := policy.AggregateCheckResults(e.security.EvaluatePod(psa.LevelVersion{Level: w.level, Version: enforced(n).Version}, &p.ObjectMeta, &p.Spec))
+		if r.Allowed {
+			break
+		}
+		w.breaks[w.level] = violation{at, r.ForbiddenDetail()}
+		w.level = map[psa.Level]psa.Level{psa.LevelRestricted: psa.LevelBaseline, psa.LevelBaseline: psa.LevelPrivileged}[w.level]
+	}
+	for _, c := range checks {
+		if was := w.remarks[c]; was.why == "" || was.status == Unknown {
+			if m := c.pod(e, p); m.why != "" && (was.why == "" || m.status != Unknown) {
+				o := w.object
+				o.place = at
+				w.remarks[c] = remarked{o, m}
+			}
+		}
+	}
+	if p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed || p.DeletionTimestamp != nil {
+		return
+	}
+	if !p.Spec.HostNetwork { // policies and meshes leave those alone
+		e.takeNetwork(w, p, n)
+	}
+	if p.Spec.NodeName != "" {
+		w.nodes[p.Spec.NodeName]++
+	}
+	if account := rbac.Account(p.Namespace, p.Spec.ServiceAccountName); p.Status.Phase == corev1.PodRunning && e.reach.Running[account] == "" && hasToken(p) {
+		e.reach.Running[account] = p.Name
+	}
+	e.takeDigests(p)
+}
+
+func (e *evidence) takeNetwork(w *workload, p *corev1.Pod, n *namespace) {
+	if open, by := e.policies.Open(p, netpol.Ingress); open {
+		w.open[string(netpol.Ingress)] = by
+	}
+	if open, by := e.policies.Open(p, netpol.Egress); open {
+		w.open[string(netpol.Egress)] = by
+	}
+	if open, by := e.policies.Reaches(p, metadataService); open {
+		w.open[metadataService.String()] = by
+	}
+	if in := mesh.Of(p); in != "" {
+		w.mesh, w.inbound = in, mesh.LinkerdPolicy(p)
+	} else if p.Name != "" { // a template has no proxy yet
+		w.wished = mesh.Wished(p, n)
+	}
+}
+
+func (e *evidence) takeDigests(p *corev1.Pod) {
+	for _, s := range p.Status.ContainerStatuses {
+		i := slices.IndexFunc(p.Spec.Containers, func(c corev1.Container) bool { return c.Name == s.Name })
+		if _, digest, pulled := strings.Cut(s.ImageID, "@"); pulled && i >= 0 && s.State.Running != nil { // an image that was imported has only a local ID
+			if image := p.Spec.Containers[i].Image; !slices.Contains(e.digests[image], digest) && sameTag(image, s.Image) {
+				e.digests[image] = append(e.digests[image], digest)
+			}
+		}
+	}
+}
+
+// sameTag reports whether a container already runs the image that its pod names. The runtime adds the registry to the name.
+func sameTag(named, running string) bool {
+	return !strings.Contains(named, "@") && (strings.HasSuffix(running, named) || strings.HasSuffix(running, named+":latest"))
+}
+
+// workloads judges by what a check has said about the pods.
+func (j *judge) workloads(c *Check) {
+	each(j, "workload", j.loads, func(w *workload) (object, remark) { return w.remarks[c].object, w.remarks[c].remark })
+}
+
+// enforced returns the level of Pod Security that the labels of a namespace enforce.
+func enforced(n *namespace) psa.LevelVersion {
+	none := psa.LevelVersion{Level: psa.LevelPrivileged, Version: psa.LatestVersion()}
+	p, _ := psa.PolicyToEvaluate(n.Labels, psa.Policy{Enforce: none, Audit: none, Warn: none}) // with a mistake it is the strictest, as for the API server
+	return p.Enforce
+}

@@ -1,0 +1,122 @@
+// Package mesh says which pods are in a service mesh: Linkerd, or Istio with sidecars or in ambient mode.
+package mesh
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// The meshes.
+const (
+	Linkerd = "Linkerd"
+	Istio   = "Istio"
+)
+
+// Roots are the names of the ConfigMaps with the trust roots of each mesh, and their keys.
+var Roots = map[string]string{"linkerd-identity-trust-roots": "ca-bundle.crt", "istio-ca-root-cert": "root-cert.pem"}
+
+// Of returns the mesh that a pod is in, or "". It goes by what the mesh has written, not by what was asked for.
+func Of(pod metav1.Object) string {
+	switch a := pod.GetAnnotations(); {
+	case pod.GetLabels()["linkerd.io/control-plane-ns"] != "":
+		return Linkerd
+	case a["sidecar.istio.io/status"] != "", a["ambient.istio.io/redirection"] == "enabled":
+		return Istio
+	}
+	return ""
+}
+
+// Wished returns the mesh that a pod is to be in, or "". What the pod says wins over its namespace.
+func Wished(pod, namespace metav1.Object) string {
+	own, space := pod.GetLabels(), namespace.GetLabels()
+	sidecar := cmp.Or(own["sidecar.istio.io/inject"], pod.GetAnnotations()["sidecar.istio.io/inject"])
+	switch {
+	case slices.Contains([]string{"enabled", "ingress"}, cmp.Or(pod.GetAnnotations()["linkerd.io/inject"], namespace.GetAnnotations()["linkerd.io/inject"])):
+		return Linkerd
+	case cmp.Or(own["istio.io/dataplane-mode"], space["istio.io/dataplane-mode"]) == "ambient":
+		return Istio
+	case sidecar == "false", space["istio-injection"] == "disabled":
+	case own["sidecar.istio.io/inject"] == "true", space["istio-injection"] == "enabled", space["istio.io/rev"] != "":
+		return Istio
+	}
+	return ""
+}
+
+// LinkerdPolicy returns whom the proxy of a pod admits by default, such as "all-unauthenticated", or "" if it does not say.
+func LinkerdPolicy(pod *corev1.Pod) string {
+	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+		for _, v := range c.Env {
+			if c.Name == "linkerd-proxy" && v.Name == "LINKERD2_PROXY_INBOUND_DEFAULT_POLICY" {
+				return v.Value
+			}
+		}
+	}
+	return ""
+}
+
+// PeerAuthentication is what Istio's object of that name says.
+type PeerAuthentication struct {
+	metav1.ObjectMeta `json:"metadata"`
+	Spec              struct {
+		Selector struct {
+			MatchLabels map[string]string `json:"matchLabels"`
+		} `json:"selector"`
+		MTLS  mutualTLS            `json:"mtls"`
+		Ports map[string]mutualTLS `json:"portLevelMtls"`
+	} `json:"spec"`
+}
+
+type mutualTLS struct {
+	Mode string `json:"mode"`
+}
+
+// istioRoot is the namespace whose policy applies to the whole mesh, unless the mesh was set up with another.
+const istioRoot = "istio-system"
+
+// IstioMode returns the weakest mode of any port of a pod, and the object that sets it, which is nil for the default. Of the workload, the
+// namespace and the mesh, the narrowest that has a mode decides. Of several on one level, only the oldest counts.
+func IstioMode(pod metav1.Object, all []*PeerAuthentication) (mode string, by *PeerAuthentication) {
+	var levels [3]*PeerAuthentication
+	for _, p := range all {
+		level, wanted := 0, p.Spec.Selector.MatchLabels
+		switch own := p.Namespace == pod.GetNamespace(); {
+		case own && len(wanted) > 0 && hasAll(pod.GetLabels(), wanted):
+		case own && len(wanted) == 0:
+			level = 1
+		case p.Namespace == istioRoot && len(wanted) == 0:
+			level = 2
+		default:
+			continue
+		}
+		if was := levels[level]; was == nil || p.CreationTimestamp.Before(&was.CreationTimestamp) {
+			levels[level] = p
+		}
+	}
+	for _, weak := range []string{"DISABLE", "PERMISSIVE"} {
+		if p := levels[0]; p != nil {
+			for _, port := range p.Spec.Ports {
+				if port.Mode == weak {
+					return weak, p
+				}
+			}
+		}
+	}
+	for _, p := range levels {
+		if p != nil && p.Spec.MTLS.Mode != "" && p.Spec.MTLS.Mode != "UNSET" {
+			return p.Spec.MTLS.Mode, p
+		}
+	}
+	return "PERMISSIVE", nil
+}
+
+func hasAll(labels, wanted map[string]string) bool {
+	for k, v := range wanted {
+		if labels[k] != v {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,193 @@
+package rbac
+
+import (
+	"slices"
+	"strings"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+
+	"fathom/cluster"
+)
+
+// Reach is what else decides who can act as whom.
+type Reach struct {
+	Accounts map[rbacv1.Subject]bool   // the service accounts that exist
+	Running  map[rbacv1.Subject]string // for a service account: a running pod that has its token
+	Tokens   map[rbacv1.Subject]string // for a service account: a Secret with its token
+	// Unconfined are the namespaces that admit privileged pods, and ControlPlane is a node of the control plane, or "".
+	Unconfined   []string
+	ControlPlane string
+}
+
+// Step is something that a subject can do on its way to cluster-admin.
+type Step struct {
+	As    rbacv1.Subject
+	Does  string           // follows its name in a sentence: "can run a pod as ServiceAccount ci/deployer"
+	Needs []cluster.Access // RBAC allows all of these. Admission control may still refuse them.
+	By    *Grant
+}
+
+// IsAdmin is what the last step of most ways does.
+const IsAdmin = "is cluster-admin"
+
+// Way is the steps by which the subject of the first one becomes cluster-admin.
+type Way []Step
+
+// Describe names a subject in a sentence.
+func Describe(s rbacv1.Subject) string {
+	return s.Kind + " " + strings.TrimPrefix(s.Namespace+"/"+s.Name, "/")
+}
+
+// move is a step that anybody could take who has its rights.
+type move struct {
+	does  string
+	needs []cluster.Access
+}
+
+// can returns an access to a resource that is written as RESOURCE.GROUP/SUBRESOURCE.
+func can(verb, resource, namespace, name string) cluster.Access {
+	resource, sub, _ := strings.Cut(resource, "/")
+	resource, group, _ := strings.Cut(resource, ".")
+	return cluster.Access{Verb: verb, Group: group, Resource: resource, Subresource: sub, Namespace: namespace, Name: name}
+}
+
+func moveOf(does string, needs ...cluster.Access) move { return move{does, needs} }
+
+const (
+	clusterRoles = "clusterroles." + rbacv1.GroupName
+	requests     = "certificatesigningrequests.certificates.k8s.io"
+)
+
+// Escalations returns the shortest way to cluster-admin of everybody who has one, the shortest first.
+func Escalations(grants []*Grant, r Reach) (ways []Way) {
+	left := holders(grants)
+	take := func(try func(*holder) Way) (found []Way) {
+		left = slices.DeleteFunc(left, func(h *holder) bool {
+			w := try(h)
+			if w != nil {
+				found = append(found, w)
+			}
+			return w != nil
+		})
+		return found
+	}
+	found := take(func(h *holder) Way { return h.first([]move{moveOf(IsAdmin, can("*", "*.*", "", ""))}, nil) })
+	found = append(found, take(func(h *holder) Way { return h.first(h.directMoves(), nil) })...)
+	for len(found) > 0 {
+		ways = append(ways, found...)
+		reached, moves := found, make([][]move, len(found))
+		for i, w := range reached {
+			moves[i] = r.movesTo(w[0].As)
+		}
+		found = take(func(h *holder) Way {
+			for i, w := range reached {
+				if way := h.first(moves[i], w); way != nil {
+					return way
+				}
+			}
+			return nil
+		})
+	}
+	return append(ways, take(r.byNode(ways))...)
+}
+
+// first returns the way that begins with the first move that it can make, or nil.
+func (h *holder) first(moves []move, then Way) Way {
+	for _, m := range moves {
+		if by := h.may(m.needs); by != nil {
+			return append(Way{{h.Subject, m.does, m.needs, by}}, then...)
+		}
+	}
+	return nil
+}
+
+// directMoves need nobody else's rights.
+func (h *holder) directMoves() []move {
+	moves := []move{
+		moveOf("can bind the role cluster-admin to anybody", can("bind", clusterRoles, "", "cluster-admin"), can("create", "clusterrolebindings."+rbacv1.GroupName, "", "")),
+		moveOf("can act as the group system:masters", can("impersonate", "groups", "", "system:masters"), can("impersonate", "users", "", "")),
+	}
+	for _, verb := range []string{"update", "patch"} {
+		for _, g := range slices.Concat(h.own, h.shared) {
+			if name, is := strings.CutPrefix(g.Role, "ClusterRole "); is && g.Namespace == "" {
+				moves = append(moves, moveOf("can add any right to its own "+g.Role, can("escalate", clusterRoles, "", name), can(verb, clusterRoles, "", name)))
+			}
+		}
+	}
+	for _, verb := range []string{"create", "update", "patch"} {
+		moves = append(moves, moveOf("can set up a webhook that rewrites every pod and binding that others make",
+			can(verb, "mutatingwebhookconfigurations.admissionregistration.k8s.io", "", "")))
+	}
+	return moves
+}
+
+// podMoves start a pod in a namespace, directly or through a controller.
+func podMoves(does, namespace string) []move {
+	moves := []move{moveOf(does, can("create", "pods", namespace, ""))}
+	for _, resource := range []string{"deployments.apps", "daemonsets.apps", "statefulsets.apps", "replicasets.apps", "jobs.batch", "cronjobs.batch", "replicationcontrollers"} {
+		moves = append(moves, moveOf(does, can("create", resource, namespace, "")))
+	}
+	return moves
+}
+
+// movesTo give the rights of a subject.
+func (r Reach) movesTo(s rbacv1.Subject) (moves []move) {
+	who, ns := Describe(s), s.Namespace
+	add := func(does string, needs ...cluster.Access) { moves = append(moves, move{does, needs}) }
+	switch s.Kind {
+	case rbacv1.UserKind:
+		add("can act as "+who, can("impersonate", "users", "", s.Name))
+	case rbacv1.GroupKind:
+		add("can act as "+who, can("impersonate", "groups", "", s.Name), can("impersonate", "users", "", ""))
+	default:
+		add("can act as "+who, can("impersonate", "serviceaccounts", ns, s.Name))
+	}
+	for _, signer := range []string{"kubernetes.io/kube-apiserver-client", "kubernetes.io/*"} {
+		if s != group("system:masters") { // the API server refuses such a request (CertificateSubjectRestriction)
+			add("can have a certificate signed for "+who, can("approve", "signers.certificates.k8s.io", "", signer), can("create", requests, "", ""), can("update", requests+"/approval", "", ""))
+		}
+	}
+	if !r.Accounts[s] {
+		return moves
+	}
+	add("can get a token of "+who, can("create", "serviceaccounts/token", ns, s.Name))
+	moves = append(moves, podMoves("can run a pod as "+who, ns)...)
+	for _, verb := range []string{"get", "list", "watch"} {
+		if secret := r.Tokens[s]; secret != "" {
+			add("can read the token of "+who+" in Secret "+secret, can(verb, "secrets", ns, secret))
+		}
+		add("can have a token of "+who+" written into a new Secret", can("create", "secrets", ns, ""), can(verb, "secrets", ns, ""))
+	}
+	if pod := r.Running[s]; pod != "" {
+		has := " pod " + pod + ", which has the token of " + who
+		add("can run commands in"+has, can("create", "pods/exec", ns, pod), can("get", "pods", ns, pod))
+		add("can add a container to"+has, can("patch", "pods/ephemeralcontainers", ns, pod))
+		add("can change the image of"+has, can("patch", "pods", ns, pod))
+		add("can have a kubelet run commands in"+has, can("get", "nodes/proxy", "", ""))
+	}
+	return moves
+}
+
+// byNode finds the ways over a node that has the credentials of a cluster-admin. A pod can name its node, whatever the taints are.
+func (r Reach) byNode(ways []Way) func(*holder) Way {
+	var then Way
+	node := "control-plane node " + r.ControlPlane + ", which has the cluster's keys"
+	if r.ControlPlane == "" {
+		i := slices.IndexFunc(ways, func(w Way) bool { return r.Running[w[0].As] != "" })
+		if i < 0 {
+			return func(*holder) Way { return nil }
+		}
+		s := ways[i][0].As
+		node, then = "the node of pod "+s.Namespace+"/"+r.Running[s]+", which has the token of "+Describe(s), ways[i]
+	}
+	return func(h *holder) Way {
+		for _, namespace := range r.Unconfined {
+			if slices.ContainsFunc(h.own, func(g *Grant) bool { return g.Namespace == "" || g.Namespace == namespace }) {
+				if way := h.first(podMoves("can run a privileged pod of namespace "+namespace+" on "+node, namespace), then); way != nil {
+					return way
+				}
+			}
+		}
+		return nil
+	}
+}
