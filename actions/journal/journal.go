@@ -77,7 +77,7 @@ func (j *Journal) Append(ctx context.Context, e Event) (Event, error) {
 	defer f.Close() // this also releases the lock
 	last, damage, err := tail(f)
 	if err == nil {
-		e, err = write(f, e, last, damage)
+		e, err = appendTo(f, e, last, damage)
 	}
 	if err != nil {
 		return Event{}, err
@@ -88,8 +88,8 @@ func (j *Journal) Append(ctx context.Context, e Event) (Event, error) {
 	return e, nil
 }
 
-// write appends a record to a locked file that ends with last, and then with the damage.
-func write(f *os.File, e Event, last link, damage damage) (Event, error) {
+// appendTo writes a record to a locked file that ends with last, and then with the damage.
+func appendTo(f *os.File, e Event, last link, damage damage) (Event, error) {
 	var out []byte
 	if damage.newline {
 		out = append(out, '\n')

@@ -132,7 +132,7 @@ func (l *RequestLog) write(e Event) error {
 		l.last, torn, err = tail(l.file)
 	}
 	if err == nil {
-		e, err = write(l.file, e, l.last, torn)
+		e, err = appendTo(l.file, e, l.last, torn)
 	}
 	if err == nil {
 		l.last = link{e.Seq, e.Hash}

@@ -68,9 +68,10 @@ var groups = []group{
 // Target is the cluster to look at.
 type Target struct {
 	Hub     *watchers.Hub
-	Cluster *cluster.Cluster
-	Source  *stored.Chooser // may be nil
-	Host    *host.Host      // nil unless fathom runs on a control-plane node of this cluster
+	API     cluster.APIServer // may be nil
+	Cluster *cluster.Cluster  // may be nil
+	Source  *stored.Chooser   // may be nil
+	Host    *host.Host        // nil unless fathom runs on a control-plane node of this cluster
 	// Backups returns the snapshots that fathom knows of, the newest first. It may be nil.
 	Backups func(context.Context) []Backup
 }

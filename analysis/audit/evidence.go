@@ -48,6 +48,7 @@ type evidence struct {
 	version  *version.Version
 	provider string // that runs the control plane, or ""
 	servers  []*server
+	readFile func(onNode string) ([]byte, error)
 	noFlagz  string // why the API server has not told its flags
 	members  []member
 	kubelets []kubelet.Answer
@@ -112,8 +113,8 @@ func gather(ctx context.Context, t Target, o Options) (*evidence, error) {
 		others: map[string]string{}, endpoints: map[string]int{}}
 	if from := t.Source.Choice().From; from != nil {
 		e.origin = from.String()
-	} else if t.Cluster != nil {
-		e.api = t.Cluster.APIServer()
+	} else {
+		e.api = t.API
 	}
 	if !t.Hub.Saved().IsZero() {
 		e.Host, e.Backups = nil, nil

@@ -116,7 +116,7 @@ var productionChecks = []*Check{
 	{ID: "backup-age", Title: "The last backup is less than a day old", Severity: finding.Critical, scope: ownPlane,
 		Fix: "Run fathom snapshot save every day. Keep the certificates and the encryption keys too: a snapshot has neither.", run: func(j *judge) {
 			if len(j.backups) == 0 {
-				j.unknown(noBackup)
+				j.unknown(j.noBackup())
 				return
 			}
 			b := j.backups[0]
@@ -253,7 +253,9 @@ func (e *evidence) readCertificates(ctx context.Context) {
 	if e.Host != nil {
 		l.OfNode(e.Host.ReadCertificates())
 	}
-	if e.api != nil {
+	if !e.Hub.Saved().IsZero() {
+		l.Unread = []string{"those of the servers, which are in no snapshot"}
+	} else if e.Cluster != nil {
 		l.OfServers(ctx, e.Cluster)
 	}
 	if l.OfBundles(ctx, e.Hub); e.Secrets {

@@ -45,7 +45,7 @@ func (e *evidence) file(s *server, flag string) ([]byte, remark) {
 	if s.files[flag] == "" {
 		return nil, doubt("--"+flag, "The answer is in %s, which fathom can only read on that node.", s.flags[flag])
 	}
-	text, err := e.Host.ReadFile(s.files[flag])
+	text, err := e.readFile(s.files[flag])
 	if err != nil {
 		return nil, doubt("--"+flag, "The answer is in a file that cannot be read: %v.", err)
 	}
@@ -225,6 +225,7 @@ func (e *evidence) readPlane(ctx context.Context) {
 
 func (e *evidence) readManifests() {
 	seen := e.Host.ReadCertificates()
+	e.readFile = e.Host.ReadFile
 	for _, c := range host.Components {
 		m := seen.Manifest(c)
 		if m == nil {

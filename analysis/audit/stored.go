@@ -18,6 +18,9 @@ import (
 
 const notAsked = "fathom reads the values of Secrets only on request: --read-secrets."
 
+// HistoryCheck is the ID of the check of old revisions.
+const HistoryCheck = "history-in-clear"
+
 // storedChecks are about encryption at rest. All but the first are what only etcd shows.
 var storedChecks = []*Check{
 	{ID: "encryption", Title: "The API server encrypts Secrets before it stores them", Severity: finding.Critical, CIS: "1.2.27, 1.2.28", scope: ownPlane,
@@ -30,7 +33,7 @@ var storedChecks = []*Check{
 		})},
 	{ID: "stored-under-old-key", Title: "All values are encrypted with the current key", Severity: finding.Warning, scope: ownPlane, needs: []part{census},
 		Fix: "Write them again before you remove the old key: kubectl get RESOURCE -A -o json | kubectl replace -f -", run: byStock(oldKeys)},
-	{ID: "history-in-clear", Title: "etcd's history has no Secret in clear text", Severity: finding.Critical, scope: ownPlane, needs: []part{census},
+	{ID: HistoryCheck, Title: "etcd's history has no Secret in clear text", Severity: finding.Critical, scope: ownPlane, needs: []part{census},
 		Fix: "Compact etcd, and then defragment every member; :members does both.", run: history},
 	{ID: "backups-in-clear", Title: "No backup has a Secret in clear text", Severity: finding.Critical, scope: ownPlane, needs: []part{census},
 		Fix: "Save a new snapshot once etcd has none, and destroy the old ones. Change the Secrets if others could read those.", run: backupsInClear},
@@ -192,7 +195,7 @@ func history(j *judge) {
 
 func backupsInClear(j *judge) {
 	if len(j.inBackup) == 0 {
-		j.unknown(noBackup)
+		j.unknown(j.noBackup())
 	}
 	each(j, "backup", j.inBackup, func(b backupCensus) (object, remark) {
 		if b.err != nil {
@@ -209,7 +212,12 @@ func backupsInClear(j *judge) {
 	})
 }
 
-const noBackup = "fathom knows of no snapshot. It only sees those that it has saved, and those in --backup-dir."
+func (e *evidence) noBackup() string {
+	if !e.Hub.Saved().IsZero() {
+		return "A saved state does not tell which backups there are."
+	}
+	return "fathom knows of no snapshot. It only sees those that it has saved, and those in --backup-dir."
+}
 
 func (b Backup) object() object {
 	return object{kind: "snapshot", name: b.Path[strings.LastIndexByte(b.Path, '/')+1:], source: b.Path, place: Place{View: "backups"}}

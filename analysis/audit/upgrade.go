@@ -64,10 +64,10 @@ var upgradeChecks = []*Check{
 		Fix: "Run its server with two replicas, or remove a webhook whose server is gone.", run: func(j *judge) { each(j, "webhook", j.webhooks, j.blocks) }},
 	{ID: "kube-proxy-ipvs", Title: "kube-proxy does not use IPVS", Severity: finding.Warning, needs: []part{theVersion, configMaps},
 		Fix: "Change its mode to nftables or iptables.", run: func(j *judge) {
-			if j.gone(version.MajorMinor(1, 35)) {
-				noted("kube-proxy-ipvs", "configuration")(j)
-			} else {
+			if !j.gone(version.MajorMinor(1, 35)) {
 				j.skip("IPVS is only deprecated from 1.35 on.")
+			} else if noted("kube-proxy-ipvs", "configuration")(j); len(j.results) == 0 {
+				j.skip("kube-system has no ConfigMap of kube-proxy.")
 			}
 		}},
 }
@@ -128,7 +128,8 @@ func (e *evidence) takeRelease(o *unstructured.Unstructured) {
 func storedRemoved(j *judge) {
 	for kind, release := range removals() {
 		r, _ := meta.UnsafeGuessKindToResource(kind)
-		if stock := j.census.Resources[r.GroupResource()]; stock != nil && j.gone(release) {
+		kept := kind.Group == resources[definitions].GVR.Group || kind.Group == resources[apiServices].GVR.Group // the API server goes on storing these as v1beta1
+		if stock := j.census.Resources[r.GroupResource()]; stock != nil && j.gone(release) && !kept {
 			if t := stock.Versions[kind.GroupVersion().String()]; t != nil {
 				j.say(j.inEtcd(r.GroupResource()), failure(kind.Version, "%s stored as %s, which is gone in %s: %s.", figure.IsAre(t.Count, "object"), kind.GroupVersion(), release, examples(*t)))
 			}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -16,7 +17,11 @@ import (
 // analyses are the views that look at the whole cluster. Printing one may take printRatio times as long as printing all pods.
 var analyses = []string{"gc", "xray deploy", "faults", "apps"}
 
-const printRatio = 2.0
+const (
+	printRatio  = 2.0
+	auditRatio  = 3.0
+	auditMemory = 250e6 // at its peak
+)
 
 // TestScalePrint measures only how long printing takes.
 func TestScalePrint(t *testing.T) {
@@ -37,9 +42,12 @@ func (r *scaleRun) prints() {
 	r.t.Helper()
 	r.f.Print = map[string][]time.Duration{}
 	for range min(*scaleRepeat, 3) {
-		for _, view := range append([]string{"pods"}, analyses...) {
+		for _, view := range append([]string{"pods", "audit"}, analyses...) {
 			r.even()
 			args := append(strings.Fields("print "+view), "-A", "--kubeconfig", r.c.Kubeconfig(), "--timeout", completeTimeout.String())
+			if view == "audit" {
+				args = append(args[1:], "-o", "html")
+			}
 			cmd := exec.Command(testcluster.Binary(r.t, "fathom"), args...)
 			cmd.Env, cmd.Stderr = []string{"HOME=" + r.t.TempDir()}, os.Stderr
 			began := time.Now()
@@ -47,7 +55,9 @@ func (r *scaleRun) prints() {
 				r.t.Fatalf("print %s: %v", view, err)
 			}
 			took := time.Since(began)
-			r.f.Print[view] = append(r.f.Print[view], took)
+			if r.f.Print[view] = append(r.f.Print[view], took); view == "audit" {
+				r.f.AuditPeak = max(r.f.AuditPeak, cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss<<10)
+			}
 			r.note("print %s -A: %s, %s of processor time", view, sec(took), sec(cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime()))
 		}
 	}
@@ -62,5 +72,9 @@ func (r *scaleRun) printLines() []line {
 		lines = append(lines, line{what: "print " + view + " -A", must: fmt.Sprintf("%.0f x print pods", printRatio),
 			fathom: fmt.Sprintf("%s = %.2f x", sec(took), ratio), ok: ratio <= printRatio, gate: true})
 	}
-	return lines
+	took := median(r.f.Print["audit"])
+	ratio := took.Seconds() / pods.Seconds()
+	return append(lines,
+		line{what: "audit -o html", must: fmt.Sprintf("%.0f x print pods", auditRatio), fathom: fmt.Sprintf("%s = %.2f x", sec(took), ratio), ok: ratio <= auditRatio, gate: true},
+		line{what: "the same: resident memory at its peak", must: mb(auditMemory), fathom: mb(r.f.AuditPeak), ok: r.f.AuditPeak <= auditMemory, gate: !r.big()})
 }

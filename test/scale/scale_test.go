@@ -64,7 +64,8 @@ type figures struct {
 	Answers                answers // with :apps and :faults open
 	Overview               resting // of a fathom that shows only its first screen
 	Sources                sources
-	Print                  map[string][]time.Duration   // by the view
+	Print                  map[string][]time.Duration // by the view
+	AuditPeak              int64
 	Churning, Churned      memory                       // at the end of the hour of churn, and when it was over for a while
 	Servers                map[string]map[string]memory // by moment and component
 	ServerCPU              map[string][]float64         // seconds of the API server's, by what it was for

@@ -122,23 +122,39 @@ func changes(s *audit.Since) string {
 	return text + "."
 }
 
-// few is how many results of a check a short report has.
+// few is how many lines a short report has for a check, and how many objects in a line.
 const few = 5
 
+// line is results that differ only in their objects.
+type line struct {
+	audit.Result
+	objects []string
+}
+
 // listed returns the results of a check that a report shows, and says what it leaves out. What is new is never left out.
-func listed(o audit.Outcome, all bool) (shown []audit.Result, rest string) {
+func listed(o audit.Outcome, all bool) (shown []line, rest string) {
+	results, system := o.Split()
 	if all {
-		return o.Results, ""
+		results, system = o.Results, nil
+	} else if o.Status == audit.NotApplicable || o.Status == audit.Pass && o.ID != audit.HistoryCheck { // that one warns of what it cannot see
+		return nil, ""
 	}
-	own, system := o.Split()
-	for i, r := range own {
-		if i < few || r.New {
-			shown = append(shown, r)
+	more := 0
+	for _, r := range results {
+		name := r.Object
+		r.Object, r.Evidence = "", audit.Place{}
+		alike := func(l line) bool { l.Source = r.Source; return l.Result == r }
+		if i := slices.IndexFunc(shown[:min(few, len(shown))], alike); !all && i >= 0 && (r.New || len(shown[i].objects) < few) {
+			shown[i].objects = append(shown[i].objects, name)
+		} else if all || r.New || i < 0 && len(shown) < few {
+			shown = append(shown, line{r, []string{name}})
+		} else {
+			more++
 		}
 	}
 	var left []string
-	if n := len(own) - len(shown); n > 0 {
-		left = append(left, figure.Count(n)+" more")
+	if more > 0 {
+		left = append(left, figure.Count(more)+" more")
 	}
 	if len(system) > 0 {
 		left = append(left, figure.Plural(len(system), "system component"))
@@ -146,7 +162,7 @@ func listed(o audit.Outcome, all bool) (shown []audit.Result, rest string) {
 	if left == nil {
 		return shown, ""
 	}
-	return shown, "Not shown: " + strings.Join(left, " and ") + " (--all)."
+	return shown, "--all also lists " + strings.Join(left, " and ") + "."
 }
 
 // detail is all that a result says besides its status, its object and its field.

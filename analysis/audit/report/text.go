@@ -12,7 +12,7 @@ import (
 
 func writeTable(to io.Writer, r *audit.Report, o Options) error {
 	w := bufio.NewWriter(to)
-	line := func(label string, indent int, text string) {
+	say := func(label string, indent int, text string) {
 		lines := []string{text}
 		if o.Wrap != nil {
 			lines = o.Wrap(text, indent)
@@ -22,14 +22,14 @@ func writeTable(to io.Writer, r *audit.Report, o Options) error {
 			label = ""
 		}
 	}
-	line("", 0, title(r)+". "+r.Summary())
+	say("", 0, title(r)+". "+r.Summary())
 	if s := r.Since; s != nil {
-		line("", 0, changes(s))
+		say("", 0, changes(s))
 		for _, c := range s.Fixed {
-			line("  fixed", 10, joined("  ", c.Check, c.Object))
+			say("  fixed", 10, joined("  ", c.Check, c.Object))
 		}
 		for _, c := range s.Unknown {
-			line("  unknown", 10, joined("  ", c.Check, c.Object))
+			say("  unknown", 10, joined("  ", c.Check, c.Object))
 		}
 	}
 	for _, s := range sections(r) {
@@ -39,31 +39,25 @@ func writeTable(to io.Writer, r *audit.Report, o Options) error {
 			if c.Status == audit.Fail {
 				status = "FAIL " + c.Severity
 			}
-			line(status, 14, c.ID+": "+c.Title)
+			say(status, 14, c.ID+": "+c.Title)
 			shown, rest := listed(c, o.All)
-			if c.Status == audit.Pass && !o.All && !warns(c) {
-				continue
-			}
 			for _, x := range shown {
-				line("", 16, joined(": ", joined(" ", bracketed(marks(c, x)), x.Object, parenthesized(x.Field)), detail(x)))
+				say("", 16, joined(": ", joined(" ", bracketed(marks(c, x.Result)), joined(", ", x.objects...), parenthesized(x.Field)), detail(x.Result)))
 			}
 			if rest != "" {
-				line("", 16, rest)
+				say("", 16, rest)
 			}
 			if c.Status == audit.Fail {
-				line("", 16, "Fix: "+c.Fix)
+				say("", 16, "Fix: "+c.Fix)
 			}
 		}
 	}
 	fmt.Fprintln(w)
 	for _, f := range proof(r) {
-		line(f.Name, 11, f.Value)
+		say(f.Name, 11, f.Value)
 	}
 	return w.Flush()
 }
-
-// warns reports whether a check has more to say than that it has passed.
-func warns(c audit.Outcome) bool { return len(c.Results) > 1 || c.ID == "history-in-clear" }
 
 func bracketed(words []string) string {
 	if len(words) == 0 {
@@ -95,7 +89,7 @@ func code(text string) string {
 
 // A backslash alone does not keep GitHub from making links and mentions, so these characters are followed by a word joiner.
 var (
-	markup = regexp.MustCompile(`[\\` + "`" + `*_\[\]<>|~&$!]`)
+	markup = regexp.MustCompile("[\\\\`*_\\[\\]<>|~&$!]")
 	linked = strings.NewReplacer("://", ":&#8288;//", "www.", "www&#8288;.", "@", "@&#8288;", "#", "#&#8288;")
 )
 
@@ -120,14 +114,17 @@ func writeMarkdown(to io.Writer, r *audit.Report, all bool) error {
 			fmt.Fprintf(w, "| %s | %s | %s | `%s` | %s |\n", c.Status, c.Severity, c.Title, c.ID, c.CIS)
 		}
 		for _, c := range s.Checks {
-			if c.Status == audit.Pass && !all && !warns(c) {
+			shown, rest := listed(c, all)
+			if len(shown) == 0 {
 				continue
 			}
 			fmt.Fprintf(w, "\n### %s: %s\n\n", c.ID, c.Status)
-			shown, rest := listed(c, all)
 			for _, x := range shown {
-				who := joined(" ", prose(bracketed(marks(c, x))), code(x.Object), code(x.Field))
-				fmt.Fprintf(w, "- %s\n", joined(" ", joined(": ", who, prose(detail(x))), prose(parenthesized(before("From ", x.Source)))))
+				for i, name := range x.objects {
+					x.objects[i] = code(name)
+				}
+				who := joined(" ", prose(bracketed(marks(c, x.Result))), joined(", ", x.objects...), parenthesized(code(x.Field)))
+				fmt.Fprintf(w, "- %s\n", joined(" ", joined(": ", who, prose(detail(x.Result))), prose(parenthesized(before("From ", x.Source)))))
 			}
 			if c.Status == audit.Fail {
 				rest = joined(" ", rest, "**Fix:** "+prose(c.Fix))

@@ -17,6 +17,7 @@ var (
 	readablePaths = []*regexp.Regexp{
 		regexp.MustCompile(`^/(version|livez|readyz|healthz|openapi/v2|openapi/v3)$`),
 		regexp.MustCompile(`^/(livez|readyz|openapi/v3)/[a-z0-9./-]+$`),
+		regexp.MustCompile(`^/(metrics|flagz|api/v1/nodes/[a-z0-9.-]+/proxy/configz)$`),
 		regexp.MustCompile(`^/(api|apis)$`),
 		regexp.MustCompile(`^/(api/v1|apis/[a-z0-9.-]+|apis/[a-z0-9.-]+/v[a-z0-9]+)$`),
 		// /api/v1/{resource}[/{name}[/{subresource}]], in a namespace or not.

@@ -77,7 +77,7 @@ func arg(_ *views.Env, r *pane.Ref, typed string) error {
 
 // Target returns the cluster of an environment for an audit.
 func Target(env *views.Env) audit.Target {
-	t := audit.Target{Hub: env.Hub, Cluster: env.Cluster, Source: env.Source}
+	t := audit.Target{Hub: env.Hub, API: env.Cluster.APIServer(), Cluster: env.Cluster, Source: env.Source}
 	if env.Host != nil && env.OfHost {
 		t.Host = env.Host.Host
 	}

@@ -1,0 +1,87 @@
+package audit
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"fathom/analysis/finding"
+)
+
+func fileOf(t *testing.T, text string) string {
+	name := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}
+
+func TestExceptions(t *testing.T) {
+	today, yesterday := time.Now().UTC().Add(time.Minute).Format(time.DateOnly), time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
+	for _, x := range []struct{ check, object, until, ofCheck, ofException string }{
+		{"non-root", "Deployment/shop/web", today, "accepted", "pass"},
+		{"non-root", "deployment/*/w*", "2999-01-01", "accepted", "pass"},
+		{"non-root", "'*'", "2999-01-01", "accepted", "pass"},
+		{"non-root", "Deployment/shop/web", yesterday, "fail", "fail exception/non-root/Deployment/shop/web until: It expired on " + yesterday},
+		{"non-root", "Deployment/shop/we", today, "fail", "fail exception/non-root/Deployment/shop/we object: It matches nothing"},
+		{"nonroot", "Deployment/shop/web", today, "fail", "fail exception/nonroot/Deployment/shop/web check: There is no such check"},
+		{"removed-api-helm", "Release/shop/web", today, "fail", "unknown"},
+	} {
+		w := goodWorld(t)
+		failing["non-root"].change(w)
+		text := "\ufeffexceptions:\r\n- check: " + x.check + "\r\n  object: " + x.object + "\r\n  reason: it is old\r\n  until: " + x.until + "\r\n"
+		w.options = Options{Exceptions: must(ReadExceptions(fileOf(t, text)))}
+		if r := w.audit(t); !strings.HasPrefix(r.said(t, "non-root"), x.ofCheck) || !strings.HasPrefix(r.said(t, "exceptions"), x.ofException) {
+			t.Errorf("%v:\n%s\n%s", x, r.said(t, "non-root"), r.said(t, "exceptions"))
+		}
+	}
+}
+
+func TestMistakesInExceptions(t *testing.T) {
+	for text, want := range map[string]string{
+		"exceptions:\n- {check: a, object: b, until: 2027-01-01}":              "line 2: this exception needs its reason",
+		"exceptions:\n- {check: a, object: b, reason: c, until: 01/02/2027}":   `until cannot be "01/02/2027"`,
+		"exceptions:\n- {check: a, object: b, reason: c, expires: 2027-01-01}": `has no "expires"`,
+		"exceptions:\n- {check: a, object: [b, c]}":                            "with one value",
+		"exemptions: []":        "write exceptions:",
+		"exceptions:\n\t- a: b": "line 2",
+	} {
+		if _, err := ReadExceptions(fileOf(t, text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %s", text, err, want)
+		}
+	}
+	for _, text := range []string{"", "# none yet\n", "exceptions:\n", "exceptions: []"} {
+		if all, err := ReadExceptions(fileOf(t, text)); err != nil || len(all) > 0 {
+			t.Errorf("%q: %v, %v", text, all, err)
+		}
+	}
+}
+
+func TestSince(t *testing.T) {
+	with := func(checks ...string) *world {
+		w := goodWorld(t)
+		for _, id := range checks {
+			failing[id].change(w)
+		}
+		return w
+	}
+	old := must(ReadReport(fileOf(t, string(must(json.Marshal(with("quotas", "budgets", "removed-api-helm").audit(t)))))))
+	now := with("budgets", "image-digest")
+	now.options.Secrets = false
+	r := now.audit(t)
+	if err := r.Compare(old); err != nil {
+		t.Fatal(err)
+	}
+	if s := r.Since; s.New != 1 || !r.check(t, "image-digest").Results[0].New || len(s.Fixed) != 1 || s.Fixed[0].Check != "quotas" || len(s.Unknown) != 1 || s.Unknown[0].Check != "removed-api-helm" {
+		t.Errorf("%+v", s)
+	}
+	if !r.Fails(finding.Info) || r.Fails(finding.Warning) {
+		t.Error("only checks of the severity info fail")
+	}
+	if old.Cluster.UID = "another"; r.Compare(old) == nil {
+		t.Error("reports of two clusters were compared")
+	}
+}

@@ -1,0 +1,69 @@
+package report
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"fathom/analysis/audit"
+)
+
+const hostile = "<script>alert(1)</script> [a](https://example.com) `` @all | {0}"
+
+func written(t *testing.T, format string, o Options) string {
+	r := &audit.Report{Cluster: audit.Cluster{Context: hostile}, Unread: []string{hostile}, Since: &audit.Since{Fixed: []audit.Change{{Check: hostile, Object: hostile}}}}
+	c := audit.Outcome{ID: "a", Group: audit.Security, Status: audit.Fail, Severity: "warning"}
+	for _, name := range strings.Fields("1 2 3 4 5 6 7 ../..") {
+		c.Results = append(c.Results, audit.Result{Status: audit.Fail, Object: "Pod/p" + name, Why: "the same", New: name == "7"})
+	}
+	c.Results = append(c.Results, audit.Result{Status: audit.Accepted, Object: hostile, Field: hostile, Why: hostile, Source: hostile, Fix: hostile, Reason: hostile},
+		audit.Result{Status: audit.Fail, Object: "Pod/kube-system/proxy", System: true})
+	r.Checks = []audit.Outcome{c}
+	var b strings.Builder
+	if err := Write(&b, r, format, o); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+func TestTableFoldsWhatIsAlike(t *testing.T) {
+	short, long := written(t, "table", Options{}), written(t, "table", Options{All: true})
+	for _, want := range []string{"Pod/p1, Pod/p2, Pod/p3, Pod/p4, Pod/p5: the same", "[new] Pod/p7", "--all also lists 2 more and 1 system component."} {
+		if !strings.Contains(short, want) {
+			t.Errorf("no %q in\n%s", want, short)
+		}
+	}
+	if !strings.Contains(long, "Pod/p6") || !strings.Contains(long, "[system] Pod/kube-system/proxy") {
+		t.Error(long)
+	}
+}
+
+func TestTextStaysText(t *testing.T) {
+	if page := written(t, "html", Options{}); strings.Contains(page, "<script") || !strings.Contains(page, "&lt;script&gt;") {
+		t.Error(page)
+	}
+	prose := strings.ReplaceAll(written(t, "markdown", Options{}), "``` "+hostile+" ```", "")
+	for _, markup := range []string{" <script", "[a](", "https://", "@all", " `` "} {
+		if strings.Contains(prose, markup) {
+			t.Errorf("%q is in\n%s", markup, prose)
+		}
+	}
+}
+
+func TestSARIF(t *testing.T) {
+	var log sarifLog
+	if err := json.Unmarshal([]byte(written(t, "sarif", Options{})), &log); err != nil {
+		t.Fatal(err)
+	}
+	suppressed, prints := 0, map[string]bool{}
+	for _, r := range log.Runs[0].Results {
+		uri := r.Locations[0].Physical.Artifact.URI
+		if !strings.HasPrefix(uri, "cluster/") || strings.ContainsAny(uri, " <") || strings.Contains(uri, "/..") || strings.Contains(r.Message.Text, " [a]") {
+			t.Errorf("%+v", r)
+		}
+		suppressed, prints[r.Fingerprints["fathom/v1"]] = suppressed+len(r.Suppressions), true
+	}
+	if suppressed != 2 || len(prints) != 10 {
+		t.Errorf("%d are suppressed, and %d differ", suppressed, len(prints))
+	}
+}

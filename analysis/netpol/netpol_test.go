@@ -1,0 +1,40 @@
+package netpol
+
+import (
+	"net/netip"
+	"testing"
+
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+)
+
+func TestPolicies(t *testing.T) {
+	pod := &metav1.ObjectMeta{Namespace: "shop", Labels: map[string]string{"app": "web"}}
+	for spec, want := range map[string][3]bool{ // ingress is open, egress is, and it reaches 192.0.2.1:80
+		`{podSelector: {matchLabels: {app: db}}, policyTypes: [Ingress, Egress]}`: {true, true, true},
+		`{}`:                                {false, true, true},
+		`{ingress: [{}]}`:                   {true, true, true},
+		`{policyTypes: [Egress]}`:           {true, false, false},
+		`{egress: [{}]}`:                    {false, true, true},
+		`{egress: [{ports: [{port: 53}]}]}`: {false, false, false},
+		`{egress: [{ports: [{port: 80, protocol: UDP}]}]}`:                         {false, false, false},
+		`{egress: [{ports: [{port: 1, endPort: 80}]}]}`:                            {false, false, true},
+		`{egress: [{ports: [{port: http}]}]}`:                                      {false, false, false},
+		`{egress: [{to: [{namespaceSelector: {}}]}]}`:                              {false, false, false},
+		`{egress: [{to: [{ipBlock: {cidr: 192.0.2.0/24}}]}]}`:                      {false, false, true},
+		`{egress: [{to: [{ipBlock: {cidr: 0.0.0.0/0, except: [192.0.2.1/32]}}]}]}`: {false, false, false},
+	} {
+		p, all := &networkingv1.NetworkPolicy{ObjectMeta: *pod}, Policies{}
+		if err := yaml.Unmarshal([]byte(spec), &p.Spec); err != nil {
+			t.Fatal(err)
+		}
+		all.Add(p)
+		var got [3]bool
+		got[0], _ = all.Open(pod, Ingress)
+		got[1], _ = all.Open(pod, Egress)
+		if got[2], _ = all.Reaches(pod, netip.MustParseAddrPort("192.0.2.1:80")); got != want {
+			t.Errorf("%s: %v, want %v", spec, got, want)
+		}
+	}
+}
