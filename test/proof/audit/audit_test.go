@@ -4,6 +4,7 @@
 package audit
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -103,13 +104,13 @@ func TestProofLateEncryption(t *testing.T) {
 	must(t, err)
 	expect("compacted", nil, "history-in-clear pass: No old revision is in clear text. A member's WAL and older backups may still have some, and so may its free pages")
 	compacted := save("compacted.db")
-	bytes, err := os.ReadFile(compacted[1])
+	raw, err := os.ReadFile(compacted[1])
 	must(t, err)
-	expect("its snapshot", compacted, map[bool]string{true: "history-in-clear fail", false: "history-in-clear pass"}[strings.Contains(string(bytes), "\x12\x06Secret")])
+	expect("its snapshot", compacted, map[bool]string{true: "history-in-clear fail", false: "history-in-clear pass"}[strings.Contains(string(raw), "\x12\x06Secret")])
 	_, err = etcd.Defragment(t.Context(), etcd.Endpoints()[0])
 	must(t, err)
 	clean := save("clean.db")
-	if bytes, _ = os.ReadFile(clean[1]); strings.Contains(string(bytes), password) {
+	if raw, _ = os.ReadFile(clean[1]); strings.Contains(string(raw), password) {
 		t.Error("the password is still in the database")
 	}
 	expect("defragmented", clean, "stored-in-clear pass", "history-in-clear pass: No old revision is in clear text. A member's WAL and older backups")
@@ -133,17 +134,16 @@ func TestProofSARIF(t *testing.T) {
 	var module struct{ Dir string }
 	out, err := download.Output()
 	must(t, cmp.Or(err, json.Unmarshal(out, &module)))
-	schemas, _ := filepath.Glob(module.Dir + "/pkg/report/v210/sarif/*.json")
-	if len(schemas) != 1 {
-		t.Fatalf("the schema is not in %s", module.Dir)
-	}
+	source, err := os.ReadFile(module.Dir + "/pkg/report/v210/sarif/schema.go")
+	must(t, err)
 	c, dir := start(t), t.TempDir()
 	c.Kubectl(t, "create", "clusterrolebinding", "<b>{0}[a](b) ü", "--clusterrole", "cluster-admin", "--user", "<script>/../\x1b[2J", "--user", "accepted")
+	must(t, os.WriteFile(dir+"/schema.json", bytes.Split(source, []byte("`"))[1], 0o600))
 	earlier, _, _ := testcluster.Fathom(t, c.Env(t), "audit", "-o", "json")
 	must(t, os.WriteFile(dir+"/earlier.json", []byte(earlier), 0o600))
 	must(t, os.WriteFile(dir+"/exceptions.yaml", []byte("exceptions: [{check: cluster-admins, object: User/accepted, reason: r, until: 2999-01-01}]"), 0o600))
 	sarif, _, _ := testcluster.Fathom(t, c.Env(t), "audit", "-o", "sarif", "--since", dir+"/earlier.json", "--exceptions", dir+"/exceptions.yaml")
-	validate := exec.Command("python3", "-c", "import json, jsonschema, sys; jsonschema.validate(json.load(sys.stdin), json.load(open(sys.argv[1])), format_checker=jsonschema.FormatChecker())", schemas[0])
+	validate := exec.Command("python3", "-c", "import json, jsonschema, sys; jsonschema.validate(json.load(sys.stdin), json.load(open(sys.argv[1])), format_checker=jsonschema.FormatChecker())", dir+"/schema.json")
 	validate.Stdin = strings.NewReader(sarif)
 	if out, err := validate.CombinedOutput(); err != nil || !strings.Contains(sarif, "<script>") {
 		t.Errorf("%v: %s", err, out)
