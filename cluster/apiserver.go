@@ -1,9 +1,11 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 
 	authnv1 "k8s.io/api/authentication/v1"
 	authv1 "k8s.io/api/authorization/v1"
@@ -23,9 +25,7 @@ type APIServer interface {
 	Schemas(ctx context.Context, gv schema.GroupVersion) (map[string]any, error)
 	MaskedConfig(ctx context.Context) *rest.Config // for kubectl's describers
 	User(ctx context.Context) (authnv1.UserInfo, error)
-	Flags(ctx context.Context) (map[string]string, error)
-	KubeletConfig(ctx context.Context, node string) ([]byte, error)
-	Metrics(ctx context.Context, prefixes ...string) (string, error)
+	Stream(ctx context.Context, path, accept string) (io.ReadCloser, error)
 	// ResourcesNow and Served say what the server itself has, whichever origin the views read.
 	ResourcesNow(ctx context.Context) (*Resources, error)
 	Served(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) (*unstructured.Unstructured, error)
@@ -59,4 +59,15 @@ func (k *Kube) Schemas(ctx context.Context, gv schema.GroupVersion) (map[string]
 		return nil, fmt.Errorf("decode the schemas of %s: %w", gv, err)
 	}
 	return doc.Components.Schemas, nil
+}
+
+// User returns as whom the API server knows fathom.
+func (k *Kube) User(ctx context.Context) (authnv1.UserInfo, error) {
+	review, err := k.typed.AuthenticationV1().SelfSubjectReviews().Create(ctx, &authnv1.SelfSubjectReview{}, metav1.CreateOptions{})
+	return cmp.Or(review, &authnv1.SelfSubjectReview{}).Status.UserInfo, err
+}
+
+// Stream returns the answer at a path that is no object, such as /flagz. It is not masked.
+func (k *Kube) Stream(ctx context.Context, path, accept string) (io.ReadCloser, error) {
+	return k.get(path).SetHeader("Accept", accept).Stream(ctx)
 }

@@ -22,7 +22,7 @@ import (
 var accessChecks = []*Check{
 	{ID: "cluster-admins", Title: "Nobody is cluster-admin without an exception", Severity: finding.Critical, CIS: "5.1.1", needs: []part{bindings},
 		Fix: "Bind a role with only what it needs. For people who need it all, write an exception.", run: func(j *judge) { j.ways(true) }},
-	{ID: "escalation", Title: "Nobody can make themselves cluster-admin", Severity: finding.Critical, CIS: "5.1.8", needs: []part{bindings, accounts, pods, namespaces, nodes},
+	{ID: "escalation", Title: "Nobody can make themselves cluster-admin", Severity: finding.Critical, CIS: "5.1.8", needs: []part{bindings, accounts, workloads, replicaSets, namespaces, nodes},
 		Fix: "Take away the right of the first step, or the rights that it leads to. Against privileged pods, enforce the level baseline.", run: func(j *judge) { j.ways(false) }},
 	{ID: "open-bindings", Title: "No role of yours is bound to everybody", Severity: finding.Critical, needs: []part{bindings},
 		Fix: "Bind the role to those who need it.", run: byBinding(func(g *rbac.Grant, s rbacv1.Subject) remark {
@@ -99,19 +99,31 @@ var publicBindings = map[string]string{
 	"kubeadm:bootstrap-signer-clusterinfo":    "Role kubeadm:bootstrap-signer-clusterinfo",
 }
 
-// builtIn reports whether Kubernetes or its provider has given a subject a binding. It goes by both names, because subjects can be added to any binding.
+// providersBindings are bindings whose names do not tell that they came with the cluster, with the names of their subjects.
+var providersBindings = map[string]string{
+	"cluster-admin": "system:masters", "kubeadm:apiserver-kubelet-client": "kube-apiserver-kubelet-client", "aks-cluster-admin-binding": "clusterAdmin clusterUser",
+	"helm-kube-system-traefik": "helm-traefik", "helm-kube-system-traefik-crd": "helm-traefik-crd", "kube-apiserver-kubelet-admin": "kube-apiserver",
+}
+
+// builtIn reports whether Kubernetes or its provider has given a subject a binding. It goes by both names: a subject can be added to any
+// binding, and a group such as system:nodes to a new one.
 func builtIn(g *rbac.Grant, s rbacv1.Subject) bool {
-	theirs := func(name string) bool {
-		return slices.ContainsFunc([]string{"system:", "kubeadm:", "eks:", "gce:", "gke:", "aks-", "k3s", "rke2"}, func(p string) bool { return strings.HasPrefix(name, p) })
+	begins := func(name string, prefixes ...string) bool {
+		return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 	}
+	theirs, known := begins(g.Name, "system:", "kubeadm:", "eks:", "gce:", "gke:", "helm-kube-system-rke2-"), slices.Contains(strings.Fields(providersBindings[g.Name]), s.Name)
 	switch {
 	case rbac.Crowd(s) != "":
 		signedIn := s.Name == "system:authenticated" || s.Name == "system:serviceaccounts"
 		return publicBindings[g.Name] == g.Role && (signedIn || g.Name != "system:basic-user" && g.Name != "system:discovery")
 	case s.Kind == rbacv1.ServiceAccountKind:
-		return isSystem(s.Namespace) && s.Name != "default" && theirs(g.Name)
+		return isSystem(s.Namespace) && s.Name != "default" && (theirs || known)
+	case begins(s.Name, "system:serviceaccount"):
+		return false
+	case s.Kind == rbacv1.UserKind && !begins(s.Name, "system:node:", "system:bootstrap:"): // the components of a provider have bindings of any name
+		theirs = true
 	}
-	return theirs(s.Name) && !strings.HasPrefix(s.Name, "system:serviceaccount")
+	return known || theirs && begins(s.Name, "system:", "kubeadm:", "eks:")
 }
 
 // byBinding judges each binding by its first subject that fails. Built-in ones come last.
@@ -131,12 +143,16 @@ func byBinding(look func(*rbac.Grant, rbacv1.Subject) remark) func(*judge) {
 	}
 }
 
-// escalations returns the ways to cluster-admin.
-func (e *evidence) escalations() []rbac.Way {
+// escalations returns the ways to cluster-admin. doubtful adds those that depend on what is not known.
+func (e *evidence) escalations(doubtful bool) []rbac.Way {
 	r := e.reach
+	r.AnyToken, r.Workloads = doubtful && e.unread[secrets] != "", map[string][]rbac.Workload{}
 	for _, n := range e.allNamespaces() {
-		if enforced(n).Level == psa.LevelPrivileged {
+		if enforced(n).Level == psa.LevelPrivileged && (doubtful || e.admissionFile() == "" || n.Labels[psa.EnforceLevelLabel] != "") {
 			r.Unconfined = append(r.Unconfined, n.Name)
+		}
+		for _, w := range n.loads {
+			r.Workloads[n.Name] = append(r.Workloads[n.Name], rbac.Workload{Kind: w.kind, Name: w.name})
 		}
 	}
 	for _, n := range slices.Backward(e.allNodes()) {
@@ -149,27 +165,38 @@ func (e *evidence) escalations() []rbac.Way {
 
 // ways names those who are cluster-admin, or else those who can become it.
 func (j *judge) ways(admins bool) {
-	for _, w := range j.escalations() {
-		first := w[0]
-		if (first.Does == rbac.IsAdmin) != admins {
-			continue
+	certain := map[rbacv1.Subject]bool{}
+	for _, w := range j.escalations(false) {
+		if certain[w[0].As] = true; (w[0].Does == rbac.IsAdmin) == admins {
+			j.way(w, Fail, "")
 		}
-		o := object{kind: first.As.Kind, namespace: first.As.Namespace, name: first.As.Name, place: bindingOf(first.By).place, system: builtIn(first.By, first.As)}
-		why := "It " + first.Does
-		if crowd := rbac.Crowd(first.As); crowd != "" {
-			why = "This is " + crowd + ". " + why
+	}
+	if file := j.admissionFile(); !admins && (file != "" || j.unread[secrets] != "") {
+		for _, w := range j.escalations(true) {
+			if !certain[w[0].As] {
+				j.way(w, Unknown, "This depends on what fathom has not read: Secrets, or a default for Pod Security. ")
+			}
 		}
-		for _, step := range w[1:] {
-			why += ". That " + step.Does
-		}
+	}
+	j.pass("", "Checked: %s. Users and groups that no binding names, such as the members of system:masters, are in no list.", counted(len(j.grants), "binding"))
+}
+
+func (j *judge) way(w rbac.Way, status Status, why string) {
+	first := w[0]
+	if crowd := rbac.Crowd(first.As); crowd != "" {
+		why += "This is " + crowd + ". "
+	}
+	why += "It " + first.Does
+	for _, step := range w[1:] {
+		why += ". That " + step.Does
+	}
+	if why += "."; first.Does != rbac.IsAdmin {
 		var rights []string
 		for _, a := range first.Needs {
 			rights = append(rights, a.String())
 		}
-		if why += "."; !admins {
-			why += " The first step needs: " + strings.Join(rights, ", ") + "."
-		}
-		j.say(o, remark{field: first.By.Kind() + " " + first.By.Name, why: why})
+		why += " The first step needs: " + strings.Join(rights, ", ") + "."
 	}
-	j.pass("", "Checked: %s. Users and groups that no binding names, such as the members of system:masters, are in no list.", counted(len(j.grants), "binding"))
+	j.say(object{kind: first.As.Kind, namespace: first.As.Namespace, name: first.As.Name, place: bindingOf(first.By).place, system: builtIn(first.By, first.As)},
+		remark{status: status, field: first.By.Kind() + " " + first.By.Name, why: why})
 }

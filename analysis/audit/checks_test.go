@@ -47,8 +47,8 @@ var failing = map[string]trial{
 	"encryption":           {replace("providers: [", "providers: [{identity: {}}, "), "identity"},
 	"stored-in-clear":      {func(w *world) { w.secrets.Seals[stored.Clear] = inClear }, "1 of 3 values stored in clear text: shop/old."},
 	"stored-under-old-key": {replace("name: key1", "name: key2"), `2 of 2 values stored with secretbox key "key1"`},
-	"history-in-clear":     {func(w *world) { w.secrets.Former = *inClear }, "1 old revision is still there in clear text: shop/old."},
-	"backups-in-clear":     {func(w *world) { w.backedUp.Former = *inClear }, "snapshot/a.db"},
+	"history-in-clear":     {func(w *world) { w.secrets.OldRevisions = *inClear }, "1 old revision is still there in clear text: shop/old."},
+	"backups-in-clear":     {func(w *world) { w.backedUp.OldRevisions = *inClear }, "snapshot/a.db"},
 	"pod-security-enforced": {replace("enforce: restricted", "warn: restricted", "allowPrivilegeEscalation: false, ", ""),
 		"Namespace/shop metadata.labels: It admits privileged pods. It could enforce baseline today."},
 	"pod-security-baseline": {replace("serviceAccountName: web", "hostPID: true"), "Deployment/shop/web spec: It breaks the level baseline: host namespaces"},
@@ -82,6 +82,7 @@ var failing = map[string]trial{
 	"backup-age":            {func(w *world) { w.backup.Saved = time.Now().AddDate(0, 0, -3) }, "ago"},
 	"backup-drill":          {func(w *world) { w.backup.Failed = true }, "It failed."},
 	"certificates":          {func(w *world) { w.certificateEnds = -time.Hour }, "It expired on"},
+	"secret-certificates":   {func(w *world) { w.certificateEnds = -time.Hour }, "certificate/shop/tls"},
 	"removed-api-requests":  {replace(`removed_release=""`, `removed_release="1.37"`), "API/v1/endpoints"},
 	"removed-api-writers":   {replace(`"networking.k8s.io/v1"`, "networking.k8s.io/v1beta1"), "argocd writes it as networking.k8s.io/v1beta1, which is gone in 1.37."},
 	"removed-api-helm": {func(w *world) {
@@ -130,7 +131,7 @@ func TestOtherClusters(t *testing.T) {
 	}{
 		"a refused read names the right": {"ingress-tls", trial{func(w *world) { w.denied = true }, "unknown  : You may not list ingresses.networking.k8s.io in all namespaces."}},
 		"a provider's plane is one row":  {"control-plane", trial{func(w *world) { noMirrors(w); w.version = "v1.36.1-eks-4096722" }, "not applicable  : EKS runs the control plane"}},
-		"flags from /flagz":              {"profiling", trial{func(w *world) { noMirrors(w); w.flags = map[string]string{"profiling": "true"} }, "fail kube-apiserver --profiling"}},
+		"flags from /flagz":              {"profiling", trial{func(w *world) { noMirrors(w); w.flagz = `{"flags": {"profiling": "true"}}` }, "fail kube-apiserver --profiling"}},
 		"no flags":                       {"token-file", trial{noMirrors, "unknown  : The flags of kube-apiserver are not known. No static pod shows them. You may not get /flagz."}},
 		"an audit log by its metric":     {"audit-log", trial{func(w *world) { noMirrors(w); w.metrics = auditMetric + " 0\n" }, "fail kube-apiserver " + auditMetric}},
 		"the answer is in a file":        {"authorization-modes", trial{replace(`"--authorization-mode=Node,RBAC"`, "--authorization-config=/a.yaml"), "unknown kube-apiserver/cp-a"}},
@@ -140,10 +141,19 @@ func TestOtherClusters(t *testing.T) {
 		"Cilium may say otherwise": {"ingress-isolated", trial{func(w *world) {
 			w.objects += "---\n{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {name: a, namespace: shop}}"
 		}, "unknown Namespace/shop : There are ciliumnetworkpolicies.cilium.io"}},
-		"an old version of Pod Security":  {"pod-security-drift", trial{replace("drop: [ALL]", "drop: []", "enforce: restricted", "enforce: restricted, pod-security.kubernetes.io/enforce-version: v1.21"), "pass"}},
-		"a subject in a built-in binding": {"cluster-admins", trial{replace(`"system:masters"}`, `"system:masters"}, {kind: User, name: eve}`), "fail User/eve"}},
-		"Secrets are read on request":     {"removed-api-helm", trial{func(w *world) { w.options.Secrets = false }, "unknown  : " + notAsked}},
-		"a release is skipped":            {"version-skew", trial{func(w *world) { w.options.To = must(ParseRelease("v1.38.2")) }, "fail kube-apiserver version: It runs 1.36.1, and cannot skip"}},
+		"an old version of Pod Security":     {"pod-security-drift", trial{replace("drop: [ALL]", "drop: []", "enforce: restricted", "enforce: restricted, pod-security.kubernetes.io/enforce-version: v1.21"), "pass"}},
+		"a subject in a built-in binding":    {"cluster-admins", trial{replace(`"system:masters"}`, `"system:masters"}, {kind: User, name: eve}`), "fail User/eve"}},
+		"a built-in group in a new binding":  {"cluster-admins", trial{replace("name: reader}, subjects: [{kind: Group, name: staff}", `name: cluster-admin}, subjects: [{kind: Group, name: "system:nodes"}`), "fail Group/system:nodes"}},
+		"the admin of AKS":                   {"cluster-admins", trial{replace("name: readers}, roleRef: {kind: ClusterRole, name: reader}, subjects: [{kind: Group, name: staff}", "name: aks-cluster-admin-binding}, roleRef: {kind: ClusterRole, name: cluster-admin}, subjects: [{kind: User, name: clusterAdmin}"), "pass"}},
+		"a pipeline that patches":            {"escalation", trial{replace(`{kind: Group, name: "system:masters"}`, "{kind: ServiceAccount, namespace: shop, name: web}", `[""], resources: [services], verbs: [list]`, "[apps], resources: [deployments], verbs: [patch]"), "fail Group/staff"}},
+		"a default for Pod Security":         {"escalation", trial{replace("[services], verbs: [list]", "[pods], verbs: [create]", "--anonymous-auth=false", "--admission-control-config-file=/a"), "unknown Group/staff"}},
+		"etcd without TLS asks for nothing":  {"etcd-peer-certificates", trial{replace("https://192.0.2.1", "http://192.0.2.1"), "fail etcd/cp-a --listen-peer-urls"}},
+		"no URL of a peer":                   {"etcd-tls", trial{replace("--listen-peer-urls", "--other"), "unknown"}},
+		"no policy holds the host's network": {"metadata-service", trial{replace("serviceAccountName: web", "hostNetwork: true"), "fail Namespace/shop"}},
+		"the key of a KMS":                   {"stored-under-old-key", trial{replace("secretbox: {keys: [{name: key1, secret: c2VjcmV0}]}", "kms: {}"), "unknown etcd/secrets"}},
+		"the name of a Secret":               {"secret-in-variable", trial{replace("{name: COLOUR, value: blue}", "{name: TLS_SECRET, value: shop-tls}"), "unknown Deployment/shop/web"}},
+		"Secrets are read on request":        {"removed-api-helm", trial{func(w *world) { w.options.Secrets = false }, "unknown  : " + notAsked}},
+		"a release is skipped":               {"version-skew", trial{func(w *world) { w.options.To = must(ParseRelease("v1.38.2")) }, "fail kube-apiserver version: It runs 1.36.1, and cannot skip"}},
 	} {
 		w := goodWorld(t)
 		if x.change(w); !strings.HasPrefix(w.audit(t).said(t, x.check), x.says) {
@@ -161,8 +171,16 @@ func TestSystemComponentsAreFolded(t *testing.T) {
 
 func TestOneNamespace(t *testing.T) {
 	w := goodWorld(t)
+	w.options.Namespaces = "shpo"
+	if _, err := Run(t.Context(), Target{Hub: w.origin(t).Hub(t)}, w.options); err == nil {
+		t.Error("a namespace that does not exist has passed")
+	}
 	w.options.Namespaces = "shop"
-	for _, c := range w.audit(t).Checks {
+	r := w.audit(t)
+	if said := r.said(t, "non-root"); said != "pass  : Checked: 1 workload." {
+		t.Error(said)
+	}
+	for _, c := range r.Checks {
 		if _, system := c.Split(); len(system) > 0 || c.ID == "cluster-admins" || c.ID == "etcd-apart" {
 			t.Errorf("%+v", c)
 		}

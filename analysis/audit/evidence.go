@@ -49,7 +49,6 @@ type evidence struct {
 	provider string // that runs the control plane, or ""
 	servers  []*server
 	readFile func(onNode string) ([]byte, error)
-	noFlagz  string // why the API server has not told its flags
 	members  []member
 	kubelets []kubelet.Answer
 	samples  map[string][]sample // of the API server's metrics
@@ -106,7 +105,8 @@ func (e *evidence) doing(what string) {
 	}
 }
 
-// gather reads all evidence. Pods come after what is needed to judge them.
+// gather reads all evidence. Pods are judged as they arrive, so they come after the version, namespaces and policies. They show the control plane,
+// so what else is read of that comes after them.
 func gather(ctx context.Context, t Target, o Options) (*evidence, error) {
 	e := &evidence{Target: t, Options: o, origin: "the API server", now: t.Hub.Now(), unread: map[part]string{}, remarks: map[string][]remarked{},
 		namespaces: map[string]*namespace{}, nodes: map[string]*node{}, owners: map[string]*metav1.OwnerReference{}, policies: netpol.Policies{},
@@ -129,10 +129,17 @@ func gather(ctx context.Context, t Target, o Options) (*evidence, error) {
 	}
 	e.readServer(ctx) // first, so that the metrics do not count the reads of this audit
 	e.readNamespaces(ctx)
+	for _, name := range watchers.Named(o.Namespaces) {
+		if e.namespaces[name] == nil && e.unread[namespaces] == "" {
+			return nil, fmt.Errorf("%s has no namespace %s", e.origin, name)
+		}
+	}
 	e.readNodes(ctx)
 	e.readPolicies(ctx)
 	e.readPods(ctx)
-	e.readConfiguration(ctx)
+	e.readConfigMaps(ctx)
+	e.readTokens(ctx)
+	e.readScans(ctx)
 	e.readIngresses(ctx)
 	e.readAvailability(ctx)
 	e.readWriters(ctx)
@@ -142,6 +149,7 @@ func gather(ctx context.Context, t Target, o Options) (*evidence, error) {
 		e.readPlane(ctx)
 		e.readKubelets(ctx)
 		e.readStored(ctx)
+		e.readTLSSecrets(ctx)
 	}
 	return e, nil
 }
@@ -179,7 +187,9 @@ func (e *evidence) readAs(p part, name string, list func(r cluster.Resource, sel
 	e.failed(p, right, list(r, selection))
 }
 
-var withoutManagers = encoded.Cut{encoded.Metadata: encoded.Drop(17)}
+const managedFields = 17 // its number in ObjectMeta
+
+var withoutManagers = encoded.Cut{encoded.Metadata: encoded.Drop(managedFields)}
 
 // typed reads the objects of a built-in kind.
 func typed[T watchers.Object](ctx context.Context, e *evidence, p part, do func(T)) {
@@ -284,13 +294,9 @@ func (e *evidence) heading() *Report {
 	if to := e.target(); to != nil {
 		r.UpgradeTo = to.String()
 	}
-	for _, g := range groups {
-		for _, c := range g.checks {
-			for _, p := range c.needs {
-				if why := Clean(e.unread[p]); why != "" && e.applies(c) && !slices.Contains(r.Unread, why) {
-					r.Unread = append(r.Unread, why)
-				}
-			}
+	for _, why := range slices.Compact(slices.Sorted(maps.Values(e.unread))) {
+		if why != "" && (e.provider == "" || why != e.unread[census] && why != e.unread[members]) {
+			r.Unread = append(r.Unread, Clean(why))
 		}
 	}
 	return r

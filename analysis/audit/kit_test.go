@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"errors"
+	"io"
 	"os"
 	"slices"
 	"strconv"
@@ -41,9 +42,9 @@ type world struct {
 	version, metrics  string
 	kubelet, helm     string
 	encryption        string
-	flags             map[string]string
+	flagz             string
 	certificateEnds   time.Duration
-	secrets, backedUp stored.Stock
+	secrets, backedUp stored.Values
 	backup            Backup
 	nodes             int  // more of them
 	denied            bool // nothing may be read
@@ -57,8 +58,8 @@ func goodWorld(t *testing.T) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sealed := func() stored.Stock {
-		return stored.Stock{Seals: map[string]*stored.Tally{key1: {Count: 2}}, Newest: key1}
+	sealed := func() stored.Values {
+		return stored.Values{Seals: map[string]*stored.Tally{key1: {Count: 2}}, Newest: key1}
 	}
 	return &world{objects: string(text), version: "v1.36.1", certificateEnds: 300 * 24 * time.Hour, secrets: sealed(), backedUp: sealed(), options: Options{Secrets: true},
 		metrics:    deprecatedMetric + `{group="",removed_release="",resource="endpoints",subresource="",version="v1"} 1` + "\n",
@@ -99,27 +100,27 @@ func (w *world) ServerVersion(context.Context) (*version.Info, error) {
 	return &version.Info{GitVersion: w.version}, w.refusal()
 }
 
-func (w *world) Flags(context.Context) (map[string]string, error) {
-	if w.flags == nil {
+func (w *world) Stream(_ context.Context, path, _ string) (io.ReadCloser, error) {
+	text := w.kubelet
+	switch {
+	case path == "/metrics":
+		text = w.metrics
+	case path == "/flagz" && w.flagz == "":
 		return nil, apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("no"))
+	case path == "/flagz":
+		text = w.flagz
 	}
-	return w.flags, nil
+	return io.NopCloser(strings.NewReader(text)), w.refusal()
 }
 
-func (w *world) KubeletConfig(context.Context, string) ([]byte, error) {
-	return []byte(w.kubelet), w.refusal()
-}
-
-func (w *world) Metrics(context.Context, ...string) (string, error) { return w.metrics, w.refusal() }
-
-func (w *world) filledIn(t *testing.T) string {
+func (w *world) certificate() []byte {
 	public, private, _ := ed25519.GenerateKey(nil)
 	template := &x509.Certificate{NotBefore: time.Now().AddDate(-1, 0, 0), NotAfter: time.Now().Add(w.certificateEnds)}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	bundle, encode := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), base64.StdEncoding.EncodeToString
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: must(x509.CreateCertificate(rand.Reader, template, template, public, private))})
+}
+
+func (w *world) filledIn(t *testing.T) string {
+	bundle, encode := w.certificate(), base64.StdEncoding.EncodeToString
 	var release bytes.Buffer
 	zip := gzip.NewWriter(&release)
 	if err := errors.Join(json.NewEncoder(zip).Encode(map[string]string{"manifest": w.helm}), zip.Close()); err != nil {
@@ -170,19 +171,29 @@ func must[T any](v T, err error) T {
 // audit reads the objects and the API server as the program does. What etcd and the node would add is put in afterwards.
 func (w *world) audit(t *testing.T) *Report {
 	t.Helper()
-	e, err := gather(t.Context(), Target{Hub: w.origin(t).Hub(t), API: w}, w.options)
+	return w.auditOf(t, w.origin(t))
+}
+
+func (w *world) auditOf(t *testing.T, o *testorigin.Origin) *Report {
+	t.Helper()
+	e, err := gather(t.Context(), Target{Hub: o.Hub(t), API: w}, w.options)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !w.denied {
-		of := func(s *stored.Stock) *stored.Census {
-			return &stored.Census{Resources: map[schema.GroupResource]*stored.Stock{{Resource: "secrets"}: s, {Group: "networking.k8s.io", Resource: "ipaddresses"}: {Versions: s.Versions}}}
+		of := func(s *stored.Values) *stored.Census {
+			return &stored.Census{Resources: map[schema.GroupResource]*stored.Values{{Resource: "secrets"}: s, {Group: "networking.k8s.io", Resource: "ipaddresses"}: {Versions: s.Versions}}}
 		}
 		delete(e.unread, census)
 		e.census, e.backups, e.inBackup = of(&w.secrets), []Backup{w.backup}, []backupCensus{{Backup: w.backup, Census: of(&w.backedUp)}}
-		e.readFile = func(string) ([]byte, error) { return []byte(w.encryption), nil }
+		e.readFile = func(name string) ([]byte, error) {
+			if name == "a CA" {
+				return w.certificate(), nil
+			}
+			return []byte(w.encryption), nil
+		}
 		for _, s := range e.servers {
-			s.files = map[string]string{encryptionFlag: "/on/the/node"}
+			s.files = map[string]string{encryptionFlag: "/on/the/node", "etcd-cafile": "a CA", "client-ca-file": "a CA"}
 		}
 	}
 	return e.report()

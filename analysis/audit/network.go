@@ -21,7 +21,7 @@ import (
 // metadataService is where a cloud gives a machine its credentials. fathom only computes whether a pod could get there.
 var metadataService = netip.MustParseAddrPort("169.254.169.254:80")
 
-var ofPolicies = []part{pods, netpols, otherNetpols}
+var ofPolicies = []part{workloads, netpols, otherNetpols}
 
 var networkChecks = []*Check{
 	{ID: "ingress-isolated", Title: "Network policies say who can reach a pod", Severity: finding.Warning, CIS: "5.3.2", scope: inNamespaces, needs: ofPolicies,

@@ -20,6 +20,11 @@ type part string
 const (
 	theVersion   part = "version"
 	kubelets     part = "kubelets"
+	someKubelet  part = "some kubelet"
+	someBackup   part = "some backup"
+	workloads    part = "workloads" // pods, and the templates of CronJobs
+	flagz        part = "flagz"
+	tlsSecrets   part = "TLS Secrets"
 	metrics      part = "metrics"
 	members      part = "members"
 	census       part = "census"

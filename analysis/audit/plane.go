@@ -59,9 +59,12 @@ var planeChecks = []*Check{
 		Fix: "Start etcd with --peer-client-cert-auth=true and --peer-trusted-ca-file, and without --peer-auto-tls.", run: byFlags(etcdAsks("peer-", "pose as a member"), host.Etcd)},
 	{ID: "etcd-own-ca", Title: "etcd has a CA of its own", Severity: finding.Critical, CIS: "2.7", scope: ownPlane,
 		Fix: "Make a new CA for etcd, and sign only its members and the API servers with it.", run: byFlags(ownCA, host.APIServer)},
-	{ID: "etcd-apart", Title: "No workload runs beside a member of etcd", Severity: finding.Warning, scope: ownPlane, needs: []part{members, pods},
+	{ID: "etcd-apart", Title: "No workload runs beside a member of etcd", Severity: finding.Warning, scope: ownPlane, needs: []part{members, pods, nodes},
 		Fix: "Taint these nodes with node-role.kubernetes.io/control-plane:NoSchedule, and move the pods.", run: func(j *judge) {
 			each(j, "member", j.members, func(m member) (object, remark) {
+				if m.host == localhost {
+					return m.object, doubt("", "It only has an address on loopback, which does not tell its node.")
+				}
 				var beside []string
 				for _, w := range j.loads {
 					if w.nodes[m.host] > 0 && !w.system && w.kind != "DaemonSet" {
@@ -108,8 +111,8 @@ func byFlags(look func(*judge, *server) remark, components ...string) func(*judg
 
 func (e *evidence) noFlags(components []string) string {
 	why := "The flags of " + strings.Join(components, " and ") + " are not known. " + cmp.Or(e.unread[pods], "No static pod shows them.")
-	if slices.Contains(components, host.APIServer) && e.noFlagz != "" {
-		why += " " + e.noFlagz
+	if slices.Contains(components, host.APIServer) && e.unread[flagz] != "" {
+		why += " " + e.unread[flagz]
 	}
 	return why
 }
@@ -206,21 +209,30 @@ func etcdTLS(j *judge) {
 		}
 	}
 	for _, m := range j.members {
-		seen = append(seen, urls{m.object, "advertised URLs", m.urls})
+		if len(m.urls) > 0 {
+			seen = append(seen, urls{m.object, "advertised URLs", m.urls})
+		}
 	}
-	if len(seen) == 0 {
-		j.unknown(j.noFlags([]string{host.APIServer, host.Etcd}))
+	if !slices.ContainsFunc(seen, func(u urls) bool { return u.kind == host.Etcd }) {
+		j.unknown("The URLs on which the members of etcd talk to each other are not known: no flags show them, and fathom is not connected to etcd.")
 	}
 	each(j, "address", seen, func(u urls) (object, remark) {
-		plain := slices.DeleteFunc(slices.Clone(u.all), func(address string) bool { return !strings.HasPrefix(address, "http://") })
-		return u.object, unless(len(plain) == 0, u.field, "Secrets travel in clear text at "+some(plain)+".")
+		return u.object, unless(len(withoutTLS(u.all)) == 0, u.field, "Secrets travel in clear text at "+some(withoutTLS(u.all))+".")
 	})
+}
+
+func withoutTLS(urls []string) []string {
+	return slices.DeleteFunc(slices.Clone(urls), func(address string) bool { return !strings.HasPrefix(address, "http://") })
 }
 
 // etcdAsks follows etcd's ServerConfig in client/pkg/transport: a trusted CA alone makes it ask for a certificate.
 func etcdAsks(prefix, can string) func(*judge, *server) remark {
 	return func(_ *judge, s *server) remark {
 		asks := s.is(prefix+"client-cert-auth", false) || s.flags[prefix+"trusted-ca-file"] != ""
+		listens := "listen-" + cmp.Or(prefix, "client-") + "urls"
+		if plain := withoutTLS(s.list(listens)); len(plain) > 0 {
+			return failure("--"+listens, "It has no TLS at %s, so whoever reaches that can %s.", some(plain), can)
+		}
 		if s.is(prefix+"auto-tls", false) && s.flags[prefix+"cert-file"] == "" {
 			return failure("--"+prefix+"auto-tls", "It makes up its certificates and checks none, so whoever reaches it can %s.", can)
 		}
@@ -236,14 +248,18 @@ func ownCA(j *judge, s *server) remark {
 	case ca == s.flags["client-ca-file"]:
 		return failure("--etcd-cafile", why)
 	}
-	ofEtcd, _ := j.file(s, "etcd-cafile") // from another machine, the names have to do
-	ofCluster, _ := j.file(s, "client-ca-file")
-	a, b := host.Last(ofEtcd), host.Last(ofCluster)
-	if a != nil && b != nil && bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo) {
-		return failure("--etcd-cafile", why)
+	if slices.ContainsFunc(j.serversOf(host.Etcd), func(etcd *server) bool {
+		return etcd.flags["trusted-ca-file"] == cmp.Or(s.flags["client-ca-file"], "none")
+	}) {
+		return failure("--client-ca-file", why)
 	}
-	trusts := func(etcd *server) bool { return etcd.flags["trusted-ca-file"] == s.flags["client-ca-file"] }
-	return unless(s.flags["client-ca-file"] == "" || !slices.ContainsFunc(j.serversOf(host.Etcd), trusts), "--client-ca-file", why)
+	ofEtcd, unread := j.file(s, "etcd-cafile") // two files can have one CA
+	ofCluster, unreadToo := j.file(s, "client-ca-file")
+	a, b := host.Last(ofEtcd), host.Last(ofCluster)
+	if a == nil || b == nil {
+		return cmp.Or(unread, unreadToo, doubt("--etcd-cafile", "One of the two files has no certificate."))
+	}
+	return unless(!bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo), "--etcd-cafile", why)
 }
 
 // kubeletChecks go by what the kubelets say at /configz, which has their defaults and their flags.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -21,30 +22,30 @@ import (
 
 // podChecks are about what runs. Their results are for workloads, not for each pod.
 var podChecks = []*Check{
-	{ID: "pod-security-enforced", Title: "Each namespace enforces a level of Pod Security", Severity: finding.Warning, CIS: "5.2.1", scope: inNamespaces, needs: []part{namespaces, pods},
+	{ID: "pod-security-enforced", Title: "Each namespace enforces a level of Pod Security", Severity: finding.Warning, CIS: "5.2.1", scope: inNamespaces, needs: []part{namespaces, workloads},
 		Fix: "Label the namespace with " + psa.EnforceLevelLabel + ".", run: func(j *judge) { each(j, "namespace", j.allNamespaces(), j.enforcement) }},
-	{ID: "pod-security-baseline", Title: "No pod has a way onto its node", Severity: finding.Critical, CIS: "5.2", scope: inNamespaces, needs: []part{pods},
+	{ID: "pod-security-baseline", Title: "No pod has a way onto its node", Severity: finding.Critical, CIS: "5.2", scope: inNamespaces, needs: []part{workloads},
 		Fix: "Remove these settings. If it needs them, give it a namespace of its own, and write an exception.",
 		run: byLevel(func(*namespace) psa.Level { return psa.LevelBaseline }, "It breaks the level %s: %s.")},
-	{ID: "pod-security-drift", Title: "Running pods would be admitted again", Severity: finding.Warning, scope: inNamespaces, needs: []part{namespaces, pods},
+	{ID: "pod-security-drift", Title: "Running pods would be admitted again", Severity: finding.Warning, scope: inNamespaces, needs: []part{namespaces, workloads},
 		Fix: "Change its template now: its pods will be refused when they are replaced.",
 		run: byLevel(func(n *namespace) psa.Level { return enforced(n).Level }, "Its namespace enforces %s, which it breaks: %s.")},
-	{ID: "non-root", Title: "No container runs as root", Severity: finding.Warning, CIS: "5.2.7", scope: inNamespaces, needs: []part{pods},
+	{ID: "non-root", Title: "No container runs as root", Severity: finding.Warning, CIS: "5.2.7", scope: inNamespaces, needs: []part{workloads},
 		Fix: "Set runAsNonRoot: true and a runAsUser in its securityContext, or hostUsers: false.", pod: runsAsRoot},
-	{ID: "default-account-token", Title: "No pod has the token of the account default", Severity: finding.Info, CIS: "5.1.5, 5.1.6", scope: inNamespaces, needs: []part{pods},
+	{ID: "default-account-token", Title: "No pod has the token of the account default", Severity: finding.Info, CIS: "5.1.5, 5.1.6", scope: inNamespaces, needs: []part{workloads},
 		Fix: "Set automountServiceAccountToken: false on that account. A pod that needs the API gets an account of its own.", pod: func(_ *evidence, p *corev1.Pod) remark {
 			return unless(cmp.Or(p.Spec.ServiceAccountName, "default") != "default" || !hasToken(p), "spec.serviceAccountName", "It has that token, and with it every right that the account ever gets.")
 		}},
-	{ID: "secret-in-variable", Title: "No secret is written into a pod", Severity: finding.Warning, CIS: "5.4.1", scope: inNamespaces, needs: []part{pods},
+	{ID: "secret-in-variable", Title: "No secret is written into a pod", Severity: finding.Warning, CIS: "5.4.1", scope: inNamespaces, needs: []part{workloads},
 		Fix: "Move it into a Secret, and change it: whoever may read pods has seen it.", pod: (*evidence).literalSecret},
 	{ID: "secret-in-configmap", Title: "No secret is in a ConfigMap", Severity: finding.Warning, scope: inNamespaces, needs: []part{configMaps},
 		Fix: "Move it into a Secret, and change it: whoever may read ConfigMaps has seen it.", run: noted("secret-in-configmap", "ConfigMap")},
-	{ID: "image-latest", Title: "No image goes by the tag latest", Severity: finding.Warning, scope: inNamespaces, needs: []part{pods},
+	{ID: "image-latest", Title: "No image goes by the tag latest", Severity: finding.Warning, scope: inNamespaces, needs: []part{workloads},
 		Fix: "Name a version, or a digest.", pod: byImage("has no version, so each node may pull another", func(image string) bool {
 			_, tag, _ := strings.Cut(image[strings.LastIndexByte(image, '/')+1:], ":")
 			return tag == "" || tag == "latest"
 		})},
-	{ID: "image-digest", Title: "Images are pinned by their digests", Severity: finding.Info, scope: inNamespaces, needs: []part{pods},
+	{ID: "image-digest", Title: "Images are pinned by their digests", Severity: finding.Info, scope: inNamespaces, needs: []part{workloads},
 		Fix: "Add @sha256:… to the name.", pod: byImage("has only a tag, which whoever can push to its registry can move", func(string) bool { return true })},
 	{ID: "image-drift", Title: "Each tag is the same image on all nodes", Severity: finding.Warning, scope: inNamespaces, needs: []part{pods},
 		Fix: "Pin the digest, or give each build a new tag.", run: func(j *judge) {
@@ -80,10 +81,10 @@ func (j *judge) enforcement(n *namespace) (object, remark) {
 		}
 	}
 	m := failure("metadata.labels", "It admits privileged pods.")
-	for _, s := range j.serversOf(host.APIServer) {
-		if file := s.flags["admission-control-config-file"]; file != "" && n.Labels[psa.EnforceLevelLabel] == "" {
-			m = doubt("metadata.labels", "It has no label, and %s may set a default.", file)
-		}
+	if file := j.admissionFile(); file != "" && n.Labels[psa.EnforceLevelLabel] == "" {
+		m = doubt("metadata.labels", "It has no label, and %s may set a default.", file)
+	} else if len(j.serversOf(host.APIServer)) == 0 && j.provider == "" && n.Labels[psa.EnforceLevelLabel] == "" {
+		m.why = "It has no label, so it admits privileged pods unless the API server has a default."
 	}
 	if could == psa.LevelPrivileged {
 		m.why += " It could not even enforce baseline, because of " + some(holds) + "."
@@ -92,6 +93,14 @@ func (j *judge) enforcement(n *namespace) (object, remark) {
 		m.fix = fmt.Sprintf("kubectl label --overwrite namespace %s %s=%s", n.Name, psa.EnforceLevelLabel, could)
 	}
 	return o, m
+}
+
+// admissionFile returns the file in which an API server may have a default for Pod Security, or "".
+func (e *evidence) admissionFile() (file string) {
+	for _, s := range e.serversOf(host.APIServer) {
+		file = cmp.Or(file, s.flags["admission-control-config-file"])
+	}
+	return file
 }
 
 func byLevel(levelOf func(*namespace) psa.Level, format string) func(*judge) {
@@ -144,6 +153,11 @@ func hasToken(p *corev1.Pod) bool {
 	})
 }
 
+var (
+	objectName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)+$`)
+	reference  = regexp.MustCompile(`\$__(file|env|vault)\{[^}]*\}`) // as Grafana writes one
+)
+
 // mostJudged limits the memory of holdsSecret.
 const mostJudged = 20000
 
@@ -162,13 +176,17 @@ func (e *evidence) holdsSecret(name, value string) bool {
 }
 
 func (e *evidence) literalSecret(p *corev1.Pod) remark {
-	return containers(p, func(c *corev1.Container) remark {
+	return containers(p, func(c *corev1.Container) (maybe remark) {
 		for _, v := range c.Env {
-			if e.holdsSecret(v.Name, v.Value) {
+			switch {
+			case !e.holdsSecret(v.Name, v.Value):
+			case strings.HasSuffix(v.Name, "_SECRET") && objectName.MatchString(v.Value):
+				maybe = doubt("env["+v.Name+"]", "The value of %s is a secret, or only the name of one.", v.Name)
+			default:
 				return failure("env["+v.Name+"]", "The value of %s looks like a secret.", v.Name)
 			}
 		}
-		return unless(!e.holdsSecret("", strings.Join(slices.Concat(c.Command, c.Args), " ")), "args", "Its command line seems to have a secret.")
+		return cmp.Or(unless(!e.holdsSecret("", strings.Join(slices.Concat(c.Command, c.Args), " ")), "args", "Its command line seems to have a secret."), maybe)
 	})
 }
 
@@ -183,13 +201,12 @@ func byImage(what string, fails func(image string) bool) func(*evidence, *corev1
 	}
 }
 
-// readConfiguration reads ConfigMaps, the names of Secrets, and the reports of a scanner.
-func (e *evidence) readConfiguration(ctx context.Context) {
+func (e *evidence) readConfigMaps(ctx context.Context) {
 	e.objects(ctx, configMaps, func(o *unstructured.Unstructured) { // in small pages, because each can have 1 MB
 		data, _, _ := unstructured.NestedStringMap(o.Object, "data")
 		var keys []string
 		for _, key := range slices.Sorted(maps.Keys(data)) {
-			if value := data[key]; !strings.ContainsRune(strings.TrimSpace(value), '\n') && mask.SecretAt(key, []byte(value)) || mask.Holds(value) {
+			if value := reference.ReplaceAllLiteralString(data[key], "${NAME}"); !strings.ContainsRune(strings.TrimSpace(value), '\n') && mask.SecretAt(key, []byte(value)) || mask.Holds(value) {
 				keys = append(keys, key)
 			}
 		}
@@ -197,7 +214,9 @@ func (e *evidence) readConfiguration(ctx context.Context) {
 		e.takeRoots(o, data)
 		e.takeProxyMode(o, data)
 	})
-	e.readTokens(ctx)
+}
+
+func (e *evidence) readScans(ctx context.Context) {
 	e.objects(ctx, scans, func(o *unstructured.Unstructured) {
 		n, _, _ := unstructured.NestedInt64(o.Object, "report", "summary", "criticalCount")
 		image := watchers.TextAt(o.Object, "report", "artifact", "repository") + ":" + watchers.TextAt(o.Object, "report", "artifact", "tag")

@@ -55,7 +55,7 @@ var productionChecks = []*Check{
 	{ID: "controllers-spread", Title: "Scheduler and controller manager have a standby", Severity: finding.Warning, scope: ownPlane, needs: []part{pods},
 		Fix: "Add control-plane nodes.", run: func(j *judge) {
 			each(j, "component", []string{host.ControllerManager, host.Scheduler}, func(c string) (object, remark) {
-				all := slices.DeleteFunc(j.serversOf(c), func(s *server) bool { return s.place.View != "" }) // a manifest only tells of one node
+				all := slices.DeleteFunc(j.serversOf(c), func(s *server) bool { return !s.static })
 				if len(all) == 0 {
 					return object{kind: c}, doubt("", "No static pod shows where it runs.")
 				}
@@ -135,8 +135,10 @@ var productionChecks = []*Check{
 			j.say(b.whole(), cmp.Or(unless(!b.Failed, "", why+" It failed."), unless(j.now.Sub(b.Drilled) <= drillAge, "", why)))
 			j.pass(b.Path, "%s", why)
 		}},
-	{ID: "certificates", Title: "No certificate is about to expire", Severity: finding.Critical,
+	{ID: "certificates", Title: "No certificate of a server or a webhook is about to expire", Severity: finding.Critical,
 		Fix: "Renew it; :certs says how.", run: noted("certificates", "certificate")},
+	{ID: "secret-certificates", Title: "No certificate in a TLS Secret is about to expire", Severity: finding.Warning, needs: []part{tlsSecrets},
+		Fix: "Renew it, or delete a Secret that nothing uses.", run: noted("secret-certificates", "certificate")},
 }
 
 func (e *evidence) ago(t time.Time) string { return figure.Age(max(0, e.now.Sub(t))) + " ago" }
@@ -258,16 +260,29 @@ func (e *evidence) readCertificates(ctx context.Context) {
 	} else if e.Cluster != nil {
 		l.OfServers(ctx, e.Cluster)
 	}
-	if l.OfBundles(ctx, e.Hub); e.Secrets {
+	l.OfBundles(ctx, e.Hub)
+	e.takeCertificates("certificates", l)
+}
+
+func (e *evidence) readTLSSecrets(ctx context.Context) {
+	var l certs.List
+	if e.Secrets {
 		l.OfSecrets(ctx, e.Hub)
+	} else {
+		e.unread[tlsSecrets] = notAsked
 	}
+	e.takeCertificates("secret-certificates", l)
+}
+
+func (e *evidence) takeCertificates(check string, l certs.List) {
 	for _, row := range l.Rows {
 		c := row.(*certs.Row)
 		m := e.expiry(c.Certificate)
 		m.fix = c.Renew
-		e.note("certificates", object{kind: "certificate", name: strings.TrimPrefix(c.Where, "/"), source: c.Where, place: Place{View: "certs"}}, m)
+		e.note(check, object{kind: "certificate", name: strings.TrimPrefix(c.Where, "/"), source: c.Where, place: Place{View: "certs"}}, m)
 	}
-	for _, what := range l.Unread {
-		e.note("certificates", object{}, doubt("", "Not read: %s.", what))
+	if len(l.Unread) > 0 {
+		e.unread[part(check)] = "Some certificates were not read: " + strings.Join(l.Unread, "; ") + "."
+		e.note(check, object{}, doubt("", "%s", e.unread[part(check)]))
 	}
 }

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/version"
 
@@ -24,6 +22,7 @@ import (
 type server struct {
 	object // its kind is the component, and its name the node
 	flags  map[string]string
+	static bool              // it is known from its static pod, so those of the other nodes are too
 	files  map[string]string // what its flags name on the node that fathom runs on; nil on another
 }
 
@@ -65,7 +64,7 @@ func (e *evidence) mirrored(p *corev1.Pod) {
 		if !slices.Contains(host.Components, c.Name) {
 			continue
 		}
-		s := &server{object: object{kind: c.Name, name: p.Spec.NodeName, place: objectOf(pods, p).place, source: "pod " + p.Name}, flags: discover.Flags(c)}
+		s := &server{object: object{kind: c.Name, name: p.Spec.NodeName, place: objectOf(pods, p).place, source: "pod " + p.Name}, flags: discover.Flags(c), static: true}
 		for _, v := range c.Env {
 			if name, is := strings.CutPrefix(v.Name, "ETCD_"); is && c.Name == host.Etcd {
 				s.flags[strings.ReplaceAll(strings.ToLower(name), "_", "-")] = v.Value
@@ -84,58 +83,6 @@ func (e *evidence) runs(release string) {
 		e.version = v
 		delete(e.unread, theVersion)
 	}
-}
-
-// sample is the labels of a metric that is not zero.
-type sample map[string]string
-
-const (
-	deprecatedMetric = "apiserver_requested_deprecated_apis"
-	auditMetric      = "apiserver_audit_event_total"
-)
-
-func (e *evidence) readServer(ctx context.Context) {
-	if e.api == nil {
-		e.unread[theVersion] = "The version of the API server is not known: only a running one, or its static pod, tells it."
-		e.unread[metrics] = "Only a running API server has metrics."
-		return
-	}
-	if user, err := e.api.User(ctx); err == nil { // before 1.28, the kubeconfig's name has to do
-		e.who.User = Clean(user.Username)
-		for _, g := range user.Groups {
-			e.who.Groups = append(e.who.Groups, Clean(g))
-		}
-	}
-	info, err := e.api.ServerVersion(ctx)
-	if e.failed(theVersion, "get /version", err); err == nil {
-		e.unread[theVersion] = "The API server calls its version " + info.GitVersion + "."
-		e.runs(info.GitVersion)
-		e.recognize(info.GitVersion)
-	}
-	if e.Namespaces == "" {
-		e.doing("reading the API server's metrics")
-		text, err := e.api.Metrics(ctx, deprecatedMetric, auditMetric)
-		e.failed(metrics, "get /metrics", cmp.Or(err, e.parseMetrics(text)))
-	}
-}
-
-func (e *evidence) parseMetrics(text string) error {
-	parser := expfmt.NewTextParser(model.LegacyValidation)
-	families, err := parser.TextToMetricFamilies(strings.NewReader(text))
-	e.samples = map[string][]sample{}
-	for name, f := range families {
-		e.samples[name] = nil
-		for _, m := range f.Metric {
-			labels := sample{}
-			for _, l := range m.Label {
-				labels[l.GetName()] = l.GetValue()
-			}
-			if m.GetUntyped().GetValue() > 0 {
-				e.samples[name] = append(e.samples[name], labels)
-			}
-		}
-	}
-	return err
 }
 
 // providers are known by a part of the API server's version, or by a label of the nodes.
@@ -204,13 +151,9 @@ func (e *evidence) readPlane(ctx context.Context) {
 		e.readManifests()
 	}
 	if e.api != nil && e.provider == "" && len(e.serversOf(host.APIServer)) == 0 {
-		flags, err := e.api.Flags(ctx)
-		if e.failed("flagz", "get /flagz", err); err == nil {
-			e.servers = append(e.servers, &server{object: object{kind: host.APIServer, source: "/flagz"}, flags: flags})
-		}
-		e.noFlagz = e.unread["flagz"]
+		e.failed(flagz, "get /flagz", e.readFlagz(ctx))
 	}
-	if len(e.servers) > 0 && e.servers[0].name != "" { // somebody has built it from the provider's parts
+	if len(e.servers) > 0 && e.servers[0].static { // somebody has built it from the provider's parts
 		e.provider = ""
 	}
 	if c := e.Cluster; c != nil && c.Etcd() != nil && e.Hub.Saved().IsZero() {
@@ -235,7 +178,7 @@ func (e *evidence) readManifests() {
 		if i := slices.IndexFunc(running, func(s *server) bool { return s.name == seen.Name || maps.Equal(s.flags, m.Flags) }); i >= 0 {
 			running[i].files = m.Paths
 		} else {
-			e.servers = append(e.servers, &server{object{kind: c, name: seen.Name, place: Place{View: "host"}, source: m.File}, m.Flags, m.Paths})
+			e.servers = append(e.servers, &server{object: object{kind: c, name: seen.Name, place: Place{View: "host"}, source: m.File}, flags: m.Flags, files: m.Paths})
 		}
 	}
 }
@@ -263,7 +206,7 @@ func (e *evidence) readMembers(ctx context.Context) {
 	}
 	if len(e.members) == 0 {
 		for _, s := range e.serversOf(host.Etcd) {
-			if s.place.View == "" { // a manifest only tells of one node
+			if s.static {
 				e.members = append(e.members, member{s.object, slices.Concat(s.list("initial-advertise-peer-urls"), s.list("advertise-client-urls")), s.name})
 			}
 		}
@@ -273,14 +216,16 @@ func (e *evidence) readMembers(ctx context.Context) {
 	}
 }
 
+const localhost = "localhost"
+
 // hostOf returns the node that has the address of a URL, or else that address.
 func (e *evidence) hostOf(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
 		return address
 	}
-	if ip := net.ParseIP(u.Hostname()); ip.IsLoopback() || u.Hostname() == "localhost" {
-		return "localhost"
+	if ip := net.ParseIP(u.Hostname()); ip.IsLoopback() || u.Hostname() == localhost {
+		return localhost
 	}
 	for _, n := range e.allNodes() {
 		if n.name == u.Hostname() || slices.Contains(n.addresses, u.Hostname()) {
@@ -311,6 +256,9 @@ func (e *evidence) readKubelets(ctx context.Context) {
 	var err error
 	e.kubelets, err = kubelet.Ask(ctx, e.api, names)
 	e.failed(kubelets, "get nodes/proxy", err)
+	for _, a := range e.kubelets {
+		e.failed(someKubelet, "ask the kubelet of "+a.Node, a.Err)
+	}
 	if len(e.kubelets) > 0 && !slices.ContainsFunc(e.kubelets, func(a kubelet.Answer) bool { return a.Err == nil }) {
 		e.failed(kubelets, "ask any kubelet for its configuration", e.kubelets[0].Err)
 	}

@@ -45,9 +45,6 @@ func ReadReport(path string) (*Report, error) {
 	return r, nil
 }
 
-// Key identifies a result of a check from one report to the next.
-func (r Result) Key() string { return r.Object + " " + r.Field }
-
 // Compare marks what is new since an earlier report, and lists what was fixed. System components are left out.
 func (r *Report) Compare(old *Report) error {
 	if a, b := old.Cluster.UID, r.Cluster.UID; a != "" && b != "" && a != b {
@@ -71,7 +68,7 @@ func (r *Report) Compare(old *Report) error {
 			change := Change{Clean(c.ID), Clean(x.Object), Clean(x.Why)}
 			switch now := is[[2]string{c.ID, x.Object}]; {
 			case x.Status != Fail || x.System || now == Fail || now == Accepted:
-			case now == Unknown || is[[2]string{c.ID, ""}] == Unknown || !slices.ContainsFunc(r.Checks, func(o Outcome) bool { return o.ID == c.ID }):
+			case now == Unknown || c.Group == Upgrade && old.UpgradeTo != r.UpgradeTo || is[[2]string{c.ID, ""}] == Unknown || !slices.ContainsFunc(r.Checks, func(o Outcome) bool { return o.ID == c.ID }):
 				r.Since.Unknown = append(r.Since.Unknown, change)
 			default:
 				r.Since.Fixed = append(r.Since.Fixed, change)

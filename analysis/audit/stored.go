@@ -28,11 +28,11 @@ var storedChecks = []*Check{
 		run: byFlags(func(j *judge, s *server) remark { _, m := j.writesWith(s); return m }, host.APIServer)},
 	{ID: "stored-in-clear", Title: "No Secret lies in etcd in clear text", Severity: finding.Critical, scope: ownPlane, needs: []part{census},
 		Fix: "Turn encryption on, and write them again: kubectl get secrets -A -o json | kubectl replace -f -",
-		run: byStock(func(_ *judge, _ schema.GroupResource, s *stored.Stock) remark {
+		run: byResource(func(_ *judge, _ schema.GroupResource, s *stored.Values) remark {
 			return ofTally(s.Seals[stored.Clear], "in clear text", s)
 		})},
 	{ID: "stored-under-old-key", Title: "All values are encrypted with the current key", Severity: finding.Warning, scope: ownPlane, needs: []part{census},
-		Fix: "Write them again before you remove the old key: kubectl get RESOURCE -A -o json | kubectl replace -f -", run: byStock(oldKeys)},
+		Fix: "Write them again before you remove the old key: kubectl get RESOURCE -A -o json | kubectl replace -f -", run: byResource(oldKeys)},
 	{ID: HistoryCheck, Title: "etcd's history has no Secret in clear text", Severity: finding.Critical, scope: ownPlane, needs: []part{census},
 		Fix: "Compact etcd, and then defragment every member; :members does both.", run: history},
 	{ID: "backups-in-clear", Title: "No backup has a Secret in clear text", Severity: finding.Critical, scope: ownPlane, needs: []part{census},
@@ -109,6 +109,7 @@ func (e *evidence) readStored(ctx context.Context) {
 				c.Census, c.err = count(file)
 				file.Close()
 			}
+			e.failed(someBackup, "read "+b.Path, c.err)
 			e.inBackup = append(e.inBackup, c)
 		}
 	}
@@ -128,7 +129,7 @@ func (e *evidence) inEtcd(r schema.GroupResource) object {
 	return o
 }
 
-func byStock(look func(*judge, schema.GroupResource, *stored.Stock) remark) func(*judge) {
+func byResource(look func(*judge, schema.GroupResource, *stored.Values) remark) func(*judge) {
 	return func(j *judge) {
 		var seen []string
 		for _, r := range confidential(j.census) {
@@ -142,7 +143,7 @@ func byStock(look func(*judge, schema.GroupResource, *stored.Stock) remark) func
 	}
 }
 
-func ofTally(t *stored.Tally, how string, s *stored.Stock) remark {
+func ofTally(t *stored.Tally, how string, s *stored.Values) remark {
 	if t == nil {
 		return remark{}
 	}
@@ -161,11 +162,11 @@ func examples(t stored.Tally) string {
 }
 
 // oldKeys takes for the current key that of the configuration or, where that cannot be read, that of the newest value.
-func oldKeys(j *judge, r schema.GroupResource, s *stored.Stock) remark {
-	current, whys := s.Newest, []string(nil)
+func oldKeys(j *judge, r schema.GroupResource, s *stored.Values) remark {
+	current, known, whys := s.Newest, false, []string(nil)
 	for _, server := range j.serversOf(host.APIServer) {
 		if seal, _ := j.writesWith(server); seal != "" && r.String() == "secrets" {
-			current = seal
+			current, known = seal, true
 		}
 	}
 	for _, seal := range slices.Sorted(maps.Keys(s.Seals)) {
@@ -176,18 +177,21 @@ func oldKeys(j *judge, r schema.GroupResource, s *stored.Stock) remark {
 	if len(s.Seals) == 0 || len(s.Seals) == 1 && s.Seals[stored.Clear] != nil {
 		return remark{status: NotApplicable, why: "None is encrypted."}
 	}
+	if len(whys) == 0 && !known {
+		return doubt("", "All that are encrypted have %s. Only the API server's configuration tells whether that is still the current one.", current)
+	}
 	return unless(len(whys) == 0, "", strings.Join(whys, " ")+" New ones get "+current+".")
 }
 
 func history(j *judge) {
 	for _, r := range confidential(j.census) {
-		former := j.census.Resources[r].Former
+		former := j.census.Resources[r].OldRevisions
 		j.say(j.inEtcd(r), unless(former.Count == 0, "old revisions", figure.IsAre(former.Count, "old revision")+" still there in clear text: "+examples(former)+"."))
 	}
 	o := j.inEtcd(resources[secrets].GVR.GroupResource())
-	j.say(o, unless(j.census.Remnants <= 0, "free pages", figure.IsAre(j.census.Remnants, "Secret")+" still in the file in clear text, in pages that a compaction has freed."))
+	j.say(o, unless(j.census.FreedSecrets <= 0, "free pages", figure.IsAre(j.census.FreedSecrets, "Secret")+" still in the file in clear text, in pages that a compaction has freed."))
 	also := "."
-	if j.census.Remnants < 0 {
+	if j.census.FreedSecrets < 0 {
 		also = ", and so may its free pages until it is defragmented."
 	}
 	j.pass(o.source, "No old revision is in clear text. A member's WAL and older backups may still have some%s", also)
@@ -201,10 +205,10 @@ func backupsInClear(j *judge) {
 		if b.err != nil {
 			return b.object(), doubt("", "It cannot be read: %v.", b.err)
 		}
-		present, old := 0, b.Remnants
+		present, old := 0, b.FreedSecrets
 		for _, r := range confidential(b.Census) {
 			s := b.Resources[r]
-			if old += s.Former.Count; s.Seals[stored.Clear] != nil {
+			if old += s.OldRevisions.Count; s.Seals[stored.Clear] != nil {
 				present += s.Seals[stored.Clear].Count
 			}
 		}

@@ -73,6 +73,7 @@ func (e *evidence) readPods(ctx context.Context) {
 		p.Namespace, p.OwnerReferences = c.Namespace, []metav1.OwnerReference{{Kind: o.kind, Name: c.Name, Controller: new(true)}}
 		e.takePod(p, o.place, checks)
 	})
+	e.unread[workloads] = cmp.Or(e.unread[pods], e.unread[cronJobs])
 }
 
 // workloadOf returns the workload of a pod.
@@ -117,6 +118,8 @@ func (e *evidence) takePod(p *corev1.Pod, at Place, checks []*Check) {
 	}
 	if !p.Spec.HostNetwork { // policies and meshes leave those alone
 		e.takeNetwork(w, p, n)
+	} else {
+		w.open[metadataService.String()] = ""
 	}
 	if p.Spec.NodeName != "" {
 		w.nodes[p.Spec.NodeName]++

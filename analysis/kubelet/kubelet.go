@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"strings"
 	"time"
 
@@ -48,6 +49,20 @@ func (c Config) add(path string, value json.RawMessage) {
 	}
 }
 
+// Read asks the kubelet of a node. That needs the right to get nodes/proxy.
+func Read(ctx context.Context, api cluster.APIServer, node string) (Config, error) {
+	body, err := api.Stream(ctx, "/api/v1/nodes/"+node+"/proxy/configz", "application/json")
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	configz, err := io.ReadAll(body)
+	if err != nil {
+		return nil, err
+	}
+	return Parse(configz)
+}
+
 // Answer is what the kubelet of a node has said.
 type Answer struct {
 	Node   string
@@ -66,12 +81,8 @@ func Ask(ctx context.Context, api cluster.APIServer, nodes []string) ([]Answer, 
 	ask := func(i int) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		a := Answer{Node: nodes[i]}
-		var body []byte
-		if body, a.Err = api.KubeletConfig(ctx, a.Node); a.Err == nil {
-			a.Config, a.Err = Parse(body)
-		}
-		all[i] = a
+		config, err := Read(ctx, api, nodes[i])
+		all[i] = Answer{nodes[i], config, err}
 	}
 	var g errgroup.Group
 	g.SetLimit(atOnce)

@@ -5,6 +5,7 @@ package netpol
 import (
 	"net/netip"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -78,9 +79,18 @@ func (ps Policies) allows(pod metav1.Object, direction networkingv1.PolicyType, 
 	return !isolated, ""
 }
 
-// Open reports whether everything is allowed in a direction: no policy selects the pod, or the one that by names allows all.
+// Open reports whether all ports are open in a direction, for all pods or all addresses: no policy selects the pod, or the one that by names allows that.
 func (ps Policies) Open(pod metav1.Object, direction networkingv1.PolicyType) (open bool, by string) {
-	return ps.allows(pod, direction, func(r rule) bool { return len(r.peers)+len(r.ports) == 0 })
+	all := func(s *metav1.LabelSelector) bool { return s == nil || len(s.MatchLabels)+len(s.MatchExpressions) == 0 }
+	everybody := func(p networkingv1.NetworkPolicyPeer) bool {
+		if p.IPBlock != nil {
+			return strings.HasSuffix(p.IPBlock.CIDR, "/0") && len(p.IPBlock.Except) == 0
+		}
+		return direction == Ingress && p.NamespaceSelector != nil && all(p.NamespaceSelector) && all(p.PodSelector)
+	}
+	return ps.allows(pod, direction, func(r rule) bool {
+		return len(r.ports) == 0 && (len(r.peers) == 0 || slices.ContainsFunc(r.peers, everybody))
+	})
 }
 
 // Reaches reports whether a pod may connect to a TCP port at an address outside the cluster. by is empty if no policy selects the pod.

@@ -13,6 +13,9 @@ func TestPolicies(t *testing.T) {
 	pod := &metav1.ObjectMeta{Namespace: "shop", Labels: map[string]string{"app": "web"}}
 	for spec, want := range map[string][3]bool{ // ingress is open, egress is, and it reaches 192.0.2.1:80
 		`{podSelector: {matchLabels: {app: db}}, policyTypes: [Ingress, Egress]}`: {true, true, true},
+		`{ingress: [{from: [{namespaceSelector: {}}]}]}`:                          {true, true, true},
+		`{ingress: [{from: [{podSelector: {}}]}]}`:                                {false, true, true},
+		`{egress: [{to: [{ipBlock: {cidr: 0.0.0.0/0}}]}]}`:                        {false, true, true},
 		`{}`:                                {false, true, true},
 		`{ingress: [{}]}`:                   {true, true, true},
 		`{policyTypes: [Egress]}`:           {true, false, false},

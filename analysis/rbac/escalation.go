@@ -1,6 +1,7 @@
 package rbac
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,13 +12,18 @@ import (
 
 // Reach is what else decides who can act as whom.
 type Reach struct {
-	Accounts map[rbacv1.Subject]bool   // the service accounts that exist
-	Running  map[rbacv1.Subject]string // for a service account: a running pod that has its token
-	Tokens   map[rbacv1.Subject]string // for a service account: a Secret with its token
+	Accounts  map[rbacv1.Subject]bool   // the service accounts that exist
+	Running   map[rbacv1.Subject]string // for a service account: a running pod that has its token
+	Tokens    map[rbacv1.Subject]string // for a service account: a Secret with its token
+	AnyToken  bool                      // the Secrets are not known, so each account may have one
+	Workloads map[string][]Workload     // by namespace
 	// Unconfined are the namespaces that admit privileged pods, and ControlPlane is a node of the control plane, or "".
 	Unconfined   []string
 	ControlPlane string
 }
+
+// Workload is an object that has a template of pods.
+type Workload struct{ Kind, Name string }
 
 // Step is something that a subject can do on its way to cluster-admin.
 type Step struct {
@@ -81,6 +87,9 @@ func Escalations(grants []*Grant, r Reach) (ways []Way) {
 		}
 		found = take(func(h *holder) Way {
 			for i, w := range reached {
+				if !h.boundIn(w[0].As.Namespace) && w[0].As.Namespace != "" {
+					continue
+				}
 				if way := h.first(moves[i], w); way != nil {
 					return way
 				}
@@ -121,11 +130,19 @@ func (h *holder) directMoves() []move {
 	return moves
 }
 
-// podMoves start a pod in a namespace, directly or through a controller.
-func podMoves(does, namespace string) []move {
+var controllers = map[string]string{"Deployment": "deployments.apps", "DaemonSet": "daemonsets.apps", "StatefulSet": "statefulsets.apps", "ReplicaSet": "replicasets.apps",
+	"Job": "jobs.batch", "CronJob": "cronjobs.batch", "ReplicationController": "replicationcontrollers"}
+
+// podMoves start a pod in a namespace: directly, through a new controller, or by changing the template of one.
+func (r Reach) podMoves(does, namespace string) []move {
 	moves := []move{moveOf(does, can("create", "pods", namespace, ""))}
-	for _, resource := range []string{"deployments.apps", "daemonsets.apps", "statefulsets.apps", "replicasets.apps", "jobs.batch", "cronjobs.batch", "replicationcontrollers"} {
+	for _, resource := range slices.Sorted(maps.Values(controllers)) {
 		moves = append(moves, moveOf(does, can("create", resource, namespace, "")))
+	}
+	for _, w := range r.Workloads[namespace] {
+		if resource := controllers[w.Kind]; resource != "" && w.Kind != "Job" { // its template cannot be changed
+			moves = append(moves, moveOf(does, can("patch", resource, namespace, w.Name)), moveOf(does, can("update", resource, namespace, w.Name)))
+		}
 	}
 	return moves
 }
@@ -147,14 +164,20 @@ func (r Reach) movesTo(s rbacv1.Subject) (moves []move) {
 			add("can have a certificate signed for "+who, can("approve", "signers.certificates.k8s.io", "", signer), can("create", requests, "", ""), can("update", requests+"/approval", "", ""))
 		}
 	}
+	if namespace, all := strings.CutPrefix(s.Name, "system:serviceaccounts:"); all && s.Kind == rbacv1.GroupKind {
+		s = Account(namespace, "default")
+		who, ns = Describe(s)+", a member of "+who, namespace
+	}
 	if !r.Accounts[s] {
 		return moves
 	}
 	add("can get a token of "+who, can("create", "serviceaccounts/token", ns, s.Name))
-	moves = append(moves, podMoves("can run a pod as "+who, ns)...)
+	moves = append(moves, r.podMoves("can run a pod as "+who, ns)...)
 	for _, verb := range []string{"get", "list", "watch"} {
 		if secret := r.Tokens[s]; secret != "" {
 			add("can read the token of "+who+" in Secret "+secret, can(verb, "secrets", ns, secret))
+		} else if r.AnyToken {
+			add("can read a token of "+who+", if a Secret has one", can(verb, "secrets", ns, ""))
 		}
 		add("can have a token of "+who+" written into a new Secret", can("create", "secrets", ns, ""), can(verb, "secrets", ns, ""))
 	}
@@ -182,8 +205,8 @@ func (r Reach) byNode(ways []Way) func(*holder) Way {
 	}
 	return func(h *holder) Way {
 		for _, namespace := range r.Unconfined {
-			if slices.ContainsFunc(h.own, func(g *Grant) bool { return g.Namespace == "" || g.Namespace == namespace }) {
-				if way := h.first(podMoves("can run a privileged pod of namespace "+namespace+" on "+node, namespace), then); way != nil {
+			if h.boundIn(namespace) {
+				if way := h.first(r.podMoves("can run a privileged pod of namespace "+namespace+" on "+node, namespace), then); way != nil {
 					return way
 				}
 			}

@@ -144,3 +144,8 @@ func (h *holder) may(needs []cluster.Access) (by *Grant) {
 	}
 	return by
 }
+
+// boundIn reports whether a binding of its own counts in a namespace.
+func (h *holder) boundIn(namespace string) bool {
+	return slices.ContainsFunc(h.own, func(g *Grant) bool { return g.Namespace == "" || g.Namespace == namespace })
+}

@@ -65,11 +65,12 @@ func (l *ledger) begin(r Request) (end func(left, ok bool, result string), err e
 		kind += " " + path.Base(r.Path)
 	}
 	return func(left, ok bool, result string) {
-		if written(left, ok, result); left {
+		if left { // first, so that it is counted when the log has it
 			l.mu.Lock()
-			defer l.mu.Unlock()
 			l.kinds[kind]++
+			l.mu.Unlock()
 		}
+		written(left, ok, result)
 	}, nil
 }
 

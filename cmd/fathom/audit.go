@@ -131,6 +131,7 @@ func auditOnce(ctx context.Context, f *flags, o audit.Options) (*audit.Report, e
 	if err != nil {
 		return nil, err
 	}
+	from.Quiet = true
 	c, err := f.open()
 	if err != nil {
 		return nil, err

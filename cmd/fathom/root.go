@@ -97,6 +97,9 @@ fathom --fresh forgets it.`,
 		if err := f.config.checkTheme(f.theme); err != nil {
 			return usageError{fmt.Errorf("--theme %s: %w", f.theme, err)}
 		}
+		if cmd.HasParent() && cmd.Parent().Name() == "journal" { // it would make the log that it is to verify
+			return nil
+		}
 		return f.openRequestLog()
 	}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })

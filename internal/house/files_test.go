@@ -22,6 +22,7 @@ var writers = map[string]string{
 	"watchers/stored/file.go":      "a private copy of a database, which is removed afterwards",
 	"ui/term/crash.go":             "/dev/null",
 	"actions/journal/read.go":      "nothing: it reads a journal",
+	"actions/journal/requests.go":  "the request log, where the user says",
 	"cmd/fathom/programs.go":       "a kubeconfig that only chooses a context, for a plugin",
 	"internal/drafts/place.go":     "a text with secrets that is edited, in memory",
 }

@@ -23,18 +23,18 @@ const Clear = "clear text"
 
 // Census says how the values of a cluster are stored. It has none of them.
 type Census struct {
-	Resources map[schema.GroupResource]*Stock
-	// Remnants is how many Secrets in clear text lie in pages of a file that etcd no longer uses. It is -1 for a running etcd, which does not tell.
-	Remnants int
+	Resources map[schema.GroupResource]*Values
+	// FreedSecrets is how many Secrets in clear text lie in pages of a file that etcd no longer uses. It is -1 for a running etcd, which does not tell.
+	FreedSecrets int
 }
 
-// Stock is the values of one resource.
-type Stock struct {
+// Values is the values of one resource.
+type Values struct {
 	Seals    map[string]*Tally // by [Clear], or by provider and key: `aescbc key "key1"`
 	Newest   string            // the seal of the value that was written last
 	Versions map[string]*Tally // by apiVersion, of those in clear text
-	// Former are the revisions in clear text that have been replaced or deleted. They are only counted if the resource is [Stock.Confidential].
-	Former Tally
+	// OldRevisions are the revisions in clear text that have been replaced or deleted. They are only counted if the resource is [Values.Confidential].
+	OldRevisions Tally
 
 	secret   bool
 	revision int64 // of the newest
@@ -61,7 +61,7 @@ func tally(in map[string]*Tally, key string) *Tally {
 }
 
 // Confidential reports whether the values are Secrets, or some are encrypted.
-func (s *Stock) Confidential() bool {
+func (s *Values) Confidential() bool {
 	return s.secret || len(s.Seals) > 1 || len(s.Seals) == 1 && s.Seals[Clear] == nil
 }
 
@@ -96,10 +96,10 @@ func (o *Origin) Census(ctx context.Context, progress func(values int)) (*Census
 		return nil, err
 	}
 	secrets := schema.GroupResource{Resource: "secrets"}
-	c := &Census{Resources: map[schema.GroupResource]*Stock{}, Remnants: -1}
-	stock := func(of schema.GroupResource) *Stock {
+	c := &Census{Resources: map[schema.GroupResource]*Values{}, FreedSecrets: -1}
+	stock := func(of schema.GroupResource) *Values {
 		if c.Resources[of] == nil {
-			c.Resources[of] = &Stock{Seals: map[string]*Tally{}, Versions: map[string]*Tally{}, secret: of == secrets}
+			c.Resources[of] = &Values{Seals: map[string]*Tally{}, Versions: map[string]*Tally{}, secret: of == secrets}
 		}
 		return c.Resources[of]
 	}
@@ -122,17 +122,17 @@ func (o *Origin) Census(ctx context.Context, progress func(values int)) (*Census
 	})
 	for _, of := range slices.Collect(maps.Keys(c.Resources)) {
 		if s := c.Resources[of]; err == nil && s.Confidential() {
-			err = o.former(ctx, prefix, of, got.revision, &s.Former)
+			err = o.oldRevisions(ctx, prefix, of, got.revision, &s.OldRevisions)
 		}
 	}
 	if file, ok := o.store.(*fileStore); ok && err == nil {
-		c.Remnants, err = file.remnants(ctx)
+		c.FreedSecrets, err = file.freedSecrets(ctx)
 	}
 	return c, err
 }
 
-// former counts the values of a resource in clear text that are no longer those of their keys at a revision.
-func (o *Origin) former(ctx context.Context, prefix string, of schema.GroupResource, revision int64, t *Tally) error {
+// oldRevisions counts the values of a resource in clear text that are no longer those of their keys at a revision.
+func (o *Origin) oldRevisions(ctx context.Context, prefix string, of schema.GroupResource, revision int64, t *Tally) error {
 	place, _ := codec.KeyOf(prefix, codec.ObjectID{Group: of.Group, Resource: of.Resource})
 	present, keys := map[string]int64{}, below(place)
 	keys.revision, keys.keysOnly = revision, true
@@ -149,8 +149,8 @@ func (o *Origin) former(ctx context.Context, prefix string, of schema.GroupResou
 // clearSecret is how a Secret in clear text begins: the envelope, with its apiVersion and its kind.
 var clearSecret = []byte("k8s\x00\n\x0c\n\x02v1\x12\x06Secret")
 
-// remnants counts the Secrets in clear text that are in the bytes of the file, but belong to no key. A compaction only frees their pages.
-func (s *fileStore) remnants(ctx context.Context) (n int, err error) {
+// freedSecrets counts the Secrets in clear text that are in the bytes of the file, but belong to no key. A compaction only frees their pages.
+func (s *fileStore) freedSecrets(ctx context.Context) (n int, err error) {
 	const block = 1 << 20
 	buf := make([]byte, block+len(clearSecret)-1)
 	for at := int64(0); err == nil; at += block {

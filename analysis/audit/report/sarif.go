@@ -101,7 +101,7 @@ func sarifOf(r *audit.Report) sarifLog {
 }
 
 func sarifResultOf(c audit.Outcome, x audit.Result) sarifResult {
-	key := sha256.Sum256([]byte(c.ID + " " + x.Key()))
+	key := sha256.Sum256([]byte(c.ID + " " + x.Object + " " + x.Field))
 	s := sarifResult{RuleID: c.ID, Kind: "fail", Level: levels[c.Level], Suppressions: []sarifSuppression{},
 		Message:      sarifText{plain.Replace(joined(" ", joined(": ", joined(" ", x.Object, parenthesized(x.Field)), detail(x)), parenthesized(before("From ", x.Source))))},
 		Fingerprints: map[string]string{"fathom/v1": hex.EncodeToString(key[:16])}}

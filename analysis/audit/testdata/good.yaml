@@ -72,7 +72,7 @@ status: {phase: Running, containerStatuses: [{name: proxy, image: "registry.exam
 ---
 {apiVersion: v1, kind: ResourceQuota, metadata: {name: quota, namespace: shop}}
 ---
-{apiVersion: v1, kind: ConfigMap, metadata: {name: istio-ca-root-cert, namespace: shop}, data: {root-cert.pem: "CERTIFICATE", size: large}}
+{apiVersion: v1, kind: ConfigMap, metadata: {name: istio-ca-root-cert, namespace: shop}, data: {root-cert.pem: "CERTIFICATE", size: large, grafana.ini: "[auth]\nclient_secret = $__file{/run/secret}"}}
 ---
 {apiVersion: v1, kind: ConfigMap, metadata: {name: kube-proxy, namespace: kube-system}, data: {config.conf: "mode: nftables"}}
 ---
@@ -80,6 +80,8 @@ apiVersion: v1
 kind: Secret
 metadata: {name: sh.helm.release.v1.web.v1, namespace: shop, labels: {owner: helm, status: deployed, name: web}, annotations: {note: none}}
 data: {release: RELEASE}
+---
+{apiVersion: v1, kind: Secret, metadata: {name: tls, namespace: shop}, type: kubernetes.io/tls, data: {tls.crt: BUNDLE}}
 ---
 {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web, namespace: shop}, spec: {selector: {matchLabels: {app: "web"}}}, status: {disruptionsAllowed: 1, expectedPods: 3}}
 ---

@@ -52,6 +52,7 @@ type Source struct {
 	Name     string // see [stored.Chooser.Choose]; empty for the API server, or for none without one
 	Revision int64
 	Files    stored.FileOptions
+	Quiet    bool // the API server gets one heartbeat, so that none is under way at the end
 	Always   bool // there is a hub also if it has no origin, because files will be opened
 }
 
@@ -104,6 +105,9 @@ func WireObjects(ctx context.Context, p *views.Process, c *cluster.Cluster, from
 func wireObjects(ctx context.Context, env *views.Env, from Source) (err error) {
 	c, witness := env.Cluster, stored.NewWitness()
 	opt := watchers.Options{MinPublish: Tick(os.Getenv), FallbackNamespaces: watchers.Named(c.Identity().Namespace), Deleted: witness.Saw}
+	if from.Quiet && from.Name != stored.Auto {
+		opt.Beat = time.Hour
+	}
 	var config *rest.Config
 	if k := c.Kube(); k != nil {
 		config, opt.Client = k.Config(), k.ClientFor

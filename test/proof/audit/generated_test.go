@@ -126,7 +126,7 @@ func TestProofPodSecurity(t *testing.T) {
 }
 
 // rights are what generated roles are made of: verbs, group, resources and names. Each way needs one or several.
-var rights = []string{"create - pods", "create apps deployments", "create batch cronjobs", "create,get - pods/exec,pods", "patch - pods", "patch - pods/ephemeralcontainers",
+var rights = []string{"create - pods", "create apps deployments", "create batch cronjobs", "patch apps deployments", "create,get - pods/exec,pods", "patch - pods", "patch - pods/ephemeralcontainers",
 	"create - serviceaccounts/token", "create - serviceaccounts/token s1", "create,list - secrets", "get - secrets", "get - secrets other", "get - nodes/proxy",
 	"impersonate - users", "impersonate - users,groups", "impersonate - users u1", "impersonate - serviceaccounts", "impersonate - groups system:masters",
 	"bind rbac.authorization.k8s.io clusterroles view", "bind,create rbac.authorization.k8s.io clusterroles,clusterrolebindings", "escalate,patch rbac.authorization.k8s.io clusterroles",
@@ -137,7 +137,7 @@ func TestProofEscalations(t *testing.T) {
 	c, r, ctx := start(t), rand.New(rand.NewPCG(28, 3)), t.Context()
 	kube, spaces := client(t, c, &warnings{}), []string{"red", "green", "blue"}
 	made := func(_ metav1.Object, err error) { must(t, err) }
-	reach := rbac.Reach{Accounts: map[rbacv1.Subject]bool{}, Running: map[rbacv1.Subject]string{}, Tokens: map[rbacv1.Subject]string{}, Unconfined: spaces[:1], ControlPlane: "cp"}
+	reach := rbac.Reach{Accounts: map[rbacv1.Subject]bool{}, Running: map[rbacv1.Subject]string{}, Tokens: map[rbacv1.Subject]string{}, Workloads: map[string][]rbac.Workload{"green": {{Kind: "Deployment", Name: "web"}}}, Unconfined: spaces[:1], ControlPlane: "cp"}
 	var subjects []rbacv1.Subject
 	for i := range 300 {
 		s := rbacv1.Subject{Kind: pick(r, "User", "Group"), Name: fmt.Sprint("u", i)}
