@@ -179,7 +179,7 @@ func best(ctx context.Context, among []*cluster.Member) (c chosenMember, err err
 	return c, nil
 }
 
-// page sends one request, to another member if the first does not answer. Afterwards etcd rests for a quarter of the time that it took.
+// page sends one request, to another member if the first does not answer. If that was slow, etcd gets a rest.
 func (s *etcdStore) page(ctx context.Context, req *pb.RangeRequest) (r *pb.RangeResponse, took time.Duration, err error) {
 	release, err := acquire(ctx, s.reading)
 	if err != nil {
@@ -201,7 +201,7 @@ func (s *etcdStore) page(ctx context.Context, req *pb.RangeRequest) (r *pb.Range
 		r, err = c.member.KV().Range(one, req)
 		cancel()
 		took, failed = time.Since(began), c.member
-		if s.restTill = time.Now().Add(took / 4); took > slowPage {
+		if took > slowPage {
 			s.restTill = time.Now().Add(min(3*took, pageTimeout))
 		}
 		switch said := rpctypes.Error(err); {

@@ -51,7 +51,7 @@ type Keeper struct {
 // remain that cannot be returned.
 const (
 	listGC   = 200
-	changeGC = 50
+	changeGC = 30
 )
 
 // Running is called with the number of running lists, with a lock held that orders the calls.
@@ -96,6 +96,7 @@ func (t *Keeper) Tidy() {
 	t.came.Store(0)
 	t.since = t.seen
 	if t.free == nil {
+		runtime.GC() // buffers in pools only go with the second collection
 		debug.FreeOSMemory()
 		t.held = held()
 	} else {
