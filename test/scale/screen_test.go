@@ -371,8 +371,21 @@ func (d *dash) keyToPaint(keys int, beside *echo) []time.Duration {
 
 // timeFrames types keys one by one and measures the time to the frame that is final for each: the frame is known from a first pass,
 // which waited until nothing changed any more. back brings the screen back to what it was.
-func (d *dash) timeFrames(keys []string, back func()) []time.Duration {
+// A pod that recovers between the two passes changes the frames, so then both are repeated.
+func (d *dash) timeFrames(keys []string, back func()) (took []time.Duration) {
 	d.t.Helper()
+	var err error
+	for range 10 {
+		if took, err = d.twoPasses(keys, back); err == nil {
+			return took
+		}
+	}
+	d.t.Fatal(err)
+	return nil
+}
+
+func (d *dash) twoPasses(keys []string, back func()) (took []time.Duration, err error) {
+	const within = 5 * time.Second
 	start := d.still(400 * time.Millisecond)
 	want := make([]string, len(keys))
 	for i, key := range keys {
@@ -380,17 +393,20 @@ func (d *dash) timeFrames(keys []string, back func()) []time.Duration {
 		want[i] = d.still(600 * time.Millisecond)
 	}
 	back()
-	d.wait(screenTime, "the screen as before, which was\n"+start+"\n", func(s *pty.Screen) bool { return sameBody(s, start) })
-	var took []time.Duration
+	if _, err := d.term.Wait(within, "the screen as before, which was\n"+start+"\n", func(s *pty.Screen) bool { return sameBody(s, start) }); err != nil {
+		return nil, err
+	}
+	defer back()
 	for i, key := range keys {
 		at := d.send(key)
-		seen := d.wait(screenTime, fmt.Sprintf("the frame of key %q, which was\n%s\n", key, want[i]), func(s *pty.Screen) bool { return sameBody(s, want[i]) })
+		seen, err := d.term.Wait(within, fmt.Sprintf("the frame of key %q, which was\n%s\n", key, want[i]), func(s *pty.Screen) bool { return sameBody(s, want[i]) })
+		if err != nil {
+			return nil, err
+		}
 		took = append(took, max(0, seen.Sub(at)))
 		d.still(200 * time.Millisecond)
 	}
-	back()
-	d.wait(screenTime, "the screen as before, which was\n"+start+"\n", func(s *pty.Screen) bool { return sameBody(s, start) })
-	return took
+	return took, nil
 }
 
 // ages are what changes by itself while a frame is awaited, and with them the blanks beside them.
