@@ -96,7 +96,9 @@ func (t *Keeper) Tidy() {
 	t.came.Store(0)
 	t.since = t.seen
 	if t.free == nil {
-		runtime.GC() // buffers in pools only go with the second collection
+		if calmed { // the buffers that pools have kept only go with the second collection
+			runtime.GC()
+		}
 		debug.FreeOSMemory()
 		t.held = held()
 	} else {
