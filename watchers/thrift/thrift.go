@@ -5,6 +5,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -32,6 +33,9 @@ type Keeper struct {
 	came atomic.Int64 // arrived in lists since then
 	news atomic.Int64 // total number of rows added, replaced or removed
 
+	mu                sync.Mutex
+	listing, changing bool
+
 	// Used only by the janitor.
 	seen   int64     // news, when it was looked at last
 	since  int64     // news, when memory was given back
@@ -40,29 +44,36 @@ type Keeper struct {
 	looked time.Time // when the heap was looked at
 	held   uint64    // the heap after the last time
 
-	relaxed bool          // see Running
-	free    func()        // nil: debug.FreeOSMemory; replaced in tests
-	heap    func() uint64 // nil: held; replaced in tests
+	free func()        // nil: debug.FreeOSMemory; replaced in tests
+	heap func() uint64 // nil: held; replaced in tests
 }
 
 // listGC is the garbage collector's target (GOGC) while lists arrive. Nearly everything that they allocate is garbage
-// at once, and collecting it while the heap is still small took a fifth of their time. Afterwards it is changeGC:
-// changed rows are allocated among garbage, and the less garbage there is between two collections, the fewer holes
-// remain that cannot be returned.
+// at once, and collecting it while the heap is still small took a fifth of their time. While many rows change it is
+// changeGC: they are allocated among garbage, and the less garbage there is between two collections, the fewer holes
+// remain that cannot be returned. Otherwise it is calmGC.
 const (
 	listGC   = 200
 	changeGC = 30
+	calmGC   = 50
 )
 
-// Running is called with the number of running lists, with a lock held that orders the calls.
-func (t *Keeper) Running(n int) {
-	if relaxed := n > 0; relaxed != t.relaxed && os.Getenv("GOGC") == "" {
-		t.relaxed = relaxed
-		if relaxed {
-			debug.SetGCPercent(listGC)
-		} else {
-			debug.SetGCPercent(changeGC)
-		}
+// Running is called with the number of running lists.
+func (t *Keeper) Running(n int) { t.tune(&t.listing, n > 0) }
+
+func (t *Keeper) tune(what *bool, is bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if *what == is || os.Getenv("GOGC") != "" {
+		return
+	}
+	switch *what = is; {
+	case t.listing:
+		debug.SetGCPercent(listGC)
+	case t.changing:
+		debug.SetGCPercent(changeGC)
+	default:
+		debug.SetGCPercent(calmGC)
 	}
 }
 
@@ -79,6 +90,7 @@ func (t *Keeper) calmed() bool {
 		t.busy = time.Now()
 	}
 	t.seen = news
+	t.tune(&t.changing, time.Since(t.busy) < thriftCalm)
 	return news-t.since >= thriftRows && time.Since(t.busy) >= thriftCalm
 }
 
