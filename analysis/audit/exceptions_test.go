@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -80,6 +81,12 @@ func TestSince(t *testing.T) {
 	}
 	if !r.Fails(finding.Info) || r.Fails(finding.Warning) {
 		t.Error("only checks of the severity info fail")
+	}
+	onNode, remote := with("token-file").audit(t), goodWorld(t)
+	replace("kubernetes.io/config.mirror", "other")(remote)
+	remote.flagz = `{"flags": {"token-auth-file": "/tokens.csv"}}`
+	if err := onNode.Compare(remote.audit(t)); err != nil || onNode.check(t, "token-file").Results[0].New || slices.ContainsFunc(onNode.Since.Fixed, func(c Change) bool { return c.Check == "token-file" }) {
+		t.Errorf("one server under two names: %+v, %v", onNode.Since, err)
 	}
 	if old.Cluster.UID = "another"; r.Compare(old) == nil {
 		t.Error("reports of two clusters were compared")

@@ -119,6 +119,8 @@ func (w *world) certificate() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: must(x509.CreateCertificate(rand.Reader, template, template, public, private))})
 }
 
+const zone = "<zone>" // unlike ZONE, it is in no base64
+
 func (w *world) filledIn(t *testing.T) string {
 	bundle, encode := w.certificate(), base64.StdEncoding.EncodeToString
 	var release bytes.Buffer
@@ -126,7 +128,7 @@ func (w *world) filledIn(t *testing.T) string {
 	if err := errors.Join(json.NewEncoder(zip).Encode(map[string]string{"manifest": w.helm}), zip.Close()); err != nil {
 		t.Fatal(err)
 	}
-	text := strings.NewReplacer(`"CERTIFICATE"`, strconv.Quote(string(bundle)), "BUNDLE", encode(bundle), "RELEASE", encode([]byte(encode(release.Bytes())))).Replace(w.objects)
+	text := strings.NewReplacer("ZONE", zone, `"CERTIFICATE"`, strconv.Quote(string(bundle)), "BUNDLE", encode(bundle), "RELEASE", encode([]byte(encode(release.Bytes())))).Replace(w.objects)
 	for i := range w.nodes {
 		text += "\n---\n{apiVersion: v1, kind: Node, metadata: {name: n" + strconv.Itoa(i) + "}, status: {nodeInfo: {kubeletVersion: v1.36.0}}}"
 	}
@@ -136,7 +138,7 @@ func (w *world) filledIn(t *testing.T) string {
 func (w *world) origin(t *testing.T) *testorigin.Origin {
 	all := map[kinds.Resource][]runtime.Object{}
 	for doc := range strings.SplitSeq(w.filledIn(t), "\n---\n") {
-		for _, text := range slices.Compact([]string{strings.ReplaceAll(doc, "ZONE", "a"), strings.ReplaceAll(doc, "ZONE", "b"), strings.ReplaceAll(doc, "ZONE", "c")}) {
+		for _, text := range slices.Compact([]string{strings.ReplaceAll(doc, zone, "a"), strings.ReplaceAll(doc, zone, "b"), strings.ReplaceAll(doc, zone, "c")}) {
 			u := &unstructured.Unstructured{}
 			if err := yaml.Unmarshal([]byte(text), u); err != nil {
 				t.Fatal(err, text)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"fathom/internal/config/settings"
@@ -57,7 +58,7 @@ func (r *Report) Compare(old *Report) error {
 	was, is := old.statuses(), r.statuses()
 	for _, c := range r.Checks {
 		for i := range c.Results {
-			if x := &c.Results[i]; x.Status == Fail && !x.System && was[[2]string{c.ID, x.Object}] != Fail {
+			if x := &c.Results[i]; x.Status == Fail && !x.System && was.of(c.ID, x.Object) != Fail {
 				x.New = true
 				r.Since.New++
 			}
@@ -66,7 +67,7 @@ func (r *Report) Compare(old *Report) error {
 	for _, c := range old.Checks {
 		for _, x := range c.Results {
 			change := Change{Clean(c.ID), Clean(x.Object), Clean(x.Why)}
-			switch now := is[[2]string{c.ID, x.Object}]; {
+			switch now := is.of(c.ID, x.Object); {
 			case x.Status != Fail || x.System || now == Fail || now == Accepted:
 			case now == Unknown || c.Group == Upgrade && old.UpgradeTo != r.UpgradeTo || is[[2]string{c.ID, ""}] == Unknown || !slices.ContainsFunc(r.Checks, func(o Outcome) bool { return o.ID == c.ID }):
 				r.Since.Unknown = append(r.Since.Unknown, change)
@@ -78,13 +79,22 @@ func (r *Report) Compare(old *Report) error {
 	return nil
 }
 
-// statuses returns the worst status by check and object.
-func (r *Report) statuses() map[[2]string]Status {
-	all := map[[2]string]Status{}
+// statuses has the worst status by check and object. KIND/ stands for all objects of a kind.
+type statuses map[[2]string]Status
+
+func (r *Report) statuses() statuses {
+	all := statuses{}
 	for _, c := range r.Checks {
 		for _, x := range slices.Backward(c.Results) {
-			all[[2]string{c.ID, x.Object}] = x.Status
+			kind, _, _ := strings.Cut(x.Object, "/")
+			all[[2]string{c.ID, x.Object}], all[[2]string{c.ID, kind + "/"}] = x.Status, x.Status
 		}
 	}
 	return all
+}
+
+// of takes a server without a name for each of its kind: /flagz does not tell the node.
+func (s statuses) of(check, object string) Status {
+	kind, _, _ := strings.Cut(object, "/")
+	return cmp.Or(s[[2]string{check, object}], s[[2]string{check, kind}], s[[2]string{check, object + "/"}])
 }

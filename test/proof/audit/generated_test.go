@@ -135,17 +135,17 @@ var rights = []string{"create - pods", "create apps deployments", "create batch 
 
 func TestProofEscalations(t *testing.T) {
 	c, r, ctx := start(t), rand.New(rand.NewPCG(28, 3)), t.Context()
-	kube, spaces := client(t, c, &warnings{}), []string{"red", "green", "blue"}
+	kube, spaces := client(t, c, &warnings{}), strings.Fields("red green blue n3 n4 n5 n6 n7 n8 n9 n10 n11 n12 n13 n14 n15 n16 n17 n18 n19")
 	made := func(_ metav1.Object, err error) { must(t, err) }
-	reach := rbac.Reach{Accounts: map[rbacv1.Subject]bool{}, Running: map[rbacv1.Subject]string{}, Tokens: map[rbacv1.Subject]string{}, Workloads: map[string][]rbac.Workload{"green": {{Kind: "Deployment", Name: "web"}}}, Unconfined: spaces[:1], ControlPlane: "cp"}
+	reach := rbac.Reach{Accounts: map[rbacv1.Subject]bool{}, Running: map[rbacv1.Subject]string{}, Tokens: map[rbacv1.Subject]string{}, Workloads: map[string][]rbac.Workload{"n3": {{Kind: "Deployment", Name: "web"}}}, Unconfined: spaces[:3], ControlPlane: "cp"}
+	for _, name := range spaces {
+		made(kube.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{}))
+	}
 	var subjects []rbacv1.Subject
 	for i := range 300 {
 		s := rbacv1.Subject{Kind: pick(r, "User", "Group"), Name: fmt.Sprint("u", i)}
-		if i < len(spaces) {
-			made(kube.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: spaces[i]}}, metav1.CreateOptions{}))
-		}
 		if i%3 == 0 {
-			s = rbac.Account(spaces[r.IntN(min(i+1, len(spaces)))], fmt.Sprint("s", i/3))
+			s = rbac.Account(pick(r, spaces[3:]...), fmt.Sprint("s", i/3)) // the others only lead to a node
 			made(kube.CoreV1().ServiceAccounts(s.Namespace).Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: s.Name}}, metav1.CreateOptions{}))
 			reach.Accounts[s], reach.Running[s], reach.Tokens[s] = true, "pod", pick(r, "", "token")
 		}
@@ -159,7 +159,7 @@ func TestProofEscalations(t *testing.T) {
 		if i < 2 {
 			role.Name = "cluster-admin"
 		}
-		if i < 2 || r.IntN(2) == 0 {
+		if i < 2 || s.Kind != "ServiceAccount" && r.IntN(2) == 0 || r.IntN(8) == 0 { // accounts mostly have rights in a namespace, which makes chains
 			made(kube.RbacV1().ClusterRoleBindings().Create(ctx, &rbacv1.ClusterRoleBinding{ObjectMeta: meta, RoleRef: role, Subjects: to}, metav1.CreateOptions{}))
 		} else {
 			made(kube.RbacV1().RoleBindings(pick(r, spaces...)).Create(ctx, &rbacv1.RoleBinding{ObjectMeta: meta, RoleRef: role, Subjects: to}, metav1.CreateOptions{}))

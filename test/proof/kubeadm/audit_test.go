@@ -60,8 +60,14 @@ func TestProofAudit(t *testing.T) {
 			t.Errorf("%s is not explained, or %q does not fail", id, same[id])
 		}
 	}
+	for id := range same {
+		if found[id] == "" {
+			t.Errorf("trivy no longer finds %s", id)
+		}
+	}
 	t.Logf("trivy has %d findings about the pods themselves", ofPods)
 }
 
 // same are the checks that say what trivy's do.
-var same = map[string]string{}
+var same = map[string]string{"KCV-0001": "anonymous-requests", "KCV-0006": "kubelet-verified", "KCV-0019": "audit-log", "KCV-0030": "encryption",
+	"KCV-0018": "profiling", "KCV-0034": "profiling", "KCV-0040": "profiling"}
