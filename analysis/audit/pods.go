@@ -88,7 +88,7 @@ func (j *judge) enforcement(n *namespace) (object, remark) {
 	}
 	if could == psa.LevelPrivileged {
 		m.why += " It could not even enforce baseline, because of " + some(holds) + "."
-	} else {
+	} else if !o.system { // what is installed there later would be refused
 		m.why += " It could enforce " + string(could) + " today."
 		m.fix = fmt.Sprintf("kubectl label --overwrite namespace %s %s=%s", n.Name, psa.EnforceLevelLabel, could)
 	}

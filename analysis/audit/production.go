@@ -42,7 +42,7 @@ var productionChecks = []*Check{
 			j.say(j.wholeEtcd(), unless(n == 3 || n == 5 || n == 7, "", why))
 			j.pass(j.members[0].source, "%s", why)
 		}},
-	{ID: "etcd-spread", Title: "etcd survives the loss of any host or zone", Severity: finding.Critical, scope: ownPlane, needs: []part{members},
+	{ID: "etcd-spread", Title: "etcd survives the loss of any host or zone", Severity: finding.Critical, scope: ownPlane, needs: []part{members, nodes},
 		Fix: "Give each member a host of its own, in at least three zones.", run: func(j *judge) {
 			var hosts []string
 			for _, m := range j.members {
@@ -50,7 +50,7 @@ var productionChecks = []*Check{
 			}
 			j.spread(j.wholeEtcd(), "member", hosts, len(hosts)/2+1)
 		}},
-	{ID: "api-servers", Title: "An API server survives the loss of any host or zone", Severity: finding.Warning, scope: ownPlane, needs: []part{leases},
+	{ID: "api-servers", Title: "An API server survives the loss of any host or zone", Severity: finding.Warning, scope: ownPlane, needs: []part{leases, nodes},
 		Fix: "Add control-plane nodes in other zones, behind one address.", run: apiServers},
 	{ID: "controllers-spread", Title: "Scheduler and controller manager have a standby", Severity: finding.Warning, scope: ownPlane, needs: []part{pods},
 		Fix: "Add control-plane nodes.", run: func(j *judge) {
