@@ -7,7 +7,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -183,8 +185,11 @@ func doubt(field, format string, args ...any) remark {
 	return remark{status: Unknown, field: field, why: fmt.Sprintf(format, args...)}
 }
 
+var lastName = regexp.MustCompile(`[\w-]+$`)
+
 // say adds a remark about an object.
 func (j *judge) say(o object, m remark) {
+	o.place.Find = cmp.Or(o.place.Find, lastName.FindString(strings.TrimSuffix(m.field, "]")))
 	if m.why != "" {
 		j.results = append(j.results, Result{Status: cmp.Or(m.status, Fail), Object: o.id(), Field: m.field, Why: m.why, Fix: m.fix,
 			Source: cmp.Or(o.source, j.origin), System: o.system, Evidence: o.place})
@@ -216,7 +221,7 @@ func each[T any](j *judge, sort string, all []T, look func(T) (object, remark)) 
 	switch n := len(all); {
 	case n == 0:
 	case len(j.results) > 0:
-		j.pass(some(sources), "Only system components fail it.")
+		j.pass(some(sources), "Apart from system components, all pass.")
 	default:
 		j.pass(some(sources), "Checked: %s.", counted(n, sort))
 	}

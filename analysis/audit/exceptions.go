@@ -81,7 +81,8 @@ func parseException(item *yaml.Node) (x Exception, err error) {
 	if x.Until, err = time.Parse(time.DateOnly, fields["until"]); err != nil {
 		return x, fmt.Errorf("until cannot be %q: write its last day as 2027-03-31", fields["until"])
 	}
-	kind, name, _ := strings.Cut(regexp.QuoteMeta(x.Object), "/") // people write kinds as they do for kubectl
+	object, _, _ := strings.Cut(x.Object, " (")                 // in a table, the field follows
+	kind, name, _ := strings.Cut(regexp.QuoteMeta(object), "/") // people write kinds as they do for kubectl
 	x.matches, err = regexp.Compile(strings.ReplaceAll("^(?i:"+kind+")"+strings.TrimSuffix("/"+name, "/")+"$", `\*`, ".*"))
 	return x, err
 }

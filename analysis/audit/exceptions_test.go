@@ -24,6 +24,7 @@ func TestExceptions(t *testing.T) {
 	today, yesterday := time.Now().UTC().Add(time.Minute).Format(time.DateOnly), time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
 	for _, x := range []struct{ check, object, until, ofCheck, ofException string }{
 		{"non-root", "Deployment/shop/web", today, "accepted", "pass"},
+		{"non-root", "Deployment/shop/web (spec.securityContext)", today, "accepted", "pass"},
 		{"non-root", "deployment/*/w*", "2999-01-01", "accepted", "pass"},
 		{"non-root", "'*'", "2999-01-01", "accepted", "pass"},
 		{"non-root", "Deployment/shop/web", yesterday, "fail", "fail exception/non-root/Deployment/shop/web until: It expired on " + yesterday},

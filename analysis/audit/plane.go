@@ -105,7 +105,13 @@ func byFlags(look func(*judge, *server) remark, components ...string) func(*judg
 		if len(unseen) > 0 {
 			j.unknown(j.noFlags(unseen))
 		}
-		each(j, "server", all, func(s *server) (object, remark) { return s.object, look(j, s) })
+		each(j, "server", all, func(s *server) (object, remark) {
+			o, m := s.object, look(j, s)
+			if _, given := s.flags[strings.TrimPrefix(m.field, "--")]; !given {
+				o.place.Find = "command:"
+			}
+			return o, m
+		})
 	}
 }
 

@@ -210,7 +210,7 @@ func (e *evidence) readConfigMaps(ctx context.Context) {
 				keys = append(keys, key)
 			}
 		}
-		e.note("secret-in-configmap", objectOf(configMaps, o), unless(len(keys) == 0, "data", "There seems to be a secret in "+some(keys)+"."))
+		e.note("secret-in-configmap", objectOf(configMaps, o), unless(len(keys) == 0, "data", "These keys seem to hold a secret: "+some(keys)+"."))
 		e.takeRoots(o, data)
 		e.takeProxyMode(o, data)
 	})

@@ -174,7 +174,11 @@ func (j *judge) spread(o object, sort string, hosts []string, needed int) {
 		for _, name := range slices.Sorted(maps.Keys(places)) {
 			if len(hosts)-places[name] < needed {
 				what := [...]string{"host", "zone"}[i]
-				j.say(o, failure(what, "Without the %s %s, it would be down: that has %d of %s.", what, name, places[name], counted(len(hosts), sort)))
+				m := failure(what, "The %s %s has %d of %s, so its loss is an outage.", what, name, places[name], counted(len(hosts), sort))
+				if len(hosts) == 1 {
+					m.why = "The only " + sort + " runs on " + name + "."
+				}
+				j.say(o, m)
 				return
 			}
 		}

@@ -109,6 +109,7 @@ type Place struct {
 	GVR                   schema.GroupVersionResource
 	Kind, Namespace, Name string
 	View                  string
+	Find                  string // a text that leads to the field in the object; may be empty
 }
 
 // object is what a result is about.

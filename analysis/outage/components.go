@@ -102,6 +102,11 @@ func (r *Report) unanswered(c string) {
 	} else if unknown := r.Unknown[host.OfContainers]; unknown != "" {
 		why, next = why+", and fathom cannot see why: "+unknown, ""
 	}
+	if m, p := r.Manifest(c), r.Process(c); p != nil && r.At.Sub(m.Changed) < settles && differing(m.Flags, p.Flags) != "" { // the old one takes half a minute to end
+		r.add(finding.Critical, Unanswered, c, fmt.Sprintf("%s is being replaced, because %s was changed %s: %s.", c, path.Base(m.File), r.ago(m.Changed), differing(m.Flags, p.Flags)),
+			"Check these flags. The new one starts when the old one has ended.", evidence)
+		return
+	}
 	said := lastError(r.Logs[c].Since(r.At.Add(-time.Minute)))
 	if c == host.Etcd && r.Logs[c].Since(r.At.Add(-time.Minute)).Last("failed to publish local member", "prober detected unhealthy status", "is starting a new election") != nil {
 		r.add(finding.Critical, NoQuorum, c, "etcd runs, but does not reach enough other members for a quorum.",

@@ -119,6 +119,10 @@ func TestOtherEvidence(t *testing.T) {
 			m := e.Manifest(host.Scheduler)
 			m.Flags["v"], m.Changed = "4", e.At.Add(-time.Hour)
 		}, "warning flags-differ: kube-scheduler runs with other flags than kube-scheduler.yaml has: --v."},
+		"the old server is still ending": {"healthy", func(e *host.Evidence) {
+			m := e.Manifest(host.APIServer)
+			m.Flags["typo"], m.Changed, e.Health[host.APIServer] = "1", e.At.Add(-5*time.Second), host.Answer{URL: "u", Refused: true}
+		}, "critical " + Unanswered + ": kube-apiserver is being replaced, because kube-apiserver.yaml was changed 5s ago: --typo."},
 		"a flag that was corrected": {"flag-typo", func(e *host.Evidence) { e.Manifest(host.APIServer).Changed = e.At }, "critical not-started"},
 		"an exit that the runtime has not noticed": {"db-missing", func(e *host.Evidence) {
 			for _, p := range e.Pods {

@@ -68,3 +68,12 @@ func (w *Watcher) Pods() []*corev1.Pod {
 	}
 	return nil
 }
+
+// DownAtFirst waits a moment for the first report, and says whether something is down. A look only takes longer if a server hangs.
+func (w *Watcher) DownAtFirst(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	for w.Report() == nil && run.Sleep(ctx, 10*time.Millisecond, nil) {
+	}
+	return w.Report() != nil && w.Report().Down()
+}

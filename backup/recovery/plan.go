@@ -153,7 +153,7 @@ func first(r *outage.Report) string {
 func (n Node) hindrance(r *outage.Report) error {
 	for _, c := range r.Causes {
 		if c.Down() && slices.Contains(mundane, c.Cause) {
-			return fmt.Errorf("this needs no recovery, or has to be put right first. %s %s", c.Why, c.Next)
+			return fmt.Errorf("a recovery would not help with this. %s %s", c.Why, c.Next)
 		}
 	}
 	switch m := r.Manifest(host.Etcd); {

@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions/journal"
 	"fathom/cmd/fathom/app"
+	"fathom/internal/figure"
 	"fathom/internal/private"
 	"fathom/internal/safe"
 )
@@ -111,7 +112,7 @@ func verifyJournal(file string) error {
 		fmt.Fprintf(stdout, "not listed: %d more faults, %d recovered, %d open\n", r.MoreFaults, r.MoreRecovered, r.MoreOpen)
 	}
 	if !r.OK() {
-		return fmt.Errorf("the journal %s is not as it was written: %d faults", file, len(r.Faults)+r.MoreFaults)
+		return fmt.Errorf("the journal %s is not as it was written: %s", file, figure.Plural(len(r.Faults)+r.MoreFaults, "fault"))
 	}
 	return nil
 }

@@ -80,7 +80,7 @@ type opening struct {
 	commands []string      // if empty, view is used
 	view     remember.View // the view that was visible in the previous context or, if zero, the last one in this context
 	switched bool          // there was a previous context
-	outage   bool          // no server answers, and this is a control-plane node
+	outage   bool          // this is a control-plane node, and something on it is down
 }
 
 // process returns the terminal and what else does not belong to a cluster. c only decides on the theme and on read-only mode.
@@ -154,6 +154,9 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	keys, err := app.Keys(f.config.keys...)
 	if err != nil {
 		return "", then, err
+	}
+	if env.OfHost && !from.switched && len(from.commands) == 0 && !from.outage && env.Memory.View() != (remember.View{}) { // the last view may not show the cause
+		from.outage = env.Host.DownAtFirst(s.Context())
 	}
 	start, home, err := from.refs(s.Context(), cat, namespace)
 	if err != nil && !from.switched {

@@ -181,7 +181,7 @@ func drillFirst(ctx context.Context, n recovery.Node, file string) error {
 	if r.Verdict != backup.Passed {
 		return fmt.Errorf("nothing was changed, because %s has failed its drill: %s. Name another snapshot", file, r.Reason)
 	}
-	say(fmt.Sprintf("The snapshot has passed its drill: a member that was started on it served its %d keys.", r.Inside.Keys))
+	say(fmt.Sprintf("The snapshot has passed its drill: a member served its %d keys.", r.Inside.Keys))
 	return nil
 }
 

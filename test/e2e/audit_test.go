@@ -65,7 +65,7 @@ func TestAudit(t *testing.T) {
 	term := c.Open(t, 100, 30, "--read-only -c 'audit monitoring'")
 	term.WaitFor("No pod has a way onto its node")
 	term.Keys("Enter")
-	term.WaitFor("  DaemonSet/monitoring/node-exporter  ")
+	term.WaitFor("fail                 DaemonSet/monitoring/node-exporter")
 	term.Keys("Down", "Enter")
-	term.WaitFor("kind: Pod")
+	term.WaitFor("─ yaml", "node-exporter-", "/spec")
 }

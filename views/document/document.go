@@ -246,6 +246,10 @@ func (d *Document) Update(msg any) tea.Cmd {
 	if r.lines.text != d.lines.text {
 		d.show(r.lines)
 	}
+	if sought := d.Opened.Filter; sought != "" && d.Opened.View == "yaml" { // an audit leads to a field
+		d.Opened.Filter = ""
+		_ = d.SetFilter(sought) // it is a plain word
+	}
 	if d.fresh && r.reveal != "" {
 		d.fresh, d.hideAt = false, d.Env.Now().Add(revealFor)
 		d.unwrap = !d.view.Wrapped()

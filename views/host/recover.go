@@ -97,12 +97,20 @@ func (p *wayBack) read(ctx context.Context) (rows []feed.Row, beside any, err er
 		}
 	}
 	if err != nil {
-		return nil, strings.ToUpper(err.Error()[:1]) + strings.Replace(err.Error()[1:], "fathom recover FILE", ":recover FILE", 1), nil
+		return nil, sentence(strings.Replace(err.Error(), "fathom recover FILE", ":recover FILE", 1)), nil
 	}
 	for i, s := range plan.Steps() {
 		rows = append(rows, &stepRow{feed.NamedRow{UID: s.ID, Name: s.Title}, s, int64(i + 1), slices.Contains(plan.Done, s.ID)})
 	}
 	return rows, plan, nil
+}
+
+// sentence begins a text with a capital, unless it begins with the name of a program.
+func sentence(text string) string {
+	if strings.HasPrefix(text, "etcd") || strings.HasPrefix(text, "fathom") {
+		return text
+	}
+	return strings.ToUpper(text[:1]) + text[1:]
 }
 
 // Doubt says why there are no steps, or what the plan loses.
@@ -131,7 +139,7 @@ func (p *wayBack) Draw(a draw.Area, focused bool) {
 		below.Text("$", theme.Default, line)
 	}
 	top := min(len(above.Lines), a.H()/2)
-	rows := min(p.Shown.Len()+1, max(4, a.H()-top-2-6))
+	rows := min(p.Shown.Len()+1, max(4, a.H()-top-2-5))
 	above.Draw(a.Sub(draw.Rect{W: a.W(), H: top}), th, 0)
 	list.Rule(a, th, top, safe.Lit("steps"), safe.Text{})
 	p.DrawTable(a, draw.Rect{Y: top + 1, W: a.W(), H: rows}, focused)
@@ -140,12 +148,15 @@ func (p *wayBack) Draw(a draw.Area, focused bool) {
 	below.Draw(a.Sub(draw.Rect{Y: y + 1, W: a.W(), H: a.H() - y - 1}), th, 0)
 }
 
+// thenWait keeps what is left to do on the screen until it has been read.
+const thenWait = `"$@" && { printf '\nEnter goes back to fathom. '; read -r _ || true; }`
+
 func (p *wayBack) begin() tea.Cmd {
 	env := p.Env
 	plan, _ := p.Beside.(*recovery.Plan)
 	switch {
 	case plan == nil:
-		return views.Toast("there is no plan to carry out", true)
+		return views.Toast("there is no plan to carry out; with a snapshot, :recover FILE may have one", true)
 	case env.Start == nil:
 		return views.Toast("read-only mode only shows the plan", true)
 	case env.Runner.Locked():
@@ -154,7 +165,7 @@ func (p *wayBack) begin() tea.Cmd {
 	return func() tea.Msg {
 		self, err := os.Executable()
 		if err == nil { // it finds the node's own kubeconfig
-			argv := append([]string{"env", "-u", "KUBECONFIG", self, "recover", "--host-root", env.Host.Path("/")}, env.RecoverFlags...)
+			argv := append([]string{"env", "-u", "KUBECONFIG", "sh", "-c", thenWait, "sh", self, "recover", "--host-root", env.Host.Path("/")}, env.RecoverFlags...)
 			if plan.Snapshot != "" {
 				argv = append(argv, plan.Snapshot)
 			}
@@ -163,6 +174,6 @@ func (p *wayBack) begin() tea.Cmd {
 		if err != nil {
 			return views.Failed(errors.New("fathom recover has not come to its end; :host says how the node is"))
 		}
-		return tea.Batch(views.Open(pane.Ref{View: "host"}), views.Toast("fathom recover has ended; its steps are in :journal", false))()
+		return tea.Batch(views.Open(pane.Ref{View: "host"}), views.Toast("fathom recover has ended; :journal has every step that it took", false))()
 	}
 }

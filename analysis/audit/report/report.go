@@ -102,7 +102,7 @@ func proof(r *audit.Report) []fact {
 		{"When", stamp(r.At) + ", with fathom " + r.Fathom},
 		{"Cluster", joined(", ", r.Cluster.Context, r.Cluster.Server, before("Kubernetes ", r.Cluster.Version), before("kube-system has the UID ", r.Cluster.UID))},
 		{"Read from", source},
-		{"Requests", fmt.Sprintf("%s sent in read-only mode%s. %d refused by it.", figure.Count(q.Sent), before(": ", strings.Join(kinds, ", ")), q.Refused)},
+		{"Requests", fmt.Sprintf("%s sent in read-only mode%s. Blocked: %d.", figure.Count(q.Sent), before(": ", strings.Join(kinds, ", ")), q.Refused)},
 	}
 	if q.Log != "" {
 		facts = append(facts, fact{"Log", fmt.Sprintf("%s, up to record %d, with the hash %s", q.Log, q.Seq, q.Hash)})

@@ -69,7 +69,7 @@ func parse(typed string) (r request, err error) {
 }
 
 func arg(_ *views.Env, r *pane.Ref, typed string) error {
-	r.Command = "" // it reads everything, so it does not open by itself at the next start
+	r.Command = "" // the next start must not read Secrets unasked
 	asked, err := parse(typed)
 	r.Object.Key, r.Namespace = typed, cmp.Or(asked.Namespaces, r.Namespace)
 	return err
@@ -134,7 +134,7 @@ func newAudit(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
 	p.request, _ = parse(r.Object.Key) // arg has checked it
 	p.request.Namespaces = r.Namespace
 	p.Pane, err = list.New(env, r, list.Spec{
-		One: "check", Rows: p.board.Open, Columns: columns(), Enter: p.enter,
+		One: "check", Rows: p.board.Open, Columns: columns(), Enter: p.enter, Always: func(r feed.Row) bool { return r.(*row).asked },
 		Order: func(a, b feed.Row) int { return cmp.Compare(a.(*row).place, b.(*row).place) },
 		Empty: func(st feed.State) string { return cmp.Or(st.Why, st.Doing+"…") },
 	})
@@ -208,15 +208,19 @@ func (p *auditPane) publish() {
 		return
 	}
 	var shown []feed.Row
-	var add func(rows []*row)
-	add = func(rows []*row) {
+	var add func(rows []*row, asked bool)
+	add = func(rows []*row, asked bool) {
 		for _, r := range rows {
+			if asked {
+				r = new(*r)
+				r.asked = true
+			}
 			if shown = append(shown, r); p.open[r.id] || p.all {
-				add(r.below)
+				add(r.below, p.open[r.id])
 			}
 		}
 	}
-	add(o.rows)
+	add(o.rows, false)
 	p.board.Set(feed.State{Phase: feed.Live, Since: o.at}, shown...)
 }
 
@@ -252,7 +256,7 @@ func (p *auditPane) enter(selected feed.Row) tea.Cmd {
 	case at.View != "":
 		return views.Open(pane.Ref{View: at.View})
 	case at.Name != "":
-		return views.Open(pane.Ref{View: "yaml", Namespace: at.Namespace, Object: pane.Object{GVR: at.GVR, Kind: at.Kind, Namespace: at.Namespace, Name: at.Name}})
+		return views.Open(pane.Ref{View: "yaml", Namespace: at.Namespace, Filter: at.Find, Object: pane.Object{GVR: at.GVR, Kind: at.Kind, Namespace: at.Namespace, Name: at.Name}})
 	}
 	return views.Toast("all the evidence for this is below the list", false)
 }

@@ -27,6 +27,7 @@ type row struct {
 	depth int
 	place int
 	below []*row
+	asked bool // its check was unfolded by hand, so no filter hides it
 }
 
 func (r *row) ID() string           { return r.id }
@@ -67,6 +68,10 @@ func rowsOf(report *audit.Report) (checks []*row) {
 	return checks
 }
 
+func (r *row) why() string {
+	return strings.Replace(r.Why, "on request: --read-secrets", "on request: press s", 1)
+}
+
 func (r *row) style() theme.Style {
 	switch {
 	case r.System && r.depth > 0, r.Status == audit.NotApplicable:
@@ -101,10 +106,15 @@ func columns() []list.Column {
 				text += " (" + figure.Count(r.count) + ")"
 			}
 			return text, map[bool]theme.Style{true: theme.Strong, false: theme.Default}[r.depth == 0 && r.Status == audit.Fail]
-		}).WithPriority(0).WithMin(56).WithMax(66).JSON(value(func(r *row) string { return r.text })),
+		}).WithPriority(0).WithMin(52).WithMax(66).JSON(value(func(r *row) string { return r.text })),
 		list.Styled("ID", "id", ofCheck(id)).WithWidth(24).WithPriority(2).JSON(value(id)),
 		list.Styled("GROUP", "group", ofCheck(group)).WithWidth(10).WithPriority(3).JSON(value(group)),
-		list.Word("WHY", "why", func(r *row) string { return r.Why }).WithPriority(4).Flex().WithMin(40),
+		list.Word("WHY", "why", func(r *row) string {
+			if r.depth == 0 && r.Object != "" {
+				return r.Object + ": " + r.why()
+			}
+			return r.why()
+		}).WithPriority(4).Flex().WithMin(40),
 		list.Word("FIELD", "field", func(r *row) string { return r.Field }).OnlyWide(),
 		list.Word("SOURCE", "source", func(r *row) string { return r.Source }).OnlyWide(),
 		list.Data("object", func(r *row) any { return r.Object }),
@@ -114,12 +124,16 @@ func columns() []list.Column {
 
 // Draw implements Pane. The counts are above the rows, and all that is known of the selected one is below.
 func (p *auditPane) Draw(a draw.Area, focused bool) {
-	o, r, below := p.ended.Load(), list.Selected[*row](p.Pane), min(a.H()*2/5, 11)
+	o, r, below := p.ended.Load(), list.Selected[*row](p.Pane), min(a.H()*2/5, 7)
 	if o == nil || o.report == nil || r == nil || below < 4 {
 		p.Pane.Draw(a, focused)
 		return
 	}
-	a.Text(1, 0, theme.Default, safe.Bounded(o.report.Summary()+" "+upgrade(o.report), a.W()-1))
+	head := o.report.Summary()
+	if to := upgrade(o.report); len(head)+len(to)+2 < a.W() {
+		head += " " + to
+	}
+	a.Text(1, 0, theme.Default, safe.String(head))
 	y := a.H() - below - 1
 	p.DrawTable(a, draw.Rect{Y: 1, W: a.W(), H: y - 1}, focused)
 	cis := ""
@@ -133,7 +147,7 @@ func (p *auditPane) Draw(a draw.Area, focused bool) {
 		object += " and " + figure.Count(r.count-1) + " more; Enter lists them"
 	}
 	f.Text("object", theme.Strong, object)
-	f.Text("why", theme.Default, strings.Replace(r.Why, "on request: --read-secrets", "on request: press s", 1))
+	f.Text("why", theme.Default, r.why())
 	if r.Reason != "" {
 		f.Text("accepted", theme.Default, "until "+r.Until+": "+r.Reason)
 	} else if r.Status == audit.Fail {
@@ -147,5 +161,5 @@ func upgrade(r *audit.Report) string {
 	if r.UpgradeTo == "" {
 		return ""
 	}
-	return "Upgrade to " + r.UpgradeTo + "."
+	return "Upgrade checks are for " + r.UpgradeTo + "."
 }
