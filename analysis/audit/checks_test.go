@@ -24,7 +24,7 @@ var failing = map[string]trial{
 	"token-file":               {replace("--anonymous-auth=false", "--token-auth-file=/tokens.csv"), "/tokens.csv"},
 	"single-sign-on":           {replace("--oidc-issuer-url", "--other"), "no identity provider"},
 	"audit-log":                {replace("--audit-policy-file=/audit.yaml,", ""), "Without a policy"},
-	"kubelet-verified":         {replace("--kubelet-certificate-authority", "--other"), "It is not set"},
+	"kubelet-verified":         {replace("--kubelet-certificate-authority", "--other"), "is not set"},
 	"profiling":                {replace("[s, --profiling=false", "[s, --profiling"), "kube-scheduler/cp-a"},
 	"controllers-address":      {replace("--bind-address=127.0.0.1,", ""), "0.0.0.0"},
 	"controller-accounts":      {replace("credentials=true", "credentials=false"), "share the rights"},

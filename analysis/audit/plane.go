@@ -36,7 +36,7 @@ var planeChecks = []*Check{
 		Fix: "Start kube-apiserver with --audit-policy-file, and --audit-log-path or --audit-webhook-config-file.", run: auditLog},
 	{ID: "kubelet-verified", Title: "The API server checks the kubelets' certificates", Severity: finding.Warning, CIS: "1.2.5", scope: ownPlane,
 		Fix: "Let the cluster sign them (serverTLSBootstrap), then set --kubelet-certificate-authority.", run: byFlags(func(_ *judge, s *server) remark {
-			return unless(s.flags["kubelet-certificate-authority"] != "", "--kubelet-certificate-authority", "It is not set, so anybody on the way to a node can read logs and shells.")
+			return unless(s.flags["kubelet-certificate-authority"] != "", "--kubelet-certificate-authority", "The flag is not set, so anybody on the way to a node can read logs and shells.")
 		}, host.APIServer)},
 	{ID: "profiling", Title: "The control plane serves no profiles", Severity: finding.Info, CIS: "1.2.15, 1.3.2, 1.4.1", scope: ownPlane,
 		Fix: "Start it with --profiling=false.", run: byFlags(func(_ *judge, s *server) remark {

@@ -44,7 +44,7 @@ const encryptionFlag = "encryption-provider-config"
 // writesWith returns the seal with which a server writes Secrets, if it is that of a static key. The keys themselves are not decoded.
 func (j *judge) writesWith(s *server) (seal string, m remark) {
 	if s.flags[encryptionFlag] == "" {
-		return "", failure("--"+encryptionFlag, "It is not set, so Secrets lie in etcd and its backups in clear text.")
+		return "", failure("--"+encryptionFlag, "The flag is not set, so Secrets lie in etcd and its backups in clear text.")
 	}
 	config, m := parsed[struct {
 		Resources []struct {

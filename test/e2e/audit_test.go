@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -65,7 +66,7 @@ func TestAudit(t *testing.T) {
 	term := c.Open(t, 100, 30, "--read-only -c 'audit monitoring'")
 	term.WaitFor("No pod has a way onto its node")
 	term.Keys("Enter")
-	term.WaitFor("fail                 DaemonSet/monitoring/node-exporter")
+	term.WaitUntil("the row of the result", regexp.MustCompile(`fail +DaemonSet/monitoring/node-exporter`).MatchString)
 	term.Keys("Down", "Enter")
 	term.WaitFor("─ yaml", "node-exporter-", "/spec")
 }

@@ -102,7 +102,7 @@ func columns() []list.Column {
 		list.Styled("SEVERITY", "severity", ofCheck(severity)).WithWidth(8).WithPriority(1).JSON(value(severity)),
 		list.Styled("WHAT SHOULD HOLD", "what", func(r *row) (string, theme.Style) {
 			text := strings.Repeat("  ", r.depth) + r.text
-			if r.count > 0 {
+			if r.count > 1 {
 				text += " (" + figure.Count(r.count) + ")"
 			}
 			return text, map[bool]theme.Style{true: theme.Strong, false: theme.Default}[r.depth == 0 && r.Status == audit.Fail]
@@ -124,7 +124,7 @@ func columns() []list.Column {
 
 // Draw implements Pane. The counts are above the rows, and all that is known of the selected one is below.
 func (p *auditPane) Draw(a draw.Area, focused bool) {
-	o, r, below := p.ended.Load(), list.Selected[*row](p.Pane), min(a.H()*2/5, 7)
+	o, r, below := p.ended.Load(), list.Selected[*row](p.Pane), min(a.H()*2/5, 9)
 	if o == nil || o.report == nil || r == nil || below < 4 {
 		p.Pane.Draw(a, focused)
 		return
