@@ -103,7 +103,7 @@ func (r *Report) unanswered(c string) {
 		why, next = why+", and fathom cannot see why: "+unknown, ""
 	}
 	if m, p := r.Manifest(c), r.Process(c); p != nil && r.At.Sub(m.Changed) < settles && differing(m.Flags, p.Flags) != "" { // the old one takes half a minute to end
-		r.add(finding.Critical, Unanswered, c, fmt.Sprintf("%s is being replaced, because %s was changed %s: %s.", c, path.Base(m.File), r.ago(m.Changed), differing(m.Flags, p.Flags)),
+		r.add(finding.Critical, Unanswered, c, fmt.Sprintf("%s, because %s was changed %s: %s.", c+beingReplaced, path.Base(m.File), r.ago(m.Changed), differing(m.Flags, p.Flags)),
 			"Check these flags. The new one starts when the old one has ended.", evidence)
 		return
 	}

@@ -24,7 +24,7 @@ func (r *Report) store() {
 			voters++
 		}
 		if !m.IsLearner && !m.Answers {
-			silent = append(silent, cmp.Or(m.Name, strings.Join(m.PeerURLs, ",")+", which was added and never started"))
+			silent = append(silent, cmp.Or(m.Name, strings.Join(m.PeerURLs, ",")+neverStarted))
 		}
 		for _, said := range m.Errors {
 			switch {

@@ -53,9 +53,11 @@ func (r *Report) services() {
 	case p == nil && r.Unknown[host.OfProcesses] == "":
 		r.add(finding.Critical, RuntimeDown, Runtime, unit+" is not running, so no container can be started or stopped. Those that run go on.",
 			"systemctl start "+unit, r.Runtime.Down, r.lastWords(unit))
+	case strings.Contains(r.Runtime.Down, "unknown service"):
+		r.add(finding.Critical, RuntimeDown, Runtime, unit+" runs without its CRI plugin, so the kubelet cannot use it.",
+			"Look for cri under disabled_plugins in its configuration, and for errors in journalctl -u "+unit+". Then: systemctl restart "+unit, r.Runtime.Down)
 	default:
-		r.add(finding.Critical, RuntimeDown, Runtime, unit+" does not answer the kubelet.",
-			"Check that its CRI plugin is not disabled, then: systemctl restart "+unit, r.Runtime.Down, r.lastWords(unit))
+		r.add(finding.Critical, RuntimeDown, Runtime, unit+" does not answer the kubelet.", "systemctl restart "+unit, r.Runtime.Down, r.lastWords(unit))
 	}
 	name, words := "The kubelet", r.lastWords(r.Kubelet)
 	if r.Distribution != host.Kubeadm {

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"fathom/analysis/finding"
@@ -68,8 +69,14 @@ func (c Cause) Down() bool { return c.Severity == finding.Critical }
 
 // OnlyHere reports whether it says more than the servers, or their silence, tell every client.
 func (c Cause) OnlyHere() bool {
-	return !slices.Contains([]string{NoQuorum, MemberDown, Unanswered}, c.Cause)
+	return !slices.Contains([]string{NoQuorum, MemberDown, Unanswered}, c.Cause) || c.Down() && strings.Contains(c.Why, neverStarted) || strings.Contains(c.Why, beingReplaced)
 }
+
+// What some causes of those kinds add.
+const (
+	neverStarted  = ", which was added and never started"
+	beingReplaced = " is being replaced"
+)
 
 // Report is what is known of a node at one time. It is immutable.
 type Report struct {

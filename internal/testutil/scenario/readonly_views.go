@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	authnv1 "k8s.io/api/authentication/v1"
 	authv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -81,7 +82,7 @@ func ReadOnlyViews(t *testing.T, c *testcluster.Cluster, keys bool) {
 	t.Logf("%d views, %d keys, %d frames, %d requests, %d markers", len(x.visited), x.pressed, x.frames, x.asked, len(x.markers))
 }
 
-// asksAboutItself reports whether a request asks what the user may do, and contains nothing else.
+// asksAboutItself reports whether a request asks who the user is or what they may do, and contains nothing else.
 func asksAboutItself(r testcluster.Request) bool {
 	o, _, err := scheme.Codecs.UniversalDeserializer().Decode(r.Body(), nil, nil)
 	if err != nil {
@@ -89,6 +90,8 @@ func asksAboutItself(r testcluster.Request) bool {
 	}
 	switch o := o.(type) {
 	case *authv1.SelfSubjectAccessReview:
+		return reflect.DeepEqual(o.ObjectMeta, metav1.ObjectMeta{})
+	case *authnv1.SelfSubjectReview:
 		return reflect.DeepEqual(o.ObjectMeta, metav1.ObjectMeta{})
 	case *authv1.SelfSubjectRulesReview:
 		return reflect.DeepEqual(o.ObjectMeta, metav1.ObjectMeta{})
