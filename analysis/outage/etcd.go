@@ -39,6 +39,9 @@ func (r *Report) store() {
 	}
 	switch who := strings.Join(silent, ", "); {
 	case voters == 0:
+	case !r.Store.Quorum() && len(silent) == 1 && strings.HasSuffix(who, neverStarted):
+		r.add(finding.Critical, NoQuorum, host.Etcd, "etcd has no leader: it waits for "+who+".",
+			"Start that member. If it is not to come, run fathom recover.", fmt.Sprintf("%d of %d members answer", voters-1, voters))
 	case !r.Store.Quorum():
 		r.add(finding.Critical, NoQuorum, host.Etcd, fmt.Sprintf("etcd has no leader: %d of %d members answer.", voters-len(silent), voters),
 			"Bring the others back, which loses nothing; fathom says on each why it is down. If they are gone for good, run fathom recover.", prefixed("no answer from ", who))
