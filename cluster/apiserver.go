@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 
 	authnv1 "k8s.io/api/authentication/v1"
 	authv1 "k8s.io/api/authorization/v1"
@@ -69,5 +70,10 @@ func (k *Kube) User(ctx context.Context) (authnv1.UserInfo, error) {
 
 // Stream returns the answer at a path that is no object, such as /flagz. It is not masked.
 func (k *Kube) Stream(ctx context.Context, path, accept string) (io.ReadCloser, error) {
-	return k.get(path).SetHeader("Accept", accept).Stream(ctx)
+	path, query, _ := strings.Cut(path, "?")
+	req := k.get(path).SetHeader("Accept", accept)
+	if name, value, ok := strings.Cut(query, "="); ok { // one parameter, not escaped
+		req.Param(name, value)
+	}
+	return req.Stream(ctx)
 }

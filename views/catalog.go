@@ -219,6 +219,12 @@ func (c *Catalog) Pane(r pane.Ref) (pane.Pane, error) {
 	return v.open(c.env, r)
 }
 
+// offers reports whether completion and help name a view.
+func (c *Catalog) offers(v *View) bool {
+	rs := c.resources.Load()
+	return !v.Object && !v.Rest && (len(v.Wants) == 0 || rs != nil && slices.ContainsFunc(rs.List, func(r cluster.Resource) bool { return slices.Contains(v.Wants, r.FullName()) }))
+}
+
 // mainViews are those that the help describes. It only names the others.
 var mainViews = []string{"overview", "apps", "faults", "xray", "find", "members", "keys"}
 
@@ -235,7 +241,7 @@ func (c *Catalog) Views() []pane.Named {
 		out = append(out, pane.Named{Name: "unlock", Help: "allow changes here"})
 	}
 	for i := range c.views {
-		if v := &c.views[i]; !v.Object && !v.Rest && v.Help != "" {
+		if v := &c.views[i]; c.offers(v) && v.Help != "" {
 			out = append(out, pane.Named{Name: c.literal(c.spelled(v.Name)), Help: v.Help, Brief: !slices.Contains(mainViews, v.Name)})
 		}
 	}

@@ -63,6 +63,12 @@ func (c *Catalog) arguments(cmd command, typed string) (found []string, more fun
 		return matching(typed, c.otherContexts()), nil
 	case v != nil && v.Go != nil || flag == "-n":
 		return c.namespaces(typed)
+	case v != nil && v.Words != nil && c.env.Hub != nil:
+		return nil, func() []string {
+			ctx, cancel := context.WithTimeout(c.env.Group.Context(), spacesWait)
+			defer cancel()
+			return matching(typed, slices.DeleteFunc(v.Words(ctx, c.env, args), func(w string) bool { return !isWord(w) || !strings.Contains(w, typed) }))
+		}
 	case v != nil && v.Arg != nil:
 		if len(args) >= len(v.Expects) {
 			return nil, nil
@@ -284,7 +290,7 @@ func (c *Catalog) names(typed string) []string {
 	var ours, etcds []string
 	for i := range c.views {
 		switch v := &c.views[i]; {
-		case v.Object || v.Rest:
+		case !c.offers(v):
 		case v.Etcd:
 			etcds = append(etcds, c.spelled(v.Name))
 		default:
@@ -348,6 +354,7 @@ func matching(typed string, words []string) []string {
 	var starts, contains []string
 	for _, w := range words {
 		switch {
+		case len(starts) == maxCompletions, len(contains) == 2*maxCompletions && !strings.HasPrefix(w, typed):
 		case slices.Contains(starts, w) || slices.Contains(contains, w):
 		case strings.HasPrefix(w, typed):
 			starts = append(starts, w)

@@ -31,6 +31,7 @@ type Printed struct {
 	Keys   []string // lowerCamelCase names of the JSON fields, which must not change
 	Values [][]any  // one per row and key
 	Text   string   // a document such as YAML, instead of all of the above
+	Lead   string   // the answer to a question, on a line above the table
 }
 
 // Printer is a pane that can be printed.
@@ -215,6 +216,9 @@ func (p *Printed) Write(f Format, w io.Writer) error {
 	}
 	if p.Text != "" {
 		return WriteLines(w, p.Text)
+	}
+	if p.Lead != "" {
+		fmt.Fprintf(w, "%s\n\n", safe.String(p.Lead).String())
 	}
 	tw := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	line := func(row []string) { // titles are untrusted too: those of a CRD come from its author

@@ -5,6 +5,7 @@ package views
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -42,6 +43,10 @@ type View struct {
 	Arg func(env *Env, r *pane.Ref, typed string) error
 	// Expects are the words that Arg takes, for completion.
 	Expects []Argument
+	// Words returns what may follow the words before, for a view whose arguments are of its own. It runs in the background, and may read.
+	Words func(ctx context.Context, env *Env, before []string) []string
+	// Wants are the full names of resources. Unless the cluster has one of them, completion and help leave the view out.
+	Wants []string
 	// Go does something with a word that is typed after the name, instead of opening the view. It may be nil.
 	Go func(env *Env, typed string) tea.Cmd
 

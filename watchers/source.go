@@ -51,7 +51,7 @@ func newSource(h *Hub, key Key) *source {
 		s.main.namespace = ""
 		s.status.fallback = s.namespaced()
 	}
-	if key.As != nil { // the index lasts as long as the source, so that the next question finds it ready
+	if key.As != nil && key.As.Index != nil { // the index lasts as long as the source, so that the next question finds it ready
 		s.store.KeepIndex(key.As.Index)
 	}
 	s.main.slot = &ticket{slots: &h.slots, part: s.main}

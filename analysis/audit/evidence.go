@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -268,7 +269,17 @@ func (e *evidence) readNamespaces(ctx context.Context) {
 }
 
 func (e *evidence) readPolicies(ctx context.Context) {
-	typed(ctx, e, netpols, func(p *networkingv1.NetworkPolicy) { e.policies.Add(p) })
+	typed(ctx, e, netpols, func(p *networkingv1.NetworkPolicy) { e.policies.Add(netpol.Compile(p)) })
+	for resource, kind := range netpol.ClusterWide {
+		e.readAs(otherNetpols, resource+"."+netpol.Group, func(r cluster.Resource, _ string) error {
+			return e.Hub.Each(ctx, r.GVR(), "", func(o *unstructured.Unstructured) {
+				var p netpol.ClusterPolicy
+				data, _ := o.MarshalJSON() // it was decoded from JSON
+				e.failed(otherNetpols, "read "+kind+" "+o.GetName(), json.Unmarshal(data, &p))
+				e.policies.Add(p.Compile(kind, o.GetName()))
+			})
+		})
+	}
 	for _, other := range netpol.Others {
 		e.readAs(otherNetpols, other.String(), func(r cluster.Resource, selection string) error {
 			return e.Hub.EachMeta(ctx, r.GVR(), selection, func(o *unstructured.Unstructured) { e.others[o.GetNamespace()] = r.FullName() })

@@ -79,7 +79,7 @@ const RoleWarning = "This role can read every Secret and, through nodes/proxy, r
 
 // Role returns the smallest role for an audit. Unless it is full, the checks of kubelets and of Secrets are unknown with it.
 func Role(full bool) *rbacv1.ClusterRole {
-	byGroup := map[string][]string{}
+	byGroup := map[string][]string{netpol.Group: slices.Collect(maps.Keys(netpol.ClusterWide))}
 	listed := slices.Concat(netpol.Others, slices.Collect(maps.Keys(recentlyRemoved())))
 	for p, r := range resources {
 		if full || p != secrets {

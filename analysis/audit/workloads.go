@@ -11,6 +11,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	psa "k8s.io/pod-security-admission/api"
 	"k8s.io/pod-security-admission/policy"
 
@@ -131,13 +132,15 @@ func (e *evidence) takePod(p *corev1.Pod, at Place, checks []*Check) {
 }
 
 func (e *evidence) takeNetwork(w *workload, p *corev1.Pod, n *namespace) {
-	if open, by := e.policies.Open(p, netpol.Ingress); open {
+	own := netpol.End{Namespace: p.Namespace, Labels: labels.Set(p.Labels), NamespaceLabels: labels.Set(n.GetLabels())}
+	egress := e.policies.Side(own, netpol.Egress)
+	if open, by := e.policies.Side(own, netpol.Ingress).Open(); open {
 		w.open[string(netpol.Ingress)] = by
 	}
-	if open, by := e.policies.Open(p, netpol.Egress); open {
+	if open, by := egress.Open(); open {
 		w.open[string(netpol.Egress)] = by
 	}
-	if open, by := e.policies.Reaches(p, metadataService); open {
+	if open, by := egress.Reaches(metadataService); open {
 		w.open[metadataService.String()] = by
 	}
 	if in := mesh.Of(p); in != "" {

@@ -130,6 +130,13 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 			found = add(found, &suspect{Meta: in.Meta, of: ingressResource, row: in, level: finding.Warning, saw: Reason{Cause: "no service",
 				Why: fmt.Sprintf("It leads to the load balancer's action %s, which no annotation defines.", name)}})
 		}
+		for _, to := range in.Backends.Split() {
+			name, port, _ := strings.Cut(to, ":")
+			if b := backends[refs.Service(in.Namespace, name)]; b != nil && b.Type != "ExternalName" && port != "0" && !b.HasPort(port) {
+				found = add(found, &suspect{Meta: in.Meta, of: ingressResource, row: in, level: finding.Warning, saw: Reason{Cause: "wrong port",
+					Why: fmt.Sprintf("It leads to port %s of service %s, which only has %s.", port, name, b.Ports)}})
+			}
+		}
 		for _, name := range in.Services.Split() {
 			if b := backends[refs.Service(in.Namespace, name)]; b != nil {
 				b.by = in.Name

@@ -42,7 +42,7 @@ type calm struct {
 func newSweep(h *watchers.Hub, namespace string, secrets bool) *sweep {
 	s := &sweep{certificates: certificates{never: !secrets}}
 	s.Hub, s.Namespace, s.Scan = h, namespace, s.lookWherever
-	s.Order = scan.Order{First: first, Last: []string{"services"}, Never: never} // services wait for the pods
+	s.Order = scan.Order{First: first, Last: []string{"services", "networkpolicies.networking.k8s.io"}, Never: never} // these wait for the pods
 	s.Seldom = func(k Scanned) bool { return k.mute && k.routers == nil }
 	return s
 }
@@ -92,6 +92,8 @@ func (s *sweep) look(ctx context.Context, r cluster.Resource) (k Scanned, err er
 	switch r.FullName() {
 	case "services":
 		return s.Services(ctx)
+	case networkPolicies.GVR.GroupResource().String():
+		return s.policies(ctx)
 	case "secrets":
 		k.suspects, err = s.releases(helm.Secrets)(ctx)
 		return k, err

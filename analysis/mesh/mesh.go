@@ -23,10 +23,27 @@ func Of(pod metav1.Object) string {
 	switch a := pod.GetAnnotations(); {
 	case pod.GetLabels()["linkerd.io/control-plane-ns"] != "":
 		return Linkerd
-	case a["sidecar.istio.io/status"] != "", a["ambient.istio.io/redirection"] == "enabled":
+	case a["sidecar.istio.io/status"] != "", Ambient(pod):
 		return Istio
 	}
 	return ""
+}
+
+// Ambient reports whether a pod is in Istio without a sidecar.
+func Ambient(pod metav1.Object) bool {
+	return pod.GetAnnotations()["ambient.istio.io/redirection"] == "enabled"
+}
+
+// Wishes returns those annotations of a pod that [Wished] goes by, or nil.
+func Wishes(pod metav1.Object) (some map[string]string) {
+	for _, key := range []string{"linkerd.io/inject", "sidecar.istio.io/inject"} {
+		if value, has := pod.GetAnnotations()[key]; has && some == nil {
+			some = map[string]string{key: value}
+		} else if has {
+			some[key] = value
+		}
+	}
+	return some
 }
 
 // Wished returns the mesh that a pod is to be in, or "". What the pod says wins over its namespace.

@@ -1,19 +1,24 @@
-// Package netpol says which pods the NetworkPolicies of a cluster isolate, and what they still allow. It judges the configuration: whether
-// the network plugin enforces it, the API does not tell.
+// Package netpol says whether the NetworkPolicies and the cluster-wide policies of Kubernetes allow a connection. It judges the
+// configuration: whether the network plugin enforces it, the API does not tell.
 package netpol
 
 import (
+	"cmp"
+	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
+
+	"fathom/watchers/kinds"
 )
+
+// Direction is Ingress or Egress.
+type Direction = networkingv1.PolicyType
 
 // The directions, as seen from the pod.
 const (
@@ -26,87 +31,151 @@ var Others = []schema.GroupResource{
 	{Group: "cilium.io", Resource: "ciliumnetworkpolicies"}, {Group: "cilium.io", Resource: "ciliumclusterwidenetworkpolicies"},
 	{Group: "crd.projectcalico.org", Resource: "networkpolicies"}, {Group: "crd.projectcalico.org", Resource: "globalnetworkpolicies"},
 	{Group: "crd.antrea.io", Resource: "networkpolicies"}, {Group: "crd.antrea.io", Resource: "clusternetworkpolicies"},
-	{Group: "policy.networking.k8s.io", Resource: "clusternetworkpolicies"}, {Group: "policy.networking.k8s.io", Resource: "adminnetworkpolicies"},
-	{Group: "policy.networking.k8s.io", Resource: "baselineadminnetworkpolicies"},
+	{Group: "networking.k8s.aws", Resource: "applicationnetworkpolicies"}, {Group: "networking.k8s.aws", Resource: "clusternetworkpolicies"},
+	{Group: "networking.gke.io", Resource: "fqdnnetworkpolicies"},
 }
 
-// Policies are NetworkPolicies by their namespace.
-type Policies map[string][]policy
+// Answer is no, maybe or yes.
+type Answer uint8
 
-type policy struct {
-	name    string
-	selects labels.Selector
-	rules   map[networkingv1.PolicyType][]rule // it has a key for each direction that it isolates
+// The answers, in an order in which min means "and" and max means "or".
+const (
+	No Answer = iota
+	Maybe
+	Yes
+)
+
+// End is one end of a connection: a pod, or an address outside of the pod network.
+type End struct {
+	Namespace       string // empty if it is no pod
+	Labels          labels.Labels
+	NamespaceLabels labels.Labels // nil if they are not known
+	IP              netip.Addr    // invalid if it is not known
+	Node            string
+	NodeLabels      labels.Labels // if it has the address of its node, as a pod with hostNetwork does; otherwise nil
+	everybody       bool          // it stands for all others
 }
+
+// Port is a port or a range of ports. The zero value stands for all ports of all protocols.
+type Port struct {
+	Number, End int32 // End is 0 unless it is a range
+	Protocol    corev1.Protocol
+	Name        string // that the server gives it
+}
+
+// String returns "80", "53/UDP" or "8000-9000".
+func (p Port) String() string {
+	s := p.Name
+	if p.Number != 0 {
+		s = fmt.Sprint(p.Number)
+	}
+	if p.End > p.Number {
+		s += fmt.Sprint("-", p.End)
+	}
+	switch {
+	case s == "":
+		return cmp.Or(string(p.Protocol), "all")
+	case p.Protocol != corev1.ProtocolTCP && p.Protocol != "":
+		return s + "/" + string(p.Protocol)
+	}
+	return s
+}
+
+// has reports whether the port of a rule has all of another.
+func (p Port) has(o Port) bool {
+	switch {
+	case p.Protocol != "" && p.Protocol != o.Protocol:
+		return false
+	case p.Name != "":
+		return p.Name == o.Name
+	}
+	return p.Number == 0 || p.Number <= o.Number && max(o.Number, o.End) <= max(p.Number, p.End)
+}
+
+// Policy is a NetworkPolicy or a cluster-wide one, ready to be evaluated.
+type Policy struct {
+	Name     kinds.ObjectName
+	subject  peer
+	rules    map[Direction][]rule // it has a key for each direction that it is about
+	tier     tier
+	priority int32
+}
+
+// IsBaseline reports whether it only counts for pods that no NetworkPolicy isolates.
+func (p *Policy) IsBaseline() bool { return p.tier == baseline }
+
+type tier uint8
+
+const (
+	admin tier = iota
+	namespaced
+	baseline
+)
+
+type action uint8
+
+const (
+	allow action = iota
+	deny
+	pass
+)
 
 type rule struct {
-	peers []networkingv1.NetworkPolicyPeer // none: all
-	ports []networkingv1.NetworkPolicyPort // none: all
+	name   string
+	action action
+	peers  []peer // none: all
+	ports  []Port // none: all
 }
 
-// Add adds a policy.
-func (ps Policies) Add(np *networkingv1.NetworkPolicy) {
-	selects, err := metav1.LabelSelectorAsSelector(&np.Spec.PodSelector)
-	if err != nil { // the API server does not store such a one
-		return
+// Compile prepares a NetworkPolicy.
+func Compile(np *networkingv1.NetworkPolicy) *Policy {
+	p := &Policy{Name: kinds.ObjectName{Group: networkingv1.GroupName, Kind: "NetworkPolicy", Namespace: np.Namespace, Name: np.Name},
+		subject: peer{namespace: np.Namespace, pods: selector(&np.Spec.PodSelector)}, rules: map[Direction][]rule{}, tier: namespaced}
+	add := func(d Direction, peers []networkingv1.NetworkPolicyPeer, ports []networkingv1.NetworkPolicyPort) {
+		r := rule{name: fmt.Sprint(len(p.rules[d]) + 1)}
+		for _, x := range peers {
+			switch {
+			case x.IPBlock != nil:
+				r.peers = append(r.peers, peer{networks: prefixes(x.IPBlock.CIDR), except: prefixes(x.IPBlock.Except...)})
+			case x.NamespaceSelector != nil:
+				r.peers = append(r.peers, peer{namespaces: selector(x.NamespaceSelector), pods: selector(x.PodSelector)})
+			default:
+				r.peers = append(r.peers, peer{namespace: np.Namespace, pods: selector(x.PodSelector)})
+			}
+		}
+		for _, x := range ports {
+			port := Port{Protocol: ptr.Deref(x.Protocol, corev1.ProtocolTCP), End: ptr.Deref(x.EndPort, 0)}
+			if x.Port != nil {
+				port.Number, port.Name = x.Port.IntVal, x.Port.StrVal
+			}
+			r.ports = append(r.ports, port)
+		}
+		p.rules[d] = append(p.rules[d], r)
 	}
-	p, types := policy{np.Name, selects, map[networkingv1.PolicyType][]rule{}}, np.Spec.PolicyTypes
+	types := np.Spec.PolicyTypes
 	if len(types) == 0 || slices.Contains(types, Ingress) {
 		p.rules[Ingress] = nil
 		for _, r := range np.Spec.Ingress {
-			p.rules[Ingress] = append(p.rules[Ingress], rule{r.From, r.Ports})
+			add(Ingress, r.From, r.Ports)
 		}
 	}
 	if len(types) == 0 && len(np.Spec.Egress) > 0 || slices.Contains(types, Egress) {
 		p.rules[Egress] = nil
 		for _, r := range np.Spec.Egress {
-			p.rules[Egress] = append(p.rules[Egress], rule{r.To, r.Ports})
+			add(Egress, r.To, r.Ports)
 		}
 	}
-	ps[np.Namespace] = append(ps[np.Namespace], p)
+	return p
 }
 
-// allows reports whether no policy isolates a pod, or one has a rule that matches. by is the name of that one.
-func (ps Policies) allows(pod metav1.Object, direction networkingv1.PolicyType, matches func(rule) bool) (ok bool, by string) {
-	isolated := false
-	for _, p := range ps[pod.GetNamespace()] {
-		if rules, is := p.rules[direction]; is && p.selects.Matches(labels.Set(pod.GetLabels())) {
-			if isolated = true; slices.ContainsFunc(rules, matches) {
-				return true, p.name
-			}
-		}
-	}
-	return !isolated, ""
-}
+// Policies are the policies of a cluster by their namespace, in the order in which they count. Cluster-wide ones have none.
+type Policies map[string][]*Policy
 
-// Open reports whether all ports are open in a direction, for all pods or all addresses: no policy selects the pod, or the one that by names allows that.
-func (ps Policies) Open(pod metav1.Object, direction networkingv1.PolicyType) (open bool, by string) {
-	all := func(s *metav1.LabelSelector) bool { return s == nil || len(s.MatchLabels)+len(s.MatchExpressions) == 0 }
-	everybody := func(p networkingv1.NetworkPolicyPeer) bool {
-		if p.IPBlock != nil {
-			return strings.HasSuffix(p.IPBlock.CIDR, "/0") && len(p.IPBlock.Except) == 0
-		}
-		return direction == Ingress && p.NamespaceSelector != nil && all(p.NamespaceSelector) && all(p.PodSelector)
-	}
-	return ps.allows(pod, direction, func(r rule) bool {
-		return len(r.ports) == 0 && (len(r.peers) == 0 || slices.ContainsFunc(r.peers, everybody))
+// Add adds a policy.
+func (ps Policies) Add(p *Policy) {
+	all := ps[p.Name.Namespace]
+	i, _ := slices.BinarySearchFunc(all, p, func(a, b *Policy) int {
+		return cmp.Or(cmp.Compare(a.tier, b.tier), cmp.Compare(a.priority, b.priority), cmp.Compare(a.Name.Name, b.Name.Name))
 	})
-}
-
-// Reaches reports whether a pod may connect to a TCP port at an address outside the cluster. by is empty if no policy selects the pod.
-func (ps Policies) Reaches(pod metav1.Object, to netip.AddrPort) (ok bool, by string) {
-	within := func(cidr string) bool {
-		prefix, err := netip.ParsePrefix(cidr)
-		return err == nil && prefix.Contains(to.Addr())
-	}
-	peer := func(p networkingv1.NetworkPolicyPeer) bool {
-		return p.IPBlock != nil && within(p.IPBlock.CIDR) && !slices.ContainsFunc(p.IPBlock.Except, within)
-	}
-	port := func(p networkingv1.NetworkPolicyPort) bool { // a named one is a pod's
-		n := int32(to.Port())
-		return ptr.Deref(p.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP && (p.Port == nil || p.Port.IntVal <= n && n <= ptr.Deref(p.EndPort, p.Port.IntVal))
-	}
-	return ps.allows(pod, Egress, func(r rule) bool {
-		return (len(r.peers) == 0 || slices.ContainsFunc(r.peers, peer)) && (len(r.ports) == 0 || slices.ContainsFunc(r.ports, port))
-	})
+	ps[p.Name.Namespace] = slices.Insert(all, i, p)
 }

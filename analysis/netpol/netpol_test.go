@@ -6,6 +6,7 @@ import (
 
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/yaml"
 )
 
@@ -32,11 +33,12 @@ func TestPolicies(t *testing.T) {
 		if err := yaml.Unmarshal([]byte(spec), &p.Spec); err != nil {
 			t.Fatal(err)
 		}
-		all.Add(p)
+		all.Add(Compile(p))
 		var got [3]bool
-		got[0], _ = all.Open(pod, Ingress)
-		got[1], _ = all.Open(pod, Egress)
-		if got[2], _ = all.Reaches(pod, netip.MustParseAddrPort("192.0.2.1:80")); got != want {
+		own := End{Namespace: pod.Namespace, Labels: labels.Set(pod.Labels)}
+		got[0], _ = all.Side(own, Ingress).Open()
+		got[1], _ = all.Side(own, Egress).Open()
+		if got[2], _ = all.Side(own, Egress).Reaches(netip.MustParseAddrPort("192.0.2.1:80")); got != want {
 			t.Errorf("%s: %v, want %v", spec, got, want)
 		}
 	}

@@ -4,6 +4,7 @@ package encoded
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"sync"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -32,6 +33,16 @@ func Drop(fields ...protowire.Number) Cut {
 // Into adds a cut for the message in a field, and returns c.
 func (c Cut) Into(field protowire.Number, inner Cut) Cut {
 	c[field] = inner
+	return c
+}
+
+// Keeping returns a cut like c that does not remove the field at a path.
+func (c Cut) Keeping(path ...protowire.Number) Cut {
+	c = maps.Clone(c)
+	if inner := c[path[0]]; inner != nil && len(path) > 1 {
+		return c.Into(path[0], inner.Keeping(path[1:]...))
+	}
+	delete(c, path[0])
 	return c
 }
 

@@ -37,6 +37,9 @@ func (b *StaticSource) Put(state State, rows ...Row) {
 	b.tell(state, func() { b.store.Change(nil, rows) })
 }
 
+// SetColumns declares columns that come with the rows, as those of a server do.
+func (b *StaticSource) SetColumns(columns []TableColumn) { b.store.SetColumns(columns) }
+
 // Mark changes only the state. The rows keep their age.
 func (b *StaticSource) Mark(state State) { b.tell(state, func() {}) }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+	"strconv"
 	"strings"
 
 	networkingv1 "k8s.io/api/networking/v1"
@@ -33,6 +34,7 @@ type IngressRow struct {
 	TLS        Names  // the hosts with TLS
 	Secrets    Names  // in its namespace, that have its certificates
 	Services   Names  // to which it leads
+	Backends   Names  // the same with their ports, as service:port
 	Undefined  Names  // the actions of a load balancer to which it leads, but which no annotation defines
 	Routes     string // host/path=service, separated by commas, for people only: a path can contain these signs too
 	ToServices []Route
@@ -48,7 +50,7 @@ type Route struct {
 
 func (p *Projector) ingress(o *networkingv1.Ingress) *IngressRow {
 	r := &IngressRow{Meta: p.Meta(&o.ObjectMeta), Class: p.share(cmp.Or(ptr.Deref(o.Spec.IngressClassName, ""), "<default>")), HTTPS: len(o.Spec.TLS) > 0}
-	var hosts, services, routes, tls, secrets, undefined, at []string
+	var hosts, services, backends, routes, tls, secrets, undefined, at []string
 	leads := func(host, path string, to *networkingv1.IngressBackend) {
 		name := ""
 		switch {
@@ -63,6 +65,8 @@ func (p *Projector) ingress(o *networkingv1.Ingress) *IngressRow {
 					undefined = append(undefined, name)
 				}
 				targets, name = forwardedTo(action), "action/"+name
+			} else {
+				backends = append(backends, name+":"+cmp.Or(to.Service.Port.Name, strconv.Itoa(int(to.Service.Port.Number))))
 			}
 			for _, service := range targets {
 				services = append(services, service)
@@ -101,7 +105,7 @@ func (p *Projector) ingress(o *networkingv1.Ingress) *IngressRow {
 		return p.share(strings.Join(slices.Compact(list), ","))
 	}
 	r.Hosts, r.Services, r.TLS, r.Secrets = Names(joined(hosts)), Names(joined(services)), Names(joined(tls)), Names(joined(secrets))
-	r.Routes, r.Address, r.Undefined = joined(routes), joined(at), Names(joined(undefined))
+	r.Routes, r.Address, r.Undefined, r.Backends = joined(routes), joined(at), Names(joined(undefined)), Names(joined(backends))
 	return r
 }
 

@@ -71,7 +71,7 @@ func (k *Kind) Decode(p *Projector, obj []byte) (feed.Row, error) {
 // Projection makes other rows than the usual ones of the objects of a built-in kind; see [Key].
 type Projection struct {
 	Kind  *Kind
-	Index feed.Index // by which its rows are asked for
+	Index feed.Index // by which its rows are asked for; may be nil
 }
 
 // Project declares a projection. Of a pod, row gets what [CutFor] leaves. share returns a string that rows can share.

@@ -2,6 +2,7 @@ package kinds
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -26,8 +27,14 @@ type ServiceRow struct {
 	External  string // as kubectl prints it: addresses, a host name, "<pending>" or "<none>"
 	Ports     string // as kubectl prints them: "80/TCP,443:30443/TCP"
 	Targets   Names  // the ports of its pods to which these lead, by name or number
+	PortNames Names  // of its own ports
 	Selector  string
 	Endpoints *Readiness // nil if they are not known, as in every list except that of services
+}
+
+// HasPort reports whether the service has a port with a name or a number.
+func (r *ServiceRow) HasPort(port string) bool {
+	return slices.Contains(r.PortNames.Split(), port) || strings.Contains(","+r.Ports, ","+port+"/") || strings.Contains(","+r.Ports, ","+port+":")
 }
 
 // Readiness counts the endpoints of a service.
@@ -41,7 +48,8 @@ func (p *Projector) service(o *corev1.Service) *ServiceRow {
 	r := &ServiceRow{
 		Meta: meta, Type: p.share(string(o.Spec.Type)), ClusterIP: ip,
 		External: p.share(externalIP(o)), Ports: p.share(servicePorts(o.Spec.Ports)),
-		Targets: p.names(len(o.Spec.Ports), func(i int) string { return o.Spec.Ports[i].TargetPort.String() }),
+		Targets:   p.names(len(o.Spec.Ports), func(i int) string { return o.Spec.Ports[i].TargetPort.String() }),
+		PortNames: p.names(len(o.Spec.Ports), func(i int) string { return o.Spec.Ports[i].Name }),
 	}
 	if len(o.Spec.Selector) > 0 {
 		r.Selector = p.share(labels.FormatLabels(o.Spec.Selector))

@@ -21,6 +21,7 @@ import (
 	"fathom/views/kube/exec"
 	"fathom/views/kube/helm"
 	"fathom/views/kube/logs"
+	"fathom/views/kube/network"
 	"fathom/views/kube/overview"
 	"fathom/views/kube/placement"
 	"fathom/views/kube/preview"
@@ -40,6 +41,7 @@ func Views() []views.View {
 			helm.View(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
 			rbac.CanIView(), rbac.WhoCanView(), rbac.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),
 		},
+		network.Views(),
 		[]views.View{host.View(), host.CertsView(), host.RecoverView(), logs.HostView()},
 		etcdViews(), activity.Views(),
 	)

@@ -5,6 +5,9 @@ package foreign
 
 import (
 	"bytes"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -30,6 +33,50 @@ func Go(t testing.TB, pkg, version string) string {
 	run("build", "-ldflags=-s -w", "-o", file+".new", pkg)
 	if err := os.Rename(file+".new", file); err != nil {
 		t.Fatal(err)
+	}
+	return file
+}
+
+// With builds the program in a folder in a module of its own, which requires another one, such as github.com/coredns/coredns@v1.15.0.
+func With(t testing.TB, folder, module string) string {
+	t.Helper()
+	source, err := os.ReadFile(filepath.Join(folder, "main.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(kept(t), fmt.Sprintf("%s-%08x", filepath.Base(folder), crc32.ChecksumIEEE(append(source, module...))))
+	if _, err := os.Stat(file); err == nil {
+		return file
+	}
+	t.Logf("building %s with %s", folder, module)
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "main.go"), source, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	env := append(os.Environ(), "GOFLAGS=-mod=mod -trimpath", "GOWORK=off", "CGO_ENABLED=0")
+	for _, args := range [][]string{{"mod", "init", "foreign"}, {"get", module}, {"build", "-ldflags=-s -w", "-o", file}} {
+		run(t, dir, env, "go", args...)
+	}
+	return file
+}
+
+// Module returns the folder with the files of a Go module at a version, such as sigs.k8s.io/gateway-api@v1.6.3.
+func Module(t testing.TB, module string) string {
+	t.Helper()
+	var downloaded struct{ Dir string }
+	if err := json.Unmarshal(run(t, t.TempDir(), nil, "go", "mod", "download", "-json", module), &downloaded); err != nil {
+		t.Fatal(err)
+	}
+	return downloaded.Dir
+}
+
+// Conda returns the program of a package of conda-forge that has the same name.
+func Conda(t testing.TB, name, version string) string {
+	t.Helper()
+	dir := filepath.Join(kept(t), "conda-"+name+"-"+version)
+	file := filepath.Join(dir, "bin", name)
+	if _, err := os.Stat(file); err != nil {
+		run(t, "", nil, "micromamba", "create", "-y", "-q", "-p", dir, "-c", "conda-forge", "--override-channels", name+"="+version)
 	}
 	return file
 }

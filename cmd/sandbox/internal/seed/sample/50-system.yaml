@@ -5,9 +5,13 @@ data:
   Corefile: |
     .:53 {
         errors
-        health { lameduck 5s }
+        health
         ready
-        kubernetes cluster.local in-addr.arpa ip6.arpa { pods insecure; ttl 30 }
+        kubernetes cluster.local in-addr.arpa ip6.arpa {
+           pods insecure
+           fallthrough in-addr.arpa ip6.arpa
+        }
+        forward . /etc/resolv.conf
         cache 30
         reload
     }

@@ -1,0 +1,117 @@
+package faults
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/analysis/finding"
+	"fathom/analysis/netpol"
+	"fathom/internal/figure"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+)
+
+var networkPolicies = kinds.Resource{GVR: networkingv1.SchemeGroupVersion.WithResource("networkpolicies"), Kind: "NetworkPolicy", Namespaced: true}
+
+// policies finds the NetworkPolicies that cut running pods off from DNS. It says nothing where that is not certain.
+func (s *sweep) policies(ctx context.Context) (Scanned, error) {
+	all, metas, egress := netpol.Policies{}, map[kinds.ObjectName]kinds.Meta{}, false
+	k, err := s.Objects(ctx, networkPolicies, func(take func(*unstructured.Unstructured)) error {
+		return s.Hub.Each(ctx, networkPolicies.GVR, s.Namespace, func(o *unstructured.Unstructured) {
+			var np networkingv1.NetworkPolicy
+			if take(o); runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &np) == nil && np.DeletionTimestamp == nil {
+				p := netpol.Compile(&np)
+				all.Add(p)
+				metas[p.Name], egress = kinds.MetaFrom(o), egress || slices.Contains(np.Spec.PolicyTypes, netpol.Egress)
+			}
+		})
+	})
+	if k.mute = false; err != nil || !egress {
+		return k, err
+	}
+	servers, unsure := s.nameServers(ctx), s.otherPolicies(ctx)
+	pods, err := s.Hub.Rows(ctx, watchers.Key{GVR: kinds.Pods(), Namespace: s.Namespace})
+	if err != nil || len(servers) == 0 || unsure[""] {
+		return k, ignoreForbidden(err)
+	}
+	dns := netpol.Port{Number: 53, Protocol: corev1.ProtocolUDP, Name: "dns"}
+	cut, seen := map[kinds.ObjectName]*suspect{}, map[kinds.ObjectName]bool{}
+	for _, r := range pods {
+		p := r.(*kinds.PodRow)
+		if p.Phase != string(corev1.PodRunning) || len(all[p.Namespace]) == 0 || unsure[p.Namespace] || seen[p.BelongsTo()] {
+			continue
+		}
+		seen[p.BelongsTo()] = true
+		side := all.Side(netpol.End{Namespace: p.Namespace, Labels: p.Labels}, netpol.Egress)
+		if slices.ContainsFunc(servers, func(to netpol.End) bool { return side.Decide(to, dns).Allowed != netpol.No }) {
+			continue
+		}
+		by := side.Policies[0].Name
+		if cut[by] == nil && s.asksDNS(ctx, p) {
+			cut[by] = &suspect{Meta: metas[by], of: networkPolicies, level: finding.Info, readAt: s.Hub.Now(), saw: Reason{Cause: "no DNS", Since: metas[by].Created}}
+			k.suspects = append(k.suspects, cut[by])
+		}
+		if x := cut[by]; x != nil {
+			if x.affects = append(x.affects, p.BelongsTo()); side.HasRules() { // who may reach something needs its name
+				x.level = finding.Warning
+			}
+		}
+	}
+	for _, x := range cut {
+		var names []string
+		for _, w := range x.affects {
+			names = append(names, w.Name)
+		}
+		slices.Sort(names)
+		x.saw.Why = fmt.Sprintf("It limits the egress of %s, and no rule allows DNS, so no name resolves there. Unless that is meant, allow port 53, UDP and TCP, to kube-system.", figure.Some(names, 3))
+	}
+	return k, nil
+}
+
+// nameServers returns where queries may go: a pod of the cluster's DNS, and an address that is not known, such as a cache on the node.
+func (s *sweep) nameServers(ctx context.Context) []netpol.End {
+	rows, _, _ := s.Hub.Some(ctx, watchers.Selection{GVR: kinds.Pods(), Namespace: "kube-system", Labels: "k8s-app=kube-dns"})
+	system, err := s.Hub.Object(ctx, kinds.Namespaces(), "", "kube-system")
+	for _, r := range rows {
+		if p := r.(*kinds.PodRow); p.Labels.Get("k8s-app") == "kube-dns" && err == nil {
+			return []netpol.End{{Namespace: p.Namespace, Labels: p.Labels, NamespaceLabels: labels.Set(system.GetLabels())}, {}}
+		}
+	}
+	return nil
+}
+
+// otherPolicies returns the namespaces with policies that may allow more. "" stands for all.
+func (s *sweep) otherPolicies(ctx context.Context) map[string]bool {
+	known, err := s.Hub.Resources(ctx)
+	if err != nil {
+		return map[string]bool{"": true}
+	}
+	has := map[string]bool{}
+	for _, r := range known.List {
+		if r.Group == netpol.Group || slices.Contains(netpol.Others, schema.GroupResource{Group: r.Group, Resource: r.Name}) {
+			if s.Hub.EachMeta(ctx, r.GVR(), "", func(o *unstructured.Unstructured) { has[o.GetNamespace()] = true }) != nil {
+				has[""] = true
+			}
+		}
+	}
+	return has
+}
+
+// asksDNS reports whether a pod asks the cluster's DNS from an address of its own, which its row does not tell.
+func (s *sweep) asksDNS(ctx context.Context, p *kinds.PodRow) bool {
+	o, err := s.Hub.Object(ctx, kinds.Pods(), p.Namespace, p.Name)
+	if err != nil {
+		return false
+	}
+	host, _, _ := unstructured.NestedBool(o.Object, "spec", "hostNetwork")
+	return !host && cmp.Or(watchers.TextAt(o.Object, "spec", "dnsPolicy"), "ClusterFirst") == "ClusterFirst"
+}

@@ -1,0 +1,360 @@
+// Package network says why A can or cannot reach B: it follows a connection through names, routes, services, policies and meshes. It
+// judges the configuration, and sends no packet.
+package network
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"fathom/analysis/mesh"
+	"fathom/analysis/netpol"
+	"fathom/internal/figure"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// The resources that are watched.
+const (
+	pods        = "pods"
+	namespaces  = "namespaces"
+	nodes       = "nodes"
+	services    = "services"
+	endpointSet = "endpointslices.discovery.k8s.io"
+	configMaps  = "configmaps"
+	policies    = "networkpolicies.networking.k8s.io"
+	peerAuths   = "peerauthentications.security.istio.io"
+	ingresses   = "ingresses.networking.k8s.io"
+	classes     = "ingressclasses.networking.k8s.io"
+	gateways    = "gateways." + gatewayAPI
+	httpRoutes  = "httproutes." + gatewayAPI
+	grpcRoutes  = "grpcroutes." + gatewayAPI
+	grants      = "referencegrants." + gatewayAPI
+	mappings    = "mappings.getambassador.io"
+	hosts       = "hosts.getambassador.io"
+)
+
+var (
+	ofPods     = []scan.Watch{{Resource: pods, As: asPod, Needed: true}, {Resource: namespaces, As: kinds.Keep[corev1.Namespace](false)}}
+	ofServices = []scan.Watch{{Resource: services, As: asService, Needed: true}, {Resource: endpointSet, As: asSlice}}
+	ofSystem   = []scan.Watch{{Resource: configMaps, Namespace: metav1.NamespaceSystem, As: asConfig}}
+	ofMesh     = []scan.Watch{{Resource: peerAuths, As: kinds.KeepCustom[mesh.PeerAuthentication](true)}}
+	ofRoutes   = []scan.Watch{
+		{Resource: ingresses, As: kinds.Keep[networkingv1.Ingress](true)}, {Resource: classes, As: kinds.Keep[networkingv1.IngressClass](false)},
+		{Resource: gateways, As: kinds.KeepCustom[gateway](true)}, {Resource: grants, As: kinds.KeepCustom[grant](true)},
+		{Resource: httpRoutes, As: kinds.KeepCustom[gatewayRoute](true)}, {Resource: grpcRoutes, As: kinds.KeepCustom[gatewayRoute](true)},
+		{Resource: mappings, As: kinds.KeepCustom[struct{ Spec mapping }](true)}, {Resource: hosts, As: kinds.KeepCustom[emissaryHost](true)},
+	}
+	ofPolicies = func() []scan.Watch {
+		all := []scan.Watch{{Resource: policies, As: asPolicy}, {Resource: nodes}}
+		for _, r := range slices.Sorted(maps.Keys(netpol.ClusterWide)) {
+			all = append(all, scan.Watch{Resource: r + "." + netpol.Group, As: kinds.KeepCustom[netpol.ClusterPolicy](false)})
+		}
+		for _, r := range netpol.Others {
+			all = append(all, scan.Watch{Resource: r.String(), As: kinds.KeepCustom[struct{ Kind string }](true)})
+		}
+		return all
+	}()
+)
+
+// cluster is the network of a cluster at one moment.
+type cluster struct {
+	scan.Lists
+	pods       map[string][]*pod // by namespace, without those that have ended
+	namespaces map[string]*kinds.Kept[corev1.Namespace]
+	nodes      map[string]*kinds.NodeRow
+	services   map[kinds.ObjectName]*service
+	slices     map[kinds.ObjectName][]*slice // by their service
+	configs    map[string]map[string]string  // by the name of the ConfigMap
+	policies   netpol.Policies
+	others     map[string][]kinds.ObjectName // the policies that are not evaluated, by namespace
+	proxies    map[string]*pod               // of kube-proxy, by node
+
+	// These are filled when they are first needed.
+	byName    map[string]map[string]*pod
+	sides     map[sideKey]*netpol.Side
+	dns       *corefile
+	mode      *proxyMode
+	table     []*Route
+	listeners []*entry // of all gateways; filled with table
+}
+
+// ask returns a question about the network. It watches only the lists that it is given.
+func ask(answer func(context.Context, *cluster) scan.Answer, watches ...[]scan.Watch) scan.Question {
+	return scan.Question{Watches: slices.Concat(watches...), Answer: func(ctx context.Context, l scan.Lists) scan.Answer { return answer(ctx, newCluster(l)) }}
+}
+
+func newCluster(l scan.Lists) *cluster {
+	c := &cluster{Lists: l, pods: map[string][]*pod{}, namespaces: map[string]*kinds.Kept[corev1.Namespace]{}, nodes: map[string]*kinds.NodeRow{},
+		services: map[kinds.ObjectName]*service{}, slices: map[kinds.ObjectName][]*slice{}, configs: map[string]map[string]string{}, policies: netpol.Policies{},
+		others: map[string][]kinds.ObjectName{}, proxies: map[string]*pod{}, byName: map[string]map[string]*pod{}, sides: map[sideKey]*netpol.Side{}}
+	for _, p := range scan.Rows[*pod](l, pods) {
+		if p.Ended() {
+			continue
+		}
+		c.pods[p.Namespace] = append(c.pods[p.Namespace], p)
+		if p.Namespace == metav1.NamespaceSystem && isProxy(p.Labels) && (c.proxies[p.Node] == nil || p.ready()) {
+			c.proxies[p.Node] = p
+		}
+	}
+	for _, n := range scan.Rows[*kinds.Kept[corev1.Namespace]](l, namespaces) {
+		c.namespaces[n.Name] = n
+	}
+	for _, n := range scan.Rows[*kinds.NodeRow](l, nodes) {
+		c.nodes[n.Name] = n
+	}
+	for _, s := range scan.Rows[*service](l, services) {
+		c.services[s.name()] = s
+	}
+	for _, s := range byName(scan.Rows[*slice](l, endpointSet)) {
+		of := serviceName(s.Namespace, s.service)
+		c.slices[of] = append(c.slices[of], s)
+	}
+	for _, m := range scan.Rows[*config](l, configMaps) {
+		c.configs[m.Name] = m.data
+	}
+	for _, p := range scan.Rows[*policy](l, policies) {
+		c.policies.Add(p.compiled)
+	}
+	for resource, kind := range netpol.ClusterWide {
+		for _, p := range scan.Rows[*kinds.Custom[netpol.ClusterPolicy]](l, resource+"."+netpol.Group) {
+			c.policies.Add(p.Is.Compile(kind, p.Name))
+		}
+	}
+	for _, r := range netpol.Others {
+		for _, p := range byName(scan.Rows[*kinds.Custom[struct{ Kind string }]](l, r.String())) {
+			c.others[p.Namespace] = append(c.others[p.Namespace], kinds.ObjectName{Group: r.Group, Kind: p.Is.Kind, Namespace: p.Namespace, Name: p.Name})
+		}
+	}
+	return c
+}
+
+// byName sorts rows, so that the same objects always give the same answer.
+func byName[R interface{ Base() *kinds.Meta }](rows []R) []R {
+	slices.SortFunc(rows, func(a, b R) int {
+		return cmp.Or(cmp.Compare(a.Base().Name, b.Base().Name), cmp.Compare(a.Base().Namespace, b.Base().Namespace))
+	})
+	return rows
+}
+
+func (c *cluster) pod(namespace, name string) *pod {
+	if c.byName[namespace] == nil {
+		c.byName[namespace] = make(map[string]*pod, len(c.pods[namespace]))
+		for _, p := range c.pods[namespace] {
+			c.byName[namespace][p.Name] = p
+		}
+	}
+	return c.byName[namespace][name]
+}
+
+// podAt returns the pod that has an address of its own.
+func (c *cluster) podAt(ip string) *pod {
+	for _, all := range c.pods {
+		if i := slices.IndexFunc(all, func(p *pod) bool { return p.IP == ip && !p.hostNetwork }); i >= 0 {
+			return all[i]
+		}
+	}
+	return nil
+}
+
+// end returns a pod as policies see it.
+func (c *cluster) end(p *pod) netpol.End {
+	e := netpol.End{Namespace: p.Namespace, Labels: p.Labels, Node: p.Node}
+	e.IP, _ = netip.ParseAddr(p.IP)
+	if n := c.namespaces[p.Namespace]; n != nil {
+		e.NamespaceLabels = n.Labels
+	}
+	if n := c.nodes[p.Node]; p.hostNetwork && n != nil {
+		e.NodeLabels = n.Labels
+	} else if p.hostNetwork {
+		e.NodeLabels = labels.Set{}
+	}
+	return e
+}
+
+// endAt returns an address that is no pod's as policies see it.
+func (c *cluster) endAt(ip string) (e netpol.End) {
+	e.IP, _ = netip.ParseAddr(ip)
+	for _, n := range c.nodes {
+		if ip != "" && n.InternalIP == ip {
+			e.Node, e.NodeLabels = n.Name, n.Labels
+		}
+	}
+	return e
+}
+
+// workload is the pods that belong together. The first is the one to go by: one that is ready, if there is any.
+type workload struct {
+	kinds.ObjectName
+	pods []*pod
+}
+
+// workloads returns those of a namespace, by name.
+func (c *cluster) workloads(namespace string) []*workload {
+	of := map[kinds.ObjectName]*workload{}
+	for _, p := range c.pods[namespace] {
+		name := p.BelongsTo()
+		w := of[name]
+		if w == nil {
+			w = &workload{ObjectName: name}
+			of[name] = w
+		}
+		w.pods = append(w.pods, p)
+		if first := w.pods[0]; cmp.Or(before(p.ready(), first.ready()), before(p.IP != "", first.IP != ""), cmp.Compare(p.Name, first.Name)) < 0 {
+			w.pods[0], w.pods[len(w.pods)-1] = p, first
+		}
+	}
+	return slices.SortedFunc(maps.Values(of), func(a, b *workload) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) })
+}
+
+// before orders true before false.
+func before(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+func (c *cluster) allWorkloads() (all []*workload) {
+	for _, namespace := range slices.Sorted(maps.Keys(c.pods)) {
+		all = append(all, c.workloads(namespace)...)
+	}
+	return all
+}
+
+// kindWords are what kubectl users write before a slash.
+var kindWords = map[string]string{"pod": "Pod", "po": "Pod", "deployment": "Deployment", "deploy": "Deployment", "statefulset": "StatefulSet", "sts": "StatefulSet",
+	"daemonset": "DaemonSet", "ds": "DaemonSet", "job": "Job", "replicaset": "ReplicaSet", "rs": "ReplicaSet", "service": "Service", "svc": "Service"}
+
+// parseName reads [NAMESPACE/][KIND/]NAME. Namespace and kind may stay empty.
+func (c *cluster) parseName(typed string) (n kinds.ObjectName) {
+	parts := strings.SplitN(typed, "/", 3)
+	n.Name, parts = parts[len(parts)-1], parts[:len(parts)-1]
+	if len(parts) > 0 {
+		word := strings.ToLower(parts[len(parts)-1])
+		if kind := cmp.Or(kindWords[word], kindWords[strings.TrimSuffix(word, "s")]); len(parts) == 2 || kind != "" && c.pods[word] == nil {
+			n.Kind, parts = cmp.Or(kind, word), parts[:len(parts)-1]
+		}
+	}
+	n.Namespace = strings.Join(parts, "")
+	return n
+}
+
+// find returns the pods of a workload, a pod, or the pods behind a service. A name without a namespace is looked for in the current
+// one, and then in all.
+func (c *cluster) find(typed, current string) (*workload, error) {
+	n := c.parseName(typed)
+	in := func(namespace string) *workload {
+		is := func(kind string) bool { return n.Kind == "" || strings.EqualFold(n.Kind, kind) }
+		all := c.workloads(namespace)
+		if i := slices.IndexFunc(all, func(w *workload) bool { return w.Name == n.Name && is(w.Kind) }); i >= 0 {
+			return all[i]
+		}
+		if p := c.pod(namespace, n.Name); p != nil && is("Pod") {
+			return &workload{p.name(), []*pod{p}}
+		}
+		s := c.services[serviceName(namespace, n.Name)]
+		for _, w := range all {
+			switch owner := w.pods[0].Owner; {
+			case s != nil && is("Service") && s.selects(w.pods[0]), owner.Name == n.Name && is(owner.Kind):
+				return w
+			case w.Kind == "Job" && is("CronJob") && strings.TrimRight(w.Name, "0123456789") == n.Name+"-":
+				return w
+			}
+		}
+		return nil
+	}
+	if w := in(cmp.Or(n.Namespace, current)); w != nil {
+		return w, nil
+	}
+	var found []*workload
+	var names []string
+	for _, namespace := range slices.Sorted(maps.Keys(c.pods)) {
+		if w := in(namespace); w != nil {
+			found, names = append(found, w), append(names, namespace+"/"+n.Name)
+		}
+	}
+	switch {
+	case len(found) == 1 && n.Namespace == "":
+		return found[0], nil
+	case len(found) > 0:
+		return nil, fmt.Errorf("%s: write one of these: %s", typed, figure.Some(names, 4))
+	case c.Unread(pods):
+		return nil, fmt.Errorf("%s is none of the pods and workloads that you may list", typed)
+	}
+	return nil, fmt.Errorf("%s is no pod, and no workload with a pod: write NAMESPACE/NAME, such as shop/frontend", typed)
+}
+
+func (s *service) selects(p *pod) bool {
+	for key, value := range s.Selector {
+		if has, ok := p.Labels.Lookup(key); !ok || has != value {
+			return false
+		}
+	}
+	return len(s.Selector) > 0 && s.Namespace == p.Namespace
+}
+
+// Full returns "shop/web", or only the name of what has no namespace.
+func Full(n kinds.ObjectName) string { return strings.TrimPrefix(n.Namespace+"/"+n.Name, "/") }
+
+// called returns "Service shop/web".
+func called(n kinds.ObjectName) string { return strings.TrimSpace(n.Kind + " " + Full(n)) }
+
+// either returns a if a condition holds, and otherwise b.
+func either[T any](holds bool, a, b T) T {
+	if holds {
+		return a
+	}
+	return b
+}
+
+// when returns a value if a condition holds, and otherwise the zero value.
+func when[T any](holds bool, value T) (none T) { return either(holds, value, none) }
+
+// listed joins the first few of some things.
+func listed[T fmt.Stringer](all []T) string {
+	var texts []string
+	for _, x := range all {
+		if !slices.Contains(texts, x.String()) {
+			texts = append(texts, x.String())
+		}
+	}
+	return figure.Some(texts, 5)
+}
+
+// Line is a row of an answer that stands at a place of its own.
+type Line struct {
+	Place  int
+	Object kinds.ObjectName // that it is about; may be empty
+	id     string           // the same in the next answer
+}
+
+// ID implements feed.Row.
+func (l *Line) ID() string { return cmp.Or(l.id, fmt.Sprint(l.Place)) }
+
+// GetNamespace implements feed.Row.
+func (l *Line) GetNamespace() string { return l.Object.Namespace }
+
+// GetName implements feed.Row.
+func (l *Line) GetName() string { return l.Object.Name }
+
+// At returns the line itself, of any row that embeds it.
+func (l *Line) At() *Line { return l }
+
+// older orders objects as controllers do when two claim the same: by age, then by name.
+func older(a, b time.Time, x, y kinds.ObjectName) int {
+	return cmp.Or(a.Compare(b), cmp.Compare(Full(x), Full(y)))
+}

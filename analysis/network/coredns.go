@@ -1,0 +1,310 @@
+package network
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
+
+	"fathom/internal/figure"
+	"fathom/watchers/kinds"
+)
+
+// Code is what becomes of a query.
+type Code string
+
+// The codes. Those in capitals are those of DNS.
+const (
+	Found     Code = "found"
+	Forwarded Code = "forwarded" // to a server outside, whose answer is not known
+	NXDomain  Code = "NXDOMAIN"
+	NoData    Code = "no address"
+	ServFail  Code = "SERVFAIL"
+	Refused   Code = "REFUSED"
+	Undecided Code = "unknown"
+)
+
+// Reply is the answer to a query for addresses or, if the name begins with "_", for SRV records.
+type Reply struct {
+	Line
+	Name    string // with a final dot
+	Code    Code
+	Records []string
+	Why     string
+	service *service // that it is about, also if it has no address
+	direct  bool     // the addresses are those of endpoints
+}
+
+// query answers as CoreDNS does: the server with the longest zone, and its plugins in the order in which they are compiled.
+func (c *cluster) query(name string, depth int) (r Reply) {
+	file, asked := c.corefile(), name
+	defer func() {
+		if r.Name, r.Object = asked, cmp.Or(r.Object, file.of); name != asked {
+			r.Why = "The Corefile rewrites it to " + strings.TrimSuffix(name, ".") + ". " + r.Why
+		}
+	}()
+	var server directive
+	longest := ""
+	for _, s := range file.servers {
+		if s.name() == "import" {
+			return Reply{Code: Undecided, Why: "The Corefile imports " + strings.Join(s.args(), " ") + ", which is not known."}
+		} else if zone := zoneOf(name, s.zones()); len(zone) > len(longest) {
+			server, longest = s, zone
+		}
+	}
+	if longest == "" {
+		return Reply{Code: Refused, Why: "No server of the Corefile is for this zone."}
+	}
+	order, rewriting := []string{"rewrite", "template", "hosts", "kubernetes", "forward"}, true
+	for _, d := range server.block {
+		if aside[d.name()] == "" && !slices.Contains(order, d.name()) {
+			order = slices.Insert(order, either(d.name() == "import", 0, len(order)-1), d.name())
+		}
+	}
+	for _, plugin := range order {
+		for _, d := range server.block {
+			switch {
+			case d.name() != plugin:
+			case plugin == "rewrite":
+				if rewriting {
+					name, rewriting, r = rewrite(d, name)
+				}
+			case plugin == "template":
+				r = template(d, server, name)
+			case plugin == "hosts":
+				r = file.hosts(d, server, name)
+			case plugin == "kubernetes":
+				r = c.kubernetes(d, zoneOf(name, zonesOf(d.args(), server)), name, depth)
+			case plugin == "forward":
+				if except, _ := d.option("except"); len(d.words) > 2 && zoneOf(name, d.words[1:2]) != "" && zoneOf(name, except) == "" {
+					r = Reply{Code: Forwarded, Why: "CoreDNS asks " + upstream(strings.Join(d.words[2:], ", ")) + "."}
+				}
+			default:
+				r = Reply{Code: Undecided, Why: "The Corefile has " + strings.Join(d.words, " ") + ", which is not evaluated."}
+			}
+			if r.Code != "" {
+				return r
+			}
+		}
+	}
+	return Reply{Code: ServFail, Why: "No plugin of the Corefile answers for it, and none forwards it."}
+}
+
+// rewrite returns the name after a rule, and whether later rules count.
+func rewrite(d directive, name string) (to string, more bool, r Reply) {
+	w := slices.Clone(d.args())
+	for _, o := range d.block {
+		w = append(w, o.words...)
+	}
+	if more = len(w) > 0 && w[0] == "continue"; more || len(w) > 0 && w[0] == "stop" {
+		w = w[1:]
+	}
+	if len(w) > 0 && (w[0] == "ttl" || w[0] == "edns0") {
+		return name, true, r
+	}
+	if len(w) == 3 {
+		w = slices.Insert(w, 1, "exact")
+	}
+	unknown := Reply{Code: Undecided, Why: "The Corefile has " + strings.Join(d.words, " ") + ", which is not evaluated."}
+	if len(w) < 4 || w[0] != "name" {
+		return name, false, unknown
+	}
+	from := regexp.QuoteMeta(strings.ToLower(w[2]))
+	rule, known := map[string][2]string{
+		"exact": {"^" + regexp.QuoteMeta(absolute(w[2])) + "$", w[3]}, "suffix": {"^(.*)" + regexp.QuoteMeta(absolute(w[2])) + "$", "{1}" + w[3]},
+		"prefix": {"^" + from + "(.*)$", w[3] + "{1}"}, "substring": {"^(.*?)" + from + "(.*)$", "{1}" + w[3] + "{2}"}, "regex": {w[2], w[3]},
+	}[w[1]]
+	pattern, err := regexp.Compile(rule[0])
+	if !known || err != nil {
+		return name, false, unknown
+	}
+	groups := pattern.FindStringSubmatch(name)
+	if groups == nil {
+		return name, true, r
+	}
+	to = rule[1]
+	for i, g := range groups {
+		to = strings.ReplaceAll(to, fmt.Sprintf("{%d}", i), g)
+	}
+	return absolute(to), more, r
+}
+
+func template(d, server directive, name string) Reply {
+	if len(d.words) < 3 || d.words[2] != "ANY" && d.words[2] != "A" || zoneOf(name, zonesOf(d.words[3:], server)) == "" {
+		return Reply{}
+	}
+	patterns, _ := d.option("match")
+	matches := len(patterns) == 0 || slices.ContainsFunc(patterns, func(p string) bool { is, _ := regexp.MatchString(p, name); return is })
+	switch code, _ := d.option("rcode"); {
+	case matches && slices.Contains(code, string(NXDomain)):
+		return Reply{Code: NXDomain, Why: "A template of the Corefile says so."}
+	case matches:
+		return Reply{Code: Undecided, Why: "A template of the Corefile makes up the answer."}
+	case d.fallsThrough(name):
+		return Reply{}
+	}
+	return Reply{Code: ServFail, Why: "A template of the Corefile takes this zone, does not match, and has no fallthrough."}
+}
+
+func (f *corefile) hosts(d, server directive, name string) (r Reply) {
+	lines := d.block
+	if len(d.words) > 1 { // k3s keeps its nodes beside the Corefile
+		lines = slices.Concat(lines, parseCorefile(f.files[path.Base(d.words[1])]))
+	}
+	if zoneOf(name, zonesOf(d.words[min(2, len(d.words)):], server)) == "" {
+		return r
+	}
+	for _, l := range lines {
+		if _, err := netip.ParseAddr(l.name()); err == nil && slices.ContainsFunc(l.args(), func(h string) bool { return absolute(h) == name }) {
+			r = Reply{Code: Found, Records: append(r.Records, l.name()), Why: "The Corefile lists it under hosts."}
+		}
+	}
+	if r.Code == "" && !d.fallsThrough(name) {
+		return Reply{Code: ServFail, Why: "The plugin hosts of the Corefile does not have it, and has no fallthrough."}
+	}
+	return r
+}
+
+// kubernetes answers for a name in a zone of the cluster.
+func (c *cluster) kubernetes(d directive, zone, name string, depth int) (r Reply) {
+	if zone == "" {
+		return r
+	}
+	defer func() {
+		if r.Code == NXDomain && d.fallsThrough(name) {
+			r = Reply{}
+		}
+	}()
+	none := func(format string, args ...string) Reply {
+		return Reply{Code: NXDomain, Why: strings.Replace(format, "%s", strings.Join(args, "/"), 1)}
+	}
+	parts := strings.Split(strings.TrimSuffix(strings.TrimSuffix(name, zone), "."), ".")
+	slices.Reverse(parts) // svc, namespace, service, and an endpoint or a protocol and a port
+	kind := parts[0]
+	switch {
+	case len(parts) == 1 && (kind == "" || kind == "svc" || kind == "pod"):
+		return Reply{Code: NoData, Why: "It is only a part of the names of the cluster."}
+	case kind != "svc" && kind != "pod" || len(parts) > 5:
+		return none("It is not the name of a service or a pod.")
+	}
+	namespace := parts[1]
+	only, some := d.option("namespaces")
+	switch n := c.namespaces[namespace]; {
+	case n == nil && !c.Unread(namespaces) && c.Served(namespaces):
+		return none("There is no namespace %s.", namespace)
+	case some && !slices.Contains(only, namespace), n != nil && !d.admits("namespace_labels", n.Labels):
+		return none("The Corefile leaves out namespace %s.", namespace)
+	case len(parts) == 2:
+		return Reply{Code: NoData, Why: "It is the name of a namespace."}
+	case kind == "pod":
+		mode, _ := d.option("pods")
+		ip, err := netip.ParseAddr(strings.ReplaceAll(parts[2], "-", either(strings.Count(parts[2], "-") == 3 && !strings.Contains(parts[2], "--"), ".", ":")))
+		if err == nil && (slices.Contains(mode, "insecure") || slices.Contains(mode, "verified") && slices.ContainsFunc(c.pods[namespace], func(p *pod) bool { return p.IP == ip.String() })) {
+			return Reply{Code: Found, Records: []string{ip.String()}, Why: "The name spells the address."}
+		}
+		return none("CoreDNS has no such name of a pod.")
+	}
+	s := c.services[serviceName(namespace, parts[2])]
+	switch {
+	case s == nil && c.Unread(services) && len(c.pods[namespace]) == 0:
+		return Reply{Code: Undecided, Why: "You may not list the services of namespace " + namespace + "."}
+	case s == nil:
+		return none("There is no Service %s.", namespace, parts[2])
+	case !d.admits("labels", s.Labels):
+		r = none("The Corefile leaves out Service %s, by its labels.", namespace, s.Name)
+	case s.Type == corev1.ServiceTypeExternalName && len(parts) == 3 && depth < deepest:
+		r = c.query(absolute(s.ExternalName), depth+1)
+		r.Why = called(s.name()) + " is an alias of " + s.ExternalName + ". " + r.Why
+		r.Object, r.service = s.name(), cmp.Or(r.service, s)
+		return r
+	default:
+		r = c.records(d, s, zone, parts[3:])
+	}
+	r.Object, r.service = s.name(), s
+	return r
+}
+
+// admits reports whether labels match the selector of an option, if it has that.
+func (d directive) admits(option string, has labels.Labels) bool {
+	words, _ := d.option(option)
+	selector, err := labels.Parse(strings.Join(words, " "))
+	return err != nil || selector.Matches(has)
+}
+
+// records answers for a service. below is empty, the name of an endpoint, or a protocol and a port.
+func (c *cluster) records(d directive, s *service, zone string, below []string) (r Reply) {
+	own, srv := s.Name+"."+s.Namespace+".svc."+zone, len(below) == 2
+	isPort := func(name string, protocol corev1.Protocol) bool {
+		return strings.EqualFold(strings.TrimPrefix(below[1], "_"), name) && strings.EqualFold(strings.TrimPrefix(below[0], "_"), string(cmp.Or(protocol, corev1.ProtocolTCP)))
+	}
+	_, podNames := d.option("endpoint_pod_names")
+	_, blind := d.option("noendpoints")
+	_, needsEndpoints := d.option("ignore")
+	var ready []string
+	for _, sl := range c.slices[s.name()] {
+		for _, e := range sl.endpoints {
+			host := cmp.Or(e.hostname, when(podNames, e.pod), strings.NewReplacer(".", "-", ":", "-").Replace(e.address))
+			if !e.ready || blind {
+				continue
+			}
+			ready = append(ready, host)
+			for _, p := range sl.ports {
+				if srv && isPort(ptr.Deref(p.Name, ""), ptr.Deref(p.Protocol, "")) {
+					r.Records = append(r.Records, fmt.Sprintf("%s.%s:%d", host, own, ptr.Deref(p.Port, 0)))
+				}
+			}
+			if len(below) == 0 || !srv && strings.EqualFold(host, below[0]) {
+				r.Records = append(r.Records, e.address)
+			}
+		}
+	}
+	if r.direct = s.headless() || len(below) == 1; !r.direct {
+		r.Records = slices.Clone(s.ClusterIPs)
+		if srv {
+			r.Records = nil
+		} else if len(r.Records) == 0 && s.ClusterIP != "" {
+			r.Records = []string{s.ClusterIP}
+		}
+		for _, p := range s.Ports {
+			if srv && isPort(p.Name, p.Protocol) {
+				r.Records = append(r.Records, fmt.Sprintf("%s:%d", own, p.Port))
+			}
+		}
+	}
+	slices.Sort(r.Records)
+	r.Records, r.Code = slices.Compact(r.Records), NXDomain
+	switch name := called(s.name()); {
+	case len(ready) == 0 && (r.direct || needsEndpoints) && c.Unread(endpointSet):
+		r.Code, r.Why = Undecided, "You may not list the endpoints of "+name+"."
+	case blind && r.direct:
+		r.Why = "The Corefile has noendpoints, so CoreDNS does not know the pods of " + name + "."
+	case len(ready) == 0 && s.headless():
+		r.Why = name + " is headless, and has no ready pod."
+	case len(ready) == 0 && needsEndpoints && !blind:
+		r.Records, r.Why = nil, name+" has no ready pod, and the Corefile ignores such services."
+	case len(r.Records) == 0 && srv:
+		r.Why = name + " has no port with that name and protocol."
+	case len(r.Records) == 0 && len(below) == 1:
+		r.Why = name + " has no ready pod with that hostname. It has " + cmp.Or(figure.Some(ready, 3), "none") + "."
+	case r.direct:
+		r.Code, r.Why = Found, "These are ready pods of "+name+"."
+	default:
+		r.Code, r.Why = Found, "It is "+name+"."
+	}
+	return r
+}
+
+// nameServer returns the service that pods ask for names, or nil.
+func (c *cluster) nameServer() (found *service) {
+	for _, name := range []string{"kube-dns", "coredns", "rke2-coredns-rke2-coredns"} {
+		found = cmp.Or(found, c.services[kinds.ObjectName{Kind: "Service", Namespace: "kube-system", Name: name}])
+	}
+	return cmp.Or(found, c.services[serviceName("openshift-dns", "dns-default")])
+}

@@ -1,0 +1,262 @@
+package network
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"fathom/analysis/mesh"
+	"fathom/analysis/netpol"
+	"fathom/internal/figure"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// deliver follows a connection to some servers, any of which may get it.
+func (t *tracer) deliver(servers []server) {
+	t.judgePolicies(servers)
+	first := servers[0]
+	if first.pod != nil {
+		t.meshes(first.pod)
+		t.listens(servers)
+		return
+	}
+	h := t.hop(atPod, kinds.ObjectName{}, fmt.Sprintf("The endpoint is %s, port %s, which is no pod that you may list.", first.IP, first.port))
+	if slices.ContainsFunc(t.hops, func(h *Hop) bool { return h.Object == serviceName("default", "kubernetes") }) {
+		h.Why = fmt.Sprintf("The endpoint is the API server at %s, port %s.", first.IP, first.port)
+	} else {
+		h.State = Unknown
+	}
+}
+
+type sideKey struct {
+	namespace, node string
+	labels          kinds.Labels
+	host            bool
+	direction       netpol.Direction
+}
+
+// side returns the policies that select a pod. Pods that are alike share them.
+func (c *cluster) side(p *pod, d netpol.Direction) *netpol.Side { return c.sideOn(p, d, "") }
+
+// sideOn is side for a client with the address of a node, for which it matters whether the pod is on the same.
+func (c *cluster) sideOn(p *pod, d netpol.Direction, node string) *netpol.Side {
+	key := sideKey{p.Namespace, when(node == p.Node, node), p.Labels, p.hostNetwork, d}
+	if c.sides[key] == nil {
+		own := c.end(p)
+		own.Node = cmp.Or(key.node, "elsewhere")
+		c.sides[key] = c.policies.Side(own, d)
+	}
+	return c.sides[key]
+}
+
+// tunnel is the port on which Istio's ambient mode carries all connections between two of its pods.
+var tunnel = netpol.Port{Number: 15008, Protocol: "TCP"}
+
+// judgePolicies adds the hops for the client's egress and the servers' ingress.
+func (t *tracer) judgePolicies(servers []server) {
+	var others []kinds.ObjectName
+	for _, d := range []netpol.Direction{netpol.Egress, netpol.Ingress} {
+		own := map[netpol.Direction]*pod{netpol.Egress: t.from, netpol.Ingress: servers[0].pod}[d]
+		if own == nil {
+			continue
+		}
+		var side *netpol.Side
+		var of server
+		decision, failing := netpol.Decision{Allowed: netpol.Yes + 1}, 0
+		for _, s := range servers {
+			if t.from != nil && s.pod != nil && t.from.ambient && s.pod.ambient && s.port.Protocol == tunnel.Protocol {
+				s.port = tunnel
+			}
+			its, other := t.side(own, d), s.End
+			if d == netpol.Ingress && s.pod != nil {
+				its, other = t.sideOn(s.pod, d, t.client.Node), t.client
+			}
+			is := its.Decide(other, s.port)
+			if s.pod == t.from && len(servers) == 1 && d == netpol.Ingress && is.Allowed == netpol.No {
+				is.Allowed, is.Doubt = netpol.Maybe, "the pod connects to itself, which most network plugins allow"
+			}
+			if is.Allowed == netpol.No {
+				failing++
+			}
+			if is.Allowed < decision.Allowed {
+				decision, side, of = is, its, s
+			}
+		}
+		h := t.policyHop(d, side, decision, of)
+		if h.State == Blocks && failing < len(servers) {
+			h.State, h.Why = BlocksSome, fmt.Sprintf("%s That is so for %d of %d endpoints.", h.Why, failing, len(servers))
+		}
+		unevaluated := slices.Concat(t.others[own.Namespace], t.others[""])
+		switch {
+		case h.State >= BlocksSome && len(unevaluated) > 0:
+			h.State, h.Why = Suspect, h.Why+" A policy that was not evaluated may allow it: "+called(unevaluated[0])+"."
+		case h.State >= BlocksSome && t.vague:
+			h.State = Suspect
+		case h.State == Passes && decision.By == nil && t.Unread(policies) && len(t.policies[own.Namespace]) == 0:
+			h.State, h.Why = Unknown, "You may not list the policies of namespace "+own.Namespace+"."
+		}
+		for _, o := range unevaluated {
+			if !slices.Contains(others, o) {
+				others = append(others, o)
+			}
+		}
+	}
+	if len(others) > 0 {
+		var names []string
+		for _, o := range others {
+			names = append(names, called(o))
+		}
+		t.hop(atOthers, others[0], fmt.Sprintf("%s not evaluated, and may change the answer: %s.",
+			either(len(others) == 1, "1 policy was", fmt.Sprint(len(others), " policies were")), figure.Some(names, 5))).State = Unknown
+	}
+}
+
+// policyHop says what the policies of one side have decided about a connection to a server.
+func (t *tracer) policyHop(d netpol.Direction, side *netpol.Side, decision netpol.Decision, s server) *Hop {
+	stage, own, peer, other, word := atEgress, t.from, s.pod, s.End, "to"
+	if d == netpol.Ingress {
+		stage, own, peer, other, word = atIngress, cmp.Or(s.pod, t.from), t.from, t.client, "from"
+	}
+	direction := strings.ToLower(string(d))
+	if decision.By == nil {
+		return t.hop(stage, kinds.ObjectName{}, "No policy limits the "+direction+" of "+own.BelongsTo().Name+".")
+	}
+	by := decision.By.Name
+	h := t.hop(stage, by, "")
+	whom, selected := "outside the cluster", "an ipBlock"
+	switch {
+	case peer != nil && !peer.hostNetwork:
+		whom, selected = Full(peer.BelongsTo()), "pods with "+mainLabel(peer.Labels)+when(peer.Namespace != own.Namespace, " in namespace "+peer.Namespace)
+	case other.IP.IsValid():
+		whom, selected = other.IP.String(), fmt.Sprintf("ipBlock %s/%d", other.IP, other.IP.BitLen())
+	case t.vague && d == netpol.Ingress:
+		whom, selected = "the route's controller, whose pods are not known,", "those pods"
+	case other.NodeLabels != nil:
+		whom, selected = "the nodes, whose addresses it sees,", "their ipBlock"
+	}
+	onPort := "port " + s.port.String()
+	if s.port == (netpol.Port{}) {
+		onPort = "all ports"
+	}
+	connection := fmt.Sprintf("%s %s %s on %s", direction, word, whom, onPort)
+	sees := timeout
+	if n := t.nodes[own.Node]; n != nil && strings.Contains(n.Version, "k3s") { // its controller rejects what others drop
+		sees = refusal
+	}
+	switch {
+	case decision.Allowed == netpol.Yes:
+		h.Why = fmt.Sprintf("Rule %s of %s allows %s.", decision.Rule, called(by), connection)
+	case decision.Allowed == netpol.Maybe && decision.Rule != "":
+		h.State, h.Why = Unknown, fmt.Sprintf("Rule %s of %s may decide about %s, but %s.", decision.Rule, called(by), connection, decision.Doubt)
+	case decision.Allowed == netpol.Maybe:
+		h.State, h.Why = Unknown, fmt.Sprintf("%s may block %s, but %s.", called(by), connection, decision.Doubt)
+	case decision.Rule != "":
+		h.Why = fmt.Sprintf("Rule %s of %s denies %s.", decision.Rule, called(by), connection)
+		h.fails(Blocks, sees, either(!decision.By.IsBaseline(), "Put a rule before it that accepts or passes this.", "Allow it with a NetworkPolicy, which wins over the baseline."))
+	default:
+		var names []string
+		for _, p := range side.Policies {
+			if p.Name.Namespace != "" {
+				names = append(names, p.Name.Name)
+			}
+		}
+		h.Why = fmt.Sprintf("%s isolates %s, and no rule allows %s.", called(by), own.BelongsTo().Name, connection)
+		if len(names) > 1 {
+			h.Why = fmt.Sprintf("NetworkPolicies %s isolate %s, and none allows %s.", figure.Some(names, 3), own.BelongsTo().Name, connection)
+		}
+		h.fails(Blocks, sees, fmt.Sprintf("Add an %s rule %s %s, %s.", direction, word, selected, onPort))
+		if ports := side.Admits(other); len(ports) > 0 && s.port.Number != 53 && ports[0].Number != 53 {
+			h.Object = side.Decide(other, ports[0]).By.Name
+			h.Fix = fmt.Sprintf("%s allows only port %s: add %s. Policies go by the pod's port, not the service's.", h.Object.Name, listed(ports), s.port)
+		}
+	}
+	return h
+}
+
+// mainLabel returns the label by which a policy would best select a pod.
+func mainLabel(l kinds.Labels) string {
+	for _, key := range []string{"app.kubernetes.io/name", "app", "k8s-app"} {
+		if value, has := l.Lookup(key); has {
+			return key + "=" + value
+		}
+	}
+	first, _, _ := strings.Cut(string(l), ",")
+	return cmp.Or(first, "any labels")
+}
+
+// meshes adds the hop for the meshes that the ends are in.
+func (t *tracer) meshes(to *pod) {
+	h := t.hop(atMesh, kinds.ObjectName{}, "Neither end is in a mesh.")
+	var said []string
+	restart := ""
+	for _, p := range []*pod{t.from, to} {
+		if p == nil {
+			continue
+		}
+		switch name, wished := p.BelongsTo().Name, t.wished(p); {
+		case p.mesh != "":
+			said = append(said, name+" is in "+p.mesh+".")
+		case wished != "":
+			said, restart, h.Object = append(said, name+" should be in "+wished+", and has no proxy."), cmp.Or(restart, "Restart "+called(p.BelongsTo())+"."), p.BelongsTo()
+		default:
+			said = append(said, name+" is in no mesh.")
+		}
+	}
+	if restart != "" || to.mesh != "" || t.from != nil && t.from.mesh != "" {
+		h.Why = strings.Join(said, " ")
+	}
+	fix, state := "Put the client into the mesh.", either(t.vague, Suspect, Blocks)
+	if t.from != nil && t.from.mesh == "" && t.wished(t.from) != "" {
+		fix = restart
+	}
+	switch alike := t.from != nil && t.from.mesh == to.mesh; {
+	case to.mesh == mesh.Istio && !alike:
+		var all []*mesh.PeerAuthentication
+		for _, r := range scan.Rows[*kinds.Custom[mesh.PeerAuthentication]](t.Lists, peerAuths) {
+			all = append(all, &r.Is)
+		}
+		if mode, by := mesh.IstioMode(to.meta(), all); mode == "STRICT" {
+			h.Object = kinds.ObjectName{Group: "security.istio.io", Kind: "PeerAuthentication", Namespace: by.Namespace, Name: by.Name}
+			h.Why += " " + called(h.Object) + " admits only clients in the mesh."
+			h.fails(state, reset, fix)
+		}
+	case to.inbound == "deny":
+		h.State, h.Why = Unknown, h.Why+" Its proxy denies all that no policy of Linkerd allows, and those are not evaluated."
+	case to.mesh == mesh.Linkerd && !alike && strings.HasSuffix(to.inbound, "-authenticated"):
+		h.Why += " Its proxy admits only clients in the mesh, unless a policy of Linkerd says otherwise."
+		h.fails(Suspect, "HTTP 403 or "+reset, fix)
+	}
+	if h.State == Passes && restart != "" {
+		h.Why += " A restart adds it."
+	} else if h.State == Passes && to.mesh != "" {
+		h.Why += " The mesh's own policies and routes are not evaluated."
+	}
+}
+
+// listens adds the last hop. A pod need not declare the ports on which it listens, so this is never certain.
+func (t *tracer) listens(servers []server) {
+	s := servers[0]
+	for _, other := range servers {
+		if other.pod != nil && other.pod.ports != "" {
+			if _, declared := other.pod.named(other.port); !declared {
+				s = other
+				break
+			}
+		}
+	}
+	h := t.hop(atPod, s.pod.name(), "")
+	switch _, declared := s.pod.named(s.port); {
+	case !s.pod.ready() && s.pod.Class != kinds.PodTerminating:
+		h.Why = s.pod.Name + " is " + s.pod.StatusAt(t.Now) + "."
+		h.fails(Suspect, refusal, "Make it ready; :faults says what it lacks.")
+	case declared:
+		h.Why = "It declares port " + s.port.String() + "."
+	case s.pod.ports == "" || s.port.Number == 0:
+		h.Why = "It declares no port, so only the program knows where it listens."
+	default:
+		h.Why = fmt.Sprintf("The connection goes to port %s, but %s only declares %s.", s.port, s.pod.BelongsTo().Name, listed(s.pod.declared()))
+		h.fails(Suspect, refusal, "Unless it listens there anyway, correct the port, or the service's targetPort.")
+	}
+}

@@ -1,0 +1,280 @@
+package network
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"fathom/internal/mask"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+const gatewayAPI = "gateway.networking.k8s.io"
+
+type reference struct {
+	Group, Kind, Namespace, Name, SectionName string
+	Port                                      int32
+	Weight                                    *float64
+}
+
+type listener struct {
+	Name, Hostname, Protocol string
+	Port                     int32
+	TLS                      struct{ CertificateRefs []reference }
+	AllowedRoutes            struct {
+		Kinds      []reference
+		Namespaces struct {
+			From     string
+			Selector *metav1.LabelSelector
+		}
+	}
+}
+
+type gateway struct {
+	Spec struct {
+		GatewayClassName string
+		Listeners        []listener
+	}
+	Status struct {
+		Addresses  []struct{ Value string }
+		Conditions []metav1.Condition
+		Listeners  []struct {
+			Name       string
+			Conditions []metav1.Condition
+		}
+	}
+}
+
+type valueMatch struct{ Type, Name, Value string }
+
+type routeMatch struct {
+	Path                 valueMatch
+	Headers, QueryParams []valueMatch
+	Method               method
+}
+
+// gatewayRoute is an HTTPRoute or a GRPCRoute.
+type gatewayRoute struct {
+	Spec struct {
+		ParentRefs []reference
+		Hostnames  []string
+		Rules      []struct {
+			Matches     []routeMatch
+			BackendRefs []reference
+			Filters     []struct {
+				RequestRedirect *struct{ Scheme, Hostname string }
+			}
+		}
+	}
+	Status struct {
+		Parents []struct {
+			ParentRef  reference
+			Conditions []metav1.Condition
+		}
+	}
+}
+
+type grant struct {
+	Spec struct{ From, To []reference }
+}
+
+// denial returns what a controller says against the present generation of an object, in a condition that should be true.
+func denial(conditions []metav1.Condition, generation int64, kinds ...string) string {
+	for _, kind := range kinds {
+		if c := meta.FindStatusCondition(conditions, kind); c != nil && c.Status == metav1.ConditionFalse && (c.ObservedGeneration == 0 || c.ObservedGeneration == generation) {
+			return strings.TrimSuffix(cmp.Or(c.Message, c.Reason), ".") + "."
+		}
+	}
+	return ""
+}
+
+// listeners returns an entry for each listener of a gateway.
+func listeners(g *kinds.Custom[gateway]) (all []*entry) {
+	for _, l := range g.Is.Spec.Listeners {
+		e := &entry{of: kinds.ObjectName{Group: gatewayAPI, Kind: "Gateway", Namespace: g.Namespace, Name: g.Name}, name: g.Name, hostname: l.Hostname, protocol: l.Protocol, port: l.Port}
+		e.recognise(g.Is.Spec.GatewayClassName)
+		for _, a := range g.Is.Status.Addresses {
+			e.addresses = append(e.addresses, a.Value)
+		}
+		for _, to := range l.TLS.CertificateRefs {
+			e.secrets = append(e.secrets, kinds.ObjectName{Kind: "Secret", Namespace: cmp.Or(to.Namespace, g.Namespace), Name: to.Name})
+		}
+		e.says = fmt.Sprintf("Listener %s takes %s on port %d for %s.", l.Name, l.Protocol, l.Port, cmp.Or(l.Hostname, "all hosts"))
+		problem := denial(g.Is.Status.Conditions, g.Generation, "Accepted", "Programmed")
+		for _, s := range g.Is.Status.Listeners {
+			if s.Name == l.Name { // a gateway is not accepted because of one listener, and the others work
+				problem = denial(s.Conditions, g.Generation, "Accepted", "Programmed", "ResolvedRefs")
+			}
+		}
+		if accepted := meta.FindStatusCondition(g.Is.Status.Conditions, "Accepted"); problem != "" {
+			e.state, e.says = Blocks, fmt.Sprintf("Listener %s of %s does not work: %s", l.Name, called(e.of), problem)
+		} else if accepted == nil || accepted.Status == metav1.ConditionUnknown {
+			e.state, e.says = Unknown, "No controller has taken "+called(e.of)+", of class "+g.Is.Spec.GatewayClassName+". "+e.says
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+func (c *cluster) gatewayRoutes() (all []*Route) {
+	known, entries := map[kinds.ObjectName]*kinds.Custom[gateway]{}, map[kinds.ObjectName][]*entry{}
+	for _, g := range scan.Rows[*kinds.Custom[gateway]](c.Lists, gateways) {
+		name := kinds.ObjectName{Group: gatewayAPI, Kind: "Gateway", Namespace: g.Namespace, Name: g.Name}
+		known[name], entries[name] = g, listeners(g)
+		c.listeners = append(c.listeners, entries[name]...)
+	}
+	for _, kind := range [][2]string{{httpRoutes, "HTTPRoute"}, {grpcRoutes, "GRPCRoute"}} {
+		for _, row := range byName(scan.Rows[*kinds.Custom[gatewayRoute]](c.Lists, kind[0])) {
+			of := kinds.ObjectName{Group: gatewayAPI, Kind: kind[1], Namespace: row.Namespace, Name: row.Name}
+			for _, parent := range row.Is.Spec.ParentRefs {
+				to := kinds.ObjectName{Group: gatewayAPI, Kind: cmp.Or(parent.Kind, "Gateway"), Namespace: cmp.Or(parent.Namespace, row.Namespace), Name: parent.Name}
+				if to.Kind != "Service" { // which is a route of a mesh
+					all = append(all, c.attach(row, of, parent, to, known[to], entries[to])...)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// attach returns the routes that an object has on the listeners of one parent. If none takes it, they are marked as refused.
+func (c *cluster) attach(row *kinds.Custom[gatewayRoute], of kinds.ObjectName, parent reference, to kinds.ObjectName, g *kinds.Custom[gateway], entries []*entry) (all []*Route) {
+	said := ""
+	for _, p := range row.Is.Status.Parents {
+		if ref := p.ParentRef; ref.Name == to.Name && cmp.Or(ref.Namespace, row.Namespace) == to.Namespace && ref.SectionName == parent.SectionName {
+			said = denial(p.Conditions, row.Generation, "Accepted")
+		}
+	}
+	hostnames := row.Is.Spec.Hostnames
+	if len(hostnames) == 0 {
+		hostnames = []string{""}
+	}
+	lone := &entry{of: to, name: to.Name, says: "It is attached to " + called(to) + "."}
+	why := called(to) + " has no such listener for HTTP."
+	if g == nil && (to.Kind != "Gateway" || c.Unread(gateways)) {
+		lone.state, lone.says, why = Unknown, "Its parent, "+called(to)+", is not evaluated.", ""
+	} else if g == nil {
+		why = "There is no " + called(to) + "."
+	}
+	for i, e := range entries {
+		l := g.Is.Spec.Listeners[i]
+		if cmp.Or(parent.SectionName, l.Name) != l.Name || cmp.Or(parent.Port, l.Port) != l.Port || !strings.HasPrefix(l.Protocol, "HTTP") || said != "" {
+			continue
+		}
+		if !c.admits(l, to.Namespace, of) {
+			why = "Listener " + l.Name + " of " + called(to) + " takes no " + of.Kind + " of namespace " + of.Namespace + ": see its allowedRoutes."
+			continue
+		}
+		why = "None of its hostnames is one of listener " + l.Name + " of " + called(to) + "."
+		for _, host := range hostnames {
+			if host != "" && matchesHost(l.Hostname, host, false) {
+				all = append(all, c.rules(row, of, e, host)...)
+			} else if matchesHost(host, l.Hostname, false) {
+				all = append(all, c.rules(row, of, e, l.Hostname)...)
+			}
+		}
+	}
+	if len(all) > 0 {
+		return all
+	}
+	if said != "" {
+		why = "Its controller has not accepted it: " + said
+	}
+	for _, host := range hostnames {
+		all = append(all, c.rules(row, of, lone, host)...)
+	}
+	for _, r := range all {
+		r.refused = why
+	}
+	return all
+}
+
+// admits reports whether a listener of a gateway in a namespace takes a route.
+func (c *cluster) admits(l listener, namespace string, route kinds.ObjectName) bool {
+	allowed := l.AllowedRoutes
+	if len(allowed.Kinds) > 0 && !slices.ContainsFunc(allowed.Kinds, func(k reference) bool { return k.Kind == route.Kind }) {
+		return false
+	}
+	if allowed.Namespaces.From == "Selector" {
+		selector, err := metav1.LabelSelectorAsSelector(allowed.Namespaces.Selector)
+		return err == nil && (c.namespaces[route.Namespace] == nil || selector.Matches(c.namespaces[route.Namespace].Labels))
+	}
+	return allowed.Namespaces.From == "All" || namespace == route.Namespace
+}
+
+// rules returns a route for each match of each rule.
+func (c *cluster) rules(row *kinds.Custom[gatewayRoute], of kinds.ObjectName, e *entry, host string) (all []*Route) {
+	for _, rule := range row.Is.Spec.Rules {
+		matches := rule.Matches
+		if len(matches) == 0 {
+			matches = []routeMatch{{}}
+		}
+		for _, m := range matches {
+			r := &Route{Line: Line{Object: of}, Host: host, Path: cmp.Or(m.Path.Value, m.Method.path, "/"), pathType: segments, entry: e, created: row.Created, method: m.Method.verb,
+				headers: len(m.Headers) > 0, query: url.Values{}}
+			if m.Path.Type == "Exact" {
+				r.pathType = exact
+			} else if m.Path.Type == "RegularExpression" {
+				r.compile("^(?:" + r.Path + ")$")
+			}
+			if r.method != "" {
+				r.When = []string{r.method}
+			}
+			for _, h := range m.Headers {
+				r.When = append(r.When, "header "+h.Name+"="+shown(h.Name, h.Value))
+			}
+			for _, q := range m.QueryParams {
+				r.When = append(r.When, "?"+q.Name+"="+shown(q.Name, q.Value))
+				r.query.Set(q.Name, q.Value)
+			}
+			r.rank = []int{hostRank(host), -min(int(r.pathType), 1), len(r.Path), min(len(r.method), 1), len(m.Headers), len(m.QueryParams)}
+			for _, f := range rule.Filters {
+				if to := f.RequestRedirect; to != nil {
+					r.Does = strings.TrimSuffix("a redirect to "+cmp.Or(to.Hostname, to.Scheme), " to ")
+				}
+			}
+			for _, to := range rule.BackendRefs {
+				r.Backends = append(r.Backends, c.backendOf(of, to))
+			}
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+func (c *cluster) backendOf(route kinds.ObjectName, to reference) Backend {
+	b := Backend{Namespace: cmp.Or(to.Namespace, route.Namespace), Name: to.Name, Port: fmt.Sprint(to.Port), Weight: ptr.Deref(to.Weight, 1)}
+	if cmp.Or(to.Kind, "Service") != "Service" || to.Group != "" {
+		return Backend{Name: to.Kind + " " + to.Name, Weight: b.Weight}
+	}
+	if b.Namespace != route.Namespace && !c.Unread(grants) && !slices.ContainsFunc(scan.Rows[*kinds.Custom[grant]](c.Lists, grants), func(g *kinds.Custom[grant]) bool {
+		return g.Namespace == b.Namespace &&
+			slices.ContainsFunc(g.Is.Spec.From, func(from reference) bool { return from.Kind == route.Kind && from.Namespace == route.Namespace }) &&
+			slices.ContainsFunc(g.Is.Spec.To, func(to reference) bool { return to.Kind == "Service" && cmp.Or(to.Name, b.Name) == b.Name })
+	}) {
+		b.invalid = fmt.Sprintf("No ReferenceGrant in namespace %s lets routes of %s use Service %s.", b.Namespace, route.Namespace, b.Name)
+	}
+	return b
+}
+
+// method is the verb of an HTTPRoute, or the service and method of a GRPCRoute as a path.
+type method struct{ verb, path string }
+
+func (m *method) UnmarshalJSON(data []byte) error {
+	var grpc struct{ Service, Method string }
+	if json.Unmarshal(data, &m.verb) != nil && json.Unmarshal(data, &grpc) == nil && grpc.Service != "" {
+		m.path = "/" + grpc.Service + "/" + grpc.Method
+	}
+	return nil
+}
+
+// shown returns the value that a route wants in a header or a parameter, unless it is a secret, such as a key for an API.
+func shown(name, value string) string { return strings.TrimPrefix(mask.Line(name+"="+value), name+"=") }

@@ -1,0 +1,167 @@
+package network
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	networkingv1 "k8s.io/api/networking/v1"
+	"k8s.io/utils/ptr"
+
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+const nginx = "nginx.ingress.kubernetes.io/"
+
+// controllers are words in the names of classes and their controllers, with the name that the pods have. Those of clouds have none.
+var controllers = [][2]string{{"nginx.org", "nginx-ingress"}, {"nginx", "ingress-nginx"}, {"traefik", "traefik"}, {"haproxy", "haproxy-ingress"}, {"kong", "kong"},
+	{"contour", "contour"}, {"istio", "istio-ingressgateway"}, {"alb", ""}, {"gce", ""}, {"gke", ""}, {"application-gateway", ""}}
+
+func (e *entry) recognise(names string) {
+	if i := slices.IndexFunc(controllers, func(c [2]string) bool { return strings.Contains(names, c[0]) }); i >= 0 {
+		e.controller, e.cloud = controllers[i][1], controllers[i][1] == ""
+	}
+}
+
+// ingressEntry returns the controller that takes an ingress.
+func (c *cluster) ingressEntry(in *networkingv1.Ingress, all []*kinds.Kept[networkingv1.IngressClass]) *entry {
+	annotated := in.Annotations["kubernetes.io/ingress.class"]
+	e := &entry{name: cmp.Or(ptr.Deref(in.Spec.IngressClassName, ""), annotated)}
+	for _, at := range in.Status.LoadBalancer.Ingress {
+		e.addresses = append(e.addresses, cmp.Or(at.IP, at.Hostname))
+	}
+	controller := ""
+	var names []string
+	for _, class := range all {
+		if names = append(names, class.Name); class.Name == e.name || e.name == "" && class.Object.Annotations[networkingv1.AnnotationIsDefaultIngressClass] == "true" {
+			e.name, e.of, controller = class.Name, kinds.ObjectName{Group: networkingv1.GroupName, Kind: "IngressClass", Name: class.Name}, class.Object.Spec.Controller
+		}
+	}
+	e.recognise(cmp.Or(controller, e.name))
+	switch has := "Set its ingressClassName: the cluster has " + cmp.Or(strings.Join(names, ", "), "no class") + "."; {
+	case len(e.addresses) > 0:
+		e.says = fmt.Sprintf("%s serves it at %s.", cmp.Or(controller, "A controller"), strings.Join(e.addresses, ", "))
+	case e.cloud:
+		e.state, e.says, e.fix = Suspect, "It has no load balancer yet.", "Its events say what the controller waits for."
+	case controller != "":
+		e.says = controller + " is to serve it, and has given it no address."
+	case c.Unread(classes), annotated != "":
+		e.state, e.says = Unknown, "No controller has given it an address."
+	case e.name != "":
+		e.state, e.says, e.fix = Blocks, "There is no IngressClass "+e.name+", and no controller has given it an address.", has
+	default:
+		e.state, e.says, e.fix = Suspect, "It names no class, none is the default, and no controller has given it an address.", has
+	}
+	e.name = cmp.Or(e.name, "(no class)")
+	return e
+}
+
+func (c *cluster) ingressRoutes() (all []*Route) {
+	entries, known := map[string]*entry{}, byName(scan.Rows[*kinds.Kept[networkingv1.IngressClass]](c.Lists, classes))
+	canaries := map[*Route]float64{}
+	for _, row := range byName(scan.Rows[*kinds.Kept[networkingv1.Ingress]](c.Lists, ingresses)) {
+		in := row.Object
+		e := c.ingressEntry(in, known)
+		key := e.name
+		if e.cloud || e.of.Name == "" { // each may have a load balancer of its own
+			key += " " + strings.Join(e.addresses, ",")
+		}
+		if was := entries[key]; was == nil {
+			entries[key] = e
+		} else if len(was.addresses) == 0 {
+			*was = *e
+		}
+		order, _ := strconv.Atoi(in.Annotations["alb.ingress.kubernetes.io/group.order"])
+		add := func(host string, path networkingv1.HTTPIngressPath) *Route {
+			r := &Route{Line: Line{Object: kinds.ObjectName{Group: networkingv1.GroupName, Kind: "Ingress", Namespace: in.Namespace, Name: in.Name}},
+				Host: host, Path: path.Path, entry: entries[key], created: row.Created, oneLabel: true}
+			r.ingressPath(in, ptr.Deref(path.PathType, networkingv1.PathTypeImplementationSpecific))
+			r.ingressBackend(in, path.Backend)
+			r.rank = []int{1, -order, hostRank(host), len(strings.TrimRight(r.Path, "/")), -int(r.pathType)}
+			for _, tls := range in.Spec.TLS {
+				if tls.SecretName != "" && !e.cloud && (len(tls.Hosts) == 0 || slices.ContainsFunc(tls.Hosts, func(h string) bool { return matchesHost(h, host, true) })) {
+					r.secrets = append(r.secrets, kinds.ObjectName{Kind: "Secret", Namespace: in.Namespace, Name: tls.SecretName})
+				}
+			}
+			if in.Annotations[nginx+"canary"] == "true" {
+				weight, _ := strconv.ParseFloat(in.Annotations[nginx+"canary-weight"], 64)
+				total, _ := strconv.ParseFloat(in.Annotations[nginx+"canary-weight-total"], 64)
+				canaries[r] = min(weight/cmp.Or(total, 100), 1)
+			}
+			all = append(all, r)
+			return r
+		}
+		for _, rule := range in.Spec.Rules {
+			for _, path := range ptr.Deref(rule.HTTP, networkingv1.HTTPIngressRuleValue{}).Paths {
+				add(rule.Host, path)
+			}
+		}
+		if to := in.Spec.DefaultBackend; to != nil {
+			own := []string{""}
+			if e.controller == "ingress-nginx" && len(in.Spec.Rules) > 0 { // there, it is only for the hosts of its ingress
+				own = nil
+				for _, rule := range in.Spec.Rules {
+					own = append(own, rule.Host)
+				}
+			}
+			for _, host := range slices.Compact(own) {
+				r := add(host, networkingv1.HTTPIngressPath{Backend: *to})
+				r.pathType, r.rank = fallback, []int{0, hostRank(host)}
+			}
+		}
+	}
+	// A canary of ingress-nginx takes a share of the route that it repeats.
+	for _, r := range all {
+		share, is := canaries[r]
+		i := slices.IndexFunc(all, func(o *Route) bool {
+			_, too := canaries[o]
+			return is && !too && o.entry == r.entry && o.Host == r.Host && o.Path == r.Path && len(o.Backends) == 1
+		})
+		if is && i >= 0 && len(r.Backends) == 1 {
+			all[i].Backends[0].Weight, r.Backends[0].Weight = 1-share, share
+			all[i].Backends = append(all[i].Backends, r.Backends[0])
+		} else if is {
+			r.refused = "It is a canary, and no other ingress has its host and path."
+		}
+	}
+	return slices.DeleteFunc(all, func(r *Route) bool { _, is := canaries[r]; return is && r.refused == "" })
+}
+
+// ingressPath sets how a path is matched. What ImplementationSpecific means is known of the most common controllers.
+func (r *Route) ingressPath(in *networkingv1.Ingress, is networkingv1.PathType) {
+	switch {
+	case is == networkingv1.PathTypeExact:
+		r.pathType = exact
+	case (in.Annotations[nginx+"use-regex"] == "true" || in.Annotations[nginx+"rewrite-target"] != "") && regexp.QuoteMeta(r.Path) != r.Path:
+		r.compile("(?i)^" + r.Path)
+	case is == networkingv1.PathTypePrefix, r.Path == "", r.Path == "/" && !r.entry.cloud:
+		r.pathType = segments
+	case r.entry.cloud && strings.Contains(r.Path, "*"):
+		r.compile("^" + strings.ReplaceAll(regexp.QuoteMeta(r.Path), `\*`, ".*") + "$")
+		r.doubt = ""
+	case r.entry.cloud:
+		r.pathType = exact
+	default:
+		if r.pathType = text; r.entry.controller != "ingress-nginx" && r.entry.controller != "traefik" {
+			r.doubt = "Its pathType is ImplementationSpecific, so what the path means is up to the controller."
+		}
+	}
+}
+
+func (r *Route) ingressBackend(in *networkingv1.Ingress, to networkingv1.IngressBackend) {
+	switch redirect := cmp.Or(in.Annotations[nginx+"permanent-redirect"], in.Annotations[nginx+"temporal-redirect"]); {
+	case redirect != "":
+		r.Does = "a redirect to " + redirect
+	case to.Resource != nil:
+		r.Backends = []Backend{{Name: to.Resource.Kind + " " + to.Resource.Name, Weight: 1}}
+	case to.Service == nil:
+	case to.Service.Port.Name == "use-annotation":
+		r.Backends = []Backend{{Name: "the load balancer's action " + to.Service.Name, Weight: 1}}
+	default:
+		r.Backends = []Backend{{Namespace: in.Namespace, Name: to.Service.Name, Port: cmp.Or(to.Service.Port.Name, fmt.Sprint(to.Service.Port.Number)), Weight: 1}}
+	}
+}

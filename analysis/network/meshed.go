@@ -1,0 +1,85 @@
+package network
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"fathom/analysis/finding"
+	"fathom/analysis/mesh"
+	"fathom/internal/figure"
+	"fathom/watchers/scan"
+)
+
+// meta returns what the rules of meshes go by.
+func (p *pod) meta() *metav1.ObjectMeta {
+	set, _ := labels.ConvertSelectorToLabelsMap(string(p.Labels)) // the API server has checked them
+	return &metav1.ObjectMeta{Namespace: p.Namespace, Labels: set, Annotations: p.wishes}
+}
+
+// wished returns the mesh that a pod is to be in, or "". Meshes leave out pods with hostNetwork.
+func (c *cluster) wished(p *pod) string {
+	namespace := &metav1.ObjectMeta{}
+	if n := c.namespaces[p.Namespace]; n != nil {
+		namespace = &n.Object.ObjectMeta
+	}
+	if p.hostNetwork || p.wishes == nil && namespace.Annotations == nil && len(namespace.Labels) <= 1 && !strings.Contains(string(p.Labels), "istio.io") {
+		return ""
+	}
+	return mesh.Wished(p.meta(), namespace)
+}
+
+// Meshed is a workload with its pods in a mesh.
+type Meshed struct {
+	Line
+	finding.Verdict
+	Mesh    string
+	In, All int
+	Proxies []string      // its pods that run a proxy of Linkerd
+	Traffic *mesh.Traffic // nil if it is not known
+}
+
+// Mesh asks which workloads of some namespaces are in a mesh. The rows are each a *Meshed. traffic returns what the proxies of some pods
+// have counted together, or nil.
+func Mesh(selects func(namespace string) bool, traffic func(namespace string, pods []string) *mesh.Traffic) scan.Question {
+	return ask(func(_ context.Context, c *cluster) (a scan.Answer) {
+		var rows []*Meshed
+		meshed, waiting := 0, 0
+		for _, w := range only(c.allWorkloads(), func(w *workload) bool { return selects(w.Namespace) }) {
+			m := &Meshed{Line: Line{Object: w.ObjectName, id: called(w.ObjectName)}, All: len(w.pods), Verdict: finding.Is(finding.Resting, "not meshed")}
+			wished := ""
+			for _, p := range w.pods {
+				if p.mesh == "" {
+					wished = cmp.Or(wished, c.wished(p))
+					continue
+				}
+				if m.Mesh, m.In = p.mesh, m.In+1; p.mesh == mesh.Linkerd && p.Phase == "Running" {
+					m.Proxies = append(m.Proxies, p.Name)
+				}
+			}
+			switch {
+			case wished != "":
+				waiting, m.Mesh = waiting+1, wished
+				m.Verdict = finding.Faulty(finding.Finding{Severity: finding.Warning, Cause: "needs a restart",
+					Why: fmt.Sprintf("It should be in %s, but %s without a proxy. Only new pods get one.", wished, figure.IsAre(m.All-m.In, "pod"))})
+			case m.In > 0:
+				meshed, m.Verdict = meshed+1, finding.Is(finding.Fine, either(m.In == m.All, "meshed", "partly meshed"))
+			}
+			m.Traffic = traffic(w.Namespace, m.Proxies)
+			rows = append(rows, m)
+		}
+		slices.SortStableFunc(rows, func(a, b *Meshed) int { return before(a.Mesh != "", b.Mesh != "") })
+		for i, m := range rows {
+			m.Place, a.Rows = i, append(a.Rows, m)
+		}
+		if a.Says = fmt.Sprintf("%d of %s %s in a mesh.", meshed, figure.Plural(len(rows), "workload"), either(meshed == 1, "is", "are")); waiting > 0 {
+			a.Says, a.Health = fmt.Sprintf("%s %d more should be, after a restart.", a.Says, waiting), finding.Degraded
+		}
+		return a
+	}, ofPods)
+}

@@ -1,0 +1,370 @@
+package network
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"fathom/analysis/netpol"
+	"fathom/internal/figure"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// Clients that are no workload.
+const (
+	Outside = "outside"
+	All     = "all"
+)
+
+// Target is where a connection is to go.
+type Target struct {
+	Host     string // a name, an address, or NAMESPACE/NAME
+	Port     string // a number or a name; may be empty
+	Protocol corev1.Protocol
+	URL      *url.URL // if it was one
+}
+
+// ParseTarget reads HOST[:PORT[/udp]] or a URL.
+func ParseTarget(typed string) (to Target, err error) {
+	if strings.Contains(typed, "://") {
+		if to.URL, err = url.Parse(typed); err != nil || to.URL.Hostname() == "" {
+			return to, errors.New("that is no URL: write one like https://shop.example.com/cart")
+		}
+		to.Host, to.Port = to.URL.Hostname(), cmp.Or(to.URL.Port(), map[string]string{"http": "80", "https": "443"}[to.URL.Scheme])
+	} else {
+		to.Host = typed
+		for _, p := range []corev1.Protocol{corev1.ProtocolTCP, corev1.ProtocolUDP, corev1.ProtocolSCTP} {
+			if at := strings.LastIndexByte(typed, '/'); strings.Contains(typed, ":") && strings.EqualFold(typed[at+1:], string(p)) && at > 0 {
+				to.Host, to.Protocol = typed[:at], p
+			}
+		}
+		if host, port, err := net.SplitHostPort(to.Host); err == nil {
+			to.Host, to.Port = host, port
+		}
+	}
+	if n, err := strconv.Atoi(to.Port); to.Host == "" || err == nil && (n < 1 || n > 65535) || strings.ContainsAny(to.Port, "/.") {
+		return to, fmt.Errorf("%s: write a host and a port from 1 to 65535, such as postgres.data:5432 or kube-dns.kube-system:53/udp", typed)
+	}
+	return to, nil
+}
+
+// is reports whether the target means a port. Without a protocol, a name means any, and a number TCP.
+func (to Target) is(p netpol.Port) bool {
+	if to.Port == p.Name && p.Name != "" {
+		return to.Protocol == "" || to.Protocol == p.Protocol
+	}
+	return to.Port == fmt.Sprint(p.Number) && cmp.Or(to.Protocol, corev1.ProtocolTCP) == p.Protocol
+}
+
+// port returns the port by its number. It is the zero value, which stands for all, if there is none.
+func (to Target) port() netpol.Port {
+	n, err := strconv.ParseInt(to.Port, 10, 32)
+	if err != nil {
+		return netpol.Port{}
+	}
+	return netpol.Port{Number: int32(n), Protocol: cmp.Or(to.Protocol, corev1.ProtocolTCP)}
+}
+
+// Judged says how far an answer can be trusted.
+const Judged = "This judges the configuration; no packet was sent."
+
+// Path asks for the way from a workload, or from [Outside], to a target. The rows are each a *Hop.
+func Path(from string, to Target, namespace string, certificates *Certificates) scan.Question {
+	return ask(func(ctx context.Context, c *cluster) scan.Answer {
+		var hops []*Hop
+		var err error
+		note := Judged
+		if from == Outside {
+			t := c.tracer(nil)
+			if to.URL != nil {
+				t.request(ctx, to.URL, certificates)
+			} else {
+				err = t.connect(to, namespace)
+			}
+			hops = t.hops
+		} else if w, missing := c.find(from, namespace); missing != nil {
+			err = missing
+		} else {
+			hops, err = c.fromWorkload(w, func(t *tracer) error {
+				err := t.connect(to, namespace)
+				if err == nil && to.URL != nil && slices.ContainsFunc(t.hops, func(h *Hop) bool { return h.Stage == atEndpoints && h.Object.Name == "" }) && c.routed(to.URL) {
+					t.hops = slices.DeleteFunc(t.hops, func(h *Hop) bool { return h.Stage == atEndpoints })
+					t.request(ctx, to.URL, certificates)
+				}
+				return err
+			})
+			note = strings.TrimSpace(note + " " + c.assumed())
+		}
+		if err != nil {
+			return scan.Answer{Err: err}
+		}
+		for i, h := range hops {
+			h.Place = i
+		}
+		h := worst(hops)
+		h.Decides = h.State != Passes
+		return scan.Answer{Rows: feed.AsRows(hops), Says: h.verdict(), Health: h.State.Health(), Note: note}
+	}, ofPods, ofServices, ofSystem, ofPolicies, ofMesh, when(to.URL != nil, slices.Concat(ofRoutes, ofForeignRoutes)))
+}
+
+// mostClients is how many different pods of a workload are tried.
+const mostClients = 20
+
+// fromWorkload follows a connection from those pods of a workload that may fare differently, and returns the worst way.
+func (c *cluster) fromWorkload(w *workload, follow func(*tracer) error) (hops []*Hop, err error) {
+	type class struct {
+		owner      kinds.ObjectName
+		node, mesh string
+	}
+	byNode, tried, fared := false, map[class]State{}, map[State]int{}
+	for _, p := range append(w.pods[:1:1], byName(slices.Clone(w.pods[1:]))...) {
+		of := func() class { return class{p.Owner, when(byNode, p.Node), p.mesh} }
+		state, known := tried[of()]
+		if hops != nil && (p.IP == "" || !known && len(tried) == mostClients) {
+			continue
+		}
+		if !known {
+			t := c.tracer(p)
+			t.hop(atClient, p.name(), describe(w, p))
+			if err := follow(t); err != nil {
+				return nil, err
+			}
+			byNode, state = byNode || t.byNode, worst(t.hops).State
+			if tried[of()] = state; hops == nil || state > worst(hops).State {
+				hops = t.hops
+			}
+		}
+		fared[state]++
+	}
+	if h := worst(hops); len(fared) > 1 {
+		all := 0
+		for _, n := range fared {
+			all += n
+		}
+		h.Why += fmt.Sprintf(" That is so for %d of %d pods of %s.", fared[h.State], all, w.Name)
+		h.State = min(h.State, BlocksSome)
+	}
+	return hops, nil
+}
+
+func describe(w *workload, p *pod) string {
+	s := "It has no address yet."
+	if p.IP != "" {
+		s = p.IP + " on " + p.Node + when(p.hostNetwork, ", with hostNetwork") + "."
+	}
+	if len(w.pods) > 1 {
+		s += fmt.Sprintf(" One of %d pods of %s %s.", len(w.pods), w.Kind, w.Name)
+	}
+	return s
+}
+
+// connect follows a connection to a name, an address or an object.
+func (t *tracer) connect(to Target, namespace string) error {
+	if _, err := netip.ParseAddr(to.Host); err == nil {
+		return t.toAddress(to.Host, to)
+	}
+	if strings.Contains(to.Host, "/") || t.from == nil {
+		n := t.parseName(to.Host)
+		if name, rest, dotted := strings.Cut(n.Name, "."); dotted && n.Namespace == "" {
+			n.Name, n.Namespace = name, strings.Split(rest, ".")[0]
+		}
+		s := t.services[serviceName(cmp.Or(n.Namespace, namespace), n.Name)]
+		switch isService := s != nil && (n.Kind == "" || n.Kind == "Service"); {
+		case isService && t.from == nil:
+			return t.toService(s, to)
+		case t.from == nil:
+			return fmt.Errorf("there is no service %s: from outside, write a URL, or a service as NAMESPACE/NAME", to.Host)
+		case !isService:
+			w, err := t.find(to.Host, namespace)
+			if err != nil {
+				return err
+			}
+			return t.toPods(w.pods, to)
+		}
+		to.Host = s.Name + "." + s.Namespace + ".svc." + t.corefile().zone
+	}
+	if strings.EqualFold(to.Host, "localhost") {
+		return errors.New("localhost is the pod itself, and nothing stands between: write the name of a service")
+	}
+	l := t.lookUp(t.from, to.Host)
+	if l.asks {
+		t.reachDNS()
+	}
+	h := t.hop(atName, l.Object, l.says(to.Host))
+	switch l.Code {
+	case Undecided:
+		h.State = Unknown
+	case Forwarded:
+		return t.toAddress("", to)
+	case Found:
+		if l.service == nil || l.service.Type == corev1.ServiceTypeExternalName {
+			return t.toAddress(l.Records[0], to)
+		}
+		if l.direct {
+			return t.toHeadless(l.service, l.Records, to)
+		}
+		return t.toService(l.service, to)
+	default:
+		h.fails(Blocks, string(l.Code), l.fix)
+		if l.service != nil && l.service.headless() && strings.HasSuffix(l.Why, "no ready pod.") {
+			why, fix := t.whyNoEndpoints(l.service)
+			h.Why, h.Fix = h.Why+" "+why, fix
+		}
+	}
+	return nil
+}
+
+// toAddress follows a connection to an address, which is empty if it is outside and not known.
+func (t *tracer) toAddress(ip string, to Target) error {
+	for _, s := range t.services {
+		if ip != "" && (s.ClusterIP == ip || slices.Contains(s.ClusterIPs, ip) || slices.Contains(s.addresses, ip) || slices.Contains(s.ExternalIPs, ip)) {
+			return t.toService(s, to)
+		}
+	}
+	if p := t.podAt(ip); p != nil && ip != "" {
+		return t.toPods([]*pod{p}, to)
+	}
+	end := t.endAt(ip)
+	for _, s := range t.services {
+		for _, p := range s.Ports {
+			if end.Node != "" && p.NodePort != 0 && to.is(netpol.Port{Number: p.NodePort, Protocol: portOf(p).Protocol}) {
+				to.Port = fmt.Sprint(p.Port)
+				return t.toService(s, to)
+			}
+		}
+	}
+	t.judgePolicies([]server{{End: end, port: to.port()}})
+	t.hop(atEndpoints, kinds.ObjectName{}, cmp.Or(ip, to.Host)+" is no service or pod. Firewalls beyond the cluster, and whether anything listens there, are not known.").State = Unknown
+	return nil
+}
+
+// toPods follows a connection to the addresses of pods.
+func (t *tracer) toPods(all []*pod, to Target) error {
+	var servers []server
+	for _, p := range byName(slices.Clone(all)) {
+		port, declared := to.port(), p.declared()
+		if i := slices.IndexFunc(declared, func(d netpol.Port) bool { return to.is(d) || to.Port == "" }); i >= 0 {
+			port = declared[i]
+		} else if to.Port != "" && port.Number == 0 {
+			return fmt.Errorf("pod %s has no port called %s: write its number", p.Name, to.Port)
+		}
+		if p.IP != "" {
+			servers = append(servers, server{t.end(p), p, port})
+		}
+	}
+	if len(servers) == 0 {
+		t.hop(atPod, all[0].name(), "It has no address: it is "+all[0].StatusAt(t.Now)+".").fails(Blocks, timeout, "")
+		return nil
+	}
+	t.deliver(servers)
+	return nil
+}
+
+// reachDNS adds one hop for the whole way to the cluster's DNS.
+func (t *tracer) reachDNS() {
+	s := t.nameServer()
+	if s == nil {
+		t.hop(atDNS, kinds.ObjectName{}, "No service for DNS was found that you may list, so it is not known whether the pod can ask.").State = Unknown
+		return
+	}
+	way := func(protocol corev1.Protocol) *Hop {
+		b := t.branch()
+		b.byNode = false
+		_ = b.toService(s, Target{Port: "53", Protocol: protocol}) // it has a port
+		// The rest is said of the connection itself.
+		return worst(append(slices.DeleteFunc(b.hops, func(h *Hop) bool {
+			return h.Stage == atProxy || h.Stage == atOthers || h.Stage == atMesh || h.Stage == atPod
+		}), &Hop{}))
+	}
+	h := t.hop(atDNS, s.name(), "The pod may ask it.")
+	if udp := way(corev1.ProtocolUDP); udp.State != Passes {
+		h.Object, h.Why = udp.Object, "The pod's queries to "+called(s.name())+" "+either(udp.State == Blocks, "get no answer", "may get no answer")+". "+udp.Why
+		h.fails(udp.State, failedLookup, strings.Replace(udp.Fix, "port 53/UDP", "port 53, UDP and TCP", 1))
+		if udp.Stage == atEgress && t.side(t.from, netpol.Egress).Decide(netpol.End{}, netpol.Port{Number: 53, Protocol: corev1.ProtocolUDP}).Allowed != netpol.No && t.cachesNames() {
+			h.State, h.Why = Unknown, h.Why+" It may reach the cache on its node instead."
+		}
+	} else if way(corev1.ProtocolTCP).State == Blocks {
+		h.Why = "The pod may ask it over UDP, but not over TCP, which long answers need."
+	}
+}
+
+// cachesNames reports whether the nodes run NodeLocal DNSCache.
+func (c *cluster) cachesNames() bool {
+	return slices.ContainsFunc(c.pods["kube-system"], func(p *pod) bool { return strings.HasPrefix(strings.ReplaceAll(p.Name, "-", ""), "nodelocaldns") })
+}
+
+// Way is a path in one row.
+type Way struct {
+	Line
+	From, To string // as [Path] takes them
+	Worst    *Hop
+}
+
+// ID implements feed.Row.
+func (w *Way) ID() string { return w.From + " " + w.To }
+
+// Ways asks for the paths from a workload to all services or, if from is [All], from all workloads to a target. The rows are each a *Way.
+func Ways(from, target, namespace string) scan.Question {
+	return ask(func(_ context.Context, c *cluster) (a scan.Answer) {
+		counts := map[State]int{}
+		add := func(w *workload, typed string, of kinds.ObjectName) {
+			to, err := ParseTarget(typed)
+			t := c.tracer(w.pods[0])
+			if err == nil {
+				err = t.connect(to, namespace)
+			}
+			if a.Err = cmp.Or(a.Err, err); err == nil {
+				way := &Way{Line{Place: len(a.Rows), Object: of}, w.spelled(), typed, worst(t.hops)}
+				a.Rows = append(a.Rows, way)
+				counts[way.Worst.State]++
+			}
+		}
+		what := "workloads can reach " + target
+		if from == All {
+			for _, w := range c.allWorkloads() {
+				add(w, target, w.ObjectName)
+			}
+		} else if w, err := c.find(from, namespace); err != nil {
+			return scan.Answer{Err: err}
+		} else {
+			what = "ports of services can be reached from " + called(w.ObjectName)
+			for _, s := range slices.SortedFunc(maps.Values(c.services), func(a, b *service) int {
+				return cmp.Or(before(a.Namespace == w.Namespace, b.Namespace == w.Namespace), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+			}) {
+				for _, p := range s.Ports {
+					add(w, s.Name+"."+s.Namespace+":"+portOf(p).String(), s.name())
+				}
+			}
+			a.Err = nil // of one service
+		}
+		if a.Err != nil {
+			return scan.Answer{Err: a.Err}
+		}
+		a.Says, a.Note = fmt.Sprintf("%s of %s %s", figure.Count(counts[Passes]), figure.Count(len(a.Rows)), what), Judged+" Enter shows a path hop by hop."
+		if n := counts[Unknown] + counts[Suspect]; n > 0 {
+			a.Says += fmt.Sprintf("; for %s it is unknown", figure.Count(n))
+		}
+		a.Says += "."
+		return a
+	}, ofPods, ofServices, ofSystem, ofPolicies, ofMesh)
+}
+
+// spelled returns the name by which a workload is found again.
+func (w *workload) spelled() string {
+	if w.Kind == "Deployment" {
+		return Full(w.ObjectName)
+	}
+	return w.Namespace + "/" + strings.ToLower(w.Kind) + "/" + w.Name
+}

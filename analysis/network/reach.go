@@ -1,0 +1,219 @@
+package network
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"fathom/analysis/netpol"
+	"fathom/internal/figure"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// Access is what the policies allow from one workload to another.
+type Access struct {
+	State State  // Passes if any port is open
+	Ports string // "all", "80, 443", "all but 22", "none"
+	By    kinds.ObjectName
+}
+
+// access goes through the ports that the server declares and that the policies name. A nil pod stands for addresses outside.
+func (c *cluster) access(from, to *pod) Access {
+	var client, server netpol.End
+	out, in := &netpol.Side{}, &netpol.Side{}
+	var ports []netpol.Port
+	if from != nil {
+		client, out = c.end(from), c.side(from, netpol.Egress)
+	}
+	if to != nil {
+		server, in = c.end(to), c.side(to, netpol.Ingress)
+	}
+	if len(out.Policies)+len(in.Policies) == 0 {
+		return Access{Ports: "all"}
+	}
+	if to != nil {
+		ports = to.declared()
+	}
+	for _, p := range slices.Concat(out.Ports(), in.Ports()) {
+		if to != nil && p.Name == "" {
+			p, _ = to.named(p)
+		}
+		if (p.Name == "" || p.Number != 0) && !slices.Contains(ports, p) {
+			ports = append(ports, p)
+		}
+	}
+	slices.SortStableFunc(ports, func(a, b netpol.Port) int { return cmp.Compare(a.Number, b.Number) })
+	decide := func(port netpol.Port) (d netpol.Decision) {
+		leaves, enters := out.Decide(server, port), in.Decide(client, port)
+		if leaves.Allowed < enters.Allowed || enters.By == nil {
+			return leaves
+		}
+		return enters
+	}
+	best, by := decide(netpol.Port{}), [netpol.Yes + 1][]netpol.Port{}
+	all := best.Allowed
+	for _, p := range ports {
+		d := decide(p)
+		if by[d.Allowed] = append(by[d.Allowed], p); d.Allowed > best.Allowed {
+			best = d
+		}
+	}
+	a := Access{State: [...]State{Blocks, Unknown, Passes}[best.Allowed], Ports: "none"}
+	switch {
+	case best.Allowed == netpol.No:
+	case all == best.Allowed && len(by[netpol.No]) > 0:
+		a.Ports = "all but " + listed(by[netpol.No])
+	case all == best.Allowed:
+		a.Ports = "all"
+	default:
+		a.Ports = listed(by[best.Allowed])
+	}
+	if best.By != nil {
+		a.By = best.By.Name
+	}
+	return a
+}
+
+// unjudged says what may change the answers about some namespaces.
+func (c *cluster) unjudged(namespace string) string {
+	switch others := slices.Concat(c.others[namespace], c.others[""]); {
+	case c.Unread(policies):
+		return " You may not list all policies, so more may be blocked."
+	case len(others) > 0:
+		return fmt.Sprintf(" Policies such as %s are not evaluated, and may change it.", called(others[0]))
+	}
+	return ""
+}
+
+// Peer is a workload, or all of a namespace, with what policies allow between it and the one that was asked about.
+type Peer struct {
+	Line
+	Access
+	Incoming bool
+	Who      string
+	From, To string // a pair to show the path for; empty if there is none
+}
+
+// Reach asks who may connect to a workload, and to whom it may connect. The rows are each a *Peer.
+func Reach(name, namespace string) scan.Question {
+	return ask(func(_ context.Context, c *cluster) scan.Answer {
+		own, err := c.find(name, namespace)
+		if err != nil {
+			return scan.Answer{Err: err}
+		}
+		var rows []*Peer
+		open, others := map[bool]int{}, 0
+		peer := func(w *workload, incoming bool) *Peer {
+			p, from, to := &Peer{Incoming: incoming, Who: "outside the cluster"}, own, w
+			if incoming {
+				from, to = w, own
+			}
+			if w == nil {
+				p.Access = c.access(when(!incoming, own.pods[0]), when(incoming, own.pods[0]))
+				return p
+			}
+			p.Object, p.Who, p.Access = w.ObjectName, Full(w.ObjectName), c.access(from.pods[0], to.pods[0])
+			p.From, p.To = from.spelled(), to.Namespace+"/"+strings.ToLower(to.Kind)+"/"+to.Name
+			if first, _, _ := strings.Cut(p.Ports, ","); strings.Trim(first, "0123456789") == "" {
+				p.To += ":" + first
+			}
+			if p.State == Passes {
+				open[incoming]++
+			}
+			return p
+		}
+		for _, in := range slices.Sorted(maps.Keys(c.pods)) {
+			all := only(c.workloads(in), func(w *workload) bool { return w.ObjectName != own.ObjectName })
+			others += len(all)
+			for _, incoming := range []bool{true, false} {
+				var some []*Peer
+				for _, w := range all {
+					some = append(some, peer(w, incoming))
+				}
+				if len(some) > 2 && in != own.Namespace && !slices.ContainsFunc(some, func(p *Peer) bool { return p.Access != some[0].Access }) {
+					some[0].Who, some = fmt.Sprintf("%s/* (all %d)", in, len(some)), some[:1]
+				}
+				rows = append(rows, some...)
+			}
+		}
+		rows = append(rows, peer(nil, true), peer(nil, false))
+		slices.SortStableFunc(rows, func(a, b *Peer) int {
+			return cmp.Or(before(a.State != Blocks, b.State != Blocks), before(a.Incoming, b.Incoming), before(a.Object.Namespace == own.Namespace, b.Object.Namespace == own.Namespace))
+		})
+		for i, p := range rows {
+			p.Place, p.id = i, fmt.Sprint(p.Incoming, p.Object)
+		}
+		return scan.Answer{Rows: feed.AsRows(rows), Note: "This judges only the policies; Enter shows the whole path." + c.unjudged(own.Namespace),
+			Says: fmt.Sprintf("Of %s, %s may connect to %s, and it may connect to %s.", figure.Plural(others, "other workload"), figure.Count(open[true]), called(own.ObjectName), figure.Count(open[false]))}
+	}, ofPods, ofServices[:1], ofPolicies)
+}
+
+// Client is a row of a matrix: what a workload may connect to, in the order of the columns.
+type Client struct {
+	Line
+	Who   string
+	Asked string // its name for [Reach]; empty if it is no workload
+	To    []Access
+}
+
+// mostColumns limits the workloads across a matrix.
+const mostColumns = 60
+
+// Matrix asks what the workloads of a namespace may reach of each other. The rows are each a *Client.
+func Matrix(namespace string) scan.Question {
+	return ask(func(_ context.Context, c *cluster) (a scan.Answer) {
+		all := c.workloads(namespace)
+		if len(all) == 0 {
+			if w, err := c.find(namespace, ""); err == nil {
+				return scan.Answer{Err: fmt.Errorf("there are no pods in a namespace %s: for the workload, write %s", namespace, Full(w.ObjectName))}
+			}
+			return scan.Answer{Err: fmt.Errorf("there are no pods in a namespace %s: write another, or a workload as NAMESPACE/NAME", namespace)}
+		}
+		servers := all[:min(len(all), mostColumns)]
+		for _, w := range servers {
+			a.Columns = append(a.Columns, feed.TableColumn{Name: w.Name})
+		}
+		a.Columns = append(a.Columns, feed.TableColumn{Name: "(outside)"})
+		row := func(from *pod) (to []Access) {
+			for _, w := range servers {
+				to = append(to, c.access(from, w.pods[0]))
+			}
+			return append(to, c.access(from, nil))
+		}
+		add := func(client Client) {
+			client.Place, client.id = len(a.Rows), client.Who+client.Object.Kind
+			a.Rows = append(a.Rows, &client)
+		}
+		for _, w := range all {
+			add(Client{Line{Object: w.ObjectName}, w.Name, w.spelled(), row(w.pods[0])})
+		}
+		// Of all other namespaces, it shows the most that any of their workloads may.
+		var most []Access
+		for _, w := range c.allWorkloads() {
+			for i := 0; w.Namespace != namespace && i < len(servers); i++ {
+				if i == len(most) {
+					most = append(most, Access{State: Blocks, Ports: "none"})
+				}
+				if most[i].Ports != "all" || most[i].State != Passes {
+					if is := c.access(w.pods[0], servers[i].pods[0]); is.State < most[i].State || is.State == Passes && is.Ports == "all" {
+						most[i] = is
+					}
+				}
+			}
+		}
+		if most != nil {
+			add(Client{Who: "(other namespaces)", To: most})
+		}
+		add(Client{Who: "(outside)", To: row(nil)[:len(servers)]})
+		a.Says = fmt.Sprintf("The ports on which each workload of %s may connect to those across.", namespace)
+		if a.Note = "This judges only the policies; Enter shows one workload with all its peers." + c.unjudged(namespace); len(all) > len(servers) {
+			a.Note += fmt.Sprintf(" Only the first %d of %d are across.", len(servers), len(all))
+		}
+		return a
+	}, ofPods, ofPolicies)
+}

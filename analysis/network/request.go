@@ -1,0 +1,245 @@
+package network
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"fathom/analysis/netpol"
+	"fathom/internal/figure"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// routed reports whether a route names the host of a URL.
+func (c *cluster) routed(u *url.URL) bool {
+	return slices.ContainsFunc(c.routes(), func(r *Route) bool {
+		return r.Host != "" && matchesHost(r.Host, strings.ToLower(u.Hostname()), r.oneLabel)
+	})
+}
+
+// takes reports whether an entry gets the requests for a URL. Of the listeners of a gateway, only the most specific does. A service
+// before the gateway may change the port, so that only decides between listeners.
+func (c *cluster) takes(e *entry, u *url.URL) bool {
+	port := cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])
+	rank := func(l *entry) int {
+		if !strings.EqualFold(l.protocol, u.Scheme) || !matchesHost(l.hostname, strings.ToLower(u.Hostname()), false) {
+			return -1
+		}
+		return hostRank(l.hostname) + when(fmt.Sprint(l.port) == port, 10_000)
+	}
+	return e.protocol == "" || rank(e) >= 0 && !slices.ContainsFunc(c.listeners, func(l *entry) bool { return l.of == e.of && rank(l) > rank(e) })
+}
+
+// request follows a GET from where it comes into the cluster.
+func (t *tracer) request(ctx context.Context, u *url.URL, certificates *Certificates) {
+	host, path := strings.ToLower(u.Hostname()), cmp.Or(u.Path, "/")
+	ofHost := only(t.routes(), func(r *Route) bool { return matchesHost(r.Host, host, r.oneLabel) })
+	var winners []*Route // one for each entry
+	for _, r := range ofHost {
+		// ingress-nginx chooses the host first, and then looks no further.
+		passedOver := r.entry.controller == "ingress-nginx" && r.pathType != fallback &&
+			slices.ContainsFunc(ofHost, func(o *Route) bool { return o.entry == r.entry && hostRank(o.Host) > hostRank(r.Host) })
+		if r.refused == "" && !passedOver && r.matches(u) && t.takes(r.entry, u) && !slices.ContainsFunc(winners, func(w *Route) bool { return w.entry == r.entry }) {
+			winners = append(winners, r)
+		}
+	}
+	// Which entry a host leads to, only its DNS knows. One that names the host is likelier than one that takes all.
+	named := func(e *entry) (rank int) {
+		for _, r := range ofHost {
+			if r.entry.of == e.of && r.entry.name == e.name && (r.entry == e || e.protocol != "" || r.refused != "") {
+				rank = max(rank, hostRank(r.Host))
+			}
+		}
+		return rank
+	}
+	best := 0
+	for _, r := range ofHost {
+		best = max(best, named(r.entry))
+	}
+	winners = only(winners, func(r *Route) bool { return named(r.entry) == best })
+	slices.SortStableFunc(winners, func(a, b *Route) int { return cmp.Compare(a.entry.state, b.entry.state) })
+	if len(winners) == 0 {
+		t.unrouted(u, only(ofHost, func(r *Route) bool { return named(r.entry) == best }))
+		return
+	}
+	r := winners[0]
+	in := t.enter(r)
+	if len(winners) > 1 && in.State == Passes && winners[1].entry.state == Passes {
+		in.State, in.Why = Unknown, fmt.Sprintf("%s %s matches too, through %s: which gets the request depends on the address of %s.", in.Why, called(winners[1].Object), winners[1].Via(), host)
+	}
+	if u.Scheme == "https" {
+		t.certificate(ctx, r, ofHost, host, certificates)
+	}
+	h := t.hop(atRoute, r.Object, fmt.Sprintf("%s%s leads to %s.", cmp.Or(r.Host, "*"), when(r.pathType >= pattern, " ")+r.Match(), r.LeadsTo()))
+	if r.doubt != "" {
+		h.State, h.Why = Unknown, h.Why+" "+r.doubt
+	}
+	for _, o := range ofHost[:slices.Index(ofHost, r)] {
+		switch {
+		case o.refused != "" && o.matches(u):
+			h.Why += " " + called(o.Object) + " would match, but is not in effect. " + o.refused
+			h.fails(Suspect, "the answer of another backend", "")
+			h.Object = o.Object
+		case o.entry != r.entry:
+		case o.entry.controller == "traefik" && o.Object.Kind == "Ingress" && o.pathType == segments && strings.HasPrefix(path, o.Path):
+			h.State, h.Why = max(h.State, Unknown), h.Why+" Unless Traefik has strictPrefixMatching, "+o.Path+" of "+called(o.Object)+" wins."
+		case len(o.When) > 0 && o.matchesPath(path):
+			h.Why += " With " + strings.Join(o.When, " ") + ", it goes to " + o.LeadsTo() + "."
+		}
+	}
+	if !slices.ContainsFunc(r.Backends, func(b Backend) bool { return b.Weight > 0 }) && r.Does == "" {
+		h.fails(Blocks, "HTTP 500", "Give the rule a backend with a weight.")
+	}
+	for _, b := range r.Backends {
+		if b.Weight > 0 && r.Does == "" {
+			t.toBackend(r, b)
+		}
+	}
+}
+
+// enter adds the hop of a route's entry. From there on, its controller is the client.
+func (t *tracer) enter(r *Route) *Hop {
+	e := r.entry
+	h := t.hop(atEntry, cmp.Or(e.of, r.Object), e.says)
+	if e.state != Passes {
+		h.fails(e.state, either(e.protocol != "" || e.cloud, refusal, "HTTP 404"), e.fix)
+		if e.protocol == "" {
+			h.Object = r.Object
+		}
+	}
+	own := t.controllerOf(e)
+	t.from, t.client, t.vague = nil, netpol.End{}, !e.cloud
+	if i := slices.IndexFunc(own, (*pod).ready); i >= 0 {
+		t.from, t.client, t.vague = own[i], t.end(own[i]), false
+		h.Why += " Its pods are those of " + called(own[i].BelongsTo()) + "."
+	} else if len(own) > 0 && h.State < Blocks {
+		h.Object, h.Why = own[0].BelongsTo(), fmt.Sprintf("No pod of its controller is ready: %s is %s.", own[0].Name, own[0].StatusAt(t.Now))
+		h.fails(Blocks, refusal, "Make "+called(h.Object)+" ready; :faults says what it lacks.")
+	}
+	return h
+}
+
+// controllerOf returns the pods that serve an entry: those made for a gateway, those behind its address, or those with a known name.
+func (c *cluster) controllerOf(e *entry) (all []*pod) {
+	var front *service
+	for _, s := range c.services {
+		if slices.ContainsFunc(s.addresses, func(a string) bool { return slices.Contains(e.addresses, a) }) && slices.ContainsFunc(s.Ports, func(p corev1.ServicePort) bool { return p.Port == 80 || p.Port == 443 }) {
+			front = s
+		}
+	}
+	for _, is := range []func(*pod) bool{
+		func(p *pod) bool {
+			return e.protocol != "" && (p.Namespace == e.of.Namespace && p.Labels.Get(gatewayAPI+"/gateway-name") == e.of.Name ||
+				p.Labels.Get("gateway.envoyproxy.io/owning-gateway-name") == e.of.Name && p.Labels.Get("gateway.envoyproxy.io/owning-gateway-namespace") == e.of.Namespace)
+		},
+		func(p *pod) bool { return front != nil && front.selects(p) },
+		func(p *pod) bool {
+			return e.controller != "" && p.Owner.Kind != "Job" && p.Labels.Get("app.kubernetes.io/component") != "default-backend" &&
+				strings.HasSuffix(cmp.Or(p.Labels.Get("app.kubernetes.io/name"), p.Labels.Get("app")), e.controller)
+		},
+	} {
+		for _, some := range c.pods {
+			for _, p := range some {
+				if !e.cloud && is(p) {
+					all = append(all, p)
+				}
+			}
+		}
+		if len(all) > 0 {
+			break
+		}
+	}
+	return byName(all)
+}
+
+// unrouted says why no route takes a request. ofHost are those for its host.
+func (t *tracer) unrouted(u *url.URL, ofHost []*Route) {
+	host := u.Hostname()
+	if i := slices.IndexFunc(ofHost, func(r *Route) bool { return r.matches(u) }); i >= 0 && ofHost[i].refused != "" {
+		t.hop(atRoute, ofHost[i].Object, called(ofHost[i].Object)+" is not in effect. "+ofHost[i].refused).fails(Blocks, "HTTP 404", "")
+		return
+	} else if i >= 0 && ofHost[i].entry.protocol != "" {
+		r := ofHost[i]
+		h := t.hop(atEntry, r.entry.of, fmt.Sprintf("%s is on no listener that takes %s for %s. %s", called(r.Object), strings.ToUpper(u.Scheme), host, r.entry.says))
+		h.fails(Blocks, either(slices.ContainsFunc(t.listeners, func(l *entry) bool { return l.of == r.entry.of && t.takes(l, u) }), "HTTP 404", refusal), "Attach it to such a listener.")
+		return
+	}
+	for _, s := range t.services {
+		if to, _ := ParseTarget(u.String()); slices.Contains(s.addresses, host) && len(ofHost) == 0 {
+			_ = t.toService(s, to) // it has a port
+			return
+		}
+	}
+	h := t.hop(atRoute, kinds.ObjectName{}, "")
+	has := map[string]bool{}
+	if len(ofHost) > 0 && ofHost[0].Host != "" {
+		for _, r := range ofHost {
+			has[r.Match()] = true
+		}
+		h.Object, h.Why = ofHost[0].Object, fmt.Sprintf("No route of %s matches %s. It has %s.", host, cmp.Or(u.Path, "/"), figure.Some(slices.Sorted(maps.Keys(has)), 6))
+		h.fails(Blocks, "HTTP 404", "Add the path to "+called(h.Object)+".")
+	} else {
+		for _, r := range t.routes() {
+			if r.Host != "" {
+				has[r.Host] = true
+			}
+		}
+		h.Why = fmt.Sprintf("No Ingress, HTTPRoute or Mapping is for %s. They are for %s.", host, cmp.Or(figure.Some(slices.Sorted(maps.Keys(has)), 4), "no host"))
+		h.fails(Blocks, "HTTP 404", "Add a route for it. For a name inside the cluster, write the client first.")
+	}
+	for _, kind := range []string{ingresses, httpRoutes, mappings} {
+		if t.Unread(kind) {
+			h.State, h.Why = Suspect, h.Why+" You may not list all "+kind+"."
+		}
+	}
+	for _, kind := range ofForeignRoutes {
+		if len(scan.Rows[feed.Row](t.Lists, kind.Resource)) > 0 {
+			h.State, h.Why = Suspect, h.Why+" The cluster also has "+kind.Resource+", which are not evaluated."
+		}
+	}
+}
+
+// ofForeignRoutes may take a request that no evaluated route does.
+var ofForeignRoutes = []scan.Watch{
+	{Resource: "ingressroutes.traefik.io"}, {Resource: "virtualservices.networking.istio.io"}, {Resource: "routes.route.openshift.io"}, {Resource: "httpproxies.projectcontour.io"},
+}
+
+// toBackend follows the share of a route's requests that a backend gets. Controllers choose among the endpoints themselves.
+func (t *tracer) toBackend(r *Route, b Backend) {
+	way := t.branch()
+	switch s, why, fix := t.backend(b); {
+	case why != "":
+		sees := either(r.entry.protocol != "", "HTTP 500", "HTTP 503")
+		if r.entry.controller == "traefik" && r.entry.protocol == "" { // it leaves the route out
+			sees = "HTTP 404"
+		}
+		way.hop(atService, either(s == nil, r.Object, serviceName(b.Namespace, b.Name)), why).fails(Blocks, sees, fix)
+	case s == nil:
+		way.hop(atService, r.Object, "It leads to "+b.Name+", which is not evaluated.").State = Unknown
+	case s.ExternalName != "":
+		way.hop(atService, s.name(), "It is an alias of "+s.ExternalName+", which not all controllers follow.").State = Unknown
+	default:
+		port, _ := s.servicePort(Target{Port: b.Port})
+		way.hop(atService, s.name(), fmt.Sprintf("Port %d leads to port %s of its endpoints.", port.Port, port.TargetPort.String()))
+		way.toEndpoints(s, port, false)
+	}
+	for _, h := range way.hops {
+		if h.Stage == atEndpoints {
+			h.Sees = when(h.Sees != "", "HTTP 503")
+		} else if h.Sees != "" && !strings.HasPrefix(h.Sees, "HTTP") {
+			h.Sees = either(h.Sees == timeout, "HTTP 504", "HTTP 502")
+		}
+		if share := r.share(b); h.State == Blocks && share < 0.999 {
+			h.State, h.Why = BlocksSome, fmt.Sprintf("%s It gets %.3g%% of the requests.", h.Why, 100*share)
+		}
+	}
+	t.hops = append(t.hops, way.hops...)
+}

@@ -1,0 +1,252 @@
+package network
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"fathom/analysis/finding"
+	"fathom/internal/figure"
+	"fathom/internal/mask"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// resolver is the resolv.conf of a pod, as the kubelet writes it.
+type resolver struct {
+	other  string   // whom it asks, unless that is the cluster's DNS
+	fix    string   // how to make it ask that
+	search []string // those of the node follow, which the API does not tell
+	ndots  int
+}
+
+func (c *cluster) resolverOf(p *pod) resolver {
+	zone := c.corefile().zone
+	r := resolver{ndots: 1}
+	switch {
+	case p.dnsPolicy == corev1.DNSClusterFirst && p.hostNetwork:
+		r.other, r.fix = "It has hostNetwork, so it asks its node's resolver", "Set its dnsPolicy to ClusterFirstWithHostNet."
+	case p.dnsPolicy == corev1.DNSDefault:
+		r.other, r.fix = "Its dnsPolicy is Default, so it asks its node's resolver", "Set its dnsPolicy to ClusterFirst."
+	case p.dnsPolicy != corev1.DNSNone:
+		r.search, r.ndots = []string{p.Namespace + ".svc." + zone, "svc." + zone, zone}, 5
+	}
+	if own := p.dnsConfig; own != nil {
+		// A link-local server is the node's cache of the cluster's DNS.
+		if s := c.nameServer(); p.dnsPolicy == corev1.DNSNone && len(own.Nameservers) > 0 && (s == nil || own.Nameservers[0] != s.ClusterIP) && !strings.HasPrefix(own.Nameservers[0], "169.254.2") {
+			r.other, r.fix = "Its dnsPolicy is None, so it asks "+own.Nameservers[0], "Set its dnsPolicy to ClusterFirst."
+		}
+		for _, domain := range own.Searches {
+			if !slices.Contains(r.search, domain) {
+				r.search = append(r.search, domain)
+			}
+		}
+		for _, o := range own.Options {
+			if o.Name == "ndots" && o.Value != nil {
+				r.ndots, _ = strconv.Atoi(*o.Value)
+			}
+		}
+	}
+	return r
+}
+
+// lookup is what a name means for a pod.
+type lookup struct {
+	resolver
+	steps []*Reply
+	Reply        // the one that counts
+	fix   string // if it has no address
+	asks  bool   // it asks the cluster's DNS
+}
+
+// lookUp follows the search list of a pod.
+func (c *cluster) lookUp(p *pod, name string) lookup {
+	l := lookup{resolver: c.resolverOf(p)}
+	only := func(r Reply) lookup {
+		r.Name, r.Object = absolute(name), p.name()
+		l.Reply, l.steps = r, []*Reply{&r}
+		return l
+	}
+	for _, a := range p.aliases {
+		if slices.ContainsFunc(a.Hostnames, func(h string) bool { return strings.EqualFold(h, name) }) {
+			return only(Reply{Code: Found, Records: []string{a.IP}, Why: "The pod has it in hostAliases."})
+		}
+	}
+	ours := c.isOurs(name)
+	switch {
+	case l.other != "" && ours:
+		l.fix = l.resolver.fix
+		return only(Reply{Code: NXDomain, Why: l.other + ", which does not know the names of the cluster."})
+	case l.other != "":
+		return only(Reply{Code: Forwarded, Why: l.other + "."})
+	}
+	var tries []string
+	for _, domain := range l.search {
+		if !strings.HasSuffix(name, ".") {
+			tries = append(tries, absolute(name+"."+strings.TrimSuffix(domain, ".")))
+		}
+	}
+	tries = slices.Insert(tries, either(strings.Count(name, ".") >= l.ndots, 0, len(tries)), absolute(name))
+	l.asks = true
+	for _, try := range tries {
+		r := c.query(try, 0)
+		r.Place = len(l.steps)
+		l.steps = append(l.steps, &r)
+		// Of the failures, that counts which says most: one about a service that exists, or else one about the name as it is.
+		if ends := r.Code == Found || r.Code == Undecided || r.Code == Forwarded && (r.service != nil || try == absolute(name) && !ours); ends {
+			l.Reply = r
+			return l
+		} else if l.service == nil && (r.service != nil || l.Code == "" || try == absolute(name) && r.Code != Forwarded || l.Code == NXDomain && strings.HasPrefix(r.Why, "There is no Service") && strings.Contains(name, ".")) {
+			l.Reply = r
+		}
+	}
+	if l.Code == Forwarded || l.Code == NoData {
+		l.Code, l.Why = NXDomain, "No domain of the pod's search list makes it a name of the cluster."
+	}
+	l.fix = c.meant(p, name, l)
+	return l
+}
+
+// isOurs reports whether a name is meant for the cluster, so that a server outside will not know it.
+func (c *cluster) isOurs(name string) bool {
+	parts := strings.Split(strings.ToLower(strings.TrimSuffix(name, ".")), ".")
+	last := parts[len(parts)-1]
+	if len(parts) == 1 || last == "svc" || slices.Contains(parts[1:], "svc") && last == "local" || strings.HasSuffix(absolute(name), "."+absolute(c.corefile().zone)) {
+		return true
+	}
+	// A namespace may be called as a top-level domain is: dev, app, io.
+	return (c.namespaces[last] != nil || c.pods[last] != nil) && (len(last) > 3 || c.services[serviceName(last, parts[len(parts)-2])] != nil)
+}
+
+// meant says what the name should perhaps have been.
+func (c *cluster) meant(p *pod, name string, l lookup) string {
+	if l.service != nil {
+		return when(strings.Contains(l.Why, "no ready pod") && l.service.Selector != nil && !strings.Contains(l.Why, "hostname"), "Make one of its pods ready.")
+	}
+	parts := strings.Split(strings.ToLower(name), ".")
+	namespace := append(parts, p.Namespace)[1]
+	var same, near []string
+	for _, s := range c.services {
+		if full := s.Name + "." + s.Namespace; s.Name == parts[0] && s.Namespace == namespace {
+			return "Use " + full + ".svc." + c.corefile().zone + "."
+		} else if s.Name == parts[0] {
+			same = append(same, full)
+		} else if s.Namespace == namespace {
+			near = append(near, s.Name)
+		}
+	}
+	slices.Sort(same)
+	slices.Sort(near)
+	switch {
+	case len(same) > 0:
+		return "Use " + strings.Join(same[:min(3, len(same))], " or ") + "."
+	case len(near) > 0:
+		return "Namespace " + namespace + " has " + figure.Some(near, 5) + "."
+	}
+	return ""
+}
+
+// says returns what the lookup comes to.
+func (l lookup) says(name string) string {
+	switch l.Code {
+	case Found:
+		return fmt.Sprintf("%s is %s. %s", name, figure.Some(l.Records, 3), l.Why)
+	case Forwarded:
+		return fmt.Sprintf("%s is outside the cluster. %s", name, l.Why)
+	case Undecided:
+		return fmt.Sprintf("What %s means is unknown. %s", name, l.Why)
+	}
+	return fmt.Sprintf("%s does not resolve. %s", name, l.Why)
+}
+
+func (c *cluster) assumed() string {
+	switch {
+	case c.corefile().of.Name != "":
+		return ""
+	case c.Unread(configMaps):
+		return "You may not read the Corefile, so the usual one is assumed."
+	}
+	return "No Corefile was found, so the usual one is assumed."
+}
+
+// Name asks what a name means for a workload or, if from is empty, for any pod of a namespace. The rows are each a *Reply.
+func Name(name, from, namespace string) scan.Question {
+	return ask(func(_ context.Context, c *cluster) (a scan.Answer) {
+		p, who := &pod{PodRow: &kinds.PodRow{Meta: kinds.Meta{Namespace: namespace}}, unusual: usual}, "a pod in "+namespace
+		if from != "" {
+			w, err := c.find(from, namespace)
+			if err != nil {
+				return scan.Answer{Err: err}
+			}
+			p, who = w.pods[0], called(w.ObjectName)
+		}
+		l := c.lookUp(p, name)
+		a.Rows, a.Says = feed.AsRows(l.steps), strings.TrimSpace("For "+who+", "+l.says(name)+" "+l.fix)
+		if a.Health = finding.Down; l.Code == Found {
+			a.Health = finding.Fine
+		} else if l.Code == Forwarded || l.Code == Undecided {
+			a.Health = finding.Unknown
+		}
+		if l.asks {
+			a.Note = fmt.Sprintf("It searches %s and its node's domains, first if a name has fewer than %s. %s", strings.Join(l.search, ", "), figure.Plural(l.ndots, "dot"), c.assumed())
+		}
+		if from != "" && l.asks {
+			t := c.tracer(p)
+			if t.reachDNS(); t.hops[0].State >= BlocksSome {
+				a.Says, a.Health = "It cannot ask. "+t.hops[0].Why+" If it could: "+l.says(name), finding.Down
+			}
+		}
+		return a
+	}, ofPods, ofServices, ofSystem, ofPolicies)
+}
+
+// Part is a pod of the cluster's DNS, or a line of its Corefile.
+type Part struct {
+	Line
+	Where, What, Does string
+	Health            finding.Health
+}
+
+// NameServer asks how the cluster's DNS is set up. The rows are each a *Part.
+func NameServer() scan.Question {
+	return ask(func(_ context.Context, c *cluster) (a scan.Answer) {
+		add := func(p Part) {
+			p.Place = len(a.Rows)
+			a.Rows = append(a.Rows, &p)
+		}
+		file, s, ready := c.corefile(), c.nameServer(), 0
+		a.Says, a.Note = "No service for DNS was found in kube-system.", cmp.Or(c.assumed(), ":dns NAME says what a name means for a pod.")
+		if s != nil {
+			for _, p := range byName(slices.DeleteFunc(slices.Clone(c.pods[s.Namespace]), func(p *pod) bool { return !s.selects(p) })) {
+				part := Part{Line{Object: p.name()}, "pod", p.Name, p.StatusAt(c.Now) + " on " + cmp.Or(p.Node, "no node"), finding.Down}
+				if p.ready() {
+					ready, part.Health = ready+1, finding.Fine
+				}
+				if p.Restarts > 0 {
+					part.Does += ", " + figure.Plural(int(p.Restarts), "restart")
+				}
+				add(part)
+			}
+			a.Says = fmt.Sprintf("Pods ask %s at %s, which has %d of %s ready. The cluster's zone is %s.", called(s.name()), s.ClusterIP, ready, figure.Plural(len(a.Rows), "pod"), file.zone)
+			if a.Health = finding.Fine; ready == 0 {
+				a.Health = finding.Down
+			} else if ready < len(a.Rows) {
+				a.Health = finding.Degraded
+			}
+		}
+		for _, server := range file.servers {
+			for _, d := range server.block {
+				if file.of.Name != "" {
+					add(Part{Line{Object: file.of}, strings.Join(server.words, " "), mask.Line(strings.Join(d.words, " ")), mask.Line(d.does(server)), finding.Unknown})
+				}
+			}
+		}
+		return a
+	}, ofPods, ofServices, ofSystem)
+}

@@ -1,0 +1,292 @@
+package network
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"fathom/analysis/finding"
+	"fathom/internal/figure"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// entry is where requests come in: the controller of a class of ingresses, a listener of a gateway, or an Emissary.
+type entry struct {
+	of         kinds.ObjectName
+	name       string // in a word
+	says       string // what it is, in a sentence
+	state      State
+	fix        string
+	controller string // its name, to find its pods by; may be empty
+	cloud      bool   // it is a load balancer outside the cluster
+	addresses  []string
+
+	// Only listeners have these.
+	hostname, protocol string
+	port               int32
+	secrets            []kinds.ObjectName
+}
+
+// pathType is how a route matches paths.
+type pathType uint8
+
+const (
+	exact    pathType = iota
+	segments          // /a matches /a/b, but not /ab
+	text              // /a matches both
+	pattern
+	fallback // it gets what no other route wants
+)
+
+// Route is a host and a path, with where it leads. Its texts are untrusted.
+type Route struct {
+	Line
+	Host, Path string
+	When       []string // further conditions: a method, headers, parameters
+	Backends   []Backend
+	Does       string // what it does instead of leading to backends
+	finding.Verdict
+	Ready, All int // endpoints
+
+	entry    *entry
+	pathType pathType
+	pattern  *regexp.Regexp
+	query    url.Values
+	method   string
+	headers  bool // it needs some
+	oneLabel bool // "*" in its host stands for one label, and not for any text
+	anyCase  bool
+	rank     []int // within its entry, the route with the greater numbers wins
+	created  time.Time
+	doubt    string // why another may win after all
+	refused  string // why it is not in effect
+	secrets  []kinds.ObjectName
+}
+
+// Backend is where a route sends a share of its requests.
+type Backend struct {
+	Namespace, Name string // of a service; without a namespace, it is something else
+	Port            string
+	Weight          float64
+	invalid         string // why the route may not use it
+}
+
+// Via returns the entry by which requests come.
+func (r *Route) Via() string { return r.entry.name }
+
+// URL returns one that the route matches, if its host and path are plain.
+func (r *Route) URL() string {
+	scheme := either(len(r.secrets)+len(r.entry.secrets) > 0 || r.entry.protocol == "HTTPS", "https", "http")
+	u := url.URL{Scheme: scheme, Host: strings.ReplaceAll(cmp.Or(r.Host, "*"), "*", "any"), Path: r.Path, RawQuery: r.query.Encode()}
+	if r.pattern != nil {
+		u.Path = strings.TrimLeft(r.Path, "^")
+		u.Path = u.Path[:strings.IndexAny(u.Path+"(", `(.*[\?+$`)]
+	}
+	return u.String()
+}
+
+// Match returns its path, with how that is matched if it is not a prefix, and its conditions.
+func (r *Route) Match() string {
+	s := map[pathType]string{exact: r.Path + " (exact)", pattern: "~" + r.Path, fallback: "(default)"}[r.pathType]
+	return strings.Join(append([]string{cmp.Or(s, r.Path, "/")}, r.When...), " ")
+}
+
+// LeadsTo says where it leads.
+func (r *Route) LeadsTo() string {
+	var all []string
+	for _, b := range r.Backends {
+		s := strings.TrimSuffix(b.Name+":"+b.Port, ":")
+		if b.Namespace != r.Object.Namespace && b.Namespace != "" {
+			s = b.Namespace + "/" + s
+		}
+		if len(r.Backends) > 1 {
+			s += fmt.Sprintf(" (%.3g%%)", 100*r.share(b))
+		}
+		all = append(all, s)
+	}
+	return cmp.Or(r.Does, strings.Join(all, ", "), "nothing")
+}
+
+func (r *Route) share(b Backend) float64 {
+	sum := 0.0
+	for _, other := range r.Backends {
+		sum += other.Weight
+	}
+	return b.Weight / max(sum, 1e-9)
+}
+
+// compile gives the route a regular expression. One that Go cannot read matches nothing.
+func (r *Route) compile(expr string) {
+	r.pathType, r.doubt = pattern, "It matches by a regular expression, whose syntax and order are up to the controller."
+	r.pattern, _ = regexp.Compile(expr)
+}
+
+// matchesHost reports whether a host of a route or a listener, which may be empty or have a wildcard, matches another.
+func matchesHost(own, host string, oneLabel bool) bool {
+	prefix, suffix, wild := strings.Cut(strings.ToLower(own), "*")
+	if !wild {
+		return own == "" || prefix == host
+	}
+	rest, ok := strings.CutSuffix(host, suffix)
+	return ok && strings.HasPrefix(rest, prefix) && rest != "" && !(oneLabel && strings.Contains(rest, "."))
+}
+
+// hostRank is greater for a host that matches fewer others.
+func hostRank(host string) int {
+	if strings.Contains(host, "*") || host == "" {
+		return len(host)
+	}
+	return 1000
+}
+
+func (r *Route) matchesPath(path string) bool {
+	own := r.Path
+	if r.anyCase {
+		own, path = strings.ToLower(own), strings.ToLower(path)
+	}
+	switch r.pathType {
+	case exact:
+		return path == own
+	case segments:
+		return strings.HasPrefix(path+"/", strings.TrimRight(own, "/")+"/")
+	case pattern:
+		return r.pattern != nil && r.pattern.MatchString(path)
+	}
+	return strings.HasPrefix(path, own)
+}
+
+// matches reports whether the route is for a plain GET of a URL.
+func (r *Route) matches(u *url.URL) bool {
+	has := u.Query()
+	for name, want := range r.query {
+		if has.Get(name) != want[0] {
+			return false
+		}
+	}
+	return !r.headers && (r.method == "" || r.method == "GET") && matchesHost(r.Host, strings.ToLower(u.Hostname()), r.oneLabel) && r.matchesPath(cmp.Or(u.Path, "/"))
+}
+
+// covers reports whether the route matches all that another of the same host does.
+func (r *Route) covers(o *Route) bool {
+	switch {
+	case slices.ContainsFunc(r.When, func(c string) bool { return !slices.Contains(o.When, c) }):
+		return false
+	case r.pathType == o.pathType && r.Path == o.Path:
+		return true
+	case r.pathType == text:
+		return o.pathType != pattern && strings.HasPrefix(o.Path, r.Path)
+	}
+	return r.pathType == segments && o.pathType <= segments && r.matchesPath(o.Path)
+}
+
+// routes returns the routes of all three kinds. Of those of one entry, the first that matches wins.
+func (c *cluster) routes() []*Route {
+	if c.table == nil {
+		c.table = slices.Concat(c.ingressRoutes(), c.gatewayRoutes(), c.mappingRoutes())
+		slices.SortStableFunc(c.table, func(a, b *Route) int {
+			return cmp.Or(slices.Compare(b.rank, a.rank), older(a.created, b.created, a.Object, b.Object))
+		})
+	}
+	return c.table
+}
+
+// Routes asks for the routes of some objects. The rows are each a *Route.
+func Routes(shows func(kinds.ObjectName) bool) scan.Question {
+	return ask(func(_ context.Context, c *cluster) scan.Answer {
+		type site struct {
+			entry *entry
+			host  string
+		}
+		earlier, seen := map[site][]*Route{}, map[string]*Route{}
+		for _, r := range c.routes() {
+			at := site{r.entry, r.Host}
+			var hiddenBy *Route
+			if i := slices.IndexFunc(earlier[at], func(o *Route) bool { return o.covers(r) }); i >= 0 {
+				hiddenBy = earlier[at][i]
+			} else if r.refused == "" {
+				earlier[at] = append(earlier[at], r)
+			}
+			// A route that several listeners of a gateway have is one row.
+			if r.id = strings.Join([]string{called(r.Object), r.Via(), r.Host, r.Match(), r.LeadsTo()}, " "); shows(r.Object) && (seen[r.id] == nil || r.entry.protocol == "HTTPS" && hiddenBy == nil) {
+				c.judge(r, hiddenBy)
+				seen[r.id] = r
+			}
+		}
+		rows := slices.SortedFunc(maps.Values(seen), func(a, b *Route) int {
+			return cmp.Or(before(a.Host != "", b.Host != ""), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Path, b.Path), before(a.Cause != "hidden", b.Cause != "hidden"), cmp.Compare(a.id, b.id))
+		})
+		for i, r := range rows {
+			r.Place = i
+		}
+		return scan.Answer{Rows: feed.AsRows(rows)}
+	}, ofPods[1:], ofServices, ofRoutes)
+}
+
+// judge gives a route its verdict, and counts its endpoints.
+func (c *cluster) judge(r, hiddenBy *Route) {
+	fault := func(severity finding.Severity, cause, why string) {
+		if !r.Health.IsFault() {
+			r.Verdict = finding.Faulty(finding.Finding{Severity: severity, Cause: cause, Why: why})
+		}
+	}
+	switch r.Verdict = finding.Is(finding.Fine, "ready"); {
+	case r.refused != "":
+		fault(finding.Critical, "not accepted", r.refused)
+	case r.entry.state >= Suspect:
+		fault(finding.Critical, "not served", r.entry.says)
+	case hiddenBy != nil:
+		fault(finding.Warning, "hidden", called(hiddenBy.Object)+" gets all its requests, with "+hiddenBy.Match()+".")
+	case len(r.Backends) == 0 && r.Does == "":
+		fault(finding.Critical, "no backend", "It has no backend.")
+	case r.entry.state == Unknown:
+		r.Verdict = finding.Verdict{Finding: finding.Finding{Cause: "unknown", Why: r.entry.says}}
+	}
+	for _, b := range r.Backends {
+		severity := either(r.share(b) > 0.999, finding.Critical, finding.Warning)
+		s, why, _ := c.backend(b)
+		if why != "" && b.Weight > 0 {
+			fault(severity, "no backend", why)
+		}
+		if s == nil || why != "" || s.ExternalName != "" {
+			continue
+		}
+		port, _ := s.servicePort(Target{Port: b.Port})
+		all := c.backings(s, port)
+		ready := len(only(all, isReady))
+		if r.Ready, r.All = r.Ready+ready, r.All+len(all); ready == 0 && b.Weight > 0 && !c.Unread(endpointSet) {
+			fault(severity, "no endpoint", called(s.name())+" has no ready endpoint.")
+		}
+	}
+}
+
+// backend returns the service of a backend, or why it cannot be used. Both are missing if it is something else.
+func (c *cluster) backend(b Backend) (s *service, why, fix string) {
+	s = c.services[serviceName(b.Namespace, b.Name)]
+	switch {
+	case b.invalid != "":
+		return nil, b.invalid, "Add one there."
+	case b.Namespace == "", s == nil && c.Unread(services):
+	case s == nil:
+		var has []string
+		for _, other := range c.services {
+			if other.Namespace == b.Namespace {
+				has = append(has, other.Name)
+			}
+		}
+		slices.Sort(has)
+		return nil, "There is no " + called(serviceName(b.Namespace, b.Name)) + ".", "Create it, or name another: the namespace has " + cmp.Or(figure.Some(has, 5), "none") + "."
+	case s.ExternalName == "":
+		if _, has := s.servicePort(Target{Port: b.Port}); !has {
+			why, fix = s.lacksPort(Target{Port: b.Port})
+		}
+	}
+	return s, why, fix
+}

@@ -1,0 +1,314 @@
+package network
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/yaml"
+
+	"fathom/analysis/netpol"
+	"fathom/internal/figure"
+	"fathom/watchers/kinds"
+)
+
+// server is where a connection ends.
+type server struct {
+	netpol.End
+	pod  *pod // nil if it is none, or may not be read
+	port netpol.Port
+}
+
+// backing is an endpoint with the port that it has for one of a service.
+type backing struct {
+	*endpoint
+	port netpol.Port
+}
+
+// backings returns the endpoints for a port of a service, in its first address family. Ports are matched by name.
+func (c *cluster) backings(s *service, port corev1.ServicePort) (all []backing) {
+	seen := map[string]bool{}
+	for _, sl := range c.slices[s.name()] {
+		i := slices.IndexFunc(sl.ports, func(p discoveryv1.EndpointPort) bool {
+			return p.Port != nil && ptr.Deref(p.Name, "") == port.Name && ptr.Deref(p.Protocol, corev1.ProtocolTCP) == portOf(port).Protocol
+		})
+		if i < 0 || len(s.IPFamilies) > 0 && sl.family != string(s.IPFamilies[0]) {
+			continue
+		}
+		for j := range sl.endpoints {
+			if e := &sl.endpoints[j]; !seen[e.address] {
+				seen[e.address], all = true, append(all, backing{e, netpol.Port{Number: *sl.ports[i].Port, Protocol: portOf(port).Protocol}})
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b backing) int { return cmp.Or(cmp.Compare(a.pod, b.pod), cmp.Compare(a.address, b.address)) })
+	return all
+}
+
+func only[T any](all []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !keep(x) })
+}
+
+func isReady(b backing) bool { return b.ready }
+
+// servicePort returns the port of a service that a target means. Without one, that is the first.
+func (s *service) servicePort(to Target) (corev1.ServicePort, bool) {
+	for _, p := range s.Ports {
+		if port := portOf(p); to.Port == "" || to.is(netpol.Port{Number: port.Number, Protocol: port.Protocol, Name: p.Name}) {
+			return p, true
+		}
+	}
+	return corev1.ServicePort{}, false
+}
+
+// lacksPort says which ports a service has instead.
+func (s *service) lacksPort(to Target) (why, fix string) {
+	var has []netpol.Port
+	for _, p := range s.Ports {
+		if has = append(has, portOf(p)); p.TargetPort.String() == to.Port && portOf(p).Protocol == cmp.Or(to.Protocol, corev1.ProtocolTCP) {
+			fix = fmt.Sprintf("Use port %d: %s is the port of its pods.", p.Port, to.Port)
+		}
+	}
+	asked := to.Port
+	if port := to.port(); port.Number != 0 {
+		asked = port.String()
+	}
+	return fmt.Sprintf("%s has no port %s, only %s.", called(s.name()), asked, cmp.Or(listed(has), "none")), cmp.Or(fix, "Use one of these, or add the port to the service.")
+}
+
+// toService follows a connection to the address of a service.
+func (t *tracer) toService(s *service, to Target) error {
+	h := t.hop(atService, s.name(), "")
+	port, has := s.servicePort(to)
+	switch outside := t.from == nil; {
+	case outside && s.Type != corev1.ServiceTypeLoadBalancer && s.Type != corev1.ServiceTypeNodePort && len(s.ExternalIPs) == 0:
+		h.Why = called(s.name()) + " has an address only inside the cluster."
+		h.fails(Blocks, timeout, "Give it a route, or the type LoadBalancer.")
+		return nil
+	case !has:
+		why, fix := s.lacksPort(to)
+		h.Why = why // only iptables has no rule for it, so that the packet leaves the node
+		h.fails(Blocks, either(!outside && len(t.proxies) > 0 && t.proxyMode().Mode != "iptables", refusal, timeout), fix)
+		return nil
+	case outside && s.Type == corev1.ServiceTypeLoadBalancer && len(s.addresses) == 0:
+		h.Why = fmt.Sprintf("Its load balancer has no address yet; only port %d of the nodes leads to it.", port.NodePort)
+		h.fails(Suspect, timeout, "Its events say what the cloud's controller waits for.")
+	case outside && s.Type == corev1.ServiceTypeNodePort:
+		h.Why = fmt.Sprintf("Port %d of the nodes leads to port %s of its endpoints.", port.NodePort, port.TargetPort.String())
+	default:
+		h.Why = fmt.Sprintf("Port %s leads to port %s of its endpoints.", portOf(port), port.TargetPort.String())
+		if outside {
+			h.Why = "It is at " + figure.Some(slices.Concat(s.addresses, s.ExternalIPs), 2) + ". " + h.Why
+		}
+	}
+	if len(s.LoadBalancerSourceRanges) > 0 && t.from == nil && h.State == Passes {
+		h.State, h.Why = Unknown, h.Why+" It only admits clients in "+figure.Some(s.LoadBalancerSourceRanges, 3)+"."
+	}
+	if t.from != nil {
+		t.kubeProxy(s)
+	}
+	t.toEndpoints(s, port, true)
+	return nil
+}
+
+// toEndpoints chooses among the endpoints as kube-proxy does or, if it is not proxied, as a controller of routes does.
+func (t *tracer) toEndpoints(s *service, port corev1.ServicePort, proxied bool) {
+	all := t.backings(s, port)
+	usable := func(some []backing) []backing {
+		if ready := only(some, isReady); len(ready) > 0 || !proxied {
+			return ready
+		}
+		return only(some, func(b backing) bool { return b.draining })
+	}
+	chosen := usable(all)
+	h := t.hop(atEndpoints, s.name(), fmt.Sprintf("%d of %d %s ready.", len(only(all, isReady)), len(all), either(len(only(all, isReady)) == 1, "is", "are")))
+	switch {
+	case len(all) == 0 && t.Unread(endpointSet):
+		h.State, h.Why = Unknown, "You may not list its endpoints."
+		return
+	case len(chosen) == 0:
+		why, fix := t.whyNoEndpoints(s)
+		if name := port.TargetPort.StrVal; len(all) == 0 && name != "" && slices.ContainsFunc(t.pods[s.Namespace], s.selects) {
+			why, fix = fmt.Sprintf("It sends to the port called %s, and its pods have none with that name.", name), "Correct its targetPort, or name the port in the pods."
+		}
+		h.Why = called(s.name()) + " has no ready endpoint. " + why
+		h.fails(Blocks, refusal, fix)
+		return
+	case !proxied:
+	case t.from == nil:
+		if s.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal {
+			h.Why += " Its externalTrafficPolicy is Local: only nodes with such a pod answer, and on others it times out."
+		} else { // the pods see the address of a node
+			t.client = netpol.End{NodeLabels: labels.Set{}}
+		}
+	case ptr.Deref(s.InternalTrafficPolicy, "") == corev1.ServiceInternalTrafficPolicyLocal:
+		t.byNode, h.Why = true, h.Why+" Its internalTrafficPolicy is Local, and "
+		if chosen = usable(only(all, func(b backing) bool { return b.node == t.from.Node })); len(chosen) == 0 {
+			h.Why += "none is on the client's node, " + t.from.Node + "."
+			h.fails(Blocks, timeout, "Set it to Cluster, or run one of its pods on that node.")
+			return
+		}
+		h.Why += figure.IsAre(len(chosen), "endpoint") + " on the client's node."
+	case !chosen[0].ready:
+		h.Why += " So those that are terminating and still serve get the connections."
+	default:
+		if near, where := t.hinted(chosen); near != nil {
+			chosen, t.byNode, h.Why = near, true, fmt.Sprintf("%s By their hints, %d in %s get the connections.", h.Why, len(near), where)
+		}
+	}
+	servers := make([]server, len(chosen))
+	for i, b := range chosen {
+		servers[i] = t.serverAt(s, b)
+	}
+	t.deliver(servers)
+}
+
+func (c *cluster) serverAt(s *service, b backing) server {
+	if p := c.pod(s.Namespace, b.pod); p != nil {
+		port, _ := p.named(b.port)
+		return server{c.end(p), p, port}
+	}
+	return server{End: c.endAt(b.address), port: b.port}
+}
+
+// hinted returns the ready endpoints that are meant for the client's node or zone. Hints only count if all endpoints have some.
+func (t *tracer) hinted(ready []backing) (near []backing, where string) {
+	all := func(has func(*discoveryv1.EndpointHints) bool) bool {
+		return !slices.ContainsFunc(ready, func(b backing) bool { return b.hints == nil || !has(b.hints) })
+	}
+	if all(func(h *discoveryv1.EndpointHints) bool { return len(h.ForNodes) > 0 }) {
+		if near = only(ready, func(b backing) bool { return slices.Contains(b.hints.ForNodes, discoveryv1.ForNode{Name: t.from.Node}) }); len(near) > 0 {
+			return near, "node " + t.from.Node
+		}
+	}
+	if n := t.nodes[t.from.Node]; n != nil && all(func(h *discoveryv1.EndpointHints) bool { return len(h.ForZones) > 0 }) {
+		if near = only(ready, func(b backing) bool { return slices.Contains(b.hints.ForZones, discoveryv1.ForZone{Name: n.Zone}) }); len(near) > 0 {
+			return near, "zone " + n.Zone
+		}
+	}
+	return nil, ""
+}
+
+// toHeadless follows a connection to addresses of a service's endpoints. No port is translated on that way.
+func (t *tracer) toHeadless(s *service, addresses []string, to Target) error {
+	port, why := to.port(), "The client connects to the pods directly, so its port is theirs."
+	if p, has := s.servicePort(to); has {
+		if port = portOf(p); p.TargetPort.IntVal != 0 && p.TargetPort.IntVal != p.Port {
+			why = fmt.Sprintf("The client connects to the pods directly, so port %d does not become its targetPort %d.", p.Port, p.TargetPort.IntVal)
+		}
+	} else if to.Port != "" && port.Number == 0 {
+		return fmt.Errorf("%s has no port called %s: write its number", called(s.name()), to.Port)
+	}
+	t.hop(atService, s.name(), why)
+	var servers []server
+	for _, sl := range t.slices[s.name()] {
+		for i := range sl.endpoints {
+			if _, found := slices.BinarySearch(addresses, sl.endpoints[i].address); found && (len(s.IPFamilies) < 2 || sl.family == string(s.IPFamilies[0])) {
+				servers = append(servers, t.serverAt(s, backing{&sl.endpoints[i], port}))
+			}
+		}
+	}
+	if len(servers) > 0 {
+		t.deliver(servers)
+	}
+	return nil
+}
+
+// whyNoEndpoints says why a service has no ready endpoints.
+func (c *cluster) whyNoEndpoints(s *service) (why, fix string) {
+	selected := byName(only(c.pods[s.Namespace], s.selects))
+	switch {
+	case len(s.Selector) == 0:
+		return "It has no selector, and no EndpointSlice gives it one for this port.", "Add a selector, or an EndpointSlice whose port has the same name."
+	case len(selected) > 0 && !slices.ContainsFunc(selected, (*pod).ready):
+		p := selected[0]
+		return fmt.Sprintf("It selects %s; %s is %s.", figure.Plural(len(selected), "pod"), p.Name, p.StatusAt(c.Now)), "Make " + called(p.BelongsTo()) + " ready; :faults says what it lacks."
+	case len(selected) > 0:
+		return "Its pods are ready, but are not listed yet.", "If that lasts, look at the controller manager."
+	}
+	why = "No pod has the labels that it selects (" + labels.FormatLabels(s.Selector) + ")."
+	for _, w := range c.workloads(s.Namespace) {
+		var differs []string
+		for key, value := range s.Selector {
+			if has, ok := w.pods[0].Labels.Lookup(key); !ok {
+				differs = append(differs, "no label "+key)
+			} else if has != value {
+				differs = append(differs, key+"="+has)
+			}
+		}
+		if slices.Sort(differs); w.Name == s.Name || fix == "" && len(differs) == 1 && (len(s.Selector) > 1 || strings.HasPrefix(w.Name, s.Name)) {
+			fix = fmt.Sprintf("Correct the selector, if it means %s %s, whose pods have %s.", w.Kind, w.Name, strings.Join(differs, " and "))
+		}
+	}
+	return why, cmp.Or(fix, "Start its pods, or correct the selector.")
+}
+
+// proxyMode is what kube-proxy is told to do.
+type proxyMode struct {
+	Mode string
+	IPVS struct{ Scheduler string }
+}
+
+func (c *cluster) proxyMode() *proxyMode {
+	if c.mode != nil {
+		return c.mode
+	}
+	c.mode = &proxyMode{}
+	for _, p := range c.proxies {
+		for i, arg := range p.proxyCommand {
+			flag, value, joined := strings.Cut(arg, "=")
+			if !joined && i+1 < len(p.proxyCommand) {
+				value = p.proxyCommand[i+1]
+			}
+			if flag == "--proxy-mode" {
+				c.mode.Mode = value
+			} else if flag == "--ipvs-scheduler" {
+				c.mode.IPVS.Scheduler = value
+			}
+		}
+	}
+	// A file wins over flags. The first is kubeadm's, the second that of EKS. One that is not valid keeps kube-proxy from starting.
+	_ = yaml.Unmarshal([]byte(cmp.Or(c.configs["kube-proxy"]["config.conf"], c.configs["kube-proxy-config"]["config"])), c.mode)
+	c.mode.Mode = cmp.Or(c.mode.Mode, "iptables")
+	return c.mode
+}
+
+// kubeProxy adds the hop that turns the address of a service into that of an endpoint.
+func (t *tracer) kubeProxy(s *service) {
+	p, node := t.proxies[t.from.Node], t.nodes[t.from.Node]
+	h := t.hop(atProxy, kinds.ObjectName{}, "")
+	mode := t.proxyMode().Mode
+	if mode == "ipvs" {
+		mode = "IPVS, with the scheduler " + cmp.Or(t.proxyMode().IPVS.Scheduler, "rr")
+	}
+	if p != nil {
+		h.Object = p.name()
+	}
+	t.byNode = t.byNode || len(t.proxies) > 0
+	switch other, leftTo := s.Labels.Lookup("service.kubernetes.io/service-proxy-name"); {
+	case leftTo:
+		h.Object, h.Why = s.name(), "kube-proxy leaves this service to "+other+", because of its label service.kubernetes.io/service-proxy-name."
+		h.fails(Suspect, timeout, "Remove the label, unless that proxy runs.")
+	case len(t.proxies) == 0 && t.Unread(pods):
+		h.State, h.Why = Unknown, "You may not list its pods."
+	case len(t.proxies) == 0, p == nil && node != nil && slices.Contains([]string{"fargate", "auto"}, node.Labels.Get("eks.amazonaws.com/compute-type")):
+		h.Why = "It has no pod here. k3s and some clouds build it into the node, and Cilium can replace it."
+	case t.from.Node == "":
+		h.Why = "It is set to " + mode + "."
+	case p == nil:
+		h.Why = "It runs on other nodes, but not on the client's, " + t.from.Node + "."
+		h.fails(Suspect, timeout, "Let its DaemonSet run there: look at its tolerations and node selector.")
+	case !p.ready():
+		h.Why = "On " + t.from.Node + ", it is " + p.StatusAt(t.Now) + ". Its old rules stay, but lead to the endpoints of that time."
+		h.fails(Suspect, timeout, "Read its log.")
+	case t.Unread(configMaps):
+		h.Why = "It runs on " + t.from.Node + ". You may not read its mode."
+	default:
+		h.Why = "It runs on " + t.from.Node + ", and is set to " + mode + "."
+	}
+}
