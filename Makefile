@@ -136,6 +136,7 @@ bench: build bin/etcdctl
 			-scale.json $(CURDIR)/bin/scale-$${size#*/}.json || failed="$$failed $$size"; \
 	done; \
 	$(GO) test -tags scale -run '^TestScaleKinds$$' -count 1 -v -timeout 30m ./test/scale || failed="$$failed kinds"; \
+	$(GO) test -tags scale -run '^TestScalePath$$' -count 1 -v -timeout 30m ./test/scale || failed="$$failed path"; \
 	for n in $(KEYS); do \
 		$(GO) test -tags scale -run '^TestScaleKeys$$' -count 1 -v -timeout 30m ./test/scale -scale.keys $$n || failed="$$failed $$n-keys"; \
 	done; \

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 )
@@ -117,6 +118,21 @@ func (s *Side) Admits(other End) (ports []Port) {
 		}
 	}
 	return ports
+}
+
+// WantsNamespace returns a NetworkPolicy that would allow a connection if the other end's namespace had other labels, and which.
+func (s *Side) WantsNamespace(other End, port Port) (*Policy, string) {
+	for _, p := range s.Policies {
+		for _, r := range p.rules[s.direction] {
+			for _, x := range r.peers {
+				if is, _ := (&rule{ports: r.ports}).applies(&other, port); is == Yes && p.tier == namespaced && x.namespaces != nil && other.Namespace != "" &&
+					x.pods.Matches(other.Labels) && !strings.Contains(x.namespaces.String(), corev1.LabelMetadataName) {
+					return p, x.namespaces.String()
+				}
+			}
+		}
+	}
+	return nil, ""
 }
 
 // HasRules reports whether the policies allow anything at all.

@@ -251,7 +251,7 @@ func (c *cluster) records(d directive, s *service, zone string, below []string) 
 	for _, sl := range c.slices[s.name()] {
 		for _, e := range sl.endpoints {
 			host := cmp.Or(e.hostname, when(podNames, e.pod), strings.NewReplacer(".", "-", ":", "-").Replace(e.address))
-			if !e.ready || blind {
+			if !e.ready || blind || !d.admits("labels", sl.Labels) {
 				continue
 			}
 			ready = append(ready, host)

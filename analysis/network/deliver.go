@@ -92,7 +92,7 @@ func (t *tracer) judgePolicies(servers []server) {
 		switch {
 		case h.State >= BlocksSome && len(unevaluated) > 0:
 			h.State, h.Why = Suspect, h.Why+" A policy that was not evaluated may allow it: "+called(unevaluated[0])+"."
-		case h.State >= BlocksSome && t.vague:
+		case h.State >= BlocksSome && t.vague && side.HasRules():
 			h.State = Suspect
 		case h.State == Passes && decision.By == nil && t.Unread(policies) && len(t.policies[own.Namespace]) == 0:
 			h.State, h.Why = Unknown, "You may not list the policies of namespace "+own.Namespace+"."
@@ -169,7 +169,9 @@ func (t *tracer) policyHop(d netpol.Direction, side *netpol.Side, decision netpo
 		h.fails(Blocks, sees, fmt.Sprintf("Add an %s rule %s %s, %s.", direction, word, selected, onPort))
 		if ports := side.Admits(other); len(ports) > 0 && s.port.Number != 53 && ports[0].Number != 53 {
 			h.Object = side.Decide(other, ports[0]).By.Name
-			h.Fix = fmt.Sprintf("%s allows only port %s: add %s. Policies go by the pod's port, not the service's.", h.Object.Name, listed(ports), s.port)
+			h.Fix = fmt.Sprintf("%s allows only port %s: add %s, which is the pod's own.", h.Object.Name, listed(ports), s.port)
+		} else if p, wants := side.WantsNamespace(other, s.port); p != nil {
+			h.Object, h.Fix = p.Name, fmt.Sprintf("%s allows it for namespaces with %s, and %s is not one. %s", p.Name.Name, wants, other.Namespace, h.Fix)
 		}
 	}
 	return h

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -28,7 +27,7 @@ func (c *cluster) wished(p *pod) string {
 	if n := c.namespaces[p.Namespace]; n != nil {
 		namespace = &n.Object.ObjectMeta
 	}
-	if p.hostNetwork || p.wishes == nil && namespace.Annotations == nil && len(namespace.Labels) <= 1 && !strings.Contains(string(p.Labels), "istio.io") {
+	if p.hostNetwork {
 		return ""
 	}
 	return mesh.Wished(p.meta(), namespace)
@@ -53,9 +52,11 @@ func Mesh(selects func(namespace string) bool, traffic func(namespace string, po
 		for _, w := range only(c.allWorkloads(), func(w *workload) bool { return selects(w.Namespace) }) {
 			m := &Meshed{Line: Line{Object: w.ObjectName, id: called(w.ObjectName)}, All: len(w.pods), Verdict: finding.Is(finding.Resting, "not meshed")}
 			wished := ""
-			for _, p := range w.pods {
+			for i, p := range w.pods {
 				if p.mesh == "" {
-					wished = cmp.Or(wished, c.wished(p))
+					if i == 0 || p.PodTemplate != w.pods[i-1].PodTemplate || w.pods[i-1].mesh != "" { // the same template has the same wish
+						wished = cmp.Or(wished, c.wished(p))
+					}
 					continue
 				}
 				if m.Mesh, m.In = p.mesh, m.In+1; p.mesh == mesh.Linkerd && p.Phase == "Running" {

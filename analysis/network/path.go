@@ -132,7 +132,7 @@ func (c *cluster) fromWorkload(w *workload, follow func(*tracer) error) (hops []
 	for _, p := range append(w.pods[:1:1], byName(slices.Clone(w.pods[1:]))...) {
 		of := func() class { return class{p.Owner, when(byNode, p.Node), p.mesh} }
 		state, known := tried[of()]
-		if hops != nil && (p.IP == "" || !known && len(tried) == mostClients) {
+		if n := c.nodes[p.Node]; hops != nil && (p.IP == "" || n != nil && n.Lost || !known && len(tried) == mostClients) {
 			continue
 		}
 		if !known {

@@ -89,11 +89,12 @@ func (t *tracer) request(ctx context.Context, u *url.URL, certificates *Certific
 			h.fails(Suspect, "the answer of another backend", "")
 			h.Object = o.Object
 		case o.entry != r.entry:
-		case o.entry.controller == "traefik" && o.Object.Kind == "Ingress" && o.pathType == segments && strings.HasPrefix(path, o.Path):
-			h.State, h.Why = max(h.State, Unknown), h.Why+" Unless Traefik has strictPrefixMatching, "+o.Path+" of "+called(o.Object)+" wins."
 		case len(o.When) > 0 && o.matchesPath(path):
 			h.Why += " With " + strings.Join(o.When, " ") + ", it goes to " + o.LeadsTo() + "."
 		}
+	}
+	if r.entry.controller == "traefik" {
+		traefikDiffers(h, r, ofHost, u)
 	}
 	if !slices.ContainsFunc(r.Backends, func(b Backend) bool { return b.Weight > 0 }) && r.Does == "" {
 		h.fails(Blocks, "HTTP 500", "Give the rule a backend with a weight.")
@@ -101,6 +102,25 @@ func (t *tracer) request(ctx context.Context, u *url.URL, certificates *Certific
 	for _, b := range r.Backends {
 		if b.Weight > 0 && r.Does == "" {
 			t.toBackend(r, b)
+		}
+	}
+}
+
+// traefikDiffers makes the hop of a route unknown where Traefik may choose another than the specification does.
+func traefikDiffers(h *Hop, r *Route, ofHost []*Route, u *url.URL) {
+	doubt := func(why string) { h.State, h.Why = max(h.State, Unknown), h.Why+" "+why }
+	if r.pathType == text && !strings.HasPrefix(u.Path+"/", strings.TrimRight(r.Path, "/")+"/") {
+		doubt("If Traefik has strictPrefixMatching, it does not match.")
+	}
+	for _, o := range ofHost {
+		switch other := o.Match() + " of " + called(o.Object); {
+		case o == r || o.entry != r.entry || o.refused != "" || o.pathType == fallback:
+		case !o.matches(u):
+			if o.Object.Kind == "Ingress" && o.pathType == segments && len(o.Path) > len(r.Path) && strings.HasPrefix(u.Path, o.Path) {
+				doubt("Unless Traefik has strictPrefixMatching, " + other + " wins.")
+			}
+		case o.Object.Kind == "Ingress" && r.pathType == exact && o.pathType != exact, o.Host != r.Host && len(o.Path) > len(r.Path):
+			doubt("Traefik has an order of its own, in which " + other + " may win.")
 		}
 	}
 }
@@ -182,7 +202,9 @@ func (t *tracer) unrouted(u *url.URL, ofHost []*Route) {
 	has := map[string]bool{}
 	if len(ofHost) > 0 && ofHost[0].Host != "" {
 		for _, r := range ofHost {
-			has[r.Match()] = true
+			if r.Host == ofHost[0].Host {
+				has[r.Match()] = true
+			}
 		}
 		h.Object, h.Why = ofHost[0].Object, fmt.Sprintf("No route of %s matches %s. It has %s.", host, cmp.Or(u.Path, "/"), figure.Some(slices.Sorted(maps.Keys(has)), 6))
 		h.fails(Blocks, "HTTP 404", "Add the path to "+called(h.Object)+".")

@@ -126,8 +126,15 @@ func (c *cluster) isOurs(name string) bool {
 
 // meant says what the name should perhaps have been.
 func (c *cluster) meant(p *pod, name string, l lookup) string {
+	if s := l.service; s != nil && strings.Contains(l.Why, "hostname") {
+		host, _, _ := strings.Cut(name, ".")
+		if own := c.pod(s.Namespace, host); own != nil && own.ready() && own.Owner.Kind == "StatefulSet" {
+			return "Set serviceName of StatefulSet " + own.Owner.Name + " to " + s.Name + ": only that service names its pods."
+		}
+		return "A pod has a name there if it is ready, has a hostname, and its subdomain is " + s.Name + "."
+	}
 	if l.service != nil {
-		return when(strings.Contains(l.Why, "no ready pod") && l.service.Selector != nil && !strings.Contains(l.Why, "hostname"), "Make one of its pods ready.")
+		return when(strings.Contains(l.Why, "no ready pod") && l.service.Selector != nil, "Make one of its pods ready.")
 	}
 	parts := strings.Split(strings.ToLower(name), ".")
 	namespace := append(parts, p.Namespace)[1]

@@ -285,7 +285,7 @@ func (c *cluster) backend(b Backend) (s *service, why, fix string) {
 		return nil, "There is no " + called(serviceName(b.Namespace, b.Name)) + ".", "Create it, or name another: the namespace has " + cmp.Or(figure.Some(has, 5), "none") + "."
 	case s.ExternalName == "":
 		if _, has := s.servicePort(Target{Port: b.Port}); !has {
-			why, fix = s.lacksPort(Target{Port: b.Port})
+			why, fix = c.lacksPort(s, Target{Port: b.Port})
 		}
 	}
 	return s, why, fix

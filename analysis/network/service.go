@@ -67,11 +67,13 @@ func (s *service) servicePort(to Target) (corev1.ServicePort, bool) {
 }
 
 // lacksPort says which ports a service has instead.
-func (s *service) lacksPort(to Target) (why, fix string) {
+func (c *cluster) lacksPort(s *service, to Target) (why, fix string) {
 	var has []netpol.Port
 	for _, p := range s.Ports {
-		if has = append(has, portOf(p)); p.TargetPort.String() == to.Port && portOf(p).Protocol == cmp.Or(to.Protocol, corev1.ProtocolTCP) {
+		if has = append(has, portOf(p)); slices.ContainsFunc(c.backings(s, p), func(b backing) bool { return to.is(b.port) }) {
 			fix = fmt.Sprintf("Use port %d: %s is the port of its pods.", p.Port, to.Port)
+		} else if p.Port == to.port().Number {
+			fix = fmt.Sprintf("Its port %d is %s: set the protocol to %s.", p.Port, portOf(p).Protocol, to.port().Protocol)
 		}
 	}
 	asked := to.Port
@@ -91,7 +93,7 @@ func (t *tracer) toService(s *service, to Target) error {
 		h.fails(Blocks, timeout, "Give it a route, or the type LoadBalancer.")
 		return nil
 	case !has:
-		why, fix := s.lacksPort(to)
+		why, fix := t.lacksPort(s, to)
 		h.Why = why // only iptables has no rule for it, so that the packet leaves the node
 		h.fails(Blocks, either(!outside && len(t.proxies) > 0 && t.proxyMode().Mode != "iptables", refusal, timeout), fix)
 		return nil

@@ -242,6 +242,12 @@ func (w world) ref(v views.View) pane.Ref {
 		r.Object = pane.Object{}
 	case "who-can":
 		r.Object = pane.Object{Name: "get pods"}
+	case "path":
+		r.Object = pane.Object{Name: "shop/pod/" + name + " 192.0.2.1:80"}
+	case "reach":
+		r.Object = pane.Object{Name: "shop/pod/" + name}
+	case "dns":
+		r.Object = pane.Object{Name: cmp.Or(w.text, "web")}
 	case "explain":
 		r.Object = pane.Object{Name: "pods"}
 	case "other resources":

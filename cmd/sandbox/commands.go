@@ -107,7 +107,7 @@ func (a *app) up() *cobra.Command {
 	f.IntVar(&spec.Members, "members", 3, "number of etcd members")
 	f.IntVar(&spec.Nodes, "nodes", 12, "number of simulated nodes")
 	f.IntVar(&spec.Zones, "zones", 3, "number of zones the nodes are spread over")
-	f.StringVar(&spec.Seed, "seed", controlplane.SeedSample, "workloads to start with: sample or none")
+	f.StringVar(&spec.Seed, "seed", controlplane.SeedSample, "workloads to start with: sample, demo or none")
 	f.BoolVar(&spec.Encrypt, "encrypt", false, "encrypt Secrets at rest (secretbox)")
 	f.BoolVar(&spec.Fsync, "fsync", false, "let etcd fsync its log; off by default, the data dies with the sandbox anyway")
 	f.Int64Var(&spec.QuotaBytes, "quota-bytes", 0, "etcd's backend quota in bytes; 0 means etcd's default (2 GiB)")

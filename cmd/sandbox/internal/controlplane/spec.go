@@ -40,6 +40,7 @@ const (
 // Seeds of `up --seed`.
 const (
 	SeedSample = "sample"
+	SeedDemo   = "demo" // the sample, and something to see in the views that it leaves empty
 	SeedNone   = "none"
 )
 
@@ -100,9 +101,9 @@ func (s *Spec) Validate() error {
 		return fmt.Errorf("--nodes %d: between 1 and 5000 nodes", s.Nodes)
 	case s.Zones < 1 || s.Zones > 26:
 		return fmt.Errorf("--zones %d: between 1 and 26 zones", s.Zones)
-	case s.Seed != SeedSample && s.Seed != SeedNone:
-		return fmt.Errorf("--seed %q: use sample or none", s.Seed)
-	case s.Seed == SeedSample && s.Nodes < 8:
+	case s.Seed != SeedSample && s.Seed != SeedDemo && s.Seed != SeedNone:
+		return fmt.Errorf("--seed %q: use sample, demo or none", s.Seed)
+	case s.Seed != SeedNone && s.Nodes < 8:
 		return fmt.Errorf("--seed sample needs at least 8 nodes, not %d: raise --nodes or use --seed none", s.Nodes)
 	case s.EtcdOnly && s.Seed != SeedNone:
 		return fmt.Errorf("--seed %s: --etcd-only has no API server that could take workloads", s.Seed)

@@ -129,7 +129,7 @@ func (s *Sandbox) prepare() error {
 }
 
 func (s *Sandbox) nodes() []fleet.Node {
-	return fleet.New(s.spec.Nodes, s.spec.Zones, s.spec.Seed == controlplane.SeedSample)
+	return fleet.New(s.spec.Nodes, s.spec.Zones, s.spec.Seed != controlplane.SeedNone)
 }
 
 // end stops everything. It also runs after a failed start.

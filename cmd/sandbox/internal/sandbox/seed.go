@@ -15,7 +15,7 @@ import (
 // seed fills the cluster and marks the directory when that has settled. A seed
 // that fails leaves a running cluster behind, so it only says so.
 func (s *Sandbox) seed(ctx context.Context) {
-	if s.spec.Seed == controlplane.SeedSample {
+	if s.spec.Seed != controlplane.SeedNone {
 		if err := s.sample(ctx); err != nil {
 			if ctx.Err() == nil {
 				s.say("sample workloads: %v", err)

@@ -23,7 +23,7 @@ import (
 	"k8s.io/client-go/restmapper"
 )
 
-//go:embed sample/*.yaml real-node.yaml
+//go:embed sample/*.yaml demo/*.yaml real-node.yaml
 var sampleFiles embed.FS
 
 // applier creates objects of any kind.
@@ -37,9 +37,9 @@ func newApplier(c kubernetes.Interface, d dynamic.Interface) *applier {
 	return &applier{dynamic: d, uids: map[string]types.UID{}, mapper: restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(c.Discovery()))}
 }
 
-// sampleObjects reads the sample files in order.
-func sampleObjects(realNode bool) ([]*unstructured.Unstructured, error) {
-	names, err := fs.Glob(sampleFiles, "sample/*.yaml")
+// sampleObjects reads the files of a folder in order.
+func sampleObjects(folder string, realNode bool) ([]*unstructured.Unstructured, error) {
+	names, err := fs.Glob(sampleFiles, folder+"/*.yaml")
 	if err != nil {
 		return nil, err
 	}

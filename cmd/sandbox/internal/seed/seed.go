@@ -53,7 +53,7 @@ func (s *Sample) Run(ctx context.Context, config *rest.Config) error {
 	if s.dynamic, err = dynamic.NewForConfig(rest.CopyConfig(config)); err != nil {
 		return err
 	}
-	objects, err := sampleObjects(s.Spec.RealNode != "")
+	objects, err := sampleObjects("sample", s.Spec.RealNode != "")
 	if err != nil {
 		return err
 	}
@@ -67,6 +67,17 @@ func (s *Sample) Run(ctx context.Context, config *rest.Config) error {
 		s.mirrorPods, s.etcdKeys, s.settled, s.breakRollout, s.outdate, s.goodConditions, s.troubleNodes, s.deleteHeld, s.evict, s.troubled,
 	} {
 		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	if s.Spec.Seed != controlplane.SeedDemo {
+		return nil
+	}
+	if objects, err = sampleObjects("demo", false); err != nil {
+		return err
+	}
+	for _, obj := range objects {
+		if err := a.create(ctx, obj); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,48 @@
+package faults
+
+import (
+	"fmt"
+	"testing"
+
+	"fathom/internal/testutil/testorigin"
+)
+
+func TestPolicyThatCutsOffDNS(t *testing.T) {
+	const cluster = `{apiVersion: v1, kind: Namespace, metadata: {name: kube-system, labels: {kubernetes.io/metadata.name: kube-system}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: dns, namespace: kube-system, labels: {k8s-app: kube-dns}}, status: {phase: Running}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: shop}, spec: {%s}, status: {phase: Running}}
+---
+{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: p, namespace: shop}, spec: {podSelector: {}, policyTypes: [Egress], egress: [%s]}}`
+	for _, c := range []struct{ pod, rules, other, want string }{
+		{"", "", "", "info"},
+		{"", "{ports: [{port: 53}]}", "", "warning"},
+		{"", "{to: [{namespaceSelector: {matchLabels: {name: kube-system}}}]}", "", "warning"},
+		{"", "{to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}}], ports: [{port: 53, protocol: UDP}]}", "", ""},
+		{"", "{to: [{ipBlock: {cidr: 169.254.20.10/32}}]}", "", ""},
+		{"hostNetwork: true", "", "", ""},
+		{"", "", "{apiVersion: cilium.io/v2, kind: CiliumClusterwideNetworkPolicy, metadata: {name: dns}}", ""},
+	} {
+		o := testorigin.New().PutYAML(t, fmt.Sprintf(cluster, c.pod, c.rules), c.other)
+		k, err := newSweep(o.Hub(t), "", false).policies(t.Context())
+		got := ""
+		for _, x := range k.suspects {
+			got += x.level.String()
+		}
+		if err != nil || got != c.want {
+			t.Errorf("%+v: %q, %v", c, got, err)
+		}
+	}
+}
+
+func TestIngressToAPortThatIsMissing(t *testing.T) {
+	for port, want := range map[string]int{"number: 80": 0, "name: http": 0, "number: 8080": 1, "name: web": 1} {
+		o := testorigin.New().PutYAML(t, `{apiVersion: v1, kind: Pod, metadata: {name: other, namespace: data}}`,
+			`{apiVersion: v1, kind: Service, metadata: {name: web, namespace: shop}, spec: {ports: [{name: http, port: 80, targetPort: 8080, protocol: TCP}]}}`,
+			`{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {defaultBackend: {service: {name: web, port: {`+port+`}}}}}`)
+		if k, err := newSweep(o.Hub(t), "", false).Services(t.Context()); err != nil || len(k.suspects) != want {
+			t.Errorf("%s: %d faults, %v", port, len(k.suspects), err)
+		}
+	}
+}

@@ -1,0 +1,117 @@
+//go:build scale
+
+package scale
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"k8s.io/client-go/tools/clientcmd"
+
+	"fathom/analysis/network"
+	"fathom/internal/run"
+	"fathom/internal/testutil/testcluster"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+const (
+	pathPolicies = 2000
+	pathTime     = 100 * time.Millisecond
+	pathMemory   = 200 << 20
+)
+
+// TestScalePath gives every Deployment a service with its endpoints, adds policies, and asks for a path between two namespaces.
+func TestScalePath(t *testing.T) {
+	r := &scaleRun{t: t, f: figures{Nodes: *scaleNodes, Pods: *scalePods}}
+	if !r.cluster() {
+		return
+	}
+	config, err := clientcmd.BuildConfigFromFlags("", r.c.Kubeconfig())
+	if err != nil {
+		t.Fatal(err)
+	}
+	g := run.NewGroup(t.Context(), nil)
+	defer g.Stop()
+	hub, err := watchers.NewHub(g, config, watchers.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	from, to := r.network(hub)
+	cmd := exec.Command(testcluster.Binary(t, "fathom"), "print", "path", from, to, "--kubeconfig", r.c.Kubeconfig(), "--timeout", completeTimeout.String())
+	cmd.Env, cmd.Stderr = []string{"HOME=" + t.TempDir()}, os.Stderr
+	out, err := cmd.Output()
+	if err != nil || !strings.Contains(string(out), "ingress policy") {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	peak := cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10
+	target, _ := network.ParseTarget(to)
+	timed := func(q scan.Question) time.Duration {
+		answer, took := q.Answer, make(chan time.Duration, 1)
+		q.Answer = func(ctx context.Context, l scan.Lists) (a scan.Answer) {
+			var all []time.Duration
+			for range *scaleRepeat {
+				began := time.Now()
+				a = answer(ctx, l)
+				all = append(all, time.Since(began))
+			}
+			select {
+			case took <- median(all):
+			default:
+			}
+			return a
+		}
+		defer scan.Ask(g, hub, hub.Resources, q).Close()
+		return <-took
+	}
+	took := timed(network.Path(from, target, "", nil))
+	r.note("path: an answer in %v, %s at the peak; all paths from it in %v, all to it in %v, reach in %v", took, mb(peak),
+		timed(network.Ways(from, "", "")), timed(network.Ways(network.All, to, "")), timed(network.Reach(from, "")))
+	if took > pathTime || peak > pathMemory && !r.big() {
+		t.Errorf("it must reach %v and %s", pathTime, mb(pathMemory))
+	}
+}
+
+// network creates the objects, and returns a client and a target.
+func (r *scaleRun) network(hub *watchers.Hub) (from, to string) {
+	pods, err := hub.Rows(r.t.Context(), watchers.Key{GVR: kinds.Pods()})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	endpoints := map[kinds.ObjectName][]string{}
+	for _, row := range pods {
+		if p := row.(*kinds.PodRow); p.IP != "" && p.Workload.Kind == "Deployment" {
+			endpoints[p.Workload] = append(endpoints[p.Workload], fmt.Sprintf("{addresses: [%s], nodeName: %s, targetRef: {kind: Pod, name: %s}}", p.IP, p.Node, p.Name))
+		}
+	}
+	var all strings.Builder
+	policies := 0
+	for w, at := range endpoints {
+		meta := fmt.Sprintf("namespace: %s, name: %s", w.Namespace, w.Name)
+		fmt.Fprintf(&all, "---\napiVersion: v1\nkind: Service\nmetadata: {%s}\nspec: {ports: [{port: 80}]}\n---\napiVersion: discovery.k8s.io/v1\nkind: EndpointSlice\n"+
+			"metadata: {%[1]s, labels: {kubernetes.io/service-name: %s}}\naddressType: IPv4\nports: [{name: '', port: 8080}]\nendpoints: [%s]\n", meta, w.Name, strings.Join(at[:min(len(at), 1000)], ","))
+		for i := 0; i*len(endpoints) < pathPolicies && policies < pathPolicies; i, policies = i+1, policies+1 {
+			fmt.Fprintf(&all, "---\napiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {%s-%d}\nspec:\n  podSelector: {matchLabels: {app.kubernetes.io/name: %s}}\n"+
+				"  ingress: [{from: [{namespaceSelector: {}, podSelector: {matchLabels: {app.kubernetes.io/part-of: load}}}], ports: [{port: %d}]}]\n  egress: [{to: [{namespaceSelector: {}}]}]\n", meta, i, w.Name, 8080+i)
+			if to == "" {
+				to = w.Name + "." + w.Namespace + ":80"
+			}
+			from = w.Namespace + "/" + w.Name
+		}
+	}
+	cmd := r.c.KubectlCommand("create", "--validate=false", "-f", "-")
+	cmd.Stdin = strings.NewReader(all.String())
+	if out, err := cmd.CombinedOutput(); err != nil && !strings.Contains(string(out), "already exists") {
+		r.t.Fatalf("%v\n%.500s", err, out[max(0, len(out)-500):])
+	}
+	r.note("%d services and %d policies are there", len(endpoints), policies)
+	r.rest()
+	return from, to
+}
