@@ -13,7 +13,7 @@ const services = `
 # As in a real network, a resolver outside answers, and the gateway drops what it cannot deliver.
 printf '.:53 {\nbind 192.0.2.10\ntemplate ANY ANY {\nrcode NXDOMAIN\n}\n}\n' >/tmp/Corefile
 systemctl is-active -q outside || systemd-run -q --unit outside -p DefaultDependencies=no /opt/peers/coredns -conf /tmp/Corefile
-ip neigh replace $(ip route show default | cut -d' ' -f3-5) lladdr 02:00:00:00:00:01 nud permanent
+ip neigh replace 192.0.2.1 dev eth0 lladdr 02:00:00:00:00:01 nud permanent; ip route replace default via 192.0.2.1
 make() { kubectl apply -f - <<<"{apiVersion: v1, kind: Service, metadata: {name: $1}, spec: {$2}}"; }
 make named 'selector: {app: web}, ports: [{name: http, port: 8080, targetPort: 80}]'
 make nobody 'selector: {app: nobody}, ports: [{port: 80}]'
