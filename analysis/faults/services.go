@@ -132,7 +132,8 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 		}
 		for _, to := range in.Backends.Split() {
 			name, port, _ := strings.Cut(to, ":")
-			if b := backends[refs.Service(in.Namespace, name)]; b != nil && b.Type != "ExternalName" && port != "0" && !b.HasPort(port) {
+			if b := backends[refs.Service(in.Namespace, name)]; b != nil && b.Type != "ExternalName" && port != "0" && !b.HasPort(port) &&
+				!slices.Contains(b.Targets.Split(), port) { // ingress-nginx also takes that
 				found = add(found, &suspect{Meta: in.Meta, of: ingressResource, row: in, level: finding.Warning, saw: Reason{Cause: "wrong port",
 					Why: fmt.Sprintf("It leads to port %s of service %s, which only has %s.", port, name, b.Ports)}})
 			}

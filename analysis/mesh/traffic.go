@@ -70,9 +70,10 @@ type Meter struct {
 	Get        func(ctx context.Context, path, accept string) (io.ReadCloser, error)
 	Prometheus string // NAMESPACE/SERVICE:PORT; if it is empty, the proxies are asked
 
-	mu     sync.Mutex
-	counts map[types.NamespacedName]reading
-	rates  map[types.NamespacedName]*Traffic
+	reading sync.Mutex // held by Read
+	mu      sync.Mutex
+	counts  map[types.NamespacedName]reading
+	rates   map[types.NamespacedName]*Traffic
 }
 
 type reading struct {
@@ -101,6 +102,8 @@ func (m *Meter) Of(namespace string, pods []string) (sum *Traffic) {
 
 // Read measures anew, and forgets all other pods. A proxy has to be read twice for a rate: complete is false until then.
 func (m *Meter) Read(ctx context.Context, pods []types.NamespacedName) (complete bool, err error) {
+	m.reading.Lock()
+	defer m.reading.Unlock()
 	rates, counts := map[types.NamespacedName]*Traffic{}, map[types.NamespacedName]reading{}
 	var mu sync.Mutex
 	var g errgroup.Group

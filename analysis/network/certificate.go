@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/base64"
@@ -27,14 +28,16 @@ type Certificates struct {
 }
 
 type secret struct {
-	looked      time.Time
-	absent      bool
-	version     string
-	certificate *x509.Certificate // nil if it was not read
+	looked, read time.Time
+	absent       bool
+	version      string
+	certificate  *x509.Certificate // nil if it was not read
 }
 
-// lookAgain is how often the metadata of a Secret is read.
-const lookAgain = 15 * time.Second
+const (
+	lookAgain = 15 * time.Second // the metadata of a Secret
+	readAgain = 5 * time.Minute  // a Secret whose metadata may not be listed
+)
 
 func (c *Certificates) of(ctx context.Context, name kinds.ObjectName) *secret {
 	was := c.known[name]
@@ -49,9 +52,12 @@ func (c *Certificates) of(ctx context.Context, name kinds.ObjectName) *secret {
 			s.absent, s.version = false, o.GetResourceVersion()
 		}
 	})
-	if s.absent = s.absent && err == nil; was != nil && was.version == s.version {
-		s.certificate = was.certificate
+	s.absent = s.absent && err == nil
+	// Without the right to list, nothing tells that it has changed.
+	if was != nil && was.certificate != nil && was.version == s.version && (s.version != "" || time.Since(was.read) < readAgain) {
+		s.certificate, s.read = was.certificate, was.read
 	} else if c.Secrets && !s.absent {
+		s.read = time.Now()
 		o, err := c.Hub.Object(ctx, gvr, name.Namespace, name.Name)
 		if s.absent = apierrors.IsNotFound(err); err == nil {
 			data, _ := base64.StdEncoding.DecodeString(watchers.TextAt(o.Object, "data", corev1.TLSCertKey))
@@ -91,7 +97,7 @@ func (t *tracer) certificate(ctx context.Context, r *Route, ofHost []*Route, hos
 			h.Why = fmt.Sprintf("The certificate in %s expired on %s.", called(name), s.certificate.NotAfter.UTC().Format(time.DateOnly))
 			h.fails(Blocks, warning, "Renew it.")
 		case s.certificate.VerifyHostname(host) != nil:
-			h.Why = fmt.Sprintf("The certificate in %s is not for %s, but for %s.", called(name), host, figure.Some(append(s.certificate.DNSNames, s.certificate.Subject.CommonName)[:max(1, len(s.certificate.DNSNames))], 3))
+			h.Why = fmt.Sprintf("The certificate in %s is not for %s, but for %s.", called(name), host, cmp.Or(figure.Some(s.certificate.DNSNames, 3), "no host"))
 			h.fails(Blocks, warning, "Get one that names the host.")
 		default:
 			h.Why = fmt.Sprintf("It is for %s, until %s. Who trusts its issuer is not known.", host, s.certificate.NotAfter.UTC().Format(time.DateOnly))

@@ -26,30 +26,31 @@ import (
 
 // The resources that are watched.
 const (
-	pods        = "pods"
-	namespaces  = "namespaces"
-	nodes       = "nodes"
-	services    = "services"
-	endpointSet = "endpointslices.discovery.k8s.io"
-	configMaps  = "configmaps"
-	policies    = "networkpolicies.networking.k8s.io"
-	peerAuths   = "peerauthentications.security.istio.io"
-	ingresses   = "ingresses.networking.k8s.io"
-	classes     = "ingressclasses.networking.k8s.io"
-	gateways    = "gateways." + gatewayAPI
-	httpRoutes  = "httproutes." + gatewayAPI
-	grpcRoutes  = "grpcroutes." + gatewayAPI
-	grants      = "referencegrants." + gatewayAPI
-	mappings    = "mappings.getambassador.io"
-	hosts       = "hosts.getambassador.io"
+	pods           = "pods"
+	namespaces     = "namespaces"
+	nodes          = "nodes"
+	services       = "services"
+	endpointSlices = "endpointslices.discovery.k8s.io"
+	configMaps     = "configmaps"
+	policies       = "networkpolicies.networking.k8s.io"
+	peerAuths      = "peerauthentications.security.istio.io"
+	ingresses      = "ingresses.networking.k8s.io"
+	classes        = "ingressclasses.networking.k8s.io"
+	gateways       = "gateways." + gatewayAPI
+	httpRoutes     = "httproutes." + gatewayAPI
+	grpcRoutes     = "grpcroutes." + gatewayAPI
+	grants         = "referencegrants." + gatewayAPI
+	mappings       = "mappings.getambassador.io"
+	hosts          = "hosts.getambassador.io"
 )
 
 var (
-	ofPods     = []scan.Watch{{Resource: pods, As: asPod, Needed: true}, {Resource: namespaces, As: kinds.Keep[corev1.Namespace](false)}}
-	ofServices = []scan.Watch{{Resource: services, As: asService, Needed: true}, {Resource: endpointSet, As: asSlice}}
-	ofSystem   = []scan.Watch{{Resource: configMaps, Namespace: metav1.NamespaceSystem, As: asConfig}}
-	ofMesh     = []scan.Watch{{Resource: peerAuths, As: kinds.KeepCustom[mesh.PeerAuthentication](true)}}
-	ofRoutes   = []scan.Watch{
+	ofNamespaces = []scan.Watch{{Resource: namespaces, As: kinds.Keep[corev1.Namespace](false)}}
+	ofPods       = append([]scan.Watch{{Resource: pods, As: asPod, Needed: true}}, ofNamespaces...)
+	ofServices   = []scan.Watch{{Resource: services, As: asService, Needed: true}, {Resource: endpointSlices, As: asSlice}}
+	ofSystem     = []scan.Watch{{Resource: configMaps, Namespace: metav1.NamespaceSystem, As: asConfig}}
+	ofMesh       = []scan.Watch{{Resource: peerAuths, As: kinds.KeepCustom[mesh.PeerAuthentication](true)}}
+	ofRoutes     = []scan.Watch{
 		{Resource: ingresses, As: kinds.Keep[networkingv1.Ingress](true)}, {Resource: classes, As: kinds.Keep[networkingv1.IngressClass](false)},
 		{Resource: gateways, As: kinds.KeepCustom[gateway](true)}, {Resource: grants, As: kinds.KeepCustom[grant](true)},
 		{Resource: httpRoutes, As: kinds.KeepCustom[gatewayRoute](true)}, {Resource: grpcRoutes, As: kinds.KeepCustom[gatewayRoute](true)},
@@ -116,7 +117,7 @@ func newCluster(l scan.Lists) *cluster {
 	for _, s := range scan.Rows[*service](l, services) {
 		c.services[s.name()] = s
 	}
-	for _, s := range byName(scan.Rows[*slice](l, endpointSet)) {
+	for _, s := range byName(scan.Rows[*slice](l, endpointSlices)) {
 		of := serviceName(s.Namespace, s.service)
 		c.slices[of] = append(c.slices[of], s)
 	}
@@ -288,6 +289,8 @@ func (c *cluster) find(typed, current string) (*workload, error) {
 		}
 	}
 	switch {
+	case strings.Contains(n.Namespace, "."):
+		return nil, fmt.Errorf("%s is no workload: for a URL, write https://%[1]s", typed)
 	case len(found) == 1 && n.Namespace == "":
 		return found[0], nil
 	case len(found) > 0:
@@ -295,7 +298,7 @@ func (c *cluster) find(typed, current string) (*workload, error) {
 	case c.Unread(pods):
 		return nil, fmt.Errorf("%s is none of the pods and workloads that you may list", typed)
 	}
-	return nil, fmt.Errorf("%s is no pod, and no workload with a pod: write NAMESPACE/NAME, such as shop/frontend", typed)
+	return nil, fmt.Errorf("%s has no pods now, or does not exist. A workload is written as NAMESPACE/NAME", typed)
 }
 
 func (s *service) selects(p *pod) bool {

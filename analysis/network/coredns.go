@@ -40,7 +40,17 @@ type Reply struct {
 	Why     string
 	service *service // that it is about, also if it has no address
 	direct  bool     // the addresses are those of endpoints
+	lacks   lack
 }
+
+// lack is what a name without an address lacks.
+type lack uint8
+
+const (
+	noService lack = iota + 1
+	noReadyPod
+	noHostname
+)
 
 // query answers as CoreDNS does: the server with the longest zone, and its plugins in the order in which they are compiled.
 func (c *cluster) query(name string, depth int) (r Reply) {
@@ -182,9 +192,7 @@ func (c *cluster) kubernetes(d directive, zone, name string, depth int) (r Reply
 			r = Reply{}
 		}
 	}()
-	none := func(format string, args ...string) Reply {
-		return Reply{Code: NXDomain, Why: strings.Replace(format, "%s", strings.Join(args, "/"), 1)}
-	}
+	none := func(why string) Reply { return Reply{Code: NXDomain, Why: why} }
 	parts := strings.Split(strings.TrimSuffix(strings.TrimSuffix(name, zone), "."), ".")
 	slices.Reverse(parts) // svc, namespace, service, and an endpoint or a protocol and a port
 	kind := parts[0]
@@ -195,12 +203,12 @@ func (c *cluster) kubernetes(d directive, zone, name string, depth int) (r Reply
 		return none("It is not the name of a service or a pod.")
 	}
 	namespace := parts[1]
-	only, some := d.option("namespaces")
+	exposed, some := d.option("namespaces")
 	switch n := c.namespaces[namespace]; {
 	case n == nil && !c.Unread(namespaces) && c.Served(namespaces):
-		return none("There is no namespace %s.", namespace)
-	case some && !slices.Contains(only, namespace), n != nil && !d.admits("namespace_labels", n.Labels):
-		return none("The Corefile leaves out namespace %s.", namespace)
+		return none("There is no namespace " + namespace + ".")
+	case some && !slices.Contains(exposed, namespace), n != nil && !d.admits("namespace_labels", n.Labels):
+		return none("The Corefile leaves out namespace " + namespace + ".")
 	case len(parts) == 2:
 		return Reply{Code: NoData, Why: "It is the name of a namespace."}
 	case kind == "pod":
@@ -216,12 +224,16 @@ func (c *cluster) kubernetes(d directive, zone, name string, depth int) (r Reply
 	case s == nil && c.Unread(services) && len(c.pods[namespace]) == 0:
 		return Reply{Code: Undecided, Why: "You may not list the services of namespace " + namespace + "."}
 	case s == nil:
-		return none("There is no Service %s.", namespace, parts[2])
+		return Reply{Code: NXDomain, lacks: noService, Why: "There is no " + called(serviceName(namespace, parts[2])) + "."}
 	case !d.admits("labels", s.Labels):
-		r = none("The Corefile leaves out Service %s, by its labels.", namespace, s.Name)
-	case s.Type == corev1.ServiceTypeExternalName && len(parts) == 3 && depth < deepest:
+		r = none("The Corefile leaves out " + called(s.name()) + ", by its labels.")
+	case s.Type == corev1.ServiceTypeExternalName && len(parts) == 3 && depth >= deepest:
+		r = Reply{Code: ServFail, Why: "The aliases form a loop."}
+	case s.Type == corev1.ServiceTypeExternalName && len(parts) == 3:
 		r = c.query(absolute(s.ExternalName), depth+1)
-		r.Why = called(s.name()) + " is an alias of " + s.ExternalName + ". " + r.Why
+		if alias := called(s.name()) + " is an alias of " + s.ExternalName + ". "; !strings.Contains(r.Why, alias) {
+			r.Why = alias + r.Why
+		}
 		r.Object, r.service = s.name(), cmp.Or(r.service, s)
 		return r
 	default:
@@ -281,24 +293,30 @@ func (c *cluster) records(d directive, s *service, zone string, below []string) 
 	slices.Sort(r.Records)
 	r.Records, r.Code = slices.Compact(r.Records), NXDomain
 	switch name := called(s.name()); {
-	case len(ready) == 0 && (r.direct || needsEndpoints) && c.Unread(endpointSet):
+	case len(ready) == 0 && (r.direct || needsEndpoints) && c.Unread(endpointSlices):
 		r.Code, r.Why = Undecided, "You may not list the endpoints of "+name+"."
 	case blind && r.direct:
 		r.Why = "The Corefile has noendpoints, so CoreDNS does not know the pods of " + name + "."
 	case len(ready) == 0 && s.headless():
-		r.Why = name + " is headless, and has no ready pod."
+		r.lacks, r.Why = noReadyPod, name+" is headless, and has no ready pod."
 	case len(ready) == 0 && needsEndpoints && !blind:
-		r.Records, r.Why = nil, name+" has no ready pod, and the Corefile ignores such services."
+		r.Records, r.lacks, r.Why = nil, noReadyPod, name+" has no ready pod, and the Corefile ignores such services."
 	case len(r.Records) == 0 && srv:
 		r.Why = name + " has no port with that name and protocol."
 	case len(r.Records) == 0 && len(below) == 1:
-		r.Why = name + " has no ready pod with that hostname. It has " + cmp.Or(figure.Some(ready, 3), "none") + "."
+		r.lacks, r.Why = noHostname, name+" has no ready pod with that hostname. It has "+cmp.Or(figure.Some(ready, 3), "none")+"."
+	case len(r.Records) == 0:
+		r.Code, r.Why = NoData, name+" has no address."
 	case r.direct:
 		r.Code, r.Why = Found, "These are ready pods of "+name+"."
 	default:
 		r.Code, r.Why = Found, "It is "+name+"."
 	}
 	return r
+}
+
+func (c *cluster) noNameServer() string {
+	return either(c.Unread(services), "You may not list the services of kube-system.", "No service for DNS was found in kube-system.")
 }
 
 // nameServer returns the service that pods ask for names, or nil.

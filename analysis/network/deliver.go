@@ -16,10 +16,10 @@ import (
 // deliver follows a connection to some servers, any of which may get it.
 func (t *tracer) deliver(servers []server) {
 	t.judgePolicies(servers)
-	first := servers[0]
+	first := servers[max(0, slices.IndexFunc(servers, func(s server) bool { return s.pod != nil }))]
 	if first.pod != nil {
 		t.meshes(first.pod)
-		t.listens(servers)
+		t.listens(only(servers, func(s server) bool { return s.pod != nil }))
 		return
 	}
 	h := t.hop(atPod, kinds.ObjectName{}, fmt.Sprintf("The endpoint is %s, port %s, which is no pod that you may list.", first.IP, first.port))
@@ -58,7 +58,13 @@ var tunnel = netpol.Port{Number: 15008, Protocol: "TCP"}
 func (t *tracer) judgePolicies(servers []server) {
 	var others []kinds.ObjectName
 	for _, d := range []netpol.Direction{netpol.Egress, netpol.Ingress} {
-		own := map[netpol.Direction]*pod{netpol.Egress: t.from, netpol.Ingress: servers[0].pod}[d]
+		own := t.from
+		if d == netpol.Ingress {
+			if servers = only(servers, func(s server) bool { return s.pod != nil }); len(servers) == 0 {
+				break
+			}
+			own = servers[0].pod
+		}
 		if own == nil {
 			continue
 		}
@@ -70,7 +76,7 @@ func (t *tracer) judgePolicies(servers []server) {
 				s.port = tunnel
 			}
 			its, other := t.side(own, d), s.End
-			if d == netpol.Ingress && s.pod != nil {
+			if d == netpol.Ingress {
 				its, other = t.sideOn(s.pod, d, t.client.Node), t.client
 			}
 			is := its.Decide(other, s.port)
@@ -117,7 +123,7 @@ func (t *tracer) judgePolicies(servers []server) {
 func (t *tracer) policyHop(d netpol.Direction, side *netpol.Side, decision netpol.Decision, s server) *Hop {
 	stage, own, peer, other, word := atEgress, t.from, s.pod, s.End, "to"
 	if d == netpol.Ingress {
-		stage, own, peer, other, word = atIngress, cmp.Or(s.pod, t.from), t.from, t.client, "from"
+		stage, own, peer, other, word = atIngress, s.pod, t.from, t.client, "from"
 	}
 	direction := strings.ToLower(string(d))
 	if decision.By == nil {
@@ -201,7 +207,7 @@ func (t *tracer) meshes(to *pod) {
 		case p.mesh != "":
 			said = append(said, name+" is in "+p.mesh+".")
 		case wished != "":
-			said, restart, h.Object = append(said, name+" should be in "+wished+", and has no proxy."), cmp.Or(restart, "Restart "+called(p.BelongsTo())+"."), p.BelongsTo()
+			said, restart, h.Object = append(said, name+" needs a restart to join "+wished+"."), cmp.Or(restart, "Restart "+called(p.BelongsTo())+"."), p.BelongsTo()
 		default:
 			said = append(said, name+" is in no mesh.")
 		}
@@ -230,9 +236,7 @@ func (t *tracer) meshes(to *pod) {
 		h.Why += " Its proxy admits only clients in the mesh, unless a policy of Linkerd says otherwise."
 		h.fails(Suspect, "HTTP 403 or "+reset, fix)
 	}
-	if h.State == Passes && restart != "" {
-		h.Why += " A restart adds it."
-	} else if h.State == Passes && to.mesh != "" {
+	if h.State == Passes && to.mesh != "" {
 		h.Why += " The mesh's own policies and routes are not evaluated."
 	}
 }
@@ -241,7 +245,7 @@ func (t *tracer) meshes(to *pod) {
 func (t *tracer) listens(servers []server) {
 	s := servers[0]
 	for _, other := range servers {
-		if other.pod != nil && other.pod.ports != "" {
+		if other.pod.ports != "" {
 			if _, declared := other.pod.named(other.port); !declared {
 				s = other
 				break

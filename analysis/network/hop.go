@@ -66,6 +66,7 @@ type Hop struct {
 	Why     string
 	Sees    string // what the client sees if it blocks
 	Fix     string // the smallest change that would help
+	Branch  bool   // it begins one of several ways that a route has
 	Decides bool   // it is the answer
 }
 
@@ -78,6 +79,7 @@ type tracer struct {
 	from   *pod // nil: it comes from outside, or from a controller whose pods are not known
 	client netpol.End
 	vague  bool // the client may be a pod after all
+	leaves bool // it goes to an address that is no service or pod
 	byNode bool // for a client on another node, the answer may differ
 	hops   []*Hop
 }
@@ -104,9 +106,10 @@ func (t *tracer) hop(stage string, of kinds.ObjectName, why string) *Hop {
 	return h
 }
 
-// worst returns the first of the worst hops.
+// worst returns the first of the worst hops. Of those that are unknown, DNS comes last: it is seldom what was asked about.
 func worst(hops []*Hop) *Hop {
-	return slices.MaxFunc(hops, func(a, b *Hop) int { return cmp.Compare(a.State, b.State) })
+	aside := func(h *Hop) bool { return h.State == Unknown && h.Stage == atDNS }
+	return slices.MaxFunc(hops, func(a, b *Hop) int { return cmp.Or(cmp.Compare(a.State, b.State), before(aside(a), aside(b))) })
 }
 
 // verdict returns the answer that a hop gives, if none is worse.
@@ -114,7 +117,7 @@ func (h *Hop) verdict() string {
 	at := map[string]string{atDNS: atDNS, atProxy: atProxy, atOthers: atOthers}[h.Stage]
 	at = cmp.Or(at, "the "+h.Stage)
 	lead := [...]string{
-		Passes: "The configuration allows it.", Unknown: "Nothing is known to block it, but it is unknown at " + at + ".",
+		Passes: "The configuration allows it.", Unknown: "Nothing is known to block it.",
 		Suspect:    "It probably stops at " + at + ", with " + h.Sees + ".",
 		BlocksSome: "Some connections stop at " + at + ", with " + h.Sees + ".",
 		Blocks:     "It stops at " + at + ", with " + h.Sees + ".",

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/utils/ptr"
 
@@ -41,14 +42,15 @@ func (c *cluster) ingressEntry(in *networkingv1.Ingress, all []*kinds.Kept[netwo
 			e.name, e.of, controller = class.Name, kinds.ObjectName{Group: networkingv1.GroupName, Kind: "IngressClass", Name: class.Name}, class.Object.Spec.Controller
 		}
 	}
-	e.recognise(cmp.Or(controller, e.name))
+	e.recognise(cmp.Or(controller, e.name, when(in.Annotations["ingress.kubernetes.io/url-map"] != "", "gce"))) // the default of GKE has no class
+	e.inOrder = e.cloud && strings.Contains(controller+" "+e.name, "alb")
 	switch has := "Set its ingressClassName: the cluster has " + cmp.Or(strings.Join(names, ", "), "no class") + "."; {
 	case len(e.addresses) > 0:
 		e.says = fmt.Sprintf("%s serves it at %s.", cmp.Or(controller, "A controller"), strings.Join(e.addresses, ", "))
 	case e.cloud:
 		e.state, e.says, e.fix = Suspect, "It has no load balancer yet.", "Its events say what the controller waits for."
-	case controller != "":
-		e.says = controller + " is to serve it, and has given it no address."
+	case controller != "": // on one's own machines, a controller often has none to give
+		e.state, e.says = when(e.controller == "", Unknown), controller+" is to serve it, but has given it no address."
 	case c.Unread(classes), annotated != "":
 		e.state, e.says = Unknown, "No controller has given it an address."
 	case e.name != "":
@@ -62,7 +64,7 @@ func (c *cluster) ingressEntry(in *networkingv1.Ingress, all []*kinds.Kept[netwo
 
 func (c *cluster) ingressRoutes() (all []*Route) {
 	entries, known := map[string]*entry{}, byName(scan.Rows[*kinds.Kept[networkingv1.IngressClass]](c.Lists, classes))
-	canaries := map[*Route]float64{}
+	canaries, rules := map[*Route]float64{}, 0
 	for _, row := range byName(scan.Rows[*kinds.Kept[networkingv1.Ingress]](c.Lists, ingresses)) {
 		in := row.Object
 		e := c.ingressEntry(in, known)
@@ -78,10 +80,19 @@ func (c *cluster) ingressRoutes() (all []*Route) {
 		order, _ := strconv.Atoi(in.Annotations["alb.ingress.kubernetes.io/group.order"])
 		add := func(host string, path networkingv1.HTTPIngressPath) *Route {
 			r := &Route{Line: Line{Object: kinds.ObjectName{Group: networkingv1.GroupName, Kind: "Ingress", Namespace: in.Namespace, Name: in.Name}},
-				Host: host, Path: path.Path, entry: entries[key], created: row.Created, oneLabel: true}
+				Host: host, Path: path.Path, entry: entries[key], created: row.Created, oneLabel: !e.inOrder}
 			r.ingressPath(in, ptr.Deref(path.PathType, networkingv1.PathTypeImplementationSpecific))
 			r.ingressBackend(in, path.Backend)
-			r.rank = []int{1, -order, hostRank(host), len(strings.TrimRight(r.Path, "/")), -int(r.pathType)}
+			if s := c.services[serviceName(in.Namespace, r.first().Name)]; s != nil && e.controller == "ingress-nginx" { // it also takes a targetPort
+				if i := slices.IndexFunc(s.Ports, func(p corev1.ServicePort) bool { return p.TargetPort.String() == r.first().Port }); i >= 0 {
+					r.Backends[0].Port = fmt.Sprint(s.Ports[i].Port)
+				}
+			}
+			// A rule before the default; then by host, by the length of the path, and exact before a prefix.
+			r.rank = []int{1, hostRank(host), len(strings.TrimRight(r.Path, "/")), -int(r.pathType)}
+			if e.inOrder { // by group, ingress and rule; then exact, prefixes by length, and the rest as written
+				r.rank = []int{1, -order, -rules, -min(int(r.pathType), int(text)), when(r.pathType == segments, len(r.Path)), -len(all)}
+			}
 			for _, tls := range in.Spec.TLS {
 				if tls.SecretName != "" && !e.cloud && (len(tls.Hosts) == 0 || slices.ContainsFunc(tls.Hosts, func(h string) bool { return matchesHost(h, host, true) })) {
 					r.secrets = append(r.secrets, kinds.ObjectName{Kind: "Secret", Namespace: in.Namespace, Name: tls.SecretName})
@@ -96,8 +107,15 @@ func (c *cluster) ingressRoutes() (all []*Route) {
 			return r
 		}
 		for _, rule := range in.Spec.Rules {
+			rules++
 			for _, path := range ptr.Deref(rule.HTTP, networkingv1.HTTPIngressRuleValue{}).Paths {
+				if to := path.Backend.Service; e.inOrder && to != nil && to.Name == "ssl-redirect" { // only for plain HTTP, whatever follows
+					continue
+				}
 				add(rule.Host, path)
+				for alias := range strings.FieldsFuncSeq(in.Annotations[nginx+"server-alias"], func(c rune) bool { return c == ',' || c == ' ' }) {
+					add(alias, path)
+				}
 			}
 		}
 		if to := in.Spec.DefaultBackend; to != nil {
@@ -117,15 +135,21 @@ func (c *cluster) ingressRoutes() (all []*Route) {
 	// A canary of ingress-nginx takes a share of the route that it repeats.
 	for _, r := range all {
 		share, is := canaries[r]
+		if !is {
+			continue
+		}
 		i := slices.IndexFunc(all, func(o *Route) bool {
 			_, too := canaries[o]
-			return is && !too && o.entry == r.entry && o.Host == r.Host && o.Path == r.Path && len(o.Backends) == 1
+			return !too && o.entry == r.entry && o.Host == r.Host && o.Path == r.Path
 		})
-		if is && i >= 0 && len(r.Backends) == 1 {
+		switch {
+		case i < 0:
+			r.refused = "It is a canary, and no other ingress has its host and path."
+		case len(all[i].Backends) != 1 || len(r.Backends) != 1:
+			r.refused = "It is a canary, and " + called(all[i].Object) + " can take no more."
+		default:
 			all[i].Backends[0].Weight, r.Backends[0].Weight = 1-share, share
 			all[i].Backends = append(all[i].Backends, r.Backends[0])
-		} else if is {
-			r.refused = "It is a canary, and no other ingress has its host and path."
 		}
 	}
 	return slices.DeleteFunc(all, func(r *Route) bool { _, is := canaries[r]; return is && r.refused == "" })
@@ -140,6 +164,8 @@ func (r *Route) ingressPath(in *networkingv1.Ingress, is networkingv1.PathType) 
 		r.compile("(?i)^" + r.Path)
 	case is == networkingv1.PathTypePrefix, r.Path == "", r.Path == "/" && !r.entry.cloud:
 		r.pathType = segments
+	case r.entry.controller == "" && strings.Index(r.Path, "*") == len(r.Path)-1: // as the load balancers of clouds read it
+		r.pathType, r.Path = text, strings.TrimSuffix(r.Path, "*")
 	case r.entry.cloud && strings.Contains(r.Path, "*"):
 		r.compile("^" + strings.ReplaceAll(regexp.QuoteMeta(r.Path), `\*`, ".*") + "$")
 		r.doubt = ""
@@ -160,7 +186,7 @@ func (r *Route) ingressBackend(in *networkingv1.Ingress, to networkingv1.Ingress
 		r.Backends = []Backend{{Name: to.Resource.Kind + " " + to.Resource.Name, Weight: 1}}
 	case to.Service == nil:
 	case to.Service.Port.Name == "use-annotation":
-		r.Backends = []Backend{{Name: "the load balancer's action " + to.Service.Name, Weight: 1}}
+		r.Backends = []Backend{{Name: fmt.Sprintf("the load balancer's action %q", to.Service.Name), Weight: 1}}
 	default:
 		r.Backends = []Backend{{Namespace: in.Namespace, Name: to.Service.Name, Port: cmp.Or(to.Service.Port.Name, fmt.Sprint(to.Service.Port.Number)), Weight: 1}}
 	}

@@ -99,8 +99,8 @@ func Path(from string, to Target, namespace string, certificates *Certificates) 
 		} else {
 			hops, err = c.fromWorkload(w, func(t *tracer) error {
 				err := t.connect(to, namespace)
-				if err == nil && to.URL != nil && slices.ContainsFunc(t.hops, func(h *Hop) bool { return h.Stage == atEndpoints && h.Object.Name == "" }) && c.routed(to.URL) {
-					t.hops = slices.DeleteFunc(t.hops, func(h *Hop) bool { return h.Stage == atEndpoints })
+				if err == nil && to.URL != nil && t.leaves && c.routed(to.URL) { // and comes back, so that its last hop is known after all
+					t.hops = t.hops[:len(t.hops)-1]
 					t.request(ctx, to.URL, certificates)
 				}
 				return err
@@ -137,7 +137,7 @@ func (c *cluster) fromWorkload(w *workload, follow func(*tracer) error) (hops []
 		}
 		if !known {
 			t := c.tracer(p)
-			t.hop(atClient, p.name(), describe(w, p))
+			t.hop(atClient, p.name(), describe(w, p)).State = when(p.IP == "", Unknown)
 			if err := follow(t); err != nil {
 				return nil, err
 			}
@@ -154,13 +154,15 @@ func (c *cluster) fromWorkload(w *workload, follow func(*tracer) error) (hops []
 			all += n
 		}
 		h.Why += fmt.Sprintf(" That is so for %d of %d pods of %s.", fared[h.State], all, w.Name)
-		h.State = min(h.State, BlocksSome)
+		for _, h := range hops {
+			h.State = min(h.State, BlocksSome)
+		}
 	}
 	return hops, nil
 }
 
 func describe(w *workload, p *pod) string {
-	s := "It has no address yet."
+	s := "The client does not run: it is " + p.Status + "."
 	if p.IP != "" {
 		s = p.IP + " on " + p.Node + when(p.hostNetwork, ", with hostNetwork") + "."
 	}
@@ -183,6 +185,7 @@ func (t *tracer) connect(to Target, namespace string) error {
 		s := t.services[serviceName(cmp.Or(n.Namespace, namespace), n.Name)]
 		switch isService := s != nil && (n.Kind == "" || n.Kind == "Service"); {
 		case isService && t.from == nil:
+			to, _ = s.behindNodePort(to)
 			return t.toService(s, to)
 		case t.from == nil:
 			return fmt.Errorf("there is no service %s: from outside, write a URL, or a service as NAMESPACE/NAME", to.Host)
@@ -218,35 +221,58 @@ func (t *tracer) connect(to Target, namespace string) error {
 		return t.toService(l.service, to)
 	default:
 		h.fails(Blocks, string(l.Code), l.fix)
-		if l.service != nil && l.service.headless() && strings.HasSuffix(l.Why, "no ready pod.") {
+		if l.lacks == noReadyPod {
 			why, fix := t.whyNoEndpoints(l.service)
 			h.Why, h.Fix = h.Why+" "+why, fix
+		} else if l.lacks == noService && !strings.Contains(to.Host, ".") && !t.hasService(to.Host) {
+			h.State, h.Why = Suspect, h.Why+" Only a search domain of its node could know it."
 		}
 	}
 	return nil
 }
 
+func (c *cluster) hasService(name string) bool {
+	for _, s := range c.services {
+		if s.Name == strings.ToLower(name) {
+			return true
+		}
+	}
+	return false
+}
+
+// serviceAt returns the service behind an address and a port, and the target with the service's own port. Several may share an address,
+// as all do on k3s.
+func (c *cluster) serviceAt(address string, to Target) (*service, Target) {
+	var lacking *service
+	ofNode := c.endAt(address).Node != ""
+	for _, s := range byName(slices.Collect(maps.Values(c.services))) {
+		if own, is := s.behindNodePort(to); is && ofNode {
+			return s, own
+		}
+		if s.ClusterIP == address || slices.Contains(slices.Concat(s.ClusterIPs, s.addresses, s.ExternalIPs), address) {
+			if _, has := s.servicePort(to); has {
+				return s, to
+			}
+			lacking = cmp.Or(lacking, s)
+		}
+	}
+	return when(!ofNode, lacking), to
+}
+
 // toAddress follows a connection to an address, which is empty if it is outside and not known.
 func (t *tracer) toAddress(ip string, to Target) error {
-	for _, s := range t.services {
-		if ip != "" && (s.ClusterIP == ip || slices.Contains(s.ClusterIPs, ip) || slices.Contains(s.addresses, ip) || slices.Contains(s.ExternalIPs, ip)) {
+	if ip != "" {
+		if s, to := t.serviceAt(ip, to); s != nil {
 			return t.toService(s, to)
 		}
-	}
-	if p := t.podAt(ip); p != nil && ip != "" {
-		return t.toPods([]*pod{p}, to)
-	}
-	end := t.endAt(ip)
-	for _, s := range t.services {
-		for _, p := range s.Ports {
-			if end.Node != "" && p.NodePort != 0 && to.is(netpol.Port{Number: p.NodePort, Protocol: portOf(p).Protocol}) {
-				to.Port = fmt.Sprint(p.Port)
-				return t.toService(s, to)
-			}
+		if p := t.podAt(ip); p != nil {
+			return t.toPods([]*pod{p}, to)
 		}
 	}
+	end := t.endAt(ip)
+	t.leaves = true
 	t.judgePolicies([]server{{End: end, port: to.port()}})
-	t.hop(atEndpoints, kinds.ObjectName{}, cmp.Or(ip, to.Host)+" is no service or pod. Firewalls beyond the cluster, and whether anything listens there, are not known.").State = Unknown
+	t.hop(atEndpoints, kinds.ObjectName{}, cmp.Or(ip, to.Host)+either(end.Node == "", " is outside the cluster.", " is a node.")+" Its firewalls, and whether it listens, are not known.").State = Unknown
 	return nil
 }
 
@@ -276,7 +302,7 @@ func (t *tracer) toPods(all []*pod, to Target) error {
 func (t *tracer) reachDNS() {
 	s := t.nameServer()
 	if s == nil {
-		t.hop(atDNS, kinds.ObjectName{}, "No service for DNS was found that you may list, so it is not known whether the pod can ask.").State = Unknown
+		t.hop(atDNS, kinds.ObjectName{}, t.noNameServer()+" So it is not known whether the pod can ask.").State = Unknown
 		return
 	}
 	way := func(protocol corev1.Protocol) *Hop {
@@ -288,21 +314,26 @@ func (t *tracer) reachDNS() {
 			return h.Stage == atProxy || h.Stage == atOthers || h.Stage == atMesh || h.Stage == atPod
 		}), &Hop{}))
 	}
-	h := t.hop(atDNS, s.name(), "The pod may ask it.")
+	h := t.hop(atDNS, s.name(), "The pod can reach the cluster's DNS.")
 	if udp := way(corev1.ProtocolUDP); udp.State != Passes {
 		h.Object, h.Why = udp.Object, "The pod's queries to "+called(s.name())+" "+either(udp.State == Blocks, "get no answer", "may get no answer")+". "+udp.Why
 		h.fails(udp.State, failedLookup, strings.Replace(udp.Fix, "port 53/UDP", "port 53, UDP and TCP", 1))
-		if udp.Stage == atEgress && t.side(t.from, netpol.Egress).Decide(netpol.End{}, netpol.Port{Number: 53, Protocol: corev1.ProtocolUDP}).Allowed != netpol.No && t.cachesNames() {
-			h.State, h.Why = Unknown, h.Why+" It may reach the cache on its node instead."
+		if t.mayAskItsNode(udp) {
+			h.State, h.Why = Unknown, h.Why+" It may ask a server on its node instead."
 		}
 	} else if way(corev1.ProtocolTCP).State == Blocks {
-		h.Why = "The pod may ask it over UDP, but not over TCP, which long answers need."
+		h.Why = "The pod can reach the cluster's DNS over UDP, but not over TCP, which long answers need."
 	}
 }
 
-// cachesNames reports whether the nodes run NodeLocal DNSCache.
-func (c *cluster) cachesNames() bool {
-	return slices.ContainsFunc(c.pods["kube-system"], func(p *pod) bool { return strings.HasPrefix(strings.ReplaceAll(p.Name, "-", ""), "nodelocaldns") })
+// mayAskItsNode reports whether a pod may get by without the way to the DNS pods: with NodeLocal DNSCache, or with Cloud DNS on GKE.
+func (t *tracer) mayAskItsNode(failed *Hop) bool {
+	cache := slices.ContainsFunc(t.pods["kube-system"], func(p *pod) bool { return strings.HasPrefix(strings.ReplaceAll(p.Name, "-", ""), "nodelocaldns") })
+	onGKE := t.nodes[t.from.Node] != nil && strings.Contains(t.nodes[t.from.Node].Version, "gke")
+	if failed.Stage != atEgress {
+		return onGKE
+	}
+	return (cache || onGKE) && t.side(t.from, netpol.Egress).Decide(netpol.End{}, netpol.Port{Number: 53, Protocol: corev1.ProtocolUDP}).Allowed != netpol.No
 }
 
 // Way is a path in one row.
@@ -331,15 +362,17 @@ func Ways(from, target, namespace string) scan.Question {
 				counts[way.Worst.State]++
 			}
 		}
-		what := "workloads can reach " + target
+		what := "paths to " + target
 		if from == All {
 			for _, w := range c.allWorkloads() {
-				add(w, target, w.ObjectName)
+				if w.pods[0].IP != "" {
+					add(w, target, w.ObjectName)
+				}
 			}
 		} else if w, err := c.find(from, namespace); err != nil {
 			return scan.Answer{Err: err}
 		} else {
-			what = "ports of services can be reached from " + called(w.ObjectName)
+			what = "paths from " + called(w.ObjectName) + " to services"
 			for _, s := range slices.SortedFunc(maps.Values(c.services), func(a, b *service) int {
 				return cmp.Or(before(a.Namespace == w.Namespace, b.Namespace == w.Namespace), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 			}) {
@@ -352,9 +385,9 @@ func Ways(from, target, namespace string) scan.Question {
 		if a.Err != nil {
 			return scan.Answer{Err: a.Err}
 		}
-		a.Says, a.Note = fmt.Sprintf("%s of %s %s", figure.Count(counts[Passes]), figure.Count(len(a.Rows)), what), Judged+" Enter shows a path hop by hop."
+		a.Says, a.Note = fmt.Sprintf("Of %s %s, %s blocked", figure.Count(len(a.Rows)), what, isAre(counts[Blocks]+counts[BlocksSome])), Judged
 		if n := counts[Unknown] + counts[Suspect]; n > 0 {
-			a.Says += fmt.Sprintf("; for %s it is unknown", figure.Count(n))
+			a.Says += ", and " + isAre(n) + " unknown"
 		}
 		a.Says += "."
 		return a
@@ -368,3 +401,5 @@ func (w *workload) spelled() string {
 	}
 	return w.Namespace + "/" + strings.ToLower(w.Kind) + "/" + w.Name
 }
+
+func isAre(n int) string { return figure.Count(n) + either(n == 1, " is", " are") }

@@ -148,9 +148,9 @@ func Reach(name, namespace string) scan.Question {
 		for i, p := range rows {
 			p.Place, p.id = i, fmt.Sprint(p.Incoming, p.Object)
 		}
-		return scan.Answer{Rows: feed.AsRows(rows), Note: "This judges only the policies; Enter shows the whole path." + c.unjudged(own.Namespace),
+		return scan.Answer{Rows: feed.AsRows(rows), Note: "This judges only the policies." + c.unjudged(own.Namespace),
 			Says: fmt.Sprintf("Of %s, %s may connect to %s, and it may connect to %s.", figure.Plural(others, "other workload"), figure.Count(open[true]), called(own.ObjectName), figure.Count(open[false]))}
-	}, ofPods, ofServices[:1], ofPolicies)
+	}, ofPods, ofServices, ofPolicies)
 }
 
 // Client is a row of a matrix: what a workload may connect to, in the order of the columns.
@@ -170,9 +170,9 @@ func Matrix(namespace string) scan.Question {
 		all := c.workloads(namespace)
 		if len(all) == 0 {
 			if w, err := c.find(namespace, ""); err == nil {
-				return scan.Answer{Err: fmt.Errorf("there are no pods in a namespace %s: for the workload, write %s", namespace, Full(w.ObjectName))}
+				return scan.Answer{Err: fmt.Errorf("namespace %s has no pods: for the workload, write %s", namespace, Full(w.ObjectName))}
 			}
-			return scan.Answer{Err: fmt.Errorf("there are no pods in a namespace %s: write another, or a workload as NAMESPACE/NAME", namespace)}
+			return scan.Answer{Err: fmt.Errorf("namespace %s has no pods: write another, or a workload as NAMESPACE/NAME", namespace)}
 		}
 		servers := all[:min(len(all), mostColumns)]
 		for _, w := range servers {
@@ -210,9 +210,9 @@ func Matrix(namespace string) scan.Question {
 			add(Client{Who: "(other namespaces)", To: most})
 		}
 		add(Client{Who: "(outside)", To: row(nil)[:len(servers)]})
-		a.Says = fmt.Sprintf("The ports on which each workload of %s may connect to those across.", namespace)
-		if a.Note = "This judges only the policies; Enter shows one workload with all its peers." + c.unjudged(namespace); len(all) > len(servers) {
-			a.Note += fmt.Sprintf(" Only the first %d of %d are across.", len(servers), len(all))
+		a.Says = fmt.Sprintf("In %s, rows may connect to columns on these ports.", namespace)
+		if a.Note = "This judges only the policies." + c.unjudged(namespace); len(all) > len(servers) {
+			a.Note += fmt.Sprintf(" Only the first %d of %d have a column.", len(servers), len(all))
 		}
 		return a
 	}, ofPods, ofPolicies)

@@ -41,6 +41,11 @@ func (c *cluster) takes(e *entry, u *url.URL) bool {
 // request follows a GET from where it comes into the cluster.
 func (t *tracer) request(ctx context.Context, u *url.URL, certificates *Certificates) {
 	host, path := strings.ToLower(u.Hostname()), cmp.Or(u.Path, "/")
+	to, _ := ParseTarget(u.String())
+	if s, own := t.serviceAt(host, to); s != nil && (own.Port != to.Port || !slices.ContainsFunc(t.routes(), func(r *Route) bool { return r.Host == "" })) {
+		_ = t.toService(s, own) // it has a port
+		return
+	}
 	ofHost := only(t.routes(), func(r *Route) bool { return matchesHost(r.Host, host, r.oneLabel) })
 	var winners []*Route // one for each entry
 	for _, r := range ofHost {
@@ -74,6 +79,9 @@ func (t *tracer) request(ctx context.Context, u *url.URL, certificates *Certific
 	in := t.enter(r)
 	if len(winners) > 1 && in.State == Passes && winners[1].entry.state == Passes {
 		in.State, in.Why = Unknown, fmt.Sprintf("%s %s matches too, through %s: which gets the request depends on the address of %s.", in.Why, called(winners[1].Object), winners[1].Via(), host)
+	}
+	if r.Host == "" && in.State == Passes && slices.ContainsFunc(t.routes(), func(o *Route) bool { return o.Host != "" }) {
+		in.State, in.Why = Unknown, "No route names "+host+", so the request only arrives if its DNS leads here. "+in.Why
 	}
 	if u.Scheme == "https" {
 		t.certificate(ctx, r, ofHost, host, certificates)
@@ -121,6 +129,7 @@ func traefikDiffers(h *Hop, r *Route, ofHost []*Route, u *url.URL) {
 			}
 		case o.Object.Kind == "Ingress" && r.pathType == exact && o.pathType != exact, o.Host != r.Host && len(o.Path) > len(r.Path):
 			doubt("Traefik has an order of its own, in which " + other + " may win.")
+			return
 		}
 	}
 }
@@ -150,7 +159,7 @@ func (t *tracer) enter(r *Route) *Hop {
 // controllerOf returns the pods that serve an entry: those made for a gateway, those behind its address, or those with a known name.
 func (c *cluster) controllerOf(e *entry) (all []*pod) {
 	var front *service
-	for _, s := range c.services {
+	for _, s := range byName(slices.Collect(maps.Values(c.services))) {
 		if slices.ContainsFunc(s.addresses, func(a string) bool { return slices.Contains(e.addresses, a) }) && slices.ContainsFunc(s.Ports, func(p corev1.ServicePort) bool { return p.Port == 80 || p.Port == 443 }) {
 			front = s
 		}
@@ -192,11 +201,9 @@ func (t *tracer) unrouted(u *url.URL, ofHost []*Route) {
 		h.fails(Blocks, either(slices.ContainsFunc(t.listeners, func(l *entry) bool { return l.of == r.entry.of && t.takes(l, u) }), "HTTP 404", refusal), "Attach it to such a listener.")
 		return
 	}
-	for _, s := range t.services {
-		if to, _ := ParseTarget(u.String()); slices.Contains(s.addresses, host) && len(ofHost) == 0 {
-			_ = t.toService(s, to) // it has a port
-			return
-		}
+	if i := slices.IndexFunc(ofHost, func(r *Route) bool { return r.pathType == pattern && r.pattern == nil }); i >= 0 {
+		t.hop(atRoute, ofHost[i].Object, "Only "+ofHost[i].Path+" might match, a regular expression that is not evaluated.").State = Unknown
+		return
 	}
 	h := t.hop(atRoute, kinds.ObjectName{}, "")
 	has := map[string]bool{}
@@ -219,7 +226,8 @@ func (t *tracer) unrouted(u *url.URL, ofHost []*Route) {
 	}
 	for _, kind := range []string{ingresses, httpRoutes, mappings} {
 		if t.Unread(kind) {
-			h.State, h.Why = Suspect, h.Why+" You may not list all "+kind+"."
+			*h = Hop{Stage: atRoute, State: Unknown, Why: "You may not list all " + kind + ", and none of those that you may matches."}
+			return
 		}
 	}
 	for _, kind := range ofForeignRoutes {
@@ -259,9 +267,12 @@ func (t *tracer) toBackend(r *Route, b Backend) {
 		} else if h.Sees != "" && !strings.HasPrefix(h.Sees, "HTTP") {
 			h.Sees = either(h.Sees == timeout, "HTTP 504", "HTTP 502")
 		}
-		if share := r.share(b); h.State == Blocks && share < 0.999 {
-			h.State, h.Why = BlocksSome, fmt.Sprintf("%s It gets %.3g%% of the requests.", h.Why, 100*share)
+		if h.State == Blocks && r.share(b) < 0.999 {
+			h.State = BlocksSome
 		}
+	}
+	if first := way.hops[0]; len(r.Backends) > 1 {
+		first.Branch, first.Why = true, fmt.Sprintf("%.3g%% go to %s. %s", 100*r.share(b), b.Name, first.Why)
 	}
 	t.hops = append(t.hops, way.hops...)
 }

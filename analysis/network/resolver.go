@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -68,23 +69,23 @@ type lookup struct {
 // lookUp follows the search list of a pod.
 func (c *cluster) lookUp(p *pod, name string) lookup {
 	l := lookup{resolver: c.resolverOf(p)}
-	only := func(r Reply) lookup {
+	settled := func(r Reply) lookup {
 		r.Name, r.Object = absolute(name), p.name()
 		l.Reply, l.steps = r, []*Reply{&r}
 		return l
 	}
 	for _, a := range p.aliases {
 		if slices.ContainsFunc(a.Hostnames, func(h string) bool { return strings.EqualFold(h, name) }) {
-			return only(Reply{Code: Found, Records: []string{a.IP}, Why: "The pod has it in hostAliases."})
+			return settled(Reply{Code: Found, Records: []string{a.IP}, Why: "The pod has it in hostAliases."})
 		}
 	}
 	ours := c.isOurs(name)
 	switch {
 	case l.other != "" && ours:
 		l.fix = l.resolver.fix
-		return only(Reply{Code: NXDomain, Why: l.other + ", which does not know the names of the cluster."})
+		return settled(Reply{Code: NXDomain, Why: l.other + ", which does not know the names of the cluster."})
 	case l.other != "":
-		return only(Reply{Code: Forwarded, Why: l.other + "."})
+		return settled(Reply{Code: Forwarded, Why: l.other + "."})
 	}
 	var tries []string
 	for _, domain := range l.search {
@@ -98,11 +99,14 @@ func (c *cluster) lookUp(p *pod, name string) lookup {
 		r := c.query(try, 0)
 		r.Place = len(l.steps)
 		l.steps = append(l.steps, &r)
-		// Of the failures, that counts which says most: one about a service that exists, or else one about the name as it is.
-		if ends := r.Code == Found || r.Code == Undecided || r.Code == Forwarded && (r.service != nil || try == absolute(name) && !ours); ends {
+		asWritten := try == absolute(name)
+		if r.Code == Found || r.Code == Undecided || r.Code == Forwarded && (r.service != nil || asWritten && !ours) {
 			l.Reply = r
 			return l
-		} else if l.service == nil && (r.service != nil || l.Code == "" || try == absolute(name) && r.Code != Forwarded || l.Code == NXDomain && strings.HasPrefix(r.Why, "There is no Service") && strings.Contains(name, ".")) {
+		}
+		// Of the failures, that counts which says most: one about a service that exists, or else about the one that was meant.
+		telling := r.service != nil || asWritten && r.Code != Forwarded || r.lacks == noService && strings.Contains(name, ".")
+		if l.Code == "" || l.service == nil && telling {
 			l.Reply = r
 		}
 	}
@@ -120,13 +124,17 @@ func (c *cluster) isOurs(name string) bool {
 	if len(parts) == 1 || last == "svc" || slices.Contains(parts[1:], "svc") && last == "local" || strings.HasSuffix(absolute(name), "."+absolute(c.corefile().zone)) {
 		return true
 	}
-	// A namespace may be called as a top-level domain is: dev, app, io.
-	return (c.namespaces[last] != nil || c.pods[last] != nil) && (len(last) > 3 || c.services[serviceName(last, parts[len(parts)-2])] != nil)
+	if c.services[serviceName(last, parts[len(parts)-2])] != nil {
+		return true
+	}
+	// A namespace may be called as a top-level domain is: dev, app, or Rancher's local.
+	isDomain := len(last) <= 3 || slices.Contains([]string{"local", "internal", "cloud", "corp", "home", "test", "info", "tech"}, last)
+	return len(parts) == 2 && !isDomain && (c.namespaces[last] != nil || c.pods[last] != nil)
 }
 
 // meant says what the name should perhaps have been.
 func (c *cluster) meant(p *pod, name string, l lookup) string {
-	if s := l.service; s != nil && strings.Contains(l.Why, "hostname") {
+	if s := l.service; l.lacks == noHostname {
 		host, _, _ := strings.Cut(name, ".")
 		if own := c.pod(s.Namespace, host); own != nil && own.ready() && own.Owner.Kind == "StatefulSet" {
 			return "Set serviceName of StatefulSet " + own.Owner.Name + " to " + s.Name + ": only that service names its pods."
@@ -134,7 +142,7 @@ func (c *cluster) meant(p *pod, name string, l lookup) string {
 		return "A pod has a name there if it is ready, has a hostname, and its subdomain is " + s.Name + "."
 	}
 	if l.service != nil {
-		return when(strings.Contains(l.Why, "no ready pod") && l.service.Selector != nil, "Make one of its pods ready.")
+		return when(l.lacks == noReadyPod && l.service.Selector != nil, "Make one of its pods ready.")
 	}
 	parts := strings.Split(strings.ToLower(name), ".")
 	namespace := append(parts, p.Namespace)[1]
@@ -167,7 +175,7 @@ func (l lookup) says(name string) string {
 	case Forwarded:
 		return fmt.Sprintf("%s is outside the cluster. %s", name, l.Why)
 	case Undecided:
-		return fmt.Sprintf("What %s means is unknown. %s", name, l.Why)
+		return fmt.Sprintf("%s may or may not resolve. %s", name, l.Why)
 	}
 	return fmt.Sprintf("%s does not resolve. %s", name, l.Why)
 }
@@ -186,6 +194,9 @@ func (c *cluster) assumed() string {
 func Name(name, from, namespace string) scan.Question {
 	return ask(func(_ context.Context, c *cluster) (a scan.Answer) {
 		p, who := &pod{PodRow: &kinds.PodRow{Meta: kinds.Meta{Namespace: namespace}}, unusual: usual}, "a pod in "+namespace
+		if _, err := netip.ParseAddr(name); err == nil {
+			return scan.Answer{Err: fmt.Errorf("%s is an address, and no name: :path FROM %[1]s says what is there", name)}
+		}
 		if from != "" {
 			w, err := c.find(from, namespace)
 			if err != nil {
@@ -201,7 +212,7 @@ func Name(name, from, namespace string) scan.Question {
 			a.Health = finding.Unknown
 		}
 		if l.asks {
-			a.Note = fmt.Sprintf("It searches %s and its node's domains, first if a name has fewer than %s. %s", strings.Join(l.search, ", "), figure.Plural(l.ndots, "dot"), c.assumed())
+			a.Note = strings.TrimSpace(fmt.Sprintf("With fewer than %s, a name is first tried in %s and the node's domains. %s", figure.Plural(l.ndots, "dot"), strings.Join(l.search, ", "), c.assumed()))
 		}
 		if from != "" && l.asks {
 			t := c.tracer(p)
@@ -228,7 +239,7 @@ func NameServer() scan.Question {
 			a.Rows = append(a.Rows, &p)
 		}
 		file, s, ready := c.corefile(), c.nameServer(), 0
-		a.Says, a.Note = "No service for DNS was found in kube-system.", cmp.Or(c.assumed(), ":dns NAME says what a name means for a pod.")
+		a.Says, a.Note = c.noNameServer(), cmp.Or(c.assumed(), ":dns NAME says what a name means for a pod.")
 		if s != nil {
 			for _, p := range byName(slices.DeleteFunc(slices.Clone(c.pods[s.Namespace]), func(p *pod) bool { return !s.selects(p) })) {
 				part := Part{Line{Object: p.name()}, "pod", p.Name, p.StatusAt(c.Now) + " on " + cmp.Or(p.Node, "no node"), finding.Down}

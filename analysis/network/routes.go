@@ -27,6 +27,7 @@ type entry struct {
 	fix        string
 	controller string // its name, to find its pods by; may be empty
 	cloud      bool   // it is a load balancer outside the cluster
+	inOrder    bool   // it tries rules as they are written, as an ALB does
 	addresses  []string
 
 	// Only listeners have these.
@@ -114,6 +115,9 @@ func (r *Route) LeadsTo() string {
 	}
 	return cmp.Or(r.Does, strings.Join(all, ", "), "nothing")
 }
+
+// first returns its first backend, or the zero value.
+func (r *Route) first() Backend { return append(slices.Clip(r.Backends), Backend{})[0] }
 
 func (r *Route) share(b Backend) float64 {
 	sum := 0.0
@@ -215,7 +219,8 @@ func Routes(shows func(kinds.ObjectName) bool) scan.Question {
 				earlier[at] = append(earlier[at], r)
 			}
 			// A route that several listeners of a gateway have is one row.
-			if r.id = strings.Join([]string{called(r.Object), r.Via(), r.Host, r.Match(), r.LeadsTo()}, " "); shows(r.Object) && (seen[r.id] == nil || r.entry.protocol == "HTTPS" && hiddenBy == nil) {
+			r.id = strings.Join([]string{called(r.Object), r.Via(), r.Host, r.Match(), r.LeadsTo()}, " ")
+			if better := r.entry.protocol == "HTTPS" && hiddenBy == nil; shows(r.Object) && (seen[r.id] == nil || better) {
 				c.judge(r, hiddenBy)
 				seen[r.id] = r
 			}
@@ -227,7 +232,7 @@ func Routes(shows func(kinds.ObjectName) bool) scan.Question {
 			r.Place = i
 		}
 		return scan.Answer{Rows: feed.AsRows(rows)}
-	}, ofPods[1:], ofServices, ofRoutes)
+	}, ofNamespaces, ofServices, ofRoutes)
 }
 
 // judge gives a route its verdict, and counts its endpoints.
@@ -253,7 +258,7 @@ func (c *cluster) judge(r, hiddenBy *Route) {
 		severity := either(r.share(b) > 0.999, finding.Critical, finding.Warning)
 		s, why, _ := c.backend(b)
 		if why != "" && b.Weight > 0 {
-			fault(severity, "no backend", why)
+			fault(severity, either(severity == finding.Critical, "no backend", "some fail"), why)
 		}
 		if s == nil || why != "" || s.ExternalName != "" {
 			continue
@@ -261,8 +266,8 @@ func (c *cluster) judge(r, hiddenBy *Route) {
 		port, _ := s.servicePort(Target{Port: b.Port})
 		all := c.backings(s, port)
 		ready := len(only(all, isReady))
-		if r.Ready, r.All = r.Ready+ready, r.All+len(all); ready == 0 && b.Weight > 0 && !c.Unread(endpointSet) {
-			fault(severity, "no endpoint", called(s.name())+" has no ready endpoint.")
+		if r.Ready, r.All = r.Ready+ready, r.All+len(all); ready == 0 && b.Weight > 0 && !c.Unread(endpointSlices) {
+			fault(severity, either(severity == finding.Critical, "no endpoint", "some fail"), called(s.name())+" has no ready endpoint.")
 		}
 	}
 }

@@ -43,21 +43,31 @@ func mappingOf(name, spec string) string {
 
 func TestRequest(t *testing.T) {
 	secured := ingress("i", "nginx", "tls: [{secretName: tls}], rules: ["+rule("a.test", "Prefix", "/", "api")+"]")
+	served := func(class, rules string) string {
+		return object("networking.k8s.io/v1", "Ingress", "data/i", "spec: {"+class+" rules: ["+rules+"]}, status: {loadBalancer: {ingress: [{ip: 198.51.100.1}]}}")
+	}
+	glob := func(path, service string) string {
+		return fmt.Sprintf("{path: %q, pathType: ImplementationSpecific, backend: {service: {name: %s, port: {number: 80}}}},", path, service)
+	}
 	route := func(name, rest string) string { return object(gatewayAPI+"/v1", "HTTPRoute", name, rest) }
 	for name, c := range map[string]struct {
 		url     string
 		objects []string
 		says    []string
 	}{
-		"certificate":    {"https://a.test/", []string{secured, tlsSecret(t, "a.test", time.Now().Add(time.Hour))}, []string{allowed, "It is for a.test"}},
-		"expired":        {"https://a.test/", []string{secured, tlsSecret(t, "a.test", time.Unix(1e9, 0))}, []string{"It stops at the certificate", "expired on 2001-09-09"}},
-		"for another":    {"https://a.test/", []string{secured, tlsSecret(t, "b.test", time.Now().Add(time.Hour))}, []string{"It stops at the certificate", "but for b.test"}},
-		"no route":       {"http://b.test/", []string{secured}, []string{"It stops at the route, with HTTP 404", "They are for a.test"}},
-		"no class":       {"http://a.test/", []string{strings.Replace(secured, "nginx", "ngnix", 1)}, []string{"It stops at the entry", "the cluster has nginx, traefik"}},
-		"nginx by host":  {"http://a.test/x", []string{ingress("i", "nginx", "rules: ["+rule("a.test", "Prefix", "/a", "api")+","+rule("", "Prefix", "/", "api")+"]")}, []string{"It stops at the route", "It has /a."}},
-		"Traefik's text": {"http://a.test/ab", []string{ingress("i", "traefik", "rules: ["+rule("a.test", "Prefix", "/a", "x")+","+rule("a.test", "Prefix", "/", "api")+"]")}, []string{"Nothing is known", "strictPrefixMatching"}},
+		"certificate":         {"https://a.test/", []string{secured, tlsSecret(t, "a.test", time.Now().Add(time.Hour))}, []string{allowed, "It is for a.test"}},
+		"expired":             {"https://a.test/", []string{secured, tlsSecret(t, "a.test", time.Unix(1e9, 0))}, []string{"It stops at the certificate", "expired on 2001-09-09"}},
+		"for another":         {"https://a.test/", []string{secured, tlsSecret(t, "b.test", time.Now().Add(time.Hour))}, []string{"It stops at the certificate", "but for b.test"}},
+		"no route":            {"http://b.test/", []string{secured}, []string{"It stops at the route, with HTTP 404", "They are for a.test"}},
+		"no class":            {"http://a.test/", []string{strings.Replace(secured, "nginx", "ngnix", 1)}, []string{"It stops at the entry", "the cluster has nginx, traefik"}},
+		"nginx by host":       {"http://a.test/x", []string{ingress("i", "nginx", "rules: ["+rule("a.test", "Prefix", "/a", "api")+","+rule("", "Prefix", "/", "api")+"]")}, []string{"It stops at the route", "It has /a."}},
+		"Traefik's text":      {"http://a.test/ab", []string{ingress("i", "traefik", "rules: ["+rule("a.test", "Prefix", "/a", "x")+","+rule("a.test", "Prefix", "/", "api")+"]")}, []string{"Nothing is known", "strictPrefixMatching"}},
+		"GKE":                 {"http://a.test/x", []string{served("", rule("a.test", "ImplementationSpecific", "/*", "api"))}, []string{allowed}},
+		"ALB in order":        {"http://a.b.test/api/x", []string{served("ingressClassName: alb,", `{host: "*.test", http: {paths: [`+glob("/*", "ssl-redirect")+glob("/*", "api")+glob("/api/*", "gone")+"]}}")}, []string{allowed}},
+		"nginx by targetPort": {"http://a.test/", []string{strings.Replace(secured, "number: 80", "name: http", 1)}, []string{allowed}},
+		"no route names it":   {"http://typo.test/", []string{ingress("i", "traefik", "defaultBackend: {service: {name: api, port: {number: 80}}}, rules: ["+rule("a.test", "Prefix", "/", "api")+"]")}, []string{"Nothing is known", "only arrives if its DNS"}},
 		"canary": {"http://a.test/", []string{secured, ingress("c annotations: {"+nginx+"canary: 'true', "+nginx+"canary-weight: '20'}", "nginx", "rules: ["+rule("a.test", "Prefix", "/", "next")+"]")},
-			[]string{"Some connections stop at the service, with HTTP 503", "It gets 20% of the requests"}},
+			[]string{"Some connections stop at the service, with HTTP 503", "20% go to next"}},
 		"its controller": {"http://a.test/", []string{secured, networkPolicy("data/p", "podSelector: {}"), running("shop/edge labels: {app.kubernetes.io/name: ingress-nginx}", "n1", "10.1.0.9", "")},
 			[]string{"It stops at the ingress policy, with HTTP 504", "from shop/edge"}},
 		"another namespace": {"http://a.test/", []string{front, route("shop/r", "spec: {parentRefs: [{name: front, namespace: data}], rules: [{}]}")}, []string{"It stops at the route", "allowedRoutes"}},

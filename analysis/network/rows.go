@@ -38,9 +38,13 @@ type unusual struct {
 
 var usual = &unusual{dnsPolicy: corev1.DNSClusterFirst}
 
-// podCut also keeps annotations, hostAliases, dnsConfig and, of containers, commands and protocols. Only sidecars keep their environment.
-var podCut = kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, 12).Keeping(2, 23).Keeping(2, 26).
-	Keeping(2, 2, 3).Keeping(2, 2, 4).Keeping(2, 2, 6).Keeping(2, 20, 6).Keeping(2, 20, 7).Keeping(2, 2, 7)
+// podCut also keeps annotations, hostAliases and dnsConfig and, of containers, commands, ports and the environment of Linkerd's proxy.
+var podCut = func() encoded.Cut {
+	const spec, annotations, hostAliases, dnsConfig, containers, initContainers, command, args, ports, env = 2, 12, 23, 26, 2, 20, 3, 4, 6, 7
+	return kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, annotations).Keeping(spec, hostAliases).Keeping(spec, dnsConfig).
+		Keeping(spec, containers, command).Keeping(spec, containers, args).Keeping(spec, containers, ports).Keeping(spec, containers, env).
+		Keeping(spec, initContainers, ports).Keeping(spec, initContainers, env)
+}()
 
 var asPod = kinds.As(true, podCut, func(p *kinds.Projector, o *corev1.Pod) *pod {
 	r := &pod{PodRow: p.Pod(o), mesh: mesh.Of(o), unusual: usual}

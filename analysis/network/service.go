@@ -66,6 +66,17 @@ func (s *service) servicePort(to Target) (corev1.ServicePort, bool) {
 	return corev1.ServicePort{}, false
 }
 
+// behindNodePort returns the target with the service's own port, if it means one of its node ports.
+func (s *service) behindNodePort(to Target) (_ Target, is bool) {
+	for _, p := range s.Ports {
+		if p.NodePort != 0 && to.is(netpol.Port{Number: p.NodePort, Protocol: portOf(p).Protocol}) {
+			to.Port = fmt.Sprint(p.Port)
+			return to, true
+		}
+	}
+	return to, false
+}
+
 // lacksPort says which ports a service has instead.
 func (c *cluster) lacksPort(s *service, to Target) (why, fix string) {
 	var has []netpol.Port
@@ -73,7 +84,7 @@ func (c *cluster) lacksPort(s *service, to Target) (why, fix string) {
 		if has = append(has, portOf(p)); slices.ContainsFunc(c.backings(s, p), func(b backing) bool { return to.is(b.port) }) {
 			fix = fmt.Sprintf("Use port %d: %s is the port of its pods.", p.Port, to.Port)
 		} else if p.Port == to.port().Number {
-			fix = fmt.Sprintf("Its port %d is %s: set the protocol to %s.", p.Port, portOf(p).Protocol, to.port().Protocol)
+			fix = fmt.Sprintf("Its port %d is %s: connect with that or, if its pods speak %s, set that protocol.", p.Port, portOf(p).Protocol, to.port().Protocol)
 		}
 	}
 	asked := to.Port
@@ -130,12 +141,13 @@ func (t *tracer) toEndpoints(s *service, port corev1.ServicePort, proxied bool) 
 	chosen := usable(all)
 	h := t.hop(atEndpoints, s.name(), fmt.Sprintf("%d of %d %s ready.", len(only(all, isReady)), len(all), either(len(only(all, isReady)) == 1, "is", "are")))
 	switch {
-	case len(all) == 0 && t.Unread(endpointSet):
+	case len(all) == 0 && t.Unread(endpointSlices):
 		h.State, h.Why = Unknown, "You may not list its endpoints."
 		return
 	case len(chosen) == 0:
 		why, fix := t.whyNoEndpoints(s)
-		if name := port.TargetPort.StrVal; len(all) == 0 && name != "" && slices.ContainsFunc(t.pods[s.Namespace], s.selects) {
+		name, selected := port.TargetPort.StrVal, only(t.pods[s.Namespace], s.selects)
+		if name != "" && len(selected) > 0 && !slices.ContainsFunc(selected, func(p *pod) bool { return strings.Contains(","+string(p.ports), ","+name+":") }) {
 			why, fix = fmt.Sprintf("It sends to the port called %s, and its pods have none with that name.", name), "Correct its targetPort, or name the port in the pods."
 		}
 		h.Why = called(s.name()) + " has no ready endpoint. " + why

@@ -2,6 +2,7 @@ package kube
 
 import (
 	"context"
+	"time"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -26,9 +27,12 @@ type Answered struct {
 
 // Ask completes the declaration of the list, and creates its pane.
 func (p *Answered) Ask(env *views.Env, r pane.Ref, q scan.Question, l list.Spec) error {
-	p.Answer = &scan.Answer{}
+	p.Answer, q = &scan.Answer{}, q.InTurn()
 	p.Begin = func() Search {
 		return scan.Ask(env.Group, env.Hub, func(ctx context.Context) (*cluster.Resources, error) { return env.Discovered(ctx, "pods") }, q)
+	}
+	if l.Usage != "" {
+		p.Begin = func() Search { return nil }
 	}
 	l.Above = p.above
 	l.Empty = func(st feed.State) string {
@@ -62,6 +66,17 @@ func (p *Answered) Sync() bool {
 	}
 	return changed || p.Answer != was
 }
+
+// Refresh implements Refresher.
+func (p *Answered) Refresh() tea.Cmd {
+	if asked, ok := p.Search.(*scan.Asked); ok {
+		asked.Afresh()
+	}
+	return nil
+}
+
+// ReadAt implements Aged.
+func (p *Answered) ReadAt() time.Time { return p.Answer.ReadAt }
 
 // Print implements Printer.
 func (p *Answered) Print(wide bool) (views.Printed, bool, error) {

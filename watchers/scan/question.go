@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,8 +19,20 @@ import (
 // Question is answered from watched lists, again and again. The cluster need not have all their resources.
 type Question struct {
 	Watches []Watch
-	// Answer is never called concurrently. It may read single objects.
+	// Answer may read. If it keeps something between calls, see [Question.InTurn].
 	Answer func(context.Context, Lists) Answer
+}
+
+// InTurn returns a question whose answers wait for each other. One may still be at work when the question has been asked anew.
+func (q Question) InTurn() Question {
+	var mu sync.Mutex
+	answer := q.Answer
+	q.Answer = func(ctx context.Context, l Lists) Answer {
+		mu.Lock()
+		defer mu.Unlock()
+		return answer(ctx, l)
+	}
+	return q
 }
 
 // Watch is a list that an answer depends on.
@@ -38,14 +51,17 @@ type Answer struct {
 	Note    string         // how far it can be trusted
 	Err     error          // why the question has no answer, such as a name that nothing has
 	Columns []feed.TableColumn
-	Doing   string // what is still being read
+	Doing   string    // what is still being read; the next answer then follows soon
+	ReadAt  time.Time // when the oldest was read of what is not watched; may be zero
 }
 
 // Lists are the lists of a question at one moment.
 type Lists struct {
-	Now  time.Time
-	in   watchers.Inputs
-	keys map[string]watchers.Key
+	Now    time.Time
+	Known  *cluster.Resources
+	Afresh bool // the user wants everything read again
+	in     watchers.Inputs
+	keys   map[string]watchers.Key
 }
 
 // Rows returns the rows of a resource, in no particular order. There are none if the cluster does not have it.
@@ -77,10 +93,11 @@ const (
 
 // Asked keeps the answer to a question current.
 type Asked struct {
-	board  *feed.StaticSource
-	latest atomic.Pointer[Answer]
-	news   atomic.Bool
-	stop   context.CancelFunc
+	board        *feed.StaticSource
+	latest       atomic.Pointer[Answer]
+	known        atomic.Pointer[cluster.Resources]
+	news, afresh atomic.Bool
+	stop         context.CancelFunc
 }
 
 // Ask starts to answer a question. discovered returns the resources of the cluster, without a request if they are known.
@@ -95,6 +112,9 @@ func Ask(g *run.Group, h *watchers.Hub, discovered func(context.Context) (*clust
 			known, err := discovered(ctx)
 			if err != nil && keys == nil {
 				a.board.Mark(feed.State{Phase: feed.Connecting, Why: watchers.Explain(err)})
+			}
+			if err == nil {
+				a.known.Store(known)
 			}
 			if now := q.keys(known); err == nil && (keys == nil || !maps.Equal(now, keys)) {
 				end()
@@ -131,7 +151,7 @@ func (a *Asked) follow(ctx context.Context, h *watchers.Hub, q Question, keys ma
 	var last, until time.Time
 	due := true
 	live := watchers.Derive(h, watched, findPause, func(in watchers.Inputs) *struct{} {
-		l := Lists{in.AsOf(), in, keys}
+		l := Lists{Now: in.AsOf(), Known: a.known.Load(), in: in, keys: keys}
 		state := q.state(l)
 		due = a.news.Swap(false) || due || in.Now.Sub(last) >= findAgain || slices.ContainsFunc(watched, in.Changed)
 		switch {
@@ -139,12 +159,19 @@ func (a *Asked) follow(ctx context.Context, h *watchers.Hub, q Question, keys ma
 		case state.Phase != feed.Live && state.Phase != feed.Stale:
 			a.board.Mark(state)
 		case state != was || due && !in.Now.Before(until):
+			l.Afresh = a.afresh.Swap(false)
 			answer, shown := q.Answer(ctx, l), state
+			if ctx.Err() != nil {
+				return nil
+			}
 			shown.Doing = answer.Doing
 			a.latest.Store(&answer)
 			a.board.SetColumns(answer.Columns)
 			a.board.Set(shown, answer.Rows...)
 			due, last, until = false, in.Now, time.Now().Add(min(findAgain, answerShare*time.Since(in.Now)))
+			if answer.Doing != "" {
+				due, until = true, time.Time{}
+			}
 		}
 		was = state
 		return nil
@@ -186,6 +213,9 @@ func (a *Asked) Latest() *Answer { return a.latest.Load() }
 
 // Again answers again soon, because something else than the lists has changed.
 func (a *Asked) Again() { a.news.Store(true) }
+
+// Afresh answers again soon, and has what is not watched read again.
+func (a *Asked) Afresh() { a.afresh.Store(true); a.Again() }
 
 // Close stops answering.
 func (a *Asked) Close() { a.stop() }

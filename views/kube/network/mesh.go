@@ -60,6 +60,9 @@ type meshList struct {
 func newMesh(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type M = *network.Meshed
 	p := &meshList{meter: &mesh.Meter{}}
+	if api := env.Cluster.APIServer(); api != nil {
+		p.meter.Get = api.Stream
+	}
 	if r.Object.Kind == "" {
 		p.meter.Prometheus = r.Object.Name
 	}
@@ -72,8 +75,10 @@ func newMesh(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		case !slices.ContainsFunc(a.Rows, func(r feed.Row) bool { return len(r.(M).Proxies) > 0 }):
 		case p.cannotMeasure() != "":
 			a.Note = p.cannotMeasure()
-		case problem == nil:
+		case problem == nil && p.visible.Load() == nil: // print waits for that
 			a.Doing = "measuring"
+		case problem == nil:
+			a.Note = "Linkerd's numbers are measured for the rows on screen."
 		case *problem != "":
 			a.Note = "Could not " + *problem + "."
 		case p.meter.Prometheus != "":
@@ -138,7 +143,6 @@ func (p *meshList) cannotMeasure() string {
 func (p *meshList) Open() {
 	p.Answered.Open()
 	if asked := p.Search.(*scan.Asked); p.stop == nil && p.cannotMeasure() == "" {
-		p.meter.Get = p.Env.Cluster.APIServer().Stream
 		p.stop = p.Env.Group.Start("measuring the mesh", func(ctx context.Context) { p.measure(ctx, asked) })
 	}
 }
@@ -160,7 +164,7 @@ func (p *meshList) measure(ctx context.Context, asked *scan.Asked) {
 			}
 		}
 		soon := !slices.Equal(pods, was) && p.meter.Prometheus == "" && time.Until(due) < meterEvery-meterSoon
-		if len(pods) == 0 && p.meter.Prometheus == "" || len(rows) == 0 || time.Now().Before(due) && !soon {
+		if !slices.ContainsFunc(rows, func(r feed.Row) bool { return len(r.(*network.Meshed).Proxies) > 0 }) || time.Now().Before(due) && !soon {
 			continue
 		}
 		turn, cancel := context.WithTimeout(ctx, views.ReadTimeout)

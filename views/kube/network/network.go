@@ -77,7 +77,7 @@ func stateCell(env *views.Env, s network.State, word string) (string, theme.Styl
 }
 
 func stateColumn[R feed.Row](env *views.Env, of func(R) network.State) list.Column {
-	c := list.Styled("STATE", "state", func(r R) (string, theme.Style) { return stateCell(env, of(r), of(r).String()) }).WithWidth(9).WithMax(13).WithPriority(0)
+	c := list.Styled("STATE", "state", func(r R) (string, theme.Style) { return stateCell(env, of(r), of(r).String()) }).WithWidth(9).WithMin(13).WithMax(13).WithPriority(0)
 	c.Printed = func(r feed.Row) string { return of(r.(R)).String() }
 	return c.JSON(func(r feed.Row) any { return c.Printed(r) }).Rules()
 }
@@ -107,8 +107,15 @@ func namespaceOf(r pane.Ref) string { return cmp.Or(watchers.OneOf(r.Namespace),
 // ask opens a view with some words, as if they had been typed.
 func ask(view, namespace string, words ...string) tea.Cmd {
 	text := strings.Join(words, " ")
-	return views.Open(pane.Ref{View: view, Namespace: namespace, Object: pane.Object{Name: text}, Command: view + ".fathom " + text})
+	to := pane.Ref{View: view, Namespace: namespace, Object: pane.Object{Name: text}}
+	if !mayBeSecret(text) {
+		to.Command = view + ".fathom " + text
+	}
+	return views.Open(to)
 }
+
+// mayBeSecret reports whether words have a URL with a user or with parameters. Such a command is not remembered as the last view.
+func mayBeSecret(words string) bool { return strings.ContainsAny(words, "?@") }
 
 // known returns words for completion, made of the rows of some kinds. What cannot be read in time is left out.
 func known(ctx context.Context, env *views.Env, word func(feed.Row) []string, of ...watchers.Key) (all []string) {

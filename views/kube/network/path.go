@@ -30,10 +30,10 @@ func pathView() views.View {
 				return err
 			}
 			_, to := ends(*r)
-			target, err := network.ParseTarget(cmp.Or(to, "any"))
-			if u := target.URL; u != nil && (u.User != nil || u.RawQuery != "") { // these may be secret, so the command is not remembered
+			if mayBeSecret(to) {
 				r.Command = ""
 			}
+			_, err := network.ParseTarget(cmp.Or(to, "any"))
 			return err
 		},
 		Words: func(ctx context.Context, env *views.Env, before []string) []string {
@@ -100,15 +100,18 @@ func newPath(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	vertical := string(env.Theme.Glyphs().ScrollDown)
 	stage := list.Styled("HOP", "hop", func(h H) (string, theme.Style) {
-		if h.Place == 0 {
+		switch {
+		case h.Place == 0:
 			return "  " + h.Stage, theme.Strong
+		case h.Branch:
+			return string(env.Theme.Glyphs().Closed) + " " + h.Stage, theme.Info
 		}
 		return vertical + " " + h.Stage, theme.Strong
 	}).WithWidth(16).WithMax(16).WithPriority(0).JSON(func(r feed.Row) any { return r.(H).Stage })
 	stage.Printed = func(r feed.Row) string { return r.(H).Stage }
 	q := network.Path(from, target, namespaceOf(r), &network.Certificates{Hub: env.Hub, Secrets: !env.Cluster.ReadOnly()})
 	return newPane(env, r, q, list.Spec{
-		One: "hop", Scope: strings.TrimPrefix(fmt.Sprintf("%s to %s", from, to), network.Outside+" to "), First: func(r feed.Row) bool { return r.(H).Decides },
+		One: "hop", Scope: strings.TrimPrefix(fmt.Sprintf("%s to %s,", from, to), network.Outside+" to "), First: func(r feed.Row) bool { return r.(H).Decides },
 		Columns: []list.Column{
 			stage, stateColumn(env, func(h H) network.State { return h.State }), objectColumn("OBJECT").WithPriority(2),
 			list.Word("WHY", "why", func(h H) string { return h.Why }).WithPriority(0).Flex().WithMin(44).Long(),
@@ -123,7 +126,7 @@ func newWays(env *views.Env, r pane.Ref, from, to string) (pane.Pane, error) {
 	scope, client := "from "+from, list.Word("FROM", "from", func(w W) string { return w.From }).Styled(theme.Strong).WithWidth(26).WithMax(48).WithPriority(0)
 	target := list.Word("TO", "to", func(w W) string { return w.To }).Styled(theme.Strong).WithWidth(26).WithMax(48).WithPriority(0)
 	if client.Data, target.Data = to == "", to != ""; to != "" {
-		scope = "to " + to
+		scope = "to " + to + ","
 	}
 	unless := func(w W, text string) string {
 		if w.Worst.State == network.Passes {

@@ -67,7 +67,7 @@ func newMatrix(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if namespace == "" {
 		namespace = namespaceOf(r)
 	}
-	from := list.Word("FROM", "from", func(c C) string { return c.Who }).Styled(theme.Strong).WithWidth(18).WithMax(32).WithPriority(0)
+	from := list.Word("FROM", "from", func(c C) string { return c.Who }).Styled(theme.Strong).WithWidth(12).WithMax(32).WithPriority(0)
 	return newPane(env, r, network.Matrix(namespace), list.Spec{
 		One: "client", Scope: namespace, Columns: []list.Column{from},
 		Enter: func(row feed.Row) tea.Cmd {

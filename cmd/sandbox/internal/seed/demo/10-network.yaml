@@ -1,7 +1,8 @@
-# Paths that break in different ways, for :path, :routes, :reach and :mesh.
+# Paths that break in different ways, for :path, :routes, :reach and :mesh. The mesh is not Linkerd, because for its numbers the API server
+# would connect to the made-up addresses of the pods.
 apiVersion: v1
 kind: Namespace
-metadata: {name: store, annotations: {linkerd.io/inject: enabled}}
+metadata: {name: store, labels: {istio-injection: enabled}}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -10,7 +11,7 @@ spec:
   replicas: 2
   selector: {matchLabels: {app: cart}}
   template:
-    metadata: {labels: {app: cart, linkerd.io/control-plane-ns: linkerd}}
+    metadata: {labels: {app: cart}, annotations: {sidecar.istio.io/status: "{}"}}
     spec: {containers: [{name: main, image: "store/cart:1.0", ports: [{name: http, containerPort: 8080}]}]}
 ---
 apiVersion: v1
@@ -25,7 +26,7 @@ spec:
   replicas: 1
   selector: {matchLabels: {app: stock}}
   template:
-    metadata: {labels: {app: stock, linkerd.io/control-plane-ns: linkerd}}
+    metadata: {labels: {app: stock}, annotations: {sidecar.istio.io/status: "{}"}}
     spec: {containers: [{name: main, image: "store/stock:1.0", ports: [{name: http, containerPort: 8080}]}]}
 ---
 apiVersion: v1
@@ -74,6 +75,10 @@ spec:
     backendRefs: [{name: cart, port: 80, weight: 90}, {name: cart-next, port: 80, weight: 10}]
   - matches: [{path: {type: PathPrefix, value: /reviews}}]
     backendRefs: [{name: reviews, port: 80}]
+status:
+  parents:
+  - parentRef: {name: front}
+    conditions: [{type: Accepted, status: "True"}, {type: ResolvedRefs, status: "False", reason: BackendNotFound, message: Service store/cart-next not found}]
 ---
 # The route above has the same path, and wins.
 apiVersion: gateway.networking.k8s.io/v1

@@ -1,0 +1,71 @@
+package network
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
+	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testviews"
+	"fathom/ui/pane"
+	"fathom/views"
+)
+
+const meshedPod = `{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: shop, labels: {linkerd.io/control-plane-ns: linkerd}}, status: {phase: Running}}`
+
+func TestPathWithoutWords(t *testing.T) {
+	p, err := newPath(testenv.OfOrigin(t, testorigin.New().PutYAML(t, meshedPod)), pane.Ref{View: "path"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := views.Print(t.Context(), p, views.TableFormat, nil); err == nil || !strings.Contains(err.Error(), pathUsage) {
+		t.Error(err)
+	}
+	testviews.MustSay(t, testviews.Frame(p, 160, 10), "path shop/frontend postgres.data:5432")
+}
+
+func TestSecretsInURLsAreNotRemembered(t *testing.T) {
+	for url, kept := range map[string]bool{"https://a.test/x": true, "https://a.test/x?key=hush": false, "https://me:hush@a.test/": false} {
+		r := pane.Ref{Command: "path " + url}
+		if err := pathView().Arg(nil, &r, url); err != nil || r.Command != "" != kept || testviews.Opened(t, ask("path", "", url)).Command != "" != kept {
+			t.Errorf("%s: %+v, %v", url, r, err)
+		}
+	}
+}
+
+// The numbers come through the API server's proxy, which read-only mode never asks.
+func TestMeshNumbers(t *testing.T) {
+	for readOnly, want := range map[bool]string{false: "75.0%", true: "Read-only mode cannot"} {
+		var asked atomic.Int32
+		srv := testapi.Start(t, func(w http.ResponseWriter, r *http.Request) bool {
+			if r.URL.Path != "/api/v1/namespaces/viz/services/prometheus:9090/proxy/api/v1/query" {
+				return false
+			}
+			asked.Add(1)
+			labels := []string{`"le":"10"`, `"le":"+Inf"`}
+			if strings.Contains(r.URL.Query().Get("query"), "rate(response_total{") {
+				labels = []string{`"classification":"failure"`, `"classification":"success"`}
+			}
+			const sample = `{"metric":{"namespace":"shop","pod":"web","direction":"inbound",%s},"value":[1,"%d"]}`
+			fmt.Fprintf(w, `{"data":{"result":[`+sample+","+sample+`]}}`, labels[0], 1, labels[1], 3)
+			return true
+		})
+		env, r := testenv.OfServer(t, srv, readOnly), pane.Ref{View: "mesh"}
+		env.Hub = testorigin.New().PutYAML(t, meshedPod).Hub(t)
+		if err := meshView().Arg(env, &r, "shop --prometheus viz/prometheus:9090"); err != nil {
+			t.Fatal(err)
+		}
+		p, err := newMesh(env, r)
+		var out strings.Builder
+		if err == nil {
+			err = views.Print(t.Context(), p, views.TableFormat, &out)
+		}
+		if said := out.String() + p.(*meshList).Doubt(); err != nil || !strings.Contains(said, want) || readOnly != (asked.Load() == 0) {
+			t.Errorf("%v, %d requests:\n%s", err, asked.Load(), said)
+		}
+	}
+}

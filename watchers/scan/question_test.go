@@ -1,0 +1,57 @@
+package scan_test
+
+import (
+	"context"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"fathom/internal/testutil/testorigin"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// The answer follows the lists. A kind that the cluster lacks makes no difference, and one that is denied makes it incomplete.
+func TestAsk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := putPods(testorigin.New(), 1)
+		list := scan.Ask(owner(t), o.Hub(t), o.Resources, scan.Question{
+			Watches: []scan.Watch{{Resource: "pods", Needed: true}, {Resource: "jobs.batch"}},
+			Answer: func(_ context.Context, l scan.Lists) scan.Answer {
+				return scan.Answer{Rows: scan.Rows[feed.Row](l, "pods")}
+			},
+		}).Feed(feed.Query{})
+		for _, step := range []struct {
+			change func()
+			rows   int
+			why    string
+		}{{func() {}, 1, ""}, {func() { putPods(o, 3) }, 3, ""}, {func() { o.Deny(kinds.ResourceOf(kinds.Jobs())) }, 3, "could not read all jobs.batch"}} {
+			step.change()
+			pass(10 * time.Second)
+			if s := list.Snapshot(); s.Len() != step.rows || s.State.Phase != feed.Live || s.State.Why != step.why {
+				t.Errorf("%d rows, %+v", s.Len(), s.State)
+			}
+		}
+	})
+}
+
+func TestAnswersTakeTurns(t *testing.T) {
+	var inside atomic.Int32
+	q := scan.Question{Answer: func(context.Context, scan.Lists) scan.Answer {
+		defer inside.Add(-1)
+		if inside.Add(1) > 1 {
+			t.Error("two answers at once")
+		}
+		runtime.Gosched()
+		return scan.Answer{}
+	}}.InTurn()
+	var all sync.WaitGroup
+	for range 100 {
+		all.Go(func() { q.Answer(t.Context(), scan.Lists{}) })
+	}
+	all.Wait()
+}
