@@ -80,6 +80,9 @@ func (p *Answered) ReadAt() time.Time { return p.Answer.ReadAt }
 
 // Print implements Printer.
 func (p *Answered) Print(wide bool) (views.Printed, bool, error) {
+	if p.Search == nil { // nothing was asked
+		return p.Pane.Print(wide)
+	}
 	out, ready, err := p.Found.Print(wide)
 	if ready && p.Answer.Err != nil {
 		return out, false, p.Answer.Err
