@@ -224,6 +224,8 @@ type Action struct {
 	Decide func(ctx context.Context, c *cluster.Cluster, r Request) ([]edits.Edit, error)
 	// Rollout means that pods are replaced, added or removed, which takes a while and can fail.
 	Rollout bool
+	// Follow says how far the cluster is with what the action has begun. It is called until that is done. It may be nil.
+	Follow func(ctx context.Context, c *cluster.Cluster, t Target) (Course, error)
 	// Steps returns the requests of an action that needs several, in order, after reading the current state. It changes
 	// nothing. Such an action has no Do and Verify, and only one target.
 	Steps func(ctx context.Context, c *cluster.Cluster, r Request) ([]Step, error)
@@ -252,6 +254,13 @@ func (a Action) Applies(resource string) bool { return slices.Contains(a.Resourc
 // AppliesTo reports whether the action is available for a target.
 func (a Action) AppliesTo(t Target) bool {
 	return a.Applies(t.Resource) || t.Version != "" && a.Applies(AnyObject)
+}
+
+// Course is how far the cluster is with what an action has begun. Its texts are untrusted.
+type Course struct {
+	Text    string // "2 of 3 new pods are ready"
+	Done    bool
+	Problem string // what keeps it from getting on or, if it is done, why it has failed
 }
 
 // Set is a list of actions.

@@ -34,6 +34,7 @@ type Catalog struct {
 	only        string                            // see Only
 	identity    identityCache
 	spaces      spaces
+	signs       sync.Map // those of views that were seen
 }
 
 // Only sets the namespace that fathom was started with. As long as it is the current one, views of the whole cluster are restricted to it.
@@ -222,7 +223,8 @@ func (c *Catalog) Pane(r pane.Ref) (pane.Pane, error) {
 // offers reports whether completion and help name a view.
 func (c *Catalog) offers(v *View) bool {
 	rs := c.resources.Load()
-	return !v.Object && !v.Rest && (len(v.Wants) == 0 || rs != nil && slices.ContainsFunc(rs.List, func(r cluster.Resource) bool { return slices.Contains(v.Wants, r.FullName()) }))
+	_, seen := c.signs.Load(v.Sign)
+	return !v.Object && !v.Rest && (v.Offered == nil || rs != nil && v.Offered(rs)) && (v.Sign == "" || seen)
 }
 
 // mainViews are those that the help describes. It only names the others.

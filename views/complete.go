@@ -26,7 +26,7 @@ func (c *Catalog) Complete(line string) (lines []string, more func() []string) {
 	at := strings.LastIndexByte(line, ' ') + 1
 	before, typed := line[:at], line[at:]
 	if before == "" {
-		return c.names(typed), nil
+		return c.names(typed), c.bySign(typed)
 	}
 	if name, rest, _ := strings.Cut(line, " "); strings.TrimSpace(rest) != "" { // a path may have spaces in it
 		if does := c.does(c.parse(name).name); does != nil && does.Files {
@@ -39,6 +39,23 @@ func (c *Catalog) Complete(line string) (lines []string, more func() []string) {
 		more = func() []string { return prefixed(before, others()) }
 	}
 	return prefixed(before, found), more
+}
+
+// bySign returns what completes the name of a view whose sign has not been seen yet, or nil. It looks at the rows of open lists.
+func (c *Catalog) bySign(typed string) (more func() []string) {
+	for i := range c.views {
+		if v := &c.views[i]; v.Sign != "" && len(typed) > 1 && strings.HasPrefix(v.Name, typed) && !c.offers(v) && c.env.Hub != nil {
+			more = func() []string {
+				c.env.Hub.Known(1, func(_ watchers.Key, r feed.Row, _ func(string)) {
+					if m := kinds.MetaOf(r); m != nil && m.Labels.Has(v.Sign) {
+						c.signs.Store(v.Sign, true)
+					}
+				})
+				return c.names(typed)
+			}
+		}
+	}
+	return more
 }
 
 // arguments completes a word that follows a command. more is as for Complete.

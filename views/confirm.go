@@ -76,8 +76,8 @@ func (c *Catalog) Confirm(a pane.ActMsg) pane.Question {
 		},
 		Copy: c.env.CopyText,
 	}
-	if a.Action.Rollout && a.Then == nil && c.env.Rollout != nil {
-		q.Then = func(string, actions.Outcome) tea.Cmd { return c.env.followAll(a.Targets) }
+	if a.Then == nil && (a.Action.Rollout && c.env.Rollout != nil || a.Action.Follow != nil) {
+		q.Then = func(string, actions.Outcome) tea.Cmd { return c.env.followAll(a.Action, a.Targets) }
 	}
 	switch in := a.Action.Input; {
 	case in == nil:

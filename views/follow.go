@@ -4,24 +4,23 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"fathom/actions"
 	"fathom/internal/figure"
 	"fathom/internal/run"
 	"fathom/internal/safe"
 	"fathom/ui/pane"
+	"fathom/watchers"
 )
 
 // Rollout says how far the pods of a workload are as they should be.
-type Rollout struct {
-	Text    string // "2 of 3 new pods are ready"; untrusted
-	Done    bool
-	Problem string // what keeps it from getting on; untrusted
-}
+type Rollout = actions.Course
 
 const (
 	rolloutEvery = 2 * time.Second
@@ -29,26 +28,34 @@ const (
 	rolloutStuck = 20 * time.Second
 )
 
-// followAll follows the workloads among the targets of a change.
-func (e *Env) followAll(targets []actions.Target) tea.Cmd {
+// followAll follows what an action has begun on its targets.
+func (e *Env) followAll(a actions.Action, targets []actions.Target) tea.Cmd {
 	var all []tea.Cmd
 	for _, t := range targets {
-		if slices.Contains([]string{"deployments", "statefulsets", "daemonsets", "replicasets"}, t.Resource) {
-			all = append(all, e.follow(t))
+		if a.Follow != nil {
+			all = append(all, e.follow(t, "change", func(ctx context.Context, t actions.Target) (Rollout, error) { return a.Follow(ctx, e.Cluster, t) }))
+		} else if slices.Contains([]string{"deployments", "statefulsets", "daemonsets", "replicasets"}, t.Resource) {
+			all = append(all, e.follow(t, rollout, e.Rollout))
 		}
 	}
 	return tea.Batch(all...)
 }
 
+const rollout = "rollout"
+
 // follow watches what a change has started until it is true, and tells the user when it is, or why it gets no further.
-func (e *Env) follow(t actions.Target) tea.Cmd {
+func (e *Env) follow(t actions.Target, what string, look func(context.Context, actions.Target) (Rollout, error)) tea.Cmd {
+	view := t.Resource
+	if what != rollout {
+		view += "." + t.Group
+	}
 	began := time.Now()
 	var now atomic.Pointer[Rollout]
 	now.Store(&Rollout{Text: "has begun"})
 	var over atomic.Bool
 	ctx, end := context.WithCancel(e.Group.Context())
 	e.Sessions.Begin(pane.Session{
-		What: "Rollout of " + t.String(), Kind: "rollouts", Began: began, End: end, Show: Open(pane.Ref{View: t.Resource, Namespace: t.Namespace, Filter: t.Name}),
+		What: strings.ToUpper(what[:1]) + what[1:] + " of " + t.String(), Kind: what + "s", Began: began, End: end, Show: Open(pane.Ref{View: view, Namespace: t.Namespace, Filter: t.Name}),
 		Status: func() pane.SessionStatus {
 			r := now.Load()
 			text := r.Text
@@ -63,8 +70,10 @@ func (e *Env) follow(t actions.Target) tea.Cmd {
 	var watch func(context.Context) tea.Msg
 	watch = func(context.Context) tea.Msg {
 		for run.Sleep(ctx, rolloutEvery, nil) {
-			r, err := e.Rollout(ctx, t)
-			if err != nil {
+			r, err := look(ctx, t)
+			if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
+				r = Rollout{Text: "cannot be followed", Done: true, Problem: watchers.Explain(err)}
+			} else if err != nil {
 				continue // the header says that the API server is away
 			}
 			if r.Problem == "" || r.Problem != now.Load().Problem {
@@ -76,16 +85,22 @@ func (e *Env) follow(t actions.Target) tea.Cmd {
 			}
 			if !told && r.Problem != "" && time.Since(since) > rolloutStuck {
 				told = true
-				stuck := pane.ToastMsg{Text: safe.Sprintf("The rollout of %s gets no further: %s", t.String(), r.Problem), Bad: true}
+				stuck := pane.ToastMsg{Text: safe.Sprintf("The %s of %s gets no further: %s", what, t.String(), r.Problem), Bad: true}
 				return tea.BatchMsg{func() tea.Msg { return stuck }, e.Go(Job{What: "following a rollout"}, watch)}
 			}
 		}
 		defer over.Store(true)
 		defer end()
-		if !now.Load().Done {
+		last := *now.Load()
+		switch {
+		case !last.Done:
 			return nil
+		case last.Problem != "":
+			return pane.ToastMsg{Text: safe.Sprintf("%s %s: %s", t.String(), last.Text, last.Problem), Bad: true}
+		case what == rollout:
+			last.Text = "is rolled out"
 		}
-		return pane.ToastMsg{Text: safe.String(fmt.Sprintf("%s is rolled out, after %s", t, figure.Age(time.Since(began))))}
+		return pane.ToastMsg{Text: safe.String(fmt.Sprintf("%s %s, after %s", t, last.Text, figure.Age(time.Since(began))))}
 	}
 	return e.Go(Job{What: "following a rollout"}, watch)
 }

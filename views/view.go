@@ -14,6 +14,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/registry"
+	"fathom/cluster"
 	"fathom/keymap"
 	"fathom/ui/pane"
 )
@@ -45,8 +46,10 @@ type View struct {
 	Expects []Argument
 	// Words returns what may follow the words before, for a view whose arguments are of its own. It runs in the background, and may read.
 	Words func(ctx context.Context, env *Env, before []string) []string
-	// Wants are the full names of resources. Unless the cluster has one of them, completion and help leave the view out.
-	Wants []string
+	// Offered reports whether a cluster has what the view is for. If not, completion and help leave it out. It may be nil.
+	Offered func(*cluster.Resources) bool
+	// Sign does the same for what only shows in a label of pods: the view is offered once an open list has had that label.
+	Sign string
 	// Go does something with a word that is typed after the name, instead of opening the view. It may be nil.
 	Go func(env *Env, typed string) tea.Cmd
 

@@ -13,7 +13,7 @@ import (
 // Known returns the actions. They cannot be run as they are here: each is made where it begins.
 func Known() actions.Set {
 	return actions.Set{
-		Program("", "Run a plugin", "", actions.AnyObject, false, nil), Helm{}.RollBack(), Helm{}.Uninstall(), connection(false), connection(true),
+		Program("", "Run a plugin", "", actions.AnyObject, false, nil), Helm{}.RollBack(), Helm{}.Uninstall(), connection(false), connection(true), console(),
 		DebugPod("", ""), CopyFiles(context.Background(), nil, filecopy.Copy{}, nil), ForwardPorts(nil), NodeShell(""), endNodeShell(),
 	}
 }

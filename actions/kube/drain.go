@@ -91,6 +91,7 @@ func foresee(ctx context.Context, c *cluster.Cluster, t actions.Target) (*foreca
 	} else {
 		f.ask(budgets.Items)
 	}
+	f.askMachines(ctx, c)
 	if o, err := schedule.Read(ctx, c.Kube().EachOfKind, f.node.Name, f.pods()...); err != nil {
 		f.unknown = append(f.unknown, "Where the pods could go is not known: "+cluster.Explain(err))
 	} else {

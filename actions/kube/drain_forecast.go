@@ -26,6 +26,7 @@ type forecast struct {
 	daemons, static int        // pods that stay
 	budgets         []budget
 	placed          bool     // where the pods could go is known
+	machines        []string // what becomes of virtual machines
 	unknown         []string // what could not be read
 }
 
@@ -37,6 +38,7 @@ type leaving struct {
 	budgets []string // all that apply to it
 	to      []string // nodes that could take the pod that replaces it
 	unsure  bool     // not all that these nodes need was checked
+	machine string   // what becomes of the virtual machine that it runs, if any
 	pending string   // why no node will have room for that one; empty if one will
 }
 
@@ -240,7 +242,7 @@ func (f *forecast) lines() []string {
 	if unsure > 0 && f.placed {
 		out = append(out, fmt.Sprintf("For %s, it was not checked whether other nodes have the devices and can attach the volumes that they need.", figure.Plural(unsure, "pod")))
 	}
-	out = append(out, f.unknown...)
+	out = slices.Concat(out, f.machines, f.unknown)
 	rows := slices.Clone(f.leaving)
 	slices.SortFunc(rows, func(a, b *leaving) int {
 		return cmp.Or(a.weight()-b.weight(), cmp.Compare(loss.NameOf(a.pod), loss.NameOf(b.pod)))
@@ -275,6 +277,8 @@ func (f *forecast) fate(l *leaving) string {
 	switch {
 	case l.over():
 		return "has finished"
+	case l.machine != "" && l.pending == "":
+		return l.machine
 	case l.stuck():
 		return "cannot be evicted: budgets " + loss.Some(l.budgets, "and") + " select it"
 	case l.lost():

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"fathom/actions"
+	"fathom/actions/addons"
 	"fathom/actions/etcd"
 	"fathom/actions/exec"
 	"fathom/actions/kube"
@@ -15,7 +16,7 @@ func All() []actions.Action { return slices.Concat(kube.All(), etcd.All()) }
 
 // Known returns also the actions that are made where they begin, because they need more. Those cannot be run as they are here.
 func Known() actions.Set {
-	return slices.Concat(kube.Known(), etcd.All(), exec.Known(), actions.Set{actions.Recover})
+	return slices.Concat(kube.Known(), etcd.All(), exec.Known(), addons.Known(), actions.Set{actions.Recover})
 }
 
 // Lookup returns the action among [Known] that has an ID.

@@ -119,17 +119,6 @@ func uncertified(in *kinds.IngressRow, absent map[types.NamespacedName]bool) *su
 	return &suspect{Meta: in.Meta, of: ingressResource, row: in, level: finding.Warning, saw: Reason{Cause: "certificate", Why: why}}
 }
 
-// lastChange returns when an object was last changed, apart from its status.
-func lastChange(o *unstructured.Unstructured) time.Time {
-	at := o.GetCreationTimestamp().Time
-	for _, m := range o.GetManagedFields() {
-		if m.Subresource == "" && m.Time != nil && m.Time.After(at) {
-			at = m.Time.Time
-		}
-	}
-	return at
-}
-
 // certificates knows when the certificates of ingresses expire. A Secret contains the key as well, and each reading is in the audit log, so it is
 // read only once, and again when it has changed. In read-only mode, none is read.
 type certificates struct {

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
+	"fathom/analysis/status"
 	"fmt"
 	"math/big"
 	"net/http"
@@ -85,7 +86,7 @@ func TestIngressWithoutItsSecret(t *testing.T) {
 // Writing the status of an ingress does not change it.
 func TestLastChange(t *testing.T) {
 	o := object(t, "metadata: {creationTimestamp: '2026-11-21T08:00:00Z', managedFields: [{time: '2026-11-21T09:00:00Z'}, {time: '2026-11-21T09:59:00Z', subresource: status}]}")
-	if at := lastChange(o); !at.Equal(now.Add(-time.Hour)) {
+	if at := status.LastChange(o); !at.Equal(now.Add(-time.Hour)) {
 		t.Error(at)
 	}
 }

@@ -89,6 +89,30 @@ func suspicion(o *unstructured.Unstructured, of kinds.Resource) (*suspect, findi
 	return s, finding.Verdict{}
 }
 
+// Patience is how long most things may take before they are a fault.
+const Patience = patience
+
+// OfObject returns the verdict on an object at any time, by what it says about itself. It keeps nothing else of the object.
+func OfObject(o *unstructured.Unstructured, of kinds.Resource) func(now time.Time) finding.Verdict {
+	s, calm := suspicion(o, of)
+	if s != nil {
+		s.saw.silent = "" // its events are not looked at
+	}
+	return func(now time.Time) finding.Verdict {
+		if s == nil {
+			return calm
+		}
+		if why := s.reason(nil, true, now); why != nil {
+			return why.fault(s.Meta, of, s.level).Verdict
+		}
+		meanwhile := s.meanwhile
+		if meanwhile.Health == finding.Progressing {
+			meanwhile.Why = cmp.Or(meanwhile.Why, s.saw.Why)
+		}
+		return meanwhile
+	}
+}
+
 // deleting says why an object that is being deleted is still there. protection is that of [refs.Holders].
 func deleting(o *unstructured.Unstructured, protection string) Reason {
 	why := cmp.Or(protection, "It is being deleted, but a finalizer keeps it: "+strings.Join(o.GetFinalizers(), ", ")+".")

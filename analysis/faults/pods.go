@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"fathom/analysis/finding"
+	"fathom/analysis/kubelet"
 	"fathom/analysis/refs"
 	"fathom/internal/figure"
 	"fathom/watchers/feed"
@@ -117,6 +118,8 @@ func explainPod(p *kinds.PodRow, events warnings, now time.Time) *Reason {
 		return starting(p, events)
 	case p.Class == kinds.PodNotReady:
 		return notReady(p, events)
+	case kubelet.Refusal(p.Status) != "":
+		return &Reason{Cause: "admission", Why: kubelet.Refusal(p.Status)}
 	case p.Evicted && p.Message != "":
 		return &Reason{Cause: "evicted", Why: "Evicted from node " + p.Node + ": " + withPeriod(p.Message)}
 	case p.Class == kinds.PodRunning:

@@ -15,6 +15,7 @@ import (
 
 	"fathom/analysis/finding"
 	"fathom/analysis/refs"
+	"fathom/analysis/status"
 	"fathom/internal/figure"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -68,7 +69,7 @@ func (s *sweep) routes(ctx context.Context, services []*kinds.ServiceRow, object
 	for _, o := range objects {
 		if r, _ := kinds.RowOf(o, ingressResource); r != nil {
 			ingresses = append(ingresses, r.(*kinds.IngressRow))
-			young[r.ID()] = s.Hub.Now().Sub(lastChange(o)) < issuing
+			young[r.ID()] = s.Hub.Now().Sub(status.LastChange(o)) < issuing
 		}
 	}
 	secrets := secretsOf(ingresses)

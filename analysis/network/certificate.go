@@ -17,6 +17,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
 )
 
 // Certificates reads those of routes. A Secret has the key as well, and each reading is in the audit log, so it is read again only
@@ -82,9 +83,9 @@ func (t *tracer) certificate(ctx context.Context, r *Route, ofHost []*Route, hos
 		}
 	}
 	const warning = "a certificate error"
-	best := Hop{Line: Line{Object: r.Object}, Stage: atCertificate, State: Unknown, Why: "The route names no certificate for " + host + ", so a default or one of the load balancer is used."}
+	best := Hop{Line: scan.Line{Object: r.Object}, Stage: atCertificate, State: Unknown, Why: "The route names no certificate for " + host + ", so a default or one of the load balancer is used."}
 	for i, name := range slices.Compact(names) {
-		h := Hop{Line: Line{Object: name}, Stage: atCertificate}
+		h := Hop{Line: scan.Line{Object: name}, Stage: atCertificate}
 		switch s := certificates.of(ctx, name); {
 		case s.absent:
 			h.Object, h.Why = r.Object, called(name)+" does not exist."

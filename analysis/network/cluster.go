@@ -117,7 +117,7 @@ func newCluster(l scan.Lists) *cluster {
 	for _, s := range scan.Rows[*service](l, services) {
 		c.services[s.name()] = s
 	}
-	for _, s := range byName(scan.Rows[*slice](l, endpointSlices)) {
+	for _, s := range scan.ByName(scan.Rows[*slice](l, endpointSlices)) {
 		of := serviceName(s.Namespace, s.service)
 		c.slices[of] = append(c.slices[of], s)
 	}
@@ -133,19 +133,11 @@ func newCluster(l scan.Lists) *cluster {
 		}
 	}
 	for _, r := range netpol.Others {
-		for _, p := range byName(scan.Rows[*kinds.Custom[struct{ Kind string }]](l, r.String())) {
+		for _, p := range scan.ByName(scan.Rows[*kinds.Custom[struct{ Kind string }]](l, r.String())) {
 			c.others[p.Namespace] = append(c.others[p.Namespace], kinds.ObjectName{Group: r.Group, Kind: p.Is.Kind, Namespace: p.Namespace, Name: p.Name})
 		}
 	}
 	return c
-}
-
-// byName sorts rows, so that the same objects always give the same answer.
-func byName[R interface{ Base() *kinds.Meta }](rows []R) []R {
-	slices.SortFunc(rows, func(a, b R) int {
-		return cmp.Or(cmp.Compare(a.Base().Name, b.Base().Name), cmp.Compare(a.Base().Namespace, b.Base().Namespace))
-	})
-	return rows
 }
 
 func (c *cluster) pod(namespace, name string) *pod {
@@ -337,25 +329,6 @@ func listed[T fmt.Stringer](all []T) string {
 	}
 	return figure.Some(texts, 5)
 }
-
-// Line is a row of an answer that stands at a place of its own.
-type Line struct {
-	Place  int
-	Object kinds.ObjectName // that it is about; may be empty
-	id     string           // the same in the next answer
-}
-
-// ID implements feed.Row.
-func (l *Line) ID() string { return cmp.Or(l.id, fmt.Sprint(l.Place)) }
-
-// GetNamespace implements feed.Row.
-func (l *Line) GetNamespace() string { return l.Object.Namespace }
-
-// GetName implements feed.Row.
-func (l *Line) GetName() string { return l.Object.Name }
-
-// At returns the line itself, of any row that embeds it.
-func (l *Line) At() *Line { return l }
 
 // older orders objects as controllers do when two claim the same: by age, then by name.
 func older(a, b time.Time, x, y kinds.ObjectName) int {

@@ -15,6 +15,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
 )
 
 // Code is what becomes of a query.
@@ -33,7 +34,7 @@ const (
 
 // Reply is the answer to a query for addresses or, if the name begins with "_", for SRV records.
 type Reply struct {
-	Line
+	scan.Line
 	Name    string // with a final dot
 	Code    Code
 	Records []string

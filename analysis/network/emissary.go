@@ -55,10 +55,10 @@ func (c *cluster) mappingRoutes() (all []*Route) {
 			groups[group], all = r, append(all, r)
 		}
 	}
-	for _, row := range byName(scan.Rows[*kinds.Custom[struct{ Spec mapping }]](c.Lists, mappings)) {
+	for _, row := range scan.ByName(scan.Rows[*kinds.Custom[struct{ Spec mapping }]](c.Lists, mappings)) {
 		add(kinds.ObjectName{Group: "getambassador.io", Kind: "Mapping", Namespace: row.Namespace, Name: row.Name}, &row.Meta, row.Is.Spec, "")
 	}
-	for _, s := range byName(only(slices.Collect(maps.Values(c.services)), func(s *service) bool { return s.mappings != "" })) {
+	for _, s := range scan.ByName(only(slices.Collect(maps.Values(c.services)), func(s *service) bool { return s.mappings != "" })) {
 		for documents := utilyaml.NewYAMLToJSONDecoder(strings.NewReader(s.mappings)); ; {
 			var document json.RawMessage
 			if documents.Decode(&document) != nil {
@@ -119,7 +119,7 @@ func (c *cluster) mappingRoute(m mapping, namespace string) *Route {
 		r.When, query = append(r.When, "?"+name+"="+shown(name, r.query.Get(name))), query+len(name)+len(m.Query[name])
 	}
 	r.rank = []int{m.Precedence, len(m.Prefix), headers, query, len(m.Method)}
-	for _, h := range byName(scan.Rows[*kinds.Custom[emissaryHost]](c.Lists, hosts)) {
+	for _, h := range scan.ByName(scan.Rows[*kinds.Custom[emissaryHost]](c.Lists, hosts)) {
 		if secret := h.Is.Spec.TLSSecret; secret.Name != "" && r.Host != "" && matchesHost(h.Is.Spec.Hostname, r.Host, false) {
 			r.secrets = append(r.secrets, kinds.ObjectName{Kind: "Secret", Namespace: cmp.Or(secret.Namespace, h.Namespace), Name: secret.Name})
 		}

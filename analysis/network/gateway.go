@@ -132,7 +132,7 @@ func (c *cluster) gatewayRoutes() (all []*Route) {
 		c.listeners = append(c.listeners, entries[name]...)
 	}
 	for _, kind := range [][2]string{{httpRoutes, "HTTPRoute"}, {grpcRoutes, "GRPCRoute"}} {
-		for _, row := range byName(scan.Rows[*kinds.Custom[gatewayRoute]](c.Lists, kind[0])) {
+		for _, row := range scan.ByName(scan.Rows[*kinds.Custom[gatewayRoute]](c.Lists, kind[0])) {
 			of := kinds.ObjectName{Group: gatewayAPI, Kind: kind[1], Namespace: row.Namespace, Name: row.Name}
 			for _, parent := range row.Is.Spec.ParentRefs {
 				to := kinds.ObjectName{Group: gatewayAPI, Kind: cmp.Or(parent.Kind, "Gateway"), Namespace: cmp.Or(parent.Namespace, row.Namespace), Name: parent.Name}
@@ -218,7 +218,7 @@ func (c *cluster) rules(row *kinds.Custom[gatewayRoute], of kinds.ObjectName, e 
 			matches = []routeMatch{{}}
 		}
 		for _, m := range matches {
-			r := &Route{Line: Line{Object: of}, Host: host, Path: cmp.Or(m.Path.Value, m.Method.path, "/"), pathType: segments, entry: e, created: row.Created, method: m.Method.verb,
+			r := &Route{Line: scan.Line{Object: of}, Host: host, Path: cmp.Or(m.Path.Value, m.Method.path, "/"), pathType: segments, entry: e, created: row.Created, method: m.Method.verb,
 				headers: len(m.Headers) > 0, query: url.Values{}}
 			if m.Path.Type == "Exact" {
 				r.pathType = exact

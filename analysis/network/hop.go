@@ -8,6 +8,7 @@ import (
 	"fathom/analysis/finding"
 	"fathom/analysis/netpol"
 	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
 )
 
 // State is what a hop does to a connection.
@@ -60,7 +61,7 @@ const (
 
 // Hop is a step on the way of a connection. Its texts are untrusted.
 type Hop struct {
-	Line
+	scan.Line
 	Stage   string
 	State   State
 	Why     string
@@ -101,7 +102,7 @@ func (t *tracer) branch() *tracer {
 
 // hop adds one that passes.
 func (t *tracer) hop(stage string, of kinds.ObjectName, why string) *Hop {
-	h := &Hop{Line: Line{Object: of}, Stage: stage, Why: why}
+	h := &Hop{Line: scan.Line{Object: of}, Stage: stage, Why: why}
 	t.hops = append(t.hops, h)
 	return h
 }

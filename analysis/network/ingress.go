@@ -63,9 +63,9 @@ func (c *cluster) ingressEntry(in *networkingv1.Ingress, all []*kinds.Kept[netwo
 }
 
 func (c *cluster) ingressRoutes() (all []*Route) {
-	entries, known := map[string]*entry{}, byName(scan.Rows[*kinds.Kept[networkingv1.IngressClass]](c.Lists, classes))
+	entries, known := map[string]*entry{}, scan.ByName(scan.Rows[*kinds.Kept[networkingv1.IngressClass]](c.Lists, classes))
 	canaries, rules := map[*Route]float64{}, 0
-	for _, row := range byName(scan.Rows[*kinds.Kept[networkingv1.Ingress]](c.Lists, ingresses)) {
+	for _, row := range scan.ByName(scan.Rows[*kinds.Kept[networkingv1.Ingress]](c.Lists, ingresses)) {
 		in := row.Object
 		e := c.ingressEntry(in, known)
 		key := e.name
@@ -79,7 +79,7 @@ func (c *cluster) ingressRoutes() (all []*Route) {
 		}
 		order, _ := strconv.Atoi(in.Annotations["alb.ingress.kubernetes.io/group.order"])
 		add := func(host string, path networkingv1.HTTPIngressPath) *Route {
-			r := &Route{Line: Line{Object: kinds.ObjectName{Group: networkingv1.GroupName, Kind: "Ingress", Namespace: in.Namespace, Name: in.Name}},
+			r := &Route{Line: scan.Line{Object: kinds.ObjectName{Group: networkingv1.GroupName, Kind: "Ingress", Namespace: in.Namespace, Name: in.Name}},
 				Host: host, Path: path.Path, entry: entries[key], created: row.Created, oneLabel: !e.inOrder}
 			r.ingressPath(in, ptr.Deref(path.PathType, networkingv1.PathTypeImplementationSpecific))
 			r.ingressBackend(in, path.Backend)

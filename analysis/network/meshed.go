@@ -35,7 +35,7 @@ func (c *cluster) wished(p *pod) string {
 
 // Meshed is a workload with its pods in a mesh.
 type Meshed struct {
-	Line
+	scan.Line
 	finding.Verdict
 	Mesh    string
 	In, All int
@@ -50,7 +50,7 @@ func Mesh(selects func(namespace string) bool, traffic func(namespace string, po
 		var rows []*Meshed
 		meshed, waiting := 0, 0
 		for _, w := range only(c.allWorkloads(), func(w *workload) bool { return selects(w.Namespace) }) {
-			m := &Meshed{Line: Line{Object: w.ObjectName, id: called(w.ObjectName)}, All: len(w.pods), Verdict: finding.Is(finding.Resting, "not meshed")}
+			m := &Meshed{Line: scan.Line{Object: w.ObjectName, Key: called(w.ObjectName)}, All: len(w.pods), Verdict: finding.Is(finding.Resting, "not meshed")}
 			wished := ""
 			for i, p := range w.pods {
 				if p.mesh == "" {

@@ -129,7 +129,7 @@ func (c *cluster) fromWorkload(w *workload, follow func(*tracer) error) (hops []
 		node, mesh string
 	}
 	byNode, tried, fared := false, map[class]State{}, map[State]int{}
-	for _, p := range append(w.pods[:1:1], byName(slices.Clone(w.pods[1:]))...) {
+	for _, p := range append(w.pods[:1:1], scan.ByName(slices.Clone(w.pods[1:]))...) {
 		of := func() class { return class{p.Owner, when(byNode, p.Node), p.mesh} }
 		state, known := tried[of()]
 		if n := c.nodes[p.Node]; hops != nil && (p.IP == "" || n != nil && n.Lost || !known && len(tried) == mostClients) {
@@ -245,7 +245,7 @@ func (c *cluster) hasService(name string) bool {
 func (c *cluster) serviceAt(address string, to Target) (*service, Target) {
 	var lacking *service
 	ofNode := c.endAt(address).Node != ""
-	for _, s := range byName(slices.Collect(maps.Values(c.services))) {
+	for _, s := range scan.ByName(slices.Collect(maps.Values(c.services))) {
 		if own, is := s.behindNodePort(to); is && ofNode {
 			return s, own
 		}
@@ -279,7 +279,7 @@ func (t *tracer) toAddress(ip string, to Target) error {
 // toPods follows a connection to the addresses of pods.
 func (t *tracer) toPods(all []*pod, to Target) error {
 	var servers []server
-	for _, p := range byName(slices.Clone(all)) {
+	for _, p := range scan.ByName(slices.Clone(all)) {
 		port, declared := to.port(), p.declared()
 		if i := slices.IndexFunc(declared, func(d netpol.Port) bool { return to.is(d) || to.Port == "" }); i >= 0 {
 			port = declared[i]
@@ -338,7 +338,7 @@ func (t *tracer) mayAskItsNode(failed *Hop) bool {
 
 // Way is a path in one row.
 type Way struct {
-	Line
+	scan.Line
 	From, To string // as [Path] takes them
 	Worst    *Hop
 }
@@ -357,7 +357,7 @@ func Ways(from, target, namespace string) scan.Question {
 				err = t.connect(to, namespace)
 			}
 			if a.Err = cmp.Or(a.Err, err); err == nil {
-				way := &Way{Line{Place: len(a.Rows), Object: of}, w.spelled(), typed, worst(t.hops)}
+				way := &Way{scan.Line{Place: len(a.Rows), Object: of}, w.spelled(), typed, worst(t.hops)}
 				a.Rows = append(a.Rows, way)
 				counts[way.Worst.State]++
 			}

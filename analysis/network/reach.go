@@ -92,7 +92,7 @@ func (c *cluster) unjudged(namespace string) string {
 
 // Peer is a workload, or all of a namespace, with what policies allow between it and the one that was asked about.
 type Peer struct {
-	Line
+	scan.Line
 	Access
 	Incoming bool
 	Who      string
@@ -146,7 +146,7 @@ func Reach(name, namespace string) scan.Question {
 			return cmp.Or(before(a.State != Blocks, b.State != Blocks), before(a.Incoming, b.Incoming), before(a.Object.Namespace == own.Namespace, b.Object.Namespace == own.Namespace))
 		})
 		for i, p := range rows {
-			p.Place, p.id = i, fmt.Sprint(p.Incoming, p.Object)
+			p.Place, p.Key = i, fmt.Sprint(p.Incoming, p.Object)
 		}
 		return scan.Answer{Rows: feed.AsRows(rows), Note: "This judges only the policies." + c.unjudged(own.Namespace),
 			Says: fmt.Sprintf("Of %s, %s may connect to %s, and it may connect to %s.", figure.Plural(others, "other workload"), figure.Count(open[true]), called(own.ObjectName), figure.Count(open[false]))}
@@ -155,7 +155,7 @@ func Reach(name, namespace string) scan.Question {
 
 // Client is a row of a matrix: what a workload may connect to, in the order of the columns.
 type Client struct {
-	Line
+	scan.Line
 	Who   string
 	Asked string // its name for [Reach]; empty if it is no workload
 	To    []Access
@@ -186,11 +186,11 @@ func Matrix(namespace string) scan.Question {
 			return append(to, c.access(from, nil))
 		}
 		add := func(client Client) {
-			client.Place, client.id = len(a.Rows), client.Who+client.Object.Kind
+			client.Place, client.Key = len(a.Rows), client.Who+client.Object.Kind
 			a.Rows = append(a.Rows, &client)
 		}
 		for _, w := range all {
-			add(Client{Line{Object: w.ObjectName}, w.Name, w.spelled(), row(w.pods[0])})
+			add(Client{scan.Line{Object: w.ObjectName}, w.Name, w.spelled(), row(w.pods[0])})
 		}
 		// Of all other namespaces, it shows the most that any of their workloads may.
 		var most []Access

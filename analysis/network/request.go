@@ -159,7 +159,7 @@ func (t *tracer) enter(r *Route) *Hop {
 // controllerOf returns the pods that serve an entry: those made for a gateway, those behind its address, or those with a known name.
 func (c *cluster) controllerOf(e *entry) (all []*pod) {
 	var front *service
-	for _, s := range byName(slices.Collect(maps.Values(c.services))) {
+	for _, s := range scan.ByName(slices.Collect(maps.Values(c.services))) {
 		if slices.ContainsFunc(s.addresses, func(a string) bool { return slices.Contains(e.addresses, a) }) && slices.ContainsFunc(s.Ports, func(p corev1.ServicePort) bool { return p.Port == 80 || p.Port == 443 }) {
 			front = s
 		}
@@ -186,7 +186,7 @@ func (c *cluster) controllerOf(e *entry) (all []*pod) {
 			break
 		}
 	}
-	return byName(all)
+	return scan.ByName(all)
 }
 
 // unrouted says why no route takes a request. ofHost are those for its host.

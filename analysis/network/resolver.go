@@ -226,7 +226,7 @@ func Name(name, from, namespace string) scan.Question {
 
 // Part is a pod of the cluster's DNS, or a line of its Corefile.
 type Part struct {
-	Line
+	scan.Line
 	Where, What, Does string
 	Health            finding.Health
 }
@@ -241,8 +241,8 @@ func NameServer() scan.Question {
 		file, s, ready := c.corefile(), c.nameServer(), 0
 		a.Says, a.Note = c.noNameServer(), cmp.Or(c.assumed(), ":dns NAME says what a name means for a pod.")
 		if s != nil {
-			for _, p := range byName(slices.DeleteFunc(slices.Clone(c.pods[s.Namespace]), func(p *pod) bool { return !s.selects(p) })) {
-				part := Part{Line{Object: p.name()}, "pod", p.Name, p.StatusAt(c.Now) + " on " + cmp.Or(p.Node, "no node"), finding.Down}
+			for _, p := range scan.ByName(slices.DeleteFunc(slices.Clone(c.pods[s.Namespace]), func(p *pod) bool { return !s.selects(p) })) {
+				part := Part{scan.Line{Object: p.name()}, "pod", p.Name, p.StatusAt(c.Now) + " on " + cmp.Or(p.Node, "no node"), finding.Down}
 				if p.ready() {
 					ready, part.Health = ready+1, finding.Fine
 				}
@@ -261,7 +261,7 @@ func NameServer() scan.Question {
 		for _, server := range file.servers {
 			for _, d := range server.block {
 				if file.of.Name != "" {
-					add(Part{Line{Object: file.of}, strings.Join(server.words, " "), mask.Line(strings.Join(d.words, " ")), mask.Line(d.does(server)), finding.Unknown})
+					add(Part{scan.Line{Object: file.of}, strings.Join(server.words, " "), mask.Line(strings.Join(d.words, " ")), mask.Line(d.does(server)), finding.Unknown})
 				}
 			}
 		}

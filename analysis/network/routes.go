@@ -49,7 +49,7 @@ const (
 
 // Route is a host and a path, with where it leads. Its texts are untrusted.
 type Route struct {
-	Line
+	scan.Line
 	Host, Path string
 	When       []string // further conditions: a method, headers, parameters
 	Backends   []Backend
@@ -219,14 +219,14 @@ func Routes(shows func(kinds.ObjectName) bool) scan.Question {
 				earlier[at] = append(earlier[at], r)
 			}
 			// A route that several listeners of a gateway have is one row.
-			r.id = strings.Join([]string{called(r.Object), r.Via(), r.Host, r.Match(), r.LeadsTo()}, " ")
-			if better := r.entry.protocol == "HTTPS" && hiddenBy == nil; shows(r.Object) && (seen[r.id] == nil || better) {
+			r.Key = strings.Join([]string{called(r.Object), r.Via(), r.Host, r.Match(), r.LeadsTo()}, " ")
+			if better := r.entry.protocol == "HTTPS" && hiddenBy == nil; shows(r.Object) && (seen[r.Key] == nil || better) {
 				c.judge(r, hiddenBy)
-				seen[r.id] = r
+				seen[r.Key] = r
 			}
 		}
 		rows := slices.SortedFunc(maps.Values(seen), func(a, b *Route) int {
-			return cmp.Or(before(a.Host != "", b.Host != ""), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Path, b.Path), before(a.Cause != "hidden", b.Cause != "hidden"), cmp.Compare(a.id, b.id))
+			return cmp.Or(before(a.Host != "", b.Host != ""), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Path, b.Path), before(a.Cause != "hidden", b.Cause != "hidden"), cmp.Compare(a.Key, b.Key))
 		})
 		for i, r := range rows {
 			r.Place = i

@@ -15,6 +15,7 @@ import (
 	"fathom/analysis/netpol"
 	"fathom/internal/figure"
 	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
 )
 
 // server is where a connection ends.
@@ -235,7 +236,7 @@ func (t *tracer) toHeadless(s *service, addresses []string, to Target) error {
 
 // whyNoEndpoints says why a service has no ready endpoints.
 func (c *cluster) whyNoEndpoints(s *service) (why, fix string) {
-	selected := byName(only(c.pods[s.Namespace], s.selects))
+	selected := scan.ByName(only(c.pods[s.Namespace], s.selects))
 	switch {
 	case len(s.Selector) == 0:
 		return "It has no selector, and no EndpointSlice gives it one for this port.", "Add a selector, or an EndpointSlice whose port has the same name."

@@ -23,14 +23,8 @@ var noMetrics = regexp.MustCompile(`the server (could not find|is currently unab
 
 // rules are the kinds whose status needs to be known.
 var rules = map[string]func(*unstructured.Unstructured, []condition) Reading{
-	"persistentvolumeclaims": func(o *unstructured.Unstructured, cs []condition) Reading {
-		for _, c := range cs {
-			if strings.HasSuffix(c.kind, "ResizeError") && c.status == "True" {
-				return c.says(finding.Warning, "volume", "It cannot be resized")
-			}
-		}
-		return usual(o, cs)
-	},
+	"persistentvolumeclaims": claim, "volumeattachments.storage.k8s.io": attachment, "volumesnapshots.snapshot.storage.k8s.io": snapshot,
+	"virtualmachines.kubevirt.io": machine, "virtualmachineinstances.kubevirt.io": machine,
 	"persistentvolumes": func(o *unstructured.Unstructured, _ []condition) Reading {
 		phase := watchers.TextAt(o.Object, "status", "phase")
 		said := watchers.TextAt(o.Object, "status", "message")

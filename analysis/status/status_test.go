@@ -169,7 +169,7 @@ func TestBuiltInKindsRaiseNoAlarm(t *testing.T) {
 		{"resourcequotas", "status: {hard: {pods: '2'}, used: {pods: '2'}}", "unknown"},
 		{"persistentvolumes", "status: {phase: Available, lastPhaseTransitionTime: '2020-01-01T00:00:00Z'}", "fine"},
 		{"persistentvolumes", "status: {phase: Released}", "resting released"},
-		{"persistentvolumeclaims", "status: {phase: Bound, conditions: [{type: FileSystemResizePending=T}]}", "progressing in progress"},
+		{"persistentvolumeclaims", "status: {phase: Bound, conditions: [{type: FileSystemResizePending=T}]}", "progressing resizing"},
 		{"cronjobs.batch", "spec: {suspend: true}", "resting suspended"},
 		{"horizontalpodautoscalers.autoscaling", "status: {conditions: [{type: ScalingActive=F, reason: ScalingDisabled}]}", "resting scaled to 0"},
 	} {

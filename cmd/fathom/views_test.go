@@ -248,6 +248,10 @@ func (w world) ref(v views.View) pane.Ref {
 		r.Object = pane.Object{Name: "shop/pod/" + name}
 	case "dns":
 		r.Object = pane.Object{Name: cmp.Or(w.text, "web")}
+	case "kubelets", "operators":
+		r.Object = pane.Object{}
+	case "cpus":
+		r.Object = pane.Object{Name: "shop/" + name}
 	case "explain":
 		r.Object = pane.Object{Name: "pods"}
 	case "other resources":

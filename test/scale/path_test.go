@@ -5,10 +5,7 @@ package scale
 import (
 	"context"
 	"fmt"
-	"os"
-	"os/exec"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -16,7 +13,7 @@ import (
 
 	"fathom/analysis/network"
 	"fathom/internal/run"
-	"fathom/internal/testutil/testcluster"
+	"fathom/internal/testutil/pty"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
@@ -25,7 +22,7 @@ import (
 const (
 	pathPolicies = 2000
 	pathTime     = 100 * time.Millisecond
-	pathMemory   = 200 << 20
+	pathMemory   = 200e6
 )
 
 // TestScalePath gives every Deployment a service with its endpoints, adds policies, and asks for a path between two namespaces.
@@ -45,13 +42,10 @@ func TestScalePath(t *testing.T) {
 		t.Fatal(err)
 	}
 	from, to := r.network(hub)
-	cmd := exec.Command(testcluster.Binary(t, "fathom"), "print", "path", from, to, "--kubeconfig", r.c.Kubeconfig(), "--timeout", completeTimeout.String())
-	cmd.Env, cmd.Stderr = []string{"HOME=" + t.TempDir()}, os.Stderr
-	out, err := cmd.Output()
-	if err != nil || !strings.Contains(string(out), "ingress policy") {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	peak := cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10
+	d := openDash(t, r.c.Kubeconfig(), "path", from, to)
+	d.wait(completeTimeout, "the answer", func(s *pty.Screen) bool { return strings.Contains(bodyOf(s), "ingress policy") })
+	peak := d.memory().Peak
+	d.close()
 	target, _ := network.ParseTarget(to)
 	timed := func(q scan.Question) time.Duration {
 		answer, took := q.Answer, make(chan time.Duration, 1)

@@ -44,6 +44,24 @@ func (p *Answered) Ask(env *views.Env, r pane.Ref, q scan.Question, l list.Spec)
 	return p.List(env, r, l)
 }
 
+// LineOf returns the line that a row embeds.
+func LineOf(r feed.Row) *scan.Line { return r.(interface{ At() *scan.Line }).At() }
+
+// AskLines is Ask for rows that are lines. Unless the list says otherwise, Enter goes to a row's object.
+func (p *Answered) AskLines(env *views.Env, r pane.Ref, q scan.Question, l list.Spec) error {
+	l.Order = func(a, b feed.Row) int { return LineOf(a).Place - LineOf(b).Place }
+	if l.Enter == nil {
+		l.Enter = func(row feed.Row) tea.Cmd { return GoTo(env, LineOf(row).Object) }
+	}
+	return p.Ask(env, r, q, l)
+}
+
+// NewAnswered returns the pane of a question whose rows are lines.
+func NewAnswered(env *views.Env, r pane.Ref, q scan.Question, l list.Spec) (pane.Pane, error) {
+	p := &Answered{}
+	return p, p.AskLines(env, r, q, l)
+}
+
 func (p *Answered) above(a draw.Area) int {
 	if p.Answer.Says == "" && p.Answer.Note == "" {
 		return 0

@@ -3,7 +3,6 @@ package kinds
 import (
 	"encoding/json"
 	"errors"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -21,6 +20,9 @@ func As[O any, P interface {
 	}
 	return &Projection{Kind: declare(Kind{Resource: Resource{Namespaced: namespaced}, Cut: cut}, row)}
 }
+
+// Whole is the cut that removes nothing.
+var Whole = encoded.Cut{encoded.Metadata: {}}
 
 // Share returns a string equal to s that rows can share.
 func (p *Projector) Share(s string) string { return p.share(s) }
@@ -49,18 +51,13 @@ func Keep[O any, P interface {
 type Custom[T any] struct {
 	Meta
 	Generation int64
-	Deleted    time.Time
 	Is         T
 }
 
 // KeepCustom declares a projection whose rows are a *Custom[T].
 func KeepCustom[T any](namespaced bool) *Projection {
 	return As(namespaced, nil, func(p *Projector, o *custom[T]) *Custom[T] {
-		r := &Custom[T]{Meta: p.Meta(&o.Metadata), Generation: o.Metadata.Generation, Is: o.is}
-		if at := o.Metadata.DeletionTimestamp; at != nil {
-			r.Deleted = at.Time
-		}
-		return r
+		return &Custom[T]{p.Meta(&o.Metadata), o.Metadata.Generation, o.is}
 	})
 }
 

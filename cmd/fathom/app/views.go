@@ -16,17 +16,22 @@ import (
 	"fathom/views/history"
 	"fathom/views/host"
 	"fathom/views/kube"
+	"fathom/views/kube/airflow"
 	"fathom/views/kube/audit"
 	"fathom/views/kube/diagnose"
 	"fathom/views/kube/exec"
 	"fathom/views/kube/helm"
+	"fathom/views/kube/kubelets"
 	"fathom/views/kube/logs"
 	"fathom/views/kube/network"
+	"fathom/views/kube/operators"
 	"fathom/views/kube/overview"
 	"fathom/views/kube/placement"
 	"fathom/views/kube/preview"
 	"fathom/views/kube/rbac"
 	"fathom/views/kube/states"
+	"fathom/views/kube/virt"
+	"fathom/views/kube/volumes"
 )
 
 // Views returns all views, in the order in which they are listed.
@@ -41,7 +46,7 @@ func Views() []views.View {
 			helm.View(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
 			rbac.CanIView(), rbac.WhoCanView(), rbac.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),
 		},
-		network.Views(),
+		network.Views(), []views.View{kubelets.View(), kubelets.CPUsView(), volumes.View(), virt.View(), exec.ShellView("console"), airflow.View(), operators.View()},
 		[]views.View{host.View(), host.CertsView(), host.RecoverView(), logs.HostView()},
 		etcdViews(), activity.Views(),
 	)

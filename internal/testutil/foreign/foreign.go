@@ -127,3 +127,21 @@ func run(t testing.TB, dir string, env []string, name string, args ...string) []
 	}
 	return out
 }
+
+// Serve runs a program until stop is called or the test ends. Its output is shown if the test fails.
+func Serve(t testing.TB, env []string, program string, args ...string) (stop func()) {
+	t.Helper()
+	var out strings.Builder
+	cmd := exec.Command(program, args...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = env, &out, &out
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	stop = func() { _, _ = cmd.Process.Kill(), cmd.Wait() }
+	t.Cleanup(func() {
+		if stop(); t.Failed() {
+			t.Logf("%s:\n%.3000s", filepath.Base(program), out.String())
+		}
+	})
+	return stop
+}

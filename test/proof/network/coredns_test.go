@@ -101,7 +101,7 @@ func TestProofCoreDNS(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.Apply(t, fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: coredns, namespace: kube-system}\ndata: {Corefile: %q}", text))
-		stop := serve(t, nil, program, "-conf", file)
+		stop := foreign.Serve(t, nil, program, "-conf", file)
 		testcluster.Eventually(t, time.Minute, "CoreDNS", func() error {
 			if got, err := resolve(server, "web.shop.svc.corp.test."); !strings.HasPrefix(got, "found") {
 				return fmt.Errorf("%s, %v", got, err)

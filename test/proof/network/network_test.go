@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -28,24 +27,6 @@ func printed[R any](t *testing.T, c *testcluster.Cluster, words ...string) (rows
 		t.Fatalf("print %s: %v\n%s%s", words, err, out, errs)
 	}
 	return rows
-}
-
-// serve runs a program until stop is called or the test ends. Its output is shown if the test fails.
-func serve(t *testing.T, env []string, program string, args ...string) (stop func()) {
-	t.Helper()
-	var out strings.Builder
-	cmd := exec.Command(program, args...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = env, &out, &out
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	stop = func() { _, _ = cmd.Process.Kill(), cmd.Wait() }
-	t.Cleanup(func() {
-		if stop(); t.Failed() {
-			t.Logf("%s:\n%.3000s", filepath.Base(program), out.String())
-		}
-	})
-	return stop
 }
 
 const nameServer = `

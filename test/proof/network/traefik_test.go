@@ -97,7 +97,7 @@ spec: {from: [{group: gateway.networking.k8s.io, kind: HTTPRoute, namespace: def
 	s.route("team", "team", "sectionName: own", "", path("PathPrefix", "/"))
 	s.route("default", "default", "", "other.test", path("PathPrefix", "/"))
 	c.Apply(t, strings.Join(s.manifests, "\n---\n"))
-	serve(t, []string{"KUBECONFIG=" + c.Kubeconfig()}, program, "--entryPoints.web.address=127.0.0.1:"+port, "--providers.kubernetesingress.strictPrefixMatching", "--providers.kubernetesgateway",
+	foreign.Serve(t, []string{"KUBECONFIG=" + c.Kubeconfig()}, program, "--entryPoints.web.address=127.0.0.1:"+port, "--providers.kubernetesingress.strictPrefixMatching", "--providers.kubernetesgateway",
 		"--global.checkNewVersion=false", "--global.sendAnonymousUsage=false")
 	get := func(host, path string) string {
 		req, _ := http.NewRequest(http.MethodGet, "http://127.0.0.1:"+port+path, nil)

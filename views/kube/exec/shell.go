@@ -73,8 +73,13 @@ const (
 	shellReply = 4 << 10  // bytes of input up to which the terminal answers the program's questions
 )
 
+func isMachine(o pane.Object) bool { return o.GVR.Group == "kubevirt.io" }
+
 func newShell(env *views.Env, of pane.Object, attach bool) *shell {
 	connect := func(ctx context.Context, t execactions.Terminal) (actions.Outcome, bool) {
+		if isMachine(of) {
+			return execactions.Console(ctx, env.Runner, views.TargetOf(of), t), false
+		}
 		return execactions.Connect(ctx, env.Runner, t)
 	}
 	return &shell{env: env, of: of, attach: attach, connect: connect, screen: vt.New(80, 24, vt.Options{Lines: shellLines}),
@@ -100,7 +105,7 @@ func (s *shell) begin() uint64 {
 		cancel()
 		s.end(actions.Outcome{Status: actions.Failed, Message: "fathom is ending"}, false)
 	}
-	x := pane.Session{What: s.what(), Kind: map[string]string{"shell": "shells", "attach": "connections"}[s.view()], Began: s.env.Now(), Status: s.status, End: s.stop, Of: s}
+	x := pane.Session{What: s.what(), Kind: map[string]string{"shell": "shells", "attach": "connections", "console": "consoles"}[s.view()], Began: s.env.Now(), Status: s.status, End: s.stop, Of: s}
 	at := pane.Ref{View: s.view(), Namespace: s.of.Namespace, Object: s.of}
 	x.Show = func() tea.Msg { return pane.OpenMsg{Ref: at} } // with the ID, which is not known before the session begins
 	at.Session = s.env.Sessions.Begin(x)
@@ -108,6 +113,9 @@ func (s *shell) begin() uint64 {
 }
 
 func (s *shell) view() string {
+	if isMachine(s.of) {
+		return "console"
+	}
 	if s.attach && !s.own {
 		return "attach"
 	}
@@ -118,6 +126,8 @@ func (s *shell) what() string {
 	switch {
 	case s.of.Kind == "Node":
 		return "root shell on " + s.of.Name
+	case isMachine(s.of):
+		return "console of " + document.NameOf(s.of)
 	case s.view() == "attach":
 		return "connection to " + document.NameOf(s.of)
 	}
@@ -140,6 +150,9 @@ func (s *shell) status() pane.SessionStatus {
 		return pane.SessionStatus{Text: s.outcome.Message, Over: s.left() || s.seen}
 	case s.phase == connecting:
 		return pane.SessionStatus{Text: "connecting", Lost: pane.Closes}
+	}
+	if isMachine(s.of) {
+		return pane.SessionStatus{Text: "open", Lost: pane.Closes}
 	}
 	return pane.SessionStatus{Text: "open, container " + s.container.Name, Lost: pane.Closes}
 }

@@ -22,7 +22,7 @@ import (
 	"fathom/watchers/feed"
 )
 
-// ShellView is the view of a shell in a container or, named "attach", of its main process.
+// ShellView is the view of a shell in a container or, named "attach", of its main process. "console" is that of a virtual machine.
 func ShellView(name string) views.View {
 	v := views.View{Name: name, Object: true, Over: []keymap.Scope{"shell", keymap.Scroll}, Needs: views.Objects | views.APIServer, Open: openShell}
 	if name == "shell" {
@@ -71,6 +71,8 @@ type shellPane struct {
 func openShell(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &shellPane{env: env, ref: r}
 	switch {
+	case env.Cluster.ReadOnly() && isMachine(r.Object):
+		return nil, errors.New("read-only mode: nothing connects to a console, because that can change the machine")
 	case env.Cluster.ReadOnly():
 		return nil, errors.New("read-only mode: nothing connects to a container, because that can change it")
 	case r.Session != 0:
@@ -91,7 +93,7 @@ func (p *shellPane) Open() {
 }
 
 func (p *shellPane) connect() {
-	p.shell, p.drawn, p.ended, p.back = newShell(p.env, p.ref.Object, p.ref.View == "attach"), 0, time.Time{}, 0
+	p.shell, p.drawn, p.ended, p.back = newShell(p.env, p.ref.Object, p.ref.View != "shell"), 0, time.Time{}, 0
 	p.ref.Session = p.shell.begin()
 }
 
@@ -213,6 +215,8 @@ func (p *shellPane) Draw(a draw.Area, focused bool) {
 		if s.waits != "" {
 			text = s.waits + " (Esc: back)"
 		}
+	case s.phase == running && !s.wrote && isMachine(s.of):
+		text, style = "connected; press Enter for a prompt", theme.Dim
 	case s.phase == running && !s.wrote && s.attach:
 		text, style = "connected; the program has written nothing since", theme.Dim
 	case s.phase == ended && s.noShell:

@@ -8,6 +8,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/views/list"
 )
 
@@ -34,14 +35,14 @@ func newDNS(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	)
 	name, from, _ := strings.Cut(r.Object.Name, " ")
 	if name == "" {
-		return newPane(env, r, network.NameServer(), list.Spec{One: "part", Scope: "cluster", None: "No pod of CoreDNS and no Corefile was found.", Columns: []list.Column{
+		return kube.NewAnswered(env, r, network.NameServer(), list.Spec{One: "part", Scope: "cluster", None: "No pod of CoreDNS and no Corefile was found.", Columns: []list.Column{
 			list.Word("IN", "in", func(p P) string { return p.Where }).Styled(theme.Dim).WithWidth(5).WithMax(24).WithPriority(1),
 			list.Word("WHAT", "what", func(p P) string { return p.What }).Styled(theme.Strong).WithWidth(26).WithMax(52).WithPriority(0),
 			list.Styled("DOES", "does", func(p P) (string, theme.Style) { return p.Does, styleOf(p.Health) }).WithPriority(0).Flex().WithMin(36).Long(),
 		}})
 	}
 	styles := map[network.Code]theme.Style{network.Found: theme.Good, network.NXDomain: theme.Dim, network.NoData: theme.Dim, network.ServFail: theme.Bad, network.Refused: theme.Bad}
-	return newPane(env, r, network.Name(name, from, namespaceOf(r)), list.Spec{One: "query", Scope: name, Columns: []list.Column{
+	return kube.NewAnswered(env, r, network.Name(name, from, namespaceOf(r)), list.Spec{One: "query", Scope: name, Columns: []list.Column{
 		list.Word("ASKS FOR", "name", func(r R) string { return r.Name }).Styled(theme.Strong).WithWidth(36).WithMax(72).WithPriority(0),
 		list.Styled("ANSWER", "answer", func(r R) (string, theme.Style) { return string(r.Code), styles[r.Code] }).WithWidth(10).WithPriority(0),
 		list.Word("RECORDS", "records", func(r R) string { return strings.Join(r.Records, " ") }).WithWidth(15).WithMax(48).WithPriority(2),

@@ -115,7 +115,7 @@ func newMesh(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	latency := func(share float64) func(*mesh.Traffic) float64 {
 		return func(t *mesh.Traffic) float64 { return t.Latency(share).Seconds() * 1000 }
 	}
-	return p, open(&p.Answered, env, r, q, list.Spec{One: "workload", None: "There are no pods" + kube.InWords(r.Namespace) + ".", Columns: []list.Column{
+	return p, p.AskLines(env, r, q, list.Spec{One: "workload", None: "There are no pods" + kube.InWords(r.Namespace) + ".", Columns: []list.Column{
 		kube.NamespaceColumn(), list.Word("NAME", "name", M.GetName).Styled(theme.Strong).WithWidth(18).WithMax(40).WithPriority(0),
 		list.Word("KIND", "kind", func(m M) string { return m.Object.Kind }).WithWidth(11).WithPriority(6),
 		list.Word("MESH", "mesh", func(m M) string { return m.Mesh }).WithWidth(7).WithPriority(3),

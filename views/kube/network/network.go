@@ -21,7 +21,6 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
-	"fathom/watchers/scan"
 )
 
 // Views returns the views of the network.
@@ -33,35 +32,17 @@ func Views() []views.View {
 	return all
 }
 
-type lined interface{ At() *network.Line }
-
-func lineOf(r feed.Row) *network.Line { return r.(lined).At() }
-
-// open returns the pane of a question whose rows are lines. Unless the list says otherwise, Enter goes to a row's object.
-func open(p *kube.Answered, env *views.Env, r pane.Ref, q scan.Question, l list.Spec) error {
-	l.Order = func(a, b feed.Row) int { return cmp.Compare(lineOf(a).Place, lineOf(b).Place) }
-	if l.Enter == nil {
-		l.Enter = func(row feed.Row) tea.Cmd { return kube.GoTo(env, lineOf(row).Object) }
-	}
-	return p.Ask(env, r, q, l)
-}
-
-func newPane(env *views.Env, r pane.Ref, q scan.Question, l list.Spec) (pane.Pane, error) {
-	p := &kube.Answered{}
-	return p, open(p, env, r, q, l)
-}
-
 // objectKey goes to the object of a row, where Enter does something else.
 func objectKey(view string) views.Key {
 	return views.NewKey(keymap.Intent(view+".object"), "o", "go to its object", func(p *kube.Answered) tea.Cmd {
-		return list.WithOne(p.Pane, func(r feed.Row) tea.Cmd { return kube.GoTo(p.Env, lineOf(r).Object) })
+		return list.WithOne(p.Pane, func(r feed.Row) tea.Cmd { return kube.GoTo(p.Env, kube.LineOf(r).Object) })
 	}).Hinted()
 }
 
 // objectColumn names the object of a line.
 func objectColumn(title string) list.Column {
 	return list.Word(title, "object", func(r feed.Row) string {
-		o := lineOf(r).Object
+		o := kube.LineOf(r).Object
 		return strings.TrimSpace(o.Kind + " " + network.Full(o))
 	}).Styled(theme.Dim).WithWidth(30).WithMax(56)
 }

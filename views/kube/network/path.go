@@ -12,6 +12,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -87,7 +88,7 @@ func newPath(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	from, to := ends(r)
 	switch {
 	case from == "", to == "" && (from == network.All || from == network.Outside):
-		return newPane(env, r, scan.Question{}, list.Spec{Usage: pathUsage})
+		return kube.NewAnswered(env, r, scan.Question{}, list.Spec{Usage: pathUsage})
 	case to == "", from == network.All:
 		return newWays(env, r, from, to)
 	}
@@ -110,7 +111,7 @@ func newPath(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}).WithWidth(16).WithMax(16).WithPriority(0).JSON(func(r feed.Row) any { return r.(H).Stage })
 	stage.Printed = func(r feed.Row) string { return r.(H).Stage }
 	q := network.Path(from, target, namespaceOf(r), &network.Certificates{Hub: env.Hub, Secrets: !env.Cluster.ReadOnly()})
-	return newPane(env, r, q, list.Spec{
+	return kube.NewAnswered(env, r, q, list.Spec{
 		One: "hop", Scope: strings.TrimPrefix(fmt.Sprintf("%s to %s,", from, to), network.Outside+" to "), First: func(r feed.Row) bool { return r.(H).Decides },
 		Columns: []list.Column{
 			stage, stateColumn(env, func(h H) network.State { return h.State }), objectColumn("OBJECT").WithPriority(2),
@@ -134,7 +135,7 @@ func newWays(env *views.Env, r pane.Ref, from, to string) (pane.Pane, error) {
 		}
 		return text
 	}
-	return newPane(env, r, network.Ways(from, to, namespaceOf(r)), list.Spec{
+	return kube.NewAnswered(env, r, network.Ways(from, to, namespaceOf(r)), list.Spec{
 		One: "path", Scope: scope, Enter: func(row feed.Row) tea.Cmd { return ask("path", r.Namespace, row.(W).From, row.(W).To) },
 		Columns: []list.Column{
 			client, target, stateColumn(env, func(w W) network.State { return w.Worst.State }),

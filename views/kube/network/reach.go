@@ -11,6 +11,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/views/list"
 	"fathom/watchers/feed"
 )
@@ -38,7 +39,7 @@ func newReach(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if !strings.Contains(r.Object.Name, "/") {
 		return newMatrix(env, r)
 	}
-	return newPane(env, r, network.Reach(r.Object.Name, namespaceOf(r)), list.Spec{
+	return kube.NewAnswered(env, r, network.Reach(r.Object.Name, namespaceOf(r)), list.Spec{
 		One: "peer", Scope: r.Object.Name,
 		Enter: func(row feed.Row) tea.Cmd {
 			if p := row.(P); p.From != "" {
@@ -68,7 +69,7 @@ func newMatrix(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		namespace = namespaceOf(r)
 	}
 	from := list.Word("FROM", "from", func(c C) string { return c.Who }).Styled(theme.Strong).WithWidth(12).WithMax(32).WithPriority(0)
-	return newPane(env, r, network.Matrix(namespace), list.Spec{
+	return kube.NewAnswered(env, r, network.Matrix(namespace), list.Spec{
 		One: "client", Scope: namespace, Columns: []list.Column{from},
 		Enter: func(row feed.Row) tea.Cmd {
 			if c := row.(C); c.Asked != "" {

@@ -30,7 +30,7 @@ func newRoutes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return o.Namespace == r.Namespace && o.Kind == of.Kind && o.Name == of.Name
 		}
 	}
-	return newPane(env, r, network.Routes(shows), list.Spec{
+	return kube.NewAnswered(env, r, network.Routes(shows), list.Spec{
 		One: "route", Scope: scope, None: "No Ingress, HTTPRoute, GRPCRoute or Mapping has a route" + kube.InWords(r.Namespace) + ".",
 		Enter: func(row feed.Row) tea.Cmd { return ask("path", r.Namespace, row.(R).URL()) },
 		Columns: []list.Column{

@@ -1,0 +1,111 @@
+package addons
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
+	"fathom/actions/kube"
+	"fathom/cluster"
+	"fathom/keymap"
+)
+
+// FluxResources are those that the flux command can suspend, resume and reconcile, with their groups.
+var FluxResources = map[string]string{
+	"kustomizations": "kustomize", "helmreleases": "helm", "gitrepositories": "source", "ocirepositories": "source", "helmrepositories": "source", "helmcharts": "source",
+	"buckets": "source", "imagerepositories": "image", "imageupdateautomations": "image",
+}
+
+// change declares an action that edits fields. follows is said in the question, and done afterwards.
+func change(a actions.Action, final bool, follows, done string, edit func(*unstructured.Unstructured, actions.Request) error) actions.Action {
+	return kube.With(a, kube.Change{Edit: edit, Final: final, Done: func(actions.Request) string { return done },
+		Preview: func(context.Context, *cluster.Cluster, actions.Target, *unstructured.Unstructured, *unstructured.Unstructured) []string {
+			return []string{follows}
+		}})
+}
+
+func annotate(o *unstructured.Unstructured, key, value string) error {
+	return unstructured.SetNestedField(o.Object, value, "metadata", "annotations", key)
+}
+
+// Flux returns the actions on Flux's objects.
+func Flux() actions.Set {
+	declare := func(id, title string, key keymap.Key) actions.Action {
+		return actions.Action{ID: "flux." + id, Title: title, Key: key, Resources: slices.Sorted(maps.Keys(FluxResources))}
+	}
+	suspended := func(o *unstructured.Unstructured) bool {
+		is, _, _ := unstructured.NestedBool(o.Object, "spec", "suspend")
+		return is
+	}
+	suspend := func(to bool) func(*unstructured.Unstructured, actions.Request) error {
+		return func(o *unstructured.Unstructured, _ actions.Request) error {
+			if suspended(o) == to {
+				return nil
+			}
+			return unstructured.SetNestedField(o.Object, to, "spec", "suspend")
+		}
+	}
+	return actions.Set{
+		change(declare("suspend", "Suspend", keymap.Key{Keys: "s", Help: "suspend", Hint: true, Instead: true}), false,
+			"Flux will leave it, and all that it has applied, as it is.", "is suspended until it is resumed (u)", suspend(true)),
+		change(declare("resume", "Resume", keymap.Key{Keys: "u", Help: "resume", Hint: true}), false,
+			"Flux will reconcile it at once, and undo what was changed by hand meanwhile.", "is not suspended", suspend(false)),
+		change(declare("reconcile", "Reconcile", keymap.Key{Keys: "r", Help: "reconcile", Hint: true}), true,
+			"Flux will reconcile it now, with what its source has fetched so far.", "will be reconciled", func(o *unstructured.Unstructured, r actions.Request) error {
+				if suspended(o) {
+					return actions.Refuse("%s is suspended: resume it first (u)", r.Target)
+				}
+				return annotate(o, "reconcile.fluxcd.io/requestedAt", r.At.Format(time.RFC3339Nano))
+			}),
+	}
+}
+
+// Argo returns the actions on Argo CD's applications.
+func Argo() actions.Set {
+	declare := func(id, title string, key keymap.Key) actions.Action {
+		return actions.Action{ID: "argocd." + id, Title: title, Key: key, Resources: []string{"applications"}}
+	}
+	// Unlike removing "automated", this keeps whether it prunes and heals.
+	automatic := func(to bool) func(*unstructured.Unstructured, actions.Request) error {
+		return func(o *unstructured.Unstructured, r actions.Request) error {
+			if _, has, _ := unstructured.NestedMap(o.Object, "spec", "syncPolicy", "automated"); !has {
+				return actions.Refuse("%s has no automated sync, so it only changes when somebody syncs it (t)", r.Target)
+			}
+			if is, set, _ := unstructured.NestedBool(o.Object, "spec", "syncPolicy", "automated", "enabled"); (is || !set) == to {
+				return nil
+			}
+			return unstructured.SetNestedField(o.Object, to, "spec", "syncPolicy", "automated", "enabled")
+		}
+	}
+	return actions.Set{
+		change(declare("suspend", "Suspend automated sync", keymap.Key{Keys: "s", Help: "suspend automated sync", Instead: true}), false,
+			"Argo CD will not sync it by itself. That needs Argo CD 3.1 or later.", "does not sync by itself until it is resumed (u)", automatic(false)),
+		change(declare("resume", "Resume automated sync", keymap.Key{Keys: "u", Help: "resume automated sync"}), false,
+			"Argo CD will sync it by itself again.", "syncs by itself", automatic(true)),
+		change(declare("refresh", "Refresh", keymap.Key{Keys: "r", Help: "refresh", Hint: true}), true,
+			"Argo CD will compare it with its source now.", "will be refreshed", func(o *unstructured.Unstructured, _ actions.Request) error {
+				return annotate(o, "argocd.argoproj.io/refresh", "normal")
+			}),
+		change(declare("sync", "Sync", keymap.Key{Keys: "t", Help: "sync", Hint: true}), true,
+			"Argo CD will apply its source and run its hooks. It prunes nothing.", "will be synced", sync),
+	}
+}
+
+// sync starts an operation, as Argo CD's server does for "argocd app sync".
+func sync(o *unstructured.Unstructured, r actions.Request) error {
+	if o.Object["operation"] != nil {
+		return actions.Refuse("%s has an operation under way: wait for its end", r.Target)
+	}
+	if options, has, _ := unstructured.NestedStringSlice(o.Object, "spec", "syncPolicy", "syncOptions"); has {
+		_ = unstructured.SetNestedStringSlice(o.Object, options, "operation", "sync", "syncOptions") // there is no operation yet that could be in the way
+	}
+	if retry, has, _ := unstructured.NestedMap(o.Object, "spec", "syncPolicy", "retry"); has {
+		_ = unstructured.SetNestedMap(o.Object, retry, "operation", "retry")
+	}
+	_ = unstructured.SetNestedStringMap(o.Object, map[string]string{}, "operation", "sync", "syncStrategy", "hook")
+	return unstructured.SetNestedField(o.Object, "fathom", "operation", "initiatedBy", "username")
+}

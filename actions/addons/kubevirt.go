@@ -1,0 +1,168 @@
+package addons
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/keymap"
+)
+
+// machine is what the actions read of a VirtualMachine.
+type machine struct {
+	Spec struct {
+		RunStrategy string `json:"runStrategy"`
+	} `json:"spec"`
+	Status struct {
+		State      string             `json:"printableStatus"`
+		Requests   []struct{}         `json:"stateChangeRequests"`
+		Conditions []metav1.Condition `json:"conditions"`
+	} `json:"status"`
+}
+
+func readMachine(ctx context.Context, c *cluster.Cluster, t actions.Target) (*machine, error) {
+	o, err := actions.GetObject(ctx, c, t, "")
+	if err != nil {
+		return nil, err
+	}
+	return actions.Typed[machine](o)
+}
+
+// verb is a request to a subresource of KubeVirt.
+type verb struct {
+	name, key string
+	of        string   // the resource
+	not, only []string // the states in which it makes no sense, and the only ones in which it does
+	goal      string   // the state in which it is done
+	follows   string
+}
+
+var verbs = []verb{
+	{name: "start", key: "t", of: "virtualmachines", not: []string{"Running", "Paused", "Migrating", "Starting"}, goal: "Running", follows: "It boots on a node that has room for it."},
+	{name: "stop", key: "x", of: "virtualmachines", not: []string{"Stopped"}, goal: "Stopped", follows: "Its guest is told to shut down, and is turned off after the grace period. Its disks stay, except for ephemeral ones."},
+	{name: "restart", key: "r", of: "virtualmachines", not: []string{"Stopped"}, goal: "Running", follows: "Its guest shuts down and boots again, perhaps on another node. Its disks stay, except for ephemeral ones."},
+	{name: "pause", key: "p", of: "virtualmachineinstances", only: []string{"Running"}, goal: "Paused", follows: "Its guest stands still, and keeps its memory and its room on the node."},
+	{name: "unpause", key: "u", of: "virtualmachineinstances", only: []string{"Paused"}, goal: "Running", follows: "Its guest goes on where it was."},
+	{name: "migrate", key: "m", of: "virtualmachines", only: []string{"Running"}, follows: "It moves to another node while it runs."},
+}
+
+// KubeVirt returns the actions on virtual machines. Their requests cannot carry a UID, so the machine is read again just before. There
+// is no dry run: its flag is in the body, and a server that does not know it would act.
+func KubeVirt() (all actions.Set) {
+	for _, v := range verbs {
+		subresource := func(t actions.Target) actions.Target {
+			t.Group, t.Version, t.Resource = "subresources.kubevirt.io", "v1", v.of
+			return t
+		}
+		all = append(all, actions.Action{
+			ID: "machines." + v.name, Title: strings.ToUpper(v.name[:1]) + v.name[1:] + " machine", Verb: "update", Subresource: v.name, Resources: []string{"virtualmachines"},
+			Risk: actions.Reversible, Key: keymap.Key{Keys: v.key, Help: v.name, Hint: v.name != "unpause" && v.name != "pause"}, Follow: v.progress,
+			Permission: func(t actions.Target) []actions.Permission {
+				return []actions.Permission{{Verb: "update", Group: subresource(t).Group, Resource: v.of, Subresource: v.name, Namespace: t.Namespace, Name: t.Name}}
+			},
+			Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+				m, err := v.check(ctx, c, t)
+				if err != nil {
+					return nil, err
+				}
+				lines := []string{t.String() + " will " + v.name + ". " + v.follows}
+				if strategy := m.Spec.RunStrategy; v.name == "stop" && strategy == "Always" || v.name == "start" && strategy == "Halted" {
+					lines = append(lines, "That changes its runStrategy, which a tool for GitOps may put back.")
+				}
+				return lines, nil
+			},
+			Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+				client, err := actions.ObjectClient(c)
+				if err == nil {
+					_, err = v.check(ctx, c, r.Target)
+				}
+				if err != nil {
+					return "", err
+				}
+				req := client.Put().AbsPath(subresource(r.Target).Path(v.name)...).SetHeader("Content-Type", "application/json").Body([]byte("{}"))
+				return r.Target.String() + " was asked to " + v.name, actions.Write(req, r).Do(ctx).Error()
+			},
+			Verify: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+				return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
+					// After a restart or a migration it runs as before, so its state does not tell.
+					p, err := v.progress(ctx, c, r.Target)
+					if p.Done && v.name != "restart" && v.name != "migrate" {
+						return actions.Done, r.Target.String() + " " + p.Text, nil
+					}
+					return actions.Unknown, r.Target.String() + " " + p.Text, err
+				})
+			},
+		})
+	}
+	return all
+}
+
+// check reads the machine, and refuses what makes no sense in its state.
+func (v verb) check(ctx context.Context, c *cluster.Cluster, t actions.Target) (*machine, error) {
+	m, err := readMachine(ctx, c, t)
+	if err != nil {
+		return nil, err
+	}
+	if state := m.Status.State; slices.Contains(v.not, state) || v.only != nil && state != "" && !slices.Contains(v.only, state) {
+		return nil, actions.Refuse("%s is %s, so it cannot %s: nothing will be sent", t, strings.ToLower(state), v.name)
+	}
+	if c := meta.FindStatusCondition(m.Status.Conditions, "LiveMigratable"); v.name == "migrate" && c != nil && c.Status == metav1.ConditionFalse {
+		return nil, actions.Refuse("%s cannot migrate: %s", t, cmp.Or(c.Message, c.Reason))
+	}
+	return m, nil
+}
+
+// progress says how far the machine is. KubeVirt has noted the request before it answers.
+func (v verb) progress(ctx context.Context, c *cluster.Cluster, t actions.Target) (actions.Course, error) {
+	m, err := readMachine(ctx, c, t)
+	if err != nil {
+		return actions.Course{}, err
+	}
+	if v.name == "migrate" {
+		return migration(ctx, c, t)
+	}
+	state := m.Status.State
+	p := actions.Course{Text: "is " + strings.ToLower(state), Done: state == v.goal && len(m.Status.Requests) == 0}
+	if strings.Contains(state, "Err") || strings.HasSuffix(state, "BackOff") {
+		p.Text, p.Problem = "does not start", state
+	}
+	return p, nil
+}
+
+// migration says how far the newest migration of a machine is.
+func migration(ctx context.Context, c *cluster.Cluster, t actions.Target) (p actions.Course, err error) {
+	all, err := actions.GetObject(ctx, c, actions.Target{Group: t.Group, Version: t.Version, Resource: "virtualmachineinstancemigrations", Namespace: t.Namespace}, "")
+	if err != nil {
+		return p, err
+	}
+	list, err := all.ToList()
+	if err != nil {
+		return p, err
+	}
+	var newest unstructured.Unstructured
+	text := func(o unstructured.Unstructured, path ...string) string {
+		s, _, _ := unstructured.NestedString(o.Object, path...)
+		return s
+	}
+	for _, m := range list.Items {
+		if text(m, "spec", "vmiName") == t.Name && !m.GetCreationTimestamp().Time.Before(newest.GetCreationTimestamp().Time) {
+			newest = m
+		}
+	}
+	switch phase := text(newest, "status", "phase"); phase {
+	case "Succeeded":
+		return actions.Course{Text: strings.TrimSuffix("has migrated to "+text(newest, "status", "migrationState", "targetNode"), " to "), Done: true}, nil
+	case "Failed":
+		return actions.Course{Text: "has not migrated", Done: true, Problem: cmp.Or(text(newest, "status", "migrationState", "failureReason"), newest.GetName()+" has failed")}, nil
+	case "Pending", "Scheduling":
+		return actions.Course{Text: "is to migrate", Problem: "no node has taken it yet"}, nil
+	}
+	return actions.Course{Text: "is migrating"}, nil
+}

@@ -1,0 +1,53 @@
+package kube
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/internal/figure"
+)
+
+// askMachines finds out what becomes of the virtual machines of KubeVirt, which turns the eviction of their pods into a migration.
+func (f *forecast) askMachines(ctx context.Context, c *cluster.Cluster) {
+	migrating, blocking := 0, 0
+	for _, l := range f.leaving {
+		by := metav1.GetControllerOf(l.pod)
+		if by == nil || by.Kind != "VirtualMachineInstance" || l.over() {
+			continue
+		}
+		o, err := actions.GetObject(ctx, c, actions.Target{Kind: by.Kind, Group: "kubevirt.io", Version: "v1", Resource: "virtualmachineinstances", Namespace: l.pod.Namespace, Name: by.Name}, "")
+		if l.machine = "machine " + by.Name + " "; err != nil {
+			l.machine += "could not be read"
+			continue
+		}
+		instance, _ := actions.Typed[struct {
+			Status struct {
+				Conditions []metav1.Condition `json:"conditions"`
+			} `json:"status"`
+		}](o)
+		movable := instance != nil && meta.IsStatusConditionTrue(instance.Status.Conditions, "LiveMigratable")
+		switch strategy, _, _ := unstructured.NestedString(o.Object, "spec", "evictionStrategy"); {
+		case movable && (strategy == "LiveMigrate" || strategy == "LiveMigrateIfPossible"):
+			l.machine, migrating = l.machine+"migrates", migrating+1
+		case strategy == "LiveMigrate":
+			l.machine, blocking = l.machine+"must migrate, and cannot", blocking+1
+		case strategy == "External":
+			l.machine += "waits for its own controller"
+		case strategy == "":
+			l.machine += "shuts down, unless KubeVirt is set to migrate all"
+		default:
+			l.machine += "shuts down"
+		}
+	}
+	if migrating > 0 {
+		f.machines = append(f.machines, figure.Plural(migrating, "virtual machine")+" will migrate, and keep running.")
+	}
+	if blocking > 0 {
+		f.machines = append(f.machines, "The drain will wait for "+figure.Plural(blocking, "virtual machine")+" that cannot migrate, until you stop that or the drain.")
+	}
+}

@@ -1,0 +1,160 @@
+// Package airflow groups the pods of Airflow's tasks by DAG and run. It knows only pods, and nothing of Airflow's database.
+package airflow
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"fathom/analysis/finding"
+	"fathom/watchers/encoded"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// Label is one that all pods of tasks have.
+const Label = "dag_id"
+
+// RunOf returns what the pods of one run have in common.
+func RunOf(l kinds.Labels) string {
+	return l.Get(Label) + " " + cmp.Or(l.Get("run_id"), l.Get("execution_date"))
+}
+
+// Row is a try of a task or, above these, their run. Its texts are untrusted.
+type Row struct {
+	scan.Line
+	finding.Verdict
+	DAG, Run, Task string // Task is empty in the row of a run
+	Try            int
+	Of             string // see [RunOf]
+	Began, Ended   time.Time
+	From, To       float64 // its part of the run's time, from 0 to 1
+	Gone           bool    // its pod
+}
+
+type pod struct {
+	kinds.Meta
+	task *Row // nil if it is none
+}
+
+const annotations = 12
+
+// Labels are shortened. Pods of the executor have the whole values as annotations.
+var asPod = kinds.As(true, kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, annotations), func(p *kinds.Projector, o *corev1.Pod) *pod {
+	if o.Labels[Label] == "" || o.Labels["task_id"] == "" {
+		return &pod{Meta: p.Meta(&o.ObjectMeta)}
+	}
+	row := p.Pod(o)
+	whole := func(key string) string { return cmp.Or(o.Annotations[key], o.Labels[key]) }
+	t := &Row{Line: scan.Line{Key: row.UID, Object: kinds.ObjectName{Kind: "Pod", Namespace: row.Namespace, Name: row.Name}},
+		DAG: whole(Label), Run: cmp.Or(whole("run_id"), whole("execution_date")), Task: whole("task_id"), Of: RunOf(row.Labels), Began: row.Created}
+	t.Try, _ = strconv.Atoi(whole("try_number"))
+	if index := whole("map_index"); index != "" && index != "-1" {
+		t.Task += "[" + index + "]"
+	}
+	if o.Labels["kubernetes_pod_operator"] == "True" {
+		t.Task += " (its pod)"
+	}
+	t.Verdict = finding.Is(finding.Progressing, "running")
+	switch {
+	case row.Phase == "Succeeded":
+		t.Verdict = finding.Is(finding.Fine, "succeeded")
+	case row.Phase == "Failed" || row.Class == kinds.PodFailing:
+		t.Verdict = finding.Faulty(finding.Finding{Severity: finding.Critical, Cause: "failed", Why: strings.TrimSuffix(row.Status+": "+row.Message, ": ")})
+	case row.Phase != "Running":
+		t.Cause, t.Why = "waiting", row.Unscheduled
+	}
+	for _, c := range o.Status.ContainerStatuses {
+		if end := c.State.Terminated; end != nil && (row.Ended() || c.Name == "base") && end.FinishedAt.After(t.Ended) {
+			t.Ended = end.FinishedAt.Time
+		}
+	}
+	if t.Ended.IsZero() && row.Ended() { // it was evicted, or never started
+		t.Ended = cmp.Or(row.Since, t.Began)
+	}
+	return &pod{row.Meta, t}
+})
+
+// mostGone limits how many pods are remembered after their deletion.
+const mostGone = 2000
+
+// Runs asks for the runs in some namespaces, the newest first. The rows are each a *Row.
+func Runs(namespace string) scan.Question {
+	seen := map[string]Row{}
+	return scan.Question{Watches: []scan.Watch{{Resource: "pods", Namespace: namespace, As: asPod, Needed: true}}, Answer: func(_ context.Context, l scan.Lists) scan.Answer {
+		exists := map[string]bool{}
+		for _, p := range scan.Rows[*pod](l, "pods") {
+			if p.task != nil {
+				seen[p.UID], exists[p.UID] = *p.task, true
+			}
+		}
+		runs, gone := map[string][]*Row{}, 0
+		for _, t := range slices.SortedFunc(maps.Values(seen), func(a, b Row) int { return cmp.Or(b.Began.Compare(a.Began), cmp.Compare(b.Task, a.Task)) }) {
+			if !exists[t.Key] {
+				if t.Gone, t.Ended = true, cmp.Or(t.Ended, l.Now); t.Health == finding.Progressing {
+					t.Verdict = finding.Verdict{Finding: finding.Finding{Cause: "gone", Why: "Its pod was deleted before its end was seen."}}
+				}
+				if seen[t.Key], gone = t, gone+1; gone > mostGone {
+					delete(seen, t.Key)
+				}
+			}
+			runs[t.Object.Namespace+" "+t.Of] = append(runs[t.Object.Namespace+" "+t.Of], &t)
+		}
+		var all [][]*Row
+		for key, tasks := range runs {
+			slices.Reverse(tasks)
+			all = append(all, append([]*Row{runOf(key, tasks, l.Now)}, tasks...))
+		}
+		slices.SortFunc(all, func(a, b []*Row) int {
+			return cmp.Or(cmp.Compare(a[0].DAG, b[0].DAG), b[0].Began.Compare(a[0].Began), cmp.Compare(a[0].Key, b[0].Key))
+		})
+		rows := slices.Concat(all...)
+		for i, r := range rows {
+			r.Place = i
+		}
+		return scan.Answer{Rows: feed.AsRows(rows), Note: "These are only the pods that still exist, or that this view has seen. Airflow deletes most, and alone knows the result of a run."}
+	}}
+}
+
+// runOf returns the row of a run, and places its tasks on its time line.
+func runOf(key string, tasks []*Row, now time.Time) *Row {
+	first := tasks[0]
+	run := &Row{Line: scan.Line{Key: key, Object: kinds.ObjectName{Namespace: first.Object.Namespace}}, DAG: first.DAG, Run: first.Run, Of: first.Of, Began: first.Began, To: 1}
+	last, counts, open := map[string]*Row{}, map[string]int{}, false
+	for _, t := range tasks {
+		if end := cmp.Or(t.Ended, now); end.After(run.Ended) {
+			run.Ended = end
+		}
+		if open = open || t.Ended.IsZero(); last[t.Task] == nil || t.Try >= last[t.Task].Try {
+			last[t.Task] = t
+		}
+		if strings.Contains(t.Run, ":") { // and so was not shortened
+			run.Run = t.Run
+		}
+	}
+	span := max(run.Ended.Sub(run.Began).Seconds(), 1)
+	for _, t := range tasks {
+		t.From, t.To = t.Began.Sub(run.Began).Seconds()/span, cmp.Or(t.Ended, now).Sub(run.Began).Seconds()/span
+	}
+	for _, t := range last {
+		counts[t.Cause]++
+	}
+	var parts []string
+	for _, cause := range []string{"failed", "running", "waiting", "succeeded", "gone"} {
+		if counts[cause] > 0 {
+			parts = append(parts, fmt.Sprint(counts[cause], " ", cause))
+		}
+	}
+	if run.Why = "Of the tasks with pods: " + strings.Join(parts, ", ") + "."; open {
+		run.Ended = time.Time{}
+	}
+	return run
+}

@@ -1,0 +1,31 @@
+package airflow
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"fathom/internal/testutil/testorigin"
+)
+
+func TestRuns(t *testing.T) {
+	pod := func(run, task string, try, from, to int, phase string) string {
+		return fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %[1]s-%[2]s-%[3]d, namespace: etl, creationTimestamp: "2026-01-01T00:%02[4]d:00Z", annotations: {run_id: "%[1]s:00"},
+			labels: {dag_id: sales, run_id: %[1]s, task_id: %[2]s, try_number: "%[3]d"}},
+			status: {phase: %[6]s, containerStatuses: [{name: base, state: {terminated: {finishedAt: "2026-01-01T00:%02[5]d:00Z"}}}]}}`, run, task, try, from, to, phase)
+	}
+	q, other := Runs(""), `{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: etl}}`
+	testorigin.New().PutYAML(t, other, pod("a", "extract", 1, 0, 4, "Succeeded")).Answer(t, q) // Airflow deletes it then
+	var got []string
+	for _, r := range testorigin.New().PutYAML(t, other, pod("a", "load", 1, 4, 5, "Failed"), pod("a", "load", 2, 6, 8, "Succeeded"), pod("b", "load", 1, 30, 31, "Failed")).Answer(t, q).Rows {
+		r := r.(*Row)
+		if got = append(got, fmt.Sprintln(r.Task, r.Try, r.Cause, r.From, r.To, r.Gone)); r.Task == "" {
+			got[len(got)-1] = r.Run + " " + r.Why + "\n"
+		}
+	}
+	want := "b:00 Of the tasks with pods: 1 failed.\nload 1 failed 0 1 false\n" +
+		"a:00 Of the tasks with pods: 2 succeeded.\nextract 1 succeeded 0 0.5 true\nload 1 failed 0.5 0.625 false\nload 2 succeeded 0.75 1 false\n"
+	if strings.Join(got, "") != want {
+		t.Error(strings.Join(got, ""))
+	}
+}

@@ -1,0 +1,274 @@
+package kubelet
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/utils/cpuset"
+
+	"fathom/analysis/finding"
+	"fathom/cluster"
+	"fathom/internal/figure"
+	"fathom/watchers/encoded"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// cpuPod is a pod as the CPU manager sees it.
+type cpuPod struct {
+	*kinds.PodRow
+	onNode     string // the UID that the kubelet has for it
+	spoiled    string // what keeps all its containers from getting CPUs of their own
+	containers []cpuContainer
+}
+
+type cpuContainer struct {
+	name  string
+	milli int64
+	once  bool // it is an init container that ends, so that the others get its CPUs
+}
+
+const annotations = 12
+
+var asCPUPod = kinds.As(true, kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, annotations), func(p *kinds.Projector, o *corev1.Pod) *cpuPod {
+	r := &cpuPod{PodRow: p.Pod(o), onNode: cmp.Or(o.Annotations[corev1.MirrorPodAnnotationKey], string(o.UID))}
+	for i, c := range slices.Concat(o.Spec.InitContainers, o.Spec.Containers) {
+		r.containers = append(r.containers, cpuContainer{c.Name, c.Resources.Requests.Cpu().MilliValue(), i < len(o.Spec.InitContainers) && !kinds.IsSidecar(&c)})
+		for _, name := range []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory} {
+			switch request, limit := c.Resources.Requests[name], c.Resources.Limits[name]; {
+			case r.spoiled != "":
+			case limit.IsZero():
+				r.spoiled = fmt.Sprintf("The pod is not Guaranteed, because container %s has no %s limit.", c.Name, name)
+			case request.Cmp(limit) != 0:
+				r.spoiled = fmt.Sprintf("The pod is not Guaranteed, because container %s requests less %s than its limit.", c.Name, name)
+			}
+		}
+	}
+	if own := o.Spec.Resources; own != nil && len(own.Requests)+len(own.Limits) > 0 {
+		r.spoiled = "The pod has resources of its own, and the CPU manager leaves such pods out unless a feature gate says otherwise."
+	}
+	return r
+})
+
+type cpuNode struct {
+	kinds.Meta
+	cpus int
+}
+
+var asCPUNode = kinds.As(false, kinds.Of(kinds.Nodes()).Cut.Keeping(3, 1), func(p *kinds.Projector, o *corev1.Node) *cpuNode { // status.capacity
+	return &cpuNode{p.Meta(&o.ObjectMeta), int(o.Status.Capacity.Cpu().Value())}
+})
+
+// Share is CPUs with who has them: a container, the system, or all others.
+type Share struct {
+	scan.Line
+	finding.Verdict
+	Who  string
+	CPUs string // how many it has or asks for
+	Set  string // which, as "2-3"; empty unless that was read on the node
+	Has  []bool // the same for each CPU
+}
+
+// checkpoint is the state of the CPU manager.
+type checkpoint struct {
+	PolicyName, DefaultCPUSet string
+	Entries                   map[string]map[string]string // by pod and container
+	Data                      string                       // since 1.37, all of it once more
+}
+
+// readCheckpoint returns the state if root is that of the node on which some pods are. Their UIDs prove that.
+func readCheckpoint(root fs.FS, pods []*cpuPod) *checkpoint {
+	const dir = "var/lib/kubelet/"
+	if !slices.ContainsFunc(pods, func(p *cpuPod) bool { _, err := fs.Stat(root, dir+"pods/"+p.UID); return err == nil }) {
+		return nil
+	}
+	var c checkpoint
+	data, err := fs.ReadFile(root, dir+"cpu_manager_state")
+	if err != nil || json.Unmarshal(data, &c) != nil || c.PolicyName == "" && json.Unmarshal([]byte(c.Data), &c) != nil {
+		return nil
+	}
+	return &c
+}
+
+// manager is what is known of the CPU manager of a node.
+type manager struct {
+	node    *cpuNode
+	policy  string // empty if it is not known
+	unknown string // why not
+	config  Config
+	state   *checkpoint
+}
+
+// reserved returns how many CPUs are kept for the system.
+func (m *manager) reserved() int {
+	if set, err := cpuset.Parse(m.config["reservedSystemCPUs"]); err == nil && set.Size() > 0 {
+		return set.Size()
+	}
+	sum, _ := resource.ParseQuantity(m.config["kubeReserved.cpu"]) // 0 if it is missing
+	more, _ := resource.ParseQuantity(m.config["systemReserved.cpu"])
+	sum.Add(more)
+	return int(sum.Value())
+}
+
+func (m *manager) on(s *Share, list string) *Share {
+	if set, err := cpuset.Parse(list); err == nil && set.Size() > 0 {
+		s.Set, s.Has = set.String(), make([]bool, m.node.cpus)
+		for i := range s.Has {
+			s.Has[i] = set.Contains(i)
+		}
+	}
+	return s
+}
+
+// share says whether a container has CPUs of its own.
+func (m *manager) share(p *cpuPod, c cpuContainer) *Share {
+	s := &Share{Line: scan.Line{Object: kinds.ObjectName{Kind: "Pod", Namespace: p.Namespace, Name: p.Name}, Key: p.UID + c.name}, Who: c.name, CPUs: figure.CPU(c.milli)}
+	s.Verdict = finding.Is(finding.Resting, "shared")
+	switch {
+	case m.state != nil && m.state.Entries[p.onNode][c.name] != "":
+		s.Verdict = finding.Is(finding.Fine, "exclusive")
+		return m.on(s, m.state.Entries[p.onNode][c.name])
+	case p.spoiled != "":
+		s.Why = p.spoiled
+	case c.milli%1000 != 0:
+		s.Why = "It does not request whole CPUs."
+	case p.Ended():
+		s.Cause, s.Why = "none", cmp.Or(Refusal(p.Status), "The pod has ended.")
+	case p.Node == "":
+		s.Verdict = finding.Verdict{Finding: finding.Finding{Cause: "eligible", Why: "It gets them on a node with the static policy, and has no node yet."}}
+	case m.policy == "":
+		s.Verdict = finding.Verdict{Finding: finding.Finding{Cause: "eligible", Why: "It has them if its node has the static policy. " + m.unknown}}
+	case m.policy != "static":
+		s.Why = "The CPU manager of node " + p.Node + " has the policy " + m.policy + ", and not static."
+	case m.state != nil:
+		s.Why = "It is eligible, but the kubelet has given it none: it may have started before the policy was set."
+	default:
+		s.Verdict = finding.Is(finding.Fine, "exclusive")
+	}
+	return s
+}
+
+// Refusal explains why the CPU manager or the topology manager has refused a pod, by its status. It returns "" for any other.
+func Refusal(status string) string {
+	return map[string]string{
+		"SMTAlignmentError": "Its node refused it: with the option full-pcpus-only, a container has to request whole cores, which is usually an even number of CPUs, " +
+			"and that many have to be free. The scheduler does not know that.",
+		"TopologyAffinityError": "Its node refused it: the topology manager found no NUMA node with all the CPUs, memory and devices that it needs. " +
+			"The scheduler only sees the sum, and may choose that node again. Request less, or relax topologyManagerPolicy.",
+	}[status]
+}
+
+// CPUs asks who has CPUs of their own on a node or, with a pod, which of its containers have. root is this machine's, in case that is
+// the node. The rows are each a *Share.
+func CPUs(api cluster.APIServer, root fs.FS, node string, pod kinds.ObjectName) scan.Question {
+	asked, pods := asking(api), scan.Watch{Resource: "pods", Fields: "spec.nodeName=" + node, As: asCPUPod, Needed: true}
+	if pod.Name != "" {
+		pods.Namespace, pods.Fields = pod.Namespace, "metadata.name="+pod.Name
+	}
+	return scan.Question{Watches: []scan.Watch{pods, {Resource: "nodes", As: asCPUNode}}, Answer: func(ctx context.Context, l scan.Lists) (a scan.Answer) {
+		all := slices.DeleteFunc(scan.ByName(scan.Rows[*cpuPod](l, "pods")), func(p *cpuPod) bool { return p.Name != pod.Name && (pod.Name != "" || p.Node != node) })
+		m := &manager{node: &cpuNode{Meta: kinds.Meta{Name: node}}, state: readCheckpoint(root, all)}
+		if pod.Name != "" && len(all) == 0 {
+			return scan.Answer{Err: fmt.Errorf("there is no pod %s/%s", pod.Namespace, pod.Name)}
+		} else if pod.Name != "" {
+			m.node.Name = all[0].Node
+		}
+		nodes := scan.Rows[*cpuNode](l, "nodes")
+		if i := slices.IndexFunc(nodes, func(n *cpuNode) bool { return n.Name == m.node.Name }); i >= 0 {
+			m.node = nodes[i]
+		} else if pod.Name == "" && !l.Unread("nodes") {
+			return scan.Answer{Err: fmt.Errorf("there is no node %s: write one, or a pod as NAMESPACE/NAME", node)}
+		}
+		if m.node.Name != "" {
+			_, a.ReadAt = asked.Turn(ctx, l, []string{m.node.Name})
+		}
+		if r := asked.Of(m.node.Name); r != nil && r.Err == nil {
+			m.config, m.policy = r.Value, cmp.Or(r.Value["cpuManagerPolicy"], "none")
+		} else if m.unknown = cmp.Or(whyNot(asked), "Its kubelet does not answer."); m.state != nil {
+			m.policy = m.state.PolicyName
+		}
+		var rows []*Share
+		if pod.Name != "" {
+			rows, a.Says = m.ofPod(all[0])
+		} else {
+			rows, a.Says = m.ofNode(all)
+		}
+		if m.policy == "static" && m.state == nil {
+			a.Note = "Which CPUs these are is only known on the node: run fathom there, as root."
+		}
+		for i, s := range rows {
+			s.Place = i
+		}
+		a.Rows = feed.AsRows(rows)
+		return a
+	}}
+}
+
+func (m *manager) ofPod(p *cpuPod) (rows []*Share, says string) {
+	exclusive := 0
+	for _, c := range p.containers {
+		s := m.share(p, c)
+		if rows = append(rows, s); s.Health == finding.Fine {
+			exclusive++
+		} else if s.Health == finding.Unknown || says == "" {
+			says = s.Why
+		}
+	}
+	switch {
+	case exclusive > 0:
+		return rows, fmt.Sprintf("On node %s, exclusive CPUs go to %d of its %s.", p.Node, exclusive, figure.Plural(len(rows), "container"))
+	case slices.ContainsFunc(rows, func(s *Share) bool { return s.Health == finding.Unknown }):
+		return rows, "It is eligible for exclusive CPUs. " + says
+	}
+	return rows, "It has no exclusive CPUs. " + says
+}
+
+func (m *manager) ofNode(pods []*cpuPod) (rows []*Share, says string) {
+	taken := 0
+	for _, p := range pods {
+		var running, once int64
+		for _, c := range p.containers {
+			s := m.share(p, c)
+			if s.Who = p.Namespace + "/" + p.Name + " " + c.name; s.Health != finding.Resting && c.once {
+				once = max(once, c.milli)
+			} else if s.Health != finding.Resting {
+				rows, running = append(rows, s), running+c.milli
+			} else if Refusal(p.Status) != "" && c.milli >= 1000 {
+				rows = append(rows, s)
+			}
+		}
+		taken += int(max(running, once) / 1000)
+	}
+	switch says = fmt.Sprintf("Node %s has %s", m.node.Name, figure.Plural(m.node.cpus, "CPU")); {
+	case m.policy == "":
+		return rows, says + ". Its policy is not known. " + m.unknown
+	case m.policy != "static":
+		return rows, says + " and the policy " + m.policy + ", so all containers share them."
+	}
+	says += " and the static policy"
+	for _, setting := range inOrder(slices.Collect(maps.Keys(m.config))) {
+		if option, is := strings.CutPrefix(setting, "cpuManagerPolicyOptions."); is && m.config[setting] == "true" {
+			says += ", " + option
+		} else if setting == "topologyManagerPolicy" && m.config[setting] != "none" {
+			says += ", topology " + m.config[setting]
+		}
+	}
+	shared := &Share{Line: scan.Line{Key: "shared"}, Verdict: finding.Is(finding.Resting, "shared"), Who: "all other containers", CPUs: fmt.Sprint(m.node.cpus - taken)}
+	if m.state != nil {
+		m.on(shared, m.state.DefaultCPUSet)
+	}
+	if rows = append(rows, shared); m.config == nil {
+		return rows, fmt.Sprintf("%s. %d are taken; how many are reserved is not known.", says, taken)
+	}
+	system := &Share{Line: scan.Line{Key: "reserved"}, Verdict: finding.Is(finding.Resting, "reserved"), Who: "the system", CPUs: fmt.Sprint(m.reserved())}
+	return append(rows, m.on(system, m.config["reservedSystemCPUs"])), fmt.Sprintf("%s. Taken: %d, reserved: %d, left to take: %d.", says, taken, m.reserved(), max(0, m.node.cpus-taken-m.reserved()))
+}

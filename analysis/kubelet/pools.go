@@ -1,0 +1,296 @@
+package kubelet
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+
+	"fathom/analysis/finding"
+	"fathom/cluster"
+	"fathom/internal/figure"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// asking returns the configurations of kubelets, which are read once. api is nil if no kubelet can be asked.
+func asking(api cluster.APIServer) *scan.Readings[Config] {
+	r := &scan.Readings[Config]{AtOnce: atOnce, Timeout: timeout, Alike: true}
+	if api != nil {
+		r.Read = func(ctx context.Context, node string) (Config, error) { return Read(ctx, api, node) }
+	}
+	return r
+}
+
+// whyNot says why no kubelet is asked, or returns "".
+func whyNot(r *scan.Readings[Config]) string {
+	switch {
+	case r.Read == nil:
+		return "Kubelets can only be asked through an API server."
+	case r.Denied != nil:
+		return "You may not ask kubelets: that needs get nodes/proxy."
+	}
+	return ""
+}
+
+// poolLabels name the pool of a node on EKS, GKE, AKS and with kOps.
+var poolLabels = []string{"eks.amazonaws.com/nodegroup", "karpenter.sh/nodepool", "alpha.eksctl.io/nodegroup-name", "cloud.google.com/gke-nodepool",
+	"kubernetes.azure.com/agentpool", "kops.k8s.io/instancegroup"}
+
+func poolOf(n *kinds.NodeRow) string {
+	for _, label := range poolLabels {
+		if pool := n.Labels.Get(label); pool != "" {
+			return pool
+		}
+	}
+	return cmp.Or(n.Roles, "(no role)")
+}
+
+// ofOneNode are settings that differ between all nodes.
+var ofOneNode = []string{"providerID", "address", "healthzBindAddress", "podCIDR", "tlsCertFile", "tlsPrivateKeyFile"}
+
+// bySize reports whether a setting follows from the size of a machine, of which a pool may have several.
+func bySize(setting string) bool {
+	return setting == "maxPods" || setting == "reservedSystemCPUs" || strings.HasPrefix(setting, "kubeReserved.") || strings.HasPrefix(setting, "systemReserved.")
+}
+
+// telling are the beginnings of the settings that are listed first.
+var telling = []string{"authentication.anonymous", "authorization.mode", "readOnlyPort", "rotateCertificates", "serverTLSBootstrap", "seccompDefault", "podPidsLimit", "maxPods",
+	"kubeReserved", "systemReserved", "reservedSystemCPUs", "evictionHard", "clusterDNS", "clusterDomain", "cgroupDriver", "failCgroupV1", "featureGates", "cpuManagerPolicy",
+	"memoryManagerPolicy", "topologyManager"}
+
+func inOrder(settings []string) []string {
+	rank := func(s string) int {
+		return slices.IndexFunc(append(telling[:len(telling):len(telling)], ""), func(t string) bool { return strings.HasPrefix(s, t) })
+	}
+	slices.SortFunc(settings, func(a, b string) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a, b)) })
+	return slices.Compact(settings)
+}
+
+// member is a node whose configuration is known.
+type member struct {
+	*kinds.NodeRow
+	config Config
+}
+
+// usual returns the value that most nodes of a pool have for each setting, by the type of machine. Of equally many, the older win.
+func usual(pool []member) (settings []string, of func(setting, machine string) string) {
+	type key struct{ setting, machine string }
+	keyOf := func(setting, machine string) key {
+		if bySize(setting) {
+			return key{setting, machine}
+		}
+		return key{setting, ""}
+	}
+	seen := map[string]bool{}
+	for _, m := range pool {
+		for s := range m.config {
+			seen[s] = true
+		}
+	}
+	settings = inOrder(slices.Collect(maps.Keys(seen)))
+	slices.SortStableFunc(pool, func(a, b member) int { return a.Created.Compare(b.Created) })
+	most := map[key]string{}
+	for _, s := range settings {
+		counts := map[[2]string]int{}
+		for _, m := range pool {
+			counts[[2]string{keyOf(s, m.InstanceType).machine, m.config[s]}]++
+		}
+		for _, m := range pool {
+			k := keyOf(s, m.InstanceType)
+			if was, has := most[k]; !has || counts[[2]string{k.machine, m.config[s]}] > counts[[2]string{k.machine, was}] {
+				most[k] = m.config[s]
+			}
+		}
+	}
+	return settings, func(setting, machine string) string { return most[keyOf(setting, machine)] }
+}
+
+func shown(value string) string { return cmp.Or(value, "unset") }
+
+// Group is the nodes of a pool whose kubelets run with the same settings.
+type Group struct {
+	scan.Line
+	finding.Verdict
+	Pool  string
+	Nodes []string
+}
+
+// Setting is one of a kubelet.
+type Setting struct {
+	scan.Line
+	Name, Value string
+	Usual       string // what its pool has instead; empty if that is the same
+}
+
+// GetName implements feed.Row.
+func (s *Setting) GetName() string { return s.Name }
+
+// The columns of an answer say which rows it has.
+var OfGroups, OfSettings = []feed.TableColumn{{Name: "groups"}}, []feed.TableColumn{{Name: "settings"}}
+
+// Configs asks how the kubelets differ or, with a node, what its kubelet runs with. The rows are each a *Group or a *Setting.
+func Configs(api cluster.APIServer, node string) scan.Question {
+	asked := asking(api)
+	return scan.Question{
+		Watches: []scan.Watch{{Resource: "nodes", Needed: true}, {Resource: "configmaps", Namespace: "kube-system", Fields: "metadata.name=" + intendedName, As: asConfigMap}},
+		Answer: func(ctx context.Context, l scan.Lists) (a scan.Answer) {
+			all := scan.ByName(scan.Rows[*kinds.NodeRow](l, "nodes"))
+			if i := slices.IndexFunc(all, func(n *kinds.NodeRow) bool { return n.Name == node }); i >= 0 {
+				own := all[i]
+				all = slices.DeleteFunc(all, func(n *kinds.NodeRow) bool { return n == own || poolOf(n) != poolOf(own) })
+				all = slices.Insert(all, 0, own)
+			} else if node != "" {
+				return scan.Answer{Err: fmt.Errorf("there is no node %s: :kubelets lists all", node)}
+			}
+			var names []string
+			for _, n := range all {
+				if !n.Lost {
+					names = append(names, n.Name)
+				}
+			}
+			left, oldest := asked.Turn(ctx, l, names)
+			switch {
+			case whyNot(asked) != "":
+				return intended(l, whyNot(asked))
+			case node != "":
+				a = ofNode(all, asked)
+			default:
+				a = groups(all, asked)
+			}
+			if a.ReadAt = oldest; left > 0 {
+				a.Doing = fmt.Sprintf("%d/%d nodes", len(names)-left, len(names))
+			}
+			return a
+		},
+	}
+}
+
+// unanswered says why the configuration of a node is not known, or returns "".
+func unanswered(n *kinds.NodeRow, r *scan.Reading[Config]) string {
+	switch {
+	case n.Lost:
+		return "The kubelet has stopped reporting."
+	case r == nil:
+		return "It has not been asked yet."
+	case r.Err != nil:
+		return "The kubelet does not answer: " + watchers.Explain(r.Err)
+	}
+	return ""
+}
+
+func members(all []*kinds.NodeRow, asked *scan.Readings[Config]) map[string][]member {
+	pools := map[string][]member{}
+	for _, n := range all {
+		if r := asked.Of(n.Name); unanswered(n, r) == "" {
+			pools[poolOf(n)] = append(pools[poolOf(n)], member{n, r.Value})
+		}
+	}
+	return pools
+}
+
+func groups(all []*kinds.NodeRow, asked *scan.Readings[Config]) (a scan.Answer) {
+	byKey, odd, unknown := map[string]*Group{}, 0, 0
+	join := func(n *kinds.NodeRow, v finding.Verdict) {
+		key := poolOf(n) + " " + v.Why
+		if byKey[key] == nil {
+			byKey[key] = &Group{Line: scan.Line{Key: key, Object: kinds.ObjectName{Kind: "Node", Name: n.Name}}, Verdict: v, Pool: poolOf(n)}
+		}
+		byKey[key].Nodes = append(byKey[key].Nodes, n.Name)
+	}
+	for _, pool := range members(all, asked) {
+		settings, of := usual(pool)
+		for _, m := range pool {
+			var differences []string
+			for _, s := range settings {
+				if has := of(s, m.InstanceType); has != m.config[s] && !slices.Contains(ofOneNode, s) {
+					differences = append(differences, fmt.Sprintf("%s is %s, not %s", s, shown(m.config[s]), shown(has)))
+				}
+			}
+			if differences == nil {
+				join(m.NodeRow, finding.Is(finding.Fine, "as its pool"))
+				continue
+			}
+			odd++
+			join(m.NodeRow, finding.Faulty(finding.Finding{Severity: finding.Warning, Cause: "differs", Why: strings.Join(differences, "; ") + "."}))
+		}
+	}
+	for _, n := range all {
+		if why := unanswered(n, asked.Of(n.Name)); why != "" {
+			unknown++
+			join(n, finding.Verdict{Finding: finding.Finding{Cause: "unknown", Why: why}})
+		}
+	}
+	rank := map[finding.Health]int{finding.Degraded: -2, finding.Unknown: -1}
+	for i, g := range slices.SortedFunc(maps.Values(byKey), func(a, b *Group) int { return cmp.Or(rank[a.Health]-rank[b.Health], cmp.Compare(a.Key, b.Key)) }) {
+		slices.Sort(g.Nodes)
+		g.Place, a.Rows = i, append(a.Rows, g)
+	}
+	a.Columns, a.Says, a.Health = OfGroups, "Within each pool, the kubelets run with the same settings.", finding.Fine
+	if odd > 0 {
+		a.Says, a.Health = fmt.Sprintf("%s set up differently from the rest of the pool.", figure.IsAre(odd, "kubelet")), finding.Degraded
+	}
+	if unknown == len(all) {
+		a.Says, a.Health = "No kubelet has answered.", finding.Unknown
+	} else if unknown > 0 {
+		a.Says += fmt.Sprintf(" %s not known.", figure.IsAre(unknown, "kubelet"))
+	}
+	return a
+}
+
+// ofNode returns the settings of the first of the nodes of a pool, those first in which it differs.
+func ofNode(pool []*kinds.NodeRow, asked *scan.Readings[Config]) scan.Answer {
+	n := pool[0]
+	if why := unanswered(n, asked.Of(n.Name)); why != "" {
+		return scan.Answer{Err: fmt.Errorf("node %s: %s", n.Name, why)}
+	}
+	config := asked.Of(n.Name).Value
+	settings, of := usual(members(pool, asked)[poolOf(n)])
+	var odd, rest []*Setting
+	for _, s := range settings {
+		if row := (&Setting{Line: scan.Line{Object: kinds.ObjectName{Kind: "Node", Name: n.Name}}, Name: s, Value: shown(config[s])}); of(s, n.InstanceType) != config[s] && !slices.Contains(ofOneNode, s) {
+			row.Usual = shown(of(s, n.InstanceType))
+			odd = append(odd, row)
+		} else if config[s] != "" {
+			rest = append(rest, row)
+		}
+	}
+	return scan.Answer{Columns: OfSettings, Rows: placed(append(odd, rest...)), Says: fmt.Sprintf("The kubelet of %s runs with these settings. %s not as in the rest of pool %s.", n.Name, figure.IsAre(len(odd), "setting"), poolOf(n))}
+}
+
+func placed(all []*Setting) []feed.Row {
+	for i, s := range all {
+		s.Place, s.Key = i, s.Name
+	}
+	return feed.AsRows(all)
+}
+
+// intendedName is the ConfigMap from which kubeadm sets up kubelets.
+const intendedName = "kubelet-config"
+
+var asConfigMap = kinds.Keep[corev1.ConfigMap](true)
+
+// intended returns what kubelets are meant to run with, because none can be asked.
+func intended(l scan.Lists, why string) scan.Answer {
+	for _, m := range scan.Rows[*kinds.Kept[corev1.ConfigMap]](l, "configmaps") {
+		data, err := yaml.YAMLToJSON([]byte(m.Object.Data["kubelet"]))
+		if m.Name != intendedName || err != nil {
+			continue
+		}
+		config := Config{}
+		config.add("", data)
+		var all []*Setting
+		for _, s := range inOrder(slices.Collect(maps.Keys(config))) {
+			all = append(all, &Setting{Line: scan.Line{Object: kinds.ObjectName{Kind: "ConfigMap", Namespace: m.Namespace, Name: m.Name}}, Name: s, Value: config[s]})
+		}
+		return scan.Answer{Columns: OfSettings, Rows: placed(all), Says: "This is the intended configuration, from ConfigMap kube-system/" + intendedName + ". A kubelet may run with another.", Note: why}
+	}
+	return scan.Answer{Err: fmt.Errorf("%s The intended configuration is not known either: only kubeadm keeps one, in ConfigMap kube-system/%s", why, intendedName)}
+}

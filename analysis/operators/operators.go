@@ -1,0 +1,193 @@
+// Package operators says for each group of custom resources which controller serves it, whether that works, and how its objects are doing.
+package operators
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/analysis/faults"
+	"fathom/analysis/finding"
+	"fathom/cluster"
+	"fathom/internal/figure"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+const definitions = "customresourcedefinitions.apiextensions.k8s.io"
+
+// Counts is how the objects of a kind or a group are doing.
+type Counts struct {
+	Objects, Failing int
+	Behind           int // their controller has not seen their latest spec
+}
+
+// census is what is kept of a kind.
+type census struct {
+	Counts
+	writers map[string]bool // the managers of statuses
+	example string          // why one is failing
+}
+
+func count(ctx context.Context, h *watchers.Hub, r cluster.Resource) (c census, err error) {
+	c.writers = map[string]bool{}
+	err = h.Each(watchers.Unasked(ctx), r.GVR(), "", func(o *unstructured.Unstructured) {
+		c.Objects++
+		v := faults.OfObject(o, kinds.Discovered(r))(h.Now())
+		if v.Health.IsFault() {
+			c.Failing, c.example = c.Failing+1, cmp.Or(c.example, o.GetName()+": "+v.Why)
+		}
+		if v.Health != finding.Resting && isBehind(o) {
+			c.Behind++
+		}
+		for _, m := range o.GetManagedFields() {
+			if m.FieldsV1 != nil && strings.Contains(m.FieldsV1.GetRawString(), `"f:status":`) && !strings.HasPrefix(m.Manager, "kubectl") {
+				c.writers[m.Manager] = true
+			}
+		}
+	})
+	return c, err
+}
+
+// isBehind goes by the newest generation that the status or any condition names. Without one, it is not known.
+func isBehind(o *unstructured.Unstructured) bool {
+	seen, _, _ := unstructured.NestedInt64(o.Object, "status", "observedGeneration")
+	for _, c := range watchers.ObjectsAt(o.Object, "status", "conditions") {
+		own, _, _ := unstructured.NestedInt64(c, "observedGeneration")
+		seen = max(seen, own)
+	}
+	return seen > 0 && seen < o.GetGeneration()
+}
+
+// Row is a group of custom resources, or one of them. Its texts are untrusted.
+type Row struct {
+	scan.Line // its object is the controller
+	finding.Verdict
+	Counts
+	Name     string // of the group, or the full name of the resource
+	Known    bool   // all objects were counted
+	Pods     string // of the controller: "1/2"
+	Lease    string
+	Evidence string // from what the controller was inferred
+}
+
+// GetName implements feed.Row.
+func (r *Row) GetName() string { return r.Name }
+
+// HasCustom reports whether a cluster seems to have custom resources.
+func HasCustom(known *cluster.Resources) bool {
+	return slices.ContainsFunc(known.List, func(r cluster.Resource) bool {
+		return strings.Contains(r.Group, ".") && !strings.HasSuffix(r.Group, ".k8s.io") || strings.HasPrefix(r.Group, "gateway.") || strings.HasPrefix(r.Group, "snapshot.")
+	})
+}
+
+// Of asks for all groups or, if one is named, for its resources. The rows are each a *Row.
+func Of(h *watchers.Hub, group string) scan.Question {
+	var custom map[string]cluster.Resource
+	counted := &scan.Readings[census]{Every: 20 * time.Second, AtOnce: 2, Timeout: time.Minute, Read: func(ctx context.Context, name string) (census, error) { return count(ctx, h, custom[name]) }}
+	leases := &leases{}
+	return scan.Question{Watches: append([]scan.Watch{{Resource: definitions}}, ofControllers...), Answer: func(ctx context.Context, l scan.Lists) (a scan.Answer) {
+		defined := map[string]bool{}
+		for _, d := range scan.Rows[feed.Row](l, definitions) {
+			defined[d.GetName()] = true
+		}
+		custom = map[string]cluster.Resource{}
+		for _, r := range l.Known.List {
+			guessed := l.Unread(definitions) && HasCustom(&cluster.Resources{List: []cluster.Resource{r}})
+			if (defined[r.FullName()] || guessed) && cmp.Or(group, r.Group) == r.Group {
+				custom[r.FullName()] = r
+			}
+		}
+		if len(custom) == 0 && group != "" {
+			return scan.Answer{Err: fmt.Errorf("no custom resource has the group %s: :operators lists all", group)}
+		}
+		names := slices.Sorted(maps.Keys(custom))
+		left, _ := counted.Turn(ctx, l, names)
+		together := map[string][]cluster.Resource{}
+		for _, name := range names {
+			if group == "" {
+				together[custom[name].Group] = append(together[custom[name].Group], custom[name])
+			} else {
+				together[name] = []cluster.Resource{custom[name]}
+			}
+		}
+		leases.observe(l, !h.Saved().IsZero())
+		candidates, down := controllers(l), 0
+		var rows []*Row
+		for name, resources := range together {
+			r := judge(name, resources, counted, candidates, leases)
+			if rows = append(rows, r); r.Health == finding.Down {
+				down++
+			} else if r.Lease == checking {
+				a.Doing = "checking leases"
+			}
+		}
+		rank := map[finding.Health]int{finding.Down: -2, finding.Degraded: -1}
+		slices.SortFunc(rows, func(a, b *Row) int { return cmp.Or(rank[a.Health]-rank[b.Health], cmp.Compare(a.Name, b.Name)) })
+		for i, r := range rows {
+			r.Place = i
+		}
+		if a.Rows, a.Note = feed.AsRows(rows), "Nothing links a resource to its controller, so each is inferred (~)."; left > 0 {
+			a.Doing = fmt.Sprintf("%d/%d kinds", len(names)-left, len(names))
+		}
+		if l.Unread(clusterBindings) || l.Unread(deployments) {
+			a.Note += " You may not list all roles and workloads, so some are not found."
+		}
+		if down > 0 && group == "" {
+			a.Says, a.Health = fmt.Sprintf("%s without a controller that works.", figure.IsAre(down, "group")), finding.Down
+		}
+		return a
+	}}
+}
+
+func judge(name string, resources []cluster.Resource, counted *scan.Readings[census], candidates []*controller, leases *leases) *Row {
+	r := &Row{Line: scan.Line{Key: name}, Name: name, Known: true}
+	writers, example, unread := map[string]bool{}, "", ""
+	for _, res := range resources {
+		c := counted.Of(res.FullName())
+		if r.Known = r.Known && c != nil && c.Err == nil; c == nil {
+			continue
+		} else if c.Err != nil {
+			unread = res.Name + " could not be read: " + watchers.Explain(c.Err)
+		}
+		r.Counts = Counts{r.Objects + c.Value.Objects, r.Failing + c.Value.Failing, r.Behind + c.Value.Behind}
+		example = cmp.Or(example, c.Value.example)
+		maps.Copy(writers, c.Value.writers)
+	}
+	by, evidence := likeliest(candidates, resources, writers)
+	if by != nil {
+		r.Object, r.Evidence, r.Pods, r.Lease = by.name, evidence, fmt.Sprintf("%d/%d", by.ready, by.desired), leases.of(by)
+	}
+	fault := func(severity finding.Severity, cause, why string) {
+		r.Verdict = finding.Faulty(finding.Finding{Severity: severity, Cause: cause, Why: why})
+	}
+	switch called := r.Object.Kind + " " + r.Object.Name; {
+	case by != nil && by.desired == 0:
+		fault(finding.Critical, "down", called+" is scaled to 0, so nobody acts on these objects.")
+	case by != nil && by.ready == 0:
+		fault(finding.Critical, "down", called+" has no ready pod, so nobody acts on these objects.")
+	case r.Lease == lapsed:
+		fault(finding.Critical, "down", called+" has a ready pod, but nobody renews its lease.")
+	case r.Failing > 0:
+		fault(finding.Warning, "objects fail", example)
+	case !r.Known:
+		r.Cause, r.Why = "unknown", unread
+	case r.Behind > 0:
+		r.Verdict = finding.Is(finding.Progressing, "behind")
+	case by != nil:
+		r.Verdict = finding.Is(finding.Fine, "works")
+	case r.Objects == 0:
+		r.Verdict = finding.Is(finding.Resting, "unused")
+	default:
+		r.Cause, r.Why = "unknown", "No workload was found that serves it. Its controller may run outside the cluster, or only read these objects."
+	}
+	return r
+}

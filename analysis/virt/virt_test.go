@@ -1,0 +1,43 @@
+package virt
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	kubevirt "kubevirt.io/api/core/v1"
+
+	"fathom/internal/testutil/testorigin"
+)
+
+func manifest[T kubevirt.VirtualMachine | kubevirt.VirtualMachineInstance](o T) string {
+	data, _ := json.Marshal(o) // it is made of types that encode
+	return string(data)
+}
+
+func TestMachines(t *testing.T) {
+	meta := metav1.ObjectMeta{Namespace: "vms", Name: "erp", CreationTimestamp: metav1.Unix(1e9, 0)}
+	instance := kubevirt.VirtualMachineInstance{TypeMeta: metav1.TypeMeta{APIVersion: "kubevirt.io/v1", Kind: "VirtualMachineInstance"}, ObjectMeta: meta,
+		Status: kubevirt.VirtualMachineInstanceStatus{Phase: kubevirt.Running, NodeName: "a", Interfaces: []kubevirt.VirtualMachineInstanceNetworkInterface{{IP: "10.1.0.1"}},
+			MigrationState: &kubevirt.VirtualMachineInstanceMigrationState{TargetNode: "b"}}}
+	launcher := func(node string) string {
+		return fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: on-%s, namespace: vms, labels: {%s: virtualmachineinstance-vms-erp}}, spec: {nodeName: %[1]s}}`, node, kubevirt.CreatedByLabel)
+	}
+	for state, want := range map[kubevirt.VirtualMachinePrintableStatus]string{
+		kubevirt.VirtualMachineStatusRunning: "fine", kubevirt.VirtualMachineStatusStopped: "resting", kubevirt.VirtualMachineStatusPaused: "resting",
+		kubevirt.VirtualMachineStatusMigrating: "progressing", kubevirt.VirtualMachineStatusPvcNotFound: "down", kubevirt.VirtualMachineStatusCrashLoopBackOff: "down",
+	} {
+		vm := kubevirt.VirtualMachine{TypeMeta: metav1.TypeMeta{APIVersion: "kubevirt.io/v1", Kind: "VirtualMachine"}, ObjectMeta: meta, Status: kubevirt.VirtualMachineStatus{PrintableStatus: state,
+			Conditions: []kubevirt.VirtualMachineCondition{{Type: kubevirt.VirtualMachineReady, Status: corev1.ConditionFalse}, {Type: "LiveMigratable", Status: corev1.ConditionFalse}}}}
+		if want == "fine" {
+			vm.Status.Conditions[0].Status = corev1.ConditionTrue
+		}
+		rows := testorigin.New().PutYAML(t, manifest(vm), manifest(instance), launcher("a"), launcher("b")).Answer(t, Of("")).Rows
+		m := rows[0].(*Machine)
+		if got := fmt.Sprintln(len(rows), m.Health, m.State, m.Node, m.Addresses, m.Pod); got != fmt.Sprintln(1, want, state, "a [10.1.0.1] on-a") {
+			t.Errorf("%s: %s", state, got)
+		}
+	}
+}

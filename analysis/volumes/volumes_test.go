@@ -1,0 +1,69 @@
+package volumes
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"fathom/cluster"
+	"fathom/internal/testutil/testorigin"
+)
+
+const disk = `{apiVersion: v1, kind: PersistentVolume, metadata: {name: pv}, spec: {csi: {driver: ebs, volumeHandle: h}}}`
+
+func claimWith(size, status string) string {
+	return `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: x, creationTimestamp: "2020-01-01T00:00:00Z"},
+		spec: {volumeName: pv, accessModes: [ReadWriteOnce], resources: {requests: {storage: ` + size + `}}}, status: {phase: Bound, capacity: {storage: 10Gi}, ` + status + `}}`
+}
+
+func TestClaims(t *testing.T) {
+	pod := func(name, node, status string) string {
+		return fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: x}, spec: {nodeName: %q, volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}, status: {%s}}`, name, node, status)
+	}
+	attached := func(volume, node, status string) string {
+		return fmt.Sprintf(`{apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: %s-%s}, spec: {attacher: ebs, nodeName: %[2]s, source: {persistentVolumeName: %[1]s}}, status: {%[3]s}}`, volume, node, status)
+	}
+	const driver, waits = `{apiVersion: storage.k8s.io/v1, kind: CSINode, metadata: {name: a}, spec: {drivers: [{name: ebs, nodeID: a, allocatable: {count: 1}}]}}`, "phase: Pending"
+	for want, objects := range map[string][]string{
+		"fine  ":       {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
+		"fine unused ": nil,
+		"down on another node Pod new needs it on node a, but it is still attached to b, for pod old. That node does not answer": {pod("new", "a", waits), pod("old", "b", "phase: Running"),
+			attached("pv", "b", "attached: true"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
+		"down no driver Driver ebs is not registered on node c": {pod("db", "c", waits)},
+		"down node is full Node a can attach 1":                 {pod("db", "a", waits), attached("pv", "a", "attached: false"), attached("other", "a", "attached: true")},
+		"down node is full Pod db gets no node. These can attach no more volumes of ebs: a (1)": {attached("other", "a", "attached: true"),
+			pod("db", "", waits+`, conditions: [{type: PodScheduled, status: "False", message: "1 node(s) exceed max volume count"}]`)},
+		"down not attached It does not attach to node a: quota":                                      {pod("db", "a", waits), attached("pv", "a", "attached: false, attachError: {message: quota}")},
+		"degraded volume It has 10Gi and wants 20Gi, but no resizer":                                 {claimWith("20Gi", "")},
+		"progressing resizing It has 10Gi and wants 20Gi: the storage system is at work":             {claimWith("20Gi", `conditions: [{type: Resizing, status: "True"}]`)},
+		"progressing resizing It has 10Gi and wants 20Gi, after trying 30Gi: the kubelet is growing": {claimWith("20Gi", "allocatedResources: {storage: 30Gi}, allocatedResourceStatuses: {storage: NodeResizeInProgress}")},
+		"degraded volume It cannot be resized. It has 10Gi and wants 20Gi, but the file system":      {claimWith("20Gi", "allocatedResourceStatuses: {storage: NodeResizeInfeasible}")},
+	} {
+		c := testorigin.New().PutYAML(t, append([]string{disk, driver, claimWith("10Gi", "")}, objects...)...).Answer(t, Of("", nil, "")).Rows[0].(*Claim)
+		if got := fmt.Sprint(c.Health, " ", c.Cause, " ", c.Why); !strings.HasPrefix(got, want) {
+			t.Errorf("%s\nwant %s", got, want)
+		}
+	}
+}
+
+func TestSnapshotOf(t *testing.T) {
+	class := func(name, driver, annotations string) string {
+		return fmt.Sprintf(`{apiVersion: snapshot.storage.k8s.io/v1, kind: VolumeSnapshotClass, metadata: {name: %s, annotations: {%s}}, driver: %s}`, name, annotations, driver)
+	}
+	for want, classes := range map[string][]string{
+		`"spec":{"volumeSnapshotClassName":"a","source":{"persistentVolumeClaimName":"data"}}`: {class("a", "ebs", ""), class("b", "efs", "")},
+		`"spec":{"source"`:           {class("a", "ebs", ""), class("b", "ebs", `snapshot.storage.kubernetes.io/is-default-class: "true"`)},
+		"make one the default":       {class("a", "ebs", ""), class("b", "ebs", "")},
+		"no VolumeSnapshotClass is ": {class("b", "efs", "")},
+	} {
+		h := testorigin.New().PutYAML(t, append(classes, disk, claimWith("10Gi", ""))...).Hub(t)
+		claim, err := h.Object(t.Context(), Claims.GVR, "x", "data")
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, manifest, err := SnapshotOf(t.Context(), h, cluster.Resource{Group: "snapshot.storage.k8s.io", Version: "v1"}, claim)
+		if got := fmt.Sprint(manifest, err); !strings.Contains(got, want) {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}

@@ -1,0 +1,117 @@
+//go:build proof
+
+// Package addons proves :volumes with the real external-resizer, and :operators with an operator of controller-runtime.
+package addons
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"fathom/internal/testutil/foreign"
+	"fathom/internal/testutil/testcluster"
+)
+
+// shows waits until a line of a view matches.
+func shows(t *testing.T, c *testcluster.Cluster, view, line string) {
+	t.Helper()
+	testcluster.Eventually(t, 40*time.Second, line, func() error {
+		out, errs, _ := testcluster.Print(t, c.Env(t), strings.Fields(view)...)
+		found := regexp.MustCompile(`(?m)^.*` + line + `.*$`).FindString(out)
+		if found == "" {
+			return fmt.Errorf("%s%s", out, errs)
+		}
+		t.Log(strings.Join(strings.Fields(found), " "))
+		return nil
+	})
+}
+
+func TestProofExpansion(t *testing.T) {
+	program := foreign.With(t, "testdata/resizer", "github.com/kubernetes-csi/external-resizer/v2@v2.3.1")
+	c := testcluster.Start(t, "--seed", "none", "--members", "1", "--nodes", "3")
+	c.Apply(t, "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: disks}, provisioner: disks.example.io, allowVolumeExpansion: true}")
+	for _, name := range []string{"block", "filesystem"} {
+		c.Apply(t, strings.ReplaceAll(`apiVersion: v1
+kind: PersistentVolume
+metadata: {name: NAME}
+spec: {storageClassName: disks, accessModes: [ReadWriteOnce], capacity: {storage: 10Gi}, csi: {driver: disks.example.io, volumeHandle: NAME}}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: NAME, namespace: default}
+spec: {storageClassName: disks, accessModes: [ReadWriteOnce], volumeName: NAME, resources: {requests: {storage: 10Gi}}}`, "NAME", name))
+		shows(t, c, "volumes", name+` +unused +10Gi `)
+	}
+	want := func(name, size string) {
+		c.Kubectl(t, "patch", "pvc", name, "-p", `{"spec":{"resources":{"requests":{"storage":"`+size+`"}}}}`)
+	}
+	want("block", "20Gi")
+	shows(t, c, "volumes", `block +resizing +10Gi>20Gi .*no resizer has taken that up`)
+	foreign.Serve(t, []string{"KUBECONFIG=" + c.Kubeconfig()}, program)
+	shows(t, c, "volumes", `block +resizing .*the storage system is at work`)
+	shows(t, c, "volumes", `block +unused +20Gi `)
+	want("filesystem", "500Gi")
+	shows(t, c, "volumes", `filesystem .*10Gi>500Gi .*refuses. Ask for less, but for more than 10Gi.*no disk is that large`)
+	want("filesystem", "50Gi")
+	shows(t, c, "volumes", `filesystem +resizing +10Gi>50Gi .*waits for a kubelet.*No pod uses it`)
+}
+
+const operator = `apiVersion: v1
+kind: Namespace
+metadata: {name: gadget-system}
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: widgets.tools.example.io}
+spec:
+  group: tools.example.io
+  scope: Namespaced
+  names: {plural: widgets, kind: Widget}
+  versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: gadget}
+rules:
+- {apiGroups: [tools.example.io], resources: [widgets], verbs: [get, list, watch]}
+- {apiGroups: [tools.example.io], resources: [widgets/status], verbs: [update]}
+- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}
+`
+
+func TestProofOperator(t *testing.T) {
+	program := foreign.With(t, "testdata/operator", "sigs.k8s.io/controller-runtime@v0.25.3")
+	c := testcluster.Start(t, "--seed", "none", "--members", "1", "--nodes", "6")
+	c.Apply(t, operator)
+	in := func(args string) string { return c.Kubectl(t, strings.Fields("-n gadget-system "+args)...) }
+	for name, role := range map[string]string{"gadget-controller-manager": "gadget", "backup-controller": "cluster-admin"} {
+		in("create serviceaccount " + name)
+		in("create clusterrolebinding " + name + " --clusterrole " + role + " --serviceaccount gadget-system:" + name)
+		in("create deployment " + name + " --image manager")
+		in("set serviceaccount deployment " + name + " " + name)
+		in("rollout status deployment " + name)
+	}
+	c.Apply(t, "{apiVersion: tools.example.io/v1, kind: Widget, metadata: {name: good, namespace: default}, spec: {size: 1}}")
+	admin, err := os.ReadFile(c.Kubeconfig())
+	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
+	if err == nil { // with only the rights of its account
+		err = os.WriteFile(kubeconfig, regexp.MustCompile(`(?m)^( *)client-key-data:`).ReplaceAll(admin, []byte("${1}as: system:serviceaccount:gadget-system:gadget-controller-manager\n$0")), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	stop := foreign.Serve(t, []string{"KUBECONFIG=" + kubeconfig, "POD=" + in("get pods -l app=gadget-controller-manager -o jsonpath={.items[0].metadata.name}")}, program)
+	const found = ` +~gadget-system/gadget-controller-manager +`
+	shows(t, c, "operators", `tools.example.io +works`+found+`1/1 +held +1 +0 +0 .*it may write statuses`)
+	c.Apply(t, "{apiVersion: tools.example.io/v1, kind: Widget, metadata: {name: bad, namespace: default}, spec: {broken: true}}")
+	shows(t, c, "operators", `tools.example.io +objects fail`+found+`1/1 +held +2 +1 +0 `)
+	stop() // its pod stays ready, so only the lease tells
+	c.Kubectl(t, "patch", "widget", "good", "--type", "merge", "-p", `{"spec":{"size":2}}`)
+	term := c.Open(t, 200, 40, "operators")
+	term.WaitFor("nobody renews its lease")
+	in("scale deployment gadget-controller-manager --replicas 0")
+	shows(t, c, "operators", `tools.example.io +down`+found+`0/0 +lapsed +2 +1 +1 .*scaled to 0`)
+}

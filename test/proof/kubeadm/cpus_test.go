@@ -1,0 +1,39 @@
+//go:build proof
+
+package kubeadm
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// The kubelet gets the static policy, and :kubelets and :cpus say what it and the cgroup of a pinned pod have.
+func TestProofCPUs(t *testing.T) {
+	const admin = "export KUBECONFIG=/etc/kubernetes/admin.conf\n"
+	n := start(t, "3.6.8")
+	says := func(view, pattern string) {
+		t.Helper()
+		out := n.sh(t, admin+"fathom print "+view+" 2>&1")
+		if t.Logf("%s:\n%.900s", view, out); !regexp.MustCompile(pattern).MatchString(out) {
+			t.Errorf("%s does not have %s", view, pattern)
+		}
+	}
+	says("kubelets cp1 --read-only", `cpuManagerPolicy +none`)
+	// The node has only two CPUs, and one has to be free.
+	n.sh(t, admin+`kubectl -n kube-system delete deployment coredns --ignore-not-found
+		sed -i '/^ *cpu: /d' /etc/kubernetes/manifests/*.yaml
+		printf 'cpuManagerPolicy: static\nreservedSystemCPUs: "0"\n' >>/var/lib/kubelet/config.yaml
+		systemctl stop kubelet; rm /var/lib/kubelet/cpu_manager_state; systemctl start kubelet`)
+	n.await(t, admin+`kubectl get pods -n kube-system -l tier=control-plane -o json | jq -e '(.items | length) == 4 and ([.items[].spec.containers[].resources.requests.cpu] | all(. == null))'`)
+	n.sh(t, admin+`kubectl apply -f - <<<"{apiVersion: v1, kind: Pod, metadata: {name: pinned}, spec: {containers: [{name: main, image: 'localhost/k8s/busybox:1', imagePullPolicy: Never,
+		command: [sleep, '3600'], resources: {limits: {cpu: 1, memory: 64Mi}}}]}}"; kubectl wait --for condition=Ready pod/pinned --timeout 120s`)
+	cpus := strings.TrimSpace(n.sh(t, admin+`kubectl exec pinned -- cat /proc/1/status | awk '/^Cpus_allowed_list/ {print $2}'`))
+	if strings.ContainsAny(cpus, "-,") {
+		t.Fatalf("it is not pinned: %s", cpus)
+	}
+	says("kubelets cp1", `cpuManagerPolicy +static`)
+	says("kubelets", `control-plane +1 +cp1 +as its pool`)
+	says("cpus default/pinned", `main +1\S* +exclusive +`+cpus+` `)
+	says("cpus cp1", `(?s)Taken: 1, reserved: 1.*default/pinned main +1\S* +exclusive +`+cpus+` `)
+}
