@@ -97,7 +97,7 @@ func Runs(namespace string) scan.Question {
 			}
 		}
 		runs, gone := map[string][]*Row{}, 0
-		for _, t := range slices.SortedFunc(maps.Values(seen), func(a, b Row) int { return cmp.Or(b.Began.Compare(a.Began), cmp.Compare(b.Task, a.Task)) }) {
+		for _, t := range slices.SortedFunc(maps.Values(seen), func(a, b Row) int { return cmp.Or(b.Began.Compare(a.Began), cmp.Compare(b.Task, a.Task), b.Try-a.Try) }) {
 			if !exists[t.Key] {
 				if t.Gone, t.Ended = true, cmp.Or(t.Ended, l.Now); t.Health == finding.Progressing {
 					t.Verdict = finding.Verdict{Finding: finding.Finding{Cause: "gone", Why: "Its pod was deleted before its end was seen."}}

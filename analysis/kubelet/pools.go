@@ -165,6 +165,11 @@ func Configs(api cluster.APIServer, node string) scan.Question {
 			default:
 				a = groups(all, asked)
 			}
+			if left == 0 && len(all) > 0 && len(members(all, asked)) == 0 {
+				if wish := intended(l, unanswered(all[0], asked.Of(all[0].Name))); wish.Err == nil {
+					return wish
+				}
+			}
 			if a.ReadAt = oldest; left > 0 {
 				a.Doing = fmt.Sprintf("%d/%d nodes", len(names)-left, len(names))
 			}

@@ -187,7 +187,7 @@ func judge(name string, resources []cluster.Resource, counted *scan.Readings[cen
 	case r.Objects == 0:
 		r.Verdict = finding.Is(finding.Resting, "unused")
 	default:
-		r.Cause, r.Why = "unknown", "No workload was found that serves it. Its controller may run outside the cluster, or only read these objects."
+		r.Cause, r.Why = "unknown", "No controller was found; it may run elsewhere."
 	}
 	return r
 }

@@ -220,6 +220,8 @@ func (s *storage) follow(c *claim, pods []*pod) *Claim {
 		r.Why = "There is no storage class " + r.Class + ", and no existing volume fits."
 	case strings.Contains(string(c.status.AllocatedResourceStatuses[corev1.ResourceStorage]), "NodeResizePending") && len(pods) == 0:
 		r.Why += " No pod uses it: start one."
+	case c.status.Phase == corev1.ClaimPending:
+		r.Cause = cmp.Or(r.Cause, "pending")
 	case r.Health == finding.Fine && len(pods) == 0 && !s.Unread("pods"):
 		r.Cause = "unused"
 	}

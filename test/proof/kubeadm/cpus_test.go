@@ -20,6 +20,13 @@ func TestProofCPUs(t *testing.T) {
 		}
 	}
 	says("kubelets cp1 --read-only", `cpuManagerPolicy +none`)
+	n.sh(t, admin+`mkdir -p /var/disk; mountpoint -q /var/disk || mount -t tmpfs -o size=10M disk /var/disk; head -c 4M /dev/zero >/var/disk/data
+		kubectl apply -f - <<<"{apiVersion: v1, kind: List, items: [
+		{apiVersion: v1, kind: PersistentVolume, metadata: {name: disk}, spec: {capacity: {storage: 10Mi}, accessModes: [ReadWriteOnce], local: {path: /var/disk},
+			nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}}},
+		{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: disk}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Mi}}}},
+		{apiVersion: v1, kind: Pod, metadata: {name: user}, spec: {volumes: [{name: d, persistentVolumeClaim: {claimName: disk}}],
+			containers: [{name: main, image: 'localhost/k8s/busybox:1', imagePullPolicy: Never, command: [sleep, '3600'], volumeMounts: [{name: d, mountPath: /d}]}]}}]}"`)
 	// The node has only two CPUs, and one has to be free.
 	n.sh(t, admin+`kubectl -n kube-system delete deployment coredns --ignore-not-found
 		sed -i '/^ *cpu: /d' /etc/kubernetes/manifests/*.yaml
@@ -35,5 +42,6 @@ func TestProofCPUs(t *testing.T) {
 	says("kubelets cp1", `cpuManagerPolicy +static`)
 	says("kubelets", `control-plane +1 +cp1 +as its pool`)
 	says("cpus default/pinned", `main +1\S* +exclusive +`+cpus+` `)
+	n.await(t, admin+"fathom print volumes | grep -E 'disk +in use +10Mi +40% +user +cp1'")
 	says("cpus cp1", `(?s)Taken: 1, reserved: 1.*default/pinned main +1\S* +exclusive +`+cpus+` `)
 }

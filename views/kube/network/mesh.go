@@ -104,7 +104,7 @@ func newMesh(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			}
 			return of(r.(M).Traffic)
 		})
-		c.SortKey = list.Decimal(title, key, func(m M) int64 {
+		c.SortKey = list.Number(title, key, func(m M) int64 {
 			if !has(m) {
 				return -1
 			}

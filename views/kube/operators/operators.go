@@ -55,11 +55,12 @@ func newOperators(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		title = "RESOURCE"
 	}
 	count := func(title, key string, of func(row) int) list.Column {
-		return list.Decimal(title, key, func(r row) int64 {
-			if !r.Known {
-				return -1
+		c := list.Blank(list.Number(title, key, func(r row) int64 { return int64(of(r)) }), func(r row) bool { return !r.Known })
+		return c.JSON(func(r feed.Row) any {
+			if !r.(row).Known {
+				return nil
 			}
-			return int64(of(r))
+			return of(r.(row))
 		})
 	}
 	return kube.NewAnswered(env, r, operators.Of(env.Hub, group), list.Spec{

@@ -67,7 +67,12 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	names := func(title, key string, of func(C) []string) list.Column {
 		return list.Word(title, key, func(c C) string { return figure.Some(of(c), 2) }).WithWidth(12).WithMax(44).JSON(func(r feed.Row) any { return append([]string{}, of(r.(C))...) })
 	}
-	used := list.Decimal("USED", "usedPercent", func(c C) int64 { return int64(c.Used) }).WithWidth(4).WithPriority(1)
+	used := list.Number("USED", "usedPercent", func(c C) int64 { return int64(c.Used) }).WithWidth(4).WithPriority(1).JSON(func(r feed.Row) any {
+		if r.(C).Used < 0 {
+			return nil
+		}
+		return r.(C).Used
+	})
 	used.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) {
 		switch n := r.(C).Used; {
 		case n < 0:

@@ -30,7 +30,6 @@ type Server struct {
 	Dir    layout.Dir
 	Port   int
 	Client kubernetes.Interface
-	Demo   bool // it also makes up a configuration, and how full volumes are
 
 	mu      sync.Mutex
 	volumes map[types.UID]*files
@@ -105,8 +104,5 @@ func (s *Server) handler() http.Handler {
 		mux.HandleFunc(method+" /portForward/{ns}/{pod}/{uid}", s.portForward)
 	}
 	s.handleMetrics(mux)
-	if s.Demo {
-		handleDemo(mux)
-	}
 	return mux
 }

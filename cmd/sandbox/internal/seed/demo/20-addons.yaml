@@ -1,4 +1,4 @@
-# Something to see in :cpus, :volumes, :virt, :dags and :operators.
+# Something to see in :kubelets, :cpus, :volumes, :virt, :dags and :operators.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -46,7 +46,7 @@ metadata:
   name: etl-extract-1
   namespace: batch
   labels: {dag_id: daily-sales, task_id: extract, run_id: scheduled__2026-12-01T0000000000-1a2b3c, try_number: "1", kubernetes_executor: "True"}
-  annotations: {sandbox.example.io/runs-for: 5s, run_id: "scheduled__2026-12-01T00:00:00+00:00"}
+  annotations: {run_id: "scheduled__2026-12-01T00:00:00+00:00"}
 spec: {restartPolicy: Never, containers: [{name: base, image: "batch/main:1.0"}]}
 ---
 apiVersion: v1
@@ -101,3 +101,18 @@ kind: Kustomization
 metadata: {name: apps, namespace: flux-system}
 spec: {interval: 10m, path: ./apps}
 status: {observedGeneration: 1, conditions: [{type: Ready, status: "True"}]}
+---
+# An API server does not proxy to kubelets on loopback, so :kubelets can only show this.
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: kubelet-config, namespace: kube-system}
+data:
+  kubelet: |
+    authentication: {anonymous: {enabled: false}}
+    authorization: {mode: Webhook}
+    cgroupDriver: systemd
+    clusterDNS: [10.96.0.10]
+    clusterDomain: cluster.local
+    cpuManagerPolicy: static
+    reservedSystemCPUs: "0"
+    rotateCertificates: true
