@@ -78,6 +78,9 @@ func targetFor(a actions.Action, resource string, api *testactions.API, etcd *te
 		path := strings.Join(target.Path(""), "/")
 		api.Set(path, strings.NewReplacer(`"paused":false`, `"paused":true`, `"suspend":false`, `"suspend":true`).Replace(api.Objects[path]))
 	}
+	if path := strings.Join(target.Path(""), "/"); resource == "applications" {
+		api.Set(path, strings.Replace(api.Objects[path], `"spec":{`, fmt.Sprintf(`"spec":{"syncPolicy":{"automated":{"enabled":%t}},`, a.ID != "argocd.resume"), 1))
+	}
 	if a.ID == "workloads.rollback" {
 		target.Detail = map[string]string{kube.DetailTemplate: `{"spec":{}}`}
 	}
@@ -298,7 +301,7 @@ func testRegistry(t *testing.T) {
 			t.Errorf("two actions %s", a.ID)
 		}
 		seen[a.ID] = true
-		connects := a.ID == "pods.shell" || a.ID == "pods.attach" // see Runner.Terminal
+		connects := a.ID == "pods.shell" || a.ID == "pods.attach" || a.ID == "machines.console" // see Runner.Terminal
 		if a.Title == "" || a.Verb == "" || len(a.Resources) == 0 || (a.Preview == nil) != connects {
 			t.Errorf("%s is not complete", a.ID)
 		}

@@ -2,6 +2,7 @@ package views
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -71,7 +72,7 @@ func (e *Env) follow(t actions.Target, what string, look func(context.Context, a
 	watch = func(context.Context) tea.Msg {
 		for run.Sleep(ctx, rolloutEvery, nil) {
 			r, err := look(ctx, t)
-			if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
+			if _, replaced := errors.AsType[*actions.ConflictError](err); replaced || apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
 				r = Rollout{Text: "cannot be followed", Done: true, Problem: watchers.Explain(err)}
 			} else if err != nil {
 				continue // the header says that the API server is away
@@ -86,7 +87,7 @@ func (e *Env) follow(t actions.Target, what string, look func(context.Context, a
 			if !told && r.Problem != "" && time.Since(since) > rolloutStuck {
 				told = true
 				stuck := pane.ToastMsg{Text: safe.Sprintf("The %s of %s gets no further: %s", what, t.String(), r.Problem), Bad: true}
-				return tea.BatchMsg{func() tea.Msg { return stuck }, e.Go(Job{What: "following a rollout"}, watch)}
+				return tea.BatchMsg{func() tea.Msg { return stuck }, e.Go(Job{What: "following a " + what}, watch)}
 			}
 		}
 		defer over.Store(true)
@@ -102,5 +103,5 @@ func (e *Env) follow(t actions.Target, what string, look func(context.Context, a
 		}
 		return pane.ToastMsg{Text: safe.String(fmt.Sprintf("%s %s, after %s", t, last.Text, figure.Age(time.Since(began))))}
 	}
-	return e.Go(Job{What: "following a rollout"}, watch)
+	return e.Go(Job{What: "following a " + what}, watch)
 }

@@ -111,6 +111,7 @@ func TestGitOps(t *testing.T) {
 		{"argocd.resume", `"spec":{}`, ""},
 		{"argocd.refresh", `"spec":{}`, `"argocd.argoproj.io/refresh":"normal"`},
 		{"argocd.sync", automated, `"operation":{"initiatedBy":{"username":"fathom"},"sync":{"syncOptions":["CreateNamespace=true"],"syncStrategy":{"hook":{}}}}`},
+		{"argocd.sync", `"status":{"operationState":{"operation":{"sync":{"prune":true}}}}`, `"status":{"operationState":null}`},
 		{"argocd.sync", `"operation":{"sync":{}}`, ""},
 	} {
 		testclock.Run(t, c.id, func(t *testing.T) {

@@ -53,7 +53,7 @@ func Flux() actions.Set {
 		change(declare("suspend", "Suspend", keymap.Key{Keys: "s", Help: "suspend", Hint: true, Instead: true}), false,
 			"Flux will leave it, and all that it has applied, as it is.", "is suspended until it is resumed (u)", suspend(true)),
 		change(declare("resume", "Resume", keymap.Key{Keys: "u", Help: "resume", Hint: true}), false,
-			"Flux will reconcile it at once, and undo what was changed by hand meanwhile.", "is not suspended", suspend(false)),
+			"Flux will reconcile it at once, and undo what was changed by hand meanwhile.", "is resumed", suspend(false)),
 		change(declare("reconcile", "Reconcile", keymap.Key{Keys: "r", Help: "reconcile", Hint: true}), true,
 			"Flux will reconcile it now, with what its source has fetched so far.", "will be reconciled", func(o *unstructured.Unstructured, r actions.Request) error {
 				if suspended(o) {
@@ -100,6 +100,8 @@ func sync(o *unstructured.Unstructured, r actions.Request) error {
 	if o.Object["operation"] != nil {
 		return actions.Refuse("%s has an operation under way: wait for its end", r.Target)
 	}
+	// The controller merges the new state into the old one, from which this sync would inherit "prune" and a revision.
+	unstructured.RemoveNestedField(o.Object, "status", "operationState")
 	if options, has, _ := unstructured.NestedStringSlice(o.Object, "spec", "syncPolicy", "syncOptions"); has {
 		_ = unstructured.SetNestedStringSlice(o.Object, options, "operation", "sync", "syncOptions") // there is no operation yet that could be in the way
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -48,7 +49,7 @@ var verbs = []verb{
 	{name: "start", key: "t", of: "virtualmachines", not: []string{"Running", "Paused", "Migrating", "Starting"}, goal: "Running", follows: "It boots on a node that has room for it."},
 	{name: "stop", key: "x", of: "virtualmachines", not: []string{"Stopped"}, goal: "Stopped", follows: "Its guest is told to shut down, and is turned off after the grace period. Its disks stay, except for ephemeral ones."},
 	{name: "restart", key: "r", of: "virtualmachines", not: []string{"Stopped"}, goal: "Running", follows: "Its guest shuts down and boots again, perhaps on another node. Its disks stay, except for ephemeral ones."},
-	{name: "pause", key: "p", of: "virtualmachineinstances", only: []string{"Running"}, goal: "Paused", follows: "Its guest stands still, and keeps its memory and its room on the node."},
+	{name: "pause", key: "p", of: "virtualmachineinstances", only: []string{"Running"}, goal: "Paused", follows: "Its guest is frozen, and keeps its memory and its room on the node."},
 	{name: "unpause", key: "u", of: "virtualmachineinstances", only: []string{"Paused"}, goal: "Running", follows: "Its guest goes on where it was."},
 	{name: "migrate", key: "m", of: "virtualmachines", only: []string{"Running"}, follows: "It moves to another node while it runs."},
 }
@@ -87,7 +88,10 @@ func KubeVirt() (all actions.Set) {
 					return "", err
 				}
 				req := client.Put().AbsPath(subresource(r.Target).Path(v.name)...).SetHeader("Content-Type", "application/json").Body([]byte("{}"))
-				return r.Target.String() + " was asked to " + v.name, actions.Write(req, r).Do(ctx).Error()
+				if err = actions.Write(req, r).Do(ctx).Error(); apierrors.IsNotFound(err) { // the machine was there a moment ago
+					return "", &actions.ConflictError{Reason: "KubeVirt's API does not know " + r.Target.String() + ": is virt-api running? Nothing was changed"}
+				}
+				return r.Target.String() + " was asked to " + v.name, err
 			},
 			Verify: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
 				return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
@@ -130,7 +134,7 @@ func (v verb) progress(ctx context.Context, c *cluster.Cluster, t actions.Target
 	}
 	state := m.Status.State
 	p := actions.Course{Text: "is " + strings.ToLower(state), Done: state == v.goal && len(m.Status.Requests) == 0}
-	if strings.Contains(state, "Err") || strings.HasSuffix(state, "BackOff") {
+	if v.goal == "Running" && (strings.Contains(state, "Err") || strings.HasSuffix(state, "BackOff")) {
 		p.Text, p.Problem = "does not start", state
 	}
 	return p, nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	gorilla "github.com/gorilla/websocket"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/transport/websocket"
 	"k8s.io/streaming/pkg/httpstream"
 
@@ -34,8 +35,12 @@ func Console(ctx context.Context, r *actions.Runner, machine actions.Target, t T
 	}
 	t.Found(Container{Name: "serial", TTY: true, Stdin: true})
 	return r.RunUnasked(ctx, a, machine, nil, func(ctx context.Context, req actions.Request) actions.Outcome {
-		if _, err := actions.GetObject(ctx, r.Cluster(), machine, ""); err != nil { // the request cannot carry its UID
+		o, err := actions.GetObject(ctx, r.Cluster(), machine, "") // the request cannot carry its UID
+		if err != nil {
 			return failed(err)
+		}
+		if state, _, _ := unstructured.NestedString(o.Object, "status", "printableStatus"); state == "Stopped" {
+			return actions.Outcome{Status: actions.Failed, Message: machine.Name + " is stopped, so it has no console"}
 		}
 		return ending(ctx, t.serial(ctx, r.Cluster().Kube(), req))
 	})

@@ -277,7 +277,7 @@ func (f *forecast) fate(l *leaving) string {
 	switch {
 	case l.over():
 		return "has finished"
-	case l.machine != "" && l.pending == "":
+	case l.machine != "" && l.pending == "" && !l.stuck():
 		return l.machine
 	case l.stuck():
 		return "cannot be evicted: budgets " + loss.Some(l.budgets, "and") + " select it"

@@ -45,10 +45,8 @@ type pod struct {
 	task *Row // nil if it is none
 }
 
-const annotations = 12
-
 // Labels are shortened. Pods of the executor have the whole values as annotations.
-var asPod = kinds.As(true, kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, annotations), func(p *kinds.Projector, o *corev1.Pod) *pod {
+var asPod = kinds.As(true, kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, encoded.Annotations), func(p *kinds.Projector, o *corev1.Pod) *pod {
 	if o.Labels[Label] == "" || o.Labels["task_id"] == "" {
 		return &pod{Meta: p.Meta(&o.ObjectMeta)}
 	}
@@ -65,6 +63,8 @@ var asPod = kinds.As(true, kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, 
 	}
 	t.Verdict = finding.Is(finding.Progressing, "running")
 	switch {
+	case row.Phase == "Succeeded" && o.Labels["kubernetes_executor"] != "": // its pod ends well also if the task fails
+		t.Verdict = finding.Is(finding.Unknown, "ended")
 	case row.Phase == "Succeeded":
 		t.Verdict = finding.Is(finding.Fine, "succeeded")
 	case row.Phase == "Failed" || row.Class == kinds.PodFailing:
@@ -148,12 +148,12 @@ func runOf(key string, tasks []*Row, now time.Time) *Row {
 		counts[t.Cause]++
 	}
 	var parts []string
-	for _, cause := range []string{"failed", "running", "waiting", "succeeded", "gone"} {
+	for _, cause := range []string{"failed", "running", "waiting", "succeeded", "ended", "gone"} {
 		if counts[cause] > 0 {
 			parts = append(parts, fmt.Sprint(counts[cause], " ", cause))
 		}
 	}
-	if run.Why = "Of the tasks with pods: " + strings.Join(parts, ", ") + "."; open {
+	if run.Why = "Tasks: " + strings.Join(parts, ", ") + "."; open {
 		run.Ended = time.Time{}
 	}
 	return run

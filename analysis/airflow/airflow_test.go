@@ -17,14 +17,15 @@ func TestRuns(t *testing.T) {
 	q, other := Runs(""), `{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: etl}}`
 	testorigin.New().PutYAML(t, other, pod("a", "extract", 1, 0, 4, "Succeeded")).Answer(t, q) // Airflow deletes it then
 	var got []string
-	for _, r := range testorigin.New().PutYAML(t, other, pod("a", "load", 1, 4, 5, "Failed"), pod("a", "load", 2, 6, 8, "Succeeded"), pod("b", "load", 1, 30, 31, "Failed")).Answer(t, q).Rows {
+	for _, r := range testorigin.New().PutYAML(t, other, pod("a", "load", 1, 4, 5, "Failed"), pod("a", "load", 2, 6, 8, "Succeeded"),
+		strings.Replace(pod("b", "load", 1, 30, 31, "Succeeded"), "labels: {", "labels: {kubernetes_executor: 'True', ", 1)).Answer(t, q).Rows {
 		r := r.(*Row)
 		if got = append(got, fmt.Sprintln(r.Task, r.Try, r.Cause, r.From, r.To, r.Gone)); r.Task == "" {
 			got[len(got)-1] = r.Run + " " + r.Why + "\n"
 		}
 	}
-	want := "b:00 Of the tasks with pods: 1 failed.\nload 1 failed 0 1 false\n" +
-		"a:00 Of the tasks with pods: 2 succeeded.\nextract 1 succeeded 0 0.5 true\nload 1 failed 0.5 0.625 false\nload 2 succeeded 0.75 1 false\n"
+	want := "b:00 Tasks: 1 ended.\nload 1 ended 0 1 false\n" +
+		"a:00 Tasks: 2 succeeded.\nextract 1 succeeded 0 0.5 true\nload 1 failed 0.5 0.625 false\nload 2 succeeded 0.75 1 false\n"
 	if strings.Join(got, "") != want {
 		t.Error(strings.Join(got, ""))
 	}

@@ -180,7 +180,7 @@ func TestOtherFaults(t *testing.T) {
 		"Argo CD":   {"applications.argoproj.io", "kind: Application\nstatus: {health: {status: Degraded, message: web is down}}", "application", "Its health is Degraded: web is down."},
 		"Velero":    {"backups.velero.io", "kind: Backup\nstatus: {phase: PartiallyFailed}", "backup", "Its phase is PartiallyFailed."},
 		"ECK":       {"elasticsearches.k8s.elastic.co", "kind: Elasticsearch\nstatus: {health: red, phase: Ready}", "elasticsearch", "Its health is red."},
-		"snapshot":  {"volumesnapshots.snapshot.storage.k8s.io", "kind: VolumeSnapshot\nstatus: {readyToUse: false, error: {message: no driver}}", "volumesnapshot", "Error: no driver."},
+		"snapshot":  {"volumesnapshots.snapshot.storage.k8s.io", "kind: VolumeSnapshot\nstatus: {readyToUse: false, error: {message: no driver}}", "volumesnapshot", "It was not taken: no driver."},
 		"route": {"httproutes.gateway.networking.k8s.io", "kind: HTTPRoute\nstatus: {parents: [{conditions: [{type: Accepted, status: 'True'}, {type: ResolvedRefs, status: 'False', message: service api not found}]}]}",
 			"httproute", "Bad reference: service api not found."},
 		"listener": {"gateways.gateway.networking.k8s.io", "kind: Gateway\nstatus: {listeners: [{conditions: [{type: ResolvedRefs, status: 'False', message: no Secret tls}]}]}",
@@ -205,7 +205,7 @@ func TestOtherFaults(t *testing.T) {
 		"HPA without its target": {"horizontalpodautoscalers.autoscaling", "spec: {scaleTargetRef: {kind: Deployment, name: web}}\n" +
 			"status: {conditions: [{type: AbleToScale, status: 'False', reason: FailedGetScale, message: deployments web not found}]}", "autoscaler", "Its target, Deployment web, does not exist."},
 		"a wrong clock":              {"widgets.example.io", "kind: Widget\nstatus: {conditions: [{type: Ready, status: 'False', lastTransitionTime: '2999-01-01T00:00:00Z'}]}", "widget", "Not ready."},
-		"KubeVirt":                   {"virtualmachines.kubevirt.io", "kind: VM\nstatus: {printableStatus: ErrorUnschedulable}", "vm", "Its status is ErrorUnschedulable."},
+		"KubeVirt":                   {"virtualmachines.kubevirt.io", "kind: VM\nstatus: {printableStatus: ErrorUnschedulable}", "vm", "No node can take it."},
 		"cron job that is never due": {"cronjobs.batch", "spec: {schedule: 0 0 31 2 *, concurrencyPolicy: Forbid}\nstatus: {active: [{name: j}], lastScheduleTime: '2026-01-01T00:00:00Z'}", "", ""},
 		"HPA at its limit": {"horizontalpodautoscalers.autoscaling", "spec: {maxReplicas: 4}\nstatus: {conditions: [{type: ScalingLimited, status: 'True', reason: TooManyReplicas}]}",
 			"autoscaler", "It needs more than the 4 replicas that it may have."},

@@ -26,35 +26,33 @@ import (
 // cpuPod is a pod as the CPU manager sees it.
 type cpuPod struct {
 	*kinds.PodRow
-	onNode     string // the UID that the kubelet has for it
-	spoiled    string // what keeps all its containers from getting CPUs of their own
-	containers []cpuContainer
+	onNode        string // the UID that the kubelet has for it
+	notGuaranteed string // what keeps all its containers from getting CPUs of their own
+	containers    []cpuContainer
 }
 
 type cpuContainer struct {
-	name  string
-	milli int64
-	once  bool // it is an init container that ends, so that the others get its CPUs
+	name   string
+	milli  int64
+	isInit bool // it is an init container that ends, so that the others get its CPUs
 }
 
-const annotations = 12
-
-var asCPUPod = kinds.As(true, kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, annotations), func(p *kinds.Projector, o *corev1.Pod) *cpuPod {
+var asCPUPod = kinds.As(true, kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, encoded.Annotations), func(p *kinds.Projector, o *corev1.Pod) *cpuPod {
 	r := &cpuPod{PodRow: p.Pod(o), onNode: cmp.Or(o.Annotations[corev1.MirrorPodAnnotationKey], string(o.UID))}
 	for i, c := range slices.Concat(o.Spec.InitContainers, o.Spec.Containers) {
 		r.containers = append(r.containers, cpuContainer{c.Name, c.Resources.Requests.Cpu().MilliValue(), i < len(o.Spec.InitContainers) && !kinds.IsSidecar(&c)})
 		for _, name := range []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory} {
 			switch request, limit := c.Resources.Requests[name], c.Resources.Limits[name]; {
-			case r.spoiled != "":
+			case r.notGuaranteed != "":
 			case limit.IsZero():
-				r.spoiled = fmt.Sprintf("The pod is not Guaranteed, because container %s has no %s limit.", c.Name, name)
+				r.notGuaranteed = fmt.Sprintf("The pod is not Guaranteed, because container %s has no %s limit.", c.Name, name)
 			case request.Cmp(limit) != 0:
-				r.spoiled = fmt.Sprintf("The pod is not Guaranteed, because container %s requests less %s than its limit.", c.Name, name)
+				r.notGuaranteed = fmt.Sprintf("The pod is not Guaranteed, because container %s requests less %s than its limit.", c.Name, name)
 			}
 		}
 	}
 	if own := o.Spec.Resources; own != nil && len(own.Requests)+len(own.Limits) > 0 {
-		r.spoiled = "The pod has resources of its own, and the CPU manager leaves such pods out unless a feature gate says otherwise."
+		r.notGuaranteed = "The pod has resources of its own, and the CPU manager leaves such pods out unless a feature gate says otherwise."
 	}
 	return r
 })
@@ -64,7 +62,9 @@ type cpuNode struct {
 	cpus int
 }
 
-var asCPUNode = kinds.As(false, kinds.Of(kinds.Nodes()).Cut.Keeping(3, 1), func(p *kinds.Projector, o *corev1.Node) *cpuNode { // status.capacity
+const capacity = 1
+
+var asCPUNode = kinds.As(false, kinds.Of(kinds.Nodes()).Cut.Keeping(encoded.Status, capacity), func(p *kinds.Projector, o *corev1.Node) *cpuNode {
 	return &cpuNode{p.Meta(&o.ObjectMeta), int(o.Status.Capacity.Cpu().Value())}
 })
 
@@ -88,7 +88,7 @@ type checkpoint struct {
 // readCheckpoint returns the state if root is that of the node on which some pods are. Their UIDs prove that.
 func readCheckpoint(root fs.FS, pods []*cpuPod) *checkpoint {
 	const dir = "var/lib/kubelet/"
-	if !slices.ContainsFunc(pods, func(p *cpuPod) bool { _, err := fs.Stat(root, dir+"pods/"+p.UID); return err == nil }) {
+	if !slices.ContainsFunc(pods, func(p *cpuPod) bool { _, err := fs.Stat(root, dir+"pods/"+p.onNode); return err == nil }) {
 		return nil
 	}
 	var c checkpoint
@@ -137,8 +137,8 @@ func (m *manager) share(p *cpuPod, c cpuContainer) *Share {
 	case m.state != nil && m.state.Entries[p.onNode][c.name] != "":
 		s.Verdict = finding.Is(finding.Fine, "exclusive")
 		return m.on(s, m.state.Entries[p.onNode][c.name])
-	case p.spoiled != "":
-		s.Why = p.spoiled
+	case p.notGuaranteed != "":
+		s.Why = p.notGuaranteed
 	case c.milli%1000 != 0:
 		s.Why = "It does not request whole CPUs."
 	case p.Ended():
@@ -223,6 +223,11 @@ func (m *manager) ofPod(p *cpuPod) (rows []*Share, says string) {
 			says = s.Why
 		}
 	}
+	for _, s := range rows {
+		if s.Why == says && exclusive == 0 { // it is said above the rows
+			s.Why = ""
+		}
+	}
 	switch {
 	case exclusive > 0:
 		return rows, fmt.Sprintf("On node %s, exclusive CPUs go to %d of its %s.", p.Node, exclusive, figure.Plural(len(rows), "container"))
@@ -238,7 +243,7 @@ func (m *manager) ofNode(pods []*cpuPod) (rows []*Share, says string) {
 		var running, once int64
 		for _, c := range p.containers {
 			s := m.share(p, c)
-			if s.Who = p.Namespace + "/" + p.Name + " " + c.name; s.Health != finding.Resting && c.once {
+			if s.Who = p.Namespace + "/" + p.Name + " " + c.name; s.Health != finding.Resting && c.isInit {
 				once = max(once, c.milli)
 			} else if s.Health != finding.Resting {
 				rows, running = append(rows, s), running+c.milli
@@ -249,6 +254,8 @@ func (m *manager) ofNode(pods []*cpuPod) (rows []*Share, says string) {
 		taken += int(max(running, once) / 1000)
 	}
 	switch says = fmt.Sprintf("Node %s has %s", m.node.Name, figure.Plural(m.node.cpus, "CPU")); {
+	case m.node.cpus == 0:
+		return rows, "You may not read node " + m.node.Name + ", so it is not known how many CPUs it has."
 	case m.policy == "":
 		return rows, says + ". Its policy is not known. " + m.unknown
 	case m.policy != "static":
@@ -263,6 +270,9 @@ func (m *manager) ofNode(pods []*cpuPod) (rows []*Share, says string) {
 		}
 	}
 	shared := &Share{Line: scan.Line{Key: "shared"}, Verdict: finding.Is(finding.Resting, "shared"), Who: "all other containers", CPUs: fmt.Sprint(m.node.cpus - taken)}
+	if m.config["cpuManagerPolicyOptions.strict-cpu-reservation"] == "true" {
+		shared.CPUs = fmt.Sprint(m.node.cpus - taken - m.reserved())
+	}
 	if m.state != nil {
 		m.on(shared, m.state.DefaultCPUSet)
 	}

@@ -166,7 +166,7 @@ func Configs(api cluster.APIServer, node string) scan.Question {
 				a = groups(all, asked)
 			}
 			if left == 0 && len(all) > 0 && len(members(all, asked)) == 0 {
-				if wish := intended(l, unanswered(all[0], asked.Of(all[0].Name))); wish.Err == nil {
+				if wish := intended(l, "No kubelet answers."); wish.Err == nil {
 					return wish
 				}
 			}
@@ -267,7 +267,11 @@ func ofNode(pool []*kinds.NodeRow, asked *scan.Readings[Config]) scan.Answer {
 			rest = append(rest, row)
 		}
 	}
-	return scan.Answer{Columns: OfSettings, Rows: placed(append(odd, rest...)), Says: fmt.Sprintf("The kubelet of %s runs with these settings. %s not as in the rest of pool %s.", n.Name, figure.IsAre(len(odd), "setting"), poolOf(n))}
+	says := "The kubelet of " + n.Name + " runs with these settings."
+	if len(odd) > 0 {
+		says += fmt.Sprintf(" %s not as in the rest of pool %s.", figure.IsAre(len(odd), "setting"), poolOf(n))
+	}
+	return scan.Answer{Columns: OfSettings, Rows: placed(append(odd, rest...)), Says: says}
 }
 
 func placed(all []*Setting) []feed.Row {

@@ -40,8 +40,8 @@ var usual = &unusual{dnsPolicy: corev1.DNSClusterFirst}
 
 // podCut also keeps annotations, hostAliases and dnsConfig and, of containers, commands, ports and the environment of Linkerd's proxy.
 var podCut = func() encoded.Cut {
-	const spec, annotations, hostAliases, dnsConfig, containers, initContainers, command, args, ports, env = 2, 12, 23, 26, 2, 20, 3, 4, 6, 7
-	return kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, annotations).Keeping(spec, hostAliases).Keeping(spec, dnsConfig).
+	const spec, hostAliases, dnsConfig, containers, initContainers, command, args, ports, env = encoded.Spec, 23, 26, 2, 20, 3, 4, 6, 7
+	return kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, encoded.Annotations).Keeping(spec, hostAliases).Keeping(spec, dnsConfig).
 		Keeping(spec, containers, command).Keeping(spec, containers, args).Keeping(spec, containers, ports).Keeping(spec, containers, env).
 		Keeping(spec, initContainers, ports).Keeping(spec, initContainers, env)
 }()

@@ -97,23 +97,20 @@ func controllers(l scan.Lists) (all []*controller) {
 }
 
 // likeliest returns the workload that most signs point to, and these. A right to everything is none: Helm and backups have that too.
-func likeliest(candidates []*controller, resources []cluster.Resource, writers map[string]bool) (best *controller, evidence string) {
-	group, most := resources[0].Group, 0
+func likeliest(candidates []*controller, r cluster.Resource, writers map[string]bool) (best *controller, evidence string) {
+	group, most := r.Group, 0
 	for _, c := range candidates {
-		var statuses, writes, reads, almighty bool
+		var statuses, writes, reads, isAdmin bool
 		for _, rule := range c.rules {
 			changes := slices.ContainsFunc(rule.Verbs, func(v string) bool { return v == "update" || v == "patch" || v == "*" })
-			almighty = almighty || changes && slices.Contains(rule.APIGroups, "*")
-			for _, r := range resources {
-				if !slices.Contains(rule.APIGroups, group) {
-					break
-				}
+			isAdmin = isAdmin || changes && slices.Contains(rule.APIGroups, "*")
+			if slices.Contains(rule.APIGroups, group) {
 				all := slices.Contains(rule.Resources, "*")
 				statuses = statuses || changes && (all || slices.Contains(rule.Resources, r.Name+"/status") || slices.Contains(rule.Resources, "*/status"))
 				writes, reads = writes || changes && slices.Contains(rule.Resources, r.Name), reads || all || slices.Contains(rule.Resources, r.Name)
 			}
 		}
-		if !statuses && !reads && !almighty {
+		if !statuses && !reads && !isAdmin {
 			continue
 		}
 		score := 0
@@ -154,9 +151,10 @@ const (
 
 // leases judges by seeing a lease renewed, because the clock of this machine may be wrong.
 type leases struct {
-	seen  map[string]*sighting
-	all   []*kinds.Kept[coordinationv1.Lease]
-	blind bool // the lists are of the past
+	seen   map[string]*sighting
+	all    []*kinds.Kept[coordinationv1.Lease]
+	exists func(namespace, pod string) bool
+	blind  bool // the lists are of the past
 }
 
 type sighting struct {
@@ -192,8 +190,13 @@ func (s *leases) of(c *controller) (state string) {
 		is := "unknown"
 		switch seen := s.seen[lease.UID]; {
 		case s.blind:
-		case c.ready == 0 || time.Since(seen.at) > time.Duration(ptr.Deref(lease.Object.Spec.LeaseDurationSeconds, 15))*time.Second:
+		case c.ready == 0:
 			is = lapsed
+		case time.Since(seen.at) > time.Duration(ptr.Deref(lease.Object.Spec.LeaseDurationSeconds, 15))*time.Second:
+			// It may be left from a time when the controller elected a leader.
+			if pod, _, _ := strings.Cut(*lease.Object.Spec.HolderIdentity, "_"); seen.moved || s.exists(c.Namespace, pod) {
+				is = lapsed
+			}
 		case seen.moved:
 			is = held
 		case time.Since(seen.at) < firstLook:

@@ -93,14 +93,21 @@ func HasCustom(known *cluster.Resources) bool {
 func Of(h *watchers.Hub, group string) scan.Question {
 	var custom map[string]cluster.Resource
 	counted := &scan.Readings[census]{Every: 20 * time.Second, AtOnce: 2, Timeout: time.Minute, Read: func(ctx context.Context, name string) (census, error) { return count(ctx, h, custom[name]) }}
-	leases := &leases{}
+	var known *cluster.Resources
+	definitionsSeen, leases := 0, &leases{}
 	return scan.Question{Watches: append([]scan.Watch{{Resource: definitions}}, ofControllers...), Answer: func(ctx context.Context, l scan.Lists) (a scan.Answer) {
+		leases.observe(l, !h.Saved().IsZero())
 		defined := map[string]bool{}
 		for _, d := range scan.Rows[feed.Row](l, definitions) {
 			defined[d.GetName()] = true
 		}
 		custom = map[string]cluster.Resource{}
-		for _, r := range l.Known.List {
+		if known == nil || len(defined) != definitionsSeen || l.Afresh { // the last discovery may be minutes old
+			if now, err := h.Resources(ctx); err == nil {
+				known, definitionsSeen = now, len(defined)
+			}
+		}
+		for _, r := range cmp.Or(known, l.Known).List {
 			guessed := l.Unread(definitions) && HasCustom(&cluster.Resources{List: []cluster.Resource{r}})
 			if (defined[r.FullName()] || guessed) && cmp.Or(group, r.Group) == r.Group {
 				custom[r.FullName()] = r
@@ -110,24 +117,29 @@ func Of(h *watchers.Hub, group string) scan.Question {
 			return scan.Answer{Err: fmt.Errorf("no custom resource has the group %s: :operators lists all", group)}
 		}
 		names := slices.Sorted(maps.Keys(custom))
-		left, _ := counted.Turn(ctx, l, names)
-		together := map[string][]cluster.Resource{}
-		for _, name := range names {
-			if group == "" {
-				together[custom[name].Group] = append(together[custom[name].Group], custom[name])
-			} else {
-				together[name] = []cluster.Resource{custom[name]}
-			}
+		left, oldest := counted.Turn(ctx, l, names)
+		if time.Since(oldest) > time.Minute {
+			a.ReadAt = oldest
 		}
-		leases.observe(l, !h.Saved().IsZero())
-		candidates, down := controllers(l), 0
-		var rows []*Row
-		for name, resources := range together {
-			r := judge(name, resources, counted, candidates, leases)
-			if rows = append(rows, r); r.Health == finding.Down {
-				down++
-			} else if r.Lease == checking {
+		leases.exists = func(namespace, pod string) bool {
+			_, err := h.Object(ctx, kinds.Pods(), namespace, pod)
+			return err == nil
+		}
+		candidates, down, byName := controllers(l), 0, map[string]*Row{}
+		for _, name := range names {
+			r := judge(custom[name], counted.Of(name), candidates, leases)
+			if r.Lease == checking {
 				a.Doing = "checking leases"
+			}
+			if group == "" {
+				r.Name, r.Key = custom[name].Group, custom[name].Group
+			}
+			byName[r.Name] = joined(byName[r.Name], r)
+		}
+		rows := slices.Collect(maps.Values(byName))
+		for _, r := range rows {
+			if r.Health == finding.Down {
+				down++
 			}
 		}
 		rank := map[finding.Health]int{finding.Down: -2, finding.Degraded: -1}
@@ -148,21 +160,28 @@ func Of(h *watchers.Hub, group string) scan.Question {
 	}}
 }
 
-func judge(name string, resources []cluster.Resource, counted *scan.Readings[census], candidates []*controller, leases *leases) *Row {
-	r := &Row{Line: scan.Line{Key: name}, Name: name, Known: true}
-	writers, example, unread := map[string]bool{}, "", ""
-	for _, res := range resources {
-		c := counted.Of(res.FullName())
-		if r.Known = r.Known && c != nil && c.Err == nil; c == nil {
-			continue
-		} else if c.Err != nil {
-			unread = res.Name + " could not be read: " + watchers.Explain(c.Err)
-		}
-		r.Counts = Counts{r.Objects + c.Value.Objects, r.Failing + c.Value.Failing, r.Behind + c.Value.Behind}
-		example = cmp.Or(example, c.Value.example)
-		maps.Copy(writers, c.Value.writers)
+// joined returns the row of two resources of a group, which may have several controllers. The more telling one speaks for it.
+func joined(a, b *Row) *Row {
+	if a == nil {
+		return b
 	}
-	by, evidence := likeliest(candidates, resources, writers)
+	order := []finding.Health{finding.Resting, finding.Unknown, finding.Fine, finding.Progressing, finding.Degraded, finding.Down}
+	if cmp.Or(slices.Index(order, a.Health)-slices.Index(order, b.Health), a.Objects-b.Objects, len(a.Evidence)-len(b.Evidence)) < 0 {
+		a, b = b, a
+	}
+	a.Counts, a.Known = Counts{a.Objects + b.Objects, a.Failing + b.Failing, a.Behind + b.Behind}, a.Known && b.Known
+	return a
+}
+
+func judge(res cluster.Resource, read *scan.Reading[census], candidates []*controller, leases *leases) *Row {
+	var c census
+	r, unread := &Row{Line: scan.Line{Key: res.FullName()}, Name: res.FullName(), Known: read != nil && read.Err == nil}, ""
+	if r.Known {
+		c, r.Counts = read.Value, read.Value.Counts
+	} else if read != nil {
+		unread = res.Name + " could not be read: " + watchers.Explain(read.Err)
+	}
+	by, evidence := likeliest(candidates, res, c.writers)
 	if by != nil {
 		r.Object, r.Evidence, r.Pods, r.Lease = by.name, evidence, fmt.Sprintf("%d/%d", by.ready, by.desired), leases.of(by)
 	}
@@ -170,22 +189,22 @@ func judge(name string, resources []cluster.Resource, counted *scan.Readings[cen
 		r.Verdict = finding.Faulty(finding.Finding{Severity: severity, Cause: cause, Why: why})
 	}
 	switch called := r.Object.Kind + " " + r.Object.Name; {
-	case by != nil && by.desired == 0:
+	case r.Known && r.Objects == 0 && (by == nil || by.desired == 0):
+		r.Verdict = finding.Is(finding.Resting, "unused")
+	case by != nil && by.desired == 0 && by.name.Kind != "DaemonSet":
 		fault(finding.Critical, "down", called+" is scaled to 0, so nobody acts on these objects.")
 	case by != nil && by.ready == 0:
 		fault(finding.Critical, "down", called+" has no ready pod, so nobody acts on these objects.")
 	case r.Lease == lapsed:
 		fault(finding.Critical, "down", called+" has a ready pod, but nobody renews its lease.")
 	case r.Failing > 0:
-		fault(finding.Warning, "objects fail", example)
+		fault(finding.Warning, "failing", c.example)
 	case !r.Known:
 		r.Cause, r.Why = "unknown", unread
 	case r.Behind > 0:
 		r.Verdict = finding.Is(finding.Progressing, "behind")
 	case by != nil:
 		r.Verdict = finding.Is(finding.Fine, "works")
-	case r.Objects == 0:
-		r.Verdict = finding.Is(finding.Resting, "unused")
 	default:
 		r.Cause, r.Why = "unknown", "No controller was found; it may run elsewhere."
 	}

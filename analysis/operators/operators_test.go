@@ -3,6 +3,10 @@ package operators
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
 
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers/kinds"
@@ -33,7 +37,7 @@ func TestOperators(t *testing.T) {
 		r := r.(*Row)
 		got = append(got, fmt.Sprint(r.Name, ": ", r.Cause, ", ", r.Object.Name, r.Counts))
 	}
-	if want := "[helm.fluxcd.io: down, helm-controller{1 0 1} source.fluxcd.io: objects fail, source-controller{1 1 0} plain.example.io: unknown, {1 0 0}]"; fmt.Sprint(got) != want {
+	if want := "[helm.fluxcd.io: down, helm-controller{1 0 1} source.fluxcd.io: failing, source-controller{1 1 0} plain.example.io: unknown, {1 0 0}]"; fmt.Sprint(got) != want {
 		t.Errorf("%v\nwant %s", got, want)
 	}
 }
@@ -43,5 +47,22 @@ func TestIsPodOf(t *testing.T) {
 		if isPodOf(kinds.ObjectName{Name: "cert-manager"}, holder) != want {
 			t.Error(holder)
 		}
+	}
+}
+
+func TestLeases(t *testing.T) {
+	c := &controller{workload: &workload{Meta: kinds.Meta{Namespace: "ops"}, name: kinds.ObjectName{Name: "op"}, ready: 1}}
+	lease := &kinds.Kept[coordinationv1.Lease]{Meta: c.Meta, Object: &coordinationv1.Lease{Spec: coordinationv1.LeaseSpec{HolderIdentity: new("op-5c9d8-x2x7q_1b")}}}
+	for _, x := range []struct {
+		ago           time.Duration
+		moved, exists bool
+		want          string
+	}{{0, true, true, held}, {0, false, true, checking}, {time.Minute, true, false, lapsed}, {time.Minute, false, true, lapsed}, {time.Minute, false, false, "unknown"}} {
+		synctest.Test(t, func(t *testing.T) {
+			s := leases{all: []*kinds.Kept[coordinationv1.Lease]{lease}, seen: map[string]*sighting{"": {at: time.Now().Add(-x.ago), moved: x.moved}}, exists: func(_, _ string) bool { return x.exists }}
+			if got := s.of(c); got != x.want {
+				t.Errorf("%+v: %s", x, got)
+			}
+		})
 	}
 }

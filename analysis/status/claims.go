@@ -89,11 +89,11 @@ func snapshot(o *unstructured.Unstructured, _ []condition) Reading {
 	if ready, _, _ := unstructured.NestedBool(o.Object, "status", "readyToUse"); ready {
 		return is(finding.Fine, "")
 	} else if said := watchers.TextAt(o.Object, "status", "error", "message"); said != "" {
-		return condition{message: said}.says(finding.Warning, "snapshot", "It was not taken")
+		return condition{message: said}.says(finding.Warning, "volumesnapshot", "It was not taken")
 	}
 	r := is(finding.Progressing, "being taken")
 	if o.Object["status"] == nil {
-		r.Then = finding.Finding{Severity: finding.Warning, Cause: "snapshot", Since: o.GetCreationTimestamp().Add(late), Why: "Nobody has begun to take it. Does a snapshot controller run?"}
+		r.Then = finding.Finding{Severity: finding.Warning, Cause: "volumesnapshot", Since: o.GetCreationTimestamp().Add(late), Why: "Nobody has begun to take it. Does a snapshot controller run?"}
 	}
 	return r
 }

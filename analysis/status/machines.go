@@ -30,9 +30,9 @@ func machine(o *unstructured.Unstructured, cs []condition) Reading {
 				c = cs[i]
 			}
 		}
-		return c.says(finding.Critical, "machine", troubles[state])
+		return c.says(finding.Critical, strings.ToLower(o.GetKind()), troubles[state])
 	case find("Failure", "True") >= 0:
-		return cs[find("Failure", "True")].says(finding.Critical, "machine", "Its controller fails")
+		return cs[find("Failure", "True")].says(finding.Critical, strings.ToLower(o.GetKind()), "Its controller fails")
 	case state == "Stopped", state == "Paused":
 		return is(finding.Resting, strings.ToLower(state))
 	case find("Paused", "True") >= 0:

@@ -23,6 +23,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/mask"
 	"fathom/watchers"
+	"fathom/watchers/encoded"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
@@ -63,9 +64,10 @@ type pod struct {
 
 type claim struct {
 	kinds.Meta
-	spec    corev1.PersistentVolumeClaimSpec
-	status  corev1.PersistentVolumeClaimStatus
-	verdict func(time.Time) finding.Verdict
+	spec     corev1.PersistentVolumeClaimSpec
+	status   corev1.PersistentVolumeClaimStatus
+	verdict  func(time.Time) finding.Verdict
+	selected string // the node for which its volume is to be made
 }
 
 type snapshot struct {
@@ -75,8 +77,10 @@ type snapshot struct {
 	Status struct{ ReadyToUse bool }
 }
 
+const specVolumes = 1
+
 var (
-	asPod = kinds.As(true, kinds.Of(kinds.Pods()).Cut.Keeping(2, 1), func(p *kinds.Projector, o *corev1.Pod) *pod { // spec.volumes
+	asPod = kinds.As(true, kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Spec, specVolumes), func(p *kinds.Projector, o *corev1.Pod) *pod {
 		r := &pod{PodRow: p.Pod(o)}
 		for _, v := range o.Spec.Volumes {
 			if v.PersistentVolumeClaim != nil {
@@ -89,7 +93,7 @@ var (
 	})
 	asClaim = kinds.As(true, kinds.Whole, func(p *kinds.Projector, o *corev1.PersistentVolumeClaim) *claim {
 		fields, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(o) // it has only fields that convert
-		return &claim{p.Meta(&o.ObjectMeta), o.Spec, o.Status, faults.OfObject(&unstructured.Unstructured{Object: fields}, Claims)}
+		return &claim{p.Meta(&o.ObjectMeta), o.Spec, o.Status, faults.OfObject(&unstructured.Unstructured{Object: fields}, Claims), o.Annotations["volume.kubernetes.io/selected-node"]}
 	})
 	ofCluster = []scan.Watch{
 		{Resource: volumes, As: kinds.Keep[corev1.PersistentVolume](false)}, {Resource: classes, As: kinds.Keep[storagev1.StorageClass](false)},
@@ -165,7 +169,7 @@ func Of(namespace string, api cluster.APIServer, why string) scan.Question {
 		for _, node := range mounted {
 			r := full.Of(node)
 			if r != nil && r.Err != nil {
-				a.Note = "The kubelet of " + node + " does not say how full its volumes are: " + watchers.Explain(r.Err)
+				a.Note = "Not all kubelets say how full their volumes are; " + node + ": " + watchers.Explain(r.Err)
 			} else if r != nil {
 				for key, v := range r.Value {
 					if c, size := rows[key], v.UsedBytes+v.AvailableBytes; c != nil && size > 0 {
@@ -173,6 +177,9 @@ func Of(namespace string, api cluster.APIServer, why string) scan.Question {
 					}
 				}
 			}
+		}
+		if len(mounted) == mostNodes {
+			a.Note = fmt.Sprintf("Only the kubelets of %d nodes are asked how full volumes are: choose a namespace for the others.", mostNodes)
 		}
 		if full.Denied != nil {
 			a.Note = "You may not ask kubelets how full volumes are: that needs get nodes/proxy."
@@ -214,19 +221,24 @@ func (s *storage) follow(c *claim, pods []*pod) *Claim {
 	}
 	late := class != nil && ptr.Deref(class.Object.VolumeBindingMode, "") == storagev1.VolumeBindingWaitForFirstConsumer
 	switch {
-	case c.status.Phase == corev1.ClaimPending && late && len(r.Nodes) == 0:
+	case c.status.Phase == corev1.ClaimPending && late && c.selected == "" && len(pods) > 0:
+		r.Verdict = finding.Is(finding.Resting, "waits for a node")
+		r.Why = strings.TrimSpace("Pod " + pods[0].Name + " has no node yet. " + pods[0].Unscheduled)
+	case c.status.Phase == corev1.ClaimPending && late && c.selected == "":
 		r.Verdict = finding.Is(finding.Resting, "waits for a pod")
 	case c.status.Phase == corev1.ClaimPending && class == nil && r.Class != "" && !s.Unread(classes):
 		r.Why = "There is no storage class " + r.Class + ", and no existing volume fits."
 	case strings.Contains(string(c.status.AllocatedResourceStatuses[corev1.ResourceStorage]), "NodeResizePending") && len(pods) == 0:
 		r.Why += " No pod uses it: start one."
 	case c.status.Phase == corev1.ClaimPending:
-		r.Cause = cmp.Or(r.Cause, "pending")
+		if r.Cause = "no volume"; r.Driver != "" {
+			r.Why = "Its provisioner, " + r.Driver + ", has not made a volume. Its events (v) may say why."
+		}
 	case r.Health == finding.Fine && len(pods) == 0 && !s.Unread("pods"):
 		r.Cause = "unused"
 	}
 	for _, p := range pods {
-		if cause, why := s.obstacle(c, r, csi, p, pods); why != "" && !r.Health.IsFault() {
+		if cause, why := s.obstacle(r, csi, p, pods); why != "" && !r.Health.IsFault() {
 			if r.Verdict = finding.Faulty(finding.Finding{Severity: finding.Critical, Cause: cause, Why: why, Since: p.Created}); s.Now.Sub(p.Created) < faults.Patience {
 				r.Health = finding.Progressing
 			}
@@ -236,7 +248,7 @@ func (s *storage) follow(c *claim, pods []*pod) *Claim {
 }
 
 // obstacle says what keeps a pod from getting the volume of a claim, if anything is known to.
-func (s *storage) obstacle(c *claim, r *Claim, csi bool, p *pod, pods []*pod) (cause, why string) {
+func (s *storage) obstacle(r *Claim, csi bool, p *pod, pods []*pod) (cause, why string) {
 	if p.Phase != "Pending" || r.Volume == "" {
 		return "", ""
 	}
@@ -247,8 +259,9 @@ func (s *storage) obstacle(c *claim, r *Claim, csi bool, p *pod, pods []*pod) (c
 				full = append(full, fmt.Sprintf("%s (%d)", name, most))
 			}
 		}
-		slices.Sort(full)
-		return "node is full", fmt.Sprintf("Pod %s gets no node. These can attach no more volumes of %s: %s.", p.Name, r.Driver, cmp.Or(figure.Some(full, 3), "all that would fit"))
+		if slices.Sort(full); full != nil { // otherwise, it is about another of the pod's volumes
+			return "node is full", fmt.Sprintf("Pod %s gets no node. These can attach no more volumes of %s: %s. %s", p.Name, r.Driver, figure.Some(full, 3), p.Unscheduled)
+		}
 	}
 	if p.Node == "" {
 		return "", ""
@@ -257,7 +270,11 @@ func (s *storage) obstacle(c *claim, r *Claim, csi bool, p *pod, pods []*pod) (c
 	if csi && !registered && !s.Unread(csiNodes) {
 		return "no driver", fmt.Sprintf("Driver %s is not registered on node %s, so pod %s cannot mount it. Does the driver's DaemonSet run there?", r.Driver, p.Node, p.Name)
 	}
-	shared := slices.Contains(c.spec.AccessModes, corev1.ReadWriteMany) || slices.Contains(c.spec.AccessModes, corev1.ReadOnlyMany)
+	v := s.volumes[r.Volume] // its modes decide, and not those of the claim
+	if v == nil || slices.Contains(r.Attached, p.Node) {
+		return "", ""
+	}
+	shared := slices.Contains(v.Object.Spec.AccessModes, corev1.ReadWriteMany) || slices.Contains(v.Object.Spec.AccessModes, corev1.ReadOnlyMany)
 	for _, at := range s.attached[r.Volume] {
 		switch node := at.Spec.NodeName; {
 		case node != p.Node && !shared && at.Status.Attached:

@@ -24,9 +24,15 @@ func TestClaims(t *testing.T) {
 		return fmt.Sprintf(`{apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: %s-%s}, spec: {attacher: ebs, nodeName: %[2]s, source: {persistentVolumeName: %[1]s}}, status: {%[3]s}}`, volume, node, status)
 	}
 	const driver, waits = `{apiVersion: storage.k8s.io/v1, kind: CSINode, metadata: {name: a}, spec: {drivers: [{name: ebs, nodeID: a, allocatable: {count: 1}}]}}`, "phase: Pending"
+	const late = `{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: gp3}, provisioner: ebs, volumeBindingMode: WaitForFirstConsumer}`
+	unbound := func(annotations string) string {
+		return `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: x, annotations: {` + annotations + `}}, spec: {storageClassName: gp3}, status: {phase: Pending}}`
+	}
 	for want, objects := range map[string][]string{
-		"fine  ":       {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
-		"fine unused ": nil,
+		"fine  ":                               {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
+		"fine unused ":                         nil,
+		"resting waits for a node Pod db":      {late, unbound(""), pod("db", "", waits)},
+		"down no volume Its provisioner, ebs,": {late, unbound("volume.kubernetes.io/selected-node: a"), pod("db", "", waits)},
 		"down on another node Pod new needs it on node a, but it is still attached to b, for pod old. That node does not answer": {pod("new", "a", waits), pod("old", "b", "phase: Running"),
 			attached("pv", "b", "attached: true"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
 		"down no driver Driver ebs is not registered on node c": {pod("db", "c", waits)},

@@ -59,7 +59,7 @@ func TestStateFilesAreOpenedInOnePlace(t *testing.T) {
 					}
 				}
 			case *ast.BasicLit:
-				if n.Kind == token.STRING && (n.Value == `"XDG_STATE_HOME"` || strings.Contains(n.Value, ".local") && name != "internal/config/k9s/places.go") {
+				if n.Kind == token.STRING && (n.Value == `"XDG_STATE_HOME"` || strings.Contains(strings.ReplaceAll(n.Value, "cluster.local", ""), ".local") && name != "internal/config/k9s/places.go") {
 					t.Errorf("%s: only private.StateDir knows where the state folder is", fset.Position(n.Pos()))
 				}
 			}

@@ -85,6 +85,15 @@ func (p *Answered) Sync() bool {
 	return changed || p.Answer != was
 }
 
+// Title implements Pane. A count right after a port or a name would read as a part of it.
+func (p *Answered) Title() pane.Title {
+	t := p.Pane.Title()
+	if t.Count != "" && p.Opened.Object.Name != "" {
+		t.Count = "(" + t.Count + ")"
+	}
+	return t
+}
+
 // Refresh implements Refresher.
 func (p *Answered) Refresh() tea.Cmd {
 	if asked, ok := p.Search.(*scan.Asked); ok {

@@ -126,10 +126,12 @@ var ProtobufPrefix = []byte("k8s\x00")
 
 // Numbers of the fields that are read here.
 const (
-	UnknownRaw      = 2 // of runtime.Unknown, the envelope of an object
-	Metadata        = 1 // of every object, and every list
+	UnknownRaw      = 2    // of runtime.Unknown, the envelope of an object
+	Metadata        = 1    // of every object, and every list
+	Spec, Status    = 2, 3 // of most objects
 	ListItems       = 2
-	ResourceVersion = 6 // of an ObjectMeta
+	Annotations     = 12 // of an ObjectMeta
+	ResourceVersion = 6  // of an ObjectMeta
 )
 
 // IsJSON reports whether an object is encoded as JSON. No protobuf message begins with a brace.

@@ -3,6 +3,7 @@ package scan_test
 import (
 	"context"
 	"runtime"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -54,4 +55,23 @@ func TestAnswersTakeTurns(t *testing.T) {
 		all.Go(func() { q.Answer(t.Context(), scan.Lists{}) })
 	}
 	all.Wait()
+}
+
+// However slowly they are read, each gets its turn.
+func TestReadingsAreFair(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		names, reads := strings.Split("abcdefghij", ""), map[string]int{}
+		r := scan.Readings[int]{Every: time.Second, AtOnce: 1, Timeout: time.Minute, Read: func(_ context.Context, name string) (int, error) {
+			<-time.After(time.Second)
+			reads[name]++
+			return 0, nil
+		}}
+		for range 30 {
+			r.Turn(t.Context(), scan.Lists{}, names)
+			pass(time.Minute)
+		}
+		if reads["a"] != 3 || reads["j"] != 3 {
+			t.Error(reads)
+		}
+	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/utils/ptr"
 )
 
 // Readings is what an answer reads besides its lists, such as something of each node: a few at a time, and a little with each answer.
@@ -39,8 +40,10 @@ func (r *Readings[T]) Turn(ctx context.Context, l Lists, names []string) (left i
 	due := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return r.known[name] != nil && (r.Every == 0 || time.Now().Before(r.known[name].due))
 	})
+	dueAt := func(name string) time.Time { return ptr.Deref(r.known[name], Reading[T]{}).due }
+	slices.SortStableFunc(due, func(a, b string) int { return dueAt(a).Compare(dueAt(b)) }) // so that the last ones get their turn
 	for began := time.Now(); len(due) > 0 && r.Read != nil && r.Denied == nil && time.Since(began) < time.Second; {
-		batch := make([]Reading[T], min(len(due), r.AtOnce, 1+len(r.known)))
+		batch := make([]Reading[T], min(len(due), r.AtOnce, 1+len(r.known))) // the first alone, in case it is refused
 		var g errgroup.Group
 		for i := range batch {
 			g.Go(func() error {

@@ -104,10 +104,10 @@ func TestProofOperator(t *testing.T) {
 		t.Fatal(err)
 	}
 	stop := foreign.Serve(t, []string{"KUBECONFIG=" + kubeconfig, "POD=" + in("get pods -l app=gadget-controller-manager -o jsonpath={.items[0].metadata.name}")}, program)
-	const found = ` +~gadget-system/gadget-controller-manager +`
+	const found = ` +~gadget-controller-manager +`
 	shows(t, c, "operators", `tools.example.io +works`+found+`1/1 +held +1 +0 +0 .*it may write statuses`)
 	c.Apply(t, "{apiVersion: tools.example.io/v1, kind: Widget, metadata: {name: bad, namespace: default}, spec: {broken: true}}")
-	shows(t, c, "operators", `tools.example.io +objects fail`+found+`1/1 +held +2 +1 +0 `)
+	shows(t, c, "operators", `tools.example.io +failing`+found+`1/1 +held +2 +1 +0 `)
 	stop() // its pod stays ready, so only the lease tells
 	c.Kubectl(t, "patch", "widget", "good", "--type", "merge", "-p", `{"spec":{"size":2}}`)
 	term := c.Open(t, 200, 40, "operators")

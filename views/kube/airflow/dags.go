@@ -52,10 +52,10 @@ func newDAGs(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	took := func(t row, now time.Time) time.Duration { return max(0, cmp.Or(t.Ended, now).Sub(t.Began)) }
 	name := list.Styled("RUN AND TASK", "name", func(t row) (string, theme.Style) {
 		if ofRun(t) {
-			return t.DAG + " " + t.Run, theme.Strong
+			return t.DAG + " " + strings.TrimSuffix(strings.TrimPrefix(t.Run, "scheduled__"), ":00+00:00"), theme.Strong
 		}
 		return "  " + t.Task, theme.Default
-	}).WithWidth(26).WithMin(22).WithMax(64).WithPriority(0).Twice()
+	}).WithWidth(32).WithMin(28).WithMax(64).WithPriority(0).Twice()
 	name.Text = func(b []byte, r feed.Row) []byte {
 		return fmt.Append(b, r.(row).DAG, " ", r.(row).Run, " ", r.(row).Task)
 	}

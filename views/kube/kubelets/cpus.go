@@ -43,7 +43,7 @@ func newCPUs(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	g, root := env.Theme.Glyphs(), os.DirFS(cmp.Or(env.Cluster.Options().Etcd.HostRoot, "/"))
 	return kube.NewAnswered(env, r, kubelet.CPUs(apiOf(env), root, node, pod), list.Spec{
-		One: "container", Scope: r.Object.Name + ",", Usage: usage, None: "No container here is eligible for exclusive CPUs.",
+		One: "container", Scope: r.Object.Name, Usage: usage, None: "No container here is eligible for exclusive CPUs.",
 		Columns: []list.Column{
 			list.Word("WHO", "who", func(s S) string { return s.Who }).Styled(theme.Strong).WithWidth(14).WithMax(56).WithPriority(0),
 			list.Word("CPUS", "cpus", func(s S) string { return s.CPUs }).Right().WithWidth(5).WithPriority(0),

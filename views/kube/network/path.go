@@ -112,7 +112,7 @@ func newPath(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	stage.Printed = func(r feed.Row) string { return r.(H).Stage }
 	q := network.Path(from, target, namespaceOf(r), &network.Certificates{Hub: env.Hub, Secrets: !env.Cluster.ReadOnly()})
 	return kube.NewAnswered(env, r, q, list.Spec{
-		One: "hop", Scope: strings.TrimPrefix(fmt.Sprintf("%s to %s,", from, to), network.Outside+" to "), First: func(r feed.Row) bool { return r.(H).Decides },
+		One: "hop", Scope: strings.TrimPrefix(fmt.Sprintf("%s to %s", from, to), network.Outside+" to "), First: func(r feed.Row) bool { return r.(H).Decides },
 		Columns: []list.Column{
 			stage, stateColumn(env, func(h H) network.State { return h.State }), objectColumn("OBJECT").WithPriority(2),
 			list.Word("WHY", "why", func(h H) string { return h.Why }).WithPriority(0).Flex().WithMin(44).Long(),
@@ -127,7 +127,7 @@ func newWays(env *views.Env, r pane.Ref, from, to string) (pane.Pane, error) {
 	scope, client := "from "+from, list.Word("FROM", "from", func(w W) string { return w.From }).Styled(theme.Strong).WithWidth(26).WithMax(48).WithPriority(0)
 	target := list.Word("TO", "to", func(w W) string { return w.To }).Styled(theme.Strong).WithWidth(26).WithMax(48).WithPriority(0)
 	if client.Data, target.Data = to == "", to != ""; to != "" {
-		scope = "to " + to + ","
+		scope = "to " + to
 	}
 	unless := func(w W, text string) string {
 		if w.Worst.State == network.Passes {

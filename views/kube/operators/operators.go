@@ -36,7 +36,12 @@ func View() views.View {
 	return views.View{Name: "operators", Aliases: []string{"controllers"}, Help: "who serves each group of custom resources, and whether it works", Needs: views.Objects, Bare: true, Asks: true,
 		Offered: operators.HasCustom, Over: []keymap.Scope{keymap.Table}, Other: keys, Open: newOperators,
 		Keys: []views.Key{views.NewKey("operators.controller", "o", "go to the controller", func(p *kube.Answered) tea.Cmd {
-			return list.WithOne(p.Pane, func(r row) tea.Cmd { return kube.GoTo(p.Env, r.Object) })
+			return list.WithOne(p.Pane, func(r row) tea.Cmd {
+				if r.Object.Name == "" {
+					return views.Toast("no controller was found for "+r.Name, false)
+				}
+				return kube.GoTo(p.Env, r.Object)
+			})
 		}).Hinted()},
 		Arg: func(_ *views.Env, r *pane.Ref, typed string) error {
 			if filter, is := strings.CutPrefix(typed, "/"); is {
@@ -78,8 +83,8 @@ func newOperators(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				if r.Object.Name == "" {
 					return ""
 				}
-				return "~" + r.Object.Namespace + "/" + r.Object.Name
-			}).WithWidth(18).WithMax(56).WithPriority(1).Ends().JSON(func(r feed.Row) any { return strings.Trim(r.(row).Object.Namespace+"/"+r.(row).Object.Name, "/") }),
+				return "~" + r.Object.Name
+			}).WithWidth(22).WithMax(56).WithPriority(1).JSON(func(r feed.Row) any { return strings.Trim(r.(row).Object.Namespace+"/"+r.(row).Object.Name, "/") }),
 			list.Word("PODS", "pods", func(r row) string { return r.Pods }).Right().WithWidth(4).WithPriority(4),
 			list.Word("LEASE", "lease", func(r row) string { return r.Lease }).WithWidth(6).WithPriority(4),
 			count("OBJECTS", "objects", func(r row) int { return r.Objects }).WithPriority(2), count("FAILING", "failing", func(r row) int { return r.Failing }).WithPriority(2),

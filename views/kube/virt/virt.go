@@ -46,7 +46,7 @@ func newVirt(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		},
 		Columns: []list.Column{
 			kube.NamespaceColumn(), list.NameColumn(),
-			list.Styled("STATE", "state", func(m M) (string, theme.Style) { return m.State, views.VerdictStyle(m.Verdict) }).WithWidth(10).WithMax(24).WithPriority(0).Rules(),
+			list.Styled("STATE", "state", func(m M) (string, theme.Style) { return m.State, views.VerdictStyle(m.Verdict) }).WithWidth(18).WithMin(18).WithMax(24).WithPriority(0).Rules(),
 			list.Word("NODE", "node", func(m M) string { return m.Node }).WithWidth(12).WithMax(44).WithPriority(1).Ends(),
 			list.Word("ADDRESSES", "addresses", func(m M) string { return strings.Join(m.Addresses, ",") }).WithWidth(13).WithMax(34).WithPriority(2),
 			list.Word("INSTANCE", "instance", func(m M) string { return m.Instance }).WithWidth(10).WithPriority(5),

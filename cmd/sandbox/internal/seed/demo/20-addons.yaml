@@ -16,7 +16,7 @@ apiVersion: kubevirt.io/v1
 kind: VirtualMachine
 metadata: {name: billing, namespace: vms}
 spec: {runStrategy: Always}
-status: {printableStatus: Running, conditions: [{type: Ready, status: "True"}]}
+status: {printableStatus: Running, conditions: [{type: Ready, status: "True"}, {type: LiveMigratable, status: "False", message: its disk is not ReadWriteMany}]}
 ---
 apiVersion: kubevirt.io/v1
 kind: VirtualMachineInstance
