@@ -53,6 +53,9 @@ func TestReadOnlyContainers(t *testing.T) {
 			term.WaitGone("read-only mode: ")
 		}
 	}
+	for _, kind := range ofKubeVirt { // see TestReadOnlyConsole
+		pressed[string(keymap.On(strings.ToLower(kind)+"s.kubevirt.io"))+"a"] = true
+	}
 	for _, b := range keys.Bindings() {
 		if b.Connects && !pressed[string(b.Scope)+b.Keys[0]] {
 			t.Errorf("this test has no view for the key %s of %q (%s)", b.Keys[0], b.Scope, b.Help)
