@@ -43,7 +43,7 @@ func TestScalePath(t *testing.T) {
 	}
 	from, to := r.network(hub)
 	d := openDash(t, r.c.Kubeconfig(), "path", from, to)
-	d.wait(completeTimeout, "the answer", func(s *pty.Screen) bool { return strings.Contains(bodyOf(s), "ingress policy") })
+	d.wait(completeTimeout, "the answer", func(s *pty.Screen) bool { return s.Contains("ingress policy") })
 	peak := d.memory().Peak
 	d.close()
 	target, _ := network.ParseTarget(to)
