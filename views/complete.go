@@ -82,7 +82,7 @@ func (c *Catalog) arguments(cmd command, typed string) (found []string, more fun
 		return c.namespaces(typed)
 	case v != nil && v.Words != nil && c.env.Hub != nil:
 		return nil, func() []string {
-			ctx, cancel := context.WithTimeout(c.env.Group.Context(), spacesWait)
+			ctx, cancel := context.WithTimeout(c.env.Group.Context(), c.env.patience()) // there is nothing to offer without these lists
 			defer cancel()
 			return matching(typed, slices.DeleteFunc(v.Words(ctx, c.env, args), func(w string) bool { return !isWord(w) || !strings.Contains(w, typed) }))
 		}

@@ -71,7 +71,9 @@ func (e *Env) Go(j Job, fn func(ctx context.Context) tea.Msg) tea.Cmd {
 		}
 		select {
 		case msg := <-answer:
-			return msg
+			if !errors.Is(ctx.Err(), context.Canceled) { // a stopped read may answer before this select begins
+				return msg
+			}
 		case <-ctx.Done():
 		}
 		if !errors.Is(ctx.Err(), context.DeadlineExceeded) {

@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -107,8 +108,10 @@ func TestTenant(t *testing.T) {
 	if err := grantAll(t.Context(), admin, home, "tenant-namespaces", rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"list"}}); err != nil {
 		t.Fatal(err)
 	}
+	// Other scenarios add namespaces to this sandbox, and only the first 20 are tried.
+	note := regexp.MustCompile(`only shop, data( \(20 of \d+ namespaces tried\))?: may not list pods in all namespaces`)
 	term.WaitUntil("the namespaces that may be listed are tried", func(s string) bool {
-		return strings.Contains(s, "only shop, data: may not list pods in all namespaces") && strings.Contains(s, "postgres-0")
+		return note.MatchString(s) && strings.Contains(s, "postgres-0")
 	})
 	if err := grantAll(t.Context(), admin, home, "tenant-pods", rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"pods"}, Verbs: []string{"get", "list", "watch"}}); err != nil {
 		t.Fatal(err)
