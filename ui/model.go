@@ -258,7 +258,7 @@ func (m *Model) update(msg tea.Msg) tea.Cmd {
 		return m.command(msg.Line, m.failed)
 	case completedMsg:
 		if m.prompt == msg.to && msg.to.input.Value() == msg.line {
-			msg.to.complete = msg.lines
+			msg.to.complete, msg.to.reading = msg.lines, false
 			if msg.to.owed {
 				return msg.to.take(m)
 			}

@@ -25,7 +25,8 @@ type prompt struct {
 	opened   bool          // "/" has opened the view, so Esc leaves it again
 	err      string        // shown above the line
 	complete []string      // completions of the command or the answer
-	owed     bool          // Tab was pressed before the completions of an answer had been read
+	reading  bool          // more completions are on their way
+	owed     bool          // Tab was pressed before there were any
 	at       int           // how many lines back in the history; 0 if not in it
 	x        int           // the cursor's column on the screen
 }
@@ -217,7 +218,7 @@ func (p *prompt) answered(cmd tea.Cmd) tea.Cmd {
 // take accepts the completion that is shown or, if that has been done already, the next one. After a label it offers the
 // values.
 func (p *prompt) take(m *Model) tea.Cmd {
-	p.owed = p.ask != nil && p.ask.Complete != nil && p.complete == nil
+	p.owed = p.reading && len(p.complete) == 0
 	if p.filter != nil || !p.input.take(p.complete) {
 		return nil
 	}
@@ -266,10 +267,10 @@ type completedMsg struct {
 
 // changed applies a filter as it is typed, or finds completions for a command.
 func (p *prompt) changed(m *Model) tea.Cmd {
-	p.err = ""
+	p.err, p.owed, p.reading = "", false, false
 	switch {
 	case p.ask != nil:
-		if p.complete, p.owed = nil, false; p.ask.Complete == nil {
+		if p.complete, p.reading = nil, p.ask.Complete != nil; !p.reading {
 			return nil
 		}
 		typed, complete := p.input.Value(), p.ask.Complete
@@ -291,10 +292,10 @@ func (p *prompt) changed(m *Model) tea.Cmd {
 		return nil
 	}
 	lines, more := m.o.Opener.Complete(line)
-	if p.complete = append(lines, own...); more == nil {
+	if p.complete, p.reading = append(lines, own...), more != nil; !p.reading {
 		return nil
 	}
-	return func() tea.Msg { return completedMsg{p, line, more()} }
+	return func() tea.Msg { return completedMsg{p, line, append(more(), own...)} }
 }
 
 // seen returns the visible text of a field before and after its cursor. If there is not enough room, the beginning is

@@ -253,7 +253,7 @@ func TestAnswersAreCompleted(t *testing.T) {
 		t.Errorf("the second Tab completes to %q", got)
 	}
 	s.prompt.input.SetValue("w")
-	s.prompt.complete = nil
+	s.prompt.changed(s.Model) // what it asks for comes below
 	s.prompt.take(s.Model)
 	s.send(completedMsg{s.prompt, "w", []string{"web.yaml"}})
 	if got := s.prompt.input.Value(); got != "web.yaml" {

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"fathom/cluster"
+	"fathom/internal/run"
 	"fathom/ui/pane"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -22,6 +23,21 @@ const maxCompletions = 12
 // Complete implements pane.Opener. The first word is a view or a resource; namespaces, names, labels and contexts follow. They are
 // taken from the lists that are open; only the names of all namespaces are read if there is no list of them.
 func (c *Catalog) Complete(line string) (lines []string, more func() []string) {
+	lines, more = c.complete(line)
+	if c.env.Hub == nil || c.resources.Load() != nil {
+		return lines, more
+	}
+	return lines, func() []string { // what a word means may depend on the resources of the cluster
+		run.Sleep(c.env.Group.Context(), c.env.patience(), c.discovered)
+		lines, more := c.complete(line)
+		if more != nil {
+			return more()
+		}
+		return lines
+	}
+}
+
+func (c *Catalog) complete(line string) (lines []string, more func() []string) {
 	line = strings.TrimLeft(line, " ")
 	at := strings.LastIndexByte(line, ' ') + 1
 	before, typed := line[:at], line[at:]

@@ -192,7 +192,7 @@ func CPUs(api cluster.APIServer, root fs.FS, node string, pod kinds.ObjectName) 
 			_, a.ReadAt = asked.Turn(ctx, l, []string{m.node.Name})
 		}
 		if r := asked.Of(m.node.Name); r != nil && r.Err == nil {
-			m.config, m.policy = r.Value, cmp.Or(r.Value["cpuManagerPolicy"], "none")
+			m.config, m.policy = *r.Value.common, cmp.Or(r.Value.get("cpuManagerPolicy"), "none")
 		} else if m.unknown = cmp.Or(whyNot(asked), "Its kubelet does not answer."); m.state != nil {
 			m.policy = m.state.PolicyName
 		}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
@@ -14,23 +15,43 @@ import (
 	"fathom/analysis/finding"
 	"fathom/cluster"
 	"fathom/internal/figure"
-	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
+// running is the configuration of a kubelet. Those that are set up alike share its common part.
+type running struct {
+	common *Config
+	own    Config // see ofOneNode
+}
+
+func (r running) get(setting string) string { return cmp.Or((*r.common)[setting], r.own[setting]) }
+
 // asking returns the configurations of kubelets, which are read once. api is nil if no kubelet can be asked.
-func asking(api cluster.APIServer) *scan.Readings[Config] {
-	r := &scan.Readings[Config]{AtOnce: atOnce, Timeout: timeout, Alike: true}
-	if api != nil {
-		r.Read = func(ctx context.Context, node string) (Config, error) { return Read(ctx, api, node) }
+func asking(api cluster.APIServer) *scan.Readings[running] {
+	r := &scan.Readings[running]{AtOnce: atOnce, Timeout: timeout, Alike: true}
+	if api == nil {
+		return r
+	}
+	var shared sync.Map // of *Config, by its text
+	r.Read = func(ctx context.Context, node string) (running, error) {
+		config, err := Read(ctx, api, node)
+		own := Config{}
+		for _, s := range ofOneNode {
+			if value, ok := config[s]; ok {
+				own[s] = value
+				delete(config, s)
+			}
+		}
+		common, _ := shared.LoadOrStore(fmt.Sprintf("%q", config), &config)
+		return running{common.(*Config), own}, err
 	}
 	return r
 }
 
 // whyNot says why no kubelet is asked, or returns "".
-func whyNot(r *scan.Readings[Config]) string {
+func whyNot(r *scan.Readings[running]) string {
 	switch {
 	case r.Read == nil:
 		return "Kubelets can only be asked through an API server."
@@ -77,8 +98,16 @@ func inOrder(settings []string) []string {
 // member is a node whose configuration is known.
 type member struct {
 	*kinds.NodeRow
-	config Config
+	running
 }
+
+// model is what the nodes have in common that are set up alike. Even a large pool has few.
+type model struct {
+	config  *Config
+	machine string
+}
+
+func (m member) model() model { return model{m.common, m.InstanceType} }
 
 // usual returns the value that most nodes of a pool have for each setting, by the type of machine. Of equally many, the older win.
 func usual(pool []member) (settings []string, of func(setting, machine string) string) {
@@ -89,24 +118,31 @@ func usual(pool []member) (settings []string, of func(setting, machine string) s
 		}
 		return key{setting, ""}
 	}
-	seen := map[string]bool{}
+	slices.SortStableFunc(pool, func(a, b member) int { return a.Created.Compare(b.Created) })
+	var models []model
+	nodes := map[model]int{}
 	for _, m := range pool {
-		for s := range m.config {
+		if nodes[m.model()]++; nodes[m.model()] == 1 {
+			models = append(models, m.model())
+		}
+	}
+	seen := map[string]bool{}
+	for _, m := range models {
+		for s := range *m.config {
 			seen[s] = true
 		}
 	}
 	settings = inOrder(slices.Collect(maps.Keys(seen)))
-	slices.SortStableFunc(pool, func(a, b member) int { return a.Created.Compare(b.Created) })
 	most := map[key]string{}
 	for _, s := range settings {
 		counts := map[[2]string]int{}
-		for _, m := range pool {
-			counts[[2]string{keyOf(s, m.InstanceType).machine, m.config[s]}]++
+		for _, m := range models {
+			counts[[2]string{keyOf(s, m.machine).machine, (*m.config)[s]}] += nodes[m]
 		}
-		for _, m := range pool {
-			k := keyOf(s, m.InstanceType)
-			if was, has := most[k]; !has || counts[[2]string{k.machine, m.config[s]}] > counts[[2]string{k.machine, was}] {
-				most[k] = m.config[s]
+		for _, m := range models {
+			k, value := keyOf(s, m.machine), (*m.config)[s]
+			if was, has := most[k]; !has || counts[[2]string{k.machine, value}] > counts[[2]string{k.machine, was}] {
+				most[k] = value
 			}
 		}
 	}
@@ -179,19 +215,19 @@ func Configs(api cluster.APIServer, node string) scan.Question {
 }
 
 // unanswered says why the configuration of a node is not known, or returns "".
-func unanswered(n *kinds.NodeRow, r *scan.Reading[Config]) string {
+func unanswered(n *kinds.NodeRow, r *scan.Reading[running]) string {
 	switch {
 	case n.Lost:
 		return "The kubelet has stopped reporting."
 	case r == nil:
 		return "It has not been asked yet."
 	case r.Err != nil:
-		return "The kubelet does not answer: " + watchers.Explain(r.Err)
+		return "The kubelet does not answer: " + r.Why
 	}
 	return ""
 }
 
-func members(all []*kinds.NodeRow, asked *scan.Readings[Config]) map[string][]member {
+func members(all []*kinds.NodeRow, asked *scan.Readings[running]) map[string][]member {
 	pools := map[string][]member{}
 	for _, n := range all {
 		if r := asked.Of(n.Name); unanswered(n, r) == "" {
@@ -201,7 +237,7 @@ func members(all []*kinds.NodeRow, asked *scan.Readings[Config]) map[string][]me
 	return pools
 }
 
-func groups(all []*kinds.NodeRow, asked *scan.Readings[Config]) (a scan.Answer) {
+func groups(all []*kinds.NodeRow, asked *scan.Readings[running]) (a scan.Answer) {
 	byKey, odd, unknown := map[string]*Group{}, 0, 0
 	join := func(n *kinds.NodeRow, v finding.Verdict) {
 		key := poolOf(n) + " " + v.Why
@@ -212,12 +248,16 @@ func groups(all []*kinds.NodeRow, asked *scan.Readings[Config]) (a scan.Answer) 
 	}
 	for _, pool := range members(all, asked) {
 		settings, of := usual(pool)
+		compared := map[model][]string{}
 		for _, m := range pool {
-			var differences []string
-			for _, s := range settings {
-				if has := of(s, m.InstanceType); has != m.config[s] && !slices.Contains(ofOneNode, s) {
-					differences = append(differences, fmt.Sprintf("%s is %s, not %s", s, shown(m.config[s]), shown(has)))
+			differences, done := compared[m.model()]
+			if !done {
+				for _, s := range settings {
+					if has := of(s, m.InstanceType); has != m.get(s) {
+						differences = append(differences, fmt.Sprintf("%s is %s, not %s", s, shown(m.get(s)), shown(has)))
+					}
 				}
+				compared[m.model()] = differences
 			}
 			if differences == nil {
 				join(m.NodeRow, finding.Is(finding.Fine, "as its pool"))
@@ -251,7 +291,7 @@ func groups(all []*kinds.NodeRow, asked *scan.Readings[Config]) (a scan.Answer) 
 }
 
 // ofNode returns the settings of the first of the nodes of a pool, those first in which it differs.
-func ofNode(pool []*kinds.NodeRow, asked *scan.Readings[Config]) scan.Answer {
+func ofNode(pool []*kinds.NodeRow, asked *scan.Readings[running]) scan.Answer {
 	n := pool[0]
 	if why := unanswered(n, asked.Of(n.Name)); why != "" {
 		return scan.Answer{Err: fmt.Errorf("node %s: %s", n.Name, why)}
@@ -259,11 +299,11 @@ func ofNode(pool []*kinds.NodeRow, asked *scan.Readings[Config]) scan.Answer {
 	config := asked.Of(n.Name).Value
 	settings, of := usual(members(pool, asked)[poolOf(n)])
 	var odd, rest []*Setting
-	for _, s := range settings {
-		if row := (&Setting{Line: scan.Line{Object: kinds.ObjectName{Kind: "Node", Name: n.Name}}, Name: s, Value: shown(config[s])}); of(s, n.InstanceType) != config[s] && !slices.Contains(ofOneNode, s) {
+	for _, s := range inOrder(append(settings, ofOneNode...)) {
+		if row := (&Setting{Line: scan.Line{Object: kinds.ObjectName{Kind: "Node", Name: n.Name}}, Name: s, Value: shown(config.get(s))}); of(s, n.InstanceType) != (*config.common)[s] {
 			row.Usual = shown(of(s, n.InstanceType))
 			odd = append(odd, row)
-		} else if config[s] != "" {
+		} else if config.get(s) != "" {
 			rest = append(rest, row)
 		}
 	}

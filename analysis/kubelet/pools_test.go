@@ -49,6 +49,10 @@ func TestConfigs(t *testing.T) {
 	if s := o.Answer(t, Configs(api, "a")).Rows[0].(*Setting); s.Name != "readOnlyPort" || s.Usual != "unset" {
 		t.Errorf("%+v", s)
 	}
+	own := o.Answer(t, Configs(api, "b")).Rows
+	if s := own[len(own)-1].(*Setting); s.Name != "providerID" || s.Value != "b" || s.Usual != "" {
+		t.Errorf("what only one node has: %+v", s)
+	}
 	if a := o.Answer(t, Configs(kubelets{}, "")); !strings.Contains(a.Says, "intended") || !strings.Contains(a.Note, "nodes/proxy") || a.Rows[0].(*Setting).Value != "50" {
 		t.Errorf("without the right: %+v", a)
 	}

@@ -179,7 +179,7 @@ func judge(res cluster.Resource, read *scan.Reading[census], candidates []*contr
 	if r.Known {
 		c, r.Counts = read.Value, read.Value.Counts
 	} else if read != nil {
-		unread = res.Name + " could not be read: " + watchers.Explain(read.Err)
+		unread = res.Name + " could not be read: " + read.Why
 	}
 	by, evidence := likeliest(candidates, res, c.writers)
 	if by != nil {

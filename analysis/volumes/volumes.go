@@ -22,7 +22,6 @@ import (
 	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
-	"fathom/watchers"
 	"fathom/watchers/encoded"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
@@ -169,7 +168,7 @@ func Of(namespace string, api cluster.APIServer, why string) scan.Question {
 		for _, node := range mounted {
 			r := full.Of(node)
 			if r != nil && r.Err != nil {
-				a.Note = "Not all kubelets say how full their volumes are; " + node + ": " + watchers.Explain(r.Err)
+				a.Note = "Not all kubelets say how full their volumes are; " + node + ": " + r.Why
 			} else if r != nil {
 				for key, v := range r.Value {
 					if c, size := rows[key], v.UsedBytes+v.AvailableBytes; c != nil && size > 0 {

@@ -109,9 +109,6 @@ func (w world) objects() *testorigin.Origin {
 	return o
 }
 
-// askedKubelets is how many nodes :kubelets gets at most. It sends each a request, a few at a time, which takes minutes for 10,000.
-const askedKubelets = 500
-
 func (w world) test(t *testing.T) {
 	cat := w.start(t)
 	keys, err := app.Keys()
@@ -120,11 +117,6 @@ func (w world) test(t *testing.T) {
 	}
 	for _, v := range app.Views() {
 		t.Run(v.Name, func(t *testing.T) {
-			w, cat := w, cat
-			if v.Name == "kubelets" && w.rows > askedKubelets {
-				w.rows = askedKubelets
-				cat = w.start(t)
-			}
 			p, err := cat.Pane(w.ref(v))
 			want := w.expected(v.Name)
 			if err != nil {

@@ -75,7 +75,14 @@ func TestWhichCluster(t *testing.T) {
 	// The etcd of production, under the name of staging.
 	term = open("staging", staging.URL, "")
 	firstLine(term, "the first line to say whose etcd it is", `staging.*etcd( [0-9a-f]+)? is production's`)
-	term.Keys("C-d")
+	for range 3 { // on a busy machine, etcd may not answer in time, and then there is no question
+		term.Keys("C-d")
+		if s := term.WaitUntil("a question or a refusal", regexp.MustCompile("another cluster|linearizable").MatchString); !strings.Contains(s, "linearizable") {
+			break
+		}
+		term.Keys("Escape")
+		term.WaitGone("Delete key")
+	}
 	s := term.WaitFor("Delete key", "is production's and not", "another cluster")
 	if strings.Contains(s, "etcd of cluster staging") {
 		t.Errorf("the dialog calls it staging's:\n%s", s)

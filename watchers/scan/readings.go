@@ -8,6 +8,8 @@ import (
 	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/utils/ptr"
+
+	"fathom/watchers"
 )
 
 // Readings is what an answer reads besides its lists, such as something of each node: a few at a time, and a little with each answer.
@@ -25,6 +27,7 @@ type Readings[T any] struct {
 type Reading[T any] struct {
 	Value T
 	Err   error
+	Why   string // Err in words, which take too long to find for every answer
 	At    time.Time
 	due   time.Time
 }
@@ -51,7 +54,9 @@ func (r *Readings[T]) Turn(ctx context.Context, l Lists, names []string) (left i
 				defer cancel()
 				b := &batch[i]
 				b.At = time.Now()
-				b.Value, b.Err = r.Read(ctx, due[i])
+				if b.Value, b.Err = r.Read(ctx, due[i]); b.Err != nil {
+					b.Why = watchers.Explain(b.Err)
+				}
 				b.due = time.Now().Add(max(r.Every, scanShare*time.Since(b.At)))
 				return b.Err
 			})
