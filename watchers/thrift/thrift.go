@@ -5,6 +5,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -58,18 +59,30 @@ const (
 	calmGC   = 50
 )
 
+// listGarbage is how much garbage is enough to make collections rare while lists arrive.
+const listGarbage = 64 << 20
+
+// whileListing returns the collector's target for a live heap: listGC for a small one, down to the runtime's default for a large one.
+func whileListing(live uint64) int { return int(min(listGC, max(100, 100*listGarbage/max(live, 1)))) }
+
+func liveHeap() uint64 {
+	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
+}
+
 // Running is called with the number of running lists.
 func (t *Keeper) Running(n int) { t.tune(&t.listing, n > 0) }
 
 func (t *Keeper) tune(what *bool, is bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if *what == is || os.Getenv("GOGC") != "" {
+	if *what == is && !t.listing || os.Getenv("GOGC") != "" { // the heap grows with a list
 		return
 	}
 	switch *what = is; {
 	case t.listing:
-		debug.SetGCPercent(listGC)
+		debug.SetGCPercent(whileListing(liveHeap()))
 	case t.changing:
 		debug.SetGCPercent(changeGC)
 	default:

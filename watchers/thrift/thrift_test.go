@@ -84,3 +84,11 @@ func TestThrift(t *testing.T) {
 		t.Error("a second collection for the same changes")
 	}
 }
+
+func TestLargeHeapsGetLessRoomWhileListing(t *testing.T) {
+	for mb, want := range map[uint64]int{0: 200, 32: 200, 50: 128, 64: 100, 500: 100} {
+		if got := whileListing(mb << 20); got != want {
+			t.Errorf("%d MB: GOGC %d, want %d", mb, got, want)
+		}
+	}
+}
