@@ -170,7 +170,7 @@ type Setting struct {
 func (s *Setting) GetName() string { return s.Name }
 
 // The columns of an answer say which rows it has.
-var OfGroups, OfSettings = []feed.TableColumn{{Name: "groups"}}, []feed.TableColumn{{Name: "settings"}}
+var OfGroups, OfSettings, OfIntended = []feed.TableColumn{{Name: "groups"}}, []feed.TableColumn{{Name: "settings"}}, []feed.TableColumn{{Name: "intended"}}
 
 // Configs asks how the kubelets differ or, with a node, what its kubelet runs with. The rows are each a *Group or a *Setting.
 func Configs(api cluster.APIServer, node string) scan.Question {
@@ -339,7 +339,7 @@ func intended(l scan.Lists, why string) scan.Answer {
 		for _, s := range inOrder(slices.Collect(maps.Keys(config))) {
 			all = append(all, &Setting{Line: scan.Line{Object: kinds.ObjectName{Kind: "ConfigMap", Namespace: m.Namespace, Name: m.Name}}, Name: s, Value: config[s]})
 		}
-		return scan.Answer{Columns: OfSettings, Rows: placed(all), Says: "This is the intended configuration, from ConfigMap kube-system/" + intendedName + ". A kubelet may run with another.", Note: why}
+		return scan.Answer{Columns: OfIntended, Rows: placed(all), Says: "This is the intended configuration, from ConfigMap kube-system/" + intendedName + ". A kubelet may run with another.", Note: why}
 	}
 	return scan.Answer{Err: fmt.Errorf("%s The intended configuration is not known either: only kubeadm keeps one, in ConfigMap kube-system/%s", why, intendedName)}
 }

@@ -80,8 +80,11 @@ func newKubelets(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return kube.NewAnswered(env, r, kubelet.Configs(apiOf(env), r.Object.Name), list.Spec{
 		One: "kubelet", Scope: r.Object.Name, Columns: groups,
 		Told: func(told []feed.TableColumn) []list.Column {
-			if told[0] == kubelet.OfSettings[0] {
+			switch told[0] {
+			case kubelet.OfSettings[0]:
 				return settings
+			case kubelet.OfIntended[0]: // there is no pool to compare with
+				return settings[:2]
 			}
 			return groups
 		},
