@@ -111,7 +111,7 @@ func TestProofOperator(t *testing.T) {
 	stop() // its pod stays ready, so only the lease tells
 	c.Kubectl(t, "patch", "widget", "good", "--type", "merge", "-p", `{"spec":{"size":2}}`)
 	term := c.Open(t, 200, 40, "operators")
-	term.WaitFor("nobody renews its lease")
+	term.WaitFor("down", "lapsed", "has a ready pod, but nobody")
 	in("scale deployment gadget-controller-manager --replicas 0")
 	shows(t, c, "operators", `tools.example.io +down`+found+`0/0 +lapsed +2 +1 +1 .*scaled to 0`)
 }
