@@ -63,7 +63,7 @@ func TestUsage(t *testing.T) {
 		"unknown command": {[]string{"upp"}, 2, "upp"},
 		"missing name":    {[]string{"kill", "--dir", "x"}, 2, "accepts 1 arg"},
 		"bad members":     {[]string{"up", "--dir", "x", "--members", "0"}, 2, "--members 0"},
-		"bad seed":        {[]string{"up", "--dir", "x", "--seed", "poppy"}, 2, "sample or none"},
+		"bad seed":        {[]string{"up", "--dir", "x", "--seed", "poppy"}, 2, "sample, demo or none"},
 		"too short":       {[]string{"up", "--dir", "x", "--cert-for", "29s"}, 2, "30s or more"},
 		"no programs":     {[]string{"up", "--dir", "x", "--real-node=" + t.TempDir()}, 3, "`make real-node`"},
 		"no real node":    {[]string{"up", "--dir", "x", "--real-node", "--etcd-only"}, 2, "no API server"},
