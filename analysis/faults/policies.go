@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -66,6 +67,7 @@ func (s *sweep) policies(ctx context.Context) (Scanned, error) {
 			}
 		}
 	}
+	off := len(cut) > 0 && s.policiesAreOff(ctx)
 	for _, x := range cut {
 		var names []string
 		for _, w := range x.affects {
@@ -73,8 +75,23 @@ func (s *sweep) policies(ctx context.Context) (Scanned, error) {
 		}
 		slices.Sort(names)
 		x.saw.Why = fmt.Sprintf("It limits the egress of %s, and no rule allows DNS, so no name resolves there. Unless that is meant, allow port 53, UDP and TCP, to kube-system.", figure.Some(names, 3))
+		if off {
+			x.level, x.saw.Why = finding.Info, fmt.Sprintf("It would cut %s off from DNS, but aws-node does not enforce policies. Before you turn that on, allow port 53, UDP and TCP, to kube-system.", figure.Some(names, 3))
+		}
 	}
 	return k, nil
+}
+
+// policiesAreOff reports whether the network plugin is known to ignore policies.
+func (s *sweep) policiesAreOff(ctx context.Context) bool {
+	var plugins netpol.Plugins
+	err := s.Hub.Each(ctx, kinds.DaemonSets(), "", func(o *unstructured.Unstructured) {
+		var d appsv1.DaemonSet
+		if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &d) == nil && d.Status.DesiredNumberScheduled > 0 {
+			plugins[netpol.Enforces(d.Name, &d.Spec.Template.Spec)] = true
+		}
+	})
+	return err == nil && plugins.Off()
 }
 
 // nameServers returns where queries may go: a pod of the cluster's DNS, and an address that is not known, such as a cache on the node.

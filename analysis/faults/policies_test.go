@@ -21,6 +21,8 @@ func TestPolicyThatCutsOffDNS(t *testing.T) {
 		{"", "{to: [{namespaceSelector: {matchLabels: {name: kube-system}}}]}", "", "warning"},
 		{"", "{to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}}], ports: [{port: 53, protocol: UDP}]}", "", ""},
 		{"", "{to: [{ipBlock: {cidr: 169.254.20.10/32}}]}", "", ""},
+		{"", "{ports: [{port: 443}]}", `{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: aws-node, namespace: kube-system}, status: {desiredNumberScheduled: 1},
+			spec: {template: {spec: {containers: [{name: aws-eks-nodeagent, args: [--enable-network-policy=false]}]}}}}`, "info"},
 		{"hostNetwork: true", "", "", ""},
 		{"", "", "{apiVersion: cilium.io/v2, kind: CiliumClusterwideNetworkPolicy, metadata: {name: dns}}", ""},
 	} {

@@ -34,6 +34,12 @@ func Ambient(pod metav1.Object) bool {
 	return pod.GetAnnotations()["ambient.istio.io/redirection"] == "enabled"
 }
 
+// IsGateway reports whether a pod is a gateway of Istio. It is a client in the mesh without being injected, and PeerAuthentications do not
+// limit who connects to it.
+func IsGateway(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == "istio-proxy" && slices.Contains(c.Args, "router") })
+}
+
 // Wishes returns those annotations of a pod that [Wished] goes by, or nil.
 func Wishes(pod metav1.Object) (some map[string]string) {
 	for _, key := range []string{"linkerd.io/inject", "sidecar.istio.io/inject"} {

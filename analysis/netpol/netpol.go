@@ -1,5 +1,5 @@
 // Package netpol says whether the NetworkPolicies and the cluster-wide policies of Kubernetes allow a connection. It judges the
-// configuration: whether the network plugin enforces it, the API does not tell.
+// configuration: whether the network plugin enforces it, the API seldom tells.
 package netpol
 
 import (
@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -45,6 +46,28 @@ const (
 	Yes
 )
 
+// Enforces says whether the pods of a DaemonSet enforce policies. It is Maybe for one that is no known network plugin.
+func Enforces(name string, spec *corev1.PodSpec) Answer {
+	if slices.Contains([]string{"calico-node", "cilium", "antrea-agent", "kube-router", "kube-network-policies"}, name) {
+		return Yes
+	}
+	for _, c := range spec.Containers {
+		if c.Name == "aws-eks-nodeagent" {
+			if slices.Contains(c.Args, "--enable-network-policy=false") { // the default of EKS
+				return No
+			}
+			return Yes
+		}
+	}
+	return Maybe
+}
+
+// Plugins has the answers of [Enforces] that occur in a cluster.
+type Plugins [Yes + 1]bool
+
+// Off reports whether a plugin is told not to enforce policies, and no other does.
+func (p Plugins) Off() bool { return p[No] && !p[Yes] }
+
 // End is one end of a connection: a pod, or an address outside of the pod network.
 type End struct {
 	Namespace       string // empty if it is no pod
@@ -60,7 +83,7 @@ type End struct {
 type Port struct {
 	Number, End int32 // End is 0 unless it is a range
 	Protocol    corev1.Protocol
-	Name        string // that the server gives it
+	Name        string // that the server gives it; several are joined by commas
 }
 
 // String returns "80", "53/UDP" or "8000-9000".
@@ -87,7 +110,7 @@ func (p Port) has(o Port) bool {
 	case p.Protocol != "" && p.Protocol != o.Protocol:
 		return false
 	case p.Name != "":
-		return p.Name == o.Name
+		return p.Name == o.Name || strings.Contains(","+o.Name+",", ","+p.Name+",")
 	}
 	return p.Number == 0 || p.Number <= o.Number && max(o.Number, o.End) <= max(p.Number, p.End)
 }

@@ -90,6 +90,9 @@ func (t *tracer) certificate(ctx context.Context, r *Route, ofHost []*Route, hos
 		case s.absent:
 			h.Object, h.Why = r.Object, called(name)+" does not exist."
 			h.fails(Blocks, warning, "Create it or, with cert-manager, look at its Certificate.")
+			if r.entry.protocol == "" && (r.entry.controller == "ingress-nginx" || r.entry.controller == "traefik") {
+				h.State, h.Why = Suspect, h.Why+" So the controller uses its default certificate, which is self-signed unless one was set."
+			}
 		case s.certificate == nil && !certificates.Secrets:
 			h.State, h.Why = Unknown, "It is in "+called(name)+", which read-only mode does not read."
 		case s.certificate == nil:

@@ -78,6 +78,7 @@ type cluster struct {
 	slices     map[kinds.ObjectName][]*slice // by their service
 	configs    map[string]map[string]string  // by the name of the ConfigMap
 	policies   netpol.Policies
+	plugins    netpol.Plugins
 	others     map[string][]kinds.ObjectName // the policies that are not evaluated, by namespace
 	proxies    map[string]*pod               // of kube-proxy, by node
 
@@ -104,6 +105,9 @@ func newCluster(l scan.Lists) *cluster {
 			continue
 		}
 		c.pods[p.Namespace] = append(c.pods[p.Namespace], p)
+		if p.hostNetwork {
+			c.plugins[p.enforces] = true
+		}
 		if p.Namespace == metav1.NamespaceSystem && isProxy(p.Labels) && (c.proxies[p.Node] == nil || p.ready()) {
 			c.proxies[p.Node] = p
 		}
@@ -148,6 +152,21 @@ func (c *cluster) pod(namespace, name string) *pod {
 		}
 	}
 	return c.byName[namespace][name]
+}
+
+// unenforced returns a sentence if the network plugin is known to ignore the policies of pods on a node, or of most if that is empty.
+func (c *cluster) unenforced(node string) string {
+	return when(c.plugins.Off() && !c.Unread(pods) && !inAutoMode(c.nodes[node]), " But aws-node has --enable-network-policy=false, so policies are probably not enforced.")
+}
+
+const computeType = "eks.amazonaws.com/compute-type"
+
+// inAutoMode reports whether a node is one of EKS Auto Mode, which has the network plugin, kube-proxy and CoreDNS built in.
+func inAutoMode(n *kinds.NodeRow) bool { return n != nil && n.Labels.Get(computeType) == "auto" }
+
+// runsOn reports whether the version of a pod's node names a distribution.
+func (c *cluster) runsOn(p *pod, distribution string) bool {
+	return c.nodes[p.Node] != nil && strings.Contains(c.nodes[p.Node].Version, distribution)
 }
 
 // podAt returns the pod that has an address of its own.

@@ -232,6 +232,11 @@ func (c *cluster) kubernetes(d directive, zone, name string, depth int) (r Reply
 		r = Reply{Code: ServFail, Why: "The aliases form a loop."}
 	case s.Type == corev1.ServiceTypeExternalName && len(parts) == 3:
 		r = c.query(absolute(s.ExternalName), depth+1)
+		if _, err := netip.ParseAddr(s.ExternalName); r.Code == Forwarded && err == nil {
+			r.Code, r.Why = NXDomain, "That is looked up as a name. For an address, use a service without a selector, and an EndpointSlice."
+		} else if r.Code == Forwarded && r.service == nil && c.isOurs(s.ExternalName) && !strings.HasSuffix(absolute(s.ExternalName), "."+zone) {
+			r.Code, r.Why = NXDomain, "No search list applies to an alias: write the whole name, up to svc."+c.corefile().zone+"."
+		}
 		if alias := called(s.name()) + " is an alias of " + s.ExternalName + ". "; !strings.Contains(r.Why, alias) {
 			r.Why = alias + r.Why
 		}

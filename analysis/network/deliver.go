@@ -51,8 +51,23 @@ func (c *cluster) sideOn(p *pod, d netpol.Direction, node string) *netpol.Side {
 	return c.sides[key]
 }
 
-// tunnel is the port on which Istio's ambient mode carries all connections between two of its pods.
-var tunnel = netpol.Port{Number: 15008, Protocol: "TCP"}
+// The ports on which meshes carry all connections between two of their pods.
+var (
+	ambientTunnel = netpol.Port{Number: 15008, Protocol: "TCP"}
+	linkerdTunnel = netpol.Port{Number: 4143, Protocol: "TCP", Name: "linkerd-proxy"}
+)
+
+// onWire returns the port that policies see.
+func (t *tracer) onWire(s server) netpol.Port {
+	switch {
+	case t.from == nil || s.pod == nil || s.port.Protocol != "TCP":
+	case s.pod.ambient && (t.from.ambient || t.from.gateway):
+		return ambientTunnel
+	case s.pod.mesh == mesh.Linkerd && t.from.mesh == mesh.Linkerd:
+		return linkerdTunnel
+	}
+	return s.port
+}
 
 // judgePolicies adds the hops for the client's egress and the servers' ingress.
 func (t *tracer) judgePolicies(servers []server) {
@@ -70,16 +85,22 @@ func (t *tracer) judgePolicies(servers []server) {
 		}
 		var side *netpol.Side
 		var of server
+		var onlyTunnel bool // the pod's own port is open
 		decision, failing := netpol.Decision{Allowed: netpol.Yes + 1}, 0
 		for _, s := range servers {
-			if t.from != nil && s.pod != nil && t.from.ambient && s.pod.ambient && s.port.Protocol == tunnel.Protocol {
-				s.port = tunnel
-			}
+			asked := s.port
+			s.port = t.onWire(s)
 			its, other := t.side(own, d), s.End
 			if d == netpol.Ingress {
 				its, other = t.sideOn(s.pod, d, t.client.Node), t.client
 			}
 			is := its.Decide(other, s.port)
+			if d == netpol.Egress && is.Allowed == netpol.No && t.dialed.IP.IsValid() && t.runsOn(own, "eks") {
+				if early := its.Decide(t.dialed.End, t.dialed.port); early.Allowed == netpol.Yes && early.By != nil {
+					is = early
+					is.Allowed, is.Doubt = netpol.Maybe, "it allows the address and port of the service, which the VPC CNI goes by, and other network plugins do not"
+				}
+			}
 			if s.pod == t.from && len(servers) == 1 && d == netpol.Ingress && is.Allowed == netpol.No {
 				is.Allowed, is.Doubt = netpol.Maybe, "the pod connects to itself, which most network plugins allow"
 			}
@@ -88,6 +109,7 @@ func (t *tracer) judgePolicies(servers []server) {
 			}
 			if is.Allowed < decision.Allowed {
 				decision, side, of = is, its, s
+				onlyTunnel = s.port == linkerdTunnel && its.Decide(other, asked).Allowed != netpol.No
 			}
 		}
 		h := t.policyHop(d, side, decision, of)
@@ -96,6 +118,11 @@ func (t *tracer) judgePolicies(servers []server) {
 		}
 		unevaluated := slices.Concat(t.others[own.Namespace], t.others[""])
 		switch {
+		case h.State >= BlocksSome && t.unenforced(own.Node) != "":
+			h.Why += t.unenforced(own.Node)
+			h.fails(Unknown, "", "")
+		case h.State >= BlocksSome && onlyTunnel:
+			h.State, h.Why = Suspect, h.Why+" Linkerd uses that port between its pods; older versions only for opaque ports."
 		case h.State >= BlocksSome && len(unevaluated) > 0:
 			h.State, h.Why = Suspect, h.Why+" A policy that was not evaluated may allow it: "+called(unevaluated[0])+"."
 		case h.State >= BlocksSome && t.vague && side.HasRules():
@@ -148,7 +175,7 @@ func (t *tracer) policyHop(d netpol.Direction, side *netpol.Side, decision netpo
 	}
 	connection := fmt.Sprintf("%s %s %s on %s", direction, word, whom, onPort)
 	sees := timeout
-	if n := t.nodes[own.Node]; n != nil && strings.Contains(n.Version, "k3s") { // its controller rejects what others drop
+	if t.runsOn(own, "k3s") { // its controller rejects what others drop
 		sees = refusal
 	}
 	switch {
@@ -175,7 +202,8 @@ func (t *tracer) policyHop(d netpol.Direction, side *netpol.Side, decision netpo
 		h.fails(Blocks, sees, fmt.Sprintf("Add an %s rule %s %s, %s.", direction, word, selected, onPort))
 		if ports := side.Admits(other); len(ports) > 0 && s.port.Number != 53 && ports[0].Number != 53 {
 			h.Object = side.Decide(other, ports[0]).By.Name
-			h.Fix = fmt.Sprintf("%s allows only port %s: add %s, which is the pod's own.", h.Object.Name, listed(ports), s.port)
+			h.Fix = fmt.Sprintf("%s allows only port %s: add %s, which is the %s own.", h.Object.Name, listed(ports), s.port,
+				either(s.port == ambientTunnel || s.port == linkerdTunnel, "mesh's", "pod's"))
 		} else if p, wants := side.WantsNamespace(other, s.port); p != nil {
 			h.Object, h.Fix = p.Name, fmt.Sprintf("%s allows it for namespaces with %s, and %s is not one. %s", p.Name.Name, wants, other.Namespace, h.Fix)
 		}
@@ -220,7 +248,7 @@ func (t *tracer) meshes(to *pod) {
 		fix = restart
 	}
 	switch alike := t.from != nil && t.from.mesh == to.mesh; {
-	case to.mesh == mesh.Istio && !alike:
+	case to.mesh == mesh.Istio && !alike && !to.gateway:
 		var all []*mesh.PeerAuthentication
 		for _, r := range scan.Rows[*kinds.Custom[mesh.PeerAuthentication]](t.Lists, peerAuths) {
 			all = append(all, &r.Is)

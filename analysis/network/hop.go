@@ -79,9 +79,10 @@ type tracer struct {
 	*cluster
 	from   *pod // nil: it comes from outside, or from a controller whose pods are not known
 	client netpol.End
-	vague  bool // the client may be a pod after all
-	leaves bool // it goes to an address that is no service or pod
-	byNode bool // for a client on another node, the answer may differ
+	dialed server // the address and port of the service, before kube-proxy changes them
+	vague  bool   // the client may be a pod after all
+	leaves bool   // it goes to an address that is no service or pod
+	byNode bool   // for a client on another node, the answer may differ
 	hops   []*Hop
 }
 

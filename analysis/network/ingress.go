@@ -16,7 +16,12 @@ import (
 	"fathom/watchers/scan"
 )
 
-const nginx = "nginx.ingress.kubernetes.io/"
+// The prefixes of annotations.
+const (
+	nginx   = "nginx.ingress.kubernetes.io/"
+	traefik = "traefik.ingress.kubernetes.io/router."
+	alb     = "alb.ingress.kubernetes.io/"
+)
 
 // controllers are words in the names of classes and their controllers, with the name that the pods have. Those of clouds have none.
 var controllers = [][2]string{{"nginx.org", "nginx-ingress"}, {"nginx", "ingress-nginx"}, {"traefik", "traefik"}, {"haproxy", "haproxy-ingress"}, {"kong", "kong"},
@@ -45,10 +50,15 @@ func (c *cluster) ingressEntry(in *networkingv1.Ingress, all []*kinds.Kept[netwo
 	e.recognise(cmp.Or(controller, e.name, when(in.Annotations["ingress.kubernetes.io/url-map"] != "", "gce"))) // the default of GKE has no class
 	e.inOrder = e.cloud && strings.Contains(controller+" "+e.name, "alb")
 	switch has := "Set its ingressClassName: the cluster has " + cmp.Or(strings.Join(names, ", "), "no class") + "."; {
+	case len(e.addresses) > 0 && in.Spec.IngressClassName != nil && annotated == "" && controller == "" && !e.cloud && !c.Unread(classes):
+		e.state, e.says, e.fix = Suspect, "There is no IngressClass "+e.name+", so its address is probably left from a controller that was removed.", has
 	case len(e.addresses) > 0:
 		e.says = fmt.Sprintf("%s serves it at %s.", cmp.Or(controller, "A controller"), strings.Join(e.addresses, ", "))
 	case e.cloud:
 		e.state, e.says, e.fix = Suspect, "It has no load balancer yet.", "Its events say what the controller waits for."
+		if controller == "ingress.k8s.aws/alb" && in.Annotations[alb+"target-type"] != "ip" {
+			e.fix += " A service of type ClusterIP needs " + alb + "target-type: ip."
+		}
 	case controller != "": // on one's own machines, a controller often has none to give
 		e.state, e.says = when(e.controller == "", Unknown), controller+" is to serve it, but has given it no address."
 	case c.Unread(classes), annotated != "":
@@ -69,7 +79,7 @@ func (c *cluster) ingressRoutes() (all []*Route) {
 		in := row.Object
 		e := c.ingressEntry(in, known)
 		key := e.name
-		if e.cloud || e.of.Name == "" { // each may have a load balancer of its own
+		if e.cloud || e.of.Name == "" || strings.HasSuffix(strings.Join(e.addresses, ""), ".ts.net") { // each may have a load balancer of its own
 			key += " " + strings.Join(e.addresses, ",")
 		}
 		if was := entries[key]; was == nil {
@@ -77,12 +87,16 @@ func (c *cluster) ingressRoutes() (all []*Route) {
 		} else if len(was.addresses) == 0 {
 			*was = *e
 		}
-		order, _ := strconv.Atoi(in.Annotations["alb.ingress.kubernetes.io/group.order"])
+		order, _ := strconv.Atoi(in.Annotations[alb+"group.order"])
 		add := func(host string, path networkingv1.HTTPIngressPath) *Route {
+			if len(e.addresses) > 0 && strings.HasSuffix(e.addresses[0], ".ts.net") { // Tailscale gives each ingress a host of its own
+				host = e.addresses[0]
+			}
 			r := &Route{Line: scan.Line{Object: kinds.ObjectName{Group: networkingv1.GroupName, Kind: "Ingress", Namespace: in.Namespace, Name: in.Name}},
 				Host: host, Path: path.Path, entry: entries[key], created: row.Created, oneLabel: !e.inOrder}
 			r.ingressPath(in, ptr.Deref(path.PathType, networkingv1.PathTypeImplementationSpecific))
 			r.ingressBackend(in, path.Backend)
+			r.annotate(in.Annotations, path.Backend.Service)
 			if s := c.services[serviceName(in.Namespace, r.first().Name)]; s != nil && e.controller == "ingress-nginx" { // it also takes a targetPort
 				if i := slices.IndexFunc(s.Ports, func(p corev1.ServicePort) bool { return p.TargetPort.String() == r.first().Port }); i >= 0 {
 					r.Backends[0].Port = fmt.Sprint(s.Ports[i].Port)
@@ -153,6 +167,28 @@ func (c *cluster) ingressRoutes() (all []*Route) {
 		}
 	}
 	return slices.DeleteFunc(all, func(r *Route) bool { _, is := canaries[r]; return is && r.refused == "" })
+}
+
+// annotate reads the annotations that decide which requests a route gets.
+func (r *Route) annotate(has map[string]string, to *networkingv1.IngressServiceBackend) {
+	var guards []string
+	switch {
+	case r.entry.controller == "traefik":
+		r.scheme, r.unranked = map[string]string{"web": "http", "websecure": "https"}[has[traefik+"entrypoints"]], has[traefik+"priority"] != ""
+		guards = []string{traefik + "middlewares"}
+	case r.entry.controller == "ingress-nginx":
+		guards = []string{nginx + "whitelist-source-range", nginx + "allowlist-source-range", nginx + "denylist-source-range", nginx + "auth-url", nginx + "auth-type"}
+	case r.entry.inOrder:
+		if r.unranked = to != nil && has[alb+"conditions."+to.Name] != ""; r.unranked {
+			r.doubt = "Its annotation has further conditions, which are not evaluated."
+		}
+		guards = []string{alb + "inbound-cidrs", alb + "auth-type"}
+	}
+	for _, key := range guards {
+		if !slices.Contains([]string{"", "none", "0.0.0.0/0"}, has[key]) {
+			r.guard = key
+		}
+	}
 }
 
 // ingressPath sets how a path is matched. What ImplementationSpecific means is known of the most common controllers.

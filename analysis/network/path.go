@@ -42,6 +42,7 @@ func ParseTarget(typed string) (to Target, err error) {
 		if to.URL, err = url.Parse(typed); err != nil || to.URL.Hostname() == "" {
 			return to, errors.New("that is no URL: write one like https://shop.example.com/cart")
 		}
+		to.URL.Scheme = cmp.Or(map[string]string{"ws": "http", "wss": "https"}[to.URL.Scheme], to.URL.Scheme) // a WebSocket begins as a GET
 		to.Host, to.Port = to.URL.Hostname(), cmp.Or(to.URL.Port(), map[string]string{"http": "80", "https": "443"}[to.URL.Scheme])
 	} else {
 		to.Host = typed
@@ -127,10 +128,11 @@ func (c *cluster) fromWorkload(w *workload, follow func(*tracer) error) (hops []
 	type class struct {
 		owner      kinds.ObjectName
 		node, mesh string
+		labels     kinds.Labels
 	}
 	byNode, tried, fared := false, map[class]State{}, map[State]int{}
 	for _, p := range append(w.pods[:1:1], scan.ByName(slices.Clone(w.pods[1:]))...) {
-		of := func() class { return class{p.Owner, when(byNode, p.Node), p.mesh} }
+		of := func() class { return class{p.Owner, when(byNode, p.Node), p.mesh, p.Labels} }
 		state, known := tried[of()]
 		if n := c.nodes[p.Node]; hops != nil && (p.IP == "" || n != nil && n.Lost || !known && len(tried) == mostClients) {
 			continue
@@ -282,7 +284,7 @@ func (t *tracer) toPods(all []*pod, to Target) error {
 	for _, p := range scan.ByName(slices.Clone(all)) {
 		port, declared := to.port(), p.declared()
 		if i := slices.IndexFunc(declared, func(d netpol.Port) bool { return to.is(d) || to.Port == "" }); i >= 0 {
-			port = declared[i]
+			port, _ = p.named(declared[i])
 		} else if to.Port != "" && port.Number == 0 {
 			return fmt.Errorf("pod %s has no port called %s: write its number", p.Name, to.Port)
 		}
@@ -301,6 +303,16 @@ func (t *tracer) toPods(all []*pod, to Target) error {
 // reachDNS adds one hop for the whole way to the cluster's DNS.
 func (t *tracer) reachDNS() {
 	s := t.nameServer()
+	if inAutoMode(t.nodes[t.from.Node]) && (s == nil || !slices.ContainsFunc(only(t.pods[s.Namespace], s.selects), (*pod).ready)) {
+		h := t.hop(atDNS, kinds.ObjectName{}, autoModeDNS)
+		if is := t.toDNSOnNode(); is.Allowed == netpol.No {
+			h.Object, h.Why = is.By.Name, h.Why+" "+called(is.By.Name)+" does not let the pod ask it."
+			h.fails(Suspect, failedLookup, "Allow port 53, UDP and TCP, to an ipBlock with the address of the cluster's DNS.")
+		} else if is.Allowed == netpol.Maybe {
+			h.State, h.Why = Unknown, h.Why+" Whether the pod's policies allow its address is not known."
+		}
+		return
+	}
 	if s == nil {
 		t.hop(atDNS, kinds.ObjectName{}, t.noNameServer()+" So it is not known whether the pod can ask.").State = Unknown
 		return
@@ -329,11 +341,18 @@ func (t *tracer) reachDNS() {
 // mayAskItsNode reports whether a pod may get by without the way to the DNS pods: with NodeLocal DNSCache, or with Cloud DNS on GKE.
 func (t *tracer) mayAskItsNode(failed *Hop) bool {
 	cache := slices.ContainsFunc(t.pods["kube-system"], func(p *pod) bool { return strings.HasPrefix(strings.ReplaceAll(p.Name, "-", ""), "nodelocaldns") })
-	onGKE := t.nodes[t.from.Node] != nil && strings.Contains(t.nodes[t.from.Node].Version, "gke")
+	onGKE := t.runsOn(t.from, "gke")
 	if failed.Stage != atEgress {
 		return onGKE
 	}
-	return (cache || onGKE) && t.side(t.from, netpol.Egress).Decide(netpol.End{}, netpol.Port{Number: 53, Protocol: corev1.ProtocolUDP}).Allowed != netpol.No
+	return (cache || onGKE) && t.toDNSOnNode().Allowed != netpol.No
+}
+
+const autoModeDNS = "In EKS Auto Mode, CoreDNS runs on each node, without a pod."
+
+// toDNSOnNode says whether the client may ask a server that is no pod.
+func (t *tracer) toDNSOnNode() netpol.Decision {
+	return t.side(t.from, netpol.Egress).Decide(netpol.End{}, netpol.Port{Number: 53, Protocol: corev1.ProtocolUDP})
 }
 
 // Way is a path in one row.

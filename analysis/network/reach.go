@@ -82,6 +82,8 @@ func (c *cluster) access(from, to *pod) Access {
 // unjudged says what may change the answers about some namespaces.
 func (c *cluster) unjudged(namespace string) string {
 	switch others := slices.Concat(c.others[namespace], c.others[""]); {
+	case c.unenforced("") != "":
+		return c.unenforced("")
 	case c.Unread(policies):
 		return " You may not list all policies, so more may be blocked."
 	case len(others) > 0:

@@ -47,6 +47,11 @@ func (t *tracer) request(ctx context.Context, u *url.URL, certificates *Certific
 		return
 	}
 	ofHost := only(t.routes(), func(r *Route) bool { return matchesHost(r.Host, host, r.oneLabel) })
+	// A host that is the address of an entry leads only there.
+	own := only(ofHost, func(r *Route) bool { return slices.Contains(r.entry.addresses, host) })
+	if len(own) > 0 {
+		ofHost = own
+	}
 	var winners []*Route // one for each entry
 	for _, r := range ofHost {
 		// ingress-nginx chooses the host first, and then looks no further.
@@ -80,7 +85,7 @@ func (t *tracer) request(ctx context.Context, u *url.URL, certificates *Certific
 	if len(winners) > 1 && in.State == Passes && winners[1].entry.state == Passes {
 		in.State, in.Why = Unknown, fmt.Sprintf("%s %s matches too, through %s: which gets the request depends on the address of %s.", in.Why, called(winners[1].Object), winners[1].Via(), host)
 	}
-	if r.Host == "" && in.State == Passes && slices.ContainsFunc(t.routes(), func(o *Route) bool { return o.Host != "" }) {
+	if r.Host == "" && len(own) == 0 && in.State == Passes && slices.ContainsFunc(t.routes(), func(o *Route) bool { return o.Host != "" }) {
 		in.State, in.Why = Unknown, "No route names "+host+", so the request only arrives if its DNS leads here. "+in.Why
 	}
 	if u.Scheme == "https" {
@@ -89,6 +94,9 @@ func (t *tracer) request(ctx context.Context, u *url.URL, certificates *Certific
 	h := t.hop(atRoute, r.Object, fmt.Sprintf("%s%s leads to %s.", cmp.Or(r.Host, "*"), when(r.pathType >= pattern, " ")+r.Match(), r.LeadsTo()))
 	if r.doubt != "" {
 		h.State, h.Why = Unknown, h.Why+" "+r.doubt
+	}
+	if r.guard != "" {
+		h.State, h.Why = Unknown, h.Why+" Its annotation "+r.guard+" may turn the client away."
 	}
 	for _, o := range ofHost[:slices.Index(ofHost, r)] {
 		switch {
@@ -122,12 +130,12 @@ func traefikDiffers(h *Hop, r *Route, ofHost []*Route, u *url.URL) {
 	}
 	for _, o := range ofHost {
 		switch other := o.Match() + " of " + called(o.Object); {
-		case o == r || o.entry != r.entry || o.refused != "" || o.pathType == fallback:
+		case o == r || o.entry != r.entry || o.refused != "" || o.pathType == fallback || cmp.Or(o.scheme, u.Scheme) != u.Scheme:
 		case !o.matches(u):
 			if o.Object.Kind == "Ingress" && o.pathType == segments && len(o.Path) > len(r.Path) && strings.HasPrefix(u.Path, o.Path) {
 				doubt("Unless Traefik has strictPrefixMatching, " + other + " wins.")
 			}
-		case o.Object.Kind == "Ingress" && r.pathType == exact && o.pathType != exact, o.Host != r.Host && len(o.Path) > len(r.Path):
+		case r.unranked, o.unranked, o.Object.Kind == "Ingress" && r.pathType == exact && o.pathType != exact, o.Host != r.Host && len(o.Path) > len(r.Path):
 			doubt("Traefik has an order of its own, in which " + other + " may win.")
 			return
 		}
@@ -144,7 +152,7 @@ func (t *tracer) enter(r *Route) *Hop {
 			h.Object = r.Object
 		}
 	}
-	own := t.controllerOf(e)
+	own, front := t.controllerOf(e)
 	t.from, t.client, t.vague = nil, netpol.End{}, !e.cloud
 	if i := slices.IndexFunc(own, (*pod).ready); i >= 0 {
 		t.from, t.client, t.vague = own[i], t.end(own[i]), false
@@ -152,13 +160,16 @@ func (t *tracer) enter(r *Route) *Hop {
 	} else if len(own) > 0 && h.State < Blocks {
 		h.Object, h.Why = own[0].BelongsTo(), fmt.Sprintf("No pod of its controller is ready: %s is %s.", own[0].Name, own[0].StatusAt(t.Now))
 		h.fails(Blocks, refusal, "Make "+called(h.Object)+" ready; :faults says what it lacks.")
+	} else if front != nil && len(front.Selector) > 0 && !e.cloud && !t.Unread(pods) && h.State < Blocks {
+		h.Object, h.Why = front.name(), "Its address is that of "+called(front.name())+", which has no pod."
+		h.fails(Blocks, refusal, "Start the controller.")
 	}
 	return h
 }
 
 // controllerOf returns the pods that serve an entry: those made for a gateway, those behind its address, or those with a known name.
-func (c *cluster) controllerOf(e *entry) (all []*pod) {
-	var front *service
+// front is the service with its address, if there is one.
+func (c *cluster) controllerOf(e *entry) (all []*pod, front *service) {
 	for _, s := range scan.ByName(slices.Collect(maps.Values(c.services))) {
 		if slices.ContainsFunc(s.addresses, func(a string) bool { return slices.Contains(e.addresses, a) }) && slices.ContainsFunc(s.Ports, func(p corev1.ServicePort) bool { return p.Port == 80 || p.Port == 443 }) {
 			front = s
@@ -186,7 +197,7 @@ func (c *cluster) controllerOf(e *entry) (all []*pod) {
 			break
 		}
 	}
-	return scan.ByName(all)
+	return scan.ByName(all), front
 }
 
 // unrouted says why no route takes a request. ofHost are those for its host.
@@ -203,6 +214,14 @@ func (t *tracer) unrouted(u *url.URL, ofHost []*Route) {
 	}
 	if i := slices.IndexFunc(ofHost, func(r *Route) bool { return r.pathType == pattern && r.pattern == nil }); i >= 0 {
 		t.hop(atRoute, ofHost[i].Object, "Only "+ofHost[i].Path+" might match, a regular expression that is not evaluated.").State = Unknown
+		return
+	}
+	if i := slices.IndexFunc(ofHost, func(r *Route) bool {
+		return cmp.Or(r.scheme, u.Scheme) != u.Scheme && r.matchesPath(cmp.Or(u.Path, "/"))
+	}); i >= 0 {
+		r := ofHost[i]
+		t.hop(atRoute, r.Object, called(r.Object)+" is only on Traefik's entry point for "+r.scheme+".").
+			fails(Suspect, "HTTP 404", "Unless requests are sent on to that, use "+r.scheme+", or change its annotation router.entrypoints.")
 		return
 	}
 	h := t.hop(atRoute, kinds.ObjectName{}, "")
@@ -230,16 +249,26 @@ func (t *tracer) unrouted(u *url.URL, ofHost []*Route) {
 			return
 		}
 	}
+	if more := t.foreignRoutes(); more != "" {
+		h.State, h.Why = Suspect, h.Why+" "+more
+	}
+}
+
+// foreignRoutes returns a sentence if the cluster has routes of other kinds.
+func (c *cluster) foreignRoutes() string {
+	var has []string
 	for _, kind := range ofForeignRoutes {
-		if len(scan.Rows[feed.Row](t.Lists, kind.Resource)) > 0 {
-			h.State, h.Why = Suspect, h.Why+" The cluster also has "+kind.Resource+", which are not evaluated."
+		if len(scan.Rows[feed.Row](c.Lists, kind.Resource)) > 0 {
+			has = append(has, kind.Resource)
 		}
 	}
+	return when(has != nil, "The cluster also has "+strings.Join(has, " and ")+", which are not evaluated.")
 }
 
 // ofForeignRoutes may take a request that no evaluated route does.
 var ofForeignRoutes = []scan.Watch{
-	{Resource: "ingressroutes.traefik.io"}, {Resource: "virtualservices.networking.istio.io"}, {Resource: "routes.route.openshift.io"}, {Resource: "httpproxies.projectcontour.io"},
+	{Resource: "ingressroutes.traefik.io"}, {Resource: "ingressroutes.traefik.containo.us"},
+	{Resource: "virtualservices.networking.istio.io"}, {Resource: "routes.route.openshift.io"}, {Resource: "httpproxies.projectcontour.io"},
 }
 
 // toBackend follows the share of a route's requests that a backend gets. Controllers choose among the endpoints themselves.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -258,6 +259,9 @@ func NameServer() scan.Question {
 				a.Health = finding.Degraded
 			}
 		}
+		if all := slices.Collect(maps.Values(c.nodes)); ready == 0 && len(all) > 0 && len(only(all, inAutoMode)) == len(all) {
+			a.Says, a.Health = autoModeDNS, finding.Unknown
+		}
 		for _, server := range file.servers {
 			for _, d := range server.block {
 				if file.of.Name != "" {
@@ -266,5 +270,5 @@ func NameServer() scan.Question {
 			}
 		}
 		return a
-	}, ofPods, ofServices, ofSystem)
+	}, ofPods, ofServices, ofSystem, []scan.Watch{{Resource: nodes}})
 }

@@ -62,8 +62,11 @@ type Route struct {
 	pattern  *regexp.Regexp
 	query    url.Values
 	method   string
-	headers  bool // it needs some
-	oneLabel bool // "*" in its host stands for one label, and not for any text
+	scheme   string // the only one that it takes; may be empty
+	unranked bool   // an annotation that is not evaluated decides which requests it gets
+	guard    string // what may turn clients away
+	headers  bool   // it needs some
+	oneLabel bool   // "*" in its host stands for one label, and not for any text
 	anyCase  bool
 	rank     []int // within its entry, the route with the greater numbers wins
 	created  time.Time
@@ -86,7 +89,10 @@ func (r *Route) Via() string { return r.entry.name }
 // URL returns one that the route matches, if its host and path are plain.
 func (r *Route) URL() string {
 	scheme := either(len(r.secrets)+len(r.entry.secrets) > 0 || r.entry.protocol == "HTTPS", "https", "http")
-	u := url.URL{Scheme: scheme, Host: strings.ReplaceAll(cmp.Or(r.Host, "*"), "*", "any"), Path: r.Path, RawQuery: r.query.Encode()}
+	u := url.URL{Scheme: cmp.Or(r.scheme, scheme), Host: strings.ReplaceAll(cmp.Or(r.Host, "*"), "*", "any"), Path: r.Path, RawQuery: r.query.Encode()}
+	if r.Host == "" && r.entry.cloud && len(r.entry.addresses) > 0 {
+		u.Host = r.entry.addresses[0]
+	}
 	if r.pattern != nil {
 		u.Path = strings.TrimLeft(r.Path, "^")
 		u.Path = u.Path[:strings.IndexAny(u.Path+"(", `(.*[\?+$`)]
@@ -175,13 +181,13 @@ func (r *Route) matches(u *url.URL) bool {
 			return false
 		}
 	}
-	return !r.headers && (r.method == "" || r.method == "GET") && matchesHost(r.Host, strings.ToLower(u.Hostname()), r.oneLabel) && r.matchesPath(cmp.Or(u.Path, "/"))
+	return !r.headers && cmp.Or(r.scheme, u.Scheme) == u.Scheme && (r.method == "" || r.method == "GET") && matchesHost(r.Host, strings.ToLower(u.Hostname()), r.oneLabel) && r.matchesPath(cmp.Or(u.Path, "/"))
 }
 
 // covers reports whether the route matches all that another of the same host does.
 func (r *Route) covers(o *Route) bool {
 	switch {
-	case slices.ContainsFunc(r.When, func(c string) bool { return !slices.Contains(o.When, c) }):
+	case r.unranked, o.unranked, r.scheme != "" && r.scheme != o.scheme, slices.ContainsFunc(r.When, func(c string) bool { return !slices.Contains(o.When, c) }):
 		return false
 	case r.pathType == o.pathType && r.Path == o.Path:
 		return true
@@ -231,8 +237,8 @@ func Routes(shows func(kinds.ObjectName) bool) scan.Question {
 		for i, r := range rows {
 			r.Place = i
 		}
-		return scan.Answer{Rows: feed.AsRows(rows)}
-	}, ofNamespaces, ofServices, ofRoutes)
+		return scan.Answer{Rows: feed.AsRows(rows), Note: c.foreignRoutes()}
+	}, ofNamespaces, ofServices, ofRoutes, ofForeignRoutes)
 }
 
 // judge gives a route its verdict, and counts its endpoints.

@@ -32,8 +32,10 @@ type unusual struct {
 	aliases      []corev1.HostAlias
 	wishes       map[string]string // the annotations that ask for a mesh
 	ambient      bool
-	inbound      string   // whom its proxy of Linkerd admits
-	proxyCommand []string // if it is kube-proxy
+	gateway      bool          // of Istio
+	enforces     netpol.Answer // if it has hostNetwork
+	inbound      string        // whom its proxy of Linkerd admits
+	proxyCommand []string      // if it is kube-proxy
 }
 
 var usual = &unusual{dnsPolicy: corev1.DNSClusterFirst}
@@ -59,6 +61,12 @@ var asPod = kinds.As(true, podCut, func(p *kinds.Projector, o *corev1.Pod) *pod 
 	r.ports = kinds.Names(p.Share(strings.Join(ports, ",")))
 	u := unusual{hostNetwork: o.Spec.HostNetwork, dnsPolicy: cmp.Or(o.Spec.DNSPolicy, usual.dnsPolicy), dnsConfig: o.Spec.DNSConfig, aliases: o.Spec.HostAliases,
 		wishes: mesh.Wishes(o), ambient: mesh.Ambient(o), inbound: p.Share(mesh.LinkerdPolicy(o))}
+	if u.gateway = mesh.IsGateway(o); u.gateway {
+		r.mesh = mesh.Istio
+	}
+	if u.hostNetwork {
+		u.enforces = netpol.Enforces(r.Owner.Name, &o.Spec)
+	}
 	if isProxy(r.Labels) && len(o.Spec.Containers) > 0 {
 		u.proxyCommand = strings.Fields(strings.Join(slices.Concat(o.Spec.Containers[0].Command, o.Spec.Containers[0].Args), " "))
 	}
@@ -89,14 +97,14 @@ func (p *pod) declared() (all []netpol.Port) {
 	return all
 }
 
-// named adds the name that the pod gives to a port, and reports whether it declares it.
-func (p *pod) named(port netpol.Port) (netpol.Port, bool) {
+// named adds the names that the pod gives to a port, and reports whether it declares it.
+func (p *pod) named(port netpol.Port) (_ netpol.Port, declared bool) {
 	for _, d := range p.declared() {
 		if d.Number == port.Number && d.Protocol == port.Protocol && port.End == 0 {
-			return d, true
+			port.Name, declared = when(declared, port.Name+",")+d.Name, true
 		}
 	}
-	return port, false
+	return port, declared
 }
 
 type service struct {

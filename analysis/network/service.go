@@ -3,6 +3,7 @@ package network
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -124,6 +125,8 @@ func (t *tracer) toService(s *service, to Target) error {
 		h.State, h.Why = Unknown, h.Why+" It only admits clients in "+figure.Some(s.LoadBalancerSourceRanges, 3)+"."
 	}
 	if t.from != nil {
+		t.dialed.IP, _ = netip.ParseAddr(s.ClusterIP)
+		t.dialed.port = portOf(port)
 		t.kubeProxy(s)
 	}
 	t.toEndpoints(s, port, true)
@@ -311,7 +314,7 @@ func (t *tracer) kubeProxy(s *service) {
 		h.fails(Suspect, timeout, "Remove the label, unless that proxy runs.")
 	case len(t.proxies) == 0 && t.Unread(pods):
 		h.State, h.Why = Unknown, "You may not list its pods."
-	case len(t.proxies) == 0, p == nil && node != nil && slices.Contains([]string{"fargate", "auto"}, node.Labels.Get("eks.amazonaws.com/compute-type")):
+	case len(t.proxies) == 0, p == nil && node != nil && (inAutoMode(node) || node.Labels.Get(computeType) == "fargate" || node.Labels.Get(corev1.LabelOSStable) == "windows"):
 		h.Why = "It has no pod here. k3s and some clouds build it into the node, and Cilium can replace it."
 	case t.from.Node == "":
 		h.Why = "It is set to " + mode + "."
