@@ -253,10 +253,10 @@ var kindWords = map[string]string{"pod": "Pod", "po": "Pod", "deployment": "Depl
 
 // parseName reads [NAMESPACE/][KIND/]NAME. Namespace and kind may stay empty.
 func (c *cluster) parseName(typed string) (n kinds.ObjectName) {
-	parts := strings.SplitN(typed, "/", 3)
+	parts := strings.SplitN(strings.ToLower(typed), "/", 3)
 	n.Name, parts = parts[len(parts)-1], parts[:len(parts)-1]
 	if len(parts) > 0 {
-		word := strings.ToLower(parts[len(parts)-1])
+		word := parts[len(parts)-1]
 		if kind := cmp.Or(kindWords[word], kindWords[strings.TrimSuffix(word, "s")]); len(parts) == 2 || kind != "" && c.pods[word] == nil {
 			n.Kind, parts = cmp.Or(kind, word), parts[:len(parts)-1]
 		}

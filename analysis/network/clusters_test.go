@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	discoveryv1 "k8s.io/api/discovery/v1"
+
 	"fathom/watchers/kinds"
 )
 
@@ -52,6 +54,7 @@ func TestCommonClusters(t *testing.T) {
 		objects, says []string
 	}{
 		"EKS enforces nothing":   {"web", "api.data", []string{awsNode, admit("")}, []string{undecided, "not enforced"}},
+		"capitals":               {"Shop/Web", "Data/API", nil, []string{allowed}},
 		"EKS enforces":           {"web", "api.data", []string{strings.Replace(awsNode, "=false", "=true", 1), admit("")}, []string{"It stops at the ingress policy"}},
 		"EKS with Calico":        {"web", "api.data", []string{awsNode, admit(""), running("kube-system/c"+owned("DaemonSet", "calico-node"), "n1", "192.0.2.1", "hostNetwork: true")}, []string{"It stops at the ingress policy"}},
 		"service range on EKS":   {"web", "api.data", []string{eks, toServices}, []string{undecided, "VPC CNI"}},
@@ -88,6 +91,14 @@ func TestCommonClusters(t *testing.T) {
 			t.Parallel()
 			mustSay(t, follow(t, origin(t, append(c.objects, ingressClasses...)...), c.from, c.to), c.says...)
 		})
+	}
+}
+
+func TestRoutesWithoutEndpoints(t *testing.T) {
+	o := origin(t, ingressClasses[0], ingress("i", "nginx", rootOf("a.test", "api")))
+	o.Deny(kinds.Resource{GVR: discoveryv1.SchemeGroupVersion.WithResource("endpointslices"), Kind: "EndpointSlice", Namespaced: true})
+	if r := o.Answer(t, Routes(func(kinds.ObjectName) bool { return true })).Rows[0].(*Route); r.Cause != "unknown" {
+		t.Error(r.Cause)
 	}
 }
 

@@ -274,6 +274,8 @@ func (c *cluster) judge(r, hiddenBy *Route) {
 		ready := len(only(all, isReady))
 		if r.Ready, r.All = r.Ready+ready, r.All+len(all); ready == 0 && b.Weight > 0 && !c.Unread(endpointSlices) {
 			fault(severity, either(severity == finding.Critical, "no endpoint", "some fail"), called(s.name())+" has no ready endpoint.")
+		} else if ready == 0 && b.Weight > 0 && !r.Health.IsFault() {
+			r.Verdict = finding.Verdict{Finding: finding.Finding{Cause: "unknown", Why: "You may not list all endpoints."}}
 		}
 	}
 }
