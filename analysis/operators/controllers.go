@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 
 	"fathom/cluster"
@@ -88,7 +90,8 @@ func controllers(l scan.Lists) (all []*controller) {
 	}
 	for _, resource := range []string{deployments, statefulSets, daemonSets} {
 		for _, w := range scan.ByName(scan.Rows[*workload](l, resource)) {
-			if rules := ofAccount[[2]string{w.Namespace, w.account}]; rules != nil {
+			// A DaemonSet that fits no node is not needed, such as aws-node on EKS with another network plugin.
+			if rules := ofAccount[[2]string{w.Namespace, w.account}]; rules != nil && (resource != daemonSets || w.desired > 0) {
 				all = append(all, &controller{w, rules})
 			}
 		}
@@ -97,7 +100,7 @@ func controllers(l scan.Lists) (all []*controller) {
 }
 
 // likeliest returns the workload that most signs point to, and these. A right to everything is none: Helm and backups have that too.
-func likeliest(candidates []*controller, r cluster.Resource, writers map[string]bool) (best *controller, evidence string) {
+func likeliest(candidates []*controller, r cluster.Resource, writer string) (best *controller, evidence string) {
 	group, most := r.Group, 0
 	for _, c := range candidates {
 		var statuses, writes, reads, isAdmin bool
@@ -120,10 +123,7 @@ func likeliest(candidates []*controller, r cluster.Resource, writers map[string]
 				score, signs = score+weight, append(signs, text)
 			}
 		}
-		wrote := false
-		for w := range writers {
-			wrote = wrote || len(w) > len("controller") && strings.Contains(c.Name, w)
-		}
+		wrote := len(writer) > len("controller") && strings.Contains(c.Name, writer)
 		akin := slices.ContainsFunc(strings.Split(group, "."), func(word string) bool {
 			return len(word) > 3 && (strings.Contains(c.Name, word) || strings.Contains(c.Namespace, word))
 		})
@@ -151,10 +151,10 @@ const (
 
 // leases judges by seeing a lease renewed, because the clock of this machine may be wrong.
 type leases struct {
-	seen   map[string]*sighting
-	all    []*kinds.Kept[coordinationv1.Lease]
-	exists func(namespace, pod string) bool
-	blind  bool // the lists are of the past
+	seen  map[string]*sighting
+	all   []*kinds.Kept[coordinationv1.Lease]
+	read  func(r schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured // from the server; may return nil
+	blind bool                                                                                   // the lists are of the past
 }
 
 type sighting struct {
@@ -184,7 +184,8 @@ func (s *leases) observe(l scan.Lists, saved bool) {
 func (s *leases) of(c *controller) (state string) {
 	order := []string{"", lapsed, "unknown", checking, held}
 	for _, lease := range s.all {
-		if lease.Namespace != c.Namespace || !isPodOf(c.name, ptr.Deref(lease.Object.Spec.HolderIdentity, "")) {
+		// cert-manager keeps its lease in kube-system.
+		if lease.Namespace != c.Namespace && lease.Namespace != metav1.NamespaceSystem || !isPodOf(c.name, ptr.Deref(lease.Object.Spec.HolderIdentity, "")) {
 			continue
 		}
 		is := "unknown"
@@ -193,8 +194,13 @@ func (s *leases) of(c *controller) (state string) {
 		case c.ready == 0:
 			is = lapsed
 		case time.Since(seen.at) > time.Duration(ptr.Deref(lease.Object.Spec.LeaseDurationSeconds, 15))*time.Second:
-			// It may be left from a time when the controller elected a leader.
-			if pod, _, _ := strings.Cut(*lease.Object.Spec.HolderIdentity, "_"); seen.moved || s.exists(c.Namespace, pod) {
+			pod, _, _ := strings.Cut(strings.TrimSuffix(*lease.Object.Spec.HolderIdentity, "-external-cert-manager-controller"), "_")
+			// The list may be old: counting objects takes up to a minute, and a watch can hang.
+			switch now := s.read(coordinationv1.SchemeGroupVersion.WithResource("leases"), lease.Namespace, lease.Name); {
+			case now == nil:
+			case now.GetResourceVersion() != lease.Object.ResourceVersion:
+				is = held
+			case seen.moved || s.read(kinds.Pods(), c.Namespace, pod) != nil: // or else it is left from a time when the controller elected a leader
 				is = lapsed
 			}
 		case seen.moved:

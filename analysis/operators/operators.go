@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/faults"
 	"fathom/analysis/finding"
@@ -33,12 +34,12 @@ type Counts struct {
 // census is what is kept of a kind.
 type census struct {
 	Counts
-	writers map[string]bool // the managers of statuses
-	example string          // why one is failing
+	writer  string // who has written most of the statuses; who creates an object may own a few empty fields
+	example string // why one is failing
 }
 
 func count(ctx context.Context, h *watchers.Hub, r cluster.Resource) (c census, err error) {
-	c.writers = map[string]bool{}
+	written := map[string]int{}
 	err = h.Each(watchers.Unasked(ctx), r.GVR(), "", func(o *unstructured.Unstructured) {
 		c.Objects++
 		v := faults.OfObject(o, kinds.Discovered(r))(h.Now())
@@ -49,8 +50,11 @@ func count(ctx context.Context, h *watchers.Hub, r cluster.Resource) (c census, 
 			c.Behind++
 		}
 		for _, m := range o.GetManagedFields() {
-			if m.FieldsV1 != nil && strings.Contains(m.FieldsV1.GetRawString(), `"f:status":`) && !strings.HasPrefix(m.Manager, "kubectl") {
-				c.writers[m.Manager] = true
+			if m.FieldsV1 != nil && !strings.HasPrefix(m.Manager, "kubectl") {
+				_, fields, _ := strings.Cut(m.FieldsV1.GetRawString(), `"f:status":`)
+				if written[m.Manager] += len(fields); written[m.Manager] > written[c.writer] {
+					c.writer = m.Manager
+				}
 			}
 		}
 	})
@@ -64,7 +68,7 @@ func isBehind(o *unstructured.Unstructured) bool {
 		own, _, _ := unstructured.NestedInt64(c, "observedGeneration")
 		seen = max(seen, own)
 	}
-	return seen > 0 && seen < o.GetGeneration()
+	return seen != 0 && seen < o.GetGeneration() // Flux begins with -1
 }
 
 // Row is a group of custom resources, or one of them. Its texts are untrusted.
@@ -121,9 +125,15 @@ func Of(h *watchers.Hub, group string) scan.Question {
 		if time.Since(oldest) > time.Minute {
 			a.ReadAt = oldest
 		}
-		leases.exists = func(namespace, pod string) bool {
-			_, err := h.Object(ctx, kinds.Pods(), namespace, pod)
-			return err == nil
+		ctx, cancel := context.WithTimeout(ctx, firstLook)
+		defer cancel()
+		read := map[string]*unstructured.Unstructured{} // a controller may serve hundreds of kinds
+		leases.read = func(r schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured {
+			key := r.Resource + "/" + namespace + "/" + name
+			if _, done := read[key]; !done {
+				read[key], _ = h.Object(ctx, r, namespace, name) // nil after an error
+			}
+			return read[key]
 		}
 		candidates, down, byName := controllers(l), 0, map[string]*Row{}
 		for _, name := range names {
@@ -181,7 +191,7 @@ func judge(res cluster.Resource, read *scan.Reading[census], candidates []*contr
 	} else if read != nil {
 		unread = res.Name + " could not be read: " + read.Why
 	}
-	by, evidence := likeliest(candidates, res, c.writers)
+	by, evidence := likeliest(candidates, res, c.writer)
 	if by != nil {
 		r.Object, r.Evidence, r.Pods, r.Lease = by.name, evidence, fmt.Sprintf("%d/%d", by.ready, by.desired), leases.of(by)
 	}
@@ -191,7 +201,7 @@ func judge(res cluster.Resource, read *scan.Reading[census], candidates []*contr
 	switch called := r.Object.Kind + " " + r.Object.Name; {
 	case r.Known && r.Objects == 0 && (by == nil || by.desired == 0):
 		r.Verdict = finding.Is(finding.Resting, "unused")
-	case by != nil && by.desired == 0 && by.name.Kind != "DaemonSet":
+	case by != nil && by.desired == 0:
 		fault(finding.Critical, "down", called+" is scaled to 0, so nobody acts on these objects.")
 	case by != nil && by.ready == 0:
 		fault(finding.Critical, "down", called+" has no ready pod, so nobody acts on these objects.")
