@@ -85,6 +85,17 @@ type checkpoint struct {
 	Data                      string                       // since 1.37, all of it once more
 }
 
+func (c *checkpoint) taken() int {
+	all := cpuset.New()
+	for _, containers := range c.Entries {
+		for _, list := range containers {
+			set, _ := cpuset.Parse(list) // empty after an error
+			all = all.Union(set)
+		}
+	}
+	return all.Size()
+}
+
 // readCheckpoint returns the state if root is that of the node on which some pods are. Their UIDs prove that.
 func readCheckpoint(root fs.FS, pods []*cpuPod) *checkpoint {
 	const dir = "var/lib/kubelet/"
@@ -252,6 +263,9 @@ func (m *manager) ofNode(pods []*cpuPod) (rows []*Share, says string) {
 			}
 		}
 		taken += int(max(running, once) / 1000)
+	}
+	if m.state != nil { // it may be more than was requested: a pod keeps the CPUs of its init containers, also those that it does not reuse
+		taken = m.state.taken()
 	}
 	switch says = fmt.Sprintf("Node %s has %s", m.node.Name, figure.Plural(m.node.cpus, "CPU")); {
 	case m.node.cpus == 0:

@@ -61,9 +61,9 @@ func whyNot(r *scan.Readings[running]) string {
 	return ""
 }
 
-// poolLabels name the pool of a node on EKS, GKE, AKS and with kOps.
+// poolLabels name the pool of a node on EKS, GKE, AKS and with kOps. The last sets apart Fargate and hybrid nodes.
 var poolLabels = []string{"eks.amazonaws.com/nodegroup", "karpenter.sh/nodepool", "alpha.eksctl.io/nodegroup-name", "cloud.google.com/gke-nodepool",
-	"kubernetes.azure.com/agentpool", "kops.k8s.io/instancegroup"}
+	"kubernetes.azure.com/agentpool", "kops.k8s.io/instancegroup", "eks.amazonaws.com/compute-type"}
 
 func poolOf(n *kinds.NodeRow) string {
 	for _, label := range poolLabels {

@@ -66,7 +66,7 @@ func TestCPUs(t *testing.T) {
 	o := testorigin.New().PutYAML(t, node("a", "web", "small"), pod("pinned", whole, "phase: Running"), pod("spoiled", whole+",{name: sidecar}", "phase: Running"),
 		pod("half", strings.ReplaceAll(whole, `"2"`, "1500m"), "phase: Running"), pod("odd", whole, "phase: Failed, reason: SMTAlignmentError"))
 	static, elsewhere := kubelets{settings: map[string]string{"a": `"cpuManagerPolicy":"static","kubeReserved":{"cpu":"1100m"}`}}, fstest.MapFS{
-		"var/lib/kubelet/cpu_manager_state": {Data: []byte(`{"policyName":"static","defaultCpuSet":"0-1,4-7","entries":{"pod-x-pinned":{"main":"2-3"}}}`)}}
+		"var/lib/kubelet/cpu_manager_state": {Data: []byte(`{"policyName":"static","defaultCpuSet":"0-1,5-7","entries":{"pod-x-pinned":{"init":"3-4","main":"2-3"}}}`)}}
 	here := maps.Clone(elsewhere)
 	here["var/lib/kubelet/pods/pod-x-pinned/x"] = &fstest.MapFile{}
 	for _, c := range []struct {
@@ -76,6 +76,7 @@ func TestCPUs(t *testing.T) {
 	}{
 		{static, elsewhere, "", "Taken: 2, reserved: 2, left to take: 4"},
 		{static, elsewhere, "pinned", "go to 1 of its 1 container.[]"},
+		{static, here, "", "Taken: 3, reserved: 2, left to take: 3"},
 		{static, here, "pinned", "[2-3]"},
 		{kubelets{}, here, "pinned", "[2-3]"},
 		{kubelets{}, elsewhere, "pinned", "It is eligible"},
@@ -88,5 +89,13 @@ func TestCPUs(t *testing.T) {
 		if got := fmt.Sprintf("%s[%s]", a.Says, a.Rows[0].(*Share).Set); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s, want %s", c.pod, got, c.want)
 		}
+	}
+}
+
+func TestFargateIsAPool(t *testing.T) {
+	o := testorigin.New().PutYAML(t, node("a", `""`, "small"), node("b", `"", eks.amazonaws.com/compute-type: fargate`, "small"))
+	a := o.Answer(t, Configs(kubelets{settings: map[string]string{"a": `"maxPods":29`, "b": `"maxPods":1`}}, ""))
+	if a.Health.IsFault() || a.Rows[1].(*Group).Pool != "fargate" {
+		t.Errorf("%+v", a)
 	}
 }

@@ -14,6 +14,7 @@ import (
 // Volume is how full a mounted volume is.
 type Volume struct {
 	UsedBytes, AvailableBytes int64
+	Inodes, InodesFree        uint64
 	PVCRef                    types.NamespacedName
 }
 

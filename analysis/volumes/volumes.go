@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -51,6 +52,7 @@ type Claim struct {
 	Used                  int      // percent; negative if it is not known
 	Snapshots             int
 	Latest                time.Time // of those that can be used
+	bytes                 int64     // Size
 }
 
 // Subject returns the object of the row.
@@ -67,6 +69,7 @@ type claim struct {
 	status   corev1.PersistentVolumeClaimStatus
 	verdict  func(time.Time) finding.Verdict
 	selected string // the node for which its volume is to be made
+	maker    string // who was asked to make it
 }
 
 type snapshot struct {
@@ -92,7 +95,8 @@ var (
 	})
 	asClaim = kinds.As(true, kinds.Whole, func(p *kinds.Projector, o *corev1.PersistentVolumeClaim) *claim {
 		fields, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(o) // it has only fields that convert
-		return &claim{p.Meta(&o.ObjectMeta), o.Spec, o.Status, faults.OfObject(&unstructured.Unstructured{Object: fields}, Claims), o.Annotations["volume.kubernetes.io/selected-node"]}
+		return &claim{p.Meta(&o.ObjectMeta), o.Spec, o.Status, faults.OfObject(&unstructured.Unstructured{Object: fields}, Claims),
+			o.Annotations["volume.kubernetes.io/selected-node"], o.Annotations["volume.kubernetes.io/storage-provisioner"]}
 	})
 	ofCluster = []scan.Watch{
 		{Resource: volumes, As: kinds.Keep[corev1.PersistentVolume](false)}, {Resource: classes, As: kinds.Keep[storagev1.StorageClass](false)},
@@ -171,8 +175,8 @@ func Of(namespace string, api cluster.APIServer, why string) scan.Question {
 				a.Note = "Not all kubelets say how full their volumes are; " + node + ": " + r.Why
 			} else if r != nil {
 				for key, v := range r.Value {
-					if c, size := rows[key], v.UsedBytes+v.AvailableBytes; c != nil && size > 0 {
-						c.Used = int((100*v.UsedBytes + size - 1) / size) // as df does
+					if c := rows[key]; c != nil {
+						c.fill(v)
 					}
 				}
 			}
@@ -188,6 +192,22 @@ func Of(namespace string, api cluster.APIServer, why string) scan.Question {
 	}}
 }
 
+// fill takes over how full the volume is.
+func (c *Claim) fill(v kubelet.Volume) {
+	size := float64(v.UsedBytes) + float64(v.AvailableBytes) // EFS says 8 EiB
+	if size <= 0 {
+		return
+	}
+	c.Used = int(math.Ceil(100 * float64(v.UsedBytes) / size)) // as df does
+	switch {
+	case c.Health != finding.Fine:
+	case v.Inodes > 0 && v.InodesFree == 0:
+		c.Why = "It has no inodes left, so no file can be created."
+	case size > 1.5*float64(c.bytes): // a folder on a node's disk or on an NFS server
+		c.Why = "USED is of a larger file system, which it may share."
+	}
+}
+
 // follow puts together the row of a claim.
 func (s *storage) follow(c *claim, pods []*pod) *Claim {
 	r := &Claim{Meta: c.Meta, Verdict: c.verdict(s.Now), Class: ptr.Deref(c.spec.StorageClassName, ""), Volume: c.spec.VolumeName, Used: -1}
@@ -195,12 +215,15 @@ func (s *storage) follow(c *claim, pods []*pod) *Claim {
 	if class != nil {
 		r.Driver = strings.TrimPrefix(class.Object.Provisioner, "kubernetes.io/no-provisioner")
 	}
-	if v := s.volumes[r.Volume]; v != nil && v.Object.Spec.CSI != nil {
-		r.Driver, csi = v.Object.Spec.CSI.Driver, true
+	r.Driver = cmp.Or(c.maker, r.Driver) // a class such as gp2 of EKS names a built-in plugin, whose work a CSI driver does
+	if v := s.volumes[r.Volume]; v != nil {
+		if driver := cmp.Or(ptr.Deref(v.Object.Spec.CSI, corev1.CSIPersistentVolumeSource{}).Driver, v.Object.Annotations["pv.kubernetes.io/migrated-to"]); driver != "" {
+			r.Driver, csi = driver, true
+		}
 	}
 	size, wanted, tried := c.status.Capacity.Storage(), c.spec.Resources.Requests.Storage(), c.status.AllocatedResources.Storage()
 	if !size.IsZero() {
-		r.Size = size.String()
+		r.Size, r.bytes = size.String(), size.Value()
 	}
 	if size.Cmp(*wanted) < 0 {
 		r.Wanted = wanted.String()
@@ -218,6 +241,7 @@ func (s *storage) follow(c *claim, pods []*pod) *Claim {
 			r.Attached = append(r.Attached, at.Spec.NodeName)
 		}
 	}
+	unused := len(pods) == 0 && !s.Unread("pods")
 	late := class != nil && ptr.Deref(class.Object.VolumeBindingMode, "") == storagev1.VolumeBindingWaitForFirstConsumer
 	switch {
 	case c.status.Phase == corev1.ClaimPending && late && c.selected == "" && len(pods) > 0:
@@ -227,18 +251,22 @@ func (s *storage) follow(c *claim, pods []*pod) *Claim {
 		r.Verdict = finding.Is(finding.Resting, "waits for a pod")
 	case c.status.Phase == corev1.ClaimPending && class == nil && r.Class != "" && !s.Unread(classes):
 		r.Why = "There is no storage class " + r.Class + ", and no existing volume fits."
-	case strings.Contains(string(c.status.AllocatedResourceStatuses[corev1.ResourceStorage]), "NodeResizePending") && len(pods) == 0:
+	case c.status.AllocatedResourceStatuses[corev1.ResourceStorage] == corev1.PersistentVolumeClaimNodeResizePending && unused:
 		r.Why += " No pod uses it: start one."
 	case c.status.Phase == corev1.ClaimPending:
 		if r.Cause = "no volume"; r.Driver != "" {
 			r.Why = "Its provisioner, " + r.Driver + ", has not made a volume. Its events (v) may say why."
 		}
-	case r.Health == finding.Fine && len(pods) == 0 && !s.Unread("pods"):
+	case r.Health == finding.Fine && unused:
 		r.Cause = "unused"
 	}
 	for _, p := range pods {
 		if cause, why := s.obstacle(r, csi, p, pods); why != "" && !r.Health.IsFault() {
-			if r.Verdict = finding.Faulty(finding.Finding{Severity: finding.Critical, Cause: cause, Why: why, Since: p.Created}); s.Now.Sub(p.Created) < faults.Patience {
+			since := p.Created
+			if n := s.nodes[p.Node]; n != nil && n.Created.After(since) { // it has waited for a new node, whose driver starts only now
+				since = n.Created
+			}
+			if r.Verdict = finding.Faulty(finding.Finding{Severity: finding.Critical, Cause: cause, Why: why, Since: since}); s.Now.Sub(since) < faults.Patience {
 				r.Health = finding.Progressing
 			}
 		}
@@ -261,6 +289,9 @@ func (s *storage) obstacle(r *Claim, csi bool, p *pod, pods []*pod) (cause, why 
 		if slices.Sort(full); full != nil { // otherwise, it is about another of the pod's volumes
 			return "node is full", fmt.Sprintf("Pod %s gets no node. These can attach no more volumes of %s: %s. %s", p.Name, r.Driver, figure.Some(full, 3), p.Unscheduled)
 		}
+	}
+	if where := s.tiedTo(r.Volume); where != "" && (strings.Contains(p.Unscheduled, "volume node affinity") || strings.Contains(p.Unscheduled, "Volume's node affinity")) {
+		return "no node", fmt.Sprintf("Pod %s gets no node, and the volume needs one with %s. %s", p.Name, where, p.Unscheduled)
 	}
 	if p.Node == "" {
 		return "", ""
@@ -295,6 +326,21 @@ func (s *storage) obstacle(r *Claim, csi bool, p *pod, pods []*pod) (cause, why 
 		}
 	}
 	return cause, why
+}
+
+// tiedTo returns the labels of the nodes that can use a volume, such as its zone. It returns "" if all can.
+func (s *storage) tiedTo(volume string) string {
+	var terms []string
+	if v := s.volumes[volume]; v != nil && v.Object.Spec.NodeAffinity != nil {
+		for _, term := range ptr.Deref(v.Object.Spec.NodeAffinity.Required, corev1.NodeSelector{}).NodeSelectorTerms {
+			var all []string
+			for _, e := range slices.Concat(term.MatchExpressions, term.MatchFields) {
+				all = append(all, fmt.Sprint(e.Key, " ", strings.ToLower(string(e.Operator)), " ", e.Values))
+			}
+			terms = append(terms, strings.Join(all, " and "))
+		}
+	}
+	return strings.Join(terms, " or ")
 }
 
 // limit returns how many volumes of a driver a node can attach, which is 0 for any number.

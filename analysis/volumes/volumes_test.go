@@ -1,9 +1,12 @@
 package volumes
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"fathom/cluster"
 	"fathom/internal/testutil/testorigin"
@@ -28,7 +31,18 @@ func TestClaims(t *testing.T) {
 	unbound := func(annotations string) string {
 		return `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: x, annotations: {` + annotations + `}}, spec: {storageClassName: gp3}, status: {phase: Pending}}`
 	}
+	const gp2 = `{apiVersion: v1, kind: PersistentVolume, metadata: {name: pv, annotations: {pv.kubernetes.io/migrated-to: ebs}},
+		spec: {awsElasticBlockStore: {volumeID: h}, nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [b]}]}]}}}}`
+	unplaced := func(name, why string) string {
+		return pod(name, "", waits+`, conditions: [{type: PodScheduled, status: "False", message: "1 node(s) `+why+`"}]`)
+	}
 	for want, objects := range map[string][]string{
+		"down no driver Driver ebs is not registered on node d":                        {gp2, pod("db", "d", waits)},
+		"down no node Pod db gets no node, and the volume needs one with zone in [b].": {gp2, unplaced("db", "had volume node affinity conflict")},
+		"down no node Pod new":                             {gp2, unplaced("new", "didn't match PersistentVolume's node affinity")},
+		"down no volume Its provisioner, ebs.csi.aws.com,": {late, unbound("volume.kubernetes.io/selected-node: a, volume.kubernetes.io/storage-provisioner: ebs.csi.aws.com")},
+		"progressing no driver":                            {pod("db", "c", waits), `{apiVersion: v1, kind: Node, metadata: {name: c, creationTimestamp: "` + time.Now().Add(time.Hour).Format(time.RFC3339) + `"}}`},
+
 		"fine  ":                               {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
 		"fine unused ":                         nil,
 		"resting waits for a node Pod db":      {late, unbound(""), pod("db", "", waits)},
@@ -70,6 +84,33 @@ func TestSnapshotOf(t *testing.T) {
 		_, manifest, err := SnapshotOf(t.Context(), h, cluster.Resource{Group: "snapshot.storage.k8s.io", Version: "v1"}, claim)
 		if got := fmt.Sprint(manifest, err); !strings.Contains(got, want) {
 			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}
+
+// stats is a kubelet that says this of the claim.
+type stats struct {
+	cluster.APIServer
+	said string
+}
+
+func (s stats) Stream(context.Context, string, string) (io.ReadCloser, error) {
+	return io.NopCloser(strings.NewReader(`{"pods":[{"volume":[{"pvcRef":{"name":"data","namespace":"x"},` + s.said + `}]}]}`)), nil
+}
+
+func TestHowFull(t *testing.T) {
+	const shared = "USED is of a larger file system, which it may share."
+	for said, want := range map[string]string{
+		`"usedBytes":7000000000,"availableBytes":3000000000,"inodes":9,"inodesFree":1`: "70 ",
+		`"usedBytes":1000000000,"availableBytes":9000000000,"inodes":9,"inodesFree":0`: "10 It has no inodes left, so no file can be created.",
+		`"usedBytes":91000000000,"availableBytes":9000000000`:                          "91 " + shared,
+		`"usedBytes":1000000000,"availableBytes":9223372035853727232`:                  "1 " + shared,
+		`"capacityBytes":1000000000`:                                                   "-1 ",
+	} {
+		c := testorigin.New().PutYAML(t, disk, claimWith("10Gi", ""), `{apiVersion: v1, kind: Pod, metadata: {name: db, namespace: x},
+			spec: {nodeName: a, volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}, status: {phase: Running}}`).Answer(t, Of("", stats{said: said}, "")).Rows[0].(*Claim)
+		if got := fmt.Sprint(c.Used, " ", c.Why); got != want {
+			t.Errorf("%s: %s", said, got)
 		}
 	}
 }
