@@ -107,6 +107,8 @@ func TestGitOps(t *testing.T) {
 		{"flux.resume", `"spec":{"suspend":true}`, `"spec":{"suspend":false}`},
 		{"flux.reconcile", `"spec":{}`, `"reconcile.fluxcd.io/requestedAt":"2000-`},
 		{"flux.reconcile", `"spec":{"suspend":true}`, ""},
+		{"flux.reconcile", `"spec":{"type":"oci"}`, ""},
+		{"flux.suspend", `"spec":{"type":"oci"}`, ""},
 		{"argocd.suspend", automated, `"spec":{"syncPolicy":{"automated":{"enabled":false}}}`},
 		{"argocd.resume", `"spec":{}`, ""},
 		{"argocd.refresh", `"spec":{}`, `"argocd.argoproj.io/refresh":"normal"`},
@@ -125,4 +127,14 @@ func TestGitOps(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestReconcilingAReleaseThatHasGivenUp(t *testing.T) {
+	testclock.Run(t, "", func(t *testing.T) {
+		api := testactions.NewAPI(t)
+		target := actions.Target{Kind: "HelmRelease", Group: "g.io", Version: "v1", Resource: "helmreleases", Namespace: "ops", Name: "x", UID: "u"}
+		api.Set(strings.Join(target.Path(""), "/"), `{"apiVersion":"g.io/v1","kind":"HelmRelease","metadata":{"name":"x","uid":"u","resourceVersion":"1"},
+			"status":{"conditions":[{"type":"Stalled","status":"True","reason":"RetriesExceeded"}]}}`)
+		testactions.WantContains(t, testactions.NewRig(t, testactions.Servers{API: api}, Known()).Previewed("flux.reconcile", "", target), "used up its retries")
+	})
 }

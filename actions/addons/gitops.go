@@ -1,11 +1,13 @@
 package addons
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
@@ -23,13 +25,34 @@ var FluxResources = map[string]string{
 // change declares an action that edits fields. follows is said in the question, and done afterwards.
 func change(a actions.Action, final bool, follows, done string, edit func(*unstructured.Unstructured, actions.Request) error) actions.Action {
 	return kube.With(a, kube.Change{Edit: edit, Final: final, Done: func(actions.Request) string { return done },
-		Preview: func(context.Context, *cluster.Cluster, actions.Target, *unstructured.Unstructured, *unstructured.Unstructured) []string {
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
+			if a.ID == "flux.reconcile" && hasGivenUp(before) {
+				return []string{"It has used up its retries, so Flux only tries again if its chart or values have changed. To retry anyway, suspend (s) and resume it (u)."}
+			}
 			return []string{follows}
 		}})
 }
 
 func annotate(o *unstructured.Unstructured, key, value string) error {
 	return unstructured.SetNestedField(o.Object, value, "metadata", "annotations", key)
+}
+
+// static refuses a HelmRepository of type oci, which no controller reconciles since Flux 2.2.
+func static(o *unstructured.Unstructured, r actions.Request) error {
+	if kind, _, _ := unstructured.NestedString(o.Object, "spec", "type"); kind == "oci" {
+		return actions.Refuse("%s is of type oci, which Flux does not reconcile: choose its HelmChart or HelmRelease", r.Target)
+	}
+	return nil
+}
+
+// hasGivenUp reports whether a HelmRelease has failed as often as it may.
+func hasGivenUp(o *unstructured.Unstructured) bool {
+	release, err := actions.Typed[struct {
+		Status struct {
+			Conditions []metav1.Condition `json:"conditions"`
+		} `json:"status"`
+	}](o)
+	return err == nil && slices.ContainsFunc(release.Status.Conditions, func(c metav1.Condition) bool { return c.Type == "Stalled" && c.Reason == "RetriesExceeded" })
 }
 
 // Flux returns the actions on Flux's objects.
@@ -42,9 +65,11 @@ func Flux() actions.Set {
 		return is
 	}
 	suspend := func(to bool) func(*unstructured.Unstructured, actions.Request) error {
-		return func(o *unstructured.Unstructured, _ actions.Request) error {
+		return func(o *unstructured.Unstructured, r actions.Request) error {
 			if suspended(o) == to {
 				return nil
+			} else if err := static(o, r); to && err != nil {
+				return err
 			}
 			return unstructured.SetNestedField(o.Object, to, "spec", "suspend")
 		}
@@ -59,7 +84,7 @@ func Flux() actions.Set {
 				if suspended(o) {
 					return actions.Refuse("%s is suspended: resume it first (u)", r.Target)
 				}
-				return annotate(o, "reconcile.fluxcd.io/requestedAt", r.At.Format(time.RFC3339Nano))
+				return cmp.Or(static(o, r), annotate(o, "reconcile.fluxcd.io/requestedAt", r.At.Format(time.RFC3339Nano)))
 			}),
 	}
 }

@@ -61,21 +61,23 @@ var asPod = kinds.As(true, kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, 
 	if o.Labels["kubernetes_pod_operator"] == "True" {
 		t.Task += " (its pod)"
 	}
+	succeeded := row.Phase == "Succeeded"
+	for _, c := range o.Status.ContainerStatuses {
+		if end := c.State.Terminated; end != nil && (row.Ended() || c.Name == "base") && end.FinishedAt.After(t.Ended) {
+			t.Ended = end.FinishedAt.Time
+			succeeded = succeeded || !row.Ended() && end.ExitCode == 0 // a sidecar, of XCom or a mesh, may keep the pod running for good
+		}
+	}
 	t.Verdict = finding.Is(finding.Progressing, "running")
 	switch {
-	case row.Phase == "Succeeded" && o.Labels["kubernetes_executor"] != "": // its pod ends well also if the task fails
+	case succeeded && o.Labels["kubernetes_executor"] != "": // its pod ends well also if the task fails
 		t.Verdict = finding.Is(finding.Unknown, "ended")
-	case row.Phase == "Succeeded":
+	case succeeded:
 		t.Verdict = finding.Is(finding.Fine, "succeeded")
 	case row.Phase == "Failed" || row.Class == kinds.PodFailing:
 		t.Verdict = finding.Faulty(finding.Finding{Severity: finding.Critical, Cause: "failed", Why: strings.TrimSuffix(row.Status+": "+row.Message, ": ")})
 	case row.Phase != "Running":
 		t.Cause, t.Why = "waiting", row.Unscheduled
-	}
-	for _, c := range o.Status.ContainerStatuses {
-		if end := c.State.Terminated; end != nil && (row.Ended() || c.Name == "base") && end.FinishedAt.After(t.Ended) {
-			t.Ended = end.FinishedAt.Time
-		}
 	}
 	if t.Ended.IsZero() && row.Ended() { // it was evicted, or never started
 		t.Ended = cmp.Or(row.Since, t.Began)

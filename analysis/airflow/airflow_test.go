@@ -30,3 +30,14 @@ func TestRuns(t *testing.T) {
 		t.Error(strings.Join(got, ""))
 	}
 }
+
+func TestASidecarOutlivesItsTask(t *testing.T) {
+	for end, want := range map[string]string{"exitCode: 0, reason: Completed": "succeeded", "exitCode: 1, reason: Error": "failed"} {
+		rows := testorigin.New().PutYAML(t, `{apiVersion: v1, kind: Pod, metadata: {name: p, namespace: etl, labels: {dag_id: sales, task_id: load}},
+			spec: {nodeName: a, restartPolicy: Never, containers: [{name: base}, {name: airflow-xcom-sidecar}]}, status: {phase: Running, containerStatuses: [
+			{name: airflow-xcom-sidecar, ready: true, state: {running: {}}}, {name: base, state: {terminated: {finishedAt: "2026-01-01T00:00:00Z", `+end+`}}}]}}`).Answer(t, Runs("")).Rows
+		if got := rows[1].(*Row).Cause; got != want {
+			t.Errorf("%s: %s", end, got)
+		}
+	}
+}

@@ -16,13 +16,13 @@ var troubles = map[string]string{
 	"ErrorPvcNotFound": "A claim of its disks does not exist", "DataVolumeError": "A DataVolume of its disks has failed", "Unknown": "Its node does not say what it does",
 }
 
-// machine judges a VirtualMachine or its instance. One that is stopped or paused is not ready, and that is no fault.
+// machine judges a VirtualMachine or its instance. One that somebody has stopped or paused is not ready, and that is no fault.
 func machine(o *unstructured.Unstructured, cs []condition) Reading {
 	state := watchers.TextAt(o.Object, "status", "printableStatus")
 	find := func(kind, status string) int {
 		return slices.IndexFunc(cs, func(c condition) bool { return c.kind == kind && c.status == status })
 	}
-	switch {
+	switch paused := find("Paused", "True"); {
 	case troubles[state] != "":
 		var c condition
 		for _, i := range []int{find("Ready", "False"), find("PodScheduled", "False"), find("Failure", "True")} {
@@ -33,9 +33,11 @@ func machine(o *unstructured.Unstructured, cs []condition) Reading {
 		return c.says(finding.Critical, strings.ToLower(o.GetKind()), troubles[state])
 	case find("Failure", "True") >= 0:
 		return cs[find("Failure", "True")].says(finding.Critical, strings.ToLower(o.GetKind()), "Its controller fails")
+	case paused >= 0 && cs[paused].reason == "PausedIOError":
+		return cs[paused].says(finding.Critical, strings.ToLower(o.GetKind()), "A disk fails, or the storage below it is full")
 	case state == "Stopped", state == "Paused":
 		return is(finding.Resting, strings.ToLower(state))
-	case find("Paused", "True") >= 0:
+	case paused >= 0:
 		return is(finding.Resting, "paused")
 	case state != "Running" && state != "":
 		return is(finding.Progressing, strings.ToLower(state))

@@ -76,6 +76,7 @@ func Of(namespace string) scan.Question {
 		for _, p := range scan.Rows[*kinds.PodRow](l, "pods") {
 			if by := p.Labels.Get("kubevirt.io/created-by"); by != "" && !p.Ended() {
 				launchers[[2]string{by, p.Node}] = p.Name
+				launchers[[2]string{by, ""}] = p.Name // an instance names its node only once the pod runs
 			}
 		}
 		for _, o := range slices.Concat(scan.Rows[*kinds.Custom[object]](l, Machines), scan.Rows[*kinds.Custom[object]](l, Instances)) {
@@ -91,7 +92,7 @@ func Of(namespace string) scan.Question {
 			if o.Is.Kind == "VirtualMachine" {
 				continue
 			}
-			m.Instance, m.Node, m.Pod = s.Phase, s.NodeName, cmp.Or(launchers[[2]string{o.UID, s.NodeName}], launchers[[2]string{o.UID, ""}])
+			m.Instance, m.Node, m.Pod = s.Phase, s.NodeName, launchers[[2]string{o.UID, s.NodeName}]
 			for _, i := range s.Interfaces {
 				if i.IPAddress != "" {
 					m.Addresses = append(m.Addresses, i.IPAddress)

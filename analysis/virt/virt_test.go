@@ -41,3 +41,18 @@ func TestMachines(t *testing.T) {
 		}
 	}
 }
+
+func TestInstances(t *testing.T) {
+	for status, want := range map[string]string{
+		`phase: Scheduling`: "progressing launcher",
+		`phase: Running, nodeName: a, conditions: [{type: Paused, status: "True", reason: PausedByUser}]`:  "resting launcher",
+		`phase: Running, nodeName: a, conditions: [{type: Paused, status: "True", reason: PausedIOError}]`: "down launcher",
+	} {
+		rows := testorigin.New().PutYAML(t, `{apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {name: other, namespace: vms}}`,
+			`{apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, metadata: {name: erp, namespace: vms}, status: {`+status+`}}`,
+			`{apiVersion: v1, kind: Pod, metadata: {name: launcher, namespace: vms, labels: {kubevirt.io/created-by: virtualmachineinstance-vms-erp}}, spec: {nodeName: a}}`).Answer(t, Of("")).Rows
+		if m := rows[1].(*Machine); fmt.Sprint(m.Health, " ", m.Pod) != want {
+			t.Errorf("%s: %s %s", status, m.Health, m.Pod)
+		}
+	}
+}
