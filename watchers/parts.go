@@ -149,7 +149,8 @@ func (u *union) state(own feed.State) feed.State {
 	switch out.Phase {
 	case feed.Connecting:
 		out.Loaded = loaded
-	case feed.Live:
+	case feed.Live, feed.Stale:
+		trouble := out.Why
 		of, resource := u.src.key.Namespace, u.src.key.GVR.Resource
 		out.Partial = true
 		switch {
@@ -161,6 +162,9 @@ func (u *union) state(own feed.State) feed.State {
 			out.Why = "only " + figure.Some(names, maxNamed) + ": may not list namespaces, so others may match, too"
 		default:
 			out.Partial = false
+		}
+		if out.Phase == feed.Stale { // old rows are no more complete than they were, but why they are old matters more
+			out.Why = trouble
 		}
 	}
 	return out

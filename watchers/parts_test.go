@@ -348,7 +348,7 @@ func testUnionHasWorstState(t *testing.T) {
 	})
 	r.events["data"] <- expired()
 	s := testwatch.Eventually(t, f, "stale", testwatch.Phase(feed.Stale))
-	if s.Len() != 2 || !strings.Contains(s.State.Why, "etcd is ill") {
+	if s.Len() != 2 || !s.State.Partial || !strings.Contains(s.State.Why, "etcd is ill") {
 		t.Errorf("%d rows, %+v", s.Len(), s.State)
 	}
 	r.a.Handle("/api/v1/namespaces/data/pods", r.serve("data"))

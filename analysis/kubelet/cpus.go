@@ -200,7 +200,10 @@ func CPUs(api cluster.APIServer, root fs.FS, node string, pod kinds.ObjectName) 
 			return scan.Answer{Err: fmt.Errorf("there is no node %s: write one, or a pod as NAMESPACE/NAME", node)}
 		}
 		if m.node.Name != "" {
-			_, a.ReadAt = asked.Turn(ctx, l, []string{m.node.Name})
+			left, at := asked.Turn(ctx, l, []string{m.node.Name})
+			if a.ReadAt = at; left > 0 {
+				return scan.Answer{Doing: "asking the kubelet"}
+			}
 		}
 		if r := asked.Of(m.node.Name); r != nil && r.Err == nil {
 			m.config, m.policy = *r.Value.common, cmp.Or(r.Value.get("cpuManagerPolicy"), "none")

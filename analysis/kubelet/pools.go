@@ -220,7 +220,7 @@ func unanswered(n *kinds.NodeRow, r *scan.Reading[running]) string {
 	case n.Lost:
 		return "The kubelet has stopped reporting."
 	case r == nil:
-		return "It has not been asked yet."
+		return "It has not answered yet."
 	case r.Err != nil:
 		return "The kubelet does not answer: " + r.Why
 	}

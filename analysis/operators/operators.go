@@ -95,8 +95,7 @@ func HasCustom(known *cluster.Resources) bool {
 
 // Of asks for all groups or, if one is named, for its resources. The rows are each a *Row.
 func Of(h *watchers.Hub, group string) scan.Question {
-	var custom map[string]cluster.Resource
-	counted := &scan.Readings[census]{Every: 20 * time.Second, AtOnce: 2, Timeout: time.Minute, Read: func(ctx context.Context, name string) (census, error) { return count(ctx, h, custom[name]) }}
+	counted := &scan.Readings[census]{Every: 20 * time.Second, AtOnce: 2, Timeout: time.Minute}
 	var known *cluster.Resources
 	definitionsSeen, leases := 0, &leases{}
 	return scan.Question{Watches: append([]scan.Watch{{Resource: definitions}}, ofControllers...), Answer: func(ctx context.Context, l scan.Lists) (a scan.Answer) {
@@ -105,7 +104,7 @@ func Of(h *watchers.Hub, group string) scan.Question {
 		for _, d := range scan.Rows[feed.Row](l, definitions) {
 			defined[d.GetName()] = true
 		}
-		custom = map[string]cluster.Resource{}
+		custom := map[string]cluster.Resource{}
 		if known == nil || len(defined) != definitionsSeen || l.Afresh { // the last discovery may be minutes old
 			if now, err := h.Resources(ctx); err == nil {
 				known, definitionsSeen = now, len(defined)
@@ -121,6 +120,7 @@ func Of(h *watchers.Hub, group string) scan.Question {
 			return scan.Answer{Err: fmt.Errorf("no custom resource has the group %s: :operators lists all", group)}
 		}
 		names := slices.Sorted(maps.Keys(custom))
+		counted.Read = func(ctx context.Context, name string) (census, error) { return count(ctx, h, custom[name]) }
 		left, oldest := counted.Turn(ctx, l, names)
 		if time.Since(oldest) > time.Minute {
 			a.ReadAt = oldest
@@ -164,7 +164,7 @@ func Of(h *watchers.Hub, group string) scan.Question {
 			a.Note += " You may not list all roles and workloads, so some are not found."
 		}
 		if down > 0 && group == "" {
-			a.Says, a.Health = fmt.Sprintf("%s without a controller that works.", figure.IsAre(down, "group")), finding.Down
+			a.Says, a.Health = fmt.Sprintf("No controller is working for %s.", figure.Plural(down, "group")), finding.Down
 		}
 		return a
 	}}

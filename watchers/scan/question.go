@@ -59,7 +59,8 @@ type Answer struct {
 type Lists struct {
 	Now    time.Time
 	Known  *cluster.Resources
-	Afresh bool // the user wants everything read again
+	Afresh bool       // the user wants everything read again
+	Group  *run.Group // owns the reads that outlast an answer
 	in     watchers.Inputs
 	keys   map[string]watchers.Key
 }
@@ -118,7 +119,7 @@ func Ask(g *run.Group, h *watchers.Hub, discovered func(context.Context) (*clust
 			}
 			if now := q.keys(known); err == nil && (keys == nil || !maps.Equal(now, keys)) {
 				end()
-				keys, end = now, a.follow(ctx, h, q, now)
+				keys, end = now, a.follow(ctx, g, h, q, now)
 			}
 		}
 	})
@@ -139,7 +140,7 @@ func (q Question) keys(known *cluster.Resources) map[string]watchers.Key {
 }
 
 // follow answers whenever the lists have changed, until end is called.
-func (a *Asked) follow(ctx context.Context, h *watchers.Hub, q Question, keys map[string]watchers.Key) (end func()) {
+func (a *Asked) follow(ctx context.Context, g *run.Group, h *watchers.Hub, q Question, keys map[string]watchers.Key) (end func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watched []watchers.Key
 	for _, w := range q.Watches {
@@ -151,7 +152,7 @@ func (a *Asked) follow(ctx context.Context, h *watchers.Hub, q Question, keys ma
 	var last, until time.Time
 	due := true
 	live := watchers.Derive(h, watched, findPause, func(in watchers.Inputs) *struct{} {
-		l := Lists{Now: in.AsOf(), Known: a.known.Load(), in: in, keys: keys}
+		l := Lists{Now: in.AsOf(), Known: a.known.Load(), Group: g, in: in, keys: keys}
 		state := q.state(l)
 		due = a.news.Swap(false) || due || in.Now.Sub(last) >= findAgain || slices.ContainsFunc(watched, in.Changed)
 		switch {

@@ -62,16 +62,33 @@ func TestReadingsAreFair(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		names, reads := strings.Split("abcdefghij", ""), map[string]int{}
 		r := scan.Readings[int]{Every: time.Second, AtOnce: 1, Timeout: time.Minute, Read: func(_ context.Context, name string) (int, error) {
-			<-time.After(time.Second)
+			<-time.After(2 * time.Second)
 			reads[name]++
 			return 0, nil
 		}}
 		for range 30 {
-			r.Turn(t.Context(), scan.Lists{}, names)
+			r.Turn(t.Context(), scan.Lists{Group: owner(t)}, names)
 			pass(time.Minute)
 		}
 		if reads["a"] != 3 || reads["j"] != 3 {
 			t.Error(reads)
+		}
+	})
+}
+
+func TestASlowReadDoesNotHoldUpTheAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := scan.Readings[int]{AtOnce: 1, Timeout: time.Minute, Read: func(context.Context, string) (int, error) {
+			<-time.After(30 * time.Second)
+			return 7, nil
+		}}
+		l, began := scan.Lists{Group: owner(t)}, time.Now()
+		if left, _ := r.Turn(t.Context(), l, []string{"a"}); left != 1 || time.Since(began) > time.Second {
+			t.Errorf("%d left after %v", left, time.Since(began))
+		}
+		pass(time.Minute)
+		if left, at := r.Turn(t.Context(), l, []string{"a"}); left != 0 || r.Of("a").Value != 7 || !at.Equal(began) {
+			t.Errorf("%d left, %+v", left, r.Of("a"))
 		}
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/utils/ptr"
 
@@ -21,6 +20,8 @@ type Readings[T any] struct {
 	Alike   bool  // if the first may not be read, none may
 	Denied  error // that refusal
 	known   map[string]*Reading[T]
+	running map[string]bool
+	done    chan *Reading[T] // has room for all that are running
 }
 
 // Reading is the result of one read.
@@ -29,49 +30,70 @@ type Reading[T any] struct {
 	Err   error
 	Why   string // Err in words, which take too long to find for every answer
 	At    time.Time
-	due   time.Time
+	name  string
+	due   time.Time // zero if the read was stopped
 }
 
 // Of returns what was read last, or nil.
 func (r *Readings[T]) Of(name string) *Reading[T] { return r.known[name] }
 
-// Turn reads for about a second. left is how many have never been read.
+// start reads in the background.
+func (r *Readings[T]) start(ctx context.Context, l Lists, name string) {
+	read, done := r.Read, r.done
+	r.running[name] = true
+	l.Group.Go("reading for an answer", func(context.Context) {
+		timed, cancel := context.WithTimeout(ctx, r.Timeout)
+		defer cancel()
+		b := &Reading[T]{name: name, At: time.Now()}
+		if b.Value, b.Err = read(timed, name); b.Err != nil {
+			b.Why = watchers.Explain(b.Err)
+		}
+		if ctx.Err() == nil {
+			b.due = time.Now().Add(max(r.Every, scanShare*time.Since(b.At)))
+		}
+		done <- b
+	})
+}
+
+// readSome reads until all are read or a second has passed.
+func (r *Readings[T]) readSome(ctx context.Context, l Lists, due []string) {
+	for over := time.After(time.Second); r.Read != nil && r.Denied == nil; {
+		for ; len(due) > 0 && len(r.running) < min(r.AtOnce, 1+len(r.known)); due = due[1:] { // the first alone, in case it is refused
+			r.start(ctx, l, due[0])
+		}
+		if len(r.running) == 0 {
+			return
+		}
+		select {
+		case b := <-r.done:
+			delete(r.running, b.name)
+			if r.Alike && len(r.known) == 0 && apierrors.IsForbidden(b.Err) {
+				r.Denied = b.Err
+			} else if !b.due.IsZero() {
+				r.known[b.name] = b
+			}
+		case <-over:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Turn reads for a second at most. A slower read goes on, and a later turn takes its result. left is how many have never been read.
 func (r *Readings[T]) Turn(ctx context.Context, l Lists, names []string) (left int, oldest time.Time) {
+	if r.done == nil {
+		r.running, r.done = map[string]bool{}, make(chan *Reading[T], r.AtOnce)
+	}
 	if r.known == nil || l.Afresh {
 		r.known, r.Denied = map[string]*Reading[T]{}, nil
 	}
 	due := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return r.known[name] != nil && (r.Every == 0 || time.Now().Before(r.known[name].due))
+		return r.running[name] || r.known[name] != nil && (r.Every == 0 || time.Now().Before(r.known[name].due))
 	})
 	dueAt := func(name string) time.Time { return ptr.Deref(r.known[name], Reading[T]{}).due }
 	slices.SortStableFunc(due, func(a, b string) int { return dueAt(a).Compare(dueAt(b)) }) // so that the last ones get their turn
-	for began := time.Now(); len(due) > 0 && r.Read != nil && r.Denied == nil && time.Since(began) < time.Second; {
-		batch := make([]Reading[T], min(len(due), r.AtOnce, 1+len(r.known))) // the first alone, in case it is refused
-		var g errgroup.Group
-		for i := range batch {
-			g.Go(func() error {
-				ctx, cancel := context.WithTimeout(ctx, r.Timeout)
-				defer cancel()
-				b := &batch[i]
-				b.At = time.Now()
-				if b.Value, b.Err = r.Read(ctx, due[i]); b.Err != nil {
-					b.Why = watchers.Explain(b.Err)
-				}
-				b.due = time.Now().Add(max(r.Every, scanShare*time.Since(b.At)))
-				return b.Err
-			})
-		}
-		if err := g.Wait(); ctx.Err() != nil {
-			break
-		} else if r.Alike && len(r.known) == 0 && apierrors.IsForbidden(err) {
-			r.Denied = err
-			break
-		}
-		for i := range batch {
-			r.known[due[i]] = &batch[i]
-		}
-		due = due[len(batch):]
-	}
+	r.readSome(ctx, l, due)
 	for _, name := range names {
 		if b := r.known[name]; b == nil && r.Read != nil && r.Denied == nil {
 			left++

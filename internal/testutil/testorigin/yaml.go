@@ -58,7 +58,7 @@ func (o *Origin) PutYAML(t testing.TB, manifests ...string) *Origin {
 	return o
 }
 
-// Answer returns the first answer to a question about the origin.
+// Answer returns the first complete answer to a question about the origin.
 func (o *Origin) Answer(t testing.TB, q scan.Question) scan.Answer {
 	t.Helper()
 	g := run.NewGroup(t.Context(), nil)
@@ -66,6 +66,9 @@ func (o *Origin) Answer(t testing.TB, q scan.Question) scan.Answer {
 	answers, answer := make(chan scan.Answer, 1), q.Answer
 	q.Answer = func(ctx context.Context, l scan.Lists) scan.Answer {
 		a := answer(ctx, l)
+		if a.Doing != "" {
+			return a
+		}
 		select {
 		case answers <- a:
 		default:
