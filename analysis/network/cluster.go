@@ -31,6 +31,7 @@ const (
 	nodes          = "nodes"
 	services       = "services"
 	endpointSlices = "endpointslices.discovery.k8s.io"
+	serviceCIDRs   = "servicecidrs.networking.k8s.io"
 	configMaps     = "configmaps"
 	policies       = "networkpolicies.networking.k8s.io"
 	peerAuths      = "peerauthentications.security.istio.io"
@@ -49,6 +50,7 @@ var (
 	ofPods       = append([]scan.Watch{{Resource: pods, As: asPod, Needed: true}}, ofNamespaces...)
 	ofServices   = []scan.Watch{{Resource: services, As: asService, Needed: true}, {Resource: endpointSlices, As: asSlice}}
 	ofSystem     = []scan.Watch{{Resource: configMaps, Namespace: metav1.NamespaceSystem, As: asConfig}}
+	ofRanges     = []scan.Watch{{Resource: serviceCIDRs, As: kinds.Keep[networkingv1.ServiceCIDR](false)}}
 	ofMesh       = []scan.Watch{{Resource: peerAuths, As: kinds.KeepCustom[mesh.PeerAuthentication](true)}}
 	ofRoutes     = []scan.Watch{
 		{Resource: ingresses, As: kinds.Keep[networkingv1.Ingress](true)}, {Resource: classes, As: kinds.Keep[networkingv1.IngressClass](false)},
@@ -80,6 +82,7 @@ type cluster struct {
 	policies   netpol.Policies
 	plugins    netpol.Plugins
 	others     map[string][]kinds.ObjectName // the policies that are not evaluated, by namespace
+	unlisted   []string                      // the resources of other policies than NetworkPolicies that could not be read
 	proxies    map[string]*pod               // of kube-proxy, by node
 
 	// These are filled when they are first needed.
@@ -139,6 +142,11 @@ func newCluster(l scan.Lists) *cluster {
 	for _, r := range netpol.Others {
 		for _, p := range scan.ByName(scan.Rows[*kinds.Custom[struct{ Kind string }]](l, r.String())) {
 			c.others[p.Namespace] = append(c.others[p.Namespace], kinds.ObjectName{Group: r.Group, Kind: p.Is.Kind, Namespace: p.Namespace, Name: p.Name})
+		}
+	}
+	for _, w := range ofPolicies {
+		if w.Resource != policies && w.Resource != nodes && l.Unread(w.Resource) {
+			c.unlisted = append(c.unlisted, w.Resource)
 		}
 	}
 	return c
@@ -300,7 +308,7 @@ func (c *cluster) find(typed, current string) (*workload, error) {
 		}
 	}
 	switch {
-	case strings.Contains(n.Namespace, "."):
+	case strings.Contains(cmp.Or(n.Namespace, when(found == nil, n.Name)), "."):
 		return nil, fmt.Errorf("%s is no workload: for a URL, write https://%[1]s", typed)
 	case len(found) == 1 && n.Namespace == "":
 		return found[0], nil
@@ -308,6 +316,11 @@ func (c *cluster) find(typed, current string) (*workload, error) {
 		return nil, fmt.Errorf("%s: write one of these: %s", typed, figure.Some(names, 4))
 	case c.Unread(pods):
 		return nil, fmt.Errorf("%s is none of the pods and workloads that you may list", typed)
+	case len(c.pods[n.Namespace]) > 0:
+		for _, w := range c.workloads(n.Namespace) {
+			names = append(names, w.Name)
+		}
+		return nil, fmt.Errorf("%s has no pods now, or does not exist. These have pods there: %s", typed, figure.Some(names, 8))
 	}
 	return nil, fmt.Errorf("%s has no pods now, or does not exist. A workload is written as NAMESPACE/NAME", typed)
 }

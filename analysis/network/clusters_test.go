@@ -6,10 +6,11 @@ import (
 
 	discoveryv1 "k8s.io/api/discovery/v1"
 
+	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
-const undecided = "Nothing is known to block it"
+const undecided = "Cannot tell for sure"
 
 // withContainer gives a pod of [running] another container.
 func withContainer(pod, container string) string {
@@ -99,6 +100,24 @@ func TestRoutesWithoutEndpoints(t *testing.T) {
 	o.Deny(kinds.Resource{GVR: discoveryv1.SchemeGroupVersion.WithResource("endpointslices"), Kind: "EndpointSlice", Namespaced: true})
 	if r := o.Answer(t, Routes(func(kinds.ObjectName) bool { return true })).Rows[0].(*Route); r.Cause != "unknown" {
 		t.Error(r.Cause)
+	}
+}
+
+func TestPoliciesThatMayNotBeListed(t *testing.T) {
+	for want, objects := range map[string][]string{"Cannot tell for sure": nil, "It probably stops at the ingress policy": {networkPolicy("data/p", "podSelector: {}")}} {
+		o := origin(t, objects...)
+		o.Deny(kinds.Resource{GVR: watchers.GVR("cilium.io", "v2", "ciliumclusterwidenetworkpolicies"), Kind: "CiliumClusterwideNetworkPolicy"})
+		mustSay(t, follow(t, o, "web", "api.data"), want, "You may not list all ciliumclusterwidenetworkpolicies")
+	}
+}
+
+func TestARouteWhoseBackendsAllFail(t *testing.T) {
+	canary := ingress("c annotations: {"+nginx+"canary: 'true', "+nginx+"canary-weight: '20'}", "nginx", rootOf("a.test", "next"))
+	for backend, want := range map[string]string{"api": "some fail", "gone": "no backend"} {
+		o := origin(t, ingressClasses[0], canary, ingress("i", "nginx", rootOf("a.test", backend)))
+		if r := o.Answer(t, Routes(func(kinds.ObjectName) bool { return true })).Rows[0].(*Route); r.Cause != want {
+			t.Errorf("%s: %s", backend, r.Cause)
+		}
 	}
 }
 

@@ -125,7 +125,7 @@ func (t *tracer) judgePolicies(servers []server) {
 			h.State, h.Why = Suspect, h.Why+" Linkerd uses that port between its pods; older versions only for opaque ports."
 		case h.State >= BlocksSome && len(unevaluated) > 0:
 			h.State, h.Why = Suspect, h.Why+" A policy that was not evaluated may allow it: "+called(unevaluated[0])+"."
-		case h.State >= BlocksSome && t.vague && side.HasRules():
+		case h.State >= BlocksSome && (t.vague && side.HasRules() || t.unlisted != nil):
 			h.State = Suspect
 		case h.State == Passes && decision.By == nil && t.Unread(policies) && len(t.policies[own.Namespace]) == 0:
 			h.State, h.Why = Unknown, "You may not list the policies of namespace "+own.Namespace+"."
@@ -143,6 +143,8 @@ func (t *tracer) judgePolicies(servers []server) {
 		}
 		t.hop(atOthers, others[0], fmt.Sprintf("%s not evaluated, and may change the answer: %s.",
 			either(len(others) == 1, "1 policy was", fmt.Sprint(len(others), " policies were")), figure.Some(names, 5))).State = Unknown
+	} else if t.unlisted != nil {
+		t.hop(atOthers, kinds.ObjectName{}, "You may not list all "+figure.Some(t.unlisted, 2)+", which may change the answer.").State = Unknown
 	}
 }
 
@@ -257,6 +259,8 @@ func (t *tracer) meshes(to *pod) {
 			h.Object = kinds.ObjectName{Group: "security.istio.io", Kind: "PeerAuthentication", Namespace: by.Namespace, Name: by.Name}
 			h.Why += " " + called(h.Object) + " admits only clients in the mesh."
 			h.fails(state, reset, fix)
+		} else if t.Unread(peerAuths) {
+			h.State, h.Why = max(h.State, Unknown), h.Why+" You may not list all PeerAuthentications, which may admit only clients in the mesh."
 		}
 	case to.inbound == "deny":
 		h.State, h.Why = Unknown, h.Why+" Its proxy denies all that no policy of Linkerd allows, and those are not evaluated."

@@ -119,7 +119,7 @@ func (h *Hop) verdict() string {
 	at := map[string]string{atDNS: atDNS, atProxy: atProxy, atOthers: atOthers}[h.Stage]
 	at = cmp.Or(at, "the "+h.Stage)
 	lead := [...]string{
-		Passes: "The configuration allows it.", Unknown: "Nothing is known to block it.",
+		Passes: "The configuration allows it.", Unknown: "Cannot tell for sure.",
 		Suspect:    "It probably stops at " + at + ", with " + h.Sees + ".",
 		BlocksSome: "Some connections stop at " + at + ", with " + h.Sees + ".",
 		Blocks:     "It stops at " + at + ", with " + h.Sees + ".",
@@ -128,4 +128,15 @@ func (h *Hop) verdict() string {
 		return lead
 	}
 	return strings.TrimSpace(lead + " " + h.Why + " " + h.Fix)
+}
+
+// behind says what else is in the way, so that nobody takes the first fix for the only one.
+func behind(first *Hop, hops []*Hop) string {
+	var stages []string
+	for _, h := range hops {
+		if h.State >= Suspect && h.Stage != first.Stage && !slices.Contains(stages, h.Stage) {
+			stages = append(stages, h.Stage)
+		}
+	}
+	return when(stages != nil, " Also check: "+strings.Join(stages, ", ")+".")
 }

@@ -60,7 +60,7 @@ func (c *cluster) ingressEntry(in *networkingv1.Ingress, all []*kinds.Kept[netwo
 			e.fix += " A service of type ClusterIP needs " + alb + "target-type: ip."
 		}
 	case controller != "": // on one's own machines, a controller often has none to give
-		e.state, e.says = when(e.controller == "", Unknown), controller+" is to serve it, but has given it no address."
+		e.state, e.says = when(e.controller == "", Unknown), "Its controller, "+controller+", has not given it an address."
 	case c.Unread(classes), annotated != "":
 		e.state, e.says = Unknown, "No controller has given it an address."
 	case e.name != "":

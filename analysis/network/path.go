@@ -14,9 +14,9 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 
 	"fathom/analysis/netpol"
-	"fathom/internal/figure"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
@@ -116,8 +116,8 @@ func Path(from string, to Target, namespace string, certificates *Certificates) 
 		}
 		h := worst(hops)
 		h.Decides = h.State != Passes
-		return scan.Answer{Rows: feed.AsRows(hops), Says: h.verdict(), Health: h.State.Health(), Note: note}
-	}, ofPods, ofServices, ofSystem, ofPolicies, ofMesh, when(to.URL != nil, slices.Concat(ofRoutes, ofForeignRoutes)))
+		return scan.Answer{Rows: feed.AsRows(hops), Says: h.verdict() + behind(h, hops), Health: h.State.Health(), Note: note}
+	}, ofPods, ofServices, ofSystem, ofPolicies, ofMesh, when(net.ParseIP(to.Host) != nil, ofRanges), when(to.URL != nil, slices.Concat(ofRoutes, ofForeignRoutes)))
 }
 
 // mostClients is how many different pods of a workload are tried.
@@ -139,7 +139,11 @@ func (c *cluster) fromWorkload(w *workload, follow func(*tracer) error) (hops []
 		}
 		if !known {
 			t := c.tracer(p)
-			t.hop(atClient, p.name(), describe(w, p)).State = when(p.IP == "", Unknown)
+			h := t.hop(atClient, p.name(), describe(w, p))
+			if h.State = when(p.IP == "", Unknown); c.nodes[p.Node] != nil && c.nodes[p.Node].Lost {
+				h.Why += " That node has stopped reporting."
+				h.fails(Suspect, timeout, "Bring the node back, or run the pod on another.")
+			}
 			if err := follow(t); err != nil {
 				return nil, err
 			}
@@ -212,6 +216,10 @@ func (t *tracer) connect(to Target, namespace string) error {
 	case Undecided:
 		h.State = Unknown
 	case Forwarded:
+		name, rest, _ := strings.Cut(to.Host, ".")
+		if s := t.serviceCalled(name); s != nil && l.service == nil && rest != "" && !strings.Contains(rest, ".") && t.namespaces[rest] == nil && !t.Unread(namespaces) {
+			h.State, h.Fix = Unknown, fmt.Sprintf("There is no namespace %s: did you mean %s.%s?", rest, s.Name, s.Namespace)
+		}
 		return t.toAddress("", to)
 	case Found:
 		if l.service == nil || l.service.Type == corev1.ServiceTypeExternalName {
@@ -226,20 +234,21 @@ func (t *tracer) connect(to Target, namespace string) error {
 		if l.lacks == noReadyPod {
 			why, fix := t.whyNoEndpoints(l.service)
 			h.Why, h.Fix = h.Why+" "+why, fix
-		} else if l.lacks == noService && !strings.Contains(to.Host, ".") && !t.hasService(to.Host) {
+		} else if l.lacks == noService && !strings.Contains(to.Host, ".") && t.serviceCalled(to.Host) == nil {
 			h.State, h.Why = Suspect, h.Why+" Only a search domain of its node could know it."
 		}
 	}
 	return nil
 }
 
-func (c *cluster) hasService(name string) bool {
+// serviceCalled returns a service with a name, in whichever namespace comes first, or nil.
+func (c *cluster) serviceCalled(name string) (found *service) {
 	for _, s := range c.services {
-		if s.Name == strings.ToLower(name) {
-			return true
+		if strings.EqualFold(s.Name, name) && (found == nil || s.Namespace < found.Namespace) {
+			found = s
 		}
 	}
-	return false
+	return found
 }
 
 // serviceAt returns the service behind an address and a port, and the target with the service's own port. Several may share an address,
@@ -261,6 +270,18 @@ func (c *cluster) serviceAt(address string, to Target) (*service, Target) {
 	return when(!ofNode, lacking), to
 }
 
+// serviceRange returns the range of service addresses that has an address, or "".
+func (c *cluster) serviceRange(ip string) string {
+	for _, r := range scan.Rows[*kinds.Kept[networkingv1.ServiceCIDR]](c.Lists, serviceCIDRs) {
+		for _, cidr := range r.Object.Spec.CIDRs {
+			if _, in, err := net.ParseCIDR(cidr); err == nil && in.Contains(net.ParseIP(ip)) {
+				return cidr
+			}
+		}
+	}
+	return ""
+}
+
 // toAddress follows a connection to an address, which is empty if it is outside and not known.
 func (t *tracer) toAddress(ip string, to Target) error {
 	if ip != "" {
@@ -269,6 +290,11 @@ func (t *tracer) toAddress(ip string, to Target) error {
 		}
 		if p := t.podAt(ip); p != nil {
 			return t.toPods([]*pod{p}, to)
+		}
+		if cidr := t.serviceRange(ip); cidr != "" && !t.Unread(services) {
+			t.hop(atService, kinds.ObjectName{}, ip+" is in the range of services, "+cidr+", but no service has it.").
+				fails(Blocks, timeout, "Use the service's name: it gets a new address when it is created again.")
+			return nil
 		}
 	}
 	end := t.endAt(ip)
@@ -354,71 +380,3 @@ const autoModeDNS = "In EKS Auto Mode, CoreDNS runs on each node, without a pod.
 func (t *tracer) toDNSOnNode() netpol.Decision {
 	return t.side(t.from, netpol.Egress).Decide(netpol.End{}, netpol.Port{Number: 53, Protocol: corev1.ProtocolUDP})
 }
-
-// Way is a path in one row.
-type Way struct {
-	scan.Line
-	From, To string // as [Path] takes them
-	Worst    *Hop
-}
-
-// ID implements feed.Row.
-func (w *Way) ID() string { return w.From + " " + w.To }
-
-// Ways asks for the paths from a workload to all services or, if from is [All], from all workloads to a target. The rows are each a *Way.
-func Ways(from, target, namespace string) scan.Question {
-	return ask(func(_ context.Context, c *cluster) (a scan.Answer) {
-		counts := map[State]int{}
-		add := func(w *workload, typed string, of kinds.ObjectName) {
-			to, err := ParseTarget(typed)
-			t := c.tracer(w.pods[0])
-			if err == nil {
-				err = t.connect(to, namespace)
-			}
-			if a.Err = cmp.Or(a.Err, err); err == nil {
-				way := &Way{scan.Line{Place: len(a.Rows), Object: of}, w.spelled(), typed, worst(t.hops)}
-				a.Rows = append(a.Rows, way)
-				counts[way.Worst.State]++
-			}
-		}
-		what := "paths to " + target
-		if from == All {
-			for _, w := range c.allWorkloads() {
-				if w.pods[0].IP != "" {
-					add(w, target, w.ObjectName)
-				}
-			}
-		} else if w, err := c.find(from, namespace); err != nil {
-			return scan.Answer{Err: err}
-		} else {
-			what = "paths from " + called(w.ObjectName) + " to services"
-			for _, s := range slices.SortedFunc(maps.Values(c.services), func(a, b *service) int {
-				return cmp.Or(before(a.Namespace == w.Namespace, b.Namespace == w.Namespace), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
-			}) {
-				for _, p := range s.Ports {
-					add(w, s.Name+"."+s.Namespace+":"+portOf(p).String(), s.name())
-				}
-			}
-			a.Err = nil // of one service
-		}
-		if a.Err != nil {
-			return scan.Answer{Err: a.Err}
-		}
-		a.Says, a.Note = fmt.Sprintf("Of %s %s, %s blocked", figure.Count(len(a.Rows)), what, isAre(counts[Blocks]+counts[BlocksSome])), Judged
-		if n := counts[Unknown] + counts[Suspect]; n > 0 {
-			a.Says += ", and " + isAre(n) + " unknown"
-		}
-		a.Says += "."
-		return a
-	}, ofPods, ofServices, ofSystem, ofPolicies, ofMesh)
-}
-
-// spelled returns the name by which a workload is found again.
-func (w *workload) spelled() string {
-	if w.Kind == "Deployment" {
-		return Full(w.ObjectName)
-	}
-	return w.Namespace + "/" + strings.ToLower(w.Kind) + "/" + w.Name
-}
-
-func isAre(n int) string { return figure.Count(n) + either(n == 1, " is", " are") }

@@ -31,12 +31,16 @@ func TestPath(t *testing.T) {
 		"by its address":       {"10.96.0.2:80", nil, []string{allowed, "Port 80 leads to port http"}},
 		"a loop of aliases":    {"db:80", []string{object("v1", "Service", "shop/db", "spec: {type: ExternalName, externalName: db.shop.svc.cluster.local}")}, []string{"It stops at the name, with SERVFAIL", "a loop"}},
 		"a pod has gone":       {"api.data", []string{denyAll, sliceOf("data/api", "{port: 8080}", at("api-0", "n1", "10.1.0.8", ""), at("api-1", "n1", "10.1.0.2", ""))}, []string{"It stops at the ingress policy", "isolates api-1"}},
-		"Rancher's local":      {"nas.corp.local:445", []string{object("v1", "Namespace", "local", "")}, []string{"Nothing is known to block it", "is outside the cluster"}},
+		"Rancher's local":      {"nas.corp.local:445", []string{object("v1", "Namespace", "local", "")}, []string{"Cannot tell for sure", "is outside the cluster"}},
 		"k3s shares addresses": {"192.0.2.1:80", []string{balanced("data/a", "1883"), balanced("data/api", "80"), balanced("data/z", "53")}, []string{allowed, "2 of 2"}},
-		"the node itself":      {"192.0.2.1:6443", []string{balanced("data/api", "80")}, []string{"Nothing is known to block it"}},
+		"the node itself":      {"192.0.2.1:6443", []string{balanced("data/api", "80")}, []string{"Cannot tell for sure"}},
 		"a node port":          {"192.0.2.1:30080", []string{object("v1", "Service", "data/api", "spec: {type: NodePort, ports: [{port: 80, nodePort: 30080}]}")}, []string{allowed}},
 		"a pod":                {"data/api-1:http", []string{denyAll}, []string{"It stops at the ingress policy", "port 8080"}},
 		"no such client":       {"data/nobody", nil, []string{"data/nobody has no pods"}},
+		"an old address":       {"10.96.9.9:80", []string{object("networking.k8s.io/v1", "ServiceCIDR", "kubernetes", "spec: {cidrs: [10.96.0.0/12]}")}, []string{"It stops at the service", "no service has it"}},
+		"mistyped namespace":   {"api.dta:80", nil, []string{undecided, "did you mean api.data?"}},
+		"two hops block":       {"api.data", []string{denyAll, networkPolicy("shop/p", "podSelector: {}, egress: [{ports: [{port: 8080}]}]")}, []string{"It stops at DNS", "Also check: ingress policy."}},
+		"a lost client":        {"api.data", []string{object("v1", "Node", "n1", "status: {conditions: [{type: Ready, status: Unknown}]}")}, []string{"It probably stops at the client", "stopped reporting"}},
 		"short name":           {"api:80", nil, []string{"It stops at the name, with NXDOMAIN", "Use api.data."}},
 		"another zone":         {"api.data.svc.cluster.local", []string{configMap("coredns", `Corefile: ".:53 {\nkubernetes corp\nforward . 192.0.2.53\n}"`)}, []string{"It stops at the name", "Use api.data.svc.corp."}},
 		"the pod's port":       {"api.data:8080", nil, []string{"It stops at the service, with a timeout", "Use port 80"}},
@@ -51,7 +55,7 @@ func TestPath(t *testing.T) {
 		"service's port":       {"api.data", []string{networkPolicy("data/p", "podSelector: {}, ingress: [{ports: [{port: 80}]}]")}, []string{"It stops at the ingress policy", "allows only port 80: add 8080"}},
 		"namespace's label":    {"api.data", []string{networkPolicy("data/p", "podSelector: {}, ingress: [{from: [{namespaceSelector: {matchLabels: {name: shop}}}]}]")}, []string{"It stops at", "namespaces with name=shop"}},
 		"NotIn":                {"api.data", []string{networkPolicy("data/p", "podSelector: {}, ingress: [{from: [{namespaceSelector: {matchExpressions: [{key: env, operator: NotIn, values: [dev]}]}}]}]")}, []string{allowed}},
-		"ipBlock":              {"api.data", []string{networkPolicy("data/p", "podSelector: {}, ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}]")}, []string{"Nothing is known to block it", "Cilium"}},
+		"ipBlock":              {"api.data", []string{networkPolicy("data/p", "podSelector: {}, ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}]")}, []string{"Cannot tell for sure", "Cilium"}},
 		"no DNS":               {"api.data", []string{networkPolicy("shop/p", "podSelector: {}, egress: [{ports: [{port: 8080}]}]")}, []string{"It stops at DNS", "k8s-app=kube-dns in namespace kube-system"}},
 		"only UDP":             {"api.data", []string{networkPolicy("shop/p", "podSelector: {}, egress: [{ports: [{port: 8080}, {port: 53, protocol: UDP}]}]")}, []string{allowed, "not over TCP"}},
 		"outside":              {"example.com:443", []string{networkPolicy("shop/p", "podSelector: {}, egress: [{to: [{namespaceSelector: {}}]}]")}, []string{"It stops at the egress policy", "ipBlock"}},
@@ -61,7 +65,7 @@ func TestPath(t *testing.T) {
 			ofCluster("ClusterNetworkPolicy", "b", "tier: Admin, priority: 1, ingress: [{name: x, action: Deny, from: [{namespaces: {}}], protocols: [{tcp: {destinationPort: {range: {start: 8000, end: 9000}}}}]}]")},
 			[]string{"It stops at the ingress policy", "Rule x of ClusterNetworkPolicy b denies"}},
 		"a tie": {"api.data", []string{ofCluster("ClusterNetworkPolicy", "a", "tier: Admin, ingress: [{action: Accept, from: [{namespaces: {}}]}]"),
-			ofCluster("ClusterNetworkPolicy", "b", "tier: Admin, ingress: [{action: Deny, from: [{namespaces: {}}]}]")}, []string{"Nothing is known", "same priority"}},
+			ofCluster("ClusterNetworkPolicy", "b", "tier: Admin, ingress: [{action: Deny, from: [{namespaces: {}}]}]")}, []string{"Cannot tell for sure", "same priority"}},
 		"passed to the baseline": {"api.data", []string{ofCluster("AdminNetworkPolicy", "a", "ingress: [{action: Pass, from: [{namespaces: {}}]}, {action: Allow, from: [{namespaces: {}}]}]"),
 			ofCluster("BaselineAdminNetworkPolicy", "default", "ingress: [{action: Deny, from: [{namespaces: {}}]}]")}, []string{"It stops at", "wins over the baseline"}},
 		"isolated pods skip the baseline": {"api.data", []string{networkPolicy("data/p", "podSelector: {}, ingress: [{}]"), networkPolicy("kube-system/p", "podSelector: {}, ingress: [{}]"),
@@ -83,7 +87,7 @@ func TestPath(t *testing.T) {
 func TestPathWithoutPolicies(t *testing.T) {
 	o := origin(t)
 	o.Deny(kinds.Resource{GVR: networkingv1.SchemeGroupVersion.WithResource("networkpolicies"), Kind: "NetworkPolicy", Namespaced: true})
-	mustSay(t, follow(t, o, "shop/web", "10.96.0.2"), "Nothing is known to block it", "You may not list the policies of namespace data")
+	mustSay(t, follow(t, o, "shop/web", "10.96.0.2"), "Cannot tell for sure", "You may not list the policies of namespace data")
 }
 
 func TestNames(t *testing.T) {

@@ -84,7 +84,7 @@ func (c *cluster) unjudged(namespace string) string {
 	switch others := slices.Concat(c.others[namespace], c.others[""]); {
 	case c.unenforced("") != "":
 		return c.unenforced("")
-	case c.Unread(policies):
+	case c.Unread(policies), c.unlisted != nil:
 		return " You may not list all policies, so more may be blocked."
 	case len(others) > 0:
 		return fmt.Sprintf(" Policies such as %s are not evaluated, and may change it.", called(others[0]))

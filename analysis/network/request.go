@@ -115,9 +115,16 @@ func (t *tracer) request(ctx context.Context, u *url.URL, certificates *Certific
 	if !slices.ContainsFunc(r.Backends, func(b Backend) bool { return b.Weight > 0 }) && r.Does == "" {
 		h.fails(Blocks, "HTTP 500", "Give the rule a backend with a weight.")
 	}
+	first, blocked := len(t.hops), 0.0
 	for _, b := range r.Backends {
-		if b.Weight > 0 && r.Does == "" {
+		if from := len(t.hops); b.Weight > 0 && r.Does == "" {
 			t.toBackend(r, b)
+			blocked += when(worst(t.hops[from:]).State == Blocks, r.share(b))
+		}
+	}
+	for _, h := range t.hops[first:] {
+		if h.State == Blocks && blocked < 0.999 {
+			h.State = BlocksSome
 		}
 	}
 }
@@ -245,7 +252,7 @@ func (t *tracer) unrouted(u *url.URL, ofHost []*Route) {
 	}
 	for _, kind := range []string{ingresses, httpRoutes, mappings} {
 		if t.Unread(kind) {
-			*h = Hop{Stage: atRoute, State: Unknown, Why: "You may not list all " + kind + ", and none of those that you may matches."}
+			*h = Hop{Stage: atRoute, State: Unknown, Why: "None of the routes that you can see matches, but you may not list them all."}
 			return
 		}
 	}
@@ -295,9 +302,6 @@ func (t *tracer) toBackend(r *Route, b Backend) {
 			h.Sees = when(h.Sees != "", "HTTP 503")
 		} else if h.Sees != "" && !strings.HasPrefix(h.Sees, "HTTP") {
 			h.Sees = either(h.Sees == timeout, "HTTP 504", "HTTP 502")
-		}
-		if h.State == Blocks && r.share(b) < 0.999 {
-			h.State = BlocksSome
 		}
 	}
 	if first := way.hops[0]; len(r.Backends) > 1 {

@@ -260,11 +260,15 @@ func (c *cluster) judge(r, hiddenBy *Route) {
 	case r.entry.state == Unknown:
 		r.Verdict = finding.Verdict{Finding: finding.Finding{Cause: "unknown", Why: r.entry.says}}
 	}
+	var failing float64
+	var cause, first string
+	fails := func(b Backend, how, why string) {
+		failing, cause, first = failing+r.share(b), cmp.Or(cause, how), cmp.Or(first, why)
+	}
 	for _, b := range r.Backends {
-		severity := either(r.share(b) > 0.999, finding.Critical, finding.Warning)
 		s, why, _ := c.backend(b)
 		if why != "" && b.Weight > 0 {
-			fault(severity, either(severity == finding.Critical, "no backend", "some fail"), why)
+			fails(b, "no backend", why)
 		}
 		if s == nil || why != "" || s.ExternalName != "" {
 			continue
@@ -273,10 +277,15 @@ func (c *cluster) judge(r, hiddenBy *Route) {
 		all := c.backings(s, port)
 		ready := len(only(all, isReady))
 		if r.Ready, r.All = r.Ready+ready, r.All+len(all); ready == 0 && b.Weight > 0 && !c.Unread(endpointSlices) {
-			fault(severity, either(severity == finding.Critical, "no endpoint", "some fail"), called(s.name())+" has no ready endpoint.")
+			fails(b, "no endpoint", called(s.name())+" has no ready endpoint.")
 		} else if ready == 0 && b.Weight > 0 && !r.Health.IsFault() {
 			r.Verdict = finding.Verdict{Finding: finding.Finding{Cause: "unknown", Why: "You may not list all endpoints."}}
 		}
+	}
+	if failing > 0.999 {
+		fault(finding.Critical, cause, first)
+	} else if failing > 0 {
+		fault(finding.Warning, "some fail", first)
 	}
 }
 

@@ -93,7 +93,7 @@ func (c *cluster) lacksPort(s *service, to Target) (why, fix string) {
 	if port := to.port(); port.Number != 0 {
 		asked = port.String()
 	}
-	return fmt.Sprintf("%s has no port %s, only %s.", called(s.name()), asked, cmp.Or(listed(has), "none")), cmp.Or(fix, "Use one of these, or add the port to the service.")
+	return fmt.Sprintf("%s has no port %s, only %s.", called(s.name()), asked, cmp.Or(listed(has), "none")), cmp.Or(fix, "Use "+either(len(has) == 1, "that one", "one of these")+", or add the port to the service.")
 }
 
 // toService follows a connection to the address of a service.
@@ -313,7 +313,7 @@ func (t *tracer) kubeProxy(s *service) {
 		h.Object, h.Why = s.name(), "kube-proxy leaves this service to "+other+", because of its label service.kubernetes.io/service-proxy-name."
 		h.fails(Suspect, timeout, "Remove the label, unless that proxy runs.")
 	case len(t.proxies) == 0 && t.Unread(pods):
-		h.State, h.Why = Unknown, "You may not list its pods."
+		h.State, h.Why = Unknown, "You may not list the pods of kube-proxy."
 	case len(t.proxies) == 0, p == nil && node != nil && (inAutoMode(node) || node.Labels.Get(computeType) == "fargate" || node.Labels.Get(corev1.LabelOSStable) == "windows"):
 		h.Why = "It has no pod here. k3s and some clouds build it into the node, and Cilium can replace it."
 	case t.from.Node == "":

@@ -156,11 +156,14 @@ func (p *meshList) measure(ctx context.Context, asked *scan.Asked) {
 			rows = *visible
 		}
 		var pods []types.NamespacedName
+		problem := ""
 		for _, r := range rows {
 			if m := r.(*network.Meshed); len(pods)+len(m.Proxies) <= mostProxies {
 				for _, name := range m.Proxies {
 					pods = append(pods, types.NamespacedName{Namespace: m.GetNamespace(), Name: name})
 				}
+			} else if p.meter.Prometheus == "" {
+				problem = fmt.Sprintf("measure every row, because they have more than %d proxies: filter the list, or use --prometheus", mostProxies)
 			}
 		}
 		soon := !slices.Equal(pods, was) && p.meter.Prometheus == "" && time.Until(due) < meterEvery-meterSoon
@@ -170,12 +173,12 @@ func (p *meshList) measure(ctx context.Context, asked *scan.Asked) {
 		turn, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		complete, err := p.meter.Read(turn, pods)
 		cancel()
+		if err != nil {
+			problem = strings.TrimSuffix(watchers.Explain(errors.New(err.Error())), ".")
+		}
 		if was, due = pods, time.Now().Add(meterSoon); complete || err != nil {
 			due = time.Now().Add(meterEvery)
-			p.problem.Store(new(""))
-		}
-		if err != nil {
-			p.problem.Store(new(strings.TrimSuffix(watchers.Explain(errors.New(err.Error())), ".")))
+			p.problem.Store(&problem)
 		}
 		asked.Again()
 	}

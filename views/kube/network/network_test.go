@@ -69,3 +69,22 @@ func TestMeshNumbers(t *testing.T) {
 		}
 	}
 }
+
+func TestMeshSaysWhatItLeavesOut(t *testing.T) {
+	var pods []string
+	for i := range mostProxies + 1 {
+		pods = append(pods, strings.Replace(meshedPod, "name: web", fmt.Sprintf("name: web-%d, ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: web, controller: true}]", i), 1))
+	}
+	env := testenv.OfServer(t, testapi.Start(t, func(http.ResponseWriter, *http.Request) bool { return false }), false)
+	env.Hub = testorigin.New().PutYAML(t, pods...).Hub(t)
+	p, err := newMesh(env, pane.Ref{View: "mesh", Namespace: "shop"})
+	if err == nil {
+		err = views.Print(t.Context(), p, views.TableFormat, &strings.Builder{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if said := p.(*meshList).Doubt(); !strings.Contains(said, "more than 100 proxies") {
+		t.Error(said)
+	}
+}
