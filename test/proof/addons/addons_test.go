@@ -51,8 +51,12 @@ spec: {storageClassName: disks, accessModes: [ReadWriteOnce], volumeName: NAME, 
 	}
 	want("block", "20Gi")
 	shows(t, c, "volumes", `block +resizing +10Gi>20Gi .*no resizer has taken that up`)
-	foreign.Serve(t, []string{"KUBECONFIG=" + c.Kubeconfig()}, program)
+	done := filepath.Join(t.TempDir(), "done")
+	foreign.Serve(t, []string{"KUBECONFIG=" + c.Kubeconfig(), "DONE=" + done}, program)
 	shows(t, c, "volumes", `block +resizing .*the storage system is at work`)
+	if err := os.WriteFile(done, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
 	shows(t, c, "volumes", `block +unused +20Gi `)
 	want("filesystem", "500Gi")
 	shows(t, c, "volumes", `filesystem .*10Gi>500Gi .*refuses. Ask for less, but for more than 10Gi.*no disk is that large`)
@@ -90,8 +94,9 @@ func TestProofOperator(t *testing.T) {
 	for name, role := range map[string]string{"gadget-controller-manager": "gadget", "backup-controller": "cluster-admin"} {
 		in("create serviceaccount " + name)
 		in("create clusterrolebinding " + name + " --clusterrole " + role + " --serviceaccount gadget-system:" + name)
-		in("create deployment " + name + " --image manager")
+		in("create deployment " + name + " --image manager --replicas 0") // so that it never has a pod of another account
 		in("set serviceaccount deployment " + name + " " + name)
+		in("scale deployment " + name + " --replicas 1")
 		in("rollout status deployment " + name)
 	}
 	c.Apply(t, "{apiVersion: tools.example.io/v1, kind: Widget, metadata: {name: good, namespace: default}, spec: {size: 1}}")

@@ -57,6 +57,27 @@ func resolve(server, name string) (string, error) {
 	return map[dnsmessage.RCode]string{dnsmessage.RCodeSuccess: "no address", dnsmessage.RCodeNameError: "NXDOMAIN", dnsmessage.RCodeServerFailure: "SERVFAIL", dnsmessage.RCodeRefused: "REFUSED"}[m.RCode], err
 }
 
+// search returns the queries of a pod in shop with their answers, in the order of resolv.conf(5) with ndots:5.
+func search(t *testing.T, server, name string) (steps []string) {
+	t.Helper()
+	suffixes := []string{".shop.svc.corp.test.", ".svc.corp.test.", ".corp.test.", "."}
+	if strings.HasSuffix(name, ".") {
+		suffixes = []string{""}
+	} else if strings.Count(name, ".") >= 5 {
+		suffixes = append([]string{"."}, suffixes[:3]...)
+	}
+	for _, suffix := range suffixes {
+		answer, err := resolve(server, name+suffix)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if steps = append(steps, strings.ToLower(name)+suffix+" "+answer); strings.HasPrefix(answer, "found") {
+			break
+		}
+	}
+	return steps
+}
+
 func namedObjects(namespace string) (all string) {
 	all = fmt.Sprintf("---\napiVersion: v1\nkind: Namespace\nmetadata: {name: %s}\n", namespace)
 	for name, spec := range map[string]string{
@@ -110,11 +131,13 @@ func TestProofCoreDNS(t *testing.T) {
 		})
 		for _, name := range names {
 			asked++
+			var got []string
 			for _, step := range printed[struct{ Name, Answer, Records string }](t, c, "dns", name, "-n", "shop") {
-				queries++
-				if want, err := resolve(server, step.Name); err != nil || strings.TrimSpace(step.Answer+" "+step.Records) != want {
-					t.Errorf("%q, %s: %+v, but CoreDNS says %s (%v)", corefile, name, step, want, err)
-				}
+				got = append(got, strings.TrimSpace(strings.ToLower(step.Name)+" "+step.Answer+" "+step.Records))
+			}
+			want := search(t, server, name)
+			if queries += len(want); !slices.Equal(got, want) {
+				t.Errorf("%q, %s: %q, but CoreDNS says %q", corefile, name, got, want)
 			}
 		}
 		stop()

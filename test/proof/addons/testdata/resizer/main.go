@@ -1,4 +1,4 @@
-// The controller of the external-resizer, with a driver that refuses more than 100Gi and takes a while for the rest.
+// The controller of the external-resizer, with a driver that refuses more than 100Gi and works on the rest until the file $DONE exists.
 package main
 
 import (
@@ -28,7 +28,11 @@ func (d driver) Expand(_ context.Context, id string, bytes int64, _ map[string]s
 	if bytes > 100<<30 {
 		return 0, false, status.Error(codes.OutOfRange, "no disk is that large")
 	}
-	time.Sleep(4 * time.Second)
+	for range time.Tick(100 * time.Millisecond) {
+		if _, err := os.Stat(os.Getenv("DONE")); err == nil {
+			break
+		}
+	}
 	return bytes, id == "filesystem", nil
 }
 
