@@ -10,6 +10,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/forward"
 	"fathom/actions/journal"
+	"fathom/analysis/airflow"
 	"fathom/analysis/outage"
 	"fathom/backup"
 	"fathom/cluster"
@@ -68,6 +69,7 @@ type Env struct {
 	Changes  *run.Group     // owns the actions that run
 	changed  sync.Once      // see EndChanges
 	Scans    keys.SpaceScans
+	Tasks    airflow.Seen
 	Forwards *forward.Forwards // the catalog makes them
 	// Resources returns the result of the last discovery without blocking. It is nil, or returns nil, if there is none yet.
 	Resources func() *cluster.Resources

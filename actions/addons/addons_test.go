@@ -120,7 +120,10 @@ func TestGitOps(t *testing.T) {
 			api := testactions.NewAPI(t)
 			r := testactions.NewRig(t, testactions.Servers{API: api}, Known())
 			target := actions.Target{Kind: "K", Group: "g.io", Version: "v1", Resource: r.Action(c.id).Resources[0], Namespace: "ops", Name: "x", UID: "u"}
-			api.Set(strings.Join(target.Path(""), "/"), `{"apiVersion":"g.io/v1","kind":"K","metadata":{"name":"x","uid":"u","resourceVersion":"1"},`+c.has+"}")
+			api.Set(strings.Join(target.Path(""), "/"), `{"apiVersion":"g.io/v1","kind":"K","metadata":{"name":"x","uid":"u","resourceVersion":"1","labels":{"kustomize.toolkit.fluxcd.io/name":"all"}},`+c.has+"}")
+			if c.sent != "" && strings.Contains(r.Previewed(c.id, "", target), "will undo this") != (c.id == "argocd.suspend") {
+				t.Error(r.Previewed(c.id, "", target))
+			}
 			o, sent := r.Act(c.id, "", target), api.Mutations()
 			if c.sent == "" && (o.Status == actions.Done || len(sent) > 0) || c.sent != "" && (len(sent) != 1 || !strings.Contains(sent[0].Body, c.sent)) {
 				t.Errorf("%+v: %+v", o, sent)

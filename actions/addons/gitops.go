@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,7 +25,8 @@ var FluxResources = map[string]string{
 
 // change declares an action that edits fields. follows is said in the question, and done afterwards.
 func change(a actions.Action, final bool, follows, done string, edit func(*unstructured.Unstructured, actions.Request) error) actions.Action {
-	return kube.With(a, kube.Change{Edit: edit, Final: final, Done: func(actions.Request) string { return done },
+	kept := final || strings.HasPrefix(a.ID, "flux.") // only Argo CD's policy of syncing is usually in Git
+	return kube.With(a, kube.Change{Edit: edit, Final: final, Kept: kept, Done: func(actions.Request) string { return done },
 		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
 			if a.ID == "flux.reconcile" && hasGivenUp(before) {
 				return []string{"It has used up its retries, so Flux only tries again if its chart or values have changed. To retry anyway, suspend (s) and resume it (u)."}
@@ -76,7 +78,7 @@ func Flux() actions.Set {
 	}
 	return actions.Set{
 		change(declare("suspend", "Suspend", keymap.Key{Keys: "s", Help: "suspend", Hint: true, Instead: true}), false,
-			"Flux will leave it, and all that it has applied, as it is.", "is suspended until it is resumed (u)", suspend(true)),
+			"Flux will leave it, and all that it has applied, as it is, unless its manifest in Git says suspend: false.", "is suspended", suspend(true)),
 		change(declare("resume", "Resume", keymap.Key{Keys: "u", Help: "resume", Hint: true}), false,
 			"Flux will reconcile it at once, and undo what was changed by hand meanwhile.", "is resumed", suspend(false)),
 		change(declare("reconcile", "Reconcile", keymap.Key{Keys: "r", Help: "reconcile", Hint: true}), true,
@@ -108,7 +110,7 @@ func Argo() actions.Set {
 	}
 	return actions.Set{
 		change(declare("suspend", "Suspend automated sync", keymap.Key{Keys: "s", Help: "suspend automated sync", Instead: true}), false,
-			"Argo CD will not sync it by itself. That needs Argo CD 3.1 or later.", "does not sync by itself until it is resumed (u)", automatic(false)),
+			"Argo CD will not sync it by itself. That needs Argo CD 3.1 or later.", "has automated sync turned off", automatic(false)),
 		change(declare("resume", "Resume automated sync", keymap.Key{Keys: "u", Help: "resume automated sync"}), false,
 			"Argo CD will sync it by itself again.", "syncs by itself", automatic(true)),
 		change(declare("refresh", "Refresh", keymap.Key{Keys: "r", Help: "refresh", Hint: true}), true,

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"time"
 
 	gorilla "github.com/gorilla/websocket"
@@ -59,7 +60,9 @@ func (t Terminal) serial(ctx context.Context, k *cluster.Kube, r actions.Request
 		return err
 	}
 	conn, err := websocket.Negotiate(transport, holder, req, "plain.kubevirt.io")
-	if refused, ok := errors.AsType[*httpstream.UpgradeFailureError](err); ok {
+	if refused, ok := errors.AsType[*httpstream.UpgradeFailureError](err); ok && strings.Contains(refused.Error(), "404 page not found") {
+		return actions.Settled(errors.New("KubeVirt's API is not there: is virt-api running?"))
+	} else if ok {
 		return actions.Settled(refused.Cause)
 	} else if err != nil {
 		return err

@@ -37,6 +37,8 @@ type Change struct {
 	Rollout bool
 	// Final means that it makes no sense to take the change back, as for a restart.
 	Final bool
+	// Kept means that whoever manages the object leaves the change alone, because manifests seldom set its fields.
+	Kept bool
 }
 
 // With completes an action that only changes fields of an object.
@@ -130,7 +132,9 @@ func (a changing) tryChange(ctx context.Context, c *cluster.Cluster, t actions.T
 	if a.Preview != nil {
 		lines = append(lines, a.Preview(ctx, c, t, before, stored)...)
 	}
-	p.Lines = append(lines, whoUndoes(before)...)
+	if p.Lines = lines; !a.Kept {
+		p.Lines = append(lines, whoUndoes(before)...)
+	}
 	return p, nil
 }
 

@@ -9,11 +9,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/analysis/finding"
+	"fathom/watchers"
 	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -36,8 +38,9 @@ type Row struct {
 	Try            int
 	Of             string // see [RunOf]
 	Began, Ended   time.Time
-	From, To       float64 // its part of the run's time, from 0 to 1
-	Gone           bool    // its pod
+	From, To       float64   // its part of the run's time, from 0 to 1
+	Gone           bool      // its pod
+	seen           time.Time // when its pod was last there
 }
 
 type pod struct {
@@ -46,7 +49,9 @@ type pod struct {
 }
 
 // Labels are shortened. Pods of the executor have the whole values as annotations.
-var asPod = kinds.As(true, kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, encoded.Annotations), func(p *kinds.Projector, o *corev1.Pod) *pod {
+var podCut = kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, encoded.Annotations)
+
+func podOf(p *kinds.Projector, o *corev1.Pod) *pod {
 	if o.Labels[Label] == "" || o.Labels["task_id"] == "" {
 		return &pod{Meta: p.Meta(&o.ObjectMeta)}
 	}
@@ -83,32 +88,67 @@ var asPod = kinds.As(true, kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, 
 		t.Ended = cmp.Or(row.Since, t.Began)
 	}
 	return &pod{row.Meta, t}
-})
+}
 
 // mostGone limits how many pods are remembered after their deletion.
 const mostGone = 2000
 
-// Runs asks for the runs in some namespaces, the newest first. The rows are each a *Row.
-func Runs(namespace string) scan.Question {
-	seen := map[string]Row{}
-	return scan.Question{Watches: []scan.Watch{{Resource: "pods", Namespace: namespace, As: asPod, Needed: true}}, Answer: func(_ context.Context, l scan.Lists) scan.Answer {
-		exists := map[string]bool{}
-		for _, p := range scan.Rows[*pod](l, "pods") {
-			if p.task != nil {
-				seen[p.UID], exists[p.UID] = *p.task, true
+// Seen remembers the tasks of a cluster, also while no view shows them.
+type Seen struct {
+	mu    sync.Mutex
+	tasks map[string]Row // by the UID of the pod
+	saved time.Time      // of the file that they are from; zero for the present
+	asPod *kinds.Projection
+}
+
+// note keeps the end of a task when it arrives. Airflow deletes its pod at once, often between two answers.
+func (s *Seen) note(projector *kinds.Projector, o *corev1.Pod) *pod {
+	p := podOf(projector, o)
+	if p.task != nil && !p.task.Ended.IsZero() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.tasks[p.UID] = *p.task
+	}
+	return p
+}
+
+// Runs asks for the runs in some namespaces, the newest first. The rows are each a *Row. saved is [watchers.Hub.Saved].
+func (s *Seen) Runs(namespace string, saved func() time.Time) scan.Question {
+	if s.asPod == nil {
+		s.tasks, s.asPod = map[string]Row{}, kinds.As(true, podCut, s.note)
+	}
+	seen := s.tasks
+	return scan.Question{Watches: []scan.Watch{{Resource: "pods", Namespace: namespace, As: s.asPod, Needed: true}}, Answer: func(_ context.Context, l scan.Lists) scan.Answer {
+		pods, exists, at := scan.Rows[*pod](l, "pods"), map[string]bool{}, saved()
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if !at.Equal(s.saved) {
+			s.saved = at
+			clear(seen)
+		}
+		for _, p := range pods {
+			if p.task == nil {
+				continue
+			}
+			if exists[p.UID] = true; seen[p.UID].Ended.IsZero() || seen[p.UID].Gone { // an end that was noted may be newer than the list
+				t := *p.task
+				t.seen = l.Now
+				seen[p.UID] = t
 			}
 		}
 		runs, gone := map[string][]*Row{}, 0
 		for _, t := range slices.SortedFunc(maps.Values(seen), func(a, b Row) int { return cmp.Or(b.Began.Compare(a.Began), cmp.Compare(b.Task, a.Task), b.Try-a.Try) }) {
 			if !exists[t.Key] {
-				if t.Gone, t.Ended = true, cmp.Or(t.Ended, l.Now); t.Health == finding.Progressing {
+				if t.Gone, t.Ended = true, cmp.Or(t.Ended, t.seen); t.Health == finding.Progressing {
 					t.Verdict = finding.Verdict{Finding: finding.Finding{Cause: "gone", Why: "Its pod was deleted before its end was seen."}}
 				}
 				if seen[t.Key], gone = t, gone+1; gone > mostGone {
 					delete(seen, t.Key)
 				}
 			}
-			runs[t.Object.Namespace+" "+t.Of] = append(runs[t.Object.Namespace+" "+t.Of], &t)
+			if watchers.Selects(namespace, t.Object.Namespace) {
+				runs[t.Object.Namespace+" "+t.Of] = append(runs[t.Object.Namespace+" "+t.Of], &t)
+			}
 		}
 		var all [][]*Row
 		for key, tasks := range runs {
@@ -122,7 +162,7 @@ func Runs(namespace string) scan.Question {
 		for i, r := range rows {
 			r.Place = i
 		}
-		return scan.Answer{Rows: feed.AsRows(rows), Note: "These are only the pods that still exist, or that this view has seen. Airflow deletes most, and alone knows the result of a run."}
+		return scan.Answer{Rows: feed.AsRows(rows), Note: "These are only the pods that still exist, or that this view has seen. Airflow deletes most, so check there for the result of a run."}
 	}}
 }
 

@@ -1,12 +1,17 @@
 package airflow
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"fathom/internal/testutil/testorigin"
+	"fathom/watchers/scan"
 )
+
+func live() time.Time { return time.Time{} }
 
 func TestRuns(t *testing.T) {
 	pod := func(run, task string, try, from, to int, phase string) string {
@@ -14,7 +19,7 @@ func TestRuns(t *testing.T) {
 			labels: {dag_id: sales, run_id: %[1]s, task_id: %[2]s, try_number: "%[3]d"}},
 			status: {phase: %[6]s, containerStatuses: [{name: base, state: {terminated: {finishedAt: "2026-01-01T00:%02[5]d:00Z"}}}]}}`, run, task, try, from, to, phase)
 	}
-	q, other := Runs(""), `{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: etl}}`
+	q, other := new(Seen).Runs("", live), `{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: etl}}`
 	testorigin.New().PutYAML(t, other, pod("a", "extract", 1, 0, 4, "Succeeded")).Answer(t, q) // Airflow deletes it then
 	var got []string
 	for _, r := range testorigin.New().PutYAML(t, other, pod("a", "load", 1, 4, 5, "Failed"), pod("a", "load", 2, 6, 8, "Succeeded"),
@@ -35,9 +40,21 @@ func TestASidecarOutlivesItsTask(t *testing.T) {
 	for end, want := range map[string]string{"exitCode: 0, reason: Completed": "succeeded", "exitCode: 1, reason: Error": "failed"} {
 		rows := testorigin.New().PutYAML(t, `{apiVersion: v1, kind: Pod, metadata: {name: p, namespace: etl, labels: {dag_id: sales, task_id: load}},
 			spec: {nodeName: a, restartPolicy: Never, containers: [{name: base}, {name: airflow-xcom-sidecar}]}, status: {phase: Running, containerStatuses: [
-			{name: airflow-xcom-sidecar, ready: true, state: {running: {}}}, {name: base, state: {terminated: {finishedAt: "2026-01-01T00:00:00Z", `+end+`}}}]}}`).Answer(t, Runs("")).Rows
+			{name: airflow-xcom-sidecar, ready: true, state: {running: {}}}, {name: base, state: {terminated: {finishedAt: "2026-01-01T00:00:00Z", `+end+`}}}]}}`).Answer(t, new(Seen).Runs("", live)).Rows
 		if got := rows[1].(*Row).Cause; got != want {
 			t.Errorf("%s: %s", end, got)
 		}
+	}
+}
+
+func TestAnEndBetweenTwoAnswers(t *testing.T) {
+	var seen Seen
+	q := seen.Runs("", live)
+	onlyWatched := scan.Question{Watches: q.Watches, Answer: func(context.Context, scan.Lists) scan.Answer { return scan.Answer{} }}
+	testorigin.New().PutYAML(t, `{apiVersion: v1, kind: Pod, status: {phase: Failed},
+		metadata: {name: p, namespace: etl, creationTimestamp: "2026-01-01T00:00:00Z", labels: {dag_id: sales, task_id: load}}}`).Answer(t, onlyWatched)
+	rows := testorigin.New().PutYAML(t, `{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: etl}}`).Answer(t, seen.Runs("etl", live)).Rows
+	if len(rows) != 2 || rows[1].(*Row).Cause != "failed" || !rows[1].(*Row).Gone {
+		t.Errorf("%+v", rows)
 	}
 }

@@ -61,6 +61,9 @@ func suspicion(o *unstructured.Unstructured, of kinds.Resource) (*suspect, findi
 	if o.GetDeletionTimestamp() != nil {
 		s.level, s.grace, s.meanwhile.Cause = finding.Info, 2*patience, "terminating"
 		s.saw = deleting(o, refs.Protection(o))
+		if said := watchers.TextAt(o.Object, "status", "detachError", "message"); said != "" { // deleting an attachment is what detaches it
+			s.level, s.saw.Why = finding.Critical, "Its volume cannot be detached: "+said
+		}
 		s.partOf = []kinds.ObjectName{{Kind: "Namespace", Name: s.Namespace}}
 		return s, finding.Verdict{}
 	}

@@ -172,7 +172,7 @@ func Of(namespace string, api cluster.APIServer, why string) scan.Question {
 		for _, node := range mounted {
 			r := full.Of(node)
 			if r != nil && r.Err != nil {
-				a.Note = "Not all kubelets say how full their volumes are; " + node + ": " + r.Why
+				a.Note = "Usage is unknown where the kubelet does not answer, as on " + node + ": " + r.Why
 			} else if r != nil {
 				for key, v := range r.Value {
 					if c := rows[key]; c != nil {
@@ -261,6 +261,9 @@ func (s *storage) follow(c *claim, pods []*pod) *Claim {
 		r.Cause = "unused"
 	}
 	for _, p := range pods {
+		if n := s.nodes[p.Node]; n != nil && n.Lost && r.Health == finding.Fine {
+			r.Verdict = finding.Verdict{Finding: finding.Finding{Cause: "node lost", Why: "Pod " + p.Name + " has it on node " + p.Node + ", which has stopped reporting."}}
+		}
 		if cause, why := s.obstacle(r, csi, p, pods); why != "" && !r.Health.IsFault() {
 			since := p.Created
 			if n := s.nodes[p.Node]; n != nil && n.Created.After(since) { // it has waited for a new node, whose driver starts only now

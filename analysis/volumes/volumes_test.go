@@ -44,6 +44,7 @@ func TestClaims(t *testing.T) {
 		"progressing no driver":                            {pod("db", "c", waits), `{apiVersion: v1, kind: Node, metadata: {name: c, creationTimestamp: "` + time.Now().Add(time.Hour).Format(time.RFC3339) + `"}}`},
 
 		"fine  ":                               {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
+		"unknown node lost Pod old":            {pod("old", "b", "phase: Running"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
 		"fine unused ":                         nil,
 		"resting waits for a node Pod db":      {late, unbound(""), pod("db", "", waits)},
 		"down no volume Its provisioner, ebs,": {late, unbound("volume.kubernetes.io/selected-node: a"), pod("db", "", waits)},

@@ -44,7 +44,7 @@ func open(view string, r row) tea.Cmd {
 }
 
 // lineWidth is the length of a run on the time line, in cells.
-const lineWidth = 24
+const lineWidth = 20
 
 func newDAGs(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	g := env.Theme.Glyphs()
@@ -60,7 +60,7 @@ func newDAGs(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return fmt.Append(b, r.(row).DAG, " ", r.(row).Run, " ", r.(row).Task)
 	}
 	namespace := kube.NamespaceColumn().WithPriority(4)
-	return kube.NewAnswered(env, r, airflow.Runs(r.Namespace), list.Spec{
+	return kube.NewAnswered(env, r, env.Tasks.Runs(r.Namespace, env.Hub.Saved), list.Spec{
 		One: "task", None: "No pod of an Airflow task exists" + kube.InWords(r.Namespace) + " now.", Enter: func(r feed.Row) tea.Cmd { return open("pods", r.(row)) },
 		Columns: []list.Column{
 			namespace, name,

@@ -60,7 +60,7 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type C = *volumes.Claim
 	api, why := env.Cluster.APIServer(), ""
 	if env.Lacks(views.APIServer) != nil {
-		api, why = nil, "How full volumes are is only known through an API server."
+		api, why = nil, "Volume usage needs a live API server."
 	} else if env.Cluster.ReadOnly() {
 		api, why = nil, "Read-only mode cannot ask kubelets how full volumes are."
 	}
@@ -101,7 +101,7 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 					return c.Size + ">" + c.Wanted
 				}
 				return cmp.Or(c.Size, c.Wanted)
-			}).Right().WithWidth(5).WithMax(16).WithPriority(1).JSON(func(r feed.Row) any { return r.(C).Size }),
+			}).Right().WithWidth(11).WithMin(11).WithMax(16).WithPriority(1).JSON(func(r feed.Row) any { return r.(C).Size }),
 			used, names("POD", "pods", func(c C) []string { return c.Pods }).WithPriority(4), names("NODE", "nodes", func(c C) []string { return c.Nodes }).WithPriority(2),
 			names("ATTACHED TO", "attached", func(c C) []string { return c.Attached }).WithPriority(7),
 			list.Word("CLASS", "class", func(c C) string { return c.Class }).WithWidth(8).WithMax(24).WithPriority(5),

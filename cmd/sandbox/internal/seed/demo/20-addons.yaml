@@ -6,6 +6,22 @@ metadata:
   namespace: batch
 spec: {containers: [{name: base, image: "batch/main:1.0", resources: {limits: {cpu: "2", memory: 1Gi}}}]}
 ---
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: expandable}
+provisioner: disks.example.io
+allowVolumeExpansion: true
+---
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: results}
+spec: {storageClassName: expandable, accessModes: [ReadWriteOnce], capacity: {storage: 10Gi}, csi: {driver: disks.example.io, volumeHandle: results}}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: results, namespace: batch}
+spec: {storageClassName: expandable, accessModes: [ReadWriteOnce], volumeName: results, resources: {requests: {storage: 10Gi}}}
+---
 apiVersion: snapshot.storage.k8s.io/v1
 kind: VolumeSnapshot
 metadata: {name: postgres-nightly, namespace: data}
