@@ -33,7 +33,7 @@ type State struct {
 	Resource string    // if Denied or Unsupported: the resource as group/resource
 	Loaded   int       // if Connecting: objects received so far
 	Doing    string    // if Connecting or Live: what to show instead of the phase, in a word or two
-	Partial  bool      // if Live: only part of what was requested may be read; Why says which
+	Partial  bool      // if Live or Stale: only part of what was requested may be read; if Live, Why says which
 }
 
 // Row is one immutable line of a list. Rows are pointers to small structs. When an object changes, it gets a new Row.

@@ -109,7 +109,7 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Number("SNAPS", "snapshots", func(c C) int64 { return int64(c.Snapshots) }).WithPriority(6),
 			list.When("LATEST", "latestSnapshot", func(c C) time.Time { return c.Latest }).OnlyWide(),
 			list.Word("VOLUME", "volume", func(c C) string { return c.Volume }).OnlyWide(),
-			list.Word("WHY", "why", func(c C) string { return strings.TrimSpace(c.Why) }).WithPriority(3).Flex().WithMin(30).Long(),
+			list.Word("WHY", "why", func(c C) string { return strings.TrimSpace(c.Why) }).WithPriority(3).Flex().WithMin(24).Long(),
 			list.Data("wanted", func(c C) any { return c.Wanted }), list.Data("tried", func(c C) any { return c.Tried }), kube.VerdictField(func(c C) finding.Verdict { return c.Verdict }),
 		},
 	})
