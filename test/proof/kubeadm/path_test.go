@@ -46,7 +46,7 @@ func TestProofPath(t *testing.T) {
 	for _, mode := range []string{"iptables", "nftables"} {
 		n.sh(t, admin+`kubectl -n kube-system get cm kube-proxy -o yaml | sed 's/^\( *mode:\).*/\1 `+mode+`/' | kubectl replace -f -
 			kubectl -n kube-system rollout restart ds/kube-proxy; kubectl -n kube-system rollout status ds/kube-proxy --timeout 120s`)
-		n.await(t, admin+`kubectl -n kube-system logs ds/kube-proxy | grep -q "Using `+mode+`" && kubectl exec client -- timeout 4 wget -qO- http://draining`)
+		n.await(t, admin+`kubectl -n kube-system logs ds/kube-proxy | grep -q "Using `+mode+`" && kubectl exec client -- busybox timeout 4 wget -qO- http://draining`)
 		for _, asked := range []string{"client web:80", "client web.default.svc:80", "client named:8080", "client named:80", "client nobody:80", "client deaf:80", "client nameless:80",
 			"client direct:80", "client direct:8080", "client vacant:80", "client alias:80", "client near:80", "client far:80", "client draining:80", "client skipped:80",
 			"client web.kube-system:80", "hosted web.default:80"} {
@@ -64,7 +64,7 @@ func TestProofPath(t *testing.T) {
 					sees = h.Sees
 				}
 			}
-			got := n.sh(t, admin+"kubectl exec "+from+" -- timeout 4 wget -qO- http://"+to+" 2>&1 || [ $? != 143 ] || echo timed out")
+			got := n.sh(t, admin+"kubectl exec "+from+" -- busybox timeout 4 wget -qO- http://"+to+" 2>&1 || [ $? != 143 ] || echo timed out")
 			want := map[string]string{"": "hello", "a refused connection": "Connection refused", "a timeout": "timed out", "NXDOMAIN": "bad address"}[sees]
 			if t.Logf("%s, %s: %s; %s", mode, asked, sees, strings.Split(got, "\n")[0]); want == "" || !strings.Contains(got, want) {
 				t.Errorf("%s, %s: it says %q", mode, asked, sees)
