@@ -280,7 +280,7 @@ func (c *cluster) find(typed, current string) (*workload, error) {
 	in := func(namespace string) *workload {
 		is := func(kind string) bool { return n.Kind == "" || strings.EqualFold(n.Kind, kind) }
 		all := c.workloads(namespace)
-		if i := slices.IndexFunc(all, func(w *workload) bool { return w.Name == n.Name && is(w.Kind) }); i >= 0 {
+		if i := slices.IndexFunc(all, func(w *workload) bool { return strings.EqualFold(w.Name, n.Name) && is(w.Kind) }); i >= 0 {
 			return all[i]
 		}
 		if p := c.pod(namespace, n.Name); p != nil && is("Pod") {
