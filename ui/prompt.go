@@ -141,6 +141,9 @@ func (p *prompt) key(m *Model, k tea.KeyPressMsg) tea.Cmd {
 	case keymap.PromptAccept:
 		return p.accept(m)
 	case keymap.PromptComplete:
+		if p.isCommand() && !p.reading && len(p.complete) == 0 { // the server may not have answered in time
+			return tea.Batch(p.changed(m), p.take(m))
+		}
 		return p.take(m)
 	case keymap.PromptPrev:
 		return p.recall(m, -1)

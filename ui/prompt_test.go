@@ -260,3 +260,14 @@ func TestAnswersAreCompleted(t *testing.T) {
 		t.Errorf("an early Tab completes to %q", got)
 	}
 }
+
+// If the server was too slow to offer anything, Tab asks it again.
+func TestTabAsksAgain(t *testing.T) {
+	s := newScreen(t, 100, 24, theme.Options{})
+	s.press(":")
+	s.typed("pods ")
+	s.send(completedMsg{to: s.prompt, line: "pods "})
+	if s.press("tab"); s.prompt.input.Value() != "pods shop" {
+		t.Errorf("%q", s.prompt.input.Value())
+	}
+}

@@ -16,7 +16,7 @@ func TestPath(t *testing.T) {
 	term := testcluster.Open(t, 100, 30, rec.Env(t, c), "--read-only")
 	term.WaitFor("READ-ONLY", "overview")
 	term.Type(":path shop/frontend postgres.d")
-	term.WaitFor("postgres.data:5432")
+	until(term, "the completion", func() { term.Keys("Tab") }, func(s string) bool { return strings.Contains(s, "postgres.data:5432") })
 	term.Keys("Tab", "Enter")
 	term.WaitFor("It stops at the ingress policy, with a timeout.")
 	term.Keys("Enter")

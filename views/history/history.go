@@ -33,6 +33,7 @@ type historyPane struct {
 	*list.Pane
 	board *feed.StaticSource // of *history.Change
 	reads views.Reads
+	retry views.Retry
 	past  *history.Reader // only the running read may access it
 
 	far      history.Reach // how far it was read
@@ -125,6 +126,14 @@ func (p *historyPane) Refresh() tea.Cmd {
 	return p.read((*history.Reader).Next)
 }
 
+// Follow implements Follower.
+func (p *historyPane) Follow() tea.Cmd {
+	if !p.retry.Due(p.Env.Now()) {
+		return nil
+	}
+	return p.Refresh()
+}
+
 // read calls do in the background and shows the result.
 func (p *historyPane) read(do func(*history.Reader, context.Context) error) tea.Cmd {
 	p.reading = true
@@ -165,9 +174,10 @@ func (p *historyPane) Update(msg any) tea.Cmd {
 		p.reading = false
 		if p.err = m.err; m.err != nil {
 			p.board.Mark(views.ReadState(p.at, m.err))
-			break
+		} else {
+			p.at, p.far = p.Env.Now(), m.far
 		}
-		p.at, p.far = p.Env.Now(), m.far
+		p.retry.Ended(views.ReadState(p.at, m.err), p.Env.Now())
 	}
 	p.Sync()
 	return p.more()

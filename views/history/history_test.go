@@ -2,9 +2,11 @@ package history
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/x/exp/golden"
@@ -246,4 +248,20 @@ func TestKineInHistory(t *testing.T) {
 // do performs an intent as its key does, and runs the resulting commands. It returns the message for the screen.
 func do(p pane.Pane, in keymap.Intent) tea.Msg {
 	return testviews.CarryOut(views.NewCatalog(testenv.Picture(false), []views.View{View()}, "").Do(p, in))
+}
+
+func TestHistoryAppearsWhenEtcdIsBack(t *testing.T) {
+	s := testetcd.StartWithSecret(t)
+	env, now := testenv.OfEtcd(t, false, true, s), time.Now()
+	env.Now = func() time.Time { return now }
+	s.Refuse(errors.New("out of order"))
+	p := openHistory(t, env, testetcd.SecretKey, 160, 20)
+	if p.err == nil {
+		t.Fatal("the first read succeeded")
+	}
+	s.Refuse(nil)
+	now = now.Add(time.Minute)
+	if testviews.CarryOut(p.Follow()); p.err != nil || p.Shown.Len() == 0 {
+		t.Errorf("%d rows, %v", p.Shown.Len(), p.err)
+	}
 }

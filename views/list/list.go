@@ -70,6 +70,7 @@ type Pane struct {
 	laid     *views.Layouts
 	Env      *views.Env
 	reads    views.Reads
+	retry    views.Retry
 
 	feed   *feed.Feed
 	Shown  *feed.Snapshot     // the rows on screen
@@ -264,9 +265,9 @@ func (p *Pane) Refresh() tea.Cmd {
 	})
 }
 
-// Follow implements Follower. What was read once is read again when the objects become those of another time.
+// Follow implements Follower. What was read once is read again if that failed, or when the objects become those of another time.
 func (p *Pane) Follow() tea.Cmd {
-	if p.decl.Read == nil || p.savedAt.Equal(p.Env.SavedAt(p.Opened.View)) {
+	if p.decl.Read == nil || p.savedAt.Equal(p.Env.SavedAt(p.Opened.View)) && !p.retry.Due(p.Env.Now()) {
 		return nil
 	}
 	return p.Refresh()
@@ -295,6 +296,7 @@ func (p *Pane) Update(msg any) tea.Cmd {
 		p.at, p.Beside = p.Env.Now(), m.beside
 		p.board.Set(views.ReadState(p.at, nil), m.rows...)
 	}
+	p.retry.Ended(views.ReadState(p.at, m.err), p.Env.Now())
 	p.Sync()
 	return nil
 }

@@ -65,15 +65,18 @@ func prompts(screen string) bool { return strings.HasPrefix(LastLine(screen), ":
 // If fathom gives up on a server that a busy machine holds up, it asks again, as a user would.
 func (x *Terminal) Command(line string, see ...string) {
 	x.t.Helper()
+	const undiscovered = "has not told its resources"
 	for tries := 3; ; tries-- {
 		x.Type(":")
-		x.WaitUntil("a prompt", prompts)
+		x.WaitUntil("a prompt", func(s string) bool { return prompts(s) && !strings.Contains(s, undiscovered) })
 		x.Line(line)
 		s := x.WaitUntil(fmt.Sprintf("%q after :%s", see, line), func(s string) bool {
-			// The command line may contain the texts.
-			return !prompts(s) && (containsAll(s, see) || tries > 0 && strings.Contains(s, "✗") && strings.Contains(s, "no answer within"))
+			if prompts(s) { // the command line may contain the texts
+				return tries > 0 && strings.Contains(s, undiscovered)
+			}
+			return containsAll(s, see) || tries > 0 && strings.Contains(s, "✗") && strings.Contains(s, "no answer within")
 		})
-		if containsAll(s, see) {
+		if !prompts(s) && containsAll(s, see) {
 			return
 		}
 	}

@@ -54,6 +54,7 @@ type keyTree struct {
 	err    error     // of the base level
 	gen    int       // incremented when everything is read again, so that answers to earlier reads are dropped
 	todo   []string  // prefixes that still have to be read
+	retry  views.Retry
 
 	preview detail.Text // the value of the selected key
 }
@@ -119,6 +120,14 @@ func (p *keyTree) Refresh() tea.Cmd {
 	slices.Sort(p.todo)
 	p.preview.ID = "" // read the value again too
 	return p.read(p.base, "")
+}
+
+// Follow implements Follower.
+func (p *keyTree) Follow() tea.Cmd {
+	if !p.retry.Due(p.env.Now()) {
+		return nil
+	}
+	return p.Refresh()
 }
 
 // read reads the next page of children after a key or, if after is empty, everything that was read before.
@@ -187,6 +196,7 @@ func (p *keyTree) Update(msg any) tea.Cmd {
 			return nil
 		}
 		p.arrived(m)
+		p.retry.Ended(p.State(), p.env.Now())
 	}
 	if cmd := p.next(); cmd != nil {
 		return cmd

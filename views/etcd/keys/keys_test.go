@@ -405,3 +405,18 @@ func TestDrift(t *testing.T) {
 		}
 	}
 }
+
+func TestKeysAppearWhenEtcdIsBack(t *testing.T) {
+	s := keyFixture(t)
+	env, now := testenv.OfEtcd(t, false, true, s), time.Now()
+	env.Now = func() time.Time { return now }
+	s.Refuse(status.Error(codes.Internal, "out of order"))
+	p := openKeys(t, env, "/registry/pods/shop/", 160, 20)
+	testviews.MustSay(t, testviews.Frame(p, 160, 20), "no member answered")
+	s.Refuse(nil)
+	now = now.Add(time.Minute)
+	testviews.CarryOut(p.Follow())
+	if frame := testviews.Frame(p, 160, 20); !strings.Contains(frame, "web-2") || strings.Contains(frame, "no member") || p.State().Phase != feed.Live {
+		t.Errorf("%+v\n%s", p.State(), frame)
+	}
+}
