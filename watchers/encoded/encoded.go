@@ -50,6 +50,9 @@ var CutMeta = Drop(2, 4, 12, 17) // generateName, selfLink, annotations, managed
 
 // Apply appends src without the removed fields to dst. It returns false if src is not a valid message.
 func (c Cut) Apply(dst, src []byte) ([]byte, bool) {
+	var last protowire.Number
+	var inner Cut
+	var named bool
 	for len(src) > 0 {
 		field, typ, n := protowire.ConsumeTag(src)
 		if n < 0 {
@@ -61,7 +64,10 @@ func (c Cut) Apply(dst, src []byte) ([]byte, bool) {
 		}
 		whole := src[:n+m]
 		src = src[n+m:]
-		inner, named := c[field]
+		if field != last { // the values of a repeated field follow each other
+			inner, named = c[field]
+			last = field
+		}
 		switch {
 		case !named || inner != nil && typ != protowire.BytesType:
 			dst = append(dst, whole...)
@@ -163,6 +169,17 @@ func BytesField(src []byte, want protowire.Number) []byte {
 		src = src[n+m:]
 	}
 	return nil
+}
+
+// Leading splits a message after the values of a field with which it begins, if any.
+func Leading(src []byte, want protowire.Number) (values, rest []byte) {
+	for at := 0; ; {
+		field, typ, n := protowire.ConsumeField(src[at:])
+		if n < 0 || field != want || typ != protowire.BytesType {
+			return src[:at], src[at:]
+		}
+		at += n
+	}
 }
 
 // DecodeObject decodes an object in either encoding. Only protobuf is cut.

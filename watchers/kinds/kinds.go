@@ -61,6 +61,9 @@ func declare[O any, P interface {
 
 // Decode returns the row of an encoded object.
 func (k *Kind) Decode(p *Projector, obj []byte) (feed.Row, error) {
+	if k == podKind && !encoded.IsJSON(obj) {
+		return decodePod(p, obj)
+	}
 	o := k.Empty()
 	if err := k.Cut.DecodeObject(obj, o); err != nil {
 		return nil, err

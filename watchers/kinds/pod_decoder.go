@@ -1,0 +1,58 @@
+package kinds
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/watchers/encoded"
+	"fathom/watchers/feed"
+)
+
+// podDecoder decodes one pod after the other into the same memory. Otherwise, collecting their garbage takes a third of a list's time.
+type podDecoder struct {
+	pod corev1.Pod
+
+	// The containers of the last pod. Lists are sorted by name, so the next one mostly has the same.
+	encoded []byte
+	decoded corev1.PodSpec
+}
+
+var podDecoders = sync.Pool{New: func() any { return new(podDecoder) }}
+
+// decodePod returns the row of a pod in protobuf. Rows keep only strings of a pod, and these are not reused.
+func decodePod(p *Projector, obj []byte) (feed.Row, error) {
+	d := podDecoders.Get().(*podDecoder)
+	if err := podKind.Cut.Decode(encoded.Unwrap(obj), d); err != nil {
+		return nil, err // and d is dropped, because it is half filled
+	}
+	defer podDecoders.Put(d)
+	return p.Pod(&d.pod), nil
+}
+
+// Unmarshal implements [encoded.Message]. Protobuf may be decoded in pieces, each of which adds to the earlier ones.
+func (d *podDecoder) Unmarshal(msg []byte) error {
+	const containersField = 2
+	o := &d.pod
+	clear(o.Labels)
+	*o = corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Labels: o.Labels, OwnerReferences: o.OwnerReferences[:0]},
+		Status: corev1.PodStatus{Conditions: o.Status.Conditions[:0], ContainerStatuses: o.Status.ContainerStatuses[:0],
+			InitContainerStatuses: o.Status.InitContainerStatuses[:0]},
+	}
+	meta, rest := encoded.Leading(msg, encoded.Metadata)
+	spec, status := encoded.Leading(rest, encoded.Spec)
+	containers, others := encoded.Leading(encoded.BytesField(spec, encoded.Spec), containersField)
+	if !bytes.Equal(containers, d.encoded) {
+		d.encoded, d.decoded.Containers = append(d.encoded[:0], containers...), d.decoded.Containers[:0]
+		if err := d.decoded.Unmarshal(containers); err != nil {
+			return err
+		}
+	}
+	o.Spec.Containers = slices.Clip(d.decoded.Containers)
+	return cmp.Or(o.Unmarshal(meta), o.Spec.Unmarshal(others), o.Unmarshal(status))
+}
