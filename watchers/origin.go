@@ -3,7 +3,9 @@ package watchers
 import (
 	"context"
 	"encoding/json"
+	"runtime"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -90,6 +92,35 @@ func (s *Sink) PutCells(obj []byte, cells []Cell) error {
 
 // Put adds an object to the list or, after Listed, adds or updates it.
 func (s *Sink) Put(obj []byte) error { return s.take(watch.Modified, obj) }
+
+// PutAll is like Put for many objects, which it decodes on several cores. It returns the indexes of those that it could not decode.
+func (s *Sink) PutAll(objects [][]byte) (failed []int) {
+	const share, mostCores = 16, 4 // neighbours have much in common, and all cores wait for one projector
+	src, rows := s.part.src, make([]feed.Row, len(objects))
+	var taken atomic.Int64
+	decode := func(context.Context) {
+		for end := 0; end < len(objects); {
+			end = int(taken.Add(share))
+			for i := end - share; i < min(end, len(objects)); i++ {
+				rows[i], _ = src.decode(objects[i])
+			}
+		}
+	}
+	others := src.hub.Group()
+	for range min(runtime.GOMAXPROCS(0), mostCores) - 1 {
+		others.Go("decoding", decode)
+	}
+	decode(others.Context())
+	others.Stop()
+	for i, row := range rows {
+		if row == nil {
+			failed = append(failed, i)
+		} else {
+			s.change(watch.Modified, row)
+		}
+	}
+	return failed
+}
 
 // Delete removes an object. obj is its last version.
 func (s *Sink) Delete(obj []byte) error { return s.take(watch.Deleted, obj) }

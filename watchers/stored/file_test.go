@@ -234,6 +234,32 @@ func TestOneBadValueHidesNoOthers(t *testing.T) {
 	}
 }
 
+func TestPodsOfSeveralBatches(t *testing.T) {
+	const pods = 250
+	m := newMember(t)
+	for i := range pods {
+		name := fmt.Sprintf("web-%03d", i)
+		m.put("/registry/pods/shop/"+name, stored(&corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: fmt.Sprint("c", i/10)}}},
+			ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "shop", UID: types.UID(name), Annotations: map[string]string{"a": strings.Repeat("x", batchBytes/100)}}}))
+	}
+	m.put("/registry/pods/shop/web-120x", []byte(`{"metadata":{},"spec":7}`))
+	m.put("/registry/pods/shop/web-240x", []byte("no object"))
+	f := hubOf(t, opens(t, written(t, m.snapshot()), FileOptions{})).Open(watchers.Key{GVR: kinds.Pods()}, feed.Query{})
+	defer f.Close()
+	for tick := time.Tick(time.Millisecond); !f.Snapshot().State.Partial; {
+		<-tick
+	}
+	s := f.Snapshot()
+	if s.Len() != pods || s.State.Why != "2 values are not readable, such as /registry/pods/shop/web-120x" {
+		t.Fatalf("%d rows, %+v", s.Len(), s.State)
+	}
+	for i := range pods {
+		if p := s.Row(i).(*kinds.PodRow); p.Name != fmt.Sprintf("web-%03d", i) || string(p.Containers) != fmt.Sprint("c", i/10) {
+			t.Fatalf("row %d is %s with %s", i, p.Name, p.Containers)
+		}
+	}
+}
+
 func TestEncryptedValues(t *testing.T) {
 	m, config := newMember(t), "resources:\n- resources: [secrets]\n  providers:\n  - kms: {name: vault, apiVersion: v2}\n  - identity: {}\n"
 	providers := []string{"aescbc", "aesgcm", "secretbox"}

@@ -219,7 +219,7 @@ func (o *Origin) Follow(ctx context.Context, key watchers.Key, to *watchers.Sink
 		if to.List(); f.table != nil {
 			to.Columns(f.table.columns)
 		}
-		got, err := o.each(ctx, s, func(kv keyValue) error { return f.take(kv, false) })
+		got, err := f.list(ctx, s)
 		if err != nil {
 			return err
 		}
@@ -275,10 +275,12 @@ func (f *follower) take(kv keyValue, deleted bool) error {
 		}
 	}
 	if err != nil {
-		f.unreadable, f.example = f.unreadable+1, cmp.Or(f.example, kv.key)
+		f.skip(kv.key)
 	}
 	return nil
 }
+
+func (f *follower) skip(key string) { f.unreadable, f.example = f.unreadable+1, cmp.Or(f.example, key) }
 
 // listAgain ends a watch so that the next attempt begins with a list.
 func (f *follower) listAgain() error {
