@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,15 +22,22 @@ var FluxResources = map[string]string{
 	"buckets": "source", "imagerepositories": "image", "imageupdateautomations": "image",
 }
 
-// change declares an action that edits fields. follows is said in the question, and done afterwards.
-func change(a actions.Action, final bool, follows, done string, edit func(*unstructured.Unstructured, actions.Request) error) actions.Action {
-	kept := final || strings.HasPrefix(a.ID, "flux.") // only Argo CD's policy of syncing is usually in Git
-	return kube.With(a, kube.Change{Edit: edit, Final: final, Kept: kept, Done: func(actions.Request) string { return done },
+// change is what an action does to an object of Flux or Argo CD.
+type change struct {
+	final, kept bool                                    // see [kube.Change]
+	follows     string                                  // is said in the question
+	instead     func(*unstructured.Unstructured) string // what is said if that does not hold; may be nil
+	done        string
+	edit        func(*unstructured.Unstructured, actions.Request) error
+}
+
+func (c change) of(a actions.Action) actions.Action {
+	return kube.With(a, kube.Change{Edit: c.edit, Final: c.final, Kept: c.final || c.kept, Done: func(actions.Request) string { return c.done },
 		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
-			if a.ID == "flux.reconcile" && hasGivenUp(before) {
-				return []string{"It has used up its retries, so Flux only tries again if its chart or values have changed. To retry anyway, suspend (s) and resume it (u)."}
+			if c.instead != nil {
+				return []string{cmp.Or(c.instead(before), c.follows)}
 			}
-			return []string{follows}
+			return []string{c.follows}
 		}})
 }
 
@@ -47,14 +53,17 @@ func static(o *unstructured.Unstructured, r actions.Request) error {
 	return nil
 }
 
-// hasGivenUp reports whether a HelmRelease has failed as often as it may.
-func hasGivenUp(o *unstructured.Unstructured) bool {
+// givenUp says that a HelmRelease has failed as often as it may, or returns "".
+func givenUp(o *unstructured.Unstructured) string {
 	release, err := actions.Typed[struct {
 		Status struct {
 			Conditions []metav1.Condition `json:"conditions"`
 		} `json:"status"`
 	}](o)
-	return err == nil && slices.ContainsFunc(release.Status.Conditions, func(c metav1.Condition) bool { return c.Type == "Stalled" && c.Reason == "RetriesExceeded" })
+	if err == nil && slices.ContainsFunc(release.Status.Conditions, func(c metav1.Condition) bool { return c.Type == "Stalled" && c.Reason == "RetriesExceeded" }) {
+		return "It has used up its retries, so Flux only tries again if its chart or values have changed. To retry anyway, suspend (s) and resume it (u)."
+	}
+	return ""
 }
 
 // Flux returns the actions on Flux's objects.
@@ -76,18 +85,19 @@ func Flux() actions.Set {
 			return unstructured.SetNestedField(o.Object, to, "spec", "suspend")
 		}
 	}
+	reconcile := func(o *unstructured.Unstructured, r actions.Request) error {
+		if suspended(o) {
+			return actions.Refuse("%s is suspended: resume it first (u)", r.Target)
+		}
+		return cmp.Or(static(o, r), annotate(o, "reconcile.fluxcd.io/requestedAt", r.At.Format(time.RFC3339Nano)))
+	}
 	return actions.Set{
-		change(declare("suspend", "Suspend", keymap.Key{Keys: "s", Help: "suspend", Hint: true, Instead: true}), false,
-			"Flux will leave it, and all that it has applied, as it is, unless its manifest in Git says suspend: false.", "is suspended", suspend(true)),
-		change(declare("resume", "Resume", keymap.Key{Keys: "u", Help: "resume", Hint: true}), false,
-			"Flux will reconcile it at once, and undo what was changed by hand meanwhile.", "is resumed", suspend(false)),
-		change(declare("reconcile", "Reconcile", keymap.Key{Keys: "r", Help: "reconcile", Hint: true}), true,
-			"Flux will reconcile it now, with what its source has fetched so far.", "will be reconciled", func(o *unstructured.Unstructured, r actions.Request) error {
-				if suspended(o) {
-					return actions.Refuse("%s is suspended: resume it first (u)", r.Target)
-				}
-				return cmp.Or(static(o, r), annotate(o, "reconcile.fluxcd.io/requestedAt", r.At.Format(time.RFC3339Nano)))
-			}),
+		change{edit: suspend(true), kept: true, done: "is suspended", follows: "Flux will leave it, and all that it has applied, as it is, unless its manifest in Git says suspend: false."}.
+			of(declare("suspend", "Suspend", keymap.Key{Keys: "s", Help: "suspend", Hint: true, Instead: true})),
+		change{edit: suspend(false), kept: true, done: "is resumed", follows: "Flux will reconcile it at once, and undo what was changed by hand meanwhile."}.
+			of(declare("resume", "Resume", keymap.Key{Keys: "u", Help: "resume", Hint: true})),
+		change{edit: reconcile, final: true, done: "will be reconciled", follows: "Flux will reconcile it now, with what its source has fetched so far.", instead: givenUp}.
+			of(declare("reconcile", "Reconcile", keymap.Key{Keys: "r", Help: "reconcile", Hint: true})),
 	}
 }
 
@@ -108,17 +118,18 @@ func Argo() actions.Set {
 			return unstructured.SetNestedField(o.Object, to, "spec", "syncPolicy", "automated", "enabled")
 		}
 	}
+	refresh := func(o *unstructured.Unstructured, _ actions.Request) error {
+		return annotate(o, "argocd.argoproj.io/refresh", "normal")
+	}
 	return actions.Set{
-		change(declare("suspend", "Suspend automated sync", keymap.Key{Keys: "s", Help: "suspend automated sync", Instead: true}), false,
-			"Argo CD will not sync it by itself. That needs Argo CD 3.1 or later.", "has automated sync turned off", automatic(false)),
-		change(declare("resume", "Resume automated sync", keymap.Key{Keys: "u", Help: "resume automated sync"}), false,
-			"Argo CD will sync it by itself again.", "syncs by itself", automatic(true)),
-		change(declare("refresh", "Refresh", keymap.Key{Keys: "r", Help: "refresh", Hint: true}), true,
-			"Argo CD will compare it with its source now.", "will be refreshed", func(o *unstructured.Unstructured, _ actions.Request) error {
-				return annotate(o, "argocd.argoproj.io/refresh", "normal")
-			}),
-		change(declare("sync", "Sync", keymap.Key{Keys: "t", Help: "sync", Hint: true}), true,
-			"Argo CD will apply its source and run its hooks. It prunes nothing.", "will be synced", sync),
+		change{edit: automatic(false), done: "has automated sync turned off", follows: "Argo CD will not sync it by itself. That needs Argo CD 3.1 or later."}.
+			of(declare("suspend", "Suspend automated sync", keymap.Key{Keys: "s", Help: "suspend automated sync", Instead: true})),
+		change{edit: automatic(true), done: "syncs by itself", follows: "Argo CD will sync it by itself again."}.
+			of(declare("resume", "Resume automated sync", keymap.Key{Keys: "u", Help: "resume automated sync"})),
+		change{edit: refresh, final: true, done: "will be refreshed", follows: "Argo CD will compare it with its source now."}.
+			of(declare("refresh", "Refresh", keymap.Key{Keys: "r", Help: "refresh", Hint: true})),
+		change{edit: sync, final: true, done: "will be synced", follows: "Argo CD will apply its source and run its hooks. It prunes nothing."}.
+			of(declare("sync", "Sync", keymap.Key{Keys: "t", Help: "sync", Hint: true})),
 	}
 }
 
