@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strings"
+	"regexp"
 	"time"
 
 	gorilla "github.com/gorilla/websocket"
@@ -20,6 +20,9 @@ import (
 )
 
 const kubeVirt = "subresources.kubevirt.io"
+
+// unserved is what an API server says of an API that is not registered, or has no endpoints. client-go passes on only its text.
+var unserved = regexp.MustCompile(`: (404 page not found|service unavailable)$`)
 
 func console() actions.Action {
 	return actions.Action{ID: "machines.console", Title: "Open the console", Verb: "get", Resources: []string{"virtualmachines"}, Subresource: "console", Unasked: true,
@@ -60,7 +63,7 @@ func (t Terminal) serial(ctx context.Context, k *cluster.Kube, r actions.Request
 		return err
 	}
 	conn, err := websocket.Negotiate(transport, holder, req, "plain.kubevirt.io")
-	if refused, ok := errors.AsType[*httpstream.UpgradeFailureError](err); ok && strings.Contains(refused.Error(), "404 page not found") {
+	if refused, ok := errors.AsType[*httpstream.UpgradeFailureError](err); ok && unserved.MatchString(refused.Error()) {
 		return actions.Settled(errors.New("KubeVirt's API is not there: is virt-api running?"))
 	} else if ok {
 		return actions.Settled(refused.Cause)

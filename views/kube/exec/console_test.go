@@ -24,13 +24,19 @@ func TestConsole(t *testing.T) {
 	for _, c := range []struct {
 		uid, says string
 		readOnly  bool
-	}{{"u", "somebody else has opened it", false}, {"earlier", "erp", false}, {"u", actions.ReadOnlyReason, true}} {
+		refusal   int // of an API server without virt-api: its APIService is gone, or has no endpoints
+	}{
+		{"u", "somebody else has opened it", false, 0}, {"earlier", "erp", false, 0}, {"u", actions.ReadOnlyReason, true, 0},
+		{"u", "is virt-api running?", false, http.StatusNotFound}, {"u", "is virt-api running?", false, http.StatusServiceUnavailable},
+	} {
 		var heard atomic.Pointer[string]
 		srv := testapi.Start(t, func(w http.ResponseWriter, r *http.Request) bool {
 			if r.URL.Path != "/apis/subresources.kubevirt.io/v1/namespaces/vms/virtualmachineinstances/erp/console" {
 				return false
 			}
-			if conn, err := (&websocket.Upgrader{Subprotocols: []string{"plain.kubevirt.io"}}).Upgrade(w, r, nil); err == nil {
+			if c.refusal != 0 { // in plain text, unlike the refusals of virt-api
+				http.Error(w, map[int]string{http.StatusNotFound: "404 page not found", http.StatusServiceUnavailable: "service unavailable"}[c.refusal], c.refusal)
+			} else if conn, err := (&websocket.Upgrader{Subprotocols: []string{"plain.kubevirt.io"}}).Upgrade(w, r, nil); err == nil {
 				defer conn.Close()
 				kind, line, _ := conn.ReadMessage()
 				if heard.Store(new(string(line))); kind == websocket.BinaryMessage {
@@ -46,7 +52,7 @@ func TestConsole(t *testing.T) {
 		s.send([]byte("root\r"), shellInput)
 		var shown bytes.Buffer
 		o, _ := s.connect(t.Context(), execactions.Terminal{Found: s.found, Opened: s.opened, Input: s.next, Out: &shown})
-		if connects := c.uid == "u" && !c.readOnly; !strings.Contains(o.Message, c.says) || connects != (heard.Load() != nil) || connects != (shown.String() == "ROOT\r") {
+		if connects := c.uid == "u" && !c.readOnly && c.refusal == 0; !strings.Contains(o.Message, c.says) || connects != (heard.Load() != nil) || connects != (shown.String() == "ROOT\r") {
 			t.Errorf("%+v: %+v, %q", c, o, shown.String())
 		}
 	}
