@@ -60,7 +60,7 @@ func serveNodes(args []string) error {
 	}
 	troubles := kubelet.NewTroubles(conf.TypedClient)
 	go troubles.Run(ctx)
-	server := &kubelet.Server{Dir: d, Port: spec.KubeletPort, Client: conf.TypedClient}
+	server := &kubelet.Server{Dir: d, Port: spec.KubeletPort, Tunnel: spec.Tunnel(), Client: conf.TypedClient}
 	failed := make(chan error, 1)
 	go func() { failed <- server.Run(ctx) }()
 	waitForAPI(ctx, conf.TypedClient)

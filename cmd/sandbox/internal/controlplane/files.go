@@ -27,6 +27,11 @@ func (s *Spec) WriteFiles(d layout.Dir, b *pki.Bundle) error {
 	if err := s.WriteManifests(d); err != nil {
 		return err
 	}
+	if s.Tunnel() != "" {
+		if err := s.writeEgressConfig(d); err != nil {
+			return err
+		}
+	}
 	if s.Encrypt {
 		if err := writeEncryptionConfig(d.Host(EncryptionConfigPath)); err != nil {
 			return err

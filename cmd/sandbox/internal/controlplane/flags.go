@@ -103,12 +103,16 @@ func (s *Spec) apiserverFlags() []string {
 }
 
 func (s *Spec) apiserverExtra() []string {
-	return []string{
+	flags := []string{
 		// The kubelets' serving certificate is signed by the cluster's CA.
 		"--kubelet-certificate-authority=" + layout.PKIDir + "/ca.crt",
 		// A member that hangs must not hold requests for a minute.
 		"--etcd-healthcheck-timeout=5s",
 	}
+	if s.Tunnel() != "" {
+		flags = append(flags, "--egress-selector-config-file="+egressConfigPath)
+	}
+	return flags
 }
 
 func (s *Spec) controllerFlags() []string {

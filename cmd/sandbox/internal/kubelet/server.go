@@ -29,6 +29,7 @@ import (
 type Server struct {
 	Dir    layout.Dir
 	Port   int
+	Tunnel string // a Unix socket at which it listens, too; may be empty
 	Client kubernetes.Interface
 
 	mu      sync.Mutex
@@ -50,6 +51,13 @@ func (s *Server) Run(ctx context.Context) error {
 		<-ctx.Done()
 		_ = srv.Close()
 	}()
+	if s.Tunnel != "" {
+		socket, err := net.Listen("unix", s.Tunnel)
+		if err != nil {
+			return fmt.Errorf("tunnel to the kubelets: %w", err)
+		}
+		go func() { _ = srv.Serve(tls.NewListener(tunnel{socket, s.Port}, config)) }() // it ends with srv
+	}
 	err = srv.Serve(tls.NewListener(l, config))
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
@@ -103,6 +111,8 @@ func (s *Server) handler() http.Handler {
 		mux.HandleFunc(method+" /portForward/{ns}/{pod}", s.portForward)
 		mux.HandleFunc(method+" /portForward/{ns}/{pod}/{uid}", s.portForward)
 	}
+	mux.HandleFunc("GET /configz", s.configz)
+	mux.HandleFunc("GET /stats/summary", s.summary)
 	s.handleMetrics(mux)
 	return mux
 }

@@ -38,6 +38,8 @@ type Options struct {
 	AdvertiseAddress string
 	// ServiceIP is the first address of the service range.
 	ServiceIP string
+	// KubeletHosts are the addresses of the simulated kubelets besides loopback.
+	KubeletHosts []string
 	// CertFor is how long the leaf certificates are valid; 0 means a year.
 	CertFor time.Duration
 }
@@ -128,7 +130,7 @@ func (b *Bundle) writeLeaves(d layout.Dir, o Options) error {
 		// spares their start an RSA key and gives the health checks a chain.
 		{b.CA, pkiDir + "/controller-manager-server", Leaf{CommonName: "kube-controller-manager", Hosts: loopback, Server: true}},
 		{b.CA, pkiDir + "/scheduler-server", Leaf{CommonName: "kube-scheduler", Hosts: loopback, Server: true}},
-		{b.CA, trimCrt(d.KubeletCert()), Leaf{CommonName: "system:node:" + o.NodeName, Organization: []string{"system:nodes"}, Hosts: loopback, Server: true}},
+		{b.CA, trimCrt(d.KubeletCert()), Leaf{CommonName: "system:node:" + o.NodeName, Organization: []string{"system:nodes"}, Hosts: append(loopback, o.KubeletHosts...), Server: true}},
 	} {
 		l.leaf.For = o.CertFor
 		p, err := l.ca.Sign(l.leaf)

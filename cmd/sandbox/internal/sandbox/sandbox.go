@@ -117,10 +117,16 @@ func (s *Sandbox) prepare() error {
 	if err := s.spec.Save(s.dir); err != nil {
 		return fmt.Errorf("write sandbox description: %w", err)
 	}
+	var tunnelled []string
+	if s.spec.Tunnel() != "" {
+		for _, n := range s.nodes() {
+			tunnelled = append(tunnelled, n.IP)
+		}
+	}
 	bundle, err := pki.Create(s.dir, pki.Options{
 		Members: s.spec.Members, NodeName: s.spec.NodeName,
 		AdvertiseAddress: s.spec.AdvertiseAddress, ServiceIP: controlplane.ServiceIP,
-		CertFor: s.spec.CertFor,
+		CertFor: s.spec.CertFor, KubeletHosts: tunnelled,
 	})
 	if err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -202,7 +203,11 @@ func bindGroups(ctx context.Context, c kubernetes.Interface) error {
 func (s *Sandbox) createNodes(ctx context.Context, c kubernetes.Interface) error {
 	var nodes []*corev1.Node
 	for _, n := range s.nodes() {
-		nodes = append(nodes, n.Object(s.spec.KubeletPort, time.Now()))
+		obj := n.Object(s.spec.KubeletPort, time.Now())
+		if s.spec.Tunnel() != "" { // its own address then leads to its kubelet
+			obj.Status.Addresses = slices.DeleteFunc(obj.Status.Addresses, func(a corev1.NodeAddress) bool { return a.Type == corev1.NodeInternalDNS })
+		}
+		nodes = append(nodes, obj)
 	}
 	if s.spec.RealNode != "" {
 		nodes = append(nodes, realnode.Object(s.spec))

@@ -26,6 +26,9 @@ import (
 //go:embed sample/*.yaml demo/*.yaml real-node.yaml
 var sampleFiles embed.FS
 
+// createdBy is the label in which the pod of a virtual machine has the UID of its owner.
+const createdBy = "kubevirt.io/created-by"
+
 // applier creates objects of any kind.
 type applier struct {
 	dynamic dynamic.Interface
@@ -79,6 +82,10 @@ func (a *applier) create(ctx context.Context, obj *unstructured.Unstructured) er
 		owners[i].UID = a.uids[o.Kind+"/"+o.Name]
 	}
 	obj.SetOwnerReferences(owners)
+	if labels := obj.GetLabels(); labels[createdBy] != "" {
+		labels[createdBy] = string(owners[0].UID)
+		obj.SetLabels(labels)
+	}
 	return keepTrying(ctx, what, func(ctx context.Context) error {
 		gvk := obj.GroupVersionKind()
 		mapping, err := a.mapper.RESTMapping(gvk.GroupKind(), gvk.Version)

@@ -3,11 +3,14 @@ package seed
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
@@ -24,6 +27,7 @@ const (
 	stuckNamespace = "old-tenant"
 	heldNamespace  = "batch"
 	heldPod        = "held-worker"
+	madeUpGroup    = "kubevirt.example.io"
 )
 
 // pending are the pods that no node fits, each for a reason of its own.
@@ -56,6 +60,11 @@ func (s *Sample) Run(ctx context.Context, config *rest.Config) error {
 	objects, err := sampleObjects("sample", s.Spec.RealNode != "")
 	if err != nil {
 		return err
+	}
+	if s.Spec.Seed == controlplane.SeedDemo { // it has the machines of KubeVirt instead
+		objects = slices.DeleteFunc(objects, func(o *unstructured.Unstructured) bool {
+			return o.GroupVersionKind().Group == madeUpGroup || strings.HasSuffix(o.GetName(), "."+madeUpGroup)
+		})
 	}
 	a := newApplier(s.client, s.dynamic)
 	for _, obj := range objects {

@@ -32,8 +32,16 @@ metadata: {name: virtualmachines.kubevirt.io}
 spec:
   group: kubevirt.io
   scope: Namespaced
-  names: {plural: virtualmachines, kind: VirtualMachine}
-  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
+  names: {plural: virtualmachines, kind: VirtualMachine, shortNames: [vm, vms]}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+    additionalPrinterColumns:
+    - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+    - {name: Status, type: string, jsonPath: .status.printableStatus}
+    - {name: Ready, type: string, jsonPath: ".status.conditions[?(@.type=='Ready')].status"}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -41,7 +49,7 @@ metadata: {name: virtualmachineinstances.kubevirt.io}
 spec:
   group: kubevirt.io
   scope: Namespaced
-  names: {plural: virtualmachineinstances, kind: VirtualMachineInstance}
+  names: {plural: virtualmachineinstances, kind: VirtualMachineInstance, shortNames: [vmi, vmis]}
   versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
 ---
 apiVersion: apiextensions.k8s.io/v1

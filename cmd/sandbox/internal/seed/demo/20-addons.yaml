@@ -4,7 +4,7 @@ kind: Pod
 metadata:
   name: solver
   namespace: batch
-spec: {containers: [{name: base, image: "batch/main:1.0", resources: {limits: {cpu: "2", memory: 1Gi}}}]}
+spec: {nodeName: worker-a1, containers: [{name: base, image: "batch/main:1.0", resources: {limits: {cpu: "2", memory: 1Gi}}}]}
 ---
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
@@ -21,6 +21,24 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: results, namespace: batch}
 spec: {storageClassName: expandable, accessModes: [ReadWriteOnce], volumeName: results, resources: {requests: {storage: 10Gi}}}
+---
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: uploads}
+spec: {storageClassName: standard, accessModes: [ReadWriteOnce], capacity: {storage: 20Gi}, hostPath: {path: /mnt/disks/uploads}}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: uploads, namespace: batch, annotations: {sandbox.example.io/used-percent: "98"}}
+spec: {storageClassName: standard, accessModes: [ReadWriteOnce], volumeName: uploads, resources: {requests: {storage: 20Gi}}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: uploader, namespace: batch}
+spec:
+  nodeName: worker-a2
+  containers: [{name: base, image: "batch/main:1.0", volumeMounts: [{name: uploads, mountPath: /uploads}]}]
+  volumes: [{name: uploads, persistentVolumeClaim: {claimName: uploads}}]
 ---
 apiVersion: snapshot.storage.k8s.io/v1
 kind: VolumeSnapshot
@@ -43,6 +61,15 @@ status:
   nodeName: worker-a1
   interfaces: [{ipAddress: 10.128.0.95}]
   conditions: [{type: Ready, status: "True"}, {type: LiveMigratable, status: "False", message: its disk is not ReadWriteMany}]
+---
+apiVersion: v1
+kind: Pod
+metadata:
+  name: virt-launcher-billing-x7k2p
+  namespace: vms
+  labels: {kubevirt.io: virt-launcher, kubevirt.io/created-by: its-owner}
+  ownerReferences: [{apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, name: billing, controller: true}]
+spec: {nodeName: worker-a1, containers: [{name: compute, image: "kubevirt/virt-launcher:1.6"}]}
 ---
 apiVersion: kubevirt.io/v1
 kind: VirtualMachine
@@ -118,7 +145,7 @@ metadata: {name: apps, namespace: flux-system}
 spec: {interval: 10m, path: ./apps}
 status: {observedGeneration: 1, conditions: [{type: Ready, status: "True"}]}
 ---
-# An API server does not proxy to kubelets on loopback, so :kubelets can only show this.
+# The simulated kubelets run with this, except for one.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: kubelet-config, namespace: kube-system}
