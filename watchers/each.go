@@ -65,6 +65,11 @@ func (h *Hub) EachCut(ctx context.Context, of kinds.Resource, selection string, 
 	return each(ctx, h, ListOptions{GVR: of.GVR, Namespace: selection, Form: Compact, Limit: typedPage}, 0, ofKind(kind, c), do)
 }
 
+// EachRow reads the rows of a key that has typed ones, without watching it.
+func (h *Hub) EachRow(ctx context.Context, k Key, do func(feed.Row)) error {
+	return each(ctx, h, ListOptions{GVR: k.GVR, Namespace: k.Namespace, Fields: k.Fields, Form: Compact, Limit: typedPage}, 0, rowsOf(k.kindOf()), do)
+}
+
 // CachedMetas calls do with the metadata that rows keep. It comes from an open list if there is one. labels may be empty. Who
 // may not list all namespaces gets those that can be read, and the error.
 func (h *Hub) CachedMetas(ctx context.Context, gvr schema.GroupVersionResource, selection, labels string, do func(*kinds.Meta)) error {

@@ -29,15 +29,16 @@ var ErrNoKube = errors.New("no Kubernetes API server is configured: give --kubec
 // Hub owns the sources of one cluster. It starts a source when the first feed opens it, shares it between feeds, and
 // stops it some time after the last feed was closed.
 type Hub struct {
-	opt    Options
-	using  atomic.Pointer[using]
-	api    *apiServer // nil if the hub was made for another origin
-	g      *run.Group
-	slots  slots  // limits how many lists run at once
-	spaces spaces // namespaces to read one by one if listing all of them is denied
-	thrift thrift.Keeper
-	past   peaks.Store // of usage
-	whole  bool        // see WholeCells
+	opt     Options
+	using   atomic.Pointer[using]
+	api     *apiServer // nil if the hub was made for another origin
+	g       *run.Group
+	slots   slots  // limits how many lists run at once
+	spaces  spaces // namespaces to read one by one if listing all of them is denied
+	thrift  thrift.Keeper
+	past    peaks.Store // of usage
+	volumes volumes
+	whole   bool // see WholeCells
 
 	mu      sync.Mutex
 	keep    func(schema.GroupResource) []string // see KeepFields; nil: none

@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/controllers"
 	"fathom/analysis/finding"
 	"fathom/cluster"
 	"fathom/internal/run"
@@ -50,11 +51,25 @@ func NewFinder(h *watchers.Hub, namespace string, secrets bool) Finder {
 	return Finder{NewJudge(namespace), newSweep(h, namespace, secrets)}
 }
 
-// Open starts looking for faults; see [NewFinder]. If only is not empty, it reads just the kinds needed to judge that resource.
-func Open(g *run.Group, h *watchers.Hub, namespace string, secrets bool, only schema.GroupResource) *scan.Analysis[*Fault] {
-	f := NewFinder(h, namespace, secrets)
-	if !only.Empty() { // ingresses and their Secrets are judged with the services
-		f.Only = func(r cluster.Resource) bool { return r.FullName() == only.String() || r.FullName() == "services" }
+// Options say which faults to look for.
+type Options struct {
+	Namespace string               // a selection; see [NewFinder]
+	Only      schema.GroupResource // if it is not empty, just the kinds are read that are needed to judge this resource
+	// These two stand out in an audit log, so they are for a user who has asked for the faults.
+	Secrets  bool              // see [NewFinder]
+	Kubelets cluster.APIServer // through which kubelets are asked how full volumes are; may be nil
+}
+
+// Open starts looking for faults.
+func Open(g *run.Group, h *watchers.Hub, o Options) *scan.Analysis[*Fault] {
+	f := NewFinder(h, o.Namespace, o.Secrets)
+	if !o.Only.Empty() { // ingresses and their Secrets are judged with the services
+		f.Only = func(r cluster.Resource) bool { return r.FullName() == o.Only.String() || r.FullName() == "services" }
+	} else if o.Namespace == "" {
+		f.controllers, f.Also = &controllers.Finder{}, append(f.Also, operatorScan)
+	}
+	if o.Kubelets != nil && (o.Only.Empty() || o.Only == claims) {
+		f.kubelets, f.Also = o.Kubelets, append(f.Also, usageScan)
 	}
 	return scan.Analyze(g, f, &f.Scanner)
 }

@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"fathom/analysis/controllers"
 	"fathom/analysis/finding"
 	"fathom/analysis/helm"
 	"fathom/analysis/refs"
@@ -22,15 +23,20 @@ import (
 type sweep struct {
 	scan.Scanner[Scanned]
 	certificates certificates
-	KeepAll      bool // the verdicts on objects without a fault are kept, too
+	controllers  *controllers.Finder // nil unless operators are judged
+	kubelets     cluster.APIServer   // through which they are asked how full volumes are; nil if they are not
+	KeepAll      bool                // the verdicts on objects without a fault are kept, too
 }
 
 // Scanned is what is kept of a kind.
 type Scanned struct {
 	suspects []*suspect
-	others   map[string]calm // by ID
-	routers  []*refs.Object  // what leads to services
-	mute     bool            // none of its objects has a status, so nothing can be said about them
+	others   map[string]calm    // by ID
+	routers  []*refs.Object     // what leads to services
+	mute     bool               // none of its objects has a status, so nothing can be said about them
+	census   controllers.Census // only if operators are judged
+	defined  []string           // the names of the objects, if they are definitions of custom resources
+	bound    map[string]bool    // the namespaces of the objects, if they are claims with a volume
 }
 
 // calm is the verdict on a version of an object that is no suspect.
@@ -90,6 +96,10 @@ func (s *sweep) lookWherever(ctx context.Context, r cluster.Resource) (Scanned, 
 // look reads all objects of a kind.
 func (s *sweep) look(ctx context.Context, r cluster.Resource) (k Scanned, err error) {
 	switch r.FullName() {
+	case operatorScan.Name:
+		return s.operators(ctx)
+	case usageScan.Name:
+		return k, s.askKubelets(ctx)
 	case "services":
 		return s.Services(ctx)
 	case networkPolicies.GVR.GroupResource().String():
@@ -111,14 +121,30 @@ func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*
 	holders := refs.Holders{Hub: s.Hub}
 	classes := map[string]string{}
 	k.others = map[string]calm{}
-	var controllers []*suspect
+	var replicated, full []*suspect
+	isDefinition := of.GVR.GroupResource().String() == controllers.Definitions
 	err = each(func(o *unstructured.Unstructured) {
 		_, has := o.Object["status"]
 		status = status || has
 		k.mute = !status
+		if s.controllers != nil && isDefinition {
+			k.defined = append(k.defined, o.GetName())
+		} else if s.controllers != nil {
+			k.census.Add(o)
+		}
+		if isClaim && watchers.TextAt(o.Object, "status", "phase") == "Bound" {
+			if k.bound == nil {
+				k.bound = map[string]bool{}
+			}
+			k.bound[o.GetNamespace()] = true
+			if x := s.full(o, of, now); x != nil {
+				full = append(full, x)
+				return
+			}
+		}
 		x, v := suspicion(o, of)
 		if (v.Health == finding.Progressing || x != nil && x.saw.Since.After(now)) && hasReplicas(o) {
-			controllers = append(controllers, &suspect{Meta: kinds.MetaFrom(o), of: of, readAt: now})
+			replicated = append(replicated, &suspect{Meta: kinds.MetaFrom(o), of: of, readAt: now})
 		}
 		switch {
 		case x != nil:
@@ -138,10 +164,11 @@ func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*
 			k.routers = append(k.routers, refs.ObjectOf(of, o, s.Namespace))
 		}
 	})
-	k.suspects = append(k.suspects, s.failing(ctx, controllers, now)...)
+	k.suspects = append(k.suspects, s.failing(ctx, replicated, now)...)
 	if isClaim {
 		s.waiting(ctx, k.suspects)
 		s.patient(ctx, k.suspects, classes)
+		k.suspects = append(k.suspects, full...) // no pod waits for these
 	}
 	return k, err
 }

@@ -243,6 +243,8 @@ func (m *manager) ofPod(p *cpuPod) (rows []*Share, says string) {
 		}
 	}
 	switch {
+	case exclusive > 0 && exclusive == len(rows):
+		return rows, "On node " + p.Node + ", it has exclusive CPUs."
 	case exclusive > 0:
 		return rows, fmt.Sprintf("On node %s, exclusive CPUs go to %d of its %s.", p.Node, exclusive, figure.Plural(len(rows), "container"))
 	case slices.ContainsFunc(rows, func(s *Share) bool { return s.Health == finding.Unknown }):

@@ -78,20 +78,32 @@ const (
 // Ask asks the kubelets of some nodes, a few at a time. It fails, and asks no others, if the user may not ask the first.
 func Ask(ctx context.Context, api cluster.APIServer, nodes []string) ([]Answer, error) {
 	all := make([]Answer, len(nodes))
-	ask := func(i int) {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
-		defer cancel()
+	err := askEach(ctx, len(nodes), func(ctx context.Context, i int) error {
 		config, err := Read(ctx, api, nodes[i])
 		all[i] = Answer{nodes[i], config, err}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return all, nil
+}
+
+// askEach asks n kubelets, a few at a time. It only fails if the user may not ask the first, and then asks no others.
+func askEach(ctx context.Context, n int, ask func(ctx context.Context, i int) error) error {
+	timed := func(i int) error {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		return ask(ctx, i)
 	}
 	var g errgroup.Group
 	g.SetLimit(atOnce)
-	for i := range nodes {
+	for i := range n {
 		if i > 0 {
-			g.Go(func() error { ask(i); return nil })
-		} else if ask(0); apierrors.IsForbidden(all[0].Err) {
-			return nil, all[0].Err
+			g.Go(func() error { _ = timed(i); return nil })
+		} else if err := timed(0); apierrors.IsForbidden(err) {
+			return err
 		}
 	}
-	return all, g.Wait()
+	return g.Wait()
 }

@@ -75,7 +75,7 @@ func TestCPUs(t *testing.T) {
 		pod, want string
 	}{
 		{static, elsewhere, "", "Taken: 2, reserved: 2, left to take: 4"},
-		{static, elsewhere, "pinned", "go to 1 of its 1 container.[]"},
+		{static, elsewhere, "pinned", "it has exclusive CPUs.[]"},
 		{static, here, "", "Taken: 3, reserved: 2, left to take: 3"},
 		{static, here, "pinned", "[2-3]"},
 		{kubelets{}, here, "pinned", "[2-3]"},

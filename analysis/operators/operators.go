@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/controllers"
 	"fathom/analysis/faults"
 	"fathom/analysis/finding"
 	"fathom/cluster"
@@ -23,8 +23,6 @@ import (
 	"fathom/watchers/scan"
 )
 
-const definitions = "customresourcedefinitions.apiextensions.k8s.io"
-
 // Counts is how the objects of a kind or a group are doing.
 type Counts struct {
 	Objects, Failing int
@@ -34,14 +32,14 @@ type Counts struct {
 // census is what is kept of a kind.
 type census struct {
 	Counts
-	writer  string // who has written most of the statuses; who creates an object may own a few empty fields
+	writer  string // see [controllers.Census]
 	example string // why one is failing
 }
 
 func count(ctx context.Context, h *watchers.Hub, r cluster.Resource) (c census, err error) {
-	written := map[string]int{}
+	var all controllers.Census
 	err = h.Each(watchers.Unasked(ctx), r.GVR(), "", func(o *unstructured.Unstructured) {
-		c.Objects++
+		all.Add(o)
 		v := faults.OfObject(o, kinds.Discovered(r))(h.Now())
 		if v.Health.IsFault() {
 			c.Failing, c.example = c.Failing+1, cmp.Or(c.example, o.GetName()+": "+v.Why)
@@ -49,15 +47,8 @@ func count(ctx context.Context, h *watchers.Hub, r cluster.Resource) (c census, 
 		if v.Health != finding.Resting && isBehind(o) {
 			c.Behind++
 		}
-		for _, m := range o.GetManagedFields() {
-			if m.FieldsV1 != nil && !strings.HasPrefix(m.Manager, "kubectl") {
-				_, fields, _ := strings.Cut(m.FieldsV1.GetRawString(), `"f:status":`)
-				if written[m.Manager] += len(fields); written[m.Manager] > written[c.writer] {
-					c.writer = m.Manager
-				}
-			}
-		}
 	})
+	c.Objects, c.writer = all.Objects, all.Writer
 	return c, err
 }
 
@@ -97,11 +88,10 @@ func HasCustom(known *cluster.Resources) bool {
 func Of(h *watchers.Hub, group string) scan.Question {
 	counted := &scan.Readings[census]{Every: 20 * time.Second, AtOnce: 2, Timeout: time.Minute}
 	var known *cluster.Resources
-	definitionsSeen, leases := 0, &leases{}
-	return scan.Question{Watches: append([]scan.Watch{{Resource: definitions}}, ofControllers...), Answer: func(ctx context.Context, l scan.Lists) (a scan.Answer) {
-		leases.observe(l, !h.Saved().IsZero())
+	definitionsSeen, finder := 0, &controllers.Finder{}
+	return scan.Question{Watches: append([]scan.Watch{{Resource: controllers.Definitions}}, controllers.Watches...), Answer: func(ctx context.Context, l scan.Lists) (a scan.Answer) {
 		defined := map[string]bool{}
-		for _, d := range scan.Rows[feed.Row](l, definitions) {
+		for _, d := range scan.Rows[feed.Row](l, controllers.Definitions) {
 			defined[d.GetName()] = true
 		}
 		custom := map[string]cluster.Resource{}
@@ -111,7 +101,7 @@ func Of(h *watchers.Hub, group string) scan.Question {
 			}
 		}
 		for _, r := range cmp.Or(known, l.Known).List {
-			guessed := l.Unread(definitions) && HasCustom(&cluster.Resources{List: []cluster.Resource{r}})
+			guessed := l.Unread(controllers.Definitions) && HasCustom(&cluster.Resources{List: []cluster.Resource{r}})
 			if (defined[r.FullName()] || guessed) && cmp.Or(group, r.Group) == r.Group {
 				custom[r.FullName()] = r
 			}
@@ -125,20 +115,12 @@ func Of(h *watchers.Hub, group string) scan.Question {
 		if time.Since(oldest) > time.Minute {
 			a.ReadAt = oldest
 		}
-		ctx, cancel := context.WithTimeout(ctx, firstLook)
-		defer cancel()
-		read := map[string]*unstructured.Unstructured{} // a controller may serve hundreds of kinds
-		leases.read = func(r schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured {
-			key := r.Resource + "/" + namespace + "/" + name
-			if _, done := read[key]; !done {
-				read[key], _ = h.Object(ctx, r, namespace, name) // nil after an error
-			}
-			return read[key]
-		}
-		candidates, down, byName := controllers(l), 0, map[string]*Row{}
+		controllerOf, done := finder.Look(ctx, h, l)
+		defer done()
+		down, byName := 0, map[string]*Row{}
 		for _, name := range names {
-			r := judge(custom[name], counted.Of(name), candidates, leases)
-			if r.Lease == checking {
+			r := judge(custom[name], counted.Of(name), controllerOf)
+			if r.Lease == controllers.Checking {
 				a.Doing = "checking leases"
 			}
 			if group == "" {
@@ -160,7 +142,7 @@ func Of(h *watchers.Hub, group string) scan.Question {
 		if a.Rows, a.Note = feed.AsRows(rows), "Nothing links a resource to its controller, so each is inferred (~)."; left > 0 {
 			a.Doing = fmt.Sprintf("%d/%d kinds", len(names)-left, len(names))
 		}
-		if l.Unread(clusterBindings) || l.Unread(deployments) {
+		if controllers.Incomplete(l) {
 			a.Note += " You may not list all roles and workloads, so some are not found."
 		}
 		if down > 0 && group == "" {
@@ -183,7 +165,7 @@ func joined(a, b *Row) *Row {
 	return a
 }
 
-func judge(res cluster.Resource, read *scan.Reading[census], candidates []*controller, leases *leases) *Row {
+func judge(res cluster.Resource, read *scan.Reading[census], controllerOf func(cluster.Resource, string) *controllers.Controller) *Row {
 	var c census
 	r, unread := &Row{Line: scan.Line{Key: res.FullName()}, Name: res.FullName(), Known: read != nil && read.Err == nil}, ""
 	if r.Known {
@@ -191,22 +173,18 @@ func judge(res cluster.Resource, read *scan.Reading[census], candidates []*contr
 	} else if read != nil {
 		unread = res.Name + " could not be read: " + read.Why
 	}
-	by, evidence := likeliest(candidates, res, c.writer)
+	by := controllerOf(res, c.writer)
 	if by != nil {
-		r.Object, r.Evidence, r.Pods, r.Lease = by.name, evidence, fmt.Sprintf("%d/%d", by.ready, by.desired), leases.of(by)
+		r.Object, r.Evidence, r.Pods, r.Lease = by.Object, by.Evidence, fmt.Sprintf("%d/%d", by.Ready, by.Desired), by.Lease
 	}
 	fault := func(severity finding.Severity, cause, why string) {
 		r.Verdict = finding.Faulty(finding.Finding{Severity: severity, Cause: cause, Why: why})
 	}
-	switch called := r.Object.Kind + " " + r.Object.Name; {
-	case r.Known && r.Objects == 0 && (by == nil || by.desired == 0):
+	switch {
+	case r.Known && r.Objects == 0 && (by == nil || by.Desired == 0):
 		r.Verdict = finding.Is(finding.Resting, "unused")
-	case by != nil && by.desired == 0:
-		fault(finding.Critical, "down", called+" is scaled to 0, so nobody acts on these objects.")
-	case by != nil && by.ready == 0:
-		fault(finding.Critical, "down", called+" has no ready pod, so nobody acts on these objects.")
-	case r.Lease == lapsed:
-		fault(finding.Critical, "down", called+" has a ready pod, but nobody renews its lease.")
+	case by != nil && by.Down() != "":
+		fault(finding.Critical, "down", by.Down()+", so nobody acts on these objects.")
 	case r.Failing > 0:
 		fault(finding.Warning, "failing", c.example)
 	case !r.Known:

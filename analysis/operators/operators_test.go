@@ -2,33 +2,38 @@ package operators
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	coordinationv1 "k8s.io/api/coordination/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/faults"
+	"fathom/analysis/finding"
+	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
-	"fathom/watchers/kinds"
+	"fathom/watchers/feed"
 )
 
-func TestOperators(t *testing.T) {
-	workload := func(name, role string, ready int) string {
-		return fmt.Sprintf(`{apiVersion: apps/v1, kind: Deployment, metadata: {name: %s, namespace: ops}, spec: {template: {spec: {serviceAccountName: %[1]s}}}, status: {readyReplicas: %[3]d}}
+func workload(name, role string, ready int) string {
+	return fmt.Sprintf(`{apiVersion: apps/v1, kind: Deployment, metadata: {name: %s, namespace: ops}, spec: {template: {spec: {serviceAccountName: %[1]s}}}, status: {readyReplicas: %[3]d}}
 ---
 {apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRoleBinding, metadata: {name: %[1]s}, roleRef: {kind: ClusterRole, name: %[2]s}, subjects: [{kind: ServiceAccount, name: %[1]s, namespace: ops}]}`, name, role, ready)
-	}
-	custom := func(group, kind, plural, manager, status string) string {
-		return fmt.Sprintf(`{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: %[3]s.%[1]s}}
+}
+
+func custom(group, kind, plural, manager, status string) string {
+	return fmt.Sprintf(`{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: %[3]s.%[1]s}}
 ---
 {apiVersion: %[1]s/v1, kind: %[2]s, metadata: {name: x, generation: 2, managedFields: [{manager: %[4]s, fieldsV1: {"f:status": {}}}]}, status: {%[5]s}}`, group, kind, plural, manager, status)
-	}
-	role := func(name, groups string) string {
-		return fmt.Sprintf(`{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: %s}, rules: [{apiGroups: [%s], resources: ["*"], verbs: ["*"]}]}`, name, groups)
-	}
+}
+
+func role(name, groups string) string {
+	return fmt.Sprintf(`{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: %s}, rules: [{apiGroups: [%s], resources: ["*"], verbs: ["*"]}]}`, name, groups)
+}
+
+func TestOperators(t *testing.T) {
 	// Flux's controllers share one role.
 	o := testorigin.New().PutYAML(t, role("flux", "helm.fluxcd.io, source.fluxcd.io"), role("admin", `"*"`),
 		workload("helm-controller", "flux", 0), workload("source-controller", "flux", 1), workload("backup-controller", "admin", 1),
@@ -51,38 +56,41 @@ func TestOperators(t *testing.T) {
 	}
 }
 
-func TestIsPodOf(t *testing.T) {
-	for holder, want := range map[string]bool{"cert-manager-5c9d8879fd-x2x7q_1b2c": true, "cert-manager-0": true, "cert-manager-cainjector-6cc9b5f678-l5n2w_1b2c": false, "node-1_1b2c": false} {
-		if isPodOf(kinds.ObjectName{Name: "cert-manager"}, holder) != want {
-			t.Error(holder)
+// An operator that is down is a fault, also if its workload has none. If that has one, there is no second row.
+func TestOperatorsInFaults(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		off := func(name, role string) string {
+			return strings.Replace(workload(name, role, 0), "spec: {", "spec: {replicas: 0, ", 1)
 		}
-	}
-}
-
-func TestLeases(t *testing.T) {
-	const pod = "cert-manager-5c9d8-x2x7q"
-	c := &controller{workload: &workload{Meta: kinds.Meta{Namespace: "ops"}, name: kinds.ObjectName{Name: "cert-manager"}, ready: 1}}
-	for namespace, holder := range map[string]string{"ops": pod + "_1b", "kube-system": pod + "-external-cert-manager-controller"} {
-		lease := &kinds.Kept[coordinationv1.Lease]{Meta: kinds.Meta{Namespace: namespace, Name: "lock"}, Object: &coordinationv1.Lease{Spec: coordinationv1.LeaseSpec{HolderIdentity: &holder}}}
-		same, renewed := &unstructured.Unstructured{}, &unstructured.Unstructured{}
-		renewed.SetResourceVersion("2")
-		type server = map[string]*unstructured.Unstructured
-		for _, x := range []struct {
-			ago   time.Duration
-			moved bool
-			has   server
-			want  string
-		}{
-			{0, true, nil, held}, {0, false, nil, checking}, {time.Minute, true, server{"lock": same}, lapsed}, {time.Minute, false, server{"lock": same, pod: same}, lapsed},
-			{time.Minute, false, server{"lock": same}, "unknown"}, {time.Minute, true, server{"lock": renewed}, held}, {time.Minute, true, nil, "unknown"},
-		} {
-			synctest.Test(t, func(t *testing.T) {
-				s := leases{all: []*kinds.Kept[coordinationv1.Lease]{lease}, seen: map[string]*sighting{"": {at: time.Now().Add(-x.ago), moved: x.moved}},
-					read: func(_ schema.GroupVersionResource, _, name string) *unstructured.Unstructured { return x.has[name] }}
-				if got := s.of(c); got != x.want {
-					t.Errorf("%s, %+v: %s", namespace, x, got)
+		const pod = "hung-controller-5c9d8-x2x7q"
+		o := testorigin.New().PutYAML(t,
+			role("idle", "a.off.io, b.off.io"), off("off-controller", "idle"), custom("a.off.io", "Cat", "cats", "x", ""), custom("b.off.io", "Dog", "dogs", "x", ""),
+			role("unused", "unused.io"), off("unused-controller", "unused"), `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: eels.unused.io}}`,
+			role("moved", "moved.io"), off("old-controller", "moved"), workload("new-controller", "moved", 1), custom("moved.io", "Hen", "hens", "x", ""),
+			role("crashed", "crashed.io"), workload("crashed-controller", "crashed", 0), custom("crashed.io", "Owl", "owls", "x", ""),
+			role("hung", "hung.io"), workload("hung-controller", "hung", 1), custom("hung.io", "Rat", "rats", "x", ""),
+			`{apiVersion: v1, kind: Pod, metadata: {name: `+pod+`, namespace: ops}}`,
+			`{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: lock, namespace: ops}, spec: {holderIdentity: `+pod+`_1b}}`)
+		o.PutJSON(schema.GroupVersionKind{Group: "unused.io", Version: "v1", Kind: "Eel"}, false)
+		g := run.NewGroup(t.Context(), nil)
+		defer g.Stop()
+		search := faults.Open(g, o.Hub(t), faults.Options{})
+		defer search.Close()
+		list := search.Feed(feed.Query{})
+		defer list.Close()
+		const scaled = "Deployment off-controller is scaled to 0. It seems to be the controller of a.off.io, b.off.io, so nobody acts on 2 objects."
+		const hung = "Deployment hung-controller has a ready pod, but does not renew its lease. It seems to be the controller of hung.io, so nobody acts on 1 object."
+		for _, want := range [][]string{{scaled}, {hung, scaled}} { // a lease lapses between two looks
+			<-time.After(45 * time.Second)
+			var got []string
+			for all, i := list.Snapshot(), 0; i < all.Len(); i++ {
+				if f := all.Row(i).(*faults.Fault); f.Of == faults.Operator && f.Health == finding.Down {
+					got = append(got, f.Why)
 				}
-			})
+			}
+			if slices.Sort(got); !slices.Equal(got, want) {
+				t.Errorf("%q\nwant %q", got, want)
+			}
 		}
-	}
+	})
 }

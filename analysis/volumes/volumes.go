@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +22,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
+	"fathom/watchers"
 	"fathom/watchers/encoded"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
@@ -52,7 +52,7 @@ type Claim struct {
 	Used                  int      // percent; negative if it is not known
 	Snapshots             int
 	Latest                time.Time // of those that can be used
-	bytes                 int64     // Size
+	status                *corev1.PersistentVolumeClaimStatus
 }
 
 // Subject returns the object of the row.
@@ -124,12 +124,9 @@ func named[R interface{ GetName() string }](rows []R) map[string]R {
 	return all
 }
 
-// mostNodes limits how many kubelets are asked how full their volumes are.
-const mostNodes = 100
-
 // Of asks for the claims of some namespaces. api is nil if no kubelet can be asked, and why then says so. The rows are each a *Claim.
-func Of(namespace string, api cluster.APIServer, why string) scan.Question {
-	full := kubelet.Volumes(api)
+func Of(h *watchers.Hub, namespace string, api cluster.APIServer, why string) scan.Question {
+	full := kubelet.Volumes(h, api)
 	watches := append([]scan.Watch{{Resource: claims, Namespace: namespace, As: asClaim, Needed: true}, {Resource: "pods", Namespace: namespace, As: asPod},
 		{Resource: Snapshots, Namespace: namespace, As: asSnapshot}}, ofCluster...)
 	return scan.Question{Watches: watches, Answer: func(ctx context.Context, l scan.Lists) (a scan.Answer) {
@@ -154,7 +151,7 @@ func Of(namespace string, api cluster.APIServer, why string) scan.Question {
 			rows[key] = s.follow(c, users[key])
 			a.Rows = append(a.Rows, rows[key])
 			for _, p := range users[key] {
-				if n := s.nodes[p.Node]; p.Phase == "Running" && (n == nil || !n.Lost) && len(mounted) < mostNodes && !slices.Contains(mounted, p.Node) {
+				if n := s.nodes[p.Node]; p.Phase == "Running" && (n == nil || !n.Lost) && len(mounted) < kubelet.MostNodes && !slices.Contains(mounted, p.Node) {
 					mounted = append(mounted, p.Node)
 				}
 			}
@@ -170,19 +167,17 @@ func Of(namespace string, api cluster.APIServer, why string) scan.Question {
 			a.Doing = fmt.Sprintf("%d/%d nodes", len(mounted)-left, len(mounted))
 		}
 		for _, node := range mounted {
-			r := full.Of(node)
-			if r != nil && r.Err != nil {
+			if r := full.Of(node); r != nil && r.Err != nil {
 				a.Note = "Usage is unknown where the kubelet does not answer, as on " + node + ": " + r.Why
-			} else if r != nil {
-				for key, v := range r.Value {
-					if c := rows[key]; c != nil {
-						c.fill(v)
-					}
-				}
 			}
 		}
-		if len(mounted) == mostNodes {
-			a.Note = fmt.Sprintf("Only the kubelets of %d nodes are asked how full volumes are: choose a namespace for the others.", mostNodes)
+		for _, c := range rows {
+			if v, known := h.Volume(&c.Meta); known {
+				c.Used, c.Verdict = v.Used(), faults.Filled(c.Verdict, c.status, v, l.Now)
+			}
+		}
+		if len(mounted) == kubelet.MostNodes {
+			a.Note = fmt.Sprintf("Only the kubelets of %d nodes are asked how full volumes are: choose a namespace for the others.", kubelet.MostNodes)
 		}
 		if full.Denied != nil {
 			a.Note = "You may not ask kubelets how full volumes are: that needs get nodes/proxy."
@@ -192,25 +187,9 @@ func Of(namespace string, api cluster.APIServer, why string) scan.Question {
 	}}
 }
 
-// fill takes over how full the volume is.
-func (c *Claim) fill(v kubelet.Volume) {
-	size := float64(v.UsedBytes) + float64(v.AvailableBytes) // EFS says 8 EiB
-	if size <= 0 {
-		return
-	}
-	c.Used = int(math.Ceil(100 * float64(v.UsedBytes) / size)) // as df does
-	switch {
-	case c.Health != finding.Fine:
-	case v.Inodes > 0 && v.InodesFree == 0:
-		c.Why = "It has no inodes left, so no file can be created."
-	case size > 1.5*float64(c.bytes): // a folder on a node's disk or on an NFS server
-		c.Why = "USED is of a larger file system, which it may share."
-	}
-}
-
 // follow puts together the row of a claim.
 func (s *storage) follow(c *claim, pods []*pod) *Claim {
-	r := &Claim{Meta: c.Meta, Verdict: c.verdict(s.Now), Class: ptr.Deref(c.spec.StorageClassName, ""), Volume: c.spec.VolumeName, Used: -1}
+	r := &Claim{Meta: c.Meta, Verdict: c.verdict(s.Now), Class: ptr.Deref(c.spec.StorageClassName, ""), Volume: c.spec.VolumeName, Used: -1, status: &c.status}
 	class, csi := s.classes[r.Class], false
 	if class != nil {
 		r.Driver = strings.TrimPrefix(class.Object.Provisioner, "kubernetes.io/no-provisioner")
@@ -223,7 +202,7 @@ func (s *storage) follow(c *claim, pods []*pod) *Claim {
 	}
 	size, wanted, tried := c.status.Capacity.Storage(), c.spec.Resources.Requests.Storage(), c.status.AllocatedResources.Storage()
 	if !size.IsZero() {
-		r.Size, r.bytes = size.String(), size.Value()
+		r.Size = size.String()
 	}
 	if size.Cmp(*wanted) < 0 {
 		r.Wanted = wanted.String()

@@ -6,10 +6,15 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"fathom/analysis/faults"
+	"fathom/analysis/finding"
 	"fathom/cluster"
+	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
+	"fathom/watchers/feed"
 )
 
 const disk = `{apiVersion: v1, kind: PersistentVolume, metadata: {name: pv}, spec: {csi: {driver: ebs, volumeHandle: h}}}`
@@ -60,7 +65,8 @@ func TestClaims(t *testing.T) {
 		"progressing resizing It has 10Gi and wants 20Gi, after trying 30Gi: the kubelet is growing": {claimWith("20Gi", "allocatedResources: {storage: 30Gi}, allocatedResourceStatuses: {storage: NodeResizeInProgress}")},
 		"degraded volume It cannot be resized. It has 10Gi and wants 20Gi, but the file system":      {claimWith("20Gi", "allocatedResourceStatuses: {storage: NodeResizeInfeasible}")},
 	} {
-		c := testorigin.New().PutYAML(t, append([]string{disk, driver, claimWith("10Gi", "")}, objects...)...).Answer(t, Of("", nil, "")).Rows[0].(*Claim)
+		o := testorigin.New().PutYAML(t, append([]string{disk, driver, claimWith("10Gi", "")}, objects...)...)
+		c := o.Answer(t, Of(o.Hub(t), "", nil, "")).Rows[0].(*Claim)
 		if got := fmt.Sprint(c.Health, " ", c.Cause, " ", c.Why); !strings.HasPrefix(got, want) {
 			t.Errorf("%s\nwant %s", got, want)
 		}
@@ -99,19 +105,49 @@ func (s stats) Stream(context.Context, string, string) (io.ReadCloser, error) {
 	return io.NopCloser(strings.NewReader(`{"pods":[{"volume":[{"pvcRef":{"name":"data","namespace":"x"},` + s.said + `}]}]}`)), nil
 }
 
+// :volumes and :faults say the same of a volume that is full.
 func TestHowFull(t *testing.T) {
-	const shared = "USED is of a larger file system, which it may share."
-	for said, want := range map[string]string{
-		`"usedBytes":7000000000,"availableBytes":3000000000,"inodes":9,"inodesFree":1`: "70 ",
-		`"usedBytes":1000000000,"availableBytes":9000000000,"inodes":9,"inodesFree":0`: "10 It has no inodes left, so no file can be created.",
-		`"usedBytes":91000000000,"availableBytes":9000000000`:                          "91 " + shared,
-		`"usedBytes":1000000000,"availableBytes":9223372035853727232`:                  "1 " + shared,
-		`"capacityBytes":1000000000`:                                                   "-1 ",
+	const shared, full = "USED is of a larger file system, which it may share.", `"usedBytes":10000000000,"availableBytes":0`
+	const growing = `conditions: [{type: Resizing, status: "True"}]`
+	bound := claimWith("10Gi", "")
+	for _, c := range []struct{ claim, said, want string }{
+		{bound, `"usedBytes":7000000000,"availableBytes":3000000000,"inodes":9,"inodesFree":1`, "70 fine "},
+		{bound, `"usedBytes":1000000000,"availableBytes":9000000000,"inodes":9,"inodesFree":0`, "10 degraded It has no inodes left, so no file can be created."},
+		{bound, `"usedBytes":9400000000,"availableBytes":600000000`, "94 fine "},
+		{bound, `"usedBytes":9500000000,"availableBytes":500000000`, "95 degraded It is 95% full, with 476.8 MiB left."},
+		{bound, full, "100 degraded It has no space left."},
+		{claimWith("10Gi", "accessModes: [ReadOnlyMany]"), full, "100 fine "},
+		{claimWith("20Gi", growing), full, "100 degraded It has no space left. It has 10Gi and wants 20Gi: the storage system is at work."},
+		{claimWith("20Gi", "allocatedResourceStatuses: {storage: NodeResizeInfeasible}"), full, "100 degraded It cannot be resized. It has 10Gi and wants 20Gi, but the file system did not grow on the node."},
+		{bound, `"usedBytes":91000000000,"availableBytes":9000000000`, "91 fine " + shared},
+		{bound, `"usedBytes":91000000000,"availableBytes":0`, "100 degraded The larger file system that it is on has no space left."},
+		{bound, `"usedBytes":1000000000,"availableBytes":9223372035853727232`, "1 fine " + shared},
+		{bound, `"capacityBytes":1000000000`, "-1 fine "},
 	} {
-		c := testorigin.New().PutYAML(t, disk, claimWith("10Gi", ""), `{apiVersion: v1, kind: Pod, metadata: {name: db, namespace: x},
-			spec: {nodeName: a, volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}, status: {phase: Running}}`).Answer(t, Of("", stats{said: said}, "")).Rows[0].(*Claim)
-		if got := fmt.Sprint(c.Used, " ", c.Why); got != want {
-			t.Errorf("%s: %s", said, got)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			<-time.After(time.Until(time.Date(2021, 1, 1, 0, 0, 0, 0, time.UTC))) // the clock of a bubble begins before the claim was made
+			o := testorigin.New().PutYAML(t, disk, c.claim, `{apiVersion: v1, kind: Pod, metadata: {name: db, namespace: x},
+				spec: {nodeName: a, volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}, status: {phase: Running}}`)
+			row := o.Answer(t, Of(o.Hub(t), "", stats{said: c.said}, "")).Rows[0].(*Claim)
+			if got := fmt.Sprint(row.Used, " ", row.Health, " ", row.Why); got != c.want {
+				t.Errorf("%s: %s, want %s", c.said, got, c.want)
+			}
+			g := run.NewGroup(t.Context(), nil)
+			defer g.Stop()
+			search := faults.Open(g, o.Hub(t), faults.Options{Namespace: "x", Kubelets: stats{said: c.said}})
+			defer search.Close()
+			list := search.Feed(feed.Query{})
+			defer list.Close()
+			<-time.After(30 * time.Second)
+			var found []finding.Verdict
+			for all, i := list.Snapshot(), 0; i < all.Len(); i++ {
+				if f := all.Row(i).(*faults.Fault); f.Of == Claims {
+					found = append(found, f.Verdict)
+				}
+			}
+			if row.Health.IsFault() != (len(found) > 0) || len(found) > 1 || found != nil && (found[0].Cause != row.Cause || !strings.HasPrefix(found[0].Why, row.Why)) { // :faults adds what events say
+				t.Errorf("%s: the faults are %+v, and the row says %+v", c.said, found, row.Verdict)
+			}
+		})
 	}
 }

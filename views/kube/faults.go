@@ -47,6 +47,8 @@ func ExplainFault(env *views.Env, f *faults.Fault) tea.Cmd {
 		return views.Open(pane.Ref{View: "where", Namespace: f.Namespace, Object: pod})
 	case f.Of == faults.Release:
 		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: helm.SecretName(f.Name, 1)}})
+	case f.Of == faults.Operator:
+		return views.Open(pane.Ref{View: "operators", Filter: f.Name, Command: "operators.fathom"})
 	}
 	return WithTypedRow(env, ObjectOf(f.Of, cmp.Or[feed.Row](f.Row, f)), f.Row, func(o pane.Object, row feed.Row) tea.Cmd {
 		return GoDown(env, KindOf(o.GVR), o, row)

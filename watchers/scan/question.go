@@ -63,11 +63,15 @@ type Lists struct {
 	Group  *run.Group // owns the reads that outlast an answer
 	in     watchers.Inputs
 	keys   map[string]watchers.Key
+	once   map[string][]feed.Row // instead of in and keys; see [Scanner.Lists]
 }
 
 // Rows returns the rows of a resource, in no particular order. There are none if the cluster does not have it.
 func Rows[R feed.Row](l Lists, resource string) []R {
-	rows := l.in.Rows(l.keys[resource])
+	rows := l.once[resource]
+	if l.once == nil {
+		rows = l.in.Rows(l.keys[resource])
+	}
 	all := make([]R, 0, len(rows))
 	for _, r := range rows {
 		if typed, ok := r.(R); ok {

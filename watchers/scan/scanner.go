@@ -37,6 +37,8 @@ type Order struct {
 	Last  []string                    // read last
 	Never []string                    // not read
 	Only  func(cluster.Resource) bool // if it is not nil, only these are read
+	// Also are scanned after all kinds, as if they were kinds. They are for what only follows from several, and the cluster has none of them.
+	Also []cluster.Resource
 }
 
 // kinds returns the kinds to read in some namespaces or, if the selection is empty, in the whole cluster. hidden are the API groups
@@ -60,7 +62,7 @@ func (o Order) kinds(known *cluster.Resources, selection string) (kinds []cluste
 			hidden = append(hidden, g.GroupVersion)
 		}
 	}
-	return kinds, hidden
+	return append(kinds, o.Also...), hidden
 }
 
 // Scanner reads all kinds of objects, one after the other, again and again, and keeps a T of each.
@@ -75,9 +77,10 @@ type Scanner[T any] struct {
 	// After is called when all kinds have had their turn. It may be nil.
 	After func(context.Context)
 
-	running sync.Mutex    // held by Run
-	asked   time.Time     // when Run last asked which kinds there are
-	turn    watchers.Turn // of the hub, in which the results were read
+	running sync.Mutex         // held by Run
+	asked   time.Time          // when Run last asked which kinds there are
+	known   *cluster.Resources // the answer
+	turn    watchers.Turn      // of the hub, in which the results were read
 
 	mu      sync.Mutex
 	all     []cluster.Resource   // the kinds to read
@@ -180,6 +183,7 @@ func (s *Scanner[T]) discover(ctx context.Context) {
 		return
 	}
 	if s.asked, s.err = time.Now(), nil; err == nil {
+		s.known = known
 		s.all, s.hidden = s.kinds(known, s.Namespace)
 	}
 	maps.DeleteFunc(s.results, func(name string, _ Result[T]) bool {
@@ -195,7 +199,7 @@ func (s *Scanner[T]) isDue(name string) bool {
 	return !time.Now().Before(s.results[name].due)
 }
 
-// Read reads a kind out of turn. Only After may call it. If ctx ends meanwhile, the kind stays due.
+// Read reads a kind out of turn. Only After and Scan may call it. If ctx ends meanwhile, the kind stays due.
 func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
 	name, began := res.FullName(), time.Now()
 	found, err := s.Scan(ctx, res)
@@ -228,6 +232,19 @@ func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
 		s.results = map[string]Result[T]{}
 	}
 	s.results[name] = r
+}
+
+// Lists reads lists with typed rows once, for a rule that is not worth their watches. Those that may not be read are empty. Only Scan may call it.
+func (s *Scanner[T]) Lists(ctx context.Context, watches []Watch) (Lists, error) {
+	l := Lists{Known: s.known, once: map[string][]feed.Row{}}
+	for resource, key := range (Question{Watches: watches}).keys(s.known) {
+		err := s.Hub.EachRow(ctx, key, func(r feed.Row) { l.once[resource] = append(l.once[resource], r) })
+		if err != nil && !apierrors.IsForbidden(err) {
+			return l, err
+		}
+	}
+	l.Now = s.Hub.Now()
+	return l, nil
 }
 
 // Soon makes a kind due at once, because the user has changed it.

@@ -4,6 +4,7 @@
 package addons
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -116,7 +117,15 @@ func TestProofOperator(t *testing.T) {
 	stop() // its pod stays ready, so only the lease tells
 	c.Kubectl(t, "patch", "widget", "good", "--type", "merge", "-p", `{"spec":{"size":2}}`)
 	term := c.Open(t, 200, 40, "operators")
-	term.WaitFor("down", "lapsed", "has a ready pod, but nobody")
+	term.WaitFor("down", "lapsed", "has a ready pod, but does not")
+	term.Command("faults -A")
+	testcluster.Eventually(t, 3*time.Minute, "the lapsed lease among the faults", func() error { // it takes two looks, a minute apart
+		if screen := term.Screen(); !strings.Contains(screen, "operator down") {
+			return errors.New(screen)
+		}
+		return nil
+	})
 	in("scale deployment gadget-controller-manager --replicas 0")
 	shows(t, c, "operators", `tools.example.io +down`+found+`0/0 +lapsed +2 +1 +1 .*scaled to 0`)
+	shows(t, c, "faults -A", `operator down +gadget-system +Operator +gadget-controller-manager .*scaled to 0`)
 }

@@ -33,7 +33,11 @@ func FaultsView() views.View {
 func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *faults.Fault
 	p := &faultList{mixed: newMixed(func() kube.Search {
-		return faults.Open(env.Group, env.Hub, r.Namespace, !env.Cluster.ReadOnly(), r.Object.GVR.GroupResource())
+		o := faults.Options{Namespace: r.Namespace, Only: r.Object.GVR.GroupResource()}
+		if !env.Cluster.ReadOnly() {
+			o.Secrets, o.Kubelets = true, env.Cluster.APIServer()
+		}
+		return faults.Open(env.Group, env.Hub, o)
 	},
 		func(f F) (kinds.Resource, feed.Row) { return f.Of, f.Row })}
 	return p, p.list(env, r, list.Spec{
@@ -49,8 +53,8 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		},
 		Empty: kube.NothingFound("No faults found."), Enter: func(r feed.Row) tea.Cmd { return kube.ExplainFault(env, r.(F)) },
 		Target: func(r feed.Row) (actions.Target, string) {
-			if r.(F).Of == faults.Release {
-				return actions.Target{}, ofRelease
+			if why := noObjects[r.(F).Of]; why != "" {
+				return actions.Target{}, why
 			}
 			return kube.TargetOf(p.object(r)), ""
 		},
@@ -72,13 +76,16 @@ func (p *faultList) Doubt() string {
 	return ""
 }
 
-// ofRelease is shown if the user presses a key for objects on a Helm release, which is not an object of the API server.
-const ofRelease = "this is a Helm release: enter opens its revisions, where it can be rolled back"
+// noObjects have faults, but are not objects of the API server. Their text is shown if the user presses a key for objects.
+var noObjects = map[kinds.Resource]string{
+	faults.Release:  "this is a Helm release: enter opens its revisions, where it can be rolled back",
+	faults.Operator: "this is an operator: enter shows what it serves, and from there o goes to its controller",
+}
 
 // Object implements views.OnObject.
 func (p *faultList) Object() (pane.Object, feed.Row, string) {
-	if f, ok := p.Row().(*faults.Fault); ok && f.Of == faults.Release {
-		return pane.Object{}, nil, ofRelease
+	if f, ok := p.Row().(*faults.Fault); ok && noObjects[f.Of] != "" {
+		return pane.Object{}, nil, noObjects[f.Of]
 	}
 	return p.mixed.Object()
 }
@@ -95,7 +102,7 @@ func (p *faultList) Suggests() keymap.Intent {
 		return "objects.finalizer"
 	case f.Cause == faults.NoNodeFits && f.Pod == "":
 		return "pods.where"
-	case f.Cause == faults.NoNodeFits, f.Of == faults.Release:
+	case f.Cause == faults.NoNodeFits, noObjects[f.Of] != "":
 		return keymap.Enter
 	case f.Pod != "" && f.Cause != faults.NodeLost: // the pods of a workload are broken, perhaps since a new revision
 		return "workloads.revisions"

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/faults"
 	"fathom/internal/safe"
@@ -108,8 +107,8 @@ func (p *overview) Open() {
 	if h == nil || p.open != nil {
 		return
 	}
-	if p.search == nil { // nobody has asked for the data of Secrets by starting fathom, and the audit log would show it
-		p.search = faults.Open(p.env.Group, h, p.ref.Namespace, false, schema.GroupResource{})
+	if p.search == nil { // by starting fathom, nobody has asked to read Secrets or to call kubelets
+		p.search = faults.Open(p.env.Group, h, faults.Options{Namespace: p.ref.Namespace})
 	} else {
 		p.search.Continue()
 	}

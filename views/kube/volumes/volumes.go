@@ -13,6 +13,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/registry"
+	"fathom/analysis/faults"
 	"fathom/analysis/finding"
 	"fathom/analysis/volumes"
 	"fathom/internal/figure"
@@ -77,13 +78,13 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		switch n := r.(C).Used; {
 		case n < 0:
 			return "-", theme.Dim
-		case n >= 90:
-			return fmt.Sprint(n, "%"), theme.Bad
+		case n >= faults.AlmostFull:
+			return fmt.Sprint(n, "%"), theme.Warn
 		default:
 			return fmt.Sprint(n, "%"), theme.Default
 		}
 	}
-	return kube.NewSubjects(env, r, volumes.Of(r.Namespace, api, why), list.Spec{
+	return kube.NewSubjects(env, r, volumes.Of(env.Hub, r.Namespace, api, why), list.Spec{
 		One: "claim", None: "There are no claims" + kube.InWords(r.Namespace) + ".", Sort: "state",
 		Enter: func(row feed.Row) tea.Cmd {
 			return kube.GoDown(env, kube.Kind{}, kube.ObjectOf(row.(C).Subject()), row)
@@ -93,6 +94,8 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Styled("STATE", "state", func(c C) (string, theme.Style) {
 				if c.Health == finding.Fine {
 					return cmp.Or(c.Cause, "in use"), theme.Good
+				} else if c.Health.IsFault() && c.Cause != "volume" { // that cause would say nothing here
+					return c.Cause, views.VerdictStyle(c.Verdict)
 				}
 				return kube.VerdictWord(c.Verdict), views.VerdictStyle(c.Verdict)
 			}).WithWidth(15).WithPriority(0).Rules(),

@@ -1,10 +1,11 @@
-package operators
+// Package controllers infers which workload serves a custom resource, and tells whether it works.
+package controllers
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -16,6 +17,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/cluster"
+	"fathom/watchers"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
@@ -42,7 +44,8 @@ func workloadOf(p *kinds.Projector, kind string, m *metav1.ObjectMeta, t *corev1
 	return &workload{p.Meta(m), kinds.ObjectName{Group: appsv1.GroupName, Kind: kind, Namespace: m.Namespace, Name: m.Name}, cmp.Or(t.Spec.ServiceAccountName, "default"), desired, ready}
 }
 
-var ofControllers = []scan.Watch{
+// Watches are the lists that a [Finder] needs.
+var Watches = []scan.Watch{
 	{Resource: deployments, As: kinds.As(true, nil, func(p *kinds.Projector, o *appsv1.Deployment) *workload {
 		return workloadOf(p, "Deployment", &o.ObjectMeta, &o.Spec.Template, ptr.Deref(o.Spec.Replicas, 1), o.Status.ReadyReplicas)
 	})},
@@ -57,13 +60,66 @@ var ofControllers = []scan.Watch{
 	{Resource: bindings, As: kinds.Keep[rbacv1.RoleBinding](true)}, {Resource: clusterBindings, As: kinds.Keep[rbacv1.ClusterRoleBinding](false)},
 }
 
-// controller is a workload whose account has rights.
-type controller struct {
+// Definitions is the resource that says which others are custom resources.
+const Definitions = "customresourcedefinitions.apiextensions.k8s.io"
+
+// Controller is the workload that seems to serve a resource.
+type Controller struct {
+	Object         kinds.ObjectName
+	Evidence       string // from what it was inferred
+	Desired, Ready int32
+	Lease          string // empty if it has none
+}
+
+// Down says why it does nothing, or returns "".
+func (c *Controller) Down() string {
+	switch called := c.Object.Kind + " " + c.Object.Name; {
+	case c.Desired == 0:
+		return called + " is scaled to 0"
+	case c.Ready == 0:
+		return called + " has no ready pod"
+	case c.Lease == lapsed:
+		return called + " has a ready pod, but does not renew its lease"
+	}
+	return ""
+}
+
+// Finder finds controllers. It keeps what it has seen of their leases, so one that lapses shows at a later look.
+type Finder struct{ leases leases }
+
+// Look returns a function that finds the controller of a resource in the lists of [Watches], or nil. The function may read, until done is called.
+func (f *Finder) Look(ctx context.Context, h *watchers.Hub, l scan.Lists) (of func(r cluster.Resource, writer string) *Controller, done func()) {
+	ctx, done = context.WithTimeout(ctx, firstLook)
+	// Without an API server, nobody can renew a lease.
+	f.leases.observe(l, !h.Saved().IsZero() || h.APIHealth().Down)
+	read := map[string]*unstructured.Unstructured{} // a controller may serve hundreds of kinds
+	f.leases.read = func(r schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured {
+		key := r.Resource + "/" + namespace + "/" + name
+		if _, done := read[key]; !done {
+			read[key], _ = h.Object(ctx, r, namespace, name) // nil after an error
+		}
+		return read[key]
+	}
+	all := candidates(l)
+	return func(r cluster.Resource, writer string) *Controller {
+		c, evidence := likeliest(all, r, writer)
+		if c == nil {
+			return nil
+		}
+		return &Controller{c.name, evidence, c.desired, c.ready, f.leases.of(c)}
+	}, done
+}
+
+// Incomplete reports whether lists are missing without which controllers are not found.
+func Incomplete(l scan.Lists) bool { return l.Unread(clusterBindings) || l.Unread(deployments) }
+
+// candidate is a workload whose account has rights.
+type candidate struct {
 	*workload
 	rules []rbacv1.PolicyRule
 }
 
-func controllers(l scan.Lists) (all []*controller) {
+func candidates(l scan.Lists) (all []*candidate) {
 	ofRole, ofAccount := map[[2]string][]rbacv1.PolicyRule{}, map[[2]string][]rbacv1.PolicyRule{} // by namespace and name
 	for _, r := range scan.Rows[*kinds.Kept[rbacv1.Role]](l, roles) {
 		ofRole[[2]string{r.Namespace, r.Name}] = r.Object.Rules
@@ -92,7 +148,7 @@ func controllers(l scan.Lists) (all []*controller) {
 		for _, w := range scan.ByName(scan.Rows[*workload](l, resource)) {
 			// A DaemonSet that fits no node is not needed, such as aws-node on EKS with another network plugin.
 			if rules := ofAccount[[2]string{w.Namespace, w.account}]; rules != nil && (resource != daemonSets || w.desired > 0) {
-				all = append(all, &controller{w, rules})
+				all = append(all, &candidate{w, rules})
 			}
 		}
 	}
@@ -100,17 +156,17 @@ func controllers(l scan.Lists) (all []*controller) {
 }
 
 // likeliest returns the workload that most signs point to, and these. A right to everything is none: Helm and backups have that too.
-func likeliest(candidates []*controller, r cluster.Resource, writer string) (best *controller, evidence string) {
+func likeliest(all []*candidate, r cluster.Resource, writer string) (best *candidate, evidence string) {
 	group, most := r.Group, 0
-	for _, c := range candidates {
+	for _, c := range all {
 		var statuses, writes, reads, isAdmin bool
 		for _, rule := range c.rules {
 			changes := slices.ContainsFunc(rule.Verbs, func(v string) bool { return v == "update" || v == "patch" || v == "*" })
 			isAdmin = isAdmin || changes && slices.Contains(rule.APIGroups, "*")
 			if slices.Contains(rule.APIGroups, group) {
-				all := slices.Contains(rule.Resources, "*")
-				statuses = statuses || changes && (all || slices.Contains(rule.Resources, r.Name+"/status") || slices.Contains(rule.Resources, "*/status"))
-				writes, reads = writes || changes && slices.Contains(rule.Resources, r.Name), reads || all || slices.Contains(rule.Resources, r.Name)
+				every := slices.Contains(rule.Resources, "*")
+				statuses = statuses || changes && (every || slices.Contains(rule.Resources, r.Name+"/status") || slices.Contains(rule.Resources, "*/status"))
+				writes, reads = writes || changes && slices.Contains(rule.Resources, r.Name), reads || every || slices.Contains(rule.Resources, r.Name)
 			}
 		}
 		if !statuses && !reads && !isAdmin {
@@ -140,82 +196,4 @@ func likeliest(candidates []*controller, r cluster.Resource, writer string) (bes
 		}
 	}
 	return best, evidence
-}
-
-// What is known of a controller's lease.
-const (
-	held     = "held"
-	lapsed   = "lapsed"
-	checking = "checking"
-)
-
-// leases judges by seeing a lease renewed, because the clock of this machine may be wrong.
-type leases struct {
-	seen  map[string]*sighting
-	all   []*kinds.Kept[coordinationv1.Lease]
-	read  func(r schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured // from the server; may return nil
-	blind bool                                                                                   // the lists are of the past
-}
-
-type sighting struct {
-	renewed time.Time // as the lease says
-	at      time.Time // when that was first seen
-	moved   bool
-}
-
-// firstLook is how long an answer waits to see a lease renewed. Most are every two seconds.
-const firstLook = 5 * time.Second
-
-func (s *leases) observe(l scan.Lists, saved bool) {
-	was := s.seen
-	s.seen, s.all, s.blind = map[string]*sighting{}, scan.Rows[*kinds.Kept[coordinationv1.Lease]](l, leaseList), saved || time.Since(l.Now) > firstLook
-	for _, lease := range s.all {
-		now := &sighting{renewed: ptr.Deref(lease.Object.Spec.RenewTime, metav1.MicroTime{}).Time, at: time.Now()}
-		if before := was[lease.UID]; before != nil && before.renewed.Equal(now.renewed) {
-			now = before
-		} else {
-			now.moved = before != nil
-		}
-		s.seen[lease.UID] = now
-	}
-}
-
-// of says what is known of the leases that a controller's pods have taken. Leases outlive their holders, so the best counts.
-func (s *leases) of(c *controller) (state string) {
-	order := []string{"", lapsed, "unknown", checking, held}
-	for _, lease := range s.all {
-		// cert-manager keeps its lease in kube-system.
-		if lease.Namespace != c.Namespace && lease.Namespace != metav1.NamespaceSystem || !isPodOf(c.name, ptr.Deref(lease.Object.Spec.HolderIdentity, "")) {
-			continue
-		}
-		is := "unknown"
-		switch seen := s.seen[lease.UID]; {
-		case s.blind:
-		case c.ready == 0:
-			is = lapsed
-		case time.Since(seen.at) > time.Duration(ptr.Deref(lease.Object.Spec.LeaseDurationSeconds, 15))*time.Second:
-			pod, _, _ := strings.Cut(strings.TrimSuffix(*lease.Object.Spec.HolderIdentity, "-external-cert-manager-controller"), "_")
-			// The list may be old: counting objects takes up to a minute, and a watch can hang.
-			switch now := s.read(coordinationv1.SchemeGroupVersion.WithResource("leases"), lease.Namespace, lease.Name); {
-			case now == nil:
-			case now.GetResourceVersion() != lease.Object.ResourceVersion:
-				is = held
-			case seen.moved || s.read(kinds.Pods(), c.Namespace, pod) != nil: // or else it is left from a time when the controller elected a leader
-				is = lapsed
-			}
-		case seen.moved:
-			is = held
-		case time.Since(seen.at) < firstLook:
-			is = checking
-		}
-		state = order[max(slices.Index(order, state), slices.Index(order, is))]
-	}
-	return state
-}
-
-// isPodOf reports whether the holder of a lease begins with the name of a pod of a workload, and not with that of a longer one.
-func isPodOf(w kinds.ObjectName, holder string) bool {
-	rest, ok := strings.CutPrefix(holder, w.Name+"-")
-	word, _, _ := strings.Cut(strings.ReplaceAll(rest, "_", "-"), "-")
-	return ok && !strings.ContainsAny(word, "aeiou") // generated names have no vowels
 }

@@ -1,0 +1,94 @@
+package controllers
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/ptr"
+
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// What is known of a controller's lease.
+const (
+	held     = "held"
+	lapsed   = "lapsed"
+	Checking = "checking"
+)
+
+// leases judges by seeing a lease renewed, because the clock of this machine may be wrong.
+type leases struct {
+	seen  map[string]*sighting
+	all   []*kinds.Kept[coordinationv1.Lease]
+	read  func(r schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured // from the server; may return nil
+	blind bool                                                                                   // no renewal could be seen
+}
+
+type sighting struct {
+	renewed time.Time // as the lease says
+	at      time.Time // when that was first seen
+	moved   bool
+}
+
+// firstLook is how long an answer waits to see a lease renewed. Most are every two seconds.
+const firstLook = 5 * time.Second
+
+func (s *leases) observe(l scan.Lists, blind bool) {
+	was := s.seen
+	s.seen, s.all, s.blind = map[string]*sighting{}, scan.Rows[*kinds.Kept[coordinationv1.Lease]](l, leaseList), blind || time.Since(l.Now) > firstLook
+	for _, lease := range s.all {
+		now := &sighting{renewed: ptr.Deref(lease.Object.Spec.RenewTime, metav1.MicroTime{}).Time, at: time.Now()}
+		if before := was[lease.UID]; before != nil && before.renewed.Equal(now.renewed) {
+			now = before
+		} else {
+			now.moved = before != nil
+		}
+		s.seen[lease.UID] = now
+	}
+}
+
+// of says what is known of the leases that a controller's pods have taken. Leases outlive their holders, so the best counts.
+func (s *leases) of(c *candidate) (state string) {
+	order := []string{"", lapsed, "unknown", Checking, held}
+	for _, lease := range s.all {
+		// cert-manager keeps its lease in kube-system.
+		if lease.Namespace != c.Namespace && lease.Namespace != metav1.NamespaceSystem || !isPodOf(c.name, ptr.Deref(lease.Object.Spec.HolderIdentity, "")) {
+			continue
+		}
+		is := "unknown"
+		switch seen := s.seen[lease.UID]; {
+		case s.blind:
+		case c.ready == 0:
+			is = lapsed
+		case time.Since(seen.at) > time.Duration(ptr.Deref(lease.Object.Spec.LeaseDurationSeconds, 15))*time.Second:
+			pod, _, _ := strings.Cut(strings.TrimSuffix(*lease.Object.Spec.HolderIdentity, "-external-cert-manager-controller"), "_")
+			// The list may be old: counting objects takes up to a minute, and a watch can hang.
+			switch now := s.read(coordinationv1.SchemeGroupVersion.WithResource("leases"), lease.Namespace, lease.Name); {
+			case now == nil:
+			case now.GetResourceVersion() != lease.Object.ResourceVersion:
+				is = held
+			case seen.moved || s.read(kinds.Pods(), c.Namespace, pod) != nil: // or else it is left from a time when the controller elected a leader
+				is = lapsed
+			}
+		case seen.moved:
+			is = held
+		case time.Since(seen.at) < firstLook:
+			is = Checking
+		}
+		state = order[max(slices.Index(order, state), slices.Index(order, is))]
+	}
+	return state
+}
+
+// isPodOf reports whether the holder of a lease begins with the name of a pod of a workload, and not with that of a longer one.
+func isPodOf(w kinds.ObjectName, holder string) bool {
+	rest, ok := strings.CutPrefix(holder, w.Name+"-")
+	word, _, _ := strings.Cut(strings.ReplaceAll(rest, "_", "-"), "-")
+	return ok && !strings.ContainsAny(word, "aeiou") // generated names have no vowels
+}

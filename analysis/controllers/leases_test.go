@@ -1,0 +1,49 @@
+package controllers
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/watchers/kinds"
+)
+
+func TestIsPodOf(t *testing.T) {
+	for holder, want := range map[string]bool{"cert-manager-5c9d8879fd-x2x7q_1b2c": true, "cert-manager-0": true, "cert-manager-cainjector-6cc9b5f678-l5n2w_1b2c": false, "node-1_1b2c": false} {
+		if isPodOf(kinds.ObjectName{Name: "cert-manager"}, holder) != want {
+			t.Error(holder)
+		}
+	}
+}
+
+func TestLeases(t *testing.T) {
+	const pod = "cert-manager-5c9d8-x2x7q"
+	c := &candidate{workload: &workload{Meta: kinds.Meta{Namespace: "ops"}, name: kinds.ObjectName{Name: "cert-manager"}, ready: 1}}
+	for namespace, holder := range map[string]string{"ops": pod + "_1b", "kube-system": pod + "-external-cert-manager-controller"} {
+		lease := &kinds.Kept[coordinationv1.Lease]{Meta: kinds.Meta{Namespace: namespace, Name: "lock"}, Object: &coordinationv1.Lease{Spec: coordinationv1.LeaseSpec{HolderIdentity: &holder}}}
+		same, renewed := &unstructured.Unstructured{}, &unstructured.Unstructured{}
+		renewed.SetResourceVersion("2")
+		type server = map[string]*unstructured.Unstructured
+		for _, x := range []struct {
+			ago   time.Duration
+			moved bool
+			has   server
+			want  string
+		}{
+			{0, true, nil, held}, {0, false, nil, Checking}, {time.Minute, true, server{"lock": same}, lapsed}, {time.Minute, false, server{"lock": same, pod: same}, lapsed},
+			{time.Minute, false, server{"lock": same}, "unknown"}, {time.Minute, true, server{"lock": renewed}, held}, {time.Minute, true, nil, "unknown"},
+		} {
+			synctest.Test(t, func(t *testing.T) {
+				s := leases{all: []*kinds.Kept[coordinationv1.Lease]{lease}, seen: map[string]*sighting{"": {at: time.Now().Add(-x.ago), moved: x.moved}},
+					read: func(_ schema.GroupVersionResource, _, name string) *unstructured.Unstructured { return x.has[name] }}
+				if got := s.of(c); got != x.want {
+					t.Errorf("%s, %+v: %s", namespace, x, got)
+				}
+			})
+		}
+	}
+}

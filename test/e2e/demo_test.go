@@ -1,0 +1,56 @@
+package e2e
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"fathom/internal/testutil/testcluster"
+)
+
+// The demo has something to see in each of these views, and what they call a fault is in :faults. Only that and :volumes ask how full volumes are.
+func TestDemo(t *testing.T) {
+	c := own(t, "--seed", "demo", "--members", "1")
+	c.Run(t, "wait", "--timeout", "5m")
+	const full, down = `uploads .*It is 98% full`, `kustomize-controller .*scaled to 0`
+	for _, x := range [][2]string{
+		{"kubelets", `worker-b2 +differs +readOnlyPort is 10255, not unset; cpuManagerPolicy is none, not static`},
+		{"cpus worker-a1", `batch/solver base +2 +exclusive`},
+		{"volumes -A", full},
+		{"virt -A", `billing +Running +worker-a1 +10.128.0.95 +Running +virt-launcher-billing-`},
+		{"vm -A", `billing +Running`},
+		{"dags -A", `transform +failed +1 `},
+		{"operators", down},
+		{"faults -A", `(?s)` + down + `.*` + full},
+	} {
+		eventually(t, x[0], func() error {
+			if out, errs, _ := testcluster.Print(t, c.Env(t), strings.Fields(x[0])...); !regexp.MustCompile(x[1]).MatchString(out) {
+				return fmt.Errorf("no %s in:\n%s%s", x[1], out, errs)
+			}
+			return nil
+		})
+	}
+
+	rec := testcluster.NewRecorder(t, c)
+	term := testcluster.Open(t, 200, 60, rec.Env(t, c), "overview -A")
+	term.WaitFor("operator down")
+	term.WaitGone("still reading")
+	if out, errs, _ := testcluster.Print(t, rec.Env(t, c), "faults", "-A", "--read-only"); !regexp.MustCompile(down).MatchString(out) {
+		t.Errorf("read-only mode does not find the operator:\n%s%s", out, errs)
+	}
+	for _, r := range rec.Requests() {
+		if strings.Contains(r.String(), "/proxy/") {
+			t.Errorf("nobody has asked for %s", r)
+		}
+	}
+	term.Command("faults -A", "almost full")
+	term.Line("/almost full")
+	term.WaitFor("degraded · Bound") // the preview
+	term.Keys("Escape")
+	term.WaitFor("operator down")
+	term.Line("/operator down")
+	term.WaitGone("almost full")
+	term.Keys("Enter")
+	term.WaitFor("~kustomize-controller")
+}
