@@ -123,13 +123,14 @@ check:
 	cd cmd/sandbox && nice ../../bin/staticcheck ./...
 
 # Runs the Go benchmarks and the unit tests with their limits by the clock, then measures fathom on large clusters (NODES/PODS) and compares it with a bare informer and kubectl; see
-# docs/performance.md. SCALE= skips the clusters, KEYS= skips the etcd with many keys. On a busy machine the times mean little.
+# docs/performance.md. SCALE= skips the clusters, KEYS= skips the etcd with many keys. On a busy machine the times mean little,
+# so no package is compiled while another is measured.
 SCALE ?= 1000/50000 5000/150000
 KEYS ?= 1000000
 
 .PHONY: bench
 bench: build bin/etcdctl
-	$(GO) test -run '^$$' -bench . -benchmem ./...
+	$(TEST) -p 1 -run '^$$' -bench . -benchmem $$(git grep -l '^func Benchmark' -- '*_test.go' ':!cmd/sandbox' ':!test' | xargs dirname | sort -u | sed 's|^|./|')
 	FATHOM_TEST_CLOCK=1 $(GO) test -p 1 -count 1 $$(git grep -l testclock.Limit -- '*_test.go' ':!test' | xargs dirname | sort -u | sed 's|^|./|')
 	@failed=; for size in $(SCALE); do \
 		$(GO) test -tags scale -run '^TestScale$$' -count 1 -v -timeout 60m ./test/scale -scale.nodes $${size%/*} -scale.pods $${size#*/} \
