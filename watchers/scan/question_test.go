@@ -2,6 +2,7 @@ package scan_test
 
 import (
 	"context"
+	"os"
 	"runtime"
 	"strings"
 	"sync"
@@ -91,4 +92,26 @@ func TestASlowReadDoesNotHoldUpTheAnswer(t *testing.T) {
 			t.Errorf("%d left, %+v", left, r.Of("a"))
 		}
 	})
+}
+
+// What is only read once is read again if nobody has answered, so that an outage does not outlast its end. A refusal stands.
+func TestAReadWithoutAnAnswerIsRepeated(t *testing.T) {
+	for failure, want := range map[error]int{context.DeadlineExceeded: 2, os.ErrPermission: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			reads := 0
+			r := scan.Readings[int]{AtOnce: 1, Timeout: time.Second, Read: func(context.Context, string) (int, error) {
+				if reads++; reads == 1 {
+					return 0, failure
+				}
+				return 7, nil
+			}}
+			for range 3 {
+				r.Turn(t.Context(), scan.Lists{Group: owner(t)}, []string{"a"})
+				pass(time.Minute)
+			}
+			if reads != want {
+				t.Errorf("%v: %d reads", failure, reads)
+			}
+		})
+	}
 }

@@ -2,6 +2,7 @@ package scan
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -32,7 +33,11 @@ type Reading[T any] struct {
 	At    time.Time
 	name  string
 	due   time.Time // zero if the read was stopped
+	retry bool      // nobody has answered, which may pass
 }
+
+// readRetry is when a read is repeated that has got no answer.
+const readRetry = 20 * time.Second
 
 // Of returns what was read last, or nil.
 func (r *Readings[T]) Of(name string) *Reading[T] { return r.known[name] }
@@ -48,7 +53,11 @@ func (r *Readings[T]) start(ctx context.Context, l Lists, name string) {
 		if b.Value, b.Err = read(timed, name); b.Err != nil {
 			b.Why = watchers.Explain(b.Err)
 		}
-		if ctx.Err() == nil {
+		switch b.retry = watchers.Away(b.Err) || errors.Is(b.Err, context.DeadlineExceeded); {
+		case ctx.Err() != nil:
+		case b.retry:
+			b.due = time.Now().Add(readRetry)
+		default:
 			b.due = time.Now().Add(max(r.Every, scanShare*time.Since(b.At)))
 		}
 		done <- b
@@ -89,7 +98,7 @@ func (r *Readings[T]) Turn(ctx context.Context, l Lists, names []string) (left i
 		r.known, r.Denied = map[string]*Reading[T]{}, nil
 	}
 	due := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return r.running[name] || r.known[name] != nil && (r.Every == 0 || time.Now().Before(r.known[name].due))
+		return r.running[name] || r.known[name] != nil && (r.Every == 0 && !r.known[name].retry || time.Now().Before(r.known[name].due))
 	})
 	dueAt := func(name string) time.Time { return ptr.Deref(r.known[name], Reading[T]{}).due }
 	slices.SortStableFunc(due, func(a, b string) int { return dueAt(a).Compare(dueAt(b)) }) // so that the last ones get their turn
