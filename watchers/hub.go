@@ -19,6 +19,7 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/mounts"
 	"fathom/watchers/peaks"
 	"fathom/watchers/thrift"
 )
@@ -29,16 +30,16 @@ var ErrNoKube = errors.New("no Kubernetes API server is configured: give --kubec
 // Hub owns the sources of one cluster. It starts a source when the first feed opens it, shares it between feeds, and
 // stops it some time after the last feed was closed.
 type Hub struct {
-	opt     Options
-	using   atomic.Pointer[using]
-	api     *apiServer // nil if the hub was made for another origin
-	g       *run.Group
-	slots   slots  // limits how many lists run at once
-	spaces  spaces // namespaces to read one by one if listing all of them is denied
-	thrift  thrift.Keeper
-	past    peaks.Store // of usage
-	volumes volumes
-	whole   bool // see WholeCells
+	opt    Options
+	using  atomic.Pointer[using]
+	api    *apiServer // nil if the hub was made for another origin
+	g      *run.Group
+	slots  slots  // limits how many lists run at once
+	spaces spaces // namespaces to read one by one if listing all of them is denied
+	thrift thrift.Keeper
+	past   peaks.Store // of usage
+	mounts mounts.Store
+	whole  bool // see WholeCells
 
 	mu      sync.Mutex
 	keep    func(schema.GroupResource) []string // see KeepFields; nil: none
@@ -119,6 +120,14 @@ func (h *Hub) Client() kubernetes.Interface {
 		return nil
 	}
 	return h.api.typed
+}
+
+// Mounts returns what kubelets have said of volumes. That says nothing about a state of the past.
+func (h *Hub) Mounts() *mounts.Store {
+	if !h.Saved().IsZero() {
+		return &mounts.Store{}
+	}
+	return &h.mounts
 }
 
 // Group returns a new owner for goroutines that end with the hub at the latest.

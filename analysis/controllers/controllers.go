@@ -87,9 +87,16 @@ func (c *Controller) Down() string {
 // Finder finds controllers. It keeps what it has seen of their leases, so one that lapses shows at a later look.
 type Finder struct{ leases leases }
 
-// Look returns a function that finds the controller of a resource in the lists of [Watches], or nil. The function may read, until done is called.
-func (f *Finder) Look(ctx context.Context, h *watchers.Hub, l scan.Lists) (of func(r cluster.Resource, writer string) *Controller, done func()) {
-	ctx, done = context.WithTimeout(ctx, firstLook)
+// View is the controllers of a cluster at one moment. Its methods may read, until it is closed.
+type View struct {
+	Close  func()
+	all    []*candidate
+	leases *leases
+}
+
+// Look returns the controllers in the lists of [Watches].
+func (f *Finder) Look(ctx context.Context, h *watchers.Hub, l scan.Lists) View {
+	ctx, cancel := context.WithTimeout(ctx, firstLook)
 	// Without an API server, nobody can renew a lease.
 	f.leases.observe(l, !h.Saved().IsZero() || h.APIHealth().Down)
 	read := map[string]*unstructured.Unstructured{} // a controller may serve hundreds of kinds
@@ -100,14 +107,29 @@ func (f *Finder) Look(ctx context.Context, h *watchers.Hub, l scan.Lists) (of fu
 		}
 		return read[key]
 	}
-	all := candidates(l)
-	return func(r cluster.Resource, writer string) *Controller {
-		c, evidence := likeliest(all, r, writer)
-		if c == nil {
-			return nil
+	return View{cancel, candidates(l), &f.leases}
+}
+
+func (v View) controller(c *candidate, evidence string) *Controller {
+	return &Controller{c.name, evidence, c.desired, c.ready, v.leases.of(c)}
+}
+
+// Of returns the controller of a resource, or nil. writer is that of its [Census].
+func (v View) Of(r cluster.Resource, writer string) *Controller {
+	if c, evidence := likeliest(v.all, r, writer); c != nil {
+		return v.controller(c, evidence)
+	}
+	return nil
+}
+
+// Possible returns the workloads that may well serve a resource, going by their rights and names alone.
+func (v View) Possible(r cluster.Resource) (all []*Controller) {
+	for _, c := range v.all {
+		if may := c.rights(r); may.statuses || may.everything && c.akin(r) {
+			all = append(all, v.controller(c, ""))
 		}
-		return &Controller{c.name, evidence, c.desired, c.ready, f.leases.of(c)}
-	}, done
+	}
+	return all
 }
 
 // Incomplete reports whether lists are missing without which controllers are not found.
@@ -130,7 +152,9 @@ func candidates(l scan.Lists) (all []*candidate) {
 	bind := func(namespace string, role rbacv1.RoleRef, subjects []rbacv1.Subject) {
 		key := [2]string{namespace, role.Name}
 		if role.Kind == "ClusterRole" {
-			key[0] = ""
+			if key[0] = ""; role.Name == "admin" || role.Name == "edit" || role.Name == "view" { // operators add their kinds to these, for users
+				return
+			}
 		}
 		for _, s := range subjects {
 			if account := [2]string{cmp.Or(s.Namespace, namespace), s.Name}; s.Kind == rbacv1.ServiceAccountKind {
@@ -155,21 +179,41 @@ func candidates(l scan.Lists) (all []*candidate) {
 	return all
 }
 
+// rights are what a candidate may do with a resource.
+type rights struct{ statuses, writes, reads, everything bool }
+
+func (c *candidate) rights(r cluster.Resource) (may rights) {
+	for _, rule := range c.rules {
+		changes := slices.ContainsFunc(rule.Verbs, func(v string) bool { return v == "update" || v == "patch" || v == "*" })
+		may.everything = may.everything || changes && slices.Contains(rule.APIGroups, "*")
+		if slices.Contains(rule.APIGroups, r.Group) {
+			all, named := slices.Contains(rule.Resources, "*"), slices.Contains(rule.Resources, r.Name)
+			may.statuses = may.statuses || changes && (all || slices.Contains(rule.Resources, r.Name+"/status") || slices.Contains(rule.Resources, "*/status"))
+			may.writes, may.reads = may.writes || changes && named, may.reads || all || named
+		}
+	}
+	return may
+}
+
+// akin reports whether a word of a resource's group is in the name of a candidate, or in its namespace.
+func (c *candidate) akin(r cluster.Resource) bool {
+	return slices.ContainsFunc(strings.Split(r.Group, "."), func(word string) bool {
+		return len(word) > 3 && (strings.Contains(c.Name, word) || strings.Contains(c.Namespace, word))
+	})
+}
+
+// isWriter reports whether a field manager has the name of a candidate: helm-controller, gotk-kustomize-controller, velero-server.
+func (c *candidate) isWriter(manager string) bool {
+	const generic = len("controller")
+	return len(manager) > generic && strings.Contains(c.Name, manager) || len(c.Name) > generic && strings.HasSuffix(manager, "-"+c.Name) || manager == c.Name+"-server"
+}
+
 // likeliest returns the workload that most signs point to, and these. A right to everything is none: Helm and backups have that too.
 func likeliest(all []*candidate, r cluster.Resource, writer string) (best *candidate, evidence string) {
-	group, most := r.Group, 0
+	most := 0
 	for _, c := range all {
-		var statuses, writes, reads, isAdmin bool
-		for _, rule := range c.rules {
-			changes := slices.ContainsFunc(rule.Verbs, func(v string) bool { return v == "update" || v == "patch" || v == "*" })
-			isAdmin = isAdmin || changes && slices.Contains(rule.APIGroups, "*")
-			if slices.Contains(rule.APIGroups, group) {
-				every := slices.Contains(rule.Resources, "*")
-				statuses = statuses || changes && (every || slices.Contains(rule.Resources, r.Name+"/status") || slices.Contains(rule.Resources, "*/status"))
-				writes, reads = writes || changes && slices.Contains(rule.Resources, r.Name), reads || every || slices.Contains(rule.Resources, r.Name)
-			}
-		}
-		if !statuses && !reads && !isAdmin {
+		may, wrote := c.rights(r), c.isWriter(writer)
+		if may == (rights{}) || c.desired == 0 && !wrote && !may.statuses { // it takes more than a hint to call an operator down
 			continue
 		}
 		score := 0
@@ -179,17 +223,16 @@ func likeliest(all []*candidate, r cluster.Resource, writer string) (best *candi
 				score, signs = score+weight, append(signs, text)
 			}
 		}
-		wrote := len(writer) > len("controller") && strings.Contains(c.Name, writer)
-		akin := slices.ContainsFunc(strings.Split(group, "."), func(word string) bool {
-			return len(word) > 3 && (strings.Contains(c.Name, word) || strings.Contains(c.Namespace, word))
-		})
 		sign(wrote, 8, "its name is on statuses")
-		sign(statuses, 6, "it may write statuses")
-		sign(writes && !statuses, 4, "it may change the objects")
-		sign(reads && !writes && !statuses, 2, "it may read the objects")
-		sign(akin, 2, "its name fits")
+		sign(may.statuses, 6, "it may write statuses")
+		sign(may.writes && !may.statuses, 4, "it may change the objects")
+		sign(may.reads && !may.writes && !may.statuses, 2, "it may read the objects")
+		sign(c.akin(r), 2, "its name fits")
 		if strings.HasSuffix(c.Name, "controller") || strings.HasSuffix(c.Name, "operator") || strings.HasSuffix(c.Name, "manager") {
 			score++
+		}
+		if c.desired == 0 && !wrote { // one that runs and may write statuses has replaced it, whatever their names
+			score = 5
 		}
 		if score >= 4 && (score > most || score == most && c.ready > 0 && best.ready == 0) {
 			best, most, evidence = c, score, strings.Join(signs, ", ")

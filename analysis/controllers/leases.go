@@ -34,6 +34,7 @@ type sighting struct {
 	renewed time.Time // as the lease says
 	at      time.Time // when that was first seen
 	moved   bool
+	unready bool // its controller has had no ready pod since
 }
 
 // firstLook is how long an answer waits to see a lease renewed. Most are every two seconds.
@@ -62,18 +63,24 @@ func (s *leases) of(c *candidate) (state string) {
 			continue
 		}
 		is := "unknown"
-		switch seen := s.seen[lease.UID]; {
+		seen, lasts := s.seen[lease.UID], time.Duration(ptr.Deref(lease.Object.Spec.LeaseDurationSeconds, 15))*time.Second
+		if seen.unready && c.ready > 0 { // a new pod waits for the whole duration before it takes over
+			*seen = sighting{renewed: seen.renewed, at: time.Now()}
+		}
+		switch {
 		case s.blind:
 		case c.ready == 0:
-			is = lapsed
-		case time.Since(seen.at) > time.Duration(ptr.Deref(lease.Object.Spec.LeaseDurationSeconds, 15))*time.Second:
+			is, seen.unready = lapsed, true
+		case time.Since(seen.at) > lasts:
 			pod, _, _ := strings.Cut(strings.TrimSuffix(*lease.Object.Spec.HolderIdentity, "-external-cert-manager-controller"), "_")
 			// The list may be old: counting objects takes up to a minute, and a watch can hang.
 			switch now := s.read(coordinationv1.SchemeGroupVersion.WithResource("leases"), lease.Namespace, lease.Name); {
 			case now == nil:
 			case now.GetResourceVersion() != lease.Object.ResourceVersion:
 				is = held
-			case seen.moved || s.read(kinds.Pods(), c.Namespace, pod) != nil: // or else it is left from a time when the controller elected a leader
+			case s.read(kinds.Pods(), c.Namespace, pod) != nil:
+				is = lapsed
+			case seen.moved && time.Since(seen.at) > 2*lasts: // a successor has had its time. One that never moved is left from when the controller elected a leader
 				is = lapsed
 			}
 		case seen.moved:

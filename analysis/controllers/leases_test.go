@@ -47,3 +47,22 @@ func TestLeases(t *testing.T) {
 		}
 	}
 }
+
+// A pod that has just become ready waits until the lease of the last one has run out.
+func TestLeaseAfterARepair(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &candidate{workload: &workload{Meta: kinds.Meta{Namespace: "ops"}, name: kinds.ObjectName{Name: "x"}}}
+		lease := &kinds.Kept[coordinationv1.Lease]{Meta: kinds.Meta{Namespace: "ops"}, Object: &coordinationv1.Lease{Spec: coordinationv1.LeaseSpec{HolderIdentity: new("x-0")}}}
+		s := leases{all: []*kinds.Kept[coordinationv1.Lease]{lease}, seen: map[string]*sighting{"": {at: time.Now(), moved: true}},
+			read: func(schema.GroupVersionResource, string, string) *unstructured.Unstructured {
+				return &unstructured.Unstructured{}
+			}}
+		for look, want := range []string{lapsed, Checking, lapsed} {
+			<-time.After(time.Minute)
+			if got := s.of(c); got != want {
+				t.Errorf("look %d: %s", look, got)
+			}
+			c.ready = 1
+		}
+	})
+}

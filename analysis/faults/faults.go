@@ -3,11 +3,11 @@
 package faults
 
 import (
+	"context"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/controllers"
 	"fathom/analysis/finding"
 	"fathom/cluster"
 	"fathom/internal/run"
@@ -39,6 +39,14 @@ func (f *Fault) Same(g *Fault) bool {
 	return f.Row == g.Row && f.Verdict.Equal(g.Verdict) && f.Pod == g.Pod && f.ReadAt.Equal(g.ReadAt)
 }
 
+// Object returns the object that keys apply to, and its typed row or nil. That of an operator is its workload.
+func (f *Fault) Object() (kinds.Resource, feed.Row) {
+	if f.Of == Operator {
+		return workloadResources[f.Row.(*kinds.WorkloadRow).Kind], f.Row
+	}
+	return f.Of, f.Row
+}
+
 // Finder finds the faults of what is watched, and of everything else.
 type Finder struct {
 	*Judge
@@ -56,20 +64,21 @@ type Options struct {
 	Namespace string               // a selection; see [NewFinder]
 	Only      schema.GroupResource // if it is not empty, just the kinds are read that are needed to judge this resource
 	// These two stand out in an audit log, so they are for a user who has asked for the faults.
-	Secrets  bool              // see [NewFinder]
-	Kubelets cluster.APIServer // through which kubelets are asked how full volumes are; may be nil
+	Secrets  bool      // see [NewFinder]
+	Kubelets *Kubelets // may be nil
 }
 
 // Open starts looking for faults.
 func Open(g *run.Group, h *watchers.Hub, o Options) *scan.Analysis[*Fault] {
 	f := NewFinder(h, o.Namespace, o.Secrets)
+	f.Also = map[string]func(context.Context) (Scanned, error){}
 	if !o.Only.Empty() { // ingresses and their Secrets are judged with the services
 		f.Only = func(r cluster.Resource) bool { return r.FullName() == o.Only.String() || r.FullName() == "services" }
-	} else if o.Namespace == "" {
-		f.controllers, f.Also = &controllers.Finder{}, append(f.Also, operatorScan)
+	} else {
+		f.Also["operators"] = (&operators{sweep: f.sweep}).scan
 	}
 	if o.Kubelets != nil && (o.Only.Empty() || o.Only == claims) {
-		f.kubelets, f.Also = o.Kubelets, append(f.Also, usageScan)
+		f.Also["volume usage"] = func(ctx context.Context) (Scanned, error) { return Scanned{}, o.Kubelets.ask(ctx, f.sweep) }
 	}
 	return scan.Analyze(g, f, &f.Scanner)
 }

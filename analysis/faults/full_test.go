@@ -1,48 +1,55 @@
 package faults
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
 
 	"fathom/analysis/kubelet"
+	"fathom/cluster"
+	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
-	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/mounts"
 )
 
 // A preview asks no kubelet. It goes by what one has told another view, says how old that is, and then forgets it.
 func TestFullInAPreview(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := testorigin.New().Hub(t)
-		judged := func(created time.Time) string {
+		judged := func(created time.Time, capacity string) string {
 			o := &unstructured.Unstructured{}
 			if err := yaml.Unmarshal([]byte(`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: x, creationTimestamp: "`+created.Format(time.RFC3339)+`"},
-				status: {phase: Bound, capacity: {storage: 1Ki}}}`), o); err != nil {
+				status: {phase: Bound, capacity: {storage: `+capacity+`}}}`), o); err != nil {
 				t.Fatal(err)
 			}
 			v, _ := Once(t.Context(), h, kinds.Resource{GVR: claims.WithVersion("v1"), Kind: "PersistentVolumeClaim", Namespaced: true}, nil, o, time.Now())
 			return fmt.Sprint(v.Health, " ", v.Why)
 		}
 		made := time.Now()
-		h.NoteVolumes([]watchers.Volume{{UsedBytes: 1000, PVCRef: types.NamespacedName{Namespace: "x", Name: "data"}}})
+		h.Mounts().Note([]mounts.Volume{{UsedBytes: 1000, PVCRef: types.NamespacedName{Namespace: "x", Name: "data"}}})
 		for _, c := range []struct {
-			wait    time.Duration
-			created time.Time
-			want    string
+			wait           time.Duration
+			created        time.Time
+			capacity, want string
 		}{
-			{0, made, "degraded It has no space left."}, {3 * time.Minute, made, "degraded It has no space left, as of 3 minutes ago."},
-			{0, made.Add(time.Minute), "fine "}, {8 * time.Minute, made, "fine "},
+			{0, made, "1Ki", "degraded It has no space left."}, {3 * time.Minute, made, "1Ki", "degraded It has no space left, as of 3 minutes ago."},
+			{0, made.Add(time.Minute), "1Ki", "fine "}, {0, made, "2Ki", "fine "}, {8 * time.Minute, made, "1Ki", "fine "},
 		} {
-			if <-time.After(c.wait); judged(c.created) != c.want {
-				t.Errorf("%+v: %s", c, judged(c.created))
+			<-time.After(c.wait)
+			if got := judged(c.created, c.capacity); got != c.want {
+				t.Errorf("%+v: %s", c, got)
 			}
 		}
 	})
@@ -53,11 +60,46 @@ func TestLikelyNodes(t *testing.T) {
 		return &kinds.PodRow{Meta: kinds.Meta{Namespace: namespace}, Node: node, PodState: &kinds.PodState{Phase: phase}, PodTemplate: &kinds.PodTemplate{Workload: kinds.ObjectName{Kind: owner}}}
 	}
 	pods := []feed.Row{pod("x", "z-database", "Running", "StatefulSet"), pod("x", "a-lost", "Running", "StatefulSet"), pod("x", "a-pending", "Pending", ""), pod("y", "a-other", "Running", "")}
-	for i := range kubelet.MostNodes {
-		pods = append(pods, pod("x", fmt.Sprintf("web-%03d", i), "Running", "Deployment"))
-	}
-	got := likelyNodes(pods, map[string]bool{"x": true}, []feed.Row{&kinds.NodeRow{Meta: kinds.Meta{Name: "a-lost"}}})
-	if len(got) != kubelet.MostNodes || !slices.Equal(got[:2], []string{"z-database", "web-000"}) {
+	pods = append(pods, pod("x", "web", "Running", "Deployment"), pod("x", "answered", "Running", "StatefulSet"))
+	k := &Kubelets{answered: map[string]time.Time{"answered": time.Now()}}
+	got := k.likelyNodes(pods, map[string]bool{"x": true}, []feed.Row{&kinds.NodeRow{Meta: kinds.Meta{Name: "a-lost"}}})
+	if !slices.Equal(got, []string{"z-database", "web", "answered"}) {
 		t.Error(got)
+	}
+}
+
+// refusing is an API server that does not pass a request on to a kubelet.
+type refusing struct {
+	cluster.APIServer
+	err   error
+	asked atomic.Int32
+}
+
+func (r *refusing) Stream(context.Context, string, string) (io.ReadCloser, error) {
+	r.asked.Add(1)
+	return nil, r.err
+}
+
+// Nobody is left to think that no volume is full. Who may not ask is refused only once.
+func TestKubeletsThatDoNotTell(t *testing.T) {
+	for _, c := range []struct {
+		err   error
+		doubt string
+		asked int32
+	}{
+		{apierrors.NewForbidden(kinds.Nodes().GroupResource(), "a", nil), kubelet.Denied, 1},
+		{apierrors.NewServiceUnavailable("no route"), "Volume usage is unknown on a.", 3},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			o := testorigin.New().PutYAML(t, `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: x}, status: {phase: Bound}}`,
+				`{apiVersion: v1, kind: Pod, metadata: {name: db, namespace: x}, spec: {nodeName: a}, status: {phase: Running}}`)
+			g, api := run.NewGroup(t.Context(), nil), &refusing{err: c.err}
+			defer g.Stop()
+			k := &Kubelets{API: api}
+			defer Open(g, o.Hub(t), Options{Kubelets: k}).Close()
+			if <-time.After(150 * time.Second); k.Doubt() != c.doubt || api.asked.Load() != c.asked {
+				t.Errorf("%v: %q after %d requests", c.err, k.Doubt(), api.asked.Load())
+			}
+		})
 	}
 }

@@ -31,6 +31,7 @@ type suspect struct {
 
 	meanwhile    finding.Verdict // while it is no fault
 	onlyIfWarned bool            // it is a fault only if an event says so
+	scaledTo0    bool            // that is why an operator is down
 }
 
 const forever = time.Duration(math.MaxInt64)
@@ -129,7 +130,7 @@ func unbound(o *unstructured.Unstructured, of kinds.Resource) *Reason {
 	switch {
 	case of.GVR.GroupResource() != claims:
 	case phase == "Lost":
-		return &Reason{Cause: volume, Why: "Its volume no longer exists. The data is lost, unless there is a backup."}
+		return &Reason{Cause: Volume, Why: "Its volume no longer exists. The data is lost, unless there is a backup."}
 	case phase == "Pending" && class == "":
 		return lacksVolume("It", ": it names no storage class, there is no default one, and no existing volume fits.")
 	case phase == "Pending":

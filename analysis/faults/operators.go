@@ -3,62 +3,73 @@ package faults
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/controllers"
 	"fathom/analysis/finding"
-	"fathom/cluster"
 	"fathom/internal/figure"
+	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
 // Operator is the resource of the faults of operators, each with the name of its controller. The API server does not know it.
 var Operator = kinds.Resource{GVR: schema.GroupVersionResource{Group: "fathom", Resource: "operators"}, Kind: "Operator", Namespaced: true}
 
-// operatorScan looks at the controllers of the custom resources that the scans before it have counted.
-var operatorScan = cluster.Resource{Name: "operators"}
-
 // operators finds the controllers that have objects and do nothing, although their workload has no fault: it is scaled to 0, or its pod hangs.
-func (s *sweep) operators(ctx context.Context) (k Scanned, err error) {
-	results := s.Results()
-	var used []string
-	for _, name := range results[controllers.Definitions].Found.defined {
-		if results[name].Found.census.Objects > 0 {
-			used = append(used, name)
+type operators struct {
+	*sweep
+	finder controllers.Finder
+}
+
+func (s *operators) scan(ctx context.Context) (k Scanned, err error) {
+	defer func() {
+		if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) { // with a part of the roles, the wrong workload would be blamed
+			k, err = Scanned{mute: true}, nil
 		}
-	}
-	if used == nil {
-		return k, nil
+	}()
+	var defined []string
+	if err = s.Hub.EachMeta(ctx, definitions, "", func(o *unstructured.Unstructured) { defined = append(defined, o.GetName()) }); err != nil || defined == nil {
+		return k, err
 	}
 	l, err := s.Lists(ctx, controllers.Watches)
 	if err != nil {
 		return k, err
 	}
-	controllerOf, done := s.controllers.Look(ctx, s.Hub, l)
-	defer done()
-	left := map[controllers.Controller]map[string]int{} // the objects of each group
-	for _, name := range used {
-		r := results[name]
-		c := controllerOf(r.Resource, r.Found.census.Writer)
-		if c == nil || c.Down() == "" || c.Desired > 0 && c.Ready == 0 { // without a ready pod, the workload says why
+	view := s.finder.Look(ctx, s.Hub, l)
+	defer view.Close()
+	// Without a ready pod, the workload has a fault of its own, which says why.
+	idle := func(c *controllers.Controller) bool {
+		return c != nil && watchers.Selects(s.Namespace, c.Object.Namespace) && c.Down() != "" && (c.Desired == 0 || c.Ready > 0)
+	}
+	served := map[controllers.Controller][]string{} // the resources
+	for _, name := range defined {
+		r, ok := l.Known.Lookup(name)
+		if !ok || !slices.ContainsFunc(view.Possible(r), idle) {
 			continue
 		}
-		if c.Evidence = ""; left[*c] == nil {
-			left[*c] = map[string]int{}
+		var census controllers.Census
+		objects, _, _ := s.Hub.Objects(ctx, watchers.Selection{GVR: r.GVR()}) // the sweep reports a kind that cannot be read
+		for _, o := range objects {
+			census.Add(o)
 		}
-		left[*c][r.Resource.Group] += r.Found.census.Objects
+		if c := view.Of(r, census.Writer); census.Objects > 0 && idle(c) {
+			c.Evidence = ""
+			served[*c] = append(served[*c], r.Name)
+		}
 	}
-	for c, ofGroup := range left {
-		objects := 0
-		for _, n := range ofGroup {
-			objects += n
-		}
-		why := fmt.Sprintf("%s. It seems to be the controller of %s, so nobody acts on %s.", c.Down(), figure.Some(slices.Sorted(maps.Keys(ofGroup)), 2), figure.Plural(objects, "object"))
+	for c, of := range served {
+		why := fmt.Sprintf("%s. It seems to be the controller of %s, so these are not reconciled.", c.Down(), figure.Some(slices.Sorted(slices.Values(of)), 3))
 		k.suspects = append(k.suspects, &suspect{Meta: kinds.Meta{Namespace: c.Object.Namespace, Name: c.Object.Name}, of: Operator, level: finding.Critical,
-			saw: Reason{Cause: "operator down", Why: why}, readAt: l.Now})
+			saw: Reason{Cause: "operator down", Why: why}, readAt: l.Now, affects: []kinds.ObjectName{c.Object}, scaledTo0: c.Desired == 0})
 	}
 	return k, nil
 }
+
+var (
+	definitions       = schema.ParseGroupResource(controllers.Definitions).WithVersion("v1")
+	workloadResources = map[string]kinds.Resource{"Deployment": kinds.ResourceOf(kinds.Deployments()), "StatefulSet": kinds.ResourceOf(kinds.StatefulSets()), "DaemonSet": kinds.ResourceOf(kinds.DaemonSets())}
+)

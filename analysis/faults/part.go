@@ -29,7 +29,7 @@ func (f *Fault) with(parts []*part) *Fault {
 	var first *part // by name, so that the text stays the same
 	n := 0
 	for _, p := range parts {
-		if p.Cause == volume && (p.noVolume == "" || f.noVolume == "") || p.Cause == StuckDeletion && p.Cause != f.Cause {
+		if p.Cause == Volume && (p.noVolume == "" || f.noVolume == "") || p.Cause == StuckDeletion && p.Cause != f.Cause {
 			continue
 		}
 		p.told = true

@@ -315,7 +315,7 @@ func starting(p *kinds.PodRow, events warnings) *Reason {
 					return f
 				}
 			}
-			return &Reason{Cause: volume, Why: "A volume cannot be attached or mounted: " + withPeriod(said), Since: e.First}
+			return &Reason{Cause: Volume, Why: "A volume cannot be attached or mounted: " + withPeriod(said), Since: e.First}
 		}
 	}
 	if e := events["FailedCreatePodSandBox"]; e != nil {

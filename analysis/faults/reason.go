@@ -27,7 +27,7 @@ const (
 	StuckDeletion = "stuck deletion"
 	NoNodeFits    = "no node fits"
 	MissingPods   = "missing pods"
-	volume        = "volume"
+	Volume        = "volume"
 )
 
 // of returns the reason as that of a part of something: "2 of 3 pods".
@@ -50,7 +50,7 @@ func (r Reason) fault(m kinds.Meta, of kinds.Resource, s finding.Severity) *Faul
 
 // lacksVolume returns the reason for a claim without a volume, or for a pod that needs one. rest ends the sentence.
 func lacksVolume(who, rest string) *Reason {
-	return &Reason{Cause: volume, Why: who + " has no volume" + rest, noVolume: rest}
+	return &Reason{Cause: Volume, Why: who + " has no volume" + rest, noVolume: rest}
 }
 
 var noClass = regexp.MustCompile(`storageclass\.storage\.k8s\.io "([^"]+)" not found`)

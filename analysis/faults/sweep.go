@@ -9,7 +9,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"fathom/analysis/controllers"
 	"fathom/analysis/finding"
 	"fathom/analysis/helm"
 	"fathom/analysis/refs"
@@ -23,20 +22,17 @@ import (
 type sweep struct {
 	scan.Scanner[Scanned]
 	certificates certificates
-	controllers  *controllers.Finder // nil unless operators are judged
-	kubelets     cluster.APIServer   // through which they are asked how full volumes are; nil if they are not
-	KeepAll      bool                // the verdicts on objects without a fault are kept, too
+	mounts       int  // the version by which the claims were judged
+	KeepAll      bool // the verdicts on objects without a fault are kept, too
 }
 
 // Scanned is what is kept of a kind.
 type Scanned struct {
 	suspects []*suspect
-	others   map[string]calm    // by ID
-	routers  []*refs.Object     // what leads to services
-	mute     bool               // none of its objects has a status, so nothing can be said about them
-	census   controllers.Census // only if operators are judged
-	defined  []string           // the names of the objects, if they are definitions of custom resources
-	bound    map[string]bool    // the namespaces of the objects, if they are claims with a volume
+	others   map[string]calm // by ID
+	routers  []*refs.Object  // what leads to services
+	mute     bool            // none of its objects has a status, so nothing can be said about them
+	bound    map[string]bool // the namespaces of the objects, if they are claims with a volume
 }
 
 // calm is the verdict on a version of an object that is no suspect.
@@ -50,6 +46,11 @@ func newSweep(h *watchers.Hub, namespace string, secrets bool) *sweep {
 	s.Hub, s.Namespace, s.Scan = h, namespace, s.lookWherever
 	s.Order = scan.Order{First: first, Last: []string{"services", "networkpolicies.networking.k8s.io"}, Never: never} // these wait for the pods
 	s.Seldom = func(k Scanned) bool { return k.mute && k.routers == nil }
+	s.After = func(context.Context) {
+		if h.Mounts().Version() != s.mounts { // another view has asked kubelets
+			s.Changed(claims)
+		}
+	}
 	return s
 }
 
@@ -96,10 +97,6 @@ func (s *sweep) lookWherever(ctx context.Context, r cluster.Resource) (Scanned, 
 // look reads all objects of a kind.
 func (s *sweep) look(ctx context.Context, r cluster.Resource) (k Scanned, err error) {
 	switch r.FullName() {
-	case operatorScan.Name:
-		return s.operators(ctx)
-	case usageScan.Name:
-		return k, s.askKubelets(ctx)
 	case "services":
 		return s.Services(ctx)
 	case networkPolicies.GVR.GroupResource().String():
@@ -121,17 +118,14 @@ func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*
 	holders := refs.Holders{Hub: s.Hub}
 	classes := map[string]string{}
 	k.others = map[string]calm{}
-	var replicated, full []*suspect
-	isDefinition := of.GVR.GroupResource().String() == controllers.Definitions
+	var controllers, full []*suspect
+	if isClaim {
+		s.mounts = s.Hub.Mounts().Version()
+	}
 	err = each(func(o *unstructured.Unstructured) {
 		_, has := o.Object["status"]
 		status = status || has
 		k.mute = !status
-		if s.controllers != nil && isDefinition {
-			k.defined = append(k.defined, o.GetName())
-		} else if s.controllers != nil {
-			k.census.Add(o)
-		}
 		if isClaim && watchers.TextAt(o.Object, "status", "phase") == "Bound" {
 			if k.bound == nil {
 				k.bound = map[string]bool{}
@@ -144,7 +138,7 @@ func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*
 		}
 		x, v := suspicion(o, of)
 		if (v.Health == finding.Progressing || x != nil && x.saw.Since.After(now)) && hasReplicas(o) {
-			replicated = append(replicated, &suspect{Meta: kinds.MetaFrom(o), of: of, readAt: now})
+			controllers = append(controllers, &suspect{Meta: kinds.MetaFrom(o), of: of, readAt: now})
 		}
 		switch {
 		case x != nil:
@@ -164,7 +158,7 @@ func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*
 			k.routers = append(k.routers, refs.ObjectOf(of, o, s.Namespace))
 		}
 	})
-	k.suspects = append(k.suspects, s.failing(ctx, replicated, now)...)
+	k.suspects = append(k.suspects, s.failing(ctx, controllers, now)...)
 	if isClaim {
 		s.waiting(ctx, k.suspects)
 		s.patient(ctx, k.suspects, classes)

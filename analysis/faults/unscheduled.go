@@ -22,7 +22,7 @@ func unscheduled(p *kinds.PodRow) *Reason {
 	}
 	if m := claim.FindStringSubmatch(reasons); m != nil {
 		if m[1] != "" {
-			return &Reason{Cause: volume, Why: "It needs volume claim " + m[1] + ", which does not exist."}
+			return &Reason{Cause: Volume, Why: "It needs volume claim " + m[1] + ", which does not exist."}
 		}
 		return lacksVolume("Its volume claim", ".") // the claim says more, see [Fault.with]
 	}

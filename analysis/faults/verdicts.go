@@ -36,6 +36,12 @@ func (j *Judge) Verdicts(now time.Time, scanned map[string]scan.Result[Scanned])
 			}
 			p := &part{Fault: why.fault(s.Meta, s.of, s.level)}
 			p.Row, p.ReadAt, p.Affects = s.row, s.readAt, s.affects
+			if s.of == Operator { // its workload is watched, so the fault ends as soon as that is scaled up
+				w, _ := j.owners[s.affects[0]].(*kinds.WorkloadRow)
+				if p.Row = w; w == nil || s.scaledTo0 && w.Desired > 0 {
+					continue
+				}
+			}
 			v.parts, v.byID[s.ID()] = append(v.parts, p), p.Verdict
 			for _, id := range s.partOf {
 				v.partsOf[id] = append(v.partsOf[id], p)

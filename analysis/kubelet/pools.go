@@ -285,7 +285,7 @@ func groups(all []*kinds.NodeRow, asked *scan.Readings[running]) (a scan.Answer)
 	if unknown == len(all) {
 		a.Says, a.Health = "No kubelet has answered.", finding.Unknown
 	} else if unknown > 0 {
-		a.Says += fmt.Sprintf(" %s not known.", figure.IsAre(unknown, "kubelet"))
+		a.Says += fmt.Sprintf(" %s did not answer.", figure.Plural(unknown, "kubelet"))
 	}
 	return a
 }

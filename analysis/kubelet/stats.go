@@ -3,15 +3,20 @@ package kubelet
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"fathom/cluster"
 	"fathom/watchers"
+	"fathom/watchers/mounts"
 	"fathom/watchers/scan"
 )
 
 // MostNodes limits how many kubelets are asked how full their volumes are.
 const MostNodes = 100
+
+// Denied says that kubelets may not be asked.
+const Denied = "You may not ask kubelets how full volumes are: that needs get nodes/proxy."
 
 // readVolumes asks a kubelet how full its volumes are, and leaves the answer with the hub.
 func readVolumes(ctx context.Context, h *watchers.Hub, api cluster.APIServer, node string) error {
@@ -21,20 +26,20 @@ func readVolumes(ctx context.Context, h *watchers.Hub, api cluster.APIServer, no
 	}
 	defer body.Close()
 	var summary struct {
-		Pods []struct{ Volume []watchers.Volume }
+		Pods []struct{ Volume []mounts.Volume }
 	}
 	if err := json.NewDecoder(body).Decode(&summary); err != nil {
 		return err
 	}
-	var said []watchers.Volume
+	var said []mounts.Volume
 	for _, p := range summary.Pods {
 		said = append(said, p.Volume...)
 	}
-	h.NoteVolumes(said)
+	h.Mounts().Note(said)
 	return nil
 }
 
-// Volumes asks kubelets once a minute; see [watchers.Hub.Volume]. api is nil if none can be asked.
+// Volumes asks kubelets once a minute; see [watchers.Hub.Mounts]. api is nil if none can be asked.
 func Volumes(h *watchers.Hub, api cluster.APIServer) *scan.Readings[struct{}] {
 	r := &scan.Readings[struct{}]{Every: time.Minute, AtOnce: atOnce, Timeout: timeout, Alike: true}
 	if api != nil {
@@ -45,9 +50,17 @@ func Volumes(h *watchers.Hub, api cluster.APIServer) *scan.Readings[struct{}] {
 	return r
 }
 
-// AskVolumes asks the kubelets of some nodes once, for ten seconds at most. Those that do not answer, or may not be asked, are left out.
-func AskVolumes(ctx context.Context, h *watchers.Hub, api cluster.APIServer, nodes []string) {
+// AskVolumes asks the kubelets of some nodes once, for ten seconds at most, and returns those that have answered. It fails if the user may not ask.
+func AskVolumes(ctx context.Context, h *watchers.Hub, api cluster.APIServer, nodes []string) (answered []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*timeout)
 	defer cancel()
-	_ = askEach(ctx, len(nodes), func(ctx context.Context, i int) error { return readVolumes(ctx, h, api, nodes[i]) })
+	answered = make([]string, len(nodes))
+	err = askEach(ctx, len(nodes), func(ctx context.Context, i int) error {
+		err := readVolumes(ctx, h, api, nodes[i])
+		if err == nil {
+			answered[i] = nodes[i]
+		}
+		return err
+	})
+	return slices.DeleteFunc(answered, func(node string) bool { return node == "" }), err
 }

@@ -115,11 +115,11 @@ func Of(h *watchers.Hub, group string) scan.Question {
 		if time.Since(oldest) > time.Minute {
 			a.ReadAt = oldest
 		}
-		controllerOf, done := finder.Look(ctx, h, l)
-		defer done()
+		view := finder.Look(ctx, h, l)
+		defer view.Close()
 		down, byName := 0, map[string]*Row{}
 		for _, name := range names {
-			r := judge(custom[name], counted.Of(name), controllerOf)
+			r := judge(custom[name], counted.Of(name), view)
 			if r.Lease == controllers.Checking {
 				a.Doing = "checking leases"
 			}
@@ -143,10 +143,10 @@ func Of(h *watchers.Hub, group string) scan.Question {
 			a.Doing = fmt.Sprintf("%d/%d kinds", len(names)-left, len(names))
 		}
 		if controllers.Incomplete(l) {
-			a.Note += " You may not list all roles and workloads, so some are not found."
+			a.Note += " Not all roles and workloads could be read, so some are not found."
 		}
 		if down > 0 && group == "" {
-			a.Says, a.Health = fmt.Sprintf("No controller is working for %s.", figure.Plural(down, "group")), finding.Down
+			a.Says, a.Health = figure.IsAre(down, "group")+" without a working controller.", finding.Down
 		}
 		return a
 	}}
@@ -165,7 +165,7 @@ func joined(a, b *Row) *Row {
 	return a
 }
 
-func judge(res cluster.Resource, read *scan.Reading[census], controllerOf func(cluster.Resource, string) *controllers.Controller) *Row {
+func judge(res cluster.Resource, read *scan.Reading[census], view controllers.View) *Row {
 	var c census
 	r, unread := &Row{Line: scan.Line{Key: res.FullName()}, Name: res.FullName(), Known: read != nil && read.Err == nil}, ""
 	if r.Known {
@@ -173,7 +173,7 @@ func judge(res cluster.Resource, read *scan.Reading[census], controllerOf func(c
 	} else if read != nil {
 		unread = res.Name + " could not be read: " + read.Why
 	}
-	by := controllerOf(res, c.writer)
+	by := view.Of(res, c.writer)
 	if by != nil {
 		r.Object, r.Evidence, r.Pods, r.Lease = by.Object, by.Evidence, fmt.Sprintf("%d/%d", by.Ready, by.Desired), by.Lease
 	}

@@ -172,15 +172,15 @@ func Of(h *watchers.Hub, namespace string, api cluster.APIServer, why string) sc
 			}
 		}
 		for _, c := range rows {
-			if v, known := h.Volume(&c.Meta); known {
-				c.Used, c.Verdict = v.Used(), faults.Filled(c.Verdict, c.status, v, l.Now)
+			if v, known := h.Mounts().Of(&c.Meta, c.status.Capacity.Storage().Value()); known {
+				c.Used, c.Verdict = v.Used(), faults.Filled(c.Verdict, c.Labels, c.status, v, l.Now)
 			}
 		}
 		if len(mounted) == kubelet.MostNodes {
 			a.Note = fmt.Sprintf("Only the kubelets of %d nodes are asked how full volumes are: choose a namespace for the others.", kubelet.MostNodes)
 		}
 		if full.Denied != nil {
-			a.Note = "You may not ask kubelets how full volumes are: that needs get nodes/proxy."
+			a.Note = kubelet.Denied
 		}
 		a.Note = cmp.Or(why, a.Note)
 		return a

@@ -117,6 +117,9 @@ func TestHowFull(t *testing.T) {
 		{bound, `"usedBytes":9500000000,"availableBytes":500000000`, "95 degraded It is 95% full, with 476.8 MiB left."},
 		{bound, full, "100 degraded It has no space left."},
 		{claimWith("10Gi", "accessModes: [ReadOnlyMany]"), full, "100 fine "},
+		{strings.Replace(bound, "name: data,", "name: data, labels: {alerts.k8s.io/KubePersistentVolumeFillingUp: disabled},", 1), full, "100 fine "},
+		{claimWith("10Gi", "accessModes: [ReadWriteMany]"), `"usedBytes":1000000000,"availableBytes":9000000000,"inodes":52,"inodesFree":0`, "10 fine "},
+		{bound, `"usedBytes":96000000000000,"availableBytes":4000000000000`, "96 fine " + shared},
 		{claimWith("20Gi", growing), full, "100 degraded It has no space left. It has 10Gi and wants 20Gi: the storage system is at work."},
 		{claimWith("20Gi", "allocatedResourceStatuses: {storage: NodeResizeInfeasible}"), full, "100 degraded It cannot be resized. It has 10Gi and wants 20Gi, but the file system did not grow on the node."},
 		{bound, `"usedBytes":91000000000,"availableBytes":9000000000`, "91 fine " + shared},
@@ -134,7 +137,7 @@ func TestHowFull(t *testing.T) {
 			}
 			g := run.NewGroup(t.Context(), nil)
 			defer g.Stop()
-			search := faults.Open(g, o.Hub(t), faults.Options{Namespace: "x", Kubelets: stats{said: c.said}})
+			search := faults.Open(g, o.Hub(t), faults.Options{Namespace: "x", Kubelets: &faults.Kubelets{API: stats{said: c.said}}})
 			defer search.Close()
 			list := search.Feed(feed.Query{})
 			defer list.Close()

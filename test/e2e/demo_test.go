@@ -22,6 +22,7 @@ func TestDemo(t *testing.T) {
 		{"vm -A", `billing +Running`},
 		{"dags -A", `transform +failed +1 `},
 		{"operators", down},
+		{"faults -n flux-system", down},
 		{"faults -A", `(?s)` + down + `.*` + full},
 	} {
 		eventually(t, x[0], func() error {
@@ -34,10 +35,10 @@ func TestDemo(t *testing.T) {
 
 	rec := testcluster.NewRecorder(t, c)
 	term := testcluster.Open(t, 200, 60, rec.Env(t, c), "overview -A")
-	term.WaitFor("operator down")
+	term.WaitFor("crash loop")
 	term.WaitGone("still reading")
-	if out, errs, _ := testcluster.Print(t, rec.Env(t, c), "faults", "-A", "--read-only"); !regexp.MustCompile(down).MatchString(out) {
-		t.Errorf("read-only mode does not find the operator:\n%s%s", out, errs)
+	if out, errs, _ := testcluster.Print(t, rec.Env(t, c), "faults", "-A", "--read-only"); !regexp.MustCompile(down).MatchString(out) || !strings.Contains(errs, "cannot ask kubelets") {
+		t.Errorf("read-only mode finds the operator, and says that it does not know of volumes:\n%s%s", out, errs)
 	}
 	for _, r := range rec.Requests() {
 		if strings.Contains(r.String(), "/proxy/") {
@@ -53,4 +54,9 @@ func TestDemo(t *testing.T) {
 	term.WaitGone("almost full")
 	term.Keys("Enter")
 	term.WaitFor("~kustomize-controller")
+	term.Command("faults -n flux-system", "operator down")
+	term.Type("y") // keys apply to its workload
+	term.WaitFor("kind: Deployment")
+	c.Kubectl(t, "-n", "flux-system", "scale", "deployment", "kustomize-controller", "--replicas", "1")
+	term.Command("faults -n flux-system", "No faults found")
 }

@@ -94,14 +94,6 @@ func (p *Answered) Title() pane.Title {
 	return t
 }
 
-// Refresh implements Refresher.
-func (p *Answered) Refresh() tea.Cmd {
-	if asked, ok := p.Search.(*scan.Asked); ok {
-		asked.Afresh()
-	}
-	return nil
-}
-
 // ReadAt implements Aged.
 func (p *Answered) ReadAt() time.Time { return p.Answer.ReadAt }
 

@@ -8,6 +8,7 @@ import (
 
 	"fathom/analysis/faults"
 	"fathom/analysis/helm"
+	"fathom/cluster"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -38,6 +39,17 @@ func CauseColumn() list.Column {
 
 // WorstFaultFirst is the order in which :faults opens.
 func WorstFaultFirst() feed.Query { return feed.Query{Key: CauseColumn().SortKey, Sort: "cause"} }
+
+// ToKubelets returns the API server through which kubelets are asked how full volumes are, or else why they cannot be.
+func ToKubelets(env *views.Env) (api cluster.APIServer, whyNot string) {
+	switch {
+	case env.Lacks(views.APIServer) != nil:
+		return nil, "Volume usage needs a live API server."
+	case env.Cluster.ReadOnly():
+		return nil, "Read-only mode cannot ask kubelets how full volumes are."
+	}
+	return env.Cluster.APIServer(), ""
+}
 
 // ExplainFault opens what says most about a fault.
 func ExplainFault(env *views.Env, f *faults.Fault) tea.Cmd {

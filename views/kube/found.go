@@ -93,6 +93,14 @@ func (p *Found) Acted(outs []actions.Outcome) tea.Cmd {
 	return p.Pane.Acted(outs)
 }
 
+// Refresh implements Refresher.
+func (p *Found) Refresh() tea.Cmd {
+	if s, ok := p.Search.(interface{ Afresh() }); ok {
+		s.Afresh()
+	}
+	return p.Pane.Refresh()
+}
+
 // Print implements Printer. It waits until every kind has been read.
 func (p *Found) Print(wide bool) (views.Printed, bool, error) {
 	if st := p.State(); st.Phase == feed.Live && st.Doing != "" {

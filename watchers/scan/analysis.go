@@ -61,6 +61,7 @@ type scanner interface {
 	Soon(schema.GroupResource)
 	Progress() Progress
 	resume()
+	afresh()
 }
 
 // Analyze starts a list of findings. It runs the scanner, whose results the analyzer reads.
@@ -156,6 +157,9 @@ func (f *Analysis[T]) Feed(q feed.Query) *feed.Feed { return f.board.Open(q) }
 func (f *Analysis[T]) Reread(r schema.GroupResource) {
 	f.scanner.Soon(r)
 }
+
+// Afresh reads all kinds again that are not watched.
+func (f *Analysis[T]) Afresh() { f.scanner.afresh() }
 
 // Close ends the search. It does not wait for the goroutines, because the screen calls it; their owner does.
 func (f *Analysis[T]) Close() {

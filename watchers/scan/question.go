@@ -63,7 +63,7 @@ type Lists struct {
 	Group  *run.Group // owns the reads that outlast an answer
 	in     watchers.Inputs
 	keys   map[string]watchers.Key
-	once   map[string][]feed.Row // instead of in and keys; see [Scanner.Lists]
+	once   map[string][]feed.Row // instead of in; see [Scanner.Lists]
 }
 
 // Rows returns the rows of a resource, in no particular order. There are none if the cluster does not have it.
@@ -87,7 +87,7 @@ func (l Lists) Served(resource string) bool { _, ok := l.keys[resource]; return 
 // Unread reports whether the cluster has a resource, and not all of its objects are known.
 func (l Lists) Unread(resource string) bool {
 	st := l.in.State(l.keys[resource])
-	return l.Served(resource) && (st.Partial || st.Phase == feed.Denied || st.Phase == feed.Connecting)
+	return l.once == nil && l.Served(resource) && (st.Partial || st.Phase == feed.Denied || st.Phase == feed.Connecting)
 }
 
 // The pace of answers.

@@ -28,6 +28,7 @@ const (
 	scanAgain  = time.Minute            // a kind is not read again sooner than that
 	scanRetry  = 5 * time.Second        // unless the server could not be reached
 	scanShare  = 50                     // nor before this many times as long as reading it took
+	scanAlso   = 3 * time.Minute        // the longest pause of a scan in Also
 	scanSeldom = 30 * time.Minute       // how often kinds are read that have nothing to tell, in case that changes
 )
 
@@ -37,8 +38,6 @@ type Order struct {
 	Last  []string                    // read last
 	Never []string                    // not read
 	Only  func(cluster.Resource) bool // if it is not nil, only these are read
-	// Also are scanned after all kinds, as if they were kinds. They are for what only follows from several, and the cluster has none of them.
-	Also []cluster.Resource
 }
 
 // kinds returns the kinds to read in some namespaces or, if the selection is empty, in the whole cluster. hidden are the API groups
@@ -62,7 +61,7 @@ func (o Order) kinds(known *cluster.Resources, selection string) (kinds []cluste
 			hidden = append(hidden, g.GroupVersion)
 		}
 	}
-	return append(kinds, o.Also...), hidden
+	return kinds, hidden
 }
 
 // Scanner reads all kinds of objects, one after the other, again and again, and keeps a T of each.
@@ -72,6 +71,8 @@ type Scanner[T any] struct {
 	Order
 	// Scan reads the objects of a kind. What it returns is not changed afterwards, and is dropped if there is an error.
 	Scan func(context.Context, cluster.Resource) (T, error)
+	// Also are scans for what only follows from several kinds, by their names. They come last, and count as kinds.
+	Also map[string]func(context.Context) (T, error)
 	// Seldom reports whether there is nothing to tell about a kind. It may be nil.
 	Seldom func(T) bool
 	// After is called when all kinds have had their turn. It may be nil.
@@ -185,6 +186,9 @@ func (s *Scanner[T]) discover(ctx context.Context) {
 	if s.asked, s.err = time.Now(), nil; err == nil {
 		s.known = known
 		s.all, s.hidden = s.kinds(known, s.Namespace)
+		for _, name := range slices.Sorted(maps.Keys(s.Also)) {
+			s.all = append(s.all, cluster.Resource{Name: name})
+		}
 	}
 	maps.DeleteFunc(s.results, func(name string, _ Result[T]) bool {
 		return len(s.all) > 0 && !slices.ContainsFunc(s.all, func(r cluster.Resource) bool { return r.FullName() == name })
@@ -199,10 +203,14 @@ func (s *Scanner[T]) isDue(name string) bool {
 	return !time.Now().Before(s.results[name].due)
 }
 
-// Read reads a kind out of turn. Only After and Scan may call it. If ctx ends meanwhile, the kind stays due.
+// Read reads a kind out of turn. Only After and the scans in Also may call it. If ctx ends meanwhile, the kind stays due.
 func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
 	name, began := res.FullName(), time.Now()
-	found, err := s.Scan(ctx, res)
+	scan, also := s.Also[name]
+	if !also {
+		scan = func(ctx context.Context) (T, error) { return s.Scan(ctx, res) }
+	}
+	found, err := scan(ctx)
 	if ctx.Err() != nil {
 		return
 	}
@@ -225,6 +233,8 @@ func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
 		r.due = r.rested
 	case s.Seldom != nil && s.Seldom(found):
 		r.due = time.Now().Add(scanSeldom)
+	case also: // its time may be that of waiting for a node, which is no load
+		r.due = time.Now().Add(min(max(scanAgain, scanShare*time.Since(began)), scanAlso))
 	default:
 		r.due = time.Now().Add(max(scanAgain, scanShare*time.Since(began)))
 	}
@@ -234,17 +244,23 @@ func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
 	s.results[name] = r
 }
 
-// Lists reads lists with typed rows once, for a rule that is not worth their watches. Those that may not be read are empty. Only Scan may call it.
+// Lists reads lists with typed rows once, for a rule that is not worth their watches. Only a scan may call it.
 func (s *Scanner[T]) Lists(ctx context.Context, watches []Watch) (Lists, error) {
-	l := Lists{Known: s.known, once: map[string][]feed.Row{}}
-	for resource, key := range (Question{Watches: watches}).keys(s.known) {
-		err := s.Hub.EachRow(ctx, key, func(r feed.Row) { l.once[resource] = append(l.once[resource], r) })
-		if err != nil && !apierrors.IsForbidden(err) {
+	l := Lists{Known: s.known, keys: Question{Watches: watches}.keys(s.known), once: map[string][]feed.Row{}}
+	for resource, key := range l.keys {
+		if err := s.Hub.EachRow(ctx, key, func(r feed.Row) { l.once[resource] = append(l.once[resource], r) }); err != nil {
 			return l, err
 		}
 	}
 	l.Now = s.Hub.Now()
 	return l, nil
+}
+
+// afresh makes all kinds due at once.
+func (s *Scanner[T]) afresh() {
+	for name := range s.Results() {
+		s.changed(name, true)
+	}
 }
 
 // Soon makes a kind due at once, because the user has changed it.

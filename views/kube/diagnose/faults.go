@@ -10,20 +10,23 @@ import (
 	"fathom/analysis/finding"
 	"fathom/analysis/outage"
 	"fathom/keymap"
+	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/detail"
+	"fathom/views/document"
 	"fathom/views/kube"
 	"fathom/views/list"
 	"fathom/watchers/feed"
-	"fathom/watchers/kinds"
 )
 
 // faultList shows everything that does not work, and why.
 type faultList struct {
 	*mixed
-	node *outage.Report // the last one that was drawn
+	node     *outage.Report // the last one that was drawn
+	kubelets faults.Kubelets
+	doubt    string // theirs, as it was drawn
 }
 
 func FaultsView() views.View {
@@ -32,19 +35,16 @@ func FaultsView() views.View {
 
 func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type F = *faults.Fault
-	p := &faultList{mixed: newMixed(func() kube.Search {
-		o := faults.Options{Namespace: r.Namespace, Only: r.Object.GVR.GroupResource()}
-		if !env.Cluster.ReadOnly() {
-			o.Secrets, o.Kubelets = true, env.Cluster.APIServer()
-		}
-		return faults.Open(env.Group, env.Hub, o)
-	},
-		func(f F) (kinds.Resource, feed.Row) { return f.Of, f.Row })}
+	p := &faultList{}
+	p.kubelets.API, p.kubelets.WhyNot = kube.ToKubelets(env)
+	p.mixed = newMixed(func() kube.Search {
+		return faults.Open(env.Group, env.Hub, faults.Options{Namespace: r.Namespace, Only: r.Object.GVR.GroupResource(), Secrets: !env.Cluster.ReadOnly(), Kubelets: &p.kubelets})
+	}, F.Object)
 	return p, p.list(env, r, list.Spec{
-		One: "fault", Sort: "cause", Above: func(a draw.Area) int { return detail.DrawCause(a, env) },
+		One: "fault", Sort: "cause", Above: p.above,
 		Columns: []list.Column{
 			kube.CauseColumn(),
-			kube.NamespaceColumn(), p.kindColumn().WithPriority(1), objectColumn(),
+			kube.NamespaceColumn(), kindColumn(func(f F) string { return f.Of.Kind }).WithPriority(1), objectColumn(),
 			list.SinceColumn(), list.WhyColumn(),
 			list.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
 			list.Data("level", func(f F) any { return faultLevels[f.Severity] }),
@@ -53,39 +53,43 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		},
 		Empty: kube.NothingFound("No faults found."), Enter: func(r feed.Row) tea.Cmd { return kube.ExplainFault(env, r.(F)) },
 		Target: func(r feed.Row) (actions.Target, string) {
-			if why := noObjects[r.(F).Of]; why != "" {
-				return actions.Target{}, why
+			if r.(F).Of == faults.Release {
+				return actions.Target{}, ofRelease
 			}
 			return kube.TargetOf(p.object(r)), ""
 		},
 	})
 }
 
-// Sync implements Pane.
-func (p *faultList) Sync() bool {
-	was := p.node
-	p.node = p.Env.Host.Report()
-	return p.mixed.Sync() || p.node != was
+func (p *faultList) above(a draw.Area) int {
+	if y := detail.DrawCause(a, p.Env); y > 0 || p.doubt == "" {
+		return y
+	}
+	return list.Sentence(document.Padded(a), 0, 2, theme.Dim, p.doubt)
 }
 
-// Doubt returns the first cause on this node, for print.
+// Sync implements Pane.
+func (p *faultList) Sync() bool {
+	node, doubt := p.node, p.doubt
+	p.node, p.doubt = p.Env.Host.Report(), p.kubelets.Doubt()
+	return p.mixed.Sync() || p.node != node || p.doubt != doubt
+}
+
+// Doubt returns the first cause on this node, or else what is not known of volumes, for print.
 func (p *faultList) Doubt() string {
 	if causes := p.Env.Causes(); len(causes) > 0 {
 		return causes[0].Why + " " + causes[0].Next
 	}
-	return ""
+	return p.kubelets.Doubt()
 }
 
-// noObjects have faults, but are not objects of the API server. Their text is shown if the user presses a key for objects.
-var noObjects = map[kinds.Resource]string{
-	faults.Release:  "this is a Helm release: enter opens its revisions, where it can be rolled back",
-	faults.Operator: "this is an operator: enter shows what it serves, and from there o goes to its controller",
-}
+// ofRelease is shown if the user presses a key for objects on a Helm release, which is not an object of the API server.
+const ofRelease = "this is a Helm release: enter opens its revisions, where it can be rolled back"
 
 // Object implements views.OnObject.
 func (p *faultList) Object() (pane.Object, feed.Row, string) {
-	if f, ok := p.Row().(*faults.Fault); ok && noObjects[f.Of] != "" {
-		return pane.Object{}, nil, noObjects[f.Of]
+	if f, ok := p.Row().(*faults.Fault); ok && f.Of == faults.Release {
+		return pane.Object{}, nil, ofRelease
 	}
 	return p.mixed.Object()
 }
@@ -102,7 +106,7 @@ func (p *faultList) Suggests() keymap.Intent {
 		return "objects.finalizer"
 	case f.Cause == faults.NoNodeFits && f.Pod == "":
 		return "pods.where"
-	case f.Cause == faults.NoNodeFits, noObjects[f.Of] != "":
+	case f.Cause == faults.NoNodeFits, f.Of == faults.Release, f.Of == faults.Operator:
 		return keymap.Enter
 	case f.Pod != "" && f.Cause != faults.NodeLost: // the pods of a workload are broken, perhaps since a new revision
 		return "workloads.revisions"

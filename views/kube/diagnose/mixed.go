@@ -51,7 +51,11 @@ func (p *mixed) list(env *views.Env, r pane.Ref, l list.Spec) error {
 }
 
 func (p *mixed) kindColumn() list.Column {
-	return list.Word("KIND", "kind", func(r feed.Row) string { of, _ := p.of(r); return of.Kind }).WithWidth(11).WithMax(24).WithPriority(2)
+	return kindColumn(func(r feed.Row) string { of, _ := p.of(r); return of.Kind })
+}
+
+func kindColumn[R feed.Row](kind func(R) string) list.Column {
+	return list.Word("KIND", "kind", kind).WithWidth(11).WithMax(24).WithPriority(2)
 }
 
 // objectColumn has the name of a row's object.

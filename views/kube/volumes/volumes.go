@@ -59,12 +59,7 @@ func snapshot(env *views.Env, o pane.Object) tea.Cmd {
 
 func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type C = *volumes.Claim
-	api, why := env.Cluster.APIServer(), ""
-	if env.Lacks(views.APIServer) != nil {
-		api, why = nil, "Volume usage needs a live API server."
-	} else if env.Cluster.ReadOnly() {
-		api, why = nil, "Read-only mode cannot ask kubelets how full volumes are."
-	}
+	api, why := kube.ToKubelets(env)
 	names := func(title, key string, of func(C) []string) list.Column {
 		return list.Word(title, key, func(c C) string { return figure.Some(of(c), 2) }).WithWidth(12).WithMax(44).JSON(func(r feed.Row) any { return append([]string{}, of(r.(C))...) })
 	}
@@ -94,7 +89,7 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Styled("STATE", "state", func(c C) (string, theme.Style) {
 				if c.Health == finding.Fine {
 					return cmp.Or(c.Cause, "in use"), theme.Good
-				} else if c.Health.IsFault() && c.Cause != "volume" { // that cause would say nothing here
+				} else if c.Health.IsFault() && c.Cause != faults.Volume { // that cause would say nothing here
 					return c.Cause, views.VerdictStyle(c.Verdict)
 				}
 				return kube.VerdictWord(c.Verdict), views.VerdictStyle(c.Verdict)

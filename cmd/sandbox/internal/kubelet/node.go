@@ -14,6 +14,8 @@ import (
 	stats "k8s.io/kubelet/pkg/apis/stats/v1alpha1"
 	defaults "k8s.io/kubernetes/pkg/kubelet/apis/config/v1beta1"
 	"sigs.k8s.io/yaml"
+
+	"fathom/cmd/sandbox/internal/fleet"
 )
 
 // What a kubelet says about its own node. Only a request through the tunnel tells which that is.
@@ -31,11 +33,11 @@ func (s *Server) nodeOf(r *http.Request) (*corev1.Node, error) {
 		return nil, err
 	}
 	for i, n := range nodes.Items {
-		if slices.Contains(n.Status.Addresses, corev1.NodeAddress{Type: corev1.NodeInternalIP, Address: asked}) {
+		if slices.Contains(n.Status.Addresses, corev1.NodeAddress{Type: corev1.NodeInternalIP, Address: asked}) && n.Labels[fleet.SimulatedLabel] != "" { // without it, the node is lost
 			return &nodes.Items[i], nil
 		}
 	}
-	return nil, errors.New("no node has the address " + asked)
+	return nil, errors.New("no kubelet runs at " + asked)
 }
 
 // configz answers with kubeadm's ConfigMap and the defaults of a real kubelet.

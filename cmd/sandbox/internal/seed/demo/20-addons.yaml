@@ -25,12 +25,12 @@ spec: {storageClassName: expandable, accessModes: [ReadWriteOnce], volumeName: r
 apiVersion: v1
 kind: PersistentVolume
 metadata: {name: uploads}
-spec: {storageClassName: standard, accessModes: [ReadWriteOnce], capacity: {storage: 20Gi}, hostPath: {path: /mnt/disks/uploads}}
+spec: {storageClassName: expandable, accessModes: [ReadWriteOnce], capacity: {storage: 20Gi}, csi: {driver: disks.example.io, volumeHandle: uploads}}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: uploads, namespace: batch, annotations: {sandbox.example.io/used-percent: "98"}}
-spec: {storageClassName: standard, accessModes: [ReadWriteOnce], volumeName: uploads, resources: {requests: {storage: 20Gi}}}
+spec: {storageClassName: expandable, accessModes: [ReadWriteOnce], volumeName: uploads, resources: {requests: {storage: 20Gi}}}
 ---
 apiVersion: v1
 kind: Pod

@@ -1,0 +1,99 @@
+package faults
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"fathom/analysis/kubelet"
+	"fathom/cluster"
+	"fathom/internal/figure"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+	"fathom/watchers/mounts"
+)
+
+// Kubelets are asked how full volumes are, for one search.
+type Kubelets struct {
+	API    cluster.APIServer // nil if they cannot be asked
+	WhyNot string            // says so
+
+	answered map[string]time.Time // by node
+	denied   bool                 // each try would be another refusal in the audit log
+	doubt    atomic.Pointer[string]
+}
+
+// Doubt says why it is not known of all volumes how full they are, or returns "".
+func (k *Kubelets) Doubt() string { return *cmp.Or(k.doubt.Load(), new("")) }
+
+// ask asks the kubelets about the claims that a sweep has found, and has these judged again.
+func (k *Kubelets) ask(ctx context.Context, s *sweep) error {
+	scanned := s.Results()[claims.String()]
+	switch {
+	case scanned.Found.bound == nil:
+		k.doubt.Store(nil)
+		return nil
+	case k.API == nil:
+		k.doubt.Store(&k.WhyNot)
+		return nil
+	case k.denied, !s.Hub.Saved().IsZero(), s.Hub.APIHealth().Down:
+		return nil
+	}
+	pods, err := s.Hub.Rows(ctx, watchers.Key{GVR: kinds.Pods(), Namespace: s.Namespace})
+	if err != nil {
+		return ignoreForbidden(err) // the list says so itself
+	}
+	// Who may not list nodes waits for the lost ones in vain.
+	lost, _, _ := s.Hub.Some(ctx, watchers.Selection{GVR: kinds.Nodes(), Match: func(r feed.Row) bool { return r.(*kinds.NodeRow).Lost }})
+	nodes := k.likelyNodes(pods, scanned.Found.bound, lost)
+	answered, err := kubelet.AskVolumes(ctx, s.Hub, k.API, nodes[:min(len(nodes), kubelet.MostNodes)])
+	if ctx.Err() != nil {
+		return nil
+	}
+	if k.answered == nil {
+		k.answered = map[string]time.Time{}
+	}
+	for _, node := range answered {
+		k.answered[node] = time.Now()
+	}
+	switch silent := slices.DeleteFunc(nodes, func(node string) bool { return time.Since(k.answered[node]) < mounts.Kept }); {
+	case err != nil:
+		k.denied = true
+		k.doubt.Store(new(kubelet.Denied))
+	case len(silent) > 0:
+		k.doubt.Store(new("Volume usage is unknown on " + figure.Some(silent, 2) + "."))
+	default:
+		k.doubt.Store(nil)
+	}
+	if len(answered) > 0 {
+		s.Read(ctx, scanned.Resource)
+	}
+	return nil
+}
+
+// likelyNodes returns the nodes on which the claims of some namespaces may be mounted. The row of a pod does not have its claims, and
+// reading all pods again would cost more than asking some kubelets in vain. The oldest answers come first, then nodes with StatefulSets.
+func (k *Kubelets) likelyNodes(pods []feed.Row, namespaces map[string]bool, lost []feed.Row) []string {
+	stateful := map[string]int{}
+	for _, r := range pods {
+		p := r.(*kinds.PodRow)
+		if !namespaces[p.Namespace] || p.Phase != "Running" {
+			continue
+		}
+		n := stateful[p.Node]
+		if p.Workload.Kind == "StatefulSet" {
+			n++
+		}
+		stateful[p.Node] = n
+	}
+	for _, n := range lost {
+		delete(stateful, n.GetName())
+	}
+	return slices.SortedFunc(maps.Keys(stateful), func(a, b string) int {
+		return cmp.Or(k.answered[a].Compare(k.answered[b]), stateful[b]-stateful[a], cmp.Compare(a, b))
+	})
+}
