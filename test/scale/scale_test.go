@@ -366,7 +366,9 @@ func (r *scaleRun) answers() {
 		r.note(":apps and :faults: live after %v, %s; %d changes/s: %.1f%% of a core", a.Live, mb(a.Memory.RSS), churnRate, a.Churn.CPU)
 		r.d.send("zN") // alone, as there is one cursor to look for, and by name, so that the rows keep their places
 		// The new order takes the cursor to the top, so no key may come before it.
-		r.d.wait(screenTime, "the order by name", func(s *pty.Screen) bool { return s.Contains("NAME▴") && strings.Contains(s.Row(3), " analytics-api-") })
+		r.d.wait(screenTime, "the order by name", func(s *pty.Screen) bool {
+			return s.Contains("NAME▴") && strings.Contains(s.Row(3), " analytics-api-")
+		})
 		e := openEcho(r.t)
 		a.Keys = r.d.keyToPaint(400, e)
 		a.Echo = e.close()
