@@ -25,6 +25,7 @@ import (
 type Catalog struct {
 	env         *Env
 	views       []View
+	called      map[string]*View // by name and alias
 	keys        handlers
 	resources   atomic.Pointer[cluster.Resources] // nil until discovery has answered
 	unreachable atomic.Bool                       // discovery has failed
@@ -44,6 +45,7 @@ func (c *Catalog) Only(namespace string) { c.only = namespace }
 func NewCatalog(env *Env, views []View, namespace string) *Catalog {
 	c := &Catalog{env: env, views: views, namespace: namespace, discovered: make(chan struct{}), again: make(chan struct{}, 1)}
 	_, _, c.keys = bind(views)
+	c.called = byName(views)
 	env.Memory.Favour(namespace)
 	env.Resources, env.Resource, env.ViewOf, env.Undiscovered = c.resources.Load, c.named, c.viewOf, c.undiscovered
 	env.ofObjects = c.ofObjects
@@ -101,12 +103,20 @@ func (c *Catalog) WaitForResources(ctx context.Context) error {
 }
 
 // find returns the view with a name, or nil. There may still be a resource with that name.
-func (c *Catalog) find(name string) *View {
-	i := slices.IndexFunc(c.views, func(v View) bool { return v.isCalled(name) })
-	if i < 0 {
-		return nil
+func (c *Catalog) find(name string) *View { return c.called[name] }
+
+// byName indexes the views, because completion asks for one for each resource of the cluster. The first view with a name keeps it.
+func byName(views []View) map[string]*View {
+	called := map[string]*View{}
+	for i := range slices.Backward(views) {
+		if v := &views[i]; !v.Rest {
+			called[v.Name] = v
+			for _, alias := range v.Aliases {
+				called[alias] = v
+			}
+		}
 	}
-	return &c.views[i]
+	return called
 }
 
 // view returns the view that opened a pane.

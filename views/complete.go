@@ -187,12 +187,13 @@ func (c *Catalog) kinds(typed string) (found []string) {
 	if full := c.full(typed); full != "" { // a short name is not always part of the full one
 		found = append(found, full)
 	}
-	names := make([]string, len(rs.List))
+	names, listed := make([]string, len(rs.List)), make(map[string]bool, len(rs.List))
 	for i, r := range rs.List {
 		names[i] = r.Name
-		if first, _ := rs.Lookup(r.Name); first.Group != r.Group || c.viewCalled(r.Name) != nil && c.find(r.FullName()) == nil { // another one has this name, too
+		if listed[r.Name] || c.viewCalled(r.Name) != nil && c.find(r.FullName()) == nil { // another one has this name, too
 			names[i] = r.FullName()
 		}
+		listed[r.Name] = true
 	}
 	for _, name := range matching(typed, names) {
 		if !slices.Contains(found, name) {
@@ -342,13 +343,17 @@ func (c *Catalog) names(typed string) []string {
 	}
 	names := slices.Concat(slices.Sorted(maps.Keys(c.env.Aliases)), ours, etcds)
 	if rs := c.resources.Load(); rs != nil {
+		listed := make(map[string]bool, len(names)+len(rs.List))
+		for _, name := range names {
+			listed[name] = true
+		}
 		for _, r := range rs.List {
 			switch {
 			case c.find(r.FullName()) != nil: // a view is already listed for it
-			case c.viewCalled(r.Name) != nil || slices.Contains(names, r.Name):
+			case c.viewCalled(r.Name) != nil || listed[r.Name]:
 				names = append(names, r.FullName())
 			default:
-				names = append(names, r.Name)
+				names, listed[r.Name] = append(names, r.Name), true
 			}
 		}
 	}

@@ -52,7 +52,13 @@ func (c *Catalog) Own(line string) string {
 }
 
 // viewCalled returns the view that a word opens, or nil if the word may name a resource instead.
-func (c *Catalog) viewCalled(word string) *View { return c.find(c.own(strings.ToLower(word))) }
+func (c *Catalog) viewCalled(word string) *View {
+	word = strings.ToLower(word)
+	if v := c.find(strings.TrimSuffix(word, ownSuffix)); v != nil && c.own(word) != "" { // own looks at all resources, so it comes last
+		return v
+	}
+	return nil
+}
 
 // does returns the command that a word stands for, or nil.
 func (c *Catalog) does(word string) *Command {

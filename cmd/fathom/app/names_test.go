@@ -32,7 +32,7 @@ type discovering struct {
 func (d discovering) Resources(ctx context.Context) (*cluster.Resources, error) { return d.answer(ctx) }
 
 // laterCatalog has all views, and two views and a command as somebody may add them.
-func laterCatalog(t *testing.T, answer func(context.Context) (*cluster.Resources, error)) *views.Catalog {
+func laterCatalog(t testing.TB, answer func(context.Context) (*cluster.Resources, error)) *views.Catalog {
 	o := testorigin.New()
 	env := testenv.OfOrigin(t, o)
 	env.Hub = watchers.NewHubOf(testviews.Group(t), discovering{o, answer}, watchers.Options{})
@@ -44,7 +44,7 @@ func laterCatalog(t *testing.T, answer func(context.Context) (*cluster.Resources
 	}), "")
 }
 
-func serving(t *testing.T, list ...cluster.Resource) *views.Catalog {
+func serving(t testing.TB, list ...cluster.Resource) *views.Catalog {
 	c := laterCatalog(t, func(context.Context) (*cluster.Resources, error) { return &cluster.Resources{List: list}, nil })
 	if err := c.WaitForResources(t.Context()); err != nil {
 		t.Fatal(err)

@@ -57,7 +57,7 @@ func OfServer(t testing.TB, srv *testapi.Server, readOnly bool, more ...func(*cl
 }
 
 // OfOrigin returns an environment whose objects are in memory, without an API server or etcd.
-func OfOrigin(t *testing.T, o *testorigin.Origin) *views.Env {
+func OfOrigin(t testing.TB, o *testorigin.Origin) *views.Env {
 	t.Helper()
 	c, err := cluster.Open(cluster.Options{Etcd: cluster.EtcdOptions{Disabled: true, Env: func(string) string { return "" }}})
 	if err != nil {
