@@ -81,7 +81,8 @@ func (s *fakeServer) start() {
 	l := testclock.Listen(s.cluster.t, s.port)
 	s.port = l.Addr().(*net.TCPAddr).Port
 	s.cluster.change(func() { s.addr = l.Addr().String() }) // it comes back on the same port
-	s.grpc = grpc.NewServer(grpc.UnaryInterceptor(s.record))
+	// A handler that still sleeps when the test ends would never wake: the fake clock stops there.
+	s.grpc = grpc.NewServer(grpc.UnaryInterceptor(s.record), grpc.WaitForHandlers(true))
 	pb.RegisterMaintenanceServer(s.grpc, s)
 	pb.RegisterClusterServer(s.grpc, s)
 	pb.RegisterKVServer(s.grpc, s)
