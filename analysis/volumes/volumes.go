@@ -228,6 +228,9 @@ func (s *storage) follow(c *claim, pods []*pod) *Claim {
 		r.Why = strings.TrimSpace("Pod " + pods[0].Name + " has no node yet. " + pods[0].Unscheduled)
 	case c.status.Phase == corev1.ClaimPending && late && c.selected == "":
 		r.Verdict = finding.Is(finding.Resting, "waits for a pod")
+	case c.status.Phase == corev1.ClaimPending && s.Unread(classes) && r.Class != "" && c.selected == "" && c.maker == "":
+		r.Verdict = finding.Is(finding.Unknown, "no volume yet")
+		r.Why = "It may be waiting for its first pod. Its storage class would tell, but could not be read."
 	case c.status.Phase == corev1.ClaimPending && class == nil && r.Class != "" && !s.Unread(classes):
 		r.Why = "There is no storage class " + r.Class + ", and no existing volume fits."
 	case c.status.AllocatedResourceStatuses[corev1.ResourceStorage] == corev1.PersistentVolumeClaimNodeResizePending && unused:

@@ -9,12 +9,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	storagev1 "k8s.io/api/storage/v1"
+
 	"fathom/analysis/faults"
 	"fathom/analysis/finding"
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 const disk = `{apiVersion: v1, kind: PersistentVolume, metadata: {name: pv}, spec: {csi: {driver: ebs, volumeHandle: h}}}`
@@ -69,6 +72,19 @@ func TestClaims(t *testing.T) {
 		c := o.Answer(t, Of(o.Hub(t), "", nil, "")).Rows[0].(*Claim)
 		if got := fmt.Sprint(c.Health, " ", c.Cause, " ", c.Why); !strings.HasPrefix(got, want) {
 			t.Errorf("%s\nwant %s", got, want)
+		}
+	}
+}
+
+// The role view may not read storage classes, and most classes make a volume only for a pod.
+func TestAViewerSeesNoFaultInAClaimThatWaits(t *testing.T) {
+	for annotations, want := range map[string]string{"": "unknown no volume yet", "volume.kubernetes.io/storage-provisioner: ebs": "down no volume"} {
+		o := testorigin.New().PutYAML(t, `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: x, annotations: {`+annotations+`}},
+			spec: {storageClassName: gp3}, status: {phase: Pending}}`)
+		o.Deny(kinds.Resource{GVR: storagev1.SchemeGroupVersion.WithResource("storageclasses"), Kind: "StorageClass"})
+		c := o.Answer(t, Of(o.Hub(t), "x", nil, "")).Rows[0].(*Claim)
+		if got := fmt.Sprint(c.Health, " ", c.Cause); got != want {
+			t.Errorf("%s, want %s", got, want)
 		}
 	}
 }
