@@ -291,6 +291,8 @@ func (m *manager) ofNode(pods []*cpuPod) (rows []*Share, says string) {
 	shared := &Share{Line: scan.Line{Key: "shared"}, Verdict: finding.Is(finding.Resting, "shared"), Who: "all other containers", CPUs: fmt.Sprint(m.node.cpus - taken)}
 	if m.config["cpuManagerPolicyOptions.strict-cpu-reservation"] == "true" {
 		shared.CPUs = fmt.Sprint(m.node.cpus - taken - m.reserved())
+	} else if m.config != nil {
+		shared.Why = "These include the reserved CPUs."
 	}
 	if m.state != nil {
 		m.on(shared, m.state.DefaultCPUSet)

@@ -90,6 +90,13 @@ func TestCPUs(t *testing.T) {
 			t.Errorf("%s: %s, want %s", c.pod, got, c.want)
 		}
 	}
+	for options, want := range map[string]string{"": "6 These include the reserved CPUs.", `"strict-cpu-reservation":"true"`: "4 "} {
+		api := kubelets{settings: map[string]string{"a": static.settings["a"] + `,"cpuManagerPolicyOptions":{` + options + `}`}}
+		rows := o.Answer(t, CPUs(api, elsewhere, "a", kinds.ObjectName{})).Rows
+		if shared := rows[len(rows)-2].(*Share); shared.CPUs+" "+shared.Why != want {
+			t.Errorf("%+v, want %s", shared, want)
+		}
+	}
 }
 
 func TestFargateIsAPool(t *testing.T) {
