@@ -186,8 +186,15 @@ func runOf(key string, tasks []*Row, now time.Time) *Row {
 	for _, t := range tasks {
 		t.From, t.To = t.Began.Sub(run.Began).Seconds()/span, cmp.Or(t.Ended, now).Sub(run.Began).Seconds()/span
 	}
+	verdicts := map[string]finding.Verdict{}
 	for _, t := range last {
 		counts[t.Cause]++
+		verdicts[t.Cause] = t.Verdict
+	}
+	for _, cause := range []string{"waiting", "running", "failed"} { // never that it went well: pods may be missing
+		if v, some := verdicts[cause]; some {
+			run.Health, run.Severity, run.Cause = v.Health, v.Severity, fmt.Sprint(counts[cause], " ", cause)
+		}
 	}
 	var parts []string
 	for _, cause := range []string{"failed", "running", "waiting", "succeeded", "ended", "gone"} {

@@ -36,6 +36,19 @@ func TestRuns(t *testing.T) {
 	}
 }
 
+func TestTheStateOfARun(t *testing.T) {
+	for phases, want := range map[string]string{"Succeeded Succeeded": "unknown ", "Succeeded Pending": "progressing 1 waiting", "Running Pending Running": "progressing 2 running", "Failed Running": "down 1 failed"} {
+		var pods []string
+		for i, phase := range strings.Fields(phases) {
+			pods = append(pods, fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: p%d, namespace: etl, labels: {dag_id: sales, task_id: t%[1]d}}, status: {phase: %s}}`, i, phase))
+		}
+		run := testorigin.New().PutYAML(t, pods...).Answer(t, new(Seen).Runs("", live)).Rows[0].(*Row)
+		if got := fmt.Sprint(run.Health, " ", run.Cause); got != want {
+			t.Errorf("%s: %s, want %s", phases, got, want)
+		}
+	}
+}
+
 func TestASidecarOutlivesItsTask(t *testing.T) {
 	for end, want := range map[string]string{"exitCode: 0, reason: Completed": "succeeded", "exitCode: 1, reason: Error": "failed"} {
 		rows := testorigin.New().PutYAML(t, `{apiVersion: v1, kind: Pod, metadata: {name: p, namespace: etl, labels: {dag_id: sales, task_id: load}},

@@ -64,7 +64,7 @@ func newDAGs(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		One: "task", None: "No pod of an Airflow task exists" + kube.InWords(r.Namespace) + " now.", Enter: func(r feed.Row) tea.Cmd { return open("pods", r.(row)) },
 		Columns: []list.Column{
 			namespace, name,
-			list.Styled("STATE", "state", func(t row) (string, theme.Style) { return t.Cause, views.VerdictStyle(t.Verdict) }).WithWidth(9).WithPriority(0).Rules(),
+			list.Styled("STATE", "state", func(t row) (string, theme.Style) { return t.Cause, views.VerdictStyle(t.Verdict) }).WithWidth(9).WithMax(12).WithPriority(0).Rules(),
 			list.Blank(list.Number("TRY", "try", func(t row) int64 { return int64(t.Try) }), ofRun).WithWidth(3).WithPriority(1),
 			{Title: "TOOK", Key: "seconds", Width: 6, Priority: 1, Unsearched: true,
 				Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
