@@ -289,10 +289,9 @@ func (m *manager) ofNode(pods []*cpuPod) (rows []*Share, says string) {
 		}
 	}
 	shared := &Share{Line: scan.Line{Key: "shared"}, Verdict: finding.Is(finding.Resting, "shared"), Who: "all other containers", CPUs: fmt.Sprint(m.node.cpus - taken)}
+	also := " The shared CPUs include the reserved ones."
 	if m.config["cpuManagerPolicyOptions.strict-cpu-reservation"] == "true" {
-		shared.CPUs = fmt.Sprint(m.node.cpus - taken - m.reserved())
-	} else if m.config != nil {
-		shared.Why = "These include the reserved CPUs."
+		shared.CPUs, also = fmt.Sprint(m.node.cpus-taken-m.reserved()), ""
 	}
 	if m.state != nil {
 		m.on(shared, m.state.DefaultCPUSet)
@@ -301,5 +300,5 @@ func (m *manager) ofNode(pods []*cpuPod) (rows []*Share, says string) {
 		return rows, fmt.Sprintf("%s. %d are taken; how many are reserved is not known.", says, taken)
 	}
 	system := &Share{Line: scan.Line{Key: "reserved"}, Verdict: finding.Is(finding.Resting, "reserved"), Who: "the system", CPUs: fmt.Sprint(m.reserved())}
-	return append(rows, m.on(system, m.config["reservedSystemCPUs"])), fmt.Sprintf("%s. Taken: %d, reserved: %d, left to take: %d.", says, taken, m.reserved(), max(0, m.node.cpus-taken-m.reserved()))
+	return append(rows, m.on(system, m.config["reservedSystemCPUs"])), fmt.Sprintf("%s. Taken: %d, reserved: %d, left to take: %d.", says, taken, m.reserved(), max(0, m.node.cpus-taken-m.reserved())) + also
 }

@@ -90,11 +90,11 @@ func TestCPUs(t *testing.T) {
 			t.Errorf("%s: %s, want %s", c.pod, got, c.want)
 		}
 	}
-	for options, want := range map[string]string{"": "6 These include the reserved CPUs.", `"strict-cpu-reservation":"true"`: "4 "} {
+	for options, want := range map[string]string{"": "6 shared, the reserved included: true", `"strict-cpu-reservation":"true"`: "4 shared, the reserved included: false"} {
 		api := kubelets{settings: map[string]string{"a": static.settings["a"] + `,"cpuManagerPolicyOptions":{` + options + `}`}}
-		rows := o.Answer(t, CPUs(api, elsewhere, "a", kinds.ObjectName{})).Rows
-		if shared := rows[len(rows)-2].(*Share); shared.CPUs+" "+shared.Why != want {
-			t.Errorf("%+v, want %s", shared, want)
+		a := o.Answer(t, CPUs(api, elsewhere, "a", kinds.ObjectName{}))
+		if got := fmt.Sprint(a.Rows[len(a.Rows)-2].(*Share).CPUs, " shared, the reserved included: ", strings.Contains(a.Says, "include the reserved")); got != want {
+			t.Errorf("%s, want %s", got, want)
 		}
 	}
 }
