@@ -73,6 +73,12 @@ func (h *Hub) Some(ctx context.Context, s Selection) (rows []feed.Row, more int,
 	}), more, err
 }
 
+// HasNone reports whether an open list shows that no row in some namespaces matches. It reads nothing.
+func (h *Hub) HasNone(gvr schema.GroupVersionResource, selection string, match func(feed.Row) bool) bool {
+	rows, ok := h.watched(gvr, selection)
+	return ok && !slices.ContainsFunc(rows, func(r feed.Row) bool { return match(r) && Selects(selection, r.GetNamespace()) })
+}
+
 // Rows returns all rows of a key, and waits for them. It is meant for a list that is open anyway.
 func (h *Hub) Rows(ctx context.Context, k Key) ([]feed.Row, error) {
 	src := h.acquire(k)

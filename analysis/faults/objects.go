@@ -31,6 +31,7 @@ type suspect struct {
 
 	meanwhile    finding.Verdict // while it is no fault
 	onlyIfWarned bool            // it is a fault only if an event says so
+	waiter       string          // the pod that does not get the volume of a claim
 	scaledTo0    bool            // that is why an operator is down
 }
 
@@ -92,9 +93,6 @@ func suspicion(o *unstructured.Unstructured, of kinds.Resource) (*suspect, findi
 	}
 	return s, finding.Verdict{}
 }
-
-// Patience is how long most things may take before they are a fault.
-const Patience = patience
 
 // OfObject returns the verdict on an object at any time, by what it says about itself. It keeps nothing else of the object.
 func OfObject(o *unstructured.Unstructured, of kinds.Resource) func(now time.Time) finding.Verdict {

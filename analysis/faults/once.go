@@ -103,7 +103,7 @@ func Once(ctx context.Context, h *watchers.Hub, of kinds.Resource, row feed.Row,
 			nodes, _ := read(watchers.Selection{GVR: kinds.Nodes(), Fields: "metadata.name=" + pod.Node, Match: func(n feed.Row) bool { return n.GetName() == pod.Node }})
 			take(nodes...)
 		}
-		if x.noVolume != "" {
+		if x.noVolume != "" || x.mayAwaitVolume() {
 			var r scan.Result[Scanned]
 			r.Found, r.Err = f.look(ctx, cluster.Resource{Version: "v1", Name: claims.Resource, Kind: "PersistentVolumeClaim", Namespaced: true})
 			scanned[claims.String()] = r

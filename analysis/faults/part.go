@@ -20,20 +20,27 @@ import (
 // part is a fault of an object that is not watched. If it is the same as that of a watched object, there is one row for both.
 type part struct {
 	*Fault
-	told bool
+	told   bool
+	waiter string // see suspect
 }
 
 // with returns the fault with what other objects say about it: a claim says why a workload has no volume, and an object with a finalizer
 // keeps its namespace. A service whose pods do not work adds nothing.
 func (f *Fault) with(parts []*part) *Fault {
-	var first *part // by name, so that the text stays the same
+	var first, obstacle *part // by name, so that the text stays the same
 	n := 0
 	for _, p := range parts {
+		if p.waiter != "" && (!f.mayAwaitVolume() || p.waiter != cmp.Or(f.Pod, f.Name)) {
+			continue
+		}
 		if p.Cause == Volume && (p.noVolume == "" || f.noVolume == "") || p.Cause == StuckDeletion && p.Cause != f.Cause {
 			continue
 		}
 		p.told = true
 		n++
+		if p.waiter != "" && (obstacle == nil || p.Name < obstacle.Name) {
+			obstacle = p
+		}
 		if first == nil || cmp.Or(strings.Compare(p.Of.Kind, first.Of.Kind), strings.Compare(p.Name, first.Name)) < 0 {
 			first = p
 		}
@@ -44,6 +51,9 @@ func (f *Fault) with(parts []*part) *Fault {
 	out := *f
 	if f.noVolume != "" && first.noVolume != "" {
 		out.Why = lacksVolume("Volume claim "+first.Name, first.noVolume).Why + f.share
+	}
+	if obstacle != nil {
+		out.Cause, out.Why = Volume, "It waits for volume claim "+obstacle.Name+". "+obstacle.Why+f.share
 	}
 	if space, ok := f.Row.(*kinds.NamespaceRow); ok {
 		have := first.Of.Kind + " " + first.Name + " has"

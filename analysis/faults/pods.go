@@ -327,7 +327,7 @@ func starting(p *kinds.PodRow, events warnings) *Reason {
 		}
 		return &Reason{Cause: "init container", Why: "An init container has been running since the start (" + p.Status + "). The pod waits for it."}
 	}
-	return &Reason{Cause: "does not start", Why: "The containers have not started, perhaps because an image is still being pulled.", silent: "Node " + p.Node}
+	return &Reason{Cause: doesNotStart, Why: "The containers have not started, perhaps because an image is still being pulled.", silent: "Node " + p.Node}
 }
 
 // notReady explains why a running pod gets no requests.

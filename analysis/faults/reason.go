@@ -28,6 +28,7 @@ const (
 	NoNodeFits    = "no node fits"
 	MissingPods   = "missing pods"
 	Volume        = "volume"
+	doesNotStart  = "does not start"
 )
 
 // of returns the reason as that of a part of something: "2 of 3 pods".

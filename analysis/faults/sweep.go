@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/analysis/finding"
 	"fathom/analysis/helm"
@@ -119,6 +121,7 @@ func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*
 	classes := map[string]string{}
 	k.others = map[string]calm{}
 	var controllers, full []*suspect
+	bound := map[types.NamespacedName]boundClaim{}
 	if isClaim {
 		s.mounts = s.Hub.Mounts().Version()
 	}
@@ -131,6 +134,9 @@ func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*
 				k.bound = map[string]bool{}
 			}
 			k.bound[o.GetNamespace()] = true
+			if !OfObject(o, of)(now).Health.IsFault() {
+				bound[types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()}] = boundClaim{kinds.MetaFrom(o), watchers.TextAt(o.Object, "spec", "volumeName")}
+			}
 			if x := s.full(o, of, now); x != nil {
 				full = append(full, x)
 				return
@@ -162,7 +168,7 @@ func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*
 	if isClaim {
 		s.waiting(ctx, k.suspects)
 		s.patient(ctx, k.suspects, classes)
-		k.suspects = append(k.suspects, full...) // no pod waits for these
+		k.suspects = slices.Concat(k.suspects, full, s.obstructed(ctx, of, bound, now)) // the last suspect of a claim gives its verdict
 	}
 	return k, err
 }

@@ -34,7 +34,7 @@ func (j *Judge) Verdicts(now time.Time, scanned map[string]scan.Result[Scanned])
 				v.byID[s.ID()] = s.meanwhile
 				continue
 			}
-			p := &part{Fault: why.fault(s.Meta, s.of, s.level)}
+			p := &part{Fault: why.fault(s.Meta, s.of, s.level), waiter: s.waiter, told: s.waiter != ""} // that pod has the row
 			p.Row, p.ReadAt, p.Affects = s.row, s.readAt, s.affects
 			if s.of == Operator { // its workload is watched, so the fault ends as soon as that is scaled up
 				w, _ := j.owners[s.affects[0]].(*kinds.WorkloadRow)

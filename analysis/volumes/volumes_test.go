@@ -53,6 +53,7 @@ func TestClaims(t *testing.T) {
 
 		"fine  ":                               {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
 		"unknown node lost Pod old":            {pod("old", "b", "phase: Running"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
+		"fine ":                                {pod("db", "c", waits+`, containerStatuses: [{name: db, state: {waiting: {reason: ImagePullBackOff}}}]`)},
 		"fine unused ":                         nil,
 		"resting waits for a node Pod db":      {late, unbound(""), pod("db", "", waits)},
 		"down no volume Its provisioner, ebs,": {late, unbound("volume.kubernetes.io/selected-node: a"), pod("db", "", waits)},
@@ -73,7 +74,43 @@ func TestClaims(t *testing.T) {
 		if got := fmt.Sprint(c.Health, " ", c.Cause, " ", c.Why); !strings.HasPrefix(got, want) {
 			t.Errorf("%s\nwant %s", got, want)
 		}
+		if c.Volume == "" || c.Health == finding.Unknown { // the evaluator goes by events there, and by the node
+			continue
+		}
+		h := o.Hub(t)
+		object, err := h.Object(t.Context(), Claims.GVR, "x", "data")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v, _ := faults.Once(t.Context(), h, Claims, nil, object, time.Now()); v.Health != c.Health || v.Health.IsFault() && !strings.HasPrefix(v.Why, c.Why) {
+			t.Errorf("the other views say %+v\nwant %s", v, want)
+		}
 	}
+}
+
+// The pod has the only row in :faults, and both that and its preview name the node that has the volume.
+func TestAVolumeOnAnotherNodeExplainsItsPod(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const want = "It waits for volume claim data. Pod db needs it on node a, but it is still attached to b."
+		h := testorigin.New().PutYAML(t, disk, claimWith("10Gi", ""),
+			`{apiVersion: v1, kind: Pod, metadata: {name: db, namespace: x}, spec: {nodeName: a, volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}, status: {phase: Pending}}`,
+			`{apiVersion: storage.k8s.io/v1, kind: CSINode, metadata: {name: a}, spec: {drivers: [{name: ebs, nodeID: a}]}}`,
+			`{apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: at}, spec: {attacher: ebs, nodeName: b, source: {persistentVolumeName: pv}}, status: {attached: true}}`).Hub(t)
+		g := run.NewGroup(t.Context(), nil)
+		defer g.Stop()
+		search := faults.Open(g, h, faults.Options{Namespace: "x"})
+		defer search.Close()
+		list := search.Feed(feed.Query{})
+		defer list.Close()
+		<-time.After(30 * time.Second)
+		if n := list.Snapshot().Len(); n != 1 {
+			t.Fatalf("%d faults, want 1", n)
+		}
+		f := list.Snapshot().Row(0).(*faults.Fault)
+		if preview, _ := faults.Once(t.Context(), h, f.Of, f.Row, nil, time.Now()); f.Name != "db" || f.Why != want || preview.Why != want {
+			t.Errorf("%s: %s\nits preview: %s\nwant %s", f.Name, f.Why, preview.Why, want)
+		}
+	})
 }
 
 // The role view may not read storage classes, and most classes make a volume only for a pod.
