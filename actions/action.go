@@ -224,8 +224,8 @@ type Action struct {
 	Decide func(ctx context.Context, c *cluster.Cluster, r Request) ([]edits.Edit, error)
 	// Rollout means that pods are replaced, added or removed, which takes a while and can fail.
 	Rollout bool
-	// Follow says how far the cluster is with what the action has begun. It is called until that is done. It may be nil.
-	Follow func(ctx context.Context, c *cluster.Cluster, t Target) (Course, error)
+	// Follow returns a function that says how far the cluster is with what the action has begun, and is called until that is done. It may be nil.
+	Follow func(c *cluster.Cluster) func(context.Context, Target) (Course, error)
 	// Steps returns the requests of an action that needs several, in order, after reading the current state. It changes
 	// nothing. Such an action has no Do and Verify, and only one target.
 	Steps func(ctx context.Context, c *cluster.Cluster, r Request) ([]Step, error)

@@ -34,7 +34,7 @@ func (e *Env) followAll(a actions.Action, targets []actions.Target) tea.Cmd {
 	var all []tea.Cmd
 	for _, t := range targets {
 		if a.Follow != nil {
-			all = append(all, e.follow(t, "change", func(ctx context.Context, t actions.Target) (Rollout, error) { return a.Follow(ctx, e.Cluster, t) }))
+			all = append(all, e.follow(t, "change", a.Follow(e.Cluster)))
 		} else if slices.Contains([]string{"deployments", "statefulsets", "daemonsets", "replicasets"}, t.Resource) {
 			all = append(all, e.follow(t, rollout, e.Rollout))
 		}

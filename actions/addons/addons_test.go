@@ -1,10 +1,12 @@
 package addons
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -73,7 +75,7 @@ func TestFollowingAMachine(t *testing.T) {
 		r := testactions.NewRig(t, testactions.Servers{API: api}, Known())
 		is := func(id string, want actions.Course) {
 			t.Helper()
-			if got, err := r.Action(id).Follow(t.Context(), r.Cluster(), vm); err != nil || got != want {
+			if got, err := r.Action(id).Follow(r.Cluster())(t.Context(), vm); err != nil || got != want {
 				t.Errorf("%s: %+v, %v", id, got, err)
 			}
 		}
@@ -98,6 +100,41 @@ func TestFollowingAMachine(t *testing.T) {
 			is("machines.migrate", want)
 		}
 	})
+}
+
+func TestACancelledMigrationIsNotTakenForAnEarlierOne(t *testing.T) {
+	testclock.Run(t, "", func(t *testing.T) {
+		api := testactions.NewAPI(t)
+		r := testactions.NewRig(t, testactions.Servers{API: api}, Known())
+		spec := kubevirt.VirtualMachineInstanceMigrationSpec{VMIName: vm.Name}
+		all := []kubevirt.VirtualMachineInstanceMigration{
+			{ObjectMeta: metav1.ObjectMeta{UID: "old", CreationTimestamp: metav1.Unix(1, 0)}, Spec: spec, Status: kubevirt.VirtualMachineInstanceMigrationStatus{Phase: kubevirt.MigrationSucceeded}},
+			{ObjectMeta: metav1.ObjectMeta{UID: "new", CreationTimestamp: metav1.Unix(2, 0)}, Spec: spec},
+		}
+		look := r.Action("machines.migrate").Follow(r.Cluster())
+		for deleted, want := range []actions.Course{{Text: "is migrating"}, {Text: "may not have migrated", Done: true, Problem: "its migration was deleted"}} {
+			api.Set("/apis/kubevirt.io/v1/namespaces/vms/virtualmachineinstancemigrations", encoded(t, kubevirt.VirtualMachineInstanceMigrationList{Items: all[:len(all)-deleted]}))
+			if got, err := look(t.Context(), vm); err != nil || got != want {
+				t.Errorf("%+v, %v", got, err)
+			}
+		}
+	})
+}
+
+// After a timeout, a running machine proves a start, but neither a restart nor a migration.
+func TestVerifyingAMachine(t *testing.T) {
+	for id, want := range map[string]actions.Status{"machines.start": actions.Done, "machines.stop": actions.Unknown, "machines.restart": actions.Unknown, "machines.migrate": actions.Unknown} {
+		testclock.Run(t, id, func(t *testing.T) {
+			api := testactions.NewAPI(t)
+			api.Set(vmPath, machineIn(t, kubevirt.VirtualMachineStatus{PrintableStatus: kubevirt.VirtualMachineStatusRunning}))
+			r := testactions.NewRig(t, testactions.Servers{API: api}, Known())
+			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+			defer cancel()
+			if got, said, err := r.Action(id).Verify(ctx, r.Cluster(), actions.Request{Target: vm}); got != want || err != nil {
+				t.Errorf("%v: %s, %v", got, said, err)
+			}
+		})
+	}
 }
 
 func TestGitOps(t *testing.T) {

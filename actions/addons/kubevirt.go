@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/actions"
 	"fathom/cluster"
@@ -41,17 +42,19 @@ type verb struct {
 	name, key string
 	of        string   // the resource
 	not, only []string // the states in which it makes no sense, and the only ones in which it does
-	goal      string   // the state in which it is done
+	goal      string   // the state in which it is done; without one, a migration is followed
+	asBefore  bool     // it ends in the state in which it began, so that does not tell whether a request has arrived
+	rewrites  string   // the runStrategy that it changes
 	follows   string
 }
 
 var verbs = []verb{
-	{name: "start", key: "t", of: "virtualmachines", not: []string{"Running", "Paused", "Migrating", "Starting"}, goal: "Running", follows: "It boots on a node that has room for it."},
-	{name: "stop", key: "x", of: "virtualmachines", not: []string{"Stopped"}, goal: "Stopped", follows: "Its guest is told to shut down, and is turned off after the grace period. Its disks stay, except for ephemeral ones."},
-	{name: "restart", key: "r", of: "virtualmachines", not: []string{"Stopped"}, goal: "Running", follows: "Its guest shuts down and boots again, perhaps on another node. Its disks stay, except for ephemeral ones."},
+	{name: "start", key: "t", of: "virtualmachines", not: []string{"Running", "Paused", "Migrating", "Starting"}, goal: "Running", rewrites: "Halted", follows: "It boots on a node that has room for it."},
+	{name: "stop", key: "x", of: "virtualmachines", not: []string{"Stopped"}, goal: "Stopped", rewrites: "Always", follows: "Its guest is told to shut down, and is turned off after the grace period. Its disks stay, except for ephemeral ones."},
+	{name: "restart", key: "r", of: "virtualmachines", not: []string{"Stopped"}, goal: "Running", asBefore: true, follows: "Its guest shuts down and boots again, perhaps on another node. Its disks stay, except for ephemeral ones."},
 	{name: "pause", key: "p", of: "virtualmachineinstances", only: []string{"Running"}, goal: "Paused", follows: "Its guest is frozen, and keeps its memory and its room on the node."},
 	{name: "unpause", key: "u", of: "virtualmachineinstances", only: []string{"Paused"}, goal: "Running", follows: "Its guest goes on where it was."},
-	{name: "migrate", key: "m", of: "virtualmachines", only: []string{"Running"}, follows: "It moves to another node while it runs."},
+	{name: "migrate", key: "m", of: "virtualmachines", only: []string{"Running"}, asBefore: true, follows: "It moves to another node while it runs."},
 }
 
 // KubeVirt returns the actions on virtual machines. Their requests cannot carry a UID, so the machine is read again just before. There
@@ -64,7 +67,7 @@ func KubeVirt() (all actions.Set) {
 		}
 		all = append(all, actions.Action{
 			ID: "machines." + v.name, Title: strings.ToUpper(v.name[:1]) + v.name[1:] + " machine", Verb: "update", Subresource: v.name, Resources: []string{"virtualmachines"},
-			Risk: actions.Reversible, Key: keymap.Key{Keys: v.key, Help: v.name, Hint: v.name != "unpause" && v.name != "pause"}, Follow: v.progress,
+			Risk: actions.Reversible, Key: keymap.Key{Keys: v.key, Help: v.name, Hint: v.name != "unpause" && v.name != "pause"}, Follow: v.follow,
 			Permission: func(t actions.Target) []actions.Permission {
 				return []actions.Permission{{Verb: "update", Group: subresource(t).Group, Resource: v.of, Subresource: v.name, Namespace: t.Namespace, Name: t.Name}}
 			},
@@ -74,7 +77,7 @@ func KubeVirt() (all actions.Set) {
 					return nil, err
 				}
 				lines := []string{t.String() + " will " + v.name + ". " + v.follows}
-				if strategy := m.Spec.RunStrategy; v.name == "stop" && strategy == "Always" || v.name == "start" && strategy == "Halted" {
+				if v.rewrites != "" && m.Spec.RunStrategy == v.rewrites {
 					lines = append(lines, "That changes its runStrategy, which a tool for GitOps may put back.")
 				}
 				return lines, nil
@@ -94,10 +97,12 @@ func KubeVirt() (all actions.Set) {
 				return r.Target.String() + " was asked to " + v.name, err
 			},
 			Verify: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
+				if v.asBefore {
+					return actions.Unknown, "the state of " + r.Target.String() + " does not tell whether it will " + v.name + ": look at its events", nil
+				}
 				return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
-					// After a restart or a migration it runs as before, so its state does not tell.
 					p, err := v.progress(ctx, c, r.Target)
-					if p.Done && v.name != "restart" && v.name != "migrate" {
+					if p.Done {
 						return actions.Done, r.Target.String() + " " + p.Text, nil
 					}
 					return actions.Unknown, r.Target.String() + " " + p.Text, err
@@ -123,14 +128,21 @@ func (v verb) check(ctx context.Context, c *cluster.Cluster, t actions.Target) (
 	return m, nil
 }
 
+func (v verb) follow(c *cluster.Cluster) func(context.Context, actions.Target) (actions.Course, error) {
+	var m migration
+	return func(ctx context.Context, t actions.Target) (actions.Course, error) {
+		if v.goal == "" {
+			return m.progress(ctx, c, t)
+		}
+		return v.progress(ctx, c, t)
+	}
+}
+
 // progress says how far the machine is. KubeVirt has noted the request before it answers.
 func (v verb) progress(ctx context.Context, c *cluster.Cluster, t actions.Target) (actions.Course, error) {
 	m, err := readMachine(ctx, c, t)
 	if err != nil {
 		return actions.Course{}, err
-	}
-	if v.name == "migrate" {
-		return migration(ctx, c, t)
 	}
 	state := m.Status.State
 	p := actions.Course{Text: "is " + strings.ToLower(state), Done: state == v.goal && len(m.Status.Requests) == 0}
@@ -140,8 +152,10 @@ func (v verb) progress(ctx context.Context, c *cluster.Cluster, t actions.Target
 	return p, nil
 }
 
-// migration says how far the newest migration of a machine is.
-func migration(ctx context.Context, c *cluster.Cluster, t actions.Target) (p actions.Course, err error) {
+// migration is the newest of a machine at the first look. KubeVirt keeps earlier ones, and deleting one cancels it.
+type migration struct{ uid types.UID }
+
+func (own *migration) progress(ctx context.Context, c *cluster.Cluster, t actions.Target) (p actions.Course, err error) {
 	all, err := actions.GetObject(ctx, c, actions.Target{Group: t.Group, Version: t.Version, Resource: "virtualmachineinstancemigrations", Namespace: t.Namespace}, "")
 	if err != nil {
 		return p, err
@@ -156,10 +170,14 @@ func migration(ctx context.Context, c *cluster.Cluster, t actions.Target) (p act
 		return s
 	}
 	for _, m := range list.Items {
-		if text(m, "spec", "vmiName") == t.Name && !m.GetCreationTimestamp().Time.Before(newest.GetCreationTimestamp().Time) {
+		if text(m, "spec", "vmiName") == t.Name && (own.uid == "" || own.uid == m.GetUID()) && !m.GetCreationTimestamp().Time.Before(newest.GetCreationTimestamp().Time) {
 			newest = m
 		}
 	}
+	if newest.Object == nil {
+		return actions.Course{Text: "may not have migrated", Done: true, Problem: "its migration was deleted"}, nil
+	}
+	own.uid = newest.GetUID()
 	switch phase := text(newest, "status", "phase"); phase {
 	case "Succeeded":
 		return actions.Course{Text: strings.TrimSuffix("has migrated to "+text(newest, "status", "migrationState", "targetNode"), " to "), Done: true}, nil
