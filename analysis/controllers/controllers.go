@@ -122,10 +122,11 @@ func (v View) Of(r cluster.Resource, writer string) *Controller {
 	return nil
 }
 
-// Possible returns the workloads that may well serve a resource, going by their rights and names alone.
+// Possible returns the workloads that may well serve a resource, going by their rights and names alone. Not all that may do
+// everything count: one idle CI runner would have every custom resource read.
 func (v View) Possible(r cluster.Resource) (all []*Controller) {
 	for _, c := range v.all {
-		if may := c.rights(r); may.statuses || may.everything && c.akin(r) {
+		if may := c.rights(r); may.statuses || may.writes || may.everything && (c.akin(r) || c.namedAsController()) {
 			all = append(all, v.controller(c, ""))
 		}
 	}
@@ -133,7 +134,9 @@ func (v View) Possible(r cluster.Resource) (all []*Controller) {
 }
 
 // Incomplete reports whether lists are missing without which controllers are not found.
-func Incomplete(l scan.Lists) bool { return l.Unread(clusterBindings) || l.Unread(deployments) }
+func Incomplete(l scan.Lists) bool {
+	return slices.ContainsFunc(Watches, func(w scan.Watch) bool { return w.Resource != leaseList && l.Unread(w.Resource) })
+}
 
 // candidate is a workload whose account has rights.
 type candidate struct {
@@ -202,6 +205,10 @@ func (c *candidate) akin(r cluster.Resource) bool {
 	})
 }
 
+func (c *candidate) namedAsController() bool {
+	return strings.HasSuffix(c.Name, "controller") || strings.HasSuffix(c.Name, "operator") || strings.HasSuffix(c.Name, "manager")
+}
+
 // isWriter reports whether a field manager has the name of a candidate: helm-controller, gotk-kustomize-controller, velero-server.
 func (c *candidate) isWriter(manager string) bool {
 	const generic = len("controller")
@@ -210,6 +217,7 @@ func (c *candidate) isWriter(manager string) bool {
 
 // likeliest returns the workload that most signs point to, and these. A right to everything is none: Helm and backups have that too.
 func likeliest(all []*candidate, r cluster.Resource, writer string) (best *candidate, evidence string) {
+	const forWriter, forStatuses, forWrites, forHint = 8, 6, 4, 2 // two hints are as good as the right to write, which is enough
 	most := 0
 	for _, c := range all {
 		may, wrote := c.rights(r), c.isWriter(writer)
@@ -223,18 +231,18 @@ func likeliest(all []*candidate, r cluster.Resource, writer string) (best *candi
 				score, signs = score+weight, append(signs, text)
 			}
 		}
-		sign(wrote, 8, "its name is on statuses")
-		sign(may.statuses, 6, "it may write statuses")
-		sign(may.writes && !may.statuses, 4, "it may change the objects")
-		sign(may.reads && !may.writes && !may.statuses, 2, "it may read the objects")
-		sign(c.akin(r), 2, "its name fits")
-		if strings.HasSuffix(c.Name, "controller") || strings.HasSuffix(c.Name, "operator") || strings.HasSuffix(c.Name, "manager") {
+		sign(wrote, forWriter, "its name is on statuses")
+		sign(may.statuses, forStatuses, "it may write statuses")
+		sign(may.writes && !may.statuses, forWrites, "it may change the objects")
+		sign(may.reads && !may.writes && !may.statuses, forHint, "it may read the objects")
+		sign(c.akin(r), forHint, "its name fits")
+		if c.namedAsController() {
 			score++
 		}
 		if c.desired == 0 && !wrote { // one that runs and may write statuses has replaced it, whatever their names
-			score = 5
+			score = forStatuses - 1
 		}
-		if score >= 4 && (score > most || score == most && c.ready > 0 && best.ready == 0) {
+		if score >= forWrites && (score > most || score == most && c.ready > 0 && best.ready == 0) {
 			best, most, evidence = c, score, strings.Join(signs, ", ")
 		}
 	}

@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -57,6 +58,7 @@ func (s *leases) observe(l scan.Lists, blind bool) {
 // of says what is known of the leases that a controller's pods have taken. Leases outlive their holders, so the best counts.
 func (s *leases) of(c *candidate) (state string) {
 	order := []string{"", lapsed, "unknown", Checking, held}
+	otherwise := ""
 	for _, lease := range s.all {
 		// cert-manager keeps its lease in kube-system.
 		if lease.Namespace != c.Namespace && lease.Namespace != metav1.NamespaceSystem || !isPodOf(c.name, ptr.Deref(lease.Object.Spec.HolderIdentity, "")) {
@@ -80,7 +82,9 @@ func (s *leases) of(c *candidate) (state string) {
 				is = held
 			case s.read(kinds.Pods(), c.Namespace, pod) != nil:
 				is = lapsed
-			case seen.moved && time.Since(seen.at) > 2*lasts: // a successor has had its time. One that never moved is left from when the controller elected a leader
+			case !seen.moved: // it may be left from an older version, and must not hide one that has lapsed
+				is, otherwise = "", is
+			case time.Since(seen.at) > 2*lasts: // a successor has had its time
 				is = lapsed
 			}
 		case seen.moved:
@@ -90,7 +94,7 @@ func (s *leases) of(c *candidate) (state string) {
 		}
 		state = order[max(slices.Index(order, state), slices.Index(order, is))]
 	}
-	return state
+	return cmp.Or(state, otherwise)
 }
 
 // isPodOf reports whether the holder of a lease begins with the name of a pod of a workload, and not with that of a longer one.

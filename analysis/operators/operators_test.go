@@ -68,12 +68,14 @@ func TestOperatorsInFaults(t *testing.T) {
 			role("unused", "unused.io"), off("unused-controller", "unused"), `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: eels.unused.io}}`,
 			role("moved", "moved.io"), off("moved-controller", "moved"), workload("successor", "moved", 1), custom("moved.io", "Hen", "hens", "x", ""),
 			role("flux", "kustomize.io"), off("kustomize-controller", "flux"), workload("source-controller", "flux", 1), custom("kustomize.io", "Yak", "yaks", "gotk-kustomize-controller", ""),
+			role("all", `"*"`), off("argocd-application-controller", "all"), custom("argoproj.io", "Application", "applications", "argocd-application-controller", ""),
 			// Their controllers run elsewhere, and those that are switched off only use the objects.
 			role("edit", "olm.io"), off("jenkins", "edit"), custom("olm.io", "Ant", "ants", "x", ""),
 			strings.Replace(role("vpa", "autoscaling.io"), `resources: ["*"]`, "resources: [bats]", 1), off("goldilocks-controller", "vpa"), custom("autoscaling.io", "Bat", "bats", "x", ""),
 			role("crashed", "crashed.io"), workload("crashed-controller", "crashed", 0), custom("crashed.io", "Owl", "owls", "x", ""),
 			role("hung", "hung.io"), workload("hung-controller", "hung", 1), custom("hung.io", "Rat", "rats", "x", ""),
 			`{apiVersion: v1, kind: Pod, metadata: {name: `+pod+`, namespace: ops}}`,
+			`{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: leftover, namespace: ops}, spec: {holderIdentity: hung-controller-77777-bbbbb_2c}}`,
 			`{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: lock, namespace: ops}, spec: {holderIdentity: `+pod+`_1b}}`)
 		o.PutJSON(schema.GroupVersionKind{Group: "unused.io", Version: "v1", Kind: "Eel"}, false)
 		g := run.NewGroup(t.Context(), nil)
@@ -85,7 +87,8 @@ func TestOperatorsInFaults(t *testing.T) {
 		const rest = ", so these are not reconciled."
 		const scaled, flux = "Deployment off-controller is scaled to 0. It seems to be the controller of cats, dogs" + rest, "Deployment kustomize-controller is scaled to 0. It seems to be the controller of yaks" + rest
 		const hung = "Deployment hung-controller has a ready pod, but does not renew its lease. It seems to be the controller of rats" + rest
-		for _, want := range [][]string{{flux, scaled}, {hung, flux, scaled}} { // a lease lapses between two looks
+		const argo = "Deployment argocd-application-controller is scaled to 0. It seems to be the controller of applications" + rest
+		for _, want := range [][]string{{argo, flux, scaled}, {argo, hung, flux, scaled}} { // a lease lapses between two looks
 			<-time.After(45 * time.Second)
 			var got []string
 			for all, i := list.Snapshot(), 0; i < all.Len(); i++ {
