@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -61,7 +62,7 @@ func TestLikelyNodes(t *testing.T) {
 	}
 	pods := []feed.Row{pod("x", "z-database", "Running", "StatefulSet"), pod("x", "a-lost", "Running", "StatefulSet"), pod("x", "a-pending", "Pending", ""), pod("y", "a-other", "Running", "")}
 	pods = append(pods, pod("x", "web", "Running", "Deployment"), pod("x", "answered", "Running", "StatefulSet"))
-	k := &Kubelets{answered: map[string]time.Time{"answered": time.Now()}}
+	k := &Kubelets{asked: map[string]time.Time{"answered": time.Now()}}
 	got := k.likelyNodes(pods, map[string]bool{"x": true}, []feed.Row{&kinds.NodeRow{Meta: kinds.Meta{Name: "a-lost"}}})
 	if !slices.Equal(got, []string{"z-database", "web", "answered"}) {
 		t.Error(got)
@@ -102,4 +103,37 @@ func TestKubeletsThatDoNotTell(t *testing.T) {
 			}
 		})
 	}
+}
+
+// hanging is an API server behind which only the kubelet of node "well" answers.
+type hanging struct {
+	cluster.APIServer
+	answers atomic.Int32
+}
+
+func (h *hanging) Stream(ctx context.Context, path, _ string) (io.ReadCloser, error) {
+	if !strings.Contains(path, "/well/") || !run.Sleep(ctx, time.Millisecond, nil) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	h.answers.Add(1)
+	return io.NopCloser(strings.NewReader("{}")), nil
+}
+
+func TestKubeletsThatHangLeaveOthersTheirTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		objects := []string{`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: x}, status: {phase: Bound}}`}
+		for node := range strings.FieldsSeq("a b c d e f g h i j k l well") {
+			objects = append(objects, fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: x}, spec: {nodeName: %[1]s}, status: {phase: Running}}`, node))
+		}
+		g, api := run.NewGroup(t.Context(), nil), &hanging{}
+		defer g.Stop()
+		defer Open(g, testorigin.New().PutYAML(t, objects...).Hub(t), Options{Kubelets: &Kubelets{API: api}}).Close()
+		for range 3 {
+			<-time.After(mounts.Kept)
+			if api.answers.Swap(0) == 0 {
+				t.Fatal("the kubelet that works was not asked before its answer was forgotten")
+			}
+		}
+	})
 }

@@ -22,9 +22,9 @@ type Kubelets struct {
 	API    cluster.APIServer // nil if they cannot be asked
 	WhyNot string            // says so
 
-	answered map[string]time.Time // by node
-	denied   bool                 // each try would be another refusal in the audit log
-	doubt    atomic.Pointer[string]
+	asked, answered map[string]time.Time // by node
+	denied          bool                 // each try would be another refusal in the audit log
+	doubt           atomic.Pointer[string]
 }
 
 // Doubt says why it is not known of all volumes how full they are, or returns "".
@@ -55,10 +55,14 @@ func (k *Kubelets) ask(ctx context.Context, s *sweep) error {
 		return nil
 	}
 	if k.answered == nil {
-		k.answered = map[string]time.Time{}
+		k.asked, k.answered = map[string]time.Time{}, map[string]time.Time{}
 	}
-	for _, node := range answered {
-		k.answered[node] = time.Now()
+	now, news := time.Now(), false
+	for node, ok := range answered {
+		k.asked[node] = now
+		if ok {
+			k.answered[node], news = now, true
+		}
 	}
 	switch silent := slices.DeleteFunc(nodes, func(node string) bool { return time.Since(k.answered[node]) < mounts.Kept }); {
 	case err != nil:
@@ -69,14 +73,15 @@ func (k *Kubelets) ask(ctx context.Context, s *sweep) error {
 	default:
 		k.doubt.Store(nil)
 	}
-	if len(answered) > 0 {
+	if news {
 		s.Read(ctx, scanned.Resource)
 	}
 	return nil
 }
 
 // likelyNodes returns the nodes on which the claims of some namespaces may be mounted. The row of a pod does not have its claims, and
-// reading all pods again would cost more than asking some kubelets in vain. The oldest answers come first, then nodes with StatefulSets.
+// reading all pods again would cost more than asking some kubelets in vain. Those that were asked longest ago come first, so that
+// kubelets that hang do not take every turn.
 func (k *Kubelets) likelyNodes(pods []feed.Row, namespaces map[string]bool, lost []feed.Row) []string {
 	stateful := map[string]int{}
 	for _, r := range pods {
@@ -94,6 +99,6 @@ func (k *Kubelets) likelyNodes(pods []feed.Row, namespaces map[string]bool, lost
 		delete(stateful, n.GetName())
 	}
 	return slices.SortedFunc(maps.Keys(stateful), func(a, b string) int {
-		return cmp.Or(k.answered[a].Compare(k.answered[b]), stateful[b]-stateful[a], cmp.Compare(a, b))
+		return cmp.Or(k.asked[a].Compare(k.asked[b]), k.answered[b].Compare(k.answered[a]), stateful[b]-stateful[a], cmp.Compare(a, b))
 	})
 }

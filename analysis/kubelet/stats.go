@@ -3,7 +3,7 @@ package kubelet
 import (
 	"context"
 	"encoding/json"
-	"slices"
+	"sync"
 	"time"
 
 	"fathom/cluster"
@@ -50,17 +50,21 @@ func Volumes(h *watchers.Hub, api cluster.APIServer) *scan.Readings[struct{}] {
 	return r
 }
 
-// AskVolumes asks the kubelets of some nodes once, for ten seconds at most, and returns those that have answered. It fails if the user may not ask.
-func AskVolumes(ctx context.Context, h *watchers.Hub, api cluster.APIServer, nodes []string) (answered []string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*timeout)
+// AskVolumes asks the kubelets of some nodes once, for ten seconds at most, and returns for each that had its turn whether it has answered.
+// It fails if the user may not ask.
+func AskVolumes(ctx context.Context, h *watchers.Hub, api cluster.APIServer, nodes []string) (answered map[string]bool, err error) {
+	all, cancel := context.WithTimeout(ctx, 2*timeout)
 	defer cancel()
-	answered = make([]string, len(nodes))
-	err = askEach(ctx, len(nodes), func(ctx context.Context, i int) error {
+	var mu sync.Mutex
+	answered = map[string]bool{}
+	err = askEach(all, len(nodes), func(ctx context.Context, i int) error {
 		err := readVolumes(ctx, h, api, nodes[i])
-		if err == nil {
-			answered[i] = nodes[i]
+		mu.Lock()
+		defer mu.Unlock()
+		if err == nil || i <= atOnce || all.Err() == nil { // the first ones have had their whole time
+			answered[nodes[i]] = err == nil
 		}
 		return err
 	})
-	return slices.DeleteFunc(answered, func(node string) bool { return node == "" }), err
+	return answered, err
 }
