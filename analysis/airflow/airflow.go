@@ -68,9 +68,13 @@ func podOf(p *kinds.Projector, o *corev1.Pod) *pod {
 	}
 	succeeded := row.Phase == "Succeeded"
 	for _, c := range o.Status.ContainerStatuses {
-		if end := c.State.Terminated; end != nil && (row.Ended() || c.Name == "base") && end.FinishedAt.After(t.Ended) {
+		end := c.State.Terminated
+		if end != nil && c.Name == "base" { // a sidecar, of XCom or a mesh, may keep the pod running until it is killed
+			t.Ended, succeeded = end.FinishedAt.Time, end.ExitCode == 0 && !row.Evicted
+			break
+		}
+		if end != nil && row.Ended() && end.FinishedAt.After(t.Ended) {
 			t.Ended = end.FinishedAt.Time
-			succeeded = succeeded || !row.Ended() && end.ExitCode == 0 // a sidecar, of XCom or a mesh, may keep the pod running for good
 		}
 	}
 	t.Verdict = finding.Is(finding.Progressing, "running")

@@ -17,7 +17,8 @@ func TestRuns(t *testing.T) {
 	pod := func(run, task string, try, from, to int, phase string) string {
 		return fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %[1]s-%[2]s-%[3]d, namespace: etl, creationTimestamp: "2026-01-01T00:%02[4]d:00Z", annotations: {run_id: "%[1]s:00"},
 			labels: {dag_id: sales, run_id: %[1]s, task_id: %[2]s, try_number: "%[3]d"}},
-			status: {phase: %[6]s, containerStatuses: [{name: base, state: {terminated: {finishedAt: "2026-01-01T00:%02[5]d:00Z"}}}]}}`, run, task, try, from, to, phase)
+			status: {phase: %[6]s, containerStatuses: [{name: base, state: {terminated: {finishedAt: "2026-01-01T00:%02[5]d:00Z", exitCode: %[7]d}}}]}}`,
+			run, task, try, from, to, phase, map[string]int{"Failed": 1}[phase])
 	}
 	q, other := new(Seen).Runs("", live), `{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: etl}}`
 	testorigin.New().PutYAML(t, other, pod("a", "extract", 1, 0, 4, "Succeeded")).Answer(t, q) // Airflow deletes it then
@@ -69,5 +70,14 @@ func TestAnEndBetweenTwoAnswers(t *testing.T) {
 	rows := testorigin.New().PutYAML(t, `{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: etl}}`).Answer(t, seen.Runs("etl", live)).Rows
 	if len(rows) != 2 || rows[1].(*Row).Cause != "failed" || !rows[1].(*Row).Gone {
 		t.Errorf("%+v", rows)
+	}
+}
+
+func TestASidecarIsKilledAfterItsTask(t *testing.T) {
+	rows := testorigin.New().PutYAML(t, `{apiVersion: v1, kind: Pod, metadata: {name: p, namespace: etl, labels: {dag_id: sales, task_id: load}}, status: {phase: Failed, containerStatuses: [
+		{name: airflow-xcom-sidecar, state: {terminated: {exitCode: 137, finishedAt: "2026-01-01T05:00:00Z"}}},
+		{name: base, state: {terminated: {exitCode: 0, finishedAt: "2026-01-01T01:00:00Z"}}}]}}`).Answer(t, new(Seen).Runs("", live)).Rows
+	if try := rows[1].(*Row); try.Cause != "succeeded" || try.Ended.UTC().Hour() != 1 {
+		t.Errorf("%s at %s", try.Cause, try.Ended)
 	}
 }
