@@ -110,7 +110,7 @@ func Of(h *watchers.Hub, namespace string, api cluster.APIServer, why string) sc
 			}
 		}
 		for _, x := range scan.Rows[*kinds.Custom[snapshot]](l, Snapshots) {
-			if c := rows[types.NamespacedName{Namespace: x.Namespace, Name: x.Is.Spec.Source.PersistentVolumeClaimName}]; c != nil {
+			if c := rows[types.NamespacedName{Namespace: x.Namespace, Name: x.Is.Spec.Source.PersistentVolumeClaimName}]; c != nil && !x.Created.Before(c.Created) { // an earlier claim may have had its name
 				if c.Snapshots++; x.Is.Status.ReadyToUse && x.Created.After(c.Latest) {
 					c.Latest = x.Created
 				}

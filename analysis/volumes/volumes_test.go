@@ -126,6 +126,17 @@ func TestAViewerSeesNoFaultInAClaimThatWaits(t *testing.T) {
 	}
 }
 
+func TestSnapshotsOfAnEarlierClaimDoNotCount(t *testing.T) {
+	taken := func(year int) string {
+		return fmt.Sprintf(`{apiVersion: snapshot.storage.k8s.io/v1, kind: VolumeSnapshot, metadata: {name: s%d, namespace: x, creationTimestamp: "%[1]d-06-01T00:00:00Z"},
+			spec: {source: {persistentVolumeClaimName: data}}, status: {readyToUse: true}}`, year)
+	}
+	o := testorigin.New().PutYAML(t, claimWith("10Gi", ""), taken(2019), taken(2021))
+	if c := o.Answer(t, Of(o.Hub(t), "", nil, "")).Rows[0].(*Claim); c.Snapshots != 1 || c.Latest.Year() != 2021 {
+		t.Errorf("%d snapshots, the latest of %s", c.Snapshots, c.Latest)
+	}
+}
+
 func TestSnapshotOf(t *testing.T) {
 	class := func(name, driver, annotations string) string {
 		return fmt.Sprintf(`{apiVersion: snapshot.storage.k8s.io/v1, kind: VolumeSnapshotClass, metadata: {name: %s, annotations: {%s}}, driver: %s}`, name, annotations, driver)
