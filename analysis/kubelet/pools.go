@@ -260,7 +260,7 @@ func groups(all []*kinds.NodeRow, asked *scan.Readings[running]) (a scan.Answer)
 				compared[m.model()] = differences
 			}
 			if differences == nil {
-				join(m.NodeRow, finding.Is(finding.Fine, "as its pool"))
+				join(m.NodeRow, finding.Is(finding.Fine, "matches"))
 				continue
 			}
 			odd++
@@ -285,6 +285,9 @@ func groups(all []*kinds.NodeRow, asked *scan.Readings[running]) (a scan.Answer)
 	if unknown == len(all) {
 		a.Says, a.Health = "No kubelet has answered.", finding.Unknown
 	} else if unknown > 0 {
+		if odd == 0 {
+			a.Says, a.Health = "No difference was found so far.", finding.Unknown
+		}
 		a.Says += fmt.Sprintf(" %s did not answer.", figure.Plural(unknown, "kubelet"))
 	}
 	return a

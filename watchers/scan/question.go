@@ -60,6 +60,7 @@ type Lists struct {
 	Now    time.Time
 	Known  *cluster.Resources
 	Afresh bool       // the user wants everything read again
+	Away   bool       // the API server does not answer
 	Group  *run.Group // owns the reads that outlast an answer
 	in     watchers.Inputs
 	keys   map[string]watchers.Key
@@ -164,7 +165,7 @@ func (a *Asked) follow(ctx context.Context, g *run.Group, h *watchers.Hub, q Que
 		case state.Phase != feed.Live && state.Phase != feed.Stale:
 			a.board.Mark(state)
 		case state != was || due && !in.Now.Before(until):
-			l.Afresh = a.afresh.Swap(false)
+			l.Afresh, l.Away = a.afresh.Swap(false), state.Phase == feed.Stale || h.APIHealth().Down
 			answer, shown := q.Answer(ctx, l), state
 			if ctx.Err() != nil {
 				return nil

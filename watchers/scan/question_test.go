@@ -115,3 +115,25 @@ func TestAReadWithoutAnAnswerIsRepeated(t *testing.T) {
 		})
 	}
 }
+
+func TestAReadingOutlastsAFrozenServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		reads, began := 0, time.Now()
+		r := scan.Readings[int]{AtOnce: 1, Timeout: 5 * time.Second, Read: func(ctx context.Context, _ string) (int, error) {
+			if reads++; reads == 2 {
+				<-ctx.Done()
+			}
+			return reads, ctx.Err()
+		}}
+		for i, step := range []struct {
+			afresh, away bool
+			left, value  int
+		}{{value: 1}, {afresh: true, left: 1, value: 1}, {away: true, value: 1}, {value: 3}} {
+			left, at := r.Turn(t.Context(), scan.Lists{Group: owner(t), Afresh: step.afresh, Away: step.away}, []string{"a"})
+			if got := r.Of("a"); left != step.left || got.Err != nil || got.Value != step.value || at.Equal(began) != (step.value == 1) {
+				t.Errorf("step %d: %d left, %+v", i, left, got)
+			}
+			pass(time.Minute)
+		}
+	})
+}

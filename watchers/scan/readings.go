@@ -33,6 +33,7 @@ type Reading[T any] struct {
 	At    time.Time
 	name  string
 	due   time.Time // zero if the read was stopped
+	anew  bool      // the user has asked for it again
 	retry bool      // nobody has answered, which may pass
 }
 
@@ -78,6 +79,8 @@ func (r *Readings[T]) readSome(ctx context.Context, l Lists, due []string) {
 			delete(r.running, b.name)
 			if r.Alike && len(r.known) == 0 && apierrors.IsForbidden(b.Err) {
 				r.Denied = b.Err
+			} else if was := r.known[b.name]; l.Away && b.Err != nil && was != nil && was.Err == nil { // it stays, with its age
+				was.due, was.retry, was.anew = time.Now().Add(readRetry), true, false
 			} else if !b.due.IsZero() {
 				r.known[b.name] = b
 			}
@@ -89,24 +92,30 @@ func (r *Readings[T]) readSome(ctx context.Context, l Lists, due []string) {
 	}
 }
 
-// Turn reads for a second at most. A slower read goes on, and a later turn takes its result. left is how many have never been read.
+// Turn reads for a second at most. A slower read goes on, and a later turn takes its result. left is how many are still awaited.
 func (r *Readings[T]) Turn(ctx context.Context, l Lists, names []string) (left int, oldest time.Time) {
 	if r.done == nil {
-		r.running, r.done = map[string]bool{}, make(chan *Reading[T], r.AtOnce)
+		r.known, r.running, r.done = map[string]*Reading[T]{}, map[string]bool{}, make(chan *Reading[T], r.AtOnce)
 	}
-	if r.known == nil || l.Afresh {
-		r.known, r.Denied = map[string]*Reading[T]{}, nil
+	if l.Afresh {
+		r.Denied = nil
+		for _, b := range r.known {
+			b.anew = true
+		}
 	}
 	due := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return r.running[name] || r.known[name] != nil && (r.Every == 0 && !r.known[name].retry || time.Now().Before(r.known[name].due))
+		b := r.known[name]
+		return r.running[name] || b != nil && !b.anew && (r.Every == 0 && !b.retry || time.Now().Before(b.due))
 	})
 	dueAt := func(name string) time.Time { return ptr.Deref(r.known[name], Reading[T]{}).due }
 	slices.SortStableFunc(due, func(a, b string) int { return dueAt(a).Compare(dueAt(b)) }) // so that the last ones get their turn
 	r.readSome(ctx, l, due)
 	for _, name := range names {
-		if b := r.known[name]; b == nil && r.Read != nil && r.Denied == nil {
+		b := r.known[name]
+		if (b == nil || b.anew) && r.Read != nil && r.Denied == nil {
 			left++
-		} else if b != nil && (oldest.IsZero() || b.At.Before(oldest)) {
+		}
+		if b != nil && (oldest.IsZero() || b.At.Before(oldest)) {
 			oldest = b.At
 		}
 	}
