@@ -71,6 +71,11 @@ type Controller struct {
 	Lease          string // empty if it has none
 }
 
+// IsSiblingOf reports whether statuses were written by another controller. Those of Flux share one role, so each passes for the others.
+func (c *Controller) IsSiblingOf(writer string) bool {
+	return strings.HasSuffix(writer, "-controller") && strings.HasSuffix(c.Object.Name, "-controller") && !isWriter(c.Object.Name, writer)
+}
+
 // Down says why it does nothing, or returns "".
 func (c *Controller) Down() string {
 	switch called := c.Object.Kind + " " + c.Object.Name; {
@@ -210,9 +215,9 @@ func (c *candidate) namedAsController() bool {
 }
 
 // isWriter reports whether a field manager has the name of a candidate: helm-controller, gotk-kustomize-controller, velero-server.
-func (c *candidate) isWriter(manager string) bool {
+func isWriter(name, manager string) bool {
 	const generic = len("controller")
-	return len(manager) > generic && strings.Contains(c.Name, manager) || len(c.Name) > generic && strings.HasSuffix(manager, "-"+c.Name) || manager == c.Name+"-server"
+	return len(manager) > generic && strings.Contains(name, manager) || len(name) > generic && strings.HasSuffix(manager, "-"+name) || manager == name+"-server"
 }
 
 // likeliest returns the workload that most signs point to, and these. A right to everything is none: Helm and backups have that too.
@@ -220,7 +225,7 @@ func likeliest(all []*candidate, r cluster.Resource, writer string) (best *candi
 	const forWriter, forStatuses, forWrites, forHint = 8, 6, 4, 2 // two hints are as good as the right to write, which is enough
 	most := 0
 	for _, c := range all {
-		may, wrote := c.rights(r), c.isWriter(writer)
+		may, wrote := c.rights(r), isWriter(c.Name, writer)
 		if may == (rights{}) || c.desired == 0 && !wrote && !may.statuses { // it takes more than a hint to call an operator down
 			continue
 		}

@@ -21,6 +21,7 @@ const (
 	held     = "held"
 	lapsed   = "lapsed"
 	Checking = "checking"
+	Overdue  = "overdue" // by the clock of this machine, which proves nothing
 )
 
 // leases judges by seeing a lease renewed, because the clock of this machine may be wrong.
@@ -35,6 +36,7 @@ type sighting struct {
 	renewed time.Time // as the lease says
 	at      time.Time // when that was first seen
 	moved   bool
+	lapsed  bool // that was confirmed, and holds also while nothing can be read
 	unready bool // its controller has had no ready pod since
 }
 
@@ -57,7 +59,7 @@ func (s *leases) observe(l scan.Lists, blind bool) {
 
 // of says what is known of the leases that a controller's pods have taken. Leases outlive their holders, so the best counts.
 func (s *leases) of(c *candidate) (state string) {
-	order := []string{"", lapsed, "unknown", Checking, held}
+	order := []string{"", lapsed, "unknown", Checking, Overdue, held}
 	otherwise := ""
 	for _, lease := range s.all {
 		// cert-manager keeps its lease in kube-system.
@@ -70,6 +72,8 @@ func (s *leases) of(c *candidate) (state string) {
 			*seen = sighting{renewed: seen.renewed, at: time.Now()}
 		}
 		switch {
+		case seen.lapsed && s.blind:
+			is = lapsed
 		case s.blind:
 		case c.ready == 0:
 			is, seen.unready = lapsed, true
@@ -77,6 +81,8 @@ func (s *leases) of(c *candidate) (state string) {
 			pod, _, _ := strings.Cut(strings.TrimSuffix(*lease.Object.Spec.HolderIdentity, "-external-cert-manager-controller"), "_")
 			// The list may be old: counting objects takes up to a minute, and a watch can hang.
 			switch now := s.read(coordinationv1.SchemeGroupVersion.WithResource("leases"), lease.Namespace, lease.Name); {
+			case now == nil && seen.lapsed:
+				is = lapsed
 			case now == nil:
 			case now.GetResourceVersion() != lease.Object.ResourceVersion:
 				is = held
@@ -91,7 +97,10 @@ func (s *leases) of(c *candidate) (state string) {
 			is = held
 		case time.Since(seen.at) < firstLook:
 			is = Checking
+		case time.Since(seen.renewed) > lasts:
+			is = Overdue
 		}
+		seen.lapsed = is == lapsed
 		state = order[max(slices.Index(order, state), slices.Index(order, is))]
 	}
 	return cmp.Or(state, otherwise)

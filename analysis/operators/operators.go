@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/analysis/controllers"
@@ -34,11 +35,15 @@ type census struct {
 	Counts
 	writer  string // see [controllers.Census]
 	example string // why one is failing
+	partial bool   // only some namespaces may be read
 }
+
+// fewNamespaces is how many are tried for somebody who may not read all at once.
+const fewNamespaces = 5
 
 func count(ctx context.Context, h *watchers.Hub, r cluster.Resource) (c census, err error) {
 	var all controllers.Census
-	err = h.Each(watchers.Unasked(ctx), r.GVR(), "", func(o *unstructured.Unstructured) {
+	add := func(o *unstructured.Unstructured) {
 		all.Add(o)
 		v := faults.OfObject(o, kinds.Discovered(r))(h.Now())
 		if v.Health.IsFault() {
@@ -47,7 +52,16 @@ func count(ctx context.Context, h *watchers.Hub, r cluster.Resource) (c census, 
 		if v.Health != finding.Resting && isBehind(o) {
 			c.Behind++
 		}
-	})
+	}
+	ctx = watchers.Unasked(ctx)
+	if err = h.Each(ctx, r.GVR(), "", add); r.Namespaced && apierrors.IsForbidden(err) {
+		names := h.Namespaces(ctx)
+		for _, name := range names[:min(len(names), fewNamespaces)] {
+			if h.Each(ctx, r.GVR(), name, add) == nil {
+				c.partial, err = true, nil
+			}
+		}
+	}
 	c.Objects, c.writer = all.Objects, all.Writer
 	return c, err
 }
@@ -139,7 +153,11 @@ func Of(h *watchers.Hub, group string) scan.Question {
 		for i, r := range rows {
 			r.Place = i
 		}
-		if a.Rows, a.Note = feed.AsRows(rows), "Nothing links a resource to its controller, so each is inferred (~)."; left > 0 {
+		a.Rows, a.Note = feed.AsRows(rows), "Nothing links a resource to its controller, so each is inferred (~)."
+		if slices.ContainsFunc(names, func(name string) bool { return counted.Of(name) != nil && counted.Of(name).Value.partial }) {
+			a.Note += " You may not read all namespaces, so the counts are partial."
+		}
+		if left > 0 {
 			a.Doing = fmt.Sprintf("%d/%d kinds", len(names)-left, len(names))
 		}
 		if controllers.Incomplete(l) {
@@ -170,6 +188,8 @@ func judge(res cluster.Resource, read *scan.Reading[census], view controllers.Vi
 	r, unread := &Row{Line: scan.Line{Key: res.FullName()}, Name: res.FullName(), Known: read != nil && read.Err == nil}, ""
 	if r.Known {
 		c, r.Counts = read.Value, read.Value.Counts
+	} else if read != nil && apierrors.IsForbidden(read.Err) {
+		unread = "You may not list " + res.Name + "."
 	} else if read != nil {
 		unread = res.Name + " could not be read: " + read.Why
 	}
@@ -181,7 +201,7 @@ func judge(res cluster.Resource, read *scan.Reading[census], view controllers.Vi
 		r.Verdict = finding.Faulty(finding.Finding{Severity: severity, Cause: cause, Why: why})
 	}
 	switch {
-	case r.Known && r.Objects == 0 && (by == nil || by.Desired == 0):
+	case r.Known && !c.partial && r.Objects == 0 && (by == nil || by.Desired == 0):
 		r.Verdict = finding.Is(finding.Resting, "unused")
 	case by != nil && by.Down() != "":
 		fault(finding.Critical, "down", by.Down()+", so nobody acts on these objects.")
@@ -189,8 +209,12 @@ func judge(res cluster.Resource, read *scan.Reading[census], view controllers.Vi
 		fault(finding.Warning, "failing", c.example)
 	case !r.Known:
 		r.Cause, r.Why = "unknown", unread
+	case r.Lease == controllers.Checking, r.Lease == controllers.Overdue:
+		r.Cause, r.Why = "checking", "Its lease has not been seen renewed yet."
 	case r.Behind > 0:
 		r.Verdict = finding.Is(finding.Progressing, "behind")
+	case by != nil && by.IsSiblingOf(c.writer):
+		r.Cause, r.Why = "unknown", "Their statuses were written by "+c.writer+", and no workload with that name was found."
 	case by != nil:
 		r.Verdict = finding.Is(finding.Fine, "works")
 	default:

@@ -15,6 +15,7 @@ import (
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers/feed"
+	"fathom/watchers/scan"
 )
 
 func workload(name, role string, ready int) string {
@@ -99,6 +100,34 @@ func TestOperatorsInFaults(t *testing.T) {
 			if slices.Sort(got); !slices.Equal(got, want) {
 				t.Errorf("%q\nwant %q", got, want)
 			}
+		}
+	})
+}
+
+func TestARemovedControllerDoesNotWork(t *testing.T) {
+	o := testorigin.New().PutYAML(t, role("flux", "helm.fluxcd.io"), workload("source-controller", "flux", 1), custom("helm.fluxcd.io", "Release", "releases", "helm-controller", ""))
+	if r := o.Answer(t, Of(o.Hub(t), "")).Rows[0].(*Row); r.Health != finding.Unknown || !strings.Contains(r.Why, "written by helm-controller") {
+		t.Errorf("%+v", r.Verdict)
+	}
+}
+
+func TestAHungControllerIsNeverSaidToWork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := testorigin.New().PutYAML(t, role("hung", "hung.io"), workload("hung", "hung", 1), custom("hung.io", "Rat", "rats", "x", ""),
+			`{apiVersion: v1, kind: Pod, metadata: {name: hung-5c9d8-x2x7q, namespace: ops}}`,
+			`{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: lock, namespace: ops}, spec: {holderIdentity: hung-5c9d8-x2x7q_1b}}`)
+		g, h := run.NewGroup(t.Context(), nil), o.Hub(t)
+		defer g.Stop()
+		asked := scan.Ask(g, h, o.Resources, Of(h, ""))
+		var states []string
+		for range 30 {
+			<-time.After(time.Second)
+			for _, r := range asked.Latest().Rows {
+				states = append(states, r.(*Row).Cause+" "+r.(*Row).Lease)
+			}
+		}
+		if got := strings.Join(slices.Compact(states), ", "); got != "checking checking, checking overdue, down lapsed" {
+			t.Error(got)
 		}
 	})
 }

@@ -78,7 +78,7 @@ func newOperators(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		},
 		Columns: []list.Column{
 			list.Word(title, "name", func(r row) string { return strings.TrimSuffix(r.Name, "."+group) }).Styled(theme.Strong).WithWidth(22).WithMax(44).WithPriority(0),
-			list.Styled("STATE", "state", func(r row) (string, theme.Style) { return r.Cause, views.VerdictStyle(r.Verdict) }).WithWidth(7).WithMax(12).WithPriority(0).Rules(),
+			list.Styled("STATE", "state", func(r row) (string, theme.Style) { return r.Cause, views.VerdictStyle(r.Verdict) }).WithWidth(8).WithMax(12).WithPriority(0).Rules(),
 			list.Word("CONTROLLER", "controller", func(r row) string {
 				if r.Object.Name == "" {
 					return ""
@@ -86,7 +86,7 @@ func newOperators(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				return "~" + r.Object.Name
 			}).WithWidth(22).WithMax(56).WithPriority(1).JSON(func(r feed.Row) any { return strings.Trim(r.(row).Object.Namespace+"/"+r.(row).Object.Name, "/") }),
 			list.Word("PODS", "pods", func(r row) string { return r.Pods }).Right().WithWidth(4).WithPriority(4),
-			list.Word("LEASE", "lease", func(r row) string { return r.Lease }).WithWidth(6).WithPriority(4),
+			list.Word("LEASE", "lease", func(r row) string { return r.Lease }).WithWidth(8).WithPriority(4),
 			count("OBJECTS", "objects", func(r row) int { return r.Objects }).WithPriority(2), count("FAILING", "failing", func(r row) int { return r.Failing }).WithPriority(2),
 			count("BEHIND", "behind", func(r row) int { return r.Behind }).WithPriority(3),
 			list.Word("WHY", "why", func(r row) string { return r.Why }).WithPriority(5).Flex().WithMin(24).Long(),
