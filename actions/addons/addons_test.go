@@ -83,7 +83,7 @@ func TestFollowingAMachine(t *testing.T) {
 		is("machines.start", actions.Course{Text: "does not start", Problem: "ErrorUnschedulable"})
 		status := kubevirt.VirtualMachineStatus{PrintableStatus: kubevirt.VirtualMachineStatusRunning, StateChangeRequests: []kubevirt.VirtualMachineStateChangeRequest{{Action: kubevirt.StopRequest}}}
 		api.Set(vmPath, machineIn(t, status))
-		is("machines.restart", actions.Course{Text: "is running"})
+		is("machines.restart", actions.Course{Text: "was asked to restart, and is running"})
 		status.StateChangeRequests, status.Conditions = nil, []kubevirt.VirtualMachineCondition{{Type: "LiveMigratable", Status: corev1.ConditionFalse, Message: "a local disk"}}
 		api.Set(vmPath, machineIn(t, status))
 		is("machines.restart", actions.Course{Text: "is running", Done: true})
@@ -151,6 +151,7 @@ func TestGitOps(t *testing.T) {
 		{"argocd.refresh", `"spec":{}`, `"argocd.argoproj.io/refresh":"normal"`},
 		{"argocd.sync", automated, `"operation":{"initiatedBy":{"username":"fathom"},"sync":{"syncOptions":["CreateNamespace=true"],"syncStrategy":{"hook":{}}}}`},
 		{"argocd.sync", `"status":{"operationState":{"operation":{"sync":{"prune":true}}}}`, `"status":{"operationState":null}`},
+		{"argocd.sync", `"metadata":{"name":"x","uid":"u","resourceVersion":"1","deletionTimestamp":"2020-01-01T00:00:00Z"}`, ""},
 		{"argocd.sync", `"operation":{"sync":{}}`, ""},
 	} {
 		testclock.Run(t, c.id, func(t *testing.T) {
@@ -169,12 +170,21 @@ func TestGitOps(t *testing.T) {
 	}
 }
 
-func TestReconcilingAReleaseThatHasGivenUp(t *testing.T) {
-	testclock.Run(t, "", func(t *testing.T) {
-		api := testactions.NewAPI(t)
-		target := actions.Target{Kind: "HelmRelease", Group: "g.io", Version: "v1", Resource: "helmreleases", Namespace: "ops", Name: "x", UID: "u"}
-		api.Set(strings.Join(target.Path(""), "/"), `{"apiVersion":"g.io/v1","kind":"HelmRelease","metadata":{"name":"x","uid":"u","resourceVersion":"1"},
-			"status":{"conditions":[{"type":"Stalled","status":"True","reason":"RetriesExceeded"}]}}`)
-		testactions.WantContains(t, testactions.NewRig(t, testactions.Servers{API: api}, Known()).Previewed("flux.reconcile", "", target), "used up its retries")
-	})
+func TestWhatTheQuestionsOfGitOpsPromise(t *testing.T) {
+	for _, c := range []struct{ id, kind, has, want string }{
+		{"flux.reconcile", "HelmRelease", `"status":{"conditions":[{"type":"Stalled","status":"True","reason":"RetriesExceeded"}]}`, "used up its retries"},
+		{"flux.suspend", "GitRepository", `"spec":{}`, "is still applied"},
+		{"flux.resume", "HelmRelease", `"spec":{"suspend":true}`, "reconcile it at once."},
+		{"flux.resume", "HelmRelease", `"spec":{"suspend":true,"driftDetection":{"mode":"enabled"}}`, "undo what was changed"},
+		{"argocd.resume", "Application", `"spec":{"syncPolicy":{"automated":{"enabled":false,"prune":true}}}`, "delete the objects"},
+		{"argocd.sync", "Application", `"spec":{"source":{"repoURL":"r","targetRevision":"v2"},"destination":{"name":"prod"}}`, "revision v2 to cluster prod"},
+	} {
+		testclock.Run(t, c.id, func(t *testing.T) {
+			api := testactions.NewAPI(t)
+			r := testactions.NewRig(t, testactions.Servers{API: api}, Known())
+			target := actions.Target{Kind: c.kind, Group: "g.io", Version: "v1", Resource: r.Action(c.id).Resources[0], Namespace: "ops", Name: "x", UID: "u"}
+			api.Set(strings.Join(target.Path(""), "/"), `{"apiVersion":"g.io/v1","kind":"`+c.kind+`","metadata":{"name":"x","uid":"u","resourceVersion":"1"},`+c.has+"}")
+			testactions.WantContains(t, r.Previewed(c.id, "", target), c.want)
+		})
+	}
 }

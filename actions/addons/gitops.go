@@ -66,6 +66,23 @@ func givenUp(o *unstructured.Unstructured) string {
 	return ""
 }
 
+// whileSuspended says what Flux stops doing. A suspension is not passed on, neither to what an object has made nor to what uses it.
+func whileSuspended(o *unstructured.Unstructured) string {
+	return cmp.Or(map[string]string{
+		"Kustomization":         "Flux will stop applying it. The HelmReleases and Kustomizations in it go on.",
+		"HelmRelease":           "Flux will neither upgrade nor repair its release.",
+		"ImageUpdateAutomation": "Flux will stop pushing new image tags.",
+	}[o.GetKind()], "Flux will fetch nothing new. What it has fetched is still applied, also over changes by hand.") + " If its manifest in Git says suspend: false, that resumes it."
+}
+
+// correctsDrift says that changes by hand will be lost, or returns "".
+func correctsDrift(o *unstructured.Unstructured) string {
+	if mode, _, _ := unstructured.NestedString(o.Object, "spec", "driftDetection", "mode"); o.GetKind() == "Kustomization" || mode == "enabled" {
+		return "Flux will reconcile it at once, and undo what was changed by hand meanwhile."
+	}
+	return ""
+}
+
 // Flux returns the actions on Flux's objects.
 func Flux() actions.Set {
 	declare := func(id, title string, key keymap.Key) actions.Action {
@@ -92,9 +109,9 @@ func Flux() actions.Set {
 		return cmp.Or(static(o, r), annotate(o, "reconcile.fluxcd.io/requestedAt", r.At.Format(time.RFC3339Nano)))
 	}
 	return actions.Set{
-		change{edit: suspend(true), kept: true, done: "is suspended", follows: "Flux will leave it, and all that it has applied, as it is, unless its manifest in Git says suspend: false."}.
+		change{edit: suspend(true), kept: true, done: "is suspended", instead: whileSuspended}.
 			of(declare("suspend", "Suspend", keymap.Key{Keys: "s", Help: "suspend", Hint: true, Instead: true})),
-		change{edit: suspend(false), kept: true, done: "is resumed", follows: "Flux will reconcile it at once, and undo what was changed by hand meanwhile."}.
+		change{edit: suspend(false), kept: true, done: "is resumed", follows: "Flux will reconcile it at once.", instead: correctsDrift}.
 			of(declare("resume", "Resume", keymap.Key{Keys: "u", Help: "resume", Hint: true})),
 		change{edit: reconcile, final: true, done: "will be reconciled", follows: "Flux will reconcile it now, with what its source has fetched so far.", instead: givenUp}.
 			of(declare("reconcile", "Reconcile", keymap.Key{Keys: "r", Help: "reconcile", Hint: true})),
@@ -124,17 +141,41 @@ func Argo() actions.Set {
 	return actions.Set{
 		change{edit: automatic(false), done: "has automated sync turned off", follows: "Argo CD will not sync it by itself. That needs Argo CD 3.1 or later."}.
 			of(declare("suspend", "Suspend automated sync", keymap.Key{Keys: "s", Help: "suspend automated sync", Instead: true})),
-		change{edit: automatic(true), done: "syncs by itself", follows: "Argo CD will sync it by itself again."}.
+		change{edit: automatic(true), done: "syncs by itself", follows: "Argo CD will sync it by itself again.", instead: prunes}.
 			of(declare("resume", "Resume automated sync", keymap.Key{Keys: "u", Help: "resume automated sync"})),
 		change{edit: refresh, final: true, done: "will be refreshed", follows: "Argo CD will compare it with its source now."}.
 			of(declare("refresh", "Refresh", keymap.Key{Keys: "r", Help: "refresh", Hint: true})),
-		change{edit: sync, final: true, done: "will be synced", follows: "Argo CD will apply its source and run its hooks. It prunes nothing."}.
+		change{edit: sync, final: true, done: "will be synced", follows: "Argo CD will apply its source and run its hooks. It prunes nothing.", instead: syncs}.
 			of(declare("sync", "Sync", keymap.Key{Keys: "t", Help: "sync", Hint: true})),
 	}
 }
 
+// prunes says that the automated sync of an application deletes objects, or returns "".
+func prunes(o *unstructured.Unstructured) string {
+	if is, _, _ := unstructured.NestedBool(o.Object, "spec", "syncPolicy", "automated", "prune"); is {
+		return "Argo CD will sync it by itself again, and delete the objects that are no longer in its source."
+	}
+	return ""
+}
+
+// syncs says what a sync applies where. It returns "" for an application with several sources.
+func syncs(o *unstructured.Unstructured) string {
+	spec := func(part, field string) string {
+		s, _, _ := unstructured.NestedString(o.Object, "spec", part, field)
+		return s
+	}
+	to := cmp.Or(spec("destination", "name"), spec("destination", "server"))
+	if several, _, _ := unstructured.NestedSlice(o.Object, "spec", "sources"); len(several) > 0 || to == "" || spec("source", "repoURL") == "" {
+		return ""
+	}
+	return "Argo CD will apply revision " + cmp.Or(spec("source", "targetRevision"), "HEAD") + " to cluster " + to + ", and run its hooks. It prunes nothing."
+}
+
 // sync starts an operation, as Argo CD's server does for "argocd app sync".
 func sync(o *unstructured.Unstructured, r actions.Request) error {
+	if o.GetDeletionTimestamp() != nil {
+		return actions.Refuse("%s is being deleted, and a sync would create its objects again", r.Target)
+	}
 	if o.Object["operation"] != nil {
 		return actions.Refuse("%s has an operation under way: wait for its end", r.Target)
 	}

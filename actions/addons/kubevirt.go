@@ -52,9 +52,9 @@ var verbs = []verb{
 	{name: "start", key: "t", of: "virtualmachines", not: []string{"Running", "Paused", "Migrating", "Starting"}, goal: "Running", rewrites: "Halted", follows: "It boots on a node that has room for it."},
 	{name: "stop", key: "x", of: "virtualmachines", not: []string{"Stopped"}, goal: "Stopped", rewrites: "Always", follows: "Its guest is told to shut down, and is turned off after the grace period. Its disks stay, except for ephemeral ones."},
 	{name: "restart", key: "r", of: "virtualmachines", not: []string{"Stopped"}, goal: "Running", asBefore: true, follows: "Its guest shuts down and boots again, perhaps on another node. Its disks stay, except for ephemeral ones."},
+	{name: "migrate", key: "m", of: "virtualmachines", only: []string{"Running"}, asBefore: true, follows: "It moves to another node while it runs."},
 	{name: "pause", key: "p", of: "virtualmachineinstances", only: []string{"Running"}, goal: "Paused", follows: "Its guest is frozen, and keeps its memory and its room on the node."},
 	{name: "unpause", key: "u", of: "virtualmachineinstances", only: []string{"Paused"}, goal: "Running", follows: "Its guest goes on where it was."},
-	{name: "migrate", key: "m", of: "virtualmachines", only: []string{"Running"}, asBefore: true, follows: "It moves to another node while it runs."},
 }
 
 // KubeVirt returns the actions on virtual machines. Their requests cannot carry a UID, so the machine is read again just before. There
@@ -67,7 +67,7 @@ func KubeVirt() (all actions.Set) {
 		}
 		all = append(all, actions.Action{
 			ID: "machines." + v.name, Title: strings.ToUpper(v.name[:1]) + v.name[1:] + " machine", Verb: "update", Subresource: v.name, Resources: []string{"virtualmachines"},
-			Risk: actions.Reversible, Key: keymap.Key{Keys: v.key, Help: v.name, Hint: v.name != "unpause" && v.name != "pause"}, Follow: v.follow,
+			Risk: actions.Reversible, Key: keymap.Key{Keys: v.key, Help: v.name, Hint: true}, Follow: v.follow,
 			Permission: func(t actions.Target) []actions.Permission {
 				return []actions.Permission{{Verb: "update", Group: subresource(t).Group, Resource: v.of, Subresource: v.name, Namespace: t.Namespace, Name: t.Name}}
 			},
@@ -146,6 +146,9 @@ func (v verb) progress(ctx context.Context, c *cluster.Cluster, t actions.Target
 	}
 	state := m.Status.State
 	p := actions.Course{Text: "is " + strings.ToLower(state), Done: state == v.goal && len(m.Status.Requests) == 0}
+	if !p.Done {
+		p.Text = "was asked to " + v.name + ", and " + p.Text
+	}
 	if v.goal == "Running" && (strings.Contains(state, "Err") || strings.HasSuffix(state, "BackOff")) {
 		p.Text, p.Problem = "does not start", state
 	}
