@@ -48,6 +48,9 @@ type pod struct {
 	task *Row // nil if it is none
 }
 
+// itsPod marks the pod of a KubernetesPodOperator. Its task may have one of the executor, too.
+const itsPod = " (its pod)"
+
 // Labels are shortened. Pods of the executor have the whole values as annotations.
 var podCut = kinds.Of(kinds.Pods()).Cut.Keeping(encoded.Metadata, encoded.Annotations)
 
@@ -64,7 +67,7 @@ func podOf(p *kinds.Projector, o *corev1.Pod) *pod {
 		t.Task += "[" + index + "]"
 	}
 	if o.Labels["kubernetes_pod_operator"] == "True" {
-		t.Task += " (its pod)"
+		t.Task += itsPod
 	}
 	succeeded := row.Phase == "Succeeded"
 	for _, c := range o.Status.ContainerStatuses {
@@ -179,8 +182,9 @@ func runOf(key string, tasks []*Row, now time.Time) *Row {
 		if end := cmp.Or(t.Ended, now); end.After(run.Ended) {
 			run.Ended = end
 		}
-		if open = open || t.Ended.IsZero(); last[t.Task] == nil || t.Try >= last[t.Task].Try {
-			last[t.Task] = t
+		open = open || t.Ended.IsZero()
+		if task := strings.TrimSuffix(t.Task, itsPod); last[task] == nil || t.Try > last[task].Try || t.Try == last[task].Try && !last[task].Health.IsFault() {
+			last[task] = t
 		}
 		if strings.Contains(t.Run, ":") { // and so was not shortened
 			run.Run = t.Run

@@ -81,3 +81,14 @@ func TestASidecarIsKilledAfterItsTask(t *testing.T) {
 		t.Errorf("%s at %s", try.Cause, try.Ended)
 	}
 }
+
+func TestATaskWithTwoPodsCountsOnce(t *testing.T) {
+	pod := func(of string, try int, phase string) string {
+		return fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: etl, labels: {dag_id: sales, task_id: load, kubernetes_%[1]s: "True", try_number: "%d"}}, status: {phase: %s}}`, of, try, phase)
+	}
+	for _, other := range []string{pod("pod_operator", 2, "Running"), pod("pod_operator", 1, "Failed")} {
+		if run := testorigin.New().PutYAML(t, pod("executor", 2, "Running"), other).Answer(t, new(Seen).Runs("", live)).Rows[0].(*Row); run.Why != "Tasks: 1 running." {
+			t.Errorf("%s: %s", other, run.Why)
+		}
+	}
+}
