@@ -42,7 +42,7 @@ func claim(o *unstructured.Unstructured, cs []condition) Reading {
 		return c.says(finding.Warning, "volume", "It cannot be resized. "+sizes+", and the storage system fails and is asked again")
 	}
 	_, atNode := holds("FileSystemResizePending")
-	_, atController := holds("Resizing")
+	resizing, atController := holds("Resizing")
 	want, _ := resource.ParseQuantity(wanted) // 0 if it is missing
 	switch size, err := resource.ParseQuantity(has); {
 	case step == "NodeResizeInProgress":
@@ -50,7 +50,11 @@ func claim(o *unstructured.Unstructured, cs []condition) Reading {
 	case step == "NodeResizePending" || atNode:
 		return waits("the volume has grown, and the file system waits for a kubelet that has it mounted.")
 	case step == "ControllerResizeInProgress" || atController:
-		return waits("the storage system is at work.")
+		r := waits("the storage system is at work.")
+		if !resizing.since.IsZero() {
+			r.Then = finding.Finding{Severity: finding.Warning, Cause: "volume", Since: resizing.since.Add(time.Hour), Why: sizes + ", but the storage system has not finished after more than an hour. Does its resizer still run?"}
+		}
+		return r
 	case err == nil && size.Cmp(want) < 0:
 		r := waits("no resizer has taken that up yet.")
 		r.Then = finding.Finding{Severity: finding.Warning, Cause: "volume", Since: LastChange(o).Add(late), Why: sizes + ", but no resizer has taken that up. Does its driver run one?"}
@@ -94,6 +98,8 @@ func snapshot(o *unstructured.Unstructured, _ []condition) Reading {
 	r := is(finding.Progressing, "being taken")
 	if o.Object["status"] == nil {
 		r.Then = finding.Finding{Severity: finding.Warning, Cause: "volumesnapshot", Since: o.GetCreationTimestamp().Add(late), Why: "Nobody has begun to take it. Does a snapshot controller run?"}
+	} else if watchers.TextAt(o.Object, "status", "creationTime") == "" { // once it is cut, its upload may take hours
+		r.Then = finding.Finding{Severity: finding.Warning, Cause: "volumesnapshot", Since: o.GetCreationTimestamp().Add(late), Why: "Its driver has not taken it. Does that run a snapshotter?"}
 	}
 	return r
 }

@@ -40,8 +40,7 @@ func (r *report) ended() time.Time {
 func (r *report) passing(f Reading) Reading {
 	serves := slices.ContainsFunc(r.conditions, func(c condition) bool { return slices.Contains(summaries[:3], c.kind) })
 	if at := r.ended(); !at.IsZero() && !serves {
-		f.Since, f.Until = at, at.Add(remembered)
-		f.After = finding.Verdict{Health: finding.Resting, Finding: finding.Finding{Cause: "ended", Why: f.Why, Since: at}}
+		f = f.endedAt(at)
 	} else if at := pastTime(r.status, "operationState", "finishedAt"); !at.IsZero() && watchers.TextAt(r.status, "sync", "status") == "Synced" {
 		// Argo CD keeps its last sync, also if there is nothing left to sync.
 		without := *r
@@ -51,4 +50,11 @@ func (r *report) passing(f Reading) Reading {
 		}
 	}
 	return f
+}
+
+// endedAt makes a fault that of a run which has ended.
+func (r Reading) endedAt(at time.Time) Reading {
+	r.Since, r.Until = at, at.Add(remembered)
+	r.After = finding.Verdict{Health: finding.Resting, Finding: finding.Finding{Cause: "ended", Why: r.Why, Since: at}}
+	return r
 }

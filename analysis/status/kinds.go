@@ -24,7 +24,7 @@ var noMetrics = regexp.MustCompile(`the server (could not find|is currently unab
 // rules are the kinds whose status needs to be known.
 var rules = map[string]func(*unstructured.Unstructured, []condition) Reading{
 	"persistentvolumeclaims": claim, "volumeattachments.storage.k8s.io": attachment, "volumesnapshots.snapshot.storage.k8s.io": snapshot,
-	"virtualmachines.kubevirt.io": machine, "virtualmachineinstances.kubevirt.io": machine,
+	"virtualmachines.kubevirt.io": machine, "virtualmachineinstances.kubevirt.io": machine, "virtualmachineinstancemigrations.kubevirt.io": migration,
 	"persistentvolumes": func(o *unstructured.Unstructured, _ []condition) Reading {
 		phase := watchers.TextAt(o.Object, "status", "phase")
 		said := watchers.TextAt(o.Object, "status", "message")
@@ -86,7 +86,7 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) Reading{
 		status := func(field string) int64 { n, _, _ := unstructured.NestedInt64(o.Object, "status", field); return n }
 		for _, c := range cs {
 			switch {
-			case c.kind != "DisruptionAllowed" || c.status != "False":
+			case c.kind != "DisruptionAllowed" || c.status != "False", ofMachine(o):
 			case c.reason == "SyncFailed":
 				return c.says(finding.Info, "drain blocked", "No pod can be evicted, because it cannot be evaluated")
 			case status("expectedPods") > 0 && status("desiredHealthy") >= status("expectedPods"):

@@ -1,9 +1,11 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/analysis/finding"
@@ -13,16 +15,18 @@ import (
 // troubles are the states in which a machine of KubeVirt should run and does not.
 var troubles = map[string]string{
 	"CrashLoopBackOff": "It keeps crashing", "ErrorUnschedulable": "No node can take it", "ErrImagePull": "Its image cannot be pulled", "ImagePullBackOff": "Its image cannot be pulled",
-	"ErrorPvcNotFound": "A claim of its disks does not exist", "DataVolumeError": "A DataVolume of its disks has failed", "Unknown": "Its node does not say what it does",
+	"ErrorPvcNotFound": "The claim for one of its disks is missing", "DataVolumeError": "A DataVolume of its disks has failed", "Unknown": "Its node does not say what it does",
 }
 
 // machine judges a VirtualMachine or its instance. One that somebody has stopped or paused is not ready, and that is no fault.
 func machine(o *unstructured.Unstructured, cs []condition) Reading {
-	state := watchers.TextAt(o.Object, "status", "printableStatus")
+	state, phase := watchers.TextAt(o.Object, "status", "printableStatus"), watchers.TextAt(o.Object, "status", "phase")
 	find := func(kind, status string) int {
 		return slices.IndexFunc(cs, func(c condition) bool { return c.kind == kind && c.status == status })
 	}
 	switch paused := find("Paused", "True"); {
+	case phase == "Succeeded": // its guest has shut down, and with the runStrategy Manual the instance stays
+		return is(finding.Resting, "stopped")
 	case troubles[state] != "":
 		var c condition
 		for _, i := range []int{find("Ready", "False"), find("PodScheduled", "False"), find("Failure", "True")} {
@@ -39,9 +43,26 @@ func machine(o *unstructured.Unstructured, cs []condition) Reading {
 		return is(finding.Resting, strings.ToLower(state))
 	case paused >= 0:
 		return is(finding.Resting, "paused")
+	case find("Synchronized", "False") >= 0 && find("Ready", "True") < 0:
+		return cs[find("Synchronized", "False")].says(finding.Critical, strings.ToLower(o.GetKind()), "KubeVirt cannot set it up")
 	case state != "Running" && state != "":
 		return is(finding.Progressing, strings.ToLower(state))
 	}
 	// The other conditions say what it can do, such as whether it can migrate.
 	return usual(o, slices.DeleteFunc(cs, func(c condition) bool { return c.kind != "Ready" && c.kind != "PodScheduled" }))
+}
+
+// migration judges that of a machine. KubeVirt keeps the last five, so a failure becomes history.
+func migration(o *unstructured.Unstructured, cs []condition) Reading {
+	r := usual(o, cs)
+	if watchers.TextAt(o.Object, "status", "phase") != "Failed" {
+		return r
+	}
+	return r.endedAt(cmp.Or(pastTime(o.Object, "status", "migrationState", "endTimestamp"), o.GetCreationTimestamp().Time))
+}
+
+// ofMachine reports whether a disruption budget is KubeVirt's own, which only holds a pod until its machine has migrated.
+func ofMachine(budget *unstructured.Unstructured) bool {
+	owner := metav1.GetControllerOf(budget)
+	return owner != nil && owner.Kind == "VirtualMachineInstance"
 }

@@ -170,6 +170,15 @@ func TestBuiltInKindsRaiseNoAlarm(t *testing.T) {
 		{"persistentvolumes", "status: {phase: Available, lastPhaseTransitionTime: '2020-01-01T00:00:00Z'}", "fine"},
 		{"persistentvolumes", "status: {phase: Released}", "resting released"},
 		{"persistentvolumeclaims", "status: {phase: Bound, conditions: [{type: FileSystemResizePending=T}]}", "progressing resizing"},
+		{"persistentvolumeclaims", "spec: {resources: {requests: {storage: 2Gi}}}\nstatus: {capacity: {storage: 1Gi}, conditions: [{type: Resizing=T, OLD}]}",
+			"degraded It has 1Gi and wants 2Gi, but the storage system has not finished after more than an hour. Does its resizer still run?"},
+		{"volumesnapshots.snapshot.storage.k8s.io", "status: {readyToUse: false}", "degraded Its driver has not taken it. Does that run a snapshotter?"},
+		{"volumesnapshots.snapshot.storage.k8s.io", "status: {readyToUse: false, creationTime: '2020-01-01T00:00:00Z'}", "progressing being taken"},
+		{"virtualmachineinstances.kubevirt.io", "status: {phase: Succeeded, conditions: [{type: Ready=F, reason: PodTerminating}]}", "resting stopped"},
+		{"virtualmachineinstances.kubevirt.io", "status: {phase: Scheduled, conditions: [{type: Synchronized=F, message: no network}]}", "down KubeVirt cannot set it up: no network."},
+		{"virtualmachineinstancemigrations.kubevirt.io", "status: {phase: Failed, migrationState: {endTimestamp: '2020-01-01T00:00:00Z'}}", "resting ended"},
+		{"poddisruptionbudgets.policy", "metadata: {ownerReferences: [{kind: VirtualMachineInstance, controller: true}]}\n" +
+			"status: {expectedPods: 1, desiredHealthy: 1, conditions: [{type: DisruptionAllowed=F}]}", "fine"},
 		{"cronjobs.batch", "spec: {suspend: true}", "resting suspended"},
 		{"horizontalpodautoscalers.autoscaling", "status: {conditions: [{type: ScalingActive=F, reason: ScalingDisabled}]}", "resting scaled to 0"},
 	} {

@@ -92,6 +92,9 @@ func Of(namespace string) scan.Question {
 			if o.Is.Kind == "VirtualMachine" {
 				continue
 			}
+			if v := o.Is.verdict(l.Now); v.Health.IsFault() && !m.Health.IsFault() { // a machine whose instance has crashed calls itself stopped
+				m.Verdict = v
+			}
 			m.Instance, m.Node, m.Pod = s.Phase, s.NodeName, launchers[[2]string{o.UID, s.NodeName}]
 			for _, i := range s.Interfaces {
 				if i.IPAddress != "" {

@@ -56,3 +56,13 @@ func TestInstances(t *testing.T) {
 		}
 	}
 }
+
+func TestAMachineHasTheFaultOfItsInstance(t *testing.T) {
+	for phase, want := range map[string]string{"Failed": "down", "Succeeded": "resting"} {
+		rows := testorigin.New().PutYAML(t, `{apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {name: erp, namespace: vms}, status: {printableStatus: Stopped}}`,
+			`{apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, metadata: {name: erp, namespace: vms}, status: {phase: `+phase+`}}`).Answer(t, Of("")).Rows
+		if got := rows[0].(*Machine).Health.String(); got != want {
+			t.Errorf("%s: %s, want %s", phase, got, want)
+		}
+	}
+}
