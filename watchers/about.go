@@ -64,19 +64,13 @@ type Selection struct {
 // Some returns the selected rows of a kind that has typed rows. They come from an open list if there is one. Otherwise they
 // are read, and more is how many there are beyond the first maxAbout, as far as the server says.
 func (h *Hub) Some(ctx context.Context, s Selection) (rows []feed.Row, more int, err error) {
-	rows, ok := h.watched(s.GVR, s.Namespace)
+	rows, ok := h.Watched(s.GVR, s.Namespace)
 	if k := kinds.Of(s.GVR); !ok && k != nil {
 		rows, more, err = firstPage(ctx, h, s.first(Compact), rowsOf(k))
 	}
 	return slices.DeleteFunc(rows, func(r feed.Row) bool {
 		return !Selects(s.Namespace, r.GetNamespace()) || s.Match != nil && !s.Match(r)
 	}), more, err
-}
-
-// HasNone reports whether an open list shows that no row in some namespaces matches. It reads nothing.
-func (h *Hub) HasNone(gvr schema.GroupVersionResource, selection string, match func(feed.Row) bool) bool {
-	rows, ok := h.watched(gvr, selection)
-	return ok && !slices.ContainsFunc(rows, func(r feed.Row) bool { return match(r) && Selects(selection, r.GetNamespace()) })
 }
 
 // Rows returns all rows of a key, and waits for them. It is meant for a list that is open anyway.
@@ -106,8 +100,8 @@ func (h *Hub) Listed(gvr schema.GroupVersionResource, namespace, id string) feed
 	return nil
 }
 
-// watched returns the rows of a resource, if a list keeps those of the namespace up to date. There may be others among them.
-func (h *Hub) watched(gvr schema.GroupVersionResource, namespace string) ([]feed.Row, bool) {
+// Watched returns the rows of a resource, if a list keeps those of the namespace up to date. There may be others among them.
+func (h *Hub) Watched(gvr schema.GroupVersionResource, namespace string) ([]feed.Row, bool) {
 	for _, src := range h.sourcesOf(gvr, namespace) {
 		if st := src.status.State(); st.Phase == feed.Live && !st.Partial {
 			return src.store.All(), true

@@ -73,7 +73,7 @@ func (h *Hub) EachRow(ctx context.Context, k Key, do func(feed.Row)) error {
 // CachedMetas calls do with the metadata that rows keep. It comes from an open list if there is one. labels may be empty. Who
 // may not list all namespaces gets those that can be read, and the error.
 func (h *Hub) CachedMetas(ctx context.Context, gvr schema.GroupVersionResource, selection, labels string, do func(*kinds.Meta)) error {
-	if rows, ok := h.watched(gvr, selection); ok && labels == "" {
+	if rows, ok := h.Watched(gvr, selection); ok && labels == "" {
 		for _, r := range rows {
 			if m := kinds.MetaOf(r); m != nil && Selects(selection, m.Namespace) {
 				do(m)

@@ -80,7 +80,7 @@ func testFieldSelector(t *testing.T) {
 	if got := a.Requests(podsPath)[0].URL.Query().Get("fieldSelector"); got != key.Fields {
 		t.Errorf("it asked for %q", got)
 	}
-	if rows, ok := h.watched(key.GVR, key.Namespace); ok {
+	if rows, ok := h.Watched(key.GVR, key.Namespace); ok {
 		t.Errorf("%d rows count as all", len(rows))
 	}
 }

@@ -22,7 +22,7 @@ func All() actions.Set {
 func Known() actions.Set {
 	return append(All(),
 		creation("objects.duplicate", "Duplicate", actions.AnyObject), runNow(), creation("jobs.again", "Run again", "jobs"),
-		creation("claims.snapshot", "Take snapshot", "volumesnapshots"),
+		takeSnapshot(),
 		NewApply(nil).Action(), NewRestore("", nil).Action(), takeBack(actions.Undo{}, nil, nil, nil), creation("undo.create", "Undo", actions.AnyObject),
 	)
 }

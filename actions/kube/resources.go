@@ -1,7 +1,6 @@
 package kube
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -16,42 +15,6 @@ import (
 	"fathom/cluster"
 	"fathom/keymap"
 )
-
-var storage = []string{"spec", "resources", "requests", "storage"}
-
-func expandClaim() actions.Action {
-	return With(actions.Action{
-		ID: "claims.expand", Title: "Expand volume", Resources: []string{"persistentvolumeclaims"}, Risk: actions.Critical,
-		Key: keymap.Key{Keys: "s", Help: "size", Hint: true, Instead: true},
-		Input: &actions.Input{
-			Prompt: "Size", Example: "20Gi", Whole: true,
-			Check: func(_ actions.Target, s string) error { return checkQuantity(s) },
-			Current: current(func(_ actions.Target, o *unstructured.Unstructured) (string, string, error) {
-				size, _, _ := unstructured.NestedString(o.Object, storage...)
-				return size, "A volume can grow, but not shrink.", nil
-			}),
-		},
-	}, Change{
-		Edit: requestStorage,
-		Preview: func(context.Context, *cluster.Cluster, actions.Target, *unstructured.Unstructured, *unstructured.Unstructured) []string {
-			return []string{"This cannot be taken back. Some file systems only grow when a pod mounts them again."}
-		},
-		Done:  func(r actions.Request) string { return "will grow to " + r.Input },
-		Final: true,
-	})
-}
-
-func requestStorage(o *unstructured.Unstructured, r actions.Request) error {
-	was, _, _ := unstructured.NestedString(o.Object, storage...)
-	has, _, _ := unstructured.NestedString(o.Object, "status", "capacity", "storage")
-	want := resource.MustParse(r.Input)
-	asked, _ := resource.ParseQuantity(was) // 0 if it is missing
-	// After an expansion has failed, less may be asked for, as long as that is more than the volume has.
-	if size, err := resource.ParseQuantity(has); want.Cmp(asked) < 0 && (err != nil || want.Cmp(size) <= 0) {
-		return actions.Refuse("%s has %s, and a volume cannot shrink", r.Target, cmp.Or(has, was))
-	}
-	return unstructured.SetNestedField(o.Object, r.Input, storage...)
-}
 
 func checkQuantity(s string) error {
 	if q, err := resource.ParseQuantity(s); err != nil || q.Sign() <= 0 {

@@ -221,6 +221,8 @@ func (s *Storage) obstacle(volume string, p *Pod, pods []*Pod) (cause, why strin
 			cause, why = "node is full", fmt.Sprintf("Node %s can attach %d volumes of %s, and more are asked for.", node, most, driver)
 		case at.Status.AttachError != nil:
 			cause, why = "not attached", fmt.Sprintf("It does not attach to node %s: %s", node, mask.Message(at.Status.AttachError.Message, kinds.MaxMessage))
+		default:
+			cause, why = "not attached", fmt.Sprintf("Driver %s has not attached it to node %s yet, and reports no error. If that lasts, look at the driver's controller.", at.Spec.Attacher, node)
 		}
 	}
 	return cause, why

@@ -37,7 +37,7 @@ func Filled(own finding.Verdict, labels kinds.Labels, claim *corev1.PersistentVo
 	case v.Inodes > 0 && v.InodesFree == 0 && !slices.Contains(claim.AccessModes, corev1.ReadWriteMany): // CephFS has no limit, and says that none are free
 		f.Why = it + " has no inodes left, so no file can be created"
 	case v.Used() < AlmostFull, shared && v.AvailableBytes >= capacity:
-		if shared && own.Health == finding.Fine {
+		if shared && own.Health == finding.Fine && own.Why == "" {
 			own.Why = "USED is of a larger file system, which it may share."
 		}
 		return own

@@ -32,8 +32,11 @@ type boundClaim struct {
 
 // obstructed returns the suspects of the claims whose volume does not get to a pod. Volumes and attachments are only read while a pod waits.
 func (s *sweep) obstructed(ctx context.Context, of kinds.Resource, bound map[types.NamespacedName]boundClaim, now time.Time) (found []*suspect) {
+	if len(bound) == 0 {
+		return nil
+	}
 	waits := func(r feed.Row) bool { return attach.Waits(r.(*kinds.PodRow)) }
-	if len(bound) == 0 || s.Hub.HasNone(kinds.Pods(), s.Namespace, waits) {
+	if pods, open := s.Hub.Watched(kinds.Pods(), s.Namespace); open && !slices.ContainsFunc(pods, waits) {
 		return nil
 	}
 	namespaces := map[string]bool{}

@@ -40,7 +40,7 @@ func SnapshotOf(ctx context.Context, h *watchers.Hub, snapshots cluster.Resource
 		})
 		switch {
 		case driver == "":
-			return "", "", fmt.Errorf("volume %s is no CSI volume, and only those have snapshots", volume)
+			return "", "", fmt.Errorf("volume %s is not a CSI volume, and only those have snapshots", volume)
 		case err != nil, hasDefault:
 		case len(fitting) == 0:
 			return "", "", fmt.Errorf("no VolumeSnapshotClass is for driver %s: create one", driver)

@@ -21,6 +21,7 @@ import (
 	"fathom/analysis/finding"
 	"fathom/analysis/kubelet"
 	"fathom/cluster"
+	"fathom/internal/mask"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
@@ -46,7 +47,7 @@ type Claim struct {
 	Attached              []string // the nodes
 	Size, Wanted, Tried   string   // the last two are empty unless it is to grow
 	Used                  int      // percent; negative if it is not known
-	Snapshots             int
+	Snapshots, Usable     int
 	Latest                time.Time // of those that can be used
 	status                *corev1.PersistentVolumeClaimStatus
 }
@@ -67,7 +68,10 @@ type snapshot struct {
 	Spec struct {
 		Source struct{ PersistentVolumeClaimName string }
 	}
-	Status struct{ ReadyToUse bool }
+	Status struct {
+		ReadyToUse bool
+		Error      struct{ Message string }
+	}
 }
 
 var (
@@ -109,11 +113,11 @@ func Of(h *watchers.Hub, namespace string, api cluster.APIServer, why string) sc
 				}
 			}
 		}
-		for _, x := range scan.Rows[*kinds.Custom[snapshot]](l, Snapshots) {
+		snapshots := scan.ByName(scan.Rows[*kinds.Custom[snapshot]](l, Snapshots))
+		slices.SortStableFunc(snapshots, func(a, b *kinds.Custom[snapshot]) int { return b.Created.Compare(a.Created) })
+		for _, x := range snapshots {
 			if c := rows[types.NamespacedName{Namespace: x.Namespace, Name: x.Is.Spec.Source.PersistentVolumeClaimName}]; c != nil && !x.Created.Before(c.Created) { // an earlier claim may have had its name
-				if c.Snapshots++; x.Is.Status.ReadyToUse && x.Created.After(c.Latest) {
-					c.Latest = x.Created
-				}
+				c.count(x)
 			}
 		}
 		if left, _ := full.Turn(ctx, l, mounted); left > 0 {
@@ -138,6 +142,16 @@ func Of(h *watchers.Hub, namespace string, api cluster.APIServer, why string) sc
 		a.Note = cmp.Or(why, a.Note)
 		return a
 	}}
+}
+
+// count adds a snapshot. The newest has to come first.
+func (c *Claim) count(x *kinds.Custom[snapshot]) {
+	c.Snapshots++
+	if status := x.Is.Status; status.ReadyToUse {
+		c.Usable, c.Latest = c.Usable+1, cmp.Or(c.Latest, x.Created)
+	} else if c.Snapshots == 1 && status.Error.Message != "" {
+		c.Why = cmp.Or(c.Why, "Its latest snapshot has failed: "+mask.Message(status.Error.Message, kinds.MaxMessage))
+	}
 }
 
 // follow puts together the row of a claim.
@@ -167,6 +181,9 @@ func (s *storage) follow(c *claim, pods []*attach.Pod) *Claim {
 	unused := len(pods) == 0 && !s.Unread("pods")
 	late := class != nil && ptr.Deref(class.VolumeBindingMode, "") == storagev1.VolumeBindingWaitForFirstConsumer
 	switch {
+	case c.status.Phase == corev1.ClaimPending && late && c.selected == "" && len(pods) > 0 && pods[0].Node != "":
+		r.Verdict = finding.Is(finding.Resting, "no scheduler")
+		r.Why = "Pod " + pods[0].Name + " sets nodeName, and only the scheduler asks for a volume of this class. Use a node selector instead."
 	case c.status.Phase == corev1.ClaimPending && late && c.selected == "" && len(pods) > 0:
 		r.Verdict = finding.Is(finding.Resting, "waits for a node")
 		r.Why = strings.TrimSpace("Pod " + pods[0].Name + " has no node yet. " + pods[0].Unscheduled)
@@ -185,10 +202,12 @@ func (s *storage) follow(c *claim, pods []*attach.Pod) *Claim {
 		}
 	case r.Health == finding.Fine && unused:
 		r.Cause = "unused"
+	case r.Health == finding.Fine && len(pods) == 0:
+		r.Cause = "bound"
 	}
 	for _, p := range pods {
 		if s.Lost(p.Node) && r.Health == finding.Fine {
-			r.Verdict = finding.Verdict{Finding: finding.Finding{Cause: "node lost", Why: "Pod " + p.Name + " has it on node " + p.Node + ", which has stopped reporting."}}
+			r.Verdict = finding.Verdict{Finding: finding.Finding{Cause: faults.NodeLost, Why: "Pod " + p.Name + " has it on node " + p.Node + ", which has stopped reporting."}}
 		}
 	}
 	if o := s.Obstacle(r.Volume, pods); o != nil && !r.Health.IsFault() {

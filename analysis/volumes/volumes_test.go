@@ -54,6 +54,8 @@ func TestClaims(t *testing.T) {
 		"fine  ":                               {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
 		"unknown node lost Pod old":            {pod("old", "b", "phase: Running"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
 		"fine ":                                {pod("db", "c", waits+`, containerStatuses: [{name: db, state: {waiting: {reason: ImagePullBackOff}}}]`)},
+		"down not attached Driver ebs has not": {pod("db", "a", waits), attached("pv", "a", "attached: false")},
+		"resting no scheduler Pod db sets":     {late, unbound(""), pod("db", "a", waits)},
 		"fine unused ":                         nil,
 		"resting waits for a node Pod db":      {late, unbound(""), pod("db", "", waits)},
 		"down no volume Its provisioner, ebs,": {late, unbound("volume.kubernetes.io/selected-node: a"), pod("db", "", waits)},
@@ -126,14 +128,15 @@ func TestAViewerSeesNoFaultInAClaimThatWaits(t *testing.T) {
 	}
 }
 
-func TestSnapshotsOfAnEarlierClaimDoNotCount(t *testing.T) {
+// The first snapshot is of an earlier claim with the same name.
+func TestSnapshots(t *testing.T) {
 	taken := func(year int) string {
 		return fmt.Sprintf(`{apiVersion: snapshot.storage.k8s.io/v1, kind: VolumeSnapshot, metadata: {name: s%d, namespace: x, creationTimestamp: "%[1]d-06-01T00:00:00Z"},
 			spec: {source: {persistentVolumeClaimName: data}}, status: {readyToUse: true}}`, year)
 	}
-	o := testorigin.New().PutYAML(t, claimWith("10Gi", ""), taken(2019), taken(2021))
-	if c := o.Answer(t, Of(o.Hub(t), "", nil, "")).Rows[0].(*Claim); c.Snapshots != 1 || c.Latest.Year() != 2021 {
-		t.Errorf("%d snapshots, the latest of %s", c.Snapshots, c.Latest)
+	o := testorigin.New().PutYAML(t, claimWith("10Gi", ""), taken(2019), taken(2021), strings.Replace(taken(2022), "readyToUse: true", "error: {message: quota}", 1))
+	if c := o.Answer(t, Of(o.Hub(t), "", nil, "")).Rows[0].(*Claim); c.Snapshots != 2 || c.Usable != 1 || c.Latest.Year() != 2021 || c.Why != "Its latest snapshot has failed: quota" {
+		t.Errorf("%+v", c)
 	}
 }
 
@@ -216,5 +219,13 @@ func TestHowFull(t *testing.T) {
 				t.Errorf("%s: the faults are %+v, and the row says %+v", c.said, found, row.Verdict)
 			}
 		})
+	}
+}
+
+func TestAClaimIsOnlyBoundIfPodsAreUnknown(t *testing.T) {
+	o := testorigin.New().PutYAML(t, claimWith("10Gi", ""))
+	o.Deny(kinds.ResourceOf(kinds.Pods()))
+	if c := o.Answer(t, Of(o.Hub(t), "x", nil, "")).Rows[0].(*Claim); c.Cause != "bound" {
+		t.Errorf("%+v", c.Verdict)
 	}
 }

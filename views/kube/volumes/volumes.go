@@ -79,6 +79,13 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return fmt.Sprint(n, "%"), theme.Default
 		}
 	}
+	snapshots := list.Number("SNAPS", "snapshots", func(c C) int64 { return int64(c.Snapshots) }).WithPriority(6)
+	snapshots.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) {
+		if c := r.(C); c.Usable < c.Snapshots {
+			return fmt.Sprint(c.Usable, "/", c.Snapshots), theme.Warn
+		}
+		return fmt.Sprint(r.(C).Snapshots), theme.Default
+	}
 	return kube.NewSubjects(env, r, volumes.Of(env.Hub, r.Namespace, api, why), list.Spec{
 		One: "claim", None: "There are no claims" + kube.InWords(r.Namespace) + ".", Sort: "state",
 		Enter: func(row feed.Row) tea.Cmd {
@@ -89,6 +96,8 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Styled("STATE", "state", func(c C) (string, theme.Style) {
 				if c.Health == finding.Fine {
 					return cmp.Or(c.Cause, "in use"), theme.Good
+				} else if c.Cause == faults.NodeLost {
+					return c.Cause, theme.Warn
 				} else if c.Health.IsFault() && c.Cause != faults.Volume { // that cause would say nothing here
 					return c.Cause, views.VerdictStyle(c.Verdict)
 				}
@@ -104,7 +113,7 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			names("ATTACHED TO", "attached", func(c C) []string { return c.Attached }).WithPriority(7),
 			list.Word("CLASS", "class", func(c C) string { return c.Class }).WithWidth(8).WithMax(24).WithPriority(5),
 			list.Word("DRIVER", "driver", func(c C) string { return c.Driver }).WithWidth(16).WithMax(32).WithPriority(8),
-			list.Number("SNAPS", "snapshots", func(c C) int64 { return int64(c.Snapshots) }).WithPriority(6),
+			snapshots,
 			list.When("LATEST", "latestSnapshot", func(c C) time.Time { return c.Latest }).OnlyWide(),
 			list.Word("VOLUME", "volume", func(c C) string { return c.Volume }).OnlyWide(),
 			list.Word("WHY", "why", func(c C) string { return strings.TrimSpace(c.Why) }).WithPriority(3).Flex().WithMin(24).Long(),

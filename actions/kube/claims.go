@@ -1,0 +1,114 @@
+package kube
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/keymap"
+)
+
+var storage = []string{"spec", "resources", "requests", "storage"}
+
+func expandClaim() actions.Action {
+	return With(actions.Action{
+		ID: "claims.expand", Title: "Expand volume", Resources: []string{"persistentvolumeclaims"}, Risk: actions.Critical,
+		Key: keymap.Key{Keys: "s", Help: "size", Hint: true, Instead: true},
+		Input: &actions.Input{
+			Prompt: "Size", Example: "20Gi", Whole: true,
+			Check: checkSize, Current: expandable,
+		},
+	}, Change{
+		Edit: requestStorage,
+		Preview: func(context.Context, *cluster.Cluster, actions.Target, *unstructured.Unstructured, *unstructured.Unstructured) []string {
+			return []string{"This cannot be taken back. Some file systems only grow when a pod mounts them again."}
+		},
+		Done:  func(r actions.Request) string { return "will grow to " + r.Input },
+		Final: true,
+	})
+}
+
+func requestStorage(o *unstructured.Unstructured, r actions.Request) error {
+	was, _, _ := unstructured.NestedString(o.Object, storage...)
+	has, _, _ := unstructured.NestedString(o.Object, "status", "capacity", "storage")
+	want := resource.MustParse(r.Input)
+	asked, _ := resource.ParseQuantity(was) // 0 if it is missing
+	// After an expansion has failed, less may be asked for, as long as that is more than the volume has.
+	if size, err := resource.ParseQuantity(has); want.Cmp(asked) < 0 && (err != nil || want.Cmp(size) <= 0) {
+		if _, err := strconv.Atoi(r.Input); err == nil {
+			return actions.Refuse("%s without a unit is bytes, and a volume cannot shrink: write it like %[1]sGi", r.Input)
+		}
+		return actions.Refuse("%s has %s, and a volume cannot shrink", r.Target, cmp.Or(has, was))
+	}
+	return unstructured.SetNestedField(o.Object, r.Input, storage...)
+}
+
+// expandable returns the size of a claim, or why it cannot grow. The API server would only say that this is forbidden.
+func expandable(ctx context.Context, c *cluster.Cluster, t actions.Target) (size, note string, err error) {
+	claim, err := actions.GetObject(ctx, c, t, "")
+	if err != nil {
+		return "", "", err
+	}
+	name, _, _ := unstructured.NestedString(claim.Object, "spec", "storageClassName")
+	name = cmp.Or(claim.GetAnnotations()[corev1.BetaStorageClassAnnotation], name)
+	if phase, _, _ := unstructured.NestedString(claim.Object, "status", "phase"); phase == string(corev1.ClaimPending) {
+		return "", "", actions.Refuse("%s has no volume yet, so its size cannot be changed", t)
+	}
+	if name != "" { // who may not read the class leaves it to the API server
+		if class, err := actions.GetObject(ctx, c, actions.Target{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses", Name: name}, ""); err == nil && class.Object["allowVolumeExpansion"] != true {
+			return "", "", actions.Refuse("storage class %s does not allow expansion: set its allowVolumeExpansion, if its driver can do that", name)
+		}
+	}
+	size, _, _ = unstructured.NestedString(claim.Object, storage...)
+	return size, "A volume can grow, but not shrink.", nil
+}
+
+func checkSize(_ actions.Target, s string) error {
+	if checkQuantity(s) != nil {
+		return fmt.Errorf("%q is not a size: write it like 20Gi or 500Mi", s)
+	}
+	return nil
+}
+
+// takeSnapshot creates the VolumeSnapshot in its input, and follows it until it can be used.
+func takeSnapshot() actions.Action {
+	a := creation("claims.snapshot", "Take snapshot", "volumesnapshots")
+	created := a.Preview
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+		o, err := manifest(input)
+		if err != nil {
+			return nil, err
+		}
+		claim, _, _ := unstructured.NestedString(o.Object, "spec", "source", "persistentVolumeClaimName")
+		with := "the default class of its driver"
+		if class, _, _ := unstructured.NestedString(o.Object, "spec", "volumeSnapshotClassName"); class != "" {
+			with = "class " + class
+		}
+		lines, err := created(ctx, c, t, input)
+		return append(lines, fmt.Sprintf("It is of claim %s, with %s. Pods keep running, so it lacks what they have not written to disk.", claim, with)), err
+	}
+	a.Follow = func(c *cluster.Cluster) func(context.Context, actions.Target) (actions.Course, error) {
+		return func(ctx context.Context, t actions.Target) (actions.Course, error) {
+			o, err := actions.GetObject(ctx, c, t, "")
+			if err != nil {
+				return actions.Course{}, err
+			}
+			if ready, _, _ := unstructured.NestedBool(o.Object, "status", "readyToUse"); ready {
+				return actions.Course{Text: "is ready to use", Done: true}, nil
+			}
+			problem, _, _ := unstructured.NestedString(o.Object, "status", "error", "message") // the controller tries again
+			if o.Object["status"] == nil {
+				problem = "no snapshot controller has begun to take it"
+			}
+			return actions.Course{Text: "is not ready yet", Problem: problem}, nil
+		}
+	}
+	return a
+}
