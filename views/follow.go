@@ -87,6 +87,9 @@ func (e *Env) follow(t actions.Target, what string, look func(context.Context, a
 			if !told && r.Problem != "" && time.Since(since) > rolloutStuck {
 				told = true
 				stuck := pane.ToastMsg{Text: safe.Sprintf("The %s of %s gets no further: %s", what, t.String(), r.Problem), Bad: true}
+				if what != rollout {
+					stuck.Text = safe.Sprintf("%s %s: %s", t.String(), r.Text, r.Problem)
+				}
 				return tea.BatchMsg{func() tea.Msg { return stuck }, e.Go(Job{What: "following a " + what}, watch)}
 			}
 		}

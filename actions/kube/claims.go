@@ -92,7 +92,7 @@ func takeSnapshot() actions.Action {
 			with = "class " + class
 		}
 		lines, err := created(ctx, c, t, input)
-		return append(lines, fmt.Sprintf("It is of claim %s, with %s. Pods keep running, so it lacks what they have not written to disk.", claim, with)), err
+		return append(lines, fmt.Sprintf("It copies claim %s, using %s. Pods keep running, so data that they have not flushed is left out.", claim, with)), err
 	}
 	a.Follow = func(c *cluster.Cluster) func(context.Context, actions.Target) (actions.Course, error) {
 		return func(ctx context.Context, t actions.Target) (actions.Course, error) {
