@@ -51,8 +51,12 @@ func (s *sweep) obstructed(ctx context.Context, of kinds.Resource, bound map[typ
 	storage := attach.Read(ctx, s.Hub)
 	for claim, pods := range s.users(ctx, strings.Join(slices.Sorted(maps.Keys(namespaces)), ","), "") { // a running pod may hold the volume
 		if o := storage.Obstacle(bound[claim].volume, pods); o != nil {
+			grace := patience
+			if now.Sub(o.Since) < patience { // most pass in seconds and leave the claim unchanged, so only a later look can tell
+				grace = forever
+			}
 			found = append(found, &suspect{Meta: bound[claim].Meta, of: of, level: o.Severity, saw: Reason{Cause: o.Cause, Why: o.Why, Since: o.Since}, readAt: now,
-				grace: patience, meanwhile: Obstructed(o, o.Since), waiter: o.Pod.Name, partOf: []kinds.ObjectName{o.Pod.BelongsTo(), podResource.NameOf(o.Pod)}})
+				grace: grace, meanwhile: Obstructed(o, now), waiter: o.Pod.Name, partOf: []kinds.ObjectName{o.Pod.BelongsTo(), podResource.NameOf(o.Pod)}})
 		}
 	}
 	return found
