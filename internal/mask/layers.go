@@ -158,7 +158,8 @@ func unpercent(s string) string {
 func escaped(s string, spans []span, in scope) []span {
 	in.level++
 	holds := func(inner string) bool { return in.level > 1 || len(text(inner, in)) > 0 }
-	if escapedLetter.MatchString(s) && holds(escapedLetter.ReplaceAllStringFunc(s, fromHex)) {
+	// In a run of backslashes, the regexp does not skip ahead by itself.
+	if strings.Contains(s, `\u00`) && escapedLetter.MatchString(s) && holds(escapedLetter.ReplaceAllStringFunc(s, fromHex)) {
 		return append(spans, span{0, len(s)})
 	}
 	to := 0
