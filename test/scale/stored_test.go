@@ -5,6 +5,7 @@ package scale
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"sync"
@@ -74,6 +75,7 @@ func (r *scaleRun) sources() {
 func (r *scaleRun) load(into *loading, args ...string) {
 	r.t.Helper()
 	r.even()
+	r.cacheDatabases()
 	d := openDash(r.t, r.c.Kubeconfig(), append(args, "-c", "pods -A")...)
 	defer d.close()
 	var first, done time.Duration
@@ -86,6 +88,24 @@ func (r *scaleRun) load(into *loading, args ...string) {
 	<-time.After(settle)
 	into.First, into.Complete, into.Memory = append(into.First, first), append(into.Complete, done), append(into.Memory, d.memory().RSS)
 	r.note("%s %s: first rows %.2fs, complete %.1fs, %s", args[0], filepath.Base(args[1]), first.Seconds(), done.Seconds(), mb(d.memory().RSS))
+}
+
+// cacheDatabases reads the members' files into the page cache, as etcd does when it starts. Some machines drop idle pages within minutes,
+// and their disk would then be compared with the API server's memory.
+func (r *scaleRun) cacheDatabases() {
+	r.t.Helper()
+	const db = "var/lib/etcd/member/snap/db"
+	others, _ := filepath.Glob(filepath.Join(r.c.Dir, "members", "*", db)) // the pattern is valid
+	for _, name := range append(others, filepath.Join(r.c.HostRoot(), db)) {
+		f, err := os.Open(name)
+		if err == nil {
+			_, err = io.Copy(io.Discard, f)
+			f.Close()
+		}
+		if err != nil {
+			r.t.Fatal(err)
+		}
+	}
 }
 
 // smallReads reads one key every 5 ms while something is done, as an API server would.
