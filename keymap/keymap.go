@@ -102,14 +102,8 @@ func New(bindings []Binding, stacks ...[]Scope) (*Map, error) {
 			keys[k] = i
 		}
 	}
-	seen := map[string]bool{}
-	for _, stack := range stacks {
-		for _, f := range m.clashes(stack) {
-			if !seen[f] {
-				seen[f] = true
-				faults = append(faults, errors.New(f))
-			}
-		}
+	for _, f := range m.clashes(stacks) {
+		faults = append(faults, errors.New(f))
 	}
 	if len(faults) > 0 {
 		return nil, errors.Join(faults...)
@@ -117,26 +111,31 @@ func New(bindings []Binding, stacks ...[]Scope) (*Map, error) {
 	return m, nil
 }
 
-func (m *Map) clashes(stack []Scope) []string {
+// clashes says which keys have two meanings in one of the stacks, each once.
+func (m *Map) clashes(stacks [][]Scope) []string {
+	in := map[Scope][]*Binding{}
+	for i, b := range m.bindings {
+		in[b.Scope] = append(in[b.Scope], &m.bindings[i])
+	}
 	var out []string
 	owner := map[string]*Binding{}
-	for _, s := range stack {
-		for i := range m.bindings {
-			b := &m.bindings[i]
-			if b.Scope != s {
-				continue
-			}
-			for _, k := range b.Keys {
-				switch o := owner[k]; {
-				case o == nil:
-					owner[k] = b
-				case !o.Instead && o.Scope != s:
-					out = append(out, fmt.Sprintf("key %q means %q (scope %q) and %q (scope %q), which are active together", k, o.Intent, o.Scope, b.Intent, s))
+	for _, stack := range stacks {
+		clear(owner)
+		for _, s := range stack {
+			for _, b := range in[s] {
+				for _, k := range b.Keys {
+					switch o := owner[k]; {
+					case o == nil:
+						owner[k] = b
+					case !o.Instead && o.Scope != s:
+						out = append(out, fmt.Sprintf("key %q means %q (scope %q) and %q (scope %q), which are active together", k, o.Intent, o.Scope, b.Intent, s))
+					}
 				}
 			}
 		}
 	}
-	return out
+	slices.Sort(out)
+	return slices.Compact(out)
 }
 
 // Lookup returns the binding of a key while scopes are active, innermost first.

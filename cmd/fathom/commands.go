@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"fathom/actions/journal"
-	"fathom/cmd/fathom/app"
 	"fathom/internal/figure"
 	"fathom/internal/private"
 	"fathom/internal/safe"
@@ -29,14 +28,7 @@ func newVersion() *cobra.Command {
 func newKeys(f *flags) *cobra.Command {
 	return &cobra.Command{
 		Use: "keys", Short: "All keys, as a table", Args: noArgs,
-		RunE: func(*cobra.Command, []string) error {
-			m, err := app.Keys(f.config.keys...)
-			if err != nil {
-				return err
-			}
-			fmt.Fprint(stdout, m.Markdown())
-			return nil
-		},
+		Run: func(*cobra.Command, []string) { fmt.Fprint(stdout, f.config.keyMap.Markdown()) },
 	}
 }
 

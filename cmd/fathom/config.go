@@ -38,6 +38,7 @@ type config struct {
 	given   map[string]string // the flags that the command line or a variable has set
 	aliases map[string]string
 	keys    []keymap.Own
+	keyMap  *keymap.Map // with keys; built once, because the first frame waits for it
 	hotKeys []k9s.HotKey
 	k9s     k9s.Files
 	themes  map[string]theme.Colors
@@ -182,12 +183,11 @@ func (c *config) parse(data []byte, cmd *cobra.Command) error {
 	for _, e := range c.Keys {
 		c.keys = append(c.keys, keymap.Own{Name: keymap.Intent(e.Name), Key: e.Value.Value, At: fmt.Sprintf("%s:%d", c.file, e.Line)})
 	}
-	keys, err := app.Keys(c.keys...)
-	if err != nil {
+	if c.keyMap, err = app.Keys(c.keys...); err != nil {
 		return err
 	}
 	for _, e := range c.HotKeys {
-		if err := keys.Free(e.Name); err != nil {
+		if err := c.keyMap.Free(e.Name); err != nil {
 			return c.errorf(e.Line, "%v", err)
 		}
 		c.hotKeys = append(c.hotKeys, k9s.HotKey{Name: e.Name, ShortCut: e.Name, Override: true, Command: strings.TrimLeft(e.Value.Value, ": ")})

@@ -16,7 +16,6 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
-	"fathom/cmd/fathom/app"
 	"fathom/internal/config/settings"
 	"fathom/internal/run"
 	"fathom/internal/safe"
@@ -128,7 +127,7 @@ func (f *flags) configAfter(env *views.Env, was string) tea.Cmd {
 		if text := next.greeting(next.k9sIn(id)); !text.IsEmpty() {
 			msg.Say.Text = safe.Sprintf("%s; %s", msg.Say.Text, text)
 		}
-		msg.Keys, _ = app.Keys(next.keys...) // they have been checked
+		msg.Keys = next.keyMap
 		msg.Apply = func() {
 			to := next.chosenTheme("", id)
 			differs := to != f.config.chosenTheme("", id)

@@ -151,10 +151,6 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	})
 	namespace := f.namespace(c, env.Memory)
 	cat := f.catalog(env)
-	keys, err := app.Keys(f.config.keys...)
-	if err != nil {
-		return "", then, err
-	}
 	if env.OfHost && !from.switched && len(from.commands) == 0 && !from.outage && env.Memory.View() != (remember.View{}) { // the last view may not show the cause
 		from.outage = env.Host.DownAtFirst(s.Context())
 	}
@@ -162,7 +158,7 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, h *handover, prof
 	if err != nil && !from.switched {
 		return "", then, err
 	}
-	m := ui.New(ui.Options{Opener: opener(cat, env.Group), Keys: keys, Theme: proc.Theme, Tick: app.Tick(os.Getenv), Start: start, Namespace: namespace, Sessions: &env.Sessions,
+	m := ui.New(ui.Options{Opener: opener(cat, env.Group), Keys: f.config.keyMap, Theme: proc.Theme, Tick: app.Tick(os.Getenv), Start: start, Namespace: namespace, Sessions: &env.Sessions,
 		Now: time.Now, Mouse: f.mouse, Recover: s.CrashHere, Suspend: s.Suspend, Reach: h.reach, Memory: env.Memory, Home: home,
 		Begin: tea.Batch(cat.ForgetNamespaces(), f.watchConfig(env), f.config.checkRules(env))})
 	if err != nil {

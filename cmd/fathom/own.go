@@ -78,12 +78,8 @@ func replaced(s k9s.Settings, all []views.View, keys *keymap.Map) (notices []str
 
 // notices says what of fathom's own the user has replaced, with any of these settings of k9s.
 func (c *config) notices(of ...k9s.Settings) (notices []string) {
-	keys, err := app.Keys(c.keys...)
-	if err != nil { // they have been checked
-		return nil
-	}
 	for _, s := range of {
-		for _, n := range replaced(c.over(s), app.Views(), keys) {
+		for _, n := range replaced(c.over(s), app.Views(), c.keyMap) {
 			if !slices.Contains(notices, n) {
 				notices = append(notices, n)
 			}
