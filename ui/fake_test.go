@@ -37,10 +37,11 @@ type fakePane struct {
 	flt    string
 
 	awaits, trims int
-	next          bool
+	next, bulky   bool
 	answer        func() // runs in the command of Await
 }
 
+func (p *fakePane) Bulky() bool    { return p.bulky && p.trims == 0 }
 func (p *fakePane) Trim(next bool) { p.trims, p.next = p.trims+1, next }
 func (p *fakePane) Await() tea.Cmd {
 	p.awaits++

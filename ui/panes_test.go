@@ -120,6 +120,23 @@ func TestCoveredPanesAreTrimmedOnce(t *testing.T) {
 	}
 }
 
+func TestBulkyPanesAreTrimmedSooner(t *testing.T) {
+	s := newScreen(t, 80, 24, theme.Options{})
+	first := s.w.panes[0]
+	first.bulky = true
+	if s.wait(trimAfter); first.trims != 0 {
+		t.Fatal("it was trimmed while it was visible")
+	}
+	s.press("enter")
+	s.send(pane.OpenMsg{Ref: pane.Ref{View: "nodes"}})
+	if s.wait(trimBulkyAfter); first.trims != 1 || !first.next {
+		t.Errorf("at first it was trimmed %d times, to a screenful: %v", first.trims, first.next)
+	}
+	if s.wait(trimAfter); first.trims != 2 || first.next {
+		t.Errorf("in the end it was trimmed %d times, to a screenful: %v", first.trims, first.next)
+	}
+}
+
 // Esc first dismisses a message about something that went wrong, and goes back after that.
 func TestEscDismissesErrors(t *testing.T) {
 	s := newScreen(t, 100, 24, theme.Options{})

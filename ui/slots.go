@@ -26,6 +26,9 @@ const maxStack = 20
 // trimAfter is how long a covered pane keeps all of its data.
 const trimAfter = 30 * time.Second
 
+// trimBulkyAfter is shorter, because each row that changes meanwhile exists twice, and then leaves a hole in the heap.
+const trimBulkyAfter = 3 * time.Second
+
 // push puts a pane on top of the stack.
 func (s *slot) push(p pane.Pane, now time.Time) {
 	n := len(s.hidden)
@@ -53,6 +56,9 @@ func (s *slot) pop() {
 // trim trims the panes that have been covered for long enough.
 func (s *slot) trim(now time.Time) {
 	for i, at := range s.hidden {
+		if b, ok := s.stack[i].(pane.Bulky); ok && !at.IsZero() && now.Sub(at) >= trimBulkyAfter && b.Bulky() {
+			b.Trim(true)
+		}
 		if at.IsZero() || now.Sub(at) < trimAfter {
 			continue
 		}

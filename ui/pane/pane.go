@@ -127,6 +127,12 @@ type Awaiter interface{ Await() tea.Cmd }
 // one; next means that Esc leads to it. Its cost must not depend on what the pane holds. The pane may be opened again afterwards.
 type Trimmer interface{ Trim(next bool) }
 
+// Bulky is a [Trimmer] that may hold so many rows that it is also trimmed after 3 s, as if Esc led to it.
+type Bulky interface {
+	Trimmer
+	Bulky() bool
+}
+
 // PullMsg makes the screen fetch the latest snapshots at once.
 type PullMsg struct{}
 

@@ -29,9 +29,11 @@ func TestTrim(t *testing.T) {
 	if p.Shown.Len() != 5_000 {
 		t.Error("an open pane gave rows away")
 	}
-	p.Close()
+	if p.Close(); !p.Bulky() {
+		t.Error("5,000 rows are not given up early")
+	}
 	p.Trim(true)
-	if n := p.Shown.Len(); n > 128 {
+	if n := p.Shown.Len(); n > 128 || p.Bulky() {
 		t.Errorf("%d rows are kept", n)
 	}
 	if now, ok := p.Table.Cursor(); !ok || now != id {
@@ -42,6 +44,9 @@ func TestTrim(t *testing.T) {
 	}
 	if p.Trim(false); p.Shown.Len() != 1 || p.Row().ID() != id {
 		t.Errorf("further back, it keeps %d rows, and the cursor is on %v", p.Shown.Len(), p.Row())
+	}
+	if got := p.Title().Count; got != "5,000" {
+		t.Errorf("its title counts %s", got)
 	}
 	p.Open()
 	synced(t, p, 5_000)
