@@ -103,6 +103,14 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) Reading{
 		}
 		return usual(o, cs)
 	},
+	// Unlike what is suspended in Flux, an application without automated sync still reports its health.
+	"applications.argoproj.io": func(o *unstructured.Unstructured, cs []condition) Reading {
+		r := usual(o, cs)
+		if on, set, _ := unstructured.NestedBool(o.Object, "spec", "syncPolicy", "automated", "enabled"); set && !on && r.Health == finding.Fine {
+			r.Cause = "auto-sync off"
+		}
+		return r
+	},
 	// OLM deletes old install plans, and then misses them.
 	"subscriptions.operators.coreos.com": func(o *unstructured.Unstructured, cs []condition) Reading {
 		if watchers.TextAt(o.Object, "status", "state") == "AtLatestKnown" {

@@ -179,6 +179,9 @@ func TestBuiltInKindsRaiseNoAlarm(t *testing.T) {
 		{"virtualmachineinstancemigrations.kubevirt.io", "status: {phase: Failed, migrationState: {endTimestamp: '2020-01-01T00:00:00Z'}}", "resting ended"},
 		{"poddisruptionbudgets.policy", "metadata: {ownerReferences: [{kind: VirtualMachineInstance, controller: true}]}\n" +
 			"status: {expectedPods: 1, desiredHealthy: 1, conditions: [{type: DisruptionAllowed=F}]}", "fine"},
+		{"applications.argoproj.io", "spec: {syncPolicy: {automated: {}}}\nstatus: {health: {status: Healthy}}", "fine"},
+		{"applications.argoproj.io", "spec: {syncPolicy: {automated: {enabled: false}}}\nstatus: {health: {status: Healthy}, sync: {status: OutOfSync}}", "fine auto-sync off"},
+		{"applications.argoproj.io", "spec: {syncPolicy: {automated: {enabled: false}}}\nstatus: {health: {status: Degraded}}", "down Its health is Degraded."},
 		{"cronjobs.batch", "spec: {suspend: true}", "resting suspended"},
 		{"horizontalpodautoscalers.autoscaling", "status: {conditions: [{type: ScalingActive=F, reason: ScalingDisabled}]}", "resting scaled to 0"},
 	} {

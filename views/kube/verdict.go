@@ -59,7 +59,7 @@ func VerdictWord(v finding.Verdict) string {
 	case v.Health.IsFault():
 		return v.Health.String()
 	case v.Health == finding.Fine:
-		return "ok"
+		return cmp.Or(v.Cause, "ok")
 	case v.Health == finding.Unknown && v.Why == "":
 		return cmp.Or(v.Cause, "-")
 	}
