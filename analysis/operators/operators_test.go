@@ -1,6 +1,8 @@
 package operators
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,12 +10,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/faults"
 	"fathom/analysis/finding"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/scan"
 )
@@ -130,4 +134,32 @@ func TestAHungControllerIsNeverSaidToWork(t *testing.T) {
 			t.Error(got)
 		}
 	})
+}
+
+// tenant may list the resources of zoo.io only in the namespace "mine".
+type tenant struct{ *testorigin.Origin }
+
+func (o tenant) List(ctx context.Context, opt watchers.ListOptions) (watchers.Page, error) {
+	if opt.GVR.Group == "zoo.io" && opt.Namespace != "mine" {
+		return watchers.Page{}, apierrors.NewForbidden(opt.GVR.GroupResource(), "", errors.New("denied by the test"))
+	}
+	return o.Origin.List(ctx, opt)
+}
+
+func TestATenantGetsPartialCounts(t *testing.T) {
+	in := func(namespace, kind, plural string) string {
+		return strings.Replace(custom("zoo.io", kind, plural, "x", `conditions: [{type: Ready, status: "False"}]`), "name: x,", "name: x, namespace: "+namespace+",", 1)
+	}
+	o := testorigin.New().PutYAML(t, in("mine", "Cat", "cats"), in("theirs", "Dog", "dogs"))
+	g := run.NewGroup(t.Context(), nil)
+	defer g.Stop()
+	a := o.Answer(t, Of(watchers.NewHubOf(g, tenant{o}, watchers.Options{FallbackNamespaces: []string{"mine", "theirs"}}), "zoo.io"))
+	var got []string
+	for _, r := range a.Rows {
+		got = append(got, fmt.Sprint(r.GetName(), ": ", r.(*Row).Cause, r.(*Row).Counts))
+	}
+	// A kind is not unused because the tenant has none of it.
+	if want := "[cats.zoo.io: failing{1 1 0} dogs.zoo.io: unknown{0 0 0}]"; fmt.Sprint(got) != want || !strings.Contains(a.Note, "the counts are partial") {
+		t.Errorf("%v, %q\nwant %s", got, a.Note, want)
+	}
 }
