@@ -275,7 +275,7 @@ func (c *Catalog) labels(typed string, shown func(watchers.Key, feed.Row) bool) 
 		}
 		for label := range strings.SplitSeq(string(m.Labels), ",") {
 			if key, _, ok := strings.Cut(label, "="); ok && !valued {
-				label = key + "="
+				label = label[:len(key)+1]
 			}
 			if strings.HasPrefix(label, typed) && !strings.ContainsFunc(label, unicode.IsSpace) {
 				put(label)

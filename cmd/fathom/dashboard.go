@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"strings"
 	"time"
 
@@ -46,6 +47,8 @@ func dashboard(ctx context.Context, f *flags) error {
 		g := run.NewGroup(ctx, nil)
 		defer g.Stop()
 		pprofServe(g, prof, f.log)
+	} else {
+		runtime.MemProfileRate = 0 // nobody can read the samples, and their table grows to 1.5 MB
 	}
 	c, err := cluster.Open(opts)
 	if err != nil {

@@ -36,6 +36,7 @@ type Keeper struct {
 
 	mu                sync.Mutex
 	listing, changing bool
+	began             time.Time // since when lists have been running
 
 	// Used only by the janitor.
 	seen   int64     // news, when it was looked at last
@@ -80,14 +81,29 @@ func (t *Keeper) tune(what *bool, is bool) {
 	if *what == is && !t.listing || os.Getenv("GOGC") != "" { // the heap grows with a list
 		return
 	}
-	switch *what = is; {
-	case t.listing:
-		debug.SetGCPercent(whileListing(liveHeap()))
-	case t.changing:
-		debug.SetGCPercent(changeGC)
-	default:
-		debug.SetGCPercent(calmGC)
+	if !t.listing {
+		t.began = time.Now()
 	}
+	*what = is
+	debug.SetGCPercent(t.target(liveHeap()))
+}
+
+// Beside a heap that is not small, only a long list gets room. A short one would save no time, and the runtime never returns the
+// records that it needed for its largest heap.
+const (
+	smallHeap = 16 << 20
+	longList  = time.Second
+)
+
+// target returns the collector's target. The caller holds the lock.
+func (t *Keeper) target(live uint64) int {
+	switch {
+	case t.listing && (live < smallHeap || time.Since(t.began) >= longList):
+		return whileListing(live)
+	case t.changing:
+		return changeGC
+	}
+	return calmGC
 }
 
 func (t *Keeper) Dropped(rows int) { t.rows.Add(int64(rows)) }

@@ -1,7 +1,9 @@
 package thrift
 
 import (
+	"runtime/debug"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -91,4 +93,27 @@ func TestLargeHeapsGetLessRoomWhileListing(t *testing.T) {
 			t.Errorf("%d MB: GOGC %d, want %d", mb, got, want)
 		}
 	}
+}
+
+func TestOnlyALongListTriplesALargeHeap(t *testing.T) {
+	t.Setenv("GOGC", "")
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	synctest.Test(t, func(t *testing.T) {
+		var k Keeper
+		want := func(when string, small, large int) {
+			t.Helper()
+			if s, l := k.target(5<<20), k.target(30<<20); s != small || l != large {
+				t.Errorf("%s: GOGC %d for 5 MB and %d for 30 MB, want %d and %d", when, s, l, small, large)
+			}
+		}
+		for range 2 {
+			k.Running(1)
+			want("at first", listGC, calmGC)
+			<-time.After(longList)
+			k.Running(2)
+			want("later", listGC, listGC)
+			k.Running(0)
+			want("afterwards", calmGC, calmGC)
+		}
+	})
 }
