@@ -45,7 +45,7 @@ func TestTrim(t *testing.T) {
 	if p.Trim(false); p.Shown.Len() != 1 || p.Row().ID() != id {
 		t.Errorf("further back, it keeps %d rows, and the cursor is on %v", p.Shown.Len(), p.Row())
 	}
-	if got := p.Title().Count; got != "5,000" {
+	if got := p.Title().Count; got != "1 of 5,000" { // in an outage, the others do not come back
 		t.Errorf("its title counts %s", got)
 	}
 	p.Open()

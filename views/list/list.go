@@ -105,7 +105,6 @@ type Pane struct {
 	chosen      bool      // the cursor stays on its row while the list fills: it was put there, or the user has been somewhere else
 	resorted    bool      // the user has asked for another order, and does not see it yet
 	parted      bool      // Shown is only a window of what was seen: the rest was given back
-	untrimmed   int       // how many rows it had before
 
 	savedAt time.Time // of the state that Read has read; zero for the present
 }

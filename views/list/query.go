@@ -289,19 +289,11 @@ func (p *Pane) Await() tea.Cmd {
 // parting is how many rows around the cursor are kept while a pane is not visible.
 const parting = 128
 
-// bulky is from how many rows on a pane gives them up early.
+// A list with at least this many rows is trimmed early.
 const bulky = 5000
 
 // Bulky implements pane.Bulky.
 func (p *Pane) Bulky() bool { return !p.parted && p.Shown.Len() >= bulky }
-
-// length returns how many rows the list has, with those that Trim has let go.
-func (p *Pane) length() int {
-	if p.parted {
-		return p.untrimmed
-	}
-	return p.Shown.Len()
-}
 
 // Trim implements Trimmer. It keeps what will be on screen when the pane is opened again, until the source has everything. If rows are
 // marked it keeps all of them, because an action on them may follow. A pane that is further back keeps only the row under the
@@ -310,7 +302,6 @@ func (p *Pane) Trim(next bool) {
 	if p.feed != nil {
 		return
 	}
-	p.untrimmed = p.length()
 	p.seen, p.parted = nil, true
 	if p.Table.MarkCount() > 0 {
 		return

@@ -90,7 +90,7 @@ func (p *Pane) Title() pane.Title {
 	if p.lacking != "" && p.Shown.Len() > 0 {
 		t.Filter = safe.Sprintf("%s (no %s)", p.Expr.String(), p.lacking)
 	}
-	switch n := p.length(); {
+	switch n := p.Shown.Len(); {
 	case p.Shown.Gen == 0 || p.Shown.State.Phase == feed.Connecting && p.Shown.Total == 0:
 	case n != p.Shown.Total && p.Opened.Where == nil:
 		t.Count = figure.Count(n) + " of " + figure.Count(p.Shown.Total)
