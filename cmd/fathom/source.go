@@ -24,6 +24,7 @@ type sourceFlags struct {
 	name       string
 	revision   int64
 	encryption string
+	dataDir    string
 }
 
 // addSource adds the flags that choose a source to a command. usual is what it takes without them.
@@ -35,6 +36,7 @@ func (f *flags) addSource(to *pflag.FlagSet, usual string) {
 
 func (f *flags) addEncryption(to *pflag.FlagSet) {
 	to.StringVar(&f.source.encryption, "encryption-config", "", "the API server's EncryptionConfiguration, used to decrypt objects read from etcd or a file")
+	to.StringVar(&f.source.dataDir, "etcd-data-dir", "", "an etcd member's data directory or a copy, whose WAL extends the history (default: this node's)")
 }
 
 // fromFile reports whether the objects come from a file, so that no server has to answer.
@@ -48,6 +50,7 @@ const patience = 500 * time.Millisecond
 // objects returns the source of objects. Call opened when it is in use.
 func (f *flags) objects(usual string) (_ app.Source, opened func(), err error) {
 	s := app.Source{Name: cmp.Or(f.source.name, usual), Revision: f.source.revision, Files: stored.FileOptions{WorkDir: f.workDir, Prefix: cmp.Or(f.etcd.Prefix, os.Getenv("FATHOM_ETCD_PREFIX"))}}
+	s.Files.DataDir, s.Files.BackupDir = f.source.dataDir, f.backupDir
 	switch {
 	case s.Revision < 0, s.Revision != 0 && s.Name != stored.Etcd && !f.source.fromFile():
 		return s, nil, usageError{errors.New("--revision must be a positive number, and requires --source etcd or a file")}

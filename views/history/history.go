@@ -350,7 +350,7 @@ func (p *historyPane) confirmRestore(choice restoreChoice) tea.Cmd {
 		return views.Toast(choice.err.Error(), true)
 	}
 
-	origin := cmp.Or(etcdviews.SavedState(p.Env), p.Env.Source.Running())
+	origin := etcdviews.HistoryOrigin(p.Env)
 	from := fmt.Sprintf("%s at revision %d", origin.Name, choice.revision)
 	if choice.previous {
 		from += " (the previous version)"

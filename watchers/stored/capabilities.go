@@ -9,6 +9,7 @@ import (
 	"fathom/internal/coverage"
 	"fathom/watchers"
 	"fathom/watchers/dump"
+	"fathom/watchers/etcd/codec"
 	"fathom/watchers/etcd/keys"
 )
 
@@ -26,6 +27,12 @@ type capabilities struct {
 	probe func(context.Context) error
 	// freedSecrets is for [Census.FreedSecrets].
 	freedSecrets func(context.Context) (int, error)
+	// bounds returns the revision of the last compaction, which is 0 if there was none, and the newest one.
+	bounds func(context.Context) (compacted, newest int64, err error)
+	// changes passes on the changes of keys, oldest first.
+	changes func(context.Context, changeRange, func(keyChange) error) error
+	// lacks says why the objects of a resource, in one namespace or in all, are not all known at a revision.
+	lacks func(of codec.ObjectID, revision int64) error
 
 	keys     *keys.Reader // nil if the objects are not stored under etcd keys
 	database *os.File     // nil if there is no file; closed with the origin
@@ -104,6 +111,7 @@ func (o *Origin) Database() *os.File { return o.can.database }
 
 // Close closes the file of an origin. That frees the space of its copy, if it has one.
 func (o *Origin) Close() {
+	o.archive.close()
 	if o.can.dump != nil {
 		o.can.dump.Close()
 	}

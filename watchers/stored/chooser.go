@@ -40,6 +40,7 @@ type Chooser struct {
 	files   FileOptions
 	witness *Witness
 	etcd    *Origin // nil without one
+	dataDir dataDirSource
 	runtime atomic.Pointer[Origin]
 	began   time.Time
 	cur     atomic.Pointer[Choice]
@@ -69,15 +70,21 @@ func (c *Choice) Name() string {
 // NewChooser returns a chooser that leaves the hub with its API server. It closes what it opens when the group ends.
 func NewChooser(g *run.Group, c *cluster.Cluster, h *watchers.Hub, w *Witness, o FileOptions) *Chooser {
 	ch := &Chooser{cluster: c, hub: h, group: g, files: o, witness: w, began: time.Now()}
+	ch.files.Doing = ch.reportWAL
 	if e := c.Etcd(); e != nil {
 		ch.etcd = OfEtcd(e, o.Keys)
 		ch.etcd.can.guardsSecrets = !c.Options().Demo // the sample's are placeholders
+		ch.etcd.keepHistory(ch.files, ch.findDataDir)
 	}
 	ch.cur.Store(&Choice{})
 	g.Go("choosing the source", func(ctx context.Context) {
 		for dated := (time.Time{}); run.Sleep(ctx, lookEvery, nil); {
 			ch.look(ctx, &dated)
 		}
+		if ch.etcd != nil {
+			ch.etcd.Close()
+		}
+		ch.dataDir.close()
 		ch.mu.Lock()
 		defer ch.mu.Unlock()
 		for _, o := range ch.open {

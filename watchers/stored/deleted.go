@@ -13,8 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/cluster"
-	"fathom/internal/coverage"
 	"fathom/internal/manifests"
 	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
@@ -77,43 +75,47 @@ func (d *Deleted) Before(ctx context.Context) (o *unstructured.Unstructured, the
 // Deleted returns the deletions in some namespaces that a history still has, and those that fathom has seen.
 // If there is an etcd but it cannot be read, that is a gap in the context's [coverage.Ledger].
 func (ch *Chooser) Deleted(ctx context.Context, selection string) (all []*Deleted, reach Reach, err error) {
+	history, err := ch.History(ctx)
+	if err != nil {
+		return nil, reach, err
+	}
+
 	from := ch.Choice().From
-	if from == nil && ch.etcd != nil && !ch.standsIn() {
-		ch.cluster.Recognize(ctx)
-	}
+	saved := from != nil && !from.Saved.IsZero()
+
 	switch {
-	case from != nil && !from.Saved.IsZero():
+	case saved && history.Origin == nil:
 		return from.deleted(ctx, selection)
-	case ch.etcd == nil:
-		reach.Why = "etcd is not connected, so"
-	case from == nil && ch.impersonates():
-		reach.Why = "Reading etcd would bypass impersonation, so"
-	case from == nil && !ch.standsIn():
-		reach.Why = "This etcd may belong to another cluster, so"
-		if ch.cluster.Recognition().Verdict() == cluster.Different {
-			break
-		}
-		if err := ch.etcd.Probe(ctx); coverage.LevelOf(err) == coverage.Failed { // which is why it is not known
-			reach = recordUnreadHistory(ctx, err)
-		}
+	case saved:
+		return history.deleted(ctx, selection, from.Revision)
+	case history.Origin == nil:
+		reach = Reach{Why: history.Why, Notes: history.Notes}
 	default:
-		if all, reach, err = ch.etcd.deleted(ctx, selection); err != nil {
+		if all, reach, err = history.deleted(ctx, selection, 0); err != nil {
 			all = nil
-			reach = recordUnreadHistory(ctx, err)
+			reach = Reach{Why: "etcd cannot be read (" + err.Error() + ")"}
+			recordUnreadHistory(ctx, err)
 		}
 	}
+
 	all, reach.Watching = ch.witness.add(all, selection)
 	return all, reach, nil
 }
 
-func recordUnreadHistory(ctx context.Context, err error) Reach {
-	gap := coverage.Gap{Resource: "deletions", Level: coverage.LevelOf(err), Why: err.Error()}
-	if _, denied := errors.AsType[deniedError](err); denied {
-		gap.Level = coverage.Forbidden
-	}
-	coverage.Record(ctx, gap)
+// deleted returns the deletions up to a revision, or for 0 all.
+func (h *History) deleted(ctx context.Context, selection string, until int64) ([]*Deleted, Reach, error) {
+	then := *h.Origin
+	then.Revision = until
 
-	return Reach{Why: "etcd cannot be read (" + err.Error() + "), so"}
+	all, reach, err := then.deleted(ctx, selection)
+	reach.Notes = h.Notes
+
+	if first := h.Spans[0]; len(h.Spans) > 1 && reach.Compacted == first.From {
+		reach.History += " and its WAL"
+		reach.Since = first.Since
+	}
+
+	return all, reach, err
 }
 
 // Until returns the version of an object that the origin had before a revision, as if that had deleted it.
@@ -193,6 +195,7 @@ func (o *Origin) date(ctx context.Context, all []*Deleted, first, last time.Time
 type Reach struct {
 	History   string    // the origin whose history was read; empty if none was
 	Why       string    // why none was; untrusted text
+	Notes     []string  // as in [History]
 	Compacted int64     // the revision after which it has everything; 0 if it was never compacted
 	Since     time.Time // when that was; may be zero
 	Watching  time.Time // since when deletions in open lists are known; zero if they do not count

@@ -91,6 +91,8 @@ func (o *Origin) Dump() *dump.Dump {
 func (o *Origin) Lacks(of schema.GroupResource, namespace string) error {
 	d := o.can.dump
 	switch {
+	case o.can.lacks != nil:
+		return o.can.lacks(codec.ObjectID{Group: of.Group, Resource: of.Resource, Namespace: namespace}, o.Revision)
 	case d == nil:
 		return nil
 	case d.Resource(of) != nil:

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/sync/errgroup"
@@ -57,7 +56,7 @@ func OfEtcd(e *cluster.Etcd, k *Keys) *Origin {
 }
 
 func (s *etcdStore) capabilities() capabilities {
-	return capabilities{guardsSecrets: true, watch: s.watch, probe: s.probe, keys: keys.NewReader(s.etcd)}
+	return capabilities{guardsSecrets: true, watch: s.watch, probe: s.probe, bounds: s.bounds, changes: s.changes, keys: keys.NewReader(s.etcd)}
 }
 
 // ErrNoCluster is for an etcd or a file that is not that of an API server.
@@ -386,52 +385,4 @@ func (s *etcdStore) versions(ctx context.Context, prefix string, do func(keyValu
 		_, err = s.each(ctx, sp, func(kv keyValue) error { do(kv); return nil })
 	}
 	return err
-}
-
-// history passes on the changes since the last compaction, and returns its revision. A member reports its progress when it has sent them all.
-func (s *etcdStore) history(ctx context.Context, prefix string, wanted mvccpb.Event_EventType, do func(keyValue)) (since int64, err error) {
-	newest, _, err := s.page(ctx, &pb.RangeRequest{Key: []byte(prefix), CountOnly: true})
-	if err != nil {
-		return 0, err
-	}
-	from, err := s.member(ctx, nil)
-	if err == nil {
-		since, err = from.member.Compacted(ctx)
-	}
-	if err != nil || since >= newest.Header.GetRevision() {
-		return since, err
-	}
-	sp := below(prefix)
-	sp.revision = since
-
-	filter := clientv3.WithFilterPut()
-	if wanted == clientv3.EventTypePut {
-		filter = clientv3.WithFilterDelete()
-	}
-
-	// kine holds back its progress only for watches that ask for notifications.
-	ctx, w, changes, end := open(ctx, from.member, sp, filter, clientv3.WithProgressNotify())
-	defer end()
-	ask, heard := time.NewTicker(50*time.Millisecond), time.Now()
-	defer ask.Stop()
-	for {
-		select {
-		case <-ask.C:
-			_ = w.RequestProgress(ctx) // the watch fails, too
-		case r, ok := <-changes:
-			if !ok || r.Err() != nil {
-				return 0, etcdError("reading etcd history", cmp.Or(r.Err(), ctx.Err(), errWatchEnded))
-			}
-			for _, e := range r.Events {
-				if e.Type != wanted { // kine ignores the filter
-					continue
-				}
-				do(keyValue{string(e.Kv.Key), e.Kv.Value, e.Kv.ModRevision})
-				heard = time.Now()
-			}
-			if r.IsProgressNotify() && r.Header.Revision >= newest.Header.GetRevision() && time.Since(heard) >= from.catchUp() {
-				return since, nil
-			}
-		}
-	}
 }

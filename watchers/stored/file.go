@@ -31,6 +31,16 @@ type FileOptions struct {
 	Keys     *Keys
 	Stdin    io.Reader               // for the path "-"; nil if that cannot be read
 	Progress func(done, total int64) // may be nil
+
+	DataDir   string            // of the running etcd, for its WAL; if empty, this node's is looked for
+	BackupDir string            // has snapshots from which the WAL can be replayed; may be empty
+	Doing     func(step string) // told how far the WAL has been read, and "" at the end; may be nil
+}
+
+func (o FileOptions) report(step string) {
+	if o.Doing != nil {
+		o.Doing(step)
+	}
 }
 
 // fileStore reads a database file through an index of its keys. It neither maps nor locks the file.
@@ -83,6 +93,25 @@ const (
 
 // OfFile returns the objects in a snapshot, compressed or not, in a member's database, or in its data folder. Close it afterwards.
 func OfFile(ctx context.Context, path string, o FileOptions) (*Origin, error) {
+	s, saved, err := openFileStore(ctx, path, o)
+	if err != nil {
+		return nil, err
+	}
+
+	origin := newOrigin(s.name, s, o.Keys)
+	origin.Saved = saved
+	origin.keepHistory(o, func() (string, error) {
+		if DatabaseAt(path) == path {
+			return "", nil
+		}
+		return path, nil
+	})
+
+	return origin, nil
+}
+
+// openFileStore also returns the time of the newest object.
+func openFileStore(ctx context.Context, path string, o FileOptions) (*fileStore, time.Time, error) {
 	s := &fileStore{name: filepath.Base(path)}
 	saved, err := s.open(ctx, DatabaseAt(path), o)
 	if err == nil {
@@ -93,20 +122,20 @@ func OfFile(ctx context.Context, path string, o FileOptions) (*Origin, error) {
 		if !strings.Contains(err.Error(), path) {
 			err = fmt.Errorf("%s: %w", path, err)
 		}
-		return nil, err
+		return nil, saved, err
 	}
 	if info, err := os.Stat(path); err == nil && saved.IsZero() {
 		saved = info.ModTime()
 	}
 
-	origin := newOrigin(s.name, s, o.Keys)
-	origin.Saved = saved
-
-	return origin, nil
+	return s, saved, nil
 }
 
 func (s *fileStore) capabilities() capabilities {
-	return capabilities{parallelDecode: true, freedSecrets: s.freedSecrets, keys: keys.NewFileReader(s), database: s.file}
+	return capabilities{
+		parallelDecode: true, freedSecrets: s.freedSecrets, bounds: s.bounds, changes: s.changes,
+		keys: keys.NewFileReader(s), database: s.file,
+	}
 }
 
 func (s *fileStore) close() {

@@ -67,6 +67,7 @@ type Origin struct {
 	store       store
 	can         capabilities
 	keys        *Keys
+	archive     *archive  // nil without a history
 	definitions *sync.Map // *resource by the key and revision of its CRD
 }
 
@@ -155,6 +156,9 @@ func (o *Origin) Get(ctx context.Context, gvr schema.GroupVersionResource, names
 		obj, err = o.object(nil, r, gvr.Version, kv)
 		return err
 	})
+	if err == nil && obj == nil && o.can.lacks != nil { // the WAL knows all names
+		err = apierrors.NewNotFound(gvr.GroupResource(), name)
+	}
 	if err == nil && obj == nil {
 		err = cmp.Or[error](o.Lacks(gvr.GroupResource(), namespace), apierrors.NewNotFound(gvr.GroupResource(), name))
 	}
@@ -369,6 +373,8 @@ func unsupported(why string) error {
 	return coverage.AsNotCollected(err)
 }
 
+var errCompacted = errors.New("because it was compacted")
+
 func compacted(where string, revision int64) error {
-	return fmt.Errorf("%s no longer has revision %d, because it was compacted", where, revision)
+	return fmt.Errorf("%s no longer has revision %d, %w", where, revision, errCompacted)
 }

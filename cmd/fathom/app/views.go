@@ -72,4 +72,4 @@ func Keys(own ...keymap.Own) (*keymap.Map, error) {
 }
 
 // Commands returns the commands that open no view.
-func Commands() []views.Command { return append(kube.Commands(), states.SourceCommand()) }
+func Commands() []views.Command { return append(kube.Commands(), states.Commands()...) }

@@ -23,7 +23,7 @@ import (
 	"fathom/watchers/feed"
 )
 
-// CoverageView shows what a dump covers. [SourceCommand] opens it, and stands for it in the help and in completion.
+// CoverageView shows what a dump covers. The command :source opens it, and stands for it in the help and in completion.
 func CoverageView() views.View {
 	return views.View{
 		Name: sourceName, Needs: views.Objects, Bare: true, Over: []keymap.Scope{keymap.Table}, Open: newCoverage,

@@ -97,19 +97,24 @@ func named(ctx context.Context, env *views.Env, all []*stored.Deleted) {
 	}
 }
 
-// since says how far back the list knows.
+// since says how far back the list knows, and what limits that.
 func (p *deleted) since() string {
 	r := p.reach.Load()
 	if r == nil {
 		return ""
 	}
+
+	return strings.Join(append([]string{p.describeReach(r)}, r.Notes...), " ")
+}
+
+func (p *deleted) describeReach(r *stored.Reach) string {
 	when := func(t time.Time) string {
 		return fmt.Sprintf("%s (%s ago)", t.Local().Format(time.TimeOnly), figure.Age(max(0, p.Env.AsOf().Sub(t))))
 	}
 	switch {
 	case r.History == "":
-		return fmt.Sprintf("%s this list shows only deletions observed in open views since %s.", r.Why, when(r.Watching))
-	case r.Compacted == 0:
+		return fmt.Sprintf("This list shows only deletions observed in open views since %s, because %s.", when(r.Watching), r.Why)
+	case r.Compacted <= 1:
 		return "History in " + r.History + " goes back to cluster creation."
 	case r.Since.IsZero():
 		return fmt.Sprintf("History in %s goes back to revision %d.", r.History, r.Compacted)

@@ -18,9 +18,11 @@ import (
 // sourceName is that of the command, and of the view that it opens on a dump.
 const sourceName = "source"
 
-// SourceCommand chooses where the objects come from.
-func SourceCommand() views.Command {
-	return views.Command{Name: sourceName, Help: "switch data source: api, etcd, auto, or a FILE", Files: true, Needs: views.Objects, Do: chooseSource}
+// Commands returns those that choose where the objects come from.
+func Commands() []views.Command {
+	return []views.Command{
+		{Name: sourceName, Help: "switch data source: api, etcd, auto, or a FILE", Files: true, Needs: views.Objects, Do: chooseSource},
+	}
 }
 
 // other is the word for the source that is not in use, for the key that changes between them.

@@ -268,8 +268,8 @@ func (k *Reader) TimeOf(ctx context.Context, revision int64) (at time.Time) {
 	return at
 }
 
-// compacted returns the revision before which etcd has deleted everything, or 0 if nothing was compacted.
-func (k *Reader) compacted(ctx context.Context) (int64, error) {
+// compactedInStore returns the revision before which etcd has deleted everything, or 0 if nothing was compacted.
+func (k *Reader) compactedInStore(ctx context.Context) (int64, error) {
 	if k.file != nil {
 		return k.file.Info().Compacted, nil
 	}
@@ -281,9 +281,8 @@ func (k *Reader) compacted(ctx context.Context) (int64, error) {
 	return rev, nil
 }
 
-// deletions returns the revisions that deleted a key, starting at from, in ascending order. It contains all of them up
-// to upTo.
-func (k *Reader) deletions(ctx context.Context, key string, from, upTo int64) ([]int64, error) {
+// deletionsInStore is [Reader.deletions] without the past.
+func (k *Reader) deletionsInStore(ctx context.Context, key string, from, upTo int64) ([]int64, error) {
 	if k.file != nil {
 		return k.file.DeletionsOf(key), nil
 	}

@@ -30,6 +30,7 @@ import (
 type Reader struct {
 	etcd     *cluster.Etcd // nil for a file
 	file     File
+	past     Past  // may be nil
 	revision int64 // the last one that is visible; 0 for all
 
 	// good is the endpoint that answered last. It is asked first.
@@ -215,6 +216,11 @@ func (k *Reader) rangeOn(ctx context.Context, req *pb.RangeRequest) (r *pb.Range
 		r, src.Member, err = oneOf(ctx, k, k.attempt, func(ctx context.Context, m *cluster.Member) (*pb.RangeResponse, error) {
 			return m.KV().Range(ctx, req)
 		})
+	}
+
+	if k.past != nil && errors.Is(err, rpctypes.ErrCompacted) {
+		src.Member = "the WAL"
+		r, err = k.past.Range(ctx, req)
 	}
 
 	src.Revision = cmp.Or(k.revision, r.GetHeader().GetRevision())

@@ -36,6 +36,7 @@ func NewFileReader(file File) *Reader {
 func (k *Reader) At(revision int64) *Reader {
 	reader := NewReader(k.etcd)
 	reader.file = k.file
+	reader.past = k.past
 	reader.revision = revision
 
 	return reader

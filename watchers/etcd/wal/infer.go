@@ -1,0 +1,130 @@
+package wal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+)
+
+// ErrNoHistory means that the log proves nothing about the revisions before a checkpoint.
+var ErrNoHistory = errors.New("the WAL has no earlier revisions")
+
+// Infer returns the history before a checkpoint, as far back as the log proves each write and its revision. A key that was
+// written in that time is [Unknown] before its first write, unless that created it.
+func (l *Log) Infer(ctx context.Context, end Checkpoint) (*History, error) {
+	attempts, err := l.traceAttempts(ctx, end)
+	if err != nil {
+		return nil, err
+	}
+
+	from, writes := numberWrites(attempts, end.Revision)
+	if from == 0 || from >= end.Revision {
+		return nil, ErrNoHistory
+	}
+
+	h := newHistory(l, from)
+	for _, w := range writes[:min(int64(len(writes)), end.Revision-from)] {
+		h.addAttempt(w)
+	}
+	h.ExactFrom = h.To
+
+	for name, revision := range end.Keys {
+		if h.byName[name] != nil {
+			continue
+		}
+		if revision > from && h.To == end.Revision {
+			return nil, fmt.Errorf("%w at revision %d", ErrMismatch, revision)
+		}
+
+		h.key(name).Versions = []Version{{Revision: revision, Place: InBase}}
+	}
+
+	if err := h.confirm(end); err != nil {
+		return nil, err
+	}
+	return h, nil
+}
+
+// numberWrites returns the attempts that made the revisions after from, one each, until a revision is reached or the log ends.
+//
+// Each write adds one revision. So between two attempts whose revisions are known, the count says whether the uncertain ones
+// succeeded. Where it does not decide that, or does not add up, everything earlier is dropped.
+func numberWrites(attempts []attempt, until int64) (from int64, writes []*attempt) {
+	var pending []*attempt // since the last known revision
+
+	for i := range attempts {
+		a := &attempts[i]
+		reached := from + int64(len(writes))
+
+		switch {
+		case from != 0 && reached >= until:
+			return from, writes
+
+		case a.outcome == incomprehensible:
+			from, writes, pending = 0, nil, nil
+
+		case a.revision == 0:
+			pending = append(pending, a)
+
+		case a.outcome == uncertain && (from == 0 || a.revision <= reached): // it failed, or nothing tells
+
+		default:
+			if between, ok := settle(pending, a.revision-reached-1); ok && from != 0 {
+				writes = append(append(writes, between...), a)
+			} else {
+				from, writes = a.revision, writes[:0]
+			}
+			pending = pending[:0]
+		}
+	}
+
+	for _, a := range pending {
+		if a.outcome == uncertain {
+			break
+		}
+		writes = append(writes, a)
+	}
+
+	return from, writes
+}
+
+// settle returns the attempts that succeeded, if their number leaves no choice.
+func settle(attempts []*attempt, count int64) ([]*attempt, bool) {
+	if int64(len(attempts)) == count {
+		return attempts, true
+	}
+
+	var certain []*attempt
+	for _, a := range attempts {
+		if a.outcome == succeeded {
+			certain = append(certain, a)
+		}
+	}
+
+	return certain, int64(len(certain)) == count
+}
+
+// addAttempt adds the next revision.
+func (h *History) addAttempt(a *attempt) {
+	h.To++
+	if a.expiresUnseen {
+		h.LeasedFrom = h.To
+	}
+
+	for _, op := range a.ops {
+		key := h.key(op.key)
+		if len(key.Versions) == 0 && op.replaces != 0 {
+			key.Versions = []Version{{Revision: min(max(op.replaces, 0), h.From), Place: Unknown}}
+		}
+
+		version := Version{Revision: h.To, Place: Deleted, clock: a.entry.clock}
+		if op.put != deletion {
+			version.Place = InLog
+			version.Created = key.At(h.To).Place == Deleted
+			version.at = a.entry.at
+			version.at.put = uint16(op.put)
+		}
+
+		h.addWrite(key, version)
+	}
+}
