@@ -44,11 +44,12 @@ type Format string
 
 // Formats.
 const (
-	TableFormat Format = "table"
-	WideFormat  Format = "wide"
-	JSONFormat  Format = "json"
-	YAMLFormat  Format = "yaml"
-	CSVFormat   Format = "csv"
+	TableFormat    Format = "table"
+	WideFormat     Format = "wide"
+	JSONFormat     Format = "json"
+	YAMLFormat     Format = "yaml"
+	CSVFormat      Format = "csv"
+	MarkdownFormat Format = "markdown"
 )
 
 // Print opens a view, waits until its source has answered or ctx ends, and writes its content. If columns are given, it writes only
@@ -201,6 +202,8 @@ func (p *Printed) Write(f Format, w io.Writer) error {
 	switch f {
 	case CSVFormat:
 		return p.writeCSV(w)
+	case MarkdownFormat:
+		return p.writeMarkdown(w)
 	case JSONFormat, YAMLFormat:
 		data, err := p.JSON()
 		if err != nil {

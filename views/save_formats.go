@@ -45,6 +45,8 @@ func FormatOfExtension(extension string) Format {
 	switch extension {
 	case ".csv":
 		return CSVFormat
+	case ".md":
+		return MarkdownFormat
 	case ".json":
 		return JSONFormat
 	case ".yaml", ".yml":

@@ -26,7 +26,7 @@ import (
 )
 
 func newPrint(f *flags) *cobra.Command {
-	var out, expr, selector, subresource string
+	var out, expr, selector, subresource, since string
 	var columns []string
 	var timeout time.Duration
 	cmd := &cobra.Command{
@@ -43,6 +43,9 @@ func newPrint(f *flags) *cobra.Command {
 
   # Print selected fields as YAML
   fathom print nodes --columns name,status -o yaml
+
+  # Write the last hour's changes as a table for a postmortem
+  fathom print timeline --since 1h -o markdown
 
   # List etcd keys under a prefix
   fathom print keys /registry/pods`,
@@ -65,6 +68,9 @@ func newPrint(f *flags) *cobra.Command {
 			if subresource != "" {
 				args = append(args, "--subresource", subresource)
 			}
+			if since != "" {
+				args = append(args, "--since", since)
+			}
 			what := printing{line: strings.Join(args, " "), filter: expr, format: views.Format(out), columns: columns}
 			if f.source.fromFile() && !cmd.Flags().Changed("timeout") {
 				what.afterOpening = fileTimeout
@@ -74,10 +80,11 @@ func newPrint(f *flags) *cobra.Command {
 		},
 	}
 	outputFlag(cmd, &out, string(views.TableFormat), string(views.WideFormat), string(views.JSONFormat), string(views.YAMLFormat),
-		string(views.CSVFormat))
+		string(views.CSVFormat), string(views.MarkdownFormat))
 	cmd.Flags().StringVar(&expr, "filter", "", "row filter, as typed after '/' in the dashboard")
 	cmd.Flags().StringVarP(&selector, "selector", "l", "", "label selector, such as app=web,tier!=db")
 	cmd.Flags().StringVar(&subresource, "subresource", "", "subresource for can-i and who-can, such as log")
+	cmd.Flags().StringVar(&since, "since", "", "where the timeline begins: a duration such as 1h, or a time such as 14:05")
 	cmd.Flags().StringSliceVar(&columns, "columns", nil, "columns to print, by header or JSON field, such as name,status,createdAt")
 	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for the servers")
 	cmd.Flags().StringVar(&f.workDir, "work-dir", "", workDirUsage)

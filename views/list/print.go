@@ -71,7 +71,7 @@ func (p *Pane) SaveRows(own views.Saver) tea.Cmd {
 		return views.Toast("no rows to save", true)
 	}
 
-	hint := safe.Lit(".txt .csv .json .yaml")
+	hint := safe.Lit(".txt .csv .json .yaml .md")
 	if own != nil {
 		hint = own.SaveFormats()
 	}

@@ -108,7 +108,7 @@ func (x *walIndex) recover(ctx context.Context, a *archive, end wal.Checkpoint) 
 	case errors.Is(err, wal.ErrNoHistory):
 		return errors.New("it has no revisions from before etcd's last compaction")
 	case errors.Is(err, wal.ErrMismatch):
-		return errors.New("it does not match etcd's data: it is another cluster's, or a copy from before the last compaction")
+		return errors.New("it does not match etcd's data (it is incomplete, older than the last compaction, or another cluster's)")
 	}
 	return err
 }

@@ -32,11 +32,34 @@ func (x *walIndex) replaySnapshots(ctx context.Context, a *archive, end wal.Chec
 		x.note("No snapshot was used: %v.", err)
 	}
 
-	x.trySnapshots(ctx, a, within, func(snapshot *fileStore) (bool, error) { return x.replayFrom(ctx, snapshot, end) })
-	x.trySnapshots(ctx, a, before, func(snapshot *fileStore) (bool, error) {
+	x.trySnapshots(ctx, a, within, func(file snapfile.File, snapshot *fileStore) (bool, error) {
+		replayed, err := x.replayFrom(ctx, snapshot, end)
+		if errors.Is(err, wal.ErrOutOfReach) { // its modification time was that of a copy
+			before = slices.Insert(before, 0, file)
+			return false, nil
+		}
+		return replayed, err
+	})
+
+	x.trySnapshots(ctx, a, before, func(_ snapfile.File, snapshot *fileStore) (bool, error) {
+		if !snapshot.precedes(end) {
+			return false, errors.New("it is not an earlier state of this etcd")
+		}
+
 		x.older = snapshot
 		return true, nil
 	})
+}
+
+// precedes reports whether a snapshot has all keys that were not written since. One of a restored copy does not.
+func (s *fileStore) precedes(later wal.Checkpoint) bool {
+	for key, revision := range later.Keys {
+		if _, has := s.find(key, revision); !has && revision <= s.newest {
+			return false
+		}
+	}
+
+	return s.newest <= later.Revision
 }
 
 // listSnapshots returns those within the WAL's reach oldest first, and the others newest first.
@@ -48,7 +71,7 @@ func (x *walIndex) listSnapshots(ctx context.Context, dir string) (within, befor
 	files, _, err := snapfile.List(dir)
 	for _, file := range files {
 		switch {
-		case file.Part || file.Damage != "":
+		case file.Part:
 		case x.mayReach(ctx, file):
 			within = append(within, file)
 		default:
@@ -76,8 +99,11 @@ func (x *walIndex) mayReach(ctx context.Context, file snapfile.File) bool {
 	return err != nil || x.log.Follows(index)
 }
 
+// snapshotTaker reports whether it keeps an open snapshot. If not, it may say why.
+type snapshotTaker func(snapfile.File, *fileStore) (bool, error)
+
 // trySnapshots opens this cluster's snapshots in turn, until keep takes one.
-func (x *walIndex) trySnapshots(ctx context.Context, a *archive, files []snapfile.File, keep func(*fileStore) (bool, error)) {
+func (x *walIndex) trySnapshots(ctx context.Context, a *archive, files []snapfile.File, keep snapshotTaker) {
 	for _, file := range files[:min(len(files), maxSnapshotTries)] {
 		a.options.report("reading " + file.Name)
 
@@ -85,7 +111,7 @@ func (x *walIndex) trySnapshots(ctx context.Context, a *archive, files []snapfil
 		snapshot, _, err := openFileStore(ctx, file.Path, FileOptions{Prefix: a.options.Prefix, WorkDir: a.options.WorkDir})
 		if err == nil {
 			if err = checkSameSystem(ctx, snapshot, a.database.store); err == nil {
-				kept, err = keep(snapshot)
+				kept, err = keep(file, snapshot)
 			}
 			if !kept {
 				snapshot.close()

@@ -48,7 +48,8 @@ func (l *Log) Infer(ctx context.Context, end Checkpoint) (*History, error) {
 // numberWrites returns the attempts that made the revisions after from, one each, until a revision is reached or the log ends.
 //
 // Each write adds one revision. So between two attempts whose revisions are known, the count says whether the uncertain ones
-// succeeded. Where it does not decide that, or does not add up, everything earlier is dropped.
+// succeeded. Where it does not decide that, or does not add up, everything earlier is dropped. After the last
+// known revision, all are taken to have succeeded: the checkpoint refutes that if it is wrong.
 func numberWrites(attempts []attempt, until int64) (from int64, writes []*attempt) {
 	var pending []*attempt // since the last known revision
 
@@ -59,6 +60,9 @@ func numberWrites(attempts []attempt, until int64) (from int64, writes []*attemp
 		switch {
 		case from != 0 && reached >= until:
 			return from, writes
+
+		case a.outcome == incomprehensible && from != 0 && reached+int64(len(pending)) >= until:
+			return from, append(writes, pending...)
 
 		case a.outcome == incomprehensible:
 			from, writes, pending = 0, nil, nil
@@ -78,14 +82,7 @@ func numberWrites(attempts []attempt, until int64) (from int64, writes []*attemp
 		}
 	}
 
-	for _, a := range pending {
-		if a.outcome == uncertain {
-			break
-		}
-		writes = append(writes, a)
-	}
-
-	return from, writes
+	return from, append(writes, pending...)
 }
 
 // settle returns the attempts that succeeded, if their number leaves no choice.

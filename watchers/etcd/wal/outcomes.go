@@ -60,6 +60,7 @@ const none = -1
 // uncertain, because it may repeat one that is gone.
 type tracer struct {
 	log      *Log
+	end      Checkpoint
 	attempts []attempt
 	keys     map[string]*keyTrace
 	leases   map[int64]*leaseTrace
@@ -73,7 +74,7 @@ type leaseTrace struct {
 
 // traceAttempts returns the entries that may have changed keys, oldest first.
 func (l *Log) traceAttempts(ctx context.Context, end Checkpoint) ([]attempt, error) {
-	t := &tracer{log: l, attempts: make([]attempt, 0, len(l.entries)), alarms: alarms{}}
+	t := &tracer{log: l, end: end, attempts: make([]attempt, 0, len(l.entries)), alarms: alarms{}}
 	t.forget()
 
 	for i := range l.entries {
@@ -91,7 +92,7 @@ func (l *Log) traceAttempts(ctx context.Context, end Checkpoint) ([]attempt, err
 		}
 	}
 
-	t.settleFirstWrites(end)
+	t.settleFirstWrites()
 	return t.attempts, nil
 }
 
@@ -210,6 +211,7 @@ func (t *tracer) traceRequest(e *entry) error {
 func (t *tracer) traceAlarm(e *entry, request *pb.AlarmRequest) {
 	if request.GetAction() == pb.AlarmRequest_DEACTIVATE && !t.alarms[alarmOf(request)] {
 		t.attempts = t.attempts[:0] // they were refused, by an alarm from before the log
+		t.forget()
 		t.giveUp(e)
 	}
 
@@ -217,6 +219,7 @@ func (t *tracer) traceAlarm(e *entry, request *pb.AlarmRequest) {
 }
 
 func (t *tracer) giveUp(e *entry) {
+	t.settleFirstWrites()
 	t.attempts = append(t.attempts, attempt{entry: e, outcome: incomprehensible})
 	t.forget()
 }
@@ -290,14 +293,14 @@ func isComplexWrite(op *pb.RequestOp) bool {
 }
 
 // settleFirstWrites takes the revision of a key that was written only once from etcd. That tells a create from one that got 409.
-func (t *tracer) settleFirstWrites(end Checkpoint) {
+func (t *tracer) settleFirstWrites() {
 	for name, key := range t.keys {
-		if key.attempts != 1 || !key.exists || end.Keys[name] <= key.highest {
+		if key.attempts != 1 || !key.exists || t.end.Keys[name] <= key.highest {
 			continue
 		}
 
 		if only := &t.attempts[key.last]; only.entry.kind == conditionalPut {
-			only.revision = end.Keys[name]
+			only.revision = t.end.Keys[name]
 		}
 	}
 }

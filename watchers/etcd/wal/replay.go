@@ -25,6 +25,9 @@ type Base struct {
 // KeyState is what etcd keeps of a key besides its value. It is zero for a key that does not exist.
 type KeyState struct{ CreateRevision, ModRevision, Version, Lease int64 }
 
+// ErrOutOfReach means that the log lacks the entry after a base.
+var ErrOutOfReach = errors.New("the WAL does not reach back to it")
+
 // EmptyBase returns the state of a new cluster.
 func EmptyBase() Base { return Base{Revision: 1} }
 
@@ -32,7 +35,7 @@ func EmptyBase() Base { return Base{Revision: 1} }
 // It fails with [ErrMismatch] if that does not give the checkpoint's state, as for a snapshot of another cluster.
 func (l *Log) Replay(ctx context.Context, base Base, end Checkpoint) (*History, error) {
 	if !l.Follows(base.Index) {
-		return nil, errors.New("the WAL does not reach back to it")
+		return nil, ErrOutOfReach
 	}
 
 	r := newReplay(l, base)
