@@ -107,11 +107,17 @@ var accepts = map[Form]string{
 const acceptMetas = "application/vnd.kubernetes.protobuf;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
 
 // List implements Origin.
-func (a *apiServer) List(ctx context.Context, opt ListOptions) (page Page, err error) {
+func (a *apiServer) List(ctx context.Context, opt ListOptions) (Page, error) {
 	params := &metav1.ListOptions{LabelSelector: opt.Labels, FieldSelector: opt.Fields, Limit: opt.Limit, Continue: opt.Continue}
 	if opt.Continue == "" && a.cached() {
 		params.ResourceVersion = fromCache
 	}
+
+	return a.listPage(ctx, opt, params)
+}
+
+// listPage takes the resource, the namespace and the form from opt, and everything else from params.
+func (a *apiServer) listPage(ctx context.Context, opt ListOptions, params *metav1.ListOptions) (page Page, err error) {
 	body, err := a.at(opt.GVR, opt.Namespace).SetHeader("Accept", acceptFor(opt.GVR, opt.Form)).
 		SpecificallyVersionedParams(params, scheme.ParameterCodec, schema.GroupVersion{Version: "v1"}).Stream(ctx)
 	if err != nil {
