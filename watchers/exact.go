@@ -17,7 +17,7 @@ import (
 )
 
 // ErrCompacted is wrapped by the errors of an origin that no longer has its revision.
-var ErrCompacted = errors.New("compacted")
+var ErrCompacted = errors.New("because it was compacted")
 
 // exactOrigin reads the API server's lists with resourceVersionMatch=Exact. It never answers with objects of another
 // revision: it ignores the continue token of a 410, which leads to the newest one, and checks each page's version.
@@ -151,7 +151,7 @@ func (o exactOrigin) checkPage(meta metav1.ListMeta, err error) error {
 
 // CompactedError says that a server no longer has a revision. A list that gets it is not available, and not empty.
 func CompactedError(server string, revision int64) error {
-	why := fmt.Sprintf("%s no longer has revision %d, because it was compacted", server, revision)
+	why := fmt.Sprintf("%s no longer has revision %d, %v", server, revision, ErrCompacted)
 	return compactedError{notInHistory(why)}
 }
 

@@ -34,6 +34,8 @@ type capabilities struct {
 	// lacks says why the objects of a resource, in one namespace or in all, are not all known at a revision.
 	lacks func(of codec.ObjectID, revision int64) error
 
+	api *watchers.APIHistory // nil unless it serves the objects, in place of the store
+
 	keys     *keys.Reader // nil if the objects are not stored under etcd keys
 	database *os.File     // nil if there is no file; closed with the origin
 	dump     *dump.Dump   // nil unless only some objects were collected; closed with the origin

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/cluster"
+	"fathom/internal/moment"
 	"fathom/internal/run"
 	"fathom/watchers"
 )
@@ -33,7 +34,8 @@ const (
 
 // Chooser decides from where the hub of a cluster takes its objects, and opens other states to compare with.
 type Chooser struct {
-	present *Chooser // nil unless this is the result of OpenSaved
+	present *Chooser  // nil unless this is the result of OpenSaved
+	held    *heldFile // nil unless it shows a file
 	cluster *cluster.Cluster
 	hub     *watchers.Hub
 	group   *run.Group
@@ -41,6 +43,8 @@ type Chooser struct {
 	witness *Witness
 	etcd    *Origin // nil without one
 	dataDir dataDirSource
+	api     *watchers.APIHistory // nil without an API server
+	onlyAPI atomic.Bool          // the user has chosen the API server, also for the past
 	runtime atomic.Pointer[Origin]
 	began   time.Time
 	cur     atomic.Pointer[Choice]
@@ -71,6 +75,7 @@ func (c *Choice) Name() string {
 func NewChooser(g *run.Group, c *cluster.Cluster, h *watchers.Hub, w *Witness, o FileOptions) *Chooser {
 	ch := &Chooser{cluster: c, hub: h, group: g, files: o, witness: w, began: time.Now()}
 	ch.files.Doing = ch.reportWAL
+	ch.api = watchers.NewAPIHistory(h)
 	if e := c.Etcd(); e != nil {
 		ch.etcd = OfEtcd(e, o.Keys)
 		ch.etcd.can.guardsSecrets = !c.Options().Demo // the sample's are placeholders
@@ -132,55 +137,58 @@ func (ch *Chooser) Choose(source string) error {
 		next.From = ch.etcd
 	}
 
+	ch.onlyAPI.Store(source == API)
 	ch.set(nil, next)
 	return nil
 }
 
-// OpenSaved opens a file, or an earlier revision of a file or of [Etcd], until owner ends. The result always has that
-// state as its choice: do not call its Choose or Bridge.
+// OpenSaved opens a file, or an earlier revision of a file, of [Etcd] or of the context's history, until owner ends.
+// The result always has that state as its choice: do not call its Choose or Bridge.
 func (ch *Chooser) OpenSaved(ctx context.Context, owner *run.Group, source string, revision int64) (*Chooser, error) {
-	origin, err := ch.openStore(ctx, owner, source)
+	if source == earlier {
+		return ch.Travel(ctx, owner, moment.Target{Revision: revision})
+	}
+
+	origin, held, err := ch.openStore(ctx, owner, source)
 	if err == nil && revision != 0 {
-		origin, err = origin.At(ctx, revision)
+		origin, err = origin.findRevision(ctx, revision)
 	}
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
 	}
 
-	saved := &Chooser{present: ch, cluster: ch.cluster, hub: ch.hub, files: ch.files, witness: ch.witness, etcd: ch.etcd}
-	saved.cur.Store(&Choice{From: origin})
-	return saved, nil
+	return ch.showing(origin, held), nil
 }
 
-func (ch *Chooser) openStore(ctx context.Context, owner *run.Group, source string) (*Origin, error) {
+// showing returns the chooser of a saved state. held is its file, or nil.
+func (ch *Chooser) showing(origin *Origin, held *heldFile) *Chooser {
+	present := cmp.Or(ch.present, ch)
+	saved := &Chooser{present: present, held: held, cluster: ch.cluster, hub: ch.hub, files: ch.files, witness: ch.witness, etcd: ch.etcd}
+	saved.cur.Store(&Choice{From: origin})
+	return saved
+}
+
+func (ch *Chooser) openStore(ctx context.Context, owner *run.Group, source string) (*Origin, *heldFile, error) {
 	switch {
 	case source == API || source == Auto:
-		return nil, errors.New("reading a past revision requires etcd, a snapshot or a data directory as the source")
+		return nil, nil, errors.New("reading a past revision requires etcd, a snapshot or a data directory as the source")
 	case source == Etcd && ch.etcd == nil:
-		return nil, errNoEtcd
+		return nil, nil, errNoEtcd
 	case source == Etcd:
-		return ch.etcd, nil
+		return ch.etcd, nil, nil
 	}
 
 	path, info, err := findFile(source)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	file, err := ch.readFile(ctx, path, info.Name())
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
-	closeAtEnd := func(ctx context.Context) {
-		<-ctx.Done()
-		file.Close()
-	}
-	if !owner.Go("an open snapshot", closeAtEnd) {
-		file.Close()
-		return nil, context.Canceled
-	}
-
-	return file, nil
+	held := &heldFile{origin: file, typed: source}
+	return file, held, held.holdFor(owner)
 }
 
 // Bridge takes the objects from etcd, whosever it is, until the API server answers again.
@@ -188,6 +196,7 @@ func (ch *Chooser) Bridge() error {
 	if ch.etcd == nil {
 		return errNoEtcd
 	}
+	ch.onlyAPI.Store(false)
 	ch.set(nil, &Choice{From: ch.etcd, Auto: true})
 	return nil
 }

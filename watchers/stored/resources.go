@@ -156,6 +156,9 @@ func definedBy(value []byte) (*resource, error) {
 
 // Resources implements [watchers.Origin]. Alpha and beta resources are only there if they have objects, because most clusters do not serve them.
 func (o *Origin) Resources(ctx context.Context) (*cluster.Resources, error) {
+	if o.can.api != nil {
+		return o.can.api.At(o.Revision).Resources(ctx)
+	}
 	if o.can.dump != nil {
 		return resourcesOfDump(o.can.dump), nil
 	}

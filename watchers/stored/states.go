@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"fathom/cluster"
+	"fathom/internal/moment"
 	"fathom/internal/private"
 	"fathom/watchers"
 	"fathom/watchers/dump"
@@ -79,7 +80,7 @@ func fileExists(typed string) bool {
 // NamesSaved reports whether a word is a revision of etcd, or an existing file with or without a revision.
 func NamesSaved(word string) bool {
 	source, revision := SplitRevision(word)
-	return IsSaved(source, revision) && (source == Etcd || fileExists(source))
+	return IsSaved(source, revision) && (source == Etcd || source == earlier || fileExists(source))
 }
 
 // readFile opens a file, and reports its progress through [Chooser.Opening].
@@ -126,7 +127,7 @@ type State struct {
 // Now is the word for this cluster as it is now.
 const Now = "now"
 
-// State returns what a word names: [Now], [API], [Etcd], a file, a context, a revision of etcd, or FILE@REVISION.
+// State returns what a word names: [Now], [API], [Etcd], a file, a context, a revision, a time, FILE@REVISION or FILE@TIME.
 func (ch *Chooser) State(ctx context.Context, word string) (State, error) {
 	if ch.present != nil {
 		return ch.present.State(ctx, word)
@@ -155,15 +156,17 @@ func (ch *Chooser) State(ctx context.Context, word string) (State, error) {
 	}
 	o, err := ch.etcd, error(nil)
 	switch {
+	case source == earlier, source == Etcd && revision != 0 && o == nil && ch.api != nil:
+		return ch.pastState(ctx, nil, moment.Target{Revision: revision})
 	case source != Etcd && !fileExists(source):
-		return State{}, fmt.Errorf("no file or context named %s", word)
+		return ch.stateAtTime(ctx, word)
 	case source != Etcd:
 		o, err = ch.file(ctx, source)
 	case o == nil:
 		return State{}, errNoEtcd
 	}
 	if err == nil && revision != 0 {
-		o, err = o.At(ctx, revision)
+		o, err = o.findRevision(ctx, revision)
 	}
 	if err != nil {
 		return State{}, err
@@ -171,8 +174,33 @@ func (ch *Chooser) State(ctx context.Context, word string) (State, error) {
 	return State{o.String(), o, o == ch.etcd}, nil
 }
 
-// SplitRevision parses SOURCE@REVISION. A number alone is a revision of etcd. Anything else is a source without a revision.
+// stateAtTime returns the state for TIME or FILE@TIME.
+func (ch *Chooser) stateAtTime(ctx context.Context, word string) (State, error) {
+	if moment.IsTime(word) {
+		return ch.pastState(ctx, nil, moment.Target{Text: word})
+	}
+
+	i := strings.LastIndexByte(word, '@')
+	if i <= 0 || i == len(word)-1 || !fileExists(word[:i]) {
+		return State{}, fmt.Errorf("no file or context named %s", word)
+	}
+
+	file, err := ch.file(ctx, word[:i])
+	if err != nil {
+		return State{}, err
+	}
+	return ch.pastState(ctx, file, moment.Target{Text: word[i+1:]})
+}
+
+// SplitRevision parses SOURCE@REVISION and at:REVISION. A number alone is a revision of etcd. Anything else is a source
+// without a revision.
 func SplitRevision(word string) (source string, revision int64) {
+	if number, ok := strings.CutPrefix(word, earlier); ok {
+		if revision, err := strconv.ParseInt(number, 10, 64); err == nil && revision > 0 {
+			return earlier, revision
+		}
+	}
+
 	i := strings.LastIndexByte(word, '@')
 	if revision, err := strconv.ParseInt(word[i+1:], 10, 64); err == nil && revision > 0 {
 		return cmp.Or(word[:max(i, 0)], Etcd), revision

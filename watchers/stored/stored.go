@@ -63,6 +63,7 @@ type Origin struct {
 	Name     string    // "etcd", or that of the file; untrusted text
 	Revision int64     // 0 for the newest
 	Saved    time.Time // that of the newest object; zero for the present of a running etcd
+	Estimate *Estimate // nil unless time travel has led to it
 
 	store       store
 	can         capabilities
@@ -75,15 +76,25 @@ type Origin struct {
 func (o *Origin) At(ctx context.Context, revision int64) (*Origin, error) {
 	at := *o
 	at.Revision = revision
-	prefix, err := o.store.prefix(ctx)
-	if err == nil {
-		_, err = at.each(ctx, only(prefix), func(keyValue) error { return nil })
-	}
-	if err != nil {
+	at.Estimate = nil
+	if err := at.checkRevision(ctx); err != nil {
 		return nil, err
 	}
+
 	at.Saved = cmp.Or(o.Written(ctx, revision), o.Saved, time.Now())
 	return &at, nil
+}
+
+func (o *Origin) checkRevision(ctx context.Context) error {
+	if o.can.api != nil {
+		return o.can.api.Probe(ctx, o.Revision)
+	}
+
+	prefix, err := o.store.prefix(ctx)
+	if err == nil {
+		_, err = o.each(ctx, only(prefix), func(keyValue) error { return nil })
+	}
+	return err
 }
 
 // String names it in a sentence.
@@ -96,7 +107,12 @@ func (o *Origin) String() string {
 
 func (o *Origin) each(ctx context.Context, s span, do func(keyValue) error) (read, error) {
 	s.revision = cmp.Or(s.revision, o.Revision)
-	return o.store.each(ctx, s, do)
+
+	got, err := o.store.each(ctx, s, do)
+	if o.Estimate != nil && errors.Is(err, errCompacted) { // trying again cannot help
+		err = watchers.CompactedError(o.Name, s.revision)
+	}
+	return got, err
 }
 
 // errUnasked keeps Secrets in etcd, because no audit log shows who reads them there.
@@ -145,6 +161,10 @@ func (o *Origin) locate(ctx context.Context, gvr schema.GroupVersionResource, na
 
 // Get implements [watchers.Origin].
 func (o *Origin) Get(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) (obj []byte, err error) {
+	if o.can.api != nil {
+		return o.can.api.At(o.Revision).Get(ctx, gvr, namespace, name)
+	}
+
 	r, s, err := o.locate(ctx, gvr, namespace, name)
 	if err != nil {
 		return nil, err
@@ -169,6 +189,10 @@ func (o *Origin) Get(ctx context.Context, gvr schema.GroupVersionResource, names
 // page of a list that was only partly collected; the pages before it have all objects.
 func (o *Origin) List(ctx context.Context, opt watchers.ListOptions) (page watchers.Page, err error) {
 	const missingPage = "not collected"
+
+	if o.can.api != nil {
+		return o.can.api.At(o.Revision).List(ctx, opt)
+	}
 
 	lacks := o.Lacks(opt.GVR.GroupResource(), opt.Namespace)
 	if opt.Continue == missingPage {
@@ -223,6 +247,10 @@ func (o *Origin) List(ctx context.Context, opt watchers.ListOptions) (page watch
 
 // Follow implements [watchers.Origin].
 func (o *Origin) Follow(ctx context.Context, key watchers.Key, to *watchers.Sink) error {
+	if o.can.api != nil {
+		return o.can.api.At(o.Revision).Follow(ctx, key, to)
+	}
+
 	r, s, err := o.locate(ctx, key.GVR, key.Namespace, key.Name)
 	if apierrors.IsNotFound(err) { // the rows may be those of another origin
 		to.List()
@@ -332,12 +360,25 @@ func (f *follower) lacking(key watchers.Key) error {
 	return f.Lacks(key.GVR.GroupResource(), key.Namespace)
 }
 
+// The Leases that date a revision: the first few of the first namespace that has any.
+const datingLeases = 20
+
+var (
+	leases          = watchers.GVR("coordination.k8s.io", "v1", "leases")
+	leaseNamespaces = []string{"kube-system", "kube-node-lease"}
+)
+
 // Written returns about when a revision was written, or for 0 the newest one. It goes by the leases that the control plane and the nodes renew
 // every few seconds, and is zero if there are none.
 func (o *Origin) Written(ctx context.Context, revision int64) (at time.Time) {
-	for _, namespace := range []string{"kube-system", "kube-node-lease"} {
-		_, s, err := o.locate(ctx, watchers.GVR("coordination.k8s.io", "v1", "leases"), namespace, "")
-		if s.revision, s.limit = revision, 20; err == nil && at.IsZero() {
+	if o.can.api != nil {
+		at, _ = o.writtenByAPI(ctx, cmp.Or(revision, o.Revision))
+		return at
+	}
+
+	for _, namespace := range leaseNamespaces {
+		_, s, err := o.locate(ctx, leases, namespace, "")
+		if s.revision, s.limit = revision, datingLeases; err == nil && at.IsZero() {
 			_, _ = o.each(ctx, s, func(kv keyValue) error { at = later(at, timeOf(kv.value)); return nil })
 		}
 	}
@@ -373,7 +414,7 @@ func unsupported(why string) error {
 	return coverage.AsNotCollected(err)
 }
 
-var errCompacted = errors.New("because it was compacted")
+var errCompacted = watchers.ErrCompacted
 
 func compacted(where string, revision int64) error {
 	return fmt.Errorf("%s no longer has revision %d, %w", where, revision, errCompacted)

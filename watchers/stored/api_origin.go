@@ -1,0 +1,71 @@
+package stored
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"fathom/watchers"
+)
+
+var (
+	errNoKeys = unsupported("this requires access to etcd; with only the API server, use :diff to compare two times")
+
+	errLeasesForbidden = errors.New("cannot map a time to a revision: forbidden: needs list on leases in kube-system " +
+		"or kube-node-lease. A revision still works, such as an object's resourceVersion")
+)
+
+// apiStore is the store of an origin whose objects the API server serves. It has no keys.
+type apiStore struct{ history *watchers.APIHistory }
+
+func ofAPIServer(history *watchers.APIHistory) *Origin {
+	return newOrigin("the API server", apiStore{history}, nil)
+}
+
+func (s apiStore) capabilities() capabilities { return capabilities{api: s.history} }
+
+func (apiStore) prefix(context.Context) (string, error) { return "", errNoKeys }
+
+func (apiStore) each(context.Context, span, func(keyValue) error) (read, error) {
+	return read{}, errNoKeys
+}
+
+func (apiStore) versions(context.Context, string, func(keyValue)) error { return errNoKeys }
+
+func (apiStore) deletions(context.Context, string) ([]keyValue, int64, error) {
+	return nil, 0, errNoKeys
+}
+
+// writtenByAPI is [Origin.Written] for the API server. The time is zero for a compacted revision.
+func (o *Origin) writtenByAPI(ctx context.Context, revision int64) (time.Time, error) {
+	forbidden := 0
+
+	for _, namespace := range leaseNamespaces {
+		list := watchers.ListOptions{GVR: leases, Namespace: namespace, Limit: datingLeases}
+		page, err := o.can.api.At(revision).List(ctx, list)
+		switch {
+		case apierrors.IsForbidden(err):
+			forbidden++
+			continue
+		case errors.Is(err, watchers.ErrCompacted):
+			return time.Time{}, nil
+		case err != nil:
+			return time.Time{}, err
+		}
+
+		var newest time.Time
+		for _, lease := range page.Items {
+			newest = later(newest, timeOf(lease))
+		}
+		if !newest.IsZero() {
+			return newest, nil
+		}
+	}
+
+	if forbidden == len(leaseNamespaces) {
+		return time.Time{}, errLeasesForbidden
+	}
+	return time.Time{}, nil
+}

@@ -1,0 +1,299 @@
+package stored
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"fathom/internal/moment"
+	"fathom/internal/run"
+	"fathom/watchers"
+)
+
+// earlier, before a revision, names that revision in whatever history the context has. A number alone is one of etcd.
+const earlier = "at:"
+
+// ErrPresent is the result of a step in time that reaches the present.
+var ErrPresent = errors.New("the step has reached the present")
+
+// Estimate is what is known about the time of a state from a history, besides [Origin.Saved].
+type Estimate struct {
+	Asked      time.Time // the time that led to it, from which steps count; zero if it was a revision
+	Until      time.Time // if not zero, Leases were not renewed, and it was written between Saved and then
+	Unknown    bool      // there are no Leases to go by, and Saved is a stand-in
+	Incomplete bool      // the history does not know all objects
+
+	reachesEnd bool // Until is the end of the history
+}
+
+// When describes the time of a saved state without false precision: "about 14:05:10".
+func (o *Origin) When(now time.Time) string {
+	at := moment.Format(o.Saved, now)
+
+	switch e := o.Estimate; {
+	case e != nil && e.Unknown:
+		return "time unknown"
+	case e != nil && !e.Until.IsZero():
+		return fmt.Sprintf("between %s and %s", at, moment.Format(e.Until, now))
+	}
+
+	return "about " + at
+}
+
+// Word returns the argument of :source that opens a state from [Chooser.Travel] again.
+func (ch *Chooser) Word() string {
+	revision := ch.Choice().From.Revision
+
+	switch {
+	case ch.held == nil:
+		return earlier + strconv.FormatInt(revision, 10)
+	case revision == 0:
+		return ch.held.typed
+	}
+
+	return fmt.Sprintf("%s@%d", ch.held.typed, revision)
+}
+
+// ShowsFile reports whether the objects come from a file, at whatever revision.
+func (ch *Chooser) ShowsFile() bool { return ch != nil && ch.held != nil }
+
+// Travel opens another moment of the same history until owner ends: the file's if ch shows one, and otherwise the
+// context's. It may read the WAL. A step beyond the end of a file leads to the file; beyond now, to [ErrPresent].
+func (ch *Chooser) Travel(ctx context.Context, owner *run.Group, to moment.Target) (*Chooser, error) {
+	if err := ch.held.holdFor(owner); err != nil {
+		return nil, err
+	}
+
+	var file *Origin
+	if ch.held != nil {
+		file = ch.held.origin
+	}
+
+	origin, err := cmp.Or(ch.present, ch).findPast(ctx, file, ch.Choice().From, to)
+	if errors.Is(err, ErrPresent) && file != nil {
+		return ch.showing(file, ch.held), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	return ch.showing(origin, ch.held), nil
+}
+
+// findPast returns a state from the history of a file or, if that is nil, of the context. Steps count from shown,
+// which may be nil.
+func (ch *Chooser) findPast(ctx context.Context, file, shown *Origin, to moment.Target) (*Origin, error) {
+	end := time.Now()
+	if file != nil {
+		end = file.Saved
+	}
+
+	to, err := to.Resolve(end)
+	if err != nil {
+		return nil, err
+	}
+	if to.Step != 0 {
+		if to.Time, err = stepFrom(shown, to.Step, end); err != nil {
+			return nil, err
+		}
+	}
+	if to.Revision == 0 && to.Time.After(end) {
+		return nil, refuseFuture(to.Time, file)
+	}
+
+	origin, spans, err := ch.openHistory(ctx, file)
+	if err != nil {
+		return nil, err
+	}
+
+	return origin.openTarget(ctx, spans, end, shown, to)
+}
+
+// openTarget returns the state for a resolved target, from the origin of a history with these spans and this end.
+func (o *Origin) openTarget(ctx context.Context, spans []Span, end time.Time, shown *Origin, to moment.Target) (*Origin, error) {
+	dates := &calendar{spans: spans, end: end, written: o.dateRevision}
+	found, err := dates.find(ctx, to, shown)
+	if _, tooEarly := errors.AsType[*outOfReachError](err); tooEarly && o.can.api != nil {
+		err = fmt.Errorf("%w. The API server only has history since etcd's last compaction", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	past, err := o.At(ctx, found.revision)
+	if errors.Is(err, watchers.ErrCompacted) {
+		err = dates.addEarliest(ctx, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	past.Saved = cmp.Or(found.at, end)
+	past.Estimate = dates.estimate(found, to.Time)
+	return past, nil
+}
+
+// findRevision is like [Origin.At], but also looks into the WAL if the database no longer has the revision.
+func (o *Origin) findRevision(ctx context.Context, revision int64) (*Origin, error) {
+	state, err := o.At(ctx, revision)
+	if err == nil {
+		return state, nil
+	}
+
+	history, unread := o.History(ctx)
+	if unread != nil || history.Origin == nil {
+		return nil, err
+	}
+
+	end := cmp.Or(o.Saved, time.Now())
+	state, missing := history.Origin.openTarget(ctx, history.Spans, end, nil, moment.Target{Revision: revision})
+	if missing != nil {
+		return nil, err
+	}
+	return state, nil
+}
+
+// stepFrom returns the time that a step leads to. It leaves a period without Lease renewals at once, since all of that
+// maps to one revision.
+func stepFrom(shown *Origin, step time.Duration, end time.Time) (time.Time, error) {
+	target := end.Add(step)
+
+	if shown != nil && shown.Revision != 0 {
+		estimate := *cmp.Or(shown.Estimate, &Estimate{})
+		target = cmp.Or(estimate.Asked, shown.Saved).Add(step)
+
+		switch {
+		case estimate.Unknown, estimate.Until.IsZero():
+		case step < 0 && !target.Before(shown.Saved):
+			target = shown.Saved.Add(-time.Nanosecond)
+		case step > 0 && target.Before(estimate.Until):
+			target = estimate.Until
+		}
+
+		// Otherwise the seconds that passed in the past would take one more step forward than there were steps back.
+		if step > 0 && (end.Sub(target) < step/2 || estimate.reachesEnd) {
+			return end, ErrPresent
+		}
+	}
+
+	if !target.Before(end) {
+		return end, ErrPresent
+	}
+	return target, nil
+}
+
+func refuseFuture(asked time.Time, file *Origin) error {
+	now := time.Now()
+	if file == nil {
+		return fmt.Errorf("%s is in the future", moment.Format(asked, now))
+	}
+
+	return fmt.Errorf("%s is later than %s, which ends at %s",
+		moment.Format(asked, now), file.Name, moment.Format(file.Saved, now))
+}
+
+// openHistory falls back to the API server if the context's etcd cannot or may not be read.
+func (ch *Chooser) openHistory(ctx context.Context, file *Origin) (*Origin, []Span, error) {
+	if file == nil && ch.onlyAPI.Load() {
+		return ch.openAPIHistory(ctx)
+	}
+
+	read := ch.History
+	if file != nil {
+		read = file.History
+	}
+
+	history, err := read(ctx)
+	switch {
+	case err == nil && history.Origin != nil && len(history.Spans) > 0:
+		return history.Origin, history.Spans, nil
+	case file == nil && ch.api != nil && ctx.Err() == nil:
+		return ch.openAPIHistory(ctx)
+	case err != nil:
+		return nil, nil, err
+	}
+
+	return nil, nil, fmt.Errorf("no history is available: %s", history.Why)
+}
+
+// openAPIHistory returns a span that begins with revision 1, since only trying tells what has been compacted.
+func (ch *Chooser) openAPIHistory(ctx context.Context) (*Origin, []Span, error) {
+	newest, err := ch.api.Newest(ctx)
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot read the API server's history: %s", watchers.Explain(err))
+	}
+
+	origin := ofAPIServer(ch.api)
+	return origin, []Span{{Name: origin.Name, From: 1, To: newest, Exact: true}}, nil
+}
+
+// dateRevision is [Origin.Written], with the errors of an API server.
+func (o *Origin) dateRevision(ctx context.Context, revision int64) (time.Time, error) {
+	if o.can.api != nil {
+		return o.writtenByAPI(ctx, revision)
+	}
+
+	return o.Written(ctx, revision), ctx.Err()
+}
+
+// find returns the revision of a resolved target. A step stops at the earliest revision, and crosses a gap.
+func (c *calendar) find(ctx context.Context, to moment.Target, shown *Origin) (datedRevision, error) {
+	if to.Revision != 0 {
+		return c.findRevision(ctx, to.Revision)
+	}
+
+	found, err := c.findTime(ctx, to.Time)
+	missed, ok := errors.AsType[*outOfReachError](err)
+	if !ok || to.Step == 0 {
+		return found, err
+	}
+
+	nearest := missed.after
+	if to.Step < 0 && missed.before.revision != 0 {
+		nearest = missed.before
+	}
+	if to.Step < 0 && shown != nil && shown.Revision != 0 && nearest.revision >= shown.Revision {
+		return found, err
+	}
+
+	return c.findRevision(ctx, nearest.revision)
+}
+
+func (c *calendar) estimate(found datedRevision, asked time.Time) *Estimate {
+	span, _ := c.spanOf(found.revision)
+	estimate := &Estimate{Unknown: found.at.IsZero(), Incomplete: !span.Exact}
+
+	if found.until.Sub(found.at) > longestRenewal {
+		estimate.Until = found.until
+		estimate.reachesEnd = found.until.Equal(c.end)
+	}
+	if !asked.Before(found.at) && !asked.After(found.until) { // a step may have ended elsewhere
+		estimate.Asked = asked
+	}
+
+	return estimate
+}
+
+// addEarliest adds to the error for a compacted revision which one is available, if that can be found out.
+func (c *calendar) addEarliest(ctx context.Context, compacted error) error {
+	_, first, err := c.bisect(ctx, c.spans[0].From, c.newest(), time.Time{})
+	if err != nil || first.revision == 0 {
+		return compacted
+	}
+
+	return fmt.Errorf("%w: the earliest available is %d (about %s)",
+		compacted, first.revision, moment.Format(first.at, time.Now()))
+}
+
+// pastState returns the state for an argument of :diff that names a time, or a revision in a history.
+func (ch *Chooser) pastState(ctx context.Context, file *Origin, to moment.Target) (State, error) {
+	past, err := ch.findPast(ctx, file, nil, to)
+	if err != nil {
+		return State{}, err
+	}
+
+	return State{Name: fmt.Sprintf("%s (%s)", past, past.When(time.Now())), Origin: past}, nil
+}
