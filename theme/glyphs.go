@@ -13,6 +13,7 @@ import (
 type Glyphs struct {
 	Horizontal, Vertical                       rune // borders
 	TopLeft, TopRight, BottomLeft, BottomRight rune
+	Past                                       rune // replaces Horizontal around a pane that shows the past
 
 	Good, Warn, Bad, Info, Pending, Gone, Unknown rune // states, next to a word
 
@@ -39,7 +40,7 @@ var unicodeGlyphs = Glyphs{
 	Good: '✓', Warn: '!', Bad: '✗', Info: '◔', Pending: '◌', Gone: '⊘', Unknown: '?',
 	Cursor: '▸', Mark: '✚', SortAsc: '▴', SortDesc: '▾', Ellipsis: '…',
 	ScrollUp: '▴', ScrollDown: '▾', ScrollLeft: '«', ScrollRight: '»', ScrollThumb: '▮',
-	Open: '▿', Closed: '▹', Cell: '▮', CellEmpty: '▯', Separator: '│',
+	Open: '▿', Closed: '▹', Cell: '▮', CellEmpty: '▯', Separator: '│', Past: '═',
 	Bar: []rune("▏▎▍▌▋▊▉█"), BarEmpty: '░', Spark: []rune("▁▂▃▄▅▆▇█"),
 }
 
@@ -47,7 +48,7 @@ var asciiGlyphs = Glyphs{
 	Good: '+', Warn: '!', Bad: 'x', Info: '~', Pending: 'o', Gone: '-', Unknown: '?',
 	Cursor: '>', Mark: '*', SortAsc: '^', SortDesc: 'v', Ellipsis: '~',
 	ScrollUp: '^', ScrollDown: 'v', ScrollLeft: '<', ScrollRight: '>', ScrollThumb: '#',
-	Open: '-', Closed: '+', Cell: '#', CellEmpty: '.', Separator: '|',
+	Open: '-', Closed: '+', Cell: '#', CellEmpty: '.', Separator: '|', Past: '=',
 	Bar: []rune("#"), BarEmpty: '.', Spark: []rune("_.-=#"),
 }
 

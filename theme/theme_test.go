@@ -249,7 +249,7 @@ func glyphRunes(g Glyphs) map[string][]rune {
 
 func TestGlyphs(t *testing.T) {
 	mayBeAmbiguous := map[string]bool{"Horizontal": true, "Vertical": true, "TopLeft": true, "TopRight": true, "BottomLeft": true, "BottomRight": true,
-		"Separator": true, "Bar": true, "BarEmpty": true, "Spark": true, "Ellipsis": true}
+		"Past": true, "Separator": true, "Bar": true, "BarEmpty": true, "Spark": true, "Ellipsis": true}
 	east := displaywidth.Options{EastAsianWidth: true}
 	uni, asc := New(Options{}), New(Options{ASCII: true})
 	for name, rs := range glyphRunes(*uni.Glyphs()) {

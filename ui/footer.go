@@ -78,10 +78,11 @@ func (m *Model) usableHints(scopes []keymap.Scope) []keymap.Binding {
 		}
 	}
 
-	hints := without(m.extras(), m.o.Keys.Hints(scopes, suggested...))
+	hints := without(m.extras(), m.o.Keys.Hints(scopes, slices.Concat(suggested, m.timeHints())...))
 	if slices.Contains(scopes, keymap.On("pods")) {
 		moveToFront(hints, append(suggested, everydayPodHints...))
 	}
+	moveToFront(hints, m.timeHints())
 	if rows, ok := m.pane().(pane.Rows); ok && !rows.HasSelectedRow() {
 		hints = slices.DeleteFunc(hints, needsRow)
 	}

@@ -118,7 +118,9 @@ func (m *Model) drawPane(a draw.Area, r draw.Rect, p pane.Pane, frame paneFrame)
 	const least = 18 // minimum width of a state, in cells
 	room := a.W() - 5 - draw.SpansWidth(name) - draw.SpansWidth(title)
 	st := p.State()
-	if st.Phase == feed.Live && frame.source.Present != nil {
+	if st.Phase == feed.Live && frame.source.Past {
+		st.Doing = cmp.Or(st.Doing, "past")
+	} else if st.Phase == feed.Live && frame.source.Present != nil {
 		st.Doing = cmp.Or(st.Doing, "saved state")
 	}
 	state, why := stateSpans(st, m.o.Theme, m.o.Now(), max(least, room-t.Scope.Width()-1))
@@ -132,7 +134,11 @@ func (m *Model) drawPane(a draw.Area, r draw.Rect, p pane.Pane, frame paneFrame)
 		const least = 8
 		name = append(name, draw.Span{Text: safe.Lit(" ")}, draw.Span{Text: draw.Apart(t.Scope, nil, max(least, room-draw.SpansWidth(state)-1)), Style: theme.Strong})
 	}
-	a.Box(append(name, title...), state, focused, m.o.Theme)
+	if frame.source.Past {
+		a.PastBox(append(name, title...), state, focused, m.o.Theme)
+	} else {
+		a.Box(append(name, title...), state, focused, m.o.Theme)
+	}
 	labelled := drawLabel(a, frame)
 	if !why.IsEmpty() {
 		why = safe.Concat(safe.Lit(" "), why.Truncate(max(1, a.W()-8-labelled)), safe.Lit(" "))

@@ -50,6 +50,7 @@ func globalKeys() []globalKey {
 		{"global.suspend", "ctrl+z", "suspend fathom", (*Model).suspend},
 		{"global.all-namespaces", "0", "all namespaces", func(m *Model) tea.Cmd { return m.setNamespace(pane.AllNamespaces, "") }},
 	}
+	keys = append(keys, timeKeys()...)
 	for i := range 9 {
 		n := strconv.Itoa(i + 1)
 		id := keymap.Intent(favourite + n)

@@ -21,6 +21,9 @@ func (m *Model) drawHeader(a draw.Area) {
 	if id.Locked {
 		left = append(left, draw.Span{Text: safe.Lit("LOCKED"), Style: theme.Safe}, draw.Span{Text: safe.Lit(" ")})
 	}
+	if m.source().Past {
+		left = append(left, draw.Span{Text: safe.Lit("PAST"), Style: theme.Danger}, draw.Span{Text: safe.Lit(" ")})
+	}
 	if n := len(id.Source); n > 0 {
 		const forNames = 30 // cells
 		text := id.Source[0]
@@ -149,6 +152,9 @@ func (m *Model) title() string {
 	}
 	if len(id.Alert) > 0 {
 		s += ", " + id.Alert[0].String()
+	}
+	if m.source().Past {
+		s += " [past]"
 	}
 	if id.ReadOnly {
 		s += " [read-only]"

@@ -96,6 +96,7 @@ var together = [][]keymap.Intent{
 	{"objects.edit", "objects.duplicate"}, {"objects.label", "objects.annotate"}, {"object.owner", "object.xray"}, {"text.search-next", "text.search-prev"},
 	{"global.command", "global.filter", "global.help", previewIntent}, {"global.history-back", "global.history-forward"},
 	{"global.focus-next", "global.focus-prev"}, {"global.split-right", "global.split-down"}, {"global.redraw", "global.suspend"},
+	{earlierIntent, laterIntent}, {earlierIntent + "-short", laterIntent + "-short"},
 }
 
 // joined makes one binding of those that share a line: "N A S", "sort by name, age, status". Slashes part the keys of one meaning.

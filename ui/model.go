@@ -296,6 +296,8 @@ func (m *Model) update(from binding, msg tea.Msg) tea.Cmd {
 		return m.chooseContext(msg)
 	case pane.SourceMsg:
 		return m.chooseSource(msg.Word)
+	case pane.TravelMsg:
+		return m.travel(from, msg)
 	case switchedMsg:
 		return m.switched(msg)
 	case pane.ToastMsg:

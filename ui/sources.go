@@ -97,7 +97,7 @@ func (b binding) carry(cmd tea.Cmd) tea.Cmd {
 			}
 			return batch
 		case pane.ActMsg, pane.AskMsg, pane.OpenMsg, pane.PaneMsg, pane.WaitMsg, pane.GoneMsg, dialogMsg,
-			pane.CommandMsg, pane.PromptMsg, pane.NamespaceMsg, pane.BesideMsg, pane.SourceMsg:
+			pane.CommandMsg, pane.PromptMsg, pane.NamespaceMsg, pane.BesideMsg, pane.SourceMsg, pane.TravelMsg:
 			return boundMsg{from: b, msg: msg}
 		default:
 			return msg
@@ -149,7 +149,7 @@ func (m *Model) isStale(msg boundMsg) bool {
 	switch msg.msg.(type) {
 	case dialogMsg:
 		return false
-	case pane.CommandMsg, pane.PromptMsg, pane.NamespaceMsg, pane.BesideMsg, pane.SourceMsg:
+	case pane.CommandMsg, pane.PromptMsg, pane.NamespaceMsg, pane.BesideMsg, pane.SourceMsg, pane.TravelMsg:
 		return msg.from.chosen != m.focused().chosen
 	case pane.OpenMsg:
 		return m.slotOf(msg.from) < 0 || !msg.from.own && msg.from.chosen != m.shared

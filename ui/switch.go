@@ -21,6 +21,9 @@ type switching struct {
 	then    func([]*pane.Source) tea.Cmd
 	cancel  context.CancelFunc
 	slot    int // that had the focus
+
+	travels  bool          // it leads to another moment
+	nextStep time.Duration // the sum of the steps in time that were typed meanwhile
 }
 
 // switchedMsg is the result of switching.open.
@@ -62,6 +65,8 @@ func (m *Model) cancelSwitch() {
 func (m *Model) connecting() {
 	switch {
 	case m.going == nil:
+	case m.going.travels:
+		m.Say(pane.ToastMsg{Text: safe.Lit("reading history… Esc cancels")})
 	case m.going.context == "":
 		m.Say(pane.ToastMsg{Text: safe.Lit("opening the source… Esc cancels")})
 	default:

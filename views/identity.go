@@ -48,7 +48,10 @@ func (c *Catalog) Identity() pane.Identity {
 	}
 	source, news := c.source(now)
 	next.Alert, next.Source, next.News = alert(which), source, safe.String(cmp.Or(which.Changed(), news, c.env.UnparsedNews(), c.env.hostNews()))
-	if c.env.isSaved() { // the cluster that fathom is connected to may be another
+	switch {
+	case c.env.Past() != nil && !c.env.Source.ShowsFile(): // the context's own past; its health is that of the present
+		next.Known, next.Health = safe.Text{}, nil
+	case c.env.isSaved(): // the cluster that fathom is connected to may be another
 		next.Context, next.Server, next.Known, next.Alert, next.Health = safe.Text{}, safe.Text{}, safe.Text{}, nil, nil
 	}
 	key := fmt.Sprint(next)

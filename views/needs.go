@@ -57,6 +57,10 @@ func (e *Env) lacksInSavedState(n Needs) error {
 		return nil
 	case dump != nil:
 		return e.lacksInDump(lacking)
+	case e.Past() != nil && lacking == EtcdKeys:
+		return fmt.Errorf("the history from %s has no etcd keys; :at now returns to the present", e.Past().Name)
+	case e.Past() != nil:
+		return errors.New("not available in the past: :at now returns to the present, and ctrl+p restores an object")
 	case lacking&watchers.ThroughAPIServer != 0:
 		return errors.New("this requires the API server" + saved + " and ctrl+p restores an object")
 	default:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fathom/internal/figure"
+	"fathom/internal/run"
 	"fathom/internal/safe"
 	"fathom/ui/pane"
 	"fathom/watchers"
@@ -26,10 +27,16 @@ func (e *Env) Present() *Env { return cmp.Or(e.present, e) }
 // OpenSaved returns the Env of a file, or of an earlier revision of a file or of etcd. It shares the context's clients,
 // rules and lock, for restores, and has none of its watchers. Cancelling its Group closes it alone.
 func (e *Env) OpenSaved(ctx context.Context, source string, revision int64) (*Env, error) {
+	return e.openState(func(owner *run.Group) (*stored.Chooser, error) {
+		return e.Present().Source.OpenSaved(ctx, owner, source, revision)
+	})
+}
+
+func (e *Env) openState(open func(owner *run.Group) (*stored.Chooser, error)) (*Env, error) {
 	present := e.Present()
 	group := present.Group.Child()
 
-	chooser, err := present.Source.OpenSaved(ctx, group, source, revision)
+	chooser, err := open(group)
 	if err != nil {
 		group.Stop()
 		return nil, err
@@ -39,6 +46,8 @@ func (e *Env) OpenSaved(ctx context.Context, source string, revision int64) (*En
 	options := watchers.Options{Saved: origin.Saved, Thrift: &e.Thrift}
 	if d := origin.Dump(); d != nil { // it may have no Namespace objects
 		options.FallbackNamespaces = d.Namespaces
+	} else if origin.Estimate != nil { // the API server may forbid lists of all namespaces
+		options.FallbackNamespaces = watchers.Named(present.Cluster.Identity().Namespace)
 	}
 
 	return &Env{
@@ -104,6 +113,8 @@ func (c *Catalog) source(now time.Time) (versions []safe.Text, news string) {
 		return nil, ""
 	case from.IsRuntime():
 		return []safe.Text{safe.Lit("only this node's pods, from its container runtime"), safe.Lit("only this node's pods")}, ""
+	case c.env.Past() != nil:
+		return c.env.describePast(now), ""
 	case !from.Saved.IsZero():
 		return describeSaved(from, now), ""
 	case c.env.IsDemo():

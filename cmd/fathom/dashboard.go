@@ -168,12 +168,14 @@ func (all *sources) openFirst(c *cluster.Cluster, from app.Source) (*source, err
 	if err != nil {
 		return nil, err
 	}
-	if from.Name == stored.Etcd { // a revision is read from the cluster
+	if !env.Source.ShowsFile() { // the past is read from the cluster
 		present.Resume()
 	}
 
 	state := from.Name
-	if from.Revision != 0 {
+	if env.Past() != nil {
+		state = env.Source.Word()
+	} else if from.Revision != 0 {
 		state = fmt.Sprintf("%s@%d", from.Name, from.Revision)
 	}
 

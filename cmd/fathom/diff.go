@@ -34,7 +34,8 @@ func newDiff(f *flags) *cobra.Command {
 		Use:   "diff A [B]",
 		Short: "Compare two states of a cluster, or two clusters",
 		Long: `Compare two states. Each is a dump (- for stdin), an etcd snapshot, an etcd data
-directory, an etcd revision, FILE@REVISION, a context, or "now" (default for B).
+directory, an etcd revision, FILE@REVISION, a time such as 14:05 or 20m,
+FILE@TIME, a context, or "now" (default for B).
 
 Status, server-generated fields and objects that controllers recreate are
 ignored. Secrets are masked. Objects not collected in a dump never count as
@@ -43,6 +44,9 @@ added or removed, and a dump's masked values are compared by length only.
 Exit codes: 0 identical, 1 different, 2 comparison failed or incomplete.`,
 		Example: `  # Show what restoring a backup would undo
   fathom diff backup.db
+
+  # Show what changed in half an hour
+  fathom diff 14:00 14:30
 
   # Compare a namespace in two contexts, with a diff of each object
   fathom diff staging production -n shop -u`,

@@ -20,7 +20,7 @@ var flagGroups = []struct {
 }{
 	{"Common flags", slices.Concat(commonFlags, []string{"command", "help", "version"})},
 	{"Display flags", []string{"theme", "ascii", "no-color", "mouse", "no-sync-output"}},
-	{"Dump and snapshot flags", []string{"source", "revision", "encryption-config", "backup-dir", "work-dir"}},
+	{"Dump and snapshot flags", []string{"source", "at", "revision", "encryption-config", "backup-dir", "work-dir"}},
 	{"etcd flags", []string{
 		"etcd-endpoints", "etcd-cacert", "etcd-cert", "etcd-key", "etcd-prefix", "etcd-metrics-urls", "host-root", "no-etcd",
 	}},

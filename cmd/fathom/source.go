@@ -14,6 +14,7 @@ import (
 
 	"fathom/cmd/fathom/app"
 	"fathom/internal/figure"
+	"fathom/internal/moment"
 	"fathom/internal/safe"
 	"fathom/views"
 	"fathom/watchers/stored"
@@ -23,6 +24,7 @@ import (
 type sourceFlags struct {
 	name       string
 	revision   int64
+	at         string
 	encryption string
 	dataDir    string
 }
@@ -31,6 +33,7 @@ type sourceFlags struct {
 func (f *flags) addSource(to *pflag.FlagSet, usual string) {
 	to.StringVar(&f.source.name, "source", "", "data source: api, etcd, auto, a dump, - for stdin, a snapshot, or an etcd data directory (default "+usual+")")
 	to.Int64Var(&f.source.revision, "revision", 0, "show the cluster at this etcd revision (requires --source etcd or a file)")
+	to.StringVar(&f.source.at, "at", "", "show the cluster at an earlier time or revision, such as 14:05 or 20m")
 	f.addEncryption(to)
 }
 
@@ -44,6 +47,21 @@ func (s sourceFlags) fromFile() bool {
 	return s.name != "" && s.name != stored.API && s.name != stored.Etcd && s.name != stored.Auto
 }
 
+// checkedAt returns --at, or "" for the present. Only its form is checked, since a file's time is not known yet.
+func (s sourceFlags) checkedAt() (string, error) {
+	if s.at == "" || s.at == moment.Now {
+		return "", nil
+	}
+	if s.revision != 0 {
+		return "", errors.New("--at and --revision cannot be used together")
+	}
+
+	if _, err := (moment.Target{Text: s.at}).Resolve(time.Now()); errors.Is(err, moment.ErrSyntax) {
+		return "", fmt.Errorf("--at: %w", err)
+	}
+	return s.at, nil
+}
+
 // patience is how long a file may take to open before fathom says how far it is.
 const patience = 500 * time.Millisecond
 
@@ -51,6 +69,9 @@ const patience = 500 * time.Millisecond
 func (f *flags) objects(usual string) (_ app.Source, opened func(), err error) {
 	s := app.Source{Name: cmp.Or(f.source.name, usual), Revision: f.source.revision, Files: stored.FileOptions{WorkDir: f.workDir, Prefix: cmp.Or(f.etcd.Prefix, os.Getenv("FATHOM_ETCD_PREFIX"))}}
 	s.Files.DataDir, s.Files.BackupDir = f.source.dataDir, f.backupDir
+	if s.At, err = f.source.checkedAt(); err != nil {
+		return s, nil, usageError{err}
+	}
 	switch {
 	case s.Revision < 0, s.Revision != 0 && s.Name != stored.Etcd && !f.source.fromFile():
 		return s, nil, usageError{errors.New("--revision must be a positive number, and requires --source etcd or a file")}

@@ -18,6 +18,7 @@ import (
 	"fathom/cmd/fathom/app"
 	"fathom/internal/config/remember"
 	"fathom/internal/drafts"
+	"fathom/internal/moment"
 	"fathom/internal/run"
 	"fathom/internal/safe"
 	"fathom/ui/pane"
@@ -84,7 +85,10 @@ type source struct {
 	watching      chan struct{} // closed then
 }
 
-var _ pane.Pauser = (*source)(nil)
+var (
+	_ pane.Pauser   = (*source)(nil)
+	_ pane.Traveler = (*source)(nil)
+)
 
 func (all *sources) crash(p run.Panic) { all.screen.Crash(p.Name, p.Value, p.Stack) }
 
@@ -175,10 +179,11 @@ func (s *source) addSaved(env *views.Env, state string) *source {
 		env.Memory = newDumpMemory(env.CollectedNamespaces())
 	}
 
-	saved := s.all.newSource(env, cat, state, env.Source.Choice().From.String())
+	saved := s.all.newSource(env, cat, state, env.DescribeSource())
 	saved.present = s
 	saved.shown.Present = s.shown
 	saved.shown.Foreign = env.Dump() != nil
+	saved.shown.Past = env.Past() != nil
 	return saved
 }
 
@@ -234,16 +239,37 @@ func (s *source) Choose(ctx context.Context, word string) (*pane.Source, string,
 	if err != nil {
 		return nil, "", err
 	}
+
+	return s.sourceOf(ctx, env, word), message, nil
+}
+
+// Travel implements pane.Traveler.
+func (s *source) Travel(ctx context.Context, target moment.Target) (*pane.Source, string, error) {
+	env, message, err := states.Travel(ctx, s.env, target)
+	if err != nil {
+		return nil, "", err
+	}
+
+	var word string
+	if env != s.present.env {
+		word = env.Source.Word()
+	}
+
+	return s.sourceOf(ctx, env, word), message, nil
+}
+
+// sourceOf returns the context's present or a new saved state, once its resources are known.
+func (s *source) sourceOf(ctx context.Context, env *views.Env, state string) *pane.Source {
 	if env == s.present.env {
 		if s.present.DiscoveryDeferred() {
 			s.present.AwaitDiscovery(ctx)
 		}
-		return s.present.shown, message, nil
+		return s.present.shown
 	}
 
-	saved := s.present.addSaved(env, word)
+	saved := s.present.addSaved(env, state)
 	saved.AwaitDiscovery(ctx)
-	return saved.shown, message, nil
+	return saved.shown
 }
 
 // Start implements pane.Lifecycle.

@@ -265,18 +265,33 @@ func CursorFlags(focused bool) theme.Style {
 // inside. right takes precedence, because it shows the state. What does not fit is cut. An area smaller than 2x2 has no
 // inside.
 func (a Area) Box(title, right []Span, focus bool, t *theme.Theme) Area {
+	style := theme.Border
+	if focus {
+		style = theme.BorderFocus
+	}
+
+	return a.drawBox(title, right, style, t.Glyphs().Horizontal, t)
+}
+
+// PastBox is like [Area.Box], with a border that marks the past, also without colours.
+func (a Area) PastBox(title, right []Span, focus bool, t *theme.Theme) Area {
+	style := theme.Border
+	if focus {
+		style = theme.Warn
+	}
+
+	return a.drawBox(title, right, style, t.Glyphs().Past, t)
+}
+
+func (a Area) drawBox(title, right []Span, style theme.Style, horizontal rune, t *theme.Theme) Area {
 	w, h := a.r.W, a.r.H
 	if w < 2 || h < 2 {
 		return Area{c: a.c, r: Rect{X: a.r.X, Y: a.r.Y}}
 	}
 	g := t.Glyphs()
-	style := theme.Border
-	if focus {
-		style = theme.BorderFocus
-	}
 	for x := 1; x < w-1; x++ {
-		a.Glyph(x, 0, style, g.Horizontal)
-		a.Glyph(x, h-1, style, g.Horizontal)
+		a.Glyph(x, 0, style, horizontal)
+		a.Glyph(x, h-1, style, horizontal)
 	}
 	for y := 1; y < h-1; y++ {
 		a.Glyph(0, y, style, g.Vertical)

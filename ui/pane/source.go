@@ -25,6 +25,7 @@ type Source struct {
 	// Namespace is the context's current one. It is only used in the present or if Foreign, and the screen changes it.
 	Namespace string
 	Foreign   bool      // a saved state that may be another cluster's, and so has its own Memory and Namespace
+	Past      bool      // a saved state that time travel has led to
 	Lifecycle Lifecycle // nil if there can be no other source
 }
 

@@ -28,6 +28,10 @@ func RestoreKey(help string) views.Key {
 
 // SavedState names a state of the past in a question.
 func SavedState(o *stored.Origin) string {
+	if o.Estimate != nil {
+		return o.String() + " (" + o.When(time.Time{}) + ")" // with its date, for the journal
+	}
+
 	return o.String() + " (" + o.Saved.Local().Format(time.DateTime) + ")"
 }
 

@@ -12,6 +12,7 @@ import (
 	"fathom/actions/registry"
 	"fathom/analysis/outage"
 	"fathom/cluster"
+	"fathom/internal/moment"
 	"fathom/internal/run"
 	"fathom/theme"
 	"fathom/views"
@@ -51,6 +52,7 @@ func Wire(ctx context.Context, p *views.Process, c *cluster.Cluster, onPanic fun
 type Source struct {
 	Name     string // as in --source; empty for the API server, or for none without one
 	Revision int64
+	At       string // as in --at; empty for the source's newest state
 	Files    stored.FileOptions
 	Quiet    bool // the API server gets one heartbeat, so that none is under way at the end
 	Always   bool // there is a hub also if it has no origin, because files will be opened
@@ -124,15 +126,29 @@ func WireObjects(ctx context.Context, p *views.Process, c *cluster.Cluster, from
 		env.Close()
 		return nil, err
 	}
-	if !from.isSaved() {
-		return env, nil
-	}
 
-	saved, err := env.OpenSaved(ctx, from.Name, from.Revision)
+	first, err := openFirstState(ctx, env, from)
 	if err != nil {
 		env.Close()
 	}
-	return saved, err
+	return first, err
+}
+
+// openFirstState returns the present, or the saved state or earlier moment that the source names.
+func openFirstState(ctx context.Context, env *views.Env, from Source) (_ *views.Env, err error) {
+	if from.isSaved() {
+		if env, err = env.OpenSaved(ctx, from.Name, from.Revision); err != nil {
+			return nil, err
+		}
+	}
+	if from.At == "" {
+		return env, nil
+	}
+
+	if env != env.Present() { // the result keeps the file open
+		defer env.Group.Cancel()
+	}
+	return env.Travel(ctx, moment.Target{Text: from.At})
 }
 
 func (s Source) isSaved() bool { return stored.IsSaved(s.Name, s.Revision) }
@@ -142,14 +158,14 @@ func wireObjects(env *views.Env, from Source) (err error) {
 	c, witness := env.Cluster, stored.NewWitness()
 	opt := watchers.Options{MinPublish: Tick(os.Getenv), FallbackNamespaces: watchers.Named(c.Identity().Namespace), Deleted: witness.Saw}
 	opt.Thrift = &env.Thrift
-	opt.DeferHeartbeat = from.isSaved()
+	opt.DeferHeartbeat = from.isSaved() || from.At != ""
 	if from.Quiet && from.Name != stored.Auto {
 		opt.Beat = time.Hour
 	}
 	var config *rest.Config
 	if k := c.Kube(); k != nil {
 		config, opt.Client = k.Config(), k.ClientFor
-	} else if !from.Always && (from.Name == "" || from.Name == stored.API) {
+	} else if !from.Always && from.At == "" && (from.Name == "" || from.Name == stored.API) {
 		return nil
 	}
 	if env.Hub, err = watchers.NewHub(env.Group, config, opt); err != nil {

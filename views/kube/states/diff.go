@@ -36,13 +36,13 @@ import (
 // DiffView compares two states.
 func DiffView() views.View {
 	return views.View{
-		Name: "diff", Help: "compare files, revisions or contexts: diff A B", Title: "Differences", Whole: true, Asks: true, Across: true, Needs: views.Objects, Arg: diffArg,
+		Name: "diff", Help: "compare times, files, revisions or contexts: diff A B", Title: "Differences", Whole: true, Asks: true, Across: true, Needs: views.Objects, Arg: diffArg,
 		Keys: []views.Key{kube.RestoreKey("restore").Hinted()},
 		Over: []keymap.Scope{keymap.Table}, Open: newDiff,
 	}
 }
 
-const diffUsage = "usage: :diff A [B] [-n NAMESPACE]; A and B can be a dump, snapshot, etcd revision, context or \"now\". B defaults to \"now\""
+const diffUsage = "usage: :diff A [B] [-n NAMESPACE]; A and B can be a time (14:05, 15m), dump, snapshot, etcd revision, context or \"now\". B defaults to \"now\""
 
 // word is a word, or a text in quotes.
 var word = regexp.MustCompile(`"(\\.|[^"\\])*"|'[^']*'|\S+`)

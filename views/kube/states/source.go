@@ -22,6 +22,7 @@ const sourceName = "source"
 func Commands() []views.Command {
 	return []views.Command{
 		{Name: sourceName, Help: "switch data source: api, etcd, auto, or a FILE", Files: true, Needs: views.Objects, Do: chooseSource},
+		atCommand(),
 	}
 }
 
