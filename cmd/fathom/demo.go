@@ -90,6 +90,7 @@ func (f *flags) startDemo(cmd *cobra.Command) error {
 	f.etcd = f.demo.Etcd()
 	f.workDir = dir
 	f.backupDir = f.demo.BackupDir()
+	f.source.dataDir = f.demo.DataDir()
 	if !cmd.Flags().Changed("request-log") { // a configured log is the record of real clusters
 		f.requestLog = ""
 	}

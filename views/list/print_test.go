@@ -132,7 +132,7 @@ func TestSaveReportsWhatTheFileHolds(t *testing.T) {
 		t.Cleanup(p.Close)
 		p.Sync()
 
-		save, formats := p.save(), ".txt .csv .json .yaml"
+		save, formats := p.save(), ".txt .csv .json .yaml .md"
 		if c.report {
 			save, formats = p.SaveRows(&reportPane{Pane: p}), ".html"
 		}

@@ -106,7 +106,7 @@ func (a *archive) readIndex(ctx context.Context, was *walIndex) (*walIndex, erro
 
 	index := &walIndex{compacted: compacted}
 	dir, err := a.findDir()
-	if err == nil && dir != "" {
+	if err == nil && dir != "" && compacted > 0 { // otherwise the database has everything
 		err = index.read(ctx, a, walDirOf(dir))
 	}
 

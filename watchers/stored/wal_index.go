@@ -69,9 +69,6 @@ func (x *walIndex) read(ctx context.Context, a *archive, dir string) error {
 	if x.log, err = wal.Read(ctx, dir, wal.Options{Clock: leaseClock(prefix), Progress: progress}); err != nil {
 		return err
 	}
-	if x.compacted == 0 { // the database has everything, and nothing shows whose WAL this is
-		return nil
-	}
 	if x.log.Gap != "" {
 		x.notes = append(x.notes, "The WAL has a gap, and only what follows it is used: "+x.log.Gap+".")
 	}

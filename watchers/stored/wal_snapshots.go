@@ -205,7 +205,7 @@ func eachRecord(ctx context.Context, file io.ReaderAt, bucket string, do func(sn
 
 // replayBase returns everything on which the outcome of a request depends (etcd, server/storage/schema).
 func (s *fileStore) replayBase(ctx context.Context) (wal.Base, error) {
-	base := wal.Base{Revision: s.newest, Compacted: s.compacted, Keys: make(map[string]wal.KeyState, len(s.keys))}
+	base := wal.Base{Revision: s.newest, Keys: make(map[string]wal.KeyState, len(s.keys))}
 	base.Value = func(key string) ([]byte, error) { return valueOf(ctx, s, key, 0) }
 
 	var buffer []byte

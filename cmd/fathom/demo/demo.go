@@ -3,6 +3,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -83,6 +84,13 @@ func (d *Demo) start(ctx context.Context, memberCommand []string) (err error) {
 		return err
 	}
 
+	held := heldLeases(values, d.Sample.Saved)
+	renewals, leasesErr := backdateLeases(values, d.Sample.Saved)
+	incident, incidentErr := stageIncident(values, d.Sample.Saved)
+	if err := cmp.Or(leasesErr, incidentErr); err != nil {
+		return fmt.Errorf("preparing the sample's history: %w", err)
+	}
+
 	members := d.writer.Etcd().Members()
 	if err := load(ctx, members, values); err != nil {
 		return fmt.Errorf("loading the sample data: %w", err)
@@ -90,8 +98,10 @@ func (d *Demo) start(ctx context.Context, memberCommand []string) (err error) {
 	if err := d.saveSnapshot(ctx, members[0]); err != nil {
 		return fmt.Errorf("saving a snapshot: %w", err)
 	}
+	if err := writeHistory(ctx, members, append(renewals, incident...)); err != nil {
+		return fmt.Errorf("writing the sample's history: %w", err)
+	}
 
-	held := heldLeases(values, d.Sample.Saved)
 	d.group.Go("renewing the sample's leases", func(ctx context.Context) { keepRenewing(ctx, members, held) })
 	return nil
 }
@@ -113,6 +123,9 @@ func (d *Demo) saveSnapshot(ctx context.Context, from *cluster.Member) error {
 
 // BackupDir returns the directory that replaces the user's backup directory.
 func (d *Demo) BackupDir() string { return filepath.Join(d.Dir(), "backups") }
+
+// DataDir returns a member's data directory, whose WAL keeps the history once etcd has compacted it.
+func (d *Demo) DataDir() string { return filepath.Join(d.Dir(), "etcd-1") }
 
 // Dir returns the private directory, which Close removes.
 func (d *Demo) Dir() string { return d.scratch.Dir }

@@ -7,7 +7,6 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	coordinationv1 "k8s.io/api/coordination/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -74,11 +73,7 @@ func renewLeases(ctx context.Context, kv clientv3.KV, held sets.Set[string]) err
 			continue
 		}
 
-		lease.Spec.RenewTime = new(metav1.NowMicro())
-		for i := range lease.ManagedFields {
-			lease.ManagedFields[i].Time = new(metav1.Now())
-		}
-		value, err := runtime.Encode(storage, lease)
+		value, err := runtime.Encode(storage, renewedAt(lease, time.Now()))
 		if err != nil {
 			return err
 		}

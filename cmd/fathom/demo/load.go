@@ -86,6 +86,10 @@ func load(ctx context.Context, members []*cluster.Member, values map[string][]by
 		revision = written.Header.Revision
 	}
 
+	return awaitMembers(ctx, members, revision)
+}
+
+func awaitMembers(ctx context.Context, members []*cluster.Member, revision int64) error {
 	for _, member := range members {
 		if err := awaitRevision(ctx, member, revision); err != nil {
 			return err

@@ -123,7 +123,8 @@ func (w *writer) createEvent(ctx context.Context, ttl int64) {
 	w.writeIfUnchanged(ctx, key, clientv3.OpPut(key, w.value("Event", name), clientv3.WithLease(w.leases[len(w.leases)-1])))
 }
 
-// likeAnyClient also makes every other sort of write.
+// likeAnyClient also makes every other sort of write. It reads no compacted revision within a transaction: before 3.7, only
+// the member that serves such a request fails it, and the members diverge.
 func (w *writer) likeAnyClient(ctx context.Context) {
 	key, value := w.pickConfigMap()
 	other, otherValue := w.pickConfigMap()
@@ -150,8 +151,6 @@ func (w *writer) likeAnyClient(ctx context.Context) {
 		txn = txn.Then(putOther, clientv3.OpPut(key, value, clientv3.WithLease(404)))
 	case 8:
 		txn = txn.If(clientv3.Compare(clientv3.Version(key[:len(key)-1]), ">", 1).WithPrefix()).Then(put)
-	case 9:
-		txn = txn.Then(put, clientv3.OpGet(other, clientv3.WithRev(2))) // fails once that is compacted
 	default:
 		w.likeAPIServer(ctx)
 		return

@@ -13,13 +13,12 @@ import (
 
 // Base is etcd's state after a Raft entry, as a snapshot has it.
 type Base struct {
-	Index     uint64 // the database's consistent_index
-	Revision  int64
-	Compacted int64
-	Keys      map[string]KeyState
-	Leases    []int64
-	Alarms    []*pb.AlarmMember
-	Value     func(key string) ([]byte, error)
+	Index    uint64 // the database's consistent_index
+	Revision int64
+	Keys     map[string]KeyState
+	Leases   []int64
+	Alarms   []*pb.AlarmMember
+	Value    func(key string) ([]byte, error)
 }
 
 // KeyState is what etcd keeps of a key besides its value. It is zero for a key that does not exist.
@@ -60,10 +59,9 @@ type replay struct {
 	base    Base
 	history *History
 
-	keys      map[string]KeyState
-	leases    map[int64]map[string]bool // with their keys
-	alarms    alarms
-	compacted int64
+	keys   map[string]KeyState
+	leases map[int64]map[string]bool // with their keys
+	alarms alarms
 
 	entry   *entry // being applied
 	changed bool   // by that entry, which then gets a revision
@@ -71,13 +69,12 @@ type replay struct {
 
 func newReplay(log *Log, base Base) *replay {
 	r := &replay{
-		log:       log,
-		base:      base,
-		history:   newHistory(log, base.Revision),
-		keys:      make(map[string]KeyState, len(base.Keys)),
-		leases:    map[int64]map[string]bool{},
-		alarms:    alarms{},
-		compacted: base.Compacted,
+		log:     log,
+		base:    base,
+		history: newHistory(log, base.Revision),
+		keys:    make(map[string]KeyState, len(base.Keys)),
+		leases:  map[int64]map[string]bool{},
+		alarms:  alarms{},
 	}
 
 	for _, id := range base.Leases {
@@ -150,11 +147,6 @@ func (r *replay) applyRequest() error {
 			r.delete(name)
 		}
 		delete(r.leases, id)
-
-	case request.GetCompaction() != nil:
-		if revision := request.GetCompaction().GetRevision(); revision <= r.history.To {
-			r.compacted = max(r.compacted, revision)
-		}
 	}
 
 	return nil
@@ -226,10 +218,6 @@ func (r *replay) chooseOps(txn *pb.TxnRequest) ([]*pb.RequestOp, error) {
 
 // isInvalid reports whether an operation makes its whole transaction fail.
 func (r *replay) isInvalid(op *pb.RequestOp) bool {
-	if revision := op.GetRequestRange().GetRevision(); revision != 0 {
-		return revision > r.history.To || revision < r.compacted
-	}
-
 	put := op.GetRequestPut()
 	_, exists := r.keys[string(put.GetKey())]
 	return !r.hasLease(put.GetLease()) || !exists && (put.GetIgnoreValue() || put.GetIgnoreLease())
