@@ -210,8 +210,8 @@ var counts = regexp.MustCompile(` (\d[\d,]*)(?: of (\d[\d,]*))? `)
 // paneOf reads the title and the corner of the first pane.
 func paneOf(s *pty.Screen) frameText {
 	title := s.Row(1)
-	p := frameText{live: strings.Contains(title, " live") || strings.Contains(title, " saved state")}
-	if f := strings.Fields(strings.TrimLeft(title, "─╭┌ ")); len(f) > 0 {
+	p := frameText{live: strings.Contains(title, " live") || strings.Contains(title, " saved state") || strings.Contains(title, " past ")}
+	if f := strings.Fields(strings.TrimLeft(title, "─═╭┌ ")); len(f) > 0 {
 		p.name = f[0]
 	}
 	if m := counts.FindStringSubmatch(title); m != nil {
