@@ -11,7 +11,7 @@ const mostSoughtByName = 2000
 // Bookmark implements pane.Bookmarker.
 func (p *Pane) Bookmark() pane.Bookmark {
 	row := p.Row()
-	if row == nil {
+	if row == nil || p.sought.ID != "" && p.moved.IsZero() { // the sought row may not have been read yet
 		return p.sought
 	}
 

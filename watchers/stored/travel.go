@@ -256,7 +256,7 @@ func (c *calendar) find(ctx context.Context, to moment.Target, shown *Origin) (d
 		nearest = missed.before
 	}
 	if to.Step < 0 && shown != nil && shown.Revision != 0 && nearest.revision >= shown.Revision {
-		return found, err
+		return found, errors.New("there is no earlier history: this is the earliest available time")
 	}
 
 	return c.findRevision(ctx, nearest.revision)
