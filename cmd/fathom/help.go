@@ -22,7 +22,7 @@ var flagGroups = []struct {
 	{"Display flags", []string{"theme", "ascii", "no-color", "mouse", "no-sync-output"}},
 	{"Dump and snapshot flags", []string{"source", "at", "revision", "encryption-config", "backup-dir", "work-dir"}},
 	{"etcd flags", []string{
-		"etcd-endpoints", "etcd-cacert", "etcd-cert", "etcd-key", "etcd-prefix", "etcd-metrics-urls", "host-root", "no-etcd",
+		"etcd-endpoints", "etcd-cacert", "etcd-cert", "etcd-key", "etcd-prefix", "etcd-metrics-urls", "etcd-data-dir", "host-root", "no-etcd",
 	}},
 	{"Configuration and logging flags", []string{"config", "fresh", "request-log", "pprof"}},
 }

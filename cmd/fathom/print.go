@@ -72,7 +72,7 @@ func newPrint(f *flags) *cobra.Command {
 				args = append(args, "--since", since)
 			}
 			what := printing{line: strings.Join(args, " "), filter: expr, format: views.Format(out), columns: columns}
-			if f.source.fromFile() && !cmd.Flags().Changed("timeout") {
+			if readsHistory := f.source.at != "" || since != ""; (f.source.fromFile() || readsHistory) && !cmd.Flags().Changed("timeout") {
 				what.afterOpening = fileTimeout
 				timeout = openTimeout
 			}
@@ -92,7 +92,7 @@ func newPrint(f *flags) *cobra.Command {
 	return cmd
 }
 
-// Without --timeout, a file may take this long to open, and then to be printed. The flag's default is meant for servers.
+// Without --timeout, a file or a history may take this long to open, and then to be printed. The flag's default is meant for servers.
 const (
 	openTimeout = time.Hour
 	fileTimeout = time.Minute
@@ -149,7 +149,11 @@ func printView(ctx context.Context, f *flags, what printing) error {
 		return err
 	}
 	if present := env.Present(); present != env && !cat.Saved(ref.View) {
-		fmt.Fprintf(os.Stderr, "fathom: the %s view is not stored in dumps or snapshots, so --source does not apply\n", ref.View)
+		if f.source.at != "" {
+			fmt.Fprintf(os.Stderr, "fathom: the %s view has no history, so --at does not apply\n", ref.View)
+		} else {
+			fmt.Fprintf(os.Stderr, "fathom: the %s view is not stored in dumps or snapshots, so --source does not apply\n", ref.View)
+		}
 		app.Watch(present)
 		env = present
 		cat = f.printCatalog(env)
