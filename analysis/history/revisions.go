@@ -61,21 +61,7 @@ func Revisions(ctx context.Context, reader watchers.Reader, workload *unstructur
 	own, _, _ := unstructured.NestedStringMap(workload.Object, "spec", "selector", "matchLabels") // there may be none; the owner decides
 	query := watchers.Query{GVR: in.GVR, Namespace: in.Namespace, Labels: labels.Set(own).String()}
 	err = reader.List(ctx, query, watchers.AsObjects(func(o *unstructured.Unstructured) {
-		in.Name, in.UID = o.GetName(), string(o.GetUID())
-		r := Revision{Created: o.GetCreationTimestamp().Time, Annotations: o.GetAnnotations(), In: in}
-		if in.Kind == "ReplicaSet" {
-			r.Number, _ = strconv.ParseInt(r.Annotations["deployment.kubernetes.io/revision"], 10, 64)
-			r.Ready, _, _ = unstructured.NestedInt64(o.Object, "status", "readyReplicas")
-			r.Template = PodTemplate(o.Object)
-			unstructured.RemoveNestedField(r.Template, "metadata", "labels", appsv1.DefaultDeploymentUniqueLabelKey)
-		} else {
-			r.Number, _, _ = unstructured.NestedInt64(o.Object, "revision")
-			data, _ := o.Object["data"].(map[string]any)
-			r.Template = PodTemplate(data)
-			delete(r.Template, "$patch")
-			r.Renumbered = lastWrite(o, func(e changes.Entry) bool { return e.Manager == "kube-controller-manager" || e.Manager == "k3s" })
-		}
-		if r.Template != nil && metav1.IsControlledBy(o, workload) {
+		if r := RevisionIn(in.Kind, o); r.Template != nil && metav1.IsControlledBy(o, workload) {
 			all = append(all, r)
 		}
 	})).Err
@@ -84,6 +70,35 @@ func Revisions(ctx context.Context, reader watchers.Reader, workload *unstructur
 	}
 	slices.SortFunc(all, byNumber)
 	return all, nil
+}
+
+// RevisionIn returns the revision that a ReplicaSet or a ControllerRevision keeps. Its Template is nil if there is none.
+func RevisionIn(kind string, o *unstructured.Unstructured) Revision {
+	in := Object{
+		GVR:       appsv1.SchemeGroupVersion.WithResource(strings.ToLower(kind) + "s"),
+		Kind:      kind,
+		Namespace: o.GetNamespace(),
+		Name:      o.GetName(),
+		UID:       string(o.GetUID()),
+	}
+	r := Revision{Created: o.GetCreationTimestamp().Time, Annotations: o.GetAnnotations(), In: in}
+
+	if kind == "ReplicaSet" {
+		r.Number, _ = strconv.ParseInt(r.Annotations["deployment.kubernetes.io/revision"], 10, 64)
+		r.Ready, _, _ = unstructured.NestedInt64(o.Object, "status", "readyReplicas")
+		r.Template = PodTemplate(o.Object)
+		unstructured.RemoveNestedField(r.Template, "metadata", "labels", appsv1.DefaultDeploymentUniqueLabelKey)
+
+		return r
+	}
+
+	r.Number, _, _ = unstructured.NestedInt64(o.Object, "revision")
+	data, _ := o.Object["data"].(map[string]any)
+	r.Template = PodTemplate(data)
+	delete(r.Template, "$patch")
+	r.Renumbered = lastWrite(o, func(e changes.Entry) bool { return e.Manager == "kube-controller-manager" || e.Manager == "k3s" })
+
+	return r
 }
 
 // lastWrite returns the time of the newest matching entry in managedFields, or zero.

@@ -97,6 +97,26 @@ func Revised(ctx context.Context, h watchers.Reader, of schema.GroupVersionResou
 	return out
 }
 
+// DatedRollouts returns the steps between the revisions of a workload, the oldest first. Each rollback has the best time
+// that the workload's managedFields and its events, newest first, give.
+func DatedRollouts(revisions []Revision, workload *unstructured.Unstructured, events []*kinds.EventRow) []Rollout {
+	steps := rollouts(everyUse(revisions))
+
+	for i := range steps {
+		step := &steps[i]
+		step.Back = step.Back || step.Renumbered.After(step.Created.Add(clockSlack))
+		if !step.Back {
+			continue
+		}
+
+		if at := dateRollback(*step, steps[i+1:], workload, events); at.After(step.At) {
+			step.At = at
+		}
+	}
+
+	return steps
+}
+
 // scaledFromZero matches the event in the wording of newer and of older controllers.
 var scaledFromZero = regexp.MustCompile(`^Scaled up replica set (\S+) (?:from 0 to \d+|to \d+ from 0)$`)
 

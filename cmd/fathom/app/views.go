@@ -30,6 +30,7 @@ import (
 	"fathom/views/kube/preview"
 	"fathom/views/kube/rbac"
 	"fathom/views/kube/states"
+	"fathom/views/kube/timeline"
 	"fathom/views/kube/virt"
 	"fathom/views/kube/volumes"
 )
@@ -41,7 +42,7 @@ func Views() []views.View {
 		kube.ResourceViews(),
 		[]views.View{
 			placement.View(), diagnose.FindView(), diagnose.XrayView(), states.DiffView(), states.DeletedView(),
-			states.CoverageView(), kube.ContextsView(), exec.ForwardsView(),
+			timeline.View(), states.CoverageView(), kube.ContextsView(), exec.ForwardsView(),
 			logs.View("logs"), logs.View("logs-previous"), exec.ShellView("shell"), exec.ShellView("attach"),
 			kube.YAMLView(), kube.DescribeView(), preview.View(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
 			helm.View(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),

@@ -32,6 +32,7 @@ func AppsView() views.View {
 		Keys: []views.Key{
 			views.NewKey("apps.logs", "l", "logs", belowApp("logs")).Hinted().OnRow().Overriding(),
 			views.NewKey("apps.faults", "f", "faults", belowApp("faults")).Hinted().OnRow().Overriding(),
+			views.NewKey("apps.timeline", kube.TimelineKeys, "timeline", (*appList).openTimeline).OnRow().Overriding(),
 		},
 		Needs: views.Objects, Open: newApps,
 	})
@@ -70,6 +71,12 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return kube.TargetOf(p.object(r)), ""
 		},
 		Enter: func(r feed.Row) tea.Cmd { return views.Open(appRef("pods", r.(A))) },
+	})
+}
+
+func (p *appList) openTimeline() tea.Cmd {
+	return list.WithOne(p.Pane, func(app *apps.App) tea.Cmd {
+		return kube.OpenTimeline(p.Env, pane.Object{Kind: kube.AppKind, Namespace: app.Namespace, Name: app.Name}, app.Verdict)
 	})
 }
 

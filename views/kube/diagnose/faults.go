@@ -31,7 +31,24 @@ type faultList struct {
 }
 
 func FaultsView() views.View {
-	return mixedView(views.View{Name: "faults", Aliases: []string{"fault", "problems", "unhealthy"}, Help: "unhealthy objects and root causes", Whole: true, Open: newFaults})
+	return mixedView(views.View{
+		Name: "faults", Aliases: []string{"fault", "problems", "unhealthy"}, Help: "unhealthy objects and root causes", Whole: true,
+		Keys: []views.Key{
+			views.NewKey("faults.timeline", kube.TimelineKeys, "what changed", (*faultList).openTimeline).Hinted().OnRow().Overriding(),
+		},
+		Open: newFaults,
+	})
+}
+
+// openTimeline shows the changes before the selected fault. A Helm release is no object, so its namespace stands for it.
+func (p *faultList) openTimeline() tea.Cmd {
+	return list.WithOne(p.Pane, func(fault *faults.Fault) tea.Cmd {
+		if fault.Of == faults.Release {
+			return kube.OpenTimeline(p.Env, pane.Object{Namespace: fault.Namespace}, fault.Verdict)
+		}
+
+		return kube.OpenTimeline(p.Env, kube.ObjectOf(p.object(fault)), fault.Verdict)
+	})
 }
 
 // whyWithEvidence shows both texts. In JSON they are apart, so that "why" is the same in every view.

@@ -52,7 +52,7 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 
 		i := slices.IndexFunc(kube.Typed(), func(k kube.Kind) bool { return k.Kind == owner.Kind })
 		if i < 0 {
-			all = append(all, history.Configured(ctx, env.Hub, o.Namespace, &pod.Spec, pod.CreationTimestamp.Time)...)
+			all = append(all, configChanges(ctx, env, o.Namespace, &pod.Spec, pod.CreationTimestamp.Time)...)
 			return before{since: since, changes: history.Preceding(all, since)}
 		}
 
@@ -73,7 +73,7 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 	changes := history.Preceding(slices.Concat(
 		history.Revised(ctx, env.Hub, o.GVR, workload, events),
 		history.Scaled(events, o.Kind),
-		history.Configured(ctx, env.Hub, o.Namespace, cmp.Or(refs.PodSpec(workload), &corev1.PodSpec{}), created),
+		configChanges(ctx, env, o.Namespace, cmp.Or(refs.PodSpec(workload), &corev1.PodSpec{}), created),
 		all,
 	), since)
 
@@ -85,6 +85,12 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 	default:
 		return before{since: since, changes: changes, note: describeEarlierFailure(ctx, env, o, changes[0], since)}
 	}
+}
+
+// configChanges uses etcd's history only if it is loaded, because moving the cursor must not make fathom read the WAL.
+func configChanges(ctx context.Context, env *views.Env, namespace string, spec *corev1.PodSpec, created time.Time) []history.Suspect {
+	inferred := history.Configured(ctx, env.Hub, namespace, spec, created)
+	return history.WithRecorded(ctx, env.Source.LoadedHistory(), namespace, spec, inferred)
 }
 
 // describeEarlierFailure names a pod of a workload that failed before the last change, which may then have been an

@@ -1,0 +1,66 @@
+package timeline
+
+import (
+	"context"
+	"time"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/internal/coverage"
+	"fathom/watchers/kinds"
+)
+
+// JournalRecord is an action that was run with fathom in this cluster.
+type JournalRecord struct {
+	ID              string
+	At              time.Time
+	Resource        schema.GroupVersionResource // without a version for etcd's members, keys and leases
+	Namespace, Name string
+	UID             string
+	Title           string // "Scale"
+	Message         string
+	User            string
+	Failed          bool // also if the outcome is unknown
+}
+
+func (t *Tracker) readJournal(ctx context.Context) {
+	if t.sources.Journal == nil {
+		return
+	}
+
+	records, err := t.sources.Journal(ctx)
+	if ctx.Err() != nil {
+		return
+	}
+
+	var gaps []coverage.Gap
+	if err != nil {
+		gaps = append(gaps, coverage.Gap{Resource: "journal records", Level: coverage.Failed, Why: err.Error()})
+	}
+	t.setGaps("journal", gaps)
+
+	for _, record := range records {
+		t.add(journalEntry(t.served.resourceOf(record.Resource), record))
+	}
+}
+
+func journalEntry(resource kinds.Resource, record JournalRecord) *Entry {
+	object := objectNamed(resource, record.Namespace, record.Name, record.UID)
+	if resource.GVR.Version == "" {
+		object.GVR = schema.GroupVersionResource{}
+	}
+
+	summary := record.Title + ": " + record.Message
+
+	return &Entry{
+		Key:     "journal " + record.ID,
+		At:      record.At.Truncate(time.Second),
+		Type:    Action,
+		Object:  object,
+		Summary: summary,
+		Manager: fathomManager + " (" + record.User + ")",
+		Source:  FromJournal,
+		Warning: record.Failed,
+		Details: []string{"Journal: " + summary},
+	}
+}

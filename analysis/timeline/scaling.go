@@ -1,0 +1,74 @@
+package timeline
+
+import (
+	"slices"
+	"time"
+
+	"fathom/watchers/kinds"
+)
+
+// rolloutStep is the time within which a rollout that scales one ReplicaSet also scales the other.
+const rolloutStep = 5 * time.Second
+
+// inferScaling adds a Scaling entry for each ScalingReplicaSet event that no rollout explains. It takes and returns
+// entries oldest first.
+func inferScaling(entries []*Entry) []*Entry {
+	events := map[kinds.ObjectName][]*Entry{}
+	starts := map[kinds.ObjectName][]time.Time{}
+
+	for _, entry := range entries {
+		switch {
+		case entry.scaled != nil:
+			events[entry.workload] = append(events[entry.workload], entry)
+		case entry.Type == Rollout || entry.Type == Creation:
+			starts[entry.Object.ObjectName] = append(starts[entry.Object.ObjectName], entry.At)
+		}
+	}
+
+	for deployment, ofDeployment := range events {
+		current := "" // the ReplicaSet that was last scaled up
+
+		for i, event := range ofDeployment {
+			startsRollout := slices.ContainsFunc(starts[deployment], func(at time.Time) bool {
+				return event.At.Sub(at).Abs() <= rolloutStep
+			})
+
+			ofCurrent := current == "" || current == event.scaled.replicaSet
+			if ofCurrent && !startsRollout && !hasCounterpart(ofDeployment, i) {
+				entries = append(entries, scalingOf(event))
+			}
+
+			if event.scaled.up {
+				current = event.scaled.replicaSet
+			}
+		}
+	}
+
+	slices.SortFunc(entries, Compare)
+	return entries
+}
+
+// hasCounterpart reports whether another ReplicaSet was scaled together with that of the i-th event.
+func hasCounterpart(events []*Entry, i int) bool {
+	for _, direction := range []int{-1, 1} {
+		for j := i; j >= 0 && j < len(events) && events[j].At.Sub(events[i].At).Abs() <= rolloutStep; j += direction {
+			if events[j].scaled.replicaSet != events[i].scaled.replicaSet {
+				return true
+			}
+		}
+	}
+
+	return false
+}
+
+func scalingOf(event *Entry) *Entry {
+	return &Entry{
+		Key:     event.Key + " scaling",
+		At:      event.At,
+		Type:    Scaling,
+		Object:  Object{ObjectName: event.workload, GVR: kinds.Deployments()},
+		Summary: event.Summary,
+		Source:  FromEvents,
+		Details: event.Details,
+	}
+}

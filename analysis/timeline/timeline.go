@@ -1,0 +1,208 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"fathom/internal/coverage"
+	"fathom/internal/figure"
+	"fathom/watchers/kinds"
+	"fathom/watchers/stored"
+)
+
+// Timeline is what a [Tracker] knows at one moment. It is immutable.
+type Timeline struct {
+	Err     error    // why there is no timeline; all other fields are then zero
+	Entries []*Entry // oldest first
+	Reading string   // what has not been read for the first time yet; empty once everything has
+	Gaps    []coverage.Gap
+
+	// Changes and Warnings are sorted times, for a histogram. A repeated event counts at its first and its last time.
+	Changes, Warnings []time.Time
+	// EventsSince is the time of the oldest event. Warnings before it are unknown. It is zero if there are no events.
+	EventsSince time.Time
+
+	// History is nil until it has been read, and if that failed.
+	History *stored.History
+	// Notes say how far back each source reaches, and what was dropped. They are untrusted.
+	Notes []string
+
+	latest map[kinds.ObjectName]int64
+}
+
+// IsLatest reports whether etcd's history has no later change of an entry's object.
+func (t *Timeline) IsLatest(entry *Entry) bool {
+	return entry.Revision != 0 && t.latest[entry.Object.ObjectName] == entry.Revision
+}
+
+const (
+	// faultSlack allows for a fault being dated in whole seconds, by another clock.
+	faultSlack = 2 * time.Second
+	// recentEnough is how long before a fault a change is a better suspect than a later restart.
+	recentEnough = time.Hour
+)
+
+// LastChangeBefore returns the entry that most likely caused a fault, or nil. Restarts and pod churn are symptoms. A
+// rollout that only restarts the pods applies an earlier change, so a recent one is preferred to it.
+func (t *Timeline) LastChangeBefore(fault time.Time) *Entry {
+	var restart *Entry
+
+	for _, entry := range slices.Backward(t.Entries) {
+		switch {
+		case entry.At.After(fault.Add(faultSlack)):
+		case entry.Type == Restart, entry.Type == PodChurn, entry.Type == Gap:
+		case restart != nil && (fault.Sub(entry.At) > recentEnough || entry.Type == Creation):
+			return restart
+		case entry.IsRestartOnly():
+			restart = cmp.Or(restart, entry)
+		default:
+			return entry
+		}
+	}
+
+	return restart
+}
+
+// findings are what the readers have found so far.
+type findings struct {
+	changes, churn *store
+	warnings       []time.Time
+	eventsSince    time.Time
+
+	history   *stored.History
+	following bool // the history reports changes as they happen
+
+	gaps    map[string][]coverage.Gap // by source; a source that was read has an entry
+	pending []string
+}
+
+func newFindings() findings {
+	return findings{
+		changes: newStore(changeLimits),
+		churn:   newStore(churnLimits),
+		gaps:    map[string][]coverage.Gap{},
+		pending: []string{readingHistory, readingObjects, readingEvents},
+	}
+}
+
+// storeFor keeps pods apart, so that they do not displace what caused them.
+func (f *findings) storeFor(entry *Entry) *store {
+	if entry.Type == PodChurn || entry.Type == Restart {
+		return f.churn
+	}
+
+	return f.changes
+}
+
+// assembleIfChanged returns nil if nothing was found since the last call.
+func (t *Tracker) assembleIfChanged() *Timeline {
+	t.mu.Lock()
+	if !t.dirty {
+		t.mu.Unlock()
+		return nil
+	}
+
+	t.dirty = false
+	timeline, entries := t.found.snapshot()
+	t.mu.Unlock()
+
+	timeline.arrange(entries, t.query.Since)
+	return timeline
+}
+
+// snapshot copies what assembling needs, so that the readers can go on meanwhile.
+func (f *findings) snapshot() (*Timeline, []*Entry) {
+	timeline := &Timeline{Warnings: f.warnings, EventsSince: f.eventsSince, History: f.history}
+	if len(f.pending) > 0 {
+		timeline.Reading = f.pending[0]
+	}
+
+	for _, source := range slices.Sorted(maps.Keys(f.gaps)) {
+		timeline.Gaps = append(timeline.Gaps, f.gaps[source]...)
+	}
+
+	timeline.Notes = slices.Concat(describeHistory(f.history), f.describeEvents(), f.describeDropped())
+
+	entries := slices.AppendSeq(slices.Collect(maps.Values(f.changes.entries)), maps.Values(f.churn.entries))
+	if floor := f.changes.floor; !floor.IsZero() {
+		entries = append(entries, gapEntry("dropped", floor, "older rows were dropped to limit memory"))
+	}
+
+	return timeline, entries
+}
+
+// arrange turns what the sources report into rows.
+func (t *Timeline) arrange(entries []*Entry, since time.Time) {
+	slices.SortFunc(entries, Compare)
+	entries = mergeDuplicates(inferScaling(entries))
+
+	t.latest = map[kinds.ObjectName]int64{}
+	for _, entry := range entries {
+		name := entry.Object.ObjectName
+		t.latest[name] = max(t.latest[name], entry.Revision)
+
+		if entry.Type != PodChurn && entry.Type != Restart && entry.Type != Gap {
+			t.Changes = append(t.Changes, entry.At)
+		}
+	}
+
+	t.Entries = foldSteps(entries)
+	if len(t.Entries) == 0 {
+		since = laterOf(since, time.Unix(0, 0))
+	} else if since.IsZero() {
+		since = t.Entries[0].At
+	}
+
+	for _, gap := range historyGaps(t.History) {
+		if gap.At.After(since) {
+			t.Entries = append(t.Entries, gap)
+		}
+	}
+	slices.SortFunc(t.Entries, Compare)
+}
+
+func gapEntry(key string, at time.Time, summary string) *Entry {
+	return &Entry{Key: "gap " + key, At: at, Type: Gap, Summary: summary}
+}
+
+func (f *findings) describeEvents() []string {
+	const others = " managedFields: last write per manager. ReplicaSets: revisions still kept."
+
+	gaps, read := f.gaps["events"]
+	switch {
+	case !read:
+		return nil
+	case !f.eventsSince.IsZero():
+		return []string{"Events: since " + figure.Clock(f.eventsSince) + "." + others}
+	case len(gaps) > 0:
+		return []string{"Events: unknown." + others}
+	default:
+		return []string{"Events: none." + others}
+	}
+}
+
+func (f *findings) describeDropped() []string {
+	var dropped []string
+
+	if floor := f.changes.floor; !floor.IsZero() {
+		dropped = append(dropped, "rows before "+figure.Clock(floor))
+	}
+	if floor := f.churn.floor; !floor.IsZero() {
+		dropped = append(dropped, "pod rows before "+figure.Clock(floor))
+	}
+	if floor := f.changes.versionFloor; !floor.IsZero() {
+		dropped = append(dropped, "diffs until "+figure.Clock(floor))
+	}
+	if busy := len(f.changes.thinned); busy > 0 {
+		dropped = append(dropped, "older rows of "+figure.Plural(busy, "busy object"))
+	}
+
+	if len(dropped) == 0 {
+		return nil
+	}
+
+	return []string{fmt.Sprintf("Dropped to limit memory: %s; choose a namespace or an object.", figure.Some(dropped, len(dropped)))}
+}

@@ -1,0 +1,137 @@
+package timeline
+
+import (
+	"cmp"
+	"time"
+
+	"fathom/analysis/timeline"
+	"fathom/theme"
+	"fathom/views"
+	"fathom/views/kube"
+	"fathom/views/list"
+	"fathom/watchers/feed"
+)
+
+// estimateMark precedes a time that is not exact.
+const estimateMark = "~"
+
+func columns(env *views.Env) []list.Column {
+	manager := list.Styled("MANAGER", "manager", func(r *row) (string, theme.Style) {
+		if r.Manager == "" {
+			return "-", theme.Dim
+		}
+		return r.Manager, theme.Default
+	})
+	source := list.Word("SOURCE", "source", func(r *row) string { return cmp.Or(string(r.Source), "-") })
+
+	return []list.Column{
+		timeColumn(),
+		kube.NamespaceColumn().WithPriority(2),
+		objectColumn(),
+		changeColumn(env.Theme),
+		manager.WithWidth(16).WithMax(26).WithPriority(3).JSON(func(r feed.Row) any { return r.(*row).Manager }),
+		source.Styled(theme.Dim).WithWidth(10).WithMax(18).WithPriority(4).JSON(func(r feed.Row) any { return r.(*row).Source }),
+		list.Word("TYPE", "type", func(r *row) string { return string(r.Type) }).OnlyWide(),
+		list.Decimal("REVISION", "revision", func(r *row) int64 { return r.Revision }).OnlyWide(),
+		list.Data("estimated", func(r *row) any { return r.Estimated }),
+		list.Data("kind", func(r *row) any { return r.Object.Kind }),
+		list.Data("name", func(r *row) any { return r.Object.Name }),
+		list.Data("steps", func(r *row) any { return len(r.Steps) }),
+	}
+}
+
+func markEstimate(entry *timeline.Entry, text string) string {
+	if entry.Estimated {
+		return estimateMark + text
+	}
+
+	return text
+}
+
+// formatTime leaves out what a time has in common with now.
+func formatTime(at, now time.Time) string {
+	at = at.Local()
+	now = now.Local()
+
+	switch {
+	case at.Year() != now.Year():
+		return at.Format(time.DateOnly)
+	case at.YearDay() != now.YearDay():
+		return at.Format("Jan 02 15:04")
+	default:
+		return at.Format(time.TimeOnly)
+	}
+}
+
+func formatAbsolute(entry *timeline.Entry) string {
+	return markEstimate(entry, entry.At.Local().Format(time.DateTime+" MST"))
+}
+
+func timeColumn() list.Column {
+	column := list.When("TIME", "time", func(r *row) time.Time { return r.At }).WithPriority(0).WithWidth(9).WithMax(13)
+
+	column.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
+		entry := r.(*row).Entry
+		return markEstimate(entry, formatTime(entry.At, now)), theme.Default
+	}
+	column.Printed = func(r feed.Row) string { return formatAbsolute(r.(*row).Entry) }
+
+	return column
+}
+
+func nameOf(object timeline.Object) string {
+	switch {
+	case object.Kind == "":
+		return "-"
+	case object.Name == "":
+		return object.Kind
+	default:
+		return object.Kind + "/" + object.Name
+	}
+}
+
+func objectColumn() list.Column {
+	column := list.Styled("OBJECT", "object", func(r *row) (string, theme.Style) {
+		if r.parent != nil {
+			return nameOf(r.Object), theme.Default
+		}
+		return nameOf(r.Object), theme.Strong
+	})
+
+	return column.Names().WithPriority(0).WithMin(22).WithWidth(28).WithMax(44)
+}
+
+func styleOf(entry *timeline.Entry) theme.Style {
+	switch {
+	case entry.Warning, entry.Type == timeline.Deletion, entry.Type == timeline.Gap:
+		return theme.Warn
+	case entry.Type == timeline.Rollout, entry.Type == timeline.Helm:
+		return theme.Info
+	case entry.Type == timeline.Creation:
+		return theme.Good
+	case entry.Type == timeline.PodChurn:
+		return theme.Dim
+	default:
+		return theme.Default
+	}
+}
+
+func changeColumn(th *theme.Theme) list.Column {
+	column := list.Styled("CHANGE", "change", func(r *row) (string, theme.Style) {
+		prefix := "  "
+
+		switch {
+		case r.parent != nil:
+			prefix = "    "
+		case r.expanded:
+			prefix = string(th.Glyphs().Open) + " "
+		case len(r.Steps) > 0:
+			prefix = string(th.Glyphs().Closed) + " "
+		}
+
+		return prefix + r.Summary, styleOf(r.Entry)
+	})
+	column.Printed = func(r feed.Row) string { return r.(*row).Summary }
+
+	return column.WithPriority(0).Flex().WithMin(28).WithWidth(36)
+}

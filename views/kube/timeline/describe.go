@@ -1,0 +1,107 @@
+package timeline
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/analysis/timeline"
+	"fathom/internal/figure"
+	"fathom/views/document"
+	"fathom/watchers"
+	"fathom/watchers/etcd/codec"
+)
+
+const (
+	mostDiffLines = 5000
+	mostStepLines = 200
+	// longSummary is the length from which a row may have cut its summary.
+	longSummary = 28
+)
+
+// diffID changes when there is more to say about an entry.
+func diffID(entry *timeline.Entry) string {
+	if entry == nil {
+		return ""
+	}
+
+	return fmt.Sprint(entry.Key, " ", len(entry.Steps), " ", len(entry.Details), " ", entry.Summary)
+}
+
+// describeEntry returns the text beside a row: its diff, and whatever else is known.
+func describeEntry(ctx context.Context, entry *timeline.Entry) []string {
+	var lines []string
+	if len(entry.Summary) > longSummary {
+		lines = append(lines, "# "+entry.Summary)
+	}
+
+	lines = append(lines, diffLines(ctx, entry)...)
+	for _, detail := range entry.Details {
+		lines = append(lines, "# "+detail)
+	}
+
+	return append(lines, stepLines(entry.Steps)...)
+}
+
+func diffLines(ctx context.Context, entry *timeline.Entry) []string {
+	before := encodeForDiff(entry.Before)
+	after := encodeForDiff(entry.After)
+	options := codec.Options{Err: ctx.Err}
+
+	switch {
+	case before != nil && after != nil, entry.Type == timeline.Creation && after != nil, before != nil:
+		return document.DiffLines(codec.Diff("", before, after, options), mostDiffLines)
+	case after != nil:
+		lines := document.DiffLines(codec.Diff("", nil, after, options), mostDiffLines)
+		return append([]string{"# The previous version is not in the history. This is the version after the change:"}, lines...)
+	case timeline.IsSecret(entry.Object.GVR):
+		return []string{"# The timeline does not read the values of Secrets."}
+	case len(entry.Details) == 0 && len(entry.Steps) == 0 && entry.Type != timeline.Gap:
+		return []string{"# No diff is available for this row."}
+	default:
+		return nil
+	}
+}
+
+// encodeForDiff leaves out what changes with every write, and kubectl's copy of the manifest.
+func encodeForDiff(version []byte) []byte {
+	if version == nil {
+		return nil
+	}
+
+	object, err := watchers.Unstructured(version)
+	if err != nil {
+		return nil
+	}
+
+	delete(object.Object, "status")
+	for _, field := range []string{"resourceVersion", "generation", "managedFields"} {
+		unstructured.RemoveNestedField(object.Object, "metadata", field)
+	}
+	unstructured.RemoveNestedField(object.Object, "metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration")
+
+	data, err := json.Marshal(object.Object)
+	if err != nil {
+		return nil
+	}
+
+	return data
+}
+
+func stepLines(steps []*timeline.Entry) []string {
+	if len(steps) == 0 {
+		return nil
+	}
+
+	lines := []string{"# " + figure.Plural(len(steps), "step") + "; Enter expands the row."}
+	for _, step := range slices.Backward(steps[max(0, len(steps)-mostStepLines):]) {
+		at := markEstimate(step, step.At.Local().Format(time.TimeOnly))
+		lines = append(lines, fmt.Sprintf("%9s  %s  %s", at, nameOf(step.Object), step.Summary))
+	}
+
+	return lines
+}

@@ -1,0 +1,321 @@
+// Package timeline draws :timeline, the list of what changed. The rules are in analysis/timeline.
+package timeline
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/actions"
+	"fathom/analysis/timeline"
+	"fathom/internal/safe"
+	"fathom/keymap"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/detail"
+	"fathom/views/document"
+	"fathom/views/kube"
+	"fathom/views/list"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// The keys that apply only to some rows.
+const (
+	revertKey       keymap.Intent = "timeline.revert"
+	travelKey       keymap.Intent = "timeline.at"
+	dependenciesKey keymap.Intent = "timeline.dependencies"
+)
+
+// View declares :timeline.
+func View() views.View {
+	return views.View{
+		Name: "timeline", Help: "what changed, when and by which manager", Title: "Timeline",
+		Whole: true, Needs: views.Objects, Arg: parseArgument,
+		Keys: []views.Key{
+			views.NewKey("timeline.diff", "d", "full diff", (*timelinePane).toggleFullDiff).Hinted().OnRow(),
+			views.NewKey(revertKey, "u", "revert", (*timelinePane).revert).Hinted().OnRow().Writing(),
+			kube.RestoreKey("restore this version").Hinted(),
+			views.NewKey(travelKey, "a", "cluster at this moment", (*timelinePane).travel).Hinted().OnRow(),
+			views.NewKey("timeline.object", "o", "go to object", (*timelinePane).goToObject).OnRow(),
+			views.NewKey(dependenciesKey, "D", "toggle dependencies", (*timelinePane).toggleDependencies).Hinted(),
+		},
+		ObjectKeys: []views.Key{{
+			Key: keymap.Key{Keys: kube.TimelineKeys, Help: "timeline"},
+			ID:  "object.timeline",
+			Do:  openForSelected,
+		}},
+		Over: []keymap.Scope{keymap.Table}, Open: newTimeline,
+	}
+}
+
+func openForSelected(env *views.Env, p pane.Pane) tea.Cmd {
+	return views.WithRow(p.(views.OnObject), func(o pane.Object, row feed.Row) tea.Cmd {
+		return kube.OpenTimeline(env, o, kinds.VerdictOf(row))
+	})
+}
+
+// timelinePane is the list with its histogram, the selected row's diff, and a note on the sources.
+type timelinePane struct {
+	*list.Pane
+	options options
+	query   timeline.Query
+	subject string // in the title
+
+	board   *board
+	tracker *timeline.Tracker
+	stop    context.CancelFunc // nil unless the tracker runs
+
+	shown    *timeline.Timeline // never nil
+	suspect  string             // the key of the last change before the fault
+	progress string             // of reading the history
+	seeking  bool               // the cursor follows the suspect
+
+	diff     detail.Text
+	fullDiff bool // only the diff is shown, and the keys move in it
+}
+
+// sideBySideWidth leaves the rows about 110 cells.
+const sideBySideWidth = 180
+
+func newTimeline(env *views.Env, ref pane.Ref) (pane.Pane, error) {
+	parsed, _, err := cutOptions(ref.Command, env.AsOf())
+	if err != nil {
+		return nil, err
+	}
+
+	p := &timelinePane{
+		options: parsed,
+		board:   newBoard(env.Group, parsed.fault),
+		shown:   &timeline.Timeline{},
+		seeking: !parsed.fault.IsZero(),
+		diff:    detail.NewText(env, document.DiffSpans),
+	}
+	p.diff.From = sideBySideWidth
+	p.query, p.subject = queryOf(ref, parsed)
+	p.tracker = timeline.NewTracker(sourcesOf(env), p.query)
+
+	p.Pane, err = list.New(env, ref, list.Spec{
+		One:     "change",
+		Columns: columns(env),
+		Order:   newestFirst,
+		Rows:    p.board.source.Open,
+		Empty:   p.describeEmpty,
+	})
+	if !p.seeking {
+		p.Table.FollowTop(func() int { return 0 })
+	}
+
+	return p, err
+}
+
+func (p *timelinePane) describeEmpty(state feed.State) string {
+	if state.Phase != feed.Live {
+		return cmp.Or(state.Why, "loading…")
+	}
+
+	return kube.NothingFound("No changes found. " + strings.Join(p.shown.Notes, " "))(state)
+}
+
+// Open implements Pane.
+func (p *timelinePane) Open() {
+	p.Pane.Open()
+
+	if p.stop == nil {
+		tracker := p.tracker
+		p.stop = p.Env.Group.Start("timeline", func(ctx context.Context) {
+			tracker.Run(ctx, func(t *timeline.Timeline) { p.board.show(ctx, t) })
+		})
+	}
+}
+
+// Close implements Pane.
+func (p *timelinePane) Close() {
+	p.stopTracker()
+	p.diff.Stop()
+	p.Pane.Close()
+}
+
+func (p *timelinePane) stopTracker() {
+	if p.stop != nil {
+		p.stop()
+		p.stop = nil
+	}
+}
+
+// Start implements Starter. Open has begun the reading.
+func (p *timelinePane) Start() tea.Cmd { return nil }
+
+// Refresh implements Refresher. It reads everything again, including what the object depends on.
+func (p *timelinePane) Refresh() tea.Cmd {
+	p.stopTracker()
+	p.tracker = timeline.NewTracker(sourcesOf(p.Env), p.query)
+	p.Open()
+
+	return nil
+}
+
+// Acted implements pane.Acted.
+func (p *timelinePane) Acted([]actions.Outcome) tea.Cmd {
+	p.tracker.Reread()
+	return nil
+}
+
+// Sync implements Pane.
+func (p *timelinePane) Sync() bool {
+	changed := p.Pane.Sync()
+
+	if latest := p.board.latest.Load(); latest != nil && latest.timeline != p.shown {
+		p.shown = latest.timeline
+		p.suspect = latest.suspect
+		changed = true
+	}
+
+	if p.seeking && p.suspect != "" {
+		found := p.Table.MoveTo(p.suspect)
+		p.seeking = !found || p.shown.Reading != ""
+	}
+
+	progress := ""
+	if p.shown.Reading != "" && p.Env.Source != nil {
+		progress = p.Env.Source.Opening()
+	}
+	changed = changed || progress != p.progress
+	p.progress = progress
+
+	return changed
+}
+
+// Title implements Pane.
+func (p *timelinePane) Title() pane.Title {
+	title := p.Pane.Title()
+
+	switch namespace := p.Opened.Object.Namespace; {
+	case p.subject != "" && namespace != "":
+		title.Scope = safe.String(p.subject + " in " + namespace)
+	case p.subject != "":
+		title.Scope = safe.String(p.subject)
+	}
+
+	return title
+}
+
+// selected returns the entry under the cursor, or nil.
+func (p *timelinePane) selected() *timeline.Entry {
+	if selected := list.Selected[*row](p.Pane); selected != nil {
+		return selected.Entry
+	}
+
+	return nil
+}
+
+// Follow implements Follower. It formats the diff of the selected row.
+func (p *timelinePane) Follow() tea.Cmd {
+	entry := p.selected()
+	if entry == nil {
+		return nil
+	}
+
+	return p.diff.Look(p.Env, p, diffID(entry), func(ctx context.Context) ([]string, error) {
+		return describeEntry(ctx, entry), nil
+	})
+}
+
+// Update implements Updater.
+func (p *timelinePane) Update(msg any) tea.Cmd {
+	if read, ok := msg.(detail.Read); ok {
+		p.diff.Take(read, diffID(p.selected()))
+		return p.Follow()
+	}
+
+	return p.Pane.Update(msg)
+}
+
+// Do implements Pane.
+func (p *timelinePane) Do(intent keymap.Intent) tea.Cmd {
+	p.seeking = false
+
+	switch entry := p.selected(); {
+	case intent == keymap.Enter && entry != nil && len(entry.Steps) > 0 && !p.fullDiff:
+		return p.Env.Go(views.Job{What: "expanding a row"}, func(context.Context) tea.Msg {
+			p.board.toggle(entry.Key)
+			return pane.PullMsg{}
+		})
+	case intent == keymap.Enter:
+		return p.toggleFullDiff()
+	case p.fullDiff && views.Move(p.diff.View, intent):
+		return nil
+	}
+
+	return tea.Batch(p.Pane.Do(intent), p.Follow())
+}
+
+// Click implements Clicker.
+func (p *timelinePane) Click(_, y int) tea.Cmd {
+	if p.fullDiff {
+		return nil
+	}
+
+	p.seeking = false
+	p.Point(y)
+
+	return p.Follow()
+}
+
+// Wheel implements Wheeler.
+func (p *timelinePane) Wheel(lines int) tea.Cmd {
+	p.seeking = false
+
+	if !p.fullDiff {
+		return p.Pane.Wheel(lines)
+	}
+
+	direction := keymap.Down
+	if lines < 0 {
+		direction = keymap.Up
+	}
+	for range max(lines, -lines) {
+		views.Move(p.diff.View, direction)
+	}
+
+	return nil
+}
+
+func (p *timelinePane) toggleFullDiff() tea.Cmd {
+	entry := p.selected()
+	if entry == nil {
+		return views.Toast(p.NoRow(), true)
+	}
+
+	p.Table.MoveTo(entry.Key) // so that a new change does not take the cursor along
+	p.seeking = false
+	p.fullDiff = !p.fullDiff
+	p.diff.Wanted = true
+
+	return p.Follow()
+}
+
+// Stop implements Stopper. Esc leaves the full diff first.
+func (p *timelinePane) Stop() bool {
+	was := p.fullDiff
+	p.fullDiff = false
+
+	return was
+}
+
+// Print implements Printer. It waits until every source has been read.
+func (p *timelinePane) Print(wide bool) (views.Printed, bool, error) {
+	switch state := p.State(); {
+	case p.shown.Err != nil:
+		return views.Printed{}, false, p.shown.Err
+	case state.Phase != feed.Live || state.Doing != "" || p.shown.Reading != "":
+		return views.Printed{}, false, nil
+	}
+
+	return p.Pane.Print(wide)
+}
+
+// Doubt says on stderr how far back the printed rows reach.
+func (p *timelinePane) Doubt() string { return strings.Join(p.shown.Notes, " ") }
