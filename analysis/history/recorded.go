@@ -8,13 +8,13 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/refs"
 	"fathom/internal/coverage"
 	"fathom/internal/diff/changes"
 	"fathom/internal/figure"
 	"fathom/watchers"
+	"fathom/watchers/etcd/codec"
 	"fathom/watchers/stored"
 )
 
@@ -32,9 +32,13 @@ func WithRecorded(ctx context.Context, past *stored.History, namespace string, s
 	}
 
 	used := refs.OfPod(spec)
-	query := stored.ChangeQuery{Select: func(of schema.GroupResource, in, name string) bool {
-		return in == namespace && !refs.IsPublished(name) && slices.ContainsFunc(used, func(reference refs.Reference) bool {
-			return reference.Name == name && reference.Kind == recordedKinds[of.String()]
+	query := stored.ChangeQuery{Select: func(id codec.ObjectID) bool {
+		if id.Group != "" || id.Namespace != namespace || refs.IsPublished(id.Name) {
+			return false
+		}
+
+		return slices.ContainsFunc(used, func(reference refs.Reference) bool {
+			return reference.Name == id.Name && reference.Kind == recordedKinds[id.Resource]
 		})
 	}}
 
@@ -59,7 +63,7 @@ func suspectOf(ctx context.Context, change stored.Change) (Suspect, bool) {
 	case change.Deleted:
 		suspect.what = object + " was deleted"
 		return suspect, true
-	case change.Before == nil || change.After == nil || change.Of.Resource == "secrets":
+	case change.Before == nil || change.After == nil:
 		return suspect, true
 	}
 

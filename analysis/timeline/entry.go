@@ -85,7 +85,9 @@ type Entry struct {
 }
 
 // IsRestartOnly reports whether a rollout replaced the pods without changing their configuration.
-func (e *Entry) IsRestartOnly() bool { return e.Type == Rollout && e.Summary == rolloutPrefix+"restarted" }
+func (e *Entry) IsRestartOnly() bool {
+	return e.Type == Rollout && e.Summary == rolloutPrefix+"restarted"
+}
 
 func (e *Entry) versionBytes() int { return len(e.Before) + len(e.After) }
 

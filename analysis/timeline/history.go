@@ -14,6 +14,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/run"
 	"fathom/watchers"
+	"fathom/watchers/etcd/codec"
 	"fathom/watchers/kinds"
 	"fathom/watchers/stored"
 )
@@ -85,8 +86,9 @@ func (t *Tracker) readHistory(ctx context.Context) []coverage.Gap {
 	return ledger.Gaps()
 }
 
-func (t *Tracker) selects(of schema.GroupResource, namespace, name string) bool {
-	return !isNoise(of) && t.scope.mayHave(t.served.resourceOf(of.WithVersion("")), namespace, name)
+func (t *Tracker) selects(id codec.ObjectID) bool {
+	of := schema.GroupResource{Group: id.Group, Resource: id.Resource}
+	return !isNoise(of) && t.scope.mayHave(t.served.resourceOf(of.WithVersion("")), id.Namespace, id.Name)
 }
 
 func (t *Tracker) record(change stored.Change) {

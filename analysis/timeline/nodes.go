@@ -68,7 +68,7 @@ func isUnhealthy(condition corev1.NodeCondition) bool {
 		return condition.Status != corev1.ConditionTrue
 	}
 
-	return condition.Status != corev1.ConditionUnknown && 
+	return condition.Status != corev1.ConditionUnknown &&
 		conditions.Unhealthy(string(condition.Type), string(condition.Status), condition.Reason)
 }
 

@@ -101,8 +101,7 @@ func decodeOrNil(version []byte) *unstructured.Unstructured {
 // objectEntry describes a change of any kind of object, or returns nil if it is noise.
 func (r *recorder) objectEntry(resource kinds.Resource, change stored.Change) *Entry {
 	groupResource := resource.GVR.GroupResource()
-	comparable := change.Before != nil && change.After != nil && !IsSecret(resource.GVR)
-	if comparable && differsOnlyInStatus(groupResource, change.Before, change.After) {
+	if change.Before != nil && change.After != nil && differsOnlyInStatus(groupResource, change.Before, change.After) {
 		return nil
 	}
 
@@ -113,7 +112,7 @@ func (r *recorder) objectEntry(resource kinds.Resource, change stored.Change) *E
 	if known == nil {
 		known = before
 	}
-	if known == nil || known.GetUID() == "" && IsSecret(resource.GVR) {
+	if known == nil || IsSecret(resource.GVR) {
 		return r.opaqueEntry(resource, change)
 	}
 
@@ -130,10 +129,8 @@ func (r *recorder) objectEntry(resource kinds.Resource, change stored.Change) *E
 	}
 
 	entry := r.newEntry(change, objectOf(resource, known), Update, "")
-	if !IsSecret(resource.GVR) {
-		entry.Before = change.Before
-		entry.After = change.After
-	}
+	entry.Before = change.Before
+	entry.After = change.After
 
 	switch {
 	case change.Deleted:
@@ -193,15 +190,13 @@ func (r *recorder) opaqueEntry(resource kinds.Resource, change stored.Change) *E
 
 func (r *recorder) describeUpdate(entry *Entry, change stored.Change, before, after *unstructured.Unstructured) *Entry {
 	what := changes.Between(before.Object, after.Object, nil).What
-	if len(what) == 0 && !IsSecret(entry.Object.GVR) {
+	if len(what) == 0 {
 		return nil
 	}
 
 	entry.Summary = strings.Join(what, ", ")
 
 	switch {
-	case len(what) == 0:
-		entry.Summary = "updated"
 	case isWorkload(entry.Object.ObjectName) && differsAt(before, after, "spec", "template"):
 		entry.Type = Rollout
 		entry.Summary = rolloutPrefix + entry.Summary

@@ -1,0 +1,115 @@
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/internal/testutil/testcluster"
+)
+
+// reportNewPod acts as the kubelet of the one pod in the namespace that has a node and no container status yet.
+func reportNewPod(t *testing.T, c *testcluster.Cluster, state corev1.ContainerState) {
+	pods := c.Kube(t).CoreV1().Pods("store")
+
+	phase, ready := corev1.PodPending, corev1.ConditionFalse
+	if state.Running != nil {
+		phase, ready = corev1.PodRunning, corev1.ConditionTrue
+	}
+
+	eventually(t, "a new pod", func() error {
+		list, err := pods.List(t.Context(), metav1.ListOptions{})
+		if err != nil {
+			return err
+		}
+
+		for _, pod := range list.Items {
+			if pod.Spec.NodeName == "" || len(pod.Status.ContainerStatuses) > 0 {
+				continue
+			}
+
+			pod.Status.Phase = phase
+			pod.Status.Conditions = append(pod.Status.Conditions,
+				corev1.PodCondition{Type: corev1.PodReady, Status: ready, LastTransitionTime: metav1.Now()})
+			pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", Image: "web:1", Ready: state.Running != nil, State: state}}
+
+			_, err := pods.UpdateStatus(t.Context(), &pod, metav1.UpdateOptions{})
+			return err
+		}
+
+		return errors.New("none yet")
+	})
+}
+
+// TestTimelineRevertsTheCauseOfAFault starts fathom only after an edit has broken a rollout and etcd has forgotten it.
+func TestTimelineRevertsTheCauseOfAFault(t *testing.T) {
+	c := ownLong(t, "--seed", "none", "--nodes", "2", "--members", "1", "--lean")
+	env := c.Env(t)
+	backups := t.TempDir()
+
+	c.Kubectl(t, "apply", "-f", "testdata/timeline.yaml")
+	reportNewPod(t, c, corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}})
+	c.Kubectl(t, "rollout", "status", "-n", "store", "deploy/web")
+
+	if _, stderr, code := testcluster.Fathom(t, env, "snapshot", "save", filepath.Join(backups, "before.db")); code != 0 {
+		t.Fatalf("snapshot save exits with %d: %s", code, stderr)
+	}
+
+	c.Kubectl(t, "patch", "-n", "store", "configmap/settings", "--field-manager=tidy-up", "-p", `{"data":{"mode":null,"Mode":"fast"}}`)
+	c.Kubectl(t, "patch", "-n", "store", "configmap/unrelated", "-p", `{"data":{"size":"large"}}`)
+	c.Kubectl(t, "rollout", "restart", "-n", "store", "deploy/web")
+	reportNewPod(t, c, corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{
+		Reason:  "CreateContainerConfigError",
+		Message: "couldn't find key mode in ConfigMap store/settings",
+	}})
+
+	// A later change of the same object, which the revert must keep. It has to be after the fault by more than clocks differ.
+	broken := time.Now()
+	eventually(t, "a later second", func() error {
+		if time.Since(broken) < 4*time.Second {
+			return errors.New("too early")
+		}
+		return nil
+	})
+	c.Kubectl(t, "patch", "-n", "store", "configmap/settings", "-p", `{"data":{"colour":"blue"}}`)
+
+	etcd := c.Etcd(t)
+	newest, err := etcd.Put(t.Context(), "/compacted", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := etcd.Compact(t.Context(), newest.Header.Revision, clientv3.WithCompactPhysical()); err != nil {
+		t.Fatal(err)
+	}
+
+	flags := fmt.Sprintf("--etcd-data-dir %s --backup-dir %s", filepath.Join(c.HostRoot(), "var/lib/etcd"), backups)
+	term := testcluster.Open(t, 120, 40, env, flags+" -c 'faults store'")
+	term.WaitFor("web", "ctrl+t what changed")
+
+	term.Keys("C-t")
+	screen := term.WaitFor("Deployment web and dependencies", "rollout: restarted", "by tidy-up (etcd)", "-  mode: fast", "+  Mode: fast", "before.db")
+	checkFrame(t, screen, 40)
+	if strings.Contains(screen, "unrelated") || strings.Count(screen, "rollout: ") != 1 {
+		t.Errorf("want one rollout, and only what the workload depends on:\n%s", screen)
+	}
+
+	term.Type("u")
+	term.WaitFor(testcluster.AsksYes, "key mode added", "key Mode removed")
+	term.Answer("y")
+	term.WaitFor("was reverted", "fathom (")
+
+	const want = `{"colour":"blue","mode":"fast"}`
+	if got := c.Kubectl(t, "get", "-n", "store", "configmap/settings", "-o", "jsonpath={.data}"); strings.TrimSpace(got) != want {
+		t.Errorf("data after the revert is %s, want %s", got, want)
+	}
+
+	term.Command("q")
+	term.WaitFor("exit=0")
+}
