@@ -84,11 +84,6 @@ type Entry struct {
 	scaled       *replicaSetScaling
 }
 
-// IsRestartOnly reports whether a rollout replaced the pods without changing their configuration.
-func (e *Entry) IsRestartOnly() bool {
-	return e.Type == Rollout && e.Summary == rolloutPrefix+"restarted"
-}
-
 func (e *Entry) versionBytes() int { return len(e.Before) + len(e.After) }
 
 // Compare orders entries from the oldest to the newest. Times have whole seconds, so revisions break ties.

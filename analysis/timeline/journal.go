@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -44,10 +45,13 @@ func (t *Tracker) readJournal(ctx context.Context) {
 	}
 }
 
+var etcdKinds = map[string]string{"members": "etcd member", "keys": "etcd key", "leases": "etcd lease"}
+
 func journalEntry(resource kinds.Resource, record JournalRecord) *Entry {
 	object := objectNamed(resource, record.Namespace, record.Name, record.UID)
 	if resource.GVR.Version == "" {
 		object.GVR = schema.GroupVersionResource{}
+		object.Kind = cmp.Or(etcdKinds[resource.GVR.Resource], object.Kind)
 	}
 
 	summary := record.Title + ": " + record.Message

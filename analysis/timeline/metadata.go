@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"strconv"
 	"time"
 
@@ -65,7 +66,19 @@ func creationEntry(object Object, at time.Time) *Entry {
 	return &Entry{Key: keyOf(object, "created"), At: at, Type: Creation, Object: object, Summary: "created", Source: FromMetadata}
 }
 
+// fieldNames replace the verbs by which package changes knows some fields. Owning such a field does not mean changing it.
+var fieldNames = map[string]string{
+	"uncordoned or cordoned": "unschedulable",
+	"resumed or paused":      "paused",
+	"resumed or suspended":   "suspend",
+	"restarted":              "annotation restartedAt",
+}
+
 func writeEntry(object Object, write changes.Entry, fields []string) *Entry {
+	for i, field := range fields {
+		fields[i] = cmp.Or(fieldNames[field], field)
+	}
+
 	details := []string{"managedFields records only a manager's last write and the fields it owns:"}
 	details = append(details, fields[:min(len(fields), mostOwnedFields)]...)
 	if more := len(fields) - mostOwnedFields; more > 0 {

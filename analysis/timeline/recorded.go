@@ -190,6 +190,7 @@ func (r *recorder) opaqueEntry(resource kinds.Resource, change stored.Change) *E
 
 func (r *recorder) describeUpdate(entry *Entry, change stored.Change, before, after *unstructured.Unstructured) *Entry {
 	what := changes.Between(before.Object, after.Object, nil).What
+	what = slices.DeleteFunc(what, isConditionTaint)
 	if len(what) == 0 {
 		return nil
 	}
@@ -218,6 +219,9 @@ func (r *recorder) describeUpdate(entry *Entry, change stored.Change, before, af
 
 	return entry
 }
+
+// isConditionTaint reports whether a change only repeats a node's condition or its cordon.
+func isConditionTaint(what string) bool { return strings.HasPrefix(what, "taint node.kubernetes.io/") }
 
 func differsAt(before, after *unstructured.Unstructured, path ...string) bool {
 	old, _, _ := unstructured.NestedFieldNoCopy(before.Object, path...)

@@ -65,7 +65,7 @@ func (t *Tracker) sweepResource(ctx context.Context, resource kinds.Resource) {
 
 			t.add(metadataEntries(resource, meta, t.oldestKept())...)
 			if isWorkload(objectOf(resource, meta).ObjectName) {
-				workloads = append(workloads, withoutSpecifics(meta))
+				workloads = append(workloads, withoutAnnotations(meta))
 			}
 		}))
 
@@ -89,8 +89,8 @@ func (t *Tracker) sweepResource(ctx context.Context, resource kinds.Resource) {
 	t.setGaps(name, ledger.Gaps())
 }
 
-// withoutSpecifics drops the annotations, which may hold a whole manifest.
-func withoutSpecifics(meta *unstructured.Unstructured) *unstructured.Unstructured {
+// withoutAnnotations saves memory, because an annotation may hold a whole manifest.
+func withoutAnnotations(meta *unstructured.Unstructured) *unstructured.Unstructured {
 	meta.SetAnnotations(nil)
 	return meta
 }

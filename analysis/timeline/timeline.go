@@ -41,29 +41,41 @@ func (t *Timeline) IsLatest(entry *Entry) bool {
 const (
 	// faultSlack allows for a fault being dated in whole seconds, by another clock.
 	faultSlack = 2 * time.Second
-	// recentEnough is how long before a fault a change is a better suspect than a later restart.
+	// recentEnough is how long before a fault a change is a better suspect than a later, unlikely one.
 	recentEnough = time.Hour
 )
 
-// LastChangeBefore returns the entry that most likely caused a fault, or nil. Restarts and pod churn are symptoms. A
-// rollout that only restarts the pods applies an earlier change, so a recent one is preferred to it.
+// LastChangeBefore returns the entry that most likely caused a fault, or nil. Restarts and pod churn are symptoms.
 func (t *Timeline) LastChangeBefore(fault time.Time) *Entry {
-	var restart *Entry
+	var unlikely *Entry
 
 	for _, entry := range slices.Backward(t.Entries) {
 		switch {
 		case entry.At.After(fault.Add(faultSlack)):
 		case entry.Type == Restart, entry.Type == PodChurn, entry.Type == Gap:
-		case restart != nil && (fault.Sub(entry.At) > recentEnough || entry.Type == Creation):
-			return restart
-		case entry.IsRestartOnly():
-			restart = cmp.Or(restart, entry)
+		case unlikely != nil && fault.Sub(entry.At) > recentEnough:
+			return unlikely
+		case isUnlikelyCause(entry):
+			unlikely = cmp.Or(unlikely, entry)
 		default:
 			return entry
 		}
 	}
 
-	return restart
+	return unlikely
+}
+
+// isUnlikelyCause reports whether an earlier change is the better suspect. A rollout that only restarts the pods applies
+// such a change, and a node's labels or cordon seldom break the pods that are on it.
+func isUnlikelyCause(entry *Entry) bool {
+	switch {
+	case entry.Object.GVR == kinds.Nodes():
+		return entry.Type != Deletion && !entry.Warning && entry.Summary != nodeRebooted
+	case entry.Type == Action:
+		return entry.Warning // it has failed
+	default:
+		return entry.Type == Rollout && entry.Summary == rolloutPrefix+"restarted"
+	}
 }
 
 // findings are what the readers have found so far.
@@ -150,9 +162,7 @@ func (t *Timeline) arrange(entries []*Entry, since time.Time) {
 	}
 
 	t.Entries = foldSteps(entries)
-	if len(t.Entries) == 0 {
-		since = laterOf(since, time.Unix(0, 0))
-	} else if since.IsZero() {
+	if since.IsZero() && len(t.Entries) > 0 { // a gap below the oldest row says nothing that the notes do not
 		since = t.Entries[0].At
 	}
 

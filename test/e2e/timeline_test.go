@@ -58,7 +58,7 @@ func TestTimelineRevertsTheCauseOfAFault(t *testing.T) {
 	reportNewPod(t, c, corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}})
 	c.Kubectl(t, "rollout", "status", "-n", "store", "deploy/web")
 
-	if _, stderr, code := testcluster.Fathom(t, env, "snapshot", "save", filepath.Join(backups, "before.db")); code != 0 {
+	if _, stderr, code := testcluster.Fathom(t, env, "snapshot", "save", filepath.Join(backups, "the WAL since")); code != 0 {
 		t.Fatalf("snapshot save exits with %d: %s", code, stderr)
 	}
 

@@ -1,7 +1,10 @@
-# The timeline of a fault has only what the workload depends on. The cursor passes over the restart that applied the edit.
+# The timeline of a fault has only what the workload depends on. The cursor passes over a cordon, and the restart that applied the edit.
 query: {object: {group: apps, kind: Deployment, namespace: shop, name: web}, dependencies: true}
 fault: "2026-03-01T12:00:10Z"
 objects:
+  - {apiVersion: v1, kind: Event, metadata: {name: cordon, namespace: shop}, type: Normal, reason: NodeNotSchedulable,
+     lastTimestamp: "2026-03-01T12:00:05Z", firstTimestamp: "2026-03-01T12:00:05Z",
+     involvedObject: {apiVersion: v1, kind: Node, name: node-1}}
   - apiVersion: apps/v1
     kind: Deployment
     metadata:

@@ -133,5 +133,5 @@ func changeColumn(th *theme.Theme) list.Column {
 	})
 	column.Printed = func(r feed.Row) string { return r.(*row).Summary }
 
-	return column.WithPriority(0).Flex().WithMin(28).WithWidth(36)
+	return column.WithPriority(0).Flex().WithMin(28).WithWidth(44)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // rowsPercent is the rows' share of the width beside the diff.
-const rowsPercent = 62
+const rowsPercent = 64
 
 // Draw implements Pane.
 func (p *timelinePane) Draw(a draw.Area, focused bool) {

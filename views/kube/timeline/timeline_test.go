@@ -1,0 +1,91 @@
+package timeline
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"fathom/analysis/timeline"
+	"fathom/internal/testutil/testenv"
+	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testviews"
+	"fathom/keymap"
+	"fathom/ui/pane"
+	"fathom/watchers/kinds"
+)
+
+var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+
+func TestOptions(t *testing.T) {
+	for typed, want := range map[string]struct {
+		ago  time.Duration
+		rest string
+		err  string
+	}{
+		"shop --since 1h":                     {ago: time.Hour, rest: "shop"},
+		"--since=90m -n shop":                 {ago: 90 * time.Minute, rest: "-n shop"},
+		"--since 2026-03-01 11:00 UTC deploy": {ago: time.Hour, rest: "deploy"},
+		"--since":                             {err: "--since: expected a duration"},
+		"--since yesterday":                   {err: "yesterday"},
+		"--since 2027-01-01T00:00Z":           {err: "is later than the data shown"},
+	} {
+		parsed, rest, err := cutOptions(typed, noon)
+
+		switch {
+		case want.err != "":
+			if err == nil || !strings.Contains(err.Error(), want.err) {
+				t.Errorf("%s: error %v, want %q", typed, err, want.err)
+			}
+		case err != nil || noon.Sub(parsed.since) != want.ago || strings.Join(rest, " ") != want.rest:
+			t.Errorf("%s: since %v, rest %q, error %v", typed, parsed.since, rest, err)
+		}
+	}
+}
+
+func TestRolloutExpandsBelowItsRow(t *testing.T) {
+	env := testenv.OfOrigin(t, testorigin.New())
+	env.Now = func() time.Time { return noon.Add(time.Minute) }
+
+	opened, err := newTimeline(env, pane.Ref{View: "timeline", Namespace: "shop", Command: "timeline --fault 2026-03-01T12:00:10Z"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := opened.(*timelinePane)
+	p.Pane.Open() // without the tracker
+	defer p.Close()
+
+	entry := func(second int, kind timeline.Type, name, summary string) *timeline.Entry {
+		return &timeline.Entry{
+			Key: name, At: noon.Add(time.Duration(second) * time.Second), Type: kind, Summary: summary,
+			Object: timeline.Object{ObjectName: kinds.ObjectName{Kind: "Thing", Namespace: "shop", Name: name}},
+		}
+	}
+	rollout := entry(0, timeline.Rollout, "web", "rollout: image web:1 → 2")
+	rollout.Steps = []*timeline.Entry{entry(1, timeline.PodChurn, "web-a", "pod created"), entry(50, timeline.PodChurn, "web-b", "pod deleted")}
+	later := entry(30, timeline.Deletion, "settings", "deleted")
+	later.Estimated = true
+
+	p.board.show(t.Context(), &timeline.Timeline{Entries: []*timeline.Entry{rollout, later}})
+
+	check := func(want string) {
+		t.Helper()
+		p.Sync()
+
+		var names []string
+		for _, shown := range p.Shown.All() {
+			names = append(names, shown.GetName())
+		}
+		if got := strings.Join(names, " "); got != want || p.selected() != rollout {
+			t.Errorf("rows %q with the cursor on %v, want %q and the rollout", got, p.selected(), want)
+		}
+	}
+
+	check("settings web")
+	testviews.MustSay(t, testviews.Frame(p, 78, 20), "~"+formatTime(later.At, env.Now()), "▹ rollout: image web:1 → 2", "fault began")
+
+	p.Do(keymap.Enter)()
+	check("settings web web-b web-a")
+
+	p.Do(keymap.Enter)()
+	check("settings web")
+}
