@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"fathom/internal/coverage"
 	"fathom/watchers/kinds"
 )
 
@@ -46,6 +47,11 @@ func inferScaling(entries []*Entry) []*Entry {
 
 	slices.SortFunc(entries, Compare)
 	return entries
+}
+
+// hidesRollouts reports whether a gap makes a rollout's events look like scaling.
+func hidesRollouts(gap coverage.Gap) bool {
+	return gap.Covered == nil && (gap.Resource == "deployments.apps" || gap.Resource == "replicasets.apps")
 }
 
 // hasCounterpart reports whether another ReplicaSet was scaled together with that of the i-th event.

@@ -149,7 +149,10 @@ func (f *findings) snapshot() (*Timeline, []*Entry) {
 // arrange turns what the sources report into rows.
 func (t *Timeline) arrange(entries []*Entry, since time.Time) {
 	slices.SortFunc(entries, Compare)
-	entries = mergeDuplicates(inferScaling(entries))
+	if !slices.ContainsFunc(t.Gaps, hidesRollouts) {
+		entries = inferScaling(entries)
+	}
+	entries = mergeDuplicates(entries)
 
 	t.latest = map[kinds.ObjectName]int64{}
 	for _, entry := range entries {

@@ -20,7 +20,7 @@ func TestHistogramShowsSingleTimesAndUnknownBins(t *testing.T) {
 
 	canvas := draw.NewCanvas(6, 2)
 	bins := Bins{From: start, To: minute(6), Count: 6}
-	total := Histogram(canvas.Area(), THEME, theme.Info, bins, times, minute(2).Add(time.Second))
+	total := Histogram(canvas.Area(), theme.New(theme.Options{}), theme.Info, bins, times, minute(2).Add(time.Second))
 
 	if got, want := canvas.Plain(), "    █\n.. ▁█▁"; got != want || total != 102 {
 		t.Errorf("%d times drawn as\n%s\nwant 102 as\n%s", total, got, want)

@@ -81,7 +81,7 @@ func TestRolloutExpandsBelowItsRow(t *testing.T) {
 	}
 
 	check("settings web")
-	testviews.MustSay(t, testviews.Frame(p, 78, 20), "~"+formatTime(later.At, env.Now()), "▹ rollout: image web:1 → 2", "fault began")
+	testviews.MustSay(t, testviews.Frame(p, 78, 20), "fault began", "~"+formatTime(later.At, env.Now()), "▹ rollout: image web:1 → 2")
 
 	p.Do(keymap.Enter)()
 	check("settings web web-b web-a")

@@ -1,0 +1,3 @@
+command: timeline shop
+identity: [object, type, time]
+claims: [change]
