@@ -141,3 +141,28 @@ func BenchmarkPodStatusWrite(b *testing.B) {
 		}
 	}
 }
+
+// BenchmarkManyPods measures one round of a live timeline in which one of 50,000 pods has changed.
+func BenchmarkManyPods(b *testing.B) {
+	tracker := NewTracker(Sources{}, Query{})
+	newPod := func(i int) *kinds.PodRow {
+		workload := kinds.ObjectName{Group: "apps", Kind: "Deployment", Namespace: "shop", Name: fmt.Sprint("web-", i%2000)}
+		return &kinds.PodRow{
+			Meta:        kinds.Meta{Namespace: "shop", Name: fmt.Sprint("pod-", i), Created: noon.Add(time.Duration(i) * time.Second)},
+			PodTemplate: &kinds.PodTemplate{Workload: workload},
+		}
+	}
+
+	pods := 0
+	for ; pods < 50_000; pods++ {
+		tracker.add(podStatusEntries(newPod(pods))...)
+	}
+
+	for b.Loop() {
+		pods++
+		tracker.add(podStatusEntries(newPod(pods))...)
+		if timeline := tracker.assembleIfChanged(); len(timeline.Entries) > churnLimits.entries {
+			b.Fatalf("%d rows", len(timeline.Entries))
+		}
+	}
+}

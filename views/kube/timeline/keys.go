@@ -151,7 +151,7 @@ func (p *timelinePane) travel() tea.Cmd {
 			command += " -A"
 		}
 
-		return openAtShim(p.Env, revision, selected.At, command)
+		return views.OpenAt(p.Env, revision, selected.At, command)
 	})
 }
 
