@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
@@ -58,7 +57,7 @@ func TestTimelineRevertsTheCauseOfAFault(t *testing.T) {
 	reportNewPod(t, c, corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}})
 	c.Kubectl(t, "rollout", "status", "-n", "store", "deploy/web")
 
-	if _, stderr, code := testcluster.Fathom(t, env, "snapshot", "save", filepath.Join(backups, "the WAL since")); code != 0 {
+	if _, stderr, code := testcluster.Fathom(t, env, "snapshot", "save", filepath.Join(backups, "before.db")); code != 0 {
 		t.Fatalf("snapshot save exits with %d: %s", code, stderr)
 	}
 
@@ -69,16 +68,6 @@ func TestTimelineRevertsTheCauseOfAFault(t *testing.T) {
 		Reason:  "CreateContainerConfigError",
 		Message: "couldn't find key mode in ConfigMap store/settings",
 	}})
-
-	// A later change of the same object, which the revert must keep. It has to be after the fault by more than clocks differ.
-	broken := time.Now()
-	eventually(t, "a later second", func() error {
-		if time.Since(broken) < 4*time.Second {
-			return errors.New("too early")
-		}
-		return nil
-	})
-	c.Kubectl(t, "patch", "-n", "store", "configmap/settings", "-p", `{"data":{"colour":"blue"}}`)
 
 	etcd := c.Etcd(t)
 	newest, err := etcd.Put(t.Context(), "/compacted", "")
@@ -94,11 +83,16 @@ func TestTimelineRevertsTheCauseOfAFault(t *testing.T) {
 	term.WaitFor("web", "ctrl+t what changed")
 
 	term.Keys("C-t")
-	screen := term.WaitFor("Deployment web and dependencies", "rollout: restarted", "by tidy-up (etcd)", "-  mode: fast", "+  Mode: fast", "before.db")
+	screen := term.WaitFor("Deployment web and dependencies", "✓ live", "rollout: restarted", "the WAL since",
+		"by tidy-up (etcd)", "-  mode: fast", "+  Mode: fast")
 	checkFrame(t, screen, 40)
 	if strings.Contains(screen, "unrelated") || strings.Count(screen, "rollout: ") != 1 {
 		t.Errorf("want one rollout, and only what the workload depends on:\n%s", screen)
 	}
+
+	// A later change of the same object appears live, and the revert keeps it.
+	c.Kubectl(t, "patch", "-n", "store", "configmap/settings", "-p", `{"data":{"colour":"blue"}}`)
+	term.WaitFor("key colour changed", "by tidy-up (etcd)")
 
 	term.Type("u")
 	term.WaitFor(testcluster.AsksYes, "key mode added", "key Mode removed")
@@ -109,6 +103,14 @@ func TestTimelineRevertsTheCauseOfAFault(t *testing.T) {
 	if got := c.Kubectl(t, "get", "-n", "store", "configmap/settings", "-o", "jsonpath={.data}"); strings.TrimSpace(got) != want {
 		t.Errorf("data after the revert is %s, want %s", got, want)
 	}
+
+	// The revert is the current version, so a restore offers the one before it.
+	term.Type("g")
+	term.WaitFor("ConfigMap/settings by fathom")
+	term.Keys("C-p")
+	term.WaitFor(testcluster.AsksYes, "(the previous version)")
+	term.Keys("Escape")
+	term.WaitGone(testcluster.AsksYes)
 
 	term.Command("q")
 	term.WaitFor("exit=0")

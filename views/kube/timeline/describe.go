@@ -83,6 +83,9 @@ func encodeForDiff(version []byte) []byte {
 		unstructured.RemoveNestedField(object.Object, "metadata", field)
 	}
 	unstructured.RemoveNestedField(object.Object, "metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration")
+	if len(object.GetAnnotations()) == 0 {
+		object.SetAnnotations(nil)
+	}
 
 	data, err := json.Marshal(object.Object)
 	if err != nil {
