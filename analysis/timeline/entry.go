@@ -82,6 +82,7 @@ type Entry struct {
 	// ownsTemplate means that the field manager owns a part of the pod template.
 	ownsTemplate bool
 	scaled       *replicaSetScaling
+	mergedKeys   []string // of the other reports of this change
 }
 
 func (e *Entry) versionBytes() int { return len(e.Before) + len(e.After) }

@@ -130,6 +130,7 @@ func isRequested(entry *Entry) bool {
 // combine returns the original with what only the report knows.
 func combine(original, report *Entry) *Entry {
 	merged := *original
+	merged.mergedKeys = append(slices.Clone(merged.mergedKeys), report.Key)
 
 	if merged.Manager == "" || report.Source == FromJournal {
 		merged.Manager = report.Manager

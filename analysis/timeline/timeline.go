@@ -30,7 +30,27 @@ type Timeline struct {
 	// Notes say how far back each source reaches, and what was dropped. They are untrusted.
 	Notes []string
 
-	latest map[kinds.ObjectName]int64
+	latest    map[kinds.ObjectName]int64
+	successor map[string]string
+}
+
+// SuccessorOf returns the key of the row into which an entry was merged or folded, or "". A better source may report a
+// change a moment later.
+func (t *Timeline) SuccessorOf(key string) string { return t.successor[key] }
+
+func successorsOf(rows []*Entry) map[string]string {
+	successor := map[string]string{}
+
+	for _, row := range rows {
+		for _, key := range row.mergedKeys {
+			successor[key] = row.Key
+		}
+		for _, step := range row.Steps {
+			successor[step.Key] = row.Key
+		}
+	}
+
+	return successor
 }
 
 // IsLatest reports whether etcd's history has no later change of an entry's object.
@@ -165,6 +185,8 @@ func (t *Timeline) arrange(entries []*Entry, since time.Time) {
 	}
 
 	t.Entries = foldSteps(entries)
+	t.successor = successorsOf(t.Entries)
+
 	if since.IsZero() && len(t.Entries) > 0 { // a gap below the oldest row says nothing that the notes do not
 		since = t.Entries[0].At
 	}

@@ -81,6 +81,22 @@ func TestRunResumesWithWhatItHasFound(t *testing.T) {
 	runUntil("a created, b created, a deleted")
 }
 
+func TestMergedRowHasASuccessor(t *testing.T) {
+	record := JournalRecord{ID: "1", At: noon, Namespace: "shop", Name: "settings"}
+	journalled := journalEntry(helm.ConfigMaps, record)
+
+	recorded := updateAt("settings", 1, 0)
+	recorded.Source = FromEtcd
+	recorded.Manager = fathomManager
+
+	var timeline Timeline
+	timeline.arrange([]*Entry{journalled, recorded}, time.Time{})
+
+	if got := timeline.SuccessorOf(journalled.Key); len(timeline.Entries) != 1 || got != recorded.Key {
+		t.Errorf("successor %q among %s", got, summariesOf(&timeline))
+	}
+}
+
 func updateAt(name string, second, size int) *Entry {
 	return &Entry{
 		Key:    fmt.Sprint(name, second),

@@ -106,7 +106,7 @@ func TestTimelineRevertsTheCauseOfAFault(t *testing.T) {
 
 	// The revert is the current version, so a restore offers the one before it.
 	term.Type("g")
-	term.WaitFor("ConfigMap/settings by fathom")
+	term.WaitFor("ConfigMap/settings by fathom", "-  Mode: fast", "+  mode: fast")
 	term.Keys("C-p")
 	term.WaitFor(testcluster.AsksYes, "(the previous version)")
 	term.Keys("Escape")

@@ -173,6 +173,10 @@ func (p *timelinePane) Sync() bool {
 		changed = true
 	}
 
+	if key, gone := p.Table.Gone(); gone && p.shown.SuccessorOf(key) != "" && p.Table.MoveTo(p.shown.SuccessorOf(key)) {
+		p.Table.Chosen()
+	}
+
 	if p.seeking && p.suspect != "" {
 		found := p.Table.MoveTo(p.suspect)
 		p.seeking = !found || p.shown.Reading != ""
