@@ -120,6 +120,12 @@ func (c change) does() (to, does []string) {
 		if of, _, ok := strings.Cut(c.Undoes.Action, "."); ok { // a rule for "workloads.scale" is also for taking that back
 			to = append(to, of)
 		}
+	case "timeline": // a revert undoes somebody's edit or scaling, and is one itself
+		does = append(does, "undo")
+		if undoneOf, undoneWhat, ok := strings.Cut(c.Undoes.Action, "."); ok {
+			to = append(to, undoneOf)
+			does = append(does, undoneWhat)
+		}
 	case "plugin", "helm":
 		does = append(does, "plugin")
 	}

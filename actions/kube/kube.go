@@ -22,7 +22,7 @@ func All() actions.Set {
 func Known() actions.Set {
 	return append(All(),
 		creation("objects.duplicate", "Duplicate", actions.AnyObject), runNow(), creation("jobs.again", "Run again", "jobs"),
-		takeSnapshot(),
+		takeSnapshot(), revert(actions.Undo{}),
 		NewApply(nil).Action(), takeBack(actions.Undo{}, nil, nil, nil), creation("undo.create", "Undo", actions.AnyObject),
 	)
 }

@@ -9,6 +9,9 @@ import (
 	"fathom/internal/diff/edits"
 )
 
+// RevertID is the ID of the action that [Revert] returns.
+const RevertID = "timeline.revert"
+
 // generatedMetadata and generatedAnnotations follow from a change, and are not part of it.
 var (
 	generatedMetadata = []string{
@@ -40,10 +43,15 @@ func Revert(t actions.Target, before, after *unstructured.Unstructured) (actions
 		undo.Action = scale().ID
 	}
 
-	action := takeBack(*undo, edits.Reverse(undo.Edits), nil, nil)
+	return revert(*undo), nil
+}
+
+func revert(undo actions.Undo) actions.Action {
+	action := takeBack(undo, edits.Reverse(undo.Edits), nil, nil)
+	action.ID = RevertID
 	action.Title = "Revert"
 
-	return action, nil
+	return action
 }
 
 // withoutGenerated returns a copy with only what clients write. Labels and annotations are always present, so that

@@ -43,7 +43,7 @@ func TestRevertSetsOnlyTheChangedFields(t *testing.T) {
 			t.Errorf("after another change of the field: %v", err)
 		}
 
-		for _, does := range []string{"undo", "edit"} {
+		for _, does := range []string{"undo", "edit", "timeline.revert"} {
 			r.Restrict(actions.Restrictions{Rules: []settings.Rule{{For: []settings.Text{{Value: does}}, Deny: true}}})
 			if r.Forbidden(action, webTarget()) == "" {
 				t.Errorf("a rule for %s does not apply", does)

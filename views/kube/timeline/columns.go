@@ -98,7 +98,7 @@ func objectColumn() list.Column {
 		return nameOf(r.Object), theme.Strong
 	})
 
-	return column.Names().WithPriority(0).WithMin(22).WithWidth(28).WithMax(44)
+	return column.Names().WithPriority(0).WithMin(28).WithWidth(28).WithMax(44)
 }
 
 func styleOf(entry *timeline.Entry) theme.Style {
@@ -133,5 +133,5 @@ func changeColumn(th *theme.Theme) list.Column {
 	})
 	column.Printed = func(r feed.Row) string { return r.(*row).Summary }
 
-	return column.WithPriority(0).Flex().WithMin(28).WithWidth(44)
+	return column.WithPriority(0).Flex().WithMin(32).WithWidth(44)
 }

@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	kubeactions "fathom/actions/kube"
 	"fathom/analysis/timeline"
 	"fathom/internal/safe"
 	"fathom/keymap"
@@ -24,7 +25,7 @@ import (
 
 // The keys that apply only to some rows.
 const (
-	revertKey       keymap.Intent = "timeline.revert"
+	revertKey       keymap.Intent = kubeactions.RevertID
 	travelKey       keymap.Intent = "timeline.at"
 	dependenciesKey keymap.Intent = "timeline.dependencies"
 )
