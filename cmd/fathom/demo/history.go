@@ -18,7 +18,7 @@ import (
 // The demo's history begins this long before its start. fathom tells the time of a revision by the control plane's Leases.
 const (
 	historyAgo = 6 * time.Minute
-	renewedGap = 20 * time.Second
+	renewedGap = 10 * time.Second
 
 	clockPrefix = leasePrefix + "kube-system/"
 	clockKey    = clockPrefix + "kube-controller-manager"
