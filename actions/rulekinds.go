@@ -43,7 +43,7 @@ var families = map[string][]string{
 }
 
 // ownKinds are the names that mean something to fathom, and are no resource of an API server.
-var ownKinds = []string{"etcd", "members", "keys", "helm", "files", "journal", "undo", "plugin", "ports"}
+var ownKinds = []string{"etcd", "members", "keys", "helm", "files", "journal", "timeline", "undo", "plugin", "ports"}
 
 // inNoNamespace are common resources that the deletion of a namespace leaves alone.
 var inNoNamespace = []string{"nodes", "persistentvolumes", "customresourcedefinitions", "apiservices", "clusterroles", "clusterrolebindings",

@@ -75,7 +75,7 @@ func (c change) named(name string, served *cluster.Resources) (is, everywhere bo
 		})
 	}
 	if among(own) || among(to) {
-		return true, outside && (among(own) || !slices.Contains([]string{AnyObject, "undo", "journal", "plugin", "files", "helm"}, kind))
+		return true, outside && (among(own) || !slices.Contains([]string{AnyObject, "undo", "journal", "timeline", "plugin", "files", "helm"}, kind))
 	}
 	if what == "delete" && c.definesKind(kind, served) { // its objects are deleted with it, in all namespaces
 		return true, true
@@ -121,6 +121,7 @@ func (c change) does() (to, does []string) {
 			to = append(to, of)
 		}
 	case "timeline": // a revert undoes somebody's edit or scaling, and is one itself
+		to = append(to, "journal")
 		does = append(does, "undo")
 		if undoneOf, undoneWhat, ok := strings.Cut(c.Undoes.Action, "."); ok {
 			to = append(to, undoneOf)

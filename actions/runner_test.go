@@ -41,6 +41,11 @@ func every(t *testing.T) []actions.Action {
 	_, err := newRig(t, testactions.Servers{API: api}).Preview(t.Context(), apply.Action(), apply.Target("folder"), "") // finds that it is new
 	testactions.Must(t, err)
 	replace(apply.Action())
+	labelled := &unstructured.Unstructured{}
+	labelled.SetLabels(map[string]string{"tier": "web"})
+	revert, err := kube.Revert(cm, labelled, &unstructured.Unstructured{Object: map[string]any{}})
+	testactions.Must(t, err)
+	replace(revert)
 	saved := &unstructured.Unstructured{}
 	testactions.Must(t, saved.UnmarshalJSON([]byte(`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"ui"}}`)))
 	saved.SetNamespace("shop")
