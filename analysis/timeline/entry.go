@@ -32,6 +32,10 @@ const (
 	Gap        Type = "gap"
 )
 
+// IsSymptom reports whether entries of a type follow from changes. They are never a fault's suspect, are not counted as
+// changes, have no version to restore, and are limited apart.
+func (t Type) IsSymptom() bool { return t == Restart || t == PodChurn }
+
 // Source says where an entry comes from. The values appear in JSON.
 type Source string
 

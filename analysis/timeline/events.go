@@ -3,6 +3,7 @@ package timeline
 import (
 	"regexp"
 	"strconv"
+	"strings"
 
 	"fathom/watchers/kinds"
 )
@@ -42,7 +43,8 @@ func eventEntries(event *kinds.EventRow) []*Entry {
 	last.At = event.Last
 	last.Key = event.ID() + " " + unixText(event.Last)
 
-	if first.Key == last.Key {
+	// A combined event has only the message of the last one.
+	if first.Key == last.Key || strings.HasPrefix(event.Message, "(combined from similar events)") {
 		return []*Entry{last}
 	}
 

@@ -174,6 +174,10 @@ func historyGaps(history *stored.History) []*Entry {
 		}
 	}
 
+	if !history.Ends.IsZero() {
+		gaps = append(gaps, gapEntry("end", history.Ends, "etcd history ends here; newer rows are inferred and incomplete"))
+	}
+
 	for _, gap := range gaps {
 		gap.At = gap.At.Truncate(time.Second)
 		gap.Estimated = true

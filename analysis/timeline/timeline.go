@@ -53,9 +53,10 @@ func successorsOf(rows []*Entry) map[string]string {
 	return successor
 }
 
-// IsLatest reports whether etcd's history has no later change of an entry's object.
+// IsLatest reports whether an entry is known to be the last change of its object.
 func (t *Timeline) IsLatest(entry *Entry) bool {
-	return entry.Revision != 0 && t.latest[entry.Object.ObjectName] == entry.Revision
+	reachesPresent := t.History == nil || t.History.Ends.IsZero()
+	return reachesPresent && entry.Revision != 0 && t.latest[entry.Object.ObjectName] == entry.Revision
 }
 
 const (
@@ -72,7 +73,7 @@ func (t *Timeline) LastChangeBefore(fault time.Time) *Entry {
 	for _, entry := range slices.Backward(t.Entries) {
 		switch {
 		case entry.At.After(fault.Add(faultSlack)):
-		case entry.Type == Restart, entry.Type == PodChurn, entry.Type == Gap:
+		case entry.Type.IsSymptom(), entry.Type == Gap:
 		case unlikely != nil && fault.Sub(entry.At) > recentEnough:
 			return unlikely
 		case isUnlikelyCause(entry):
@@ -122,7 +123,7 @@ func newFindings() findings {
 
 // storeFor keeps pods apart, so that they do not displace what caused them.
 func (f *findings) storeFor(entry *Entry) *store {
-	if entry.Type == PodChurn || entry.Type == Restart {
+	if entry.Type.IsSymptom() {
 		return f.churn
 	}
 
@@ -179,7 +180,7 @@ func (t *Timeline) arrange(entries []*Entry, since time.Time) {
 		name := entry.Object.ObjectName
 		t.latest[name] = max(t.latest[name], entry.Revision)
 
-		if entry.Type != PodChurn && entry.Type != Restart && entry.Type != Gap {
+		if !entry.Type.IsSymptom() && entry.Type != Gap {
 			t.Changes = append(t.Changes, entry.At)
 		}
 	}

@@ -20,6 +20,9 @@ type History struct {
 	Spans     []Span   // oldest first; one may begin later than the one before ends
 	Notes     []string // sentences on what limits the reach; untrusted text
 	Elections []Election
+
+	// Ends is zero unless the cluster has gone on since, because the history is from its data directory and not from etcd.
+	Ends time.Time
 }
 
 // Election is the start of a Raft term that the WAL records.
@@ -112,7 +115,7 @@ func (ch *Chooser) LoadedHistory() *History {
 			return history
 		}
 	}
-	return ch.dataDir.loadedHistory()
+	return ch.dataDir.loaded.Load()
 }
 
 // History returns the history of a running etcd or of a file, whatever revision the origin is at.

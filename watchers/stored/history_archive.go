@@ -10,10 +10,15 @@ import (
 	"sync/atomic"
 
 	"fathom/internal/private"
+	"fathom/watchers/etcd/wal"
 	"fathom/watchers/host"
 )
 
 // archive extends the history of a database, running or in a file, with the WAL beside it. It reads nothing until it is asked.
+//
+// database is the origin that owns the archive. withWAL is a copy of it whose store, a [pastStore], turns to the archive's
+// current index for compacted revisions. An index that has been replaced is not closed, because reads may be under way:
+// the garbage collector closes its files.
 type archive struct {
 	database *Origin
 	withWAL  *Origin
@@ -24,8 +29,7 @@ type archive struct {
 	index  atomic.Pointer[walIndex]
 	loaded atomic.Pointer[History]
 
-	loading  chan struct{} // a semaphore, which also guards previous
-	previous *walIndex     // reads may still be under way
+	loading chan struct{} // a semaphore
 }
 
 // keepHistory gives an origin its archive.
@@ -84,18 +88,24 @@ func (a *archive) refresh(ctx context.Context) (*walIndex, error) {
 		return index, err
 	}
 
-	if index.history == nil && was != nil && was.history != nil { // a copied WAL has fallen behind; what it gave still holds
-		kept := *was
-		kept.compacted, kept.notes = index.compacted, index.notes
+	if index.history == nil && was != nil && was.history != nil {
 		index.close()
-		index = &kept
-	} else {
-		a.previous.close()
-		a.previous = was
+		index = was.outlasting(index)
 	}
 
 	a.index.Store(index)
 	return index, nil
+}
+
+// outlasting returns what is left of an index when the WAL cannot be read again, as when it is a copy that has fallen behind.
+func (x *walIndex) outlasting(failed *walIndex) *walIndex {
+	kept := *x
+	kept.compacted, kept.notes = failed.compacted, failed.notes
+
+	if x.base != nil && x.snapshot == nil { // etcd has compacted the values that the WAL lacks
+		kept.history = &wal.History{From: kept.compacted, To: kept.compacted, ExactFrom: kept.compacted}
+	}
+	return &kept
 }
 
 func (a *archive) readIndex(ctx context.Context, was *walIndex) (*walIndex, error) {
@@ -133,7 +143,6 @@ func (a *archive) close() {
 	a.loading <- struct{}{}
 	defer func() { <-a.loading }()
 
-	a.previous.close()
 	a.index.Load().close()
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"fathom/internal/figure"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -16,31 +17,19 @@ import (
 // reopenAfter limits how often the database of a running member is copied.
 const reopenAfter = time.Minute
 
-// dataDirSource is a member's data directory as the history of a cluster whose etcd cannot be read.
+// dataDirSource is a member's data directory as the history of a cluster whose etcd cannot be read. An origin that has been
+// replaced is not closed, because panes may still show it: the garbage collector closes its files.
 type dataDirSource struct {
 	current atomic.Pointer[Origin]
+	loaded  atomic.Pointer[History]
 
-	mu       sync.Mutex
-	previous *Origin // panes may still show it
-	opened   time.Time
-}
-
-func (d *dataDirSource) loadedHistory() *History {
-	if current := d.current.Load(); current != nil {
-		return current.archive.loadedHistory()
-	}
-
-	return nil
+	mu     sync.Mutex
+	opened time.Time
 }
 
 func (d *dataDirSource) close() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-
-	for _, origin := range []*Origin{d.previous, d.current.Load()} {
-		if origin != nil {
-			origin.Close()
-		}
+	if current := d.current.Load(); current != nil {
+		current.Close()
 	}
 }
 
@@ -59,7 +48,17 @@ func (ch *Chooser) dataDirHistory(ctx context.Context) (*History, error) {
 		return nil, err
 	}
 
-	return origin.History(ctx)
+	history, err := origin.History(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	ending := *history
+	ending.Ends = origin.Saved
+	ending.Notes = append([]string{"The data directory was read up to about " + figure.Clock(origin.Saved) + "."}, history.Notes...)
+
+	ch.dataDir.loaded.Store(&ending)
+	return &ending, nil
 }
 
 func (ch *Chooser) openDataDir(ctx context.Context, dir string) (*Origin, error) {
@@ -87,10 +86,7 @@ func (ch *Chooser) openDataDir(ctx context.Context, dir string) (*Origin, error)
 		return nil, err
 	}
 
-	if d.previous != nil {
-		d.previous.Close()
-	}
-	d.previous, d.opened = current, opened
+	d.opened = opened
 	d.current.Store(origin)
 
 	return origin, nil

@@ -104,12 +104,12 @@ func (ch *Chooser) findPast(ctx context.Context, file, shown *Origin, to moment.
 		return nil, refuseFuture(to.Time, file)
 	}
 
-	origin, spans, err := ch.openHistory(ctx, file)
+	history, err := ch.openHistory(ctx, file, to)
 	if err != nil {
 		return nil, err
 	}
 
-	return origin.openTarget(ctx, spans, end, shown, to)
+	return history.Origin.openTarget(ctx, history.Spans, cmp.Or(history.Ends, end), shown, to)
 }
 
 // openTarget returns the state for a resolved target, from the origin of a history with these spans and this end.
@@ -195,8 +195,8 @@ func refuseFuture(asked time.Time, file *Origin) error {
 		moment.Format(asked, now), file.Name, moment.Format(file.Saved, now))
 }
 
-// openHistory falls back to the API server if the context's etcd cannot or may not be read.
-func (ch *Chooser) openHistory(ctx context.Context, file *Origin) (*Origin, []Span, error) {
+// openHistory falls back to the API server if the context's etcd cannot or may not be read, and no data directory has the target.
+func (ch *Chooser) openHistory(ctx context.Context, file *Origin, to moment.Target) (*History, error) {
 	if file == nil && ch.onlyAPI.Load() {
 		return ch.openAPIHistory(ctx)
 	}
@@ -207,27 +207,36 @@ func (ch *Chooser) openHistory(ctx context.Context, file *Origin) (*Origin, []Sp
 	}
 
 	history, err := read(ctx)
+	found := err == nil && history.Origin != nil && len(history.Spans) > 0
+
 	switch {
-	case err == nil && history.Origin != nil && len(history.Spans) > 0:
-		return history.Origin, history.Spans, nil
+	case found && !history.endsBefore(to):
+		return history, nil
 	case file == nil && ch.api != nil && ctx.Err() == nil:
 		return ch.openAPIHistory(ctx)
 	case err != nil:
-		return nil, nil, err
+		return nil, err
+	case found:
+		return nil, fmt.Errorf("the history in the data directory ends at %s", moment.Format(history.Ends, time.Now()))
 	}
 
-	return nil, nil, fmt.Errorf("no history is available: %s", history.Why)
+	return nil, fmt.Errorf("no history is available: %s", history.Why)
+}
+
+// endsBefore reports whether a resolved target is later than the end of a history that does not reach the present.
+func (h *History) endsBefore(to moment.Target) bool {
+	return !h.Ends.IsZero() && (to.Time.After(h.Ends) || to.Revision > h.Spans[len(h.Spans)-1].To)
 }
 
 // openAPIHistory returns a span that begins with revision 1, since only trying tells what has been compacted.
-func (ch *Chooser) openAPIHistory(ctx context.Context) (*Origin, []Span, error) {
+func (ch *Chooser) openAPIHistory(ctx context.Context) (*History, error) {
 	newest, err := ch.api.Newest(ctx)
 	if err != nil {
-		return nil, nil, fmt.Errorf("cannot read the API server's history: %s", watchers.Explain(err))
+		return nil, fmt.Errorf("cannot read the API server's history: %s", watchers.Explain(err))
 	}
 
 	origin := ofAPIServer(ch.api)
-	return origin, []Span{{Name: origin.Name, From: 1, To: newest, Exact: true}}, nil
+	return &History{Origin: origin, Spans: []Span{{Name: origin.Name, From: 1, To: newest, Exact: true}}}, nil
 }
 
 // dateRevision is [Origin.Written], with the errors of an API server.

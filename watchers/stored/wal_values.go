@@ -16,7 +16,11 @@ import (
 
 // covers reports whether the WAL has a revision.
 func (x *walIndex) covers(revision int64) bool {
-	return x != nil && x.history != nil && revision >= x.history.From && revision <= x.history.To
+	if x == nil || x.history == nil || x.history.From == x.history.To {
+		return false
+	}
+
+	return revision >= x.history.From && revision <= x.history.To
 }
 
 // versionOf is a key at a revision.

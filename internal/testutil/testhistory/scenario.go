@@ -144,10 +144,21 @@ func (in *incident) proveRunning(t *testing.T) {
 	group := run.NewGroup(t.Context(), nil)
 	defer group.Stop()
 
-	hub := watchers.NewHubOf(group, nil, watchers.Options{})
-	chooser := stored.NewChooser(group, c, hub, stored.NewWitness(), stored.FileOptions{DataDir: in.copyOf(t, 0, 1)})
-	must(t, chooser.Choose(stored.Etcd))
+	chooserOf := func(dataDir string) *stored.Chooser {
+		hub := watchers.NewHubOf(group, nil, watchers.Options{})
+		chooser := stored.NewChooser(group, c, hub, stored.NewWitness(), stored.FileOptions{DataDir: dataDir})
+		must(t, chooser.Choose(stored.Etcd))
+		return chooser
+	}
 
+	frozen := t.TempDir()
+	must(t, os.CopyFS(frozen, os.DirFS(in.copyOf(t, 0, 1))))
+	ofFrozen := chooserOf(frozen)
+	before, err := ofFrozen.History(t.Context())
+	must(t, err)
+	in.wantReach(t, before, in.thirdPhase)
+
+	chooser := chooserOf(in.copyOf(t, 0, 1))
 	if chooser.LoadedHistory() != nil {
 		t.Error("the history was loaded before anybody asked")
 	}
@@ -164,6 +175,15 @@ func (in *incident) proveRunning(t *testing.T) {
 
 	history.Spans = history.Spans[:1]
 	in.compareStates(t, history, 30)
+
+	after, err := ofFrozen.History(t.Context())
+	must(t, err)
+	wantNote(t, after, "The WAL was not read")
+	in.compare(t, after, 5)
+
+	if _, err := before.Origin.At(t.Context(), before.Spans[0].From); len(after.Spans) != 1 || err == nil {
+		t.Errorf("a copy that has fallen behind still offers %s", describeSpans(after))
+	}
 }
 
 func (in *incident) proveDamage(t *testing.T) {
@@ -214,7 +234,7 @@ func (in *incident) proveDamage(t *testing.T) {
 	})
 }
 
-// copyOf returns a member's data directory without its oldest WAL files, as etcd purges them.
+// copyOf returns a member's data directory without its oldest WAL files, as etcd purges them. Its files are links, and keep growing.
 func (in *incident) copyOf(t *testing.T, member, purged int) string {
 	from, dir := in.members[member].Dir, t.TempDir()
 	files := append(walFiles(t, from)[purged:], filepath.Join(from, "member", "snap", "db"))

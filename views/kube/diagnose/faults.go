@@ -34,7 +34,7 @@ func FaultsView() views.View {
 	return mixedView(views.View{
 		Name: "faults", Aliases: []string{"fault", "problems", "unhealthy"}, Help: "unhealthy objects and root causes", Whole: true,
 		Keys: []views.Key{
-			views.NewKey("faults.timeline", kube.TimelineKeys, "what changed", (*faultList).openTimeline).Hinted().OnRow().Overriding(),
+			views.NewKey("faults.timeline", kube.TimelineKeys, "what changed", (*faultList).openTimeline).OnRow().Overriding(),
 		},
 		Open: newFaults,
 	})
@@ -161,6 +161,8 @@ func (p *faultList) Suggests() keymap.Intent {
 		return "pods.where"
 	case f.Cause == faults.NoNodeFits, f.Of == faults.Release, f.Of == faults.Operator:
 		return keymap.Enter
+	case p.Env.AsOf().Sub(f.Since) < time.Hour: // its cause is probably still in the history
+		return "faults.timeline"
 	default:
 		return kube.DiagnosisKey(f.Of)
 	}

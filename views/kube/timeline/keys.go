@@ -98,7 +98,7 @@ func objectOf(entry *timeline.Entry) pane.Object {
 // isRestorable reports whether etcd's history may have the version of an entry.
 func (p *timelinePane) isRestorable(entry *timeline.Entry) bool {
 	hasOrigin := p.shown.History != nil && p.shown.History.Origin != nil
-	isVersion := entry.Type != timeline.PodChurn && entry.Type != timeline.Restart && !entry.Object.GVR.Empty()
+	isVersion := !entry.Type.IsSymptom() && !entry.Object.GVR.Empty()
 
 	return hasOrigin && isVersion && entry.Revision != 0
 }
