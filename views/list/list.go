@@ -54,6 +54,8 @@ type Spec struct {
 	Always func(feed.Row) bool
 	// Below returns the children of a row, if the rows form a tree. A filter also keeps the rows above those that match.
 	Below func(feed.Row) []feed.Row
+	// Parent returns the row that a row was expanded from, or nil. A filter also keeps the rows whose parent matches.
+	Parent func(feed.Row) feed.Row
 	// First selects the row on which the cursor begins, as soon as there is one. It is only for short lists, and may be nil.
 	First func(feed.Row) bool
 	// Enter opens the selected row.

@@ -57,6 +57,9 @@ func (p *Pane) query() feed.Query {
 		if p.decl.Below != nil {
 			q.Match = withParents(q.Match, p.decl.Below)
 		}
+		if p.decl.Parent != nil {
+			q.Match = withChildren(q.Match, p.decl.Parent)
+		}
 	}
 	if p.sort == "" {
 		q.Less, q.Sort = p.decl.Order, "own"
@@ -111,6 +114,14 @@ func (p *Pane) query() feed.Query {
 func withParents(match func(feed.Row) bool, below func(feed.Row) []feed.Row) (keep func(feed.Row) bool) {
 	keep = func(r feed.Row) bool { return match(r) || slices.ContainsFunc(below(r), keep) }
 	return keep
+}
+
+// withChildren matches the rows that match, or whose parent does.
+func withChildren(match func(feed.Row) bool, parentOf func(feed.Row) feed.Row) func(feed.Row) bool {
+	return func(r feed.Row) bool {
+		parent := parentOf(r)
+		return match(r) || parent != nil && match(parent)
+	}
 }
 
 func (p *Pane) column(key string) *Column {

@@ -23,6 +23,14 @@ func (r *row) ID() string           { return r.Key }
 func (r *row) GetNamespace() string { return r.Object.Namespace }
 func (r *row) GetName() string      { return r.Object.Name }
 
+func parentOf(r feed.Row) feed.Row {
+	if parent := r.(*row).parent; parent != nil {
+		return &row{Entry: parent, expanded: true}
+	}
+
+	return nil
+}
+
 // newestFirst keeps the steps of a row below it.
 func newestFirst(a, b feed.Row) int {
 	x := a.(*row)

@@ -100,7 +100,7 @@ func stepLines(steps []*timeline.Entry) []string {
 		return nil
 	}
 
-	lines := []string{"# " + figure.Plural(len(steps), "step") + "; Enter expands the row."}
+	lines := []string{"# " + figure.Plural(len(steps), "step") + " (Enter expands or collapses the row):"}
 	for _, step := range slices.Backward(steps[max(0, len(steps)-mostStepLines):]) {
 		at := markEstimate(step, step.At.Local().Format(time.TimeOnly))
 		lines = append(lines, fmt.Sprintf("%9s  %s  %s", at, nameOf(step.Object), step.Summary))

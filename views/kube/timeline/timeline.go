@@ -102,6 +102,7 @@ func newTimeline(env *views.Env, ref pane.Ref) (pane.Pane, error) {
 		One:     "change",
 		Columns: columns(env),
 		Order:   newestFirst,
+		Parent:  parentOf,
 		Rows:    p.board.source.Open,
 		Empty:   p.describeEmpty,
 	})

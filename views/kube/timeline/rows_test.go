@@ -1,0 +1,65 @@
+package timeline
+
+import (
+	"testing"
+	"time"
+
+	"fathom/analysis/timeline"
+	"fathom/internal/testutil/testenv"
+	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testviews"
+	"fathom/keymap"
+	"fathom/ui/pane"
+	"fathom/watchers/kinds"
+)
+
+// openWithoutTracker returns a pane that has only the rows passed to showEntries.
+func openWithoutTracker(t *testing.T, ref pane.Ref) *timelinePane {
+	t.Helper()
+
+	env := testenv.OfOrigin(t, testorigin.New())
+	env.Now = func() time.Time { return noon.Add(time.Minute) }
+
+	ref.View = "timeline"
+	opened, err := newTimeline(env, ref)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	p := opened.(*timelinePane)
+	p.Pane.Open()
+	t.Cleanup(p.Close)
+
+	return p
+}
+
+func showEntries(t *testing.T, p *timelinePane, entries ...*timeline.Entry) {
+	p.board.show(t.Context(), &timeline.Timeline{Entries: entries})
+	p.Sync()
+}
+
+func entryAt(second int, kind, name, summary string) *timeline.Entry {
+	return &timeline.Entry{
+		Key:     name,
+		At:      noon.Add(time.Duration(second) * time.Second),
+		Type:    timeline.Update,
+		Object:  timeline.Object{ObjectName: kinds.ObjectName{Kind: kind, Namespace: "shop", Name: name}},
+		Summary: summary,
+	}
+}
+
+func TestFilterKeepsTheStepsOfAnExpandedRow(t *testing.T) {
+	p := openWithoutTracker(t, pane.Ref{Namespace: "shop", Filter: "rollout"})
+
+	rollout := entryAt(0, "Deployment", "web", "rollout: restarted")
+	rollout.Steps = []*timeline.Entry{entryAt(1, "Pod", "web-a", "pod created")}
+	showEntries(t, p, rollout, entryAt(5, "ConfigMap", "settings", "key mode changed"))
+
+	p.Do(keymap.Enter)()
+	p.Sync()
+
+	if p.Shown.Len() != 2 {
+		t.Errorf("%d rows, want the rollout and its step", p.Shown.Len())
+	}
+	testviews.MustSay(t, testviews.Frame(p, 78, 20), "Pod/web-a")
+}
