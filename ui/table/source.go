@@ -33,6 +33,7 @@ func (t *Table) SetSource(s Source) {
 		return // keep the cursor's ID and position until there are rows again
 	}
 	line := t.idx - t.top
+	staysAtTop := t.showsNew && t.top == 0
 	switch i, found := t.locate(); {
 	case t.first != nil && !t.moved:
 		t.idx, t.gone = min(t.first(), n-1), ""
@@ -52,6 +53,9 @@ func (t *Table) SetSource(s Source) {
 	t.top = t.idx - line
 	if !t.moved && t.wanted == "" && t.idx < max(1, t.visible) {
 		t.top = 0 // the user has not moved yet: rows that arrive in pieces fill the screen from the top
+	}
+	if staysAtTop {
+		t.top = 0
 	}
 	t.clampTop()
 }

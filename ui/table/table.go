@@ -72,19 +72,20 @@ type Table struct {
 	sortCol  int
 	sortDesc bool
 
-	cur     string     // ID of the row under the cursor; kept while the source is empty
-	idx     int        // its index in src
-	gone    string     // ID of the cursor's previous row if that row went away, otherwise ""
-	lost    string     // the last marked row, if it went away or was filtered out
-	wanted  string     // the row that MoveTo is waiting for
-	moved   bool       // the user has moved the cursor
-	first   func() int // see FollowTop
-	marks   map[string]struct{}
-	anchor  string // the row that was marked last, where a range begins
-	top     int    // index of the first visible row
-	visible int    // number of lines for rows in the last area; 0 before the first Draw
-	header  int    // lines of the last area used by the header: 0 or 1
-	hscroll int    // number of columns scrolled out at the left
+	cur      string     // ID of the row under the cursor; kept while the source is empty
+	idx      int        // its index in src
+	gone     string     // ID of the cursor's previous row if that row went away, otherwise ""
+	lost     string     // the last marked row, if it went away or was filtered out
+	wanted   string     // the row that MoveTo is waiting for
+	moved    bool       // the user has moved the cursor
+	first    func() int // see FollowTop
+	showsNew bool       // see ShowNewRows
+	marks    map[string]struct{}
+	anchor   string // the row that was marked last, where a range begins
+	top      int    // index of the first visible row
+	visible  int    // number of lines for rows in the last area; 0 before the first Draw
+	header   int    // lines of the last area used by the header: 0 or 1
+	hscroll  int    // number of columns scrolled out at the left
 
 	// Buffers that drawing reuses.
 	cells   []Cell
@@ -137,6 +138,10 @@ func (t *Table) SetEmpty(msg safe.Text) { t.empty = msg }
 // FollowTop keeps the cursor on the row that first returns, such as the first one, until the user moves it, and again
 // after [Table.Top]. Use it for lists of events, newest first, that are not targets of actions.
 func (t *Table) FollowTop(first func() int) { t.first = first }
+
+// ShowNewRows keeps a table that is scrolled to the top there when rows are added above the cursor, until the cursor
+// reaches the last line. Use it for lists that are sorted newest first.
+func (t *Table) ShowNewRows() { t.showsNew = true }
 
 // Cursor returns the ID of the row under the cursor. ok is false if there are no rows.
 func (t *Table) Cursor() (id string, ok bool) {

@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -62,4 +63,25 @@ func TestFilterKeepsTheStepsOfAnExpandedRow(t *testing.T) {
 		t.Errorf("%d rows, want the rollout and its step", p.Shown.Len())
 	}
 	testviews.MustSay(t, testviews.Frame(p, 78, 20), "Pod/web-a")
+}
+
+func TestNewChangeAppearsAboveTheCursor(t *testing.T) {
+	p := openWithoutTracker(t, pane.Ref{Namespace: "shop"})
+
+	var entries []*timeline.Entry
+	for second := range 30 {
+		entries = append(entries, entryAt(second, "ConfigMap", fmt.Sprint("settings-", second), "key mode changed"))
+	}
+	showEntries(t, p, entries...)
+	testviews.Frame(p, 78, 20)
+
+	p.Do(keymap.Down)
+	selected := p.selected()
+
+	showEntries(t, p, append(entries, entryAt(40, "ConfigMap", "newest", "key size changed"))...)
+
+	testviews.MustSay(t, testviews.Frame(p, 78, 20), "ConfigMap/newest")
+	if p.selected() != selected {
+		t.Errorf("the cursor moved from %s to %s", selected.Key, p.selected().Key)
+	}
 }

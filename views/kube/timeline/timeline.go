@@ -106,6 +106,7 @@ func newTimeline(env *views.Env, ref pane.Ref) (pane.Pane, error) {
 		Rows:    p.board.source.Open,
 		Empty:   p.describeEmpty,
 	})
+	p.Table.ShowNewRows()
 	if !p.seeking {
 		p.Table.FollowTop(func() int { return 0 })
 	}
