@@ -113,6 +113,8 @@ func (t *Table) drawRow(a draw.Area, r, y int, focused bool) {
 		case lines > 1 && p.col == t.wrapped.col:
 			t.wrapped.draw(a, y, lines, Cell{text, style})
 			continue
+		case c.Kinds && text.Width() > p.w:
+			text = shortenKindAndName(text, t.others(r, p.col), p.w)
 		case c.Names && text.Width() > p.w:
 			text = draw.Apart(text, t.others(r, p.col), p.w)
 		case c.Ends && text.Width() > p.w:

@@ -51,6 +51,7 @@ type Column struct {
 	// Judged means that rows sorted by the column are in the order of how bad they are, the worst first. Its arrow then points down.
 	Judged bool
 	Names  bool // contains names that begin alike; names that are too long are shortened so that they stay distinguishable
+	Kinds  bool // its names are KIND/NAME; one that is too long keeps some of both
 	Ends   bool // contains zones, nodes or images; those that are too long keep the part that differs
 	Wraps  bool // its texts continue in the lines that the rows leave free, before they are cut
 	Items  bool // its texts are lists of names, which wrap only within the column: below it, they would look like rows

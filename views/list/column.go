@@ -26,6 +26,7 @@ type Column struct {
 	flex            bool // takes the remaining width
 	Align           draw.Align
 	names, ends     bool // as in [table.Column]
+	kinds           bool // its names are KIND/NAME
 	items           bool // as in [table.Column]
 	wraps, tree     bool // as in [table.Column]
 	Priority        int  // columns with a higher number are dropped first in a narrow pane; 0 is never dropped
@@ -72,7 +73,7 @@ type Column struct {
 func SetColumns(t *table.Table, cols []Column) {
 	tc := make([]table.Column, len(cols))
 	for i, c := range cols {
-		tc[i] = table.Column{Title: c.heading(), Width: c.Width, Min: c.Min, Squeezes: c.Squeezes, Max: c.Max, Flex: c.flex, Align: c.Align, Names: c.names, Judged: c.judged, Priority: c.Priority,
+		tc[i] = table.Column{Title: c.heading(), Width: c.Width, Min: c.Min, Squeezes: c.Squeezes, Max: c.Max, Flex: c.flex, Align: c.Align, Names: c.names, Kinds: c.kinds, Judged: c.judged, Priority: c.Priority,
 			Ends: c.ends, Wraps: c.wraps || c.long && c.flex, Items: c.items, Tree: c.tree}
 	}
 	t.SetColumns(tc)
@@ -305,6 +306,9 @@ func (c Column) Items() Column { c.items = true; return c }
 
 // Names marks a column of long names with common beginnings.
 func (c Column) Names() Column { c.names = true; return c }
+
+// KindsAndNames marks a column of KIND/NAME, in which the kind stays recognisable if a cell is cut.
+func (c Column) KindsAndNames() Column { c.kinds = true; return c.Names() }
 
 // Wraps lets the texts of a column continue in free lines, in a view that shows the selected row in full by itself.
 func (c Column) Wraps() Column { c.wraps = true; return c }

@@ -98,7 +98,7 @@ func objectColumn() list.Column {
 		return nameOf(r.Object), theme.Strong
 	})
 
-	return column.Names().WithPriority(0).WithMin(28).WithWidth(28).WithMax(44)
+	return column.KindsAndNames().WithPriority(0).WithMin(28).WithWidth(28).WithMax(44)
 }
 
 func styleOf(entry *timeline.Entry) theme.Style {

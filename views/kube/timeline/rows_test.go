@@ -85,3 +85,27 @@ func TestNewChangeAppearsAboveTheCursor(t *testing.T) {
 		t.Errorf("the cursor moved from %s to %s", selected.Key, p.selected().Key)
 	}
 }
+
+func TestShortenedObjectKeepsItsKind(t *testing.T) {
+	p := openWithoutTracker(t, pane.Ref{Namespace: "shop"})
+	showEntries(t, p,
+		entryAt(0, "NetworkPolicy", "stock-from-cart-and-checkout", "key reorder_threshold added, key reorder-threshold removed"),
+		entryAt(1, "CustomResourceDefinition", "virtualmachines.kubevirt.io", "created"),
+		entryAt(2, "Pod", "recommendations-7d58df9489-q9wxg", "created"),
+		entryAt(3, "ConfigMap", "settings", "created"))
+
+	testviews.MustSay(t, testviews.Frame(p, 78, 20), "Pod/recomm", "q9wxg", "CustomReso", "NetworkPol")
+}
+
+func TestWideTerminalShowsWholeRows(t *testing.T) {
+	const summary = "container recommender restarted (OOMKilled, exit code 137)"
+
+	restart := entryAt(0, "Pod", "recommendations-7d58df9489-q9wxg", summary)
+	restart.Manager = "kubectl-client-side-apply"
+	restart.Source = timeline.FromJournal
+
+	p := openWithoutTracker(t, pane.Ref{Namespace: pane.AllNamespaces})
+	showEntries(t, p, restart)
+
+	testviews.MustSay(t, testviews.Frame(p, 198, 56), summary)
+}

@@ -78,8 +78,8 @@ type timelinePane struct {
 	fullDiff bool // only the diff is shown, and the keys move in it
 }
 
-// sideBySideWidth leaves the rows about 110 cells.
-const sideBySideWidth = 180
+// sideBySideWidth leaves the rows about 150 cells, which all columns need to be readable.
+const sideBySideWidth = 236
 
 func newTimeline(env *views.Env, ref pane.Ref) (pane.Pane, error) {
 	parsed, _, err := cutOptions(ref.Command, env.AsOf())
