@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -35,7 +36,9 @@ func diffID(entry *timeline.Entry) string {
 // describeEntry returns the text beside a row: its diff, and whatever else is known.
 func describeEntry(ctx context.Context, entry *timeline.Entry) []string {
 	var lines []string
-	if len(entry.Summary) > longSummary {
+
+	inDetails := slices.ContainsFunc(entry.Details, func(detail string) bool { return strings.HasSuffix(detail, entry.Summary) })
+	if len(entry.Summary) > longSummary && !inDetails {
 		lines = append(lines, "# "+entry.Summary)
 	}
 

@@ -90,7 +90,7 @@ func (p *timelinePane) drawNotes(a draw.Area) int {
 	case p.progress != "":
 		text = p.progress
 	case state.Partial:
-		text += " Incomplete: " + state.Why + "."
+		text = "Incomplete: " + state.Why + ". " + text // first, because a small pane cuts the end
 		style = theme.Warn
 	}
 

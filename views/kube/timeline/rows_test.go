@@ -2,10 +2,13 @@ package timeline
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"fathom/analysis/timeline"
+	"fathom/internal/coverage"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
@@ -108,4 +111,26 @@ func TestWideTerminalShowsWholeRows(t *testing.T) {
 	showEntries(t, p, restart)
 
 	testviews.MustSay(t, testviews.Frame(p, 198, 56), summary)
+}
+
+func TestSmallPaneSaysWhatIsMissing(t *testing.T) {
+	p := openWithoutTracker(t, pane.Ref{Namespace: "shop"})
+	p.board.show(t.Context(), &timeline.Timeline{
+		Entries: []*timeline.Entry{entryAt(0, "ConfigMap", "settings", "created")},
+		Notes:   []string{strings.Repeat("Events: since 12:00:00. ", 10)},
+		Gaps:    []coverage.Gap{{Resource: "secrets", Level: coverage.Failed, Why: "timeout"}},
+	})
+	p.Sync()
+
+	testviews.MustSay(t, testviews.Frame(p, 78, 20), "Incomplete: ", "secrets")
+}
+
+func TestJournalMessageIsDescribedOnce(t *testing.T) {
+	entry := entryAt(0, "ConfigMap", "settings", "Restore: 3 steps completed; all restored objects exist")
+	entry.Details = []string{"Journal: " + entry.Summary}
+
+	want := []string{"# Journal: " + entry.Summary}
+	if got := describeEntry(t.Context(), entry); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }

@@ -3,6 +3,7 @@ package timeline
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"fathom/actions"
 	"fathom/analysis/timeline"
@@ -54,7 +55,7 @@ func readJournal(ctx context.Context, env *views.Env) ([]timeline.JournalRecord,
 			Name:      past.Object.Name,
 			UID:       past.Object.UID,
 			Title:     past.Action,
-			Message:   cmp.Or(past.Message, past.Status),
+			Message:   cmp.Or(strings.TrimPrefix(past.Message, past.Action+": "), past.Status),
 			User:      past.Who,
 			Failed:    past.Status != actions.Done.String(),
 		})
