@@ -99,6 +99,27 @@ func (e *Env) PodOrNodeArg(typed, namespace string, nodes bool) (string, error) 
 	return arg.Namespace + "/" + arg.Name, arg.RequireNamespace()
 }
 
+// JoinKindAndName rewrites kubectl's "KIND NAME" as KIND/NAME. It returns other input unchanged, including a namespace
+// that has the name of a kind.
+func (e *Env) JoinKindAndName(typed string) (string, error) {
+	kind, rest, _ := strings.Cut(typed, " ")
+	if _, _, known := e.Resource(kind); !known || strings.HasPrefix(rest, "-") || isFilter(rest) || strings.Contains(rest, "=") {
+		return typed, nil
+	}
+
+	joined := kind + "/" + rest
+	arg, ok := ParseObjectArg(joined, "")
+	if !ok {
+		return typed, nil
+	}
+
+	if shadowed, err := e.kindIsNamespace(arg); shadowed || err != nil {
+		return typed, err
+	}
+
+	return joined, nil
+}
+
 // kindIsNamespace reports whether KIND/NAME has to be read as NAMESPACE/NAME.
 func (e *Env) kindIsNamespace(arg ObjectArg) (bool, error) {
 	if e.Hub == nil || CheckNamespace(arg.Kind) != nil {

@@ -75,14 +75,18 @@ func cutTime(words []string, now time.Time) (time.Time, []string, error) {
 	return time.Time{}, nil, err
 }
 
-// parseArgument accepts a namespace and a filter, KIND/NAME or app/NAME, and the options.
+// parseArgument accepts a namespace and a filter, KIND/NAME, KIND NAME or app/NAME, and the options.
 func parseArgument(env *views.Env, ref *pane.Ref, typed string) error {
 	parsed, words, err := cutOptions(typed, env.AsOf())
 	if err != nil {
 		return fmt.Errorf(":timeline %w", err)
 	}
 
-	typed = strings.Join(words, " ")
+	typed, err = env.JoinKindAndName(strings.Join(words, " "))
+	if err != nil {
+		return err
+	}
+
 	arg, isObject := views.ParseObjectArg(typed, ref.Namespace)
 
 	switch {
