@@ -51,6 +51,7 @@ type Column struct {
 	// Judged means that rows sorted by the column are in the order of how bad they are, the worst first. Its arrow then points down.
 	Judged bool
 	Names  bool // contains names that begin alike; names that are too long are shortened so that they stay distinguishable
+	Kinds  bool // its names are KIND/NAME; one that is too long keeps some of both
 	Ends   bool // contains zones, nodes or images; those that are too long keep the part that differs
 	Wraps  bool // its texts continue in the lines that the rows leave free, before they are cut
 	Items  bool // its texts are lists of names, which wrap only within the column: below it, they would look like rows
@@ -72,19 +73,20 @@ type Table struct {
 	sortCol  int
 	sortDesc bool
 
-	cur     string     // ID of the row under the cursor; kept while the source is empty
-	idx     int        // its index in src
-	gone    string     // ID of the cursor's previous row if that row went away, otherwise ""
-	lost    string     // the last marked row, if it went away or was filtered out
-	wanted  string     // the row that MoveTo is waiting for
-	moved   bool       // the user has moved the cursor
-	first   func() int // see FollowTop
-	marks   map[string]struct{}
-	anchor  string // the row that was marked last, where a range begins
-	top     int    // index of the first visible row
-	visible int    // number of lines for rows in the last area; 0 before the first Draw
-	header  int    // lines of the last area used by the header: 0 or 1
-	hscroll int    // number of columns scrolled out at the left
+	cur      string     // ID of the row under the cursor; kept while the source is empty
+	idx      int        // its index in src
+	gone     string     // ID of the cursor's previous row if that row went away, otherwise ""
+	lost     string     // the last marked row, if it went away or was filtered out
+	wanted   string     // the row that MoveTo is waiting for
+	moved    bool       // the user has moved the cursor
+	first    func() int // see FollowTop
+	showsNew bool       // see ShowNewRows
+	marks    map[string]struct{}
+	anchor   string // the row that was marked last, where a range begins
+	top      int    // index of the first visible row
+	visible  int    // number of lines for rows in the last area; 0 before the first Draw
+	header   int    // lines of the last area used by the header: 0 or 1
+	hscroll  int    // number of columns scrolled out at the left
 
 	// Buffers that drawing reuses.
 	cells   []Cell
@@ -137,6 +139,10 @@ func (t *Table) SetEmpty(msg safe.Text) { t.empty = msg }
 // FollowTop keeps the cursor on the row that first returns, such as the first one, until the user moves it, and again
 // after [Table.Top]. Use it for lists of events, newest first, that are not targets of actions.
 func (t *Table) FollowTop(first func() int) { t.first = first }
+
+// ShowNewRows keeps a table that is scrolled to the top there when rows are added above the cursor, until the cursor
+// reaches the last line. Use it for lists that are sorted newest first.
+func (t *Table) ShowNewRows() { t.showsNew = true }
 
 // Cursor returns the ID of the row under the cursor. ok is false if there are no rows.
 func (t *Table) Cursor() (id string, ok bool) {

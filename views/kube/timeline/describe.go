@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -35,7 +36,9 @@ func diffID(entry *timeline.Entry) string {
 // describeEntry returns the text beside a row: its diff, and whatever else is known.
 func describeEntry(ctx context.Context, entry *timeline.Entry) []string {
 	var lines []string
-	if len(entry.Summary) > longSummary {
+
+	inDetails := slices.ContainsFunc(entry.Details, func(detail string) bool { return strings.HasSuffix(detail, entry.Summary) })
+	if len(entry.Summary) > longSummary && !inDetails {
 		lines = append(lines, "# "+entry.Summary)
 	}
 
@@ -100,7 +103,7 @@ func stepLines(steps []*timeline.Entry) []string {
 		return nil
 	}
 
-	lines := []string{"# " + figure.Plural(len(steps), "step") + "; Enter expands the row."}
+	lines := []string{"# " + figure.Plural(len(steps), "step") + " (Enter expands or collapses the row):"}
 	for _, step := range slices.Backward(steps[max(0, len(steps)-mostStepLines):]) {
 		at := markEstimate(step, step.At.Local().Format(time.TimeOnly))
 		lines = append(lines, fmt.Sprintf("%9s  %s  %s", at, nameOf(step.Object), step.Summary))

@@ -1,0 +1,136 @@
+package timeline
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"fathom/analysis/timeline"
+	"fathom/internal/coverage"
+	"fathom/internal/testutil/testenv"
+	"fathom/internal/testutil/testorigin"
+	"fathom/internal/testutil/testviews"
+	"fathom/keymap"
+	"fathom/ui/pane"
+	"fathom/watchers/kinds"
+)
+
+// openWithoutTracker returns a pane that has only the rows passed to showEntries.
+func openWithoutTracker(t *testing.T, ref pane.Ref) *timelinePane {
+	t.Helper()
+
+	env := testenv.OfOrigin(t, testorigin.New())
+	env.Now = func() time.Time { return noon.Add(time.Minute) }
+
+	ref.View = "timeline"
+	opened, err := newTimeline(env, ref)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	p := opened.(*timelinePane)
+	p.Pane.Open()
+	t.Cleanup(p.Close)
+
+	return p
+}
+
+func showEntries(t *testing.T, p *timelinePane, entries ...*timeline.Entry) {
+	p.board.show(t.Context(), &timeline.Timeline{Entries: entries})
+	p.Sync()
+}
+
+func entryAt(second int, kind, name, summary string) *timeline.Entry {
+	return &timeline.Entry{
+		Key:     name,
+		At:      noon.Add(time.Duration(second) * time.Second),
+		Type:    timeline.Update,
+		Object:  timeline.Object{ObjectName: kinds.ObjectName{Kind: kind, Namespace: "shop", Name: name}},
+		Summary: summary,
+	}
+}
+
+func TestFilterKeepsTheStepsOfAnExpandedRow(t *testing.T) {
+	p := openWithoutTracker(t, pane.Ref{Namespace: "shop", Filter: "rollout"})
+
+	rollout := entryAt(0, "Deployment", "web", "rollout: restarted")
+	rollout.Steps = []*timeline.Entry{entryAt(1, "Pod", "web-a", "pod created")}
+	showEntries(t, p, rollout, entryAt(5, "ConfigMap", "settings", "key mode changed"))
+
+	p.Do(keymap.Enter)()
+	p.Sync()
+
+	if p.Shown.Len() != 2 {
+		t.Errorf("%d rows, want the rollout and its step", p.Shown.Len())
+	}
+	testviews.MustSay(t, testviews.Frame(p, 78, 20), "Pod/web-a")
+}
+
+func TestNewChangeAppearsAboveTheCursor(t *testing.T) {
+	p := openWithoutTracker(t, pane.Ref{Namespace: "shop"})
+
+	var entries []*timeline.Entry
+	for second := range 30 {
+		entries = append(entries, entryAt(second, "ConfigMap", fmt.Sprint("settings-", second), "key mode changed"))
+	}
+	showEntries(t, p, entries...)
+	testviews.Frame(p, 78, 20)
+
+	p.Do(keymap.Down)
+	selected := p.selected()
+
+	showEntries(t, p, append(entries, entryAt(40, "ConfigMap", "newest", "key size changed"))...)
+
+	testviews.MustSay(t, testviews.Frame(p, 78, 20), "ConfigMap/newest")
+	if p.selected() != selected {
+		t.Errorf("the cursor moved from %s to %s", selected.Key, p.selected().Key)
+	}
+}
+
+func TestShortenedObjectKeepsItsKind(t *testing.T) {
+	p := openWithoutTracker(t, pane.Ref{Namespace: "shop"})
+	showEntries(t, p,
+		entryAt(0, "NetworkPolicy", "stock-from-cart-and-checkout", "key reorder_threshold added, key reorder-threshold removed"),
+		entryAt(1, "CustomResourceDefinition", "virtualmachines.kubevirt.io", "created"),
+		entryAt(2, "Pod", "recommendations-7d58df9489-q9wxg", "created"),
+		entryAt(3, "ConfigMap", "settings", "created"))
+
+	testviews.MustSay(t, testviews.Frame(p, 78, 20), "Pod/recomm", "q9wxg", "CustomReso", "NetworkPol")
+}
+
+func TestWideTerminalShowsWholeRows(t *testing.T) {
+	const summary = "container recommender restarted (OOMKilled, exit code 137)"
+
+	restart := entryAt(0, "Pod", "recommendations-7d58df9489-q9wxg", summary)
+	restart.Manager = "kubectl-client-side-apply"
+	restart.Source = timeline.FromJournal
+
+	p := openWithoutTracker(t, pane.Ref{Namespace: pane.AllNamespaces})
+	showEntries(t, p, restart)
+
+	testviews.MustSay(t, testviews.Frame(p, 198, 56), summary)
+}
+
+func TestSmallPaneSaysWhatIsMissing(t *testing.T) {
+	p := openWithoutTracker(t, pane.Ref{Namespace: "shop"})
+	p.board.show(t.Context(), &timeline.Timeline{
+		Entries: []*timeline.Entry{entryAt(0, "ConfigMap", "settings", "created")},
+		Notes:   []string{strings.Repeat("Events: since 12:00:00. ", 10)},
+		Gaps:    []coverage.Gap{{Resource: "secrets", Level: coverage.Failed, Why: "timeout"}},
+	})
+	p.Sync()
+
+	testviews.MustSay(t, testviews.Frame(p, 78, 20), "Incomplete: ", "secrets")
+}
+
+func TestJournalMessageIsDescribedOnce(t *testing.T) {
+	entry := entryAt(0, "ConfigMap", "settings", "Restore: 3 steps completed; all restored objects exist")
+	entry.Details = []string{"Journal: " + entry.Summary}
+
+	want := []string{"# Journal: " + entry.Summary}
+	if got := describeEntry(t.Context(), entry); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
