@@ -42,8 +42,8 @@ func (apiStore) deletions(context.Context, string) ([]keyValue, int64, error) {
 func (o *Origin) writtenByAPI(ctx context.Context, revision int64) (time.Time, error) {
 	forbidden := 0
 
-	for _, namespace := range leaseNamespaces {
-		list := watchers.ListOptions{GVR: leases, Namespace: namespace, Limit: datingLeases}
+	for _, dating := range datingLeases {
+		list := watchers.ListOptions{GVR: leases, Namespace: dating.namespace, Limit: dating.limit}
 		page, err := o.can.api.At(revision).List(ctx, list)
 		switch {
 		case apierrors.IsForbidden(err):
@@ -55,16 +55,18 @@ func (o *Origin) writtenByAPI(ctx context.Context, revision int64) (time.Time, e
 			return time.Time{}, err
 		}
 
-		var newest time.Time
+		var seen renewals
 		for _, lease := range page.Items {
-			newest = later(newest, timeOf(lease))
+			if decoded, err := watchers.Unstructured(lease); err == nil {
+				seen.add(decoded.GetName(), lease)
+			}
 		}
-		if !newest.IsZero() {
+		if newest := seen.newest(); !newest.IsZero() {
 			return newest, nil
 		}
 	}
 
-	if forbidden == len(leaseNamespaces) {
+	if forbidden == len(datingLeases) {
 		return time.Time{}, errLeasesForbidden
 	}
 	return time.Time{}, nil

@@ -33,6 +33,8 @@ type capabilities struct {
 	changes func(context.Context, changeRange, func(keyChange) error) error
 	// lacks says why the objects of a resource, in one namespace or in all, are not all known at a revision.
 	lacks func(of codec.ObjectID, revision int64) error
+	// knownAfter returns the revision after which all writes are known, or 0 if the state at a revision is exact.
+	knownAfter func(revision int64) int64
 
 	api *watchers.APIHistory // nil unless it serves the objects, in place of the store
 

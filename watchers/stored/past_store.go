@@ -26,6 +26,7 @@ func (s *pastStore) capabilities() capabilities {
 	can.keys = can.keys.WithPast(s)
 	can.changes = s.changes
 	can.lacks = s.lacks
+	can.knownAfter = s.knownAfter
 
 	return can
 }
@@ -60,6 +61,15 @@ func (s *pastStore) eachWith(ctx context.Context, index *walIndex, sp span, do f
 
 func (s *pastStore) lacks(of codec.ObjectID, revision int64) error {
 	return s.archive.index.Load().lacks(s.archive.database.can.keys.Prefix(), of, revision)
+}
+
+func (s *pastStore) knownAfter(revision int64) int64 {
+	index := s.archive.index.Load()
+	if !index.covers(revision) || revision >= index.history.ExactFrom {
+		return 0
+	}
+
+	return index.history.From
 }
 
 func (s *pastStore) deletions(ctx context.Context, prefix string) ([]keyValue, int64, error) {

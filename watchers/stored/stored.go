@@ -360,31 +360,6 @@ func (f *follower) lacking(key watchers.Key) error {
 	return f.Lacks(key.GVR.GroupResource(), key.Namespace)
 }
 
-// The Leases that date a revision: the first few of the first namespace that has any.
-const datingLeases = 20
-
-var (
-	leases          = watchers.GVR("coordination.k8s.io", "v1", "leases")
-	leaseNamespaces = []string{"kube-system", "kube-node-lease"}
-)
-
-// Written returns about when a revision was written, or for 0 the newest one. It goes by the leases that the control plane and the nodes renew
-// every few seconds, and is zero if there are none.
-func (o *Origin) Written(ctx context.Context, revision int64) (at time.Time) {
-	if o.can.api != nil {
-		at, _ = o.writtenByAPI(ctx, cmp.Or(revision, o.Revision))
-		return at
-	}
-
-	for _, namespace := range leaseNamespaces {
-		_, s, err := o.locate(ctx, leases, namespace, "")
-		if s.revision, s.limit = revision, datingLeases; err == nil && at.IsZero() {
-			_, _ = o.each(ctx, s, func(kv keyValue) error { at = later(at, timeOf(kv.value)); return nil })
-		}
-	}
-	return at
-}
-
 func later(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b

@@ -62,7 +62,7 @@ func BenchmarkIndexWAL(b *testing.B) {
 	}
 }
 
-func check(b *testing.B, err error) {
+func check(b testing.TB, err error) {
 	b.Helper()
 	if err != nil {
 		b.Fatal(err)
@@ -206,7 +206,7 @@ func randomWrite(b *testing.B, random *rand.Rand, now time.Time) (key string, va
 }
 
 // conditionalPut returns the request with which an API server updates an object.
-func conditionalPut(b *testing.B, key string, value []byte, revision int64) []byte {
+func conditionalPut(b testing.TB, key string, value []byte, revision int64) []byte {
 	request, err := proto.Marshal(&pb.InternalRaftRequest{Header: &pb.RequestHeader{ID: 1}, Txn: &pb.TxnRequest{
 		Compare: []*pb.Compare{{Key: []byte(key), Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: revision}}},
 		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key), Value: value}}}},

@@ -135,9 +135,6 @@ func checkpointOf(ctx context.Context, s store, revision int64) (wal.Checkpoint,
 	return checkpoint, err
 }
 
-// controlPlaneLeases begin the names of the Leases in kube-system that tell the time. Other clocks may be wrong.
-var controlPlaneLeases = [][]byte{[]byte("kube-controller-manager"), []byte("kube-scheduler"), []byte("apiserver-")}
-
 // leaseClock returns a function that gives the renewTime of a Lease of the control plane, and zero for any other value.
 func leaseClock(prefix string) func(key, value []byte) time.Time {
 	const specField = 2
@@ -145,24 +142,17 @@ func leaseClock(prefix string) func(key, value []byte) time.Time {
 
 	return func(key, value []byte) time.Time {
 		name, ok := bytes.CutPrefix(key, place)
-		if !ok {
+		if !ok || !isControlPlaneLease(string(name)) {
 			return time.Time{}
 		}
-
-		for _, trusted := range controlPlaneLeases {
-			if !bytes.HasPrefix(name, trusted) {
-				continue
-			}
-			if encoded.IsJSON(value) {
-				return timeOf(value)
-			}
-
-			var spec coordinationv1.LeaseSpec
-			if spec.Unmarshal(encoded.BytesField(encoded.Unwrap(value), specField)) == nil && spec.RenewTime != nil {
-				return spec.RenewTime.Time
-			}
+		if encoded.IsJSON(value) {
+			return timeOf(value)
 		}
 
-		return time.Time{}
+		var spec coordinationv1.LeaseSpec
+		if spec.Unmarshal(encoded.BytesField(encoded.Unwrap(value), specField)) != nil || spec.RenewTime == nil {
+			return time.Time{}
+		}
+		return spec.RenewTime.Time
 	}
 }
