@@ -165,8 +165,11 @@ func States(ctx context.Context, g *run.Group, states [2]watchers.Origin, select
 			if sealed := cmp.Or(a.sealed, b.sealed); sealed != nil {
 				p.Unread = append(p.Unread, "object contents, because "+sealed.Error())
 			}
+			if leftOut := cmp.Or(a.leftOut, b.leftOut); leftOut != nil {
+				p.Unread = append(p.Unread, "some "+name+": "+cluster.Explain(leftOut))
+			}
 			for i, read := range []objects{a, b} {
-				if read.unknown != nil {
+				if read.unknown != nil && read.leftOut == nil {
 					uncollected[i] = append(uncollected[i], all[name].Name)
 				}
 			}
@@ -210,6 +213,7 @@ type objects struct {
 	sealed     error            // they are encrypted, so the essences are nil
 	versions   map[name]version // of Secrets
 	unknown    func(name) bool  // whether a missing object may have existed; nil if all were read
+	leftOut    error            // names the objects whose version a history lacks
 }
 
 func (all objects) isAbsent(n name) bool {
@@ -272,6 +276,11 @@ func (s *side) read(ctx context.Context, r cluster.Resource, selection string, o
 	if _, sealed := errors.AsType[*stored.EncryptedError](err); sealed {
 		all.sealed = err
 		err = s.list(ctx, all.as, within, watchers.AsMetas(func(m *kinds.Meta) { all.essences[name{m.Namespace, m.Name}] = nil }))
+	}
+	if errors.Is(err, stored.ErrOlderThanWAL) {
+		all.leftOut = err
+		all.unknown = func(n name) bool { return !s.reader.Get(ctx, all.as, n.namespace, n.name).Absent() }
+		return all, nil
 	}
 	return all, err
 }

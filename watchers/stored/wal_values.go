@@ -69,6 +69,10 @@ func (x *walIndex) value(ctx context.Context, v versionOf) ([]byte, error) {
 
 const snapshotAdvice = "pass --backup-dir with an earlier snapshot"
 
+// ErrOlderThanWAL is wrapped by the error that ends a list from which unknown versions were left out. All other objects
+// have been listed, and a get tells an unknown object from one that did not exist.
+var ErrOlderThanWAL = errors.New("older than the WAL")
+
 // errUnknownVersion is for an object that was written before the WAL begins, and replaced within it.
 var errUnknownVersion = coverage.AsNotCollected(errors.New("this version was written before the WAL begins; " + snapshotAdvice))
 
@@ -169,7 +173,7 @@ func (x *walIndex) lacks(prefix string, of codec.ObjectID, revision int64) error
 	if unknown == nil {
 		return nil
 	}
-	return coverage.AsNotCollected(fmt.Errorf("the version of %s is older than the WAL; %s", figure.Some(unknown, 3), snapshotAdvice))
+	return coverage.AsNotCollected(fmt.Errorf("the version of %s is %w; %s", figure.Some(unknown, 3), ErrOlderThanWAL, snapshotAdvice))
 }
 
 // changes is [capabilities.changes] for the revisions that the index covers.
