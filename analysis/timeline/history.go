@@ -25,8 +25,10 @@ const historySource = "etcd history"
 func (t *Tracker) followHistory(ctx context.Context) {
 	for {
 		gaps := t.readHistory(ctx)
+		interim := false
 		t.update(func(f *findings) bool {
 			f.following = false
+			interim = f.history != nil && f.history.Interim
 			return false
 		})
 		if ctx.Err() != nil {
@@ -36,7 +38,8 @@ func (t *Tracker) followHistory(ctx context.Context) {
 		t.setGaps(historySource, gaps)
 		t.finish(ctx, readingHistory)
 
-		if !slices.ContainsFunc(gaps, coverage.Gap.Fails) || !run.Sleep(ctx, retryInterval, nil) {
+		retries := interim || slices.ContainsFunc(gaps, coverage.Gap.Fails)
+		if !retries || !run.Sleep(ctx, retryInterval, nil) {
 			return
 		}
 	}

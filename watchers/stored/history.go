@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"fathom/cluster"
@@ -23,6 +24,8 @@ type History struct {
 
 	// Ends is zero unless the cluster has gone on since, because the history is from its data directory and not from etcd.
 	Ends time.Time
+	// Interim means that a data directory stands in for an etcd that does not answer. Ask again for later changes.
+	Interim bool
 }
 
 // Election is the start of a Raft term that the WAL records.
@@ -55,6 +58,8 @@ func (ch *Chooser) History(ctx context.Context) (*History, error) {
 
 	fromFiles, filesErr := ch.dataDirHistory(ctx)
 	switch {
+	case fromFiles != nil && err != nil:
+		return fromFiles.standingInFor(err), nil
 	case fromFiles != nil:
 		return fromFiles, nil
 	case err != nil:
@@ -66,6 +71,17 @@ func (ch *Chooser) History(ctx context.Context) (*History, error) {
 		history.Notes = []string{fmt.Sprintf("The WAL was not read: %v.", filesErr)}
 	}
 	return history, ctx.Err()
+}
+
+// standingInFor returns a copy that says why it is not etcd's own history.
+func (h *History) standingInFor(cause error) *History {
+	note := fmt.Sprintf("etcd cannot be read (%v), so its data directory is used.", cause)
+	_, denied := errors.AsType[deniedError](cause)
+
+	interim := *h
+	interim.Notes = slices.Concat(h.Notes, []string{note})
+	interim.Interim = !denied
+	return &interim
 }
 
 // runningHistory applies the rules for etcd as a source.

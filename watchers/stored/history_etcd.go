@@ -3,14 +3,16 @@ package stored
 import (
 	"cmp"
 	"context"
-	"errors"
 	"iter"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
 
+	"fathom/cluster"
+	"fathom/internal/run"
 	"fathom/watchers/etcd/codec"
 )
 
@@ -22,11 +24,38 @@ func (s *etcdStore) bounds(ctx context.Context) (compacted, newest int64, err er
 	}
 
 	from, err := s.member(ctx, nil)
-	if err == nil {
-		compacted, err = from.member.Compacted(ctx)
+	if err != nil {
+		return 0, 0, err
 	}
 
-	return compacted, max(compacted, answer.Header.GetRevision()), err
+	ctx, stop := whileAnswering(ctx, from.member)
+	defer stop()
+
+	if compacted, err = from.member.Compacted(ctx); err != nil {
+		return 0, 0, cmp.Or(context.Cause(ctx), err)
+	}
+	return compacted, max(compacted, answer.Header.GetRevision()), nil
+}
+
+// whileAnswering returns a context that ends, with the cause, once a member fails to report its status. etcd's client
+// lets a watch wait for its member forever, and silence alone says nothing: a long history takes time to filter.
+func whileAnswering(ctx context.Context, member *cluster.Member) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+
+	var checker errgroup.Group
+	checker.Go(func() error {
+		for run.Sleep(ctx, checkEvery, nil) {
+			if _, err := member.Status(ctx); err != nil {
+				cancel(err)
+			}
+		}
+		return nil
+	})
+
+	return ctx, func() {
+		cancel(nil)
+		_ = checker.Wait() // it returns nil
+	}
 }
 
 // history passes on the changes since the last compaction, and returns its revision.
@@ -65,6 +94,9 @@ func (s *etcdStore) events(ctx context.Context, sp span, until int64, option cli
 			return
 		}
 
+		ctx, stop := whileAnswering(ctx, from.member)
+		defer stop()
+
 		// kine holds back its progress only for watches that ask for notifications.
 		ctx, w, answers, end := open(ctx, from.member, sp, option, clientv3.WithProgressNotify())
 		defer end()
@@ -83,7 +115,7 @@ func (s *etcdStore) events(ctx context.Context, sp span, until int64, option cli
 					return
 				}
 				if !ok || answer.Err() != nil {
-					yield(nil, etcdError("reading etcd history", cmp.Or(answer.Err(), ctx.Err(), errWatchEnded)))
+					yield(nil, etcdError("reading etcd history", cmp.Or(context.Cause(ctx), answer.Err(), errWatchEnded)))
 					return
 				}
 
@@ -125,7 +157,9 @@ func (s *etcdStore) changes(ctx context.Context, q changeRange, do func(keyChang
 		stream := &eventStream{}
 		stream.next, stop = iter.Pull2(s.events(ctx, span{from: from, end: end, revision: q.after}, q.until, option))
 		streams = append(streams, stream)
-		failed = errors.Join(failed, stream.advance())
+		if failed == nil {
+			failed = stream.advance()
+		}
 		return stop
 	}
 
