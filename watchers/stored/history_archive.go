@@ -100,7 +100,7 @@ func (a *archive) refresh(ctx context.Context) (*walIndex, error) {
 // outlasting returns what is left of an index when the WAL cannot be read again, as when it is a copy that has fallen behind.
 func (x *walIndex) outlasting(failed *walIndex) *walIndex {
 	kept := *x
-	kept.compacted, kept.notes = failed.compacted, failed.notes
+	kept.compacted, kept.notes, kept.retry = failed.compacted, failed.notes, failed.retry
 
 	if x.base != nil && x.snapshot == nil { // etcd has compacted the values that the WAL lacks
 		kept.history = &wal.History{From: kept.compacted, To: kept.compacted, ExactFrom: kept.compacted}
@@ -110,7 +110,7 @@ func (x *walIndex) outlasting(failed *walIndex) *walIndex {
 
 func (a *archive) readIndex(ctx context.Context, was *walIndex) (*walIndex, error) {
 	compacted, _, err := a.database.can.bounds(ctx)
-	if err != nil || was != nil && was.compacted == compacted {
+	if err != nil || was != nil && was.compacted == compacted && !was.retry {
 		return was, err
 	}
 
@@ -130,6 +130,7 @@ func (a *archive) readIndex(ctx context.Context, was *walIndex) (*walIndex, erro
 		index.note("The WAL was not read: %v. Run fathom with sudo.", err)
 	default:
 		index.note("The WAL was not read: %v.", err)
+		index.retry = errors.Is(err, errNoCheckpoint)
 	}
 
 	return index, nil

@@ -21,6 +21,7 @@ type walIndex struct {
 	history   *wal.History // nil if the WAL adds nothing
 	elections []wal.Election
 	notes     []string
+	retry     bool // etcd failed, so the next request need not wait for a compaction
 
 	// base has the values that are [wal.InBase], at baseRevision. It is nil if there are none.
 	base         store
@@ -54,6 +55,8 @@ func (x *walIndex) exactName() string {
 	return x.snapshot.name + " and the WAL"
 }
 
+var errNoCheckpoint = errors.New("it cannot be checked against etcd")
+
 // read finds the longest history that ends in the database's state.
 func (x *walIndex) read(ctx context.Context, a *archive, dir string) error {
 	prefix, err := a.database.store.prefix(ctx)
@@ -76,7 +79,7 @@ func (x *walIndex) read(ctx context.Context, a *archive, dir string) error {
 	a.options.report("replaying the WAL")
 	end, err := checkpointOf(ctx, a.database.store, x.compacted)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", errNoCheckpoint, err)
 	}
 
 	if err := x.recover(ctx, a, end); err != nil {
