@@ -26,9 +26,6 @@ type scope struct {
 	members   sets.Set[kinds.ObjectName] // nil for everything in the namespace
 }
 
-// isCluster reports whether the timeline is that of the whole cluster.
-func (s scope) isCluster() bool { return s.members == nil && s.namespace == "" }
-
 func (s scope) hasObject(name kinds.ObjectName) bool {
 	switch {
 	case s.members != nil:

@@ -14,7 +14,7 @@ var (
 	tutorialStep    = regexp.MustCompile("(?m)^\\| (`.*`) \\| `([^`]+)` \\|")
 	tutorialCommand = regexp.MustCompile(`(?m)^fathom ([^>\n]+)`)
 	codeSpan        = regexp.MustCompile("`([^`]+)`")
-	namedKeys       = map[string]string{"Enter": "\r", "Esc": "\x1b", "Ctrl-A": "\x01"}
+	namedKeys       = map[string]string{"Enter": "\r", "Esc": "\x1b", "Ctrl-A": "\x01", "Ctrl-T": "\x14"}
 )
 
 // TestTutorial types what docs/tutorial.md says, and waits for what it promises.

@@ -158,7 +158,7 @@ func (x *walIndex) lacks(prefix string, of codec.ObjectID, revision int64) error
 		return nil
 	}
 	if of.Resource == "events" && revision < x.history.LeasedFrom {
-		return coverage.AsNotCollected(errors.New("Events from before the WAL begins have expired"))
+		return coverage.AsNotCollected(errors.New("the Events from before the WAL begins have expired"))
 	}
 
 	place, _ := codec.KeyOf(prefix, of)
