@@ -98,10 +98,13 @@ func (t *Theme) Fit(look uv.Style) uv.Style {
 	return look
 }
 
-// Role returns the style without its flags, or Default for a log line's own colours.
+// Role returns the style without its flags, Default for a log line's own colours, or Strong for a tint.
 func (s Style) Role() Style {
 	if s&logFlag != 0 {
 		return Default
+	}
+	if _, ok := s.tintIndex(); ok {
+		return Strong
 	}
 	return s & 0xff
 }
@@ -157,13 +160,16 @@ type Theme struct {
 	own      atomic.Pointer[map[string]Colors] // see Define
 	uses     atomic.Uint64
 	look     atomic.Pointer[look]
+	tints    [maxTints]atomic.Pointer[color.RGBA] // see Tint; each is set once
 }
 
-// look is everything that [Theme.Use] changes. It is immutable.
+// look is everything that [Theme.Use] changes. It is immutable, except for its cache.
 type look struct {
 	name string
 	opt  Options
 	sgr  [int(NumRoles) * numFlags]string
+
+	tints [maxTints]atomic.Pointer[tintSequences] // rendered on first use
 }
 
 // New returns a theme. An unknown name gives the default theme, so that a typo in a configuration does not prevent
@@ -260,6 +266,9 @@ func (t *Theme) SGR(s Style) string {
 			look = look.Background(t.look.Load().opt.Profile.Convert(ansi.BasicColor(bg - 1)))
 		}
 		return sequence(parameters(look), s)
+	}
+	if i, ok := s.tintIndex(); ok {
+		return t.tintSGR(i, s)
 	}
 	role := s & 0xff
 	if role >= NumRoles {
