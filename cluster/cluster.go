@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
+	"fathom/cluster/credentials"
 	"fathom/cluster/guard"
 )
 
@@ -36,6 +37,8 @@ type Options struct {
 	Memory *Memory
 	// Log receives what failing credential plugins write to standard error. If nil, that is discarded.
 	Log io.Writer
+	// Logins keeps the credential plugins of all clusters that share it from opening a login each. It may be nil.
+	Logins *credentials.Gate
 	// Requests is where every request is written down. It may be nil.
 	Requests guard.Log
 	// Dial replaces the network for requests. Only tests set it.

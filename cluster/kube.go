@@ -103,6 +103,16 @@ func (c *Cluster) Renew() {
 	}
 }
 
+// Login reports whether the cluster has no usable credentials, and its credential plugin has been running or queued for
+// more than a second. why is one masked line with the plugin's output, such as a device code, or the context whose login
+// comes first. Login never blocks and does no I/O.
+func (c *Cluster) Login() (why string, waiting bool) {
+	if c.kube == nil || c.kube.login == nil {
+		return "", false
+	}
+	return c.kube.login.Login()
+}
+
 func (k *Kube) close() {
 	if k.login != nil {
 		k.login.Close()

@@ -49,6 +49,8 @@ func (c *Cluster) openKube() error {
 		c.identity, c.others, c.kube.cert = k.identity, k.others, k.cert
 		if c.kube.login != nil {
 			c.kube.login.Reload = func() (*rest.Config, error) { return c.reread(k.config.Host) }
+			c.kube.login.Gate = c.opt.Logins
+			c.kube.login.Context = k.identity.Context
 		}
 		return nil
 	}

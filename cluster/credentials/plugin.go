@@ -40,11 +40,17 @@ type Provider struct {
 	conns  *connrotation.ConnectionTracker // connections that may have been opened with a certificate
 	Reload func() (*rest.Config, error)    // reads the kubeconfig again; nil if that is not possible
 
+	// Set these before the first request.
+	Gate    *Gate  // orders the runs with those of other clusters; may be nil
+	Context string // the kubeconfig context, for the messages of the clusters that wait for this one
+
 	ctx  context.Context
 	stop context.CancelFunc
 	runs sync.WaitGroup
 
-	renewed atomic.Bool // new credentials have been requested since the last request
+	renewed   atomic.Bool               // new credentials have been requested since the last request
+	renewedAt atomic.Pointer[time.Time] // when they were last requested
+	pending   atomic.Pointer[pluginRun] // the unfinished run, for Login, which must not take mu
 
 	mu     sync.Mutex               // held while files are read, so never lock it in the UI goroutine
 	conf   *clientcmdapi.ExecConfig // nil if the credentials are in the kubeconfig
@@ -145,7 +151,10 @@ func (p *Provider) take(cfg *rest.Config) (bool, error) {
 
 // Renew makes the next request read the kubeconfig again, and lets a plugin that has failed run again without waiting.
 // It never blocks.
-func (p *Provider) Renew() { p.renewed.Store(true) }
+func (p *Provider) Renew() {
+	p.renewedAt.Store(new(time.Now()))
+	p.renewed.Store(true)
+}
 
 // reread applies the current kubeconfig. If it cannot be used, nothing changes. The caller holds the lock.
 func (p *Provider) reread() {
@@ -174,6 +183,9 @@ func (p *Provider) reread() {
 	}
 	if fresh.cur != nil && p.cur != nil && fresh.cur.token == p.cur.token && bytes.Equal(fresh.cur.certPEM, p.cur.certPEM) {
 		return
+	}
+	if run := p.pending.Swap(nil); run != nil {
+		run.cancel(errReplaced) // or its successor would wait for it at the gate
 	}
 	p.conf, p.info, p.run, p.failed = fresh.conf, fresh.info, nil, nil
 	p.pause, p.retry = 0, time.Time{} // they were for the old credentials
@@ -258,15 +270,30 @@ func (p *Provider) start() {
 		close(r.done)
 		return
 	}
+
+	ctx, cancel := context.WithCancelCause(p.ctx)
+	r.cancel = cancel
+	r.context = safe.String(p.Context)
+	r.shownName = safe.String(r.name())
+	if at := p.renewedAt.Load(); at != nil {
+		r.renewedAt = *at
+	}
+	p.pending.Store(r)
+
 	p.runs.Go(func() {
 		defer close(r.done)
-		r.got, r.err = r.exec(p.ctx, p.log)
+		defer cancel(nil)
+		r.got, r.err = p.Gate.execute(ctx, r, func() (*pluginCreds, error) { return r.exec(ctx, p.log) })
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if p.run != r { // the kubeconfig has named another plugin meanwhile
 			return
 		}
+		p.pending.Store(nil)
 		p.run, p.failed = nil, r.err
+		if _, held := errors.AsType[heldError](r.err); held {
+			return // the gate keeps the pause, and ends it early if another cluster logs in
+		}
 		if r.err != nil {
 			p.back()
 			return

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -36,6 +37,14 @@ type pluginRun struct {
 	done  chan struct{} // closed when got and err are set
 	got   *pluginCreds
 	err   error
+
+	cancel    context.CancelCauseFunc
+	context   safe.Text // the kubeconfig context that it runs for
+	shownName safe.Text // the plugin's name, masked in advance
+	renewedAt time.Time // failures before this time do not hold it at the gate
+
+	blocker atomic.Pointer[pluginRun] // the run that it waits for at the gate, if any
+	prompt  atomic.Pointer[string]    // the end of its standard error, masked
 }
 
 // pluginPatience is how long a run may take. The user may have to log in, in a browser.
@@ -103,14 +112,16 @@ func (r *pluginRun) exec(owner context.Context, log io.Writer) (*pluginCreds, er
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
 	cmd.WaitDelay = 200 * time.Millisecond // also ends the wait for a child that keeps our pipe open
+	stopFollowing := r.followPrompt(ctx)
 	err := cmd.Run()
+	stopFollowing()
 	if ctx.Err() != nil && cmd.Process != nil {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 	}
 	var exit *exec.ExitError
 	switch {
 	case owner.Err() != nil:
-		return nil, fail("was stopped because fathom exited")
+		return nil, fail("was stopped because %s", stopReason(owner))
 	case ctx.Err() != nil:
 		return nil, fail("timed out after %v%s", pluginPatience, r.said.quote())
 	case errors.Is(err, exec.ErrNotFound), errors.Is(err, os.ErrNotExist):
@@ -164,6 +175,9 @@ func parseCredentials(answer []byte, version string) (*pluginCreds, error) {
 
 // waiting says what a request is waiting for.
 func (r *pluginRun) waiting() string {
+	if blocker := r.blocker.Load(); blocker != nil {
+		return "is " + queuedBehind(blocker)
+	}
 	return fmt.Sprintf("has not responded for %v%s", time.Since(r.began).Round(100*time.Millisecond), r.said.quote())
 }
 
@@ -173,6 +187,8 @@ type said struct {
 	mu      sync.Mutex
 	text    []byte
 	tooMuch bool // there was more than maxSaid, and it has been discarded
+
+	changed atomic.Bool // since the prompt was last updated
 }
 
 // maxSaid is how much is kept, in bytes. The last maxLogged bytes are written to the log, and the last line, up to
@@ -192,6 +208,7 @@ func (s *said) Write(p []byte) (int, error) {
 	} else {
 		s.text = append(s.text, p...)
 	}
+	s.changed.Store(true)
 	return len(p), nil
 }
 

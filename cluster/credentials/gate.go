@@ -1,0 +1,225 @@
+package credentials
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+	"sync"
+	"time"
+
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"fathom/internal/safe"
+)
+
+// maxParallelRuns is how many runs of a command may overlap once one of them has succeeded.
+const maxParallelRuns = 3
+
+// Gate keeps the credential plugins of several clusters from opening a login each. One run of a command finishes before
+// the others start, so that they find its cache. After a failure, runs with the same arguments and environment are
+// refused for a pause. Different commands never wait for each other, and no credentials pass through the gate.
+//
+// The zero Gate is ready to use. It is safe for concurrent use, and must not be copied.
+type Gate struct {
+	mu     sync.Mutex
+	queues map[string]*commandQueue // by the command's path
+}
+
+// commandQueue has the runs of one command. It is guarded by the gate's lock.
+type commandQueue struct {
+	running  []*ticket // oldest first
+	waiting  []*ticket // oldest first
+	failures map[invocation]*failure
+}
+
+// invocation identifies the runs of a command that fail for the same reason. It leaves out the cluster information,
+// because one login usually serves all clusters.
+type invocation string
+
+func invocationOf(conf *clientcmdapi.ExecConfig) invocation {
+	return invocation(fmt.Sprintf("%q %q %q %q", conf.Args, conf.Env, conf.APIVersion, conf.InteractiveMode))
+}
+
+// ticket is a run's place in a queue.
+type ticket struct {
+	run        *pluginRun
+	invocation invocation
+	verdict    chan error // receives nil when the run may start, or why it may not
+
+	commandSucceeded    bool // while this run was waiting
+	invocationSucceeded bool // likewise, with the same arguments and environment
+}
+
+// failure is the last failure of an invocation.
+type failure struct {
+	context    safe.Text
+	why        string
+	at         time.Time
+	pause      time.Duration
+	heldOthers bool // another context has been refused because of it
+}
+
+// heldError is the result of a run that was not started because the same invocation has just failed.
+type heldError struct{ *PluginError }
+
+// Unwrap returns the PluginError.
+func (e heldError) Unwrap() error { return e.PluginError }
+
+// pluginFunc runs a plugin. Its errors are of type *PluginError.
+type pluginFunc func() (*pluginCreds, error)
+
+// execute waits until the run may start, and then calls runPlugin. A nil gate calls it at once.
+func (g *Gate) execute(ctx context.Context, run *pluginRun, runPlugin pluginFunc) (*pluginCreds, error) {
+	if g == nil {
+		return runPlugin()
+	}
+
+	t := &ticket{run: run, invocation: invocationOf(run.conf), verdict: make(chan error, 1)}
+	queue := g.enqueue(commandPath(run.conf.Command), t)
+	defer g.leave(queue, t)
+
+	select {
+	case err := <-t.verdict:
+		if err != nil {
+			return nil, err
+		}
+	case <-ctx.Done():
+		return nil, &PluginError{Plugin: run.name(), Why: "was not started because " + stopReason(ctx)}
+	}
+
+	creds, err := runPlugin()
+	if ctx.Err() == nil { // a run that was stopped says nothing about the others
+		g.record(queue, t, err)
+	}
+	return creds, err
+}
+
+// commandPath makes "aws" and "/usr/bin/aws" one command.
+func commandPath(command string) string {
+	if path, err := exec.LookPath(command); err == nil {
+		return path
+	}
+	return command
+}
+
+func (g *Gate) enqueue(path string, t *ticket) *commandQueue {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if g.queues == nil {
+		g.queues = map[string]*commandQueue{}
+	}
+	queue := g.queues[path]
+	if queue == nil {
+		queue = &commandQueue{failures: map[invocation]*failure{}}
+		g.queues[path] = queue
+	}
+
+	queue.waiting = append(queue.waiting, t)
+	queue.dispatch()
+	return queue
+}
+
+func (g *Gate) leave(queue *commandQueue, t *ticket) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	isLeaving := func(other *ticket) bool { return other == t }
+	queue.running = slices.DeleteFunc(queue.running, isLeaving)
+	queue.waiting = slices.DeleteFunc(queue.waiting, isLeaving)
+	queue.dispatch()
+}
+
+func (g *Gate) record(queue *commandQueue, t *ticket, err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if failed, ok := errors.AsType[*PluginError](err); ok {
+		queue.recordFailure(t, failed.Why)
+	} else {
+		queue.recordSuccess(t)
+	}
+}
+
+func (q *commandQueue) recordSuccess(t *ticket) {
+	delete(q.failures, t.invocation)
+
+	for _, waiter := range q.waiting {
+		waiter.commandSucceeded = true
+		if waiter.invocation == t.invocation {
+			waiter.invocationSucceeded = true
+		}
+	}
+}
+
+func (q *commandQueue) recordFailure(t *ticket, why string) {
+	pause := FirstPause
+	if last := q.failures[t.invocation]; last != nil && last.at.After(t.run.renewedAt) {
+		pause = min(2*last.pause, lastPause)
+	}
+	q.failures[t.invocation] = &failure{context: t.run.context, why: why, at: time.Now(), pause: pause}
+
+	for _, waiter := range q.waiting { // the login may be gone, so they run one at a time again
+		waiter.commandSucceeded = false
+		waiter.invocationSucceeded = false
+	}
+}
+
+// dispatch starts or refuses the waiting runs that it can, and tells the others whose login they wait for.
+func (q *commandQueue) dispatch() {
+	var stillWaiting []*ticket
+	for _, t := range q.waiting {
+		var blocker *pluginRun
+		switch last := q.failures[t.invocation]; {
+		case last != nil && last.holds(t.run):
+			t.verdict <- last.refuse(t.run)
+		case q.mayStart(t):
+			q.running = append(q.running, t)
+			t.verdict <- nil
+		default:
+			stillWaiting = append(stillWaiting, t)
+			blocker = q.running[0].run
+		}
+		t.run.blocker.Store(blocker)
+	}
+	q.waiting = stillWaiting
+}
+
+func (q *commandQueue) mayStart(t *ticket) bool {
+	switch {
+	case len(q.running) == 0:
+		return true
+	case !t.commandSucceeded || len(q.running) >= maxParallelRuns:
+		return false
+	case t.invocationSucceeded:
+		return true
+	}
+
+	// Other arguments may need another login, which must not be opened twice either.
+	return !slices.ContainsFunc(q.running, func(other *ticket) bool { return other.invocation == t.invocation })
+}
+
+// holds reports whether the failure keeps a run from starting.
+func (f *failure) holds(run *pluginRun) bool {
+	if run.renewedAt.After(f.at) {
+		return false
+	}
+
+	pause := f.pause
+	if f.heldOthers && run.context == f.context {
+		pause += FirstPause // the others go first, in case the plugin fails only for this cluster
+	}
+	return time.Since(f.at) < pause
+}
+
+func (f *failure) refuse(run *pluginRun) error {
+	if run.context == f.context {
+		return heldError{&PluginError{Plugin: run.name(), Why: f.why}}
+	}
+
+	f.heldOthers = true
+	why := fmt.Sprintf("was not started, because for context %s it %s", f.context, f.why)
+	return heldError{&PluginError{Plugin: run.name(), Why: why}}
+}
