@@ -145,6 +145,7 @@ bench: build bin/etcdctl
 	$(GO) test -tags scale -run '^TestScaleKinds$$' -count 1 -v -timeout 30m ./test/scale || failed="$$failed kinds"; \
 	$(GO) test -tags scale -run '^TestScalePath$$' -count 1 -v -timeout 30m ./test/scale || failed="$$failed path"; \
 	$(GO) test -tags scale -run '^TestScaleTravel$$' -count 1 -v -timeout 30m ./test/scale -scale.nodes 100 -scale.pods 5000 || failed="$$failed travel"; \
+	$(GO) test -tags scale -run '^TestScaleFleet$$' -count 1 -v -timeout 30m ./test/scale -scale.nodes 100 -scale.pods 5000 || failed="$$failed fleet"; \
 	for n in $(KEYS); do \
 		$(GO) test -tags scale -run '^TestScaleKeys$$' -count 1 -v -timeout 30m ./test/scale -scale.keys $$n || failed="$$failed $$n-keys"; \
 	done; \

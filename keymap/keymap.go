@@ -37,6 +37,8 @@ type Key struct {
 	NeedsRow bool   // it applies to the selected row
 	// Instead allows the keys to replace the same keys of an outer scope. Without it, that is an error.
 	Instead bool
+	// WholeList means that the key changes which rows a list has.
+	WholeList bool
 }
 
 // Binding binds one or more keys to an intent within a scope.
@@ -53,11 +55,16 @@ type Binding struct {
 	Writes   bool // the key changes the cluster
 	Unmask   bool // the key reveals masked values
 	Connects bool // the key opens a connection into a container
+
+	WholeList bool
 }
 
 // Bind returns a binding for a key. The caller sets Scope and Group.
 func (k Key) Bind(in Intent) Binding {
-	return Binding{Keys: strings.Fields(k.Keys), Intent: in, Help: k.Help, Hint: k.Hint, Noun: k.Noun, NeedsRow: k.NeedsRow, Instead: k.Instead}
+	return Binding{
+		Keys: strings.Fields(k.Keys), Intent: in, Help: k.Help,
+		Hint: k.Hint, Noun: k.Noun, NeedsRow: k.NeedsRow, Instead: k.Instead, WholeList: k.WholeList,
+	}
 }
 
 // Refused reports whether the binding does not work in read-only mode.

@@ -241,6 +241,9 @@ func (m *Model) acted(from binding, outs []actions.Outcome) tea.Cmd {
 		if a, ok := p.(pane.Acted); ok && presentOf(b.shown) == presentOf(from.shown) {
 			cmds = append(cmds, b.carry(a.Acted(outs)))
 		}
+		if merged, ok := p.(pane.MemberActed); ok {
+			cmds = append(cmds, b.carry(merged.ActedIn(presentOf(from.shown), outs)))
+		}
 	}
 	return tea.Batch(cmds...)
 }

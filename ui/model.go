@@ -294,6 +294,8 @@ func (m *Model) update(from binding, msg tea.Msg) tea.Cmd {
 		return m.withSources(func() tea.Cmd { return m.beside(msg) }, msg.Sources[:]...)
 	case pane.ContextMsg:
 		return m.chooseContext(msg)
+	case pane.MergeMsg:
+		return m.mergeContexts(msg)
 	case pane.SourceMsg:
 		return m.chooseSource(msg.Word)
 	case pane.TravelMsg:

@@ -58,8 +58,10 @@ func (b binding) namespaceOwner() *pane.Source {
 func (b binding) namespace() string { return b.namespaceOwner().Namespace }
 
 func (b binding) newPane(r pane.Ref) (pane.Pane, error) {
-	if p, ok := pauserOf(b.shown); ok {
-		p.Resume()
+	for _, s := range append([]*pane.Source{b.shown}, b.shown.Members...) {
+		if p, ok := pauserOf(s); ok {
+			p.Resume()
+		}
 	}
 
 	return b.shown.Pane(r)
@@ -96,6 +98,8 @@ func (b binding) carry(cmd tea.Cmd) tea.Cmd {
 				batch[i] = b.carry(cmd)
 			}
 			return batch
+		case pane.MemberMsg:
+			return bindTo(msg.Member, true).carry(msg.Cmd)()
 		case pane.ActMsg, pane.AskMsg, pane.OpenMsg, pane.PaneMsg, pane.WaitMsg, pane.GoneMsg, dialogMsg,
 			pane.CommandMsg, pane.PromptMsg, pane.NamespaceMsg, pane.BesideMsg, pane.SourceMsg, pane.TravelMsg:
 			return boundMsg{from: b, msg: msg}
@@ -137,11 +141,11 @@ func (m *Model) namespace() string { return m.focused().namespace() }
 
 // slotOf returns the slot whose pane has a binding's source, preferably the focused one, or -1.
 func (m *Model) slotOf(b binding) int {
-	if m.focused().chosen == b.chosen {
+	if m.focused().covers(b.chosen) {
 		return m.focus
 	}
 
-	return slices.IndexFunc(m.slots, func(s *slot) bool { return s.binding().chosen == b.chosen })
+	return slices.IndexFunc(m.slots, func(s *slot) bool { return s.binding().covers(b.chosen) })
 }
 
 // isStale reports whether a message has lost its source, or would be applied to a pane with another one.
@@ -149,8 +153,10 @@ func (m *Model) isStale(msg boundMsg) bool {
 	switch msg.msg.(type) {
 	case dialogMsg:
 		return false
-	case pane.CommandMsg, pane.PromptMsg, pane.NamespaceMsg, pane.BesideMsg, pane.SourceMsg, pane.TravelMsg:
+	case pane.CommandMsg, pane.PromptMsg, pane.NamespaceMsg, pane.BesideMsg, pane.SourceMsg:
 		return msg.from.chosen != m.focused().chosen
+	case pane.TravelMsg:
+		return !m.focused().covers(msg.from.chosen)
 	case pane.OpenMsg:
 		return m.slotOf(msg.from) < 0 || !msg.from.own && msg.from.chosen != m.shared
 	default:
@@ -163,7 +169,7 @@ func (m *Model) deliver(msg tea.Msg) tea.Cmd {
 	bound, ok := msg.(boundMsg)
 	if !ok {
 		bound = boundMsg{from: m.active(), msg: msg}
-	} else if m.isStale(bound) {
+	} else if bound = m.fromMember(bound); m.isStale(bound) {
 		if act, ok := bound.msg.(pane.ActMsg); ok {
 			m.Say(pane.ToastMsg{Text: safe.Sprintf("%s was cancelled: its source has been closed", act.Action.Title), Bad: true})
 		}
@@ -189,6 +195,10 @@ func (m *Model) adopt(s *pane.Source) tea.Cmd {
 	}
 
 	cmd := m.adopt(s.Present)
+	for _, member := range s.Members {
+		cmd = tea.Batch(cmd, m.adopt(member))
+	}
+
 	m.sources = append(m.sources, s)
 	if s.Lifecycle == nil {
 		return cmd
@@ -203,7 +213,7 @@ func (m *Model) anyPane(match func(binding) bool) bool {
 }
 
 func (m *Model) isUsed(s *pane.Source) bool {
-	uses := func(b binding) bool { return b.chosen == s || b.chosen.Present == s }
+	uses := func(b binding) bool { return b.covers(s) || b.chosen.Present == s }
 	if uses(bindTo(m.shared, false)) || uses(m.active()) || m.anyPane(uses) {
 		return true
 	}
@@ -225,7 +235,7 @@ func (m *Model) needsPresent(present *pane.Source) bool {
 		return true
 	}
 
-	shows := func(s *slot) bool { return s.binding().shown == present }
+	shows := func(s *slot) bool { return s.binding().shown == present || s.binding().shown.Has(present) }
 	return m.source() == present || slices.ContainsFunc(m.slots, shows) || slices.ContainsFunc(m.aside, actsOn)
 }
 
@@ -253,7 +263,7 @@ func (m *Model) closeSources(match func(*pane.Source) bool) {
 			return false
 		}
 
-		if s.Present == nil {
+		if s.Present == nil && s.Members == nil {
 			m.o.Sessions.Forget(s.Name.Context)
 		}
 		s.Lifecycle.Close()

@@ -150,6 +150,7 @@ func findSource(all []*pane.Source, name pane.SourceName) *pane.Source {
 
 // withSources calls then as soon as some sources are open. Zero names are ignored.
 func (m *Model) withSources(then func() tea.Cmd, names ...pane.SourceName) tea.Cmd {
+	names = slices.DeleteFunc(slices.Clone(names), func(name pane.SourceName) bool { return name.Merged != "" }) // never a pane's own
 	var missing []pane.SourceName
 	var contexts []string
 
@@ -277,7 +278,7 @@ func (m *Model) chooseContext(to pane.ContextMsg) tea.Cmd {
 
 	return m.withContext(func() tea.Cmd {
 		cmd := m.share(findSource(m.sources, name))
-		if ends {
+		if ends && !m.anyPane(func(b binding) bool { return b.chosen.Has(left) }) {
 			m.endContext(left)
 		}
 		return tea.Batch(cmd, m.commandIn(bindTo(m.shared, false), to.Command, m.failed))

@@ -26,6 +26,7 @@ type Catalog struct {
 	views       []View
 	called      map[string]*View // by name and alias
 	keys        handlers
+	bindings    map[keymap.Intent]keymap.Binding
 	resources   atomic.Pointer[cluster.Resources] // nil until discovery has answered
 	unreachable atomic.Bool                       // discovery has failed
 	discovered  chan struct{}                     // closed when discovery has answered or failed for the first time
@@ -46,7 +47,12 @@ func (c *Catalog) Only(namespace string) { c.only = namespace }
 func NewCatalog(env *Env, views []View, namespace string) *Catalog {
 	c := &Catalog{env: env, views: views, namespace: namespace, discovered: make(chan struct{}), again: make(chan struct{}, 1)}
 	c.awaited = make(chan struct{}, 1)
-	_, _, c.keys = bind(views)
+	var bindings []keymap.Binding
+	bindings, _, c.keys = bind(views)
+	c.bindings = make(map[keymap.Intent]keymap.Binding, len(bindings))
+	for _, b := range bindings {
+		c.bindings[b.Intent] = b
+	}
 	c.called = byName(views)
 	env.Memory.Favour(namespace)
 	env.Resources, env.Resource, env.ViewOf, env.Undiscovered = c.resources.Load, c.named, c.viewOf, c.undiscovered

@@ -143,6 +143,9 @@ func (c *Catalog) findSource(word string) (pane.SourceName, tea.Msg) {
 	}
 
 	msg := contexts.Go(c.env, word)()
+	if _, several := msg.(pane.MergeMsg); several {
+		msg = Toast("a pane beside another shows one context: select several with :ctx "+word+", and then split", true)()
+	}
 	if found, ok := msg.(pane.ContextMsg); ok {
 		return pane.SourceName{Context: found.Context}, nil
 	}
@@ -156,6 +159,10 @@ func (c *Catalog) findSource(word string) (pane.SourceName, tea.Msg) {
 // there switches to a context and runs a command in it, or opens one view on a saved state.
 func (c *Catalog) there(source, command string) tea.Cmd {
 	return func() tea.Msg {
+		if merge := c.env.Merge(source, command); merge != nil && !stored.NamesSaved(source) {
+			return merge
+		}
+
 		switch name, failure := c.findSource(source); {
 		case name == pane.SourceName{}:
 			return failure

@@ -48,9 +48,10 @@ type Process struct {
 	// RecoverFlags make fathom recover follow the same rules as this fathom, and work in the same folder.
 	RecoverFlags []string
 
-	Commands   []Command         // what can be typed after ":" besides views
-	Filters    map[string]string // the user's names for filters of lists
-	Kubeconfig string            // the file, or several as in KUBECONFIG
+	Commands      []Command         // what can be typed after ":" besides views
+	Filters       map[string]string // the user's names for filters of lists
+	ContextGroups cluster.ContextGroups
+	Kubeconfig    string // the file, or several as in KUBECONFIG
 }
 
 // Env is one cluster at one point in time, and never becomes another. Each has its own [Catalog]. The Env of a context's
@@ -58,6 +59,9 @@ type Process struct {
 type Env struct {
 	*Process
 	present *Env // see Present
+	// Members are the clusters of a merged source. Its Env has only these, a Process, a Group and a Memory, and is only passed to
+	// [View.OpenMerged].
+	Members []*Member
 
 	Cluster  *cluster.Cluster
 	Hub      *watchers.Hub   // nil without an origin of objects

@@ -74,6 +74,10 @@ type View struct {
 	Shared []Key
 
 	Open func(*Env, pane.Ref) (pane.Pane, error)
+	// Merges means that it is a list, and that those of several clusters are merged into one.
+	Merges bool
+	// OpenMerged opens any other view for the Members of an Env. It is nil if the view shows one cluster.
+	OpenMerged func(*Env, pane.Ref) (pane.Pane, error)
 }
 
 // Command returns the command that opens the view whatever resources the cluster has, without the ":".
@@ -160,6 +164,9 @@ func (k Key) Having() Key { k.Noun = true; return k }
 
 // Overriding makes the key replace one of all objects, tables, texts or the screen.
 func (k Key) Overriding() Key { k.Instead = true; return k }
+
+// ForWholeList says that the key changes which rows there are, so that a merged list passes it to every cluster.
+func (k Key) ForWholeList() Key { k.WholeList = true; return k }
 
 // Connecting says that the key opens a connection into a container.
 func (k Key) Connecting() Key { k.Connects = true; return k }

@@ -51,11 +51,22 @@ func dashboard(ctx context.Context, f *flags) error {
 	} else {
 		runtime.MemProfileRate = 0 // nobody can read the samples, and their table grows to 1.5 MB
 	}
+	from, err := f.opening()
+	if err != nil {
+		return err
+	}
+	if from.contexts != nil {
+		c, err := openFirstMember(opts, from.contexts)
+		if err != nil {
+			return err
+		}
+		return screen(ctx, f, c, opts, prof, from)
+	}
+
 	c, err := cluster.Open(opts)
 	if err != nil {
 		return err
 	}
-	from := opening{commands: f.commands}
 	if err := f.preflight(ctx, c); err != nil {
 		if h := host.Find(c); h == nil || !h.Serves() {
 			c.Close()
@@ -110,6 +121,20 @@ func withoutScreen(ctx context.Context, f *flags, why error) error {
 type opening struct {
 	commands []string // if empty, the context's last view opens
 	outage   bool     // this is a control-plane node, and something on it is down
+
+	contexts  []string // nil unless they are merged
+	namespace string   // of the merged contexts
+}
+
+func (f *flags) opening() (from opening, err error) {
+	from = opening{commands: slices.Clone(f.commands), namespace: f.mergedNamespace()}
+	if len(from.commands) != 1 {
+		from.contexts, _, err = f.selectContexts("")
+		return from, err
+	}
+
+	from.contexts, from.commands[0], err = f.selectContexts(from.commands[0])
+	return from, err
 }
 
 // process returns the terminal and what else does not belong to a cluster. c only decides on the theme and on read-only mode.
@@ -192,6 +217,10 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, opts cluster.Opti
 		return err
 	}
 
+	if objects.Member = from.contexts != nil; objects.Member {
+		objects.Name = stored.API
+	}
+
 	proc, s := f.process(ctx, c)
 	all := &sources{flags: f, opts: opts, first: c.Recognition, files: objects.Files, process: proc, screen: s}
 	all.group = run.NewGroup(s.Context(), all.crash)
@@ -241,13 +270,13 @@ func (all *sources) newModel(ctx context.Context, from opening, prof *profiles) 
 		from.commands = []string{`\overview`} // until their sources are open
 	}
 
-	start, home, err := from.refs(s.Context(), first.Catalog, first.shown.Namespace)
+	shown, start, home, err := all.firstViews(from)
 	if err != nil {
 		return nil, err
 	}
 
 	m := ui.New(ui.Options{
-		Source: first.shown, Sessions: &all.sessions, Start: start, Home: home, Begin: begin,
+		Source: shown, Sessions: &all.sessions, Start: start, Home: home, Begin: begin,
 		Keys: f.config.keyMap, Theme: env.Theme, Tick: app.Tick(os.Getenv), Mouse: f.mouse,
 		Recover: s.CrashHere, Suspend: s.Suspend,
 	})
@@ -264,6 +293,16 @@ func (all *sources) newModel(ctx context.Context, from opening, prof *profiles) 
 	}
 
 	return m, nil
+}
+
+func (all *sources) firstViews(from opening) (shown *pane.Source, start []pane.Ref, home pane.Ref, err error) {
+	if from.contexts != nil {
+		return all.firstMerged(all.screen.Context(), from)
+	}
+
+	first := all.focused
+	start, home, err = from.refs(all.screen.Context(), first.Catalog, first.shown.Namespace)
+	return first.shown, start, home, err
 }
 
 // nodeShellsLeft says which privileged pods may still run, because fathom could not delete their Jobs.

@@ -18,7 +18,7 @@ var flagGroups = []struct {
 	title string
 	names []string
 }{
-	{"Common flags", slices.Concat(commonFlags, []string{"command", "help", "version"})},
+	{"Common flags", slices.Concat(commonFlags, []string{"contexts", "command", "help", "version"})},
 	{"Display flags", []string{"theme", "ascii", "no-color", "mouse", "no-sync-output"}},
 	{"Dump and snapshot flags", []string{"source", "at", "revision", "encryption-config", "backup-dir", "work-dir"}},
 	{"etcd flags", []string{

@@ -76,7 +76,19 @@ func newPrint(f *flags) *cobra.Command {
 				what.afterOpening = fileTimeout
 				timeout = openTimeout
 			}
-			return within(cmd.Context(), timeout, overtime, func(ctx context.Context) error { return printView(ctx, f, what) })
+			contexts, line, err := f.selectContexts(what.line)
+			if err != nil {
+				return err
+			}
+
+			return within(cmd.Context(), timeout, overtime, func(ctx context.Context) error {
+				if contexts == nil {
+					return printView(ctx, f, what)
+				}
+
+				what.line = line
+				return printMerged(ctx, f, what, contexts)
+			})
 		},
 	}
 	outputFlag(cmd, &out, string(views.TableFormat), string(views.WideFormat), string(views.JSONFormat), string(views.YAMLFormat),
@@ -89,6 +101,7 @@ func newPrint(f *flags) *cobra.Command {
 	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for the servers")
 	cmd.Flags().StringVar(&f.workDir, "work-dir", "", workDirUsage)
 	f.addSource(cmd.Flags(), stored.API)
+	f.addContexts(cmd.Flags())
 	return cmd
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"fathom/actions/journal"
 	"fathom/cluster"
+	"fathom/cluster/credentials"
 	"fathom/cmd/fathom/demo"
 	"fathom/internal/config/remember"
 	"fathom/internal/private"
@@ -39,6 +40,8 @@ type flags struct {
 	noColor    bool
 	mouse      bool
 	commands   []string
+	contexts   string
+	logins     credentials.Gate
 	config     config
 	fresh      bool
 	pprof      string
@@ -151,6 +154,7 @@ namespace, sort order, columns and command history are saved per context.`,
 	fl.StringVar(&f.workDir, "work-dir", "", "scratch directory for restore drills and decompressing snapshots (default: $TMPDIR or /tmp)")
 	fl.StringVar(&f.pprof, "pprof", "", "serve fathom's pprof profiles on a loopback address, 127.0.0.1:PORT (allowed with --read-only)")
 	f.addSource(fl, stored.Auto)
+	f.addContexts(fl)
 	root.AddCommand(newPrint(f), newDiff(f), newDump(f), newAudit(f), newDoctor(f), newVersion(), newKeys(f), newConfig(f), newJournal(), newSnapshot(f), newRecover(f), newSnapshotWorker(), newMan())
 	addCompletions(root, f)
 	root.AddCommand(newDemoMember())
@@ -169,7 +173,7 @@ func (f *flags) options() cluster.Options {
 		f.openLog() // it stays open until the program ends
 	}
 	cluster.SilenceKlog(f.log)
-	o := cluster.Options{Flags: f.kube, ReadOnly: f.readOnly, Etcd: f.etcd, Log: f.log}
+	o := cluster.Options{Flags: f.kube, ReadOnly: f.readOnly, Etcd: f.etcd, Log: f.log, Logins: &f.logins}
 	o.KubeOptional = f.filesOnly || f.source.fromFile()
 	if f.wantsDemo {
 		o.Demo = true

@@ -212,7 +212,10 @@ func (s *source) inheritNamespace(from *source) {
 
 // Connect implements pane.Lifecycle.
 func (s *source) Connect(ctx context.Context, name string) (*pane.Source, error) {
-	all := s.all
+	return s.all.connect(ctx, name)
+}
+
+func (all *sources) connect(ctx context.Context, name string) (*pane.Source, error) {
 	ctx, cancel := context.WithTimeout(ctx, reachPatience)
 	defer cancel()
 

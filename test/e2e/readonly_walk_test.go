@@ -43,6 +43,7 @@ func TestReadOnlyWalk(t *testing.T) {
 		{"placement", []string{"placement", "eu-central-1a"}},
 		{"events -A", []string{"events", "Warning"}},
 		{"contexts", []string{"contexts", "current"}},
+		{"fleet", []string{"─ fleet", "WORST FAULT", "v1."}},
 		{"namespaces", []string{"namespaces", "Terminating"}},
 		{"vm -A", []string{"virtualmachines", "legacy-erp"}},
 		{"secrets -A", []string{"secrets", "live"}},

@@ -2,6 +2,7 @@ package pane
 
 import (
 	"context"
+	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -12,6 +13,12 @@ import (
 type SourceName struct {
 	Context string // for a saved state, the context from which it was opened
 	State   string // FILE, FILE@REVISION or a revision of etcd; empty for the present
+	Merged  string // instead of both: several contexts
+}
+
+// NameOfMerged returns the name of the source that merges some contexts.
+func NameOfMerged(contexts []string) SourceName {
+	return SourceName{Merged: strings.Join(contexts, ",")}
 }
 
 // Source is an open cluster at one point in time. It never becomes another one. The screen closes it when no pane,
@@ -26,6 +33,7 @@ type Source struct {
 	Namespace string
 	Foreign   bool      // a saved state that may be another cluster's, and so has its own Memory and Namespace
 	Past      bool      // a saved state that time travel has led to
+	Members   []*Source // of a merged source, which has no cluster of its own
 	Lifecycle Lifecycle // nil if there can be no other source
 }
 

@@ -42,6 +42,18 @@ func (t *Table) ClearMarks() {
 	t.anchor, t.lost = "", ""
 }
 
+// SetMarks replaces the marks, and returns how many of the rows exist.
+func (t *Table) SetMarks(ids []string) int {
+	t.ClearMarks()
+
+	for _, id := range ids {
+		if _, ok := t.src.Find(id); ok {
+			t.marks[id] = struct{}{}
+		}
+	}
+	return len(t.marks)
+}
+
 // MarkCount returns the number of marked rows.
 func (t *Table) MarkCount() int { return len(t.marks) }
 

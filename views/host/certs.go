@@ -38,7 +38,7 @@ const withSecrets = "secrets"
 func CertsView() views.View {
 	return views.View{
 		Name: "certs", FollowsSource: true, Help: "certificate expiry dates: certs [secrets]", Title: "Certificates", Bare: true,
-		Keys: []views.Key{views.NewKey("certs.secrets", "s", "toggle TLS Secrets", (*certificates).turnSecrets).Hinted().Needing(views.Objects)},
+		Keys: []views.Key{views.NewKey("certs.secrets", "s", "toggle TLS Secrets", (*certificates).turnSecrets).Hinted().ForWholeList().Needing(views.Objects)},
 		Arg: func(env *views.Env, r *pane.Ref, typed string) error {
 			if typed != withSecrets {
 				r.Filter = strings.TrimPrefix(typed, "/")

@@ -2,6 +2,7 @@ package kube
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,18 +33,30 @@ func ContextsView() views.View {
 			r.Filter = strings.TrimPrefix(typed, "/")
 			return nil
 		},
-		Go: goToContext, Over: []keymap.Scope{keymap.Table}, Open: newContexts,
+		Go: goToContext, Over: []keymap.Scope{keymap.Table}, Open: newContexts, OpenMerged: newMergedContexts,
 	}
 }
 
-// newContexts lists the contexts of the kubeconfig. Enter reconnects to one.
 func newContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if env.IsDemo() {
 		return views.Unavailable(env, r, "the demo has no contexts: start fathom without --demo"), nil
 	}
 
+	return listContexts(env, r, env.Cluster.Options(), func(c cluster.ContextInfo) bool { return c.Current })
+}
+
+func newMergedContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
+	opened := slices.IndexFunc(env.Members, func(m *views.Member) bool { return m.Err == nil })
+
+	return listContexts(env, r, env.Members[opened].Env.Cluster.Options(), func(c cluster.ContextInfo) bool {
+		return slices.ContainsFunc(env.Members, func(m *views.Member) bool { return m.Name == c.Name })
+	})
+}
+
+// listContexts lists the contexts of the kubeconfig. Enter switches to one, or merges the marked ones.
+func listContexts(env *views.Env, r pane.Ref, options cluster.Options, isCurrent func(cluster.ContextInfo) bool) (p *list.Pane, err error) {
 	type R = *contextRow
-	return list.New(env, r, list.Spec{
+	p, err = list.New(env, r, list.Spec{
 		Name: "contexts", One: "context",
 		Columns: []list.Column{
 			list.Styled("", "current", func(c R) (string, theme.Style) {
@@ -60,8 +73,9 @@ func newContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Word("SERVER", "server", func(c R) string { return c.Server }).WithWidth(24).WithPriority(3).WithMax(60),
 		},
 		Read: func(context.Context) (rows []feed.Row, _ any, err error) {
-			all, err := env.Cluster.Options().Contexts()
+			all, err := options.Contexts()
 			for _, c := range all {
+				c.Current = isCurrent(c)
 				rows = append(rows, &contextRow{c})
 			}
 			return rows, nil, err
@@ -76,9 +90,20 @@ func newContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return "the kubeconfig has no contexts"
 		},
 		Enter: func(r feed.Row) tea.Cmd {
-			return views.Send(pane.ContextMsg{Context: r.GetName()})
+			var marked []string
+			for _, c := range list.Marked[R](p) {
+				marked = append(marked, c.Name)
+			}
+			if marked == nil {
+				return views.Send(pane.ContextMsg{Context: r.GetName()})
+			}
+
+			slices.Sort(marked)
+			return views.Send(pane.MergeMsg{Contexts: marked})
 		},
 	})
+
+	return p, err
 }
 
 // lastSeen returns when the cluster of a context last answered.
@@ -104,6 +129,10 @@ func lastSeen() list.Column {
 // goToContext switches to the context with a name, or to the only one whose name contains it.
 func goToContext(env *views.Env, name string) tea.Cmd {
 	return env.Go(views.Job{What: "looking for context " + name}, func(context.Context) tea.Msg {
+		if merge := env.Merge(name, ""); merge != nil {
+			return merge
+		}
+
 		all, err := env.Cluster.Options().Contexts()
 		if err != nil {
 			return views.Failed(err)

@@ -86,13 +86,13 @@ func ResourceViews() []views.View {
 			Name: k.GVR.Resource, Aliases: append(k.Short, k.GVR.GroupResource().String()), Title: k.Kind + "s",
 			On: []string{k.GVR.Resource}, Bare: !k.Namespaced, Go: k.Go, OfObject: k.OfObject,
 			RowKeys: k.Keys, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table},
-			Needs: views.Objects, Open: func(env *views.Env, r pane.Ref) (pane.Pane, error) { return NewResource(env, r, k, false) },
+			Needs: views.Objects, Merges: true, Open: func(env *views.Env, r pane.Ref) (pane.Pane, error) { return NewResource(env, r, k, false) },
 		})
 	}
 	return append(out, views.View{
 		Name: "other resources", Rest: true, Title: "Objects", Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table},
 		Shared: []views.Key{editKey(), duplicateKey(), ownerKey(), views.NewKey("object.xray", "B", "dependency tree (xray)", views.Show("xray")), eventsKey()},
-		Other:  otherKeys(), Needs: views.Objects, Open: newListed,
+		Other:  otherKeys(), Needs: views.Objects, Merges: true, Open: newListed,
 	})
 }
 

@@ -55,6 +55,7 @@ type Column struct {
 	Alphabet string
 	// ofTemplate means that the text depends only on the pod's template.
 	ofTemplate bool
+	compared   bool
 	ages       bool // it shows ages
 	// SortKey returns what rows are sorted by. If nil, that is Rank, and then the cell's text.
 	SortKey func(r feed.Row) feed.SortKey

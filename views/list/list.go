@@ -113,6 +113,8 @@ type Pane struct {
 	resorted    bool      // the user has asked for another order, and does not see it yet
 	parted      bool      // Shown is only a window of what was seen: the rest was given back
 
+	into *Pane // the merged list that shows its rows; nil if it shows them itself
+
 	sought pane.Bookmark // see SeekBookmark; zero if no row is awaited
 }
 
@@ -451,6 +453,21 @@ func (p *Pane) Point(y int) {
 	if id, ok := p.Table.RowAt(y - p.top); ok {
 		p.Table.MoveTo(id)
 	}
+}
+
+// HasRowAt reports whether a line of the pane shows a row.
+func (p *Pane) HasRowAt(y int) bool {
+	_, ok := p.Table.RowAt(y - p.top)
+	return ok
+}
+
+// FilterError says why the filter does not fit the columns, or returns nil.
+func (p *Pane) FilterError() error {
+	if p.conditioned == nil {
+		return nil
+	}
+
+	return p.conditioned.err
 }
 
 // Wheel implements Wheeler. It always moves the cursor, even if the view uses the keys for something else.

@@ -268,6 +268,10 @@ func (p *Pane) outdated() bool {
 
 // Measured reports whether the filter or the order depends on a column with [Column.Now].
 func (p *Pane) Measured() bool {
+	if p.into != nil {
+		return p.into.Measured()
+	}
+
 	c := p.column(p.sort)
 	return c != nil && c.Now != nil || p.conditioned != nil && p.conditioned.measured != nil
 }

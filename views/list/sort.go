@@ -23,6 +23,11 @@ func (p *Pane) remember() {
 
 // SortBy sorts by a column. If desc, the largest value is the first.
 func (p *Pane) SortBy(key string, desc bool) {
+	if p.into != nil {
+		p.into.SortBy(key, desc)
+		return
+	}
+
 	p.sort, p.desc = key, desc
 	p.reorder()
 	p.remember()

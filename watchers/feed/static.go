@@ -37,6 +37,11 @@ func (b *StaticSource) Put(state State, rows ...Row) {
 	b.tell(state, func() { b.store.Change(nil, rows) })
 }
 
+// Change removes rows by ID, and then puts others.
+func (b *StaticSource) Change(state State, gone []string, rows []Row) {
+	b.tell(state, func() { b.store.Change(gone, rows) })
+}
+
 // SetColumns declares columns that come with the rows, as those of a server do.
 func (b *StaticSource) SetColumns(columns []TableColumn) { b.store.SetColumns(columns) }
 

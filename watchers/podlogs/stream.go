@@ -43,6 +43,8 @@ type Options struct {
 
 // Line is one line of a log. Text is untrusted. The line end and the server's timestamp have been removed.
 type Line struct {
+	Context string // set by whoever merges the logs of several clusters
+
 	Namespace, Pod, Container string
 
 	Time time.Time // zero if the server sent none

@@ -13,6 +13,7 @@ import (
 	"fathom/views/etcd/backup"
 	"fathom/views/etcd/keys"
 	"fathom/views/etcd/members"
+	"fathom/views/fleet"
 	"fathom/views/history"
 	"fathom/views/host"
 	"fathom/views/kube"
@@ -38,18 +39,18 @@ import (
 // Views returns all views, in the order in which they are listed.
 func Views() []views.View {
 	return slices.Concat(
-		[]views.View{overview.View(), diagnose.AppsView(), diagnose.FaultsView(), diagnose.GarbageView(), audit.View()},
+		[]views.View{overview.View(), diagnose.AppsView().Merging(), diagnose.FaultsView().Merging(), diagnose.GarbageView(), audit.View()},
 		kube.ResourceViews(),
 		[]views.View{
-			placement.View(), diagnose.FindView(), diagnose.XrayView(), states.DiffView(), states.DeletedView(),
-			timeline.View(), states.CoverageView(), kube.ContextsView(), exec.ForwardsView(),
+			placement.View(), diagnose.FindView().Merging(), diagnose.XrayView(), states.DiffView(), states.DeletedView(),
+			timeline.View().Merging(), states.CoverageView(), kube.ContextsView(), fleet.View(), exec.ForwardsView(),
 			logs.View("logs"), logs.View("logs-previous"), exec.ShellView("shell"), exec.ShellView("attach"),
 			kube.YAMLView(), kube.DescribeView(), preview.View(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
-			helm.View(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
+			helm.View().Merging(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
 			rbac.CanIView(), rbac.WhoCanView(), rbac.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),
 		},
 		network.Views(), []views.View{kubelets.View(), kubelets.CPUsView(), volumes.View(), virt.View(), exec.ShellView("console"), airflow.View(), operators.View()},
-		[]views.View{host.View(), host.CertsView(), host.RecoverView(), logs.HostView()},
+		[]views.View{host.View(), host.CertsView().Merging(), host.RecoverView(), logs.HostView()},
 		etcdViews(), activity.Views(),
 	)
 }

@@ -55,6 +55,7 @@ type Source struct {
 	At       string // as in --at; empty for the source's newest state
 	Files    stored.FileOptions
 	Quiet    bool // the API server gets one heartbeat, so that none is under way at the end
+	Member   bool // it is one of several clusters, so this node is only watched if it is the cluster's
 	Always   bool // there is a hub also if it has no origin, because files will be opened
 }
 
@@ -68,7 +69,10 @@ func WireFrom(ctx context.Context, p *views.Process, c *cluster.Cluster, from So
 	present := env.Present()
 	present.Runner = actions.NewRunner(c, p.Journal, p.Version, registry.Known())
 	env.Runner = present.Runner
-	if env == present {
+	switch {
+	case from.Member:
+		watchMember(present)
+	case env == present:
 		Watch(present)
 	}
 
@@ -77,6 +81,15 @@ func WireFrom(ctx context.Context, p *views.Process, c *cluster.Cluster, from So
 
 // Watch starts the watchers of a context's present. [WireFrom] does that, unless it opens a saved state.
 func Watch(env *views.Env) { PrepareWatch(env)() }
+
+func watchMember(env *views.Env) {
+	node := host.Find(env.Cluster)
+	if node == nil || env.Cluster.Options().Etcd.Disabled || !node.Serves() {
+		node = nil
+	}
+
+	startWatchers(env, node, node != nil)
+}
 
 // PrepareWatch does the I/O of [Watch], so that the UI goroutine can start the watchers later. It sends no request.
 func PrepareWatch(env *views.Env) (start func()) {

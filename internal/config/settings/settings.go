@@ -22,6 +22,7 @@ type File struct {
 	Views    Map[View]    `yaml:"views" help:"Table layouts, by view name: \"pods\", or \"pods@kube-*\" for matching namespaces only."`
 	Themes   Map[Theme]   `yaml:"themes" help:"Custom themes, selected by name with flags.theme or :theme."`
 	Contexts Map[Context] `yaml:"contexts" help:"Per-context settings, keyed by a context or cluster name pattern, such as \"*prod*\"."`
+	Groups   Map[[]Text]  `yaml:"groups" help:"Named groups of contexts, by name or pattern: define \"prod: [prod-*, legacy]\", then type :pods @prod."`
 }
 
 // Theme contains colours: #rrggbb, a name as in CSS, or "default" for the terminal's own.

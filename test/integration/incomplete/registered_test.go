@@ -16,6 +16,7 @@ var withoutCase = map[string]string{
 	"diff":            "it opens sources of its own; see analysis/compare",
 	"deleted":         "it reads etcd's history; see watchers/stored",
 	"source":          "it reads a dump's index, not objects",
+	"fleet":           "it needs an API server's heartbeat; see views/fleet and faults.yaml",
 	"can-i":           "it asks the API server for access reviews; see analysis/rbac",
 	"explain":         "it reads schemas, not objects",
 	"shell":           "it is a terminal",

@@ -11,6 +11,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/apps"
+	"fathom/analysis/compare"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/keymap"
@@ -33,6 +34,7 @@ func AppsView() views.View {
 			views.NewKey("apps.logs", "l", "logs", belowApp("logs")).Hinted().OnRow().Overriding(),
 			views.NewKey("apps.faults", "f", "faults", belowApp("faults")).Hinted().OnRow().Overriding(),
 			views.NewKey("apps.timeline", kube.TimelineKeys, "timeline", (*appList).openTimeline).OnRow().Overriding(),
+			views.CompareKey(),
 		},
 		Needs: views.Objects, Open: newApps,
 	})
@@ -51,7 +53,8 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Styled("NAME", "name", func(a A) (string, theme.Style) { return a.Name, theme.Strong }).WithWidth(20).WithMax(36).WithPriority(0),
 			list.Styled("HEALTH", "health", health).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
 			list.Ratio("READY", "ready", func(a A) (int32, int32) { return int32(a.Ready), int32(a.Desired) }),
-			list.Word("VERSION", "versions", versions).WithWidth(20).WithMax(28).WithPriority(2).JSON(func(r feed.Row) any { return copyOf(r.(A).Versions) }),
+			list.Word("VERSION", "versions", versions).WithWidth(20).WithMax(28).WithPriority(2).Compared().
+				JSON(func(r feed.Row) any { return copyOf(r.(A).Versions) }),
 			list.Word("NODES", "nodes", func(a A) string { return several(a.Nodes) }).Ends().WithWidth(12).WithMax(32).WithPriority(2).JSON(func(r feed.Row) any { return copyOf(r.(A).Nodes) }),
 			list.Word("ZONES", "zones", func(a A) string { return zones(a.Zones) }).Ends().WithWidth(10).WithMax(28).WithPriority(5).JSON(func(r feed.Row) any { return copyOf(r.(A).Zones) }),
 			list.Number("RESTARTS", "restarts", func(a A) int64 { return a.Restarts }).WithPriority(4),
@@ -78,6 +81,19 @@ func (p *appList) openTimeline() tea.Cmd {
 	return list.WithOne(p.Pane, func(app *apps.App) tea.Cmd {
 		return kube.OpenTimeline(p.Env, pane.Object{Kind: kube.AppKind, Namespace: app.Namespace, Name: app.Name}, app.Verdict)
 	})
+}
+
+// Diff implements views.Comparer.
+func (p *appList) Diff(a, b feed.Row) pane.Ref {
+	app := a.(*apps.App)
+	workloads := slices.Concat(app.Parts, b.(*apps.App).Parts)
+
+	isWorkload := func(d *compare.Difference) bool {
+		return slices.ContainsFunc(workloads, func(w kinds.ObjectName) bool { return w.Kind == d.Of.Kind && w.Name == d.Name })
+	}
+	return pane.Ref{View: "diff", Namespace: app.Namespace, Where: &pane.Where{
+		Label: "app/" + app.Name, None: "No workload of " + app.Name + " was found to differ.", Match: list.Of(isWorkload),
+	}}
 }
 
 // Previewed implements Besides. The preview only shows one part, so the lines below the rows still have to say the rest.

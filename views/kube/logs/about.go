@@ -142,7 +142,11 @@ func (p *logsPane) began() string {
 }
 
 // unfollowed reports whether there are no pods, or none with a log.
-func (p *logsPane) unfollowed() bool { return !p.single() && p.state.Phase == feed.Live && p.pods == 0 }
+func (p *logsPane) unfollowed() bool {
+	return !p.single() && p.state.Phase == feed.Live && p.pods == 0 && !p.lacksClusters()
+}
+
+func (p *logsPane) lacksClusters() bool { return p.members != nil && p.state.Partial }
 
 // whyUnfollowed says why no pod is followed.
 func (p *logsPane) whyUnfollowed() string {
@@ -173,7 +177,7 @@ func (p *logsPane) none() (text string, style theme.Style) {
 	}
 
 	var api watchers.Health
-	if !p.onDisk {
+	if !p.onDisk && p.members == nil {
 		api = p.env.Hub.APIHealth()
 	}
 	switch st := p.state; {

@@ -21,6 +21,7 @@ import (
 	"fathom/views/filter"
 	"fathom/views/kube"
 	"fathom/views/list"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/podlogs"
 )
@@ -35,7 +36,8 @@ const (
 type logsPane struct {
 	views.Filtered
 	env        *views.Env
-	stream     logSource // nil while it is closed
+	members    []*views.Member // nil unless the logs of several clusters are merged
+	stream     logSource       // nil while it is closed
 	opts       podlogs.Options
 	containers []string // that one can choose from
 	matching   int      // pods, if these are several, with or without a log
@@ -77,6 +79,7 @@ const tailLines = 500
 // View is the view of the logs of pods, or of those of their previous runs.
 func View(name string) views.View {
 	v := views.View{Name: name, Object: true, Over: []keymap.Scope{"logs", keymap.Scroll}, Needs: views.Objects | views.Logs, FromHost: true, Open: newLogs}
+	v.OpenMerged = newMergedLogs
 	if name != "logs" {
 		return v
 	}
@@ -150,15 +153,22 @@ func (p *logsPane) Open() {
 	}
 	p.empty()
 	p.state = feed.State{Phase: feed.Connecting}
+	if p.members != nil {
+		p.stream = p.openMerged()
+		return
+	}
 	dir := p.files()
 	if p.onDisk = dir != "" || p.Opened.View == hostLogs; p.onDisk {
 		p.stream = podlogs.OpenFiles(p.env.Group, dir, p.opts)
 		return
 	}
-	saved := podlogs.ArchiveOf(p.env.Hub) != nil
+	p.stream = p.openIn(p.env.Hub)
+}
+
+func (p *logsPane) openIn(hub *watchers.Hub) logSource {
+	saved := podlogs.ArchiveOf(hub) != nil
 	if p.single() && !saved {
-		p.stream = podlogs.Open(p.env.Hub, p.opts)
-		return
+		return podlogs.Open(hub, p.opts)
 	}
 	o := podlogs.SetOptions{Namespace: p.opts.Namespace, Previous: p.opts.Previous, Since: p.opts.Since, Tail: p.opts.Tail, Container: strings.Join(p.opts.Containers, "")}
 	if w := p.Opened.Where; w != nil {
@@ -169,10 +179,9 @@ func (p *logsPane) Open() {
 		p.names.of = p.Opened.Object.Name
 	}
 	if saved {
-		p.stream = podlogs.OpenReplay(p.env.Hub, p.opts.Pod, o)
-		return
+		return podlogs.OpenReplay(hub, p.opts.Pod, o)
 	}
-	p.stream = podlogs.OpenSet(p.env.Hub, o)
+	return podlogs.OpenSet(hub, o)
 }
 
 // follow follows the log or stays where it is, also once the filter is cleared.
@@ -233,6 +242,8 @@ func (p *logsPane) count() bool {
 		p.matching = s.Matching()
 		p.pods, p.waiting = s.Pods()
 		p.containers = s.Containers()
+	case *mergedLogs:
+		p.matching, p.pods, p.waiting, p.containers = s.count()
 	case *podlogs.Replay:
 		if found := s.Summary(); found.Pods > 0 {
 			p.matching = found.Pods
@@ -259,6 +270,9 @@ func (p *logsPane) take(l podlogs.Line) {
 	note := l.Text
 	if !p.single() && !strings.Contains(note, l.Pod) {
 		note = l.Pod + ": " + note
+	}
+	if l.Context != "" {
+		note = l.Context + ": " + note
 	}
 	p.ring.Append(text.Line{Marker: true, Text: note})
 }

@@ -21,10 +21,10 @@ type logNames struct {
 }
 
 // logName is who wrote a line. The container is empty if it is the only one of its pod, and the pod if there is only one.
-type logName struct{ namespace, pod, container string }
+type logName struct{ context, namespace, pod, container string }
 
 func (n logName) String() string {
-	return strings.Trim(strings.Trim(n.namespace+"/"+n.pod, "/")+" "+n.container, " ")
+	return strings.Trim(n.context+" "+strings.Trim(n.namespace+"/"+n.pod, "/")+" "+n.container, " ")
 }
 
 // full returns who wrote a line with this prefix.
@@ -40,7 +40,7 @@ const mostName = 24
 
 // prefix is what stands before a line.
 func (n *logNames) prefix(l *podlogs.Line) []draw.Span {
-	key := logName{l.Namespace, l.Pod, l.Container}
+	key := logName{l.Context, l.Namespace, l.Pod, l.Container}
 	if l.Only {
 		key.container = ""
 	}
@@ -56,6 +56,12 @@ func (n *logNames) prefix(l *podlogs.Line) []draw.Span {
 			text += " " + key.container
 		}
 	}
+	width := mostName
+	if l.Context != "" {
+		of = l.Context + " " + of
+		text = strings.TrimSpace(l.Context + " " + text)
+		width += len(l.Context) + 1
+	}
 	if text == "" {
 		return nil
 	}
@@ -63,7 +69,7 @@ func (n *logNames) prefix(l *podlogs.Line) []draw.Span {
 	if i < 0 {
 		i, n.pods = len(n.pods), append(n.pods, of)
 	}
-	spans := []draw.Span{{Text: safe.Bounded(text, mostName), Style: theme.Apart(i)}, {}}
+	spans := []draw.Span{{Text: safe.Bounded(text, width), Style: theme.Apart(i)}, {}}
 	if n.all == nil {
 		n.all, n.whose = map[logName][]draw.Span{}, map[*draw.Span]logName{}
 	}

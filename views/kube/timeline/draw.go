@@ -52,6 +52,18 @@ func (p *timelinePane) Draw(a draw.Area, focused bool) {
 	p.diff.Draw(body, p.Env.Theme, rows, beside, title, diffID(entry))
 }
 
+// DrawDetails implements views.Detailer.
+func (p *timelinePane) DrawDetails(a draw.Area, focused bool) {
+	p.diff.Wanted = true
+
+	if entry := p.selected(); entry != nil {
+		p.drawFullDiff(a, entry, focused)
+	}
+}
+
+// DetailsExpanded implements views.Detailer.
+func (p *timelinePane) DetailsExpanded() bool { return p.fullDiff }
+
 func (p *timelinePane) drawFullDiff(a draw.Area, entry *timeline.Entry, focused bool) {
 	list.Rule(a, p.Env.Theme, 0, safe.String(headingOf(entry)), safe.Text{})
 

@@ -1,0 +1,221 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"fathom/cluster"
+	"fathom/cmd/fathom/app"
+	"fathom/internal/run"
+	"fathom/internal/safe"
+	"fathom/theme"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/fleet"
+)
+
+func (f *flags) addContexts(to *pflag.FlagSet) {
+	to.StringVar(&f.contexts, "contexts", "", "merge several contexts: names with commas, a pattern such as 'prod-*', or a group")
+}
+
+// selectContexts returns the contexts of --contexts or of a command's @SELECTION, or nil, and the command without that word.
+func (f *flags) selectContexts(line string) (contexts []string, rest string, err error) {
+	groups := f.config.contextGroups()
+	words := strings.Fields(line)
+
+	for i, word := range words {
+		selection, ok := strings.CutPrefix(word, "@")
+		if strings.HasPrefix(word, "/") || word == "|" || slices.Contains(words, "|") {
+			break
+		}
+		if !ok || i == 0 {
+			continue
+		}
+
+		if contexts, err = f.options().SelectContexts(selection, groups); contexts != nil || err != nil {
+			if f.contexts != "" {
+				err = fmt.Errorf("%s and --contexts cannot be used together", word)
+			}
+			return contexts, strings.Join(slices.Delete(words, i, i+1), " "), f.checkMerging(err)
+		}
+	}
+
+	if f.contexts == "" {
+		return nil, line, nil
+	}
+
+	all, err := f.options().ContextNames()
+	if err == nil {
+		contexts, err = groups.Select(all, f.contexts)
+	}
+	return contexts, line, f.checkMerging(err)
+}
+
+// checkMerging returns a usage error for err, or for a flag that is meant for one cluster.
+func (f *flags) checkMerging(err error) error {
+	switch {
+	case f.wantsDemo:
+		err = errors.New("--demo has no contexts")
+	case f.source.name != "" && f.source.name != "api" && f.source.name != "auto", f.source.at != "", f.source.revision != 0:
+		err = errors.New("--source, --at and --revision apply to one cluster, and cannot be used with several contexts")
+	case err == nil:
+		return nil
+	}
+
+	return usageError{err}
+}
+
+// mergedNamespace is the one given with -n, or all. Each context may have another default.
+func (f *flags) mergedNamespace() string {
+	if f.allNS || f.kube.Namespace == nil {
+		return pane.AllNamespaces
+	}
+
+	return *f.kube.Namespace
+}
+
+// openFirstMember returns the first of some contexts that can be opened. The current context is not contacted unless it is selected.
+func openFirstMember(opts cluster.Options, contexts []string) (c *cluster.Cluster, err error) {
+	for _, name := range contexts {
+		var failed error
+		if c, failed = openMember(opts, name); failed == nil {
+			return c, nil
+		}
+		err = cmp.Or(err, fmt.Errorf("context %s: %w", name, failed))
+	}
+
+	return nil, err
+}
+
+// firstMerged returns the source and the views with which a dashboard of several contexts starts.
+func (all *sources) firstMerged(ctx context.Context, from opening) (_ *pane.Source, start []pane.Ref, home pane.Ref, err error) {
+	merged, err := all.merge(from.contexts, []*pane.Source{all.focused.shown})
+	if err != nil {
+		return nil, nil, home, err
+	}
+
+	merged.Namespace = from.namespace
+	catalog := merged.Opener.(*fleet.Catalog)
+
+	if len(from.commands) > 2 {
+		return nil, nil, home, usageError{fmt.Errorf("%d views specified; at most two are supported", len(from.commands))}
+	}
+	if len(from.commands) == 0 {
+		from.commands = []string{`\overview`}
+	}
+
+	for _, line := range from.commands {
+		r, err := catalog.ResolveWaiting(ctx, line, merged.Namespace)
+		if err != nil {
+			return nil, nil, home, err
+		}
+		start = append(start, r)
+	}
+
+	return merged, start, home, nil
+}
+
+// printMerged prints the rows of all contexts that answer. It fails afterwards if one has not.
+func printMerged(ctx context.Context, f *flags, what printing, contexts []string) error {
+	from, _, err := f.objects("")
+	if err != nil {
+		return err
+	}
+
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+
+	var crash error
+	onPanic := func(p run.Panic) {
+		crash = fmt.Errorf("internal error in %s: panic of type %T", p.Name, p.Value)
+		cancel(crash)
+	}
+
+	process := app.NewProcess(theme.New(theme.Options{NoColor: true}), version)
+	if end, ok := ctx.Deadline(); ok {
+		process.Patience = time.Until(end)
+	}
+
+	env := newMergedEnv(process, run.NewGroup(ctx, onPanic), nil, nil)
+	defer closeMembers(env)
+
+	opts := f.options()
+	for _, name := range contexts {
+		member := &views.Member{Name: name}
+		if member.Env, member.Err = wireMember(ctx, process, opts, name, from.Files, onPanic); member.Err == nil {
+			member.Env.Hub.WholeCells()
+			f.config.apply(member.Env)
+			member.Catalog = f.newCatalog(member.Env)
+		}
+		env.Members = append(env.Members, member)
+	}
+
+	if err := printMergedView(ctx, env, what, f.mergedNamespace()); err != nil {
+		return cmp.Or(crash, err)
+	}
+	return nil
+}
+
+func printMergedView(ctx context.Context, env *views.Env, what printing, namespace string) error {
+	catalog, err := fleet.NewCatalog(env)
+	if err != nil {
+		return err
+	}
+
+	ref, err := catalog.ResolveWaiting(ctx, what.line, namespace)
+	if err == nil {
+		ref, err = narrowed(ref, what.filter)
+	}
+	if err != nil {
+		return err
+	}
+
+	p, err := catalog.Pane(ref)
+	if err != nil {
+		return err
+	}
+
+	w := bufio.NewWriter(stdout)
+	if err := cmp.Or(views.Print(ctx, p, what.format, w, what.columns...), w.Flush()); err != nil {
+		return err
+	}
+
+	for _, warning := range views.Warnings(p) {
+		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(warning))
+	}
+	return nil
+}
+
+// closeMembers closes all at once, since each may wait for a watcher that hangs.
+func closeMembers(env *views.Env) {
+	closing := run.NewGroup(context.Background(), nil)
+	defer closing.Stop()
+
+	for _, member := range env.Members {
+		if member.Err == nil {
+			closing.Go("closing a context", func(context.Context) { member.Env.Close() })
+		}
+	}
+	env.Group.Cancel()
+}
+
+func (c *config) contextGroups() cluster.ContextGroups {
+	groups := cluster.ContextGroups{}
+
+	for _, group := range c.Groups {
+		for _, text := range group.Value {
+			groups[group.Name] = append(groups[group.Name], strings.Split(text.Value, ",")...)
+		}
+	}
+
+	return groups
+}

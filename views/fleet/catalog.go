@@ -1,0 +1,273 @@
+// Package fleet shows several clusters at once. Each keeps its own Env, catalog and panes; a merged list only combines their
+// rows, and hands every key for a row to the pane that it came from.
+package fleet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/internal/safe"
+	"fathom/keymap"
+	"fathom/theme"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/views"
+)
+
+// Catalog opens the views of several contexts. It implements pane.Opener.
+type Catalog struct {
+	// The first member answers what is the same in all, such as completions and key scopes.
+	pane.Opener
+	first *views.Member
+	env   *views.Env
+
+	identity    pane.Identity
+	identityKey string
+}
+
+// homeView stands in for the overview, which shows one cluster.
+const homeView = "fleet"
+
+// NewCatalog returns the catalog of an Env with members. It fails if none of them could be opened.
+func NewCatalog(env *views.Env) (*Catalog, error) {
+	i := slices.IndexFunc(env.Members, func(m *views.Member) bool { return m.Err == nil })
+	if i < 0 {
+		return nil, fmt.Errorf("context %s: %w", env.Members[0].Name, env.Members[0].Err)
+	}
+
+	return &Catalog{Opener: env.Members[i].Catalog, first: env.Members[i], env: env}, nil
+}
+
+func (c *Catalog) opened(yield func(*views.Member) bool) {
+	for _, member := range c.env.Members {
+		if member.Err == nil && !yield(member) {
+			return
+		}
+	}
+}
+
+// Resolve implements pane.Opener. A name means what it does in the first cluster that knows it, in all of them.
+func (c *Catalog) Resolve(line, namespace string) (pane.Ref, error) {
+	var first error
+	var asks []*views.Member
+
+	for member := range c.opened {
+		r, err := member.Catalog.Resolve(line, namespace)
+		if err == nil {
+			return c.mergeable(r)
+		}
+
+		if _, unknown := errors.AsType[*pane.UnknownError](err); unknown {
+			asks = append(asks, member)
+		}
+		if first == nil || member.Env.Resources() != nil { // its message is about the name, not about the connection
+			first = err
+		}
+	}
+
+	if len(asks) == 0 {
+		return pane.Ref{}, first
+	}
+
+	message := strings.Replace(first.Error(), "in this cluster", "in any cluster that has answered", 1)
+	return pane.Ref{}, &pane.UnknownError{Msg: message, Ask: func(ctx context.Context) { c.discover(ctx, asks, line, namespace) }}
+}
+
+// discover returns as soon as one member knows what a line names, or all have answered.
+func (c *Catalog) discover(ctx context.Context, members []*views.Member, line, namespace string) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	known := make(chan bool, len(members))
+	for _, member := range members {
+		ask := func(context.Context) {
+			_, err := member.Catalog.Resolve(line, namespace)
+			if unknown, ok := errors.AsType[*pane.UnknownError](err); ok {
+				unknown.Ask(ctx)
+				_, err = member.Catalog.Resolve(line, namespace)
+			}
+			known <- err == nil
+		}
+
+		if !c.env.Group.Go("discovery in "+member.Name, ask) {
+			known <- false
+		}
+	}
+
+	for range members {
+		if <-known {
+			return
+		}
+	}
+}
+
+// ResolveWaiting is like Resolve, but waits for discovery.
+func (c *Catalog) ResolveWaiting(ctx context.Context, line, namespace string) (pane.Ref, error) {
+	r, err := c.Resolve(line, namespace)
+	if unknown, ok := errors.AsType[*pane.UnknownError](err); ok {
+		unknown.Ask(ctx)
+		return c.Resolve(line, namespace)
+	}
+
+	return r, err
+}
+
+func (c *Catalog) mergeable(r pane.Ref) (pane.Ref, error) {
+	if r.View == "overview" {
+		r.View = homeView
+	}
+
+	if view := c.first.Catalog.ViewOf(r); !view.Merges && view.OpenMerged == nil {
+		return r, fmt.Errorf(":%s shows one cluster: add a context, as in :%[1]s @%s", r.View, c.first.Name)
+	}
+	return r, nil
+}
+
+// Adapt returns the view that replaces one of another source.
+func (c *Catalog) Adapt(r pane.Ref, namespace string) (pane.Ref, bool) {
+	if c.first.Catalog.ViewOf(r).Rest { // discovery may still be under way
+		r.Namespace = namespace
+		return r, r.Where == nil && r.Object == pane.Object{}
+	}
+
+	r, ok := c.first.Catalog.Adapt(r, namespace)
+	if !ok || r.View == "overview" {
+		return r, false
+	}
+
+	r, err := c.mergeable(r)
+	return r, err == nil
+}
+
+// Pane implements pane.Opener. A reference with a member as its source, such as a preview's, opens there.
+func (c *Catalog) Pane(r pane.Ref) (pane.Pane, error) {
+	for member := range c.opened {
+		if r.Source == (pane.SourceName{Context: member.Name}) {
+			return member.Catalog.Pane(r)
+		}
+	}
+
+	r, err := c.mergeable(r)
+	if err != nil {
+		return nil, err
+	}
+
+	view := c.first.Catalog.ViewOf(r)
+	if view.OpenMerged != nil {
+		return view.OpenMerged(c.env, r)
+	}
+	return newMergedList(c.env, view, r)
+}
+
+// Carry implements pane.Opener.
+func (c *Catalog) Carry(line, namespace string) tea.Cmd {
+	name := c.first.Catalog.NeedsContext(line)
+	if name == "" {
+		return c.first.Catalog.Carry(line, namespace)
+	}
+
+	if cmd := c.first.Catalog.CarryThere(line); cmd != nil {
+		return cmd
+	}
+	return views.Toast(fmt.Sprintf(":%s applies to one cluster: add a context, as in :%s @%s", name, line, c.first.Name), true)
+}
+
+// Scopes implements pane.Opener.
+func (c *Catalog) Scopes(p pane.Pane) []keymap.Scope {
+	if merged, ok := p.(*mergedList); ok {
+		if part := merged.selectedPart(); part != nil {
+			return part.Catalog.Scopes(part.pane)
+		}
+	}
+
+	return c.first.Catalog.Scopes(p)
+}
+
+// Do implements pane.Opener.
+func (c *Catalog) Do(p pane.Pane, in keymap.Intent) tea.Cmd {
+	if merged, ok := p.(*mergedList); ok {
+		return merged.dispatch(in, c.first.Catalog.KeyOf(in))
+	}
+
+	return c.first.Catalog.DoAcross(p, in)
+}
+
+// Extras implements pane.Extended. A plugin is that of the selected row's context, and runs there.
+func (c *Catalog) Extras(p pane.Pane) []pane.Extra {
+	if merged, ok := p.(*mergedList); ok {
+		if part := merged.selectedPart(); part != nil {
+			return merged.extrasOf(part)
+		}
+	}
+
+	return slices.DeleteFunc(c.first.Catalog.Extras(p), isPlugin)
+}
+
+func isPlugin(extra pane.Extra) bool { return extra.Group == "Plugins" }
+
+// Own returns a line as a command of fathom's own; see [views.Catalog.Own].
+func (c *Catalog) Own(line string) string { return c.first.Catalog.Own(line) }
+
+// Confirm implements pane.Opener. An action is confirmed by the catalog of its row's cluster, so this refuses any.
+func (c *Catalog) Confirm(a pane.ActMsg) pane.Question {
+	const why = "This change belongs to no cluster: open it in one context."
+
+	return pane.Question{
+		ActMsg:  a,
+		Refused: func() string { return why },
+		Prepare: func(string) pane.Prepared { return pane.Prepared{Denied: why} },
+	}
+}
+
+// Missing implements pane.Opener. A namespace need not exist in every cluster.
+func (c *Catalog) Missing(_, _ string) tea.Cmd { return nil }
+
+// Shown implements pane.Opener. A merged view is never remembered.
+func (c *Catalog) Shown(pane.Ref) {}
+
+// Kept implements pane.Opener. The members count their own drafts.
+func (c *Catalog) Kept() int { return 0 }
+
+// Refresh implements pane.Opener.
+func (c *Catalog) Refresh() {
+	for member := range c.opened {
+		member.Catalog.Refresh()
+	}
+}
+
+// Identity implements pane.Opener.
+func (c *Catalog) Identity() pane.Identity {
+	var names []string
+	answered := 0
+
+	for _, member := range c.env.Members {
+		names = append(names, member.Name)
+		if ConnectionOf(member).Phase == Live {
+			answered++
+		}
+	}
+
+	count := DescribeCount(answered, len(names))
+	if count == c.identityKey {
+		return c.identity
+	}
+
+	style := theme.Good
+	if answered < len(names) {
+		style = theme.Warn
+	}
+
+	c.identityKey = count
+	c.identity = pane.Identity{
+		Context:  safe.String("@" + strings.Join(names, ",")),
+		ReadOnly: c.first.Env.Cluster.ReadOnly(),
+		Health:   []draw.Span{{Text: safe.Sprintf("%c %s ", c.env.Theme.StateGlyph(style), count), Style: style}},
+		Gen:      c.identity.Gen + 1,
+	}
+	return c.identity
+}

@@ -1,0 +1,205 @@
+package fleet
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"fathom/internal/coverage"
+	"fathom/internal/figure"
+	"fathom/theme"
+	"fathom/views"
+	"fathom/watchers/feed"
+)
+
+// Phase is the state of one cluster in a merged view. The values appear in JSON.
+type Phase string
+
+// The phases.
+const (
+	Connecting  Phase = "connecting"
+	Login       Phase = "waiting for login"
+	Live        Phase = "live"
+	Stale       Phase = "stale"
+	Forbidden   Phase = "forbidden"
+	Unreachable Phase = "unreachable"
+	NotServed   Phase = "kind not served"
+)
+
+// Style returns the style of a phase's name.
+func (p Phase) Style() theme.Style {
+	switch p {
+	case Live:
+		return theme.Good
+	case Connecting:
+		return theme.Pending
+	case Login, Stale:
+		return theme.Warn
+	case NotServed:
+		return theme.Dim
+	default:
+		return theme.Bad
+	}
+}
+
+// Answered reports whether a cluster's rows are known to be current. Where a kind is not served, there are none.
+func (p Phase) Answered() bool { return p == Live || p == NotServed }
+
+// Status is a phase with its reason.
+type Status struct {
+	Phase Phase
+	Why   string    // untrusted text; if Live, what the rows lack
+	Since time.Time // if Stale: when the rows were last known to be true
+}
+
+// Describe returns "stale 40s: connection refused".
+func (s Status) Describe(now time.Time) string {
+	text := string(s.Phase)
+	if s.Phase == Stale && !s.Since.IsZero() {
+		text += " " + figure.Age(now.Sub(s.Since))
+	}
+	if s.Why != "" {
+		text += ": " + s.Why
+	}
+
+	return text
+}
+
+// ConnectionOf returns the status of a member's API server. It does not block.
+func ConnectionOf(member *views.Member) Status {
+	if member.Err != nil {
+		return Status{Phase: Unreachable, Why: member.Err.Error()}
+	}
+	if why, waiting := member.Env.Cluster.Login(); waiting {
+		return Status{Phase: Login, Why: why}
+	}
+
+	switch health := member.Env.Hub.APIHealth(); {
+	case health.Down && health.LastOK.IsZero():
+		return Status{Phase: Unreachable, Why: health.Why}
+	case health.Down:
+		return Status{Phase: Stale, Why: health.Why, Since: health.LastOK}
+	case health.LastOK.IsZero():
+		return Status{Phase: Connecting}
+	default:
+		return Status{Phase: Live}
+	}
+}
+
+// StatusOf returns the status of a member's rows, which are in a state.
+func StatusOf(member *views.Member, rows feed.State) Status {
+	connection := ConnectionOf(member)
+
+	switch {
+	case connection.Phase == Login, connection.Phase == Unreachable:
+		return connection
+	case rows.Phase == feed.Stale:
+		return Status{Phase: Stale, Why: rows.Why, Since: rows.Since}
+	case connection.Phase == Stale && rows.Phase == feed.Connecting:
+		return Status{Phase: Unreachable, Why: connection.Why}
+	case connection.Phase == Stale:
+		return connection
+	case rows.Phase == feed.Denied:
+		return Status{Phase: Forbidden, Why: fmt.Sprintf("cannot %s %s", rows.Verb, rows.Resource)}
+	case rows.Phase == feed.Unsupported:
+		return Status{Phase: NotServed}
+	case rows.Phase == feed.Connecting:
+		return Status{Phase: Connecting, Why: rows.Why}
+	case rows.Partial:
+		return Status{Phase: Live, Why: rows.Why}
+	default:
+		return Status{Phase: Live}
+	}
+}
+
+// DescribeCount returns "9 clusters", or "7 of 9 clusters".
+func DescribeCount(answered, all int) string {
+	if answered == all {
+		return figure.Plural(all, "cluster")
+	}
+
+	return fmt.Sprintf("%d of %s", answered, figure.Plural(all, "cluster"))
+}
+
+// Summary is the status of each member.
+type Summary struct {
+	Members  []*views.Member
+	Statuses []Status
+}
+
+// Count returns how many clusters have answered, as in [DescribeCount].
+func (s Summary) Count() string {
+	return DescribeCount(len(s.Members)-len(s.Missing()), len(s.Members))
+}
+
+// Missing returns the positions of the members that have not answered.
+func (s Summary) Missing() (positions []int) {
+	for i, status := range s.Statuses {
+		if !status.Phase.Answered() {
+			positions = append(positions, i)
+		}
+	}
+
+	return positions
+}
+
+// State returns the state of the whole. With a cluster missing, printing fails after it has written the rows.
+func (s Summary) State() feed.State {
+	var names []string
+	var since time.Time
+	connecting := 0
+
+	for _, i := range s.Missing() {
+		status := s.Statuses[i]
+		names = append(names, s.Members[i].Name+" ("+string(status.Phase)+")")
+
+		if status.Phase == Connecting {
+			connecting++
+		}
+		if status.Phase == Stale && (since.IsZero() || status.Since.Before(since)) {
+			since = status.Since
+		}
+	}
+
+	why := "missing: " + strings.Join(names, ", ")
+	switch {
+	case len(names) == 0:
+		return feed.State{Phase: feed.Live}
+	case len(names) < len(s.Members):
+		return feed.State{Phase: feed.Live, Doing: s.Count(), Partial: true, Lacks: coverage.Failed, Why: why}
+	case connecting > 0:
+		return feed.State{Phase: feed.Connecting, Why: why}
+	case !since.IsZero():
+		return feed.State{Phase: feed.Stale, Since: since, Partial: true, Lacks: coverage.Failed, Why: why}
+	default:
+		return feed.State{Phase: feed.Live, Doing: s.Count(), Partial: true, Lacks: coverage.Failed, Why: why}
+	}
+}
+
+// Duplicates returns a sentence for each cluster that several members lead to. A restored copy has the same UID, so
+// nothing is left out.
+func Duplicates(members []*views.Member) (sentences []string) {
+	byIdentity := map[string][]string{}
+	var identities []string
+
+	for _, member := range members {
+		if member.Err != nil {
+			continue
+		}
+
+		identity := cmp.Or(member.Env.Cluster.Recognition().Kube.UID, member.Env.Cluster.Identity().Server)
+		if byIdentity[identity] == nil {
+			identities = append(identities, identity)
+		}
+		byIdentity[identity] = append(byIdentity[identity], member.Name)
+	}
+
+	for _, identity := range identities {
+		if names := byIdentity[identity]; len(names) > 1 {
+			sentences = append(sentences, figure.Some(names, 4)+" are the same cluster, or restored copies: objects are listed once for each")
+		}
+	}
+
+	return sentences
+}

@@ -1,0 +1,58 @@
+package fleet
+
+import (
+	"testing"
+	"time"
+
+	"fathom/views"
+	"fathom/watchers/feed"
+)
+
+func TestSummaryIsCompleteOnlyIfEveryClusterAnswers(t *testing.T) {
+	members := []*views.Member{{Name: "eu"}, {Name: "us"}}
+
+	for _, phase := range []Phase{Connecting, Login, Stale, Forbidden, Unreachable} {
+		summary := Summary{Members: members, Statuses: []Status{{Phase: Live}, {Phase: phase}}}
+
+		state := summary.State()
+		if !state.Partial || state.Why != "missing: us ("+string(phase)+")" || summary.Count() != "1 of 2 clusters" {
+			t.Errorf("with one cluster %s: %s, %+v", phase, summary.Count(), state)
+		}
+	}
+
+	summary := Summary{Members: members, Statuses: []Status{{Phase: Live}, {Phase: NotServed}}}
+	if state := summary.State(); state != (feed.State{Phase: feed.Live}) || summary.Count() != "2 clusters" {
+		t.Errorf("with a kind that one cluster lacks: %s, %+v", summary.Count(), state)
+	}
+}
+
+func TestSummaryIsAsOldAsItsOldestCluster(t *testing.T) {
+	oldest := time.Unix(100, 0)
+	summary := Summary{
+		Members:  []*views.Member{{Name: "eu"}, {Name: "us"}},
+		Statuses: []Status{{Phase: Stale, Since: oldest.Add(time.Minute)}, {Phase: Stale, Since: oldest}},
+	}
+
+	if state := summary.State(); state.Phase != feed.Stale || !state.Since.Equal(oldest) {
+		t.Errorf("the state is %+v", state)
+	}
+}
+
+func TestNoFaultsNeedsACompleteSearch(t *testing.T) {
+	live := Status{Phase: Live}
+
+	for want, row := range map[string]clusterRow{
+		"0 none":       {status: live, search: feed.State{Phase: feed.Live}},
+		"? checking…":  {status: live, search: feed.State{Phase: feed.Live, Doing: "reading pods"}},
+		"? timeout":    {status: Status{Phase: Stale, Why: "timeout"}, search: feed.State{Phase: feed.Live}},
+		"2+ OOMKilled": {status: live, search: feed.State{Phase: feed.Live, Partial: true}, faults: 2, worst: "OOMKilled"},
+		"? none found, but not all could be read: pods": {status: live, search: feed.State{Phase: feed.Live, Partial: true, Why: "pods"}},
+	} {
+		count, _ := row.describeFaultCount()
+		worst, _ := row.describeWorst()
+
+		if got := count + " " + worst; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
