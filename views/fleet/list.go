@@ -48,7 +48,7 @@ type part struct {
 const retryEvery = 250 * time.Millisecond
 
 // listPane is a pane that embeds a list.
-type listPane interface{ List() *list.Pane }
+type listPane interface{ EmbeddedList() *list.Pane }
 
 func newMergedList(env *views.Env, view *views.View, r pane.Ref) (pane.Pane, error) {
 	p := &mergedList{ofAll: r, summary: Summary{Members: env.Members, Statuses: make([]Status, len(env.Members))}}
@@ -97,7 +97,7 @@ func (p *mergedList) createParts() {
 		switch discovered := part.Env.Resources(); {
 		case err == nil && isList:
 			part.pane = created
-			p.Attach(i, rows.List())
+			p.Attach(i, rows.EmbeddedList())
 			if p.open {
 				created.Open()
 			}

@@ -46,8 +46,8 @@ func (r *MergedRow) ID() string { return r.id }
 // Base gives filters the labels of the part's row.
 func (r *MergedRow) Base() *kinds.Meta { return kinds.MetaOf(r.Row) }
 
-// List returns the list that a pane embeds.
-func (p *Pane) List() *Pane { return p }
+// EmbeddedList returns the list that a pane embeds.
+func (p *Pane) EmbeddedList() *Pane { return p }
 
 // NewMerged returns a list whose parts have no lists yet. Of the spec, only Name, Empty and Above count.
 func NewMerged(env *views.Env, r pane.Ref, spec Spec, parts []*Constituent) (*Merged, error) {
