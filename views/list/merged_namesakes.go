@@ -44,7 +44,7 @@ func cellsDiffer(column Column, a, b feed.Row) bool {
 }
 
 func (m *Merged) highlightDifferences(plain Column) Column {
-	column := plain
+	column := plain.WithPriority(0)
 
 	column.Printed = func(r feed.Row) string {
 		text, _ := plain.Cell(r, time.Time{})

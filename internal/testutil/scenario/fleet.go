@@ -142,6 +142,18 @@ func (f *Fleet) CheckUnion(t *testing.T) {
 		}
 	}
 
+	for _, view := range []string{"apps", "find web", "timeline shop", "certs", "fleet"} {
+		rows, stderr, code := f.print(t, view, "@site-*")
+		if code != 0 || !slices.ContainsFunc(rows, func(row fleetRow) bool { return row.Context == site(1) }) {
+			t.Errorf("print %s exits with %d and lists %+v\n%s", view, code, rows, stderr)
+		}
+	}
+	for _, view := range []string{"faults shop", "helm"} {
+		if rows, stderr, code := f.print(t, view, "@site-*"); code != 0 || len(rows) > 0 {
+			t.Errorf("print %s exits with %d and lists %+v\n%s", view, code, rows, stderr)
+		}
+	}
+
 	if rows, _, _ := f.print(t, "deployments", "-A"); len(rows) != 1 || rows[0].Context != "" {
 		t.Errorf("one cluster's output has %+v, want no context", rows)
 	}
