@@ -44,7 +44,9 @@ func (groups ContextGroups) Select(all []string, selection string) ([]string, er
 
 	var selected []string
 	for part := range strings.SplitSeq(selection, ",") {
-		part = strings.TrimSpace(part)
+		if part = strings.TrimSpace(part); part == "" {
+			return nil, fmt.Errorf("%q has an empty name; separate contexts with commas and no spaces", selection)
+		}
 
 		patterns := []string{part}
 		if groups[part] != nil && !slices.Contains(all, part) {

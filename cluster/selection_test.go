@@ -7,7 +7,7 @@ import (
 
 func TestSelectContexts(t *testing.T) {
 	all := []string{"arn:aws:eks:eu/prod", "dev", "eu,us", "legacy", "prod-eu", "prod-us", "star*", "starling"}
-	groups := ContextGroups{"prod": {"prod-*", "legacy"}, "dev": {"prod-*"}, "old": {"gone"}}
+	groups := ContextGroups{"prod": {"prod-*", "legacy"}, "dev": {"prod-*"}, "old": {"gone"}, "none": {}}
 
 	for selection, want := range map[string]string{
 		"prod-*":       "prod-eu prod-us",
@@ -17,11 +17,11 @@ func TestSelectContexts(t *testing.T) {
 		"dev,legacy":   "dev legacy",
 		"eu,us":        "eu,us",
 		"star*":        "star*",
-		"dev,":         "dev",
+		"dev,":         `"dev," has an empty name`,
 		"dev,prod.eu":  "no context matches prod.eu",
 		"PROD-*":       "no context matches PROD-*",
 		"old":          "no context matches gone in group old",
-		",":            `"," selects no context`,
+		"none":         `"none" selects no context`,
 	} {
 		selected, err := groups.Select(all, selection)
 

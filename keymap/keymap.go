@@ -39,6 +39,7 @@ type Key struct {
 	Instead bool
 	// WholeList means that the key changes which rows a list has.
 	WholeList bool
+	OnMarked  bool // it applies to all marked rows, if there are any
 }
 
 // Binding binds one or more keys to an intent within a scope.
@@ -57,13 +58,14 @@ type Binding struct {
 	Connects bool // the key opens a connection into a container
 
 	WholeList bool
+	OnMarked  bool
 }
 
 // Bind returns a binding for a key. The caller sets Scope and Group.
 func (k Key) Bind(in Intent) Binding {
 	return Binding{
 		Keys: strings.Fields(k.Keys), Intent: in, Help: k.Help,
-		Hint: k.Hint, Noun: k.Noun, NeedsRow: k.NeedsRow, Instead: k.Instead, WholeList: k.WholeList,
+		Hint: k.Hint, Noun: k.Noun, NeedsRow: k.NeedsRow, Instead: k.Instead, WholeList: k.WholeList, OnMarked: k.OnMarked,
 	}
 }
 

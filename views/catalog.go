@@ -51,7 +51,9 @@ func NewCatalog(env *Env, views []View, namespace string) *Catalog {
 	bindings, _, c.keys = bind(views)
 	c.bindings = make(map[keymap.Intent]keymap.Binding, len(bindings))
 	for _, b := range bindings {
-		c.bindings[b.Intent] = b
+		if c.bindings[b.Intent].Scope != keymap.Table { // texts use the same intents for scrolling
+			c.bindings[b.Intent] = b
+		}
 	}
 	c.called = byName(views)
 	env.Memory.Favour(namespace)

@@ -3,6 +3,7 @@ package views
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -48,10 +49,10 @@ type Process struct {
 	// RecoverFlags make fathom recover follow the same rules as this fathom, and work in the same folder.
 	RecoverFlags []string
 
-	Commands      []Command         // what can be typed after ":" besides views
-	Filters       map[string]string // the user's names for filters of lists
-	ContextGroups cluster.ContextGroups
-	Kubeconfig    string // the file, or several as in KUBECONFIG
+	Commands      []Command                             // what can be typed after ":" besides views
+	Filters       map[string]string                     // the user's names for filters of lists
+	ContextGroups atomic.Pointer[cluster.ContextGroups] // commands read them
+	Kubeconfig    string                                // the file, or several as in KUBECONFIG
 }
 
 // Env is one cluster at one point in time, and never becomes another. Each has its own [Catalog]. The Env of a context's

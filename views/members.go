@@ -3,6 +3,8 @@ package views
 import (
 	"slices"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -16,14 +18,46 @@ import (
 
 // Member is one of the contexts of a merged source.
 type Member struct {
-	Name  string      // untrusted text
-	Style theme.Style // of the name; only for the UI goroutine
+	Name string // untrusted text
 
 	// Err says why the context could not be opened. The other fields are nil then.
 	Err     error
 	Env     *Env
 	Catalog *Catalog
 	Source  *pane.Source // nil when printing
+
+	style atomic.Uint32
+	login atomic.Pointer[time.Time] // when it was last seen waiting for one
+}
+
+// Style returns the style of the name. It is safe for concurrent use.
+func (m *Member) Style() theme.Style { return theme.Style(m.style.Load()) }
+
+// SetStyle sets the style of the name.
+func (m *Member) SetStyle(style theme.Style) { m.style.Store(uint32(style)) }
+
+// afterLogin is how long a heartbeat may take to follow a login.
+const afterLogin = 3 * time.Second
+
+// Login is like [cluster.Cluster.Login]. recent means that failures may still be those of requests that waited for it.
+func (m *Member) Login() (why string, waiting, recent bool) {
+	if why, waiting = m.Env.Cluster.Login(); waiting {
+		m.login.Store(new(time.Now()))
+	}
+
+	last := m.login.Load()
+	return why, waiting, last != nil && time.Since(*last) < afterLogin
+}
+
+// FirstOpenMember returns the first member that could be opened, or nil.
+func (e *Env) FirstOpenMember() *Member {
+	for _, member := range e.Members {
+		if member.Err == nil {
+			return member
+		}
+	}
+
+	return nil
 }
 
 // Detailer is a list with details of the selected row, which a merged list shows below its own rows.
@@ -110,7 +144,11 @@ func (c *Catalog) CarryThere(line string) tea.Cmd {
 // Merge returns the message that merges the contexts which a word selects, or one that says why it selects none.
 // It returns nil if the word is neither a group, a pattern nor a list. It reads files.
 func (e *Env) Merge(word, command string) tea.Msg {
-	contexts, err := e.Cluster.Options().SelectContexts(word, e.ContextGroups)
+	var groups cluster.ContextGroups
+	if configured := e.ContextGroups.Load(); configured != nil {
+		groups = *configured
+	}
+	contexts, err := e.Cluster.Options().SelectContexts(word, groups)
 
 	switch {
 	case err != nil:

@@ -145,6 +145,7 @@ func ObjectKey(id keymap.Intent, keys, help string, do func(*Env, pane.Object) t
 
 // ActionKey returns the key of an action on the marked or selected rows. Those of [registry.All] need not be declared.
 func ActionKey(a actions.Action) Key {
+	a.Key.OnMarked = true
 	return Key{Key: a.Key, ID: keymap.Intent(a.ID), Writes: true, Do: func(env *Env, p pane.Pane) tea.Cmd {
 		if err := env.WithoutAPI(); err != nil && a.Permission != nil {
 			return Toast(err.Error(), true)

@@ -61,7 +61,7 @@ func (c *config) apply(env *views.Env) {
 	if env.IsDemo() {
 		env.Plugins = nil
 	}
-	env.ContextGroups = c.contextGroups()
+	env.ContextGroups.Store(new(c.contextGroups()))
 	env.Filters = map[string]string{}
 	for _, e := range c.Filters {
 		env.Filters[e.Name] = strings.TrimPrefix(e.Value.Value, "/")

@@ -128,12 +128,20 @@ type opening struct {
 
 func (f *flags) opening() (from opening, err error) {
 	from = opening{commands: slices.Clone(f.commands), namespace: f.mergedNamespace()}
-	if len(from.commands) != 1 {
-		from.contexts, _, err = f.selectContexts("")
+	if len(from.commands) == 1 && !strings.Contains(from.commands[0], " | ") {
+		from.contexts, from.commands[0], err = f.selectContexts(from.commands[0])
 		return from, err
 	}
 
-	from.contexts, from.commands[0], err = f.selectContexts(from.commands[0])
+	for view := range strings.SplitSeq(strings.Join(from.commands, " | "), " | ") {
+		if _, rest, err := f.selectContexts(view); err != nil {
+			return from, err
+		} else if rest != view {
+			return from, usageError{errors.New("two views share their contexts: select them with --contexts")}
+		}
+	}
+
+	from.contexts, _, err = f.selectContexts("")
 	return from, err
 }
 
@@ -223,6 +231,9 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, opts cluster.Opti
 
 	proc, s := f.process(ctx, c)
 	all := &sources{flags: f, opts: opts, first: c.Recognition, files: objects.Files, process: proc, screen: s}
+	if from.contexts != nil { // c need not be the etcd's context, so its silence proves nothing
+		all.first = func() *cluster.Recognition { return &cluster.Recognition{Kube: cluster.Sign{State: cluster.Withheld}} }
+	}
 	all.group = run.NewGroup(s.Context(), all.crash)
 	defer all.closeAll()
 	s.Finally(func() { // also if the process exits without returning here

@@ -141,7 +141,7 @@ func (s *mergedSource) Focus() {
 		if err != nil { // there is none; the others have been checked
 			color = nil
 		}
-		member.Style = s.env.Theme.Tint(color)
+		member.SetStyle(s.env.Theme.Tint(color))
 	}
 }
 

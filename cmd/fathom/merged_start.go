@@ -67,11 +67,21 @@ func (f *flags) checkMerging(err error) error {
 		err = errors.New("--demo has no contexts")
 	case f.source.name != "" && f.source.name != "api" && f.source.name != "auto", f.source.at != "", f.source.revision != 0:
 		err = errors.New("--source, --at and --revision apply to one cluster, and cannot be used with several contexts")
+	case f.overridesContext():
+		err = errors.New("--cluster, --server, --user and flags for credentials apply to one context, and cannot be used with several")
 	case err == nil:
 		return nil
 	}
 
 	return usageError{err}
+}
+
+// overridesContext reports whether a flag is set that [cluster.Options.WithContext] would drop.
+func (f *flags) overridesContext() bool {
+	k := f.kube
+	values := []*string{k.ClusterName, k.AuthInfoName, k.APIServer, k.BearerToken, k.Username, k.CertFile, k.KeyFile, k.CAFile, k.TLSServerName}
+
+	return slices.ContainsFunc(values, func(value *string) bool { return value != nil && *value != "" })
 }
 
 // mergedNamespace is the one given with -n, or all. Each context may have another default.

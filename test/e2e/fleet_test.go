@@ -64,7 +64,7 @@ func openTwins(t *testing.T, eu, us *testcluster.Cluster) *twins {
 
 	env := append(testcluster.Without(eu.Env(t), "KUBECONFIG=", "ETCDCTL_"), "KUBECONFIG="+testcluster.JoinKubeconfigs(t, "other", files))
 	x.Terminal = testcluster.Open(t, 120, 40, env, "--config "+config+" -c 'configmaps default @twins /twin'")
-	x.WaitFor("us, us-locked are the same cluster")
+	x.WaitFor("same cluster or restored copies, listed once for each: us, us-locked")
 	x.waitForRows()
 	return x
 }

@@ -35,12 +35,12 @@ const homeView = "fleet"
 
 // NewCatalog returns the catalog of an Env with members. It fails if none of them could be opened.
 func NewCatalog(env *views.Env) (*Catalog, error) {
-	i := slices.IndexFunc(env.Members, func(m *views.Member) bool { return m.Err == nil })
-	if i < 0 {
+	first := env.FirstOpenMember()
+	if first == nil {
 		return nil, fmt.Errorf("context %s: %w", env.Members[0].Name, env.Members[0].Err)
 	}
 
-	return &Catalog{Opener: env.Members[i].Catalog, first: env.Members[i], env: env}, nil
+	return &Catalog{Opener: first.Catalog, first: first, env: env}, nil
 }
 
 func (c *Catalog) opened(yield func(*views.Member) bool) {
@@ -54,7 +54,7 @@ func (c *Catalog) opened(yield func(*views.Member) bool) {
 // Resolve implements pane.Opener. A name means what it does in the first cluster that knows it, in all of them.
 func (c *Catalog) Resolve(line, namespace string) (pane.Ref, error) {
 	var first error
-	var asks []*views.Member
+	asks := map[*views.Member]func(context.Context){}
 
 	for member := range c.opened {
 		r, err := member.Catalog.Resolve(line, namespace)
@@ -62,8 +62,8 @@ func (c *Catalog) Resolve(line, namespace string) (pane.Ref, error) {
 			return c.mergeable(r)
 		}
 
-		if _, unknown := errors.AsType[*pane.UnknownError](err); unknown {
-			asks = append(asks, member)
+		if unknown, ok := errors.AsType[*pane.UnknownError](err); ok {
+			asks[member] = unknown.Ask
 		}
 		if first == nil || member.Env.Resources() != nil { // its message is about the name, not about the connection
 			first = err
@@ -75,31 +75,33 @@ func (c *Catalog) Resolve(line, namespace string) (pane.Ref, error) {
 	}
 
 	message := strings.Replace(first.Error(), "in this cluster", "in any cluster that has answered", 1)
-	return pane.Ref{}, &pane.UnknownError{Msg: message, Ask: func(ctx context.Context) { c.discover(ctx, asks, line, namespace) }}
+	return pane.Ref{}, &pane.UnknownError{Msg: message, Ask: func(ctx context.Context) { c.discover(ctx, asks, line) }}
 }
 
 // discover returns as soon as one member knows what a line names, or all have answered.
-func (c *Catalog) discover(ctx context.Context, members []*views.Member, line, namespace string) {
+func (c *Catalog) discover(ctx context.Context, asks map[*views.Member]func(context.Context), line string) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	known := make(chan bool, len(members))
-	for _, member := range members {
-		ask := func(context.Context) {
-			_, err := member.Catalog.Resolve(line, namespace)
-			if unknown, ok := errors.AsType[*pane.UnknownError](err); ok {
-				unknown.Ask(ctx)
-				_, err = member.Catalog.Resolve(line, namespace)
-			}
-			known <- err == nil
-		}
+	name, _, _ := strings.Cut(strings.TrimSpace(line), " ")
+	known := make(chan bool, len(asks))
 
-		if !c.env.Group.Go("discovery in "+member.Name, ask) {
+	for member, ask := range asks {
+		started := c.env.Group.Go("discovery in "+member.Name, func(context.Context) {
+			ask(ctx)
+
+			var found bool
+			if resources := member.Env.Resources(); resources != nil {
+				_, found = resources.Lookup(name)
+			}
+			known <- found
+		})
+		if !started {
 			known <- false
 		}
 	}
 
-	for range members {
+	for range asks {
 		if <-known {
 			return
 		}
@@ -168,13 +170,36 @@ func (c *Catalog) Pane(r pane.Ref) (pane.Pane, error) {
 func (c *Catalog) Carry(line, namespace string) tea.Cmd {
 	name := c.first.Catalog.NeedsContext(line)
 	if name == "" {
-		return c.first.Catalog.Carry(line, namespace)
+		return withoutSavedStates(c.first.Catalog.Carry(line, namespace))
 	}
 
+	for member := range c.opened {
+		if command, ok := strings.CutSuffix(strings.TrimSpace(line), " @"+member.Name); ok {
+			return pane.InMember(member.Source, member.Catalog.Carry(strings.TrimSpace(command), namespace))
+		}
+	}
 	if cmd := c.first.Catalog.CarryThere(line); cmd != nil {
-		return cmd
+		return withoutSavedStates(cmd)
 	}
 	return views.Toast(fmt.Sprintf(":%s applies to one cluster: add a context, as in :%s @%s", name, line, c.first.Name), true)
+}
+
+// withoutSavedStates refuses @FILE and @REVISION, which would belong to whichever context is the first.
+func withoutSavedStates(cmd tea.Cmd) tea.Cmd {
+	if cmd == nil {
+		return nil
+	}
+
+	return func() tea.Msg {
+		msg := cmd()
+		command, _ := msg.(pane.CommandMsg)
+		beside, _ := msg.(pane.BesideMsg)
+
+		if command.Source.State+beside.Sources[0].State+beside.Sources[1].State != "" {
+			return views.Toast("a saved state applies to one cluster: switch to it with :ctx first", true)()
+		}
+		return msg
+	}
 }
 
 // Scopes implements pane.Opener.

@@ -26,7 +26,7 @@ func View() views.View {
 		Name: homeView, Help: "one row per cluster: fleet @PATTERN", Title: "Clusters", Bare: true,
 		Over: []keymap.Scope{keymap.Table}, Needs: views.Objects | views.APIServer,
 		Open: func(env *views.Env, r pane.Ref) (pane.Pane, error) {
-			only := &views.Member{Name: env.Cluster.Identity().Context, Style: theme.Strong, Env: env}
+			only := &views.Member{Name: env.Cluster.Identity().Context, Env: env}
 			return newClusterList(env, r, []*views.Member{only})
 		},
 		OpenMerged: func(env *views.Env, r pane.Ref) (pane.Pane, error) { return newClusterList(env, r, env.Members) },
@@ -36,6 +36,7 @@ func View() views.View {
 type clusterList struct {
 	*list.Pane
 	rows    *feed.StaticSource
+	blank   []clusterRow // by member
 	summary Summary
 	notes   []string
 	stops   []context.CancelFunc // of the surveys; nil while it is closed
@@ -44,25 +45,42 @@ type clusterList struct {
 func newClusterList(env *views.Env, r pane.Ref, members []*views.Member) (_ pane.Pane, err error) {
 	p := &clusterList{rows: feed.NewStaticSource(env.Group), summary: Summary{Members: members, Statuses: make([]Status, len(members))}}
 
-	for _, member := range members {
-		p.rows.Put(feed.State{Phase: feed.Live}, &clusterRow{member: member, status: ConnectionOf(member)})
+	for i, label := range labelsOf(members) {
+		row := clusterRow{member: members[i], label: label, status: ConnectionOf(members[i])}
+		if row.status.Phase == Live {
+			row.status.Phase = Connecting // until its survey has run
+		}
+
+		p.blank = append(p.blank, row)
+		p.summary.Statuses[i] = row.status
+		p.rows.Put(feed.State{Phase: feed.Live}, &row)
 	}
 
 	p.Pane, err = list.New(env, r, list.Spec{
-		One: "cluster", Rows: p.rows.Open, Columns: clusterColumns(), Above: p.drawNotes,
-		Enter: func(r feed.Row) tea.Cmd {
-			return views.Send(pane.ContextMsg{Context: r.GetName(), Command: `\overview`})
-		},
+		One: "cluster", Rows: p.rows.Open, Columns: clusterColumns(), Above: p.drawNotes, Enter: openOverview,
 	})
 	return p, err
+}
+
+func openOverview(row feed.Row) tea.Cmd {
+	overview := views.Open(pane.Ref{View: "overview", Namespace: pane.AllNamespaces})
+
+	switch member := row.(*clusterRow).member; {
+	case member.Err != nil:
+		return views.Toast(member.Err.Error(), true)
+	case member.Source == nil: // nothing is merged
+		return overview
+	default:
+		return pane.InMember(member.Source, overview)
+	}
 }
 
 // Open implements Pane.
 func (p *clusterList) Open() {
 	if p.stops == nil {
-		for _, member := range p.summary.Members {
+		for i, member := range p.summary.Members {
 			if member.Err == nil {
-				p.stops = append(p.stops, member.Env.Group.Start("surveying a cluster", newSurvey(member, p.rows).run))
+				p.stops = append(p.stops, member.Env.Group.Start("surveying a cluster", newSurvey(p.blank[i], p.rows).run))
 			}
 		}
 	}
@@ -85,9 +103,11 @@ func (p *clusterList) Sync() bool {
 	changed := p.Pane.Sync()
 
 	for i, member := range p.summary.Members {
-		status := ConnectionOf(member)
-		changed = changed || status != p.summary.Statuses[i]
-		p.summary.Statuses[i] = status
+		if at, listed := p.Shown.Find(member.Name); listed {
+			p.summary.Statuses[i] = p.Shown.Row(at).(*clusterRow).status
+		} else { // a filter hides it
+			p.summary.Statuses[i] = ConnectionOf(member)
+		}
 	}
 
 	notes := Duplicates(p.summary.Members)
@@ -136,8 +156,9 @@ func (p *clusterList) drawNotes(a draw.Area) (height int) {
 func clusterColumns() []list.Column {
 	type R = *clusterRow
 
-	name := list.Word("CONTEXT", "context", R.GetName).Ends().WithWidth(8).WithMax(32).WithPriority(0)
-	name.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) { return r.GetName(), r.(R).member.Style }
+	name := list.Word("CONTEXT", "context", R.GetName).WithWidth(8).WithMax(64).WithPriority(0)
+	name.Printed = feed.Row.GetName
+	name.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) { return r.(R).label, r.(R).member.Style() }
 
 	state := list.Styled("STATE", "state", func(c R) (string, theme.Style) { return string(c.status.Phase), c.status.Phase.Style() })
 	state.Printed = func(r feed.Row) string { return string(r.(R).status.Phase) }
@@ -197,7 +218,7 @@ func (c *clusterRow) describeNodes() (string, theme.Style) {
 
 // describeFaultCount gives a plain number only after a complete search.
 func (c *clusterRow) describeFaultCount() (string, theme.Style) {
-	switch complete := c.isSearched() && !c.search.Partial && c.status.Phase == Live; {
+	switch complete := c.isSearched() && c.search.Phase == feed.Live && !c.search.Partial && c.status.Phase == Live; {
 	case c.faults == 0 && complete:
 		return "0", theme.Dim
 	case c.faults == 0:

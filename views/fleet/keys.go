@@ -59,22 +59,22 @@ func (p *mergedList) dispatch(in keymap.Intent, key keymap.Binding) tea.Cmd {
 		return tea.Batch(cmds...)
 	}
 
-	part, why := p.partFor(key.Writes)
+	part, why := p.partFor(key.OnMarked)
 	if part == nil {
 		return views.Toast(why, true)
 	}
 	return pane.InMember(part.Source, part.Catalog.Do(part.pane, in))
 }
 
-// partFor returns the part that a key applies to, with its cursor and marks set. A change applies to the marked rows of
+// partFor returns the part that a key applies to, with its cursor and marks set. An action applies to the marked rows of
 // one cluster at a time. Nothing applies after the selected row has disappeared, since the next one may be its namesake.
-func (p *mergedList) partFor(writes bool) (*part, string) {
+func (p *mergedList) partFor(onMarked bool) (*part, string) {
 	p.HoldSelection()
 	row := list.Selected[*list.MergedRow](p.Pane)
 	marked := list.Marked[*list.MergedRow](p.Pane)
 
 	switch {
-	case writes && len(marked) > 0:
+	case onMarked && len(marked) > 0:
 		row = marked[0]
 	case p.Gone() != "":
 		return nil, p.Gone()
@@ -116,17 +116,27 @@ func (p *mergedList) ActedIn(member *pane.Source, outcomes []actions.Outcome) te
 		refresh = pane.InMember(member, acted.Acted(outcomes))
 	}
 
+	p.NoteDeletions(i, outcomes)
+
+	isDone := func(row *list.MergedRow) bool {
+		return row.Part == i && slices.ContainsFunc(outcomes, func(o actions.Outcome) bool {
+			return o.Status == actions.Done && o.Target.Namespace == row.GetNamespace() && o.Target.Name == row.GetName()
+		})
+	}
+
+	marked := list.Marked[*list.MergedRow](p.Pane)
+	if !slices.ContainsFunc(marked, func(row *list.MergedRow) bool { return row.Part != i }) {
+		return refresh
+	}
+
 	var ids, contexts []string
-	for _, row := range list.Marked[*list.MergedRow](p.Pane) {
-		if name := p.parts[row.Part].Name; row.Part != i {
+	for _, row := range marked {
+		if name := p.parts[row.Part].Name; !isDone(row) {
 			ids = append(ids, row.ID())
 			if !slices.Contains(contexts, name) {
 				contexts = append(contexts, name)
 			}
 		}
-	}
-	if len(ids) == 0 {
-		return refresh
 	}
 
 	p.Table.SetMarks(ids)

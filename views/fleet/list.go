@@ -35,7 +35,7 @@ type mergedList struct {
 // part is the view in one cluster.
 type part struct {
 	*views.Member
-	column *list.Constituent
+	label string
 
 	pane    pane.Pane  // nil until it could be created
 	without feed.State // why there is none
@@ -61,10 +61,11 @@ func newMergedList(env *views.Env, view *views.View, r pane.Ref) (pane.Pane, err
 	r.Where = nil // the parts apply it
 
 	var columns []*list.Constituent
-	for _, member := range env.Members {
-		column := &list.Constituent{Name: member.Name, Style: member.Style}
+	for i, label := range labelsOf(env.Members) {
+		member := env.Members[i]
+		column := &list.Constituent{Name: member.Name, Label: label, Style: member.Style}
 		columns = append(columns, column)
-		p.parts = append(p.parts, &part{Member: member, column: column})
+		p.parts = append(p.parts, &part{Member: member, label: label})
 	}
 
 	var err error
@@ -178,7 +179,6 @@ func (p *mergedList) syncParts() (changed bool) {
 		status := StatusOf(part.Member, state)
 		changed = changed || status != p.summary.Statuses[i]
 		p.summary.Statuses[i] = status
-		part.column.Style = part.Style
 	}
 
 	if changed {
@@ -322,7 +322,7 @@ func (p *mergedList) notes() []note {
 			texts = append(texts, text)
 			notes = append(notes, note{style: style})
 		}
-		names[text] = append(names[text], p.parts[i].Name)
+		names[text] = append(names[text], p.parts[i].label)
 	}
 
 	for i, text := range texts {

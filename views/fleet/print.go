@@ -113,6 +113,8 @@ func (p *mergedList) State() feed.State {
 	missing := append([]string{}, p.printing.failures...)
 	for i, part := range p.parts {
 		switch status := p.summary.Statuses[i]; {
+		case status == Status{Phase: Connecting}:
+			missing = append(missing, part.Name+": timed out")
 		case !status.Phase.Answered():
 			missing = append(missing, fmt.Sprintf("%s: %s", part.Name, status.Describe(p.Env.Now())))
 		case status.Phase == Live && !part.printed:

@@ -71,13 +71,17 @@ func ConnectionOf(member *views.Member) Status {
 	if member.Err != nil {
 		return Status{Phase: Unreachable, Why: member.Err.Error()}
 	}
-	if why, waiting := member.Env.Cluster.Login(); waiting {
+
+	why, waiting, justLoggedIn := member.Login()
+	if waiting {
 		return Status{Phase: Login, Why: why}
 	}
 
 	switch health := member.Env.Hub.APIHealth(); {
+	case health.LastOK.IsZero() && justLoggedIn:
+		return Status{Phase: Connecting}
 	case health.Down && health.LastOK.IsZero():
-		return Status{Phase: Unreachable, Why: health.Why}
+		return Status{Phase: Unreachable, Why: strings.TrimPrefix(health.Why, "API server unreachable; ")}
 	case health.Down:
 		return Status{Phase: Stale, Why: health.Why, Since: health.LastOK}
 	case health.LastOK.IsZero():
@@ -197,7 +201,7 @@ func Duplicates(members []*views.Member) (sentences []string) {
 
 	for _, identity := range identities {
 		if names := byIdentity[identity]; len(names) > 1 {
-			sentences = append(sentences, figure.Some(names, 4)+" are the same cluster, or restored copies: objects are listed once for each")
+			sentences = append(sentences, "same cluster or restored copies, listed once for each: "+figure.Some(names, 4))
 		}
 	}
 

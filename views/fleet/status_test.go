@@ -42,6 +42,7 @@ func TestNoFaultsNeedsACompleteSearch(t *testing.T) {
 	live := Status{Phase: Live}
 
 	for want, row := range map[string]clusterRow{
+		"? none found, but not all could be read: nodes": {status: live, search: feed.State{Phase: feed.Denied, Why: "nodes"}},
 		"0 none":       {status: live, search: feed.State{Phase: feed.Live}},
 		"? checking…":  {status: live, search: feed.State{Phase: feed.Live, Doing: "reading pods"}},
 		"? timeout":    {status: Status{Phase: Stale, Why: "timeout"}, search: feed.State{Phase: feed.Live}},

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"fathom/analysis/faults"
 	"fathom/theme"
 	"fathom/views"
@@ -19,6 +21,7 @@ import (
 // clusterRow is what is known of one cluster. It is immutable once published.
 type clusterRow struct {
 	member  *views.Member
+	label   string
 	status  Status
 	version string
 
@@ -73,6 +76,7 @@ func (c *clusterRow) isSettled() bool {
 const (
 	surveyEvery    = 250 * time.Millisecond
 	versionEvery   = time.Minute // an upgrade behind a load balancer breaks no connection
+	versionRetry   = 10 * time.Second
 	versionTimeout = 2 * time.Second
 )
 
@@ -81,8 +85,9 @@ type survey struct {
 	row  clusterRow
 	into *feed.StaticSource
 
-	meters    *metrics.Meters
-	versionAt time.Time
+	meters      *metrics.Meters
+	nextVersion time.Time
+	rejected    string // the heartbeat takes a 401 for an answer
 
 	// These are nil until the cluster has answered, so that an unreachable one costs only its heartbeat.
 	nodes, faults *feed.Feed
@@ -93,8 +98,8 @@ type survey struct {
 	countedUsage *metrics.Usages
 }
 
-func newSurvey(member *views.Member, into *feed.StaticSource) *survey {
-	return &survey{row: clusterRow{member: member}, into: into, meters: member.Env.Meters()}
+func newSurvey(row clusterRow, into *feed.StaticSource) *survey {
+	return &survey{row: row, into: into, meters: row.member.Env.Meters()}
 }
 
 func (s *survey) run(ctx context.Context) {
@@ -128,6 +133,14 @@ func (s *survey) update(ctx context.Context) {
 		s.countNodes()
 		s.findWorstFault()
 	}
+
+	switch {
+	case s.row.status.Phase != Live:
+	case s.rejected != "":
+		s.row.status = Status{Phase: Forbidden, Why: s.rejected}
+	case s.row.search.Phase == feed.Denied:
+		s.row.status = StatusOf(s.row.member, s.row.search)
+	}
 }
 
 // open starts what the overview would. Like that, it reads no Secret and calls no kubelet.
@@ -153,17 +166,23 @@ func (s *survey) close() {
 }
 
 func (s *survey) readVersion(ctx context.Context) {
-	if time.Since(s.versionAt) < versionEvery {
+	if time.Now().Before(s.nextVersion) {
 		return
 	}
-	s.versionAt = time.Now()
 
 	ctx, cancel := context.WithTimeout(ctx, versionTimeout)
 	defer cancel()
+	info, err := s.row.member.Env.Cluster.Kube().ServerVersion(ctx)
 
-	s.row.version = ""
-	if info, err := s.row.member.Env.Cluster.Kube().ServerVersion(ctx); err == nil {
+	s.row.version, s.rejected = "", ""
+	s.nextVersion = time.Now().Add(versionRetry)
+
+	switch {
+	case err == nil:
 		s.row.version = info.GitVersion
+		s.nextVersion = time.Now().Add(versionEvery)
+	case apierrors.IsUnauthorized(err):
+		s.rejected = "401 Unauthorized: the API server rejects the credentials"
 	}
 }
 

@@ -46,9 +46,7 @@ func newContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 func newMergedContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	opened := slices.IndexFunc(env.Members, func(m *views.Member) bool { return m.Err == nil })
-
-	return listContexts(env, r, env.Members[opened].Env.Cluster.Options(), func(c cluster.ContextInfo) bool {
+	return listContexts(env, r, env.FirstOpenMember().Env.Cluster.Options(), func(c cluster.ContextInfo) bool {
 		return slices.ContainsFunc(env.Members, func(m *views.Member) bool { return m.Name == c.Name })
 	})
 }
@@ -94,7 +92,7 @@ func listContexts(env *views.Env, r pane.Ref, options cluster.Options, isCurrent
 			for _, c := range list.Marked[R](p) {
 				marked = append(marked, c.Name)
 			}
-			if marked == nil {
+			if len(marked) < 2 {
 				return views.Send(pane.ContextMsg{Context: r.GetName()})
 			}
 

@@ -404,7 +404,7 @@ func (s listSource) Len() int                   { return s.s.Len() }
 func (s listSource) ID(i int) string            { return s.s.Row(i).ID() }
 func (s listSource) Find(id string) (int, bool) { return s.s.Find(id) }
 func (s listSource) Leaving(i int) bool {
-	p, ok := s.s.Row(i).(*kinds.PodRow) // other objects are deleted at once, as a rule
+	p, ok := unmerged(s.s.Row(i)).(*kinds.PodRow) // other objects are deleted at once, as a rule
 	return ok && p.Class == kinds.PodTerminating
 }
 func (s listSource) Cell(i, col int) table.Cell {

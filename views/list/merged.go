@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"fathom/actions"
 	"fathom/internal/run"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -25,8 +26,9 @@ type Merged struct {
 
 // Constituent is a part of a merged list: one cluster's list.
 type Constituent struct {
-	Name  string // untrusted text
-	Style theme.Style
+	Name  string             // untrusted text
+	Label string             // the name on screen
+	Style func() theme.Style // safe for concurrent use
 
 	list    *Pane    // nil until there is one
 	columns []Column // the list's, when the merged columns were made
@@ -167,6 +169,25 @@ func (m *Merged) Select(row *MergedRow, marked []*MergedRow) bool {
 	}
 
 	return list.Table.SetMarks(ids) == len(ids)
+}
+
+// NoteDeletions lets the cursor move on from a part's rows that the user has deleted.
+func (m *Merged) NoteDeletions(part int, outcomes []actions.Outcome) {
+	outcomes = slices.Clone(outcomes)
+	for i := range outcomes {
+		outcomes[i].Target.UID = m.rows.idOf(part, outcomes[i].Target.UID)
+	}
+
+	m.Pane.Acted(outcomes) // it returns no command, since the rows are not read on request
+}
+
+// unmerged returns a part's own row for a merged one, and any other row as it is.
+func unmerged(row feed.Row) feed.Row {
+	if merged, ok := row.(*MergedRow); ok {
+		return merged.Row
+	}
+
+	return row
 }
 
 // merger copies the changes of the parts into one source, off the UI goroutine.

@@ -25,9 +25,11 @@ func (m *Merged) partColumn() Column {
 
 	column.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) {
 		part := parts[r.(*MergedRow).Part]
-		return part.Name, part.Style
+		return part.Label, part.Style()
 	}
-	return column.WithPriority(0).WithWidth(7).WithMax(24).Ends()
+	column.Printed = func(r feed.Row) string { return parts[r.(*MergedRow).Part].Name }
+
+	return column.WithPriority(0).WithWidth(7).WithMax(64)
 }
 
 // mergeColumns matches the parts' columns by name, since clusters may have different versions of a CRD.
@@ -58,7 +60,7 @@ func (m *Merged) mergeColumns() []Column {
 	for _, p := range merged {
 		column := p.column()
 		if column.Key == "context" { // a CRD's own
-			column.Key = "context2"
+			column.Key, column.Title = "context2", "CONTEXT2"
 		}
 		if column.compared {
 			column = m.highlightDifferences(column)

@@ -168,15 +168,17 @@ func (f *Fleet) CheckViews(t *testing.T) {
 
 	term.Command("apps shop", "CONTEXT", "* 1.0", "* 1.1")
 	term.Keys("=")
-	term.WaitFor("site-1 → site-0", "changed", "Deployment", "web:1.1", "web:1.0")
+	term.WaitFor("diff app/web", "changed", "web:1.1", "web:1.0")
+	term.Keys("Escape")
+	term.WaitFor("─ apps")
 
 	term.Command("logs -l app=web", "site-0 web-", "site-1 web-")
-	term.Command("members", "shows one cluster")
-	term.Keys("Escape")
 
 	term.Command("fleet", "WORST FAULT", "site-1")
 	term.Keys("j", "Enter")
 	term.WaitFor("fathom site-1", "─ overview")
+	term.Keys("Escape")
+	term.WaitFor("─ fleet 2", "site-0")
 
 	term.Command("configmaps shop @site-0,site-1", "only-in-0", "only-in-1", "in 2 clusters")
 }

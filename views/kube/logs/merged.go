@@ -14,9 +14,7 @@ import (
 )
 
 func newMergedLogs(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	opened := slices.IndexFunc(env.Members, func(m *views.Member) bool { return m.Err == nil })
-
-	p, err := newLogs(env.Members[opened].Env, r)
+	p, err := newLogs(env.FirstOpenMember().Env, r)
 	p.(*logsPane).members = env.Members
 	return p, err
 }
