@@ -17,7 +17,7 @@ type Fleet struct {
 }
 
 // FleetArgs are the arguments for the sandboxes of a [Fleet].
-var FleetArgs = []string{"--seed", "none", "--nodes", "1", "--members", "1", "--lean"}
+var FleetArgs = []string{"--seed", "none", "--nodes", "2", "--members", "1", "--lean"}
 
 func site(i int) string { return fmt.Sprint("site-", i) }
 
@@ -81,7 +81,7 @@ func NewFleet(t *testing.T, clusters ...*testcluster.Cluster) *Fleet {
 		} else {
 			addCustomObject(t, c, "Widget", fmt.Sprint("v", i+1), "["+shapeColumn+","+sizeColumn+"]")
 		}
-		c.Kubectl(t, "rollout", "status", "-n", "shop", "deploy/web")
+		c.Kubectl(t, "rollout", "status", "-n", "shop", "deploy/web", "--timeout=2m")
 	}
 
 	env := testcluster.Without(clusters[0].Env(t), "KUBECONFIG=", "ETCDCTL_")
@@ -164,7 +164,7 @@ func (f *Fleet) CheckViews(t *testing.T) {
 	all := fmt.Sprintf("%d clusters", len(f.Clusters))
 
 	term := testcluster.Open(t, 120, 40, f.env, "--contexts 'site-*'")
-	term.WaitFor("─ fleet", all, "site-0", "site-1", "1/1", "v1.")
+	term.WaitFor("─ fleet", all, "site-0", "site-1", "2/2", "v1.")
 
 	term.Command("apps shop", "CONTEXT", "* 1.0", "* 1.1")
 	term.Keys("=")
