@@ -172,7 +172,7 @@ func (s *survey) readVersion(ctx context.Context) {
 
 	ctx, cancel := context.WithTimeout(ctx, versionTimeout)
 	defer cancel()
-	info, err := s.row.member.Env.Cluster.Kube().ServerVersion(ctx)
+	info, err := s.row.member.Env.Cluster.APIServer().ServerVersion(ctx)
 
 	s.row.version, s.rejected = "", ""
 	s.nextVersion = time.Now().Add(versionRetry)
