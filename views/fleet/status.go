@@ -78,6 +78,8 @@ func ConnectionOf(member *views.Member) Status {
 	}
 
 	switch health := member.Env.Hub.APIHealth(); {
+	case member.Env.Hub.API() == nil: // its objects come from elsewhere, and their feeds have the state
+		return Status{Phase: Live}
 	case health.LastOK.IsZero() && justLoggedIn:
 		return Status{Phase: Connecting}
 	case health.Down && health.LastOK.IsZero():
