@@ -9,10 +9,10 @@ import (
 )
 
 // Tints are numbered in the bits of the role, above all roles.
-const (
-	firstTint Style = 64
-	maxTints        = 128
-)
+const firstTint Style = 64
+
+// maxTints is how many colours a theme can hold.
+const maxTints = 128
 
 // tintContrast is the least contrast between a tint and its background, as for the states in a user's theme.
 const tintContrast = 3.5
