@@ -175,10 +175,28 @@ func (p press) on(term *pty.Terminal) error {
 	}
 }
 
+// evictable gives the first node a pod to drain. Whether the scheduler puts CoreDNS there is a matter of chance.
+const evictable = `
+apiVersion: apps/v1
+kind: ReplicaSet
+metadata: {name: evictable, namespace: %s}
+spec:
+  selector: {matchLabels: {app: evictable}}
+  template:
+    metadata: {labels: {app: evictable}}
+    spec:
+      nodeName: cp-a1
+      containers: [{name: app, image: "evictable:1"}]
+`
+
 // TestTasks does what people do every day, each time from the view on which fathom starts, with the keys that
 // docs/k9s.md compares with those of k9s.
 func TestTasks(t *testing.T) {
 	c := sample(t)
+	own := namespace(t, c)
+	c.Apply(t, fmt.Sprintf(evictable, own))
+	c.Kubectl(t, "wait", "-n", own, "replicaset/evictable", "--for=jsonpath={.status.readyReplicas}=1", "--timeout=2m")
+
 	dir := t.TempDir()
 	manifest := `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"applied","namespace":"default"}}`
 	if err := os.WriteFile(filepath.Join(dir, "applied.json"), []byte(manifest), 0o600); err != nil {
