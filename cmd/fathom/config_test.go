@@ -85,7 +85,7 @@ func TestMistakesInTheConfiguration(t *testing.T) {
 	for text, want := range map[string]string{
 		"a: b: c":           ":1: invalid YAML",
 		"aliases:\n\tpp: x": ":2: invalid YAML: indent with spaces",
-		"- a":               ":1: expected flags, aliases, filters, keys, hotkeys, k9s, views, themes and contexts",
+		"- a":               ":1: expected flags, aliases, filters, keys, hotkeys, k9s, views, themes, contexts and groups",
 		"flagz: {}":         `:1: unknown field "flagz"`,
 		"flags: {}\n---\nflags:\n  read-only: true": ":2: unexpected second document",
 		"aliases:\n  x: \":\"":                      ":2: alias x requires a command",
