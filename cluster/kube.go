@@ -113,6 +113,15 @@ func (c *Cluster) Login() (why string, waiting bool) {
 	return c.kube.login.Login()
 }
 
+// LoggedInAt returns when the wait that [Cluster.Login] reports last ended with credentials, or the zero time.
+func (c *Cluster) LoggedInAt() time.Time {
+	if c.kube == nil || c.kube.login == nil {
+		return time.Time{}
+	}
+
+	return c.kube.login.LoggedInAt()
+}
+
 func (k *Kube) close() {
 	if k.login != nil {
 		k.login.Close()

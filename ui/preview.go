@@ -188,7 +188,11 @@ func (m *Model) drawPreview(a draw.Area, r draw.Rect, from *pane.Source, v *prev
 		}
 		return
 	}
-	m.drawPane(a, r, v.pane, paneFrame{source: from})
+	frame := paneFrame{source: from}
+	if context := v.of.Source.Context; from.Members != nil && !v.left {
+		frame.label = safe.String("@" + context)
+	}
+	m.drawPane(a, r, v.pane, frame)
 	if v.left {
 		a.Fade()
 	}

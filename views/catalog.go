@@ -22,22 +22,22 @@ import (
 
 // Catalog finds views by name and opens them. It implements pane.Opener.
 type Catalog struct {
-	env         *Env
-	views       []View
-	called      map[string]*View // by name and alias
-	keys        handlers
-	bindings    map[keymap.Intent]keymap.Binding
-	resources   atomic.Pointer[cluster.Resources] // nil until discovery has answered
-	unreachable atomic.Bool                       // discovery has failed
-	discovered  chan struct{}                     // closed when discovery has answered or failed for the first time
-	again       chan struct{}                     // wakes up discover
-	awaited     chan struct{}                     // lets discover run once although the hub is paused
-	namespace   string                            // see NewCatalog
-	only        string                            // see Only
-	identity    identityCache
-	spaces      spaces
-	probes      probeCache
-	signs       sync.Map // those of views that were seen
+	env        *Env
+	views      []View
+	called     map[string]*View // by name and alias
+	keys       handlers
+	bindings   map[keymap.Intent]keymap.Binding
+	resources  atomic.Pointer[cluster.Resources] // nil until discovery has answered
+	failure    atomic.Pointer[error]             // nil until discovery has failed
+	discovered chan struct{}                     // closed when discovery has answered or failed for the first time
+	again      chan struct{}                     // wakes up discover
+	awaited    chan struct{}                     // lets discover run once although the hub is paused
+	namespace  string                            // see NewCatalog
+	only       string                            // see Only
+	identity   identityCache
+	spaces     spaces
+	probes     probeCache
+	signs      sync.Map // those of views that were seen
 }
 
 // Only sets the namespace that fathom was started with. As long as it is the current one, views of the whole cluster are restricted to it.
@@ -92,7 +92,7 @@ func (c *Catalog) DiscoveryDeferred() bool {
 	}
 
 	_, paused := c.env.Hub.Paused()
-	return paused && c.resources.Load() == nil && !c.unreachable.Load()
+	return paused && c.resources.Load() == nil && c.failure.Load() == nil
 }
 
 // discover reads the list of resources, and repeats that every few minutes because CRDs may be added.
@@ -125,7 +125,7 @@ func (c *Catalog) discover(ctx context.Context) {
 			c.resources.Store(r)
 			next = 3 * time.Minute
 		} else {
-			c.unreachable.Store(true)
+			c.failure.Store(&err)
 		}
 		discovered()
 		wait.Reset(next)
@@ -250,7 +250,7 @@ func (c *Catalog) resourceView(name string) (string, error) {
 
 // undiscovered implements [Env.Undiscovered].
 func (c *Catalog) undiscovered(msg string) error {
-	if c.env.Hub == nil || c.unreachable.Load() {
+	if c.env.Hub == nil || c.failure.Load() != nil {
 		return errors.New(msg)
 	}
 	return &pane.UnknownError{Msg: msg, Ask: c.AwaitDiscovery}

@@ -18,6 +18,9 @@ import (
 	"fathom/ui/pane"
 )
 
+// PluginGroup is the [pane.Extra.Group] of plugins.
+const PluginGroup = "Plugins"
+
 // Program is a program of the user's that is about to be started.
 type Program struct {
 	Argv, Env  []string // Env is added to fathom's own environment
@@ -45,7 +48,7 @@ func (c *Catalog) Extras(p pane.Pane) (out []pane.Extra) {
 		if !slices.ContainsFunc(x.Scopes, func(s string) bool { return s == "all" || slices.Contains(names, k9s.Command(strings.ToLower(s))) }) {
 			continue
 		}
-		out = append(out, pane.Extra{Name: x.Name, Help: firstLine(x.Description), Group: "Plugins", Key: k9s.Key(x.ShortCut), Instead: x.Override, Do: func() tea.Cmd {
+		out = append(out, pane.Extra{Name: x.Name, Help: firstLine(x.Description), Group: PluginGroup, Key: k9s.Key(x.ShortCut), Instead: x.Override, Do: func() tea.Cmd {
 			if err := c.env.WithoutAPI(); err != nil {
 				return Toast(err.Error(), true)
 			}

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	tea "charm.land/bubbletea/v2"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"fathom/cluster"
 	"fathom/keymap"
@@ -27,7 +27,6 @@ type Member struct {
 	Source  *pane.Source // nil when printing
 
 	style atomic.Uint32
-	login atomic.Pointer[time.Time] // when it was last seen waiting for one
 }
 
 // Style returns the style of the name. It is safe for concurrent use.
@@ -35,19 +34,6 @@ func (m *Member) Style() theme.Style { return theme.Style(m.style.Load()) }
 
 // SetStyle sets the style of the name.
 func (m *Member) SetStyle(style theme.Style) { m.style.Store(uint32(style)) }
-
-// afterLogin is how long a heartbeat may take to follow a login.
-const afterLogin = 3 * time.Second
-
-// Login is like [cluster.Cluster.Login]. recent means that failures may still be those of requests that waited for it.
-func (m *Member) Login() (why string, waiting, recent bool) {
-	if why, waiting = m.Env.Cluster.Login(); waiting {
-		m.login.Store(new(time.Now()))
-	}
-
-	last := m.login.Load()
-	return why, waiting, last != nil && time.Since(*last) < afterLogin
-}
 
 // FirstOpenMember returns the first member that could be opened, or nil.
 func (e *Env) FirstOpenMember() *Member {
@@ -108,6 +94,18 @@ func (c *Catalog) DoAcross(p pane.Pane, in keymap.Intent) tea.Cmd {
 	}
 
 	return c.Do(p, in)
+}
+
+// DiscoveryState says why the cluster's resources are not known yet.
+func (c *Catalog) DiscoveryState() feed.State {
+	switch failure := c.failure.Load(); {
+	case failure == nil:
+		return feed.State{}
+	case apierrors.IsForbidden(*failure):
+		return feed.State{Phase: feed.Denied, Verb: "discover", Resource: "API resources"}
+	default:
+		return feed.State{Why: cluster.Explain(*failure)}
+	}
 }
 
 // MayServe reports whether the API group of a resource, given by its full name, is among those whose discovery has failed.

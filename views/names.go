@@ -30,7 +30,7 @@ func (c *Catalog) own(word string) string {
 		return word
 	case v != nil && slices.Contains(v.Taken, word):
 		return ""
-	case isEstablished(word), rs == nil && (c.unreachable.Load() || c.env.Hub.APIHealth().Down):
+	case isEstablished(word), rs == nil && (c.failure.Load() != nil || c.env.Hub.APIHealth().Down):
 		return word
 	case rs == nil:
 		return ""

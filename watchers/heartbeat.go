@@ -29,6 +29,9 @@ type Health struct {
 	Sick   bool          // it is down, but answers: its own health check fails, such as that of its etcd
 	LastOK time.Time     // when the last answered heartbeat was sent
 	RTT    time.Duration // round trip of the last answered heartbeat
+
+	// Rejections counts the latest heartbeats that were answered with 401. After one, a credential plugin may still help.
+	Rejections int
 }
 
 // heartbeat regularly requests /livez from the API server. A stopped process leaves its TCP connections open, and a
@@ -53,7 +56,7 @@ func (b *heartbeat) run(ctx context.Context) {
 	rotated := started
 	for ctx.Err() == nil {
 		sent := time.Now()
-		err := b.ask(ctx, "/livez", opt.BeatTimeout)
+		code, err := b.ask(ctx, "/livez", opt.BeatTimeout)
 		if ctx.Err() != nil {
 			return
 		}
@@ -62,6 +65,9 @@ func (b *heartbeat) run(ctx context.Context) {
 		switch silent := min(time.Since(prev.LastOK), time.Since(started)); {
 		case err == nil:
 			next, rotated = Health{LastOK: sent, RTT: time.Since(sent)}, time.Now()
+			if code == http.StatusUnauthorized {
+				next.Rejections = prev.Rejections + 1
+			}
 		case errors.Is(err, context.DeadlineExceeded) && b.api.heard.since(sent, prev.Down):
 			// Something else has arrived on the same connection, so the server is not down: a long list is holding up a
 			// slow line, or the server is slow.
@@ -119,8 +125,8 @@ func (b *heartbeat) waitWhilePaused(ctx context.Context) bool {
 	return true
 }
 
-// ask returns nil if the server has answered. A refusal is an answer; an internal error is not.
-func (b *heartbeat) ask(ctx context.Context, path string, timeout time.Duration) error {
+// ask returns no error if the server has answered. A refusal is an answer, with its status code; an internal error is not.
+func (b *heartbeat) ask(ctx context.Context, path string, timeout time.Duration) (refusal int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	body, err := b.api.raw.Get().AbsPath(path).MaxRetries(0).Stream(ctx)
@@ -129,17 +135,17 @@ func (b *heartbeat) ask(ctx context.Context, path string, timeout time.Duration)
 		_, _ = io.CopyN(io.Discard, body, 4096)
 	}
 	if code := statusCode(err); code != 0 && code < http.StatusInternalServerError {
-		return nil
+		return int(code), nil
 	}
-	return err
+	return 0, err
 }
 
 // why distinguishes an API server that hangs from one that answers, but whose etcd fails. silent is for how long it has not answered.
 func (b *heartbeat) why(ctx context.Context, err error, silent time.Duration) (why string, answers bool) {
-	if utilnet.IsConnectionRefused(err) {
+	if utilnet.IsConnectionRefused(err) || cluster.Classify(err) == cluster.FaultPlugin {
 		return Explain(err), false
 	}
-	if b.ask(ctx, "/livez/ping", b.api.hub.opt.BeatTimeout/3) == nil {
+	if _, failed := b.ask(ctx, "/livez/ping", b.api.hub.opt.BeatTimeout/3); failed == nil {
 		if cluster.Classify(err) == cluster.FaultStorage || errors.Is(err, context.DeadlineExceeded) { // which is what it waits for
 			return errStorage.Error(), true
 		}

@@ -36,6 +36,15 @@ func (p *Provider) Login() (why string, waiting bool) {
 	return "waiting for credential plugin " + run.shownName.String() + run.promptSuffix(), true
 }
 
+// LoggedInAt returns when a run that counted as a login last succeeded, or the zero time. It takes no lock.
+func (p *Provider) LoggedInAt() time.Time {
+	if at := p.loggedInAt.Load(); at != nil {
+		return *at
+	}
+
+	return time.Time{}
+}
+
 // promptSuffix returns what the plugin has asked of the user so far, to be appended to a message.
 func (r *pluginRun) promptSuffix() string {
 	if prompt := r.prompt.Load(); prompt != nil && *prompt != "" {

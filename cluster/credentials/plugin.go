@@ -48,9 +48,10 @@ type Provider struct {
 	stop context.CancelFunc
 	runs sync.WaitGroup
 
-	renewed   atomic.Bool               // new credentials have been requested since the last request
-	renewedAt atomic.Pointer[time.Time] // when they were last requested
-	pending   atomic.Pointer[pluginRun] // the unfinished run, for Login, which must not take mu
+	renewed    atomic.Bool               // new credentials have been requested since the last request
+	renewedAt  atomic.Pointer[time.Time] // when they were last requested
+	pending    atomic.Pointer[pluginRun] // the unfinished run, for Login, which must not take mu
+	loggedInAt atomic.Pointer[time.Time]
 
 	mu     sync.Mutex               // held while files are read, so never lock it in the UI goroutine
 	conf   *clientcmdapi.ExecConfig // nil if the credentials are in the kubeconfig
@@ -288,6 +289,9 @@ func (p *Provider) start() {
 		defer p.mu.Unlock()
 		if p.run != r { // the kubeconfig has named another plugin meanwhile
 			return
+		}
+		if r.err == nil && time.Since(r.began) >= loginAfter {
+			p.loggedInAt.Store(new(time.Now()))
 		}
 		p.pending.Store(nil)
 		p.run, p.failed = nil, r.err

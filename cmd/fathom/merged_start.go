@@ -24,28 +24,27 @@ import (
 )
 
 func (f *flags) addContexts(to *pflag.FlagSet) {
-	to.StringVar(&f.contexts, "contexts", "", "merge several contexts: names with commas, a pattern such as 'prod-*', or a group")
+	const usage = "merge the contexts of a `selection`: names with commas, a pattern such as 'prod-*', or a group"
+
+	to.Func("contexts", usage, func(selection string) error {
+		if f.contexts = selection; selection == "" { // an unset shell variable must not select the current context
+			return errors.New("name at least one context")
+		}
+		return nil
+	})
 }
 
 // selectContexts returns the contexts of --contexts or of a command's @SELECTION, or nil, and the command without that word.
 func (f *flags) selectContexts(line string) (contexts []string, rest string, err error) {
 	groups := f.config.contextGroups()
-	words := strings.Fields(line)
 
-	for i, word := range words {
-		selection, ok := strings.CutPrefix(word, "@")
-		if strings.HasPrefix(word, "/") || word == "|" || slices.Contains(words, "|") {
-			break
-		}
-		if !ok || i == 0 {
-			continue
-		}
-
-		if contexts, err = f.options().SelectContexts(selection, groups); contexts != nil || err != nil {
+	if selections, rest := cutSelections(line); len(selections) > 0 {
+		contexts, err = f.options().SelectContexts(strings.Join(selections, ","), groups)
+		if contexts != nil || err != nil {
 			if f.contexts != "" {
-				err = fmt.Errorf("%s and --contexts cannot be used together", word)
+				err = fmt.Errorf("@%s and --contexts cannot be used together", selections[0])
 			}
-			return contexts, strings.Join(slices.Delete(words, i, i+1), " "), f.checkMerging(err)
+			return contexts, rest, f.checkMerging(err)
 		}
 	}
 
@@ -58,6 +57,43 @@ func (f *flags) selectContexts(line string) (contexts []string, rest string, err
 		contexts, err = groups.Select(all, f.contexts)
 	}
 	return contexts, line, f.checkMerging(err)
+}
+
+// cutSelections returns what follows each @ in a command for one view, and the command without these words.
+func cutSelections(line string) (selections []string, rest string) {
+	words := strings.Fields(line)
+	if slices.Contains(words, "|") {
+		return nil, line
+	}
+
+	var kept []string
+	for i, word := range words {
+		if strings.HasPrefix(word, "/") || word == "-f" {
+			kept = append(kept, words[i:]...)
+			break
+		}
+
+		if selection, ok := strings.CutPrefix(word, "@"); ok && i > 0 {
+			selections = append(selections, selection)
+		} else {
+			kept = append(kept, word)
+		}
+	}
+
+	return selections, strings.Join(kept, " ")
+}
+
+// selectOneContext returns the context that a command names with @NAME, or "", and the command without that word.
+func (f *flags) selectOneContext(line string) (name, rest string) {
+	selections, rest := cutSelections(line)
+	if len(selections) != 1 {
+		return "", line
+	}
+
+	if all, _ := f.options().ContextNames(); !slices.Contains(all, selections[0]) { // opening reports an invalid kubeconfig
+		return "", line
+	}
+	return selections[0], rest
 }
 
 // checkMerging returns a usage error for err, or for a flag that is meant for one cluster.

@@ -83,6 +83,7 @@ func newPrint(f *flags) *cobra.Command {
 
 			return within(cmd.Context(), timeout, overtime, func(ctx context.Context) error {
 				if contexts == nil {
+					what.context, what.line = f.selectOneContext(what.line)
 					return printView(ctx, f, what)
 				}
 
@@ -114,6 +115,7 @@ const (
 // printing is what to print.
 type printing struct {
 	line, filter string
+	context      string // from @NAME; "" for the current one
 	format       views.Format
 	columns      []string
 	alone        bool          // it needs no server, because it may only read files
@@ -129,7 +131,7 @@ func printView(ctx context.Context, f *flags, what printing) error {
 		return err
 	}
 	from.Always = what.alone
-	c, err := f.open()
+	c, err := f.openContext(what.context)
 	if err != nil {
 		return err
 	}

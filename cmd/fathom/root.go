@@ -205,8 +205,15 @@ func (f *flags) openLog() {
 }
 
 // open reads the configuration without connecting.
-func (f *flags) open() (*cluster.Cluster, error) {
+func (f *flags) open() (*cluster.Cluster, error) { return f.openContext("") }
+
+// openContext is like open for the context of an @NAME, or for the current one if name is empty.
+func (f *flags) openContext(name string) (*cluster.Cluster, error) {
 	o := f.options()
+	if name != "" {
+		o = o.WithContext(name)
+	}
+
 	warnOfNewer(o.Memory.Newer())
 	return cluster.Open(o)
 }

@@ -18,13 +18,13 @@ import (
 )
 
 func TestFleet(t *testing.T) {
-	first := ownLong(t, scenario.FleetArgs...)
-	second := testcluster.Start(t, scenario.FleetArgs...)
+	first, second := ownPair(t, scenario.FleetArgs...)
 	fleet := scenario.NewFleet(t, first, second)
 
 	t.Run("union", fleet.CheckUnion)
 	t.Run("views", fleet.CheckViews)
 	t.Run("writes", func(t *testing.T) { checkWritesFollowConfirmations(t, first, second) })
+	t.Run("random keys", func(t *testing.T) { fleet.CheckRandomKeys(t, scenario.Mash{Seed: 3, Inputs: 500}) })
 	t.Run("outages", fleet.CheckOutages)
 }
 

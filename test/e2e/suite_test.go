@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 }
 
 var (
-	withSample = &sandbox{rank: 2}
+	withSample = &sandbox{rank: 2, favoured: true}
 	onlyEtcd   = &sandbox{args: []string{"--etcd-only"}}
 )
 
@@ -64,10 +64,19 @@ func ownLong(t *testing.T, args ...string) *testcluster.Cluster {
 	return (&sandbox{args: args, rank: 1}).use(t, true)
 }
 
+// ownPair returns two new sandboxes. They take two turns, so they come last.
+func ownPair(t *testing.T, args ...string) (first, second *testcluster.Cluster) {
+	first = (&sandbox{args: args, rank: -1, extra: 1}).use(t, true)
+	return first, testcluster.Start(t, args...)
+}
+
 // sandbox runs from the first of its scenarios to the last.
 type sandbox struct {
 	args []string
 	rank int // the higher, the sooner it starts
+
+	extra    int  // how many more sandboxes its scenario starts
+	favoured bool // see [testcluster.LaunchFavoured]
 
 	// Guarded by turns.
 	sharing, all int // scenarios that have not ended
@@ -102,7 +111,11 @@ func (s *sandbox) use(t *testing.T, alone bool) *testcluster.Cluster {
 	s.starting.Lock()
 	defer s.starting.Unlock()
 	if s.cluster == nil {
-		s.cluster, s.stop = testcluster.Launch(t, s.args...)
+		launch := testcluster.Launch
+		if s.favoured && !*timed {
+			launch = testcluster.LaunchFavoured
+		}
+		s.cluster, s.stop = launch(t, s.args...)
 	}
 	began = time.Now()
 	return s.cluster
@@ -125,8 +138,9 @@ func (s *sandbox) enter(alone bool) {
 	turns.L.Lock()
 	defer turns.L.Unlock()
 	for {
-		if !s.alive && turns.alive < *sandboxes && turns.waiting[0] == s {
-			s.alive, turns.alive, turns.waiting = true, turns.alive+1, turns.waiting[1:]
+		hasRoom := turns.alive == 0 || turns.alive+s.extra < *sandboxes
+		if !s.alive && hasRoom && turns.waiting[0] == s {
+			s.alive, turns.alive, turns.waiting = true, turns.alive+1+s.extra, turns.waiting[1:]
 			turns.Broadcast()
 		}
 		if s.alive && (alone && s.sharing+s.busy == 0 || !alone && s.busy < *seats) {
@@ -152,7 +166,7 @@ func (s *sandbox) leave(t *testing.T, alone bool) {
 			t.Error(err)
 		}
 	}
-	s.cluster, s.alive, turns.alive = nil, false, turns.alive-1
+	s.cluster, s.alive, turns.alive = nil, false, turns.alive-1-s.extra
 }
 
 // namespace creates a scenario's own namespace. It goes with the sandbox. Its name puts it behind the samples in every list.

@@ -16,4 +16,5 @@ func TestProofFleet(t *testing.T) {
 
 	fleet.CheckUnion(t)
 	fleet.CheckOutages(t)
+	fleet.CheckRandomKeys(t, scenario.Mash{Seed: 4, Inputs: 4000})
 }

@@ -181,7 +181,7 @@ func (c *Catalog) Carry(line, namespace string) tea.Cmd {
 	if cmd := c.first.Catalog.CarryThere(line); cmd != nil {
 		return withoutSavedStates(cmd)
 	}
-	return views.Toast(fmt.Sprintf(":%s applies to one cluster: add a context, as in :%s @%s", name, line, c.first.Name), true)
+	return views.Toast(fmt.Sprintf(":%s applies to one cluster: add its context, as in :%s @CONTEXT", name, line), true)
 }
 
 // withoutSavedStates refuses @FILE and @REVISION, which would belong to whichever context is the first.
@@ -205,7 +205,7 @@ func withoutSavedStates(cmd tea.Cmd) tea.Cmd {
 // Scopes implements pane.Opener.
 func (c *Catalog) Scopes(p pane.Pane) []keymap.Scope {
 	if merged, ok := p.(*mergedList); ok {
-		if part := merged.selectedPart(); part != nil {
+		if part := merged.followCursor(); part != nil {
 			return part.Catalog.Scopes(part.pane)
 		}
 	}
@@ -225,7 +225,7 @@ func (c *Catalog) Do(p pane.Pane, in keymap.Intent) tea.Cmd {
 // Extras implements pane.Extended. A plugin is that of the selected row's context, and runs there.
 func (c *Catalog) Extras(p pane.Pane) []pane.Extra {
 	if merged, ok := p.(*mergedList); ok {
-		if part := merged.selectedPart(); part != nil {
+		if part := merged.followCursor(); part != nil {
 			return merged.extrasOf(part)
 		}
 	}
@@ -233,7 +233,7 @@ func (c *Catalog) Extras(p pane.Pane) []pane.Extra {
 	return slices.DeleteFunc(c.first.Catalog.Extras(p), isPlugin)
 }
 
-func isPlugin(extra pane.Extra) bool { return extra.Group == "Plugins" }
+func isPlugin(extra pane.Extra) bool { return extra.Group == views.PluginGroup }
 
 // Own returns a line as a command of fathom's own; see [views.Catalog.Own].
 func (c *Catalog) Own(line string) string { return c.first.Catalog.Own(line) }
@@ -267,31 +267,28 @@ func (c *Catalog) Refresh() {
 
 // Identity implements pane.Opener.
 func (c *Catalog) Identity() pane.Identity {
-	var names []string
-	answered := 0
-
+	connected := 0
 	for _, member := range c.env.Members {
-		names = append(names, member.Name)
 		if ConnectionOf(member).Phase == Live {
-			answered++
+			connected++
 		}
 	}
 
-	count := DescribeCount(answered, len(names))
+	count := DescribeCount(connected, len(c.env.Members))
 	if count == c.identityKey {
 		return c.identity
 	}
 
 	style := theme.Good
-	if answered < len(names) {
+	if connected < len(c.env.Members) {
 		style = theme.Warn
 	}
 
 	c.identityKey = count
 	c.identity = pane.Identity{
-		Context:  safe.String("@" + strings.Join(names, ",")),
+		Context:  safe.String("@" + strings.Join(labelsOf(c.env.Members), ",")),
 		ReadOnly: c.first.Env.Cluster.ReadOnly(),
-		Health:   []draw.Span{{Text: safe.Sprintf("%c %s ", c.env.Theme.StateGlyph(style), count), Style: style}},
+		Health:   []draw.Span{{Text: safe.Sprintf("%c %s connected ", c.env.Theme.StateGlyph(style), count), Style: style}},
 		Gen:      c.identity.Gen + 1,
 	}
 	return c.identity

@@ -20,7 +20,7 @@ func (p *mergedList) compare() tea.Cmd {
 	row := list.Selected[*list.MergedRow](p.Pane)
 	namesakes := p.Namesakes(row)
 	if len(namesakes) == 0 {
-		return views.Toast(row.GetName()+" was found in no other cluster", true)
+		return views.Toast(row.GetName()+" was found only in "+here.Name+"; searched "+p.summary.Count(), true)
 	}
 
 	marked := list.Marked[*list.MergedRow](p.Pane)

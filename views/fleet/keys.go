@@ -17,8 +17,9 @@ import (
 
 const rowGone = "that row is no longer listed; select another row"
 
-// selectedPart returns the part of the selected row, with its own cursor on that row, or nil.
-func (p *mergedList) selectedPart() *part {
+// followCursor moves the cursor of the selected row's part to that row, so that the part's details, preview and keys are those
+// of the row. It returns the part, or nil if no row is selected.
+func (p *mergedList) followCursor() *part {
 	row := list.Selected[*list.MergedRow](p.Pane)
 	if row == nil || !p.Select(row, nil) {
 		return nil
@@ -29,7 +30,7 @@ func (p *mergedList) selectedPart() *part {
 
 // selectedAs returns the selected row's pane if that has a capability.
 func selectedAs[T any](p *mergedList) (capable T, ok bool) {
-	if part := p.selectedPart(); part != nil {
+	if part := p.followCursor(); part != nil {
 		capable, ok = part.pane.(T)
 	}
 
@@ -63,7 +64,24 @@ func (p *mergedList) dispatch(in keymap.Intent, key keymap.Binding) tea.Cmd {
 	if part == nil {
 		return views.Toast(why, true)
 	}
-	return pane.InMember(part.Source, part.Catalog.Do(part.pane, in))
+
+	cmd := pane.InMember(part.Source, part.Catalog.Do(part.pane, in))
+	if contexts := p.markedContexts(); key.OnMarked && len(contexts) > 1 {
+		const text = "cluster 1 of %d: this applies only to the rows marked in %s"
+		cmd = tea.Batch(cmd, views.Toast(fmt.Sprintf(text, len(contexts), part.Name), false))
+	}
+	return cmd
+}
+
+// markedContexts returns the contexts that have marked rows, in the order in which they are confirmed.
+func (p *mergedList) markedContexts() (contexts []string) {
+	for _, row := range list.Marked[*list.MergedRow](p.Pane) {
+		if name := p.parts[row.Part].Name; !slices.Contains(contexts, name) {
+			contexts = append(contexts, name)
+		}
+	}
+
+	return contexts
 }
 
 // partFor returns the part that a key applies to, with its cursor and marks set. An action applies to the marked rows of
@@ -129,17 +147,17 @@ func (p *mergedList) ActedIn(member *pane.Source, outcomes []actions.Outcome) te
 		return refresh
 	}
 
-	var ids, contexts []string
-	for _, row := range marked {
-		if name := p.parts[row.Part].Name; !isDone(row) {
-			ids = append(ids, row.ID())
-			if !slices.Contains(contexts, name) {
-				contexts = append(contexts, name)
-			}
-		}
+	var ids []string
+	for _, row := range slices.DeleteFunc(marked, isDone) {
+		ids = append(ids, row.ID())
+	}
+	p.Table.SetMarks(ids)
+
+	contexts := p.markedContexts()
+	if len(contexts) == 0 {
+		return refresh
 	}
 
-	p.Table.SetMarks(ids)
 	left := fmt.Sprintf("%s still marked in %s: press the key again for %s", figure.IsAre(len(ids), "row"), strings.Join(contexts, ", "), contexts[0])
 	return tea.Batch(refresh, views.Toast(left, false))
 }
@@ -173,7 +191,7 @@ func (p *mergedList) Preview() (pane.Ref, string) {
 
 	of, version := previewer.Preview()
 	if of.View != "" {
-		of.Source = pane.SourceName{Context: p.selectedPart().Name}
+		of.Source = pane.SourceName{Context: p.followCursor().Name}
 	}
 	return of, version
 }

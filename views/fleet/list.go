@@ -105,6 +105,7 @@ func (p *mergedList) createParts() {
 		case err == nil:
 			part.without = created.State()
 		case discovered == nil:
+			part.without = part.Catalog.DiscoveryState()
 		case !part.Catalog.ViewOf(p.ofAll).Rest:
 			part.without = feed.State{Why: err.Error()}
 		case part.Catalog.MayServe(p.ofAll.View):
@@ -162,7 +163,7 @@ func (p *mergedList) Sync() bool {
 	p.Merge(p.state())
 
 	changed = p.Merged.Sync() || changed
-	p.selectedPart() // its details and its preview follow the cursor
+	p.followCursor()
 	return changed
 }
 

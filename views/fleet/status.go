@@ -66,28 +66,32 @@ func (s Status) Describe(now time.Time) string {
 	return text
 }
 
+// afterLogin is how long a failed heartbeat may still be one that waited for the login.
+const afterLogin = 5 * time.Second
+
 // ConnectionOf returns the status of a member's API server. It does not block.
 func ConnectionOf(member *views.Member) Status {
 	if member.Err != nil {
 		return Status{Phase: Unreachable, Why: member.Err.Error()}
 	}
 
-	why, waiting, justLoggedIn := member.Login()
-	if waiting {
+	if why, waiting := member.Env.Cluster.Login(); waiting {
 		return Status{Phase: Login, Why: why}
 	}
 
 	switch health := member.Env.Hub.APIHealth(); {
 	case member.Env.Hub.API() == nil: // its objects come from elsewhere, and their feeds have the state
 		return Status{Phase: Live}
-	case health.LastOK.IsZero() && justLoggedIn:
+	case health.Down && time.Since(member.Env.Cluster.LoggedInAt()) < afterLogin:
 		return Status{Phase: Connecting}
 	case health.Down && health.LastOK.IsZero():
 		return Status{Phase: Unreachable, Why: strings.TrimPrefix(health.Why, "API server unreachable; ")}
 	case health.Down:
 		return Status{Phase: Stale, Why: health.Why, Since: health.LastOK}
-	case health.LastOK.IsZero():
+	case health.LastOK.IsZero(), health.Rejections == 1:
 		return Status{Phase: Connecting}
+	case health.Rejections > 1:
+		return Status{Phase: Forbidden, Why: "401 Unauthorized: log in again, or check the kubeconfig's user"}
 	default:
 		return Status{Phase: Live}
 	}
@@ -98,13 +102,13 @@ func StatusOf(member *views.Member, rows feed.State) Status {
 	connection := ConnectionOf(member)
 
 	switch {
-	case connection.Phase == Login, connection.Phase == Unreachable:
+	case connection.Phase == Login, connection.Phase == Unreachable, connection.Phase == Connecting && rows.Phase == feed.Stale:
 		return connection
 	case rows.Phase == feed.Stale:
 		return Status{Phase: Stale, Why: rows.Why, Since: rows.Since}
 	case connection.Phase == Stale && rows.Phase == feed.Connecting:
 		return Status{Phase: Unreachable, Why: connection.Why}
-	case connection.Phase == Stale:
+	case connection.Phase == Stale, connection.Phase == Forbidden && rows.Phase == feed.Connecting:
 		return connection
 	case rows.Phase == feed.Denied:
 		return Status{Phase: Forbidden, Why: fmt.Sprintf("cannot %s %s", rows.Verb, rows.Resource)}
@@ -168,7 +172,7 @@ func (s Summary) State() feed.State {
 		}
 	}
 
-	why := "missing: " + strings.Join(names, ", ")
+	why := "not live: " + strings.Join(names, ", ")
 	switch {
 	case len(names) == 0:
 		return feed.State{Phase: feed.Live}

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-
 	"fathom/analysis/faults"
 	"fathom/theme"
 	"fathom/views"
@@ -87,7 +85,6 @@ type survey struct {
 
 	meters      *metrics.Meters
 	nextVersion time.Time
-	rejected    string // the heartbeat takes a 401 for an answer
 
 	// These are nil until the cluster has answered, so that an unreachable one costs only its heartbeat.
 	nodes, faults *feed.Feed
@@ -134,11 +131,7 @@ func (s *survey) update(ctx context.Context) {
 		s.findWorstFault()
 	}
 
-	switch {
-	case s.row.status.Phase != Live:
-	case s.rejected != "":
-		s.row.status = Status{Phase: Forbidden, Why: s.rejected}
-	case s.row.search.Phase == feed.Denied:
+	if s.row.status.Phase == Live && s.row.search.Phase == feed.Denied {
 		s.row.status = StatusOf(s.row.member, s.row.search)
 	}
 }
@@ -174,16 +167,14 @@ func (s *survey) readVersion(ctx context.Context) {
 	defer cancel()
 	info, err := s.row.member.Env.Cluster.APIServer().ServerVersion(ctx)
 
-	s.row.version, s.rejected = "", ""
-	s.nextVersion = time.Now().Add(versionRetry)
-
-	switch {
-	case err == nil:
-		s.row.version = info.GitVersion
-		s.nextVersion = time.Now().Add(versionEvery)
-	case apierrors.IsUnauthorized(err):
-		s.rejected = "401 Unauthorized: the API server rejects the credentials"
+	if err != nil {
+		s.row.version = ""
+		s.nextVersion = time.Now().Add(versionRetry)
+		return
 	}
+
+	s.row.version = info.GitVersion
+	s.nextVersion = time.Now().Add(versionEvery)
 }
 
 // countNodes relates the usage to the nodes that were measured.

@@ -80,7 +80,7 @@ func editObject(env *views.Env, o pane.Object) tea.Cmd {
 			Draft: &drafts.Draft{Base: []byte(ed.Text), Shown: true, Revision: max(revision, 1), Secret: o.GVR.Resource == "secrets"},
 			Again: func() tea.Cmd { return editObject(env, o) },
 		}
-		notes, kept := []string{t.String() + "."}, env.Drafts.Of(y.Key)
+		notes, kept := []string{t.String() + " in context " + env.Runner.LockName() + "."}, env.Drafts.Of(y.Key)
 		if kept != nil && kept.Text == ed.Text && !kept.Unsaved { // it has been sent in the meantime
 			env.Drafts.Drop(y.Key, nil)
 			kept = nil

@@ -35,8 +35,10 @@ type masher struct {
 	keys      []string
 	typed     []string // the newest last, for the message of a failure
 	ends      int      // how often fathom ended, which it never should
-	// answers makes it type the phrase that a dialog asks for now and then. Otherwise, it never answers a dialog.
-	answers bool
+	views     []string // that it opens by name
+	header    string   // text that shows that fathom has started
+	// answer is called now and then to confirm an action. If it is nil, no dialog is ever answered.
+	answer func()
 	// Answered is how often it did so.
 	Answered int
 }
@@ -45,7 +47,15 @@ type masher struct {
 // end.
 func newMasher(t *testing.T, mash Mash, env []string, args ...string) *masher {
 	t.Helper()
+	m := prepareMasher(t, mash, env, args...)
+	m.open()
+	return m
+}
+
+func prepareMasher(t *testing.T, mash Mash, env []string, args ...string) *masher {
+	t.Helper()
 	m := &masher{T: t, mash: mash, rng: rand.New(rand.NewPCG(mash.Seed, 0)), env: env, args: append(args, "--mouse")}
+	m.views, m.header = mashViews, "etcd"
 	keys, err := app.Keys()
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +82,6 @@ func newMasher(t *testing.T, mash Mash, env []string, args ...string) *masher {
 	}
 	// What is typed into a shell runs in the container, as it should. So nothing connects to one unless that has to be refused.
 	m.keys = slices.DeleteFunc(m.keys, func(k string) bool { return k == "q" || slices.Contains(connect, k) })
-	m.open()
 	return m
 }
 
@@ -84,7 +93,7 @@ func (m *masher) open() {
 	}
 	m.Cleanup(func() { _ = term.Close() })
 	m.term, m.typed = term, nil
-	if _, err := term.WaitText(testcluster.Patience, "etcd"); err != nil {
+	if _, err := term.WaitText(testcluster.Patience, m.header); err != nil {
 		m.Fatal(err)
 	}
 }
@@ -142,7 +151,7 @@ func (m *masher) run() {
 		}
 	}
 	testcluster.Eventually(m, testcluster.Patience, "a dialog is answered", func() error {
-		if m.answers && m.Answered == 0 { // on a busy machine, none may have opened in time
+		if m.answer != nil && m.Answered == 0 { // on a busy machine, none may have opened in time
 			m.answer()
 			return errors.New("none was")
 		}
@@ -184,7 +193,7 @@ func (m *masher) one() {
 		m.send(m.keys[m.rng.IntN(len(m.keys))])
 	case r < 82:
 		m.send("\x1b")
-		m.send(":" + mashViews[m.rng.IntN(len(mashViews))] + "\r")
+		m.send(":" + m.views[m.rng.IntN(len(m.views))] + "\r")
 	case r < 85:
 		m.send("/" + m.text(m.rng.IntN(5)) + "\r")
 	case r < 91: // a click, or the wheel
@@ -198,7 +207,7 @@ func (m *masher) one() {
 	case r < 97:
 		_ = m.term.Resize(1+m.rng.IntN(220), 1+m.rng.IntN(70))
 	default:
-		if m.answers {
+		if m.answer != nil {
 			m.answer()
 		}
 	}
@@ -216,8 +225,8 @@ func (m *masher) text(n int) string {
 	return string(out)
 }
 
-// answer opens the dialog of an action, and types yes if that is what it asks for.
-func (m *masher) answer() {
+// answerInSample opens the dialog of an action, and types yes if that is what it asks for.
+func (m *masher) answerInSample() {
 	_ = m.term.Resize(120, 40)
 	does := []struct{ view, key string }{
 		{"pods shop", "\x04"}, {"pods search", "\x04"}, {"deploy shop", "r"}, {"deploy monitoring", "r"}, {"nodes", "c"}, {"nodes", "u"}, {"members", "m"}, {"members", "f"},

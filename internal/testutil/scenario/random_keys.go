@@ -28,7 +28,7 @@ func AnsweredKeys(t *testing.T, c *testcluster.Cluster, mash Mash) {
 	rec, home := testcluster.NewRecorder(t, c), t.TempDir()
 	env := mashEnv(t, c, rec, home)
 	m := newMasher(t, mash, env)
-	m.answers = true
+	m.answer = m.answerInSample
 	m.run()
 	did := changes(rec.Requests())
 	if len(did) == 0 {

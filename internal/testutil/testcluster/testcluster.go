@@ -35,6 +35,7 @@ const machineCannot = 3
 type Cluster struct {
 	Dir string
 	bin string
+	pid int // of the sandbox, if this process has started it
 }
 
 // Binary returns the path of a program in bin/, which `make build` builds.
@@ -81,8 +82,13 @@ func Start(t testing.TB, args ...string) *Cluster {
 // Launch is like Start for a sandbox that outlives the test. stop ends and removes it.
 func Launch(t testing.TB, args ...string) (c *Cluster, stop func() error) {
 	t.Helper()
+	return launchIn(t, "", args)
+}
+
+func launchIn(t testing.TB, parent string, args []string) (c *Cluster, stop func() error) {
+	t.Helper()
 	bin := Binary(t, "fathom-sandbox")
-	dir, err := os.MkdirTemp("", "fathom-test-") // not t.TempDir: its names are too long for a Unix socket
+	dir, err := os.MkdirTemp(parent, "fathom-test-") // not t.TempDir: its names are too long for a Unix socket
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,6 +100,7 @@ func Launch(t testing.TB, args ...string) (c *Cluster, stop func() error) {
 	if err != nil {
 		t.Fatal(errors.Join(err, os.Remove(dir)))
 	}
+	c.pid = cmd.Process.Pid
 	stop = func() error {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		select {

@@ -1,0 +1,142 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testcluster"
+)
+
+// startConfigMapServer serves one ConfigMap, unless refuse returns a status code for a request.
+func startConfigMapServer(t *testing.T, refuse func(*http.Request) int) *testapi.Server {
+	return testapi.Start(t, func(w http.ResponseWriter, r *http.Request) bool {
+		switch code := refuse(r); {
+		case code != 0:
+			testapi.Fail(w, code, http.StatusText(code), http.StatusText(code))
+		case r.URL.Query().Has("sendInitialEvents"):
+			testapi.Fail(w, http.StatusUnprocessableEntity, "Invalid", "sendInitialEvents is not supported")
+		case r.URL.Query().Has("watch"):
+			w.(http.Flusher).Flush()
+			<-r.Context().Done()
+		case r.URL.Path == "/api/v1/configmaps":
+			fmt.Fprint(w, `{"kind":"Table","apiVersion":"meta.k8s.io/v1","metadata":{"resourceVersion":"1"},
+				"columnDefinitions":[{"name":"Name","type":"string","format":"name"}],
+				"rows":[{"cells":["prices"],"object":{"kind":"PartialObjectMetadata","apiVersion":"meta.k8s.io/v1",
+					"metadata":{"name":"prices","namespace":"shop","uid":"1","resourceVersion":"1"}}}]}`)
+		default:
+			return false
+		}
+		return true
+	})
+}
+
+func refuseNothing(*http.Request) int { return 0 }
+
+// envWithContexts returns an environment whose contexts lead to servers. All have the same user, given as JSON.
+func envWithContexts(t *testing.T, current, user string, servers map[string]*testapi.Server) []string {
+	dir := t.TempDir()
+
+	files := map[string]string{}
+	for name, server := range servers {
+		files[name] = testapi.Kubeconfig(t, dir, name, server.URL, user)
+	}
+
+	return []string{"HOME=" + dir, "PATH=" + os.Getenv("PATH"), "KUBECONFIG=" + testcluster.JoinKubeconfigs(t, current, files)}
+}
+
+func TestMergedPrintNamesWhyAClusterIsMissing(t *testing.T) {
+	refuse := func(code int, path string) *testapi.Server {
+		return startConfigMapServer(t, func(r *http.Request) int {
+			if path == "" || r.URL.Path == path {
+				return code
+			}
+			return 0
+		})
+	}
+	env := envWithContexts(t, "good", "{}", map[string]*testapi.Server{
+		"good":         startConfigMapServer(t, refuseNothing),
+		"expired":      refuse(http.StatusUnauthorized, ""),
+		"no-discovery": refuse(http.StatusForbidden, "/api"),
+		"no-list":      refuse(http.StatusForbidden, "/api/v1/configmaps"),
+	})
+
+	stdout, stderr, code, _ := runSelf(t, env, "print", "configmaps", "@*", "--timeout", "50s", "--columns", "context,name", "-o", "csv")
+	if lines := strings.Fields(stdout); code != 1 || len(lines) != 2 || lines[1] != "good,prices" {
+		t.Errorf("exit code %d, output %q", code, stdout)
+	}
+
+	for _, want := range []string{
+		"1 of 4 clusters answered",
+		"expired: forbidden: 401 Unauthorized",
+		"no-discovery: forbidden: cannot discover API resources",
+		"no-list: forbidden: cannot list configmaps",
+	} {
+		if !strings.Contains(stderr, want) {
+			t.Errorf("stderr lacks %q: %s", want, stderr)
+		}
+	}
+}
+
+func TestPrintContactsOnlySelectedContexts(t *testing.T) {
+	var contacted atomic.Bool
+	env := envWithContexts(t, "current", "{}", map[string]*testapi.Server{
+		"current": startConfigMapServer(t, func(*http.Request) int { contacted.Store(true); return 0 }),
+		"eu":      startConfigMapServer(t, refuseNothing),
+		"us":      startConfigMapServer(t, refuseNothing),
+	})
+
+	for _, test := range []struct {
+		args []string
+		code int
+		want string
+	}{
+		{[]string{"@eu"}, 0, `"name": "prices"`},
+		{[]string{"@eu", "@us"}, 0, `"context": "us"`},
+		{[]string{"--contexts", "eu"}, 0, `"context": "eu"`},
+		{[]string{"--contexts", ""}, 2, "name at least one context"},
+		{[]string{"@eu,asia"}, 2, "no context matches asia"},
+	} {
+		stdout, stderr, code, _ := runSelf(t, env, slices.Concat([]string{"print", "configmaps", "-A", "-o", "json", "--timeout", "50s"}, test.args)...)
+		if code != test.code || !strings.Contains(stdout+stderr, test.want) {
+			t.Errorf("%q: exit code %d, want %d and %s\n%s%s", test.args, code, test.code, test.want, stdout, stderr)
+		}
+		if test.args[0] == "@eu" && len(test.args) == 1 && strings.Contains(stdout, `"context"`) {
+			t.Errorf("one context's output is merged: %s", stdout)
+		}
+	}
+
+	if contacted.Load() {
+		t.Error("the current context was contacted")
+	}
+}
+
+// The plugin needs longer than a heartbeat may take, as a login in a browser does. Its later runs find its cache.
+func TestMergedPrintWaitsForOneLogin(t *testing.T) {
+	dir := t.TempDir()
+	plugin := filepath.Join(dir, "plugin")
+	writeTestFile(t, plugin, fmt.Sprintf(`cd %q
+[ -e cache ] || { echo login >>logins; sleep 6; touch cache; }
+echo '{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","status":{"token":"good"}}'
+`, dir))
+	user := fmt.Sprintf(`{"exec":{"apiVersion":"client.authentication.k8s.io/v1","command":"/bin/sh","args":[%q],"interactiveMode":"Never"}}`, plugin)
+
+	servers := map[string]*testapi.Server{}
+	for i := range 6 {
+		servers[fmt.Sprint("site-", i)] = startConfigMapServer(t, refuseNothing)
+	}
+
+	stdout, stderr, code, _ := runSelf(t, envWithContexts(t, "site-0", user, servers), "print", "configmaps", "@*", "--timeout", "50s")
+	if code != 0 || strings.Count(stdout, "prices") != len(servers) {
+		t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
+	}
+	if logins := readTestFile(t, filepath.Join(dir, "logins")); logins != "login\n" {
+		t.Errorf("logins: %q", logins)
+	}
+}

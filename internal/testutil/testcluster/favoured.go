@@ -1,0 +1,32 @@
+package testcluster
+
+import (
+	"fmt"
+	"os"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	memoryDir   = "/dev/shm"
+	sandboxRoom = 4 << 30 // bytes
+)
+
+// LaunchFavoured is like [Launch] for a sandbox that must stay healthy beside compilers and other sandboxes. Where the machine
+// allows it, etcd does not wait for the disk, and the servers get three times the CPU share of another session.
+func LaunchFavoured(t testing.TB, args ...string) (*Cluster, func() error) {
+	t.Helper()
+
+	parent := ""
+	var space unix.Statfs_t
+	if unix.Statfs(memoryDir, &space) == nil && int64(space.Bavail)*int64(space.Bsize) >= sandboxRoom {
+		parent = memoryDir
+	}
+
+	c, stop := launchIn(t, parent, args)
+	if err := os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", c.pid), []byte("-5"), 0); err != nil {
+		t.Logf("the sandbox keeps its CPU share: %v", err)
+	}
+	return c, stop
+}
