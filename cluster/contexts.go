@@ -49,12 +49,8 @@ func (o Options) Contexts() ([]ContextInfo, error) {
 // [Cluster.TakeEtcd] finds that the etcd belongs to the other context. Always call it on the options with which fathom
 // was started, not on a result of WithContext, so that everything is there again when switching back.
 func (o Options) WithContext(name string) Options {
-	current := ""
-	list, _ := o.Contexts()
-	if i := slices.IndexFunc(list, func(c ContextInfo) bool { return c.Current }); i >= 0 {
-		current = list[i].Name
-	}
-	o.Flags = copyFlags(o.Flags)
+	o = o.Pinned()
+	current := str(o.Flags.Context)
 	o.Flags.Context = &name
 	if current == name {
 		return o
@@ -65,6 +61,21 @@ func (o Options) WithContext(name string) Options {
 	f := o.Flags
 	f.ClusterName, f.AuthInfoName, f.APIServer, f.Namespace, f.ProxyURL = nil, nil, nil, nil, nil
 	f.TLSServerName, f.Insecure, f.CertFile, f.KeyFile, f.CAFile, f.BearerToken, f.Username = nil, nil, nil, nil, nil, nil, nil
+	return o
+}
+
+// Pinned returns options that name their context, so that they stay in it when the kubeconfig's current context changes.
+// [Options.WithContext] then reads no file.
+func (o Options) Pinned() Options {
+	o.Flags = copyFlags(o.Flags)
+	if given(o.Flags.Context) {
+		return o
+	}
+
+	list, _ := o.Contexts() // opening reports an invalid kubeconfig
+	if i := slices.IndexFunc(list, func(c ContextInfo) bool { return c.Current }); i >= 0 {
+		o.Flags.Context = &list[i].Name
+	}
 	return o
 }
 

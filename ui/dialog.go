@@ -187,7 +187,7 @@ func (m *Model) outcome(d *dialog, outs []actions.Outcome) {
 	hidden := m.overlay != overlay(d)
 	if !d.stays() {
 		m.close(d)
-		m.Say(outcomeToast(outs))
+		m.Say(m.withContextName(outcomeToast(outs), d.from))
 		return
 	}
 	if hidden && m.overlay == nil && m.prompt == nil {
@@ -195,7 +195,7 @@ func (m *Model) outcome(d *dialog, outs []actions.Outcome) {
 		return
 	}
 	if hidden {
-		t := outcomeToast(outs)
+		t := m.withContextName(outcomeToast(outs), d.from)
 		t.Text = safe.Sprintf("%s  (! shows details)", t.Text)
 		m.Say(t)
 	}

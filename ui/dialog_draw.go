@@ -375,10 +375,11 @@ func (d *dialog) draw(m *Model, a draw.Area) {
 	}
 	d.clamp()
 	right := d.more()
-	if right == nil && m.o.Theme.Marked() {
+	const leastName = 8 // cells
+	if free := w - 10 - title.Width() - draw.SpansWidth(right); m.o.Theme.Marked() && (right == nil || free >= leastName) {
 		id := m.source().Identity()
-		name := draw.Apart(id.Context, id.Others, w-10-title.Width()) // the title is always readable
-		right = []draw.Span{{Text: safe.Sprintf(" %s ", name), Style: theme.Place}}
+		name := draw.Apart(id.Context, id.Others, free) // the title is always readable
+		right = append(right, draw.Span{Text: safe.Sprintf(" %s ", name), Style: theme.Place})
 	}
 	in := box.Box([]draw.Span{{Text: title, Style: style}}, right, true, m.o.Theme)
 	body = body[d.top:min(len(body), d.top+room)]

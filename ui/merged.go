@@ -8,6 +8,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/internal/safe"
 	"fathom/ui/pane"
 )
 
@@ -45,7 +46,13 @@ func (m *Model) mergeContexts(to pane.MergeMsg) tea.Cmd {
 
 // shareFor shares a source, and runs a command in it.
 func (m *Model) shareFor(to *pane.Source, command string) tea.Cmd {
-	shared := m.share(to)
+	// While the command waits for discovery, a list that nobody asked for must not take the keys.
+	var homeOnly *slot
+	if _, err := to.Resolve(command, to.Namespace); err != nil {
+		homeOnly = m.slots[m.focus]
+	}
+
+	shared := m.shareExcept(to, homeOnly)
 	return tea.Batch(shared, m.commandIn(bindTo(to, false), command, m.failed))
 }
 
@@ -65,6 +72,15 @@ func (m *Model) fromMember(bound boundMsg) boundMsg {
 	}
 
 	return bound
+}
+
+// withContextName says in which of the merged clusters something has happened.
+func (m *Model) withContextName(toast pane.ToastMsg, in binding) pane.ToastMsg {
+	if m.shared.Members != nil {
+		toast.Text = safe.Sprintf("%s: %s", in.shown.Name.Context, toast.Text)
+	}
+
+	return toast
 }
 
 // covers reports whether a pane with this binding shows a source, alone or among others.

@@ -331,7 +331,10 @@ func (m *Model) mayGo(to pane.ContextMsg) bool {
 
 // share makes a source the shared one, and opens the panes that follow it again. If none on screen does, the focused
 // pane gives up its own source.
-func (m *Model) share(to *pane.Source) tea.Cmd {
+func (m *Model) share(to *pane.Source) tea.Cmd { return m.shareExcept(to, nil) }
+
+// shareExcept is like share, but the views of one slot do not come along into another context.
+func (m *Model) shareExcept(to *pane.Source, homeOnly *slot) tea.Cmd {
 	if presentOf(to) != presentOf(m.shared) { // the history names objects of another cluster
 		m.past = nil
 		m.pastAt = 0
@@ -344,7 +347,7 @@ func (m *Model) share(to *pane.Source) tea.Cmd {
 	var cmds []tea.Cmd
 	for _, s := range m.slots {
 		was := s.top()
-		s.moveTo(to)
+		s.moveTo(to, s == homeOnly)
 		if was == nil || s.top() == was {
 			continue
 		}
@@ -370,7 +373,7 @@ func (s *slot) disown() {
 
 // moveTo parks the slot's panes that follow the shared source, for a new one. Into another context, only the topmost
 // view that has a meaning there comes along, above the overview.
-func (s *slot) moveTo(to *pane.Source) {
+func (s *slot) moveTo(to *pane.Source, homeOnly bool) {
 	shared := bindTo(to, false)
 	var crossed bool
 	var taken string
@@ -387,7 +390,7 @@ func (s *slot) moveTo(to *pane.Source) {
 		if presentOf(was.chosen) != presentOf(to) {
 			crossed = true
 			adapted, ok := to.Lifecycle.Adapt(r, shared.namespace())
-			if !ok || taken != "" {
+			if !ok || homeOnly || taken != "" {
 				s.remove(i)
 				continue
 			}

@@ -327,7 +327,7 @@ func parseScope(r *pane.Ref, words []string, bare bool) error {
 			err = choose(words[0])
 			words = words[1:]
 		case w[0] == '@':
-			err = fmt.Errorf("%s: use --context to select another context", w)
+			err = fmt.Errorf("%s: expected a group or several contexts; check the name, or use --context to select one", w)
 		case w[0] == '-':
 			err = fmt.Errorf("%q is not a valid option: use a namespace, -A for all, -l label=value, or /text", w)
 		default:

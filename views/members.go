@@ -96,6 +96,21 @@ func (c *Catalog) DoAcross(p pane.Pane, in keymap.Intent) tea.Cmd {
 	return c.Do(p, in)
 }
 
+// Knows reports whether a word is known to open a view or a resource's list. It is safe for concurrent use.
+func (c *Catalog) Knows(word string) bool {
+	if c.viewCalled(word) != nil {
+		return true
+	}
+
+	resources := c.resources.Load()
+	if resources == nil {
+		return false
+	}
+
+	_, served := resources.Lookup(word)
+	return served
+}
+
 // DiscoveryState says why the cluster's resources are not known yet.
 func (c *Catalog) DiscoveryState() feed.State {
 	switch failure := c.failure.Load(); {

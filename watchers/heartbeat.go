@@ -12,6 +12,7 @@ import (
 	utilnet "k8s.io/apimachinery/pkg/util/net"
 
 	"fathom/cluster"
+	"fathom/cluster/credentials"
 	"fathom/internal/figure"
 	"fathom/internal/run"
 )
@@ -142,7 +143,7 @@ func (b *heartbeat) ask(ctx context.Context, path string, timeout time.Duration)
 
 // why distinguishes an API server that hangs from one that answers, but whose etcd fails. silent is for how long it has not answered.
 func (b *heartbeat) why(ctx context.Context, err error, silent time.Duration) (why string, answers bool) {
-	if utilnet.IsConnectionRefused(err) || cluster.Classify(err) == cluster.FaultPlugin {
+	if _, unsent := errors.AsType[*credentials.PluginError](err); unsent || utilnet.IsConnectionRefused(err) {
 		return Explain(err), false
 	}
 	if _, failed := b.ask(ctx, "/livez/ping", b.api.hub.opt.BeatTimeout/3); failed == nil {

@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
-
 	"fathom/internal/safe"
 )
 
@@ -18,7 +16,7 @@ import (
 const maxParallelRuns = 3
 
 // Gate keeps the credential plugins of several clusters from opening a login each. One run of a command finishes before
-// the others start, so that they find its cache. After a failure, runs with the same arguments and environment are
+// the others start, so that they find its cache. After a failure, runs with the same arguments, environment and cluster information are
 // refused for a pause. Different commands never wait for each other, and no credentials pass through the gate.
 //
 // The zero Gate is ready to use. It is safe for concurrent use, and must not be copied.
@@ -34,12 +32,13 @@ type commandQueue struct {
 	failures map[invocation]*failure
 }
 
-// invocation identifies the runs of a command that fail for the same reason. It leaves out the cluster information,
-// because one login usually serves all clusters.
+// invocation identifies the runs of a command that fail for the same reason. A plugin that is told the cluster may
+// fail for one alone.
 type invocation string
 
-func invocationOf(conf *clientcmdapi.ExecConfig) invocation {
-	return invocation(fmt.Sprintf("%q %q %q %q", conf.Args, conf.Env, conf.APIVersion, conf.InteractiveMode))
+func invocationOf(run *pluginRun) invocation {
+	conf := run.conf
+	return invocation(fmt.Sprintf("%q %q %q %q %q", conf.Args, conf.Env, conf.APIVersion, conf.InteractiveMode, run.info))
 }
 
 // ticket is a run's place in a queue.
@@ -76,7 +75,7 @@ func (g *Gate) execute(ctx context.Context, run *pluginRun, runPlugin pluginFunc
 		return runPlugin()
 	}
 
-	t := &ticket{run: run, invocation: invocationOf(run.conf), verdict: make(chan error, 1)}
+	t := &ticket{run: run, invocation: invocationOf(run), verdict: make(chan error, 1)}
 	queue := g.enqueue(commandPath(run.conf.Command), t)
 	defer g.leave(queue, t)
 

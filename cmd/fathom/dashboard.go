@@ -56,6 +56,7 @@ func dashboard(ctx context.Context, f *flags) error {
 		return err
 	}
 	if from.contexts != nil {
+		opts = opts.Pinned()
 		c, err := openFirstMember(opts, from.contexts)
 		if err != nil {
 			return err

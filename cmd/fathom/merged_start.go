@@ -104,7 +104,7 @@ func (f *flags) checkMerging(err error) error {
 	case f.source.name != "" && f.source.name != "api" && f.source.name != "auto", f.source.at != "", f.source.revision != 0:
 		err = errors.New("--source, --at and --revision apply to one cluster, and cannot be used with several contexts")
 	case f.overridesContext():
-		err = errors.New("--cluster, --server, --user and flags for credentials apply to one context, and cannot be used with several")
+		err = errors.New("flags for the server, proxy, TLS, user and credentials apply to one context: set them in the kubeconfig instead")
 	case err == nil:
 		return nil
 	}
@@ -115,8 +115,13 @@ func (f *flags) checkMerging(err error) error {
 // overridesContext reports whether a flag is set that [cluster.Options.WithContext] would drop.
 func (f *flags) overridesContext() bool {
 	k := f.kube
-	values := []*string{k.ClusterName, k.AuthInfoName, k.APIServer, k.BearerToken, k.Username, k.CertFile, k.KeyFile, k.CAFile, k.TLSServerName}
+	if k.Insecure != nil && *k.Insecure {
+		return true
+	}
 
+	values := []*string{
+		k.ClusterName, k.AuthInfoName, k.APIServer, k.ProxyURL, k.BearerToken, k.Username, k.CertFile, k.KeyFile, k.CAFile, k.TLSServerName,
+	}
 	return slices.ContainsFunc(values, func(value *string) bool { return value != nil && *value != "" })
 }
 
@@ -194,7 +199,7 @@ func printMerged(ctx context.Context, f *flags, what printing, contexts []string
 	env := newMergedEnv(process, run.NewGroup(ctx, onPanic), nil, nil)
 	defer closeMembers(env)
 
-	opts := f.options()
+	opts := f.options().Pinned()
 	for _, name := range contexts {
 		member := &views.Member{Name: name}
 		if member.Env, member.Err = wireMember(ctx, process, opts, name, from.Files, onPanic); member.Err == nil {
@@ -259,7 +264,9 @@ func (c *config) contextGroups() cluster.ContextGroups {
 
 	for _, group := range c.Groups {
 		for _, text := range group.Value {
-			groups[group.Name] = append(groups[group.Name], strings.Split(text.Value, ",")...)
+			for pattern := range strings.SplitSeq(text.Value, ",") {
+				groups[group.Name] = append(groups[group.Name], strings.TrimSpace(pattern))
+			}
 		}
 	}
 

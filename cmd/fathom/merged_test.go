@@ -9,7 +9,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"fathom/internal/testutil/pty"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testcluster"
 )
@@ -101,6 +103,7 @@ func TestPrintContactsOnlySelectedContexts(t *testing.T) {
 		{[]string{"@eu", "@us"}, 0, `"context": "us"`},
 		{[]string{"--contexts", "eu"}, 0, `"context": "eu"`},
 		{[]string{"--contexts", ""}, 2, "name at least one context"},
+		{[]string{"@eu,us", "--insecure-skip-tls-verify"}, 2, "apply to one context"},
 		{[]string{"@eu,asia"}, 2, "no context matches asia"},
 	} {
 		stdout, stderr, code, _ := runSelf(t, env, slices.Concat([]string{"print", "configmaps", "-A", "-o", "json", "--timeout", "50s"}, test.args)...)
@@ -138,5 +141,70 @@ echo '{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","s
 	}
 	if logins := readTestFile(t, filepath.Join(dir, "logins")); logins != "login\n" {
 		t.Errorf("logins: %q", logins)
+	}
+}
+
+func TestMergedPrintGivesTheCausesIfNoClusterAnswers(t *testing.T) {
+	expired := startConfigMapServer(t, func(*http.Request) int { return http.StatusUnauthorized })
+	env := envWithContexts(t, "eu", "{}", map[string]*testapi.Server{"eu": expired, "us": expired})
+
+	_, stderr, code, _ := runSelf(t, env, "print", "cm", "@*", "--timeout", "50s")
+	if code == 0 || !strings.Contains(stderr, "no cluster has answered; eu: ") || strings.Count(stderr, "401") != 2 {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}
+
+func TestMergedPrintNamesAKindOfAnotherGroup(t *testing.T) {
+	serve := func(group string) *testapi.Server {
+		server := startConfigMapServer(t, refuseNothing)
+		server.Set("/apis", fmt.Sprintf(`{"kind":"APIGroupList","apiVersion":"v1",
+			"groups":[{"name":%q,"versions":[{"groupVersion":"%[1]s/v1","version":"v1"}]}]}`, group))
+		server.Set("/apis/"+group+"/v1", `{"kind":"APIResourceList","groupVersion":"`+group+`/v1",
+			"resources":[{"name":"routes","kind":"Route","verbs":["list","watch"]}]}`)
+		server.Set("/apis/"+group+"/v1/routes", `{"kind":"Table","apiVersion":"meta.k8s.io/v1","metadata":{"resourceVersion":"1"},
+			"columnDefinitions":[{"name":"Name","type":"string"}],"rows":[]}`)
+		return server
+	}
+	env := envWithContexts(t, "eu", "{}", map[string]*testapi.Server{"eu": serve("new.example"), "us": serve("old.example")})
+
+	_, stderr, code, _ := runSelf(t, env, "print", "routes.new.example", "@*", "--timeout", "50s")
+	if want := "us: kind not served: it has routes.old.example, not routes.new.example"; code != 0 || !strings.Contains(stderr, want) {
+		t.Errorf("exit code %d, want 0 and %q: %s", code, want, stderr)
+	}
+}
+
+// While a command waits for discovery, the keys must not go to a list that nobody asked for.
+func TestMergedViewsBesideAClusterThatHangs(t *testing.T) {
+	frozen := startConfigMapServer(t, refuseNothing)
+	frozen.Hang()
+	env := envWithContexts(t, "eu", "{}", map[string]*testapi.Server{"eu": startConfigMapServer(t, refuseNothing), "us": frozen})
+
+	x := startSelf(t, append(env, "TERM=xterm-256color", "LANG=C.UTF-8"), pty.Options{Cols: 120, Rows: 30}, "--no-etcd", "configmaps", "-A")
+	for _, step := range []struct{ keys, want string }{
+		{"", "prices"},
+		{":rollouts @eu,us\r", "─ fleet"},
+		{":configmaps\r", "1 in 1 of 2 clusters"},
+		{":undo\r", "as in :undo @CONTEXT"},
+		{"\x15undo @eu\r", "─ journal"},
+		{"\x1b", "1 in 1 of 2 clusters"},
+	} {
+		if err := x.Send(step.keys); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := x.WaitText(time.Minute, step.want); err != nil {
+			t.Fatalf("after %q: %v", step.keys, err)
+		}
+	}
+}
+
+// The timeout is shorter than the wait for a cluster's discovery.
+func TestPrintFleetBesideAClusterThatHangs(t *testing.T) {
+	frozen := startConfigMapServer(t, refuseNothing)
+	frozen.Hang()
+	env := envWithContexts(t, "eu", "{}", map[string]*testapi.Server{"eu": startConfigMapServer(t, refuseNothing), "us": frozen})
+
+	stdout, stderr, code, _ := runSelf(t, env, "print", "fleet", "@*", "--timeout", "9s", "--columns", "context,state", "-o", "csv")
+	if code != 1 || !strings.Contains(stdout, "eu,live") || !strings.Contains(stdout, "us,unreachable") {
+		t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
@@ -54,12 +55,13 @@ func (c *Catalog) opened(yield func(*views.Member) bool) {
 // Resolve implements pane.Opener. A name means what it does in the first cluster that knows it, in all of them.
 func (c *Catalog) Resolve(line, namespace string) (pane.Ref, error) {
 	var first error
+	name, _, _ := strings.Cut(strings.TrimSpace(line), " ")
 	asks := map[*views.Member]func(context.Context){}
 
 	for member := range c.opened {
 		r, err := member.Catalog.Resolve(line, namespace)
 		if err == nil {
-			return c.mergeable(r)
+			return c.mergeable(r, strings.TrimSpace(line))
 		}
 
 		if unknown, ok := errors.AsType[*pane.UnknownError](err); ok {
@@ -70,31 +72,42 @@ func (c *Catalog) Resolve(line, namespace string) (pane.Ref, error) {
 		}
 	}
 
-	if len(asks) == 0 {
-		return pane.Ref{}, first
+	message := strings.Replace(first.Error(), "in this cluster", "in any cluster that has answered", 1)
+	if causes := c.whyUndiscovered(); causes != "" && !c.first.Catalog.Knows(name) {
+		message = fmt.Sprintf("cannot resolve %q: %s", name, causes)
 	}
 
-	message := strings.Replace(first.Error(), "in this cluster", "in any cluster that has answered", 1)
-	return pane.Ref{}, &pane.UnknownError{Msg: message, Ask: func(ctx context.Context) { c.discover(ctx, asks, line) }}
+	if len(asks) == 0 {
+		return pane.Ref{}, errors.New(message)
+	}
+	return pane.Ref{}, &pane.UnknownError{Msg: message, Ask: func(ctx context.Context) { c.discover(ctx, asks, name) }}
 }
 
-// discover returns as soon as one member knows what a line names, or all have answered.
-func (c *Catalog) discover(ctx context.Context, asks map[*views.Member]func(context.Context), line string) {
+// whyUndiscovered gives each cluster's state if none has listed its resources, and otherwise "".
+func (c *Catalog) whyUndiscovered() string {
+	var causes []string
+
+	for member := range c.opened {
+		if member.Env.Resources() != nil {
+			return ""
+		}
+		causes = append(causes, member.Name+": "+StatusOf(member, member.Catalog.DiscoveryState()).Describe(c.env.Now()))
+	}
+
+	return "no cluster has answered; " + figure.Some(causes, 4)
+}
+
+// discover returns as soon as one member knows a name, or all have answered.
+func (c *Catalog) discover(ctx context.Context, asks map[*views.Member]func(context.Context), name string) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	name, _, _ := strings.Cut(strings.TrimSpace(line), " ")
 	known := make(chan bool, len(asks))
 
 	for member, ask := range asks {
 		started := c.env.Group.Go("discovery in "+member.Name, func(context.Context) {
 			ask(ctx)
-
-			var found bool
-			if resources := member.Env.Resources(); resources != nil {
-				_, found = resources.Lookup(name)
-			}
-			known <- found
+			known <- member.Catalog.Knows(name)
 		})
 		if !started {
 			known <- false
@@ -119,13 +132,14 @@ func (c *Catalog) ResolveWaiting(ctx context.Context, line, namespace string) (p
 	return r, err
 }
 
-func (c *Catalog) mergeable(r pane.Ref) (pane.Ref, error) {
+// mergeable fails for a view of one cluster. typed is the command that opens it.
+func (c *Catalog) mergeable(r pane.Ref, typed string) (pane.Ref, error) {
 	if r.View == "overview" {
 		r.View = homeView
 	}
 
 	if view := c.first.Catalog.ViewOf(r); !view.Merges && view.OpenMerged == nil {
-		return r, fmt.Errorf(":%s shows one cluster: add a context, as in :%[1]s @%s", r.View, c.first.Name)
+		return r, fmt.Errorf(":%s shows one cluster: add its context, as in :%[1]s @CONTEXT", typed)
 	}
 	return r, nil
 }
@@ -142,7 +156,7 @@ func (c *Catalog) Adapt(r pane.Ref, namespace string) (pane.Ref, bool) {
 		return r, false
 	}
 
-	r, err := c.mergeable(r)
+	r, err := c.mergeable(r, r.View)
 	return r, err == nil
 }
 
@@ -154,7 +168,7 @@ func (c *Catalog) Pane(r pane.Ref) (pane.Pane, error) {
 		}
 	}
 
-	r, err := c.mergeable(r)
+	r, err := c.mergeable(r, r.View)
 	if err != nil {
 		return nil, err
 	}
@@ -169,19 +183,31 @@ func (c *Catalog) Pane(r pane.Ref) (pane.Pane, error) {
 // Carry implements pane.Opener.
 func (c *Catalog) Carry(line, namespace string) tea.Cmd {
 	name := c.first.Catalog.NeedsContext(line)
-	if name == "" {
+
+	switch member, command := c.cutMember(line); {
+	case member != nil && name != "":
+		return pane.InMember(member.Source, member.Catalog.Carry(command, namespace))
+	case member != nil && member.Env.ViewOf(command) == "journal": // Esc returns to the list in which the change was made
+		return views.Send(pane.CommandMsg{Line: command, Source: member.Source.Name})
+	case name == "":
 		return withoutSavedStates(c.first.Catalog.Carry(line, namespace))
 	}
 
-	for member := range c.opened {
-		if command, ok := strings.CutSuffix(strings.TrimSpace(line), " @"+member.Name); ok {
-			return pane.InMember(member.Source, member.Catalog.Carry(strings.TrimSpace(command), namespace))
-		}
-	}
 	if cmd := c.first.Catalog.CarryThere(line); cmd != nil {
 		return withoutSavedStates(cmd)
 	}
 	return views.Toast(fmt.Sprintf(":%s applies to one cluster: add its context, as in :%s @CONTEXT", name, line), true)
+}
+
+// cutMember returns the member that a line names at its end, or nil, and the command before it.
+func (c *Catalog) cutMember(line string) (*views.Member, string) {
+	for member := range c.opened {
+		if command, ok := strings.CutSuffix(strings.TrimSpace(line), " @"+member.Name); ok {
+			return member, strings.TrimSpace(command)
+		}
+	}
+
+	return nil, line
 }
 
 // withoutSavedStates refuses @FILE and @REVISION, which would belong to whichever context is the first.
@@ -286,7 +312,7 @@ func (c *Catalog) Identity() pane.Identity {
 
 	c.identityKey = count
 	c.identity = pane.Identity{
-		Context:  safe.String("@" + strings.Join(labelsOf(c.env.Members), ",")),
+		Context:  safe.String("@" + strings.Join(LabelsOf(c.env.Members), ",")),
 		ReadOnly: c.first.Env.Cluster.ReadOnly(),
 		Health:   []draw.Span{{Text: safe.Sprintf("%c %s connected ", c.env.Theme.StateGlyph(style), count), Style: style}},
 		Gen:      c.identity.Gen + 1,

@@ -45,7 +45,7 @@ type clusterList struct {
 func newClusterList(env *views.Env, r pane.Ref, members []*views.Member) (_ pane.Pane, err error) {
 	p := &clusterList{rows: feed.NewStaticSource(env.Group), summary: Summary{Members: members, Statuses: make([]Status, len(members))}}
 
-	for i, label := range labelsOf(members) {
+	for i, label := range LabelsOf(members) {
 		row := clusterRow{member: members[i], label: label, status: ConnectionOf(members[i])}
 		if row.status.Phase == Live {
 			row.status.Phase = Connecting // until its survey has run
@@ -239,7 +239,7 @@ func (c *clusterRow) describeWorst() (string, theme.Style) {
 	case !c.isSearched():
 		return "checking…", theme.Dim
 	case c.search.Partial || c.search.Phase != feed.Live:
-		return "none found, but not all could be read: " + c.search.Why, theme.Warn
+		return strings.TrimSuffix("none found, but not all could be read: "+c.search.Why, ": "), theme.Warn
 	default:
 		return "none", theme.Dim
 	}

@@ -3,7 +3,6 @@ package fleet
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -148,17 +147,19 @@ func (p *mergedList) ActedIn(member *pane.Source, outcomes []actions.Outcome) te
 	}
 
 	var ids []string
+	before := len(marked)
 	for _, row := range slices.DeleteFunc(marked, isDone) {
 		ids = append(ids, row.ID())
 	}
 	p.Table.SetMarks(ids)
 
 	contexts := p.markedContexts()
-	if len(contexts) == 0 {
-		return refresh
+	if len(contexts) == 0 || slices.ContainsFunc(outcomes, func(o actions.Outcome) bool { return o.Status != actions.Done }) {
+		return refresh // a failure's message stays
 	}
 
-	left := fmt.Sprintf("%s still marked in %s: press the key again for %s", figure.IsAre(len(ids), "row"), strings.Join(contexts, ", "), contexts[0])
+	left := fmt.Sprintf("%s: done for %s. Press the key again for %s; %s still marked",
+		p.parts[i].Name, figure.Plural(before-len(ids), "row"), contexts[0], figure.IsAre(len(ids), "row"))
 	return tea.Batch(refresh, views.Toast(left, false))
 }
 
@@ -218,6 +219,9 @@ func (p *mergedList) On() string {
 
 // Suggests implements pane.Suggester.
 func (p *mergedList) Suggests() keymap.Intent {
+	if row := list.Selected[*list.MergedRow](p.Pane); row != nil && p.DiffersElsewhere(row) {
+		return views.CompareIntent
+	}
 	if suggester, ok := selectedAs[pane.Suggester](p); ok {
 		return suggester.Suggests()
 	}

@@ -9,6 +9,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/theme"
@@ -35,7 +36,7 @@ type mergedList struct {
 // part is the view in one cluster.
 type part struct {
 	*views.Member
-	label string
+	rows *list.Constituent
 
 	pane    pane.Pane  // nil until it could be created
 	without feed.State // why there is none
@@ -61,11 +62,11 @@ func newMergedList(env *views.Env, view *views.View, r pane.Ref) (pane.Pane, err
 	r.Where = nil // the parts apply it
 
 	var columns []*list.Constituent
-	for i, label := range labelsOf(env.Members) {
+	for i, label := range LabelsOf(env.Members) {
 		member := env.Members[i]
 		column := &list.Constituent{Name: member.Name, Label: label, Style: member.Style}
 		columns = append(columns, column)
-		p.parts = append(p.parts, &part{Member: member, label: label})
+		p.parts = append(p.parts, &part{Member: member, rows: column})
 	}
 
 	var err error
@@ -111,10 +112,20 @@ func (p *mergedList) createParts() {
 		case part.Catalog.MayServe(p.ofAll.View):
 			part.without = feed.State{Why: "discovery of its API group has failed"}
 		default:
-			part.without = feed.State{Phase: feed.Unsupported}
+			part.without = feed.State{Phase: feed.Unsupported, Why: describeHomonym(discovered, p.ofAll.View)}
 			part.retry = p.Env.Now().Add(20 * retryEvery)
 		}
 	}
+}
+
+// describeHomonym names the resource that a cluster has under the same name in another API group, if there is one.
+func describeHomonym(served *cluster.Resources, resource string) string {
+	plural, _, _ := strings.Cut(resource, ".")
+	if other, ok := served.Lookup(plural); ok {
+		return fmt.Sprintf("it has %s, not %s", other.FullName(), resource)
+	}
+
+	return ""
 }
 
 func (p *mergedList) eachPane(yield func(*part) bool) {
@@ -180,6 +191,7 @@ func (p *mergedList) syncParts() (changed bool) {
 		status := StatusOf(part.Member, state)
 		changed = changed || status != p.summary.Statuses[i]
 		p.summary.Statuses[i] = status
+		part.rows.Stale = !status.Phase.Answered()
 	}
 
 	if changed {
@@ -196,6 +208,7 @@ func (p *mergedList) syncParts() (changed bool) {
 // state adds to the summary's what the clusters that have answered are still doing, or lack.
 func (p *mergedList) state() feed.State {
 	state := p.summary.State()
+	var lacking []string
 
 	for i, part := range p.parts {
 		if part.pane == nil || p.summary.Statuses[i].Phase != Live {
@@ -205,11 +218,14 @@ func (p *mergedList) state() feed.State {
 		own := part.pane.State()
 		state.Doing = cmp.Or(state.Doing, own.Doing)
 		state.Lacks = max(state.Lacks, own.Lacks)
-		if own.Partial && !state.Partial {
-			state.Partial, state.Why = true, part.Name+": "+own.Why
+		if own.Partial {
+			lacking = append(lacking, part.Name+": "+own.Why)
 		}
 	}
 
+	if len(lacking) > 0 && !state.Partial {
+		state.Partial, state.Why = true, strings.Join(lacking, "; ")
+	}
 	return state
 }
 
@@ -274,8 +290,13 @@ func (p *mergedList) Title() pane.Title {
 		break
 	}
 
-	if title.Count != "" {
-		title.Count += " in " + p.summary.Count()
+	if title.Count == "" {
+		return title
+	}
+
+	title.Count += " in " + p.summary.Count()
+	if stale := p.summary.CountStale(); stale > 0 {
+		title.Count += fmt.Sprintf(" and %d stale", stale)
 	}
 	return title
 }
@@ -323,7 +344,7 @@ func (p *mergedList) notes() []note {
 			texts = append(texts, text)
 			notes = append(notes, note{style: style})
 		}
-		names[text] = append(names[text], p.parts[i].label)
+		names[text] = append(names[text], p.parts[i].rows.Label)
 	}
 
 	for i, text := range texts {

@@ -10,7 +10,8 @@ import (
 // longName is the length above which a context's name is shortened.
 const longName = 24
 
-func labelsOf(members []*views.Member) []string {
+// LabelsOf returns the members' names as they are shown.
+func LabelsOf(members []*views.Member) []string {
 	var names []string
 	for _, member := range members {
 		names = append(names, member.Name)

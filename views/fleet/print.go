@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
@@ -107,6 +108,9 @@ func (p *mergedList) Printed(wide bool) views.Printed {
 func (p *mergedList) State() feed.State {
 	state := p.Merged.State()
 	if p.printing == nil {
+		if len(p.summary.Missing()) == 0 {
+			state.Why = "" // it stands above the rows
+		}
 		return state
 	}
 
@@ -120,6 +124,10 @@ func (p *mergedList) State() feed.State {
 		case status.Phase == Live && !part.printed:
 			missing = append(missing, part.Name+": still loading")
 		}
+	}
+
+	if slices.ContainsFunc(p.summary.Statuses, func(status Status) bool { return status.Phase == Login }) {
+		missing = append(missing, "increase --timeout to wait for logins")
 	}
 
 	if len(missing) > 0 {
@@ -137,12 +145,10 @@ func (p *mergedList) Doubt() string {
 	}
 
 	for i, part := range p.parts {
-		if p.summary.Statuses[i].Phase == NotServed {
-			doubts = append(doubts, part.Name+": "+string(NotServed))
-		} else if part.pane != nil {
-			for _, warning := range views.Warnings(part.pane) {
-				doubts = append(doubts, part.Name+": "+warning)
-			}
+		if status := p.summary.Statuses[i]; status.Phase == NotServed {
+			doubts = append(doubts, part.Name+": "+status.Describe(p.Env.Now()))
+		} else if doubter, ok := part.pane.(interface{ Doubt() string }); ok && doubter.Doubt() != "" {
+			doubts = append(doubts, part.Name+": "+doubter.Doubt())
 		}
 	}
 

@@ -58,6 +58,7 @@ func (s Status) Describe(now time.Time) string {
 	text := string(s.Phase)
 	if s.Phase == Stale && !s.Since.IsZero() {
 		text += " " + figure.Age(now.Sub(s.Since))
+		s.Why, _, _ = strings.Cut(s.Why, " (for ") // one age is enough
 	}
 	if s.Why != "" {
 		text += ": " + s.Why
@@ -113,7 +114,7 @@ func StatusOf(member *views.Member, rows feed.State) Status {
 	case rows.Phase == feed.Denied:
 		return Status{Phase: Forbidden, Why: fmt.Sprintf("cannot %s %s", rows.Verb, rows.Resource)}
 	case rows.Phase == feed.Unsupported:
-		return Status{Phase: NotServed}
+		return Status{Phase: NotServed, Why: rows.Why}
 	case rows.Phase == feed.Connecting:
 		return Status{Phase: Connecting, Why: rows.Why}
 	case rows.Partial:
@@ -141,6 +142,17 @@ type Summary struct {
 // Count returns how many clusters have answered, as in [DescribeCount].
 func (s Summary) Count() string {
 	return DescribeCount(len(s.Members)-len(s.Missing()), len(s.Members))
+}
+
+// CountStale returns how many members have rows that are no longer current.
+func (s Summary) CountStale() (stale int) {
+	for _, status := range s.Statuses {
+		if status.Phase == Stale {
+			stale++
+		}
+	}
+
+	return stale
 }
 
 // Missing returns the positions of the members that have not answered.
@@ -193,12 +205,21 @@ func Duplicates(members []*views.Member) (sentences []string) {
 	byIdentity := map[string][]string{}
 	var identities []string
 
+	// A user who cannot read the UID is recognized by the server's URL.
+	uidByServer := map[string]string{}
+	for _, member := range members {
+		if member.Err == nil && member.Env.Cluster.Recognition().Kube.UID != "" {
+			uidByServer[member.Env.Cluster.Identity().Server] = member.Env.Cluster.Recognition().Kube.UID
+		}
+	}
+
 	for _, member := range members {
 		if member.Err != nil {
 			continue
 		}
 
-		identity := cmp.Or(member.Env.Cluster.Recognition().Kube.UID, member.Env.Cluster.Identity().Server)
+		server := member.Env.Cluster.Identity().Server
+		identity := cmp.Or(member.Env.Cluster.Recognition().Kube.UID, uidByServer[server], server)
 		if byIdentity[identity] == nil {
 			identities = append(identities, identity)
 		}

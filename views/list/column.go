@@ -56,6 +56,7 @@ type Column struct {
 	// ofTemplate means that the text depends only on the pod's template.
 	ofTemplate bool
 	compared   bool
+	keepsStyle bool // also in a row that is dimmed
 	ages       bool // it shows ages
 	// SortKey returns what rows are sorted by. If nil, that is Rank, and then the cell's text.
 	SortKey func(r feed.Row) feed.SortKey
@@ -413,7 +414,11 @@ func (s listSource) Cell(i, col int) table.Cell {
 	if s.p.cols[col].long {
 		text = strings.ReplaceAll(text, "\n", " ") // as below the rows
 	}
-	if s.p.rules >= 0 && s.p.rules != col {
+	switch {
+	case s.p.cols[col].keepsStyle:
+	case s.p.isStale != nil && s.p.isStale(row):
+		style = theme.Dim
+	case s.p.rules >= 0 && s.p.rules != col:
 		if _, of := s.p.cols[s.p.rules].Cell(row, now); of == theme.Dim || of == theme.Gone {
 			style = of
 		}

@@ -113,7 +113,8 @@ type Pane struct {
 	resorted    bool      // the user has asked for another order, and does not see it yet
 	parted      bool      // Shown is only a window of what was seen: the rest was given back
 
-	into *Pane // the merged list that shows its rows; nil if it shows them itself
+	into    *Pane               // the merged list that shows its rows; nil if it shows them itself
+	isStale func(feed.Row) bool // nil if all rows have the same state
 
 	sought pane.Bookmark // see SeekBookmark; zero if no row is awaited
 }

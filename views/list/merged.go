@@ -29,10 +29,22 @@ type Constituent struct {
 	Name  string             // untrusted text
 	Label string             // the name on screen
 	Style func() theme.Style // safe for concurrent use
+	Stale bool               // its rows are dimmed; only for the UI goroutine
 
 	list    *Pane    // nil until there is one
 	columns []Column // the list's, when the merged columns were made
 	offered atomic.Pointer[feed.Snapshot]
+}
+
+var noRows = &feed.Snapshot{}
+
+// visibleRows leaves out those of a list that has become forbidden, since nothing says how old they are.
+func (p *Constituent) visibleRows() *feed.Snapshot {
+	if p.list == nil || p.list.Shown.State.Phase == feed.Denied {
+		return noRows
+	}
+
+	return p.list.Shown
 }
 
 // MergedRow is a row of a part. Its ID includes the part's name, because a restored cluster has the same UIDs.
@@ -61,8 +73,12 @@ func NewMerged(env *views.Env, r pane.Ref, spec Spec, parts []*Constituent) (*Me
 	spec.Told = func([]feed.TableColumn) []Column { return m.declared } // so that a filter may name columns that are still to come
 
 	var err error
-	m.Pane, err = New(env, r, spec)
-	return m, err
+	if m.Pane, err = New(env, r, spec); err != nil {
+		return nil, err
+	}
+
+	m.isStale = func(r feed.Row) bool { return parts[r.(*MergedRow).Part].Stale }
+	return m, nil
 }
 
 // Attach gives a part its list, which must have no filter. Call it before that is opened.
@@ -115,8 +131,8 @@ func (m *Merged) Merge(state feed.State) {
 	}
 
 	for i, part := range m.parts {
-		if part.list != nil && part.offered.Swap(part.list.Shown) != part.list.Shown {
-			m.rows.offer(i, part.list.Shown)
+		if rows := part.visibleRows(); part.offered.Swap(rows) != rows {
+			m.rows.offer(i, rows)
 		}
 	}
 

@@ -28,6 +28,7 @@ func (m *Merged) partColumn() Column {
 		return part.Label, part.Style()
 	}
 	column.Printed = func(r feed.Row) string { return parts[r.(*MergedRow).Part].Name }
+	column.keepsStyle = true
 
 	return column.WithPriority(0).WithWidth(7).WithMax(64)
 }

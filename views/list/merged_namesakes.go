@@ -1,6 +1,7 @@
 package list
 
 import (
+	"slices"
 	"time"
 
 	"fathom/theme"
@@ -35,6 +36,11 @@ func (m *Merged) Differ(a, b *MergedRow) bool {
 	}
 
 	return false
+}
+
+// DiffersElsewhere reports whether a row differs from one of its namesakes.
+func (m *Merged) DiffersElsewhere(row *MergedRow) bool {
+	return slices.ContainsFunc(m.Namesakes(row), func(namesake *MergedRow) bool { return m.Differ(row, namesake) })
 }
 
 func cellsDiffer(column Column, a, b feed.Row) bool {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"fathom/internal/safe"
+	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/fleet"
@@ -32,7 +34,11 @@ type mergedLogs struct {
 func (p *logsPane) openMerged() *mergedLogs {
 	m := &mergedLogs{members: p.members, sources: make([]logSource, len(p.members)), began: time.Now()}
 
+	labels := fleet.LabelsOf(p.members)
+	p.names.contexts = map[string]draw.Span{}
+
 	for i, member := range p.members {
+		p.names.contexts[member.Name] = draw.Span{Text: safe.String(labels[i] + " "), Style: member.Style()}
 		if member.Err == nil {
 			m.sources[i] = p.openIn(member.Env.Hub)
 		}

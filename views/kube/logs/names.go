@@ -18,6 +18,8 @@ type logNames struct {
 	whose map[*draw.Span]logName // by the first span of a prefix
 	pods  []string               // in the order of their colours
 	width int
+
+	contexts map[string]draw.Span // by name, if they are merged
 }
 
 // logName is who wrote a line. The container is empty if it is the only one of its pod, and the pod if there is only one.
@@ -56,27 +58,26 @@ func (n *logNames) prefix(l *podlogs.Line) []draw.Span {
 			text += " " + key.container
 		}
 	}
-	width := mostName
+	var spans []draw.Span
 	if l.Context != "" {
 		of = l.Context + " " + of
-		text = strings.TrimSpace(l.Context + " " + text)
-		width += len(l.Context) + 1
-	}
-	if text == "" {
+		spans = append(spans, n.contexts[l.Context])
+	} else if text == "" {
 		return nil
 	}
 	i := slices.Index(n.pods, of)
 	if i < 0 {
 		i, n.pods = len(n.pods), append(n.pods, of)
 	}
-	spans := []draw.Span{{Text: safe.Bounded(text, width), Style: theme.Apart(i)}, {}}
+	spans = append(spans, draw.Span{Text: safe.Bounded(text, mostName), Style: theme.Apart(i)}, draw.Span{})
 	if n.all == nil {
 		n.all, n.whose = map[logName][]draw.Span{}, map[*draw.Span]logName{}
 	}
 	n.all[key], n.whose[&spans[0]] = spans, key
-	n.width = max(n.width, spans[0].Text.Width())
+	n.width = max(n.width, draw.SpansWidth(spans))
 	for _, s := range n.all { // lines share them, so that those that are there move too
-		s[1].Text = safe.Unmasked(strings.Repeat(" ", n.width+1-s[0].Text.Width()))
+		padding := len(s) - 1
+		s[padding].Text = safe.Unmasked(strings.Repeat(" ", n.width+1-draw.SpansWidth(s[:padding])))
 	}
 	return spans
 }

@@ -191,7 +191,9 @@ func (p *Diff) compare(ctx context.Context, r pane.Ref) {
 	if c.err == nil {
 		c.err = compare.States(ctx, p.Env.Group, c.origins(), r.Namespace, func(found []*compare.Difference, far compare.Progress) {
 			for _, d := range found {
-				c.counts[d.Change]++
+				if r.Where == nil || r.Where.Match(d) {
+					c.counts[d.Change]++
+				}
 			}
 			c.Progress = far
 			tell(feed.State{Phase: feed.Live, Doing: fmt.Sprintf("%d/%d kinds", far.Read, far.All)}, found)
@@ -226,6 +228,10 @@ func (p *Diff) summary() (string, theme.Style) {
 		a, b, c.counts[compare.Removed], c.counts[compare.Added], c.counts[compare.Changed], figure.Count(c.Same))
 	if len(c.counts) == 0 {
 		text = fmt.Sprintf("%s compared: no differences between %s and %s.", figure.Plural(c.Same, "object"), a, b)
+	}
+	if only := p.Opened.Where; only != nil { // the unchanged objects are those of the whole namespace
+		text = fmt.Sprintf("%s from %s to %s: %d removed, %d added, %d changed.",
+			only.Label, a, b, c.counts[compare.Removed], c.counts[compare.Added], c.counts[compare.Changed])
 	}
 	if doubt := c.describeMasked(); doubt != "" {
 		text += " " + doubt + "."
