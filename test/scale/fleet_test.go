@@ -21,6 +21,7 @@ const (
 	mergedContexts   = 10
 	refusingContexts = 40
 	fleetKeys        = 200
+	fleetKeysSlower  = 1.5 // against one cluster with as many pods as all contexts together
 )
 
 // TestScaleFleet merges ten contexts, each through its own loopback proxy to the same sandbox.
@@ -53,8 +54,8 @@ func TestScaleFleet(t *testing.T) {
 		t.Errorf("the first rows of ten contexts take %.2f x as long as those of one, must reach 2.0 x", ratio)
 	}
 
-	r.measureMerged(kubeconfig)
 	r.measureClusterList(kubeconfig)
+	r.measureMerged(kubeconfig)
 }
 
 func (r *scaleRun) measureMerged(kubeconfig string) {
@@ -69,7 +70,34 @@ func (r *scaleRun) measureMerged(kubeconfig string) {
 		r.t.Errorf("ten contexts take %d MB and %s when idle, must reach 200 MB and 3%%", used.RSS>>20, pct(idle.CPU))
 	}
 
-	r.noteKeys("ten contexts", d)
+	r.compareKeys(d)
+}
+
+// compareKeys takes turns between the merged list and the list of a second sandbox that has as many pods.
+func (r *scaleRun) compareKeys(merged *dash) {
+	large := &scaleRun{t: r.t, f: figures{Nodes: mergedContexts * r.f.Nodes, Pods: mergedContexts * r.f.Pods}}
+	large.cluster()
+
+	single := openDash(r.t, large.c.Kubeconfig(), "--no-etcd", "-c", "pods -A")
+	defer single.close()
+	single.wait(completeTimeout, "all pods", complete("pods", large.f.Pods))
+	large.rest()
+
+	var inMerged, inSingle []time.Duration
+	for range *scaleRepeat {
+		inMerged = append(inMerged, timeKeys(merged)...)
+		inSingle = append(inSingle, timeKeys(single)...)
+	}
+
+	for _, q := range []float64{0.5, 0.99} {
+		ten, one := quantile(inMerged, q), quantile(inSingle, q)
+		ratio := ten.Seconds() / one.Seconds()
+
+		r.note("key to paint, p%.0f: %v for ten contexts, %v for one cluster of %d pods = %.2f x", 100*q, ten, one, large.f.Pods, ratio)
+		if ratio > fleetKeysSlower {
+			r.t.Errorf("keys take %.2f x as long at p%.0f, must reach %.1f x", ratio, 100*q, fleetKeysSlower)
+		}
+	}
 }
 
 func (r *scaleRun) measureClusterList(kubeconfig string) {
@@ -81,10 +109,18 @@ func (r *scaleRun) measureClusterList(kubeconfig string) {
 		return strings.Contains(s.String(), count) && strings.Count(s.String(), "unreachable") >= refusingContexts
 	})
 
-	r.noteKeys(":fleet with "+count, d)
+	r.noteKeys(":fleet with "+count+", while it looks for faults", timeKeys(d))
+
+	d.wait(completeTimeout, "every cluster's faults", func(s *pty.Screen) bool { return !s.Contains("checking…") })
+	r.rest()
+	r.noteKeys(":fleet afterwards", timeKeys(d))
 }
 
-func (r *scaleRun) noteKeys(what string, d *dash) {
+func (r *scaleRun) noteKeys(what string, took []time.Duration) {
+	r.note("%s: key to paint p50 %s, p99 %s", what, ms(quantile(took, 0.5)), ms(quantile(took, 0.99)))
+}
+
+func timeKeys(d *dash) []time.Duration {
 	d.send("g")
 	d.still(300 * time.Millisecond)
 
@@ -103,7 +139,7 @@ func (r *scaleRun) noteKeys(what string, d *dash) {
 		<-time.After(time.Duration(20+i*37%61) * time.Millisecond)
 	}
 
-	r.note("%s: key to paint p50 %s, p99 %s", what, ms(quantile(took, 0.5)), ms(quantile(took, 0.99)))
+	return took
 }
 
 // fleetKubeconfig has the contexts up-N, which lead to the sandbox, and refusing-N, whose ports are closed.

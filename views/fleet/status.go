@@ -184,7 +184,7 @@ func (s Summary) State() feed.State {
 		}
 	}
 
-	why := "not live: " + strings.Join(names, ", ")
+	why := "without " + strings.Join(names, ", ")
 	switch {
 	case len(names) == 0:
 		return feed.State{Phase: feed.Live}

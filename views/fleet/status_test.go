@@ -15,7 +15,7 @@ func TestSummaryIsCompleteOnlyIfEveryClusterAnswers(t *testing.T) {
 		summary := Summary{Members: members, Statuses: []Status{{Phase: Live}, {Phase: phase}}}
 
 		state := summary.State()
-		if !state.Partial || state.Why != "not live: us ("+string(phase)+")" || summary.Count() != "1 of 2 clusters" {
+		if !state.Partial || state.Why != "without us ("+string(phase)+")" || summary.Count() != "1 of 2 clusters" {
 			t.Errorf("with one cluster %s: %s, %+v", phase, summary.Count(), state)
 		}
 	}

@@ -138,7 +138,7 @@ func (m *fleetMasher) confirmAction() {
 	var screen string
 	m.wait(func(s *pty.Screen) bool {
 		screen = s.String()
-		return confirmingPhrase.MatchString(screen) || strings.Contains(screen, "is locked by") || strings.Contains(screen, "already")
+		return confirmingPhrase.MatchString(screen) || strings.Contains(screen, "Esc closes")
 	}, 3*time.Second)
 
 	named, phrase := confirmedCluster.FindStringSubmatch(screen), confirmingPhrase.FindStringSubmatch(screen)
