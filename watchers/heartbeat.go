@@ -28,6 +28,7 @@ type Health struct {
 	Down   bool          // no heartbeat has been answered for a while
 	Why    string        // why it is down; untrusted text
 	Sick   bool          // it is down, but answers: its own health check fails, such as that of its etcd
+	Silent bool          // it is down because it does not answer in time, so it may only be slow
 	LastOK time.Time     // when the last answered heartbeat was sent
 	RTT    time.Duration // round trip of the last answered heartbeat
 
@@ -75,6 +76,7 @@ func (b *heartbeat) run(ctx context.Context) {
 			next, rotated = Health{LastOK: sent, RTT: prev.RTT}, time.Now()
 		case silent > 2*opt.Beat+opt.BeatTimeout/3:
 			next.Down = true
+			next.Silent = errors.Is(err, context.DeadlineExceeded)
 			next.Why, next.Sick = b.why(ctx, err, silent)
 		}
 		b.mu.Lock()

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
 	"fathom/internal/safe"
 )
 
@@ -16,7 +18,7 @@ import (
 const maxParallelRuns = 3
 
 // Gate keeps the credential plugins of several clusters from opening a login each. One run of a command finishes before
-// the others start, so that they find its cache. After a failure, runs with the same arguments, environment and cluster information are
+// the others start, so that they find its cache. After a failure, runs with the same arguments and environment are
 // refused for a pause. Different commands never wait for each other, and no credentials pass through the gate.
 //
 // The zero Gate is ready to use. It is safe for concurrent use, and must not be copied.
@@ -32,13 +34,12 @@ type commandQueue struct {
 	failures map[invocation]*failure
 }
 
-// invocation identifies the runs of a command that fail for the same reason. A plugin that is told the cluster may
-// fail for one alone.
+// invocation identifies the runs of a command that fail for the same reason. It leaves out the cluster information,
+// because one login usually serves all clusters.
 type invocation string
 
-func invocationOf(run *pluginRun) invocation {
-	conf := run.conf
-	return invocation(fmt.Sprintf("%q %q %q %q %q", conf.Args, conf.Env, conf.APIVersion, conf.InteractiveMode, run.info))
+func invocationOf(conf *clientcmdapi.ExecConfig) invocation {
+	return invocation(fmt.Sprintf("%q %q %q %q", conf.Args, conf.Env, conf.APIVersion, conf.InteractiveMode))
 }
 
 // ticket is a run's place in a queue.
@@ -58,6 +59,10 @@ type failure struct {
 	at         time.Time
 	pause      time.Duration
 	heldOthers bool // another context has been refused because of it
+
+	// A plugin that is told the cluster may fail for one alone, so others are held only after a second one has failed.
+	info    string
+	general bool
 }
 
 // heldError is the result of a run that was not started because the same invocation has just failed.
@@ -75,7 +80,7 @@ func (g *Gate) execute(ctx context.Context, run *pluginRun, runPlugin pluginFunc
 		return runPlugin()
 	}
 
-	t := &ticket{run: run, invocation: invocationOf(run), verdict: make(chan error, 1)}
+	t := &ticket{run: run, invocation: invocationOf(run.conf), verdict: make(chan error, 1)}
 	queue := g.enqueue(commandPath(run.conf.Command), t)
 	defer g.leave(queue, t)
 
@@ -154,11 +159,12 @@ func (q *commandQueue) recordSuccess(t *ticket) {
 }
 
 func (q *commandQueue) recordFailure(t *ticket, why string) {
-	pause := FirstPause
+	failed := &failure{context: t.run.context, why: why, at: time.Now(), pause: FirstPause, info: t.run.info}
 	if last := q.failures[t.invocation]; last != nil && last.at.After(t.run.renewedAt) {
-		pause = min(2*last.pause, lastPause)
+		failed.pause = min(2*last.pause, lastPause)
+		failed.general = last.general || last.info != failed.info
 	}
-	q.failures[t.invocation] = &failure{context: t.run.context, why: why, at: time.Now(), pause: pause}
+	q.failures[t.invocation] = failed
 
 	for _, waiter := range q.waiting { // the login may be gone, so they run one at a time again
 		waiter.commandSucceeded = false
@@ -202,7 +208,7 @@ func (q *commandQueue) mayStart(t *ticket) bool {
 
 // holds reports whether the failure keeps a run from starting.
 func (f *failure) holds(run *pluginRun) bool {
-	if run.renewedAt.After(f.at) {
+	if run.renewedAt.After(f.at) || !f.general && run.info != f.info {
 		return false
 	}
 

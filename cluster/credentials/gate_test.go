@@ -32,6 +32,8 @@ type fakePlugin struct {
 	gate *Gate
 	path string
 	pipe *os.File
+
+	server string // if set, the plugin is told the cluster
 }
 
 func newFakePlugin(t *testing.T, gate *Gate) *fakePlugin {
@@ -52,8 +54,8 @@ func newFakePlugin(t *testing.T, gate *Gate) *fakePlugin {
 }
 
 func (f *fakePlugin) config(args ...string) *rest.Config {
-	return &rest.Config{ExecProvider: &clientcmdapi.ExecConfig{
-		APIVersion: "client.authentication.k8s.io/v1", Command: f.path, Args: args,
+	return &rest.Config{Host: f.server, ExecProvider: &clientcmdapi.ExecConfig{
+		APIVersion: "client.authentication.k8s.io/v1", Command: f.path, Args: args, ProvideClusterInfo: f.server != "",
 	}}
 }
 
@@ -180,6 +182,27 @@ func TestGateHoldsEqualRunsAfterFailure(t *testing.T) {
 		t.Fatalf("after Renew: %v", err)
 	}
 	plugin.waitForStarts(3)
+}
+
+func TestGateHoldsOtherClustersAfterASecondFailure(t *testing.T) {
+	plugin := newFakePlugin(t, &Gate{})
+
+	var runs []*pluginRun
+	for _, name := range []string{"first", "second", "third"} {
+		plugin.server = "https://" + name + ".example"
+		_, run := plugin.connect(name)
+		runs = append(runs, run)
+	}
+
+	plugin.exit(3)
+	<-runs[0].done
+	plugin.waitForStarts(2)
+
+	plugin.exit(3)
+	<-runs[2].done
+	if _, held := errors.AsType[heldError](runs[2].err); !held || plugin.starts() != 2 {
+		t.Errorf("%d starts; the third run: %v", plugin.starts(), runs[2].err)
+	}
 }
 
 func TestCloseLeavesTheGate(t *testing.T) {

@@ -16,6 +16,9 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
+const emptyTable = `{"kind":"Table","apiVersion":"meta.k8s.io/v1","metadata":{"resourceVersion":"1"},
+	"columnDefinitions":[{"name":"Name","type":"string"}],"rows":[]}`
+
 // startConfigMapServer serves one ConfigMap, unless refuse returns a status code for a request.
 func startConfigMapServer(t *testing.T, refuse func(*http.Request) int) *testapi.Server {
 	return testapi.Start(t, func(w http.ResponseWriter, r *http.Request) bool {
@@ -27,6 +30,10 @@ func startConfigMapServer(t *testing.T, refuse func(*http.Request) int) *testapi
 		case r.URL.Query().Has("watch"):
 			w.(http.Flusher).Flush()
 			<-r.Context().Done()
+		case r.URL.Path == "/api/v1/namespaces/other":
+			fmt.Fprint(w, `{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"other"}}`)
+		case r.URL.Path == "/api/v1/namespaces/other/configmaps":
+			fmt.Fprint(w, emptyTable)
 		case r.URL.Path == "/api/v1/configmaps":
 			fmt.Fprint(w, `{"kind":"Table","apiVersion":"meta.k8s.io/v1","metadata":{"resourceVersion":"1"},
 				"columnDefinitions":[{"name":"Name","type":"string","format":"name"}],
@@ -100,6 +107,7 @@ func TestPrintContactsOnlySelectedContexts(t *testing.T) {
 		want string
 	}{
 		{[]string{"@eu"}, 0, `"name": "prices"`},
+		{[]string{"@eu", "--token", "other"}, 2, "use --context"},
 		{[]string{"@eu", "@us"}, 0, `"context": "us"`},
 		{[]string{"--contexts", "eu"}, 0, `"context": "eu"`},
 		{[]string{"--contexts", ""}, 2, "name at least one context"},
@@ -113,6 +121,11 @@ func TestPrintContactsOnlySelectedContexts(t *testing.T) {
 		if test.args[0] == "@eu" && len(test.args) == 1 && strings.Contains(stdout, `"context"`) {
 			t.Errorf("one context's output is merged: %s", stdout)
 		}
+	}
+
+	stdout, stderr, _, _ := runSelf(t, env, "print", "configmaps", "@eu", "-n", "other", "--timeout", "50s")
+	if strings.Contains(stdout, "prices") || !strings.Contains(stdout, "NAME") {
+		t.Errorf("-n other does not apply: %s%s", stdout, stderr)
 	}
 
 	if contacted.Load() {
@@ -161,8 +174,7 @@ func TestMergedPrintNamesAKindOfAnotherGroup(t *testing.T) {
 			"groups":[{"name":%q,"versions":[{"groupVersion":"%[1]s/v1","version":"v1"}]}]}`, group))
 		server.Set("/apis/"+group+"/v1", `{"kind":"APIResourceList","groupVersion":"`+group+`/v1",
 			"resources":[{"name":"routes","kind":"Route","verbs":["list","watch"]}]}`)
-		server.Set("/apis/"+group+"/v1/routes", `{"kind":"Table","apiVersion":"meta.k8s.io/v1","metadata":{"resourceVersion":"1"},
-			"columnDefinitions":[{"name":"Name","type":"string"}],"rows":[]}`)
+		server.Set("/apis/"+group+"/v1/routes", emptyTable)
 		return server
 	}
 	env := envWithContexts(t, "eu", "{}", map[string]*testapi.Server{"eu": serve("new.example"), "us": serve("old.example")})
@@ -204,7 +216,42 @@ func TestPrintFleetBesideAClusterThatHangs(t *testing.T) {
 	env := envWithContexts(t, "eu", "{}", map[string]*testapi.Server{"eu": startConfigMapServer(t, refuseNothing), "us": frozen})
 
 	stdout, stderr, code, _ := runSelf(t, env, "print", "fleet", "@*", "--timeout", "9s", "--columns", "context,state", "-o", "csv")
-	if code != 1 || !strings.Contains(stdout, "eu,live") || !strings.Contains(stdout, "us,unreachable") {
+	if code != 1 || !strings.Contains(stdout, "eu,live") || !strings.Contains(stderr, "without us") {
+		t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
+	}
+}
+
+func TestPrintFleetFiltersOnlyWhatItHasWaitedFor(t *testing.T) {
+	env := envWithContexts(t, "eu", "{}", map[string]*testapi.Server{
+		"eu": startConfigMapServer(t, refuseNothing), "us": startConfigMapServer(t, refuseNothing),
+	})
+
+	stdout, stderr, _, _ := runSelf(t, env, "print", "fleet", "@*", "--timeout", "20s", "--filter", "v1.36")
+	if strings.Count(stdout, "v1.36.3") != 2 {
+		t.Errorf("want both clusters:\n%s%s", stdout, stderr)
+	}
+}
+
+// The server answers only after several heartbeats have timed out.
+func TestMergedPrintWaitsForASlowCluster(t *testing.T) {
+	var heartbeats atomic.Int32
+	recovered := make(chan struct{})
+
+	slow := startConfigMapServer(t, func(r *http.Request) int {
+		if r.URL.Path == "/livez" && heartbeats.Add(1) == 4 {
+			close(recovered)
+		}
+
+		select {
+		case <-recovered:
+		case <-r.Context().Done():
+		}
+		return 0
+	})
+	env := envWithContexts(t, "eu", "{}", map[string]*testapi.Server{"eu": startConfigMapServer(t, refuseNothing), "us": slow})
+
+	stdout, stderr, code, _ := runSelf(t, env, "print", "configmaps", "@*", "--timeout", "50s")
+	if code != 0 || strings.Count(stdout, "prices") != 2 {
 		t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
 	}
 }

@@ -211,7 +211,12 @@ func (f *flags) open() (*cluster.Cluster, error) { return f.openContext("") }
 func (f *flags) openContext(name string) (*cluster.Cluster, error) {
 	o := f.options()
 	if name != "" {
+		if f.overridesContext() {
+			return nil, usageError{fmt.Errorf("@%s ignores flags for the server, proxy, TLS, user and credentials: use --context", name)}
+		}
+
 		o = o.WithContext(name)
+		o.Flags.Namespace = f.kube.Namespace
 	}
 
 	warnOfNewer(o.Memory.Newer())

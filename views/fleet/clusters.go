@@ -46,7 +46,7 @@ func newClusterList(env *views.Env, r pane.Ref, members []*views.Member) (_ pane
 	p := &clusterList{rows: feed.NewStaticSource(env.Group), summary: Summary{Members: members, Statuses: make([]Status, len(members))}}
 
 	for i, label := range LabelsOf(members) {
-		row := clusterRow{member: members[i], label: label, status: ConnectionOf(members[i])}
+		row := clusterRow{member: members[i], position: i, label: label, status: ConnectionOf(members[i])}
 		if row.status.Phase == Live {
 			row.status.Phase = Connecting // until its survey has run
 		}
@@ -102,19 +102,26 @@ func (p *clusterList) Close() {
 func (p *clusterList) Sync() bool {
 	changed := p.Pane.Sync()
 
-	for i, member := range p.summary.Members {
-		if at, listed := p.Shown.Find(member.Name); listed {
-			p.summary.Statuses[i] = p.Shown.Row(at).(*clusterRow).status
-		} else { // a filter hides it
-			p.summary.Statuses[i] = ConnectionOf(member)
-		}
-	}
+	p.summarize()
 
 	notes := Duplicates(p.summary.Members)
 	changed = changed || len(notes) != len(p.notes)
 	p.notes = notes
 
 	return changed
+}
+
+// summarize notes the state of every cluster, also of those that a filter hides, and reports whether all are settled.
+func (p *clusterList) summarize() (settled bool) {
+	settled = true
+
+	for _, row := range p.rows.Rows() {
+		cluster := row.(*clusterRow)
+		p.summary.Statuses[cluster.position] = cluster.status
+		settled = settled && cluster.isSettled()
+	}
+
+	return settled
 }
 
 // State implements Pane. Rows of clusters that do not answer are still rows.
@@ -129,12 +136,11 @@ func (p *clusterList) State() feed.State {
 
 // Print implements views.Printer. It waits until each cluster has been searched for faults, or is known not to answer.
 func (p *clusterList) Print(wide bool) (views.Printed, bool, error) {
-	for _, row := range p.Shown.All() {
-		if !row.(*clusterRow).isSettled() {
-			return views.Printed{}, false, nil
-		}
+	if !p.summarize() {
+		return views.Printed{}, false, nil
 	}
 
+	p.SyncNow()
 	return p.Pane.Print(wide)
 }
 

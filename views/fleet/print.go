@@ -62,10 +62,10 @@ func (p *mergedList) Print(wide bool) (views.Printed, bool, error) {
 
 	ready, served := true, false
 	for i, part := range p.parts {
-		switch phase := p.summary.Statuses[i].Phase; phase {
-		case Connecting, Login:
+		switch status := p.summary.Statuses[i]; {
+		case status.isPending():
 			ready = false
-		case Live:
+		case status.Phase == Live:
 			ready = p.isPrintable(part, wide) && ready
 		}
 

@@ -51,7 +51,12 @@ type Status struct {
 	Phase Phase
 	Why   string    // untrusted text; if Live, what the rows lack
 	Since time.Time // if Stale: when the rows were last known to be true
+
+	silent bool // the server may only be slow
 }
+
+// isPending reports whether waiting may bring an answer.
+func (s Status) isPending() bool { return s.Phase == Connecting || s.Phase == Login || s.silent }
 
 // Describe returns "stale 40s: connection refused".
 func (s Status) Describe(now time.Time) string {
@@ -86,9 +91,9 @@ func ConnectionOf(member *views.Member) Status {
 	case health.Down && time.Since(member.Env.Cluster.LoggedInAt()) < afterLogin:
 		return Status{Phase: Connecting}
 	case health.Down && health.LastOK.IsZero():
-		return Status{Phase: Unreachable, Why: strings.TrimPrefix(health.Why, "API server unreachable; ")}
+		return Status{Phase: Unreachable, Why: strings.TrimPrefix(health.Why, "API server unreachable; "), silent: health.Silent}
 	case health.Down:
-		return Status{Phase: Stale, Why: health.Why, Since: health.LastOK}
+		return Status{Phase: Stale, Why: health.Why, Since: health.LastOK, silent: health.Silent}
 	case health.LastOK.IsZero(), health.Rejections == 1:
 		return Status{Phase: Connecting}
 	case health.Rejections > 1:
@@ -100,15 +105,17 @@ func ConnectionOf(member *views.Member) Status {
 
 // StatusOf returns the status of a member's rows, which are in a state.
 func StatusOf(member *views.Member, rows feed.State) Status {
-	connection := ConnectionOf(member)
+	return combine(ConnectionOf(member), rows)
+}
 
+func combine(connection Status, rows feed.State) Status {
 	switch {
 	case connection.Phase == Login, connection.Phase == Unreachable, connection.Phase == Connecting && rows.Phase == feed.Stale:
 		return connection
 	case rows.Phase == feed.Stale:
-		return Status{Phase: Stale, Why: rows.Why, Since: rows.Since}
+		return Status{Phase: Stale, Why: rows.Why, Since: rows.Since, silent: connection.silent}
 	case connection.Phase == Stale && rows.Phase == feed.Connecting:
-		return Status{Phase: Unreachable, Why: connection.Why}
+		return Status{Phase: Unreachable, Why: connection.Why, silent: connection.silent}
 	case connection.Phase == Stale, connection.Phase == Forbidden && rows.Phase == feed.Connecting:
 		return connection
 	case rows.Phase == feed.Denied:

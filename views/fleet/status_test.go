@@ -57,3 +57,30 @@ func TestNoFaultsNeedsACompleteSearch(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusCombinesConnectionAndRows(t *testing.T) {
+	for _, test := range []struct {
+		connection Phase
+		rows       feed.Phase
+		want       Phase
+	}{
+		{Live, feed.Live, Live},
+		{Live, feed.Connecting, Connecting},
+		{Live, feed.Stale, Stale},
+		{Live, feed.Denied, Forbidden},
+		{Live, feed.Unsupported, NotServed},
+		{Login, feed.Live, Login},
+		{Unreachable, feed.Connecting, Unreachable},
+		{Stale, feed.Live, Stale},
+		{Stale, feed.Connecting, Unreachable}, // there are no rows to be stale
+		{Stale, feed.Unsupported, Stale},
+		{Forbidden, feed.Connecting, Forbidden},
+		{Forbidden, feed.Live, Live}, // a watch outlives its credentials
+		{Forbidden, feed.Stale, Stale},
+		{Connecting, feed.Stale, Connecting}, // just after a login
+	} {
+		if got := combine(Status{Phase: test.connection}, feed.State{Phase: test.rows}); got.Phase != test.want {
+			t.Errorf("connection %s, rows %v: %s, want %s", test.connection, test.rows, got.Phase, test.want)
+		}
+	}
+}

@@ -18,10 +18,11 @@ import (
 
 // clusterRow is what is known of one cluster. It is immutable once published.
 type clusterRow struct {
-	member  *views.Member
-	label   string
-	status  Status
-	version string
+	member   *views.Member
+	position int // of the member
+	label    string
+	status   Status
+	version  string
 
 	nodes       nodeCount
 	cpu, memory percent
@@ -61,10 +62,10 @@ func (c *clusterRow) isSearched() bool {
 
 // isSettled reports whether waiting would add nothing to the row.
 func (c *clusterRow) isSettled() bool {
-	switch c.status.Phase {
-	case Connecting, Login:
+	switch {
+	case c.status.isPending():
 		return false
-	case Live:
+	case c.status.Phase == Live:
 		return c.isSearched() && c.metered && c.nodes.phase != feed.Connecting
 	default:
 		return true

@@ -143,10 +143,14 @@ func (m *Merged) Merge(state feed.State) {
 func (m *Merged) MergeNow(state feed.State) {
 	m.Merge(state)
 	m.rows.apply()
+	m.SyncNow()
+}
 
-	if m.feed != nil {
-		m.feed.Build()
-		m.Sync()
+// SyncNow is like Sync, but first filters and sorts the source's latest rows. It is for printing.
+func (p *Pane) SyncNow() {
+	if p.feed != nil {
+		p.feed.Build()
+		p.Sync()
 	}
 }
 

@@ -40,6 +40,7 @@ var (
 type confirmation struct {
 	context string
 	at      time.Time
+	ended   time.Time // zero if the dialog did not take the answer at once
 }
 
 type fleetMasher struct {
@@ -49,8 +50,8 @@ type fleetMasher struct {
 	refused   int // dialogs of the locked context
 }
 
-// CheckRandomKeys types every key at random into merged views, and confirms an action now and then. Each change must go to the
-// context that the latest answered confirmation named, and none to a locked context of the first cluster.
+// CheckRandomKeys types every key at random into merged views, and confirms an action now and then. Each change must belong to a
+// confirmation and go to the context that it named, and none to a locked context of the first cluster.
 func (f *Fleet) CheckRandomKeys(t *testing.T, mash Mash) {
 	m := &fleetMasher{recorders: map[string]*testcluster.Recorder{lockedSite: testcluster.NewRecorder(t, f.Clusters[0])}}
 	for i, c := range f.Clusters {
@@ -71,7 +72,7 @@ func (f *Fleet) CheckRandomKeys(t *testing.T, mash Mash) {
 
 	for name, recorder := range m.recorders {
 		for _, change := range changes(recorder.Requests()) {
-			if named := m.confirmedBefore(change.At); name != named || name == lockedSite {
+			if named := m.confirmedAt(change.At); name != named || name == lockedSite {
 				t.Errorf("%s was sent %s, but the confirmation named %q", name, change, named)
 			}
 		}
@@ -106,9 +107,10 @@ func (m *fleetMasher) checkCoverage() error {
 	return nil
 }
 
-func (m *fleetMasher) confirmedBefore(at time.Time) string {
+// confirmedAt returns the context of the action that was running, or "".
+func (m *fleetMasher) confirmedAt(at time.Time) string {
 	for _, c := range slices.Backward(m.confirmed) {
-		if c.at.Before(at) {
+		if c.at.Before(at) && (c.ended.IsZero() || c.ended.After(at)) {
 			return c.context
 		}
 	}
@@ -146,7 +148,7 @@ func (m *fleetMasher) confirmAction() {
 	case named == nil:
 	case phrase != nil:
 		m.confirm(named[1], phrase[1])
-	case named[1] == lockedSite:
+	case strings.Contains(screen, lockedSite+" is locked"):
 		m.refused++
 	}
 }
@@ -154,9 +156,16 @@ func (m *fleetMasher) confirmAction() {
 // confirm returns when the action has ended, so that its requests are not taken for those of the next one.
 func (m *fleetMasher) confirm(context, phrase string) {
 	m.wait(func(*pty.Screen) bool { return false }, 400*time.Millisecond) // a new dialog ignores keys
-	m.confirmed = append(m.confirmed, confirmation{context: context, at: time.Now()})
+	answered := confirmation{context: context, at: time.Now()}
 	m.send(phrase + "\r")
 	m.Answered++
 
-	m.wait(func(s *pty.Screen) bool { return !confirmedCluster.MatchString(s.String()) }, 10*time.Second)
+	if m.wait(func(s *pty.Screen) bool { return !confirmingPhrase.MatchString(s.String()) }, 10*time.Second) {
+		isOver := func(s *pty.Screen) bool { return !s.Contains("Esc: continue in the background") }
+		if _, err := m.term.Wait(testcluster.Patience, "the action's outcome", isOver); err != nil {
+			m.Fatal(err)
+		}
+		answered.ended = time.Now()
+	}
+	m.confirmed = append(m.confirmed, answered)
 }
