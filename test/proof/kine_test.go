@@ -46,7 +46,7 @@ func TestProofKine(t *testing.T) {
 		{[]string{"print", "members"}, testcluster.ExitFailed, []string{`not available: this is kine`}},
 		{[]string{"print", "overview"}, 0, []string{`etcd +unknown +not available +this is kine`}},
 		{[]string{"print", "search", "/registry/configmaps/"}, 0, strings.Fields(string(keys))},
-		{[]string{"print", "history", "/registry/configmaps/shop/prices"}, 0, []string{`created +- .*kubectl-create`}},
+		{[]string{"print", "history", "/registry/configmaps/shop/prices"}, 0, []string{`created +kubectl-create`}},
 		{[]string{"print", "configmaps", "-n", "shop", "--source", "etcd"}, 0, []string{`prices +1`}},
 		{[]string{"print", "clusterroles", "--source", "etcd"}, 0, []string{`cluster-admin`, `system:volume-scheduler`}},
 		{[]string{"print", "deleted", "-n", "shop", "--source", "etcd"}, 0, []string{`offers`}},
@@ -71,7 +71,7 @@ func TestProofKine(t *testing.T) {
 	term.WaitFor("─ overview", "✓ kine")
 	for _, view := range []string{"members", "findings", "keys /registry", "overview"} {
 		term.Command(view, "─ "+strings.Fields(view)[0], "✓ API up ✓ kine")
-		if s := term.WaitFor("kine"); regexp.MustCompile(`no leader|quorum|✗ etcd`).MatchString(s) {
+		if s := term.WaitFor("kine"); regexp.MustCompile(`no leader|quorum|✗ etcd|read +failed`).MatchString(s) {
 			t.Errorf("a false alarm:\n%s", s)
 		}
 	}

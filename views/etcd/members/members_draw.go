@@ -225,7 +225,7 @@ func (p *members) drawTimeline(a draw.Area, now time.Time, from int) {
 	if n == 0 {
 		text := "no leader observed yet"
 		if p.etcd.Kine {
-			text = "kine has no leader"
+			text = "not applicable: kine does not use Raft"
 		}
 		f.Text("", theme.Dim, text)
 	}

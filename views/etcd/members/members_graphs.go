@@ -36,10 +36,15 @@ func measuresOf(m *etcd.MemberRow) []measure {
 		}
 	}
 	ms := func(v float64) string { return figure.RTT(time.Duration(v)) }
+	unread := "not measured"
+	if m.Linearizable.Err != "" {
+		unread = "failed"
+	}
+
 	all := []measure{
 		{name: "lag", get: func(s *etcd.Sample) float64 { return float64(s.Lag) }, text: func(v float64) string { return fmt.Sprintf("%.0f", v) },
 			warn: lagWarning, lack: "unknown", more: trend(m)},
-		{name: "read", get: duration(func(s *etcd.Sample) time.Duration { return s.RTT }), text: ms, lack: "failed",
+		{name: "read", get: duration(func(s *etcd.Sample) time.Duration { return s.RTT }), text: ms, lack: unread,
 			more: detail.Span(theme.Default, "serializable %s", readText(m.Serializable))},
 	}
 	for i := range quantiles {
