@@ -4,6 +4,7 @@ package audit
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"regexp"
@@ -100,18 +101,36 @@ func TestProofPodSecurity(t *testing.T) {
 		must(t, err)
 		_, err = core.Pods(ns.Name).Create(t.Context(), generatedPod(r), metav1.CreateOptions{})
 		must(t, err)
-		level := "privileged"
+	}
+
+	admits := func(namespace, level string) bool {
+		*warned = nil
+		patch := fmt.Appendf(nil, `{"metadata": {"labels": {%q: %q}}}`, label, level)
+		_, err := core.Namespaces().Patch(t.Context(), namespace, types.MergePatchType, patch, metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}})
+		must(t, err)
+		return len(*warned) == 0
+	}
+
+	// Admission reads pods from an informer. When that has the last one, it has them all.
+	c.Kubectl(t, "run", "last", "--namespace", "default", "--image", "app", "--privileged")
+	testcluster.Eventually(t, testcluster.Patience, "the last pod in admission's cache", func() error {
+		if admits("default", "baseline") {
+			return errors.New("there is no warning")
+		}
+		return nil
+	})
+
+	for i := range pods {
+		namespace, level := fmt.Sprint("n", i), "privileged"
 		for _, try := range []string{"baseline", "restricted"} {
-			*warned = nil
-			patch := fmt.Appendf(nil, `{"metadata": {"labels": {%q: %q}}}`, label, try)
-			_, err = core.Namespaces().Patch(t.Context(), ns.Name, types.MergePatchType, patch, metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}})
-			if must(t, err); len(*warned) == 0 {
+			if admits(namespace, try) {
 				level = try
 			}
 		}
-		want["Namespace/"+ns.Name] = level
+		want["Namespace/"+namespace] = level
 		counts[level]++
 	}
+
 	could := regexp.MustCompile(`No current pod violates the (\w+) level`)
 	for _, x := range checks(t, c.Env(t))["pod-security-enforced"].Results {
 		got := append(could.FindStringSubmatch(x.Why), "", "privileged")[1]
