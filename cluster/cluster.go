@@ -87,6 +87,7 @@ type Identity struct {
 type Cluster struct {
 	opt        Options
 	guard      *guard.Guard
+	route      Route
 	kube       *Kube
 	etcd       *Etcd
 	missing    []Missing

@@ -46,6 +46,7 @@ func (o Options) tolerates(p *kubeProblem) bool {
 type kubeSource struct {
 	config   *rest.Config
 	identity Identity
+	route    Route
 	cert     ClientCertificate
 	explicit bool
 	others   []string // names of the other contexts
@@ -152,7 +153,7 @@ func fromLoader(flags *genericclioptions.ConfigFlags) (*kubeSource, error) {
 			fix: "use an exec credential plugin instead",
 		}
 	}
-	src := &kubeSource{config: cfg, identity: id, others: slices.Sorted(maps.Keys(raw.Contexts))}
+	src := &kubeSource{config: cfg, identity: id, route: RouteOf(&raw, name), others: slices.Sorted(maps.Keys(raw.Contexts))}
 	src.others = slices.DeleteFunc(src.others, func(other string) bool { return other == name })
 	src.cert, err = clientCertificate(cfg)
 	if err != nil {

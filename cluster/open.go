@@ -47,6 +47,7 @@ func (c *Cluster) openKube() error {
 	}
 	if err == nil {
 		c.identity, c.others, c.kube.cert = k.identity, k.others, k.cert
+		c.route = k.route
 		if c.kube.login != nil {
 			c.kube.login.Reload = func() (*rest.Config, error) { return c.reread(k.config.Host) }
 			c.kube.login.Gate = c.opt.Logins

@@ -36,11 +36,11 @@ case $code in 0|130) ;; *) printf '\n%s exited with code %s. Press Enter to retu
 exit $code`
 
 // startProgram implements [views.Env.Start] on fathom's terminal.
-func startProgram(ctx context.Context, s *term.Screen, c *cluster.Cluster, kubeconfig string, was way, p views.Program) (string, error) {
+func startProgram(ctx context.Context, s *term.Screen, c *cluster.Cluster, kubeconfig string, was cluster.Route, p views.Program) (string, error) {
 	if c.ReadOnly() {
 		return "", errors.New("read-only mode: external commands are disabled")
 	}
-	if p.Context == c.Identity().Context && wayOf(kubeconfig, p.Context) != was {
+	if p.Context == c.Identity().Context && readRoute(kubeconfig, p.Context) != was {
 		return "", fmt.Errorf("%s was not started: kubeconfig context %s now points to a different cluster or user. Reconnect with :ctx %s", p.Argv[0], p.Context, p.Context)
 	}
 	file, remove, err := chooseContext(p.Context)
@@ -65,20 +65,14 @@ func startProgram(ctx context.Context, s *term.Screen, c *cluster.Cluster, kubec
 	return text[max(0, len(text)-maxOutput):], programError(p, err, text)
 }
 
-// way is how a context of the kubeconfig leads to its cluster, and as whom.
-type way struct{ server, proxy, tlsName, user string }
-
-// wayOf returns the zero way if there is no such context, or if the file cannot be read: programs say that themselves.
-func wayOf(kubeconfig, name string) way {
+// readRoute returns the zero route if there is no such context, or if the file cannot be read: programs say that themselves.
+func readRoute(kubeconfig, name string) cluster.Route {
 	now, err := (&clientcmd.ClientConfigLoadingRules{Precedence: filepath.SplitList(kubeconfig)}).Load()
-	if err != nil || now.Contexts[name] == nil {
-		return way{}
+	if err != nil {
+		return cluster.Route{}
 	}
-	w := way{user: now.Contexts[name].AuthInfo}
-	if c := now.Clusters[now.Contexts[name].Cluster]; c != nil {
-		w.server, w.proxy, w.tlsName = strings.TrimSuffix(c.Server, "/"), c.ProxyURL, c.TLSServerName
-	}
-	return w
+
+	return cluster.RouteOf(now, name)
 }
 
 // otherIdentity returns the flag by which fathom uses another cluster or user than the context says, or "". Programs only know the context.

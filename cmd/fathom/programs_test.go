@@ -19,7 +19,7 @@ func TestProgramsUseTheClusterOnTheScreen(t *testing.T) {
 	seen := filepath.Join(t.TempDir(), "seen")
 	c := testviews.OpenAPI(t, srv, false)
 	p := views.Program{Argv: []string{"sh", "-c", `cp "${KUBECONFIG%%:*}" "$TO"; echo "$KUBECONFIG"`}, Env: []string{"TO=" + seen}, Context: "on-screen", Background: true}
-	out, err := startProgram(t.Context(), nil, c, mine, way{}, p)
+	out, err := startProgram(t.Context(), nil, c, mine, cluster.Route{}, p)
 	if err != nil || !strings.HasSuffix(strings.TrimSpace(out), ":"+mine) {
 		t.Fatalf("%q, %v", out, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -157,13 +158,16 @@ func (all *sources) programStarter(c *cluster.Cluster) func(context.Context, vie
 		return func(context.Context, views.Program) (string, error) { return "", views.ErrDemo }
 	}
 
-	way := wayOf(f.kubeconfig(), c.Identity().Context)
+	route := c.Route()
+	if id := c.Identity(); !slices.Contains(filepath.SplitList(f.kubeconfig()), id.Source) { // such as a node's admin.conf
+		route = readRoute(f.kubeconfig(), id.Context)
+	}
 
 	return func(ctx context.Context, p views.Program) (string, error) {
 		if flag := f.otherIdentity(); flag != "" {
 			return "", fmt.Errorf("%s was not started: --%s cannot be passed to external commands. Start fathom without that flag", p.Argv[0], flag)
 		}
-		return startProgram(ctx, all.screen, c, f.kubeconfig(), way, p)
+		return startProgram(ctx, all.screen, c, f.kubeconfig(), route, p)
 	}
 }
 
