@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd"
 
+	"fathom/cluster"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testviews"
 	"fathom/views"
@@ -28,10 +29,10 @@ func TestProgramsUseTheClusterOnTheScreen(t *testing.T) {
 		t.Errorf("kubectl would read %+v, %v", merged, err)
 	}
 	p.Argv = []string{"sh", "-c", "echo first; echo why >&2; exit 3"}
-	if _, err := startProgram(t.Context(), nil, c, mine, way{}, p); err == nil || !strings.HasSuffix(err.Error(), "exit status 3: why") {
+	if _, err := startProgram(t.Context(), nil, c, mine, cluster.Route{}, p); err == nil || !strings.HasSuffix(err.Error(), "exit status 3: why") {
 		t.Errorf("a program that fails: %v", err)
 	}
-	if _, err := startProgram(t.Context(), nil, testviews.OpenAPI(t, srv, true), mine, way{}, p); err == nil || !strings.Contains(err.Error(), "read-only") {
+	if _, err := startProgram(t.Context(), nil, testviews.OpenAPI(t, srv, true), mine, cluster.Route{}, p); err == nil || !strings.Contains(err.Error(), "read-only") {
 		t.Errorf("in read-only mode: %v", err)
 	}
 }

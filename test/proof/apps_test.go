@@ -212,7 +212,10 @@ func appsByScript(t *testing.T, c *testcluster.Cluster) map[string]string {
 	}
 	for _, o := range list.Items {
 		switch o.Kind {
-		case "Deployment", "StatefulSet", "DaemonSet", "CronJob":
+		case "Deployment", "StatefulSet", "DaemonSet", "CronJob", "ReplicaSet":
+			if owner, _ := top(o); owner != o { // a ReplicaSet counts only under an operator's resource
+				continue
+			}
 			a := of(o)
 			for _, c := range append(o.Spec.Template.Spec.Containers, o.Spec.JobTemplate.Spec.Template.Spec.Containers...) {
 				a.versions = append(a.versions, c.Image[strings.LastIndex(c.Image, ":")+1:])
