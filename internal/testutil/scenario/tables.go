@@ -108,7 +108,7 @@ func parseTable(s string) map[string]map[string]string {
 
 // sameCell compares what does not change while both are asked: of ages that they are about the same.
 func sameCell(title, a, b string) bool {
-	none := []string{"", "-", "<none>", "<unset>"}
+	none := []string{"", "-", "<none>", "<unset>", "<unknown>"}
 	if strings.EqualFold(a, b) || slices.Contains(none, a) && slices.Contains(none, b) {
 		return true
 	}
@@ -120,10 +120,24 @@ func sameCell(title, a, b string) bool {
 	case "READY": // 2/3, where kubectl has two columns for some kinds
 		a, _, _ = strings.Cut(a, "/")
 		return a == b
+	case "ENDPOINTS":
+		return sameAddresses(strings.Fields(a), b)
+	case "PORTS": // of an EndpointSlice; kubectl repeats a number that TCP and UDP share
+		return a == strings.Join(slices.Compact(strings.Split(b, ",")), ",")
 	case "DURATION": // of a failed job kubectl counts on
 		return true
 	}
 	da, oka := figure.ParseAge(a)
 	db, okb := figure.ParseAge(b)
 	return oka && okb && (da-db).Abs() <= max(da/20, time.Minute)
+}
+
+// sameAddresses allows for kubectl, which shows three addresses and counts the others.
+func sameAddresses(all []string, kubectl string) bool {
+	const shown = 3
+	if len(all) <= shown {
+		return kubectl == strings.Join(all, ",")
+	}
+
+	return kubectl == fmt.Sprintf("%s + %d more...", strings.Join(all[:shown], ","), len(all)-shown)
 }
