@@ -230,6 +230,11 @@ func (r *Report) HasUnknown(least finding.Severity) bool {
 // ReadFailed reports whether a server error or a timeout has left the report incomplete.
 func (r *Report) ReadFailed() bool { return slices.ContainsFunc(r.Gaps, coverage.Gap.Fails) }
 
+// ReadFailedBeyondKubelets is [Report.ReadFailed] without the requests that the API server proxies to kubelets.
+func (r *Report) ReadFailedBeyondKubelets() bool {
+	return slices.ContainsFunc(r.Gaps, func(gap coverage.Gap) bool { return gap.Fails() && gap.Resource != string(kubelets) })
+}
+
 // Worst orders checks by how much attention they need.
 func Worst(a, b Outcome) int {
 	return cmp.Or(cmp.Compare(slices.Index(Statuses, a.Status), slices.Index(Statuses, b.Status)), cmp.Compare(b.Level, a.Level))

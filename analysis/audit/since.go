@@ -19,7 +19,12 @@ type Since struct {
 	Fixed []Change  `json:"fixed"`
 	// Unknown are failures of which it can no longer be told.
 	Unknown []Change `json:"unknown"`
+	// NewChecks are the IDs of the checks that the earlier report does not have. Their failures may be old.
+	NewChecks []string `json:"newChecks"`
 }
+
+// IsNewCheck reports whether the earlier report lacks a check. Without such a report, s is nil.
+func (s *Since) IsNewCheck(id string) bool { return s != nil && slices.Contains(s.NewChecks, id) }
 
 // Change is a failure in the earlier report.
 type Change struct {
@@ -54,9 +59,14 @@ func (r *Report) Compare(old *Report) error {
 	if old.Namespaces != r.Namespaces {
 		return fmt.Errorf("the earlier report covers %s: rerun the audit with the same scope", Clean(cmp.Or(old.Namespaces, "the whole cluster")))
 	}
-	r.Since = &Since{At: old.At, Fixed: []Change{}, Unknown: []Change{}}
+	r.Since = &Since{At: old.At, Fixed: []Change{}, Unknown: []Change{}, NewChecks: []string{}}
 	was, is := old.statuses(), r.statuses()
 	for _, c := range r.Checks {
+		if !old.hasChecked(c.ID, "") {
+			r.Since.NewChecks = append(r.Since.NewChecks, c.ID)
+			continue
+		}
+
 		for i := range c.Results {
 			if x := &c.Results[i]; x.Status == Fail && !x.System && x.ownerUnread == "" && was.rulesOutFailure(c.ID, x.Object) {
 				x.New = true

@@ -47,7 +47,8 @@ Each check is reported as pass, fail, unknown, not applicable, or accepted (by a
 exception). There is no score. With -n, only namespace-level checks run.
 
 Exits 3 if a result matches --fail-on or --fail-on-unknown. Otherwise exits 1 if
-the audit could not run, or if a server error or timeout left it incomplete.`,
+the audit could not run, or if a server error or timeout left it incomplete.
+Without these flags, unreachable kubelets only cause a warning.`,
 		Example: `  # Write an HTML report, and log every request sent
   fathom audit -o html --request-log requests.jsonl >audit.html
 
@@ -150,10 +151,13 @@ func runAudit(ctx context.Context, f *flags, a auditFlags) error {
 func (a auditFlags) exitCodeOf(r *audit.Report) error {
 	least := finding.Severity(max(0, slices.Index(severities, a.failOn)))
 
+	// Some API servers can never reach their kubelets. That only fails a run whose exit code vouches for the checks.
+	isGate := a.failOn != "" || a.failOnUnknown
+
 	switch {
 	case a.failOn != "" && r.Fails(least), a.failOnUnknown && r.HasUnknown(least):
 		return exitFindings
-	case r.ReadFailed():
+	case r.ReadFailedBeyondKubelets(), isGate && r.ReadFailed():
 		return exitCode(exitFailed)
 	default:
 		return nil

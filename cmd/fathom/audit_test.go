@@ -52,3 +52,38 @@ func TestAuditExitCodes(t *testing.T) {
 		})
 	}
 }
+
+func TestAuditWithUnreachableKubelets(t *testing.T) {
+	for name, c := range map[string]struct {
+		flag, alsoFailing string
+		wantCode          int
+	}{
+		"plain":            {"--all", "", 0},
+		"beside an outage": {"--all", "/api/v1/pods", 1},
+		"fail on findings": {"--fail-on=critical", "", 1},
+		"fail on unknown":  {"--fail-on-unknown", "", 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server := testapi.Start(t, func(w http.ResponseWriter, r *http.Request) bool {
+				fails := r.URL.Path == "/api/v1/nodes/a/proxy/configz" || r.URL.Path == c.alsoFailing
+				if fails {
+					testapi.Fail(w, http.StatusServiceUnavailable, "", "from the test")
+				}
+				return fails
+			})
+			server.Set("/api/v1", `{"kind": "APIResourceList", "groupVersion": "v1", "resources": [
+				{"name": "nodes", "kind": "Node", "verbs": ["get", "list", "watch"]},
+				{"name": "pods", "kind": "Pod", "namespaced": true, "verbs": ["get", "list", "watch"]}]}`)
+			server.Set("/api/v1/nodes", `{"apiVersion": "v1", "kind": "NodeList", "items": [
+				{"metadata": {"name": "a"}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}}]}`)
+
+			home := t.TempDir()
+			_, stderr, code, _ := runSelf(t, []string{"HOME=" + home}, "audit", c.flag, "--no-etcd",
+				"--host-root", home, "--kubeconfig", testapi.Kubeconfig(t, home, "test", server.URL, `{"token": "t"}`))
+
+			if code != c.wantCode || !strings.Contains(stderr, "kubelets") {
+				t.Errorf("got exit code %d and %q, want %d and a warning about kubelets", code, stderr, c.wantCode)
+			}
+		})
+	}
+}

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"io"
+	"slices"
 	"strconv"
 
 	"fathom/analysis/audit"
@@ -17,6 +18,9 @@ var csvHeader = []string{
 // writeCSV writes a row for each result, the worst check first.
 func writeCSV(w io.Writer, r *audit.Report) error {
 	rows := [][]string{csvHeader}
+	if r.Since != nil {
+		rows[0] = append(slices.Clip(csvHeader), "NEW CHECK")
+	}
 
 	for _, c := range entriesOf(r) {
 		for _, x := range c.Results {
@@ -29,10 +33,15 @@ func writeCSV(w io.Writer, r *audit.Report) error {
 				isNew = strconv.FormatBool(x.New)
 			}
 
-			rows = append(rows, []string{
+			row := []string{
 				string(x.Status), c.Severity, c.ID, c.Group, c.CIS, c.Title, problem, x.Object, x.Field, x.Why, x.Source,
 				remediation, strconv.FormatBool(x.System), isNew, x.Until, x.Reason,
-			})
+			}
+			if r.Since != nil {
+				row = append(row, strconv.FormatBool(r.Since.IsNewCheck(c.ID)))
+			}
+
+			rows = append(rows, row)
 		}
 	}
 

@@ -47,6 +47,9 @@ func writeMarkdown(to io.Writer, r *audit.Report, all bool) error {
 		for _, c := range s.Unknown {
 			fmt.Fprintf(w, "- Not rechecked: %s\n", joined(" ", code(c.Check), code(c.Object)))
 		}
+		for _, id := range s.NewChecks {
+			fmt.Fprintf(w, "- New check: %s\n", code(id))
+		}
 	}
 
 	for _, s := range doc.Sections {

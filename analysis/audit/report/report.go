@@ -66,6 +66,9 @@ func changes(s *audit.Since) string {
 	if n := len(s.Unknown); n > 0 {
 		text += fmt.Sprintf(", %d not rechecked", n)
 	}
+	if n := len(s.NewChecks); n > 0 {
+		text += "; " + figure.Plural(n, "new check") + " not compared"
+	}
 	return text + "."
 }
 

@@ -72,3 +72,34 @@ func TestSARIF(t *testing.T) {
 		t.Errorf("%d are suppressed, and %d differ", suppressed, len(prints))
 	}
 }
+
+func TestNewCheckIsNoNewFinding(t *testing.T) {
+	outcome := func(id string, status audit.Status) audit.Outcome {
+		return audit.Outcome{ID: id, Group: audit.Security, Status: status, Results: []audit.Result{{Status: status, Object: "Pod/" + id}}}
+	}
+
+	r := &audit.Report{Checks: []audit.Outcome{outcome("known", audit.Fail), outcome("recent", audit.Fail)}}
+	if err := r.Compare(&audit.Report{Checks: []audit.Outcome{outcome("known", audit.Pass)}}); err != nil {
+		t.Fatal(err)
+	}
+
+	for format, wanted := range map[string][]string{
+		"table":    {"1 new, 0 fixed; 1 new check not compared.", "recent (new check)", "[new] Pod/known"},
+		"markdown": {"- New check: " + code("recent")},
+		"html":     {`new check</span> <a href="#recent">`},
+		"json":     {`"new": 1,`, `"newChecks": [ "recent" ]`},
+		"csv":      {"REASON,NEW CHECK", "Pod/known,,,,,false,true,,,false", "Pod/recent,,,,,false,false,,,true"},
+		"sarif":    {`"new-check"`, `"baselineState": "new"`, `"baselineState": "unchanged"`},
+	} {
+		var out strings.Builder
+		if err := Write(&out, r, format, Options{}); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, want := range wanted {
+			if strings.Count(strings.Join(strings.Fields(out.String()), " "), want) != 1 {
+				t.Errorf("%s: want %q once in\n%s", format, want, &out)
+			}
+		}
+	}
+}

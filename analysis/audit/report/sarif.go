@@ -86,6 +86,9 @@ func sarifOf(r *audit.Report) sarifLog {
 	for i, c := range r.Checks {
 		rule := sarifRule{ID: c.ID, Short: sarifText{c.Heading()}, Full: sarifText{c.Title}, Help: sarifText{plain.Replace(c.Fix)}}
 		rule.Properties.Tags = []string{c.Group}
+		if r.Since.IsNewCheck(c.ID) { // baselineState has no value for that
+			rule.Properties.Tags = append(rule.Properties.Tags, "new-check")
+		}
 		driver.Rules = append(driver.Rules, rule)
 		for _, x := range c.Results {
 			if x.Status != audit.Pass && x.Status != audit.NotApplicable {

@@ -32,6 +32,9 @@ func writeTable(to io.Writer, r *audit.Report, o Options) error {
 		for _, c := range s.Unknown {
 			w.writeLine("  unknown", 10, joined("  ", c.Check, c.Object))
 		}
+		for _, id := range s.NewChecks {
+			w.writeLine("  added", 10, id+"  (new check)")
+		}
 	}
 
 	for _, s := range doc.Sections {
