@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// maxValues limits the keys and values of one document. The parser needs some hundred bytes for each, however short it is.
-	maxValues = 400_000
+	// MaxValues limits the keys and values of one document. The parser needs some hundred bytes for each, however short it is.
+	MaxValues = 400_000
 	// maxAliased limits how many bytes aliases add to a text. A value counts as its length and valueBytes.
 	maxAliased = 4 << 20
 	valueBytes = 16
@@ -54,7 +54,7 @@ func (r *reader) expand(n *yaml.Node, anchors map[*yaml.Node]int) int {
 }
 
 func checkValues(doc []byte, line int) error {
-	if Values(doc) > maxValues {
+	if Values(doc) > MaxValues {
 		return &Error{line, "the document exceeds the limit of 400,000 keys and values: split it"}
 	}
 	return nil

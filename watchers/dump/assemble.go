@@ -24,6 +24,13 @@ func (l *loader) assemble() error {
 		l.Format = ClusterInfo
 	}
 
+	if l.Format == Insights {
+		for _, list := range l.lists {
+			list.place.kind = kindInInsights(list.file)
+		}
+	}
+
+	l.readVeleroRecord()
 	if l.lacksIndex() {
 		l.unreadable(IndexFile, errors.New("the file is missing, so any resource may be incomplete"))
 	}
@@ -58,6 +65,12 @@ func (l *loader) assemble() error {
 	l.Collected, l.TimeEstimated = l.collectionTime(time.Unix(cmp.Or(newest, time.Now().Unix()), 0))
 	l.ServerVersion = cmp.Or(l.version, l.versionOfOpenShift(c))
 	l.Namespaces = knownNamespaces(c)
+	l.WithoutStatuses = l.lacksStatuses(c)
+	l.assignLogs(c.byName["pods"].Objects)
+
+	if l.sharedUIDs = l.findSharedUIDs(c); l.sharedUIDs.has(l.ClusterUID) {
+		l.ClusterUID = ""
+	}
 
 	l.settleCoverage(c)
 	l.publish(c)
@@ -111,7 +124,7 @@ func (l *list) declaredKind(c *catalog) schema.GroupVersionKind {
 		return r.GVK()
 	}
 
-	return schema.GroupVersionKind{}
+	return l.place.kind
 }
 
 // completeKinds gives items their list's kind, which the API server does not repeat.
@@ -226,7 +239,9 @@ func (r *collection) keepNewestCopies() {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.revision, a.revision), cmp.Compare(a.order, b.order))
 	})
 
-	for _, e := range slices.CompactFunc(r.entries, func(a, b *entry) bool { return compareNames(a.Object, b.Object) == 0 }) {
+	r.entries = slices.CompactFunc(r.entries, func(a, b *entry) bool { return compareNames(a.Object, b.Object) == 0 })
+
+	for _, e := range r.entries {
 		if strings.Contains(e.Namespace+e.Name, mask.Hidden) {
 			r.broken[e.Namespace] = true
 			r.Why = "names are redacted, so several objects may be shown as one"
@@ -239,8 +254,6 @@ func (r *collection) keepNewestCopies() {
 			r.Why = fmt.Sprintf("mixed API versions are not supported (%s and %s)", kind.GroupVersion(), r.Version)
 		}
 	}
-
-	r.entries = nil
 }
 
 func compareNames(a, b Object) int {
@@ -274,6 +287,8 @@ func (l *loader) publish(c *catalog) {
 
 	l.byName = map[schema.GroupResource]*Resource{}
 	for _, r := range c.all {
+		r.entries = nil
+
 		if r.seen || !fullDiscovery && !isPrerelease(r.Version) {
 			l.Resources = append(l.Resources, &r.Resource)
 			l.byName[r.GVR().GroupResource()] = &r.Resource

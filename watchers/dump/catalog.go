@@ -32,6 +32,7 @@ type catalog struct {
 type collection struct {
 	Resource
 	seen       bool // the dump shows that it was served
+	defined    bool // by a CRD in the dump
 	omitsEmpty bool // see layout
 	entries    []*entry
 	listed     map[string]bool // namespaces, and "" for the cluster
@@ -107,6 +108,8 @@ func guessPlural(kind schema.GroupVersionKind) string {
 	}
 
 	switch {
+	case endsWith("constraints"):
+		return singular.Resource
 	case endsWith("ay", "ey", "oy"):
 		return singular.Resource + "s"
 	case endsWith("x", "ch", "sh"):
@@ -133,7 +136,9 @@ func (c *catalog) define(crd []byte) {
 		r.ShortNames = append(r.ShortNames, strings.Clone(name.Str))
 	}
 
-	c.declare(r)
+	if declared := c.declare(r); declared != nil {
+		declared.defined = true
+	}
 }
 
 // isPrerelease is true for versions that most clusters do not serve.

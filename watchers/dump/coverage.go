@@ -15,6 +15,7 @@ import (
 // cover notes what a list proves about a resource.
 func (l *loader) cover(r *collection, list *list, count int) {
 	at := list.place
+	fromKubectl := at.role == kubectlList || l.Format == Plain || l.Format == ClusterInfo
 
 	switch {
 	case list.err != nil && at.role != someObjects:
@@ -28,7 +29,9 @@ func (l *loader) cover(r *collection, list *list, count int) {
 	case at.role == partOfList, at.role == wholeList && list.isList && r.Namespaced == (at.namespace != ""):
 		r.listed[at.namespace] = true
 		r.omitsEmpty = at.omitsEmpty && r.Namespaced
-	case !list.isList || l.Format != Plain && l.Format != ClusterInfo: // such as the events of one pod in a bundle
+	case at.role == clusterList && list.isList:
+		r.listed[""] = true
+	case !list.isList || !fromKubectl: // such as the events of one pod in a bundle
 	case !r.Namespaced:
 		r.inferred[""] = max(r.inferred[""], count)
 	default:
@@ -128,6 +131,15 @@ func (l *loader) settleCoverage(c *catalog) {
 			r.listed[q.Namespace] = true
 		}
 	}
+	for _, q := range l.failed {
+		if r := c.byName[q.Resource]; r != nil {
+			r.broken[q.Namespace] = true
+			r.Why = "the collector's request failed"
+		}
+	}
+	if l.listsCustom && !l.unknownFailures {
+		coverEmptyCustomResources(c)
+	}
 	if l.index != nil {
 		applyIndex(c, l.index)
 	}
@@ -141,15 +153,40 @@ func (l *loader) settleCoverage(c *catalog) {
 	}
 
 	allKnown := namespaces.listed[""] && len(namespaces.broken) == 0
+	visited := l.visitedNamespaces(c)
+
 	for _, r := range c.all {
 		if r.omitsEmpty {
-			maps.Copy(r.listed, c.byName["pods"].listed)
+			maps.Copy(r.listed, visited)
 		}
 
 		if l.selected {
 			r.Why = "filtered by a label selector"
 		} else {
 			r.settle(l.Namespaces, allKnown)
+		}
+	}
+}
+
+// visitedNamespaces returns those in which the collector has listed each kind.
+func (l *loader) visitedNamespaces(c *catalog) map[string]bool {
+	visited := maps.Clone(c.byName["pods"].listed)
+	if accounts := c.byName["serviceaccounts"]; accounts != nil && l.Format == Rancher { // a namespace without pods has no file for them
+		maps.Copy(visited, accounts.listed)
+	}
+
+	return visited
+}
+
+// coverEmptyCustomResources is for troubleshoot.sh, which lists each CRD's objects, and writes no file if there are none.
+func coverEmptyCustomResources(c *catalog) {
+	for _, r := range c.all {
+		switch {
+		case !r.defined || len(r.Objects) > 0 || r.Why != "":
+		case r.Namespaced:
+			r.omitsEmpty = true
+		default:
+			r.listed[""] = true
 		}
 	}
 }

@@ -54,12 +54,15 @@ type Dump struct {
 	Problems      []Problem   // sorted by file
 	// Discovered means that a custom resource that is not among Resources did not exist.
 	Discovered bool
+	// WithoutStatuses means that statuses were removed, so that an empty one says nothing.
+	WithoutStatuses bool
 
-	byName   map[schema.GroupResource]*Resource
-	logs     map[LogName]attachment
-	kubelets map[kubeletAnswer]attachment
-	spool    *spool
-	root     *os.Root // nil unless the dump is a directory
+	byName     map[schema.GroupResource]*Resource
+	logs       map[LogName]attachment
+	kubelets   map[kubeletAnswer]attachment
+	sharedUIDs *sharedUIDs // nil in most dumps
+	spool      *spool
+	root       *os.Root // nil unless the dump is a directory
 }
 
 // Problem is a file that could not be read completely. What it should have held counts as not collected.

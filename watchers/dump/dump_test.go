@@ -55,7 +55,8 @@ func TestFormats(t *testing.T) {
 
 func asFromPowerShell(t *testing.T, files []txtar.File) []txtar.File {
 	for i, f := range files {
-		if role := locate(f.Name).role; role != containerLog && role != kubeletFile {
+		isCollectorLog := locate(f.Name).layout == anywhere && filepath.Ext(f.Name) == ".log"
+		if role := locate(f.Name).role; !isCollectorLog && role != containerLog && role != podLog && role != kubeletFile {
 			var err error
 			encoder := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder()
 			files[i].Data, err = encoder.Bytes(bytes.ReplaceAll(f.Data, []byte("\n"), []byte("\r\n")))
@@ -148,5 +149,21 @@ func TestBundleInsideAZip(t *testing.T) {
 	got := describe(openBytes(t, asZip(t, []txtar.File{{Name: "backup.tar.gz", Data: bundle}}), testOptions()))
 	if want := describe(openBytes(t, bundle, testOptions())); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+}
+
+func TestJSONHasTheValueLimitOfYAML(t *testing.T) {
+	values := `"spec":{"containers":[` + strings.Repeat("{},", 200_000) + `{}]}}`
+	large := strings.Replace(strings.TrimSuffix(onePod, "}"), "web", "large", 1) + "," + values
+
+	d, err := openBytes(t, asTarGz(t, []txtar.File{
+		{Name: "pods.json", Data: []byte("[" + large + "," + onePod + "]")},
+		{Name: "unrelated.json", Data: []byte("{" + values)},
+	}), testOptions())
+
+	want := "pods v1: only partly collected: pods.json could not be read\n  " + onePod +
+		"\nunread pods.json: an object exceeds the limit of 400,000 keys and values\n"
+	if got := describe(d, err); !strings.HasSuffix(got, want) {
+		t.Errorf("got %.1000s", got)
 	}
 }

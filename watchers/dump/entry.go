@@ -13,7 +13,9 @@ import (
 	"github.com/tidwall/gjson"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/internal/figure"
 	"fathom/internal/mask"
+	"fathom/internal/yamltext"
 )
 
 // entry is an object as a worker has found it. Its kind may only be known once its list has ended.
@@ -22,7 +24,8 @@ type entry struct {
 	order    int
 	revision uint64
 	uid      string // only of kube-system
-	active   int64  // its newest timestamp, in Unix seconds
+	uidHash  uint64
+	active   int64 // its newest timestamp, in Unix seconds
 	owners   []unique.Handle[schema.GroupVersionKind]
 }
 
@@ -54,6 +57,13 @@ func (l *loader) indexItem(it item) error {
 
 	if hidden := []byte(`"uid":"` + mask.Hidden + `"`); it.of.place.format != Fathom && bytes.Contains(text, hidden) {
 		text = bytes.ReplaceAll(text, hidden, []byte(`"uid":""`)) // or all such objects would be one
+	}
+
+	if err == nil && len(text) > yamltext.MaxValues && it.line == 0 { // a value takes at least a byte
+		err = checkValues(text)
+	}
+	if err == nil && it.of.place.format == Rancher {
+		text, err = repairRancherObject(text)
 	}
 
 	var e entry
@@ -98,6 +108,18 @@ func (it item) compactJSON() ([]byte, error) {
 	return text, err
 }
 
+// checkValues gives JSON the limit of YAML. Decoded, a value can take hundreds of times its length.
+func checkValues(text []byte) error {
+	switch {
+	case yamltext.Values(text) <= yamltext.MaxValues:
+		return nil
+	case !gjson.GetBytes(text, "metadata.name").Exists():
+		return errUnrelated
+	default:
+		return syntaxError("an object exceeds the limit of " + figure.Count(yamltext.MaxValues) + " keys and values")
+	}
+}
+
 // inspect must keep no part of the object's text, whose memory is reused.
 func inspect(object gjson.Result, needsTime bool) (entry, error) {
 	kind := kindOf(object)
@@ -121,8 +143,11 @@ func inspect(object gjson.Result, needsTime bool) (entry, error) {
 	e := entry{Object: Object{Namespace: unique.Make(namespace).Value(), Name: strings.Clone(name), kind: kind}}
 	e.revision = meta.Get("resourceVersion").Uint()
 
+	uid := meta.Get("uid").Str
+	e.uidHash = hashUID(uid, kind.Value().Kind)
+
 	if name == systemNamespace {
-		e.uid = strings.Clone(meta.Get("uid").Str)
+		e.uid = strings.Clone(uid)
 	}
 	if needsTime {
 		e.active = newestTimestamp(object.Raw)

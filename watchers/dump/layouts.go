@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
 // Format is the tool that has written a dump.
@@ -18,6 +20,10 @@ const (
 	MustGather   Format = "OpenShift must-gather"
 	Sonobuoy     Format = "Sonobuoy results"
 	Velero       Format = "Velero backup"
+	Rancher      Format = "Rancher, Longhorn or Harvester support bundle"
+	Insights     Format = "OpenShift Insights archive"
+	Cilium       Format = "Cilium sysdump"
+	Istio        Format = "Istio bug report"
 	Fathom       Format = "fathom dump"
 )
 
@@ -28,7 +34,10 @@ const (
 	someObjects role = iota // nothing says that they are all of their kind
 	wholeList               // all of a kind in the path's namespace, or in the cluster
 	partOfList              // the same, together with the files beside it
+	clusterList             // all of a kind in all namespaces
+	kubectlList             // a list without a selector, whose items show its scope
 	containerLog
+	podLog // it only counts if the dump's pods show whose it is; see assignLogs
 	kubeletFile
 	ignored
 )
@@ -52,6 +61,7 @@ var layouts = []layout{
 	{pattern: RootDir + `/logs/<namespace>/<pod>/<container>(?P<previous>\.previous)?\.log`, role: containerLog},
 	{pattern: RootDir + `/kubelets/<node>/configz\.json`, role: kubeletFile, endpoint: "configz"},
 
+	{pattern: `cluster-resources/custom-resources/custom-resources-errors\.json`, record: (*records).readCustomResourceErrors},
 	{pattern: `cluster-resources/(auth-cani-list/.*|image-pull-secrets/.*|groups\.json|(custom-resources/)?[^/]*-errors\.json|.*logs-errors\.log)`, role: ignored},
 	{pattern: `cluster-resources/resources\.json`, format: Troubleshoot, record: (*records).readDiscovery},
 	{pattern: `cluster-resources/pods/logs/<namespace>/<pod>/<container>(?P<previous>-previous)?\.log`, role: containerLog},
@@ -82,7 +92,42 @@ var layouts = []layout{
 	{pattern: `(cluster-scoped-resources|namespaces/<namespace>)/` + groupDirectory + `/<resource>/[^/]+\.yaml`, format: MustGather},
 	{pattern: `namespaces/<namespace>/pods/<pod>/<container>/[^/]+/logs/(current|(?P<previous>previous))(\.insecure)?\.log`, role: containerLog},
 	{pattern: `timestamp`, record: (*records).readTimestamps},
+	{pattern: `host_service_logs/.*\.log`, role: ignored},
+
+	// Harvester's collector picks some Secrets and settings.
+	{pattern: `yamls/(namespaced/[^/]+/v1/secrets|cluster/harvesterhci\.io/[^/]+/settings)\.yaml`, format: Rancher},
+	{pattern: `yamls/(cluster|namespaced/<namespace>)/(<group>/)?v\d[^/]*/<resource>\.yaml`, format: Rancher, role: wholeList, omitsEmpty: true},
+	{pattern: `supportbundle_[^/]+/metadata\.yaml`, record: (*records).readRancherMetadata},
+	{pattern: `supportbundle_[^/]+/nodes/.*`, role: ignored},
+	{pattern: `bundleGenerationError\.log`, record: (*records).readRancherErrors},
+
+	// See insightsKinds too. Only the first sort of log is never filtered, so it wins.
+	{pattern: `insights-operator/gathers\.json`, format: Insights, role: ignored},
+	{pattern: `config/clusteroperator/[^/]+\.json`, format: Insights},
+	{pattern: `config/pod/<namespace>/logs/<pod>/<container>_(current|(?P<previous>previous))\.log`, role: containerLog},
+	{pattern: `config/pod/<namespace>/logs/<pod>/(errors|messages)\.log`, role: podLog},
+	{pattern: `namespaces/<namespace>/pods/<pod>/containers/<container>/logs(?P<previous>-previous)?/last-\d+-lines\.log`, role: podLog},
+	{pattern: `namespaces/<namespace>/pods/<pod>/<container>/(current|(?P<previous>previous))\.log`, role: podLog},
+
+	{pattern: `k8s-(?P<resource>pods|services|endpoints|endpointslices|events|leases|namespaces|networkpolicies|nodes)` + sysdumpTime + `\.yaml`, format: Cilium, role: clusterList},
+	{pattern: `k8s-version` + sysdumpTime + `\.txt`, record: (*records).readPrintedVersion},
+	{pattern: `logs-<pod>` + sysdumpTime + `(?P<previous>-prev)?\.log`, format: Cilium, role: podLog},
+	{pattern: `(cilium\w+|gatewayapi-\w+|ingressclasses)` + sysdumpTime + `\.yaml`, role: kubectlList},
+	{pattern: `((cilium-bugtool|cilium-helm|hubble-flows)-[^/]+|(k8s|cilium|clustermesh)[^/]*-metrics)` + sysdumpTime + `.*`, role: ignored},
+
+	{pattern: `cluster/k8s-resources`, format: Istio, role: kubectlList},
+	{pattern: `cluster/(crs|nodes|secrets)`, role: kubectlList},
+	{pattern: `cluster/kubectl-version`, record: (*records).readPrintedVersion},
+	{pattern: `proxies/<namespace>/<pod>/(?P<container>istio-proxy)\.log`, role: containerLog},
+	{pattern: `istio/<namespace>/<pod>/(?P<container>discovery)\.log`, role: containerLog},
+	{pattern: `operator/<namespace>/<pod>/operator\.log`, role: podLog},
+	{pattern: `cni/<pod>/cni\.log`, role: podLog},
+
+	// Rancher's, and last because it is the least specific.
+	{pattern: `logs/<namespace>/<pod>/<container>\.log(?P<previous>\.1)?`, role: podLog},
 }
+
+const sysdumpTime = `-\d{8}-\d{6}`
 
 const groupDirectory = `(?P<group>core|apps|batch|policy|autoscaling|[^/]+\.[^/]+)`
 
@@ -97,7 +142,10 @@ type place struct {
 	pod, container string
 	node           string
 	previous       bool
+	kind           schema.GroupVersionKind // if the path names that instead of a resource
 }
+
+func (p place) logName() LogName { return LogName{p.namespace, p.pod, p.container, p.previous} }
 
 var (
 	anywhere    = &layout{}
@@ -114,8 +162,10 @@ var compiledLayouts = sync.OnceValue(func() []*regexp.Regexp {
 })
 
 func locate(path string) place {
+	path = "/" + path
+
 	for i, pattern := range compiledLayouts() {
-		match := pattern.FindStringSubmatch("/" + path)
+		match := pattern.FindStringSubmatch(path)
 		if match == nil {
 			continue
 		}

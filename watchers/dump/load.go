@@ -16,8 +16,6 @@ import (
 
 	"github.com/klauspost/compress/s2"
 	"golang.org/x/sync/errgroup"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"fathom/internal/figure"
 )
@@ -33,10 +31,13 @@ type loader struct {
 	records
 	lists        []*list
 	unopened     []string // archives inside the dump
+	unassigned   []unassignedLog
+	backup       *list // the record beside a Velero tarball
 	files, items int
 	percent      int64
 	batch        *batch
-	buffered     *bufio.Reader
+	buffered     *bufio.Reader // the current file
+	documents    *bufio.Reader // the same without its logs
 	compressor   *s2.Writer
 }
 
@@ -89,6 +90,7 @@ func (l *loader) load(ctx context.Context, name string) error {
 	l.queue = make(chan *batch, maxWorkers)
 	l.batch = newBatch()
 	l.buffered = bufio.NewReaderSize(nil, 64<<10)
+	l.documents = bufio.NewReaderSize(nil, 64<<10)
 
 	for range min(runtime.GOMAXPROCS(0), maxWorkers) {
 		group.Go(l.indexItems)
@@ -162,24 +164,14 @@ func (l *loader) readFile(ctx context.Context, f file) (err error) {
 		if mayHoldObjects.MatchString(f.name) {
 			l.unopened = append(l.unopened, f.name)
 		}
-	case at.role == containerLog:
-		err = l.addLog(LogName{at.namespace, at.pod, at.container, at.previous}, f)
+	case at.role == containerLog, at.role == podLog:
+		err = l.readLog(f, at)
 	case at.role == kubeletFile:
 		l.kubelets[kubeletAnswer{at.node, at.endpoint}], err = l.attachFile(f)
 	case at.record != nil:
 		err = l.readRecord(f, at)
 	default:
 		err = l.readObjects(ctx, f, at)
-	}
-
-	return err
-}
-
-// addLog prefers a file with content. If a log request fails, oc leaves an empty file, and tries again into another.
-func (l *loader) addLog(name LogName, f file) (err error) {
-	_, known := l.logs[name]
-	if first, _ := f.Peek(1); len(first) > 0 || !known {
-		l.logs[name], err = l.attachFile(f)
 	}
 
 	return err
@@ -196,13 +188,7 @@ func (l *loader) attachFile(f file) (attachment, error) {
 	})
 }
 
-var (
-	mayHoldObjects = regexp.MustCompile(`(?i)\.((json|ya?ml|tar)\.\w+|tar|tgz|zip)$`)
-	beginsAsJSON   = regexp.MustCompile(`^\s*(\{\s*("|\}|$)|\[)`)
-	beginsAsDump   = regexp.MustCompile(`^\s*(---\s+)?(\{\s*"|- )?(apiVersion|kind)"?:|^` + logStart)
-	// kubectlNotice is what kubectl writes to stderr, which 2>&1 puts around its output.
-	kubectlNotice = regexp.MustCompile(`^(?:(?:Warning: |Error from server|[IWE]\d{4} \d\d:).*\n?)+`)
-)
+var mayHoldObjects = regexp.MustCompile(`(?i)\.((json|ya?ml|tar)\.\w+|tar|tgz|zip)$`)
 
 func hasObjectExtension(name string) bool {
 	extension := strings.ToLower(path.Ext(name))
@@ -211,40 +197,22 @@ func hasObjectExtension(name string) bool {
 
 func (l *loader) readObjects(ctx context.Context, f file, at place) error {
 	l.buffered.Reset(asUTF8(f.Reader))
+	f.Reader = l.buffered
 
-	head, _ := l.buffered.Peek(4 << 10) // the next read repeats an error
-	notices, _ := l.buffered.Discard(len(kubectlNotice.Find(head)))
-	head = head[notices:]
+	head, _ := f.Peek(lookahead) // the next read repeats an error
+	if endsLinesWithCR(head) {
+		f.Reader = bufio.NewReader(crToLF{l.buffered})
+		head, _ = f.Peek(lookahead)
+	}
 
-	if !f.alone && !hasObjectExtension(f.name) && !beginsAsDump.Match(head) {
+	switch {
+	case f.alone, hasObjectExtension(f.name), beginsAsDump.Match(head):
+		l.documents.Reset(&withoutLogs{loader: l, text: f.Reader})
+		s := &splitter{loader: l, file: f.name, place: at}
+		return s.splitFile(ctx, &textReader{buffer: l.documents, line: 1})
+	case l.mayBeCollectorLog(f):
+		return l.readLog(f, at)
+	default:
 		return nil
 	}
-
-	s := &splitter{loader: l, file: f.name, place: at}
-	if len(head) == 0 && at.role != someObjects {
-		l.fail(s.current(), syntaxError("the file is empty"))
-		return nil
-	}
-
-	split := s.splitYAML
-	if beginsAsJSON.Match(head) {
-		split = s.splitJSON
-	}
-
-	err := split(ctx, &withoutLogs{loader: l, text: l.buffered})
-	if _, ok := errors.AsType[syntaxError](err); ok {
-		l.fail(s.current(), err)
-		return nil
-	}
-
-	return err
-}
-
-// asUTF8 decodes what PowerShell's redirection writes.
-func asUTF8(r *bufio.Reader) io.Reader {
-	if first, _ := r.Peek(1); len(first) == 0 || first[0] < 0xef {
-		return r
-	}
-
-	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
 }

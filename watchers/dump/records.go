@@ -22,6 +22,7 @@ import (
 type records struct {
 	format     Format
 	ended      time.Time // when the collection ended
+	began      time.Time
 	localTime  time.Time // when it began, in an unknown time zone
 	version    string
 	served     []cluster.Resource
@@ -29,9 +30,13 @@ type records struct {
 	selected   bool // by labels, so that no list is complete
 	fullGather bool // a must-gather, rather than oc adm inspect of some objects
 	index      *Index
+
+	failed          []query // of a collector that writes no file for an empty list either
+	unknownFailures bool    // its record of these is unreadable
+	listsCustom     bool    // troubleshoot.sh has got as far as the custom resources
 }
 
-// query is a list that Sonobuoy has requested. It writes no file for an empty one.
+// query is a list that a collector has requested. Sonobuoy writes no file for an empty one.
 type query struct {
 	Resource  string          `json:"queryobj"`
 	Namespace string          `json:"namespace"`
@@ -48,6 +53,7 @@ var (
 func (r *records) recognize(at place, path string) {
 	r.format = cmp.Or(r.format, at.format)
 	r.fullGather = r.fullGather || at.resource == "clusterversions.config.openshift.io"
+	r.listsCustom = r.listsCustom || at.format == Troubleshoot && at.omitsEmpty
 
 	if at.format == Troubleshoot && r.localTime.IsZero() {
 		if match := bundleDirectory.FindStringSubmatch(path); match != nil {
@@ -124,6 +130,28 @@ func (r *records) readServerVersion(data []byte) error {
 	return nil
 }
 
+// printedVersion matches the server's line of kubectl version, and a version.Info as Go prints it.
+var printedVersion = regexp.MustCompile(`(?m)^(?:Server Version: )?(?:&?version\.Info\{.*?GitVersion:")?(v\d+\.\d+[\w.+-]*)`)
+
+func (r *records) readPrintedVersion(data []byte) error {
+	if match := printedVersion.FindSubmatch(data); match != nil {
+		r.version = string(match[1])
+	}
+
+	return nil
+}
+
+func (r *records) readCustomResourceErrors(data []byte) error {
+	var byCRD map[string]string
+	r.unknownFailures = len(data) > 0 && json.Unmarshal(data, &byCRD) != nil
+
+	for name := range byCRD {
+		r.failed = append(r.failed, query{Resource: name})
+	}
+
+	return nil
+}
+
 func (r *records) readQueries(data []byte) error { return json.Unmarshal(data, &r.queries) }
 
 func (r *records) readSonobuoyConfig(data []byte) error {
@@ -159,10 +187,13 @@ func (r *records) noteTime(layout, text string) {
 // collectionTime prefers the dump's own record to its newest timestamp, since files get added to dumps later.
 func (r *records) collectionTime(newest time.Time) (at time.Time, estimated bool) {
 	const largestZoneOffset = 15 * time.Hour
+	const longestCollection = 6 * time.Hour
 
 	switch {
 	case !r.ended.IsZero():
 		return r.ended, false
+	case !r.began.IsZero() && (!newest.After(r.began) || newest.Sub(r.began) > longestCollection):
+		return r.began, false
 	case !r.localTime.IsZero() && newest.Sub(r.localTime).Abs() > largestZoneOffset:
 		return r.localTime, true
 	default:

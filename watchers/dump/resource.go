@@ -81,7 +81,11 @@ func (d *Dump) Read(buffer []byte, o Object) ([]byte, error) {
 		text = append(text, fields[1:]...)
 	}
 
+	text, err := d.sharedUIDs.distinguish(text)
+
 	switch {
+	case err != nil:
+		return nil, err
 	case kind == secretKind && d.Format == MustGather:
 		return markElidedValues(text)
 	case kind == routeKind:

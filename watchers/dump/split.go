@@ -2,7 +2,9 @@ package dump
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/tidwall/gjson"
@@ -10,7 +12,7 @@ import (
 	"fathom/internal/figure"
 )
 
-// syntaxError makes the rest of one file unreadable. It never quotes the file, which may hold secrets.
+// syntaxError makes a document, or the rest of its file, unreadable. It never quotes the file, which may hold secrets.
 type syntaxError string
 
 func (e syntaxError) Error() string { return string(e) }
@@ -23,6 +25,44 @@ type splitter struct {
 	file  string
 	place place
 	open  *list // nil between documents
+}
+
+// splitFile returns only errors that end the whole dump.
+func (s *splitter) splitFile(ctx context.Context, text *textReader) error {
+	skippedProse, err := text.skipToDocument()
+
+	switch {
+	case err == io.EOF && skippedProse && hasObjectExtension(s.file):
+		err = syntaxError("the file is neither JSON nor YAML")
+	case err == io.EOF && s.place.role != someObjects:
+		err = syntaxError("the file is empty")
+	}
+
+	for err == nil {
+		split := s.splitYAML
+		if beginsAsJSON.Match(text.peek()) {
+			split = s.splitJSON
+		}
+
+		if err = split(ctx, text); err == nil {
+			_, err = text.skipToDocument()
+		}
+	}
+
+	if err == io.EOF {
+		return nil
+	}
+	return s.noteSyntaxError(err)
+}
+
+// noteSyntaxError ends the current document with its mistake. It returns any other error.
+func (s *splitter) noteSyntaxError(err error) error {
+	if _, ok := errors.AsType[syntaxError](err); !ok {
+		return err
+	}
+
+	s.fail(s.current(), err)
+	return s.closeList()
 }
 
 func (s *splitter) current() *list {
@@ -47,8 +87,14 @@ func (s *splitter) endList(fields []byte) error {
 	ended.apiVersion = header.Get("apiVersion").Str
 	ended.kind = header.Get("kind").Str
 	ended.selfLink = header.Get("metadata.selfLink").Str
-	ended.paged = header.Get("metadata.continue").Str != ""
 
+	token := header.Get("metadata.continue").Str
+	ended.paged = token != "" && token != rancherNull
+
+	return s.closeList()
+}
+
+func (s *splitter) closeList() error {
 	s.open = nil
 	if len(s.lists) > s.options.limits.objects {
 		return exceeds(figure.Plural(s.options.limits.objects, "list"))

@@ -16,61 +16,66 @@ var lenient = []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.Al
 type jsonStream struct {
 	*splitter
 	decoder *jsontext.Decoder
-	source  io.Reader
+	text    *textReader
+	lent    int // bytes that the decoder has, but which stay in text because they may follow the JSON
 	read    int64
 	mark    int64 // where the last item or document ended
 	err     error // of the source
 }
 
-func (j *jsonStream) Read(p []byte) (n int, _ error) {
+func (j *jsonStream) Read(p []byte) (int, error) {
 	if j.read-j.mark > int64(j.options.limits.objectSize) {
 		j.err = j.tooLarge()
 		return 0, j.err
 	}
 
-	n, j.err = j.source.Read(p)
-	j.read += int64(n)
+	j.text.skip(j.lent)
+	j.lent = 0
 
-	return n, j.err
+	if _, j.err = j.text.buffer.Peek(1); j.err == nil {
+		buffered, _ := j.text.buffer.Peek(j.text.buffer.Buffered())
+		j.lent = copy(p, buffered)
+		j.read += int64(j.lent)
+	}
+
+	return j.lent, j.err
 }
 
-func (s *splitter) splitJSON(ctx context.Context, source io.Reader) error {
-	j := &jsonStream{splitter: s, source: source}
+// splitJSON reads one document, and the objects that directly follow it.
+func (s *splitter) splitJSON(ctx context.Context, text *textReader) error {
+	begins := text.offset
+	j := &jsonStream{splitter: s, text: text}
 	j.decoder = jsontext.NewDecoder(j, lenient...)
 
 	var err error
-	for err == nil {
-		j.mark = j.decoder.InputOffset()
+	for more := true; more; more = err == nil && j.decoder.PeekKind() == '{' {
 		err = j.splitDocument(ctx)
+		j.mark = j.decoder.InputOffset()
 	}
+	text.skip(max(0, j.lent-len(j.decoder.UnreadBuffer())))
 
 	syntax, invalid := errors.AsType[*jsontext.SyntacticError](err)
 	switch {
 	case j.err != nil && j.err != io.EOF:
 		return j.err
-	case err == io.EOF:
-		return nil
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return errTruncated
 	case invalid:
-		return syntaxError(fmt.Sprintf("invalid JSON at byte %d", syntax.ByteOffset))
+		return syntaxError(fmt.Sprintf("invalid JSON at byte %d", begins+syntax.ByteOffset))
 	default:
 		return err
 	}
 }
 
 func (j *jsonStream) splitDocument(ctx context.Context) error {
-	switch j.decoder.PeekKind() {
-	case '{':
+	if j.decoder.PeekKind() == '{' {
 		return j.splitObject(ctx)
-	case '[':
-		if err := j.splitItems(ctx); err != nil {
-			return err
-		}
-		return j.endList(nil)
-	default:
-		return j.decoder.SkipValue()
 	}
+	if err := j.splitItems(ctx); err != nil {
+		return err
+	}
+
+	return j.endList(nil)
 }
 
 // splitObject streams the field "items", and collects the others.

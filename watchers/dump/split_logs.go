@@ -22,9 +22,19 @@ type withoutLogs struct {
 	loader  *loader
 	text    *bufio.Reader
 	midLine bool
+	err     error
 }
 
-func (r *withoutLogs) Read(p []byte) (int, error) {
+// Read repeats its first error.
+func (r *withoutLogs) Read(p []byte) (n int, _ error) {
+	if r.err == nil {
+		n, r.err = r.read(p)
+	}
+
+	return n, r.err
+}
+
+func (r *withoutLogs) read(p []byte) (int, error) {
 	for !r.midLine {
 		const longestHeader = 512
 		head, _ := r.text.Peek(longestHeader) // the next read repeats an error
@@ -92,6 +102,7 @@ func copyUntil(w io.Writer, r *bufio.Reader, marker []byte) error {
 		_, _ = r.Discard(len(before)) // these bytes are buffered
 
 		if found {
+			_, _ = r.Discard(len(marker))
 			_, _ = r.ReadSlice('\n') // the next read repeats an error
 			return nil
 		}

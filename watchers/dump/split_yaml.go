@@ -20,7 +20,9 @@ import (
 
 // yamlDocument is the document that is being cut.
 type yamlDocument struct {
-	begins int    // its first line; 0 while it is empty
+	begins int    // its first line
+	margin []byte // the indentation of the whole document
+	err    error  // why its rest is skipped
 	fields []byte // all but the items
 
 	isList   bool
@@ -33,64 +35,98 @@ type yamlDocument struct {
 var (
 	documentBreak = regexp.MustCompile(`^(---|\.\.\.)\s*(#.*)?$`)
 	itemsField    = regexp.MustCompile(`^items:\s*(\[\]|null)?\s*(#.*)?$`)
+	continuation  = regexp.MustCompile(`^( +\S|- |["',}\]]|(data|kind|metadata|spec|status):)`)
 )
 
-func (s *splitter) splitYAML(ctx context.Context, source io.Reader) error {
-	lines := bufio.NewScanner(source)
-	lines.Buffer(nil, s.options.limits.objectSize)
-	doc := &yamlDocument{}
+// splitYAML reads one document.
+func (s *splitter) splitYAML(ctx context.Context, text *textReader) error {
+	first, _ := text.peekLine() // skipToDocument has seen it
+	content := bytes.TrimLeft(first, " \t")
 
-	for number := 1; lines.Scan(); number++ {
-		if err := s.takeLine(ctx, doc, lines.Bytes(), number); err != nil {
+	doc := &yamlDocument{begins: text.line, isList: beginsItem(content), inItems: beginsItem(content), indent: -1}
+	doc.margin = bytes.Clone(first[:len(first)-len(content)])
+
+	var line []byte
+	for more := true; more; more = !doc.endsBefore(text) {
+		number := text.line
+		line = text.readLine(line, s.options.limits.objectSize+1)
+
+		if err := s.takeLine(ctx, doc, line, number); err != nil {
 			return err
 		}
-		if len(doc.fields)+len(doc.item) > s.options.limits.objectSize {
+		if max(len(line), len(doc.fields)+len(doc.item)) > s.options.limits.objectSize {
 			return s.tooLarge()
 		}
 	}
 
-	switch err := lines.Err(); {
-	case errors.Is(err, bufio.ErrTooLong):
-		return s.tooLarge()
-	case err != nil:
+	if _, err := text.peekLine(); err != nil && err != io.EOF {
 		return err
+	}
+	return s.noteSyntaxError(s.endDocument(ctx, doc))
+}
+
+// endsBefore reports whether the next line is no longer a part of the document.
+func (doc *yamlDocument) endsBefore(text *textReader) bool {
+	line, err := text.peekLine()
+	line, hasMargin := bytes.CutPrefix(line, doc.margin)
+
+	switch {
+	case err != nil:
+		return true
+	case len(line) == 0, line[0] == ' ', kubectlNotice.Match(line):
+		return false
+	case documentBreak.Match(line), isFrame(line):
+		return true
+	case bytes.HasPrefix(line, firstField): // the outputs of several commands, appended without "---"
+		return !hasMargin || bytes.HasPrefix(doc.fields, firstField)
+	case beginsAsJSON.Match(line):
+		return !doc.isFlow()
 	default:
-		return s.endDocument(ctx, doc)
+		return !yamlLine.Match(line) && !doc.continuesAfterProse(text.peek())
 	}
 }
 
-func (s *splitter) takeLine(ctx context.Context, doc *yamlDocument, line []byte, number int) (err error) {
-	text := bytes.TrimLeft(line, " ")
-	indent := len(line) - len(text)
-	isBlank := len(text) == 0 || text[0] == '#'
-	isDash := bytes.HasPrefix(text, []byte("- ")) || string(text) == "-"
+var firstField = []byte("apiVersion:")
 
-	if indent == 0 && kubectlNotice.Match(line) {
-		return nil
-	}
-	if indent == 0 && documentBreak.Match(line) {
-		return s.endDocument(ctx, doc)
-	}
-	if indent == 0 && doc.startsAgain(line) {
-		if err := s.endDocument(ctx, doc); err != nil {
-			return err
+func (doc *yamlDocument) isFlow() bool { return bytes.HasPrefix(doc.fields, []byte("{")) }
+
+// continuesAfterProse recognises damage, such as a line that a terminal has wrapped. To end the document there would
+// silently cut an object short.
+func (doc *yamlDocument) continuesAfterProse(head []byte) bool {
+	for line := range bytes.Lines(head) {
+		if line = bytes.TrimPrefix(line, doc.margin); yamlLine.Match(line) || isFrame(line) {
+			return continuation.Match(line)
 		}
 	}
-	if doc.begins == 0 && isBlank {
+
+	return len(head) == lookahead
+}
+
+func beginsItem(text []byte) bool { return bytes.HasPrefix(text, []byte("- ")) || string(text) == "-" }
+
+func (s *splitter) takeLine(ctx context.Context, doc *yamlDocument, line []byte, number int) (err error) {
+	line, hasMargin := bytes.CutPrefix(line, doc.margin)
+	text := bytes.TrimLeft(line, " ")
+	indent := len(line) - len(text)
+
+	switch {
+	case doc.err != nil, indent == 0 && kubectlNotice.Match(line):
 		return nil
-	}
-	if doc.begins == 0 {
-		*doc = yamlDocument{begins: number, isList: isDash, inItems: isDash, indent: -1}
+	case !hasMargin && isBlank(text):
+		line = nil
+	case !hasMargin:
+		doc.err = syntaxError(fmt.Sprintf("line %d is indented less than line %d: the document's beginning may be missing", number, doc.begins))
+		return nil
 	}
 
 	switch {
-	case doc.inItems && isDash && (doc.indent < 0 || indent == doc.indent):
+	case doc.inItems && beginsItem(text) && (doc.indent < 0 || indent == doc.indent):
 		err = s.endItem(ctx, doc)
 		doc.indent = indent
 		doc.itemLine = number
 		doc.item = appendLine(doc.item, line)
 		doc.item[indent] = ' '
-	case doc.inItems && (isBlank || indent > 0):
+	case doc.inItems && (isBlank(text) || indent > 0):
 		doc.item = appendLine(doc.item, line)
 	case indent == 0 && itemsField.Match(line):
 		doc.isList = true
@@ -101,12 +137,6 @@ func (s *splitter) takeLine(ctx context.Context, doc *yamlDocument, line []byte,
 	}
 
 	return err
-}
-
-// startsAgain recognises the outputs of several commands that were appended to one file without "---".
-func (doc *yamlDocument) startsAgain(line []byte) bool {
-	first := []byte("apiVersion:")
-	return bytes.HasPrefix(line, first) && bytes.HasPrefix(doc.fields, first)
 }
 
 func appendLine(text, line []byte) []byte { return append(append(text, line...), '\n') }
@@ -122,17 +152,15 @@ func (s *splitter) endItem(ctx context.Context, doc *yamlDocument) error {
 }
 
 func (s *splitter) endDocument(ctx context.Context, doc *yamlDocument) error {
-	defer func() { *doc = yamlDocument{} }()
-
 	switch {
-	case doc.begins == 0:
-		return nil
-	case bytes.HasPrefix(doc.fields, []byte("{")): // KYAML has no indentation to go by
+	case doc.err != nil:
+		return doc.err
+	case doc.isFlow(): // KYAML has no indentation to go by
 		whole, err := yamlToJSON(doc.fields, doc.begins)
 		if err != nil {
 			return err
 		}
-		return s.splitJSON(ctx, bytes.NewReader(whole))
+		return s.splitJSON(ctx, &textReader{buffer: bufio.NewReader(bytes.NewReader(whole))})
 	case !doc.isList:
 		return s.endObject(ctx, doc.fields, doc.begins)
 	}

@@ -84,8 +84,41 @@ func (l *loader) walkStream(ctx context.Context, stream io.Reader) error {
 }
 
 func (l *loader) walkFile(ctx context.Context, input io.ReaderAt, size int64, name string) error {
+	read := func(f file) error {
+		if f.name == "" {
+			f.name = name
+			f.alone = true
+		}
+		return l.readFile(ctx, f)
+	}
+
+	if err := l.walkArchive(ctx, input, size, archive.Walker{}, read); err != nil {
+		return err
+	}
+
+	switch tarball, err := l.takeVeleroTarball(); {
+	case err != nil:
+		return err
+	case tarball != "":
+		return l.walkArchive(ctx, input, size, archive.Walker{Nested: true}, func(f file) error {
+			if !strings.HasPrefix(f.name, tarball+"/") {
+				return nil
+			}
+			return read(f)
+		})
+	case l.items == 0 && len(l.unopened) > 0: // a bundle inside the zip of a ticket system
+		l.unopened = nil
+		return l.walkArchive(ctx, input, size, archive.Walker{Nested: true}, read)
+	default:
+		return nil
+	}
+}
+
+// walkArchive adds the dump's limits to a walker. A file that is in no tar or zip has no name.
+func (l *loader) walkArchive(ctx context.Context, input io.ReaderAt, size int64, walker archive.Walker, read func(file) error) error {
 	limit := l.options.limits
-	walker := archive.Walker{MaxBytes: min(limit.bytes, max(limit.freeBytes, limit.ratio*size)), MaxZipEntries: limit.files}
+	walker.MaxBytes = min(limit.bytes, max(limit.freeBytes, limit.ratio*size))
+	walker.MaxZipEntries = limit.files
 
 	walker.Visit = func(entry archive.File) error {
 		head, _ := entry.Peek(entry.Size()) // the next read repeats an error
@@ -93,26 +126,14 @@ func (l *loader) walkFile(ctx context.Context, input io.ReaderAt, size int64, na
 			return ErrSnapshot
 		}
 
-		f := file{name: entryName(entry.Layers), packed: entry.Packed, Reader: entry.Reader}
-		f.path = f.name
-		if f.name == "" {
-			f.name = name
-			f.alone = true
-		}
-
-		if err := l.countFile(f.name); err != nil {
+		name := entryName(entry.Layers)
+		if err := l.countFile(name); err != nil {
 			return err
 		}
-		return l.readFile(ctx, f)
+		return read(file{name: name, path: name, packed: entry.Packed, Reader: entry.Reader})
 	}
 
 	err := walker.Walk(ctx, &progressReader{ReaderAt: input, total: size, report: l.progress}, size)
-	if err == nil && l.items == 0 && len(l.unopened) > 0 { // a bundle inside the zip of a ticket system
-		walker.Nested = true
-		l.unopened = nil
-		err = walker.Walk(ctx, &progressReader{ReaderAt: input, total: size, report: l.progress}, size)
-	}
-
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return errors.New("the archive is truncated: copy it again")
 	}
@@ -165,7 +186,33 @@ func (l *loader) walkDirectory(ctx context.Context, dir string) (err error) {
 		}
 	}
 
+	tarball, err := l.takeVeleroTarball()
+	if tarball == "" {
+		return err
+	}
+	if err := l.walkArchiveInRoot(ctx, tarball); err != nil {
+		return fmt.Errorf("%q: %w", tarball, err)
+	}
+
 	return nil
+}
+
+func (l *loader) walkArchiveInRoot(ctx context.Context, name string) error {
+	input, err := l.root.Open(name)
+	if err != nil {
+		return err
+	}
+	defer input.Close()
+
+	info, err := input.Stat()
+	if err != nil {
+		return err
+	}
+
+	return l.walkArchive(ctx, input, info.Size(), archive.Walker{}, func(f file) error {
+		f.name = path.Join(name, f.name)
+		return l.readFile(ctx, f)
+	})
 }
 
 // listDirectory leaves out links, devices and pipes.
