@@ -215,6 +215,9 @@ func (f *finder) verdict(a *App, all *faults.Verdicts) (v finding.Verdict) {
 	order := []finding.Health{finding.Resting, finding.Fine, finding.Progressing, finding.Unknown}
 	for i, id := range a.Parts {
 		own := all.Of(kinds.Resource{GVR: schema.GroupVersionResource{Group: id.Group}, Kind: id.Kind}, f.parts[id])
+		if pod, ok := f.parts[id].(*kinds.PodRow); ok {
+			own = all.ForOwner(own, partOf(pod))
+		}
 		if i == 0 || slices.Index(order, own.Health) > slices.Index(order, v.Health) {
 			v = own
 		}

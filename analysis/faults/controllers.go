@@ -23,7 +23,7 @@ func (s *sweep) failing(ctx context.Context, controllers []*suspect, now time.Ti
 	for _, x := range controllers {
 		j := judges[x.Namespace]
 		if j == nil {
-			j = NewJudge(x.Namespace)
+			j = newJudgeOf(s.Hub, x.Namespace)
 			judges[x.Namespace] = j
 			for _, of := range []watchers.Query{{GVR: kinds.Pods()}, {GVR: kinds.ReplicaSets()}, {GVR: kinds.StatefulSets()}, {GVR: kinds.Events(), Fields: "type=Warning"}} {
 				of.Namespace = x.Namespace

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/cluster"
+	"fathom/internal/coverage"
 	"fathom/internal/finding"
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -58,7 +59,7 @@ type Finder struct {
 // NewFinder returns a finder for some namespaces, or for the whole cluster if the selection is empty. Only then are nodes judged. secrets is
 // whether the certificates of ingresses may be read, which are in Secrets. Its Scanner must be run.
 func NewFinder(h *watchers.Hub, namespace string, secrets bool) Finder {
-	return Finder{NewJudge(namespace), newSweep(h, namespace, secrets)}
+	return Finder{newJudgeOf(h, namespace), newSweep(h, namespace, secrets)}
 }
 
 // Options say which faults to look for.
@@ -79,6 +80,9 @@ func Open(g *run.Group, h *watchers.Hub, o Options) *scan.Asked {
 		f.Only = func(r cluster.Resource) bool { return r.FullName() == o.Only.String() || r.FullName() == "services" }
 	} else {
 		f.Also["operators"] = (&operators{sweep: f.sweep}).scan
+	}
+	if f.statusesRemoved {
+		f.Also[coverage.Statuses] = reportMissingStatuses
 	}
 	if o.Logs {
 		f.Also[evidenceScan] = f.scanEvidence

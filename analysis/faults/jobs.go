@@ -53,6 +53,10 @@ func (j *Judge) job(id kinds.ObjectName, job *kinds.JobRow, now time.Time) *Faul
 
 // jobHealth returns the verdict on a job that has no fault.
 func (j *Judge) jobHealth(job *kinds.JobRow) finding.Verdict {
+	if j.lacksStatus(job) {
+		return statusNotSaved
+	}
+
 	switch job.Status {
 	case "Complete", "SuccessCriteriaMet":
 		return finding.Is(finding.Resting, "completed")

@@ -211,7 +211,7 @@ func earlier(a, b time.Time) time.Time {
 func (j *Judge) workload(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Time) *Fault {
 	pods := j.podsOf(id)
 	why, pod := j.byPods(w, pods, now)
-	if !w.AtStrength() {
+	if !w.AtStrength() && !j.lacksStatus(w) {
 		if refused := j.refused(id, w); refused != nil {
 			why, pod = refused, ""
 		} else if why == nil {

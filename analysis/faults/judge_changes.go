@@ -32,7 +32,8 @@ type Judge struct {
 	podNamespaces sets.Set[string] // in which pods were seen; nil unless only some namespaces could be read
 	podsElsewhere coverage.Gap
 
-	capacity capacity
+	capacity        capacity
+	statusesRemoved bool // see [Judge.lacksStatus]
 
 	cluster bool                          // nodes are judged, too
 	changed map[kinds.ObjectName]struct{} // workloads and pods that have to be judged again

@@ -120,7 +120,7 @@ func (l *listJudge) Verdict(r feed.Row) finding.Verdict {
 	verdict := l.verdicts.Of(l.of, r)
 
 	w, ok := r.(*kinds.WorkloadRow)
-	if !ok || verdict.Health != finding.Unknown || l.finder.missingPods(w.Namespace).Level != coverage.NotCollected {
+	if !ok || verdict.Health != finding.Unknown || l.finder.lacksStatus(w) || l.finder.missingPods(w.Namespace).Level != coverage.NotCollected {
 		return verdict
 	}
 

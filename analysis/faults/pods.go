@@ -25,6 +25,8 @@ func PodHealth(p *kinds.PodRow, now time.Time) finding.Verdict {
 	}
 	since := now.Sub(cmp.Or(p.Since, p.Created))
 	switch {
+	case p.LacksStatus():
+		return statusNotSaved
 	case class == kinds.PodCompleted:
 		return finding.Is(finding.Resting, "completed")
 	case replaced(p), p.Ended() && p.BelongsTo().Kind != "Pod" && since > lately:

@@ -33,6 +33,7 @@ type backend struct {
 	*kinds.ServiceRow
 	by         string // the ingress that leads to it
 	all, ready int
+	mayBeReady bool               // a pod was saved without its status
 	partOf     []kinds.ObjectName // the workloads of the pods that are not ready
 	workloads  []kinds.ObjectName // and of all
 	namesake   *kinds.PodRow      // the latest pod of a workload with the same name as the service
@@ -252,6 +253,7 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 				}
 				continue
 			}
+			b.mayBeReady = b.mayBeReady || p.LacksStatus()
 			if at := cmp.Or(p.Since, p.Created); at.After(b.since) {
 				b.since = at
 			}
@@ -329,6 +331,8 @@ func (b *backend) judge() (*suspect, finding.Verdict) {
 			return nil, finding.Verdict{Health: finding.Fine, Finding: finding.Finding{Why: b.undeclaredPortHint()}}
 		}
 		x.saw, x.level, x.partOf = Reason{Cause: "wrong port", Why: why}, level, nil
+	case b.mayBeReady:
+		return nil, withoutStatus("The status of the selected pods was not saved.")
 	case b.all == 1:
 		f.Why = "The only selected pod is not ready."
 	case b.all > 0:

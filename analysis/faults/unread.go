@@ -1,7 +1,6 @@
 package faults
 
 import (
-	"cmp"
 	"context"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -104,17 +103,28 @@ func unlessMissing(verdict finding.Verdict, gap coverage.Gap) finding.Verdict {
 }
 
 // Confirm withdraws the pass of a group of workloads, unless all workloads and the scanned resources could be read.
+// A kind that a dump just omits does not count: kubectl get all shows no kind without objects, and the view names the gap.
 func (v *Verdicts) Confirm(verdict finding.Verdict, namespace string, scanned []string) finding.Verdict {
-	gap := v.judge.missing(namespace, workloads...)
-	isTenant := v.judge.podNamespaces != nil // whose lists of all namespaces are always forbidden
-
-	for _, resource := range scanned {
-		if own := v.scanGaps[resource].In(namespace); !isTenant || own.Level != coverage.Forbidden {
-			gap = cmp.Or(gap, own)
+	for _, resource := range workloads {
+		if gap := v.judge.missing(namespace, resource); !gap.IsOmission() {
+			verdict = unlessMissing(verdict, gap)
 		}
 	}
 
-	return unlessMissing(verdict, gap)
+	isTenant := v.judge.podNamespaces != nil // whose lists of all namespaces are always forbidden
+	for _, resource := range scanned {
+		gap := v.scanGaps[resource].In(namespace)
+		if expected := gap.IsOmission() || isTenant && gap.Level == coverage.Forbidden; !expected {
+			verdict = unlessMissing(verdict, gap)
+		}
+	}
+
+	return verdict
+}
+
+// ForOwner returns what a pod's verdict says about its workload, if that was not read: other replicas may be missing.
+func (v *Verdicts) ForOwner(verdict finding.Verdict, owner kinds.ObjectName) finding.Verdict {
+	return unlessMissing(verdict, v.judge.missing(owner.Namespace, workloadGVR(owner.Kind)))
 }
 
 func namespacesOf[R feed.Row](rows []R) sets.Set[string] {

@@ -104,6 +104,9 @@ func (v *Verdicts) Of(of kinds.Resource, row feed.Row) finding.Verdict {
 	case *kinds.NodeRow:
 		return OfNode(r, v.now)
 	case *kinds.WorkloadRow:
+		if v.judge.lacksStatus(r) {
+			return statusNotSaved
+		}
 		return v.unlessUnchecked(unlessMissing(workloadHealth(r), v.judge.missingPods(r.Namespace)), of.NameOf(r))
 	case *kinds.JobRow:
 		return unlessMissing(v.judge.jobHealth(r), v.missingForJob(r))
@@ -117,6 +120,11 @@ func (v *Verdicts) Of(of kinds.Resource, row feed.Row) finding.Verdict {
 			return own
 		} else if r.Suspended {
 			return finding.Is(finding.Resting, "suspended")
+		}
+		for job := range v.judge.runs[of.NameOf(r)] {
+			if v.judge.lacksStatus(job) {
+				return statusNotSaved
+			}
 		}
 		return v.unlessUnchecked(unlessMissing(finding.Is(finding.Fine, ""), v.missingForCronJob(of.NameOf(r))), of.NameOf(r))
 	}

@@ -296,6 +296,9 @@ func (t *tracer) listens(servers []server) {
 	}
 	h := t.hop(atPod, s.pod.name(), "")
 	switch _, declared := s.pod.named(s.port); {
+	case s.pod.LacksStatus():
+		h.State = Unknown
+		h.Why = s.pod.statusGap()
 	case !s.pod.ready() && s.pod.Class != kinds.PodTerminating:
 		h.Why = s.pod.Name + " is " + s.pod.StatusAt(t.Now) + "."
 		h.fails(Suspect, refusal, "Open :faults to see why the pod is not ready.")

@@ -266,6 +266,8 @@ func NameServer() scan.Question {
 				part := Part{scan.Line{Object: p.name()}, "pod", p.Name, p.StatusAt(c.Now) + " on " + cmp.Or(p.Node, "no node"), finding.Down}
 				if p.ready() {
 					ready, part.Health = ready+1, finding.Fine
+				} else if p.LacksStatus() {
+					part.Health = finding.Unknown
 				}
 				if p.Restarts > 0 {
 					part.Does += ", " + figure.Plural(int(p.Restarts), "restart")
@@ -273,6 +275,9 @@ func NameServer() scan.Question {
 				add(part)
 			}
 			a.Says = fmt.Sprintf("Cluster DNS is %s at %s, with %d of %s ready.", called(s.name()), s.ClusterIP, ready, figure.Plural(len(a.Rows), "pod"))
+			if slices.ContainsFunc(c.pods[s.Namespace], func(p *pod) bool { return s.selects(p) && p.LacksStatus() }) {
+				a.Says = fmt.Sprintf("Cluster DNS is %s at %s. The status of its pods was not saved.", called(s.name()), s.ClusterIP)
+			}
 			if file.of.Name != "" || !c.Unread(configMaps) {
 				a.Says += " The cluster domain is " + file.zone + "."
 			}

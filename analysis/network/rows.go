@@ -186,3 +186,5 @@ var asConfig = kinds.As(true, encoded.Cut{}, func(p *kinds.Projector, o *corev1.
 	}
 	return c
 })
+
+func (p *pod) statusGap() string { return "The status of pod " + p.Name + " was not saved." }

@@ -338,6 +338,9 @@ func (t *tracer) kubeProxy(s *service) {
 	case p == nil:
 		h.Why = "kube-proxy is not running on the client's node, " + t.from.Node + "."
 		h.fails(Suspect, timeout, "Check the DaemonSet's tolerations and nodeSelector.")
+	case p.LacksStatus():
+		h.State = Unknown
+		h.Why = p.statusGap()
 	case !p.ready():
 		h.Why = "kube-proxy on " + t.from.Node + " is " + p.StatusAt(t.Now) + ". Existing rules remain, but may point to stale endpoints."
 		h.fails(Suspect, timeout, "Check the kube-proxy logs.")

@@ -93,6 +93,9 @@ func (t *tracer) replacedProxy(h *Hop) {
 	case agent == nil:
 		h.Why = "kube-proxy has no pods, and the CNI plugin that can replace it is not running on " + t.from.Node + "."
 		h.fails(Suspect, timeout, "Check the DaemonSet's tolerations and nodeSelector.")
+	case agent.LacksStatus():
+		h.State = Unknown
+		h.Why = agent.statusGap()
 	case !agent.ready():
 		h.Object = agent.name()
 		h.Why = "kube-proxy has no pods, and " + agent.Owner.Name + " on " + agent.Node + " is " + agent.StatusAt(t.Now) + "."

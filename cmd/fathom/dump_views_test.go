@@ -160,6 +160,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: young, namespace: shop, uid: "2", creationTimestamp: "1999-12-31T23:59:50Z"}
 spec: {replicas: 2}
+status: {}
 ---
 apiVersion: v1
 kind: Event

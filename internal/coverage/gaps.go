@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -24,10 +25,21 @@ func (g Gap) String() string { return Describe([]Gap{g}) }
 // Fails reports whether a command with this gap exits with an error.
 func (g Gap) Fails() bool { return g.Level == Failed && !g.Optional }
 
+// IsOmission reports whether a dump has no list of the resource here, although nothing is known to have failed.
+func (g Gap) IsOmission() bool { return g.isOfDump() && omission.MatchString(g.Why) }
+
+func (g Gap) isOfDump() bool { return g.Level == NotCollected && collectedExtent.MatchString(g.Why) }
+
+// These are the words of dump.Resource.Lacks, which appends the cause if it knows one. A feed's state keeps only the text.
+var (
+	collectedExtent = regexp.MustCompile(`^(not |only partly )?collected\b`)
+	omission        = regexp.MustCompile(`^(not collected|collected (only in|in only) [^:]+)$`)
+)
+
 // Describe says what is missing and why, the worst first.
 func Describe(gaps []Gap) string {
 	gaps = slices.Clone(gaps)
-	if len(gaps) > 1 && !slices.ContainsFunc(gaps, func(g Gap) bool { return g.Covered == nil && g.Why != ErrNotCollected.Error() }) {
+	if len(gaps) > 1 && !slices.ContainsFunc(gaps, func(g Gap) bool { return g.Covered == nil && !g.isOfDump() }) {
 		return describeUncollected(gaps)
 	}
 
@@ -35,15 +47,7 @@ func Describe(gaps []Gap) string {
 		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(a.Resource, b.Resource), cmp.Compare(a.Why, b.Why))
 	})
 
-	var reasons []string
-	resources := map[string][]string{}
-
-	for _, gap := range gaps {
-		if resources[gap.Why] == nil {
-			reasons = append(reasons, gap.Why)
-		}
-		resources[gap.Why] = append(resources[gap.Why], gap.Resource)
-	}
+	reasons, resources := groupByReason(gaps)
 
 	parts := make([]string, len(reasons))
 	for i, why := range reasons {
@@ -53,24 +57,74 @@ func Describe(gaps []Gap) string {
 	return "could not read all " + joinFirst(parts, "; ", "more")
 }
 
-// describeUncollected leads with the reason and the everyday kinds, because a dump lacks dozens and a line is short.
+// Statuses is the resource of the gap in a dump that was saved without them.
+const Statuses = "statuses"
+
+// mostMissed are the resources on which most verdicts depend, the most important first.
+var mostMissed = []string{
+	Statuses, "pods", "nodes", "events", "deployments.apps", "statefulsets.apps", "daemonsets.apps", "services",
+	"persistentvolumeclaims", "jobs.batch", "replicasets.apps", "secrets", "configmaps", "ingresses.networking.k8s.io",
+}
+
+func rankOf(g Gap) int {
+	if rank := slices.Index(mostMissed, g.Resource); rank >= 0 {
+		return rank
+	}
+
+	return len(mostMissed) + min(1, strings.Count(g.Resource, ".")/2) // the groups core, apps, batch and the like come next
+}
+
+// describeUncollected names the kinds that matter most and counts the others, because a dump lacks dozens.
 func describeUncollected(gaps []Gap) string {
-	rarity := func(g Gap) int { return min(1, strings.Count(g.Resource, ".")/2) } // outside the groups core, apps, batch and the like
+	const mostNamed, width = 5, 100
+
 	slices.SortFunc(gaps, func(a, b Gap) int {
-		return cmp.Or(cmp.Compare(a.Why, b.Why), cmp.Compare(rarity(a), rarity(b)), cmp.Compare(a.Resource, b.Resource))
+		return cmp.Or(cmp.Compare(rankOf(a), rankOf(b)), cmp.Compare(a.Resource, b.Resource), cmp.Compare(a.Why, b.Why))
 	})
+	gaps = slices.CompactFunc(gaps, func(a, b Gap) bool { return a.Resource == b.Resource })
 
-	var parts, resources []string
-	for i, gap := range gaps {
-		resources = append(resources, gap.Resource)
+	named := min(len(gaps), mostNamed)
+	for named > 1 && len(listByReason(gaps[:named])) > width {
+		named--
+	}
 
-		if i+1 == len(gaps) || gaps[i+1].Why != gap.Why {
-			parts = append(parts, gap.Why+": "+joinFirst(slices.Compact(resources), ", ", "other kinds"))
-			resources = nil
+	text := listByReason(gaps[:named])
+	switch others := len(gaps) - named; {
+	case others <= 1:
+		return listByReason(gaps)
+	case slices.ContainsFunc(gaps, func(g Gap) bool { return g.Why != gaps[0].Why }):
+		return fmt.Sprintf("%s; %d other kinds are incomplete", text, others)
+	default:
+		return fmt.Sprintf("%s and %d other kinds", text, others)
+	}
+}
+
+func listByReason(gaps []Gap) string {
+	reasons, resources := groupByReason(gaps)
+
+	parts := make([]string, len(reasons))
+	for i, why := range reasons {
+		extent, cause, hasCause := strings.Cut(why, ": ")
+		if parts[i] = extent + ": " + strings.Join(resources[why], ", "); hasCause {
+			parts[i] += " (" + cause + ")"
 		}
 	}
 
-	return joinFirst(parts, "; ", "more")
+	return strings.Join(parts, "; ")
+}
+
+// groupByReason keeps the order of the gaps.
+func groupByReason(gaps []Gap) (reasons []string, resources map[string][]string) {
+	resources = map[string][]string{}
+
+	for _, gap := range gaps {
+		if resources[gap.Why] == nil {
+			reasons = append(reasons, gap.Why)
+		}
+		resources[gap.Why] = append(resources[gap.Why], gap.Resource)
+	}
+
+	return reasons, resources
 }
 
 func joinFirst(items []string, separator, rest string) string {

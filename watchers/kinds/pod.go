@@ -44,7 +44,7 @@ const (
 	PodFailing                     // CrashLoopBackOff, ImagePullBackOff, Error, OOMKilled, ...: needs attention
 	PodTerminating                 // being deleted
 	PodCompleted                   // finished successfully
-	PodUnknown                     // its node does not respond
+	PodUnknown                     // its node does not respond, or it has no status
 )
 
 // String returns the class as one word.
@@ -92,6 +92,9 @@ func (r *PodRow) CrashLooping(now time.Time) bool {
 	return !over && now.Sub(r.LastRestart) < CrashLoop
 }
 
+// LacksStatus reports whether the pod was saved without its status. An API server gives every pod a phase.
+func (r *PodRow) LacksStatus() bool { return r.Class == PodUnknown && r.Status == "" }
+
 // Ended reports whether the pod has run to its end, well or not.
 func (r *PodRow) Ended() bool { return r.Phase == "Succeeded" || r.Phase == "Failed" }
 
@@ -111,6 +114,9 @@ func (r *PodRow) StatusAt(now time.Time) string {
 	}
 	if r.Class == PodNotReady && r.Status == "Running" {
 		return "NotReady"
+	}
+	if r.LacksStatus() {
+		return "Unknown"
 	}
 	return r.Status
 }

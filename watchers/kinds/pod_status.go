@@ -222,6 +222,8 @@ func unready(c corev1.PodCondition) bool {
 // classify maps kubectl's status to a class.
 func classify(o *corev1.Pod, st *podColumns) PodClass {
 	switch st.reason {
+	case "": // see [PodRow.LacksStatus]
+		return PodUnknown
 	case "Terminating":
 		return PodTerminating
 	case "Unknown", nodeLost:

@@ -86,6 +86,9 @@ func (o *Origin) Dump() *dump.Dump {
 	return o.can.dump
 }
 
+// LacksStatuses reports whether objects were saved without their statuses.
+func (o *Origin) LacksStatuses() bool { return o.Dump() != nil && o.Dump().WithoutStatuses }
+
 // Lacks returns nil if the origin has all objects of a resource in a namespace or, for "", in the cluster. Otherwise
 // the error matches coverage.ErrNotCollected.
 func (o *Origin) Lacks(of schema.GroupResource, namespace string) error {
