@@ -123,40 +123,66 @@ func checkValues(text []byte) error {
 // inspect must keep no part of the object's text, whose memory is reused.
 func inspect(object gjson.Result, needsTime bool) (entry, error) {
 	kind := kindOf(object)
-	meta := object.Get("metadata")
-	name := meta.Get("name").Str
-	namespace := meta.Get("namespace").Str
+	meta := metadataOf(object)
+	name, namespace := meta.name, meta.namespace
 
 	switch {
 	case kind.Value().Kind == "Status" && object.Get("status").Str == "Failure":
 		return entry{}, syntaxError("the API server returned error " + strconv.Itoa(int(object.Get("code").Int())))
-	case !object.IsObject() || name == "" && meta.Get("creationTimestamp").Str == "":
+	case !object.IsObject() || name == "" && meta.created == "":
 		return entry{}, errUnrelated
 	case kind.Value().Kind == "ComponentStatus": // it is not stored, and so has no creationTimestamp
 		return entry{}, errUnrelated
-	case meta.Get("creationTimestamp").Str == "":
+	case meta.created == "":
 		return entry{}, errManifest
 	case name == "" || len(name)+len(namespace) > maxName || strings.Contains(name+namespace, "/"):
 		return entry{}, syntaxError("an object has an invalid name")
 	}
 
 	e := entry{Object: Object{Namespace: unique.Make(namespace).Value(), Name: strings.Clone(name), kind: kind}}
-	e.revision = meta.Get("resourceVersion").Uint()
-
-	uid := meta.Get("uid").Str
-	e.uidHash = hashUID(uid, kind.Value().Kind)
+	e.revision = meta.revision
+	e.uidHash = hashUID(meta.uid, kind.Value().Kind)
 
 	if name == systemNamespace {
-		e.uid = strings.Clone(uid)
+		e.uid = strings.Clone(meta.uid)
 	}
 	if needsTime {
 		e.active = newestTimestamp(object.Raw)
 	}
-	for _, owner := range meta.Get("ownerReferences").Array() {
+	for _, owner := range meta.owners {
 		e.owners = append(e.owners, kindOf(owner))
 	}
 
 	return e, nil
+}
+
+// metadata is what the index needs. Its strings are parts of the object's text.
+type metadata struct {
+	name, namespace, uid, created string
+	revision                      uint64
+	owners                        []gjson.Result
+}
+
+// metadataOf takes one pass, because a search for each field would skip the long managedFields each time.
+func metadataOf(object gjson.Result) (meta metadata) {
+	for key, value := range object.Get("metadata").ForEach {
+		switch key.Str {
+		case "name":
+			meta.name = value.Str
+		case "namespace":
+			meta.namespace = value.Str
+		case "uid":
+			meta.uid = value.Str
+		case "creationTimestamp":
+			meta.created = value.Str
+		case "resourceVersion":
+			meta.revision = value.Uint()
+		case "ownerReferences":
+			meta.owners = value.Array()
+		}
+	}
+
+	return meta
 }
 
 func kindOf(object gjson.Result) unique.Handle[schema.GroupVersionKind] {

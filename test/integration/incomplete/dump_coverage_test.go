@@ -17,7 +17,7 @@ func TestDumpIsConclusiveOnlyWhereItWasCollected(t *testing.T) {
 		{"faults", "name", "absent-service"},
 		{"gc", "name", "gone-0"},
 		{"statefulsets", "name verdict", "ledger unknown db fine"},
-		{"apps", "name READY", "ledger 1/1 agent 1/1 db 0/1"},
+		{"apps", "name READY verdict", "db 0/1 fine ledger 1/1 unknown agent 1/1 unknown"},
 	} {
 		got, warning := printDump(t, origin, c.view+" -A", strings.Fields(c.columns))
 		if got != c.want {
