@@ -237,6 +237,8 @@ func (p *pairs) value(i int, k key, holder bool) int {
 		return p.add(v.from, v.to, next)
 	}
 	switch inFlow := blanks.before(s, k.from, 64); { // after the { or comma of {user: x, password: y}
+	case errorAfterPath(s, k, from):
+		return from
 	case first && !k.quoted:
 		to := lineEnd(s, from)
 		if plainValue(uncommented(s[from:to])) {
@@ -252,6 +254,18 @@ func (p *pairs) value(i int, k key, holder bool) int {
 		return p.add(from, to, to)
 	}
 	return p.prose(from)
+}
+
+// errorText matches the beginning of what the C library, Go and common tools say about a file or a URL.
+var errorText = regexp.MustCompile(`(?i)^(?:no such |no space |(?:permission|access) denied|is a directory|not (?:a|found)\b|read-only file|` +
+	`operation not |input/output error|too many |invalid argument|file (?:exists|does not|not|name too|is) ?|device or resource|` +
+	`stale (?:NFS )?file|bad file |transport endpoint|does not exist|(?:cannot|can't|could not|unable to|failed to) |` +
+	`(?:open|stat|lstat|read) /|(?:dial|read|write) (?:tcp|udp|unix)|context (?:deadline|canceled)|connection re|(?:x509|tls|http|net/http): |` +
+	`(?:unexpected )?EOF\b|[45]\d\d [a-z]|(?:unauthorized|forbidden)\b)`)
+
+// errorAfterPath reports whether a name ends a path, and the value at i is an error: "/run/token: Permission denied".
+func errorAfterPath(s string, k key, i int) bool {
+	return strings.HasSuffix(s[:k.from], "/") && errorText.MatchString(s[i:min(len(s), i+maxWord)])
 }
 
 // switchedOff reports whether a name and the value at i are a setting that was commented out, "# password: x", rather
