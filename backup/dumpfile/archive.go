@@ -4,11 +4,12 @@ import (
 	"archive/tar"
 	"bufio"
 	"cmp"
-	"compress/gzip"
 	"fmt"
 	"io"
 	"io/fs"
 	"time"
+
+	"github.com/klauspost/compress/gzip"
 )
 
 // archive is a tar.gz that remembers its first error. It must not be used concurrently.

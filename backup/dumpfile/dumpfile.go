@@ -17,10 +17,16 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/coverage"
+	"fathom/internal/mask"
 	"fathom/watchers"
 	"fathom/watchers/dump"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
+)
+
+const (
+	secretsResource = "secrets"
+	eventsResource  = "events"
 )
 
 // Options say what is collected.
@@ -28,6 +34,7 @@ type Options struct {
 	Selection     string             // of namespaces; empty for the whole cluster
 	OwnNamespaces []string           // tried if listing namespaces is forbidden
 	LogLines      int64              // of each container; 0 for no logs
+	Strict        bool               // also mask configuration that is not known to be secret
 	Version       string             // fathom's
 	Progress      func(doing string) // may be nil; never called concurrently
 }
@@ -36,15 +43,17 @@ type Options struct {
 type Result struct {
 	Objects, Logs, Kubelets int
 	Gaps                    []coverage.Gap
+	Masked                  mask.Summary
 }
 
 // collector is one run of [Write].
 type collector struct {
 	Options
-	reader  watchers.Reader
-	client  kubernetes.Interface
-	archive *archive
-	stop    context.CancelCauseFunc // fails all further reads
+	reader   watchers.Reader
+	client   kubernetes.Interface
+	archive  *archive
+	exporter *mask.Exporter
+	stop     context.CancelCauseFunc // fails all further reads
 
 	namespaces []string // those that are selected and known
 	logs       []dump.LogName
@@ -69,11 +78,17 @@ func Write(ctx context.Context, to io.Writer, from watchers.Reader, client kuber
 		return Result{}, err
 	}
 
+	c.exporter = mask.NewExporter(o.Strict)
+
 	var result Result
 	index := c.newIndex(ctx, served)
 	resources := collectionOrder(served.List)
 
 	for _, r := range resources {
+		if r.FullName() == eventsResource {
+			c.exporter.LearnMasked()
+		}
+
 		indexed := c.collectResource(ctx, r, fmt.Sprintf("%d/%d kinds", len(index.Resources)+1, len(resources)))
 		index.Resources = append(index.Resources, indexed)
 		result.Objects += indexed.Objects
@@ -81,6 +96,7 @@ func Write(ctx context.Context, to io.Writer, from watchers.Reader, client kuber
 	index.CollectedAt = from.Now().UTC().Truncate(time.Second)
 
 	if client != nil {
+		c.exporter.LearnMasked()
 		result.Logs = c.collectLogs(ctx)
 		result.Kubelets = c.collectKubelets(ctx)
 	}
@@ -92,6 +108,11 @@ func Write(ctx context.Context, to io.Writer, from watchers.Reader, client kuber
 	c.archive.add(dump.IndexFile, append(text, '\n'))
 
 	result.Gaps = ledger.Gaps()
+	for i, gap := range result.Gaps {
+		result.Gaps[i].Why = c.exporter.Text(gap.Why)
+	}
+	result.Masked = c.exporter.Summary()
+
 	return result, c.archive.close()
 }
 
@@ -130,22 +151,27 @@ func (c *collector) newIndex(ctx context.Context, served *cluster.Resources) dum
 
 func isMetricsGroup(group string) bool { return strings.HasSuffix(group, "metrics.k8s.io") }
 
-// collectionOrder leaves out what is not stored, and the second name of events. Leases come last, so that they have
-// not expired at the collection time.
+// collectionOrder leaves out what is not stored, and the second name of events. Secrets come first, because their
+// values are masked in everything else, and events follow the objects that they quote. Leases come last, so that they
+// have not expired at the collection time.
 func collectionOrder(served []cluster.Resource) []cluster.Resource {
-	var first, last []cluster.Resource
+	var secrets, others, events, leases []cluster.Resource
 
 	for _, r := range served {
 		switch name := r.FullName(); {
 		case isMetricsGroup(r.Group), name == "componentstatuses", name == "events.events.k8s.io":
 		case name == "leases.coordination.k8s.io":
-			last = append(last, r)
+			leases = append(leases, r)
+		case name == secretsResource:
+			secrets = append(secrets, r)
+		case name == eventsResource:
+			events = append(events, r)
 		default:
-			first = append(first, r)
+			others = append(others, r)
 		}
 	}
 
-	return append(first, last...)
+	return slices.Concat(secrets, others, events, leases)
 }
 
 // findNamespaces fails for a selection that is mistyped, or cannot be resolved.

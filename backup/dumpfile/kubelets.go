@@ -18,7 +18,6 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/coverage"
-	"fathom/internal/mask"
 	"fathom/watchers"
 	"fathom/watchers/dump"
 )
@@ -95,7 +94,7 @@ func (c *collector) collectLogs(ctx context.Context) int {
 		if name.Previous {
 			suffix = ".previous.log"
 		}
-		return "logs/" + name.Namespace + "/" + name.Pod + "/" + name.Container + suffix, maskLog(string(text))
+		return "logs/" + name.Namespace + "/" + name.Pod + "/" + name.Container + suffix, c.maskLog(string(text))
 	})
 }
 
@@ -142,7 +141,7 @@ func readEnd(r io.Reader, limit int) (text []byte, cut bool, err error) {
 }
 
 // maskLog sets the timestamps aside, which would hide the structure of a secret of several lines.
-func maskLog(text string) []byte {
+func (c *collector) maskLog(text string) []byte {
 	var timestamps, lines []string
 
 	for line := range strings.Lines(text) {
@@ -156,7 +155,7 @@ func maskLog(text string) []byte {
 	}
 
 	var masked bytes.Buffer
-	for i, line := range mask.ExportLog(lines) {
+	for i, line := range c.exporter.Log(lines) {
 		masked.WriteString(timestamps[i] + line + "\n")
 	}
 
@@ -192,5 +191,6 @@ func (c *collector) readConfigz(ctx context.Context, node string) ([]byte, error
 		return nil, fmt.Errorf("the configz response from %s is not JSON", node)
 	}
 
-	return encodeMasked(config)
+	c.exporter.Object(config)
+	return encode(config)
 }

@@ -10,7 +10,6 @@ import (
 	"fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
-	"fathom/internal/mask"
 	"fathom/watchers"
 	"fathom/watchers/dump"
 	"fathom/watchers/kinds"
@@ -31,16 +30,19 @@ func (c *collector) collectResource(ctx context.Context, r cluster.Resource, ste
 	}
 
 	c.report("%s: %s", step, r.FullName())
-	pages := &pageWriter{archive: c.archive, resource: r.FullName()}
+	pages := &pageWriter{archive: c.archive, exporter: c.exporter, resource: r.FullName()}
 
 	covered, err := c.readResource(coverage.Untracked(ctx), r, func(o *unstructured.Unstructured) {
 		o.SetGroupVersionKind(r.GVK()) // masking goes by the kind
 		c.noteAttachments(r, o)
 
-		if pages.add(o.Object); pages.objects%pageObjects == 0 {
+		if r.FullName() == secretsResource {
+			pages.holdSecret(o.Object)
+		} else if pages.add(o.Object); pages.objects%pageObjects == 0 {
 			c.report("%s: %s %s", step, figure.Count(pages.objects), r.FullName())
 		}
 	})
+	pages.addHeldSecrets()
 	pages.flush()
 
 	indexed.Objects = pages.objects
@@ -50,7 +52,7 @@ func (c *collector) collectResource(ctx context.Context, r cluster.Resource, ste
 	}
 
 	if err = cmp.Or(pages.err, err); err != nil {
-		indexed.Error = mask.Text(c.recordFailure(ctx, r, err).Why)
+		indexed.Error = c.exporter.Text(c.recordFailure(ctx, r, err).Why)
 	} else {
 		c.timeouts = 0
 	}

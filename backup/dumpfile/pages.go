@@ -3,8 +3,11 @@ package dumpfile
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"fmt"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"fathom/internal/mask"
 	"fathom/watchers/dump"
@@ -19,8 +22,10 @@ const (
 // pageWriter writes the objects of one resource as Lists.
 type pageWriter struct {
 	archive  *archive
+	exporter *mask.Exporter
 	resource string
 
+	secrets [][]byte // held back; as JSON, which takes less memory
 	page    bytes.Buffer
 	files   int
 	objects int
@@ -29,7 +34,9 @@ type pageWriter struct {
 
 // add masks an object in place.
 func (w *pageWriter) add(object map[string]any) {
-	text, err := encodeMasked(object)
+	w.exporter.Object(object)
+
+	text, err := encode(object)
 	if err != nil {
 		w.err = cmp.Or(w.err, err)
 		return
@@ -47,6 +54,26 @@ func (w *pageWriter) add(object map[string]any) {
 	}
 }
 
+// holdSecret learns a Secret's values. It cannot be written yet: its annotations may have the value of a later one.
+func (w *pageWriter) holdSecret(secret map[string]any) {
+	w.exporter.LearnSecret(secret)
+
+	text, err := encode(secret)
+	w.err = cmp.Or(w.err, err)
+	w.secrets = append(w.secrets, text)
+}
+
+func (w *pageWriter) addHeldSecrets() {
+	for _, text := range w.secrets {
+		var secret map[string]any
+		if err := utiljson.Unmarshal(text, &secret); err != nil {
+			w.err = cmp.Or(w.err, err)
+			continue
+		}
+		w.add(secret)
+	}
+}
+
 func (w *pageWriter) flush() {
 	if w.page.Len() == 0 {
 		return
@@ -58,21 +85,7 @@ func (w *pageWriter) flush() {
 	w.page.Reset()
 }
 
-func encodeMasked(object map[string]any) ([]byte, error) {
-	// managedFields are half of a pod, and hold only names.
-	metadata, _ := object["metadata"].(map[string]any)
-	managedFields, managed := metadata["managedFields"]
-	delete(metadata, "managedFields")
-
-	mask.Export(object)
-	if managed {
-		metadata["managedFields"] = managedFields
-	}
-
-	var text bytes.Buffer
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false) // so that grep finds the masks
-	err := encoder.Encode(object)
-
-	return bytes.TrimSpace(text.Bytes()), err
+// encode sorts keys, and does not escape HTML, so that grep finds the masks.
+func encode(object map[string]any) ([]byte, error) {
+	return json.Marshal(object, json.Deterministic(true), jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true))
 }

@@ -39,6 +39,7 @@ func newDump(f *flags) *cobra.Command {
 		Long: `Read the cluster (or the namespaces given with -n) from the API server in
 read-only mode, and write a tar.gz of JSON files for --source and fathom diff.
 A dump is not a backup: secrets are masked and cannot be restored.
+The command ends with a summary of what it masked and what to review.
 
 Forbidden resources only cause a warning. After a server error or a timeout, the
 archive is partial and the exit code is 1.`,
@@ -46,7 +47,10 @@ archive is partial and the exit code is 1.`,
   fathom dump before-upgrade.tar.gz
 
   # Dump two namespaces, with the last 200 log lines of each container
-  fathom dump shop.tar.gz -n shop,data --logs 200`,
+  fathom dump shop.tar.gz -n shop,data --logs 200
+
+  # Dump for a vendor, without configuration values
+  fathom dump support.tar.gz --strict`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 || args[0] == "-" {
 				return usageError{errors.New("dump requires one file name, for example fathom dump cluster.tar.gz")}
@@ -71,6 +75,8 @@ archive is partial and the exit code is 1.`,
 	}
 
 	cmd.Flags().Int64Var(&options.LogLines, "logs", 0, "number of recent log lines to include per container, current and previous")
+	cmd.Flags().BoolVar(&options.Strict, "strict", false,
+		"also mask all ConfigMap values, literal environment values, arguments, and free-form strings of annotations and custom resources")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
 	cmd.Flags().DurationVar(&timeout, "timeout", 30*time.Minute, "time limit for the command")
 
@@ -117,6 +123,10 @@ func runDump(ctx context.Context, f *flags, path string, force bool, options dum
 	if len(result.Gaps) > 0 {
 		fmt.Fprintln(os.Stderr, safe.String("fathom: the dump is incomplete: "+result.DescribeGaps()))
 	}
+	for _, warning := range result.Warnings() {
+		fmt.Fprintln(os.Stderr, safe.String("fathom: warning: "+warning))
+	}
+	fmt.Fprintln(stdout, result.DescribeMasking(options))
 
 	if slices.ContainsFunc(result.Gaps, coverage.Gap.Fails) {
 		return exitCode(exitFailed)

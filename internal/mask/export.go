@@ -1,148 +1,217 @@
 package mask
 
 import (
-	"encoding/base64"
-	"regexp"
+	"maps"
 	"slices"
 	"strings"
+	"sync"
 )
 
-// Export masks an object in place, for a file that is handed to others. It still decodes into its API type. Unlike on
-// screen, hashes that may be of a secret are masked too, because they allow guessing it offline.
-func Export(object map[string]any) {
-	Object(object, Options{Typed: true})
-	exportValue(object, &place{ofSecret: object["kind"] == "Secret"})
+// Exporter masks the objects and logs of one file that is handed to others. Beyond the rules for screens, it masks
+// hashes, copies of known secrets, values that are only likely to be secret, and binary data.
+//
+// Pass all Secrets to [Exporter.LearnSecret] before masking anything. The methods that mask may run concurrently
+// with each other, but not with those that learn.
+type Exporter struct {
+	strict     bool
+	references map[string]bool // the namespaces, names and keys of Secrets
+
+	mu        sync.Mutex
+	known     valueIndex
+	pending   map[string]string // passwords for LearnMasked, with their sources
+	exposures map[string]string // the first place, by source
+	counts    Summary
+	seen      memo
+	nodes     []node // reused for each object
 }
 
-// ExportLog masks the lines of a log, which have no timestamps, with all rules. It returns as many lines.
-func ExportLog(lines []string) []string {
-	var stream Stream
-	var joined strings.Builder
-	for _, line := range lines {
-		joined.WriteString(Line(string(stream.Line([]byte(line)))) + "\n")
+// Summary counts the fields and lines that an [Exporter] has masked, each once.
+type Summary struct {
+	SecretValues int
+	Recognised   int // by the rules for screens, or as hashes
+	Suspected    int // copies of secrets, likely secrets and binary data
+	Strict       int
+	LogLines     int
+	Exposures    []Exposure
+}
+
+// Exposure is a password that stays readable in a name, a label or the like. Neither text contains it.
+type Exposure struct{ Source, Place string }
+
+// NewExporter returns an Exporter. A strict one also masks all ConfigMap values, literal environment values,
+// arguments, and free-form strings of annotations and custom resources.
+func NewExporter(strict bool) *Exporter {
+	return &Exporter{
+		strict:     strict,
+		references: map[string]bool{},
+		known:      valueIndex{least: minSecretValue},
+		pending:    map[string]string{},
+		exposures:  map[string]string{},
+	}
+}
+
+// LearnSecret remembers the values of a Secret. It masks long ones at once, so that the Secret is cheap to keep until
+// it is passed to [Exporter.Object].
+func (e *Exporter) LearnSecret(secret map[string]any) {
+	namespace, name := namesOf(secret)
+	e.references[namespace] = true
+	e.references[name] = true
+	e.references[namespace+"/"+name] = true
+
+	data, _ := secret["data"].(map[string]any)
+	for key, v := range data {
+		e.references[key] = true
+		encoded, _ := v.(string)
+		value := decodedOrSame(encoded)
+		source := describeObject(secret) + " (key " + key + ")"
+
+		switch {
+		case suspicionOf(key) == likely, isGenerated(value) && !describesSecret(key):
+			e.known.add(value, source)
+		case value != namespace && value != name: // a ServiceAccount token has its namespace
+			e.known.add(value, "")
+		}
+		e.learnParts(value, source)
+
+		if len(value) > maxName {
+			data[key] = toBase64((&Options{}).Mark(value))
+		}
+	}
+}
+
+// learnParts remembers what a program may print of a value that is a file or a URL.
+func (e *Exporter) learnParts(value, source string) {
+	if base64Only(value) || !readable(value) {
+		return
 	}
 
-	text := joined.String()
-	var spans []span
-	for _, secret := range merge(append(find(text, maxUnpackedText), hashesIn(text)...)) {
+	value = withoutCertificates(value)
+	for _, p := range merge(append(find(value, 0), e.suspects(value)...)) {
+		if isPassword(value[:p.from], value[p.from:p.to]) {
+			plain, _ := unescaped(value[p.from:p.to])
+			for _, form := range []string{value[p.from:p.to], plain, unpercent(plain)} {
+				e.known.add(form, source)
+			}
+		}
+	}
+
+	for from, to := inEncoded.run(value, 0, minToken); to > 0; from, to = inEncoded.run(value, to, minToken) {
+		if isGenerated(value[from:to]) {
+			e.known.add(value[from:to], "")
+		}
+	}
+}
+
+// LearnMasked treats the passwords that were masked in objects so far like values of Secrets, for the events and logs
+// that may repeat them.
+func (e *Exporter) LearnMasked() {
+	for value, source := range e.pending {
+		e.known.add(value, source)
+	}
+	clear(e.pending)
+}
+
+// prepare makes what was learned searchable. The caller holds the lock.
+func (e *Exporter) prepare() {
+	if e.known.changed {
+		e.known.build()
+		e.seen = memo{}
+	}
+}
+
+// Log masks the lines of a log, which have no timestamps. It returns as many lines.
+func (e *Exporter) Log(lines []string) []string {
+	masked := e.maskLines(lines)
+
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	for i := range lines {
+		if masked[i] != lines[i] {
+			e.counts.LogLines++
+		}
+	}
+
+	return masked
+}
+
+// Text masks a message like a log.
+func (e *Exporter) Text(s string) string {
+	return strings.Join(e.maskLines(strings.Split(s, "\n")), "\n")
+}
+
+func (e *Exporter) maskLines(lines []string) []string {
+	e.mu.Lock()
+	e.prepare()
+	e.mu.Unlock()
+
+	text := strings.Join(lines, "\n") + "\n"
+	spans := slices.Concat(secretsByLine(lines), find(text, maxUnpackedText), deepSearch(text, &e.known, e.suspects))
+
+	own := valueIndex{least: minSecretValue}
+	for _, p := range spans {
+		if isPassword(text[:p.from], text[p.from:p.to]) {
+			own.add(text[p.from:p.to], "")
+		}
+	}
+	own.build()
+
+	var parts []span
+	for _, secret := range merge(slices.Concat(spans, deepSearch(text, &own, nil), hashesIn(text))) {
 		at := secret.from
 		for part := range strings.SplitSeq(text[secret.from:secret.to], "\n") {
-			spans = append(spans, span{at, at + len(part)})
+			parts = append(parts, span{at, at + len(part)})
 			at += len(part) + 1
 		}
 	}
 
-	return strings.Split(replace(text, spans, &Options{}), "\n")[:len(lines)]
+	return strings.Split(replace(text, parts, &Options{}), "\n")[:len(lines)]
 }
 
-// hashWords are in the names of hashes, which rarely say of what: checksum/config may cover a password.
-var hashWords = []string{"checksum", "hash", "digest", "fingerprint", "md5", "sha1", "sha256", "sha512", "secret", "config.mirror"}
+// secretsByLine finds what the log view masks, in the joined lines.
+func secretsByLine(lines []string) (spans []span) {
+	var stream Stream
+	at := 0
 
-const (
-	minHash    = 8
-	digestForm = `(?:[a-z0-9]+:)?(?:[0-9a-fA-F]{32,}|[\w+/-]{22,}={1,2})`
-	endOfTag   = `(?:>|\\+u003e)(?:\s|\\+n)*`
-	hashForm   = digestForm + `|[0-9a-f]{8,}`
-)
-
-var (
-	wholeDigest  = regexp.MustCompile(`^(?:` + digestForm + `)\s*$`)
-	wholeHash    = regexp.MustCompile(`^(?:` + hashForm + `)\s*$`)
-	namedHash    = regexp.MustCompile(`([\w./-]+)(?:\\*",\\*"value)?(?:\\*["']: ?|: |=|` + endOfTag + `)\\*["']?(` + hashForm + `)(?:[^\w-]|$)`)
-	passwordHash = regexp.MustCompile(`\$(?:2[abxy]?|apr1|[156y]|argon2(?:id|i|d)|scrypt|pbkdf2[\w-]*)\$[\w./+$=,]{20,}|` +
-		`\{S?SHA\d*\}[\w+/=]{20,}|SCRAM-SHA-\d+\$[\w+/=:$]{20,}|\bmd5[0-9a-f]{32}\b`)
-)
-
-func hasHashWord(s string) bool {
-	s = strings.ToLower(s)
-	return slices.ContainsFunc(hashWords, func(word string) bool { return strings.Contains(s, word) })
-}
-
-// namesHash leaves out the hashes of pod templates, which are also in the names of objects.
-func namesHash(name string) bool {
-	return hasHashWord(name) && !strings.HasSuffix(name, "template-hash") && !strings.HasSuffix(name, "revision-hash")
-}
-
-func hashesIn(s string) (spans []span) {
-	if strings.Contains(s, "$") || strings.Contains(s, "SHA") || strings.Contains(s, "md5") {
-		for _, match := range passwordHash.FindAllStringIndex(s, -1) {
-			spans = append(spans, span{match[0], match[1]})
+	for _, s := range lines {
+		plain, cuts := undisguised(s)
+		for _, p := range disguised(append(stream.find(plain), line(plain, scope{line: true})...), cuts) {
+			spans = append(spans, span{at + p.from, at + p.to})
 		}
-	}
-
-	if strings.ContainsAny(s, `"' =>\`) && hasHashWord(s) {
-		for _, match := range namedHash.FindAllStringSubmatchIndex(s, -1) {
-			if namesHash(s[match[2]:match[3]]) {
-				spans = append(spans, span{match[4], match[5]})
-			}
-		}
+		at += len(s) + 1
 	}
 
 	return spans
 }
 
-func exportValue(v any, p *place) any {
-	if p.depth > MaxDepth { // Object has cut it off, so it must not pass for the value
-		return Hidden
+// Summary says what was masked. Call it last.
+func (e *Exporter) Summary() Summary {
+	e.LearnMasked() // the name of a source or a place may be the password
+	e.prepare()
+	hide := func(s string) string { return replace(s, deepSearch(s, &e.known, nil), &Options{}) }
+
+	summary := e.counts
+	for _, source := range slices.Sorted(maps.Keys(e.exposures)) {
+		summary.Exposures = append(summary.Exposures, Exposure{Source: hide(source), Place: hide(e.exposures[source])})
 	}
 
-	switch v := v.(type) {
-	case map[string]any:
-		for name, e := range v {
-			at := p.field(name)
-			if variable, ok := v["name"].(string); ok && name == "value" {
-				at.name = variable
-			}
-			v[name] = exportValue(e, at)
-		}
-	case []any:
-		each(v, p, exportValue)
-	case string:
-		masked := withoutHashes(v, p)
-		if (p.in.name == "binaryData" || p.name == "caBundle") && Marked(masked) {
-			return base64.StdEncoding.EncodeToString([]byte(masked))
-		}
-		return masked
-	}
-
-	return v
+	return summary
 }
 
-func withoutHashes(s string, p *place) string {
-	if len(s) < minHash || isEncodedMask(s) {
-		return s
-	}
+func namesOf(object map[string]any) (namespace, name string) {
+	metadata, _ := object["metadata"].(map[string]any)
+	namespace, _ = metadata["namespace"].(string)
+	name, _ = metadata["name"].(string)
 
-	var o Options
-	room := maxUnpackedText
-	if plain, packed := unpack(s, &room); isHash(s, p) || packed && len(hashesIn(plain)) > 0 {
-		return o.Mark(s)
-	}
-
-	spans := hashesIn(s)
-	for payload, content := range dataURLs(s) {
-		if len(hashesIn(gunzip(content, &room))) > 0 {
-			spans = append(spans, payload)
-		}
-	}
-
-	return replace(s, spans, &o)
+	return namespace, name
 }
 
-// isEncodedMask reports whether a value is a mask in base64, which looks like a digest.
-func isEncodedMask(s string) bool {
-	return strings.HasPrefix(s, "PG1hc2tl") && AllMasked(decodedOrSame(s))
-}
-
-func isHash(s string, p *place) bool {
-	switch in := p.in.name; {
-	case p.ofSecret && (in == "annotations" || in == "labels") && wholeDigest.MatchString(s):
-		return true
-	case !namesHash(p.name) || p.name == "secretName":
-		return false
-	case in == "labels" || in == "matchLabels" || in == "selector": // a mask makes a selector invalid
-		return wholeDigest.MatchString(s) || wholeHash.MatchString(s) && (strings.Contains(p.name, "secret") || strings.Contains(p.name, "checksum"))
-	default:
-		return wholeHash.MatchString(s)
+func describeObject(object map[string]any) string {
+	kind, _ := object["kind"].(string)
+	if kind == "" {
+		return "a configuration"
 	}
+
+	namespace, name := namesOf(object)
+	return kind + " " + strings.TrimPrefix(namespace+"/"+name, "/")
 }

@@ -24,7 +24,7 @@ func TestExportMasksHashes(t *testing.T) {
 		}
 
 		before, _ := json.Marshal(object)
-		Export(object)
+		NewExporter(false).Object(object)
 		after, _ := json.Marshal(object)
 
 		if strings.Contains(string(after), "badbad") || strings.Count(string(after), "600d") != strings.Count(string(before), "600d") {
@@ -35,7 +35,7 @@ func TestExportMasksHashes(t *testing.T) {
 
 func TestExportKeepsBytesInBase64(t *testing.T) {
 	binary := map[string]any{"password": "aHVudGVyMmh1bnRlcjI="}
-	Export(map[string]any{"kind": "ConfigMap", "binaryData": binary})
+	NewExporter(false).Object(map[string]any{"kind": "ConfigMap", "binaryData": binary})
 
 	if plain, err := base64.StdEncoding.DecodeString(binary["password"].(string)); err != nil || !AllMasked(string(plain)) {
 		t.Errorf("got %q, %v", binary, err)
@@ -45,7 +45,7 @@ func TestExportKeepsBytesInBase64(t *testing.T) {
 func TestExportLog(t *testing.T) {
 	lines := []string{"starting", "kind: Secret", "data:", "  x: aHVudGVyMmh1bnRlcjI=", "password: |", "  hunter2 one", "  hunter2 two", "listening"}
 
-	got := ExportLog(lines)
+	got := NewExporter(false).Log(lines)
 	if all := strings.Join(got, "\n"); got[0] != "starting" || got[7] != "listening" || strings.Contains(all, "aHVu") || strings.Contains(all, "hunter") {
 		t.Errorf("got\n%s", all)
 	}
@@ -67,7 +67,7 @@ func TestRedacted(t *testing.T) {
 func TestExportMasksASecretsValueOnce(t *testing.T) {
 	data := map[string]any{"client-secret": "aHVudGVyMg=="}
 	for range 2 {
-		Export(map[string]any{"kind": "Secret", "data": data})
+		NewExporter(false).Object(map[string]any{"kind": "Secret", "data": data})
 	}
 
 	if data["client-secret"] != base64.StdEncoding.EncodeToString([]byte("<masked, 7 bytes>")) {

@@ -20,7 +20,8 @@
 //     (manifest.go).
 //   - All of them return spans of the text. replace merges these, and replaces them with masks.
 //
-// An object is examined field by field, and its strings like texts (object.go).
+// An object is examined field by field, and its strings like texts (object.go). An [Exporter] masks more, for files that
+// are handed to others (export*.go).
 //
 // [SecretName] decides which names suggest a secret, and plainValue which values are never secret (names.go).
 // Certificates, public keys, hashes, digests, UIDs and resource versions are not secret. The mask contains the length
@@ -65,8 +66,8 @@ func (o *Options) Mark(content string) string {
 	return s + ">"
 }
 
-// marks matches masks from Mark and Number, and those that a comparison marks as changed.
-var marks = regexp.MustCompile(`<masked, (\d+) bytes(?:, [0-9a-f]{16}|, changed)?(?:, no\. \d+)?>`)
+// marks matches masks from Mark, Number and precaution, and those that a comparison marks as changed.
+var marks = regexp.MustCompile(`<masked, (\d+) bytes(?:, [0-9a-f]{16}|, changed|, REDACTED)?(?:, no\. \d+)?>`)
 
 // Marked reports whether a text contains a mask.
 func Marked(s string) bool { return strings.Contains(s, "<masked, ") && marks.MatchString(s) }

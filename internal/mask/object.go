@@ -28,8 +28,10 @@ type Result struct {
 const MaxDepth = 100
 
 // Object masks the secrets in a tree of maps, lists and scalars from encoding/json, and returns it. It changes v.
-func Object(v any, o Options) (any, Result) {
-	w := walker{o: o, room: maxUnpacked, secrets: map[string]bool{}, named: map[string]bool{}, Result: Result{decoded: map[string]string{}}}
+func Object(v any, o Options) (any, Result) { return maskTree(v, o, nil) }
+
+func maskTree(v any, o Options, seen *memo) (any, Result) {
+	w := walker{o: o, seen: seen, room: maxUnpacked, secrets: map[string]bool{}, named: map[string]bool{}, Result: Result{decoded: map[string]string{}}}
 	v = w.value(v, &place{})
 	w.known, w.found, w.secrets = w.secrets, w.secrets, map[string]bool{}
 	for _, mask := range w.copies {
@@ -44,7 +46,8 @@ func Object(v any, o Options) (any, Result) {
 // walker masks a tree.
 type walker struct {
 	o    Options
-	room int // how many bytes may still be unpacked
+	room int   // how many bytes may still be unpacked
+	seen *memo // nil outside an export
 
 	named   map[string]bool // the elements of Result.Names
 	secrets map[string]bool // the secrets found so far
@@ -217,6 +220,9 @@ func (w *walker) fields(m map[string]any, p *place) {
 	secret := kind == "Secret" || kind == "" && (p.secret || typeOfSecret(m))
 	helm := !secret && helmConfigMap(kind, m)
 	for _, k := range slices.Sorted(maps.Keys(m)) {
+		if w.seen.isHarmless(k, m[k]) && !secret && !p.ofSecret {
+			continue
+		}
 		v, at := m[k], p.field(k)
 		at.ofSecret = at.ofSecret || secret
 		if s, ok := v.(string); ok && p.notes && slices.Contains(copies, k) {
@@ -252,6 +258,7 @@ func (w *walker) fields(m map[string]any, p *place) {
 			if basic(text(k)) || p.in != nil && p.in.name == "auths" {
 				mask = w.secret
 			}
+		case w.seen != nil && w.seen.name(k).ordinary:
 		case (isMap || isList) && holdsSecrets(k), isMap && SecretName(k) && holdsOne(k):
 			mask = w.leaves
 		case !isMap && (SecretName(k) || m["kty"] != nil && privateMembers[k]):
@@ -380,6 +387,9 @@ func (w *walker) leaves(v any, p *place) any {
 
 // text masks the secrets in a string, or the whole string if it is an encoded Secret.
 func (w *walker) text(s string, p *place) any {
+	if !p.ofSecret && w.seen.isClean(s) {
+		return s
+	}
 	if r := w.unpacked(s); r != nil {
 		return w.release(r, p)
 	}
@@ -395,6 +405,9 @@ func (w *walker) text(s string, p *place) any {
 			return s
 		}
 		return w.o.Mark(s)
+	}
+	if len(spans) == 0 {
+		w.seen.noteClean(s)
 	}
 	return w.parts(s, spans, p)
 }

@@ -156,6 +156,10 @@ func BehindMarkers(name, value string) Secrecy {
 		value = decodedOrSame(value)
 	}
 
+	if strings.Contains(value, precautionEnd) { // such a mask is no evidence, but the others are
+		return max(MaybeSecret, BehindMarkers(name, strings.ReplaceAll(value, precautionEnd, " >")))
+	}
+
 	const standIn = "x7Kq2mZp9w"
 	common := inCommonForm(value)
 	filled := redactions.ReplaceAllLiteralString(common, standIn)
@@ -171,7 +175,7 @@ func BehindMarkers(name, value string) Secrecy {
 	}
 }
 
-// masksOnlyHashes reports whether each mask follows the name of a hash, which [Export] masks although it is no secret.
+// masksOnlyHashes reports whether each mask follows the name of a hash, which an [Exporter] masks although it is no secret.
 func masksOnlyHashes(name, value string) bool {
 	kept := marks.Split(name+"="+value, -1)
 
