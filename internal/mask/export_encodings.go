@@ -24,7 +24,7 @@ func deepSearch(s string, known *valueIndex, rules func(string) []span) []span {
 	}
 
 	d := decodingSearch{known: known, rules: rules, room: maxUnpacked}
-	return d.text(s)
+	return merge(d.text(s))
 }
 
 type decodingSearch struct {

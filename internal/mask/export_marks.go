@@ -1,6 +1,7 @@
 package mask
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +13,16 @@ const precautionEnd = ", REDACTED>"
 
 func precaution(content string) string {
 	return "<masked, " + strconv.Itoa(len(content)) + " bytes" + precautionEnd
+}
+
+var precautions = regexp.MustCompile(`<masked, \d+ bytes` + precautionEnd)
+
+// WithoutPrecautions replaces the masks that are no evidence of a secret with a variable, which is none either.
+func WithoutPrecautions(s string) string {
+	if !strings.Contains(s, precautionEnd) {
+		return s
+	}
+	return precautions.ReplaceAllLiteralString(s, "${NAME}")
 }
 
 // replaceBoth masks secrets and suspects. A mask is a precaution unless it covers exactly a secret.

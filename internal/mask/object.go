@@ -219,10 +219,14 @@ func (w *walker) fields(m map[string]any, p *place) {
 	kind := text("kind")
 	secret := kind == "Secret" || kind == "" && (p.secret || typeOfSecret(m))
 	helm := !secret && helmConfigMap(kind, m)
-	for _, k := range slices.Sorted(maps.Keys(m)) {
-		if w.seen.isHarmless(k, m[k]) && !secret && !p.ofSecret {
-			continue
+	names := make([]string, 0, 16)
+	for k, v := range m {
+		if secret || p.ofSecret || !w.seen.isHarmless(k, v) {
+			names = append(names, k)
 		}
+	}
+	slices.Sort(names)
+	for _, k := range names {
 		v, at := m[k], p.field(k)
 		at.ofSecret = at.ofSecret || secret
 		if s, ok := v.(string); ok && p.notes && slices.Contains(copies, k) {

@@ -156,8 +156,8 @@ func BehindMarkers(name, value string) Secrecy {
 		value = decodedOrSame(value)
 	}
 
-	if strings.Contains(value, precautionEnd) { // such a mask is no evidence, but the others are
-		return max(MaybeSecret, BehindMarkers(name, strings.ReplaceAll(value, precautionEnd, " >")))
+	if rest := WithoutPrecautions(value); rest != value {
+		return max(MaybeSecret, BehindMarkers(name, rest))
 	}
 
 	const standIn = "x7Kq2mZp9w"
