@@ -161,6 +161,8 @@ func TestOtherClusters(t *testing.T) {
 		"the name of a Secret":               {"secret-in-variable", trial{replace("{name: COLOUR, value: blue}", "{name: TLS_SECRET, value: shop-tls}"), "unknown Deployment/shop/web"}},
 		"a masked variable":                  {"secret-in-variable", trial{replace("value: blue", `value: "<masked, 9 bytes>"`), "fail Deployment/shop/web"}},
 		"a redacted variable":                {"secret-in-variable", trial{replace("value: blue", "value: REDACTED"), "unknown Deployment/shop/web"}},
+		"a flag in a strict dump":            {"secret-in-variable", trial{replace("value: blue", `value: "run --tls-key=<masked, 9 bytes, REDACTED> -v"`), "unknown Deployment/shop/web"}},
+		"a script in a strict dump":          {"anonymous-requests", trial{replace("--anonymous-auth=false", `"<masked, 99 bytes, REDACTED>"`), "unknown kube-apiserver"}},
 		"a masked ConfigMap":                 {"secret-in-configmap", trial{replace("size: large", `password: "<masked, 9 bytes>"`), "fail ConfigMap"}},
 		"a redacted ConfigMap":               {"secret-in-configmap", trial{replace("size: large", `url: "***HIDDEN***"`), "unknown ConfigMap"}},
 		"Secrets are read on request":        {"removed-api-helm", trial{func(w *world) { w.options.Secrets = false }, "unknown  : " + notAsked}},

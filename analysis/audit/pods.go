@@ -209,7 +209,7 @@ const mostJudged = 20000
 
 // judgeSecrecy says whether a value has a secret, or had one before a dump was masked.
 func judgeSecrecy(name, value string) mask.Secrecy {
-	if holdsLiteralSecret(name, value) {
+	if holdsLiteralSecret(name, mask.WithoutPrecautions(value)) {
 		return mask.IsSecret
 	}
 	return mask.BehindMarkers(name, value)

@@ -33,6 +33,7 @@ type server struct {
 	version      *version.Version // by its image tag; may be nil
 	notReady     bool
 	unreadConfig string // a ConfigMap with more of its flags, as NAMESPACE/NAME
+	maskedScript bool   // a dump has masked the script that has its flags
 
 	redactedFlag string // one that the running check has depended on; see judgeFlags
 }
@@ -61,6 +62,9 @@ func (s *server) noteIfRedacted(flag string) {
 
 // unreadFlags returns a doubt if the command line does not tell how the server runs.
 func (s *server) unreadFlags() remark {
+	if s.maskedScript {
+		return doubtRedacted("args")
+	}
 	if s.unreadConfig != "" {
 		return doubt("--"+openShiftConfigFlag, "The flags in ConfigMap %s could not be read.", s.unreadConfig)
 	}
@@ -170,6 +174,18 @@ func imageTag(image string) string {
 	return tag
 }
 
+// hasMaskedScript reports whether a whole argument is masked that is not the value of a flag.
+func hasMaskedScript(line []string) bool {
+	for i, argument := range line {
+		isValue := i > 0 && strings.HasPrefix(line[i-1], "--") && !strings.Contains(line[i-1], "=")
+		if mask.AllMasked(argument) && !isValue {
+			return true
+		}
+	}
+
+	return false
+}
+
 // mirrored notes a pod if it is a component of the control plane.
 func (e *evidence) mirrored(p *corev1.Pod) {
 	for _, c := range p.Spec.Containers {
@@ -181,6 +197,7 @@ func (e *evidence) mirrored(p *corev1.Pod) {
 		s.notReady = slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
 			return c.Type == corev1.PodReady && c.Status != corev1.ConditionTrue
 		})
+		s.maskedScript = hasMaskedScript(slices.Concat(c.Command, c.Args))
 		if s.flags[openShiftConfigFlag] != "" {
 			s.unreadConfig = p.Namespace + "/config-" + p.Labels["revision"]
 		}
