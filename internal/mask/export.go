@@ -156,16 +156,21 @@ func (e *Exporter) maskLines(lines []string) []string {
 	}
 	own.build()
 
-	var parts []span
-	for _, secret := range merge(slices.Concat(spans, deepSearch(text, &own, nil), hashesIn(text))) {
-		at := secret.from
-		for part := range strings.SplitSeq(text[secret.from:secret.to], "\n") {
+	spans = merge(slices.Concat(spans, deepSearch(text, &own, nil), hashesIn(text)))
+	return strings.Split(replace(text, byLine(text, spans), &Options{}), "\n")[:len(lines)]
+}
+
+// byLine splits spans, so that masking them keeps the line breaks.
+func byLine(text string, spans []span) (parts []span) {
+	for _, p := range spans {
+		at := p.from
+		for part := range strings.SplitSeq(text[p.from:p.to], "\n") {
 			parts = append(parts, span{at, at + len(part)})
 			at += len(part) + 1
 		}
 	}
 
-	return strings.Split(replace(text, parts, &Options{}), "\n")[:len(lines)]
+	return parts
 }
 
 // secretsByLine finds what the log view masks, in the joined lines.

@@ -1,8 +1,6 @@
 package mask
 
 import (
-	"encoding/json"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -147,39 +145,6 @@ func (x *objectExport) collect(v any, at node) {
 	}
 }
 
-// parseCopy returns the object in an annotation such as kubectl's last-applied-configuration, or nil.
-func (n *node) parseCopy(text string) (tree map[string]any) {
-	if n.parent.name != "annotations" || !slices.Contains(copies, n.name) {
-		return nil
-	}
-
-	decoder := json.NewDecoder(strings.NewReader(text))
-	decoder.UseNumber()
-	if decoder.Decode(&tree) != nil || tree["kind"] != n.kind || !only(text[decoder.InputOffset():], whiteSpace) {
-		return nil
-	}
-
-	return tree
-}
-
-var escapedMark = regexp.MustCompile(`\\u003c(masked, [\w ,]+)\\u003e`)
-
-// reattachCopy encodes a copy as kubectl does, so that only the masks differ.
-func (x *objectExport) reattachCopy(c detached) {
-	if x.strict {
-		c.at.set(precaution(c.text))
-		return
-	}
-
-	encoded, _ := json.Marshal(c.tree) // it was decoded from JSON
-	text := string(encoded)
-	if strings.Contains(text, "masked, ") {
-		text = escapedMark.ReplaceAllString(text, "<$1>")
-	}
-
-	c.at.set(text + c.text[len(strings.TrimRight(c.text, whiteSpace)):])
-}
-
 // examine finds what is secret in a value, and remembers it for the rest of the object.
 func (x *objectExport) examine(n *node) {
 	if n.text == "" {
@@ -310,6 +275,10 @@ func (x *objectExport) mask(n *node) {
 	suspects := slices.Clip(n.suspects) // the memo has them too
 	if copied := deepSearch(n.text, &x.own, nil); copied != nil && !n.isIdentifier(x.custom) {
 		suspects = append(suspects, copied...)
+	}
+
+	if !slices.Contains(suspects, span{0, len(n.text)}) { // a diff takes a mask of several lines in a file for a change
+		suspects = byLine(n.text, suspects)
 	}
 
 	var strict span

@@ -114,6 +114,25 @@ func TestExportMasksACopyAsAnObject(t *testing.T) {
 	}
 }
 
+// A diff compares the text around masks, and their lengths.
+func TestExportKeepsTheLayoutOfCopies(t *testing.T) {
+	e := exporterWith(t, "file", "canary one\ncanary two")
+
+	for _, text := range []string{
+		` {"kind": "Secret", "data": {"b": "canary0=", "a": "canary1="}, "z": [1, null, true, "\u0026 token=canary\u0026x"]}`,
+		`{"kind": "Secret", "stringData": {"a": "canary"}, "stringData": {}}`,
+		"kind: Secret\nnote: |\n  canary one\n  canary two\n",
+	} {
+		annotations := map[string]any{"kapp.k14s.io/original": text}
+		e.Object(map[string]any{"kind": "Secret", "metadata": map[string]any{"annotations": annotations}})
+
+		got := annotations["kapp.k14s.io/original"].(string)
+		if strings.Contains(got, "canary") || !MayStandFor(got, text) || strings.Count(got, "\n") != strings.Count(text, "\n") {
+			t.Errorf("got %s", got)
+		}
+	}
+}
+
 func TestExportMasksBinaryDataButNotCertificates(t *testing.T) {
 	key := ed25519.NewKeyFromSeed([]byte("0123456789abcdefghijklmnopqrstuv"))
 	template := &x509.Certificate{DNSNames: []string{"db.shop.example"}}
