@@ -240,6 +240,10 @@ func (x *objectExport) learnOwn(n *node, label string) {
 			continue
 		}
 
+		if x.learnEncodedFile(value) {
+			continue
+		}
+
 		before := n.text[:p.from]
 		if before == "" {
 			before = label
@@ -261,6 +265,22 @@ func (x *objectExport) learnOwn(n *node, label string) {
 			x.own.add(unpercent(plain), "")
 		}
 	}
+}
+
+// learnEncodedFile handles a file that is masked whole only because its encoding cannot be masked in part. A plain
+// copy of it loses just the secrets.
+func (x *objectExport) learnEncodedFile(value string) bool {
+	file := decodedOrSame(unpercent(value))
+	if file == value || !strings.Contains(strings.TrimSpace(file), "\n") || !readable(file) {
+		return false
+	}
+
+	secrets := find(file, 0)
+	for _, p := range secrets {
+		x.own.add(file[p.from:p.to], "")
+	}
+
+	return len(secrets) > 0
 }
 
 // mask replaces what was found in a value, and the copies of what was found in others.

@@ -53,3 +53,6 @@ spec:
   customerName: loose
   storageClassName: kept
 status: {conditions: [{type: kept, reason: kept, message: loose}]}
+---
+kind: ConfigMap
+data: {plain: "user: loose\npassword: canary\n", encoded: dXNlcjogbG9vc2UKcGFzc3dvcmQ6IGNhbmFyeQo=}
