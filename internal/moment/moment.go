@@ -4,9 +4,7 @@ package moment
 import (
 	"errors"
 	"fmt"
-	"math"
 	"regexp"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -19,55 +17,60 @@ const (
 	zoneLayout = "Z07:00"
 )
 
+// clockPattern finds the time of day. The date precedes it, and the zone follows; date(1) puts the year last.
+var clockPattern = regexp.MustCompile(
+	`(?i)^(?:(.+?)(?:T|,? ))??(\d\d?:\d\d(?::\d\d(?:\.\d+)?)?(?: ?[ap]m)?|\d\d? ?[ap]m)(.*?)( \d{4})?$`)
+
 var (
-	durationPattern = regexp.MustCompile(`^(?:(\d+)d)?((?:\d+(?:\.\d+)?[hms])*)$`)
-	clockPattern    = regexp.MustCompile(
-		`^(?:(\d{4}-\d\d-\d\d)[Tt ])?(\d\d?:\d\d(?::\d\d(?:\.\d+)?)?) ?([Zz]|UTC|[+-]\d\d(?::?\d\d)?)?$`)
+	clockLayouts = []string{"15:04", time.TimeOnly, "3pm", "3:04pm", "3:04:05pm"}
+	dateLayouts  = []string{time.DateOnly, "2006/01/02", "Mon, 2 Jan 2006", "Mon Jan 2 2006", "2 Jan 2006", "Jan 2 2006", "Jan 2, 2006"}
 )
+
+// MaxWords is the most words that a time has, as in "1 day 2 hours 30 minutes ago".
+const MaxWords = 7
 
 // Parse returns the time that text names:
 //
-//	20m, 1h30m, 2d          that long before now; a day is 24 hours
-//	14:05, 14:05:30         today, or yesterday if that is later than now
-//	2026-12-29 14:05        that date, also with a T as in RFC 3339
-//	14:05Z, 14:05+02:00     either form in that zone
+//	20m, 1h30m, 2 days ago             that long before now; see [ParseDuration]
+//	14:05, 14:05:30, 2:05pm            today, or yesterday if that is later than now
+//	2026-12-29, Dec 29, yesterday      the start of that day
+//	2026-12-29 14:05                   any date with a time, also with a T as in RFC 3339
+//	14:05Z, 14:05+02:00, 14:05 CET     in that zone; a name must be UTC, GMT or the local zone's
+//	Tue, 29 Dec 2026 14:05:30 +0100    as in kubectl describe
 //
 // A time without a zone is local. If a daylight saving change skips or repeats it, Parse returns an error.
 // A time with a date may be later than now; the caller decides whether that is allowed.
 func Parse(text string, now time.Time) (time.Time, error) {
-	return parseIn(strings.TrimSpace(text), now, time.Local)
+	return parseIn(text, now, time.Local)
 }
 
 func parseIn(text string, now time.Time, local *time.Location) (time.Time, error) {
-	if ago, ok := parseDuration(text); ok {
+	text = strings.Join(strings.Fields(text), " ")
+	if ago, ok := ParseDuration(strings.TrimSuffix(text, " ago")); ok {
 		return now.Add(-ago), nil
 	}
 
-	match := clockPattern.FindStringSubmatch(text)
-	if match == nil {
-		return time.Time{}, syntaxError(text)
-	}
-	date, clock, zone := match[1], match[2], match[3]
-
-	location, ok := parseZone(zone, local)
-	if !ok {
-		return time.Time{}, syntaxError(text)
+	exact := strings.TrimPrefix(strings.TrimPrefix(text, "about "), "~") // how fathom marks an estimate
+	date, clock, zone := exact, "00:00", ""
+	if match := clockPattern.FindStringSubmatch(exact); match != nil {
+		date, clock, zone = match[1]+match[4], match[2], strings.TrimSpace(match[3])
 	}
 
-	today := now.In(location).Format(time.DateOnly)
-	if date == "" {
-		date = today
+	location, ok := parseZone(zone, now.In(local))
+	if !ok || exact == "" {
+		return time.Time{}, syntaxError(text)
 	}
-	if strings.Count(clock, ":") == 1 {
-		clock += ":00"
+	now = now.In(location)
+
+	midnight, isDate := parseDate(date, now)
+	sinceMidnight, isClock := parseClock(clock)
+	if !isDate || !isClock {
+		return time.Time{}, syntaxError(text)
 	}
 
 	// wall holds the digits as typed. It is in UTC only because UTC skips and repeats nothing.
-	wall, err := time.Parse(time.DateTime, date+" "+clock)
-	if err != nil {
-		return time.Time{}, syntaxError(text)
-	}
-	if match[1] == "" && isStillToCome(wall, now.In(location)) {
+	wall := midnight.Add(sinceMidnight)
+	if date == "" && isStillToCome(wall, now) {
 		wall = wall.AddDate(0, 0, -1)
 	}
 
@@ -78,37 +81,61 @@ func syntaxError(text string) error {
 	return fmt.Errorf("%q is %w: use 14:05, 20m or 2006-01-02T14:05", text, ErrSyntax)
 }
 
-func parseDuration(text string) (time.Duration, bool) {
-	match := durationPattern.FindStringSubmatch(text)
-	if text == "" || match == nil {
-		return 0, false
+func parseWithLayouts(text string, layouts ...string) (time.Time, bool) {
+	for _, layout := range layouts {
+		if parsed, err := time.Parse(layout, text); err == nil {
+			return parsed, true
+		}
 	}
 
-	rest, err := time.ParseDuration("0s" + match[2])
-	if err != nil {
-		return 0, false
-	}
-
-	days, err := strconv.ParseInt("0"+match[1], 10, 64)
-	if err != nil || days > int64((math.MaxInt64-rest)/day) {
-		return 0, false
-	}
-
-	return time.Duration(days)*day + rest, true
+	return time.Time{}, false
 }
 
-func parseZone(zone string, local *time.Location) (*time.Location, bool) {
-	switch zone {
+// parseDate returns a day's midnight in UTC. A date without a year is its latest occurrence.
+func parseDate(date string, now time.Time) (time.Time, bool) {
+	today := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.UTC)
+
+	switch strings.ToLower(date) {
+	case "", "today":
+		return today, true
+	case "yesterday":
+		return today.Add(-day), true
+	}
+
+	for _, year := range []int{now.Year(), now.Year() - 1} {
+		if parsed, ok := parseWithLayouts(fmt.Sprint(date, " ", year), dateLayouts...); ok && !parsed.After(today) {
+			return parsed, true
+		}
+	}
+
+	return parseWithLayouts(date, dateLayouts...)
+}
+
+func parseClock(clock string) (sinceMidnight time.Duration, ok bool) {
+	parsed, ok := parseWithLayouts(strings.ToLower(strings.ReplaceAll(clock, " ", "")), clockLayouts...)
+	return parsed.Sub(parsed.Truncate(day)), ok
+}
+
+// namedOffset is how Go prints a zone, and so parts of kubectl: +0100 CET.
+var namedOffset = regexp.MustCompile(`^([+-]\d{4}) (?:[A-Z]{3,5}|[+-]\d+)$`)
+
+// parseZone knows only the abbreviations of now's own zone, because they are not unique: CST is in Chicago and in China.
+func parseZone(zone string, now time.Time) (*time.Location, bool) {
+	switch strings.ToUpper(zone) {
 	case "":
-		return local, true
-	case "Z", "z", "UTC":
+		return now.Location(), true
+	case "Z", "UTC", "GMT":
 		return time.UTC, true
 	}
 
-	for _, layout := range []string{"-07:00", "-0700", "-07"} {
-		if parsed, err := time.Parse(layout, zone); err == nil {
-			_, offset := parsed.Zone()
-			return time.FixedZone("", offset), true
+	if parsed, ok := parseWithLayouts(namedOffset.ReplaceAllString(zone, "$1"), "-07:00", "-0700", "-07"); ok {
+		_, offset := parsed.Zone()
+		return time.FixedZone("", offset), true
+	}
+
+	for months := range 12 {
+		if name, offset := now.AddDate(0, -months, 0).Zone(); name == zone {
+			return time.FixedZone(name, offset), true
 		}
 	}
 
