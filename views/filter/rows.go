@@ -20,6 +20,7 @@ var spellings = []struct {
 	{regexp.MustCompile(`===|=\s+=`), "=="},
 	{regexp.MustCompile(`=~`), "="},
 	{regexp.MustCompile(`(^|\s)!\s+`), "$1!"},
+	{regexp.MustCompile(`((?:^|\s)!?` + termKey + `[=!]?=)\s+(!ok\b|!?` + termKey + termOp + `)`), `$1"" $3`}, // a condition is no value
 	{spacedTerm, "$1$2$3$4$5$6$7$8"},
 	{regexp.MustCompile(`(^|\s)(?:/|-l\s+)(` + termKey + termOp + `)`), "$1$2"},
 	{regexp.MustCompile(`(?i)(^|\s)not\s+(` + termKey + termOp + `)`), "$1!$2"},
@@ -78,6 +79,8 @@ const (
 
 var (
 	termShape = regexp.MustCompile(`^(!?)` + termKey + termOp + `(.+)$`)
+	// emptyTerm asks for a label with an empty value, such as a node role.
+	emptyTerm = regexp.MustCompile(`^(!?)` + termKey + `(==|!=|=)$`)
 	// spacedTerm is a term with blanks around its operator. "worker <none>" is not one.
 	spacedTerm = regexp.MustCompile(`(^|\s)` + termKey + `(?:\s*` + termOp + `\s+(\S)|\s+(==|=|!=)(\S)|\s+(>=|<=|>|<)([\d.]))`)
 	// OpenTerm is a word at the end of a filter that means nothing yet: "!", "cpu!", "cpu>", or a number whose unit may follow.
@@ -90,6 +93,7 @@ var (
 //	status==Running            a column with exactly this text, except for case
 //	cpu>80% age<1h restarts>=5 numbers, ages and quantities; there may be blanks around the operator
 //	app=web                    a label with this value, if there is no such column; the value may be a regular expression
+//	gpu=                       a label with an empty value, or this text
 //	web !completed             a text that must be there, and one that must not
 //	!ok                        rows with a problem
 //
@@ -115,6 +119,9 @@ func ParseWithUnits(expr string, takesUnit func(t Term, word string) bool) (Filt
 		switch {
 		case strings.EqualFold(w, NotOK):
 			f.NotOK = true
+		case emptyTerm.MatchString(w):
+			m = emptyTerm.FindStringSubmatch(w)
+			f.Terms = append(f.Terms, Term{Key: m[2], Op: m[3], Not: m[1] != ""})
 		case m != nil && !strings.HasSuffix(w, m[2]+m[3]+"="): // "a>=" has no value
 			t := Term{Key: m[2], Op: m[3], Value: m[4], Not: m[1] != ""}
 			for ; i+1 < len(words) && takesUnit(t, words[i+1]); i++ {

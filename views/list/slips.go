@@ -29,7 +29,7 @@ func (p *Pane) takesUnit(t filter.Term, word string) bool {
 // hint says how to write a filter that has found nothing, if it looks like a condition on a column that it is not.
 func (p *Pane) hint() string {
 	for _, m := range filter.AlmostTerm.FindAllStringSubmatch(p.Expr.String(), -1) {
-		isTerm := slices.ContainsFunc(p.Expr.Terms, func(t filter.Term) bool { return t.Key == m[1] })
+		isTerm := slices.ContainsFunc(p.Expr.Terms, func(t filter.Term) bool { return t.Key == m[1] && t.Value != "" })
 		if !isTerm && p.columnFor(filter.Term{Key: m[1]}) != nil {
 			return fmt.Sprintf("to filter on that column, use /%s=VALUE", m[1])
 		}

@@ -106,7 +106,11 @@ func (p *Pane) conditions(f filter.Filter, now time.Time) (out conditions, err e
 	}
 	for i, t := range f.Terms {
 		var test rowTest
-		if p.decl.Labels && p.columnFor(t) == nil && !t.Compares() {
+		if t.Value == "" {
+			if test, err = p.emptyValueTest(t, now); err != nil {
+				return out, err
+			}
+		} else if p.decl.Labels && p.columnFor(t) == nil && !t.Compares() {
 			if begun && i == len(f.Terms)-1 {
 				t.Value += ".*"
 			}
@@ -121,14 +125,34 @@ func (p *Pane) conditions(f filter.Filter, now time.Time) (out conditions, err e
 		out.all = append(out.all, func(r feed.Row, set kinds.Labels) bool { return test(r, set) != t.Not })
 	}
 	for _, part := range f.Also {
-		lookers := newLookers(part, p.decl.Columns, now)
-		out.all = append(out.all, func(r feed.Row, set kinds.Labels) bool {
-			l := lookers.Get().(*looker)
-			defer lookers.Put(l)
-			return l.match(r, set)
-		})
+		out.all = append(out.all, p.textTest(part, now))
 	}
 	return out, nil
+}
+
+func (p *Pane) textTest(text filter.Filter, now time.Time) rowTest {
+	lookers := newLookers(text, p.decl.Columns, now)
+	return func(r feed.Row, set kinds.Labels) bool {
+		l := lookers.Get().(*looker)
+		defer lookers.Put(l)
+		return l.match(r, set)
+	}
+}
+
+// emptyValueTest returns the condition for "key=". That is a label selector, but also how one searches messages for "error=".
+func (p *Pane) emptyValueTest(t filter.Term, now time.Time) (rowTest, error) {
+	text, err := filter.Parse(t.Key + t.Op)
+	if err != nil {
+		return nil, err
+	}
+
+	inText := p.textTest(text, now)
+	if !p.decl.Labels || p.columnFor(t) != nil {
+		return inText, nil
+	}
+
+	onLabel := labelTest(t)
+	return func(r feed.Row, set kinds.Labels) bool { return onLabel(r, set) || inText(r, set) }, nil
 }
 
 // termTest returns the condition on a column, and notes in all what it depends on.

@@ -32,7 +32,7 @@ func thingsPane(t *testing.T) *Pane {
 	now := env.Now()
 	rows := []feed.Row{
 		&termRow{kinds.Meta{Name: "web", Labels: "app=web,tier=front", Created: now.Add(-time.Hour)}, "Running", 0, "80Mi", 45},
-		&termRow{kinds.Meta{Name: "db", Labels: "app=db", Created: now.Add(-48 * time.Hour)}, "CrashLoopBackOff", 12, "1.5Gi", 1540},
+		&termRow{kinds.Meta{Name: "db", Labels: "app=db,x.io/gpu=", Created: now.Add(-48 * time.Hour)}, "CrashLoopBackOff", 12, "1.5Gi", 1540},
 		&termRow{kinds.Meta{Name: "job", Labels: "app=job", Created: now.Add(-time.Minute)}, "Completed", 1, "-", 0},
 	}
 	board := feed.NewStaticSource(env.Group)
@@ -62,6 +62,7 @@ func TestTerms(t *testing.T) {
 		"^run": "web", "^web": "web", "^unning": "", "ning$": "web", "^db|^job": "db job", "tier=front": "web", "app!=web !comp": "db", "!ok": "db", "status=crash.*": "db", "status=crash": "db", "status=BACKOFF": "db", "status==crash": "", "status=^running$": "web", "status!=loop": "job web", "web status=running": "web", "o !ok": "db", "e": "job web", "app=nothing": "",
 		"restarts=1": "job", "restarts==1": "job", "restarts!=0": "db job", "cpu=45m": "web", "mem=80Mi": "web", "mem=-": "job", "name=w": "web",
 		"cpu > 300m": "db", "cpu >300m": "db", "cpu> 300m app = db": "db", "status = crash": "db", "web <none>": "", "app=we": "", "app==web": "web", "app=we.*": "web",
+		"x.io/gpu=": "db", "x.io/gpu==": "db", "x.io/gpu!=": "job web", "!x.io/gpu=": "job web", "x.io/gpu= !ok": "db", "x.io/gpu= app=db": "db", "tier=": "",
 		"@young": "job web", "@young !ok": "", "@young restarts>0": "job", "@fresh": "",
 	} {
 		if err := p.SetFilter(expr); err != nil {
