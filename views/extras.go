@@ -26,6 +26,9 @@ type Program struct {
 	Argv, Env  []string // Env is added to fathom's own environment
 	Context    string   // the kubeconfig's context that kubectl uses by default
 	Background bool     // it does not get the terminal
+
+	// UsesCurrentContext means that it is given the path of the kubeconfig and no context, so Context has no effect.
+	UsesCurrentContext bool
 }
 
 // Extras implements pane.Extended: the user's hotkeys, and the plugins for the selected object.
@@ -175,6 +178,7 @@ func (c *Catalog) startPlugin(x k9s.Plugin, o pane.Object, v k9s.Vars) tea.Cmd {
 	title := cmp.Or(firstLine(x.Description), x.Name)
 	t := TargetOf(o)
 	program := Program{Argv: argv, Env: env, Context: c.env.Cluster.Identity().Context, Background: x.Background}
+	program.UsesCurrentContext = x.UsesCurrentContext()
 	a := execactions.Program(x.Name, title, line, t.Resource, x.Dangerous, func(ctx context.Context) (string, error) {
 		out, err := c.env.Start(ctx, program)
 		if out = lastLine(out); out != "" && x.OverwriteOutput && err == nil {

@@ -9,9 +9,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"fathom/cluster"
 	"fathom/internal/private"
@@ -35,6 +37,12 @@ const foreground = `trap : INT; "$@"; code=$?
 case $code in 0|130) ;; *) printf '\n%s exited with code %s. Press Enter to return to fathom. ' "$1" $code; read -r _ ;; esac
 exit $code`
 
+// helmRedirects clears the variables with which helm would use another cluster or user than the context says.
+var helmRedirects = []string{
+	"HELM_KUBEAPISERVER=", "HELM_KUBEASUSER=", "HELM_KUBEASGROUPS=", "HELM_KUBETOKEN=", "HELM_KUBECAFILE=",
+	"HELM_KUBETLS_SERVER_NAME=", "HELM_KUBEINSECURE_SKIP_TLS_VERIFY=",
+}
+
 // startProgram implements [views.Env.Start] on fathom's terminal.
 func startProgram(ctx context.Context, s *term.Screen, c *cluster.Cluster, kubeconfig string, was cluster.Route, p views.Program) (string, error) {
 	if c.ReadOnly() {
@@ -43,12 +51,17 @@ func startProgram(ctx context.Context, s *term.Screen, c *cluster.Cluster, kubec
 	if p.Context == c.Identity().Context && readRoute(kubeconfig, p.Context) != was {
 		return "", fmt.Errorf("%s was not started: kubeconfig context %s now points to a different cluster or user. Reconnect with :ctx %s", p.Argv[0], p.Context, p.Context)
 	}
+	if p.UsesCurrentContext && readKubeconfig(kubeconfig).CurrentContext != p.Context {
+		return "", fmt.Errorf("%s was not started: the plugin passes $KUBECONFIG, whose current context is not %s. Add --context $CONTEXT to that command",
+			p.Argv[0], p.Context)
+	}
 	file, remove, err := chooseContext(p.Context)
 	if err != nil {
 		return "", fmt.Errorf("starting %s: %w", p.Argv[0], err)
 	}
 	defer remove()
-	env := append(p.Env, "KUBECONFIG="+file+string(filepath.ListSeparator)+kubeconfig)
+	pinned := []string{"KUBECONFIG=" + file + string(filepath.ListSeparator) + kubeconfig, "HELM_KUBECONTEXT=" + p.Context}
+	env := slices.Concat(p.Env, helmRedirects, pinned)
 	if !p.Background {
 		err = s.Lend(ctx, env, "sh", append([]string{"-c", foreground, "sh"}, p.Argv...)...)
 		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() == 130 { // ended with Ctrl-C
@@ -67,12 +80,17 @@ func startProgram(ctx context.Context, s *term.Screen, c *cluster.Cluster, kubec
 
 // readRoute returns the zero route if there is no such context, or if the file cannot be read: programs say that themselves.
 func readRoute(kubeconfig, name string) cluster.Route {
+	return cluster.RouteOf(readKubeconfig(kubeconfig), name)
+}
+
+// readKubeconfig returns an empty configuration if a file cannot be read.
+func readKubeconfig(kubeconfig string) *clientcmdapi.Config {
 	now, err := (&clientcmd.ClientConfigLoadingRules{Precedence: filepath.SplitList(kubeconfig)}).Load()
 	if err != nil {
-		return cluster.Route{}
+		return clientcmdapi.NewConfig()
 	}
 
-	return cluster.RouteOf(now, name)
+	return now
 }
 
 // otherIdentity returns the flag by which fathom uses another cluster or user than the context says, or "". Programs only know the context.

@@ -77,21 +77,24 @@ func (v Vars) Expand(text string) (string, error) {
 // shells are the programs that take a script after -c.
 var shells = []string{"sh", "bash", "dash", "ash", "ksh", "zsh"}
 
+// isScript reports whether the argument at an index is a script for a shell.
+func (p Plugin) isScript(i int) bool {
+	return i > 0 && slices.Contains(shells, filepath.Base(p.Command)) && strings.HasPrefix(p.Args[i-1], "-") && strings.HasSuffix(p.Args[i-1], "c")
+}
+
 // Command returns what to start for a plugin, and the variables to add to its environment. A script for a shell gets
 // the values as environment variables, so they never become a part of the script.
 func (v Vars) Command(p Plugin) (argv, env []string, err error) {
 	argv = []string{p.Command}
-	script := false
-	for _, arg := range p.Args {
+	for i, arg := range p.Args {
 		to := v.Expand
-		if script {
+		if p.isScript(i) {
 			to = func(text string) (string, error) { return v.script(text, &env) }
 		}
 		if arg, err = to(arg); err != nil {
 			return nil, nil, err
 		}
 		argv = append(argv, arg)
-		script = slices.Contains(shells, filepath.Base(p.Command)) && strings.HasPrefix(arg, "-") && strings.HasSuffix(arg, "c")
 	}
 	for _, pipe := range p.Pipes { // k9s splits them into words, too
 		var words []string
@@ -120,8 +123,11 @@ func quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\'
 func (v Vars) script(text string, env *[]string) (string, error) {
 	quoted := singleQuoted(text)
 	return v.replace(text, func(at int, name, value string) string {
-		as := fmt.Sprintf("FATHOM_%d", len(*env))
-		*env = append(*env, as+"="+value)
+		as := name
+		if !reassignsKubeconfig(text[:at], name) { // the environment's value selects the context
+			as = fmt.Sprintf("FATHOM_%d", len(*env))
+			*env = append(*env, as+"="+value)
+		}
 		if quoted[at] {
 			return `'"${` + as + `}"'`
 		}
