@@ -41,6 +41,8 @@ type Options struct {
 	Logins *credentials.Gate
 	// Requests is where every request is written down. It may be nil.
 	Requests guard.Log
+	// OnOverride is called by Open with [Identity.Override], unless that is empty. It may be nil.
+	OnOverride func(warning string)
 	// Dial replaces the network for requests. Only tests set it.
 	Dial dialFunc
 }
@@ -81,6 +83,8 @@ type Identity struct {
 	Named     bool   `json:"-"`                   // the context or -n names the namespace
 	// Source is the kubeconfig file, "in-cluster" or "flags".
 	Source string `json:"source,omitempty"`
+	// Override warns that the context's cluster or user hides a different one in another kubeconfig file.
+	Override string `json:"override,omitempty"`
 }
 
 // Cluster is a connection to an API server, an etcd, or both. Open creates it without any network traffic.

@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/util/cert"
 	"k8s.io/utils/ptr"
 
+	"fathom/cluster/credentials"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
 )
@@ -139,6 +140,7 @@ func fromLoader(flags *genericclioptions.ConfigFlags) (*kubeSource, error) {
 		return nil, genericclioptions.ErrEmptyConfig // kubectl's default of localhost:8080 is of no use
 	}
 	id := identity(raw, name, cfg, flags)
+	id.Override = describeOverrides(&raw, name, flags)
 	if ns, _, err := loader.Namespace(); err == nil {
 		id.Namespace, id.Named = ns, str(flags.Namespace) != "" || raw.Contexts[name] != nil && raw.Contexts[name].Namespace != ""
 	}
@@ -147,7 +149,7 @@ func fromLoader(flags *genericclioptions.ConfigFlags) (*kubeSource, error) {
 			return nil, &kubeProblem{why: fmt.Sprintf("%q is not a valid namespace name", ns), fix: "fix the -n value or the context's namespace", badNamespace: true}
 		}
 	}
-	if cfg.AuthProvider != nil {
+	if cfg.AuthProvider != nil && cfg.AuthProvider.Name != credentials.OIDC {
 		return nil, &kubeProblem{
 			why: fmt.Sprintf("user %q in %s uses the legacy auth-provider %q, which is not supported", id.User, id.Source, cfg.AuthProvider.Name),
 			fix: "use an exec credential plugin instead",
@@ -250,6 +252,8 @@ func bare(server string) string {
 // clientCertificate reads the CA and the client certificate, to report problems with the files before anything is sent.
 func clientCertificate(cfg *rest.Config) (ClientCertificate, error) {
 	out := ClientCertificate{Use: "client certificate for the API server", Source: cfg.CertFile}
+	cfg = rest.CopyConfig(cfg)
+	cfg.AuthProvider = nil // package credentials stands in for it
 	if _, err := rest.TLSConfigFor(cfg); err != nil {
 		return out, err
 	}

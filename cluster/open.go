@@ -48,6 +48,9 @@ func (c *Cluster) openKube() error {
 	if err == nil {
 		c.identity, c.others, c.kube.cert = k.identity, k.others, k.cert
 		c.route = k.route
+		if k.identity.Override != "" && c.opt.OnOverride != nil {
+			c.opt.OnOverride(k.identity.Override)
+		}
 		if c.kube.login != nil {
 			c.kube.login.Reload = func() (*rest.Config, error) { return c.reread(k.config.Host) }
 			c.kube.login.Gate = c.opt.Logins

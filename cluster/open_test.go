@@ -80,9 +80,9 @@ func TestOpenBadInput(t *testing.T) {
 		},
 		"old auth provider": {
 			config: func(k *clientcmdapi.Config) {
-				k.AuthInfos["admin"].AuthProvider = &clientcmdapi.AuthProviderConfig{Name: "oidc"}
+				k.AuthInfos["admin"].AuthProvider = &clientcmdapi.AuthProviderConfig{Name: "gcp"}
 			},
-			want: []string{`"oidc"`, "exec credential plugin"},
+			want: []string{`"gcp"`, "exec credential plugin"},
 		},
 		"namespace": {
 			opt:  func(o *Options) { o.Flags.Namespace = new("No/Such") },

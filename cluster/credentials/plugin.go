@@ -70,6 +70,7 @@ type pluginCreds struct {
 	cert          *tls.Certificate
 	certPEM, key  []byte
 	expires       time.Time // zero if the plugin did not say
+	oidc          bool      // the token is the id-token of an auth-provider
 	taken, denied bool      // by the API server, at least once; guarded by the plugin's lock
 }
 
@@ -86,13 +87,18 @@ const (
 // PluginError says why the credential plugin returned no credentials. Its text contains output of the plugin, and is
 // untrusted.
 type PluginError struct {
-	Plugin  string // its name
+	Plugin  string // its name; empty for an auth-provider
 	Why     string
 	Running bool // it is still running, or hangs
 }
 
 // Error implements error.
-func (e *PluginError) Error() string { return fmt.Sprintf("credential plugin %s %s", e.Plugin, e.Why) }
+func (e *PluginError) Error() string {
+	if e.Plugin == "" {
+		return e.Why
+	}
+	return fmt.Sprintf("credential plugin %s %s", e.Plugin, e.Why)
+}
 
 // New removes the credentials from a configuration and provides them itself instead. It returns nil if there are
 // none, or if client-go reloads them by itself, as it does with token and certificate files.
@@ -124,11 +130,17 @@ func (p *Provider) AddCertificate(cfg *rest.Config) {
 func (p *Provider) take(cfg *rest.Config) (bool, error) {
 	conf := cfg.ExecProvider
 	defer func() { cfg.ExecProvider = nil }()
+	oidc, err := adoptIDToken(cfg)
 	switch {
+	case err != nil:
+		return false, err
 	case cfg.BearerTokenFile != "" || cfg.Username != "" || cfg.CertFile != "" || cfg.KeyFile != "":
 		return false, nil
-	case cfg.BearerToken != "" || len(cfg.CertData) > 0: // they take precedence over a plugin
-		c := &pluginCreds{token: cfg.BearerToken, certPEM: cfg.CertData, key: cfg.KeyData}
+	case oidc || cfg.BearerToken != "" || len(cfg.CertData) > 0: // they take precedence over a plugin
+		c := &pluginCreds{token: cfg.BearerToken, certPEM: cfg.CertData, key: cfg.KeyData, oidc: oidc}
+		if oidc {
+			c.expires = expiryOf(c.token)
+		}
 		if len(c.certPEM) > 0 {
 			pair, err := tls.X509KeyPair(c.certPEM, c.key)
 			if err != nil {
@@ -237,8 +249,12 @@ func (p *Provider) get(ctx context.Context) (*pluginCreds, error) {
 	if p.again {
 		p.reread()
 	}
+	if err := p.checkIDToken(); err != nil {
+		p.mu.Unlock()
+		return nil, err
+	}
 	now := time.Now()
-	if c := p.cur; c != nil && (p.conf == nil || !c.denied) && !c.expired() {
+	if c := p.cur; c != nil && (p.conf == nil || !c.denied && !c.expired()) {
 		p.mu.Unlock()
 		return c, nil
 	}

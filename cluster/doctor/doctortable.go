@@ -54,6 +54,7 @@ func (r Report) sections() []section {
 	id := r.Identity
 	all := []section{{rows: [][]string{{"MODE", mode}, {"CONTEXT", cmp.Or(id.Context, "none")}, {"CLUSTER", cmp.Or(id.Cluster, "none")},
 		{"USER", cmp.Or(id.User, "none")}, {"NAMESPACE", cmp.Or(id.Namespace, "none")}}}}
+	all[0].note("WARNING: ", id.Override)
 	if r.Kubernetes != nil {
 		all = append(all, r.Kubernetes.section())
 	}
