@@ -257,7 +257,10 @@ func WriteLines(w io.Writer, text string) error {
 func (p *Printed) JSON() ([]byte, error) {
 	if p.Text != "" {
 		data, err := yaml.YAMLToJSON([]byte(p.Text))
-		return escapeJSON(data), err
+		if err != nil {
+			return nil, errors.New("this view is plain text, with no JSON or YAML form: omit -o, or use fathom print yaml KIND/NAME for the object")
+		}
+		return escapeJSON(data), nil
 	}
 	var b bytes.Buffer
 	b.WriteString("[")

@@ -9,11 +9,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"fathom/internal/config/settings"
+	"fathom/internal/moment"
 	"fathom/internal/private"
 )
 
@@ -51,7 +53,7 @@ func (s spelled) Set(written string) error {
 	return s.Value.Set(value)
 }
 
-// readSpellings makes the flags of a command and of those below it take paths and booleans as people write them.
+// readSpellings makes the flags of a command and of those below it take paths, booleans and durations as people write them.
 // Variables and the file set the same flags, so all three agree.
 func readSpellings(cmd *cobra.Command) {
 	wrap := func(f *pflag.Flag) {
@@ -62,6 +64,8 @@ func readSpellings(cmd *cobra.Command) {
 				b, err := settings.ParseBool(s)
 				return strconv.FormatBool(b), err
 			}}
+		case f.Value.Type() == "duration":
+			f.Value = spelled{f.Value, readDuration}
 		case slices.Contains(pathFlags, f.Name):
 			f.Value = spelled{f.Value, private.Path}
 		}
@@ -71,6 +75,17 @@ func readSpellings(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		readSpellings(sub)
 	}
+}
+
+// readDuration returns a duration in Go's notation, which is also accepted: 500ms.
+func readDuration(written string) (string, error) {
+	if duration, ok := moment.ParseDuration(written); ok {
+		return duration.String(), nil
+	}
+	if _, err := time.ParseDuration(written); err != nil {
+		return "", errors.New("use a duration such as 30s, 2min or 1h30m")
+	}
+	return written, nil
 }
 
 // acceptConfiguredFlags lets every subcommand take each configurable flag, as it takes the environment variable and
@@ -155,6 +170,24 @@ func (c *config) flag(cmd *cobra.Command, e *entry) error {
 
 // setting returns the value of a flag, wherever it was set, or "" if it was not.
 func (c *config) setting(flag string) string { return cmp.Or(c.given[flag], c.Flags.Get(flag).Value) }
+
+// commaList is a flag whose values add up. Unlike pflag's slices it does not split them: "app in (a,b)".
+type commaList string
+
+// String implements pflag.Value.
+func (l *commaList) String() string { return string(*l) }
+
+// Type implements pflag.Value.
+func (l *commaList) Type() string { return "string" }
+
+// Set implements pflag.Value.
+func (l *commaList) Set(value string) error {
+	if *l != "" && value != "" {
+		*l += ","
+	}
+	*l += commaList(value)
+	return nil
+}
 
 // oneOf is a flag with a fixed set of values.
 type oneOf struct {

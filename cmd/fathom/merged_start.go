@@ -23,15 +23,54 @@ import (
 	"fathom/views/fleet"
 )
 
+// contextsFlag is one occurrence of --contexts.
+type contextsFlag struct {
+	selection string
+	nextArg   int // the index of the first argument after it
+}
+
 func (f *flags) addContexts(to *pflag.FlagSet) {
-	const usage = "merge the contexts of a `selection`: names with commas, a pattern such as 'prod-*', or a group"
+	const usage = "merge the contexts of a `selection`: names with commas, a pattern such as 'prod-*', or a group; may be repeated"
 
 	to.Func("contexts", usage, func(selection string) error {
-		if f.contexts = selection; selection == "" { // an unset shell variable must not select the current context
+		if selection == "" { // an unset shell variable must not select the current context
 			return errors.New("name at least one context")
 		}
+
+		f.contexts = append(f.contexts, contextsFlag{selection: selection, nextArg: to.NArg()})
 		return nil
 	})
+}
+
+// checkStrayContext refuses "VIEW --contexts a b", in which the context b would be taken for a namespace or a name.
+func (f *flags) checkStrayContext(args []string) error {
+	for _, given := range f.contexts {
+		if given.nextArg == 0 || given.nextArg >= len(args) { // the first argument is the view
+			continue
+		}
+
+		selected, _, err := f.selectContexts("")
+		if err != nil {
+			return err
+		}
+
+		word := args[given.nextArg]
+		if meant, _ := f.matchContexts(word); slices.ContainsFunc(meant, func(name string) bool { return !slices.Contains(selected, name) }) {
+			return usageError{fmt.Errorf("separate contexts with commas: --contexts %s,%s. If %[2]s is a namespace or a name, put it before --contexts",
+				given.selection, word)}
+		}
+	}
+
+	return nil
+}
+
+func (f *flags) matchContexts(selection string) ([]string, error) {
+	all, err := f.options().ContextNames()
+	if err != nil {
+		return nil, err
+	}
+
+	return f.config.contextGroups().Select(all, selection)
 }
 
 // selectContexts returns the contexts of --contexts or of a command's @SELECTION, or nil, and the command without that word.
@@ -41,22 +80,27 @@ func (f *flags) selectContexts(line string) (contexts []string, rest string, err
 	if selections, rest := cutSelections(line); len(selections) > 0 {
 		contexts, err = f.options().SelectContexts(strings.Join(selections, ","), groups)
 		if contexts != nil || err != nil {
-			if f.contexts != "" {
+			if f.contexts != nil {
 				err = fmt.Errorf("@%s and --contexts cannot be used together", selections[0])
 			}
 			return contexts, rest, f.checkMerging(err)
 		}
 	}
 
-	if f.contexts == "" {
+	if f.contexts == nil {
 		return nil, line, nil
 	}
 
-	all, err := f.options().ContextNames()
-	if err == nil {
-		contexts, err = groups.Select(all, f.contexts)
+	for _, given := range f.contexts {
+		matches, err := f.matchContexts(given.selection)
+		if err != nil {
+			return nil, line, f.checkMerging(err)
+		}
+		contexts = append(contexts, matches...)
 	}
-	return contexts, line, f.checkMerging(err)
+
+	slices.Sort(contexts)
+	return slices.Compact(contexts), line, f.checkMerging(nil)
 }
 
 // cutSelections returns what follows each @ in a command for one view, and the command without these words.
@@ -200,6 +244,7 @@ func printMerged(ctx context.Context, f *flags, what printing, contexts []string
 	defer closeMembers(env)
 
 	opts := f.options().Pinned()
+	opts.OnOverride = warnOfOverride
 	for _, name := range contexts {
 		member := &views.Member{Name: name}
 		if member.Env, member.Err = wireMember(ctx, process, opts, name, from.Files, onPanic); member.Err == nil {
@@ -224,7 +269,7 @@ func printMergedView(ctx context.Context, env *views.Env, what printing, namespa
 
 	ref, err := catalog.ResolveWaiting(ctx, what.line, namespace)
 	if err == nil {
-		ref, err = narrowed(ref, what.filter)
+		ref, err = what.applyFlags(ref, env.FirstOpenMember().Env)
 	}
 	if err != nil {
 		return err

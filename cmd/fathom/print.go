@@ -20,6 +20,8 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/filter"
+	"fathom/views/kube/rbac"
+	"fathom/views/kube/timeline"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 	"fathom/watchers/stored"
@@ -65,13 +67,13 @@ func newPrint(f *flags) *cobra.Command {
 			if _, err := filter.ParseRows(expr); err != nil {
 				return usageError{err}
 			}
-			if subresource != "" {
-				args = append(args, "--subresource", subresource)
+			if err := f.checkStrayContext(args); err != nil {
+				return err
 			}
-			if since != "" {
-				args = append(args, "--since", since)
+			what := printing{
+				line: strings.Join(args, " "), filter: expr, since: since, subresource: subresource,
+				format: views.Format(out), columns: columns,
 			}
-			what := printing{line: strings.Join(args, " "), filter: expr, format: views.Format(out), columns: columns}
 			if readsHistory := f.source.at != "" || since != ""; (f.source.fromFile() || readsHistory) && !cmd.Flags().Changed("timeout") {
 				what.afterOpening = fileTimeout
 				timeout = openTimeout
@@ -95,7 +97,7 @@ func newPrint(f *flags) *cobra.Command {
 	outputFlag(cmd, &out, string(views.TableFormat), string(views.WideFormat), string(views.JSONFormat), string(views.YAMLFormat),
 		string(views.CSVFormat), string(views.MarkdownFormat))
 	cmd.Flags().StringVar(&expr, "filter", "", "row filter, as typed after '/' in the dashboard")
-	cmd.Flags().StringVarP(&selector, "selector", "l", "", "label selector, such as app=web,tier!=db")
+	cmd.Flags().VarP((*commaList)(&selector), "selector", "l", "label selector, such as app=web,tier!=db")
 	cmd.Flags().StringVar(&subresource, "subresource", "", "subresource for can-i and who-can, such as log")
 	cmd.Flags().StringVar(&since, "since", "", "where the timeline begins: a duration such as 1h, or a time such as 14:05")
 	cmd.Flags().StringSliceVar(&columns, "columns", nil, "columns to print, by header or JSON field, such as name,status,createdAt")
@@ -115,6 +117,8 @@ const (
 // printing is what to print.
 type printing struct {
 	line, filter string
+	since        string
+	subresource  string
 	context      string // from @NAME; "" for the current one
 	format       views.Format
 	columns      []string
@@ -160,7 +164,7 @@ func printView(ctx context.Context, f *flags, what printing) error {
 	if err != nil {
 		return err
 	}
-	if ref, err = narrowed(ref, filter); err != nil {
+	if ref, err = what.applyFlags(ref, env); err != nil {
 		return err
 	}
 	if present := env.Present(); present != env && !cat.Saved(ref.View) {
@@ -210,6 +214,22 @@ func (f *flags) printCatalog(env *views.Env) *views.Catalog {
 
 	f.config.apply(env)
 	return f.catalog(env)
+}
+
+// applyFlags gives a view the values of flags. They are never a part of its command, where a word could be a namespace or a context.
+func (what printing) applyFlags(ref pane.Ref, env *views.Env) (pane.Ref, error) {
+	if what.since != "" {
+		if err := timeline.SetSince(&ref, what.since, env.AsOf()); err != nil {
+			return ref, err
+		}
+	}
+	if what.subresource != "" {
+		if err := rbac.SetSubresource(&ref, what.subresource); err != nil {
+			return ref, err
+		}
+	}
+
+	return narrowed(ref, what.filter)
 }
 
 // narrowed adds the filter from --filter to a view that may already have one: "pods /web", "search /registry/pods/

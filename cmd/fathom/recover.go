@@ -57,7 +57,7 @@ fathom recover again.`,
 		},
 	}
 	cmd.Flags().BoolVar(&onlyPlan, "plan", false, "print the plan and its commands without running them")
-	cmd.Flags().StringVar(&request.OtherMembers, "other-members", "",
+	cmd.Flags().Var((*commaList)(&request.OtherMembers), "other-members",
 		"the other etcd members, if they cannot be determined from this node's data: NAME=PEER-URL,... or none")
 	cmd.Flags().BoolVar(&request.PreferSnapshot, "prefer-snapshot", false, "restore SNAPSHOT even if this member's own database is newer")
 	cmd.Flags().StringVar(&f.workDir, "work-dir", "", "scratch directory for decompressing and test-restoring snapshots (default: $TMPDIR or /tmp)")

@@ -40,7 +40,7 @@ type flags struct {
 	noColor    bool
 	mouse      bool
 	commands   []string
-	contexts   string
+	contexts   []contextsFlag
 	logins     credentials.Gate
 	config     config
 	fresh      bool
@@ -86,7 +86,7 @@ namespace, sort order, columns and command history are saved per context.`,
 		SilenceUsage:  true,
 		Version:       version,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := checkNotFile(args); err != nil {
+			if err := cmp.Or(checkNotFile(args), f.checkStrayContext(args)); err != nil {
 				return err
 			}
 			if len(args) > 0 {
@@ -219,6 +219,10 @@ func (f *flags) openContext(name string) (*cluster.Cluster, error) {
 		o.Flags.Namespace = f.kube.Namespace
 	}
 
+	if !o.KubeOptional {
+		o.OnOverride = warnOfOverride
+	}
+
 	warnOfNewer(o.Memory.Newer())
 	return cluster.Open(o)
 }
@@ -296,6 +300,8 @@ func warnOfNewer(err error) {
 		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(err.Error()))
 	}
 }
+
+func warnOfOverride(warning string) { fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(warning)) }
 
 // leftAlone says in one line which state files a newer fathom has written, or returns "" if there are none.
 func leftAlone(dir string, errs ...error) string {

@@ -1,6 +1,8 @@
 package pane
 
 import (
+	"time"
+
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/watchers/feed"
@@ -21,6 +23,7 @@ type Ref struct {
 	Command   string // what the user typed to open the view, if its name alone would not open the same
 	Session   uint64 // ID of the [Session] that the view shows; 0 if it has none, or begins one
 
+	Since  time.Time  // where a timeline begins, if a flag and not Command says so
 	Source SourceName // the pane's own source; zero if it follows the screen's
 }
 

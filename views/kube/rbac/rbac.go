@@ -79,13 +79,35 @@ func parseQuestion(env *views.Env, r *pane.Ref, words []string) error {
 		if !joined && end < len(words) {
 			sub, end = words[end], end+1
 		}
-		if sub == "" || sub[0] == '-' {
-			return errors.New(flag + " requires a subresource, such as log")
+		if err := addSubresource(r, sub); err != nil {
+			return err
 		}
-		r.Object.Name, words = r.Object.Name+" "+flag+"="+sub, slices.Delete(words, i, end)
+		words = slices.Delete(words, i, end)
 		break
 	}
 	return views.ParseScope(env, r, strings.Join(words, " "))
+}
+
+// SetSubresource applies the flag --subresource to a view.
+func SetSubresource(r *pane.Ref, name string) error {
+	takesQuestion := r.View == "can-i" || r.View == "who-can"
+	if !takesQuestion || r.Object.Name == "" {
+		return errors.New(rbac.SubresourceFlag + " applies to can-i and who-can with a verb and a resource, such as can-i get pods")
+	}
+
+	return addSubresource(r, strings.TrimSpace(name))
+}
+
+func addSubresource(r *pane.Ref, name string) error {
+	switch {
+	case name == "" || name[0] == '-':
+		return errors.New(rbac.SubresourceFlag + " requires a subresource, such as log")
+	case len(strings.Fields(name)) > 1 || strings.Contains(r.Object.Name, rbac.SubresourceFlag):
+		return errors.New(rbac.SubresourceFlag + " takes only one subresource, such as log")
+	}
+
+	r.Object.Name += " " + rbac.SubresourceFlag + "=" + name
+	return nil
 }
 
 // CanIView is the view for ":can-i", and for ":can-i delete pods".

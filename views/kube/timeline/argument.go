@@ -16,7 +16,7 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// options are the flags of the command. A [pane.Ref] has no fields for them, so the pane reads them from its Command.
+// options are the flags of the command. The pane reads them from [pane.Ref.Command].
 type options struct {
 	since        time.Time
 	fault        time.Time // the cursor begins on the last change before it
@@ -54,20 +54,40 @@ func cutOptions(typed string, now time.Time) (options, []string, error) {
 		}
 	}
 
-	if parsed.since.After(now) {
-		return options{}, nil, errors.New("--since: " + parsed.since.Local().Format(time.DateTime) + " is later than the data shown")
+	return parsed, rest, checkSince(parsed.since, now)
+}
+
+func checkSince(since, now time.Time) error {
+	if since.After(now) {
+		return errors.New("--since: " + since.Local().Format(time.DateTime) + " is later than the data shown")
 	}
 
-	return parsed, rest, nil
+	return nil
+}
+
+// SetSince applies the flag --since to a view. All of text is the time.
+func SetSince(ref *pane.Ref, text string, now time.Time) (err error) {
+	if ref.View != View().Name {
+		return fmt.Errorf("--since applies to the timeline, not to %s: use --at for an earlier state, or --filter 'age<1h'", ref.View)
+	}
+	if ref.Since, err = parseTime(text, now); err != nil {
+		return fmt.Errorf("--since: %w", err)
+	}
+
+	return checkSince(ref.Since, now)
+}
+
+func parseTime(text string, now time.Time) (time.Time, error) {
+	return moment.Parse(strings.Trim(text, `"'`), now)
 }
 
 // cutTime parses the time with which some words begin. A date, a time of day and a zone may be separate words.
 func cutTime(words []string, now time.Time) (time.Time, []string, error) {
 	err := errors.New("expected a duration such as 1h or a time such as 14:05")
 
-	for n := min(len(words), 3); n > 0; n-- {
+	for n := min(len(words), moment.MaxWords); n > 0; n-- {
 		var at time.Time
-		if at, err = moment.Parse(strings.Trim(strings.Join(words[:n], " "), `"'`), now); !errors.Is(err, moment.ErrSyntax) {
+		if at, err = parseTime(strings.Join(words[:n], " "), now); !errors.Is(err, moment.ErrSyntax) {
 			return at, words[n:], err
 		}
 	}

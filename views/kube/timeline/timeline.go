@@ -86,6 +86,9 @@ func newTimeline(env *views.Env, ref pane.Ref) (pane.Pane, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !ref.Since.IsZero() {
+		parsed.since = ref.Since
+	}
 
 	p := &timelinePane{
 		options: parsed,

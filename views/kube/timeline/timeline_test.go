@@ -26,7 +26,8 @@ func TestOptions(t *testing.T) {
 		"--since=90m -n shop":                 {ago: 90 * time.Minute, rest: "-n shop"},
 		"--since 2026-03-01 11:00 UTC deploy": {ago: time.Hour, rest: "deploy"},
 		"--since":                             {err: "--since: expected a duration"},
-		"--since yesterday":                   {err: "yesterday"},
+		"--since 1h 30m ago shop":             {ago: 90 * time.Minute, rest: "shop"},
+		"--since lately":                      {err: "lately"},
 		"--since 2027-01-01T00:00Z":           {err: "is later than the data shown"},
 	} {
 		parsed, rest, err := cutOptions(typed, noon)
