@@ -397,7 +397,7 @@ func (m *Model) pull() (news bool) {
 			news = true
 		}
 	}
-	if id := m.source().Identity(); id.Gen != m.idGen {
+	if id := m.source().Identity(); id.Gen != m.idGen || id.News.String() != m.told { // each source counts for itself
 		m.idGen, news = id.Gen, true
 		if told := id.News.String(); told != m.told {
 			if m.told = told; told != "" {

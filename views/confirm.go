@@ -133,6 +133,9 @@ func (c *Catalog) where(a pane.ActMsg, which *cluster.Recognition) []safe.Text {
 	if changed := which.Changed(); changed != "" {
 		where = append(where, safe.String(changed))
 	}
+	if override := c.env.Cluster.Identity().Override; override != "" {
+		where = append(where, safe.String("WARNING: "+override))
+	}
 	return where
 }
 

@@ -3,6 +3,7 @@ package views
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"fathom/cluster"
@@ -47,7 +48,11 @@ func (c *Catalog) Identity() pane.Identity {
 		next.Known = standing(which, now)
 	}
 	source, news := c.source(now)
-	next.Alert, next.Source, next.News = alert(which), source, safe.String(cmp.Or(which.Changed(), news, c.env.UnparsedNews(), c.env.hostNews()))
+	news = cmp.Or(which.Changed(), news, c.env.UnparsedNews(), c.env.hostNews())
+	if id.Override != "" && !c.env.Source.ShowsFile() { // neither may hide the other
+		news = strings.TrimSpace(id.Override + ". " + news)
+	}
+	next.Alert, next.Source, next.News = alert(which), source, safe.String(news)
 	switch {
 	case c.env.Past() != nil && !c.env.Source.ShowsFile(): // the context's own past; its health is that of the present
 		next.Known, next.Health = safe.Text{}, nil

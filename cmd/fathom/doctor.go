@@ -68,7 +68,9 @@ type hostPart struct {
 }
 
 func runDoctor(ctx context.Context, f *flags, out string, check bool) error {
-	c, err := f.open()
+	opts := f.options() // not f.open, whose warning about the kubeconfig is in the report
+	warnOfNewer(opts.Memory.Newer())
+	c, err := cluster.Open(opts)
 	if err != nil {
 		return err
 	}

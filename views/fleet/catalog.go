@@ -315,7 +315,28 @@ func (c *Catalog) Identity() pane.Identity {
 		Context:  safe.String("@" + strings.Join(LabelsOf(c.env.Members), ",")),
 		ReadOnly: c.first.Env.Cluster.ReadOnly(),
 		Health:   []draw.Span{{Text: safe.Sprintf("%c %s connected ", c.env.Theme.StateGlyph(style), count), Style: style}},
+		News:     safe.String(c.describeOverrides()),
 		Gen:      c.identity.Gen + 1,
 	}
 	return c.identity
+}
+
+// describeOverrides returns the first member's warning about its kubeconfig files, and names the others that have one.
+func (c *Catalog) describeOverrides() string {
+	var first string
+	var others []string
+
+	for member := range c.opened {
+		switch warning := member.Env.Cluster.Identity().Override; {
+		case first == "":
+			first = warning
+		case warning != "":
+			others = append(others, member.Name)
+		}
+	}
+
+	if len(others) == 0 {
+		return first
+	}
+	return first + ". Also overridden: " + figure.Some(others, 4)
 }
