@@ -126,7 +126,7 @@ func (o offered) command(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		if name := sub.Name(); name == "help" || name == "completion" { // cobra's own
 			o.add("command %s", sub.CommandPath())
-		} else if name != app.WorkerCommand {
+		} else if name != app.WorkerCommand && name != demoMemberCommand {
 			o.command(sub)
 		}
 	}

@@ -46,11 +46,7 @@ func TestReleasedValues(t *testing.T) {
 
 			now := offered{}
 			for _, row := range decodeJSON[[]map[string]json.RawMessage](t, out) {
-				var values []string
-				for field := range strings.FieldsSeq(fields) {
-					values = append(values, field+"="+string(row[field]))
-				}
-				now.add("%s", strings.Join(values, " "))
+				now.addValues(row, fields)
 			}
 
 			now.checkReleased(t, "testdata/values/"+view+".txt")
@@ -89,6 +85,9 @@ func (o offered) addEnumerations(t *testing.T) {
 		{"findings kind", "watchers/etcd", `^Found`},
 		{"faults cause", "analysis/faults", `^(\w*Cause|crashLoop|doesNotStart|NodeLost|StuckDeletion|NoNodeFits|MissingPods|Volume)$`},
 		{"faults cause", "analysis/status", `^Cause$`},
+		{"timeline type", "analysis/timeline", `^(Creation|Update|Deletion|Rollout|Scaling|Restart|PodChurn|NodeStatus|Helm|Election|Action|Gap)$`},
+		{"timeline source", "analysis/timeline", `^From[A-Z]`},
+		{"fleet state", "views/fleet", `^(Connecting|Login|Live|Stale|Forbidden|Unreachable|NotServed)$`},
 		{"snapshot verdict", "backup", `^(Passed|Failed|Unknown|Refused|Whole|Unverified|Damaged)$`},
 	} {
 		for _, literal := range findStringLiterals(t, list.dir, regexp.MustCompile(list.identifiers)) {
