@@ -52,7 +52,8 @@ func StandingFor(t Target, title, source string) Target {
 	return Target{Kind: KindObjects, Resource: "files", Name: t.Name, UID: source, Detail: detail}
 }
 
-func (t Target) several() bool { return t.Resource == "files" }
+// Several reports whether the target stands for several objects.
+func (t Target) Several() bool { return t.Resource == "files" }
 
 // Target identifies the object of an action. Its UID (or member ID) is a precondition, so an object that was replaced
 // under the same name is not changed. A Target without one is refused.
@@ -163,6 +164,8 @@ type Request struct {
 	Edits    []edits.Edit         // what the question said will change; see [Action.Try]
 	Keep     func(*Undo)          // keeps what is needed to take the change back; may be nil
 	Shown    *cluster.Recognition // the cluster that the question named
+	// Lossless, for a step, means that the question named no loss of data.
+	Lossless bool
 
 	elsewhere bool // the user has confirmed that it goes to another cluster's etcd
 	named     bool // the user has typed the name of the target
@@ -195,8 +198,8 @@ type Action struct {
 	// RiskOf raises Risk for some targets. It may be nil. See [Runner.Risk].
 	RiskOf func(c *cluster.Cluster, t Target) Risk
 	// Loses says what data the action destroys with this input. It may read. If there is any, the question names it and is
-	// confirmed with the name, whatever Risk says. It may be nil.
-	Loses func(ctx context.Context, c *cluster.Cluster, input string, targets ...Target) Losses
+	// confirmed with the name, whatever Risk says. An action that writes objects gets it from loss.OfWrites; for others it may be nil.
+	Loses LossCheck
 	// AmountsTo returns another action whose rules apply too with this input, or nil. It may be nil.
 	AmountsTo func(input string) *Action
 	// ChangesNothing allows the action in a locked context, and on another cluster's etcd.

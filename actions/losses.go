@@ -5,33 +5,83 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"fathom/cluster"
+	"fathom/internal/figure"
 )
+
+// LossCheck says what an action destroys with an input. It may read. Package loss has the implementations.
+type LossCheck func(ctx context.Context, c *cluster.Cluster, input string, targets ...Target) Losses
 
 // Losses is the data that an action destroys.
 type Losses struct {
-	Lines  [][]string // for each target; untrusted text
-	Unread int        // for how many targets that could not be read
+	Each []Loss // for each target
 	// Claims are the volume claims that go, for the user's rules. One without a name stands for those that could not be read.
 	Claims []Target
 }
 
+// Loss is what follows from an action on one target. Its texts are untrusted.
+type Loss struct {
+	Lines    []string // data that is destroyed
+	Warnings []string // consequences that do not require typing the name
+	Unread   error    // why further losses cannot be ruled out
+	Checked  []Target // the objects whose writes were checked
+}
+
+// Warnings collects warnings about several objects, so that each is shown once.
+type Warnings struct {
+	order   []string
+	objects map[string][]string
+}
+
+// Add adds the warnings about an object.
+func (w *Warnings) Add(t Target, lines []string) {
+	if w.objects == nil {
+		w.objects = map[string][]string{}
+	}
+
+	for _, line := range lines {
+		if w.objects[line] == nil {
+			w.order = append(w.order, line)
+		}
+		w.objects[line] = append(w.objects[line], t.String())
+	}
+}
+
+// Lines returns each warning after the names of its objects.
+func (w *Warnings) Lines() []string {
+	var lines []string
+	for _, line := range w.order {
+		lines = append(lines, figure.Some(w.objects[line], 2)+": "+line)
+	}
+
+	return lines
+}
+
 // Losses says what data an action destroys with these targets, for those of a question that have no [Runner.Preview] of
 // their own. If there is any, the question asks for the name. The lines are untrusted text.
-func (r *Runner) Losses(ctx context.Context, a Action, input string, targets ...Target) (lines []string) {
+func (r *Runner) Losses(ctx context.Context, a Action, input string, targets ...Target) (loss Loss) {
 	if a.Loses == nil {
-		return nil
+		return loss
 	}
 	lost := a.Loses(ctx, r.cluster, input, targets...)
+	var warnings Warnings
+	unread := 0
 	for i, t := range targets {
-		lines = append(lines, Headed(t, lost.Lines[i])...)
+		loss.Lines = append(loss.Lines, Headed(t, lost.Each[i].Lines)...)
+		warnings.Add(t, lost.Each[i].Warnings)
+		if lost.Each[i].Unread != nil {
+			unread++
+		}
 	}
-	if lost.Unread > 0 {
-		lines = append(lines, fmt.Sprintf("Could not check for data loss on %d of the objects.", lost.Unread))
+	if unread > 0 {
+		loss.Lines = append(loss.Lines, fmt.Sprintf("Could not check for data loss on %d of the objects.", unread))
 	}
 	if forbidden, _ := r.restrictedClaims(lost.Claims); forbidden != "" {
-		lines = append(lines, "Some objects will be skipped. "+forbidden)
+		loss.Lines = append(loss.Lines, "Some objects will be skipped. "+forbidden)
 	}
-	return lines
+	loss.Warnings = warnings.Lines()
+	return loss
 }
 
 // Headed puts the name of a target before the lines about it.
@@ -42,31 +92,43 @@ func Headed(t Target, lines []string) []string {
 	return lines
 }
 
+// DescribeUnread says why a loss cannot be ruled out.
+func DescribeUnread(err error) string {
+	return "Could not check for data loss: " + strings.TrimSuffix(cluster.Explain(err), ".") + "."
+}
+
 // addLosses adds what data an action destroys to its preview, near the top, where it is read without scrolling. It says
 // why the configuration does not allow that, or returns "".
 func (r *Runner) addLosses(ctx context.Context, a Action, t Target, input string, p *Preview) (forbidden string) {
 	found := a.Loses(ctx, r.cluster, input, t)
-	lost := found.Lines[0]
-	if found.Unread > 0 {
-		lost = append(lost, "Could not check for data loss.")
+	loss := found.Each[0]
+	if loss.Unread != nil {
+		loss.Lines = append(loss.Lines, DescribeUnread(loss.Unread))
 	}
 	at := min(1, len(p.Lines))
 	if a.Steps != nil { // the first line is about one of several objects
 		at = 0
 	}
-	p.Lines, p.Destroys = slices.Insert(p.Lines, at, lost...), len(lost) > 0
+	p.Lines, p.Destroys = slices.Insert(p.Lines, at, slices.Concat(loss.Lines, loss.Warnings)...), len(loss.Lines) > 0
 	forbidden, p.MustName = r.restrictedClaims(found.Claims)
 	return forbidden
 }
 
 // unannounced returns a conflict if a request would destroy data by now, although its question did not say so.
 func (r *Runner) unannounced(ctx context.Context, c *Confirmation, t Target) error {
-	if c.action.Loses == nil || c.named || !c.spares[t.UID] || t.Resource == "pods" { // a pod's volumes do not change
+	deletesPod := c.action.Verb == "delete" && t.Resource == "pods" // a pod's volumes do not change
+	if c.action.Loses == nil || !c.spares[t.UID] || deletesPod {
 		return nil
 	}
-	lost := c.action.Loses(ctx, r.cluster, c.input, t).Lines[0] // what cannot be read now, the action itself reports
+	ctx, cancel := context.WithTimeout(ctx, planFor)
+	defer cancel()
+	return Unannounced(t, c.action.Loses(ctx, r.cluster, c.input, t).Each[0].Lines) // what cannot be read now, the action itself reports
+}
+
+// Unannounced returns the conflict for losses that a confirmation did not name, or nil if there are none.
+func Unannounced(t Target, lost []string) error {
 	if len(lost) == 0 {
 		return nil
 	}
-	return &ConflictError{Reason: fmt.Sprintf("%s has changed since the confirmation, so nothing was sent. %s", t, strings.Join(lost, " "))}
+	return &ConflictError{Reason: fmt.Sprintf("The effect on %s has changed since the confirmation, so nothing was sent. %s", t, strings.Join(lost, " "))}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -83,4 +84,24 @@ func KubeOf(c *cluster.Cluster) (kubernetes.Interface, error) {
 func Typed[T any](o *unstructured.Unstructured) (*T, error) {
 	out := new(T)
 	return out, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, out)
+}
+
+// PagesOf returns the function with which [ListAll] or [cluster.Each] list the objects of any kind.
+func PagesOf(c *cluster.Cluster, kind Target, selector string) func(context.Context, metav1.ListOptions) (*unstructured.UnstructuredList, error) {
+	return func(ctx context.Context, options metav1.ListOptions) (*unstructured.UnstructuredList, error) {
+		client, err := ObjectClient(c)
+		if err != nil {
+			return nil, err
+		}
+
+		options.LabelSelector = selector
+		request := client.Get().AbsPath(kind.Path("")...).SpecificallyVersionedParams(&options, metav1.ParameterCodec, metav1.SchemeGroupVersion)
+
+		page, err := Send(ctx, request)
+		if err != nil {
+			return nil, err
+		}
+
+		return page.ToList()
+	}
 }

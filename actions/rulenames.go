@@ -50,7 +50,7 @@ func (c change) named(name string, served *cluster.Resources) (is, everywhere bo
 	if !slices.ContainsFunc(does, func(d string) bool { return strings.EqualFold(d, what) }) {
 		return false, false
 	}
-	outside := c.namespaces()[0] == "" && c.on.Kind != "Key" && !c.on.several() && (c.ID != "nodes.drain" || what == "cordon")
+	outside := c.namespaces()[0] == "" && c.on.Kind != "Key" && !c.on.Several() && (c.ID != "nodes.drain" || what == "cordon")
 	if kind == "" || kind == "*" {
 		return true, outside && what != "shell" && what != "delete" && slices.Contains([]string{"nodes", "members", "etcd", "leases", "certificates"}, to[0])
 	}

@@ -138,7 +138,7 @@ func (r *Runner) restrictedSteps(a Action, on Target, steps []Step) (forbidden, 
 		}
 	}
 	for _, rule := range r.rules(all) {
-		if !on.several() { // the user has chosen one node, however many pods it has
+		if !on.Several() { // the user has chosen one node, however many pods it has
 			rule.count = 1
 		}
 		if why := rule.forbids("for " + rule.first.String()); why != "" {
@@ -225,7 +225,7 @@ func (c change) concerns(rule settings.Rule, served *cluster.Resources) bool {
 
 // discover finds out by which names rules can mean the cluster's custom resources. If it fails, their plurals and kinds still hold.
 func (r *Runner) discover(ctx context.Context, t Target) {
-	if !r.hasRules() || r.cluster.Kube() == nil || t.Version == "" && !t.several() && t.Resource != "releases" {
+	if !r.hasRules() || r.cluster.Kube() == nil || t.Version == "" && !t.Several() && t.Resource != "releases" {
 		return
 	}
 	if all, err := r.cluster.Kube().Resources(ctx); err == nil {

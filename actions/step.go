@@ -179,6 +179,9 @@ func (r *Runner) stepByStep(ctx context.Context, c *Confirmation, run Request) (
 	planCtx, cancel := context.WithTimeout(ctx, planFor)
 	steps, err := c.action.Plan(planCtx, r.cluster, run)
 	cancel()
+	if err == nil {
+		err = r.unannounced(ctx, c, run.Target)
+	}
 	if err != nil {
 		v := Judge(Unsent(err))
 		return Outcome{Status: v.Status, Message: v.Message}
@@ -272,6 +275,7 @@ func (r *Runner) step(ctx context.Context, c *Confirmation, run Request, steps [
 	s := steps[i]
 	req := newRequest(c, s.Target)
 	req.tell, req.allowed = c.track.teller(i), true
+	req.Lossless = c.spares[run.Target.UID]
 	notes := map[string]string{annotationRun: run.AuditID, annotationStep: fmt.Sprintf("%d/%d %s", i+1, len(steps), s.Title)}
 	a := c.action
 	a.Verb, a.Do, a.Verify, a.Timeout = s.Verb, s.Do, s.Verify, s.Timeout

@@ -252,8 +252,8 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 	p.Preview = together(said)
 	if len(others) > 0 {
 		lost := c.env.Runner.Losses(ctx, a.Action, input, others...)
-		p.Preview = slices.Concat(p.Preview, []string{"Also applies to " + figure.Plural(len(others), "other object") + "."}, lost)
-		p.ByName = p.ByName || len(lost) > 0
+		p.Preview = slices.Concat(p.Preview, []string{"Also applies to " + figure.Plural(len(others), "other object") + "."}, lost.Lines, lost.Warnings)
+		p.ByName = p.ByName || len(lost.Lines) > 0
 	}
 	cannot = slices.Compact(cannot)
 	if n := len(cannot); n > most {

@@ -111,7 +111,7 @@ func (p *Apply) Effect(i int) actions.Effect {
 func (p *Apply) Action() actions.Action {
 	return actions.Action{
 		ID: "objects.apply", Title: "Apply", Verb: "apply", Resources: []string{"files"}, Risk: actions.Reversible, PreviewTimeout: time.Duration(len(p.all)) * time.Second,
-		Loses: loss.Of(p.loses),
+		Loses: loss.OfWrites(p.listWrites),
 		Permission: func(actions.Target) (out []actions.Permission) {
 			for _, o := range p.all {
 				may := actions.Permission{Verb: "patch", Group: o.Target.Group, Resource: o.Target.Resource, Namespace: o.Target.Namespace}
@@ -220,7 +220,6 @@ func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (lines []string
 		tried[i] = e
 		whole := e.unpack()
 		lines = append(lines, willChange(o.Target, changes.Between(whole.Before, whole.Stored, ctx.Err).What))
-		lines = append(lines, whoUndoes(&unstructured.Unstructured{Object: whole.Before})...)
 	}
 	p.mu.Lock()
 	p.tried = tried
@@ -352,6 +351,9 @@ func applyOne(ctx context.Context, c *cluster.Cluster, r actions.Request, o *uns
 			all := now.edits()
 			if len(all) == 0 {
 				return r.Target.String() + " is unchanged: nothing was sent", nil
+			}
+			if err := recheck(ctx, c, r, now.Effect); err != nil {
+				return "", err
 			}
 			if r.Keep != nil {
 				r.Keep(undoOf(r.Target, "", before, &unstructured.Unstructured{Object: now.Stored}, all))

@@ -2,31 +2,43 @@ package kube
 
 import (
 	"context"
-	"errors"
 	"maps"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
 	"fathom/actions/loss"
+	"fathom/cluster"
 )
 
-// loses says what data is destroyed with the objects that the latest preview has tried.
-func (p *Apply) loses(ctx context.Context, s *loss.Survey, _ actions.Target, _ string) (lines []string, err error) {
-	for i, o := range p.Objects() {
-		if !loss.PossibleByChange(o.Target) {
-			continue
+// listWrites implements [loss.Writes] for the objects that the latest preview has tried.
+func (p *Apply) listWrites(_ context.Context, _ *cluster.Cluster, _ actions.Target, _ string, check func(int, loss.Change)) error {
+	actions.AtOnce(p.Objects(), func(i int, o Applied) {
+		if effect := p.expected(i); effect.Stored != nil {
+			check(i, changeOf(o.Target, effect))
 		}
-		e := p.expected(i)
-		if e.Before == nil {
-			continue
-		}
-		t, before := o.Target, &unstructured.Unstructured{Object: e.Before}
-		t.UID = string(before.GetUID())
-		lost, failed := s.ByChange(ctx, t, before, &unstructured.Unstructured{Object: e.Stored})
-		lines, err = append(lines, actions.Headed(t, lost)...), errors.Join(err, failed)
+	})
+
+	return nil
+}
+
+func changeOf(t actions.Target, effect actions.Effect) loss.Change {
+	change := loss.Change{Target: t, After: &unstructured.Unstructured{Object: effect.Stored}}
+	if effect.Before != nil {
+		change.Before = &unstructured.Unstructured{Object: effect.Before}
 	}
-	return lines, err
+
+	return change
+}
+
+// recheck stops a step that has become destructive, because a field that the file leaves alone has changed.
+func recheck(ctx context.Context, c *cluster.Cluster, r actions.Request, effect actions.Effect) error {
+	if !r.Lossless {
+		return nil
+	}
+
+	result, _ := loss.NewSurvey(c).Check(ctx, changeOf(r.Target, effect)) // the confirmation's check was complete
+	return actions.Unannounced(r.Target, result.Lost)
 }
 
 // expected is [Apply.Effect], except that an object that could not be tried keeps what its file leaves out.

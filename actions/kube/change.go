@@ -1,15 +1,12 @@
 package kube
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
@@ -51,7 +48,7 @@ func With(a actions.Action, change Change) actions.Action {
 		p, err := ch.preview(ctx, c, t, input)
 		return p.Lines, err
 	}
-	a.Verb, a.Rollout, a.Loses = "patch", ch.Rollout, loss.Of(ch.lostByEdit)
+	a.Verb, a.Rollout, a.Loses = "patch", ch.Rollout, loss.OfWrites(ch.listWrites)
 	a.Try, a.Decide, a.Do, a.Verify = ch.preview, ch.decide, ch.change, ch.changed
 	return a
 }
@@ -132,9 +129,7 @@ func (a changing) tryChange(ctx context.Context, c *cluster.Cluster, t actions.T
 	if a.Preview != nil {
 		lines = append(lines, a.Preview(ctx, c, t, before, stored)...)
 	}
-	if p.Lines = lines; !a.Kept {
-		p.Lines = append(lines, whoUndoes(before)...)
-	}
+	p.Lines = lines
 	return p, nil
 }
 
@@ -223,31 +218,23 @@ func willChange(t actions.Target, what []string) string {
 	return fmt.Sprintf("%s %s.", t, strings.Join(parts, " and "))
 }
 
-// lostByEdit says what data the change destroys.
-func (a changing) lostByEdit(ctx context.Context, s *loss.Survey, t actions.Target, input string) ([]string, error) {
-	if !loss.PossibleByChange(t) {
-		return nil, nil
-	}
-	before, err := a.read(ctx, s.Cluster, t)
+// listWrites implements [loss.Writes].
+func (a changing) listWrites(ctx context.Context, c *cluster.Cluster, t actions.Target, input string, check func(int, loss.Change)) error {
+	before, err := a.read(ctx, c, t)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	after := before.DeepCopy()
-	if err := a.Edit(after, actions.DryRun(t, input)); err != nil {
-		return nil, err
+
+	change := loss.Change{Target: t, Before: before, After: before.DeepCopy(), Kept: a.Kept, Scales: a.Subresource == "scale"}
+	if err := a.Edit(change.After, actions.DryRun(t, input)); err != nil {
+		return err
 	}
-	if a.Subresource == "scale" { // the rest is in the object itself
-		want := replicas(after)
-		if want >= replicas(before) {
-			return nil, nil
-		}
-		if before, err = actions.GetObject(ctx, s.Cluster, t, ""); err != nil {
-			return nil, err
-		}
-		after = before.DeepCopy()
-		_ = unstructured.SetNestedField(after.Object, want, "spec", "replicas") // spec is a map
+	if change.Scales {
+		change, err = withWholeObject(ctx, c, change)
 	}
-	return s.ByChange(ctx, t, before, after)
+
+	check(0, change)
+	return err
 }
 
 // patchObject sends a JSON merge patch for an object or one of its subresources, and returns the result. The patch only
@@ -280,35 +267,6 @@ func send(ctx context.Context, c *cluster.Cluster, r actions.Request, body map[s
 		return nil, actions.Unsent(fmt.Errorf("cannot encode the request: %w", err))
 	}
 	return actions.Send(ctx, actions.Write(request(client), r).Param("fieldValidation", "Strict").Body(raw))
-}
-
-// whoUndoes says who will undo or overwrite a change to an object, because it is made from a source elsewhere.
-func whoUndoes(o metav1.Object) []string {
-	l, a := o.GetLabels(), o.GetAnnotations()
-	if owner := metav1.GetControllerOf(o); owner != nil {
-		return []string{fmt.Sprintf("Controlled by %s %s, which may revert this: change the owner instead.", owner.Kind, owner.Name)}
-	}
-	flux := func(kind string) string { return l[kind+".toolkit.fluxcd.io/name"] }
-	argo, _, _ := strings.Cut(a["argocd.argoproj.io/tracking-id"], ":")
-	argo = cmp.Or(l["argocd.argoproj.io/instance"], argo)
-	switch {
-	case flux("kustomize") != "":
-		return []string{fmt.Sprintf("Managed by Flux (Kustomization %s), which will revert this: change the source instead.", flux("kustomize"))}
-	case flux("helm") != "":
-		return []string{fmt.Sprintf("Managed by Flux (HelmRelease %s), which may revert this: change the values instead.", flux("helm"))}
-	case argo != "":
-		return []string{fmt.Sprintf("Managed by Argo CD (Application %s), which may revert this: change the source instead.", argo)}
-	case a["meta.helm.sh/release-name"] != "" && slices.ContainsFunc(o.GetManagedFields(), appliedByHelm):
-		return []string{fmt.Sprintf("Managed by Helm release %s: if you change a field that the chart sets, the next upgrade will fail unless run with --force-conflicts.", a["meta.helm.sh/release-name"])}
-	case l["app.kubernetes.io/managed-by"] == "Helm":
-		return []string{fmt.Sprintf("Managed by Helm release %s: the next upgrade may overwrite this.", a["meta.helm.sh/release-name"])}
-	}
-	return nil
-}
-
-// appliedByHelm reports whether Helm 4 has applied fields on the server, where they conflict with the changes of others.
-func appliedByHelm(f metav1.ManagedFieldsEntry) bool {
-	return f.Manager == "helm" && f.Operation == metav1.ManagedFieldsOperationApply
 }
 
 // EditObject returns the action that makes the edits which its input contains; see [EditsInput].

@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"fathom/actions"
+	"fathom/actions/loss"
 	"fathom/cluster"
 	"fathom/internal/mask"
 )
@@ -22,6 +23,7 @@ func CreateObject() actions.Action { return creation("objects.create", "Create",
 func creation(id, title, resource string) actions.Action {
 	return actions.Action{
 		ID: id, Title: title, Verb: "create", Resources: []string{resource}, Risk: actions.Reversible,
+		Loses: loss.OfWrites(listCreation),
 		Permission: func(t actions.Target) []actions.Permission {
 			return []actions.Permission{{Verb: "create", Group: t.Group, Resource: t.Resource, Namespace: t.Namespace}}
 		},
@@ -74,6 +76,16 @@ func creation(id, title, resource string) actions.Action {
 			})
 		},
 	}
+}
+
+// listCreation implements [loss.Writes].
+func listCreation(_ context.Context, _ *cluster.Cluster, t actions.Target, input string, check func(int, loss.Change)) error {
+	o, err := manifest(input)
+	if err == nil {
+		check(0, loss.Change{Target: t, After: o})
+	}
+
+	return err
 }
 
 // manifest decodes an object from JSON.

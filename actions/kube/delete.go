@@ -185,7 +185,7 @@ func previewDelete(ctx context.Context, c *cluster.Cluster, t actions.Target, o 
 	if owner := metav1.GetControllerOf(o); owner != nil {
 		return append(lines, fmt.Sprintf("Controlled by %s %s, which may re-create it.", owner.Kind, owner.Name))
 	}
-	return append(lines, whoUndoes(o)...)
+	return append(lines, loss.WhoReverts(o)...)
 }
 
 func doDelete(ctx context.Context, c *cluster.Cluster, r actions.Request, options map[string]any) (string, error) {

@@ -4,15 +4,12 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
-	"fathom/actions/loss"
 	"fathom/cluster"
 	"fathom/internal/figure"
 )
@@ -77,19 +74,4 @@ func endsJobs(o *unstructured.Unstructured) string {
 		line += " " + figure.Plural(n, "running "+unit) + " will be terminated."
 	}
 	return line
-}
-
-// expiry says what a job's time to live leads to. It counts from when the job finished, not from when it was set.
-func expiry(o *unstructured.Unstructured, now time.Time) []string {
-	ttl, has := loss.TTLOf(o)
-	if !has {
-		return nil
-	}
-	job, _ := actions.Typed[batchv1.Job](o) // without a status, it has not finished
-	for _, c := range job.Status.Conditions {
-		if (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) && c.Status == corev1.ConditionTrue && !c.LastTransitionTime.Add(ttl).After(now) {
-			return []string{"This TTL has already expired, so the Job will be deleted immediately, with its pods and logs."}
-		}
-	}
-	return []string{"The Job's pods and logs will also be deleted."}
 }

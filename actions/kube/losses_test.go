@@ -64,7 +64,7 @@ func testQuestionNamesTheClaimsThatGo(t *testing.T) {
 	} {
 		r, set := newRig(t, testactions.Servers{API: claimedAPI(t, tc.policy, "")}), testactions.WorkloadTarget("StatefulSet")
 		got := r.Previewed(tc.id, tc.input, set)
-		among := r.Losses(t.Context(), r.Action(tc.id), tc.input, set)
+		among := r.Losses(t.Context(), r.Action(tc.id), tc.input, set).Lines
 		if loses := tc.want != ""; r.Said[set.UID].Destroys != loses || (among != nil) != loses || !strings.Contains(got, tc.want) {
 			t.Errorf("%s %s with %s: %s\namong many: %q", tc.id, tc.input, tc.policy, got, among)
 		}
@@ -89,14 +89,14 @@ func testUndoAndApplyNameTheClaimsThatGo(t *testing.T) {
 	r, set := newRig(t, testactions.Servers{API: api}), testactions.WorkloadTarget("StatefulSet")
 	back, err := editsOf(`[{"path":["spec","replicas"],"was":3,"is":2}]`)
 	testactions.Must(t, err)
-	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), takeBack(actions.Undo{Subresource: "scale"}, back, nil, nil), "", set), " "), "data-cart-2")
+	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), takeBack(actions.Undo{Subresource: "scale"}, back, nil, nil), "", set).Lines, " "), "data-cart-2")
 
 	var before, after unstructured.Unstructured
 	testactions.Must(t, before.UnmarshalJSON([]byte(cartSet(3, policy))))
 	testactions.Must(t, after.UnmarshalJSON([]byte(cartSet(2, policy))))
 	p := NewApply([]Applied{{Target: set, Object: &after}})
 	p.tried[0] = trial{Effect: actions.Effect{Before: before.Object, Stored: after.Object}}.pack()
-	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")), " "), "StatefulSet shop/cart: 1 PVC", "data-cart-2")
+	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")).Lines, " "), "StatefulSet shop/cart: 1 PVC", "data-cart-2")
 }
 
 func TestPolicyThatChangesAfterTheQuestion(t *testing.T) {
@@ -215,8 +215,8 @@ func TestReplacedValuesOfASecretAreLost(t *testing.T) {
 		"data: {a: YQ==}":                                "of b will be lost:",
 		"{data: {a: eA==, b: Yg==}, stringData: {b: x}}": "of a, b will be lost:",
 	} {
-		lines, err := loss.NewSurvey(nil).ByChange(t.Context(), actions.Target{Resource: "secrets"}, before, manifestOf(t, after))
-		if got := strings.Join(lines, " "); err != nil || (got == "") != (want == "") || !strings.Contains(got, want) {
+		result, err := loss.NewSurvey(nil).Check(t.Context(), loss.Change{Target: actions.Target{Resource: "secrets"}, Before: before, After: manifestOf(t, after)})
+		if got := strings.Join(result.Lost, " "); err != nil || (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%s: %q, %v", after, got, err)
 		}
 	}
@@ -227,7 +227,7 @@ func TestChangesThatMakeAControllerDeleteData(t *testing.T) {
 }
 func testChangesThatMakeAControllerDeleteData(t *testing.T) {
 	const (
-		bound = "{status: {phase: Bound}, spec: {persistentVolumeReclaimPolicy: %s, claimRef: {uid: %q}}}"
+		bound = "{status: {phase: Bound}, spec: {persistentVolumeReclaimPolicy: %s, claimRef: {namespace: shop, name: bound, uid: %q}}}"
 		claim = "{metadata: {name: data-cart-0, namespace: shop, ownerReferences: [%s]}, spec: {volumeName: pv-0}}"
 		owner = "{apiVersion: apps/v1, kind: StatefulSet, name: cart, uid: %s}"
 		set   = "{metadata: {name: cart}, status: {replicas: %d}, spec: {replicas: 2, volumeClaimTemplates: [{metadata: {name: data}}], persistentVolumeClaimRetentionPolicy: {whenScaled: %s}}}"
@@ -237,16 +237,20 @@ func testChangesThatMakeAControllerDeleteData(t *testing.T) {
 		{"persistentvolumes", f(bound, "Delete", "a"), f(bound, "Delete", "b"), "deleted immediately"},
 		{"persistentvolumes", f(bound, "Retain", "a"), f(bound, "Retain", "b"), ""},
 		{"persistentvolumes", f(bound, "Retain", "a"), f(bound, "Delete", "a"), ""},
+		{"persistentvolumes", f(bound, "Retain", "gone"), f(bound, "Delete", "gone"), "its PVC no longer exists"},
 		{"persistentvolumes", f(bound, "Delete", "a"), f(bound, "Delete", ""), ""},
 		{"persistentvolumeclaims", f(claim, ""), f(claim, f(owner, "earlier")), "with all data: data-cart-0"},
 		{"persistentvolumeclaims", f(claim, ""), f(claim, f(owner, "u-StatefulSet")), ""},
 		{"statefulsets.apps", f(set, 3, "Retain"), f(set, 3, "Delete"), "data-cart-2"},
 		{"statefulsets.apps", f(set, 2, "Retain"), f(set, 2, "Delete"), ""},
 	} {
-		s := loss.NewSurvey(newRig(t, testactions.Servers{API: claimedAPI(t, "", "")}).Cluster())
+		api := claimedAPI(t, "", "")
+		api.Set(claimsPath+"/bound", `{"metadata":{"name":"bound","uid":"a"}}`)
+		s := loss.NewSurvey(newRig(t, testactions.Servers{API: api}).Cluster())
 		resource, group, _ := strings.Cut(tc.resource, ".")
-		lines, err := s.ByChange(t.Context(), actions.Target{Group: group, Resource: resource, Namespace: "shop"}, manifestOf(t, tc.before), manifestOf(t, tc.after))
-		if got := strings.Join(lines, " "); err != nil || (got == "") != (tc.want == "") || !strings.Contains(got, tc.want) {
+		target := actions.Target{Group: group, Resource: resource, Namespace: "shop"}
+		result, err := s.Check(t.Context(), loss.Change{Target: target, Before: manifestOf(t, tc.before), After: manifestOf(t, tc.after)})
+		if got := strings.Join(result.Lost, " "); err != nil || (got == "") != (tc.want == "") || !strings.Contains(got, tc.want) {
 			t.Errorf("%s to %s: %q, %v", tc.before, tc.after, got, err)
 		}
 	}
@@ -260,5 +264,5 @@ func testApplyNamesClaimsWithoutADryRun(t *testing.T) {
 	r, file := newRig(t, testactions.Servers{API: claimedAPI(t, policy, "")}), manifestOf(t, "spec: {replicas: 2}")
 	p := NewApply([]Applied{{Target: testactions.WorkloadTarget("StatefulSet"), Object: file}})
 	p.tried[0] = trial{Effect: actions.Effect{Before: manifestOf(t, cartSet(3, policy)).Object, Stored: file.Object}, untried: true}.pack()
-	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")), " "), "data-cart-2")
+	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")).Lines, " "), "data-cart-2")
 }

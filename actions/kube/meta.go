@@ -142,9 +142,6 @@ func removeFinalizer() actions.Action {
 				}
 				lines = append(lines, why)
 			}
-			if before.GetDeletionTimestamp() != nil && len(after.GetFinalizers()) == 0 {
-				lines = append(lines, "This is the last finalizer, so the object will be deleted immediately.")
-			}
 			return lines
 		},
 		Done: func(r actions.Request) string { return "no longer has the finalizer " + r.Input },

@@ -40,9 +40,6 @@ func jobTTL() actions.Action {
 			}
 			return unstructured.SetNestedField(o.Object, ttl, "spec", "ttlSecondsAfterFinished")
 		},
-		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, _, after *unstructured.Unstructured) []string {
-			return expiry(after, time.Now())
-		},
 		Done: func(r actions.Request) string {
 			if r.Input == never {
 				return "will not be deleted automatically"

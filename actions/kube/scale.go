@@ -2,16 +2,15 @@ package kube
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 
-	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/utils/ptr"
 
 	"fathom/actions"
+	"fathom/actions/loss"
 	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/keymap"
@@ -102,37 +101,30 @@ func replicas(o *unstructured.Unstructured) int64 {
 	return n
 }
 
-func previewScale(ctx context.Context, c *cluster.Cluster, t actions.Target, before, after *unstructured.Unstructured) []string {
-	var lines []string
-	switch have, want := replicas(before), replicas(after); {
-	case want == 0:
-		lines = append(lines, fmt.Sprintf("All its pods (%d) will be deleted. The workload will be unavailable until it is scaled up again.", have))
-	case want < have:
-		lines = append(lines, figure.Plural(int(have-want), "pod")+" will be deleted.")
-	default:
-		lines = append(lines, figure.Plural(int(want-have), "pod")+" will be created.")
+func previewScale(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, after *unstructured.Unstructured) []string {
+	if added := replicas(after) - replicas(before); added > 0 {
+		return []string{figure.Plural(int(added), "pod") + " will be created."}
 	}
-	// Only the object itself says who manages it. Reading it may not be allowed.
-	if o, err := actions.GetObject(ctx, c, t, ""); err == nil {
-		lines = append(lines, whoUndoes(o)...)
-	}
-	return append(lines, autoscalers(ctx, c, t)...)
+	return nil
 }
 
-// autoscalers returns the HorizontalPodAutoscalers that will change the number of replicas again.
-func autoscalers(ctx context.Context, c *cluster.Cluster, t actions.Target) []string {
-	list, err := actions.ListAll[*autoscalingv2.HorizontalPodAutoscaler](ctx, "the autoscalers", c.Kube().Typed().AutoscalingV2().HorizontalPodAutoscalers(t.Namespace).List)
+// withWholeObject turns the change of a Scale into that of its object, which has the policies and the managers.
+// A user may be allowed to read only the Scale. That is an error only if data is at stake.
+func withWholeObject(ctx context.Context, c *cluster.Cluster, change loss.Change) (loss.Change, error) {
+	have, want := replicas(change.Before), replicas(change.After)
+
+	whole, err := actions.GetObject(ctx, c, change.Target, "")
 	if err != nil {
-		return []string{"Could not check for a HorizontalPodAutoscaler."}
-	}
-	var lines []string
-	for _, h := range list {
-		ref := h.Spec.ScaleTargetRef
-		if ref.Kind != t.Kind || ref.Name != t.Name || schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).Group != t.Group {
-			continue
+		if want < have && loss.HoldsData(change.Target) {
+			return change, err
 		}
-		lines = append(lines, fmt.Sprintf("HorizontalPodAutoscaler %s (min %d, max %d) will override this replica count. Scaling to 0 disables autoscaling.",
-			h.Name, ptr.Deref(h.Spec.MinReplicas, 1), h.Spec.MaxReplicas))
+		return change, nil
 	}
-	return lines
+
+	// A custom resource may keep its count in another field, so both are set.
+	change.Before, change.After = whole, whole.DeepCopy()
+	return change, errors.Join(
+		unstructured.SetNestedField(change.Before.Object, have, "spec", "replicas"),
+		unstructured.SetNestedField(change.After.Object, want, "spec", "replicas"),
+	)
 }

@@ -88,7 +88,7 @@ func returning(o *unstructured.Unstructured) (lines []string) {
 		}
 	}
 	if owner := metav1.GetControllerOf(o); owner != nil {
-		lines = append(lines, fmt.Sprintf("Owned by %s %s. If the owner is gone or has created a replacement, Kubernetes will delete this object again.", owner.Kind, owner.Name))
+		lines = append(lines, fmt.Sprintf("Owned by %s %s. If the owner has created a replacement, Kubernetes will delete this object again.", owner.Kind, owner.Name))
 	}
 	return lines
 }

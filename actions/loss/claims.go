@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 
 	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,15 +24,17 @@ import (
 	"fathom/internal/figure"
 )
 
-// Survey finds the volume claims that go with objects. It reads each list and each owner once, for any number of targets.
+// Survey finds what is lost with objects and their changes. It reads each list and each owner once, for any number of targets.
 // It is safe for concurrent use.
 type Survey struct {
 	Cluster *cluster.Cluster
 
-	mu      sync.Mutex
-	claims  map[string]func() ([]*corev1.PersistentVolumeClaim, error) // by namespace
-	owners  map[types.UID]func() (*unstructured.Unstructured, error)
-	deleted []actions.Target // see [actions.Losses]
+	mu          sync.Mutex
+	claims      map[string]func() ([]*corev1.PersistentVolumeClaim, error)          // by namespace
+	autoscalers map[string]func() ([]*autoscalingv2.HorizontalPodAutoscaler, error) // by namespace
+	owned       map[string]func() (ownedObjects, error)                             // by namespace
+	owners      map[ownerKey]func() (*unstructured.Unstructured, error)
+	deleted     []actions.Target // see [actions.Losses]
 }
 
 func (s *Survey) willDelete(namespace, claim string) {
@@ -43,7 +45,13 @@ func (s *Survey) willDelete(namespace, claim string) {
 
 // NewSurvey returns a survey that has read nothing yet.
 func NewSurvey(c *cluster.Cluster) *Survey {
-	return &Survey{Cluster: c, claims: map[string]func() ([]*corev1.PersistentVolumeClaim, error){}, owners: map[types.UID]func() (*unstructured.Unstructured, error){}}
+	return &Survey{
+		Cluster:     c,
+		claims:      map[string]func() ([]*corev1.PersistentVolumeClaim, error){},
+		autoscalers: map[string]func() ([]*autoscalingv2.HorizontalPodAutoscaler, error){},
+		owned:       map[string]func() (ownedObjects, error){},
+		owners:      map[ownerKey]func() (*unstructured.Unstructured, error){},
+	}
 }
 
 // readOnce returns what read has returned for the first caller with this key.
@@ -112,7 +120,7 @@ func (s *Survey) collected(ctx context.Context, o metav1.Object, t actions.Targe
 }
 
 func (s *Survey) owner(ctx context.Context, namespace string, ref metav1.OwnerReference) (*unstructured.Unstructured, error) {
-	return readOnce(&s.mu, s.owners, ref.UID, func() (*unstructured.Unstructured, error) {
+	return readOnce(&s.mu, s.owners, keyOfOwner(namespace, ref), func() (*unstructured.Unstructured, error) {
 		all, err := s.Cluster.Kube().Resources(ctx)
 		if err != nil {
 			return nil, err
@@ -124,6 +132,8 @@ func (s *Survey) owner(ctx context.Context, namespace string, ref metav1.OwnerRe
 			}
 			if !r.Namespaced {
 				namespace = ""
+			} else if namespace == "" {
+				return nil, errNamespacedOwner
 			}
 			return actions.GetObject(ctx, s.Cluster, actions.Target{Kind: r.Kind, Group: r.Group, Version: r.Version, Resource: r.Name, Namespace: namespace, Name: ref.Name, UID: string(ref.UID)}, "")
 		}
@@ -157,37 +167,6 @@ func ordinalOf(c *corev1.PersistentVolumeClaim, set *appsv1.StatefulSet) (n int,
 	return 0, false
 }
 
-// lostByScaling names the claims of the pods that a StatefulSet no longer has after a change, if its policy deletes them.
-func (s *Survey) lostByScaling(ctx context.Context, t actions.Target, before, after *unstructured.Unstructured) ([]string, error) {
-	was, errWas := actions.Typed[appsv1.StatefulSet](before)
-	is, err := actions.Typed[appsv1.StatefulSet](after)
-	if err = errors.Join(errWas, err); err != nil {
-		return nil, err
-	}
-	if was.Status.Replicas > ptr.Deref(was.Spec.Replicas, 1) && retention(was).WhenScaled != retention(is).WhenScaled {
-		was.Spec.Replicas = ptr.To[int32](math.MaxInt32 / 2) // the new policy also applies to the pods that are still on their way out
-	}
-	from, to := ordinals(was)
-	start, end := ordinals(is)
-	if retention(is).WhenScaled != appsv1.DeletePersistentVolumeClaimRetentionPolicyType || len(was.Spec.VolumeClaimTemplates) == 0 || start <= from && to <= end {
-		return nil, nil
-	}
-	const why = "persistentVolumeClaimRetentionPolicy is set to whenScaled: Delete."
-	all, err := s.claimsIn(ctx, t.Namespace)
-	if err != nil {
-		s.willDelete(t.Namespace, "")
-		return []string{"The removed pods' PVCs will be deleted, and their data may be lost (could not list PVCs).", why}, nil
-	}
-	goes := slices.DeleteFunc(slices.Clone(all), func(c *corev1.PersistentVolumeClaim) bool {
-		n, ok := ordinalOf(c, was)
-		return !ok || start <= n && n < end
-	})
-	if len(goes) == 0 {
-		return nil, nil
-	}
-	return append(s.fates(ctx, goes), why), nil
-}
-
 // lostWithSet names the claims that are deleted with a StatefulSet: those that it owns, and those that its controller is
 // about to give it.
 func (s *Survey) lostWithSet(ctx context.Context, t actions.Target, o *unstructured.Unstructured) []string {
@@ -211,39 +190,6 @@ func (s *Survey) lostWithSet(ctx context.Context, t actions.Target, o *unstructu
 		return nil
 	}
 	return append(s.fates(ctx, goes), why)
-}
-
-// lostByReclaiming says that a volume without a claim is emptied as soon as its policy allows it.
-func (s *Survey) lostByReclaiming(_ context.Context, _ actions.Target, before, after *unstructured.Unstructured) ([]string, error) {
-	phase, _, _ := unstructured.NestedString(before.Object, "status", "phase")
-	was, _, _ := unstructured.NestedString(before.Object, "spec", "claimRef", "uid")
-	is, _, _ := unstructured.NestedString(after.Object, "spec", "claimRef", "uid")
-	switch {
-	case !erases(after) || is == "" && was != "": // without the UID it waits for a claim
-	case phase == string(corev1.VolumeReleased) && !erases(before):
-		return []string{"The volume's data will be deleted immediately, because its PVC no longer exists."}, nil
-	case phase == string(corev1.VolumeBound) && is != was:
-		return []string{"The volume's data will be deleted immediately. Changing claimRef.uid makes Kubernetes treat the bound PVC as deleted."}, nil
-	}
-	return nil, nil
-}
-
-// lostByOwners says that the garbage collector deletes a claim that is given only owners that do not exist, as in an old export.
-func (s *Survey) lostByOwners(ctx context.Context, t actions.Target, before, after *unstructured.Unstructured) ([]string, error) {
-	owners := after.GetOwnerReferences()
-	if len(owners) == 0 || slices.EqualFunc(owners, before.GetOwnerReferences(), func(a, b metav1.OwnerReference) bool { return a.UID == b.UID }) {
-		return nil, nil
-	}
-	for _, ref := range owners {
-		if _, err := s.owner(ctx, t.Namespace, ref); err == nil || !harmless(err) {
-			return nil, err
-		}
-	}
-	claim, err := actions.Typed[corev1.PersistentVolumeClaim](before)
-	if err != nil {
-		return nil, err
-	}
-	return append(s.fates(ctx, []*corev1.PersistentVolumeClaim{claim}), "None of the new ownerReferences matches an existing object's UID."), nil
 }
 
 func reclaimPolicy(volume *unstructured.Unstructured) string {

@@ -3,14 +3,12 @@ package loss
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
 	"fathom/actions"
@@ -76,20 +74,16 @@ func Orphans(ctx context.Context, c *cluster.Cluster, t actions.Target) []string
 	if t.Namespace == "" {
 		return []string{unread}
 	}
-	all, err := c.Kube().Resources(ctx)
+	owned, err := listOwned(ctx, c, t.Namespace)
 	if err != nil {
 		return []string{unread + " Could not list them: " + cluster.Explain(err)}
 	}
-	var kinds []actions.Target
-	for _, r := range all.List {
-		if r.Namespaced && r.Name != "events" && r.Group != "metrics.k8s.io" {
-			kinds = append(kinds, actions.Target{Kind: r.Kind, Group: r.Group, Version: r.Version, Resource: r.Name, Namespace: t.Namespace})
+	var names []string
+	for _, o := range owned.all {
+		if slices.Contains(o.owners, types.UID(t.UID)) {
+			names = append(names, o.kind+" "+o.name)
 		}
 	}
-	owned := make([][]string, len(kinds))
-	errs := make([]error, len(kinds))
-	actions.AtOnce(kinds, func(i int, k actions.Target) { owned[i], errs[i] = ownedBy(ctx, c, k, t.UID) })
-	names := slices.Concat(owned...)
 	lines := []string{"No dependents to orphan."}
 	if n := len(names); n > 0 {
 		const most = 8
@@ -98,30 +92,10 @@ func Orphans(ctx context.Context, c *cluster.Cluster, t actions.Target) []string
 		}
 		lines = []string{"These dependents will be orphaned: " + strings.Join(names, ", ") + "."}
 	}
-	if n := len(errs) - len(slices.DeleteFunc(errs, func(err error) bool { return err != nil })); n > 0 {
+	if n := owned.unreadKinds; n > 0 {
 		lines = append(lines, fmt.Sprintf("%s could not be read; any dependents not shown will also be orphaned.", figure.Plural(n, "other kind")))
 	}
 	return lines
-}
-
-// ownedBy returns the names of the objects of a kind that an object owns.
-func ownedBy(ctx context.Context, c *cluster.Cluster, k actions.Target, uid string) (names []string, err error) {
-	client := c.Kube().Typed().CoreV1().RESTClient()
-	page := func(ctx context.Context, o metav1.ListOptions) (*metav1.PartialObjectMetadataList, error) {
-		var list metav1.PartialObjectMetadataList
-		raw, err := client.Get().AbsPath(k.Path("")...).VersionedParams(&o, scheme.ParameterCodec).
-			SetHeader("Accept", "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1").Do(ctx).Raw()
-		if err != nil {
-			return nil, err
-		}
-		return &list, json.Unmarshal(raw, &list)
-	}
-	err = cluster.Each(ctx, page, func(o *metav1.PartialObjectMetadata) {
-		if slices.ContainsFunc(o.OwnerReferences, func(r metav1.OwnerReference) bool { return string(r.UID) == uid }) {
-			names = append(names, k.Kind+" "+o.Name)
-		}
-	})
-	return names, err
 }
 
 // countObjects returns the number of objects of a kind, without reading them all.

@@ -34,10 +34,6 @@ func (p *plan) applyKindRules(ctx context.Context, it *item) {
 	if it.fate == created {
 		p.prepareCreation(ctx, it)
 	}
-	p.checkAutoscaler(ctx, it)
-	if it.fate == overwritten && it.resource() == crds {
-		it.deselect("restoring an older schema would prune newer fields from custom resources")
-	}
 
 	if reason := cmp.Or(whyOneShot(it.savedObject), whyUnwanted(it.savedObject)); reason != "" && it.included() {
 		it.deselect(reason)
@@ -68,6 +64,9 @@ func (p *plan) whyNeverRestored(ctx context.Context, it *item) string {
 		if manifests.Remade(configMaps, it.saved) {
 			return "published in every namespace by the control plane"
 		}
+		if it.saved.GetLabels()["owner"] == "helm" && hasField(it.saved, "data", "release") { // HELM_DRIVER=configmap
+			return p.whyHelmRecordIsSkipped(ctx, it)
+		}
 	case endpoints, endpointSlices:
 		if p.hasEndpointsController(it) {
 			return "generated from the Service by the control plane"
@@ -94,22 +93,32 @@ func (p *plan) whySecretIsSkipped(ctx context.Context, it *item) string {
 		return ""
 	}
 
+	return p.whyHelmRecordIsSkipped(ctx, it)
+}
+
+func (p *plan) whyHelmRecordIsSkipped(ctx context.Context, it *item) string {
 	// Two revisions would count as deployed.
 	const outdated = "Helm release has changed since it was saved; roll it back in :helm"
 	if it.fate == overwritten {
 		return outdated
-	}
-	if it.saved.GetLabels()["status"] == "superseded" {
-		return ""
 	}
 
 	kind := it.target
 	kind.Name = ""
 	deployed, err := listObjects(ctx, p.live.cluster, kind, "owner=helm,status=deployed,name="+it.saved.GetLabels()["name"])
 	if err != nil {
-		it.note("cannot check for newer Helm revisions: " + cluster.Explain(err))
+		it.note("cannot check for other deployed Helm revisions: " + cluster.Explain(err))
 	}
-	if slices.ContainsFunc(deployed, func(o *unstructured.Unstructured) bool { return helmRevision(o) > helmRevision(it.saved) }) {
+
+	// Helm takes the highest revision for the current one, and a new install starts at 1 again. So beside a deployed
+	// revision, only its history fits.
+	conflicts := func(live *unstructured.Unstructured) bool {
+		if own := p.byKey[objectKey{"", it.target.Kind, it.target.Namespace, live.GetName()}]; own != nil && revert(live, own.saved) == nil {
+			return false // the source has that very revision, as after an interrupted restore
+		}
+		return it.saved.GetLabels()["status"] != "superseded" || helmRevision(it.saved) > helmRevision(live)
+	}
+	if slices.ContainsFunc(deployed, conflicts) {
 		return outdated
 	}
 
@@ -145,7 +154,6 @@ func (p *plan) prepareCreation(ctx context.Context, it *item) {
 			it.deselect("would become the default StorageClass")
 		}
 	case statefulSets:
-		p.checkSurplusPods(ctx, it)
 		if updated := stringAt(it.saved, "status", "updateRevision"); updated != stringAt(it.saved, "status", "currentRevision") {
 			it.warn(fmt.Sprintf("was saved mid-rollout; ALL pods will start at revision %s", updated))
 		}

@@ -120,22 +120,7 @@ func readObject(ctx context.Context, c *cluster.Cluster, t actions.Target) (*uns
 }
 
 func listObjects(ctx context.Context, c *cluster.Cluster, kind actions.Target, selector string) ([]*unstructured.Unstructured, error) {
-	client, err := actions.ObjectClient(c)
-	if err != nil {
-		return nil, err
-	}
-
-	return actions.ListAll[*unstructured.Unstructured](ctx, kind.Resource,
-		func(ctx context.Context, options metav1.ListOptions) (*unstructured.UnstructuredList, error) {
-			options.LabelSelector = selector
-			request := client.Get().AbsPath(kind.Path("")...).SpecificallyVersionedParams(&options, metav1.ParameterCodec, metav1.SchemeGroupVersion)
-
-			page, err := actions.Send(ctx, request)
-			if err != nil {
-				return nil, err
-			}
-			return page.ToList()
-		})
+	return actions.ListAll[*unstructured.Unstructured](ctx, kind.Resource, actions.PagesOf(c, kind, selector))
 }
 
 // conflictAttempts is how often a write is tried while controllers keep updating the object.
@@ -144,6 +129,7 @@ const conflictAttempts = 8
 type writeResult struct {
 	stored      *unstructured.Unstructured
 	unavailable []string // the addresses that a Service did not get
+	pruned      []string // the fields that the schema no longer has
 }
 
 // writeObject creates an object or, if it has a UID, updates it. It repeats only a request that was rejected.
@@ -158,6 +144,7 @@ func writeObject(ctx context.Context, c *cluster.Cluster, r actions.Request, bod
 	collection := r.Target
 	collection.Name = ""
 	body = body.DeepCopy()
+	validation := metav1.FieldValidationStrict
 
 	for {
 		text, err := json.Marshal(body.Object)
@@ -169,9 +156,15 @@ func writeObject(ctx context.Context, c *cluster.Cluster, r actions.Request, bod
 		if body.GetUID() != "" {
 			request = client.Put().AbsPath(r.Target.Path("")...).Param("fieldManager", overwriteManager)
 		}
-		request = request.SetHeader("Content-Type", "application/json").Param("fieldValidation", metav1.FieldValidationStrict)
+		request = request.SetHeader("Content-Type", "application/json").Param("fieldValidation", validation)
 
 		result.stored, err = actions.Send(ctx, actions.Write(request, r).Body(text))
+		if unknown := findUnknownFields(err); unknown != nil && result.pruned == nil {
+			result.pruned = unknown
+			validation = metav1.FieldValidationIgnore
+			continue
+		}
+
 		address := dropRejectedAddress(body, err)
 		if address == "" {
 			return result, err

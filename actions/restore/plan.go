@@ -126,6 +126,7 @@ func buildPlan(ctx context.Context, c *cluster.Cluster, objects []*savedObject, 
 	if err := p.validate(ctx); err != nil {
 		return nil, err
 	}
+	p.deselectLosses(ctx)
 	p.propagate(ctx)
 
 	for _, it := range p.items {

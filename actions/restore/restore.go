@@ -5,7 +5,6 @@ package restore
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -51,7 +50,7 @@ func (r *Restore) Action() actions.Action {
 		Risk:           r.risk,
 		PreviewTimeout: 20*time.Second + time.Duration(len(r.objects))*time.Second/4,
 		AmountsTo:      func(string) *actions.Action { return new(kube.NewApply(nil).Action()) },
-		Loses:          loss.Of(r.describeLosses),
+		Loses:          loss.OfWrites(r.listWrites),
 		Permission:     r.listPermissions,
 		Preview:        r.preview,
 		Steps: func(context.Context, *cluster.Cluster, actions.Request) ([]actions.Step, error) {
@@ -117,19 +116,4 @@ func (r *Restore) Overwrites(do func(actions.Target, actions.Effect)) {
 			do(it.target, actions.Effect{Before: it.live.Object, Stored: it.body.Object})
 		}
 	}
-}
-
-func (r *Restore) describeLosses(ctx context.Context, survey *loss.Survey, _ actions.Target, _ string) ([]string, error) {
-	var lines []string
-	var errs []error
-
-	for _, it := range r.latestPlan().items {
-		if it.fate == overwritten && loss.PossibleByChange(it.target) {
-			lost, err := survey.ByChange(ctx, it.liveTarget(), it.live, it.body)
-			lines = append(lines, actions.Headed(it.target, lost)...)
-			errs = append(errs, err)
-		}
-	}
-
-	return lines, errors.Join(errs...)
 }

@@ -101,7 +101,7 @@ func (e *execution) create(ctx context.Context, c *cluster.Cluster, r actions.Re
 	switch {
 	case err == nil:
 		kube.KeepCreated(r, result.stored)
-		e.noteUnavailable(it, result)
+		e.noteOmissions(it, result)
 		return it.target.String() + " created", nil
 
 	case !apierrors.IsAlreadyExists(err):
@@ -133,9 +133,9 @@ func awaitAdmission(ctx context.Context, c *cluster.Cluster, it *item) {
 	})
 }
 
-func (e *execution) noteUnavailable(it *item, result writeResult) {
-	for _, address := range result.unavailable {
-		e.surprises = append(e.surprises, it.target.String()+": "+describeUnavailable(address))
+func (e *execution) noteOmissions(it *item, result writeResult) {
+	for _, omission := range result.describeOmissions() {
+		e.surprises = append(e.surprises, it.target.String()+": "+omission)
 	}
 }
 
@@ -176,7 +176,7 @@ func (e *execution) overwrite(ctx context.Context, c *cluster.Cluster, r actions
 
 		result, err := writeObject(ctx, c, r, body)
 		if !apierrors.IsConflict(err) || left == 1 {
-			e.noteUnavailable(it, result)
+			e.noteOmissions(it, result)
 			return it.target.String() + " overwritten", err
 		}
 	}

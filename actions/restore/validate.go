@@ -22,7 +22,10 @@ func (p *plan) validate(ctx context.Context) error {
 			creating = append(creating, it.target)
 			it.untried = p.needsNewScope(it)
 		}
-		if it.fate == overwritten || it.fate == created && !it.untried {
+
+		// The API server reports unknown fields before it looks for the namespace.
+		worthTrying := !it.untried || it.isCustom()
+		if written := it.fate == overwritten || it.fate == created; written && worthTrying {
 			trying = append(trying, it)
 		}
 	}
@@ -32,7 +35,7 @@ func (p *plan) validate(ctx context.Context) error {
 		answer, answered := errors.AsType[*apierrors.StatusError](err)
 
 		switch {
-		case err == nil:
+		case err == nil || it.untried:
 		case !answered:
 			return fmt.Errorf("dry run of %s: %w", it.target, err)
 		case it.fate == created && blamesAnyOf(err, it.target, creating):
@@ -66,18 +69,15 @@ func (p *plan) tryWrite(ctx context.Context, it *item) error {
 		it.body.SetResourceVersion(now.GetResourceVersion()) // the step checks that only the status has changed
 		result, err = writeObject(ctx, p.live.cluster, actions.DryRun(it.target, ""), it.body)
 	}
+	for _, omission := range result.describeOmissions() {
+		it.warn(omission)
+	}
 	if err != nil {
 		return err
 	}
 
-	for _, address := range result.unavailable {
-		it.warn(describeUnavailable(address))
-	}
 	if it.fate == overwritten {
 		it.planOverwrite(result.stored)
-	}
-	if it.fate == overwritten {
-		p.checkOverwriteKeepsData(ctx, it)
 	}
 
 	return nil

@@ -6,12 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
-	"fathom/actions/loss"
 	"fathom/cluster"
 )
 
@@ -56,25 +54,6 @@ func (it *item) withLiveStorage() *unstructured.Unstructured {
 	}
 
 	return wanted
-}
-
-// checkOverwriteKeepsData deselects, for example, a StatefulSet that would be scaled down with whenScaled: Delete.
-// Replacing a Secret's values is what its restore is for; that only requires typing the name.
-func (p *plan) checkOverwriteKeepsData(ctx context.Context, it *item) {
-	if it.chosen || it.resource() == secrets || !loss.PossibleByChange(it.target) {
-		return
-	}
-
-	findLosses := loss.Of(func(ctx context.Context, survey *loss.Survey, t actions.Target, _ string) ([]string, error) {
-		return survey.ByChange(ctx, t, it.live, it.body)
-	})
-
-	switch lost := findLosses(ctx, p.live.cluster, "", it.liveTarget()); {
-	case len(lost.Lines[0]) > 0:
-		it.deselect("overwriting it would destroy data: " + strings.Join(lost.Lines[0], " "))
-	case lost.Unread > 0:
-		it.deselect("could not check whether overwriting it would destroy data")
-	}
 }
 
 func (p *plan) prepareVolume(ctx context.Context, it *item) {

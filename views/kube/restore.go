@@ -28,11 +28,13 @@ type Pick struct {
 	Read func(context.Context) (*unstructured.Unstructured, watchers.Origin, error)
 	// Deletions are where to look for what it needs, if its own state lacks that.
 	Deletions []*stored.Deleted
+
+	in watchers.Origin // nil for the pane's own source
 }
 
 // PickIn picks an object of an origin.
 func PickIn(from watchers.Origin, of schema.GroupVersionResource, namespace, name string) Pick {
-	return Pick{Of: of, Read: func(ctx context.Context) (*unstructured.Unstructured, watchers.Origin, error) {
+	return Pick{Of: of, in: from, Read: func(ctx context.Context) (*unstructured.Unstructured, watchers.Origin, error) {
 		obj, err := from.Get(ctx, of, namespace, name)
 		if err != nil {
 			return nil, nil, err
@@ -44,7 +46,12 @@ func PickIn(from watchers.Origin, of schema.GroupVersionResource, namespace, nam
 
 // PickDeleted picks an object as it was before its deletion.
 func PickDeleted(d *stored.Deleted, others ...*stored.Deleted) Pick {
-	return Pick{Of: d.Of, Deletions: others, Read: func(ctx context.Context) (*unstructured.Unstructured, watchers.Origin, error) {
+	var in watchers.Origin
+	if history := d.Origin(); history != nil {
+		in = history
+	}
+
+	return Pick{Of: d.Of, in: in, Deletions: others, Read: func(ctx context.Context) (*unstructured.Unstructured, watchers.Origin, error) {
 		o, then, err := d.Before(ctx)
 		if then == nil {
 			return o, nil, err
@@ -66,13 +73,13 @@ func Restore(env *views.Env, from string, picks ...Pick) tea.Cmd {
 	}
 
 	return env.Go(views.Job{What: "reading the objects to restore", Awaited: from}, func(ctx context.Context) tea.Msg {
-		r, source, err := gather(ctx, env, from, picks)
+		r, err := gather(ctx, env, from, picks)
 		if err != nil {
 			return views.Failed(fmt.Errorf("nothing was restored: %w", err))
 		}
 
 		var dialog func(*pane.Question)
-		if source != nil && !r.CheckCluster(ctx, env.Cluster, source.ClusterUID) {
+		if !checkSources(ctx, env, r, picks) {
 			id := env.Cluster.Identity()
 			dialog = func(q *pane.Question) { q.Name = safe.String(cmp.Or(id.Context, id.Server)).String() }
 		}
@@ -88,8 +95,33 @@ func Restore(env *views.Env, from string, picks ...Pick) tea.Cmd {
 	})
 }
 
-// gather also returns the dump that the objects come from, or nil.
-func gather(ctx context.Context, env *views.Env, from string, picks []Pick) (*restore.Restore, *dump.Dump, error) {
+// checkSources reports whether all objects provably come from the cluster to which they are restored.
+func checkSources(ctx context.Context, env *views.Env, r *restore.Restore, picks []Pick) bool {
+	checked := map[watchers.Origin]bool{}
+
+	for _, pick := range picks {
+		origin := pick.in
+		if shown := env.Source.Choice().From; origin == nil && shown != nil {
+			origin = shown
+		}
+
+		// What the API server itself has sent needs no proof, which a tenant could not give.
+		saved, _ := origin.(*stored.Origin)
+		fromThisServer := origin == nil || origin == env.Present().Hub.API() || saved.IsAPIHistory()
+		if fromThisServer || checked[origin] {
+			continue
+		}
+
+		checked[origin] = true
+		if !r.CheckCluster(ctx, env.Cluster, stored.ClusterUID(ctx, origin)) {
+			return false
+		}
+	}
+
+	return true
+}
+
+func gather(ctx context.Context, env *views.Env, from string, picks []Pick) (*restore.Restore, error) {
 	var source *dump.Dump
 	sources := map[watchers.Origin]restore.Source{}
 
@@ -97,7 +129,7 @@ func gather(ctx context.Context, env *views.Env, from string, picks []Pick) (*re
 	for _, pick := range picks {
 		o, origin, err := pick.Read(ctx)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 
 		saved, _ := origin.(*stored.Origin)
@@ -114,8 +146,7 @@ func gather(ctx context.Context, env *views.Env, from string, picks []Pick) (*re
 		read = append(read, restore.Pick{Resource: pick.Of.Resource, Object: o, Source: sources[origin], FromDump: source != nil})
 	}
 
-	r, err := restore.Gather(ctx, from, read...)
-	return r, source, err
+	return restore.Gather(ctx, from, read...)
 }
 
 func diffOverwrites(ctx context.Context, r *restore.Restore) [][]draw.Span {

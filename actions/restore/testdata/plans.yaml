@@ -270,18 +270,39 @@ what cannot be restored:
     --- skip VolumeAttachment csi-1: outdated node state; managed by Kubernetes
 
 a StatefulSet would adopt and remove an orphan:
-  picked: [&scaled {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {replicas: 2, persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}}]
-  live: [{kind: Pod, metadata: {name: db-1}}, {kind: Pod, metadata: {name: db-2}}]
+  picked: [&scaled {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {replicas: 2, volumeClaimTemplates: [{metadata: {name: data}}], persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}}]
+  live: [{kind: Pod, metadata: {name: db-1}}, {kind: Pod, metadata: {name: db-2}}, {kind: PersistentVolumeClaim, metadata: {name: data-db-2}}]
   plan: |
     Restore: nothing is selected.
-    [ ] skip StatefulSet shop/db: would remove Pod db-2 and DELETE its PVCs (whenScaled: Delete)
+    [ ] skip StatefulSet shop/db: would destroy data: The StatefulSet will adopt and remove Pod db-2. 1 PVC will be deleted (not bound to a volume): data-db-2. persistentVolumeClaimRetentionPolicy is set to whenScaled: Delete.
 
 an autoscaler would scale down:
   picked: [{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: db}, spec: {minReplicas: 1, scaleTargetRef: {kind: StatefulSet, name: db}}}]
-  live: [*scaled]
+  live: [*scaled, {kind: PersistentVolumeClaim, metadata: {name: data-db-1}}]
   plan: |
     Restore: nothing is selected.
-    [ ] skip HorizontalPodAutoscaler shop/db: can scale StatefulSet shop/db down to 1, which DELETES PVCs (whenScaled: Delete)
+    [ ] skip HorizontalPodAutoscaler shop/db: would destroy data: The autoscaler can scale StatefulSet shop/db down to 1. If it does: 1 PVC will be deleted (not bound to a volume): data-db-1. persistentVolumeClaimRetentionPolicy is set to whenScaled: Delete.
+
+a Helm release was installed anew:
+  picked:
+  - {kind: Secret, metadata: {name: release.v2, labels: {status: superseded, version: "2"}}, type: helm.sh/release.v1}
+  - {kind: Secret, metadata: {name: release.v3, labels: {status: deployed, version: "3"}}, type: helm.sh/release.v1}
+  - {kind: ConfigMap, metadata: {name: other.v2, labels: {owner: helm, status: deployed, version: "2"}}, data: {release: old}}
+  live:
+  - {kind: Secret, metadata: {name: release.v1, labels: {status: deployed, version: "1"}}, type: helm.sh/release.v1}
+  - {kind: ConfigMap, metadata: {name: other.v1, labels: {owner: helm, status: deployed, version: "1"}}, data: {release: new}}
+  plan: |
+    Restore: nothing is selected.
+    --- skip Secret shop/release.v2: Helm release has changed since it was saved; roll it back in :helm
+    --- skip Secret shop/release.v3: Helm release has changed since it was saved; roll it back in :helm
+    --- skip ConfigMap shop/other.v2: Helm release has changed since it was saved; roll it back in :helm
+
+the history of a Helm release:
+  picked: [{kind: Secret, metadata: {name: release.v1, labels: {status: superseded, version: "1"}}, type: helm.sh/release.v1}]
+  live: [{kind: Secret, metadata: {name: release.v2, labels: {status: deployed, version: "2"}}, type: helm.sh/release.v1}]
+  plan: |
+    From backup.db: create 1.
+    [x] create Secret shop/release.v1
 
 a terminating claim:
   picked: [*claim]

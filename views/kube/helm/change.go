@@ -132,6 +132,7 @@ func (c *helmChange) uninstall(ctx context.Context) error {
 		return nil
 	}
 	all := c.objects(now.Manifest)
+	c.noteReconcilers(ctx, all)
 	c.remove(ctx, "Also deletes: ", slices.DeleteFunc(slices.Clone(all), func(o chartObject) bool { return o.Kept }))
 	c.name("Kept (helm.sh/resource-policy): ", slices.DeleteFunc(all, func(o chartObject) bool {
 		return !o.Kept || slices.ContainsFunc(c.deleted, func(t actions.Target) bool { return t.Kind == "Namespace" && t.Name == o.Namespace })
@@ -153,7 +154,7 @@ func (c *helmChange) ask() tea.Msg {
 	program := views.Program{Env: append(slices.Clone(helmRedirects), "HELM_DRIVER="+strings.ToLower(r.in.Kind)), Context: env.Cluster.Identity().Context, Background: true}
 	program.Argv = slices.Concat([]string{"helm", c.command}, c.flags, []string{"--kube-context", program.Context, "--namespace", r.Namespace, "--", r.release}, c.args)
 	c.deleted = append(c.deleted, c.loss.Claims()...)
-	says := slices.Concat(c.says[:1], c.loss.Lines, c.says[1:], []string{"If you quit before helm finishes, the change is left partially applied and blocks helm upgrade."})
+	says := slices.Concat(c.says[:1], c.loss.Lines, c.loss.Warnings(), c.says[1:], []string{"If you quit before helm finishes, the change is left partially applied and blocks helm upgrade."})
 	var a actions.Action
 	remove, _ := registry.Lookup("objects.delete")
 	forbidden := func() string {

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/actions"
+	"fathom/actions/loss"
 	"fathom/analysis/helm"
 	"fathom/cluster"
 	"fathom/views/kube"
@@ -76,24 +77,62 @@ func (c *helmChange) remove(ctx context.Context, begin string, objects []chartOb
 func (c *helmChange) withData(ctx context.Context, o chartObject) (*unstructured.Unstructured, bool) {
 	live, err := c.live(ctx, o)
 	if err != nil && !apierrors.IsNotFound(err) {
-		c.loss.Lines = append(c.loss.Lines, fmt.Sprintf("Data may be lost. Could not check %s: %s", o.Target, cluster.Explain(err)))
+		c.noteUnread(o, err)
 	}
 	return live, err == nil
 }
 
+func (c *helmChange) noteUnread(o chartObject, err error) {
+	c.loss.Lines = append(c.loss.Lines, fmt.Sprintf("Data may be lost. Could not check %s: %s", o.Target, cluster.Explain(err)))
+}
+
+func (o chartObject) isSecret() bool { return o.Group == "" && o.Kind == "Secret" }
+
+type liveObject struct {
+	live *unstructured.Unstructured
+	err  error
+}
+
+// readAll reads objects other than Secrets from the cluster.
+func (c *helmChange) readAll(ctx context.Context, objects []chartObject) []liveObject {
+	all := make([]liveObject, len(objects))
+
+	actions.AtOnce(objects, func(i int, o chartObject) {
+		if !o.isSecret() {
+			all[i].live, all[i].err = c.live(ctx, o)
+		}
+	})
+
+	return all
+}
+
+// noteReconcilers finds who reverts a change of the release. Flux marks the manifests, and Argo CD only the live objects.
+func (c *helmChange) noteReconcilers(ctx context.Context, current []chartObject) {
+	for i, read := range c.readAll(ctx, current) {
+		c.loss.NoteReconciler(cmp.Or(read.live, current[i].Manifest))
+	}
+}
+
 // replace notes what Helm does to get from the objects of one revision to those of another (pkg/kube/client.go).
 func (c *helmChange) replace(ctx context.Context, now, to []chartObject) {
-	for _, o := range to {
+	c.noteReconcilers(ctx, now)
+	for i, read := range c.readAll(ctx, to) {
+		o := to[i]
 		c.applied = append(c.applied, o.Target)
-		if o.Resource != "statefulsets" || o.Group != "apps" {
-			continue
-		}
 		var from *unstructured.Unstructured
 		if i := slices.IndexFunc(now, func(was chartObject) bool { return was.is(o.Target) }); i >= 0 {
 			from = now[i].Manifest
 		}
-		if live, ok := c.withData(ctx, o); ok {
-			c.loss.Apply(ctx, c.env.Cluster, o.Target, live, from, o.Manifest)
+		switch {
+		case o.isSecret(): // the revisions have its values
+		case read.err == nil:
+			c.loss.Apply(ctx, c.env.Cluster, o.Target, read.live, from, o.Manifest)
+		case apierrors.IsNotFound(read.err):
+			c.loss.Apply(ctx, c.env.Cluster, o.Target, nil, from, o.Manifest)
+		case loss.HoldsData(o.Target):
+			c.noteUnread(o, read.err)
+		default: // the current manifest is the best guess
+			c.loss.Apply(ctx, c.env.Cluster, o.Target, from, from, o.Manifest)
 		}
 	}
 	var gone, kept []chartObject

@@ -1,0 +1,84 @@
+package loss
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+func (s *Survey) checkManagers(_ context.Context, c Change) (Result, error) {
+	if c.Kept {
+		return Result{}, nil
+	}
+	if c.Before != nil {
+		return warning(WhoReverts(c.Before)...), nil
+	}
+
+	// Labels that a controller's object has inherited do not make it part of an application.
+	if by, ok := findReconciler(c.After); ok && metav1.GetControllerOf(c.After) == nil {
+		return warning(fmt.Sprintf("Marked as managed by %s, which may overwrite or prune it.", by.name)), nil
+	}
+
+	return Result{}, nil
+}
+
+// reconciler is a GitOps controller that keeps an object equal to a source.
+type reconciler struct {
+	name    string // "Flux (Kustomization apps)"
+	reverts string // "will" or "may"
+	source  string // what to change instead
+}
+
+func findReconciler(o metav1.Object) (reconciler, bool) {
+	labels, annotations := o.GetLabels(), o.GetAnnotations()
+
+	// kustomize-controller takes these settings from labels or annotations, in any case.
+	setting := func(name string) string {
+		key := "kustomize.toolkit.fluxcd.io/" + name
+		return strings.ToLower(cmp.Or(annotations[key], labels[key]))
+	}
+	excluded := setting("reconcile") == "disabled" || setting("ssa") == "ignore" || setting("ssa") == "ifnotpresent"
+
+	if name := labels["kustomize.toolkit.fluxcd.io/name"]; name != "" && !excluded {
+		return reconciler{"Flux (Kustomization " + name + ")", "will", "source"}, true
+	}
+	if name := labels["helm.toolkit.fluxcd.io/name"]; name != "" {
+		return reconciler{"Flux (HelmRelease " + name + ")", "may", "values"}, true
+	}
+
+	tracked, _, _ := strings.Cut(annotations["argocd.argoproj.io/tracking-id"], ":")
+	if name := cmp.Or(labels["argocd.argoproj.io/instance"], tracked); name != "" {
+		return reconciler{"Argo CD (Application " + name + ")", "may", "source"}, true
+	}
+
+	return reconciler{}, false
+}
+
+// WhoReverts says who will revert or overwrite a change to an object, because it is made from a source elsewhere.
+func WhoReverts(o metav1.Object) []string {
+	if owner := metav1.GetControllerOf(o); owner != nil {
+		return []string{fmt.Sprintf("Controlled by %s %s, which may revert this: change the owner instead.", owner.Kind, owner.Name)}
+	}
+	if by, ok := findReconciler(o); ok {
+		return []string{fmt.Sprintf("Managed by %s, which %s revert this: change the %s instead.", by.name, by.reverts, by.source)}
+	}
+
+	switch release := o.GetAnnotations()["meta.helm.sh/release-name"]; {
+	case release != "" && slices.ContainsFunc(o.GetManagedFields(), appliedByHelm):
+		return []string{"Managed by Helm release " + release +
+			": if you change a field that the chart sets, the next upgrade will fail unless run with --force-conflicts."}
+	case o.GetLabels()["app.kubernetes.io/managed-by"] == "Helm":
+		return []string{"Managed by Helm release " + cmp.Or(release, "(unknown)") + ": the next upgrade may overwrite this."}
+	default:
+		return nil
+	}
+}
+
+// appliedByHelm reports whether Helm 4 has applied fields on the server, where they conflict with the changes of others.
+func appliedByHelm(f metav1.ManagedFieldsEntry) bool {
+	return f.Manager == "helm" && f.Operation == metav1.ManagedFieldsOperationApply
+}

@@ -1,0 +1,154 @@
+package loss
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/internal/figure"
+)
+
+// errNamespacedOwner is for a reference that the garbage collector never resolves, so that it keeps the object.
+var errNamespacedOwner = errors.New("a cluster-scoped object cannot have a namespaced owner")
+
+// ownerKey is all that the garbage collector compares: it looks an owner up by name, and then checks its UID.
+type ownerKey struct {
+	apiVersion, kind, namespace, name string
+	uid                               types.UID
+}
+
+func keyOfOwner(namespace string, ref metav1.OwnerReference) ownerKey {
+	return ownerKey{ref.APIVersion, ref.Kind, namespace, ref.Name, ref.UID}
+}
+
+// checkOwners finds an object that is left only with owners that are gone, as in an old version or export
+// (kubernetes pkg/controller/garbagecollector, attemptToDeleteItem).
+func (s *Survey) checkOwners(ctx context.Context, c Change) (Result, error) {
+	refs := c.After.GetOwnerReferences()
+	sameOwner := func(a, b metav1.OwnerReference) bool { return keyOfOwner("", a) == keyOfOwner("", b) }
+	unchanged := c.Before != nil && slices.EqualFunc(refs, c.Before.GetOwnerReferences(), sameOwner)
+	if len(refs) == 0 || unchanged {
+		return Result{}, nil
+	}
+
+	var gone []string
+	var unread error
+
+	for _, ref := range refs {
+		switch why, err := s.whyOwnerIsGone(ctx, c.Target.Namespace, ref); {
+		case err != nil:
+			unread = err
+		case why == "": // one owner is enough
+			return Result{}, nil
+		default:
+			gone = append(gone, fmt.Sprintf("owner %s %s %s", ref.Kind, ref.Name, why))
+		}
+	}
+
+	switch {
+	case unread != nil && c.Before == nil:
+		return warning("The garbage collector will delete the object if its owner no longer exists (" + cluster.Explain(unread) + ")."), nil
+	case unread != nil:
+		return Result{}, unread
+	}
+
+	deletion := fmt.Sprintf("%s %s will be DELETED by the garbage collector: %s.", c.Target.Kind, c.Target.Name, strings.Join(gone, ", "))
+	return lost(append([]string{deletion}, s.describeCascade(ctx, c)...)...), nil
+}
+
+// whyOwnerIsGone returns "" for an owner that keeps its dependents.
+func (s *Survey) whyOwnerIsGone(ctx context.Context, namespace string, ref metav1.OwnerReference) (string, error) {
+	owner, err := s.owner(ctx, namespace, ref)
+	_, replaced := errors.AsType[*actions.ConflictError](err)
+
+	switch {
+	case errors.Is(err, errNamespacedOwner):
+		return "", nil
+	case !harmless(err):
+		return "", err
+	case replaced:
+		return "has another UID", nil
+	case err != nil:
+		return "no longer exists", nil
+	case owner.GetDeletionTimestamp() != nil && !orphansDependents(owner):
+		return "is terminating", nil
+	default:
+		return "", nil
+	}
+}
+
+func orphansDependents(o *unstructured.Unstructured) bool {
+	return slices.Contains(o.GetFinalizers(), metav1.FinalizerOrphanDependents)
+}
+
+// checkFinalizers finds a change that completes a pending deletion (apiserver, ShouldDeleteDuringUpdate).
+func (s *Survey) checkFinalizers(ctx context.Context, c Change) (Result, error) {
+	held := c.Before.GetDeletionTimestamp() != nil && len(c.Before.GetFinalizers()) > 0
+	if !held || len(c.After.GetFinalizers()) > 0 {
+		return Result{}, nil
+	}
+
+	deletion := fmt.Sprintf("%s %s is terminating: without its last finalizer, it will be deleted immediately.", c.Target.Kind, c.Target.Name)
+	return lost(append([]string{deletion}, s.describeCascade(ctx, c)...)...), nil
+}
+
+// describeCascade says what goes with an object that is deleted because of a change.
+func (s *Survey) describeCascade(ctx context.Context, c Change) []string {
+	var lines []string
+
+	switch groupResource(c.Target) {
+	case "persistentvolumeclaims":
+		if claim, err := actions.Typed[corev1.PersistentVolumeClaim](c.After); err == nil {
+			claim.Namespace = c.Target.Namespace
+			lines = s.fates(ctx, []*corev1.PersistentVolumeClaim{claim})
+		}
+	case "persistentvolumes":
+		lines = StoredData(ctx, s.Cluster, c.Target, c.After)
+	case "namespaces", crds:
+		lines = Contents(ctx, s.Cluster, c.Target, c.After)
+	}
+
+	lines = append(lines, s.With(ctx, c.Target, c.After, orphansDependents(c.After))...)
+	if c.Before == nil || orphansDependents(c.After) {
+		return lines
+	}
+
+	return append(lines, s.describeDependents(ctx, c.Target)...)
+}
+
+// describeDependents names what the garbage collector deletes after an object.
+func (s *Survey) describeDependents(ctx context.Context, t actions.Target) []string {
+	if t.Namespace == "" { // finding them would take a list of everything in the cluster
+		return []string{"Any objects that it owns will also be deleted."}
+	}
+
+	owned, err := readOnce(&s.mu, s.owned, t.Namespace, func() (ownedObjects, error) { return listOwned(ctx, s.Cluster, t.Namespace) })
+
+	namesByKind := map[string][]string{}
+	for _, o := range owned.collectedAfter(types.UID(t.UID)) {
+		namesByKind[o.kind] = append(namesByKind[o.kind], o.name)
+	}
+
+	var groups, lines []string
+	for _, kind := range slices.Sorted(maps.Keys(namesByKind)) {
+		groups = append(groups, kind+" "+figure.Some(namesByKind[kind], maxNamed))
+	}
+	if len(groups) > 0 {
+		lines = append(lines, "Its dependents will also be deleted: "+strings.Join(groups, "; ")+".")
+	}
+	if err != nil || owned.unreadKinds > 0 {
+		lines = append(lines, "Some kinds could not be listed; any dependents of those kinds will also be deleted.")
+	}
+
+	return lines
+}
