@@ -321,6 +321,7 @@ func (p *Plan) keepSurvivor(s *survey) error {
 		p.caution("This member's database has no workloads, so the new cluster would be empty. Use another node, or specify a snapshot.")
 	}
 
+	p.cautionIfKeysAreMissing(s.ownSource())
 	p.cautionIfFull(s.ownSource())
 
 	p.Way = NewCluster

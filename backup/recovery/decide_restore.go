@@ -102,6 +102,7 @@ func (p *Plan) restore(s *survey, why string, chosen *source) error {
 			break
 		}
 	}
+	p.cautionIfKeysAreMissing(chosen)
 	p.cautionIfFull(chosen)
 	p.leavePeers(s)
 

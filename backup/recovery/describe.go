@@ -127,7 +127,11 @@ func (p *Plan) rankSources(s *survey) {
 		case err != nil:
 			excluded = append(excluded, "-  [rejected] "+name+": "+c.withoutPath(err))
 		default:
-			ranked = append(ranked, fmt.Sprintf("[%s] %s: revision %d; loses %s", p.describeState(c), name, c.db.revision, s.describeLoss(c)))
+			line := fmt.Sprintf("[%s] %s: revision %d; loses %s", p.describeState(c), name, c.db.revision, s.describeLoss(c))
+			if c.missingKeys != "" {
+				line += "; " + c.missingKeys
+			}
+			ranked = append(ranked, line)
 		}
 	}
 

@@ -42,6 +42,7 @@ type source struct {
 	foreign     string        // explains ownership
 	nodes       []host.Member // of its control-plane Nodes
 	nodesErr    error
+	missingKeys string // see describeMissingKeys
 
 	rejected error // why it cannot be restored
 	unread   error // why that is unknown
@@ -249,6 +250,7 @@ func (n Node) readSource(ctx context.Context, e *host.Evidence, s *source) error
 
 	s.hasChecksum = snapfile.HasSum(info.Size())
 	s.empty = isEmptyCluster(ctx, origin)
+	s.missingKeys = n.describeMissingKeys(ctx, e, origin)
 	s.nodes, s.nodesErr = listControlPlaneMembers(ctx, origin, e)
 	if s.kind != ownDatabase {
 		s.ownership, s.foreign = n.checkOwnership(ctx, origin)

@@ -12,9 +12,7 @@ import (
 	"k8s.io/apiserver/pkg/storage/value"
 	aestransformer "k8s.io/apiserver/pkg/storage/value/encrypt/aes"
 	"k8s.io/apiserver/pkg/storage/value/encrypt/secretbox"
-	"sigs.k8s.io/yaml"
 
-	"fathom/internal/bounded"
 	"fathom/internal/coverage"
 )
 
@@ -38,33 +36,13 @@ const (
 
 // ReadKeys reads an EncryptionConfiguration. Providers that need a KMS are left out: fathom connects to none.
 func ReadKeys(path string) (*Keys, error) {
-	text, err := bounded.ReadFile(path, maxConfig)
+	config, err := ReadEncryption(path)
 	if err != nil {
 		return nil, err
 	}
-	var config struct {
-		Resources []struct {
-			Providers []map[string]struct {
-				Keys []struct{ Name, Secret string }
-			}
-		}
-	}
-	if yaml.Unmarshal(text, &config) != nil || config.Resources == nil { // the error may quote a key
-		return nil, fmt.Errorf("%s is not an EncryptionConfiguration: pass the API server's --encryption-provider-config file", path)
-	}
 	k := &Keys{}
-	for _, r := range config.Resources {
-		for _, providers := range r.Providers {
-			for provider, p := range providers {
-				for _, key := range p.Keys {
-					t, err := transformer(provider, key.Secret)
-					if err != nil {
-						return nil, fmt.Errorf("%s: %s key %q: %w", path, provider, key.Name, err)
-					}
-					k.all = append(k.all, value.PrefixTransformer{Prefix: []byte(encryptedPrefix + provider + ":v1:" + key.Name + ":"), Transformer: t})
-				}
-			}
-		}
+	for _, p := range config.byResource {
+		k.all = append(k.all, p.keys.all...)
 	}
 	if k.all == nil {
 		return nil, fmt.Errorf("%s has no aescbc, aesgcm or secretbox key; KMS decryption requires the API server", path)
@@ -103,16 +81,24 @@ func (k *Keys) open(r *resource, kv keyValue) ([]byte, error) {
 	case k == nil:
 		return nil, &EncryptedError{r.FullName(), "pass --encryption-config FILE to decrypt them"}
 	}
+	if clear := k.decrypt(kv); clear != nil {
+		return clear, nil
+	}
+	return nil, &EncryptedError{r.FullName(), fmt.Sprintf("the --encryption-config file has no %s key %q", provider, name)}
+}
+
+// decrypt returns nil if none of the keys opens a value.
+func (k *Keys) decrypt(kv keyValue) []byte {
 	for _, t := range k.all { // several may have one name, for different resources
 		// aescbc does not notice a wrong key for certain, and needs a block after its IV. The key in etcd is what aesgcm authenticates.
 		if data, ok := bytes.CutPrefix(kv.value, t.Prefix); ok && len(data) > aes.BlockSize {
 			clear, _, err := t.Transformer.TransformFromStorage(context.Background(), data, value.DefaultContext(kv.key))
 			if s := string(clear[:min(len(clear), 4)]); err == nil && (s == "k8s\x00" || strings.HasPrefix(s, `{"`) || strings.HasPrefix(s, "\xd9\xd9\xf7")) {
-				return clear, nil
+				return clear
 			}
 		}
 	}
-	return nil, &EncryptedError{r.FullName(), fmt.Sprintf("the --encryption-config file has no %s key %q", provider, name)}
+	return nil
 }
 
 // sealedWith returns what the envelope k8s:enc:PROVIDER:VERSION:NAME: says.
