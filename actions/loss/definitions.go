@@ -164,7 +164,15 @@ func mayPrune(was, is *structuralschema.Structural) bool {
 		}
 	}
 
-	return (was.Items != nil || is.Items != nil) && mayPrune(was.Items, is.Items)
+	return (was.Items != nil || is.Items != nil) && mayPrune(itemSchema(was), itemSchema(is))
+}
+
+// itemSchema passes x-kubernetes-preserve-unknown-fields on from a list to its items, as pruning does.
+func itemSchema(of *structuralschema.Structural) *structuralschema.Structural {
+	items := *cmp.Or(of.Items, &structuralschema.Structural{})
+	items.XPreserveUnknownFields = items.XPreserveUnknownFields || of.XPreserveUnknownFields
+
+	return &items
 }
 
 func fieldSchema(of *structuralschema.Structural, name string) (schema *structuralschema.Structural, kept bool) {

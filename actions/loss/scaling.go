@@ -240,7 +240,7 @@ func (s *Survey) checkReplicas(ctx context.Context, c Change) (Result, error) {
 	case countsPods && want == 0:
 		lines = append(lines, fmt.Sprintf("All its pods (%d) will be deleted. The workload will be unavailable until it is scaled up again.", have))
 	case countsPods && want < have:
-		lines = append(lines, figure.Plural(have-want, "pod")+" will be deleted.")
+		lines = append(lines, figure.Plural(have-want, "pod")+" will be deleted"+nameRemovedPods(c, have, want)+".")
 	}
 
 	autoscalers, err := s.autoscalersOf(ctx, c.Target)
@@ -253,6 +253,20 @@ func (s *Survey) checkReplicas(ctx context.Context, c Change) (Result, error) {
 	}
 
 	return warning(lines...), nil
+}
+
+// nameRemovedPods is empty unless the workload is a StatefulSet. Other controllers choose the pods only when they scale.
+func nameRemovedPods(c Change, have, want int) string {
+	if !isStatefulSet(c.Target) {
+		return ""
+	}
+
+	var names []string
+	for n := want; n < have; n++ {
+		names = append(names, fmt.Sprintf("%s-%d", c.Target.Name, numberAt(c.Before, 0, "spec", "ordinals", "start")+n))
+	}
+
+	return ": " + figure.Some(names, maxNamed)
 }
 
 func (s *Survey) autoscalersOf(ctx context.Context, t actions.Target) ([]*autoscalingv2.HorizontalPodAutoscaler, error) {

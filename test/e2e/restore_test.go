@@ -166,6 +166,8 @@ func TestRestore(t *testing.T) {
 	mode("on")
 
 	restoreFromDumps(t, c, term)
+	restoreFromForeignSnapshot(t, c, file)
+	planRecoveryAfterKeyRotation(t, c, file)
 
 	state := env[slices.IndexFunc(env, func(v string) bool { return strings.HasPrefix(v, "HOME=") })][len("HOME="):]
 	if err := filepath.WalkDir(state, func(path string, d fs.DirEntry, err error) error {

@@ -35,6 +35,10 @@ func TestControlPlane(t *testing.T) {
 		"Forward": testForward, "Copy": testCopy, "LogsOfARollout": testLogsOfARollout, "InterruptedRestores": testInterruptedRestores,
 		"Undo": func(t *testing.T, s *sandbox) { testsandbox.UndoManyKinds(t, s.Cluster, 1) },
 	})
+	s.sideBySide(t, parts{
+		"Losses": testLosses, "LossAfterConfirmation": testLossAfterConfirmation, "RandomReverts": testRandomReverts,
+		"RestoreOfPrunedField": testRestoreOfPrunedField,
+	})
 	t.Run("Members", func(t *testing.T) { testMembersBelowKubernetes(t, s) }) // requests time out while the leader changes
 }
 

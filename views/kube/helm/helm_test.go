@@ -261,3 +261,22 @@ func TestHelmDriver(t *testing.T) {
 		}
 	}
 }
+
+// Flux's helm-controller upgrades or installs a release again after a change by hand.
+func TestHelmNamesFlux(t *testing.T) {
+	const record = `{"manifest": "{apiVersion: v1, kind: ConfigMap, metadata: {name: conf, labels: {helm.toolkit.fluxcd.io/name: web}}}"}`
+
+	o := testorigin.New()
+	o.Put(helm.Secrets, recorded(helmSecret("web", 1, "", "", ""), record), recorded(helmSecret("web", 2, "", "", ""), record))
+	w, _ := openReleases(t, o)
+	w.Command("helm", "deployed")
+
+	for key, risk := range map[keymap.Intent]actions.Risk{"helm.rollback": actions.Reversible, "helm.uninstall": actions.Critical} {
+		a := testviews.CarryOut(w.Catalog.Do(w.Pane, key)).(pane.ActMsg).Action
+		lines, err := a.Preview(t.Context(), nil, actions.Target{}, "")
+
+		if got := strings.Join(lines, "\n"); err != nil || a.Risk != risk || strings.Count(got, "Flux (HelmRelease web)") != 1 {
+			t.Errorf("%s: risk %d, %v:\n%s", key, a.Risk, err, got)
+		}
+	}
+}

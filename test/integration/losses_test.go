@@ -1,0 +1,242 @@
+package integration
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	"fathom/actions"
+	"fathom/actions/kube"
+	"fathom/actions/restore"
+	"fathom/internal/diff/edits"
+	"fathom/internal/manifests"
+)
+
+// lossCase is an entry of testdata/losses.yaml, which explains the fields.
+type lossCase struct {
+	Given, Create  []json.RawMessage
+	Object, Change json.RawMessage
+	Delete, Gone   []string
+	Says           []string
+	Destroys       bool
+	Except         map[string]string
+}
+
+func testLosses(t *testing.T, s *sandbox) {
+	text, err := os.ReadFile("testdata/losses.yaml")
+	must(t, err)
+
+	var cases map[string]lossCase
+	must(t, yaml.UnmarshalStrict(text, &cases))
+
+	for name, c := range cases {
+		t.Run(name, func(t *testing.T) { c.run(newTenant(t, s)) })
+	}
+}
+
+// attempt is an action that is ready for its confirmation, or the reason why there is none.
+type attempt struct {
+	action  actions.Action
+	target  actions.Target
+	input   string
+	err     error
+	restore *restore.Restore
+}
+
+func (c lossCase) run(n *tenant) {
+	for _, o := range c.Given {
+		n.create(n.parse(string(o)))
+	}
+	first := n.create(n.parse(string(c.Object)))
+	n.settle()
+
+	change := attempt{action: n.Action("objects.delete"), target: n.target(first)}
+	if c.Change != nil {
+		first = n.get(first)
+		change = n.edit(first, n.patch(first, string(c.Change), metav1.DryRunAll))
+	}
+	undo, err := n.Kept(n.perform(change))
+	must(n.t, err)
+
+	changed := n.get(first)
+	for _, name := range c.Delete {
+		n.delete(n.settle()[name])
+	}
+	n.settle()
+	for _, o := range c.Create {
+		n.create(n.parse(string(o)))
+	}
+	n.settle()
+
+	ways := map[string]attempt{"edit": n.edit(changed, first), "apply": n.apply(first), "undo": undoAttempt(undo), "restore": n.restore(first)}
+	if changed != nil { // the timeline restores a deleted object
+		ways["revert"] = n.revert(first, changed)
+	}
+	for way, a := range ways {
+		c.checkConfirmation(n, way, a)
+	}
+
+	n.perform(ways["edit"])
+	left := n.settle()
+	for _, name := range c.Gone {
+		if left[name] != nil {
+			n.t.Errorf("%s was said to be lost, but still exists", name)
+		}
+	}
+}
+
+func (c lossCase) checkConfirmation(n *tenant, way string, a attempt) {
+	text, destroys, possible := n.confirmation(a)
+
+	if instead, cannotOccur := c.Except[way]; cannotOccur {
+		if destroys || !strings.Contains(text, instead) {
+			n.t.Errorf("%s: want no loss and %q, got:\n%s", way, instead, text)
+		}
+		return
+	}
+
+	// A restore leaves such an object out until it is selected.
+	if a.restore != nil && c.Destroys && !strings.Contains(string(c.Object), `"Secret"`) {
+		if possible || !strings.Contains(text, "would destroy data") {
+			n.t.Errorf("restore: selected by default:\n%s", text)
+		}
+
+		a.restore.Select(a.restore.Items()[0].ID, true)
+		text, destroys, possible = n.confirmation(a)
+	}
+
+	if !possible || destroys != c.Destroys {
+		n.t.Errorf("%s: possible: %t, requires the name: %t\n%s", way, possible, destroys, text)
+	}
+	for _, want := range c.Says {
+		if want = strings.ReplaceAll(want, "NS", n.namespace); !strings.Contains(text, want) {
+			n.t.Errorf("%s: %q is missing in:\n%s", way, want, text)
+		}
+	}
+}
+
+// confirmation returns all that the user would read.
+func (n *tenant) confirmation(a attempt) (text string, destroys, possible bool) {
+	if a.err != nil {
+		return a.err.Error(), false, false
+	}
+
+	preview, err := n.Preview(n.t.Context(), a.action, a.target, a.input)
+	n.Said = map[string]actions.Preview{a.target.UID: preview}
+
+	lines := preview.Lines
+	if err != nil {
+		lines = append(lines, err.Error())
+	}
+	if a.restore != nil {
+		lines = append(lines, fmt.Sprint(a.restore.Items()))
+	}
+
+	refusal, refused := errors.AsType[*actions.Refusal](err)
+	overridable := refused && refusal.Override != ""
+
+	return strings.Join(lines, "\n"), preview.Destroys, err == nil || overridable
+}
+
+func (n *tenant) perform(a attempt) actions.Outcome {
+	n.t.Helper()
+	n.confirmation(a)
+
+	outcome := n.RunAll(a.action, a.input, a.target)[0]
+	if outcome.Status != actions.Done {
+		n.t.Fatalf("%s: %s: %s", a.action.ID, outcome.Status, outcome.Message)
+	}
+
+	return outcome
+}
+
+func asManifest(o *unstructured.Unstructured) *unstructured.Unstructured {
+	o = o.DeepCopy()
+	manifests.StripMeta(o)
+	delete(o.Object, "status")
+
+	return o
+}
+
+// edit is what the editor sends: the changed fields, or without from a new object.
+func (n *tenant) edit(from, to *unstructured.Unstructured) attempt {
+	if from == nil {
+		input, err := asManifest(to).MarshalJSON()
+		return attempt{action: kube.CreateObject(), target: n.target(asManifest(to)), input: string(input), err: err}
+	}
+
+	input, err := kube.EditsInput(edits.Between(asManifest(from).Object, asManifest(to).Object))
+	return attempt{action: kube.EditObject(), target: n.target(from), input: string(input), err: err}
+}
+
+func (n *tenant) apply(o *unstructured.Unstructured) attempt {
+	o = asManifest(o)
+	apply := kube.NewApply([]kube.Applied{{Target: n.target(o), Object: o}})
+
+	return attempt{action: apply.Action(), target: apply.Target("export.yaml")}
+}
+
+func undoAttempt(undo *actions.Undo) (a attempt) {
+	a.action, a.target, a.input, a.err = kube.Back(undo, nil)
+	return a
+}
+
+func (n *tenant) revert(before, after *unstructured.Unstructured) attempt {
+	action, err := kube.Revert(n.target(after), before, after)
+	return attempt{action: action, target: n.target(after), err: err}
+}
+
+func (n *tenant) restore(o *unstructured.Unstructured) attempt {
+	r, err := restore.Gather(n.t.Context(), "backup.db", restore.Pick{Resource: n.target(o).Resource, Object: o})
+	must(n.t, err)
+
+	return attempt{action: r.Action(), target: r.Target(), restore: r}
+}
+
+// An owner that goes while the confirmation is open stops the change.
+func testLossAfterConfirmation(t *testing.T, s *sandbox) {
+	for _, way := range []string{"apply", "revert"} {
+		n := newTenant(t, s)
+		parent := n.create(n.parse("{apiVersion: v1, kind: ConfigMap, metadata: {name: parent}}"))
+		owned := n.create(n.parse("{apiVersion: v1, kind: ConfigMap, metadata: {name: child, ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: parent}]}}"))
+		orphan := n.patch(owned, `{"metadata":{"ownerReferences":null}}`)
+
+		a := map[string]attempt{"apply": n.apply(owned), "revert": n.revert(owned, orphan)}[way]
+		if text, destroys, possible := n.confirmation(a); destroys || !possible {
+			t.Fatalf("%s: %s", way, text)
+		}
+
+		n.delete(parent)
+		if outcome := n.RunAll(a.action, a.input, a.target)[0]; outcome.Status != actions.Conflict || n.settle()["ConfigMap/child"] == nil {
+			t.Errorf("%s: %s: %s", way, outcome.Status, outcome.Message)
+		}
+	}
+}
+
+// etcd keeps a field that the CRD has dropped, and so does a snapshot.
+func testRestoreOfPrunedField(t *testing.T, s *sandbox) {
+	n := newTenant(t, s)
+	n.create(n.parse(`{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: stores.NS.example.org},
+  spec: {group: NS.example.org, scope: Namespaced, names: {plural: stores, kind: Store}, versions: [{name: v1, served: true, storage: true,
+  schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, properties: {size: {type: integer}}}}}}}]}}`))
+
+	saved := n.create(n.parse("{apiVersion: NS.example.org/v1, kind: Store, metadata: {name: orders}, spec: {size: 1}}"))
+	n.delete(saved)
+	must(t, unstructured.SetNestedField(saved.Object, false, "spec", "legacy"))
+
+	a := n.restore(saved)
+	text, _, _ := n.confirmation(a)
+	wantContains(t, text, "create 1", "are not restored: spec.legacy")
+	wantContains(t, n.perform(a).Message, "spec.legacy")
+
+	if spec := fmt.Sprint(n.get(saved).Object["spec"]); spec != "map[size:1]" {
+		t.Errorf("restored %s", spec)
+	}
+}
