@@ -28,7 +28,7 @@ func (p *pairs) assignment(i int) int {
 	listed := strings.HasSuffix(s[:k.from], "- ")
 	i++
 	switch {
-	case k.name == "":
+	case k.name == "", isPadding(s, i-1):
 		return i
 	case SecretName(k.name), k.name == "PASS", k.name == "_auth", ofURL && secretParameters[strings.ToLower(k.name)]:
 	case k.name == "default" && ofTerraform(s[:k.from]), listed && i <= p.generated:

@@ -140,7 +140,7 @@ func search(s string, in scope) []span {
 	if inner, more := decoded(plain); more != nil {
 		spans = append(spans, disguised(text(inner, in), more)...)
 	}
-	return disguised(spans, cuts)
+	return disguised(outsideCertificates(plain, spans), cuts)
 }
 
 // scope is the context of a text.
