@@ -192,15 +192,20 @@ func restoreFromDumps(t *testing.T, c *testcluster.Cluster, term *testcluster.Te
 	term.WaitFor("may be from ANOTHER cluster")
 	term.Answer(strings.TrimSpace(c.Kubectl(t, "config", "current-context")))
 
-	c.Kubectl(t, "delete", "-n", "books", "cm/settings")
+	c.Kubectl(t, "delete", "-n", "books", "sa/reader")
 	term.Command("diff "+own+" now books", "From own.tar.gz", "1 removed", "▸")
 	term.Keys("C-p")
 	term.Answer("y")
-	c.Kubectl(t, "get", "-n", "books", "cm/settings")
+	c.Kubectl(t, "get", "-n", "books", "sa/reader")
 
 	c.Kubectl(t, "delete", "-n", "books", "secret/password")
 	saved := testcluster.Open(t, 140, 40, env, "--source "+own+" -c 'secrets books /password'")
 	saved.WaitFor("▸", "Opaque")
 	saved.Keys("C-p")
 	saved.WaitFor("nothing is selected", "redacted in the dump: data.password")
+
+	saved.Keys("Escape")
+	saved.Command("cm books /settings", "─ configmaps", "▸")
+	saved.Keys("C-p")
+	saved.WaitFor("nothing is selected", "redacted in the dump: binaryData.logo")
 }

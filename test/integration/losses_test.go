@@ -232,6 +232,8 @@ func testRestoreOfPrunedField(t *testing.T, s *sandbox) {
 	must(t, unstructured.SetNestedField(saved.Object, false, "spec", "legacy"))
 
 	a := n.restore(saved)
+	n.confirmation(a)
+	a.restore.Select(a.restore.Items()[0].ID, true) // without a source, what a custom resource needs is unknown
 	text, _, _ := n.confirmation(a)
 	wantContains(t, text, "create 1", "are not restored: spec.legacy")
 	wantContains(t, n.perform(a).Message, "spec.legacy")

@@ -144,14 +144,10 @@ func (c *helmChange) uninstall(ctx context.Context) error {
 // forceConflicts makes Helm 4 overwrite fields that somebody else has changed, as Helm 3 always does. Without it, it fails.
 const forceConflicts = "--force-conflicts"
 
-// helmRedirects are variables with which helm would use another cluster or user than the context says.
-var helmRedirects = []string{"HELM_KUBEAPISERVER=", "HELM_KUBEASUSER=", "HELM_KUBEASGROUPS=", "HELM_KUBETOKEN=", "HELM_KUBECAFILE=", "HELM_KUBETLS_SERVER_NAME=",
-	"HELM_KUBEINSECURE_SKIP_TLS_VERIFY="}
-
 // ask returns the question, or why the user's rules do not allow the change. They apply to each object of the release.
 func (c *helmChange) ask() tea.Msg {
 	env, r := c.env, c.row
-	program := views.Program{Env: append(slices.Clone(helmRedirects), "HELM_DRIVER="+strings.ToLower(r.in.Kind)), Context: env.Cluster.Identity().Context, Background: true}
+	program := views.Program{Env: []string{"HELM_DRIVER=" + strings.ToLower(r.in.Kind)}, Context: env.Cluster.Identity().Context, Background: true}
 	program.Argv = slices.Concat([]string{"helm", c.command}, c.flags, []string{"--kube-context", program.Context, "--namespace", r.Namespace, "--", r.release}, c.args)
 	c.deleted = append(c.deleted, c.loss.Claims()...)
 	says := slices.Concat(c.says[:1], c.loss.Lines, c.loss.Warnings(), c.says[1:], []string{"If you quit before helm finishes, the change is left partially applied and blocks helm upgrade."})
