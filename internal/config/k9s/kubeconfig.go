@@ -8,9 +8,11 @@ import (
 )
 
 var (
-	commandEnd = regexp.MustCompile("[;|&\n`]|\\$\\(")
-	// contextChoice is a flag for the context, or $CONTEXT as an argument of its own.
-	contextChoice = regexp.MustCompile(`(?i)--(kube-?)?context\b|(^|\s)["']?\$\{?CONTEXT\}?["']?(\s|$)`)
+	contextFlag = regexp.MustCompile(`--(kube-?)?context\b`)
+	// contextArgument is $CONTEXT as an argument of its own.
+	contextArgument = regexp.MustCompile(`(?i)(^|\s)["']?\$\{?CONTEXT\}?["']?(\s|$)`)
+	// Of these programs, helm obeys HELM_KUBECONTEXT, and the others reach no cluster.
+	harmlessPrograms = []string{"helm", "[", "test", "echo", "printf"}
 	// kubeconfigAssignment precedes the value in KUBECONFIG=$KUBECONFIG.
 	kubeconfigAssignment = regexp.MustCompile(`\bKUBECONFIG=["']?$`)
 )
@@ -26,7 +28,7 @@ func (p Plugin) UsesCurrentContext() bool {
 			continue
 		}
 
-		for _, command := range commandEnd.Split(strings.ReplaceAll(arg, "\\\n", " "), -1) {
+		for _, command := range splitScript(arg) {
 			if lacksContext(command, true) {
 				return true
 			}
@@ -39,7 +41,8 @@ func (p Plugin) UsesCurrentContext() bool {
 
 func lacksContext(command string, inScript bool) bool {
 	program, _, _ := strings.Cut(strings.TrimSpace(command), " ")
-	if filepath.Base(program) == "helm" || contextChoice.MatchString(command) { // helm obeys HELM_KUBECONTEXT
+	positional := contextArgument.MatchString(command) && !strings.Contains(command, "--kubeconfig")
+	if slices.Contains(harmlessPrograms, filepath.Base(program)) || contextFlag.MatchString(command) || positional {
 		return false
 	}
 
