@@ -80,7 +80,17 @@ func userDefinition(user *clientcmdapi.AuthInfo) definition {
 }
 
 func (d definition) equals(other definition) bool {
+	d.embedFiles()
+	other.embedFiles()
+
 	return reflect.DeepEqual(d.cluster, other.cluster) && reflect.DeepEqual(d.user, other.user)
+}
+
+// embedFiles makes a definition equal to its flattened copy. A file that cannot be read is compared by its path.
+func (d *definition) embedFiles() {
+	_ = clientcmdapi.FlattenContent(&d.cluster.CertificateAuthority, &d.cluster.CertificateAuthorityData, "")
+	_ = clientcmdapi.FlattenContent(&d.user.ClientCertificate, &d.user.ClientCertificateData, "")
+	_ = clientcmdapi.FlattenContent(&d.user.ClientKey, &d.user.ClientKeyData, "")
 }
 
 // findOverride looks for a hidden definition that a context may have meant: one in a file that has the context or, if

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"testing"
+
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
 
 func TestOverrides(t *testing.T) {
@@ -44,5 +46,19 @@ func TestOverrides(t *testing.T) {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})
+	}
+}
+
+func TestFlattenedCopyIsNoOverride(t *testing.T) {
+	file := t.TempDir() + "/ca.crt"
+	if err := os.WriteFile(file, []byte("one"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	for data, want := range map[string]bool{"one": true, "another": false} {
+		inline := clusterDefinition(&clientcmdapi.Cluster{CertificateAuthorityData: []byte(data)})
+		if got := inline.equals(clusterDefinition(&clientcmdapi.Cluster{CertificateAuthority: file})); got != want {
+			t.Errorf("%s: equal is %t", data, got)
+		}
 	}
 }

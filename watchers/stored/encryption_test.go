@@ -51,3 +51,11 @@ func TestFindMissingKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestKeyNamesWithColons(t *testing.T) {
+	for _, want := range []string{"key1", "aescbckey-2026-03-09T09:46:54+01:00", "aescbckey-2026-03-09T09:46:54Z"} {
+		if _, name := sealedWith([]byte("k8s:enc:aescbc:v1:" + want + ":12:34\xff")); name != want {
+			t.Errorf("got %q, want %q", name, want)
+		}
+	}
+}

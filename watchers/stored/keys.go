@@ -2,11 +2,13 @@ package stored
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/aes"
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"k8s.io/apiserver/pkg/storage/value"
@@ -101,11 +103,14 @@ func (k *Keys) decrypt(kv keyValue) []byte {
 	return nil
 }
 
+// datedKeyName is how k3s and RKE2 name a rotated key. Its colons do not end the name.
+var datedKeyName = regexp.MustCompile(`^[^:]*\dT\d\d:\d\d:\d\d(Z|[+-]\d\d:\d\d)`)
+
 // sealedWith returns what the envelope k8s:enc:PROVIDER:VERSION:NAME: says.
 func sealedWith(v []byte) (provider, name string) {
 	parts := strings.SplitN(string(v[:min(len(v), 512)]), ":", 6)
 	if len(parts) < 6 {
 		return "unknown", ""
 	}
-	return parts[2], parts[4]
+	return parts[2], cmp.Or(datedKeyName.FindString(parts[4]+":"+parts[5]), parts[4])
 }
