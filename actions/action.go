@@ -164,7 +164,7 @@ type Request struct {
 	Edits    []edits.Edit         // what the question said will change; see [Action.Try]
 	Keep     func(*Undo)          // keeps what is needed to take the change back; may be nil
 	Shown    *cluster.Recognition // the cluster that the question named
-	// Lossless, for a step, means that the question named no loss of data.
+	// Lossless, for a step, means that the question named no loss of data for its object.
 	Lossless bool
 
 	elsewhere bool // the user has confirmed that it goes to another cluster's etcd

@@ -26,6 +26,7 @@ type Loss struct {
 	Warnings []string // consequences that do not require typing the name
 	Unread   error    // why further losses cannot be ruled out
 	Checked  []Target // the objects whose writes were checked
+	AtRisk   []Target // those of them that Lines or Unread are about
 }
 
 // Warnings collects warnings about several objects, so that each is shown once.
@@ -110,25 +111,7 @@ func (r *Runner) addLosses(ctx context.Context, a Action, t Target, input string
 		at = 0
 	}
 	p.Lines, p.Destroys = slices.Insert(p.Lines, at, slices.Concat(loss.Lines, loss.Warnings)...), len(loss.Lines) > 0
+	p.announced = announcement{losses: p.Destroys, objects: loss.AtRisk, claims: found.Claims}
 	forbidden, p.MustName = r.restrictedClaims(found.Claims)
 	return forbidden
-}
-
-// unannounced returns a conflict if a request would destroy data by now, although its question did not say so.
-func (r *Runner) unannounced(ctx context.Context, c *Confirmation, t Target) error {
-	deletesPod := c.action.Verb == "delete" && t.Resource == "pods" // a pod's volumes do not change
-	if c.action.Loses == nil || !c.spares[t.UID] || deletesPod {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, planFor)
-	defer cancel()
-	return Unannounced(t, c.action.Loses(ctx, r.cluster, c.input, t).Each[0].Lines) // what cannot be read now, the action itself reports
-}
-
-// Unannounced returns the conflict for losses that a confirmation did not name, or nil if there are none.
-func Unannounced(t Target, lost []string) error {
-	if len(lost) == 0 {
-		return nil
-	}
-	return &ConflictError{Reason: fmt.Sprintf("The effect on %s has changed since the confirmation, so nothing was sent. %s", t, strings.Join(lost, " "))}
 }

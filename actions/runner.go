@@ -66,9 +66,9 @@ type Confirmation struct {
 	used      bool                 // guarded by Runner.mu
 	// edits are the changes that the question named, by UID. There may be none for some of the targets.
 	edits map[string][]edits.Edit
-	// spares are the UIDs of the targets for which the question named no loss of data.
-	spares map[string]bool
-	track  tracker
+	// announced are the losses that the question named, by the UID of each target that it has previewed.
+	announced map[string]announcement
+	track     tracker
 }
 
 // Action returns the confirmed action.
@@ -95,12 +95,12 @@ func (r *Runner) Confirm(a Action, input string, targets ...Target) (*Confirmati
 		return nil, errors.New(why)
 	}
 	return &Confirmation{action: a, input: input, targets: append([]Target(nil), targets...), shown: r.cluster.Recognition(),
-		edits: map[string][]edits.Edit{}, spares: map[string]bool{}}, nil
+		edits: map[string][]edits.Edit{}, announced: map[string]announcement{}}, nil
 }
 
 // Previewed records what the question said about a target, so that exactly this is done. Call it before the run.
 func (c *Confirmation) Previewed(t Target, p Preview) {
-	c.edits[t.UID], c.spares[t.UID] = p.Edits, !p.Destroys
+	c.edits[t.UID], c.announced[t.UID] = p.Edits, p.announced
 }
 
 // Named records that the user typed the name of the target to confirm. Call it before the run.
@@ -208,6 +208,8 @@ type Preview struct {
 	// Destroys means that data is lost, as Lines say, so that the name has to be typed.
 	Destroys bool
 	Edits    []edits.Edit // those of Effect that fathom will send
+
+	announced announcement
 }
 
 // Effect is what a change does to an object.

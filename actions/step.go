@@ -275,7 +275,8 @@ func (r *Runner) step(ctx context.Context, c *Confirmation, run Request, steps [
 	s := steps[i]
 	req := newRequest(c, s.Target)
 	req.tell, req.allowed = c.track.teller(i), true
-	req.Lossless = c.spares[run.Target.UID]
+	said, previewed := c.announced[run.Target.UID]
+	req.Lossless = previewed && !containsObject(said.objects, s.Target)
 	notes := map[string]string{annotationRun: run.AuditID, annotationStep: fmt.Sprintf("%d/%d %s", i+1, len(steps), s.Title)}
 	a := c.action
 	a.Verb, a.Do, a.Verify, a.Timeout = s.Verb, s.Do, s.Verify, s.Timeout

@@ -37,8 +37,8 @@ func recheck(ctx context.Context, c *cluster.Cluster, r actions.Request, effect 
 		return nil
 	}
 
-	result, _ := loss.NewSurvey(c).Check(ctx, changeOf(r.Target, effect)) // the confirmation's check was complete
-	return actions.Unannounced(r.Target, result.Lost)
+	result, err := loss.NewSurvey(c).Check(ctx, changeOf(r.Target, effect))
+	return actions.Unannounced(r.Target, result.Lost, err)
 }
 
 // expected is [Apply.Effect], except that an object that could not be tried keeps what its file leaves out.

@@ -16,6 +16,8 @@ type Change struct {
 	Target actions.Target
 	Before *unstructured.Unstructured // nil if the object is created
 	After  *unstructured.Unstructured
+	// Recorded is a version that remains available, as in a Helm revision, or nil.
+	Recorded *unstructured.Unstructured
 	// Kept means that whoever manages the object leaves this change alone.
 	Kept bool
 	// Scales means that the write goes to the scale subresource.
@@ -58,8 +60,12 @@ var rules = []rule{
 	{check: (*Survey).checkSnapshotPolicy, resource: "volumesnapshotcontents.snapshot.storage.k8s.io"},
 	{check: (*Survey).checkDefinition, resource: crds},
 	{check: (*Survey).checkSecretValues, resource: "secrets"},
+	{check: (*Survey).checkTokenAccount, resource: "secrets"},
 	{check: (*Survey).checkTaints, resource: "nodes"},
 	{check: (*Survey).checkTTL, resource: "jobs.batch"},
+	{check: (*Survey).checkActivePods, resource: "jobs.batch"},
+	{check: (*Survey).checkNodeSelection, resource: "daemonsets.apps"},
+	{check: (*Survey).checkPodLabels, resource: "pods"},
 	{check: (*Survey).checkLoadBalancer, resource: "services"},
 	{check: (*Survey).checkHistoryLimits},
 	{check: (*Survey).checkReplicas},
@@ -115,6 +121,10 @@ type checkedWrite struct {
 }
 
 func (s *Survey) checkWrites(ctx context.Context, writes Writes, t actions.Target, input string) actions.Loss {
+	if t.Several() {
+		_ = writes(ctx, s.Cluster, t, input, s.Expect) // the next call returns the error
+	}
+
 	var all []checkedWrite
 
 	err := writes(ctx, s.Cluster, t, input, func(place int, change Change) {
@@ -134,6 +144,9 @@ func (s *Survey) checkWrites(ctx context.Context, writes Writes, t actions.Targe
 	var warnings actions.Warnings
 	for _, write := range all {
 		loss.Checked = append(loss.Checked, write.target)
+		if len(write.Lost) > 0 || write.err != nil {
+			loss.AtRisk = append(loss.AtRisk, write.target)
+		}
 		if loss.Unread == nil {
 			loss.Unread = write.err
 		}

@@ -33,8 +33,10 @@ type Survey struct {
 	claims      map[string]func() ([]*corev1.PersistentVolumeClaim, error)          // by namespace
 	autoscalers map[string]func() ([]*autoscalingv2.HorizontalPodAutoscaler, error) // by namespace
 	owned       map[string]func() (ownedObjects, error)                             // by namespace
+	replicaSets map[string]func() ([]*appsv1.ReplicaSet, error)                     // by namespace
 	owners      map[ownerKey]func() (*unstructured.Unstructured, error)
 	deleted     []actions.Target // see [actions.Losses]
+	expected    []Change         // see [Survey.Expect]
 }
 
 func (s *Survey) willDelete(namespace, claim string) {
@@ -50,6 +52,7 @@ func NewSurvey(c *cluster.Cluster) *Survey {
 		claims:      map[string]func() ([]*corev1.PersistentVolumeClaim, error){},
 		autoscalers: map[string]func() ([]*autoscalingv2.HorizontalPodAutoscaler, error){},
 		owned:       map[string]func() (ownedObjects, error){},
+		replicaSets: map[string]func() ([]*appsv1.ReplicaSet, error){},
 		owners:      map[ownerKey]func() (*unstructured.Unstructured, error){},
 	}
 }

@@ -87,7 +87,8 @@ func (s *Survey) checkDefinition(ctx context.Context, c Change) (Result, error) 
 
 	result, errDropped := s.checkDroppedVersions(ctx, was, is)
 	pruned, errPruned := s.describePruning(ctx, was, is)
-	result.Lost = append(pruned, result.Lost...)
+	result.Lost = append(pruned.Lost, result.Lost...)
+	result.Warnings = append(pruned.Warnings, result.Warnings...)
 
 	return result, errors.Join(errPruned, errDropped)
 }
@@ -192,8 +193,8 @@ func fieldSchema(of *structuralschema.Structural, name string) (schema *structur
 var listIndex = regexp.MustCompile(`\[\d+\]`)
 
 // describePruning runs the API server's own pruning on the existing custom resources.
-func (s *Survey) describePruning(ctx context.Context, was, is *definition) ([]string, error) {
-	fields, objects := sets.New[string](), sets.New[string]()
+func (s *Survey) describePruning(ctx context.Context, was, is *definition) (Result, error) {
+	fields, objects, versions := sets.New[string](), sets.New[string](), sets.New[string]()
 	var errs []error
 
 	for _, n := range findNarrowings(was, is) {
@@ -205,6 +206,7 @@ func (s *Survey) describePruning(ctx context.Context, was, is *definition) ([]st
 		err := cluster.Each(ctx, actions.PagesOf(s.Cluster, was.kindAt(n.version), ""), func(o *unstructured.Unstructured) {
 			for _, path := range pruning.PruneWithOptions(o.Object, n.schema, true, structuralschema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true}) {
 				fields.Insert(listIndex.ReplaceAllString(path, "[]"))
+				versions.Insert(n.version)
 				objects.Insert(strings.TrimPrefix(NameOf(o), "/"))
 			}
 		})
@@ -214,11 +216,21 @@ func (s *Survey) describePruning(ctx context.Context, was, is *definition) ([]st
 	}
 
 	if len(fields) == 0 {
-		return nil, errors.Join(errs...)
+		return Result{}, errors.Join(errs...)
 	}
 
-	line := fmt.Sprintf("The new schema prunes %s from %s: %s. The values are permanently lost at each object's next write.",
-		figure.Some(sets.List(fields), maxNamed), figure.Plural(len(objects), was.kind.Kind+" object"), figure.Some(sets.List(objects), maxNamed))
+	write := "write"
+	if !versions.HasAny(was.storage, is.storage) {
+		write += " through " + strings.Join(sets.List(versions), " or ")
+	}
 
-	return []string{line}, errors.Join(errs...)
+	line := fmt.Sprintf("The new schema prunes %s from %s: %s. The values are permanently lost at each object's next %s.",
+		figure.Some(sets.List(fields), maxNamed), figure.Plural(len(objects), was.kind.Kind+" object"), figure.Some(sets.List(objects), maxNamed), write)
+
+	setByUsers := func(field string) bool { return !strings.HasPrefix(field, "status.") }
+	if !slices.ContainsFunc(sets.List(fields), setByUsers) {
+		return warning(line), errors.Join(errs...)
+	}
+
+	return lost(line), errors.Join(errs...)
 }

@@ -78,16 +78,11 @@ func (s *Survey) checkHistoryLimits(_ context.Context, c Change) (Result, error)
 
 // checkSecretValues names the values of a Secret that are removed or replaced.
 func (s *Survey) checkSecretValues(_ context.Context, c Change) (Result, error) {
-	was, _, _ := unstructured.NestedStringMap(c.Before.Object, "data")
-	is, _, _ := unstructured.NestedStringMap(c.After.Object, "data")
-	plain, _, _ := unstructured.NestedStringMap(c.After.Object, "stringData")
+	was, is := secretValues(c.Before), secretValues(c.After)
+	recorded := secretValues(c.Recorded)
 	var keys []string
 	for _, key := range slices.Sorted(maps.Keys(was)) {
-		now := is[key]
-		if text, ok := plain[key]; ok {
-			now = base64.StdEncoding.EncodeToString([]byte(text))
-		}
-		if was[key] != "" && now != was[key] {
+		if value := was[key]; value != "" && value != is[key] && value != recorded[key] {
 			keys = append(keys, key)
 		}
 	}
@@ -95,6 +90,24 @@ func (s *Survey) checkSecretValues(_ context.Context, c Change) (Result, error) 
 		return Result{}, nil
 	}
 	return lost("The current content of " + strings.Join(keys, ", ") + " will be lost: fathom does not store secret values, so this cannot be undone."), nil
+}
+
+// secretValues returns data and stringData in base64. secret may be nil.
+func secretValues(secret *unstructured.Unstructured) map[string]string {
+	values := map[string]string{}
+	if secret == nil {
+		return values
+	}
+
+	encoded, _, _ := unstructured.NestedNullCoercingStringMap(secret.Object, "data")
+	maps.Copy(values, encoded)
+
+	plain, _, _ := unstructured.NestedNullCoercingStringMap(secret.Object, "stringData")
+	for key, text := range plain {
+		values[key] = base64.StdEncoding.EncodeToString([]byte(text))
+	}
+
+	return values
 }
 
 // checkTaints says what is lost with the pods that new taints end, as for a drain.

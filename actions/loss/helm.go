@@ -39,12 +39,15 @@ func (l *Helm) surveyOf(c *cluster.Cluster) *Survey {
 	return l.survey
 }
 
-// Delete adds what is lost with an object that Helm deletes. Its secret values are not: the revisions have them.
-func (l *Helm) Delete(ctx context.Context, c *cluster.Cluster, t actions.Target, live *unstructured.Unstructured) {
+// Delete adds what is lost with an object that Helm deletes. A Secret's values are not, if its manifest has them.
+func (l *Helm) Delete(ctx context.Context, c *cluster.Cluster, t actions.Target, live, manifest *unstructured.Unstructured) {
 	var lines []string
 	switch t.UID = string(live.GetUID()); groupResource(t) {
 	case "persistentvolumeclaims", "persistentvolumes":
 		lines = StoredData(ctx, c, t, live)
+	case "secrets":
+		result, _ := l.surveyOf(c).checkSecretValues(ctx, Change{Before: live, Recorded: manifest}) // it reads nothing
+		lines = result.Lost
 	case "namespaces", "customresourcedefinitions.apiextensions.k8s.io":
 		lines = Contents(ctx, c, t, live)
 	}
@@ -71,7 +74,7 @@ func (l *Helm) Warnings() []string {
 // Apply checks what Helm writes to take an object from one manifest to another. live and from are nil if there is none.
 // As in Helm's three-way merge, a field that neither manifest has stays as it is in the cluster.
 func (l *Helm) Apply(ctx context.Context, c *cluster.Cluster, t actions.Target, live, from, to *unstructured.Unstructured) {
-	change := Change{Target: t, Before: live, After: to, Kept: true}
+	change := Change{Target: t, Before: live, After: to, Recorded: from, Kept: true}
 
 	var result Result
 	var err error
@@ -115,5 +118,5 @@ func mergeThreeWay(live, from, to *unstructured.Unstructured) (*unstructured.Uns
 
 // HoldsData reports whether a change of such a manifest can destroy data, so that it matters if the object is unreadable.
 func HoldsData(t actions.Target) bool {
-	return slices.Contains([]string{statefulSets, crds, "persistentvolumes"}, groupResource(t))
+	return slices.Contains([]string{statefulSets, crds, "persistentvolumes", "secrets"}, groupResource(t))
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 func (s *Survey) checkManagers(_ context.Context, c Change) (Result, error) {
@@ -15,6 +16,9 @@ func (s *Survey) checkManagers(_ context.Context, c Change) (Result, error) {
 		return Result{}, nil
 	}
 	if c.Before != nil {
+		if excludedFromFlux(c.After) { // Flux goes by the object in the cluster
+			return warning(WhoReverts(c.After)...), nil
+		}
 		return warning(WhoReverts(c.Before)...), nil
 	}
 
@@ -33,24 +37,34 @@ type reconciler struct {
 	source  string // what to change instead
 }
 
-func findReconciler(o metav1.Object) (reconciler, bool) {
-	labels, annotations := o.GetLabels(), o.GetAnnotations()
-
+func excludedFromFlux(o metav1.Object) bool {
 	// kustomize-controller takes these settings from labels or annotations, in any case.
 	setting := func(name string) string {
 		key := "kustomize.toolkit.fluxcd.io/" + name
-		return strings.ToLower(cmp.Or(annotations[key], labels[key]))
+		return strings.ToLower(cmp.Or(o.GetAnnotations()[key], o.GetLabels()[key]))
 	}
-	excluded := setting("reconcile") == "disabled" || setting("ssa") == "ignore" || setting("ssa") == "ifnotpresent"
 
-	if name := labels["kustomize.toolkit.fluxcd.io/name"]; name != "" && !excluded {
+	return setting("reconcile") == "disabled" || setting("ssa") == "ignore" || setting("ssa") == "ifnotpresent"
+}
+
+func findReconciler(o *unstructured.Unstructured) (reconciler, bool) {
+	labels := o.GetLabels()
+
+	if labels["addonmanager.kubernetes.io/mode"] == "Reconcile" {
+		return reconciler{"the addon manager", "will", "add-on's configuration"}, true
+	}
+	if name := labels["kustomize.toolkit.fluxcd.io/name"]; name != "" && !excludedFromFlux(o) {
 		return reconciler{"Flux (Kustomization " + name + ")", "will", "source"}, true
 	}
 	if name := labels["helm.toolkit.fluxcd.io/name"]; name != "" {
 		return reconciler{"Flux (HelmRelease " + name + ")", "may", "values"}, true
 	}
 
-	tracked, _, _ := strings.Cut(annotations["argocd.argoproj.io/tracking-id"], ":")
+	// APPLICATION:GROUP/KIND:NAMESPACE/NAME. Argo CD ignores an ID that was copied from another object.
+	tracked, id, _ := strings.Cut(o.GetAnnotations()["argocd.argoproj.io/tracking-id"], ":")
+	if !strings.Contains(id, "/"+o.GetKind()+":") || !strings.HasSuffix(id, o.GetNamespace()+"/"+o.GetName()) {
+		tracked = ""
+	}
 	if name := cmp.Or(labels["argocd.argoproj.io/instance"], tracked); name != "" {
 		return reconciler{"Argo CD (Application " + name + ")", "may", "source"}, true
 	}
@@ -59,7 +73,7 @@ func findReconciler(o metav1.Object) (reconciler, bool) {
 }
 
 // WhoReverts says who will revert or overwrite a change to an object, because it is made from a source elsewhere.
-func WhoReverts(o metav1.Object) []string {
+func WhoReverts(o *unstructured.Unstructured) []string {
 	if owner := metav1.GetControllerOf(o); owner != nil {
 		return []string{fmt.Sprintf("Controlled by %s %s, which may revert this: change the owner instead.", owner.Kind, owner.Name)}
 	}

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 
 	"fathom/actions"
 	"fathom/cluster"
@@ -98,7 +99,14 @@ func (s *Survey) checkFinalizers(ctx context.Context, c Change) (Result, error) 
 		return Result{}, nil
 	}
 
-	deletion := fmt.Sprintf("%s %s is terminating: without its last finalizer, it will be deleted immediately.", c.Target.Kind, c.Target.Name)
+	when := "immediately"
+	if waiting, _, _ := unstructured.NestedStringSlice(c.After.Object, "spec", "finalizers"); len(waiting) > 0 && groupResource(c.Target) == "namespaces" {
+		when = "once it is empty"
+	} else if ptr.Deref(c.Before.GetDeletionGracePeriodSeconds(), 0) > 0 {
+		when = "once its containers have stopped"
+	}
+
+	deletion := fmt.Sprintf("%s %s is terminating: without its last finalizer, it will be deleted %s.", c.Target.Kind, c.Target.Name, when)
 	return lost(append([]string{deletion}, s.describeCascade(ctx, c)...)...), nil
 }
 

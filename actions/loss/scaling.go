@@ -5,18 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 
 	"fathom/actions"
@@ -133,18 +128,28 @@ func (s *Survey) checkRetention(ctx context.Context, c Change) (Result, error) {
 	if c.becomes("Delete", "spec", retentionField, "whenDeleted") {
 		result.Warnings = append(result.Warnings, "From now on, deleting the StatefulSet also deletes its PVCs (whenDeleted: Delete).")
 	}
-	if !c.becomes("Delete", "spec", retentionField, "whenScaled") {
+
+	have := numberAt(c.Before, 1, "spec", "replicas")
+	scalesUp := numberAt(c.After, 1, "spec", "replicas") > have
+	exposed := 0 // the PVCs of this many pods were at risk before
+
+	switch {
+	case c.becomes("Delete", "spec", retentionField, "whenScaled"):
+		result.Warnings = append(result.Warnings, "From now on, scaling down deletes the removed pods' PVCs (whenScaled: Delete).")
+	case scalesUp && stringAt(c.After, "spec", retentionField, "whenScaled") == "Delete": // new pods take over retained PVCs
+		exposed = have
+	default:
 		return result, nil
 	}
-	result.Warnings = append(result.Warnings, "From now on, scaling down deletes the removed pods' PVCs (whenScaled: Delete).")
 
 	autoscalers, err := s.autoscalersOf(ctx, c.Target)
-	if err != nil {
+	if err != nil && !scalesUp { // checkReplicas says it, too
 		result.Warnings = append(result.Warnings, unreadAutoscalers)
 	}
 
 	for _, hpa := range autoscalers {
-		found, err := s.checkLowerBound(ctx, "HorizontalPodAutoscaler "+hpa.Name, c.Target, c.After, int(ptr.Deref(hpa.Spec.MinReplicas, 1)))
+		least := max(exposed, int(ptr.Deref(hpa.Spec.MinReplicas, 1)))
+		found, err := s.checkLowerBound(ctx, "HorizontalPodAutoscaler "+hpa.Name, c.Target, c.After, least)
 		if err != nil {
 			return result, err
 		}
@@ -152,75 +157,6 @@ func (s *Survey) checkRetention(ctx context.Context, c Change) (Result, error) {
 	}
 
 	return result, nil
-}
-
-// checkAutoscaler is for a HorizontalPodAutoscaler, and for KEDA's ScaledObject.
-func (s *Survey) checkAutoscaler(ctx context.Context, c Change) (Result, error) {
-	if stringAt(c.After, "spec", "scaleTargetRef", "kind") != "StatefulSet" || !mayScaleLower(c) {
-		return Result{}, nil
-	}
-
-	target := actions.Target{Kind: "StatefulSet", Group: "apps", Version: "v1", Resource: "statefulsets"}
-	target.Namespace = c.Target.Namespace
-	target.Name = stringAt(c.After, "spec", "scaleTargetRef", "name")
-
-	set, err := actions.GetObject(ctx, s.Cluster, target, "")
-	if apierrors.IsNotFound(err) {
-		return Result{}, nil
-	} else if err != nil {
-		return Result{}, err
-	}
-
-	least, _ := replicaBounds(c.After)
-	return s.checkLowerBound(ctx, "The autoscaler", target, set, least)
-}
-
-func (s *Survey) checkLowerBound(ctx context.Context, autoscaler string, t actions.Target, o *unstructured.Unstructured, least int) (Result, error) {
-	set, err := actions.Typed[appsv1.StatefulSet](o)
-	if err != nil {
-		return Result{}, err
-	}
-
-	start, end := ordinals(set)
-	if !deletesWhenScaled(set) || start+least >= end {
-		return Result{}, nil
-	}
-
-	claims := s.describeRemovedClaims(ctx, t.Namespace, set, func(n int) bool { return n >= start+least })
-	return lostBecause(fmt.Sprintf("%s can scale %s down to %d. If it does:", autoscaler, t, least), claims), nil
-}
-
-func replicaBounds(autoscaler *unstructured.Unstructured) (least, most int) {
-	if autoscaler.GetKind() != "ScaledObject" {
-		return numberAt(autoscaler, 1, "spec", "minReplicas"), numberAt(autoscaler, 0, "spec", "maxReplicas")
-	}
-
-	if paused, err := strconv.Atoi(autoscaler.GetAnnotations()["autoscaling.keda.sh/paused-replicas"]); err == nil {
-		return paused, paused
-	}
-
-	least = numberAt(autoscaler, 0, "spec", "minReplicaCount")
-	return numberAt(autoscaler, least, "spec", "idleReplicaCount"), numberAt(autoscaler, 100, "spec", "maxReplicaCount")
-}
-
-// mayScaleLower is false if a change at most raises an autoscaler's bounds. Other metrics can lead to any count.
-func mayScaleLower(c Change) bool {
-	if c.Before == nil {
-		return true
-	}
-
-	withoutBounds := func(o *unstructured.Unstructured) *unstructured.Unstructured {
-		spec, _, _ := unstructured.NestedMap(o.Object, "spec")
-		for _, bound := range []string{"minReplicas", "maxReplicas", "minReplicaCount", "maxReplicaCount"} {
-			delete(spec, bound)
-		}
-		return &unstructured.Unstructured{Object: spec}
-	}
-
-	oldLeast, oldMost := replicaBounds(c.Before)
-	least, most := replicaBounds(c.After)
-
-	return least < oldLeast || most < oldMost || !reflect.DeepEqual(withoutBounds(c.Before), withoutBounds(c.After))
 }
 
 const unreadAutoscalers = "Could not check for a HorizontalPodAutoscaler."
@@ -248,8 +184,13 @@ func (s *Survey) checkReplicas(ctx context.Context, c Change) (Result, error) {
 		lines = append(lines, unreadAutoscalers)
 	}
 	for _, hpa := range autoscalers {
-		lines = append(lines, fmt.Sprintf("HorizontalPodAutoscaler %s (min %d, max %d) will override this replica count. Scaling to 0 disables autoscaling.",
-			hpa.Name, ptr.Deref(hpa.Spec.MinReplicas, 1), hpa.Spec.MaxReplicas))
+		least := ptr.Deref(hpa.Spec.MinReplicas, 1)
+
+		effect := "will override this replica count"
+		if want == 0 && least > 0 {
+			effect = "is disabled until the workload is scaled up again"
+		}
+		lines = append(lines, fmt.Sprintf("HorizontalPodAutoscaler %s (min %d, max %d) %s.", hpa.Name, least, hpa.Spec.MaxReplicas, effect))
 	}
 
 	return warning(lines...), nil
@@ -267,16 +208,4 @@ func nameRemovedPods(c Change, have, want int) string {
 	}
 
 	return ": " + figure.Some(names, maxNamed)
-}
-
-func (s *Survey) autoscalersOf(ctx context.Context, t actions.Target) ([]*autoscalingv2.HorizontalPodAutoscaler, error) {
-	all, err := readOnce(&s.mu, s.autoscalers, t.Namespace, func() ([]*autoscalingv2.HorizontalPodAutoscaler, error) {
-		client := s.Cluster.Kube().Typed().AutoscalingV2().HorizontalPodAutoscalers(t.Namespace)
-		return actions.ListAll[*autoscalingv2.HorizontalPodAutoscaler](ctx, "the autoscalers", client.List)
-	})
-
-	return slices.DeleteFunc(slices.Clone(all), func(hpa *autoscalingv2.HorizontalPodAutoscaler) bool {
-		ref := hpa.Spec.ScaleTargetRef
-		return ref.Kind != t.Kind || ref.Name != t.Name || schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).Group != t.Group
-	}), err
 }

@@ -24,7 +24,7 @@ type lossCase struct {
 	Given, Create  []json.RawMessage
 	Object, Change json.RawMessage
 	Delete, Gone   []string
-	Says           []string
+	Says, Omits    []string
 	Destroys       bool
 	Except         map[string]string
 }
@@ -115,6 +115,11 @@ func (c lossCase) checkConfirmation(n *tenant, way string, a attempt) {
 	if !possible || destroys != c.Destroys {
 		n.t.Errorf("%s: possible: %t, requires the name: %t\n%s", way, possible, destroys, text)
 	}
+	for _, unwanted := range c.Omits {
+		if strings.Contains(text, unwanted) {
+			n.t.Errorf("%s: %q is wrong in:\n%s", way, unwanted, text)
+		}
+	}
 	for _, want := range c.Says {
 		if want = strings.ReplaceAll(want, "NS", n.namespace); !strings.Contains(text, want) {
 			n.t.Errorf("%s: %q is missing in:\n%s", way, want, text)
@@ -176,9 +181,13 @@ func (n *tenant) edit(from, to *unstructured.Unstructured) attempt {
 	return attempt{action: kube.EditObject(), target: n.target(from), input: string(input), err: err}
 }
 
-func (n *tenant) apply(o *unstructured.Unstructured) attempt {
-	o = asManifest(o)
-	apply := kube.NewApply([]kube.Applied{{Target: n.target(o), Object: o}})
+func (n *tenant) apply(objects ...*unstructured.Unstructured) attempt {
+	var file []kube.Applied
+	for _, o := range objects {
+		o = asManifest(o)
+		file = append(file, kube.Applied{Target: n.target(o), Object: o})
+	}
+	apply := kube.NewApply(file)
 
 	return attempt{action: apply.Action(), target: apply.Target("export.yaml")}
 }
@@ -241,4 +250,46 @@ func testRestoreOfPrunedField(t *testing.T, s *sandbox) {
 	if spec := fmt.Sprint(n.get(saved).Object["spec"]); spec != "map[size:1]" {
 		t.Errorf("restored %s", spec)
 	}
+}
+
+const setOfTwo = `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db, namespace: NS}, spec: {replicas: 2, podManagementPolicy: Parallel,
+  selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: db}]}},
+  volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: none, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}`
+
+func testLossesOfOneFile(t *testing.T, s *sandbox) {
+	const deleteWhenScaled = `{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete"}}}`
+	const login = "{apiVersion: v1, kind: Secret, metadata: {name: login, namespace: NS}, data: {pw: %s}}"
+
+	n := newTenant(t, s)
+	set := n.create(n.parse(setOfTwo))
+	n.create(n.parse(fmt.Sprintf(login, "b2xk")))
+	n.settle()
+
+	autoscaler := n.parse(`{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: db, namespace: NS},
+  spec: {maxReplicas: 1, scaleTargetRef: {apiVersion: apps/v1, kind: StatefulSet, name: db}}}`)
+	text, destroys, _ := n.confirmation(n.apply(n.patch(set, deleteWhenScaled, metav1.DryRunAll), autoscaler))
+	if !destroys || !strings.Contains(text, "data-db-1") {
+		t.Errorf("a policy together with an autoscaler:\n%s", text)
+	}
+
+	// The loss that was confirmed for the Secret does not cover one of the StatefulSet. Without managers, nothing conflicts.
+	secret := n.parse(fmt.Sprintf(login, "bmV3"))
+	smaller := n.parse(strings.Replace(setOfTwo, "replicas: 2", "replicas: 1", 1))
+	n.patch(secret, `{"metadata":{"managedFields":[`+otherManager("v1")+`]}}`)
+	n.patch(set, `{"metadata":{"managedFields":[`+otherManager("apps/v1")+`]}}`)
+
+	a := n.apply(secret, smaller)
+	if text, destroys, _ := n.confirmation(a); !destroys || strings.Contains(text, "data-db-1") {
+		t.Fatal(text)
+	}
+
+	n.patch(set, deleteWhenScaled)
+	outcome := n.RunAll(a.action, a.input, a.target)[0]
+	if !strings.Contains(outcome.Message, "data-db-1") || n.settle()["PersistentVolumeClaim/data-db-1"] == nil {
+		t.Errorf("%s: %s", outcome.Status, outcome.Message)
+	}
+}
+
+func otherManager(apiVersion string) string {
+	return `{"manager":"other","operation":"Update","apiVersion":"` + apiVersion + `","fieldsType":"FieldsV1","fieldsV1":{"f:metadata":{"f:labels":{}}}}`
 }

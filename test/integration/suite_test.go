@@ -37,7 +37,7 @@ func TestControlPlane(t *testing.T) {
 	})
 	s.sideBySide(t, parts{
 		"Losses": testLosses, "LossAfterConfirmation": testLossAfterConfirmation, "RandomReverts": testRandomReverts,
-		"RestoreOfPrunedField": testRestoreOfPrunedField,
+		"RestoreOfPrunedField": testRestoreOfPrunedField, "LossesOfOneFile": testLossesOfOneFile,
 	})
 	t.Run("Members", func(t *testing.T) { testMembersBelowKubernetes(t, s) }) // requests time out while the leader changes
 }

@@ -1,8 +1,8 @@
 # Each case creates `given` and `object`, and changes the object with fathom: by the merge patch `change`, or without
 # one by deleting it. `create` and `delete` then make the return to the first version dangerous, and that return is
-# previewed as an edit, an apply, an undo, a revert and a restore. Each confirmation must contain `says`, and requires
-# the name if and only if `destroys`. `except` has the ways in which the loss cannot occur, and what they say instead.
-# Finally the return is made, and `gone` must really disappear.
+# previewed as an edit, an apply, an undo, a revert and a restore. Each confirmation must contain `says` but not `omits`,
+# and requires the name if and only if `destroys`. `except` has the ways in which the loss cannot occur, and what they
+# say instead. Finally the return is made, and `gone` must really disappear.
 #
 # NS is the case's namespace. An ownerReference or claimRef with the UID "lookup" gets the real one.
 
@@ -188,3 +188,49 @@ load balancer:
   object: {apiVersion: v1, kind: Service, metadata: {name: web}, spec: {type: NodePort, ports: [{port: 80}]}}
   change: {spec: {type: LoadBalancer}}
   says: [The load balancer will be deleted]
+
+lower maximum above the replicas:
+  object: &autoscaler
+    apiVersion: autoscaling/v2
+    kind: HorizontalPodAutoscaler
+    metadata: {name: db}
+    spec: {minReplicas: 1, maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: StatefulSet, name: db}}
+  change: {spec: {maxReplicas: 3}}
+  create:
+  - &two {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {<<: *set, replicas: 2, persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}}
+  omits: [PVC]
+
+scale-up hands a retained PVC to an autoscaler:
+  object: *two
+  change: {spec: {replicas: 0}}
+  create: [*autoscaler, {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-db-1}, spec: *claim}]
+  says: [can scale StatefulSet NS/db down to 1, data-db-1]
+  destroys: true
+
+zero replicas disable the autoscaler:
+  object: {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {<<: *set, replicas: 0}}
+  change: {spec: {replicas: 1}}
+  create: [*autoscaler]
+  says: [is disabled until]
+  omits: [will override]
+
+ReplicaSet adopts a pod:
+  object: {apiVersion: v1, kind: Pod, metadata: {name: stray, labels: {app: db}}, spec: {nodeSelector: {none: none}, containers: [{name: db, image: db}]}}
+  change: {metadata: {labels: {app: quarantine}}}
+  create: [{apiVersion: apps/v1, kind: ReplicaSet, metadata: {name: db}, spec: {replicas: 0, selector: {matchLabels: {app: db}}, template: *pod}}]
+  says: [ReplicaSet db will adopt the pod]
+
+CRD prunes a field of another version:
+  object:
+    apiVersion: apiextensions.k8s.io/v1
+    kind: CustomResourceDefinition
+    metadata: {name: stores.NS.example.org}
+    spec:
+      group: NS.example.org
+      scope: Namespaced
+      names: {plural: stores, kind: Store}
+      versions: [{name: v1, served: true, storage: true, schema: *wide}, {name: v2, served: true, storage: false, schema: *narrow}]
+  change: {spec: {versions: [{name: v1, served: true, storage: true, schema: *wide}, {name: v2, served: true, storage: false, schema: *wide}]}}
+  create: [{apiVersion: NS.example.org/v2, kind: Store, metadata: {name: orders}, spec: {retention: forever}}]
+  says: [next write through v2]
+  destroys: true

@@ -163,6 +163,9 @@ func (c *helmChange) ask() tea.Msg {
 		if _, err := c.unchanged(ctx); err != nil {
 			return err
 		}
+		if err := c.recheck(ctx); err != nil {
+			return err
+		}
 		out, err := env.Start(ctx, program)
 		if err != nil && strings.Contains(out, "unknown flag: "+forceConflicts) { // Helm 3, which has done nothing yet
 			program.Argv = slices.DeleteFunc(slices.Clone(program.Argv), func(s string) bool { return s == forceConflicts })
@@ -176,5 +179,24 @@ func (c *helmChange) ask() tea.Msg {
 	if env.Runner.MustName(remove, c.deleted...)+env.Runner.MustName(a, slices.Concat(c.deleted, c.applied)...) != "" {
 		a.Risk = actions.Critical
 	}
-	return pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Helm release", Resource: "releases", Namespace: r.Namespace, Name: r.release, UID: r.UID}}}
+	return pane.ActMsg{Action: a, Targets: []actions.Target{c.release()}}
+}
+
+func (c *helmChange) release() actions.Target {
+	return actions.Target{Kind: "Helm release", Resource: "releases", Namespace: c.row.Namespace, Name: c.row.release, UID: c.row.UID}
+}
+
+// recheck stops a rollback that would by now destroy data that its confirmation did not name.
+func (c *helmChange) recheck(ctx context.Context) error {
+	if c.command != "rollback" {
+		return nil
+	}
+
+	again := &helmChange{env: c.env, row: c.row, history: c.history}
+	if err := again.rollBack(ctx); err != nil {
+		return err
+	}
+
+	unnamed := slices.DeleteFunc(again.loss.Lines, func(line string) bool { return slices.Contains(c.loss.Lines, line) })
+	return actions.Unannounced(c.release(), unnamed, nil)
 }

@@ -280,3 +280,33 @@ func TestHelmNamesFlux(t *testing.T) {
 		}
 	}
 }
+
+// No revision has a value that was rotated in the cluster.
+func TestRollbackOverRotatedSecret(t *testing.T) {
+	const record = `{"manifest": "{apiVersion: v1, kind: Secret, metadata: {name: login}, stringData: {pw: %s}}"}`
+
+	for name, first := range map[string]string{"overwritten": fmt.Sprintf(record, "first"), "deleted": "{}"} {
+		o := testorigin.New()
+		setPassword := func(value string) {
+			o.Put(helm.Secrets, recorded(helmSecret("web", 1, "", "", ""), first), recorded(helmSecret("web", 2, "", "", ""), fmt.Sprintf(record, "second")),
+				&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "login", Namespace: "shop"}, Data: map[string][]byte{"pw": []byte(value)}})
+		}
+
+		setPassword("second")
+		w, started := openReleases(t, o)
+		w.Command("helm", "deployed")
+		ask := func() pane.ActMsg { return testviews.CarryOut(w.Catalog.Do(w.Pane, "helm.rollback")).(pane.ActMsg) }
+
+		harmless := ask()
+		setPassword("rotated")
+		out := w.Catalog.Confirm(harmless).Run("", "")[0]
+		if harmless.Action.Risk == actions.Critical || len(started) > 0 || !strings.Contains(fmt.Sprint(out.Message), "content of pw will be lost") {
+			t.Errorf("%s, rotated during the confirmation: risk %d, %+v", name, harmless.Action.Risk, out)
+		}
+
+		announced := ask()
+		if out := w.Catalog.Confirm(announced).Run("", "")[0]; announced.Action.Risk != actions.Critical || out.Status != actions.Done {
+			t.Errorf("%s, rotated before: risk %d, %+v", name, announced.Action.Risk, out)
+		}
+	}
+}

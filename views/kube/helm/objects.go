@@ -64,11 +64,11 @@ func (c *helmChange) remove(ctx context.Context, begin string, objects []chartOb
 	for _, o := range objects {
 		c.deleted = append(c.deleted, o.Target)
 		builtIn := scheme.Scheme.IsGroupRegistered(o.Group) // an operator may keep data for any custom resource
-		if builtIn && !slices.Contains([]string{"PersistentVolumeClaim", "PersistentVolume", "Namespace", "StatefulSet", "Job"}, o.Kind) {
+		if builtIn && !slices.Contains([]string{"PersistentVolumeClaim", "PersistentVolume", "Namespace", "StatefulSet", "Job", "Secret"}, o.Kind) {
 			continue
 		}
 		if live, ok := c.withData(ctx, o); ok {
-			c.loss.Delete(ctx, c.env.Cluster, o.Target, live)
+			c.loss.Delete(ctx, c.env.Cluster, o.Target, live, o.Manifest)
 		}
 	}
 }
@@ -86,21 +86,17 @@ func (c *helmChange) noteUnread(o chartObject, err error) {
 	c.loss.Lines = append(c.loss.Lines, fmt.Sprintf("Data may be lost. Could not check %s: %s", o.Target, cluster.Explain(err)))
 }
 
-func (o chartObject) isSecret() bool { return o.Group == "" && o.Kind == "Secret" }
-
 type liveObject struct {
 	live *unstructured.Unstructured
 	err  error
 }
 
-// readAll reads objects other than Secrets from the cluster.
+// readAll reads objects from the cluster.
 func (c *helmChange) readAll(ctx context.Context, objects []chartObject) []liveObject {
 	all := make([]liveObject, len(objects))
 
 	actions.AtOnce(objects, func(i int, o chartObject) {
-		if !o.isSecret() {
-			all[i].live, all[i].err = c.live(ctx, o)
-		}
+		all[i].live, all[i].err = c.live(ctx, o)
 	})
 
 	return all
@@ -124,7 +120,6 @@ func (c *helmChange) replace(ctx context.Context, now, to []chartObject) {
 			from = now[i].Manifest
 		}
 		switch {
-		case o.isSecret(): // the revisions have its values
 		case read.err == nil:
 			c.loss.Apply(ctx, c.env.Cluster, o.Target, read.live, from, o.Manifest)
 		case apierrors.IsNotFound(read.err):

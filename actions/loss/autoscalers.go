@@ -1,0 +1,134 @@
+package loss
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+
+	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/actions"
+)
+
+// checkAutoscaler is for a HorizontalPodAutoscaler, and for KEDA's ScaledObject.
+func (s *Survey) checkAutoscaler(ctx context.Context, c Change) (Result, error) {
+	if stringAt(c.After, "spec", "scaleTargetRef", "kind") != "StatefulSet" {
+		return Result{}, nil
+	}
+
+	least, lowered := findNewFloor(c)
+	if !lowered {
+		return Result{}, nil
+	}
+
+	target := actions.Target{Kind: "StatefulSet", Group: "apps", Version: "v1", Resource: "statefulsets"}
+	target.Namespace = c.Target.Namespace
+	target.Name = stringAt(c.After, "spec", "scaleTargetRef", "name")
+
+	for _, other := range s.expected {
+		if isStatefulSet(other.Target) && other.Target.Namespace == target.Namespace && other.Target.Name == target.Name {
+			return s.checkLowerBound(ctx, "The autoscaler", target, other.After, least)
+		}
+	}
+
+	set, err := actions.GetObject(ctx, s.Cluster, target, "")
+	if apierrors.IsNotFound(err) {
+		return Result{}, nil
+	} else if err != nil {
+		return Result{}, err
+	}
+
+	return s.checkLowerBound(ctx, "The autoscaler", target, set, least)
+}
+
+func (s *Survey) checkLowerBound(ctx context.Context, autoscaler string, t actions.Target, o *unstructured.Unstructured, least int) (Result, error) {
+	set, err := actions.Typed[appsv1.StatefulSet](o)
+	if err != nil {
+		return Result{}, err
+	}
+
+	start, end := ordinals(set)
+	if !deletesWhenScaled(set) || start+least >= end {
+		return Result{}, nil
+	}
+
+	claims := s.describeRemovedClaims(ctx, t.Namespace, set, func(n int) bool { return n >= start+least })
+	return lostBecause(fmt.Sprintf("%s can scale %s down to %d. If it does:", autoscaler, t, least), claims), nil
+}
+
+func replicaBounds(autoscaler *unstructured.Unstructured) (least, most int) {
+	if autoscaler.GetKind() != "ScaledObject" {
+		return numberAt(autoscaler, 1, "spec", "minReplicas"), numberAt(autoscaler, 0, "spec", "maxReplicas")
+	}
+
+	if paused, err := strconv.Atoi(autoscaler.GetAnnotations()["autoscaling.keda.sh/paused-replicas"]); err == nil {
+		return paused, paused
+	}
+
+	least = numberAt(autoscaler, 0, "spec", "minReplicaCount")
+	return numberAt(autoscaler, least, "spec", "idleReplicaCount"), numberAt(autoscaler, 100, "spec", "maxReplicaCount")
+}
+
+// findNewFloor returns the replica count that an autoscaler can reach because of a change. Other metrics can lead to
+// its minimum. lowered is false if the change at most raises its bounds.
+func findNewFloor(c Change) (floor int, lowered bool) {
+	least, most := replicaBounds(c.After)
+	if c.Before == nil {
+		return least, true
+	}
+
+	withoutBounds := func(o *unstructured.Unstructured) *unstructured.Unstructured {
+		spec, _, _ := unstructured.NestedMap(o.Object, "spec")
+		for _, bound := range []string{"minReplicas", "maxReplicas", "minReplicaCount", "maxReplicaCount"} {
+			delete(spec, bound)
+		}
+		return &unstructured.Unstructured{Object: spec}
+	}
+
+	oldLeast, oldMost := replicaBounds(c.Before)
+	if least < oldLeast || !reflect.DeepEqual(withoutBounds(c.Before), withoutBounds(c.After)) {
+		return least, true
+	}
+
+	return most, most < oldMost
+}
+
+func (s *Survey) autoscalersOf(ctx context.Context, t actions.Target) ([]*autoscalingv2.HorizontalPodAutoscaler, error) {
+	all, err := readOnce(&s.mu, s.autoscalers, t.Namespace, func() ([]*autoscalingv2.HorizontalPodAutoscaler, error) {
+		client := s.Cluster.Kube().Typed().AutoscalingV2().HorizontalPodAutoscalers(t.Namespace)
+		return actions.ListAll[*autoscalingv2.HorizontalPodAutoscaler](ctx, "the autoscalers", client.List)
+	})
+
+	all = slices.Clone(all)
+	for _, other := range s.expected {
+		if isStatefulSet(other.Target) || other.Target.Namespace != t.Namespace {
+			continue
+		}
+
+		if written, err := actions.Typed[autoscalingv2.HorizontalPodAutoscaler](other.After); err == nil {
+			all = slices.DeleteFunc(all, func(live *autoscalingv2.HorizontalPodAutoscaler) bool { return live.Name == written.Name })
+			all = append(all, written)
+		}
+	}
+
+	return slices.DeleteFunc(all, func(hpa *autoscalingv2.HorizontalPodAutoscaler) bool {
+		ref := hpa.Spec.ScaleTargetRef
+		return ref.Kind != t.Kind || ref.Name != t.Name || schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).Group != t.Group
+	}), err
+}
+
+// Expect notes one of several changes that are made together, before any of them is checked. A StatefulSet and its
+// autoscaler usually come in one file, and each is harmless without the other.
+func (s *Survey) Expect(_ int, c Change) {
+	if isStatefulSet(c.Target) || groupResource(c.Target) == "horizontalpodautoscalers.autoscaling" {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.expected = append(s.expected, c)
+	}
+}

@@ -1,0 +1,74 @@
+package loss_test
+
+import (
+	"strings"
+	"testing"
+
+	jsonpatch "gopkg.in/evanphx/json-patch.v4"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	"fathom/actions"
+	"fathom/actions/loss"
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testviews"
+)
+
+// These changes need no other object. test/integration has those that do.
+func TestCheckOfOneObject(t *testing.T) {
+	const (
+		job    = "{apiVersion: batch/v1, kind: Job, spec: {parallelism: 3}, status: {active: 2}}"
+		daemon = "{apiVersion: apps/v1, kind: DaemonSet, spec: {template: {spec: {nodeSelector: {disk: ssd}}}}}"
+		config = "{apiVersion: v1, kind: ConfigMap, metadata: {name: conf, namespace: shop, "
+		held   = "metadata: {name: x, deletionTimestamp: '2026-01-01T00:00:00Z', finalizers: [hold]"
+	)
+
+	survey := loss.NewSurvey(testviews.OpenAPI(t, testapi.Start(t), true))
+
+	for _, c := range []struct{ object, patch, want string }{
+		{job, "{spec: {suspend: true}}", "2 active pods of the Job will be deleted"},
+		{job, "{spec: {parallelism: 1}}", "1 active pod of"},
+		{job, "{spec: {parallelism: 2}}", ""},
+		{daemon, "{spec: {template: {spec: {nodeSelector: {disk: hdd}}}}}", "no longer selects"},
+		{daemon, "{spec: {template: {spec: {nodeSelector: null}}}}", ""},
+		{config + "labels: {addonmanager.kubernetes.io/mode: Reconcile}}}", "{}", "the addon manager"},
+		{config + "labels: {addonmanager.kubernetes.io/mode: EnsureExists}}}", "{}", ""},
+		{config + "labels: {kustomize.toolkit.fluxcd.io/name: a}}}", "{metadata: {annotations: {kustomize.toolkit.fluxcd.io/reconcile: disabled}}}", ""},
+		{config + "annotations: {argocd.argoproj.io/tracking-id: 'a:apps/Deployment:shop/conf'}}}", "{}", ""},
+		{"{apiVersion: v1, kind: Namespace, " + held + "}, spec: {finalizers: [kubernetes]}}", "{metadata: {finalizers: null}}", "once it is empty"},
+		{"{apiVersion: v1, kind: Pod, " + held + ", deletionGracePeriodSeconds: 30}}", "{metadata: {finalizers: null}}", "containers have stopped"},
+		{
+			"{apiVersion: v1, kind: Secret, metadata: {namespace: shop}, type: kubernetes.io/service-account-token}",
+			"{metadata: {annotations: {kubernetes.io/service-account.name: gone}}}", "ServiceAccount gone does not exist",
+		},
+	} {
+		result, err := survey.Check(t.Context(), patchOf(t, c.object, c.patch))
+
+		got := strings.Join(append(result.Lost, result.Warnings...), "\n")
+		if err != nil || !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s with %s: got %q, %v; want %q", c.object, c.patch, got, err, c.want)
+		}
+	}
+}
+
+func patchOf(t *testing.T, object, patch string) loss.Change {
+	must := func(text []byte, err error) []byte {
+		if err != nil {
+			t.Fatal(err)
+		}
+		return text
+	}
+
+	before := must(yaml.YAMLToJSON([]byte(object)))
+	after := must(jsonpatch.MergePatch(before, must(yaml.YAMLToJSON([]byte(patch)))))
+
+	c := loss.Change{Before: &unstructured.Unstructured{}, After: &unstructured.Unstructured{}}
+	must(nil, c.Before.UnmarshalJSON(before))
+	must(nil, c.After.UnmarshalJSON(after))
+
+	of, _ := meta.UnsafeGuessKindToResource(c.Before.GroupVersionKind())
+	c.Target = actions.Target{Group: of.Group, Version: of.Version, Resource: of.Resource, Namespace: c.Before.GetNamespace(), Name: c.Before.GetName()}
+
+	return c
+}
