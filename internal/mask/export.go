@@ -87,15 +87,35 @@ func (e *Exporter) learnParts(value, source string) {
 
 	value = withoutCertificates(value)
 	for _, p := range merge(append(find(value, 0), e.suspects(value)...)) {
-		if isPassword(value[:p.from], value[p.from:p.to]) {
-			plain, _ := unescaped(value[p.from:p.to])
-			for _, form := range []string{value[p.from:p.to], plain, unpercent(plain)} {
-				e.known.add(form, source)
-			}
+		switch part := value[p.from:p.to]; {
+		case isPassword(value[:p.from], part):
+			e.learnCredential(part, source)
+		case !SecretName(part): // it may be a name, which is no reason for a warning
+			e.learnCredential(part, "")
 		}
 	}
 
-	for from, to := inEncoded.run(value, 0, minToken); to > 0; from, to = inEncoded.run(value, to, minToken) {
+	e.learnGenerated(value, &inEncoded)
+	if strings.Contains(value, "://") { // a webhook's token is one segment of its path
+		e.learnGenerated(value, &inToken)
+	}
+}
+
+func (e *Exporter) learnCredential(written, source string) {
+	plain, _ := unescaped(written)
+	for _, form := range []string{written, plain, unpercent(plain)} {
+		e.known.add(form, source)
+	}
+
+	// Docker's auth field and HTTP basic authentication have user:password in base64.
+	if login := decodedOrSame(plain); login != plain && readable(login) && !strings.ContainsAny(strings.TrimSpace(login), whiteSpace) {
+		_, password, _ := strings.Cut(login, ":")
+		e.known.add(password, source)
+	}
+}
+
+func (e *Exporter) learnGenerated(value string, alphabet *set) {
+	for from, to := alphabet.run(value, 0, minToken); to > 0; from, to = alphabet.run(value, to, minToken) {
 		if isGenerated(value[from:to]) {
 			e.known.add(value[from:to], "")
 		}

@@ -64,6 +64,9 @@ func (x *valueIndex) add(value, source string) {
 		x.addForm(squeezed, "")
 		x.addForm(strings.ReplaceAll(trimmed, " ", "+"), source) // in a query
 	}
+	if strings.Contains(trimmed, "$") { // a container's command, arguments and environment escape it
+		x.addForm(strings.ReplaceAll(trimmed, "$", "$$"), source)
+	}
 	if strings.Contains(trimmed, "'") {
 		for _, quote := range []string{`''`, `'\''`, `'"'"'`} { // of YAML, SQL and shells
 			x.addForm(strings.ReplaceAll(trimmed, "'", quote), source)

@@ -1,6 +1,7 @@
 package mask
 
 import (
+	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
@@ -141,6 +142,10 @@ func (x *objectExport) collect(v any, at node) {
 	case int64:
 		if x.custom { // a password of digits
 			n.text = strconv.FormatInt(v, 10)
+		}
+	case json.Number: // the same in a copy
+		if x.custom {
+			n.text = v.String()
 		}
 	}
 }
@@ -285,8 +290,13 @@ func (x *objectExport) learnEncodedFile(value string) bool {
 
 // mask replaces what was found in a value, and the copies of what was found in others.
 func (x *objectExport) mask(n *node) {
-	if n.parent.name == "labels" || n.inFreeMap() {
+	if n.parent.name == "labels" || n.inFreeMap() || x.custom && n.fields != nil {
 		x.noteExposures(n, n.name)
+	}
+	if x.isNumericPassword(n) {
+		x.counts.Suspected++
+		x.changed = append(x.changed, n)
+		n.set(precaution(n.text))
 	}
 	if n.text == "" || n.done {
 		return
@@ -326,6 +336,20 @@ func (x *objectExport) mask(n *node) {
 	default:
 		n.set(replaceBoth(n.text, n.secrets, append(suspects, strict)))
 	}
+}
+
+// isNumericPassword reports whether a number equals a password. Other Secret values, such as sizes, may equal one by
+// chance, and a mask changes the field's type.
+func (x *objectExport) isNumericPassword(n *node) bool {
+	if !n.done || n.parent.name == "metadata" {
+		return false
+	}
+
+	_, isText := n.get().(string)
+	return !isText && slices.ContainsFunc([]*valueIndex{&x.known, &x.own}, func(index *valueIndex) bool {
+		v, _ := index.longestAt(n.text)
+		return v.length == len(n.text) && v.source != ""
+	})
 }
 
 // namesSecret reports whether a field of a custom resource refers to a Secret.

@@ -171,6 +171,11 @@ func TestExportMasksBinaryDataButNotCertificates(t *testing.T) {
 func TestExportMasksPartsOfSecrets(t *testing.T) {
 	for _, c := range []struct{ value, log, want string }{
 		{"Zq8Lm3Xt9Rv2\n", "as app/Zq8Lm3Xt9Rv2", "as app/<masked, 12 bytes>"},
+		{"A=1\nJWT_SECRET=tall-green-door\n", "signing with tall-green-door", "signing with <masked, 15 bytes>"},
+		{`{"client_secret":"tall-green-door","api_key":"sunnyday"}`, "tall-green-door sunnyday", "<masked, 15 bytes> <masked, 8 bytes>"},
+		{`{"auths":{"r":{"auth":"` + toBase64("bob:sunnyday") + `"}}}`, "bob tried sunnyday", "bob tried <masked, 8 bytes>"},
+		{"https://chat.example/hooks/Zq8Lm3Xt9Rv2Kp4W", "POST /hooks/Zq8Lm3Xt9Rv2Kp4W", "POST /hooks/<masked, 16 bytes>"},
+		{"sunny$day", "run sunny$$day", "run <masked, 10 bytes>"},
 		{"seven77", "seven77", "seven77"},
 		{"db://app:sunny%40day@db", "tried sunny@day", "tried <masked, 9 bytes>"},
 		{"apiVersion: v1\npassword: sunnyday\n", "apiVersion: v1 sunnyday", "apiVersion: v1 <masked, 8 bytes>"},
@@ -181,6 +186,30 @@ func TestExportMasksPartsOfSecrets(t *testing.T) {
 		if got := exporterWith(t, "file", c.value).Text(c.log); got != c.want {
 			t.Errorf("%q: got %q, want %q", c.value, got, c.want)
 		}
+	}
+}
+
+func TestExportMasksNumericPasswords(t *testing.T) {
+	object := objectOf(t, `{apiVersion: example.com/v1, kind: Agent, metadata: {annotations: {%s: '{"kind":"Agent","pin":73914628}'}}}`, copies[0])
+	object["spec"] = map[string]any{
+		"pins": []any{int64(73914628)}, "adminPassword": int64(91827364), "again": int64(91827364), "size": int64(10485760),
+	}
+
+	e := exporterWith(t, "password", "73914628")
+	e.LearnSecret(objectOf(t, "{kind: Secret, data: {size: %s}}", toBase64("10485760")))
+
+	if got := exported(e, object); strings.Contains(got, "73914628") || strings.Contains(got, "91827364") || !strings.Contains(got, "10485760") {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestExportWarnsOfAPasswordInAMapKey(t *testing.T) {
+	e := exporterWith(t, "token", "Zq8Lm3Xt9Rv2")
+	e.Object(objectOf(t, "{apiVersion: example.com/v1, kind: Agent, metadata: {name: a}, spec: {roles: {Zq8Lm3Xt9Rv2: admin}}}"))
+
+	want := []Exposure{{Source: "Secret shop/login (key token)", Place: "spec.roles.<masked, 12 bytes> of Agent a"}}
+	if got := e.Summary().Exposures; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
