@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"fathom/internal/config/settings"
 	"fathom/internal/moment"
@@ -187,6 +188,29 @@ func (l *commaList) Set(value string) error {
 	}
 	*l += commaList(value)
 	return nil
+}
+
+// selectorList is a label selector whose values add up. As in kubectl, an empty one or one that gives a label another
+// value replaces those before it, so that a command can override the default of a shell alias.
+type selectorList struct{ *commaList }
+
+// Set implements pflag.Value.
+func (l selectorList) Set(value string) error {
+	if value == "" || contradicts(l.String(), value) || contradicts(value, l.String()) {
+		*l.commaList = ""
+	}
+	return l.commaList.Set(value)
+}
+
+// contradicts reports whether one selector requires a label value that the other rejects.
+func contradicts(requiring, rejecting string) bool {
+	selector, err := labels.Parse(requiring)
+	requirements, _ := labels.ParseToRequirements(rejecting) // the command reports a syntax error
+
+	return err == nil && slices.ContainsFunc(requirements, func(r labels.Requirement) bool {
+		value, required := selector.RequiresExactMatch(r.Key())
+		return required && !r.Matches(labels.Set{r.Key(): value})
+	})
 }
 
 // oneOf is a flag with a fixed set of values.

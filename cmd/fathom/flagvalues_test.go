@@ -12,7 +12,11 @@ func TestParsedFlagValues(t *testing.T) {
 		values        []string
 		want          string
 	}{
-		{"print", "selector", []string{"app in (a,b)", "", "tier=db"}, "app in (a,b),tier=db"},
+		{"print", "selector", []string{"app in (a,b)", "tier=db"}, "app in (a,b),tier=db"},
+		{"print", "selector", []string{"app!=a", "app!=b"}, "app!=a,app!=b"},
+		{"print", "selector", []string{"app=web", "app=api"}, "app=api"},
+		{"print", "selector", []string{"app!=web", "app=web"}, "app=web"},
+		{"print", "selector", []string{"app=web", ""}, ""},
 		{"print", "columns", []string{"name", "age"}, "[name,age]"},
 		{"recover", "other-members", []string{"a=https://a:2380", "b=https://b:2380"}, "a=https://a:2380,b=https://b:2380"},
 		{"print", "timeout", []string{"2min"}, "2m0s"},

@@ -42,26 +42,25 @@ func (f *flags) addContexts(to *pflag.FlagSet) {
 	})
 }
 
-// checkStrayContext refuses "VIEW --contexts a b", in which the context b would be taken for a namespace or a name.
-func (f *flags) checkStrayContext(args []string) error {
+// warnOfStrayContext is for "VIEW --contexts a b", in which b is taken for a namespace or a name. That may be meant:
+// contexts and namespaces share names such as default and staging.
+func (f *flags) warnOfStrayContext(args []string) {
 	for _, given := range f.contexts {
 		if given.nextArg == 0 || given.nextArg >= len(args) { // the first argument is the view
 			continue
 		}
 
+		word := args[given.nextArg]
 		selected, _, err := f.selectContexts("")
-		if err != nil {
-			return err
+		if err != nil || word == "*" { // the command reports the error; * is all namespaces
+			continue
 		}
 
-		word := args[given.nextArg]
 		if meant, _ := f.matchContexts(word); slices.ContainsFunc(meant, func(name string) bool { return !slices.Contains(selected, name) }) {
-			return usageError{fmt.Errorf("separate contexts with commas: --contexts %s,%s. If %[2]s is a namespace or a name, put it before --contexts",
-				given.selection, word)}
+			fmt.Fprintln(os.Stderr, safe.Sprintf("fathom: warning: %s is read as a namespace or a name; to add the context, use --contexts %s,%s",
+				word, given.selection, word))
 		}
 	}
-
-	return nil
 }
 
 func (f *flags) matchContexts(selection string) ([]string, error) {

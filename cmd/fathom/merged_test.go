@@ -99,6 +99,7 @@ func TestPrintContactsOnlySelectedContexts(t *testing.T) {
 		"current": startConfigMapServer(t, func(*http.Request) int { contacted.Store(true); return 0 }),
 		"eu":      startConfigMapServer(t, refuseNothing),
 		"us":      startConfigMapServer(t, refuseNothing),
+		"other":   startConfigMapServer(t, refuseNothing), // also a namespace
 	})
 
 	for _, test := range []struct {
@@ -112,7 +113,8 @@ func TestPrintContactsOnlySelectedContexts(t *testing.T) {
 		{[]string{"--contexts", "eu"}, 0, `"context": "eu"`},
 		{[]string{"--contexts=eu", "--contexts=us"}, 0, `"context": "eu"`},
 		{[]string{"--contexts=us", "--contexts=eu"}, 0, `"context": "eu"`},
-		{[]string{"--contexts", "eu", "us", "-n", "shop"}, 2, "--contexts eu,us"},
+		{[]string{"--contexts", "eu", "other"}, 0, "--contexts eu,other"},
+		{[]string{"--contexts", "eu", "*"}, 0, `"name": "prices"`},
 		{[]string{"--contexts", "eu", "/prices"}, 0, `"name": "prices"`},
 		{[]string{"--contexts", ""}, 2, "name at least one context"},
 		{[]string{"@eu,us", "--insecure-skip-tls-verify"}, 2, "apply to one context"},

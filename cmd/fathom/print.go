@@ -67,9 +67,7 @@ func newPrint(f *flags) *cobra.Command {
 			if _, err := filter.ParseRows(expr); err != nil {
 				return usageError{err}
 			}
-			if err := f.checkStrayContext(args); err != nil {
-				return err
-			}
+			f.warnOfStrayContext(args)
 			what := printing{
 				line: strings.Join(args, " "), filter: expr, since: since, subresource: subresource,
 				format: views.Format(out), columns: columns,
@@ -97,7 +95,7 @@ func newPrint(f *flags) *cobra.Command {
 	outputFlag(cmd, &out, string(views.TableFormat), string(views.WideFormat), string(views.JSONFormat), string(views.YAMLFormat),
 		string(views.CSVFormat), string(views.MarkdownFormat))
 	cmd.Flags().StringVar(&expr, "filter", "", "row filter, as typed after '/' in the dashboard")
-	cmd.Flags().VarP((*commaList)(&selector), "selector", "l", "label selector, such as app=web,tier!=db")
+	cmd.Flags().VarP(selectorList{(*commaList)(&selector)}, "selector", "l", "label selector, such as app=web,tier!=db")
 	cmd.Flags().StringVar(&subresource, "subresource", "", "subresource for can-i and who-can, such as log")
 	cmd.Flags().StringVar(&since, "since", "", "where the timeline begins: a duration such as 1h, or a time such as 14:05")
 	cmd.Flags().StringSliceVar(&columns, "columns", nil, "columns to print, by header or JSON field, such as name,status,createdAt")

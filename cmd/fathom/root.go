@@ -86,9 +86,10 @@ namespace, sort order, columns and command history are saved per context.`,
 		SilenceUsage:  true,
 		Version:       version,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := cmp.Or(checkNotFile(args), f.checkStrayContext(args)); err != nil {
+			if err := checkNotFile(args); err != nil {
 				return err
 			}
+			f.warnOfStrayContext(args)
 			if len(args) > 0 {
 				f.commands = append([]string{strings.Join(args, " ")}, f.commands...)
 			}
