@@ -23,6 +23,9 @@ func (l *loader) assemble() error {
 	if l.Format == Plain && placeClusterInfo(l.lists) {
 		l.Format = ClusterInfo
 	}
+	if l.Format == Plain && slices.ContainsFunc(l.lists, isSysdumpList) {
+		l.Format = Cilium
+	}
 
 	if l.Format == Insights {
 		for _, list := range l.lists {

@@ -29,7 +29,7 @@ func (l *loader) cover(r *collection, list *list, count int) {
 	case at.role == partOfList, at.role == wholeList && list.isList && r.Namespaced == (at.namespace != ""):
 		r.listed[at.namespace] = true
 		r.omitsEmpty = at.omitsEmpty && r.Namespaced
-	case at.role == clusterList && list.isList:
+	case isSysdumpList(list):
 		r.listed[""] = true
 	case !list.isList || !fromKubectl: // such as the events of one pod in a bundle
 	case !r.Namespaced:

@@ -48,6 +48,7 @@ type layout struct {
 	format     Format // set if such a path proves the format
 	role       role
 	omitsEmpty bool                                // the kind was listed in all collected namespaces, but only those with objects have a file
+	twoLogs    bool                                // the previous log may follow the current one
 	endpoint   string                              // of a kubeletFile
 	record     func(r *records, data []byte) error // reads a file about the dump itself
 }
@@ -109,25 +110,29 @@ var layouts = []layout{
 	{pattern: `namespaces/<namespace>/pods/<pod>/containers/<container>/logs(?P<previous>-previous)?/last-\d+-lines\.log`, role: podLog},
 	{pattern: `namespaces/<namespace>/pods/<pod>/<container>/(current|(?P<previous>previous))\.log`, role: podLog},
 
-	{pattern: `k8s-(?P<resource>pods|services|endpoints|endpointslices|events|leases|namespaces|networkpolicies|nodes)` + sysdumpTime + `\.yaml`, format: Cilium, role: clusterList},
+	// People put times in file names too, so these prove no format; see isSysdumpList.
+	{pattern: `k8s-(?P<resource>pods|services|endpoints|endpointslices|events|leases|namespaces|networkpolicies|nodes)` + sysdumpTime + `\.yaml`, role: clusterList},
 	{pattern: `k8s-version` + sysdumpTime + `\.txt`, record: (*records).readPrintedVersion},
-	{pattern: `logs-<pod>` + sysdumpTime + `(?P<previous>-prev)?\.log`, format: Cilium, role: podLog},
+	{pattern: `logs-<pod>` + sysdumpTime + `(?P<previous>-prev)?\.log`, role: podLog},
 	{pattern: `(cilium\w+|gatewayapi-\w+|ingressclasses)` + sysdumpTime + `\.yaml`, role: kubectlList},
 	{pattern: `((cilium-bugtool|cilium-helm|hubble-flows)-[^/]+|(k8s|cilium|clustermesh)[^/]*-metrics)` + sysdumpTime + `.*`, role: ignored},
 
-	{pattern: `cluster/k8s-resources`, format: Istio, role: kubectlList},
-	{pattern: `cluster/(crs|nodes|secrets)`, role: kubectlList},
+	{pattern: `cluster/k8s-(cluster-)?resources`, format: Istio, role: kubectlList},
+	{pattern: `cluster/(crs|nodes|pods|secrets)`, role: kubectlList},
 	{pattern: `cluster/kubectl-version`, record: (*records).readPrintedVersion},
-	{pattern: `proxies/<namespace>/<pod>/(?P<container>istio-proxy)\.log`, role: containerLog},
-	{pattern: `istio/<namespace>/<pod>/(?P<container>discovery)\.log`, role: containerLog},
-	{pattern: `operator/<namespace>/<pod>/operator\.log`, role: podLog},
-	{pattern: `cni/<pod>/cni\.log`, role: podLog},
+	{pattern: `proxies/<namespace>/<pod>/(?P<container>istio-proxy)\.log`, role: containerLog, twoLogs: true},
+	{pattern: `istio/<namespace>/<pod>/(?P<container>discovery)\.log`, role: containerLog, twoLogs: true},
+	{pattern: `operator/<namespace>/<pod>/operator\.log`, role: podLog, twoLogs: true},
+	{pattern: `cni/<pod>/cni\.log`, role: podLog, twoLogs: true},
 
 	// Rancher's, and last because it is the least specific.
 	{pattern: `logs/<namespace>/<pod>/<container>\.log(?P<previous>\.1)?`, role: podLog},
 }
 
 const sysdumpTime = `-\d{8}-\d{6}`
+
+// isSysdumpList tells Cilium's lists, such as a PodList, from kubectl's, whose kind is List.
+func isSysdumpList(l *list) bool { return l.place.role == clusterList && l.itemKind() != "" }
 
 const groupDirectory = `(?P<group>core|apps|batch|policy|autoscaling|[^/]+\.[^/]+)`
 

@@ -17,17 +17,18 @@ type unassignedLog struct {
 	attachment
 }
 
-// istioctl writes both logs of a container that has restarted to one file.
+// istioctl writes both logs of a container that has restarted to one file. Its time filter drops the header.
 var (
 	istioHeader    = []byte("========= Previous log present (appended at the end) =========\n\n")
 	istioSeparator = []byte("\n\n========= Previous log =========\n")
 )
 
 func (l *loader) readLog(f file, at place) error {
-	head, _ := f.Peek(len(istioHeader)) // the next read repeats an error
-	if bytes.Equal(head, istioHeader) {
+	if at.twoLogs {
 		return l.readIstioLogs(f, at)
 	}
+
+	head, _ := f.Peek(1) // the next read repeats an error
 
 	// If a log request fails, oc leaves an empty file, and tries again into another.
 	if _, known := l.logs[at.logName()]; known && len(head) == 0 {
@@ -41,7 +42,10 @@ func (l *loader) readLog(f file, at place) error {
 }
 
 func (l *loader) readIstioLogs(f file, at place) error {
-	_, _ = f.Discard(len(istioHeader)) // it is buffered
+	if head, _ := f.Peek(len(istioHeader)); bytes.Equal(head, istioHeader) { // the next read repeats an error
+		_, _ = f.Discard(len(head))
+	}
+
 	hasPrevious := true
 
 	current, err := l.attach(func(w io.Writer) error {
@@ -85,7 +89,7 @@ func (u unassignedLog) possibleNames(format Format) (names []LogName) {
 	case format == Troubleshoot: // POD/CONTAINER.log, or POD.log for a pod with one container
 		base, previous := strings.CutSuffix(strings.TrimSuffix(path.Base(u.file), ".log"), "-previous")
 		return []LogName{{Pod: path.Base(path.Dir(u.file)), Container: base, Previous: previous}, {Pod: base, Previous: previous}}
-	case u.at.format == Cilium: // POD-CONTAINER, and both may have dashes
+	case format == Cilium && u.at.namespace == "": // POD-CONTAINER, and both may have dashes
 		for i, c := range u.at.pod {
 			if c == '-' {
 				names = append(names, LogName{Pod: u.at.pod[:i], Container: u.at.pod[i+1:], Previous: u.at.previous})
