@@ -19,9 +19,10 @@ const (
 
 // clockPattern finds the time of day. The date precedes it, and the zone follows; date(1) puts the year last.
 var clockPattern = regexp.MustCompile(
-	`(?i)^(?:(.+?)(?:T|,? ))??(\d\d?:\d\d(?::\d\d(?:\.\d+)?)?(?: ?[ap]m)?|\d\d? ?[ap]m)(.*?)( \d{4})?$`)
+	`(?i)^(?:(.+?)(?:T|,? ))??(\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)?(?: ?[ap]m)?|\d\d? ?[ap]m)(.*?)( \d{4})?$`)
 
 var (
+	agoSuffix    = regexp.MustCompile(`(?i) ago$`)
 	clockLayouts = []string{"15:04", time.TimeOnly, "3pm", "3:04pm", "3:04:05pm"}
 	dateLayouts  = []string{time.DateOnly, "2006/01/02", "Mon, 2 Jan 2006", "Mon Jan 2 2006", "2 Jan 2006", "Jan 2 2006", "Jan 2, 2006"}
 )
@@ -46,7 +47,7 @@ func Parse(text string, now time.Time) (time.Time, error) {
 
 func parseIn(text string, now time.Time, local *time.Location) (time.Time, error) {
 	text = strings.Join(strings.Fields(text), " ")
-	if ago, ok := ParseDuration(strings.TrimSuffix(text, " ago")); ok {
+	if ago, ok := ParseDuration(agoSuffix.ReplaceAllString(text, "")); ok {
 		return now.Add(-ago), nil
 	}
 

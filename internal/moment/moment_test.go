@@ -48,6 +48,8 @@ func TestParse(t *testing.T) {
 		{"2026-12-29T14:05:30.25+02:00", afternoon, "2026-12-29T12:05:30.25Z"},
 		{"2min", afternoon, "2026-12-29T13:28:00Z"},
 		{"1w", afternoon, "2026-12-22T13:30:00Z"},
+		{"1H AGO", afternoon, "2026-12-29T12:30:00Z"},
+		{"2026-12-29 14:05:30,25", afternoon, "2026-12-29T13:05:30.25Z"},
 		{"1h ago", afternoon, "2026-12-29T12:30:00Z"},
 		{"1h 30m", afternoon, "2026-12-29T12:00:00Z"},
 		{"1 day 2 hours 30 minutes ago", afternoon, "2026-12-28T11:00:00Z"},
