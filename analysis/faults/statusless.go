@@ -23,14 +23,19 @@ func withoutStatus(why string) finding.Verdict {
 // newJudgeOf is [NewJudge] for the objects of a hub, which may be nil.
 func newJudgeOf(h *watchers.Hub, namespace string) *Judge {
 	j := NewJudge(namespace)
+	j.statusesRemoved = StatusesRemoved(h)
+
+	return j
+}
+
+// StatusesRemoved reports whether a hub, which may be nil, shows a dump that was saved without statuses.
+func StatusesRemoved(h *watchers.Hub) bool {
 	if h == nil {
-		return j
+		return false
 	}
 
 	saved, ok := h.Origin().(interface{ LacksStatuses() bool })
-	j.statusesRemoved = ok && saved.LacksStatuses()
-
-	return j
+	return ok && saved.LacksStatuses()
 }
 
 // lacksStatus reports whether a workload or Job was saved without its status. In any other source, an empty status

@@ -167,3 +167,12 @@ func TestJSONHasTheValueLimitOfYAML(t *testing.T) {
 		t.Errorf("got %.1000s", got)
 	}
 }
+
+func TestOwnArchiveOpensWhatAClusterCanStore(t *testing.T) {
+	dense := strings.TrimSuffix(onePod, "}") + `,"spec":{"securityContext":{"supplementalGroups":[` + strings.Repeat("1,", 500_000) + `1]}}}`
+
+	d, err := openBytes(t, asTarGz(t, []txtar.File{{Name: RootDir + "/objects/pods/000001.json", Data: []byte(`{"items":[` + dense + "]}")}}), testOptions())
+	if got := describe(d, err); !strings.Contains(got, dense) {
+		t.Errorf("got %.1000s", got)
+	}
+}

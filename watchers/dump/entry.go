@@ -39,6 +39,9 @@ var (
 	errManifest  = errors.New("no creationTimestamp")
 )
 
+// maxRequestBytes is the most JSON that an API server accepts for one object.
+const maxRequestBytes = 3 << 20
+
 func (l *loader) indexItems() error {
 	for batch := range l.queue {
 		for _, it := range batch.items {
@@ -59,7 +62,8 @@ func (l *loader) indexItem(it item) error {
 		text = bytes.ReplaceAll(text, hidden, []byte(`"uid":""`)) // or all such objects would be one
 	}
 
-	if err == nil && len(text) > yamltext.MaxValues && it.line == 0 { // a value takes at least a byte
+	ownAndStorable := it.of.place.format == Fathom && len(text) <= maxRequestBytes // whatever fathom dump wrote must open
+	if err == nil && len(text) > yamltext.MaxValues && it.line == 0 && !ownAndStorable { // a value takes at least a byte
 		err = checkValues(text)
 	}
 	if err == nil && it.of.place.format == Rancher {

@@ -70,3 +70,22 @@ func printDump(t *testing.T, origin *stored.Origin, command string, columns []st
 
 	return cells, warning
 }
+
+func TestOverviewWithoutStatuses(t *testing.T) {
+	whole, err := os.ReadFile("testdata/get-all.yaml")
+	must(t, err)
+
+	input := regexp.MustCompile(`  status: .*\n`).ReplaceAllString(string(whole), "") +
+		"---\n{apiVersion: v1, kind: Node, metadata: {name: n1, creationTimestamp: '2024-01-01T00:00:00Z'}}\n"
+
+	origin, err := stored.OfDump(t.Context(), dump.Stdin, stored.FileOptions{WorkDir: t.TempDir(), Stdin: strings.NewReader(input)})
+	must(t, err)
+	defer origin.Close()
+
+	got, _ := printDump(t, origin, "overview -n shop", []string{"name", "level"})
+	for _, want := range []string{"nodes unknown", "pods unknown", "workloads unknown"} {
+		if !strings.Contains(got, want) || strings.Contains(got, "not ready") {
+			t.Errorf("want %q and no node that is not ready, got %s", want, got)
+		}
+	}
+}

@@ -27,6 +27,7 @@ type data struct {
 	serverless bool   // the objects come from etcd or a file, and no API server is configured
 	demo       bool   // the objects are the sample of --demo
 	saved      bool   // the objects are a state of the past
+	statusless bool   // they were saved without their statuses
 	version    string // of the API server, if it was saved with the objects
 	pic        *watchers.DerivedSnapshot[picture]
 	faults     *feed.Snapshot
@@ -131,6 +132,8 @@ func (d *data) hasFailed(s feed.State) bool {
 
 func unavailable(s feed.State) bool { return s.Phase == feed.Denied || s.Phase == feed.Unsupported }
 
+const statusesNotSaved = "statuses were not saved"
+
 // of returns the state of a source.
 func (d *data) of(gvr schema.GroupVersionResource) feed.State {
 	if d.pic.Gen == 0 {
@@ -139,6 +142,9 @@ func (d *data) of(gvr schema.GroupVersionResource) feed.State {
 	k := watchers.Key{GVR: gvr}
 	if kinds.ResourceOf(gvr).Namespaced {
 		k.Namespace = d.namespace
+	}
+	if nodes := d.pic.Value.all; d.statusless && gvr == kinds.Nodes() && nodes.nodes > 0 && nodes.ready == 0 { // all that is shown of nodes is status
+		return feed.State{Phase: feed.Unsupported, Lacks: coverage.NotCollected, Why: statusesNotSaved}
 	}
 	return d.pic.States[k]
 }

@@ -94,7 +94,8 @@ func View() views.View {
 func newOverview(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	r.Filter = "" // there are no rows to filter
 	p := &overview{env: env, ref: r, wraps: wraps{}, data: data{namespace: r.Namespace, api: env.Hub != nil, demo: env.IsDemo(),
-		pic: &watchers.DerivedSnapshot[picture]{Value: &picture{}}, faults: &feed.Snapshot{}, usage: &metrics.Usages{}}}
+		statusless: faults.StatusesRemoved(env.Hub),
+		pic:        &watchers.DerivedSnapshot[picture]{Value: &picture{}}, faults: &feed.Snapshot{}, usage: &metrics.Usages{}}}
 	if err := env.Lacks(views.Etcd); err != nil { // it shows the half of the cluster that there is
 		p.data.noEtcd = err.Error()
 	} else {

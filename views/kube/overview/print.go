@@ -210,6 +210,9 @@ func (d *data) podLines(troubled *feed.Snapshot, now time.Time) []line {
 	if !ok {
 		return []line{l}
 	}
+	if d.statusless {
+		l.level = theme.Default
+	}
 	c := d.pic.Value.Pods
 	l.status, l.value = figure.Count(c.Total), new(int64(c.Total))
 	for _, class := range kube.ClassOrder {
@@ -225,6 +228,9 @@ func (d *data) podLines(troubled *feed.Snapshot, now time.Time) []line {
 
 func (d *data) workloadLines(now time.Time) []line {
 	l, ok := d.head("workloads", now, append(workloadResources[:], kinds.Pods())...)
+	if d.statusless {
+		l.level, l.status, l.detail, ok = theme.Default, "unknown", statusesNotSaved, false
+	}
 	all, n := d.firstWorkloads(math.MaxInt)
 	all = slices.DeleteFunc(all, func(w *kinds.WorkloadRow) bool { return w.AtStrength() && !kinds.VerdictOf(w).Health.IsFault() })
 	if ok {
