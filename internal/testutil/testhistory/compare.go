@@ -48,7 +48,7 @@ func (in *incident) wantReach(t *testing.T, history *stored.History, revision in
 	t.Helper()
 
 	if history.Spans[0].From > revision+steps {
-		t.Errorf("got %s, want them to begin at about revision %d", describeSpans(history), revision)
+		t.Errorf("got %s, want them to begin at about revision %d; notes: %q", describeSpans(history), revision, history.Notes)
 	}
 }
 

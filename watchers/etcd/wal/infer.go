@@ -73,9 +73,15 @@ func numberWrites(attempts []attempt, until int64) (from int64, writes []*attemp
 		case a.outcome == uncertain && (from == 0 || a.revision <= reached): // it failed, or nothing tells
 
 		default:
-			if between, ok := settle(pending, a.revision-reached-1); ok && from != 0 {
+			between, decided := settle(pending, a.revision-reached-1)
+			passesCheckpoint := a.revision > until && reached+int64(len(pending)) >= until
+
+			switch {
+			case from != 0 && decided:
 				writes = append(append(writes, between...), a)
-			} else {
+			case from != 0 && passesCheckpoint: // the doubt may lie beyond it, as at the end of the log
+				return from, append(writes, pending...)
+			default:
 				from, writes = a.revision, writes[:0]
 			}
 			pending = pending[:0]

@@ -78,6 +78,11 @@ func TestInfer(t *testing.T) {
 			end:   Checkpoint{21, map[string]int64{"a": 13, "lease": 21}},
 			want:  "lease@21 line 4",
 		},
+		"what is undecided after the checkpoint drops nothing": {
+			lines: []string{"put lease 12", "delete c 4", "delete a 5", "delete b 6", "put lease 13", "put lease 16"},
+			end:   Checkpoint{14, map[string]int64{"a": 5, "b": 7, "lease": 13}},
+			want:  "lease@13 line 2, c@14 deleted",
+		},
 		"another cluster's state is refused": {
 			lines: []string{"put lease 12", "put lease 13"},
 			end:   Checkpoint{13, map[string]int64{"other": 13, "lease": 9}},
