@@ -2,8 +2,6 @@ package audit
 
 import (
 	"context"
-	"maps"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -12,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"fathom/analysis/schedule"
+	"fathom/internal/labelindex"
 )
 
 // budget is a PodDisruptionBudget with what its pods have shown.
@@ -23,7 +22,7 @@ type budget struct {
 }
 
 func (e *evidence) readBudgets(ctx context.Context) {
-	e.budgets = map[string][]*budget{}
+	e.budgetIndex = labelindex.ByNamespace[*budget]{}
 
 	typed(ctx, e, budgets, func(b *policyv1.PodDisruptionBudget) {
 		selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
@@ -31,12 +30,14 @@ func (e *evidence) readBudgets(ctx context.Context) {
 			selector = labels.Nothing()
 		}
 
-		e.budgets[b.Namespace] = append(e.budgets[b.Namespace], &budget{PodDisruptionBudget: b, selector: selector})
+		read := &budget{PodDisruptionBudget: b, selector: selector}
+		e.budgets = append(e.budgets, read)
+		e.budgetIndex.Add(b.Namespace, selector, read)
 	})
 }
 
 func (e *evidence) budgetsSelecting(namespace string, podLabels labels.Set) (selecting []*budget) {
-	for _, b := range e.budgets[namespace] {
+	for _, b := range e.budgetIndex[namespace].Candidates(podLabels) {
 		if b.selector.Matches(podLabels) {
 			selecting = append(selecting, b)
 		}
@@ -63,9 +64,7 @@ func (e *evidence) takeEviction(w *workload, p *corev1.Pod) {
 }
 
 func blockingBudgets(j *judge) {
-	all := slices.Concat(slices.Collect(maps.Values(j.budgets))...)
-
-	each(j, "PDB", all, func(b *budget) (object, remark) {
+	each(j, "PDB", j.budgets, func(b *budget) (object, remark) {
 		o := objectOf(budgets, b)
 		o.system = false
 

@@ -24,6 +24,7 @@ import (
 	"fathom/analysis/rbac"
 	"fathom/cluster"
 	"fathom/internal/coverage"
+	"fathom/internal/labelindex"
 	"fathom/internal/mask"
 	"fathom/internal/platform"
 	"fathom/watchers"
@@ -74,7 +75,8 @@ type evidence struct {
 	others           map[string]string // a kind of network policies that are not evaluated, by namespace; "" for all
 	redactedPolicies map[string]bool   // NetworkPolicies whose addresses a dump hides, by NAMESPACE/NAME
 	peerAuths        []*mesh.PeerAuthentication
-	budgets          map[string][]*budget // by namespace
+	budgets          []*budget
+	budgetIndex      labelindex.ByNamespace[*budget]
 	leases           []*coordinationv1.Lease
 	releases         map[string]helmRevision // by object
 	automounts       map[string]bool         // whether the ServiceAccount default does, by namespace

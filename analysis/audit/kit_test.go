@@ -58,7 +58,7 @@ type world struct {
 
 const key1 = `secretbox key "key1"`
 
-func goodWorld(t *testing.T) *world {
+func goodWorld(t testing.TB) *world {
 	text, err := os.ReadFile("testdata/good.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -129,7 +129,7 @@ func (w *world) certificate() []byte {
 
 const zone = "<zone>" // unlike ZONE, it is in no base64
 
-func (w *world) filledIn(t *testing.T) string {
+func (w *world) filledIn(t testing.TB) string {
 	bundle, encode := w.certificate(), base64.StdEncoding.EncodeToString
 	var release bytes.Buffer
 	zip := gzip.NewWriter(&release)
@@ -143,7 +143,7 @@ func (w *world) filledIn(t *testing.T) string {
 	return text
 }
 
-func (w *world) origin(t *testing.T) *testorigin.Origin {
+func (w *world) origin(t testing.TB) *testorigin.Origin {
 	all := map[kinds.Resource][]runtime.Object{}
 	for doc := range strings.SplitSeq(w.filledIn(t), "\n---\n") {
 		for _, text := range slices.Compact([]string{strings.ReplaceAll(doc, zone, "a"), strings.ReplaceAll(doc, zone, "b"), strings.ReplaceAll(doc, zone, "c")}) {
@@ -171,7 +171,7 @@ func (w *world) origin(t *testing.T) *testorigin.Origin {
 	return o
 }
 
-func readerOf(t *testing.T, o watchers.Origin) watchers.Reader {
+func readerOf(t testing.TB, o watchers.Origin) watchers.Reader {
 	group := run.NewGroup(t.Context(), nil)
 	t.Cleanup(func() { group.Stop() })
 
@@ -191,7 +191,7 @@ func (w *world) audit(t *testing.T) *Report {
 	return w.auditOf(t, w.origin(t))
 }
 
-func (w *world) auditOf(t *testing.T, o watchers.Origin) *Report {
+func (w *world) auditOf(t testing.TB, o watchers.Origin) *Report {
 	t.Helper()
 	e, err := gather(t.Context(), Target{Reader: readerOf(t, o), API: w}, w.options)
 	if err != nil {

@@ -54,7 +54,7 @@ func (s *sweep) policies(ctx context.Context) (Scanned, error) {
 	nodes := map[kinds.ObjectName][]string{} // of the pods that each policy cuts off
 	for _, r := range pods {
 		p := r.(*kinds.PodRow)
-		if p.Phase != string(corev1.PodRunning) || len(all[p.Namespace]) == 0 || unsure[p.Namespace] || seen[p.BelongsTo()] {
+		if p.Phase != string(corev1.PodRunning) || all[p.Namespace] == nil || unsure[p.Namespace] || seen[p.BelongsTo()] {
 			continue
 		}
 		seen[p.BelongsTo()] = true

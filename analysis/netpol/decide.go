@@ -31,7 +31,7 @@ func (ps Policies) Side(own End, d Direction) *Side {
 	if own.Namespace == "" {
 		return s
 	}
-	for _, all := range [][]*Policy{ps[""], ps[own.Namespace]} {
+	for _, all := range [][]*Policy{ps[""].Candidates(own.Labels), ps[own.Namespace].Candidates(own.Labels)} {
 		for _, p := range all {
 			if _, about := p.rules[d]; !about || p.tier != namespaced && own.NodeLabels != nil { // cluster-wide ones leave out hostNetwork
 				continue
@@ -41,7 +41,7 @@ func (ps Policies) Side(own End, d Direction) *Side {
 			}
 		}
 	}
-	slices.SortStableFunc(s.Policies, func(a, b *Policy) int { return cmp.Compare(a.tier, b.tier) })
+	slices.SortStableFunc(s.Policies, byPrecedence)
 	return s
 }
 

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 
+	"fathom/internal/labelindex"
 	"fathom/watchers/kinds"
 )
 
@@ -169,14 +170,15 @@ func Compile(np *networkingv1.NetworkPolicy) *Policy {
 	return p
 }
 
-// Policies are the policies of a cluster by their namespace, in the order in which they count. Cluster-wide ones have none.
-type Policies map[string][]*Policy
+// Policies are the policies of a cluster by their namespace. Cluster-wide ones have none.
+type Policies labelindex.ByNamespace[*Policy]
 
 // Add adds a policy.
 func (ps Policies) Add(p *Policy) {
-	all := ps[p.Name.Namespace]
-	i, _ := slices.BinarySearchFunc(all, p, func(a, b *Policy) int {
-		return cmp.Or(cmp.Compare(a.tier, b.tier), cmp.Compare(a.priority, b.priority), cmp.Compare(a.Name.Name, b.Name.Name))
-	})
-	ps[p.Name.Namespace] = slices.Insert(all, i, p)
+	labelindex.ByNamespace[*Policy](ps).Add(p.Name.Namespace, p.subject.pods, p)
+}
+
+// byPrecedence is the order in which policies count.
+func byPrecedence(a, b *Policy) int {
+	return cmp.Or(cmp.Compare(a.tier, b.tier), cmp.Compare(a.priority, b.priority), cmp.Compare(a.Name.Name, b.Name.Name))
 }
