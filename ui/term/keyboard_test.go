@@ -62,7 +62,7 @@ func TestPanicWhileReadingKeys(t *testing.T) {
 	defer in.Close()
 	defer typed.Close()
 	crashed := make(chan string, 1)
-	k, err := readKeys(in, func(tea.Msg) { panic("a bug") }, func(where string, v any) { crashed <- fmt.Sprint(where, ": ", v) })
+	k, err := readKeys(in, func(tea.Msg) { panic("a bug") }, func() {}, func(where string, v any) { crashed <- fmt.Sprint(where, ": ", v) })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,16 +13,17 @@ import (
 type keys struct {
 	end  *os.File // closed to stop reading
 	done chan struct{}
+	gone func() // called when the terminal can no longer be read
 }
 
 // readKeys starts reading. It returns an error if it gets no descriptor for stopping. crash is called after a panic,
 // like [Screen.CrashHere], because the library that decodes sequences has to process any input.
-func readKeys(f *os.File, send func(tea.Msg), crash func(where string, v any)) (*keys, error) {
+func readKeys(f *os.File, send func(tea.Msg), gone func(), crash func(where string, v any)) (*keys, error) {
 	stop, end, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	k := &keys{end: end, done: make(chan struct{})}
+	k := &keys{end: end, done: make(chan struct{}), gone: gone}
 	go func() {
 		defer close(k.done)
 		defer stop.Close()
@@ -45,7 +46,7 @@ func (k *keys) run(fd, stop int, send func(tea.Msg)) {
 			timeout = int(max(0, time.Until(at)).Milliseconds()) + 1
 		}
 		fds := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}, {Fd: int32(stop), Events: unix.POLLIN}}
-		n, err := unix.Poll(fds, timeout)
+		n, err := pollTerminal(fds, timeout)
 		var msgs []tea.Msg
 		switch {
 		case err == unix.EINTR:
@@ -60,7 +61,8 @@ func (k *keys) run(fd, stop int, send func(tea.Msg)) {
 				continue
 			}
 			if err != nil || n <= 0 {
-				return // the terminal is gone, which watchTerminal notices
+				k.gone()
+				return
 			}
 			msgs = in.feed(buf[:n], time.Now())
 		}
@@ -72,7 +74,7 @@ func (k *keys) run(fd, stop int, send func(tea.Msg)) {
 
 // listen starts reading after the terminal was taken.
 func (s *Screen) listen() (err error) {
-	s.keys, err = readKeys(s.o.In, s.p.Send, s.CrashHere)
+	s.keys, err = readKeys(s.o.In, s.p.Send, s.disconnect, s.CrashHere)
 	return err
 }
 

@@ -2,7 +2,6 @@ package term
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"sync"
 	"time"
@@ -41,8 +40,7 @@ const pollEvery = 20 * time.Millisecond
 // open file. If that is not permitted (after su), it uses f itself with small writes.
 func newOutput(f *os.File, drained func()) *output {
 	o := &output{drained: drained, wake: make(chan struct{}, 1), done: make(chan struct{})}
-	fd, err := unix.Open(fmt.Sprintf("/proc/self/fd/%d", f.Fd()), unix.O_WRONLY|unix.O_NOCTTY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
-	if err == nil {
+	if fd, ok := reopen(f); ok {
 		o.fd, o.chunk, o.close = fd, 32<<10, func() { _ = unix.Close(fd) }
 	} else {
 		o.fd, o.chunk, o.close = int(f.Fd()), 256, func() {}
@@ -159,7 +157,7 @@ func (o *output) write(p []byte) {
 // ready waits for up to d until the terminal accepts bytes.
 func (o *output) ready(d time.Duration) bool {
 	fds := []unix.PollFd{{Fd: int32(o.fd), Events: unix.POLLOUT}}
-	n, err := unix.Poll(fds, int(d.Milliseconds()))
+	n, err := pollTerminal(fds, int(d.Milliseconds()))
 	return err == nil && n > 0
 }
 

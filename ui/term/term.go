@@ -270,6 +270,10 @@ func (s *Screen) suspend() {
 // watchTerminal ends the screen if the terminal has disappeared. That also causes a SIGHUP, but a process that was
 // started with SIGHUP ignored (nohup) does not get it, and would continue without a terminal.
 func (s *Screen) watchTerminal() {
+	if forceFallback {
+		return
+	}
+
 	over, end, err := os.Pipe()
 	if err != nil { // out of file descriptors
 		return
@@ -283,10 +287,18 @@ func (s *Screen) watchTerminal() {
 		if err != nil && err != unix.EINTR || n > 0 && fds[1].Revents != 0 {
 			return
 		}
-		if n > 0 && fds[0].Revents&(unix.POLLHUP|unix.POLLERR|unix.POLLNVAL) != 0 {
-			s.gone.Store(true)
-			s.End(&Ended{Why: "terminal disconnected", Code: 128 + int(syscall.SIGHUP)})
+		if n > 0 && fds[0].Revents&unix.POLLNVAL != 0 { // macOS cannot poll /dev/tty; the keyboard's next read fails instead
 			return
 		}
+		if n > 0 && fds[0].Revents&(unix.POLLHUP|unix.POLLERR) != 0 {
+			s.disconnect()
+			return
+		}
+	}
+}
+
+func (s *Screen) disconnect() {
+	if !s.gone.Swap(true) {
+		s.End(&Ended{Why: "terminal disconnected", Code: 128 + int(syscall.SIGHUP)})
 	}
 }

@@ -108,7 +108,7 @@ func (s *Screen) swallow(n int, d time.Duration) {
 			return
 		}
 		fds := []unix.PollFd{{Fd: fd, Events: unix.POLLIN}}
-		if k, err := unix.Poll(fds, int(left.Milliseconds())+1); err != nil && err != unix.EINTR || k > 0 && fds[0].Revents&unix.POLLIN == 0 {
+		if k, err := pollTerminal(fds, int(left.Milliseconds())+1); err != nil && err != unix.EINTR || k > 0 && fds[0].Revents&unix.POLLIN == 0 {
 			return
 		} else if k <= 0 {
 			continue

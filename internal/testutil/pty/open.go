@@ -1,57 +1,42 @@
 package pty
 
 import (
-	"fmt"
+	"errors"
 	"os"
 	"os/exec"
 	"syscall"
 
+	creack "github.com/creack/pty"
 	"golang.org/x/sys/unix"
 )
 
-// open opens a new terminal: its master's end, which the runtime polls so that Close ends a Read, and the name of the program's end.
-func open() (master *os.File, name string, err error) {
-	fd, err := unix.Open("/dev/ptmx", unix.O_RDWR|unix.O_NOCTTY|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
+// startOn starts a command on a new terminal. It returns the master's end, and the name of the program's end.
+func startOn(cmd *exec.Cmd, cols, rows int) (master *os.File, name string, err error) {
+	blocking, tty, err := creack.Open()
 	if err != nil {
-		return nil, "", fmt.Errorf("open /dev/ptmx: %w", err)
+		return nil, "", err
 	}
-	n, err := unix.IoctlGetUint32(fd, unix.TIOCGPTN)
-	if err == nil {
-		err = unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0)
-	}
-	if err != nil {
-		_ = unix.Close(fd)
-		return nil, "", fmt.Errorf("make a terminal of /dev/ptmx: %w", err)
-	}
-	return os.NewFile(uintptr(fd), "/dev/ptmx"), fmt.Sprintf("/dev/pts/%d", n), nil
-}
-
-// startOn starts a command on a new terminal and returns the master's end.
-func startOn(cmd *exec.Cmd, cols, rows int) (*os.File, error) {
-	master, name, err := open()
-	if err != nil {
-		return nil, err
-	}
-	err = resize(master, cols, rows)
-	if err == nil {
-		err = startWith(cmd, name)
-	}
-	if err != nil {
-		_ = master.Close()
-		return nil, err
-	}
-	return master, nil
-}
-
-func startWith(cmd *exec.Cmd, name string) error {
-	tty, err := os.OpenFile(name, os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		return err
-	}
+	defer blocking.Close()
 	defer tty.Close()
+
+	// The runtime polls a file only if it is non-blocking from the start, and only then does Close end a Read.
+	fd, err := unix.FcntlInt(blocking.Fd(), unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return nil, "", err
+	}
+	err = unix.SetNonblock(fd, true)
+	master = os.NewFile(uintptr(fd), blocking.Name())
+
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = tty, tty, tty
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
-	return cmd.Start()
+	if err = errors.Join(err, resize(master, cols, rows)); err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return nil, "", errors.Join(err, master.Close())
+	}
+
+	return master, tty.Name(), nil
 }
 
 func resize(master *os.File, cols, rows int) error {
@@ -70,15 +55,14 @@ func resize(master *os.File, cols, rows int) error {
 }
 
 // hold stops the output of a program's terminal, or lets it go on.
-func hold(pid int, on bool) error {
-	tty, err := os.OpenFile(fmt.Sprintf("/proc/%d/fd/0", pid), os.O_RDWR|unix.O_NOCTTY, 0)
+func hold(name string, on bool) error {
+	tty, err := os.OpenFile(name, os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		return err
 	}
 	defer tty.Close()
-	how := unix.TCOON
 	if on {
-		how = unix.TCOOFF
+		return stopOutput(int(tty.Fd()))
 	}
-	return unix.IoctlSetInt(int(tty.Fd()), unix.TCXONC, how)
+	return startOutput(int(tty.Fd()))
 }

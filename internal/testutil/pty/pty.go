@@ -45,6 +45,7 @@ type Terminal struct {
 	o      Options
 	cmd    *exec.Cmd
 	master *os.File
+	device string // the name of the program's end
 	group  *run.Group
 	in     *link
 	out    *link
@@ -83,11 +84,11 @@ func Start(name string, args []string, o Options) (*Terminal, error) {
 		o: o, cmd: cmd, screen: newScreen(o.Cols, o.Rows, o.Sync), waiters: map[*waiter]bool{},
 		done: make(chan struct{}), exited: make(chan struct{}), Started: time.Now(),
 	}
-	master, err := startOn(cmd, o.Cols, o.Rows)
+	master, device, err := startOn(cmd, o.Cols, o.Rows)
 	if err != nil {
 		return nil, fmt.Errorf("start %s on a terminal: %w", name, err)
 	}
-	t.master = master
+	t.master, t.device = master, device
 	t.screen.Reply = func(b []byte) { _ = t.in.push(b) }
 	t.group = run.NewGroup(context.Background(), nil)
 	line := Line{}
@@ -235,7 +236,7 @@ func (t *Terminal) Resize(cols, rows int) error {
 
 // Hold stops the output, as Ctrl-S does in many terminals, so that the program's writes block. Hold(false) resumes it.
 func (t *Terminal) Hold(on bool) error {
-	if err := hold(t.cmd.Process.Pid, on); err != nil {
+	if err := hold(t.device, on); err != nil {
 		return fmt.Errorf("stop the output or let it go on: %w", err)
 	}
 	return nil

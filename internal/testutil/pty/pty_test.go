@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+	"golang.org/x/sys/unix"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -40,8 +41,12 @@ func waitText(t *testing.T, term *Terminal, texts ...string) time.Time {
 // The program leads a session whose controlling terminal has the size asked for, and gets exactly the environment given.
 func TestStart(t *testing.T) {
 	term := start(t, Options{Cols: 123, Rows: 45, Env: []string{"A=b c", "PATH=/usr/bin:/bin"}},
-		`stty size </dev/tty; cut -d' ' -f1,6 /proc/$$/stat; echo "A is $A, HOME is $HOME."`)
-	waitText(t, term, "45 123", fmt.Sprintf("%d %d", term.PID(), term.PID()), "A is b c, HOME is .")
+		`stty size </dev/tty; echo "A is $A, HOME is $HOME."; read line`)
+	waitText(t, term, "45 123", "A is b c, HOME is .")
+	if session, err := unix.Getsid(term.PID()); session != term.PID() {
+		t.Errorf("process %d is in session %d: %v", term.PID(), session, err)
+	}
+	_ = term.Send("\n")
 	<-term.Done()
 	if term.Err() != nil || term.ExitCode() != 0 {
 		t.Errorf("ended with %v, %d", term.Err(), term.ExitCode())

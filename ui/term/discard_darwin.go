@@ -1,0 +1,9 @@
+package term
+
+import "golang.org/x/sys/unix"
+
+// discardOutput discards data that the terminal has not accepted yet.
+func discardOutput(fd int) {
+	const outputQueue = 2 // FWRITE
+	_ = unix.IoctlSetPointerInt(fd, unix.TIOCFLUSH, outputQueue)
+}

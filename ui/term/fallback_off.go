@@ -1,0 +1,5 @@
+//go:build !termfallback
+
+package term
+
+const forceFallback = false
