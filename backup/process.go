@@ -65,6 +65,9 @@ func (w Worker) start(ctx context.Context, req Request) (*process, error) {
 	if w.Refused != "" {
 		return nil, errors.New(w.Refused)
 	}
+	if err := startedFrom.checkUnchanged(w.Command[0]); err != nil {
+		return nil, err
+	}
 	line, err := json.Marshal(req)
 	if err != nil {
 		return nil, fmt.Errorf("starting a worker: %w", err)

@@ -251,6 +251,9 @@ func (d *download) unpack(archive io.Reader, base string) error {
 			return err
 		}
 		f, err := d.root.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, fs.FileMode(h.Mode)&0o755|0o600) // never setuid, nor writable for others
+		if errors.Is(err, fs.ErrExist) {
+			return fmt.Errorf("copy aborted: %q collides with another file, as on a file system that ignores case; copy the two separately", rest)
+		}
 		if err != nil {
 			return err
 		}

@@ -170,3 +170,12 @@ func TestLinksWithoutEnd(t *testing.T) {
 		t.Errorf("left behind: %s", got)
 	}
 }
+
+// Where case is ignored, a and A meet like this.
+func TestCollidingNames(t *testing.T) {
+	twice := sending(1, func(w *tar.Writer) error { return errors.Join(file(w, "./src/a", 1), file(w, "./src/a", 1)) })
+
+	if _, err := copyWith(t, t.Context(), twice, ":/tmp/src", t.TempDir()+"/dst"); err == nil || !strings.Contains(err.Error(), "ignores case") {
+		t.Errorf("got %v", err)
+	}
+}
