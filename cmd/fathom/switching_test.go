@@ -109,13 +109,10 @@ var podInBoth = pane.Object{GVR: kinds.Pods(), Kind: "Pod", Namespace: "data", N
 func (d *testDashboard) withLiveObjects() *testDashboard {
 	live := testorigin.New()
 	for _, k := range kube.Typed() {
-		live.Put(k.Resource)
+		live.Fill(k.Resource, 2, strings.ToLower(k.Resource.Kind)+"-live")
 	}
 	configMaps := kinds.Pods().GroupVersion().WithResource("configmaps")
 	live.Fill(kinds.Resource{GVR: configMaps, Kind: "ConfigMap", Namespaced: true}, 2, "configmap-live")
-	live.Fill(kinds.ResourceOf(kinds.Pods()), 2, "pod-live")
-	live.Fill(kinds.ResourceOf(kinds.Nodes()), 2, "node-live")
-	live.Fill(kinds.ResourceOf(kinds.Deployments()), 2, "deployment-live")
 	live.Add(kinds.ResourceOf(kinds.Pods()), &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: podInBoth.Namespace, Name: podInBoth.Name, UID: "live", ResourceVersion: "1"},
 		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "live"}}},

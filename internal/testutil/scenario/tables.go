@@ -108,7 +108,7 @@ func parseTable(s string) map[string]map[string]string {
 
 // sameCell compares what does not change while both are asked: of ages that they are about the same.
 func sameCell(title, a, b string) bool {
-	none := []string{"", "-", "<none>", "<unset>", "<unknown>"}
+	none := []string{"", "-", "<none>", "<unset>"}
 	if strings.EqualFold(a, b) || slices.Contains(none, a) && slices.Contains(none, b) {
 		return true
 	}
