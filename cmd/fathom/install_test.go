@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -74,9 +75,19 @@ func TestManPage(t *testing.T) {
 }
 
 func TestVersionOfAPlainBuild(t *testing.T) {
-	for recorded, want := range map[string]string{"v1.2.0": "v1.2.0", "(devel)": "dev", "": "dev"} {
-		if got := recordedVersion(&debug.BuildInfo{Main: debug.Module{Version: recorded}}); got != want {
-			t.Errorf("%q: %q, want %q", recorded, got, want)
+	commit := debug.BuildSetting{Key: "vcs.revision", Value: "61d0c2a9ffff"}
+
+	for want, settings := range map[string][]debug.BuildSetting{
+		"":                nil,
+		"+61d0c2a9":       {commit, {Key: "vcs.modified", Value: "false"}},
+		"+61d0c2a9.dirty": {commit, {Key: "vcs.modified", Value: "true"}},
+	} {
+		if got := commitSuffix(settings); got != want {
+			t.Errorf("%v: %q, want %q", settings, got, want)
 		}
+	}
+
+	if !regexp.MustCompile(`^\d+\.\d+\.\d+(\+[\w.]+)?$`).MatchString(version) {
+		t.Errorf("the version is %q", version)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"runtime/debug"
 	"sync"
 
 	"fathom/internal/notmux"
@@ -73,21 +72,6 @@ func execute(args []string) int {
 type exitCode int
 
 func (e exitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
-
-// version is set when building, with -ldflags "-X main.version=v0.1.0". Without that, Go has recorded the tag or the commit.
-var version string
-
-func init() {
-	info, _ := debug.ReadBuildInfo()
-	version = cmp.Or(version, recordedVersion(info))
-}
-
-func recordedVersion(info *debug.BuildInfo) string {
-	if info == nil || info.Main.Version == "" || info.Main.Version == "(devel)" { // built outside a checkout
-		return "dev"
-	}
-	return info.Main.Version
-}
 
 // stdout is the output of all commands. They do not have to check for errors when they print, because the command fails
 // at the end if anything could not be written.
