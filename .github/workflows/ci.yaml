@@ -27,3 +27,20 @@ jobs:
             go.sum
             cmd/sandbox/go.sum
       - run: .ci/run
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 30
+    env:
+      CGO_ENABLED: "0"
+      GOFLAGS: -trimpath
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - run: make bin/fathom
+      - name: The terminal, and the tutorial on --demo
+        run: go test -vet=off -count 1 ./ui/term ./test/e2e

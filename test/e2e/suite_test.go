@@ -97,6 +97,7 @@ var turns = struct {
 
 // use waits for a scenario's turn. All scenarios are counted before the first one runs, because t.Parallel returns only then.
 func (s *sandbox) use(t *testing.T, alone bool) *testcluster.Cluster {
+	testcluster.NeedSandbox(t)
 	if *timed && !limited[t.Name()] {
 		t.Skip("it has no limits on time")
 	}

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"fathom/internal/testutil/testcluster"
 )
@@ -21,6 +22,8 @@ const (
 // dumps are the figures of listing all pods from each sort of dump.
 type dumps struct {
 	API, Archive, Kubectl loading
+
+	Writing, WritingCPU, KubectlWriting time.Duration
 }
 
 // TestScaleDumps measures only dumps.
@@ -48,11 +51,17 @@ func (r *scaleRun) measureDumps() {
 	archive := filepath.Join(r.t.TempDir(), "cluster.tar.gz")
 	command := exec.Command(testcluster.Binary(r.t, "fathom"), "dump", archive)
 	command.Env = r.c.Env(r.t)
+	began := time.Now()
 	if out, err := command.CombinedOutput(); err != nil {
 		r.t.Fatalf("fathom dump: %v\n%s", err, out)
 	}
+	r.f.Dumps.Writing = time.Since(began)
+	r.f.Dumps.WritingCPU = command.ProcessState.UserTime() + command.ProcessState.SystemTime()
 
+	began = time.Now()
 	list := r.saveKubectlList()
+	r.f.Dumps.KubectlWriting = time.Since(began)
+
 	for range min(*scaleRepeat, 3) {
 		r.load(&r.f.Dumps.Archive, "--source", archive)
 		r.load(&r.f.Dumps.API, "--source", "api")
@@ -90,7 +99,13 @@ func (r *scaleRun) dumpLines() []line {
 		return line{what: "the same: resident memory at its peak", must: mb(most), fathom: mb(l.Peak), ok: l.Peak <= most, gate: true}
 	}
 
+	writing := d.Writing.Seconds() / d.KubectlWriting.Seconds()
+
 	return []line{
+		{
+			what: "writing fathom dump", must: "2.0 x kubectl get -o json", ok: writing <= 2, gate: true,
+			fathom: fmt.Sprintf("%s = %.2f x, %s of CPU", sec(d.Writing), writing, sec(d.WritingCPU)),
+		},
 		{what: "from fathom dump: complete", must: "1.0 x API server", fathom: fmt.Sprintf("%s = %.2f x", sec(took), ratio), ok: ratio <= 1, gate: true},
 		peak(d.Archive, dumpMemory),
 		{what: "from kubectl get -o json: complete", fathom: sec(median(d.Kubectl.Complete)), ok: true},

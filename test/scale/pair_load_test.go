@@ -5,8 +5,6 @@ package scale
 import (
 	"testing"
 	"time"
-
-	"fathom/internal/testutil/testcluster"
 )
 
 const (
@@ -43,12 +41,10 @@ func (r *scaleRun) compareLoads(files [2]string) {
 
 // TestScaleKeyLatency measures keys under churn in the pod list and with :apps and :faults open, in turns.
 func TestScaleKeyLatency(t *testing.T) {
-	if *scaleDir == "" {
-		t.Skip("-scale.dir names no sandbox that carries its load")
+	r := &scaleRun{t: t, f: figures{Nodes: *scaleNodes, Pods: *scalePods}}
+	if !r.cluster() {
+		return
 	}
-
-	r := &scaleRun{t: t, c: testcluster.At(t, *scaleDir)}
-	r.f.Pods = r.count()
 
 	var inPods, inAnswers []time.Duration
 	for range *scaleRepeat {

@@ -43,6 +43,9 @@ func Binary(t testing.TB, name string) string {
 	t.Helper()
 	p := filepath.Join(root(t), "bin", name)
 	if _, err := os.Stat(p); err != nil {
+		if !SandboxesWanted() {
+			skipAloud(t, "tests that need bin/"+name+": run make test")
+		}
 		t.Fatalf("%s is not built (%v): run `make build` first", name, err)
 	}
 	return p
@@ -87,6 +90,7 @@ func Launch(t testing.TB, args ...string) (c *Cluster, stop func() error) {
 
 func launchIn(t testing.TB, parent string, args []string) (c *Cluster, stop func() error) {
 	t.Helper()
+	NeedSandbox(t)
 	bin := Binary(t, "fathom-sandbox")
 	dir, err := os.MkdirTemp(parent, "fathom-test-") // not t.TempDir: its names are too long for a Unix socket
 	if err != nil {
@@ -142,8 +146,7 @@ func launchIn(t testing.TB, parent string, args []string) (c *Cluster, stop func
 
 // startChild starts a process that does not outlive this one. done is closed when it has ended.
 func startChild(cmd *exec.Cmd) (done chan struct{}, err error) {
-	// Linux shares the processor between sessions first, so in one of their own the servers do not starve beside compilers and tests.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setsid: true}
+	cmd.SysProcAttr = childAttributes()
 	started, done := make(chan error), make(chan struct{})
 	go func() { // the process dies with the thread that has started it: one that stays
 		runtime.LockOSThread()

@@ -1,0 +1,5 @@
+//go:build !(scale || screenshots || proof)
+
+package testcluster
+
+const impliedByTag = false
