@@ -66,7 +66,7 @@ filters:
 keys:
   pods.logs: Q
   table.down: ctrl+n
-  table.up: ctrl+p
+  table.up: ctrl+y
 
 # Keys for commands.
 hotkeys:
