@@ -76,7 +76,7 @@ func Default() []Binding {
 	bind(ScrollLeft, "left h", "scroll left", false)
 	bind(ScrollRight, "right", "scroll right", false)
 	bind(Mark, "space", "mark", false)
-	bind(MarkRange, "ctrl+space ctrl+v", "mark a range", false)
+	bind(MarkRange, "ctrl+space *", "mark a range", false)
 	bind(MarkClear, `ctrl+\`, "clear marks", false)
 	bind(SortNext, "shift+right", "sort by the next column", false)
 	bind(SortPrev, "shift+left", "sort by the previous column", false)
