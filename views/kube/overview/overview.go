@@ -94,8 +94,7 @@ func View() views.View {
 func newOverview(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	r.Filter = "" // there are no rows to filter
 	p := &overview{env: env, ref: r, wraps: wraps{}, data: data{namespace: r.Namespace, api: env.Hub != nil, demo: env.IsDemo(),
-		statusless: faults.StatusesRemoved(env.Hub),
-		pic:        &watchers.DerivedSnapshot[picture]{Value: &picture{}}, faults: &feed.Snapshot{}, usage: &metrics.Usages{}}}
+		pic: &watchers.DerivedSnapshot[picture]{Value: &picture{}}, faults: &feed.Snapshot{}, usage: &metrics.Usages{}}}
 	if err := env.Lacks(views.Etcd); err != nil { // it shows the half of the cluster that there is
 		p.data.noEtcd = err.Error()
 	} else {
@@ -162,6 +161,7 @@ func (p *overview) Sync() bool {
 		}
 		p.syncUsage(&changed)
 		d.health, d.saved, d.serverless = h.APIHealth(), p.env.Lacks(views.Watch) != nil, p.env.Source != nil && h.API() == nil
+		d.statusless = faults.StatusesRemoved(h)
 		d.version = p.env.Source.Choice().From.ServerVersion()
 		d.api = !d.serverless || views.IsUncollected(d.of(kinds.Pods())) ||
 			d.of(kinds.Pods()).Phase != feed.Unsupported // an etcd need not be that of Kubernetes
