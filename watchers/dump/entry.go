@@ -62,7 +62,7 @@ func (l *loader) indexItem(it item) error {
 		text = bytes.ReplaceAll(text, hidden, []byte(`"uid":""`)) // or all such objects would be one
 	}
 
-	ownAndStorable := it.of.place.format == Fathom && len(text) <= maxRequestBytes // whatever fathom dump wrote must open
+	ownAndStorable := it.of.place.format == Fathom && len(text) <= maxRequestBytes       // whatever fathom dump wrote must open
 	if err == nil && len(text) > yamltext.MaxValues && it.line == 0 && !ownAndStorable { // a value takes at least a byte
 		err = checkValues(text)
 	}
