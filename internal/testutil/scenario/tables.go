@@ -109,6 +109,9 @@ func parseTable(s string) map[string]map[string]string {
 // sameCell compares what does not change while both are asked: of ages that they are about the same.
 func sameCell(title, a, b string) bool {
 	none := []string{"", "-", "<none>", "<unset>"}
+	if title == "AGE" && b == "<unknown>" { // without a creationTimestamp, as for metrics
+		return a == "-"
+	}
 	if strings.EqualFold(a, b) || slices.Contains(none, a) && slices.Contains(none, b) {
 		return true
 	}
