@@ -49,6 +49,7 @@ type layout struct {
 	role       role
 	omitsEmpty bool                                // the kind was listed in all collected namespaces, but only those with objects have a file
 	twoLogs    bool                                // the previous log may follow the current one
+	joinsNames bool                                // <pod> is POD-CONTAINER
 	endpoint   string                              // of a kubeletFile
 	record     func(r *records, data []byte) error // reads a file about the dump itself
 }
@@ -113,7 +114,7 @@ var layouts = []layout{
 	// People put times in file names too, so these prove no format; see isSysdumpList.
 	{pattern: `k8s-(?P<resource>pods|services|endpoints|endpointslices|events|leases|namespaces|networkpolicies|nodes)` + sysdumpTime + `\.yaml`, role: clusterList},
 	{pattern: `k8s-version` + sysdumpTime + `\.txt`, record: (*records).readPrintedVersion},
-	{pattern: `logs-<pod>` + sysdumpTime + `(?P<previous>-prev)?\.log`, role: podLog},
+	{pattern: `logs-<pod>` + sysdumpTime + `(?P<previous>-prev)?\.log`, role: podLog, joinsNames: true},
 	{pattern: `(cilium\w+|gatewayapi-\w+|ingressclasses)` + sysdumpTime + `\.yaml`, role: kubectlList},
 	{pattern: `((cilium-bugtool|cilium-helm|hubble-flows)-[^/]+|(k8s|cilium|clustermesh)[^/]*-metrics)` + sysdumpTime + `.*`, role: ignored},
 

@@ -89,7 +89,7 @@ func (u unassignedLog) possibleNames(format Format) (names []LogName) {
 	case format == Troubleshoot: // POD/CONTAINER.log, or POD.log for a pod with one container
 		base, previous := strings.CutSuffix(strings.TrimSuffix(path.Base(u.file), ".log"), "-previous")
 		return []LogName{{Pod: path.Base(path.Dir(u.file)), Container: base, Previous: previous}, {Pod: base, Previous: previous}}
-	case format == Cilium && u.at.namespace == "": // POD-CONTAINER, and both may have dashes
+	case u.at.joinsNames: // both may have dashes
 		for i, c := range u.at.pod {
 			if c == '-' {
 				names = append(names, LogName{Pod: u.at.pod[:i], Container: u.at.pod[i+1:], Previous: u.at.previous})
