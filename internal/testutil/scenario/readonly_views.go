@@ -44,7 +44,7 @@ var otherResources = []string{"secrets", "configmaps", "serviceaccounts", "roles
 
 // closed are views that read-only mode does not open, and why.
 var closed = map[string]string{"shell": "it runs commands", "attach": "it sends input", "backup": "it reads snapshots, in another process",
-	"host-logs": "the sandbox has no kubelet; test/proof/kubeadm has one"}
+	"console": "it sends input; see TestReadOnlyConsole", "host-logs": "the sandbox has no kubelet; test/proof/kubeadm has one"}
 
 // ReadOnlyViews opens every declared view in read-only mode, and every view to which Enter leads. If keys is true,
 // it also presses all keys there, and visits the views to which they lead. A new view is covered without a line here,
