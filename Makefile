@@ -1,7 +1,8 @@
 # CGO is off, so that fathom is one static binary. The race detector needs CGO, so `race` turns it on.
 export CGO_ENABLED = 0
-# Building, testing and vetting use the same flags, so that they share the build cache.
-export GOFLAGS += -trimpath
+# Building, testing and vetting use the same flags, so that they share the build cache. No binary keeps DWARF, and the compiler
+# and the linker are faster with a larger heap.
+export GOFLAGS += -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
 GO ?= go
 VERSION ?= $(shell cat cmd/fathom/version.txt)$(addprefix +,$(shell git describe --always --abbrev=8 --exclude='*' --dirty=.dirty 2>/dev/null))
 LDFLAGS = -s -w -X main.version=$(VERSION)
@@ -27,6 +28,7 @@ packages-except = $$($(GO) list ./... | grep -vxF "$$($(GO) list $(1))")
 
 .PHONY: help
 help:
+	@echo 'make try          build bin/fathom, and open its sample cluster'
 	@echo 'make build        bin/fathom and bin/fathom-sandbox'
 	@echo 'make install      fathom, its man page and completions, in PREFIX (/usr/local) below DESTDIR'
 	@echo 'make dist         tarballs, .deb and .rpm in dist/, with checksums'
@@ -43,6 +45,10 @@ help:
 	@echo 'make bench        Go benchmarks, 50,000 and 150,000 pods, 1,000,000 etcd keys, and make latency; BENCH=NAME runs one'
 	@echo 'make latency      the scenarios of test/e2e that have limits on time, held to them'
 	@echo 'make screenshots  regenerate docs/screenshots from a real run'
+
+.PHONY: try
+try: bin/fathom
+	@bin/fathom --demo
 
 .PHONY: build
 build: bin/fathom bin/fathom-sandbox

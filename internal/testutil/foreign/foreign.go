@@ -26,7 +26,7 @@ func Go(t testing.TB, pkg, version string) string {
 	t.Logf("building %s %s", pkg, version)
 	// Do not use go install, because it refuses modules with replace lines, such as etcd's.
 	dir := t.TempDir()
-	env := append(os.Environ(), "GOFLAGS=-mod=mod -trimpath", "GOWORK=off", "CGO_ENABLED=0")
+	env := append(os.Environ(), "GOFLAGS=-mod=mod "+os.Getenv("GOFLAGS"), "GOWORK=off", "CGO_ENABLED=0")
 	run := func(args ...string) { run(t, dir, env, "go", args...) }
 	run("mod", "init", "foreign")
 	run("get", pkg+"@"+version)
@@ -53,7 +53,7 @@ func With(t testing.TB, folder, module string) string {
 	if err := os.WriteFile(filepath.Join(dir, "main.go"), source, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	env := append(os.Environ(), "GOFLAGS=-mod=mod -trimpath", "GOWORK=off", "CGO_ENABLED=0")
+	env := append(os.Environ(), "GOFLAGS=-mod=mod "+os.Getenv("GOFLAGS"), "GOWORK=off", "CGO_ENABLED=0")
 	for _, args := range [][]string{{"mod", "init", "foreign"}, {"get", module}, {"list", "-e", "-deps"}} {
 		run(t, dir, env, "go", args...)
 	}
