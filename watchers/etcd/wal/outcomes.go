@@ -151,6 +151,8 @@ func (t *tracer) judgeCompare(key *keyTrace, compared int64) outcome {
 	last := &t.attempts[key.last]
 
 	switch {
+	case compared == 0 && last.outcome == uncertain && last.entry.kind == otherRequest: // the key may or may not exist
+		return uncertain
 	case compared == 0 && !key.exists:
 		return succeeded
 	case compared == 0 && last.outcome == uncertain && last.entry.compared != 0: // that update may have found no key
@@ -254,7 +256,7 @@ func (t *tracer) traceTxn(e *entry, txn *pb.TxnRequest) {
 
 	puts := putsOf(txn)
 	result := uncertain
-	if len(txn.GetCompare()) == 0 && len(puts) > 0 {
+	if len(txn.GetCompare()) == 0 && len(puts) > 0 && !slices.ContainsFunc(puts, t.mayLackLease) {
 		result = succeeded
 	}
 	t.attempts = append(t.attempts, attempt{entry: e, outcome: result})
@@ -266,6 +268,12 @@ func (t *tracer) traceTxn(e *entry, txn *pb.TxnRequest) {
 			t.addOp(attemptOp{key: string(removal.GetKey()), replaces: unknownRevision, put: deletion}, 0)
 		}
 	}
+}
+
+// mayLackLease reports whether etcd may have refused a put, and with it the whole transaction.
+func (t *tracer) mayLackLease(put *pb.PutRequest) bool {
+	lease := t.lease(put.GetLease())
+	return put.GetLease() != 0 && (!lease.granted || lease.revoked)
 }
 
 // repeatsVersion reports whether a compare is with a version that an earlier one has used up, as between API servers that compact.
