@@ -15,6 +15,13 @@ import (
 	"testing"
 )
 
+// BuildEnv is the environment for compiling a program that shares no packages with fathom's build, and whose speed does not
+// matter. Without optimisation, that takes about half as long.
+func BuildEnv(flags ...string) []string {
+	flags = append([]string{os.Getenv("GOFLAGS"), "'-gcflags=all=-N -l -dwarf=false'"}, flags...)
+	return append(os.Environ(), "GOFLAGS="+strings.Join(flags, " "), "GOWORK=off", "CGO_ENABLED=0")
+}
+
 // Go builds a package at a version of its module, such as go.etcd.io/etcd/etcdctl/v3 at v3.6.17, and returns the path
 // of the program. Building takes minutes.
 func Go(t testing.TB, pkg, version string) string {
@@ -26,7 +33,7 @@ func Go(t testing.TB, pkg, version string) string {
 	t.Logf("building %s %s", pkg, version)
 	// Do not use go install, because it refuses modules with replace lines, such as etcd's.
 	dir := t.TempDir()
-	env := append(os.Environ(), "GOFLAGS=-mod=mod "+os.Getenv("GOFLAGS"), "GOWORK=off", "CGO_ENABLED=0")
+	env := BuildEnv("-mod=mod")
 	run := func(args ...string) { run(t, dir, env, "go", args...) }
 	run("mod", "init", "foreign")
 	run("get", pkg+"@"+version)
@@ -53,7 +60,7 @@ func With(t testing.TB, folder, module string) string {
 	if err := os.WriteFile(filepath.Join(dir, "main.go"), source, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	env := append(os.Environ(), "GOFLAGS=-mod=mod "+os.Getenv("GOFLAGS"), "GOWORK=off", "CGO_ENABLED=0")
+	env := BuildEnv("-mod=mod")
 	for _, args := range [][]string{{"mod", "init", "foreign"}, {"get", module}, {"list", "-e", "-deps"}} {
 		run(t, dir, env, "go", args...)
 	}

@@ -4,9 +4,10 @@
 package darwin
 
 import (
-	"os"
 	"os/exec"
 	"testing"
+
+	"fathom/internal/testutil/foreign"
 )
 
 func TestProofDarwin(t *testing.T) {
@@ -15,7 +16,7 @@ func TestProofDarwin(t *testing.T) {
 		{"test", "-c", "-vet=off", "-o", t.TempDir(), "fathom/ui/term", "fathom/test/e2e"}, // the workflow's macOS job runs these
 	} {
 		cmd := exec.CommandContext(t.Context(), "go", args...)
-		cmd.Env = append(os.Environ(), "GOOS=darwin", "GOARCH=arm64")
+		cmd.Env = append(foreign.BuildEnv(), "GOOS=darwin", "GOARCH=arm64")
 
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("go %s: %v\n%s", args[0], err, out)

@@ -14,13 +14,12 @@ import (
 	"testing"
 
 	"fathom/analysis/audit"
+	"fathom/internal/testutil/foreign"
 )
 
 // TestProofAudit compares the findings about the untouched control plane with trivy's. docs/audit.md explains each difference.
 func TestProofAudit(t *testing.T) {
-	if _, err := exec.LookPath("trivy"); err != nil {
-		t.Skip("it needs trivy, which conda-forge has")
-	}
+	trivy := foreign.Conda(t, "trivy", "0.70.0")
 	n, manifests := start(t, "3.6.8"), t.TempDir()
 	var ours audit.Report
 	if err := json.Unmarshal([]byte(n.sh(t, "fathom audit --read-secrets -o json")), &ours); err != nil {
@@ -37,7 +36,7 @@ func TestProofAudit(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	out, err := exec.Command("trivy", "config", "--skip-check-update", "--skip-version-check", "--disable-telemetry", "--cache-dir", t.TempDir(), "-f", "json", manifests).Output()
+	out, err := exec.Command(trivy, "config", "--skip-check-update", "--skip-version-check", "--disable-telemetry", "--cache-dir", t.TempDir(), "-f", "json", manifests).Output()
 	var theirs struct {
 		Results []struct{ Misconfigurations []struct{ ID, Title string } }
 	}
