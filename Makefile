@@ -9,7 +9,7 @@ LDFLAGS = -s -w -X main.version=$(VERSION)
 # The timeout is for tests that hang. The test targets pass -vet=off because `make check` runs vet.
 TIMEOUT = 40m
 TEST = $(GO) test -vet=off -timeout $(TIMEOUT)
-# Go's test cache does not see the files that a child process reads, so these packages always run.
+# Go's test cache does not see the files that a child process reads, so `make test` always runs these packages.
 UNCACHED = ./cmd/fathom ./internal/house ./test/e2e
 # The packages with tests that need the sandbox.
 SANDBOXED = ./test/e2e ./test/integration ./test/integration/origins
@@ -113,8 +113,7 @@ RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race -tags $(NO_PLUGINS)
 # The last line repeats the terminal's tests on the paths that macOS and su take.
 .PHONY: race
 race:
-	$(RACE) $(call packages-except,$(SEQUENTIAL) $(UNCACHED) ./test/...)
-	$(RACE) -count 1 ./cmd/fathom
+	$(RACE) $(call packages-except,$(SEQUENTIAL) ./internal/house ./test/...)
 	$(TEST) -tags termfallback ./ui/term
 
 # One package after the other, each with two sandboxes at once.

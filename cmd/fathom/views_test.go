@@ -56,7 +56,7 @@ func TestEveryView(t *testing.T) {
 		{name: "denied", denied: true},
 		{name: "empty"},
 		{name: "one row", rows: 1, text: "web-"},
-		{name: "many rows", rows: 10_000, text: "web-"},
+		{name: "many rows", rows: manyRows, text: "web-"},
 		{name: "hostile text", rows: 1, text: hostile},
 		{name: "hostile text in ASCII", rows: 1, text: hostile, ascii: true},
 	} {

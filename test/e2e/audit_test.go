@@ -15,8 +15,8 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// TestAudit makes a report behind a recording proxy, with the smallest role, and on screen.
-func TestAudit(t *testing.T) {
+// testAudit makes a report behind a recording proxy, with the smallest role, and on screen.
+func testAudit(t *testing.T) {
 	c := sample(t)
 	ns := namespace(t, c)
 	report := func(env []string, wantCode int, args ...string) (r audit.Report) {

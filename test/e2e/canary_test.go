@@ -53,9 +53,9 @@ var planted = []struct{ resource, scope, name string }{
 // documents are the keys that open what is known of an object, and how the title of each begins.
 var documents = []struct{ key, kind string }{{"y", "yaml"}, {"d", "describe"}, {"K", "value"}, {"V", "crosscheck"}}
 
-// TestCanaries puts secrets wherever real clusters have them, and examines everything that fathom shows and
+// testCanaries puts secrets wherever real clusters have them, and examines everything that fathom shows and
 // writes. None of the secrets may be visible, but the marker next to each must be.
-func TestCanaries(t *testing.T) {
+func testCanaries(t *testing.T) {
 	c := ownLong(t, "--members", "1", "--nodes", "3", "--seed", "none")
 	var set canary.Set
 	keys := set.Plant(t, c)

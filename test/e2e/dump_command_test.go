@@ -121,7 +121,7 @@ func TestDumpCommand(t *testing.T) {
 	}
 }
 
-// dumpCanaries is a part of TestCanaries.
+// dumpCanaries is a part of testCanaries.
 func dumpCanaries(t *testing.T, c *testcluster.Cluster, found *findings) {
 	env := c.Env(t)
 	file := filepath.Join(t.TempDir(), "dump.tar.gz")

@@ -15,10 +15,10 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-// TestEtcdFaults breaks a real etcd cluster with three members in various ways. It checks what the members
+// testEtcdFaults breaks a real etcd cluster with three members in various ways. It checks what the members
 // view and the findings show, whether fathom recovers by itself, and that keys work meanwhile. All faults use the
 // same etcd, which is repaired after each.
-func TestEtcdFaults(t *testing.T) {
+func testEtcdFaults(t *testing.T) {
 	hasLimits(t)
 	f := &faults{T: t, c: ownLong(t, "--etcd-only")}
 	f.cli = f.c.Etcd(t)

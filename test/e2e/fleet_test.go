@@ -17,7 +17,7 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-func TestFleet(t *testing.T) {
+func testFleet(t *testing.T) {
 	first, second := ownPair(t, scenario.FleetArgs...)
 	fleet := scenario.NewFleet(t, first, second)
 

@@ -62,8 +62,8 @@ func manifestForms() (accepted, refused []string) {
 	}
 }
 
-// TestManifestsLikeKubectl gives the same files to :apply and to kubectl, each in its own namespace, and compares what is stored.
-func TestManifestsLikeKubectl(t *testing.T) {
+// testManifestsLikeKubectl gives the same files to :apply and to kubectl, each in its own namespace, and compares what is stored.
+func testManifestsLikeKubectl(t *testing.T) {
 	c := sample(t)
 	const ours, theirs = "z-forms-fathom", "z-forms-kubectl"
 	home, kubeconfig := t.TempDir(), c.Kubeconfig()

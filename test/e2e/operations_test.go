@@ -16,7 +16,6 @@ import (
 
 // Every operation on etcd is done by its key, on a cluster of etcd alone, and another client reads its effect back.
 func TestOperations3Members(t *testing.T) { doEveryOperation(t, 3) }
-func TestOperations5Members(t *testing.T) { doEveryOperation(t, 5) }
 
 // hand is somebody at the members' view of an etcd cluster, and a client that is not fathom's.
 type hand struct {

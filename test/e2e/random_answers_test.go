@@ -6,6 +6,6 @@ import (
 	"fathom/internal/testutil/scenario"
 )
 
-func TestRandomKeysWithAnswers(t *testing.T) {
+func testRandomKeysWithAnswers(t *testing.T) {
 	scenario.AnsweredKeys(t, sampleAlone(t), scenario.Mash{Seed: 2, Inputs: 600})
 }

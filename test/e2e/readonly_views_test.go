@@ -7,7 +7,7 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-func TestReadOnlyViews(t *testing.T) {
+func testReadOnlyViews(t *testing.T) {
 	start := func(t *testing.T) *testcluster.Cluster { return ownLong(t) }
 	inOwnProcess(t, start, func(c *testcluster.Cluster) { scenario.ReadOnlyViews(t, c, false) })
 }

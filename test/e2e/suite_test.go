@@ -1,7 +1,7 @@
 // Package e2e runs the built program on real control planes and etcd clusters, as a user does.
 //
-// Each file has one scenario. It begins by asking for a sandbox: [sample], [sampleAlone], [sharedEtcd] or [own]. Scenarios run side by side,
-// in any order, and each can run alone. They wait for conditions; how long something takes only counts with -timed.
+// Each file has one scenario. It begins by asking for a sandbox: [sample], [sampleAlone], [emptyAlone], [sharedEtcd] or [own].
+// Scenarios run side by side, in any order, and each can run alone. They wait for conditions; time only counts with -timed.
 package e2e
 
 import (
@@ -42,6 +42,7 @@ func TestMain(m *testing.M) {
 var (
 	withSample = &sandbox{rank: 2, favoured: true}
 	onlyEtcd   = &sandbox{args: []string{"--etcd-only"}}
+	empty      = &sandbox{args: []string{"--seed", "none", "--nodes", "2", "--members", "1", "--lean"}, rank: 1}
 )
 
 // sample returns the control plane with the sample workloads, which others use at the same time. A scenario may read all of it, and
@@ -50,6 +51,9 @@ func sample(t *testing.T) *testcluster.Cluster { return withSample.use(t, false)
 
 // sampleAlone returns the same control plane when nobody else uses it. A scenario may disturb it, and leaves it running.
 func sampleAlone(t *testing.T) *testcluster.Cluster { return withSample.use(t, true) }
+
+// emptyAlone returns a small control plane without workloads when nobody else uses it. A scenario may compact its etcd.
+func emptyAlone(t *testing.T) *testcluster.Cluster { return empty.use(t, true) }
 
 // sharedEtcd returns three members of etcd, on which a scenario changes only its own keys.
 func sharedEtcd(t *testing.T) *testcluster.Cluster { return onlyEtcd.use(t, false) }

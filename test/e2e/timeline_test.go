@@ -49,7 +49,7 @@ func reportNewPod(t *testing.T, c *testcluster.Cluster, state corev1.ContainerSt
 
 // TestTimelineRevertsTheCauseOfAFault starts fathom only after an edit has broken a rollout and etcd has forgotten it.
 func TestTimelineRevertsTheCauseOfAFault(t *testing.T) {
-	c := ownLong(t, "--seed", "none", "--nodes", "2", "--members", "1", "--lean")
+	c := emptyAlone(t)
 	env := c.Env(t)
 	backups := t.TempDir()
 
