@@ -10,7 +10,7 @@ LDFLAGS = -s -w -X main.version=$(VERSION)
 TIMEOUT = 40m
 TEST = $(GO) test -vet=off -timeout $(TIMEOUT)
 # Go's test cache does not see the files that a child process reads, so `make test` always runs these packages.
-UNCACHED = ./cmd/fathom ./internal/house ./test/e2e
+UNCACHED = ./internal/house ./test/e2e
 # The packages with tests that need the sandbox.
 SANDBOXED = ./test/e2e ./test/integration ./test/integration/origins
 # Packages in which neither code nor tests start a goroutine. The race detector would only make them ten times slower.
@@ -113,7 +113,7 @@ RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race -tags $(NO_PLUGINS)
 # The last line repeats the terminal's tests on the paths that macOS and su take.
 .PHONY: race
 race:
-	$(RACE) $(call packages-except,$(SEQUENTIAL) ./internal/house ./test/...)
+	$(RACE) $(call packages-except,$(SEQUENTIAL) $(UNCACHED) ./test/...)
 	$(TEST) -tags termfallback ./ui/term
 
 # One package after the other, each with two sandboxes at once.

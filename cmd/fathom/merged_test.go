@@ -94,6 +94,7 @@ func TestMergedPrintNamesWhyAClusterIsMissing(t *testing.T) {
 }
 
 func TestPrintContactsOnlySelectedContexts(t *testing.T) {
+	t.Parallel()
 	var contacted atomic.Bool
 	env := envWithContexts(t, "current", "{}", map[string]*testapi.Server{
 		"current": startConfigMapServer(t, func(*http.Request) int { contacted.Store(true); return 0 }),
@@ -141,6 +142,7 @@ func TestPrintContactsOnlySelectedContexts(t *testing.T) {
 
 // The plugin needs longer than a heartbeat may take, as a login in a browser does. Its later runs find its cache.
 func TestMergedPrintWaitsForOneLogin(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	plugin := filepath.Join(dir, "plugin")
 	writeTestFile(t, plugin, fmt.Sprintf(`cd %q
@@ -217,6 +219,7 @@ func TestMergedViewsBesideAClusterThatHangs(t *testing.T) {
 
 // The timeout is shorter than the wait for a cluster's discovery.
 func TestPrintFleetBesideAClusterThatHangs(t *testing.T) {
+	t.Parallel()
 	frozen := startConfigMapServer(t, refuseNothing)
 	frozen.Hang()
 	env := envWithContexts(t, "eu", "{}", map[string]*testapi.Server{"eu": startConfigMapServer(t, refuseNothing), "us": frozen})
@@ -240,6 +243,7 @@ func TestPrintFleetFiltersOnlyWhatItHasWaitedFor(t *testing.T) {
 
 // The server answers only after several heartbeats have timed out.
 func TestMergedPrintWaitsForASlowCluster(t *testing.T) {
+	t.Parallel()
 	var heartbeats atomic.Int32
 	recovered := make(chan struct{})
 

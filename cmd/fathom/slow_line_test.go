@@ -13,6 +13,7 @@ const asFathom = "FATHOM_TEST_AS_FATHOM"
 
 // selfEnv returns the environment in which the test binary is fathom. The race detector would wait for a second at its end.
 func selfEnv(env ...string) []string {
+	dependOnSamples()
 	return append([]string{asFathom + "=1", "GORACE=atexit_sleep_ms=0"}, env...)
 }
 

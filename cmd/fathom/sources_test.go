@@ -21,6 +21,7 @@ import (
 // If the terminal accepts nothing while fathom switches to another context (Ctrl-S, or a stalled line), fathom does not
 // end.
 func TestSwitchContextOnBlockedTerminal(t *testing.T) {
+	t.Parallel()
 	api := testapi.Start(t).SetCluster("u-1")
 	dir := t.TempDir()
 	file := filepath.Join(dir, "config")

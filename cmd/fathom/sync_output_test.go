@@ -70,6 +70,7 @@ func TestSynchronizedOutput(t *testing.T) {
 
 // While nothing on the screen changes, nothing is written to the terminal.
 func TestNothingIsWrittenWhileNothingChanges(t *testing.T) {
+	t.Parallel()
 	env, _ := silentEnv(t)
 	x := startSelf(t, env, pty.Options{Cols: 200, Rows: 60, Sync: true}, "--no-etcd", "-c", "contexts")
 	if _, err := x.WaitText(time.Minute, "contexts"); err != nil {

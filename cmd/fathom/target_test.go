@@ -31,6 +31,7 @@ func walkDashboard(t *testing.T, env []string, args string, steps ...screenStep)
 }
 
 func TestOverridingKubeconfigIsNamed(t *testing.T) {
+	t.Parallel()
 	server := startConfigMapServer(t, refuseNothing)
 	dir := t.TempDir()
 	kubeconfig := func(name, url string) string {

@@ -14,6 +14,7 @@ import (
 // Every command that has a timeout ends soon after it, though neither the API server nor etcd ever says a word. TestPluginThatHangs
 // has the same for a credential plugin.
 func TestCommandsEndInTime(t *testing.T) {
+	t.Parallel()
 	env, dir := silentEnv(t)
 	env = append(env, "ETCDCTL_ENDPOINTS=http://"+silentServer(t))
 	fifo := filepath.Join(dir, "fifo") // a disk that does not answer
