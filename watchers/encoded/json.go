@@ -14,6 +14,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"google.golang.org/protobuf/encoding/protowire"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 )
@@ -21,10 +23,7 @@ import (
 // errUnusual is for JSON that no API server writes.
 var errUnusual = errors.New("unusual JSON")
 
-var (
-	jsonDecoders = sync.Pool{New: func() any { return new(jsontext.Decoder) }}
-	jsonOptions  = json.JoinOptions(jsontext.AllowDuplicateNames(true), json.WithUnmarshalers(json.UnmarshalFunc(decodeTime)))
-)
+var jsonOptions = json.JoinOptions(jsontext.AllowDuplicateNames(true), json.WithUnmarshalers(json.UnmarshalFunc(decodeTime)))
 
 // decodeJSON is [Cut.Decode] for JSON, as dumps have it. It takes one pass, and skips the removed fields. After any
 // error, apimachinery's decoder decides.
@@ -33,12 +32,8 @@ func (c Cut) decodeJSON(obj []byte, into Message) error {
 		return utiljson.Unmarshal(obj, into)
 	}
 
-	decoder := jsonDecoders.Get().(*jsontext.Decoder)
-	defer jsonDecoders.Put(decoder)
-	decoder.Reset(bytes.NewBuffer(obj), jsonOptions)
-
 	target := reflect.ValueOf(into).Elem()
-	if c.decodeValue(decoder, target) == nil {
+	if c.decodeValue(&jsonCursor{obj}, target) == nil {
 		return nil
 	}
 
@@ -46,61 +41,93 @@ func (c Cut) decodeJSON(obj []byte, into Message) error {
 	return utiljson.Unmarshal(obj, into)
 }
 
-func (c Cut) decodeValue(decoder *jsontext.Decoder, target reflect.Value) error {
-	switch next := decoder.PeekKind(); {
+func (c Cut) decodeValue(text *jsonCursor, target reflect.Value) error {
+	switch next := text.peek(); {
 	case len(c) == 0:
 	case next == '{' && target.Kind() == reflect.Struct:
-		return c.decodeFields(decoder, target)
+		return c.decodeFields(text, target)
 	case next == '{' && target.Kind() == reflect.Pointer:
 		target.Set(reflect.New(target.Type().Elem()))
-		return c.decodeValue(decoder, target.Elem())
+		return c.decodeValue(text, target.Elem())
 	case next == '[' && target.Kind() == reflect.Slice:
-		return c.decodeElements(decoder, target)
+		return c.decodeElements(text, target)
 	}
 
-	return json.UnmarshalDecode(decoder, target.Addr().Interface())
+	return decodeWhole(text.takeValue(), target)
 }
 
-func (c Cut) decodeElements(decoder *jsontext.Decoder, slice reflect.Value) error {
-	return eachUntil(decoder, ']', func() error {
-		slice.Grow(1)
-		slice.SetLen(slice.Len() + 1)
+// decodeWhole starts no decoder for what most values are: plain strings, labels, resources and times.
+func decodeWhole(value []byte, target reflect.Value) error {
+	into := target.Addr().Interface()
 
-		return c.decodeValue(decoder, slice.Index(slice.Len()-1))
-	})
+	switch into := into.(type) {
+	case *metav1.Time:
+		return decodeTime(value, into)
+	case *map[string]string:
+		if decodePlainMap(value, into, func(label string) (string, error) { return label, nil }) {
+			return nil
+		}
+	case *corev1.ResourceList:
+		if decodePlainMap(value, into, resource.ParseQuantity) {
+			return nil
+		}
+	case json.Unmarshaler:
+	default:
+		if text, ok := plainString(value); ok && target.Kind() == reflect.String {
+			target.SetString(string(text))
+			return nil
+		}
+	}
+
+	return json.Unmarshal(value, into, jsonOptions)
 }
 
-func (c Cut) decodeFields(decoder *jsontext.Decoder, object reflect.Value) error {
-	fields := fieldsOf(object.Type())
+// decodePlainMap changes nothing unless the map is nil, and all keys and values are plain strings.
+func decodePlainMap[M ~map[K]V, K ~string, V string | resource.Quantity](value []byte, into *M, parse func(string) (V, error)) bool {
+	text := &jsonCursor{value}
+	decoded := make(M, bytes.Count(value, []byte(`":`)))
 
-	return eachUntil(decoder, '}', func() error {
-		name, err := decoder.ReadValue()
-		if err != nil || bytes.IndexByte(name, '\\') >= 0 {
+	err := text.eachField(func(name []byte) (err error) {
+		content, ok := plainString(text.takeValue())
+		if !ok {
 			return errUnusual
 		}
 
-		field, known := fields[string(name[1:len(name)-1])]
-		inner, named := c[field.number]
-		if known && (!named || inner != nil) {
-			return inner.decodeValue(decoder, object.FieldByIndex(field.index))
-		}
-
-		_, err = decoder.ReadValue() // faster than SkipValue
+		decoded[K(name)], err = parse(string(content))
 		return err
+	})
+	if err != nil || *into != nil {
+		return false
+	}
+
+	*into = decoded
+	return true
+}
+
+func (c Cut) decodeElements(text *jsonCursor, slice reflect.Value) error {
+	return text.eachBetween('[', ']', func() error {
+		slice.Grow(1)
+		slice.SetLen(slice.Len() + 1)
+
+		return c.decodeValue(text, slice.Index(slice.Len()-1))
 	})
 }
 
-// eachUntil reads an object or an array with a function for each member.
-func eachUntil(decoder *jsontext.Decoder, closing jsontext.Kind, member func() error) error {
-	_, err := decoder.ReadToken()
-	for err == nil && decoder.PeekKind() != closing {
-		err = member()
-	}
-	if err == nil {
-		_, err = decoder.ReadToken()
-	}
+func (c Cut) decodeFields(text *jsonCursor, object reflect.Value) error {
+	fields := fieldsOf(object.Type())
 
-	return err
+	return text.eachField(func(name []byte) error {
+		field, known := fields[string(name)]
+		inner, named := c[field.number]
+		if known && (!named || inner != nil) {
+			return inner.decodeValue(text, object.FieldByIndex(field.index))
+		}
+
+		if len(text.takeValue()) == 0 {
+			return errUnusual
+		}
+		return nil
+	})
 }
 
 // decodeTime spares the second decoder that metav1.Time starts for each of a pod's ten timestamps.
