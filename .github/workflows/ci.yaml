@@ -33,7 +33,7 @@ jobs:
     timeout-minutes: 30
     env:
       CGO_ENABLED: "0"
-      GOFLAGS: -trimpath
+      GOFLAGS: -trimpath -gcflags=all=-dwarf=false
     steps:
       - uses: actions/checkout@v5
         with:

@@ -214,7 +214,8 @@ func testLossAfterConfirmation(t *testing.T, s *sandbox) {
 	for _, way := range []string{"apply", "revert"} {
 		n := newTenant(t, s)
 		parent := n.create(n.parse("{apiVersion: v1, kind: ConfigMap, metadata: {name: parent}}"))
-		owned := n.create(n.parse("{apiVersion: v1, kind: ConfigMap, metadata: {name: child, ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: parent}]}}"))
+		owned := n.create(n.parse("{apiVersion: v1, kind: ConfigMap, " +
+			"metadata: {name: child, ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: parent}]}}"))
 		orphan := n.patch(owned, `{"metadata":{"ownerReferences":null}}`)
 
 		a := map[string]attempt{"apply": n.apply(owned), "revert": n.revert(owned, orphan)}[way]
@@ -252,9 +253,11 @@ func testRestoreOfPrunedField(t *testing.T, s *sandbox) {
 	}
 }
 
-const setOfTwo = `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db, namespace: NS}, spec: {replicas: 2, podManagementPolicy: Parallel,
+const setOfTwo = `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db, namespace: NS},
+  spec: {replicas: 2, podManagementPolicy: Parallel,
   selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: db}]}},
-  volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: none, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}`
+  volumeClaimTemplates: [{metadata: {name: data},
+    spec: {storageClassName: none, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}`
 
 func testLossesOfOneFile(t *testing.T, s *sandbox) {
 	const deleteWhenScaled = `{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete"}}}`
@@ -291,5 +294,6 @@ func testLossesOfOneFile(t *testing.T, s *sandbox) {
 }
 
 func otherManager(apiVersion string) string {
-	return `{"manager":"other","operation":"Update","apiVersion":"` + apiVersion + `","fieldsType":"FieldsV1","fieldsV1":{"f:metadata":{"f:labels":{}}}}`
+	return `{"manager":"other","operation":"Update","apiVersion":"` + apiVersion + `",` +
+		`"fieldsType":"FieldsV1","fieldsV1":{"f:metadata":{"f:labels":{}}}}`
 }

@@ -35,8 +35,9 @@ func journaled(unit, text string) string {
 
 const (
 	apiGone = "! curl -ksfm2 https://127.0.0.1:6443/livez"
-	// The kubelet looks at the manifests every 20 s, and may restart the pod then.
-	apiSettled = "for i in $(seq 25); do curl -ksfm2 https://127.0.0.1:6443/readyz && sleep 1 || exit; done"
+	// The kubelet looks at the manifests every 20 s, and may restart the pod then. The API server's clients may exit meanwhile.
+	apiSettled = "for i in $(seq 25); do " +
+		"curl -ksfm2 --fail-early https://127.0.0.1:{6443/readyz,10259/readyz,10257/healthz} && sleep 1 || exit; done"
 )
 
 var outages = []outage{
@@ -129,8 +130,14 @@ func (n node) healthy(t *testing.T) {
 	})
 }
 
+// All outages take over an hour, so each quarter is a proof group.
+func TestProofOutages1(t *testing.T) { proveOutages(t, 1) }
+func TestProofOutages2(t *testing.T) { proveOutages(t, 2) }
+func TestProofOutages3(t *testing.T) { proveOutages(t, 3) }
+func TestProofOutages4(t *testing.T) { proveOutages(t, 4) }
+
 // A fathom that starts during an outage, with no flag and no variable but TERM, leads with the cause within 15 s.
-func TestProofOutages(t *testing.T) {
+func proveOutages(t *testing.T, quarter int) {
 	n := start(t, "3.6.8")
 	t.Run("healthy", func(t *testing.T) {
 		if causes, code := n.doctor(t); len(causes) > 0 || code != 0 {
@@ -139,7 +146,7 @@ func TestProofOutages(t *testing.T) {
 		n.record(t, "healthy")
 	})
 	n.script(t, "stage.sh", "snapshot") // a restore would be possible
-	for _, o := range outages {
+	for _, o := range outages[len(outages)*(quarter-1)/4 : len(outages)*quarter/4] {
 		t.Run(o.name, func(t *testing.T) {
 			defer n.healthy(t)
 			defer n.script(t, "stage.sh", "fix")
