@@ -57,7 +57,7 @@ var outages = []outage{
 	{name: "kubelet", cause: "kubelet-down", says: "The kubelet is not running"},
 	{name: "containerd", cause: "runtime-down", says: "containerd is not running"},
 	{name: "port", begun: logged("kube-apiserver", "already in use"), cause: "port-taken", says: "port 6443 is in use by busybox"},
-	{name: "webhook", begun: logged("kube-scheduler", "check.policy"), cause: "webhook", says: "Calls to webhook check.policy.example.com fail"},
+	{name: "webhook", begun: logged("kube-scheduler", "check.policy"), cause: "webhook", says: "Calls to webhook check.policy.example.com are failing"},
 	{name: "kubelet-cert", begun: "journalctl -u kubelet -n 20 | grep -q 'bootstrap-kubelet.conf: no such file'", cause: "certificate", says: "kubelet-client-current.pem has expired"},
 	{name: "address-changed", begun: logged("etcd", "cannot assign requested address"), cause: "flag", says: "192.0.2.10 (set in etcd.yaml) is not an address of this node"},
 	{name: "cri-disabled", begun: "journalctl -u kubelet -n 20 | grep -q 'unknown service runtime.v1'", cause: "runtime-down", says: "CRI plugin"},
@@ -158,7 +158,7 @@ func proveOutages(t *testing.T, quarter int) {
 			defer term.Close()
 			at, err := term.Wait(15*time.Second, o.says, func(s *pty.Screen) bool {
 				return strings.Contains(flat(strings.ReplaceAll(s.Row(2)+" "+s.Row(3)+" "+s.Row(4)+" "+s.Row(5), "|", " ")), o.says) &&
-					s.Contains(o.next)
+					strings.Contains(flat(strings.ReplaceAll(s.String(), "|", " ")), o.next)
 			})
 			if err != nil {
 				t.Error(err)
