@@ -77,7 +77,7 @@ func testRealNodeShell(t *testing.T, c *testcluster.Cluster) {
 	term := c.Open(t, 120, 40, "-c 'nodes /"+testnode.Name+"'")
 	term.WaitFor("▸ "+testnode.Name, "s root shell")
 	term.Type("s")
-	term.WaitFor("Image and optional profile", "Enter: continue")
+	term.WaitFor("Image (must include sh and nsenter)", "Enter: continue")
 	term.Type(testnode.Image)
 	term.Keys("Enter")
 	t.Log(term.WaitFor("You will be root on Node "+testnode.Name, "terminates", "Type y to"))

@@ -42,6 +42,7 @@ var causedFaults = []struct {
 	{"certificate", "certs/Secret/shop-tls", []string{"expired on ", "Ingress shop"}},
 	{"job hangs", "jobs/CronJob/backup", []string{"New Jobs are being skipped because backup-", "Forbid"}},
 	// The rules know these.
+	{"webhook", "/ValidatingWebhookConfiguration/policy", []string{"calls Service admission/policy, which does not exist"}},
 	{"crash loop", "crash/Deployment/billing", []string{"exit code 1"}},
 	{"out of memory", "memory/Deployment/report", []string{"resources.limits.memory is 16Mi"}},
 	{"image pull", "image/Deployment/cart", []string{"cannot reach the registry", "registry.invalid/shop/cart:7"}},
@@ -63,6 +64,7 @@ func TestProofFaults(t *testing.T) {
 
 	c.Apply(t, faultsManifest)
 	c.Apply(t, expiredSecret(t))
+	scenario.ServeIngress(t, c, "certs", "shop")
 	c.Kubectl(t, "wait", "--for=condition=Established", "crd/widgets.example.com", "--timeout=60s")
 	c.Apply(t, "{apiVersion: example.com/v1, kind: Widget, metadata: {name: w1, namespace: old, finalizers: [example.com/cleanup]}}")
 	c.Kubectl(t, "delete", "namespace", "old", "--wait=false")
@@ -97,6 +99,7 @@ func TestProofFaults(t *testing.T) {
 	c.Kubectl(t, "patch", "pdb", "queue", "-n", "budget", "-p", `{"spec":{"minAvailable":0}}`)
 	c.Kubectl(t, "patch", "widget", "w1", "-n", "old", "--type", "merge", "-p", `{"metadata":{"finalizers":null}}`)
 	c.Kubectl(t, "label", "node", "worker-c1", "sandbox.example.io/simulated=true")
+	c.Kubectl(t, "delete", "validatingwebhookconfiguration", "policy")
 	c.Kubectl(t, "delete", "namespace", "--wait=false", "probes", "admission", "quota", "storage", "scaling", "certs", "jobs", "crash", "memory", "image",
 		"readiness", "room", "mount", "task", "security")
 	testcluster.Eventually(t, 2*time.Minute, "no faults after all are mended", func() error { return scenario.NoFaults(t, c) })

@@ -266,7 +266,7 @@ func testRealResize(t *testing.T, c *testcluster.Cluster) {
 	}
 	all := c.Kubectl(t, "get", "node", testnode.Name, "-o", "jsonpath={.status.allocatable.cpu}")
 	resize(all)
-	term.WaitFor("RESIZE", "deferred: CPU request "+all+" desired, 10m allocated, 10m actual")
+	term.WaitFor("RESIZE", "deferred: CPU request "+all+" desired, 10m allocated,", "10m actual") // the cell wraps
 	resize("20m")
 	term.WaitGone("RESIZE")
 	term.WaitFor("20m")

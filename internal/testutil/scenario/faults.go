@@ -19,10 +19,19 @@ type Fault struct{ Cause, Namespace, Kind, Name, Why string }
 func IsHealthy(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	c.Apply(t, healthy)
+	ServeIngress(t, c, "healthy", "shop")
 	for _, state := range [][]string{{"condition=Available", "deployment/shop"}, {"jsonpath={.status.readyReplicas}=1", "statefulset/db"}, {"condition=Complete", "job/migrate"}} {
 		c.Kubectl(t, "wait", "-n", "healthy", "--timeout="+testcluster.Patience.String(), "--for="+state[0], state[1])
 	}
 	testcluster.Eventually(t, testcluster.Patience, "no faults in a healthy cluster", func() error { return NoFaults(t, c) })
+}
+
+// ServeIngress gives an Ingress an address, as a controller would. The sandbox has none.
+func ServeIngress(t *testing.T, c *testcluster.Cluster, namespace, name string) {
+	t.Helper()
+
+	const address = `{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.1"}]}}}`
+	c.Kubectl(t, "patch", "ingress", name, "-n", namespace, "--subresource", "status", "--type", "merge", "-p", address)
 }
 
 func NoFaults(t *testing.T, c *testcluster.Cluster) error {
