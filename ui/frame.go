@@ -130,6 +130,10 @@ func (m *Model) drawPane(a draw.Area, r draw.Rect, p pane.Pane, frame paneFrame)
 			state[0].Style, why = theme.Warn, safe.String(st.Why)
 		}
 	}
+	if reach := safe.String("(" + t.Reach + ") "); t.Reach != "" && t.Scope.Width()+reach.Width()+draw.SpansWidth(state) < room {
+		title = append(title, draw.Span{Text: reach, Style: theme.Dim})
+		room -= reach.Width()
+	}
 	if !t.Scope.IsEmpty() {
 		const least = 8
 		name = append(name, draw.Span{Text: safe.Lit(" ")}, draw.Span{Text: draw.Apart(t.Scope, nil, max(least, room-draw.SpansWidth(state)-1)), Style: theme.Strong})

@@ -17,6 +17,9 @@ import (
 const (
 	earlierIntent keymap.Intent = "global.time-back"
 	laterIntent   keymap.Intent = "global.time-forward"
+
+	previousChangeIntent keymap.Intent = "global.change-back"
+	nextChangeIntent     keymap.Intent = "global.change-forward"
 )
 
 func timeKeys() []globalKey {
@@ -29,6 +32,8 @@ func timeKeys() []globalKey {
 		{laterIntent, ">", "1m later", stepBy(time.Minute)},
 		{earlierIntent + "-short", ",", "10s earlier", stepBy(-10 * time.Second)},
 		{laterIntent + "-short", ".", "10s later", stepBy(10 * time.Second)},
+		{previousChangeIntent, "{", "previous change", func(m *Model) tea.Cmd { return m.stepToChange(-1) }},
+		{nextChangeIntent, "}", "next change", func(m *Model) tea.Cmd { return m.stepToChange(1) }},
 	}
 }
 
@@ -41,6 +46,15 @@ func (m *Model) step(by time.Duration) tea.Cmd {
 	}
 
 	return m.travel(m.focused(), pane.TravelMsg{To: moment.Target{Step: by}})
+}
+
+// stepToChange moves to the previous or the next change in the focused pane's namespaces.
+func (m *Model) stepToChange(direction int) tea.Cmd {
+	if m.pane() == nil || m.going != nil && m.going.travels {
+		return nil
+	}
+
+	return m.travel(m.focused(), pane.TravelMsg{To: moment.Target{Change: direction, Namespace: m.pane().Ref().Namespace}})
 }
 
 // travel carries out :at, a step in time, or a key that opens a view in the past.
@@ -141,5 +155,5 @@ func (m *Model) timeHints() []keymap.Intent {
 		return nil
 	}
 
-	return []keymap.Intent{earlierIntent, laterIntent}
+	return []keymap.Intent{earlierIntent, laterIntent, previousChangeIntent, nextChangeIntent}
 }

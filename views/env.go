@@ -13,6 +13,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/analysis/airflow"
 	"fathom/analysis/outage"
+	"fathom/analysis/timeline"
 	"fathom/backup"
 	"fathom/cluster"
 	"fathom/internal/config/k9s"
@@ -79,6 +80,7 @@ type Env struct {
 	Sessions pane.Sessions  // what goes on behind the panes of this context
 	Scans    keys.SpaceScans
 	Tasks    airflow.Seen
+	Inferred timeline.Inferred
 	meters   *metrics.Meters
 	metered  sync.Once
 	Forwards *forward.Forwards // the catalog makes them

@@ -46,7 +46,7 @@ func (e *Env) openState(open func(owner *run.Group) (*stored.Chooser, error)) (*
 	options := watchers.Options{Saved: origin.Saved, Thrift: &e.Thrift}
 	if d := origin.Dump(); d != nil { // it may have no Namespace objects
 		options.FallbackNamespaces = d.Namespaces
-	} else if origin.Estimate != nil { // the API server may forbid lists of all namespaces
+	} else if origin.Estimate != nil && !origin.IsKept() { // the API server may forbid lists of all namespaces
 		options.FallbackNamespaces = watchers.Named(present.Cluster.Identity().Namespace)
 	}
 

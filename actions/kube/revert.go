@@ -7,6 +7,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/diff/edits"
+	"fathom/internal/mask"
 )
 
 // RevertID is the ID of the action that [Revert] returns.
@@ -31,6 +32,11 @@ func Revert(t actions.Target, before, after *unstructured.Unstructured) (actions
 	undo := undoOf(t, "", before, after, edits.Between(before.Object, after.Object))
 	undo.Action = EditObject().ID
 
+	for _, edit := range undo.Edits {
+		if !edit.Lost && hasMask(edit) {
+			undo.Lost = append(undo.Lost, edit.Field())
+		}
+	}
 	if len(undo.Lost) > 0 {
 		return actions.Action{}, actions.Refuse("cannot revert: %s is masked", strings.Join(undo.Lost, ", "))
 	}
@@ -44,6 +50,11 @@ func Revert(t actions.Target, before, after *unstructured.Unstructured) (actions
 	}
 
 	return revert(*undo), nil
+}
+
+// hasMask reports whether an edit is between versions that were masked when they were recorded.
+func hasMask(edit edits.Edit) bool {
+	return mask.Marked(edit.Field()) || len(mask.RedactedFields(map[string]any{"was": edit.Was, "is": edit.Is})) > 0
 }
 
 func revert(undo actions.Undo) actions.Action {

@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/cluster"
+	"fathom/internal/coverage"
 	"fathom/internal/diff/changes"
 	"fathom/internal/diff/edits"
 	"fathom/internal/figure"
@@ -111,7 +112,7 @@ func States(ctx context.Context, g *run.Group, states [2]watchers.Origin, select
 		hub := watchers.NewHubOf(g, origin, watchers.Options{})
 		defer hub.Close()
 		s.reader = hub
-		_, s.stored = origin.(*stored.Origin)
+		s.origin, s.stored = origin.(*stored.Origin)
 		known, err := s.reader.Resources(ctx)
 		if err != nil {
 			return err
@@ -122,6 +123,9 @@ func States(ctx context.Context, g *run.Group, states [2]watchers.Origin, select
 		if s.dump = dumpOf(origin); s.dump != nil {
 			s.cluster = cmp.Or(s.cluster, types.UID(s.dump.ClusterUID))
 			p.Unread = append(p.Unread, describeProblems(origin, s.dump)...)
+		}
+		if s.origin.IsKept() && s.cluster == "" {
+			s.cluster = types.UID(stored.ClusterUID(ctx, origin))
 		}
 		s.has = map[string]cluster.Resource{}
 		for _, r := range known.List {
@@ -190,8 +194,9 @@ type side struct {
 	reader  watchers.Reader
 	has     map[string]cluster.Resource
 	stored  bool
-	dump    *dump.Dump // nil unless it is one
-	cluster types.UID  // of kube-system; may be empty
+	origin  *stored.Origin // nil unless it is stored
+	dump    *dump.Dump     // nil unless it is one
+	cluster types.UID      // of kube-system; may be empty
 }
 
 // mayHave is false if the selection is one namespace, which does not exist.
@@ -212,8 +217,10 @@ type objects struct {
 	oneCluster bool
 	sealed     error            // they are encrypted, so the essences are nil
 	versions   map[name]version // of Secrets
-	unknown    func(name) bool  // whether a missing object may have existed; nil if all were read
-	leftOut    error            // names the objects whose version a history lacks
+	writes     map[name]version // of all objects; nil for a dump, which may have been edited
+	stored     bool
+	unknown    func(name) bool // whether a missing object may have existed; nil if all were read
+	leftOut    error           // names the objects whose version a history lacks
 }
 
 func (all objects) isAbsent(n name) bool {
@@ -221,15 +228,28 @@ func (all objects) isAbsent(n name) bool {
 	return !found && (all.unknown == nil || !all.unknown(n))
 }
 
+// isSameWrite reports whether nobody wrote an object between two states. It may still look different, because an API server
+// defaults and prunes what it reads from etcd.
+func (all objects) isSameWrite(other objects, n name) bool {
+	write := all.writes[n]
+	return all.stored != other.stored && write.uid != "" && write.resourceVersion != "" && write == other.writes[n]
+}
+
 func (s *side) read(ctx context.Context, r cluster.Resource, selection string, other *side) (all objects, err error) {
 	full := r.FullName()
 	own, has := s.has[full]
 	all = objects{as: r.GVR(), essences: map[name][]byte{}, withPorts: map[name][]byte{}, oneCluster: s.cluster != "" && s.cluster == other.cluster}
 	all.versions = map[name]version{}
+	if all.stored = s.stored; s.dump == nil {
+		all.writes = map[name]version{}
+	}
 	take := func(o *unstructured.Unstructured) {
 		if !manifests.Remade(full, o) && (r.Namespaced || watchers.Selects(selection, o.GetName())) {
 			n := name{o.GetNamespace(), o.GetName()}
 			all.essences[n] = essence(manifests.WithoutAllocatedPorts(o), all.oneCluster)
+			if all.writes != nil {
+				all.writes[n] = version{o.GetUID(), o.GetResourceVersion()}
+			}
 			switch full {
 			case "services":
 				all.withPorts[n] = essence(o, all.oneCluster)
@@ -245,13 +265,14 @@ func (s *side) read(ctx context.Context, r cluster.Resource, selection string, o
 		all.unknown, err = readDump(ctx, s.dump, r, selection, take)
 		return all, err
 	}
-	if _, both := other.has[full]; has && !both && other.stored && other.dump == nil && !s.stored && !scheme.Scheme.IsGroupRegistered(r.Group) {
+	if _, both := other.has[full]; has && !both && other.stored && other.dump == nil && !other.origin.IsKept() && !s.stored && !scheme.Scheme.IsGroupRegistered(r.Group) {
 		crd := s.reader.Get(ctx, stored.Definitions, "", full)
 		if crd.Unknown() {
 			return all, crd.Err
 		}
 		has = crd.Found() // an aggregated API server keeps its objects elsewhere
 	}
+	has = has || s.origin.IsKept()                                     // its list says whether the resource was not served, or not collected
 	if !has && s.stored && !scheme.Scheme.IsGroupRegistered(r.Group) { // a CRD that cannot be read hides its objects
 		if crd := s.reader.Get(ctx, stored.Definitions, "", full); crd.Unknown() {
 			return all, crd.Err
@@ -269,13 +290,21 @@ func (s *side) read(ctx context.Context, r cluster.Resource, selection string, o
 	}
 	if full == "pods" || full == "replicasets.apps" { // there are very many, and nearly all have a controller
 		err = s.eachOwnerless(ctx, r, within, take)
-	} else if err = s.list(ctx, all.as, within, watchers.AsObjects(take)); apierrors.IsNotFound(err) && own.Version != r.Version {
+	} else if err = s.list(ctx, all.as, within, watchers.AsObjects(take)); apierrors.IsNotFound(err) && own.Name != "" && own.Version != r.Version {
 		all.as = own.GVR()
 		err = s.list(ctx, all.as, within, watchers.AsObjects(take))
 	}
 	if _, sealed := errors.AsType[*stored.EncryptedError](err); sealed {
 		all.sealed = err
 		err = s.list(ctx, all.as, within, watchers.AsMetas(func(m *kinds.Meta) { all.essences[name{m.Namespace, m.Name}] = nil }))
+	}
+	if s.origin.IsKept() && apierrors.IsNotFound(err) {
+		return all, nil
+	}
+	if s.origin.IsKept() && errors.Is(err, coverage.ErrNotCollected) {
+		covered := coverage.CoveredBy(err)
+		all.unknown = func(n name) bool { return !covered.Has(n.namespace) }
+		return all, nil
 	}
 	if errors.Is(err, stored.ErrOlderThanWAL) {
 		all.leftOut = err
@@ -320,6 +349,8 @@ func between(ctx context.Context, of cluster.Resource, a, b objects, redaction r
 		case was == nil || ok && is == nil: // encrypted; the other state may have left it out as a controller's
 		case b.isAbsent(n):
 			add(n, Removed)
+		case ok && a.isSameWrite(b, n):
+			counts.Same++
 		case ok:
 			versions := [2]version{a.versions[n], b.versions[n]}
 			pair := redaction.align([2][]byte{was, is}, versions)

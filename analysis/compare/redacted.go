@@ -24,7 +24,7 @@ func redactionOf(sides [2]side) redaction {
 	a, b := sides[0], sides[1]
 
 	return redaction{
-		inState:     [2]bool{a.dump != nil, b.dump != nil},
+		inState:     [2]bool{a.origin.IsMasked(), b.origin.IsMasked()},
 		twoClusters: a.cluster != "" && b.cluster != "" && a.cluster != b.cluster,
 	}
 }

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -10,67 +11,164 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"fathom/analysis/revisions"
+	"fathom/analysis/timeline"
 	"fathom/cluster"
 	"fathom/internal/diff/changes"
 	"fathom/internal/figure"
 	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
-// readOlder reads changes that etcd no longer has, or all changes if it has none: from the controllers' revisions of the pod template,
-// the journal, and managedFields. why begins the note that the user sees, and says why these are needed.
+// maxSkew is how much the times of the same change can differ between etcd and another source.
+const maxSkew = 2 * time.Second
+
+// readOlder takes the changes that etcd no longer has, or all if it has none, from the object's timeline. why begins the
+// note that the user sees, and says why these are needed.
 func (p *Reader) readOlder(ctx context.Context, why string) error {
 	p.Reach.All, p.Reach.Note, p.older = true, why+" changes are unavailable.", nil
-	oldest := p.oldest()
-	var o *unstructured.Unstructured
-	switch {
-	case oldest == nil:
-		var err error
-		if o, err = p.current(ctx); err != nil {
-			return err
-		}
-	case oldest.Object == nil: // not an object, or encrypted
-		return nil
-	default:
-		o = &unstructured.Unstructured{Object: oldest.Object}
-	}
-	p.Object.Kind, p.Object.UID = o.GetKind(), string(o.GetUID())
-	p.Object.GVR.Version = o.GroupVersionKind().Version
 
-	var all []*Change
-	if at := o.GetCreationTimestamp(); !at.IsZero() {
-		c := p.newChange("created", fromCreation, "metadata", at.UTC())
-		c.What = []string{"created"}
-		all = append(all, c)
+	var object *unstructured.Unstructured
+	var err error
+
+	switch oldest := p.oldest(); {
+	case oldest == nil:
+		object, err = p.current(ctx)
+	case oldest.Object == nil && len(p.from.Kept) == 0: // not an object, or encrypted
+		return nil
+	case oldest.Object != nil:
+		object = &unstructured.Unstructured{Object: oldest.Object}
 	}
-	var from, unread []string
-	for _, s := range []struct {
-		name string
-		read func(context.Context, *unstructured.Unstructured) ([]*Change, error)
-	}{{"its " + keptIn(o) + "s", p.readRollouts}, {"fathom's journal", p.readJournal}} {
-		some, err := s.read(ctx, o)
-		if err != nil {
-			unread = append(unread, fmt.Sprintf(" Cannot read %s: %s.", s.name, cluster.Explain(err)))
-		}
-		some = slices.DeleteFunc(some, p.isInEtcd)
-		if len(some) > 0 {
-			from = append(from, s.name)
-		}
-		all = append(all, some...)
+
+	excerpt := timeline.NewExcerpt(time.Time{})
+	unread := ""
+	if object != nil {
+		p.Object.Kind, p.Object.UID = object.GetKind(), string(object.GetUID())
+		p.Object.GVR.Version = object.GroupVersionKind().Version
+		unread = p.infer(ctx, excerpt, object)
 	}
-	for _, c := range p.lastWrites(o) {
-		isOldest := oldest != nil && oldest.By.Subresource != "status" && c.Manager == oldest.By.Manager && c.at.Equal(oldest.By.At)
-		isDated := c.vague && slices.ContainsFunc(all, func(o *Change) bool { return o.Manager == c.Manager }) // by the journal
-		if !isOldest && !isDated {
-			all = append(all, c)
-		}
+
+	name := kinds.ObjectName{Group: p.Object.GVR.Group, Kind: p.Object.Kind, Namespace: p.Object.Namespace, Name: p.Object.Name}
+	if excerpt.AddKept(ctx, p.from.Kept, name) {
+		unread += " The collected history has gaps; see :timeline."
 	}
-	if oldest != nil {
-		all = append(all, p.oldestChange(oldest))
+
+	entries := slices.DeleteFunc(excerpt.Entries(), p.isInEtcd)
+	if len(entries) == 0 && object == nil {
+		return err
 	}
-	p.older = merge(all)
-	p.Reach.Note = fmt.Sprintf("%s changes come from %s and may be incomplete.%s", why, listed(append(from, "managedFields")), strings.Join(unread, ""))
+
+	p.arrangeOlder(entries, object)
+	p.Reach.Note = fmt.Sprintf("%s changes come from %s and may be incomplete.%s", why, describeSources(entries), unread)
+
 	return nil
+}
+
+func (p *Reader) resource() kinds.Resource {
+	return kinds.Resource{GVR: p.Object.GVR, Kind: p.Object.Kind}
+}
+
+// infer returns sentences on the sources that it could not read.
+func (p *Reader) infer(ctx context.Context, excerpt *timeline.Excerpt, object *unstructured.Unstructured) (unread string) {
+	excerpt.AddMetadata(p.resource(), object)
+
+	if p.from.Hub != nil {
+		if err := excerpt.AddRollouts(ctx, p.from.Hub, p.resource(), object, nil); err != nil {
+			unread += fmt.Sprintf(" Cannot read its %ss: %s.", revisions.KeptIn(object), cluster.Explain(err))
+		}
+	}
+	if p.from.Journal == nil {
+		return unread
+	}
+
+	events, err := p.from.Journal(ctx, p.Object.UID)
+	if err != nil {
+		unread += fmt.Sprintf(" Cannot read fathom's journal: %s.", cluster.Explain(err))
+	}
+
+	for _, event := range events {
+		if status := event.ResponseStatus; status != nil && status.Status != "Failure" {
+			excerpt.AddJournal(p.resource(), timeline.JournalRecord{
+				ID: event.AuditID, At: event.RequestReceivedTimestamp.Time, User: event.User.Username,
+				Namespace: p.Object.Namespace, Name: p.Object.Name, UID: p.Object.UID,
+				Title: event.Verb, Message: status.Message,
+			})
+		}
+	}
+
+	return unread
+}
+
+// arrangeOlder makes rows of entries, of the writes without a time, and of the oldest revision in etcd.
+func (p *Reader) arrangeOlder(entries []*timeline.Entry, object *unstructured.Unstructured) {
+	for _, entry := range slices.Backward(entries) {
+		p.older = append(p.older, p.changeOfEntry(entry))
+	}
+
+	if object != nil {
+		for _, entry := range timeline.UndatedWrites(p.resource(), object) {
+			isDated := slices.ContainsFunc(entries, func(other *timeline.Entry) bool { return other.Manager == entry.Manager })
+			if !isDated {
+				undated := p.changeOfEntry(entry)
+				undated.at, undated.vague = object.GetCreationTimestamp().Add(1), true // some time after the creation
+				p.insertOlder(undated)
+			}
+		}
+	}
+
+	oldest := p.oldest()
+	if oldest == nil {
+		return
+	}
+
+	first := p.oldestChange(oldest)
+	same := slices.IndexFunc(p.older, func(c *Change) bool {
+		if c.Entry.Revision != 0 {
+			return c.Entry.Revision == oldest.Revision
+		}
+
+		isThen := !c.vague && c.at.Sub(first.at).Abs() <= maxSkew || c.Entry.At.Equal(oldest.By.At)
+		return first.Updates == 0 && isThen && cmp.Or(c.Manager, first.Manager) == first.Manager
+	})
+
+	switch {
+	case same < 0:
+		p.insertOlder(first)
+	case p.older[same].Entry.Source == timeline.FromManagedFields: // etcd knows as much, and has the version
+		p.older[same] = first
+	}
+}
+
+func (p *Reader) insertOlder(change *Change) {
+	i := slices.IndexFunc(p.older, func(other *Change) bool { return !other.at.After(change.at) })
+	if i < 0 {
+		i = len(p.older)
+	}
+
+	p.older = slices.Insert(p.older, i, change)
+}
+
+func describeSources(entries []*timeline.Entry) string {
+	var names []string
+
+	for _, source := range []struct {
+		timeline.Source
+		name string
+	}{
+		{timeline.FromEtcd, "the collected history"},
+		{timeline.FromWatch, "the collected history"},
+		{timeline.FromRecording, "the recording"},
+		{timeline.FromReplicaSets, "its ReplicaSets"},
+		{timeline.FromControllerRevisions, "its ControllerRevisions"},
+		{timeline.FromJournal, "fathom's journal"},
+	} {
+		if slices.ContainsFunc(entries, func(entry *timeline.Entry) bool { return entry.Source == source.Source }) {
+			names = append(names, source.name)
+		}
+	}
+
+	return listed(append(slices.Compact(names), "managedFields"))
 }
 
 // listed joins words as in "a, b and c".
@@ -103,20 +201,27 @@ func (p *Reader) current(ctx context.Context) (*unstructured.Unstructured, error
 	return u, nil
 }
 
-// isInEtcd reports whether a change from another source is also among the revisions that etcd has.
-func (p *Reader) isInEtcd(c *Change) bool {
+// isInEtcd reports whether an entry is also among the revisions that etcd has with their predecessors.
+func (p *Reader) isInEtcd(entry *timeline.Entry) bool {
 	oldest := p.oldest()
-	if oldest == nil {
+
+	switch {
+	case oldest == nil:
 		return false
-	}
-	if c.at.After(oldest.At.Add(maxSkew)) {
+	case entry.Revision != 0:
+		return slices.ContainsFunc(p.revisions, func(r keys.Revision) bool { return r.Revision == entry.Revision && !r.First })
+	case entry.Source == timeline.FromMetadata, entry.Source == timeline.FromManagedFields: // they are the oldest version's
+		return false
+	case entry.At.After(oldest.At.Add(maxSkew)):
 		return true
 	}
+
 	return slices.ContainsFunc(p.revisions, func(r keys.Revision) bool {
-		if r.Changed == nil || !c.vague && r.At.Sub(c.at).Abs() > maxSkew {
+		if r.Changed == nil || !entry.Estimated && r.At.Sub(entry.At).Abs() > maxSkew {
 			return false
 		}
-		return c.Manager != "" && c.Manager == r.By.Manager || c.template && strings.Contains(strings.Join(r.Changed.What, ", "), c.Text())
+
+		return entry.User != "" && entry.Manager == r.By.Manager || strings.Contains(strings.Join(r.Changed.What, ", "), entry.What())
 	})
 }
 
@@ -130,105 +235,66 @@ func (p *Reader) oldestChange(r *keys.Revision) *Change {
 	}
 	for _, e := range changes.Entries(r.Object) {
 		if e.Manager == r.By.Manager && e.At.Equal(r.By.At) {
-			c.What, c.template = []string{owned(e.Fields())}, e.Template()
+			fields := e.Fields()
+			c.What = []string{owned(fields, len(fields))}
 		}
 	}
 	return c
 }
 
-// owned describes the last write of a manager by the fields that it owns since then.
-func owned(all []string) string {
+// owned describes the last write of a manager by the first of the fields that it owns since then.
+func owned(first []string, count int) string {
 	const most = 3
-	if len(all) == 0 {
+	if count == 0 {
 		return "last write"
 	}
-	s := "changed " + strings.Join(all[:min(most, len(all))], ", ")
-	if n := len(all) - most; n > 0 {
+	s := "changed " + strings.Join(first[:min(most, len(first))], ", ")
+	if n := count - most; n > 0 {
 		s += " and " + figure.Count(n) + " more"
 	}
 	return s
 }
 
-// lastWrites returns the last write of each field manager, except to the status.
-func (p *Reader) lastWrites(o *unstructured.Unstructured) (out []*Change) {
-	for _, e := range changes.Entries(o.Object) {
-		if e.Subresource == "status" {
-			continue
-		}
-		fields := e.Fields()
-		if len(fields) == 0 {
-			continue
-		}
-		c := p.newChange("manager "+e.Manager+" "+e.Operation+" "+e.Subresource, fromManagers, "managedFields", e.At)
-		if e.At.IsZero() {
-			c.at, c.vague = o.GetCreationTimestamp().UTC().Add(1), true // some time after the creation
-		}
-		c.What, c.Manager, c.template = []string{owned(fields)}, e.Manager, e.Template()
-		c.By.Operation, c.By.Subresource = e.Operation, e.Subresource
-		c.Fields = fields
-		out = append(out, c)
+// changeOfEntry returns a row for a change that is not among etcd's revisions.
+func (p *Reader) changeOfEntry(entry *timeline.Entry) *Change {
+	c := &Change{
+		NamedRow: feed.NamedRow{UID: entry.Key, Name: entry.Key},
+		Entry:    entry, In: p.Object, at: entry.At.UTC(),
+		What: []string{entry.What()}, Manager: entry.Manager, with: entry.User, Source: string(entry.Source),
 	}
-	return out
+
+	switch {
+	case entry.Source.HasVersions():
+		c.Revision.Revision = entry.Revision
+		c.Deleted = entry.Type == timeline.Deletion && entry.After == nil
+	case entry.Record != nil:
+		c.What = []string{entry.Record.Message}
+	case entry.Write != nil:
+		c.What = []string{owned(entry.Write.Fields, entry.Write.Count)}
+		c.By.Operation, c.By.Subresource = entry.Write.Operation, entry.Write.Subresource
+	case entry.Template != nil:
+		c.describeRollout(entry.Template)
+	}
+
+	return c
 }
 
-// readJournal returns what fathom did to the object.
-func (p *Reader) readJournal(ctx context.Context, o *unstructured.Unstructured) (out []*Change, err error) {
-	if p.from.Journal == nil {
-		return nil, nil
-	}
-	events, err := p.from.Journal(ctx, string(o.GetUID()))
-	for _, e := range events {
-		if e.ResponseStatus == nil || e.ResponseStatus.Status == "Failure" {
-			continue
-		}
-		c := p.newChange("journal "+e.AuditID, fromJournal, "journal", e.RequestReceivedTimestamp.Time)
-		c.What, c.Manager, c.with, c.template = []string{e.ResponseStatus.Message}, "fathom", e.User.Username, e.Verb == "patch" && e.ObjectRef.Subresource == ""
-		c.Event = &e
-		out = append(out, c)
-	}
-	return out, err
-}
+func (c *Change) describeRollout(template *timeline.TemplateRevision) {
+	c.In = template.In
+	c.vague = template.Undated && c.Entry.Estimated
 
-// newChange returns a row for a change that is not from etcd.
-func (p *Reader) newChange(id string, rank int, source string, at time.Time) *Change {
-	return &Change{NamedRow: feed.NamedRow{UID: id, Name: id}, rank: rank, Source: source, at: at, In: p.Object}
-}
+	c.Source = fmt.Sprint("revision ", template.Number)
+	if template.In.Kind == "ReplicaSet" {
+		c.Source = fmt.Sprint("ReplicaSet ", template.Number)
+	}
 
-// readRollouts returns the changes of a workload's pod template that its controller has kept.
-func (p *Reader) readRollouts(ctx context.Context, o *unstructured.Unstructured) (out []*Change, err error) {
-	if p.from.Hub == nil || !hasRevisions(p.Object.GVR) {
-		return nil, nil
+	if c.Entry.Before == nil {
+		c.What = []string{"pod template changed"}
 	}
-	all, err := Revisions(ctx, p.from.Hub, o)
-	for _, r := range rollouts(everyUse(all)) {
-		if r.From == nil && r.Number == 1 {
-			continue // the template that the workload was created with
-		}
-		source := fmt.Sprint("revision ", r.Number)
-		if r.In.Kind == "ReplicaSet" {
-			source = fmt.Sprint("ReplicaSet ", r.Number)
-		}
-		c := p.newChange(fmt.Sprintf("%s at %d", r.In.Name, r.Number), fromTemplates, source, r.At)
-		c.vague, c.template, c.Rollout, c.In = r.Back, true, &r, r.In
-		if r.From != nil {
-			c.What = changes.Between(withCause(*r.From), withCause(r.Revision), ctx.Err).What
-		}
-		switch {
-		case r.Back:
-			c.What = append(c.What, "rolled back")
-		case len(c.What) == 0:
-			c.What = []string{"pod template changed"}
-		}
-		out = append(out, c)
+	if template.Cause != "" {
+		c.What = append(c.What, "cause: "+template.Cause)
 	}
-	return out, err
-}
-
-// withCause returns a workload that consists only of a pod template and the cause of its last change.
-func withCause(r Revision) map[string]any {
-	out := WithTemplate("", r.Template)
-	if r.Cause() != "" {
-		out["metadata"] = map[string]any{"annotations": map[string]any{changes.Cause: r.Cause()}}
+	if template.Rollback {
+		c.What = append(c.What, "rolled back")
 	}
-	return out
 }

@@ -1,7 +1,8 @@
+// Package history lists the versions of one object or etcd key: each revision that etcd has, and before those the entries
+// of its timeline.
 package history
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,8 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/actions/journal"
+	"fathom/analysis/revisions"
+	"fathom/analysis/timeline"
 	"fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
@@ -21,6 +24,8 @@ import (
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
+	"fathom/watchers/stored"
+	"fathom/watchers/versions"
 )
 
 const (
@@ -28,10 +33,15 @@ const (
 	MaxRevisions = 20_000 // revisions kept in memory, about 5 MB
 )
 
+// Object identifies an object.
+type Object = revisions.Object
+
 // Sources are what a history is read from. Each may be nil.
 type Sources struct {
 	Keys    *keys.Reader
 	Hub     *watchers.Hub
+	Origin  *stored.Origin // that of the keys; it dates their revisions
+	Kept    []*versions.Store
 	Journal func(ctx context.Context, uid string) ([]journal.Event, error) // what fathom did to an object
 }
 
@@ -147,7 +157,7 @@ func (p *Reader) finish(ctx context.Context, end keys.HistoryEnd) error {
 		}
 	case oldest.First:
 		since := fmt.Sprintf("revision %d", end.Compacted)
-		if at := p.keys.TimeOf(ctx, end.Compacted); !at.IsZero() {
+		if at := p.timeOf(ctx, end.Compacted); !at.IsZero() {
 			since = at.Local().Format("15:04")
 		}
 		return p.readOlder(ctx, "etcd was compacted up to "+since+". Older")
@@ -164,11 +174,19 @@ func (p *Reader) addTimes(ctx context.Context, all []keys.Revision) {
 	}
 	for i := range all {
 		if r := &all[i]; r.At.IsZero() {
-			if r.At = p.keys.TimeOf(ctx, r.Revision); r.At.IsZero() { // then older revisions have none either
+			if r.At = p.timeOf(ctx, r.Revision); r.At.IsZero() { // then older revisions have none either
 				return
 			}
 		}
 	}
+}
+
+func (p *Reader) timeOf(ctx context.Context, revision int64) time.Time {
+	if p.from.Origin == nil {
+		return time.Time{}
+	}
+
+	return p.from.Origin.Written(ctx, revision)
 }
 
 // oldest returns the oldest revision that etcd still has, or nil if it has none.
@@ -218,22 +236,17 @@ type Change struct {
 	sort    string // what kind of minor update, such as "status update"
 	Base    int64  // the revision to compare with; 0 means the previous one
 
-	rank     int  // of the source; see fromCreation
-	template bool // the pod template changed
-
-	// Where to find more. A change from etcd has Reader and Key. Others have In, and at most one of the rest.
-	Reader  *keys.Reader
-	Key     string
-	In      Object // the object itself, or the one that keeps its pod template
-	Rollout *Rollout
-	Event   *journal.Event
-	Fields  []string // those that its field manager has owned since
+	// Where to find more. A change from etcd has Reader and Key, and others have Entry and In.
+	Reader *keys.Reader
+	Key    string
+	Entry  *timeline.Entry
+	In     Object // the object itself, or the one that keeps its pod template
 }
 
 // changeOf returns the row of a revision.
 func (p *Reader) changeOf(r *keys.Revision) *Change {
 	id := strconv.FormatInt(r.Revision, 10)
-	c := &Change{NamedRow: feed.NamedRow{UID: id, Name: id}, Revision: *r, at: r.At, Source: "etcd " + id, rank: fromEtcd}
+	c := &Change{NamedRow: feed.NamedRow{UID: id, Name: id}, Revision: *r, at: r.At, Source: "etcd " + id}
 	c.Object, c.Reader, c.Key = nil, p.keys, p.key
 	if !r.SameBy {
 		c.Manager = r.By.Manager
@@ -309,41 +322,5 @@ func (c *Change) Author() string {
 	return s
 }
 
-// The ranks of sources. If several know the same change, the row is that of the lowest rank.
-const (
-	fromCreation = iota
-	fromTemplates
-	fromJournal
-	fromEtcd
-	fromManagers
-)
-
-// maxSkew is how much the times of the same change can differ between two sources.
-const maxSkew = 2 * time.Second
-
-// merge sorts changes from several sources, newest first, and joins those that are the same.
-func merge(all []*Change) []*Change {
-	slices.SortStableFunc(all, func(a, b *Change) int { return cmp.Or(b.at.Compare(a.at), cmp.Compare(a.rank, b.rank)) })
-	var out []*Change
-next:
-	for _, c := range all {
-		for i := len(out) - 1; i >= 0 && out[i].at.Sub(c.at) <= maxSkew; i-- {
-			if o := out[i]; o.isSame(c) {
-				if c.rank < o.rank {
-					o, c = c, o
-				}
-				o.Manager, o.with = cmp.Or(o.Manager, c.Manager), cmp.Or(o.with, c.with)
-				out[i] = o
-				continue next
-			}
-		}
-		out = append(out, c)
-	}
-	return out
-}
-
-// isSame reports whether two sources describe the same change.
-func (c *Change) isSame(o *Change) bool {
-	return c.rank != o.rank && !c.vague && !o.vague && (c.Manager == "" || o.Manager == "" || c.Manager == o.Manager) &&
-		(c.template == o.template || c.rank == fromCreation || o.rank == fromCreation)
-}
+// NotBefore is like When, but for a change without a time it returns the one by which it is sorted.
+func (c *Change) NotBefore() time.Time { return c.at }

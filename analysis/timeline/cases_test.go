@@ -215,7 +215,7 @@ func render(timeline *Timeline, fault time.Time) string {
 		}
 
 		fmt.Fprintf(&text, "%s%s %s %s/%s | %s | %s | %s", indent, at, entry.Type, entry.Object.Kind, entry.Object.Name,
-			entry.Summary, entry.Manager, entry.Source)
+			entry.Summary, entry.Author(), entry.Source)
 		if entry.Before != nil && entry.After != nil {
 			text.WriteString(" | diff")
 		}

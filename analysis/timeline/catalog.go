@@ -7,7 +7,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/cluster"
+	"fathom/watchers/collect"
 	"fathom/watchers/kinds"
+	"fathom/watchers/versions"
 )
 
 // catalog has the resources that a cluster serves.
@@ -43,14 +45,11 @@ func (c catalog) resourceOf(gvr schema.GroupVersionResource) kinds.Resource {
 	return kinds.Resource{GVR: gvr, Kind: gvr.Resource}
 }
 
-// commonResources are read first and most often, because most incidents begin with a change of one.
-var commonResources = []string{
-	"deployments.apps", "statefulsets.apps", "daemonsets.apps", "configmaps", "secrets", "services", "nodes",
+func isCommon(resource kinds.Resource) bool {
+	return collect.IsCommon(resource.GVR.GroupResource().String())
 }
 
-func isCommon(resource kinds.Resource) bool {
-	return slices.Contains(commonResources, resource.GVR.GroupResource().String())
-}
+func isNoise(resource schema.GroupResource) bool { return versions.IsNoise(resource.String()) }
 
 func readOrder(resource kinds.Resource) int {
 	if isCommon(resource) {

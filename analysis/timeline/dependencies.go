@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -127,6 +128,10 @@ func (f *dependencyFinder) addWithDependencies(ctx context.Context, name kinds.O
 		f.addPolicies(ctx, name)
 	}
 
+	for _, route := range routesOf(object) { // also if the Service is gone, which may be the cause
+		f.addWithDependencies(ctx, refs.Service(cmp.Or(route.Namespace, name.Namespace), route.Service))
+	}
+
 	if name.Group == "" && name.Kind == "Service" {
 		f.addBackends(ctx, object)
 	}
@@ -136,6 +141,21 @@ func (f *dependencyFinder) addWithDependencies(ctx context.Context, name kinds.O
 	if owner := controllerOf(object); owner.Kind != "" {
 		f.addWithDependencies(ctx, owner)
 	}
+}
+
+// routesOf returns the ways to Services that an Ingress, an HTTPRoute or the like defines.
+func routesOf(object *unstructured.Unstructured) []kinds.Route {
+	if object.GroupVersionKind().GroupKind().String() != "Ingress.networking.k8s.io" {
+		return refs.ObjectOf(kinds.Resource{}, object, "").Routes
+	}
+
+	value, _ := object.MarshalJSON() // it was decoded
+	row, err := kinds.Of(kinds.Ingresses()).Decode(kinds.NewProjector(), value)
+	if err != nil {
+		return nil
+	}
+
+	return row.(*kinds.IngressRow).ToServices
 }
 
 func (f *dependencyFinder) addReferences(ctx context.Context, object *unstructured.Unstructured) {

@@ -1,16 +1,19 @@
-// Package timeline lists what changed in a cluster. It combines etcd's history, which has every version, with what the
-// current objects still show: managedFields, ReplicaSets, statuses and events. A change that several sources know is
-// listed once.
+// Package timeline lists what changed in a cluster. It combines the histories that have every version, etcd's and the one
+// that fathom collects, with what the current objects still show: managedFields, ReplicaSets, statuses and events. A change
+// that several sources know is listed once.
 package timeline
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/revisions"
 	"fathom/watchers/kinds"
+	"fathom/watchers/versions"
 )
 
 // Type says what happened. The values appear in JSON.
@@ -42,6 +45,8 @@ type Source string
 // The sources.
 const (
 	FromEtcd                Source = "etcd"
+	FromWatch               Source = "watch"
+	FromRecording           Source = "recording"
 	FromReplicaSets         Source = "ReplicaSet"
 	FromControllerRevisions Source = "ControllerRevision"
 	FromMetadata            Source = "metadata"
@@ -50,6 +55,9 @@ const (
 	FromJournal             Source = "journal"
 	FromManagedFields       Source = "managedFields"
 )
+
+// HasVersions reports whether a source has seen the write itself, and does not infer it.
+func (s Source) HasVersions() bool { return s == FromEtcd || s == FromWatch || s == FromRecording }
 
 // Object identifies what an entry is about. GVR is zero for what is not an API object, such as an etcd member.
 type Object struct {
@@ -67,11 +75,23 @@ type Entry struct {
 	Object    Object
 	Summary   string
 	Manager   string // empty if unknown
+	User      string // known only for fathom's own changes
 	Source    Source
-	Revision  int64 // 0 unless etcd's history has the change
+	Revision  int64 // 0 unless a history has the change
 	Warning   bool
 
-	// Before and After are encoded and not masked. Each is nil if the version does not exist or is unknown.
+	// InEtcd means that etcd's history had the revision when it was read.
+	InEtcd bool
+	// Store is nil unless it has the change, under the time Stored.
+	Store  *versions.Store
+	Stored time.Time
+
+	// These are nil unless the change was inferred from them.
+	Template *TemplateRevision
+	Write    *Write
+	Record   *JournalRecord
+
+	// Before and After are encoded, and masked only if they are from a recording. Each is nil if the version does not exist or is unknown.
 	Before, After []byte
 	// Details say what is known besides the versions.
 	Details []string
@@ -85,15 +105,70 @@ type Entry struct {
 	opaque bool
 	// ownsTemplate means that the field manager owns a part of the pod template.
 	ownsTemplate bool
-	scaled       *replicaSetScaling
-	mergedKeys   []string // of the other reports of this change
+	// onlyTemplate means that Before and After have nothing but the pod template.
+	onlyTemplate bool
+	// ofData means that a ConfigMap's data may have changed, which is all that pods see of it.
+	ofData bool
+	// cordon means that a client has made a node schedulable or unschedulable.
+	cordon bool
+	// summarised is true if the entry may stand for several writes, because a list has found it.
+	summarised bool
+	// helmVersion is the resourceVersion of a Helm revision, whose status changes.
+	helmVersion int64
+	// delay moves the entry behind one with a lower revision and a later time.
+	delay      time.Duration
+	scaled     *replicaSetScaling
+	mergedKeys []string // of the other reports of this change
 }
+
+// TemplateRevision is a pod template that a controller has kept.
+type TemplateRevision struct {
+	Number   int64
+	In       revisions.Object
+	Cause    string // empty unless it differs from that of the revision before
+	Rollback bool
+	Undated  bool // the entry's time is only a lower bound
+}
+
+// Write is an entry of managedFields.
+type Write struct {
+	Operation, Subresource string
+	Fields                 []string // the first few of those that its manager owns
+	Count                  int
+}
+
+// Since returns the earliest time at which the change may have happened, or at which a gap began.
+func (e *Entry) Since() time.Time { return e.At.Add(-e.window) }
+
+// Author returns the field manager with its user, such as "fathom (ada)".
+func (e *Entry) Author() string {
+	if e.User == "" {
+		return e.Manager
+	}
+
+	return e.Manager + " (" + e.User + ")"
+}
+
+// Version returns the whole object before or after the change, or nil.
+func (e *Entry) Version(before bool) []byte {
+	switch {
+	case !e.Source.HasVersions() || e.onlyTemplate:
+		return nil
+	case before:
+		return e.Before
+	default:
+		return e.After
+	}
+}
+
+// What returns the summary without the word for its type.
+func (e *Entry) What() string { return strings.TrimPrefix(e.Summary, rolloutPrefix) }
 
 func (e *Entry) versionBytes() int { return len(e.Before) + len(e.After) }
 
 // Compare orders entries from the oldest to the newest. Times have whole seconds, so revisions break ties.
 func Compare(a, b *Entry) int {
-	return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Revision, b.Revision), cmp.Compare(a.Key, b.Key))
+	return cmp.Or(a.At.Add(a.delay).Compare(b.At.Add(b.delay)), cmp.Compare(a.Revision, b.Revision), cmp.Compare(a.Key, b.Key))
 }
 
 // clockSlack is how far the times of one change may differ between sources.

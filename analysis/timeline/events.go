@@ -61,6 +61,7 @@ func eventEntry(event *kinds.EventRow) *Entry {
 			Object:  objectNamed(kinds.ResourceOf(kinds.Nodes()), "", about.Name, ""),
 			Summary: nodeEventSummaries[event.Reason],
 			Warning: event.Reason == "NodeNotReady",
+			cordon:  event.Reason == "NodeNotSchedulable" || event.Reason == "NodeSchedulable",
 		}
 		if event.Reason == "RemovingNode" {
 			entry.Type = Deletion

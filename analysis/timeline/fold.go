@@ -37,7 +37,7 @@ func foldSteps(entries []*Entry) []*Entry {
 		case Rollout, Scaling, Creation, Deletion:
 			causes[name] = append(causes[name], entry)
 		case Update:
-			same := repeatedUpdate{name, entry.Manager, entry.Summary}
+			same := repeatedUpdate{name, entry.Author(), entry.Summary}
 			updates[same] = append(updates[same], entry)
 		default:
 			rows = append(rows, entry)
@@ -142,6 +142,8 @@ func newGroup(steps []*Entry, object Object, summary string) *Entry {
 		Object:    object,
 		Summary:   summary,
 		Manager:   first.Manager,
+		User:      first.User,
+		delay:     first.delay,
 		Source:    first.Source,
 		Revision:  first.Revision,
 		Warning:   first.Warning,
@@ -205,6 +207,8 @@ func groupRepeats(updates []*Entry) []*Entry {
 	group.At = last.At
 	group.Estimated = last.Estimated
 	group.Revision = last.Revision
+	group.delay = last.delay
+	group.InEtcd, group.Store, group.Stored = last.InEtcd, last.Store, last.Stored
 
 	return []*Entry{group}
 }

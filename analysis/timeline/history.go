@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -17,6 +18,7 @@ import (
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/kinds"
 	"fathom/watchers/stored"
+	"fathom/watchers/versions"
 )
 
 const historySource = "etcd history"
@@ -82,11 +84,28 @@ func (t *Tracker) readHistory(ctx context.Context) []coverage.Gap {
 		t.record(change)
 		return nil
 	})
+	if errors.Is(err, stored.ErrRewound) {
+		t.noteRewind()
+		return t.readHistory(ctx)
+	}
 	if err != nil {
 		return append(ledger.Gaps(), watchers.GapOf(historySource, err))
 	}
 
 	return ledger.Gaps()
+}
+
+func (t *Tracker) noteRewind() {
+	t.lastRevision = 0
+	t.recorder = newRecorder()
+
+	t.update(func(f *findings) bool {
+		now := time.Now()
+		f.changes.forgetEtcd()
+		f.outages.add(versions.Gap{Since: now.Add(-retryInterval), Until: now, Why: stored.ErrRewound.Error(), Restore: true})
+
+		return true
+	})
 }
 
 func (t *Tracker) selects(id codec.ObjectID) bool {
@@ -99,8 +118,13 @@ func (t *Tracker) record(change stored.Change) {
 	t.lastRevision = change.Revision - 1
 
 	tooOld := !change.At.IsZero() && change.At.Add(time.Minute).Before(t.query.Since)
-	if !tooOld {
-		t.add(t.recorder.entriesOf(t.served.resourceOf(change.Of), change)...)
+	if tooOld {
+		return
+	}
+
+	for _, entry := range t.recorder.entriesOf(t.served.resourceOf(change.Of), change) {
+		entry.InEtcd = entry.Revision != 0
+		t.add(entry)
 	}
 }
 
@@ -151,7 +175,7 @@ func (t *Tracker) readLiveElections() {
 }
 
 // historyGaps returns a row for the start of a history, and one for each hole in it.
-func historyGaps(history *stored.History) []*Entry {
+func historyGaps(history *stored.History, diffsSince time.Time) []*Entry {
 	if history == nil || len(history.Spans) == 0 {
 		return nil
 	}
@@ -159,7 +183,10 @@ func historyGaps(history *stored.History) []*Entry {
 	var gaps []*Entry
 	reached := history.Spans[0]
 
-	if reached.From > 1 {
+	switch {
+	case reached.Restore != "":
+		gaps = append(gaps, gapEntry("start", reached.Since, reached.Restore))
+	case reached.From > 1 && !diffsSince.Before(reached.Since):
 		gaps = append(gaps, gapEntry("start", reached.Since, "etcd history starts here; older rows are inferred and incomplete"))
 	}
 
@@ -213,5 +240,10 @@ func describeHistory(history *stored.History) []string {
 		parts = append(parts, part)
 	}
 
-	return append([]string{"History: " + strings.Join(parts, "; ") + "."}, history.Notes...)
+	notes := []string{"History: " + strings.Join(parts, "; ") + "."}
+	if !history.HasSecretUpdates() {
+		notes = append(notes, "Of Secrets, a running etcd reports only deletions.")
+	}
+
+	return append(notes, history.Notes...)
 }

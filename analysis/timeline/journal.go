@@ -3,6 +3,7 @@ package timeline
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -54,7 +55,8 @@ func journalEntry(resource kinds.Resource, record JournalRecord) *Entry {
 		object.Kind = cmp.Or(etcdKinds[resource.GVR.Resource], object.Kind)
 	}
 
-	summary := record.Title + ": " + record.Message
+	message, _, _ := strings.Cut(record.Message, "\n") // a restore goes on with a line for each object
+	summary := record.Title + ": " + message
 
 	return &Entry{
 		Key:     "journal " + record.ID,
@@ -62,9 +64,11 @@ func journalEntry(resource kinds.Resource, record JournalRecord) *Entry {
 		Type:    Action,
 		Object:  object,
 		Summary: summary,
-		Manager: fathomManager + " (" + record.User + ")",
+		Manager: fathomManager,
+		User:    record.User,
+		Record:  &record,
 		Source:  FromJournal,
 		Warning: record.Failed,
-		Details: []string{"Journal: " + summary},
+		Details: strings.Split("Journal: "+record.Title+": "+record.Message, "\n"),
 	}
 }

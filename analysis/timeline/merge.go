@@ -13,7 +13,8 @@ const fathomManager = "fathom"
 
 // sourcesByDetail orders the sources by how much they know about a change, the best first.
 var sourcesByDetail = []Source{
-	FromEtcd, FromReplicaSets, FromControllerRevisions, FromMetadata, FromStatus, FromEvents, FromJournal, FromManagedFields,
+	FromEtcd, FromWatch, FromRecording,
+	FromReplicaSets, FromControllerRevisions, FromMetadata, FromStatus, FromEvents, FromJournal, FromManagedFields,
 }
 
 // mergeDuplicates returns one entry for each change that several sources report. It takes and returns entries oldest
@@ -91,15 +92,16 @@ func findOriginal(entries []*Entry, times []time.Time, report *Entry, taken map[
 // isSameChange compares two entries about one object at about the same time.
 func isSameChange(original, report *Entry) bool {
 	switch {
+	case report.Source.HasVersions(): // with a revision, one change has one key
+		return (report.Revision == 0 || original.Revision == 0) && report.Type == original.Type && report.Summary == original.Summary
 	case report.Source == FromJournal:
 		return !report.Warning && isRequested(original) && (original.Manager == "" || original.Manager == fathomManager)
 	case report.Source == FromManagedFields && original.Type == Rollout && original.Manager == "":
 		return report.ownsTemplate
 	case report.Source == FromManagedFields && original.Source == FromEvents:
-		return original.Type == Scaling || strings.HasSuffix(original.Summary, "cordoned")
+		return original.Type == Scaling || original.cordon
 	case report.Source == FromManagedFields:
-		writer, _, _ := strings.Cut(original.Manager, " (")
-		return isRequested(original) && original.Type != Deletion && (writer == "" || writer == report.Manager)
+		return isRequested(original) && original.Type != Deletion && (original.Manager == "" || original.Manager == report.Manager)
 	case report.Type == Rollout:
 		return original.Type == Rollout || original.Before == nil && original.ownsTemplate
 	case report.Type == Scaling:
@@ -109,7 +111,7 @@ func isSameChange(original, report *Entry) bool {
 	case report.Type == PodChurn:
 		return original.Summary == report.Summary
 	default:
-		return original.Type == report.Type && original.Source == FromEtcd || original.Type == Deletion && report.Type == Deletion
+		return original.Type == report.Type && original.Source.HasVersions() || original.Type == Deletion && report.Type == Deletion
 	}
 }
 
@@ -119,7 +121,7 @@ func isRequested(entry *Entry) bool {
 	case Restart, Election, Gap:
 		return false
 	case NodeStatus:
-		return strings.HasSuffix(entry.Summary, "cordoned")
+		return entry.cordon
 	case PodChurn:
 		return entry.Summary == podDeleted
 	default:
@@ -134,6 +136,10 @@ func combine(original, report *Entry) *Entry {
 
 	if merged.Manager == "" || report.Source == FromJournal {
 		merged.Manager = report.Manager
+		merged.User = report.User
+	}
+	if merged.Template == nil {
+		merged.Template = report.Template
 	}
 	if merged.Object.UID == "" {
 		merged.Object.UID = report.Object.UID
@@ -141,6 +147,7 @@ func combine(original, report *Entry) *Entry {
 	if merged.Estimated && !report.Estimated && report.Source != FromEvents {
 		merged.At = report.At.Truncate(time.Second)
 		merged.Estimated = false
+		merged.window = 0
 	}
 
 	switch {
@@ -151,6 +158,7 @@ func combine(original, report *Entry) *Entry {
 			merged.Summary = "deleted"
 		}
 	case report.Type == Rollout && merged.Before == nil:
+		merged.onlyTemplate = true
 		merged.Type = Rollout
 		merged.Summary = report.Summary
 		merged.Before = report.Before

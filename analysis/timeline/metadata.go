@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -33,6 +34,11 @@ func metadataEntries(resource kinds.Resource, meta *unstructured.Unstructured, n
 		return []*Entry{release}
 	}
 
+	return ownMetadataEntries(resource, meta, notBefore)
+}
+
+// ownMetadataEntries is also for objects that a timeline hides or shows as a part of another.
+func ownMetadataEntries(resource kinds.Resource, meta *unstructured.Unstructured, notBefore time.Time) []*Entry {
 	object := objectOf(resource, meta)
 	created := creationEntry(object, meta.GetCreationTimestamp().Time)
 	created.Manager = creatorOf(meta)
@@ -75,6 +81,7 @@ var fieldNames = map[string]string{
 }
 
 func writeEntry(object Object, write changes.Entry, fields []string) *Entry {
+	named := slices.Clone(fields[:min(len(fields), 3)])
 	for i, field := range fields {
 		fields[i] = cmp.Or(fieldNames[field], field)
 	}
@@ -95,6 +102,8 @@ func writeEntry(object Object, write changes.Entry, fields []string) *Entry {
 		Source:       FromManagedFields,
 		Details:      details,
 		ownsTemplate: write.Template(),
+		ofData:       write.Data(),
+		Write:        &Write{Operation: write.Operation, Subresource: write.Subresource, Fields: named, Count: len(fields)},
 	}
 }
 
@@ -142,6 +151,8 @@ func helmEntry(resource kinds.Resource, meta *unstructured.Unstructured) *Entry 
 		summary += " (" + status + ")"
 	}
 
+	version, _ := strconv.ParseInt(meta.GetResourceVersion(), 10, 64)
+
 	return &Entry{
 		Key:     keyOf(release, strconv.Itoa(number)+" "+string(meta.GetUID())),
 		At:      meta.GetCreationTimestamp().Time,
@@ -151,5 +162,7 @@ func helmEntry(resource kinds.Resource, meta *unstructured.Unstructured) *Entry 
 		Manager: "helm",
 		Source:  FromMetadata,
 		Warning: status == "failed",
+
+		helmVersion: version,
 	}
 }

@@ -9,16 +9,18 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"fathom/cluster"
 	"fathom/internal/diff/changes"
 	"fathom/internal/manifests"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 	"fathom/watchers/stored"
+	"fathom/watchers/versions"
 )
 
 const rolloutPrefix = "rollout: "
 
-// recorder turns the changes in etcd's history into entries. It needs them oldest first.
+// recorder turns the changes in a history into entries. It needs those of etcd oldest first.
 type recorder struct {
 	projector *kinds.Projector
 	latest    time.Time // no later change is estimated to be older than this
@@ -51,7 +53,7 @@ func (r *recorder) entriesOf(resource kinds.Resource, change stored.Change) []*E
 	return entries
 }
 
-// newEntry returns an entry with the change's estimated time.
+// newEntry returns an entry with the change's estimated time. Its key has no UID, which not every history knows.
 func (r *recorder) newEntry(change stored.Change, object Object, kind Type, summary string) *Entry {
 	at := change.At.Truncate(time.Second)
 	if at.Before(r.latest) {
@@ -59,7 +61,7 @@ func (r *recorder) newEntry(change stored.Change, object Object, kind Type, summ
 	}
 
 	return &Entry{
-		Key:       keyOf(object, string(kind)+" at revision "+strconv.FormatInt(change.Revision, 10)),
+		Key:       keyOf(Object{ObjectName: object.ObjectName}, string(kind)+" at revision "+strconv.FormatInt(change.Revision, 10)),
 		At:        at,
 		Estimated: true,
 		Type:      kind,
@@ -100,8 +102,9 @@ func decodeOrNil(version []byte) *unstructured.Unstructured {
 
 // objectEntry describes a change of any kind of object, or returns nil if it is noise.
 func (r *recorder) objectEntry(resource kinds.Resource, change stored.Change) *Entry {
-	groupResource := resource.GVR.GroupResource()
-	if change.Before != nil && change.After != nil && differsOnlyInStatus(groupResource, change.Before, change.After) {
+	of := cluster.Resource{Group: resource.GVR.Group, Name: resource.GVR.Resource}
+	isComparable := change.Before != nil && change.After != nil && !IsSecret(resource.GVR)
+	if isComparable && versions.DiffersOnlyInStatus(of, change.Before, change.After) {
 		return nil
 	}
 
@@ -112,7 +115,7 @@ func (r *recorder) objectEntry(resource kinds.Resource, change stored.Change) *E
 	if known == nil {
 		known = before
 	}
-	if known == nil || IsSecret(resource.GVR) {
+	if known == nil {
 		return r.opaqueEntry(resource, change)
 	}
 
@@ -129,8 +132,10 @@ func (r *recorder) objectEntry(resource kinds.Resource, change stored.Change) *E
 	}
 
 	entry := r.newEntry(change, objectOf(resource, known), Update, "")
-	entry.Before = change.Before
-	entry.After = change.After
+	if !IsSecret(resource.GVR) { // they have only its metadata
+		entry.Before = change.Before
+		entry.After = change.After
+	}
 
 	switch {
 	case change.Deleted:
@@ -165,6 +170,7 @@ func isRoutine(resource kinds.Resource, object *unstructured.Unstructured) bool 
 func (r *recorder) opaqueEntry(resource kinds.Resource, change stored.Change) *Entry {
 	entry := r.newEntry(change, objectNamed(resource, change.Namespace, change.Name, ""), Update, "updated")
 	entry.opaque = true
+	entry.ofData = true
 
 	switch {
 	case change.Created:
@@ -191,10 +197,14 @@ func (r *recorder) opaqueEntry(resource kinds.Resource, change stored.Change) *E
 func (r *recorder) describeUpdate(entry *Entry, change stored.Change, before, after *unstructured.Unstructured) *Entry {
 	what := changes.Between(before.Object, after.Object, nil).What
 	what = slices.DeleteFunc(what, isConditionTaint)
+	if len(what) == 0 && IsSecret(entry.Object.GVR) {
+		what = []string{"updated"}
+	}
 	if len(what) == 0 {
 		return nil
 	}
 
+	entry.ofData = IsSecret(entry.Object.GVR) || differsAt(before, after, "data") || differsAt(before, after, "binaryData")
 	entry.Summary = strings.Join(what, ", ")
 
 	switch {
@@ -233,6 +243,7 @@ func differsAt(before, after *unstructured.Unstructured, path ...string) bool {
 // describeWrite handles the first version of an object in a history that lacks the one before it.
 func (r *recorder) describeWrite(entry *Entry, change stored.Change, after *unstructured.Unstructured) *Entry {
 	entry.Summary = "updated; previous version unknown"
+	entry.ofData = true
 
 	writes := changes.Entries(after.Object)
 	if len(writes) == 0 {

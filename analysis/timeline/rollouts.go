@@ -7,8 +7,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"fathom/analysis/history"
+	"fathom/analysis/revisions"
 	"fathom/internal/diff/changes"
+	"fathom/internal/mask"
 	"fathom/watchers/kinds"
 )
 
@@ -27,11 +28,11 @@ func isWorkload(name kinds.ObjectName) bool {
 // templates are the pod templates that a workload's controller has kept. They are held encoded, because a large cluster
 // has tens of thousands.
 type templates struct {
-	revisions []history.Revision // without their Template
-	encoded   map[string][]byte  // by the name of the ReplicaSet or ControllerRevision
+	revisions []revisions.Revision // without their Template
+	encoded   map[string][]byte    // by the name of the ReplicaSet or ControllerRevision
 }
 
-func (t *templates) add(revision history.Revision) {
+func (t *templates) add(revision revisions.Revision) {
 	data, err := json.Marshal(revision.Template)
 	if err != nil {
 		return
@@ -57,7 +58,7 @@ func (t *templates) rolloutEntries(
 	var entries []*Entry
 	object := objectOf(resource, workload)
 
-	for _, rollout := range history.DatedRollouts(t.revisions, workload, events) {
+	for _, rollout := range revisions.DatedRollouts(t.revisions, workload, events) {
 		if rollout.From == nil && rollout.Number == 1 { // the workload was created with this template
 			continue
 		}
@@ -76,6 +77,11 @@ func (t *templates) rolloutEntries(
 			continue
 		}
 
+		entry.Template = &TemplateRevision{Number: rollout.Number, In: rollout.In, Rollback: rollout.Back, Undated: rollout.Undated}
+		if rollout.From != nil && rollout.Cause() != rollout.From.Cause() {
+			entry.Template.Cause = mask.Message(rollout.Cause(), 200)
+		}
+
 		if rollout.Back {
 			entry.Details = append(entry.Details, "This is a rollback, whose time Kubernetes does not record.")
 		}
@@ -89,7 +95,7 @@ func (t *templates) rolloutEntries(
 }
 
 // compare gives an entry two versions of the workload that consist only of the pod template.
-func (t *templates) compare(entry *Entry, rollout history.Rollout) {
+func (t *templates) compare(entry *Entry, rollout revisions.Rollout) {
 	version := func(revision string) []byte {
 		return fmt.Appendf(nil, `{"apiVersion":"apps/v1","kind":%q,"spec":{"template":%s}}`, entry.Object.Kind, t.encoded[revision])
 	}

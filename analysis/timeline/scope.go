@@ -1,12 +1,14 @@
 package timeline
 
 import (
+	"cmp"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/faults"
 	"fathom/watchers"
+	"fathom/watchers/collect"
 	"fathom/watchers/kinds"
 )
 
@@ -18,6 +20,15 @@ type Query struct {
 	// Dependencies adds what Object depends on.
 	Dependencies bool
 	Since        time.Time // zero for as far back as the sources reach
+}
+
+// Selection returns what must be collected for the query.
+func (q Query) Selection() string {
+	if q.Object.Name == "" {
+		return q.Namespace
+	}
+
+	return cmp.Or(q.Object.Namespace, collect.ClusterScoped)
 }
 
 // scope decides which objects belong to a timeline.

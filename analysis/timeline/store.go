@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -42,11 +43,8 @@ func (s *store) put(entry *Entry) bool {
 	}
 
 	if old := s.entries[entry.Key]; old != nil {
-		if old.Summary == entry.Summary && (old.Revision != 0 || entry.Revision == 0) {
+		if entry = reconcile(old, entry); entry == old {
 			return false
-		}
-		if old.Revision != 0 { // the first version of a Helm revision says when it was made
-			entry.Revision = old.Revision
 		}
 		s.bytes -= old.versionBytes()
 	}
@@ -59,6 +57,66 @@ func (s *store) put(entry *Entry) bool {
 	}
 
 	return true
+}
+
+// reconcile returns what to keep of two reports with one key: old itself if the other adds nothing.
+func reconcile(old, entry *Entry) *Entry {
+	if old.Source.HasVersions() && entry.Source.HasVersions() && old.Type != Election {
+		return combineHistories(old, entry)
+	}
+
+	best := *entry
+	if entry.helmVersion < old.helmVersion {
+		best = *old
+	}
+
+	// The first version of a Helm revision says when it was made.
+	best.Revision = min(cmp.Or(old.Revision, entry.Revision), cmp.Or(entry.Revision, old.Revision))
+	if best.Summary == old.Summary && best.Revision == old.Revision && best.helmVersion == old.helmVersion {
+		return old
+	}
+
+	return &best
+}
+
+// combineHistories takes the description of the history that knows most, and notes all that have the change.
+func combineHistories(old, entry *Entry) *Entry {
+	best, other := *old, entry
+	if vagueness(entry) < vagueness(old) {
+		best, other = *entry, old
+	}
+
+	best.InEtcd = old.InEtcd || entry.InEtcd
+	if best.Store == nil {
+		best.Store, best.Stored = other.Store, other.Stored
+	}
+	if best.Estimated && !other.Estimated {
+		best.At, best.Estimated, best.window = other.At, false, 0
+	}
+
+	return &best
+}
+
+func vagueness(entry *Entry) int {
+	score := slices.Index(sourcesByDetail, entry.Source)
+
+	for _, lacks := range []bool{entry.opaque, entry.summarised, entry.Before == nil} {
+		if lacks {
+			score += len(sourcesByDetail)
+		}
+	}
+
+	return score
+}
+
+// forgetEtcd is for when etcd's revisions have come to mean other changes. The entries keep their own versions.
+func (s *store) forgetEtcd() {
+	for key, entry := range s.entries {
+		if entry.InEtcd {
+			s.entries[key] = new(*entry)
+			s.entries[key].InEtcd = false
+		}
+	}
 }
 
 // trim frees a quarter of a limit at once, so that its cost is spread over many entries.

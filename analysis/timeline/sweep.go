@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
-	"fathom/analysis/history"
+	"fathom/analysis/revisions"
 	"fathom/internal/coverage"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -144,7 +144,7 @@ func (t *Tracker) readRollouts(ctx context.Context, resource kinds.Resource, nam
 			return
 		}
 
-		if revision := history.RevisionIn(kind, o); revision.Template != nil {
+		if revision := revisions.RevisionIn(kind, o); revision.Template != nil {
 			byOwner[owner.UID].add(revision)
 		}
 	}))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"fathom/internal/coverage"
@@ -29,7 +30,12 @@ type Timeline struct {
 	History *stored.History
 	// Notes say how far back each source reaches, and what was dropped. They are untrusted.
 	Notes []string
+	// Alert is the one of the notes that the user must not miss, or "".
+	Alert string
+	// DiffsSince is when the longest history with versions begins, or zero if there is none.
+	DiffsSince time.Time
 
+	restores  []time.Time // sorted
 	latest    map[kinds.ObjectName]int64
 	successor map[string]string
 }
@@ -108,6 +114,9 @@ type findings struct {
 	history   *stored.History
 	following bool // the history reports changes as they happen
 
+	kept    keptSummary
+	outages outages
+
 	gaps    map[string][]coverage.Gap // by source; a source that was read has an entry
 	pending []string
 }
@@ -117,7 +126,7 @@ func newFindings() findings {
 		changes: newStore(changeLimits),
 		churn:   newStore(churnLimits),
 		gaps:    map[string][]coverage.Gap{},
-		pending: []string{readingHistory, readingObjects, readingEvents},
+		pending: []string{readingHistory, readingObjects, readingEvents, readingKept},
 	}
 }
 
@@ -157,14 +166,38 @@ func (f *findings) snapshot() (*Timeline, []*Entry) {
 		timeline.Gaps = append(timeline.Gaps, f.gaps[source]...)
 	}
 
-	timeline.Notes = slices.Concat(describeHistory(f.history), f.describeEvents(), f.describeDropped())
+	timeline.Notes = slices.Concat(f.kept.notes, f.describeEtcd(), f.describeEvents(), f.describeDropped())
+	timeline.Alert = cmp.Or(f.kept.alert, strings.Join(f.describeDropped(), " "))
+	timeline.restores = f.outages.restores()
+
+	timeline.DiffsSince = f.kept.since
+	if f.history != nil && len(f.history.Spans) > 0 {
+		timeline.DiffsSince = earliestKnown(f.kept.since, f.history.Spans[0].Since)
+	}
 
 	entries := slices.AppendSeq(slices.Collect(maps.Values(f.changes.entries)), maps.Values(f.churn.entries))
 	if floor := f.changes.floor; !floor.IsZero() {
 		entries = append(entries, gapEntry("dropped", floor, "older rows were dropped to limit memory"))
 	}
 
-	return timeline, entries
+	return timeline, slices.Concat(entries, f.outages.entries(), f.kept.starts)
+}
+
+// describeEtcd has nothing to say about a recording on its own.
+func (f *findings) describeEtcd() []string {
+	if f.kept.isSource {
+		return nil
+	}
+
+	return describeHistory(f.history)
+}
+
+func earliestKnown(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+
+	return a
 }
 
 // arrange turns what the sources report into rows.
@@ -173,12 +206,12 @@ func (t *Timeline) arrange(entries []*Entry, since time.Time) {
 	if !slices.ContainsFunc(t.Gaps, hidesRollouts) {
 		entries = inferScaling(entries)
 	}
-	entries = mergeDuplicates(entries)
+	entries = orderByRevision(mergeDuplicates(entries), t.restores)
 
 	t.latest = map[kinds.ObjectName]int64{}
 	for _, entry := range entries {
 		name := entry.Object.ObjectName
-		t.latest[name] = max(t.latest[name], entry.Revision)
+		t.latest[name] = cmp.Or(entry.Revision, t.latest[name])
 
 		if !entry.Type.IsSymptom() && entry.Type != Gap {
 			t.Changes = append(t.Changes, entry.At)
@@ -192,7 +225,7 @@ func (t *Timeline) arrange(entries []*Entry, since time.Time) {
 		since = t.Entries[0].At
 	}
 
-	for _, gap := range historyGaps(t.History) {
+	for _, gap := range historyGaps(t.History, t.DiffsSince) {
 		if gap.At.After(since) {
 			t.Entries = append(t.Entries, gap)
 		}

@@ -14,14 +14,16 @@ import (
 	"fathom/watchers/etcd"
 	"fathom/watchers/kinds"
 	"fathom/watchers/stored"
+	"fathom/watchers/versions"
 )
 
 // Sources are what a timeline is read from. All but Hub may be nil.
 type Sources struct {
-	Hub     *watchers.Hub
-	History *stored.Chooser
-	Etcd    *etcd.Watcher
-	Journal func(context.Context) ([]JournalRecord, error)
+	Hub      *watchers.Hub
+	History  *stored.Chooser
+	Etcd     *etcd.Watcher
+	Journal  func(context.Context) ([]JournalRecord, error)
+	Inferred *Inferred
 }
 
 // How often each source is read. A list that takes long is repeated less often; see [pauseAfter].
@@ -56,6 +58,7 @@ type Tracker struct {
 	seenEvents   sets.Set[*kinds.EventRow]
 	recorder     *recorder
 	lastRevision int64
+	cursors      map[*versions.Store]*versions.Cursor
 
 	mu      sync.Mutex
 	found   findings
@@ -68,6 +71,7 @@ const (
 	readingObjects = "reading objects"
 	readingEvents  = "reading events"
 	readingHistory = "reading history"
+	readingKept    = "reading changes"
 )
 
 // NewTracker returns a tracker that has not read anything yet.
@@ -78,6 +82,7 @@ func NewTracker(sources Sources, query Query) *Tracker {
 		reread:   make(chan struct{}, 1),
 		settled:  make(chan struct{}, 1),
 		listings: map[string]listing{},
+		cursors:  map[*versions.Store]*versions.Cursor{},
 		recorder: newRecorder(),
 		found:    newFindings(),
 	}
@@ -105,12 +110,15 @@ func (t *Tracker) Run(ctx context.Context, publish func(*Timeline)) {
 		}
 	}
 
+	t.add(t.sources.Inferred.recall(t.sources.History.Kept())...)
+
 	readers := t.sources.Hub.Group()
 	defer readers.Stop()
 
 	readers.Go("timeline of watched objects", t.followWatches)
 	readers.Go("timeline of listed objects", t.followLists)
 	readers.Go("timeline of etcd's history", t.followHistory)
+	readers.Go("timeline of the collected history", t.followKept)
 
 	for {
 		start := time.Now()
@@ -188,7 +196,7 @@ func (t *Tracker) followWatches(ctx context.Context) {
 	}
 }
 
-// followLists sweeps again only what has failed while etcd's history reports every change.
+// followLists sweeps again only what has failed while a history reports every change.
 func (t *Tracker) followLists(ctx context.Context) {
 	var nextFullSweep time.Time
 
@@ -223,13 +231,17 @@ func (t *Tracker) needsSweep(resource kinds.Resource) bool {
 	gaps, swept := t.found.gaps[resource.GVR.GroupResource().String()]
 	failed := slices.ContainsFunc(gaps, coverage.Gap.Fails)
 	forbidden := slices.ContainsFunc(gaps, func(gap coverage.Gap) bool { return gap.Level == coverage.Forbidden })
-	_, listed := t.listings[resource.GVR.GroupResource().String()]
+	last, listed := t.listings[resource.GVR.GroupResource().String()]
 
 	if forbidden && !listed { // each attempt would be a denial in the audit log
 		return false
 	}
 
-	// The history has no metadata of Secrets, and so no field managers.
+	if swept && !failed && t.isCollectedSince(resource, last.at) {
+		return false
+	}
+
+	// etcd's history has no metadata of Secrets, and so no field managers.
 	return !swept || failed || !t.found.following || IsSecret(resource.GVR)
 }
 
@@ -281,6 +293,7 @@ func (t *Tracker) add(entries ...*Entry) {
 	for _, entry := range entries {
 		if t.isWanted(entry) {
 			t.update(func(s *findings) bool { return s.storeFor(entry).put(entry) })
+			t.sources.Inferred.remember(entry)
 		}
 	}
 }

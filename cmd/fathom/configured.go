@@ -34,6 +34,9 @@ func (c *config) here(id cluster.Identity) (s settings.Context) {
 		if s.Color.Value == "" {
 			s.Color = e.Value.Color
 		}
+		if s.Record.Value == "" {
+			s.Record = e.Value.Record
+		}
 		if s.Namespaces == nil {
 			s.Namespaces = e.Value.Namespaces
 		}

@@ -226,6 +226,8 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, opts cluster.Opti
 		return err
 	}
 
+	objects.Lasting = true
+	f.record.context = c.Identity().Context
 	if objects.Member = from.contexts != nil; objects.Member {
 		objects.Name = stored.API
 	}

@@ -21,6 +21,7 @@ var flagGroups = []struct {
 	{"Common flags", slices.Concat(commonFlags, []string{"contexts", "command", "help", "version"})},
 	{"Display flags", []string{"theme", "ascii", "no-color", "mouse", "no-sync-output"}},
 	{"Dump and snapshot flags", []string{"source", "at", "revision", "encryption-config", "backup-dir", "work-dir"}},
+	{"Recording flags", []string{"record", "headless", "record-max-size", "record-max-age"}},
 	{"etcd flags", []string{
 		"etcd-endpoints", "etcd-cacert", "etcd-cert", "etcd-key", "etcd-prefix", "etcd-metrics-urls", "etcd-data-dir", "host-root", "no-etcd",
 	}},

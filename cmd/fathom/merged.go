@@ -78,6 +78,7 @@ func (all *sources) attach(name string) (*source, error) {
 		return nil, err
 	}
 
+	env.Source.EnableCollection()
 	return all.addContext(env, all.flags.newCatalog(env))
 }
 

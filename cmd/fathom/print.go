@@ -196,6 +196,10 @@ func printView(ctx context.Context, f *flags, what printing) error {
 	for _, warning := range views.Warnings(p) {
 		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(warning))
 	}
+	if past := env.Past(); past != nil && !past.Estimate.Until.IsZero() && !past.Estimate.Asked.IsZero() {
+		fmt.Fprintf(os.Stderr, "fathom: this is the last state %s, when no Lease was renewed; after a restore of etcd, that period is lost\n",
+			past.When(time.Now()))
+	}
 	if choice := env.Source.Choice(); choice.Auto && choice.From != nil {
 		fmt.Fprintln(os.Stderr, "fathom: API server unreachable; data was read from", choice.From.Name)
 	}

@@ -49,6 +49,7 @@ type flags struct {
 	backupDir  string
 	workDir    string
 	source     sourceFlags
+	record     recordFlags
 	filesOnly  bool // the arguments are files, so the command needs no kubeconfig
 	wantsDemo  bool
 	demo       *demo.Demo // nil unless one was started
@@ -93,6 +94,13 @@ namespace, sort order, columns and command history are saved per context.`,
 			if len(args) > 0 {
 				f.commands = append([]string{strings.Join(args, " ")}, f.commands...)
 			}
+			if err := f.checkRecord(cmd.Flags()); err != nil {
+				return usageError{err}
+			}
+			if f.record.headless {
+				return recordHeadless(cmd.Context(), f)
+			}
+
 			err := dashboard(cmd.Context(), f)
 			if _, unknown := errors.AsType[*pane.UnknownError](err); unknown && len(args) > 0 { // the user may have meant a command
 				return usageError{err}
@@ -156,6 +164,7 @@ namespace, sort order, columns and command history are saved per context.`,
 	fl.StringVar(&f.pprof, "pprof", "", "serve fathom's pprof profiles on a loopback address, 127.0.0.1:PORT (allowed with --read-only)")
 	f.addSource(fl, stored.Auto)
 	f.addContexts(fl)
+	f.record.addTo(fl)
 	root.AddCommand(newPrint(f), newDiff(f), newDump(f), newAudit(f), newDoctor(f), newVersion(), newKeys(f), newConfig(f), newJournal(), newSnapshot(f), newRecover(f), newSnapshotWorker(), newMan())
 	addCompletions(root, f)
 	root.AddCommand(newDemoMember())

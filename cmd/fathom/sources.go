@@ -227,7 +227,7 @@ func (all *sources) connect(ctx context.Context, name string) (*pane.Source, err
 	if err != nil {
 		return nil, err
 	}
-	env, err := app.WireFrom(all.screen.Context(), all.process, c, app.Source{Name: stored.Auto, Files: all.files}, all.crash)
+	env, err := app.WireFrom(all.screen.Context(), all.process, c, app.Source{Name: stored.Auto, Files: all.files, Lasting: true}, all.crash)
 	if err != nil {
 		return nil, err
 	}
@@ -293,7 +293,7 @@ func (s *source) Start() tea.Cmd {
 
 	cmds := []tea.Cmd{s.onceWatching(config.checkRules(s.env))}
 	if s.startWatchers == nil { // a file may have namespaces that the cluster has lost
-		cmds = append(cmds, s.ForgetNamespaces())
+		cmds = append(cmds, s.ForgetNamespaces(), s.all.flags.startRecording(s.env))
 	}
 	if len(s.typed) > 0 {
 		cmds = append(cmds, views.Toast("draft for "+strings.Join(s.typed, ", ")+" saved: press e on the object to resume", false))

@@ -13,20 +13,22 @@ import (
 // writers are the source files outside internal/private that may create or change files, and what they write. None of them
 // writes to the state folder.
 var writers = map[string]string{
-	"actions/filecopy/stage.go":    "the folder of an incomplete copy, where the user says",
-	"actions/filecopy/download.go": "files copied from a container, where the user says",
-	"views/save.go":                "what the user saves, where the user says",
-	"backup/scratch.go":            "the scratch folder of a restore drill",
-	"backup/snapfile/write.go":     "snapshots",
-	"backup/snapfile/archive.go":   "an unpacked snapshot, in a scratch folder",
-	"watchers/stored/file.go":      "a private copy of a database, which is removed afterwards",
-	"watchers/dump/spool.go":       "a private copy of a dump, which has no name",
-	"watchers/dump/walk.go":        "nothing: it reads a directory",
-	"ui/term/crash.go":             "/dev/null",
-	"actions/journal/read.go":      "nothing: it reads a journal",
-	"actions/journal/requests.go":  "the request log, where the user says",
-	"cmd/fathom/programs.go":       "a kubeconfig that only chooses a context, for a plugin",
-	"internal/drafts/place.go":     "a text with secrets that is edited, in memory",
+	"actions/filecopy/stage.go":         "the folder of an incomplete copy, where the user says",
+	"actions/filecopy/download.go":      "files copied from a container, where the user says",
+	"views/save.go":                     "what the user saves, where the user says",
+	"backup/scratch.go":                 "the scratch folder of a restore drill",
+	"backup/snapfile/write.go":          "snapshots",
+	"backup/snapfile/archive.go":        "an unpacked snapshot, in a scratch folder",
+	"watchers/stored/file.go":           "a private copy of a database, which is removed afterwards",
+	"watchers/versions/recording.go":    "a recording's directory and manifest, where the user says",
+	"watchers/versions/segments/log.go": "a recording's segments",
+	"watchers/dump/spool.go":            "a private copy of a dump, which has no name",
+	"watchers/dump/walk.go":             "nothing: it reads a directory",
+	"ui/term/crash.go":                  "/dev/null",
+	"actions/journal/read.go":           "nothing: it reads a journal",
+	"actions/journal/requests.go":       "the request log, where the user says",
+	"cmd/fathom/programs.go":            "a kubeconfig that only chooses a context, for a plugin",
+	"internal/drafts/place.go":          "a text with secrets that is edited, in memory",
 }
 
 // Only internal/private may open state files, because it checks links, owners and modes. No other package may know where the

@@ -17,6 +17,9 @@ type Target struct {
 	Step     time.Duration // from the moment that is shown; negative for earlier
 	Revision int64
 	Time     time.Time
+	// Change is -1 or 1 for the state just after the previous or the next change in the selection Namespace.
+	Change    int
+	Namespace string
 }
 
 // Resolve replaces Text with a revision or a time. Durations count back from now.

@@ -43,6 +43,7 @@ type Title struct {
 	Scope  safe.Text // "shop", "all namespaces", "etcd-2"
 	Count  string    // "42", "7 of 42"
 	Order  string    // what comes first, if that is not clear from the sorted column: "worst first"
+	Reach  string    // how far back the rows go: "diffs since 14:05"; left out if the scope needs the room
 	Filter safe.Text // the active filter, as typed
 	Marks  int       // number of marked rows
 }

@@ -15,9 +15,8 @@ func (t *Table) Draw(a draw.Area, focused bool) {
 	if h >= 2 {
 		t.header = 1
 	}
-	t.visible = max(0, h-t.header)
 	t.wrapped.lines, t.wrapped.missing = t.wrapped.lines[:0], 0
-	t.clampTop()
+	t.fitRows(max(0, h-t.header))
 	if w <= 0 || h <= 0 {
 		return
 	}
@@ -39,6 +38,7 @@ func (t *Table) Draw(a draw.Area, focused bool) {
 	}
 	t.wrap(n, w-margin)
 	for r, y := 0, t.header; r < n; r, y = r+1, y+t.wrapped.height(r) {
+		y += t.drawSeparator(a, r, y)
 		t.drawRow(a, r, y, focused)
 	}
 	if t.src.Len() > t.visible && t.hscroll == 0 {

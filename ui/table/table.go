@@ -65,10 +65,11 @@ type Column struct {
 
 // Table is a virtual table. It is not safe for concurrent use. Create one with [New].
 type Table struct {
-	th    *theme.Theme
-	src   Source
-	cols  []column
-	empty safe.Text
+	th     *theme.Theme
+	src    Source
+	cols   []column
+	empty  safe.Text
+	groups grouping
 
 	sortCol  int
 	sortDesc bool
@@ -191,11 +192,11 @@ func (t *Table) Position() (index, total int) {
 
 // RowAt returns the row at line y of the last drawn area.
 func (t *Table) RowAt(y int) (id string, ok bool) {
-	if y < t.header || y >= t.header+t.visible {
+	if y < t.header {
 		return "", false
 	}
-	for r, end := 0, t.header; t.top+r < t.src.Len(); r++ {
-		if end += t.wrapped.height(r); y < end {
+	for r, end := 0, t.header; r < t.visible && t.top+r < t.src.Len(); r++ {
+		if end += t.separatorLines(r) + t.wrapped.height(r); y < end {
 			return t.src.ID(t.top + r), true
 		}
 	}
@@ -206,7 +207,7 @@ func (t *Table) RowAt(y int) (id string, ok bool) {
 func (t *Table) Lines() int {
 	lines := t.header
 	for r := range min(t.visible, t.src.Len()-t.top) {
-		lines += t.wrapped.height(r)
+		lines += t.separatorLines(r) + t.wrapped.height(r)
 	}
 	return lines
 }

@@ -2,22 +2,16 @@ package history
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
-	"fathom/actions/journal"
 	"fathom/analysis/history"
-	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
-	"fathom/views/document"
 	etcdviews "fathom/views/etcd"
-	"fathom/watchers/etcd/codec"
+	"fathom/views/kube"
 )
 
 // readerOf returns a reader of the history of an object or a key, or an error if there is nothing to read from.
@@ -29,7 +23,7 @@ func readerOf(env *views.Env, o pane.Object) (*history.Reader, error) {
 		o = env.WithKey(o)
 	}
 
-	from := history.Sources{Keys: etcdviews.KeyReader(env)}
+	from := history.Sources{Keys: etcdviews.KeyReader(env), Origin: etcdviews.HistoryOrigin(env), Kept: env.Source.Kept()}
 	if env.Hub != nil {
 		from.Hub = env.Hub
 	}
@@ -47,29 +41,12 @@ func readerOf(env *views.Env, o pane.Object) (*history.Reader, error) {
 
 // detailOf returns what a change changed, as far as its source knows.
 func detailOf(ctx context.Context, c *history.Change) ([]string, error) {
-	switch r := c.Rollout; {
-	case c.Reader != nil:
-		s, err := etcdviews.ReadStates(ctx, c.Reader, c.Key, c.Seen, c.Base)
-		return s.Lines(), err
-	case c.Event != nil:
-		return journalled(*c.Event), nil
-	case c.Fields != nil:
-		out := []string{"# managedFields records only this manager's last write and the fields it owns:"}
-		for _, f := range c.Fields[:min(len(c.Fields), etcdviews.PreviewLines)] {
-			out = append(out, "  "+f)
-		}
-		if more := len(c.Fields) - etcdviews.PreviewLines; more > 0 {
-			out = append(out, "  and "+figure.Count(more)+" more")
-		}
-		return out, nil
-	case r == nil:
-		return []string{"# This version is no longer stored. Press Enter for the current version."}, nil
-	case r.From == nil:
-		return []string{"# The previous pod template is no longer stored."}, nil
+	if c.Entry != nil {
+		return kube.DescribeEntry(ctx, c.Entry), nil
 	}
-	a, _ := json.Marshal(map[string]any{"template": c.Rollout.From.Template})
-	b, _ := json.Marshal(map[string]any{"template": c.Rollout.Template})
-	return document.DiffLines(codec.Diff("", a, b, codec.Options{Err: ctx.Err}), etcdviews.PreviewLines), nil
+
+	states, err := etcdviews.ReadStates(ctx, c.Reader, c.Key, c.Seen, c.Base)
+	return append(wordsOf(c), states.Lines()...), err
 }
 
 func styleOf(c *history.Change) theme.Style {
@@ -105,15 +82,6 @@ func wordsOf(c *history.Change) (out []string) {
 		for _, w := range c.What {
 			out = append(out, "# "+w)
 		}
-	}
-	return out
-}
-
-// journalled formats an event of the journal.
-func journalled(e journal.Event) []string {
-	out := []string{e.Verb + " " + e.ObjectRef.Resource + " " + e.ObjectRef.Subresource, ""}
-	for _, k := range slices.Sorted(maps.Keys(e.Annotations)) {
-		out = append(out, strings.TrimPrefix(k, "fathom/")+": "+e.Annotations[k])
 	}
 	return out
 }

@@ -42,6 +42,7 @@ type historyPane struct {
 	err      error         // of the last read
 	reading  bool
 	unfolded bool
+	fullDiff bool // only the diff is shown, and the keys move in it
 
 	beside detail.Text // what the selected change changed
 }
@@ -58,9 +59,11 @@ func View() views.View {
 		Name: "history", FollowsSource: true, Aliases: []string{"hist"}, Help: "change history of an object or etcd key", Title: "History", Arg: etcdviews.KeyArg,
 		Keys: []views.Key{
 			views.NewKey("history.diff", "d", "diff previous or marked", (*historyPane).compare).Hinted(),
-			views.NewKey("history.unfold", "u", "toggle status updates", (*historyPane).unfold).Hinted(),
+			views.NewKey("history.unfold", kube.UnfoldKeys, "toggle status updates", (*historyPane).unfold).Hinted(),
 			views.NewKey("history.watch", "w", "watch etcd key", (*historyPane).watch).Hinted(),
 			kube.RestoreKey("restore this version").Hinted(),
+			kube.RevertKey((*historyPane).revert),
+			kube.TravelKey((*historyPane).travel),
 			views.NewKey("history.further", "m", "find versions before a deletion", (*historyPane).further),
 		},
 		Over: []keymap.Scope{keymap.Table}, Open: newHistory,
@@ -79,7 +82,7 @@ func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		scope = cmp.Or(r.Object.Kind, r.Object.GVR.Resource) + " " + document.NameOf(r.Object)
 	}
 	p.Pane, err = list.New(env, r, list.Spec{
-		Scope: scope, One: "change", Columns: historyColumns(first.Object.Name != ""),
+		Scope: scope, One: "change", Columns: historyColumns(env, first.Object.Name != ""),
 		Order: func(a, b feed.Row) int { return cmp.Compare(a.(*history.Change).Order, b.(*history.Change).Order) },
 		Rows:  p.board.Open, Enter: p.enter,
 		Empty: func(st feed.State) string {
@@ -90,6 +93,9 @@ func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		},
 	})
 	p.Table.FollowTop(p.newest)
+	if first.Object.Name != "" {
+		p.SeparateDays(dayOf)
+	}
 	return p, err
 }
 
@@ -202,8 +208,7 @@ func (p *historyPane) look() tea.Cmd {
 		return nil
 	}
 	return p.beside.Look(p.Env, p, c.UID, func(ctx context.Context) ([]string, error) {
-		lines, err := detailOf(ctx, c)
-		return append(wordsOf(c), lines...), err
+		return detailOf(ctx, c)
 	})
 }
 
@@ -227,6 +232,9 @@ func (p *historyPane) Do(in keymap.Intent) tea.Cmd {
 	if in == keymap.Enter {
 		return p.Pane.Do(in)
 	}
+	if p.fullDiff && views.Move(p.beside.View, in) {
+		return nil
+	}
 	return tea.Batch(p.Pane.Do(in), p.more())
 }
 
@@ -235,6 +243,8 @@ func (p *historyPane) enter(row feed.Row) tea.Cmd {
 	switch c := row.(*history.Change); {
 	case c.Updates > 1:
 		return p.unfold()
+	case isKept(c):
+		return p.toggleFullDiff()
 	case c.Deleted:
 		return views.Toast("this change is a deletion; press d to see what was deleted", false)
 	case c.Reader != nil:
@@ -272,6 +282,9 @@ func (p *historyPane) compare() tea.Cmd {
 		return views.Toast(fmt.Sprintf("%s: mark exactly two to compare. To diff against the previous version, clear the marks (Esc)",
 			figure.Plural(len(of), "change")+" marked"), true)
 	}
+	if len(of) == 1 && isKept(of[0]) {
+		return p.toggleFullDiff()
+	}
 	for _, c := range of {
 		if c.Seen == 0 {
 			return views.Toast("cannot diff: this revision is no longer in etcd. Press Enter to open the object it was inferred from", false)
@@ -284,9 +297,12 @@ func (p *historyPane) compare() tea.Cmd {
 	return views.Open(pane.Ref{View: "key-diff", Object: o})
 }
 
-// Suggests implements pane.Suggester. Only a version of an object that is still in etcd can be restored.
+// Suggests implements pane.Suggester. Only a version of an object that a history still has can be restored.
 func (p *historyPane) Suggests() keymap.Intent {
 	change := list.Selected[*history.Change](p.Pane)
+	if change != nil && isKept(change) && kube.WhyNotRestorable(change.Entry) == "" {
+		return actions.RestoreID
+	}
 	if change == nil || change.Reader == nil {
 		return ""
 	}
@@ -313,6 +329,10 @@ func (p *historyPane) PutBack() tea.Cmd {
 	c := list.Selected[*history.Change](p.Pane)
 	if c == nil {
 		return views.Toast(p.NoRow(), true)
+	}
+	if isKept(c) {
+		isCurrent := c.Order == p.newest() && env.Hub.Saved().IsZero()
+		return kube.RestoreEntry(env, c.Entry, nil, isCurrent)
 	}
 	if c.Reader == nil {
 		return views.Toast("this version is no longer in etcd. Restore from a snapshot, or press R on a workload to roll back", true)
@@ -383,11 +403,11 @@ func (p *historyPane) Wheel(lines int) tea.Cmd {
 }
 
 // historyColumns returns the columns for an object or for another key. For the latter, the time and the writer are not known.
-func historyColumns(object bool) []list.Column {
+func historyColumns(env *views.Env, object bool) []list.Column {
 	type R = *history.Change
 	only := func(here bool, c list.Column) list.Column { c.Wide = !here; return c }
 	return []list.Column{
-		only(object, list.When("AGE", "time", func(r R) time.Time { return r.When() }).WithPriority(0)),
+		only(object, list.When("AGE", "time", func(r R) time.Time { return r.When() }).AsClock(dateOf, env.AsOf)),
 		list.Styled("CHANGE", "change", func(r R) (string, theme.Style) { return r.Text(), styleOf(r) }).WithPriority(0).Flex().WithMin(24).Rules(),
 		only(object, list.Styled("BY", "manager", func(r R) (string, theme.Style) {
 			switch {
@@ -397,7 +417,7 @@ func historyColumns(object bool) []list.Column {
 				return "unknown", theme.Dim
 			}
 			return r.Author(), theme.Default
-		}).WithPriority(1).WithWidth(18).WithMax(24).JSON(func(r feed.Row) any { return r.(R).Manager })),
+		}).Headed("MANAGER").WithPriority(1).WithWidth(18).WithMax(24).JSON(func(r feed.Row) any { return r.(R).Manager })),
 		list.Word("SOURCE", "source", func(r R) string { return r.Source }).WithPriority(2).WithWidth(14).WithMax(18),
 		list.Data("updates", func(r R) any { return r.Updates }),
 		list.Data("revision", func(r R) any { return r.Revision.Revision }),
@@ -422,6 +442,11 @@ func historyColumns(object bool) []list.Column {
 
 // Draw implements Pane.
 func (p *historyPane) Draw(a draw.Area, focused bool) {
+	if p.fullDiff {
+		p.beside.View.Draw(document.Padded(a), focused)
+		return
+	}
+
 	note, style := p.note()
 	body := a
 	if !note.IsEmpty() { // its end says what to do
@@ -430,7 +455,7 @@ func (p *historyPane) Draw(a draw.Area, focused bool) {
 		list.Sentence(document.Padded(a), a.H()-n, most, style, note.String())
 		body = a.Sub(draw.Rect{W: a.W(), H: a.H() - n})
 	}
-	t, v, ok := p.beside.Place(body, p.Shown.Len(), p.Shown.Len()+1, 55)
+	t, v, ok := p.beside.Place(body, p.Shown.Len(), p.LinesNeeded(body.H()), 55)
 	p.DrawTable(body, t, focused)
 	if c := list.Selected[*history.Change](p.Pane); ok && c != nil {
 		p.beside.Draw(body, p.Env.Theme, t, v, safe.String(cmp.Or(knownOf(c), "what changed")), c.UID)

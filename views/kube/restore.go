@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	tea "charm.land/bubbletea/v2"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -17,7 +18,6 @@ import (
 	"fathom/views"
 	"fathom/views/document"
 	"fathom/watchers"
-	"fathom/watchers/dump"
 	"fathom/watchers/stored"
 )
 
@@ -29,7 +29,8 @@ type Pick struct {
 	// Deletions are where to look for what it needs, if its own state lacks that.
 	Deletions []*stored.Deleted
 
-	in watchers.Origin // nil for the pane's own source
+	in     watchers.Origin // nil for the pane's own source
+	masked bool            // it, or one of the deletions, may be from a recording
 }
 
 // PickIn picks an object of an origin.
@@ -51,7 +52,9 @@ func PickDeleted(d *stored.Deleted, others ...*stored.Deleted) Pick {
 		in = history
 	}
 
-	return Pick{Of: d.Of, in: in, Deletions: others, Read: func(ctx context.Context) (*unstructured.Unstructured, watchers.Origin, error) {
+	masked := d.IsMasked() || slices.ContainsFunc(others, (*stored.Deleted).IsMasked)
+
+	return Pick{Of: d.Of, in: in, masked: masked, Deletions: others, Read: func(ctx context.Context) (*unstructured.Unstructured, watchers.Origin, error) {
 		o, then, err := d.Before(ctx)
 		if then == nil {
 			return o, nil, err
@@ -107,7 +110,7 @@ func checkSources(ctx context.Context, env *views.Env, r *restore.Restore, picks
 
 		// What the API server itself has sent needs no proof, which a tenant could not give.
 		saved, _ := origin.(*stored.Origin)
-		fromThisServer := origin == nil || origin == env.Present().Hub.API() || saved.IsAPIHistory()
+		fromThisServer := origin == nil || origin == env.Present().Hub.API() || saved.IsFromContext()
 		if fromThisServer || checked[origin] {
 			continue
 		}
@@ -122,7 +125,7 @@ func checkSources(ctx context.Context, env *views.Env, r *restore.Restore, picks
 }
 
 func gather(ctx context.Context, env *views.Env, from string, picks []Pick) (*restore.Restore, error) {
-	var source *dump.Dump
+	masked := false
 	sources := map[watchers.Origin]restore.Source{}
 
 	var read []restore.Pick
@@ -136,14 +139,14 @@ func gather(ctx context.Context, env *views.Env, from string, picks []Pick) (*re
 		if origin == nil { // such as a revision in the history, which is made of the pane's objects
 			saved = env.Source.Choice().From
 		}
-		source = cmp.Or(source, saved.Dump())
+		masked = masked || pick.masked || saved.IsMasked()
 
 		if origin != nil && sources[origin] == nil {
 			hub := watchers.NewHubOf(env.Group, origin, watchers.Options{Thrift: &env.Thrift})
 			defer hub.Close()
 			sources[origin] = &beforeDeletions{restore.SourceOf(hub), pick.Deletions}
 		}
-		read = append(read, restore.Pick{Resource: pick.Of.Resource, Object: o, Source: sources[origin], FromDump: source != nil})
+		read = append(read, restore.Pick{Resource: pick.Of.Resource, Object: o, Source: sources[origin], FromDump: masked})
 	}
 
 	return restore.Gather(ctx, from, read...)

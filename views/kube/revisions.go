@@ -19,7 +19,7 @@ import (
 	"fathom/actions"
 	kubeactions "fathom/actions/kube"
 	"fathom/actions/registry"
-	"fathom/analysis/history"
+	rollouts "fathom/analysis/revisions"
 	"fathom/internal/diff/changes"
 	"fathom/internal/diff/edits"
 	"fathom/internal/mask"
@@ -51,7 +51,7 @@ func workloadKeys(of kinds.Resource) []views.Key {
 // revisionRow is a revision of a workload.
 type revisionRow struct {
 	feed.NamedRow // by its number
-	history.Revision
+	rollouts.Revision
 	what        []string // how it differs from the present template
 	current     bool
 	preselected bool
@@ -118,13 +118,13 @@ func revisions(ctx context.Context, env *views.Env, of pane.Object) ([]feed.Row,
 	if err != nil {
 		return nil, err
 	}
-	all, err := history.Revisions(ctx, env.Hub, now)
-	present := history.WithTemplate(of.Kind, history.PodTemplate(now.Object))
+	all, err := rollouts.Read(ctx, env.Hub, now)
+	present := rollouts.WithTemplate(of.Kind, rollouts.PodTemplate(now.Object))
 
 	var rows []*revisionRow
 	for _, r := range all {
 		number := strconv.FormatInt(r.Number, 10)
-		then := history.WithTemplate(of.Kind, r.Template)
+		then := rollouts.WithTemplate(of.Kind, r.Template)
 		rows = append(rows, &revisionRow{
 			NamedRow: feed.NamedRow{UID: number, Name: number},
 			Revision: r,
@@ -174,10 +174,10 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return document.Page{Text: fmt.Sprintf("Revision %d is the current revision.", r.Object.Revision)}, nil
 		}
 		masked := func(template map[string]any) map[string]any {
-			o, _ := mask.Object(history.WithTemplate(r.Object.Kind, template), mask.Options{Err: ctx.Err})
+			o, _ := mask.Object(rollouts.WithTemplate(r.Object.Kind, template), mask.Options{Err: ctx.Err})
 			return o.(map[string]any)
 		}
-		diff := edits.Between(masked(history.PodTemplate(now.Object)), masked(rows[i].(*revisionRow).Template))
+		diff := edits.Between(masked(rollouts.PodTemplate(now.Object)), masked(rows[i].(*revisionRow).Template))
 		return document.Page{Text: fmt.Sprintf("Rolling back to revision %d would change:\n", r.Object.Revision) + activity.EditLines(diff)}, nil
 	}), nil
 }

@@ -16,6 +16,9 @@ const TimelineKeys = "ctrl+t"
 // AppKind is the kind in ":timeline app/NAME".
 const AppKind = "app"
 
+// UnknownStart is the value of --fault for a fault whose start is not known.
+const UnknownStart = "unknown"
+
 // OpenTimeline opens the timeline of an object, of an application (AppKind) or, if the object has no name, of its
 // namespace. For a fault, that includes its dependencies, and the cursor is on the last change before it began.
 func OpenTimeline(env *views.Env, o pane.Object, verdict finding.Verdict) tea.Cmd {
@@ -32,15 +35,15 @@ func OpenTimeline(env *views.Env, o pane.Object, verdict finding.Verdict) tea.Cm
 	}
 
 	if verdict.Health.IsFault() {
-		began := verdict.Since
-		if began.IsZero() {
-			began = env.AsOf()
+		began := UnknownStart
+		if !verdict.Since.IsZero() {
+			began = verdict.Since.UTC().Format(time.RFC3339)
 		}
 
 		if o.Name != "" && o.Kind != AppKind {
 			command += " --deps"
 		}
-		command += " --fault " + began.UTC().Format(time.RFC3339)
+		command += " --fault " + began
 	}
 
 	return views.Open(pane.Ref{View: "timeline", Namespace: o.Namespace, Object: o, Command: command})

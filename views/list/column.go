@@ -19,8 +19,9 @@ import (
 
 // Column is a column of a list: how it is drawn, printed, sorted and named in JSON.
 type Column struct {
-	Title string
-	Key   string // the lowerCamelCase name in JSON, which must not change
+	Title  string
+	headed string // see Headed
+	Key    string // the lowerCamelCase name in JSON, which must not change
 	// Width, Min and Max are as in [table.Column]: the width that most rows need, the minimum, and the maximum.
 	Width, Min, Max int
 	flex            bool // takes the remaining width

@@ -11,6 +11,9 @@ import (
 // heading returns the title on screen, where a row's health is headed STATUS. Printed tables keep Title.
 // VERDICT stays, because it stands beside the STATUS that a resource may have of its own.
 func (c *Column) heading() string {
+	if c.headed != "" {
+		return c.headed
+	}
 	if c.rules && (c.Title == "STATE" || c.Title == "HEALTH" || c.Title == "CAUSE") {
 		return "STATUS"
 	}
@@ -35,4 +38,10 @@ func (c *Column) yieldToLabel(t filter.Term, onColumn rowTest) rowTest {
 		}
 		return onColumn(r, set)
 	}
+}
+
+// Headed gives a column another title on screen.
+func (c Column) Headed(heading string) Column {
+	c.headed = heading
+	return c
 }

@@ -3,6 +3,7 @@ package stored
 import (
 	"context"
 	"errors"
+	"strconv"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -57,7 +58,12 @@ func (o *Origin) writtenByAPI(ctx context.Context, revision int64) (time.Time, e
 
 		var seen renewals
 		for _, lease := range page.Items {
-			if decoded, err := watchers.Unstructured(lease); err == nil {
+			decoded, err := watchers.Unstructured(lease)
+			if err != nil {
+				continue
+			}
+
+			if written, err := strconv.ParseInt(decoded.GetResourceVersion(), 10, 64); err != nil || written > revision-leastBump {
 				seen.add(decoded.GetName(), lease)
 			}
 		}

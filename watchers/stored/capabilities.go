@@ -41,6 +41,7 @@ type capabilities struct {
 	keys     *keys.Reader // nil if the objects are not stored under etcd keys
 	database *os.File     // nil if there is no file; closed with the origin
 	dump     *dump.Dump   // nil unless only some objects were collected; closed with the origin
+	kept     *keptStore   // nil unless fathom has collected the objects
 }
 
 func newOrigin(name string, s store, encryption *Keys) *Origin {
@@ -116,6 +117,9 @@ func (o *Origin) Database() *os.File { return o.can.database }
 // Close closes the file of an origin. That frees the space of its copy, if it has one.
 func (o *Origin) Close() {
 	o.archive.close()
+	if kept := o.can.kept; kept != nil && !kept.connected {
+		kept.from.Close()
+	}
 	if o.can.dump != nil {
 		o.can.dump.Close()
 	}

@@ -15,6 +15,7 @@ import (
 	"fathom/internal/moment"
 	"fathom/internal/run"
 	"fathom/watchers"
+	"fathom/watchers/collect"
 )
 
 // The words for a source. Any other names a file.
@@ -34,21 +35,22 @@ const (
 
 // Chooser decides from where the hub of a cluster takes its objects, and opens other states to compare with.
 type Chooser struct {
-	present *Chooser  // nil unless this is the result of OpenSaved
-	held    *heldFile // nil unless it shows a file
-	cluster *cluster.Cluster
-	hub     *watchers.Hub
-	group   *run.Group
-	files   FileOptions
-	witness *Witness
-	etcd    *Origin // nil without one
-	dataDir dataDirSource
-	api     *watchers.APIHistory // nil without an API server
-	onlyAPI atomic.Bool          // the user has chosen the API server, also for the past
-	runtime atomic.Pointer[Origin]
-	began   time.Time
-	cur     atomic.Pointer[Choice]
-	opening atomic.Pointer[string]
+	present   *Chooser  // nil unless this is the result of OpenSaved
+	held      *heldFile // nil unless it shows a file
+	cluster   *cluster.Cluster
+	hub       *watchers.Hub
+	group     *run.Group
+	files     FileOptions
+	witness   *Witness
+	collector *collect.Collector // nil unless EnableCollection was called
+	etcd      *Origin            // nil without one
+	dataDir   dataDirSource
+	api       *watchers.APIHistory // nil without an API server
+	onlyAPI   atomic.Bool          // the user has chosen the API server, also for the past
+	runtime   atomic.Pointer[Origin]
+	began     time.Time
+	cur       atomic.Pointer[Choice]
+	opening   atomic.Pointer[string]
 
 	mu   sync.Mutex // held while the choice changes, and guards open
 	open []opened
@@ -79,6 +81,7 @@ func NewChooser(g *run.Group, c *cluster.Cluster, h *watchers.Hub, w *Witness, o
 	if e := c.Etcd(); e != nil {
 		ch.etcd = OfEtcd(e, o.Keys)
 		ch.etcd.can.guardsSecrets = !c.Options().Demo // the sample's are placeholders
+		ch.etcd.sameAPI = ch.sameAPI
 		ch.etcd.keepHistory(ch.files, ch.findDataDir)
 	}
 	ch.cur.Store(&Choice{})

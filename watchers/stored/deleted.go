@@ -26,10 +26,21 @@ type Deleted struct {
 	Namespace, Name string
 	Revision        int64
 	At              time.Time // zero if it is not known
+	Observed        bool      // a watch has reported it at that time; otherwise that is an estimate
 
-	in   *Origin // whose history has it; may be nil
-	last []byte  // the object as a watch reported it; may be nil
+	in        *Origin  // whose history has it; may be nil
+	last      []byte   // the object as a watch reported it; may be nil
+	otherwise *Deleted // the same in another history; may be nil
 }
+
+// Or sets where to look once the history no longer has the revision.
+func (d *Deleted) Or(other *Deleted) *Deleted {
+	d.otherwise = other
+	return d
+}
+
+// IsMasked reports whether values of the object may have been replaced by masks.
+func (d *Deleted) IsMasked() bool { return d != nil && (d.in.IsMasked() || d.otherwise.IsMasked()) }
 
 // ID identifies it, whoever has reported it.
 func (d *Deleted) ID() string {
@@ -64,6 +75,10 @@ func (d *Deleted) Before(ctx context.Context) (o *unstructured.Unstructured, the
 		revision--
 	}
 	switch {
+	case d.otherwise != nil && o == nil:
+		if o, then, failed := d.otherwise.Before(ctx); failed == nil {
+			return o, then, nil
+		}
 	case o != nil:
 		return o, nil, nil
 	case d.last != nil:
@@ -84,10 +99,12 @@ func (ch *Chooser) Deleted(ctx context.Context, selection string) (all []*Delete
 	saved := from != nil && !from.Saved.IsZero()
 
 	switch {
-	case saved && history.Origin == nil:
+	case saved && history.Origin == nil && len(ch.Kept()) == 0:
 		return from.deleted(ctx, selection)
-	case saved:
-		return history.deleted(ctx, selection, from.Revision)
+	case saved && history.Origin != nil:
+		if all, reach, err = history.deleted(ctx, selection, from.Revision); err != nil {
+			return nil, reach, err
+		}
 	case history.Origin == nil:
 		reach = Reach{Why: history.Why, Notes: history.Notes}
 	default:
@@ -98,7 +115,10 @@ func (ch *Chooser) Deleted(ctx context.Context, selection string) (all []*Delete
 		}
 	}
 
-	all, reach.Watching = ch.witness.add(all, selection)
+	all = ch.addKeptDeletions(ctx, all, selection, &reach)
+	if !saved {
+		all, reach.Watching = ch.witness.add(all, selection)
+	}
 	return all, reach, nil
 }
 
@@ -193,12 +213,13 @@ func (o *Origin) date(ctx context.Context, all []*Deleted, first, last time.Time
 
 // Reach says how far back deletions are known.
 type Reach struct {
-	History   string    // the origin whose history was read; empty if none was
-	Why       string    // why none was; untrusted text
-	Notes     []string  // as in [History]
-	Compacted int64     // the revision after which it has everything; 0 if it was never compacted
-	Since     time.Time // when that was; may be zero
-	Watching  time.Time // since when deletions in open lists are known; zero if they do not count
+	History   string      // the origin whose history was read; empty if none was
+	Why       string      // why none was; untrusted text
+	Notes     []string    // as in [History]
+	Compacted int64       // the revision after which it has everything; 0 if it was never compacted
+	Since     time.Time   // when that was; may be zero
+	Watching  time.Time   // since when deletions in open lists are known; zero if they do not count
+	Kept      []KeptReach // the one that reaches furthest first
 }
 
 // Limits of a [Witness].
@@ -225,7 +246,7 @@ func (w *Witness) Saw(x watchers.Deletion) {
 	if gr := x.Key.GVR.GroupResource(); m == nil || manifests.Fleeting(gr.String()) || isEndpoints(gr) {
 		return
 	}
-	d := &Deleted{Of: x.Key.GVR, Namespace: m.Namespace, Name: m.Name, At: time.Now()}
+	d := &Deleted{Of: x.Key.GVR, Namespace: m.Namespace, Name: m.Name, At: time.Now(), Observed: true}
 	d.Revision, _ = strconv.ParseInt(m.ResourceVersion, 10, 64) // an API server reports the revision of the deletion
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -251,8 +272,10 @@ func (w *Witness) add(all []*Deleted, selection string) ([]*Deleted, time.Time) 
 	defer w.mu.Unlock()
 	for _, seen := range slices.Concat(w.own, w.controlled) {
 		switch d := known[seen.ID()]; {
+		case d != nil && seen.last == nil:
+			d.At, d.Observed = seen.At, true
 		case d != nil:
-			d.At, d.last = seen.At, seen.last
+			d.At, d.Observed, d.last = seen.At, true, seen.last
 		case watchers.Selects(selection, cmp.Or(seen.Namespace, map[string]string{"namespaces": seen.Name}[seen.Of.Resource])):
 			d = new(*seen)
 			all, known[d.ID()] = append(all, d), d

@@ -17,10 +17,14 @@ import (
 	"fathom/cluster/discover"
 	"fathom/watchers/dump"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/versions"
 )
 
-// Open returns the objects in an etcd snapshot, a member's data directory, or a dump. Close it afterwards.
+// Open returns the objects in an etcd snapshot, a member's data directory, a recording, or a dump. Close it afterwards.
 func Open(ctx context.Context, path string, o FileOptions) (*Origin, error) {
+	if versions.IsRecording(path) {
+		return OfRecording(path)
+	}
 	if path != dump.Stdin && DatabaseAt(path) != path {
 		return OfFile(ctx, path, o)
 	}
@@ -94,6 +98,8 @@ func (o *Origin) LacksStatuses() bool { return o.Dump() != nil && o.Dump().Witho
 func (o *Origin) Lacks(of schema.GroupResource, namespace string) error {
 	d := o.can.dump
 	switch {
+	case o.can.kept != nil:
+		return o.can.kept.state.Lacks(of.String(), namespace)
 	case o.can.lacks != nil:
 		return o.can.lacks(codec.ObjectID{Group: of.Group, Resource: of.Resource, Namespace: namespace}, o.Revision)
 	case d == nil:

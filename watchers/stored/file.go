@@ -265,6 +265,9 @@ func (s *fileStore) index(ctx context.Context, r io.ReaderAt) (saved time.Time, 
 		if s.newest, n = max(s.newest, rec.revision), n+1; n <= newestRecords && !rec.deleted {
 			saved = later(saved, timeOf(value))
 		}
+		if len(key) == 0 { // etcdutl writes such a record to bump the revision
+			return nil
+		}
 		i, ok := places[string(key)]
 		if !ok {
 			i, s.keys = len(s.keys), append(s.keys, history{key: string(key)})

@@ -38,6 +38,8 @@ type Span struct {
 	Since, Until time.Time // estimates; zero if there are no leases to go by
 	// Exact means that every object is known. Otherwise each write is, but not always the version that it replaced.
 	Exact bool
+	// Restore is empty unless a restore of etcd has begun the span. It is a sentence without its full stop.
+	Restore string
 }
 
 // History returns the history of what the chooser shows. It reads the WAL, unless that is loaded and still connects to
@@ -174,6 +176,12 @@ func (a *archive) describe(ctx context.Context, index *walIndex, compacted, newe
 		span := &h.Spans[i]
 		span.Since = h.Origin.firstWritten(ctx, span.From, span.To)
 		span.Until = h.Origin.Written(ctx, span.To)
+	}
+
+	if first := &h.Spans[0]; first.From > 1 {
+		if first.Restore = h.Origin.describeRestore(ctx, first.From); first.Restore != "" {
+			h.Notes = slices.Concat(h.Notes, []string{first.Restore + "."})
+		}
 	}
 
 	return h

@@ -3,6 +3,7 @@ package stored
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +27,8 @@ type Change struct {
 	Before, After []byte
 	// At is when a Lease of the control plane was last renewed before the write, usually within seconds. It may be zero.
 	At time.Time
+
+	resource cluster.Resource
 }
 
 // ChangeQuery selects changes.
@@ -37,6 +40,15 @@ type ChangeQuery struct {
 	Follow   bool
 	CaughtUp func() // called once, after the changes that had been made at the start; may be nil
 }
+
+// ErrRewound ends the changes of a running etcd whose revision has gone back. Read the history again from its start.
+var ErrRewound = errors.New("etcd's revision went back, as after a restore")
+
+// rewoundAfter is how many requests in a row must find a lower revision. One may have reached a member that lags.
+const rewoundAfter = 3
+
+// HasSecretUpdates reports whether [History.Changes] has more of Secrets than their deletions.
+func (h *History) HasSecretUpdates() bool { return h.Origin.can.watch == nil }
 
 // followEvery is the pause between two requests for new changes.
 const followEvery = time.Second
@@ -50,12 +62,23 @@ func (h *History) Changes(ctx context.Context, q ChangeQuery, do func(Change) er
 		return err
 	}
 
-	r := &changeReader{origin: o, prefix: prefix, query: q, do: do, clock: leaseClock(prefix), resources: map[schema.GroupResource]*resource{}}
+	r := &changeReader{origin: o, prefix: prefix, query: q, do: do, clock: leaseClock(prefix, o.keys), resources: map[schema.GroupResource]*resource{}}
 	after := max(q.After, h.Spans[0].From)
 	r.now = o.Written(ctx, after)
 
-	for {
+	if h.Spans[0].Restore != "" {
+		r.now = cmp.Or(r.now, h.Spans[0].Since)
+	}
+
+	for behind := 0; ; {
 		_, newest, err := o.can.bounds(ctx)
+		if behind++; err != nil || newest >= after {
+			behind = 0
+		}
+		if behind == rewoundAfter {
+			return ErrRewound
+		}
+
 		if err == nil && newest > after {
 			err = o.can.changes(ctx, changeRange{prefix: prefix, after: after, until: newest, wants: r.wants}, func(c keyChange) error {
 				return r.take(ctx, c)
@@ -141,6 +164,7 @@ func (r *changeReader) take(ctx context.Context, c keyChange) error {
 	id, _ := codec.ObjectOf(r.prefix, c.key) // it was selected
 	of := r.resourceOf(ctx, id, c.revision)
 	change := Change{Of: of.GVR(), Namespace: id.Namespace, Name: id.Name, Revision: c.revision, Created: c.created, Deleted: c.deleted, At: r.now}
+	change.resource = of.Resource
 
 	if wanted == wantValues {
 		change.Before = r.serve(of, keyValue{c.key, c.before, c.replaced})

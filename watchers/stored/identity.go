@@ -2,6 +2,7 @@ package stored
 
 import (
 	"context"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -13,6 +14,11 @@ func ClusterUID(ctx context.Context, origin watchers.Origin) string {
 	if saved, ok := origin.(*Origin); ok {
 		if d := saved.Dump(); d != nil {
 			return d.ClusterUID
+		}
+		if kept := saved.can.kept; kept != nil && strings.Contains(kept.from.Cluster, "/") { // a tenant's has that of another namespace
+			return ""
+		} else if kept != nil {
+			return kept.from.Cluster
 		}
 
 		// The UID never changes, and an earlier revision may be compacted or older than the WAL.
@@ -38,6 +44,9 @@ func ClusterUID(ctx context.Context, origin watchers.Origin) string {
 
 // IsAPIHistory reports whether the objects are earlier revisions that an API server serves.
 func (o *Origin) IsAPIHistory() bool { return o != nil && o.can.api != nil }
+
+// IsFromContext reports whether the context's own API server has sent the objects. The origin may be nil.
+func (o *Origin) IsFromContext() bool { return o.IsAPIHistory() || o.IsKept() && o.can.kept.connected }
 
 // Origin returns the origin whose history has the deletion, or nil if only a watch has reported it.
 func (d *Deleted) Origin() *Origin { return d.in }

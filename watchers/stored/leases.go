@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"fathom/internal/figure"
 	"fathom/watchers"
 )
 
@@ -51,10 +52,32 @@ func (o *Origin) Written(ctx context.Context, revision int64) time.Time {
 		return at
 	}
 
+	return o.newestRenewal(ctx, revision, cmp.Or(revision, o.Revision)-leastBump)
+}
+
+// leastBump is more writes than a cluster makes between two renewals. A revision that is further from its Leases was set by
+// etcdutl snapshot restore --bump-revision, and they have the snapshot's time.
+const leastBump = 1_000_000
+
+// describeRestore returns a sentence without its full stop if a restore has set a revision, and otherwise "".
+func (o *Origin) describeRestore(ctx context.Context, revision int64) string {
+	if revision < leastBump || !o.Written(ctx, revision).IsZero() {
+		return ""
+	}
+
+	snapshot := o.newestRenewal(ctx, revision, 0)
+	if snapshot.IsZero() {
+		return ""
+	}
+
+	return "etcd was restored from a snapshot of about " + figure.Clock(snapshot) + "; the changes between that and the restore are lost"
+}
+
+// newestRenewal ignores the Leases that were last written at or before the revision staleUpTo.
+func (o *Origin) newestRenewal(ctx context.Context, revision, staleUpTo int64) time.Time {
 	// Where the versions in use are unknown, those that are known may have been abandoned for years.
-	var knownAfter int64
 	if o.can.knownAfter != nil {
-		knownAfter = o.can.knownAfter(cmp.Or(revision, o.Revision))
+		staleUpTo = max(staleUpTo, o.can.knownAfter(cmp.Or(revision, o.Revision)))
 	}
 
 	for _, dating := range datingLeases {
@@ -67,8 +90,8 @@ func (o *Origin) Written(ctx context.Context, revision int64) time.Time {
 
 		var seen renewals
 		_, _ = o.each(ctx, s, func(kv keyValue) error {
-			if kv.revision > knownAfter || knownAfter == 0 {
-				seen.add(path.Base(kv.key), kv.value)
+			if kv.revision > staleUpTo || staleUpTo <= 0 {
+				seen.add(path.Base(kv.key), o.keys.openLease(kv))
 			}
 			return nil
 		})
@@ -79,4 +102,10 @@ func (o *Origin) Written(ctx context.Context, revision int64) time.Time {
 	}
 
 	return time.Time{}
+}
+
+// openLease returns nil for a Lease that cannot be decrypted.
+func (k *Keys) openLease(kv keyValue) []byte {
+	value, _ := k.open(builtIn()[leases.GroupResource()], kv)
+	return value
 }

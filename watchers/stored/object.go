@@ -22,7 +22,7 @@ import (
 
 // object appends to dst what an API server makes of a stored value: the object, decrypted, with the revision as its resource version.
 func (o *Origin) object(dst []byte, r *resource, version string, kv keyValue) ([]byte, error) {
-	if o.can.dump != nil {
+	if o.can.dump != nil || o.can.kept != nil {
 		return served(dst, r, kv)
 	}
 	value, err := o.keys.open(r, kv)

@@ -159,6 +159,9 @@ func (o *Origin) Resources(ctx context.Context) (*cluster.Resources, error) {
 	if o.can.api != nil {
 		return o.can.api.At(o.Revision).Resources(ctx)
 	}
+	if o.can.kept != nil {
+		return o.can.kept.resources(), nil
+	}
 	if o.can.dump != nil {
 		return resourcesOfDump(o.can.dump), nil
 	}

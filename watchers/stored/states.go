@@ -16,6 +16,7 @@ import (
 	"fathom/internal/private"
 	"fathom/watchers"
 	"fathom/watchers/dump"
+	"fathom/watchers/versions"
 )
 
 const (
@@ -66,7 +67,7 @@ func findFile(typed string) (path string, info os.FileInfo, err error) {
 
 	info, err = os.Stat(DatabaseAt(path))
 	if errors.Is(err, os.ErrNotExist) {
-		err = fmt.Errorf("file %s not found; the source must be api, etcd, auto, a dump, a snapshot or an etcd data directory", typed)
+		err = fmt.Errorf("file %s not found; the source must be api, etcd, auto, a dump, a recording, a snapshot or an etcd data directory", typed)
 	}
 
 	return path, info, err
@@ -104,7 +105,12 @@ func (ch *Chooser) file(ctx context.Context, typed string) (*Origin, error) {
 		return nil, err
 	}
 
-	o, err := ch.keep(fmt.Sprint(path, " ", info.Size(), " ", info.ModTime()), func() (opened, error) {
+	modified := info.ModTime()
+	if versions.IsRecording(path) { // appending does not touch the directory
+		modified = time.Now()
+	}
+
+	o, err := ch.keep(fmt.Sprint(path, " ", info.Size(), " ", modified), func() (opened, error) {
 		o, err := ch.readFile(ctx, path, info.Name())
 		if err != nil {
 			return opened{}, err
@@ -167,6 +173,9 @@ func (ch *Chooser) State(ctx context.Context, word string) (State, error) {
 	}
 	if err == nil && revision != 0 {
 		o, err = o.findRevision(ctx, revision)
+	}
+	if err != nil && source == Etcd && len(ch.Kept()) > 0 {
+		return ch.pastState(ctx, nil, moment.Target{Revision: revision})
 	}
 	if err != nil {
 		return State{}, err

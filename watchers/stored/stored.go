@@ -1,5 +1,5 @@
 // Package stored reads objects where the API server stores them: in etcd, or in a snapshot or database file of it. It reads
-// dumps the same way. An [Origin] serves them as an API server would, and a [Chooser] decides from where a hub takes its objects.
+// dumps and collected histories the same way. An [Origin] serves them as an API server would, and a [Chooser] decides from where a hub takes its objects.
 // Nothing here writes to etcd or to such a file.
 package stored
 
@@ -70,10 +70,16 @@ type Origin struct {
 	keys        *Keys
 	archive     *archive  // nil without a history
 	definitions *sync.Map // *resource by the key and revision of its CRD
+	// sameAPI is nil unless it is a running etcd; see [Chooser.sameAPI].
+	sameAPI func(context.Context) *watchers.APIHistory
 }
 
 // At returns the state at an earlier revision.
 func (o *Origin) At(ctx context.Context, revision int64) (*Origin, error) {
+	if o.can.kept != nil {
+		return o.can.kept.at(revision)
+	}
+
 	at := *o
 	at.Revision = revision
 	at.Estimate = nil
@@ -141,6 +147,8 @@ func (o *Origin) locate(ctx context.Context, gvr schema.GroupVersionResource, na
 	var r *resource
 	if o.can.dump != nil {
 		r, err = o.collected(ctx, gvr, namespace)
+	} else if o.can.kept != nil {
+		r, err = o.keptResource(ctx, gvr, namespace)
 	} else {
 		r, err = o.resource(ctx, prefix, gvr.GroupResource())
 	}
@@ -159,8 +167,12 @@ func (o *Origin) locate(ctx context.Context, gvr schema.GroupVersionResource, na
 	return r, only(key), nil
 }
 
-// Get implements [watchers.Origin].
-func (o *Origin) Get(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) (obj []byte, err error) {
+// hasOnlyMetadata reports whether the objects of a resource would wrongly seem to be empty.
+func (o *Origin) hasOnlyMetadata(r *resource) bool {
+	return o.can.kept != nil && r.FullName() == "secrets"
+}
+
+func (o *Origin) getStored(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) (obj []byte, err error) {
 	if o.can.api != nil {
 		return o.can.api.At(o.Revision).Get(ctx, gvr, namespace, name)
 	}
@@ -173,6 +185,9 @@ func (o *Origin) Get(ctx context.Context, gvr schema.GroupVersionResource, names
 		return nil, errUnasked
 	}
 	_, err = o.each(ctx, s, func(kv keyValue) (err error) {
+		if o.hasOnlyMetadata(r) {
+			return errOnlyMetadata
+		}
 		obj, err = o.object(nil, r, gvr.Version, kv)
 		return err
 	})
@@ -185,9 +200,7 @@ func (o *Origin) Get(ctx context.Context, gvr schema.GroupVersionResource, names
 	return obj, err
 }
 
-// List implements [watchers.Origin]. Encrypted objects are an error, unless their names will do. So is the last
-// page of a list that was only partly collected; the pages before it have all objects.
-func (o *Origin) List(ctx context.Context, opt watchers.ListOptions) (page watchers.Page, err error) {
+func (o *Origin) listStored(ctx context.Context, opt watchers.ListOptions) (page watchers.Page, err error) {
 	const missingPage = "not collected"
 
 	if o.can.api != nil {
@@ -202,6 +215,9 @@ func (o *Origin) List(ctx context.Context, opt watchers.ListOptions) (page watch
 	r, s, err := o.locate(ctx, opt.GVR, opt.Namespace, "")
 	if err != nil {
 		return page, err
+	}
+	if o.hasOnlyMetadata(r) && opt.Form != watchers.OnlyMeta && opt.Form != watchers.OnlyName {
+		return page, errOnlyMetadata
 	}
 	selected, err := opt.Filter()
 	if err != nil {
@@ -245,8 +261,7 @@ func (o *Origin) List(ctx context.Context, opt watchers.ListOptions) (page watch
 	return page, err
 }
 
-// Follow implements [watchers.Origin].
-func (o *Origin) Follow(ctx context.Context, key watchers.Key, to *watchers.Sink) error {
+func (o *Origin) followStored(ctx context.Context, key watchers.Key, to *watchers.Sink) error {
 	if o.can.api != nil {
 		return o.can.api.At(o.Revision).Follow(ctx, key, to)
 	}
@@ -258,6 +273,9 @@ func (o *Origin) Follow(ctx context.Context, key watchers.Key, to *watchers.Sink
 	}
 	if err != nil {
 		return err
+	}
+	if o.hasOnlyMetadata(r) {
+		return errOnlyMetadata
 	}
 	f := &follower{Origin: o, of: r, version: key.GVR.Version, to: to}
 	if o.can.poll != nil {

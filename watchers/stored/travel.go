@@ -25,6 +25,7 @@ type Estimate struct {
 	Until      time.Time // if not zero, Leases were not renewed, and it was written between Saved and then
 	Unknown    bool      // there are no Leases to go by, and Saved is a stand-in
 	Incomplete bool      // the history does not know all objects
+	Change     string    // what led to it, after a step from change to change; untrusted text
 
 	reachesEnd bool // Until is the end of the history
 }
@@ -72,7 +73,13 @@ func (ch *Chooser) Travel(ctx context.Context, owner *run.Group, to moment.Targe
 		file = ch.held.origin
 	}
 
-	origin, err := cmp.Or(ch.present, ch).findPast(ctx, file, ch.Choice().From, to)
+	var origin *Origin
+	var err error
+	if to.Change != 0 {
+		origin, err = ch.travelToChange(ctx, file, to)
+	} else {
+		origin, err = cmp.Or(ch.present, ch).findPast(ctx, file, ch.Choice().From, to)
+	}
 	if errors.Is(err, ErrPresent) && file != nil {
 		return ch.showing(file, ch.held), nil
 	}
@@ -104,12 +111,12 @@ func (ch *Chooser) findPast(ctx context.Context, file, shown *Origin, to moment.
 		return nil, refuseFuture(to.Time, file)
 	}
 
-	history, err := ch.openHistory(ctx, file, to)
-	if err != nil {
-		return nil, err
+	// Kubernetes cuts its times to whole seconds, so the state at such a time must have the changes of that second.
+	if to.Step == 0 && !to.Time.IsZero() && to.Time.Nanosecond() == 0 {
+		to.Time = to.Time.Add(min(time.Second-time.Microsecond, end.Sub(to.Time)))
 	}
 
-	return history.Origin.openTarget(ctx, history.Spans, cmp.Or(history.Ends, end), shown, to)
+	return ch.findInAny(ctx, file, shown, to, end)
 }
 
 // openTarget returns the state for a resolved target, from the origin of a history with these spans and this end.
@@ -118,6 +125,8 @@ func (o *Origin) openTarget(ctx context.Context, spans []Span, end time.Time, sh
 	found, err := dates.find(ctx, to, shown)
 	if _, tooEarly := errors.AsType[*outOfReachError](err); tooEarly && o.can.api != nil {
 		err = fmt.Errorf("%w. The API server only has history since etcd's last compaction", err)
+	} else if tooEarly && spans[0].Restore != "" {
+		err = fmt.Errorf("%w. %s", err, spans[0].Restore)
 	}
 	if err != nil {
 		return nil, err
@@ -265,7 +274,7 @@ func (c *calendar) find(ctx context.Context, to moment.Target, shown *Origin) (d
 		nearest = missed.before
 	}
 	if to.Step < 0 && shown != nil && shown.Revision != 0 && nearest.revision >= shown.Revision {
-		return found, errors.New("there is no earlier history: this is the earliest available time")
+		return found, errEarliest
 	}
 
 	return c.findRevision(ctx, nearest.revision)

@@ -69,7 +69,7 @@ func (x *walIndex) read(ctx context.Context, a *archive, dir string) error {
 		a.options.report(fmt.Sprintf("reading the WAL: %d%%", done*100/max(total, 1)))
 	}
 
-	if x.log, err = wal.Read(ctx, dir, wal.Options{Clock: leaseClock(prefix), Progress: progress}); err != nil {
+	if x.log, err = wal.Read(ctx, dir, wal.Options{Clock: leaseClock(prefix, a.database.keys), Progress: progress}); err != nil {
 		return err
 	}
 	if x.log.Gap != "" {
@@ -139,7 +139,7 @@ func checkpointOf(ctx context.Context, s store, revision int64) (wal.Checkpoint,
 }
 
 // leaseClock returns a function that gives the renewTime of a Lease of the control plane, and zero for any other value.
-func leaseClock(prefix string) func(key, value []byte) time.Time {
+func leaseClock(prefix string, keys *Keys) func(key, value []byte) time.Time {
 	const specField = 2
 	place := []byte(prefix + "/leases/kube-system/")
 
@@ -148,7 +148,7 @@ func leaseClock(prefix string) func(key, value []byte) time.Time {
 		if !ok || !isControlPlaneLease(string(name)) {
 			return time.Time{}
 		}
-		if encoded.IsJSON(value) {
+		if value = keys.openLease(keyValue{key: string(key), value: value}); encoded.IsJSON(value) {
 			return timeOf(value)
 		}
 

@@ -57,6 +57,7 @@ type Source struct {
 	Quiet    bool // the API server gets one heartbeat, so that none is under way at the end
 	Member   bool // it is one of several clusters, so this node is only watched if it is the cluster's
 	Always   bool // there is a hub also if it has no origin, because files will be opened
+	Lasting  bool // the process runs long enough to collect a history
 }
 
 // WireFrom is like [Wire], with a source of objects.
@@ -185,6 +186,9 @@ func wireObjects(env *views.Env, from Source) (err error) {
 		return err
 	}
 	env.Rollout, env.Source = kubeviews.RolloutOf(env.Hub), stored.NewChooser(env.Group, c, env.Hub, witness, from.Files)
+	if from.Lasting {
+		env.Source.EnableCollection()
+	}
 	if from.Name == "" || from.isSaved() {
 		return nil
 	}

@@ -46,6 +46,7 @@ type Context struct {
 	Locked     bool   `yaml:"locked" help:"Block all changes until you run :unlock."`
 	Rules      []Rule `yaml:"rules" help:"Protection rules that deny or restrict actions in this context."`
 	Namespaces []Text `yaml:"namespaces" help:"Namespaces for keys 1 to 9. Remaining keys are assigned to namespaces as you use them."`
+	Record     Text   `yaml:"record" help:"Directory in which to record the history, as with --record. {context} is replaced by the context's name."`
 }
 
 // Rule restricts what fathom changes in a context.

@@ -50,6 +50,8 @@ func Travel(ctx context.Context, from *views.Env, target moment.Target) (to *vie
 		return nil, "", err
 	case to.Past() == nil:
 		return to, "at the end of " + to.DescribeSource(), nil
+	case to.Past().Estimate.Change != "":
+		return to, to.Past().Estimate.Change, nil
 	}
 
 	return to, to.DescribeSource(), nil

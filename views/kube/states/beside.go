@@ -87,7 +87,7 @@ func (p *beside[R]) Draw(a draw.Area, focused bool) {
 		list.Sentence(document.Padded(a), a.H()-n, most, style, note)
 		a = a.Sub(draw.Rect{W: a.W(), H: a.H() - n})
 	}
-	rows, text, ok := p.text.Place(a, p.Shown.Len(), p.Shown.Len()+1, 55)
+	rows, text, ok := p.text.Place(a, p.Shown.Len(), p.LinesNeeded(a.H()), 55)
 	p.text.Wanted = p.text.Wanted || p.whole
 	if p.DrawTable(a, rows, focused); ok {
 		p.text.Draw(a, p.Env.Theme, rows, text, safe.String(p.title), id)

@@ -31,7 +31,8 @@ func DeletedView() views.View {
 		Name: "deleted", Help: "find and restore deleted objects", Title: "Deleted objects", Whole: true, Needs: views.Objects,
 		Keys: []views.Key{
 			kube.RestoreKey("restore").Hinted(),
-			views.NewKey("deleted.unfold", "u", "toggle pods and ReplicaSets", (*deleted).toggleFold).Hinted(),
+			views.NewKey("deleted.unfold", kube.UnfoldKeys, "toggle pods and ReplicaSets", (*deleted).toggleFold).Hinted(),
+			kube.TravelKey((*deleted).travel).Hinted(),
 		},
 		ObjectKeys: []views.Key{kube.RestoreKey("restore")},
 		Over:       []keymap.Scope{keymap.Table}, Open: newDeleted,
@@ -53,7 +54,7 @@ func newDeleted(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
 	p.Pane, err = list.New(env, r, list.Spec{
 		One: "deletion", Sort: "deletedAt", Ages: true,
 		Columns: []list.Column{
-			list.When("DELETED", "deletedAt", func(d R) time.Time { return d.At }).WithPriority(0),
+			list.When("DELETED", "deletedAt", func(d R) time.Time { return d.At }).AsClock(dateOfDeletion, env.AsOf),
 			list.Word("KIND", "kind", func(d R) string { return d.Kind }).WithMax(24).WithPriority(0),
 			kube.NamespaceColumn(), list.NameColumn(),
 			list.Word("RESOURCE", "resource", func(d R) string { return d.Of.GroupResource().String() }).OnlyWide(),
@@ -80,8 +81,25 @@ func newDeleted(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
 		},
 	})
 	p.applyFold()
+	p.SeparateDays(dateOfDeletion)
+	env.CollectHistory(r.Namespace)
 
 	return p, err
+}
+
+func dateOfDeletion(r feed.Row) (at time.Time, estimated bool) {
+	return r.(*stored.Deleted).At, !r.(*stored.Deleted).Observed
+}
+
+// travel opens the cluster just before the selected deletion.
+func (p *deleted) travel() tea.Cmd {
+	return list.WithOne(p.Pane, func(d *stored.Deleted) tea.Cmd {
+		if d.Revision == 0 {
+			return views.Toast("the moment of this deletion is not known; see :timeline", true)
+		}
+
+		return kube.OpenObjectAt(p.Env, d.Of.GroupResource(), d.Namespace, d.Name, d.Revision-1, d.At)
+	})
 }
 
 // named gives deletions their kinds, or their resources if these are no longer known.
@@ -93,7 +111,7 @@ func named(ctx context.Context, env *views.Env, all []*stored.Deleted) {
 		}
 	}
 	for _, d := range all {
-		d.Kind = cmp.Or(kinds[d.Of.GroupResource().String()], d.Of.Resource)
+		d.Kind = cmp.Or(kinds[d.Of.GroupResource().String()], d.Kind, d.Of.Resource)
 	}
 }
 
@@ -112,6 +130,14 @@ func (p *deleted) describeReach(r *stored.Reach) string {
 		return fmt.Sprintf("%s (%s ago)", t.Local().Format(time.TimeOnly), figure.Age(max(0, p.Env.AsOf().Sub(t))))
 	}
 	switch {
+	case len(r.Kept) > 0 && (r.History == "" || r.Kept[0].Since.Before(r.Since)):
+		text := fmt.Sprintf("Deletions in %s go back to %s", r.Kept[0].Name, when(r.Kept[0].Since))
+		if r.Kept[0].HasGaps {
+			text += ", with the gaps that :timeline shows"
+		}
+		return text + "."
+	case r.History == "" && p.Env.Source.Collector().Status() != nil:
+		return fmt.Sprintf("Deletions are collected from now on. Earlier ones are listed only if an open view showed them, because %s.", r.Why)
 	case r.History == "":
 		return fmt.Sprintf("This list shows only deletions observed in open views since %s, because %s.", when(r.Watching), r.Why)
 	case r.Compacted <= 1:
@@ -145,7 +171,7 @@ func (p *deleted) PutBack() tea.Cmd {
 	var picks []kube.Pick
 	all, _ := p.Beside.([]*stored.Deleted)
 	rows := p.picked()
-	slices.SortFunc(rows, func(a, b *stored.Deleted) int { return cmp.Compare(b.Revision, a.Revision) }) // of one name, the last life counts
+	slices.SortFunc(rows, func(a, b *stored.Deleted) int { return cmp.Or(b.At.Compare(a.At), cmp.Compare(b.Revision, a.Revision)) }) // of one name, the last life counts
 	for _, d := range rows {
 		picks = append(picks, kube.PickDeleted(d, all...))
 	}

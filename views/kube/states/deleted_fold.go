@@ -57,7 +57,7 @@ func (p *deleted) foldNote() string {
 	if hidden == 0 || p.Opened.Where == nil {
 		return ""
 	}
-	return fmt.Sprintf("Pods and ReplicaSets are hidden (%d); press u to show them. ", hidden)
+	return fmt.Sprintf("Pods and ReplicaSets are hidden (%d); press v to show them. ", hidden)
 }
 
 // Sync implements Pane.

@@ -20,6 +20,7 @@ import (
 type options struct {
 	since        time.Time
 	fault        time.Time // the cursor begins on the last change before it
+	faultUnknown bool      // fault is only the time of looking
 	dependencies bool
 }
 
@@ -42,7 +43,11 @@ func cutOptions(typed string, now time.Time) (options, []string, error) {
 		case "--since":
 			parsed.since, words, err = cutTime(words, now)
 		case "--fault":
-			parsed.fault, words, err = cutTime(words, now)
+			if parsed.faultUnknown = len(words) > 0 && words[0] == kube.UnknownStart; parsed.faultUnknown {
+				parsed.fault, words = now, words[1:]
+			} else {
+				parsed.fault, words, err = cutTime(words, now)
+			}
 		case "--deps":
 			parsed.dependencies = true
 		default:

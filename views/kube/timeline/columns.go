@@ -12,16 +12,18 @@ import (
 	"fathom/watchers/feed"
 )
 
-// estimateMark precedes a time that is not exact.
-const estimateMark = "~"
-
 func columns(env *views.Env) []list.Column {
 	manager := list.Styled("MANAGER", "manager", func(r *row) (string, theme.Style) {
 		if r.Manager == "" {
 			return "-", theme.Dim
 		}
+		if r.User != "" { // first, because a narrow column cuts the end
+			return r.User + " (" + r.Manager + ")", theme.Default
+		}
 		return r.Manager, theme.Default
 	})
+	manager.Printed = func(r feed.Row) string { return cmp.Or(r.(*row).Author(), "-") }
+
 	source := list.Word("SOURCE", "source", func(r *row) string { return cmp.Or(string(r.Source), "-") })
 
 	return []list.Column{
@@ -29,8 +31,8 @@ func columns(env *views.Env) []list.Column {
 		kube.NamespaceColumn().WithPriority(2),
 		objectColumn(),
 		changeColumn(env.Theme),
-		manager.WithWidth(16).WithMax(26).WithPriority(3).JSON(func(r feed.Row) any { return r.(*row).Manager }),
-		source.Styled(theme.Dim).WithWidth(10).WithMax(18).WithPriority(4).JSON(func(r feed.Row) any { return r.(*row).Source }),
+		manager.WithWidth(16).WithMax(26).WithPriority(3).JSON(func(r feed.Row) any { return r.(*row).Author() }),
+		source.Styled(theme.Dim).WithWidth(10).WithMax(18).WithPriority(4).Beside().JSON(func(r feed.Row) any { return r.(*row).Source }),
 		list.Word("TYPE", "type", func(r *row) string { return string(r.Type) }).OnlyWide(),
 		list.Decimal("REVISION", "revision", func(r *row) int64 { return r.Revision }).OnlyWide(),
 		list.Data("estimated", func(r *row) any { return r.Estimated }),
@@ -38,14 +40,6 @@ func columns(env *views.Env) []list.Column {
 		list.Data("name", func(r *row) any { return r.Object.Name }),
 		list.Data("steps", func(r *row) any { return len(r.Steps) }),
 	}
-}
-
-func markEstimate(entry *timeline.Entry, text string) string {
-	if entry.Estimated {
-		return estimateMark + text
-	}
-
-	return text
 }
 
 // formatTime leaves out what a time has in common with now.
@@ -64,38 +58,24 @@ func formatTime(at, now time.Time) string {
 }
 
 func formatAbsolute(entry *timeline.Entry) string {
-	return markEstimate(entry, entry.At.Local().Format(time.DateTime+" MST"))
+	return kube.MarkEstimate(entry, entry.At.Local().Format(time.DateTime+" MST"))
 }
 
-func timeColumn() list.Column {
-	column := list.When("TIME", "time", func(r *row) time.Time { return r.At }).WithPriority(0).WithWidth(9).WithMax(13)
+func dateOf(r feed.Row) (time.Time, bool) { return r.(*row).At, r.(*row).Estimated }
 
-	column.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
-		entry := r.(*row).Entry
-		return markEstimate(entry, formatTime(entry.At, now)), theme.Default
-	}
+func timeColumn() list.Column {
+	column := list.When("TIME", "time", func(r *row) time.Time { return r.At }).AsClock(dateOf, time.Now)
 	column.Printed = func(r feed.Row) string { return formatAbsolute(r.(*row).Entry) }
 
 	return column
 }
 
-func nameOf(object timeline.Object) string {
-	switch {
-	case object.Kind == "":
-		return "-"
-	case object.Name == "":
-		return object.Kind
-	default:
-		return object.Kind + "/" + object.Name
-	}
-}
-
 func objectColumn() list.Column {
 	column := list.Styled("OBJECT", "object", func(r *row) (string, theme.Style) {
 		if r.parent != nil {
-			return nameOf(r.Object), theme.Default
+			return kube.NameInTimeline(r.Object), theme.Default
 		}
-		return nameOf(r.Object), theme.Strong
+		return kube.NameInTimeline(r.Object), theme.Strong
 	})
 
 	return column.KindsAndNames().WithPriority(0).WithMin(28).WithWidth(28).WithMax(44)

@@ -9,6 +9,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/views/document"
+	"fathom/views/kube"
 	"fathom/views/list"
 )
 
@@ -27,7 +28,7 @@ func (p *timelinePane) Draw(a draw.Area, focused bool) {
 	bottom := p.drawNotes(a)
 	body := a.Sub(draw.Rect{Y: top, W: a.W(), H: max(0, a.H()-top-bottom)})
 
-	rows, beside, hasRoom := p.diff.Place(body, p.Shown.Len(), p.Shown.Len()+1, rowsPercent)
+	rows, beside, hasRoom := p.diff.Place(body, p.Shown.Len(), p.LinesNeeded(body.H()), rowsPercent)
 	p.DrawTable(a, draw.Rect{Y: top, W: rows.W, H: rows.H}, focused)
 	if !hasRoom || entry == nil {
 		return
@@ -74,13 +75,13 @@ func (p *timelinePane) drawFullDiff(a draw.Area, entry *timeline.Entry, focused 
 
 // headingOf has what a narrow list leaves out.
 func headingOf(entry *timeline.Entry) string {
-	heading := markEstimate(entry, figure.Clock(entry.At))
+	heading := kube.MarkEstimate(entry, figure.Clock(entry.At))
 
 	if entry.Object.Kind != "" {
-		heading += " " + nameOf(entry.Object)
+		heading += " " + kube.NameInTimeline(entry.Object)
 	}
 	if entry.Manager != "" {
-		heading += " by " + entry.Manager
+		heading += " by " + entry.Author()
 	}
 	if entry.Source != "" {
 		heading += " (" + string(entry.Source) + ")"
@@ -89,24 +90,27 @@ func headingOf(entry *timeline.Entry) string {
 	return heading
 }
 
-// drawNotes says below the rows what is missing and how far back the sources reach. It returns its height.
+// drawNotes says below the rows what is missing and, on request, how far back the sources reach. It returns its height.
 func (p *timelinePane) drawNotes(a draw.Area) int {
 	if p.Shown.Total == 0 && p.progress == "" { // the empty list says it
 		return 0
 	}
 
-	style := theme.Dim
-	text := strings.Join(p.shown.Notes, " ")
-
-	switch state := p.State(); {
-	case p.progress != "":
-		text = p.progress
-	case state.Partial:
-		text = "Incomplete: " + state.Why + ". " + text // first, because a small pane cuts the end
-		style = theme.Warn
+	style, text := theme.Warn, p.shown.Alert
+	if state := p.State(); state.Partial {
+		text = kube.JoinWith(text, " ", "Incomplete: "+state.Why+".")
 	}
 
 	most := min(4, max(1, a.H()/8))
+	switch {
+	case p.progress != "":
+		style, text = theme.Dim, p.progress
+	case p.showsSources:
+		style, text, most = theme.Default, kube.JoinWith(text, " ", strings.Join(p.shown.Notes, " ")), a.H()/2
+	case text == "":
+		return 0
+	}
+
 	height := min(len(draw.Wrap(text, a.W()-2)), most)
 	list.Sentence(document.Padded(a), a.H()-height, most, style, text)
 

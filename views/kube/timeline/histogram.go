@@ -86,6 +86,10 @@ func (p *timelinePane) drawAxis(a draw.Area, bins chart.Bins, selected *timeline
 	axis.Line(0, bins.Count, 0, p.Env.Theme)
 
 	faultX, hasFault := bins.IndexOf(p.options.fault)
+	if p.options.faultUnknown {
+		faultX, hasFault = -1, false
+	}
+
 	cursorX, hasCursor := -1, false
 	if selected != nil {
 		cursorX, hasCursor = bins.IndexOf(selected.At)

@@ -14,6 +14,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
+	"fathom/views/kube"
 	"fathom/watchers/kinds"
 )
 
@@ -130,7 +131,7 @@ func TestJournalMessageIsDescribedOnce(t *testing.T) {
 	entry.Details = []string{"Journal: " + entry.Summary}
 
 	want := []string{"# Journal: " + entry.Summary}
-	if got := describeEntry(t.Context(), entry); !slices.Equal(got, want) {
+	if got := kube.DescribeEntry(t.Context(), entry); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

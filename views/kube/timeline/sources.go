@@ -22,6 +22,7 @@ func sourcesOf(env *views.Env) timeline.Sources {
 	}
 
 	sources.Etcd = env.Etcd
+	sources.Inferred = &env.Inferred
 	if env.Runner != nil && !env.IsDemo() {
 		sources.Journal = func(ctx context.Context) ([]timeline.JournalRecord, error) { return readJournal(ctx, env) }
 	}

@@ -4,12 +4,12 @@ package timeline
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
-	kubeactions "fathom/actions/kube"
 	"fathom/analysis/timeline"
 	"fathom/internal/safe"
 	"fathom/keymap"
@@ -23,12 +23,7 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// The keys that apply only to some rows.
-const (
-	revertKey       keymap.Intent = kubeactions.RevertID
-	travelKey       keymap.Intent = "timeline.at"
-	dependenciesKey keymap.Intent = "timeline.dependencies"
-)
+const dependenciesKey keymap.Intent = "timeline.dependencies"
 
 // View declares :timeline.
 func View() views.View {
@@ -37,11 +32,12 @@ func View() views.View {
 		Whole: true, Needs: views.Objects, Arg: parseArgument,
 		Keys: []views.Key{
 			views.NewKey("timeline.diff", "d", "full diff", (*timelinePane).toggleFullDiff).Hinted().OnRow(),
-			views.NewKey(revertKey, "u", "revert", (*timelinePane).revert).Hinted().OnRow().Writing(),
+			kube.RevertKey((*timelinePane).revert),
 			kube.RestoreKey("restore this version").Hinted(),
-			views.NewKey(travelKey, "a", "cluster at this moment", (*timelinePane).travel).Hinted().OnRow(),
+			kube.TravelKey((*timelinePane).travel).Hinted(),
 			views.NewKey("timeline.object", "o", "go to object", (*timelinePane).goToObject).OnRow(),
 			views.NewKey(dependenciesKey, "D", "toggle dependencies", (*timelinePane).toggleDependencies).Hinted(),
+			views.NewKey("timeline.sources", "i", "sources", (*timelinePane).toggleSources).Hinted(),
 		},
 		ObjectKeys: []views.Key{{
 			Key: keymap.Key{Keys: kube.TimelineKeys, Help: "timeline"},
@@ -65,17 +61,19 @@ type timelinePane struct {
 	query   timeline.Query
 	subject string // in the title
 
-	board   *board
-	tracker *timeline.Tracker
-	stop    context.CancelFunc // nil unless the tracker runs
+	board     *board
+	tracker   *timeline.Tracker
+	stop      context.CancelFunc // nil unless the tracker runs
+	collected bool               // it has started the collection
 
 	shown    *timeline.Timeline // never nil
 	suspect  string             // the key of the last change before the fault
 	progress string             // of reading the history
 	seeking  bool               // the cursor follows the suspect
 
-	diff     detail.Text
-	fullDiff bool // only the diff is shown, and the keys move in it
+	diff         detail.Text
+	fullDiff     bool // only the diff is shown, and the keys move in it
+	showsSources bool
 }
 
 // sideBySideWidth leaves the rows about 150 cells, which all columns need to be readable.
@@ -110,6 +108,7 @@ func newTimeline(env *views.Env, ref pane.Ref) (pane.Pane, error) {
 		Empty:   p.describeEmpty,
 	})
 	p.Table.ShowNewRows()
+	p.SeparateDays(dateOf)
 	if !p.seeking {
 		p.Table.FollowTop(func() int { return 0 })
 	}
@@ -130,6 +129,11 @@ func (p *timelinePane) Open() {
 	p.Pane.Open()
 
 	if p.stop == nil {
+		if !p.collected { // returning to the pane does not undo a stop in :sessions
+			p.Env.CollectHistory(p.query.Selection())
+			p.collected = true
+		}
+
 		tracker := p.tracker
 		p.stop = p.Env.Group.Start("timeline", func(ctx context.Context) {
 			tracker.Run(ctx, func(t *timeline.Timeline) { p.board.show(ctx, t) })
@@ -158,6 +162,7 @@ func (p *timelinePane) Start() tea.Cmd { return nil }
 func (p *timelinePane) Refresh() tea.Cmd {
 	p.stopTracker()
 	p.tracker = timeline.NewTracker(sourcesOf(p.Env), p.query)
+	p.collected = false
 	p.Open()
 
 	return nil
@@ -209,6 +214,10 @@ func (p *timelinePane) Title() pane.Title {
 		title.Scope = safe.String(p.subject)
 	}
 
+	if since := p.shown.DiffsSince; !since.IsZero() {
+		title.Reach = "diffs since " + formatTime(since, p.Env.Now())
+	}
+
 	return title
 }
 
@@ -221,6 +230,15 @@ func (p *timelinePane) selected() *timeline.Entry {
 	return nil
 }
 
+// diffID changes when there is more to say about an entry.
+func diffID(entry *timeline.Entry) string {
+	if entry == nil {
+		return ""
+	}
+
+	return fmt.Sprint(entry.Key, " ", len(entry.Steps), " ", len(entry.Details), " ", entry.Summary)
+}
+
 // Follow implements Follower. It formats the diff of the selected row.
 func (p *timelinePane) Follow() tea.Cmd {
 	entry := p.selected()
@@ -229,7 +247,7 @@ func (p *timelinePane) Follow() tea.Cmd {
 	}
 
 	return p.diff.Look(p.Env, p, diffID(entry), func(ctx context.Context) ([]string, error) {
-		return describeEntry(ctx, entry), nil
+		return kube.DescribeEntry(ctx, entry), nil
 	})
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -248,24 +247,6 @@ func (k *Reader) GetAt(ctx context.Context, key string, revision int64) (KV, err
 		return KV{Source: src}, fmt.Errorf("reading key %q from %s at revision %d: %w", key, src.Member, revision, ErrNoKey)
 	}
 	return newKV(r.Kvs[0], src), nil
-}
-
-// TimeOf returns the approximate time of a revision, or zero if it is unknown. It uses the control plane's leases,
-// which contain the time and are renewed every few seconds.
-func (k *Reader) TimeOf(ctx context.Context, revision int64) (at time.Time) {
-	from := strings.TrimSuffix(k.Prefix(), codec.Separator) + "/leases/kube-system/"
-	r, _, err := k.rangeOn(ctx, &pb.RangeRequest{Key: []byte(from), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(from)), Revision: revision, Limit: 20})
-	if err != nil {
-		return at
-	}
-	for _, kv := range r.Kvs {
-		spec, _ := codec.Object(kv.Value)["spec"].(map[string]any)
-		text, _ := spec["renewTime"].(string)
-		if renewed, err := time.Parse(time.RFC3339, text); err == nil && renewed.After(at) {
-			at = renewed
-		}
-	}
-	return at
 }
 
 // compactedInStore returns the revision before which etcd has deleted everything, or 0 if nothing was compacted.

@@ -168,23 +168,6 @@ func TestHistoryTellsWhat(t *testing.T) {
 	}
 }
 
-func TestTimeOf(t *testing.T) { synctest.Test(t, testTimeOf) }
-func testTimeOf(t *testing.T) {
-	s := testetcd.Start(t)
-	lease := func(at string) {
-		s.Set("/registry/leases/kube-system/kube-scheduler", `{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{},"spec":{"renewTime":"2026-01-01T`+at+`.123456Z"}}`)
-	}
-	lease("09:00:00") // 2
-	s.Set("/k", "x")
-	lease("09:00:02") // 4
-	k := NewReader(openEtcd(t, s))
-	for revision, want := range map[int64]string{1: "00:00:00", 3: "09:00:00", 4: "09:00:02"} {
-		if got := k.TimeOf(t.Context(), revision).Format("15:04:05"); got != want {
-			t.Errorf("revision %d was at %s, want %s", revision, got, want)
-		}
-	}
-}
-
 // The size of a page is limited, and an error does not change the position.
 func TestHistoryIsBounded(t *testing.T) {
 	s := testetcd.Start(t)

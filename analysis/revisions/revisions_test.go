@@ -1,4 +1,4 @@
-package history
+package revisions
 
 import (
 	"fmt"
@@ -9,17 +9,11 @@ import (
 
 var now = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
 
-func TestPrecedingChanges(t *testing.T) {
-	at := func(minute int) time.Time { return now.Add(time.Duration(minute) * time.Minute) }
-	all := []Suspect{{at(-90), "a"}, {at(-30), "b"}, {at(-20), "c"}, {at(5), "d"}}
-	if got := Describe(Preceding(all, now), now, 2); got != "The problem began 20m after c; 30m after b." {
-		t.Errorf("%q", got)
-	}
-	if got := Describe(Preceding(all, now), now, 1); got != "The problem began 20m after c; after 1 earlier change." {
-		t.Errorf("%q", got)
-	}
-	if got := Describe(Preceding(all[:1], now), now, 2); got != "" {
-		t.Errorf("an hour and a half before: %q", got)
+// The images went 1, 2, 3 and back to 2. There was no rollout from 1 to 3.
+func TestRenumberedRevisionLeavesNoPredecessor(t *testing.T) {
+	steps := rollouts([]Revision{{Number: 1}, {Number: 3}, {Number: 4}})
+	if steps[1].From != nil || steps[2].From == nil || steps[2].From.Number != 3 {
+		t.Errorf("revision 3 follows %v, and revision 4 follows %v", steps[1].From, steps[2].From)
 	}
 }
 

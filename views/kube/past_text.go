@@ -1,4 +1,4 @@
-package timeline
+package kube
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"fathom/analysis/timeline"
 	"fathom/internal/figure"
 	"fathom/views/document"
+	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
 )
@@ -24,17 +25,8 @@ const (
 	longSummary = 28
 )
 
-// diffID changes when there is more to say about an entry.
-func diffID(entry *timeline.Entry) string {
-	if entry == nil {
-		return ""
-	}
-
-	return fmt.Sprint(entry.Key, " ", len(entry.Steps), " ", len(entry.Details), " ", entry.Summary)
-}
-
-// describeEntry returns the text beside a row: its diff, and whatever else is known.
-func describeEntry(ctx context.Context, entry *timeline.Entry) []string {
+// DescribeEntry returns the text beside a row: its diff, and whatever else is known.
+func DescribeEntry(ctx context.Context, entry *timeline.Entry) []string {
 	var lines []string
 
 	inDetails := slices.ContainsFunc(entry.Details, func(detail string) bool { return strings.HasSuffix(detail, entry.Summary) })
@@ -42,7 +34,7 @@ func describeEntry(ctx context.Context, entry *timeline.Entry) []string {
 		lines = append(lines, "# "+entry.Summary)
 	}
 
-	lines = append(lines, diffLines(ctx, entry)...)
+	lines = append(lines, entryDiffLines(ctx, entry)...)
 	for _, detail := range entry.Details {
 		lines = append(lines, "# "+detail)
 	}
@@ -50,7 +42,7 @@ func describeEntry(ctx context.Context, entry *timeline.Entry) []string {
 	return append(lines, stepLines(entry.Steps)...)
 }
 
-func diffLines(ctx context.Context, entry *timeline.Entry) []string {
+func entryDiffLines(ctx context.Context, entry *timeline.Entry) []string {
 	before := encodeForDiff(entry.Before)
 	after := encodeForDiff(entry.After)
 	options := codec.Options{Err: ctx.Err}
@@ -62,7 +54,7 @@ func diffLines(ctx context.Context, entry *timeline.Entry) []string {
 		lines := document.DiffLines(codec.Diff("", nil, after, options), mostDiffLines)
 		return append([]string{"# The previous version is not in the history. This is the version after the change:"}, lines...)
 	case timeline.IsSecret(entry.Object.GVR):
-		return []string{"# The timeline does not read the values of Secrets."}
+		return []string{"# The history does not have the values of Secrets."}
 	case len(entry.Details) == 0 && len(entry.Steps) == 0 && entry.Type != timeline.Gap:
 		return []string{"# No diff is available for this row."}
 	default:
@@ -105,9 +97,30 @@ func stepLines(steps []*timeline.Entry) []string {
 
 	lines := []string{"# " + figure.Plural(len(steps), "step") + " (Enter expands or collapses the row):"}
 	for _, step := range slices.Backward(steps[max(0, len(steps)-mostStepLines):]) {
-		at := markEstimate(step, step.At.Local().Format(time.TimeOnly))
-		lines = append(lines, fmt.Sprintf("%9s  %s  %s", at, nameOf(step.Object), step.Summary))
+		at := MarkEstimate(step, step.At.Local().Format(time.TimeOnly))
+		lines = append(lines, fmt.Sprintf("%9s  %s  %s", at, NameInTimeline(step.Object), step.Summary))
 	}
 
 	return lines
+}
+
+// MarkEstimate marks the text of an entry's time if that is not exact.
+func MarkEstimate(entry *timeline.Entry, text string) string {
+	if entry.Estimated {
+		return list.EstimateMark + text
+	}
+
+	return text
+}
+
+// NameInTimeline returns KIND/NAME.
+func NameInTimeline(object timeline.Object) string {
+	switch {
+	case object.Kind == "":
+		return "-"
+	case object.Name == "":
+		return object.Kind
+	default:
+		return object.Kind + "/" + object.Name
+	}
 }

@@ -1,6 +1,5 @@
-// Package history finds out how an object has changed: from its revisions in etcd, from the pod templates that a controller
-// keeps, from fathom's journal and from managedFields. It also finds what was changed shortly before a fault.
-package history
+// Package revisions reads the pod templates that a workload's controller keeps, and the rollouts between them.
+package revisions
 
 import (
 	"cmp"
@@ -41,22 +40,17 @@ type Revision struct {
 // Cause returns why the revision was made, if somebody has said so.
 func (r Revision) Cause() string { return r.Annotations[changes.Cause] }
 
-// hasRevisions reports whether the controller of a built-in resource keeps earlier pod templates.
-func hasRevisions(of schema.GroupVersionResource) bool {
-	return of.Group == appsv1.GroupName && slices.Contains([]string{"deployments", "statefulsets", "daemonsets"}, of.Resource)
-}
-
-// keptIn returns the kind of object in which a controller keeps earlier pod templates.
-func keptIn(workload *unstructured.Unstructured) string {
+// KeptIn returns the kind of object in which a controller keeps earlier pod templates.
+func KeptIn(workload *unstructured.Unstructured) string {
 	if workload.GetKind() == "Deployment" {
 		return "ReplicaSet"
 	}
 	return "ControllerRevision"
 }
 
-// Revisions reads the revisions of a workload, with the present one, the oldest first.
-func Revisions(ctx context.Context, reader watchers.Reader, workload *unstructured.Unstructured) (all []Revision, err error) {
-	in := Object{Kind: keptIn(workload), Namespace: workload.GetNamespace()}
+// Read reads the revisions of a workload, with the present one, the oldest first.
+func Read(ctx context.Context, reader watchers.Reader, workload *unstructured.Unstructured) (all []Revision, err error) {
+	in := Object{Kind: KeptIn(workload), Namespace: workload.GetNamespace()}
 	in.GVR = appsv1.SchemeGroupVersion.WithResource(strings.ToLower(in.Kind) + "s")
 	own, _, _ := unstructured.NestedStringMap(workload.Object, "spec", "selector", "matchLabels") // there may be none; the owner decides
 	query := watchers.Query{GVR: in.GVR, Namespace: in.Namespace, Labels: labels.Set(own).String()}
@@ -133,9 +127,10 @@ func everyUse(revisions []Revision) (all []Revision) {
 // Rollout is the step of a workload to a revision.
 type Rollout struct {
 	Revision
-	From *Revision // nil if the one before is no longer kept
-	At   time.Time
-	Back bool // to an older template. Its time is not recorded, so At is only a lower bound
+	From    *Revision // nil if the one before is no longer kept
+	At      time.Time
+	Back    bool // to an older template. Its time is not recorded
+	Undated bool // At is only a lower bound
 }
 
 // rollouts returns the steps to revisions, which are in order.
@@ -146,7 +141,7 @@ func rollouts(all []Revision) (out []Rollout) {
 		if at = at.Add(1); !r.Back {
 			at = to.Created.UTC()
 		}
-		if r.At = at; i > 0 {
+		if r.At = at; i > 0 && all[i-1].Number == to.Number-1 { // a rollback renumbers a ControllerRevision
 			r.From = &all[i-1]
 		}
 		out = append(out, r)

@@ -1,0 +1,64 @@
+package revisions
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/internal/diff/changes"
+	"fathom/watchers/kinds"
+)
+
+// clockSlack allows for times in Kubernetes being whole seconds.
+const clockSlack = 2 * time.Second
+
+// DatedRollouts returns the steps between the revisions of a workload, the oldest first. Each rollback has the best time
+// that the workload's managedFields and its events, newest first, give.
+func DatedRollouts(revisions []Revision, workload *unstructured.Unstructured, events []*kinds.EventRow) []Rollout {
+	steps := rollouts(everyUse(revisions))
+
+	for i := range steps {
+		step := &steps[i]
+		step.Back = step.Back || step.Renumbered.After(step.Created.Add(clockSlack))
+		if !step.Back {
+			continue
+		}
+
+		if at := dateRollback(*step, steps[i+1:], workload, events); at.Before(step.At) {
+			step.Undated = true
+		} else {
+			step.At = at
+		}
+	}
+
+	return steps
+}
+
+// scaledFromZero matches the event in the wording of newer and of older controllers.
+var scaledFromZero = regexp.MustCompile(`^Scaled up replica set (\S+) (?:from 0 to \d+|to \d+ from 0)$`)
+
+// dateRollback returns when a workload returned to an old template, or zero. The ReplicaSet or ControllerRevision is
+// reused, so its creation time does not tell.
+func dateRollback(r Rollout, later []Rollout, workload *unstructured.Unstructured, events []*kinds.EventRow) time.Time {
+	if slices.ContainsFunc(later, func(next Rollout) bool { return next.In.Name == r.In.Name }) {
+		return time.Time{} // only its last use leaves a time
+	}
+
+	if !r.Renumbered.IsZero() {
+		return r.Renumbered
+	}
+
+	for _, e := range events { // the newest first
+		if m := scaledFromZero.FindStringSubmatch(e.Message); m != nil && m[1] == r.In.Name && !e.Last.Before(r.At) {
+			return e.Last
+		}
+	}
+
+	if len(later) > 0 {
+		return time.Time{}
+	}
+
+	return lastWrite(workload, changes.Entry.Template)
+}

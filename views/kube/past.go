@@ -1,0 +1,197 @@
+package kube
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/actions"
+	kubeactions "fathom/actions/kube"
+	"fathom/analysis/timeline"
+	"fathom/internal/figure"
+	"fathom/keymap"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/document"
+	"fathom/watchers"
+	"fathom/watchers/etcd/codec"
+	"fathom/watchers/stored"
+)
+
+// The keys that the views of the past share, besides [RestoreKey].
+const (
+	RevertID keymap.Intent = kubeactions.RevertID
+	TravelID keymap.Intent = "timeline.at"
+	// UnfoldKeys show the rows that such a view hides at first.
+	UnfoldKeys = "v"
+)
+
+// RevertKey declares the key that reverts the selected change.
+func RevertKey[P pane.Pane](do func(P) tea.Cmd) views.Key {
+	return views.NewKey(RevertID, "u", "revert", do).Hinted().OnRow().Writing()
+}
+
+// TravelKey declares the key that opens the cluster as of the selected row.
+func TravelKey[P pane.Pane](do func(P) tea.Cmd) views.Key {
+	return views.NewKey(TravelID, "a", "cluster at this moment", do).OnRow()
+}
+
+// OpenObjectAt opens the list of an object's kind as of a revision or, if that is 0, a time. Without a kind, it opens the pods.
+func OpenObjectAt(env *views.Env, of schema.GroupResource, namespace, name string, revision int64, at time.Time) tea.Cmd {
+	scope := " -A"
+	if namespace != "" {
+		scope = " " + namespace
+	}
+
+	if of.Empty() {
+		return views.OpenAt(env, revision, at, "pods"+scope)
+	}
+	return views.OpenAt(env, revision, at, of.String()+scope+" /"+name)
+}
+
+// OpenEntryAt is [OpenObjectAt] for a change. For a deletion, that is just before it, with the object.
+func OpenEntryAt(env *views.Env, entry *timeline.Entry) tea.Cmd {
+	revision, at := entry.Revision, entry.At
+
+	if entry.Type == timeline.Deletion {
+		revision = max(revision-1, 0)
+		at = entry.Since().Add(-time.Nanosecond)
+	}
+
+	return OpenObjectAt(env, entry.Object.GVR.GroupResource(), entry.Object.Namespace, entry.Object.Name, revision, at)
+}
+
+// WhyNotRevertible returns "" if an entry has the versions that a revert needs.
+func WhyNotRevertible(entry *timeline.Entry) string {
+	switch {
+	case entry.Type == timeline.Deletion:
+		return "a deletion cannot be reverted: press ctrl+p to restore the object"
+	case entry.Type == timeline.Creation:
+		return "a creation cannot be reverted: delete the object instead"
+	case entry.Source == timeline.FromJournal:
+		return "only the journal knows this change: undo it in :journal"
+	case timeline.IsSecret(entry.Object.GVR):
+		return "cannot revert: the values of Secrets are masked"
+	case entry.Before != nil && entry.After != nil:
+		return ""
+	case entry.Type == timeline.Update && len(entry.Steps) > 0:
+		return "this row has several changes: press Enter and select one"
+	case entry.Type == timeline.Update, entry.Type == timeline.Rollout, entry.Type == timeline.Scaling:
+		return "cannot revert: the earlier values are unknown"
+	case entry.Type == timeline.Helm:
+		return "roll back a Helm release in :helm"
+	default:
+		return "this row is not a change of an object's fields"
+	}
+}
+
+// RevertEntry asks to revert a change, or says why that is not possible.
+func RevertEntry(env *views.Env, entry *timeline.Entry) tea.Cmd {
+	if env.Cluster.ReadOnly() {
+		return views.Toast("read-only mode: nothing can be changed", true)
+	}
+	if why := WhyNotRevertible(entry); why != "" {
+		return views.Toast(why, true)
+	}
+
+	job := views.Job{What: "preparing a revert", Awaited: NameInTimeline(entry.Object)}
+	return env.Go(job, func(context.Context) tea.Msg { return ConfirmRevert(entry) })
+}
+
+// ConfirmRevert returns the message that opens the confirmation for reverting a change. It takes time.
+func ConfirmRevert(entry *timeline.Entry) tea.Msg {
+	before, err := watchers.Unstructured(entry.Before)
+	if err != nil {
+		return views.Failed(fmt.Errorf("cannot decode the earlier version: %w", err))
+	}
+
+	after, err := watchers.Unstructured(entry.After)
+	if err != nil {
+		return views.Failed(fmt.Errorf("cannot decode the later version: %w", err))
+	}
+
+	// A custom resource may be stored in another version than the preferred one, with other fields.
+	object := objectOfEntry(entry)
+	object.GVR.Version = after.GroupVersionKind().Version
+	object.UID = cmp.Or(object.UID, string(after.GetUID()))
+	target := views.TargetOf(object)
+
+	action, err := kubeactions.Revert(target, before, after)
+	if err != nil {
+		return views.Failed(err)
+	}
+
+	return pane.ActMsg{
+		Action:  action,
+		Targets: []actions.Target{target},
+		Detail: func(ctx context.Context, _ string) [][]draw.Span {
+			reversed := codec.Diff("", encodeForDiff(entry.After), encodeForDiff(entry.Before), codec.Options{Err: ctx.Err})
+			return document.DialogDiff(reversed)
+		},
+	}
+}
+
+func objectOfEntry(entry *timeline.Entry) pane.Object {
+	o := entry.Object
+	return pane.Object{GVR: o.GVR, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name, UID: o.UID}
+}
+
+// WhyNotRestorable returns "" if a history may have the version of an entry.
+func WhyNotRestorable(entry *timeline.Entry) string {
+	switch {
+	case entry.Type.IsSymptom() || entry.Object.GVR.Empty():
+		return "this row is not a version of an object"
+	case entry.InEtcd:
+		return ""
+	case timeline.IsSecret(entry.Object.GVR):
+		return "only the metadata of Secrets is kept: restore from a snapshot"
+	case entry.Store != nil:
+		return ""
+	default:
+		return "the history has no version for this row: restore from a snapshot"
+	}
+}
+
+// RestoreEntry restores the version after a change, or the one before a deletion. For the current version, it offers the
+// previous one. etcd is the origin of etcd's history, or nil.
+func RestoreEntry(env *views.Env, entry *timeline.Entry, etcd *stored.Origin, isCurrent bool) tea.Cmd {
+	if why := WhyNotRestorable(entry); why != "" {
+		return views.Toast(why, true)
+	}
+	if isCurrent && entry.Type == timeline.Creation {
+		return views.Toast("this is the current version, and there is no earlier one", true)
+	}
+
+	before := isCurrent || entry.Type == timeline.Deletion
+	until := entry.Revision
+	if !before && until != 0 {
+		until++
+	}
+
+	o := entry.Object
+	var version *stored.Deleted
+	if entry.Store != nil {
+		version = env.Source.KeptVersion(entry.Store, o.GVR, o.Namespace, o.Name, until, entry.Stored).WithVersion(entry.Version(before))
+	}
+	if entry.InEtcd && etcd != nil {
+		version = etcd.Until(o.GVR, o.Namespace, o.Name, until).WithVersion(entry.Version(before)).Or(version)
+	}
+	if version == nil {
+		return views.Toast("etcd cannot be read now", true)
+	}
+
+	from := fmt.Sprintf("%s at revision %d", version.Origin().Name, until-1)
+	if until == 0 {
+		from = version.Origin().Name + " at " + figure.Clock(entry.Since())
+	}
+	if isCurrent && entry.Type != timeline.Deletion {
+		from += " (the previous version)"
+	}
+
+	return Restore(env, from, PickDeleted(version))
+}

@@ -1,0 +1,68 @@
+package watchers
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/kubernetes/scheme"
+)
+
+// watchOpens is how long an API server may take to begin its answer to a watch.
+const watchOpens = 15 * time.Second
+
+// RawAPI lists and watches encoded objects, for those who keep versions and not rows. It uses the hub's connections.
+type RawAPI struct{ *apiServer }
+
+// RawAPI returns nil without an API server.
+func (h *Hub) RawAPI() *RawAPI {
+	if h.api == nil {
+		return nil
+	}
+
+	return &RawAPI{h.api}
+}
+
+// List is always a consistent read, also while only the API server's cache could answer.
+func (a *RawAPI) List(ctx context.Context, opt ListOptions) (Page, error) {
+	return a.listPage(ctx, opt, &metav1.ListOptions{FieldSelector: opt.Fields, Limit: opt.Limit, Continue: opt.Continue})
+}
+
+// Watch passes on the events after a resourceVersion, with bookmarks. An object is only valid during the call of take.
+// It returns nil if the watch was open and has ended, so that another can go on from the last event.
+func (a *RawAPI) Watch(ctx context.Context, opt ListOptions, version string, take func(watch.EventType, []byte) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+
+	ctx, tap := a.withTap(ctx)
+	params := metav1.ListOptions{
+		Watch: true, ResourceVersion: version, AllowWatchBookmarks: true,
+		TimeoutSeconds: new(int64(300 + rand.IntN(300))),
+	}
+
+	opened := a.guard(tap, watchOpens, func() { cancel(context.DeadlineExceeded) })
+	body, err := a.at(opt.GVR, opt.Namespace).MaxRetries(0).
+		SetHeader("Accept", strings.ReplaceAll(acceptFor(opt.GVR, opt.Form), "MetadataList", "Metadata")).
+		SpecificallyVersionedParams(&params, scheme.ParameterCodec, schema.GroupVersion{Version: "v1"}).Stream(ctx)
+	if opened(); err != nil {
+		return because(ctx, err)
+	}
+	defer body.Close()
+	defer a.guard(tap, a.hub.opt.Silence, func() { cancel(errSilent) })()
+
+	err = readEvents(body, func(kind watch.EventType, obj []byte) error {
+		if kind == watch.Error {
+			return faultOf(obj)
+		}
+		return take(kind, obj)
+	})
+	if errors.Is(err, errTorn) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,200 @@
+package stored
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/internal/coverage"
+	"fathom/internal/run"
+	"fathom/watchers"
+	"fathom/watchers/collect"
+	"fathom/watchers/etcd/codec"
+	"fathom/watchers/kinds"
+	"fathom/watchers/versions"
+)
+
+// memoryLimits bound the history that is collected in memory.
+var memoryLimits = versions.Limits{Size: 48 << 20, Routine: 3000}
+
+// EnableCollection gives the cluster a collector, which does nothing until it is asked. Call it before the chooser is
+// used, and only in a process that runs long enough to see changes.
+func (ch *Chooser) EnableCollection() {
+	options := collect.Options{Memory: memoryLimits, Fallback: watchers.Named(ch.cluster.Identity().Namespace), Import: ch.importHistory}
+	if api := ch.hub.RawAPI(); api != nil {
+		options.API = api
+	}
+
+	ch.collector = collect.New(ch.group, options)
+}
+
+// Collector returns that of a context's present, or nil.
+func (ch *Chooser) Collector() *collect.Collector {
+	if ch == nil || ch.showsForeignEtcd() {
+		return nil
+	}
+
+	return ch.collector
+}
+
+// showsForeignEtcd reports whether the user has chosen an etcd that need not be the API server's.
+func (ch *Chooser) showsForeignEtcd() bool {
+	return ch.etcd != nil && ch.Choice().From == ch.etcd && ch.hub.API() != nil && !ch.standsIn()
+}
+
+// Kept returns the stores in which fathom has collected the history of what the chooser shows, the most detailed first.
+func (ch *Chooser) Kept() []*versions.Store {
+	switch {
+	case ch == nil:
+		return nil
+	case ch.held == nil:
+		return cmp.Or(ch.present, ch).Collector().Stores()
+	case ch.held.origin.IsKept():
+		return []*versions.Store{ch.held.origin.can.kept.from}
+	default:
+		return nil
+	}
+}
+
+// KeptVersion returns a version from a change in one of [Chooser.Kept], as if the next revision had deleted it.
+func (ch *Chooser) KeptVersion(from *versions.Store, of schema.GroupVersionResource, namespace, name string, revision int64, at time.Time) *Deleted {
+	return keptStore{from: from, near: at, connected: ch.held == nil}.origin().Until(of, namespace, name, revision)
+}
+
+// WithVersion sets what [Deleted.Before] returns if the history no longer has the object. It ignores that of a Secret,
+// which is only its metadata.
+func (d *Deleted) WithVersion(value []byte) *Deleted {
+	if d.Of.GroupResource().String() != "secrets" {
+		d.last = value
+	}
+
+	return d
+}
+
+// isIn reports whether an object belongs to a selection of namespaces. A Namespace belongs to itself.
+func isIn(selection, resource, namespace, name string) bool {
+	if resource == "namespaces" && watchers.Selects(selection, name) {
+		return true
+	}
+
+	return watchers.Selects(selection, cmp.Or(namespace, collect.ClusterScoped))
+}
+
+// importHistory keeps the changes that etcd is about to compact. Later ones come from the API server, if there is one.
+func (ch *Chooser) importHistory(ctx context.Context, selection string, add func(versions.Change)) {
+	const retry = 10 * time.Second
+	query := ChangeQuery{Follow: ch.hub.API() == nil}
+
+	for {
+		history, err := ch.History(coverage.Untracked(ctx))
+		if err == nil && history.Origin != nil && !ch.showsForeignEtcd() {
+			err = history.eachChange(ctx, selection, query, func(change versions.Change) error {
+				query.After = change.Revision - 1
+				add(change)
+				return nil
+			})
+		}
+		if errors.Is(err, ErrRewound) {
+			query.After = 0
+		}
+
+		if !query.Follow || !run.Sleep(ctx, retry, nil) {
+			return
+		}
+	}
+}
+
+// eachChange is [History.Changes] for the changes in some namespaces that are more than status updates.
+func (h *History) eachChange(ctx context.Context, selection string, query ChangeQuery, do func(versions.Change) error) error {
+	query.Select = func(id codec.ObjectID) bool {
+		resource := schema.GroupResource{Group: id.Group, Resource: id.Resource}.String()
+		return !versions.IsNoise(resource) && isIn(selection, resource, id.Namespace, id.Name)
+	}
+
+	return h.Changes(ctx, query, func(c Change) error {
+		before, beforeErr := versions.Describe(c.resource, c.Before)
+		after, afterErr := versions.Describe(c.resource, c.After)
+
+		isUpdate := !c.Created && !c.Deleted
+		if isUpdate && afterErr == nil && (beforeErr == nil && !after.DiffersFrom(before) || beforeErr != nil && after.Routine) {
+			return nil
+		}
+
+		return do(versions.Change{
+			Resource: c.resource, Namespace: c.Namespace, Name: c.Name, Revision: c.Revision, At: c.At,
+			Created: c.Created, Deleted: c.Deleted, Before: c.Before, After: c.After,
+			Routine: before.Routine || after.Routine || beforeErr != nil && afterErr != nil && c.Of == kinds.Pods(),
+		})
+	})
+}
+
+// mostKeptDeletions bounds the memory of a list of deletions, for routine objects and for the others.
+const mostKeptDeletions = 5000
+
+// addKeptDeletions adds what the kept stores have to the deletions from etcd's history.
+func (ch *Chooser) addKeptDeletions(ctx context.Context, all []*Deleted, selection string, reach *Reach) []*Deleted {
+	known := map[string]*Deleted{}
+	for _, d := range all {
+		known[d.ID()] = d
+	}
+
+	shown := ch.Choice().From
+	isPast := shown != nil && shown.Revision != 0
+
+	for _, store := range ch.Kept() {
+		kept := KeptReach{Name: store.Name, Since: store.Reach().Since}
+		counts := map[bool]int{}
+		cutOff := map[bool]time.Time{}
+
+		take := func(c versions.Change) {
+			isLater := isPast && (c.Revision > shown.Revision || c.Revision == 0 && c.At.After(shown.Saved))
+			if !c.Deleted || isLater || !isIn(selection, c.Resource.FullName(), c.Namespace, c.Name) {
+				return
+			}
+			if counts[c.Routine]++; counts[c.Routine] == mostKeptDeletions {
+				cutOff[c.Routine] = c.At
+			}
+
+			d := ch.KeptVersion(store, c.Resource.GVR(), c.Namespace, c.Name, c.Revision, c.At).WithVersion(bytes.Clone(c.Before))
+			d.Kind, d.At = c.Resource.Kind, c.At
+			d.Observed = !c.Imported && c.Since.IsZero()
+
+			switch other := known[d.ID()]; {
+			case other == nil:
+				all, known[d.ID()] = append(all, d), d
+			case other.otherwise == nil:
+				if other.Or(d); d.Observed {
+					other.At, other.Observed = d.At, true
+				}
+			}
+		}
+
+		store.Changes(ctx, &versions.Cursor{}, versions.Visitor{
+			Change: take,
+			Gap:    func(versions.Gap) { kept.HasGaps = true },
+			Since:  func(routine bool) time.Time { return cutOff[routine] },
+		})
+
+		if status := ch.Collector().Status(); status != nil && !store.IsRecording() {
+			kept.Since = later(kept.Since, status.AddedAt(selection))
+		}
+		if kept.Since = later(kept.Since, cutOff[false]); !kept.Since.IsZero() {
+			reach.Kept = append(reach.Kept, kept)
+		}
+	}
+
+	slices.SortFunc(reach.Kept, func(a, b KeptReach) int { return a.Since.Compare(b.Since) })
+	return all
+}
+
+// KeptReach says how far back one of [Chooser.Kept] has deletions.
+type KeptReach struct {
+	Name    string // untrusted text
+	Since   time.Time
+	HasGaps bool
+}
