@@ -66,3 +66,13 @@ func (a *RawAPI) Watch(ctx context.Context, opt ListOptions, version string, tak
 	}
 	return err
 }
+
+// LastHeard returns when the API server last answered on the connection that the watches use.
+func (a *RawAPI) LastHeard() time.Time {
+	heard := epoch.Add(time.Duration(a.heard.any.Load()))
+	if beat := a.beat.health().LastOK; beat.After(heard) {
+		return beat
+	}
+
+	return heard
+}

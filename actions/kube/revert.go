@@ -32,11 +32,6 @@ func Revert(t actions.Target, before, after *unstructured.Unstructured) (actions
 	undo := undoOf(t, "", before, after, edits.Between(before.Object, after.Object))
 	undo.Action = EditObject().ID
 
-	for _, edit := range undo.Edits {
-		if !edit.Lost && hasMask(edit) {
-			undo.Lost = append(undo.Lost, edit.Field())
-		}
-	}
 	if len(undo.Lost) > 0 {
 		return actions.Action{}, actions.Refuse("cannot revert: %s is masked", strings.Join(undo.Lost, ", "))
 	}
@@ -52,9 +47,15 @@ func Revert(t actions.Target, before, after *unstructured.Unstructured) (actions
 	return revert(*undo), nil
 }
 
-// hasMask reports whether an edit is between versions that were masked when they were recorded.
-func hasMask(edit edits.Edit) bool {
-	return mask.Marked(edit.Field()) || len(mask.RedactedFields(map[string]any{"was": edit.Was, "is": edit.Is})) > 0
+// RevertRecorded is [Revert] for versions whose secrets were replaced by masks when they were recorded.
+func RevertRecorded(t actions.Target, before, after *unstructured.Unstructured) (actions.Action, error) {
+	for _, edit := range edits.Between(withoutGenerated(before).Object, withoutGenerated(after).Object) {
+		if mask.Marked(edit.Field()) || len(mask.RedactedFields(map[string]any{"was": edit.Was, "is": edit.Is})) > 0 {
+			return actions.Action{}, actions.Refuse("cannot revert: %s is masked", edit.Field())
+		}
+	}
+
+	return Revert(t, before, after)
 }
 
 func revert(undo actions.Undo) actions.Action {

@@ -29,7 +29,7 @@ func (o *savedObject) whyRedacted() string {
 		return ""
 	}
 
-	return "redacted in the dump: " + figure.Some(o.redacted, maxNamed)
+	return "redacted in the source: " + figure.Some(o.redacted, maxNamed)
 }
 
 // redactedNeeds leaves out rollout history, without which an object works.

@@ -202,10 +202,10 @@ func restoreFromDumps(t *testing.T, c *testcluster.Cluster, term *testcluster.Te
 	saved := testcluster.Open(t, 140, 40, env, "--source "+own+" -c 'secrets books /password'")
 	saved.WaitFor("▸", "Opaque")
 	saved.Keys("C-p")
-	saved.WaitFor("nothing is selected", "redacted in the dump: data.password")
+	saved.WaitFor("nothing is selected", "redacted in the source: data.password")
 
 	saved.Keys("Escape")
 	saved.Command("cm books /settings", "─ configmaps", "▸")
 	saved.Keys("C-p")
-	saved.WaitFor("nothing is selected", "redacted in the dump: binaryData.logo")
+	saved.WaitFor("nothing is selected", "redacted in the source: binaryData.logo")
 }

@@ -83,6 +83,8 @@ func TestTimelineRevertsTheCauseOfAFault(t *testing.T) {
 	term.WaitFor("web", "ctrl+t what changed")
 
 	term.Keys("C-t")
+	term.WaitFor("diffs since")
+	term.Type("i")
 	screen := term.WaitFor("Deployment web and dependencies", "✓ live", "rollout: restarted", "the WAL since",
 		"by tidy-up (etcd)", "-  mode: fast", "+  Mode: fast")
 	checkFrame(t, screen, 40)
@@ -97,7 +99,7 @@ func TestTimelineRevertsTheCauseOfAFault(t *testing.T) {
 	term.Type("u")
 	term.WaitFor(testcluster.AsksYes, "key mode added", "key Mode removed")
 	term.Answer("y")
-	term.WaitFor("was reverted", "fathom (")
+	term.WaitFor("was reverted", "kubernetes-admin (")
 
 	const want = `{"colour":"blue","mode":"fast"}`
 	if got := c.Kubectl(t, "get", "-n", "store", "configmap/settings", "-o", "jsonpath={.data}"); strings.TrimSpace(got) != want {

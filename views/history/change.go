@@ -12,6 +12,7 @@ import (
 	"fathom/views"
 	etcdviews "fathom/views/etcd"
 	"fathom/views/kube"
+	"fathom/watchers/stored"
 )
 
 // readerOf returns a reader of the history of an object or a key, or an error if there is nothing to read from.
@@ -24,6 +25,9 @@ func readerOf(env *views.Env, o pane.Object) (*history.Reader, error) {
 	}
 
 	from := history.Sources{Keys: etcdviews.KeyReader(env), Origin: etcdviews.HistoryOrigin(env), Kept: env.Source.Kept()}
+	if from.Origin == nil && from.Keys != nil {
+		from.Origin = stored.OfEtcd(env.Cluster.Etcd(), nil)
+	}
 	if env.Hub != nil {
 		from.Hub = env.Hub
 	}

@@ -238,7 +238,7 @@ func TestHistoryBeginsOnAChange(t *testing.T) {
 // Kine does not report the version of a key. That cell is empty and not 0.
 func TestKineInHistory(t *testing.T) {
 	want := map[string]string{"VERSION": "-"}
-	for _, c := range historyColumns(false) {
+	for _, c := range historyColumns(testenv.Picture(false), false) {
 		if text, _ := c.Cell(&history.Change{Revision: keys.Revision{Revision: 5, CreateRevision: 5}}, testviews.Now); want[c.Title] != "" && text != want[c.Title] {
 			t.Errorf("%s is %q, want %q", c.Title, text, want[c.Title])
 		}

@@ -62,7 +62,8 @@ func (p *historyPane) withObject(entry func(*views.Env, *timeline.Entry) tea.Cmd
 	})
 }
 
-func (p *historyPane) travel() tea.Cmd {
+// OpenMoment implements kube.MomentOpener.
+func (p *historyPane) OpenMoment() tea.Cmd {
 	return p.withObject(kube.OpenEntryAt, func(change *history.Change, id codec.ObjectID) tea.Cmd {
 		revision := change.Revision.Revision
 		switch {
@@ -76,7 +77,8 @@ func (p *historyPane) travel() tea.Cmd {
 	})
 }
 
-func (p *historyPane) revert() tea.Cmd {
+// Revert implements kube.Reverter.
+func (p *historyPane) Revert() tea.Cmd {
 	env := p.Env
 
 	return p.withObject(kube.RevertEntry, func(change *history.Change, id codec.ObjectID) tea.Cmd {

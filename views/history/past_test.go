@@ -128,7 +128,7 @@ func TestHistoryWithoutEtcd(t *testing.T) {
 	do(p, keymap.Down)
 	settleAll(p.more())
 	out := testviews.Frame(p, 198, 56)
-	for _, want := range []string{"-      image: web:2", "+      image: web:1", "Without etcd, changes come from its ReplicaSets, fathom's journal and managedFields and may be incomplete."} {
+	for _, want := range []string{"-        image: web:2", "+        image: web:1", "Without etcd, changes come from its ReplicaSets, fathom's journal and managedFields and may be incomplete."} {
 		if !strings.Contains(out, want) {
 			t.Errorf("%q is not on\n%s", want, out)
 		}
@@ -156,6 +156,7 @@ func TestHistoryGoesBeyondEtcd(t *testing.T) {
 	s.Set(webKey, deployment(4, "web:2", 2, create, set, entry("kubectl", "", ownsReplicas)))
 	last := deployment(4, "web:3", 2, create, entry("kubectl-set", "09:45:00", ownsImage), entry("kubectl", "", ownsReplicas))
 	s.Set(webKey, last) // revision 8
+	s.Set("/registry/namespaces/kube-system", testapi.KubeSystem("u"))
 	srv := serveWeb(t, last, replicaSet("09:00:00", "1", "", "web:1"), replicaSet("09:30:01", "2", "", "web:2"), replicaSet("09:45:01", "3", "", "web:3"))
 	env := testenv.Of(t, testviews.OpenAPI(t, srv, true, func(o *cluster.Options) {
 		o.Etcd = cluster.EtcdOptions{Endpoints: []string{s.URL}, Env: func(string) string { return "" }}

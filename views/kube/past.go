@@ -31,14 +31,20 @@ const (
 	UnfoldKeys = "v"
 )
 
+// Reverter is a pane with [RevertKey].
+type Reverter interface{ Revert() tea.Cmd }
+
 // RevertKey declares the key that reverts the selected change.
-func RevertKey[P pane.Pane](do func(P) tea.Cmd) views.Key {
-	return views.NewKey(RevertID, "u", "revert", do).Hinted().OnRow().Writing()
+func RevertKey() views.Key {
+	return views.NewKey(RevertID, "u", "revert", Reverter.Revert).Hinted().OnRow().Writing()
 }
 
+// MomentOpener is a pane with [TravelKey].
+type MomentOpener interface{ OpenMoment() tea.Cmd }
+
 // TravelKey declares the key that opens the cluster as of the selected row.
-func TravelKey[P pane.Pane](do func(P) tea.Cmd) views.Key {
-	return views.NewKey(TravelID, "a", "cluster at this moment", do).OnRow()
+func TravelKey() views.Key {
+	return views.NewKey(TravelID, "a", "cluster at this moment", MomentOpener.OpenMoment).Hinted().OnRow()
 }
 
 // OpenObjectAt opens the list of an object's kind as of a revision or, if that is 0, a time. Without a kind, it opens the pods.
@@ -121,7 +127,12 @@ func ConfirmRevert(entry *timeline.Entry) tea.Msg {
 	object.UID = cmp.Or(object.UID, string(after.GetUID()))
 	target := views.TargetOf(object)
 
-	action, err := kubeactions.Revert(target, before, after)
+	revert := kubeactions.Revert
+	if entry.Source == timeline.FromRecording {
+		revert = kubeactions.RevertRecorded
+	}
+
+	action, err := revert(target, before, after)
 	if err != nil {
 		return views.Failed(err)
 	}

@@ -26,6 +26,7 @@ type API interface {
 	Get(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) ([]byte, error)
 	List(context.Context, watchers.ListOptions) (watchers.Page, error)
 	Watch(ctx context.Context, opt watchers.ListOptions, version string, take func(watch.EventType, []byte) error) error
+	LastHeard() time.Time
 }
 
 // ClusterScoped selects the objects that are in no namespace. No namespace can have this name.

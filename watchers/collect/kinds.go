@@ -21,6 +21,10 @@ var (
 	}
 	// bulkyResources are read last, so that they delay no others, and are the first not to fit a store.
 	bulkyResources = []string{"replicasets.apps", "pods", "events", definitions}
+	// usualGroups have the kinds whose first object often breaks something, such as a NetworkPolicy or a webhook.
+	usualGroups = []string{
+		"", "batch", "autoscaling", "policy", "networking.k8s.io", "rbac.authorization.k8s.io", "admissionregistration.k8s.io",
+	}
 )
 
 // IsCommon reports whether a resource, such as "deployments.apps", is read first and most often.

@@ -304,12 +304,13 @@ func (s *scheduler) plan(scopes []string) {
 
 	var streams []*stream
 	planned := map[streamID]bool{}
+	hasOnlyNewKinds := len(existing) > 0 && slices.Equal(scopes, s.planned)
 
 	for _, resource := range s.resources {
 		for _, namespace := range s.namespacesOf(resource, scopes, existing[idOf(resource, "")]) {
 			id := idOf(resource, namespace)
 			if existing[id] == nil {
-				existing[id] = &stream{Stream: versions.Stream{Resource: resource, Namespace: namespace}}
+				existing[id] = &stream{Stream: versions.Stream{Resource: resource, Namespace: namespace}, isNewKind: hasOnlyNewKinds}
 				s.lose(existing[id], nil)
 			}
 

@@ -34,6 +34,7 @@ type stream struct {
 	version    string    // of the last list
 	digest     uint64    // of the versions in that list; 0 if the stores may have others
 	inMainEtcd bool
+	isNewKind  bool // its CRD was installed during the collection, so objects are about to follow
 	hasObjects atomic.Bool
 
 	err        error

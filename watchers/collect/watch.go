@@ -3,12 +3,14 @@ package collect
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/watch"
 
 	"fathom/internal/run"
+	"fathom/watchers"
 	"fathom/watchers/versions"
 )
 
@@ -40,8 +42,10 @@ type openWatch struct {
 func (st *stream) rank() int {
 	switch {
 	case readOrder(st.Resource) != 0:
-		return 2
+		return 3
 	case st.hasObjects.Load():
+		return 2
+	case st.isNewKind, slices.Contains(usualGroups, st.Resource.Group):
 		return 1
 	default:
 		return 0
@@ -103,6 +107,8 @@ func (w *openWatch) isUnsupported() bool {
 func (s *scheduler) follow(ctx context.Context, st *stream, w *openWatch) error {
 	take := func(kind watch.EventType, value []byte) error { return s.take(st, w, kind, value) }
 
+	var connected time.Time // until when the last watch had a working connection
+
 	for short := 0; short < mostShortWatches; {
 		opened, from := time.Now(), w.version
 		err := s.options.API.Watch(ctx, st.listOptions(), from, take)
@@ -110,10 +116,14 @@ func (s *scheduler) follow(ctx context.Context, st *stream, w *openWatch) error 
 		switch {
 		case ctx.Err() != nil:
 			return nil
+		case watchers.Away(err): // the connection has ended the last watch, so that was not behind
+			w.hear(connected.Add(-deliverySlack))
+			return err
 		case err != nil && !apierrors.IsTooManyRequests(err): // a watch cache answers with 429 while it starts
 			return err
 		case err == nil && (w.version != from || time.Since(opened) >= settled):
 			w.hear(opened)
+			connected = s.options.API.LastHeard()
 			short = 0
 		default:
 			short++

@@ -375,9 +375,9 @@ redacted values are never restored:
     From backup.db: create 1, skip 3.
     Pod shop/web: needs Secret db, which does not exist and is not being restored.
     [x] create Pod shop/web
-    --- skip Secret shop/db: redacted in the dump: data.password
-    --- skip ConfigMap shop/blob: redacted in the dump: binaryData.key
-    --- skip ConfigMap shop/hosts: redacted in the dump: data.db
+    --- skip Secret shop/db: redacted in the source: data.password
+    --- skip ConfigMap shop/blob: redacted in the source: binaryData.key
+    --- skip ConfigMap shop/hosts: redacted in the source: data.db
   fields:
     ConfigMap/hosts .data.db: 10.0.0.1:5432
 

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
 	"fathom/analysis/timeline"
 	"fathom/internal/figure"
 	"fathom/theme"
@@ -47,7 +50,7 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 		}
 	}
 
-	workload, err := kube.FetchObject(ctx, env.Hub, o)
+	workload, err := failingObject(ctx, env, a, o)
 	if err != nil {
 		return before{}
 	}
@@ -68,6 +71,19 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 	default:
 		return before{since: since, changes: changes, note: describeEarlierFailure(ctx, env, o, changes[0].At, since)}
 	}
+}
+
+// failingObject does not read a pod again that the preview has.
+func failingObject(ctx context.Context, env *views.Env, a *about, o pane.Object) (*unstructured.Unstructured, error) {
+	if o.GVR != kinds.Pods() || a.typed == nil {
+		return kube.FetchObject(ctx, env.Hub, o)
+	}
+
+	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(a.typed)
+	pod := &unstructured.Unstructured{Object: fields}
+	pod.SetGroupVersionKind(o.GVR.GroupVersion().WithKind("Pod"))
+
+	return pod, err
 }
 
 // describeEarlierFailure names a pod of a workload that failed before the last change, which may then have been an

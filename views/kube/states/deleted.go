@@ -32,7 +32,7 @@ func DeletedView() views.View {
 		Keys: []views.Key{
 			kube.RestoreKey("restore").Hinted(),
 			views.NewKey("deleted.unfold", kube.UnfoldKeys, "toggle pods and ReplicaSets", (*deleted).toggleFold).Hinted(),
-			kube.TravelKey((*deleted).travel).Hinted(),
+			kube.TravelKey(),
 		},
 		ObjectKeys: []views.Key{kube.RestoreKey("restore")},
 		Over:       []keymap.Scope{keymap.Table}, Open: newDeleted,
@@ -91,8 +91,8 @@ func dateOfDeletion(r feed.Row) (at time.Time, estimated bool) {
 	return r.(*stored.Deleted).At, !r.(*stored.Deleted).Observed
 }
 
-// travel opens the cluster just before the selected deletion.
-func (p *deleted) travel() tea.Cmd {
+// OpenMoment implements kube.MomentOpener.
+func (p *deleted) OpenMoment() tea.Cmd {
 	return list.WithOne(p.Pane, func(d *stored.Deleted) tea.Cmd {
 		if d.Revision == 0 {
 			return views.Toast("the moment of this deletion is not known; see :timeline", true)

@@ -33,7 +33,7 @@ func TestDeletedPodsAreFolded(t *testing.T) {
 		p.Sync()
 
 		frame := testviews.Frame(p, 118, 30)
-		if p.Shown.Len() != rows || strings.Contains(frame, "hidden (2); press u to show them") != folded || p.Ref().Where != nil {
+		if p.Shown.Len() != rows || strings.Contains(frame, "hidden (2); press v to show them") != folded || p.Ref().Where != nil {
 			t.Errorf("/%s: want %d rows, folded %v:\n%s", filter, rows, folded, frame)
 		}
 	}

@@ -26,7 +26,8 @@ func (p *timelinePane) withVersions(do func(*timeline.Entry) tea.Cmd) tea.Cmd {
 	})
 }
 
-func (p *timelinePane) revert() tea.Cmd {
+// Revert implements kube.Reverter.
+func (p *timelinePane) Revert() tea.Cmd {
 	return p.withVersions(func(entry *timeline.Entry) tea.Cmd { return kube.RevertEntry(p.Env, entry) })
 }
 
@@ -42,7 +43,8 @@ func (p *timelinePane) PutBack() tea.Cmd {
 	})
 }
 
-func (p *timelinePane) travel() tea.Cmd {
+// OpenMoment implements kube.MomentOpener.
+func (p *timelinePane) OpenMoment() tea.Cmd {
 	return list.WithOne(p.Pane, func(selected *row) tea.Cmd { return kube.OpenEntryAt(p.Env, selected.Entry) })
 }
 
