@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -122,7 +123,10 @@ func (t *Tracker) record(change stored.Change) {
 		return
 	}
 
-	for _, entry := range t.recorder.entriesOf(t.served.resourceOf(change.Of), change) {
+	resource := t.served.resourceOf(change.Of)
+	resource.Kind = cmp.Or(change.Kind(), resource.Kind) // its CRD may be newer than the timeline, or gone
+
+	for _, entry := range t.recorder.entriesOf(resource, change) {
 		entry.InEtcd = entry.Revision != 0
 		t.add(entry)
 	}

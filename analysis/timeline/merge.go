@@ -11,6 +11,11 @@ import (
 // fathomManager is the field manager of fathom's own changes.
 const fathomManager = "fathom"
 
+// isFathom includes the managers of a restore.
+func isFathom(manager string) bool {
+	return manager == fathomManager || strings.HasPrefix(manager, fathomManager+"-restore")
+}
+
 // sourcesByDetail orders the sources by how much they know about a change, the best first.
 var sourcesByDetail = []Source{
 	FromEtcd, FromWatch, FromRecording,
@@ -95,7 +100,7 @@ func isSameChange(original, report *Entry) bool {
 	case report.Source.HasVersions(): // with a revision, one change has one key
 		return (report.Revision == 0 || original.Revision == 0) && report.Type == original.Type && report.Summary == original.Summary
 	case report.Source == FromJournal:
-		return !report.Warning && isRequested(original) && (original.Manager == "" || original.Manager == fathomManager)
+		return !report.Warning && isRequested(original) && (original.Manager == "" || isFathom(original.Manager))
 	case report.Source == FromManagedFields && original.Type == Rollout && original.Manager == "":
 		return report.ownsTemplate
 	case report.Source == FromManagedFields && original.Source == FromEvents:

@@ -47,6 +47,7 @@ func TestDisruptions(t *testing.T) {
 	t.Parallel()
 	s := startSandbox(t, "--encrypt")
 	t.Run("Stored", func(t *testing.T) { testStored(t, s) })
+	t.Run("DiffWithEtcd", func(t *testing.T) { testDiffWithEtcd(t, s) })
 	t.Run("Drain", func(t *testing.T) { testDrain(t, s) }) // pods of others would land on its nodes
 	t.Run("APIServerStopsAndGoesOn", func(t *testing.T) { testAPIServerStopsAndGoesOn(t, s) })
 }

@@ -40,6 +40,7 @@ func TestHistoryUnderDisruptions(t *testing.T) {
 
 	t.Run("a member freezes during a read", h.testFreezeDuringRead)
 	t.Run("the timeline returns to etcd", h.testTimelineReturnsToEtcd)
+	t.Run("the timeline goes on after a restore", h.testTimelineAfterRewind)
 	t.Run("a compaction overtakes a read", h.testCompactionOvertakesRead)
 }
 
@@ -142,4 +143,38 @@ func (h *historyOfEtcd) testCompactionOvertakesRead(t *testing.T) {
 	if err == nil || strings.Count(err.Error(), "compacted") != 1 {
 		t.Errorf("got %v, want one mention of the compaction", err)
 	}
+}
+
+func (h *historyOfEtcd) testTimelineAfterRewind(t *testing.T) {
+	h.Run(t, "keep")
+	for i := range 5 {
+		h.putConfigMap(t, fmt.Sprint("discarded-", i))
+	}
+	h.readHistory(t)
+
+	tracker := timeline.NewTracker(timeline.Sources{Hub: testorigin.New().Hub(t), History: h.chooser}, timeline.Query{})
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+
+	rewind := sync.OnceFunc(func() {
+		h.Run(t, "rewind")
+		h.putConfigMap(t, "afterwards")
+	})
+
+	var text string
+	tracker.Run(ctx, func(shown *timeline.Timeline) {
+		text = strings.Join(shown.Notes, " ")
+		for _, entry := range shown.Entries {
+			text += "\n" + entry.Object.Name + " " + entry.Summary
+		}
+
+		if strings.Contains(text, "discarded-4") {
+			rewind()
+		}
+		if strings.Contains(text, "afterwards") {
+			cancel()
+		}
+	})
+
+	wantContains(t, text, "afterwards created", "revision went back", "Of Secrets, a running etcd reports only deletions")
 }

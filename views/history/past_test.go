@@ -157,6 +157,7 @@ func TestHistoryGoesBeyondEtcd(t *testing.T) {
 	last := deployment(4, "web:3", 2, create, entry("kubectl-set", "09:45:00", ownsImage), entry("kubectl", "", ownsReplicas))
 	s.Set(webKey, last) // revision 8
 	s.Set("/registry/namespaces/kube-system", testapi.KubeSystem("u"))
+	s.ReportStatus()
 	srv := serveWeb(t, last, replicaSet("09:00:00", "1", "", "web:1"), replicaSet("09:30:01", "2", "", "web:2"), replicaSet("09:45:01", "3", "", "web:3"))
 	env := testenv.Of(t, testviews.OpenAPI(t, srv, true, func(o *cluster.Options) {
 		o.Etcd = cluster.EtcdOptions{Endpoints: []string{s.URL}, Env: func(string) string { return "" }}

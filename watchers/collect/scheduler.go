@@ -57,6 +57,7 @@ type scheduler struct {
 	identity      string
 	identified    bool
 	nextDiscovery time.Time
+	lastDefined   time.Time
 	offline       error
 	revisions     revisionSpace
 }
@@ -155,7 +156,8 @@ func (s *scheduler) step(ctx context.Context) time.Duration {
 	s.takeNews()
 
 	if !time.Now().Before(s.nextDiscovery) {
-		s.nextDiscovery = time.Now().Add(discoverEvery)
+		// Discovery follows a CRD some time later, so the pauses after one begin short.
+		s.nextDiscovery = time.Now().Add(max(reconnectEvery, min(discoverEvery, time.Since(s.lastDefined))))
 		if s.offline = s.discover(ctx, scopes); s.offline != nil && ctx.Err() == nil {
 			s.nextDiscovery = time.Now().Add(reconnectEvery)
 			s.interruptPolled(s.offline)
@@ -185,8 +187,8 @@ func (s *scheduler) takeNews() {
 	}
 
 	if at := s.definedAt.Swap(nil); at != nil {
-		const served = 2 * time.Second // discovery follows a CRD's status a moment later
-		s.nextDiscovery = earlier(s.nextDiscovery, at.Add(served))
+		s.lastDefined = *at
+		s.nextDiscovery = earlier(s.nextDiscovery, at.Add(reconnectEvery))
 	}
 
 	for _, st := range s.streams {
@@ -277,6 +279,8 @@ func (s *scheduler) checkRewound(revision int64, began time.Time) {
 
 // interruptAll makes every known stream begin with a list again.
 func (s *scheduler) interruptAll(notAfter time.Time, cause error) {
+	s.interruptPolled(cause)
+
 	for _, st := range s.streams {
 		if st.stopWatch(); st.isKnown() {
 			st.heard = earlier(st.heard, notAfter)
@@ -286,11 +290,12 @@ func (s *scheduler) interruptAll(notAfter time.Time, cause error) {
 	}
 }
 
+// interruptPolled reports no gap, because each row of a polled kind says which period it covers.
 func (s *scheduler) interruptPolled(cause error) {
 	for _, st := range s.streams {
 		if st.watch == nil && st.isKnown() {
-			s.lose(st, cause)
-			st.due = time.Time{}
+			s.lose(st, nil)
+			st.err, st.due = cause, time.Time{}
 		}
 	}
 }

@@ -120,12 +120,17 @@ func (s *scheduler) read(ctx context.Context, st *stream) {
 	}
 
 	if err != nil {
-		if ctx.Err() == nil {
-			s.lose(st, err)
-			st.backOff()
-		}
 		if watchers.Away(err) { // the others need not try
 			s.nextDiscovery = time.Time{}
+		}
+
+		switch {
+		case ctx.Err() != nil:
+		case watchers.Away(err) && st.isKnown():
+			s.interruptPolled(err)
+		default:
+			s.lose(st, err)
+			st.backOff()
 		}
 		return
 	}

@@ -31,6 +31,9 @@ type Change struct {
 	resource cluster.Resource
 }
 
+// Kind returns the object's kind, or "" if its CRD is unknown.
+func (c Change) Kind() string { return c.resource.Kind }
+
 // ChangeQuery selects changes.
 type ChangeQuery struct {
 	After int64 // a revision; 0 for all

@@ -275,7 +275,7 @@ func (s *State) whyLost(c *collection, namespace string) string {
 			return p.why
 		}
 		if p.until < s.At.UnixNano() {
-			return cmp.Or(p.why, "changed between two lists")
+			return cmp.Or(p.why, "between two polls")
 		}
 	}
 

@@ -24,6 +24,7 @@ type Server struct {
 	pb.UnimplementedKVServer
 	pb.UnimplementedWatchServer
 	pb.UnimplementedLeaseServer
+	pb.UnimplementedMaintenanceServer
 
 	// URL is the client URL.
 	URL string
@@ -42,6 +43,7 @@ type Server struct {
 	walked    int64 // number of keys in all requested ranges, through which a real etcd would have to go
 	ttl       map[int64]int64
 	leaseAsks int
+	hasStatus bool
 }
 
 // Start starts a server that ends with the test.
@@ -53,6 +55,7 @@ func Start(t testing.TB) *Server {
 	pb.RegisterKVServer(g, s)
 	pb.RegisterWatchServer(g, s)
 	pb.RegisterLeaseServer(g, s)
+	pb.RegisterMaintenanceServer(g, s)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -216,6 +219,20 @@ func (s *Server) header() *pb.ResponseHeader {
 
 // Lead gives the member a leader, so that it serves linearizable reads and writes.
 func (s *Server) Lead() { s.change(func() { s.leader = true }) }
+
+// ReportStatus makes the member answer requests for its status, without which no objects are read from it.
+func (s *Server) ReportStatus() { s.change(func() { s.hasStatus = true }) }
+
+// Status implements pb.MaintenanceServer.
+func (s *Server) Status(ctx context.Context, r *pb.StatusRequest) (*pb.StatusResponse, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if !s.hasStatus {
+		return s.UnimplementedMaintenanceServer.Status(ctx, r)
+	}
+	return &pb.StatusResponse{Header: s.header(), Leader: 2}, nil
+}
 
 // Range implements pb.KVServer. Before [Server.Lead], it refuses what a member without a leader cannot serve.
 func (s *Server) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {

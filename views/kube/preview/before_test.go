@@ -45,7 +45,11 @@ func TestPreviewOfWhatWasChangedBefore(t *testing.T) {
 		"afterwards":  {revisions: []string{revision(1, "1", "08:00"), revision(2, "2", "09:50")}},
 		"a ConfigMap": {revisions: []string{revision(1, "1", "08:00"), revision(2, "2", "09:10")}, config: []string{settings("09:30")}, want: "The problem began 10m after ConfigMap settings was changed; 30m after a new revision: image web:1 → 2."},
 		"a scale":     {events: []string{scale}, want: "The problem began right after scaling: replicas 1 → 8."},
-		"a node":      {node: `"conditions":[{"type":"DiskPressure","status":"True","lastTransitionTime":"2026-11-21T09:39:00Z"}]`, want: "The problem began 60s after node n1 reported DiskPressure."},
+		"a scale by an older controller": {
+			events: []string{strings.Replace(scale, "from 1 to 8", "to 8 from 1", 1)},
+			want:   "The problem began right after scaling: replicas 1 → 8.",
+		},
+		"a node": {node: `"conditions":[{"type":"DiskPressure","status":"True","lastTransitionTime":"2026-11-21T09:39:00Z"}]`, want: "The problem began 60s after node n1 reported DiskPressure."},
 		"second incident": {
 			revisions: []string{revision(2, "bad", "09:20"), reused(revision(3, "1", "08:00"), "1"), revision(4, "2", "09:39")},
 			events:    []string{firstIncident},

@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"fathom/analysis/timeline"
+	"fathom/internal/finding"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
 	"fathom/ui/pane"
+	"fathom/views/kube"
 	"fathom/watchers/kinds"
 )
 
@@ -89,4 +91,28 @@ func TestRolloutExpandsBelowItsRow(t *testing.T) {
 
 	p.Do(keymap.Enter)()
 	check("settings web")
+}
+
+func TestAnEarlierDayAndAnUnknownStart(t *testing.T) {
+	env := testenv.OfOrigin(t, testorigin.New())
+	env.Now = func() time.Time { return noon }
+
+	message := kube.OpenTimeline(env, pane.Object{Namespace: "shop"}, finding.Verdict{Health: finding.Down})()
+	opened, err := newTimeline(env, message.(pane.OpenMsg).Ref)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	p := opened.(*timelinePane)
+	p.Pane.Open() // without the tracker
+	defer p.Close()
+
+	older := &timeline.Entry{Key: "older", At: time.Date(2026, 2, 26, 14, 37, 5, 0, time.Local), Summary: strings.Repeat("long ", 40)}
+	p.board.show(t.Context(), &timeline.Timeline{Entries: []*timeline.Entry{older}})
+	p.Sync()
+
+	frame := testviews.Frame(p, 78, 20)
+	if testviews.MustSay(t, frame, "Thu 2026-02-26", "▸ 14:37:05"); strings.Contains(frame, "fault began") || p.suspect != older.Key {
+		t.Errorf("want a suspect, but no start of the fault:\n%s", frame)
+	}
 }
