@@ -15,7 +15,7 @@ UNCACHED = ./internal/house ./test/e2e
 SANDBOXED = ./test/e2e ./test/integration ./test/integration/origins
 # Packages in which neither code nor tests start a goroutine. The race detector would only make them ten times slower.
 SEQUENTIAL = ./internal/diff/... ./internal/manifests ./internal/mask ./internal/safe ./ui/chart ./ui/draw ./ui/table ./ui/text ./ui/tree \
-	./watchers/etcd/codec ./watchers/kinds
+	./watchers/etcd/codec ./watchers/kinds ./watchers/versions/...
 # With CGO, kustomize's support for Go plugins makes every test binary keep all code and go through the system's linker.
 NO_PLUGINS = kustomize_disable_go_plugin_support
 # The build tags of the tests that `make test` does not run.

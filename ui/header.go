@@ -98,19 +98,22 @@ func names(left []draw.Span, id pane.Identity, room int) []draw.Span {
 	return left
 }
 
-// openSessions says how many shells and the like are open, unless one of them is in front.
-func (m *Model) openSessions() []draw.Span {
+// openSessions says how many shells and the like are open, unless one of them is in front, and marks a recording.
+func (m *Model) openSessions() (spans []draw.Span) {
 	_, all := m.o.Sessions.All()
 	open := 0
 	for _, s := range all {
 		if s.Lost == pane.Closes {
 			open++
 		}
+		if s.Recording {
+			spans = []draw.Span{{Text: safe.Lit("REC  "), Style: theme.Info}}
+		}
 	}
 	if open == 0 || m.terminalPane() != nil {
-		return nil
+		return spans
 	}
-	return []draw.Span{{Text: safe.String(figure.Plural(open, "session") + "  "), Style: theme.Info}}
+	return append(spans, draw.Span{Text: safe.String(figure.Plural(open, "session") + "  "), Style: theme.Info})
 }
 
 // drawHealth draws the right end of the first line, and returns the width that is left.

@@ -36,7 +36,7 @@ func (e *Env) CollectHistory(selection string) {
 			if recording, _ := collector.DescribeRecording(); recording != "" {
 				text = recording + "; " + text
 			}
-			return pane.SessionStatus{Text: text}
+			return pane.SessionStatus{Text: text, Recording: collector.IsRecording()}
 		},
 	})
 }

@@ -76,3 +76,9 @@ func (a *RawAPI) LastHeard() time.Time {
 
 	return heard
 }
+
+// IsSilent reports whether heartbeats get no answer at all, so that watches may be held up too.
+func (a *RawAPI) IsSilent() bool {
+	health := a.beat.health()
+	return health.Down && !health.Sick
+}

@@ -288,13 +288,10 @@ func (c *Change) describeRollout(template *timeline.TemplateRevision) {
 		c.Source = fmt.Sprint("ReplicaSet ", template.Number)
 	}
 
-	if c.Entry.Before == nil {
-		c.What = []string{"pod template changed"}
-	}
-	if template.Cause != "" {
-		c.What = append(c.What, "cause: "+template.Cause)
-	}
-	if template.Rollback {
+	switch c.What = slices.Clone(template.What); {
+	case template.Rollback:
 		c.What = append(c.What, "rolled back")
+	case len(c.What) == 0:
+		c.What = []string{"pod template changed"}
 	}
 }

@@ -80,6 +80,8 @@ type Entry struct {
 	Revision  int64 // 0 unless a history has the change
 	Warning   bool
 
+	// Masked means that the change is in values that a recording has masked.
+	Masked bool
 	// InEtcd means that etcd's history had the revision when it was read.
 	InEtcd bool
 	// Store is nil unless it has the change, under the time Stored.
@@ -125,7 +127,7 @@ type Entry struct {
 type TemplateRevision struct {
 	Number   int64
 	In       revisions.Object
-	Cause    string // empty unless it differs from that of the revision before
+	What     []string // has changed, with the cause if somebody gave one; empty if unknown
 	Rollback bool
 	Undated  bool // the entry's time is only a lower bound
 }

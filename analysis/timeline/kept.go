@@ -84,7 +84,8 @@ func (t *Tracker) readKept(ctx context.Context, recorder *recorder, store *versi
 }
 
 func (t *Tracker) addGap(gap versions.Gap) {
-	if gap.Until.After(t.query.Since) && (gap.Resource.Name == "" || t.scope.needs(gap.Stream)) {
+	isInPeriod := gap.Until.After(t.query.Since) && !t.isAfterShown(&Entry{At: gap.Since})
+	if isInPeriod && (gap.Resource.Name == "" || t.scope.needs(gap.Stream)) {
 		t.update(func(f *findings) bool {
 			f.outages.add(gap)
 			return true
@@ -146,7 +147,7 @@ func (r *recorder) maskedEntries(resource kinds.Resource, change stored.Change) 
 
 	entry := r.newEntry(change, objectOf(resource, after), Update, "masked value changed")
 	entry.Details = []string{"The recording has neither value."}
-	entry.ofData = true
+	entry.Masked, entry.ofData = true, true
 
 	return []*Entry{entry}
 }
@@ -170,8 +171,13 @@ func markAsWatched(entry *Entry, kept versions.Change) {
 	}
 
 	entry.summarised = true
-	entry.Details = append(entry.Details, fmt.Sprintf("Found by a list: this row covers all writes between %s and %s.",
+	entry.Details = append(entry.Details, fmt.Sprintf("Seen late: this row covers all writes between %s and %s.",
 		figure.Clock(kept.Since), figure.Clock(kept.At)))
+
+	if entry.At.Before(kept.Since.Add(-clockSlack)) { // a restore of etcd has brought back an old version
+		entry.At, entry.Estimated = kept.At.Truncate(time.Second), true
+		entry.Key += fmt.Sprint(" again ", kept.At.Unix())
+	}
 	if entry.Estimated {
 		entry.window = kept.At.Sub(kept.Since)
 	}
@@ -216,6 +222,8 @@ func (t *Tracker) summariseKept(stores []*versions.Store, status *collect.Status
 		summary.alert = text
 	} else if collector != nil && status == nil && len(stores) > 0 {
 		summary.alert = "The collection was stopped; ctrl+r starts it again."
+	} else if slices.ContainsFunc(stores, (*versions.Store).Overflowed) {
+		summary.alert = "Some objects do not fit the memory limit, so their first change has no diff; use --record."
 	}
 
 	return summary

@@ -16,7 +16,7 @@ func orderByRevision(entries []*Entry, restores []time.Time) []*Entry {
 	sequences := make([][]int, len(restores)+1)
 
 	for i, entry := range entries {
-		if entry.Revision != 0 && entry.Source.HasVersions() && entry.window == 0 {
+		if entry.Revision != 0 && entry.Source.HasVersions() && !entry.summarised {
 			sequence, _ := slices.BinarySearchFunc(restores, entry.At, time.Time.Compare)
 			sequences[sequence] = append(sequences[sequence], i)
 		}

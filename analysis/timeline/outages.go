@@ -62,7 +62,7 @@ func (all outages) restores() (times []time.Time) {
 
 func (all outages) entries() (entries []*Entry) {
 	for _, o := range all {
-		summary := fmt.Sprintf("gap since %s: %s", figure.Clock(o.since), o.why)
+		summary := fmt.Sprintf("gap from %s: %s", figure.Clock(o.since), o.why)
 		affected := "all kinds"
 
 		if !o.resources.Has("") {

@@ -225,9 +225,24 @@ func (r *recorder) describeUpdate(entry *Entry, change stored.Change, before, af
 		if !slices.ContainsFunc(changes.Entries(before.Object), sameTime) {
 			r.setExactTime(entry, change, writer.At)
 		}
+	} else if (entry.Type == Update || entry.Type == Rollout) && !differsAt(before, after, "metadata", "managedFields") {
+		entry.Manager = repeatedWriter(change, after)
 	}
 
 	return entry
+}
+
+// repeatedWriter names the manager of a write that has left managedFields as they were. Only a second write in the same
+// second does that, so it is the one manager with that time, if there is only one.
+func repeatedWriter(change stored.Change, after *unstructured.Unstructured) string {
+	recent := slices.DeleteFunc(changes.Entries(after.Object), func(write changes.Entry) bool {
+		return write.Subresource != "" || change.At.Sub(write.At).Abs() > faultSlack
+	})
+	if len(recent) != 1 {
+		return ""
+	}
+
+	return recent[0].Manager
 }
 
 // isConditionTaint reports whether a change only repeats a node's condition or its cordon.

@@ -9,7 +9,6 @@ import (
 
 	"fathom/analysis/revisions"
 	"fathom/internal/diff/changes"
-	"fathom/internal/mask"
 	"fathom/watchers/kinds"
 )
 
@@ -78,9 +77,6 @@ func (t *templates) rolloutEntries(
 		}
 
 		entry.Template = &TemplateRevision{Number: rollout.Number, In: rollout.In, Rollback: rollout.Back, Undated: rollout.Undated}
-		if rollout.From != nil && rollout.Cause() != rollout.From.Cause() {
-			entry.Template.Cause = mask.Message(rollout.Cause(), 200)
-		}
 
 		if rollout.Back {
 			entry.Details = append(entry.Details, "This is a rollback, whose time Kubernetes does not record.")
@@ -109,7 +105,13 @@ func (t *templates) compare(entry *Entry, rollout revisions.Rollout) {
 		return
 	}
 
-	if what := changes.Between(before.Object, after.Object, nil).What; len(what) > 0 {
-		entry.Summary = rolloutPrefix + strings.Join(what, ", ")
+	entry.Template.What = changes.Between(before.Object, after.Object, nil).What
+	if len(entry.Template.What) > 0 {
+		entry.Summary = rolloutPrefix + strings.Join(entry.Template.What, ", ")
+	}
+
+	if cause := rollout.Cause(); cause != "" && cause != rollout.From.Cause() {
+		after.SetAnnotations(map[string]string{changes.Cause: cause})
+		entry.Template.What = changes.Between(before.Object, after.Object, nil).What
 	}
 }

@@ -213,6 +213,10 @@ func (t *Timeline) arrange(entries []*Entry, since time.Time) {
 		name := entry.Object.ObjectName
 		t.latest[name] = cmp.Or(entry.Revision, t.latest[name])
 
+		if entry.Source == FromEtcd && entry.Store != nil { // etcd may have compacted it since
+			t.DiffsSince = earliestKnown(t.DiffsSince, entry.At)
+		}
+
 		if !entry.Type.IsSymptom() && entry.Type != Gap {
 			t.Changes = append(t.Changes, entry.At)
 		}

@@ -179,6 +179,8 @@ func (t *Tracker) waitToRepeat(ctx context.Context, pause time.Duration, wake <-
 }
 
 func (t *Tracker) followWatches(ctx context.Context) {
+	defer func() { t.seenPods, t.seenEvents = nil, nil }() // a hidden timeline must not keep replaced rows alive
+
 	for {
 		start := time.Now()
 		t.readEvents(ctx)
@@ -286,7 +288,19 @@ func (t *Tracker) setGaps(source string, gaps []coverage.Gap) {
 
 // isWanted leaves out what has no time, as in some dumps.
 func (t *Tracker) isWanted(entry *Entry) bool {
-	return !entry.At.IsZero() && !entry.At.Before(t.query.Since) && t.scope.hasEntry(entry)
+	return !entry.At.IsZero() && !entry.At.Before(t.query.Since) && t.scope.hasEntry(entry) && !t.isAfterShown(entry)
+}
+
+// isAfterShown reports whether a history has a change that is still to come at the moment to which time travel has led.
+func (t *Tracker) isAfterShown(entry *Entry) bool {
+	switch shown := t.sources.History.Choice().From; {
+	case shown == nil || shown.Estimate == nil:
+		return false
+	case entry.Revision != 0:
+		return entry.Revision > shown.Revision
+	default:
+		return entry.Since().After(laterOf(shown.Saved, shown.Estimate.Until).Add(2 * clockSlack))
+	}
 }
 
 func (t *Tracker) add(entries ...*Entry) {

@@ -45,8 +45,8 @@ type recordFlags struct {
 func (r *recordFlags) addTo(flags *pflag.FlagSet) {
 	flags.StringVar(&r.dir, "record", "", "record the history of all namespaces, or of those given with -n, in this directory")
 	flags.BoolVar(&r.headless, "headless", false, "only record, without a screen and in read-only mode")
-	flags.StringVar(&r.maxSize, "record-max-size", "1GB", "size at which a recording drops its oldest part")
-	flags.DurationVar(&r.limits.Age, "record-max-age", 7*24*time.Hour, "age at which a recording drops its oldest part")
+	flags.StringVar(&r.maxSize, "record-max-size", "", "size at which a recording drops its oldest part (default: as before, or 1GB)")
+	flags.DurationVar(&r.limits.Age, "record-max-age", 0, "age at which a recording drops its oldest part (default: as before, or 7d)")
 }
 
 const (
@@ -63,9 +63,9 @@ func (f *flags) checkRecord(given *pflag.FlagSet) error {
 	}
 
 	switch {
-	case r.limits.Size < smallestRecording:
-		return fmt.Errorf("--record-max-size %s: use a size of at least 16MB, such as 500MB or 2Gi", r.maxSize)
-	case r.limits.Age < shortestRecording:
+	case given.Changed("record-max-size") && r.limits.Size < smallestRecording:
+		return fmt.Errorf("--record-max-size %s: use MB or GB, and at least 16MB, such as 500MB or 2Gi", r.maxSize)
+	case given.Changed("record-max-age") && r.limits.Age < shortestRecording:
 		return errors.New("--record-max-age: use at least 10m")
 	case r.dir == "" && !r.headless:
 		return nil
@@ -170,7 +170,7 @@ func recordHeadless(ctx context.Context, f *flags) error {
 	})
 	defer group.Stop()
 
-	hub, err := watchers.NewHub(group, c.Kube().Config(), watchers.Options{Client: c.Kube().ClientFor, Beat: 5 * time.Second})
+	hub, err := watchers.NewHub(group, c.Kube().Config(), watchers.Options{Client: c.Kube().ClientFor, Beat: 2 * time.Second})
 	if err != nil {
 		return err
 	}
@@ -179,17 +179,36 @@ func recordHeadless(ctx context.Context, f *flags) error {
 	ended := collector.Record(dir, f.record.limits)
 	collector.Collect(selection)
 
-	for last := ""; run.Sleep(ended, 200*time.Millisecond, nil); {
-		if status := collector.Status(); !status.Starting && describeRecorder(status) != last && ctx.Err() == nil {
-			last = describeRecorder(status)
-			fmt.Fprintln(os.Stderr, safe.Sprintf("fathom: recording to %s: %s", dir, last))
-		}
-	}
+	logRecorder(ended, collector, dir)
 
 	if err := cmp.Or(context.Cause(crashed), context.Cause(ended)); err != context.Canceled {
 		return err
 	}
 	return nil
+}
+
+// logRecorder reports the first state at once, and later ones when they have lasted, since watches return one by one.
+func logRecorder(ctx context.Context, collector *collect.Collector, dir string) {
+	const lasting = 3 * time.Second
+
+	var printed, last string
+	var changed time.Time
+
+	for run.Sleep(ctx, 200*time.Millisecond, nil) {
+		status := collector.Status()
+		text := "recording to " + dir + ": " + describeRecorder(status)
+		if problem, failed := collector.DescribeRecording(); failed {
+			text = problem
+		}
+
+		if text != last {
+			last, changed = text, time.Now()
+		}
+		if text != printed && !status.Starting && ctx.Err() == nil && (printed == "" || time.Since(changed) > lasting) {
+			printed = text
+			fmt.Fprintln(os.Stderr, safe.String("fathom: "+text))
+		}
+	}
 }
 
 // describeRecorder names the kinds that cannot be read, since there is no timeline to show them.

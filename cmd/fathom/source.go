@@ -102,8 +102,11 @@ func (f *flags) objects(usual string) (_ app.Source, opened func(), err error) {
 	}, nil
 }
 
-// warnOfUnreadFiles names the first file of a dump that could not be parsed.
+// warnOfUnreadFiles names the first file of a dump that could not be parsed, or says that a recording lacks its last states.
 func warnOfUnreadFiles(env *views.Env) {
+	if early := env.Source.Choice().From.DescribeEarlyEnd(); early != "" {
+		fmt.Fprintln(os.Stderr, safe.String("fathom: "+early))
+	}
 	if d := env.Source.Choice().From.Dump(); d != nil && len(d.Problems) > 0 {
 		first := d.Problems[0]
 		fmt.Fprintln(os.Stderr, safe.Sprintf("fathom: could not read %s in the dump (%s: %s); for details, run fathom print source",

@@ -240,14 +240,3 @@ func describeObject(object map[string]any) string {
 	namespace, name := namesOf(object)
 	return kind + " " + strings.TrimPrefix(namespace+"/"+name, "/")
 }
-
-// ObjectAlone is [Exporter.Object] for an endless series of objects. It keeps nothing of one for the others.
-func (e *Exporter) ObjectAlone(object map[string]any) {
-	e.Object(object)
-
-	e.mu.Lock()
-	defer e.mu.Unlock()
-
-	clear(e.pending)
-	clear(e.exposures)
-}

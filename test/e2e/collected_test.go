@@ -78,6 +78,10 @@ func (l ledger) testInMemory(t *testing.T) {
 	term.Command("timeline ledger", "key mode changed", "deleted")
 	term.Keys("C-r")
 	term.Command("deleted ledger", "books", "port: 80")
+	l.run(t, "create", "serviceaccount", "passing")
+	l.run(t, "delete", "serviceaccount", "passing")
+	term.WaitFor("passing")
+
 	term.Command("history cm ledger/settings", "key mode changed", "+  mode: slow", "the collected history")
 
 	term.Command("services ledger", "services ledger")
@@ -141,4 +145,5 @@ func (l ledger) testRecorded(t *testing.T) {
 	if err := recorder.Wait(); err != nil {
 		t.Errorf("the recorder ends with %v", err)
 	}
+	term.WaitFor("REC")
 }

@@ -25,9 +25,10 @@ type Session struct {
 
 // SessionStatus is the progress of a session.
 type SessionStatus struct {
-	Text string // untrusted
-	Over bool   // there is nothing left to see
-	Lost string // what quitting does to the session: Closes, Stops, or nothing
+	Text      string // untrusted
+	Over      bool   // there is nothing left to see
+	Lost      string // what quitting does to the session: Closes, Stops, or nothing
+	Recording bool   // it writes the history to disk, which the header shows
 }
 
 // What ends a session.

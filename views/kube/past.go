@@ -83,6 +83,8 @@ func WhyNotRevertible(entry *timeline.Entry) string {
 		return "only the journal knows this change: undo it in :journal"
 	case timeline.IsSecret(entry.Object.GVR):
 		return "cannot revert: the values of Secrets are masked"
+	case entry.Masked:
+		return "cannot revert: the value is masked in the recording"
 	case entry.Before != nil && entry.After != nil:
 		return ""
 	case entry.Type == timeline.Update && len(entry.Steps) > 0:

@@ -27,6 +27,7 @@ type API interface {
 	List(context.Context, watchers.ListOptions) (watchers.Page, error)
 	Watch(ctx context.Context, opt watchers.ListOptions, version string, take func(watch.EventType, []byte) error) error
 	LastHeard() time.Time
+	IsSilent() bool
 }
 
 // ClusterScoped selects the objects that are in no namespace. No namespace can have this name.
@@ -54,12 +55,13 @@ type Collector struct {
 	recording atomic.Pointer[recording]
 
 	mu      sync.Mutex
-	current *scheduler // nil unless it collects
+	current *scheduler           // nil unless it collects
+	addedAt map[string]time.Time // when each scope was first asked for; replaced, never modified
 }
 
 // New returns a collector that ends with a group.
 func New(group *run.Group, options Options) *Collector {
-	return &Collector{group: group, options: options}
+	return &Collector{group: group, options: options, addedAt: map[string]time.Time{}}
 }
 
 // Collect adds a selection of namespaces, or [ClusterScoped], to what is collected. started means that nothing was before.
@@ -136,7 +138,11 @@ func (c *Collector) Status() *Status {
 	status.Began = c.current.began
 	status.Starting = status.Starting || !slices.Equal(status.Scopes, c.current.scopes)
 	status.Scopes = c.current.scopes
-	status.addedAt = c.current.addedAt
+	status.addedAt = c.addedAt
+
+	if status.Err == nil && c.options.API != nil && c.options.API.IsSilent() {
+		status.Err = context.DeadlineExceeded
+	}
 
 	return &status
 }
@@ -149,15 +155,16 @@ type Status struct {
 	Streams  []StreamStatus
 	Err      error // why nothing is collected now
 
-	addedAt []time.Time // for each scope
+	missing []string // the scopes that are no namespace yet
+	addedAt map[string]time.Time
 }
 
-// AddedAt returns when the last part of a selection was asked for.
+// AddedAt returns when the last part of a selection was first asked for.
 func (s *Status) AddedAt(selection string) (last time.Time) {
-	for _, wanted := range scopesOf(selection) {
-		i := slices.IndexFunc(s.Scopes, func(scope string) bool { return scope == "" || scope == wanted })
-		if i >= 0 && s.addedAt[i].After(last) {
-			last = s.addedAt[i]
+	for _, scope := range scopesOf(selection) {
+		own, all := s.addedAt[scope], s.addedAt[""]
+		if first := earlier(cmp.Or(own, all), cmp.Or(all, own)); first.After(last) {
+			last = first
 		}
 	}
 
@@ -179,8 +186,13 @@ func (s *Status) Describe() string {
 	if slices.Contains(names, "") {
 		return "all namespaces"
 	}
-	if i := slices.Index(names, ClusterScoped); i >= 0 {
-		names[i] = "cluster-scoped objects"
+
+	for i, name := range names {
+		if name == ClusterScoped {
+			names[i] = "cluster-scoped objects"
+		} else if slices.Contains(s.missing, name) {
+			names[i] += " (not found)"
+		}
 	}
 
 	return strings.Join(names, ", ")

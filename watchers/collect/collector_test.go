@@ -31,6 +31,7 @@ type fakeAPI struct {
 	objects   map[string]string
 	refusals  map[string]error // by "list RESOURCE/NAMESPACE" or "watch RESOURCE/NAMESPACE"
 	requests  map[string]int
+	silent    bool
 	open      int
 	mostOpen  int
 }
@@ -74,9 +75,9 @@ func (a *fakeAPI) Resources(context.Context) (served *cluster.Resources, _ error
 	return served, nil
 }
 
-func (a *fakeAPI) Get(context.Context, schema.GroupVersionResource, string, string) (object []byte, _ error) {
+func (a *fakeAPI) Get(_ context.Context, gvr schema.GroupVersionResource, _, name string) (object []byte, _ error) {
 	a.with(func() { object = fmt.Appendf(nil, `{"metadata":{"uid":%q}}`, a.uid) })
-	return object, nil
+	return object, a.request("get", watchers.ListOptions{GVR: gvr, Namespace: name})
 }
 
 func (a *fakeAPI) List(_ context.Context, opt watchers.ListOptions) (page watchers.Page, _ error) {
@@ -103,6 +104,11 @@ func (a *fakeAPI) Watch(ctx context.Context, opt watchers.ListOptions, _ string,
 }
 
 func (a *fakeAPI) LastHeard() time.Time { return time.Now() }
+
+func (a *fakeAPI) IsSilent() (silent bool) {
+	a.with(func() { silent = a.silent })
+	return silent
+}
 
 func withCollector(t *testing.T, test func(*testing.T, *fakeAPI, *Collector)) {
 	synctest.Test(t, func(t *testing.T) {
@@ -251,6 +257,90 @@ func TestAnotherClusterEndsTheRecording(t *testing.T) {
 		text, failed := c.DescribeRecording()
 		if after := c.Stores(); !failed || !strings.Contains(text, "another cluster") || len(before) != 2 || len(after) != 1 || after[0] == before[0] {
 			t.Errorf("got %q, and %d stores", text, len(after))
+		}
+	})
+}
+
+func TestStatesAreUnknownWhileTheConnectionStalls(t *testing.T) {
+	withCollector(t, func(t *testing.T, api *fakeAPI, c *Collector) {
+		c.Collect("")
+		began := time.Now()
+
+		for _, silent := range []bool{false, true, false} {
+			api.with(func() { api.silent = silent })
+			pass(21 * time.Second)
+		}
+
+		for after, known := range map[time.Duration]bool{10 * time.Second: true, 30 * time.Second: false, 55 * time.Second: true} {
+			if _, err := c.Stores()[0].At(began.Add(after)); (err == nil) != known {
+				t.Errorf("after %v: %v", after, err)
+			}
+		}
+		wantChanges(t, c, "")
+	})
+}
+
+func TestASecondCollectorTakesOverTheRecording(t *testing.T) {
+	withCollector(t, func(t *testing.T, api *fakeAPI, first *Collector) {
+		dir, second := t.TempDir(), New(first.group, first.options)
+		api.serve("example.com", "doomed")
+		api.put("doomed")
+
+		for _, c := range []*Collector{first, second} {
+			c.Record(dir, versions.Limits{})
+			c.Collect("")
+			pass(3 * time.Second)
+		}
+		if text, _ := second.DescribeRecording(); !strings.Contains(text, "another fathom records") {
+			t.Errorf("beside the first: %s", text)
+		}
+
+		first.Stop()
+		api.with(func() {
+			api.resources = api.resources[:2]
+			api.refusals["list doomed/"] = apierrors.NewNotFound(schema.GroupResource{}, "")
+		})
+		pass(2 * time.Minute)
+
+		deleted := false
+		second.Stores()[1].Changes(t.Context(), &versions.Cursor{}, versions.Visitor{Change: func(change versions.Change) {
+			deleted = change.Deleted && change.Before != nil
+		}})
+		if text, _ := second.DescribeRecording(); !strings.HasPrefix(text, "recording to") || !deleted {
+			t.Errorf("after the first: %s; the object of the deleted CRD has its row: %v", text, deleted)
+		}
+	})
+}
+
+func TestANamespaceIsCollectedOnceItExists(t *testing.T) {
+	withCollector(t, func(t *testing.T, api *fakeAPI, c *Collector) {
+		api.refusals["get namespaces/shop"] = apierrors.NewNotFound(schema.GroupResource{}, "shop")
+		c.Collect("shop")
+
+		if pass(time.Minute); api.mostOpen > 0 || c.Status().Describe() != "shop (not found)" {
+			t.Errorf("%d watches for %s", api.mostOpen, c.Status().Describe())
+		}
+
+		api.with(func() { clear(api.refusals) })
+		api.put("configmaps")
+		pass(probeEvery)
+		wantChanges(t, c, "configmaps")
+	})
+}
+
+func TestAnAdministratorContinuesATenantsRecording(t *testing.T) {
+	withCollector(t, func(t *testing.T, _ *fakeAPI, c *Collector) {
+		dir := t.TempDir()
+		tenants, err := versions.Record(dir, "shop/a", versions.Limits{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		tenants.Close()
+
+		c.Record(dir, versions.Limits{})
+		c.Collect("")
+		if pass(time.Second); !c.IsRecording() {
+			t.Error(c.DescribeRecording())
 		}
 	})
 }

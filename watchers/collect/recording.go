@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -13,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"fathom/internal/figure"
+	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 	"fathom/watchers/versions"
@@ -20,8 +22,9 @@ import (
 
 // recording is a directory into which the history is written too.
 type recording struct {
-	dir    string
-	limits versions.Limits
+	dir     string
+	limits  versions.Limits
+	cluster string // only for the scheduler's goroutine
 
 	store   atomic.Pointer[versions.Store] // nil until the cluster is identified
 	size    atomic.Int64
@@ -31,8 +34,9 @@ type recording struct {
 	end   context.CancelCauseFunc
 }
 
-// Record makes the collector write a directory too. Call it once, before Collect. The result ends when the writing does: with
-// [context.Canceled] as its cause if the collection was stopped. After [versions.ErrLocked], the recording is still read.
+// Record makes the collector write a directory too. Call it once. The result ends when the writing does: with
+// [context.Canceled] as its cause if the collection was stopped.
+// If another process writes it, a collector with a history in memory reads along, and takes over when that process ends.
 func (c *Collector) Record(dir string, limits versions.Limits) context.Context {
 	r := &recording{dir: dir, limits: limits}
 	r.ended, r.end = context.WithCancelCause(context.Background())
@@ -56,7 +60,8 @@ func (c *Collector) Record(dir string, limits versions.Limits) context.Context {
 	return r.ended
 }
 
-// DescribeRecording returns a phrase on the recording, or "" if there is none. failed means that it has stopped by itself.
+// DescribeRecording returns a phrase on the recording, or "" if there is none. failed means that it has stopped by itself,
+// or is incomplete.
 // The collector may be nil.
 func (c *Collector) DescribeRecording() (text string, failed bool) {
 	if c == nil || c.recording.Load() == nil {
@@ -66,39 +71,95 @@ func (c *Collector) DescribeRecording() (text string, failed bool) {
 	switch r := c.recording.Load(); {
 	case context.Cause(r.ended) == context.Canceled:
 		return "", false
-	case r.follows.Load():
-		return "reading " + r.dir + ", which another fathom records", false
 	case r.ended.Err() != nil:
 		return context.Cause(r.ended).Error(), true
+	case r.follows.Load():
+		return "reading " + r.dir + ", which another fathom records", false
 	case r.store.Load() == nil:
 		return "waiting for the API server to record to " + r.dir, false
+	case r.store.Load().Overflowed():
+		return "some objects do not fit the recording in " + r.dir + ": raise --record-max-size", true
 	default:
 		return fmt.Sprintf("recording to %s (%s)", r.dir, figure.Bytes(r.size.Load())), false
 	}
 }
 
-func (r *recording) open(cluster string) {
-	if r == nil || r.ended.Err() != nil || r.store.Load() != nil {
-		return
-	}
-	if cluster == "" {
-		r.fail(errors.New("forbidden: needs get on namespace kube-system, or on the recorded namespace, to identify the cluster"))
+// IsRecording reports whether this process writes a recording now.
+func (c *Collector) IsRecording() bool {
+	r := c.recording.Load()
+	return r != nil && r.ended.Err() == nil && r.store.Load() != nil && !r.follows.Load()
+}
+
+// AwaitRecording waits a moment until [Collector.Stores] has the recording, if there is one. The collector may be nil.
+func (c *Collector) AwaitRecording(ctx context.Context) {
+	if c == nil || c.recording.Load() == nil {
 		return
 	}
 
-	store, err := versions.Record(r.dir, cluster, r.limits)
-	if errors.Is(err, versions.ErrLocked) {
-		if store, err = versions.OpenRecording(r.dir, cluster); err == nil {
-			r.follows.Store(true)
-			err = versions.ErrLocked
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+
+	for r := c.recording.Load(); r.store.Load() == nil && r.ended.Err() == nil && ctx.Err() == nil; {
+		run.Sleep(ctx, 20*time.Millisecond, nil)
+	}
+}
+
+// attachRecording opens the recording, or tries to take it over. The cluster must have been identified.
+func (s *scheduler) attachRecording(ctx context.Context) error {
+	r := s.recording.Load()
+	if r == nil || r.ended.Err() != nil || r.store.Load() != nil && !r.follows.Load() {
+		return nil
+	}
+
+	if r.cluster == "" {
+		var err error
+		if r.cluster, err = s.identifyFor(ctx, r.dir); err != nil {
+			return err
 		}
+	}
+	if r.cluster == "" {
+		r.fail(errors.New("forbidden: needs get on namespace kube-system, or on the one that a tenant's recording is tied to"))
+		return nil
+	}
+
+	store, err := versions.Record(r.dir, r.cluster, r.limits)
+	switch {
+	case err == nil:
+		store.Flush(time.Now()) // it goes on from the last state now, before a list is compared with that
+		err = store.Err()
+		s.listAllAgain()
+		r.follows.Store(false)
+	case !errors.Is(err, versions.ErrLocked) || s.options.Memory.Size == 0:
+	case r.follows.Swap(true):
+		return nil
+	default:
+		store, err = versions.OpenRecording(r.dir, r.cluster)
 	}
 
 	if store != nil {
-		store.Flush(time.Now()) // it goes on from the last state now, before a list is compared with that
-		r.store.Store(store)
+		if reader := r.store.Swap(store); reader != nil {
+			reader.Close()
+		}
+		for _, st := range s.streams {
+			store.Lose(st.Stream, time.Time{}, "")
+		}
 	}
+
 	r.fail(err)
+	return nil
+}
+
+// identifyFor identifies the cluster by the namespace that an existing recording is tied to.
+func (s *scheduler) identifyFor(ctx context.Context, dir string) (string, error) {
+	recorded := versions.ClusterOf(dir)
+	if recorded == "" || recorded == s.identity {
+		return s.identity, nil
+	}
+
+	if namespace, _, isTenants := strings.Cut(recorded, "/"); isTenants {
+		return identify(ctx, s.options.API, namespace)
+	}
+	return identify(ctx, s.options.API, metav1.NamespaceSystem)
 }
 
 // check is called after each flush.
@@ -108,7 +169,7 @@ func (r *recording) check() {
 	}
 
 	store := r.store.Load()
-	if r.follows.Load() {
+	if !store.IsWriter() {
 		_ = store.Refresh() // then it ends where it was last read
 		return
 	}
@@ -128,6 +189,8 @@ func (r *recording) fail(err error) {
 		err = errors.New("the disk is full. The recording is still readable; free space or lower --record-max-size, and restart")
 	case errors.Is(err, versions.ErrTooSmall):
 		err = fmt.Errorf("%w: raise --record-max-size", err)
+	case errors.Is(err, versions.ErrLocked):
+		err = fmt.Errorf("%w: stop it, or read the recording with --source", err)
 	case ok:
 		err = pathErr.Err
 	}
@@ -145,10 +208,9 @@ func (r *recording) stop(cause error) {
 	}
 }
 
-// identify returns the UID of kube-system or, for a tenant, NAMESPACE/UID of the first of its own. It returns "" if all
-// of these are forbidden.
-func identify(ctx context.Context, api API, own []string) (string, error) {
-	for _, name := range append([]string{metav1.NamespaceSystem}, own...) {
+// identify returns NAMESPACE/UID of the first namespace that may be read, or "". For kube-system, it is only the UID.
+func identify(ctx context.Context, api API, namespaces ...string) (string, error) {
+	for _, name := range namespaces {
 		if name == "" || name == ClusterScoped {
 			continue
 		}

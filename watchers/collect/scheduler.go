@@ -4,28 +4,23 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-
 	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/watchers/versions"
 )
 
 const (
 	// MaxWatches is how many watches a collector keeps open at most.
 	MaxWatches = 50
 
-	flushEvery     = 2 * time.Second
 	discoverEvery  = time.Minute
+	probeEvery     = 10 * time.Second
 	reconnectEvery = 2 * time.Second
 	requestTimeout = 30 * time.Second
-	// longestPause is how late a timer may fire before the process counts as having been suspended.
-	longestPause = 15 * time.Second
 )
 
 var (
@@ -42,11 +37,11 @@ type scheduler struct {
 	wake  chan struct{}
 
 	// Guarded by the collector's lock, and only appended to.
-	scopes  []string
-	addedAt []time.Time
+	scopes []string
 
 	status atomic.Pointer[Status]
 
+	currentAt   atomic.Pointer[time.Time] // until when the watches are known not to have been behind
 	suspendedAt atomic.Pointer[time.Time]
 	definedAt   atomic.Pointer[time.Time] // a CRD has changed
 
@@ -58,6 +53,8 @@ type scheduler struct {
 	identified    bool
 	nextDiscovery time.Time
 	lastDefined   time.Time
+	nextProbe     time.Time
+	missing       []string // replaced, never modified
 	offline       error
 	revisions     revisionSpace
 }
@@ -77,7 +74,9 @@ func (s *scheduler) add(scopes []string) (added []string) {
 			added = append(added, scope)
 		}
 		s.scopes = append(slices.Clip(s.scopes), scope) // all namespaces together may be forbidden
-		s.addedAt = append(s.addedAt, time.Now())
+
+		s.addedAt = maps.Clone(s.addedAt)
+		s.addedAt[scope] = cmp.Or(s.addedAt[scope], time.Now())
 	}
 
 	run.Wake(s.wake)
@@ -125,26 +124,6 @@ func (s *scheduler) finish() {
 	s.recording.Load().stop(nil)
 }
 
-func (s *scheduler) flushRegularly(ctx context.Context) {
-	for {
-		before := time.Now().Round(0) // the monotonic clock stands still while a machine sleeps
-		if !run.Sleep(ctx, flushEvery, nil) {
-			return
-		}
-
-		if time.Since(before) > longestPause {
-			s.suspendedAt.Store(&before)
-			run.Wake(s.wake)
-			continue
-		}
-
-		for _, store := range s.Stores() {
-			store.Flush(time.Now())
-		}
-		s.recording.Load().check()
-	}
-}
-
 // step does the most urgent thing, and returns how long there is nothing else to do.
 func (s *scheduler) step(ctx context.Context) time.Duration {
 	scopes := s.wantedScopes()
@@ -155,7 +134,8 @@ func (s *scheduler) step(ctx context.Context) time.Duration {
 
 	s.takeNews()
 
-	if !time.Now().Before(s.nextDiscovery) {
+	discovers := !time.Now().Before(s.nextDiscovery)
+	if discovers {
 		// Discovery follows a CRD some time later, so the pauses after one begin short.
 		s.nextDiscovery = time.Now().Add(max(reconnectEvery, min(discoverEvery, time.Since(s.lastDefined))))
 		if s.offline = s.discover(ctx, scopes); s.offline != nil && ctx.Err() == nil {
@@ -163,12 +143,23 @@ func (s *scheduler) step(ctx context.Context) time.Duration {
 			s.interruptPolled(s.offline)
 		}
 	}
+	s.checkNamespaces(ctx, scopes)
 	s.plan(scopes)
 
-	next := s.nextDiscovery
+	if s.offline != nil {
+		return time.Until(s.nextDiscovery)
+	}
+	if !time.Now().Before(s.nextProbe) {
+		s.probe(ctx)
+	}
+	if discovers {
+		s.endUnserved(ctx)
+	}
+
+	next := earlier(s.nextDiscovery, s.nextProbe)
 	for _, st := range s.streams {
 		switch {
-		case st.watch != nil || s.offline != nil:
+		case st.watch != nil:
 		case !time.Now().Before(st.due):
 			s.read(ctx, st)
 			return 0
@@ -198,85 +189,6 @@ func (s *scheduler) takeNews() {
 	}
 }
 
-func (s *scheduler) discover(ctx context.Context, scopes []string) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-
-	if err := s.checkIdentity(ctx, scopes); err != nil {
-		return err
-	}
-
-	served, err := s.options.API.Resources(ctx)
-	if err != nil {
-		return err
-	}
-
-	// The kinds of a group that does not answer may still exist.
-	resources := slices.Clone(served.List)
-	for _, known := range s.resources {
-		failed := func(f cluster.GroupFailure) bool { return f.GroupVersion == known.GVK().GroupVersion().String() }
-		if slices.ContainsFunc(served.Partial, failed) {
-			resources = append(resources, known)
-		}
-	}
-
-	s.resources = slices.DeleteFunc(resources, func(r cluster.Resource) bool { return !isCollected(r) })
-	slices.SortStableFunc(s.resources, func(a, b cluster.Resource) int { return cmp.Compare(readOrder(a), readOrder(b)) })
-
-	// Watches do not end if etcd is restored beneath a running API server.
-	began := time.Now()
-	if revision, err := s.revisions.readCurrent(ctx, s.options.API); err == nil {
-		s.checkRewound(revision, began)
-	}
-
-	return nil
-}
-
-// checkIdentity opens the recording once the cluster is known, and keeps another cluster's objects out of the history.
-func (s *scheduler) checkIdentity(ctx context.Context, scopes []string) error {
-	isTenant := s.identity == "" || strings.Contains(s.identity, "/")
-	if s.identified && isTenant { // each attempt would be a denial in the audit log
-		return nil
-	}
-
-	identity, err := identify(ctx, s.options.API, slices.Concat(scopes, s.options.Fallback))
-	switch {
-	case err != nil:
-		return err
-	case !s.identified:
-		s.identity, s.identified = identity, true
-		s.recording.Load().open(identity)
-	case identity != s.identity && identity != "" && !strings.Contains(identity, "/"):
-		s.startOver(identity)
-	}
-
-	return nil
-}
-
-func (s *scheduler) startOver(identity string) {
-	s.interruptAll(time.Now(), errReplaced)
-	s.identity, s.streams, s.revisions = identity, nil, revisionSpace{}
-
-	if r := s.recording.Load(); r != nil {
-		r.fail(errReplaced)
-		if store := r.store.Swap(nil); store != nil {
-			store.Close()
-		}
-	}
-	if s.memory.Load() != nil {
-		s.memory.Store(versions.NewStore(s.options.Memory))
-	}
-}
-
-func (s *scheduler) checkRewound(revision int64, began time.Time) {
-	for _, store := range s.Stores() {
-		if store.IsRewound(revision, began) {
-			s.interruptAll(began, errRestored)
-			store.Rewind(time.Now())
-		}
-	}
-}
-
 // interruptAll makes every known stream begin with a list again.
 func (s *scheduler) interruptAll(notAfter time.Time, cause error) {
 	s.interruptPolled(cause)
@@ -290,6 +202,14 @@ func (s *scheduler) interruptAll(notAfter time.Time, cause error) {
 	}
 }
 
+// listAllAgain is for a store that is added. The others have no gap.
+func (s *scheduler) listAllAgain() {
+	for _, st := range s.streams {
+		s.retire(st)
+		st.due = time.Time{}
+	}
+}
+
 // interruptPolled reports no gap, because each row of a polled kind says which period it covers.
 func (s *scheduler) interruptPolled(cause error) {
 	for _, st := range s.streams {
@@ -300,66 +220,8 @@ func (s *scheduler) interruptPolled(cause error) {
 	}
 }
 
-// plan makes the streams those that the scopes and the served resources need.
-func (s *scheduler) plan(scopes []string) {
-	existing := map[streamID]*stream{}
-	for _, st := range s.streams {
-		existing[idOf(st.Resource, st.Namespace)] = st
-	}
-
-	var streams []*stream
-	planned := map[streamID]bool{}
-	hasOnlyNewKinds := len(existing) > 0 && slices.Equal(scopes, s.planned)
-
-	for _, resource := range s.resources {
-		for _, namespace := range s.namespacesOf(resource, scopes, existing[idOf(resource, "")]) {
-			id := idOf(resource, namespace)
-			if existing[id] == nil {
-				existing[id] = &stream{Stream: versions.Stream{Resource: resource, Namespace: namespace}, isNewKind: hasOnlyNewKinds}
-				s.lose(existing[id], nil)
-			}
-
-			if !planned[id] {
-				planned[id] = true
-				streams = append(streams, existing[id])
-			}
-		}
-	}
-
-	// A stream of one namespace goes on until that of all is read, which replaces it.
-	for _, st := range s.streams {
-		switch wide := idOf(st.Resource, ""); {
-		case planned[idOf(st.Resource, st.Namespace)]:
-		case planned[wide] && existing[wide].since.IsZero():
-			streams = append(streams, st)
-		default:
-			s.retire(st)
-		}
-	}
-
-	s.streams, s.planned = streams, scopes
-}
-
-// namespacesOf returns where to read a resource. wide is its stream of all namespaces, or nil.
-func (s *scheduler) namespacesOf(resource cluster.Resource, scopes []string, wide *stream) []string {
-	named := slices.DeleteFunc(slices.Clone(scopes), func(scope string) bool { return scope == "" || scope == ClusterScoped })
-
-	switch {
-	case !resource.Namespaced && (len(named) < len(scopes) || resource.FullName() == "namespaces"):
-		return []string{""}
-	case !resource.Namespaced:
-		return nil
-	case !slices.Contains(scopes, ""):
-		return named
-	case wide != nil && wide.since.IsZero() && apierrors.IsForbidden(wide.err):
-		return slices.Concat([]string{""}, named, s.options.Fallback)
-	default:
-		return []string{""}
-	}
-}
-
 func (s *scheduler) publish() {
-	status := &Status{Scopes: s.planned, Err: s.offline}
+	status := &Status{Scopes: s.planned, Err: s.offline, missing: s.missing}
 
 	for _, st := range s.streams {
 		described := StreamStatus{Stream: st.Stream, Watched: st.watch != nil, Since: st.since, Err: st.err}

@@ -75,17 +75,24 @@ func Explain(err error) string {
 	}
 }
 
+// gapReason is empty if no change can have been missed, as after the deletion of a CRD.
+func gapReason(cause error) string {
+	if cause == nil || apierrors.IsNotFound(cause) {
+		return ""
+	}
+
+	return Explain(cause)
+}
+
 // lose tells the stores that a stream without a watch is unknown. Without a cause, that is no gap, because a list follows at once.
 func (s *scheduler) lose(st *stream, cause error) {
-	why := ""
 	if cause != nil {
-		why = Explain(cause)
 		st.err = cause
 	}
 
 	st.digest = 0
 	for _, store := range s.Stores() {
-		store.Lose(st.Stream, st.heard, why)
+		store.Lose(st.Stream, st.heard, gapReason(cause))
 	}
 }
 
@@ -171,7 +178,7 @@ var digestSeed = maphash.MakeSeed()
 const emptyDigest = 1
 
 func digestOf(object versions.Object) uint64 {
-	return maphash.Comparable(digestSeed, [4]string{object.Namespace, object.Name, object.UID, object.ResourceVersion})
+	return maphash.Comparable(digestSeed, [3]string{object.Namespace, object.Name, object.UID}) ^ object.Version
 }
 
 // poll lists only the metadata, to find out whether the objects are needed.

@@ -28,8 +28,9 @@ var errUnstable = errors.New("the watch keeps ending")
 // openWatch is a series of watch requests, each from where the last one ended. Its fields belong to its goroutine until
 // done is closed.
 type openWatch struct {
-	stop context.CancelFunc
-	done chan struct{}
+	stop  context.CancelFunc
+	done  chan struct{}
+	began time.Time
 
 	version string
 	heard   time.Time
@@ -80,7 +81,7 @@ func (s *scheduler) makeRoomFor(st *stream) bool {
 
 func (s *scheduler) startWatch(st *stream) {
 	ctx, stop := context.WithCancel(s.group.Context())
-	w := &openWatch{stop: stop, done: make(chan struct{}), version: st.version, heard: st.heard}
+	w := &openWatch{stop: stop, done: make(chan struct{}), began: wallClock(), version: st.version, heard: st.heard}
 	st.watch = w
 
 	started := s.group.Go("watching "+st.Resource.FullName(), func(context.Context) {
@@ -89,7 +90,7 @@ func (s *scheduler) startWatch(st *stream) {
 
 		if w.err = s.follow(ctx, st, w); w.err != nil && !w.isUnsupported() {
 			for _, store := range s.Stores() { // at once, because the scheduler may be waiting for a request
-				store.Lose(st.Stream, w.heard, Explain(w.err))
+				store.Lose(st.Stream, w.heard, gapReason(w.err))
 			}
 		}
 	})
@@ -156,8 +157,10 @@ func (s *scheduler) take(st *stream, w *openWatch, kind watch.EventType, value [
 
 	w.changed = true
 	st.hasObjects.Store(true)
+
+	event := versions.Event{Object: object, Added: kind == watch.Added, Deleted: kind == watch.Deleted, At: now, Since: s.delayedSince(w)}
 	for _, store := range s.Stores() {
-		store.Observe(st.Stream, versions.Event{Object: object, Added: kind == watch.Added, Deleted: kind == watch.Deleted, At: now})
+		store.Observe(st.Stream, event)
 	}
 
 	if st.Resource.FullName() == definitions {

@@ -22,6 +22,9 @@ import (
 
 // Open returns the objects in an etcd snapshot, a member's data directory, a recording, or a dump. Close it afterwards.
 func Open(ctx context.Context, path string, o FileOptions) (*Origin, error) {
+	if versions.IsPart(path) {
+		path = filepath.Dir(path)
+	}
 	if versions.IsRecording(path) {
 		return OfRecording(path)
 	}

@@ -143,6 +143,8 @@ func (ch *Chooser) addKeptDeletions(ctx context.Context, all []*Deleted, selecti
 		known[d.ID()] = d
 	}
 
+	ch.Collector().AwaitRecording(ctx)
+
 	shown := ch.Choice().From
 	isPast := shown != nil && shown.Revision != 0
 
@@ -188,8 +190,34 @@ func (ch *Chooser) addKeptDeletions(ctx context.Context, all []*Deleted, selecti
 		}
 	}
 
+	if gaps := ch.uncollected(selection); len(gaps) > 0 && reach.History == "" {
+		reach.Notes = append(slices.Clip(reach.Notes), "Incomplete: "+coverage.Describe(gaps)+".")
+	}
+
 	slices.SortFunc(reach.Kept, func(a, b KeptReach) int { return a.Since.Compare(b.Since) })
 	return all
+}
+
+// uncollected returns the kinds whose changes in some namespaces are not kept.
+func (ch *Chooser) uncollected(selection string) (gaps []coverage.Gap) {
+	if shown := ch.Choice().From; shown.IsKept() {
+		for _, r := range shown.can.kept.state.Resources() {
+			if err := shown.Lacks(r.GVR().GroupResource(), watchers.OneOf(selection)); err != nil && (r.Namespaced || selection == "") {
+				gaps = append(gaps, watchers.GapOf(r.Name, err))
+			}
+		}
+	}
+
+	if status := ch.Collector().Status(); status != nil {
+		for _, stream := range status.Streams {
+			isNeeded := selection == "" || stream.Resource.Namespaced && (stream.Namespace == "" || watchers.Selects(selection, stream.Namespace))
+			if stream.Err != nil && isNeeded && status.CollectedSince(stream.Resource.FullName(), selection).IsZero() {
+				gaps = append(gaps, coverage.Gap{Resource: stream.Resource.Name, Level: coverage.LevelOf(stream.Err), Why: collect.Explain(stream.Err)})
+			}
+		}
+	}
+
+	return gaps
 }
 
 // KeptReach says how far back one of [Chooser.Kept] has deletions.

@@ -13,6 +13,7 @@ import (
 	"fathom/cluster"
 	"fathom/cluster/discover"
 	"fathom/internal/coverage"
+	"fathom/internal/figure"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/versions"
 )
@@ -56,6 +57,21 @@ func OfRecording(dir string) (*Origin, error) {
 	origin.Revision = 0
 
 	return origin, nil
+}
+
+// DescribeEarlyEnd says so if the last state of a recording is older than its end, and otherwise returns "". The origin may be nil.
+func (o *Origin) DescribeEarlyEnd() string {
+	const slack = 5 * time.Second
+	if !o.IsKept() || o.Estimate != nil || o.Revision != 0 {
+		return ""
+	}
+
+	end := o.can.kept.from.Reach().Until
+	if end.Sub(o.Saved) <= slack {
+		return ""
+	}
+
+	return fmt.Sprintf("%s goes on until %s, but its last known state is from %s", o.Name, figure.Clock(end), figure.Clock(o.Saved))
 }
 
 // IsMasked reports whether values of the objects may have been replaced by masks. The origin may be nil.

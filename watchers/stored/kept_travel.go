@@ -23,6 +23,10 @@ func (ch *Chooser) findInAny(ctx context.Context, file, shown *Origin, to moment
 		past, err = history.Origin.openTarget(ctx, history.Spans, cmp.Or(history.Ends, end), shown, to)
 	}
 
+	if stores := ch.Kept(); err == nil && file == nil && len(stores) > 0 && !stores[0].IsRecording() {
+		past.standby = &keptStore{from: stores[0], near: end, connected: true}
+	}
+
 	// A step stops at the earliest revision, which may be later than was asked.
 	isExact := err == nil && (to.Revision != 0 || !past.Estimate.Asked.IsZero() && past.Estimate.Until.IsZero())
 	if isExact || file != nil || ctx.Err() != nil {

@@ -72,6 +72,7 @@ type Origin struct {
 	definitions *sync.Map // *resource by the key and revision of its CRD
 	// sameAPI is nil unless it is a running etcd; see [Chooser.sameAPI].
 	sameAPI func(context.Context) *watchers.APIHistory
+	standby *keptStore // may be nil; see [Origin.keptInstead]
 }
 
 // At returns the state at an earlier revision.

@@ -22,7 +22,7 @@ type Change struct {
 
 	// At is when it was seen. No two changes from a store's watches have the same.
 	At time.Time
-	// Since is zero unless a list has found the change. It then stands for all writes between Since and At.
+	// Since is zero unless a list or a delayed watch has found the change. It then stands for all writes between Since and At.
 	Since time.Time
 	// Imported means that it is from etcd's history. At is then an estimate, and may be zero.
 	Imported bool

@@ -176,6 +176,9 @@ func (c *collection) lastPeriod(namespace string) period {
 	return period{}
 }
 
+// hashOf identifies an object among all resources. Its UID does not: OpenShift's Projects share theirs with Namespaces.
+func (c *collection) hashOf(key string) uint64 { return stableHash(c.resource.FullName() + " " + key) }
+
 func (c *collection) inOrder() []*versionList {
 	if c.sorted == nil {
 		for _, list := range c.objects {

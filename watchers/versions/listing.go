@@ -37,21 +37,27 @@ func (l *Listing) Add(object Object, at time.Time) {
 		c := s.collectionOf(l.stream)
 		found := update{Event: Event{Object: object, Added: true}, visibleFrom: l.revision, since: c.lastKnown(object.Namespace)}
 
+		_, examined := s.writer.fingerprints[c.hashOf(key)]
+
 		switch list := c.objects[key]; {
 		case !s.keepsStates(c, object):
-			_, existed := s.writer.fingerprints[uid]
-			found.Added = !existed
+			found.Added = !examined
 		case list == nil || list.last().deleted:
 		case list.last().uid != uid:
 			l.remove(c, list)
-		case list.last().hash == stableHash(object.ResourceVersion):
-			s.writer.fingerprints[uid] = object.fingerprint
+		case list.last().hash == object.Version:
+			if s.writer.fingerprints[c.hashOf(key)] = object.fingerprint; !examined && !object.Routine {
+				s.writer.masker.mask(object.Value) // events may repeat its passwords
+			}
 			return
 		default:
 			found.Added = false
 			l.noteIfRestored(c, list.last(), found)
 		}
 
+		if found.since == ongoing { // its resource was not served until now
+			found.since = 0
+		}
 		if found.since == 0 && object.Created.After(l.newSince) {
 			found.since = toNanos(l.newSince)
 		}
@@ -68,7 +74,7 @@ func (l *Listing) noteIfRestored(c *collection, last version, found update) {
 
 	kept, _ := last.read()
 	if previous, err := Describe(c.resource, kept.value); err == nil && found.Revision < previous.Revision {
-		l.store.append(&l.store.changes, record{kind: gapRecord, flags: restoreFlag, since: found.since, why: restored})
+		l.store.append(&l.store.changes, record{kind: gapRecord, flags: restoreFlag, since: min(found.since, last.at), why: restored})
 	}
 }
 
@@ -78,8 +84,6 @@ func (l *Listing) remove(c *collection, list *versionList) {
 	gone := Object{Namespace: namespace, Name: name, Routine: last.routine}
 
 	if l.store.keepsStates(c, gone) {
-		delete(l.store.writer.fingerprints, last.uid)
-
 		since := c.lastKnown(namespace)
 		l.store.update(c, update{Event: Event{Object: gone, Deleted: true}, visibleFrom: l.revision, isNews: since != 0, since: since})
 	}

@@ -5,6 +5,8 @@ import (
 	"hash/maphash"
 	"reflect"
 
+	"github.com/tidwall/gjson"
+
 	"fathom/internal/mask"
 	"fathom/watchers"
 	"fathom/watchers/encoded"
@@ -19,12 +21,12 @@ var withoutSpec = encoded.Drop().Into(encoded.UnknownRaw,
 
 // masker applies the rules of an export that need no Secret values. It is not safe for concurrent use.
 type masker struct {
-	exporter   *mask.Exporter
+	series     *mask.Series
 	cleanSpecs map[uint64]struct{} // the hashes of encoded specs in which there is nothing to mask
 }
 
 func newMasker() *masker {
-	return &masker{exporter: mask.NewExporter(false), cleanSpecs: map[uint64]struct{}{}}
+	return &masker{series: mask.NewSeries(), cleanSpecs: map[uint64]struct{}{}}
 }
 
 // mask returns an object as it may be written, or nil if it cannot be decoded. A nil masker masks nothing.
@@ -79,11 +81,21 @@ func (m *masker) examine(value []byte) (masked []byte, clean bool) {
 	}
 
 	original := object.DeepCopy()
-	m.exporter.ObjectAlone(object.Object)
+	m.series.Object(object.Object)
 	if reflect.DeepEqual(object.Object, original.Object) {
 		return nil, true
 	}
 
 	masked, _ = json.Marshal(object.Object) // it was decoded
 	return masked, false
+}
+
+// differsBehindMasks is for two masked versions with the same spec. If their statuses are the same too, what was written is masked.
+func differsBehindMasks(before, after []byte) bool {
+	object, err := watchers.Unstructured(after)
+	if err != nil || !encoded.IsJSON(after) || gjson.GetBytes(before, "status").Raw != gjson.GetBytes(after, "status").Raw {
+		return false
+	}
+
+	return len(mask.RedactedFields(object.Object)) > 0
 }

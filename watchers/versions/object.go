@@ -29,6 +29,8 @@ type Object struct {
 	Created              time.Time
 	// Revision is the resourceVersion as a number. Set it to 0 if it is not one of the cluster's main etcd.
 	Revision int64
+	// Version is a hash of the resourceVersion or, since an aggregated API need not set one, of the value.
+	Version uint64
 	// Value is encoded as origins serve it. A store copies what it keeps.
 	Value []byte
 	// Routine means that it comes and goes by itself: an event, or a controller's pod, ReplicaSet or Job.
@@ -107,6 +109,10 @@ func Describe(resource cluster.Resource, value []byte) (Object, error) {
 	object.Revision, _ = strconv.ParseInt(meta.ResourceVersion, 10, 64) // aggregated APIs may use any text
 	object.fingerprint = fingerprintOf(resource, object)
 
+	if object.Version = stableHash(meta.ResourceVersion); meta.ResourceVersion == "" {
+		object.Version = stableHash(string(value))
+	}
+
 	return object, nil
 }
 
@@ -134,6 +140,10 @@ func fingerprintOf(resource cluster.Resource, object Object) uint64 {
 		return 0
 	case secrets: // their metadata need not change with their data
 		hash.WriteString(object.ResourceVersion)
+	case "configmaps":
+		if isHeartbeat(object) {
+			return 0
+		}
 	case nodes:
 		hashHealth(&hash, object.Value)
 	case pods:
@@ -143,6 +153,14 @@ func fingerprintOf(resource cluster.Resource, object Object) uint64 {
 	}
 
 	return hash.Sum64() + hashSpec(resource, object.Value)
+}
+
+// isHeartbeat reports whether a ConfigMap is written every few seconds, as a status or as an old kind of lock.
+func isHeartbeat(object Object) bool {
+	const leader = `metadata.annotations.control-plane\.alpha\.kubernetes\.io/leader`
+
+	isLock := encoded.IsJSON(object.Value) && gjson.GetBytes(object.Value, leader).Exists() && !gjson.GetBytes(object.Value, "data").Exists()
+	return isLock || object.Name == "cluster-autoscaler-status"
 }
 
 func hashRestarts(hash *maphash.Hash, value []byte) {

@@ -9,7 +9,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
+	"time"
 
 	"fathom/watchers/versions/segments"
 )
@@ -20,10 +23,21 @@ const (
 	format       = 1
 )
 
+var suffixes = []string{"changes", "churn", "states"}
+
 type manifest struct {
 	Format  int    `json:"format"`
 	Cluster string `json:"cluster"`
+	// The limits are stored, so that a writer without them deletes nothing that the last one would have kept.
+	MaxSize       int64 `json:"maxSize"`
+	MaxAgeSeconds int64 `json:"maxAgeSeconds"`
 }
+
+// The limits of a new recording.
+const (
+	defaultSize = 1e9
+	defaultAge  = 7 * 24 * time.Hour
+)
 
 var (
 	// ErrLocked means that another process writes the recording.
@@ -40,22 +54,53 @@ func IsRecording(dir string) bool {
 	return err == nil
 }
 
-// OpenRecording opens a recording for reading, also while it is written. Unless cluster is empty, it must be that cluster's.
-func OpenRecording(dir, cluster string) (*Store, error) {
+// IsPart reports whether a file belongs to the recording in its directory.
+func IsPart(path string) bool {
+	isOwn := filepath.Base(path) == manifestName || slices.Contains(suffixes, strings.TrimPrefix(filepath.Ext(path), "."))
+	return isOwn && IsRecording(filepath.Dir(path))
+}
+
+// ClusterOf returns the cluster that a directory's recording belongs to, or "".
+func ClusterOf(dir string) string {
+	m, _ := readManifest(dir, "")
+	return m.Cluster
+}
+
+// readManifest checks the cluster, unless that is empty.
+func readManifest(dir, cluster string) (m manifest, _ error) {
 	file, err := os.Open(filepath.Join(dir, manifestName))
 	if err != nil {
-		return nil, err
+		return m, err
 	}
 	defer file.Close()
 
-	store, err := openLogs(dir, file, cluster, Limits{})
+	switch err := json.NewDecoder(io.LimitReader(file, 1<<20)).Decode(&m); {
+	case m.Format > format:
+		return m, fmt.Errorf("the recording has format %d, from a newer fathom: upgrade fathom", m.Format)
+	case err != nil || m.Format < 1 || m.Cluster == "":
+		return m, fmt.Errorf("%s is corrupt: restore it from a copy, or use another directory", manifestName)
+	case cluster != "" && m.Cluster != cluster:
+		return m, fmt.Errorf("the recording is of another cluster; use another directory (its UID is %s, not %s)", m.Cluster, cluster)
+	default:
+		return m, nil
+	}
+}
+
+// OpenRecording opens a recording for reading, also while it is written. Unless cluster is empty, it must be that cluster's.
+func OpenRecording(dir, cluster string) (*Store, error) {
+	m, err := readManifest(dir, cluster)
+	if err != nil {
+		return nil, err
+	}
+
+	store, err := openLogs(dir, m)
 	if err == nil {
 		store.fail(errReadOnly)
 	}
 	return store, err
 }
 
-// Record opens a cluster's recording for writing, and creates it if necessary.
+// Record opens a cluster's recording for writing, and creates it if necessary. A size or an age of 0 keeps the recording's own.
 func Record(dir, cluster string, limits Limits) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
@@ -67,8 +112,9 @@ func Record(dir, cluster string, limits Limits) (*Store, error) {
 	}
 
 	var store *Store
-	if err = lockAndCreate(file, cluster); err == nil {
-		store, err = openLogs(dir, file, cluster, limits)
+	m, err := claim(file, cluster, limits)
+	if err == nil {
+		store, err = openLogs(dir, m)
 	}
 	if err != nil {
 		_ = file.Close() // that releases the lock
@@ -80,46 +126,45 @@ func Record(dir, cluster string, limits Limits) (*Store, error) {
 	return store, nil
 }
 
-func lockAndCreate(file *os.File, cluster string) error {
+// claim locks a manifest, which may be empty, and brings it up to date.
+func claim(file *os.File, cluster string, limits Limits) (m manifest, _ error) {
 	err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return ErrLocked
+		return m, ErrLocked
 	}
 	if err != nil {
-		return fmt.Errorf("locking %s: %w", file.Name(), err)
+		return m, fmt.Errorf("locking %s: %w", file.Name(), err)
 	}
 
-	if info, err := file.Stat(); err != nil || info.Size() > 0 {
-		return err
+	info, err := file.Stat()
+	if err == nil && info.Size() > 0 {
+		m, err = readManifest(filepath.Dir(file.Name()), cluster)
+	}
+	if err != nil {
+		return m, err
 	}
 
-	content, _ := json.Marshal(manifest{Format: format, Cluster: cluster}) // a number and a text
-	_, err = file.WriteAt(append(content, '\n'), 0)
+	m.Format, m.Cluster = format, cluster
+	m.MaxSize = cmp.Or(limits.Size, m.MaxSize, defaultSize)
+	m.MaxAgeSeconds = cmp.Or(int64(limits.Age.Seconds()), m.MaxAgeSeconds, int64(defaultAge.Seconds()))
 
-	return cmp.Or(err, file.Sync())
+	// It is overwritten in one write of the same length or more, because replacing the file would lose the lock.
+	content, _ := json.Marshal(m) // numbers and a text
+	_, err = file.WriteAt(fmt.Appendf(nil, "%-*s\n", max(info.Size()-1, 0), content), 0)
+
+	return m, cmp.Or(err, file.Sync())
 }
 
-func openLogs(dir string, manifestFile *os.File, cluster string, limits Limits) (*Store, error) {
-	var m manifest
-
-	switch err := json.NewDecoder(io.LimitReader(manifestFile, 1<<20)).Decode(&m); {
-	case m.Format > format:
-		return nil, fmt.Errorf("the recording has format %d, from a newer fathom: upgrade fathom", m.Format)
-	case err != nil || m.Format < 1 || m.Cluster == "":
-		return nil, fmt.Errorf("%s is corrupt: restore it from a copy, or use another directory", manifestName)
-	case cluster != "" && m.Cluster != cluster:
-		return nil, fmt.Errorf("the recording is of another cluster (UID %s, not %s): use another directory", m.Cluster, cluster)
-	}
-
+func openLogs(dir string, m manifest) (*Store, error) {
 	var logs [3]*segments.Log
 	var failed error
-	for i, suffix := range []string{"changes", "churn", "states"} {
+	for i, suffix := range suffixes {
 		log, err := segments.OpenLog(dir, suffix, m.Cluster)
 		logs[i], failed = log, cmp.Or(failed, err)
 	}
 
 	absolute, _ := filepath.Abs(dir) // only so that "." has a name
-	store := newStore("recording "+filepath.Base(absolute), limits, logs)
+	store := newStore("recording "+filepath.Base(absolute), Limits{Size: m.MaxSize, Age: time.Duration(m.MaxAgeSeconds) * time.Second}, logs)
 	store.Cluster = m.Cluster
 
 	if failed != nil {
@@ -140,6 +185,9 @@ func (s *Store) checkLock() error {
 	}
 	return nil
 }
+
+// IsWriter reports whether a recording was opened for writing.
+func (s *Store) IsWriter() bool { return s.lock != nil }
 
 // Refresh finds what the writer of a recording that was opened for reading has added.
 func (s *Store) Refresh() error {

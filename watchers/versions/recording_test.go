@@ -246,3 +246,39 @@ func TestAPodWithACleanSpecIsStillExamined(t *testing.T) {
 		}
 	}
 }
+
+func TestAWriterWithoutLimitsKeepsTheRecordingsOwn(t *testing.T) {
+	dir := t.TempDir()
+	recordIn(t, dir, Limits{Size: 5e10, Age: 1000 * time.Hour}).Close()
+	recordIn(t, dir, Limits{Size: 2e7}).Close()
+
+	if got := recordIn(t, dir, Limits{}).limits; got != (Limits{Size: 2e7, Age: 1000 * time.Hour}) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAMaskedChangeBetweenTwoRunsKeepsItsRow(t *testing.T) {
+	dir := t.TempDir()
+	m := newModel(t, recordIn(t, dir, roomy))
+	m.set("a", "password: ZQXfirst1")
+	m.Flush(m.now)
+	m.Close()
+
+	m.set("a", "password: ZQXother2")
+	m.Store = recordIn(t, dir, roomy)
+	m.list()
+
+	if got := changesOf(t, m.Store, &Cursor{}); !strings.Contains(got, "a masked") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAnEventDoesNotRepeatAMaskedPassword(t *testing.T) {
+	masker := newMasker()
+	masker.mask([]byte(`{"apiVersion":"v1","kind":"Pod","spec":{"containers":[{"env":[{"name":"DB_PASSWORD","value":"ZQXpod123456"}]}]}}`))
+
+	got := string(masker.mask([]byte(`{"apiVersion":"v1","kind":"Event","message":"login with ZQXpod123456 failed"}`)))
+	if strings.Contains(got, "ZQX") || !strings.Contains(got, "login with") {
+		t.Errorf("got %s", got)
+	}
+}

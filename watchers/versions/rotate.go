@@ -153,6 +153,7 @@ func (s *Store) copyVersions(from *index, to func(record)) {
 
 		if s.states.open.Size() > s.states.maxSize/3 {
 			r.value = nil
+			s.overflowed.Store(true)
 		}
 		to(r)
 	}

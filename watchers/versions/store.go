@@ -35,6 +35,8 @@ type Store struct {
 	changes, churn, states lane
 	lock                   *os.File // nil unless this process writes the recording
 	failure                atomic.Pointer[error]
+	overflowed             atomic.Bool
+	deletions              atomic.Int64
 
 	writing sync.Mutex
 	writer  writer
@@ -86,6 +88,12 @@ func (s *Store) fail(err error) {
 		s.failure.CompareAndSwap(nil, &err)
 	}
 }
+
+// Overflowed reports whether the current version of some objects did not fit the size. It does not block.
+func (s *Store) Overflowed() bool { return s.overflowed.Load() }
+
+// Deletions counts those that this process has added, without routine ones. It does not block.
+func (s *Store) Deletions() int64 { return s.deletions.Load() }
 
 // Size returns the compressed bytes.
 func (s *Store) Size() int64 { return s.changes.Size() + s.churn.Size() + s.states.Size() }

@@ -11,7 +11,7 @@ import (
 // writer is the state of a store's writing side.
 type writer struct {
 	now          int64             // of the last record; each has a later time than the one before
-	fingerprints map[uint64]uint64 // of the current versions before masking, by the hash of their UID
+	fingerprints map[uint64]uint64 // of the current versions before masking, by collection.hashOf
 	masker       *masker           // nil in memory
 	buffer       []byte
 }
@@ -71,12 +71,13 @@ type Event struct {
 	Object
 	Added, Deleted bool
 	At             time.Time
+	Since          time.Time // zero unless it may have been delayed since then
 }
 
 // Observe adds an event of a stream that has been listed.
 func (s *Store) Observe(stream Stream, event Event) {
 	s.write(event.At, func() {
-		s.update(s.collectionOf(stream), update{Event: event, visibleFrom: event.Revision, isNews: true})
+		s.update(s.collectionOf(stream), update{Event: event, visibleFrom: event.Revision, isNews: true, since: toNanos(event.Since)})
 	})
 }
 
@@ -85,18 +86,18 @@ type update struct {
 	Event
 	visibleFrom int64 // the revision from which states have it
 	isNews      bool  // otherwise it existed before the history began
-	since       int64 // if a list has found it: when its stream was last known
+	since       int64 // if it was found late: when its stream was last known
 }
 
 func (s *Store) update(c *collection, u update) {
 	name := c.resource.FullName()
-	uid := stableHash(u.UID)
+	key := c.hashOf(keyOf(u.Namespace, u.Name))
 
-	fingerprint, compared := s.writer.fingerprints[uid]
+	fingerprint, compared := s.writer.fingerprints[key]
 	if u.Deleted || name == events {
-		delete(s.writer.fingerprints, uid)
+		delete(s.writer.fingerprints, key)
 	} else {
-		s.writer.fingerprints[uid] = u.fingerprint
+		s.writer.fingerprints[key] = u.fingerprint
 	}
 
 	isChange := u.isNews && name != events && (u.Added || u.Deleted || !compared || fingerprint != u.fingerprint)
@@ -107,7 +108,7 @@ func (s *Store) update(c *collection, u update) {
 
 	state := record{
 		kind: putRecord, flags: flagIf(u.Routine, routineFlag),
-		revision: u.visibleFrom, uid: uid, version: stableHash(u.ResourceVersion),
+		revision: u.visibleFrom, uid: stableHash(u.UID), version: u.Version,
 		resource: encodeResource(c.resource), namespace: u.Namespace, name: u.Name,
 		value: s.writer.masker.mask(u.Value),
 	}
@@ -115,8 +116,7 @@ func (s *Store) update(c *collection, u update) {
 		s.addChange(c, u, state, compared)
 	}
 
-	// The full state must leave room for changes, and for its copy in the next segment.
-	if u.Deleted || !u.isNews && s.states.open.Compressed(s.current.Load().live.bytes) > s.states.maxSize/4 {
+	if u.Deleted || !u.isNews && !s.hasRoomFor(state.value) {
 		state.value = nil
 	}
 	if u.Deleted {
@@ -125,6 +125,22 @@ func (s *Store) update(c *collection, u update) {
 	if isKept {
 		s.append(&s.states, state)
 	}
+}
+
+// hasRoomFor keeps the full state small enough for changes, and for its copy in the next segment. Large objects go first.
+func (s *Store) hasRoomFor(value []byte) bool {
+	const large = 32 << 10
+
+	room := s.states.maxSize / 4
+	if len(value) > large {
+		room /= 2
+	}
+
+	fits := s.states.open.Compressed(s.current.Load().live.bytes) <= room
+	if !fits {
+		s.overflowed.Store(true)
+	}
+	return fits
 }
 
 // addChange is told whether the two versions were compared before they were masked.
@@ -148,13 +164,16 @@ func (s *Store) addChange(c *collection, u update, change record, compared bool)
 		before, _ := Describe(c.resource, change.before)
 		after, _ := Describe(c.resource, change.value)
 
-		if !before.DiffersFrom(after) && !compared {
+		if !before.DiffersFrom(after) && !compared && !differsBehindMasks(change.before, change.value) {
 			return
 		}
 		change.flags |= flagIf(!before.DiffersFrom(after), maskedFlag)
 	}
 
 	s.append(s.laneOf(u.Routine), change)
+	if u.Deleted && !u.Routine {
+		s.deletions.Add(1)
+	}
 }
 
 func (s *Store) laneOf(routine bool) *lane {
@@ -203,6 +222,35 @@ func (s *Store) loseAll(since int64, why string) {
 			}
 		}
 	}
+}
+
+// Delayed says that the watches were behind in a period, and have caught up. No change is missing, but the states are unknown.
+func (s *Store) Delayed(since, until time.Time) {
+	s.write(until, func() {
+		for _, c := range s.current.Load().collections {
+			for namespace := range c.periods {
+				if last := c.lastPeriod(namespace); last.until == ongoing && last.since < toNanos(since) {
+					s.lose(c, namespace, toNanos(since), "the watch was delayed")
+					s.append(&s.states, record{kind: listedRecord, resource: encodeResource(c.resource), namespace: namespace, revision: last.revision})
+				}
+			}
+		}
+	})
+}
+
+// Lost returns the streams that were known once, also to an earlier writer, and are not now.
+func (s *Store) Lost(at time.Time) (lost []Stream) {
+	s.write(at, func() {
+		for _, c := range s.current.Load().collections {
+			for namespace := range c.periods {
+				if c.lastPeriod(namespace).since != 0 && c.lastKnown(namespace) != ongoing {
+					lost = append(lost, Stream{Resource: c.resource, Namespace: namespace})
+				}
+			}
+		}
+	})
+
+	return lost
 }
 
 // Import adds a change that etcd's history has. It belongs to no state.

@@ -45,6 +45,35 @@ type deleted struct {
 
 	foldable atomic.Int64 // how many deletions are routine
 	unfolded bool
+
+	reading atomic.Bool
+	seen    collectionProgress // at the last read
+}
+
+// collectionProgress changes when the list should be read again.
+type collectionProgress struct {
+	deletions int64
+	starting  bool
+}
+
+func (p *deleted) progress() (now collectionProgress) {
+	collector := p.Env.Source.Collector()
+	if status := collector.Status(); status != nil {
+		now = collectionProgress{deletions: collector.Stores()[0].Deletions(), starting: status.Starting}
+	}
+
+	return now
+}
+
+// Follow implements Follower. It reads the list again after a deletion was collected, at most every two seconds.
+func (p *deleted) Follow() tea.Cmd {
+	now := p.progress()
+	if now == p.seen || p.reading.Load() || p.ReadAt().IsZero() || p.Env.Now().Sub(p.ReadAt()) < 2*time.Second {
+		return p.beside.Follow()
+	}
+
+	p.seen = now
+	return p.Refresh()
 }
 
 func newDeleted(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
@@ -64,6 +93,9 @@ func newDeleted(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
 			if env.Source == nil {
 				return nil, nil, views.Final("this source has no deletion history")
 			}
+			p.reading.Store(true)
+			defer p.reading.Store(false)
+
 			all, reach, err := env.Source.Deleted(ctx, r.Namespace)
 			p.reach.Store(&reach)
 			named(ctx, env, all)
@@ -83,6 +115,8 @@ func newDeleted(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
 	p.applyFold()
 	p.SeparateDays(dateOfDeletion)
 	env.CollectHistory(r.Namespace)
+	p.seen = p.progress()
+	p.Table.ShowNewRows()
 
 	return p, err
 }
@@ -104,6 +138,10 @@ func (p *deleted) OpenMoment() tea.Cmd {
 
 // named gives deletions their kinds, or their resources if these are no longer known.
 func named(ctx context.Context, env *views.Env, all []*stored.Deleted) {
+	if !slices.ContainsFunc(all, func(d *stored.Deleted) bool { return d.Kind == "" }) { // the API server may be down
+		return
+	}
+
 	kinds := map[string]string{}
 	if known, err := env.Hub.Resources(ctx); err == nil {
 		for _, r := range known.List {
@@ -131,7 +169,7 @@ func (p *deleted) describeReach(r *stored.Reach) string {
 	}
 	switch {
 	case len(r.Kept) > 0 && (r.History == "" || r.Kept[0].Since.Before(r.Since)):
-		text := fmt.Sprintf("Deletions in %s go back to %s", r.Kept[0].Name, when(r.Kept[0].Since))
+		text := fmt.Sprintf("Deletions in %s go back to %s", r.Kept[0].Name, figure.Clock(r.Kept[0].Since))
 		if r.Kept[0].HasGaps {
 			text += ", with the gaps that :timeline shows"
 		}

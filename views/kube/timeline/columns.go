@@ -31,7 +31,7 @@ func columns(env *views.Env) []list.Column {
 		kube.NamespaceColumn().WithPriority(2),
 		objectColumn(),
 		changeColumn(env.Theme),
-		manager.WithWidth(16).WithMax(26).WithPriority(3).JSON(func(r feed.Row) any { return r.(*row).Author() }),
+		manager.WithWidth(16).WithMax(36).WithPriority(3).JSON(func(r feed.Row) any { return r.(*row).Author() }),
 		source.Styled(theme.Dim).WithWidth(10).WithMax(18).WithPriority(4).Beside().JSON(func(r feed.Row) any { return r.(*row).Source }),
 		list.Word("TYPE", "type", func(r *row) string { return string(r.Type) }).OnlyWide(),
 		list.Decimal("REVISION", "revision", func(r *row) int64 { return r.Revision }).OnlyWide(),

@@ -86,6 +86,9 @@ func headingOf(entry *timeline.Entry) string {
 	if entry.Source != "" {
 		heading += " (" + string(entry.Source) + ")"
 	}
+	if entry.Object.Namespace != "" {
+		heading += " in " + entry.Object.Namespace
+	}
 
 	return heading
 }

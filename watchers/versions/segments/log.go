@@ -34,7 +34,7 @@ type Header struct {
 type Log struct {
 	dir, suffix string // empty in memory
 	prefix      []byte // of its own files: the magic and the owner
-	cache       blockCache
+	codec       *codec
 
 	mu       sync.Mutex
 	segments []*Segment // replaced, never modified
@@ -42,12 +42,12 @@ type Log struct {
 }
 
 // NewLog returns an empty log in memory.
-func NewLog() *Log { return &Log{} }
+func NewLog() *Log { return &Log{codec: newCodec()} }
 
 // OpenLog opens the files NUMBER.suffix in a directory. It neither reads nor deletes those of another owner.
 func OpenLog(dir, suffix, owner string) (*Log, error) {
 	sum := sha256.Sum256([]byte(owner))
-	log := &Log{dir: dir, suffix: "." + suffix, prefix: append([]byte(magic), sum[:ownerSize]...)}
+	log := &Log{dir: dir, suffix: "." + suffix, prefix: append([]byte(magic), sum[:ownerSize]...), codec: newCodec()}
 
 	return log, log.Refresh()
 }
@@ -118,7 +118,7 @@ func (l *Log) openSegment(number int64) (*Segment, error) {
 		return nil, file.Close()
 	}
 
-	segment := &Segment{Number: number, file: file, cache: &l.cache, size: int64(headerSize)}
+	segment := &Segment{Number: number, file: file, codec: l.codec, size: int64(headerSize)}
 	segment.Start = time.Unix(0, int64(order.Uint64(fields)))
 	segment.Epoch = int64(order.Uint64(fields[8:]))
 	segment.Revision = int64(order.Uint64(fields[16:]))
@@ -140,7 +140,7 @@ func (l *Log) Begin(header Header) (*Segment, error) {
 	defer l.mu.Unlock()
 
 	l.highest++
-	segment := &Segment{Header: header, Number: l.highest, cache: &l.cache, size: int64(headerSize)}
+	segment := &Segment{Header: header, Number: l.highest, codec: l.codec, size: int64(headerSize)}
 
 	if l.dir != "" {
 		if err := l.createFile(segment); err != nil {

@@ -11,8 +11,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/klauspost/compress/zstd"
 )
 
 const (
@@ -27,20 +25,7 @@ const (
 var (
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
 	order      = binary.LittleEndian
-
-	encoder = sync.OnceValue(func() *zstd.Encoder {
-		e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), // valid options
-			zstd.WithWindowSize(1<<20), zstd.WithLowerEncoderMem(true), zstd.WithEncoderCRC(false))
-		return e
-	})
-	decoder = sync.OnceValue(func() *zstd.Decoder {
-		d, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(2), zstd.WithDecoderMaxMemory(maxBlock)) // valid options
-		return d
-	})
 )
-
-// ErrCorrupt is wrapped by the error for a block that does not match its checksum.
-var ErrCorrupt = errors.New("checksum mismatch")
 
 // Block is what is known of a block without reading it.
 type Block struct {
@@ -64,7 +49,7 @@ type Segment struct {
 	Number int64
 
 	file  *os.File // nil in memory
-	cache *blockCache
+	codec *codec
 
 	mu       sync.Mutex
 	sealed   []sealedBlock
@@ -96,7 +81,7 @@ func (s *Segment) seal() error {
 		return nil
 	}
 
-	payload := encoder().EncodeAll(s.open, nil)
+	payload := s.codec.encoder().EncodeAll(s.open, nil)
 	block := sealedBlock{
 		Block:  s.opened,
 		offset: s.size + blockHeaderSize,
@@ -229,7 +214,7 @@ func (s *Segment) Read(i int32) ([]byte, error) {
 	block := s.sealed[i]
 	s.mu.Unlock()
 
-	if records := s.cache.get(s.Number, i); records != nil || block.size == 0 {
+	if records := s.codec.cache.get(s.Number, i); records != nil || block.size == 0 {
 		return records, nil
 	}
 
@@ -242,13 +227,13 @@ func (s *Segment) Read(i int32) ([]byte, error) {
 		case err != nil:
 			return nil, fmt.Errorf("reading %s: %w", s.file.Name(), err)
 		case crc32.Checksum(block.payload, castagnoli) != block.sum:
-			return nil, fmt.Errorf("%s is corrupt at byte %d: %w", s.file.Name(), block.offset, ErrCorrupt)
+			return nil, fmt.Errorf("%s is corrupt at byte %d: checksum mismatch", s.file.Name(), block.offset)
 		}
 	}
 
-	records, err := decoder().DecodeAll(block.payload, nil)
+	records, err := s.codec.decoder().DecodeAll(block.payload, nil)
 	if err == nil {
-		s.cache.put(s.Number, i, records)
+		s.codec.cache.put(s.Number, i, records)
 	}
 	return records, err
 }
@@ -275,37 +260,4 @@ func (s *Segment) Compressed(rawSize int64) int64 {
 		return 0
 	}
 	return int64(float64(rawSize) * min(1, float64(s.size)/float64(s.rawSize)))
-}
-
-// blockCache has the blocks of a log that were decompressed last.
-type blockCache struct {
-	mu      sync.Mutex
-	entries [8]cachedBlock
-	next    int
-}
-
-type cachedBlock struct {
-	segment int64
-	block   int32
-	records []byte
-}
-
-func (c *blockCache) get(segment int64, block int32) []byte {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	for _, entry := range c.entries {
-		if entry.segment == segment && entry.block == block {
-			return entry.records
-		}
-	}
-	return nil
-}
-
-func (c *blockCache) put(segment int64, block int32, records []byte) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	c.entries[c.next] = cachedBlock{segment, block, records}
-	c.next = (c.next + 1) % len(c.entries)
 }

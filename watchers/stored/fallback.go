@@ -15,8 +15,11 @@ import (
 // The past of a running etcd lacks two things that its API server has: what is encrypted, and events in a second etcd.
 // Access to etcd must not make the past poorer, so these are read through the API server while that has the revision.
 
-// throughAPI begins the continue token of a list from the API server.
-const throughAPI = "api "
+// These begin the continue tokens of lists from elsewhere.
+const (
+	throughAPI = "api "
+	fromKept   = "kept "
+)
 
 // sameAPI returns the API server's history if that is the running etcd's, and otherwise nil.
 func (ch *Chooser) sameAPI(ctx context.Context) *watchers.APIHistory {
@@ -57,6 +60,9 @@ func isSealed(err error) bool {
 // Get implements [watchers.Origin].
 func (o *Origin) Get(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) ([]byte, error) {
 	object, err := o.getStored(ctx, gvr, namespace, name)
+	if kept := o.keptInstead(err); kept != nil {
+		return kept.Get(ctx, gvr, namespace, name)
+	}
 	if !isSealed(err) {
 		return object, err
 	}
@@ -76,7 +82,21 @@ func (o *Origin) Get(ctx context.Context, gvr schema.GroupVersionResource, names
 // List implements [watchers.Origin]. Encrypted objects are an error, unless their names will do. So is the last
 // page of a list that was only partly collected; the pages before it have all objects.
 func (o *Origin) List(ctx context.Context, opt watchers.ListOptions) (watchers.Page, error) {
-	page, _, err := o.listAnywhere(ctx, opt)
+	var page watchers.Page
+	token, continues := strings.CutPrefix(opt.Continue, fromKept)
+
+	err := errCompacted
+	if !continues {
+		page, _, err = o.listAnywhere(ctx, opt)
+	}
+
+	if kept := o.keptInstead(err); kept != nil && (continues || token == "") {
+		opt.Continue = token
+		if page, err = kept.List(ctx, opt); page.Continue != "" {
+			page.Continue = fromKept + page.Continue
+		}
+	}
+
 	return page, err
 }
 
@@ -122,5 +142,19 @@ func (o *Origin) Follow(ctx context.Context, key watchers.Key, to *watchers.Sink
 		}
 	}
 
-	return o.followStored(ctx, key, to)
+	err := o.followStored(ctx, key, to)
+	if kept := o.keptInstead(err); kept != nil {
+		return kept.Follow(ctx, key, to)
+	}
+	return err
+}
+
+// keptInstead returns the same state from the collected history if etcd was compacted since it was opened, or nil.
+func (o *Origin) keptInstead(err error) *Origin {
+	if o.standby == nil || !errors.Is(err, errCompacted) {
+		return nil
+	}
+
+	kept, _ := o.standby.at(o.Revision)
+	return kept
 }
