@@ -269,7 +269,7 @@ func (c *Catalog) In(r pane.Ref, namespace string) pane.Ref {
 }
 
 // isText reports whether a word begins a search text, such as "/web" or "-f wb". It extends to the end of the command.
-func isText(w string) bool { return w[0] == '/' || w == "-f" }
+func isText(w string) bool { return strings.HasPrefix(w, "/") || w == "-f" }
 
 // isFilter reports whether a word begins a filter.
 func isFilter(w string) bool { return isText(w) || w == "-l" || strings.Contains(w, "=") }

@@ -103,7 +103,7 @@ func (e *Env) PodOrNodeArg(typed, namespace string, nodes bool) (string, error) 
 // that has the name of a kind.
 func (e *Env) JoinKindAndName(typed string) (string, error) {
 	kind, rest, _ := strings.Cut(typed, " ")
-	if _, _, known := e.Resource(kind); !known || strings.HasPrefix(rest, "-") || isFilter(rest) || strings.Contains(rest, "=") {
+	if _, _, known := e.Resource(kind); !known || rest == "" || strings.HasPrefix(rest, "-") || isFilter(rest) || strings.Contains(rest, "=") {
 		return typed, nil
 	}
 

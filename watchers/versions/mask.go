@@ -3,9 +3,13 @@ package versions
 import (
 	"encoding/json"
 	"hash/maphash"
+	"maps"
 	"reflect"
+	"slices"
 
 	"github.com/tidwall/gjson"
+	"google.golang.org/protobuf/encoding/protowire"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/internal/mask"
 	"fathom/watchers"
@@ -15,9 +19,13 @@ import (
 // mostCleanSpecs is enough for one entry for each pod of the largest supported cluster.
 const mostCleanSpecs = 200_000
 
-// withoutSpec leaves what a status update may have changed. managedFields only repeat other fields.
-var withoutSpec = encoded.Drop().Into(encoded.UnknownRaw,
-	encoded.Drop(encoded.Spec).Into(encoded.Metadata, encoded.Drop(managedFieldsField)))
+var (
+	// withoutSpec leaves what a status update may have changed. managedFields only repeat other fields.
+	withoutSpec = encoded.Drop(encoded.Spec).Into(encoded.Metadata, encoded.Drop(managedFieldsField))
+
+	withoutMetadata    = encoded.Drop(encoded.Metadata)
+	withoutAnnotations = encoded.Drop(encoded.Annotations)
+)
 
 // masker applies the rules of an export that need no Secret values. It is not safe for concurrent use.
 type masker struct {
@@ -35,59 +43,94 @@ func (m *masker) mask(value []byte) []byte {
 		return value
 	}
 
-	spec, hasSpec := hashPodSpec(value)
-	if _, clean := m.cleanSpecs[spec]; hasSpec && clean && m.isCleanWithoutSpec(value) { // as for most writes in a cluster
+	isPod := encoded.KindOf(value) == "Pod"
+	if isPod {
+		if masked := m.maskStatusUpdate(value); masked != nil {
+			return masked
+		}
+	}
+
+	original, masked := m.examine(value)
+	switch {
+	case masked == nil:
+		return nil
+	case isPod && differsOnlyInAnnotations(original, masked): // many have a checksum of their configuration
+		if len(m.cleanSpecs) == mostCleanSpecs {
+			clear(m.cleanSpecs)
+		}
+
+		m.cleanSpecs[hashPodSpec(value)] = struct{}{}
+		return withAnnotations(value, masked.GetAnnotations())
+	case !isPod && reflect.DeepEqual(original.Object, masked.Object):
 		return value
 	}
 
-	masked, clean := m.examine(value)
-	if !clean {
-		return masked
-	}
-
-	if len(m.cleanSpecs) == mostCleanSpecs {
-		clear(m.cleanSpecs)
-	}
-	m.cleanSpecs[spec] = struct{}{}
-
-	return value
+	text, _ := json.Marshal(masked.Object) // it was decoded
+	return text
 }
 
-// hashPodSpec is false for anything but a pod in protobuf.
-func hashPodSpec(value []byte) (uint64, bool) {
-	if encoded.KindOf(value) != "Pod" {
-		return 0, false
-	}
-
-	return maphash.Bytes(seed, encoded.BytesField(encoded.Unwrap(value), encoded.Spec)), true
+// hashPodSpec includes the annotations, because the spec may have a copy of a password in them.
+func hashPodSpec(pod []byte) uint64 {
+	stable, _ := withoutStatus.Apply(nil, encoded.Unwrap(pod)) // what is invalid is never found to be clean
+	return maphash.Bytes(seed, stable)
 }
 
-func (m *masker) isCleanWithoutSpec(value []byte) bool {
-	prefix := len(encoded.ProtobufPrefix)
-	rest, valid := withoutSpec.Apply(value[:prefix:prefix], value[prefix:])
+// maskStatusUpdate skips a spec that is known to be clean, as in most writes in a cluster. It returns nil if all of the pod
+// must be examined.
+func (m *masker) maskStatusUpdate(pod []byte) []byte {
+	if _, clean := m.cleanSpecs[hashPodSpec(pod)]; !clean {
+		return nil
+	}
+
+	rest, valid := withoutSpec.Apply(nil, encoded.Unwrap(pod))
 	if !valid {
-		return false
+		return nil
 	}
 
-	_, clean := m.examine(rest)
-	return clean
+	original, masked := m.examine(encoded.WithKind(rest, "v1", "Pod"))
+	if masked == nil || !differsOnlyInAnnotations(original, masked) {
+		return nil
+	}
+	return withAnnotations(pod, masked.GetAnnotations())
 }
 
-// examine returns the masked object in JSON, unless it is clean.
-func (m *masker) examine(value []byte) (masked []byte, clean bool) {
-	object, err := watchers.Unstructured(value)
+// examine returns nil for what cannot be decoded.
+func (m *masker) examine(value []byte) (original, masked *unstructured.Unstructured) {
+	original, err := watchers.Unstructured(value)
 	if err != nil {
-		return nil, false
+		return nil, nil
 	}
 
-	original := object.DeepCopy()
-	m.series.Object(object.Object)
-	if reflect.DeepEqual(object.Object, original.Object) {
-		return nil, true
+	masked = original.DeepCopy()
+	m.series.Object(masked.Object)
+
+	return original, masked
+}
+
+// differsOnlyInAnnotations modifies the original.
+func differsOnlyInAnnotations(original, masked *unstructured.Unstructured) bool {
+	original.SetAnnotations(masked.GetAnnotations())
+	return reflect.DeepEqual(original.Object, masked.Object)
+}
+
+// withAnnotations replaces those of a pod in protobuf that has been decoded before.
+func withAnnotations(pod []byte, annotations map[string]string) []byte {
+	const keyField, valueField = 1, 2
+
+	raw := encoded.Unwrap(pod)
+	metadata, _ := withoutAnnotations.Apply(nil, encoded.BytesField(raw, encoded.Metadata))
+
+	for _, key := range slices.Sorted(maps.Keys(annotations)) {
+		entry := appendField(appendField(nil, keyField, []byte(key)), valueField, []byte(annotations[key]))
+		metadata = appendField(metadata, encoded.Annotations, entry)
 	}
 
-	masked, _ = json.Marshal(object.Object) // it was decoded
-	return masked, false
+	raw, _ = withoutMetadata.Apply(appendField(make([]byte, 0, len(pod)), encoded.Metadata, metadata), raw)
+	return encoded.WithKind(raw, "v1", "Pod")
+}
+
+func appendField(dst []byte, field protowire.Number, value []byte) []byte {
+	return protowire.AppendBytes(protowire.AppendTag(dst, field, protowire.BytesType), value)
 }
 
 // differsBehindMasks is for two masked versions with the same spec. If their statuses are the same too, what was written is masked.

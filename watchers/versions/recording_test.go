@@ -231,6 +231,10 @@ func TestAPodWithACleanSpecIsStillExamined(t *testing.T) {
 		func(pod *corev1.Pod) { pod.Status.Message = "cannot reach postgres://app:ZQXsecret1@db" },
 		func(pod *corev1.Pod) { pod.Annotations = map[string]string{"password": "ZQXsecret2"} },
 		func(pod *corev1.Pod) {
+			pod.Annotations = map[string]string{"password": "ZQXsecret2"}
+			pod.Status.Message = "ZQXsecret2 was refused"
+		},
+		func(pod *corev1.Pod) {
 			pod.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "DB_PASSWORD", Value: "ZQXsecret3"}}
 		},
 	} {

@@ -28,6 +28,7 @@ metadata: {name: service}
 		"deployment web -n data --since 1h": {namespace: "data", object: "web"},
 		"deployment /web":                   {namespace: "deployment", filter: "web"},
 		"data web":                          {namespace: "data", filter: "web"},
+		"service":                           {namespace: "service"},
 		"service web":                       {namespace: "service", filter: "web"},
 	} {
 		ref := pane.Ref{Namespace: "shop"}
