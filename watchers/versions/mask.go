@@ -9,6 +9,7 @@ import (
 
 	"github.com/tidwall/gjson"
 	"google.golang.org/protobuf/encoding/protowire"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/internal/mask"
@@ -18,6 +19,8 @@ import (
 
 // mostCleanSpecs is enough for one entry for each pod of the largest supported cluster.
 const mostCleanSpecs = 200_000
+
+const mostTextBytes = 16 << 20
 
 var (
 	// withoutSpec leaves what a status update may have changed. managedFields only repeat other fields.
@@ -31,10 +34,14 @@ var (
 type masker struct {
 	series     *mask.Series
 	cleanSpecs map[uint64]struct{} // the hashes of encoded specs in which there is nothing to mask
+
+	// cleanTexts has the masked annotations for each hashFreeText with which nothing else needs a mask. Replicas share them.
+	cleanTexts map[uint64]map[string]string
+	textBytes  int
 }
 
 func newMasker() *masker {
-	return &masker{series: mask.NewSeries(), cleanSpecs: map[uint64]struct{}{}}
+	return &masker{series: mask.NewSeries(), cleanSpecs: map[uint64]struct{}{}, cleanTexts: map[uint64]map[string]string{}}
 }
 
 // mask returns an object as it may be written, or nil if it cannot be decoded. A nil masker masks nothing.
@@ -87,11 +94,73 @@ func (m *masker) maskStatusUpdate(pod []byte) []byte {
 		return nil
 	}
 
-	original, masked := m.examine(encoded.WithKind(rest, "v1", "Pod"))
-	if masked == nil || !differsOnlyInAnnotations(original, masked) {
+	var decoded corev1.Pod
+	if decoded.Unmarshal(rest) != nil {
 		return nil
 	}
-	return withAnnotations(pod, masked.GetAnnotations())
+
+	texts := hashFreeText(&decoded)
+	annotations, known := m.cleanTexts[texts]
+
+	if !known {
+		original, masked := m.examine(encoded.WithKind(rest, "v1", "Pod"))
+		if masked == nil || !differsOnlyInAnnotations(original, masked) {
+			return nil
+		}
+
+		annotations = masked.GetAnnotations()
+		m.rememberTexts(texts, annotations)
+	}
+
+	return withAnnotations(pod, annotations)
+}
+
+func (m *masker) rememberTexts(texts uint64, annotations map[string]string) {
+	const overhead = 64 // of an entry in a map
+
+	m.textBytes += overhead
+	for key, value := range annotations {
+		m.textBytes += overhead + len(key) + len(value)
+	}
+
+	if m.textBytes > mostTextBytes {
+		clear(m.cleanTexts)
+		m.textBytes = 0
+	}
+	m.cleanTexts[texts] = annotations
+}
+
+// hashFreeText covers a pod's annotations, and the messages and reasons in its status. The rest of a status is times,
+// addresses, IDs and copies from the spec.
+func hashFreeText(pod *corev1.Pod) (sum uint64) {
+	add := func(field, name, text string) { sum += maphash.Comparable(seed, [3]string{field, name, text}) }
+
+	for key, value := range pod.Annotations {
+		add("annotation", key, value)
+	}
+
+	status := &pod.Status
+	add("pod", status.Reason, status.Message)
+	for _, condition := range status.Conditions {
+		add(string(condition.Type), condition.Reason, condition.Message)
+	}
+
+	for _, container := range slices.Concat(status.InitContainerStatuses, status.ContainerStatuses, status.EphemeralContainerStatuses) {
+		for _, state := range []corev1.ContainerState{container.State, container.LastTerminationState} {
+			if state.Waiting != nil {
+				add("waiting", state.Waiting.Reason, state.Waiting.Message)
+			}
+			if state.Terminated != nil {
+				add("terminated", state.Terminated.Reason, state.Terminated.Message)
+			}
+		}
+
+		for _, resource := range container.AllocatedResourcesStatus {
+			add("device", "", resource.String())
+		}
+	}
+
+	return sum
 }
 
 // examine returns nil for what cannot be decoded.

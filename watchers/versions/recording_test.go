@@ -228,6 +228,10 @@ func TestAPodWithACleanSpecIsStillExamined(t *testing.T) {
 
 	for _, change := range []func(*corev1.Pod){
 		func(*corev1.Pod) {},
+		func(pod *corev1.Pod) {
+			exit := &corev1.ContainerStateTerminated{Message: "password=ZQXsecret4"}
+			pod.Status.ContainerStatuses = []corev1.ContainerStatus{{LastTerminationState: corev1.ContainerState{Terminated: exit}}}
+		},
 		func(pod *corev1.Pod) { pod.Status.Message = "cannot reach postgres://app:ZQXsecret1@db" },
 		func(pod *corev1.Pod) { pod.Annotations = map[string]string{"password": "ZQXsecret2"} },
 		func(pod *corev1.Pod) {
