@@ -23,7 +23,7 @@ func orderByRevision(entries []*Entry, restores []time.Time) []*Entry {
 	}
 
 	for _, sequence := range sequences {
-		slices.SortFunc(sequence, func(a, b int) int { return cmp.Compare(entries[a].Revision, entries[b].Revision) })
+		slices.SortStableFunc(sequence, func(a, b int) int { return cmp.Compare(entries[a].Revision, entries[b].Revision) })
 
 		var reached time.Time
 		for _, i := range sequence {

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -18,6 +19,7 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers/dump"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/versions"
 )
 
 const putsPerTxn = 100 // etcd allows 128
@@ -65,12 +67,23 @@ func storedValue(served []byte) ([]byte, error) {
 	return runtime.Encode(storage, typed)
 }
 
+// keysByCreation returns the oldest object's key first, because the timeline orders by revision.
+func keysByCreation(values map[string][]byte) []string {
+	created := map[string]int64{}
+	for key, value := range values {
+		object, _ := versions.Describe(cluster.Resource{}, value) // then it comes first
+		created[key] = object.Created.Unix()
+	}
+
+	return slices.SortedFunc(maps.Keys(values), func(a, b string) int { return cmp.Or(cmp.Compare(created[a], created[b]), cmp.Compare(a, b)) })
+}
+
 // load writes the values, and returns once every member has them, since fathom reads from any.
 func load(ctx context.Context, members []*cluster.Member, values map[string][]byte) error {
 	client := members[0].Client()
 	var revision int64
 
-	for keys := range slices.Chunk(slices.Sorted(maps.Keys(values)), putsPerTxn) {
+	for keys := range slices.Chunk(keysByCreation(values), putsPerTxn) {
 		var puts []clientv3.Op
 		for _, key := range keys {
 			puts = append(puts, clientv3.OpPut(key, string(values[key])))
