@@ -1,9 +1,11 @@
 package wal
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // ErrNoHistory means that the log proves nothing about the revisions before a checkpoint.
@@ -17,13 +19,48 @@ func (l *Log) Infer(ctx context.Context, end Checkpoint) (*History, error) {
 		return nil, err
 	}
 
+	return l.inferFromRuns(splitRuns(attempts), end)
+}
+
+// splitRuns cuts the attempts at each incomprehensible one.
+func splitRuns(attempts []attempt) (runs [][]attempt) {
+	start := 0
+	for i := range attempts {
+		if attempts[i].outcome == incomprehensible {
+			runs = append(runs, attempts[start:i])
+			start = i + 1
+		}
+	}
+
+	return append(runs, attempts[start:])
+}
+
+// inferFromRuns finds the run that contains the checkpoint. It tries the newest first: each run has taken revisions from the
+// checkpoint, so an earlier one can seem to reach it.
+func (l *Log) inferFromRuns(runs [][]attempt, end Checkpoint) (*History, error) {
+	var ofNewest error
+	for _, run := range slices.Backward(runs) {
+		history, err := l.inferFromRun(run, end)
+		if err == nil {
+			return history, nil
+		}
+		ofNewest = cmp.Or(ofNewest, err)
+	}
+
+	return nil, ofNewest
+}
+
+func (l *Log) inferFromRun(attempts []attempt, end Checkpoint) (*History, error) {
 	from, writes := numberWrites(attempts, end.Revision)
 	if from == 0 || from >= end.Revision {
 		return nil, ErrNoHistory
 	}
+	if last := from + int64(len(writes)); last < end.Revision {
+		return nil, fmt.Errorf("%w: it ends at revision %d, before %d", ErrMismatch, last, end.Revision)
+	}
 
 	h := newHistory(l, from)
-	for _, w := range writes[:min(int64(len(writes)), end.Revision-from)] {
+	for _, w := range writes[:end.Revision-from] {
 		h.addAttempt(w)
 	}
 	h.ExactFrom = h.To
@@ -32,7 +69,7 @@ func (l *Log) Infer(ctx context.Context, end Checkpoint) (*History, error) {
 		if h.byName[name] != nil {
 			continue
 		}
-		if revision > from && h.To == end.Revision {
+		if revision > from {
 			return nil, fmt.Errorf("%w at revision %d", ErrMismatch, revision)
 		}
 
@@ -60,12 +97,6 @@ func numberWrites(attempts []attempt, until int64) (from int64, writes []*attemp
 		switch {
 		case from != 0 && reached >= until:
 			return from, writes
-
-		case a.outcome == incomprehensible && from != 0 && reached+int64(len(pending)) >= until:
-			return from, append(writes, pending...)
-
-		case a.outcome == incomprehensible:
-			from, writes, pending = 0, nil, nil
 
 		case a.revision == 0:
 			pending = append(pending, a)

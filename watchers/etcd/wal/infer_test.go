@@ -102,3 +102,29 @@ func TestInfer(t *testing.T) {
 		})
 	}
 }
+
+// The first run writes key a once, so it takes the revision that a has at the checkpoint, although a later run made that.
+func TestInferBetweenIncomprehensibleEntries(t *testing.T) {
+	end := Checkpoint{54, map[string]int64{"a": 53, "lease": 54}}
+
+	var attempts []attempt
+	for _, lines := range [][]string{
+		{"put lease 10", "put lease 11", "put lease 12", "put a 5", "delete b 6"},
+		{"put lease 50", "put lease 51", "put a 14", "put lease 52"},
+		{"put lease 60", "put lease 61", "put lease 62"},
+	} {
+		run, err := logOf(t, lines).traceAttempts(t.Context(), end)
+		if err != nil {
+			t.Fatal(err)
+		}
+		attempts = append(append(attempts, run...), attempt{outcome: incomprehensible})
+	}
+
+	history, err := logOf(t, nil).inferFromRuns(splitRuns(attempts), end)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := describe(history), "a@53 line 2, lease@54 line 3"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
